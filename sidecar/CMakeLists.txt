@@ -5,6 +5,8 @@ foreach(folder base os authority status http coordinator access kube notices ser
 endforeach()
 
 # The release is built small; only what runs with each event of a watch is built fast.
-foreach(folder base os authority http coordinator kube)
+foreach(folder base os authority coordinator kube)
   target_compile_options(tenure_${folder} PRIVATE $<$<CONFIG:Release>:-O2>)
 endforeach()
+set_source_files_properties(http/response_reader.cc DIRECTORY http
+  PROPERTIES COMPILE_OPTIONS $<$<CONFIG:Release>:-O2>)

@@ -54,7 +54,7 @@ void TakeLease(const std::string& method, ApiRoute* route) {
 
 }  // namespace
 
-ApiResponse Refusal(int code, std::string_view reason,
+http::Reply Refusal(int code, std::string_view reason,
                     std::string_view message) {
   nlohmann::json status{{"kind", "Status"},
                         {"apiVersion", "v1"},
@@ -62,22 +62,27 @@ ApiResponse Refusal(int code, std::string_view reason,
                         {"message", message},
                         {"code", code}};
   if (!reason.empty()) status["reason"] = reason;
-  ApiResponse response;
-  response.code = code;
   // A message may quote what a client sent.
-  response.body =
-      status.dump(-1, ' ', false, nlohmann::json::error_handler_t::replace) +
-      "\n";
-  return response;
+  return JsonReply(code, status.dump(-1, ' ', false,
+                                     nlohmann::json::error_handler_t::replace));
 }
 
-std::unexpected<ApiResponse> Refuse(int code, std::string_view reason,
+std::unexpected<http::Reply> Refuse(int code, std::string_view reason,
                                     std::string_view message) {
   return std::unexpected(Refusal(code, reason, message));
 }
 
-ApiResponse PlainText(int code, std::string text) {
-  return {code, "text/plain; charset=utf-8", std::move(text), std::nullopt};
+http::Reply PlainText(int code, std::string text) {
+  http::Reply reply;
+  reply.status = code;
+  reply.body = std::move(text);
+  return reply;
+}
+
+http::Reply JsonReply(int code, std::string json) {
+  http::Reply reply = PlainText(code, std::move(json) + "\n");
+  reply.type = http::ContentType::kJson;
+  return reply;
 }
 
 std::string ApiRoute::Get(const std::string& key) const {

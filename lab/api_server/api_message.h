@@ -12,34 +12,21 @@
 #include <string_view>
 
 #include "sidecar/base/instant.h"
+#include "sidecar/http/message.h"
 
 namespace tenure::api_server {
 
-struct ApiRequest {
-  std::string method;
-  std::string target;  // path and query, still percent-encoded
-  std::string accept;
-  std::string content_type;
-  std::string body;
-};
-
-struct ApiResponse {
-  int code = 200;
-  std::string content_type = "application/json";
-  std::string body;
-  std::optional<int> retry_after_seconds;
-};
-
 // A refusal is an answer, too.
 template <typename T>
-using ApiResult = std::expected<T, ApiResponse>;
+using ApiResult = std::expected<T, http::Reply>;
 
 // A metav1.Status; `reason` is what clients go by: "Conflict".
-ApiResponse Refusal(int code, std::string_view reason,
+http::Reply Refusal(int code, std::string_view reason,
                     std::string_view message);
-std::unexpected<ApiResponse> Refuse(int code, std::string_view reason,
+std::unexpected<http::Reply> Refuse(int code, std::string_view reason,
                                     std::string_view message);
-ApiResponse PlainText(int code, std::string text);
+http::Reply PlainText(int code, std::string text);
+http::Reply JsonReply(int code, std::string json);
 
 // What a request is about, read from its method and target alone.
 struct ApiRoute {

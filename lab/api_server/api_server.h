@@ -7,9 +7,7 @@
 #ifndef TENURE_LAB_API_SERVER_API_SERVER_H_
 #define TENURE_LAB_API_SERVER_API_SERVER_H_
 
-#include <cstddef>
 #include <cstdint>
-#include <functional>
 #include <memory>
 #include <string>
 
@@ -24,10 +22,7 @@ struct ApiServerOptions {
   std::string versions = "1";
   // Serve /faults and /storage, the knobs for tests (docs/embedded.md).
   bool faults = false;
-  // For the refusal of a port that is taken: the flag that names it, and who
-  // has it, "" if unknown.
-  std::string port_flag = "--port";
-  std::function<std::string(std::uint16_t)> port_owner = nullptr;
+  std::string port_flag = "--port";  // named if the port is taken
 };
 
 class ApiServer {

@@ -66,7 +66,7 @@ const std::map<std::string, std::string>& Documents() {
 
 }  // namespace
 
-ApiResult<ApiResponse> Describe(const std::string& method,
+ApiResult<http::Reply> Describe(const std::string& method,
                                 const std::string& path) {
   const bool resource = path.starts_with("/apis/coordination.k8s.io/v1/") ||
                         path.starts_with("/api/v1/");
@@ -87,9 +87,7 @@ ApiResult<ApiResponse> Describe(const std::string& method,
   if (method != "GET") {
     return Refuse(405, "MethodNotAllowed", "expected GET for " + path);
   }
-  ApiResponse response;
-  response.body = found->second;
-  return response;
+  return JsonReply(200, found->second);
 }
 
 }  // namespace tenure::api_server

@@ -12,7 +12,7 @@
 namespace tenure::api_server {
 
 // What stands at `path`. Errors: 404, 405.
-ApiResult<ApiResponse> Describe(const std::string& method,
+ApiResult<http::Reply> Describe(const std::string& method,
                                 const std::string& path);
 
 }  // namespace tenure::api_server

@@ -169,11 +169,8 @@ bool Strikes(FaultAction action, const std::string& verb) {
   return verb != "watch" && (!read || action == FaultAction::kSlowStorage);
 }
 
-ApiResponse Json(int code, const json& body) {
-  ApiResponse response;
-  response.code = code;
-  response.body = Dump(body) + "\n";
-  return response;
+http::Reply Json(int code, const json& body) {
+  return JsonReply(code, Dump(body));
 }
 
 }  // namespace
@@ -184,7 +181,7 @@ bool FaultTarget::Covers(const FaultTarget& other) const {
          (name.empty() || name == other.name);
 }
 
-ApiResponse Faults::Handle(const ApiRequest& request) {
+http::Reply Faults::Handle(const http::Request& request) {
   if (request.method == "GET") {
     json list = json::array();
     for (const Fault& fault : faults_) list.push_back(Told(fault));
@@ -239,13 +236,13 @@ std::optional<FaultTarget> Faults::TakeMute() {
   return std::nullopt;
 }
 
-ApiResponse FaultAnswer(const Fault& fault) {
+http::Reply FaultAnswer(const Fault& fault) {
   std::string_view reason = "InternalError";
   if (fault.status == 409) reason = "Conflict";
   if (fault.status == 429) reason = "TooManyRequests";
   if (fault.status == 503) reason = "ServiceUnavailable";
   if (fault.status == 504) reason = "Timeout";
-  ApiResponse response = Refusal(fault.status, reason, "injected by /faults");
+  http::Reply response = Refusal(fault.status, reason, "injected by /faults");
   response.retry_after_seconds = fault.retry_after_seconds;
   return response;
 }

@@ -57,7 +57,7 @@ class Faults {
   static constexpr std::size_t kMostFaults = 64;
 
   // POST adds one, GET lists them, DELETE removes all.
-  ApiResponse Handle(const ApiRequest& request);
+  http::Reply Handle(const http::Request& request);
 
   // The fault that strikes this request, counted down.
   std::optional<Fault> Take(const FaultTarget& target);
@@ -73,7 +73,7 @@ class Faults {
 };
 
 // What kFail answers.
-ApiResponse FaultAnswer(const Fault& fault);
+http::Reply FaultAnswer(const Fault& fault);
 
 }  // namespace tenure::api_server
 

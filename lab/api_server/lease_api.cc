@@ -20,14 +20,14 @@ std::string Subject(const std::string& name) {
   return "leases.coordination.k8s.io \"" + name + "\"";
 }
 
-std::unexpected<ApiResponse> Conflict(const std::string& name,
+std::unexpected<http::Reply> Conflict(const std::string& name,
                                       const std::string& why) {
   return Refuse(
       409, "Conflict",
       "Operation cannot be fulfilled on " + Subject(name) + ": " + why);
 }
 
-std::unexpected<ApiResponse> NotFound(const std::string& name) {
+std::unexpected<http::Reply> NotFound(const std::string& name) {
   return Refuse(404, "NotFound", Subject(name) + " not found");
 }
 
@@ -49,7 +49,7 @@ struct Preconditions {
   bool dry_run = false;
 };
 
-ApiResult<Preconditions> ReadPreconditions(const ApiRequest& request,
+ApiResult<Preconditions> ReadPreconditions(const http::Request& request,
                                            const ApiRoute& route) {
   Preconditions wanted{route.Get("uid"), route.Get("resourceVersion"),
                        !route.Get("dryRun").empty()};
@@ -67,22 +67,19 @@ ApiResult<Preconditions> ReadPreconditions(const ApiRequest& request,
 }  // namespace
 
 struct LeaseApi::Call {
-  const ApiRequest& request;
+  const http::Request& request;
   const ApiRoute& route;
   const RequestContext& context;
   View view;
 
   LeaseTable::Key key() const { return {route.name_space, route.name}; }
   bool dry_run() const { return !route.Get("dryRun").empty(); }
-  ApiResponse Answer(int code, const json& lease) const {
-    ApiResponse response;
-    response.code = code;
-    response.body = Render(lease, view, context.now) + "\n";
-    return response;
+  http::Reply Answer(int code, const json& lease) const {
+    return JsonReply(code, Render(lease, view, context.now));
   }
 };
 
-LeaseApi::Answer LeaseApi::Handle(const ApiRequest& request,
+LeaseApi::Answer LeaseApi::Handle(const http::Request& request,
                                   const ApiRoute& route,
                                   const RequestContext& context,
                                   std::size_t steps_back) {
@@ -93,7 +90,7 @@ LeaseApi::Answer LeaseApi::Handle(const ApiRequest& request,
       if (!feed) return feed.error();
       return *std::move(feed);
     }
-    ApiResult<ApiResponse> answer = Dispatch(call, steps_back);
+    ApiResult<http::Reply> answer = Dispatch(call, steps_back);
     return answer ? *std::move(answer) : std::move(answer.error());
   } catch (const std::exception& failure) {
     // S12: whatever a client sent, the process lives.
@@ -101,7 +98,7 @@ LeaseApi::Answer LeaseApi::Handle(const ApiRequest& request,
   }
 }
 
-ApiResult<ApiResponse> LeaseApi::Dispatch(const Call& call,
+ApiResult<http::Reply> LeaseApi::Dispatch(const Call& call,
                                           std::size_t steps_back) {
   const std::string& verb = call.route.verb;
   if (verb.empty()) return Describe(call.request.method, call.route.path);
@@ -116,7 +113,7 @@ ApiResult<ApiResponse> LeaseApi::Dispatch(const Call& call,
                           : Update(call, *std::move(lease));
 }
 
-ApiResult<ApiResponse> LeaseApi::Get(const Call& call,
+ApiResult<http::Reply> LeaseApi::Get(const Call& call,
                                      std::size_t steps_back) const {
   LeaseVersion lease = table_.Find(call.key());
   if (steps_back > 0) {
@@ -128,7 +125,7 @@ ApiResult<ApiResponse> LeaseApi::Get(const Call& call,
   return call.Answer(200, lease->object);
 }
 
-ApiResult<ApiResponse> LeaseApi::List(const Call& call,
+ApiResult<http::Reply> LeaseApi::List(const Call& call,
                                       std::size_t steps_back) const {
   const ApiResult<Selector> selector = ReadSelector(call.route);
   if (!selector) return std::unexpected(selector.error());
@@ -143,13 +140,11 @@ ApiResult<ApiResponse> LeaseApi::List(const Call& call,
       matching.push_back(lease);
     }
   }
-  ApiResponse response;
-  response.body =
-      RenderList(matching, version, call.view, call.context.now) + "\n";
-  return response;
+  return JsonReply(200,
+                   RenderList(matching, version, call.view, call.context.now));
 }
 
-ApiResult<ApiResponse> LeaseApi::Create(const Call& call, json lease) {
+ApiResult<http::Reply> LeaseApi::Create(const Call& call, json lease) {
   if (ApiResult<void> ok = CheckLease(&lease); !ok) {
     return std::unexpected(ok.error());
   }
@@ -181,7 +176,7 @@ ApiResult<ApiResponse> LeaseApi::Create(const Call& call, json lease) {
 }
 
 // S4 rests on this order: the uid, then the version.
-ApiResult<ApiResponse> LeaseApi::Update(const Call& call, json lease) {
+ApiResult<http::Reply> LeaseApi::Update(const Call& call, json lease) {
   const std::string& name = call.route.name;
   const json::json_pointer name_field("/metadata/name");
   const json::json_pointer space_field("/metadata/namespace");
@@ -230,7 +225,7 @@ ApiResult<ApiResponse> LeaseApi::Update(const Call& call, json lease) {
 
 // A strategic merge, which kubectl apply sends, is a merge for a Lease: only
 // owners and finalizers would differ.
-ApiResult<ApiResponse> LeaseApi::Patch(const Call& call) {
+ApiResult<http::Reply> LeaseApi::Patch(const Call& call) {
   const std::string& type = call.request.content_type;
   if (!type.contains("merge-patch+json")) {
     return Refuse(415, "UnsupportedMediaType",
@@ -245,7 +240,7 @@ ApiResult<ApiResponse> LeaseApi::Patch(const Call& call) {
   return Update(call, std::move(lease));
 }
 
-ApiResult<ApiResponse> LeaseApi::Delete(const Call& call) {
+ApiResult<http::Reply> LeaseApi::Delete(const Call& call) {
   const ApiResult<Preconditions> wanted =
       ReadPreconditions(call.request, call.route);
   if (!wanted) return std::unexpected(wanted.error());
@@ -259,24 +254,21 @@ ApiResult<ApiResponse> LeaseApi::Delete(const Call& call) {
                     "the precondition does not match the record");
   }
   if (!wanted->dry_run) table_.Remove(call.key());
-  ApiResponse response;
-  response.body = Dump({{"kind", "Status"},
-                        {"apiVersion", "v1"},
-                        {"metadata", json::object()},
-                        {"status", "Success"},
-                        {"details",
-                         {{"name", call.route.name},
-                          {"group", "coordination.k8s.io"},
-                          {"kind", "leases"},
-                          {"uid", uid}}}}) +
-                  "\n";
-  return response;
+  return JsonReply(200, Dump({{"kind", "Status"},
+                              {"apiVersion", "v1"},
+                              {"metadata", json::object()},
+                              {"status", "Success"},
+                              {"details",
+                               {{"name", call.route.name},
+                                {"group", "coordination.k8s.io"},
+                                {"kind", "leases"},
+                                {"uid", uid}}}}));
 }
 
-ApiResult<ApiResponse> LeaseApi::DeleteMany(const Call& call) {
+ApiResult<http::Reply> LeaseApi::DeleteMany(const Call& call) {
   const ApiResult<Selector> selector = ReadSelector(call.route);
   if (!selector) return std::unexpected(selector.error());
-  ApiResult<ApiResponse> answer = List(call, 0);
+  ApiResult<http::Reply> answer = List(call, 0);
   for (const LeaseVersion& lease : table_.List(call.route.name_space)) {
     if (!call.dry_run() && selector->Matches(lease->object)) {
       table_.Remove(KeyOf(lease->object));

@@ -26,26 +26,26 @@ struct RequestContext {
 
 class LeaseApi {
  public:
-  using Answer = std::variant<ApiResponse, WatchFeed>;
+  using Answer = std::variant<http::Reply, WatchFeed>;
 
   LeaseTable& table() { return table_; }
 
   // Never throws. `steps_back`: answer a read as of so many changes ago, as a
   // replica does that lags behind; only faults ask for it.
-  Answer Handle(const ApiRequest& request, const ApiRoute& route,
+  Answer Handle(const http::Request& request, const ApiRoute& route,
                 const RequestContext& context, std::size_t steps_back = 0);
 
  private:
   struct Call;
 
-  ApiResult<ApiResponse> Dispatch(const Call& call, std::size_t steps_back);
-  ApiResult<ApiResponse> Get(const Call& call, std::size_t steps_back) const;
-  ApiResult<ApiResponse> List(const Call& call, std::size_t steps_back) const;
-  ApiResult<ApiResponse> Create(const Call& call, nlohmann::json lease);
-  ApiResult<ApiResponse> Update(const Call& call, nlohmann::json lease);
-  ApiResult<ApiResponse> Patch(const Call& call);
-  ApiResult<ApiResponse> Delete(const Call& call);
-  ApiResult<ApiResponse> DeleteMany(const Call& call);
+  ApiResult<http::Reply> Dispatch(const Call& call, std::size_t steps_back);
+  ApiResult<http::Reply> Get(const Call& call, std::size_t steps_back) const;
+  ApiResult<http::Reply> List(const Call& call, std::size_t steps_back) const;
+  ApiResult<http::Reply> Create(const Call& call, nlohmann::json lease);
+  ApiResult<http::Reply> Update(const Call& call, nlohmann::json lease);
+  ApiResult<http::Reply> Patch(const Call& call);
+  ApiResult<http::Reply> Delete(const Call& call);
+  ApiResult<http::Reply> DeleteMany(const Call& call);
 
   LeaseTable table_;
 };

@@ -19,14 +19,14 @@ using nlohmann::json;
 constexpr std::size_t kMostAnnotationBytes = std::size_t{256} * 1024;
 constexpr char kMicroTime[] = "2026-11-29T20:48:00.123456Z";
 
-std::unexpected<ApiResponse> WrongType(const std::string& field,
+std::unexpected<http::Reply> WrongType(const std::string& field,
                                        const char* wanted) {
   return Refuse(400, "BadRequest",
                 "Lease in version \"v1\" cannot be handled as a Lease: " +
                     field + ": expected " + wanted);
 }
 
-std::unexpected<ApiResponse> WrongValue(const std::string& field,
+std::unexpected<http::Reply> WrongValue(const std::string& field,
                                         const std::string& why) {
   return Refuse(422, "Invalid",
                 "Lease.coordination.k8s.io is invalid: " + field + ": " + why);
@@ -234,7 +234,7 @@ ApiResult<Selector> ReadSelector(const ApiRoute& route) {
   return selector;
 }
 
-View ChooseView(const ApiRequest& request, const ApiRoute& route) {
+View ChooseView(const http::Request& request, const ApiRoute& route) {
   // The first form that is asked for and known; kubectl names Table first.
   return {request.accept.contains("as=Table"),
           route.Get("includeObject") == "Object"};

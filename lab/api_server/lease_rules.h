@@ -40,7 +40,7 @@ struct View {
   bool table = false;
   bool whole_rows = false;  // ?includeObject=Object
 };
-View ChooseView(const ApiRequest& request, const ApiRoute& route);
+View ChooseView(const http::Request& request, const ApiRoute& route);
 std::string Render(const nlohmann::json& lease, const View& view, WallTime now,
                    bool with_columns = true);
 std::string RenderList(const std::vector<LeaseVersion>& leases,

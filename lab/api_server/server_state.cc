@@ -10,7 +10,7 @@ namespace tenure::api_server {
 namespace {
 
 // The one Lease that a request is about, also where its path does not say.
-std::string NameOf(const ApiRequest& request, const ApiRoute& route) {
+std::string NameOf(const http::Request& request, const ApiRoute& route) {
   if (route.verb == "create") {
     const ApiResult<nlohmann::json> lease = ReadObject(request.body);
     const nlohmann::json::json_pointer name("/metadata/name");
@@ -36,13 +36,13 @@ ServerState::ServerState(bool faults) : with_faults_(faults) {
   });
 }
 
-std::optional<Fault> ServerState::TakeFault(const ApiRequest& request,
+std::optional<Fault> ServerState::TakeFault(const http::Request& request,
                                             const ApiRoute& route) {
   if (!with_faults_ || route.verb.empty()) return std::nullopt;
   return faults_.Take({route.verb, route.name_space, NameOf(request, route)});
 }
 
-LeaseApi::Answer ServerState::Handle(const ApiRequest& request,
+LeaseApi::Answer ServerState::Handle(const http::Request& request,
                                      const ApiRoute& route,
                                      const std::optional<Fault>& fault) {
   const bool storage = route.path == "/storage";
@@ -53,13 +53,13 @@ LeaseApi::Answer ServerState::Handle(const ApiRequest& request,
                        "`tenure dev --faults` alone\n");
     }
     if (storage) {
-      ApiResponse response = HandleStorage(request, &table());
-      if (request.method == "POST" && response.code == 200) {
+      http::Reply response = HandleStorage(request, &table());
+      if (request.method == "POST" && response.status == 200) {
         TellAll([](OpenWatch* watch) { watch->OnRestart(); });
       }
       return response;
     }
-    ApiResponse response = faults_.Handle(request);
+    http::Reply response = faults_.Handle(request);
     while (const auto match = faults_.TakeMute()) {
       TellAll([&](OpenWatch* watch) {
         if (match->Covers(watch->target())) watch->OnMute();
@@ -71,6 +71,16 @@ LeaseApi::Answer ServerState::Handle(const ApiRequest& request,
   const bool stale = fault && fault->action == FaultAction::kStale;
   return api_.Handle(request, route, {os::ReadClocks().wall, os::ReadEntropy()},
                      stale ? fault->steps : 0);
+}
+
+void ServerState::HandleLater(http::Server* server, Duration delay,
+                              const http::Request& request,
+                              const ApiRoute& route) {
+  const auto timer = late_requests_.emplace(late_requests_.end(), server);
+  timer->Start(delay, [this, timer, request, route] {
+    Handle(request, route, std::nullopt);
+    late_requests_.erase(timer);
+  });
 }
 
 }  // namespace tenure::api_server

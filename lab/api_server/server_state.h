@@ -12,19 +12,9 @@
 #include "lab/api_server/api_message.h"
 #include "lab/api_server/faults.h"
 #include "lab/api_server/lease_api.h"
+#include "lab/api_server/open_watch.h"
 
 namespace tenure::api_server {
-
-// An open watch.
-class OpenWatch {
- public:
-  virtual ~OpenWatch() = default;
-  virtual FaultTarget target() const = 0;
-  virtual void OnChange(const LeaseChange& change) = 0;
-  virtual void OnThaw() = 0;
-  virtual void OnMute() = 0;     // tell nothing from now on, and stay open
-  virtual void OnRestart() = 0;  // end, as everything that is connected
-};
 
 class ServerState {
  public:
@@ -35,13 +25,17 @@ class ServerState {
   LeaseTable& table() { return api_.table(); }
 
   // The fault that strikes this request, if any.
-  std::optional<Fault> TakeFault(const ApiRequest& request,
+  std::optional<Fault> TakeFault(const http::Request& request,
                                  const ApiRoute& route);
   bool Frozen(const FaultTarget& watch) const { return faults_.Frozen(watch); }
 
   // `fault` matters here only if it makes a read stale.
-  LeaseApi::Answer Handle(const ApiRequest& request, const ApiRoute& route,
+  LeaseApi::Answer Handle(const http::Request& request, const ApiRoute& route,
                           const std::optional<Fault>& fault);
+
+  // Handles the request after `delay`, whatever becomes of its connection.
+  void HandleLater(http::Server* server, Duration delay,
+                   const http::Request& request, const ApiRoute& route);
 
   // To be removed before it dies.
   void Add(OpenWatch* watch) { watches_.push_back(watch); }
@@ -55,6 +49,7 @@ class ServerState {
   LeaseApi api_;
   Faults faults_;
   std::list<OpenWatch*> watches_;
+  std::list<http::Timer> late_requests_;
 };
 
 }  // namespace tenure::api_server

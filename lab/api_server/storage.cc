@@ -29,7 +29,7 @@ std::uint64_t NextByClock(std::uint64_t last) {
 
 std::uint64_t NextByOne(std::uint64_t last) { return last + 1; }
 
-ApiResponse WrongStorage(const std::string& why) {
+http::Reply WrongStorage(const std::string& why) {
   return Refusal(400, "BadRequest", "storage: " + why);
 }
 
@@ -51,7 +51,7 @@ Result<void> MoveStorage(const std::string& text, LeaseTable* table) {
   return {};
 }
 
-ApiResponse HandleStorage(const ApiRequest& request, LeaseTable* table) {
+http::Reply HandleStorage(const http::Request& request, LeaseTable* table) {
   if (request.method == "POST") {
     const ApiResult<nlohmann::json> body = ReadObject(request.body);
     if (!body) return body.error();
@@ -78,10 +78,8 @@ ApiResponse HandleStorage(const ApiRequest& request, LeaseTable* table) {
   } else if (request.method != "GET") {
     return Refusal(405, "MethodNotAllowed", "expected GET or POST");
   }
-  ApiResponse response;
-  response.body =
-      Dump({{"resourceVersion", std::to_string(table->version())}}) + "\n";
-  return response;
+  return JsonReply(
+      200, Dump({{"resourceVersion", std::to_string(table->version())}}));
 }
 
 }  // namespace tenure::api_server

@@ -22,7 +22,7 @@ Result<void> MoveStorage(const std::string& text, LeaseTable* table);
 // /storage: GET tells the present version. POST {"versions": "clock"} moves, as
 // above; POST {"restore": "41"} brings back all as it was at version 41. After
 // a POST the watches must be ended, as by the restart that both take.
-ApiResponse HandleStorage(const ApiRequest& request, LeaseTable* table);
+http::Reply HandleStorage(const http::Request& request, LeaseTable* table);
 
 }  // namespace tenure::api_server
 

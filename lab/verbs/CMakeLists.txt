@@ -2,7 +2,6 @@ tenure_library(verbs
   SOURCES dev_file.cc dev_verb.cc drill_parts.cc drill_verb.cc
           plan_verb.cc
   DEPS tenure::api_server tenure::config tenure::drill tenure::planning
-       tenure::server
   PRIVATE_DEPS nlohmann_json::nlohmann_json)
 
 add_executable(tenure-lab main.cc)

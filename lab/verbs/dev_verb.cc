@@ -17,7 +17,6 @@
 #include "sidecar/config/standard_output.h"
 #include "sidecar/config/verb_flags.h"
 #include "sidecar/os/signals.h"
-#include "sidecar/server/port_owner.h"
 
 namespace tenure::verbs {
 namespace {
@@ -92,7 +91,6 @@ int RunDev(const config::VerbCall& call) {
   options.port_flag = "--" + port_flag;
   options.versions = config::FlagValue(*flags, "versions", options.versions);
   options.faults = config::FlagIsOn(*flags, "faults");
-  options.port_owner = &server::PortOwner;
   auto server = api_server::ApiServer::Open(options);
   if (!server) {
     return config::Refuse(server.error().message, kExitConfiguration);

@@ -6,7 +6,6 @@
 #include <utility>
 
 #include "sidecar/server/documents.h"
-#include "sidecar/server/limits.h"
 #include "sidecar/status/holder_text.h"
 #include "sidecar/status/lease_status.h"
 
@@ -53,14 +52,14 @@ std::string NotHeld(const BoardView& view, const LeaseView& lease,
   return text;
 }
 
-void SetJson(std::string document, HttpReply* reply) {
-  reply->type = ContentType::kJson;
+void SetJson(std::string document, http::Reply* reply) {
+  reply->type = http::ContentType::kJson;
   reply->body = std::move(document);
   reply->body += '\n';
 }
 
 // The positive answer to a probe: one word.
-void SetYes(const Call& call, const std::string& word, HttpReply* reply) {
+void SetYes(const Call& call, const std::string& word, http::Reply* reply) {
   if (call.json) {
     SetJson("{\"" + word + "\":true}", reply);
   } else {
@@ -68,7 +67,7 @@ void SetYes(const Call& call, const std::string& word, HttpReply* reply) {
   }
 }
 
-void SetDecimal(std::int64_t generation, HttpReply* reply) {
+void SetDecimal(std::int64_t generation, http::Reply* reply) {
   std::array<char, 24> digits{};
   const auto end =
       std::to_chars(digits.data(), digits.data() + digits.size(), generation);
@@ -77,7 +76,7 @@ void SetDecimal(std::int64_t generation, HttpReply* reply) {
 }
 
 void AnswerGeneration(const Call& call, const BoardView& view,
-                      HttpReply* reply) {
+                      http::Reply* reply) {
   const LeaseView& lease = view.leases.front();
   const CertaintyAnswer answer = CertaintyAt(*lease.snapshot, view.now);
   const int status = StatusOf(answer.certainty);
@@ -91,7 +90,7 @@ void AnswerGeneration(const Call& call, const BoardView& view,
   }
 }
 
-void AnswerCheck(const Call& call, const BoardView& view, HttpReply* reply) {
+void AnswerCheck(const Call& call, const BoardView& view, http::Reply* reply) {
   const LeaseView& lease = view.leases.front();
   const CertaintyAnswer answer = CertaintyAt(*lease.snapshot, view.now);
   if (answer.certainty == Certainty::kHeld &&
@@ -114,7 +113,7 @@ void AnswerCheck(const Call& call, const BoardView& view, HttpReply* reply) {
   }
 }
 
-void AnswerLive(const Call& call, const BoardView& view, HttpReply* reply) {
+void AnswerLive(const Call& call, const BoardView& view, http::Reply* reply) {
   // The loop beats by itself, so liveness does not depend on the API server.
   const Duration age = LongestElapsed(view.last_beat, view.now.instant);
   if (age < kLivenessLimit) {
@@ -128,7 +127,8 @@ void AnswerLive(const Call& call, const BoardView& view, HttpReply* reply) {
            reply);
 }
 
-void AnswerStartup(const Call& call, const BoardView& view, HttpReply* reply) {
+void AnswerStartup(const Call& call, const BoardView& view,
+                   http::Reply* reply) {
   for (const LeaseView& lease : view.leases) {
     if (lease.snapshot->settled) continue;
     SetError(503, call.json,
@@ -161,7 +161,7 @@ std::string NotReady(const BoardView& view, const LeaseView& lease) {
          (snapshot.refusal.empty() ? "" : ": " + snapshot.refusal);
 }
 
-void AnswerReady(const Call& call, const BoardView& view, HttpReply* reply) {
+void AnswerReady(const Call& call, const BoardView& view, http::Reply* reply) {
   // A pod holds at most one of several slots, so one is enough.
   const bool any_is_enough = view.readiness == ReadinessPolicy::kHolder &&
                              view.lease_set == LeaseSetPolicy::kAny;
@@ -194,7 +194,7 @@ int StatusOf(ErrorCode code) {
 
 }  // namespace
 
-void Answer(const Call& call, const BoardView& view, HttpReply* reply) {
+void Answer(const Call& call, const BoardView& view, http::Reply* reply) {
   switch (call.route) {
     case Route::kStatus:
       SetJson(call.lease.has_value() ? StatusJson(view, view.leases.front())
@@ -206,7 +206,8 @@ void Answer(const Call& call, const BoardView& view, HttpReply* reply) {
     case Route::kCheck:
       return AnswerCheck(call, view, reply);
     case Route::kWatch:
-      reply->type = ContentType::kEventStream;
+      reply->type = http::ContentType::kEventStream;
+      reply->framing = http::Framing::kUntilClosed;
       return;
     case Route::kStartup:
       return AnswerStartup(call, view, reply);
@@ -226,7 +227,7 @@ void Answer(const Call& call, const BoardView& view, HttpReply* reply) {
 }
 
 void AnswerFromLoop(const Call& call, const BoardView& view,
-                    const ControlReply& said, HttpReply* reply) {
+                    const ControlReply& said, http::Reply* reply) {
   if (said.error.has_value()) {
     SetError(StatusOf(said.error->code), call.json, said.error->message, reply);
     return;

@@ -10,8 +10,8 @@
 #include <tuple>
 
 #include "sidecar/authority/output.h"
+#include "sidecar/http/message.h"
 #include "sidecar/server/board_view.h"
-#include "sidecar/server/http_message.h"
 #include "sidecar/server/routes.h"
 
 namespace tenure::server {
@@ -19,12 +19,12 @@ namespace tenure::server {
 // Fills `reply`, which is clear. With call.lease set, `view.leases` holds that
 // lease alone, else all of them. Not for kMetrics (its text is telemetry's)
 // nor for the control routes.
-void Answer(const Call& call, const BoardView& view, HttpReply* reply);
+void Answer(const Call& call, const BoardView& view, http::Reply* reply);
 
 // As Answer, for what the loop was asked first. A work that was registered but
 // is no longer covered at this moment is refused: it must not begin.
 void AnswerFromLoop(const Call& call, const BoardView& view,
-                    const ControlReply& said, HttpReply* reply);
+                    const ControlReply& said, http::Reply* reply);
 
 // The parts of the status document whose change is an event.
 inline auto NewsOf(const AuthoritySnapshot& snapshot, const Moment& now) {

@@ -2,24 +2,16 @@
 
 #include <algorithm>
 #include <atomic>
-#include <boost/asio/io_context.hpp>
-#include <boost/asio/post.hpp>
-#include <boost/asio/steady_timer.hpp>
-#include <exception>
+#include <list>
 #include <optional>
-#include <system_error>
-#include <thread>
 #include <utility>
 #include <vector>
 
-#include "sidecar/base/check.h"
-#include "sidecar/os/signals.h"
-#include "sidecar/server/event_stream.h"
-#include "sidecar/server/listener.h"
-#include "sidecar/server/listening_socket.h"
+#include "sidecar/http/listening_socket.h"
+#include "sidecar/server/api_exchange.h"
 #include "sidecar/server/loop_calls.h"
-#include "sidecar/server/posted_tasks.h"
 #include "sidecar/server/reply_composer.h"
+#include "sidecar/server/watchers.h"
 
 namespace tenure::server {
 namespace {
@@ -32,42 +24,31 @@ constexpr int kPairAttempts = 16;
 
 struct Bound {
   Surface surface = Surface::kStatusUnix;
-  ListeningSocket socket;
+  http::ListeningSocket socket;
 };
 
-// Tells the server's thread which leases were published. At most one message
-// for each lease waits, however busy the server is.
-class Publications {
- public:
-  Publications(std::size_t leases, std::shared_ptr<PostedTasks> posted_tasks)
-      : pending_(leases), posted_tasks_(std::move(posted_tasks)) {}
-
-  void SetWanted(bool wanted) { wanted_ = wanted; }
-
-  // Any thread.
-  void OnPublish(std::size_t lease,
-                 const std::shared_ptr<EventStreams>& streams) {
-    if (!wanted_ || pending_[lease].exchange(true)) return;
-    posted_tasks_->Post([this, lease, weak = std::weak_ptr(streams)] {
-      pending_[lease] = false;
-      if (const auto alive = weak.lock()) alive->OnPublish(lease);
-    });
+std::string SurfaceName(Surface surface) {
+  switch (surface) {
+    case Surface::kStatusUnix:
+      return "the status socket";
+    case Surface::kStatusTcp:
+      return "the status port";
+    case Surface::kControl:
+      return "the control socket";
+    case Surface::kProbe:
+      return "the probe port";
   }
+  return "";
+}
 
- private:
-  std::atomic<bool> wanted_ = false;
-  std::vector<std::atomic<bool>> pending_;
-  const std::shared_ptr<PostedTasks> posted_tasks_;
-};
-
-// Both loopback addresses on one port. `flag`: as for ListenOnTcp.
+// Both loopback addresses on one port. `flag`: as for http::ListenOnTcp.
 Result<void> BindLoopback(std::uint16_t wanted, const char* flag,
                           std::vector<Bound>* bound) {
   Error error;
   for (int attempt = 0; attempt < kPairAttempts; ++attempt) {
-    auto v4 = ListenOnTcp("127.0.0.1", wanted, flag);
+    auto v4 = http::ListenOnTcp("127.0.0.1", wanted, flag);
     if (!v4) return std::unexpected(v4.error());
-    auto v6 = ListenOnTcp("::1", (*v4)->port(), flag);
+    auto v6 = http::ListenOnTcp("::1", (*v4)->port(), flag);
     if (v6) {
       bound->push_back({Surface::kStatusTcp, *std::move(*v4)});
       if (v6->has_value()) {
@@ -82,9 +63,9 @@ Result<void> BindLoopback(std::uint16_t wanted, const char* flag,
 }
 
 Result<void> BindProbe(std::uint16_t port, std::vector<Bound>* bound) {
-  auto socket = ListenOnTcp("::", port, kProbePortFlag);
+  auto socket = http::ListenOnTcp("::", port, kProbePortFlag);
   if (socket && !socket->has_value()) {
-    socket = ListenOnTcp("0.0.0.0", port, kProbePortFlag);
+    socket = http::ListenOnTcp("0.0.0.0", port, kProbePortFlag);
   }
   if (!socket) return std::unexpected(socket.error());
   bound->push_back({Surface::kProbe, *std::move(*socket)});
@@ -94,7 +75,7 @@ Result<void> BindProbe(std::uint16_t port, std::vector<Bound>* bound) {
 Result<void> BindUnix(Surface surface, const std::string& path, unsigned mode,
                       const std::string& group, const char* flag,
                       std::vector<Bound>* bound) {
-  auto socket = ListenOnUnix(path, mode, group, flag);
+  auto socket = http::ListenOnUnix(path, mode, group, flag);
   if (!socket) return std::unexpected(socket.error());
   bound->push_back({surface, *std::move(socket)});
   return {};
@@ -189,81 +170,64 @@ Result<Opened> BindAll(const LocalServerOptions& options) {
 
 class Server : public LocalServer {
  public:
-  Server(const LocalServerOptions& options, SnapshotBoard* board,
-         ControlPort* control, ReplyComposer::Now now,
+  Server(std::unique_ptr<http::Server> http, const LocalServerOptions& options,
+         SnapshotBoard* board, ControlPort* control, ReplyComposer::Now now,
          ReplyComposer::Metrics metrics, Opened opened)
-      : composer_(options, board, std::move(now), std::move(metrics)),
-        posted_tasks_(std::make_shared<PostedTasks>(&context_)),
-        calls_(std::make_shared<LoopCalls>(&context_, posted_tasks_, control,
-                                           options.waits.control)),
-        publications_(std::make_shared<Publications>(board->leases().size(),
-                                                     posted_tasks_)),
-        streams_(std::make_shared<EventStreams>(
-            [wanted = publications_](bool any) { wanted->SetWanted(any); })),
+      : http_(std::move(http)),
+        composer_(options, board, std::move(now), std::move(metrics)),
+        calls_(http_.get(), control, options.waits.control),
+        watchers_(std::make_shared<Watchers>(board->leases().size(),
+                                             http_->poster())),
         opened_(std::move(opened)),
         status_port_taken_(opened_.status_port_taken),
-        port_retry_(context_) {
-    for (Bound& one : opened_.bound) AddListener(std::move(one));
-    opened_.bound.clear();
-    composer_.SetDisplaced([this] {
-      std::string all;
-      for (const auto& listener : listeners_) {
-        const std::string one = listener->Displaced();
-        if (!one.empty()) all += (all.empty() ? "" : "; ") + one;
-      }
-      return all;
-    });
-    // The board outlives the server and keeps this function. It captures shared
-    // pointers, so calling it later does nothing.
-    board->SetListener([publications = publications_,
-                        streams = std::weak_ptr(streams_)](std::size_t lease) {
-      if (const auto alive = streams.lock()) {
-        publications->OnPublish(lease, alive);
-      }
+        port_retry_(http_.get()) {
+    composer_.SetDisplaced([this] { return Displaced(); });
+    // The board outlives the server and keeps this function. Calling it then
+    // does nothing.
+    board->SetListener([watchers = watchers_](std::size_t lease) {
+      watchers->OnPublish(lease);
     });
   }
 
   ~Server() override { Stop(); }
 
-  Result<void> Start() override {
-    CHECK(!thread_.joinable());
-    composer_.NoteStart();
-    boost::asio::post(context_, [this] {
-      for (const auto& listener : listeners_) listener->Start();
-      if (status_port_taken_) RetryPort();
-    });
-    const os::SignalsBlocked blocked;
-    try {
-      thread_ = std::thread([this] { context_.run(); });
-    } catch (const std::system_error& failure) {
-      return Fail(ErrorCode::kUnavailable,
-                  std::string("expected to start a thread for the local "
-                              "server, found: ") +
-                      failure.what() + "; raise the pids limit");
+  Result<void> Listen(std::vector<Bound> all) {
+    for (Bound& bound : all) {
+      const std::uint16_t port = bound.socket.port();
+      if (bound.surface == Surface::kStatusTcp) status_port_ = port;
+      if (bound.surface == Surface::kProbe) probe_port_ = port;
+      listeners_.push_back(
+          {std::move(bound.socket),
+           {bound.surface, http_.get(), &composer_, &calls_, watchers_.get()}});
+      Listener& listener = listeners_.back();
+      http::ListenerOptions options;
+      options.name = SurfaceName(bound.surface);
+      options.max_connections = composer_.options().max_connections;
+      options.waits = composer_.options().waits.http;
+      options.on_refusal = composer_.options().on_refusal;
+      options.new_exchange = std::bind_front(NewApiExchange, &listener.context);
+      Result<void> listens =
+          http_->Listen(&listener.socket, std::move(options));
+      if (!listens) {
+        listeners_.pop_back();
+        return listens;
+      }
     }
     return {};
   }
 
+  Result<void> Start() override {
+    composer_.NoteStart();
+    if (status_port_taken_) RetryPort();
+    return http_->Start();
+  }
+
   void Stop() override {
-    if (thread_.joinable()) {
-      posted_tasks_->Close();
-      boost::asio::post(context_, [this] {
-        for (const auto& listener : listeners_) listener->Stop();
-        stopped_ = true;
-        port_retry_.cancel();
-        calls_->Clear();
-      });
-      // Every socket and timer is closed, so the context runs out of work.
-      thread_.join();
-    }
+    http_->Stop();
     listeners_.clear();  // removes the paths of the Unix sockets
   }
 
-  std::size_t connections() const override {
-    std::size_t count = 0;
-    for (const auto& listener : listeners_) count += listener->connections();
-    return count;
-  }
+  std::size_t connections() const override { return http_->connections(); }
 
   std::uint16_t status_port() const override { return status_port_; }
   std::uint16_t probe_port() const override { return probe_port_; }
@@ -279,28 +243,39 @@ class Server : public LocalServer {
   bool status_port_taken() const override { return status_port_taken_; }
 
  private:
-  void AddListener(Bound bound) {
-    const std::uint16_t port = bound.socket.port();
-    if (bound.surface == Surface::kStatusTcp) status_port_ = port;
-    if (bound.surface == Surface::kProbe) probe_port_ = port;
-    listeners_.push_back(std::make_unique<Listener>(
-        &context_, &composer_, calls_.get(), streams_.get(), bound.surface,
-        std::move(bound.socket)));
+  struct Listener {
+    http::ListeningSocket socket;  // its descriptor is http_'s
+    ApiContext context;
+    bool told_displaced = false;
+  };
+
+  // Says which sockets were removed or replaced, and logs each once; "" if all
+  // are in their place.
+  std::string Displaced() {
+    std::string all;
+    for (Listener& listener : listeners_) {
+      const bool displaced = !listener.socket.InPlace();
+      const bool told = std::exchange(listener.told_displaced, displaced);
+      if (!displaced) continue;
+      const std::string why =
+          SurfaceName(listener.context.surface) + " " + listener.socket.path() +
+          " was removed or replaced, and nobody new reaches this "
+          "sidecar by it; restart its container";
+      const auto& tell = composer_.options().on_refusal;
+      if (tell && !told) tell(why);
+      all += (all.empty() ? "" : "; ") + why;
+    }
+    return all;
   }
 
-  // On the server's thread, as long as somebody else has the status port.
+  // As long as somebody else has the status port.
   void RetryPort() {
-    port_retry_.expires_after(composer_.options().waits.port_retry);
-    port_retry_.async_wait([this](const boost::system::error_code& error) {
-      if (error || stopped_) return;
+    port_retry_.Start(composer_.options().waits.port_retry, [this] {
       std::vector<Bound> bound;
-      if (!BindLoopback(composer_.options().status_port, nullptr, &bound)) {
+      if (!BindLoopback(composer_.options().status_port, nullptr, &bound) ||
+          !Listen(std::move(bound))) {
         RetryPort();
         return;
-      }
-      for (Bound& one : bound) {
-        AddListener(std::move(one));
-        listeners_.back()->Start();
       }
       status_port_taken_ = false;
       const auto& tell = composer_.options().on_status_port;
@@ -308,20 +283,16 @@ class Server : public LocalServer {
     });
   }
 
-  boost::asio::io_context context_{1};
+  const std::unique_ptr<http::Server> http_;  // outlives the timers below
   ReplyComposer composer_;
-  const std::shared_ptr<PostedTasks> posted_tasks_;
-  const std::shared_ptr<LoopCalls> calls_;
-  const std::shared_ptr<Publications> publications_;
-  const std::shared_ptr<EventStreams> streams_;
-  std::vector<std::unique_ptr<Listener>> listeners_;
+  LoopCalls calls_;
+  const std::shared_ptr<Watchers> watchers_;
+  std::list<Listener> listeners_;
   Opened opened_;  // but for what the listeners have
   std::atomic<std::uint16_t> status_port_ = 0;
   std::uint16_t probe_port_ = 0;
   std::atomic<bool> status_port_taken_;
-  boost::asio::steady_timer port_retry_;
-  bool stopped_ = false;  // on the server's thread
-  std::thread thread_;
+  http::Timer port_retry_;
 };
 
 }  // namespace
@@ -338,14 +309,15 @@ Result<std::unique_ptr<LocalServer>> LocalServer::Open(
       std::max(static_cast<int>(opened->bound.size() + later), 1);
   shared.max_connections = std::clamp(options.max_all_connections / listeners,
                                       1, std::max(options.max_connections, 1));
-  try {
-    return std::make_unique<Server>(shared, board, control, std::move(now),
-                                    std::move(metrics), *std::move(opened));
-  } catch (const std::exception& failure) {
-    return Fail(
-        ErrorCode::kUnavailable,
-        std::string("cannot start the local server: ") + failure.what());
-  }
+  Result<std::unique_ptr<http::Server>> http = http::Server::Open();
+  if (!http) return std::unexpected(http.error());
+  std::vector<Bound> bound = std::exchange(opened->bound, {});
+  auto server = std::make_unique<Server>(
+      *std::move(http), shared, board, control, std::move(now),
+      std::move(metrics), *std::move(opened));
+  const Result<void> listens = server->Listen(std::move(bound));
+  if (!listens) return std::unexpected(listens.error());
+  return server;
 }
 
 }  // namespace tenure::server

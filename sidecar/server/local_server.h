@@ -18,9 +18,25 @@
 #include "sidecar/base/instant.h"
 #include "sidecar/coordinator/control_port.h"
 #include "sidecar/coordinator/snapshot_board.h"
-#include "sidecar/server/limits.h"
+#include "sidecar/http/server.h"
 
 namespace tenure::server {
+
+// Limits for each listener, so that readers of one cannot block the others. At
+// most a quarter of its connections. The loop takes as many fresh checks as
+// four listeners may have.
+inline constexpr int kMaxEventStreams = 32;
+inline constexpr int kMaxFreshChecks = 64;
+// Probes: the loop beats at least every 4 s (S12).
+inline constexpr Duration kLivenessLimit = std::chrono::seconds(10);
+
+// Only tests change them.
+struct ServerWaits {
+  http::Waits http;
+  Duration control = std::chrono::seconds(5);      // for the loop to answer
+  Duration comment = std::chrono::seconds(15);     // silence on an event stream
+  Duration port_retry = std::chrono::seconds(10);  // somebody has our port
+};
 
 enum class ReadinessPolicy { kCertain, kConnected, kHolder };
 

@@ -4,32 +4,21 @@
 
 namespace tenure::server {
 
-LoopCalls::LoopCalls(boost::asio::io_context* context,
-                     std::shared_ptr<PostedTasks> posted_tasks,
-                     ControlPort* control, Duration limit)
-    : context_(context),
-      posted_tasks_(std::move(posted_tasks)),
-      control_(control),
-      limit_(limit) {}
+LoopCalls::LoopCalls(http::Server* server, ControlPort* control, Duration limit)
+    : server_(server), control_(control), limit_(limit) {}
 
 void LoopCalls::Start(const ControlRequest& request, Done done) {
   const std::uint64_t id = ++last_id_;
-  auto waiting = std::make_unique<Waiting>(context_, std::move(done));
-  waiting->timer.expires_after(limit_);
-  waiting->timer.async_wait([calls = weak_from_this(), id, kind = request.kind](
-                                const boost::system::error_code& error) {
-    const auto self = calls.lock();
-    if (self != nullptr && !error) self->OnSilence(id, kind);
+  Waiting& waiting =
+      waiting_.try_emplace(id, server_, std::move(done)).first->second;
+  waiting.timer.Start(limit_,
+                      [this, id, kind = request.kind] { OnSilence(id, kind); });
+  control_->Submit(request, [this, post = server_->poster(), id,
+                             request](ControlReply reply) {
+    post([this, id, request, reply = std::move(reply)] {
+      OnReply(id, request, reply);
+    });
   });
-  waiting_.emplace(id, std::move(waiting));
-  control_->Submit(
-      request, [calls = weak_from_this(), posted_tasks = posted_tasks_, id,
-                request](ControlReply reply) {
-        posted_tasks->Post([calls, id, request, reply = std::move(reply)] {
-          const auto self = calls.lock();
-          if (self != nullptr) self->OnReply(id, request, reply);
-        });
-      });
 }
 
 void LoopCalls::Tell(const ControlRequest& request) {
@@ -42,8 +31,6 @@ void LoopCalls::GiveBack(const ControlRequest& request) {
   Tell(done);
 }
 
-void LoopCalls::Clear() { waiting_.clear(); }
-
 void LoopCalls::OnReply(std::uint64_t id, const ControlRequest& request,
                         const ControlReply& reply) {
   const auto found = waiting_.find(id);
@@ -54,7 +41,7 @@ void LoopCalls::OnReply(std::uint64_t id, const ControlRequest& request,
     }
     return;
   }
-  const Done done = std::move(found->second->done);
+  const Done done = std::move(found->second.done);
   waiting_.erase(found);
   done(reply);
 }
@@ -62,7 +49,7 @@ void LoopCalls::OnReply(std::uint64_t id, const ControlRequest& request,
 void LoopCalls::OnSilence(std::uint64_t id, ControlRequest::Kind kind) {
   const auto found = waiting_.find(id);
   if (found == waiting_.end()) return;
-  const Done done = std::move(found->second->done);
+  const Done done = std::move(found->second.done);
   waiting_.erase(found);
   ControlReply reply;
   reply.error = Error{

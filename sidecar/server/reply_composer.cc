@@ -80,14 +80,13 @@ std::optional<std::size_t> ReplyComposer::Slot() {
 }
 
 void ReplyComposer::Compose(const Call& call, const ControlReply* said,
-                            HttpReply* out) {
-  out->Clear();
+                            http::Reply* out) {
   FillView(call.lease, call.application);
   try {
     if (call.route == Route::kMetrics) {
       out->body = metrics_(view_.now, call.open_metrics);
-      out->type = call.open_metrics ? ContentType::kOpenMetrics
-                                    : ContentType::kMetricsText;
+      out->type = call.open_metrics ? http::ContentType::kOpenMetrics
+                                    : http::ContentType::kMetricsText;
     } else if (said != nullptr) {
       AnswerFromLoop(call, view_, *said, out);
     } else {

@@ -1,12 +1,10 @@
 // ReplyComposer: computes the answers for all connections from the board and
 // the clocks.
 //
-// Private to this folder: includes Asio.
 // Thread safety: the server's thread only, except where said.
 #ifndef TENURE_SERVER_REPLY_COMPOSER_H_
 #define TENURE_SERVER_REPLY_COMPOSER_H_
 
-#include <boost/asio/io_context.hpp>
 #include <cstddef>
 #include <cstdint>
 #include <functional>
@@ -19,7 +17,6 @@
 #include "sidecar/coordinator/snapshot_board.h"
 #include "sidecar/server/answers.h"
 #include "sidecar/server/local_server.h"
-#include "sidecar/server/loop_calls.h"
 #include "sidecar/server/routes.h"
 
 namespace tenure::server {
@@ -47,9 +44,9 @@ class ReplyComposer {
   // Until the first beat of the loop, liveness counts from here.
   void NoteStart() { started_ = now_().instant; }
 
-  // The answer as of this call. `said` is what the loop said, for a call that
-  // needs it. Never throws.
-  void Compose(const Call& call, const ControlReply* said, HttpReply* reply);
+  // The answer as of this call, into a clear `reply`. `said` is what the loop
+  // said, for a call that needs it. Never throws.
+  void Compose(const Call& call, const ControlReply* said, http::Reply* reply);
 
   // True if the last Compose answered an application, and the loop does not
   // know yet that an application needs the lease: it must be told.
@@ -69,10 +66,6 @@ class ReplyComposer {
   // If they differ, the reply is outdated and its rest is not sent.
   std::uint64_t LastMark() const;
   std::uint64_t FreshMark(const std::optional<std::size_t>& lease);
-
-  // Scratch, for the length of one reply.
-  HttpReply reply;
-  std::string bytes;
 
  private:
   void FillView(const std::optional<std::size_t>& lease,

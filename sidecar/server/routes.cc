@@ -8,15 +8,16 @@
 #include "sidecar/authority/generation.h"
 #include "sidecar/authority/run_id.h"
 #include "sidecar/base/text.h"
-#include "sidecar/server/accept_header.h"
+#include "sidecar/http/accept_header.h"
+#include "sidecar/http/query.h"
+#include "sidecar/http/request_target.h"
 #include "sidecar/server/documents.h"
-#include "sidecar/server/query.h"
-#include "sidecar/server/request_target.h"
+#include "sidecar/status/error_json.h"
 
 namespace tenure::server {
 namespace {
 
-using Refusal = std::unexpected<HttpReply>;
+using Refusal = std::unexpected<http::Reply>;
 
 enum class Where { kStatus, kControl, kProbe };
 
@@ -77,12 +78,6 @@ const char* ListenerName(Where where) {
   return "";
 }
 
-Refusal Refuse(int status, bool json, std::string text) {
-  HttpReply reply;
-  SetError(status, json, std::move(text), &reply);
-  return Refusal(std::move(reply));
-}
-
 std::string Quoted(std::string_view text) {
   return '"' + std::string(text.substr(0, 100)) + '"';
 }
@@ -90,14 +85,14 @@ std::string Quoted(std::string_view text) {
 // Whether a request to `surface` may name `host`. A web page can reach loopback
 // and pods by any name that resolves to them, but no Unix socket.
 bool IsKnownHost(std::string_view host, Surface surface) {
-  if (surface == Surface::kStatusTcp) return IsLoopbackHost(host);
-  return surface != Surface::kProbe || IsAddressHost(host);
+  if (surface == Surface::kStatusTcp) return http::IsLoopbackHost(host);
+  return surface != Surface::kProbe || http::IsAddressHost(host);
 }
 
-std::optional<HttpReply> RefuseSender(const HttpRequest& request,
-                                      std::string_view host, Surface surface,
-                                      bool json) {
-  HttpReply reply;
+std::optional<http::Reply> RefuseSender(const http::Request& request,
+                                        std::string_view host, Surface surface,
+                                        bool json) {
+  http::Reply reply;
   if (request.host_fields > 1 || (request.http11 && request.host_fields == 0)) {
     SetError(400, json,
              "expected one Host header, found " +
@@ -172,10 +167,11 @@ Refusal UnknownParameter(const RouteEntry& entry, const std::string& unknown,
                     "; there are: " + std::string(entry.parameters));
 }
 
-std::expected<std::optional<std::size_t>, HttpReply> FindLease(
+std::expected<std::optional<std::size_t>, http::Reply> FindLease(
     Route route, std::string_view query, bool json,
     const std::vector<std::string>& leases, std::optional<std::size_t> slot) {
-  const Result<std::optional<std::string>> name = QueryValue(query, "lease");
+  const Result<std::optional<std::string>> name =
+      http::QueryValue(query, "lease");
   if (!name) return Refuse(400, json, name.error().message);
   if (name->has_value()) {
     for (std::size_t i = 0; i < leases.size(); ++i) {
@@ -195,14 +191,13 @@ std::expected<std::optional<std::size_t>, HttpReply> FindLease(
 }
 
 // The number a route needs: in the query, or in the JSON body of a POST.
-std::expected<std::int64_t, HttpReply> FindNumber(Route route,
-                                                  const HttpRequest& request,
-                                                  std::string_view query,
-                                                  bool json) {
+std::expected<std::int64_t, http::Reply> FindNumber(
+    Route route, const http::Request& request, std::string_view query,
+    bool json) {
   const char* const key = route == Route::kFloor ? "floor" : "generation";
-  Result<std::optional<std::string>> text = QueryValue(query, key);
+  Result<std::optional<std::string>> text = http::QueryValue(query, key);
   if (text && !text->has_value() && route == Route::kFloor) {
-    text = QueryValue(query, "generation");
+    text = http::QueryValue(query, "generation");
   }
   if (!text) return Refuse(400, json, text.error().message);
   if (!request.body.empty() && route != Route::kCheck) {
@@ -232,9 +227,9 @@ std::expected<std::int64_t, HttpReply> FindNumber(Route route,
 }
 
 // In the query, or in the JSON body beside the generation.
-Result<std::string> FindRunText(const HttpRequest& request,
+Result<std::string> FindRunText(const http::Request& request,
                                 std::string_view query, std::string_view key) {
-  Result<std::optional<std::string>> text = QueryValue(query, key);
+  Result<std::optional<std::string>> text = http::QueryValue(query, key);
   if (text && !text->has_value() && !request.body.empty()) {
     text = OptionalBodyField(request.body, key);
   }
@@ -243,7 +238,7 @@ Result<std::string> FindRunText(const HttpRequest& request,
 }
 
 // The run to record, or the run that the work carries out, if any.
-Result<WorkRun> FindRun(Route route, const HttpRequest& request,
+Result<WorkRun> FindRun(Route route, const http::Request& request,
                         std::string_view query) {
   Result<std::string> id = FindRunText(request, query, "run");
   if (!id) return std::unexpected(id.error());
@@ -268,7 +263,8 @@ Result<WorkRun> FindRun(Route route, const HttpRequest& request,
 
 // 1 if the query does not say.
 Result<int> ExitCodeIn(std::string_view query) {
-  const Result<std::optional<std::string>> text = QueryValue(query, "code");
+  const Result<std::optional<std::string>> text =
+      http::QueryValue(query, "code");
   if (!text) return std::unexpected(text.error());
   const auto code = ReadNumber<std::uint8_t>(text->value_or("1"));
   if (code) return *code;
@@ -290,8 +286,8 @@ bool NeedsNumber(Route route) {
 }
 
 // What the query and the body say, for a route that is known.
-std::expected<Call, HttpReply> ReadParameters(
-    const HttpRequest& request, Surface surface, std::string_view query,
+std::expected<Call, http::Reply> ReadParameters(
+    const http::Request& request, Surface surface, std::string_view query,
     const std::vector<std::string>& leases, std::optional<std::size_t> slot,
     Call call) {
   auto lease = FindLease(call.route, query, call.json, leases, slot);
@@ -312,7 +308,7 @@ std::expected<Call, HttpReply> ReadParameters(
         std::tuple{Route::kDone, "failed", &call.failed},
         std::tuple{Route::kRun, "again", &call.again}}) {
     if (call.route != route) continue;
-    const Result<bool> value = QueryFlag(query, name);
+    const Result<bool> value = http::QueryFlag(query, name);
     if (!value) return Refuse(400, call.json, value.error().message);
     *flag = *value;
   }
@@ -332,6 +328,27 @@ std::expected<Call, HttpReply> ReadParameters(
 
 }  // namespace
 
+void SetError(int status, bool json, std::string text, http::Reply* reply) {
+  reply->status = status;
+  if (json) {
+    reply->type = http::ContentType::kJson;
+    reply->body = status::ErrorJson(text);
+  } else {
+    reply->type = http::ContentType::kText;
+    reply->body = std::move(text);
+    for (char& c : reply->body) {
+      if (static_cast<unsigned char>(c) < 0x20 || c == 0x7f) c = ' ';
+    }
+  }
+  reply->body += '\n';
+}
+
+Refusal Refuse(int status, bool json, std::string text) {
+  http::Reply reply;
+  SetError(status, json, std::move(text), &reply);
+  return Refusal(std::move(reply));
+}
+
 const char* RouteName(Route route) {
   for (const RouteEntry& entry : kRoutes) {
     if (entry.route == route) {
@@ -347,14 +364,15 @@ bool NeedsLoop(const Call& call) {
          call.route == Route::kRun || call.route == Route::kFloor;
 }
 
-std::expected<Call, HttpReply> Resolve(const HttpRequest& request,
-                                       Surface surface,
-                                       const std::vector<std::string>& leases,
-                                       std::optional<std::size_t> slot) {
+std::expected<Call, http::Reply> Resolve(const http::Request& request,
+                                         Surface surface,
+                                         const std::vector<std::string>& leases,
+                                         std::optional<std::size_t> slot) {
   Call call;
-  call.json = PrefersJson(request.accept);
-  const RequestTarget target = ParseTarget(request.target, request.host);
-  if (std::optional<HttpReply> refusal =
+  call.json = http::PrefersJson(request.accept);
+  const http::RequestTarget target =
+      http::ParseTarget(request.target, request.host);
+  if (std::optional<http::Reply> refusal =
           RefuseSender(request, target.host, surface, call.json)) {
     return Refusal(*std::move(refusal));
   }
@@ -368,18 +386,18 @@ std::expected<Call, HttpReply> Resolve(const HttpRequest& request,
     }
   }
   if (entry == nullptr) return UnknownPath(path, surface, call.json);
-  if (entry->post != (request.method == Method::kPost) ||
-      request.method == Method::kOther) {
+  const bool reads = request.method == "GET" || request.method == "HEAD";
+  if (entry->post ? request.method != "POST" : !reads) {
     return WrongMethod(*entry, call.json);
   }
   call.route = entry->route;
   if (entry->where == Where::kProbe) {
-    call.open_metrics =
-        entry->route == Route::kMetrics && PrefersOpenMetrics(request.accept);
+    call.open_metrics = entry->route == Route::kMetrics &&
+                        http::PrefersOpenMetrics(request.accept);
     return call;
   }
   const std::string unknown =
-      UnknownNames(query, KnownParameters(*entry, surface));
+      http::UnknownNames(query, KnownParameters(*entry, surface));
   if (!unknown.empty() && surface != Surface::kControl) {
     return UnknownParameter(*entry, unknown, call.json);
   }

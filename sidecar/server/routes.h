@@ -13,7 +13,7 @@
 
 #include "sidecar/authority/input.h"
 #include "sidecar/authority/run_id.h"
-#include "sidecar/server/http_message.h"
+#include "sidecar/http/message.h"
 
 namespace tenure::server {
 
@@ -61,6 +61,12 @@ struct Call {
   std::string ignored;  // names in the query that the route does not know
 };
 
+// One line of text, or {"error": text}; ends with a newline. `text` may hold
+// anything: control characters become spaces.
+void SetError(int status, bool json, std::string text, http::Reply* reply);
+// The same as a reply of its own.
+std::unexpected<http::Reply> Refuse(int status, bool json, std::string text);
+
 const char* RouteName(Route route);  // "work", "done", ...
 
 // Whether the loop must be asked before the answer can be computed.
@@ -71,8 +77,8 @@ bool NeedsLoop(const Call& call);
 // On the control socket, names in the query that are not known are ignored, and
 // the answer says which; everywhere else they are refused.
 // REQUIRES: `leases` is not empty.
-std::expected<Call, HttpReply> Resolve(
-    const HttpRequest& request, Surface surface,
+std::expected<Call, http::Reply> Resolve(
+    const http::Request& request, Surface surface,
     const std::vector<std::string>& leases,
     std::optional<std::size_t> slot = std::nullopt);
 

@@ -23,7 +23,7 @@ ALLOWED = {
     "sidecar/access": {"base", "os"},
     "sidecar/kube": _ADAPTER | {"access", "http"},
     "sidecar/notices": _ADAPTER | {"access"},
-    "sidecar/server": _ADAPTER | {"status"},
+    "sidecar/server": _ADAPTER | {"http", "status"},
     "sidecar/telemetry": _ADAPTER,
     "sidecar/config": {"base", "authority", "http"},
     "sidecar/exec": {"base", "authority", "os", "http", "status"},
@@ -34,7 +34,7 @@ ALLOWED = {
     "lab/api_server": _DESK,
     "lab/drill": _DESK,
     "lab/planning": _DESK,
-    "lab/verbs": _DESK | {"server", "lab/api_server", "lab/drill", "lab/planning"},
+    "lab/verbs": _DESK | {"lab/api_server", "lab/drill", "lab/planning"},
 }
 EXTERNAL = re.compile(
     r"^(boost|nlohmann|cpprest|pplx|yaml-cpp|CLI|prometheus|openssl)/"

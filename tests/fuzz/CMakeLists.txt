@@ -18,8 +18,8 @@ endforeach()
 set(_more
   access/credential_text.cc access/kubeconfig.cc access/status_message.cc
   kube/bounded_json.cc kube/lease_codec.cc kube/watch_decoder.cc
-  server/accept_header.cc server/documents.cc server/http_message.cc
-  server/query.cc server/request_parser.cc server/request_target.cc
+  http/accept_header.cc server/documents.cc http/message.cc
+  http/query.cc http/request_parser.cc http/request_target.cc
   server/routes.cc)
 list(TRANSFORM _more PREPEND "${PROJECT_SOURCE_DIR}/sidecar/")
 add_library(tenure_fuzz STATIC EXCLUDE_FROM_ALL ${_subjects} ${_more} ${_targets})

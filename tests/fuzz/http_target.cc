@@ -3,9 +3,8 @@
 #include <vector>
 
 #include "sidecar/authority/generation.h"
-#include "sidecar/server/http_message.h"
-#include "sidecar/server/limits.h"
-#include "sidecar/server/request_parser.h"
+#include "sidecar/http/message.h"
+#include "sidecar/http/request_parser.h"
 #include "sidecar/server/routes.h"
 #include "tests/fuzz/expect.h"
 #include "tests/fuzz/targets.h"
@@ -13,13 +12,13 @@
 namespace tenure::fuzz {
 namespace {
 
-using server::HttpRequest;
-using server::RequestParser;
+using http::Request;
+using http::RequestParser;
 using server::Route;
 using server::Surface;
 
 struct Parsed {
-  HttpRequest request;
+  Request request;
   RequestParser::Progress progress;
   std::size_t consumed = 0;
 };
@@ -44,11 +43,12 @@ Parsed ParseInPieces(std::string_view bytes, std::size_t piece) {
   return parsed;
 }
 
-bool SameRequest(const HttpRequest& a, const HttpRequest& b) {
+bool SameRequest(const Request& a, const Request& b) {
   return a.method == b.method && a.target == b.target && a.accept == b.accept &&
-         a.host == b.host && a.body == b.body &&
-         a.host_fields == b.host_fields && a.http11 == b.http11 &&
-         a.keep_alive == b.keep_alive && a.has_origin == b.has_origin &&
+         a.content_type == b.content_type && a.host == b.host &&
+         a.body == b.body && a.host_fields == b.host_fields &&
+         a.http11 == b.http11 && a.keep_alive == b.keep_alive &&
+         a.has_origin == b.has_origin &&
          a.expects_continue == b.expects_continue &&
          a.expects_other == b.expects_other;
 }
@@ -64,7 +64,7 @@ bool IsProbe(Route route) {
          route == Route::kReady || route == Route::kMetrics;
 }
 
-void ExpectRefusal(const server::HttpReply& reply) {
+void ExpectRefusal(const http::Reply& reply) {
   Expect(reply.status >= 400 && reply.status < 500, "a refusal is a 4xx",
          reply.body);
   Expect(reply.body.ends_with('\n'), "a body ends with a newline", reply.body);
@@ -73,7 +73,7 @@ void ExpectRefusal(const server::HttpReply& reply) {
          "405 names what is allowed");
 }
 
-void ExpectPlan(const server::Call& call, const HttpRequest& request,
+void ExpectPlan(const server::Call& call, const Request& request,
                 Surface surface, std::size_t leases) {
   Expect(surface == Surface::kControl || !IsControl(call.route),
          "S10: only the control socket takes control requests");
@@ -86,7 +86,7 @@ void ExpectPlan(const server::Call& call, const HttpRequest& request,
          "a generation within its range");
   Expect(!IsControl(call.route) ||
              ((call.generation > 0 || call.route == Route::kFloor) &&
-              request.method == server::Method::kPost && call.lease),
+              request.method == "POST" && call.lease),
          "a control request is a POST with lease and generation");
   Expect(server::NeedsLoop(call) == (call.fresh || IsControl(call.route)),
          "only what must waits for the loop");
@@ -100,7 +100,7 @@ void LocalHttp(std::string_view bytes) {
   const std::size_t piece = 1 + static_cast<unsigned char>(bytes[0]) % 64;
   bytes.remove_prefix(1);
   // More than a buffer holds.
-  if (bytes.size() > server::kMaxHeaderBytes) return;
+  if (bytes.size() > http::RequestLimits().header_bytes) return;
   const Parsed whole = ParseInPieces(bytes, bytes.size());
   const Parsed pieces = ParseInPieces(bytes, piece);
   // Cut, a header that is bad and has no end is refused when it ends.
@@ -111,8 +111,9 @@ void LocalHttp(std::string_view bytes) {
           RequestParser::State::kBad;
   Expect(refused_later || whole.progress.state == pieces.progress.state,
          "how the bytes are cut does not change the outcome");
-  const HttpRequest& request = whole.request;
-  Expect(request.body.size() <= server::kMaxBodyBytes, "a body is bounded");
+  const Request& request = whole.request;
+  Expect(request.body.size() <= http::RequestLimits().body_bytes,
+         "a body is bounded");
   if (whole.progress.state == RequestParser::State::kBad) {
     ExpectOneLine(whole.progress.message);
     Expect(whole.progress.status >= 400, "what is bad has a status");

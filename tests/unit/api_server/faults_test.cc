@@ -15,7 +15,7 @@ using testing::HasSubstr;
 
 const FaultTarget kUpdate{"update", "team", "job"};
 
-ApiResponse Post(Faults* faults, const std::string& body) {
+http::Reply Post(Faults* faults, const std::string& body) {
   return faults->Handle({"POST", "/faults", "", "", body});
 }
 
@@ -24,14 +24,14 @@ TEST(Faults, StrikeInTheOrderOfTheirPostingAsOftenAsAsked) {
   EXPECT_EQ(
       Post(&faults, R"({"action":"fail","status":429,"retryAfterSeconds":3,)"
                     R"("count":2,"match":{"verb":"update"}})")
-          .code,
+          .status,
       201);
-  EXPECT_EQ(Post(&faults, R"({"action":"delay","delayMs":50})").code, 201);
+  EXPECT_EQ(Post(&faults, R"({"action":"delay","delayMs":50})").status, 201);
   for (int i = 0; i < 2; ++i) {
     const auto first = faults.Take(kUpdate);
     ASSERT_TRUE(first.has_value());
-    const ApiResponse answer = FaultAnswer(*first);
-    EXPECT_EQ(answer.code, 429);
+    const http::Reply answer = FaultAnswer(*first);
+    EXPECT_EQ(answer.status, 429);
     EXPECT_EQ(answer.retry_after_seconds, 3);
   }
   EXPECT_EQ(faults.Take(kUpdate)->delay, std::chrono::milliseconds(50));
@@ -69,8 +69,8 @@ TEST(Faults, WhatIsWrongIsNamed) {
       {R"({"action":"close","count":0})", "count: expected a whole number"},
       {R"({"action":"close","reset":"yes"})", "reset: expected true or false"}};
   for (const auto& [body, expected] : wrong) {
-    const ApiResponse refused = Post(&faults, body);
-    EXPECT_EQ(refused.code, 400) << body;
+    const http::Reply refused = Post(&faults, body);
+    EXPECT_EQ(refused.status, 400) << body;
     EXPECT_THAT(refused.body, HasSubstr(expected));
   }
   EXPECT_FALSE(faults.Take(kUpdate).has_value());

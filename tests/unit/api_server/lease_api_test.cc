@@ -44,7 +44,7 @@ TEST_F(LeaseApiTest, WhateverIsSentIsAnswered) {
     for (const char* const method : {"POST", "PUT", "PATCH", "DELETE"}) {
       const std::string target =
           *method == 'P' && method[1] == 'O' ? kLeases : job_;
-      const int code = Ask(&api_, method, target, body).code;
+      const int code = Ask(&api_, method, target, body).status;
       EXPECT_TRUE(code >= 200 && code < 500) << method << " " << body;
     }
   }

@@ -12,7 +12,7 @@ namespace {
 
 using testing::HasSubstr;
 
-ApiResponse PostStorage(LeaseTable* table, const std::string& body) {
+http::Reply PostStorage(LeaseTable* table, const std::string& body) {
   return HandleStorage({"POST", "/storage", "", "", body}, table);
 }
 
@@ -22,9 +22,9 @@ TEST(Storage, ABackupBringsBackWhatWasThenAndItsVersions) {
   Ask(&api, "POST", kLeases, R"({"metadata":{"name":"job"}})");
   const std::string then = VersionIn(Ask(&api, "GET", job));
   Ask(&api, "PATCH", job, R"({"spec":{"holderIdentity":"later"}})");
-  ASSERT_EQ(PostStorage(&api.table(), R"({"restore":")" + then + "\"}").code,
+  ASSERT_EQ(PostStorage(&api.table(), R"({"restore":")" + then + "\"}").status,
             200);
-  const ApiResponse restored = Ask(&api, "GET", job);
+  const http::Reply restored = Ask(&api, "GET", job);
   EXPECT_EQ(VersionIn(restored), then);
   EXPECT_THAT(restored.body, testing::Not(HasSubstr("later")));
 }
@@ -44,7 +44,7 @@ TEST(Storage, WhatIsWrongIsToldAndChangesNothing) {
        {"", "{}", R"({"versions":5})", R"({"versions":"0"})",
         R"({"versions":"x"})", R"({"restore":"99"})", R"({"other":"1"})",
         R"({"versions":"9","restore":"1"})"}) {
-    EXPECT_EQ(PostStorage(&table, body).code, 400) << body;
+    EXPECT_EQ(PostStorage(&table, body).status, 400) << body;
   }
   EXPECT_EQ(table.version(), before);
 }

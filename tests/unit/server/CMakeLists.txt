@@ -1,8 +1,5 @@
 tenure_test(server_test
-  SOURCES accept_header_test.cc answers_test.cc documents_test.cc
-          http_message_test.cc listening_socket_test.cc query_test.cc
-          request_parser_test.cc request_target_test.cc
-          routes_parameters_test.cc routes_test.cc unix_socket_test.cc
+  SOURCES answers_test.cc documents_test.cc routes_parameters_test.cc routes_test.cc
   DEPS tenure::server nlohmann_json::nlohmann_json
   LABELS unit)
 

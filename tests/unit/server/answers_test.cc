@@ -58,14 +58,15 @@ BoardView SightOf(const std::vector<LeaseView>& leases, Duration after,
   return view;
 }
 
-HttpReply Ask(const Call& call, const std::vector<AuthoritySnapshot>& snapshots,
-              Duration after, const Setting& setting = {}) {
+http::Reply Ask(const Call& call,
+                const std::vector<AuthoritySnapshot>& snapshots, Duration after,
+                const Setting& setting = {}) {
   std::vector<LeaseView> leases;
   const char* const names[] = {"a", "b", "c"};
   for (std::size_t i = 0; i < snapshots.size(); ++i) {
     leases.push_back({names[i], &snapshots[i]});
   }
-  HttpReply reply;
+  http::Reply reply;
   Answer(call, SightOf(leases, after, setting), &reply);
   return reply;
 }
@@ -80,10 +81,10 @@ Call Asking(Route route, bool json = false) {
 
 TEST(Answers, GenerationIsTheBareDecimalAndOnlyWhileHeld) {
   for (const Case& one : EveryCertainty()) {
-    const HttpReply reply =
+    const http::Reply reply =
         Ask(Asking(Route::kGeneration), {one.snapshot}, one.after);
     EXPECT_EQ(reply.status, one.status) << one.name;
-    EXPECT_EQ(reply.type, ContentType::kText) << one.name;
+    EXPECT_EQ(reply.type, http::ContentType::kText) << one.name;
     if (one.status == 200) {
       EXPECT_EQ(reply.body, "41\n") << one.name;
     } else {
@@ -96,10 +97,10 @@ TEST(Answers, GenerationIsTheBareDecimalAndOnlyWhileHeld) {
 
 TEST(Answers, GenerationAsJsonIsTheDocumentWithTheSameStatus) {
   for (const Case& one : EveryCertainty()) {
-    const HttpReply reply =
+    const http::Reply reply =
         Ask(Asking(Route::kGeneration, true), {one.snapshot}, one.after);
     EXPECT_EQ(reply.status, one.status) << one.name;
-    EXPECT_EQ(reply.type, ContentType::kJson) << one.name;
+    EXPECT_EQ(reply.type, http::ContentType::kJson) << one.name;
     const auto document = nlohmann::json::parse(reply.body);
     EXPECT_EQ(document.contains("generation"), one.status == 200) << one.name;
   }
@@ -108,10 +109,10 @@ TEST(Answers, GenerationAsJsonIsTheDocumentWithTheSameStatus) {
 TEST(Answers, StatusIsAlwaysTheDocument) {
   for (const Case& one : EveryCertainty()) {
     for (const bool json : {false, true}) {
-      const HttpReply reply =
+      const http::Reply reply =
           Ask(Asking(Route::kStatus, json), {one.snapshot}, one.after);
       EXPECT_EQ(reply.status, 200) << one.name;
-      EXPECT_EQ(reply.type, ContentType::kJson) << one.name;
+      EXPECT_EQ(reply.type, http::ContentType::kJson) << one.name;
       EXPECT_EQ(reply.body.back(), '\n');
       EXPECT_EQ(nlohmann::json::parse(reply.body)["lease"], "a");
     }
@@ -192,7 +193,7 @@ TEST(Answers, AfterItsOwnTermNobodyIsSaidToHold) {
 
 TEST(Answers, ReadinessCertainIsReadyWhileTheAnswerIs) {
   for (const Case& one : EveryCertainty()) {
-    const HttpReply reply =
+    const http::Reply reply =
         Ask(Asking(Route::kReady), {one.snapshot}, one.after);
     EXPECT_EQ(reply.status, one.status == 503 ? 503 : 200) << one.name;
   }
@@ -201,7 +202,7 @@ TEST(Answers, ReadinessCertainIsReadyWhileTheAnswerIs) {
 TEST(Answers, ReadinessHolderIsReadyOnlyWhileHeld) {
   const Setting holder{.readiness = ReadinessPolicy::kHolder};
   for (const Case& one : EveryCertainty()) {
-    const HttpReply reply =
+    const http::Reply reply =
         Ask(Asking(Route::kReady), {one.snapshot}, one.after, holder);
     EXPECT_EQ(reply.status, one.status == 200 ? 200 : 503) << one.name;
   }
@@ -212,8 +213,8 @@ TEST(Answers, DrainingIsNotReady) {
   snapshot.draining = true;
   for (const ReadinessPolicy policy :
        {ReadinessPolicy::kCertain, ReadinessPolicy::kHolder}) {
-    const HttpReply reply = Ask(Asking(Route::kReady), {snapshot}, seconds(1),
-                                {.readiness = policy});
+    const http::Reply reply = Ask(Asking(Route::kReady), {snapshot}, seconds(1),
+                                  {.readiness = policy});
     EXPECT_EQ(reply.status, 503);
     EXPECT_EQ(reply.body, "not ready: lease a is held, draining\n");
   }
@@ -250,9 +251,9 @@ TEST(Answers, AProbeThatIsAskedForJsonSaysYesInItToo) {
         std::pair(Route::kStartup, "{\"started\":true}\n")}) {
     Call call = Asking(route);
     call.json = true;
-    const HttpReply reply = Ask(call, {Held(1)}, seconds(1));
+    const http::Reply reply = Ask(call, {Held(1)}, seconds(1));
     EXPECT_EQ(reply.status, 200);
-    EXPECT_EQ(reply.type, ContentType::kJson);
+    EXPECT_EQ(reply.type, http::ContentType::kJson);
     EXPECT_EQ(reply.body, yes);
   }
 }
@@ -261,7 +262,7 @@ TEST(Answers, LivenessDependsOnTheLoopAlone) {
   for (const Case& one : EveryCertainty()) {
     const Call call = Asking(Route::kLive);
     EXPECT_EQ(Ask(call, {one.snapshot}, seconds(10) - Duration{1}).status, 200);
-    const HttpReply reply = Ask(call, {one.snapshot}, seconds(10));
+    const http::Reply reply = Ask(call, {one.snapshot}, seconds(10));
     EXPECT_EQ(reply.status, 503);
     EXPECT_EQ(reply.body, "not alive: the loop made no progress for 10 s\n");
     EXPECT_EQ(Ask(call, {one.snapshot}, seconds(10), {.beat_after = seconds(9)})
@@ -275,7 +276,7 @@ TEST(Answers, WorkIsConfirmedOnlyIfCoveredAtReplyTime) {
   call.generation = 41;
   for (const Case& one : EveryCertainty()) {
     const std::vector<LeaseView> leases = {{"a", &one.snapshot}};
-    HttpReply reply;
+    http::Reply reply;
     AnswerFromLoop(call, SightOf(leases, one.after), ControlReply{}, &reply);
     EXPECT_EQ(reply.status, one.status) << one.name;
     if (one.status != 200) continue;
@@ -289,7 +290,7 @@ TEST(Answers, DoneReleaseAndFloorAreAnsweredWhateverIsHeld) {
   for (const Route route : {Route::kDone, Route::kRelease, Route::kFloor}) {
     for (const Case& one : EveryCertainty()) {
       const std::vector<LeaseView> leases = {{"a", &one.snapshot}};
-      HttpReply reply;
+      http::Reply reply;
       AnswerFromLoop(Asking(route), SightOf(leases, one.after), ControlReply{},
                      &reply);
       EXPECT_EQ(reply.status, 200) << one.name;
@@ -312,7 +313,7 @@ TEST(Answers, TheLoopsErrorsBecomeStatuses) {
                               Route::kFloor, Route::kCheck}) {
       Call call = Asking(route);
       call.generation = 41;
-      HttpReply reply;
+      http::Reply reply;
       AnswerFromLoop(call, SightOf(leases, seconds(1)),
                      ControlReply{Error{code, "why"}, 0}, &reply);
       EXPECT_EQ(reply.status, status);

@@ -13,8 +13,9 @@ namespace tenure::server {
 inline const std::vector<std::string> kOne = {"demo"};
 inline const std::vector<std::string> kTwo = {"billing", "demo"};
 
-inline HttpRequest Request(Method method, const std::string& target) {
-  HttpRequest request;
+inline http::Request Request(std::string_view method,
+                             const std::string& target) {
+  http::Request request;
   request.method = method;
   request.target = target;
   request.host = "localhost:7421";
@@ -22,15 +23,15 @@ inline HttpRequest Request(Method method, const std::string& target) {
   return request;
 }
 
-inline std::expected<Call, HttpReply> Get(
+inline std::expected<Call, http::Reply> Get(
     const std::string& target, Surface surface,
     const std::vector<std::string>& leases) {
-  return Resolve(Request(Method::kGet, target), surface, leases);
+  return Resolve(Request("GET", target), surface, leases);
 }
 
-inline std::expected<Call, HttpReply> Post(const std::string& target,
-                                           const std::string& body) {
-  HttpRequest request = Request(Method::kPost, target);
+inline std::expected<Call, http::Reply> Post(const std::string& target,
+                                             const std::string& body) {
+  http::Request request = Request("POST", target);
   request.body = body;
   return Resolve(request, Surface::kControl, kOne);
 }

@@ -12,7 +12,6 @@
 #include <string>
 #include <vector>
 
-#include "sidecar/server/limits.h"
 #include "tests/unit/server/scene.h"
 
 namespace tenure::server {
@@ -21,11 +20,11 @@ namespace {
 using ::testing::HasSubstr;
 
 void Shorten(ServerWaits* waits) {
-  waits->read = milliseconds(50);
-  waits->write = milliseconds(50);
-  waits->idle = milliseconds(50);
-  waits->linger = milliseconds(50);
-  waits->sweep = milliseconds(10);
+  waits->http.read = milliseconds(50);
+  waits->http.write = milliseconds(50);
+  waits->http.idle = milliseconds(50);
+  waits->http.linger = milliseconds(50);
+  waits->http.sweep = milliseconds(10);
 }
 
 #ifdef __SANITIZE_ADDRESS__
@@ -198,7 +197,7 @@ TEST(LocalServerLimits, TenThousandConnectionsLeaveNothingBehind) {
 TEST(LocalServerLimits, WithoutDescriptorsItWaitsAndRecovers) {
   Scene scene;
   std::atomic<bool> told = false;
-  scene.options().waits.accept_retry = milliseconds(5);
+  scene.options().waits.http.accept_retry = milliseconds(5);
   scene.options().on_refusal = [&told](const std::string&) { told = true; };
   scene.Start();
   scene.Publish(Held(41));

@@ -6,7 +6,6 @@
 #include <string>
 #include <vector>
 
-#include "sidecar/server/limits.h"
 #include "tests/unit/server/scene.h"
 
 namespace tenure::server {
@@ -163,8 +162,8 @@ TEST(LocalServerWatch, TheLimitOfStreamsIsAnsweredAndFreedAgain) {
 
 TEST(LocalServerWatch, ASlowReaderIsClosedAndSeesNoBacklog) {
   Scene scene;
-  scene.options().waits.write = milliseconds(50);
-  scene.options().waits.sweep = milliseconds(10);
+  scene.options().waits.http.write = milliseconds(50);
+  scene.options().waits.http.sweep = milliseconds(10);
   scene.Start();
   Client slow = scene.StatusTcp();
   slow.SetReceiveBuffer(128 * 1024);

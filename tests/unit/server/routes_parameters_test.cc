@@ -37,7 +37,7 @@ TEST(Routes, AFloorIsFromNothingToTheLastThatLeavesAGenerationAboveIt) {
 }
 
 TEST(Routes, AParameterThatARouteDoesNotKnowIsRefusedWithThoseItKnows) {
-  const auto refusal = [](const std::expected<Call, HttpReply>& call) {
+  const auto refusal = [](const std::expected<Call, http::Reply>& call) {
     return call ? "" : std::to_string(call.error().status) + call.error().body;
   };
   EXPECT_EQ(refusal(Get("/v1/check?generation=3&frehs=true",

@@ -18,7 +18,7 @@ using ::testing::Not;
 
 struct Served {
   const char* path;
-  Method method;
+  std::string_view method;
   Route route;
   std::vector<Surface> surfaces;
 };
@@ -27,19 +27,19 @@ const std::vector<Surface> kRead = {Surface::kStatusUnix, Surface::kStatusTcp,
                                     Surface::kControl};
 
 const std::vector<Served> kServed = {
-    {"/v1/status", Method::kGet, Route::kStatus, kRead},
-    {"/v1/generation", Method::kGet, Route::kGeneration, kRead},
-    {"/v1/check", Method::kGet, Route::kCheck, kRead},
-    {"/v1/watch", Method::kGet, Route::kWatch, kRead},
-    {"/v1/work", Method::kPost, Route::kWork, {Surface::kControl}},
-    {"/v1/done", Method::kPost, Route::kDone, {Surface::kControl}},
-    {"/v1/release", Method::kPost, Route::kRelease, {Surface::kControl}},
-    {"/v1/run", Method::kPost, Route::kRun, {Surface::kControl}},
-    {"/v1/floor", Method::kPost, Route::kFloor, {Surface::kControl}},
-    {"/startupz", Method::kGet, Route::kStartup, {Surface::kProbe}},
-    {"/livez", Method::kGet, Route::kLive, {Surface::kProbe}},
-    {"/readyz", Method::kGet, Route::kReady, {Surface::kProbe}},
-    {"/metrics", Method::kGet, Route::kMetrics, {Surface::kProbe}},
+    {"/v1/status", "GET", Route::kStatus, kRead},
+    {"/v1/generation", "GET", Route::kGeneration, kRead},
+    {"/v1/check", "GET", Route::kCheck, kRead},
+    {"/v1/watch", "GET", Route::kWatch, kRead},
+    {"/v1/work", "POST", Route::kWork, {Surface::kControl}},
+    {"/v1/done", "POST", Route::kDone, {Surface::kControl}},
+    {"/v1/release", "POST", Route::kRelease, {Surface::kControl}},
+    {"/v1/run", "POST", Route::kRun, {Surface::kControl}},
+    {"/v1/floor", "POST", Route::kFloor, {Surface::kControl}},
+    {"/startupz", "GET", Route::kStartup, {Surface::kProbe}},
+    {"/livez", "GET", Route::kLive, {Surface::kProbe}},
+    {"/readyz", "GET", Route::kReady, {Surface::kProbe}},
+    {"/metrics", "GET", Route::kMetrics, {Surface::kProbe}},
 };
 
 constexpr Surface kSurfaces[] = {Surface::kStatusUnix, Surface::kStatusTcp,
@@ -48,7 +48,7 @@ constexpr Surface kSurfaces[] = {Surface::kStatusUnix, Surface::kStatusTcp,
 // With what the route asks for.
 std::string TargetOf(const Served& served) {
   std::string target = served.path;
-  if (served.route == Route::kCheck || served.method == Method::kPost) {
+  if (served.route == Route::kCheck || served.method == "POST") {
     target += "?generation=5";
   }
   if (served.route == Route::kRun) target += "&run=r-1";
@@ -74,11 +74,9 @@ TEST(Routes, EachIsServedOnItsListenersAndNamedOnTheOthers) {
 
 TEST(Routes, AWrongMethodNamesTheRightOnes) {
   for (const Served& served : kServed) {
-    for (const Method method :
-         {Method::kGet, Method::kHead, Method::kPost, Method::kOther}) {
-      const bool read = served.method == Method::kGet;
-      const bool right =
-          method == served.method || (read && method == Method::kHead);
+    for (const std::string_view method : {"GET", "HEAD", "POST", "PUT"}) {
+      const bool read = served.method == "GET";
+      const bool right = method == served.method || (read && method == "HEAD");
       const auto call = Resolve(Request(method, TargetOf(served)),
                                 served.surfaces.front(), kOne);
       ASSERT_EQ(call.has_value(), right) << served.path;
@@ -119,8 +117,7 @@ TEST(Routes, OneLeaseNeedsNoNameSeveralDo) {
 
 TEST(Routes, OfSlotsTheOneGivenServesWhoNamesNone) {
   const auto ask = [](const char* target) {
-    return Resolve(Request(Method::kGet, target), Surface::kStatusUnix, kTwo,
-                   1);
+    return Resolve(Request("GET", target), Surface::kStatusUnix, kTwo, 1);
   };
   EXPECT_EQ(ask("/v1/generation")->lease, 1U);
   EXPECT_EQ(ask("/v1/check?generation=5")->lease, 1U);
@@ -171,7 +168,7 @@ TEST(Routes, CheckNeedsAGeneration) {
 
 TEST(Routes, BrowsersAreRefusedOnEveryListener) {
   for (const Surface surface : kSurfaces) {
-    HttpRequest request = Request(Method::kGet, "/v1/generation");
+    http::Request request = Request("GET", "/v1/generation");
     request.has_origin = true;
     EXPECT_EQ(Resolve(request, surface, kOne).error().status, 403);
   }
@@ -179,7 +176,7 @@ TEST(Routes, BrowsersAreRefusedOnEveryListener) {
 
 TEST(Routes, OnlyLoopbackHostsReachTheStatusPort) {
   const auto status = [](const std::string& host, Surface surface) {
-    HttpRequest request = Request(Method::kGet, "/v1/generation");
+    http::Request request = Request("GET", "/v1/generation");
     request.host = host;
     const auto call = Resolve(request, surface, kOne);
     return call ? 200 : call.error().status;
@@ -199,7 +196,7 @@ TEST(Routes, OnlyLoopbackHostsReachTheStatusPort) {
 
 TEST(Routes, ProbesAreAskedByAddressAndByNoOtherName) {
   const auto status = [](const std::string& host) {
-    HttpRequest request = Request(Method::kGet, "/metrics");
+    http::Request request = Request("GET", "/metrics");
     request.host = host;
     const auto call = Resolve(request, Surface::kProbe, kOne);
     return call ? 200 : call.error().status;
@@ -223,7 +220,7 @@ TEST(Routes, AnAbsoluteTargetCountsBeforeTheHostHeader) {
 }
 
 TEST(Routes, OneHostHeaderIsExpected) {
-  HttpRequest request = Request(Method::kGet, "/v1/generation");
+  http::Request request = Request("GET", "/v1/generation");
   request.host_fields = 0;
   EXPECT_EQ(Resolve(request, Surface::kStatusUnix, kOne).error().status, 400);
   request.host_fields = 2;
@@ -234,7 +231,7 @@ TEST(Routes, OneHostHeaderIsExpected) {
 }
 
 TEST(Routes, OtherExpectationsAreRefused) {
-  HttpRequest request = Request(Method::kGet, "/v1/generation");
+  http::Request request = Request("GET", "/v1/generation");
   request.expects_continue = true;
   EXPECT_TRUE(Resolve(request, Surface::kStatusUnix, kOne).has_value());
   request.expects_other = true;
@@ -242,7 +239,7 @@ TEST(Routes, OtherExpectationsAreRefused) {
 }
 
 TEST(Routes, ErrorsAreTextOrJsonAsTheClientPrefers) {
-  HttpRequest request = Request(Method::kGet, "/nothing");
+  http::Request request = Request("GET", "/nothing");
   request.accept = "application/json";
   EXPECT_THAT(Resolve(request, Surface::kStatusUnix, kOne).error().body,
               HasSubstr("{\"error\":\"no route"));
@@ -255,6 +252,15 @@ TEST(Routes, AnErrorQuotesOnlyTheBeginningOfALongPath) {
   const auto call =
       Get("/" + std::string(8'000, 'x'), Surface::kStatusUnix, kOne);
   EXPECT_LT(call.error().body.size(), 400U);
+}
+
+TEST(Routes, AnErrorIsOneLineWhateverItQuotes) {
+  http::Reply reply;
+  SetError(400, false, "a\r\nSet-Cookie: b\x01\x7f", &reply);
+  EXPECT_EQ(reply.body, "a  Set-Cookie: b  \n");
+  SetError(400, true, "a\n\"b\xff", &reply);
+  EXPECT_EQ(reply.type, http::ContentType::kJson);
+  EXPECT_EQ(reply.body, "{\"error\":\"a\\n\\\"b\xEF\xBF\xBD\"}\n");
 }
 
 }  // namespace

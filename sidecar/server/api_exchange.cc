@@ -1,0 +1,208 @@
+#include "sidecar/server/api_exchange.h"
+
+#include <algorithm>
+#include <chrono>
+#include <cstdint>
+#include <expected>
+#include <optional>
+#include <string>
+#include <utility>
+
+#include "sidecar/http/accept_header.h"
+
+namespace tenure::server {
+namespace {
+
+ControlRequest::Kind KindOf(Route route) {
+  if (route == Route::kWork) return ControlRequest::Kind::kWork;
+  if (route == Route::kDone) return ControlRequest::Kind::kDone;
+  if (route == Route::kRelease) return ControlRequest::Kind::kRelease;
+  if (route == Route::kRun) return ControlRequest::Kind::kRun;
+  if (route == Route::kFloor) return ControlRequest::Kind::kFloor;
+  if (route == Route::kStatus || route == Route::kGeneration) {
+    return ControlRequest::Kind::kKeep;
+  }
+  return ControlRequest::Kind::kFreshRead;
+}
+
+ControlRequest LoopRequest(const Call& call) {
+  return ControlRequest{KindOf(call.route), call.lease.value_or(0),
+                        call.generation,    call.run,
+                        call.failed,        call.code,
+                        call.again};
+}
+
+class ApiExchange : public http::Exchange {
+ public:
+  ApiExchange(ApiContext* context, http::Channel* channel)
+      : context_(context), composer_(context->composer), channel_(channel) {}
+
+  void OnRequest(const http::Request& request) override {
+    said_.reset();
+    call_ = Resolve(request, context_->surface, composer_->leases(),
+                    composer_->Slot());
+    if (call_ && NeedsLoop(*call_)) return AskLoop();
+    if (call_ && call_->route == Route::kWatch && request.method == "GET") {
+      StartWatch();
+    }
+    channel_->SendReply();
+  }
+
+  void OnBadRequest(const http::Request& request, int status,
+                    const std::string& why) override {
+    call_ = Refuse(status, http::PrefersJson(request.accept), why);
+  }
+
+  void Compose(http::Reply* reply) override {
+    if (!call_) {
+      *reply = call_.error();
+      return;
+    }
+    composer_->Compose(*call_, said_ ? &*said_ : nullptr, reply);
+    reply->ignored = call_->ignored;
+    composed_mark_ = composer_->LastMark();
+    TellWhoAsked();
+  }
+
+  bool StillTrue() override {
+    return !call_ || composer_->FreshMark(call_->lease) == composed_mark_;
+  }
+
+  void OnReplied(int status) override {
+    if (context_->surface != Surface::kControl || !call_ || !said_) return;
+    if (status == 200) work_unconfirmed_ = false;
+    GiveBackUnconfirmedWork();
+    if (!composer_->options().on_control) return;
+    const http::Peer peer = channel_->peer();
+    composer_->options().on_control(ControlCall{
+        RouteName(call_->route), composer_->leases()[call_->lease.value_or(0)],
+        call_->generation, status, peer.pid, peer.uid, peer.gid});
+  }
+
+  // The status document at once, then at each transition and renewal. The timer
+  // finds the transitions that time alone makes, also while the loop is stuck.
+  bool NextPart(std::string* part) override {
+    const bool comment_due = std::exchange(watch_->comment_due, false);
+    if (watch_->told != composer_->News(watch_->lease)) {
+      watch_->told = composer_->ComposeEvent(watch_->lease, part);
+    } else if (comment_due) {
+      *part = ":\n\n";
+    } else {
+      // Slightly too late is fine; too early, nothing would have changed yet.
+      constexpr Duration kSlack = std::chrono::milliseconds(1);
+      const Duration change = composer_->UntilLastChanges();
+      const Duration comment = composer_->options().waits.comment;
+      watch_->timer.Start(change < comment ? change + kSlack : comment, [this] {
+        watch_->comment_due = true;
+        channel_->WakeStream();
+      });
+    }
+    return true;
+  }
+
+  void OnClosed() override {
+    GiveBackUnconfirmedWork();
+    if (watch_ == nullptr) return;
+    --context_->event_streams;
+    context_->watchers->Remove(channel_);
+    if (watch_->application) composer_->Follow(watch_->lease, false);
+  }
+
+ private:
+  struct Watch {
+    explicit Watch(http::Server* server) : timer(server) {}
+
+    http::Timer timer;
+    std::size_t lease = 0;
+    bool application = false;
+    std::optional<EventNews> told;  // by the last event
+    bool comment_due = false;
+  };
+
+  // Counts one more in `taken`, if this listener has room. If not, the call
+  // becomes a refusal.
+  bool TakePlace(int* taken, int most, const char* what) {
+    const int share =
+        std::clamp(composer_->options().max_connections / 4, 1, most);
+    if (*taken < share) {
+      ++*taken;
+      return true;
+    }
+    call_ = Refuse(503, call_->json,
+                   "expected at most " + std::to_string(share) + " " + what +
+                       " at a time here, found as many; use /v1/status or try "
+                       "again later");
+    return false;
+  }
+
+  void AskLoop() {
+    if (call_->fresh &&
+        !TakePlace(&context_->fresh_checks, kMaxFreshChecks, "fresh checks")) {
+      return channel_->SendReply();
+    }
+    // The connection stays until it has its reply, or the server stops.
+    context_->calls->Start(
+        LoopRequest(*call_), [this](const ControlReply& said) {
+          if (call_->fresh) --context_->fresh_checks;
+          said_ = said;
+          work_unconfirmed_ = call_->route == Route::kWork && !said.error;
+          channel_->SendReply();
+        });
+  }
+
+  void StartWatch() {
+    if (!TakePlace(&context_->event_streams, kMaxEventStreams, "watchers")) {
+      return;
+    }
+    watch_ = std::make_unique<Watch>(context_->server);
+    watch_->lease = *call_->lease;
+    // An application that watches counts for as long as it does. The head of
+    // its stream is not another question.
+    watch_->application = std::exchange(call_->application, false);
+    if (watch_->application) composer_->Follow(watch_->lease, true);
+    // Before the board is read for the first event, so that nothing published
+    // after that read is missed.
+    context_->watchers->Add(channel_, watch_->lease);
+  }
+
+  // Comes after the answer is computed, so that the loop does not forget a
+  // guard before its command is dead.
+  void TellWhoAsked() {
+    if (!NeedsLoop(*call_) && !call_->run.by.empty()) {
+      context_->calls->Tell(LoopRequest(*call_));
+    } else if (composer_->LoopMustHearOfNeed()) {
+      ControlRequest asked;
+      asked.kind = ControlRequest::Kind::kAsked;
+      asked.lease = call_->lease.value_or(0);
+      context_->calls->Tell(asked);
+    }
+  }
+
+  // Its caller got no yes and will not begin.
+  void GiveBackUnconfirmedWork() {
+    if (std::exchange(work_unconfirmed_, false)) {
+      context_->calls->GiveBack(LoopRequest(*call_));
+    }
+  }
+
+  ApiContext* const context_;
+  ReplyComposer* const composer_;
+  http::Channel* const channel_;
+
+  // The request being answered.
+  std::expected<Call, http::Reply> call_;
+  std::optional<ControlReply> said_;  // by the loop
+  std::uint64_t composed_mark_ = 0;
+  // Work was registered, and no byte of a yes has left yet.
+  bool work_unconfirmed_ = false;
+  std::unique_ptr<Watch> watch_;
+};
+
+}  // namespace
+
+std::unique_ptr<http::Exchange> NewApiExchange(ApiContext* context,
+                                               http::Channel* channel) {
+  return std::make_unique<ApiExchange>(context, channel);
+}
+
+}  // namespace tenure::server
