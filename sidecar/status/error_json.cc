@@ -2,6 +2,8 @@
 
 #include <nlohmann/json.hpp>
 
+#include "sidecar/base/json_limits.h"
+
 namespace tenure::status {
 
 using nlohmann::json;
@@ -12,7 +14,8 @@ std::string ErrorJson(std::string_view text) {
 }
 
 std::string ReadError(std::string_view body) {
-  const json document = json::parse(body, nullptr, false);
+  const json document =
+      WithinJsonLimits(body) ? json::parse(body, nullptr, false) : json();
   const auto error = document.find("error");
   std::string text = error != document.end() && error->is_string()
                          ? error->get<std::string>()

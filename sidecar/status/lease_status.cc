@@ -5,6 +5,7 @@
 #include <nlohmann/json.hpp>
 #include <utility>
 
+#include "sidecar/base/json_limits.h"
 #include "sidecar/base/text.h"
 
 namespace tenure::status {
@@ -20,6 +21,11 @@ constexpr Duration kLongest = std::chrono::hours(24 * 366);
 // thrown over.
 std::string Dump(const Json& json) {
   return json.dump(-1, ' ', false, Json::error_handler_t::replace);
+}
+
+// Whoever has the port may have sent it. Null if it is beyond the limits.
+Json ParseAnswer(std::string_view text) {
+  return WithinJsonLimits(text) ? Json::parse(text, nullptr, false) : Json();
 }
 
 class Writer {
@@ -255,15 +261,14 @@ std::string AuthorityJson(const LeaseStatus& status) {
 }
 
 Result<LeaseStatus> ReadStatus(std::string_view json, const Instant& asked) {
-  std::optional<LeaseStatus> status =
-      ReadDocument(Json::parse(json, nullptr, false));
+  std::optional<LeaseStatus> status = ReadDocument(ParseAnswer(json));
   if (!status) return NoStatus("a lease");
   status->asked = asked;
   return *std::move(status);
 }
 
 Result<StatusAnswer> ReadStatusAnswer(std::string_view json) {
-  const Json document = Json::parse(json, nullptr, false);
+  const Json document = ParseAnswer(json);
   StatusAnswer answer;
   answer.listed = document.is_object() && document.contains("leases") &&
                   document.at("leases").is_array();

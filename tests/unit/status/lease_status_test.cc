@@ -115,6 +115,14 @@ TEST(HolderName, IsThePodUnlessThatIsOursToo) {
   EXPECT_EQ(HolderName("_x", "pod-a_uid_2"), "_x");
 }
 
+TEST(LeaseStatus, ADeepDocumentDoesNotExhaustTheStack) {
+  const std::string text = R"({"a":)" + std::string(400'000, '[') +
+                           std::string(400'000, ']') +
+                           R"(,"certainty":"standby"})";
+  EXPECT_FALSE(ReadStatus(text).has_value());
+  EXPECT_FALSE(ReadStatusAnswer(text).has_value());
+}
+
 TEST(LeaseStatus, AnythingElseIsRefused) {
   for (const char* text :
        {"", "{", "[]", "7", "{}", "null", "\xff", R"({"leases":[]})",
