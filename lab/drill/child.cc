@@ -2,24 +2,20 @@
 
 #include <fcntl.h>
 #include <poll.h>
-#include <sys/prctl.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
 #include <algorithm>
-#include <array>
-#include <cerrno>
 #include <csignal>
 #include <cstddef>
 #include <fstream>
 #include <string>
 #include <string_view>
-#include <system_error>
 #include <utility>
 #include <vector>
 
 #include "sidecar/exec/descendants.h"
-#include "sidecar/os/child_process.h"
+#include "sidecar/os/program.h"
 
 namespace tenure::drill {
 namespace {
@@ -40,26 +36,6 @@ std::vector<std::string> Environment(const ChildOrder& order) {
   return entries;
 }
 
-[[noreturn]] void Become(const ChildOrder& order, const std::string& program,
-                         pid_t parent, int out) {
-  ::setpgid(0, 0);
-  ::prctl(PR_SET_PDEATHSIG, SIGKILL);
-  if (::getppid() != parent) ::_exit(125);
-  const int log =
-      ::open(order.log.c_str(), O_WRONLY | O_CREAT | O_APPEND, 0600);
-  const int nothing = ::open("/dev/null", O_RDONLY);
-  ::dup2(nothing, STDIN_FILENO);
-  ::dup2(out, STDOUT_FILENO);
-  if (log >= 0) ::dup2(log, STDERR_FILENO);
-  std::vector<std::string> words = {"tenure"};
-  words.insert(words.end(), order.words.begin(), order.words.end());
-  std::vector<std::string> environment = Environment(order);
-  os::GiveSignalsBack(order.signals);
-  ::execve(program.c_str(), os::ExecPointers(words).data(),
-           os::ExecPointers(environment).data());
-  ::_exit(127);
-}
-
 }  // namespace
 
 Child StartChild(const ChildOrder& order) {
@@ -71,18 +47,17 @@ Child StartChild(const ChildOrder& order) {
   if (program.empty()) {
     throw DrillEnded("expected the program tenure beside this one, found none");
   }
-  std::array<int, 2> pipe{-1, -1};
-  const bool piped = ::pipe2(pipe.data(), O_CLOEXEC) == 0;
-  os::Descriptor in(pipe[0]);
-  const os::Descriptor out(pipe[1]);
-  const pid_t parent = ::getpid();
-  const pid_t pid = piped ? ::fork() : -1;
-  if (pid == 0) Become(order, program, parent, out.get());
-  if (pid < 0) {
-    throw DrillEnded("expected to start a process, found: " +
-                     std::system_category().message(errno));
+  std::vector<std::string> words = order.words;
+  words.insert(words.begin(), program);
+  const os::Descriptor log(::open(
+      order.log.c_str(), O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0600));
+  Result<os::Child> child =
+      os::StartChild(os::Program(words, Environment(order)),
+                     {.errors = log.get(), .dies_with_this_thread = true});
+  if (!child) {
+    throw DrillEnded("cannot run " + program + ": " + child.error().message);
   }
-  return {pid, LineStream(std::move(in))};
+  return {child->pid, LineStream(std::move(child->out))};
 }
 
 std::string LastLine(const std::string& file) {

@@ -1,6 +1,6 @@
 // Child: a process that a drill started.
 //
-// Thread safety: the main thread of a process that has no other: it forks.
+// Thread safety: the main thread.
 // Invariants: it dies with this process, and leads a process group of its own,
 // so that a terminal's signals come to the drill alone.
 #ifndef TENURE_LAB_DRILL_CHILD_H_
@@ -14,7 +14,6 @@
 #include <vector>
 
 #include "lab/drill/line_stream.h"
-#include "sidecar/os/signals.h"
 
 namespace tenure::drill {
 
@@ -32,7 +31,6 @@ struct ChildOrder {
   // Beside our own environment without what configures Tenure.
   std::vector<std::pair<std::string, std::string>> environment;
   std::string log;  // file for its stderr
-  os::SignalState signals;
 };
 
 struct Child {

@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "sidecar/exec/descendants.h"
-#include "sidecar/os/child_process.h"
+#include "sidecar/os/program.h"
 
 namespace tenure::drill {
 namespace {
@@ -19,10 +19,8 @@ constexpr Duration kBeforeRestart = std::chrono::milliseconds(200);
 
 }  // namespace
 
-Contender::Contender(std::string folder, os::SignalState signals,
-                     WriterOptions writer)
+Contender::Contender(std::string folder, WriterOptions writer)
     : folder_(std::move(folder)),
-      signals_(signals),
       writer_options_(std::move(writer)),
       link_({Path(".status")}) {}
 
@@ -48,7 +46,6 @@ void Contender::StartSidecar(
   order.words.insert(order.words.end(), run_flags.begin(), run_flags.end());
   order.environment = std::move(environment);
   order.log = Path(".sidecar.log");
-  order.signals = signals_;
   sidecar_ = StartChild(order).pid;
 }
 
@@ -64,7 +61,6 @@ void Contender::StartWrapper() {
                  "drill-writer",
                  WriterOptionsText(writer_options_)};
   order.log = Path(".exec.log");
-  order.signals = signals_;
   wrapper_ = StartChild(order).pid;
 }
 

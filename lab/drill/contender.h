@@ -25,7 +25,7 @@ namespace tenure::drill {
 
 class Contender {
  public:
-  Contender(std::string folder, os::SignalState signals, WriterOptions writer);
+  Contender(std::string folder, WriterOptions writer);
 
   const std::string& name() const { return writer_options_.name; }
 
@@ -76,7 +76,6 @@ class Contender {
   }
 
   const std::string folder_;
-  const os::SignalState signals_;
   const WriterOptions writer_options_;
   http::Client link_;
   pid_t sidecar_ = 0;

@@ -22,8 +22,8 @@
 
 #include "sidecar/base/deadline.h"
 #include "sidecar/exec/descendants.h"
-#include "sidecar/os/child_process.h"
 #include "sidecar/os/clock.h"
+#include "sidecar/os/program.h"
 #include "sidecar/os/signals.h"
 
 namespace tenure::drill {
@@ -114,9 +114,8 @@ Contender* DrillRig::Add(
                  options_.server_flags.end());
   }
   contenders_.push_back(std::make_unique<Contender>(
-      folder_, options_.signals,
-      WriterOptions{name, folder_ + "/news", store_command_, lease_,
-                    options_.fenced}));
+      folder_, WriterOptions{name, folder_ + "/news", store_command_, lease_,
+                             options_.fenced}));
   Contender* const made = contenders_.back().get();
   made->StartSidecar(flags, environment);
   made->StartWrapper();

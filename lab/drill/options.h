@@ -11,7 +11,6 @@
 #include <vector>
 
 #include "lab/drill/store_client.h"
-#include "sidecar/os/signals.h"
 
 namespace tenure::drill {
 
@@ -28,7 +27,6 @@ struct DrillOptions {
   std::string lease = "tenure-drill";
   std::string scratch = "/tmp";  // where the temporary folder is made
   std::string faketime;          // path of libfaketime; "": not there
-  os::SignalState signals;       // as they stood before TakeSignals
   // Each step, as it happens.
   std::function<void(const std::string& line)> narrate;
 };

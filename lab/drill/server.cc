@@ -45,7 +45,6 @@ std::string ReadFile(const std::string& path) {
 ChildOrder DrillServer::Order(const std::string& name) const {
   ChildOrder order;
   order.log = folder_ + "/" + name + ".log";
-  order.signals = options_.signals;
   return order;
 }
 

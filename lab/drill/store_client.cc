@@ -1,22 +1,17 @@
 #include "lab/drill/store_client.h"
 
-#include <fcntl.h>
-#include <sys/prctl.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
 #include <algorithm>
-#include <array>
 #include <cctype>
-#include <cerrno>
 #include <csignal>
 #include <string>
-#include <system_error>
 #include <utility>
 #include <vector>
 
 #include "sidecar/base/text.h"
-#include "sidecar/os/child_process.h"
+#include "sidecar/os/program.h"
 
 namespace tenure::drill {
 namespace {
@@ -82,38 +77,16 @@ StoreAnswer StoreClient::Ask(const StoreRequest& request, Duration limit) {
 
 Result<void> StoreClient::Start() {
   Close();
-  std::array<int, 2> to{-1, -1};
-  std::array<int, 2> from{-1, -1};
-  const bool piped = ::pipe2(to.data(), O_CLOEXEC) == 0 &&
-                     ::pipe2(from.data(), O_CLOEXEC) == 0;
-  os::Descriptor child_in(to[0]);
-  os::Descriptor our_out(to[1]);
-  os::Descriptor our_in(from[0]);
-  os::Descriptor child_out(from[1]);
-  const pid_t parent = ::getpid();
-  pid_ = piped ? ::fork() : -1;
-  if (pid_ == 0) {
-    ::prctl(PR_SET_PDEATHSIG, SIGKILL);
-    if (::getppid() != parent) ::_exit(125);
-    // NOLINTNEXTLINE(concurrency-mt-unsafe): one thread
-    std::signal(SIGPIPE, SIG_DFL);
-    // NOLINTNEXTLINE(concurrency-mt-unsafe): one thread
-    std::signal(SIGTERM, SIG_DFL);
-    sigset_t none;
-    sigemptyset(&none);
-    ::sigprocmask(SIG_SETMASK, &none, nullptr);
-    ::dup2(child_in.get(), STDIN_FILENO);
-    ::dup2(child_out.get(), STDOUT_FILENO);
-    ::execv(command_.front().c_str(), os::ExecPointers(command_).data());
-    ::_exit(127);
+  Result<os::Child> child =
+      os::StartChild(os::Program(command_), {.in = os::kNewPipe,
+                                             .errors = STDERR_FILENO,
+                                             .own_process_group = false,
+                                             .dies_with_this_thread = true});
+  if (!child) {
+    return Fail(child.error().code, "cannot run it: " + child.error().message);
   }
-  if (pid_ < 0) {
-    pid_ = 0;
-    return Fail(ErrorCode::kUnavailable,
-                "expected to start a process, found: " +
-                    std::system_category().message(errno));
-  }
-  stream_ = LineStream(std::move(our_in), std::move(our_out));
+  pid_ = child->pid;
+  stream_ = LineStream(std::move(child->out), std::move(child->in));
   return {};
 }
 

@@ -227,7 +227,7 @@ int RunDrill(const config::VerbCall& call) {
       config::FlushOutput();
     };
   }
-  options->signals = os::TakeSignals();
+  os::TakeSignals();
   const drill::DrillResults results = drill::RunDrills(*options);
   if (results.interrupted != 0) {
     config::PrintProblem("the drill was interrupted, and has shown nothing");

@@ -29,7 +29,7 @@
 #include "sidecar/exec/exec_run.h"
 #include "sidecar/exec/guard.h"
 #include "sidecar/exec/terminal.h"
-#include "sidecar/os/child_process.h"
+#include "sidecar/os/program.h"
 #include "sidecar/os/signals.h"
 
 namespace tenure::cli {
@@ -315,7 +315,7 @@ int RunWithoutLease(const std::vector<std::string>& command) {
   config::PrintProblem(
       "TENURE_DISABLED is set: running without a lease, and nothing keeps a "
       "second run away");
-  const int error = exec::ReplaceProcess(command);
+  const int error = os::Program(command).Execute();
   return config::Refuse(exec::CannotRun(command.front(), error),
                         exec::CannotRunCode(error));
 }

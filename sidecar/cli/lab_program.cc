@@ -1,13 +1,11 @@
 #include "sidecar/cli/lab_program.h"
 
-#include <unistd.h>
-
-#include <cerrno>
 #include <system_error>
 #include <utility>
 #include <vector>
 
 #include "sidecar/base/exit_code.h"
+#include "sidecar/os/program.h"
 
 namespace tenure::cli {
 namespace {
@@ -24,11 +22,11 @@ int BecomeLab(const std::string& verb, const config::VerbCall& call) {
   if (program.empty()) {
     return config::Refuse("tenure " + verb + kMissing, kExitNotFound);
   }
-  std::vector<std::string> words = {kLabProgram, verb};
+  std::vector<std::string> words = {program, verb};
   words.insert(words.end(), call.arguments.begin(), call.arguments.end());
-  ::execv(program.c_str(), os::ExecPointers(words).data());
+  const int error = os::Program(words).Execute();
   return config::Refuse(
-      "cannot run " + program + ": " + std::generic_category().message(errno),
+      "cannot run " + program + ": " + std::generic_category().message(error),
       kExitCannotRun);
 }
 

@@ -1,7 +1,6 @@
 // Command: the program that exec runs, and how a forked process becomes it.
 //
-// Thread safety: values; BecomeCommand and ReplaceProcess in a process of one
-// thread.
+// Thread safety: values; BecomeCommand in a process of one thread.
 #ifndef TENURE_EXEC_COMMAND_H_
 #define TENURE_EXEC_COMMAND_H_
 
@@ -34,8 +33,6 @@ int BecomeCommand(const Command& command, pid_t parent);
 // signal it.
 bool RunsAsAnother(const std::string& name);
 
-// Runs it in place of this process, without a lease. Returns errno.
-int ReplaceProcess(std::vector<std::string> words);
 // Says that `name` could not be run; and the exit code for it.
 std::string CannotRun(const std::string& name, int error);
 int CannotRunCode(int error);

@@ -1,8 +1,6 @@
 #include "sidecar/os/child_process.h"
 
-#include <fcntl.h>
 #include <poll.h>
-#include <spawn.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -11,15 +9,12 @@
 #include <atomic>
 #include <cerrno>
 #include <csignal>
-#include <cstdlib>
-#include <filesystem>
 #include <optional>
-#include <string_view>
 #include <system_error>
 
-#include "sidecar/base/text.h"
 #include "sidecar/os/clock.h"
 #include "sidecar/os/descriptor.h"
+#include "sidecar/os/program.h"
 #include "sidecar/os/signals.h"
 
 namespace tenure::os {
@@ -40,60 +35,10 @@ std::string SystemError(int error) {
   return std::system_category().message(error);
 }
 
-struct Pipe {
-  Descriptor read;
-  Descriptor write;
-
-  bool Open() {
-    int fds[2];
-    if (::pipe2(fds, O_CLOEXEC) != 0) return false;
-    read = Descriptor(fds[0]);
-    write = Descriptor(fds[1]);
-    // Only our end: the child's must block as programs expect.
-    return ::fcntl(fds[0], F_SETFL, O_NONBLOCK) == 0;
-  }
-};
-
-// 0, or what posix_spawn said.
-int Spawn(const ChildCommand& command, int in, int out, int errors,
-          pid_t* pid) {
-  std::vector<std::string> words = {command.command};
-  words.insert(words.end(), command.args.begin(), command.args.end());
-  std::vector<std::string> environment =
-      MergedEnvironment(environ, command.env);
-
-  posix_spawn_file_actions_t actions;
-  posix_spawn_file_actions_init(&actions);
-  if (in >= 0) {
-    posix_spawn_file_actions_adddup2(&actions, in, 0);
-  } else {
-    posix_spawn_file_actions_addopen(&actions, 0, "/dev/null", O_RDONLY, 0);
-  }
-  posix_spawn_file_actions_adddup2(&actions, out, 1);
-  posix_spawn_file_actions_adddup2(&actions, errors, 2);
-  posix_spawn_file_actions_addclosefrom_np(&actions, 3);
-
-  posix_spawnattr_t attributes;
-  posix_spawnattr_init(&attributes);
-  sigset_t none;
-  sigset_t defaults;
-  sigemptyset(&none);
-  sigemptyset(&defaults);
-  for (const int number : {SIGPIPE, SIGINT, SIGTERM, SIGHUP, SIGCHLD}) {
-    sigaddset(&defaults, number);
-  }
-  posix_spawnattr_setsigmask(&attributes, &none);
-  posix_spawnattr_setsigdefault(&attributes, &defaults);
-  posix_spawnattr_setpgroup(&attributes, 0);
-  posix_spawnattr_setflags(&attributes, POSIX_SPAWN_SETSIGMASK |
-                                            POSIX_SPAWN_SETSIGDEF |
-                                            POSIX_SPAWN_SETPGROUP);
-  const int error = ::posix_spawnp(pid, command.command.c_str(), &actions,
-                                   &attributes, ExecPointers(words).data(),
-                                   ExecPointers(environment).data());
-  posix_spawnattr_destroy(&attributes);
-  posix_spawn_file_actions_destroy(&actions);
-  return error;
+std::vector<std::string> Words(const std::string& program,
+                               std::vector<std::string> args) {
+  args.insert(args.begin(), program);
+  return args;
 }
 
 // Takes what is there now; what exceeds `limit` is read and dropped, because a
@@ -129,8 +74,8 @@ int ExitCode(pid_t pid) {
 }
 
 // Collects output until the child has ended. Empty: it did.
-std::optional<Error> Attend(const ChildCommand& command, pid_t pid, Pipe& out,
-                            Pipe& errors, ChildEnd* end) {
+std::optional<Error> Attend(const ChildCommand& command, Child* child,
+                            ChildEnd* end) {
   const Instant start = ReadClocks().instant;
   while (true) {
     const Duration left =
@@ -138,15 +83,15 @@ std::optional<Error> Attend(const ChildCommand& command, pid_t pid, Pipe& out,
     if (left <= Duration{0}) {
       return Error{ErrorCode::kDeadlineExceeded, "did not end in time"};
     }
-    std::array<pollfd, 2> fds = {pollfd{out.read.get(), POLLIN, 0},
-                                 pollfd{errors.read.get(), POLLIN, 0}};
+    std::array<pollfd, 2> fds = {pollfd{child->out.get(), POLLIN, 0},
+                                 pollfd{child->errors.get(), POLLIN, 0}};
     if (::poll(fds.data(), fds.size(), kLookMs) < 0 && errno != EINTR) {
       return Error{ErrorCode::kUnavailable, SystemError(errno)};
     }
-    const bool ended = HasEnded(pid);  // and so has written all
+    const bool ended = HasEnded(child->pid);  // and so has written all
     // One byte more than allowed tells that it is too much.
-    Drain(out.read, command.max_output + 1, &end->output);
-    Drain(errors.read, kMaxErrors, &end->errors);
+    Drain(child->out, command.max_output + 1, &end->output);
+    Drain(child->errors, kMaxErrors, &end->errors);
     if (end->output.size() > command.max_output) {
       return Error{
           ErrorCode::kUnavailable,
@@ -162,28 +107,22 @@ Result<ChildEnd> RunChild(const ChildCommand& command) {
   const auto failed = [&](ErrorCode code, const std::string& why) {
     return Fail(code, command.command + ": " + why);
   };
-  Pipe out;
-  Pipe errors;
-  if (!out.Open() || !errors.Open()) {
-    return failed(ErrorCode::kUnavailable, SystemError(errno));
-  }
-  pid_t pid = 0;
+  const Program program(Words(command.command, command.args),
+                        MergedEnvironment(environ, command.env));
   auto blocked = std::make_optional<SignalsBlocked>();
-  const int error =
-      Spawn(command, -1, out.write.get(), errors.write.get(), &pid);
-  if (error != 0) {
+  Result<Child> child = StartChild(program);
+  if (!child) {
     return failed(
-        error == ENOENT ? ErrorCode::kNotFound : ErrorCode::kUnavailable,
-        "expected a program that can be run, found: " + SystemError(error));
+        child.error().code,
+        "expected a program that can be run, found: " + child.error().message);
   }
+  const pid_t pid = child->pid;
   g_name[command.command.copy(g_name.data(), g_name.size() - 1)] = '\0';
   g_running = pid;
   // From here on a handler finds it.
   blocked.reset();
-  out.write.Close();
-  errors.write.Close();
   ChildEnd end;
-  const std::optional<Error> trouble = Attend(command, pid, out, errors, &end);
+  const std::optional<Error> trouble = Attend(command, &*child, &end);
   g_running = 0;
   if (trouble.has_value()) {
     ::kill(-pid, SIGKILL);
@@ -204,85 +143,27 @@ void KillRunningChild() {
 
 Result<Companion> StartCompanion(const std::string& program,
                                  const std::vector<std::string>& args) {
-  Pipe in;
-  Pipe out;
-  Pipe errors;
-  pid_t pid = 0;
-  if (!in.Open() || !out.Open() || !errors.Open()) {
-    return Fail(ErrorCode::kUnavailable, SystemError(errno));
+  Result<Child> child =
+      StartChild(Program(Words(program, args)), {.in = kNewPipe});
+  if (!child) {
+    return Fail(child.error().code, program + ": " + child.error().message);
   }
-  ChildCommand command;
-  command.command = program;
-  command.args = args;
-  const int error =
-      Spawn(command, in.read.get(), out.write.get(), errors.write.get(), &pid);
-  if (error != 0) {
-    return Fail(
-        error == ENOENT ? ErrorCode::kNotFound : ErrorCode::kUnavailable,
-        program + ": " + SystemError(error));
-  }
-  out.write.Close();
-  errors.write.Close();
-  Companion companion{std::move(in.write), ""};
+  Companion companion{std::move(child->in), ""};
   std::string said;
   while (companion.first_line.find('\n') == std::string::npos &&
-         out.read.get() >= 0) {
-    pollfd one{out.read.get(), POLLIN, 0};
+         child->out.get() >= 0) {
+    pollfd one{child->out.get(), POLLIN, 0};
     ::poll(&one, 1, -1);
-    Drain(out.read, kMaxErrors, &companion.first_line);
+    Drain(child->out, kMaxErrors, &companion.first_line);
   }
-  Drain(errors.read, kMaxErrors, &said);
+  Drain(child->errors, kMaxErrors, &said);
   const std::size_t end = companion.first_line.find('\n');
   if (end == std::string::npos) {
-    ::waitpid(pid, nullptr, 0);
+    ::waitpid(child->pid, nullptr, 0);
     return Fail(ErrorCode::kUnavailable, said.substr(0, said.find('\n')));
   }
   companion.first_line.resize(end);
   return companion;
-}
-
-std::string OwnProgram() {
-  std::error_code error;
-  const auto path = std::filesystem::read_symlink("/proc/self/exe", error);
-  const bool there = !error && ::access(path.c_str(), X_OK) == 0;
-  return there ? path.string() : "/proc/self/exe";
-}
-
-std::string SisterProgram(const std::string& name) {
-  // NOLINTNEXTLINE(concurrency-mt-unsafe): nothing changes it after start
-  const char* const path = std::getenv("PATH");
-  std::string folders = std::filesystem::path(OwnProgram()).parent_path();
-  if (path != nullptr) folders.append(":").append(path);
-  for (std::string program : Split(folders, ':')) {
-    program.append("/").append(name);
-    if (::access(program.c_str(), X_OK) == 0) return program;
-  }
-  return "";
-}
-
-std::vector<std::string> MergedEnvironment(
-    const char* const* inherited,
-    const std::vector<std::pair<std::string, std::string>>& given) {
-  std::vector<std::string> entries;
-  for (; inherited != nullptr && *inherited != nullptr; ++inherited) {
-    const std::string_view text = *inherited;
-    const std::string_view name = text.substr(0, text.find('='));
-    const auto replaces = [&](const auto& pair) { return pair.first == name; };
-    if (std::ranges::none_of(given, replaces)) entries.emplace_back(text);
-  }
-  for (const auto& [name, value] : given) {
-    entries.push_back(name);
-    entries.back() += "=" + value;
-  }
-  return entries;
-}
-
-std::vector<char*> ExecPointers(std::vector<std::string>& texts) {
-  std::vector<char*> pointers;
-  pointers.reserve(texts.size() + 1);
-  for (std::string& text : texts) pointers.push_back(text.data());
-  pointers.push_back(nullptr);
-  return pointers;
 }
 
 }  // namespace tenure::os

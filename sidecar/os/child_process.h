@@ -1,12 +1,10 @@
-// Programs that this one starts, without a shell: RunChild runs one to its end
-// and captures its output.
+// Children whose output is read: RunChild runs one to its end, StartCompanion
+// until its first line.
 //
 // Thread safety: any thread. Blocks up to the limit: the refresher thread only
 // (S13).
 // Invariants: one child at a time can be killed by KillRunningChild, the
-// latest; the child inherits no descriptor of ours (it would keep a socket open
-// past our reset) and no signal mask; past the limit its process group is
-// killed.
+// latest; past the limit its process group is killed.
 #ifndef TENURE_OS_CHILD_PROCESS_H_
 #define TENURE_OS_CHILD_PROCESS_H_
 
@@ -57,23 +55,6 @@ struct Companion {
 // what the program said on its standard error instead.
 Result<Companion> StartCompanion(const std::string& program,
                                  const std::vector<std::string>& args);
-
-// The path of this program; "/proc/self/exe" where its file was replaced since.
-std::string OwnProgram();
-// Another program of the same release: beside this one, else in PATH; "" if it
-// is in neither.
-std::string SisterProgram(const std::string& name);
-
-// What execve(2) and posix_spawn(3) want.
-//
-// The entries "NAME=value" of `inherited`, which ends with a null pointer, less
-// those that `given` names; then `given`.
-std::vector<std::string> MergedEnvironment(
-    const char* const* inherited,
-    const std::vector<std::pair<std::string, std::string>>& given);
-
-// Ends with a null pointer; `texts` owns the characters.
-std::vector<char*> ExecPointers(std::vector<std::string>& texts);
 
 }  // namespace tenure::os
 
