@@ -103,7 +103,7 @@ bool Connection::ClientHasLeft() {
   return error && error != boost::asio::error::would_block;
 }
 
-Peer Connection::peer() {
+PeerIds Connection::peer() {
   ucred found{};
   socklen_t size = sizeof found;
   const int fd = socket_.native_handle();

@@ -61,7 +61,7 @@ class Connection final : public Channel,
   void Reset() override;
   void NeverReply() override;
   bool ClientHasLeft() override;
-  Peer peer() override;
+  PeerIds peer() override;
 
  private:
   enum class Phase {

@@ -17,7 +17,7 @@
 namespace tenure::http {
 
 // What the kernel says about the process at the other end of a Unix socket.
-struct Peer {
+struct PeerIds {
   std::int64_t pid = 0;
   std::int64_t uid = -1;
   std::int64_t gid = -1;
@@ -39,7 +39,7 @@ class Channel {
   virtual void NeverReply() = 0;
 
   virtual bool ClientHasLeft() = 0;
-  virtual Peer peer() = 0;
+  virtual PeerIds peer() = 0;
 
  protected:
   ~Channel() = default;

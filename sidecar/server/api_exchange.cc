@@ -73,7 +73,7 @@ class ApiExchange : public http::Exchange {
     if (status == 200) work_unconfirmed_ = false;
     GiveBackUnconfirmedWork();
     if (!composer_->options().on_control) return;
-    const http::Peer peer = channel_->peer();
+    const http::PeerIds peer = channel_->peer();
     composer_->options().on_control(ControlCall{
         RouteName(call_->route), composer_->leases()[call_->lease.value_or(0)],
         call_->generation, status, peer.pid, peer.uid, peer.gid});

@@ -19,7 +19,7 @@
 namespace tenure::http {
 namespace {
 
-using exec::FarEnd;
+using exec::Peer;
 using std::chrono::milliseconds;
 using std::chrono::seconds;
 using testing::AllOf;
@@ -94,7 +94,7 @@ constexpr char kYes[] =
     "HTTP/1.1 200 OK\r\nX: y\r\nContent-Length: 3\r\n\r\nyes";
 
 TEST(Client, AsksOverOneConnectionThatIsKept) {
-  FarEnd peer;
+  Peer peer;
   Client link({peer.path()});
   ASSERT_TRUE(link.Send({"/v1/status"}));
   peer.Accept();
@@ -109,7 +109,7 @@ TEST(Client, AsksOverOneConnectionThatIsKept) {
 }
 
 TEST(Client, PutsAnAnswerTogetherFromPieces) {
-  FarEnd peer;
+  Peer peer;
   Client link({peer.path()});
   ASSERT_TRUE(link.Send({"/"}));
   peer.Accept();
@@ -151,7 +151,7 @@ TEST(HowToReach, IsSaidOnlyWhereItIsTheWayOut) {
 }
 
 TEST(Client, AConnectionClosedBetweenQuestionsIsMadeAgain) {
-  FarEnd peer;
+  Peer peer;
   Client link({peer.path()});
   ASSERT_TRUE(link.Send({"/"}));
   peer.Accept();
@@ -167,7 +167,7 @@ TEST(Client, WhatIsNoAnswerEndsTheConnection) {
   for (const char* text :
        {"nonsense\r\n\r\n", "HTTP/1.1 200 OK\r\nContent-Length: x\r\n\r\n",
         "HTTP/1.1 200 OK\r\nContent-Length: 99999999\r\n\r\n"}) {
-    FarEnd peer;
+    Peer peer;
     Client link({peer.path()});
     ASSERT_TRUE(link.Send({"/"}));
     peer.Accept();
@@ -184,7 +184,7 @@ TEST(Client, WhatIsNoAnswerEndsTheConnection) {
 }
 
 TEST(Client, AnEndlessHeadIsGivenUp) {
-  FarEnd peer;
+  Peer peer;
   Client link({peer.path()});
   ASSERT_TRUE(link.Send({"/"}));
   peer.Accept();
@@ -197,7 +197,7 @@ TEST(Client, AnEndlessHeadIsGivenUp) {
 }
 
 TEST(Client, GivesAnAnswerWithoutEndAsItComes) {
-  FarEnd peer;
+  Peer peer;
   Client link({peer.path()});
   ASSERT_TRUE(link.Send({"/v1/watch"}));
   peer.Accept();
