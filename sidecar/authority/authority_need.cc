@@ -86,8 +86,34 @@ LeaseAuthority::State::Plan LeaseAuthority::State::NextNote(
   if ((options_.check_writes && in_doubt) || (wants && !known)) {
     return {RequestKind::kCheck, check_after_.Remaining(now)};
   }
-  if (!wants || check_took_ > half / 8) return {};
+  if (!wants || (NotesAreSlow() && !SlowNoteFits(now))) return {};
   return {RequestKind::kWant, want_after_.Remaining(now)};
+}
+
+bool LeaseAuthority::State::NotesAreSlow() const {
+  const Duration half =
+      std::chrono::seconds(options_.times.lease_duration_seconds) / 2;
+  return check_took_ > half / 8;
+}
+
+// A slow note is stored only if it sets out before the holder's next renewal
+// does: just after the last one. That renewal then meets a conflict, for which
+// the API server may ask its webhooks twice, and is sent again. So four writes
+// have to fit into the holder's renew deadline, with time to spare.
+bool LeaseAuthority::State::SlowNoteFits(const Instant& now) const {
+  return check_took_ <= options_.times.renew_deadline / 5 &&
+         LongestElapsed(seen_.holder_alive_at(), now) < check_took_ / 8;
+}
+
+// Where writes are slow, each renewal follows the last at once, and no note
+// comes between them. A holder that does not need the lease leaves a gap.
+Duration LeaseAuthority::State::NextRenewal() {
+  const Duration usual = schedule_.NextRenewal();
+  const Duration write = schedule_.RoundTripLast();
+  if (need_.Needed(now_.instant) || write > options_.times.renew_deadline / 5) {
+    return usual;
+  }
+  return std::max(usual, write / 4 * 5);
 }
 
 void LeaseAuthority::State::FillNote(RequestKind kind, LeaseWrite* write) {
@@ -96,6 +122,8 @@ void LeaseAuthority::State::FillNote(RequestKind kind, LeaseWrite* write) {
   write->dry_run = kind == RequestKind::kCheck;
   if (write->dry_run) {
     check_after_ = Deadline{now_.instant, kCheckAgain};
+  } else if (NotesAreSlow()) {
+    want_after_ = Deadline{now_.instant, kCheckAgain};
   } else {
     want_after_ = Deadline{now_.instant, need_.Waits() ? kWantAgain : kPlainer};
   }
@@ -104,7 +132,7 @@ void LeaseAuthority::State::FillNote(RequestKind kind, LeaseWrite* write) {
 // A note that met a renewal is written on the version after that.
 void LeaseAuthority::State::RetryNote(RequestKind kind, ErrorCode code) {
   if (code != ErrorCode::kConflict || kind == RequestKind::kCheck) return;
-  want_after_ = Deadline{};
+  if (!NotesAreSlow()) want_after_ = Deadline{};
   // Where a replica lags, the read shows the version that was refused.
   note_refused_on_ = seen_.resource_version();
   read_due_ = true;

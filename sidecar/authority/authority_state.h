@@ -106,6 +106,9 @@ class LeaseAuthority::State {
   Plan Next(const Instant& now) const;
   Plan NextInTerm(const Instant& now) const;
   Plan NextNote(const Instant& now) const;
+  bool NotesAreSlow() const;
+  bool SlowNoteFits(const Instant& now) const;
+  Duration NextRenewal();
   Duration LimitFor(RequestKind kind) const;
   Duration LongestWrite() const;
   void Send(RequestKind kind, const Entropy& entropy);

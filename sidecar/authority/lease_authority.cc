@@ -419,7 +419,7 @@ void LeaseAuthority::State::BeginTerm(const SentWrite& write) {
 void LeaseAuthority::State::Extend(const SentWrite& write) {
   CHECK(term_ && term_->serial == write.term);
   term_->sent = CANARY(kCountsFromTheAnswer) ? now_ : write.sent;
-  term_->renew_after = schedule_.NextRenewal();
+  term_->renew_after = NextRenewal();
   // Only a renewal sent after the pause was noticed clears the doubt.
   term_->clock_doubt = (term_->clock_doubt && !write.after_doubt) ||
                        PauseWasHidden(write.sent, now_);

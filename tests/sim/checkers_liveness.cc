@@ -187,7 +187,7 @@ Verdict NoTermIsLostToSlowness(const History& history) {
 
 Verdict WhoNeedsTheLeaseGetsIt(const History& history) {
   const std::vector<Application>& applications = history.traits.applications;
-  // Nobody asks a holder whose writes are slow to step aside: it needs each.
+  // Slow writes take longer, and have a scene of their own in demand_test.cc.
   if (applications.empty() || history.leases > 1 ||
       !history.traits.steps_aside || history.traits.admission > Duration{0}) {
     return std::nullopt;

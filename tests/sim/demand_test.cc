@@ -61,6 +61,30 @@ TEST(AStandbyInNeed, HasTheLeaseAlsoAfterASlowSpell) {
   EXPECT_LE(RunUntilHeld(world, 2, 0, minutes(9)), minutes(3) + seconds(15));
 }
 
+// Up to a fifth of the renew deadline for each write. A holder that needs the
+// lease never doubts it, however the other asks.
+TEST(AStandbyInNeed, HasTheLeaseAlsoWhereWritesAreSlow) {
+  for (int ms = 500; ms < 2000; ms += 120) {
+    for (const Application first :
+         {Application::kNeverAsks, Application::kWorks}) {
+      SCOPED_TRACE(ms);
+      WorldPlan plan = CalmPlan(2, minutes(10));
+      plan.traits.applications = {first, Application::kWorks};
+      plan.traits.admission = milliseconds(ms);
+      World world(plan);
+      LetTheOddOneBegin(world);
+      const TrueTime began = world.scene().now();
+      if (first == Application::kNeverAsks) {
+        EXPECT_LE(RunUntilHeld(world, 2, 0, minutes(9)) - began, seconds(30));
+      }
+      while (world.scene().now() < minutes(5)) {
+        ASSERT_EQ(HolderOf(world, 2), first == Application::kWorks ? 0 : 1);
+        world.RunUntil(world.scene().now() + milliseconds(100));
+      }
+    }
+  }
+}
+
 // Where nobody needs it more, the lease is held all the same.
 TEST_P(AnOddApplication, HoldsWhereNobodyElseNeedsIt) {
   WorldPlan plan = CalmPlan(2, minutes(20));

@@ -72,18 +72,59 @@ TEST(Notes, TellWhetherTheApplicationIsStillAsking) {
   EXPECT_FALSE(RunUntil(bench, RequestKind::kWant, seconds(20))) << "said once";
 }
 
-TEST(Notes, AreNotWrittenWhereADryRunTellsThatWritesAreSlow) {
-  Bench bench(Yielding());
+// Whether the standby sends a note when its watch shows a renewal.
+bool NotesAtARenewal(Bench& bench) {
+  while (bench.InFlight() == RequestKind::kRead) bench.Deliver();
+  Renew(bench);
+  WatchEvent event;
+  event.kind = Kind::kChanged;
+  event.record = *bench.server.lease();
+  bench.Step(event);
+  return bench.InFlight() == RequestKind::kWant;
+}
+
+void AnswerTheDryRunAfter(Bench& bench, Duration took) {
   StandByInNeed(bench);
   ASSERT_TRUE(RunUntil(bench, RequestKind::kCheck, seconds(5)));
-  bench.Deliver(seconds(1));
-  for (int i = 0; i < 10; ++i) {
-    Renew(bench);
-    if (RunUntil(bench, RequestKind::kCheck, seconds(2))) {
-      bench.Deliver(seconds(1));
-    }
-    ASSERT_NE(bench.InFlight(), RequestKind::kWant);
+  bench.Deliver(took);
+}
+
+TEST(Notes, AreNotWrittenWhereTheyCouldCostTheHolderItsLease) {
+  Bench bench(Yielding());
+  AnswerTheDryRunAfter(bench, milliseconds(2001));
+  EXPECT_FALSE(NotesAtARenewal(bench));
+}
+
+TEST(Notes, ThatAreSlowFollowARenewalAtOnceButNotEachOne) {
+  for (const Duration took : {seconds(1), seconds(2)}) {
+    Bench bench(Yielding());
+    AnswerTheDryRunAfter(bench, took);
+    EXPECT_FALSE(RunUntil(bench, RequestKind::kWant, seconds(1)));
+    ASSERT_TRUE(NotesAtARenewal(bench));
+    bench.FailWith(ErrorCode::kConflict, milliseconds(100));
+    EXPECT_FALSE(NotesAtARenewal(bench));
+    EXPECT_FALSE(RunUntil(bench, RequestKind::kWant, seconds(5)));
+    EXPECT_TRUE(NotesAtARenewal(bench));
   }
+}
+
+bool PausesAfterARenewalOf(Duration took, bool needed) {
+  Bench bench(Yielding());
+  bench.server.CreateByHand(Bench::Free());
+  bench.Step(Tick{});
+  while (bench.InFlight() != RequestKind::kRenew) {
+    if (bench.request) bench.Deliver();
+    bench.Run(milliseconds(100));
+  }
+  if (needed) bench.Step(Asked{bench.now.instant, false});
+  bench.Deliver(took);
+  return !bench.request;
+}
+
+TEST(Notes, FindAGapBetweenSlowRenewalsOnlyWhereTheLeaseIsNotNeeded) {
+  EXPECT_TRUE(PausesAfterARenewalOf(seconds(2), false));
+  EXPECT_FALSE(PausesAfterARenewalOf(seconds(2), true));
+  EXPECT_FALSE(PausesAfterARenewalOf(milliseconds(2001), false));
 }
 
 TEST(Notes, ThatMetARenewalAreWrittenOnTheNextVersion) {
