@@ -1,6 +1,7 @@
 // `tenure runs`: what the Lease records of `tenure exec --once`.
 #include <algorithm>
 #include <array>
+#include <chrono>
 #include <cstdio>
 #include <expected>
 #include <iterator>
@@ -10,6 +11,7 @@
 #include <vector>
 
 #include "sidecar/authority/run_id.h"
+#include "sidecar/base/deadline.h"
 #include "sidecar/base/error.h"
 #include "sidecar/base/exit_code.h"
 #include "sidecar/base/text.h"
@@ -20,6 +22,7 @@
 #include "sidecar/config/sidecar_address.h"
 #include "sidecar/config/verb_flags.h"
 #include "sidecar/kube/lease_client.h"
+#include "sidecar/os/clock.h"
 #include "sidecar/status/lease_status.h"
 
 namespace tenure::cli {
@@ -71,10 +74,28 @@ int Print(const std::vector<FinishedRun>& runs, OutputFormat format) {
   return kExitOk;
 }
 
-int Forget(const std::string& id, Desk* desk) {
+// A holder learns of a change with its next renewal. Until then `exec --once`
+// in its pod would still skip the run.
+void WaitUntilTheHolderKnows(const LeaseRecord& before, Desk* desk,
+                             Duration limit) {
+  if (!WrittenByHolder(before)) return;
+  const Deadline end{os::ReadClocks().instant, limit};
+  while (!end.Passed(os::ReadClocks().instant)) {
+    Pause(std::chrono::milliseconds(250));
+    const Result<kube::NamedLease> now = desk->Read();
+    if (now && now->record.write != before.write) return;
+  }
+  config::PrintProblem(
+      "the run is forgotten, but " + std::string(PodOf(before.holder)) +
+      " skips it until its next renewal; --rerun runs it at once");
+}
+
+int Forget(const std::string& id, Desk* desk, Duration limit) {
+  LeaseRecord before;
   const Result<void> done = desk->Annotate(
       kRunsAnnotation,
-      [&id](const LeaseRecord& record) -> Result<std::optional<std::string>> {
+      [&](const LeaseRecord& record) -> Result<std::optional<std::string>> {
+        before = record;
         const RunLog left = WithoutRun(id, record.runs);
         if (left == record.runs) {
           return config::Usage("run " + id + " is not recorded");
@@ -82,6 +103,7 @@ int Forget(const std::string& id, Desk* desk) {
         if (left.empty()) return std::nullopt;
         return Joined(left, "\n");
       });
+  if (done) WaitUntilTheHolderKnows(before, desk, limit);
   return done
              ? kExitOk
              : config::Refuse(done.error().message, CodeForError(done.error()));
@@ -132,7 +154,7 @@ int RunRuns(const config::VerbCall& call) {
   }
   Result<Desk> desk = Desk::Open(*flags, call.environment, *limit);
   if (!desk) return config::Refuse(desk.error().message, kExitConfiguration);
-  if (!words.empty()) return Forget(words.back(), &*desk);
+  if (!words.empty()) return Forget(words.back(), &*desk, *limit);
   const Result<kube::NamedLease> lease = desk->Read();
   if (lease) return Print(KnownRuns(lease->record.runs), *format);
   return config::Refuse(lease.error().message, CodeForError(lease.error()));

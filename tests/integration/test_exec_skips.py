@@ -41,6 +41,14 @@ def test_its_own_run_is_not_taken_for_anothers(holder, gated, flags):
     assert (ran.wait(), ran.stdout) == (0, "ran\n")
 
 
+def test_a_run_that_was_just_forgotten_is_not_skipped(holder, gated, dev):
+    desk = ["--kubeconfig", str(dev.kubeconfig), "--lease", "job"]
+    for _ in range(3):
+        ran = gated(holder, "echo", "ran", flags=["--once", "--run-id", "b-20"])
+        assert (ran.wait(), ran.stdout) == (0, "ran\n")
+        assert run("runs", *desk, "forget", "b-20").returncode == 0
+
+
 @pytest.mark.parametrize("way", [["--direct", "--lease", "a", "--lease", "b"], []])
 def test_where_it_is_disabled_the_command_just_runs(way):
     off = {"TENURE_DISABLED": "1"}
