@@ -94,6 +94,8 @@ std::expected<DirectSidecar, int> StartDirectSidecar(
   // No ports: a pod can run many commands, and each has its own sidecar.
   settings.status_tcp = false;
   settings.probe = false;
+  // Its only reader is the command, which is dead before the lease is released.
+  settings.reader_grace = "1ms";
   if (!loaded.origins.contains("log-level")) settings.log_level = "warn";
   const auto setup =
       config::MakeSetup(loaded, config::ReadHostFacts(environment));

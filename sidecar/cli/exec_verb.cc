@@ -273,6 +273,7 @@ Result<void> TakeFirstLease(const Environment& environment, ParsedFlags* flags,
   if (leases->size() == 1) return {};
   for (const auto& [name, why] :
        {std::pair{"once", "a run is recorded on one Lease"},
+        std::pair{"rerun", "a run is recorded on one Lease"},
         std::pair{"slots", "it numbers one lease"}}) {
     if (flags->given.contains(name)) {
       return config::Usage(std::string("--") + name +

@@ -261,8 +261,15 @@ NotRun Waiter::NotObtained() const {
                       "; it may be stopped"};
   }
   if (timeout == Duration{0}) {
-    return NotRun{options_.not_obtained,
-                  "the lease cannot be had now: " + Situation()};
+    std::string text = "the lease cannot be had now: " + Situation();
+    // Our own sidecar ends with us, so it never sees a lease run out.
+    if (options_.own_sidecar && report_ &&
+        report_->certainty == Certainty::kStandby) {
+      text +=
+          "; --direct --timeout 0 never takes a new lease or that of a dead "
+          "holder: use --skip-if-held in place of --timeout";
+    }
+    return NotRun{options_.not_obtained, text};
   }
   std::string text =
       "timed out after " + TimeText(timeout) + ": " + Situation();

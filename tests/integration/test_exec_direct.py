@@ -47,6 +47,22 @@ def free(dev):
     return lease is not None and not lease["spec"].get("holderIdentity")
 
 
+def test_it_releases_at_once_although_the_command_asked(tmp_path, dev):
+    """With these times the answer that the command got is good for minutes."""
+    flags = ["--kubeconfig", str(dev.kubeconfig), "--lease", "job", "--preset", "patient"]
+    flags += ["--absent-lease", "take"]
+    done = run("exec", "--direct", *flags, "--", str(BINARY), "generation", folder=tmp_path)
+    assert done.returncode == 0 and int(done.stdout) > 0
+    assert free(dev)
+
+
+def test_a_timeout_of_0_says_that_it_would_never_follow_a_dead_holder(direct, holder):
+    holder.kill()
+    wrapper = direct("true", flags=["--timeout", "0"])
+    assert wrapper.wait() == NOT_OBTAINED
+    assert "use --skip-if-held" in wrapper.stderr
+
+
 def test_it_holds_runs_and_releases(direct, dev, tmp_path):
     one = direct(*sh("echo $TENURE_GENERATION $TENURE_LEASE; exit 5"))
     assert one.wait() == 5
