@@ -33,6 +33,7 @@ Ending::Ending(const EndingOptions& options, const status::LeaseStatus& grant,
       record_before_(RecordOf(options.once, grant.runs)),
       hold_until_{grant.asked, options.hold_at_least},
       claim_{grant.asked, grant.to_valid_until},
+      decided_(grant.asked),
       code_(code) {
   recording_ = record_due_ = !options.once.empty() && code == 0 && !lost;
   if (recording_ && options.told_to_stop != 0) {
@@ -86,6 +87,7 @@ bool Ending::Holding(const Instant& now) const {
 }
 
 Ending::Step Ending::Decide(const Instant& now) {
+  decided_ = now;
   if (done_) return Step::kEnd;
   if (recording_ && claim_.Passed(now)) {
     GiveUpRecording("no renewal was acknowledged in time");
@@ -122,7 +124,9 @@ Duration Ending::NextDeadline(const Instant& now) const {
   if (done_) return Duration{0};
   Duration next = Duration::max();
   const auto at = [&](const Deadline& deadline) {
-    if (!deadline.Passed(now)) next = std::min(next, deadline.Remaining(now));
+    // One that has passed since the last decision is due at once.
+    if (deadline.Passed(decided_)) return;
+    next = std::min(next, deadline.Remaining(now));
   };
   at(claim_);
   at(hold_until_);

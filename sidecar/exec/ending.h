@@ -64,7 +64,8 @@ class Ending {
   const std::int64_t generation_;
   const std::string record_before_;  // of this run, if it was done before
   const Deadline hold_until_;
-  Deadline claim_;  // while it runs, what is recorded is ours
+  Deadline claim_;   // while it runs, what is recorded is ours
+  Instant decided_;  // when Decide was last called
   int code_;
   std::string trouble_;
   bool recording_ = false;

@@ -53,6 +53,13 @@ Ending Once(int code = 0, bool lost = false) {
   return Ending(OnceOptions(), HeldUntil(Duration{0}), code, lost);
 }
 
+TEST(Ending, WhatBecameDueSinceItDecidedIsNotSleptThrough) {
+  Ending ending = Plain();
+  EXPECT_EQ(ending.Decide(At(Duration{0})), Step::kReport);
+  EXPECT_EQ(ending.NextDeadline(At(seconds(9))), Duration{0});
+  EXPECT_EQ(ending.Decide(At(seconds(9))), Step::kEnd);
+}
+
 TEST(Ending, ReportsOnceAndEndsWithTheAnswer) {
   Ending ending = Plain(5);
   EXPECT_EQ(ending.Decide(At(Duration{0})), Step::kReport);
