@@ -11,11 +11,13 @@
 #include <vector>
 
 #include "sidecar/base/exit_code.h"
+#include "sidecar/os/clock.h"
 #include "sidecar/os/program.h"
 
 namespace tenure::exec {
 
-int BecomeCommand(const Command& command, pid_t parent) {
+int BecomeCommand(const Command& command, const SharedDeadline& kill_at,
+                  pid_t parent) {
   ::setpgid(0, 0);
   if (::prctl(PR_SET_PDEATHSIG, SIGKILL) != 0) return errno;
   // The parent may have died before prctl.
@@ -24,6 +26,8 @@ int BecomeCommand(const Command& command, pid_t parent) {
   const os::Program program(
       command.words, os::MergedEnvironment(environ, command.environment));
   os::GiveSignalsBack(command.signals);
+  // S10: the guard may have stood still since it looked at the grant.
+  if (kill_at.Get().Passed(os::ReadClocks().instant)) return ETIME;
   return program.Execute();
 }
 

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "sidecar/exec/command_cgroup.h"
+#include "sidecar/exec/shared_deadline.h"
 #include "sidecar/os/signals.h"
 
 namespace tenure::exec {
@@ -26,8 +27,9 @@ struct Command {
 
 // Leads a process group of its own, dies with `parent`, and runs the command
 // without a shell: not even for a script that names no interpreter. Returns
-// errno, or 0 if the parent is gone already.
-int BecomeCommand(const Command& command, pid_t parent);
+// errno, ETIME if `kill_at` has passed, or 0 if the parent is gone already.
+int BecomeCommand(const Command& command, const SharedDeadline& kill_at,
+                  pid_t parent);
 
 // Whether `name` runs as another user, as sudo does, so that we could not
 // signal it.

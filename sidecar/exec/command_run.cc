@@ -29,6 +29,17 @@ constexpr Duration kWithWatchdog = std::chrono::milliseconds(100);
 // that find nothing have to do.
 constexpr int kEmptyLooks = 10;
 
+// Stops this process as well, so that whoever waits for it notices why: a
+// shell, or the watchdog of another lease, which then lends its terminal. If
+// nobody could continue us, the command is continued here, with SIGHUP if it
+// asked for the terminal, as the kernel does.
+void StopWithCommand(int signal, Guard* guard) {
+  const bool asks = signal == SIGTTIN || signal == SIGTTOU;
+  if (os::StopOwnJob(asks ? SIGTTIN : SIGTSTP)) return;
+  if (asks) guard->OnSignal(SIGHUP);
+  guard->OnSignal(SIGCONT);
+}
+
 }  // namespace
 
 CommandRun::CommandRun(Command command, std::function<void()> say_done)
@@ -51,8 +62,6 @@ Result<void> CommandRun::Start(const Deadline& kill_at) {
                     name + " tenure exec ...");
   }
   MayBecomeUrgent();  // for the watchdog, too
-  // Usually we have no child, and the slow search of all processes is not
-  // needed.
   if (OwnChildrenLeft({}) != Left::kNothing) others_ = Below(::getpid());
   Result<Watchdog> started = Watchdog::Start(command_, kill_at, say_done_);
   if (!started) {
@@ -157,14 +166,7 @@ void CommandRun::TakeNews(const Instant& now, Guard* guard) {
         guard->OnExit(news->code, now);
         break;
       case WatchdogNews::Kind::kStopped:
-        // Stop as well, so that the shell that waits for us notices. Without a
-        // shell nobody could continue the command, so it is continued here,
-        // with SIGHUP if it asked for the terminal, as the kernel does.
-        if (!os::StopOwnJob()) {
-          const bool asks = news->code == SIGTTIN || news->code == SIGTTOU;
-          if (asks) guard->OnSignal(SIGHUP);
-          guard->OnSignal(SIGCONT);
-        }
+        StopWithCommand(news->code, guard);
         return;
       case WatchdogNews::Kind::kGone:
         guard->OnGone();

@@ -194,6 +194,11 @@ std::size_t SignalDescendants(pid_t root, const Spared& spared, int signal) {
 
 std::vector<ProcessName> Below(pid_t root) {
   std::vector<ProcessName> names;
+  if (ListedChildren(root)) {
+    ForEachListed(root, {},
+                  [&](const ProcessName& one) { names.push_back(one); });
+    return names;
+  }
   const auto by_parent = AllProcesses();
   if (!by_parent) return names;
   for (const ProcessEntry& entry : FindBelow(root, *by_parent, {})) {

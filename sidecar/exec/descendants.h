@@ -35,7 +35,8 @@ void KillListed(pid_t root, const Spared& spared);
 // born meanwhile may be missed: ask again. 1 if /proc could not be read.
 std::size_t SignalDescendants(pid_t root, const Spared& spared, int signal);
 
-// All below `root` now, the dead among them included.
+// All that live below `root` now. Searches all processes, which can take
+// seconds, only if the kernel does not list children.
 std::vector<ProcessName> Below(pid_t root);
 
 // Names one living process below `root` and says why SIGKILL does not end it,

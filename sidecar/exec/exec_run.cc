@@ -216,7 +216,7 @@ class ExecRun {
   void PassSignalsOn() {
     for (const int signal : signals_.Take()) {
       if (signal == SIGTSTP && (ending_ || !guard_)) {
-        os::StopOwnJob();
+        os::StopOwnJob(SIGTSTP);
       } else if (ending_) {
         if (os::EndsPrograms(signal)) ending_->OnSignal(Now());
       } else if (guard_) {

@@ -40,7 +40,9 @@ void Terminal::TakeBack(bool killed) {
   const pid_t now = ::tcgetpgrp(terminal_.get());
   if (now == lent_to_ || IsGone(now)) {
     ::tcsetpgrp(terminal_.get(), owner_);
-    if (killed) ::tcsetattr(terminal_.get(), TCSADRAIN, &before_);
+    // Without waiting for output, which Ctrl-S can hold back for ever: the
+    // watchdog has a deadline to keep.
+    if (killed) ::tcsetattr(terminal_.get(), TCSANOW, &before_);
   }
   lent_to_ = 0;
 }

@@ -80,7 +80,7 @@ class WatchdogProcess {
     leader_ = ::fork();
     if (leader_ < 0) return NotStarted(errno);
     if (leader_ == 0) {
-      const int error = BecomeCommand(command_, own);
+      const int error = BecomeCommand(command_, kill_at_, own);
       [[maybe_unused]] const ssize_t wrote =
           ::write(write_end.get(), &error, sizeof error);
       ::_exit(kExitCannotRun);
@@ -124,8 +124,12 @@ class WatchdogProcess {
     if (asks && !paused_ && terminal_.Lend(leader_)) {
       return SignalGroup(SIGCONT);
     }
+    // Whoever sent SIGSTOP will continue the command, and nothing else. But an
+    // editor that has the terminal sends it to itself for Ctrl-Z.
+    const bool job_stops = info.si_status != SIGSTOP || terminal_.lent();
     terminal_.TakeBack(/*killed=*/false);
-    if (!paused_) Send({WatchdogNews::Kind::kStopped, info.si_status});
+    if (job_stops && !paused_)
+      Send({WatchdogNews::Kind::kStopped, info.si_status});
   }
 
   void NoteEnd(pid_t pid, int status) {

@@ -60,13 +60,14 @@ void GiveSignalsBack(const SignalState& before) {
   sigprocmask(SIG_SETMASK, &before.mask, nullptr);
 }
 
-bool StopOwnJob() {
+bool StopOwnJob(int signal) {
+  sigset_t before;
   sigset_t stop;
   sigemptyset(&stop);
-  sigaddset(&stop, SIGTSTP);
-  ::kill(0, SIGTSTP);
-  sigprocmask(SIG_UNBLOCK, &stop, nullptr);  // it takes effect here
-  sigprocmask(SIG_BLOCK, &stop, nullptr);
+  sigaddset(&stop, signal);
+  ::kill(0, signal);
+  sigprocmask(SIG_UNBLOCK, &stop, &before);  // it takes effect here
+  sigprocmask(SIG_SETMASK, &before, nullptr);
   sigset_t pending;
   sigpending(&pending);
   return sigismember(&pending, SIGCONT) == 1;

@@ -34,10 +34,10 @@ struct SignalState {
 SignalState TakeSignals(bool stops = false);
 void GiveSignalsBack(const SignalState& before);
 
-// Does to this process and its group what Ctrl-Z does. True once somebody has
-// continued it; false, at once, where no shell is there that could.
+// Stops this process and its group by SIGTSTP or SIGTTIN. True once somebody
+// has continued it; false, at once, where no shell is there that could.
 // REQUIRES: TakeSignals(true).
-bool StopOwnJob();
+bool StopOwnJob(int signal);
 
 class SignalSource {
  public:

@@ -10,6 +10,7 @@ import termios
 import time
 
 import pytest
+from guarded import state
 from process import BINARY, Process, run
 from waiting import GENEROUS, eventually
 
@@ -79,6 +80,36 @@ def test_a_command_can_ask_on_the_terminal(holder, terminal):
     asked.type(b"blue\n")
     asked.read_until("got blue")
     assert asked.end() == 0
+
+
+def test_it_can_ask_under_several_leases(dev, terminal):
+    flags = ["--direct", "--kubeconfig", dev.kubeconfig, "--absent-lease", "take"]
+    ask = 'read answer; echo "got $answer"'
+    asked = terminal(BINARY, "exec", *flags, "--lease", "a,b", "--", "sh", "-c", ask)
+    asked.type(b"blue\n")
+    asked.read_until("got blue")
+    assert asked.end() == 0
+
+
+def test_output_that_nobody_takes_does_not_hold_up_the_watchdog(holder, terminal):
+    """The command dies by a signal, so the terminal's settings are restored. Meanwhile
+    its child is blocked in a write."""
+    script = "read a; yes & sleep 1; kill -KILL $$"
+    job = terminal(*exec_words(holder, "--", "sh", "-c", f"echo on; {script}"))
+    job.read_until("on")
+    job.type(b"\n")
+    eventually(lambda: not holder.status()["workRunning"], what="the work is ended")
+    assert job.end() == 128 + signal.SIGKILL
+
+
+def test_sigstop_for_the_command_stops_it_alone(holder, gated):
+    job = gated(holder, "sh", "-c", "echo $$; kill -STOP $$; echo went on")
+    eventually(lambda: job.stdout)
+    pid = int(job.stdout.split()[0])
+    time.sleep(1)  # nothing tells that nothing happens
+    eventually(lambda: state(pid) == "T")
+    os.kill(pid, signal.SIGCONT)
+    assert job.wait() == 0 and "went on" in job.stdout
 
 
 def test_after_the_answer_ctrl_c_ends_the_command(holder, terminal):

@@ -58,6 +58,15 @@ TEST_F(WatchdogTest, ItsLastWordIsHeardThoughItLeftOrdersUnread) {
   }
 }
 
+TEST_F(WatchdogTest, ACommandDoesNotBeginAfterItsDeadline) {
+  Command command;
+  command.words = {"true"};
+  const auto over =
+      SharedDeadline::Make({os::ReadClocks().instant, minutes(0)});
+  EXPECT_EXIT(::_exit(BecomeCommand(command, *over, ::getppid())),
+              testing::ExitedWithCode(ETIME), "");
+}
+
 TEST_F(WatchdogTest, ACodeIsKnownWhereChildrenWereIgnoredBefore) {
   os::GiveSignalsBack(before_);
   struct sigaction ignore{};
