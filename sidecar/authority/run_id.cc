@@ -4,6 +4,7 @@
 #include <charconv>
 #include <cstddef>
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -17,10 +18,12 @@ namespace tenure {
 namespace {
 
 constexpr std::string_view kEarlier = "earlier ";
-constexpr std::size_t kHashSize = 8;
+// What is remembered of an id: characters for its kind, then for all of it.
+constexpr std::size_t kKindSize = 2;
+constexpr std::size_t kHashSize = 10;
 
-// 48 bits of FNV-1a.
-std::string HashOf(std::string_view id) {
+// FNV-1a, six bits in each character.
+std::string Hash(std::string_view id, std::size_t size) {
   static constexpr std::string_view kDigits =
       "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_";
   std::uint64_t hash = 14'695'981'039'346'656'037U;
@@ -29,10 +32,16 @@ std::string HashOf(std::string_view id) {
   }
   hash ^= hash >> 48U;
   std::string text;
-  for (std::size_t i = 0; i < kHashSize; ++i, hash >>= 6U) {
+  for (std::size_t i = 0; i < size; ++i, hash >>= 6U) {
     text += kDigits[hash & 63U];
   }
   return text;
+}
+
+// The kind of an id is what stands before its first colon or digit.
+std::string HashOf(std::string_view id) {
+  return Hash(id.substr(0, id.find_first_of(":0123456789")), kKindSize) +
+         Hash(id, kHashSize - kKindSize);
 }
 
 bool IsHashLine(std::string_view line) {
@@ -87,6 +96,7 @@ class Runs {
     if (listed_.size() <= kMaxRunsKept) return;
     if (listed_.back().code == 0) hashes_.insert(0, HashOf(listed_.back().id));
     listed_.pop_back();
+    if (hashes_.size() > kHashSize * kMaxRunsRemembered) MakeRoom();
   }
 
   RunLog Log() const {
@@ -105,6 +115,18 @@ class Runs {
   const std::vector<FinishedRun>& listed() const { return listed_; }
 
  private:
+  // Forgets the oldest run of the kind that has the most, so that an hourly job
+  // does not push out a monthly one.
+  void MakeRoom() {
+    std::map<std::string, int> counts;
+    std::pair<int, std::size_t> most{0,
+                                     0};  // a count, and where it was reached
+    for (std::size_t at = 0; at != hashes_.size(); at += kHashSize) {
+      most = std::max(most, {++counts[hashes_.substr(at, kKindSize)], at});
+    }
+    hashes_.erase(most.second, kHashSize);
+  }
+
   std::size_t FindHash(std::string_view id) const {
     const std::string hash = HashOf(id);
     std::size_t at = 0;

@@ -33,7 +33,7 @@ struct FinishedRun {
 using RunLog = std::vector<std::string>;
 
 inline constexpr std::size_t kMaxRunsKept = 16;
-// Eight bytes each, in every renewal.
+// Ten bytes each, in every renewal.
 inline constexpr std::size_t kMaxRunsRemembered = 512;
 inline constexpr std::size_t kMaxRunId = 253;
 

@@ -187,7 +187,7 @@ TEST(Runs, ThatWaitToBeRecordedAreBounded) {
   }
   bench.Deliver();  // the first alone
   EXPECT_EQ(bench.request->write.runs->back().size(),
-            8 + 8 * (1 + kMostNewRuns - kMaxRunsKept));
+            8 + 10 * (1 + kMostNewRuns - kMaxRunsKept));
 }
 
 // An admission policy may remove annotations that it does not know.

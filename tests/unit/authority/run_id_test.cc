@@ -51,7 +51,17 @@ TEST(RunLog, RemembersADoneRunUntilFiveHundredLaterOnesWereDone) {
   const RunLog full = Nights(most + 1);
   EXPECT_FALSE(WasDone("bill-0", full));
   EXPECT_TRUE(WasDone("bill-1", full));
-  EXPECT_EQ(full.back().size(), 8 + 8 * kMaxRunsRemembered);
+  EXPECT_EQ(full.back().size(), 8 + 10 * kMaxRunsRemembered);
+}
+
+TEST(RunLog, AFrequentKindOfRunDoesNotPushOutARareOne) {
+  std::vector<FinishedRun> runs = {Done("monthly:10"), Done("monthly:11")};
+  for (int n = 0; n < 600; ++n) runs.push_back(Done("h-" + std::to_string(n)));
+  const RunLog log = WithRuns(runs, {});
+  EXPECT_TRUE(WasDone("monthly:10", log));
+  EXPECT_TRUE(WasDone("monthly:11", log));
+  EXPECT_FALSE(WasDone("h-73", log));
+  EXPECT_TRUE(WasDone("h-74", log));
 }
 
 // Whatever numbers are in their names, and however many jobs share a lease.
