@@ -478,6 +478,9 @@ components:
         holderGeneration:
           allOf: [{$ref: '#/components/schemas/Decimal'}]
           description: The generation of that holder, if it is a Tenure sidecar.
+        holderSince:
+          type: string
+          description: When that holder took the lease, by its own clock (RFC 3339).
         holderSilentMs:
           type: integer
           description: |

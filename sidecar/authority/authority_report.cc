@@ -39,6 +39,8 @@ AuthoritySnapshot LeaseAuthority::State::Snapshot() const {
   snapshot.holder = seen_.record().holder;
   snapshot.holder_generation = seen_.holder_generation();
   snapshot.holder_alive_at = seen_.holder_alive_at();
+  snapshot.holder_since = seen_.record().acquire_time;
+  snapshot.paused = seen_.record().paused;
   snapshot.runs = seen_.record().runs;
   snapshot.refusal = refusal_.message;
   snapshot.refusal_reason = refusal_.reason;

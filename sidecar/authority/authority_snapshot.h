@@ -68,6 +68,8 @@ struct AuthoritySnapshot : CertaintyGrounds {
   std::string holder;
   std::int64_t holder_generation = 0;
   Instant holder_alive_at;  // when it was last seen to renew; Instant{}: never
+  std::optional<WallTime> holder_since;  // by its own clock; for people only
+  std::string paused;  // why, as a person wrote it; "": it is not
   RunLog runs;
   // Why it cannot acquire and the way out; empty if nothing is in the way.
   std::string refusal;

@@ -51,8 +51,10 @@ std::string FreeText(const LeaseRecord& record) {
 std::string State(const LeaseRecord& record, WallTime now) {
   if (!record.unreadable.empty()) return "unreadable: " + record.unreadable;
   if (!record.paused.empty()) {
-    return (record.holder.empty() ? "paused: " : "held, to be paused: ") +
-           record.paused;
+    if (record.holder.empty()) return "paused: " + record.paused;
+    if (Renews(record, now)) return "held, to be paused: " + record.paused;
+    return "paused, and not renewed for " + AgeText(record.renew_time, now) +
+           ": " + record.paused;
   }
   if (record.holder.empty()) return FreeText(record);
   if (const auto pod = HandedTo(record)) {
@@ -66,6 +68,11 @@ std::string State(const LeaseRecord& record, WallTime now) {
 // Text in JSON, too, because many languages would round the number.
 std::string Held(const LeaseRecord& record) {
   return record.holder.empty() ? "" : record.generation.value_or("");
+}
+
+// Whoever still wanted a free lease would have taken it.
+std::string WantedBy(const LeaseRecord& record) {
+  return record.holder.empty() ? "" : std::string(WhoWishes(record.wanted));
 }
 
 std::string LastRun(const LeaseRecord& record, WallTime now) {
@@ -97,8 +104,8 @@ std::string LeaseTable(const std::vector<NamedLease>& leases,
     const bool held = !record.holder.empty();
     rows.push_back({lease.name, std::string(PodOf(record.holder)), Held(record),
                     held ? AgeText(record.acquire_time, now) : "",
-                    std::string(PodOf(WhoWishes(record.wanted))),
-                    LastRun(record, now), State(record, now)});
+                    std::string(PodOf(WantedBy(record))), LastRun(record, now),
+                    State(record, now)});
   }
   if (with_namespace) {
     rows.front().insert(rows.front().begin(), "NAMESPACE");
@@ -125,7 +132,7 @@ std::string LeasesJson(const std::vector<NamedLease>& leases, WallTime now) {
                     {"generation", Held(record)},
                     {"acquired", Time(record.acquire_time)},
                     {"renewed", Time(record.renew_time)},
-                    {"wantedBy", WhoWishes(record.wanted)},
+                    {"wantedBy", WantedBy(record)},
                     {"paused", record.paused},
                     {"lastRun", runs.empty() ? "" : runs.front().id},
                     {"state", State(record, now)}});

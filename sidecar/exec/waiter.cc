@@ -32,6 +32,12 @@ std::string Plain(const std::string& text) {
   return OneLine(text, text.size());
 }
 
+std::string Since(const status::LeaseStatus& report) {
+  const std::string& time = report.holder_since;
+  if (time.empty() || report.holder == report.identity) return "";
+  return ", since " + Plain(time.substr(0, time.find('.'))) + "Z";
+}
+
 }  // namespace
 
 Waiter::Waiter(const WaiterOptions& options, const Instant& now)
@@ -48,6 +54,11 @@ void Waiter::OnReport(const status::LeaseStatus& report) {
   if (report.forbidden() && !forbidden_) forbidden_ = report.asked;
   if (!report.refusal.empty() && !said_refusal_ && lines_ > 0) {
     next_line_ = Deadline{};
+  }
+  // A run that is skipped says one line, so give the holder time to renew.
+  if (options_.skip_if_held && lines_ == 0 && Taken()) {
+    next_line_ =
+        Deadline{start_, kSeenWithin + report.renew_interval + kFirstLine};
   }
   if (!options_.once.empty()) Judge(report);
   // A draining sidecar takes no new work, and doubt begins at renew_by.
@@ -191,9 +202,9 @@ std::string Waiter::Obstacle() const {
   const std::string free = status::FreeAfter(std::max(
       report_->take_over - report_->holder_silent.value_or(Duration{0}),
       Duration{std::chrono::seconds(1)}));
-  return report_->holder.empty()
-             ? "nobody holds it; it is " + free
-             : Situation() + "; if that one has died, it is " + free;
+  return report_->holder.empty() ? "nobody holds it; it is " + free
+                                 : Situation() + Since(*report_) +
+                                       "; if that one has died, it is " + free;
 }
 
 std::optional<std::string> Waiter::TakeLine(const Instant& now) {
@@ -208,7 +219,10 @@ std::optional<std::string> Waiter::TakeLine(const Instant& now) {
   said_refusal_ = report_ && !report_->refusal.empty();
   const std::string lease =
       report_ ? "lease " + Plain(report_->lease) : "the lease";
-  return text + lease + ": " + Obstacle();
+  text += lease + ": " + Obstacle();
+  if (TimeLeft(now) == Duration::max()) return text;
+  return text + "; giving up in " +
+         TimeText(std::chrono::ceil<std::chrono::seconds>(TimeLeft(now)));
 }
 
 bool Waiter::NoServer() const {
@@ -243,6 +257,9 @@ std::string Waiter::Situation() const {
     case Certainty::kUncertain:
       if (NoServer()) {
         return "no answer from the API server: " + Plain(report_->server_error);
+      }
+      if (report_->reason == "unsettled") {
+        return "the API server has not said yet who holds it";
       }
       return "the sidecar is uncertain" +
              (report_->reason.empty() ? ""

@@ -65,7 +65,7 @@ News LeaseNews::OnTransition(const Transition& transition,
       return news;
     }
     case Transition::Kind::kHolderObserved:
-      return Observed(transition, now);
+      return Observed(transition, snapshot, now);
     case Transition::Kind::kRefused: {
       News news;
       news.event = Tell("AcquisitionRefused", true,
@@ -169,7 +169,8 @@ News LeaseNews::Ended(const Transition& transition, const Moment& now) {
 
 // A holder tells of the end of its own term, unless it died. So a standby that
 // sees the lease become free tells of that, if nobody takes it.
-News LeaseNews::Observed(const Transition& transition, const Moment& now) {
+News LeaseNews::Observed(const Transition& transition,
+                         const AuthoritySnapshot& snapshot, const Moment& now) {
   News news;
   if (!transition.holder.empty()) {
     observed_ = transition.generation;
@@ -180,7 +181,10 @@ News LeaseNews::Observed(const Transition& transition, const Moment& now) {
   status_ = TenureStatus{};
   status_.generation = std::exchange(observed_, 0);
   Become(State::kReleased, "LeaseFree",
-         "nobody holds the lease " + lease_ + ", as " + pod_ + " saw",
+         "nobody holds the lease " + lease_ + ", as " + pod_ + " saw" +
+             (snapshot.paused.empty()
+                  ? ""
+                  : "; the lease is paused: " + snapshot.paused),
          now.wall);
   news.status = status_;
   news.status_in = kFreeFor;

@@ -84,7 +84,8 @@ class LeaseNews {
                const Moment& now);
   void See(const Moment& renewal);
   News Ended(const Transition& transition, const Moment& now);
-  News Observed(const Transition& transition, const Moment& now);
+  News Observed(const Transition& transition, const AuthoritySnapshot& snapshot,
+                const Moment& now);
   void Become(TenureStatus::State state, const char* reason,
               std::string message, WallTime now);
   std::optional<Event> Tell(const char* reason, bool warning, std::string note,

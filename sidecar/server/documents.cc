@@ -62,6 +62,9 @@ status::LeaseStatus LeaseStatusOf(const BoardView& view,
   status.holder = snapshot.holder;
   status.holder_generation = snapshot.holder_generation;
   status.holder_silent = Since(snapshot.holder_alive_at, view.now);
+  if (snapshot.holder_since && !snapshot.holder.empty()) {
+    status.holder_since = FormatMicroTime(*snapshot.holder_since);
+  }
   const Obstacle obstacle = ObstacleOf(lease);
   status.refusal = obstacle.text;
   status.refusal_reason = obstacle.reason;

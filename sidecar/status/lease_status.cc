@@ -176,6 +176,7 @@ template <typename Fields, typename Status>
 void VisitObserved(Fields& fields, Status& status) {
   fields.Text("holder", status.holder);
   fields.GenerationIfAny("holderGeneration", status.holder_generation);
+  fields.TextIfAny("holderSince", status.holder_since);
   fields.MsIfAny("holderSilentMs", status.holder_silent);
   fields.TextIfAny("refusal", status.refusal);
   fields.TextIfAny("refusalReason", status.refusal_reason);

@@ -42,6 +42,7 @@ struct LeaseStatus {
 
   std::string holder;
   std::int64_t holder_generation = 0;  // 0: none known
+  std::string holder_since;            // RFC 3339, by the holder's clock
   // Since it was last seen to renew; nothing: it may be dead.
   std::optional<Duration> holder_silent;
   std::string refusal;         // why this sidecar cannot acquire

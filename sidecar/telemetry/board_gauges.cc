@@ -86,6 +86,8 @@ constexpr Gauge kGauges[] = {
     {"tenure_acquisition_refused",
      "1 while something about the Lease keeps this process from acquiring it.",
      [](const Reading& r) { return r.snapshot.refusal.empty() ? 0.0 : 1.0; }},
+    {"tenure_lease_paused", "1 while a person has paused the lease.",
+     [](const Reading& r) { return r.snapshot.paused.empty() ? 0.0 : 1.0; }},
     {"tenure_work_running", "Work registered and not done.",
      [](const Reading& r) {
        return static_cast<double>(r.snapshot.work_running);

@@ -55,6 +55,17 @@ TEST(SkipIfHeld, LooksWhetherTheHolderIsAliveAlsoWithATimeoutOf0) {
   EXPECT_EQ(waiter.Decide(At(seconds(4)))->exit_code, 0);
 }
 
+TEST(SkipIfHeld, SpeaksOfWaitingOnlyIfTheHolderDoesNotRenew) {
+  WaiterOptions options;
+  options.skip_if_held = true;
+  Waiter waiter(options, At(Duration{0}));
+  status::LeaseStatus report = OtherHolds();
+  report.renew_interval = seconds(2);
+  waiter.OnReport(report);
+  EXPECT_FALSE(waiter.TakeLine(At(seconds(4))));
+  EXPECT_TRUE(waiter.TakeLine(At(seconds(5))));
+}
+
 TEST(SkipIfHeld, DoesNotSkipOneOfSeveralSlots) {
   WaiterOptions options;
   options.skip_if_held = true;

@@ -36,6 +36,7 @@ LeaseStatus EveryField() {
   status.runs = {"bill-20 now pod-a 0", "bill-4"};
   status.holder = "pod-b";
   status.holder_generation = 40;
+  status.holder_since = "2026-12-23T02:00:00.000000Z";
   status.holder_silent = seconds(3);
   status.refusal = "may not update leases";
   status.refusal_reason = "forbidden";
@@ -61,17 +62,18 @@ TEST(LeaseStatus, EveryFieldGoesThereAndBack) {
   // One that is new is missing here, and in EveryField().
   const auto& [asked, lease, slot, name_space, identity, certainty, reason,
                generation, to_renew_by, to_valid_until, draining, work_running,
-               runs_under_way, runs, holder, holder_generation, holder_silent,
-               refusal, refusal_reason, warning_reasons, warning, wanted_by,
-               server_error, server_silent, lease_duration, renew_deadline,
-               renew_interval, try_limit, take_over, last_renewal, renewals,
-               round_trip_last, round_trip_p99, margin] = EveryField();
+               runs_under_way, runs, holder, holder_generation, holder_since,
+               holder_silent, refusal, refusal_reason, warning_reasons, warning,
+               wanted_by, server_error, server_silent, lease_duration,
+               renew_deadline, renew_interval, try_limit, take_over,
+               last_renewal, renewals, round_trip_last, round_trip_p99,
+               margin] = EveryField();
   const LeaseStatus status = EveryField();
   EXPECT_EQ(ReadStatus(StatusJson(status)), status);
   EXPECT_EQ(ReadStatusAnswer(StatusListJson(std::array{status, status}))
                 ->leases.back(),
             status);
-  EXPECT_EQ(json::parse(StatusJson(status)).flatten().size(), 35U);
+  EXPECT_EQ(json::parse(StatusJson(status)).flatten().size(), 36U);
 }
 
 TEST(LeaseStatus, TheAnswerToAControlRequestHasLess) {
