@@ -75,11 +75,15 @@ class HandingOver {
     if (!asked.error().message.empty()) {
       return config::Refuse(asked.error().message, CodeForError(asked.error()));
     }
-    return NotAsked(std::string(PodOf(before.holder)));
+    return NotAsked(before);
   }
 
  private:
-  int NotAsked(const std::string& holder) const {
+  int NotAsked(const LeaseRecord& record) const {
+    const std::string holder(PodOf(record.holder));
+    if (!record.paused.empty()) {
+      return config::Refuse(WhyNot(record, record), kExitStandby);
+    }
     if (holder.empty()) {
       return config::Refuse("nobody holds lease " + lease_, kExitStandby);
     }
@@ -126,9 +130,10 @@ class HandingOver {
     if (now.holder.empty()) return lease + " is free, and no pod has taken it";
     const std::string holder(PodOf(now.holder));
     if (now.renew_time == before.renew_time) {
-      return holder + " does not renew " + lease +
-             " any more: it gives it up when its application's last answer has "
-             "run out. If it has died, others take it once it has expired";
+      return holder + " has not renewed " + lease +
+             " since: it hears of this at its next renewal, and gives it up "
+             "when its application's last answer has run out. If it has died, "
+             "others take it once it has expired";
     }
     return holder + " still holds " + lease +
            ": it finishes the work that runs under `tenure exec`, or waits "
@@ -184,7 +189,10 @@ int RunList(const config::VerbCall& call) {
   const Result<Duration> limit = config::Timeout(*flags, "5s");
   if (!limit) return config::Refuse(limit.error().message, kExitUsage);
   Result<Desk> desk = Desk::Open(*flags, call.environment, *limit);
-  if (!desk) return config::Refuse(desk.error().message, kExitConfiguration);
+  if (!desk) {
+    return config::Refuse(desk.error().message,
+                          config::CodeForSettings(*flags));
+  }
   const bool all = config::FlagIsOn(*flags, "all-namespaces");
   Result<std::vector<kube::NamedLease>> leases =
       desk->leases().List(all ? "" : desk->name_space());
@@ -230,7 +238,10 @@ int RunHandOver(const config::VerbCall& call) {
   Result<Desk> desk =
       Desk::Open(*flags, call.environment,
                  std::min<Duration>(*limit, std::chrono::seconds(5)));
-  if (!desk) return config::Refuse(desk.error().message, kExitConfiguration);
+  if (!desk) {
+    return config::Refuse(desk.error().message,
+                          config::CodeForSettings(*flags));
+  }
   os::TakeSignals();
   return HandingOver(&*desk, config::FlagValue(*flags, "to", ""), *limit).Run();
 }

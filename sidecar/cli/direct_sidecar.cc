@@ -101,7 +101,8 @@ std::expected<DirectSidecar, int> StartDirectSidecar(
       config::MakeSetup(loaded, config::ReadHostFacts(environment));
   if (!setup) {
     RemoveFolder(sidecar);
-    return RefuseToStart(signals, setup.error());
+    return RefuseToStart(signals, setup.error(),
+                         config::CodeForSettings(flags));
   }
   if (setup->leases.size() > 1 && setup->policy == LeaseSetPolicy::kAll) {
     RemoveFolder(sidecar);

@@ -2,6 +2,7 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <csignal>
 #include <cstddef>
 #include <cstdint>
 #include <expected>
@@ -131,12 +132,18 @@ Result<OnUncertain> FlagOnUncertain(const ParsedFlags& flags) {
       "--on-uncertain: expected stop, pause or ignore, found \"" + text + "\"");
 }
 
+std::string RunId(const ParsedFlags& flags, const Environment& environment) {
+  const std::string id = Given(flags, environment, "run-id", "TENURE_RUN_ID");
+  return id.empty() ? config::Variable(environment, "JOB_NAME") : id;
+}
+
 Result<void> ReadRun(const ParsedFlags& flags, const Environment& environment,
                      ExecOptions* options) {
-  options->run_id = Given(flags, environment, "run-id", "TENURE_RUN_ID");
-  if (options->run_id.empty()) {
-    options->run_id = config::Variable(environment, "JOB_NAME");
+  // From --run-id "$UNSET". Another id in its place could run a day twice.
+  if (config::FlagValue(flags, "run-id", "none").empty()) {
+    return config::Usage("--run-id: expected an id, found an empty one");
   }
+  options->run_id = RunId(flags, environment);
   const bool rerun = config::FlagIsOn(flags, "rerun");
   if (!config::FlagIsOn(flags, "once") && !rerun) return {};
   if (const Result<void> ok = CheckRunId(options->run_id); !ok) {
@@ -312,13 +319,33 @@ Result<bool> IsDisabled(const Environment& environment) {
                        "\"");
 }
 
-int RunWithoutLease(const std::vector<std::string>& command) {
+int RunWithoutLease(const ParsedFlags& flags, const Environment& environment,
+                    const std::vector<std::string>& command) {
+  // What would be refused in a pod is refused in CI, too.
+  ExecOptions unused;
+  if (const auto ok = ReadTimes(flags, &unused); !ok) {
+    return config::Refuse(ok.error().message, kExitUsage);
+  }
+  std::vector<std::pair<std::string, std::string>> told;
+  const std::string run_id = RunId(flags, environment);
+  if (!run_id.empty()) told.emplace_back("TENURE_RUN_ID", run_id);
   config::PrintProblem(
       "TENURE_DISABLED is set: running without a lease, and nothing keeps a "
       "second run away");
-  const int error = os::Program(command).Execute();
+  const int error =
+      os::Program(command, os::MergedEnvironment(environ, told)).Execute();
   return config::Refuse(exec::CannotRun(command.front(), error),
                         exec::CannotRunCode(error));
+}
+
+// A shell ends its script at Ctrl-C only if its command dies of it. It shows
+// the same code, 130.
+int EndAsAShellExpects(int code, const os::SignalState& signals) {
+  if (code == kExitSignal + SIGINT && exec::TerminalGroup() != 0) {
+    os::GiveSignalsBack(signals);
+    std::raise(SIGINT);
+  }
+  return code;
 }
 
 }  // namespace
@@ -380,7 +407,7 @@ int RunExec(const config::VerbCall& call) {
   }
   const Result<bool> disabled = IsDisabled(call.environment);
   if (!disabled) return config::Refuse(disabled.error().message, kExitUsage);
-  if (*disabled) return RunWithoutLease(command);
+  if (*disabled) return RunWithoutLease(*flags, call.environment, command);
   std::size_t timeout_word = 0;
   if (const auto ok =
           TakeFirstLease(call.environment, &*flags, &command, &timeout_word);
@@ -404,7 +431,7 @@ int RunExec(const config::VerbCall& call) {
   }
   if (!config::FlagIsOn(*flags, "direct")) {
     options->warnings = Warnings(call.environment);
-    return exec::RunExec(*options);
+    return EndAsAShellExpects(exec::RunExec(*options), options->signals);
   }
   const auto sidecar =
       StartDirectSidecar(*flags, call.environment, options->signals);
@@ -415,7 +442,7 @@ int RunExec(const config::VerbCall& call) {
   options->status_socket = sidecar->status_socket;
   const int code = exec::RunExec(*options);
   RemoveFolder(*sidecar);
-  return code;
+  return EndAsAShellExpects(code, options->signals);
 }
 
 }  // namespace tenure::cli

@@ -18,9 +18,9 @@
 namespace tenure::cli {
 namespace {
 
-int RefuseSettings(const config::Problems& problems) {
+int RefuseSettings(const config::Problems& problems, int code) {
   for (const std::string& problem : problems) config::PrintProblem(problem);
-  return kExitConfiguration;
+  return code;
 }
 
 config::FlagSpec PrintConfigFlag() {
@@ -39,7 +39,9 @@ int RunSidecarVerb(const config::VerbCall& call) {
   const auto loaded = config::LoadSettings(*flags, call.environment);
   const auto setup =
       config::MakeSetup(loaded, config::ReadHostFacts(call.environment));
-  if (!setup) return RefuseSettings(setup.error());
+  if (!setup) {
+    return RefuseSettings(setup.error(), config::CodeForSettings(*flags));
+  }
   if (config::FlagIsOn(*flags, "print-config")) {
     std::fputs(config::EffectiveConfig(*setup).c_str(), stdout);
     return kExitOk;

@@ -118,9 +118,9 @@ Result<RunLog> Recorded(const config::ParsedFlags& flags,
   const Result<SidecarAnswer> answer = AskSidecar(
       question->address, "/v1/status" + question->query, question->limit);
   if (!answer) {
-    return Fail(answer.error().code,
-                answer.error().message +
-                    "; or ask the API server with --namespace and --lease");
+    return Fail(
+        answer.error().code,
+        answer.error().message + "; or ask the API server with --lease");
   }
   const Result<status::LeaseStatus> lease = answer->summary.OneLease();
   if (!lease) return std::unexpected(lease.error());
@@ -135,7 +135,8 @@ int RunRuns(const config::VerbCall& call) {
   const std::vector<std::string>& words = flags->positionals;
   if (!words.empty() && (words.front() != "forget" || words.size() != 2)) {
     return config::Refuse(
-        "expected nothing or `forget ID`, found \"" + words.front() + "\"",
+        "expected nothing or `forget ID`, found \"" + words.front() +
+            (words.front() == "forget" ? "\" without an id" : "\""),
         kExitUsage);
   }
   const Result<OutputFormat> format = ReadOutputFormat(*flags);
@@ -150,10 +151,17 @@ int RunRuns(const config::VerbCall& call) {
   if (!from_desk) {
     const Result<RunLog> runs = Recorded(*flags, call.environment);
     if (runs) return Print(KnownRuns(*runs), *format);
-    return config::Refuse(runs.error().message, CodeForError(runs.error()));
+    // Without a sidecar, a lease that is named is looked up on the API server.
+    const int code = CodeForError(runs.error());
+    if (code != kExitUnreachable || !flags->given.contains("lease")) {
+      return config::Refuse(runs.error().message, code);
+    }
   }
   Result<Desk> desk = Desk::Open(*flags, call.environment, *limit);
-  if (!desk) return config::Refuse(desk.error().message, kExitConfiguration);
+  if (!desk) {
+    return config::Refuse(desk.error().message,
+                          config::CodeForSettings(*flags));
+  }
   if (!words.empty()) return Forget(words.back(), &*desk, *limit);
   const Result<kube::NamedLease> lease = desk->Read();
   if (lease) return Print(KnownRuns(lease->record.runs), *format);

@@ -11,6 +11,7 @@
 #include "sidecar/base/exit_code.h"
 #include "sidecar/cli/build_info.h"
 #include "sidecar/cli/lab_program.h"
+#include "sidecar/cli/output_format.h"
 #include "sidecar/config/closest_name.h"
 #include "sidecar/config/flag_parser.h"
 #include "sidecar/config/load_settings.h"
@@ -89,10 +90,6 @@ int RefuseVerb(const std::string& name) {
   return kExitUsage;
 }
 
-std::vector<config::FlagSpec> OutputFlag() {
-  return {{"output", 'o', "FORMAT", "text or json.", "text", "text|json"}};
-}
-
 }  // namespace
 
 std::span<const Verb> Verbs() { return kVerbs; }
@@ -105,7 +102,7 @@ int RunCommandLine(std::vector<std::string> arguments,
   }
   std::string name = arguments.front();
   if (name == "--help" || name == "-h") name = "help";
-  if (name == "--version") name = "version";
+  if (name == "--version" || name == "-v") name = "version";
   if (name == "complete-line") {
     arguments.erase(arguments.begin());
     return RunCompleteLine({std::move(arguments), environment});
@@ -117,25 +114,24 @@ int RunCommandLine(std::vector<std::string> arguments,
 }
 
 int RunVersion(const config::VerbCall& call) {
-  const auto flags = config::TakeFlags(call, OutputFlag(), &VersionHelp, 0);
+  const auto flags =
+      config::TakeFlags(call, {OutputFormatFlag()}, &VersionHelp, 0);
   if (!flags) return flags.error();
-  const std::string output = config::FlagValue(*flags, "output", "text");
-  if (output == "json") {
-    std::printf("{\"version\":\"%s\",\"revision\":\"%s\"}\n", BuildVersion(),
-                BuildRevision());
-  } else if (output == "text") {
+  const Result<OutputFormat> format = ReadOutputFormat(*flags);
+  if (!format) return config::Refuse(format.error().message, kExitUsage);
+  if (*format == OutputFormat::kText) {
     std::printf("tenure %s (%s)\n", BuildVersion(), BuildRevision());
   } else {
-    return config::Refuse(
-        "--output: expected text or json, found \"" + output + "\"",
-        kExitUsage);
+    const std::string json = std::string(R"({"version":")") + BuildVersion() +
+                             R"(","revision":")" + BuildRevision() + "\"}\n";
+    std::fputs(DocumentText(json, *format).c_str(), stdout);
   }
   return kExitOk;
 }
 
 config::VerbHelp VersionHelp() {
   return config::HelpText("version [FLAGS]", "Prints the version.\n",
-                          OutputFlag(), "  tenure version -o json\n");
+                          {OutputFormatFlag()}, "  tenure version -o json\n");
 }
 
 int RunHelp(const config::VerbCall& call) {

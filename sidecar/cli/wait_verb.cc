@@ -38,7 +38,7 @@ std::vector<config::FlagSpec> WaitFlags() {
   std::vector<config::FlagSpec> flags{
       {"for", 0, "STATE", "held or standby.", "none; it must be given",
        "held|standby"},
-      config::TimeoutFlag("How long to wait.", "0")};
+      config::TimeoutFlag("How long to wait.", "none")};
   std::ranges::move(config::AddressFlags(), std::back_inserter(flags));
   return flags;
 }
@@ -55,6 +55,11 @@ class StateWait {
     while (true) {
       if (const std::optional<int> code = Watch()) return *code;
     }
+  }
+
+  int TryOnce() {
+    const std::optional<int> code = AskOnce(Duration{0});
+    return code ? *code : OutOfTime();
   }
 
  private:
@@ -158,9 +163,12 @@ int RunWait(const config::VerbCall& call) {
         "--for: expected held or standby, found \"" + state + "\"", kExitUsage);
   }
   const Result<config::Question> question =
-      config::ReadQuestion(*flags, call.environment, "0");
+      config::ReadQuestion(*flags, call.environment, "none");
   if (!question) return config::Refuse(question.error().message, kExitUsage);
-  return StateWait(*question, state == "held" ? kExitHeld : kExitStandby).Run();
+  StateWait wait(*question, state == "held" ? kExitHeld : kExitStandby);
+  const bool once =
+      config::DurationFlag(*flags, "timeout", "1s") == Duration{0};
+  return once ? wait.TryOnce() : wait.Run();
 }
 
 config::VerbHelp WaitHelp() {

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "sidecar/base/error.h"
+#include "sidecar/base/exit_code.h"
 #include "sidecar/config/config_file.h"
 #include "sidecar/config/flag_parser.h"
 #include "sidecar/config/lease_name.h"
@@ -148,6 +149,12 @@ LoadedSettings LoadSettings(const ParsedFlags& flags,
   }
   loaded.notes = UnknownVariables(environment);
   return loaded;
+}
+
+int CodeForSettings(const ParsedFlags& flags) {
+  LoadedSettings loaded;
+  Apply(FromFlags(flags), &loaded);
+  return loaded.problems.empty() ? kExitConfiguration : kExitUsage;
 }
 
 }  // namespace tenure::config

@@ -45,6 +45,10 @@ std::vector<FlagSpec> SettingFlags();
 LoadedSettings LoadSettings(const ParsedFlags& flags,
                             const Environment& environment);
 
+// What every verb exits with if it cannot use its settings: 64 if the value of
+// a flag cannot be read, else 78.
+int CodeForSettings(const ParsedFlags& flags);
+
 }  // namespace tenure::config
 
 #endif  // TENURE_CONFIG_LOAD_SETTINGS_H_

@@ -129,13 +129,16 @@ Result<Duration> DurationFlag(const ParsedFlags& flags, const std::string& name,
 }
 
 FlagSpec TimeoutFlag(const std::string& help, const std::string& otherwise) {
-  return {"timeout", 't', "DURATION", help + " 0: no limit.", otherwise};
+  return {"timeout", 't', "DURATION", help + " 0: one try, 5s at most.",
+          otherwise};
 }
 
 Result<Duration> Timeout(const ParsedFlags& flags,
                          const std::string& otherwise) {
+  if (otherwise == "none" && !flags.given.contains("timeout")) return kNoLimit;
   const Result<Duration> limit = DurationFlag(flags, "timeout", otherwise);
-  return limit && *limit == Duration{0} ? kNoLimit : limit;
+  return limit && *limit == Duration{0} ? Duration(std::chrono::seconds(5))
+                                        : limit;
 }
 
 }  // namespace tenure::config

@@ -64,7 +64,8 @@ Result<std::uint16_t> FlagPort(const ParsedFlags& flags,
 Result<Duration> DurationFlag(const ParsedFlags& flags, const std::string& name,
                               const std::string& otherwise);
 
-// --timeout, -t, of every verb but `exec`. 0 means no limit.
+// --timeout, -t, of every verb but `exec`. 0 means one try, as there: 5 s for
+// an answer. `otherwise` may be "none": no limit.
 inline constexpr Duration kNoLimit = std::chrono::hours(8784);
 FlagSpec TimeoutFlag(const std::string& help, const std::string& otherwise);
 Result<Duration> Timeout(const ParsedFlags& flags,

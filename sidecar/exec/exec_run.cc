@@ -156,8 +156,10 @@ class ExecRun {
         run_->ExitCode(*guard_, [this](const std::string& text) { Say(text); });
     EndingOptions ending = options_.ending;
     ending.told_to_stop = told_to_stop_;
-    failed_with_ = Failed(code) ? code : 0;
     ending_.emplace(ending, grant_, code, !guard_->loss().empty());
+    // A run that was stopped is listed by `tenure runs`, too.
+    if (Failed(code) || !ending.once.empty())
+      failed_with_ = ending_->exit_code();
     // The grant may be long outdated.
     if (latest_) ending_->OnReport(*latest_, Now());
     ActEnding();

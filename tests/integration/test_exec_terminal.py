@@ -118,7 +118,7 @@ def test_after_the_answer_ctrl_c_ends_the_command(holder, terminal):
     asked.type(b"blue\n")
     time.sleep(0.5)
     asked.type(CTRL_C)
-    assert asked.end() == 128 + signal.SIGINT
+    assert asked.end() == -signal.SIGINT
 
 
 @pytest.mark.parametrize("once", [[], ["--once", "--run-id", "billing:2026-12-23"]])
@@ -130,7 +130,15 @@ def test_ctrl_c_comes_once_and_ends_a_run_that_is_not_recorded(holder, terminal,
     job.read_until("caught")
     job.end()
     assert job.text.count("caught") == 1
-    assert "billing" not in run("runs", "--status-socket", holder.status_socket).stdout
+    assert "done" not in run("runs", "--status-socket", holder.status_socket).stdout
+
+
+def test_ctrl_c_ends_the_script_around_it(holder, terminal):
+    words = exec_words(holder, "--", "sh", "-c", "echo on; exec sleep 60")
+    script = terminal("bash", "-c", '"$@"; exit 0', "-", *words)
+    script.read_until("on")
+    script.type(CTRL_C)
+    assert script.end() == -signal.SIGINT
 
 
 def test_ctrl_c_reaches_a_command_with_a_process_group_of_its_own(holder, terminal):
