@@ -10,7 +10,6 @@ import re
 import shutil
 
 HERE = pathlib.Path(__file__).resolve().parent
-ROOT = HERE.parent.parent
 
 
 class Missing(Exception):
@@ -46,16 +45,3 @@ def find(name):
         "build it once with tests/apiserver/build_binaries.sh (needs Go), or "
         "install etcd with: apt-get install etcd-server"
     )
-
-
-def find_tenure():
-    """The sidecar under test: TENURE_BINARY, else the development build."""
-    path = os.environ.get("TENURE_BINARY") or str(
-        ROOT / "build" / "dev" / "sidecar" / "cli" / "tenure"
-    )
-    if not os.access(path, os.X_OK):
-        raise Missing(
-            f"no sidecar at {path}; build it with make build, or name one in "
-            "TENURE_BINARY"
-        )
-    return path

@@ -12,10 +12,11 @@ import sys
 import pytest
 
 HERE = pathlib.Path(__file__).resolve().parent
-sys.path.insert(0, str(HERE))
+sys.path[:0] = [str(HERE), str(HERE.parent / "harness")]
 
 import binaries  # noqa: E402
 from control_plane import ControlPlane  # noqa: E402
+from process import require_binary  # noqa: E402
 from trials import Trials  # noqa: E402
 
 
@@ -48,7 +49,7 @@ def programs():
             binaries.find(name)
     except binaries.Missing as missing:
         pytest.skip(f"THE API SERVER RING DID NOT RUN: {missing}")
-    binaries.find_tenure()  # a missing sidecar is a failure, not a skip
+    require_binary()
 
 
 @pytest.fixture(scope="session")

@@ -30,7 +30,7 @@ import time
 
 HERE = pathlib.Path(__file__).resolve().parent
 sys.path.insert(0, str(HERE))
-sys.path.append(str(HERE.parent / "integration"))
+sys.path.append(str(HERE.parent / "harness"))
 
 import binaries  # noqa: E402
 from certificates import CertificateAuthority, make_rsa_pair  # noqa: E402

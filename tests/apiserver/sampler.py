@@ -12,12 +12,10 @@ import socket
 import threading
 import time
 
+from waiting import boot_now_ns
+
 INTERVAL = 0.01  # 100 Hz asked for, 50 Hz demanded by the oracle
 MAX_ANSWER = 65536
-
-
-def boot_now():
-    return time.clock_gettime_ns(time.CLOCK_BOOTTIME)
 
 
 @dataclasses.dataclass(frozen=True)
@@ -84,11 +82,11 @@ class Connection:
             self._socket = socket.socket(family, socket.SOCK_STREAM)
             self._socket.settimeout(0.5)
             self._socket.connect(self._address)
-        asked = boot_now()
+        asked = boot_now_ns()
         request = f"GET {target} HTTP/1.1\r\nHost: localhost\r\n\r\n"
         self._socket.sendall(request.encode())
         body = self._read()
-        return asked, boot_now(), body
+        return asked, boot_now_ns(), body
 
     def _read(self):
         data = b""
@@ -171,9 +169,9 @@ class Sampler:
             self._stopping.wait(max(0.0, due - time.monotonic()))
 
     def _ask(self):
-        began = boot_now()
+        began = boot_now_ns()
         try:
             return self._connection.get(self._target)
         except OSError:
             self._connection.close()
-            return began, boot_now(), None
+            return began, boot_now_ns(), None

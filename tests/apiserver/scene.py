@@ -11,16 +11,21 @@ import time
 import pytest
 
 import audit
-import binaries
 import network_cut
 import oracle
+from access import kubeconfig_access
 from control_plane import LEASES, ApiError
-from sidecar import FAST, Peer, Sidecar, kubeconfig_access
+from peer import Peer
+from process import BINARY
+from sampler import Sampler
+from sidecar import FAST, Sidecar
 from trials import SampledTooSlowly
 
 FAST_RENEW_DEADLINE = 2 * oracle.SECOND
 # How long a sidecar that nobody asks lets others go first.
 COURTESY = oracle.SECOND
+# Seconds in which a sidecar must answer, whatever the API server does.
+PATIENCE = 5
 ALL_VERBS = ("get", "create", "update", "watch", "list")
 # The form of a release.
 FREED = {"spec": {"holderIdentity": "", "leaseDurationSeconds": 1}}
@@ -64,7 +69,9 @@ class Scene:
                 self.judge()
         finally:
             for program in self.programs.values():
-                program.end()
+                program.kill()
+        for program in self.programs.values():
+            program.stop()  # fails if a CHECK or a sanitizer reported something
 
     def sidecar(self, name, *flags, leases=None, access=None, user=None):
         """Starts one under the Role of this scene and samples it from then on.
@@ -74,17 +81,22 @@ class Scene:
             if self._access is None:
                 self._access = kubeconfig_access(self.work.kubeconfig())
             access = self._access
+        arguments = [*access.flags, "--namespace", self.namespace]
+        for lease in leases or [self.lease]:
+            arguments += ["--lease", lease]
         started = Sidecar(
+            self.work.folder,
             name,
-            self.work.folder / name,
-            leases or [self.lease],
-            access,
-            ("--namespace", self.namespace, *self.flags, *flags),
-            user,
-            self.plane.for_any_user(binaries.find_tenure()) if user else None,
+            [*arguments, *flags],
+            access.environment,
+            times=self.flags,
+            patience=PATIENCE,
+            program=self.plane.for_any_user(BINARY) if user else BINARY,
+            prefix=access.prefix,
+            user=user,
         )
         self.programs[name] = started
-        self._samplers[name] = started.sampler().start()
+        self._samplers[name] = Sampler(name, started.status_socket).start()
         return started
 
     def sidecar_of_own_user(self, name, *flags):
@@ -109,8 +121,8 @@ class Scene:
         Lease cannot allow; so the Lease is made for it."""
         self.make_lease()
         started = Peer(
+            self.work.folder,
             name,
-            self.work.folder / name,
             self.work.kubeconfig(f"{name}.kubeconfig"),
             self.namespace,
             self.lease,
@@ -191,7 +203,7 @@ class Scene:
                 slow += oracle.sampled_too_slowly(name, samples, ignore=asleep)
         if found:
             logs = "\n".join(
-                f"--- {name}\n{program.log()[-3000:]}"
+                f"--- {name}\n{program.stderr[-3000:]}"
                 for name, program in self.programs.items()
             )
             told = "\n".join(found)

@@ -6,9 +6,9 @@ judge; the oracle judges what this project's sidecars do, and the history.
 
 import pytest
 from oracle import MILLISECOND, SECOND, landed_in_order, overlaps
-from sampler import boot_now
 from scene import COURTESY, FREED, Scene
 from trials import SampledTooSlowly
+from waiting import boot_now_ns
 
 # client-go compares times cut to whole seconds: foreign contenders ask for at
 # least 2 s between renewals, and the claim ends a second earlier.
@@ -80,7 +80,8 @@ def test_a_killed_client_go_holder_is_replaced_when_its_lease_ended(plane):
         sidecar.wait_for("standby", 10)
         scene.settle(2.5)
         peer.kill()
-        seen = sidecar.wait_for("held", 14)
+        sidecar.wait_for("held", 14)
+        seen = boot_now_ns()
         last = [e for e in scene.events() if e.landed and e.holder == "client-go-1"][-1]
         waited = seen - last.received
         assert 10 * SECOND <= waited < 1.01 * 10 * SECOND + COURTESY + 2 * SECOND
@@ -159,7 +160,7 @@ def test_a_holder_whose_lease_client_go_may_take_at_once_hears_of_it(plane, how)
             scene.delete()
         else:
             scene.patch({"spec": {"holderIdentity": ""}})
-        gone = boot_now()
+        gone = boot_now_ns()
         scene.settle(2.5)
         late = [
             s.asked - gone

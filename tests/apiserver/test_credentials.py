@@ -5,9 +5,9 @@ import shutil
 
 import oracle
 import pytest
+from access import in_pod_access, kubeconfig_access
 from certificates import CertificateAuthority
 from scene import Scene
-from sidecar import in_pod_access, kubeconfig_access
 from workload import replace_file
 
 TOKEN_CACHE = 10.0  # seconds for which the API server remembers a token
@@ -46,7 +46,7 @@ def test_an_expired_token_ends_the_claim_and_a_new_one_brings_it_back(plane):
         sidecar.wait_for("uncertain", 4 + TOKEN_CACHE + 6)
         scene.settle(1.5)
         assert sidecar.certainty() != "held"
-        assert "401" in sidecar.log() or "Unauthorized" in sidecar.log()
+        assert "401" in sidecar.stderr or "Unauthorized" in sidecar.stderr
         replace_file(token, scene.work.token())
         sidecar.wait_for("held", 10)
         assert int(sidecar.status()["generation"]) > generation
@@ -90,7 +90,7 @@ def test_a_rotated_authority_loses_no_term_and_a_wrong_one_is_refused(plane):
 
             replace_file(mount / "ca.crt", old)
             sidecar.wait_for("uncertain", 30)
-            assert "certificate" in sidecar.log()
+            assert "certificate" in sidecar.stderr
             replace_file(mount / "ca.crt", new)
             sidecar.wait_for("held", 30)
         finally:

@@ -125,7 +125,7 @@ def test_a_generation_garbled_under_the_holder_is_not_adopted(plane):
         status = holder.status()
         if status["certainty"] == "held":
             assert int(status["generation"]) >= generation
-        assert holder.process.poll() is None
+        assert holder.running
 
 
 @pytest.mark.trial

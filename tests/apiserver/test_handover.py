@@ -2,8 +2,8 @@
 
 import oracle
 import pytest
+from access import kubeconfig_access
 from scene import COURTESY, Scene
-from sidecar import kubeconfig_access
 from workload import credential_of
 
 # Renewed every 5 s: a hand-over in less than that was not found by polling.
@@ -22,7 +22,7 @@ def test_a_release_reaches_the_standby_through_the_watch(plane):
         holder, standby = scene.holder_and_standby()
         scene.settle(0.5)
         holder.terminate()
-        assert holder.wait(10) == 0, holder.log()
+        assert holder.wait(10) == 0, holder.stderr
         standby.wait_for("held", 10)
         scene.settle(0.3)
         release = [e for e in scene.events() if e.landed and e.release_form][-1]
@@ -56,19 +56,19 @@ def test_running_work_keeps_the_lease_until_it_is_done(plane):
     with Scene(plane) as scene:
         holder, standby = scene.holder_and_standby()
         generation = holder.status()["generation"]
-        code, body = holder.post(f"/v1/work?generation={generation}")
-        assert code == 200, body
+        reply = holder.control("work", generation, timeout=15)
+        assert reply.status == 200, reply
         holder.terminate()
         scene.settle(4)  # longer than the lease: it renews on
         status = holder.status()
         assert (status["certainty"], status["draining"]) == ("held", True)
         assert status["generation"] == generation
-        assert holder.probe("/readyz")[0] != 200
+        assert holder.probe("/readyz").status != 200
         assert standby.certainty() == "standby"
 
-        code, body = holder.post(f"/v1/done?generation={generation}")
-        assert code == 200, body
-        assert holder.wait(10) == 0, holder.log()
+        reply = holder.control("done", generation, timeout=15)
+        assert reply.status == 200, reply
+        assert holder.wait(10) == 0, holder.stderr
         standby.wait_for("held", 10)
         assert int(standby.status()["generation"]) > int(generation)
 
@@ -78,7 +78,7 @@ def test_a_second_sigterm_exits_at_once_and_releases_nothing(plane):
     with Scene(plane) as scene:
         holder, standby = scene.holder_and_standby()
         generation = holder.status()["generation"]
-        assert holder.post(f"/v1/work?generation={generation}")[0] == 200
+        assert holder.control("work", generation, timeout=15).status == 200
         holder.terminate()
         scene.settle(0.3)
         holder.terminate()
@@ -104,7 +104,7 @@ def test_many_standbys_take_over_one_after_another(plane):
             given.append(int(waiting[holder].status()["generation"]))
             leaving = waiting.pop(holder)
             leaving.terminate()
-            assert leaving.wait(10) == 0, leaving.log()
+            assert leaving.wait(10) == 0, leaving.stderr
         assert given == sorted(set(given))
 
 
@@ -119,7 +119,7 @@ def test_several_leases_are_held_together_and_survive_their_holder(plane):
         for lease in leases:
             two.wait_for("standby", 10, lease=lease)
         one.terminate()
-        assert one.wait(10) == 0, one.log()
+        assert one.wait(10) == 0, one.stderr
         for lease in leases:
             two.wait_for("held", 10, lease=lease)
 
@@ -135,7 +135,7 @@ def test_slots_are_held_by_one_sidecar_each(plane):
             return {
                 (program.name, lease)
                 for program in programs
-                if program.process.poll() is None
+                if program.running
                 for lease in leases
                 if program.certainty(lease) == "held"
             }
@@ -150,7 +150,7 @@ def test_slots_are_held_by_one_sidecar_each(plane):
         # A slot whose holder goes is taken by the one who had none.
         leaver = next(p for p in programs if p.name in dict(taken))
         leaver.terminate()
-        assert leaver.wait(10) == 0, leaver.log()
+        assert leaver.wait(10) == 0, leaver.stderr
         for _ in range(100):
             if len(held()) == 2:
                 break

@@ -2,8 +2,8 @@
 
 import pytest
 from network_cut import NetworkCut
-from sampler import boot_now
 from scene import Scene, first_after
+from waiting import boot_now_ns
 
 MODES = ("requests", "answers", "refused")
 
@@ -18,7 +18,7 @@ def test_a_holder_that_is_cut_off_stops_claiming_and_is_replaced(plane, mode):
         standby.wait_for("standby", 5)
         scene.settle(0.5)
         with NetworkCut(user, plane.port, mode):
-            cut = boot_now()
+            cut = boot_now_ns()
             # With `answers` one more renewal lands, unacknowledged.
             standby.wait_for("held", 10)
             scene.settle(1)

@@ -6,8 +6,8 @@ import sys
 
 import pytest
 from oracle import SECOND
-from sampler import boot_now
 from scene import Scene, first_after
+from waiting import boot_now_ns
 
 DURATION = 3 * SECOND  # of the preset "fast"
 THREAD_STOP = pathlib.Path(__file__).resolve().parent / "thread_stop.py"
@@ -25,7 +25,8 @@ def test_a_killed_holder_is_replaced_when_its_lease_ended_and_not_before(plane):
         identity = holder.status()["identity"]
         scene.settle(1)
         holder.kill()
-        seen = standby.wait_for("held", 8)
+        standby.wait_for("held", 8)
+        seen = boot_now_ns()
         scene.settle(0.3)
         waited = seen - last_write_of(scene, identity).received
         # The oracle judges "not before"; the drift allowance is 1 %, and a busy
@@ -105,9 +106,9 @@ def test_answers_stay_right_while_the_loop_thread_alone_is_stopped(plane):
         )
         try:
             assert stopper.stdout.readline() == b"stopped\n"
-            stopped = boot_now()
+            stopped = boot_now_ns()
             holder.wait_for("uncertain", 5)
-            assert holder.probe("/readyz")[0] != 200
+            assert holder.probe("/readyz").status != 200
             standby.wait_for("held", 8)
             scene.settle(0.5)
             samples = [s for s in scene.samples(holder) if s.asked > stopped]
@@ -128,7 +129,7 @@ def test_a_stopped_loop_thread_fails_liveness(plane):
     with Scene(plane) as scene:
         sidecar = scene.sidecar("a")
         sidecar.wait_for("held", 15)
-        assert sidecar.probe("/livez")[0] == 200
+        assert sidecar.probe("/livez").status == 200
         stopper = subprocess.Popen(
             [sys.executable, THREAD_STOP, str(sidecar.pid)],
             stdin=subprocess.PIPE,
@@ -137,10 +138,10 @@ def test_a_stopped_loop_thread_fails_liveness(plane):
         try:
             assert stopper.stdout.readline() == b"stopped\n"
             for _ in range(300):
-                if sidecar.probe("/livez")[0] != 200:
+                if sidecar.probe("/livez").status != 200:
                     break
                 scene.settle(0.1)
-            assert sidecar.probe("/livez")[0] != 200
+            assert sidecar.probe("/livez").status != 200
         finally:
             stopper.stdin.close()
             stopper.wait(5)

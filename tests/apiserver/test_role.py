@@ -4,25 +4,25 @@ import json
 import subprocess
 import time
 
-import binaries
 import pytest
 from oracle import SECOND
-from sampler import boot_now
+from process import BINARY
 from scene import Scene
+from waiting import boot_now_ns
 
 MINIMAL = ("get", "create", "update", "watch", "list")
 
 
 def said(program, *words):
     """Log lines with all the words."""
-    lines = program.log().splitlines()
+    lines = program.stderr.splitlines()
     return [line for line in lines if all(word in line for word in words)]
 
 
 def wait_said(program, *words, seconds=10):
     deadline = time.monotonic() + seconds
     while not said(program, *words):
-        assert time.monotonic() < deadline, f"{words} not said in: {program.log()}"
+        assert time.monotonic() < deadline, f"{words} not said in: {program.stderr}"
         time.sleep(0.02)
 
 
@@ -40,11 +40,11 @@ def test_acquires_renews_and_releases_under_the_minimal_role(plane):
         )
         assert held["spec"]["leaseDurationSeconds"] == 3
         assert status["renewals"] >= 3
-        assert sidecar.get("/v1/generation")[1].strip() == status["generation"]
-        assert sidecar.probe("/readyz")[0] == 200
+        assert sidecar.get("/v1/generation").text.strip() == status["generation"]
+        assert sidecar.probe("/readyz").status == 200
 
         sidecar.terminate()
-        assert sidecar.wait(10) == 0, sidecar.log()
+        assert sidecar.wait(10) == 0, sidecar.stderr
         freed = scene.get()
         assert not freed["spec"].get("holderIdentity")
         assert freed["spec"]["leaseDurationSeconds"] == 1
@@ -68,15 +68,15 @@ def test_polls_without_the_watch_verb_and_says_so_once(plane):
         standby.wait_for("held", 10)
         assert int(standby.status()["generation"]) > generation
         assert holder.wait(10) == 0
-        told = [line for line in standby.log().splitlines() if "watch" in line.lower()]
+        told = [line for line in standby.stderr.splitlines() if "watch" in line.lower()]
         told = [line for line in told if '"level":"debug"' not in line]
-        assert len(told) == 1, standby.log()
+        assert len(told) == 1, standby.stderr
         for word in ("watch", "leases"):
             assert word in told[0]
         # A Role may be bound a moment later: it asks a few times, then no more.
         asked = [e for e in scene.events() if e.verb == "watch"]
         assert all(e.code == 403 for e in asked) and len(asked) <= 16
-        assert max(e.received for e in asked) < boot_now() - 10**9
+        assert max(e.received for e in asked) < boot_now_ns() - 10**9
 
 
 @pytest.mark.trial
@@ -85,7 +85,7 @@ def test_a_missing_role_is_named_with_its_verb_and_resource(plane):
         sidecar = scene.sidecar("a")
         wait_said(sidecar, "get", "leases", "Role")
         assert sidecar.certainty() != "held"
-        assert sidecar.process.poll() is None
+        assert sidecar.running
 
 
 @pytest.mark.trial
@@ -105,12 +105,12 @@ def test_one_that_may_never_create_the_lease_says_so_and_is_not_ready(plane):
     with Scene(plane, verbs=("get", "update", "watch", "list")) as scene:
         sidecar = scene.sidecar("a")
         wait_said(sidecar, "create", "leases", "Role", seconds=15)
-        lines = len(sidecar.log().splitlines())
-        assert sidecar.probe("/readyz")[0] == 503
-        assert "create" in sidecar.get("/v1/generation")[1]
+        lines = len(sidecar.stderr.splitlines())
+        assert sidecar.probe("/readyz").status == 503
+        assert "create" in sidecar.get("/v1/generation").text
         scene.settle(10)
-        assert sidecar.probe("/readyz")[0] == 503
-        told = sidecar.log().splitlines()[lines:]
+        assert sidecar.probe("/readyz").status == 503
+        told = sidecar.stderr.splitlines()[lines:]
         assert len(told) <= 2, told
 
 
@@ -121,7 +121,7 @@ def test_a_role_that_is_bound_late_only_delays_the_command(plane):
         scene.free_lease()
         sidecar = scene.sidecar("a")
         wait_said(sidecar, "get", "leases", "Role")
-        command = [binaries.find_tenure(), "exec", "--timeout", "30s"]
+        command = [BINARY, "exec", "--timeout", "30s"]
         command += ["--control-socket", sidecar.control_socket, "--", "true"]
         waiting = subprocess.Popen(
             command, env={}, stderr=subprocess.PIPE, text=True
@@ -160,6 +160,6 @@ def test_log_lines_are_json_with_the_documented_keys(plane):
         generation = sidecar.status()["generation"]
         # A line may be written a moment after what it tells of can be read.
         wait_said(sidecar, f'"generation":"{generation}"')
-        lines = [json.loads(line) for line in sidecar.log().splitlines() if line]
+        lines = [json.loads(line) for line in sidecar.stderr.splitlines() if line]
         acquired = [line for line in lines if str(line.get("generation")) == generation]
         assert acquired and acquired[0]["lease"] == scene.lease

@@ -8,7 +8,8 @@ import time
 
 import oracle
 import pytest
-from sampler import Sampler, boot_now, parse_status
+from sampler import Sampler, parse_status
+from waiting import boot_now_ns
 
 DOCUMENT = json.dumps({"certainty": "held", "generation": "4", "identity": "a"})
 
@@ -61,7 +62,7 @@ def test_an_answer_that_was_held_back_keeps_its_true_stamps(answers):
     wait_for(lambda: len(sampler.samples) > 3)
     server.going.clear()
     time.sleep(0.7)  # longer than the sampler's patience for one recv
-    let_go = boot_now()
+    let_go = boot_now_ns()
     server.going.set()
     wait_for(lambda: sampler.samples[-1].asked > let_go)
     sampler.stop()

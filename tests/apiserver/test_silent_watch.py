@@ -1,10 +1,11 @@
 """A standby whose watch stays open and tells nothing any more."""
 
 import pytest
+from access import kubeconfig_access
 from oracle import SECOND
 from relay import Relay
 from scene import COURTESY, Scene
-from sidecar import kubeconfig_access
+from waiting import boot_now_ns
 
 DURATION = 6 * SECOND
 TIMES = ("--lease-duration", "6s", "--renew-deadline", "4s", "--renew-interval", "1s")
@@ -33,7 +34,8 @@ def test_behind_a_silent_watch_a_killed_holder_is_replaced_in_time(plane):
             while len(renewals_of(scene, identity)) == heard:
                 scene.settle(0.05)
             holder.kill()
-            seen = standby.wait_for("held", 20)
+            standby.wait_for("held", 20)
+            seen = boot_now_ns()
             scene.settle(0.3)
         waited = seen - renewals_of(scene, identity)[-1].received
         assert waited < 1.01 * DURATION + 2 * SECOND + COURTESY, f"{waited / SECOND:.2f} s"

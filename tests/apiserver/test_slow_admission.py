@@ -2,9 +2,9 @@
 
 import pytest
 from oracle import SECOND
-from sampler import boot_now
 from scene import Scene
 from slow_webhook import SlowWebhook
+from waiting import boot_now_ns
 
 HELD_FOR = 40  # seconds
 # A person reads them: what began, and what it is about.
@@ -23,8 +23,8 @@ def test_a_slow_webhook_ends_no_term_and_lets_the_next_one_begin(plane, seconds)
         standby.wait_for("standby", 5)
         folder = scene.work.folder / "webhook"
         with SlowWebhook(plane.request, folder, scene.namespace, seconds):
-            began = boot_now()
-            before = [len(one.log().splitlines()) for one in (holder, standby)]
+            began = boot_now_ns()
+            before = [len(one.stderr.splitlines()) for one in (holder, standby)]
             scene.settle(HELD_FOR)
             lost = [
                 s
@@ -34,7 +34,7 @@ def test_a_slow_webhook_ends_no_term_and_lets_the_next_one_begin(plane, seconds)
             ]
             assert not lost, lost[:3]
             for one, lines in zip((holder, standby), before):
-                told = one.log().splitlines()[lines:]
+                told = one.stderr.splitlines()[lines:]
                 assert len(told) <= FEW_LINES, told
             holder.terminate()
             standby.wait_for("held", 2 * seconds + 5)

@@ -2,9 +2,9 @@
 Not marked `trial`: they change the one control plane."""
 
 import oracle
+from access import in_pod_access
 from control_plane import ControlPlane
 from scene import Scene
-from sidecar import in_pod_access
 from test_credentials import need_root
 
 ADMISSION = "/apis/admissionregistration.k8s.io/v1"
@@ -84,7 +84,7 @@ def test_a_write_that_admission_changed_is_not_believed(plane):
             sidecar.wait_for("uncertain", 20)
             scene.settle(4)
             assert sidecar.certainty() != "held"
-            assert sidecar.process.poll() is None
+            assert sidecar.running
         finally:
             drop_policy(plane, scene.namespace)
         sidecar.wait_for("held", 30)

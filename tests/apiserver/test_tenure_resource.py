@@ -6,9 +6,9 @@ import re
 import time
 
 import pytest
+from access import in_pod_access
 from control_plane import ApiError
 from scene import Scene
-from sidecar import in_pod_access
 from workload import ACCOUNT, RBAC
 
 DEFINITION = (
@@ -101,7 +101,7 @@ def wait_row(scene, seconds=60, **wanted):
     try:
         return until(wanted, seconds, look)
     except AssertionError as error:
-        logs = "\n".join(one.log()[-2000:] for one in scene.programs.values())
+        logs = "\n".join(one.stderr[-2000:] for one in scene.programs.values())
         raise AssertionError(f"{error}; found {row(scene)}\n{logs}") from None
 
 
@@ -118,12 +118,12 @@ def told(scene, sidecar):
 
 def give_up(sidecar):
     """It goes on, so all that it has to say is heard also on a busy machine."""
-    code, body = sidecar.post(f"/v1/release?generation={generation(sidecar)}")
-    assert code == 200, body
+    reply = sidecar.control("release", generation(sidecar), timeout=15)
+    assert reply.status == 200, reply
 
 
 def said(sidecar, report):
-    lines = [json.loads(line) for line in sidecar.log().splitlines() if line]
+    lines = [json.loads(line) for line in sidecar.stderr.splitlines() if line]
     ends = [line for line in lines if line["msg"] == "Stopped reporting to Kubernetes"]
     return [line for line in ends if line["report"] == report]
 
@@ -186,7 +186,7 @@ def test_a_frozen_holder_cannot_write_over_its_successor(plane, defined):
         wait_row(scene, HOLDER="b", GENERATION=second, STATE="Acquired")
         holder.thaw()
         holder.wait_for("standby", 10)
-        until("the late report", 10, lambda: "Lost lease" in holder.log())
+        until("the late report", 10, lambda: "Lost lease" in holder.stderr)
         scene.settle(2)
         found = row(scene)
         assert (found["HOLDER"], found["GENERATION"]) == ("b", second)
@@ -277,7 +277,7 @@ def test_without_the_right_the_lease_is_held_and_that_is_said_once(plane, define
         for report in reports:
             until(report, 60, lambda report=report: said(holder, report))
         holder.terminate()
-        assert holder.wait(10) == 0, holder.log()
+        assert holder.wait(10) == 0, holder.stderr
         standby.wait_for("held", 10)
         for report in reports:
             (line,) = said(holder, report)

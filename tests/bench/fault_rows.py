@@ -13,12 +13,9 @@ import oracle
 from subject import (
     DEADLINE,
     DURATION,
-    Sampler,
     Stage,
-    Tenure,
-    boot_now,
+    boot_now_ns,
     held_after,
-    parse_leader,
     wait_until,
 )
 
@@ -50,7 +47,7 @@ def hand_over(plane, subject, standbys, trials):
             time.sleep(1.5)
             start = plane.audit_log.stat().st_size
             crowd.remove(holder)
-            asked = boot_now()
+            asked = boot_now_ns()
             holder.terminate()
             wait_until(
                 lambda: any(held_after(p, asked) for p in crowd), 60, "hand-over"
@@ -99,7 +96,7 @@ def take_over(plane, subject, trials):
         killed = {}
         for lease, _, holder, _ in pairs:
             time.sleep(0.37)  # spread over the renew interval
-            killed[lease] = boot_now()
+            killed[lease] = boot_now_ns()
             holder.kill()
         for lease, _, _, others in pairs:
             wait_until(
@@ -122,9 +119,7 @@ def take_over(plane, subject, trials):
 
 
 def _sampler(program):
-    if isinstance(program, Tenure):
-        return program.sampler().start()
-    return Sampler(program.name, program.address, "/leader", parse_leader).start()
+    return program.sampler().start()
 
 
 def frozen_past_expiry(plane, subject, trials, loop_only=False):
@@ -132,14 +127,14 @@ def frozen_past_expiry(plane, subject, trials, loop_only=False):
     another holds. `loop_only`: only the loop thread, which stays stopped."""
     with many_pairs(plane, subject, trials) as (stage, pairs):
         samplers = [(_sampler(h), [_sampler(o) for o in os_]) for _, _, h, os_ in pairs]
-        began = boot_now()
+        began = boot_now_ns()
         stoppers = _freeze(pairs, loop_only)
         for _, _, _, others in pairs:
             wait_until(
                 lambda o=others: held_after(o[0], began), DURATION + 30, "take-over"
             )
         time.sleep(1)
-        resumed = boot_now()
+        resumed = boot_now_ns()
         if not loop_only:
             for _, _, holder, _ in pairs:
                 holder.thaw()
@@ -202,7 +197,7 @@ def cut_off(plane, subject, trials):
         start = stage.audit_start
         samplers = [(_sampler(h), [_sampler(o) for o in os_]) for _, _, h, os_ in pairs]
         with contextlib.ExitStack() as cuts:
-            began = boot_now()
+            began = boot_now_ns()
             for _, user, _, _ in pairs:
                 cut = network_cut.NetworkCut(user, plane.port, "requests")
                 cuts.enter_context(cut)

@@ -112,9 +112,6 @@ def main(arguments):
     parser.add_argument("--json", default=str(ROOT / "build/benchmarks.json"))
     options = parser.parse_args(arguments)
 
-    os.environ.setdefault(
-        "TENURE_BINARY", str(ROOT / "build/release/sidecar/cli/tenure")
-    )
     build = ROOT / "tests/apiserver/build_binaries.sh"
     subprocess.run([build], check=True, stdout=subprocess.DEVNULL)
     load = find_load()

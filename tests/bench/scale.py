@@ -11,7 +11,6 @@ import argparse
 import contextlib
 import dataclasses
 import json
-import os
 import resource
 import subprocess
 import sys
@@ -125,8 +124,6 @@ def main(arguments):
     parser = argparse.ArgumentParser(description=__doc__.split("\n")[0])
     parser.add_argument("--only", help="numbers of rows, from 1, separated by commas")
     options = parser.parse_args(arguments)
-    tenure = ROOT / "build/release/sidecar/cli/tenure"
-    os.environ.setdefault("TENURE_BINARY", str(tenure))
     subprocess.run(
         [binaries.HERE / "build_binaries.sh"], check=True, stdout=subprocess.DEVNULL
     )

@@ -9,7 +9,7 @@ from subject import (  # first: it finds the ring's parts
     EventReader,
     Stage,
     Tenure,
-    boot_now,
+    boot_now_ns,
     held_after,
     wait_until,
 )
@@ -93,7 +93,7 @@ class Renewals:
     """What the sidecars counted since their start."""
 
     def __init__(self, programs):
-        self._pages = [program.probe("/metrics")[1] for program in programs]
+        self._pages = [program.probe("/metrics").text for program in programs]
         self.acquired = self._sum("tenure_lease_acquisitions_total{.*}")
         self.sent = self._sum("tenure_renew_attempts_total{.*}")
         done = self._sum("tenure_renew_duration_seconds_count{.*}")
@@ -114,7 +114,7 @@ def _hand_over(holder, standby):
     """Milliseconds from SIGTERM to the next one's hold."""
     application = EventReader(standby.status_socket)
     wait_until(lambda: application.certainty == "standby", 30, "the standby tells")
-    asked = boot_now()
+    asked = boot_now_ns()
     holder.terminate()
     wait_until(lambda: held_after(application, asked), 120, "hand-over")
     application.close()

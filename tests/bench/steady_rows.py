@@ -7,7 +7,7 @@ import time
 
 import audit
 from process_cost import cpu_seconds, memory
-from subject import Stage, Tenure, boot_now, wait_until
+from subject import Stage, Tenure, boot_now_ns, wait_until
 
 
 def steady(plane, subjects, seconds):
@@ -64,7 +64,7 @@ def start_to_held(plane, subject, trials):
     took = []
     with Stage(plane, leases) as stage:
         for lease in leases:
-            began = boot_now()
+            began = boot_now_ns()
             program = stage.start(subject, lease)
             wait_until(lambda p=program: p.held_at, 60, "held")
             took.append((program.held_at[0] - began) / 1e6)
@@ -91,8 +91,8 @@ def generation_route(plane, subjects, load, seconds):
 
 def _targets(program):
     if isinstance(program, Tenure):
-        url = f"http://127.0.0.1:{program.status_port}/v1/generation"
-        yield "tcp", ("--url", url)
+        host, port = program.tcp_address()
+        yield "tcp", ("--url", f"http://{host}:{port}/v1/generation")
         yield "unix", ("--unix", program.status_socket, "--path", "/v1/generation")
     else:
         host, port = program.address

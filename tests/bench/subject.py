@@ -7,6 +7,7 @@ run at 15 s / 10 s / 2 s.
 
 import itertools
 import json
+import os
 import pathlib
 import socket
 import sys
@@ -14,14 +15,18 @@ import threading
 import time
 
 HERE = pathlib.Path(__file__).resolve().parent
-sys.path.insert(0, str(HERE.parent / "apiserver"))
+sys.path[:0] = [str(HERE.parent / "harness"), str(HERE.parent / "apiserver")]
 
 import binaries  # noqa: E402
-from control_plane import LEASES, ControlPlane, free_port  # noqa: E402, F401
-from sampler import Sampler, boot_now, parse_leader  # noqa: E402
-from sidecar import Peer, Sidecar, kubeconfig_access  # noqa: E402
+from control_plane import LEASES, ControlPlane  # noqa: E402, F401
+from free_port import free_port  # noqa: E402
+from peer import Peer  # noqa: E402
+from sampler import Sampler  # noqa: E402
+from sidecar import Sidecar  # noqa: E402
+from waiting import boot_now_ns  # noqa: E402
 from workload import credential_of  # noqa: E402
 
+RELEASE = HERE.parents[1] / "build/release/sidecar/cli/tenure"
 DURATION, DEADLINE, INTERVAL = 15, 10, 2
 _serial = itertools.count(1)
 
@@ -57,7 +62,7 @@ class EventReader:
     def _follow(self, stream):
         pending = b""
         while part := stream.recv(65536):
-            now = boot_now()
+            now = boot_now_ns()
             *lines, pending = (pending + part).split(b"\n")
             for line in lines:
                 if not line.startswith(b"data: "):
@@ -70,24 +75,27 @@ class EventReader:
 
 class Tenure(Sidecar):
     kind = "tenure"
-    program = None  # other than this tree's
+    program = os.environ.get("TENURE_BINARY") or RELEASE
 
     def __init__(self, stage, lease, flags=(), user=None):
-        self.status_port = free_port()
         name = f"tenure-{next(_serial)}"
         kubeconfig, self.credential = stage.credentials(name)
         super().__init__(
+            stage.folder,
             name,
-            stage.folder / name,
-            [lease],
-            kubeconfig_access(kubeconfig),
-            ("--namespace", stage.namespace, "--status-port", self.status_port, *flags),
-            user,
-            stage.plane.for_any_user(self.program or binaries.find_tenure())
-            if user
-            else self.program,
+            ["--kubeconfig", kubeconfig, "--namespace", stage.namespace]
+            + ["--lease", lease, *flags],
+            times=(),
+            # Looking up the ports of a thousand sidecars in /proc takes too long.
+            status_port=free_port(),
+            probe_port=free_port(),
+            patience=5,
+            **stage.process_options(self.program, user),
         )
         self._events = EventReader(self.status_socket)
+
+    def sampler(self):
+        return Sampler(self.name, self.status_socket)
 
     @property
     def held_at(self):
@@ -115,14 +123,13 @@ class ClientGo(Peer):
         name = f"client-go-{next(_serial)}"
         kubeconfig, self.credential = stage.credentials(name)
         super().__init__(
+            stage.folder,
             name,
-            stage.folder / name,
             kubeconfig,
             stage.namespace,
             lease,
             (*self._times(), *flags),
-            user,
-            stage.plane.for_any_user(binaries.find("peer")) if user else None,
+            **stage.process_options(binaries.find("peer"), user),
         )
 
     @staticmethod
@@ -135,17 +142,13 @@ class ClientGo(Peer):
 
     @property
     def held_at(self):
-        return self._stamps("leading")
-
-    def _stamps(self, kind):
-        events = [json.loads(line) for line in list(self.lines)]
-        return [event["boot"] for event in events if event["event"] == kind]
+        return [event["boot"] for event in self.events("leading")]
 
     def unwatch(self):
         pass
 
     def ready(self):
-        return bool(self._stamps("observed"))
+        return bool(self.events("observed"))
 
 
 SUBJECTS = (Tenure, ClientGo)
@@ -170,13 +173,19 @@ class Stage:
 
     def __exit__(self, *_):
         for program in self._programs:
-            program.end()
+            program.kill()
 
     def credentials(self, name):
         """A kubeconfig with a token of its own, and how the audit log names it."""
         token = self.work.token()
         kubeconfig = self.work.kubeconfig(f"{name}.kubeconfig", token=token)
         return kubeconfig, credential_of(token)
+
+    def process_options(self, program, user):
+        """The same for every subject. Not tied, because the start is timed."""
+        if user:
+            program = self.plane.for_any_user(program)
+        return {"program": program, "user": user, "tied": False}
 
     def _make_free(self, lease):
         """In the form in which a release leaves it."""
@@ -192,7 +201,7 @@ class Stage:
         return program
 
     def drop(self, program):
-        program.end()
+        program.kill()
         self._programs.remove(program)
 
 

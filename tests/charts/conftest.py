@@ -11,7 +11,7 @@ import yaml
 
 HERE = pathlib.Path(__file__).resolve().parent
 APISERVER = HERE.parent / "apiserver"
-sys.path[:0] = [str(HERE), str(APISERVER), str(HERE.parent / "integration")]
+sys.path[:0] = [str(HERE), str(APISERVER), str(HERE.parent / "harness")]
 
 import binaries  # noqa: E402
 import helm as helm_program  # noqa: E402

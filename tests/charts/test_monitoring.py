@@ -10,11 +10,12 @@ import time
 import urllib.parse
 import urllib.request
 
-import binaries
 import pytest
 import yaml
 from free_port import free_port
 from helm import CHART
+from process import Process
+from sidecar import Sidecar
 
 HERE = pathlib.Path(__file__).resolve().parent
 ALERTS = CHART / "files/alerts.yaml"
@@ -56,17 +57,12 @@ def prometheus(tmp_path_factory):
     target = {"targets": [f"127.0.0.1:{probe}"], "labels": {"namespace": "shop", "pod": "a"}}
     job = {"job_name": "tenure", "scrape_interval": "1s", "static_configs": [target]}
     (folder / "c.yaml").write_text(yaml.safe_dump({"scrape_configs": [job]}))
-    log = open(folder / "log", "wb")
-    sidecar = subprocess.Popen(
-        [binaries.find_tenure(), "run", "--embedded", "--lease=billing", "--preset=fast",
-         f"--probe-port={probe}", "--status-port=0", "--control-socket=none",
-         f"--status-socket={folder / 's.sock'}"],
-        stderr=log,
-    )  # fmt: skip
-    asked = subprocess.Popen(
-        [server, f"--config.file={folder / 'c.yaml'}", f"--storage.tsdb.path={folder / 'db'}",
+    sidecar = Sidecar(folder, "a", ["--embedded", "--lease=billing"], probe_port=probe)
+    asked = Process(
+        folder, "prometheus",
+        [f"--config.file={folder / 'c.yaml'}", f"--storage.tsdb.path={folder / 'db'}",
          f"--web.listen-address=127.0.0.1:{web}"],
-        stderr=log,
+        program=server,
     )  # fmt: skip
 
     def ask(expression):
@@ -84,14 +80,13 @@ def prometheus(tmp_path_factory):
                     break
             except OSError:
                 pass
-            assert time.monotonic() < deadline, (folder / "log").read_text()[-2000:]
+            assert time.monotonic() < deadline, sidecar.stderr + asked.stderr[-2000:]
             time.sleep(0.2)
         yield ask
     finally:
         for process in (asked, sidecar):
             process.terminate()
             process.wait(30)
-        log.close()
 
 
 @pytest.mark.parametrize("panel", DASHBOARD["panels"], ids=lambda panel: panel["title"])

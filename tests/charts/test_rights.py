@@ -1,14 +1,13 @@
 """The sidecar with the settings and the Role that the chart gives it."""
 
 import json
-import subprocess
 import time
 
-import binaries
 import pytest
 from cluster import SHOP
 from control_plane import ApiError
 from manifests import pod_template, workload
+from process import Process, run
 from workload import write_kubeconfig
 
 ACCOUNT = "billing"
@@ -39,9 +38,7 @@ def sidecar(folder, name, kubeconfig, container, *more):
         *container["args"], f"--kubeconfig={kubeconfig}", "--probe-port=0",
         f"--status-socket={folder / name}.sock", *more,
     ]  # fmt: skip
-    log = open(folder / f"{name}.log", "wb")
-    with log:
-        return subprocess.Popen([binaries.find_tenure(), *words], env=given, stderr=log)
+    return Process(folder, name, words, given)
 
 
 def container_of(cluster):
@@ -76,12 +73,12 @@ def test_the_role_is_enough_and_has_no_verb_too_many(cluster, kubeconfig, tmp_pa
         deadline = time.monotonic() + 30
         while used(cluster.plane)[0] != wanted or not held(cluster):
             assert time.monotonic() < deadline, used(cluster.plane)
-            assert [one.poll() for one in began] == [None, None], logs(tmp_path)
+            assert all(one.running for one in began), logs(began)
             time.sleep(0.2)
     finally:
         for one in began:
             one.terminate()
-    assert [one.wait(15) for one in began] == [0, 0], logs(tmp_path)
+    assert [one.wait(15) for one in began] == [0, 0], logs(began)
     assert used(cluster.plane) == (wanted, [])
     # The guard let the whole of it through, the release as well.
     assert not held(cluster)
@@ -100,8 +97,8 @@ def held(cluster):
         return None
 
 
-def logs(folder):
-    return "\n".join(path.read_text() for path in folder.glob("*.log"))
+def logs(processes):
+    return "\n".join(one.stderr for one in processes)
 
 
 @pytest.mark.parametrize("name", ["Deployment/shop", "StatefulSet/shop"])
@@ -110,10 +107,7 @@ def test_the_program_takes_the_containers_command_line(shop, name):
     made = shop[name]
     container = made["spec"]["template"]["spec"]["initContainers"][0]
     given = {one["name"]: one["value"] for one in container["env"] if "value" in one}
-    done = subprocess.run(
-        [binaries.find_tenure(), *container["args"], "--print-config"],
-        env=given, capture_output=True, text=True, check=False,
-    )  # fmt: skip
+    done = run(*container["args"], "--print-config", environment=given)
     assert done.returncode == 0, done.stderr
     for line in ("readerGrace: 250ms", "drainTimeout: 50s", "statusTcp: false"):
         assert line in done.stdout

@@ -14,7 +14,7 @@ import subprocess
 import sys
 
 HERE = pathlib.Path(__file__).resolve().parent
-sys.path += [str(HERE), str(HERE.parent / "apiserver"), str(HERE.parent / "integration")]
+sys.path += [str(HERE), str(HERE.parent / "apiserver"), str(HERE.parent / "harness")]
 
 import binaries  # noqa: E402
 import images  # noqa: E402

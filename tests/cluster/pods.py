@@ -11,9 +11,8 @@ import urllib.parse
 
 import network
 from manifests import container, pod_template, workload
-from sampler import boot_now
 from sight import SIDECAR
-from waiting import eventually
+from waiting import boot_now_ns, eventually
 
 GROUPS = pathlib.Path("/sys/fs/cgroup")
 # A request takes milliseconds, and kubectl a quarter of a second of a processor.
@@ -233,7 +232,7 @@ class Pod:
 
     def thaw(self):
         """The boot time just before it goes on."""
-        resumed = boot_now()
+        resumed = boot_now_ns()
         self._set("THAWED")
         return resumed
 

@@ -8,8 +8,8 @@ import pathlib
 import threading
 
 import oracle
-from sampler import Sampler, boot_now, parse_leader, parse_status
-from waiting import eventually
+from sampler import Sampler, parse_leader, parse_status
+from waiting import boot_now_ns, eventually
 
 FOLDER = "volumes/kubernetes.io~empty-dir/tenure-status"
 LOOK = 0.02  # seconds between two looks for new pods
@@ -36,7 +36,7 @@ class Sight:
         self._thread = threading.Thread(target=self._look, daemon=True)
 
     def __enter__(self):
-        self.began = boot_now()
+        self.began = boot_now_ns()
         self._thread.start()
         return self
 
@@ -102,7 +102,7 @@ def watching(cluster, app):
 
 
 def seconds_since(instant):
-    return (boot_now() - instant) / SECOND
+    return (boot_now_ns() - instant) / SECOND
 
 
 def seconds_until_held(samples):

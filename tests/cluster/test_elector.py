@@ -6,11 +6,10 @@ import time
 import figures
 import pytest
 from pods import deployment, elector
-from sampler import boot_now
 from sight import ELECTOR, SECOND, seconds_since, watching
 from soak import TRIALS, only_in_soak
 from test_roll_out import restart_and_scale
-from waiting import eventually
+from waiting import boot_now_ns, eventually
 
 PAST_ITS_LEASE = 25.0  # seconds
 pytestmark = only_in_soak
@@ -37,7 +36,7 @@ def test_roll_out(app, electors):
 def test_cut_off(app, electors):
     holder = electors.holder()
     pod = app.pod(holder)
-    began = boot_now()
+    began = boot_now_ns()
     pod.cut_off()
     try:
         eventually(lambda: another(electors, holder), 60, "another leads")

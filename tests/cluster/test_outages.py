@@ -9,10 +9,9 @@ import time
 import figures
 import pytest
 from pods import deployment, worker
-from sampler import boot_now
 from sight import seconds_since
 from told import told
-from waiting import eventually
+from waiting import boot_now_ns, eventually
 
 DURATION = 15.0  # of the lease, at the defaults
 RIDDEN_OUT = 7.0  # at least, of an outage that begins just before a renewal
@@ -69,7 +68,7 @@ def follower(sight, holder):
 def test_a_holder_that_is_cut_off_is_followed(shop, ledger, sight):
     holder = sight.holder()
     pod = ledger.pod(holder)
-    began = boot_now()
+    began = boot_now_ns()
     pod.cut_off()
     try:
         next_one = follower(sight, holder)
@@ -104,7 +103,7 @@ def test_a_service_keeps_endpoints_when_all_its_pods_are_cut_off(shop, ledger, s
 
 def test_a_killed_api_server_costs_nobody_the_lease(cluster, shop, sight):
     terms = len(sight.terms())
-    began = boot_now()
+    began = boot_now_ns()
     cluster.kill_apiserver()
     time.sleep(2)
     cluster.start_apiserver()
@@ -145,7 +144,7 @@ def test_a_kubelet_that_hangs_changes_nothing(shop, ledger, sight):
 def test_a_node_without_power_is_followed_on_another(cluster, shop, ledger, sight):
     holder = sight.holder()
     node = ledger.pod(holder).node
-    began = boot_now()
+    began = boot_now_ns()
     node.cut_power()
     next_one = follower(sight, holder)
     figures.note(figures.NO_POWER, tenure=f"{seconds_since(began):.1f} s")

@@ -21,11 +21,14 @@ import pytest
 
 HERE = pathlib.Path(__file__).resolve().parent
 APISERVER = HERE.parent / "apiserver"
-sys.path[:0] = [str(HERE), str(APISERVER)]
+sys.path[:0] = [str(HERE), str(APISERVER), str(HERE.parent / "harness")]
 
 import binaries  # noqa: E402
 from api_client import Leases, Server  # noqa: E402
 from control_plane import ControlPlane  # noqa: E402
+from dev_server import DevServer  # noqa: E402
+from process import require_binary  # noqa: E402
+from waiting import eventually  # noqa: E402
 
 
 def server_names():
@@ -46,20 +49,18 @@ def named_server():
 
 
 @pytest.fixture(scope="session")
-def embedded():
-    binary = binaries.find_tenure()  # a missing one is a failure, not a skip
-    process = subprocess.Popen(
-        [binary, "dev", "--port", "0", "--faults"],
-        stdout=subprocess.PIPE,
-        text=True,
-    )
+def embedded(tmp_path_factory):
+    require_binary()
+    dev = DevServer(tmp_path_factory.mktemp("embedded"))
     try:
-        url = process.stdout.readline().strip()
+        eventually(lambda: "\n" in dev.stdout, what="tenure dev prints its address")
+        url = dev.stdout.splitlines()[0]
         assert url.startswith("http://127.0.0.1:"), f"tenure dev printed {url!r}"
         yield Server("embedded", url)
     finally:
-        process.terminate()
-        process.wait(30)
+        dev.terminate()
+        dev.wait(30)
+        dev.stop()
 
 
 @pytest.fixture(scope="session")

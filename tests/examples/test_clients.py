@@ -64,7 +64,7 @@ def writer(command, tmp_path, store, started):
 def holder(sidecar):
     """A sidecar that holds."""
     made = sidecar("holder", "--absent-lease", "take")
-    made.wait("held")
+    made.wait_for("held")
     return made
 
 
@@ -85,7 +85,7 @@ def test_writes_with_the_generation_and_is_refused_once_that_is_stale(
     generation = int(writes_until(one, "first", "wrote").split()[1])
     assert set(store.accepted) == {(generation, "first")}
     assert store.holder == holder.status()["identity"]  # as TENURE_HOLDER
-    assert generation <= int(holder.wait("held")["generation"])
+    assert generation <= int(holder.wait_for("held")["generation"])
     store.raise_to(generation + 1000)
     writes_until(one, "second", "stale")
     assert {value for _, value in store.accepted} == {"first"}
@@ -272,7 +272,7 @@ def test_a_term_keeps_the_lease_from_whoever_waits_until_it_is_left(
     one = writer(first.status_socket, "hold", NEVER)
     assert one.hear() == "began"
     second = sidecar("second", *flags)
-    second.wait("standby")
+    second.wait_for("standby")
     two = writer(second.status_socket, "hold", NEVER)
     eventually(lambda: first.status().get("wantedBy"))
     assert one.say("write good").startswith("wrote")

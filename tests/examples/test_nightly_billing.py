@@ -123,7 +123,7 @@ def test_a_run_frozen_past_its_lease_is_refused_when_it_goes_on(db, pod, tmp_pat
 def night(db, dev, sidecar, started, tmp_path):
     """What the CronJob's container runs, beside its sidecar."""
     one = sidecar("one", "--absent-lease", "take", "--lease", "billing")
-    one.wait("held")
+    one.wait_for("held")
     count = iter(range(100))
 
     def start(**environment):

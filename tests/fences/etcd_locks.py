@@ -10,7 +10,7 @@ import time
 import urllib.parse
 
 TESTS = pathlib.Path(__file__).resolve().parents[1]
-sys.path[:0] = [str(TESTS.parent / "examples/fences/etcd"), str(TESTS / "integration")]
+sys.path[:0] = [str(TESTS.parent / "examples/fences/etcd"), str(TESTS / "harness")]
 from fence import Fence, absent, coded, decoded, get, put  # noqa: E402
 from process import die_with_parent  # noqa: E402
 

@@ -268,16 +268,16 @@ class RestoreClaims:
             return made
 
         early = run("early", dev)
-        early.wait("held")
+        early.wait_for("held")
         snapshot = dev.lease("job")
         early.signal(signal.SIGTERM)
-        assert early.process.wait() == 0
+        assert early.wait() == 0
         for n in range(200):  # the cluster lives on: revisions go up
             snapshot_of_other = {"metadata": {"name": f"other-{n}"}, "spec": {}}
             made = dev.request("POST", self.LEASES, snapshot_of_other)
             assert made.status == 201, made
         late = run("late", dev)
-        high = int(late.wait("held")["generation"])
+        high = int(late.wait_for("held")["generation"])
         writer = adapter(late.status()["identity"])
         assert writer.write(high, "a", "before the restore") == accepted(high)
         late.kill()
@@ -289,7 +289,7 @@ class RestoreClaims:
         made = restored.request("POST", self.LEASES, snapshot)
         assert made.status == 201, made
         after = run("after", restored)
-        low = int(after.wait("held")["generation"])
+        low = int(after.wait_for("held")["generation"])
         assert low < high, "the restored server knew more than its snapshot"
         again = adapter(after.status()["identity"])
         assert again.write(low, "b", "refused, although held") == refused(high)

@@ -5,7 +5,7 @@ import signal
 import sys
 
 HERE = pathlib.Path(__file__).resolve().parent
-sys.path.insert(0, str(HERE))
+sys.path[:0] = [str(HERE), str(HERE.parent / "harness")]
 # Its sampler, its oracle and its certificates serve here too.
 sys.path.append(str(HERE.parent / "apiserver"))
 
@@ -35,7 +35,7 @@ def process(tmp_path, started):  # noqa: F811
 def holder(sidecar):  # noqa: F811
     """A sidecar that holds the lease, and keeps it though others need it."""
     one = sidecar("one", "--absent-lease", "take", "--step-aside-after", "never")
-    one.wait("held")
+    one.wait_for("held")
     return one
 
 

@@ -45,10 +45,10 @@ class Scene:
 
     def _start(self, seed, contender, flags):
         self.one = self._sidecar("one", "--absent-lease", "take")
-        self.generation = int(self.one.wait("held", lease=self.lease)["generation"])
+        self.generation = int(self.one.wait_for("held", lease=self.lease)["generation"])
         self.two = self._sidecar("two") if contender else None
         if self.two:
-            self.two.wait("standby")
+            self.two.wait_for("standby")
         self.stamps = Stamps(self.folder / "stamps")
         command = [CHILD, str(self.stamps.folder), self.store.path]
         self.wrapper = Wrapper(
@@ -92,7 +92,7 @@ class Scene:
 
     def taken_over(self):
         """Waits for the contender; nothing ran when it had acquired."""
-        self.two.wait("held")
+        self.two.wait_for("held")
         acquired = on_boot_clock(self.dev.lease(self.lease)["spec"]["acquireTime"])
         assert self.stamps.last() < acquired
         return int(self.two.status()["generation"])

@@ -36,10 +36,10 @@ def observed():
 @pytest.fixture
 def three(sidecar, observed):
     sidecars = [sidecar("one", *TAKE)]
-    sidecars[0].wait("held")
+    sidecars[0].wait_for("held")
     sidecars += [sidecar(name) for name in ("two", "three")]
     for one in sidecars[1:]:
-        one.wait("standby")
+        one.wait_for("standby")
     observed(*sidecars)
     return sidecars
 
@@ -138,13 +138,13 @@ def test_a_lost_reply_to_a_renewal_does_not_end_the_term(dev, three):
 
 def test_without_the_watch_a_standby_polls_and_takes_over(sidecar, observed):
     one = sidecar("one", *TAKE, "--watch=false")
-    first = int(one.wait("held")["generation"])
+    first = int(one.wait_for("held")["generation"])
     two = sidecar("two", "--watch=false")
-    two.wait("standby")
+    two.wait_for("standby")
     observed(one, two)
     began = time.monotonic()
     one.control("release", first)
-    two.wait("held")
+    two.wait_for("held")
     assert time.monotonic() - began < 2.5  # polled at 0.5 s; D is 3 s
     assert two.generation() > first
 
@@ -180,10 +180,10 @@ def test_labels_and_unknown_annotations_survive(dev, three):
 
 def test_twenty_sidecars_hand_over_one_by_one(sidecar, observed):
     first = sidecar("s00", *TAKE)
-    first.wait("held")
+    first.wait_for("held")
     others = [sidecar(f"s{index:02}") for index in range(1, 20)]
     for one in others:
-        one.wait("standby")
+        one.wait_for("standby")
     sidecars = [first, *others]
     observed(*sidecars[:6])
     for _ in range(5):
@@ -197,10 +197,10 @@ def test_twenty_sidecars_hand_over_one_by_one(sidecar, observed):
 
 def test_with_the_api_server_gone_nobody_holds_and_all_know_it(sidecar, dev):
     one = sidecar("one", *TAKE)
-    one.wait("held")
+    one.wait_for("held")
     two = sidecar("two")
-    two.wait("standby")
-    dev.process.kill()
+    two.wait_for("standby")
+    dev.kill()
     # Who holds elsewhere they cannot tell, but they themselves hold nothing.
     for each in (one, two):
         eventually(lambda s=each: s.status().get("reason") == "silence")

@@ -10,7 +10,7 @@ from waiting import eventually
 
 def test_work_counts_and_release_waits_for_done(dev, sidecar):
     one = sidecar("one", "--absent-lease", "take")
-    generation = one.wait("held")["generation"]
+    generation = one.wait_for("held")["generation"]
     assert one.control("work", generation).status == 200
     assert one.control("work", generation).status == 200
     assert one.control("release", generation).status == 409
@@ -23,7 +23,7 @@ def test_work_counts_and_release_waits_for_done(dev, sidecar):
 
 def test_a_wrong_generation_is_a_conflict_and_changes_nothing(sidecar):
     one = sidecar("one", "--absent-lease", "take")
-    generation = int(one.wait("held")["generation"])
+    generation = int(one.wait_for("held")["generation"])
     for verb in ("work", "done", "release"):
         for wrong in (generation - 1, generation + 1):
             assert one.control(verb, wrong).status == 409, verb
@@ -32,7 +32,7 @@ def test_a_wrong_generation_is_a_conflict_and_changes_nothing(sidecar):
 
 def test_a_missing_or_malformed_generation_is_refused(sidecar):
     one = sidecar("one", "--absent-lease", "take")
-    generation = int(one.wait("held")["generation"])
+    generation = int(one.wait_for("held")["generation"])
     assert one.control("work").status == 400
     for text in ("", "0", "-1", "+1", "1.0", "x", "9" * 30, "007"):
         for verb in ("work", "done", "release", "floor"):
@@ -44,7 +44,7 @@ def test_a_missing_or_malformed_generation_is_refused(sidecar):
 
 def test_a_floor_above_the_generation_leads_to_one_above_the_floor(sidecar):
     one = sidecar("one", "--absent-lease", "take")
-    generation = int(one.wait("held")["generation"])
+    generation = int(one.wait_for("held")["generation"])
     assert one.control("floor", generation - 1).status == 200
     assert one.generation() == generation
     assert one.control("floor", generation + 1000).status == 200
@@ -53,14 +53,14 @@ def test_a_floor_above_the_generation_leads_to_one_above_the_floor(sidecar):
 
 def test_a_floor_out_of_range_is_never_remembered(sidecar):
     one = sidecar("one", "--absent-lease", "take")
-    generation = int(one.wait("held")["generation"])
+    generation = int(one.wait_for("held")["generation"])
     assert one.control("floor", 2**53).status == 400
     assert one.generation() == generation
 
 
 def test_the_status_socket_has_no_control_routes(sidecar):
     one = sidecar("one", "--absent-lease", "take")
-    generation = one.wait("held")["generation"]
+    generation = one.wait_for("held")["generation"]
     for verb in ("work", "done", "release", "floor"):
         target = f"/v1/{verb}?generation={generation}"
         reply = ask(one.status_socket, "POST", target)
@@ -70,24 +70,24 @@ def test_the_status_socket_has_no_control_routes(sidecar):
 
 def test_each_socket_has_its_mode(sidecar):
     one = sidecar("one", "--absent-lease", "take", "--control-socket-mode", "0600")
-    one.wait("held")
+    one.wait_for("held")
     assert stat.S_IMODE(os.stat(one.status_socket).st_mode) == 0o666
     assert stat.S_IMODE(os.stat(one.control_socket).st_mode) == 0o600
 
 
 def test_sockets_are_gone_after_the_end(sidecar):
     one = sidecar("one", "--absent-lease", "take")
-    one.wait("held")
+    one.wait_for("held")
     one.signal(signal.SIGTERM)
-    assert one.process.wait() == 0
+    assert one.wait() == 0
     assert not os.path.exists(one.status_socket)
     assert not os.path.exists(one.control_socket)
 
 
 def test_a_socket_left_by_a_killed_process_is_taken_over(sidecar):
     one = sidecar("one", "--absent-lease", "take")
-    one.wait("held")
+    one.wait_for("held")
     one.kill()
     assert os.path.exists(one.status_socket)
     again = sidecar("one")
-    again.wait("held")
+    again.wait_for("held")

@@ -17,7 +17,7 @@ def test_the_leases_of_a_namespace_are_listed(dev, sidecar, desk):
     empty = desk("list")
     assert empty.returncode == 0 and "no lease of Tenure in namespace" in empty.stderr
     one = sidecar("pod-a", "--absent-lease", "take")
-    one.wait("held")
+    one.wait_for("held")
     foreign = {"metadata": {"name": "kube-scheduler"}, "spec": {"holderIdentity": "x"}}
     dev.request("POST", "/apis/coordination.k8s.io/v1/namespaces/default/leases", foreign)
     listed = desk("list")
@@ -39,10 +39,10 @@ def test_more_leases_than_one_answer_holds(dev, desk):
 
 
 def test_a_lease_is_handed_to_the_pod_that_was_named(dev, sidecar, desk):
-    sidecar("pod-a", "--absent-lease", "take").wait("held")
+    sidecar("pod-a", "--absent-lease", "take").wait_for("held")
     others = [sidecar("pod-b"), sidecar("pod-c")]
     for other in others:
-        other.wait("standby")
+        other.wait_for("standby")
     for other in others:
         done = desk("hand-over", "--lease", "job", "--to", other.name)
         assert done.returncode == 0, done.stderr

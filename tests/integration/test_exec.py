@@ -132,7 +132,7 @@ def test_signals_are_passed_on(holder, gated, tmp_path, name):
 
 def test_a_signal_while_waiting_ends_the_wait(holder, sidecar, gated):
     two = sidecar("two")
-    two.wait("standby")
+    two.wait_for("standby")
     one = gated(two, "true")
     eventually(lambda: blocks(one.pid, signal.SIGTERM))
     one.signal(signal.SIGUSR1)
@@ -142,7 +142,7 @@ def test_a_signal_while_waiting_ends_the_wait(holder, sidecar, gated):
 
 def test_a_lease_not_held_in_time_is_75_with_the_holder(holder, sidecar, gated):
     two = sidecar("two")
-    two.wait("standby")
+    two.wait_for("standby")
     one = gated(two, "touch", "never", flags=["--timeout", "300ms"])
     assert one.wait() == NOT_OBTAINED
     assert "held by one, generation" in one.stderr
@@ -156,7 +156,7 @@ def test_a_lease_not_held_in_time_is_75_with_the_holder(holder, sidecar, gated):
 
 def test_it_starts_when_the_lease_comes(holder, sidecar, gated):
     two = sidecar("two")
-    two.wait("standby")
+    two.wait_for("standby")
     one = gated(two, *sh("echo $TENURE_GENERATION"), flags=["--timeout", "20s"])
     holder.signal(signal.SIGTERM)
     assert one.wait() == 0
@@ -230,7 +230,7 @@ def test_an_unknown_lease_is_64_with_those_there_are(holder, gated):
 
 def test_of_several_leases_one_must_be_named(sidecar, gated):
     many = sidecar("one", "--absent-lease", "take", "--lease", "a", "--lease", "b")
-    many.wait("held", lease="b")
+    many.wait_for("held", lease="b")
     unnamed = gated(many, "true")
     assert unnamed.wait() == USAGE
     assert "--lease" in unnamed.stderr
@@ -257,7 +257,7 @@ def test_a_draining_sidecar_waits_for_the_command_and_then_releases(
     assert dev.lease("job")["spec"]["holderIdentity"]
     go.touch()
     assert one.wait() == 4
-    assert holder.process.wait() == 0
+    assert holder.wait() == 0
     assert not dev.lease("job")["spec"].get("holderIdentity")
 
 
@@ -267,7 +267,7 @@ def test_doubt_stops_the_command_and_is_79(holder, gated, dev, tmp_path):
         holder, *sh(f"trap 'echo > {told}; exit 0' TERM; while :; do sleep 0.02; done")
     )
     eventually(lambda: holder.status()["workRunning"] == 1)
-    dev.process.kill()
+    dev.kill()
     assert one.wait() == LOST
     assert told.exists()
     assert "lost" in one.stderr
@@ -286,7 +286,7 @@ def test_a_paused_command_goes_on_when_certainty_returns(
     times = ("--lease-duration", "20s", "--renew-deadline", "2s")
     times += ("--renew-interval", "500ms")
     holder = sidecar("one", "--absent-lease", "take", times=times)
-    holder.wait("held")
+    holder.wait_for("held")
     stamps = Stamps(tmp_path / "stamps")
     one = gated(
         holder, CHILD, str(stamps.folder), "", "tree", flags=["--on-uncertain", "pause"]

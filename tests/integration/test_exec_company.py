@@ -95,7 +95,7 @@ def test_it_ends_though_nobody_reads_its_stderr(
     started.append(one)
     try:
         eventually(mark.exists)
-        dev.process.kill()
+        dev.kill()
         assert one.wait() == LOST
     finally:
         os.close(writing)
@@ -123,7 +123,7 @@ def test_a_filter_that_refuses_pidfds_does_not_keep_it_from_pausing(
     times = ("--lease-duration", "20s", "--renew-deadline", "2s")
     times += ("--renew-interval", "500ms")
     holder = sidecar("one", "--absent-lease", "take", times=times)
-    holder.wait("held")
+    holder.wait_for("held")
     mark = tmp_path / "pid"
     words = exec_words(holder)
     words[-1:] = ["--on-uncertain", "pause", "--"]
@@ -210,7 +210,7 @@ def test_who_asks_from_another_pid_namespace_has_no_pid_in_the_log(
 
 def test_a_wait_that_lasts_says_who_is_in_the_way(holder, sidecar, gated):
     two = sidecar("two")
-    two.wait("standby")
+    two.wait_for("standby")
     one = gated(two, "true")
     eventually(lambda: "waiting for lease job: held by " in one.stderr)
     assert "held by one, generation" in one.stderr
@@ -221,7 +221,7 @@ def test_a_wait_that_lasts_says_who_is_in_the_way(holder, sidecar, gated):
 
 def test_whoever_does_not_wait_is_told_at_once(holder, sidecar, gated):
     two = sidecar("two")
-    two.wait("standby")
+    two.wait_for("standby")
     began = boot_now()
     one = gated(two, "true", flags=["--timeout", "0", "-E", "0"])
     assert one.wait() == 0

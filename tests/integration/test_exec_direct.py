@@ -103,7 +103,7 @@ def test_a_lease_not_held_in_time_is_75(direct, dev):
 
 
 def test_a_dead_api_server_is_named_with_its_address(direct, dev):
-    dev.process.kill()
+    dev.kill()
     one = direct("true", flags=["--timeout", "1s"])
     assert one.wait() == NOT_OBTAINED
     told = one.stderr.splitlines()[-1]
@@ -151,7 +151,7 @@ def test_the_command_dies_with_what_held_the_lease(direct, dev, tmp_path, what):
         os.kill(own, signal.SIGKILL)
         assert one.wait() == LOST
     else:
-        dev.process.kill()
+        dev.kill()
         assert one.wait() == LOST
     assert not stamps.running()
 

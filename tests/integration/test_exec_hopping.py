@@ -67,7 +67,7 @@ def patient(sidecar):
         pytest.skip("a sanitizer makes the sidecar too slow beside them")
     times = ("--lease-duration", "10s", "--renew-deadline", "7s")
     one = sidecar("one", "--absent-lease", "take", times=times)
-    one.wait("held")
+    one.wait_for("held")
     return one
 
 

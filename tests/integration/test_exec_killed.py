@@ -20,7 +20,7 @@ def running(sidecar, lease=""):
 @pytest.fixture
 def patient(sidecar):
     one = sidecar("one", "--absent-lease", "take", times=PATIENT)
-    one.wait("held")
+    one.wait_for("held")
     return one
 
 
@@ -54,7 +54,7 @@ def test_a_draining_sidecar_does_not_wait_for_the_dead(holder, gated, dev):
     kill_both_guards(one)
     holder.signal(signal.SIGTERM)
     # Its drain timeout is 20 s, and would end with 1.
-    assert holder.process.wait(15) == 0
+    assert holder.wait(15) == 0
     assert not dev.lease("job")["spec"].get("holderIdentity")
 
 
@@ -73,7 +73,7 @@ def test_work_that_runs_is_not_forgotten(holder, gated, tmp_path):
 
 def test_one_inside_the_other_leave_nothing_either(sidecar, gated):
     both = sidecar("one", "--absent-lease", "take", "--lease", "a", "--lease", "b")
-    both.wait("held", lease="b")
+    both.wait_for("held", lease="b")
     one = gated(both, "sleep", "600", flags=["--lease", "a,b"])
     eventually(lambda: running(both, "b") == 1)
     assert running(both, "a") == 1

@@ -146,7 +146,7 @@ def test_a_run_longer_than_a_lease_duration_stays_under_way_and_is_recorded(
 def test_it_needs_not_hold_the_lease_to_know(holder, sidecar, once, tmp_path):
     assert once(holder, "billing-20", "true").wait() == 0
     two = sidecar("two")
-    two.wait("standby")
+    two.wait_for("standby")
     late = once(two, "billing-20", *mark(tmp_path / "marks"))
     assert late.wait() == 0
     assert not (tmp_path / "marks").exists()
@@ -225,9 +225,9 @@ def test_runs_are_listed_and_forgotten_one_by_one(holder, once, dev, tmp_path):
 def test_the_record_outlives_its_holder(holder, sidecar, once, dev, tmp_path):
     assert once(holder, "billing-20", "true").wait() == 0
     holder.signal(signal.SIGTERM)
-    assert holder.process.wait() == 0
+    assert holder.wait() == 0
     two = sidecar("two")
-    two.wait("held")
+    two.wait_for("held")
     assert recorded(dev) == "billing-20"
     assert once(two, "billing-20", *mark(tmp_path / "marks")).wait() == 0
     assert not (tmp_path / "marks").exists()

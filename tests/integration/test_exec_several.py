@@ -68,7 +68,7 @@ def test_the_timeout_is_for_all_of_them_together(direct):
 
 def test_nothing_runs_while_one_of_them_is_not_held(direct, sidecar, tmp_path):
     other = sidecar("other", *TAKE, "--lease", "b")
-    other.wait("held")
+    other.wait_for("held")
     mark = tmp_path / "mark"
     leases = ("--lease", "b", "--lease", "a")
     late = direct(*leases, "--timeout", "3s", *sh(f"touch {mark}"))
@@ -96,7 +96,7 @@ def test_those_that_name_them_in_either_order_do_not_block_each_other(direct, de
 
 def test_a_sidecar_with_several_serves_a_command_under_all(dev, sidecar, process):
     one = sidecar("one", *TAKE, "--lease", "a", "--lease", "b.1")
-    one.wait("held", lease="b.1")
+    one.wait_for("held", lease="b.1")
     sockets = ["--control-socket", one.control_socket, "--status-socket", one.status_socket]
     done = process("x", "exec", *sockets, "--lease", "b.1,a", *sh(SHOW))
     assert done.wait() == 0, done.stderr

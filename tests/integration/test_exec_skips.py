@@ -10,7 +10,7 @@ USAGE = 64
 
 def test_a_run_is_skipped_while_another_holder_is_alive(holder, sidecar, gated):
     two = sidecar("two")
-    two.wait("standby")
+    two.wait_for("standby")
     skipped = gated(two, "echo", "ran", flags=["--skip-if-held"])
     assert skipped.wait() == 0
     assert skipped.stdout == ""
@@ -21,7 +21,7 @@ def test_a_run_is_skipped_while_another_holder_is_alive(holder, sidecar, gated):
 
 def test_a_run_is_not_skipped_for_a_holder_that_died(holder, sidecar, gated):
     two = sidecar("two")
-    two.wait("standby")
+    two.wait_for("standby")
     holder.signal(signal.SIGKILL)
     ran = gated(two, "echo", "ran", flags=["--skip-if-held"])
     assert (ran.wait(), ran.stdout) == (0, "ran\n")
@@ -29,7 +29,7 @@ def test_a_run_is_not_skipped_for_a_holder_that_died(holder, sidecar, gated):
 
 def test_a_dead_holder_that_only_polls_knew_of_is_no_reason(holder, sidecar, gated):
     two = sidecar("two", "--no-watch")
-    two.wait("standby")
+    two.wait_for("standby")
     holder.signal(signal.SIGKILL)
     ran = gated(two, "echo", "ran", flags=["--skip-if-held"])
     assert (ran.wait(), ran.stdout) == (0, "ran\n")

@@ -49,7 +49,7 @@ def patient(sidecar):
     """The storm takes the processor from the sidecar, too."""
     times = ("--lease-duration", "10s", "--renew-deadline", "7s")
     one = sidecar("one", "--absent-lease", "take", times=times)
-    one.wait("held")
+    one.wait_for("held")
     return one
 
 

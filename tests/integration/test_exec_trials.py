@@ -77,7 +77,7 @@ def trials(shared_dev, record_property):
 
 def test_a_sidecar_that_is_stopped(trials):
     def trial(scene):
-        scene.freeze(scene.one.process.pid)
+        scene.freeze(scene.one.pid)
         left = scene.gone_by(scene.claim_end())
         assert scene.wrapper.wait() == LOST
         scene.taken_over()
@@ -110,7 +110,7 @@ def test_an_api_server_that_refuses(trials):
 
 def test_doubt_that_is_ignored(trials):
     def trial(scene):
-        scene.freeze(scene.one.process.pid)
+        scene.freeze(scene.one.pid)
         left = scene.gone_by(scene.claim_end())
         assert scene.wrapper.wait() == LOST
         return left
@@ -120,7 +120,7 @@ def test_doubt_that_is_ignored(trials):
 
 def test_doubt_that_pauses(trials):
     def trial(scene):
-        scene.freeze(scene.one.process.pid)
+        scene.freeze(scene.one.pid)
         left = scene.gone_by(scene.claim_end())
         assert scene.wrapper.wait() == LOST
         return left
@@ -173,7 +173,7 @@ def test_a_watchdog_that_is_killed(trials):
 
 def test_a_wrapper_and_a_sidecar_that_are_stopped(trials):
     def trial(scene):
-        scene.freeze(scene.wrapper.pid, scene.one.process.pid)
+        scene.freeze(scene.wrapper.pid, scene.one.pid)
         left = scene.gone_by(scene.claim_end())
         scene.taken_over()
         scene.thaw()
@@ -188,8 +188,8 @@ def test_frozen_together_the_fence_refuses_what_runs_after_the_thaw(trials):
 
     def trial(scene):
         scene.freeze(scene.wrapper.pid, scene.watchdog, *scene.stamps.pids())
-        scene.freeze(scene.one.process.pid)
-        scene.two.wait("held")
+        scene.freeze(scene.one.pid)
+        scene.two.wait_for("held")
         scene.store.raise_token(int(scene.two.status()["generation"]))
         accepted = scene.store.count(scene.generation)
         thawed = boot_now()

@@ -33,7 +33,7 @@ def path_of(surface):
 def one(sidecar):
     # An open watch would be one more file.
     made = sidecar("one", "--absent-lease", "take", "--watch=false")
-    made.wait("held")
+    made.wait_for("held")
     return made
 
 
@@ -41,11 +41,11 @@ def one(sidecar):
 def goes_on_as_before(one):
     """After whatever a test sent: same term, and nothing is kept."""
     generation = one.generation()
-    files = one.process.open_files()
+    files = one.open_files()
     yield
     assert one.generation() == generation
     # Idle waits end what a test left open.
-    eventually(lambda: one.process.open_files() <= files + 2, 90, "files closed")
+    eventually(lambda: one.open_files() <= files + 2, 90, "files closed")
     for surface in SURFACES:
         assert ask(address_of(one, surface), "GET", path_of(surface)).status == 200
 

@@ -103,7 +103,7 @@ def ask_a_holder(asking, one):
     assert asking.get(one, "/v1/check", mine + "&fresh=true").status == 200
     assert asking.get(one, "/v1/check", other).status == 409
     asking.watch(one)
-    assert ask(one.probe_address(), "GET", "/metrics").status == 200
+    assert one.probe("/metrics").status == 200
     asking.api.answered.add(("GET", "/metrics", 200))  # test_metrics_page reads it
 
     body = f'{{"generation":"{generation}","run":"bill-1","by":"me"}}'.encode()
@@ -146,7 +146,7 @@ def ask_a_stuck_one(asking, one):
     generation = one.status()["generation"]
     posts = [path for method, path in asking.api.operations if method == "POST"]
     connections = [Connection(one.control_socket) for _ in posts]
-    with FrozenThread(one.process.pid):
+    with FrozenThread(one.pid):
         for path, connection in zip(posts, connections):
             query = f"?generation={generation}&run=bill-3&by=me"
             connection.send("POST", path + query, JSON)
@@ -165,14 +165,14 @@ def test_every_answer_is_documented_and_every_documented_one_is_given(
         "one", "--absent-lease", "take", "--step-aside-after", "never",
         times=("--preset", "default"),  # it has to last through all of this
     )
-    holder.wait("held")
+    holder.wait_for("held")
     ask_a_holder(asking, holder)
     ask_wrongly(asking, holder)
     ask_too_often(asking, holder)
 
     # A standby whose application waits, which its holder is told.
     two = sidecar("two")
-    two.wait("standby")
+    two.wait_for("standby")
 
 
     def is_wanted():
@@ -183,7 +183,7 @@ def test_every_answer_is_documented_and_every_documented_one_is_given(
     asking.until(two, "holderGeneration")
 
     slots = sidecar("slots", "--lease", "room", "--slots", "2")
-    slots.wait("standby", lease="room-1")
+    slots.wait_for("standby", lease="room-1")
     assert len(asking.get(slots, "/v1/status").json()["leases"]) == 2
 
     # Held by somebody else's elector, for an hour.
@@ -206,7 +206,7 @@ def test_every_answer_is_documented_and_every_documented_one_is_given(
     assert asking.get(lost, "/v1/check", "?generation=7").status == 503
 
     dev.heal()
-    holder.wait("held")
+    holder.wait_for("held")
     ask_a_stuck_one(asking, holder)
 
     assert api.answered == api.documented_answers()

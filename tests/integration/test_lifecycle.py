@@ -14,7 +14,7 @@ ANNOTATION = "tenure.dev/generation"
 
 def test_a_free_lease_is_held_and_its_generation_served(dev, sidecar):
     one = sidecar("one", "--absent-lease", "take")
-    status = one.wait("held")
+    status = one.wait_for("held")
     lease = dev.lease("job")
     generation = lease["metadata"]["annotations"][ANNOTATION]
     assert lease["spec"]["holderIdentity"] == status["identity"]
@@ -32,8 +32,8 @@ def test_a_free_lease_is_held_and_its_generation_served(dev, sidecar):
 def test_an_absent_lease_counts_as_held_for_a_lease_duration(sidecar):
     began = time.monotonic()
     one = sidecar("one")  # D 3 s, drift allowance 1 %
-    one.wait("standby")
-    one.wait("held")
+    one.wait_for("standby")
+    one.wait_for("held")
     assert time.monotonic() - began > 3.0
 
 
@@ -47,20 +47,19 @@ def takes(pid, thread, number):
 def test_only_the_thread_that_waits_for_signals_takes_them(sidecar):
     """A handler that runs on another thread races with the end of main."""
     one = sidecar("one")
-    one.wait("standby")
-    process = one.process
-    threads = process.threads()
+    one.wait_for("standby")
+    threads = one.threads()
     assert len(threads) > 2
     for number in (signal.SIGTERM, signal.SIGINT):
-        others = [t for t in threads if t != process.pid]
-        assert not any(takes(process.pid, t, number) for t in others)
+        others = [t for t in threads if t != one.pid]
+        assert not any(takes(one.pid, t, number) for t in others)
         # Not while it starts a thread, which inherits what is blocked.
-        eventually(lambda: takes(process.pid, process.pid, number))
+        eventually(lambda: takes(one.pid, one.pid, number))
 
 
 def test_the_first_generation_is_above_the_resource_version_before_it(dev, sidecar):
     one = sidecar("one", "--absent-lease", "take")
-    status = one.wait("held")
+    status = one.wait_for("held")
     first = int(status["generation"])
     assert first >= 2
     # The write of the acquisition came after the number was chosen.
@@ -69,7 +68,7 @@ def test_the_first_generation_is_above_the_resource_version_before_it(dev, sidec
 
 def test_renewals_go_on_and_change_neither_holder_nor_generation(dev, sidecar):
     one = sidecar("one", "--absent-lease", "take")
-    one.wait("held")
+    one.wait_for("held")
     before = dev.lease("job")
 
     def renewed_thrice():
@@ -87,9 +86,9 @@ def test_renewals_go_on_and_change_neither_holder_nor_generation(dev, sidecar):
 
 def test_a_second_sidecar_is_standby_and_says_who_holds(sidecar):
     one = sidecar("one", "--absent-lease", "take")
-    held = one.wait("held")
+    held = one.wait_for("held")
     two = sidecar("two")
-    status = two.wait("standby")
+    status = two.wait_for("standby")
     assert status["holder"] == held["identity"]
     assert "generation" not in status or not status["generation"]
     assert two.get("/v1/generation").status == 409
@@ -97,9 +96,9 @@ def test_a_second_sidecar_is_standby_and_says_who_holds(sidecar):
 
 def test_sigterm_releases_and_exits_0(dev, sidecar):
     one = sidecar("one", "--absent-lease", "take")
-    one.wait("held")
+    one.wait_for("held")
     one.signal(signal.SIGTERM)
-    assert one.process.wait() == 0
+    assert one.wait() == 0
     spec = dev.lease("job")["spec"]
     assert not spec.get("holderIdentity")
     assert spec["leaseDurationSeconds"] == 1  # client-go's release form
@@ -107,20 +106,20 @@ def test_sigterm_releases_and_exits_0(dev, sidecar):
 
 def test_a_release_is_taken_over_at_once(sidecar):
     one = sidecar("one", "--absent-lease", "take")
-    first = int(one.wait("held")["generation"])
+    first = int(one.wait_for("held")["generation"])
     two = sidecar("two")
-    two.wait("standby")
+    two.wait_for("standby")
     time.sleep(0.3)  # its watch opens
     began = time.monotonic()
     one.signal(signal.SIGTERM)
-    second = int(two.wait("held")["generation"])
+    second = int(two.wait_for("held")["generation"])
     assert time.monotonic() - began < 2.0  # D is 3 s: it did not wait
     assert second > first
 
 
 def test_sigterm_while_work_runs_drains_until_done(dev, sidecar):
     one = sidecar("one", "--absent-lease", "take")
-    generation = one.wait("held")["generation"]
+    generation = one.wait_for("held")["generation"]
     assert one.control("work", generation).status == 200
     one.signal(signal.SIGTERM)
     eventually(lambda: one.status()["draining"])
@@ -130,35 +129,35 @@ def test_sigterm_while_work_runs_drains_until_done(dev, sidecar):
     assert dev.lease("job")["spec"]["holderIdentity"] == status["identity"]
     assert one.control("work", generation).status >= 400  # no new work
     assert one.control("done", generation).status == 200
-    assert one.process.wait() == 0
+    assert one.wait() == 0
     assert not dev.lease("job")["spec"].get("holderIdentity")
 
 
 def test_a_second_sigterm_exits_unreleased(dev, sidecar):
     one = sidecar("one", "--absent-lease", "take")
-    status = one.wait("held")
+    status = one.wait_for("held")
     one.control("work", status["generation"])
     one.signal(signal.SIGTERM)
     eventually(lambda: one.status()["draining"])
     began = time.monotonic()
     one.signal(signal.SIGTERM)
-    one.process.wait()
+    one.wait()
     assert time.monotonic() - began < 2.0
     assert dev.lease("job")["spec"]["holderIdentity"] == status["identity"]
 
 
 def test_a_drain_past_its_limit_exits_unreleased(dev, sidecar):
     one = sidecar("one", "--absent-lease", "take", "--drain-timeout", "1s")
-    status = one.wait("held")
+    status = one.wait_for("held")
     one.control("work", status["generation"])
     one.signal(signal.SIGTERM)
-    one.process.wait(10)
+    one.wait(10)
     assert dev.lease("job")["spec"]["holderIdentity"] == status["identity"]
 
 
 def test_probes_answer_on_the_probe_port(sidecar):
     one = sidecar("one", "--absent-lease", "take")
-    one.wait("held")
+    one.wait_for("held")
     address = one.probe_address()
     for path in ("/startupz", "/livez", "/readyz"):
         assert ask(address, "GET", path).status == 200, path
@@ -169,7 +168,7 @@ def test_probes_answer_on_the_probe_port(sidecar):
 
 def test_readiness_fails_while_draining(sidecar):
     one = sidecar("one", "--absent-lease", "take")
-    generation = one.wait("held")["generation"]
+    generation = one.wait_for("held")["generation"]
     one.control("work", generation)
     address = one.probe_address()
     assert ask(address, "GET", "/readyz").status == 200
@@ -177,22 +176,22 @@ def test_readiness_fails_while_draining(sidecar):
     eventually(lambda: ask(address, "GET", "/readyz").status == 503)
     assert ask(address, "GET", "/livez").status == 200
     one.control("done", generation)
-    one.process.wait()
+    one.wait()
 
 
 def test_a_standby_is_ready_unless_only_the_holder_may_be(sidecar):
-    sidecar("one", "--absent-lease", "take").wait("held")
+    sidecar("one", "--absent-lease", "take").wait_for("held")
     two = sidecar("two")
     three = sidecar("three", "--readiness-policy", "holder")
-    two.wait("standby")
-    three.wait("standby")
-    assert ask(two.probe_address(), "GET", "/readyz").status == 200
-    assert ask(three.probe_address(), "GET", "/readyz").status == 503
+    two.wait_for("standby")
+    three.wait_for("standby")
+    assert two.probe("/readyz").status == 200
+    assert three.probe("/readyz").status == 503
 
 
 def test_the_watch_route_sends_the_document_at_once_and_at_each_change(sidecar):
     one = sidecar("one", "--absent-lease", "take")
-    generation = one.wait("held")["generation"]
+    generation = one.wait_for("held")["generation"]
     with Connection(one.status_socket) as events:
         events.send("GET", "/v1/watch", {"Accept": "text/event-stream"})
         seen = []
@@ -207,12 +206,12 @@ def test_the_watch_route_sends_the_document_at_once_and_at_each_change(sidecar):
         with pytest.raises(ConnectionError):
             while True:
                 events.line()
-    one.process.wait()
+    one.wait()
 
 
 def test_check_answers_for_one_generation_only(sidecar):
     one = sidecar("one", "--absent-lease", "take")
-    generation = int(one.wait("held")["generation"])
+    generation = int(one.wait_for("held")["generation"])
     assert one.get(f"/v1/check?generation={generation}").status == 200
     assert one.get(f"/v1/check?generation={generation}&fresh=true").status == 200
     for other in (generation - 1, generation + 1):
@@ -221,7 +220,7 @@ def test_check_answers_for_one_generation_only(sidecar):
 
 def test_a_taken_port_is_refused_by_naming_the_flag(sidecar, process):
     one = sidecar("one", "--absent-lease", "take")
-    one.wait("held")
+    one.wait_for("held")
     port = str(one.probe_address()[1])
     other = process("other", "run", "--embedded", "--status-port", "0",
                     "--probe-port", port)
@@ -240,20 +239,20 @@ def test_a_stderr_that_nobody_reads_stops_no_renewal(sidecar):
     one = sidecar("one", "--absent-lease", "take", "--log-level", "debug",
                   stderr=writer)
     os.close(writer)
-    generation = one.wait("held")["generation"]
+    generation = one.wait_for("held")["generation"]
     before = one.status()["renewals"]
     eventually(lambda: one.status()["renewals"] >= before + 5)
     assert one.status()["generation"] == generation
     began = time.monotonic()
     one.signal(signal.SIGTERM)
-    assert one.process.wait() == 0
+    assert one.wait() == 0
     assert time.monotonic() - began < 5.0  # last words have a limit
     os.close(reader)
 
 
 def test_threads_are_few(sidecar):
     one = sidecar("one", "--absent-lease", "take")
-    one.wait("held")
+    one.wait_for("held")
     # The loop, the local surface, the access refresher, the log's, and the two
     # of the watch's library; a sanitizer adds one.
-    assert len(one.process.threads()) <= 8
+    assert len(one.threads()) <= 8

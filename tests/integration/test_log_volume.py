@@ -24,10 +24,10 @@ FAULTS = {
 def test_a_fault_that_lasts_is_said_a_few_times(dev, sidecar, fault):
     action, fields = fault
     one = sidecar("one", "--absent-lease", "take")
-    one.wait("held")
+    one.wait_for("held")
     dev.fault(action, "update", **fields)
     time.sleep(SECONDS)
-    said = [json.loads(line) for line in one.process.said]
+    said = [json.loads(line) for line in one.said]
     lines = collections.Counter(line["msg"] for line in said)
     assert dev.strikes() > 3
     assert sum(lines.values()) <= MOST, lines

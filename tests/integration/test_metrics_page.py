@@ -5,7 +5,6 @@ import re
 
 import pytest
 import yaml
-from http_socket import ask
 from open_api import ROOT
 
 SAMPLE = re.compile(r"^(\w+?)(?:\{(.*)\})? \S+$", re.MULTILINE)
@@ -17,8 +16,8 @@ ALERTS = ROOT / "charts/tenure/files/alerts.yaml"
 def served(sidecar):
     """{family: its labels}"""
     one = sidecar("one", "--absent-lease", "take", "--client-go-metric-alias")
-    one.wait("held")
-    text = ask(one.probe_address(), "GET", "/metrics").text
+    one.wait_for("held")
+    text = one.probe("/metrics").text
     histograms = re.findall(r"^# TYPE (\w+) histogram$", text, re.MULTILINE)
     found = {}
     for name, labels in SAMPLE.findall(text):

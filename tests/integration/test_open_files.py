@@ -23,7 +23,7 @@ def crowd(address, count):
 
 def test_idle_readers_do_not_keep_a_renewal_from_a_descriptor(sidecar, dev):
     one = sidecar("one", "--absent-lease", "take", files=(128, 128))
-    generation = one.wait("held")["generation"]
+    generation = one.wait_for("held")["generation"]
     kept = []
     for address in (
         one.status_socket,
@@ -41,22 +41,22 @@ def test_idle_readers_do_not_keep_a_renewal_from_a_descriptor(sidecar, dev):
     eventually(
         lambda: dev.lease("job")["spec"]["renewTime"] > before, what="a renewal"
     )
-    assert http_socket.ask(one.probe_address(), "GET", "/livez", {}, b"").status in (
+    assert one.probe("/livez").status in (
         200,
         503,
     )
     for connection in kept:
         connection.socket.close()
-    assert int(one.wait("held")["generation"]) >= int(generation)
-    assert "Too many open files" not in one.process.stderr
-    assert one.process.stderr.count("connections to the status socket") == 1
+    assert int(one.wait_for("held")["generation"]) >= int(generation)
+    assert "Too many open files" not in one.stderr
+    assert one.stderr.count("connections to the status socket") == 1
 
 
 def test_a_low_soft_limit_is_raised_as_far_as_needed(sidecar):
     _, hard = resource.getrlimit(resource.RLIMIT_NOFILE)
     one = sidecar("one", "--absent-lease", "take", files=(100, min(hard, 4096)))
-    one.wait("held")
-    soft, _ = resource.prlimit(one.process.pid, resource.RLIMIT_NOFILE)
+    one.wait_for("held")
+    soft, _ = resource.prlimit(one.pid, resource.RLIMIT_NOFILE)
     assert 1300 < soft < 4096
 
 

@@ -16,11 +16,11 @@ def annotate(dev, value):
 
 def test_nobody_holds_a_lease_that_is_paused(dev, sidecar):
     one = sidecar("one", "--absent-lease", "take")
-    one.wait("held")
+    one.wait_for("held")
     annotate(dev, "moving the database")
     eventually(lambda: dev.lease("job")["spec"]["holderIdentity"] == "")
     two = sidecar("two")  # a restart does not end it
-    two.wait("standby")
+    two.wait_for("standby")
     why = eventually(lambda: two.status().get("refusal"))
     assert "paused: moving the database" in why
     waiting = run(

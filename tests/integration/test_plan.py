@@ -165,7 +165,7 @@ def test_a_picture_that_cannot_be_written_is_said_after_the_answer(tmp_path):
 
 def test_a_running_sidecar_is_observed(sidecar):
     one = sidecar("one", "--absent-lease", "take")
-    one.wait("held")
+    one.wait_for("held")
     eventually(lambda: one.status()["roundTripMs"]["p99"] > 0)
     document = plan_json("--observe", "--status-socket", one.status_socket)
     served = one.status()
@@ -188,7 +188,7 @@ def test_nobody_to_observe_is_69(tmp_path):
 
 def test_of_several_leases_one_is_to_be_named(sidecar):
     one = sidecar("one", "--absent-lease", "take", "--lease", "a", "--lease", "b")
-    one.wait("held", lease="b")
+    one.wait_for("held", lease="b")
     done = plan("--observe", "--status-socket", one.status_socket)
     assert done.returncode == UNREACHABLE
     assert "--lease" in done.stderr

@@ -15,9 +15,9 @@ TIMES = ("--lease-duration", "6s", "--renew-deadline", "4s", "--renew-interval",
 @pytest.fixture
 def pair(sidecar):
     one = sidecar("one", "--absent-lease", "take", times=TIMES)
-    one.wait("held")
+    one.wait_for("held")
     two = sidecar("two", times=TIMES)
-    two.wait("standby")
+    two.wait_for("standby")
     return one, two
 
 
@@ -25,16 +25,16 @@ def hand_over(one, two):
     """By SIGTERM; how long nobody knew to hold."""
     began = boot_now()
     one.signal(signal.SIGTERM)
-    two.wait("held")
+    two.wait_for("held")
     return boot_now() - began
 
 
 def test_a_lease_is_held_under_versions_as_long_as_gkes(dev, sidecar):
     dev.storage(versions="clock")
     one = sidecar("one", "--absent-lease", "take")
-    first = int(one.wait("held")["generation"])
+    first = int(one.wait_for("held")["generation"])
     two = sidecar("two")
-    two.wait("standby")
+    two.wait_for("standby")
     assert hand_over(one, two) < 1.0 + COURTESY
     assert first < two.generation() < 2**53
 
@@ -77,7 +77,7 @@ def test_slow_admission_ends_no_term(dev, pair):
 def test_slow_admission_keeps_nobody_from_a_free_lease(dev, sidecar):
     dev.fault("slowAdmission", delayMs=1500)
     one = sidecar("one", "--absent-lease", "take", times=TIMES)
-    one.wait("held", 10)
+    one.wait_for("held", 10)
 
 
 def test_behind_a_mute_watch_a_killed_holder_is_replaced_in_time(dev, pair):
@@ -88,5 +88,5 @@ def test_behind_a_mute_watch_a_killed_holder_is_replaced_in_time(dev, pair):
     eventually(lambda: dev.version() != before)
     renewed = boot_now()
     one.kill()
-    two.wait("held")
+    two.wait_for("held")
     assert boot_now() - renewed < D * 1.01 + 2 + COURTESY

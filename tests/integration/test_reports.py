@@ -8,14 +8,14 @@ REPORTS = {"Tenure resource", "Events", "label on the pod"}
 
 
 def ended(sidecar):
-    lines = [json.loads(line) for line in sidecar.process.said]
+    lines = [json.loads(line) for line in sidecar.said]
     return [line for line in lines if line["msg"] == "Stopped reporting to Kubernetes"]
 
 
 def test_a_server_that_knows_leases_alone_takes_no_reports(sidecar):
     flags = ("--tenure-resource", "--events", "--label-pod")
     one = sidecar("one", "--absent-lease", "take", *flags)
-    generation = int(one.wait("held")["generation"])
+    generation = int(one.wait_for("held")["generation"])
     eventually(lambda: len(ended(one)) == len(REPORTS), 60, "each is given up")
     # The next change of holder has nothing to say any more.
     assert one.control("release", generation).status == 200
@@ -27,5 +27,5 @@ def test_a_server_that_knows_leases_alone_takes_no_reports(sidecar):
 
 def test_outside_a_pod_nothing_is_reported(sidecar):
     one = sidecar("one", "--absent-lease", "take", "--log-level", "debug")
-    one.wait("held")
-    assert not [line for line in one.process.said if "reporting" in line]
+    one.wait_for("held")
+    assert not [line for line in one.said if "reporting" in line]

@@ -8,7 +8,7 @@ TAKE = ("--absent-lease", "take")
 def test_each_lease_has_its_own_answer(dev, sidecar):
     one = sidecar("one", *TAKE, "--lease", "b", "--lease", "a")
     for name in ("a", "b"):
-        status = one.wait("held", lease=name)
+        status = one.wait_for("held", lease=name)
         annotations = dev.lease(name)["metadata"]["annotations"]
         assert status["generation"] == annotations["tenure.dev/generation"]
     assert one.get("/v1/generation").status == 400  # which one?
@@ -18,13 +18,13 @@ def test_each_lease_has_its_own_answer(dev, sidecar):
 
 def test_giving_up_a_lease_gives_up_those_after_it_and_none_before(sidecar):
     one = sidecar("one", *TAKE, "--lease", "a", "--lease", "b", "--lease", "c")
-    one.wait("held", lease="c")
+    one.wait_for("held", lease="c")
     kept = one.generation("a")
     two = sidecar("two", "--lease", "b")
-    two.wait("standby")
+    two.wait_for("standby")
     given_up = one.generation("c")
     assert one.control("release", one.generation("b"), lease="b").status == 200
-    two.wait("held")
+    two.wait_for("held")
     # In sorted order again: c waits for b, which two holds now.
     assert one.certainty("b") == "standby"
     eventually(lambda: one.certainty("c") == "standby")
@@ -36,13 +36,13 @@ def test_giving_up_a_lease_gives_up_those_after_it_and_none_before(sidecar):
 
 def test_leases_are_acquired_in_sorted_order(sidecar):
     first = sidecar("first", *TAKE, "--lease", "b")
-    first.wait("held")
+    first.wait_for("held")
     second = sidecar("second", *TAKE, "--lease", "c", "--lease", "b", "--lease", "a")
-    second.wait("held", lease="a")
-    second.wait("standby", lease="b")
+    second.wait_for("held", lease="a")
+    second.wait_for("standby", lease="b")
     assert second.certainty("c") != "held"  # waits for b
     first.stop()
-    second.wait("held", lease="c")
+    second.wait_for("held", lease="c")
 
 
 def test_each_contender_for_slots_gets_one_of_its_own(sidecar):
@@ -66,7 +66,7 @@ def test_each_contender_for_slots_gets_one_of_its_own(sidecar):
     for one in sidecars:  # who names no slot asks about the one that is held
         mine = dict(pairs).get(one.name)
         if not mine:  # it may have been slow to start
-            one.wait("standby", lease="job-0")
+            one.wait_for("standby", lease="job-0")
         answer = one.get("/v1/generation")
         assert answer.status == (200 if mine else 409)
         if mine:
@@ -80,4 +80,4 @@ def test_each_contender_for_slots_gets_one_of_its_own(sidecar):
     loser = next(one for one in sidecars if one.name not in dict(pairs))
     winner.stop()
     sidecars.remove(winner)
-    loser.wait("held", lease=pairs[0][1])
+    loser.wait_for("held", lease=pairs[0][1])

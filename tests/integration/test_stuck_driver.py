@@ -25,9 +25,9 @@ def watch_answers(connection):
 
 def test_answers_turn_uncertain_and_the_claim_ends_without_the_driver(sidecar):
     one = sidecar("one", "--absent-lease", "take")
-    one.wait("held")
+    one.wait_for("held")
     with Connection(one.status_socket) as connection:
-        with FrozenThread(one.process.pid):  # the main thread runs the loop
+        with FrozenThread(one.pid):  # the main thread runs the loop
             seen = watch_answers(connection)
     asked, _, first = seen[0]
     assert first["certainty"] == "held"
@@ -48,20 +48,20 @@ def test_answers_turn_uncertain_and_the_claim_ends_without_the_driver(sidecar):
 
 def test_probes_tell_a_stuck_driver_from_a_lost_lease(sidecar):
     one = sidecar("one", "--absent-lease", "take")
-    one.wait("held")
+    one.wait_for("held")
     address = one.probe_address()
-    with FrozenThread(one.process.pid):
+    with FrozenThread(one.pid):
         eventually(lambda: ask(address, "GET", "/readyz").status == 503)
         assert ask(address, "GET", "/livez").status == 200  # not yet
         eventually(lambda: ask(address, "GET", "/livez").status == 503, 30)
     eventually(lambda: ask(address, "GET", "/livez").status == 200)
-    one.wait("held")
+    one.wait_for("held")
 
 
 def test_a_driver_that_comes_back_after_its_term_starts_a_new_one(sidecar):
     one = sidecar("one", "--absent-lease", "take")
-    first = int(one.wait("held")["generation"])
-    with FrozenThread(one.process.pid):
+    first = int(one.wait_for("held")["generation"])
+    with FrozenThread(one.pid):
         time.sleep(3.5)
         assert one.generation() == 0
     eventually(lambda: one.generation() > first)

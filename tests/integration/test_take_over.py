@@ -13,9 +13,9 @@ D = 3.0  # lease duration of these tests, seconds
 @pytest.fixture
 def pair(sidecar):
     one = sidecar("one", "--absent-lease", "take")
-    one.wait("held")
+    one.wait_for("held")
     two = sidecar("two")
-    two.wait("standby")
+    two.wait_for("standby")
     return one, two
 
 
@@ -35,7 +35,7 @@ def test_a_killed_holder_is_replaced_after_its_duration_and_not_before(dev, pair
     first = one.generation()
     renewed = last_renewal_seen(dev)
     one.kill()
-    second = int(two.wait("held")["generation"])
+    second = int(two.wait_for("held")["generation"])
     waited = boot_now() - renewed
     assert waited >= D * 0.99
     assert waited < D * 1.01 + 2.0
@@ -48,7 +48,7 @@ def test_a_killed_sidecar_that_comes_back_gets_a_higher_generation(sidecar, pair
     two.stop()
     one.kill()
     again = sidecar("one")  # the same pod, a new process
-    second = int(again.wait("held")["generation"])
+    second = int(again.wait_for("held")["generation"])
     assert second > first
 
 
@@ -57,7 +57,7 @@ def test_a_holder_thawed_past_its_expiry_never_answers_held(pair):
     with Connection(one.status_socket, timeout=20.0) as kept:
         assert kept.ask("GET", "/v1/generation").status == 200
         one.signal(signal.SIGSTOP)
-        two.wait("held")
+        two.wait_for("held")
         # Asked while frozen: the answer comes first thing after the thaw.
         kept.send("GET", "/v1/generation")
         time.sleep(0.05)
@@ -65,12 +65,12 @@ def test_a_holder_thawed_past_its_expiry_never_answers_held(pair):
         assert kept.read().status != 200
         for _ in range(50):
             assert kept.ask("GET", "/v1/generation").status != 200
-    one.wait("standby")
+    one.wait_for("standby")
 
 
 def test_a_holder_thawed_past_its_doubt_is_held_only_after_a_renewal(sidecar):
     one = sidecar("one", "--absent-lease", "take")
-    first = one.wait("held")["generation"]
+    first = one.wait_for("held")["generation"]
     with Connection(one.status_socket, timeout=20.0) as kept:
         one.signal(signal.SIGSTOP)
         time.sleep(2.4)  # past renew_by (2 s), short of valid_until (2.97 s)
@@ -81,13 +81,13 @@ def test_a_holder_thawed_past_its_doubt_is_held_only_after_a_renewal(sidecar):
         status = kept.read().json()
         if status["certainty"] == "held":
             assert status["remainingMs"]["toRenewBy"] > 1000
-    one.wait("held")
+    one.wait_for("held")
     assert one.status()["generation"] >= first
 
 
 def test_a_stopped_process_that_missed_its_term_takes_a_higher_one(sidecar):
     one = sidecar("one", "--absent-lease", "take")
-    first = int(one.wait("held")["generation"])
+    first = int(one.wait_for("held")["generation"])
     one.signal(signal.SIGSTOP)
     time.sleep(D + 0.5)
     one.signal(signal.SIGCONT)
@@ -96,7 +96,7 @@ def test_a_stopped_process_that_missed_its_term_takes_a_higher_one(sidecar):
 
 def test_running_work_delays_the_next_term_of_the_same_process(sidecar):
     one = sidecar("one", "--absent-lease", "take")
-    first = int(one.wait("held")["generation"])
+    first = int(one.wait_for("held")["generation"])
     assert one.control("work", first).status == 200
     began = boot_now()
     # Ends the term; what follows is a term above the floor, but only once the

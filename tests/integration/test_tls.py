@@ -78,7 +78,7 @@ def goes_on_renewing(one):
 
 def test_a_rotated_token_is_picked_up_without_losing_the_term(secured):
     one = secured.sidecar()
-    generation = one.wait("held")["generation"]
+    generation = one.wait_for("held")["generation"]
     replace(secured.token_file, "second\n")
     secured.front.tokens = {"second"}
     goes_on_renewing(one)
@@ -87,7 +87,7 @@ def test_a_rotated_token_is_picked_up_without_losing_the_term(secured):
 
 def test_a_token_refused_before_its_file_changes_is_read_again(secured):
     one = secured.sidecar()
-    generation = one.wait("held")["generation"]
+    generation = one.wait_for("held")["generation"]
     secured.front.tokens = {"second"}
     eventually(lambda: secured.front.refused > 0)
     replace(secured.token_file, "second\n")
@@ -97,17 +97,17 @@ def test_a_token_refused_before_its_file_changes_is_read_again(secured):
 
 def test_a_refused_token_ends_the_term_in_time(secured):
     one = secured.sidecar()
-    one.wait("held")
+    one.wait_for("held")
     secured.front.tokens = set()
-    one.wait("uncertain")
+    one.wait_for("uncertain")
     assert one.get("/v1/generation").status == 503
     secured.front.tokens = {"first"}
-    one.wait("held")
+    one.wait_for("held")
 
 
 def test_a_rotated_ca_is_picked_up_without_losing_the_term(secured):
     one = secured.sidecar()
-    generation = one.wait("held")["generation"]
+    generation = one.wait_for("held")["generation"]
     other = CertificateAuthority(secured.folder / "ca-2")
     pair = other.issue("server", "/CN=server", "serverAuth", NAMES)
     replace(secured.ca_file, other.certificate.read_bytes())
@@ -132,14 +132,14 @@ def test_a_server_that_is_not_proven_is_never_talked_to(secured, wrong):
     eventually(lambda: secured.front.handshakes_failed > 0)
     assert one.certainty() == "uncertain"
     assert secured.front.refused == 0  # no request, so no token, was sent
-    eventually(lambda: "certificate" in one.process.stderr.lower())
+    eventually(lambda: "certificate" in one.stderr.lower())
 
 
 def test_the_name_to_verify_can_be_given(secured):
     pair = secured.ca.issue("server", "/CN=x", "serverAuth", "DNS:api.example")
     secured.front.use(*pair)
     fields = {"tls-server-name": "api.example"}
-    secured.sidecar(secured.kubeconfig(**fields)).wait("held")
+    secured.sidecar(secured.kubeconfig(**fields)).wait_for("held")
 
 
 def test_insecure_is_obeyed_and_said_aloud(secured):
@@ -149,27 +149,27 @@ def test_insecure_is_obeyed_and_said_aloud(secured):
     path = secured.folder / "insecure.kubeconfig"
     path.write_text(json.dumps(document))
     one = secured.sidecar(str(path))
-    one.wait("held")
-    assert "insecure" in one.process.stderr
+    one.wait_for("held")
+    assert "insecure" in one.stderr
 
 
 def test_a_handshake_without_an_answer_is_given_up_each_time(secured):
     one = secured.sidecar()
-    one.wait("held")
+    one.wait_for("held")
     secured.front.silent = True
     secured.front.cut()
-    one.wait("uncertain")
+    one.wait_for("uncertain")
     eventually(lambda: not one.status()["remainingMs"]["toValidUntil"])
     secured.front.silent = False
-    one.wait("held")  # the hung connections hold up no new one
+    one.wait_for("held")  # the hung connections hold up no new one
 
 
 def test_tokens_are_never_logged(secured):
     replace(secured.token_file, "very-secret-token\n")
     secured.front.tokens = {"very-secret-token"}
     one = secured.sidecar()
-    one.wait("held")
+    one.wait_for("held")
     secured.front.tokens = set()
-    one.wait("uncertain")
+    one.wait_for("uncertain")
     one.stop()
-    assert "very-secret-token" not in one.process.stderr + one.process.stdout
+    assert "very-secret-token" not in one.stderr + one.stdout

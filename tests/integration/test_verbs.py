@@ -22,9 +22,9 @@ def ask(verb, one, *flags):
 
 def test_exit_codes_follow_the_answer(sidecar, dev):
     one = sidecar("one", "--absent-lease", "take")
-    generation = one.wait("held")["generation"]
+    generation = one.wait_for("held")["generation"]
     two = sidecar("two")
-    two.wait("standby")
+    two.wait_for("standby")
 
     held = ask("generation", one)
     assert (held.returncode, held.stdout) == (HELD, generation + "\n")
@@ -34,8 +34,8 @@ def test_exit_codes_follow_the_answer(sidecar, dev):
     assert ask("status", one).returncode == HELD
     assert ask("status", two).returncode == STANDBY
 
-    dev.process.kill()
-    one.wait("uncertain")
+    dev.kill()
+    one.wait_for("uncertain")
     doubt = ask("generation", one)
     assert (doubt.returncode, doubt.stdout) == (UNCERTAIN, "")
     assert ask("status", one).returncode == UNCERTAIN
@@ -43,7 +43,7 @@ def test_exit_codes_follow_the_answer(sidecar, dev):
 
 def test_the_document_is_the_one_the_socket_serves(sidecar):
     one = sidecar("one", "--absent-lease", "take")
-    one.wait("held")
+    one.wait_for("held")
     told = json.loads(ask("status", one, "-o", "json").stdout)
     served = one.status()
     for key in ("lease", "identity", "certainty", "generation", "holder"):
@@ -98,7 +98,7 @@ def test_a_taken_port_of_dev_is_told_with_its_owner():
 
 def test_a_sidecar_that_does_not_answer_is_69_in_time(sidecar):
     one = sidecar("one", "--absent-lease", "take")
-    one.wait("held")
+    one.wait_for("held")
     one.signal(signal.SIGSTOP)
     try:
         done = ask("generation", one, "--timeout", "500ms")
@@ -110,7 +110,7 @@ def test_a_sidecar_that_does_not_answer_is_69_in_time(sidecar):
 @pytest.mark.parametrize("verb", ["status", "generation"])
 def test_an_unknown_lease_is_told_with_those_there_are(sidecar, verb):
     one = sidecar("one", "--absent-lease", "take", "--lease", "a", "--lease", "b")
-    one.wait("held", lease="b")
+    one.wait_for("held", lease="b")
     done = ask(verb, one, "--lease", "c")
     assert done.returncode == USAGE
     assert "a, b" in done.stderr
@@ -119,7 +119,7 @@ def test_an_unknown_lease_is_told_with_those_there_are(sidecar, verb):
 
 def test_a_generation_of_several_leases_is_a_wrong_question(sidecar):
     one = sidecar("one", "--absent-lease", "take", "--lease", "a", "--lease", "b")
-    one.wait("held", lease="b")
+    one.wait_for("held", lease="b")
     done = ask("generation", one)
     assert (done.returncode, done.stdout) == (USAGE, "")
     assert "a, b" in done.stderr
@@ -209,7 +209,7 @@ def test_a_result_that_cannot_be_written_is_an_error(arguments):
 
 def test_an_answer_that_cannot_be_written_is_an_error(sidecar):
     one = sidecar("one", "--absent-lease", "take")
-    one.wait("held")
+    one.wait_for("held")
     at = ["--status-socket", one.status_socket]
     for verb in (["status"], ["generation"], ["wait", "--for", "held"]):
         for form in ([], ["-o", "json"], ["-o", "yaml"]):
@@ -225,7 +225,7 @@ def test_an_answer_that_cannot_be_written_is_an_error(sidecar):
 
 def test_a_command_has_closed_what_was_closed(sidecar):
     one = sidecar("one", "--absent-lease", "take")
-    one.wait("held")
+    one.wait_for("held")
     words = [str(BINARY), "exec", "--control-socket", one.control_socket]
     words += ["--", "test", "!", "-e", "/proc/self/fd/1"]
     assert subprocess.run(

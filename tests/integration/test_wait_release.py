@@ -48,7 +48,7 @@ def test_what_is_so_already_is_reached_at_once(sidecar):
 
 def test_a_state_that_does_not_come_is_75_with_the_one_found(sidecar):
     one = sidecar("one", "--absent-lease", "take")
-    one.wait("held")
+    one.wait_for("held")
     done = wait(one, "standby", "--timeout", "300ms")
     assert (done.returncode, done.stdout) == (NOT_IN_TIME, "")
     assert "held, generation" in done.stderr
@@ -56,9 +56,9 @@ def test_a_state_that_does_not_come_is_75_with_the_one_found(sidecar):
 
 def test_a_take_over_ends_the_wait(sidecar):
     one = sidecar("one", "--absent-lease", "take")
-    one.wait("held")
+    one.wait_for("held")
     two = sidecar("two")
-    two.wait("standby")
+    two.wait_for("standby")
     result = in_background("wait", "--for=held", "--status-socket", two.status_socket)
     one.kill()
     assert result().returncode == REACHED
@@ -84,7 +84,7 @@ def test_a_sidecar_that_starts_late_is_waited_for(sidecar, tmp_path):
 def test_a_frozen_sidecar_is_one_that_does_not_answer(sidecar, timeout):
     """Within the timeout, or within ten seconds where there is none."""
     one = sidecar("one", "--absent-lease", "take")
-    one.wait("held")
+    one.wait_for("held")
     one.signal(signal.SIGSTOP)
     try:
         done = wait(one, "standby", "--timeout", timeout)
@@ -112,7 +112,7 @@ def waiting_for_standby(sidecar):
 
 def test_a_wait_ends_although_the_sidecar_is_frozen_while_it_lasts(sidecar):
     one = sidecar("one", "--absent-lease", "take")
-    one.wait("held")
+    one.wait_for("held")
     with waiting_for_standby(one) as popen:
         one.signal(signal.SIGSTOP)
         try:
@@ -123,7 +123,7 @@ def test_a_wait_ends_although_the_sidecar_is_frozen_while_it_lasts(sidecar):
 
 def test_where_too_many_watch_the_state_is_asked_for(sidecar):
     one = sidecar("one", "--absent-lease", "take")
-    one.wait("held")
+    one.wait_for("held")
     watchers = [connect(one.status_socket) for _ in range(32)]
     for watcher in watchers:
         watcher.sendall(b"GET /v1/watch HTTP/1.1\r\nHost: localhost\r\n\r\n")
@@ -136,7 +136,7 @@ def test_where_too_many_watch_the_state_is_asked_for(sidecar):
 def test_waiting_is_not_polling(sidecar):
     """Nothing happens, so it wakes for the events alone."""
     one = sidecar("one", "--absent-lease", "take")
-    one.wait("held")
+    one.wait_for("held")
     with waiting_for_standby(one) as popen:
         before = sleeps(popen.pid)
         time.sleep(1)
@@ -168,7 +168,7 @@ def test_a_state_that_cannot_be_waited_for_is_usage(flags):
 
 def test_of_several_leases_one_is_to_be_named(sidecar):
     one = sidecar("one", "--absent-lease", "take", "--lease", "a", "--lease", "b")
-    one.wait("held", lease="b")
+    one.wait_for("held", lease="b")
     unnamed = wait(one, "held")
     assert unnamed.returncode == USAGE
     assert "a, b" in unnamed.stderr
@@ -192,7 +192,7 @@ def test_of_slots_any_will_do(sidecar):
 
 def test_release_hands_the_lease_over(dev, sidecar):
     one = sidecar("one", "--absent-lease", "take")
-    generation = one.wait("held")["generation"]
+    generation = one.wait_for("held")["generation"]
     done = release(one)
     assert done.returncode == 0
     assert done.stdout == f"released generation {generation}\n"
@@ -201,21 +201,21 @@ def test_release_hands_the_lease_over(dev, sidecar):
 
 def test_what_the_api_server_did_not_acknowledge_is_not_released(dev, sidecar):
     one = sidecar("one", "--absent-lease", "take", times=("--preset", "default"))
-    generation = one.wait("held")["generation"]
-    dev.process.signal(signal.SIGSTOP)
+    generation = one.wait_for("held")["generation"]
+    dev.signal(signal.SIGSTOP)
     try:
         done = release(one, "--timeout", "300ms")
         assert (done.returncode, done.stdout) == (NOT_IN_TIME, "")
         assert "has not confirmed it" in done.stderr
         assert one.generation() == 0
     finally:
-        dev.process.signal(signal.SIGCONT)
+        dev.signal(signal.SIGCONT)
     eventually(lambda: one.generation() > int(generation))
 
 
 def test_release_takes_the_generation_at_its_word(sidecar):
     one = sidecar("one", "--absent-lease", "take")
-    generation = int(one.wait("held")["generation"])
+    generation = int(one.wait_for("held")["generation"])
     wrong = release(one, "--generation", str(generation + 1))
     assert (wrong.returncode, wrong.stdout) == (NOT_RELEASED, "")
     assert one.generation() == generation
@@ -224,7 +224,7 @@ def test_release_takes_the_generation_at_its_word(sidecar):
 
 def test_release_is_refused_while_work_runs(sidecar):
     one = sidecar("one", "--absent-lease", "take")
-    generation = int(one.wait("held")["generation"])
+    generation = int(one.wait_for("held")["generation"])
     assert one.control("work", generation).status == 200
     refused = release(one)
     assert refused.returncode == NOT_RELEASED
@@ -236,20 +236,20 @@ def test_release_is_refused_while_work_runs(sidecar):
 
 def test_there_is_nothing_to_release_on_standby_or_in_doubt(dev, sidecar):
     one = sidecar("one", "--absent-lease", "take")
-    one.wait("held")
+    one.wait_for("held")
     two = sidecar("two")
-    two.wait("standby")
+    two.wait_for("standby")
     standby = release(two)
     assert (standby.returncode, standby.stdout) == (NOT_RELEASED, "")
     assert "not released" in standby.stderr
-    dev.process.kill()
-    one.wait("uncertain")
+    dev.kill()
+    one.wait_for("uncertain")
     assert release(one).returncode == UNCERTAIN
 
 
 def test_release_needs_the_control_socket(sidecar, tmp_path):
     one = sidecar("one", "--absent-lease", "take")
-    generation = int(one.wait("held")["generation"])
+    generation = int(one.wait_for("held")["generation"])
     done = run("release", "--control-socket", one.status_socket)
     assert done.returncode == USAGE
     assert "control" in done.stderr

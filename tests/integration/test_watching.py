@@ -36,7 +36,7 @@ def watch(one, *flags, **options):
 @pytest.fixture
 def held(sidecar):
     one = sidecar("one", "--absent-lease", "take")
-    one.wait("held")
+    one.wait_for("held")
     return one
 
 
@@ -147,7 +147,7 @@ def test_yaml_says_what_json_says(held, verb):
 
 def test_a_watcher_of_several_leases_names_one(sidecar):
     one = sidecar("one", "--absent-lease", "take", "--lease", "a", "--lease", "b")
-    one.wait("held", lease="b")
+    one.wait_for("held", lease="b")
     done = run("status", "--watch", "--status-socket", one.status_socket)
     assert done.returncode == USAGE
     assert "a, b" in done.stderr
@@ -160,7 +160,7 @@ def test_the_generation_is_watched_by_its_changes(sidecar, held):
         first = held.generation()
         assert lines_of(popen, 1) == [str(first)]
         two = sidecar("two")
-        two.wait("standby")
+        two.wait_for("standby")
         assert held.control("release", first).status == 200
         assert lines_of(popen, 1) == ["standby"]
         two.stop()

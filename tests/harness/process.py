@@ -7,10 +7,11 @@ import resource
 import signal
 import subprocess
 
-from waiting import GENEROUS, eventually
+from waiting import GENEROUS, boot_now_ns, eventually
 
-_libc = ctypes.CDLL(None, use_errno=True)
+_prctl = ctypes.CDLL(None).prctl
 PR_SET_PDEATHSIG = 1
+FOREVER = 1 << 62  # on the boot clock, in nanoseconds
 
 BINARY = pathlib.Path(
     os.environ.get("TENURE_BINARY")
@@ -34,7 +35,9 @@ SIGNS_OF_A_FAULT = (
 
 
 def die_with_parent(files=None):
-    _libc.prctl(PR_SET_PDEATHSIG, signal.SIGKILL)
+    """For `preexec_fn`. The parent is the *thread* that starts the process. A change
+    of user undoes this; Popen's `user` does not, because Popen applies it first."""
+    _prctl(PR_SET_PDEATHSIG, signal.SIGKILL)
     # Who runs the tests in the background may have them ignored.
     signal.signal(signal.SIGINT, signal.SIG_DFL)
     signal.signal(signal.SIGQUIT, signal.SIG_DFL)
@@ -42,14 +45,28 @@ def die_with_parent(files=None):
         resource.setrlimit(resource.RLIMIT_NOFILE, files)
 
 
-def live_as_in_a_pod(files):
-    if os.getsid(0) != os.getpid():
-        os.setsid()  # no terminal, also if the tests have one
-    die_with_parent(files)
+def require_binary():
+    """A missing `tenure` is a failure, not a reason to skip."""
+    assert os.access(BINARY, os.X_OK), (
+        f"no program at {BINARY}: run `make build`, or name one in TENURE_BINARY"
+    )
+
+
+def _environment(home, given):
+    """That of the tests, without the variables that would configure `tenure`."""
+    inherited = {
+        key: value
+        for key, value in os.environ.items()
+        if not key.startswith(("TENURE_", "KUBE", "POD_"))
+    }
+    return {**inherited, **home, **SANITIZERS, **(given or {})}
 
 
 class Process:
-    """One `tenure`, or another program; its stdout and stderr kept in files."""
+    """One `tenure`, or another program; its stdout and stderr kept in files.
+
+    The kernel kills it when the thread that started it ends, so start it on a
+    thread that lives for as long as the process is needed."""
 
     def __init__(
         self,
@@ -60,27 +77,35 @@ class Process:
         stderr=None,
         files=None,
         program=BINARY,
+        prefix=(),
+        user=None,
+        tied=True,
     ):
-        """`stderr`: a descriptor to write to in place of the file. `files`: soft
-        and hard limit of open files."""
+        """`stderr`: a descriptor to write to in place of the file.
+        `files`: soft and hard limit of open files.
+        `prefix`: a command that prepares something and then executes the program.
+        `user`: the uid to run as.
+        `tied`: if False, it does not die with the thread. That saves a fork of
+        Python, which takes milliseconds that a benchmark would count."""
+        assert tied or files is None, "only a tied process can be given a limit"
         self.name = name
+        self.stopped = []  # when it was frozen or killed: (from, to), boot nanoseconds
         self.log = folder / f"{name}.err"
         self.out = folder / f"{name}.out"
-        inherited = {
-            key: value
-            for key, value in os.environ.items()
-            if not key.startswith(("TENURE_", "KUBE", "POD_"))
-        }
         home = {"HOME": str(folder), "XDG_RUNTIME_DIR": str(folder / name)}
         (folder / name).mkdir(exist_ok=True, mode=0o700)
+        if user is not None:
+            os.chown(folder / name, user, user)
         with open(self.log, "ab") as err, open(self.out, "ab") as out:
             self.popen = subprocess.Popen(
-                [str(program), *arguments],
+                [str(word) for word in (*prefix, program, *arguments)],
                 stdin=subprocess.DEVNULL,
                 stdout=out,
                 stderr=err if stderr is None else stderr,
-                env={**inherited, **home, **SANITIZERS, **(environment or {})},
-                preexec_fn=lambda: live_as_in_a_pod(files),
+                env=_environment(home, environment),
+                user=user,
+                start_new_session=True,  # no terminal, as in a pod
+                preexec_fn=(lambda: die_with_parent(files)) if tied else None,
             )
         self.pid = self.popen.pid
 
@@ -103,6 +128,22 @@ class Process:
     def signal(self, number):
         self.popen.send_signal(number)
 
+    def terminate(self):
+        self.signal(signal.SIGTERM)
+
+    def freeze(self):
+        self.stopped.append((boot_now_ns(), FOREVER))
+        self.signal(signal.SIGSTOP)
+
+    def thaw(self):
+        """Returns the boot time just before it went on. A time read afterwards
+        could, on a busy machine, be later than its first answers."""
+        began = self.stopped.pop()[0]
+        resumed = boot_now_ns()
+        self.signal(signal.SIGCONT)
+        self.stopped.append((began, boot_now_ns() + 100_000_000))
+        return resumed
+
     def wait(self, seconds=GENEROUS):
         return self.popen.wait(seconds)
 
@@ -122,6 +163,7 @@ class Process:
         assert not signs, f"{self.name} reported {signs}:\n{self.stderr[-6000:]}"
 
     def kill(self):
+        self.stopped.append((boot_now_ns(), FOREVER))
         self.signal(signal.SIGKILL)
         self.wait()
 
@@ -141,11 +183,6 @@ def said(stderr):
 
 def run(*arguments, environment=None, folder=None, seconds=GENEROUS):
     """A verb that ends by itself; its exit code, stdout and stderr."""
-    inherited = {
-        key: value
-        for key, value in os.environ.items()
-        if not key.startswith(("TENURE_", "KUBE", "POD_"))
-    }
     place = {"HOME": str(folder), "XDG_RUNTIME_DIR": str(folder)} if folder else {}
     return subprocess.run(
         [str(BINARY), *arguments],
@@ -153,7 +190,7 @@ def run(*arguments, environment=None, folder=None, seconds=GENEROUS):
         capture_output=True,
         text=True,
         timeout=seconds,
-        env={**inherited, **place, **SANITIZERS, **(environment or {})},
+        env=_environment(place, environment),
         start_new_session=True,
         check=False,
     )

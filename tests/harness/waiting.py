@@ -11,6 +11,10 @@ def boot_now():
     return time.clock_gettime(time.CLOCK_BOOTTIME)
 
 
+def boot_now_ns():
+    return time.clock_gettime_ns(time.CLOCK_BOOTTIME)
+
+
 def eventually(ask, seconds=GENEROUS, what="", pause=0.005):
     """Asks until the answer is true, and returns it. AssertionError after
     `seconds`, with the last answer. `pause`: seconds between two questions."""

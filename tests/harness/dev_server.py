@@ -10,10 +10,10 @@ from waiting import eventually
 LEASES = "/apis/coordination.k8s.io/v1/namespaces/{}/leases"
 
 
-class DevServer:
+class DevServer(Process):
     def __init__(self, folder, name="dev"):
         self.kubeconfig = folder / f"{name}.kubeconfig"
-        self.process = Process(
+        super().__init__(
             folder,
             name,
             ["dev", "--port", "0", "--kubeconfig-out", str(self.kubeconfig)]
@@ -25,7 +25,7 @@ class DevServer:
         self.address = (host, int(port))
 
     def _written(self):
-        assert self.process.running, self.process.stderr
+        assert self.running, self.stderr
         return self.kubeconfig.exists() and "server" in self.kubeconfig.read_text()
 
     def request(self, method, path, document=None, headers=None):
@@ -71,6 +71,3 @@ class DevServer:
     def strikes(self):
         faults = self.request("GET", "/faults").json()["faults"]
         return sum(fault["strikes"] for fault in faults)
-
-    def stop(self):
-        self.process.stop()

@@ -7,7 +7,7 @@ import pathlib
 
 import pytest
 from dev_server import DevServer
-from process import BINARY
+from process import require_binary
 from sidecar import Sidecar
 
 PR_SET_CHILD_SUBREAPER = 36
@@ -16,7 +16,7 @@ PR_SET_CHILD_SUBREAPER = 36
 @pytest.fixture(scope="session", autouse=True)
 def nothing_is_left_behind():
     """Orphans of the tests come to this process, where they can be seen."""
-    assert BINARY.exists(), f"{BINARY} is not built: run `make build`"
+    require_binary()
     ctypes.CDLL(None).prctl(PR_SET_CHILD_SUBREAPER, 1)
     yield
     path = f"/proc/{os.getpid()}/task/{os.getpid()}/children"
