@@ -1,5 +1,5 @@
-"""tests/mutants: what it makes of a source, and that its list by hand still fits
-the sources it names."""
+"""tests/mutants: what it makes of a source. Nothing here reads the core, so that
+rewording a line of it breaks no check."""
 
 import sys
 
@@ -9,7 +9,6 @@ import tree
 sys.path.insert(0, str(tree.ROOT / "tests/mutants"))
 import by_hand  # noqa: E402
 import operators  # noqa: E402
-import mutate  # noqa: E402
 
 
 def made(line):
@@ -70,12 +69,11 @@ def test_words_for_people_are_left_alone(head):
     assert operators.mutants("folder/f.cc", f"{head}\n  if (a < b) c();\n}}\n") == []
 
 
-def test_there_are_hundreds_and_each_has_a_name_of_its_own():
-    names = [mutant.name for mutant in mutate.all_mutants()]
-    assert len(names) > 300
-    assert len(set(names)) == len(names)
-    assert set(by_hand.BY_HAND) < set(names)
+def test_a_quote_is_found_whatever_the_comments_and_line_breaks():
+    text = "// a(); b(c);\na();  // why\n// and why\nb(\n    c);"
+    assert by_hand.places("  a();\n  b(c);", text) == [(text.rindex("a()"), len(text))]
 
 
-def test_every_explained_survivor_exists():
-    assert mutate.explained() <= {mutant.name for mutant in mutate.all_mutants()}
+def test_a_quote_that_is_gone_is_an_error():
+    with pytest.raises(ValueError, match="has 0 of"):
+        list(by_hand.mutants(lambda path: ""))

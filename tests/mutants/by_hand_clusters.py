@@ -71,10 +71,10 @@ MUTANTS = {
     "an-unknown-acquisition-is-forgotten-with-its-claim": (
         AUTHORITY,
         "  ForgetSilentWork();\n"
-        "  // The Role",
+        "  if (watch_denied_",
         "  acquire_unknown_ = MayHold(now_.instant);\n"
         "  ForgetSilentWork();\n"
-        "  // The Role",
+        "  if (watch_denied_",
     ),
     "a-read-without-an-answer-settles-an-acquisition": (
         AUTHORITY,

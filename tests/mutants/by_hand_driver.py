@@ -121,8 +121,8 @@ MUTANTS = {
     ),
     "a-wake-is-forgotten-after-the-first": (
         LOOP,
-        "    pump_posted_ = false;\n",
-        "",
+        "  void Pump() {\n    pump_posted_ = false;\n",
+        "  void Pump() {\n",
     ),
     "no-wake-pumps": (
         LOOP,

@@ -12,9 +12,9 @@ SNAPSHOT = "sidecar/authority/authority_snapshot.cc"
 MUTANTS = {
     "an-event-settles-an-acquisition": (
         OBSERVE,
-        "  // An event is no ground for authority (S3): one",
+        "  const bool ours = IsOwnMark(input.record.write);",
         "  if (!acquire_unknown_ || Settle(input.record)) acquire_unknown_ = false;\n"
-        "  // An event is no ground for authority (S3): one",
+        "  const bool ours = IsOwnMark(input.record.write);",
     ),
     "any-event-replaces-the-read-that-is-due": (
         OBSERVE,
@@ -38,7 +38,6 @@ MUTANTS = {
     "a-copys-write-leaves-the-term": (
         OBSERVE,
         "  } else if (WrittenByHolder(record) && !IsOwnMark(record.write)) {\n"
-        "    // Our name, but not a write of ours: a copy of this process.\n"
         '    EndTerm("copied");\n'
         "  }",
         "  }",
@@ -65,8 +64,8 @@ MUTANTS = {
     ),
     "a-record-that-cannot-be-read-has-a-new-holder": (
         OBSERVATION,
-        "  if (record.unreadable.empty()) {\n    // A Tenure holder has",
-        "  {\n    // A Tenure holder has",
+        "  if (record.unreadable.empty()) {\n    const bool restated",
+        "  {\n    const bool restated",
     ),
     "what-somebody-typed-is-remembered": (
         OBSERVATION,

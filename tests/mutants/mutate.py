@@ -238,6 +238,16 @@ def explained():
     return set(re.findall(r"^\| `([\w-]+)` \|", text, re.MULTILINE))
 
 
+def check_set(mutants):
+    """Raises if the set or the list of survivors no longer fits the sources."""
+    names = [mutant.name for mutant in mutants]
+    assert len(names) > 300, f"only {len(names)} mutants"
+    assert len(set(names)) == len(names), "two mutants have one name"
+    assert set(by_hand.BY_HAND) < set(names)
+    gone = sorted(explained() - set(names))
+    assert not gone, f"docs/testing.md explains mutants whose lines changed: {gone}"
+
+
 def drawn(mutants, count, seed):
     if count is None or count >= len(mutants):
         return mutants
@@ -262,12 +272,15 @@ def main(arguments):
     parser.add_argument("--jobs", type=int, default=os.cpu_count() or 1)
     options = parser.parse_args(arguments)
 
-    chosen = drawn(all_mutants(), options.count, options.seed)
+    mutants = all_mutants()
+    chosen = drawn(mutants, options.count, options.seed)
     if options.only:
         chosen = [mutant for mutant in chosen if mutant.name in options.only]
     if options.list:
         for mutant in chosen:
             print(f"{mutant.name}  {mutant.path}:{mutant.line}  {mutant.what}")
+    check_set(mutants)  # after the list, which shows the new names
+    if options.list:
         return 0
 
     began = time.monotonic()
