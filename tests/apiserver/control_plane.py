@@ -191,9 +191,10 @@ class ControlPlane:
         """A copy of a program that users other than this one may execute: a
         clone or a cache may lie where only its owner looks."""
         with self._lock:
-            copy = self.folder / "bin" / pathlib.Path(program).name
+            # Under its whole path: the benchmarks have two programs named tenure.
+            copy = self.folder / "bin" / os.path.abspath(program).lstrip("/")
             if not copy.exists():
-                copy.parent.mkdir(exist_ok=True)
+                copy.parent.mkdir(parents=True, exist_ok=True)
                 shutil.copy(program, copy)
                 copy.chmod(0o755)
         return copy
