@@ -52,6 +52,8 @@ def environment(language, tmp_path):
         " -XX:TieredStopAtLevel=1 -XX:+UseSerialGC",  # a third of the time
         "PIP_DISABLE_PIP_VERSION_CHECK": "1", "PIP_RETRIES": "0",
     }
+    if language == "go":
+        made["GOPROXY"] = "http://127.0.0.1:9"  # "off" would hide that a proxy is asked
     if language == "python":
         fresh = tmp_path / "venv"
         call("python3", "-m", "venv", "--without-pip", fresh, folder=tmp_path)
