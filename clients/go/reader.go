@@ -87,7 +87,7 @@ func (c Claim) Left() time.Duration {
 // sidecar has only one.
 type Reader struct {
 	Lease   string        // needed only where the sidecar has several
-	Address string        // a Unix socket's path, or "127.0.0.1:7421"; else $TENURE_SOCKET
+	Address string        // a Unix socket's path, or "127.0.0.1:7421"; else by the environment
 	Timeout time.Duration // how long Held waits; 0: until its context ends
 }
 
@@ -196,21 +196,21 @@ func (r Reader) ask(within time.Duration) Claim {
 	asked := sinceBoot() // before asking: the answer may be slow (S1)
 	connection, err := r.open("/v1/generation", within)
 	if err != nil {
-		return silence(err)
+		return r.silence(err)
 	}
 	defer connection.Close()
 	whole, err := io.ReadAll(io.LimitReader(connection, largestAnswer))
 	if err != nil {
-		return silence(err)
+		return r.silence(err)
 	}
 	answer, err := http.ReadResponse(bufio.NewReader(bytes.NewReader(whole)), nil)
 	if err != nil {
-		return silence(err)
+		return r.silence(err)
 	}
 	defer answer.Body.Close()
 	document, err := io.ReadAll(answer.Body)
 	if err != nil {
-		return silence(err)
+		return r.silence(err)
 	}
 	return read(answer.StatusCode, document, asked)
 }
@@ -222,10 +222,38 @@ func (r Reader) address() string {
 	if named := os.Getenv("TENURE_SOCKET"); named != "" {
 		return named
 	}
-	if folder := os.Getenv("XDG_RUNTIME_DIR"); folder != "" {
-		return folder + "/tenure/tenure.sock"
+	return usualSocket()
+}
+
+// usualSocket is where `tenure run` puts it. No second path is tried: another
+// sidecar may be there.
+func usualSocket() string {
+	inPod := os.Getenv("KUBERNETES_SERVICE_HOST") != ""
+	if named := os.Getenv("TENURE_STATUS_SOCKET"); named != "" && !inPod {
+		switch {
+		case named == "none":
+			return "/dev/null"
+		case strings.Contains(named, "/"):
+			return named
+		}
+		return "./" + named
 	}
-	return "/run/tenure/tenure.sock"
+	file := "/tenure/tenure.sock"
+	if instance := os.Getenv("TENURE_INSTANCE"); instance != "" {
+		file = "/tenure/tenure-" + instance + ".sock"
+	}
+	if folder := os.Getenv("XDG_RUNTIME_DIR"); folder != "" {
+		return folder + file
+	}
+	if !inPod && os.Geteuid() != 0 {
+		if folder := os.Getenv("XDG_STATE_HOME"); folder != "" {
+			return folder + file
+		}
+		if home := os.Getenv("HOME"); home != "" {
+			return home + "/.local/state" + file
+		}
+	}
+	return "/run" + file
 }
 
 // open sends one request. One deadline for all of it: an answer that comes
@@ -255,11 +283,11 @@ func (r Reader) open(path string, within time.Duration) (net.Conn, error) {
 	return connection, nil
 }
 
-func silence(err error) Claim {
+func (r Reader) silence(err error) Claim {
 	if errors.Is(err, os.ErrDeadlineExceeded) {
 		return Claim{why: "no answer within a second"}
 	}
-	return Claim{why: notHeld("no sidecar to ask: " + err.Error())}
+	return Claim{why: notHeld("no sidecar answers at " + r.address() + ": " + err.Error())}
 }
 
 // read: an answer that is not understood is no authority.

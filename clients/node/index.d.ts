@@ -40,7 +40,7 @@ export interface HeldOptions {
 export class Reader {
   /**
    * @param lease needed only where the sidecar has several.
-   * @param address the path of a Unix socket, or "127.0.0.1:7421"; else $TENURE_SOCKET.
+   * @param address the path of a Unix socket, or "127.0.0.1:7421"; else found by the environment.
    */
   constructor(lease?: string, address?: string);
   /**

@@ -130,14 +130,29 @@ export class Term {
   }
 }
 
+// Where `tenure run` puts it. No second path is tried: another sidecar may be there.
+function usualSocket() {
+  const { env } = process;
+  const inPod = env.KUBERNETES_SERVICE_HOST;
+  const named = inPod ? '' : env.TENURE_STATUS_SOCKET;
+  if (named === 'none') return '/dev/null';
+  if (named) return named.includes('/') ? named : `./${named}`;
+  let folder = env.XDG_RUNTIME_DIR;
+  if (!folder && !inPod && process.geteuid?.() !== 0) {
+    folder = env.XDG_STATE_HOME || (env.HOME && `${env.HOME}/.local/state`);
+  }
+  const name = env.TENURE_INSTANCE ? `tenure-${env.TENURE_INSTANCE}` : 'tenure';
+  return `${folder || '/run'}/tenure/${name}.sock`;
+}
+
 export class Reader {
   #sidecar;
 
   constructor(lease = '', address = '') {
-    const usual = `${process.env.XDG_RUNTIME_DIR || '/run'}/tenure/tenure.sock`;
-    const where = address || process.env.TENURE_SOCKET || usual;
+    const where = address || process.env.TENURE_SOCKET || usualSocket();
     const [host, port] = where.split(':');
     this.#sidecar = {
+      address: where,
       where: where.includes('/') ? { socketPath: where } : { host, port },
       query: lease ? `?lease=${encodeURIComponent(lease)}` : '',
     };
@@ -272,7 +287,7 @@ async function question(sidecar, withinMs) {
     if (error.name === 'AbortError' || error.cause?.name === 'TimeoutError') {
       return heardNone('no answer within a second');
     }
-    return heardNone(`no sidecar to ask: ${error.message}`);
+    return heardNone(`no sidecar answers at ${sidecar.address}: ${error.message}`);
   }
 }
 

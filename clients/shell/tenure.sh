@@ -1,5 +1,5 @@
 # Work only while this pod holds a Tenure lease, and know under which generation.
-# POSIX sh, curl, sed and head. To be sourced:
+# POSIX sh, curl, sed, head and id. To be sourced:
 #
 #   . ./tenure.sh
 #   tenure_held billing || exit   # waits for the lease
@@ -9,10 +9,10 @@
 # When the lease is lost, the script gets a SIGTERM, which ends it unless it has a
 # trap. A command that it runs just then goes on: `tenure exec` ends that, too.
 #
-# TENURE_SOCKET: the path of a Unix socket, or 127.0.0.1:7421.
+# TENURE_SOCKET: the path of a Unix socket, or 127.0.0.1:7421. Without it, the
+# socket is where `tenure run` puts it, also with TENURE_INSTANCE.
 # After a failure $tenure_why says why.
 
-: "${TENURE_SOCKET:=${XDG_RUNTIME_DIR:-/run}/tenure/tenure.sock}"
 tenure_lease='' tenure_generation='' tenure_holder='' tenure_why='not asked yet'
 _tenure_claimed='' _tenure_until=0 _tenure_term='' _tenure_follower=''
 
@@ -78,9 +78,13 @@ tenure_ask() {
   _tenure_asked=$(_tenure_now) || return 2
   # "whole" only if curl saw the end of the answer, and in time.
   _tenure_answer=$({ _tenure_get 1 /v1/generation -w ' %{http_code}' &&
-    echo ' whole'; } | head -c 65536)
+    echo ' whole' || echo " failed $?"; } | head -c 65536)
   case $_tenure_answer in
     *' '[1-5][0-9][0-9]' whole') ;;
+    *' failed '[67]) # curl could not connect
+      tenure_why="no sidecar answers at ${TENURE_SOCKET:-$(_tenure_usual_socket)}"
+      return 2
+      ;;
     *) tenure_why='no answer within a second' && return 2 ;;
   esac
   _tenure_status=${_tenure_answer% whole}
@@ -176,14 +180,31 @@ _tenure_now() {
     echo $((${_tenure_up%.*} * 100 + 1${_tenure_up#*.} - 100))
 }
 
+# Where `tenure run` puts it. No second path is tried: another sidecar may be there.
+_tenure_usual_socket() {
+  _tenure_folder=${XDG_RUNTIME_DIR:-}
+  if [ -z "${KUBERNETES_SERVICE_HOST:-}" ]; then
+    case ${TENURE_STATUS_SOCKET:-} in
+      none) echo /dev/null && return ;;
+      */*) printf '%s\n' "$TENURE_STATUS_SOCKET" && return ;;
+      ?*) printf './%s\n' "$TENURE_STATUS_SOCKET" && return ;;
+    esac
+    [ -n "$_tenure_folder" ] || [ "$(id -u)" = 0 ] ||
+      _tenure_folder=${XDG_STATE_HOME:-${HOME:+$HOME/.local/state}}
+  fi
+  printf '%s/tenure/tenure%s.sock\n' "${_tenure_folder:-/run}" \
+    "${TENURE_INSTANCE:+-$TENURE_INSTANCE}"
+}
+
 # _tenure_get SECONDS PATH [CURL OPTION...]. -q: whatever ~/.curlrc says.
 _tenure_get() {
   _tenure_seconds=$1 _tenure_path=$2${tenure_lease:+?lease=$tenure_lease}
   shift 2
-  case $TENURE_SOCKET in
-    */*) set -- "$@" --unix-socket "$TENURE_SOCKET" \
+  _tenure_address=${TENURE_SOCKET:-$(_tenure_usual_socket)}
+  case $_tenure_address in
+    */*) set -- "$@" --unix-socket "$_tenure_address" \
       "http://localhost$_tenure_path" ;;
-    *) set -- "$@" "http://$TENURE_SOCKET$_tenure_path" ;;
+    *) set -- "$@" "http://$_tenure_address$_tenure_path" ;;
   esac
   curl -q -sN --noproxy '*' --max-time "$_tenure_seconds" \
     -H 'Accept: application/json' "$@"

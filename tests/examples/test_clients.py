@@ -1,7 +1,9 @@
 """clients/: no language writes without a clear and present yes."""
 
+import os
 import re
 import signal
+import subprocess
 import time
 
 import false_sidecar as says
@@ -9,6 +11,7 @@ import pytest
 from false_sidecar import FalseSidecar
 from fenced_store import FencedStore
 from guarded_writers import LANGUAGES, Writer, built
+from process import BINARY, Process
 from waiting import eventually
 
 RENEW_DEADLINE = 2.0  # of the fast preset: no claim is longer
@@ -315,3 +318,47 @@ def test_no_more_than_a_line_of_a_refusal_is_passed_on(writer, false):
     for odd in (b"", b"none", b"[]", b'{"error":7}', b'{"error":"'):
         false.act = says.whole(says.answer(404, odd))
         asks_until(one, "not held: the sidecar answered 404")
+
+
+@pytest.fixture
+def user(tmp_path_factory):
+    """A home with a short path, and the words that run a command as its user: not
+    root, not in a pod, without XDG_RUNTIME_DIR."""
+    home = tmp_path_factory.mktemp("h")
+    words = ["env", "-i", f"PATH={os.environ['PATH']}", f"HOME={home}"]
+    if os.geteuid() == 0:
+        words = ["unshare", "--map-user=1000", *words]
+        if subprocess.run([*words, "true"], check=False).returncode:
+            pytest.skip("THE LOOKUP OF THE SOCKET DID NOT RUN: no user namespaces")
+    return home, words
+
+
+@pytest.mark.parametrize("given", [
+    "", "TENURE_INSTANCE=b", "XDG_STATE_HOME=~", "XDG_RUNTIME_DIR=~ TENURE_INSTANCE=b",
+    "TENURE_STATUS_SOCKET=own.sock",
+])
+def test_finds_the_sidecar_of_its_environment_and_no_other(
+    command, user, store, dev, started, given
+):
+    home, words = user
+    words = [*words, *given.replace("~", str(home)).split()]
+    run = [BINARY, "run", "--kubeconfig", dev.kubeconfig, "--lease", "job",
+           "--absent-lease", "take", "--no-status-tcp", "--no-probe"]
+    started.append(Process(home, "own", ["-C", home, *words, *run], program="env"))
+    started.append(one := Writer([*words, *command, "", store.address], home))
+    asks_until(one, "held")
+    words += ["TENURE_STATUS_SOCKET=", "TENURE_INSTANCE=c"]
+    started.append(other := Writer([*words, *command, "", store.address], home))
+    assert re.match(rf"not held: .* at {home}\S*/tenure-c\.sock", other.say("ask"))
+
+
+@pytest.mark.parametrize("given,path", [
+    ("KUBERNETES_SERVICE_HOST=x", "/run/tenure/tenure.sock"),
+    ("TENURE_SOCKET=/by/exec.sock TENURE_INSTANCE=b", "/by/exec.sock"),
+    ("TENURE_STATUS_SOCKET=none", "/dev/null"),
+])
+def test_says_where_it_found_no_sidecar(command, user, store, started, given, path):
+    home, words = user
+    one = Writer([*words, *given.split(), *command, "", store.address], home)
+    started.append(one)
+    assert one.say("ask").startswith(f"not held: no sidecar answers at {path}")

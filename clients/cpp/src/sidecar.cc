@@ -1,5 +1,7 @@
 #include "sidecar.h"
 
+#include <unistd.h>
+
 #include <algorithm>
 #include <cstddef>
 #include <cstdlib>
@@ -47,15 +49,31 @@ std::string Variable(const char* name, const std::string& otherwise) {
   return value != nullptr && *value != '\0' ? value : otherwise;
 }
 
-std::string UsualAddress() {
-  return Variable("TENURE_SOCKET",
-                  Variable("XDG_RUNTIME_DIR", "/run") + "/tenure/tenure.sock");
+// Where `tenure run` puts it. No second path is tried: another sidecar may be
+// there.
+std::string UsualSocket() {
+  const bool in_pod = !Variable("KUBERNETES_SERVICE_HOST", "").empty();
+  const std::string named = Variable("TENURE_STATUS_SOCKET", "");
+  if (!in_pod && !named.empty()) {
+    if (named == "none") return "/dev/null";
+    return named.front() == '/' ? named : "./" + named;
+  }
+  std::string folder = "/run";
+  if (!in_pod && geteuid() != 0) {
+    const std::string home = Variable("HOME", "");
+    if (!home.empty()) folder = home + "/.local/state";
+    folder = Variable("XDG_STATE_HOME", folder);
+  }
+  const std::string instance = Variable("TENURE_INSTANCE", "");
+  const std::string name = instance.empty() ? "tenure" : "tenure-" + instance;
+  return Variable("XDG_RUNTIME_DIR", folder) + "/tenure/" + name + ".sock";
 }
 
 }  // namespace
 
 Sidecar::Sidecar(const std::string& lease, std::string address)
-    : address_(address.empty() ? UsualAddress() : std::move(address)),
+    : address_(address.empty() ? Variable("TENURE_SOCKET", UsualSocket())
+                               : std::move(address)),
       query_(lease.empty() ? "" : "?lease=" + lease) {}
 
 std::string Sidecar::Request(const std::string& path) const {
@@ -71,8 +89,9 @@ Claim Sidecar::Ask(BootTime within, const Wake* wake) const {
       HttpExchange(address_, Request("/v1/generation"), asked + within, wake);
   if (answer) return Read(*answer, asked);
   Claim none;
-  none.why_ = SinceBoot() >= asked + within ? "no answer within a second"
-                                            : "no sidecar to ask";
+  none.why_ = SinceBoot() >= asked + within
+                  ? "no answer within a second"
+                  : "no sidecar answers at " + address_;
   return none;
 }
 

@@ -1,7 +1,7 @@
 #!/bin/sh
 # Writes to a store only while the sidecar says held: guarded_writer.py has the
 # commands.
-TENURE_SOCKET=$1
+[ -z "$1" ] || TENURE_SOCKET=$1
 . "$(dirname "$0")/../../../clients/shell/tenure.sh"
 store=$2
 

@@ -77,7 +77,7 @@ class Term {
 class Reader {
  public:
   // `lease`: needed only where the sidecar has several. `address`: the path of
-  // a Unix socket, or "127.0.0.1:7421"; else $TENURE_SOCKET.
+  // a Unix socket, or "127.0.0.1:7421"; else found by the environment.
   explicit Reader(const std::string& lease = "", std::string address = "");
 
   // Waits until this pod holds the lease. The term has ended already if that

@@ -41,7 +41,18 @@ def _now() -> float:
 
 
 def _usual_socket() -> str:
-    return (os.environ.get("XDG_RUNTIME_DIR") or "/run") + "/tenure/tenure.sock"
+    """Where `tenure run` puts it. No second path is tried: another sidecar may be there."""
+    variable = os.environ.get
+    in_pod = variable("KUBERNETES_SERVICE_HOST")
+    if not in_pod and (named := variable("TENURE_STATUS_SOCKET")):
+        return "/dev/null" if named == "none" else os.path.join(".", named)
+    folder = variable("XDG_RUNTIME_DIR")
+    if not folder and not in_pod and os.geteuid() != 0:
+        home = variable("HOME")
+        folder = variable("XDG_STATE_HOME") or (home and f"{home}/.local/state")
+    instance = variable("TENURE_INSTANCE")
+    name = f"tenure-{instance}" if instance else "tenure"
+    return f"{folder or '/run'}/tenure/{name}.sock"
 
 
 class NotHeld(Exception):
@@ -139,7 +150,7 @@ class Reader:
 
     def __init__(self, lease: str = "", address: str = "") -> None:
         """`lease`: needed only where the sidecar has several. `address`: the path of a
-        Unix socket, or "127.0.0.1:7421"; else $TENURE_SOCKET."""
+        Unix socket, or "127.0.0.1:7421"; else found by the environment."""
         self._address = address or os.environ.get("TENURE_SOCKET") or _usual_socket()
         self._query = f"?lease={urllib.parse.quote(lease, safe='')}" if lease else ""
 
@@ -190,7 +201,7 @@ class Reader:
         except TimeoutError:
             return Claim(why="no answer within a second")
         except (OSError, ValueError) as error:
-            return Claim(why=f"no sidecar to ask: {error}")
+            return Claim(why=f"no sidecar answers at {self._address}: {error}")
         return _read(status, document, asked)
 
     def _open(self, path: str, deadline: float) -> socket.socket:

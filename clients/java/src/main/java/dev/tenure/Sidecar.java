@@ -40,8 +40,7 @@ final class Sidecar {
   private final String query;
 
   Sidecar(String lease, String where) {
-    String usual = variable("XDG_RUNTIME_DIR", "/run") + "/tenure/tenure.sock";
-    String found = where.isEmpty() ? variable("TENURE_SOCKET", usual) : where;
+    String found = where.isEmpty() ? variable("TENURE_SOCKET", usualSocket()) : where;
     int colon = found.lastIndexOf(':');
     this.address =
         found.contains("/")
@@ -50,6 +49,31 @@ final class Sidecar {
                 found.substring(0, colon), Integer.parseInt(found.substring(colon + 1)));
     this.query =
         lease.isEmpty() ? "" : "?lease=" + URLEncoder.encode(lease, StandardCharsets.UTF_8);
+  }
+
+  /** Where `tenure run` puts it. No second path is tried: another sidecar may be there. */
+  private static String usualSocket() {
+    boolean inPod = !variable("KUBERNETES_SERVICE_HOST", "").isEmpty();
+    String named = variable("TENURE_STATUS_SOCKET", "");
+    if (!inPod && !named.isEmpty()) {
+      return named.equals("none") ? "/dev/null" : Path.of(".").resolve(named).toString();
+    }
+    String folder = "/run";
+    if (!inPod && !isRoot()) {
+      String home = variable("HOME", "");
+      folder = variable("XDG_STATE_HOME", home.isEmpty() ? folder : home + "/.local/state");
+    }
+    String instance = variable("TENURE_INSTANCE", "");
+    String name = instance.isEmpty() ? "tenure" : "tenure-" + instance;
+    return variable("XDG_RUNTIME_DIR", folder) + "/tenure/" + name + ".sock";
+  }
+
+  private static boolean isRoot() {
+    try {
+      return Files.getAttribute(Path.of("/proc/self"), "unix:uid").equals(0);
+    } catch (IOException | UnsupportedOperationException notLinux) {
+      return "root".equals(System.getProperty("user.name"));
+    }
   }
 
   private static String variable(String name, String otherwise) {
@@ -64,7 +88,7 @@ final class Sidecar {
     } catch (SocketTimeoutException error) {
       return Claim.none("no answer within a second");
     } catch (IOException error) {
-      return Claim.none("no sidecar to ask: " + error.getMessage());
+      return Claim.none("no sidecar answers at " + address + ": " + error.getMessage());
     }
   }
 

@@ -12,7 +12,7 @@ import java.util.function.Predicate;
  * }
  * </pre>
  *
- * The sidecar is found by $TENURE_SOCKET; {@link TenureReader} asks another one.
+ * The sidecar is found by the environment; {@link TenureReader} asks another one.
  */
 public final class Tenure {
   private Tenure() {}

@@ -15,7 +15,7 @@ public final class TenureReader {
     this(lease, "");
   }
 
-  /** @param address the path of a Unix socket, or "127.0.0.1:7421"; "": $TENURE_SOCKET. */
+  /** @param address the path of a Unix socket, or "127.0.0.1:7421"; "": by the environment. */
   public TenureReader(String lease, String address) {
     this.sidecar = new Sidecar(lease, address);
   }
