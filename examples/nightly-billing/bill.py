@@ -3,9 +3,10 @@
 
     bill.py DB open CUSTOMER...
     bill.py DB bill DAY --how plain|run-row|keyed|fenced [--each COMMAND]
-                        [--row-lease SECONDS]
+                        [--row-lease SECONDS] [--replace]
     bill.py DB invoices DAY
 
+--replace, with fenced, bills a day again and replaces its invoices.
 --each stands for the work of an invoice: prices, a mail. Exit codes of bill:
 0 billed, or was billed already; 3 the store refused, another run replaced this;
 64 wrong usage.
@@ -13,6 +14,7 @@
 
 import argparse
 import datetime
+import functools
 import os
 import sqlite3
 import subprocess
@@ -155,7 +157,7 @@ def pass_fence(db):
         raise Replaced
 
 
-def fenced(db, day, work, _):
+def fenced(db, day, work, _, replace=False):
     """Exactly once: the invoices, the unique key of the run and the comparison of
     generations are one transaction."""
     me()  # refuses before the work, rather than after it
@@ -164,6 +166,9 @@ def fenced(db, day, work, _):
         work()
     db.execute("BEGIN IMMEDIATE")
     pass_fence(db)
+    if replace:
+        db.execute("DELETE FROM invoice WHERE day = ?", (day,))
+        db.execute("DELETE FROM run WHERE day = ?", (day,))
     if not changed(
         db, "INSERT OR IGNORE INTO run VALUES (:day, :generation)",
         day=day, generation=me()[0],
@@ -196,8 +201,13 @@ def main(arguments):
     bill.add_argument("--how", choices=ways, required=True)
     bill.add_argument("--each", default="true")
     bill.add_argument("--row-lease", type=float, default=60.0)
+    bill.add_argument("--replace", action="store_true")
     given = parser.parse_args(arguments)
 
+    if given.verb == "bill" and given.replace:
+        if given.how != "fenced":
+            refuse(f"expected --how fenced with --replace, found {given.how}")
+        ways["fenced"] = functools.partial(fenced, replace=True)
     if given.verb != "open":
         check_day(given.day)
     db = connect(given)

@@ -3,7 +3,8 @@
 #
 # The day is the run's key. A CronJob names its Jobs by the scheduled minute; a
 # Job started by hand (kubectl create job --from) has any name, so whoever starts
-# it says BUSINESS_DATE, and both are the same run.
+# it says BUSINESS_DATE, and both are the same run. With RERUN=1 a day that is
+# done is billed again, and its invoices are replaced.
 set -eu
 
 refuse() {
@@ -14,6 +15,23 @@ refuse() {
 [ -n "${BILLING_DB:-}" ] ||
   refuse "expected BILLING_DB to name the database, found it unset; set it to the\
  file that \`bill.py FILE open CUSTOMER...\` made"
+
+case ${TENURE_DISABLED:-} in
+  1 | true)
+    refuse "the database needs a generation, and TENURE_DISABLED gives none; unset it,\
+ and on a laptop start \`tenure run --embedded --lease billing\` first"
+    ;;
+esac
+
+case ${RERUN:-} in
+  '') once=--once ;;
+  1)
+    once=--rerun
+    [ -n "${BUSINESS_DATE:-}" ] ||
+      refuse "expected BUSINESS_DATE with RERUN=1, found none; set it to the wrong day"
+    ;;
+  *) refuse "expected RERUN=1 or no RERUN, found '$RERUN'" ;;
+esac
 
 if [ -n "${BUSINESS_DATE:-}" ]; then
   # Written in another way the same day would be another run, and billed again.
@@ -38,5 +56,6 @@ else
 fi
 
 exec "${TENURE:-/tenure/tenure}" exec --lease billing --timeout 10m \
-  --once --run-id "billing:$BUSINESS_DATE" -- \
-  "$(dirname "$0")/bill.py" "$BILLING_DB" bill "$BUSINESS_DATE" --how fenced
+  "$once" --run-id "billing:$BUSINESS_DATE" -- \
+  "$(dirname "$0")/bill.py" "$BILLING_DB" bill "$BUSINESS_DATE" --how fenced \
+  ${RERUN:+--replace}

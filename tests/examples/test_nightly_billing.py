@@ -3,6 +3,7 @@
 import os
 import shlex
 import signal
+import sqlite3
 import subprocess
 
 import pytest
@@ -161,6 +162,9 @@ def test_a_job_by_hand_for_the_same_day_is_the_same_run(night, db):
         ({"BUSINESS_DATE": "2026-11-29 "}, "BUSINESS_DATE as YYYY-MM-DD"),
         ({"BUSINESS_DATE": "2026-02-30"}, "a day that exists, found '2026-02-30'"),
         ({"BUSINESS_DATE": DAY, "BILLING_DB": ""}, "BILLING_DB to name the database"),
+        ({"BUSINESS_DATE": DAY, "RERUN": "no"}, "RERUN=1 or no RERUN, found 'no'"),
+        ({"JOB_NAME": "billing-29933410", "RERUN": "1"}, "BUSINESS_DATE with RERUN"),
+        ({"BUSINESS_DATE": DAY, "TENURE_DISABLED": "1"}, "tenure run --embedded"),
     ],
 )
 def test_a_job_by_hand_that_leaves_the_day_or_the_database_open_is_refused(
@@ -183,3 +187,12 @@ def test_what_is_missing_is_said_in_one_line(db, tmp_path):
     refused(BILL, tmp_path / "new.db", *fenced, said="open CUSTOMER...")
     refused(BILL, db, "open", "anna", said="was opened before")
     refused(BILL, tmp_path / "none/x.db", "open", "anna", said="unable to open")
+
+
+def test_a_rerun_replaces_the_invoices_of_a_day_that_is_done(night, db):
+    assert night(BUSINESS_DATE=DAY).wait() == 0
+    wrong = sqlite3.connect(db, isolation_level=None)
+    wrong.execute("UPDATE invoice SET customer = 'nobody' WHERE customer = 'anna'")
+    wrong.close()
+    assert night(BUSINESS_DATE=DAY, RERUN="1").wait() == 0
+    assert invoices(db) == EACH_ONE
