@@ -5,6 +5,7 @@
 #include <chrono>
 #include <cstddef>
 #include <cstdio>
+#include <sstream>
 #include <string>
 #include <vector>
 
@@ -18,21 +19,20 @@
 namespace tenure::planning {
 namespace {
 
-constexpr double kWidth = 960;
-constexpr double kLeft = 118;
-constexpr double kRight = 930;
-constexpr double kFirstLabel = 74;  // labels of the moments, a row for each
+constexpr double kDesktopWidth = 960;
+constexpr double kPhoneWidth = 400;
+constexpr double kMargin = 10;
+constexpr double kLeft = 100;
+constexpr double kFirstLabel = 86;  // labels of the moments, a row for each
 constexpr double kRow = 19;
 constexpr double kHolder = 160;
 constexpr double kNext = 206;
 constexpr double kFit = 252;
 constexpr double kLane = 34;
 constexpr double kAxis = 304;
-constexpr double kLegend = 346;
-constexpr double kBottom = 404;
+constexpr double kLegend = 364;
 constexpr double kVerdictLine = 18;
-constexpr std::size_t kVerdictCharacters = 115;  // of a line, at the most
-constexpr double kCharacter = 7.6;               // wide, about
+constexpr double kCharacter = 7.6;  // wide, about
 
 constexpr char kHeld[] = "#2f8f5b";
 constexpr char kUncertain[] = "#d99a1c";
@@ -62,15 +62,21 @@ std::string Number(double value) {
   return text;
 }
 
+double TextWidth(const std::string& text) {
+  return kCharacter * static_cast<double>(text.size());
+}
+
 // What is drawn, and how long it is altogether.
 class Drawing {
  public:
-  explicit Drawing(Duration whole) : whole_(whole) {}
+  Drawing(Duration whole, double width) : whole_(whole), width_(width) {}
+
+  double width() const { return width_; }
 
   double X(Duration at) const {
     const double share = static_cast<double>(std::min(at, whole_).count()) /
                          static_cast<double>(whole_.count());
-    return kLeft + (kRight - kLeft) * share;
+    return kLeft + (width_ - kMargin - kLeft) * share;
   }
 
   void Text(double x, double y, const std::string& text, const char* extra) {
@@ -89,7 +95,7 @@ class Drawing {
              color + "\"><title>" +
              HtmlEscaped(name + ": " + TimeText(from) + " to " + TimeText(to)) +
              "</title></rect>\n";
-    if (width < kCharacter * static_cast<double>(name.size()) + 8) return;
+    if (width < TextWidth(name) + 8) return;
     const std::string extra =
         std::string("text-anchor=\"middle\" fill=\"") + name_color + "\"";
     Text(x + width / 2, y + kLane / 2 + 5, name, extra.c_str());
@@ -106,6 +112,7 @@ class Drawing {
 
  private:
   const Duration whole_;
+  const double width_;
   std::string body_;
 };
 
@@ -152,12 +159,13 @@ void DrawMoments(const LeasePlan& plan, Drawing* drawing) {
   y = kFirstLabel;
   for (const Mark& mark : marks) {
     const double x = drawing->X(mark.at);
-    // Towards the middle, so that no label leaves the picture.
-    const bool left = x > (kLeft + kRight) / 2;
+    const std::string name = std::string(mark.name) + "  " + TimeText(mark.at);
+    // Left of its line, where no other line is, unless it would be cut off.
+    const bool left = x > TextWidth(name);
     const std::string extra = halo + (left ? " text-anchor=\"end\"" : "");
-    drawing->Text(left ? x - 6 : x + 6, y,
-                  std::string(mark.name) + "  " + TimeText(mark.at),
-                  extra.c_str());
+    drawing->Text(
+        left ? x - 6 : std::min(x + 6, drawing->width() - TextWidth(name)), y,
+        name, extra.c_str());
     y += kRow;
   }
 }
@@ -188,16 +196,15 @@ void DrawLanes(const LeasePlan& plan, Drawing* drawing) {
 }
 
 // A round time, few enough of which are in `whole` that their names have room.
-Duration TickStep(Duration whole) {
-  constexpr int kMostTicks = 10;
+Duration TickStep(Duration whole, int most_ticks) {
   constexpr int kHour = 3600;
   for (const int step : {1, 2, 5, 10, 20, 30, 60, 120, 300, 600, 1800}) {
-    if (whole / std::chrono::seconds(step) <= kMostTicks) {
+    if (whole / std::chrono::seconds(step) <= most_ticks) {
       return std::chrono::seconds(step);
     }
   }
   Duration step = std::chrono::seconds(kHour);
-  for (int i = 0; whole / step > kMostTicks; ++i) {
+  for (int i = 0; whole / step > most_ticks; ++i) {
     step = i % 3 == 1 ? step / 2 * 5 : step * 2;  // 1, 2, 5, 10, 20, 50 ... h
   }
   return step;
@@ -206,45 +213,54 @@ Duration TickStep(Duration whole) {
 void DrawAxis(const LeasePlan& plan, Drawing* drawing) {
   const Duration whole = Whole(plan);
   drawing->Raw("<path d=\"M" + Number(kLeft) + " " + Number(kAxis) + "H" +
-               Number(kRight) + "\" stroke=\"#1d2430\" fill=\"none\"/>\n");
-  const Duration step = TickStep(whole);
+               Number(drawing->X(whole)) +
+               "\" stroke=\"#1d2430\" fill=\"none\"/>\n");
+  const Duration step =
+      TickStep(whole, drawing->width() < kDesktopWidth ? 3 : 10);
   for (Duration at{0}; at <= whole; at += step) {
     const double x = drawing->X(at);
     drawing->Line(x, kAxis, kAxis + 5, "stroke=\"#1d2430\"");
     const std::string name = TimeText(at);
-    const double half = kCharacter * static_cast<double>(name.size()) / 2;
-    drawing->Text(std::min(x, kWidth - half), kAxis + 20, name,
+    const double half = TextWidth(name) / 2;
+    drawing->Text(std::min(x, drawing->width() - half), kAxis + 20, name,
                   "text-anchor=\"middle\"");
   }
+  drawing->Text(drawing->X(whole), kAxis + 42,
+                "time since the last renewal was sent", "text-anchor=\"end\"");
 }
 
-void DrawLegend(const LeasePlan& plan, Drawing* drawing) {
-  constexpr double kColumn = (kRight - kLeft) / 3;
-  std::size_t index = 0;
+// Returns where it ends.
+double DrawLegend(const LeasePlan& plan, Drawing* drawing) {
+  constexpr double kColumn = 270;
+  double x = kLeft;
+  double y = kLegend;
   for (const Segment& part : Needs(plan)) {
-    const std::size_t row = index / 3;
-    const double x = kLeft + kColumn * static_cast<double>(index % 3);
-    const double y = kLegend + 22 * static_cast<double>(row);
+    if (part.length == Duration{0}) continue;
+    if (x + kColumn > drawing->width()) {
+      x = kLeft;
+      y += kRow;
+    }
     drawing->Raw("<rect x=\"" + Number(x) + "\" y=\"" + Number(y) +
                  "\" width=\"12\" height=\"12\" fill=\"" + part.color +
                  "\"/>\n");
     drawing->Text(x + 18, y + 11,
                   std::string(part.name) + "  " + TimeText(part.length), "");
-    ++index;
+    x += kColumn;
   }
+  return y + kRow + kMargin;
 }
 
 std::string Title(const LeasePlan& plan) {
-  return "Lease duration " +
-         TimeText(std::chrono::seconds(plan.times.lease_duration_seconds)) +
-         ", counted from before the last renewal was sent";
+  return TimeText(std::chrono::seconds(plan.times.lease_duration_seconds)) +
+         " lease: who may write when";
 }
 
 // Cut between words.
-std::vector<std::string> Lines(std::string text) {
+std::vector<std::string> Lines(std::string text, double width) {
+  const auto most = static_cast<std::size_t>(width / 8.3);
   std::vector<std::string> lines;
-  while (text.size() > kVerdictCharacters) {
-    const std::size_t space = text.rfind(' ', kVerdictCharacters);
+  while (text.size() > most) {
+    const std::size_t space = text.rfind(' ', most);
     if (space == std::string::npos) break;
     lines.push_back(text.substr(0, space));
     text = text.substr(space + 1);
@@ -255,31 +271,31 @@ std::vector<std::string> Lines(std::string text) {
 
 // The title, and under it the verdict. How far all else has to make room.
 double DrawHead(const LeasePlan& plan, Drawing* drawing) {
+  const double size =
+      std::min(19.0, 12 * drawing->width() / TextWidth(Title(plan)));
   const std::string title =
-      "font-size=\"19\" font-weight=\"600\" fill=\"" + std::string(kInk) + "\"";
-  drawing->Text(24, 34, Title(plan), title.c_str());
+      "font-size=\"" + Number(size) + R"(" font-weight="600")";
+  drawing->Text(kMargin, 34, Title(plan), title.c_str());
   double y = 55;
-  for (const std::string& line : Lines(Verdict(plan))) {
-    drawing->Text(24, y, line,
+  for (const std::string& line : Lines(Verdict(plan), drawing->width())) {
+    drawing->Text(kMargin, y, line,
                   plan.enough ? "fill=\"#1d2430\"" : "fill=\"#b3261e\"");
     y += kVerdictLine;
   }
   return y - kVerdictLine - 55;
 }
 
-}  // namespace
-
-std::string PlanSvg(const LeasePlan& plan) {
-  Drawing drawing(Whole(plan));
+std::string Svg(const LeasePlan& plan, double width) {
+  Drawing drawing(Whole(plan), width);
   const double lower = DrawHead(plan, &drawing);
   drawing.Raw("<g transform=\"translate(0 " + Number(lower) + ")\">\n");
+  DrawMoments(plan, &drawing);  // first: the bars cover its lines
   DrawLanes(plan, &drawing);
-  DrawMoments(plan, &drawing);
   DrawAxis(plan, &drawing);
-  DrawLegend(plan, &drawing);
+  const double bottom = DrawLegend(plan, &drawing);
   drawing.Raw("</g>\n");
   return "<svg xmlns=\"http://www.w3.org/2000/svg\" viewBox=\"0 0 " +
-         Number(kWidth) + " " + Number(kBottom + lower) +
+         Number(width) + " " + Number(bottom + lower) +
          "\" role=\"img\" font-family=\"system-ui, sans-serif\" "
          "font-size=\"14\" fill=\"#1d2430\">\n<title>" +
          HtmlEscaped(Title(plan)) + "</title>\n<desc>" +
@@ -288,6 +304,25 @@ std::string PlanSvg(const LeasePlan& plan) {
          "fill=\"#fff\"/>\n" +
          kDark + drawing.body() + "</svg>\n";
 }
+
+// Text for 80 columns as paragraphs that a browser can wrap. A line indented by
+// two is a row of a table; a gap in it separates cells.
+std::string Reflowed(const std::string& text) {
+  std::istringstream lines(HtmlEscaped(text));
+  std::string html = "<p>";
+  for (std::string line; std::getline(lines, line);) {
+    if (line.empty()) html += "</p><p>";
+    if (line.find_first_not_of(' ') == 2) html += "</p><p class=\"row\">";
+    line.erase(0, line.find_first_not_of(' '));
+    while (line.contains("   ")) line.erase(line.find("   "), 1);
+    if (!line.empty()) html += line + " ";
+  }
+  return html + "</p>";
+}
+
+}  // namespace
+
+std::string PlanSvg(const LeasePlan& plan) { return Svg(plan, kDesktopWidth); }
 
 std::string PlanHtml(const LeasePlan& plan) {
   return "<!DOCTYPE html>\n<html lang=\"en\">\n<head>\n"
@@ -300,12 +335,18 @@ std::string PlanHtml(const LeasePlan& plan) {
          "       font-family: system-ui, sans-serif; color: #1d2430; }\n"
          "svg { width: 100%; height: auto; }\n"
          "pre { padding: 1rem; overflow-x: auto; background: #f4f5f7; }\n"
+         ".phone { display: none; max-width: 32rem; margin: auto; }\n"
+         ".row { margin: .3rem 0 0 2ch; text-indent: -2ch;\n"
+         "       font: 13px monospace; white-space: pre-wrap; }\n"
+         "@media (max-width: 800px) {\n"
+         "  body > svg, pre { display: none; } .phone { display: block; } }\n"
          "@media (prefers-color-scheme: dark) {\n"
          "  body { background: #14171c; color: #e8eaee; }\n"
          "  pre { background: #1b1f26; } }\n"
          "</style>\n</head>\n<body>\n" +
          PlanSvg(plan) + "<pre>" + HtmlEscaped(PlanText(plan)) +
-         "</pre>\n</body>\n</html>\n";
+         "</pre>\n<div class=\"phone\">" + Svg(plan, kPhoneWidth) +
+         Reflowed(PlanText(plan)) + "</div>\n</body>\n</html>\n";
 }
 
 }  // namespace tenure::planning

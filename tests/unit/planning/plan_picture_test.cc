@@ -101,8 +101,8 @@ TEST(PlanSvg, TheNamesOfTheTicksHaveRoom) {
     for (const std::string& tick : ticks) {
       longest = std::max(longest, tick.size());
     }
-    // Of the 812 of the axis, 7.6 a character.
-    EXPECT_LT(static_cast<double>(longest * (ticks.size() - 1)) * 7.6, 812)
+    // Of the 850 of the axis, 7.6 a character.
+    EXPECT_LT(static_cast<double>(longest * (ticks.size() - 1)) * 7.6, 850)
         << ticks.back();
   }
 }
@@ -125,6 +125,18 @@ TEST(PlanHtml, IsOnePageWithThePictureAndTheText) {
   EXPECT_THAT(page, AllOf(StartsWith("<!DOCTYPE html>"), HasSubstr("<svg "),
                           HasSubstr("No duration replaces the"),
                           Not(HasSubstr("<script")), Not(HasSubstr("src="))));
+}
+
+TEST(PlanSvg, HasATitleAndNoLegendForWhatTakesNoTime) {
+  EXPECT_THAT(PlanSvg(PresetPlan("default", seconds(1))),
+              AllOf(HasSubstr("15 s lease: who may write when"),
+                    HasSubstr("p99 pause  1 s"), Not(HasSubstr("p99 work"))));
+}
+
+TEST(PlanHtml, HasANarrowPictureAndTextThatWrapsForAPhone) {
+  EXPECT_THAT(PlanHtml(PresetPlan("default", Duration{0})),
+              AllOf(HasSubstr("viewBox=\"0 0 400.0 "),
+                    HasSubstr("\"row\">lease duration  15 s </p>")));
 }
 
 }  // namespace
