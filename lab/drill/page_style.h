@@ -32,21 +32,26 @@ color:#fff;text-transform:uppercase;letter-spacing:.04em;background:var(--soft)}
 .why{margin:8px 0 12px}
 .moment{font-size:clamp(20px,4.6vw,28px);font-weight:700;line-height:1.25;
 margin:14px 0;padding:12px 16px;border-left:6px solid;border-radius:4px}
-.lost{color:var(--bad)}.safe{color:var(--good)}
-/* On a phone it is moved sideways, and can be read. */
-.picture{overflow-x:auto}.picture svg{min-width:760px}
+.lost{color:var(--bad);--c:var(--bad)}.safe{color:var(--good)}
+.invoices{display:grid;grid-template-columns:1fr 1fr;gap:12px;margin:0 0 16px}
+.invoices p{border:2px solid;border-radius:8px;padding:8px 10px;margin:0}
+.invoices strong{display:block;font-size:clamp(17px,4vw,24px)}
+.invoices .lost span{text-decoration:line-through}
+.phone{display:none;max-width:520px}
+@media screen and (max-width:860px){.desktop{display:none}.phone{display:block}
+body{padding:16px 10px}.drill{padding:14px}h1{font-size:22px}}
 svg{display:block;width:100%;height:auto;overflow:visible;
 font:12px system-ui,-apple-system,"Segoe UI",Roboto,sans-serif}
 ol.steps{margin:14px 0 0;padding-left:30px}ol.steps li{margin:2px 0}
 ol.steps time{color:var(--soft);font-variant-numeric:tabular-nums;
 margin-right:8px}
 ol.steps .fault{font-weight:600}
-details{margin-top:12px}summary{cursor:pointer;color:var(--soft)}
+details{margin-top:12px;overflow-x:auto}summary{cursor:pointer;color:var(--soft)}
 table{border-collapse:collapse;width:100%;font-size:13px;margin-top:8px;
 font-variant-numeric:tabular-nums}
 th,td{text-align:left;padding:3px 10px 3px 0;border-bottom:1px solid var(--rule)}
 td.refused{color:var(--good);font-weight:600}
-.legend{display:flex;gap:18px;flex-wrap:wrap;font-size:13px;color:var(--soft);
+.legend{display:flex;gap:2px 14px;flex-wrap:wrap;font-size:13px;color:var(--soft);
 margin:10px 0 0}.legend svg{width:26px;height:14px;display:inline-block;
 vertical-align:-2px;margin-right:6px}
 .c0{--c:var(--c0)}.c1{--c:var(--c1)}.c2{--c:var(--c2)}.c3{--c:var(--c3)}
@@ -66,14 +71,17 @@ vertical-align:-2px;margin-right:6px}
 .cross{stroke:var(--good);stroke-width:2.6;
 stroke-linecap:round}.flight{stroke:var(--ink);stroke-width:1.6;
 stroke-dasharray:4 3}
-.verdict{fill:var(--good);font-weight:700;font-size:13.5px}
-.verdict.lost{fill:var(--bad)}
-.verdict.right{text-anchor:end}
+.verdict{fill:currentColor;font-weight:700;text-anchor:middle}
+.token.lost rect{fill-opacity:1}
+.damage{fill:var(--bad);fill-opacity:.3;stroke:var(--bad);stroke-width:2}
+.mark:has(.lost) circle{fill:var(--bad)}
 line.step{stroke:var(--soft);stroke-opacity:.35;stroke-dasharray:2 3}
 line.fault{stroke:var(--ink);stroke-opacity:.5}
 g.step circle{fill:var(--card);stroke:var(--soft)}
 g.fault circle{stroke:var(--ink);stroke-width:1.8}
 .number{fill:var(--ink);text-anchor:middle;font-size:11px;font-weight:600}
+@media screen and (max-width:860px){.legend{display:block;columns:2}
+.legend span{display:block}}
 @media print{body{max-width:none;padding:0;font-size:11pt;
 -webkit-print-color-adjust:exact;print-color-adjust:exact}
 .drill{break-inside:avoid;border:none;padding:0}details{display:none}}
@@ -92,28 +100,6 @@ inline constexpr char kPagePatterns[] =
     "<rect width=\"6\" height=\"6\" fill=\"var(--warn)\" "
     "fill-opacity=\".25\"/><rect width=\"2.5\" height=\"6\" "
     "fill=\"var(--warn)\" fill-opacity=\".8\"/></pattern></defs></svg>\n";
-
-inline constexpr char kPageLegend[] =
-    "<div class=\"legend\">"
-    "<span><svg viewBox=\"0 0 26 14\"><g class=\"band held c0\">"
-    "<rect width=\"26\" height=\"14\" rx=\"3\"/></g></svg>held, with its "
-    "generation</span>"
-    "<span><svg viewBox=\"0 0 26 14\"><g class=\"band uncertain\">"
-    "<rect width=\"26\" height=\"14\" rx=\"3\"/></g></svg>uncertain</span>"
-    "<span><svg viewBox=\"0 0 26 14\"><g class=\"band standby\">"
-    "<rect width=\"26\" height=\"14\" rx=\"3\"/></g></svg>standby</span>"
-    "<span><svg viewBox=\"0 0 26 14\"><g class=\"band frozen\">"
-    "<rect width=\"26\" height=\"14\" rx=\"3\"/></g></svg>paused</span>"
-    "<span><svg viewBox=\"0 0 26 14\"><g class=\"mark c0\">"
-    "<circle cx=\"13\" cy=\"7\" r=\"3.2\"/></g></svg>write accepted (large: "
-    "the store's token was raised)</span>"
-    "<span><svg viewBox=\"0 0 26 14\"><g class=\"mark\">"
-    "<line x1=\"8\" y1=\"2\" x2=\"18\" y2=\"12\" class=\"cross\"/>"
-    "<line x1=\"8\" y1=\"12\" x2=\"18\" y2=\"2\" class=\"cross\"/></g></svg>"
-    "write refused</span>"
-    "<span><svg viewBox=\"0 0 26 14\"><g class=\"mark unknown c0\">"
-    "<circle cx=\"13\" cy=\"7\" r=\"3.2\"/></g></svg>no answer "
-    "yet</span></div>\n";
 
 }  // namespace tenure::drill
 

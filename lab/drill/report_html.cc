@@ -1,8 +1,11 @@
 #include "lab/drill/report_html.h"
 
+#include <algorithm>
+#include <cstdint>
 #include <string>
 #include <vector>
 
+#include "lab/drill/drill_run.h"
 #include "lab/drill/event.h"
 #include "lab/drill/page_style.h"
 #include "lab/drill/report_text.h"
@@ -68,6 +71,54 @@ std::string Moment(const DrillResult& drill) {
   return "<p class=\"moment lost\">" + HtmlEscaped(damage) + "</p>\n";
 }
 
+// The newer write and the stale one, side by side, and what became of each.
+std::string Invoices(const DrillResult& drill) {
+  const Verdict& verdict = drill.verdict;
+  const std::vector<Attempt> attempts = Attempts(drill.events);
+  const auto newer = std::ranges::find_if(attempts, [&](const Attempt& one) {
+    return one.generation == verdict.token && one.op == "write" &&
+           one.outcome == StoreOutcome::kAccepted;
+  });
+  if (newer == attempts.end() || Moment(drill).empty()) return "";
+  const auto card = [](const std::string& kind, const std::string& who,
+                       std::int64_t generation, const char* fate) {
+    return "<p class=\"" + kind + "\"><span>Invoice of " + HtmlEscaped(who) +
+           ", generation " + std::to_string(generation) + "</span><strong>" +
+           fate + "</strong></p>";
+  };
+  const bool safe = verdict.outcome == DrillOutcome::kPassed;
+  return "<p class=\"soft\">Think of each write as saving an invoice:</p>"
+         "<div class=\"invoices\">" +
+         card(safe ? "safe" : "lost", newer->who, verdict.token,
+              safe ? "Kept" : "Lost") +
+         card("soft", verdict.stale_who, verdict.stale_generation,
+              safe ? "Refused" : "Saved over it") +
+         "</div>\n";
+}
+
+// Explains only what occurs in `svg`.
+std::string Legend(const std::string& svg) {
+  std::string text;
+  const auto entry = [&](const std::string& kind, const char* shape,
+                         const char* name) {
+    if (!svg.contains("class=\"" + kind)) return;
+    text += R"(<span><svg viewBox="0 0 26 14"><g class="c0 )" + kind + "\">" +
+            shape + "</g></svg>" + name + "</span>";
+  };
+  const char* bar = R"(<rect width="26" height="14" rx="3"/>)";
+  const char* dot = R"(<circle cx="13" cy="7" r="3.2"/>)";
+  entry("band held", bar, "held");
+  entry("band uncertain", bar, "uncertain");
+  entry("band standby", bar, "standby");
+  entry("band frozen", bar, "paused");
+  entry("mark accepted", dot, "write accepted");
+  entry("mark refused", R"(<path class="cross" d="M8 2l10 10M8 12L18 2"/>)",
+        "write refused");
+  entry("mark unknown", dot, "no answer yet");
+  entry("damage", bar, "damage");
+  return "<div class=\"legend\">" + text + "</div>\n";
+}
+
 std::string StepList(const DrillResult& drill) {
   std::string text = "<ol class=\"steps\">\n";
   for (const DrillEvent& step : Steps(drill.events)) {
@@ -108,18 +159,24 @@ std::string AttemptTable(const DrillResult& drill) {
 }
 
 std::string Section(const DrillResult& drill) {
-  std::string text = "<section class=\"drill\" id=\"" +
-                     HtmlEscaped(drill.name) + "\"><div class=\"head\"><h2>" +
-                     HtmlEscaped(drill.name) + "</h2>" +
-                     Badge(drill.verdict.outcome) + "<span class=\"soft\">" +
-                     HtmlEscaped(drill.what) + "; " + SecondsText(drill.took) +
-                     "</span></div>\n" + Moment(drill) + "<p class=\"why\">" +
-                     HtmlEscaped(drill.verdict.why) + "</p>\n";
+  std::string text =
+      "<section class=\"drill\" id=\"" + HtmlEscaped(drill.name) +
+      "\"><div class=\"head\"><h2>" + HtmlEscaped(drill.name) + "</h2>" +
+      Badge(drill.verdict.outcome) + "<span class=\"soft\">" +
+      HtmlEscaped(drill.what) + "; " + SecondsText(drill.took) +
+      "</span></div>\n" + Moment(drill) + Invoices(drill) +
+      "<p class=\"why\">" + HtmlEscaped(drill.verdict.why) + "</p>\n";
   if (!drill.events.empty()) {
-    text += "<div class=\"picture\">" + TimelineSvg(drill) + "</div>\n" +
+    const std::string svg = TimelineSvg(drill);
+    text += "<div class=\"desktop\">" + svg + "</div><div class=\"phone\">" +
+            TimelineSvg(drill, kPhoneWidth) + "</div>\n" + Legend(svg) +
             StepList(drill) + AttemptTable(drill);
   }
-  if (!drill.value.empty()) {
+  if (!DamageText(drill).empty()) {
+    text +=
+        "<p class=\"lost\">The store reported no error. Later writes hide the "
+        "loss; they do not undo it.</p>\n";
+  } else if (!drill.value.empty()) {
     text += "<p class=\"soft\">The store holds in the end: " +
             HtmlEscaped(drill.value) + "</p>\n";
   }
@@ -143,7 +200,7 @@ std::string DrillPage(const DrillResults& results) {
       HtmlEscaped(results.preset) + ", store " + HtmlEscaped(results.store) +
       (results.fenced ? "" : " without its fence") + ", API server " +
       HtmlEscaped(results.server) +
-      ". All times are of one machine's boot clock.</p>\n" + kPageLegend;
+      ". All times are of one machine's boot clock.</p>\n";
   for (const DrillResult& drill : results.drills) text += Section(drill);
   return text +
          "<p class=\"soft\">A drill passes only if a write of an earlier "

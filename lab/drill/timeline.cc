@@ -5,30 +5,31 @@
 #include <chrono>
 #include <cstdint>
 #include <cstdio>
+#include <iterator>
 #include <map>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
 
+#include "lab/drill/drill_run.h"
 #include "lab/drill/event.h"
-#include "lab/drill/options.h"
 #include "lab/drill/report_text.h"
 #include "lab/drill/verdict.h"
+#include "sidecar/base/instant.h"
 #include "sidecar/base/text.h"
 
 namespace tenure::drill {
 namespace {
 
-constexpr double kWidth = 1000;
-constexpr double kLeft = 70;
-constexpr double kRight = 20;
-constexpr double kTop = 64;  // the numbers of the steps
+constexpr double kLeft = 54;
+constexpr double kRight = 12;
+constexpr double kTop = 42;  // the numbers of the steps
 constexpr double kLane = 66;
 constexpr double kBand = 26;
-constexpr double kStore = 74;
+constexpr double kStore = 86;
 constexpr double kAxis = 30;
-// One for each contender: the store's bar has no name.
-constexpr int kColours = kMostContenders;
+constexpr int kColours = 8;  // c0 to c7 in page_style.h
 
 std::string Num(double value) {
   std::array<char, 32> text{};
@@ -80,11 +81,15 @@ const char* BandName(Band::Kind kind) {
 
 class Picture {
  public:
-  explicit Picture(const DrillResult& drill)
+  Picture(const DrillResult& drill, double width)
       : drill_(drill),
+        width_(width),
         attempts_(Attempts(drill.events)),
         end_(std::max(Seconds(drill.took), 0.1)) {
     for (const DrillEvent& event : drill.events) {
+      if (event.kind == DrillEventKind::kCertainty && event.generation != 0) {
+        generations_.insert(event.generation);
+      }
       if (!event.who.empty() && !lanes_.contains(event.who)) {
         const auto number = static_cast<int>(lanes_.size());
         lanes_[event.who] = number;
@@ -95,9 +100,9 @@ class Picture {
   }
 
   std::string Svg() {
-    std::string body = Axis() + Lanes() + StepLines() + Store();
+    std::string body = Axis() + StepLines() + Lanes() + Store();
     for (const Attempt& attempt : attempts_) body += Mark(attempt);
-    return "<svg viewBox=\"0 0 " + Num(kWidth) + " " + Num(height_) +
+    return "<svg viewBox=\"0 0 " + Num(width_) + " " + Num(height_) +
            "\" role=\"img\" aria-label=\"" + HtmlEscaped(Spoken()) + "\">" +
            body + "</svg>\n";
   }
@@ -110,19 +115,22 @@ class Picture {
 
   double X(Duration at) const {
     const double share = std::clamp(Seconds(at) / end_, 0.0, 1.0);
-    return kLeft + share * (kWidth - kLeft - kRight);
+    return kLeft + share * (width_ - kLeft - kRight);
   }
   double LaneY(const std::string& who) const {
     return kTop + kLane * lanes_.at(who);
   }
-  std::string Colour(const std::string& who) const {
-    return "c" + std::to_string(lanes_.at(who) % kColours);
+  // By rank, because generations skip values.
+  std::string Colour(std::int64_t generation) const {
+    const auto rank = std::distance(generations_.begin(),
+                                    generations_.lower_bound(generation));
+    return "c" + std::to_string(rank % kColours);
   }
 
   std::string Axis() const {
     double step = 0.5;
     for (const double next : {1.0, 2.0, 5.0, 10.0, 20.0, 60.0, 120.0, 600.0}) {
-      if (end_ / step > 12) step = next;
+      if (end_ / step > std::min(width_ / 60, 12.0)) step = next;
     }
     std::string text;
     const double bottom = height_ - kAxis;
@@ -148,7 +156,7 @@ class Picture {
       std::string name = BandName(band.kind);
       std::string label = band.kind == Band::Kind::kFrozen ? "paused" : "";
       if (band.generation != 0) label = std::to_string(band.generation);
-      text += "<g class=\"band " + name + " " + Colour(band.who) +
+      text += "<g class=\"band " + name + " " + Colour(band.generation) +
               "\" data-who=\"" + HtmlEscaped(band.who) +
               "\" data-generation=\"" + std::to_string(band.generation) +
               "\"><title>" +
@@ -169,18 +177,21 @@ class Picture {
 
   std::string StepLines() const {
     std::string text;
-    double last_x = -100;
-    int row = 0;
+    const std::vector<DrillEvent> steps = Steps(drill_.events);
+    const auto count = static_cast<double>(steps.size());
+    const double gap = std::min(21.0, width_ / (count + 1));
+    const double y = 10;
+    double x = 0;
     int number = 0;
-    for (const DrillEvent& step : Steps(drill_.events)) {
-      const double x = X(step.at);
-      // Those that would cover each other stand one above the other.
-      row = x - last_x < 20 ? (row + 1) % 3 : 0;
-      last_x = x;
-      const double y = 46 - 18 * row;
+    for (const DrillEvent& step : steps) {
+      const double at = X(step.at);
+      // In one row: clear of the previous number, with room for the rest.
+      x = std::min(std::max(at, x + gap),
+                   width_ - kRight - gap * (count - number - 1));
       const std::string kind =
           step.kind == DrillEventKind::kFault ? "step fault" : "step";
-      text += Line(x, y + 9, x, height_ - kAxis, kind);
+      text += Line(x, y + 9, at, kTop - 6, kind) +
+              Line(at, kTop - 6, at, store_y_ + 22, kind);
       text +=
           "<g class=\"" + kind + "\"><title>" + HtmlEscaped(step.text) +
           "</title>" +
@@ -194,13 +205,16 @@ class Picture {
   std::string Store() const {
     std::string text = TextAt(0, store_y_ + 40, "lane", "store");
     std::int64_t token = 0;
-    std::string who;
+    std::int64_t highest = 0;
+    std::string damage;
     Duration from{0};
     const auto segment = [&](Duration to) {
       if (token == 0) return;
       const double x = X(from);
       const double width = std::max(X(to) - x, 1.0);
-      text += "<g class=\"token " + Colour(who) + "\">" +
+      const bool lost = token < highest && !DamageText(drill_).empty();
+      if (lost && damage.empty()) damage = Damage(x);
+      text += "<g class=\"token " + (lost ? "lost" : Colour(token)) + "\">" +
               Tag("rect", "x=\"" + Num(x) + "\" y=\"" + Num(store_y_ + 22) +
                               "\" width=\"" + Num(width) + "\" height=\"" +
                               Num(kBand) + "\"");
@@ -212,19 +226,44 @@ class Picture {
     };
     for (const Attempt& attempt : attempts_) {
       if (attempt.outcome != StoreOutcome::kAccepted ||
-          !lanes_.contains(attempt.who) ||
-          (attempt.generation <= token && !attempt.who.empty() &&
-           attempt.who == who)) {
+          !lanes_.contains(attempt.who) || attempt.generation == token) {
         continue;
       }
       segment(attempt.answered);
       // Without a fence a lower one writes over a higher one.
       token = attempt.generation;
-      who = attempt.who;
+      highest = std::max(highest, token);
       from = attempt.answered;
     }
     segment(drill_.took);
-    return text;
+    return damage + text;
+  }
+
+  // From `x` to the end: later writes do not bring the lost one back.
+  std::string Damage(double x) const {
+    return Tag("rect", "class=\"damage\" x=\"" + Num(x) + "\" y=\"" +
+                           Num(store_y_ + 2) + "\" width=\"" +
+                           Num(width_ - kRight - x + 4) +
+                           "\" height=\"56\" rx=\"3\"");
+  }
+
+  // What became of the stale write: below the store, as near to it as fits.
+  std::string Callout(const Attempt& stale) const {
+    const bool refused = stale.outcome == StoreOutcome::kRefused;
+    const bool lost =
+        stale.outcome == StoreOutcome::kAccepted && !DamageText(drill_).empty();
+    std::string words = std::to_string(stale.generation) + " ";
+    words += refused ? "REFUSED: the store has " + std::to_string(stale.token)
+                     : OutcomeName(stale.outcome);
+    if (lost) words += ": an invoice is LOST";
+    const double letters = 0.62 * static_cast<double>(words.size());
+    const double size = std::min(18.0, width_ / letters);
+    const double half = size * letters / 2;
+    const double x = std::max(half, std::min(X(stale.tried), width_ - half));
+    const char* kind = lost ? "verdict lost" : "verdict";
+    return "<g font-size=\"" + Num(size) + "\">" +
+           TextAt(x, store_y_ + 78, refused ? "verdict safe" : kind, words) +
+           "</g>";
   }
 
   std::string Mark(const Attempt& attempt) const {
@@ -235,7 +274,7 @@ class Picture {
     const std::string outcome = OutcomeName(attempt.outcome);
     std::string text =
         "<g class=\"mark " + outcome + (stale ? " stale " : " ") +
-        Colour(attempt.who) + "\" data-generation=\"" +
+        Colour(attempt.generation) + "\" data-generation=\"" +
         std::to_string(attempt.generation) + "\"><title>" +
         HtmlEscaped(attempt.who + ": " + attempt.op + " under generation " +
                     std::to_string(attempt.generation) + ", " + outcome +
@@ -244,21 +283,9 @@ class Picture {
                          : "")) +
         "</title>";
     if (stale) text += Line(x, y, x, store_y_ + 22, "flight");
-    text += Sign(attempt.outcome, x, y, attempt.op == "raise" ? 5 : 3.2, 5);
+    text += Sign(attempt.outcome, x, y, 3.2, 5);
     if (stale) {
-      text += Sign(attempt.outcome, x, store_y_ + 14, 6, 7);
-      const bool right = x > kWidth - 330;
-      text += TextAt(right ? x - 12 : x + 12, store_y_ + 16,
-                     std::string(attempt.outcome == StoreOutcome::kAccepted
-                                     ? "verdict lost"
-                                     : "verdict") +
-                         (right ? " right" : ""),
-                     attempt.outcome == StoreOutcome::kRefused
-                         ? "write under " + std::to_string(attempt.generation) +
-                               " REFUSED: the store knows " +
-                               std::to_string(attempt.token)
-                         : "write under " + std::to_string(attempt.generation) +
-                               " " + outcome);
+      text += Sign(attempt.outcome, x, store_y_ + 11, 8, 8) + Callout(attempt);
     }
     return text + "</g>";
   }
@@ -278,9 +305,11 @@ class Picture {
   }
 
   const DrillResult& drill_;
+  const double width_;
   const std::vector<Attempt> attempts_;
-  const double end_;                  // seconds
-  std::map<std::string, int> lanes_;  // by contender: its place
+  const double end_;                    // seconds
+  std::map<std::string, int> lanes_;    // by contender: its place
+  std::set<std::int64_t> generations_;  // those that a pod held
   double store_y_ = 0;
   double height_ = 0;
 };
@@ -298,8 +327,8 @@ std::vector<DrillEvent> Steps(const std::vector<DrillEvent>& events) {
   return steps;
 }
 
-std::string TimelineSvg(const DrillResult& drill) {
-  return Picture(drill).Svg();
+std::string TimelineSvg(const DrillResult& drill, double width) {
+  return Picture(drill, width).Svg();
 }
 
 }  // namespace tenure::drill

@@ -17,8 +17,12 @@ namespace tenure::drill {
 // The events that a person reads: numbered in the picture, told below it.
 std::vector<DrillEvent> Steps(const std::vector<DrillEvent>& events);
 
+// Widths in pixels. Text has the same size in both.
+inline constexpr double kDesktopWidth = 1000;
+inline constexpr double kPhoneWidth = 350;
+
 // One <svg>; its colours and patterns are those of the page (report_html.cc).
-std::string TimelineSvg(const DrillResult& drill);
+std::string TimelineSvg(const DrillResult& drill, double width = kDesktopWidth);
 
 }  // namespace tenure::drill
 

@@ -56,7 +56,9 @@ def test_a_browser_shows_who_held_when_and_what_was_refused(tmp_path, page):
     assert re.search(r'class="mark refused stale', dom)
     assert dom.count("<svg") >= 1 and "REFUSED" in dom
     steps = dom.count("<li>") + dom.count("<li class")
-    assert steps == dom.count('<g class="step') > 3
+    for screen in ("desktop", "phone"):
+        chart = dom.split(f'<div class="{screen}">')[1].split("</div>")[0]
+        assert steps == chart.count('<g class="step') > 3
 
     picture = tmp_path / "page.png"
     browse(tmp_path, page, f"--screenshot={picture}", "--hide-scrollbars")

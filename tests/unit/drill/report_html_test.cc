@@ -63,5 +63,21 @@ TEST(DrillPage, ASkippedDrillHasNoPicture) {
                           Not(HasSubstr("class=\"tick\""))));
 }
 
+TEST(DrillPage, ShowsWhatBecameOfTheInvoice) {
+  const std::string invoice = "Invoice of two, generation 9</span><strong>";
+  EXPECT_THAT(DrillPage(Drilled(StoreOutcome::kRefused)),
+              HasSubstr(invoice + "Kept"));
+  EXPECT_THAT(
+      DrillPage(Drilled(StoreOutcome::kAccepted)),
+      AllOf(HasSubstr(invoice + "Lost"), Not(HasSubstr("holds in the end"))));
+}
+
+TEST(DrillPage, TheLegendHasOnlyWhatOccurs) {
+  EXPECT_THAT(DrillPage(Drilled(StoreOutcome::kAccepted)),
+              AllOf(HasSubstr("</svg>paused"), HasSubstr("</svg>damage"),
+                    Not(HasSubstr("</svg>write refused")),
+                    Not(HasSubstr("</svg>uncertain"))));
+}
+
 }  // namespace
 }  // namespace tenure::drill

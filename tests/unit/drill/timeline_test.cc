@@ -48,10 +48,10 @@ TEST(TimelineSvg, HasABandForEachStretchWithItsGeneration) {
 TEST(TimelineSvg, MarksTheStaleWriteAndWhatBecameOfIt) {
   EXPECT_THAT(Drawn(StoreOutcome::kRefused),
               AllOf(HasSubstr("class=\"mark refused stale c0\""),
-                    HasSubstr("write under 3 REFUSED: the store knows 9")));
+                    HasSubstr("3 REFUSED: the store has 9")));
   EXPECT_THAT(Drawn(StoreOutcome::kAccepted),
               AllOf(HasSubstr("class=\"mark accepted stale c0\""),
-                    HasSubstr("write under 3 accepted")));
+                    HasSubstr("3 accepted: an invoice is LOST")));
 }
 
 TEST(TimelineSvg, ShowsTheStoresTokenAsItRises) {
@@ -92,15 +92,32 @@ TEST(TimelineSvg, WhatHasNoAnswerIsNotDrawnAsRefused) {
   EXPECT_EQ(Count(svg, "class=\"mark unknown "), 1U);
 }
 
-TEST(TimelineSvg, NoTwoContendersHaveOneColour) {
-  std::vector<DrillEvent> events;
-  for (const char* who : {"1", "2", "3", "4", "5", "6", "7", "8"}) {
-    events.push_back(story::Certain(1, 0, who, "standby"));
+TEST(TimelineSvg, EachGenerationOfOnePodHasItsOwnColour) {
+  std::vector<DrillEvent> events =
+      story::Asked(1, "one", 9, "never held", StoreOutcome::kRefused, 40);
+  for (const int generation : {41, 49}) {
+    const int at = generation * 100;
+    events.push_back(story::Certain(at, at, "one", "held", generation));
+    story::Add(&events, story::Asked(at, "one", generation, std::to_string(at),
+                                     StoreOutcome::kAccepted, generation));
   }
-  const std::string svg = TimelineSvg(story::Result(events, {}));
-  for (int i = 0; i < 8; ++i) {
-    EXPECT_EQ(Count(svg, "standby c" + std::to_string(i) + "\""), 1U) << i;
-  }
+  EXPECT_THAT(TimelineSvg(story::Result(events, {})),
+              AllOf(HasSubstr("held c0"), HasSubstr("held c1"),
+                    HasSubstr("token c0"), HasSubstr("token c1")));
+}
+
+TEST(TimelineSvg, OnlyDamageIsRed) {
+  EXPECT_THAT(Drawn(StoreOutcome::kAccepted),
+              AllOf(HasSubstr("token lost"), HasSubstr("damage")));
+  EXPECT_THAT(Drawn(StoreOutcome::kRefused),
+              AllOf(Not(HasSubstr("lost")), Not(HasSubstr("damage"))));
+}
+
+TEST(TimelineSvg, StepsOfOneMomentReadFromLeftToRightInsideThePicture) {
+  const DrillEvent last = story::Event(6000, "one", story::Kind::kNote);
+  EXPECT_THAT(TimelineSvg(story::Result({last, last}, {}), kPhoneWidth),
+              AllOf(HasSubstr(R"(x="317.0" y="14.0" class="number">1<)"),
+                    HasSubstr(R"(x="338.0" y="14.0" class="number">2<)")));
 }
 
 TEST(TimelineSvg, ALongGenerationIsLeftOutOfABarThatIsTooShort) {
