@@ -42,7 +42,7 @@ def test_bash_completes_verbs_flags_files_and_commands(tmp_path):
 
 def test_bash_completes_values_that_are_known():
     assert complete("status", "-o", "") == ["text", "json", "yaml"]
-    assert complete("version", "--output", "") == ["text", "json"]
+    assert complete("version", "--output", "") == ["text", "json", "yaml"]
     # Bash cuts the line at = as well.
     assert complete("wait", "--for", "=") == ["held", "standby"]
     assert complete("wait", "--for", "=", "st") == ["standby"]

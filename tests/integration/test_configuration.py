@@ -35,17 +35,17 @@ def test_every_error_of_a_file_is_told_at_once_with_its_line(tmp_path):
 
 
 @pytest.mark.parametrize(
-    "arguments,told",
+    "arguments,told,code",
     [
-        (("--lease", "job", "--lease-duration", "5s", "--renew-deadline", "6s"), "5s"),
-        (("--lease", "Not_A_Name"), "not-a-name"),
-        (("--lease", "job", "--lease-duration", "1500ms"), "whole"),
-        (("--lease", "job", "--min-generation", "9007199254740992"), "minGeneration"),
+        (("--lease", "job", "--lease-duration", "5s", "--renew-deadline", "6s"), "5s", CONFIG),
+        (("--lease", "Not_A_Name"), "not-a-name", USAGE),
+        (("--lease", "job", "--lease-duration", "1500ms"), "whole", CONFIG),
+        (("--lease", "job", "--min-generation", "9007199254740992"), "minGeneration", USAGE),
     ],
 )
-def test_an_impossible_setting_is_refused_with_the_way_out(arguments, told):
+def test_an_impossible_setting_is_refused_with_the_way_out(arguments, told, code):
     done = run("run", "--embedded", *arguments)
-    assert done.returncode == CONFIG
+    assert done.returncode == code
     text = done.stderr.lower().replace("-", "")
     assert told.lower().replace("-", "") in text, done.stderr
 
@@ -145,7 +145,7 @@ def test_what_follows_from_several_settings_comes_with_the_rest(tmp_path):
         "statusPort: 99999\n",
     )
     done = run("run", "--config", path, "--probe-port", "no")
-    assert done.returncode == CONFIG
+    assert done.returncode == USAGE
     places = f"{path}:4:16 leaseDuration, {path}:5:16 renewDeadline: "
     assert places in done.stderr
     assert f"{path}:6:13 statusPort: " in done.stderr

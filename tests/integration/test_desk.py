@@ -47,7 +47,7 @@ def test_a_lease_is_handed_to_the_pod_that_was_named(dev, sidecar, desk):
         done = desk("hand-over", "--lease", "job", "--to", other.name)
         assert done.returncode == 0, done.stderr
         assert done.stdout.startswith(f"{other.name} holds lease job now, generation ")
-        assert other.status()["certainty"] == "held"
+        other.wait_for("held")  # the Lease shows it before its answer arrives
         annotations = dev.lease("job")["metadata"]["annotations"]
         assert "tenure.dev/hand-over" not in annotations
     again = desk("hand-over", "-l", "job", "--to", others[-1].name)

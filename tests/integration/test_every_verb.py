@@ -49,7 +49,7 @@ def test_a_waiting_command_says_since_when_the_holder_holds(holder, sidecar, gat
     working = gated(holder, "sh", "-c", "echo on; exec sleep 60")
     eventually(lambda: working.stdout)
     two = sidecar("two")
-    two.wait("standby")
+    two.wait_for("standby")
     waiting = gated(two, "true", flags=["--timeout", "50s"])
     eventually(lambda: waiting.stderr)
     since = dev.lease("job")["spec"]["acquireTime"].split(".")[0]

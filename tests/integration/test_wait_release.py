@@ -80,14 +80,14 @@ def test_a_sidecar_that_starts_late_is_waited_for(sidecar, tmp_path):
     assert result().returncode == REACHED
 
 
-@pytest.mark.parametrize("timeout", ["500ms", "0"])
+@pytest.mark.parametrize("timeout", [("--timeout", "500ms"), ()])
 def test_a_frozen_sidecar_is_one_that_does_not_answer(sidecar, timeout):
     """Within the timeout, or within ten seconds where there is none."""
     one = sidecar("one", "--absent-lease", "take")
     one.wait_for("held")
     one.signal(signal.SIGSTOP)
     try:
-        done = wait(one, "standby", "--timeout", timeout)
+        done = wait(one, "standby", *timeout)
     finally:
         one.signal(signal.SIGCONT)
     assert (done.returncode, done.stdout) == (UNREACHABLE, "")

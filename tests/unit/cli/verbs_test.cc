@@ -122,7 +122,7 @@ TEST(Verbs, WrongUsageExits64InOneLine) {
            {"status", "--timeout", "5"},
            {"status", "--status-port", "x"},
            {"status", "--lease", "Not_Valid"},
-           {"version", "-o", "yaml"},
+           {"version", "-o", "xml"},
            {"wait"},
            {"wait", "--for=uncertain"},
            {"wait", "--for=held", "--timeout", "soon"},
@@ -142,10 +142,11 @@ TEST(Verbs, WrongUsageExits64InOneLine) {
   }
 }
 
-TEST(Verbs, AWrongConfigurationExits78WithEveryProblem) {
+TEST(Verbs, AWrongConfigurationIsToldWithEveryProblem) {
   const Ran ran = RunTenure({"run", "--lease", "A", "--slots", "x"},
                             {{"TENURE_PRESET", "quick"}});
-  EXPECT_EQ(ran.code, 78);
+  EXPECT_EQ(ran.code, 64) << "a flag is wrong";
+  EXPECT_EQ(RunTenure({"run"}, {{"TENURE_PRESET", "quick"}}).code, 78);
   EXPECT_EQ(ran.err,
             "tenure: TENURE_PRESET: expected fast, default or patient, found "
             "\"quick\"\n"
