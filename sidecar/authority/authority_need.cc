@@ -8,8 +8,9 @@ namespace {
 
 // A wish that stands on the Lease is not written again.
 constexpr Duration kWantAgain = std::chrono::minutes(1);
-// An application that asked once may turn out to go on.
-constexpr Duration kPlainer = std::chrono::seconds(2);
+// How soon a wish that is marked "seldom" may be written again without the
+// mark.
+constexpr Duration kUnmarkAfter = std::chrono::seconds(2);
 
 }  // namespace
 
@@ -71,11 +72,11 @@ LeaseAuthority::State::Plan LeaseAuthority::State::NextNote(
       seen_.FreeIn(now) < half) {
     return {};
   }
-  // A wish that was not heard is made plain once it is known to last.
-  const bool plainer = need_.Waits() && IsSeldom(record.wanted);
+  // A wish loses its mark "seldom" once the application keeps asking.
+  const bool unmark = need_.Waits() && IsSeldom(record.wanted);
   const bool wants = need_.EndsIn(now) > Duration{0} &&
                      WrittenByHolder(record) &&
-                     (record.wanted.empty() || plainer) &&
+                     (record.wanted.empty() || unmark) &&
                      record.resource_version != note_refused_on_;
   // A note costs a holder whose writes are slow one of its tries: a dry run
   // tells how slow they are now.
@@ -86,7 +87,7 @@ LeaseAuthority::State::Plan LeaseAuthority::State::NextNote(
   if ((options_.check_writes && in_doubt) || (wants && !known)) {
     return {RequestKind::kCheck, check_after_.Remaining(now)};
   }
-  if (!wants || (NotesAreSlow() && !SlowNoteFits(now))) return {};
+  if (!wants || !NoteFits(now)) return {};
   return {RequestKind::kWant, want_after_.Remaining(now)};
 }
 
@@ -96,17 +97,24 @@ bool LeaseAuthority::State::NotesAreSlow() const {
   return check_took_ > half / 8;
 }
 
-// A slow note is stored only if it sets out before the holder's next renewal
-// does: just after the last one. That renewal then meets a conflict, for which
-// the API server may ask its webhooks twice, and is sent again. So four writes
-// have to fit into the holder's renew deadline, with time to spare.
-bool LeaseAuthority::State::SlowNoteFits(const Instant& now) const {
-  return check_took_ <= options_.times.renew_deadline / 5 &&
+// The renewal after a note meets a conflict, for which the API server may ask
+// its webhooks twice, and is sent again. So four writes have to fit into the
+// holder's renew deadline, with time to spare. The Lease has only the holder's
+// duration; the deadline is usually two thirds of that.
+bool LeaseAuthority::State::NoteFits(const Instant& now) const {
+  const Duration duration =
+      std::chrono::seconds(seen_.record().duration_seconds.value_or(0));
+  const Duration deadline =
+      std::min(options_.times.renew_deadline, duration * 2 / 3);
+  if (check_took_ > deadline / 5) return false;
+  // A slow note is stored only if it sets out before the next renewal does.
+  return !NotesAreSlow() ||
          LongestElapsed(seen_.holder_alive_at(), now) < check_took_ / 8;
 }
 
 // Where writes are slow, each renewal follows the last at once, and no note
-// comes between them. A holder that does not need the lease leaves a gap.
+// comes between them. A holder that does not need the lease leaves a gap of a
+// quarter of a write: the interval counts from sending.
 Duration LeaseAuthority::State::NextRenewal() {
   const Duration usual = schedule_.NextRenewal();
   const Duration write = schedule_.RoundTripLast();
@@ -125,7 +133,8 @@ void LeaseAuthority::State::FillNote(RequestKind kind, LeaseWrite* write) {
   } else if (NotesAreSlow()) {
     want_after_ = Deadline{now_.instant, kCheckAgain};
   } else {
-    want_after_ = Deadline{now_.instant, need_.Waits() ? kWantAgain : kPlainer};
+    want_after_ =
+        Deadline{now_.instant, need_.Waits() ? kWantAgain : kUnmarkAfter};
   }
 }
 

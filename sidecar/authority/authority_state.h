@@ -107,7 +107,7 @@ class LeaseAuthority::State {
   Plan NextInTerm(const Instant& now) const;
   Plan NextNote(const Instant& now) const;
   bool NotesAreSlow() const;
-  bool SlowNoteFits(const Instant& now) const;
+  bool NoteFits(const Instant& now) const;
   Duration NextRenewal();
   Duration LimitFor(RequestKind kind) const;
   Duration LongestWrite() const;

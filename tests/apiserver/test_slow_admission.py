@@ -4,7 +4,7 @@ import pytest
 from oracle import SECOND
 from scene import Scene
 from slow_webhook import SlowWebhook
-from waiting import boot_now_ns
+from waiting import boot_now_ns, eventually
 
 HELD_FOR = 40  # seconds
 # A person reads them: what began, and what it is about.
@@ -39,3 +39,22 @@ def test_a_slow_webhook_ends_no_term_and_lets_the_next_one_begin(plane, seconds)
             holder.terminate()
             standby.wait_for("held", 2 * seconds + 5)
             assert holder.wait(10) == 0
+
+
+@pytest.mark.trial(one_in=3)
+def test_behind_a_slow_webhook_an_idle_holder_gives_way_and_a_busy_one_stays(plane):
+    def works(sidecar):
+        return sidecar.get("/v1/generation").status == 200
+
+    with Scene(plane, flags=(), renew_deadline=10 * SECOND) as scene:
+        scene.free_lease()
+        idle = scene.sidecar("a")
+        idle.wait_for("held", 5)
+        folder = scene.work.folder / "webhook"
+        with SlowWebhook(plane.request, folder, scene.namespace, 1.2):
+            busy = scene.sidecar("b")
+            busy.wait_for("standby", 5)
+            eventually(lambda: works(busy), 90, "the pod in need holds")
+            for _ in range(40):
+                assert works(busy) and not works(idle)
+                scene.settle(0.5)

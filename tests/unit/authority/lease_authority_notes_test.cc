@@ -95,6 +95,17 @@ TEST(Notes, AreNotWrittenWhereTheyCouldCostTheHolderItsLease) {
   EXPECT_FALSE(NotesAtARenewal(bench));
 }
 
+TEST(Notes, HeedTheShorterTimesOfTheHolder) {
+  Bench bench(Yielding());
+  AnswerTheDryRunAfter(bench, seconds(1));
+  bench.server.EditByHand(
+      [](LeaseRecord* record) { record->duration_seconds = 7; });
+  EXPECT_FALSE(NotesAtARenewal(bench));
+  bench.server.EditByHand(
+      [](LeaseRecord* record) { record->duration_seconds = 8; });
+  EXPECT_TRUE(NotesAtARenewal(bench));
+}
+
 TEST(Notes, ThatAreSlowFollowARenewalAtOnceButNotEachOne) {
   for (const Duration took : {seconds(1), seconds(2)}) {
     Bench bench(Yielding());
