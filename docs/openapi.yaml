@@ -144,8 +144,8 @@ paths:
         schema: {type: boolean, default: false}
       - name: code
         in: query
-        description: The exit code of work that failed, for `tenure runs`.
-        schema: {type: integer, minimum: 0, maximum: 255, default: 1}
+        description: The exit code of the work, for `tenure runs`. If left out, 1 with `failed`, else 0.
+        schema: {type: integer, minimum: 0, maximum: 255}
       requestBody: {$ref: '#/components/requestBodies/Work'}
       responses: *controlResponses
   /v1/release:

@@ -76,7 +76,7 @@ void LeaseAuthority::State::On(const FinishWork& input) {
   }
   // For people to see. What was done once stays done: the guard may have been
   // killed after it had recorded the run.
-  if (input.failed && !input.run.id.empty() && term_ &&
+  if (input.code != 0 && !input.run.id.empty() && term_ &&
       term_->generation == input.generation && !IsDone(input.run.id)) {
     NoteRun(input.run.id, input.code);
   }

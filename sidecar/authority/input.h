@@ -91,7 +91,7 @@ struct FinishWork {  // POST /v1/done
   std::int64_t generation = 0;
   WorkRun run{};  // NOLINT(readability-redundant-member-init): may be left out
   bool failed = false;  // by itself: nobody had told it to end
-  int code = 0;         // exit code of the run, if it failed
+  int code = 0;         // exit code of the run, also if it was told to end
 };
 // The guard `run.by` asked for the state, so it lives. It may still wait for
 // the lease.

@@ -139,10 +139,6 @@ std::string RunId(const ParsedFlags& flags, const Environment& environment) {
 
 Result<void> ReadRun(const ParsedFlags& flags, const Environment& environment,
                      ExecOptions* options) {
-  // From --run-id "$UNSET". Another id in its place could run a day twice.
-  if (config::FlagValue(flags, "run-id", "none").empty()) {
-    return config::Usage("--run-id: expected an id, found an empty one");
-  }
   options->run_id = RunId(flags, environment);
   const bool rerun = config::FlagIsOn(flags, "rerun");
   if (!config::FlagIsOn(flags, "once") && !rerun) return {};
@@ -343,7 +339,6 @@ int RunWithoutLease(const ParsedFlags& flags, const Environment& environment,
 int EndAsAShellExpects(int code, const os::SignalState& signals) {
   if (code == kExitSignal + SIGINT && exec::TerminalGroup() != 0) {
     os::GiveSignalsBack(signals);
-    std::raise(SIGINT);
   }
   return code;
 }
@@ -404,6 +399,11 @@ int RunExec(const config::VerbCall& call) {
   }
   if (command.empty() || command.front().empty()) {
     return config::Refuse("no command after --", kExitUsage);
+  }
+  // From --run-id "$UNSET". Another id in its place could run a day twice.
+  if (config::FlagValue(*flags, "run-id", "none").empty()) {
+    return config::Refuse("--run-id: expected an id, found an empty one",
+                          kExitUsage);
   }
   const Result<bool> disabled = IsDisabled(call.environment);
   if (!disabled) return config::Refuse(disabled.error().message, kExitUsage);

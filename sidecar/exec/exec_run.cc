@@ -112,6 +112,8 @@ class ExecRun {
     Reap(kReapsInATurn);
     EndOwnSidecar();
     SayLastLines();
+    // Pending until the caller gives the signals back.
+    if (interrupted_ && *exit_code_ == kExitSignal + SIGINT) std::raise(SIGINT);
     return *exit_code_;
   }
 
@@ -157,9 +159,8 @@ class ExecRun {
     EndingOptions ending = options_.ending;
     ending.told_to_stop = told_to_stop_;
     ending_.emplace(ending, grant_, code, !guard_->loss().empty());
-    // A run that was stopped is listed by `tenure runs`, too.
-    if (Failed(code) || !ending.once.empty())
-      failed_with_ = ending_->exit_code();
+    ended_with_ = ending_->exit_code();
+    stopped_ = !Failed(code);
     // The grant may be long outdated.
     if (latest_) ending_->OnReport(*latest_, Now());
     ActEnding();
@@ -181,7 +182,7 @@ class ExecRun {
       case Ending::Step::kReport:
         talk_.StopAsking();
         return talk_.AskControl(SidecarReply::Kind::kDone, grant_.generation,
-                                state_.lease, failed_with_);
+                                state_.lease, ended_with_, stopped_);
       case Ending::Step::kEnd:
         Say(ending_->trouble());
         exit_code_ = ending_->exit_code();
@@ -217,6 +218,7 @@ class ExecRun {
 
   void PassSignalsOn() {
     for (const int signal : signals_.Take()) {
+      interrupted_ |= signal == SIGINT;
       if (signal == SIGTSTP && (ending_ || !guard_)) {
         os::StopOwnJob(SIGTSTP);
       } else if (ending_) {
@@ -436,10 +438,12 @@ class ExecRun {
   std::optional<Guard> guard_;
   std::optional<CommandRun> run_;
   std::optional<Ending> ending_;
-  bool work_asked_ = false;  // and not answered
-  bool more_dead_ = false;   // children that were not reaped yet
+  bool work_asked_ = false;   // and not answered
+  bool more_dead_ = false;    // children that were not reaped yet
+  bool interrupted_ = false;  // by Ctrl-C
   bool said_stuck_ = false;
-  int failed_with_ = 0;      // exit code of the command
+  bool stopped_ = false;     // the command did not fail by itself
+  int ended_with_ = 0;       // exit code of the command
   int told_to_stop_ = 0;     // by the last signal that was passed on
   std::set<int> passed_on_;  // signals
   std::optional<int> exit_code_;

@@ -37,8 +37,8 @@ struct ExecOptions {
   EndingOptions ending;
   os::SignalState signals;   // as they stood before TakeSignals
   pid_t terminal_group = 0;  // see terminal.h; 0: the command gets no terminal
-  // A sidecar that is a child of this process: its end is this process's, and
-  // at the end it is told to release. 0: none.
+  // The sidecar of --direct; 0: none. If it ends before the command starts,
+  // exec ends too. At the end it is told to release.
   pid_t own_sidecar = 0;
   std::vector<std::string> warnings;  // to be said at the beginning
   // What is said to a person on stderr, as one line with its newline.
@@ -51,7 +51,7 @@ struct ExecOptions {
 // a shell can read it.
 std::string GenerationVariable(std::string_view lease);
 
-// The exit code.
+// The exit code. If SIGINT ended it, that signal is left pending.
 int RunExec(const ExecOptions& options);
 
 }  // namespace tenure::exec

@@ -2,8 +2,9 @@
 // is told when authority is in doubt, and that it is dead before the claim
 // ends.
 //
-// Values in, values out: it reads no clock and touches no process. exec_run.cc
-// carries its decisions out, and repeats its deadline to the watchdog.
+// Values in, values out: it reads no clock and touches no process.
+// command_run.cc carries its decisions out in the `tenure exec` process, which
+// is also called the guard, and repeats its deadline to the watchdog.
 //
 // Thread safety: one thread at a time.
 // Invariants: the kill deadline moves only by a report that the same generation

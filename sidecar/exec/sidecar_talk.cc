@@ -74,11 +74,10 @@ std::string SidecarTalk::ControlTarget(const Control& control) {
       self_.id.empty() ? Optional("by=" + self_.by) : run + "&by=" + self_.by;
   if (control.kind == SidecarReply::Kind::kWork)
     return "/v1/work" + about + who;
+  const std::string how = control.stopped ? "code=" : "failed=true&code=";
   return "/v1/done" + about + who +
-         (control.failed_with != 0
-              ? Optional("failed=true&code=" +
-                         std::to_string(control.failed_with))
-              : "");
+         (control.code != 0 ? Optional(how + std::to_string(control.code))
+                            : "");
 }
 
 void SidecarTalk::Follow(const std::string& lease) {
@@ -94,8 +93,8 @@ void SidecarTalk::AskAgain(const Instant& now, Duration wait) {
 }
 
 void SidecarTalk::AskControl(SidecarReply::Kind kind, std::int64_t generation,
-                             const std::string& lease, int failed_with) {
-  control_ = Control{kind, generation, lease, failed_with};
+                             const std::string& lease, int code, bool stopped) {
+  control_ = Control{kind, generation, lease, code, stopped};
 }
 
 void SidecarTalk::StopAsking() {

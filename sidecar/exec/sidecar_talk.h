@@ -41,10 +41,10 @@ class SidecarTalk {
 
   // Asks for the state again after `wait`, unless that is due sooner anyway.
   void AskAgain(const Instant& now, Duration wait);
-  // Asked before the state is; one at a time. `failed_with`: the exit code of
-  // work that failed; 0: it did not.
+  // Asked before the state is; one at a time. `code`: the exit code of the
+  // work. `stopped`: it did not fail by itself.
   void AskControl(SidecarReply::Kind kind, std::int64_t generation,
-                  const std::string& lease, int failed_with = 0);
+                  const std::string& lease, int code = 0, bool stopped = false);
   // From now on the sidecar hears, with questions for the state, that we carry
   // out our run.
   void KeepRun() { keeps_run_ = true; }
@@ -68,7 +68,8 @@ class SidecarTalk {
     SidecarReply::Kind kind;
     std::int64_t generation;
     std::string lease;
-    int failed_with;
+    int code;
+    bool stopped;
   };
 
   std::string ControlTarget(const Control& control);

@@ -261,12 +261,12 @@ Result<WorkRun> FindRun(Route route, const http::Request& request,
   return WorkRun{*std::move(id), *std::move(by)};
 }
 
-// 1 if the query does not say.
-Result<int> ExitCodeIn(std::string_view query) {
+Result<int> ExitCodeIn(std::string_view query, bool failed) {
   const Result<std::optional<std::string>> text =
       http::QueryValue(query, "code");
   if (!text) return std::unexpected(text.error());
-  const auto code = ReadNumber<std::uint8_t>(text->value_or("1"));
+  const auto code =
+      ReadNumber<std::uint8_t>(text->value_or(failed ? "1" : "0"));
   if (code) return *code;
   return Fail(
       ErrorCode::kInvalidArgument,
@@ -312,8 +312,8 @@ std::expected<Call, http::Reply> ReadParameters(
     if (!value) return Refuse(400, call.json, value.error().message);
     *flag = *value;
   }
-  if (call.failed) {
-    const Result<int> code = ExitCodeIn(query);
+  if (call.route == Route::kDone) {
+    const Result<int> code = ExitCodeIn(query, call.failed);
     if (!code) return Refuse(400, call.json, code.error().message);
     call.code = *code;
   }

@@ -52,7 +52,7 @@ struct Call {
   WorkRun run;
   bool fresh = false;   // check: ask the API server first
   bool failed = false;  // done: the work failed by itself
-  int code = 0;         // done: the exit code then
+  int code = 0;         // done: its exit code
   bool again = false;   // run
   bool json = false;    // the client prefers JSON
   bool open_metrics = false;

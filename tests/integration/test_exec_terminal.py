@@ -118,7 +118,7 @@ def test_after_the_answer_ctrl_c_ends_the_command(holder, terminal):
     asked.type(b"blue\n")
     time.sleep(0.5)
     asked.type(CTRL_C)
-    assert asked.end() == -signal.SIGINT
+    assert asked.end() == 128 + signal.SIGINT
 
 
 @pytest.mark.parametrize("once", [[], ["--once", "--run-id", "billing:2026-12-23"]])

@@ -73,6 +73,12 @@ TEST(Routes, TheControlSocketIgnoresWhatItDoesNotKnowAndSaysSo) {
   EXPECT_EQ(much->ignored.size(), 200U);
 }
 
+TEST(Routes, WorkThatWasStoppedHasACodeAndHasNotFailed) {
+  const auto call = Post("/v1/done?generation=3&code=143", "");
+  EXPECT_EQ(call->code, 143);
+  EXPECT_FALSE(call->failed);
+}
+
 TEST(Routes, WorkThatIsDoneMayHaveFailed) {
   EXPECT_FALSE(Post("/v1/done?generation=3", "")->failed);
   EXPECT_TRUE(Post("/v1/done?generation=3&failed=true", "")->failed);
