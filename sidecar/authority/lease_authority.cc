@@ -13,6 +13,7 @@ namespace {
 
 // Renewals in a row that may follow a conflict at once.
 constexpr int kPromptRetries = 5;
+// After a release, how long others may go first.
 constexpr Duration kTurn = std::chrono::seconds(4);
 
 }  // namespace

@@ -24,7 +24,7 @@ struct ControlRequest {
     kRun,
     kFloor,
     kFreshRead,
-    kKeep,
+    kKeep,   // an exec asked for the state: its work is still guarded
     kAsked,  // an application asked the board: look there
   };
   Kind kind = Kind::kWork;

@@ -3,9 +3,10 @@
 //
 // Thread safety: the server's thread only.
 // Invariants: the server keeps no reply that could become outdated (S1). It
-// calls StillTrue just before each write. If that says no, or if the socket
-// takes no byte, it calls Compose again. If a part of the reply has left
-// already, it closes: the client sees a broken reply and asks again.
+// calls StillTrue just before each write of a reply. If that says no, or if the
+// socket takes no byte, it calls Compose again. If a part of the reply has left
+// already, it closes: the client sees a broken reply and asks again. The parts
+// of a stream are not checked again.
 #ifndef TENURE_HTTP_EXCHANGE_H_
 #define TENURE_HTTP_EXCHANGE_H_
 

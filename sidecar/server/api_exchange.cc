@@ -165,8 +165,9 @@ class ApiExchange : public http::Exchange {
     context_->watchers->Add(channel_, watch_->lease);
   }
 
-  // Comes after the answer is computed, so that the loop does not forget a
-  // guard before its command is dead.
+  // The loop forgets an exec that is silent, counting from this message. It is
+  // sent after the answer is computed, so the deadline in the answer comes
+  // first.
   void TellWhoAsked() {
     if (!NeedsLoop(*call_) && !call_->run.by.empty()) {
       context_->calls->Tell(LoopRequest(*call_));

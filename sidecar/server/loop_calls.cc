@@ -9,8 +9,8 @@ LoopCalls::LoopCalls(http::Server* server, ControlPort* control, Duration limit)
 
 void LoopCalls::Start(const ControlRequest& request, Done done) {
   const std::uint64_t id = ++last_id_;
-  Waiting& waiting =
-      waiting_.try_emplace(id, server_, std::move(done)).first->second;
+  Waiting& waiting = waiting_.try_emplace(id, server_).first->second;
+  waiting.done = std::move(done);
   waiting.timer.Start(limit_,
                       [this, id, kind = request.kind] { OnSilence(id, kind); });
   control_->Submit(request, [this, post = server_->poster(), id,

@@ -11,7 +11,6 @@
 #include <cstdint>
 #include <functional>
 #include <unordered_map>
-#include <utility>
 
 #include "sidecar/base/instant.h"
 #include "sidecar/coordinator/control_port.h"
@@ -37,8 +36,7 @@ class LoopCalls {
 
  private:
   struct Waiting {
-    Waiting(http::Server* server, Done to_call)
-        : done(std::move(to_call)), timer(server) {}
+    explicit Waiting(http::Server* server) : timer(server) {}
     Done done;
     http::Timer timer;
   };

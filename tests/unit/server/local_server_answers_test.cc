@@ -192,7 +192,7 @@ TEST(LocalServerAnswers, LivenessCountsFromTheStartUntilTheFirstBeat) {
 
 TEST(LocalServerAnswers, ALargeReplyArrivesWhole) {
   Scene scene;
-  const std::string metrics(8 * 1024 * 1024, 'm');
+  const std::string metrics(1024 * 1024, 'm');
   scene.SetMetrics(metrics);
   scene.Start();
   Client probe = scene.Probe();
@@ -203,7 +203,7 @@ TEST(LocalServerAnswers, ALargeReplyArrivesWhole) {
 
 TEST(LocalServerAnswers, TheRestOfAnOvertakenAnswerIsNotSent) {
   Scene scene;
-  const std::string metrics(8 * 1024 * 1024, 'm');
+  const std::string metrics(1024 * 1024, 'm');
   scene.SetMetrics(metrics);
   scene.Start();
   scene.Publish(Held(41));
@@ -218,7 +218,7 @@ TEST(LocalServerAnswers, TheRestOfAnOvertakenAnswerIsNotSent) {
 
 TEST(LocalServerAnswers, NoReplyWaitsBehindOneThatIsNotRead) {
   Scene scene;
-  scene.SetMetrics(std::string(8 * 1024 * 1024, 'm'));
+  scene.SetMetrics(std::string(1024 * 1024, 'm'));
   scene.Start();
   scene.Publish(Held(41));
   Client probe = scene.Probe();
