@@ -18,7 +18,6 @@
 #include "sidecar/cli/verbs.h"
 #include "sidecar/config/verb_flags.h"
 #include "sidecar/os/descriptor.h"
-#include "sidecar/os/program.h"
 #include "sidecar/os/whole_file.h"
 
 namespace tenure::cli {

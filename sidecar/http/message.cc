@@ -1,6 +1,7 @@
 #include "sidecar/http/message.h"
 
 #include <boost/beast/http/status.hpp>
+#include <ostream>  // IWYU pragma: keep (Beast's header needs it)
 #include <string_view>
 
 namespace tenure::http {

@@ -221,6 +221,19 @@ TEST(Runs, ThatFailedAreNotedWithTheNextWriteAlsoIfThatIsTheRelease) {
   EXPECT_EQ(Recorded(bench.server.lease()->runs), "bill-20 3");
 }
 
+TEST(Runs, ThatWereStoppedAreNotedButWorkWithoutAnIdIsNot) {
+  Bench bench;
+  const std::int64_t generation = bench.Acquire();
+  for (const WorkRun& run : {WorkRun{"bill-20", "a"}, WorkRun{"", "b"}}) {
+    bench.Step(StartWork{generation, run});
+    bench.Step(FinishWork{generation, run, false, 143});
+  }
+  bench.Step(GiveUp{generation});
+  bench.Deliver();
+  EXPECT_EQ(bench.server.lease()->runs.size(), 1U);
+  EXPECT_EQ(Recorded(bench.server.lease()->runs), "bill-20 143");
+}
+
 TEST(Runs, ThatFailedAreNotedInTheirOwnTermAlone) {
   Bench bench;
   const std::int64_t generation = bench.Acquire();

@@ -115,6 +115,7 @@ TEST(RunLog, KeepsWhatEarlierBuildsWrote) {
 }
 
 TEST(RunLog, HasLinesOfItsOwn) {
+  EXPECT_TRUE(IsRunLine("bill-3")) << "as earlier builds wrote it";
   for (const std::string& line : Nights(kMaxRunsKept + 2)) {
     EXPECT_TRUE(IsRunLine(line));
   }
