@@ -14,6 +14,7 @@
 #include <sys/mman.h>
 #include <sys/resource.h>
 #include <sys/socket.h>
+#include <sys/sysinfo.h>
 #include <sys/un.h>
 #include <time.h>
 #include <unistd.h>
@@ -95,12 +96,19 @@ void Tree(const std::string& folder, const std::string& store) {
   }
 }
 
+// The dead keep their numbers until they are reaped. Many machines have 32,768,
+// and the tests that run beside this one need some.
+bool NumbersAreLeft() {
+  struct sysinfo machine{};
+  return sysinfo(&machine) == 0 && machine.procs < 20'000;
+}
+
 // Ends by itself some day: nothing else might end it.
 [[noreturn]] void Hop(volatile std::int64_t* stamp, int (*leave)()) {
   constexpr std::int64_t kMost = std::int64_t{40} * 1'000'000'000;
   for (const std::int64_t end = BootNow() + kMost; BootNow() < end;) {
     *stamp = BootNow();
-    if (fork() > 0) _exit(0);
+    if (NumbersAreLeft() && fork() > 0) _exit(0);
     leave();
   }
   _exit(0);
