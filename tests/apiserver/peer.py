@@ -39,7 +39,9 @@ class Peer(Process):
         return host, int(port)
 
     def sampler(self):
-        return Sampler(self.name, self.address, "/leader", parse_leader)
+        return Sampler(
+            self.name, self.address, "/leader", parse_leader, lambda: self.running
+        )
 
     def leader(self):
         return http_socket.ask(self.address, "GET", "/leader", timeout=5).json()

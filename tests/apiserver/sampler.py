@@ -128,7 +128,11 @@ class Sampler:
 
     Thread safety: its own thread appends; one other at a time reads."""
 
-    def __init__(self, name, address, target="/v1/status", parse=parse_status):
+    def __init__(
+        self, name, address, target="/v1/status", parse=parse_status, alive=lambda: True
+    ):
+        """`alive`: whether the program runs. Afterwards its port may be another's."""
+        self._alive = alive
         self.name = name
         self._answers = []  # (asked, answered, body; None: nobody there)
         self._read = {}  # lease -> samples
@@ -170,6 +174,8 @@ class Sampler:
 
     def _ask(self):
         began = boot_now_ns()
+        if not self._alive():
+            return began, began, None
         try:
             return self._connection.get(self._target)
         except OSError:
