@@ -30,10 +30,11 @@ Result<std::string> Body(const std::string& what, HttpOutcome outcome) {
                 "cannot " + what + ": " + outcome.error().message);
   }
   if (outcome->status == 200) return std::move(outcome->body);
-  return Fail(
-      outcome->status == 403 ? ErrorCode::kForbidden : ErrorCode::kRefused,
-      "cannot " + what + ": " + std::to_string(outcome->status) + ", " +
-          access::StatusMessage(outcome->body));
+  ErrorCode code = ErrorCode::kRefused;
+  if (outcome->status == 403) code = ErrorCode::kForbidden;
+  if (outcome->status == 409) code = ErrorCode::kConflict;
+  return Fail(code, "cannot " + what + ": " + std::to_string(outcome->status) +
+                        ", " + access::StatusMessage(outcome->body));
 }
 
 std::string TextAt(const json& object, const char* key) {

@@ -38,6 +38,16 @@ def test_more_leases_than_one_answer_holds(dev, desk):
     assert len(desk("list").stdout.splitlines()) == 231
 
 
+def test_an_edit_that_meets_a_renewal_is_made_again(dev, desk):
+    path = "/apis/coordination.k8s.io/v1/namespaces/default/leases"
+    marks = {"tenure.dev/runs": "b-20"}
+    dev.request("POST", path, {"metadata": {"name": "job", "annotations": marks}})
+    dev.fault("fail", "update", status=409, count=2)
+    done = desk("runs", "--lease", "job", "forget", "b-20")
+    assert done.returncode == 0, done.stderr
+    assert not dev.lease("job")["metadata"].get("annotations")
+
+
 def test_a_lease_is_handed_to_the_pod_that_was_named(dev, sidecar, desk):
     sidecar("pod-a", "--absent-lease", "take").wait_for("held")
     others = [sidecar("pod-b"), sidecar("pod-c")]
