@@ -163,7 +163,8 @@ def test_a_job_that_ctrl_z_stopped_goes_on_or_ends_with_its_claim(
 ):
     stamp = tmp_path / "stamp"
     work = f"while :; do echo $$ >>{stamp}; sleep 0.05; done"
-    words = exec_words(holder, "--", "sh", "-c", f"'{work}'")
+    # Not sh: a child that stops between vfork and exec keeps its parent from stopping.
+    words = exec_words(holder, "--", "bash", "-c", f"'{work}'")
     shell = terminal("bash", "--norc", "--noediting", "-i", PS1="$ ")
 
     def grows():

@@ -21,7 +21,9 @@ def ask(verb, one, *flags):
 
 
 def test_exit_codes_follow_the_answer(sidecar, dev):
-    one = sidecar("one", "--absent-lease", "take")
+    # It is uncertain from the renew deadline to the end of its claim: long enough to ask.
+    times = ("--lease-duration", "30s", "--renew-deadline", "4s", "--renew-interval", "500ms")
+    one = sidecar("one", "--absent-lease", "take", times=times)
     generation = one.wait_for("held")["generation"]
     two = sidecar("two")
     two.wait_for("standby")
