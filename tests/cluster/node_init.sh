@@ -11,6 +11,9 @@ cd "$folder"
 # What containerd mounts is seen by the containers, and nowhere outside.
 mount --make-rshared /
 mount -t tmpfs tmpfs /run
+# A kubelet has a socket here, whatever its --root-dir.
+mkdir -p /var/lib/kubelet
+mount -t tmpfs tmpfs /var/lib/kubelet
 # A /sys that shows this network, with the machine's control groups in it. They are made
 # private first: to unmount the copy would otherwise unmount the original.
 mkdir /run/cgroup

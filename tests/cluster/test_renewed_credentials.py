@@ -3,6 +3,7 @@ that it trusts."""
 
 import os
 import signal
+import time
 
 import pytest
 from pods import deployment, worker
@@ -34,9 +35,11 @@ def test_a_new_authority_costs_nobody_the_lease(cluster, shop, ledger, sight):
     both = cluster.renew_authority()
     for pod in ledger.pods():
         eventually(lambda pod=pod: pod.mounted("tenure-token", "ca.crt") == both, 90)
+    began = time.monotonic()
     cluster.restart_apiserver()
+    away = f"the API server was away for {time.monotonic() - began:.1f} s"
     eventually(lambda: all(node.ready() for node in cluster.nodes), 60)
-    assert len(sight.terms()) == terms
+    assert len(sight.terms()) == terms, away
     # Those that start now trust it, too.
     ledger.restart()
     eventually(sight.holder, 30, "somebody holds")
