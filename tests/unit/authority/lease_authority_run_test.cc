@@ -4,6 +4,7 @@
 
 #include <string>
 
+#include "sidecar/authority/term.h"
 #include "sidecar/authority/work_registry.h"
 #include "tests/unit/authority/authority_bench.h"
 
