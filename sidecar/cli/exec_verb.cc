@@ -317,7 +317,7 @@ Result<bool> IsDisabled(const Environment& environment) {
 
 int RunWithoutLease(const ParsedFlags& flags, const Environment& environment,
                     const std::vector<std::string>& command) {
-  // What would be refused in a pod is refused in CI, too.
+  // A time that a pod would refuse is refused here, too.
   ExecOptions unused;
   if (const auto ok = ReadTimes(flags, &unused); !ok) {
     return config::Refuse(ok.error().message, kExitUsage);
@@ -335,7 +335,7 @@ int RunWithoutLease(const ParsedFlags& flags, const Environment& environment,
 }
 
 // A shell ends its script at Ctrl-C only if its command dies of it. It shows
-// the same code, 130.
+// the same code, 130. RunExec left the SIGINT pending; this unblocks it.
 int EndAsAShellExpects(int code, const os::SignalState& signals) {
   if (code == kExitSignal + SIGINT && exec::TerminalGroup() != 0) {
     os::GiveSignalsBack(signals);

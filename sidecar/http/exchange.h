@@ -1,5 +1,5 @@
 // Exchange: answers the requests of one connection. The server reads, limits
-// and writes; the exchange decides what is said.
+// and writes; the exchange makes the replies.
 //
 // Thread safety: the server's thread only.
 // Invariants: the server keeps no reply that could become outdated (S1). It
