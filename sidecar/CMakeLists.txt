@@ -1,5 +1,5 @@
 # In the direction of the dependencies: base < authority < coordinator < adapters < cli.
-foreach(folder base os authority status http coordinator access kube notices server telemetry exec
+foreach(folder base os authority http status coordinator access kube notices server telemetry exec
                config cli)
   add_subdirectory(${folder})
 endforeach()
@@ -8,5 +8,5 @@ endforeach()
 foreach(folder base os authority coordinator kube)
   target_compile_options(tenure_${folder} PRIVATE $<$<CONFIG:Release>:-O2>)
 endforeach()
-set_source_files_properties(http/response_reader.cc DIRECTORY http
+set_source_files_properties(http/json.cc http/response_reader.cc DIRECTORY http
   PROPERTIES COMPILE_OPTIONS $<$<CONFIG:Release>:-O2>)

@@ -8,6 +8,7 @@
 #include "sidecar/base/duration_text.h"
 #include "sidecar/base/error.h"
 #include "sidecar/base/text.h"
+#include "sidecar/http/json.h"
 
 namespace tenure::api_server {
 namespace {
@@ -62,9 +63,7 @@ http::Reply Refusal(int code, std::string_view reason,
                         {"message", message},
                         {"code", code}};
   if (!reason.empty()) status["reason"] = reason;
-  // A message may quote what a client sent.
-  return JsonReply(code, status.dump(-1, ' ', false,
-                                     nlohmann::json::error_handler_t::replace));
+  return JsonReply(code, http::JsonText(status));
 }
 
 std::unexpected<http::Reply> Refuse(int code, std::string_view reason,

@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "lab/api_server/lease_rules.h"
+#include "sidecar/http/json.h"
 
 namespace tenure::api_server {
 namespace {
@@ -170,7 +171,7 @@ bool Strikes(FaultAction action, const std::string& verb) {
 }
 
 http::Reply Json(int code, const json& body) {
-  return JsonReply(code, Dump(body));
+  return JsonReply(code, http::JsonText(body));
 }
 
 }  // namespace

@@ -10,6 +10,7 @@
 
 #include "lab/api_server/discovery.h"
 #include "sidecar/base/rfc3339.h"
+#include "sidecar/http/json.h"
 
 namespace tenure::api_server {
 namespace {
@@ -254,15 +255,15 @@ ApiResult<http::Reply> LeaseApi::Delete(const Call& call) {
                     "the precondition does not match the record");
   }
   if (!wanted->dry_run) table_.Remove(call.key());
-  return JsonReply(200, Dump({{"kind", "Status"},
-                              {"apiVersion", "v1"},
-                              {"metadata", json::object()},
-                              {"status", "Success"},
-                              {"details",
-                               {{"name", call.route.name},
-                                {"group", "coordination.k8s.io"},
-                                {"kind", "leases"},
-                                {"uid", uid}}}}));
+  return JsonReply(200, http::JsonText({{"kind", "Status"},
+                                        {"apiVersion", "v1"},
+                                        {"metadata", json::object()},
+                                        {"status", "Success"},
+                                        {"details",
+                                         {{"name", call.route.name},
+                                          {"group", "coordination.k8s.io"},
+                                          {"kind", "leases"},
+                                          {"uid", uid}}}}));
 }
 
 ApiResult<http::Reply> LeaseApi::DeleteMany(const Call& call) {

@@ -6,10 +6,10 @@
 #include <limits>
 #include <utility>
 
-#include "sidecar/base/json_limits.h"
 #include "sidecar/base/rfc3339.h"
 #include "sidecar/base/text.h"
 #include "sidecar/config/lease_name.h"
+#include "sidecar/http/json.h"
 
 namespace tenure::api_server {
 namespace {
@@ -150,15 +150,11 @@ json Table(std::uint64_t version, bool with_columns) {
 
 }  // namespace
 
-std::string Dump(const json& value) {
-  return value.dump(-1, ' ', false, json::error_handler_t::replace);
-}
-
 ApiResult<json> ReadObject(std::string_view body) {
-  if (const Result<void> limits = WithinJsonLimits(body); !limits) {
+  if (const Result<void> limits = http::WithinJsonLimits(body); !limits) {
     return Refuse(413, "RequestEntityTooLarge", limits.error().message);
   }
-  json object = json::parse(body, nullptr, /*allow_exceptions=*/false);
+  json object = http::JsonOrNull(body);
   if (object.is_object()) return object;
   return Refuse(400, "BadRequest", "expected a JSON object");
 }
@@ -242,11 +238,11 @@ View ChooseView(const http::Request& request, const ApiRoute& route) {
 
 std::string Render(const json& lease, const View& view, WallTime now,
                    bool with_columns) {
-  if (!view.table) return Dump(lease);
+  if (!view.table) return http::JsonText(lease);
   json table = Table(0, with_columns);
   table["metadata"]["resourceVersion"] = lease["metadata"]["resourceVersion"];
   table["rows"].push_back(Row(lease, view, now));
-  return Dump(table);
+  return http::JsonText(table);
 }
 
 std::string RenderList(const std::vector<LeaseVersion>& leases,
@@ -269,7 +265,7 @@ std::string RenderList(const std::vector<LeaseVersion>& leases,
       list["items"].push_back(std::move(item));
     }
   }
-  return Dump(list);
+  return http::JsonText(list);
 }
 
 }  // namespace tenure::api_server

@@ -46,8 +46,6 @@ std::string Render(const nlohmann::json& lease, const View& view, WallTime now,
 std::string RenderList(const std::vector<LeaseVersion>& leases,
                        std::uint64_t version, const View& view, WallTime now);
 
-std::string Dump(const nlohmann::json& value);
-
 }  // namespace tenure::api_server
 
 #endif  // TENURE_LAB_API_SERVER_LEASE_RULES_H_

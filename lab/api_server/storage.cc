@@ -7,6 +7,7 @@
 
 #include "lab/api_server/lease_rules.h"
 #include "sidecar/base/text.h"
+#include "sidecar/http/json.h"
 #include "sidecar/os/clock.h"
 
 namespace tenure::api_server {
@@ -79,7 +80,8 @@ http::Reply HandleStorage(const http::Request& request, LeaseTable* table) {
     return Refusal(405, "MethodNotAllowed", "expected GET or POST");
   }
   return JsonReply(
-      200, Dump({{"resourceVersion", std::to_string(table->version())}}));
+      200,
+      http::JsonText({{"resourceVersion", std::to_string(table->version())}}));
 }
 
 }  // namespace tenure::api_server

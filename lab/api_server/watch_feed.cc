@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "sidecar/base/text.h"
+#include "sidecar/http/json.h"
 
 namespace tenure::api_server {
 namespace {
@@ -19,10 +20,11 @@ std::string BookmarkLine(std::uint64_t version, bool end_of_list) {
   if (end_of_list) {
     metadata["annotations"] = {{"k8s.io/initial-events-end", "true"}};
   }
-  return Line("BOOKMARK", Dump({{"kind", "Lease"},
-                                {"apiVersion", "coordination.k8s.io/v1"},
-                                {"metadata", metadata},
-                                {"spec", json::object()}}));
+  return Line("BOOKMARK",
+              http::JsonText({{"kind", "Lease"},
+                              {"apiVersion", "coordination.k8s.io/v1"},
+                              {"metadata", metadata},
+                              {"spec", json::object()}}));
 }
 
 }  // namespace

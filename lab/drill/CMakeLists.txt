@@ -5,4 +5,4 @@ tenure_library(drill
           server.cc sqlite_store.cc store_client.cc store_message.cc
           timeline.cc verdict.cc writer.cc
   DEPS tenure::exec
-  PRIVATE_DEPS tenure_dep_asio tenure_dep_sqlite nlohmann_json::nlohmann_json)
+  PRIVATE_DEPS tenure_dep_asio tenure_dep_sqlite)

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "sidecar/base/text.h"
+#include "sidecar/http/json.h"
 
 namespace tenure::drill {
 namespace {
@@ -85,12 +86,12 @@ std::string EventLine(const DrillEvent& event) {
   if (event.writes >= 0) line["writes"] = event.writes;
   if (event.before != Duration{0}) line["before"] = event.before.count();
   if (!event.text.empty()) line["text"] = event.text;
-  return line.dump(-1, ' ', false, json::error_handler_t::replace);
+  return http::JsonText(line);
 }
 
 Result<DrillEvent> ReadEventLine(std::string_view text) {
   try {
-    const json line = json::parse(text);
+    const json line = http::JsonOrNull(text);
     const std::string kind = line.at("kind");
     const auto* const known = std::ranges::find_if(
         kKinds, [&](const auto& entry) { return kind == entry.second; });

@@ -11,6 +11,7 @@
 #include "lab/drill/event.h"
 #include "lab/drill/verdict.h"
 #include "sidecar/base/text.h"
+#include "sidecar/http/json.h"
 
 namespace tenure::drill {
 namespace {
@@ -33,7 +34,7 @@ Duration Took(const DrillResults& results) {
 json DrillDocument(const DrillResult& drill) {
   json events = json::array();
   for (const DrillEvent& event : drill.events) {
-    events.push_back(json::parse(EventLine(event), nullptr, false));
+    events.push_back(http::JsonOrNull(EventLine(event)));
   }
   json document = {
       {"name", drill.name},
@@ -129,7 +130,7 @@ std::string DrillJson(const DrillResults& results) {
                          {"apiServer", results.server},
                          {"exitCode", ExitCodeOf(results)},
                          {"drills", drills}};
-  return document.dump(2, ' ', false, json::error_handler_t::replace) + "\n";
+  return http::JsonText(document, 2) + "\n";
 }
 
 std::string DrillJunit(const DrillResults& results) {

@@ -14,6 +14,7 @@
 
 #include "sidecar/base/text.h"
 #include "sidecar/http/client.h"
+#include "sidecar/http/json.h"
 
 namespace tenure::drill {
 namespace {
@@ -107,15 +108,10 @@ void DrillServer::AddFault(const std::string& json) {
 void DrillServer::ClearFaults() { Call("DELETE", "/faults"); }
 
 std::int64_t DrillServer::Strikes() {
-  const auto document =
-      nlohmann::json::parse(Call("GET", "/faults"), nullptr, false);
+  const auto document = http::JsonOrNull(Call("GET", "/faults"));
   std::int64_t sum = 0;
-  if (!document.is_object() || !document.contains("faults")) return sum;
-  for (const auto& fault : document["faults"]) {
-    const auto found = fault.find("strikes");
-    if (found != fault.end() && found->is_number_integer()) {
-      sum += found->get<std::int64_t>();
-    }
+  for (const auto& fault : http::Member(document, "faults")) {
+    sum += fault.value("strikes", std::int64_t{0});
   }
   return sum;
 }

@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "sidecar/base/text.h"
+#include "sidecar/http/json.h"
 
 namespace tenure::drill {
 namespace {
@@ -41,15 +42,9 @@ std::unexpected<Error> Wrong(const std::string& expected,
       "expected " + expected + ", found: " + std::string(found.substr(0, 200)));
 }
 
-std::string Text(const json& object, const char* key) {
-  const auto found = object.find(key);
-  return found != object.end() && found->is_string() ? found->get<std::string>()
-                                                     : std::string();
-}
-
 // A decimal string, as tokens are: JSON numbers lose digits in some readers.
 bool ReadToken(const json& object, const char* key, std::int64_t* token) {
-  const auto number = ReadNumber<std::int64_t>(Text(object, key));
+  const auto number = ReadNumber<std::int64_t>(http::TextMember(object, key));
   *token = number.value_or(0);
   return number && *number >= 0;
 }
@@ -60,10 +55,6 @@ bool IsResource(std::string_view name) {
            return std::isalnum(c) != 0 || c == '.' || c == '_' || c == ':' ||
                   c == '-';
          });
-}
-
-std::string Dump(const json& object) {
-  return object.dump(-1, ' ', false, json::error_handler_t::replace);
 }
 
 }  // namespace
@@ -86,7 +77,7 @@ std::string RequestLine(const StoreRequest& request) {
     line["value"] = request.value;
     line["fenced"] = request.fenced;
   }
-  return Dump(line);
+  return http::JsonText(line);
 }
 
 std::string AnswerLine(const StoreAnswer& answer) {
@@ -96,7 +87,7 @@ std::string AnswerLine(const StoreAnswer& answer) {
   }
   if (answer.result == Said::kUnknown || answer.result == Said::kError) {
     line["error"] = answer.error;
-    return Dump(line);
+    return http::JsonText(line);
   }
   line["token"] = std::to_string(answer.token);
   if (answer.result == Said::kOk) {
@@ -104,33 +95,33 @@ std::string AnswerLine(const StoreAnswer& answer) {
     line["value"] = answer.value;
     if (answer.writes >= 0) line["writes"] = answer.writes;
   }
-  return Dump(line);
+  return http::JsonText(line);
 }
 
 Result<StoreRequest> ReadRequestLine(std::string_view text) {
-  const json line = json::parse(text, nullptr, false);
+  const json line = http::JsonOrNull(text);
   if (!line.is_object()) return Wrong("a JSON object", text);
   StoreRequest request;
-  const std::string op = Text(line, "op");
+  const std::string op = http::TextMember(line, "op");
   const auto* known = std::ranges::find_if(
       kOps, [&](const auto& entry) { return op == entry.second; });
   if (known == kOps.end()) {
     return Wrong("an op that is reset, raise, write or read", op);
   }
   request.op = known->first;
-  request.resource = Text(line, "resource");
+  request.resource = http::TextMember(line, "resource");
   if (!IsResource(request.resource)) {
     return Wrong("a resource of 1 to 200 bytes of [A-Za-z0-9._:-]",
                  request.resource);
   }
   if (request.op == Op::kReset || request.op == Op::kRead) return request;
-  request.holder = Text(line, "holder");
+  request.holder = http::TextMember(line, "holder");
   if (!ReadToken(line, "token", &request.token) || request.holder.empty()) {
     return Wrong("a token as a decimal string, and a holder", text);
   }
   if (request.op == Op::kRaise) return request;
-  request.id = Text(line, "id");
-  request.value = Text(line, "value");
+  request.id = http::TextMember(line, "id");
+  request.value = http::TextMember(line, "value");
   const auto fenced = line.find("fenced");
   request.fenced = fenced == line.end() || *fenced != false;
   if (request.id.empty()) return Wrong("an id", text);
@@ -138,9 +129,8 @@ Result<StoreRequest> ReadRequestLine(std::string_view text) {
 }
 
 Result<StoreAnswer> ReadAnswerLine(std::string_view text) {
-  const json line = json::parse(text, nullptr, false);
-  const std::string said =
-      line.is_object() ? Text(line, "result") : std::string();
+  const json line = http::JsonOrNull(text);
+  const std::string said = http::TextMember(line, "result");
   const auto* known = std::ranges::find_if(
       kResults, [&](const auto& entry) { return said == entry.second; });
   if (known == kResults.end()) {
@@ -156,13 +146,13 @@ Result<StoreAnswer> ReadAnswerLine(std::string_view text) {
   if (!ReadToken(line, "token", &answer.token) && judged) {
     return Wrong("a token as a decimal string", text);
   }
-  answer.holder = Text(line, "holder");
-  answer.value = Text(line, "value");
+  answer.holder = http::TextMember(line, "holder");
+  answer.value = http::TextMember(line, "value");
   const auto writes = line.find("writes");
   if (writes != line.end() && writes->is_number_integer()) {
     answer.writes = writes->get<std::int64_t>();
   }
-  answer.error = Text(line, "error");
+  answer.error = http::TextMember(line, "error");
   return answer;
 }
 

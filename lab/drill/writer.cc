@@ -18,7 +18,9 @@
 #include "lab/drill/line_stream.h"
 #include "lab/drill/store_message.h"
 #include "sidecar/http/client.h"
+#include "sidecar/http/json.h"
 #include "sidecar/os/clock.h"
+#include "sidecar/status/lease_status.h"
 
 namespace tenure::drill {
 namespace {
@@ -177,9 +179,8 @@ class Writer {
       const auto got = sidecar_.Receive();
       if (!got) continue;
       if (!*got || (*got)->status != 200) return false;
-      const auto said = nlohmann::json::parse((*got)->body, nullptr, false);
-      return said.is_object() &&
-             said.value("generation", "") == std::to_string(grant_.generation);
+      const auto said = status::ReadStatus((*got)->body);
+      return said && said->generation == grant_.generation;
     }
   }
 
@@ -214,12 +215,12 @@ std::string WriterOptionsText(const WriterOptions& options) {
                                {"store", options.store},
                                {"resource", options.resource},
                                {"fenced", options.fenced}};
-  return text.dump(-1, ' ', false, nlohmann::json::error_handler_t::replace);
+  return http::JsonText(text);
 }
 
 Result<WriterOptions> ReadWriterOptions(std::string_view text) {
   try {
-    const auto given = nlohmann::json::parse(text);
+    const auto given = http::JsonOrNull(text);
     return WriterOptions{given.at("name"), given.at("news"), given.at("store"),
                          given.at("resource"), given.at("fenced")};
   } catch (const nlohmann::json::exception&) {

@@ -1,4 +1,4 @@
 tenure_library(planning
   SOURCES lease_plan.cc plan_document.cc plan_picture.cc plan_text.cc
   DEPS tenure::authority
-  PRIVATE_DEPS nlohmann_json::nlohmann_json)
+  PRIVATE_DEPS tenure::http)

@@ -8,6 +8,7 @@
 #include "lab/planning/lease_plan.h"
 #include "lab/planning/plan_text.h"
 #include "sidecar/base/instant.h"
+#include "sidecar/http/json.h"
 
 namespace tenure::planning {
 namespace {
@@ -69,7 +70,7 @@ std::string PlanJson(const LeasePlan& plan) {
   json["warnings"] = plan.warnings;
   if (plan.would_do) json["flags"] = RunFlags(*plan.would_do);
   json["note"] = kFenceNote;
-  return json.dump() + "\n";
+  return http::OrderedJsonText(json) + "\n";
 }
 
 }  // namespace tenure::planning

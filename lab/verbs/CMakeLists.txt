@@ -1,8 +1,7 @@
 tenure_library(verbs
   SOURCES dev_file.cc dev_verb.cc drill_parts.cc drill_verb.cc
           plan_verb.cc
-  DEPS tenure::api_server tenure::config tenure::drill tenure::planning
-  PRIVATE_DEPS nlohmann_json::nlohmann_json)
+  DEPS tenure::api_server tenure::config tenure::drill tenure::planning)
 
 add_executable(tenure-lab main.cc)
 target_link_libraries(tenure-lab PRIVATE tenure::verbs tenure_no_plugins)

@@ -3,4 +3,4 @@ tenure_library(access
           in_cluster_access.cc kubeconfig.cc kubeconfig_access.cc
           refreshing_access.cc server_url.cc status_message.cc tls_context.cc
   DEPS tenure::base tenure::os
-  PRIVATE_DEPS OpenSSL::SSL nlohmann_json::nlohmann_json yaml-cpp)
+  PRIVATE_DEPS OpenSSL::SSL tenure::http yaml-cpp)

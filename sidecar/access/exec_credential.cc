@@ -6,9 +6,9 @@
 #include <utility>
 
 #include "sidecar/access/credential_text.h"
-#include "sidecar/base/json_limits.h"
 #include "sidecar/base/rfc3339.h"
 #include "sidecar/base/text.h"
+#include "sidecar/http/json.h"
 #include "sidecar/os/child_process.h"
 
 namespace tenure::access {
@@ -39,13 +39,7 @@ std::string ExecInfo(const KubeExec& exec, const KubeCluster& cluster,
     }
     if (!cluster.proxy_url.empty()) told["proxy-url"] = cluster.proxy_url;
   }
-  return info.dump(-1, ' ', false, json::error_handler_t::replace);
-}
-
-std::string Member(const json& object, const char* key) {
-  const auto found = object.find(key);
-  if (found == object.end() || !found->is_string()) return "";
-  return found->get<std::string>();
+  return http::JsonText(info);
 }
 
 Result<void> CheckRequest(const KubeExec& exec) {
@@ -75,19 +69,18 @@ Result<ExecCredential> ReadCredential(const KubeExec& exec,
     return Fail(ErrorCode::kInvalidArgument, where + why);
   };
   // The parser's message would show a token.
-  const json answer =
-      WithinJsonLimits(output) ? json::parse(output, nullptr, false) : json();
+  const json answer = http::JsonOrNull(output);
   if (!answer.is_object()) {
     return refused(
         ": expected an ExecCredential in JSON, found something else; "
         "run it by hand to see");
   }
-  if (Member(answer, "kind") != "ExecCredential" ||
-      Member(answer, "apiVersion") != exec.api_version) {
+  if (http::TextMember(answer, "kind") != "ExecCredential" ||
+      http::TextMember(answer, "apiVersion") != exec.api_version) {
     return refused(".apiVersion: expected ExecCredential of " +
                    exec.api_version + ", found " +
-                   OneLine(Member(answer, "kind"), 40) + " of " +
-                   OneLine(Member(answer, "apiVersion"), 60) +
+                   OneLine(http::TextMember(answer, "kind"), 40) + " of " +
+                   OneLine(http::TextMember(answer, "apiVersion"), 60) +
                    "; set apiVersion to what the plugin speaks");
   }
   const auto status = answer.find("status");
@@ -97,9 +90,10 @@ Result<ExecCredential> ReadCredential(const KubeExec& exec,
         "nothing; is the plugin logged in?");
   }
   ExecCredential credential;
-  credential.client_cert_pem = Member(*status, "clientCertificateData");
-  credential.client_key_pem = Member(*status, "clientKeyData");
-  const std::string token = Member(*status, "token");
+  credential.client_cert_pem =
+      http::TextMember(*status, "clientCertificateData");
+  credential.client_key_pem = http::TextMember(*status, "clientKeyData");
+  const std::string token = http::TextMember(*status, "token");
   if (credential.client_cert_pem.empty() != credential.client_key_pem.empty()) {
     return refused(
         ".status: expected clientCertificateData and clientKeyData "
@@ -110,7 +104,7 @@ Result<ExecCredential> ReadCredential(const KubeExec& exec,
     if (!clean.has_value()) return std::unexpected(clean.error());
     credential.token = *std::move(clean);
   }
-  const std::string expires = Member(*status, "expirationTimestamp");
+  const std::string expires = http::TextMember(*status, "expirationTimestamp");
   if (!expires.empty()) {
     const auto time = ParseMicroTime(expires);
     if (!time.has_value()) {

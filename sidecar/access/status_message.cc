@@ -3,8 +3,8 @@
 #include <cstddef>
 #include <nlohmann/json.hpp>
 
-#include "sidecar/base/json_limits.h"
 #include "sidecar/base/text.h"
+#include "sidecar/http/json.h"
 
 namespace tenure::access {
 namespace {
@@ -14,32 +14,19 @@ using nlohmann::json;
 constexpr std::size_t kMaxMessage = 500;
 constexpr std::size_t kMaxExcerpt = 120;
 
-// Whatever is no JSON object within the limits is an empty one.
-json ObjectIn(std::string_view body) {
-  if (!WithinJsonLimits(body)) return json::object();
-  json parsed = json::parse(body, nullptr, /*allow_exceptions=*/false);
-  return parsed.is_object() ? parsed : json::object();
-}
-
-std::string StatusText(const json& object, const char* key) {
-  const auto found = object.find(key);
-  if (found == object.end() || !found->is_string()) return "";
-  return found->get<std::string>();
-}
-
 }  // namespace
 
 bool SaysNotFound(std::string_view body) {
-  const json status = ObjectIn(body);
-  return StatusText(status, "kind") == "Status" &&
-         StatusText(status, "reason") == "NotFound";
+  const json status = http::JsonOrNull(body);
+  return http::TextMember(status, "kind") == "Status" &&
+         http::TextMember(status, "reason") == "NotFound";
 }
 
 std::string StatusMessage(std::string_view body) {
   if (body.empty()) return "an empty answer";
-  const json status = ObjectIn(body);
-  const std::string message = StatusText(status, "message");
-  const std::string reason = StatusText(status, "reason");
+  const json status = http::JsonOrNull(body);
+  const std::string message = http::TextMember(status, "message");
+  const std::string reason = http::TextMember(status, "reason");
   if (message.empty() && reason.empty()) return OneLine(body, kMaxExcerpt);
   if (message.empty()) return OneLine(reason, kMaxMessage);
   if (reason.empty()) return OneLine(message, kMaxMessage);

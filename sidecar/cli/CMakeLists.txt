@@ -8,7 +8,7 @@ tenure_library(cli
           terminal.cc termination.cc verbs.cc wait_verb.cc
   DEPS tenure::config tenure::exec tenure::http tenure::kube
        tenure::notices tenure::server tenure::status tenure::telemetry
-  PRIVATE_DEPS tenure_dep_asio nlohmann_json::nlohmann_json)
+  PRIVATE_DEPS tenure_dep_asio)
 
 # Of the working tree when it was configured; a package sets it itself.
 set(TENURE_REVISION "" CACHE STRING "Revision that tenure_build_info shows")

@@ -13,6 +13,7 @@
 #include "sidecar/base/rfc3339.h"
 #include "sidecar/base/text.h"
 #include "sidecar/cli/output_format.h"
+#include "sidecar/http/json.h"
 
 namespace tenure::cli {
 namespace {
@@ -137,9 +138,7 @@ std::string LeasesJson(const std::vector<NamedLease>& leases, WallTime now) {
                     {"lastRun", runs.empty() ? "" : runs.front().id},
                     {"state", State(record, now)}});
   }
-  return nlohmann::ordered_json{{"leases", list}}.dump(
-             -1, ' ', false, nlohmann::json::error_handler_t::replace) +
-         "\n";
+  return http::OrderedJsonText({{"leases", list}}) + "\n";
 }
 
 }  // namespace tenure::cli

@@ -50,6 +50,7 @@ Result<OutputFormat> ReadOutputFormat(const config::ParsedFlags& flags) {
 std::string DocumentText(const std::string& json, OutputFormat format) {
   if (format != OutputFormat::kYaml) return json;
   std::string text;
+  // Our own document, so no limits are needed; its keys keep their order.
   AppendYaml(Json::parse(json), "", &text);
   return text;
 }

@@ -21,6 +21,7 @@
 #include "sidecar/cli/verbs.h"
 #include "sidecar/config/sidecar_address.h"
 #include "sidecar/config/verb_flags.h"
+#include "sidecar/http/json.h"
 #include "sidecar/kube/lease_client.h"
 #include "sidecar/os/clock.h"
 #include "sidecar/status/lease_status.h"
@@ -58,7 +59,7 @@ std::string RunsJson(const std::vector<FinishedRun>& runs) {
                     {"exitCode", run.code},
                     {"pod", run.pod}});
   }
-  return nlohmann::ordered_json{{"runs", list}}.dump() + "\n";
+  return http::OrderedJsonText({{"runs", list}}) + "\n";
 }
 
 int Print(const std::vector<FinishedRun>& runs, OutputFormat format) {

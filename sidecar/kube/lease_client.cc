@@ -8,8 +8,8 @@
 
 #include "sidecar/access/status_message.h"
 #include "sidecar/access/tls_context.h"
+#include "sidecar/http/json.h"
 #include "sidecar/kube/api_channel.h"
-#include "sidecar/kube/bounded_json.h"
 #include "sidecar/kube/http_outcome.h"
 #include "sidecar/kube/lease_answer.h"
 #include "sidecar/kube/lease_codec.h"
@@ -37,31 +37,23 @@ Result<std::string> Body(const std::string& what, HttpOutcome outcome) {
                         ", " + access::StatusMessage(outcome->body));
 }
 
-std::string TextAt(const json& object, const char* key) {
-  const auto found = object.find(key);
-  return found != object.end() && found->is_string() ? found->get<std::string>()
-                                                     : "";
-}
-
 // Adds the Leases of one page; the token of the next one, "" after the last.
 Result<std::string> AddPage(const std::string& body,
                             std::vector<NamedLease>* leases) {
-  const Result<json> page = ParseBoundedJson(body);
-  if (!page || !page->is_object() || !page->contains("items") ||
-      !page->at("items").is_array()) {
+  const Result<json> page = http::ParseJson(body);
+  if (!page || !http::Member(*page, "items").is_array()) {
     return Fail(ErrorCode::kUnavailable,
                 "expected a list of Leases from the API server, found " +
                     (page ? "something else" : page.error().message));
   }
   for (const json& item : page->at("items")) {
-    const json metadata =
-        item.is_object() ? item.value("metadata", json::object()) : json();
+    const json& metadata = http::Member(item, "metadata");
     if (!metadata.is_object()) continue;
-    leases->push_back({TextAt(metadata, "namespace"), TextAt(metadata, "name"),
-                       DecodeLease(item.dump())});
+    leases->push_back({http::TextMember(metadata, "namespace"),
+                       http::TextMember(metadata, "name"),
+                       DecodeLease(http::JsonText(item))});
   }
-  const json metadata = page->value("metadata", json::object());
-  return metadata.is_object() ? TextAt(metadata, "continue") : "";
+  return http::TextMember(http::Member(*page, "metadata"), "continue");
 }
 
 }  // namespace
@@ -147,7 +139,7 @@ Result<NamedLease> LeaseClient::Read(const std::string& name_space,
 Result<void> LeaseClient::Annotate(const NamedLease& lease,
                                    const std::string& annotation,
                                    const std::optional<std::string>& value) {
-  json document = json::parse(lease.record.document);
+  json document = http::JsonOrNull(lease.record.document);
   json& annotations = document["metadata"]["annotations"];
   if (value) {
     annotations[annotation] = *value;
@@ -155,9 +147,10 @@ Result<void> LeaseClient::Annotate(const NamedLease& lease,
     annotations.erase(annotation);
   }
   LeaseRequestText text(lease.name_space, lease.name, user_agent_);
-  const Result<std::string> body = Body(
-      "annotate lease " + lease.name,
-      line_->Ask(text.Put(line_->access(), line_->limit(), document.dump())));
+  const Result<std::string> body =
+      Body("annotate lease " + lease.name,
+           line_->Ask(text.Put(line_->access(), line_->limit(),
+                               http::JsonText(document))));
   if (!body) return std::unexpected(body.error());
   return {};
 }

@@ -8,7 +8,7 @@
 
 #include "sidecar/base/rfc3339.h"
 #include "sidecar/base/text.h"
-#include "sidecar/kube/bounded_json.h"
+#include "sidecar/http/json.h"
 #include "sidecar/kube/json_members.h"
 
 namespace tenure::kube {
@@ -17,6 +17,31 @@ namespace {
 using nlohmann::json;
 
 constexpr std::int64_t kMaxInt32 = std::numeric_limits<std::int32_t>::max();
+
+// What a person would call `value`.
+const char* JsonTypeName(const json& value) {
+  switch (value.type()) {
+    case json::value_t::null:
+      return "null";
+    case json::value_t::object:
+      return "an object";
+    case json::value_t::array:
+      return "a list";
+    case json::value_t::string:
+      return "a string";
+    case json::value_t::boolean:
+      return "a boolean";
+    case json::value_t::number_integer:
+    case json::value_t::number_unsigned:
+      return "an integer";
+    case json::value_t::number_float:
+      return "a fraction";
+    case json::value_t::binary:
+    case json::value_t::discarded:
+      break;
+  }
+  return "nothing";
+}
 
 // Reads typed fields of one JSON object and keeps the first complaint. Absent
 // and null are the same, as for the API server.
@@ -61,12 +86,10 @@ class Fields {
                   value->get<std::int64_t>() >= low
             : value->is_number_integer() && value->get<std::int64_t>() >= low;
     if (!in_range) {
-      Complain(
-          key,
-          "an integer from " + std::to_string(low) + " to " +
-              std::to_string(kMaxInt32),
-          OneLine(value->dump(-1, ' ', false, json::error_handler_t::replace),
-                  40));
+      Complain(key,
+               "an integer from " + std::to_string(low) + " to " +
+                   std::to_string(kMaxInt32),
+               OneLine(http::JsonText(*value), 40));
       return std::nullopt;
     }
     return static_cast<std::int32_t>(value->get<std::int64_t>());
@@ -183,16 +206,12 @@ std::string WithoutManagedFields(std::string_view lease) {
   return lean;
 }
 
-std::string Dump(const json& lease) {
-  return lease.dump(-1, ' ', false, json::error_handler_t::replace);
-}
-
 }  // namespace
 
 LeaseRecord DecodeLease(std::string_view text) {
   LeaseRecord record;
   std::string lean = WithoutManagedFields(text);
-  const Result<json> object = ParseBoundedJson(lean);
+  const Result<json> object = http::ParseJson(lean);
   if (!object.has_value()) {
     record.unreadable = object.error().message;
     return record;
@@ -209,7 +228,7 @@ LeaseRecord DecodeLease(std::string_view text) {
 
 std::string EncodeLease(const std::string& name_space, const std::string& name,
                         const LeaseWrite& write) {
-  json lease = json::parse(write.document, nullptr, false);
+  json lease = http::JsonOrNull(write.document);
   if (!lease.is_object()) lease = json::object();
   const bool create = write.uid.empty();
   lease["apiVersion"] = "coordination.k8s.io/v1";
@@ -231,7 +250,7 @@ std::string EncodeLease(const std::string& name_space, const std::string& name,
   if (write.wanted.has_value()) {
     SetOrErase(annotations, kWantedAnnotation, *write.wanted);
   }
-  if (write.note_only) return Dump(lease);
+  if (write.note_only) return http::JsonText(lease);
   annotations[kWriteAnnotation] = write.write;
   SetOrErase(annotations, kReleasedAnnotation,
              write.released && write.renew_time.has_value()
@@ -270,7 +289,7 @@ std::string EncodeLease(const std::string& name_space, const std::string& name,
   if (write.transitions.has_value()) {
     spec["leaseTransitions"] = *write.transitions;
   }
-  return Dump(lease);
+  return http::JsonText(lease);
 }
 
 }  // namespace tenure::kube

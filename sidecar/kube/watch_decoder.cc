@@ -1,10 +1,11 @@
 #include "sidecar/kube/watch_decoder.h"
 
+#include <nlohmann/json.hpp>
 #include <utility>
 
 #include "sidecar/access/status_message.h"
 #include "sidecar/base/text.h"
-#include "sidecar/kube/bounded_json.h"
+#include "sidecar/http/json.h"
 #include "sidecar/kube/json_members.h"
 #include "sidecar/kube/lease_codec.h"
 
@@ -15,10 +16,7 @@ constexpr std::size_t kMaxQuoted = 80;
 
 // Whether a metav1.Status says that the history asked for is gone.
 bool IsGone(std::string_view object) {
-  const Result<nlohmann::json> status = ParseBoundedJson(object);
-  if (!status.has_value() || !status->is_object()) return false;
-  const auto code = status->find("code");
-  return code != status->end() && *code == 410;
+  return http::Member(http::JsonOrNull(object), "code") == 410;
 }
 
 }  // namespace

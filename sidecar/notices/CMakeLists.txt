@@ -2,7 +2,7 @@ tenure_library(notices APART
   SOURCES documents.cc lease_news.cc notices.cc outbox.cc rest_call.cc
   DEPS tenure::access tenure::coordinator
   PRIVATE_DEPS tenure::os tenure_dep_asio tenure_dep_cpprest
-               nlohmann_json::nlohmann_json)
+               tenure::http)
 
 # cpprestsdk makes streams whose type only its own library can name, and UBSan
 # takes them for something else.

@@ -8,8 +8,8 @@
 #include <nlohmann/json.hpp>
 
 #include "sidecar/authority/generation.h"
-#include "sidecar/base/json_limits.h"
 #include "sidecar/base/rfc3339.h"
+#include "sidecar/http/json.h"
 
 namespace tenure::notices {
 namespace {
@@ -22,11 +22,6 @@ constexpr char kController[] = "tenure.dev/sidecar";
 constexpr std::size_t kMaxNote = 1024;
 constexpr std::size_t kMaxInstance = 128;
 constexpr std::size_t kMaxName = 253;
-
-// A message may quote anything: what is no UTF-8 is replaced.
-std::string Dump(const json& document) {
-  return document.dump(-1, ' ', false, json::error_handler_t::replace);
-}
 
 // At most `most` bytes, without half a character at the end.
 std::string Cut(const std::string& text, std::size_t most) {
@@ -80,22 +75,6 @@ json Lease(const Reporter& reporter, const std::string& lease) {
           {"name", lease}};
 }
 
-json Parsed(std::string_view body) {
-  if (!WithinJsonLimits(body)) return nullptr;
-  return json::parse(body, nullptr, /*allow_exceptions=*/false);
-}
-
-// `object[key]` if there is one; else nothing.
-json At(const json& object, const char* key) {
-  if (!object.is_object()) return nullptr;
-  const auto found = object.find(key);
-  return found == object.end() ? json(nullptr) : *found;
-}
-
-std::string Text(const json& value) {
-  return value.is_string() ? value.get<std::string>() : "";
-}
-
 std::int64_t Floor(const json& value) {
   if (!value.is_number_integer()) return 0;
   return std::clamp<std::int64_t>(value.get<std::int64_t>(), 0, kMaxFloor);
@@ -104,7 +83,7 @@ std::int64_t Floor(const json& value) {
 }  // namespace
 
 std::string TenureJson(const Reporter& reporter, const std::string& lease) {
-  return Dump(Tenure(reporter, lease));
+  return http::JsonText(Tenure(reporter, lease));
 }
 
 std::string StatusJson(const Reporter& reporter, const std::string& lease,
@@ -126,7 +105,7 @@ std::string StatusJson(const Reporter& reporter, const std::string& lease,
         {"lastTransitionTime", FormatSecondsTime(status.changed)}}});
   json document = Tenure(reporter, lease);
   document["status"] = std::move(said);
-  return Dump(document);
+  return http::JsonText(document);
 }
 
 std::string EventName(std::string_view regarding, std::uint64_t time) {
@@ -145,39 +124,41 @@ std::string EventJson(const Reporter& reporter, const std::string& lease,
   json on_lease = Lease(reporter, lease);
   const bool of_lease = lease_uid != nullptr;
   if (of_lease && !lease_uid->empty()) on_lease["uid"] = *lease_uid;
-  return Dump({{"apiVersion", "events.k8s.io/v1"},
-               {"kind", "Event"},
-               {"metadata",
-                {{"name", name},
-                 {"namespace", of_lease ? reporter.lease_namespace
-                                        : reporter.pod_namespace}}},
-               {"eventTime", FormatMicroTime(event.at)},
-               {"reportingController", kController},
-               {"reportingInstance", Cut(reporter.pod, kMaxInstance)},
-               {"action", "Elect"},
-               {"reason", event.reason},
-               {"type", event.warning ? "Warning" : "Normal"},
-               {"note", Cut(event.note, kMaxNote)},
-               {"regarding", of_lease ? on_lease : pod},
-               {"related", of_lease ? pod : on_lease}});
+  return http::JsonText({{"apiVersion", "events.k8s.io/v1"},
+                         {"kind", "Event"},
+                         {"metadata",
+                          {{"name", name},
+                           {"namespace", of_lease ? reporter.lease_namespace
+                                                  : reporter.pod_namespace}}},
+                         {"eventTime", FormatMicroTime(event.at)},
+                         {"reportingController", kController},
+                         {"reportingInstance", Cut(reporter.pod, kMaxInstance)},
+                         {"action", "Elect"},
+                         {"reason", event.reason},
+                         {"type", event.warning ? "Warning" : "Normal"},
+                         {"note", Cut(event.note, kMaxNote)},
+                         {"regarding", of_lease ? on_lease : pod},
+                         {"related", of_lease ? pod : on_lease}});
 }
 
 std::string RoleJson(bool holds) {
-  return Dump(
+  return http::JsonText(
       {{"metadata",
         {{"labels", {{"tenure.dev/role", holds ? "holder" : "standby"}}}}}});
 }
 
 std::string UidOf(std::string_view body) {
-  return Text(At(At(Parsed(body), "metadata"), "uid"));
+  return http::TextMember(http::Member(http::JsonOrNull(body), "metadata"),
+                          "uid");
 }
 
 std::int64_t FloorOf(std::string_view tenure, const std::string& identity) {
-  const json document = Parsed(tenure);
-  const json status = At(document, "status");
-  const std::int64_t least = Floor(At(At(document, "spec"), "minGeneration"));
-  if (Text(At(status, "identity")) == identity) return least;
-  return std::max(least, Floor(At(status, "generation")));
+  const json document = http::JsonOrNull(tenure);
+  const json& status = http::Member(document, "status");
+  const std::int64_t least =
+      Floor(http::Member(http::Member(document, "spec"), "minGeneration"));
+  if (http::TextMember(status, "identity") == identity) return least;
+  return std::max(least, Floor(http::Member(status, "generation")));
 }
 
 }  // namespace tenure::notices

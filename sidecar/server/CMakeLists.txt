@@ -1,5 +1,4 @@
 tenure_library(server
   SOURCES answers.cc api_exchange.cc documents.cc local_server.cc loop_calls.cc
           reply_composer.cc routes.cc
-  DEPS tenure::coordinator tenure::http tenure::status
-  PRIVATE_DEPS nlohmann_json::nlohmann_json)
+  DEPS tenure::coordinator tenure::http tenure::status)

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "sidecar/base/rfc3339.h"
+#include "sidecar/http/json.h"
 #include "sidecar/status/lease_status.h"
 
 namespace tenure::server {
@@ -106,14 +107,14 @@ std::string AllStatusJson(const BoardView& view) {
 Result<std::optional<std::string>> OptionalBodyField(std::string_view body,
                                                      std::string_view key) {
   const std::string wish = Wish(key);
-  const nlohmann::json json = nlohmann::json::parse(body, nullptr, false);
+  const nlohmann::json json = http::JsonOrNull(body);
   if (!json.is_object()) {
     return Fail(ErrorCode::kInvalidArgument, wish + "something else");
   }
   const auto field = json.find(key);
   if (field == json.end()) return std::nullopt;
   if (field->is_string()) return field->get<std::string>();
-  if (field->is_number_integer()) return field->dump();
+  if (field->is_number_integer()) return http::JsonText(*field);
   return Fail(ErrorCode::kInvalidArgument,
               wish + std::string(key) + " of another type");
 }

@@ -1,4 +1,4 @@
 tenure_library(status
   SOURCES error_json.cc holder_text.cc lease_status.cc
   DEPS tenure::authority
-  PRIVATE_DEPS nlohmann_json::nlohmann_json)
+  PRIVATE_DEPS tenure::http)

@@ -5,28 +5,18 @@
 #include <nlohmann/json.hpp>
 #include <utility>
 
-#include "sidecar/base/json_limits.h"
 #include "sidecar/base/text.h"
+#include "sidecar/http/json.h"
 
 namespace tenure::status {
 namespace {
 
-using Json = nlohmann::ordered_json;
+using Json = nlohmann::ordered_json;  // written with its keys in our order
+using Parsed = nlohmann::json;
 using std::chrono::milliseconds;
 
 // As long as anything can be told to last.
 constexpr Duration kLongest = std::chrono::hours(24 * 366);
-
-// Names come from other programs' records: what is not UTF-8 is replaced, not
-// thrown over.
-std::string Dump(const Json& json) {
-  return json.dump(-1, ' ', false, Json::error_handler_t::replace);
-}
-
-// Whoever has the port may have sent it. Null if it is beyond the limits.
-Json ParseAnswer(std::string_view text) {
-  return WithinJsonLimits(text) ? Json::parse(text, nullptr, false) : Json();
-}
 
 class Writer {
  public:
@@ -79,7 +69,7 @@ class Writer {
 // What is missing, or of another type, leaves the value as it is.
 class Reader {
  public:
-  explicit Reader(const Json& object) : object_(object) {}
+  explicit Reader(const Parsed& object) : object_(object) {}
 
   // Whether there was a state, and one that is known.
   bool has_state() const { return has_state_; }
@@ -95,24 +85,24 @@ class Reader {
     }
   }
   void Text(const char* key, std::string& value) {
-    const Json* const found = Find(key);
+    const Parsed* const found = Find(key);
     if (found != nullptr && found->is_string()) value = *found;
   }
   void TextIfAny(const char* key, std::string& value) { Text(key, value); }
   void TextsIfAny(const char* key, std::vector<std::string>& values) {
-    const Json* const found = Find(key);
+    const Parsed* const found = Find(key);
     if (found == nullptr || !found->is_array()) return;
-    for (const Json& one : *found) {
+    for (const Parsed& one : *found) {
       if (one.is_string()) values.push_back(one);
     }
   }
   void Flag(const char* key, bool& value) {
-    const Json* const found = Find(key);
+    const Parsed* const found = Find(key);
     if (found != nullptr && found->is_boolean()) value = *found;
   }
   void FlagIfSet(const char* key, bool& value) { Flag(key, value); }
   void Count(const char* key, std::int64_t& value) {
-    const Json* const found = Find(key);
+    const Parsed* const found = Find(key);
     if (found != nullptr && found->is_number_integer()) value = *found;
   }
   void GenerationIfAny(const char* key, std::int64_t& value) {
@@ -122,7 +112,7 @@ class Reader {
     if (number && *number > 0) value = *number;
   }
   void SignedMs(const char* key, Duration& value) {
-    const Json* const found = Find(key);
+    const Parsed* const found = Find(key);
     if (found == nullptr || !found->is_number()) return;
     constexpr double kMost =
         std::chrono::duration<double, std::milli>(kLongest).count();
@@ -140,19 +130,19 @@ class Reader {
   void FineMs(const char* key, Duration& value) { Ms(key, value); }
   template <typename Visit>
   void Part(const char* key, const Visit& visit, bool /*any*/ = true) {
-    const Json* const found = Find(key);
+    const Parsed* const found = Find(key);
     if (found == nullptr || !found->is_object()) return;
     Reader inner(*found);
     visit(inner);
   }
 
  private:
-  const Json* Find(const char* key) const {
+  const Parsed* Find(const char* key) const {
     const auto found = object_.find(key);
     return found == object_.end() ? nullptr : &*found;
   }
 
-  const Json& object_;
+  const Parsed& object_;
   bool has_state_ = false;
 };
 
@@ -223,7 +213,7 @@ Json Document(const LeaseStatus& status) {
   return document;
 }
 
-std::optional<LeaseStatus> ReadDocument(const Json& document) {
+std::optional<LeaseStatus> ReadDocument(const Parsed& document) {
   if (!document.is_object()) return std::nullopt;
   LeaseStatus status;
   Reader fields(document);
@@ -244,13 +234,13 @@ std::unexpected<Error> NoStatus(const char* expected) {
 }  // namespace
 
 std::string StatusJson(const LeaseStatus& status) {
-  return Dump(Document(status));
+  return http::OrderedJsonText(Document(status));
 }
 
 std::string StatusListJson(std::span<const LeaseStatus> leases) {
   Json list = Json::array();
   for (const LeaseStatus& status : leases) list.push_back(Document(status));
-  return Dump(Json{{"leases", std::move(list)}});
+  return http::OrderedJsonText(Json{{"leases", std::move(list)}});
 }
 
 std::string AuthorityJson(const LeaseStatus& status) {
@@ -258,23 +248,23 @@ std::string AuthorityJson(const LeaseStatus& status) {
   Writer fields(&document);
   fields.Text("lease", status.lease);
   VisitAuthority(fields, status);
-  return Dump(document);
+  return http::OrderedJsonText(document);
 }
 
 Result<LeaseStatus> ReadStatus(std::string_view json, const Instant& asked) {
-  std::optional<LeaseStatus> status = ReadDocument(ParseAnswer(json));
+  std::optional<LeaseStatus> status = ReadDocument(http::JsonOrNull(json));
   if (!status) return NoStatus("a lease");
   status->asked = asked;
   return *std::move(status);
 }
 
 Result<StatusAnswer> ReadStatusAnswer(std::string_view json) {
-  const Json document = ParseAnswer(json);
+  const Parsed document = http::JsonOrNull(json);
   StatusAnswer answer;
   answer.listed = document.is_object() && document.contains("leases") &&
                   document.at("leases").is_array();
-  for (const Json& one :
-       answer.listed ? document.at("leases") : Json::array({document})) {
+  for (const Parsed& one :
+       answer.listed ? document.at("leases") : Parsed::array({document})) {
     std::optional<LeaseStatus> status = ReadDocument(one);
     if (!status) return NoStatus("leases");
     answer.leases.push_back(*std::move(status));

@@ -3,4 +3,4 @@ tenure_library(telemetry
           process_stats.cc telemetry.cc
   DEPS tenure::coordinator
   PRIVATE_DEPS tenure::os tenure_dep_prometheus
-               nlohmann_json::nlohmann_json)
+               tenure::http)

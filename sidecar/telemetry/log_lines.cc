@@ -7,6 +7,7 @@
 
 #include "sidecar/base/rfc3339.h"
 #include "sidecar/base/text.h"
+#include "sidecar/http/json.h"
 
 namespace tenure::telemetry {
 namespace {
@@ -33,8 +34,7 @@ LevelText TextOf(LogLevel level) {
 // A JSON string, quotes included: escapes control bytes and replaces what is
 // not UTF-8.
 std::string JsonString(std::string_view text) {
-  return nlohmann::json(std::string(text.substr(0, kMaxLogValue)))
-      .dump(-1, ' ', false, nlohmann::json::error_handler_t::replace);
+  return http::JsonText(text.substr(0, kMaxLogValue));
 }
 
 bool IsNumber(std::string_view key, std::string_view value) {

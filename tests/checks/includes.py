@@ -11,33 +11,34 @@ PRODUCT = ("sidecar", "lab")
 # base < authority < coordinator < adapters < cli. os is beside the coordinator:
 # below every adapter, and never seen by the pure folders. What the adapters to the
 # API server share is in access and http, below them.
-_ADAPTER = {"base", "os", "authority", "coordinator"}
+_ADAPTER = {"base", "os", "authority", "http", "coordinator"}
 _DESK = {"base", "os", "authority", "http", "config", "exec", "status"}
 ALLOWED = {
     "sidecar/base": set(),
     "sidecar/os": {"base"},
-    "sidecar/status": {"base", "authority"},
+    "sidecar/status": {"base", "authority", "http"},
     "sidecar/http": {"base", "os"},
     "sidecar/authority": {"base"},
     "sidecar/coordinator": {"base", "authority", "os"},
-    "sidecar/access": {"base", "os"},
-    "sidecar/kube": _ADAPTER | {"access", "http"},
+    "sidecar/access": {"base", "os", "http"},
+    "sidecar/kube": _ADAPTER | {"access"},
     "sidecar/notices": _ADAPTER | {"access"},
-    "sidecar/server": _ADAPTER | {"http", "status"},
+    "sidecar/server": _ADAPTER | {"status"},
     "sidecar/telemetry": _ADAPTER,
-    "sidecar/config": {"base", "authority", "http"},
+    "sidecar/config": {"base", "os", "authority", "http"},
     "sidecar/exec": {"base", "authority", "os", "http", "status"},
     # The composition root sees all of sidecar/, and nothing of lab/.
     "sidecar/cli": _ADAPTER
-    | {"access", "http", "kube", "notices", "server", "telemetry", "config", "exec"}
+    | {"access", "kube", "notices", "server", "telemetry", "config", "exec"}
     | {"status"},
     "lab/api_server": _DESK,
     "lab/drill": _DESK,
     "lab/planning": _DESK,
     "lab/verbs": _DESK | {"lab/api_server", "lab/drill", "lab/planning"},
 }
+# json_fwd.hpp only names types.
 EXTERNAL = re.compile(
-    r"^(boost|nlohmann|cpprest|pplx|yaml-cpp|CLI|prometheus|openssl)/"
+    r"^(boost|nlohmann|cpprest|pplx|yaml-cpp|CLI|prometheus|openssl)/(?!json_fwd)"
 )
 
 

@@ -4,7 +4,7 @@
 
 #include <string>
 
-#include "sidecar/base/json_limits.h"
+#include "sidecar/http/json.h"
 
 namespace tenure::access {
 namespace {
@@ -28,8 +28,8 @@ TEST(StatusMessage, MakesOneShortLineOfAnythingElse) {
 }
 
 TEST(StatusMessage, IsNotLookedForInWhatIsNestedTooDeep) {
-  const std::string deep = R"({"a":)" + std::string(kMaxJsonDepth, '[') +
-                           std::string(kMaxJsonDepth, ']') +
+  const std::string deep = R"({"a":)" + std::string(http::kMaxJsonDepth, '[') +
+                           std::string(http::kMaxJsonDepth, ']') +
                            R"(,"message":"m","reason":"NotFound"})";
   EXPECT_EQ(StatusMessage(deep).substr(0, 6), R"({"a":[)");
   EXPECT_FALSE(SaysNotFound(deep));

@@ -125,6 +125,15 @@ TEST(LeaseStatus, ADeepDocumentDoesNotExhaustTheStack) {
   EXPECT_FALSE(ReadStatusAnswer(text).has_value());
 }
 
+// Whoever has the port may send it. Each key was once compared with all before
+// it, which took minutes.
+TEST(LeaseStatus, ADocumentOfManyKeysIsRead) {
+  std::string text = R"({"certainty":"standby")";
+  for (int i = 0; i < 100'000; ++i) text += ",\"" + std::to_string(i) + "\":0";
+  EXPECT_TRUE(ReadStatus(text + "}").has_value());
+  EXPECT_TRUE(ReadStatusAnswer(text + "}").has_value());
+}
+
 TEST(LeaseStatus, AnythingElseIsRefused) {
   for (const char* text :
        {"", "{", "[]", "7", "{}", "null", "\xff", R"({"leases":[]})",

@@ -1,0 +1,44 @@
+// JSON: the one place where it is parsed and written. Size and depth are
+// checked first, so that no input can use up the stack or the time of a
+// renewal.
+//
+// Thread safety: pure functions.
+#ifndef TENURE_HTTP_JSON_H_
+#define TENURE_HTTP_JSON_H_
+
+#include <cstddef>
+#include <nlohmann/json_fwd.hpp>
+#include <string>
+#include <string_view>
+
+#include "sidecar/base/error.h"
+
+namespace tenure::http {
+
+inline constexpr std::size_t kMaxJsonBytes = std::size_t{1} << 20;
+inline constexpr int kMaxJsonDepth = 64;
+
+// The limits alone. Errors: kInvalidArgument.
+Result<void> WithinJsonLimits(std::string_view text);
+
+// Of two equal keys the last counts, as in Go. Errors: kInvalidArgument; the
+// message quotes a part of `text`.
+Result<nlohmann::json> ParseJson(std::string_view text);
+
+// The same, with null in place of an error.
+nlohmann::json JsonOrNull(std::string_view text);
+
+// `object[key]`; null if that is missing, or `object` is no object.
+const nlohmann::json& Member(const nlohmann::json& object,
+                             std::string_view key);
+
+// The same if it is a string; else "".
+std::string TextMember(const nlohmann::json& object, std::string_view key);
+
+// On one line, unless `indent` is given. Bytes that are no UTF-8 are replaced.
+std::string JsonText(const nlohmann::json& value, int indent = -1);
+std::string OrderedJsonText(const nlohmann::ordered_json& value);
+
+}  // namespace tenure::http
+
+#endif  // TENURE_HTTP_JSON_H_
