@@ -18,11 +18,9 @@ constexpr Duration kLongestRead = std::chrono::seconds(60);
 constexpr Duration kLongestWrite = std::chrono::seconds(34);
 
 bool ParseQuery(std::string_view text, ApiRoute* route) {
-  for (const std::string_view pair : Split(text, '&')) {
-    const std::size_t equals = std::min(pair.find('='), pair.size());
-    const auto key = QueryDecoded(pair.substr(0, equals));
-    const auto value =
-        QueryDecoded(pair.substr(std::min(equals + 1, pair.size())));
+  for (std::string_view pair : Split(text, '&')) {
+    const auto key = QueryDecoded(TakeUntil(&pair, "="));
+    const auto value = QueryDecoded(pair);
     if (!key || !value) return false;
     route->query.emplace(*key, *value);  // the first of a name counts
   }
@@ -97,13 +95,9 @@ bool ApiRoute::Flag(const std::string& key) const {
 std::optional<ApiRoute> ParseRoute(const std::string& method,
                                    std::string_view target) {
   ApiRoute route;
-  const std::size_t mark = std::min(target.find('?'), target.size());
-  const auto path = PathDecoded(target.substr(0, mark));
-  if (!path) return std::nullopt;
+  const auto path = PathDecoded(TakeUntil(&target, "?"));
+  if (!path || !ParseQuery(target, &route)) return std::nullopt;
   route.path = *path;
-  if (!ParseQuery(target.substr(std::min(mark + 1, target.size())), &route)) {
-    return std::nullopt;
-  }
   TakeLease(method, &route);
   return route;
 }

@@ -21,6 +21,7 @@
 #include <vector>
 
 #include "sidecar/base/deadline.h"
+#include "sidecar/base/duration_text.h"
 #include "sidecar/exec/descendants.h"
 #include "sidecar/os/clock.h"
 #include "sidecar/os/program.h"
@@ -264,8 +265,7 @@ void DrillRig::Say(Kind kind, const std::string& who, const std::string& text) {
   Record(event);
   if (!options_.narrate) return;
   std::array<char, 32> when{};
-  std::snprintf(when.data(), when.size(), "%7.2f s  ",
-                std::chrono::duration<double>(Now()).count());
+  std::snprintf(when.data(), when.size(), "%7.2f s  ", InSeconds(Now()));
   options_.narrate(std::string(when.data()) + text);
 }
 

@@ -18,6 +18,7 @@
 
 #include "sidecar/base/deadline.h"
 #include "sidecar/os/clock.h"
+#include "sidecar/os/descriptor.h"
 
 namespace tenure::drill {
 namespace {
@@ -32,10 +33,7 @@ void MakeNonblocking(int fd) {
 bool WaitFor(int fd, short what, const Deadline& deadline) {
   const Duration left = deadline.Remaining(os::ReadClocks().instant);
   if (left <= Duration{0}) return false;
-  pollfd one{fd, what, 0};
-  const auto milliseconds =
-      std::chrono::ceil<std::chrono::milliseconds>(left).count();
-  ::poll(&one, 1, static_cast<int>(std::min<long>(milliseconds, 60'000)));
+  os::Poll(fd, what, left);
   return true;
 }
 

@@ -3,13 +3,13 @@
 #include <algorithm>
 #include <chrono>
 #include <cstdio>
-#include <fstream>
 #include <string>
 #include <utility>
 #include <vector>
 
 #include "lab/drill/event.h"
 #include "lab/drill/late_requests.h"
+#include "sidecar/os/whole_file.h"
 
 namespace tenure::drill {
 namespace {
@@ -167,10 +167,9 @@ std::string LateWrite(DrillRig* rig, const FirstHolder& first) {
 
 void StepClock(DrillRig* rig, const std::string& who,
                const std::string& offset) {
-  // Renamed into place: a clock that is read meanwhile sees one or the other.
-  const std::string path = OffsetFile(*rig, who);
-  std::ofstream(path + ".new") << offset << "\n";
-  std::rename((path + ".new").c_str(), path.c_str());
+  const Result<void> written =
+      os::WriteWholeFile(OffsetFile(*rig, who), offset + "\n");
+  if (!written) throw DrillEnded(written.error().message);
 }
 
 }  // namespace tenure::drill

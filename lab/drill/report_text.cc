@@ -1,7 +1,6 @@
 #include "lab/drill/report_text.h"
 
 #include <algorithm>
-#include <array>
 #include <chrono>
 #include <cstdio>
 #include <nlohmann/json.hpp>
@@ -10,6 +9,7 @@
 
 #include "lab/drill/event.h"
 #include "lab/drill/verdict.h"
+#include "sidecar/base/duration_text.h"
 #include "sidecar/base/text.h"
 #include "sidecar/http/json.h"
 
@@ -36,13 +36,12 @@ json DrillDocument(const DrillResult& drill) {
   for (const DrillEvent& event : drill.events) {
     events.push_back(http::JsonOrNull(EventLine(event)));
   }
-  json document = {
-      {"name", drill.name},
-      {"what", drill.what},
-      {"outcome", DrillOutcomeName(drill.verdict.outcome)},
-      {"why", drill.verdict.why},
-      {"seconds", std::chrono::duration<double>(drill.took).count()},
-      {"events", events}};
+  json document = {{"name", drill.name},
+                   {"what", drill.what},
+                   {"outcome", DrillOutcomeName(drill.verdict.outcome)},
+                   {"why", drill.verdict.why},
+                   {"seconds", InSeconds(drill.took)},
+                   {"events", events}};
   if (!drill.stale_id.empty()) {
     document["staleWrite"] = {
         {"id", drill.stale_id},
@@ -66,10 +65,7 @@ int ExitCodeOf(const DrillResults& results) {
 }
 
 std::string SecondsText(Duration time) {
-  std::array<char, 32> text{};
-  std::snprintf(text.data(), text.size(), "%.1f s",
-                std::chrono::duration<double>(time).count());
-  return text.data();
+  return DecimalText(InSeconds(time)) + " s";
 }
 
 std::string DamageText(const DrillResult& drill) {
@@ -137,11 +133,8 @@ std::string DrillJunit(const DrillResults& results) {
   const auto count = [&](DrillOutcome outcome) {
     return std::to_string(Count(results, outcome));
   };
-  std::array<char, 32> seconds{};
-  const auto time = [&seconds](Duration took) {
-    std::snprintf(seconds.data(), seconds.size(), "%.3f",
-                  std::chrono::duration<double>(took).count());
-    return std::string(seconds.data());
+  const auto time = [](Duration took) {
+    return DecimalText(InSeconds(took), 3);
   };
   std::string text =
       "<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n"

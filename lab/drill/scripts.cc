@@ -9,6 +9,7 @@
 
 #include "lab/drill/event.h"
 #include "lab/drill/opening.h"
+#include "sidecar/base/duration_text.h"
 
 namespace tenure::drill {
 namespace {
@@ -58,10 +59,7 @@ std::string PauseAndThaw(DrillRig* rig,
              [&] { return rig->WriterOf(who) != writer; });
   rig->Say(Kind::kNote, who,
            "its wrapper woke up, too, and killed the writer after " +
-               std::to_string(
-                   std::chrono::duration_cast<milliseconds>(rig->Now() - thawed)
-                       .count()) +
-               " ms");
+               MsText(rig->Now() - thawed));
   rig->Wait(kAfterwards);
   return id;
 }

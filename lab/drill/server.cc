@@ -5,9 +5,7 @@
 #include <chrono>
 #include <csignal>
 #include <cstdint>
-#include <fstream>
 #include <nlohmann/json.hpp>
-#include <sstream>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -15,6 +13,7 @@
 #include "sidecar/base/text.h"
 #include "sidecar/http/client.h"
 #include "sidecar/http/json.h"
+#include "sidecar/os/whole_file.h"
 
 namespace tenure::drill {
 namespace {
@@ -32,13 +31,6 @@ std::uint16_t PortOf(Child child, const std::string& what,
       std::string_view(line).substr(line.rfind(':') + 1));
   if (port) return *port;
   throw DrillEnded("expected " + what + " to start, found: " + LastLine(log));
-}
-
-std::string ReadFile(const std::string& path) {
-  std::ifstream file(path);
-  std::ostringstream text;
-  text << file.rdbuf();
-  return text.str();
 }
 
 }  // namespace
@@ -59,14 +51,15 @@ std::string DrillServer::KubeconfigFor(const std::string& who, bool relayed) {
   std::string path = folder_ + kKubeconfig;
   if (!relayed) return path;
   StartRelay(who);
-  std::string text = ReadFile(path);
+  std::string text = os::ReadWholeFile(path).value_or("");
   const std::string direct = ":" + std::to_string(port_);
   const std::size_t at = text.find(direct);
   if (at != std::string::npos) {
     text.replace(at, direct.size(), ":" + std::to_string(relays_[who].port));
   }
   path = folder_ + "/" + who + ".kubeconfig";
-  std::ofstream(path) << text;
+  const Result<void> written = os::WriteWholeFile(path, text);
+  if (!written) throw DrillEnded(written.error().message);
   return path;
 }
 

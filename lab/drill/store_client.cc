@@ -26,12 +26,6 @@ std::string SchemeOf(const std::string& url) {
   return fine ? scheme : std::string();
 }
 
-std::vector<std::string> FoldersOf(const std::string& path) {
-  std::vector<std::string> folders = Split(path, ':');
-  std::erase(folders, "");
-  return folders;
-}
-
 }  // namespace
 
 Result<StoreCommand> FindStore(const std::string& url,
@@ -44,13 +38,8 @@ Result<StoreCommand> FindStore(const std::string& url,
         "expected a URL such as redis://127.0.0.1:6379, found \"" + url + "\"");
   }
   const std::string name = "tenure-store-" + scheme;
-  std::vector<std::string> all = folders;
-  for (std::string& folder : FoldersOf(path)) all.push_back(std::move(folder));
-  for (const std::string& folder : all) {
-    std::string program = folder;
-    program += "/" + name;
-    if (::access(program.c_str(), X_OK) == 0) return StoreCommand{program, url};
-  }
+  const std::string program = os::FindProgram(name, folders, path);
+  if (!program.empty()) return StoreCommand{program, url};
   return Fail(ErrorCode::kInvalidArgument,
               "there is no program " + name +
                   " in a --store-path or in PATH; examples/fences has some");

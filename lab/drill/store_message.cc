@@ -51,10 +51,8 @@ bool ReadToken(const json& object, const char* key, std::int64_t* token) {
 
 bool IsResource(std::string_view name) {
   return !name.empty() && name.size() <= kMaxResource &&
-         std::ranges::all_of(name, [](unsigned char c) {
-           return std::isalnum(c) != 0 || c == '.' || c == '_' || c == ':' ||
-                  c == '-';
-         });
+         std::ranges::all_of(
+             name, [](char c) { return IsNameCharacter(c) || c == ':'; });
 }
 
 }  // namespace

@@ -1,7 +1,6 @@
 #include "lab/drill/timeline.h"
 
 #include <algorithm>
-#include <array>
 #include <chrono>
 #include <cstdint>
 #include <cstdio>
@@ -16,6 +15,7 @@
 #include "lab/drill/event.h"
 #include "lab/drill/report_text.h"
 #include "lab/drill/verdict.h"
+#include "sidecar/base/duration_text.h"
 #include "sidecar/base/instant.h"
 #include "sidecar/base/text.h"
 
@@ -31,31 +31,21 @@ constexpr double kStore = 86;
 constexpr double kAxis = 30;
 constexpr int kColours = 8;  // c0 to c7 in page_style.h
 
-std::string Num(double value) {
-  std::array<char, 32> text{};
-  std::snprintf(text.data(), text.size(), "%.1f", value);
-  return text.data();
-}
-
-double Seconds(Duration time) {
-  return std::chrono::duration<double>(time).count();
-}
-
 std::string Tag(const std::string& name, const std::string& attributes) {
   return "<" + name + " " + attributes + "/>";
 }
 
 std::string TextAt(double x, double y, const std::string& kind,
                    std::string_view text) {
-  return "<text x=\"" + Num(x) + "\" y=\"" + Num(y) + "\" class=\"" + kind +
-         "\">" + HtmlEscaped(text) + "</text>";
+  return "<text x=\"" + DecimalText(x) + "\" y=\"" + DecimalText(y) +
+         "\" class=\"" + kind + "\">" + HtmlEscaped(text) + "</text>";
 }
 
 std::string Line(double x1, double y1, double x2, double y2,
                  const std::string& kind) {
-  return Tag("line", "x1=\"" + Num(x1) + "\" y1=\"" + Num(y1) + "\" x2=\"" +
-                         Num(x2) + "\" y2=\"" + Num(y2) + "\" class=\"" + kind +
-                         "\"");
+  return Tag("line", "x1=\"" + DecimalText(x1) + "\" y1=\"" + DecimalText(y1) +
+                         "\" x2=\"" + DecimalText(x2) + "\" y2=\"" +
+                         DecimalText(y2) + "\" class=\"" + kind + "\"");
 }
 
 // Whether `text` fits into a bar, at the size of a label.
@@ -85,7 +75,7 @@ class Picture {
       : drill_(drill),
         width_(width),
         attempts_(Attempts(drill.events)),
-        end_(std::max(Seconds(drill.took), 0.1)) {
+        end_(std::max(InSeconds(drill.took), 0.1)) {
     for (const DrillEvent& event : drill.events) {
       if (event.kind == DrillEventKind::kCertainty && event.generation != 0) {
         generations_.insert(event.generation);
@@ -102,9 +92,9 @@ class Picture {
   std::string Svg() {
     std::string body = Axis() + StepLines() + Lanes() + Store();
     for (const Attempt& attempt : attempts_) body += Mark(attempt);
-    return "<svg viewBox=\"0 0 " + Num(width_) + " " + Num(height_) +
-           "\" role=\"img\" aria-label=\"" + HtmlEscaped(Spoken()) + "\">" +
-           body + "</svg>\n";
+    return "<svg viewBox=\"0 0 " + DecimalText(width_) + " " +
+           DecimalText(height_) + "\" role=\"img\" aria-label=\"" +
+           HtmlEscaped(Spoken()) + "\">" + body + "</svg>\n";
   }
 
  private:
@@ -114,7 +104,7 @@ class Picture {
   }
 
   double X(Duration at) const {
-    const double share = std::clamp(Seconds(at) / end_, 0.0, 1.0);
+    const double share = std::clamp(InSeconds(at) / end_, 0.0, 1.0);
     return kLeft + share * (width_ - kLeft - kRight);
   }
   double LaneY(const std::string& who) const {
@@ -138,7 +128,7 @@ class Picture {
       const double x = X(std::chrono::duration_cast<Duration>(
           std::chrono::duration<double>(step * i)));
       text += Line(x, kTop - 6, x, bottom, "grid");
-      text += TextAt(x, bottom + 18, "tick", Num(step * i) + " s");
+      text += TextAt(x, bottom + 18, "tick", DecimalText(step * i) + " s");
     }
     return text;
   }
@@ -156,17 +146,17 @@ class Picture {
       std::string name = BandName(band.kind);
       std::string label = band.kind == Band::Kind::kFrozen ? "paused" : "";
       if (band.generation != 0) label = std::to_string(band.generation);
-      text += "<g class=\"band " + name + " " + Colour(band.generation) +
-              "\" data-who=\"" + HtmlEscaped(band.who) +
-              "\" data-generation=\"" + std::to_string(band.generation) +
-              "\"><title>" +
-              HtmlEscaped(band.who + ": " + name + " from " +
-                          SecondsText(band.from) + " to " +
-                          SecondsText(band.ended)) +
-              "</title>" +
-              Tag("rect", "x=\"" + Num(from) + "\" y=\"" + Num(y) +
-                              "\" width=\"" + Num(width) + "\" height=\"" +
-                              Num(kBand) + "\" rx=\"3\"");
+      text +=
+          "<g class=\"band " + name + " " + Colour(band.generation) +
+          "\" data-who=\"" + HtmlEscaped(band.who) + "\" data-generation=\"" +
+          std::to_string(band.generation) + "\"><title>" +
+          HtmlEscaped(band.who + ": " + name + " from " +
+                      SecondsText(band.from) + " to " +
+                      SecondsText(band.ended)) +
+          "</title>" +
+          Tag("rect", "x=\"" + DecimalText(from) + "\" y=\"" + DecimalText(y) +
+                          "\" width=\"" + DecimalText(width) + "\" height=\"" +
+                          DecimalText(kBand) + "\" rx=\"3\"");
       if (!label.empty() && Fits(label, width)) {
         text += TextAt(from + width / 2, y + 18, "label", label);
       }
@@ -192,11 +182,11 @@ class Picture {
           step.kind == DrillEventKind::kFault ? "step fault" : "step";
       text += Line(x, y + 9, at, kTop - 6, kind) +
               Line(at, kTop - 6, at, store_y_ + 22, kind);
-      text +=
-          "<g class=\"" + kind + "\"><title>" + HtmlEscaped(step.text) +
-          "</title>" +
-          Tag("circle", "cx=\"" + Num(x) + "\" cy=\"" + Num(y) + "\" r=\"9\"") +
-          TextAt(x, y + 4, "number", std::to_string(++number)) + "</g>";
+      text += "<g class=\"" + kind + "\"><title>" + HtmlEscaped(step.text) +
+              "</title>" +
+              Tag("circle", "cx=\"" + DecimalText(x) + "\" cy=\"" +
+                                DecimalText(y) + "\" r=\"9\"") +
+              TextAt(x, y + 4, "number", std::to_string(++number)) + "</g>";
     }
     return text;
   }
@@ -215,9 +205,10 @@ class Picture {
       const bool lost = token < highest && !DamageText(drill_).empty();
       if (lost && damage.empty()) damage = Damage(x);
       text += "<g class=\"token " + (lost ? "lost" : Colour(token)) + "\">" +
-              Tag("rect", "x=\"" + Num(x) + "\" y=\"" + Num(store_y_ + 22) +
-                              "\" width=\"" + Num(width) + "\" height=\"" +
-                              Num(kBand) + "\"");
+              Tag("rect", "x=\"" + DecimalText(x) + "\" y=\"" +
+                              DecimalText(store_y_ + 22) + "\" width=\"" +
+                              DecimalText(width) + "\" height=\"" +
+                              DecimalText(kBand) + "\"");
       const std::string label = std::to_string(token);
       if (Fits(label, width)) {
         text += TextAt(x + width / 2, store_y_ + 40, "label", label);
@@ -241,9 +232,9 @@ class Picture {
 
   // From `x` to the end: later writes do not bring the lost one back.
   std::string Damage(double x) const {
-    return Tag("rect", "class=\"damage\" x=\"" + Num(x) + "\" y=\"" +
-                           Num(store_y_ + 2) + "\" width=\"" +
-                           Num(width_ - kRight - x + 4) +
+    return Tag("rect", "class=\"damage\" x=\"" + DecimalText(x) + "\" y=\"" +
+                           DecimalText(store_y_ + 2) + "\" width=\"" +
+                           DecimalText(width_ - kRight - x + 4) +
                            "\" height=\"56\" rx=\"3\"");
   }
 
@@ -261,7 +252,7 @@ class Picture {
     const double half = size * letters / 2;
     const double x = std::max(half, std::min(X(stale.tried), width_ - half));
     const char* kind = lost ? "verdict lost" : "verdict";
-    return "<g font-size=\"" + Num(size) + "\">" +
+    return "<g font-size=\"" + DecimalText(size) + "\">" +
            TextAt(x, store_y_ + 78, refused ? "verdict safe" : kind, words) +
            "</g>";
   }
@@ -295,8 +286,9 @@ class Picture {
   static std::string Sign(StoreOutcome outcome, double x, double y, double dot,
                           double cross) {
     if (outcome == StoreOutcome::kRefused) return Cross(x, y, cross);
-    return Tag("circle", "cx=\"" + Num(x) + "\" cy=\"" + Num(y) + "\" r=\"" +
-                             Num(dot) + "\"");
+    return Tag("circle", "cx=\"" + DecimalText(x) + "\" cy=\"" +
+                             DecimalText(y) + "\" r=\"" + DecimalText(dot) +
+                             "\"");
   }
 
   static std::string Cross(double x, double y, double r) {

@@ -20,6 +20,7 @@
 #include "sidecar/http/client.h"
 #include "sidecar/http/json.h"
 #include "sidecar/os/clock.h"
+#include "sidecar/os/descriptor.h"
 #include "sidecar/status/lease_status.h"
 
 namespace tenure::drill {
@@ -34,7 +35,7 @@ constexpr Duration kBetweenWrites = milliseconds(150);
 constexpr Duration kWriteLimit = seconds(30);
 constexpr Duration kNewsLimit = seconds(5);
 // Silence of a sidecar is a no (clients/README.md, rule 2).
-constexpr int kCheckMilliseconds = 1000;
+constexpr Duration kCheckLimit = seconds(1);
 constexpr int kMostRaises = 5;
 
 class Writer {
@@ -159,10 +160,7 @@ class Writer {
 
   // Between two writes. True: the drill ordered to stop before the next one.
   bool WaitForOrder() {
-    pollfd one{drill_.fd(), POLLIN, 0};
-    const auto wait =
-        std::chrono::duration_cast<milliseconds>(kBetweenWrites).count();
-    if (::poll(&one, 1, static_cast<int>(wait)) <= 0) return false;
+    if (!os::Poll(drill_.fd(), POLLIN, kBetweenWrites)) return false;
     const std::optional<std::string> order = drill_.Take();
     return order && *order == kHoldOrder;
   }
@@ -171,8 +169,7 @@ class Writer {
   bool MayWrite() {
     if (!sidecar_.Send({"/v1/generation"})) return false;
     while (true) {
-      pollfd one{sidecar_.fd(), POLLIN, 0};
-      if (::poll(&one, 1, kCheckMilliseconds) <= 0) {
+      if (!os::Poll(sidecar_.fd(), POLLIN, kCheckLimit)) {
         sidecar_.Close();
         return false;
       }

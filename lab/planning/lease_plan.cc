@@ -34,8 +34,6 @@ std::int32_t NextStep(std::int32_t s) {
   return (s / step + 1) * step;
 }
 
-Duration AtLeastNothing(Duration value) { return std::max(value, Duration{0}); }
-
 Survival Survive(const PlanInputs& inputs, const LeaseTimes& times,
                  Duration spacing) {
   const Duration valid = ValidFor(times);
@@ -45,10 +43,10 @@ Survival Survive(const PlanInputs& inputs, const LeaseTimes& times,
       times.renew_interval + spacing + times.max_try_limit;
   const Duration after_pause = times.renew_interval + inputs.max_network_delay;
   Survival survival;
-  survival.outage_held = AtLeastNothing(times.renew_deadline - after_outage);
-  survival.outage_claim = AtLeastNothing(valid - after_outage);
-  survival.pause_held = AtLeastNothing(times.renew_deadline - after_pause);
-  survival.pause_claim = AtLeastNothing(valid - after_pause);
+  survival.outage_held = AtLeastZero(times.renew_deadline - after_outage);
+  survival.outage_claim = AtLeastZero(valid - after_outage);
+  survival.pause_held = AtLeastZero(times.renew_deadline - after_pause);
+  survival.pause_claim = AtLeastZero(valid - after_pause);
   survival.stop_budget = valid - times.renew_deadline;
   survival.recovery =
       TakeOverWait(times.lease_duration_seconds, times.drift_ppm) +
@@ -94,8 +92,7 @@ LeasePlan Sum(const PlanInputs& inputs, const LeaseTimes& times) {
   plan.survival = Survive(inputs, times, spacing);
   plan.stops_in_time = plan.survival.stop_budget >= inputs.p99_work;
   plan.enough = plan.stops_in_time && plan.left >= plan.safety_margin;
-  plan.requests_per_hour =
-      3600 / std::chrono::duration<double>(times.renew_interval).count();
+  plan.requests_per_hour = 3600 / InSeconds(times.renew_interval);
   plan.most_requests_per_hour = plan.requests_per_hour / kEarliestStart;
   Warn(&plan);
   return plan;
@@ -109,7 +106,7 @@ Result<LeaseTimes> WithSuitableDeadline(LeaseTimes times, Duration p99_work) {
     LeaseTimes with = times;
     // What people write: no finer than a tenth of a second.
     deadline -= deadline % std::chrono::milliseconds(100);
-    with.renew_deadline = AtLeastNothing(deadline);
+    with.renew_deadline = AtLeastZero(deadline);
     return EffectiveTimes(with);
   };
   Result<LeaseTimes> suitable =

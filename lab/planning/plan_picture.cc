@@ -56,12 +56,6 @@ struct Segment {
   const char* color;
 };
 
-std::string Number(double value) {
-  char text[32];
-  std::snprintf(text, sizeof text, "%.1f", value);
-  return text;
-}
-
 double TextWidth(const std::string& text) {
   return kCharacter * static_cast<double>(text.size());
 }
@@ -80,8 +74,8 @@ class Drawing {
   }
 
   void Text(double x, double y, const std::string& text, const char* extra) {
-    body_ += "<text x=\"" + Number(x) + "\" y=\"" + Number(y) + "\" " + extra +
-             ">" + HtmlEscaped(text) + "</text>\n";
+    body_ += "<text x=\"" + DecimalText(x) + "\" y=\"" + DecimalText(y) +
+             "\" " + extra + ">" + HtmlEscaped(text) + "</text>\n";
   }
 
   // From one moment to another, named inside where the name fits.
@@ -90,9 +84,9 @@ class Drawing {
     const double x = X(from);
     const double width = X(to) - x;
     if (width <= 0) return;
-    body_ += "<rect x=\"" + Number(x) + "\" y=\"" + Number(y) + "\" width=\"" +
-             Number(width) + "\" height=\"" + Number(kLane) + "\" fill=\"" +
-             color + "\"><title>" +
+    body_ += "<rect x=\"" + DecimalText(x) + "\" y=\"" + DecimalText(y) +
+             "\" width=\"" + DecimalText(width) + "\" height=\"" +
+             DecimalText(kLane) + "\" fill=\"" + color + "\"><title>" +
              HtmlEscaped(name + ": " + TimeText(from) + " to " + TimeText(to)) +
              "</title></rect>\n";
     if (width < TextWidth(name) + 8) return;
@@ -102,8 +96,9 @@ class Drawing {
   }
 
   void Line(double x, double from, double to, const char* style) {
-    body_ += "<line x1=\"" + Number(x) + "\" x2=\"" + Number(x) + "\" y1=\"" +
-             Number(from) + "\" y2=\"" + Number(to) + "\" " + style + "/>\n";
+    body_ += "<line x1=\"" + DecimalText(x) + "\" x2=\"" + DecimalText(x) +
+             "\" y1=\"" + DecimalText(from) + "\" y2=\"" + DecimalText(to) +
+             "\" " + style + "/>\n";
   }
 
   void Raw(const std::string& text) { body_ += text; }
@@ -212,8 +207,8 @@ Duration TickStep(Duration whole, int most_ticks) {
 
 void DrawAxis(const LeasePlan& plan, Drawing* drawing) {
   const Duration whole = Whole(plan);
-  drawing->Raw("<path d=\"M" + Number(kLeft) + " " + Number(kAxis) + "H" +
-               Number(drawing->X(whole)) +
+  drawing->Raw("<path d=\"M" + DecimalText(kLeft) + " " + DecimalText(kAxis) +
+               "H" + DecimalText(drawing->X(whole)) +
                "\" stroke=\"#1d2430\" fill=\"none\"/>\n");
   const Duration step =
       TickStep(whole, drawing->width() < kDesktopWidth ? 3 : 10);
@@ -240,7 +235,7 @@ double DrawLegend(const LeasePlan& plan, Drawing* drawing) {
       x = kLeft;
       y += kRow;
     }
-    drawing->Raw("<rect x=\"" + Number(x) + "\" y=\"" + Number(y) +
+    drawing->Raw("<rect x=\"" + DecimalText(x) + "\" y=\"" + DecimalText(y) +
                  "\" width=\"12\" height=\"12\" fill=\"" + part.color +
                  "\"/>\n");
     drawing->Text(x + 18, y + 11,
@@ -255,29 +250,16 @@ std::string Title(const LeasePlan& plan) {
          " lease: who may write when";
 }
 
-// Cut between words.
-std::vector<std::string> Lines(std::string text, double width) {
-  const auto most = static_cast<std::size_t>(width / 8.3);
-  std::vector<std::string> lines;
-  while (text.size() > most) {
-    const std::size_t space = text.rfind(' ', most);
-    if (space == std::string::npos) break;
-    lines.push_back(text.substr(0, space));
-    text = text.substr(space + 1);
-  }
-  lines.push_back(text);
-  return lines;
-}
-
 // The title, and under it the verdict. How far all else has to make room.
 double DrawHead(const LeasePlan& plan, Drawing* drawing) {
   const double size =
       std::min(19.0, 12 * drawing->width() / TextWidth(Title(plan)));
   const std::string title =
-      "font-size=\"" + Number(size) + R"(" font-weight="600")";
+      "font-size=\"" + DecimalText(size) + R"(" font-weight="600")";
   drawing->Text(kMargin, 34, Title(plan), title.c_str());
   double y = 55;
-  for (const std::string& line : Lines(Verdict(plan), drawing->width())) {
+  const auto columns = static_cast<std::size_t>(drawing->width() / 8.3);
+  for (const std::string& line : WrappedLines(Verdict(plan), columns)) {
     drawing->Text(kMargin, y, line,
                   plan.enough ? "fill=\"#1d2430\"" : "fill=\"#b3261e\"");
     y += kVerdictLine;
@@ -288,14 +270,14 @@ double DrawHead(const LeasePlan& plan, Drawing* drawing) {
 std::string Svg(const LeasePlan& plan, double width) {
   Drawing drawing(Whole(plan), width);
   const double lower = DrawHead(plan, &drawing);
-  drawing.Raw("<g transform=\"translate(0 " + Number(lower) + ")\">\n");
+  drawing.Raw("<g transform=\"translate(0 " + DecimalText(lower) + ")\">\n");
   DrawMoments(plan, &drawing);  // first: the bars cover its lines
   DrawLanes(plan, &drawing);
   DrawAxis(plan, &drawing);
   const double bottom = DrawLegend(plan, &drawing);
   drawing.Raw("</g>\n");
   return "<svg xmlns=\"http://www.w3.org/2000/svg\" viewBox=\"0 0 " +
-         Number(width) + " " + Number(bottom + lower) +
+         DecimalText(width) + " " + DecimalText(bottom + lower) +
          "\" role=\"img\" font-family=\"system-ui, sans-serif\" "
          "font-size=\"14\" fill=\"#1d2430\">\n<title>" +
          HtmlEscaped(Title(plan)) + "</title>\n<desc>" +

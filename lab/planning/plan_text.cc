@@ -5,7 +5,6 @@
 #include <cstddef>
 #include <cstdint>
 #include <cstdio>
-#include <sstream>
 #include <string>
 
 #include "lab/planning/lease_plan.h"
@@ -13,11 +12,11 @@
 #include "sidecar/authority/renewal_schedule.h"
 #include "sidecar/base/duration_text.h"
 #include "sidecar/base/instant.h"
+#include "sidecar/base/text.h"
 
 namespace tenure::planning {
 namespace {
 
-constexpr std::size_t kColumns = 80;
 constexpr std::size_t kNoteColumn = 34;
 
 // "  renew interval   +  3 s       since the last renewal was sent"
@@ -181,21 +180,6 @@ std::string PercentText(std::int32_t ppm) {
   char text[32];
   std::snprintf(text, sizeof text, "%.4g %%", ppm / 10'000.0);
   return text;
-}
-
-std::string Paragraph(const std::string& text, std::size_t indent) {
-  std::istringstream words(text);
-  std::string result;
-  std::string line(indent, ' ');
-  for (std::string word; words >> word;) {
-    if (line.size() > indent && line.size() + 1 + word.size() > kColumns) {
-      result += line + "\n";
-      line.assign(indent, ' ');
-    }
-    if (line.size() > indent) line += ' ';
-    line += word;
-  }
-  return result + line + "\n";
 }
 
 std::string Verdict(const LeasePlan& plan) {

@@ -32,9 +32,6 @@ std::string RunFlags(const LeaseTimes& times);
 // "1 %"
 std::string PercentText(std::int32_t ppm);
 
-// `text` in lines of at most 80 columns, each after `indent` spaces.
-std::string Paragraph(const std::string& text, std::size_t indent);
-
 }  // namespace tenure::planning
 
 #endif  // TENURE_LAB_PLANNING_PLAN_TEXT_H_

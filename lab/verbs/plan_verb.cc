@@ -24,8 +24,8 @@
 #include "sidecar/base/instant.h"
 #include "sidecar/base/text.h"
 #include "sidecar/config/flag_parser.h"
+#include "sidecar/config/lease_times.h"
 #include "sidecar/config/load_settings.h"
-#include "sidecar/config/plan_times.h"
 #include "sidecar/config/settings.h"
 #include "sidecar/config/sidecar_address.h"
 #include "sidecar/config/verb_flags.h"
@@ -241,7 +241,7 @@ void TakeObserved(const LeaseStatus& observed,
 
 Decided CheckWhole(const PlanInputs& inputs, const Settings& settings,
                    const std::map<std::string, std::string>& origins) {
-  const auto times = config::PlanTimes(settings, origins);
+  const auto times = config::ChooseTimes(settings, origins);
   if (times) return planning::CheckPlan(inputs, *times);
   for (const std::string& problem : times.error())
     config::PrintProblem(problem);

@@ -11,6 +11,10 @@
 #include <iterator>
 #include <system_error>
 
+#include "sidecar/base/text.h"
+#include "sidecar/os/descriptor.h"
+#include "sidecar/os/whole_file.h"
+
 namespace tenure::access {
 namespace {
 
@@ -22,47 +26,24 @@ std::unexpected<Error> FileError(const std::string& path, int error) {
                   std::system_category().message(error));
 }
 
-bool IsSpace(char c) { return c == ' ' || c == '\n' || c == '\r' || c == '\t'; }
-
-std::string_view Trimmed(std::string_view text) {
-  while (!text.empty() && IsSpace(text.front())) text.remove_prefix(1);
-  while (!text.empty() && IsSpace(text.back())) text.remove_suffix(1);
-  return text;
-}
-
-// At most one byte more than allowed, which tells that it is too long.
-Result<std::string> ReadAll(int fd, const std::string& path) {
-  std::string text;
-  char piece[4096];
-  while (text.size() <= kMaxCredentialFileBytes) {
-    const ssize_t got = ::read(fd, piece, sizeof(piece));
-    if (got < 0 && errno == EINTR) continue;
-    if (got < 0) return FileError(path, errno);
-    if (got == 0) return text;
-    text.append(piece, static_cast<std::size_t>(got));
-  }
-  return Fail(ErrorCode::kUnavailable,
-              path +
-                  ": expected at most 1 MiB, found more; is it the right "
-                  "file?");
-}
-
 }  // namespace
 
 Result<std::string> ReadCredentialFile(const std::string& path) {
   // Not blocking, because a FIFO without a writer would hang the open.
-  const int fd = ::open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK);
-  if (fd < 0) return FileError(path, errno);
+  const os::Descriptor file(
+      ::open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK));
+  if (file.get() < 0) return FileError(path, errno);
   struct stat status = {};
-  Result<std::string> text = FileError(path, EINVAL);
-  if (::fstat(fd, &status) == 0 && S_ISREG(status.st_mode)) {
-    text = ReadAll(fd, path);
-  } else {
-    text = Fail(ErrorCode::kUnavailable,
+  if (::fstat(file.get(), &status) != 0 || !S_ISREG(status.st_mode)) {
+    return Fail(ErrorCode::kUnavailable,
                 path + ": expected a regular file, found something else");
   }
-  ::close(fd);
-  return text;
+  std::optional<std::string> text = os::ReadAll(file.get());
+  if (!text) return FileError(path, errno);
+  if (text->size() <= os::kMaxFileBytes) return *std::move(text);
+  return Fail(
+      ErrorCode::kUnavailable,
+      path + ": expected at most 1 MiB, found more; is it the right file?");
 }
 
 Result<std::string> CleanToken(std::string_view text,
@@ -112,12 +93,6 @@ Result<std::string> DecodeBase64(std::string_view text,
   if (size < 0) return refused();
   bytes.resize(static_cast<std::size_t>(size) - padding);
   return bytes;
-}
-
-std::string EnvironmentVariable(const char* name) {
-  // NOLINTNEXTLINE(concurrency-mt-unsafe): nothing changes it after start
-  const char* const value = std::getenv(name);
-  return value == nullptr ? "" : value;
 }
 
 std::string EncodeBase64(std::string_view bytes) {

@@ -13,8 +13,6 @@
 
 namespace tenure::access {
 
-inline constexpr std::size_t kMaxCredentialFileBytes = std::size_t{1} << 20;
-
 // The whole of a regular file. Errors: kNotFound, kUnavailable; the message
 // names the file.
 Result<std::string> ReadCredentialFile(const std::string& path);
@@ -29,9 +27,6 @@ Result<std::string> DecodeBase64(std::string_view text,
                                  const std::string& where);
 
 std::string EncodeBase64(std::string_view bytes);
-
-// Empty if it is not set.
-std::string EnvironmentVariable(const char* name);
 
 }  // namespace tenure::access
 

@@ -6,6 +6,7 @@
 #include "sidecar/access/credential_text.h"
 #include "sidecar/access/refreshing_access.h"
 #include "sidecar/access/server_url.h"
+#include "sidecar/os/program.h"
 
 namespace tenure::access {
 namespace {
@@ -63,8 +64,8 @@ class InClusterLoader : public AccessLoader {
 };
 
 Result<ServerUrl> ServerOfEnvironment() {
-  std::string host = EnvironmentVariable("KUBERNETES_SERVICE_HOST");
-  const std::string port = EnvironmentVariable("KUBERNETES_SERVICE_PORT");
+  std::string host = os::Variable("KUBERNETES_SERVICE_HOST");
+  const std::string port = os::Variable("KUBERNETES_SERVICE_PORT");
   for (const auto& [name, value] :
        {std::pair{"KUBERNETES_SERVICE_HOST", host},
         std::pair{"KUBERNETES_SERVICE_PORT", port}}) {

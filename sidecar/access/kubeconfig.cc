@@ -6,6 +6,7 @@
 
 #include "sidecar/access/credential_text.h"
 #include "sidecar/base/text.h"
+#include "sidecar/os/program.h"
 
 namespace tenure::access {
 namespace {
@@ -197,11 +198,10 @@ std::string MergeFile(const std::string& file, const std::string& text,
 
 std::vector<std::string> KubeconfigPaths(const std::string& path) {
   if (!path.empty()) return {path};
-  std::vector<std::string> paths =
-      Split(EnvironmentVariable("KUBECONFIG"), ':');
+  std::vector<std::string> paths = Split(os::Variable("KUBECONFIG"), ':');
   std::erase(paths, "");
   if (!paths.empty()) return paths;
-  return {EnvironmentVariable("HOME") + "/.kube/config"};
+  return {os::Variable("HOME") + "/.kube/config"};
 }
 
 Result<Kubeconfig> ReadKubeconfig(const std::vector<std::string>& paths) {

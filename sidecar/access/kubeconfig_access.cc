@@ -13,6 +13,7 @@
 #include "sidecar/access/server_url.h"
 #include "sidecar/base/text.h"
 #include "sidecar/os/clock.h"
+#include "sidecar/os/program.h"
 
 namespace tenure::access {
 namespace {
@@ -114,7 +115,7 @@ Result<void> TakeSystemTrust(const KubeCluster& cluster, ApiAccess* access,
                              std::vector<std::string>* files) {
   std::vector<std::string> places(std::begin(kSystemTrust),
                                   std::end(kSystemTrust));
-  const std::string named = EnvironmentVariable("SSL_CERT_FILE");
+  const std::string named = os::Variable("SSL_CERT_FILE");
   if (!named.empty()) places = {named};
   for (const std::string& place : places) {
     auto text = ReadCredentialFile(place);

@@ -7,20 +7,6 @@
 namespace tenure::access {
 namespace {
 
-// Splits `text` at the first of `separator`; the rest is empty without one.
-std::string_view TakeUntil(std::string_view* text, std::string_view separator) {
-  const std::size_t at = text->find(separator);
-  const std::string_view head = text->substr(0, at);
-  *text = at == std::string_view::npos ? std::string_view{}
-                                       : text->substr(at + separator.size());
-  return head;
-}
-
-bool IsHostCharacter(char c) {
-  return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') ||
-         (c >= '0' && c <= '9') || c == '-' || c == '.' || c == '_';
-}
-
 // "name", "name:1", "[::1]", "[::1]:1" into host and port.
 bool ParseAuthority(std::string_view text, ServerUrl* url) {
   std::string_view port;
@@ -38,7 +24,7 @@ bool ParseAuthority(std::string_view text, ServerUrl* url) {
     const std::size_t colon = std::min(text.find(':'), text.size());
     url->host = text.substr(0, colon);
     port = text.substr(colon);
-    if (!std::all_of(url->host.begin(), url->host.end(), IsHostCharacter)) {
+    if (!std::all_of(url->host.begin(), url->host.end(), IsNameCharacter)) {
       return false;
     }
   }

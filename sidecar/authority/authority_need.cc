@@ -62,7 +62,7 @@ Duration LeaseAuthority::State::ReleaseIn(const Instant& now) const {
 
 // What a standby writes on a Lease that a living Tenure holder has: that its
 // application needs it, or nothing, to learn whether writes are accepted.
-LeaseAuthority::State::Plan LeaseAuthority::State::NextNote(
+LeaseAuthority::State::NextRequest LeaseAuthority::State::NextNote(
     const Instant& now) const {
   const LeaseRecord& record = seen_.record();
   const Duration half =

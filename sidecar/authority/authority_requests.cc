@@ -36,7 +36,7 @@ std::int32_t OneMore(std::int32_t transitions) {
 
 }  // namespace
 
-LeaseAuthority::State::Plan LeaseAuthority::State::Next(
+LeaseAuthority::State::NextRequest LeaseAuthority::State::Next(
     const Instant& now) const {
   const Duration read_in = read_after_.Remaining(now);
   const Duration write_in = write_after_.Remaining(now);
@@ -55,8 +55,8 @@ LeaseAuthority::State::Plan LeaseAuthority::State::Next(
     return {RequestKind::kCreate,
             std::max(write_in, create_after_.Remaining(now))};
   }
-  const Plan acquire{RequestKind::kAcquire,
-                     contend_ ? AcquirableIn(now) : Duration::max()};
+  const NextRequest acquire{RequestKind::kAcquire,
+                            contend_ ? AcquirableIn(now) : Duration::max()};
   // The holder's: ours may be tuned to answers that were slow once.
   const Duration interval = options_.times.renew_interval;
   Duration look_in = watch_.LookIn(
@@ -71,15 +71,15 @@ LeaseAuthority::State::Plan LeaseAuthority::State::Next(
   if (refusal_.of == Refusal::Of::kReads) {
     look_in = std::min(look_in, check_after_.Remaining(now));
   }
-  const Plan poll{RequestKind::kRead, std::max(look_in, read_in)};
-  const Plan note = NextNote(now);
+  const NextRequest poll{RequestKind::kRead, std::max(look_in, read_in)};
+  const NextRequest note = NextNote(now);
   const bool soon =
       acquire.in != Duration::max() && acquire.in - kSoon <= poll.in;
-  const Plan& next = soon ? acquire : poll;
+  const NextRequest& next = soon ? acquire : poll;
   return next.in <= note.in ? next : note;
 }
 
-LeaseAuthority::State::Plan LeaseAuthority::State::NextInTerm(
+LeaseAuthority::State::NextRequest LeaseAuthority::State::NextInTerm(
     const Instant& now) const {
   const Duration release_in = ReleaseIn(now);
   if (release_in == Duration{0}) return {RequestKind::kRelease, release_in};
@@ -88,10 +88,11 @@ LeaseAuthority::State::Plan LeaseAuthority::State::NextInTerm(
       term_->clock_doubt || term_->runs_due
           ? Duration{0}
           : term_->renew_after - LongestElapsed(term_->sent.instant, now);
-  const Plan next = read_due_
-                        ? Plan{RequestKind::kRead, read_after_.Remaining(now)}
-                        : Plan{RequestKind::kRenew, std::max(due, write_in)};
-  return next.in <= release_in ? next : Plan{RequestKind::kRelease, release_in};
+  const NextRequest next =
+      read_due_ ? NextRequest{RequestKind::kRead, read_after_.Remaining(now)}
+                : NextRequest{RequestKind::kRenew, std::max(due, write_in)};
+  return next.in <= release_in ? next
+                               : NextRequest{RequestKind::kRelease, release_in};
 }
 
 // The longest that a write may take every time: one begins when the one before

@@ -44,7 +44,7 @@ class LeaseAuthority::State {
  private:
   friend class AuthorityDigest;  // tests/exhaustive
 
-  struct Plan {
+  struct NextRequest {
     RequestKind kind = RequestKind::kRead;
     Duration in = Duration::max();  // max: nothing to send
   };
@@ -103,9 +103,9 @@ class LeaseAuthority::State {
   void Remember(const SentWrite& write);
   void Announce();
 
-  Plan Next(const Instant& now) const;
-  Plan NextInTerm(const Instant& now) const;
-  Plan NextNote(const Instant& now) const;
+  NextRequest Next(const Instant& now) const;
+  NextRequest NextInTerm(const Instant& now) const;
+  NextRequest NextNote(const Instant& now) const;
   bool NotesAreSlow() const;
   bool NoteFits(const Instant& now) const;
   Duration NextRenewal();

@@ -65,8 +65,8 @@ Output LeaseAuthority::State::Step(const Moment& now, const Entropy& entropy,
   out_ = Output{};
   PassTime();
   std::visit([this](const auto& one) { On(one); }, input);
-  const Plan plan = Next(now_.instant);
-  if (plan.in <= Duration{0}) Send(plan.kind, entropy);
+  const NextRequest next = Next(now_.instant);
+  if (next.in <= Duration{0}) Send(next.kind, entropy);
   if (!WantsWatch()) watch_.Close();  // the driver closes it
   Announce();
   due_ = Deadline{now_.instant, NextDeadline(now_)};

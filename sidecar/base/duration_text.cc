@@ -169,4 +169,8 @@ std::string FlagText(Duration value) {
          "s";
 }
 
+std::string MsText(Duration value) {
+  return std::to_string(WholeMs(value)) + " ms";
+}
+
 }  // namespace tenure

@@ -27,6 +27,18 @@ std::string FlagText(Duration value);
 // from two minutes on to the second.
 std::string TimeText(Duration value);
 
+// Rounded down, so that no reader believes there is more time than there is.
+constexpr std::int64_t WholeMs(Duration value) {
+  return std::chrono::floor<std::chrono::milliseconds>(value).count();
+}
+
+// "1500 ms"
+std::string MsText(Duration value);
+
+constexpr double InSeconds(Duration value) {
+  return std::chrono::duration<double>(value).count();
+}
+
 }  // namespace tenure
 
 #endif  // TENURE_BASE_DURATION_TEXT_H_

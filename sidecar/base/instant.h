@@ -20,6 +20,10 @@ namespace tenure {
 
 using Duration = std::chrono::nanoseconds;
 
+constexpr Duration AtLeastZero(Duration value) {
+  return std::max(value, Duration{0});
+}
+
 struct Instant {
   Duration boot{0};
   Duration raw{0};

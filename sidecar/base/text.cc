@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cstddef>
+#include <cstdio>
 
 namespace tenure {
 namespace {
@@ -34,6 +35,11 @@ std::string OneLine(std::string_view text, std::size_t limit) {
   return line;
 }
 
+bool IsNameCharacter(char c) {
+  return IsLowerCase(LowerCase(c)) || IsDigit(c) || c == '-' || c == '_' ||
+         c == '.';
+}
+
 int HexDigit(char c) {
   if (c >= '0' && c <= '9') return c - '0';
   if (c >= 'a' && c <= 'f') return c - 'a' + 10;
@@ -53,11 +59,7 @@ std::string PercentEncoded(std::string_view text) {
   static constexpr char kHex[] = "0123456789ABCDEF";
   std::string encoded;
   for (const char c : text) {
-    const char lower = LowerCase(c);
-    const bool plain = (lower >= 'a' && lower <= 'z') ||
-                       (c >= '0' && c <= '9') || c == '-' || c == '.' ||
-                       c == '_' || c == '~';
-    if (plain) {
+    if (IsNameCharacter(c) || c == '~') {
       encoded += c;
       continue;
     }
@@ -98,13 +100,23 @@ bool StartsWithIgnoringCase(std::string_view text, std::string_view start) {
                     [](char a, char b) { return a == LowerCase(b); });
 }
 
+std::string_view Trimmed(std::string_view text) {
+  while (!text.empty() && IsSpace(text.front())) text.remove_prefix(1);
+  while (!text.empty() && IsSpace(text.back())) text.remove_suffix(1);
+  return text;
+}
+
+std::string_view TakeUntil(std::string_view* text, std::string_view separator) {
+  const std::size_t at = text->find(separator);
+  const std::string_view head = text->substr(0, at);
+  *text = at == std::string_view::npos ? std::string_view{}
+                                       : text->substr(at + separator.size());
+  return head;
+}
+
 std::vector<std::string> Split(std::string_view text, char between) {
   std::vector<std::string> parts;
-  while (!text.empty()) {
-    const std::size_t end = std::min(text.find(between), text.size());
-    parts.emplace_back(text.substr(0, end));
-    text.remove_prefix(std::min(end + 1, text.size()));
-  }
+  while (!text.empty()) parts.emplace_back(TakeUntil(&text, {&between, 1}));
   return parts;
 }
 
@@ -116,6 +128,43 @@ std::string Joined(const std::vector<std::string>& parts,
     text += part;
   }
   return text;
+}
+
+std::vector<std::string> WrappedLines(std::string_view text,
+                                      std::size_t columns) {
+  std::vector<std::string> lines(1);
+  while (!text.empty()) {
+    const std::string_view word = TakeUntil(&text, " ");
+    if (word.empty()) continue;
+    std::string& line = lines.back();
+    if (line.empty()) {
+      line = word;
+    } else if (line.size() + 1 + word.size() <= columns) {
+      line.append(" ").append(word);
+    } else {
+      lines.emplace_back(word);
+    }
+  }
+  return lines;
+}
+
+std::string Paragraph(std::string_view text, std::size_t indent) {
+  std::string paragraph;
+  for (const std::string& line : WrappedLines(text, 80 - indent)) {
+    paragraph.append(indent, ' ').append(line).append("\n");
+  }
+  return paragraph;
+}
+
+std::string DecimalText(double value, int places) {
+  char text[32];
+  std::snprintf(text, sizeof text, "%.*f", places, value);
+  return text;
+}
+
+std::string HostAndPort(const std::string& host, int port) {
+  return (host.contains(':') ? "[" + host + "]" : host) + ":" +
+         std::to_string(port);
 }
 
 }  // namespace tenure

@@ -19,6 +19,13 @@ namespace tenure {
 std::string OneLine(std::string_view text, std::size_t limit);
 
 constexpr bool IsDigit(char c) { return c >= '0' && c <= '9'; }
+constexpr bool IsLowerCase(char c) { return c >= 'a' && c <= 'z'; }
+constexpr bool IsSpace(char c) {
+  return c == ' ' || c == '\t' || c == '\r' || c == '\n';
+}
+
+// An ASCII letter, a digit, '-', '_' or '.'.
+bool IsNameCharacter(char c);
 
 // The value of a hexadecimal digit; -1 if it is none.
 int HexDigit(char c);
@@ -56,6 +63,12 @@ char LowerCase(char c);
 // `start` in lower case; `text` in any.
 bool StartsWithIgnoringCase(std::string_view text, std::string_view start);
 
+std::string_view Trimmed(std::string_view text);
+
+// Returns what stands before the first `separator`, and leaves what follows it
+// in `text`. Without a separator it takes everything.
+std::string_view TakeUntil(std::string_view* text, std::string_view separator);
+
 // The pieces of "a,b,,c" are "a", "b", "" and "c"; a last empty one is left
 // out.
 std::vector<std::string> Split(std::string_view text, char between);
@@ -63,6 +76,19 @@ std::vector<std::string> Split(std::string_view text, char between);
 // "a, b, c"
 std::string Joined(const std::vector<std::string>& parts,
                    std::string_view between = ", ");
+
+// Lines of at most `columns`, broken between words. A longer word stays whole.
+std::vector<std::string> WrappedLines(std::string_view text,
+                                      std::size_t columns);
+
+// Wrapped for a terminal of 80 columns; each line ends with a newline.
+std::string Paragraph(std::string_view text, std::size_t indent);
+
+// "1.50", for 1.5 and 2 places.
+std::string DecimalText(double value, int places = 1);
+
+// "example.org:443", "[::1]:443"
+std::string HostAndPort(const std::string& host, int port);
 
 }  // namespace tenure
 

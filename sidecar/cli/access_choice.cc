@@ -1,6 +1,5 @@
 #include "sidecar/cli/access_choice.h"
 
-#include <charconv>
 #include <expected>
 #include <filesystem>
 #include <memory>
@@ -11,7 +10,9 @@
 
 #include "sidecar/access/access_readers.h"
 #include "sidecar/access/api_access.h"
+#include "sidecar/access/server_url.h"
 #include "sidecar/base/error.h"
+#include "sidecar/base/text.h"
 #include "sidecar/cli/lab_program.h"
 #include "sidecar/config/load_settings.h"
 #include "sidecar/config/settings.h"
@@ -28,13 +29,14 @@ constexpr char kLoopback[] = "127.0.0.1";
 Result<OpenedAccess> OpenEmbedded(const Settings& settings) {
   Result<os::Companion> server = StartApiServer(settings);
   if (!server) return std::unexpected(server.error());
-  const std::string& url = server->first_line;
+  const auto url = access::ParseServerUrl(
+      Trimmed(server->first_line), "the address that tenure-lab printed");
+  if (!url) return std::unexpected(url.error());
   access::ApiAccess access;
   access.tls = false;
   access.host = kLoopback;
   access.verify_name = kLoopback;
-  const char* const end = url.data() + url.size();
-  std::from_chars(url.data() + url.rfind(':') + 1, end, access.port);
+  access.port = url->port;
   access.addresses = {kLoopback};
   access.default_namespace = "default";
   return OpenedAccess{
@@ -65,10 +67,8 @@ AccessKind ChooseAccess(const Settings& settings,
 }
 
 std::string DescribeAccess(const access::ApiAccess& access) {
-  const bool ipv6 = access.host.find(':') != std::string::npos;
-  return std::string(access.tls ? "https://" : "http://") +
-         (ipv6 ? "[" + access.host + "]" : access.host) + ":" +
-         std::to_string(access.port) + access.path_prefix;
+  return (access.tls ? "https://" : "http://") +
+         HostAndPort(access.host, access.port) + access.path_prefix;
 }
 
 Result<OpenedAccess> OpenAccess(const Settings& settings,

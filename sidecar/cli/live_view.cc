@@ -27,8 +27,6 @@ constexpr std::size_t kName = 14;       // columns before the text
 constexpr std::size_t kLineIndent = 2;  // and where there is no room for names
 constexpr std::size_t kRoomForNames = 40;
 
-Duration AtLeastNothing(Duration value) { return std::max(value, Duration{0}); }
-
 // In tenths of a second; below one second in milliseconds.
 std::string Rough(Duration value) {
   constexpr Duration kTenth = std::chrono::milliseconds(100);
@@ -39,10 +37,7 @@ std::string Rough(Duration value) {
 // "1.2 ms": round trips are mostly that short.
 std::string Fine(Duration value) {
   if (value >= std::chrono::milliseconds(100)) return Rough(value);
-  char text[32];
-  std::snprintf(text, sizeof text, "%.1f ms",
-                std::chrono::duration<double, std::milli>(value).count());
-  return text;
+  return DecimalText(InSeconds(value) * 1000) + " ms";
 }
 
 std::string Label(const char* name) {
@@ -118,16 +113,15 @@ void LiveView::AddValidity(Duration age, std::string* lines) const {
     *lines += Label("validity") + Bar(age) + "\n";
   }
   AddLine("",
-          Rough(AtLeastNothing(lease_.to_renew_by - age)) + " held, " +
-              Rough(AtLeastNothing(lease_.to_valid_until - age)) +
+          Rough(AtLeastZero(lease_.to_renew_by - age)) + " held, " +
+              Rough(AtLeastZero(lease_.to_valid_until - age)) +
               " until the claim ends",
           "", lines);
 }
 
 std::string LiveView::Bar(Duration age) const {
-  const Duration valid = AtLeastNothing(lease_.to_valid_until - age);
-  const Duration held =
-      std::min(AtLeastNothing(lease_.to_renew_by - age), valid);
+  const Duration valid = AtLeastZero(lease_.to_valid_until - age);
+  const Duration held = std::min(AtLeastZero(lease_.to_renew_by - age), valid);
   const std::size_t all = Cells(valid, lease_.lease_duration);
   const std::size_t sure = Cells(held, lease_.lease_duration);
   const bool wide = style_.unicode;

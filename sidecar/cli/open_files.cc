@@ -6,11 +6,12 @@
 
 #include <algorithm>
 #include <cerrno>
-#include <filesystem>
 #include <limits>
 #include <string>
 #include <system_error>
 #include <vector>
+
+#include "sidecar/os/descriptor.h"
 
 namespace tenure::cli {
 namespace {
@@ -27,17 +28,6 @@ constexpr std::int64_t kLeastLocal = 20;
 
 std::int64_t Reserved(std::int64_t open, std::size_t leases) {
   return open + kOwn + kEachLease * static_cast<std::int64_t>(leases);
-}
-
-// How many files are open now, inherited ones included.
-std::int64_t OpenNow() {
-  std::error_code error;
-  std::int64_t count = 0;
-  for (std::filesystem::directory_iterator at("/proc/self/fd", error), end;
-       !error && at != end; at.increment(error)) {
-    ++count;
-  }
-  return count;
 }
 
 }  // namespace
@@ -57,7 +47,7 @@ Result<std::int64_t> ShareOf(std::int64_t limit, std::int64_t open,
 }
 
 Result<std::int64_t> ShareOpenFiles(std::size_t leases) {
-  const std::int64_t open = OpenNow();
+  const std::int64_t open = os::CountDescriptors();
   rlimit limit{};
   if (getrlimit(RLIMIT_NOFILE, &limit) != 0) {
     limit.rlim_cur = limit.rlim_max = 1024;

@@ -14,9 +14,6 @@ namespace {
 
 using status::LeaseStatus;
 
-// As long as anything can be told to last.
-constexpr Duration kLongest = std::chrono::hours(24 * 366);
-
 std::string Seconds(Duration duration) {
   return std::to_string(
              std::chrono::floor<std::chrono::seconds>(duration).count()) +
@@ -27,25 +24,6 @@ std::string Seconds(Duration duration) {
 std::string TimeLeft(Duration duration) {
   if (duration >= std::chrono::seconds(1)) return Seconds(duration);
   return TimeText(std::chrono::floor<std::chrono::milliseconds>(duration));
-}
-
-// Makes `status` what it is `elapsed` after the question.
-void Age(Duration elapsed, LeaseStatus* status) {
-  using std::chrono::milliseconds;
-  for (Duration* const left : {&status->to_renew_by, &status->to_valid_until}) {
-    *left = std::max(std::chrono::floor<milliseconds>(*left - elapsed),
-                     milliseconds(0));
-  }
-  if (status->holder_silent) *status->holder_silent += elapsed;
-  if (status->server_silent) *status->server_silent += elapsed;
-  // S1: the answer was computed after the question, so it is certain only until
-  // this time has passed since then.
-  if (status->certainty == Certainty::kHeld &&
-      status->to_renew_by == Duration{0}) {
-    status->certainty = Certainty::kUncertain;
-    status->reason = "renewBy";
-    status->generation = 0;
-  }
 }
 
 std::string Line(const LeaseStatus& status) {
@@ -99,12 +77,11 @@ Result<LeaseStatus> StatusSummary::OneLease() const {
 Result<StatusSummary> Summarize(std::string_view json, Duration since_asked) {
   Result<status::StatusAnswer> answer = status::ReadStatusAnswer(json);
   if (!answer) return std::unexpected(answer.error());
-  const Duration elapsed = std::clamp(since_asked, Duration{0}, kLongest);
   StatusSummary summary;
   summary.answer = *std::move(answer);
   bool has_slot = false;
   for (LeaseStatus& status : summary.answer.leases) {
-    Age(elapsed, &status);
+    status::Age(since_asked, &status);
     summary.text += Line(status);
     summary.exit_code = std::max(summary.exit_code, ExitCodeOf(status));
     has_slot |= status.slot && status.certainty == Certainty::kHeld;

@@ -191,8 +191,8 @@ int RunProbe(const config::VerbCall& call) {
   const Result<Duration> limit = config::Timeout(*flags, "5s");
   if (!limit) return config::Refuse(limit.error().message, kExitUsage);
   ParsedFlags with_environment = *flags;
-  const std::string port_text = config::Variable(
-      call.environment, config::EnvironmentVariable("probe-port"));
+  const std::string port_text =
+      config::Variable(call.environment, config::VariableName("probe-port"));
   if (!port_text.empty() && !flags->given.contains("probe-port") &&
       port_text.find("://") == std::string::npos) {
     with_environment.given["probe-port"] = {port_text};

@@ -6,7 +6,6 @@
 #include <cerrno>
 #include <cstddef>
 #include <exception>
-#include <fstream>
 #include <ios>
 #include <set>
 #include <sstream>
@@ -19,6 +18,7 @@
 #include "sidecar/config/closest_name.h"
 #include "sidecar/config/setting_table.h"
 #include "sidecar/config/settings.h"
+#include "sidecar/os/whole_file.h"
 
 namespace tenure::config {
 namespace {
@@ -244,20 +244,14 @@ GivenValues ParseConfigFile(const std::string& name, std::string_view text,
 }
 
 GivenValues ReadConfigFile(const std::string& path, Problems* problems) {
-  std::ifstream file(path, std::ios::binary);
-  std::string text;
-  if (file) {
-    text.resize(kMaxConfigFile + 1);
-    file.read(text.data(), static_cast<std::streamsize>(text.size()));
-    text.resize(static_cast<std::size_t>(file.gcount()));
-  }
-  // A directory opens and then cannot be read.
-  if (!file.is_open() || file.bad()) {
+  static_assert(kMaxConfigFile <= os::kMaxFileBytes);
+  const std::optional<std::string> text = os::ReadWholeFile(path);
+  if (!text) {
     problems->push_back(path + ": expected a readable configuration file: " +
                         std::generic_category().message(errno));
     return {};
   }
-  return ParseConfigFile(path, text, problems);
+  return ParseConfigFile(path, *text, problems);
 }
 
 }  // namespace tenure::config

@@ -13,9 +13,7 @@ namespace {
 constexpr std::size_t kLongestSubdomain = 253;
 constexpr std::size_t kLongestLabel = 63;
 
-bool IsLowerAlphanumeric(char c) {
-  return (c >= 'a' && c <= 'z') || (c >= '0' && c <= '9');
-}
+bool IsLowerAlphanumeric(char c) { return IsLowerCase(c) || IsDigit(c); }
 
 // The first rule broken, in words; nullptr if none is.
 const char* BrokenRule(std::string_view name, std::size_t longest,

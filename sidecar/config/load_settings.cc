@@ -33,7 +33,7 @@ bool IsServiceLink(const std::string& value) {
 GivenValues FromEnvironment(const Environment& environment) {
   GivenValues given;
   for (const SettingSpec& spec : SettingTable()) {
-    const std::string name = EnvironmentVariable(spec.flag);
+    const std::string name = VariableName(spec.flag);
     const std::string value = Variable(environment, name);
     if (value.empty() || IsServiceLink(value)) continue;
     given[spec.flag] = GivenValue{{value}, name};

@@ -209,7 +209,7 @@ const auto kTable = std::to_array<SettingSpec>({
 
 std::span<const SettingSpec> SettingTable() { return kTable; }
 
-std::string EnvironmentVariable(std::string_view flag) {
+std::string VariableName(std::string_view flag) {
   std::string name = "TENURE_";
   for (char c : flag) {
     name += c == '-' ? '_' : static_cast<char>(c - 'a' + 'A');

@@ -42,7 +42,7 @@ struct SettingSpec {
 std::span<const SettingSpec> SettingTable();
 
 // "lease-duration" -> "TENURE_LEASE_DURATION", "leaseDuration".
-std::string EnvironmentVariable(std::string_view flag);
+std::string VariableName(std::string_view flag);
 std::string FileKey(std::string_view flag);
 
 bool IsList(const SettingSpec& spec);

@@ -1,4 +1,4 @@
-// The table of settings as text: help, effective configuration, reference.
+// The table of settings as text: the help, and the effective configuration.
 //
 // Thread safety: pure functions.
 #ifndef TENURE_CONFIG_SETTINGS_TEXT_H_
@@ -24,9 +24,6 @@ std::string GroupsHelp(const std::vector<FlagGroup>& groups);
 // A configuration file that gives the same sidecar, with where each value came
 // from as a comment.
 std::string EffectiveConfig(const SidecarSetup& setup);
-
-// docs/configuration.md, whole.
-std::string ConfigurationReference();
 
 }  // namespace tenure::config
 

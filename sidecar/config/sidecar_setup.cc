@@ -18,8 +18,8 @@
 #include "sidecar/base/text.h"
 #include "sidecar/config/host_facts.h"
 #include "sidecar/config/lease_name.h"
+#include "sidecar/config/lease_times.h"
 #include "sidecar/config/load_settings.h"
-#include "sidecar/config/plan_times.h"
 #include "sidecar/config/setting_table.h"
 #include "sidecar/config/settings.h"
 
@@ -40,9 +40,9 @@ std::string NoPlaceFor(const std::string& flag) {
 }
 
 // One making of one setup.
-class Planner {
+class SetupBuilder {
  public:
-  Planner(const LoadedSettings& loaded, const HostFacts& host)
+  SetupBuilder(const LoadedSettings& loaded, const HostFacts& host)
       : loaded_(loaded), host_(host) {
     setup_.settings = loaded.settings;
     setup_.origins = loaded.origins;
@@ -51,13 +51,13 @@ class Planner {
   }
 
   std::expected<SidecarSetup, Problems> Run() {
-    PlanLeases();
-    PlanNamespace();
-    PlanServer();
-    PlanTaking();
-    PlanIdentity();
-    PlanReports();
-    PlanLocal();
+    SetUpLeases();
+    SetUpNamespace();
+    SetUpServer();
+    SetUpTaking();
+    SetUpIdentity();
+    SetUpReports();
+    SetUpLocal();
     if (!problems_.empty()) {
       problems_.insert(problems_.end(), loaded_.notes.begin(),
                        loaded_.notes.end());
@@ -89,7 +89,7 @@ class Planner {
     setup_.origins.try_emplace(flag, from);
   }
 
-  void PlanLeases() {
+  void SetUpLeases() {
     std::vector<std::string>& lease = settings().lease;
     if (lease.empty() && settings().embedded) {
       lease = {kEmbeddedLease};
@@ -131,14 +131,14 @@ class Planner {
     setup_.leases = std::move(names);
   }
 
-  void PlanNamespace() {
+  void SetUpNamespace() {
     if (settings().name_space.empty()) return;
     if (const Result<void> ok = CheckNamespace(settings().name_space); !ok) {
       Refuse("namespace", ok.error().message);
     }
   }
 
-  void PlanServer() {
+  void SetUpServer() {
     if (!settings().embedded) {
       if (settings().embedded_port != 0) {
         Refuse("embedded-port", "works with --embedded only");
@@ -155,7 +155,7 @@ class Planner {
     }
   }
 
-  void PlanTaking() {
+  void SetUpTaking() {
     Settings& s = settings();
     if (s.absent_lease.empty()) {
       s.absent_lease = s.embedded ? "take" : "wait";
@@ -184,7 +184,7 @@ class Planner {
                     })) {
       return;
     }
-    auto times = PlanTimes(s, loaded_.origins);
+    auto times = ChooseTimes(s, loaded_.origins);
     if (!times) {
       std::move(times.error().begin(), times.error().end(),
                 std::back_inserter(problems_));
@@ -217,7 +217,7 @@ class Planner {
     return Duration::max();
   }
 
-  void PlanIdentity() {
+  void SetUpIdentity() {
     Settings& s = settings();
     if (s.pod_name.empty()) {
       s.pod_name = host_.hostname.empty() ? "unknown" : host_.hostname;
@@ -245,7 +245,7 @@ class Planner {
   }
 
   // The embedded server has only Leases, so nothing is reported to it.
-  void PlanReports() {
+  void SetUpReports() {
     const bool useful = host_.in_pod && !settings().embedded;
     const char* const why = settings().embedded
                                 ? "default of an embedded server"
@@ -260,16 +260,16 @@ class Planner {
     }
   }
 
-  void PlanLocal() {
+  void SetUpLocal() {
     Settings& s = settings();
     setup_.status_socket_asked = !s.status_socket.empty();
     setup_.control_socket_asked = !s.control_socket.empty() ||
                                   Given("control-socket-mode") ||
                                   Given("control-socket-group");
-    PlanInstance();
-    PlanSocket("status-socket", "/run/tenure", "tenure", &s.status_socket);
-    PlanSocket("control-socket", "/run/tenure-control", "control",
-               &s.control_socket);
+    SetUpInstance();
+    SetUpSocket("status-socket", "/run/tenure", "tenure", &s.status_socket);
+    SetUpSocket("control-socket", "/run/tenure-control", "control",
+                &s.control_socket);
     if (s.status_socket != kNoSocket) setup_.status_socket = s.status_socket;
     if (s.control_socket != kNoSocket) setup_.control_socket = s.control_socket;
     if (!setup_.status_socket.empty() &&
@@ -302,12 +302,12 @@ class Planner {
   }
 
   // An instance takes free ports, so that several can run on one machine.
-  void PlanInstance() {
+  void SetUpInstance() {
     Settings& s = settings();
     if (s.instance.empty()) return;
     if (s.instance.size() > kMaxInstance ||
         !std::ranges::all_of(s.instance, [](char c) {
-          return IsDigit(c) || (c >= 'a' && c <= 'z') || c == '-';
+          return IsDigit(c) || IsLowerCase(c) || c == '-';
         })) {
       Refuse("instance",
              "expected at most 32 lower-case letters, digits and dashes, found "
@@ -324,8 +324,8 @@ class Planner {
     }
   }
 
-  void PlanSocket(const char* flag, const char* in_pod, const char* name,
-                  std::string* path) {
+  void SetUpSocket(const char* flag, const char* in_pod, const char* name,
+                   std::string* path) {
     if (*path == kNoSocket) return;
     if (path->empty()) {
       const std::string& instance = settings().instance;
@@ -363,7 +363,7 @@ class Planner {
 
 std::expected<SidecarSetup, Problems> MakeSetup(const LoadedSettings& loaded,
                                                 const HostFacts& host) {
-  return Planner(loaded, host).Run();
+  return SetupBuilder(loaded, host).Run();
 }
 
 std::string MakeIdentity(const Settings& settings, const Entropy& entropy) {

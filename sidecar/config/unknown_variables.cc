@@ -25,7 +25,7 @@ constexpr std::string_view kOfEachLease = "GENERATION_";
 std::vector<std::string> KnownNames() {
   std::vector<std::string> names(std::begin(kOthers), std::end(kOthers));
   for (const SettingSpec& spec : SettingTable()) {
-    names.push_back(EnvironmentVariable(spec.flag).substr(kPrefix.size()));
+    names.push_back(VariableName(spec.flag).substr(kPrefix.size()));
   }
   return names;
 }

@@ -10,6 +10,8 @@
 #include <cstddef>
 #include <string>
 
+#include "sidecar/os/descriptor.h"
+
 namespace tenure::exec {
 namespace {
 
@@ -17,11 +19,6 @@ constexpr std::size_t kMostWaiting = std::size_t{64} * 1024;
 // A pipe that polls writable takes this much without blocking.
 constexpr std::size_t kPiece = 4096;
 constexpr long kLimitMicroseconds = 10'000;
-
-bool TakesMore(int fd) {
-  pollfd one{fd, POLLOUT, 0};
-  return ::poll(&one, 1, 0) > 0;
-}
 
 // While it lives, a call that blocks fails with EINTR after 10 ms. By alarm(2),
 // because any other timer takes one of the signals that may wait for this user,
@@ -64,7 +61,7 @@ void ErrorOutput::Add(const std::string& line) {
 }
 
 void ErrorOutput::Write() {
-  while (waiting() && TakesMore(fd_)) {
+  while (waiting() && os::Poll(fd_, POLLOUT)) {
     // Another process may fill the pipe between that look and the write.
     const TimeLimit limit;
     const ssize_t taken =

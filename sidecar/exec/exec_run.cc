@@ -17,7 +17,9 @@
 #include "sidecar/authority/run_id.h"
 #include "sidecar/base/check.h"
 #include "sidecar/base/deadline.h"
+#include "sidecar/base/duration_text.h"
 #include "sidecar/base/exit_code.h"
+#include "sidecar/base/text.h"
 #include "sidecar/exec/boot_timer.h"
 #include "sidecar/exec/command_run.h"
 #include "sidecar/exec/ending.h"
@@ -60,8 +62,7 @@ Command GrantedCommand(const ExecOptions& options,
   if (options.timeout_word != 0 && time_left != Duration::max()) {
     CHECK(options.timeout_word < command.words.size());
     // 0 would mean not to wait at all.
-    const std::int64_t ms = std::max<std::int64_t>(
-        std::chrono::floor<std::chrono::milliseconds>(time_left).count(), 1);
+    const std::int64_t ms = std::max<std::int64_t>(WholeMs(time_left), 1);
     command.words[options.timeout_word] =
         "--timeout=" + std::to_string(ms) + "ms";
   }
@@ -454,8 +455,8 @@ class ExecRun {
 std::string GenerationVariable(std::string_view lease) {
   std::string name = "TENURE_GENERATION_";
   for (const char c : lease) {
-    const bool letter = c >= 'a' && c <= 'z';
-    const bool digit = c >= '0' && c <= '9';
+    const bool letter = IsLowerCase(c);
+    const bool digit = IsDigit(c);
     name += letter ? static_cast<char>(c - 'a' + 'A') : digit ? c : '_';
   }
   return name;

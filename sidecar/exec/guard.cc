@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "sidecar/base/check.h"
+#include "sidecar/base/duration_text.h"
 
 namespace tenure::exec {
 namespace {
@@ -29,10 +30,6 @@ Deadline KillAt(const status::LeaseStatus& report, Duration margin) {
                                              MostMargin(report))};
 }
 
-std::string WholeMs(Duration value) {
-  return std::to_string(value / std::chrono::milliseconds(1)) + " ms";
-}
-
 }  // namespace
 
 std::string ShortenedMargin(const GuardOptions& options,
@@ -45,8 +42,8 @@ std::string ShortenedMargin(const GuardOptions& options,
   }
   return "--kill-margin: expected at most half of the time between the renew "
          "deadline and the end of the claim, " +
-         WholeMs(MostMargin(grant)) + ", found " +
-         WholeMs(options.kill_margin) + "; used " + WholeMs(MostMargin(grant));
+         MsText(MostMargin(grant)) + ", found " + MsText(options.kill_margin) +
+         "; used " + MsText(MostMargin(grant));
 }
 
 Guard::Guard(const GuardOptions& options, const status::LeaseStatus& grant)

@@ -13,12 +13,10 @@
 #include <system_error>
 
 #include "sidecar/os/descriptor.h"
+#include "sidecar/os/whole_file.h"
 
 namespace tenure::exec {
 namespace {
-
-// A list of all processes of a machine is shorter.
-constexpr std::size_t kMaxFile = std::size_t{1} << 20;
 
 int Root() {
   // Opened once, before the command runs; the watchdog inherits it.
@@ -50,17 +48,7 @@ OpenedFolder OpenProcFolder(const std::string& path) {
 std::optional<std::string> ReadProcFile(const std::string& path) {
   const os::Descriptor file(
       ::openat(Root(), path.c_str(), O_RDONLY | O_CLOEXEC));
-  if (file.get() < 0) return std::nullopt;
-  std::string text;
-  std::array<char, 4096> piece;
-  while (text.size() < kMaxFile) {
-    const ssize_t got = ::read(file.get(), piece.data(), piece.size());
-    if (got < 0 && errno == EINTR) continue;
-    if (got < 0) return std::nullopt;
-    if (got == 0) break;
-    text.append(piece.data(), static_cast<std::size_t>(got));
-  }
-  return text;
+  return file.get() < 0 ? std::nullopt : os::ReadAll(file.get());
 }
 
 }  // namespace tenure::exec

@@ -11,6 +11,7 @@
 #include "sidecar/base/exit_code.h"
 #include "sidecar/base/text.h"
 #include "sidecar/os/clock.h"
+#include "sidecar/os/descriptor.h"
 
 namespace tenure::exec {
 namespace {
@@ -24,11 +25,6 @@ constexpr Duration kReconnect = milliseconds(100);
 // Only 32 can watch at once. The others ask now and then, and try again.
 constexpr Duration kWatchAgain = seconds(5);
 constexpr Duration kLastQuestion = seconds(2);
-
-bool Readable(int fd) {
-  pollfd one{fd, POLLIN, 0};
-  return fd >= 0 && ::poll(&one, 1, 0) > 0;
-}
 
 }  // namespace
 
@@ -154,13 +150,13 @@ bool SidecarTalk::AskWithoutOptional(const Instant& now) {
 }
 
 std::optional<SidecarReply> SidecarTalk::Receive(const Instant& now) {
-  if (Readable(feed_.fd())) {
+  if (os::Poll(feed_.fd(), POLLIN)) {
     // Refused: too many are watching.
     const Result<http::Answer> part = feed_.ReceivePart();
     if (part && part->status >= 400) feed_.Close();
     AskAgain(now, Duration{0});
   }
-  if (Readable(link_.fd())) {
+  if (os::Poll(link_.fd(), POLLIN)) {
     const bool owed = link_.waiting();
     auto answer = link_.Receive();
     if (!owed || !answer) return std::nullopt;

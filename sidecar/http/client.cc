@@ -16,6 +16,7 @@
 #include "sidecar/base/deadline.h"
 #include "sidecar/http/event_lines.h"
 #include "sidecar/os/clock.h"
+#include "sidecar/os/descriptor.h"
 
 namespace tenure::http {
 namespace {
@@ -67,10 +68,7 @@ std::string NotReached(const Address& address, int error) {
 }
 
 void WaitFor(const Client& client, Duration at_most) {
-  pollfd one{client.fd(), client.events(), 0};
-  const auto wait = std::chrono::ceil<std::chrono::milliseconds>(
-      std::min<Duration>(at_most, std::chrono::minutes(1)));
-  ::poll(&one, 1, static_cast<int>(wait.count()));
+  os::Poll(client.fd(), client.events(), at_most);
 }
 
 }  // namespace

@@ -12,6 +12,7 @@
 #include <sstream>
 
 #include "sidecar/http/port_owner.h"
+#include "sidecar/os/descriptor.h"
 
 namespace tenure::http {
 namespace {
@@ -19,11 +20,6 @@ namespace {
 using Endpoint = boost::asio::ip::tcp::endpoint;
 
 constexpr int kBacklog = 512;
-
-void SetOption(int fd, int level, int option, int value) {
-  // If this fails, replies are slower or a restart has to wait a minute.
-  static_cast<void>(setsockopt(fd, level, option, &value, sizeof value));
-}
 
 bool NoSuchFamily(int error) {
   return error == EAFNOSUPPORT || error == EADDRNOTAVAIL ||
@@ -99,15 +95,15 @@ Result<std::optional<ListeningSocket>> ListenOnTcp(const char* address,
   if (fd < 0 && v6 && NoSuchFamily(errno)) return std::nullopt;
   if (fd < 0) return std::unexpected(PortError(endpoint, flag, errno));
   ListeningSocket listening(fd);
-  SetOption(fd, SOL_SOCKET, SO_REUSEADDR, 1);
+  os::SetSocketOption(fd, SOL_SOCKET, SO_REUSEADDR, 1);
   // Inherited by accepted sockets: each reply is one write.
-  SetOption(fd, IPPROTO_TCP, TCP_NODELAY, 1);
+  os::SetSocketOption(fd, IPPROTO_TCP, TCP_NODELAY, 1);
   // Inherited, too; it has to be set before a connection exists. It limits the
   // requests that wait because their client does not read the replies. On a
   // Unix socket they count as the client's memory.
-  SetOption(fd, SOL_SOCKET, SO_RCVBUF, buffer_bytes);
+  os::SetSocketOption(fd, SOL_SOCKET, SO_RCVBUF, buffer_bytes);
   const bool only_v6 = !endpoint.address().is_unspecified();
-  if (v6) SetOption(fd, IPPROTO_IPV6, IPV6_V6ONLY, only_v6);
+  if (v6) os::SetSocketOption(fd, IPPROTO_IPV6, IPV6_V6ONLY, only_v6);
   if (bind(fd, endpoint.data(), static_cast<socklen_t>(endpoint.size())) != 0) {
     if (v6 && NoSuchFamily(errno)) return std::nullopt;
     return std::unexpected(PortError(endpoint, flag, errno));

@@ -1,6 +1,5 @@
 #include "sidecar/http/port_owner.h"
 
-#include <cctype>
 #include <cstdio>
 #include <filesystem>
 #include <fstream>

@@ -10,16 +10,9 @@ namespace {
 
 bool IsListed(std::string_view name, std::string_view known) {
   while (!known.empty()) {
-    const std::size_t comma = std::min(known.find(','), known.size());
-    if (known.substr(0, comma) == name) return true;
-    known.remove_prefix(std::min(comma + 2, known.size()));
+    if (TakeUntil(&known, ", ") == name) return true;
   }
   return false;
-}
-
-bool IsPlain(char c) {
-  return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') ||
-         (c >= '0' && c <= '9') || c == '-' || c == '_' || c == '.';
 }
 
 }  // namespace
@@ -28,14 +21,12 @@ std::string UnknownNames(std::string_view query, std::string_view known) {
   constexpr std::size_t kMost = 200;
   std::string unknown;
   while (!query.empty() && unknown.size() < kMost) {
-    const std::size_t end = std::min(query.find('&'), query.size());
-    const std::string_view pair = query.substr(0, end);
+    const std::string_view pair = TakeUntil(&query, "&");
     const std::string_view name = pair.substr(0, pair.find('='));
-    query.remove_prefix(std::min(end + 1, query.size()));
     if (pair.empty() || IsListed(name, known)) continue;
     if (!unknown.empty()) unknown += ", ";
     for (const char c : name.empty() ? pair : name) {
-      unknown += IsPlain(c) ? c : '?';
+      unknown += IsNameCharacter(c) ? c : '?';
     }
   }
   return unknown.substr(0, kMost);
@@ -45,19 +36,14 @@ Result<std::optional<std::string>> QueryValue(std::string_view query,
                                               std::string_view name) {
   std::optional<std::string> found;
   while (!query.empty()) {
-    const std::size_t end = query.find('&');
-    const std::string_view pair = query.substr(0, end);
-    query = end == std::string_view::npos ? std::string_view{}
-                                          : query.substr(end + 1);
-    const std::size_t equals = pair.find('=');
-    if (pair.substr(0, equals) != name) continue;
+    std::string_view pair = TakeUntil(&query, "&");
+    if (TakeUntil(&pair, "=") != name) continue;
     if (found.has_value()) {
       return Fail(
           ErrorCode::kInvalidArgument,
           "expected one " + std::string(name) + " in the query, found several");
     }
-    found = QueryDecoded(
-        equals == std::string_view::npos ? "" : pair.substr(equals + 1));
+    found = QueryDecoded(pair);
     if (!found) {
       return Fail(ErrorCode::kInvalidArgument,
                   "expected two hexadecimal digits after each % in the query");

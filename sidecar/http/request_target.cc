@@ -15,12 +15,6 @@ constexpr std::string_view kScheme = "http://";
 // Longer than any address, and than any name that is accepted.
 constexpr std::size_t kLongestHost = 64;
 
-bool IsUnreserved(char c) {
-  const char lower = LowerCase(c);
-  return (lower >= 'a' && lower <= 'z') || (c >= '0' && c <= '9') || c == '-' ||
-         c == '.' || c == '_' || c == '~';
-}
-
 // Decodes only unreserved characters (RFC 3986, 6.2.2.2). No route has any
 // other.
 std::string Normalized(std::string_view path) {
@@ -30,7 +24,7 @@ std::string Normalized(std::string_view path) {
         path[i] == '%' && i + 2 < path.size() ? HexDigit(path[i + 1]) : -1;
     const int low = high >= 0 ? HexDigit(path[i + 2]) : -1;
     const char decoded = static_cast<char>(high * 16 + low);
-    if (low >= 0 && IsUnreserved(decoded)) {
+    if (low >= 0 && (IsNameCharacter(decoded) || decoded == '~')) {
       plain += decoded;
       i += 2;
     } else {

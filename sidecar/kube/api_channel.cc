@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "sidecar/base/check.h"
+#include "sidecar/base/duration_text.h"
 
 namespace tenure::kube {
 namespace {
@@ -14,12 +15,6 @@ using std::chrono::milliseconds;
 
 // Addresses tried within one exchange; a failure rotates where it starts.
 constexpr std::size_t kMaxAttempts = 3;
-
-std::string Milliseconds(Duration duration) {
-  return std::to_string(
-             std::chrono::duration_cast<milliseconds>(duration).count()) +
-         " ms";
-}
 
 }  // namespace
 
@@ -121,8 +116,8 @@ void ApiChannel::OnOpened(const std::string& error) {
 }
 
 void ApiChannel::OnAttemptDeadline() {
-  const std::string error = connection_->Doing() + ": no answer within " +
-                            Milliseconds(attempt_limit_);
+  const std::string error =
+      connection_->Doing() + ": no answer within " + MsText(attempt_limit_);
   connection_->Abandon();
   OnOpened(error);
 }
@@ -154,7 +149,7 @@ void ApiChannel::OnAnswered(HttpOutcome outcome) {
 
 void ApiChannel::OnDeadline() {
   HttpFailure failure;
-  failure.message = "gave up after " + Milliseconds(limit_);
+  failure.message = "gave up after " + MsText(limit_);
   if (connection_ != nullptr) {
     failure.maybe_sent = connection_->sent();
     failure.message = connection_->Doing() + ": " + failure.message;

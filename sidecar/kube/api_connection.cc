@@ -7,12 +7,12 @@
 #include <boost/asio/ip/address.hpp>
 #include <boost/asio/post.hpp>
 #include <cerrno>
-#include <charconv>
 #include <optional>
 #include <system_error>
 #include <utility>
 
 #include "sidecar/base/check.h"
+#include "sidecar/base/text.h"
 
 namespace tenure::kube {
 namespace {
@@ -27,15 +27,6 @@ constexpr std::size_t kMaxHeadBytes = std::size_t{64} * 1024;
 constexpr std::size_t kMaxAnswerBytes = std::size_t{1344} * 1024;
 // Of an answer without end, before others on this thread have their turn.
 constexpr int kReadsInATurn = 16;
-
-// Whole seconds; the date form is taken as none.
-void ReadRetryAfter(std::string_view text, HttpAnswer* answer) {
-  std::uint32_t seconds = 0;
-  const auto [end, error] =
-      std::from_chars(text.data(), text.data() + text.size(), seconds);
-  if (error != std::errc{} || end != text.data() + text.size()) return;
-  answer->retry_after = std::chrono::seconds{std::min(seconds, 3600U)};
-}
 
 }  // namespace
 
@@ -56,8 +47,7 @@ std::string ApiConnection::OpenSocket(const std::string& address,
   if (error) return "\"" + address + "\" is not an IP address";
   const std::uint16_t port =
       access_->proxy_host.empty() ? access_->port : access_->proxy_port;
-  peer_ = (literal.is_v6() ? "[" + address + "]" : address) + ":" +
-          std::to_string(port);
+  peer_ = HostAndPort(address, port);
   to_loopback_ = literal.is_loopback();
   const tcp::endpoint endpoint(literal, port);
   const int fd = NewWireSocket(endpoint.protocol().family(), patience);
@@ -103,9 +93,7 @@ void ApiConnection::StartTls() {
 }
 
 void ApiConnection::AskProxy() {
-  const bool v6 = access_->host.find(':') != std::string::npos;
-  const std::string target = (v6 ? "[" + access_->host + "]" : access_->host) +
-                             ":" + std::to_string(access_->port);
+  const std::string target = HostAndPort(access_->host, access_->port);
   proxy_request_ =
       "CONNECT " + target + " HTTP/1.1\r\nHost: " + target + "\r\n";
   if (!access_->proxy_authorization.empty()) {
@@ -229,7 +217,9 @@ void ApiConnection::FinishExchange() {
   if (answer.status < 200) return FailWith("it was not asked for");
   if (const std::optional<std::string>& after = reader_.retry_after()) {
     answer.has_retry_after = true;
-    ReadRetryAfter(*after, &answer);
+    // Whole seconds; a date counts as 0.
+    answer.retry_after = std::chrono::seconds(
+        std::min(ReadNumber<std::uint32_t>(*after).value_or(0), 3600U));
   }
   keep_alive_ = reader_.keep_alive();
   answer.body = reader_.TakeBody();

@@ -12,12 +12,6 @@ namespace {
 
 constexpr std::chrono::milliseconds kLongestWay{250};
 
-std::string HostHeader(const access::ApiAccess& access) {
-  const bool v6 = access.host.find(':') != std::string::npos;
-  return (v6 ? "[" + access.host + "]" : access.host) + ":" +
-         std::to_string(access.port);
-}
-
 }  // namespace
 
 LeaseRequestText::LeaseRequestText(const std::string& name_space,
@@ -78,7 +72,7 @@ void LeaseRequestText::UseAccess(
   if (access_ == access) return;
   access_ = std::move(access);
   target_ = access_->path_prefix + leases_ + "/" + lease_ + "?timeout=";
-  headers_ = " HTTP/1.1\r\nHost: " + HostHeader(*access_) +
+  headers_ = " HTTP/1.1\r\nHost: " + HostAndPort(access_->host, access_->port) +
              "\r\nUser-Agent: " + user_agent_ +
              "\r\nAccept: application/json\r\n";
   if (!access_->bearer_token.empty()) {

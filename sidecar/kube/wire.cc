@@ -4,40 +4,20 @@
 #include <netinet/tcp.h>
 #include <sys/socket.h>
 
-#include <algorithm>
 #include <cerrno>
-#include <chrono>
 #include <system_error>
 #include <utility>
 
+#include "sidecar/os/descriptor.h"
+
 namespace tenure::kube {
-namespace {
-
-using std::chrono::milliseconds;
-
-constexpr int kProbes = 3;
-
-// Best effort: no answer is wrong for want of one of these.
-void SetOption(int fd, int level, int name, int value) {
-  ::setsockopt(fd, level, name, &value, sizeof(value));
-}
-
-}  // namespace
 
 int NewWireSocket(int family, const Patience& patience) {
   const int fd =
       ::socket(family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
   if (fd < 0) return fd;
-  SetOption(fd, IPPROTO_TCP, TCP_NODELAY, 1);
-  SetOption(fd, SOL_SOCKET, SO_KEEPALIVE, 1);
-  const auto silence = static_cast<int>(patience.silence.count());
-  SetOption(fd, IPPROTO_TCP, TCP_KEEPIDLE, silence);
-  SetOption(fd, IPPROTO_TCP, TCP_KEEPINTVL, silence / kProbes);
-  SetOption(fd, IPPROTO_TCP, TCP_KEEPCNT, kProbes);
-  const auto limit = std::clamp(
-      std::chrono::duration_cast<milliseconds>(patience.unacknowledged),
-      milliseconds{250}, milliseconds{60'000});
-  SetOption(fd, IPPROTO_TCP, TCP_USER_TIMEOUT, static_cast<int>(limit.count()));
+  os::SetSocketOption(fd, IPPROTO_TCP, TCP_NODELAY, 1);
+  os::NoticeDeadPeer(fd, patience.silence, patience.unacknowledged);
   return fd;
 }
 

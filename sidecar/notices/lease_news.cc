@@ -3,6 +3,8 @@
 #include <cstddef>
 #include <utility>
 
+#include "sidecar/authority/lease_record.h"
+
 namespace tenure::notices {
 namespace {
 
@@ -31,20 +33,10 @@ std::string WhyLost(std::string_view reason) {
 
 std::string WaitingPod(const AuthoritySnapshot& snapshot) {
   if (snapshot.wanted_by == snapshot.identity) return "";
-  return PodOf(snapshot.wanted_by);
+  return std::string(PodOf(snapshot.wanted_by));
 }
 
 }  // namespace
-
-std::string PodOf(std::string_view identity) {
-  const std::size_t random = identity.rfind('_');
-  if (random == std::string_view::npos || random == 0) {
-    return std::string(identity);
-  }
-  const std::size_t uid = identity.rfind('_', random - 1);
-  if (uid == std::string_view::npos || uid == 0) return std::string(identity);
-  return std::string(identity.substr(0, uid));
-}
 
 News LeaseNews::OnTransition(const Transition& transition,
                              const AuthoritySnapshot& snapshot,

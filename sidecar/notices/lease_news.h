@@ -54,9 +54,6 @@ struct News {
   std::optional<bool> holds;
 };
 
-// The pod in "<pod>_<uid>_<random>"; any other identity as it is.
-std::string PodOf(std::string_view identity);
-
 class LeaseNews {
  public:
   // Events in one spell of ten minutes; the log has the rest.

@@ -5,12 +5,9 @@
 // cpprestsdk's macro U breaks others.
 #define _TURN_OFF_PLATFORM_STRING
 #include <cpprest/http_client.h>
-#include <netinet/in.h>
-#include <netinet/tcp.h>
 #include <openssl/err.h>
 #include <openssl/ssl.h>
 #include <pplx/threadpool.h>
-#include <sys/socket.h>
 
 #include <algorithm>
 #include <boost/asio/ip/tcp.hpp>
@@ -22,7 +19,9 @@
 #include <vector>
 
 #include "sidecar/access/tls_context.h"
+#include "sidecar/base/text.h"
 #include "sidecar/notices/byte_sink.h"
+#include "sidecar/os/descriptor.h"
 #include "sidecar/os/signals.h"
 
 namespace tenure::notices {
@@ -32,11 +31,7 @@ using boost::asio::ip::tcp;
 using web::http::client::http_client;
 using web::http::client::http_client_config;
 
-// A dead peer is noticed after kIdle + kProbes * kInterval of silence.
-constexpr int kIdleSeconds = 3;
-constexpr int kIntervalSeconds = 1;
-constexpr int kProbes = 3;
-constexpr unsigned kUserTimeoutMs = 6'000;
+constexpr std::chrono::seconds kSilence{3};
 constexpr int kMaxRetryAfterSeconds = 60;
 #ifdef TENURE_CPPREST_PATCHED
 constexpr bool kReachesIpv6 = true;
@@ -67,25 +62,12 @@ bool IsIpv6(const std::string& literal) {
   return literal.find(':') != std::string::npos;
 }
 
-void SetOption(int fd, int level, int name, const void* value, socklen_t size) {
-  // Best effort: without it a dead peer is only noticed later.
-  static_cast<void>(::setsockopt(fd, level, name, value, size));
-}
-
 // cpprestsdk calls this before it connects and keeps a socket that is open.
 void PrepareSocket(bool ipv6, tcp::socket& socket) {
   boost::system::error_code error;
   socket.open(ipv6 ? tcp::v6() : tcp::v4(), error);
   if (error) throw std::runtime_error("no socket: " + error.message());
-  const int fd = socket.native_handle();
-  const int on = 1;
-  SetOption(fd, SOL_SOCKET, SO_KEEPALIVE, &on, sizeof on);
-  SetOption(fd, IPPROTO_TCP, TCP_KEEPIDLE, &kIdleSeconds, sizeof kIdleSeconds);
-  SetOption(fd, IPPROTO_TCP, TCP_KEEPINTVL, &kIntervalSeconds,
-            sizeof kIntervalSeconds);
-  SetOption(fd, IPPROTO_TCP, TCP_KEEPCNT, &kProbes, sizeof kProbes);
-  SetOption(fd, IPPROTO_TCP, TCP_USER_TIMEOUT, &kUserTimeoutMs,
-            sizeof kUserTimeoutMs);
+  os::NoticeDeadPeer(socket.native_handle(), kSilence, 2 * kSilence);
 }
 
 // The failure in words. cpprestsdk passes OpenSSL's packed numbers through.
@@ -142,11 +124,8 @@ http_client_config Configure(const Question& question) {
 }
 
 std::string BaseUri(const Question& question) {
-  const std::string host = IsIpv6(question.address)
-                               ? "[" + question.address + "]"
-                               : question.address;
-  return (question.access->tls ? "https://" : "http://") + host + ":" +
-         std::to_string(question.access->port);
+  return (question.access->tls ? "https://" : "http://") +
+         HostAndPort(question.address, question.access->port);
 }
 
 web::http::http_request HttpRequest(const Question& question) {

@@ -1,4 +1,4 @@
-// The only calls of the operating system's clocks and random source.
+// The only calls of the operating system's clocks, and the core's random bits.
 // Thread safety: any thread.
 #ifndef TENURE_OS_CLOCK_H_
 #define TENURE_OS_CLOCK_H_

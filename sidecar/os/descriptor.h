@@ -10,6 +10,8 @@
 
 #include <utility>
 
+#include "sidecar/base/instant.h"
+
 namespace tenure::os {
 
 class Descriptor {
@@ -39,6 +41,20 @@ class Descriptor {
 inline Descriptor OpenProcess(pid_t pid) {
   return Descriptor(static_cast<int>(::syscall(SYS_pidfd_open, pid, 0U)));
 }
+
+// poll(2) for one descriptor, a minute at most. A signal may end it early.
+bool Poll(int fd, short events, Duration at_most = Duration{0});
+
+// How many are open in this process; 0 without /proc.
+int CountDescriptors();
+
+// For options that no answer depends on: a failure is ignored.
+void SetSocketOption(int fd, int level, int name, int value);
+
+// TCP probes a peer after `silence`, and gives it up when three probes, or
+// data, have been `unacknowledged` for so long.
+void NoticeDeadPeer(int fd, std::chrono::seconds silence,
+                    Duration unacknowledged);
 
 }  // namespace tenure::os
 

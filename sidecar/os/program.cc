@@ -168,16 +168,27 @@ std::string OwnProgram() {
   return there ? path.string() : "/proc/self/exe";
 }
 
-std::string SisterProgram(const std::string& name) {
+std::string Variable(const char* name) {
   // NOLINTNEXTLINE(concurrency-mt-unsafe): nothing changes it after start
-  const char* const path = std::getenv("PATH");
-  std::string folders = std::filesystem::path(OwnProgram()).parent_path();
-  if (path != nullptr) folders.append(":").append(path);
-  for (std::string program : Split(folders, ':')) {
+  const char* const value = std::getenv(name);
+  return value == nullptr ? "" : value;
+}
+
+std::string FindProgram(const std::string& name,
+                        std::vector<std::string> folders,
+                        const std::string& path) {
+  for (std::string& one : Split(path, ':')) folders.push_back(std::move(one));
+  std::erase(folders, "");
+  for (std::string& program : folders) {
     program.append("/").append(name);
     if (::access(program.c_str(), X_OK) == 0) return program;
   }
   return "";
+}
+
+std::string SisterProgram(const std::string& name) {
+  return FindProgram(name, {std::filesystem::path(OwnProgram()).parent_path()},
+                     Variable("PATH"));
 }
 
 }  // namespace tenure::os

@@ -74,6 +74,14 @@ Result<Child> StartChild(const Program& program,
 
 // The path of this program; "/proc/self/exe" where its file was replaced since.
 std::string OwnProgram();
+// The value of an environment variable; "" if it is not set.
+std::string Variable(const char* name);
+
+// Looks in `folders`, then in those of `path` ("a:b"); "" if it is in none.
+std::string FindProgram(const std::string& name,
+                        std::vector<std::string> folders,
+                        const std::string& path);
+
 // Another program of the same release: beside this one, else in PATH; "" if it
 // is in neither.
 std::string SisterProgram(const std::string& name);

@@ -14,6 +14,7 @@
 #include <system_error>
 
 #include "sidecar/base/error.h"
+#include "sidecar/os/descriptor.h"
 
 namespace tenure::os {
 namespace {
@@ -42,6 +43,24 @@ std::string AdviceFor(int error, const std::string& path) {
 }
 
 }  // namespace
+
+std::optional<std::string> ReadAll(int file) {
+  std::string text;
+  char piece[4096];
+  while (text.size() <= kMaxFileBytes) {
+    const ssize_t got = ::read(file, piece, sizeof piece);
+    if (got < 0 && errno == EINTR) continue;
+    if (got < 0) return std::nullopt;
+    if (got == 0) break;
+    text.append(piece, static_cast<std::size_t>(got));
+  }
+  return text;
+}
+
+std::optional<std::string> ReadWholeFile(const std::string& path) {
+  const Descriptor file(::open(path.c_str(), O_RDONLY | O_CLOEXEC));
+  return file.get() < 0 ? std::nullopt : ReadAll(file.get());
+}
 
 bool WriteAll(int file, std::string_view text) {
   while (!text.empty()) {

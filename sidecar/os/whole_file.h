@@ -1,4 +1,5 @@
-// Files written whole: a reader sees all of one, or what was there before.
+// Files read whole, and written whole: a reader sees all of one, or what was
+// there before.
 //
 // Thread safety: any thread, for files of different names.
 #ifndef TENURE_OS_WHOLE_FILE_H_
@@ -7,12 +8,20 @@
 #include <sys/types.h>
 
 #include <functional>
+#include <optional>
 #include <string>
 #include <string_view>
 
 #include "sidecar/base/error.h"
 
 namespace tenure::os {
+
+inline constexpr std::size_t kMaxFileBytes = std::size_t{1} << 20;
+
+// Reads to the end, or until it has more than kMaxFileBytes. Nothing, and
+// errno, if that fails.
+std::optional<std::string> ReadAll(int file);
+std::optional<std::string> ReadWholeFile(const std::string& path);
 
 // False with errno if the file did not take all of it.
 bool WriteAll(int file, std::string_view text);

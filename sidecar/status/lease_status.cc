@@ -5,6 +5,7 @@
 #include <nlohmann/json.hpp>
 #include <utility>
 
+#include "sidecar/base/duration_text.h"
 #include "sidecar/base/text.h"
 #include "sidecar/http/json.h"
 
@@ -42,9 +43,7 @@ class Writer {
     if (value > 0) object_[key] = std::to_string(value);
   }
   // Rounded down: a reader must not believe it has more.
-  void Ms(const char* key, Duration value) {
-    object_[key] = std::chrono::floor<milliseconds>(value).count();
-  }
+  void Ms(const char* key, Duration value) { object_[key] = WholeMs(value); }
   void MsIfAny(const char* key, const std::optional<Duration>& value) {
     if (value) Ms(key, *value);
   }
@@ -271,6 +270,24 @@ Result<StatusAnswer> ReadStatusAnswer(std::string_view json) {
   }
   if (answer.leases.empty()) return NoStatus("leases");
   return answer;
+}
+
+void Age(Duration since_asked, LeaseStatus* status) {
+  const Duration elapsed = std::clamp(since_asked, Duration{0}, kLongest);
+  for (Duration* const left : {&status->to_renew_by, &status->to_valid_until}) {
+    *left = std::max(std::chrono::floor<milliseconds>(*left - elapsed),
+                     milliseconds(0));
+  }
+  if (status->holder_silent) *status->holder_silent += elapsed;
+  if (status->server_silent) *status->server_silent += elapsed;
+  // S1: the answer was computed after the question, so it is certain only until
+  // this time has passed since then.
+  if (status->certainty == Certainty::kHeld &&
+      status->to_renew_by == Duration{0}) {
+    status->certainty = Certainty::kUncertain;
+    status->reason = "renewBy";
+    status->generation = 0;
+  }
 }
 
 }  // namespace tenure::status

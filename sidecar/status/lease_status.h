@@ -88,6 +88,10 @@ struct StatusAnswer {
 };
 Result<StatusAnswer> ReadStatusAnswer(std::string_view json);
 
+// Takes `since_asked` off what remains. If nothing remains, held becomes
+// uncertain (S1).
+void Age(Duration since_asked, LeaseStatus* status);
+
 }  // namespace tenure::status
 
 #endif  // TENURE_STATUS_LEASE_STATUS_H_

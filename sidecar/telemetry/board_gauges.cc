@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "sidecar/authority/authority_snapshot.h"
+#include "sidecar/base/duration_text.h"
 #include "sidecar/base/instant.h"
 #include "sidecar/coordinator/snapshot_board.h"
 #include "sidecar/telemetry/process_stats.h"
@@ -19,14 +20,6 @@ namespace {
 using prometheus::ClientMetric;
 using prometheus::MetricFamily;
 using prometheus::MetricType;
-
-double Seconds(Duration value) {
-  return std::chrono::duration<double>(value).count();
-}
-
-double Seconds(WallTime value) {
-  return std::chrono::duration<double>(value.since_epoch).count();
-}
 
 ClientMetric Sample(std::vector<ClientMetric::Label> labels, double value) {
   ClientMetric metric;
@@ -60,29 +53,33 @@ constexpr Gauge kGauges[] = {
     {"tenure_last_renew_timestamp_seconds",
      "Wall time of the last acknowledged renewal, from before it was sent; 0 "
      "before the first.",
-     [](const Reading& r) { return Seconds(r.snapshot.last_renewal); }},
+     [](const Reading& r) {
+       return InSeconds(r.snapshot.last_renewal.since_epoch);
+     }},
     {"tenure_authority_expires_timestamp_seconds",
      "Wall time at which the claim of the present term ends; 0 outside one.",
      [](const Reading& r) {
        const auto& term = r.snapshot.term;
-       return term ? Seconds(term->sent.wall) + Seconds(term->valid_for) : 0.0;
+       return term ? InSeconds(term->sent.wall.since_epoch) +
+                         InSeconds(term->valid_for)
+                   : 0.0;
      }},
     {"tenure_authority_margin_seconds",
      "Lease duration less renew interval, p99 pause and p99 round trip.",
-     [](const Reading& r) { return Seconds(r.snapshot.margin); }},
+     [](const Reading& r) { return InSeconds(r.snapshot.margin); }},
     {"tenure_api_round_trip_p99_seconds",
      "p99 round trip of the last requests to the API server.",
-     [](const Reading& r) { return Seconds(r.snapshot.round_trip_p99); }},
+     [](const Reading& r) { return InSeconds(r.snapshot.round_trip_p99); }},
     {"tenure_renew_interval_seconds", "Renew interval as tuned now.",
-     [](const Reading& r) { return Seconds(r.snapshot.renew_interval); }},
+     [](const Reading& r) { return InSeconds(r.snapshot.renew_interval); }},
     {"tenure_try_limit_seconds", "Per-try limit as tuned now.",
-     [](const Reading& r) { return Seconds(r.snapshot.try_limit); }},
+     [](const Reading& r) { return InSeconds(r.snapshot.try_limit); }},
     {"tenure_lease_duration_seconds", "Lease duration as configured.",
      [](const Reading& r) {
        return static_cast<double>(r.snapshot.lease_duration_seconds);
      }},
     {"tenure_renew_deadline_seconds", "Renew deadline as configured.",
-     [](const Reading& r) { return Seconds(r.snapshot.renew_deadline); }},
+     [](const Reading& r) { return InSeconds(r.snapshot.renew_deadline); }},
     {"tenure_acquisition_refused",
      "1 while something about the Lease keeps this process from acquiring it.",
      [](const Reading& r) { return r.snapshot.refusal.empty() ? 0.0 : 1.0; }},

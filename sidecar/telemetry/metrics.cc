@@ -23,6 +23,7 @@
 
 #include "sidecar/authority/input.h"
 #include "sidecar/authority/output.h"
+#include "sidecar/base/duration_text.h"
 #include "sidecar/base/error.h"
 #include "sidecar/base/instant.h"
 #include "sidecar/base/text.h"
@@ -268,8 +269,7 @@ void Metrics::CountRequest(const std::string& lease, RequestKind kind,
   }
   if (kind != RequestKind::kRenew) return;
   series->renew_attempts->Increment();
-  series->renew_duration->Observe(
-      std::chrono::duration<double>(round_trip).count());
+  series->renew_duration->Observe(InSeconds(round_trip));
   if (error) {
     series->renew_failures[IndexOf(kFailureReasons, FailureReason(error->code))]
         ->Increment();

@@ -1,6 +1,5 @@
 #include "sidecar/telemetry/process_stats.h"
 
-#include <dirent.h>
 #include <sys/resource.h>
 #include <unistd.h>
 
@@ -11,6 +10,9 @@
 #include <sstream>
 #include <string>
 #include <string_view>
+
+#include "sidecar/os/descriptor.h"
+#include "sidecar/os/whole_file.h"
 
 namespace tenure::telemetry {
 namespace {
@@ -26,14 +28,6 @@ enum StatField {
   kResident = 24
 };
 
-std::string ReadFile(const char* path) {
-  std::ifstream file(path);
-  std::string text(8192, '\0');
-  file.read(text.data(), static_cast<std::streamsize>(text.size()));
-  text.resize(static_cast<std::size_t>(file.gcount()));
-  return text;
-}
-
 double BootTime() {
   std::ifstream file("/proc/stat");
   for (std::string word; file >> word;) {
@@ -41,17 +35,6 @@ double BootTime() {
     if (word == "btime" && file >> seconds) return seconds;
   }
   return 0;
-}
-
-double CountFds() {
-  DIR* directory = opendir("/proc/self/fd");
-  if (directory == nullptr) return 0;
-  double count = 0;
-  while (const dirent* entry = readdir(directory)) {
-    if (entry->d_name[0] != '.') ++count;
-  }
-  closedir(directory);
-  return count - 1;  // the one that reads the directory
 }
 
 }  // namespace
@@ -80,10 +63,10 @@ ProcessStats ParseProcessStat(std::string_view stat, double boot_time,
 ProcessStats ReadProcessStats() {
   static const double kBootTime = BootTime();
   ProcessStats stats =
-      ParseProcessStat(ReadFile("/proc/self/stat"), kBootTime,
-                       static_cast<double>(sysconf(_SC_CLK_TCK)),
+      ParseProcessStat(os::ReadWholeFile("/proc/self/stat").value_or(""),
+                       kBootTime, static_cast<double>(sysconf(_SC_CLK_TCK)),
                        static_cast<double>(sysconf(_SC_PAGESIZE)));
-  stats.open_fds = CountFds();
+  stats.open_fds = os::CountDescriptors();
   rlimit limit{};
   if (getrlimit(RLIMIT_NOFILE, &limit) == 0) {
     stats.max_fds = static_cast<double>(limit.rlim_cur);

@@ -16,6 +16,7 @@
 #include "sidecar/authority/authority_snapshot.h"
 #include "sidecar/authority/input.h"
 #include "sidecar/authority/output.h"
+#include "sidecar/base/duration_text.h"
 #include "sidecar/base/error.h"
 #include "sidecar/base/instant.h"
 #include "sidecar/base/repeats.h"
@@ -43,7 +44,7 @@ const char* Refused(RequestKind tried) {
   return "Could not acquire lease";
 }
 
-LogText SayingOf(const Transition& transition, RequestKind tried) {
+LogText LogTextOf(const Transition& transition, RequestKind tried) {
   switch (transition.kind) {
     case Transition::Kind::kAcquired:
       return {LogLevel::kInfo, "Acquired lease"};
@@ -80,8 +81,7 @@ std::string Number(std::int64_t value) {
 }
 
 std::string Milliseconds(Duration value) {
-  return std::to_string(
-      std::chrono::duration_cast<std::chrono::milliseconds>(value).count());
+  return std::to_string(WholeMs(value));
 }
 
 // Transitions that can alternate every second while something else is wrong.
@@ -118,7 +118,7 @@ class LoggingTelemetry : public Telemetry {
     metrics_.CountTransition(lease, transition);
     Heard& heard = heard_[lease];
     const CertaintyAnswer answer = CertaintyAt(snapshot, now);
-    LogText saying = SayingOf(transition, heard.tried);
+    LogText log_text = LogTextOf(transition, heard.tried);
     std::string left_out;
     if (MayFlood(transition.kind)) {
       Repeats& repeats =
@@ -126,7 +126,7 @@ class LoggingTelemetry : public Telemetry {
       if (repeats.Next(kMostAlike, now.instant)) {
         left_out = Number(repeats.TakeLeftOut());
       } else {
-        saying.level = LogLevel::kDebug;
+        log_text.level = LogLevel::kDebug;
       }
     }
     std::string holder = transition.holder;
@@ -137,7 +137,7 @@ class LoggingTelemetry : public Telemetry {
     if (answer.certainty == Certainty::kHeld) {
       remaining = Milliseconds(answer.until_renew_by);
     }
-    lines_.Log(saying.level, now.wall, saying.message,
+    lines_.Log(log_text.level, now.wall, log_text.message,
                {{"lease", lease},
                 {"namespace", options_.name_space},
                 {"holderIdentity", holder},

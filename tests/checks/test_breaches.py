@@ -92,6 +92,7 @@ BREACHES = [
         "auto t = std::chrono::steady_clock::now();\n",
     ),
     (words.clock_reads, "sidecar/kube/a.cc", "time_(0);\n", "time(nullptr);\n"),
+    (words.unlimited_json, "sidecar/kube/a.cc", "ParseJson(a);\n", "json::parse(a);\n"),
     (words.sleeps, "sidecar/kube/a.cc", "Oversleep(3);\n", "sleep(3);\n"),
     (words.left_for_later, "sidecar/a.h", "// done\n", "// TO" "DO: more\n"),
     (

@@ -26,6 +26,7 @@ RULES = [
     words.machine_paths,
     words.registry_hosts,
     words.clock_reads,
+    words.unlimited_json,
     words.sleeps,
     words.left_for_later,
     documents.missing_documents,

@@ -6,6 +6,7 @@
 
 #include "sidecar/access/refreshing_access.h"
 #include "sidecar/access/server_url.h"
+#include "sidecar/os/whole_file.h"
 #include "tests/unit/access/scratch_folder.h"
 
 namespace tenure::access {
@@ -18,7 +19,7 @@ using testing::Not;
 
 TEST(ReadCredentialFileTest, ReadsUpToOneMebibyte) {
   const ScratchFolder folder;
-  const std::string most(kMaxCredentialFileBytes, 'x');
+  const std::string most(os::kMaxFileBytes, 'x');
   EXPECT_EQ(ReadCredentialFile(folder.Write("a", most)), most);
   const auto more = ReadCredentialFile(folder.Write("b", most + "x"));
   ASSERT_FALSE(more.has_value());

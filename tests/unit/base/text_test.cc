@@ -48,5 +48,24 @@ TEST(Text, LowersLettersOnly) {
   for (const char c : {'@', '[', 'a', '0', '\xc4'}) EXPECT_EQ(LowerCase(c), c);
 }
 
+TEST(Text, TakeUntilLeavesWhatFollowsTheSeparator) {
+  std::string_view text = "a://b:c";
+  EXPECT_EQ(TakeUntil(&text, "://"), "a");
+  EXPECT_EQ(TakeUntil(&text, "://"), "b:c");
+  EXPECT_EQ(text, "");
+}
+
+TEST(Text, LinesBreakBetweenWordsOnly) {
+  EXPECT_EQ(Joined(WrappedLines("ab  cd e overlong f", 5), "|"),
+            "ab cd|e|overlong|f");
+  const std::string word(76, 'x');
+  EXPECT_EQ(Paragraph(word + " a b", 2), "  " + word + " a\n  b\n");
+}
+
+TEST(Text, AnIpv6HostGetsBrackets) {
+  EXPECT_EQ(HostAndPort("::1", 443), "[::1]:443");
+  EXPECT_EQ(HostAndPort("api", 80), "api:80");
+}
+
 }  // namespace
 }  // namespace tenure

@@ -34,8 +34,7 @@ std::string SettingRefusal(std::string_view flag,
 }
 
 TEST(SettingTable, NamesFollowFromTheFlag) {
-  EXPECT_EQ(EnvironmentVariable("control-socket-mode"),
-            "TENURE_CONTROL_SOCKET_MODE");
+  EXPECT_EQ(VariableName("control-socket-mode"), "TENURE_CONTROL_SOCKET_MODE");
   EXPECT_EQ(FileKey("control-socket-mode"), "controlSocketMode");
   EXPECT_EQ(FileKey("lease"), "lease");
 }

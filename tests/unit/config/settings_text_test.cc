@@ -97,6 +97,49 @@ TEST(GroupsHelp, NamesEverySettingWithin80Columns) {
   }
 }
 
+std::string ConfigurationReference() {
+  std::string text =
+      "# Configuration\n\n"
+      "Every setting of `tenure run` is a flag, an environment variable and a\n"
+      "key of the YAML file given by `--config`. A flag wins over the\n"
+      "environment, the environment over the file, the file over the default.\n"
+      "`tenure run --print-config` prints the effective configuration, with\n"
+      "where each value came from.\n\n"
+      "```yaml\n"
+      "apiVersion: tenure.dev/v1alpha1\n"
+      "kind: SidecarConfig\n"
+      "lease: [billing]\n"
+      "leaseDuration: 15s\n"
+      "```\n\n"
+      "Unknown keys are refused, and all errors are reported at once with\n"
+      "file, line and column. Variables that begin with `TENURE_` and are no\n"
+      "setting are warned of, but for those that Kubernetes sets for a\n"
+      "Service. Durations are written as in Go: `15s`, `1m30s`,\n"
+      "`500ms`, `0` for none. Switches are true or false, and nothing that "
+      "only\n"
+      "older YAML takes for these (yes, on); as flags they also take `--no-`\n"
+      "before their name.\n"
+      "\nThis page is written by the table of settings in\n"
+      "`sidecar/config/setting_table.cc`; a test compares the two.\n";
+  auto spec = SettingTable().begin();
+  for (const FlagGroup& group : SettingGroups()) {
+    text += "\n## " + group.heading + "\n";
+    for (const FlagSpec& flag : group.flags) {
+      text += "\n### `--" + flag.name + (flag.value.empty() ? "" : " ") +
+              flag.value + "`\n\n" + flag.help + "\n\n`" +
+              VariableName(flag.name) + "`, `" + FileKey(flag.name) +
+              ":`. Default: " + flag.fallback + ".";
+      const std::string downward = (spec++)->platform_variable;
+      if (!downward.empty()) {
+        text += " `" + downward +
+                "`, as the downward API sets it, comes before the default.";
+      }
+      text += "\n";
+    }
+  }
+  return text;
+}
+
 // TENURE_REWRITE=1 writes the page anew.
 TEST(ConfigurationReference, IsThePageInDocs) {
   const std::string path =

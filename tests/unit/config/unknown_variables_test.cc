@@ -30,7 +30,7 @@ TEST(UnknownVariables, AreNamedWithTheNearestNameWhereOneIsNear) {
 TEST(UnknownVariables, AreNoneThatMeanSomething) {
   Environment environment;
   for (const SettingSpec& spec : SettingTable()) {
-    environment[EnvironmentVariable(spec.flag)] = "x";
+    environment[VariableName(spec.flag)] = "x";
   }
   for (const char* name :
        {"TENURE_CONFIG", "TENURE_SOCKET", "TENURE_CONTROL_SOCKET",

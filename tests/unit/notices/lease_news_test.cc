@@ -198,14 +198,5 @@ TEST_F(LeaseNewsTest, EventsAreLimitedAndBeginAgainTenMinutesLater) {
   EXPECT_TRUE(On(Change(Kind::kLost, 99, "expired"), 700).event);
 }
 
-TEST(PodOf, TakesTheNameOutOfAnIdentity) {
-  EXPECT_EQ(PodOf("pod-a_6f1c_00ff"), "pod-a");
-  EXPECT_EQ(PodOf("odd_name_6f1c_00ff"), "odd_name");
-  EXPECT_EQ(PodOf("client-go"), "client-go");
-  EXPECT_EQ(PodOf("host_1234"), "host_1234");
-  EXPECT_EQ(PodOf("_a_b"), "_a_b");
-  EXPECT_EQ(PodOf(""), "");
-}
-
 }  // namespace
 }  // namespace tenure::notices

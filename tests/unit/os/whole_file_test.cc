@@ -71,5 +71,17 @@ TEST_F(WholeFile, LeavesNothingBehindWhereItCannotBePut) {
   EXPECT_EQ(Files(), 1);
 }
 
+TEST(ReadWholeFile, StopsJustBeyondItsLimit) {
+  const std::size_t size = ReadWholeFile("/dev/zero").value_or("").size();
+  EXPECT_GT(size, kMaxFileBytes);
+  EXPECT_LT(size, 2 * kMaxFileBytes);
+}
+
+TEST(ReadWholeFile, TellsAnEmptyFileFromOneThatCannotBeRead) {
+  EXPECT_EQ(ReadWholeFile("/dev/null"), "");
+  EXPECT_EQ(ReadWholeFile("/"), std::nullopt);
+  EXPECT_EQ(errno, EISDIR);
+}
+
 }  // namespace
 }  // namespace tenure::os

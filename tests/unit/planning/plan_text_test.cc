@@ -11,6 +11,7 @@
 #include "sidecar/authority/authority_options.h"
 #include "sidecar/authority/renewal_schedule.h"
 #include "sidecar/base/instant.h"
+#include "sidecar/base/text.h"
 
 namespace tenure::planning {
 namespace {

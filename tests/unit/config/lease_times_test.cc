@@ -1,4 +1,4 @@
-#include "sidecar/config/plan_times.h"
+#include "sidecar/config/lease_times.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -20,12 +20,12 @@ using testing::HasSubstr;
 using testing::StartsWith;
 
 LeaseTimes Planned(const Settings& settings) {
-  const auto times = PlanTimes(settings, {});
+  const auto times = ChooseTimes(settings, {});
   EXPECT_TRUE(times.has_value()) << times.error().front();
   return times.value_or(LeaseTimes{});
 }
 
-TEST(PlanTimes, DefaultIsThatOfClientGo) {
+TEST(ChooseTimes, DefaultIsThatOfClientGo) {
   const LeaseTimes times = Planned({});
   EXPECT_EQ(times.lease_duration_seconds, 15);
   EXPECT_EQ(times.renew_deadline, seconds(10));
@@ -33,7 +33,7 @@ TEST(PlanTimes, DefaultIsThatOfClientGo) {
   EXPECT_EQ(times.drift_ppm, 10'000);
 }
 
-TEST(PlanTimes, APresetGivesWayToWhatIsSetAlone) {
+TEST(ChooseTimes, APresetGivesWayToWhatIsSetAlone) {
   Settings settings;
   settings.preset = "fast";
   settings.lease_duration = seconds(4);
@@ -44,7 +44,7 @@ TEST(PlanTimes, APresetGivesWayToWhatIsSetAlone) {
   EXPECT_EQ(times.renew_interval, milliseconds(500));
 }
 
-TEST(PlanTimes, ALeaseDurationAloneScalesTheOthers) {
+TEST(ChooseTimes, ALeaseDurationAloneScalesTheOthers) {
   Settings settings;
   settings.lease_duration = seconds(10);
   EXPECT_EQ(Planned(settings).renew_deadline, milliseconds(6600));
@@ -60,7 +60,7 @@ TEST(PlanTimes, ALeaseDurationAloneScalesTheOthers) {
   }
 }
 
-TEST(PlanTimes, RideOutLeavesTheStopBudget) {
+TEST(ChooseTimes, RideOutLeavesTheStopBudget) {
   Settings settings;
   settings.ride_out = seconds(30);
   settings.stop_budget = seconds(8);
@@ -70,7 +70,7 @@ TEST(PlanTimes, RideOutLeavesTheStopBudget) {
   EXPECT_LT(ValidFor(times) - times.renew_deadline, seconds(10));
 }
 
-TEST(PlanTimes, TheStopBudgetIsKeptBesideForeignContenders) {
+TEST(ChooseTimes, TheStopBudgetIsKeptBesideForeignContenders) {
   Settings settings;
   settings.ride_out = seconds(30);
   settings.foreign_contenders = true;
@@ -79,17 +79,17 @@ TEST(PlanTimes, TheStopBudgetIsKeptBesideForeignContenders) {
   EXPECT_GE(ValidFor(times) - times.renew_deadline, seconds(5));
 }
 
-TEST(PlanTimes, AStopBudgetAloneLengthensTheLease) {
+TEST(ChooseTimes, AStopBudgetAloneLengthensTheLease) {
   Settings settings;
   settings.stop_budget = seconds(20);
   EXPECT_EQ(Planned(settings).lease_duration_seconds, 31);
 }
 
-TEST(PlanTimes, AStopBudgetThatDoesNotFitIsRefusedWithTheArithmetic) {
+TEST(ChooseTimes, AStopBudgetThatDoesNotFitIsRefusedWithTheArithmetic) {
   Settings settings;
   settings.stop_budget = seconds(8);
   settings.lease_duration = seconds(15);
-  const auto times = PlanTimes(settings, {});
+  const auto times = ChooseTimes(settings, {});
   ASSERT_FALSE(times.has_value());
   EXPECT_THAT(times.error(),
               ElementsAre("stop-budget: expected to fit between the renew "
@@ -97,45 +97,45 @@ TEST(PlanTimes, AStopBudgetThatDoesNotFitIsRefusedWithTheArithmetic) {
                           "4s850ms, found 8s; raise lease-duration to 19s"));
 }
 
-TEST(PlanTimes, ImpossibleSetsAreRefusedWithTheArithmetic) {
+TEST(ChooseTimes, ImpossibleSetsAreRefusedWithTheArithmetic) {
   Settings settings;
   settings.lease_duration = seconds(10);
   settings.renew_deadline = seconds(10);
-  const auto times = PlanTimes(settings, {});
+  const auto times = ChooseTimes(settings, {});
   ASSERT_FALSE(times.has_value());
   EXPECT_THAT(times.error(), ElementsAre(HasSubstr("9.9s")));
 }
 
-TEST(PlanTimes, ProblemsNameThePlacesTheyComeFrom) {
+TEST(ChooseTimes, ProblemsNameThePlacesTheyComeFrom) {
   Settings settings;
   settings.lease_duration = seconds(10);
   settings.renew_deadline = seconds(12);
   const auto times =
-      PlanTimes(settings, {{"renew-deadline", "--renew-deadline"},
-                           {"lease-duration", "t.yaml:3:16 leaseDuration"},
-                           {"lease", "--lease"}});
+      ChooseTimes(settings, {{"renew-deadline", "--renew-deadline"},
+                             {"lease-duration", "t.yaml:3:16 leaseDuration"},
+                             {"lease", "--lease"}});
   ASSERT_FALSE(times.has_value());
   EXPECT_THAT(
       times.error(),
       ElementsAre(StartsWith("t.yaml:3:16 leaseDuration, --renew-deadline: ")));
 }
 
-TEST(PlanTimes, APartOfASecondIsNoLeaseDuration) {
+TEST(ChooseTimes, APartOfASecondIsNoLeaseDuration) {
   for (const Duration value :
        {Duration(milliseconds(2500)), Duration(std::chrono::hours(169))}) {
     Settings settings;
     settings.lease_duration = value;
-    const auto times = PlanTimes(settings, {});
+    const auto times = ChooseTimes(settings, {});
     ASSERT_FALSE(times.has_value());
     EXPECT_THAT(times.error(), ElementsAre(HasSubstr("whole seconds")));
   }
 }
 
-TEST(PlanTimes, PresetAndRideOutExcludeEachOther) {
+TEST(ChooseTimes, PresetAndRideOutExcludeEachOther) {
   Settings settings;
   settings.ride_out = seconds(30);
-  EXPECT_TRUE(PlanTimes(settings, {}).has_value());
-  const auto times = PlanTimes(settings, {{"preset", "--preset"}});
+  EXPECT_TRUE(ChooseTimes(settings, {}).has_value());
+  const auto times = ChooseTimes(settings, {{"preset", "--preset"}});
   ASSERT_FALSE(times.has_value());
   EXPECT_THAT(times.error(), ElementsAre(HasSubstr("remove one of the two")));
 }

@@ -1,4 +1,4 @@
-#include "sidecar/config/plan_times.h"
+#include "sidecar/config/lease_times.h"
 
 #include <algorithm>
 #include <chrono>
@@ -111,8 +111,8 @@ bool OthersFollowLeaseDuration(const Settings& settings) {
          !settings.renew_deadline && !settings.renew_interval;
 }
 
-std::expected<LeaseTimes, Problems> PlanTimes(const Settings& settings,
-                                              const Origins& origins) {
+std::expected<LeaseTimes, Problems> ChooseTimes(const Settings& settings,
+                                                const Origins& origins) {
   Problems problems;
   if (origins.contains("preset") && settings.ride_out) {
     problems.push_back(Origin(origins, "ride-out") +

@@ -2,8 +2,8 @@
 // that were set one by one. Used by sidecar_setup.cc.
 //
 // Thread safety: pure functions.
-#ifndef TENURE_CONFIG_PLAN_TIMES_H_
-#define TENURE_CONFIG_PLAN_TIMES_H_
+#ifndef TENURE_CONFIG_LEASE_TIMES_H_
+#define TENURE_CONFIG_LEASE_TIMES_H_
 
 #include <expected>
 #include <map>
@@ -31,10 +31,10 @@ bool OthersFollowLeaseDuration(const Settings& settings);
 
 // `origins`: where each setting that was given came from, by flag. Impossible
 // sets are refused with the arithmetic and those places.
-std::expected<LeaseTimes, Problems> PlanTimes(
+std::expected<LeaseTimes, Problems> ChooseTimes(
     const Settings& settings,
     const std::map<std::string, std::string>& origins);
 
 }  // namespace tenure::config
 
-#endif  // TENURE_CONFIG_PLAN_TIMES_H_
+#endif  // TENURE_CONFIG_LEASE_TIMES_H_
