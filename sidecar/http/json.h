@@ -7,6 +7,7 @@
 #define TENURE_HTTP_JSON_H_
 
 #include <cstddef>
+#include <functional>
 #include <nlohmann/json_fwd.hpp>
 #include <string>
 #include <string_view>
@@ -38,6 +39,20 @@ std::string TextMember(const nlohmann::json& object, std::string_view key);
 // On one line, unless `indent` is given. Bytes that are no UTF-8 are replaced.
 std::string JsonText(const nlohmann::json& value, int indent = -1);
 std::string OrderedJsonText(const nlohmann::ordered_json& value);
+
+// For large objects of which little is wanted: their members, unparsed.
+//
+// The key without its quotes but with its escapes, and the value as written.
+using OnMember =
+    std::function<void(std::string_view key, std::string_view value)>;
+
+// Linear in `text`, at any depth. False: `text` is no object, and what was told
+// of it means nothing. A value may still be no JSON; whoever parses it finds
+// out.
+bool ForEachRawMember(std::string_view text, const OnMember& on_member);
+
+// Empty if `text` is no object, or has no such member.
+std::string_view RawMember(std::string_view text, std::string_view key);
 
 }  // namespace tenure::http
 

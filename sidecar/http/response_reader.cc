@@ -85,19 +85,17 @@ void ResponseReader::Begin(bool head_only) {
 }
 
 Result<void> ResponseReader::Add(std::string_view bytes) {
-  unread_ += bytes;
-  std::size_t used = 0;
+  // Mostly nothing is left from before, and nothing has to be copied.
+  if (!unread_.empty()) bytes = unread_.append(bytes);
   beast::error_code error;
-  while (used < unread_.size() && !parser_->is_done() && !error) {
-    const std::size_t step = parser_->put(
-        boost::asio::buffer(unread_.data() + used, unread_.size() - used),
-        error);
-    if (step == 0) break;
-    used += step;
+  while (!bytes.empty() && !parser_->is_done() && !error) {
+    const std::size_t used =
+        parser_->put(boost::asio::buffer(bytes.data(), bytes.size()), error);
+    if (used == 0) break;
+    bytes.remove_prefix(used);
   }
-  unread_.erase(0, used);
-  // An idle connection keeps no buffer.
-  if (unread_.empty()) std::string().swap(unread_);
+  // Swapped, so that an idle connection keeps no buffer.
+  if (bytes.size() != unread_.size()) std::string(bytes).swap(unread_);
   if (error == beast::http::error::header_limit ||
       error == beast::http::error::body_limit) {
     return TooLarge();

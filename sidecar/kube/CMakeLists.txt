@@ -1,6 +1,6 @@
 tenure_library(kube
   SOURCES api_channel.cc api_connection.cc lease_answer.cc
           lease_client.cc lease_codec.cc lease_request.cc lease_transport.cc tls_session.cc
-          json_members.cc watch_decoder.cc watch_stream.cc wire.cc
+          watch_decoder.cc watch_stream.cc wire.cc
   DEPS tenure::coordinator tenure::access tenure::http
   PRIVATE_DEPS tenure_dep_asio)

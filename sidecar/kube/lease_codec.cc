@@ -9,7 +9,6 @@
 #include "sidecar/base/rfc3339.h"
 #include "sidecar/base/text.h"
 #include "sidecar/http/json.h"
-#include "sidecar/kube/json_members.h"
 
 namespace tenure::kube {
 namespace {
@@ -162,10 +161,10 @@ void DecodeObject(const json& object, LeaseRecord* record) {
   record->generation = annotations.Text(kGenerationAnnotation);
   record->write = annotations.Text(kWriteAnnotation).value_or("");
   record->wanted = annotations.Text(kWantedAnnotation).value_or("");
-  // What is no time is nobody's sign.
-  const Result<WallTime> released =
-      ParseMicroTime(annotations.Text(kReleasedAnnotation).value_or(""));
-  if (released) record->released = *released;
+  if (const auto text = annotations.Text(kReleasedAnnotation)) {
+    // A value that is no time does not mark a release.
+    if (const auto time = ParseMicroTime(*text)) record->released = *time;
+  }
   record->runs = RecordedRuns(annotations);
   if (const auto why = annotations.Text(kPausedAnnotation)) {
     record->paused = why->empty() ? "no reason given" : OneLine(*why, 200);
@@ -198,11 +197,13 @@ void SetOrErase(json& object, const char* key, const std::string& text) {
 // and a standby gets it with each renewal.
 std::string WithoutManagedFields(std::string_view lease) {
   const std::string_view fields =
-      MemberOf(MemberOf(lease, "metadata"), "managedFields");
-  std::string lean(lease);
-  if (!fields.empty()) {
-    lean.replace(fields.data() - lease.data(), fields.size(), "null");
-  }
+      http::RawMember(http::RawMember(lease, "metadata"), "managedFields");
+  if (fields.empty()) return std::string(lease);
+  std::string lean;
+  lean.reserve(lease.size() - fields.size() + 4);
+  lean.append(lease.begin(), fields.begin())
+      .append("null")
+      .append(fields.end(), lease.end());
   return lean;
 }
 

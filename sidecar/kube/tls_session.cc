@@ -69,6 +69,11 @@ const BIO_METHOD* WireMethod() {
   return kMethod;
 }
 
+// Clearing walks OpenSSL's whole queue, which is almost always empty.
+void ClearErrors() {
+  if (ERR_peek_error() != 0) ERR_clear_error();
+}
+
 int Capped(std::size_t size) {
   return static_cast<int>(std::min<std::size_t>(size, INT_MAX));
 }
@@ -96,20 +101,20 @@ TlsSession::~TlsSession() { SSL_free(ssl_); }
 IoResult TlsSession::Handshake() {
   // A session that expects no name would believe every one.
   if (!failure_.empty()) return IoResult{IoState::kFailed};
-  ERR_clear_error();
+  ClearErrors();
   const int result = SSL_do_handshake(ssl_);
   return result == 1 ? IoResult{} : Classify(result);
 }
 
 IoResult TlsSession::Write(std::string_view data) {
-  ERR_clear_error();
+  ClearErrors();
   const int result = SSL_write(ssl_, data.data(), Capped(data.size()));
   if (result <= 0) return Classify(result);
   return IoResult{IoState::kDone, static_cast<std::size_t>(result)};
 }
 
 IoResult TlsSession::Read(char* data, std::size_t size) {
-  ERR_clear_error();
+  ClearErrors();
   const int result = SSL_read(ssl_, data, Capped(size));
   if (result <= 0) return Classify(result);
   return IoResult{IoState::kDone, static_cast<std::size_t>(result)};
@@ -118,7 +123,7 @@ IoResult TlsSession::Read(char* data, std::size_t size) {
 bool TlsSession::MayHoldMore() const { return SSL_has_pending(ssl_) == 1; }
 
 bool TlsSession::Quiet() {
-  ERR_clear_error();
+  ClearErrors();
   char byte = 0;
   // Handles session tickets and key updates on the way.
   const int result = SSL_peek(ssl_, &byte, 1);
@@ -126,9 +131,9 @@ bool TlsSession::Quiet() {
 }
 
 void TlsSession::SayGoodbye() {
-  ERR_clear_error();
+  ClearErrors();
   if (SSL_is_init_finished(ssl_) == 1 && failure_.empty()) SSL_shutdown(ssl_);
-  ERR_clear_error();
+  ClearErrors();
 }
 
 IoResult TlsSession::Classify(int result) {
@@ -142,7 +147,7 @@ IoResult TlsSession::Classify(int result) {
       return IoResult{IoState::kClosed};
     default:
       failure_ = Explain(system_error);
-      ERR_clear_error();
+      ClearErrors();
       return IoResult{IoState::kFailed};
   }
 }

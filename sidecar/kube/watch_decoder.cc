@@ -6,7 +6,6 @@
 #include "sidecar/access/status_message.h"
 #include "sidecar/base/text.h"
 #include "sidecar/http/json.h"
-#include "sidecar/kube/json_members.h"
 #include "sidecar/kube/lease_codec.h"
 
 namespace tenure::kube {
@@ -53,8 +52,8 @@ void WatchDecoder::Line(std::string_view line,
   if (line.empty() || line == "\r") return;
   std::string_view type;
   std::string_view object;
-  const bool readable =
-      ForEachMember(line, [&](std::string_view key, std::string_view value) {
+  const bool readable = http::ForEachRawMember(
+      line, [&](std::string_view key, std::string_view value) {
         if (key == "type") type = value;
         if (key == "object") object = value;
       });

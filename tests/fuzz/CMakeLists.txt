@@ -17,7 +17,7 @@ foreach(_library base os authority status config)
 endforeach()
 set(_more
   access/credential_text.cc access/kubeconfig.cc access/status_message.cc
-  http/json.cc kube/json_members.cc kube/lease_codec.cc kube/watch_decoder.cc
+  http/json.cc kube/lease_codec.cc kube/watch_decoder.cc
   http/accept_header.cc server/documents.cc http/message.cc
   http/query.cc http/request_parser.cc http/request_target.cc
   server/routes.cc)

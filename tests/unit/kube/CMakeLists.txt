@@ -1,7 +1,6 @@
 # One program a file would link OpenSSL and Beast once more each.
 tenure_test(kube_codec_test
-  SOURCES json_members_test.cc
-          lease_answer_test.cc
+  SOURCES lease_answer_test.cc
           lease_codec_test.cc
   DEPS tenure::kube nlohmann_json::nlohmann_json
   LABELS unit)

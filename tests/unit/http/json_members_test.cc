@@ -1,5 +1,3 @@
-#include "sidecar/kube/json_members.h"
-
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
@@ -8,7 +6,9 @@
 #include <utility>
 #include <vector>
 
-namespace tenure::kube {
+#include "sidecar/http/json.h"
+
+namespace tenure::http {
 namespace {
 
 using testing::ElementsAre;
@@ -16,7 +16,7 @@ using testing::Pair;
 
 TEST(JsonMembersTest, TellsEachMemberAsItIsWritten) {
   std::vector<std::pair<std::string, std::string>> told;
-  EXPECT_TRUE(ForEachMember(
+  EXPECT_TRUE(ForEachRawMember(
       " {\"a\" : [1, {\"b\": \"]\"}],\n \"c\\\"\":\"x\\\\\", \"d\":{}, "
       "\"e\":-1}\n",
       [&](std::string_view key, std::string_view value) {
@@ -31,14 +31,14 @@ TEST(JsonMembersTest, WhatIsNoObjectHasNoMembers) {
   for (const char* text :
        {"", "{", "[]", "null", "{\"a\"}", "{\"a\":}", "{\"a\":1", "{\"a\":1,}",
         "{\"a\":1}}", "{\"a\":1} x", "{\"a\":[}", "{\"a\":\"\\", "{a:1}"}) {
-    EXPECT_EQ(MemberOf(text, "a"), "") << text;
+    EXPECT_EQ(RawMember(text, "a"), "") << text;
   }
 }
 
 TEST(JsonMembersTest, OfTwoEqualKeysTheLastCounts) {
-  EXPECT_EQ(MemberOf(R"({"a":1,"b":{"a":2},"a":3})", "a"), "3");
-  EXPECT_EQ(MemberOf(R"({"b":{"a":2}})", "a"), "");
+  EXPECT_EQ(RawMember(R"({"a":1,"b":{"a":2},"a":3})", "a"), "3");
+  EXPECT_EQ(RawMember(R"({"b":{"a":2}})", "a"), "");
 }
 
 }  // namespace
-}  // namespace tenure::kube
+}  // namespace tenure::http
