@@ -47,6 +47,7 @@ QUICK = Sizes(20, 5, 4, 2, 3, 1, (10,), 5)
 
 def rows(plane, subjects, sizes, load):
     """Name -> a function that measures it, in the order of the table."""
+    builds = [s for s in subjects if issubclass(s, Tenure)]
 
     def each(measure, *arguments):
         return lambda: {s.kind: measure(plane, s, *arguments) for s in subjects}
@@ -59,16 +60,20 @@ def rows(plane, subjects, sizes, load):
         "takeover": each(fault_rows.take_over, sizes.fault_trials),
         "frozen": each(fault_rows.frozen_past_expiry, sizes.fault_trials),
         "loop-stopped": lambda: {
-            "tenure": fault_rows.frozen_past_expiry(
-                plane, Tenure, sizes.fault_trials, loop_only=True
+            build.kind: fault_rows.frozen_past_expiry(
+                plane, build, sizes.fault_trials, loop_only=True
             )
+            for build in builds
         },
         "cut": each(fault_rows.cut_off, sizes.fault_trials),
         "load": lambda: steady_rows.generation_route(
             plane, subjects, load, sizes.load_seconds
         ),
         "crowd": lambda: {
-            str(n): scale_rows.crowd(plane, n, sizes.crowd_seconds)
+            str(n): {
+                b.kind: scale_rows.crowd(plane, n, sizes.crowd_seconds, subject=b)
+                for b in builds
+            }
             for n in sizes.crowds
         },
     }
@@ -76,7 +81,7 @@ def rows(plane, subjects, sizes, load):
         del measured["cut"]
     if not load:
         del measured["load"]
-    if Tenure not in subjects:
+    if not builds:
         del measured["loop-stopped"], measured["crowd"]
     return measured
 

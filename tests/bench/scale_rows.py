@@ -24,13 +24,13 @@ SLOW = 1.0  # seconds: a renewal that took longer was late
 STAY = ("--step-aside-after", "never")
 
 
-def crowd(plane, sidecars, seconds, flags=STAY, hand_overs=0):
+def crowd(plane, sidecars, seconds, flags=STAY, hand_overs=0, subject=Tenure):
     """`hand_overs`: how many holders are ended at last, one after another."""
     leases = [f"crowd-{n}" for n in range(sidecars // 2)]
     with Stage(plane, leases) as stage:
         began = time.monotonic()
-        holders = _start(stage, leases, flags, lambda one: one.held_at)
-        standbys = _start(stage, leases, flags, Tenure.ready)
+        holders = _start(stage, subject, leases, flags, lambda one: one.held_at)
+        standbys = _start(stage, subject, leases, flags, subject.ready)
         started = time.monotonic() - began
         time.sleep(5)
         figures = _left_alone(plane, holders, standbys, seconds)
@@ -43,10 +43,11 @@ def crowd(plane, sidecars, seconds, flags=STAY, hand_overs=0):
     }
 
 
-def _start(stage, leases, flags, settled):
+def _start(stage, subject, leases, flags, settled):
     programs = []
     for first in range(0, len(leases), GROUP):
-        group = [stage.start(Tenure, one, flags=flags) for one in leases[first:][:GROUP]]
+        names = leases[first:][:GROUP]
+        group = [stage.start(subject, name, flags=flags) for name in names]
         for program in group:
             wait_until(lambda p=program: settled(p), 120, f"{program.name} settled")
         for program in group:

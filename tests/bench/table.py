@@ -103,12 +103,14 @@ def print_table(results):
     crowds = results.get("crowd", {})
     if crowds:
         print(
-            "\nsidecars  still held  terms lost  p99 ms  CPU % sidecars"
+            "\nbuild    sidecars  still held  terms lost  p99 ms  CPU % sidecars"
             "  CPU % API server  PSS MB"
         )
-    for row in crowds.values():
-        print(
-            f"{row['sidecars']:>8}{row['stillHeld']:>12}{row['termsLost']:>12}"
-            f"{row['roundTripP99Ms']:>8.1f}{row['sidecarsCpuPercent']:>16.1f}"
-            f"{row['apiserverCpuPercent']:>18.1f}{row['sidecarsPssMb']:>8.0f}"
-        )
+    for by_kind in crowds.values():
+        for kind, row in by_kind.items():
+            print(
+                f"{kind:<9}"
+                f"{row['sidecars']:>8}{row['stillHeld']:>12}{row['termsLost']:>12}"
+                f"{row['roundTripP99Ms']:>8.1f}{row['sidecarsCpuPercent']:>16.1f}"
+                f"{row['apiserverCpuPercent']:>18.1f}{row['sidecarsPssMb']:>8.0f}"
+            )
