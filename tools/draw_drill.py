@@ -15,13 +15,19 @@ import pathlib
 import subprocess
 import sys
 import tempfile
-import time
 
-IMAGES = pathlib.Path(__file__).resolve().parent.parent / "docs/images"
+ROOT = pathlib.Path(__file__).resolve().parent.parent
+sys.path.insert(0, str(ROOT / "tests/harness"))
+
+from dev_server import DevServer  # noqa: E402
+
+IMAGES = ROOT / "docs/images"
 RECORDING = "drill.json"
 # The exit codes of a drill that came to a verdict: refused, accepted.
 EXPECTED = {"fenced": 0, "unfenced": 1}
 TRIES = 5
+# Short generations, as in a cluster that is new.
+NEW_CLUSTER = ("--versions", "40")
 
 STYLE = """
 text { font: 15px system-ui, -apple-system, "Segoe UI", sans-serif; fill: #1f2328 }
@@ -53,35 +59,20 @@ rect.bad { fill: #ffebe9; stroke-width: 2 } rect.good { fill: #dafbe1; stroke-wi
 # Running it.
 
 
-def start_server(binary, folder):
-    """An API server whose generations are short, as in a cluster that is new."""
-    kubeconfig = pathlib.Path(folder) / "dev.kubeconfig"
-    server = subprocess.Popen(
-        [binary, "dev", "--versions", "40", "--kubeconfig-out", kubeconfig],
-        stdout=subprocess.DEVNULL,
-    )
-    while not kubeconfig.exists():
-        if server.poll() is not None:
-            sys.exit("tenure dev did not start")
-        time.sleep(0.05)
-    return server, kubeconfig
-
-
 def run_drill(binary, how):
     """The report of a drill that came to a verdict; a busy machine may need more
     than one try, for the pause has to begin between two renewals."""
     for _ in range(TRIES):
         with tempfile.TemporaryDirectory() as folder:
-            server, kubeconfig = start_server(binary, folder)
+            server = DevServer(pathlib.Path(folder), flags=NEW_CLUSTER, program=binary)
             try:
                 done = subprocess.run(
-                    [binary, "drill", "-o", "json", "--kubeconfig", kubeconfig]
+                    [binary, "drill", "-o", "json", "--kubeconfig", server.kubeconfig]
                     + (["--unfenced"] if how == "unfenced" else []),
                     stdout=subprocess.PIPE, check=False,
                 )
             finally:
-                server.terminate()
-                server.wait()
+                server.stop()
         if done.returncode == EXPECTED[how]:
             return json.loads(done.stdout)["drills"][0]
     sys.exit(f"{TRIES} drills came to no verdict; is the machine busy?")

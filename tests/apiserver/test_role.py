@@ -1,14 +1,12 @@
 """Under a minimal Role, with real service-account tokens."""
 
 import json
-import subprocess
-import time
 
 import pytest
 from oracle import SECOND
-from process import BINARY
+from process import Process
 from scene import Scene
-from waiting import boot_now_ns
+from waiting import boot_now_ns, eventually
 
 MINIMAL = ("get", "create", "update", "watch", "list")
 
@@ -20,10 +18,11 @@ def said(program, *words):
 
 
 def wait_said(program, *words, seconds=10):
-    deadline = time.monotonic() + seconds
-    while not said(program, *words):
-        assert time.monotonic() < deadline, f"{words} not said in: {program.stderr}"
-        time.sleep(0.02)
+    eventually(
+        lambda: said(program, *words),
+        seconds,
+        lambda: f"{words} said in: {program.stderr}",
+    )
 
 
 @pytest.mark.trial
@@ -121,14 +120,12 @@ def test_a_role_that_is_bound_late_only_delays_the_command(plane):
         scene.free_lease()
         sidecar = scene.sidecar("a")
         wait_said(sidecar, "get", "leases", "Role")
-        command = [BINARY, "exec", "--timeout", "30s"]
+        command = ["exec", "--timeout", "30s"]
         command += ["--control-socket", sidecar.control_socket, "--", "true"]
-        waiting = subprocess.Popen(
-            command, env={}, stderr=subprocess.PIPE, text=True
-        )
+        waiting = Process(scene.work.folder, "waiting", command)
         scene.settle(4)
         scene.work.grant(MINIMAL)
-        assert waiting.wait(20) == 0, waiting.stderr.read()
+        assert waiting.wait(20) == 0, waiting.stderr
         assert sidecar.certainty() == "held"
 
 
@@ -146,10 +143,9 @@ def test_a_right_that_was_missing_for_a_moment_is_soon_forgotten(plane):
         wait_said(standby, "get", "leases", "Role")
         scene.work.set_verbs(MINIMAL)
         holder.wait_for("held", 15)
-        deadline = time.monotonic() + 12
-        while "refusal" in standby.status():
-            assert time.monotonic() < deadline, standby.status()["refusal"]
-            time.sleep(0.1)
+        eventually(
+            lambda: "refusal" not in standby.status(), 12, standby.status, pause=0.1
+        )
 
 
 @pytest.mark.trial

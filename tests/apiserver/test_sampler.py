@@ -9,7 +9,7 @@ import time
 import oracle
 import pytest
 from sampler import Sampler, parse_status
-from waiting import boot_now_ns
+from waiting import boot_now_ns, eventually
 
 DOCUMENT = json.dumps({"certainty": "held", "generation": "4", "identity": "a"})
 
@@ -49,22 +49,15 @@ def answers(tmp_path):
     return Answers(path), path
 
 
-def wait_for(condition):
-    deadline = time.monotonic() + 10
-    while not condition():
-        assert time.monotonic() < deadline
-        time.sleep(0.005)
-
-
 def test_an_answer_that_was_held_back_keeps_its_true_stamps(answers):
     server, path = answers
     sampler = Sampler("a", path).start()
-    wait_for(lambda: len(sampler.samples) > 3)
+    eventually(lambda: len(sampler.samples) > 3)
     server.going.clear()
     time.sleep(0.7)  # longer than the sampler's patience for one recv
     let_go = boot_now_ns()
     server.going.set()
-    wait_for(lambda: sampler.samples[-1].asked > let_go)
+    eventually(lambda: sampler.samples[-1].asked > let_go)
     sampler.stop()
     late = [s for s in sampler.samples if s.asked < let_go < s.answered]
     assert len(late) == 1 and late[0].certainty == "held"
@@ -73,11 +66,11 @@ def test_an_answer_that_was_held_back_keeps_its_true_stamps(answers):
 def test_a_broken_connection_is_made_again(answers):
     server, path = answers
     sampler = Sampler("a", path).start()
-    wait_for(lambda: sampler.samples)
+    eventually(lambda: sampler.samples)
     server.closing.set()
-    wait_for(lambda: any(s.certainty == "unreachable" for s in sampler.samples))
+    eventually(lambda: any(s.certainty == "unreachable" for s in sampler.samples))
     broken = len(sampler.samples)
-    wait_for(lambda: len(sampler.samples) > broken + 3)
+    eventually(lambda: len(sampler.samples) > broken + 3)
     sampler.stop()
     assert sampler.samples[-1].certainty == "held"
 
@@ -97,7 +90,7 @@ def test_one_question_serves_all_leases_of_a_sidecar():
 
 def test_nobody_there_is_unreachable_and_not_an_error(tmp_path):
     sampler = Sampler("a", str(tmp_path / "none")).start()
-    wait_for(lambda: len(sampler.samples) > 3)
+    eventually(lambda: len(sampler.samples) > 3)
     sampler.stop()
     assert {s.certainty for s in sampler.samples} == {"unreachable"}
 

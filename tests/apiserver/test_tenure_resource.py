@@ -3,12 +3,12 @@
 import json
 import pathlib
 import re
-import time
 
 import pytest
 from access import in_pod_access
 from control_plane import ApiError
 from scene import Scene
+from waiting import eventually
 from workload import ACCOUNT, RBAC
 
 DEFINITION = (
@@ -69,13 +69,8 @@ def kubectl(scene, *arguments, check=True):
 
 
 def until(what, seconds, look):
-    """The first answer of `look` that is not empty."""
-    deadline = time.monotonic() + seconds
-    while time.monotonic() < deadline:
-        if found := look():
-            return found
-        time.sleep(0.1)
-    raise AssertionError(f"not seen in {seconds} s: {what}")
+    """Looks seldom, because most looks start a kubectl."""
+    return eventually(look, seconds, what, pause=0.1)
 
 
 def row(scene):

@@ -16,7 +16,10 @@ class FencedStore:
             ("127.0.0.1", 0), self._request_class()
         )
         self.address = f"127.0.0.1:{self._server.server_port}"
-        self._thread = threading.Thread(target=self._server.serve_forever)
+        # stop() waits for the next poll: half a second unless set.
+        self._thread = threading.Thread(
+            target=self._server.serve_forever, kwargs={"poll_interval": 0.02}
+        )
         self._thread.start()
 
     def _request_class(store):  # noqa: N805

@@ -76,10 +76,8 @@ def test_transfers_in_both_directions_do_not_block_each_other(transfer, bank):
 
 
 def test_two_accounts_of_one_shard_need_one_lease(bank):
-    other = next(
-        f"account-{number}" for number in range(1, 1000)
-        if lease_of(f"account-{number}") == lease_of(ANNA)
-    )
+    other = "account-21"
+    assert lease_of(other) == lease_of(ANNA)
     assert call(*PAYMENTS, "leases", other, ANNA).strip() == lease_of(ANNA)
 
 

@@ -11,13 +11,15 @@ LEASES = "/apis/coordination.k8s.io/v1/namespaces/{}/leases"
 
 
 class DevServer(Process):
-    def __init__(self, folder, name="dev"):
+    def __init__(self, folder, name="dev", flags=(), **options):
+        """`options`: see Process."""
         self.kubeconfig = folder / f"{name}.kubeconfig"
         super().__init__(
             folder,
             name,
             ["dev", "--port", "0", "--kubeconfig-out", str(self.kubeconfig)]
-            + ["--faults"],
+            + ["--faults", *flags],
+            **options,
         )
         eventually(self._written, what="kubeconfig of tenure dev")
         text = self.kubeconfig.read_text()

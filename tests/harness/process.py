@@ -1,5 +1,6 @@
 """Processes of the tests: each dies with the test, whatever becomes of it."""
 
+import contextlib
 import ctypes
 import os
 import pathlib
@@ -74,6 +75,7 @@ class Process:
         name,
         arguments,
         environment=None,
+        stdout=None,
         stderr=None,
         files=None,
         program=BINARY,
@@ -81,7 +83,7 @@ class Process:
         user=None,
         tied=True,
     ):
-        """`stderr`: a descriptor to write to in place of the file.
+        """`stdout`, `stderr`: a descriptor or subprocess.PIPE, in place of the file.
         `files`: soft and hard limit of open files.
         `prefix`: a command that prepares something and then executes the program.
         `user`: the uid to run as.
@@ -100,7 +102,7 @@ class Process:
             self.popen = subprocess.Popen(
                 [str(word) for word in (*prefix, program, *arguments)],
                 stdin=subprocess.DEVNULL,
-                stdout=out,
+                stdout=out if stdout is None else stdout,
                 stderr=err if stderr is None else stderr,
                 env=_environment(home, environment),
                 user=user,
@@ -126,6 +128,7 @@ class Process:
         return self.out.read_text(errors="replace")
 
     def signal(self, number):
+        """Does nothing once it has ended."""
         self.popen.send_signal(number)
 
     def terminate(self):
@@ -150,15 +153,15 @@ class Process:
     def stop(self):
         """Ends it by whatever it takes, and looks for what a sanitizer or a
         CHECK had to say."""
-        if self.running:
-            self.signal(signal.SIGCONT)
-            self.signal(signal.SIGTERM)
-            self.signal(signal.SIGTERM)  # do not drain
-            try:
-                self.wait(5)
-            except subprocess.TimeoutExpired:
-                self.signal(signal.SIGKILL)
-                self.wait()
+        self.signal(signal.SIGCONT)
+        # The second SIGTERM cuts a drain short. It comes after a pause, because the
+        # kernel merges two signals that are sent at once.
+        for seconds in (0.25, 5):
+            self.terminate()
+            with contextlib.suppress(subprocess.TimeoutExpired):
+                self.wait(seconds)
+        self.signal(signal.SIGKILL)
+        self.wait()
         signs = [sign for sign in SIGNS_OF_A_FAULT if sign in self.stderr]
         assert not signs, f"{self.name} reported {signs}:\n{self.stderr[-6000:]}"
 

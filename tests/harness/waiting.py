@@ -17,11 +17,14 @@ def boot_now_ns():
 
 def eventually(ask, seconds=GENEROUS, what="", pause=0.005):
     """Asks until the answer is true, and returns it. AssertionError after
-    `seconds`, with the last answer. `pause`: seconds between two questions."""
+    `seconds`, with `what` or else the last answer. If `what` is a function, it is
+    called only then. `pause`: seconds between two questions."""
     deadline = time.monotonic() + seconds
     while True:
         answer = ask()
         if answer:
             return answer
-        assert time.monotonic() < deadline, f"not within {seconds} s: {what or answer}"
+        assert time.monotonic() < deadline, (
+            f"not within {seconds} s: {what() if callable(what) else what or answer}"
+        )
         time.sleep(pause)

@@ -1,10 +1,8 @@
 """A command that mounts over the /proc by which its guards look for it."""
 
-import os
 import subprocess
 
 import pytest
-from process import BINARY, SANITIZERS
 from waiting import GENEROUS
 
 LOST = 79
@@ -25,20 +23,17 @@ def may_not():
     return subprocess.run(probe, check=False).returncode != 0
 
 
-def test_what_runs_under_another_proc_is_dead_before_the_claim_ends(holder):
+def test_what_runs_under_another_proc_is_dead_before_the_claim_ends(holder, process):
     if may_not():
         pytest.skip("may not make namespaces here")
-    popen = subprocess.Popen(
-        ["unshare", "--mount", "--propagation", "private", str(BINARY), "exec"]
-        + ["--control-socket", holder.control_socket, "--", "sh", "-c", COMMAND],
+    one = process(
+        "x", "exec", "--control-socket", holder.control_socket,
+        "--", "sh", "-c", COMMAND,
+        prefix=["unshare", "--mount", "--propagation", "private"],
         stdout=subprocess.PIPE,
-        env={**os.environ, **SANITIZERS},
     )
-    try:
-        assert popen.stdout.readline() == b"ready\n"
-        holder.kill()
-        # Its end is seen once nobody is left who could write.
-        popen.communicate(timeout=GENEROUS)
-    finally:
-        popen.kill()
-    assert popen.returncode == LOST
+    assert one.popen.stdout.readline() == b"ready\n"
+    holder.kill()
+    # The pipe ends once nobody is left who could write.
+    one.popen.communicate(timeout=GENEROUS)
+    assert one.wait() == LOST

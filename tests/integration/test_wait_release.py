@@ -1,16 +1,13 @@
 """`tenure wait` and `tenure release`, as a script beside a sidecar uses them."""
 
-import contextlib
 import os
 import signal
-import subprocess
-import threading
 import time
 
 import pytest
 from http_socket import connect
-from process import BINARY, run
-from waiting import GENEROUS, eventually
+from process import run
+from waiting import eventually
 
 REACHED, NOT_RELEASED, UNCERTAIN = 0, 1, 2
 USAGE, UNREACHABLE, NOT_IN_TIME = 64, 69, 75
@@ -22,19 +19,6 @@ def wait(one, state, *flags):
 
 def release(one, *flags):
     return run("release", "--control-socket", one.control_socket, *flags)
-
-
-def in_background(*arguments):
-    """A verb that runs while the test does something else."""
-    done = []
-    thread = threading.Thread(target=lambda: done.append(run(*arguments)))
-    thread.start()
-
-    def result():
-        thread.join(GENEROUS)
-        return done[0]
-
-    return result
 
 
 def test_what_is_so_already_is_reached_at_once(sidecar):
@@ -54,14 +38,14 @@ def test_a_state_that_does_not_come_is_75_with_the_one_found(sidecar):
     assert "held, generation" in done.stderr
 
 
-def test_a_take_over_ends_the_wait(sidecar):
+def test_a_take_over_ends_the_wait(process, sidecar):
     one = sidecar("one", "--absent-lease", "take")
     one.wait_for("held")
     two = sidecar("two")
     two.wait_for("standby")
-    result = in_background("wait", "--for=held", "--status-socket", two.status_socket)
+    waiting = process("w", "wait", "--for=held", "--status-socket", two.status_socket)
     one.kill()
-    assert result().returncode == REACHED
+    assert waiting.wait() == REACHED
     assert two.generation() > 0
 
 
@@ -73,11 +57,11 @@ def test_nobody_there_is_69_in_one_line(tmp_path):
     assert len(done.stderr.splitlines()) == 1
 
 
-def test_a_sidecar_that_starts_late_is_waited_for(sidecar, tmp_path):
+def test_a_sidecar_that_starts_late_is_waited_for(process, sidecar, tmp_path):
     path = str(tmp_path / "one" / "status.sock")
-    result = in_background("wait", "--for=held", "--status-socket", path)
+    waiting = process("w", "wait", "--for=held", "--status-socket", path)
     sidecar("one", "--absent-lease", "take")
-    assert result().returncode == REACHED
+    assert waiting.wait() == REACHED
 
 
 @pytest.mark.parametrize("timeout", [("--timeout", "500ms"), ()])
@@ -95,30 +79,22 @@ def test_a_frozen_sidecar_is_one_that_does_not_answer(sidecar, timeout):
     assert f"{one.status_socket} does not answer" in done.stderr
 
 
-@contextlib.contextmanager
-def waiting_for_standby(sidecar):
+def waiting_for_standby(process, one):
     """A wait without a timeout, once it is connected."""
-    popen = subprocess.Popen(
-        [str(BINARY), "wait", "--for=standby", "--status-socket", sidecar.status_socket],
-        stdout=subprocess.DEVNULL,
-    )
-    try:
-        eventually(lambda: connected(popen.pid))
-        yield popen
-    finally:
-        popen.kill()
-        popen.wait()
+    made = process("w", "wait", "--for=standby", "--status-socket", one.status_socket)
+    eventually(lambda: connected(made.pid))
+    return made
 
 
-def test_a_wait_ends_although_the_sidecar_is_frozen_while_it_lasts(sidecar):
+def test_a_wait_ends_although_the_sidecar_is_frozen_while_it_lasts(process, sidecar):
     one = sidecar("one", "--absent-lease", "take")
     one.wait_for("held")
-    with waiting_for_standby(one) as popen:
-        one.signal(signal.SIGSTOP)
-        try:
-            assert popen.wait(GENEROUS) == UNREACHABLE
-        finally:
-            one.signal(signal.SIGCONT)
+    waiting = waiting_for_standby(process, one)
+    one.signal(signal.SIGSTOP)
+    try:
+        assert waiting.wait() == UNREACHABLE
+    finally:
+        one.signal(signal.SIGCONT)
 
 
 def test_where_too_many_watch_the_state_is_asked_for(sidecar):
@@ -133,15 +109,15 @@ def test_where_too_many_watch_the_state_is_asked_for(sidecar):
         watcher.close()
 
 
-def test_waiting_is_not_polling(sidecar):
+def test_waiting_is_not_polling(process, sidecar):
     """Nothing happens, so it wakes for the events alone."""
     one = sidecar("one", "--absent-lease", "take")
     one.wait_for("held")
-    with waiting_for_standby(one) as popen:
-        before = sleeps(popen.pid)
-        time.sleep(1)
-        # A renewal a second is an event; to ask every 20 ms would be 50.
-        assert sleeps(popen.pid) - before <= 20
+    waiting = waiting_for_standby(process, one)
+    before = sleeps(waiting.pid)
+    time.sleep(1)
+    # A renewal a second is an event; to ask every 20 ms would be 50.
+    assert sleeps(waiting.pid) - before <= 20
 
 
 def connected(pid):
