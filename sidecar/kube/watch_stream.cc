@@ -61,6 +61,7 @@ class Watching : public std::enable_shared_from_this<Watching> {
   void Drop();
 
   void Open();
+  void AskAgain();
   void GiveUpOpening();
   void Ask(const std::string& error);
   void Received(std::string_view body);
@@ -90,6 +91,7 @@ class Watching : public std::enable_shared_from_this<Watching> {
   bool bookmarks_ = false;  // this connection was to bring some
   bool opened_ = false;     // it was answered with 200
   bool stable_ = false;     // it has been open for a while
+  bool reused_ = false;     // it has served a watch before this one
   bool heard_ = false;      // bytes came since the last look
 
   std::size_t turn_ = 0;  // which address is next
@@ -128,9 +130,7 @@ void Watching::Open() {
     return Retry(false, Duration{0},
                  "the watch could not be opened: " + tls.error().message);
   }
-  decoder_ = WatchDecoder();
-  opened_ = false;
-  stable_ = false;
+  reused_ = false;
   connection_ =
       std::make_shared<ApiConnection>(setup_.context, access, *std::move(tls));
   Run(setup_.timing.opening, &Watching::GiveUpOpening);
@@ -142,6 +142,21 @@ void Watching::Open() {
                 [weak = weak_from_this()](const std::string& error) {
                   if (const auto self = weak.lock()) self->Ask(error);
                 });
+}
+
+// On the same connection if that is still good: a TLS handshake costs as much
+// as many events.
+void Watching::AskAgain() {
+  const auto now = setup_.access->Current();
+  const access::ApiAccess& then = connection_->access();
+  reused_ = connection_->keep_alive() && then.tls_serial == now->tls_serial &&
+            std::ranges::is_permutation(then.addresses, now->addresses);
+  if (!reused_) {
+    Drop();
+    return Open();
+  }
+  Run(setup_.timing.opening, &Watching::GiveUpOpening);
+  Ask("");
 }
 
 void Watching::GiveUpOpening() {
@@ -160,6 +175,9 @@ void Watching::Ask(const std::string& error) {
   }
   const auto limit =
       static_cast<std::uint64_t>(setup_.timing.server_limit.count());
+  decoder_ = WatchDecoder();
+  opened_ = false;
+  stable_ = false;
   bookmarks_ = !resource_version_.empty();
   // Spread, so that standbys started together do not come back together.
   text_ = request_.Watch(access, resource_version_,
@@ -224,16 +242,18 @@ void Watching::Received(std::string_view body) {
 }
 
 void Watching::Ended(const HttpOutcome& outcome) {
+  // The limit we asked for. Nobody is told, unless the next watch fails.
+  if (outcome && outcome->status == 200 && stable_) return AskAgain();
   Drop();
   if (!outcome) {
+    // The server may close a connection between two requests.
+    if (reused_ && !opened_) return Open();
     return Retry(
         opened_, Duration{0},
         (opened_ ? "the watch broke: " : "the watch could not be opened: ") +
             outcome.error().message);
   }
   if (outcome->status != 200) return Refused(*outcome);
-  // The limit we asked for. Quietly: only if this fails is the watch lost.
-  if (stable_) return Open();
   Retry(true, Duration{0}, "the API server ended the watch at once");
 }
 

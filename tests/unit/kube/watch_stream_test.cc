@@ -138,6 +138,50 @@ TEST(WatchStreamTest, AtTheServersLimitItGoesOnQuietlyFromWhereItWas) {
   EXPECT_THAT(server.heads()[1], HasSubstr("resourceVersion=7&"));
 }
 
+// Two watches, the first ended by the server after `change` was made to the
+// access. Returns how many connections they took.
+int ConnectionsForTwoWatches(void (*change)(access::ApiAccess*)) {
+  WatchTiming timing = QuickTiming();
+  timing.stable = Duration{0};
+  Gate seen;
+  WatchServer server([&](Peer& peer) {
+    if (peer.nth() > 0) return SayOneChange(peer);
+    peer.SayStreamHead();
+    peer.SayChunk(EventLine("MODIFIED", 7) + "{\"half a line");
+    seen.Wait();
+    peer.Say("0\r\n\r\n");
+    const std::string head = peer.ReadHead();
+    if (head.empty()) return;
+    EXPECT_THAT(
+        head, AllOf(HasSubstr("resourceVersion=7&"), HasSubstr("Bearer new")));
+    SayOneChange(peer);
+  });
+  access::ApiAccess access = PlainAccess(server.port());
+  WatchRig rig(access, timing);
+  rig.Start("5");
+  EXPECT_TRUE(rig.UntilKind(Kind::kChanged));
+  rig.TurnFor(milliseconds(1));  // the timer of `stable` is due
+  access.bearer_token = "new";
+  change(&access);
+  rig.access().Set(access);
+  seen.Open();
+  EXPECT_TRUE(rig.UntilEvents(3));
+  EXPECT_THAT(rig.kinds(),
+              ElementsAre(Kind::kOpened, Kind::kChanged, Kind::kChanged));
+  return server.connections();
+}
+
+TEST(WatchStreamTest, TheNextWatchUsesTheSameConnectionWithTheNewestToken) {
+  EXPECT_EQ(ConnectionsForTwoWatches([](auto*) {}), 1);
+}
+
+TEST(WatchStreamTest, NewCertificatesOrAddressesGetANewConnection) {
+  EXPECT_EQ(ConnectionsForTwoWatches([](auto* now) { ++now->tls_serial; }), 2);
+  EXPECT_EQ(ConnectionsForTwoWatches(
+                [](auto* now) { now->addresses.push_back("127.0.0.1"); }),
+            2);
+}
+
 TEST(WatchStreamTest, ABookmarkMovesThePlaceToGoOnFrom) {
   Gate seen;
   WatchServer server([&](Peer& peer) {
