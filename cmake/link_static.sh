@@ -6,7 +6,7 @@
 # program runs in. The linker warns of each such function:
 #   getaddrinfo, getgrnam_r   main() limits them to files and DNS, which are part of
 #                             the program
-#   dlopen                    replaced by sidecar/cli/no_plugins.cc, which loads nothing
+#   dlopen                    replaced by sidecar/os/no_plugins.cc, which loads nothing
 #   gethostbyname             in OpenSSL's BIO_gethostbyname, which nothing calls
 set -uo pipefail
 explained="Using '(getaddrinfo|getgrnam_r|dlopen|gethostbyname)' in statically linked"

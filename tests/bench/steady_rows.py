@@ -24,7 +24,7 @@ def steady(plane, subjects, seconds):
             pairs.append((holder, standby))
             holder.unwatch()
             standby.unwatch()
-        time.sleep(5)  # the first tries are not the steady state
+        time.sleep(15)  # the start ends after 10 s, when its memory is given back
         starts = [stage.plane.audit_log.stat().st_size for stage in stages]
         before = [[cpu_seconds(p.pid) for p in pair] for pair in pairs]
         began = time.monotonic()
