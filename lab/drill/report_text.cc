@@ -1,7 +1,6 @@
 #include "lab/drill/report_text.h"
 
 #include <algorithm>
-#include <chrono>
 #include <cstdio>
 #include <nlohmann/json.hpp>
 #include <string>

@@ -10,7 +10,6 @@
 #include <utility>
 #include <vector>
 
-#include "sidecar/base/text.h"
 #include "sidecar/os/program.h"
 
 namespace tenure::drill {

@@ -6,7 +6,6 @@
 #include <cerrno>
 #include <cstddef>
 #include <exception>
-#include <ios>
 #include <set>
 #include <sstream>
 #include <string>

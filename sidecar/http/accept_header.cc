@@ -1,7 +1,6 @@
 #include "sidecar/http/accept_header.h"
 
 #include <algorithm>
-#include <cstddef>
 
 #include "sidecar/base/text.h"
 

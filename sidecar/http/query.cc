@@ -1,6 +1,5 @@
 #include "sidecar/http/query.h"
 
-#include <algorithm>
 #include <cstddef>
 
 #include "sidecar/base/text.h"

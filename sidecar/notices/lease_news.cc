@@ -1,6 +1,5 @@
 #include "sidecar/notices/lease_news.h"
 
-#include <cstddef>
 #include <utility>
 
 #include "sidecar/authority/lease_record.h"

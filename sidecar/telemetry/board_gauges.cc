@@ -1,7 +1,6 @@
 #include "sidecar/telemetry/board_gauges.h"
 
 #include <algorithm>
-#include <chrono>
 #include <cstddef>
 #include <string>
 #include <string_view>

@@ -6,7 +6,6 @@
 #include <array>
 #include <cstddef>
 #include <fstream>
-#include <ios>
 #include <sstream>
 #include <string>
 #include <string_view>
