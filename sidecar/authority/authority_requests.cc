@@ -13,9 +13,9 @@ namespace {
 
 // A read is skipped if we may try to acquire this soon after it.
 constexpr Duration kSoon = std::chrono::milliseconds(1500);
-// Who is not in need takes a free lease so much later.
+// A pod that does not need a free lease (need.h) waits this long to take it.
 constexpr Duration kCourtesy = std::chrono::seconds(1);
-// And who is not the pod that a person chose.
+// After `tenure hand-over` to one pod, all other pods wait this long.
 constexpr Duration kChosenFirst = std::chrono::seconds(5);
 
 Duration LetOthersGoFirst(const LeaseRecord& record,
@@ -57,7 +57,7 @@ LeaseAuthority::State::NextRequest LeaseAuthority::State::Next(
   }
   const NextRequest acquire{RequestKind::kAcquire,
                             contend_ ? AcquirableIn(now) : Duration::max()};
-  // The holder's: ours may be tuned to answers that were slow once.
+  // Expect renewals at the configured interval, not at our own tuned one.
   const Duration interval = options_.times.renew_interval;
   Duration look_in = watch_.LookIn(
       now, record_heard_, interval,
@@ -67,7 +67,7 @@ LeaseAuthority::State::NextRequest LeaseAuthority::State::Next(
   if (seen_.record().holder.empty() && acquire.in > Duration{0} && contend_) {
     look_in = std::min(look_in, watch_.LookAgainIn(now, record_heard_));
   }
-  // People are told of a refusal until a read is answered.
+  // The status shows the refusal until a read succeeds, so read again soon.
   if (refusal_.of == Refusal::Of::kReads) {
     look_in = std::min(look_in, check_after_.Remaining(now));
   }
@@ -95,8 +95,8 @@ LeaseAuthority::State::NextRequest LeaseAuthority::State::NextInTerm(
                                : NextRequest{RequestKind::kRelease, release_in};
 }
 
-// The longest that a write may take every time: one begins when the one before
-// was acknowledged, and has to be so itself before renew_by.
+// The slowest writes with which we can keep the lease. renew_by counts from
+// sending one write, and both it and the next must be answered by then.
 Duration LeaseAuthority::State::LongestWrite() const {
   return options_.times.renew_deadline / 2;
 }
@@ -166,8 +166,8 @@ bool LeaseAuthority::State::AcknowledgedBy(const LeaseRecord& record,
          record.duration_seconds == options_.times.lease_duration_seconds;
 }
 
-// What makes room is never the mark that the record bears, or that it may come
-// to bear: without it our own write would look like a copy's.
+// Remembers the write's mark. A full list drops its oldest mark, but never one
+// that the Lease has or may still get: we would not recognise our own write.
 void LeaseAuthority::State::Remember(const SentWrite& write) {
   if (own_marks_.size() >= kMaxOwnMarks) {
     const auto needless = [this](const std::string& mark) {
@@ -220,7 +220,8 @@ bool LeaseAuthority::State::FillAcquire(LeaseWrite* write, SentWrite* sent) {
   write->acquire_time = now_.wall;
   write->renew_time = now_.wall;
   write->generation = sent->generation;
-  // Its wish came true, or nobody took what was given up for it.
+  // Clear tenure.dev/wanted if we wrote it, if we already released the lease
+  // for the pod that did, or if our application does not need the lease.
   const std::string& wanted = record.wanted;
   if (!wanted.empty() &&
       (WhoWishes(wanted) == options_.identity || wanted == offered_to_ ||

@@ -92,7 +92,7 @@ void LeaseAuthority::State::PassTime() {
     }
   }
   ForgetSilentWork();
-  // The Role may have been mended.
+  // Try the watch again: somebody may have fixed the RBAC Role.
   if (watch_denied_ && watch_after_.Remaining(now_.instant) == Duration{0}) {
     watch_denied_ = false;
   }
@@ -126,7 +126,7 @@ void LeaseAuthority::State::On(const RequestDone& input) {
       checked_at_ = now_.instant;
       check_took_ = took;
     }
-    // Who may not write is told so before a conflict is looked for.
+    // The server checks permissions first, so a conflict proves we have them.
     const bool accepted =
         input.result || input.result.error().code == ErrorCode::kConflict;
     const Refusal::Of of = read ? Refusal::Of::kReads : Refusal::Of::kWrites;
@@ -177,7 +177,7 @@ bool LeaseAuthority::State::Overtaken(const LeaseRecord& answer) const {
                                  seen_.resource_version()) < 0;
 }
 
-// S3: it gives authority only if the later record shows it still.
+// S3: the write counts only if a new read shows that the Lease still has it.
 void LeaseAuthority::State::WriteOvertaken(const SentWrite& write) {
   if (!write.mark.empty()) Unsettle(write);
   read_due_ = true;
@@ -237,7 +237,8 @@ void LeaseAuthority::State::WriteAnswered(const SentWrite& write,
   Altered(write);
 }
 
-// S3: it landed changed. Nothing is claimed from it, and it is not fought.
+// S3: the server stored our write with changes. The write neither starts nor
+// extends a term, and we wait before we write again.
 void LeaseAuthority::State::Altered(const SentWrite& write) {
   write_after_ = Deadline{write.sent.instant, release_ ? schedule_.Spacing()
                                                        : schedule_.Interval()};
@@ -260,7 +261,7 @@ void LeaseAuthority::State::Failed(const Pending& request,
       kind == RequestKind::kCreate && error.code == ErrorCode::kConflict;
   const bool no_namespace =
       kind == RequestKind::kCreate && error.code == ErrorCode::kNotFound;
-  // A note or a check may be refused by what does not mind our other writes.
+  // A server may refuse a standby's note (see NextNote) yet accept renewals.
   const bool note = kind == RequestKind::kWant || kind == RequestKind::kCheck;
   if (error.code == ErrorCode::kForbidden || no_namespace ||
       error.code == ErrorCode::kUnauthenticated ||
@@ -269,7 +270,7 @@ void LeaseAuthority::State::Failed(const Pending& request,
            kind == RequestKind::kRead ? Refusal::Of::kReads
                                       : Refusal::Of::kWrites);
     check_after_ = Deadline{now_.instant, kCheckAgain};
-    // It takes this very write to hold: that notes were accepted says nothing.
+    // We cannot hold without this write, even if our notes were accepted.
     if (!note && refusal_.of == Refusal::Of::kWrites) writes_accepted_ = false;
   }
   if (note) {
@@ -362,7 +363,7 @@ void LeaseAuthority::State::FailedWrite(const SentWrite& write,
                                               std::chrono::milliseconds(1500))};
   } else {
     read_after_ = Deadline{};
-    // Somebody who writes often would always come between otherwise.
+    // Retry at once, or a frequent writer would make every renewal conflict.
     if (term_ && ++conflicts_ <= kPromptRetries) write_after_ = Deadline{};
   }
 }
@@ -395,7 +396,8 @@ void LeaseAuthority::State::BeginTerm(const SentWrite& write) {
   highest_generation_ = std::max(highest_generation_, write.generation);
   // S2: an answer that took longer than the claim lasts claims nothing.
   if (LongestElapsed(write.sent.instant, now_.instant) >= valid_for_) return;
-  // The store refuses it already: acquired again, above the floor.
+  // The application's store would refuse this generation. Begin no term; the
+  // next acquisition gets a generation above the floor.
   if (floor_ >= write.generation) return;
   Term term;
   term.serial = ++last_term_;
@@ -482,8 +484,8 @@ void LeaseAuthority::State::EndRelease(bool acknowledged) {
     Emit(Transition::Kind::kReleased, "",
          paused.empty() ? "" : "the lease is paused: " + paused);
   }
-  // Giving up means that another may have it first, also one that has to find
-  // out by reading.
+  // Wait before acquiring again, so that other pods can go first, even those
+  // that poll the Lease instead of watching it.
   const Duration turn = need_.Yields() ? kTurn : Duration{0};
   stand_back_ = Deadline{now_.instant, std::max(schedule_.Interval(), turn)};
   release_.reset();
@@ -493,7 +495,7 @@ void LeaseAuthority::State::EndRelease(bool acknowledged) {
 void LeaseAuthority::State::HoldBack(const Pending& request,
                                      Duration retry_after) {
   const Duration interval = schedule_.Interval();
-  // A try that took all its time was spacing enough.
+  // The pause counts from sending. Keep it short if the request timed out.
   const bool soon = term_ || release_ || request.TookItsTime(now_.instant);
   const Duration base = soon ? schedule_.Spacing() : interval;
   read_after_ = write_after_ = Deadline{request.write.sent.instant, base};

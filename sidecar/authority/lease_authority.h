@@ -32,14 +32,14 @@ class LeaseAuthority {
   // REQUIRES: options.times came from EffectiveTimes; identity is not empty.
   explicit LeaseAuthority(const AuthorityOptions& options);
   ~LeaseAuthority();
-  // A copy decides as the original would have: for trying more than one future.
-  // Only one of them may go on to send, or two processes share a name.
+  // Tests copy it to try different inputs from the same state. Only one copy
+  // may send requests, because all have the same identity.
   LeaseAuthority(const LeaseAuthority& other);
   LeaseAuthority& operator=(const LeaseAuthority&) = delete;
 
-  // Takes one input at `now`. `entropy` must be fresh for every call: the bits
-  // of a write that leaves in this step (S5). `now` never goes back on either
-  // clock of its instant; a wall clock may do anything.
+  // Takes one input at `now`. `entropy` must be new for every call: it marks
+  // the write that this step may return (S5). Neither clock of `now.instant`
+  // may go back; `now.wall` may jump.
   Output Step(const Moment& now, const Entropy& entropy, const Input& input);
 
   // How long from `now` until Step(Tick) is due: when a request, a transition
@@ -55,11 +55,11 @@ class LeaseAuthority {
   bool WantsWatch() const;
   // Where a watch should start: the newest resource version seen, or "".
   const std::string& WatchFrom() const;
-  // Changes when a watch that is open has turned out to be mute: start it anew.
+  // Changes when the open watch has stopped delivering events: restart it.
   std::uint64_t WatchRound() const;
 
-  // For LeaseSet: whether this lease could be acquired at `now` if contention
-  // were allowed; whether something of ours is held or may be.
+  // For LeaseSet. Takeable: we could acquire the lease at `now`, if allowed to.
+  // Engaged: we hold it, or have sent an acquisition that may give it to us.
   bool Takeable(const Moment& now) const;
   bool Engaged() const;
 

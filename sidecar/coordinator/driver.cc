@@ -14,7 +14,8 @@ namespace {
 constexpr std::size_t kMaxQueued = 256;
 constexpr std::size_t kMaxFreshWaiting = 256;
 constexpr Duration kFreshSpacing = std::chrono::seconds(1);
-// Who asks waits at most 5 s for the loop, and is to hear what became of it.
+// Below the 5 s that the HTTP server waits for the loop, so that the caller
+// learns how the read ended.
 constexpr Duration kFreshLimit = std::chrono::seconds(4);
 // Between two starts of a watch whose history was gone, or that was mute.
 constexpr Duration kExpiredSpacing = std::chrono::seconds(1);
@@ -61,8 +62,8 @@ struct Driver::Lane {
   std::vector<ControlPort::Done> fresh_serving;
   std::optional<Instant> fresh_started;
 
-  // Full: the oldest event that only tells a state makes room, never one that
-  // tells whether the watch lives.
+  // If the queue is full, drops the oldest change, deletion or bookmark. Events
+  // about the health of the watch itself are never dropped.
   void Enqueue(WatchEvent event) {
     if (queue.size() >= kMaxQueued) {
       const auto oldest =
@@ -168,7 +169,8 @@ void Driver::FeedQuestions(std::size_t lane) {
   }
 }
 
-// Of slots any one will do. Of several leases those before it come first.
+// An application that needs one lease needs others, too: with slots all of
+// them, as any will do; otherwise those that must be acquired before it.
 void Driver::SpreadNeed(std::size_t lane, const Instant& asked) {
   for (std::size_t i = 0; i < lanes_.size(); ++i) {
     const bool needed = policy_ == LeaseSetPolicy::kAny || i < lane;
@@ -269,8 +271,8 @@ void Driver::Arrange() {
     Lane& lane = *lanes_[i];
     const std::int64_t generation =
         lane.snapshot->term ? lane.snapshot->term->generation : 0;
-    // S10: the core refuses it under work, and asked again while a renewal is
-    // under way it does nothing more. Looked at again after each step.
+    // S10: the core refuses GiveUp while work runs. Repeating it during a
+    // renewal does no harm, so every Pump checks again.
     if (decision.give_up[i] && lane.snapshot->work_running == 0) {
       Step(i, GiveUp{generation, true});
     }
@@ -309,8 +311,8 @@ void Driver::SteerFreshRead(std::size_t index) {
   Lane& lane = *lanes_[index];
   const Instant now = environment_.now().instant;
   if (lane.FreshDueIn(now) > Duration{0}) return;
-  // Who asks while one is under way waits for the next: the one under way may
-  // have been answered before the question.
+  // Callers that arrive during a read wait for the next one, because the API
+  // server may have answered this one before they asked.
   lane.fresh_serving.swap(lane.fresh_waiting);
   lane.fresh_started = now;
   lane.lease.store->ReadFresh(std::min(lane.snapshot->try_limit, kFreshLimit),

@@ -15,8 +15,8 @@ namespace tenure {
 namespace {
 
 constexpr int kMaxPosted = 1024;
-// S12: well within what liveness allows. In a term the core asks to be woken
-// oftener; a standby with a quiet watch costs only this.
+// S12: the loop wakes at least this often, so that /livez sees progress. A
+// holder wakes more often, to renew.
 constexpr Duration kBeat = std::chrono::seconds(4);
 
 }  // namespace

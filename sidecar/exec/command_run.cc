@@ -25,8 +25,8 @@ namespace {
 // A running watchdog kills everything within milliseconds and says so. If it
 // has said nothing after this time, it is treated as stopped.
 constexpr Duration kWithWatchdog = std::chrono::milliseconds(100);
-// If the kernel does not say that no child is left, so many searches in a row
-// that find nothing have to do.
+// If the kernel cannot tell whether children are left, the command counts as
+// gone after this many searches in a row that find no process.
 constexpr int kEmptyLooks = 10;
 
 // Stops this process as well, so that whoever waits for it notices why: a

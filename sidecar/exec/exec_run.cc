@@ -51,8 +51,8 @@ constexpr Duration kMostLook = seconds(5);
 // How long the last lines wait for somebody to read them.
 constexpr Duration kLastLines = seconds(1);
 
-// `state` names lease and identity, `grant` the generation; `time_left` is of
-// the timeout, for an exec inside this one.
+// Builds the command and its environment. Lease and identity come from `state`,
+// the generation from `grant`. A nested exec gets `time_left` as its --timeout.
 Command GrantedCommand(const ExecOptions& options,
                        const status::LeaseStatus& state,
                        const status::LeaseStatus& grant, Duration time_left) {
@@ -113,7 +113,7 @@ class ExecRun {
     Reap(kReapsInATurn);
     EndOwnSidecar();
     SayLastLines();
-    // Pending until the caller gives the signals back.
+    // SIGINT is blocked here; it takes effect when the caller unblocks it.
     if (interrupted_ && *exit_code_ == kExitSignal + SIGINT) std::raise(SIGINT);
     return *exit_code_;
   }
@@ -125,7 +125,8 @@ class ExecRun {
     if (!text.empty()) errors_.Add(options_.as_line(text));
   }
 
-  // Does what is due now.
+  // Does what is due in the current phase: waiting for the lease (waiter_),
+  // running the command (guard_), or reporting its end (ending_).
   void Act() {
     if (exit_code_) return;
     if (ending_) return ActEnding();

@@ -40,8 +40,8 @@ class WatchdogProcess {
                   os::Descriptor link)
       : command_(command), kill_at_(kill_at), link_(std::move(link)) {}
 
-  // Until nothing is left of the command. False if the guard is gone, and was
-  // not told so.
+  // Runs until all processes of the command have ended, then tells the guard.
+  // False if the guard is gone and could not be told.
   bool Run() {
     StartCommand();
     BecomeUrgent();
@@ -227,16 +227,17 @@ class WatchdogProcess {
 
 void RunWatchdog(const Command& command, const SharedDeadline& kill_at,
                  os::Descriptor link, const std::function<void()>& say_done) {
-  // What stops or kills the guard's process group, as a terminal does, must not
-  // reach the one that guards in its place. A terminal belongs to a session.
+  // Leave the guard's process group, so that signals to it (Ctrl-C, Ctrl-Z)
+  // miss the watchdog. Stay in the session if the command may need its
+  // terminal.
   if (command.terminal_group != 0) {
     ::setpgid(0, 0);
   } else {
     ::setsid();
   }
   ::prctl(PR_SET_NAME, "tenure-watchdog");
-  // Should the guard be killed while this is stopped: nobody else would let it
-  // go on, and the command would outlive the claim.
+  // If the guard dies while the watchdog is stopped, the kernel resumes the
+  // watchdog. Otherwise nobody would kill the command at the deadline.
   ::prctl(PR_SET_PDEATHSIG, SIGCONT);
   ::prctl(PR_SET_CHILD_SUBREAPER, 1);
   const bool told = WatchdogProcess(command, kill_at, std::move(link)).Run();

@@ -165,9 +165,9 @@ class ApiExchange : public http::Exchange {
     context_->watchers->Add(channel_, watch_->lease);
   }
 
-  // The loop forgets an exec that is silent, counting from this message. It is
-  // sent after the answer is computed, so the deadline in the answer comes
-  // first.
+  // Tells the loop that an exec is alive, or that an application needs the
+  // lease. The loop forgets a silent exec some time after this message. We send
+  // it after computing the answer, so the deadline in the answer passes first.
   void TellWhoAsked() {
     if (!NeedsLoop(*call_) && !call_->run.by.empty()) {
       context_->calls->Tell(LoopRequest(*call_));
@@ -179,7 +179,7 @@ class ApiExchange : public http::Exchange {
     }
   }
 
-  // Its caller got no yes and will not begin.
+  // Unregisters work whose caller got no 200 and so will not start it.
   void GiveBackUnconfirmedWork() {
     if (std::exchange(work_unconfirmed_, false)) {
       context_->calls->GiveBack(LoopRequest(*call_));
@@ -194,7 +194,7 @@ class ApiExchange : public http::Exchange {
   std::expected<Call, http::Reply> call_;
   std::optional<ControlReply> said_;  // by the loop
   std::uint64_t composed_mark_ = 0;
-  // Work was registered, and no byte of a yes has left yet.
+  // Work was registered, and no byte of the 200 reply has been sent yet.
   bool work_unconfirmed_ = false;
   std::unique_ptr<Watch> watch_;
 };

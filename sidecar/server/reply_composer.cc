@@ -28,7 +28,8 @@ void ReplyComposer::FillView(const std::optional<std::size_t>& lease,
   const std::size_t first = lease.value_or(0);
   const std::size_t end = lease.has_value() ? first + 1 : leases().size();
   for (std::size_t i = first; i < end; ++i) {
-    // S10: the board notes the question and is read in one step.
+    // S10: Ask records the request and reads the snapshot under one lock, so a
+    // release cannot overlook a reader that was just told "held".
     snapshots_.push_back(application ? board_->Ask(i, now_().instant)
                                      : board_->Read(i));
     need_is_news_ |= application && !snapshots_.back()->in_need;
@@ -48,8 +49,8 @@ void ReplyComposer::FillView(const std::optional<std::size_t>& lease,
   view_.now = now_();
 }
 
-// Several leases are taken in the order of the board. Nothing is said if
-// somebody holds this one.
+// Leases are acquired in the order of the board. Returns the first earlier one
+// that we still lack; "" if none, for slots, or if `lease` has a holder.
 std::string_view ReplyComposer::ComesAfter(
     std::size_t lease, const AuthoritySnapshot& snapshot) const {
   if (options_.lease_set == LeaseSetPolicy::kAny || snapshot.term ||
