@@ -58,7 +58,9 @@ std::string_view WhoWishes(std::string_view wish) {
 bool IsSeldom(std::string_view wish) { return wish.ends_with(kSeldom); }
 
 std::string_view PodOf(std::string_view identity) {
-  return identity.substr(0, identity.find('_'));
+  // From the right: a host's name may have a '_' of its own.
+  identity = identity.substr(0, identity.rfind('_'));
+  return identity.substr(0, identity.rfind('_'));
 }
 
 std::optional<std::string_view> HandedTo(const LeaseRecord& record) {

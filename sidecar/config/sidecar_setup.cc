@@ -231,6 +231,9 @@ class SetupBuilder {
     }
     CheckIdentityPart("pod-name", s.pod_name);
     CheckIdentityPart("pod-uid", s.pod_uid);
+    if (s.pod_uid.contains('_')) {  // PodOf could not find the name
+      Refuse("pod-uid", "expected no \"_\", found one; use \"-\" instead");
+    }
   }
 
   void CheckIdentityPart(const char* flag, const std::string& text) {

@@ -111,5 +111,13 @@ TEST(LeaseRecord, ASignIsGoodForTheReleaseThatItCameWith) {
   EXPECT_FALSE(ReleasedByTenure(record));
 }
 
+TEST(PodOf, TakesTheNameOutOfAnIdentity) {
+  EXPECT_EQ(PodOf("pod-a_6f1c_00ff"), "pod-a");
+  EXPECT_EQ(PodOf("web_1_6f1c_00ff"), "web_1");
+  EXPECT_EQ(PodOf("host_1234"), "host");  // as client-go writes it
+  EXPECT_EQ(PodOf("other"), "other");
+  EXPECT_EQ(PodOf(""), "");
+}
+
 }  // namespace
 }  // namespace tenure
