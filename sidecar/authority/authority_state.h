@@ -91,7 +91,7 @@ class LeaseAuthority::State {
   void EndTerm(const char* reason);
   void EndRelease(bool acknowledged);
   void AfterRelease(const LeaseRecord& record);
-  void HoldBack(const Pending& request, Duration retry_after);
+  void BackOff(const Pending& request, Duration retry_after);
   void Refuse(const char* reason, const std::string& message,
               Refusal::Of of = Refusal::Of::kRecord);
   void Warn(const char* reason, const std::string& message);

@@ -138,7 +138,7 @@ void LeaseAuthority::State::On(const RequestDone& input) {
   } else {
     server_error_ = input.result.error().message;
     if (read) write_failed_ = false;
-    if (request.TookItsTime(now_.instant)) {
+    if (request.TimedOut(now_.instant)) {
       schedule_.AddTimeout(took);
       (read ? read_timed_out_ : write_timed_out_) = true;
     }
@@ -277,7 +277,7 @@ void LeaseAuthority::State::Failed(const Pending& request,
     RetryNote(kind, error.code);
     return;
   }
-  HoldBack(request, error.retry_after);
+  BackOff(request, error.retry_after);
   if (kind != RequestKind::kRead) SuspectWrites(request, error);
   if (kind == RequestKind::kRead) {
     settling_failed_ = acquire_unknown_;
@@ -298,7 +298,7 @@ void LeaseAuthority::State::Failed(const Pending& request,
 void LeaseAuthority::State::SuspectWrites(const Pending& request,
                                           const StoreError& error) {
   if (read_timed_out_) return;
-  if (!request.TookItsTime(now_.instant)) {
+  if (!request.TimedOut(now_.instant)) {
     const bool failed = error.code == ErrorCode::kOutcomeUnknown;
     if (!failed || !std::exchange(write_failed_, true)) return;
     Refuse("failed",
@@ -492,11 +492,11 @@ void LeaseAuthority::State::EndRelease(bool acknowledged) {
   unsettled_.clear();
 }
 
-void LeaseAuthority::State::HoldBack(const Pending& request,
-                                     Duration retry_after) {
+void LeaseAuthority::State::BackOff(const Pending& request,
+                                    Duration retry_after) {
   const Duration interval = schedule_.Interval();
   // The pause counts from sending. Keep it short if the request timed out.
-  const bool soon = term_ || release_ || request.TookItsTime(now_.instant);
+  const bool soon = term_ || release_ || request.TimedOut(now_.instant);
   const Duration base = soon ? schedule_.Spacing() : interval;
   read_after_ = write_after_ = Deadline{request.write.sent.instant, base};
   if (retry_after > Duration{0}) {

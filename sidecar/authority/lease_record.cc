@@ -1,17 +1,11 @@
 #include "sidecar/authority/lease_record.h"
 
-#include <algorithm>
+#include "sidecar/base/text.h"
 
 namespace tenure {
 namespace {
 
 constexpr std::string_view kSeldom = " seldom";
-
-// People type more of them than are needed.
-std::string_view WithoutBlanks(std::string_view text) {
-  text.remove_prefix(std::min(text.find_first_not_of(' '), text.size()));
-  return text.substr(0, text.find_last_not_of(' ') + 1);
-}
 
 }  // namespace
 
@@ -69,7 +63,7 @@ std::optional<std::string_view> HandedTo(const LeaseRecord& record) {
   if (generation.empty() || generation != record.generation) {
     return std::nullopt;
   }
-  const std::string_view pod = WithoutBlanks(asked.substr(generation.size()));
+  const std::string_view pod = Trimmed(asked.substr(generation.size()));
   if (!pod.empty() && pod == PodOf(record.holder)) return std::nullopt;
   return pod;
 }

@@ -6,6 +6,7 @@
 
 #include "sidecar/authority/canary.h"
 #include "sidecar/base/check.h"
+#include "sidecar/base/duration_text.h"
 
 namespace tenure {
 namespace {
@@ -33,32 +34,6 @@ Duration SpacingFor(Duration interval) {
                     Duration(kLongestSpacing));
 }
 
-// "2.5s", "450ms", "1000h", "1ns": short enough for a sentence, never with an
-// exponent.
-std::string Text(Duration value) {
-  if (value < Duration{0}) return std::string("-").append(Text(-value));
-  if (value > Duration{0} && value < std::chrono::microseconds(1)) {
-    return std::to_string(value.count()) + "ns";
-  }
-  if (value >= std::chrono::hours(1)) {
-    const auto whole = std::chrono::floor<std::chrono::minutes>(value);
-    const std::int64_t minutes = whole.count() % 60;
-    return std::to_string(whole.count() / 60) + "h" +
-           (minutes == 0 ? "" : std::to_string(minutes) + "m") +
-           (value == whole ? "" : Text(value - whole));
-  }
-  const double s = std::chrono::duration<double>(value).count();
-  char buffer[32];
-  if (value != Duration{0} && value < milliseconds(1)) {
-    std::snprintf(buffer, sizeof buffer, "%.4gus", s * 1'000'000);
-  } else if (value != Duration{0} && value < seconds(1)) {
-    std::snprintf(buffer, sizeof buffer, "%.4gms", s * 1000);
-  } else {
-    std::snprintf(buffer, sizeof buffer, "%.6gs", s);
-  }
-  return buffer;
-}
-
 std::string Percent(std::int32_t ppm) {
   char buffer[32];
   std::snprintf(buffer, sizeof buffer, "%.4g%%", ppm / 10'000.0);
@@ -82,18 +57,19 @@ Result<void> CheckRanges(const LeaseTimes& t) {
   }
   if (t.renew_interval < kShortestInterval) {
     return Impossible("renew interval: expected at least 50ms, found " +
-                      Text(t.renew_interval));
+                      ShortTimeText(t.renew_interval));
   }
   if (t.foreign_contenders && t.renew_interval < seconds(2)) {
     return Impossible(
         "renew interval: expected at least 2s beside foreign contenders, whose "
         "electors compare times cut to whole seconds, found " +
-        Text(t.renew_interval));
+        ShortTimeText(t.renew_interval));
   }
   if (t.min_renew_interval > t.renew_interval) {
     return Impossible(
         "min renew interval: expected at most the renew interval " +
-        Text(t.renew_interval) + ", found " + Text(t.min_renew_interval));
+        ShortTimeText(t.renew_interval) + ", found " +
+        ShortTimeText(t.min_renew_interval));
   }
   return {};
 }
@@ -109,7 +85,8 @@ Result<void> CheckDeadline(const LeaseTimes& t) {
             : "lease duration " + std::to_string(t.lease_duration_seconds) +
                   "s x (1 - " + Percent(t.drift_ppm) + ") = ";
     return Impossible("renew deadline: expected less than " + sum +
-                      Text(valid) + ", found " + Text(t.renew_deadline) +
+                      ShortTimeText(valid) + ", found " +
+                      ShortTimeText(t.renew_deadline) +
                       "; raise the lease duration or lower the renew deadline");
   }
   return {};
@@ -129,10 +106,12 @@ Result<void> CheckTries(const LeaseTimes& t, Duration interval, Duration limit,
         std::string(which) +
         ": three tries do not fit before the renew "
         "deadline: interval " +
-        Text(interval) + " + 3 x (try " + Text(std::max(limit, kShortestTry)) +
-        " + spacing " + Text(spacing) + ") = " +
-        Text(interval + TriesTake(std::max(limit, kShortestTry), spacing)) +
-        ", found a renew deadline of " + Text(t.renew_deadline) +
+        ShortTimeText(interval) + " + 3 x (try " +
+        ShortTimeText(std::max(limit, kShortestTry)) + " + spacing " +
+        ShortTimeText(spacing) + ") = " +
+        ShortTimeText(interval +
+                      TriesTake(std::max(limit, kShortestTry), spacing)) +
+        ", found a renew deadline of " + ShortTimeText(t.renew_deadline) +
         "; raise it or lower the renew interval");
   }
   return {};
@@ -175,8 +154,8 @@ Result<LeaseTimes> EffectiveTimes(LeaseTimes t) {
   }
   if (t.min_try_limit > t.max_try_limit) {
     return Impossible("min try limit: expected at most the max try limit " +
-                      Text(t.max_try_limit) + ", found " +
-                      Text(t.min_try_limit));
+                      ShortTimeText(t.max_try_limit) + ", found " +
+                      ShortTimeText(t.min_try_limit));
   }
   Result<void> fits =
       CheckTries(t, t.renew_interval, t.min_try_limit, "renew interval");
@@ -194,7 +173,8 @@ Result<LeaseTimes> TimesForRideOut(Duration ride_out, Duration stop_budget,
   if (ride_out < Duration{0} || ride_out > std::chrono::hours(24) ||
       stop_budget < Duration{0} || stop_budget > std::chrono::hours(24)) {
     return Impossible("ride out and stop budget: expected 0s to 24h, found " +
-                      Text(ride_out) + " and " + Text(stop_budget));
+                      ShortTimeText(ride_out) + " and " +
+                      ShortTimeText(stop_budget));
   }
   LeaseTimes t;
   t.renew_interval = renew_interval;
@@ -320,27 +300,30 @@ std::string RenewalSchedule::Explain() const {
   const Duration valid = ValidFor(times_);
   const Duration longest = TriesTake(times_.max_try_limit, Spacing());
   std::string text;
-  text += "renew_at    = sent + " + Text(times_.renew_interval) +
-          ", tuned down to " + Text(times_.min_renew_interval) +
+  text += "renew_at    = sent + " + ShortTimeText(times_.renew_interval) +
+          ", tuned down to " + ShortTimeText(times_.min_renew_interval) +
           " when answers are slow\n";
-  text += "renew_by    = sent + " + Text(times_.renew_deadline) +
+  text += "renew_by    = sent + " + ShortTimeText(times_.renew_deadline) +
           ": uncertain from here; room for 3 x (try up to " +
-          Text(times_.max_try_limit) + " + spacing " + Text(Spacing()) +
-          ") = " + Text(longest) + "\n";
-  text += "valid_until = sent + " + Text(valid) + " = lease duration " +
-          std::to_string(times_.lease_duration_seconds) + "s";
+          ShortTimeText(times_.max_try_limit) + " + spacing " +
+          ShortTimeText(Spacing()) + ") = " + ShortTimeText(longest) + "\n";
+  text += "valid_until = sent + " + ShortTimeText(valid) +
+          " = lease duration " + std::to_string(times_.lease_duration_seconds) +
+          "s";
   text += times_.foreign_contenders ? " less 1s and the drift of both clocks "
                                     : " less the drift of ";
   text += Percent(times_.drift_ppm) + "\n";
-  text += "stop budget = " + Text(valid - times_.renew_deadline) +
+  text += "stop budget = " + ShortTimeText(valid - times_.renew_deadline) +
           ": what guarded work has to die in\n";
   text += "take over   = " +
-          Text(TakeOverWait(times_.lease_duration_seconds, times_.drift_ppm)) +
+          ShortTimeText(
+              TakeOverWait(times_.lease_duration_seconds, times_.drift_ppm)) +
           " after the last change that a contender received\n";
   text += "margin      = " + std::to_string(times_.lease_duration_seconds) +
-          "s - interval " + Text(Interval()) + " - p99 pause " +
-          Text(PauseP99()) + " - p99 round trip " + Text(RoundTripP99()) +
-          " = " + Text(Margin()) + "\n";
+          "s - interval " + ShortTimeText(Interval()) + " - p99 pause " +
+          ShortTimeText(PauseP99()) + " - p99 round trip " +
+          ShortTimeText(RoundTripP99()) + " = " + ShortTimeText(Margin()) +
+          "\n";
   return text;
 }
 

@@ -48,7 +48,7 @@ struct Pending {
 
   // Whether it was given up for being slow, by us or by the API server, which
   // is asked to give up a little earlier.
-  bool TookItsTime(const Instant& now) const {
+  bool TimedOut(const Instant& now) const {
     return LongestElapsed(write.sent.instant, now) >= limit / 4 * 3;
   }
 };

@@ -173,4 +173,29 @@ std::string MsText(Duration value) {
   return std::to_string(WholeMs(value)) + " ms";
 }
 
+std::string ShortTimeText(Duration value) {
+  if (value < Duration{0})
+    return std::string("-").append(ShortTimeText(-value));
+  if (value > Duration{0} && value < std::chrono::microseconds(1)) {
+    return std::to_string(value.count()) + "ns";
+  }
+  if (value >= std::chrono::hours(1)) {
+    const auto whole = std::chrono::floor<std::chrono::minutes>(value);
+    const std::int64_t minutes = whole.count() % 60;
+    return std::to_string(whole.count() / 60) + "h" +
+           (minutes == 0 ? "" : std::to_string(minutes) + "m") +
+           (value == whole ? "" : ShortTimeText(value - whole));
+  }
+  const double s = InSeconds(value);
+  char buffer[32];
+  if (value != Duration{0} && value < std::chrono::milliseconds(1)) {
+    std::snprintf(buffer, sizeof buffer, "%.4gus", s * 1'000'000);
+  } else if (value != Duration{0} && value < std::chrono::seconds(1)) {
+    std::snprintf(buffer, sizeof buffer, "%.4gms", s * 1000);
+  } else {
+    std::snprintf(buffer, sizeof buffer, "%.6gs", s);
+  }
+  return buffer;
+}
+
 }  // namespace tenure

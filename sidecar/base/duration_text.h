@@ -23,6 +23,10 @@ std::string FormatDuration(Duration value);
 // "15.5s": the same, rounded to the millisecond, in seconds alone.
 std::string FlagText(Duration value);
 
+// "2.5s", "450ms", "1000h", "1ns": short enough for a sentence, never with an
+// exponent.
+std::string ShortTimeText(Duration value);
+
 // "500 ms", "15.5 s", "2 min 17 s", "1 h 30 min"; rounded to the millisecond,
 // from two minutes on to the second.
 std::string TimeText(Duration value);

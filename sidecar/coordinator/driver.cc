@@ -123,7 +123,7 @@ Driver::~Driver() {
 Duration Driver::Pump() {
   for (int round = 0; round < kMaxRounds; ++round) {
     for (std::size_t i = 0; i < lanes_.size(); ++i) {
-      FeedQuestions(i);
+      ReportReaders(i);
       TakeInputs(i);
       if (lanes_[i]->authority.NextDeadline(environment_.now()) <=
           Duration{0}) {
@@ -161,7 +161,7 @@ Duration Driver::DueIn() const {
   return due;
 }
 
-void Driver::FeedQuestions(std::size_t lane) {
+void Driver::ReportReaders(std::size_t lane) {
   if (const std::optional<Asked> asked =
           board_->TakeAsked(lane, environment_.now().instant)) {
     Step(lane, *asked);
@@ -334,9 +334,9 @@ void Driver::EndFreshRead(std::size_t index, FreshRead read) {
 
 void Driver::Control(const ControlRequest& request, ControlPort::Done done) {
   CHECK(request.lease < lanes_.size());
-  FeedQuestions(request.lease);
+  ReportReaders(request.lease);
   switch (request.kind) {
-    case ControlRequest::Kind::kAsked:  // FeedQuestions above did it all
+    case ControlRequest::Kind::kAsked:  // ReportReaders above did it all
       done(ControlReply{});
       break;
     case ControlRequest::Kind::kWork:
@@ -381,7 +381,7 @@ void Driver::Control(const ControlRequest& request, ControlPort::Done done) {
 
 void Driver::StartDraining() {
   for (std::size_t i = 0; i < lanes_.size(); ++i) {
-    FeedQuestions(i);
+    ReportReaders(i);
     Step(i, Drain{});
   }
   environment_.wake();

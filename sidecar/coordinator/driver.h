@@ -67,7 +67,7 @@ class Driver {
  private:
   struct Lane;
 
-  void FeedQuestions(std::size_t lane);
+  void ReportReaders(std::size_t lane);
   void SpreadNeed(std::size_t lane, const Instant& asked);
   void TakeInputs(std::size_t lane);
   void Step(std::size_t lane, const Input& input,

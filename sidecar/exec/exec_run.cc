@@ -162,7 +162,7 @@ class ExecRun {
     ending.told_to_stop = told_to_stop_;
     ending_.emplace(ending, grant_, code, !guard_->loss().empty());
     ended_with_ = ending_->exit_code();
-    stopped_ = !Failed(code);
+    failed_ = Failed(code);
     // The grant may be long outdated.
     if (latest_) ending_->OnReport(*latest_, Now());
     ActEnding();
@@ -184,7 +184,7 @@ class ExecRun {
       case Ending::Step::kReport:
         talk_.StopAsking();
         return talk_.AskControl(SidecarReply::Kind::kDone, grant_.generation,
-                                state_.lease, ended_with_, stopped_);
+                                state_.lease, ended_with_, !failed_);
       case Ending::Step::kEnd:
         Say(ending_->trouble());
         exit_code_ = ending_->exit_code();
@@ -444,7 +444,7 @@ class ExecRun {
   bool more_dead_ = false;    // children that were not reaped yet
   bool interrupted_ = false;  // by Ctrl-C
   bool said_stuck_ = false;
-  bool stopped_ = false;     // the command did not fail by itself
+  bool failed_ = true;       // false: it succeeded, or we stopped it
   int ended_with_ = 0;       // exit code of the command
   int told_to_stop_ = 0;     // by the last signal that was passed on
   std::set<int> passed_on_;  // signals

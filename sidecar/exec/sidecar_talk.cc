@@ -198,8 +198,7 @@ void TellDone(const std::string& control_socket, const std::string& lease,
   for (Instant now = limit.from; !limit.Passed(now);
        now = os::ReadClocks().instant) {
     if (talk.Send(now) || talk.Receive(now)) return;
-    pollfd one{talk.link_fd(), POLLIN, 0};
-    ::poll(&one, 1, 100);
+    os::Poll(talk.link_fd(), POLLIN, kReconnect);
   }
 }
 

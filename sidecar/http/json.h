@@ -1,6 +1,5 @@
-// JSON: the one place where it is parsed and written. Size and depth are
-// checked first, so that no input can use up the stack or the time of a
-// renewal.
+// JSON: all that comes from outside is parsed here. Size and depth are checked
+// first, so that no input can use up the stack or the time of a renewal.
 //
 // Thread safety: pure functions.
 #ifndef TENURE_HTTP_JSON_H_

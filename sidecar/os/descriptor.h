@@ -51,8 +51,8 @@ int CountDescriptors();
 // For options that no answer depends on: a failure is ignored.
 void SetSocketOption(int fd, int level, int name, int value);
 
-// TCP probes a peer after `silence`, and gives it up when three probes, or
-// data, have been `unacknowledged` for so long.
+// TCP begins to probe the peer after `silence`. It ends the connection when the
+// peer has not answered for `unacknowledged`, kept within 250 ms and 60 s.
 void NoticeDeadPeer(int fd, std::chrono::seconds silence,
                     Duration unacknowledged);
 

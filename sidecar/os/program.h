@@ -78,6 +78,7 @@ std::string OwnProgram();
 std::string Variable(const char* name);
 
 // Looks in `folders`, then in those of `path` ("a:b"); "" if it is in none.
+// Unlike a shell, it does not take an empty entry for the working directory.
 std::string FindProgram(const std::string& name,
                         std::vector<std::string> folders,
                         const std::string& path);

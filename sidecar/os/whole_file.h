@@ -18,8 +18,8 @@ namespace tenure::os {
 
 inline constexpr std::size_t kMaxFileBytes = std::size_t{1} << 20;
 
-// Reads to the end, or until it has more than kMaxFileBytes. Nothing, and
-// errno, if that fails.
+// Reads to the end. A result longer than kMaxFileBytes may be cut short. On
+// failure it returns nullopt and sets errno.
 std::optional<std::string> ReadAll(int file);
 std::optional<std::string> ReadWholeFile(const std::string& path);
 

@@ -60,12 +60,12 @@ class ApiExchange : public http::Exchange {
     }
     composer_->Compose(*call_, said_ ? &*said_ : nullptr, reply);
     reply->ignored = call_->ignored;
-    composed_mark_ = composer_->LastMark();
+    composed_state_ = composer_->ComposedState();
     TellWhoAsked();
   }
 
   bool StillTrue() override {
-    return !call_ || composer_->FreshMark(call_->lease) == composed_mark_;
+    return !call_ || composer_->CurrentState(call_->lease) == composed_state_;
   }
 
   void OnReplied(int status) override {
@@ -193,7 +193,7 @@ class ApiExchange : public http::Exchange {
   // The request being answered.
   std::expected<Call, http::Reply> call_;
   std::optional<ControlReply> said_;  // by the loop
-  std::uint64_t composed_mark_ = 0;
+  std::uint64_t composed_state_ = 0;
   // Work was registered, and no byte of the 200 reply has been sent yet.
   bool work_unconfirmed_ = false;
   std::unique_ptr<Watch> watch_;

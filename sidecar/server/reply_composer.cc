@@ -120,7 +120,7 @@ Duration ReplyComposer::UntilLastChanges() const {
   return UntilChange(*view_.leases.front().snapshot, view_.now);
 }
 
-std::uint64_t ReplyComposer::LastMark() const {
+std::uint64_t ReplyComposer::ComposedState() const {
   std::uint64_t mark = 0;
   for (const LeaseView& lease : view_.leases) {
     const CertaintyAnswer answer = CertaintyAt(*lease.snapshot, view_.now);
@@ -131,10 +131,10 @@ std::uint64_t ReplyComposer::LastMark() const {
   return mark;
 }
 
-std::uint64_t ReplyComposer::FreshMark(
+std::uint64_t ReplyComposer::CurrentState(
     const std::optional<std::size_t>& lease) {
   FillView(lease);
-  return LastMark();
+  return ComposedState();
 }
 
 }  // namespace tenure::server

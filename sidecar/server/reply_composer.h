@@ -64,8 +64,8 @@ class ReplyComposer {
 
   // The state that the last Compose saw, as one number; and the same for now.
   // If they differ, the reply is outdated and its rest is not sent.
-  std::uint64_t LastMark() const;
-  std::uint64_t FreshMark(const std::optional<std::size_t>& lease);
+  std::uint64_t ComposedState() const;
+  std::uint64_t CurrentState(const std::optional<std::size_t>& lease);
 
  private:
   void FillView(const std::optional<std::size_t>& lease,
