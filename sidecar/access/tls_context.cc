@@ -140,6 +140,7 @@ Result<std::shared_ptr<const TlsContext>> TlsContext::Create(
 
 Result<std::shared_ptr<const TlsContext>> TlsMaterial::For(
     const ApiAccess& access) {
+  on_connection_();
   if (!access.tls) return nullptr;
   if (context_ == nullptr || serial_ != access.tls_serial) {
     auto made = TlsContext::Create(access);

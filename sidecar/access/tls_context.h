@@ -8,8 +8,10 @@
 #define TENURE_ACCESS_TLS_CONTEXT_H_
 
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <string>
+#include <utility>
 
 #include "sidecar/access/api_access.h"
 #include "sidecar/base/error.h"
@@ -51,10 +53,15 @@ class TlsContext {
 // Thread safety: one thread.
 class TlsMaterial {
  public:
-  // Null for plain http. Errors: as TlsContext::Create.
+  explicit TlsMaterial(std::function<void()> on_connection = [] {})
+      : on_connection_(std::move(on_connection)) {}
+
+  // Call it once for each new connection. Null for plain http. Errors: as
+  // TlsContext::Create.
   Result<std::shared_ptr<const TlsContext>> For(const ApiAccess& access);
 
  private:
+  std::function<void()> on_connection_;
   std::shared_ptr<const TlsContext> context_;
   std::uint64_t serial_ = 0;
 };

@@ -51,8 +51,8 @@ using config::SidecarSetup;
 using telemetry::LogLevel;
 using telemetry::Telemetry;
 
-// By then the first handshakes and answers are long over.
-constexpr Duration kStartUp = std::chrono::seconds(10);
+// After a new connection: by then its handshake and first answer are over.
+constexpr Duration kSettled = std::chrono::seconds(10);
 constexpr Duration kLastWords = std::chrono::seconds(1);
 // For reports to Kubernetes after the release. The kubelet leaves 2 s to a
 // sidecar whose application used up the pod's time.
@@ -244,10 +244,7 @@ class Sidecar {
     if (const Result<void> started = server_->Start(); !started) {
       return config::Refuse(started.error().message, kExitConfiguration);
     }
-    boost::asio::steady_timer started(loop_.context(), kStartUp);
-    started.async_wait([](const boost::system::error_code& error) {
-      if (!error) ReleaseStartupMemory();
-    });
+    ReleaseMemoryLater();
     if (notices_ != nullptr) notices_->Start();
     const Loop::Exit exit = loop_.Run(&driver_);
     server_->Stop();
@@ -269,6 +266,14 @@ class Sidecar {
   }
 
  private:
+  // A handshake maps 3 MB of code that is not needed until the next one.
+  void ReleaseMemoryLater() {
+    settled_.expires_after(kSettled);
+    settled_.async_wait([](const boost::system::error_code& error) {
+      if (!error) ReleaseStartupMemory();
+    });
+  }
+
   bool WorkIsRunning() const {
     for (std::size_t i = 0; i < setup_.leases.size(); ++i) {
       if (board_.Read(i)->work_running > 0) return true;
@@ -304,7 +309,8 @@ class Sidecar {
 
   std::vector<DriverLease> Lanes() {
     const std::string agent = std::string("tenure/") + BuildVersion();
-    const auto tls = std::make_shared<access::TlsMaterial>();
+    const auto tls =
+        std::make_shared<access::TlsMaterial>([this] { ReleaseMemoryLater(); });
     std::vector<DriverLease> lanes;
     for (const std::string& name : setup_.leases) {
       DriverLease lane;
@@ -338,6 +344,7 @@ class Sidecar {
   SnapshotBoard board_;
   const std::unique_ptr<Telemetry> telemetry_;
   Loop loop_;
+  boost::asio::steady_timer settled_{loop_.context()};
   std::vector<std::unique_ptr<LeaseStore>> stores_;
   std::vector<std::unique_ptr<LeaseWatch>> watches_;
   const std::shared_ptr<notices::Notices> notices_;

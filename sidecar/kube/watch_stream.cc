@@ -88,10 +88,10 @@ class Watching : public std::enable_shared_from_this<Watching> {
   std::shared_ptr<ApiConnection> connection_;
   std::string text_;  // of the request on it
   WatchDecoder decoder_;
-  bool bookmarks_ = false;  // this connection was to bring some
+  bool bookmarks_ = false;  // this watch asked for some
   bool opened_ = false;     // it was answered with 200
   bool stable_ = false;     // it has been open for a while
-  bool reused_ = false;     // it has served a watch before this one
+  bool reused_ = false;     // its connection served an earlier watch
   bool heard_ = false;      // bytes came since the last look
 
   std::size_t turn_ = 0;  // which address is next
@@ -149,7 +149,8 @@ void Watching::Open() {
 void Watching::AskAgain() {
   const auto now = setup_.access->Current();
   const access::ApiAccess& then = connection_->access();
-  reused_ = connection_->keep_alive() && then.tls_serial == now->tls_serial &&
+  reused_ = connection_->keep_alive() && connection_->Usable() &&
+            then.tls_serial == now->tls_serial &&
             std::ranges::is_permutation(then.addresses, now->addresses);
   if (!reused_) {
     Drop();
