@@ -37,8 +37,8 @@ bool IsSlowServer(FaultAction action) {
          action == FaultAction::kSlowStorage;
 }
 
-// Takes the members of a fault's document one after the other; the first that
-// is wrong is remembered, and so is one that nobody took.
+// Reads the fields of a fault's JSON one by one. Remembers the first invalid
+// field; a field that is never read is an error, too.
 class FaultReader {
  public:
   explicit FaultReader(json document) : left_(std::move(document)) {}

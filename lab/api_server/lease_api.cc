@@ -43,7 +43,7 @@ std::string MakeUid(const Entropy& bits) {
   return text;
 }
 
-// Whom a deletion must meet, as its body or its query says; "": whoever.
+// The uid and version that a DELETE requires, from its body or query; "": any.
 struct Preconditions {
   std::string uid;
   std::string version;

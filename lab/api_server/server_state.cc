@@ -9,7 +9,7 @@
 namespace tenure::api_server {
 namespace {
 
-// The one Lease that a request is about, also where its path does not say.
+// The name of the requested Lease, from the body, the path or the selector.
 std::string NameOf(const http::Request& request, const ApiRoute& route) {
   if (route.verb == "create") {
     const ApiResult<nlohmann::json> lease = ReadObject(request.body);
@@ -24,7 +24,7 @@ std::string NameOf(const http::Request& request, const ApiRoute& route) {
 
 }  // namespace
 
-// A watch may end and remove itself while it is told.
+// A watch may end and remove itself from the list during `tell`.
 template <typename Tell>
 void ServerState::TellAll(const Tell& tell) {
   for (auto at = watches_.begin(); at != watches_.end();) tell(*at++);

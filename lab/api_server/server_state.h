@@ -37,7 +37,7 @@ class ServerState {
   void HandleLater(http::Server* server, Duration delay,
                    const http::Request& request, const ApiRoute& route);
 
-  // To be removed before it dies.
+  // The caller must remove `watch` before destroying it.
   void Add(OpenWatch* watch) { watches_.push_back(watch); }
   void Remove(OpenWatch* watch) { watches_.remove(watch); }
 

@@ -94,7 +94,7 @@ std::string WatchFeed::OnChange(const LeaseChange& change, WallTime now) {
     return Event(before ? "MODIFIED" : "ADDED", change.after->object, now);
   }
   if (!before) return "";
-  // The last state, at the version of its end.
+  // DELETED carries the Lease's last state with the version of this change.
   json last = change.before->object;
   last["metadata"]["resourceVersion"] = std::to_string(change.version);
   return Event("DELETED", last, now);

@@ -75,15 +75,14 @@ std::optional<DrillEvent> Contender::Ask(const Instant& now) {
 
 std::optional<DrillEvent> Contender::Receive(const Instant& now) {
   const auto got = link_.Receive();
-  // What it had answered before it was stopped, and that was read only now.
+  // While the sidecar is frozen, ignore answers that it sent before the freeze.
   if (!got || frozen_) return std::nullopt;
   if (*got && (*got)->status == 200) {
     if (auto report = status::ReadStatus((*got)->body, asked_)) {
       return Hear(*std::move(report), now);
     }
   }
-  // A connection that ended is made anew by the next question, if anybody is
-  // there.
+  // If the connection has closed, the next Ask tries to reconnect.
   return std::nullopt;
 }
 

@@ -39,8 +39,8 @@ class Contender {
   // answer any more; instants are on the boot clock.
   std::optional<DrillEvent> Ask(const Instant& now);
   int fd() const { return link_.waiting() ? link_.fd() : -1; }
-  // While a question is open; an event if it is answered otherwise than the
-  // last one.
+  // Reads the answer to a pending Ask. Returns an event if the certainty or the
+  // generation has changed.
   std::optional<DrillEvent> Receive(const Instant& now);
   const std::optional<status::LeaseStatus>& report() const { return report_; }
   // When the question was sent whose answer came last.

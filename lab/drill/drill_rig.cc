@@ -172,7 +172,7 @@ void DrillRig::Wait(Duration time) {
         [&deadline] { return deadline.Passed(os::ReadClocks().instant); });
 }
 
-// One look at everything that has something to say.
+// Polls the sidecars, writers and signals once, waiting at most `most`.
 void DrillRig::Pump(Duration most) {
   const Instant before = os::ReadClocks().instant;
   if (look_at_.Passed(before)) {

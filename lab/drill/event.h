@@ -45,8 +45,8 @@ struct DrillEvent {
   std::int64_t pid = 0;
   // Of kStored: how many writes it has applied; below 0: it does not say.
   std::int64_t writes = -1;
-  // Of kCertainty: until when the answer before was still given. Of kStored:
-  // when it was asked.
+  // kCertainty: the last time that the previous answer was known to hold.
+  // kStored: when the read was sent.
   Duration before{0};
   std::string text;
 };
@@ -54,7 +54,7 @@ struct DrillEvent {
 const char* EventKindName(DrillEventKind kind);
 const char* OutcomeName(StoreOutcome outcome);
 
-// Makes of a try the answer that the store gave to it.
+// Turns a kTry event into the kAnswer event for the store's `answer`.
 void TakeAnswer(const StoreAnswer& answer, DrillEvent* event);
 
 // One line of JSON, and back. Errors: kInvalidArgument.

@@ -28,7 +28,7 @@ void Deliver(DrillRig* rig, const Late& late, const StoreRequest& request) {
   event.id = request.id;
   rig->RecordNow(event);
   StoreAnswer answer = rig->AskStore(request);
-  // It is applied once, however often it is asked for.
+  // A retry is safe: the store applies each request id only once.
   if (answer.result == StoreAnswer::Result::kUnknown) {
     answer = rig->AskStore(request);
   }
@@ -72,7 +72,7 @@ void ReadBetweenWrites(DrillRig* rig) {
     event.writes = answer.writes;
     rig->RecordNow(event);
     const DrillEvent read = rig->events().back();
-    // The writers tell meanwhile what they did at that moment.
+    // Give the writers time to report writes that overlapped this read.
     rig->Wait(kBetweenReads);
     if (std::ranges::none_of(
             Attempts(rig->events()),

@@ -24,9 +24,9 @@ constexpr Duration kLongestLease = std::chrono::seconds(180);
 
 // The first generation is one higher.
 constexpr char kAbove[] = "40";
-// For a store that we do not know: the second generation has a digit more than
-// the first, and neither fits into 32 bits. One that compares text, or has no
-// more bits, refuses the new holder.
+// For a user's store: the second generation has one more digit than the first,
+// and neither fits into 32 bits. A store that compares tokens as text, or keeps
+// only 32 bits, then refuses the new holder.
 constexpr char kAboveForStores[] = "9999999998";
 
 std::string OffsetFile(const DrillRig& rig, const std::string& who) {
@@ -38,7 +38,7 @@ bool Settled(const Contender& contender) {
          contender.report()->certainty != Certainty::kUncertain;
 }
 
-// The newest under which something was accepted; 0: nothing was.
+// The accepted write with the highest generation; null if there is none.
 const Attempt* Newest(const std::vector<Attempt>& attempts) {
   const Attempt* newest = nullptr;
   for (const Attempt& attempt : attempts) {
@@ -80,7 +80,7 @@ Contender* AddOne(DrillRig* rig, const StartOptions& casting,
     environment = {{"LD_PRELOAD", rig->options().faketime},
                    {"FAKETIME_TIMESTAMP_FILE", OffsetFile(*rig, name)},
                    {"FAKETIME_NO_CACHE", "1"},
-                   // Wall time alone: authority counts on the others.
+                   // Fake only the wall clock: leases use the other clocks.
                    {"DONT_FAKE_MONOTONIC", "1"}};
   }
   return rig->Add(casting.relayed, flags, environment);

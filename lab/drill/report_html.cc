@@ -55,7 +55,7 @@ const char* Headline(const DrillResults& results) {
   return "";
 }
 
-// What it comes to, to be read from afar: the damage, or that there was none.
+// The drill's headline: the damage done, or that nothing was lost.
 std::string Moment(const DrillResult& drill) {
   const Verdict& verdict = drill.verdict;
   if (verdict.stale_who.empty()) return "";

@@ -19,7 +19,7 @@ using std::chrono::milliseconds;
 using std::chrono::seconds;
 
 constexpr Duration kThawing = seconds(30);
-// How it goes on, for the picture.
+// How long the drill keeps running, so that the timeline shows what follows.
 constexpr Duration kAfterwards = milliseconds(600);
 
 bool Answered(const DrillRig& rig, const std::string& id) {
@@ -29,8 +29,8 @@ bool Answered(const DrillRig& rig, const std::string& id) {
   return false;
 }
 
-// The heart of most drills: the holder is stopped whole, between its check and
-// its write; another takes over; then the first goes on where it was.
+// The main step of most drills: freezes the holder between its check and its
+// write, waits for another contender to take over, then resumes the old holder.
 std::string PauseAndThaw(DrillRig* rig,
                          const std::function<void()>& once_frozen = {}) {
   const FirstHolder first = PresentHolder(rig);
@@ -47,7 +47,7 @@ std::string PauseAndThaw(DrillRig* rig,
   if (once_frozen) once_frozen();
   AwaitSuccessor(rig, first);
   AwaitExpiry(rig, first, frozen);
-  // The worst order that a scheduler may choose: its guards still sleep.
+  // Worst case: the writer resumes while its guard and watchdog are stopped.
   rig->Say(Kind::kFault, who,
            who + " wakes up and sends the write that it was about to make");
   contender->ResumeWriter(writer);
@@ -141,12 +141,12 @@ std::string ClockStep(DrillRig* rig) {
     StepClock(rig, contender->name(),
               contender->name() == ahead ? "+3600" : "-3600");
   }
-  // One step each way, however many they are: the picture numbers them.
+  // Record one event per direction, not per pod: the timeline numbers each.
   rig->Say(Kind::kFault, ahead,
            "the wall clock of " + ahead + " jumps one hour ahead");
   rig->Say(Kind::kFault, "",
            "the wall clocks of all others jump one hour back");
-  // Longer than the lease: whoever believed a wall clock would take over now.
+  // Outlast the lease: a contender that trusted wall clocks would take over.
   rig->Wait(first.lease_duration + seconds(1));
   HolderLater(rig, first);
   return PauseAndThaw(rig);

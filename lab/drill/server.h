@@ -27,8 +27,8 @@ class DrillServer {
   // A kubeconfig for this contender: through a relay of its own, if asked for.
   std::string KubeconfigFor(const std::string& who, bool relayed);
 
-  // Of the relays; `signal` SIGKILL leaves the port free, and StartRelay takes
-  // it again.
+  // Signals the relay of contender `who`. SIGKILL frees the relay's port, and
+  // StartRelay binds the same port again.
   void SignalRelay(const std::string& who, int signal);
   void StartRelay(const std::string& who);
 

@@ -19,7 +19,7 @@
 
 namespace tenure::drill {
 
-// The path of the program, and its arguments: of tenure-store-<scheme> the URL.
+// The program's path and arguments. tenure-store-<scheme> takes the URL.
 using StoreCommand = std::vector<std::string>;
 
 // Looks for tenure-store-<scheme> in `folders`, then in `path` (PATH). Errors:
@@ -36,8 +36,8 @@ class StoreClient {
   StoreClient(const StoreClient&) = delete;
   StoreClient& operator=(const StoreClient&) = delete;
 
-  // Starts the program first if need be. An answer that does not come, or that
-  // is none, is unknown.
+  // Starts the program if needed. Returns kUnknown if the answer is missing or
+  // malformed.
   StoreAnswer Ask(const StoreRequest& request, Duration limit);
 
  private:

@@ -19,7 +19,7 @@ std::string Under(std::int64_t generation) {
   return "generation " + std::to_string(generation);
 }
 
-// The highest that was accepted before `attempt` was on its way; 0: none.
+// The highest generation accepted before `attempt` was sent; 0: none.
 std::int64_t KnownBefore(const std::vector<Attempt>& attempts,
                          const Attempt& attempt) {
   std::int64_t known = 0;
@@ -32,7 +32,7 @@ std::int64_t KnownBefore(const std::vector<Attempt>& attempts,
   return known;
 }
 
-// One that got through although the store had taken a higher generation.
+// The first attempt that the store accepted after a higher generation, or null.
 const Attempt* AcceptedStale(const std::vector<Attempt>& attempts) {
   for (const Attempt& attempt : attempts) {
     if (attempt.outcome == StoreOutcome::kAccepted &&
@@ -61,8 +61,8 @@ std::optional<std::string> HeldTwice(const std::vector<DrillEvent>& events) {
   return std::nullopt;
 }
 
-// How what the store held contradicts its answers: it applied a write that it
-// had refused, or its token fell. Empty: it does not.
+// Describes how the store's contents contradict its answers: it applied a write
+// that it had refused, or its token fell. Empty if they agree.
 std::optional<std::string> Belied(const std::vector<DrillEvent>& events,
                                   const std::vector<Attempt>& attempts) {
   for (const DrillEvent& event : events) {
@@ -85,7 +85,7 @@ std::optional<std::string> Belied(const std::vector<DrillEvent>& events,
              std::to_string(event.writes) + ", and " + std::to_string(most) +
              " at most were not refused";
     }
-    // 0: it does not say.
+    // A token of 0 means that the store did not report one.
     if (event.token != 0 && event.token < known) {
       return "the store's token FELL: it knows " + std::to_string(event.token) +
              " although it had accepted " + std::to_string(known);

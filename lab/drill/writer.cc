@@ -114,7 +114,7 @@ class Writer {
     return false;
   }
 
-  // False: the store is of no use.
+  // Returns false if the outcome is still unknown after one retry.
   bool Write() {
     StoreRequest request = Request(StoreRequest::Op::kWrite);
     request.id = WriteId();
@@ -123,7 +123,7 @@ class Writer {
                     std::to_string(grant_.generation);
     request.fenced = options_.fenced;
     if (Ask(request) != StoreOutcome::kUnknown) return true;
-    // Asked again under the same id: it is applied once.
+    // Retry with the same id, so that the store applies the write only once.
     if (Ask(request) != StoreOutcome::kUnknown) return true;
     Trouble("the store did not answer a write");
     return false;

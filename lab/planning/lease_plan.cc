@@ -17,7 +17,7 @@ namespace {
 using std::chrono::seconds;
 
 constexpr std::int32_t kWeek = 7 * 24 * 3600;
-// Of what varies; a p99 is exceeded once in a hundred times.
+// Jitter adds a tenth to pause and network delay, since a p99 can be exceeded.
 constexpr int kJitterPart = 10;
 // RenewalSchedule starts a renewal up to a tenth of the interval early.
 constexpr double kEarliestStart = 0.9;
@@ -73,7 +73,7 @@ void Warn(LeasePlan* plan) {
   }
 }
 
-// All of a plan but what another duration would do.
+// Computes the plan without `would_do`, the suggested alternative.
 LeasePlan Sum(const PlanInputs& inputs, const LeaseTimes& times) {
   const Duration spacing = RenewalSchedule(times, 0).Spacing();
   LeasePlan plan;

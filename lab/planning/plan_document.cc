@@ -15,7 +15,7 @@ namespace {
 
 using Json = nlohmann::ordered_json;
 
-// Whole where it is whole.
+// Milliseconds: an integer if exact, else with up to three decimals.
 Json Ms(Duration value) {
   constexpr std::int64_t kNanoseconds = 1'000'000;
   if (value.count() % kNanoseconds == 0) return value.count() / kNanoseconds;

@@ -41,7 +41,7 @@ constexpr char kNextHolder[] = "#3b6fb6";
 constexpr char kInk[] = "#1d2430";
 constexpr char kAlarm[] = "#b3261e";
 constexpr char kOnAmber[] = "#201800";  // in the dark, too
-// What is drawn in these colours changes with the reader's.
+// Replaces these colours when the viewer uses dark mode.
 constexpr char kDark[] =
     "<style>@media(prefers-color-scheme:dark){"
     "[fill=\"#1d2430\"]{fill:#e8eaee}[stroke=\"#1d2430\"]{stroke:#a0a8b4}"
@@ -190,7 +190,7 @@ void DrawLanes(const LeasePlan& plan, Drawing* drawing) {
   }
 }
 
-// A round time, few enough of which are in `whole` that their names have room.
+// A round tick interval that divides `whole` into at most `most_ticks` steps.
 Duration TickStep(Duration whole, int most_ticks) {
   constexpr int kHour = 3600;
   for (const int step : {1, 2, 5, 10, 20, 30, 60, 120, 300, 600, 1800}) {
@@ -250,7 +250,7 @@ std::string Title(const LeasePlan& plan) {
          " lease: who may write when";
 }
 
-// The title, and under it the verdict. How far all else has to make room.
+// Draws the title and the verdict. Returns how far the rest must move down.
 double DrawHead(const LeasePlan& plan, Drawing* drawing) {
   const double size =
       std::min(19.0, 12 * drawing->width() / TextWidth(Title(plan)));

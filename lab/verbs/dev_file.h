@@ -12,12 +12,12 @@
 
 namespace tenure::verbs {
 
-// Nothing is at `path`, or what an earlier `tenure dev` wrote, or `force` and a
-// file. Error: kUnavailable, saying what to do.
+// Succeeds if `path` is absent, was written by `tenure dev`, or is a regular
+// file and `force` is set. Error: kUnavailable, saying what to do.
 Result<void> CheckReplaceable(const std::string& path, bool force);
 
-// CheckReplaceable, then `text` under a first line of ours, 0600: a reader sees
-// the whole of it or what was there before.
+// Calls CheckReplaceable, then atomically writes our marker line and `text` to
+// `path`, with mode 0600.
 Result<void> WriteDevFile(const std::string& path, const std::string& text,
                           bool force);
 

@@ -48,8 +48,8 @@ std::vector<config::FlagSpec> CompanionFlags() {
   return flags;
 }
 
-// Until a signal asks for the end; of a companion, until whoever started it has
-// ended.
+// Waits for a terminating signal. A companion also returns when its parent
+// exits, which closes stdin.
 void AwaitEnd(bool companion) {
   os::SignalSource signals;
   std::array<pollfd, 2> fds{pollfd{signals.fd(), POLLIN, 0},
@@ -80,7 +80,7 @@ int RunDev(const config::VerbCall& call) {
     return config::Refuse("--kubeconfig-out: " + error.message,
                           kExitConfiguration);
   };
-  // Before anything is served: nothing is known yet that would be lost.
+  // Check the path before the server starts, while failing loses no Leases.
   if (!path.empty()) {
     if (const auto ok = CheckReplaceable(path, force); !ok) {
       return refuse(ok.error());
@@ -101,7 +101,7 @@ int RunDev(const config::VerbCall& call) {
     if (!ok) return refuse(ok.error());
   }
   std::printf("http://127.0.0.1:%u\n", unsigned{(*server)->port()});
-  // Without it nobody knows where it is.
+  // Exit if the URL could not be printed: the caller needs it to connect.
   if (config::FlushOutput()) AwaitEnd(companion);
   return kExitOk;
 }

@@ -188,7 +188,7 @@ Result<DrillOptions> ReadDrillOptions(const ParsedFlags& flags,
   return options;
 }
 
-// Leaves what is there as it is, and nothing where nothing was.
+// Tests `path` without changing an existing file or leaving a new one behind.
 bool CanWrite(const std::string& path) {
   std::error_code ignored;
   const bool existed =

@@ -46,14 +46,14 @@ using planning::LeasePlan;
 using planning::PlanInputs;
 using std::chrono::seconds;
 
-// Flags of `tenure run` that say what is checked: settings, and where from.
+// The flags of `tenure run` that supply the lease times to check.
 constexpr std::array<std::string_view, 10> kTimesFlags{
     "lease-duration",     "renew-interval",
     "renew-deadline",     "preset",
     "ride-out",           "stop-budget",
     "min-renew-interval", "foreign-contenders",
     "drift-allowance",    "config"};
-// Any of these makes a whole configuration of what is given.
+// With any of these flags, the settings are checked as a full configuration.
 constexpr std::array<const char*, 5> kWholeFlags{
     "preset", "ride-out", "stop-budget", "renew-deadline",
     "min-renew-interval"};
@@ -171,7 +171,7 @@ bool AnyGiven(const Names& names, const auto& given) {
       names, [&](const char* name) { return given.contains(name); });
 }
 
-// The exit code, where there is no plan; it was said why.
+// The plan, or an exit code after the error has been printed.
 using Decided = std::expected<LeasePlan, int>;
 
 std::expected<LeaseStatus, int> Observe(
@@ -248,7 +248,7 @@ Decided CheckWhole(const PlanInputs& inputs, const Settings& settings,
   return std::unexpected(kExitConfiguration);
 }
 
-// A lease duration alone, or none; `where` it was given.
+// Checks the lease duration, or chooses one if unset. `where` names its source.
 Decided CheckOrChoose(const PlanInputs& inputs, const Settings& settings,
                       const std::string& where) {
   LeaseTimes wanted;
@@ -277,7 +277,7 @@ Decided CheckOrChoose(const PlanInputs& inputs, const Settings& settings,
         config::Refuse(chosen.error().message, kExitTooSmall));
   }
   if (!settings.lease_duration) return *std::move(chosen);
-  // No renew deadline was given, so none is spoken of.
+  // The user gave no renew deadline, so the error does not mention one.
   return std::unexpected(config::Refuse(
       where + ": expected room for three tries at a renew interval of " +
           TimeText(wanted.renew_interval) + ", found " + TimeText(lease) +

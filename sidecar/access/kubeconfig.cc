@@ -107,7 +107,7 @@ KubeExec ReadExec(const Section& exec, const std::string& file,
                 .install_hint = exec.Text("installHint"),
                 .interactive_mode = exec.Text("interactiveMode"),
                 .provide_cluster_info = exec.Flag("provideClusterInfo")};
-  // As kubectl: a bare name is looked up in PATH, a path is the file's.
+  // As in kubectl: a bare name uses PATH, a path is relative to the kubeconfig.
   if (read.command.find('/') != std::string::npos) {
     read.command = exec.Path("command", file);
   }

@@ -73,7 +73,7 @@ class Refresher {
         resolver_(std::move(resolver)),
         pace_(pace) {}
 
-  // The refresher thread, and before it starts its creator.
+  // Called by the refresher thread, or by its creator before the thread starts.
   Result<void> Reload(bool renew);
   void Run();
 
@@ -120,7 +120,7 @@ class Refresher {
 };
 
 Result<void> Refresher::Reload(bool renew) {
-  // Before reading: a change in between is then seen at the next poll.
+  // Stat the files first, so that the next poll sees a change during Load.
   std::vector<FileMark> marks = MarksOf(loaded_.files);
   auto loaded = loader_->Load(renew);
   if (!loaded.has_value()) {
@@ -132,8 +132,8 @@ Result<void> Refresher::Reload(bool renew) {
     }
     return std::unexpected(loaded.error());
   }
-  // Other files than before are marked now, which may be after a change; they
-  // are read again once more.
+  // If the list of files changed, the marks describe the wrong files. Clear
+  // them, so that the next poll reloads.
   marks_ = loaded->files == loaded_.files ? std::move(marks)
                                           : std::vector<FileMark>{};
   loaded_ = *std::move(loaded);
@@ -151,7 +151,7 @@ void Refresher::Resolve(ApiAccess* access) {
     access->addresses = *std::move(addresses);
     return;
   }
-  // The last good answer serves on while the name server is dead.
+  // Keep the last resolved addresses while DNS fails.
   const auto current = Current();
   if (current != nullptr && Dialled(*current) == host) {
     access->addresses = current->addresses;
@@ -193,7 +193,7 @@ void Refresher::Run() {
     ++polls_since_resolution_;
     const bool unresolved = Current()->addresses.empty();
     if (renew || Expiring() || MarksOf(loaded_.files) != marks_) {
-      // Its failure is in the snapshot, which stays otherwise.
+      // On failure Reload keeps the old credentials and sets refresh_error.
       [[maybe_unused]] const Result<void> reloaded = Reload(renew);
     } else if (unresolved ||
                polls_since_resolution_ >= pace_.polls_per_resolution) {

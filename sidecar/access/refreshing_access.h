@@ -25,7 +25,7 @@ inline constexpr std::chrono::seconds kCredentialMargin{30};
 
 struct LoadedAccess {
   ApiAccess access;  // without addresses and tls_serial
-  // Whose change asks for another Load.
+  // A change to any of these files triggers another Load.
   std::vector<std::string> files;
   // When the credentials end.
   std::optional<WallTime> expires;

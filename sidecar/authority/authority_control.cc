@@ -38,7 +38,7 @@ void LeaseAuthority::State::On(const StartWork& input) {
                                           "); read the generation again"});
     return;
   }
-  // Its guard may have been killed before the record was written.
+  // The run is done but not yet on the Lease; its guard may have been killed.
   if (!input.run.id.empty() && IsDone(input.run.id) &&
       !WasDone(input.run.id, seen_.record().runs)) {
     Reply(Error{ErrorCode::kUnavailable,
@@ -74,13 +74,13 @@ void LeaseAuthority::State::On(const FinishWork& input) {
                     "; it may have been reported as done already"});
     return;
   }
-  // For people to see. What was done once stays done: the guard may have been
-  // killed after it had recorded the run.
+  // Record the failure for operators, but never overwrite a success: the guard
+  // may have been killed after it recorded the run.
   if (input.code != 0 && !input.run.id.empty() && term_ &&
       term_->generation == input.generation && !IsDone(input.run.id)) {
     NoteRun(input.run.id, input.code);
   }
-  // It is not thought to need the lease until it asks again.
+  // A failed application does not need the lease until it asks again.
   if (input.failed && work_.running() == 0) need_.Fail();
   if (term_ && work_.running() == 0) {
     if (draining_) {
@@ -92,11 +92,11 @@ void LeaseAuthority::State::On(const FinishWork& input) {
   Reply(std::nullopt);
 }
 
-// Whoever guarded it is dead, or has ended it by a deadline that it had from
-// us: S10 holds without its `done`.
+// A silent guard has died, or has stopped its work at the deadline we gave it.
+// So S10 holds without its `done`.
 void LeaseAuthority::State::ForgetSilentWork() {
   if (work_.running() == 0) return;
-  // After a standstill those who guard it come a moment later than we do.
+  // If we were frozen, the guards could not reach us: give them a moment.
   if (LongestElapsed(due_.from, now_.instant) - due_.after >
       std::chrono::milliseconds(500)) {
     work_.Spare(now_.instant, std::chrono::seconds(1));

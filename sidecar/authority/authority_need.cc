@@ -1,4 +1,4 @@
-// Who needs the lease, and when a term is given up; need.h has the reasons.
+// How a standby asks for the lease and when a holder gives it up; see need.h.
 #include <algorithm>
 
 #include "sidecar/authority/authority_state.h"
@@ -6,10 +6,10 @@
 namespace tenure {
 namespace {
 
-// A wish that stands on the Lease is not written again.
+// How long a standby waits before it writes tenure.dev/wanted again.
 constexpr Duration kWantAgain = std::chrono::minutes(1);
-// How soon a wish that is marked "seldom" may be written again without the
-// mark.
+// The wait after a wish marked "seldom": short, so that the standby can remove
+// "seldom" if its application keeps asking.
 constexpr Duration kUnmarkAfter = std::chrono::seconds(2);
 
 }  // namespace
@@ -22,7 +22,7 @@ void LeaseAuthority::State::On(const Asked& input) {
 }
 
 bool LeaseAuthority::State::WantedByOther() const {
-  return !seen_.record().wanted.empty();  // a holder removed its own wish
+  return !seen_.record().wanted.empty();  // acquiring cleared our own wish
 }
 
 // A person paused the lease or hands it over. Work that runs is not
@@ -32,8 +32,8 @@ bool LeaseAuthority::State::EndedByHand() const {
   return work_.running() == 0 && (!record.paused.empty() || HandedTo(record));
 }
 
-// Only for somebody who asked, so a lease that nobody else wants is not given
-// away in vain.
+// How long until the holder releases a lease that it does not need. It does so
+// only if a standby has asked for the lease.
 Duration LeaseAuthority::State::StepAsideIn(const Instant& now) const {
   if (!need_.Yields() || work_.running() > 0 || !WantedByOther()) {
     return Duration::max();
@@ -60,14 +60,14 @@ Duration LeaseAuthority::State::ReleaseIn(const Instant& now) const {
   return EndedByHand() ? Duration{0} : StepAsideIn(now);
 }
 
-// What a standby writes on a Lease that a living Tenure holder has: that its
-// application needs it, or nothing, to learn whether writes are accepted.
+// The standby's next write while another pod holds the lease: a note that asks
+// for the lease (kWant), or a dry run that tests writes (kCheck).
 LeaseAuthority::State::NextRequest LeaseAuthority::State::NextNote(
     const Instant& now) const {
   const LeaseRecord& record = seen_.record();
   const Duration half =
       std::chrono::seconds(options_.times.lease_duration_seconds) / 2;
-  // Nothing else may be in the way of a lease that is about to be free.
+  // Send no note if the lease may soon be free: it could delay acquiring.
   if (!contend_ || !record.unreadable.empty() || record.holder.empty() ||
       seen_.FreeIn(now) < half) {
     return {};
@@ -78,8 +78,8 @@ LeaseAuthority::State::NextRequest LeaseAuthority::State::NextNote(
                      WrittenByHolder(record) &&
                      (record.wanted.empty() || unmark) &&
                      record.resource_version != note_refused_on_;
-  // A note costs a holder whose writes are slow one of its tries: a dry run
-  // tells how slow they are now.
+  // A note makes the holder's next renewal conflict, which is risky if writes
+  // are slow. So measure them first, unless a recent dry run did.
   const bool known = LongestElapsed(checked_at_, now) < kCheckAgain * 2;
   // Writes were refused, or never tried: a dry run tells if they work now.
   const bool in_doubt =
@@ -97,9 +97,9 @@ bool LeaseAuthority::State::NotesAreSlow() const {
   return check_took_ > half / 8;
 }
 
-// The renewal after a note meets a conflict, for which the API server may ask
-// its webhooks twice, and is sent again. So four writes have to fit into the
-// holder's renew deadline, with time to spare. The Lease has only the holder's
+// Whether a note is safe to send now. The holder's next renewal will conflict
+// (which may call the webhooks twice) and be retried, so four writes and a
+// margin must fit into its renew deadline. The Lease shows only the holder's
 // duration; the deadline is usually two thirds of that.
 bool LeaseAuthority::State::NoteFits(const Instant& now) const {
   const Duration duration =
@@ -107,14 +107,14 @@ bool LeaseAuthority::State::NoteFits(const Instant& now) const {
   const Duration deadline =
       std::min(options_.times.renew_deadline, duration * 2 / 3);
   if (check_took_ > deadline / 5) return false;
-  // A slow note is stored only if it sets out before the next renewal does.
+  // A slow note succeeds only if we send it before the holder's next renewal.
   return !NotesAreSlow() ||
          LongestElapsed(seen_.holder_alive_at(), now) < check_took_ / 8;
 }
 
-// Where writes are slow, each renewal follows the last at once, and no note
-// comes between them. A holder that does not need the lease leaves a gap of a
-// quarter of a write: the interval counts from sending.
+// Slow renewals run back to back, so no standby's note fits between them. A
+// holder that does not need the lease therefore leaves a gap: it renews 1.25
+// round trips after it sent the last renewal.
 Duration LeaseAuthority::State::NextRenewal() {
   const Duration usual = schedule_.NextRenewal();
   const Duration write = schedule_.RoundTripLast();
@@ -138,11 +138,11 @@ void LeaseAuthority::State::FillNote(RequestKind kind, LeaseWrite* write) {
   }
 }
 
-// A note that met a renewal is written on the version after that.
+// If a note conflicted, reads the Lease so as to retry on the newer version.
 void LeaseAuthority::State::RetryNote(RequestKind kind, ErrorCode code) {
   if (code != ErrorCode::kConflict || kind == RequestKind::kCheck) return;
   if (!NotesAreSlow()) want_after_ = Deadline{};
-  // Where a replica lags, the read shows the version that was refused.
+  // A lagging replica may return the refused version again: do not retry on it.
   note_refused_on_ = seen_.resource_version();
   read_due_ = true;
   read_after_ = Deadline{};

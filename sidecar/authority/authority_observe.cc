@@ -12,8 +12,8 @@ namespace {
 // A denied watch is asked for again after this.
 constexpr Duration kWatchAgain = std::chrono::minutes(1);
 
-// Since a new time stamp of the holder, by our wall clock: a hint at how long
-// ago it was written. Whoever edits the record may stamp any time.
+// The age of a changed renewTime by our wall clock; 0 if unchanged. Only a
+// hint, because anyone who edits the Lease can write any time.
 Duration AgeOf(const LeaseRecord& record, const LeaseRecord& before,
                const WallTime& now) {
   constexpr std::chrono::microseconds kMost = std::chrono::hours(24);
@@ -24,7 +24,7 @@ Duration AgeOf(const LeaseRecord& record, const LeaseRecord& before,
                     kMost);
 }
 
-// A holder renews more often than it has to where answers are slow.
+// How much sooner than `interval` the holder renewed (if answers are slow).
 Duration RenewedSooner(const LeaseRecord& record, const LeaseRecord& before,
                        Duration interval) {
   if (!record.renew_time || !before.renew_time ||
@@ -41,8 +41,8 @@ Duration RenewedSooner(const LeaseRecord& record, const LeaseRecord& before,
 }  // namespace
 
 void LeaseAuthority::State::Observe(const LeaseRecord& record, bool watched) {
-  // What we hold is not given up for an answer that says nothing; the next
-  // write of ours finds out.
+  // An unreadable answer does not end our term or release. Our next write will
+  // show whether we still hold the lease.
   if ((term_ || release_) && !record.unreadable.empty()) {
     write_after_ = Deadline{now_.instant, schedule_.Interval()};
     Refuse("unreadable", UnreadableMessage(record));
@@ -50,7 +50,7 @@ void LeaseAuthority::State::Observe(const LeaseRecord& record, bool watched) {
   }
   const std::string holder = seen_.record().holder;
   const bool first = seen_.presence() != Observation::Presence::kPresent;
-  // A holder that came back under its name removes the wishes of before.
+  // Our wish was removed, for example because the same holder acquired again.
   const bool forgotten =
       WhoWishes(seen_.record().wanted) == options_.identity &&
       record.wanted.empty();
@@ -69,7 +69,7 @@ void LeaseAuthority::State::Observe(const LeaseRecord& record, bool watched) {
     refusal_ = Refusal{};
   }
   if (first || forgotten || holder != record.holder) {
-    // Standbys that learn of it together do not all write at once.
+    // Add jitter, so that the standbys do not all write their wish at once.
     const std::chrono::milliseconds apart(1000 + options_.jitter_seed % 1000);
     want_after_ = Deadline{now_.instant, apart};
   }
@@ -82,7 +82,7 @@ void LeaseAuthority::State::Observe(const LeaseRecord& record, bool watched) {
   WarnOfWish();
 }
 
-// A person may wait for what only the end of some work brings about.
+// Warns the operator that a pause or hand-over is waiting for work to end.
 void LeaseAuthority::State::WarnOfWish() {
   const LeaseRecord& record = seen_.record();
   const auto to = HandedTo(record);
@@ -100,8 +100,8 @@ void LeaseAuthority::State::WarnOfWish() {
            "it never ends by itself, delete this pod");
 }
 
-// Said in words that stay true: the warning outlasts that holder, because such
-// programs come back.
+// The warning stays after the foreign holder is gone, because such programs
+// come back. So its text is in the past tense.
 void LeaseAuthority::State::WarnOfForeignElector() {
   const std::string& holder = seen_.record().holder;
   if (!seen_.ForeignElectorHolds() || holder == options_.identity) return;
@@ -127,8 +127,8 @@ void LeaseAuthority::State::WarnOfForeignElector() {
            "--foreign-contenders on every sidecar, or use a Lease of its own");
 }
 
-// The generation rests on the Lease alone then: whoever acquires a new one
-// would begin below it.
+// Warns if the generation is above the resource version. If the Lease were
+// deleted then, the next holder could get a lower generation.
 void LeaseAuthority::State::WarnOfLowVersion() {
   const std::int64_t version =
       GenerationOfVersion(seen_.resource_version()).value_or(kMaxGeneration);
@@ -147,8 +147,8 @@ void LeaseAuthority::State::WarnOfLowVersion() {
           "would refuse every write");
 }
 
-// S9: for as long as it is waited for, also where the record does not show it
-// any more.
+// S9: warns while we wait out an unusually long duration, even if the record no
+// longer shows that duration.
 void LeaseAuthority::State::WarnOfLongWait() {
   const Duration longest = std::max<Duration>(
       options_.max_foreign_duration,
@@ -186,7 +186,7 @@ void LeaseAuthority::State::ObserveAbsent() {
   WarnOfLongWait();
 }
 
-// S3: what any read may do to a term: end it.
+// S3: ends the term if `record` contradicts it.
 void LeaseAuthority::State::EndIfContradicted(const LeaseRecord& record) {
   if (!term_ || !record.unreadable.empty()) return;
   if (record.uid != term_->uid) {
@@ -233,10 +233,10 @@ void LeaseAuthority::State::On(const WatchEvent& input) {
       break;
   }
   server_seen_ = now_.instant;
-  // A watch that is late tells what a read has told before.
+  // A late watch may deliver a state that we have already read.
   if (seen_.IsOld(input.record)) return;
   record_heard_ = now_.instant;
-  // Where nothing of ours waits for an answer, the server is heard.
+  // The event shows that the server is up; for a plain standby that is enough.
   if (!term_ && !release_ && !acquire_unknown_) server_error_.clear();
   watch_.Tell();
   if (input.kind == Kind::kDeleted) {
@@ -247,8 +247,8 @@ void LeaseAuthority::State::On(const WatchEvent& input) {
   if (!input.record.unreadable.empty()) return;  // S5: it settles nothing
   EndIfContradicted(input.record);
   if (release_) AfterRelease(input.record);
-  // An event is no ground for authority (S3): one that shows a write of ours
-  // sends us to read; one that shows another's settles what was contested.
+  // An event never grants authority (S3). If it shows our write, a read must
+  // confirm it. Another's write settles our writes based on other versions.
   const bool ours = IsOwnMark(input.record.write);
   std::erase_if(unsettled_, [&](const SentWrite& write) {
     return !ours && write.based_on != input.record.resource_version;
@@ -289,9 +289,9 @@ void LeaseAuthority::State::On(const FreshRead& input) {
   Reply(std::nullopt);
 }
 
-// A read is current, however low its version (a restore), unless another answer
-// came while it was under way: that one may be the later. True if so; then the
-// read is dropped, and replied to.
+// A read is current even if its version is lower (after a restore), unless
+// another answer, possibly newer, arrived while it was in flight. In that case
+// this drops the read, replies to the caller and returns true.
 bool LeaseAuthority::State::DropIfOvertaken(const FreshRead& input) {
   if (input.asked.boot > record_heard_.boot) return false;
   if (input.result && !seen_.IsOld(input.result->record)) return false;

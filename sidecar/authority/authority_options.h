@@ -36,13 +36,13 @@ struct AuthorityOptions {
   std::string identity;
   LeaseTimes times;
   AbsentLease absent_lease = AbsentLease::kWait;
-  // 0: none. A witness; set by hand it also replaces a malformed annotation.
+  // Generations start above this. Overrides a malformed annotation. 0: unset.
   std::int64_t min_generation = 0;
   // A recorded D above this is still waited for, and a warning names it.
   Duration max_foreign_duration = std::chrono::minutes(10);
   std::uint64_t jitter_seed = 0;
-  // Applications that need the lease go first (need.h). A sidecar that no
-  // application asked for so long lets others have it; max(): always in need.
+  // If no application has asked for this long, the sidecar lets other pods have
+  // the lease (need.h). max(): it never steps aside.
   Duration step_aside_after = Duration::max();
   // Before SIGTERM's release: how long after its last question an application
   // may still rely on the answer. max(): as long as the answer itself said.

@@ -44,8 +44,8 @@ AuthoritySnapshot LeaseAuthority::State::Snapshot() const {
   snapshot.runs = seen_.record().runs;
   snapshot.refusal = refusal_.message;
   snapshot.refusal_reason = refusal_.reason;
-  // An API server that refuses a standby whose writes it has accepted may
-  // refuse everybody everything: an outage, which is to empty no Service.
+  // If the API server accepted our writes before, a refusal may be an outage
+  // for all pods. Stay ready, or the Service would lose every endpoint.
   snapshot.can_take_part =
       last_term_ > 0 || refusal_.message.empty() ||
       !seen_.record().paused.empty() ||
@@ -99,13 +99,13 @@ Duration LeaseAuthority::State::NextDeadline(const Moment& now) const {
 }
 
 bool LeaseAuthority::State::WantsWatch() const {
-  // Not opened while a write of ours may end the need for it; one that is open
-  // stays, because a loser waits for the winner's event on it.
+  // Do not open a watch during a write that may make us the holder. Keep an
+  // open watch, because it reports the winner if we lose.
   const bool acquiring = !term_ && !watch_.watching() && pending_ &&
                          pending_->write.kind != RequestKind::kRead;
-  // A holder learns of what people and other electors do from its renewals.
-  // That is too late beside electors that take an emptied Lease at once, and
-  // for a standby that asks for a lease which is not needed here.
+  // A holder normally learns of changes from its renewals. It also watches if
+  // foreign electors may take an emptied Lease at once, or if it does not need
+  // the lease and so should notice a standby's wish quickly.
   const bool holder_watches = options_.times.foreign_contenders ||
                               seen_.foreign_electors() ||
                               !need_.Needed(now_.instant);
@@ -148,14 +148,14 @@ void LeaseAuthority::State::Reply(std::optional<Error> error) {
   out_.reply = std::move(reply);
 }
 
-// Said once for each message, and looked at again after one interval: what is
-// in the way may be mended by then.
+// Records why we cannot acquire, and reports each new message once. We retry
+// after one interval, because the cause may be fixed by then.
 void LeaseAuthority::State::Refuse(const char* reason,
                                    const std::string& message, Refusal::Of of) {
   if (!term_ && stand_back_.Remaining(now_.instant) == Duration{0}) {
     stand_back_ = Deadline{now_.instant, schedule_.Interval()};
   }
-  // While reads are refused, a refused write says nothing more.
+  // If reads are refused too, only an accepted read clears the refusal.
   const bool nothing_more =
       of == Refusal::Of::kWrites && refusal_.of == Refusal::Of::kReads;
   refusal_ = Refusal{message, reason, nothing_more ? refusal_.of : of};
@@ -164,7 +164,7 @@ void LeaseAuthority::State::Refuse(const char* reason,
   Emit(Transition::Kind::kRefused, reason, message);
 }
 
-// Said once for each message.
+// Sets the warning, and reports it only if its message is new.
 void LeaseAuthority::State::Warn(const char* reason,
                                  const std::string& message) {
   const auto said =
@@ -191,8 +191,8 @@ void LeaseAuthority::State::Announce() {
     finished_ = true;
     Emit(Transition::Kind::kFinished);
   }
-  // An acquisition without an answer is settled by one read, within
-  // milliseconds: that is not worth two lines each time.
+  // One read usually settles an unanswered acquisition within milliseconds. Do
+  // not log "uncertain" and "certain" unless that read fails.
   if (MayHold(now_.instant) && !settling_failed_) return;
   const CertaintyAnswer answer = CertaintyAt(Grounds(), now_);
   const bool was = announced_ == Certainty::kUncertain;

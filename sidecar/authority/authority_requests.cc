@@ -21,7 +21,7 @@ constexpr Duration kChosenFirst = std::chrono::seconds(5);
 Duration LetOthersGoFirst(const LeaseRecord& record,
                           const std::string& identity, bool needed) {
   const std::string_view chosen = HandedTo(record).value_or("");
-  // A holder that has died hands nothing over.
+  // A hand-over applies only after a release, not if the holder died.
   if (!chosen.empty() && record.holder.empty()) {
     return chosen == PodOf(identity) ? Duration{0} : kChosenFirst;
   }
@@ -49,7 +49,7 @@ LeaseAuthority::State::NextRequest LeaseAuthority::State::Next(
   }
   if (term_) return NextInTerm(now);
   if (draining_ && !MayHold(now)) return {};
-  // After a silence what is known is too old to base a write on.
+  // After a long silence our record is too old for a write: read first.
   if (MustRead() || Silent(now)) return {RequestKind::kRead, read_in};
   if (seen_.presence() == Observation::Presence::kAbsent) {
     return {RequestKind::kCreate,
@@ -62,8 +62,8 @@ LeaseAuthority::State::NextRequest LeaseAuthority::State::Next(
   Duration look_in = watch_.LookIn(
       now, record_heard_, interval,
       std::chrono::seconds(options_.times.lease_duration_seconds) - interval);
-  // Nobody renews a free lease, so a mute watch is not noticed; and a take-over
-  // from whoever has taken it counts from when that becomes known.
+  // Poll a Lease without a holder: no missing renewal would reveal a mute
+  // watch, and our wait for a new holder starts only when we see it.
   if (seen_.record().holder.empty() && acquire.in > Duration{0} && contend_) {
     look_in = std::min(look_in, watch_.LookAgainIn(now, record_heard_));
   }
@@ -101,9 +101,9 @@ Duration LeaseAuthority::State::LongestWrite() const {
   return options_.times.renew_deadline / 2;
 }
 
-// A write that got no answer in time, while reads do, was slow and not lost:
-// admission webhooks, or the API server's storage. The next one gets all the
-// time there is.
+// The timeout for a request. If a write timed out, it was probably slow
+// (admission webhooks or storage) rather than lost, so the next write gets all
+// the remaining time.
 Duration LeaseAuthority::State::LimitFor(RequestKind kind) const {
   const Duration usual = schedule_.TryLimit();
   if (kind == RequestKind::kWant || kind == RequestKind::kCheck) return usual;
@@ -118,8 +118,8 @@ Duration LeaseAuthority::State::LimitFor(RequestKind kind) const {
   const Duration end = age < options_.times.renew_deadline
                            ? options_.times.renew_deadline
                            : valid_for_;
-  // Where storage is slow, the read that settles it takes as long as the write;
-  // where nothing arrives, another try has to fit.
+  // A read gets half the remaining time: slow storage delays reads too, but
+  // another try must still fit if this one is lost.
   return std::max(usual, read ? (end - age) / 2 : end - age);
 }
 
@@ -237,8 +237,8 @@ bool LeaseAuthority::State::FillAcquire(LeaseWrite* write, SentWrite* sent) {
   return true;
 }
 
-// S7: every holder write restates holder, D, generation and nonce; so does the
-// release, with its own form of the first two.
+// S7: every holder write restates holder, D, generation and mark. A release
+// writes an empty holder and a D of 1.
 void LeaseAuthority::State::FillHolderWrite(RequestKind kind, LeaseWrite* write,
                                             SentWrite* sent) {
   const bool release = kind == RequestKind::kRelease;
@@ -288,7 +288,7 @@ void LeaseAuthority::State::Send(RequestKind kind, const Entropy& entropy) {
     sent.mark = write.write = WriteMark(options_.identity, entropy);
   }
   if (kind == RequestKind::kCreate) {
-    // What somebody deletes again and again is not created in a loop.
+    // Limit the rate, in case somebody keeps deleting the Lease.
     create_after_ = Deadline{now_.instant, schedule_.Interval()};
     // S4, S9: names no holder, and is not the release form, which would tell
     // others that it is free.

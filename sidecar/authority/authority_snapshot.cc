@@ -10,8 +10,8 @@ CertaintyAnswer InTerm(const TermSnapshot& term, const Moment& now,
                        Duration elapsed) {
   CertaintyAnswer answer;
   answer.until_valid_until = term.valid_for - elapsed;
-  // A pause that the boot clock did not see: everything measured by it may be
-  // too little, so nothing is claimed until a later renewal.
+  // The boot clock missed a pause, so `elapsed` may be too short. Answer
+  // "uncertain" until a later renewal succeeds.
   if (term.clock_doubt || PauseWasHidden(term.sent, now)) {
     answer.reason = "clock";
     return answer;
@@ -61,7 +61,7 @@ CertaintyAnswer CertaintyAt(const CertaintyGrounds& grounds,
     answer.reason = "unsettled";
     return answer;
   }
-  // Whoever holds nothing knows that without the API server.
+  // A sidecar without a term is a standby even if the API server is silent.
   answer.certainty = Certainty::kStandby;
   if (LongestElapsed(grounds.server_seen, now.instant) >=
       grounds.silence_limit) {

@@ -26,7 +26,7 @@ const char* CertaintyName(Certainty certainty);
 // pause; a leap second must not count (docs/protocol.md, "Answers").
 inline constexpr Duration kWallDoubt = std::chrono::seconds(2);
 
-// Whether that happened since `sent`.
+// Whether such a pause happened since `sent`.
 bool PauseWasHidden(const Moment& sent, const Moment& now);
 
 struct TermSnapshot {
@@ -38,7 +38,7 @@ struct TermSnapshot {
   bool clock_doubt = false;
 };
 
-// What an answer rests on, and nothing else.
+// The part of a snapshot that CertaintyAt needs.
 struct CertaintyGrounds {
   std::optional<TermSnapshot> term;
   // The first read was answered, and no acquisition's outcome is unknown.
@@ -48,7 +48,7 @@ struct CertaintyGrounds {
   Duration silence_limit{0};
 };
 
-// What works as it should, but is worth a person's time.
+// A condition that is not an error but needs an operator's attention.
 struct Warning {
   const char* reason = "";  // a machine word: "foreignElector", ...
   std::string message;
@@ -69,14 +69,14 @@ struct AuthoritySnapshot : CertaintyGrounds {
   std::int64_t holder_generation = 0;
   Instant holder_alive_at;  // when it was last seen to renew; Instant{}: never
   std::optional<WallTime> holder_since;  // by its own clock; for people only
-  std::string paused;  // why, as a person wrote it; "": it is not
+  std::string paused;  // the operator's reason; "": not paused
   RunLog runs;
-  // Why it cannot acquire and the way out; empty if nothing is in the way.
+  // Why we cannot acquire and how to fix that; empty if nothing prevents it.
   std::string refusal;
   const char* refusal_reason = "";  // a machine word: "forbidden", ...
-  // It has shown that it can hold the lease, or nothing says that it cannot.
+  // This sidecar has held the lease, or nothing suggests that it cannot.
   bool can_take_part = true;
-  // An application needs the lease; who else said so on the Lease.
+  // Whether our application needs the lease, and which standby asked for it.
   bool in_need = true;  // until the first step says otherwise
   std::string wanted_by;
   std::vector<Warning> warnings;  // at most one for each reason

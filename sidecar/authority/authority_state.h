@@ -143,8 +143,8 @@ class LeaseAuthority::State {
   std::optional<Pending> pending_;
   // Writes whose outcome is unknown or contested, newest last; bounded.
   std::deque<SentWrite> unsettled_;
-  // Marks of our own writes that may have been applied, newest last: what is
-  // ours but not here was written by a copy of this process. Bounded.
+  // Marks of our writes that may have been applied, newest last; bounded. Any
+  // other mark with our identity was written by a copy of this process.
   std::deque<std::string> own_marks_;
 
   std::uint64_t last_id_ = 0;
@@ -163,12 +163,12 @@ class LeaseAuthority::State {
   Deadline read_after_;
   Deadline write_after_;
   Deadline create_after_;
-  Deadline stand_back_;   // from acquiring
+  Deadline stand_back_;   // before acquiring again
   Deadline watch_after_;  // after a denial
   Deadline want_after_;   // before asking the holder for the lease
   Deadline check_after_;  // before asking whether writes are accepted
   std::optional<std::string> watch_denial_said_;
-  std::string offered_to_;  // for whom the last term was given up
+  std::string offered_to_;  // tenure.dev/wanted at our last release
   std::vector<Warning> warnings_;
   Refusal refusal_;
   std::string refusal_said_;  // the last one announced
@@ -178,11 +178,11 @@ class LeaseAuthority::State {
   bool acquire_unknown_ = false;
   bool watch_denied_ = false;
   bool contend_ = true;
-  int conflicts_ = 0;             // renewals in a row that met one
-  bool read_timed_out_ = false;   // the last one
-  bool write_timed_out_ = false;  // the last one, though reads are answered
-  bool writes_accepted_ = false;  // one was, and no acquisition refused since
-  bool write_failed_ = false;     // the last one, at once
+  int conflicts_ = 0;             // consecutive renewal conflicts
+  bool read_timed_out_ = false;   // the last read did
+  bool write_timed_out_ = false;  // the last write did
+  bool writes_accepted_ = false;  // a write passed; none refused since
+  bool write_failed_ = false;     // the last write failed, not by timeout
   bool settling_failed_ = false;  // the read that settles an acquisition
   ReleaseWish release_wish_ = ReleaseWish::kNo;
   bool draining_ = false;
@@ -190,7 +190,7 @@ class LeaseAuthority::State {
 
   Moment now_;  // of the step under way
   Output out_;
-  Deadline due_{Instant{}, Duration::max()};  // as the last step said
+  Deadline due_{Instant{}, Duration::max()};  // set by the last step
 };
 
 }  // namespace tenure

@@ -31,7 +31,7 @@ std::optional<std::int64_t> Number(std::string_view text) {
   return value;
 }
 
-// What a message may quote of a text that anyone could have written.
+// Shortens and sanitizes untrusted text for use in a message.
 std::string Excerpt(std::string_view text) {
   std::string out;
   for (char c : text.substr(0, 40)) {

@@ -1,4 +1,4 @@
-// The generation: the fencing token, and the witnesses it is raised above (S7).
+// The generation: the fencing token, and its lower bounds, the witnesses (S7).
 //
 // Thread safety: values and pure functions.
 #ifndef TENURE_AUTHORITY_GENERATION_H_
@@ -21,10 +21,10 @@ inline constexpr std::int64_t kMaxGeneration = (std::int64_t{1} << 53) - 1;
 // kMaxGeneration. Errors: kInvalidArgument, saying what was found.
 Result<std::int64_t> ParseGeneration(std::string_view text);
 
-// The highest that leaves a generation above it.
+// The highest floor that leaves room for a generation above it.
 inline constexpr std::int64_t kMaxFloor = kMaxGeneration - 1;
 
-// As a generation, but from 0, a store that has accepted nothing, to kMaxFloor.
+// Like ParseGeneration, but from 0 (the store accepted nothing) to kMaxFloor.
 Result<std::int64_t> ParseFloor(std::string_view text);
 
 struct Witnesses {

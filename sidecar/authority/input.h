@@ -69,7 +69,7 @@ struct FreshRead {
 };
 
 // Applications asked for the generation, a check or the watch since the last
-// such input. `told_held`: one of them may have been told that it is held.
+// such input. `told_held`: an application may have been told "held".
 struct Asked {
   Instant last{};
   bool told_held = false;
@@ -90,23 +90,23 @@ struct StartWork {  // POST /v1/work
 struct FinishWork {  // POST /v1/done
   std::int64_t generation = 0;
   WorkRun run{};  // NOLINT(readability-redundant-member-init): may be left out
-  bool failed = false;  // by itself: nobody had told it to end
+  bool failed = false;  // the command failed without being told to stop
   int code = 0;         // exit code of the run, also if it was told to end
 };
-// The guard `run.by` asked for the state, so it lives. It may still wait for
-// the lease.
+// The guard `run.by` asked for the status, so it is still alive. It may still
+// be waiting for the lease.
 struct KeepRun {
   WorkRun run;
 };
 struct GiveUp {  // POST /v1/release
   std::int64_t generation = 0;
-  // Not the word of an application that has stopped: readers may go on.
+  // The application did not confirm that it stopped, so wait for readers.
   bool readers_may_rely = false;
 };
 struct RecordRun {  // POST /v1/run
   std::int64_t generation = 0;
   std::string run_id;
-  bool again = false;  // also if it is recorded: it was repeated on purpose
+  bool again = false;  // a deliberate repeat: record the run again
 };
 struct RaiseFloor {  // POST /v1/floor
   std::int64_t floor = 0;

@@ -11,7 +11,7 @@
 namespace tenure {
 namespace {
 
-// Renewals in a row that may follow a conflict at once.
+// How many consecutive renewal conflicts we retry without a delay.
 constexpr int kPromptRetries = 5;
 // After a release, how long others may go first.
 constexpr Duration kTurn = std::chrono::seconds(4);
@@ -86,7 +86,7 @@ void LeaseAuthority::State::PassTime() {
                               : valid_for_;
     if (elapsed >= over) {
       EndTerm("expired");  // S6
-      read_due_ = true;    // every other end was told by the newest record
+      read_due_ = true;    // our record may be out of date
     } else if (PauseWasHidden(term_->sent, now_)) {
       term_->clock_doubt = true;
     }
@@ -96,7 +96,7 @@ void LeaseAuthority::State::PassTime() {
   if (watch_denied_ && watch_after_.Remaining(now_.instant) == Duration{0}) {
     watch_denied_ = false;
   }
-  // Past this the lease has run out for every contender without the release.
+  // Stop trying to release once the lease has expired for every contender.
   if (release_ && LongestElapsed(release_->sent_before, now_.instant) >=
                       TakeOverWait(options_.times.lease_duration_seconds,
                                    options_.times.drift_ppm)) {
@@ -193,7 +193,7 @@ void LeaseAuthority::State::ReadAnswered(const LeaseRecord& record) {
               options_.times.renew_interval);
   Observe(record);
   if (!record.unreadable.empty()) {
-    // S5: it shows no write, so it settles none.
+    // S5: an unreadable record cannot show whether our write was applied.
     if (!acquire_unknown_) return;
     read_due_ = true;
     read_after_ = Deadline{now_.instant, schedule_.Interval()};
@@ -217,7 +217,7 @@ void LeaseAuthority::State::WriteAnswered(const SentWrite& write,
   }
   // S13: nothing else was sent meanwhile, so no other term can have begun.
   CHECK(!term_ || term_->serial == write.term);
-  // S4: it carried uid and resource version, so nothing can have been created.
+  // S4: we sent uid and resource version, so a 201 must not count as success.
   if (reply.created) {
     if (term_) EndTerm("recreated");
     stand_back_ = Deadline{now_.instant, valid_for_};
@@ -252,7 +252,7 @@ void LeaseAuthority::State::Altered(const SentWrite& write) {
 void LeaseAuthority::State::Failed(const Pending& request,
                                    const StoreError& error) {
   const RequestKind kind = request.write.kind;
-  // Never applied, so no record will bear its mark.
+  // The write was not applied, so no record will have its mark.
   if (kind != RequestKind::kRead && error.code != ErrorCode::kOutcomeUnknown &&
       error.code != ErrorCode::kConflict) {
     std::erase(own_marks_, request.write.mark);
@@ -285,7 +285,7 @@ void LeaseAuthority::State::Failed(const Pending& request,
     return;
   }
   if (kind == RequestKind::kCreate) {
-    // Somebody was faster, or the outcome is unknown: look.
+    // Another pod may have created the Lease, or the outcome is unknown: read.
     read_due_ = true;
     if (exists) read_after_ = Deadline{};
     return;
@@ -293,8 +293,8 @@ void LeaseAuthority::State::Failed(const Pending& request,
   FailedWrite(request.write, error);
 }
 
-// Between two writes without an answer there is a read. If that was answered,
-// it is writes that are slow, or fail; if not, the API server is away.
+// Reports writes that are slow or failing while reads work. If the read between
+// two writes also went unanswered, the API server is down instead.
 void LeaseAuthority::State::SuspectWrites(const Pending& request,
                                           const StoreError& error) {
   if (read_timed_out_) return;
@@ -335,9 +335,9 @@ void LeaseAuthority::State::FailedWrite(const SentWrite& write,
       error.code != ErrorCode::kConflict) {
     return;  // definite: not applied
   }
-  // S5: even a 409 is settled by the nonce; something on the way may have
-  // replayed a write that landed the first time. Unless it is settled already:
-  // the winner's event overtook our answer.
+  // S5: even after a 409 we must read the mark, because a proxy may have
+  // replayed a write that succeeded. No read is needed if the watch has already
+  // shown that another pod won.
   if (error.code == ErrorCode::kConflict &&
       write.kind == RequestKind::kAcquire &&
       write.based_on != seen_.resource_version() &&
@@ -349,7 +349,7 @@ void LeaseAuthority::State::FailedWrite(const SentWrite& write,
   read_due_ = true;
   if (error.code == ErrorCode::kOutcomeUnknown) {
     if (write.kind == RequestKind::kAcquire) {
-      read_after_ = Deadline{};  // until it is known the pod is not ready
+      read_after_ = Deadline{};  // the pod is not ready until we know
       acquire_unknown_ = true;
       acquire_sent_ = write.sent.instant;
       settling_failed_ = false;
@@ -357,7 +357,7 @@ void LeaseAuthority::State::FailedWrite(const SentWrite& write,
     return;
   }
   if (write.kind == RequestKind::kAcquire && first && watch_.watching()) {
-    // The winner's event is on its way; a read by each loser would be a herd.
+    // Wait for the watch to report the winner, so that not every loser reads.
     read_after_ = Deadline{now_.instant,
                            std::min<Duration>(schedule_.Interval(),
                                               std::chrono::milliseconds(1500))};
@@ -368,15 +368,15 @@ void LeaseAuthority::State::FailedWrite(const SentWrite& write,
   }
 }
 
-// S3 and S5: what a read settles. True if it showed a write of ours that gives
-// authority.
+// S3, S5: uses a read to settle writes of unknown outcome. True if one of them
+// started or extended a term.
 bool LeaseAuthority::State::Settle(const LeaseRecord& record) {
   std::optional<SentWrite> landed;
   for (const SentWrite& write : unsettled_) {
     if (AcknowledgedBy(record, write)) landed = write;
   }
   if (landed) write_failed_ = false;  // only its answer was lost
-  // The others can only land on the version they were based on.
+  // A write based on another version can no longer be applied.
   std::erase_if(unsettled_, [&record](const SentWrite& write) {
     return write.based_on != record.resource_version;
   });
@@ -394,7 +394,7 @@ bool LeaseAuthority::State::Settle(const LeaseRecord& record) {
 void LeaseAuthority::State::BeginTerm(const SentWrite& write) {
   CHECK(!term_);
   highest_generation_ = std::max(highest_generation_, write.generation);
-  // S2: an answer that took longer than the claim lasts claims nothing.
+  // S2: begin no term if the answer arrived after valid_until.
   if (LongestElapsed(write.sent.instant, now_.instant) >= valid_for_) return;
   // The application's store would refuse this generation. Begin no term; the
   // next acquisition gets a generation above the floor.
@@ -500,7 +500,7 @@ void LeaseAuthority::State::BackOff(const Pending& request,
   const Duration base = soon ? schedule_.Spacing() : interval;
   read_after_ = write_after_ = Deadline{request.write.sent.instant, base};
   if (retry_after > Duration{0}) {
-    // Honoured only up to the next slot: the renewal matters more.
+    // Cap Retry-After at one renew interval: the renewal matters more.
     read_after_ = write_after_ =
         Deadline{now_.instant, std::clamp(retry_after, std::min(base, interval),
                                           std::max(base, interval))};

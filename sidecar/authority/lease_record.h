@@ -39,8 +39,8 @@ struct LeaseRecord {
   std::optional<std::int32_t> transitions;
   std::optional<std::string> generation;  // the annotation as found, unparsed
   std::string write;                      // the annotation; see WriteMark
-  // When a Tenure holder released it: its own release only while this is
-  // renew_time, since whoever writes later stamps another time.
+  // When a Tenure holder released the lease. Valid only while it equals
+  // renew_time, because a later writer sets a different renew_time.
   std::optional<WallTime> released;
   std::string wanted;     // the annotation; see Wish
   RunLog runs;            // the annotation; empty if it is not ours
@@ -57,7 +57,7 @@ struct LeaseRecord {
 bool Changed(const LeaseRecord& before, const LeaseRecord& after);
 
 // The release form, ours and client-go's: no holder, and a duration of 1 s.
-// Whose word it is decides whether it is believed (S9, observation.h).
+// Whether we trust it depends on who wrote it (S9, observation.h).
 bool IsReleased(const LeaseRecord& record);
 
 // A release form that a Tenure holder wrote, for itself.
@@ -68,7 +68,7 @@ bool ReleasedByTenure(const LeaseRecord& record);
 std::string WriteMark(const std::string& identity, const Entropy& entropy);
 
 // The value of kWantedAnnotation: a standby whose application needs the lease.
-// One that asks `seldom` may not be there when it gets it.
+// `seldom`: the application asks only occasionally instead of waiting.
 std::string Wish(const std::string& identity, bool seldom);
 std::string_view WhoWishes(std::string_view wish);  // the identity; "": nobody
 bool IsSeldom(std::string_view wish);
@@ -76,9 +76,9 @@ bool IsSeldom(std::string_view wish);
 // "pod-a" of the identity "pod-a_UID_RANDOM".
 std::string_view PodOf(std::string_view identity);
 
-// To which pod a person hands the lease over: "" is any other. The annotation
-// is "GENERATION POD" or "GENERATION", so it ends with that generation. A wish
-// that the holder may keep it is none.
+// The pod that an operator hands the lease to; "" means any other pod. The
+// annotation is "GENERATION POD" or "GENERATION". Returns nullopt if it is
+// absent, names another generation, or names the current holder.
 std::optional<std::string_view> HandedTo(const LeaseRecord& record);
 
 // Whether the record's last Tenure write was by its present holder; only then

@@ -37,7 +37,7 @@ void DecideAny(const std::vector<LeaseSetMember>& members, std::size_t start,
     const std::size_t slot = (start + i) % count;
     if (members[slot].takeable) chosen = slot;
   }
-  // None is free: one is waited for, and asked for where it is not needed.
+  // No slot is free: wait for the slot at `start`, and ask its holder for it.
   if (chosen == count) chosen = start % count;
   decision->contend[chosen] = true;
   for (std::size_t i = 0; i < count; ++i) {

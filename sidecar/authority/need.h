@@ -1,14 +1,14 @@
 // Need: whether an application needs this lease, and how long applications may
 // still rely on having been told that it is held.
 //
-// Somebody needs the lease while an `exec` waits or runs, or an application
-// asks for the generation or watches it. Who needs it goes first: a sidecar
+// A sidecar needs the lease while an `exec` waits or runs, or an application
+// asks for the generation or watches it. Such sidecars have priority. A sidecar
 // whose application cannot work (an image that cannot be pulled, a crash loop)
-// takes a free lease a second later than the others, and gives a held one away
-// when another asks for it on the Lease.
+// takes a free lease a second later than the others, and releases the lease
+// when a standby asks for it.
 //
-// An application that only reads was told how long its answer holds. Before the
-// lease is released that time has to be over, or the application itself.
+// An application that only reads is told how long its answer is valid. The
+// release waits until that time has passed or the application has ended.
 //
 // Thread safety: one thread at a time.
 #ifndef TENURE_AUTHORITY_NEED_H_
@@ -33,7 +33,7 @@ class Need {
   bool Yields() const { return step_aside_after_ != Duration::max(); }
 
   void Ask(const Instant& now);
-  // The command that was run for it failed.
+  // The guarded command failed: the need ends until the next request.
   void Fail() { asked_.reset(); }
   // Somebody may have been told "held" under a claim whose last acknowledged
   // write was sent at `sent`: the answer is good until renew_by.
@@ -44,18 +44,18 @@ class Need {
   // SIGTERM.
   void Drain(const Instant& now) { draining_since_ = now; }
 
-  // From the last question on; 0: it is over, or there was none. An application
-  // that asks once a minute needs the lease for longer than one that asks all
-  // the time; where nothing yields, one question is enough for ever.
+  // How much longer the application needs the lease; 0: no longer, or it never
+  // asked. The need lasts longer if it asks once a minute than if it asks
+  // constantly. Without Yields(), the need never times out.
   Duration EndsIn(const Instant& now) const;
   bool Needed(const Instant& now) const {
     return !Yields() || EndsIn(now) > Duration{0};
   }
-  // Whether it has been asking for a while, without a pause.
+  // Whether the application has been asking for a while with no long pause.
   bool Waits() const;
-  // How long an application that asks seldom may still be expected to ask
-  // again; 0: it never asked. Two of them that gave way to each other in
-  // between would both always ask in vain.
+  // How much longer we expect another request from an application that asks
+  // seldom; 0 if it never asked. If two such pods stepped aside between
+  // requests, neither would hold the lease when its application asks.
   Duration AsksAgainIn(const Instant& now) const;
 
   // How much longer an application may rely on what it was told; 0: nobody
@@ -69,10 +69,10 @@ class Need {
   Duration reader_grace_;
   Duration renew_deadline_;
   std::optional<Instant> asked_;
-  // The last long one between two questions. Nobody knows yet: an hour.
+  // The last long pause between two requests; an hour until we measure one.
   Duration last_pause_ = std::chrono::hours(1);
-  Duration pause_{0};   // the same, if that is a habit...
-  Instant pause_over_;  // ...and when it ended
+  Duration pause_{0};   // last_pause_ if it looks regular, else 0
+  Instant pause_over_;  // first request after the last long pause
   std::optional<Instant> told_;
   Instant told_under_;
   std::optional<Instant> draining_since_;

@@ -14,9 +14,9 @@ Observation::Observation(const AuthorityOptions& options)
       absent_lease_(options.absent_lease),
       foreign_contenders_(options.times.foreign_contenders) {}
 
-// S9: a release is believed only of the holder that it frees. client-go's
-// elector also writes the release form when it lost the lease long ago and does
-// not know it, and it keeps our annotations, so those tell:
+// S9: we trust a release only if the holder wrote it. A client-go elector also
+// writes the release form if it lost the lease without noticing. It keeps our
+// annotations, so they show who wrote the release:
 // - a Tenure holder signs its release;
 // - after a client-go holder that we saw, its own release leaves our mark and
 //   the count of transitions as they were;
@@ -42,10 +42,10 @@ bool Observation::See(const LeaseRecord& record, const Instant& received) {
   const bool changed =
       presence_ != Presence::kPresent || Changed(record_, record);
   const std::int32_t seconds = record.duration_seconds.value_or(0);
-  // A record that could not be read tells of no other holder.
+  // An unreadable record does not show that the holder changed.
   if (record.unreadable.empty()) {
-    // A Tenure holder has one duration, and its own write shows it: a longer
-    // one was somebody's mistake.
+    // A Tenure holder never changes its duration, so its own write overrides
+    // any longer duration that somebody else wrote.
     const bool restated =
         WrittenByHolder(record) && record.write != record_.write;
     const bool same_holder = last_holder_ == record.holder && !restated;
@@ -66,9 +66,9 @@ bool Observation::See(const LeaseRecord& record, const Instant& received) {
   newest_ = record.resource_version;
   holder_generation_ = HolderGeneration(record);
   foreign_electors_ = foreign_electors_ || ForeignElectorHolds();
-  // Only what a Tenure process wrote is remembered: what somebody typed is a
-  // witness while it stands. One at the very top is poisoned; remembering it
-  // would leave no way out but a restart.
+  // Remember a generation only if the record has a Tenure mark; otherwise it
+  // counts only while it is on the Lease. Never remember kMaxGeneration: we
+  // could not acquire again until a restart.
   if (record.generation && !record.write.empty()) {
     const std::int64_t generation =
         ParseGeneration(*record.generation).value_or(0);
@@ -111,7 +111,7 @@ std::int32_t Observation::SecondsGood() const {
 Duration Observation::FreeIn(const Instant& now, Duration courtesy) const {
   if (presence_ == Presence::kUnknown) return Duration::max();
   const bool nobody = record_.holder.empty() && record_.unreadable.empty();
-  // On a server of its own nobody is there who could go first.
+  // No courtesy delay: kTake is for an embedded server with no other pods.
   if (nobody && !free_at_once_ && absent_lease_ == AbsentLease::kTake) {
     return Duration{0};
   }

@@ -32,14 +32,14 @@ class Observation {
   std::int64_t highest_generation() const { return highest_generation_; }
   // HolderGeneration of the record.
   std::int64_t holder_generation() const { return holder_generation_; }
-  // When the holder was last seen to renew, and so was alive; Instant{}: never.
-  // A record that was there before us says nothing of that.
+  // When we last saw the holder renew; Instant{}: never. The first record that
+  // we read does not show that its holder is alive.
   Instant holder_alive_at() const { return renewed_ ? since_ : Instant{}; }
 
   // Whether a watch event is older than, or the same as, what is known.
   bool IsOld(const LeaseRecord& event) const;
 
-  // The D that is waited for, the longest that may be counted on (S9).
+  // The D to wait for: the longest that the holder may rely on (S9).
   std::int32_t SecondsGood() const;
 
   // How much longer the record must stand still before it may be taken; 0: now
@@ -49,8 +49,8 @@ class Observation {
 
   // Whether the record shows no Tenure mark of its holder.
   bool ForeignHolder() const;
-  // Whether the holder is another kind of program, as far as is known: somebody
-  // may have removed the mark of a Tenure holder. And whether one ever was.
+  // Whether the holder is not a Tenure sidecar (we never saw its mark, which
+  // somebody may remove), and whether we have ever seen such a holder.
   bool ForeignElectorHolds() const { return ForeignHolder() && !left_mark_; }
   bool foreign_electors() const { return foreign_electors_; }
 
@@ -68,11 +68,11 @@ class Observation {
   LeaseRecord record_;
   bool free_at_once_ = false;  // a release that is believed
   Instant since_;
-  bool renewed_ = false;  // the last change was by who held before it, too
+  bool renewed_ = false;  // the last change kept the same holder
   bool foreign_electors_ = false;
   std::string newest_;
   std::string last_holder_;  // in a record that could be read
-  bool left_mark_ = false;   // that one, in any record
+  bool left_mark_ = false;   // we have seen a mark of last_holder_
   std::int32_t longest_under_holder_ = 0;
   std::int32_t longest_under_name_ = 0;
   std::int64_t highest_generation_ = 0;

@@ -41,7 +41,7 @@ struct LeaseWrite {
   std::optional<std::int64_t> generation;
   std::string write;      // WriteMark; empty: see note_only
   bool released = false;  // this is the holder's own release
-  // Who wants the lease; "" removes it, none leaves it.
+  // The new tenure.dev/wanted; "" removes it, nullopt leaves it unchanged.
   std::optional<std::string> wanted;
   // kWant and kCheck: nothing but `wanted` is written, the rest stays.
   bool note_only = false;
@@ -72,7 +72,7 @@ struct Transition {
     kDraining,
     kFinished,     // drained: nothing is held, nothing is in flight
     kWatchDenied,  // polling from now on; said once
-    kWarned,       // works as it should, but `message` is worth a person's time
+    kWarned,       // no error, but an operator should read `message`
   };
   Kind kind = Kind::kUncertain;
   // Machine word for metrics: "expired", "conflict", "deleted", "clock",
@@ -87,9 +87,9 @@ const char* TransitionKindName(Transition::Kind kind);
 
 struct ControlReply {
   // kConflict: generation mismatch, not held, or work still running;
-  // kInvalidArgument: a floor out of range; kUnavailable: draining, or a fresh
-  // read that told nothing; kDeadlineExceeded: one that was not answered; else
-  // what the server said to it.
+  // kInvalidArgument: a floor out of range; kUnavailable: draining, or an
+  // inconclusive fresh read; kDeadlineExceeded: an unanswered fresh read. Other
+  // codes are the API server's answer to a fresh read.
   std::optional<Error> error;
   std::int64_t generation = 0;  // current one while in a term, else 0
 };

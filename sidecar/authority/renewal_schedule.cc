@@ -187,8 +187,8 @@ Result<LeaseTimes> TimesForRideOut(Duration ride_out, Duration stop_budget,
                renew_interval + TriesTake(t.max_try_limit, spacing));
   const Duration need = t.renew_deadline + stop_budget;
   t.lease_duration_seconds = 2;
-  // Past the longest, which EffectiveTimes refuses: a shorter stop budget than
-  // was asked for would be no answer.
+  // If no allowed duration is enough, go past the maximum so that
+  // EffectiveTimes fails, rather than silently shorten the stop budget.
   while (t.lease_duration_seconds <= kMaxDurationSeconds &&
          (ValidFor(t) < need || ValidFor(t) <= t.renew_deadline)) {
     ++t.lease_duration_seconds;
@@ -219,7 +219,7 @@ void RenewalSchedule::Samples::Add(Duration sample) {
   next_ = (next_ + 1) % kWindow;
   count_ = std::min(count_ + 1, kWindow);
   if (!full || left < second_) return Rank(sample);
-  // One of the two longest left: who follows is looked up.
+  // One of the two longest samples left the window: find both again.
   longest_ = second_ = Duration{0};
   for (const Duration one : ring_) Rank(one);
 }
@@ -251,7 +251,7 @@ void RenewalSchedule::Tune() {
   const Duration room = times_.renew_deadline - times_.min_renew_interval;
   Duration most = times_.max_try_limit;
   tries_ = kTries;
-  // Answers of this length leave no room for as many.
+  // Plan fewer, longer tries while answers are too slow for the limit.
   while (tries_ > 1 && slow_ + slow_ / 4 > most) {
     --tries_;
     most = std::max(most, room / tries_ - Spacing());

@@ -45,8 +45,8 @@ Result<LeaseTimes> TimesForPreset(const std::string& name);
 // contenders.
 Duration ValidFor(const LeaseTimes& times);
 
-// How long a contender lets a record stand still that may be good for
-// `seconds`: seconds x (1+rho) (S9).
+// How long a record with a duration of `seconds` must stay unchanged before a
+// contender may take the lease: seconds x (1+rho) (S9).
 Duration TakeOverWait(std::int32_t seconds, std::int32_t drift_ppm);
 
 class RenewalSchedule {
@@ -111,7 +111,7 @@ class RenewalSchedule {
   Samples round_trips_;
   Samples pauses_;
   Duration last_{0};
-  Duration slow_{0};  // the slowest of late; forgotten within a few answers
+  Duration slow_{0};  // slowest recent round trip; decays with each answer
   int tries_ = 0;
   Duration try_limit_{0};
   Duration interval_{0};

@@ -18,7 +18,7 @@ namespace tenure {
 namespace {
 
 constexpr std::string_view kEarlier = "earlier ";
-// What is remembered of an id: characters for its kind, then for all of it.
+// An id's hash: 2 characters for its kind (see HashOf), 8 for the whole id.
 constexpr std::size_t kKindSize = 2;
 constexpr std::size_t kHashSize = 10;
 
@@ -49,7 +49,7 @@ bool IsHashLine(std::string_view line) {
          (line.size() - kEarlier.size()) % kHashSize == 0;
 }
 
-// Nothing: hashes, an id that stands alone, or no line of ours.
+// Returns nullopt for the line of hashes, a bare id or a malformed line.
 std::optional<FinishedRun> ReadRun(const std::string& line) {
   const std::vector<std::string> words = Split(line, ' ');
   if (words.size() != 4 || !CheckRunId(words[0])) return std::nullopt;
@@ -63,7 +63,7 @@ std::optional<FinishedRun> ReadRun(const std::string& line) {
   return run;
 }
 
-// A log taken apart.
+// A parsed RunLog.
 class Runs {
  public:
   explicit Runs(const RunLog& log) {
@@ -137,7 +137,7 @@ class Runs {
   }
 
   std::vector<FinishedRun> listed_;  // the newest first
-  // Of what was done and is not listed any more, the newest first.
+  // Hashes of successful runs that are no longer listed, newest first.
   std::string hashes_;
 };
 

@@ -27,9 +27,9 @@ struct FinishedRun {
 };
 
 // Lines, the newest run first: "bill-21 2026-12-23T02:00:11.000000Z pod-a 0".
-// When there are too many, the oldest is taken out. Of those that were done a
-// hash stays, all on one last line: "earlier kJ3d_x0Qb1c9...". An id alone on a
-// line was done, too: earlier builds wrote that.
+// When there are too many, the oldest is removed. If it succeeded, its hash
+// stays on the last line: "earlier kJ3d_x0Qb1c9...". An id alone on a line also
+// means success: earlier builds wrote that.
 using RunLog = std::vector<std::string>;
 
 inline constexpr std::size_t kMaxRunsKept = 16;
@@ -37,11 +37,11 @@ inline constexpr std::size_t kMaxRunsKept = 16;
 inline constexpr std::size_t kMaxRunsRemembered = 512;
 inline constexpr std::size_t kMaxRunId = 253;
 
-// Who guards a work, and which run that carries out, if it is to happen once.
+// Identifies the guard of some work and, for `exec --once`, its run.
 struct WorkRun {
   std::string id;  // empty: none
-  // Random, so that a second start of the same id is another. Empty: the work
-  // was registered by hand, and nobody is heard of while it runs.
+  // The guard's random id, which tells two starts of one run apart. Empty: the
+  // work was registered by hand, and no guard reports while it runs.
   std::string by;
 
   friend bool operator==(const WorkRun&, const WorkRun&) = default;
@@ -53,20 +53,20 @@ WorkRun NewWorkRun(const std::string& id, const Entropy& entropy);
 // 1 to 253 printable ASCII characters, no space.
 Result<void> CheckRunId(std::string_view id);
 
-// False also if it failed the last time.
+// Whether the run succeeded; false if its last attempt failed.
 bool WasDone(std::string_view id, const RunLog& log);
 
-// Those that still have a line of their own.
+// The runs that still have their own line, not just a hash.
 std::vector<FinishedRun> KnownRuns(const RunLog& log);
 
 RunLog WithoutRun(std::string_view id, const RunLog& log);
 
-// The last one added is the newest; a run of the same id is replaced. What is
-// to be recorded is kept apart until it is, so that what others recorded or
-// took out meanwhile stays so.
+// Returns `log` plus `added` (newest last), replacing runs with the same id.
+// Callers keep `added` separate until it is stored, so that they do not undo
+// changes that others made to the log meanwhile.
 RunLog WithRuns(const std::vector<FinishedRun>& added, const RunLog& log);
 
-// Whether such a log can have the line.
+// Whether `line` is valid in a RunLog.
 bool IsRunLine(const std::string& line);
 
 }  // namespace tenure

@@ -17,10 +17,10 @@
 
 namespace tenure {
 
-// Writes of unknown outcome that are remembered: more tries than an API server
-// keeps a request on its way for.
+// How many writes of unknown outcome we remember: more than we can send while
+// the API server may still apply the oldest.
 inline constexpr std::size_t kMaxUnsettled = 64;
-// Marks of ours that are remembered: those, and some that older events show.
+// How many of our marks we remember: unsettled ones, plus some for late events.
 inline constexpr std::size_t kMaxOwnMarks = kMaxUnsettled + 32;
 
 // Runs that wait to be recorded: while the API server is away they add up.
@@ -36,8 +36,8 @@ struct SentWrite {
   std::int64_t generation = 0;
   std::uint64_t term = 0;             // serial; 0: of no term
   bool after_doubt = false;           // sent after a hidden pause was noticed
-  RunLog runs;                        // as it writes them; empty: it does not
-  std::vector<FinishedRun> new_runs;  // those of them that it adds
+  RunLog runs;                        // the log written; empty: unchanged
+  std::vector<FinishedRun> new_runs;  // the runs that this write adds
 };
 
 // The request in flight.
@@ -61,8 +61,8 @@ struct Term {
   Instant began;            // when its acquisition was acknowledged
   Duration renew_after{0};  // after sent, jittered
   bool clock_doubt = false;
-  // What is to be recorded: written in every renewal, and in the release, until
-  // the record shows it; at once if it is due.
+  // Runs to record. Every renewal and the release include them until the Lease
+  // shows them. `runs_due` triggers a renewal at once.
   std::vector<FinishedRun> new_runs;
   bool runs_due = false;
 };
@@ -75,7 +75,7 @@ struct Release {
   Instant sent_before;  // the ended term's last acknowledged write
   // Applications that only read may still rely on what they were told.
   bool readers_may_rely = false;
-  std::vector<FinishedRun> new_runs;  // as of the term
+  std::vector<FinishedRun> new_runs;  // carried over from the term
 };
 
 // Why the lease cannot be acquired. kRecord: because of what the Lease says,
@@ -94,10 +94,10 @@ inline constexpr Duration kCheckAgain = std::chrono::seconds(5);
 // How a term is to be given up.
 enum class ReleaseWish {
   kNo,
-  kWhenReadersLeft,  // held on until nobody relies on having been told so
+  kWhenReadersLeft,  // keep holding until no reader relies on "held"
   kEndsNow,          // nobody is told "held" any more; the release follows when
                      // nobody relies on it
-  kNow,              // whoever worked under it said that it has stopped
+  kNow,              // the application confirmed that it has stopped
 };
 
 // What people are told of a record that could not be decoded.

@@ -7,16 +7,16 @@ namespace {
 
 using std::chrono::milliseconds;
 
-// How long a change may stay unknown where no watch tells it: a take-over is at
-// most this late.
+// The polling interval without a working watch. Polling delays a take-over by
+// at most this much.
 constexpr Duration kLookAgain = milliseconds(1500);
-// After a renewal should have come.
+// How late a renewal may be before it counts as overdue.
 constexpr Duration kSlack = milliseconds(500);
-// A renewal begins up to half a second early. So long before the next one is
-// overdue, no watch has told of it yet; one that is late should have.
+// To test for a late watch, we read this long before a renewal is overdue: just
+// before its event can arrive, as renewals start up to 0.5 s early.
 constexpr Duration kBeforeTheNext = kSlack + milliseconds(700);
 constexpr int kMostCalm = 8;
-// Where writes take longer now and then, not each time costs a read.
+// usual_ falls slowly, so that occasional slow writes do not each cost a read.
 constexpr int kForgetsIn = 8;
 
 }  // namespace
@@ -40,7 +40,7 @@ void WatchHealth::ToldChange(const Instant& now, Duration age,
   }
 }
 
-// It may have been there for as long as a holder takes to renew it again.
+// The change may be up to one renew interval old, so backdate the wait.
 void WatchHealth::FoundChange(const Instant& now, Duration age,
                               Duration interval) {
   const Duration ago =
@@ -55,8 +55,8 @@ void WatchHealth::Read(bool news, bool back, const Instant& now,
   const bool overdue = OverdueIn(now, interval) == Duration{0};
   if (news) calm_ = 0;
   if (!news && overdue && late_ > Duration{0}) {
-    // Clocks differ, or writes take long. Or clocks differ and the watch is
-    // late: that shows just before it tells of the next one.
+    // The clocks differ or writes are slow. The watch may also be late: a
+    // second read, just before the next event is due, will show that.
     if (late_ == kBeforeTheNext) usual_ = age_;
     late_ = late_ > kBeforeTheNext ? kBeforeTheNext : Duration{0};
     return;
@@ -72,8 +72,8 @@ void WatchHealth::Read(bool news, bool back, const Instant& now,
 }
 
 Duration WatchHealth::OverdueIn(const Instant& now, Duration interval) const {
-  // What is overdue may come any moment. The longer it does not, the less is it
-  // looked for.
+  // An overdue renewal may still arrive. Double the wait after each read that
+  // shows nothing new.
   const Duration due =
       calm_ == 0 ? interval + kSlack : kLookAgain * (1 << (calm_ - 1));
   const Duration earlier = late_ > Duration{0} ? late_ + sooner_ : Duration{0};
@@ -91,7 +91,7 @@ Duration WatchHealth::LookIn(const Instant& now, const Instant& heard,
     return std::max(std::min(OverdueIn(now, interval), limit - silent),
                     Duration{0});
   }
-  // A watch that opens and breaks is a sign of life but tells nothing.
+  // Poll, even if the watch keeps reconnecting: that says nothing of the Lease.
   return std::max(std::min(interval, kLookAgain) - silent, Duration{0});
 }
 

@@ -1,13 +1,12 @@
-// WatchHealth: whether the watch tells what happens to the Lease in time, and
-// when a standby has to look for itself.
+// WatchHealth: whether the watch reports changes to the Lease in time, and when
+// a standby has to read the Lease instead.
 //
-// A watch that lives tells of each renewal at once. One can be mute: open at
-// our end alone, or waiting for versions that a restored API server has not
-// reached. Or it is late, because what feeds it cannot keep up. Both would
-// delay a take-over, which counts from when the last renewal became known. So
-// the Lease is read where the next renewal is overdue, counted from the time
-// that the holder stamped on the last one; and if the watch had not told what
-// the read shows, it is started anew.
+// A healthy watch reports each renewal at once. A watch can be mute (half-open,
+// or waiting for versions that a restored API server has not reached) or late
+// (the server cannot keep up). Both delay a take-over, which counts from when
+// we learned of the last renewal. So the standby reads the Lease when the next
+// renewal is overdue, counted from the last renewTime, and restarts the watch
+// if it is mute or late.
 //
 // Clocks of two machines need not agree, and a write may take long after it was
 // stamped: if reads show that nothing was late, the same difference is expected
@@ -32,24 +31,24 @@ class WatchHealth {
 
   void Open() { watching_ = true; }
   void Close() { watching_ = false; }
-  // It told what was not known.
+  // The watch delivered a new state.
   void Tell();
 
-  // The clock that stamps is another one now.
+  // A new holder has a different clock: forget the learned offset.
   void HolderChanged() { usual_.reset(); }
-  // The holder's record changed, as the watch told or something else did.
-  // `age`: since the time stamped on it, by our wall clock. `sooner`: how much
-  // earlier than it has to its holder renewed it; that one does so again.
+  // The record changed, as seen by the watch (Told) or in an answer (Found).
+  // `age`: time since its renewTime, by our wall clock. `sooner`: how early the
+  // holder renewed; we expect the next renewal to be as early.
   void ToldChange(const Instant& now, Duration age,
                   Duration sooner = Duration{0});
   void FoundChange(const Instant& now, Duration age, Duration interval);
 
-  // A read was answered. `news`: it told what the watch had not; `back`:
-  // versions are lower than before.
+  // A read was answered. `news`: it showed a version that the watch had not
+  // delivered; `back`: the resource version went down.
   void Read(bool news, bool back, const Instant& now, Duration interval);
 
-  // How long until the Lease should be read. `heard`: when its state was last
-  // told, by whatever; `limit`: the longest silence of a watch.
+  // How long until we should read the Lease. `heard`: when we last learned its
+  // state, from any source; `limit`: how long a watch may stay silent.
   Duration LookIn(const Instant& now, const Instant& heard, Duration interval,
                   Duration limit) const;
   // The same where the watch is not relied on.
@@ -61,13 +60,13 @@ class WatchHealth {
   Duration OverdueIn(const Instant& now, Duration interval) const;
 
   bool watching_ = false;
-  bool missed_ = false;  // a read told what it should have told
+  bool missed_ = false;  // a read found a change that the watch missed
   int calm_ = 0;         // reads in a row that told nothing new; at most 8
   Instant since_;        // when the wait for the next change began
-  Duration age_{0};      // of the last one, when the watch told of it
-  // Of one that is told in time; none: clocks seem to agree.
+  Duration age_{0};      // age of the last change when the watch sent it
+  // The usual age of a timely event; nullopt: clocks seem to agree.
   std::optional<Duration> usual_;
-  // So much earlier than usual the next one is looked for; 0: no need.
+  // How much earlier than usual to read, to test for a late watch; 0: no test.
   Duration late_{0};
   Duration sooner_{0};
   std::uint64_t round_ = 0;

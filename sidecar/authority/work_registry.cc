@@ -30,8 +30,8 @@ bool WorkRegistry::Finish(std::int64_t generation, const WorkRun& run) {
     if (--found->second == 0) by_hand_.erase(found);
     return true;
   }
-  // One alone: an answer that never arrived may have registered a second, which
-  // is given back by itself.
+  // Remove only one entry. After a lost answer the guard may have registered
+  // twice, and it finishes each registration separately.
   const auto same = [&](const Guarded& one) {
     return one.generation == generation && one.run == run;
   };

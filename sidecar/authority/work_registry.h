@@ -2,16 +2,16 @@
 // generation it runs under (S10). It outlives terms: work of a lost term is
 // still presumed running until its `done`.
 //
-// Whoever guards a work says who it is, and is heard of while it runs. One that
-// was silent for long enough is dead, or its own deadline, which it had from
-// us, has ended the work: the work is forgotten. Work that was registered by
-// hand, by nobody, stays until its `done`.
+// A guard identifies itself and keeps reporting while its work runs. If it is
+// silent for long enough, it has died or has stopped the work at the deadline
+// we gave it, so we forget the work. Work registered by hand has no guard and
+// stays until its `done`.
 //
-// Work can carry out a run that is to happen once. Of one id no second run is
-// taken while the first is under way.
+// Work may have a run id (`exec --once`). Start refuses a second run with the
+// same id while the first is under way.
 //
 // Thread safety: one thread at a time.
-// Invariants: of an id one run at most is under way.
+// Invariants: at most one run per id is under way.
 #ifndef TENURE_AUTHORITY_WORK_REGISTRY_H_
 #define TENURE_AUTHORITY_WORK_REGISTRY_H_
 
@@ -29,7 +29,7 @@ namespace tenure {
 class WorkRegistry {
  public:
   static constexpr std::int32_t kMaxRunning = 1024;
-  // All of them are in the status document.
+  // Limited because the status document lists every run under way.
   static constexpr std::size_t kMaxRuns = 32;
 
   // Work whose guard was silent for `forget_after` does not run any more.
@@ -37,28 +37,28 @@ class WorkRegistry {
 
   enum class Verdict { kTaken, kFull, kRunsFull, kRunUnderWay };
 
-  // `run` says who guards it, and what is to happen once; both may be empty.
+  // `run` names the guard and the run id; both may be empty.
   Verdict Start(std::int64_t generation, const WorkRun& run,
                 const Instant& now);
 
-  // False if nobody registered work by hand under that generation. Work with a
-  // guard may be forgotten by then, and is done all the same.
+  // False if `run` is empty and `generation` has no work registered by hand.
+  // Always true for guarded work, even if we have already forgotten it.
   bool Finish(std::int64_t generation, const WorkRun& run);
 
-  // The guard of a work was heard of.
+  // Notes that the guard `run.by` is still alive.
   void Keep(const WorkRun& run, const Instant& now);
 
-  // Nobody is forgotten for so long from now on.
+  // Gives every guard at least `wait` from now to report.
   void Spare(const Instant& now, Duration wait);
 
-  // The work of those that were silent, by the least time that can have passed
-  // (S2).
+  // Forgets the work of guards that were silent too long, measured by the
+  // shortest time that can have passed (S2).
   void ForgetSilent(const Instant& now);
-  // How long until there is one; Duration::max(): nobody guards any.
+  // How long until the next guard times out; Duration::max(): no guards.
   Duration ForgetsIn(const Instant& now) const;
 
   std::int32_t running() const;
-  // The ids of those under way, the first that began first.
+  // The ids of the runs under way, oldest first.
   std::vector<std::string> Runs() const;
 
  private:

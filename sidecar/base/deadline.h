@@ -14,8 +14,8 @@ struct Deadline {
   Instant from;
   Duration after{0};
 
-  // By the most time that can have passed (S2): whoever waits for it must not
-  // believe that less did.
+  // S2: uses the longest time that can have elapsed, so that the caller never
+  // overestimates the time left.
   bool Passed(const Instant& now) const {
     return LongestElapsed(from, now) >= after;
   }

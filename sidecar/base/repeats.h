@@ -1,5 +1,5 @@
-// Repeats: how often one and the same thing is told: a few times in ten
-// minutes. Those that are left out are counted.
+// Repeats: limits a repeated message to a few reports in ten minutes, and
+// counts the suppressed ones.
 //
 // Thread safety: one thread at a time.
 #ifndef TENURE_BASE_REPEATS_H_
@@ -15,8 +15,8 @@ class Repeats {
  public:
   static constexpr Duration kSpell = std::chrono::minutes(10);
 
-  // It happened once more. Whether to tell it, if it is told at most `most`
-  // times in one spell.
+  // Records an occurrence. Returns whether to report it, allowing at most
+  // `most` reports per kSpell.
   bool Next(int most, const Instant& now) {
     if (told_ == 0 || ShortestElapsed(began_, now) >= kSpell) {
       began_ = now;
@@ -30,7 +30,7 @@ class Repeats {
     return true;
   }
 
-  // How many were left out before the one that is told now.
+  // Returns the number of suppressed occurrences, and resets it.
   std::int64_t TakeLeftOut() {
     const std::int64_t count = left_out_;
     left_out_ = 0;

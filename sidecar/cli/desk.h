@@ -33,9 +33,9 @@ class Desk {
 
   // The one that --lease or TENURE_LEASE names.
   Result<kube::NamedLease> Read();
-  // Sets what `value` gives for the lease as it is, or takes the annotation
-  // away; again if somebody else wrote meanwhile, as its holder does all the
-  // time.
+  // Annotate sets the annotation to what `value` returns for the current Lease,
+  // or removes it for nullopt. It retries on conflicts, which the holder's
+  // renewals often cause.
   using Value = std::function<Result<std::optional<std::string>>(
       const LeaseRecord& record)>;
   Result<void> Annotate(const std::string& annotation, const Value& value);

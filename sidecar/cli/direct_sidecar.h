@@ -29,7 +29,7 @@ std::expected<DirectSidecar, int> StartDirectSidecar(
     const config::ParsedFlags& flags, const config::Environment& environment,
     const os::SignalState& signals);
 
-// After its end.
+// Call this after the sidecar has exited.
 void RemoveFolder(const DirectSidecar& sidecar);
 
 }  // namespace tenure::cli

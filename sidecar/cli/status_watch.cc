@@ -38,14 +38,14 @@ constexpr Duration kLook = std::chrono::milliseconds(100);
 // What `--watch` does with an answer for each event of a sidecar.
 struct AnswerWatch {
   std::string route;  // "/v1/status" or "/v1/generation"
-  // False: the output is gone. An error ends the watch: it was no answer.
+  // Returns false if stdout is gone. An error (a bad answer) ends the watch.
   std::function<Result<bool>(const SidecarAnswer& answer)> take;
-  // Before it is said that nobody answers any more; never if nobody ever did.
+  // Called before the watch prints an error, if any event had arrived.
   std::function<void()> lost = [] {};
   http::Tick tick;
 };
 
-// Until the output or the sidecar is gone: the exit code then.
+// Watches until stdout or the sidecar is gone. Returns the exit code.
 int WatchAnswers(const config::Question& question, const AnswerWatch& watch) {
   // Ask once first: a sidecar that is stopped would never send an event.
   const Result<SidecarAnswer> first = AskSidecar(

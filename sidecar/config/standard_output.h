@@ -6,15 +6,15 @@
 
 namespace tenure::config {
 
-// Opens those of 0, 1 and 2 that are closed, so that no socket or file gets
-// their number and with it what is printed; what is printed fails all the same.
-// A program that is run later finds them closed as they were.
+// Opens /dev/null on any closed descriptor from 0 to 2, so that no socket or
+// file gets that number and receives our output. Printing to it still fails,
+// and programs executed later still find it closed.
 void ReserveStandardStreams();
 
 // False once something printed was lost: the disk is full, or the reader gone.
 bool FlushOutput();
 
-// `code`, or kExitOutputLost, said on stderr.
+// Returns `code`. If output was lost, reports that and returns kExitOutputLost.
 int ExitCodeOfOutput(int code);
 
 }  // namespace tenure::config

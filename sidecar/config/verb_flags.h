@@ -41,7 +41,7 @@ struct VerbCall {
 // "tenure: <text>" as one line with its newline, and the same on stderr.
 std::string ProblemLine(const std::string& text);
 void PrintProblem(const std::string& text);
-// Prints it; `code`, to exit with.
+// Prints `text` as an error and returns `code` for the caller to exit with.
 int Refuse(const std::string& text, int code);
 
 // What the person who called typed wrongly, and what to type.

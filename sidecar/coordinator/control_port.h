@@ -25,7 +25,7 @@ struct ControlRequest {
     kFloor,
     kFreshRead,
     kKeep,   // an exec asked for the state: its work is still guarded
-    kAsked,  // an application asked the board: look there
+    kAsked,  // an application asked; see SnapshotBoard::TakeAsked
   };
   Kind kind = Kind::kWork;
   std::size_t lease = 0;  // index on the board

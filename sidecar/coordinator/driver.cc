@@ -17,12 +17,12 @@ constexpr Duration kFreshSpacing = std::chrono::seconds(1);
 // Below the 5 s that the HTTP server waits for the loop, so that the caller
 // learns how the read ended.
 constexpr Duration kFreshLimit = std::chrono::seconds(4);
-// Between two starts of a watch whose history was gone, or that was mute.
+// The minimum time between restarts of an expired or mute watch.
 constexpr Duration kExpiredSpacing = std::chrono::seconds(1);
 // While other pods hold all slots, this one asks the holder of one slot to give
 // it up, and after this time the holder of the next: one may not need its slot.
 constexpr Duration kSlotTurn = std::chrono::seconds(5);
-// Steps caused by steps: more than this and the rest waits for the next Pump.
+// Steps can queue more steps. After this many rounds they wait for a new Pump.
 constexpr int kMaxRounds = 16;
 
 bool TellsState(const WatchEvent& event) {
@@ -49,9 +49,9 @@ struct Driver::Lane {
 
   bool watch_running = false;
   std::uint64_t watch_round = 0;  // as LeaseAuthority::WatchRound
-  // History was gone: the watch starts again from the state as it is then. Not
-  // from the record's own resource version, which may be older than all that
-  // the server keeps: that would be gone again, for ever.
+  // The watch expired (410), so restart it from the current state. The record's
+  // resource version may be older than the server's history, and a watch from
+  // there would expire every time.
   bool watch_expired = false;
   bool watch_mute = false;  // open, and to be started anew
   Instant watch_started;
@@ -208,8 +208,8 @@ void Driver::Step(std::size_t index, const Input& input,
   }
   if (answer != nullptr) lane.in_flight.reset();
   const Output output = lane.authority.Step(now, environment_.entropy(), input);
-  // Published first: a release ends the term for readers, too, before it is
-  // sent (S10). Logs and replies come after: nothing they do may delay it.
+  // Publish first, so that readers see the term end before the release is sent
+  // (S10). Log and reply last, so that neither delays the request.
   lane.snapshot =
       std::make_shared<const AuthoritySnapshot>(lane.authority.Snapshot());
   board_->Publish(index, lane.snapshot);

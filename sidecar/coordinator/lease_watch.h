@@ -1,5 +1,5 @@
-// LeaseWatch: the port to the observing side. Hints whose loss costs latency,
-// never safety; a process without one polls.
+// LeaseWatch: the port for watching a Lease. Events are hints: losing them
+// costs latency, never safety. A process without a watch polls.
 //
 // Thread safety: called on the loop thread only; the sink is called on it too.
 #ifndef TENURE_COORDINATOR_LEASE_WATCH_H_

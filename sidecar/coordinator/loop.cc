@@ -55,7 +55,7 @@ class Loop::State {
   boost::asio::io_context context_{1};
   boost::asio::steady_timer timer_;
   boost::asio::steady_timer drain_timer_;
-  Driver* driver_ = nullptr;  // not null where anything runs: only Run runs it
+  Driver* driver_ = nullptr;  // set by Run before any handler runs
   std::optional<Exit> exit_;
   bool pump_posted_ = false;
   std::atomic<int> posted_{0};

@@ -34,10 +34,10 @@ class SnapshotBoard {
   // find out whether an application was told "held" before (S10).
   std::shared_ptr<const AuthoritySnapshot> Ask(std::size_t index,
                                                const Instant& now);
-  // An application follows the lease, or does not any more: as good as asking
-  // all the time. Any thread.
+  // An application starts or stops watching the lease. Watching counts as
+  // asking constantly. Any thread.
   void Follow(std::size_t index, bool follows);
-  // What was asked since the last call; none: nothing.
+  // Applications' requests since the last call; nullopt if there were none.
   std::optional<Asked> TakeAsked(std::size_t index, const Instant& now);
 
   void Publish(std::size_t index,

@@ -78,11 +78,10 @@ std::vector<ProcessEntry> FindBelow(pid_t root, const ByParent& by_parent,
   return found;
 }
 
-// Signals `process` itself, and no other that has its number since: opens it,
-// looks whether it is the one that is meant, and signals what it opened. Where
-// the system refuses to open it (an old kernel, a filter of system calls, too
-// many open files), kill(2) comes right after the look. Returns whether it was
-// the one that is meant.
+// Signals `process`, guarding against pid reuse: opens a pidfd, confirms the
+// process's identity, and signals through the pidfd. Without a pidfd (an old
+// kernel, seccomp, too many open files), calls kill(2) right after the check.
+// Returns whether the identity was confirmed.
 bool SignalConfirmed(Lineage* lineage, const ProcessName& process, int signal) {
   const os::Descriptor opened = os::OpenProcess(process.pid);
   // ESRCH means that it is gone; any other error, that we may not open it.

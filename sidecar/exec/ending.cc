@@ -15,8 +15,8 @@ constexpr Duration kAgain = std::chrono::milliseconds(50);
 // lease is not released but expires.
 constexpr Duration kDoneLimit = std::chrono::seconds(2);
 
-// What the Lease says of the run as done; "": nothing. The text changes when it
-// is done again.
+// The Lease's record that run `id` is done; "" if there is none. A rerun
+// changes the text.
 std::string RecordOf(const std::string& id, const RunLog& log) {
   if (id.empty() || !WasDone(id, log)) return "";
   const std::vector<FinishedRun> runs = KnownRuns(log);
@@ -97,7 +97,7 @@ Ending::Step Ending::Decide(const Instant& now) {
   if (recording_ || Holding(now)) {
     if (!record_due_ || (again_ && !again_->Passed(now))) return Step::kWait;
     record_due_ = false;
-    // Renewals go on meanwhile, so the claim alone would never end this.
+    // Fix the deadline for recording now: renewals keep extending claim_.
     if (!record_by_) record_by_ = claim_;
     return Step::kRecord;
   }

@@ -37,7 +37,7 @@ class Ending {
   void OnReport(const status::LeaseStatus& report, const Instant& now);
   // POST /v1/run was refused.
   void OnRunRefused(const std::string& why);
-  // From now on only what takes a moment is waited for.
+  // Stops holding the lease, and waits at most two more seconds for the record.
   void OnSignal(const Instant& now);
   // POST /v1/done was answered, or its answer was lost.
   void OnDone() { done_ = true; }

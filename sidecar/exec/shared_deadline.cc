@@ -13,8 +13,7 @@ namespace tenure::exec {
 
 struct SharedDeadline::Memory {
   std::array<Deadline, 2> slots;
-  // How often it was set; the slot of that number, modulo two, is the one to
-  // read.
+  // The number of calls to Set. Readers use slots[count % 2].
   std::atomic<std::uint32_t> count = 0;
   static_assert(std::atomic<std::uint32_t>::is_always_lock_free);
 };
@@ -37,7 +36,7 @@ Result<SharedDeadline> SharedDeadline::Make(const Deadline& first) {
 
 void SharedDeadline::Set(const Deadline& deadline) {
   const std::uint32_t next = memory_->count.load() + 1;
-  // Whoever still reads this slot must find the count changed by then.
+  // A reader that sees this slot overwritten must also see the changed count.
   std::atomic_thread_fence(std::memory_order_release);
   memory_->slots[next % 2] = deadline;
   memory_->count.store(next);
@@ -47,7 +46,7 @@ Deadline SharedDeadline::Get() const {
   while (true) {
     const std::uint32_t count = memory_->count.load();
     const Deadline found = memory_->slots[count % 2];
-    // Set twice in the meantime, it may be half of each.
+    // Retry if the count changed: two calls to Set can tear the copy.
     std::atomic_thread_fence(std::memory_order_acquire);
     if (memory_->count.load() == count) return found;
   }

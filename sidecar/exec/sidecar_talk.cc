@@ -38,18 +38,18 @@ SidecarTalk::SidecarTalk(const std::string& control_socket,
   next_ = Deadline{};
 }
 
-// "&name=value", or "" where it was refused.
+// Returns "&name=value", or "" once the sidecar has refused such a parameter.
 std::string SidecarTalk::Optional(const std::string& parameter) {
   if (!knows_optional_) return "";
   has_optional_ = true;
   return "&" + parameter;
 }
 
-// The route that answers for the slot that is held, where none is named, gives
-// the same document.
+// Without a lease name, uses /v1/generation: it returns the same document as
+// /v1/status, for the slot that is held.
 std::string SidecarTalk::StateTarget() {
-  // In each question: the deadline of the command moves with the answer, and so
-  // must the sidecar's idea of how long we live.
+  // Identify this guard in each request. The answer extends the command's
+  // deadline, so the sidecar must also count the guard as alive for longer.
   const std::string who =
       keeps_run_ && !self_.id.empty()
           ? "&run=" + PercentEncoded(self_.id) + "&by=" + self_.by

@@ -28,7 +28,7 @@ class Terminal {
   // False if the owner does not have it either: it is in the background.
   bool Lend(pid_t group);
   bool lent() const { return lent_to_ != 0; }
-  // With the settings of before, if whoever had it was killed.
+  // Takes the terminal back. Restores its settings if the command was `killed`.
   void TakeBack(bool killed);
 
  private:

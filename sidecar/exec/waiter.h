@@ -65,8 +65,8 @@ class Waiter {
   // once as soon as the sidecar cannot take the lease.
   std::optional<std::string> TakeLine(const Instant& now);
   Duration NextDeadline(const Instant& now) const;
-  // Of the timeout, for an exec inside this one; Duration::max(): it has the
-  // same one, or none.
+  // The remaining timeout, for a nested exec. Duration::max() if the timeout is
+  // 0 or unset: the nested exec then keeps the same setting.
   Duration TimeLeft(const Instant& now) const;
 
  private:

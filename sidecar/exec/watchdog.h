@@ -62,7 +62,7 @@ class Watchdog {
   pid_t pid() const { return pid_; }
   int fd() const { return link_.get(); }  // -1: it has ended
 
-  // When it kills, from now on: also one that is stopped now and goes on later.
+  // Sets the kill deadline. A stopped watchdog sees it when it resumes.
   void SetDeadline(const Deadline& kill_at) { kill_at_.Set(kill_at); }
   // Lost if the watchdog is gone, or stopped while hundreds came.
   void Tell(const WatchdogOrder& order);

@@ -29,8 +29,8 @@ class ResponseReader::Parser : public beast::http::basic_parser<false> {
     eager(!head_only);
     skip(head_only);
     header_limit(static_cast<std::uint32_t>(max_head));
-    // Its own count includes what was taken since: an answer without end would
-    // reach any limit.
+    // Disable Beast's limit: it also counts bytes that the caller has taken, so
+    // an endless stream would exceed any value.
     body_limit(std::numeric_limits<std::uint64_t>::max());
   }
 
@@ -104,7 +104,7 @@ Result<void> ResponseReader::Add(std::string_view bytes) {
     return Fail(ErrorCode::kInvalidArgument,
                 "not an HTTP answer: " + error.message());
   }
-  // The parser has no limit for what a chunk may say of itself.
+  // Beast does not limit the size of a chunk header, so limit it here.
   if (!parser_->is_done() && unread_.size() > max_head_) return TooLarge();
   return {};
 }

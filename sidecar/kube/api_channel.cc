@@ -40,8 +40,8 @@ void ApiChannel::Exchange(std::shared_ptr<const access::ApiAccess> access,
   done_ = std::move(done);
   last_error_.clear();
   attempts_left_ = std::min(access_->addresses.size(), kMaxAttempts);
-  // One silent address must eat neither the time of the others nor that of the
-  // request: each of n gets 1/(n+1) of it, the last what is left.
+  // A silent address must not use up the whole limit. Each of n addresses gets
+  // 1/(n+1) of it to connect, except the last, which gets the rest.
   attempt_limit_ = limit / static_cast<int>(attempts_left_ + 1);
   ++exchange_;
   deadline_.expires_after(limit);
@@ -92,7 +92,7 @@ void ApiChannel::OpenNext() {
       std::make_shared<ApiConnection>(context_, access_, *std::move(tls));
   const std::string& address =
       access_->addresses[next_address_ % access_->addresses.size()];
-  // Held here, because its callback may let go of it.
+  // Keep the connection alive: the callback may reset connection_.
   const std::shared_ptr<ApiConnection> opening = connection_;
   opening->Open(address, Patience{limit_},
                 [weak = weak_from_this()](const std::string& error) {
@@ -101,7 +101,7 @@ void ApiChannel::OpenNext() {
 }
 
 void ApiChannel::OnOpened(const std::string& error) {
-  ++attempt_;  // its timer, if it has fired already, means nothing now
+  ++attempt_;  // ignore this attempt's timer if it has already fired
   attempt_timer_.cancel();
   if (error.empty()) {
     StartAging();
@@ -135,7 +135,7 @@ void ApiChannel::Send() {
 void ApiChannel::OnAnswered(HttpOutcome outcome) {
   if (!outcome.has_value()) {
     connection_.reset();
-    // It ended between the peek and the first byte.
+    // Reconnect if a reused connection closed before we sent the first byte.
     if (std::exchange(reusing_, false) && !outcome.error().maybe_sent) {
       return OpenNext();
     }

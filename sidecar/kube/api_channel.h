@@ -79,7 +79,7 @@ class ApiChannel : public std::enable_shared_from_this<ApiChannel> {
   bool reusing_ = false;          // the connection is from before this exchange
   std::size_t next_address_ = 0;  // rotates after a failure
 
-  // Of the exchange in progress.
+  // State of the exchange in progress.
   std::shared_ptr<const access::ApiAccess> access_;
   std::string text_;
   Duration limit_{0};

@@ -25,7 +25,7 @@ constexpr std::size_t kMaxHeadBytes = std::size_t{64} * 1024;
 // Head, body and chunk framing together: what a server can make us read for one
 // answer.
 constexpr std::size_t kMaxAnswerBytes = std::size_t{1344} * 1024;
-// Of an answer without end, before others on this thread have their turn.
+// How many reads a streamed answer gets before it yields to other handlers.
 constexpr int kReadsInATurn = 16;
 
 }  // namespace
@@ -181,16 +181,16 @@ void ApiConnection::Read() {
       return FailWith(kTooLarge);
     }
     if (result.bytes < piece.size() && !wire_.MayHoldMore()) {
-      return Await(tcp::socket::wait_read);  // it says so if more has come
+      return Await(tcp::socket::wait_read);  // wakes us when more arrives
     }
   }
-  // More may be there already, where nobody would be told of it.
+  // Yield, then read on: the socket would not signal already buffered data.
   asio::post(socket_.get_executor(), [weak = weak_from_this()] {
     if (const auto self = weak.lock()) self->Proceed();
   });
 }
 
-// Its owner may let go of the connection there.
+// Passes the body to the owner, whose callback may abandon this connection.
 void ApiConnection::HandOver() {
   if (reader_.status() != 200) return;
   const Received receive = streaming_;
@@ -229,7 +229,7 @@ void ApiConnection::FinishExchange() {
 }
 
 void ApiConnection::FailWith(const std::string& why) {
-  // What is known of the answer belongs to the reason it was not taken.
+  // Include the HTTP status in the message if we have received it.
   const std::string status =
       phase_ == Phase::kReading && reader_.status() != 0
           ? "status " + std::to_string(reader_.status()) + ", "

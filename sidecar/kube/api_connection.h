@@ -4,8 +4,8 @@
 //
 // It waits for readiness and does the reading and writing itself, so that the
 // byte after which a request may have been applied is known exactly (S5), and
-// so that an idle connection costs no buffers. It has no deadline: whoever
-// owns it gives it up.
+// so that an idle connection costs no buffers. It has no deadline: its owner
+// must call Abandon.
 //
 // Thread safety: the loop thread only.
 // Invariants: after Abandon or destruction no callback comes, and nothing that
@@ -30,12 +30,12 @@
 
 namespace tenure::kube {
 
-// Why an answer was not taken.
+// The error for an answer above the size limit.
 inline constexpr char kTooLarge[] = "the answer is larger than allowed";
 
 class ApiConnection : public std::enable_shared_from_this<ApiConnection> {
  public:
-  // Empty: open. Else why not, in one line.
+  // `error` is empty on success, otherwise a one-line reason.
   using Opened = std::function<void(const std::string& error)>;
   using Answered = std::function<void(HttpOutcome)>;
   using Received = std::function<void(std::string body)>;
@@ -54,9 +54,9 @@ class ApiConnection : public std::enable_shared_from_this<ApiConnection> {
   // Abandon. `answered` may be called from inside.
   // REQUIRES: open, and no other request on it.
   void Send(std::string_view request, Answered answered);
-  // As Send, for an answer without end: `received` has the body of a 200 as it
-  // comes, and is called first, perhaps with nothing, when its head is there.
-  // The outcome has none of it.
+  // Like Send, for a streamed answer. For a 200, calls `received` when the
+  // headers arrive (perhaps with no data) and then with each piece of the body.
+  // The outcome does not include that body.
   void Follow(std::string_view request, Received received, Answered answered);
 
   // The server has neither closed nor sent anything unasked.

@@ -37,8 +37,8 @@ bool WasTooSlow(const HttpAnswer& answer) {
                                   said.contains("request timed out"));
 }
 
-// S5: a page of something in the server's place says nothing of the Lease. One
-// that is cut off, or beyond our limits, is still a Lease.
+// S5: a page from a proxy or a wrong server says nothing about the Lease. A
+// truncated or oversized JSON object still counts as an (unreadable) Lease.
 bool IsNoLease(const std::string& body, const LeaseRecord& record) {
   if (record.unreadable.empty() || !record.uid.empty()) return false;
   const bool is_object = !record.document.empty();
@@ -70,9 +70,8 @@ Answer Decoded(RequestKind kind, const LeaseTarget& target,
   return reply;
 }
 
-// What to do about a 403. Where rights are missing, the API server says 'User
-// "x" cannot get resource ...', whoever decides. What else refuses comes after
-// that, and no Role mends it.
+// Advice for a 403. With any authorizer, a missing permission reads 'User "x"
+// cannot get resource ...'. Any other 403 has a cause that no Role can fix.
 std::string WayOut(const LeaseTarget& target, const std::string& message) {
   if (!message.contains("User \"") || !message.contains("\" cannot ")) {
     return "no right is missing: look for an admission webhook, a policy, a "
@@ -105,7 +104,7 @@ Answer NotApplied(RequestKind kind, const LeaseTarget& target,
     case 403:
       return Forbidden(kind, target, answer);
     case 404:
-      // S5: a page of something in the server's place settles nothing.
+      // S5: a 404 from a proxy does not prove that the Lease is absent.
       if (access::SaysNotFound(answer.body)) {
         return NotDone(ErrorCode::kNotFound, told);
       }
@@ -118,8 +117,8 @@ Answer NotApplied(RequestKind kind, const LeaseTarget& target,
     case 409:
       return NotDone(ErrorCode::kConflict, told);
     case 422:
-      // A create names no version. Asked for one, it met a Lease: another was
-      // first.
+      // A create has no resource version. If the server demands one, another
+      // pod has created the Lease first.
       if (kind == RequestKind::kCreate &&
           told.contains("metadata.resourceVersion")) {
         return NotDone(ErrorCode::kConflict, told);

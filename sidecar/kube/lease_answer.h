@@ -13,7 +13,7 @@
 
 namespace tenure::kube {
 
-// Who was asked for what, for messages.
+// The Lease that a request was for, for error messages.
 struct LeaseTarget {
   std::string name_space;
   std::string lease;

@@ -23,7 +23,7 @@ using nlohmann::json;
 
 constexpr int kUsualPage = 100;  // some 200 KB
 
-// The body of a 200; else why there is none.
+// Returns the body of a 200, otherwise an error.
 Result<std::string> Body(const std::string& what, HttpOutcome outcome) {
   if (!outcome) {
     return Fail(ErrorCode::kUnavailable,
@@ -37,7 +37,7 @@ Result<std::string> Body(const std::string& what, HttpOutcome outcome) {
                         ", " + access::StatusMessage(outcome->body));
 }
 
-// Adds the Leases of one page; the token of the next one, "" after the last.
+// Adds one page's Leases. Returns the continue token, "" after the last page.
 Result<std::string> AddPage(const std::string& body,
                             std::vector<NamedLease>* leases) {
   const Result<json> page = http::ParseJson(body);
@@ -66,8 +66,7 @@ class LeaseClient::Line {
         channel_(std::make_shared<ApiChannel>(
             context_, access, std::make_shared<access::TlsMaterial>(),
             os::ReadEntropy()[0])) {}
-  // What could throw here is a timer that cannot be cancelled: the end of the
-  // process.
+  // Only cancelling a timer can throw here, and that ends the process.
   ~Line() { channel_->Close(); }  // NOLINT(bugprone-exception-escape)
   Line(const Line&) = delete;
   Line& operator=(const Line&) = delete;

@@ -1,5 +1,5 @@
-// LeaseClient: what a person at a desk asks of the API server about Leases, one
-// question at a time. Sidecars use LeaseTransport.
+// LeaseClient: blocking Lease requests for command-line verbs, one at a time.
+// Sidecars use LeaseTransport.
 //
 // Thread safety: one thread; waits for each answer.
 #ifndef TENURE_KUBE_LEASE_CLIENT_H_
@@ -25,14 +25,14 @@ struct NamedLease {
 
 class LeaseClient {
  public:
-  // `access` must outlive it. `limit` is that of one question.
+  // `access` must outlive the client. `limit` is the timeout per request.
   LeaseClient(access::AccessSource* access, std::string user_agent,
               Duration limit);
   ~LeaseClient();
   LeaseClient(const LeaseClient&) = delete;
   LeaseClient& operator=(const LeaseClient&) = delete;
 
-  // All of a namespace, or with "" of all namespaces.
+  // Lists the Leases of a namespace; "" means all namespaces.
   Result<std::vector<NamedLease>> List(const std::string& name_space);
   Result<NamedLease> Read(const std::string& name_space,
                           const std::string& lease);

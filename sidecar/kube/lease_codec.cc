@@ -128,7 +128,7 @@ constexpr char kEarlierOrderAnnotation[] = "tenure.dev/last-run-order";
 
 constexpr std::size_t kMostLines = 64;
 
-// What could not have been recorded by us is no run.
+// Reads the run log, ignoring lines that Tenure could not have written.
 RunLog RecordedRuns(const Fields& annotations) {
   const auto text = annotations.Text(kRunsAnnotation);
   RunLog runs = Split(text.value_or(""), '\n');
@@ -142,7 +142,7 @@ RunLog RecordedRuns(const Fields& annotations) {
       runs.push_back(last);
     }
   }
-  // A line that a person spoilt costs that line alone.
+  // Drop malformed lines and keep the rest.
   std::erase_if(runs, [](const std::string& line) { return !IsRunLine(line); });
   if (runs.size() > kMostLines) runs.resize(kMostLines);
   return runs;
@@ -193,8 +193,8 @@ void SetOrErase(json& object, const char* key, const std::string& text) {
   }
 }
 
-// Half of a Lease is what the server notes for itself. Nobody here reads it,
-// and a standby gets it with each renewal.
+// managedFields is half of a Lease, and a standby receives it with each
+// renewal. We never use it, so cut it out before parsing.
 std::string WithoutManagedFields(std::string_view lease) {
   const std::string_view fields =
       http::RawMember(http::RawMember(lease, "metadata"), "managedFields");
@@ -260,7 +260,7 @@ std::string EncodeLease(const std::string& name_space, const std::string& name,
   if (write.generation.has_value()) {
     annotations[kGenerationAnnotation] = std::to_string(*write.generation);
   }
-  // What a person did to end the term before is over with it.
+  // A new term clears the annotations that an operator set for the last term.
   if (write.acquire_time.has_value()) {
     annotations.erase(kHandOverAnnotation);
     annotations.erase(kUnguardAnnotation);

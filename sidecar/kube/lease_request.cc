@@ -57,8 +57,8 @@ std::string LeaseRequestText::Watch(
     std::string_view resource_version, std::uint64_t seconds) {
   UseAccess(std::move(access));
   std::string text = "GET " + access_->path_prefix + leases_ + "?";
-  // Without a version the server takes bookmarks to ask for a list by watch,
-  // which it refuses where its etcd is older than 3.4.25: then there are none.
+  // Ask for bookmarks only with a version. Otherwise the server assumes a
+  // streaming list, which it refuses if its etcd is older than 3.4.25.
   if (!resource_version.empty()) text += "allowWatchBookmarks=true&";
   text += "fieldSelector=metadata.name%3D" + lease_ +
           "&timeoutSeconds=" + std::to_string(seconds) + "&resourceVersion=" +
@@ -96,8 +96,8 @@ std::string LeaseRequestText::Head(std::string_view method, Duration limit,
 std::string ServerTimeout(Duration limit) {
   using std::chrono::milliseconds;
   const auto whole = std::chrono::duration_cast<milliseconds>(limit);
-  // What an answer needs on its way does not grow with the limit, and a webhook
-  // may need all the rest.
+  // Cap the time reserved for the answer to travel: it does not grow with the
+  // limit, and a webhook may need all the rest.
   const milliseconds on_its_way = std::min(whole / 8, kLongestWay);
   return std::to_string(
              std::max((whole - on_its_way).count(), milliseconds::rep{1})) +

@@ -26,8 +26,7 @@ class LeaseRequestText {
   // `dry_run`: the server checks the write as any other, and stores nothing.
   std::string Put(std::shared_ptr<const access::ApiAccess> access,
                   Duration limit, std::string_view body, bool dry_run = false);
-  // At most so many of the namespace's Leases; `after` is the token that came
-  // with the page before.
+  // Lists up to `most` Leases; `after` is the previous page's continue token.
   std::string List(std::shared_ptr<const access::ApiAccess> access,
                    Duration limit, int most, std::string_view after);
   // The watch on this Lease alone, from `resource_version` on; "" for a state

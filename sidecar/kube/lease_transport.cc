@@ -25,8 +25,7 @@ class LeaseTransport : public LeaseStore {
     fresh_ = std::make_shared<ApiChannel>(context, access, tls, seeds[1]);
   }
 
-  // What could throw here is a timer that cannot be cancelled: the end of the
-  // process.
+  // Only cancelling a timer can throw here, and that ends the process.
   ~LeaseTransport() override {  // NOLINT(bugprone-exception-escape)
     main_->Close();
     fresh_->Close();

@@ -17,7 +17,7 @@ namespace tenure::kube {
 namespace {
 
 // OpenSSL's own socket BIO writes with write(2), which raises SIGPIPE, and
-// does not count.
+// does not count the bytes sent.
 int WireWrite(BIO* bio, const char* data, int size) {
   auto* const wire = static_cast<TlsSession::Wire*>(BIO_get_data(bio));
   BIO_clear_retry_flags(bio);
@@ -99,7 +99,7 @@ TlsSession::TlsSession(std::shared_ptr<const access::TlsContext> context,
 TlsSession::~TlsSession() { SSL_free(ssl_); }
 
 IoResult TlsSession::Handshake() {
-  // A session that expects no name would believe every one.
+  // If setting the server name failed, OpenSSL would accept any name.
   if (!failure_.empty()) return IoResult{IoState::kFailed};
   ClearErrors();
   const int result = SSL_do_handshake(ssl_);

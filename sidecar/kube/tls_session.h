@@ -38,7 +38,7 @@ class TlsSession {
   IoResult Write(std::string_view data);
   IoResult Read(char* data, std::size_t size);
 
-  // Bytes of the socket may be here that Read has not given out.
+  // Whether OpenSSL has buffered bytes that Read has not returned yet.
   bool MayHoldMore() const;
   // No data and no end of the stream are waiting to be read.
   bool Quiet();

@@ -18,8 +18,8 @@ using Kind = WatchEvent::Kind;
 
 // Beyond this many doublings every delay is at its limit.
 constexpr unsigned kMaxDoublings = 20;
-// Where a holder renews, events come more often than this, and nothing is
-// probed.
+// While a holder renews at the default interval, events arrive often enough
+// that TCP sends no keepalive probes.
 constexpr Patience kPatience{std::chrono::seconds(6), std::chrono::seconds(3)};
 
 struct Setup {
@@ -33,7 +33,7 @@ struct Setup {
 // One Start of the watch until its Stop. It opens connections one after the
 // other, keeps the place in the stream, and backs off.
 //
-// Invariants: at most one connection; what an older one still says is dropped.
+// Invariants: at most one connection; data from older connections is dropped.
 class Watching : public std::enable_shared_from_this<Watching> {
  public:
   Watching(const Setup& setup, std::uint64_t jitter_seed,
@@ -88,7 +88,7 @@ class Watching : public std::enable_shared_from_this<Watching> {
   std::shared_ptr<ApiConnection> connection_;
   std::string text_;  // of the request on it
   WatchDecoder decoder_;
-  bool bookmarks_ = false;  // this watch asked for some
+  bool bookmarks_ = false;  // this watch asked for bookmarks
   bool opened_ = false;     // it was answered with 200
   bool stable_ = false;     // it has been open for a while
   bool reused_ = false;     // its connection served an earlier watch
@@ -113,7 +113,7 @@ void Watching::Run(Duration delay, Step step) {
   });
 }
 
-// From now on nothing the connection says counts.
+// Abandons the connection, so that it makes no more callbacks.
 void Watching::Drop() {
   if (connection_ != nullptr) std::exchange(connection_, nullptr)->Abandon();
 }
@@ -134,7 +134,7 @@ void Watching::Open() {
   connection_ =
       std::make_shared<ApiConnection>(setup_.context, access, *std::move(tls));
   Run(setup_.timing.opening, &Watching::GiveUpOpening);
-  // Held here, because its callback may let go of it.
+  // Keep the connection alive: the callback may reset connection_.
   const std::shared_ptr<ApiConnection> opening = connection_;
   const std::string& address =
       access->addresses[turn_++ % access->addresses.size()];
@@ -144,8 +144,8 @@ void Watching::Open() {
                 });
 }
 
-// On the same connection if that is still good: a TLS handshake costs as much
-// as many events.
+// Starts the next watch, on the same connection if possible, because a TLS
+// handshake costs far more than an event.
 void Watching::AskAgain() {
   const auto now = setup_.access->Current();
   const access::ApiAccess& then = connection_->access();
@@ -214,8 +214,8 @@ void Watching::CheckSilence() {
     return Run(setup_.timing.silence, &Watching::CheckSilence);
   }
   Drop();
-  // Not even a bookmark, though they were asked for: a server whose versions
-  // went back, by a restored backup, says nothing before it reaches ours.
+  // If even bookmarks stopped, restart from the current state: a server
+  // restored from a backup stays silent until it reaches our version.
   if (bookmarks_) resource_version_.clear();
   Open();  // quietly: only if this fails has the watch been lost
 }
@@ -243,7 +243,7 @@ void Watching::Received(std::string_view body) {
 }
 
 void Watching::Ended(const HttpOutcome& outcome) {
-  // The limit we asked for. Nobody is told, unless the next watch fails.
+  // The server ended the watch at our timeout. Reopen it without a report.
   if (outcome && outcome->status == 200 && stable_) return AskAgain();
   Drop();
   if (!outcome) {
@@ -291,7 +291,7 @@ void Watching::Refused(const HttpAnswer& answer) {
 
 void Watching::Retry(bool answered, Duration at_least,
                      const std::string& message) {
-  // The first answer after an outage: the server is back, so hurry, once.
+  // The server is back after an outage: reset the back-off, but only once.
   if (answered && unanswered_ && !hurried_) {
     hurried_ = true;
     failures_ = 0;
@@ -303,7 +303,7 @@ void Watching::Retry(bool answered, Duration at_least,
   Report(Kind::kClosed, message);
 }
 
-// Doubled with each failure in a row, and between half of that and all of it.
+// Exponential back-off, jittered between half and all of the delay.
 Duration Watching::NextDelay(bool answered) {
   const WatchTiming& timing = setup_.timing;
   const Duration limit =
@@ -327,8 +327,7 @@ class WatchStream : public LeaseWatch {
  public:
   WatchStream(Setup setup, std::uint64_t jitter_seed)
       : setup_(std::move(setup)), seeds_(jitter_seed) {}
-  // What could throw here is a timer that cannot be cancelled: the end of the
-  // process.
+  // Only cancelling a timer can throw here, and that ends the process.
   ~WatchStream() override { Stop(); }  // NOLINT(bugprone-exception-escape)
 
   void Start(std::string resource_version, Sink sink) override {

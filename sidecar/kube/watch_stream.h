@@ -23,17 +23,17 @@ class io_context;
 namespace tenure::kube {
 
 struct WatchTiming {
-  // To dial, shake hands and be answered.
+  // The timeout for connecting, the TLS handshake and the response headers.
   Duration opening = std::chrono::seconds(10);
-  // Open for this long, a connection was a good one: failures are forgotten.
+  // A watch that stays open this long resets the back-off.
   Duration stable = std::chrono::seconds(5);
   // Without a byte (the server sends a bookmark a minute) the watch is opened
   // afresh.
   Duration silence = std::chrono::seconds(90);
-  // What the server is asked to end the watch after, and up to a quarter more.
+  // We ask the server to end the watch after this, plus up to 25 % jitter.
   std::chrono::seconds server_limit{240};
-  // Back-off: from, and at most; and at most while no server answers, which
-  // costs nobody anything.
+  // Back-off: the first delay, the maximum, and a lower maximum while no server
+  // answers, because those retries cause no load.
   Duration first_delay = std::chrono::milliseconds(50);
   Duration longest_delay = std::chrono::seconds(10);
   Duration longest_unanswered_delay = std::chrono::seconds(2);

@@ -19,8 +19,8 @@ namespace tenure::kube {
 
 // When a peer counts as gone.
 struct Patience {
-  Duration unacknowledged{0};  // sent bytes may stay so for this long
-  // After this much silence it is probed, three times within as long again.
+  Duration unacknowledged{0};  // how long sent bytes may wait for an ACK
+  // After this much silence, TCP sends three probes over the same time again.
   std::chrono::seconds silence{15};
 };
 
@@ -38,7 +38,7 @@ class Wire {
   IoResult Write(std::string_view data);
   IoResult Read(char* data, std::size_t size);
 
-  // What Read has not given out may be here, where the socket tells nobody.
+  // Whether TLS may have buffered bytes, which polling the socket would miss.
   bool MayHoldMore() const { return tls_ != nullptr && tls_->MayHoldMore(); }
   // No data and no end of the stream are waiting to be read.
   bool Quiet();

@@ -294,7 +294,7 @@ class Reports : public Notices, public std::enable_shared_from_this<Reports> {
     if (floor > 0) callbacks_.on_floor(letter.lease, floor);
   }
 
-  // What an answer tells beside its success. The floor that is new, or 0.
+  // Stores the Lease uid or floor from `answer`. Returns a raised floor, or 0.
   std::int64_t Learn(const Letter& letter, const Answer& answer,
                      Verdict verdict) {
     if (letter.kind == Kind::kLeaseEvent && letter.prepare) {
@@ -303,7 +303,7 @@ class Reports : public Notices, public std::enable_shared_from_this<Reports> {
     }
     if (letter.topic() != Topic::kTenure || letter.prepare) return 0;
     if (verdict == Verdict::kDropped && letter.kind == Kind::kStatus) {
-      // Refused, because a higher generation was reported: which?
+      // A higher generation may have caused the refusal: read the Tenure.
       outbox_.Put({.kind = Kind::kReadTenure, .lease = letter.lease});
     }
     if (verdict != Verdict::kDelivered) return 0;

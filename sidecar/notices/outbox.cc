@@ -12,7 +12,7 @@ constexpr int kMaxDoublings = 10;
 
 bool IsEvent(const Letter& letter) { return letter.topic() == Topic::kEvents; }
 
-// A newer one of the same says all that the older did.
+// A letter replaces an older one of the same kind and lease, except for Events.
 bool Replaces(const Letter& newer, const Letter& older) {
   return !IsEvent(newer) && newer.kind == older.kind &&
          newer.lease == older.lease;
@@ -91,7 +91,7 @@ Outbox::Verdict Outbox::Answered(int status, Duration retry_after,
                                  const Instant& now) {
   CHECK(under_way_);
   Letter letter = *std::exchange(under_way_, std::nullopt);
-  // A conflict ends an Event, for one of its name is there: it arrived before.
+  // Do not retry an Event after a 409: an earlier attempt already created it.
   const bool answered = status >= 200 && status < 500 && status != 401 &&
                         status != 408 && status != 429 &&
                         (status != 409 || IsEvent(letter));
@@ -101,7 +101,7 @@ Outbox::Verdict Outbox::Answered(int status, Duration retry_after,
     return Verdict::kAgain;
   }
   failures_ = 0;
-  // An Event is told also if its Lease is gone.
+  // Send an Event even if its Lease is gone.
   if (letter.prepare && (status < 300 || IsEvent(letter))) {
     letter.prepare = false;
     PutBack(std::move(letter));
@@ -124,8 +124,8 @@ Outbox::Verdict Outbox::Refused(Letter letter, bool absent,
     return Verdict::kDropped;
   }
   const int refusals = ++queue.refusals;
-  // Where the Tenure is missing it is made, at once. Where that is refused as
-  // well, the API server does not know such a resource.
+  // Create a missing Tenure at once. If that also returns 404, the API server
+  // does not know the resource type.
   const bool make =
       absent && letter.kind == Letter::Kind::kStatus && !letter.prepare;
   if (!make) queue.pause = Deadline{now, Delay(refusals - 1, kLongestRefusal)};

@@ -24,11 +24,11 @@ constexpr std::size_t kMaxErrors = 4096;
 // Between two looks whether the child has ended.
 constexpr int kLookMs = 10;
 
-// For a signal handler, which has no argument of ours. Cleared before the child
-// is reaped: its number is not another's until then.
+// The running child's pid; global so that a signal handler can read it. Cleared
+// before the child is reaped, because the pid can be reused after that.
 std::atomic<pid_t> g_running{0};
 static_assert(std::atomic<pid_t>::is_always_lock_free);
-// Written only while there is none.
+// The child's name. Written only while no child is running.
 std::array<char, 256> g_name;
 
 std::string SystemError(int error) {
@@ -119,7 +119,7 @@ Result<ChildEnd> RunChild(const ChildCommand& command) {
   const pid_t pid = child->pid;
   g_name[command.command.copy(g_name.data(), g_name.size() - 1)] = '\0';
   g_running = pid;
-  // From here on a handler finds it.
+  // Unblock signals now that a handler can find the child in g_running.
   blocked.reset();
   ChildEnd end;
   const std::optional<Error> trouble = Attend(command, &*child, &end);

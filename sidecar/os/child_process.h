@@ -40,8 +40,8 @@ Result<ChildEnd> RunChild(const ChildCommand& command);
 // Kills what RunChild is running, with its process group: for a process about
 // to end by _exit, which would leave it behind. Any thread; async-signal-safe.
 void KillRunningChild();
-// What it is, as it was named, cut where it is long; "" if there is none. As
-// that, but only until the child ends.
+// The name of the command that RunChild is running, truncated; "" if none.
+// Async-signal-safe. The result is valid only until the child ends.
 const char* RunningChild();
 
 // A program that serves this one for as long as this one runs: it reads its

@@ -35,13 +35,13 @@ bool EndsPrograms(int signal) {
 SignalState TakeSignals(bool stops) {
   SignalState before;
   sigset_t set = Taken();
-  // Blocked, it would come although it is ignored.
+  // Do not block ignored signals: the kernel would queue them for us.
   for (const int signal : kForwardedSignals) {
     if (IsIgnored(signal)) sigdelset(&set, signal);
   }
   if (!stops || IsIgnored(SIGTSTP)) sigdelset(&set, SIGTSTP);
-  // A line on our stderr must neither end nor stop us, where that is a file
-  // that may not grow (ulimit -f) or another job's terminal (stty tostop).
+  // Writing to stderr must not kill or stop this process, even if stderr is a
+  // file at its limit (ulimit -f) or another job's terminal (stty tostop).
   sigaddset(&set, SIGXFSZ);
   sigaddset(&set, SIGTTOU);
   CHECK(sigprocmask(SIG_BLOCK, &set, &before.mask) == 0);

@@ -20,17 +20,17 @@ inline constexpr std::array kForwardedSignals = {
 // Whether the signal is one that asks a program to end.
 bool EndsPrograms(int signal);
 
-// How signals stood before we took them: what a command is given back.
+// The signal state before TakeSignals, which is restored for the command.
 struct SignalState {
   sigset_t mask{};
   struct sigaction pipe{};
   struct sigaction child{};
 };
 
-// Blocks what is forwarded, SIGCHLD, and what a line on stderr could raise. One
-// that was ignored before (nohup) stays ignored, and never comes; but SIGCHLD,
-// because the kernel then reaps children itself, and how they ended is lost.
-// `stops`: Ctrl-Z as well, for who passes it on and then calls StopOwnJob.
+// Blocks the forwarded signals, SIGCHLD, and those that writing to stderr can
+// raise. Ignored signals (nohup) stay ignored, except SIGCHLD: the kernel would
+// reap children itself and discard their exit status. `stops` also blocks
+// Ctrl-Z, for a caller that forwards it and then calls StopOwnJob.
 SignalState TakeSignals(bool stops = false);
 void GiveSignalsBack(const SignalState& before);
 

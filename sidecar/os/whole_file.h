@@ -31,7 +31,7 @@ bool WriteAll(int file, std::string_view text);
 Result<void> ReplaceFile(const std::string& path, mode_t mode,
                          const std::function<bool(int file)>& fill);
 
-// The same with `text`, for whom the umask lets read it.
+// Calls ReplaceFile to write `text`, with mode 0666 less the umask.
 Result<void> WriteWholeFile(const std::string& path, const std::string& text);
 
 }  // namespace tenure::os

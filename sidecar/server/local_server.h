@@ -114,7 +114,7 @@ class LocalServer {
   virtual std::uint16_t probe_port() const = 0;
   virtual const std::string& status_socket() const = 0;
   virtual const std::string& control_socket() const = 0;
-  // Why something that was asked for is not, a line each.
+  // One line for each requested socket or port that did not open, saying why.
   virtual const std::vector<std::string>& left_out() const = 0;
   // Any thread.
   virtual bool status_port_taken() const = 0;

@@ -13,8 +13,8 @@
 
 namespace tenure::status {
 
-// "pod-a" of the holder "pod-a_UID_RANDOM"; all of it where this sidecar's own
-// `identity` begins the same.
+// Returns "pod-a" for the holder "pod-a_UID_RANDOM". Returns the full identity
+// if the holder is another process with the same pod name as `identity`.
 std::string HolderName(const std::string& holder, const std::string& identity);
 // "pod-a, generation 42"; without a generation that is not known.
 std::string HolderAndGeneration(const std::string& holder,

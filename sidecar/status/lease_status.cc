@@ -16,7 +16,7 @@ using Json = nlohmann::ordered_json;  // written with its keys in our order
 using Parsed = nlohmann::json;
 using std::chrono::milliseconds;
 
-// As long as anything can be told to last.
+// Upper limit for durations in a status document.
 constexpr Duration kLongest = std::chrono::hours(24 * 366);
 
 class Writer {

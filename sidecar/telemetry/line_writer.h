@@ -41,7 +41,7 @@ class LineWriter {
  private:
   void Run();
   void Wake();
-  // Waits until `fd_` takes bytes, or there are more, or it is over.
+  // Waits for `wake_`, and for `fd_` if `interested`. True if `fd_` is ready.
   bool AwaitWritable(bool interested);
   void WriteSome();
 

@@ -156,7 +156,7 @@ class LoggingTelemetry : public Telemetry {
     Heard& heard = heard_[lease];
     heard.tried = kind;
     if (kind == RequestKind::kRenew && !error) WatchMargin(lease, heard);
-    // Of each kind for itself: reads may succeed while writes are refused.
+    // Track each request kind separately: reads may succeed while writes fail.
     Row& row = heard.rows[kind];
     if (!error || IsOrdinary(kind, error->code)) {
       if (row.told) {
@@ -171,8 +171,8 @@ class LoggingTelemetry : public Telemetry {
     // Warns of the first failure in a row and of each other kind of failure,
     // then once in ten minutes. All are counted, and logged on the debug level.
     const bool goes_on = row.failing == error->code;
-    // A renewal that met another write, such as a standby's note: the next one
-    // is based on it.
+    // Do not warn of a first conflict, such as with a standby's note: the next
+    // renewal builds on the other write.
     const bool met_another = error->code == ErrorCode::kConflict && !goes_on;
     Repeats& repeats = heard.failures[{kind, error->code}];
     const bool tell = !met_another && repeats.Next(goes_on ? 1 : kMostAlike,
