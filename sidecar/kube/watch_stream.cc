@@ -21,6 +21,9 @@ constexpr unsigned kMaxDoublings = 20;
 // While a holder renews at the default interval, events arrive often enough
 // that TCP sends no keepalive probes.
 constexpr Patience kPatience{std::chrono::seconds(6), std::chrono::seconds(3)};
+// About an hour. New connections spread the standbys over the API servers again
+// after one of those was restarted.
+constexpr int kWatchesPerConnection = 12;
 
 struct Setup {
   boost::asio::io_context& context;
@@ -91,7 +94,7 @@ class Watching : public std::enable_shared_from_this<Watching> {
   bool bookmarks_ = false;  // this watch asked for bookmarks
   bool opened_ = false;     // it was answered with 200
   bool stable_ = false;     // it has been open for a while
-  bool reused_ = false;     // its connection served an earlier watch
+  int reuses_ = 0;          // earlier watches on its connection
   bool heard_ = false;      // bytes came since the last look
 
   std::size_t turn_ = 0;  // which address is next
@@ -130,7 +133,7 @@ void Watching::Open() {
     return Retry(false, Duration{0},
                  "the watch could not be opened: " + tls.error().message);
   }
-  reused_ = false;
+  reuses_ = 0;
   connection_ =
       std::make_shared<ApiConnection>(setup_.context, access, *std::move(tls));
   Run(setup_.timing.opening, &Watching::GiveUpOpening);
@@ -149,10 +152,11 @@ void Watching::Open() {
 void Watching::AskAgain() {
   const auto now = setup_.access->Current();
   const access::ApiAccess& then = connection_->access();
-  reused_ = connection_->keep_alive() && connection_->Usable() &&
-            then.tls_serial == now->tls_serial &&
-            std::ranges::is_permutation(then.addresses, now->addresses);
-  if (!reused_) {
+  const bool reuse =
+      ++reuses_ < kWatchesPerConnection && connection_->keep_alive() &&
+      connection_->Usable() && then.tls_serial == now->tls_serial &&
+      std::ranges::is_permutation(then.addresses, now->addresses);
+  if (!reuse) {
     Drop();
     return Open();
   }
@@ -248,7 +252,7 @@ void Watching::Ended(const HttpOutcome& outcome) {
   Drop();
   if (!outcome) {
     // The server may close a connection between two requests.
-    if (reused_ && !opened_) return Open();
+    if (reuses_ > 0 && !opened_) return Open();
     return Retry(
         opened_, Duration{0},
         (opened_ ? "the watch broke: " : "the watch could not be opened: ") +

@@ -5,6 +5,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <array>
 #include <string>
 
 #include "tests/unit/kube/watch_rig.h"
@@ -180,6 +181,34 @@ TEST(WatchStreamTest, NewCertificatesOrAddressesGetANewConnection) {
   EXPECT_EQ(ConnectionsForTwoWatches(
                 [](auto* now) { now->addresses.push_back("127.0.0.1"); }),
             2);
+}
+
+TEST(WatchStreamTest, AConnectionServesTwelveWatches) {
+  WatchTiming timing = QuickTiming();
+  timing.stable = Duration{0};
+  std::array<Gate, 12> seen;
+  WatchServer server([&](Peer& peer) {
+    if (peer.nth() > 0) return SayOneChange(peer);
+    for (Gate& gate : seen) {
+      peer.SayStreamHead();
+      peer.SayChunk(EventLine("MODIFIED", 7));
+      gate.Wait();
+      peer.Say("0\r\n\r\n");
+      peer.ReadHead();
+    }
+    SayOneChange(peer);
+  });
+  WatchRig rig(PlainAccess(server.port()), timing);
+  rig.Start("5");
+  std::size_t events = 2;
+  for (Gate& gate : seen) {
+    EXPECT_TRUE(rig.UntilEvents(events++));
+    rig.TurnFor(milliseconds(1));  // the timer of `stable` is due
+    EXPECT_EQ(server.connections(), 1);
+    gate.Open();
+  }
+  EXPECT_TRUE(rig.UntilEvents(events));
+  EXPECT_EQ(server.connections(), 2);
 }
 
 TEST(WatchStreamTest, ABookmarkMovesThePlaceToGoOnFrom) {
