@@ -134,6 +134,12 @@ RequestParser::Progress RequestParser::Put(std::string_view bytes) {
   CHECK(parser_->sink.has_value());
   FieldSink& sink = *parser_->sink;
   Progress progress;
+  // An assertion in Beast 1.74 fails on a part of the last chunk, "0\r\n\r\n".
+  progress.header_done = sink.is_header_done();
+  if (progress.header_done && sink.chunked() && bytes.size() < 5 &&
+      bytes.starts_with('0')) {
+    return progress;
+  }
   boost::beast::error_code error;
   progress.consumed =
       sink.put(boost::asio::const_buffer(bytes.data(), bytes.size()), error);

@@ -89,6 +89,9 @@ Result<void> ResponseReader::Add(std::string_view bytes) {
   if (!unread_.empty()) bytes = unread_.append(bytes);
   beast::error_code error;
   while (!bytes.empty() && !parser_->is_done() && !error) {
+    // Wait for the whole last chunk; RequestParser::Put says why.
+    if (parser_->chunked() && bytes.size() < 5 && bytes.starts_with("0\r\n"))
+      break;
     const std::size_t used =
         parser_->put(boost::asio::buffer(bytes.data(), bytes.size()), error);
     if (used == 0) break;

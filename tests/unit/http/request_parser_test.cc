@@ -5,6 +5,8 @@
 #include <string>
 #include <string_view>
 
+#include "sidecar/http/response_reader.h"
+
 namespace tenure::http {
 namespace {
 
@@ -119,6 +121,18 @@ TEST(RequestParser, RefusesWhatIsNotHttp) {
   }
   Request request;
   EXPECT_EQ(Feed("GET / HTTP/2.0\r\n\r\n", 1000, &request).status, 505);
+}
+
+TEST(Chunks, AnEmptyBodyMayArriveByteByByte) {
+  const std::string rest = "Transfer-Encoding: chunked\r\n\r\n0\r\n\r\n";
+  Request request;
+  EXPECT_EQ(Feed("POST / HTTP/1.1\r\n" + rest, 1, &request).state,
+            State::kDone);
+  ResponseReader reader(1024);
+  for (const char& c : "HTTP/1.1 200 OK\r\n" + rest) {
+    ASSERT_TRUE(reader.Add({&c, 1}).has_value());
+  }
+  EXPECT_TRUE(reader.done());
 }
 
 }  // namespace
