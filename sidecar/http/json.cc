@@ -134,8 +134,10 @@ Result<json> ParseJson(std::string_view text) {
 }
 
 json JsonOrNull(std::string_view text) {
-  Result<json> parsed = ParseJson(text);
-  return parsed ? *std::move(parsed) : json();
+  if (!WithinJsonLimits(text)) return nullptr;
+  json parsed = json::parse(text, nullptr, /*allow_exceptions=*/false);
+  if (parsed.is_discarded()) return nullptr;
+  return parsed;
 }
 
 const json& Member(const json& object, std::string_view key) {
