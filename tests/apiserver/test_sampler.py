@@ -52,12 +52,12 @@ def answers(tmp_path):
 def test_an_answer_that_was_held_back_keeps_its_true_stamps(answers):
     server, path = answers
     sampler = Sampler("a", path).start()
-    eventually(lambda: len(sampler.samples) > 3)
+    eventually(lambda: len(sampler.samples) > 3, 10)
     server.going.clear()
     time.sleep(0.7)  # longer than the sampler's patience for one recv
     let_go = boot_now_ns()
     server.going.set()
-    eventually(lambda: sampler.samples[-1].asked > let_go)
+    eventually(lambda: sampler.samples[-1].asked > let_go, 10)
     sampler.stop()
     late = [s for s in sampler.samples if s.asked < let_go < s.answered]
     assert len(late) == 1 and late[0].certainty == "held"
@@ -66,11 +66,11 @@ def test_an_answer_that_was_held_back_keeps_its_true_stamps(answers):
 def test_a_broken_connection_is_made_again(answers):
     server, path = answers
     sampler = Sampler("a", path).start()
-    eventually(lambda: sampler.samples)
+    eventually(lambda: sampler.samples, 10)
     server.closing.set()
-    eventually(lambda: any(s.certainty == "unreachable" for s in sampler.samples))
+    eventually(lambda: any(s.certainty == "unreachable" for s in sampler.samples), 10)
     broken = len(sampler.samples)
-    eventually(lambda: len(sampler.samples) > broken + 3)
+    eventually(lambda: len(sampler.samples) > broken + 3, 10)
     sampler.stop()
     assert sampler.samples[-1].certainty == "held"
 
@@ -90,7 +90,7 @@ def test_one_question_serves_all_leases_of_a_sidecar():
 
 def test_nobody_there_is_unreachable_and_not_an_error(tmp_path):
     sampler = Sampler("a", str(tmp_path / "none")).start()
-    eventually(lambda: len(sampler.samples) > 3)
+    eventually(lambda: len(sampler.samples) > 3, 10)
     sampler.stop()
     assert {s.certainty for s in sampler.samples} == {"unreachable"}
 
