@@ -16,7 +16,7 @@ from tenure import (
     _socket_for,
 )
 from tenure._aio_sidecar import TICKS, finish, query
-from tenure._grant import AT_LIMIT, MOST_QUERIES, Grant, Request, Response, is_complete
+from tenure._grant import AT_LIMIT, FAILED, MOST_QUERIES, Grant, Request, Response, is_complete
 
 _turns = _Registry[asyncio.Semaphore]()
 os.register_at_fork(after_in_child=_turns.reset)
@@ -28,33 +28,46 @@ def turns_for(address: str, purpose: str) -> asyncio.Semaphore:
     return _turns.get(key, lambda: asyncio.Semaphore(MOST_QUERIES))
 
 
-async def _transfer(
-    connection: socket.socket, address: str, message: bytes, largest: int
-) -> Response:
-    loop, received = asyncio.get_running_loop(), b""
+async def _read(connection: socket.socket) -> bytes:
+    """Unlike loop.sock_recv(), it loses no data when it is cancelled."""
+    loop, readable = asyncio.get_running_loop(), asyncio.Event()
+    while True:
+        with contextlib.suppress(BlockingIOError):
+            return connection.recv(LARGEST_ANSWER)
+        readable.clear()
+        descriptor = connection.fileno()
+        loop.add_reader(descriptor, readable.set)
+        try:
+            await readable.wait()
+        finally:
+            loop.remove_reader(descriptor)
+
+
+async def _transfer(grant: Grant, connection: socket.socket, message: bytes) -> Response:
+    """Without a message, it reads the rest of an earlier response."""
+    loop, received, largest = asyncio.get_running_loop(), grant.received, LARGEST_ANSWER
+    if connection is not grant.connection:
+        received, largest = bytearray(), grant.largest_response
     try:
         connection.setblocking(False)
-        await loop.sock_connect(connection, _peer(address))
-        await loop.sock_sendall(connection, message)
+        if message:
+            await loop.sock_connect(connection, _peer(grant._address))
+            await loop.sock_sendall(connection, message)
         while not is_complete(received, largest):
-            if not (part := await loop.sock_recv(connection, LARGEST_ANSWER)):
+            if not (part := await _read(connection)):
                 break
             received += part
-        return Response(*_parse(received, largest))
+        return Response(*_parse(bytes(received), largest))
     except (OSError, ValueError) as error:
         return Response(error=error)
 
 
 async def _exchange(
-    connection: socket.socket,
-    address: str,
-    message: bytes,
-    deadline: float,
-    largest: int = LARGEST_ANSWER,
+    grant: Grant, connection: socket.socket, message: bytes, deadline: float
 ) -> Response:
     """Leaves the connection open. The last second is counted in ticks, so that a blocked
     loop does not turn a response into a timeout."""
-    transfer = asyncio.create_task(_transfer(connection, address, message, largest))
+    transfer = asyncio.create_task(_transfer(grant, connection, message))
     try:
         early = deadline - ANSWER_WITHIN - _now()
         await asyncio.wait([transfer], timeout=None if early == float("inf") else max(0.0, early))
@@ -72,20 +85,28 @@ async def send(grant: Grant, message: bytes, deadline: float) -> Response:
     """A request about a grant, on a connection of its own."""
     try:
         with _socket_for(grant._address) as connection:
-            largest = grant.largest_response
-            return await _exchange(connection, grant._address, message, deadline, largest)
+            return await _exchange(grant, connection, message, deadline)
     except OSError as error:  # out of descriptors
         return Response(error=error)
+
+
+async def _abandon(grant: Grant) -> None:
+    """Ends the hold of a lock that the caller never got, so that a later try does not skip."""
+    grant.hang_up()
+    if grant.accept(await _exchange(grant, grant.connection, b"", _now()), _now()):
+        await unlock(grant, FAILED)
 
 
 async def acquire(request: Request) -> Grant | None:
     """Waits for a valid grant, which the caller must close. None after a final refusal."""
     while True:
-        with contextlib.ExitStack() as cleanup:
+        async with contextlib.AsyncExitStack() as cleanup:
             grant = cleanup.enter_context(contextlib.closing(request.grant_type(request.address)))
+            if request.has_hold:
+                cleanup.push_async_callback(_abandon, grant)
             asked, response = _now(), AT_LIMIT
             if len(grant.siblings) <= request.most_grants:
-                response = await _exchange(grant.connection, request.address, *request.message())
+                response = await _exchange(grant, grant.connection, *request.message())
             if grant.accept(response, asked):
                 if not grant.claim.seconds_left():  # the loop may have been blocked
                     grant.claim = await query(grant)

@@ -9,6 +9,7 @@ import contextlib
 import dataclasses
 import json
 import math
+import numbers
 import os
 import re
 import socket
@@ -39,7 +40,7 @@ LONGEST_WAIT = 3600.0  # seconds in one request, unless the wait has no limit
 LONGEST_POLL = 2.0  # seconds
 MIN_POLL_INTERVAL = 0.02  # seconds
 RECORDED_WITHIN = 31.0  # seconds; the sidecar gives up after 30
-FAILED = 1  # the code of a run that failed
+FAILED = 1  # the code of a run that failed, or of a lock whose block never began
 DRAINING = "the lease is being handed over or paused"
 
 _ID = re.compile(r"[a-z0-9-]{1,64}")
@@ -70,7 +71,12 @@ class Response:
         return f"the sidecar answered {self.status}{_reason(self.body)}"
 
 
-def is_complete(received: bytes, largest: int) -> bool:
+def check_seconds(name: str, value: object) -> None:
+    if not isinstance(value, numbers.Real):
+        raise TypeError(f"{name} must be a number of seconds, not {type(value).__name__}")
+
+
+def is_complete(received: bytes | bytearray, largest: int) -> bool:
     """Whether to stop reading. A bound connection stays open after its response."""
     head, separator, body = received.partition(b"\r\n\r\n")
     length = _LENGTH.search(head)
@@ -100,6 +106,7 @@ class Grant(_Source):
         self._creator = os.getpid()
         self.claim = Claim()  # of the response that granted it
         self.connection = _socket_for(address)
+        self.received = bytearray()  # on the connection; it outlasts a cancelled request
         self.siblings = _open_grants.setdefault(address, set())
         self.siblings.add(self)
 
@@ -112,6 +119,11 @@ class Grant(_Source):
         self.claim = self._parse_claim(response.status, response.body, asked)
         self.connection.setblocking(False)
         return True
+
+    def hang_up(self) -> None:
+        """Withdraws the request. A response that is on its way can still be read."""
+        with contextlib.suppress(OSError):
+            self.connection.shutdown(socket.SHUT_WR)
 
     def _parse_claim(self, status: int, document: bytes, asked: float) -> Claim:
         response = Response(status, document)
@@ -176,8 +188,10 @@ class Request:
     grant_type = Grant
     most_grants: float = MOST_GRANTS
     verdict_within = 0.0  # seconds that the sidecar may take, however short the wait
+    has_hold = False  # the key stays busy after the connection is closed
 
     def __init__(self, address: str, target: str, timeout: float) -> None:
+        check_seconds("timeout", timeout)
         self.address = address
         self._target = target + ("&" if "?" in target else "?")
         self._timeout = timeout

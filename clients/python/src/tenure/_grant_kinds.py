@@ -5,7 +5,7 @@ import os
 import urllib.parse
 
 from . import NotHeld, Reader, _now
-from ._grant import MOST_QUERIES, Grant, Request, Response
+from ._grant import MOST_QUERIES, Grant, Request, Response, check_seconds
 
 STARTS_WITHIN = 30.0  # seconds to wait for an absent sidecar, as `tenure exec` does
 VERDICT_WITHIN = 5.5  # seconds; the sidecar waits 5 for the API server, even for a try
@@ -143,11 +143,13 @@ class LockRequest(_ControlRequest):
             raise TypeError(f"a lock's key must be a str, not {type(key).__name__}")
         if not 0 < (size := len(key.encode())) <= LONGEST_KEY:
             raise ValueError(f"a lock's key must have 1 to {LONGEST_KEY} bytes, not {size}")
+        check_seconds("hold_at_least", hold_at_least)
         if not 0 <= hold_at_least < math.inf:
             raise ValueError(f"hold_at_least must be 0 seconds to 24h, not {hold_at_least}")
         fields = {"key": key, "holdAtLeast": f"{math.ceil(hold_at_least * 1000)}ms"}
         super().__init__("/v1/lock", fields, timeout, control_socket)
         self._key = key
+        self.has_hold = hold_at_least > 0
 
     def is_final(self, response: Response) -> bool:
         super().is_final(response)

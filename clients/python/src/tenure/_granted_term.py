@@ -32,23 +32,18 @@ from ._grant import (
     Response,
     is_complete,
 )
-from ._grant_kinds import RunRequest, TermRequest
+from ._grant_kinds import LockGrant, RunRequest, TermRequest
 
 
-def _exchange(
+def _receive(
     connection: socket.socket,
-    address: str,
-    message: bytes,
+    received: bytearray,
     deadline: float,
     stop: threading.Event | None,
     largest: int = LARGEST_ANSWER,
 ) -> Response:
-    """Leaves the connection open. Setting `stop` acts like the deadline."""
-    received = b""
+    """Reads the rest of a response. Setting `stop` acts like the deadline."""
     try:
-        connection.settimeout(ANSWER_WITHIN)
-        connection.connect(_peer(address))
-        connection.sendall(message)
         while not is_complete(received, largest):
             step = CHECK_STOP_EVERY if stop else ANSWER_WITHIN
             connection.settimeout(max(0.001, min(step, deadline - _now())))
@@ -61,9 +56,28 @@ def _exchange(
             if not part:
                 break
             received += part
-        return Response(*_parse(received, largest))
+        return Response(*_parse(bytes(received), largest))
     except (OSError, ValueError) as error:
         return Response(error=error)
+
+
+def _exchange(
+    grant: Grant,
+    connection: socket.socket,
+    message: bytes,
+    deadline: float,
+    stop: threading.Event | None,
+) -> Response:
+    """Leaves the connection open."""
+    try:
+        connection.settimeout(ANSWER_WITHIN)
+        connection.connect(_peer(grant._address))
+        connection.sendall(message)
+    except (OSError, ValueError) as error:
+        return Response(error=error)
+    if connection is grant.connection:
+        return _receive(connection, grant.received, deadline, stop)
+    return _receive(connection, bytearray(), deadline, stop, grant.largest_response)
 
 
 def send(
@@ -72,10 +86,17 @@ def send(
     """A request about a grant, on a connection of its own."""
     try:
         with _socket_for(grant._address) as connection:
-            largest = grant.largest_response
-            return _exchange(connection, grant._address, message, deadline, stop, largest)
+            return _exchange(grant, connection, message, deadline, stop)
     except OSError as error:  # out of descriptors
         return Response(error=error)
+
+
+def abandon(grant: Grant) -> None:
+    """Ends the hold of a lock that the caller never got, so that a later try does not skip."""
+    grant.hang_up()
+    response = _receive(grant.connection, grant.received, _now() + ANSWER_WITHIN, None)
+    if grant.accept(response, _now()):
+        send(grant, *grant.unlock_message(FAILED))
 
 
 def acquire(request: Request, stop: threading.Event | None) -> Grant | None:
@@ -84,9 +105,11 @@ def acquire(request: Request, stop: threading.Event | None) -> Grant | None:
     while not _sleep(pause, stop):
         with contextlib.ExitStack() as cleanup:
             grant = cleanup.enter_context(contextlib.closing(request.grant_type(request.address)))
+            if request.has_hold:
+                cleanup.callback(abandon, grant)
             asked, response = _now(), AT_LIMIT
             if len(grant.siblings) <= request.most_grants:
-                response = _exchange(grant.connection, request.address, *request.message(), stop)
+                response = _exchange(grant, grant.connection, *request.message(), stop)
             if stop and stop.is_set():
                 break
             if grant.accept(response, asked):
@@ -111,7 +134,9 @@ class GrantedTerm(Term):
         try:
             super().__init__(grant, grant.claim, stop)
         except BaseException:
-            grant.close()
+            with contextlib.closing(grant):
+                if isinstance(grant, LockGrant):
+                    abandon(grant)
             raise
 
     def _poll(self) -> Claim:

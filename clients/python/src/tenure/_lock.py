@@ -4,7 +4,7 @@ import contextlib
 import threading
 from collections.abc import Iterator
 
-from . import Claim, Term, _sleep
+from . import Claim, NotHeld, Term, _continued, _sleep
 from ._grant_kinds import LockGrant, LockRequest
 from ._granted_term import GrantedTerm, acquire, send
 from ._turns import turns_for
@@ -27,6 +27,14 @@ class Lock(GrantedTerm):
             return Claim()
         with turns_for(grant._address, "locks").take(self._claim.seconds_left()) as admitted:
             return grant._ask(limit=self._claim._until) if admitted else Claim()
+
+    def _confirm(self) -> None:
+        """Raises NotHeld unless the lock has lasted until now. `stop` is no loss."""
+        if self._grant.is_inherited():
+            return
+        why = "" if self._why == "this term was stopped" else self._why
+        if why := why or _continued(self._claim, self._grant._ask())[1]:
+            raise NotHeld(f"the lock ended during the block: {why}")
 
     def _leave(self) -> None:
         """Waits for the unlock, so that the next try finds the lock free."""
@@ -51,11 +59,14 @@ def lock(
     Waits for `timeout` seconds: 0 tries once, and None has no limit. Then it raises Busy if
     another caller has the lock, or NotHeld if the sidecar could not find out. Setting `stop`
     ends the wait with NotHeld, or sets `ended`. Raises ValueError for a bad argument, a pod
-    without a group, control socket or permission, or a sidecar that is too old."""
+    without a group, control socket or permission, or a sidecar that is too old.
+
+    Leaving the block without an exception raises NotHeld if the lock was lost meanwhile."""
     grant = acquire(LockRequest(key, timeout, hold_at_least, control_socket), stop)
     assert isinstance(grant, LockGrant)
     locked = Lock(grant, key, stop)
     try:
         yield locked
+        locked._confirm()
     finally:
         locked._leave()

@@ -169,6 +169,13 @@ class Lock(_GrantedTerm):
         async with _aio_grant.turns_for(self._grant._address, "locks"):
             return await query(self._grant)
 
+    async def _confirm(self) -> None:
+        """Raises NotHeld unless the lock has lasted until now."""
+        if not self.ended.is_set():
+            self._hear(await query(self._grant))
+        if self.ended.is_set() and not self._grant.is_inherited():
+            raise NotHeld(f"the lock ended during the block: {self._why}")
+
 
 @contextlib.asynccontextmanager
 async def _block(term: Term, interruption: _Interruption) -> AsyncIterator[None]:
@@ -317,8 +324,8 @@ async def lock(
     cancel: bool = True,
     control_socket: str = "",
 ) -> AsyncIterator[Lock]:
-    """tenure.lock() for tasks. If the lock is lost, the block is cancelled and `async with`
-    raises NotHeld, unless `cancel` is False. A loop that is blocked for a lease duration
+    """tenure.lock() for tasks. If the lock is lost, the block is cancelled, unless `cancel`
+    is False, and `async with` raises NotHeld. A loop that is blocked for a lease duration
     loses its locks."""
     interruption = _Interruption()
     grant = await _aio_grant.acquire(LockRequest(key, timeout, hold_at_least, control_socket))
@@ -328,6 +335,7 @@ async def lock(
         try:
             async with _block(locked, interruption):
                 yield locked
+                await locked._confirm()
         finally:
             if not grant.is_inherited():
                 await _aio_grant.unlock(grant)  # so that the next try finds it free
