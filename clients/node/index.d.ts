@@ -154,6 +154,7 @@ export function once(
  * all other callers in the group, also in this process, and is not reentrant.
  *
  * After `timeoutMs` it rejects with Busy, or with another NotHeld if it could not find out.
+ * It also rejects with NotHeld if the lock was lost before `work` returned.
  * Rejects with a RangeError for a bad key, missing permissions, a missing group or control
  * socket, or a sidecar that is too old.
  */

@@ -135,3 +135,17 @@ def test_a_bundled_program_gets_its_generation(project, false, form):
     call("esbuild", "a.mjs", *options, folder=project)
     said = call("env", f"TENURE_SOCKET={false.address}", "node", bundle, folder=project)
     assert said.strip() == "42"
+
+
+@pytest.mark.parametrize("wrong,named", [
+    ("lock('a', () => {}, { holdAtLeast: 1 })", "holdAtLeastMs"),
+    ("lock('a', () => {}, 5000)", "timeoutMs"),
+    ("lock('a', { holdAtLeastMs: 1 })", "function"),
+    ("once('a', () => {}, { timeout: 1 })", "timeoutMs"),
+    ("shards(1, () => {}, { socket: 'a' })", "controlSocket"),
+    ("eachTerm('', () => {}, { timeoutMs: 1 })", "signal"),
+])  # fmt: skip
+def test_a_wrong_option_is_refused_with_the_known_ones(program, false, wrong, named):
+    said = program(f"process.env.TENURE_CONTROL_SOCKET = 'none'; tenure.{wrong}.catch(report);")
+    name, _, message = said.hear().partition(": ")
+    assert (name, false.targets) == ("TypeError", []) and named in message

@@ -21,10 +21,12 @@ function usualControlSocket() {
     : `/run/tenure-control/${name}`;
 }
 
-/** @param {string} path */
-const noSocket = (path) =>
-  `no control socket at ${path}: in a pod, add the annotation tenure.dev/control; ` +
+const REMEDY =
+  'in a pod, add the annotation tenure.dev/control; ' +
   'elsewhere start `tenure run` or set TENURE_CONTROL_SOCKET';
+
+/** @param {string} path */
+const noSocket = (path) => `no control socket at ${path}: ${REMEDY}`;
 
 /**
  * Throws if waiting for a sidecar to start would not help.
@@ -76,6 +78,6 @@ function retryPolicy(path, feature, final, restarting = false) {
 
 /** @type {(what: string, path: string, refusal: Answer) => NotHeld} */
 const notGranted = (what, path, { status, why }) =>
-  new NotHeld(`${what}: ${why}${status ? '' : `; ${noSocket(path)}`}`);
+  new NotHeld(`${what}: ${why}${status ? '' : `; ${why.includes(path) ? REMEDY : noSocket(path)}`}`);
 
 module.exports = { controlPath, notGranted, retryPolicy };

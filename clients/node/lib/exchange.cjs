@@ -13,6 +13,7 @@ const BACKLOG_RETRY_MS = 20;
  * @property {number} status 0 without a complete response
  * @property {string} body without a response, the reason
  * @property {import('node:net').Socket} socket the caller destroys it
+ * @property {() => string} received all that has come on the socket so far
  * @property {boolean} [timedOut]
  * @property {boolean} [backlogFull]
  */
@@ -54,18 +55,19 @@ function attempt(address, request, waitMs, signal) {
   return new Promise((resolve) => {
     let received = Buffer.alloc(0);
     let forget = () => {};
-    /** @param {Omit<Reply, 'socket'>} reply */
+    /** @param {Omit<Reply, 'socket' | 'received'>} reply */
     const finish = (reply) => {
       stopTimer();
       forget();
-      resolve({ ...reply, socket });
+      resolve({ ...reply, socket, received: () => received.toString() });
     };
     /** @param {string} why */
     const fail = (why, backlogFull = false) =>
       finish({ status: 0, body: `no sidecar answers at ${address}: ${why}`, backlogFull });
     const stopTimer = afterSilence(waitMs, () =>
       finish({ status: 0, body: 'no answer within a second', timedOut: true }));
-    socket.on('error', (error) => fail(error.message, 'code' in error && error.code === 'EAGAIN'));
+    socket.on('error', (error) =>
+      fail(error.message.replace(` ${address}`, ''), 'code' in error && error.code === 'EAGAIN'));
     socket.on('close', () => fail('the connection was closed'));
     socket.on('data', (part) => {
       received = Buffer.concat([received, Buffer.from(part)]);
@@ -87,4 +89,19 @@ function attempt(address, request, waitMs, signal) {
   });
 }
 
-module.exports = { exchange };
+/**
+ * Withdraws a request, and waits up to a second for a response that is on its way.
+ * @param {Reply} reply
+ * @returns {Promise<string>} the id of the grant in the response, or ''
+ */
+async function hangUp({ status, socket, received }) {
+  if (!status && !socket.destroyed && !socket.pending) {
+    await new Promise((resolve) => {
+      const stopTimer = afterSilence(0, () => resolve(undefined));
+      socket.end().on('close', () => resolve(stopTimer()));
+    });
+  }
+  return /"grant":"([a-z0-9-]{1,64})"/.exec(received())?.[1] ?? '';
+}
+
+module.exports = { exchange, hangUp };

@@ -3,7 +3,7 @@
 'use strict';
 
 const { msLeft, notHeld, readGrant } = require('./claim.cjs');
-const { exchange } = require('./exchange.cjs');
+const { exchange, hangUp } = require('./exchange.cjs');
 const { ANSWER_WITHIN_MS, patiently, shared } = require('./sidecar.cjs');
 const { nowMs, pause } = require('./time.cjs');
 
@@ -92,9 +92,9 @@ class Grant {
     for (;;) {
       signal?.throwIfAborted();
       const result = await Grant.#attempt(address, kind, target, deadlineMs, signal);
-      if (signal?.aborted) result.grant?.close();
+      if (result.grant) return result;
       signal?.throwIfAborted();
-      if (result.grant || !retry(result.answer) || nowMs() >= deadlineMs) return result;
+      if (!retry(result.answer) || nowMs() >= deadlineMs) return result;
       await pause(Math.min(RETRY_AFTER_MS, deadlineMs - nowMs()), signal);
     }
   }
@@ -121,7 +121,10 @@ class Grant {
     let answer = answerOf(reply, askedMs, kind);
     const grant = new Grant(address, kind, answer.grant ?? '', reply.socket);
     if (answer.generation && msLeft(answer) === 0) answer = await grant.query(); // after a stall
-    if (msLeft(answer) > 0) return { answer, grant };
+    if (msLeft(answer) > 0 && !signal?.aborted) return { answer, grant };
+    // The caller never got this lock, so its hold must not make a later try skip.
+    const id = target.includes('&holdAtLeast=') && (await hangUp(reply));
+    if (id) await grant.#send(`POST /v1/unlock?grant=${id}&code=1`, UNLOCK_WITHIN_MS);
     grant.close();
     return { answer: answer.generation ? notHeld('the grant expired on its way') : answer };
   }

@@ -1,6 +1,7 @@
 // Locks by name. index.d.ts describes them.
 'use strict';
 
+const { checkArguments } = require('./arguments.cjs');
 const { NotHeld } = require('./claim.cjs');
 const { controlPath, notGranted, retryPolicy } = require('./control.cjs');
 const { Grant, targetOf } = require('./grant.cjs');
@@ -46,7 +47,9 @@ class Lock extends Term {
  * @param {(lock: Lock) => T | Promise<T>} work
  * @param {Options} options
  */
-async function lock(key, work, { timeoutMs = Infinity, holdAtLeastMs = 0, controlSocket, signal } = {}) {
+async function lock(key, work, options = {}) {
+  checkArguments('lock()', work, options, ['timeoutMs', 'holdAtLeastMs', 'signal', 'controlSocket']);
+  const { timeoutMs = Infinity, holdAtLeastMs = 0, controlSocket, signal } = options;
   if (typeof key !== 'string' || !key || key.length > LONGEST_KEY || LONE_SURROGATE.test(key)) {
     throw new RangeError(`the key must be 1 to ${LONGEST_KEY} bytes of UTF-8`);
   }
@@ -59,7 +62,10 @@ async function lock(key, work, { timeoutMs = Infinity, holdAtLeastMs = 0, contro
   if (!grant) throw notGranted('the lock was not granted', path, answer);
   const held = new Lock(key, grant, answer, signal);
   try {
-    return await work(held);
+    const result = await work(held);
+    const why = await Term.whyLost(held);
+    if (why) throw new NotHeld(`the lock ended during the work: ${why}`);
+    return result;
   } finally {
     held.leave();
     await grant.release();

@@ -1,6 +1,7 @@
 // Runs work once across pods and processes. index.d.ts describes it.
 'use strict';
 
+const { checkArguments } = require('./arguments.cjs');
 const { NotHeld } = require('./claim.cjs');
 const { controlPath, notGranted, retryPolicy } = require('./control.cjs');
 const { Grant, targetOf } = require('./grant.cjs');
@@ -30,6 +31,7 @@ async function acquireRun(run, { lease = '', controlSocket, timeoutMs = Infinity
  * @param {Options} options
  */
 async function once(runId, work, options = {}) {
+  checkArguments('once()', work, options, ['lease', 'timeoutMs', 'signal', 'controlSocket']);
   const { answer, grant } = await acquireRun(runId, options);
   if (!grant) return false;
   const term = new Term({ grant, callerUnlocks: true }, answer, options.signal);

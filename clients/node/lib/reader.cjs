@@ -1,6 +1,7 @@
 // Waits for a lease. index.d.ts describes the methods.
 'use strict';
 
+const { checkArguments } = require('./arguments.cjs');
 const builtins = require('./builtins.cjs');
 const { Claim, NotHeld, msLeft } = require('./claim.cjs');
 const { Cues } = require('./cues.cjs');
@@ -45,7 +46,9 @@ class Reader {
    * @param {(term: Term) => unknown} work
    * @param {Options} options
    */
-  async eachTerm(work, { signal } = {}) {
+  async eachTerm(work, options = {}) {
+    checkArguments('eachTerm()', work, options, ['signal']);
+    const { signal } = options;
     let nextMs = 0;
     /** @param {Term} term */
     const run = async (term) => {

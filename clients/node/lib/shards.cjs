@@ -1,6 +1,7 @@
 // Runs work for each shard of this pod. index.d.ts describes it.
 'use strict';
 
+const { checkArguments } = require('./arguments.cjs');
 const { Claim, NotHeld, msLeft } = require('./claim.cjs');
 const { controlPath, notGranted, retryPolicy } = require('./control.cjs');
 const { Grant, targetOf } = require('./grant.cjs');
@@ -149,7 +150,9 @@ async function serve({ path, count, work, signal }, grant, joined) {
  * @param {Work} work
  * @param {{signal?: AbortSignal, controlSocket?: string}} options
  */
-async function shards(count, work, { signal, controlSocket } = {}) {
+async function shards(count, work, options = {}) {
+  checkArguments('shards()', work, options, ['signal', 'controlSocket']);
+  const { signal, controlSocket } = options;
   const path = controlPath(controlSocket);
   const target = targetOf('/v1/join', { shards: String(count) });
   for (let rejoining = false; !signal?.aborted; rejoining = true) {

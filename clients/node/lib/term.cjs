@@ -25,6 +25,7 @@ class Term {
   #answer;
   /** @type {Answer | undefined} the last response whose expiry was put off */
   #extended;
+  #lost = ''; // why; an abort or leaving is no loss
   #ending = new AbortController();
   /** @type {Cues | undefined} */
   #cues;
@@ -68,6 +69,16 @@ class Term {
     return new Claim(answer).generation();
   }
 
+  /**
+   * Queries once more.
+   * @param {Term} term
+   * @returns {Promise<string>} '' if it has lasted until now
+   */
+  static async whyLost(term) {
+    if (!term.#lost) term.#hear(await term.#source.query());
+    return term.#lost;
+  }
+
   leave() {
     this.#end('this term was left');
     this.#unlock();
@@ -82,13 +93,19 @@ class Term {
     const same =
       answer.generation === generation && answer.holder === holder && answer.lease === lease;
     if (answer.generation && !same) {
-      this.#end(`generation ${answer.generation} began`);
+      this.#lose(`generation ${answer.generation} began`);
     } else if (answer.untilMs > untilMs) {
       this.#answer = answer;
     } else if (answer.status) {
-      this.#end(answer.why);
+      this.#lose(answer.why);
     }
-    if (msLeft(this.#answer) === 0) this.#end(TOO_LATE);
+    if (msLeft(this.#answer) === 0) this.#lose(TOO_LATE);
+  }
+
+  /** @param {string} why */
+  #lose(why) {
+    this.#lost ||= why;
+    this.#end(why);
   }
 
   /**
@@ -113,7 +130,7 @@ class Term {
       delayMs = ANSWER_WITHIN_MS;
     }
     if (delayMs > 0) this.#expiry = setTimeout(() => this.#checkExpiry(now + delayMs), delayMs);
-    else this.#end(TOO_LATE);
+    else this.#lose(TOO_LATE);
   }
 
   /** @param {GrantSource} source */
