@@ -18,6 +18,9 @@ const (
 	connected = 2 * time.Second  // an attempt that took this long had a connection
 )
 
+const remedy = "in a pod, add the annotation tenure.dev/control; " +
+	"elsewhere start `tenure run` or set TENURE_CONTROL_SOCKET"
+
 // Control uses a sidecar's control socket. The zero Control will do where the
 // sidecar has only one lease, and for locks and shards.
 type Control struct {
@@ -70,6 +73,8 @@ func (c Control) acquire(ctx context.Context, wanted demand) (*grant, Claim, err
 		return granted, claim, hopeless
 	case ctx.Err() != nil:
 		return nil, claim, fmt.Errorf("%w: %w", wanted.failure, context.Cause(ctx))
+	case claim.status == 0 && strings.Contains(string(claim.why), path):
+		claim.why += "; " + remedy
 	case claim.status == 0:
 		claim.why += notHeld("; " + noSocket(path))
 	}
@@ -97,8 +102,7 @@ func setupError(path, feature string, refusal Claim) error {
 }
 
 func noSocket(path string) string {
-	return "no control socket at " + path + ": in a pod, add the annotation tenure.dev/control; " +
-		"elsewhere start `tenure run` or set TENURE_CONTROL_SOCKET"
+	return "no control socket at " + path + ": " + remedy
 }
 
 func (c Control) socket() string {

@@ -2,6 +2,7 @@ package tenure
 
 import (
 	"bufio"
+	"bytes"
 	"context"
 	"encoding/json"
 	"errors"
@@ -30,7 +31,10 @@ const (
 	never          = 100 * 365 * 24 * time.Hour
 )
 
-var grantID = regexp.MustCompile(`^[a-z0-9-]{1,64}$`)
+var (
+	grantID    = regexp.MustCompile(`^[a-z0-9-]{1,64}$`)
+	grantField = regexp.MustCompile(`"grant":"([a-z0-9-]{1,64})"`)
+)
 
 // kind tells how a grant is followed. A run is like a term, and a shard like a lock.
 type kind struct {
@@ -111,8 +115,15 @@ func attempt(
 	if claim.generation != 0 && claim.Left() == 0 {
 		claim = g.query() // after a stall
 	}
-	if claim.Left() > 0 {
+	hasHold := strings.Contains(route, "&holdAtLeast=")
+	if claim.Left() > 0 && (!hasHold || ctx.Err() == nil) {
 		return g, claim
+	}
+	// The caller never got this lock, so its hold must not make a later try skip.
+	if hasHold {
+		if id := got.hangUp(); id != "" {
+			g.send(context.Background(), "POST /v1/unlock?grant="+id+"&code=1", unlockWithin+answerWithin)
+		}
 	}
 	g.close()
 	if claim.generation != 0 {
@@ -241,7 +252,24 @@ type reply struct {
 	claim      Claim
 	grant      string
 	recorded   bool
-	connection net.Conn // may be nil
+	connection net.Conn      // may be nil
+	partial    *bytes.Buffer // what came of a response that is incomplete; else nil
+}
+
+// hangUp withdraws the request, and waits up to a second for a response that is on its
+// way. It returns the id of the grant in the response, or "".
+func (r reply) hangUp() string {
+	connection, ok := r.connection.(*net.UnixConn)
+	if !ok || r.partial == nil {
+		return r.grant
+	}
+	connection.CloseWrite()
+	connection.SetDeadline(time.Now().Add(answerWithin))
+	r.partial.ReadFrom(io.LimitReader(connection, largestGrant)) // an error ends it, too
+	if found := grantField.FindSubmatch(r.partial.Bytes()); found != nil {
+		return string(found[1])
+	}
+	return ""
 }
 
 func (r reply) close() {
@@ -257,16 +285,21 @@ func exchange(
 	asked, silence := sinceBoot(), Reader{Address: address}.silence
 	connection, err := dial(ctx, address, request, within, "Content-Length: 0\r\n")
 	if err != nil {
+		if failed := new(net.OpError); errors.As(err, &failed) {
+			err = failed.Err // without the address, which silence adds
+		}
 		return reply{claim: silence(err)}
 	}
 	defer context.AfterFunc(ctx, func() { connection.SetDeadline(time.Unix(1, 0)) })()
 	var body []byte
-	response, err := http.ReadResponse(bufio.NewReader(io.LimitReader(connection, largestGrant)), nil)
+	var received bytes.Buffer
+	source := io.TeeReader(io.LimitReader(connection, largestGrant), &received)
+	response, err := http.ReadResponse(bufio.NewReader(source), nil)
 	if err == nil {
 		body, err = io.ReadAll(response.Body)
 	}
 	if err != nil {
-		return reply{claim: silence(err), connection: connection}
+		return reply{claim: silence(err), connection: connection, partial: &received}
 	}
 	got := readGrant(response.StatusCode, body, asked, kind != termKind)
 	got.connection = connection

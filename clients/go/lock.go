@@ -22,8 +22,9 @@ func (e *BusyError) Unwrap() error { return ErrNotHeld }
 
 // HeldLock is a lock that this caller holds. A lock that ended stays ended.
 type HeldLock struct {
-	term *Term
-	key  string
+	term  *Term
+	key   string
+	close func() error
 }
 
 // Generation is what to attach to a write that begins now, or ErrNotHeld. It asks
@@ -40,7 +41,9 @@ func (l *HeldLock) Key() string { return l.key }
 func (l *HeldLock) Context() context.Context { return l.term.ctx }
 
 // Close unlocks. Call it when the work has stopped, also after the lock has ended.
-func (l *HeldLock) Close() { l.term.Close() }
+// The error is ErrNotHeld if the lock was lost before; the end of the context that
+// was given to Lock is no loss.
+func (l *HeldLock) Close() error { return l.close() }
 
 // LockOption changes how a lock is taken.
 type LockOption func(*lockOptions)
@@ -62,8 +65,9 @@ func HoldAtLeast(duration time.Duration) LockOption {
 // unlocks it.
 //
 // After Timeout the error is a *BusyError, or another ErrNotHeld if the sidecar could
-// not find out. Other errors mean a bad key, missing permissions, a missing group or
-// control socket, or a sidecar that is too old.
+// not find out. If ctx ends first, it matches ErrNotHeld and the cause of ctx. Other
+// errors mean a bad key, missing permissions, a missing group or control socket, or a
+// sidecar that is too old.
 func (c Control) Lock(ctx context.Context, key string, options ...LockOption) (*HeldLock, error) {
 	if key == "" || len(key) > longestKey {
 		return nil, fmt.Errorf("the key must be 1 to %d bytes of UTF-8", longestKey)
@@ -85,11 +89,20 @@ func (c Control) Lock(ctx context.Context, key string, options ...LockOption) (*
 		return nil, err
 	}
 	term := beginGrant(ctx, granted, claim, true)
-	term.unlock = sync.OnceFunc(func() {
+	unlock := sync.OnceValue(func() error {
+		if term.whyLost() == nil {
+			term.hear(granted.query())
+		}
+		why := term.whyLost()
+		term.Close()
 		granted.release()
 		granted.close()
+		if why != nil {
+			return notHeld("the lock ended before it was closed: " + why.Error())
+		}
+		return nil
 	})
-	return &HeldLock{term: term, key: key}, nil
+	return &HeldLock{term: term, key: key, close: unlock}, nil
 }
 
 // Lock is Control{}.Lock(ctx, key, options...).

@@ -16,6 +16,7 @@ type Term struct {
 	end    context.CancelCauseFunc // the first cause stays
 	lock   sync.Mutex
 	claim  Claim
+	lost   error // the first reason; Close and the caller's context are none
 	holder string
 	lease  string
 }
@@ -83,15 +84,29 @@ func (t *Term) hear(claim Claim) {
 	switch {
 	case claim.generation != 0 &&
 		(claim.generation != t.claim.generation || claim.holder != t.holder || claim.lease != t.lease):
-		t.end(notHeld(fmt.Sprintf("generation %d began", claim.generation)))
+		t.lose(notHeld(fmt.Sprintf("generation %d began", claim.generation)))
 	case claim.until > t.claim.until:
 		t.claim = claim
 	case claim.status != 0:
-		t.end(claim.why)
+		t.lose(claim.why)
 	}
 	if t.claim.Left() == 0 {
-		t.end(tooLate)
+		t.lose(tooLate)
 	}
+}
+
+// lose needs t.lock.
+func (t *Term) lose(why error) {
+	if t.lost == nil {
+		t.lost = why
+	}
+	t.end(why)
+}
+
+func (t *Term) whyLost() error {
+	t.lock.Lock()
+	defer t.lock.Unlock()
+	return t.lost
 }
 
 func (t *Term) follow(reader Reader) {

@@ -50,7 +50,30 @@ func oneLock(key, timeout, hold string) string {
 	}
 	fmt.Println("locked", lock.Key(), generation, lock.Holder())
 	stay(lock)
+	if err := lock.Close(); err != nil {
+		return refusal(err)
+	}
 	return "left"
+}
+
+// cancelLock waits for a lock until the next line.
+func cancelLock(key string) string {
+	ctx, cancel := context.WithCancel(context.Background())
+	go func() {
+		lines.Scan()
+		cancel()
+	}()
+	if _, err := group.Lock(ctx, key, tenure.HoldAtLeast(time.Minute)); !errors.Is(err, context.Canceled) {
+		return fmt.Sprint("not cancelled: ", err)
+	}
+	return "cancelled"
+}
+
+func lockWithDeadline(key string) string {
+	ctx, cancel := context.WithTimeout(context.Background(), 300*time.Millisecond)
+	defer cancel()
+	_, err := group.Lock(ctx, key, tenure.HoldAtLeast(time.Minute))
+	return fmt.Sprint(errors.Is(err, context.DeadlineExceeded), errors.Is(err, tenure.ErrNotHeld))
 }
 
 func lockRace(key string, count int) string {
@@ -121,6 +144,10 @@ func locks() {
 			fmt.Println(oneLock(words[1], words[2], words[3]))
 		case "race":
 			fmt.Println(lockRace(words[1], number(words[2])))
+		case "cancel":
+			fmt.Println(cancelLock(words[1]))
+		case "deadline":
+			fmt.Println(lockWithDeadline(words[1]))
 		case "many":
 			fmt.Println(manyLocks(number(words[1])))
 		}

@@ -113,6 +113,7 @@ func slowBlock() {
 	}
 	fmt.Println("began", term.Lease(), generation)
 	stay(term)
+	term.Close()
 	fmt.Println("left")
 	for lines.Scan() {
 	}
@@ -122,7 +123,6 @@ func slowBlock() {
 type held interface {
 	Generation() (int64, error)
 	Context() context.Context
-	Close()
 }
 
 func stay(term held) {
@@ -131,7 +131,6 @@ func stay(term held) {
 		call(term, strings.TrimPrefix(lines.Text(), "call "))
 	}
 	forget()
-	term.Close()
 }
 
 // abandon waits for the end of a term for each line, and never closes one.
