@@ -115,7 +115,7 @@ def test_lock_at_most_for_unlocks_and_the_late_task_cannot_harm_its_successor(tw
     late, successor = two
     assert run(late, at_most=SHORT) == "running"
     run_soon(successor)
-    assert late.say("current").startswith("NotHeld")
+    assert re.match("NotHeld: .*lockAtMostFor", late.say("current"))
     assert late.say(f"extend {HOUR} 0").startswith("LockCanNotBeExtendedException")
     assert late.say("return") == "ran"
     assert run(late) == "skipped"
@@ -170,3 +170,12 @@ def test_an_unknown_outcome_is_an_exception_and_never_a_skip(
     assert re.match("LockException: .*24", run(program, at_most=25 * HOUR, at_least=25 * HOUR))
     dev.fault("fail", verb="create", status=500)
     assert re.match("LockException: .*uncertain", run(program))
+
+
+def test_a_lost_lock_does_not_hide_the_exception_of_its_task(member, scheduler):
+    pod = member("one")
+    program = scheduler(pod)
+    assert run(program) == "running"
+    pod.popen.kill()
+    eventually(lambda: "ended" in program.say("current"))
+    assert program.say("throw") == "IOException: broken"

@@ -54,6 +54,20 @@ final class GroupScenarios {
     return "left";
   }
 
+  /** Waits for a lock until the next line. */
+  private String cancel(String key) throws IOException, InterruptedException {
+    var call = new FutureTask<>(() -> control.lock(key, TenureControl.NO_LIMIT, seconds("60")));
+    Thread waiter = new Thread(call);
+    waiter.start();
+    lines.readLine();
+    waiter.interrupt();
+    try {
+      return "locked " + call.get().key();
+    } catch (ExecutionException error) {
+      return error.getCause() instanceof InterruptedException ? "cancelled" : error.toString();
+    }
+  }
+
   private static Duration seconds(String word) {
     return Duration.ofSeconds(Long.parseLong(word));
   }
@@ -109,7 +123,9 @@ final class GroupScenarios {
       }
       return "left";
     } finally {
-      all.forEach(HeldLock::close);
+      for (HeldLock lock : all) {
+        lock.close();
+      }
     }
   }
 
@@ -122,6 +138,8 @@ final class GroupScenarios {
             switch (words[0]) {
               case "lock" -> one(words[1], words[2], words[3]);
               case "race" -> race(words[1], Integer.parseInt(words[2]));
+              case "cancel" -> cancel(words[1]);
+              case "null" -> one(null, "0", "0");
               default -> many(Integer.parseInt(words[1]));
             });
       } catch (Busy busy) {

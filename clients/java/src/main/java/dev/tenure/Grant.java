@@ -119,11 +119,27 @@ final class Grant {
     if (claim.generation != 0 && claim.msLeft() == 0) {
       claim = grant.query(); // after a stall
     }
-    if (claim.msLeft() > 0) {
+    boolean hasHold = target.contains("&holdAtLeast=");
+    if (claim.msLeft() > 0 && !(hasHold && Thread.currentThread().isInterrupted())) {
       return new Result(grant, claim);
+    }
+    if (hasHold) {
+      grant.abandon();
     }
     grant.close();
     return new Result(null, claim.generation == 0 ? claim : Claim.none(Claim.TOO_LATE));
+  }
+
+  /** Ends the hold of a lock that the caller never got, so that a later try does not skip. */
+  private void abandon() {
+    boolean interrupted = Thread.interrupted();
+    String late = bound.hangUp();
+    if (!late.isEmpty()) {
+      send("POST /v1/unlock?grant=" + late + "&code=1", UNLOCK_WITHIN_MS + Sidecar.ANSWER_WITHIN_MS);
+    }
+    if (interrupted) {
+      Thread.currentThread().interrupt();
+    }
   }
 
   private static String waitText(long waitMs) {

@@ -7,6 +7,8 @@ public final class HeldLock implements AutoCloseable {
   private final String key;
   private final Grant grant;
   private final Term term;
+  private boolean closed;
+  private String lost; // why, once it is closed; null if it was held throughout
 
   HeldLock(String key, Grant grant, Claim claim) {
     this.key = key;
@@ -38,11 +40,27 @@ public final class HeldLock implements AutoCloseable {
     return term.awaitEnd();
   }
 
-  /** Unlocks. Call it when the work has stopped, also after the lock has ended. */
+  /**
+   * Unlocks. Call it when the work has stopped, also after the lock has ended.
+   *
+   * @throws NotHeld if the lock was lost before it was first closed.
+   */
   @Override
-  public void close() {
-    term.close();
-    grant.release();
-    grant.close();
+  public void close() throws NotHeld {
+    close(Term.LEFT);
+  }
+
+  /** As {@link #close()}, with the reason that {@link #generation()} and {@link #ended()} give. */
+  public synchronized void close(String reason) throws NotHeld {
+    if (!closed) {
+      closed = true;
+      lost = term.whyEnded();
+      term.close(reason);
+      grant.release();
+      grant.close();
+    }
+    if (lost != null) {
+      throw new NotHeld("the lock ended before it was closed: " + lost);
+    }
   }
 }

@@ -100,6 +100,11 @@ final class Reply implements AutoCloseable {
     return find(GRANT, text);
   }
 
+  /** Withdraws the request. Returns the grant of a response, even one that was on its way, or "". */
+  String hangUp() {
+    return stream == null ? "" : find(GRANT, stream.hangUp());
+  }
+
   boolean recorded() {
     return claim.status == 200 && text.contains("\"recorded\":true");
   }

@@ -140,6 +140,7 @@ final class Sidecar {
   static final class Stream implements AutoCloseable {
     private final SocketChannel channel;
     private final Selector selector;
+    private String received = ""; // by response()
 
     private Stream(SocketAddress to) throws IOException {
       channel =
@@ -176,10 +177,12 @@ final class Sidecar {
           bytes = ByteBuffer.allocate(4 * bytes.capacity()).put(bytes.flip());
         }
         await(SelectionKey.OP_READ, deadlineMs);
+        int before = bytes.position();
         if (channel.read(bytes) < 0) {
           throw new IOException("the connection was closed");
         }
         String text = new String(bytes.array(), 0, bytes.position(), StandardCharsets.ISO_8859_1);
+        received += text.substring(before);
         int head = text.indexOf("\r\n\r\n");
         Matcher length = LENGTH.matcher(text);
         if (head >= 0
@@ -190,6 +193,19 @@ final class Sidecar {
         }
       }
       throw new IOException("an answer without end");
+    }
+
+    /** Withdraws the request, waits a second for the rest of its response, and returns all. */
+    String hangUp() {
+      try {
+        if (selector.isOpen()) {
+          channel.shutdownOutput();
+          response(msSinceBoot() + ANSWER_WITHIN_MS);
+        }
+      } catch (IOException ended) {
+        // Nothing more comes.
+      }
+      return received;
     }
 
     /** Drops what came. False at the end of the stream. */

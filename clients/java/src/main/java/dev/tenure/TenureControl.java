@@ -18,6 +18,9 @@ public final class TenureControl {
   private static final int LONGEST_KEY = 512; // bytes
   private static final long BETWEEN_JOINS_MS = 1000;
   private static final long NO_SIDECAR_MS = 30_000; // as in `tenure exec`
+  private static final String REMEDY =
+      "in a pod, add the annotation tenure.dev/control; "
+          + "elsewhere start `tenure run` or set TENURE_CONTROL_SOCKET";
 
   /** An attempt that took this long had a connection. */
   private static final long CONNECTED_MS = 2000;
@@ -83,8 +86,8 @@ public final class TenureControl {
   /** There is no grant if the run is done already. */
   private Grant.Result acquireRun(String runId, long deadlineMs)
       throws NotHeld, InterruptedException {
-    if (runId.isEmpty()) {
-      throw new IllegalArgumentException("the run id must not be empty");
+    if (runId == null || runId.isEmpty()) {
+      throw new IllegalArgumentException("the run id must not be null or empty");
     }
     String target = Grant.target("/v1/term", "lease", lease, "run", runId);
     Grant.Result result = acquire(Grant.Kind.TERM, target, deadlineMs, new Retry("once()", "done"));
@@ -124,6 +127,9 @@ public final class TenureControl {
    */
   public HeldLock lock(String key, Duration timeout, Duration holdAtLeast)
       throws NotHeld, InterruptedException {
+    if (key == null) {
+      throw new IllegalArgumentException("the key must be a string, not null");
+    }
     if (key.isEmpty()
         || key.length() > LONGEST_KEY
         || !StandardCharsets.UTF_8.newEncoder().canEncode(key)) {
@@ -177,7 +183,8 @@ public final class TenureControl {
   }
 
   private NotHeld notGranted(String what, Claim refusal) {
-    return new NotHeld(what + ": " + refusal.why + (refusal.status == 0 ? "; " + noSocket() : ""));
+    String advice = refusal.why.contains(socket) ? REMEDY : noSocket();
+    return new NotHeld(what + ": " + refusal.why + (refusal.status == 0 ? "; " + advice : ""));
   }
 
   /** Whether to ask again after a refusal. It throws if waiting cannot help. */
@@ -234,8 +241,7 @@ public final class TenureControl {
   }
 
   private String noSocket() {
-    return "no control socket at " + socket + ": in a pod, add the annotation tenure.dev/control; "
-        + "elsewhere start `tenure run` or set TENURE_CONTROL_SOCKET";
+    return "no control socket at " + socket + ": " + REMEDY;
   }
 
   private static String usual() {

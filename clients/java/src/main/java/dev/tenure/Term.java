@@ -11,6 +11,7 @@ import java.util.function.Supplier;
  * ended stays ended.
  */
 public final class Term implements AutoCloseable {
+  static final String LEFT = "this term was left";
   private static final long ASK_EVERY_MS = 1000;
 
   private final Supplier<Claim> query;
@@ -100,8 +101,24 @@ public final class Term implements AutoCloseable {
    */
   @Override
   public void close() {
-    ended.complete("this term was left");
+    close(LEFT);
+  }
+
+  void close(String reason) {
+    ended.complete(reason);
     leave.run();
+  }
+
+  /** Queries once more. Null if the term has lasted until now. An interrupt stays set. */
+  String whyEnded() {
+    if (!ended.isDone()) {
+      boolean interrupted = Thread.interrupted();
+      hear(query.get(), Runnable::run);
+      if (interrupted) {
+        Thread.currentThread().interrupt();
+      }
+    }
+    return ended.getNow(null);
   }
 
   /**

@@ -17,6 +17,9 @@ import net.javacrumbs.shedlock.core.SimpleLock;
 /** The lock of one run of a task, with ShedLock's time limits. */
 final class TaskLock {
   private static final ScheduledThreadPoolExecutor TIMER = timer();
+  private static final String EXPIRED =
+      "the task ran longer than lockAtMostFor: raise it, or use holdWhileRunning()";
+  private static final String FINISHED = "the task has ended";
 
   /** Innermost first. Another thread may unlock, and so remove one. */
   private static final ThreadLocal<Deque<HeldLock>> OF_THREAD =
@@ -53,7 +56,7 @@ final class TaskLock {
   /** Applies these limits. The handle can be unlocked or extended once. */
   synchronized SimpleLock handle(LockConfiguration limits) {
     if (!holdWhileRunning) {
-      expiry = closeAt(limits.getLockAtMostUntil());
+      expiry = closeAt(limits.getLockAtMostUntil(), EXPIRED);
     }
     return new Handle(limits.getLockAtLeastUntil());
   }
@@ -106,15 +109,25 @@ final class TaskLock {
     }
     // A record cannot be changed, so this process keeps what an extension has added.
     if (atLeastUntil.isAfter(recordedAtLeastUntil) && !until(atLeastUntil).isZero()) {
-      closeAt(atLeastUntil);
+      closeAt(atLeastUntil, FINISHED);
     } else {
-      lock.close();
+      close(FINISHED);
     }
   }
 
-  private Future<?> closeAt(Instant instant) {
+  /** It must not throw: ShedLock unlocks in a finally block, which would hide the task's error. */
+  private void close(String reason) {
+    try {
+      lock.close(reason);
+    } catch (NotHeld lost) {
+      System.getLogger(TenureLockProvider.class.getName())
+          .log(System.Logger.Level.WARNING, lock.key() + ": " + lost.getMessage());
+    }
+  }
+
+  private Future<?> closeAt(Instant instant, String reason) {
     long delayNs = TimeUnit.NANOSECONDS.convert(until(instant));
-    return TIMER.schedule(lock::close, delayNs, TimeUnit.NANOSECONDS);
+    return TIMER.schedule(() -> close(reason), delayNs, TimeUnit.NANOSECONDS);
   }
 
   private static ScheduledThreadPoolExecutor timer() {
