@@ -169,6 +169,7 @@ _tenure_wait_for_lock() {
   while :; do
     _tenure_reason='' _tenure_interrupted=''
     _tenure_request_lock && _tenure_accept "$_tenure_control" && return 0
+    [ -n "$_tenure_status" ] || _tenure_abandon "$_tenure_answer"
     [ -z "$_tenure_interrupted" ] || return "$_tenure_interrupted"
     _tenure_reason=$(_tenure_text reason "$_tenure_answer")
     [ -z "$_tenure_reason" ] || tenure_why=$(_tenure_text error "$_tenure_answer")
@@ -187,6 +188,14 @@ _tenure_wait_for_lock() {
   [ "$_tenure_status:$_tenure_reason" = 409:busy ] || return 2
   tenure_held_by=$(_tenure_text holder "$_tenure_answer")
   return 1
+}
+
+# _tenure_abandon RESPONSE: ends the hold of a lock that the caller never got, so that a later
+# try does not skip.
+_tenure_abandon() {
+  _tenure_grantor=$_tenure_control _tenure_grant=$(_tenure_text grant "$1")
+  case $_tenure_grant in *[!a-z0-9-]*) _tenure_grant='' ;; esac
+  _tenure_unlock 1 || :
 }
 
 # One attempt. A single long request keeps its place in the queue, but must run in the
@@ -233,6 +242,7 @@ _tenure_watch_waiter() {
   set -- "$1" "$_tenure_process"
   while [ -e "$_tenure_file" ] && _tenure_is_alive "$1"; do sleep 0.2; done
   [ "${2% *}" = "$_tenure_waiter" ] && _tenure_is_alive "$2" && kill "$_tenure_waiter"
+  _tenure_abandon "$(head -c 65536 "$_tenure_file")" # a caller that read it has removed it
   rm -f "$_tenure_file"
 }
 
@@ -306,14 +316,14 @@ _tenure_run_term() {
 _tenure_exit_term() {
   trap '' TERM
   [ "$1" -ne 0 ] && [ -n "$tenure_generation" ] && tenure_generation || set -- 0
-  tenure_leave
+  tenure_leave || :
   exit "$1"
 }
 
 # A subshell forgets the term that it inherited, but does not end it.
 _tenure_forget() {
   _tenure_is_owner || _tenure_follower='' _tenure_grant=''
-  tenure_leave
+  tenure_leave || :
 }
 
 _tenure_wait() {
@@ -462,7 +472,8 @@ _tenure_follow_grant() {
       *) return 0 ;;
     esac
   done
-  _tenure_unlock 137
+  # A code would end the hold of a lock whose work has begun.
+  if [ -n "$tenure_key" ]; then _tenure_unlock; else _tenure_unlock 137; fi
 }
 
 # _tenure_unlock [CODE]: with the code of a run, it succeeds if that is recorded as done.
@@ -536,13 +547,20 @@ _tenure_stop_follower() {
   kill "-$1" "$_tenure_follower" 2>/dev/null || :
 }
 
-# Leaves the term or the lock, which frees it for a caller that waits.
+# Leaves the term or the lock, which frees it for a caller that waits. Returns 79 if it
+# was a lock that had been lost.
 tenure_leave() {
+  _tenure_lost=0
+  [ -z "$tenure_key" ] || [ -z "$_tenure_grant" ] || _tenure_has_lasted || _tenure_lost=79
   _tenure_stop_follower
   _tenure_unlock || :
-  [ -z "$_tenure_term" ] || tenure_why='this term was left'
+  [ -z "$_tenure_term" ] || [ "$_tenure_lost" -ne 0 ] || tenure_why='this term was left'
   _tenure_term='' _tenure_follower='' tenure_generation='' tenure_key=''
+  return "$_tenure_lost"
 }
+
+# Without a response, the lock is good until the follower finds it expired.
+_tenure_has_lasted() { _tenure_ask_grant || { ! _tenure_refused && _tenure_is_followed; }; }
 
 # One question, without a term: 0 held, 1 standby, 2 uncertain or no sidecar. Takes a
 # second at most.

@@ -228,3 +228,17 @@ def test_a_trapped_signal_ends_the_wait_for_a_lock(script, member, tmp_path):
     assert int(waiter.hear()) > 128
     eventually(lambda: waiting() == "0")
     assert not list(files.iterdir())
+
+
+@pytest.mark.thorough
+@pytest.mark.parametrize("trap", [":", "exit"])
+def test_a_grant_that_crosses_a_signal_keeps_no_hold(script, false, trap):
+    # curl has the grant's id, and waits for one more byte.
+    body = says.granted().partition(b"\r\n\r\n")[2]
+    false.routes[b"/v1/lock"] = says.bound(says.answer(200, body, missing=1))
+    environment = {"TENURE_CONTROL_SOCKET": false.address}
+    waiter = script(f"trap {trap} TERM; tenure_lock -m 60 a; read -r _", environment)
+    eventually(lambda: false.targets)
+    assert waiter.is_silent(1)
+    waiter.signal(signal.SIGTERM)
+    eventually(lambda: "/v1/unlock?grant=g-1&code=1" in false.targets)

@@ -19,6 +19,9 @@ namespace {
 constexpr std::chrono::seconds kNoSidecar(30);  // as in `tenure exec`
 // An attempt that took this long had a connection.
 constexpr std::chrono::seconds kConnected(2);
+constexpr const char* kRemedy =
+    "in a pod, add the annotation tenure.dev/control; elsewhere start "
+    "`tenure run` or set TENURE_CONTROL_SOCKET";
 
 // Where `tenure exec` looks for it.
 std::string UsualControlSocket() {
@@ -36,9 +39,7 @@ std::string UsualControlSocket() {
 }
 
 std::string NoSocket(const std::string& path) {
-  return "no control socket at " + path +
-         ": in a pod, add the annotation tenure.dev/control; elsewhere start "
-         "`tenure run` or set TENURE_CONTROL_SOCKET";
+  return "no control socket at " + path + ": " + kRemedy;
 }
 
 // "" if waiting may help.
@@ -90,7 +91,10 @@ ControlResult AcquireOnControl(const std::string& socket,
   if (acquired.grant) return {std::move(acquired), ""};
   if (!error.empty()) return {std::move(acquired), std::move(error), true};
   std::string why = request.failure + ": " + acquired.refusal.why;
-  if (acquired.refusal.status == 0) why += "; " + NoSocket(path);
+  if (acquired.refusal.status == 0) {
+    const bool named = why.find(path) != std::string::npos;
+    why += "; " + (named ? kRemedy : NoSocket(path));
+  }
   return {std::move(acquired), std::move(why)};
 }
 

@@ -84,8 +84,8 @@ std::string Explained(const std::string& reason, const std::string& body) {
 // Reads by Content-Length, because a bound connection stays open.
 std::optional<HttpAnswer> ReadResponse(Connection& connection,
                                        BootTime deadline,
-                                       const std::atomic<bool>* stop) {
-  std::string text;
+                                       const std::atomic<bool>* stop,
+                                       std::string& text) {
   while (text.size() <= kLargestResponse && !Stopped(stop)) {
     const BootTime step =
         stop != nullptr ? SinceBoot() + kCheckStopEvery : deadline;
@@ -127,6 +127,7 @@ struct Grant::Reply {
   Claim claim;
   std::string body;
   std::unique_ptr<Connection> connection;
+  std::string partial;  // what came, if the response is incomplete
 };
 
 Grant::Grant(std::string address, Kind kind,
@@ -180,8 +181,20 @@ Grant::Result Grant::Attempt(const std::string& address, Kind kind,
   Claim claim = std::move(reply.claim);
   // After a stall.
   if (claim.generation_ != 0 && !claim.Generation()) claim = grant->Query();
-  if (!claim.Generation()) grant.reset();
-  return {std::move(grant), std::move(claim), {}};
+  if (claim.Generation()) return {std::move(grant), std::move(claim), {}};
+  if (target.find("&holdAtLeast=") != std::string::npos) {
+    grant->Abandon(std::move(reply.partial));
+  }
+  return {nullptr, std::move(claim), {}};
+}
+
+void Grant::Abandon(std::string partial) {
+  if (id_.empty()) {
+    bound_->HangUp();
+    ReadResponse(*bound_, SinceBoot() + kAnswerWithin, nullptr, partial);
+    id_ = GrantId(partial);
+  }
+  if (!id_.empty()) Unlock(/*succeeded=*/false);
 }
 
 std::string Grant::Question() const {
@@ -284,13 +297,14 @@ Grant::Reply Grant::Send(const std::string& request, BootTime within,
   const BootTime deadline = asked + within;
   auto connection = std::make_unique<Connection>(
       address_, RequestText(request, "Content-Length: 0\r\n"), deadline, wake);
-  if (const auto answer = ReadResponse(*connection, deadline, stop)) {
-    return {Read(*answer, asked), answer->body, std::move(connection)};
+  std::string text;
+  if (const auto answer = ReadResponse(*connection, deadline, stop, text)) {
+    return {Read(*answer, asked), answer->body, std::move(connection), ""};
   }
   const std::string why = SinceBoot() >= deadline
                               ? "no answer within a second"
                               : "no sidecar answers at " + address_;
-  return {Refused(0, why, ""), "", nullptr};
+  return {Refused(0, why, ""), "", std::move(connection), std::move(text)};
 }
 
 // A draining term, and a response that is not understood, are refusals.

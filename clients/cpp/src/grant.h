@@ -105,6 +105,9 @@ class Grant {
   static Result Attempt(const std::string& address, Kind kind,
                         const std::string& target, BootTime wait,
                         const std::atomic<bool>* stop);
+  // Ends the hold of a lock that the caller never got, so that a later try
+  // does not skip. `partial` is what came of an incomplete response.
+  void Abandon(std::string partial);
   static Claim Refused(int status, std::string why, std::string reason);
   Claim Read(const HttpAnswer& answer, BootTime asked) const;
   std::string Question() const;

@@ -102,6 +102,10 @@ void Connection::ShutDown() const {
   if (open() && getpid() == owner_) shutdown(fd_, SHUT_RDWR);
 }
 
+void Connection::HangUp() const {
+  if (open()) shutdown(fd_, SHUT_WR);
+}
+
 bool Connection::Connect(const std::string& address, BootTime deadline) {
   sockaddr_storage storage{};
   socklen_t size = 0;

@@ -60,6 +60,8 @@ class Connection {
   // Ends the connection even if a forked child has a copy. In that child, it
   // does nothing.
   void ShutDown() const;
+  // Withdraws the request. A response that is on its way can still be read.
+  void HangUp() const;
 
  private:
   bool Connect(const std::string& address, BootTime deadline);

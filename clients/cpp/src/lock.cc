@@ -45,6 +45,7 @@ struct HeldLock::State {
   ControlResult result;
   std::optional<Term> term;  // if it was granted
   std::once_flag unlocked;
+  bool held_throughout = false;  // known once it is unlocked
 };
 
 HeldLock::HeldLock(const std::string& key, const LockOptions& options)
@@ -67,14 +68,17 @@ HeldLock& HeldLock::operator=(HeldLock&& other) noexcept {
 
 HeldLock::~HeldLock() { Unlock(); }
 
-void HeldLock::Unlock() {
-  if (!state_) return;
+bool HeldLock::Unlock() {
+  if (!state_) return false;
   std::call_once(state_->unlocked, [this] {
     if (!state_->term) return;
+    state_->term->Generation();  // notices a loss since the last query
+    state_->held_throughout = !state_->term->Ended();
     state_->term->Leave();
     state_->result.acquired.grant->Release();
     state_->result.acquired.grant->Close();
   });
+  return state_->held_throughout;
 }
 
 LockOutcome HeldLock::Outcome() const {

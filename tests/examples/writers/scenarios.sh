@@ -79,7 +79,7 @@ if [ "$2" = lock ]; then
     case $command in
       lock) hold "$name" "$seconds" "$least" ;;
       call) call "$name" ;;
-      leave) tenure_leave && echo left ;;
+      leave) tenure_leave && echo left || echo "not held: $tenure_why" ;;
     esac
   done
 elif [ "$2" = block ]; then

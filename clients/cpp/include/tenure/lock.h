@@ -61,8 +61,9 @@ class [[nodiscard]] HeldLock {
   bool Ended() const;
   // Waits for the end, and not for longer than that; whether it came.
   bool WaitForEnd(std::chrono::milliseconds at_most) const;
-  // As the destructor does. Call it when the work has stopped.
-  void Unlock();
+  // As the destructor does. Call it when the work has stopped. False if the
+  // lock was lost before, or never granted; Why() says why.
+  bool Unlock();
 
  private:
   friend HeldLock Lock(const std::string& key, const LockOptions& options);

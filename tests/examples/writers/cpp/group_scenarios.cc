@@ -57,9 +57,9 @@ std::string One(const std::string& key, const tenure::LockOptions& options) {
                                      : " not held: " + lock.Why()));
   }
   leaving = true;
-  lock.Unlock();
+  const bool held = lock.Unlock();
   report.join();
-  return "left";
+  return held ? "left" : "not held: " + lock.Why();
 }
 
 std::string Race(const std::string& key, std::size_t count,
