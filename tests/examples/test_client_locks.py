@@ -145,7 +145,7 @@ def test_the_lock_ends_with_its_sidecar(member, caller, fault):
     if fault == signal.SIGSTOP:
         one.thaw()
     assert first.say("call a").startswith("a not held")
-    assert first.say("leave") == "left"
+    assert first.say("leave").startswith("not held")
 
 
 @pytest.mark.thorough
@@ -160,6 +160,7 @@ def test_a_frozen_process_loses_its_lock(member, caller, language):
     first.signal(signal.SIGCONT)
     assert first.hear() == "ended"
     assert first.say("call a").startswith("a not held")
+    assert first.say("leave").startswith("not held")
 
 
 @pytest.mark.thorough
