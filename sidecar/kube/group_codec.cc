@@ -14,6 +14,7 @@
 #include "sidecar/base/text.h"
 #include "sidecar/group/options.h"
 #include "sidecar/http/json.h"
+#include "sidecar/kube/lease_codec.h"
 
 namespace tenure::kube {
 namespace {
@@ -83,7 +84,17 @@ std::string GroupHash(std::string_view text) {
 }
 
 group::Object DecodeGroupObject(std::string_view json) {
-  return ObjectOf(http::JsonOrNull(json));
+  return ObjectOf(http::JsonOrNull(WithoutManagedFields(json)));
+}
+
+LeaseRecord UndecodedLease(std::string_view json) {
+  const std::string_view version =
+      http::RawMember(http::RawMember(json, "metadata"), "resourceVersion");
+  const nlohmann::json text = http::JsonOrNull(version);
+  LeaseRecord record;
+  if (text.is_string()) record.resource_version = text.get<std::string>();
+  record.document = json;
+  return record;
 }
 
 Result<group::Found> DecodeGroupList(std::string_view json) {

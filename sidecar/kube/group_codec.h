@@ -7,6 +7,7 @@
 #include <string>
 #include <string_view>
 
+#include "sidecar/authority/lease_record.h"
 #include "sidecar/base/error.h"
 #include "sidecar/group/api.h"
 
@@ -19,6 +20,8 @@ std::string GroupHash(std::string_view text);
 
 // Never fails: what cannot be decoded has `unreadable` set.
 group::Object DecodeGroupObject(std::string_view json);
+// Only the resource version and the document, which is all that a watch needs.
+LeaseRecord UndecodedLease(std::string_view json);
 
 // One page of a list. Errors: kInvalidArgument.
 Result<group::Found> DecodeGroupList(std::string_view json);

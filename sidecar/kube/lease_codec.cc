@@ -210,8 +210,8 @@ void WriteRuns(const RunLog& runs, json& annotations) {
   SetOrErase(annotations, kLastRunCopiedAnnotation, Fingerprint(last));
 }
 
-// managedFields is half of a Lease, and a standby receives it with each
-// renewal. We never use it, so cut it out before parsing.
+}  // namespace
+
 std::string WithoutManagedFields(std::string_view lease) {
   const std::string_view fields =
       http::RawMember(http::RawMember(lease, "metadata"), "managedFields");
@@ -223,8 +223,6 @@ std::string WithoutManagedFields(std::string_view lease) {
       .append(fields.end(), lease.end());
   return lean;
 }
-
-}  // namespace
 
 LeaseRecord DecodeLease(std::string_view text) {
   LeaseRecord record;

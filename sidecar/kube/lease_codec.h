@@ -18,6 +18,10 @@ namespace tenure::kube {
 // Limits: 1 MiB, depth 64.
 LeaseRecord DecodeLease(std::string_view json);
 
+// `lease` with null in place of its managedFields, which are half of it and
+// never used. It does not parse the text.
+std::string WithoutManagedFields(std::string_view lease);
+
 // The object to PUT: `write`'s own fields merged into its document, everything
 // else kept (S11), managedFields left out. `group`: it is a member's Lease.
 std::string EncodeLease(const std::string& name_space, const std::string& name,

@@ -67,10 +67,10 @@ void WatchDecoder::Line(std::string_view line,
   WatchEvent event;
   if (type == "\"ADDED\"" || type == "\"MODIFIED\"") {
     event.kind = WatchEvent::Kind::kChanged;
-    event.record = DecodeLease(object);
+    event.record = decode_(object);
   } else if (type == "\"DELETED\"") {
     event.kind = WatchEvent::Kind::kDeleted;
-    event.record = DecodeLease(object);
+    event.record = decode_(object);
   } else if (type == "\"BOOKMARK\"") {
     // An empty object but for the resource version.
     event.kind = WatchEvent::Kind::kBookmark;

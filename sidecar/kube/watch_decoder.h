@@ -17,6 +17,7 @@
 #include <vector>
 
 #include "sidecar/authority/input.h"
+#include "sidecar/kube/lease_codec.h"
 
 namespace tenure::kube {
 
@@ -24,8 +25,11 @@ inline constexpr std::size_t kMaxWatchLine = std::size_t{1} << 20;
 
 class WatchDecoder {
  public:
-  explicit WatchDecoder(std::size_t max_line = kMaxWatchLine)
-      : max_line_(max_line) {}
+  using Decode = LeaseRecord (*)(std::string_view);
+
+  explicit WatchDecoder(std::size_t max_line = kMaxWatchLine,
+                        Decode decode = &DecodeLease)
+      : max_line_(max_line), decode_(decode) {}
 
   // The events that `bytes` complete, in order. kChanged, kDeleted, kBookmark,
   // kExpired (an ERROR of code 410), or kClosed: the stream makes no sense or
@@ -40,6 +44,7 @@ class WatchDecoder {
            std::vector<WatchEvent>* events);
 
   std::size_t max_line_;
+  Decode decode_;
   std::string partial_;  // a line whose end has not come yet
   bool dead_ = false;
 };

@@ -8,7 +8,9 @@
 #include "sidecar/access/status_message.h"
 #include "sidecar/base/prng.h"
 #include "sidecar/kube/api_connection.h"
+#include "sidecar/kube/group_codec.h"
 #include "sidecar/kube/lease_answer.h"
+#include "sidecar/kube/lease_codec.h"
 #include "sidecar/kube/lease_request.h"
 #include "sidecar/kube/watch_decoder.h"
 
@@ -181,7 +183,9 @@ void Watching::Ask(const std::string& error) {
   }
   const auto limit =
       static_cast<std::uint64_t>(setup_.timing.server_limit.count());
-  decoder_ = WatchDecoder();
+  decoder_ = WatchDecoder(kMaxWatchLine, setup_.target.group.empty()
+                                             ? &DecodeLease
+                                             : &UndecodedLease);
   opened_ = false;
   stable_ = false;
   bookmarks_ = !resource_version_.empty();
