@@ -63,7 +63,6 @@ Result<std::int64_t> ParseFloor(std::string_view text) {
 }
 
 Result<std::int64_t> GenerationOfVersion(std::string_view resource_version) {
-  constexpr std::uint64_t kExact = std::uint64_t{1} << 52U;
   const std::string_view digits = WithoutLeadingZeros(resource_version);
   std::uint64_t version = 0;
   const std::from_chars_result read =
@@ -75,7 +74,10 @@ Result<std::int64_t> GenerationOfVersion(std::string_view resource_version) {
                     Excerpt(resource_version) +
                     "\"; with this API server there can be no generation");
   }
-  if (version > kExact) version = kExact + (version - kExact) / 4096;
+  if (version > kLargestExactVersion) {
+    version = kLargestExactVersion +
+              (version - kLargestExactVersion) / kVersionsPerGeneration;
+  }
   return static_cast<std::int64_t>(version);
 }
 

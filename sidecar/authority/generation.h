@@ -33,6 +33,9 @@ struct Witnesses {
   std::int64_t floor = 0;           // reported by the application
 };
 
+inline constexpr std::uint64_t kLargestExactVersion = std::uint64_t{1} << 52U;
+inline constexpr std::uint64_t kVersionsPerGeneration = 4096;  // above it
+
 // What a resource version counts for as a generation. Up to 2^52 that is the
 // version itself. Larger ones exist (GKE counts nanoseconds, 19 digits); they
 // are brought down to what lies between 2^52 and 2^53: never falling, and

@@ -3,16 +3,10 @@
 #include <string>
 #include <string_view>
 
+#include "sidecar/authority/generation.h"
 #include "sidecar/base/text.h"
 
 namespace tenure {
-namespace {
-
-// Above this, GenerationOfVersion rises once in kVersionsPerGeneration.
-constexpr std::uint64_t kLargeVersion = std::uint64_t{1} << 52U;
-constexpr std::uint64_t kVersionsPerGeneration = 4096;
-
-}  // namespace
 
 AuthorityOptions MemberOptions(const AuthorityOptions& leases) {
   AuthorityOptions options;
@@ -32,7 +26,7 @@ void MemberStore::Start(const Request& request, Done done) {
               ReadNumber<std::uint64_t>(answer.result->record.resource_version)
                   .value_or(0);
           const std::uint64_t before = version_.exchange(version);
-          if (before > kLargeVersion && version > before &&
+          if (before > kLargestExactVersion && version > before &&
               version - before < kVersionsPerGeneration) {
             too_dense_ = true;  // S16
           }
