@@ -70,11 +70,9 @@ MUTANTS = {
     ),
     "an-unknown-acquisition-is-forgotten-with-its-claim": (
         AUTHORITY,
-        "  ForgetSilentWork();\n"
-        "  if (watch_denied_",
+        "  if (demand_.WaitsForHolder(seen_.record(), Silent(now_.instant))) {",
         "  acquire_unknown_ = MayHold(now_.instant);\n"
-        "  ForgetSilentWork();\n"
-        "  if (watch_denied_",
+        "  if (demand_.WaitsForHolder(seen_.record(), Silent(now_.instant))) {",
     ),
     "a-read-without-an-answer-settles-an-acquisition": (
         AUTHORITY,
