@@ -26,6 +26,7 @@ paths:
       - {$ref: '#/components/parameters/keptBy'}
       - {$ref: '#/components/parameters/validity'}
       - {$ref: '#/components/parameters/work'}
+      - {$ref: '#/components/parameters/look'}
       responses:
         '200': {$ref: '#/components/responses/Held'}
         '400': {$ref: '#/components/responses/WrongParameter'}
@@ -66,6 +67,7 @@ paths:
       - {$ref: '#/components/parameters/generation'}
       - {$ref: '#/components/parameters/validity'}
       - {$ref: '#/components/parameters/work'}
+      - {$ref: '#/components/parameters/look'}
       - name: fresh
         in: query
         description: |
@@ -153,8 +155,10 @@ paths:
       - {$ref: '#/components/parameters/grant'}
       - name: code
         in: query
-        description: The exit code of a run. 0 records it as done.
-        schema: {type: integer, minimum: 0, maximum: 255, default: 1}
+        description: |
+          The exit code of the work. 0 records a run as done, and any other code ends a lock's
+          holdAtLeast time. Without it, neither happens.
+        schema: {type: integer, minimum: 0, maximum: 255}
       responses:
         '200':
           description: The grant has ended, now or earlier.
@@ -415,6 +419,11 @@ components:
       in: header
       description: Limits remainingMs, and so the time that a hand-over waits for this response.
       schema: {type: integer, minimum: 1, maximum: 2147483647}
+    look:
+      name: Tenure-Look
+      in: header
+      description: Marks an inspection, which does not count as use of the lease.
+      schema: {type: string, enum: ['yes']}
     work:
       name: Tenure-Work
       in: header

@@ -35,6 +35,7 @@
 #include "sidecar/exec/lock_run.h"
 #include "sidecar/exec/probe_state.h"
 #include "sidecar/exec/shards_run.h"
+#include "sidecar/exec/skip_pipe.h"
 #include "sidecar/exec/terminal.h"
 #include "sidecar/os/clock.h"
 #include "sidecar/os/program.h"
@@ -100,7 +101,8 @@ std::vector<FlagSpec> ExecFlags() {
        "false"},
       {"hold-at-least", 0, "DURATION",
        "Keep the lease for at least this long after the command began, so that "
-       "a duplicate that starts late finds it taken.",
+       "a duplicate that starts late finds it taken. A lock is kept only if "
+       "the command succeeds.",
        "0"},
       {"probe-state", 0, "FILE",
        "Record in this file when the command starts, for `tenure probe "
@@ -414,21 +416,30 @@ int Supervise(ExecOptions* options, const GroupWork& work,
               const Environment& environment) {
   if (work.shards != 0) return exec::RunShards(options, work.shards);
   if (work.locks.empty()) return exec::RunExec(*options);
-  return exec::RunUnderLock(*options,
-                            {work.locks.front(), EnclosingLocks(environment)});
+  return exec::RunUnderLock(
+      *options,
+      {work.locks.front(), EnclosingLocks(environment), work.locks.size() > 1,
+       config::Variable(environment, exec::kSkipPipeVariable)});
 }
 
 // Runs the command, with a sidecar of its own if `flags` ask for that.
 int RunWithSidecar(const ParsedFlags& flags, const Environment& environment,
                    const GroupWork& work, ExecOptions* options) {
   options->signals = os::TakeSignals(/*stops=*/true);
+  if (!work.locks.empty() && work.locks.front().contains("$(")) {
+    options->warnings.push_back(
+        "warning: the key \"" + OneLine(work.locks.front(), 80) +
+        "\" seems to contain an unexpanded variable; Kubernetes expands only "
+        "$(NAME), from the container's env");
+  }
   // With --once Ctrl-C must reach this process, because a run that was told to
   // stop is not recorded as done.
   if (options->ending.once.empty()) {
     options->terminal_group = exec::TerminalGroup();
   }
   if (!config::FlagIsOn(flags, "direct")) {
-    options->warnings = Warnings(environment);
+    std::ranges::move(Warnings(environment),
+                      std::back_inserter(options->warnings));
     return EndAsAShellExpects(Supervise(options, work, environment),
                               options->signals);
   }
@@ -486,6 +497,19 @@ config::VerbHelp ExecHelp() {
       "refuse a lower one. For PostgreSQL, --fence postgres does that.\n",
       ExecFlags(),
       "  tenure exec --timeout 10m -- /app/bill --date 2026-11-29\n");
+}
+
+Result<void> CheckExecFlags(const ParsedFlags& flags) {
+  const Result<GroupWork> work = ReadGroupWork(flags);
+  if (!work) return std::unexpected(work.error());
+  ExecOptions unused;
+  Result<void> ok = ReadTimes(flags, &unused);
+  if (ok) ok = ReadStopFlags(flags, {}, &unused);
+  if (ok) ok = CheckMode(flags);
+  if (!ok) return ok;
+  const auto launcher = AcquireLauncher(flags, unused.stop_signals);
+  if (!launcher) return std::unexpected(launcher.error());
+  return {};
 }
 
 int RunExec(const config::VerbCall& call) {

@@ -22,8 +22,8 @@ constexpr std::string_view kOthers[] = {
     "ENCLOSING",    "IMAGE",       "POD_IP"};
 // `tenure exec` sets these for a lock or a shard.
 constexpr std::string_view kOfGrants[] = {
-    "LOCK",        "SHARD", "SHARDS", "SHARD_GROUP", "SHARD_GENERATION",
-    "SHARD_HOLDER"};
+    "LOCK",         "SHARD",    "SHARDS", "SHARD_GROUP", "SHARD_GENERATION",
+    "SHARD_HOLDER", "LOCK_PIPE"};
 // Used by the build of this repository. It is known, but never suggested.
 constexpr std::string_view kOfTheBuild = "CACHE";
 // `tenure exec` sets one such variable for each lease.

@@ -49,9 +49,10 @@ void GrantLink::Query(const std::string& route, const std::string& grant,
        wait + kResponseLimit, now);
 }
 
-void GrantLink::Unlock(const std::string& grant, const Instant& now) {
-  Send({"/v1/unlock?grant=" + PercentEncoded(grant), "POST"}, kResponseLimit,
-       now);
+void GrantLink::Unlock(const std::string& grant, bool failed,
+                       const Instant& now) {
+  const std::string target = "/v1/unlock?grant=" + PercentEncoded(grant);
+  Send({failed ? target + "&code=1" : target, "POST"}, kResponseLimit, now);
 }
 
 void GrantLink::Send(const http::Question& question, Duration limit,

@@ -26,7 +26,8 @@ class GrantLink {
   // its response for a part of `certain`, the time that the caller has left.
   void Query(const std::string& route, const std::string& grant,
              Duration certain, const Instant& now);
-  void Unlock(const std::string& grant, const Instant& now);
+  // Work that has `failed`, or never began, ends its hold-at-least.
+  void Unlock(const std::string& grant, bool failed, const Instant& now);
 
   // The outcome, once for each request. A failure has status 0.
   std::optional<GrantResponse> Receive(const Instant& now);

@@ -11,6 +11,7 @@
 #include "sidecar/exec/grant_link.h"
 #include "sidecar/exec/grant_run.h"
 #include "sidecar/exec/grant_waiter.h"
+#include "sidecar/exec/skip_pipe.h"
 #include "sidecar/exec/supervisor.h"
 #include "sidecar/exec/unlocker.h"
 
@@ -27,7 +28,8 @@ class LockClaim : public Claim {
         subject_("lock " + OneLine(lock.key, lock.key.size())),
         waiter_(options.waiting, subject_, Supervisor::Now()),
         link_(options.control_socket),
-        unlocker_(options.control_socket) {}
+        unlocker_(options.control_socket),
+        skips_(lock.outer_pipe, lock.nests) {}
 
   void Send() override {
     const Instant now = Supervisor::Now();
@@ -85,7 +87,7 @@ class LockClaim : public Claim {
     if (!stops) return;
     waiter_.OnSignal(signal);
     stopped_ = true;
-    if (command_) GiveBack();
+    if (command_) GiveBack(/*worked=*/false);
   }
 
   void OnCommandGone() override { command_->OnCommandGone(); }
@@ -104,7 +106,7 @@ class LockClaim : public Claim {
     link_.Cancel();
     const Grant& grant = response.grant;
     grant_ = grant.id;
-    if (stopped_) return GiveBack();
+    if (stopped_) return GiveBack(/*worked=*/false);
     Command command = PreparedCommand(options_, waiter_.TimeLeft(now));
     const std::string name = LockVariable(lock_.enclosing.size());
     command.environment.insert(
@@ -114,23 +116,28 @@ class LockClaim : public Claim {
          {name + "_GENERATION", std::to_string(grant.generation)},
          {name + "_GROUP", response.group},
          {name + "_HOLDER", grant.holder}});
+    skips_.PassTo(&command);
     command_.emplace(
         options_, &supervisor_, "lock", grant, std::move(command),
         [this] { UnlockAndWait(options_.control_socket, grant_); });
   }
 
-  void GiveBack() {
-    unlocker_.Add(grant_);
+  // A hold after work that was not done would make its retry skip.
+  void GiveBack(bool worked) {
+    unlocker_.Add(grant_, !worked);
     command_.reset();
   }
 
   void ActOnCommand(const Instant& now) {
     if (command_->state() == GrantRun::State::kEnded) {
       exit_code_ = command_->exit_code();
-      GiveBack();
+      const bool skipped = skips_.InnerSkipped();
+      if (skipped) skips_.TellOuter();
+      // Many programs exit with 0 when they are told to stop.
+      GiveBack(exit_code_ == 0 && !skipped && supervisor_.told_to_stop() == 0);
     } else if (command_->state() == GrantRun::State::kNotConfirmed) {
       waiter_.OnGivenBack(now);
-      GiveBack();
+      GiveBack(/*worked=*/false);
     }
   }
 
@@ -139,6 +146,7 @@ class LockClaim : public Claim {
       link_.Cancel();
       supervisor_.Say(end->message);
       exit_code_ = end->exit_code;
+      skips_.TellOuter();
     } else if (const auto line = waiter_.TakeLine(now)) {
       supervisor_.Say(*line);
     }
@@ -151,6 +159,7 @@ class LockClaim : public Claim {
   GrantWaiter waiter_;
   GrantLink link_;  // for the requests of waiter_
   Unlocker unlocker_;
+  SkipPipe skips_;
   std::string grant_;
   std::optional<GrantRun> command_;
   bool stopped_ = false;          // by a signal

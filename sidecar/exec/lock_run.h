@@ -18,6 +18,8 @@ namespace tenure::exec {
 struct LockOptions {
   std::string key;
   std::vector<std::string> enclosing;  // the keys of the execs around this one
+  bool nests = false;      // the command is the exec for the next key
+  std::string outer_pipe;  // the value of kSkipPipeVariable
 };
 
 // "TENURE_LOCK_1" for the outermost lock, whose `index` is 0. The same name

@@ -21,7 +21,10 @@ class Unlocker {
   explicit Unlocker(std::string control_socket)
       : control_socket_(std::move(control_socket)) {}
 
-  void Add(const std::string& grant) { queue_.push_back(grant); }
+  // `failed`: see GrantLink::Unlock.
+  void Add(const std::string& grant, bool failed = false) {
+    queue_.emplace_back(grant, failed);
+  }
   bool idle() const { return queue_.empty() && requests_.empty(); }
 
   void Send(const Instant& now);
@@ -37,17 +40,18 @@ class Unlocker {
     explicit Request(const std::string& socket) : link(socket) {}
 
     std::string grant;
+    bool failed = false;
     Deadline retry_until;
     Deadline send_at;
     GrantLink link;
   };
 
   const std::string control_socket_;
-  std::deque<std::string> queue_;
+  std::deque<std::pair<std::string, bool>> queue_;
   std::list<Request> requests_;
 };
 
-// Unlocks `grant`, and blocks until that has succeeded or failed.
+// Unlocks `grant`, whose work was killed, and waits for the outcome.
 void UnlockAndWait(const std::string& control_socket, const std::string& grant);
 
 }  // namespace tenure::exec

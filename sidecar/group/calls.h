@@ -25,6 +25,7 @@ struct Call {
   Duration wait{0};  // max(): forever
   Duration hold_at_least{0};
   bool caller_gone = false;  // kUnlock: so a worker's shards have stopped, too
+  bool ends_hold = false;    // kUnlock: the work has failed, or never began
 };
 
 struct GrantFacts {

@@ -48,8 +48,8 @@ struct Grant {
   std::int64_t term = 0;
   std::uint64_t version = 0;
   std::uint64_t after_list = 0;  // kVerifying: a later list has to complete
-  bool lost = false;
-  Time answered{0};  // the last reply that gave time
+  const char* lost = nullptr;    // why; null: it is not
+  Time answered{0};              // the last reply that gave time
   Time drain_until = kNever;
   bool news = false;  // since the last reply
   std::vector<Pending> pending;

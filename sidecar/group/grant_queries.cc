@@ -64,7 +64,7 @@ std::optional<Blocker> Grants::Busy(const Grant& grant) {
     blocker.lapse =
         context_->TakeOver(context_->options.lease_duration_seconds);
     blocker.own_caller = true;
-    if (!holder->lost && holder->state == Grant::State::kHeld) {
+    if (holder->lost == nullptr && holder->state == Grant::State::kHeld) {
       blocker.silent = context_->now - holder->answered;
     }
     return blocker;
@@ -148,7 +148,7 @@ void Grants::Query(const Call& call) {
 }
 
 bool Grants::Lasts(const Grant& grant) const {
-  return !grant.lost && context_->now < grant.drain_until;
+  return grant.lost == nullptr && context_->now < grant.drain_until;
 }
 
 // Returns when it is due again.
@@ -159,8 +159,9 @@ Time Grants::AnswerQueries(Grant* grant) {
   std::erase_if(grant->pending, [&](const Grant::Pending& query) {
     // A worker's news are its shards, so they wait for a query about those.
     const bool early = news && query.shards == (grant->kind == Kind::kWorker);
-    if (!Lasts(*grant)) {
-      Fail(query.call, Outcome::kLost, "the grant has ended");
+    if (grant->lost != nullptr) {
+      Fail(query.call, Outcome::kLost,
+           std::string("the grant has ended: ") + grant->lost);
     } else if (!held) {
       Fail(query.call, Outcome::kUncertain,
            "uncertain: the sidecar could not renew in time");

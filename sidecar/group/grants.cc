@@ -169,7 +169,8 @@ void Grants::Lose(Grant* grant, const char* why) {
   if (grant->kind == Kind::kTicket || grant->state == State::kWaiting) {
     return End(grant);
   }
-  if (std::exchange(grant->lost, true)) return;
+  if (grant->lost != nullptr) return;
+  grant->lost = why;
   ++context_->stats.lost;
   context_->out.notices.push_back({true, "Lost a grant", grant->name, why});
   Changed(grant);
@@ -268,9 +269,9 @@ void Grants::Hold(Grant* grant) {
     Lose(grant, "its application has not asked about it for a lease duration");
     return End(grant);
   }
+  const Time drained = grant->lost != nullptr ? kNever : grant->drain_until;
   context_->agenda.Add({Topic::kGrant, grant->facts.grant},
-                       std::min({next_query, lapses_at,
-                                 grant->lost ? kNever : grant->drain_until}));
+                       std::min({next_query, lapses_at, drained}));
 }
 
 void Grants::Review() {

@@ -97,6 +97,7 @@ class Member::State {
       case Call::Verb::kShards:
         return grants_.Query(call);
       case Call::Verb::kUnlock:
+        if (call.ends_hold) records_.EndHold(call.grant);
         return grants_.Unlock(call);
       case Call::Verb::kList:
         return List(call);

@@ -71,12 +71,12 @@ Time Records::Act(const std::string& name, Slot* slot) {
 
 // S17.
 Time Records::TendOwn(const std::string& name, Slot* slot) {
+  const Entry* const entry = view_->Find(name);
+  const bool deleted = view_->version() >= slot->version &&
+                       (entry == nullptr || entry->uid != slot->uid);
+  if (deleted) slot->keep_until = WallTime{};
   if (Grant* const holder = grants_->Holder(name)) {
-    const Entry* const entry = view_->Find(name);
-    if (view_->version() >= holder->version &&
-        (entry == nullptr || entry->uid != slot->uid)) {
-      grants_->Lose(holder, "somebody deleted its record");
-    }
+    if (deleted) grants_->Lose(holder, "somebody deleted its record");
     return kNever;
   }
   const Duration kept = Until(slot->keep_until, context_->moment);
@@ -284,6 +284,7 @@ void Records::OnCreated(const Request& request, const Object& record,
                         Slot* slot) {
   const Object& sent = request.object;
   slot->uid = record.uid;
+  slot->version = record.version;
   slot->keep_until = WallTime{};
   if (record.holder != sent.holder || record.mark != sent.mark ||
       record.seconds != sent.seconds || record.shards != sent.shards ||
@@ -320,6 +321,7 @@ void Records::OnRead(const Object& record, Slot* slot) {
   Grant* const first = grants_->FirstWaiter(record.name);
   if (record.holder == context_->options.identity && context_->term != 0) {
     slot->uid = record.uid;
+    slot->version = record.version;
     slot->keep_until = WallTime{};
     if (GROUP_CANARY(kAdoptsRecord) && first != nullptr) {
       grants_->Award(first, record);
@@ -363,6 +365,14 @@ void Records::OnError(const Request& request, const StoreError& error,
   first->error = error;
   first->busy.reset();
   context_->Wake(Topic::kGrant, first->facts.grant);
+}
+
+void Records::EndHold(const std::string& grant) {
+  for (auto& [name, slot] : slots_) {
+    if (slot.created_for != grant) continue;
+    slot.keep_until = WallTime{};
+    return context_->Wake(Topic::kRecord, name);
+  }
 }
 
 bool Records::Settled() const {

@@ -28,6 +28,9 @@ class Records {
   void Advance(const std::string& name);
   void On(const Request& request, const Response& response);
 
+  // Cancels the hold-at-least of `grant`, which may have ended already.
+  void EndHold(const std::string& grant);
+
   // No record of ours is left to delete, and none may be.
   bool Settled() const;
 
@@ -39,6 +42,7 @@ class Records {
     std::string created_for;      // a grant's id
     std::int64_t created_in = 0;  // a term
     std::string uid;              // of our record; empty: none is known
+    std::uint64_t version = 0;    // of that record
     WallTime keep_until;          // if it was granted
     bool read_due = false;        // a record of ours may exist
     Time retry_at{0};             // after an error

@@ -6,6 +6,7 @@
 
 #include "sidecar/authority/run_id.h"
 #include "sidecar/base/duration_text.h"
+#include "sidecar/group/names.h"
 #include "sidecar/http/json.h"
 #include "sidecar/os/clock.h"
 #include "sidecar/status/error_json.h"
@@ -45,7 +46,9 @@ void GrantExchange::Start(const Call& call) {
     context_->group->QueryShards(grant_, AdmitWait(call.grant.wait),
                                  ReplyLater());
   } else if (route_ == Route::kUnlock) {
-    Source()->Unlock(grant_, call.grant.code, ReplyLater());
+    // Without a code, a run is not recorded as done, and a lock keeps its hold.
+    const int usual = Source() == context_->group ? 0 : 1;
+    Source()->Unlock(grant_, call.grant.code.value_or(usual), ReplyLater());
   } else if (route_ == Route::kLocks) {
     context_->group->List(ReplyLater());
   } else {
@@ -73,7 +76,8 @@ void GrantExchange::Acquire(const Call& call) {
 
 GrantSource* GrantExchange::Source() const {
   const bool of_group =
-      grant_.starts_with(kGroupPrefix) || grant_.starts_with("shard-");
+      grant_.starts_with(kGroupPrefix) ||
+      grant_.starts_with(group::KindName(group::Kind::kShard));
   return of_group ? context_->group : context_->terms;
 }
 
@@ -159,7 +163,7 @@ void GrantExchange::OnClosed() {
 void GrantExchange::LetGo(bool abandon) {
   if (!std::exchange(owns_grant_, false)) return;
   --context_->grant_callers;
-  if (abandon) Source()->Abandon(grant_);
+  if (abandon) Source()->Abandon(grant_, composed_valid_);
 }
 
 }  // namespace tenure::server

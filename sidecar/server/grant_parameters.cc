@@ -48,7 +48,7 @@ Result<void> ReadWait(const std::string& text, bool acquires, Duration* wait) {
   return {};
 }
 
-Result<void> ReadCode(const std::string& text, int* code) {
+Result<void> ReadCode(const std::string& text, std::optional<int>* code) {
   const std::optional<std::uint8_t> read = ReadNumber<std::uint8_t>(text);
   if (!read) return Invalid("expected an exit code from 0 to 255");
   *code = *read;

@@ -6,6 +6,7 @@
 
 #include <chrono>
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -24,7 +25,7 @@ struct GrantParameters {
   Duration hold_at_least{0};
   Duration wait{0};  // max(): forever
   bool bind = false;
-  int code = 1;
+  std::optional<int> code;
 };
 
 // What a route creates. The others name a grant.

@@ -60,10 +60,10 @@ class GrantSource {
                        Done done) = 0;
   // Keeps the grant alive. Replies after a change, or after `wait`.
   virtual void Query(const std::string& grant, Duration wait, Done done) = 0;
-  // Ends the grant or the wait for it. `code` is the exit code of a run.
+  // Ends the grant or the wait for it. `code` is the work's exit code.
   virtual void Unlock(const std::string& grant, int code, Done done) = 0;
-  // The same for a caller that is gone, or was never told of its grant.
-  virtual void Abandon(const std::string& grant) = 0;
+  // The same for a caller that is gone, or was never `told` of its grant.
+  virtual void Abandon(const std::string& grant, bool told) = 0;
 };
 
 }  // namespace tenure::server

@@ -112,13 +112,16 @@ void GroupGrants::QueryShards(const std::string& grant, Duration wait,
   Submit(CallOf(Verb::kShards, grant, wait), std::move(done));
 }
 
-void GroupGrants::Unlock(const std::string& grant, int /*code*/, Done done) {
-  Submit(CallOf(Verb::kUnlock, grant), std::move(done));
+void GroupGrants::Unlock(const std::string& grant, int code, Done done) {
+  group::Call call = CallOf(Verb::kUnlock, grant);
+  call.ends_hold = code != 0;
+  Submit(std::move(call), std::move(done));
 }
 
-void GroupGrants::Abandon(const std::string& grant) {
+void GroupGrants::Abandon(const std::string& grant, bool told) {
   group::Call call = CallOf(Verb::kUnlock, grant);
   call.caller_gone = true;
+  call.ends_hold = !told;
   Submit(std::move(call), [](const GrantReply&) {});
 }
 

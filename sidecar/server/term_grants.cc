@@ -204,7 +204,7 @@ void TermGrants::Unlock(const std::string& id, int code, Done done) {
   Advance();
 }
 
-void TermGrants::Abandon(const std::string& id) {
+void TermGrants::Abandon(const std::string& id, bool /*told*/) {
   Unlock(id, kCallerGone, nullptr);
 }
 

@@ -12,6 +12,7 @@ from control_plane import ApiError
 from fixtures import started  # noqa: F401
 from http_socket import ask
 from manifests import pod_template, workload
+from manual import commands
 from test_check import FAILED, check
 from waiting import eventually
 
@@ -92,6 +93,15 @@ def test_members_pass_the_policies_and_kubectl_does_not(admin: Administrator) ->
     first.terminate()
     first.wait(60)
     assert len(leases(admin, "member")) == 1
+
+
+def test_the_guide_ends_a_hold(admin: Administrator) -> None:
+    pod = member(admin, "a")
+    grant = post(pod, "/v1/lock?key=refresh&wait=30s&holdAtLeast=1h")["grant"]
+    post(pod, f"/v1/unlock?grant={grant}")
+    (script,) = commands("docs/guides/locks.md", "End a hold early")
+    admin.run(script.replace("shop.", "orders."))
+    post(pod, "/v1/lock?key=refresh&wait=30s")
 
 
 def test_an_account_writes_only_what_is_listed(admin: Administrator) -> None:

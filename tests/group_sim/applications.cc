@@ -43,10 +43,15 @@ void Application::Ask(CallVerb verb, const std::string& grant, Duration wait,
 }
 
 void Application::StopAndUnlock(const std::string& grant,
-                                std::function<void()> then) {
+                                std::function<void()> then, bool failed) {
   cluster_->checker.OnStopped(grant);
-  Ask(CallVerb::kUnlock, grant, 0s,
-      [then = std::move(then)](const group::Reply&) { then(); });
+  if (failed) cluster_->checker.OnHoldEnded(grant);
+  group::Call call;
+  call.verb = CallVerb::kUnlock;
+  call.grant = grant;
+  call.ends_hold = failed;
+  sidecar_->Submit(call, &thread_,
+                   [then = std::move(then)](const group::Reply&) { then(); });
 }
 
 Locker::Locker(Cluster* cluster, Sidecar* sidecar, Habits habits)
@@ -65,6 +70,7 @@ void Locker::Lock(const Job& job) {
   call.key = job.key;
   call.wait = job.wait;
   call.hold_at_least = job.hold_at_least;
+  fails_ = job.fails;
   if (habits_.on_asked) habits_.on_asked();
   sidecar_->Submit(call, &thread_, [this, job](const group::Reply& reply) {
     waiting_ = false;
@@ -83,7 +89,7 @@ void Locker::Lock(const Job& job) {
 void Locker::Work(TrueTime until) {
   const Duration left = until - cluster_->queue.now();
   if (left <= 0s || quitting_) {
-    return StopAndUnlock(grant_, [this] { Begin(); });
+    return StopAndUnlock(grant_, [this] { Begin(); }, fails_);
   }
   Ask(CallVerb::kQuery, grant_, std::min<Duration>(left, 1s),
       [this, until](const group::Reply& reply) {

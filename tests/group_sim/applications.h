@@ -32,7 +32,8 @@ class Application {
   group::Call NewGrant(group::Call::Verb verb);
   void Ask(group::Call::Verb verb, const std::string& grant, Duration wait,
            Sidecar::Replied replied);
-  void StopAndUnlock(const std::string& grant, std::function<void()> then);
+  void StopAndUnlock(const std::string& grant, std::function<void()> then,
+                     bool failed = false);
 
   // NOLINTBEGIN(*-non-private-member-variables-in-classes)
   Cluster* const cluster_;
@@ -51,6 +52,7 @@ struct Job {
   Duration wait = Duration::max();
   Duration hold_at_least{0};
   Duration work{0};
+  bool fails = false;  // so its unlock ends the hold
 };
 
 class Locker : public Application {
@@ -73,6 +75,7 @@ class Locker : public Application {
 
   const Habits habits_;
   std::int64_t granted_ = 0;
+  bool fails_ = false;
 };
 
 class Worker : public Application {

@@ -57,9 +57,10 @@ void Checker::OnGranted(const std::string& name, const Reliance& reliance,
   }
   if (reliance.hold_at_least > Duration{0}) {
     Count("lockKept");
-    kept_[record.uid] = {
+    const WallTime until{
         record.acquired.value_or(WallTime{}).since_epoch +
         std::chrono::floor<std::chrono::microseconds>(reliance.hold_at_least)};
+    kept_[record.uid] = {facts.grant, until};
   }
   if (facts.shard < 0) return;
   for (const auto& [other, held] : latest_) {
@@ -70,9 +71,15 @@ void Checker::OnGranted(const std::string& name, const Reliance& reliance,
   }
 }
 
+void Checker::OnHoldEnded(const std::string& grant) {
+  Count("holdEnded");
+  std::erase_if(
+      kept_, [&grant](const auto& one) { return one.second.grant == grant; });
+}
+
 void Checker::OnDeleteSent(const group::Object& object, WallTime wall) {
   const auto kept = kept_.find(object.uid);
-  if (kept != kept_.end() && wall < kept->second) {
+  if (kept != kept_.end() && wall < kept->second.until) {
     Fail("hold", object.name + " is deleted before its hold-at-least is over");
   }
 }
@@ -80,6 +87,7 @@ void Checker::OnDeleteSent(const group::Object& object, WallTime wall) {
 void Checker::OnChange(const group::Event& event) {
   Count("write");
   if (event.kind != WatchEvent::Kind::kDeleted) return;
+  kept_.erase(event.object.uid);
   const auto held = latest_.find(event.object.name);
   if (held != latest_.end() && Relies(held->second)) {
     Fail("record", event.object.name + " was deleted under its holder " +

@@ -43,6 +43,7 @@ class Checker {
   void OnReply(const Reliance& reliance);
   // The application has stopped the work of this grant, for good.
   void OnStopped(const std::string& grant) { stopped_.insert(grant); }
+  void OnHoldEnded(const std::string& grant);
   void OnDeleteSent(const group::Object& object, WallTime wall);
   void OnChange(const group::Event& event);
 
@@ -57,10 +58,15 @@ class Checker {
   void OnGranted(const std::string& name, const Reliance& reliance,
                  const group::Object& record);
 
+  struct Hold {
+    std::string grant;
+    WallTime until;
+  };
+
   const sim::EventQueue* const queue_;
   const Server* const server_;
   std::map<std::string, Reliance> latest_;  // by the record's name
-  std::map<std::string, WallTime> kept_;    // by the uid of a granted record
+  std::map<std::string, Hold> kept_;        // by the uid of a granted record
   std::set<std::string> stopped_;
   std::map<std::string, std::int64_t> counts_;
   std::vector<std::string> violations_;

@@ -81,6 +81,7 @@ class Script {
     if (chance().Permille(300)) job.wait = 0s;
     if (chance().Permille(150)) {
       job.hold_at_least = chance().Between(1ms, kLongestHold);
+      job.fails = chance().Permille(300);
     }
     return job;
   }

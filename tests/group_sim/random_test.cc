@@ -64,7 +64,8 @@ TEST(GroupSim, EveryGuaranteeHoldsUnderFaults) {
   if (runs < 100 || failed > 0) return;
   for (const char* const what :
        {"lockGranted", "lockKept", "lockBusy", "lockLost", "shardGranted",
-        "termLost", "watchExpired", "replayedLater", "countChanged"}) {
+        "termLost", "watchExpired", "replayedLater", "countChanged",
+        "holdEnded"}) {
     EXPECT_GE(totals[what], 10) << what;
   }
 }

@@ -143,6 +143,59 @@ def test_hold_at_least_outlasts_the_command_and_its_pod(member, gated):
     assert "--hold-at-least" in late.said[-1]
 
 
+HOLD = ["--hold-at-least", "1h", "--skip-if-held"]
+
+
+@pytest.mark.parametrize(
+    ("command", "flags", "code"),
+    [
+        ("false", [], 1),
+        ("./missing", [], 127),
+        ("true", ["--on-acquire", "exit 3"], 3),
+        ("false", ["--lock", "a"], 1),
+    ],
+)
+def test_the_retry_of_a_failed_command_is_not_skipped(member, gated, command, flags, code):
+    one, two = member("one"), member("two")
+    assert gated(one, command, flags=[*LOCK, *HOLD, *flags]).wait() == code
+    retry = gated(two, "echo", "ran", flags=[*LOCK, "--lock", "a", *HOLD])
+    assert (retry.wait(), retry.stdout) == (0, "ran\n")
+
+
+@pytest.mark.parametrize("stop", [signal.SIGTERM, signal.SIGKILL])
+def test_a_command_that_was_stopped_keeps_no_hold(member, gated, dev, stop):
+    script = "trap 'exit 0' TERM; echo on; sleep 600 & wait"
+    stopped = gated(member("one"), "sh", "-c", script, flags=[*LOCK, *HOLD])
+    eventually(lambda: stopped.stdout)
+    stopped.signal(stop)
+    eventually(lambda: not records(dev, "lock"))
+
+
+def test_a_skip_at_the_last_key_keeps_none_of_the_others(member, gated, dev):
+    one = member("one")
+    assert gated(one, "true", flags=[*LOCK, *HOLD]).wait() == 0
+    several = [*LOCK, "--lock", "a", "--lock", "b", *HOLD]
+    skipped = gated(one, "echo", "ran", flags=several)
+    assert (skipped.wait(), skipped.stdout) == (0, "")
+    eventually(lambda: len(records(dev, "lock")) == 1)
+
+
+def test_a_successful_command_keeps_all_its_keys_and_inherits_no_pipe(member, gated):
+    one = member("one")
+    script = "env | grep PIPE; ls /proc/self/fd"
+    alone = gated(one, "sh", "-c", script, flags=["--lock", "c"])
+    done = gated(one, "sh", "-c", script, flags=[*LOCK, "--lock", "a", "--lock", "b", *HOLD])
+    assert (alone.wait(), done.wait(), done.stdout) == (0, 0, alone.stdout)
+    for key in "a", "b", "export:123":
+        late = gated(one, "echo", "ran", flags=["--lock", key, *HOLD])
+        assert (late.wait(), late.stdout) == (0, "")
+
+
+def test_a_key_with_an_unexpanded_variable_gets_a_warning(member, gated):
+    done = gated(member("one"), "true", flags=["--lock", "export:$(ID)"])
+    assert done.wait() == 0 and "unexpanded variable" in done.stderr
+
+
 def test_a_command_outlasts_many_lease_durations(member, gated):
     done = gated(member("one", fast=True), "sleep", "7", flags=LOCK)
     assert (done.wait(), done.said) == (0, [])

@@ -8,6 +8,7 @@ import urllib.parse
 
 import http_socket
 import pytest
+from group_members import records
 from process import run
 from waiting import eventually
 
@@ -70,6 +71,9 @@ class Group:
     def request(self, pod, target):
         self.requests.append(Lock(pod, target))
         return self.requests[-1]
+
+    def last(self):
+        return self.requests[-1].body
 
     def lock(self, pod, key, query="wait=forever"):
         return self.request(pod, f"/v1/lock?key={urllib.parse.quote(key, safe='')}&{query}")
@@ -195,6 +199,24 @@ def test_hold_at_least_outlasts_the_unlock_and_the_pod(group):
     assert one.wait() == 0
     group.held(two, "tick")
     assert time.time() > began + 6
+
+
+@pytest.mark.parametrize("closed_before", [False, True])
+def test_failed_work_ends_its_hold(group, closed_before):
+    one, two = group.member("one"), group.member("two")
+    lock = group.held(one, "tick", "holdAtLeast=1h")
+    if closed_before:
+        lock.close()
+        eventually(lambda: group.lock(one, "tick", "wait=0").read() and group.last().get("kept"))
+    lock.unlock(lock.body["grant"] + "&code=1")
+    group.held(two, "tick")
+
+
+def test_deleting_its_record_ends_a_hold_in_its_own_pod_too(dev, group):
+    one = group.member("one")
+    group.held(one, "tick", "holdAtLeast=1h").unlock()
+    dev.delete(*records(dev, "lock"))
+    group.held(one, "tick")
 
 
 def test_a_sidecar_without_a_lease_gives_no_generation(dev, process, group, tmp_path):
