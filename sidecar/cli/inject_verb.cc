@@ -171,6 +171,7 @@ Result<inject::Options> ReadInjectOptions(
   }
   ReadAnnotationFlags(flags, &options);
   options.exec_flags = ExecHelp().groups.front().flags;
+  options.check_exec_flags = &CheckExecFlags;
   return options;
 }
 
@@ -243,8 +244,8 @@ config::VerbHelp InjectHelp() {
       "or with -, it reads stdin. The input may have up to 16 MiB.\n\n"
       "Exit codes: 0 printed; 64 wrong usage; 65 the input cannot be "
       "injected;\n"
-      "66 a file cannot be read. After an error, nothing is printed on "
-      "stdout.\n",
+      "66 a file cannot be read; 74 the output cannot be written. After\n"
+      "another error, nothing is printed on stdout.\n",
       InjectFlags(),
       "  tenure inject --image registry.example.com/tenure:0.1.0 app.yaml |\n"
       "    kubectl apply -f -\n"

@@ -57,18 +57,19 @@ std::vector<std::string> AdviceFor(const Workload& workload, const Node& object,
         "or startupProbe restarts a command that waits for the lease; use "
         "wrap, or remove the probe");
   }
-  // Every pod gets shards.
-  const bool waits = std::ranges::any_of(
-      request.exec, [](const auto& one) { return !one.second.shards; });
-  if (!waits || !HasStandbys(workload, object)) return advice;
+  if (request.exec.empty() || !HasStandbys(workload, object)) return advice;
+  const bool shards = std::ranges::all_of(
+      request.exec, [](const auto& one) { return one.second.shards; });
   const bool unready = !request.standby_ready && guarded_has("readinessProbe");
   if (unready && !request.annotations.contains("standby")) {
-    advice.emplace_back(
-        "spec.containers: the readinessProbe fails on a standby, so a rollout "
-        "never finishes; set tenure.dev/standby to ready, or to unready if a "
+    advice.push_back(
+        std::string("spec.containers: the readinessProbe fails ") +
+        (shards ? "without a shard, so a rollout that changes the count"
+                : "on a standby, so a rollout") +
+        " never finishes; set tenure.dev/standby to ready, or to unready if a "
         "Service relies on the probe");
   }
-  if (!unready && !request.label_pod && guarded_has("ports")) {
+  if (!unready && !shards && !request.label_pod && guarded_has("ports")) {
     advice.emplace_back(
         "spec.containers: standbys are ready, so a Service would send them "
         "traffic; if there is one, add --label-pod to tenure.dev/flags and "

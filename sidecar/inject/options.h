@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "sidecar/base/error.h"
 #include "sidecar/config/flag_parser.h"
 
 namespace tenure::inject {
@@ -38,6 +39,8 @@ struct Options {
 
   // The flags that `tenure exec` accepts.
   std::vector<config::FlagSpec> exec_flags;
+  // Checks their values. May be null.
+  Result<void> (*check_exec_flags)(const config::ParsedFlags&) = nullptr;
 };
 
 }  // namespace tenure::inject

@@ -264,6 +264,13 @@ Result<config::ParsedFlags> ReadExecFlags(const std::string& annotation,
   auto flags = ParseAnnotatedFlags(annotation, words, known);
   if (!flags) return flags;
   Result<void> ok = CheckExecSubject(annotation, *flags, *request);
+  // The kubelet expands $(NAME), so such a value is not known yet.
+  const bool known_values = !Joined(words, " ").contains("$(");
+  if (ok && known_values && options.check_exec_flags != nullptr) {
+    if (const Result<void> valid = options.check_exec_flags(*flags); !valid) {
+      ok = AnnotationError(annotation, valid.error().message);
+    }
+  }
   const bool has_leases = flags->given.contains("lease");
   if (ok && config::FlagIsOn(*flags, "direct") &&
       (has_leases || UsesGroup(*flags)) && options.rbac != Rbac::kNone) {

@@ -275,6 +275,9 @@ def test_both_charts_refuse_a_setting_that_cannot_take_effect(cluster, library, 
     assert said in library(template, fails=True)
 
 
+SHARDS = {"group": "orders", "exec-flags": "--shards=8"}
+
+
 @pytest.mark.parametrize(
     ("kind", "replicas", "notes", "app", "said"),
     [
@@ -282,6 +285,8 @@ def test_both_charts_refuse_a_setting_that_cannot_take_effect(cluster, library, 
         ("StatefulSet", 3, {}, {"readinessProbe": TCP}, "tenure.dev/standby: ready"),
         ("StatefulSet", 1, {}, {"readinessProbe": TCP}, None),
         ("StatefulSet", 3, {"standby": "ready"}, {"readinessProbe": TCP}, None),
+        ("Deployment", 2, SHARDS, {"readinessProbe": TCP}, "changes the count"),
+        ("Deployment", 2, {**SHARDS, "standby": "ready"}, {"readinessProbe": TCP}, None),
         ("CronJob", None, {"probes": "keep"}, {"livenessProbe": TCP}, "again and again"),
         ("CronJob", None, {}, {"livenessProbe": TCP, "startupProbe": TCP}, None),
         ("Deployment", 2, {"exec": "migrate,app"}, {}, "a lease of its own"),

@@ -43,6 +43,42 @@ def test_a_job_that_does_not_wait_for_its_lease_gets_a_warning(tmp_path, kind, f
     assert done.stderr == "" if flags else "name its container in tenure.dev/exec" in done.stderr
 
 
+@pytest.mark.parametrize(
+    ("flags", "said"),
+    [
+        ("--shards=0", "1 to 1024"),
+        ("--shards=4 --skip-if-held", "does not work with --shards"),
+        ("--lock=a --once", "does not work with --lock"),
+        ("--lock=a --hold-at-least=48h", "at most 24h"),
+        ("--timeout=soon", "--timeout"),
+        ("--stop-signal=NOPE", "--stop-signal"),
+        ("--fence=mysql", "expected postgres"),
+        ("--shards=$(COUNT)", None),
+    ],
+)
+def test_flags_that_exec_would_refuse_are_refused(manifest, flags, said):
+    done = run(
+        "inject", manifest, "--image=t", "--lease=a", "--group=g", "--exec=true",
+        "--annotation=command=/work", f"--exec-flags={flags}",
+    )  # fmt: skip
+    assert done.returncode == (BAD_INPUT if said else 0), done.stderr
+    assert (said or "") in done.stderr
+
+
+@pytest.mark.parametrize("flags", [[], ["--annotation=standby=ready"]])
+def test_shards_behind_a_readiness_probe_get_a_warning(tmp_path, flags):
+    app = {"name": "app", "command": ["/work"], "readinessProbe": {"tcpSocket": {"port": 80}}}
+    spec = {"template": {"spec": {"containers": [app]}}}
+    made = {"apiVersion": "apps/v1", "kind": "Deployment", "metadata": {"name": "d"}, "spec": spec}
+    (tmp_path / "d.json").write_text(json.dumps(made))
+    done = run(
+        "inject", tmp_path / "d.json", "--image=t", "--group=g", "--exec=true",
+        "--exec-flags=--shards=8", *flags,
+    )  # fmt: skip
+    assert done.returncode == 0
+    assert ("changes the count" in done.stderr) == (not flags)
+
+
 @pytest.mark.thorough
 def test_the_number_of_workloads_is_limited(tmp_path):
     metadata = {"name": "p", "annotations": {"tenure.dev/lease": "a"}}

@@ -237,11 +237,15 @@ spec:
         (object.kind in ['Job', 'CronJob'] && 'tenure.dev/lease' in m.?annotations.orValue({})))
   variables:
   {{- include "tenure.cel.annotations" . | nindent 2 }}
-  - name: hasStandbys  # at least during a roll-out; with --shards every pod works
+  - name: shards
     expression: |-
-      !variables.guarded.all(c, {{ include "tenure.cel.words" "exec-flags" }}.exists(f, f.startsWith('--shards'))) &&
+      variables.guarded.all(c, {{ include "tenure.cel.words" "exec-flags" }}.exists(f, f.startsWith('--shards')))
+  - name: overlaps  # several pods run, at least during a roll-out
+    expression: |-
       !(object.kind in ['Job', 'CronJob']) && (object.kind == 'DaemonSet' || dyn(object).spec.?replicas.orValue(1) > 1 ||
         (object.kind == 'Deployment' && dyn(object).spec.?strategy.type.orValue('') != 'Recreate'))
+  - name: hasStandbys
+    expression: "variables.overlaps && !variables.shards"
   - name: unready
     expression: "!variables.readyStandby && variables.guarded.exists(c, has(c.readinessProbe))"
   - name: labelled
@@ -255,6 +259,8 @@ spec:
     message: "tenure: on a standby the command does not run yet, so an unwrapped livenessProbe or startupProbe restarts it again and again. Let Tenure wrap the command and its probes (tenure.dev/probes: wrap), or remove the probe"
   - expression: "!variables.hasStandbys || !variables.unready"
     message: "tenure: on a standby the readinessProbe fails, so a roll-out never ends. Add the annotation tenure.dev/standby: ready. If a Service selects these pods, also set sidecar.labelPod=true in the chart and add tenure.dev/role: holder to its selector"
+  - expression: "!variables.overlaps || !variables.shards || !variables.unready"
+    message: "tenure: without a shard the readinessProbe fails, so a roll-out that changes the count never ends. Add the annotation tenure.dev/standby: ready"
   - expression: "!variables.hasStandbys || variables.unready || variables.labelled || !variables.guarded.exists(c, has(c.ports))"
     message: "tenure: standbys are ready, so a Service would send them traffic although the command does not run there. If one selects these pods, set sidecar.labelPod=true in the chart and add tenure.dev/role: holder to its selector"
   - expression: |-

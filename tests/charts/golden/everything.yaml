@@ -1668,6 +1668,9 @@ spec:
     message: 'tenure: on a standby the readinessProbe fails, so a roll-out never ends. Add the annotation
       tenure.dev/standby: ready. If a Service selects these pods, also set sidecar.labelPod=true in the
       chart and add tenure.dev/role: holder to its selector'
+  - expression: '!variables.overlaps || !variables.shards || !variables.unready'
+    message: 'tenure: without a shard the readinessProbe fails, so a roll-out that changes the count never
+      ends. Add the annotation tenure.dev/standby: ready'
   - expression: '!variables.hasStandbys || variables.unready || variables.labelled || !variables.guarded.exists(c,
       has(c.ports))'
     message: 'tenure: standbys are ready, so a Service would send them traffic although the command does
@@ -1709,10 +1712,14 @@ spec:
     name: wrapsProbes
   - expression: variables.notes[?'tenure.dev/standby'].orValue('') == 'ready'
     name: readyStandby
+  - expression: variables.guarded.all(c, variables.notes[?('tenure.dev/exec-flags.' + c.name)].orValue(variables.notes[?'tenure.dev/exec-flags'].orValue('')).findAll(r'\S+').exists(f,
+      f.startsWith('--shards')))
+    name: shards
   - expression: |-
-      !variables.guarded.all(c, variables.notes[?('tenure.dev/exec-flags.' + c.name)].orValue(variables.notes[?'tenure.dev/exec-flags'].orValue('')).findAll(r'\S+').exists(f, f.startsWith('--shards'))) &&
       !(object.kind in ['Job', 'CronJob']) && (object.kind == 'DaemonSet' || dyn(object).spec.?replicas.orValue(1) > 1 ||
         (object.kind == 'Deployment' && dyn(object).spec.?strategy.type.orValue('') != 'Recreate'))
+    name: overlaps
+  - expression: variables.overlaps && !variables.shards
     name: hasStandbys
   - expression: '!variables.readyStandby && variables.guarded.exists(c, has(c.readinessProbe))'
     name: unready
