@@ -210,7 +210,8 @@ int RunList(const config::VerbCall& call) {
     config::PrintProblem("no lease of Tenure in " +
                          (all ? "any namespace"
                               : "namespace " + desk->name_space() +
-                                    "; -A lists all namespaces"));
+                                    "; -A lists all namespaces") +
+                         "; `tenure locks` lists groups");
   } else {
     std::fputs(LeaseTable(*leases, all, now).c_str(), stdout);
   }

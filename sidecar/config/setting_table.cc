@@ -203,18 +203,18 @@ const auto kTable = std::to_array<SettingSpec>({
 
     {kReports, "events", 0, &Settings::events, "", "true in a pod",
      "Report each change of holder as a Kubernetes Event on the pod and on the "
-     "Lease: kubectl get events. Needs the right to create "
+     "Lease: kubectl get events. Needs RBAC permission to create "
      "events.events.k8s.io; without it the sidecar says so once and goes on."},
     {kReports, "tenure-resource", 0, &Settings::tenure_resource, "",
      "true in a pod",
      "Report who holds in the Tenure resource that is named as the Lease: "
-     "kubectl get tenures. Needs the resource's definition and the right to "
+     "kubectl get tenures. Needs the CRD and RBAC permission to "
      "get, create and patch tenures and tenures/status; without them the "
      "sidecar says so once and goes on."},
     {kReports, "label-pod", 0, &Settings::label_pod, "", "",
      "Keep the label tenure.dev/role on this pod: holder or standby. A Service "
      "can select by it. It is a hint: a pod that was cut off keeps its label. "
-     "Needs the right to patch this pod."},
+     "Needs RBAC permission to patch this pod."},
 
     {kLogs, "log-format", 0, &Settings::log_format, "FORMAT", "",
      "auto: text on a terminal, JSON lines otherwise.", 0, "auto|json|text"},
