@@ -31,10 +31,13 @@ DJANGO_FENCED = "A Django job is frozen, with `--fence postgres`"
 DJANGO_UNFENCED = "The same job without the fence"
 TERM_ROLL_OUT = "A client's term in a roll-out: last write to the successor's first, median / worst"
 TERM_HAND_OVER = "The same in a `tenure hand-over`"
+SHARDS_CLIENT = "64 shards go through a roll-out, a scale-out, a freeze and a node loss, in Python"
+SHARDS_EXEC = "The same under `exec --shards`"
 OUTCOMES = "Tests in this run"
 ROWS = (
     ROLL_OUT, NO_WORK, BROKEN, CUT_OFF, NO_POWER, ALL_CUT_OFF, FROZEN, STALE, UNFENCED, BILLING,
-    DJANGO_FENCED, DJANGO_UNFENCED, TERM_ROLL_OUT, TERM_HAND_OVER, OUTCOMES,
+    DJANGO_FENCED, DJANGO_UNFENCED, TERM_ROLL_OUT, TERM_HAND_OVER, SHARDS_CLIENT, SHARDS_EXEC,
+    OUTCOMES,
 )  # fmt: skip
 
 

@@ -1,7 +1,10 @@
 #!/usr/bin/env python3
 """Works on its share of 64 shards. Each write uses a generation that is up to a second old,
-so a pod that is frozen resumes with stale writes, which only the fence can refuse."""
+so a pod that is frozen resumes with stale writes, which only the fence can refuse.
 
+Under `tenure exec --shards` it works on one shard, and knows only its variables."""
+
+import os
 import pathlib
 import random
 import signal
@@ -41,7 +44,17 @@ class Database:
 database = Database()
 
 
-def work(shard: tenure.Shard) -> None:
+class ExecShard:
+    def __init__(self, stopping: threading.Event) -> None:
+        self.number = int(os.environ["TENURE_SHARD"])
+        self.holder = os.environ["TENURE_HOLDER"]
+        self.stopping = stopping
+
+    def generation(self) -> int:
+        return int(os.environ["TENURE_GENERATION"])
+
+
+def work(shard: tenure.Shard | ExecShard) -> None:
     def term() -> tuple[object, ...]:
         return GROUP, shard.number, SHARDS, shard.generation(), shard.holder
 
@@ -64,7 +77,10 @@ def main() -> None:
     stop = threading.Event()
     signal.signal(signal.SIGTERM, lambda *_: stop.set())
     pathlib.Path("/tmp/ready").touch()
-    tenure.shards(SHARDS, work, stop=stop)
+    if "TENURE_SHARD" in os.environ:
+        work(ExecShard(stop))
+    else:
+        tenure.shards(SHARDS, work, stop=stop)
 
 
 if __name__ == "__main__":

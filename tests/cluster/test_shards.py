@@ -6,6 +6,7 @@ import time
 from collections.abc import Callable, Iterator
 from typing import Any
 
+import figures
 import network
 import pytest
 from guarded_database import Database, serving
@@ -33,7 +34,9 @@ SELECT shard, generation FROM fenced GROUP BY 1, 2 HAVING count(DISTINCT pod) > 
 
 class Server(PostgresqlServer):
     def __init__(self, folder: Any) -> None:
-        super().__init__(folder, settings={"listen_addresses": f"127.0.0.1,{network.ADDRESS}"})
+        # Under exec each shard has a connection, and those of a lost node stay open.
+        settings = {"listen_addresses": f"127.0.0.1,{network.ADDRESS}", "max_connections": "200"}
+        super().__init__(folder, settings=settings)
 
 
 @pytest.fixture
@@ -45,7 +48,7 @@ def database(cluster: Any, shell: Callable[..., str]) -> Iterator[Database]:
         yield made
 
 
-@pytest.fixture
+@pytest.fixture(scope="module")
 def orders(cluster: Any, installed: str, shell: Callable[..., str]) -> Shop:
     shell(
         "kubectl create namespace orders\n"
@@ -56,7 +59,7 @@ def orders(cluster: Any, installed: str, shell: Callable[..., str]) -> Shop:
     return Shop(cluster, "orders")
 
 
-def workers(database: Database) -> dict[str, Any]:
+def workers(database: Database, how: str) -> dict[str, Any]:
     variables = {**database.environment, "PGHOST": network.ADDRESS}
     app = container(
         image="registry.example.com/app:1",
@@ -71,6 +74,8 @@ def workers(database: Database) -> dict[str, Any]:
         "labelSelector": {"matchLabels": {"app": "orders"}},
     }
     notes = {"group": "orders", "flags": "--rebalance-delay=5s"}
+    if how == "exec":
+        notes |= {"exec": "true", "exec-flags": f"--shards={SHARDS}"}
     template = pod_template(notes, app, topologySpreadConstraints=[spread])
     return deployment("orders", template, replicas=2)
 
@@ -99,8 +104,11 @@ def wait_for_equal_shares(database: Database, pods: list[Any], step: str) -> Non
     print(f"{step}: {sorted(shares().values())} after {time.monotonic() - began:.0f} s")
 
 
-def test_no_stale_write_is_accepted(cluster: Any, orders: Shop, database: Database) -> None:
-    with orders.running(workers(database)) as app:
+@pytest.mark.parametrize("how", ["client", "exec"])
+def test_no_stale_write_is_accepted(
+    cluster: Any, orders: Shop, database: Database, how: str
+) -> None:
+    with orders.running(workers(database, how)) as app:
         wait_for_equal_shares(database, app.pods(), "start")
         app.restart()
         wait_for_equal_shares(database, app.pods(), "roll-out")
@@ -115,7 +123,8 @@ def test_no_stale_write_is_accepted(cluster: Any, orders: Shop, database: Databa
         finally:
             pods[0].thaw()
         wait_for_equal_shares(database, pods, "thawed pod")
-        assert database.admin(REFUSED), "no stale write was attempted"
+        # exec may kill a resumed command before it writes.
+        assert how == "exec" or database.admin(REFUSED), "no stale write was attempted"
         assert [pod.container("tenure")["restartCount"] for pod in pods[1:]] == [0, 0, 0]
 
         node = pods[0].node
@@ -131,8 +140,12 @@ def test_no_stale_write_is_accepted(cluster: Any, orders: Shop, database: Databa
         wait_for_equal_shares(database, pods, "node back")
 
     ((writes,),) = database.admin("SELECT count(*) FROM fenced")
-    print(f"{writes} writes accepted, {len(database.admin(REFUSED))} stale ones refused")
-    assert database.admin(STALE_WRITES) == []
+    stale, refused = database.admin(STALE_WRITES), database.admin(REFUSED)
+    figures.note(
+        figures.SHARDS_EXEC if how == "exec" else figures.SHARDS_CLIENT,
+        tenure=f"{len(stale)} stale of {writes:,} accepted writes; refused: {len(refused)}",
+    )
+    assert stale == []
     assert database.admin(SHARED_GENERATIONS) == []
     left = orders.labelled("lease", "tenure.dev/group", "orders")
     assert [one["metadata"]["name"] for one in left] == []

@@ -1,12 +1,16 @@
 """Real builds of each release as wrapper, sidecar and contender beside this build."""
 
+import os
+
 import pytest
 import releases
+from dev_server import LEASES
 from process import BINARY
 from rig import LEASE, RAN, REFUSED, SKIPPED
 from waiting import eventually
 
 pytestmark = pytest.mark.thorough
+VERBS = "get", "list", "watch", "create", "update", "patch", "delete"
 
 
 @pytest.fixture(scope="session", params=releases.RELEASES)
@@ -25,6 +29,29 @@ def pair(request, old):
 def start_command(rig, sidecar, program, script, *flags):
     words = "--control-socket", sidecar.control_socket, *flags, "--", "sh", "-c", script
     return rig.start("exec", *words, program=program)
+
+
+def test_without_a_group_a_sidecar_has_no_more_threads_or_kinds_of_request(rig, old):
+    def needs(program):
+        rig.dev.heal()
+        for verb in VERBS:
+            rig.dev.fault("delay", verb=verb, delayMs=1)
+        holder = rig.holder(program=program)
+        standby = rig.sidecar(program=program)
+        eventually(lambda: holder.status()["renewals"] >= 3)
+        threads = max(len(os.listdir(f"/proc/{one.pid}/task")) for one in (holder, standby))
+        for one in standby, holder:
+            one.terminate()
+            assert one.wait() == 0
+        faults = rig.dev.request("GET", "/faults").json()["faults"]
+        used = {verb for verb, fault in zip(VERBS, faults, strict=True) if fault["strikes"]}
+        leases = rig.dev.request("GET", LEASES.format("default")).json()["items"]
+        assert [lease["metadata"]["name"] for lease in leases] == [LEASE]
+        return threads, used
+
+    (old_threads, old_verbs), (threads, verbs) = needs(old), needs(BINARY)
+    assert "update" in verbs and verbs <= old_verbs
+    assert threads <= old_threads
 
 
 def test_a_run_happens_once_whichever_wrapper_starts_it(rig, pair):
