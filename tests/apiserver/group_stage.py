@@ -50,7 +50,7 @@ class GroupStage:
         for member in self._started:
             member.stop()  # fails if a CHECK or a sanitizer reported something
 
-    def member(self, *flags, user=None):
+    def member(self, *flags, user=None, **options):
         member = Sidecar(
             self.folder,
             f"pod-{len(self._started)}",
@@ -58,6 +58,7 @@ class GroupStage:
             times=self._times,
             program=self.plane.for_any_user(self._program) if user else self._program,
             user=user,
+            **options,
         )
         self._started.append(member)
         eventually(pathlib.Path(member.control_socket).exists)

@@ -17,6 +17,7 @@ GROUPS = pathlib.Path("/sys/fs/cgroup")
 VERSION_1 = (GROUPS / "memory").exists()
 PARENT = GROUPS / "memory" if VERSION_1 else GROUPS
 USAGE = "memory.usage_in_bytes" if VERSION_1 else "memory.current"
+PEAK = "memory.max_usage_in_bytes" if VERSION_1 else "memory.peak"
 SETTLED = 15  # seconds
 
 
@@ -25,24 +26,36 @@ def available():
     return os.access(PARENT, os.W_OK) and (VERSION_1 or "memory" in controllers.read_text())
 
 
+@contextlib.contextmanager
+def new_group():
+    group = pathlib.Path(tempfile.mkdtemp(prefix="tenure-bench-", dir=PARENT))
+    try:
+        yield group
+    finally:
+        group.rmdir()
+
+
+def entering(group):
+    """The words before a command that start it in `group`."""
+    return "sh", "-ec", 'echo $$ >"$0/cgroup.procs"; exec "$@"', group
+
+
 class ChargedStage(Stage):
     """Starts each sidecar from `program`, in a new control group."""
 
     def __init__(self, plane, program):
         super().__init__(plane, ["charged"])
         self._program = program
+        self._made = contextlib.ExitStack()
         self.groups = []
 
     def process_options(self, program, user):
-        group = pathlib.Path(tempfile.mkdtemp(prefix="tenure-bench-", dir=PARENT))
-        self.groups.append(group)
-        enter = "sh", "-ec", 'echo $$ >"$0/cgroup.procs"; exec "$@"', group
-        return {"program": self._program, "prefix": enter}
+        self.groups.append(self._made.enter_context(new_group()))
+        return {"program": self._program, "prefix": entering(self.groups[-1])}
 
     def __exit__(self, *_):
         super().__exit__()
-        for group in self.groups:
-            group.rmdir()
+        self._made.close()
 
 
 @contextlib.contextmanager

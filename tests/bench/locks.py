@@ -13,6 +13,7 @@ import time
 
 from subject import DURATION, ControlPlane, Tenure  # first: sets sys.path
 
+import cgroup_rows
 import http_socket
 import process_cost
 from group_stage import GroupStage, go_tool, post
@@ -106,26 +107,28 @@ def await_balance(workers, count):
     return sorted(len(worker.shards) for worker in workers)
 
 
-def writes_so_far(plane):
+def writes_a_second(plane, seconds):
+    """Updates, creates and deletes of Leases, from the audit log."""
     with open(plane.audit_log, "rb") as log:
-        return [
-            sum(f'"verb":"{verb}"'.encode() in line and b'"leases"' in line for line in lines)
-            for lines in [list(log)]
-            for verb in ("update", "create", "delete")
-        ]
+        log.seek(0, os.SEEK_END)
+        began = time.monotonic()
+        time.sleep(seconds)
+        text = log.read()
+        elapsed = time.monotonic() - began
+    lines = [line for line in text.splitlines() if b'"resource":"leases"' in line]
+    verbs = "update", "create", "delete"
+    return [sum(f'"verb":"{verb}"'.encode() in line for line in lines) / elapsed for verb in verbs]
 
 
 def shards(stage, options):
     count, seconds = 1024, 20
     workers = [Worker(stage.member(), count) for _ in range(options.members)]
     shares = await_balance(workers, count)
-    before = writes_so_far(stage.plane)
-    time.sleep(seconds)
-    updates, *others = (b - a for a, b in zip(before, writes_so_far(stage.plane), strict=True))
+    updates, *others = writes_a_second(stage.plane, seconds)
     table(f"{count:,} shards on {len(workers)} members", "Measured")
     row("Shares", f"{shares[0]} to {shares[-1]}")
-    row("Renewals a second", f"{updates / seconds:.0f}")
-    row(f"Other writes in {seconds} s", sum(others))
+    row("Renewals a second", f"{updates:.0f}")
+    row("Other writes a second", f"{sum(others):.2g}")
 
 
 def roll_out(stage, options):
@@ -151,7 +154,7 @@ def connection(stack, member):
 
 def memory(stage, options):
     """Each grant has its bound connection and a waiting query, as with a client library."""
-    table("Records", "Grants in the sidecar", "Private memory, MB", "RSS, MB")
+    table("Records", "Grants in the sidecar", "Private memory, MB", "RSS, MB", "Cgroup peak, MB")
     others = [stage.member("--lock-rate=0", "--lease-duration=10m") for _ in range(10)]
     made = 0
 
@@ -163,8 +166,12 @@ def memory(stage, options):
         with concurrent.futures.ThreadPoolExecutor(16) as pool:
             list(pool.map(keep, range(made, records - grants)))
         made = records - grants
-        member = stage.member("--lock-rate=0", "--lease-duration=10m")
         with contextlib.ExitStack() as stack:
+            group = stack.enter_context(cgroup_rows.new_group())
+            enter = cgroup_rows.entering(group)
+            member = stage.member("--lock-rate=0", "--lease-duration=10m", prefix=enter)
+            stack.callback(member.wait, 60)
+            stack.callback(member.terminate)
             connect = functools.partial(connection, stack, member)
             ids = [
                 connect().ask("POST", f"/v1/lock?key=own-{i}&wait=50s&bind=true").json()["grant"]
@@ -174,9 +181,9 @@ def memory(stage, options):
                 connect().send("GET", f"/v1/grant?grant={grant}&wait=2s")
             time.sleep(1)
             used = process_cost.memory(member.pid)
-        member.terminate()
-        member.wait(60)
-        row(f"{records:,}", f"{grants:,}", f"{used['privateDirtyMb']:.1f}", f"{used['rssMb']:.1f}")
+            peak = int((group / cgroup_rows.PEAK).read_text()) / 1e6
+        sizes = used["privateDirtyMb"], used["rssMb"], peak
+        row(f"{records:,}", f"{grants:,}", *(f"{size:.1f}" for size in sizes))
 
 
 PARTS = {part.__name__: part for part in (speed, hot_key, dead_pod, roll_out, shards, memory)}
@@ -188,6 +195,9 @@ def main():
     parser.add_argument("--rounds", type=int, default=9)
     parser.add_argument("--members", type=int, default=100)
     options = parser.parse_args()
+    if "memory" in options.parts and not cgroup_rows.available():
+        print("memory: skipped, because no control group can be created")
+        options.parts.remove("memory")
     most = resource.getrlimit(resource.RLIMIT_NOFILE)[1]
     resource.setrlimit(resource.RLIMIT_NOFILE, (most, most))
     print(f"{os.cpu_count()} cores, load {os.getloadavg()[0]:.1f}")
