@@ -133,12 +133,12 @@ MUTANTS = {
     ),
     "a-generation-falls-where-versions-are-large": (
         GENERATION,
-        "version = kExact + (version - kExact) / 4096;",
-        "version /= 4096;",
+        "(version - kLargestExactVersion) / kVersionsPerGeneration;",
+        "version / kVersionsPerGeneration - kLargestExactVersion;",
     ),
     "a-generation-of-a-large-version-is-above-the-highest": (
         GENERATION,
-        "version = kExact + (version - kExact) / 4096;",
-        "version = kExact + (version - kExact) / 2048;",
+        "(version - kLargestExactVersion) / kVersionsPerGeneration;",
+        "(version - kLargestExactVersion) / 2048;",
     ),
 }
