@@ -97,9 +97,11 @@ Result<std::vector<std::string>> ReadWords(const Request& request,
                                            const std::string& name) {
   const std::string text = ValueOf(request, name);
   if (text.find_first_of("\"'") != std::string::npos) {
-    return AnnotationError(name,
-                           "remove the quotes; no shell reads the value, and "
-                           "each space begins a new word");
+    return AnnotationError(
+        name,
+        "remove the quotes; no shell reads the value, and "
+        "each space begins a new word. For a word with spaces, write "
+        "$(NAME) and set NAME in the container's env");
   }
   return Words(text);
 }

@@ -77,7 +77,7 @@ spec:
     messageExpression: |-
       "tenure: put tenure.dev/lease: NAME into the annotations of the pod template (" +
       (object.kind == 'CronJob' ? "spec.jobTemplate.spec.template.metadata.annotations" : object.kind == 'Pod' ? "metadata.annotations" : "spec.template.metadata.annotations") +
-      "). As a label, or on the " + object.kind + " itself, it does nothing. The same holds for tenure.dev/group"
+      "). With another prefix, as a label, or on the " + object.kind + " itself, it does nothing. The same holds for tenure.dev/group"
   - expression: |-
       !('tenure.dev/lease' in variables.notes) ||
       variables.lease.split(',').all(l, l.size() <= 253 && l.matches(r'^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$'))
@@ -86,7 +86,7 @@ spec:
     messageExpression: "'tenure: tenure.dev/lease: \"' + variables.lease + '\" has a name twice. Write each once'"
   - expression: |-
       !(['tenure.dev/flags', 'tenure.dev/exec-flags', 'tenure.dev/command'] + variables.specific).exists(k, variables.notes[?k].orValue('').matches("[\"']"))
-    message: "tenure: remove the quotes from tenure.dev/flags, tenure.dev/exec-flags and tenure.dev/command. No shell reads them: each space begins a new word"
+    message: "tenure: remove the quotes from tenure.dev/flags, tenure.dev/exec-flags and tenure.dev/command. No shell reads them: each space begins a new word. For a word with spaces, write $(NAME) and set NAME in the container's env"
   - expression: "!variables.notes[?'tenure.dev/flags'].orValue('').matches('--lease[= ]')"
     message: "tenure: tenure.dev/flags: --lease belongs into tenure.dev/lease. For several leases: a,b"
   - expression: |-

@@ -129,9 +129,9 @@ BEGIN
     RAISE USING ERRCODE = 'FE001', DETAIL = details,
       MESSAGE = concat('stale generation ', generation, ' of ', name, '; the store has ', floor),
       HINT = CASE WHEN kind = 'lock' AND stored.holder IS NULL
-        THEN 'Stop working, and take the lock again. Prune only locks that are no longer held. '
-             'If new grants are stale too, the cluster has changed: set --generation-offset.'
-        ELSE 'Another holder has taken over. Stop working; do not retry.' END;
+        THEN 'Stop working, and take the lock again. Prune only locks that are no longer held.'
+        ELSE 'Another holder has taken over. Stop working; do not retry.' END
+        || ' If every holder is stale, the cluster was restored or moved: set --generation-offset.';
   END IF;
   IF may_be_old THEN
     PERFORM tenure.check_lock_snapshot(name);

@@ -115,7 +115,8 @@ BEGIN
     RAISE USING ERRCODE = 'FE001', DETAIL = details,
       MESSAGE = concat('stale generation ', generation, ' of ', lease,
                        '; the store has ', stored.generation),
-      HINT = 'Another holder has taken over. Stop working; do not retry.';
+      HINT = 'Another holder has taken over. Stop working; do not retry. '
+             'If every holder is stale, the cluster was restored or moved: set --min-generation.';
   END IF;
   -- Raising here would be too late, because the writer may have read already.
   RAISE USING ERRCODE = 'FE003', DETAIL = details,

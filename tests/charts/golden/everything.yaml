@@ -1792,7 +1792,7 @@ spec:
     messageExpression: |-
       "tenure: put tenure.dev/lease: NAME into the annotations of the pod template (" +
       (object.kind == 'CronJob' ? "spec.jobTemplate.spec.template.metadata.annotations" : object.kind == 'Pod' ? "metadata.annotations" : "spec.template.metadata.annotations") +
-      "). As a label, or on the " + object.kind + " itself, it does nothing. The same holds for tenure.dev/group"
+      "). With another prefix, as a label, or on the " + object.kind + " itself, it does nothing. The same holds for tenure.dev/group"
   - expression: |-
       !('tenure.dev/lease' in variables.notes) ||
       variables.lease.split(',').all(l, l.size() <= 253 && l.matches(r'^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$'))
@@ -1805,7 +1805,8 @@ spec:
   - expression: '!([''tenure.dev/flags'', ''tenure.dev/exec-flags'', ''tenure.dev/command''] + variables.specific).exists(k,
       variables.notes[?k].orValue('''').matches("[\"'']"))'
     message: 'tenure: remove the quotes from tenure.dev/flags, tenure.dev/exec-flags and tenure.dev/command.
-      No shell reads them: each space begins a new word'
+      No shell reads them: each space begins a new word. For a word with spaces, write $(NAME) and set
+      NAME in the container''s env'
   - expression: '!variables.notes[?''tenure.dev/flags''].orValue('''').matches(''--lease[= ]'')'
     message: 'tenure: tenure.dev/flags: --lease belongs into tenure.dev/lease. For several leases: a,b'
   - expression: '!variables.notes[?''tenure.dev/flags''].orValue('''').matches(r''(^|\s)--group([=\s]|$)'')'
