@@ -84,6 +84,12 @@ def assert_the_job_runs_once(operator):
     assert "billing under generation" in operator.run(command)
     assert "billing under generation" not in operator.run(command)
     assert "tonight" in operator.follow(CRONJOBS, "Check and repeat runs")
+    again = operator.admitted("job/again")["containers"][0]
+    (run_id,) = (one["value"] for one in again["env"] if one["name"] == "TENURE_RUN_ID")
+    command = command.replace("env ", f"env TENURE_RUN_ID={run_id} ", 1)
+    assert "billing under generation" in operator.run(command)
+    assert run_id in operator.run("tenure runs -n default --lease billing")
+    assert "billing under generation" in operator.run(command.replace("--once", "--rerun"))
 
 
 def test_a_cronjob_is_guarded_by_tenure_inject(operator):
