@@ -136,7 +136,8 @@ def run_locked(db, given):
             subprocess.run(["sh", "-c", given.part], check=True)
 
         try:
-            run(db, lock, given.export, given.into, work)
+            with stack:  # leaving a lock that was lost raises NotHeld, too
+                run(db, lock, given.export, given.into, work)
         except (Replaced, tenure.NotHeld) as why:
             print(f"refused: {why}", file=sys.stderr)
             return REFUSED
