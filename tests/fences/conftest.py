@@ -69,3 +69,7 @@ def db(postgres):
     database = Database(postgres)
     yield database
     database.close()
+
+
+def pytest_configure(config):
+    config.addinivalue_line("markers", "thorough: not in `make test`")
