@@ -62,7 +62,7 @@ constexpr Duration kLastReports = std::chrono::milliseconds(800);
 // "No limit" for a timer.
 constexpr Duration kForever = std::chrono::hours(24 * 365);
 // A group needs as many descriptors as this many leases.
-constexpr std::size_t kLeasesLikeAGroup = 5;
+constexpr std::size_t kLeasesLikeAGroup = 7;
 // For each caller of a lock: its bound connection, and one to ask on.
 constexpr std::int64_t kGroupConnections = 2 * group::kMaxCallers;
 

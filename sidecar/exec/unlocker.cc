@@ -13,7 +13,7 @@
 namespace tenure::exec {
 namespace {
 
-// As many as the sidecar sends to the API server at once.
+// Each needs a connection of its own.
 constexpr std::size_t kUnlocksAtOnce = 8;
 constexpr Duration kUnlockRetries = std::chrono::seconds(2);
 constexpr Duration kUnlockAgain = std::chrono::milliseconds(100);

@@ -20,7 +20,7 @@
 
 namespace tenure::group {
 
-inline constexpr std::size_t kMaxInFlight = 8;
+inline constexpr std::size_t kMaxInFlight = 16;
 
 class Outbox {
  public:

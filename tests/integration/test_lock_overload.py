@@ -43,7 +43,7 @@ def test_a_flood_is_refused_at_the_limit_and_holds_up_no_renewal(dev, sidecar, m
         for key in range(MOST_CALLERS - 1 + EXTRA_CALLERS):
             callers.append(stack.enter_context(http_socket.Connection(pod.control_socket, None)))
             callers[-1].send("POST", f"/v1/lock?key={key}&wait=forever")
-        eventually(lambda: len(with_a_response(callers)) >= EXTRA_CALLERS and dev.strikes() >= 8)
+        eventually(lambda: len(with_a_response(callers)) >= EXTRA_CALLERS and dev.strikes() >= 16)
         refusals = [caller.read() for caller in with_a_response(callers)]
         assert len(refusals) == EXTRA_CALLERS
         for reply in refusals:
