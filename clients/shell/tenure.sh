@@ -287,12 +287,22 @@ _tenure_supervise() {
 
 # A background job gets the caller's standard input only through another descriptor.
 _tenure_spawn() {
+  read -r _tenure_spawner _ </proc/self/stat
   if [ -e /proc/self/fd/0 ]; then
-    { "$@" <&8 8<&- & } 8<&0
+    { _tenure_run_job "$@" <&8 8<&- & } 8<&0
   else
-    "$@" &
+    { _tenure_run_job "$@" 8<&- & } 8</dev/null
   fi
   _tenure_worker=$!
+}
+
+# zsh loses the status of a job that ends while it is still being started, and `wait` then
+# returns 127. The parent closes descriptor 8 once it is past that point.
+_tenure_run_job() {
+  _tenure_tick=0
+  while [ -n "${ZSH_VERSION:-}" ] && [ -e "/proc/$_tenure_spawner/fd/8" ] &&
+    [ $((_tenure_tick += 1)) -le 100 ]; do sleep 0.01; done
+  "$@"
 }
 
 # _tenure_fail STATUS WHY

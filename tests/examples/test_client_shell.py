@@ -152,6 +152,14 @@ def test_once_inside_a_term_leaves_that_term_alone(script, sockets):
     assert one.hear() == "true 0"
 
 
+def test_a_run_that_ends_at_once_keeps_its_status(script, sockets):
+    one = script("""
+        for id in $(seq 20); do tenure_once "run-$id" true || echo "$id: $?"; done
+        echo finished
+    """, sockets)  # fmt: skip
+    assert one.hear(120) == "finished"
+
+
 def test_a_run_that_is_interrupted_is_not_recorded_whatever_its_status(script, sockets):
     one = script("""
         trap : TERM
