@@ -21,7 +21,8 @@ JAVA = (".jar", ".pom")
 def write(folder, path):
     """Returns the warnings."""
     command = ["/usr/bin/python3", CLIENTS.parent / "tools/client_packages.py", folder]
-    done = subprocess.run(command, env={"PATH": str(path)}, capture_output=True, text=True)
+    environment = {**os.environ, "PATH": str(path)}
+    done = subprocess.run(command, env=environment, capture_output=True, text=True)
     assert done.returncode == 0, done.stderr
     return done.stderr
 
