@@ -58,13 +58,14 @@ def pytest_runtest_logreport(report):
         figures.note_outcomes(OUTCOMES)
 
 
-def pytest_collection_modifyitems(items):
+def pytest_collection_modifyitems(config, items):
     def place(item):
         name = item.path.stem.removeprefix("test_")
         return FIRST.index(name) if name in FIRST else len(FIRST)
 
     items.sort(key=place)
-    figures.clear()
+    if not config.option.collectonly:
+        figures.clear()
 
 
 @pytest.fixture(scope="module", autouse=True)
