@@ -235,8 +235,8 @@ def test_the_record_outlives_its_holder(holder, sidecar, once, dev, tmp_path):
 
 def test_a_run_that_fails_is_not_recorded(holder, once, dev):
     assert once(holder, "billing-20", "sh", "-c", "exit 3").wait() == 3
-    assert recorded(dev) is None
-    assert once(holder, "billing-20", "true").wait() == 0
+    retry = once(holder, "billing-20", "echo", "ran")
+    assert (retry.wait(), retry.stdout) == (0, "ran\n")
 
 
 def test_a_run_that_was_told_to_stop_is_not_recorded_though_it_ends_with_0(
@@ -253,8 +253,8 @@ def test_a_run_that_was_told_to_stop_is_not_recorded_though_it_ends_with_0(
 
     eventually(told)
     assert one.wait() == 128 + signal.SIGTERM
-    assert recorded(dev) is None
-    assert once(holder, "billing-20", "true").wait() == 0
+    retry = once(holder, "billing-20", "echo", "ran")
+    assert (retry.wait(), retry.stdout) == (0, "ran\n")
     assert recorded(dev) == "billing-20"
 
 
