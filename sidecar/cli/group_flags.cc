@@ -67,9 +67,11 @@ Result<GroupWork> ReadLocks(const ParsedFlags& flags) {
         "guards of the others, too");
   }
   const auto hold = config::DurationFlag(flags, "hold-at-least", "0");
-  if (hold && *hold > group::kMaxHoldAtLeast) {
-    return Usage("--hold-at-least: expected at most 24h with --lock, found " +
-                 FormatDuration(*hold));
+  if (hold && *hold > group::kMaxHold) {
+    return Usage(
+        "--hold-at-least: expected at most 8784h (366 days) with --lock, "
+        "found " +
+        FormatDuration(*hold));
   }
   if (const auto ok = CheckCompany(flags, "--lock"); !ok) {
     return std::unexpected(ok.error());

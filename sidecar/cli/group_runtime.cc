@@ -63,6 +63,9 @@ class RunningGroup : public GroupRuntime, Recorder {
         loop_(
             GroupOptions(setup, identity),
             {[this] { return store_.Read(); },
+             [this](std::uint64_t version) {
+               store_.SetHighestVersion(version);
+             },
              [this](const group::Notice& notice) { Log(notice); },
              [this] { member_loop_.Stop(); }, [this] { leaves_.set_value(); }}),
         records_(kube::NewGroupTransport(loop_.context(), access, name_space,

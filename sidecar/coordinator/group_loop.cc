@@ -47,6 +47,7 @@ class GroupLoop::State {
     const group::Membership membership = callbacks_.membership();
     const Moment now = os::ReadClocks();
     CarryOut(member_.Step(now, membership, input));
+    callbacks_.on_version(member_.highest_version());
     {
       const std::lock_guard lock(mutex_);
       status_ = {member_.stats(), member_.NotListed(), now.instant};

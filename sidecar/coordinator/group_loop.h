@@ -6,6 +6,7 @@
 #ifndef TENURE_COORDINATOR_GROUP_LOOP_H_
 #define TENURE_COORDINATOR_GROUP_LOOP_H_
 
+#include <cstdint>
 #include <functional>
 #include <memory>
 #include <string>
@@ -24,6 +25,8 @@ class GroupLoop {
   // Called on the loop's thread.
   struct Callbacks {
     std::function<group::Membership()> membership;
+    // After each step: Member::highest_version.
+    std::function<void(std::uint64_t)> on_version;
     std::function<void(const group::Notice&)> on_notice;
     // After Drain, nothing is held. Has to stop the renewals.
     std::function<void()> on_drained;

@@ -1,5 +1,6 @@
 #include "sidecar/coordinator/member_store.h"
 
+#include <algorithm>
 #include <string>
 #include <string_view>
 
@@ -19,20 +20,26 @@ AuthorityOptions MemberOptions(const AuthorityOptions& leases) {
 
 void MemberStore::Start(const Request& request, Done done) {
   const bool write = request.kind != RequestKind::kRead;
-  store_->Start(
-      request, [this, write, done = std::move(done)](RequestDone answer) {
-        if (write && answer.result) {
-          const std::uint64_t version =
-              ReadNumber<std::uint64_t>(answer.result->record.resource_version)
-                  .value_or(0);
-          const std::uint64_t before = version_.exchange(version);
-          if (before > kLargestExactVersion && version > before &&
-              version - before < kVersionsPerGeneration) {
-            too_dense_ = true;  // S16
-          }
-        }
-        done(std::move(answer));
-      });
+  const std::uint64_t lowest =
+      write ? std::max<std::uint64_t>(version_, highest_) + 1 : version_.load();
+  store_->Start(request, [this, write, lowest,
+                          done = std::move(done)](RequestDone answer) {
+    if (answer.result) Note(answer.result->record, write, lowest);
+    done(std::move(answer));
+  });
+}
+
+void MemberStore::Note(const LeaseRecord& lease, bool written,
+                       std::uint64_t lowest) {
+  const std::uint64_t version =
+      ReadNumber<std::uint64_t>(lease.resource_version).value_or(0);
+  if (version != 0 && version < lowest) ++rollbacks_;  // S21
+  if (!written) return;
+  const std::uint64_t before = version_.exchange(version);
+  if (before > kLargestExactVersion && version > before &&
+      version - before < kVersionsPerGeneration) {
+    too_dense_ = true;  // S16
+  }
 }
 
 group::Membership MemberStore::Read() const {
@@ -41,6 +48,7 @@ group::Membership MemberStore::Read() const {
   membership.grounds = *snapshot;
   membership.version = version_;
   membership.versions_too_dense = too_dense_;
+  membership.rollbacks = rollbacks_;
   if (snapshot->term) return membership;
   membership.problem =
       snapshot->refusal.empty() ? snapshot->server_error : snapshot->refusal;

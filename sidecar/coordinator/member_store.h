@@ -31,12 +31,19 @@ class MemberStore : public LeaseStore {
   }
 
   group::Membership Read() const;
+  // Member::highest_version. From any thread.
+  void SetHighestVersion(std::uint64_t version) { highest_ = version; }
 
  private:
+  // `lowest`: the version that it has at least, unless there was a rollback.
+  void Note(const LeaseRecord& lease, bool written, std::uint64_t lowest);
+
   LeaseStore* const store_;
   const SnapshotBoard* const board_;
   std::atomic<std::uint64_t> version_ = 0;
+  std::atomic<std::uint64_t> highest_ = 0;
   std::atomic<bool> too_dense_ = false;
+  std::atomic<std::int64_t> rollbacks_ = 0;
 };
 
 }  // namespace tenure

@@ -27,7 +27,7 @@ constexpr Time After(Time from, Duration wait) {
 }
 
 // Of tasks that are due together, earlier topics go first.
-enum class Topic { kRecord, kGrant, kPeer, kShards, kFeed };
+enum class Topic { kRecord, kRun, kRunLease, kGrant, kPeer, kShards, kFeed };
 
 struct Task {
   Topic topic = Topic::kFeed;

@@ -11,6 +11,7 @@
 #include "sidecar/authority/authority_snapshot.h"
 #include "sidecar/authority/input.h"
 #include "sidecar/base/instant.h"
+#include "sidecar/group/key_runs.h"
 
 namespace tenure::group {
 
@@ -25,20 +26,31 @@ struct Object {
   std::int32_t seconds = 0;  // the member's lease duration
   std::int32_t shards = 0;   // of a worker or shard: the count
   std::optional<WallTime> acquired;
+  std::optional<WallTime> renewed;
   std::optional<WallTime> keep_until;
+  // The work has ended, and this time replaces `keep_until`.
+  std::optional<WallTime> ended;
+  std::vector<std::int32_t> failing;  // of a worker: shards, ascending
+  std::optional<std::int64_t> generation_offset;
+  bool labelled = true;      // so lists and watches of the group show it
+  bool terminating = false;  // deleted, and kept by a finalizer
+  KeyRuns runs;
+  bool runs_unreadable = false;
+  std::string document;    // as stored, so that an update keeps other fields
   std::string unreadable;  // why it could not be decoded
 };
 
 struct Request {
-  enum class Verb { kCreate, kDelete, kRead, kList };
+  enum class Verb { kCreate, kDelete, kRead, kList, kUpdate };
   std::uint64_t id = 0;
   Verb verb = Verb::kRead;
   // kDelete: `uid` and `version` are preconditions, unless empty or 0.
+  // kUpdate: a stored object with changes; the same preconditions apply.
   Object object;
   std::string page;  // kList: the token of the previous page
 };
 
-// kCreate and kRead give one object. A create succeeds only with 201.
+// kCreate, kRead and kUpdate give one object. A create succeeds only with 201.
 struct Found {
   std::vector<Object> objects;
   std::uint64_t version = 0;  // of a list
@@ -63,9 +75,30 @@ struct Membership {
   std::uint64_t version = 0;  // of its last write
   // S16: successive writes would get the same generation.
   bool versions_too_dense = false;
+  // How often a response about it has shown that versions have fallen.
+  std::int64_t rollbacks = 0;
   std::string problem;   // why there is no term
   bool refused = false;  // the API server forbids it
 };
+
+inline StoreError ChangedByAdmission(const std::string& name) {
+  return {ErrorCode::kRefused,
+          "the API server stored the record " + name +
+              " changed; exempt the group's Leases from the admission webhook "
+              "or policy that changes them"};
+}
+
+// Whether a person has to change something before a retry can succeed.
+inline bool IsRefusal(const StoreError& error) {
+  // Kubernetes reports a full quota as 403, too.
+  if (error.message.contains("exceeded quota") ||
+      error.message.contains("status unknown for quota")) {
+    return false;
+  }
+  return error.code == ErrorCode::kForbidden ||
+         error.code == ErrorCode::kRefused ||
+         error.code == ErrorCode::kNotFound;
+}
 
 }  // namespace tenure::group
 

@@ -11,19 +11,42 @@
 #include "sidecar/base/deadline.h"
 #include "sidecar/base/instant.h"
 #include "sidecar/group/names.h"
+#include "sidecar/group/stats.h"
 
 namespace tenure::group {
 
+// For how long a lock stays busy beyond its grant, from its creation.
+struct HoldLimits {
+  Duration at_least{0};
+  Duration at_most{0};  // unless the caller reports that its work has ended
+  bool needs_success = false;  // `at_least` applies only to work that succeeds
+};
+
+// Whether a grant ends when its caller stops querying it.
+enum class Lapse { kYes, kUntilQueried, kNo };
+
 // Each call gets exactly one Reply.
 struct Call {
-  enum class Verb { kLock, kJoin, kQuery, kShards, kUnlock, kList };
+  enum class Verb {
+    kLock,
+    kJoin,
+    kQuery,
+    kShards,
+    kUnlock,
+    kList,
+    kHold,   // replaces the limits of a lock
+    kResult  // a shard's work has ended by itself
+  };
   std::uint64_t id = 0;
   Verb verb = Verb::kQuery;
   std::string grant;  // kLock and kJoin: a new id, chosen by the caller
   std::string key;
+  std::string run;  // kLock: the id of work that is to be done once
   std::int32_t shards = 0;
   Duration wait{0};  // max(): forever
-  Duration hold_at_least{0};
+  HoldLimits hold;
+  Lapse lapse = Lapse::kYes;
+  int code = 0;              // kUnlock and kResult: the work's exit code
   bool caller_gone = false;  // kUnlock: so a worker's shards have stopped, too
   bool ends_hold = false;    // kUnlock: the work has failed, or never began
 };
@@ -53,6 +76,9 @@ struct Blocker {
   bool kept = false;               // by hold-at-least
   Duration lapse{0};        // of a grant whose application has died; 0: unknown
   bool own_caller = false;  // `silent` is that of a caller of this sidecar
+  // Why the record is no sign of work or of a hold; empty if it is.
+  std::string doubt;
+  Duration proof{0};  // until its silent owner is proved dead; 0: never
 };
 
 struct Reply {
@@ -63,7 +89,12 @@ struct Reply {
     kUncertain,
     kForbidden,
     kDraining,
-    kLimit
+    kLimit,
+    // Of a run.
+    kDone,
+    kRecorded,
+    kRepeated,
+    kUnrecorded
   };
   std::uint64_t call = 0;
   Outcome outcome = Outcome::kOk;
@@ -76,32 +107,6 @@ struct Reply {
   Deadline validity;
   std::vector<GrantFacts> shards;     // kShards
   std::vector<ListedRecord> records;  // kList
-};
-
-// For metrics and readiness.
-struct Stats {
-  bool in_term = false;
-  bool view_fresh = false;
-  std::int64_t members = 0;
-  std::int64_t records = 0;
-  std::int64_t locks_held = 0;
-  std::int64_t locks_waiting = 0;
-  std::int64_t shards_held = 0;
-  std::int64_t shards_free = 0;
-  // Totals.
-  std::int64_t granted = 0;
-  std::int64_t lost = 0;
-  std::int64_t busy = 0;
-  std::int64_t expired_members = 0;
-  std::int64_t request_failures = 0;
-};
-
-// For the log.
-struct Notice {
-  bool warning = false;
-  const char* message = "";
-  std::string name;  // of the Lease that it is about
-  std::string detail;
 };
 
 }  // namespace tenure::group

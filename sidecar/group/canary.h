@@ -22,6 +22,9 @@ enum class Canary {
   kAbsentIsDead,         // S18b: no wait after the 404
   kExpiresLaterRecords,  // S18: also those seen after the request
   kSkipsShardCheck,      // S19: no list after the worker's create
+  kEndsWhileHeld,        // S20: a record is marked as ended under its holder
+  kRunTrustsCache,       // S22: no read after the grant
+  kIgnoresRollback,      // S21: grants outlive a rollback
 };
 
 inline Canary released_canary = Canary::kNone;

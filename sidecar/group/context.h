@@ -4,6 +4,7 @@
 #ifndef TENURE_GROUP_CONTEXT_H_
 #define TENURE_GROUP_CONTEXT_H_
 
+#include <algorithm>
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -58,6 +59,10 @@ struct Context {
     return base > 0 && sum <= kMaxGeneration ? sum : 0;
   }
 
+  void SawVersion(std::uint64_t version) {
+    highest_version = std::max(highest_version, version);
+  }
+
   const Options options;
   const Names names;
   Prng random;
@@ -72,6 +77,12 @@ struct Context {
   CertaintyAnswer certainty;  // of the member's Lease
   std::int64_t term = 0;      // its generation, also while uncertain; 0: none
   bool draining = false;
+  std::uint64_t highest_version = 0;  // shown since the last rollback
+  bool rolled_back = false;           // noticed in this step
+  std::int64_t rollbacks = 0;
+  // At the last rollback: the highest version ever shown, and the member's own.
+  std::uint64_t version_floor = 0;
+  std::uint64_t version_at_rollback = 0;
 };
 
 }  // namespace tenure::group

@@ -11,6 +11,7 @@ namespace {
 
 constexpr Duration kJitter = std::chrono::milliseconds(300);
 constexpr Duration kRetry = std::chrono::seconds(1);
+constexpr Duration kTimeToLeave = std::chrono::seconds(3);
 
 }  // namespace
 
@@ -19,10 +20,33 @@ Expiry::Expiry(Context* context, View* view)
       view_(view),
       own_name_(context->names.Member(context->options.identity)) {}
 
-Duration Expiry::WaitFor(const Peer& peer) const {
-  const std::int32_t own = context_->options.lease_duration_seconds;
-  if (GROUP_CANARY(kWaitsOwnDuration)) return context_->TakeOver(own);
-  return context_->TakeOver(std::max({own, peer.seconds, peer.lease_seconds}));
+void Expiry::Refresh(const std::string& name) {
+  suspects_[name].read_due = true;
+  context_->Wake(Topic::kPeer, name);
+}
+
+bool Expiry::Proving(Time limit) const {
+  const auto under_way = [&](const Peer& peer) {
+    const Time due = After(peer.unchanged_since, view_->WaitFor(peer));
+    const Time end = std::min(After(due, kProofMargin), limit - kTimeToLeave);
+    return peer.name != own_name_ && !view_->IsLive(peer) && due < end &&
+           context_->now < end;
+  };
+  // Without a Lease to delete, a proof must free a record.
+  const auto frees = [&](const auto& named) {
+    const Entry& entry = named.second;
+    return entry.owner != nullptr && entry.serial > entry.owner->expired &&
+           !entry.ended && entry.keep_until <= context_->moment.wall &&
+           under_way(*entry.owner);
+  };
+  return view_->fresh() &&
+         (std::ranges::any_of(view_->peers(),
+                              [&](const auto& named) {
+                                return !named.second.uid.empty() &&
+                                       under_way(named.second);
+                              }) ||
+          std::ranges::any_of(view_->Under(context_->options.group + "."),
+                              frees));
 }
 
 void Expiry::Advance(const std::string& name) {
@@ -38,7 +62,7 @@ void Expiry::Advance(const std::string& name) {
   }
   const Task task{Topic::kPeer, name};
   context_->agenda.Add(task, AwaitAbsence(*peer, &suspect));
-  if (!view_->fresh() || context_->draining) return;
+  if (!view_->fresh() && !suspect.read_due) return;
   if (context_->now < suspect.retry_at) {
     return context_->agenda.Add(task, suspect.retry_at);
   }
@@ -49,7 +73,7 @@ void Expiry::Advance(const std::string& name) {
   }
   if (peer->uid.empty()) return;
   const Time dead_at =
-      After(peer->unchanged_since, WaitFor(*peer) + suspect.jitter);
+      After(peer->unchanged_since, view_->WaitFor(*peer) + suspect.jitter);
   if (context_->now < dead_at) return context_->agenda.Add(task, dead_at);
   Send(Request::Verb::kDelete, *peer, &suspect);
 }
@@ -58,7 +82,7 @@ void Expiry::Advance(const std::string& name) {
 Time Expiry::AwaitAbsence(const Peer& peer, Suspect* suspect) {
   const Time over_at =
       After(suspect->absent_since,
-            GROUP_CANARY(kAbsentIsDead) ? Duration{0} : WaitFor(peer));
+            GROUP_CANARY(kAbsentIsDead) ? Duration{0} : view_->WaitFor(peer));
   if (context_->now < over_at) return over_at;
   suspect->absent_since = kNever;
   view_->Expire(peer.name, GROUP_CANARY(kExpiresLaterRecords)

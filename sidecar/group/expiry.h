@@ -21,6 +21,11 @@ class Expiry {
   // `name`: that of a member's Lease.
   void Advance(const std::string& name);
   void On(const Request& request, const Response& response);
+  // Reads that Lease, also if the view is stale.
+  void Refresh(const std::string& name);
+
+  // A silent member will be proved dead before `limit`, unless it renews.
+  bool Proving(Time limit) const;
 
  private:
   struct Suspect {
@@ -35,7 +40,6 @@ class Expiry {
   };
 
   Time AwaitAbsence(const Peer& peer, Suspect* suspect);
-  Duration WaitFor(const Peer& peer) const;
   void Send(Request::Verb verb, const Peer& peer, Suspect* suspect);
 
   Context* const context_;

@@ -17,10 +17,12 @@ namespace tenure::group {
 struct Grant {
   enum class State {
     kWaiting,
-    kVerifying,  // a worker has its record, and awaits a list (S19)
+    // It has its record. A worker awaits a list (S19), a run a read (S22).
+    kVerifying,
     kHeld,
-    kLeaving,  // a worker has given up its record, and still has shards
-    kEnded,    // unlocked; the reply waits for the deletion
+    kRecording,  // a run has ended, and keeps its lock until that is stored
+    kLeaving,    // a worker has given up its record, and still has shards
+    kEnded,      // unlocked; the reply waits for the deletion
   };
   // A call whose reply is still owed.
   struct Pending {
@@ -33,16 +35,20 @@ struct Grant {
   State state = State::kWaiting;
   GrantFacts facts;
   std::string name;  // of the record
-  Duration hold_at_least{0};
+  std::string run;   // the id, if the lock is taken for a run
+  HoldLimits hold;
+  Lapse lapse = Lapse::kYes;
 
   // While waiting. Tickets and shards have no call.
   std::uint64_t call = 0;
   bool one_try = false;
+  Time asked{0};
+  bool wait_logged = false;
   Time give_up = kNever;  // if the lock is known to be busy
-  Time fail_at = kNever;  // if nothing is known
+  Time fail_at = kNever;  // if nothing is known; also while recording
   Time patient_until{0};  // with a refusal of the API server
   std::optional<Blocker> busy;
-  std::optional<StoreError> error;  // of the last create
+  std::optional<StoreError> error;  // of the last request
 
   // Once it has its record.
   std::int64_t term = 0;
@@ -54,11 +60,18 @@ struct Grant {
   bool news = false;  // since the last reply
   std::vector<Pending> pending;
 
+  // Once it is unlocked.
+  std::uint64_t unlock = 0;  // kRecording: the call; 0: it has lapsed
+  int code = 0;
+  Reply::Outcome outcome = Reply::Outcome::kOk;
+  std::string outcome_text;
+
   std::string worker;                          // of a shard: a grant's id
   std::map<std::int32_t, std::string> shards;  // of a worker: grants' ids
 
   bool has_record() const {
-    return state == State::kVerifying || state == State::kHeld;
+    return state == State::kVerifying || state == State::kHeld ||
+           state == State::kRecording;
   }
 };
 

@@ -12,13 +12,7 @@ namespace {
 using Outcome = Reply::Outcome;
 
 constexpr Duration kValidity = std::chrono::seconds(10);
-
-// Whether a person has to change something before a retry can succeed.
-bool IsRefusal(const std::optional<StoreError>& error) {
-  return error && (error->code == ErrorCode::kForbidden ||
-                   error->code == ErrorCode::kRefused ||
-                   error->code == ErrorCode::kNotFound);
-}
+constexpr Duration kLongWait = std::chrono::minutes(1);
 
 std::string BusyText(const Grant& grant, const Blocker& blocker,
                      std::int32_t other_count) {
@@ -46,11 +40,26 @@ void Grants::Fail(std::uint64_t call, Outcome outcome, std::string error,
 Blocker Grants::BlockerOf(const Entry& entry) const {
   Blocker blocker;
   blocker.kept = entry.keep_until > context_->moment.wall;
-  if (entry.owner == nullptr) return blocker;
-  blocker.holder = entry.owner->identity;
-  blocker.lapse = context_->TakeOver(entry.owner->seconds);
-  if (entry.owner->renewed) {
-    blocker.silent = context_->now - entry.owner->unchanged_since;
+  if (entry.owner == nullptr) {
+    blocker.doubt = "its record cannot be decoded; delete that Lease";
+    return blocker;
+  }
+  const Peer& owner = *entry.owner;
+  blocker.holder = owner.identity;
+  blocker.lapse = context_->TakeOver(owner.seconds);
+  if (owner.renewed) blocker.silent = context_->now - owner.unchanged_since;
+  if (entry.terminating) {
+    blocker.doubt = "a finalizer blocks the deletion of its record; remove it";
+  } else if (blocker.kept) {
+    return blocker;
+  } else if (entry.ended) {
+    blocker.doubt = "its hold is over, and its record is not deleted yet";
+  } else if (!view_->IsLive(owner)) {
+    blocker.doubt = "its holder " + std::string(PodOf(owner.identity)) +
+                    " has stopped renewing, and is not proved dead yet";
+    blocker.proof = AtLeastZero(
+        After(owner.unchanged_since, view_->WaitFor(owner) + kProofMargin) -
+        context_->now);
   }
   return blocker;
 }
@@ -79,52 +88,76 @@ std::optional<Blocker> Grants::Busy(const Grant& grant) {
     return Blocker{};
   }
   const Entry* const entry = view_->Find(grant.name);
-  if (first->busy && entry != nullptr && !view_->IsOwn(*entry)) {
+  if (first->busy && entry != nullptr && view_->Blocks(*entry)) {
     return BlockerOf(*entry);
   }
   return first->busy;
 }
 
-void Grants::Wait(Grant* grant) {
-  const Time now = context_->now;
-  const auto fail = [&](Outcome outcome, std::string why, Blocker by = {}) {
-    Fail(std::exchange(grant->call, 0), outcome, std::move(why), std::move(by));
-    End(grant);
-  };
-  if (now >= grant->give_up) {
-    if (const std::optional<Blocker> blocker = Busy(*grant)) {
-      ++context_->stats.busy;
-      const std::int32_t other =
-          grant->kind == Kind::kWorker
-              ? view_->OtherShardCount(grant->facts.shards)
-              : 0;
-      return fail(Outcome::kBusy, BusyText(*grant, *blocker, other), *blocker);
-    }
-  }
+// The last failure that may keep `grant` from its record.
+std::optional<StoreError> Grants::ErrorOf(const Grant& grant) {
   const Membership& membership = context_->membership;
-  const Grant* const first = FirstWaiter(grant->name);
-  std::optional<StoreError> error = feed_->error();
-  if (first != nullptr && first->error) error = first->error;
   if (context_->term == 0 && !membership.problem.empty()) {
-    error = StoreError{
+    return StoreError{
         membership.refused ? ErrorCode::kForbidden : ErrorCode::kOutcomeUnknown,
         membership.problem};
   }
-  if (IsRefusal(error) && (grant->one_try || now >= grant->patient_until)) {
-    return fail(Outcome::kForbidden, error->message);
+  const Grant* const first =
+      grant.has_record() ? &grant : FirstWaiter(grant.name);
+  return first->error ? first->error : feed_->error();
+}
+
+std::string Grants::WhyWaiting(const Grant& grant,
+                               const std::optional<Blocker>& blocker,
+                               const std::optional<StoreError>& error) const {
+  if (blocker && blocker->doubt.empty()) {
+    return BusyText(grant, *blocker,
+                    grant.kind == Kind::kWorker
+                        ? view_->OtherShardCount(grant.facts.shards)
+                        : 0);
+  }
+  if (blocker) return grant.name + " is not free: " + blocker->doubt;
+  if (error) return error->message;
+  if (context_->outbox.Paused(context_->now)) {
+    return "the API server is overloaded, and has asked this sidecar to wait";
+  }
+  return "no verdict came in time: the API server is slow, or more locks are "
+         "requested than --lock-rate allows";
+}
+
+void Grants::Wait(Grant* grant) {
+  const Time now = context_->now;
+  const std::optional<Blocker> blocker = Busy(*grant);
+  const std::optional<StoreError> error = ErrorOf(*grant);
+  if (now >= grant->give_up && blocker && blocker->doubt.empty()) {
+    ++context_->stats.busy;
+    return Refuse(grant, Outcome::kBusy, WhyWaiting(*grant, blocker, error),
+                  *blocker);
+  }
+  if (error && IsRefusal(*error) &&
+      (grant->one_try || now >= grant->patient_until)) {
+    return Refuse(grant, Outcome::kForbidden, error->message);
   }
   if (now >= grant->fail_at) {
-    return fail(Outcome::kUncertain,
-                error ? error->message
-                      : "no verdict came in time: the API server is slow, or "
-                        "more locks are requested than --lock-rate allows");
+    return Refuse(grant, Outcome::kUncertain,
+                  WhyWaiting(*grant, blocker, error),
+                  blocker.value_or(Blocker{}));
+  }
+  const Time long_at = grant->asked + kLongWait;
+  if (now >= long_at && FirstWaiter(grant->name) == grant &&
+      !std::exchange(grant->wait_logged, true)) {
+    context_->out.notices.push_back({false, "A caller has waited for a minute",
+                                     grant->name,
+                                     WhyWaiting(*grant, blocker, error)});
   }
   const Task task{Topic::kGrant, grant->facts.grant};
-  for (const Time at : {grant->give_up, grant->patient_until, grant->fail_at}) {
+  for (const Time at :
+       {grant->give_up, grant->patient_until, grant->fail_at, long_at}) {
     if (at > now) context_->agenda.Add(task, at);
   }
-  // Past its time, it ends as soon as the caller ahead has a verdict.
-  if (now >= grant->give_up && first != grant) {
+  // Past its time, it ends as soon as the caller ahead has a verdict, or a
+  // silent holder renews.
+  if (now >= grant->give_up) {
     context_->agenda.Add(task, now + std::chrono::milliseconds(100));
   }
 }
@@ -138,6 +171,7 @@ void Grants::Query(const Call& call) {
        grant->state != Grant::State::kLeaving)) {
     return Fail(call.id, Outcome::kLost, "the grant has ended, or is unknown");
   }
+  if (grant->lapse == Lapse::kUntilQueried) grant->lapse = Lapse::kNo;
   // A grant must not lapse while its caller waits for this reply.
   const Time latest =
       grant->answered +

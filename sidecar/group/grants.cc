@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "sidecar/base/check.h"
+#include "sidecar/base/duration_text.h"
 #include "sidecar/group/canary.h"
 
 namespace tenure::group {
@@ -19,6 +20,10 @@ constexpr Duration kVerdictWithin = std::chrono::seconds(5);
 // A create that is in flight when the wait ends may still finish.
 constexpr Duration kLastAttempt = std::chrono::milliseconds(500);
 constexpr Duration kUnlockWithin = std::chrono::seconds(1);
+// For how long a run keeps its lock while its success or failure is stored.
+constexpr Duration kRecordSuccessWithin = std::chrono::seconds(30);
+constexpr Duration kRecordFailureWithin = std::chrono::seconds(1);
+constexpr int kKilled = 137;
 constexpr char kDrainingText[] = "this sidecar is ending and grants nothing";
 
 bool HasCaller(const Grant& grant) {
@@ -50,8 +55,11 @@ void Grants::Acquire(const Call& call) {
   grant.facts.grant = call.grant;
   grant.facts.key = call.key;
   grant.facts.shards = call.shards;
-  grant.hold_at_least = call.hold_at_least;
+  grant.run = call.run;
+  grant.hold = call.hold;
+  grant.lapse = call.lapse;
   grant.call = call.id;
+  grant.asked = context_->now;
   grant.one_try = call.wait == Duration{0};
   grant.give_up = After(context_->now, call.wait);
   grant.patient_until = context_->now + kVerdictWithin;
@@ -86,6 +94,13 @@ void Grants::Count(const Grant& grant, std::int64_t change) {
   if (HasCaller(grant) && grant.state != State::kEnded) {
     callers_ = change > 0 ? callers_ + 1 : callers_ - 1;
   }
+  if (HasCaller(grant) && grant.state == State::kWaiting) {
+    if (change > 0) {
+      waiting_since_.insert(grant.asked);
+    } else {
+      waiting_since_.erase(waiting_since_.find(grant.asked));
+    }
+  }
   if (grant.kind == Kind::kLock && grant.state == State::kWaiting) {
     stats.locks_waiting += change;
   } else if (grant.state == State::kHeld) {
@@ -114,6 +129,7 @@ void Grants::Leave(Grant* grant, State next) {
 
 void Grants::Changed(Grant* grant) {
   context_->Wake(Topic::kGrant, grant->facts.grant);
+  if (!grant->run.empty()) context_->Wake(Topic::kRun, grant->facts.grant);
   if (grant->kind == Kind::kLock || grant->kind == Kind::kTicket) return;
   context_->Wake(Topic::kShards);
   Grant* const worker = Find(grant->worker);
@@ -131,7 +147,9 @@ void Grants::Award(Grant* grant, const Object& record) {
                                 : context_->GenerationOf(record.version);
   grant->after_list = view_->lists_begun();
   grant->busy.reset();
-  if (grant->kind == Kind::kWorker && !GROUP_CANARY(kSkipsShardCheck)) {
+  grant->error.reset();
+  if ((grant->kind == Kind::kWorker && !GROUP_CANARY(kSkipsShardCheck)) ||
+      !grant->run.empty()) {
     return Leave(grant, State::kVerifying);
   }
   Confirm(grant);
@@ -150,6 +168,13 @@ void Grants::Confirm(Grant* grant) {
 }
 
 void Grants::Withdraw(Grant* grant) { Leave(grant, State::kWaiting); }
+
+void Grants::Refuse(Grant* grant, Outcome outcome, std::string error,
+                    Blocker blocker) {
+  Fail(std::exchange(grant->call, 0), outcome, std::move(error),
+       std::move(blocker));
+  End(grant);
+}
 
 void Grants::Drain(Grant* grant) {
   if (grant->facts.draining) return;
@@ -170,7 +195,8 @@ void Grants::Lose(Grant* grant, const char* why) {
   if (grant->kind == Kind::kTicket || grant->state == State::kWaiting) {
     return End(grant);
   }
-  if (grant->lost != nullptr) return;
+  // A run that has ended under its grant is still recorded.
+  if (grant->lost != nullptr || grant->state == State::kRecording) return;
   grant->lost = why;
   ++context_->stats.lost;
   context_->out.notices.push_back({true, "Lost a grant", grant->name, why});
@@ -188,7 +214,7 @@ void Grants::End(Grant* grant) {
   }
   for (const Grant::Pending& query : grant->pending) {
     if (grant->state == State::kEnded) {
-      Fail(query.call, Outcome::kOk, "");
+      Fail(query.call, grant->outcome, grant->outcome_text);
     } else {
       Fail(query.call, Outcome::kLost, "the grant has ended");
     }
@@ -209,8 +235,12 @@ void Grants::End(Grant* grant) {
 void Grants::Unlock(const Call& call) {
   Grant* const grant = Find(call.grant);
   if (grant == nullptr || grant->kind == Kind::kTicket ||
-      grant->state == State::kEnded) {
+      grant->state == State::kEnded || grant->state == State::kRecording) {
     return Fail(call.id, Outcome::kOk, "");
+  }
+  if (!grant->run.empty() && grant->state == State::kHeld &&
+      (grant->lost == nullptr || call.code != 0)) {
+    return Record(grant, call.id, call.code);
   }
   if (call.caller_gone) {
     for (const auto& [shard, id] : std::map(grant->shards)) End(Find(id));
@@ -219,19 +249,39 @@ void Grants::Unlock(const Call& call) {
     Drain(grant);
     return Fail(call.id, Outcome::kOk, "");
   }
+  Release(grant, call.id, Outcome::kOk);
+}
+
+// Runs stores the result, and releases the grant.
+void Grants::Record(Grant* grant, std::uint64_t call, int code) {
+  for (const Grant::Pending& query : std::exchange(grant->pending, {})) {
+    Fail(query.call, Outcome::kLost, "the grant has ended");
+  }
+  grant->code = code;
+  grant->unlock = call;
+  grant->fail_at =
+      context_->now + (code == 0 ? kRecordSuccessWithin : kRecordFailureWithin);
+  Leave(grant, State::kRecording);
+}
+
+void Grants::Release(Grant* grant, std::uint64_t call, Outcome outcome,
+                     std::string text) {
+  const std::string id = grant->facts.grant;
   Grant unlocked;
   unlocked.kind = grant->kind;
   unlocked.state = State::kEnded;
   unlocked.name = grant->name;
-  unlocked.facts.grant = call.grant;
-  unlocked.pending = {{call.id, context_->now + kUnlockWithin}};
+  unlocked.facts.grant = id;
+  unlocked.pending = {{call, context_->now + kUnlockWithin}};
+  unlocked.outcome = outcome;
+  unlocked.outcome_text = std::move(text);
   const bool had_record = grant->has_record();
   End(grant);
-  if (!had_record) return Fail(call.id, Outcome::kOk, "");
-  lines_[unlocked.name].unlocking.push_back(call.grant);
-  context_->agenda.Add({Topic::kGrant, call.grant},
-                       unlocked.pending.front().until);
-  grants_[call.grant] = std::move(unlocked);
+  if (call == 0) return;
+  if (!had_record) return Fail(call, outcome, "");
+  lines_[unlocked.name].unlocking.push_back(id);
+  context_->agenda.Add({Topic::kGrant, id}, unlocked.pending.front().until);
+  grants_[id] = std::move(unlocked);
 }
 
 void Grants::Freed(const std::string& name) {
@@ -249,7 +299,23 @@ void Grants::Advance(const std::string& id) {
   // Nothing wakes an unlocked grant before its reply is due.
   if (grant->state == State::kEnded) return End(grant);
   if (grant->call != 0) return Wait(grant);
+  if (grant->state == State::kRecording) return AwaitRecord(grant);
   if (grant->state != State::kWaiting) Hold(grant);
+}
+
+void Grants::AwaitRecord(Grant* grant) {
+  if (context_->now < grant->fail_at) {
+    return context_->agenda.Add({Topic::kGrant, grant->facts.grant},
+                                grant->fail_at);
+  }
+  if (grant->code != 0) return Release(grant, grant->unlock, Outcome::kOk);
+  std::string text = "run " + grant->run +
+                     " ended well, but was not recorded within " +
+                     TimeText(kRecordSuccessWithin) + "; it may run again";
+  if (grant->error) text += ": " + grant->error->message;
+  context_->out.notices.push_back(
+      {true, "Could not record a run", grant->name, text});
+  Release(grant, grant->unlock, Outcome::kUnrecorded, text);
 }
 
 void Grants::Hold(Grant* grant) {
@@ -263,21 +329,35 @@ void Grants::Hold(Grant* grant) {
   const Duration silence =
       context_->TakeOver(context_->options.lease_duration_seconds);
   const Time lapses_at =
-      grant->answered + (GROUP_CANARY(kLapsesEarly) ? silence / 4 : silence);
+      grant->lapse == Lapse::kNo && grant->lost == nullptr
+          ? kNever
+          : grant->answered +
+                (GROUP_CANARY(kLapsesEarly) ? silence / 4 : silence);
   if (context_->now >= lapses_at) {
     Lose(grant, "its application has not asked about it for a lease duration");
-    return End(grant);
+    return grant->run.empty() ? End(grant) : Record(grant, 0, kKilled);
   }
   const Time drained = grant->lost != nullptr ? kNever : grant->drain_until;
   context_->agenda.Add({Topic::kGrant, grant->facts.grant},
                        std::min({next_query, lapses_at, drained}));
 }
 
-void Grants::Review() {
+std::vector<std::string> Grants::Ids() const {
   std::vector<std::string> ids;
   ids.reserve(grants_.size());
   for (const auto& [id, grant] : grants_) ids.push_back(id);
-  for (const std::string& id : ids) {
+  return ids;
+}
+
+void Grants::LoseAll(const char* why) {
+  for (const std::string& id : Ids()) {
+    Grant* const grant = Find(id);
+    if (grant != nullptr && grant->has_record()) Lose(grant, why);
+  }
+}
+
+void Grants::Review() {
+  for (const std::string& id : Ids()) {
     Grant* const grant = Find(id);
     if (grant == nullptr || grant->state == State::kEnded) continue;
     context_->Wake(Topic::kGrant, id);
@@ -298,12 +378,16 @@ void Grants::DrainAll() {
   for (const std::string& id : ids) {
     Grant* const grant = Find(id);
     if (grant->call != 0) {
-      Fail(std::exchange(grant->call, 0), Outcome::kDraining, kDrainingText);
-      End(grant);
+      Refuse(grant, Outcome::kDraining, kDrainingText);
     } else if (grant->kind == Kind::kWorker && grant->state == State::kHeld) {
       Drain(grant);
     }
   }
+}
+
+Duration Grants::LongestWait() const {
+  return waiting_since_.empty() ? Duration{0}
+                                : context_->now - *waiting_since_.begin();
 }
 
 Grant* Grants::Find(const std::string& id) {

@@ -11,6 +11,7 @@
 #include <cstdint>
 #include <deque>
 #include <map>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -34,6 +35,7 @@ class Grants {
 
   // Wakes every grant and its record. Those of another term are lost.
   void Review();
+  void LoseAll(const char* why);
   void DrainAll();
 
   // Null if there is none.
@@ -41,14 +43,22 @@ class Grants {
   Grant* Holder(const std::string& name);
   Grant* FirstWaiter(const std::string& name);
   bool empty() const { return grants_.empty(); }
+  Duration LongestWait() const;
 
   // Queues a ticket or a shard.
   Grant* AddInternal(Kind kind, const std::string& name);
   // `record` was created for `grant`, the first waiter.
   void Award(Grant* grant, const Object& record);
   void Confirm(Grant* grant);
-  // A worker gives up its record, and waits again.
+  // A grant that is not confirmed gives up its record, and waits again.
   void Withdraw(Grant* grant);
+  // Ends the wait of its caller.
+  void Refuse(Grant* grant, Reply::Outcome outcome, std::string error,
+              Blocker blocker = {});
+  // Ends a grant whose work has stopped. `call`, unless 0, gets its reply once
+  // the record is deleted.
+  void Release(Grant* grant, std::uint64_t call, Reply::Outcome outcome,
+               std::string text = "");
   void Drain(Grant* grant);
   void Lose(Grant* grant, const char* why);
   // Forgets a grant whose caller does not rely on it, or never has.
@@ -57,6 +67,8 @@ class Grants {
   void Freed(const std::string& name);
 
   Blocker BlockerOf(const Entry& entry) const;
+  void Fail(std::uint64_t call, Reply::Outcome outcome, std::string error,
+            Blocker blocker = {});
 
  private:
   struct Line {
@@ -72,8 +84,13 @@ class Grants {
   void Wait(Grant* grant);
   void Hold(Grant* grant);
   std::optional<Blocker> Busy(const Grant& grant);
-  void Fail(std::uint64_t call, Reply::Outcome outcome, std::string error,
-            Blocker blocker = {});
+  std::optional<StoreError> ErrorOf(const Grant& grant);
+  std::string WhyWaiting(const Grant& grant,
+                         const std::optional<Blocker>& blocker,
+                         const std::optional<StoreError>& error) const;
+  void Record(Grant* grant, std::uint64_t call, int code);
+  void AwaitRecord(Grant* grant);
+  std::vector<std::string> Ids() const;
   Time AnswerQueries(Grant* grant);
   bool Lasts(const Grant& grant) const;
   void GiveTime(Grant* grant, std::uint64_t call, bool with_shards);
@@ -83,6 +100,7 @@ class Grants {
   const ViewFeed* const feed_;
   std::map<std::string, Grant> grants_;  // by id
   std::map<std::string, Line> lines_;    // by the record's name
+  std::multiset<Time> waiting_since_;    // of the callers that wait
   std::size_t callers_ = 0;
   std::uint64_t last_internal_ = 0;
 };

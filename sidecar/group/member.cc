@@ -5,9 +5,11 @@
 #include <tuple>
 #include <utility>
 
+#include "sidecar/group/canary.h"
 #include "sidecar/group/expiry.h"
 #include "sidecar/group/grants.h"
 #include "sidecar/group/records.h"
+#include "sidecar/group/runs.h"
 #include "sidecar/group/shards.h"
 #include "sidecar/group/view.h"
 #include "sidecar/group/view_feed.h"
@@ -33,7 +35,9 @@ class Member::State {
     context_.moment = now;
     Follow(membership);
     std::visit([this](const auto& one) { On(one); }, input);
+    if (context_.rolled_back) OnRollback();
     RunDueTasks();
+    context_.stats.longest_wait = grants_.LongestWait();
     context_.out.requests = context_.outbox.TakeRequests();
     return std::exchange(context_.out, {});
   }
@@ -51,10 +55,13 @@ class Member::State {
   }
 
   bool Drained() const {
-    return context_.draining && grants_.empty() && records_.Settled();
+    return context_.draining && grants_.empty() && records_.Settled() &&
+           !expiry_.Proving(drain_until_);
   }
 
   const Stats& stats() const { return context_.stats; }
+
+  std::uint64_t highest_version() const { return context_.highest_version; }
 
   std::string NotListed() const {
     if (view_.last_complete_list() > 0) return "";
@@ -70,7 +77,11 @@ class Member::State {
     const auto before = summary();
     if (membership.version != context_.membership.version) {
       context_.Wake(Topic::kFeed);
+      context_.SawVersion(membership.version);
     }
+    context_.rolled_back =
+        membership.rollbacks != context_.membership.rollbacks &&
+        !GROUP_CANARY(kIgnoresRollback);
     context_.membership = membership;
     context_.certainty = CertaintyAt(membership.grounds, context_.moment);
     context_.term = context_.certainty.until_valid_until > Duration{0}
@@ -80,11 +91,26 @@ class Member::State {
     if (summary() != before) grants_.Review();
   }
 
+  // S21. The watch stays silent after a rollback.
+  void OnRollback() {
+    ++context_.rollbacks;
+    context_.version_floor = std::max(
+        context_.version_floor, std::exchange(context_.highest_version, 0));
+    context_.version_at_rollback = context_.membership.version;
+    context_.out.notices.push_back(
+        {true, "The datastore was rolled back", "",
+         "the API server has shown an older resource version than before"});
+    view_.SetFresh(false);
+    feed_.ListAgain();
+    grants_.LoseAll("the datastore was rolled back");
+  }
+
   void On(const Tick&) {}
   void On(const Event& event) { feed_.On(event); }
 
   void On(const Drain&) {
     context_.draining = true;
+    drain_until_ = After(context_.now, context_.options.drain_timeout);
     grants_.DrainAll();
   }
 
@@ -97,8 +123,12 @@ class Member::State {
       case Call::Verb::kShards:
         return grants_.Query(call);
       case Call::Verb::kUnlock:
-        if (call.ends_hold) records_.EndHold(call.grant);
+        records_.OnUnlock(call);
         return grants_.Unlock(call);
+      case Call::Verb::kHold:
+        return records_.ChangeHold(call);
+      case Call::Verb::kResult:
+        return shards_.OnResult(call);
       case Call::Verb::kList:
         return List(call);
     }
@@ -108,6 +138,10 @@ class Member::State {
     const auto sent = context_.outbox.Answered(response.id);
     if (!sent) return;
     const auto& [task, request] = *sent;
+    if (!response.result) {
+      context_.outbox.Pause(context_.now, response.result.error().retry_after);
+    }
+    if (task.topic == Topic::kRunLease) return runs_.On(request, response);
     if (task.topic == Topic::kRecord) return records_.On(request, response);
     if (task.topic == Topic::kPeer) return expiry_.On(request, response);
     if (feed_.On(response) || !response.result) {
@@ -149,6 +183,10 @@ class Member::State {
     switch (task.topic) {
       case Topic::kRecord:
         return records_.Advance(task.key);
+      case Topic::kRun:
+        return runs_.Follow(task.key);
+      case Topic::kRunLease:
+        return runs_.Advance(task.key);
       case Topic::kGrant:
         return grants_.Advance(task.key);
       case Topic::kPeer:
@@ -165,8 +203,10 @@ class Member::State {
   ViewFeed feed_{&context_, &view_};
   Expiry expiry_{&context_, &view_};
   Grants grants_{&context_, &view_, &feed_};
-  Records records_{&context_, &view_, &grants_};
-  Shards shards_{&context_, &view_, &feed_, &grants_};
+  Records records_{&context_, &view_, &grants_, &expiry_};
+  Runs runs_{&context_, &grants_};
+  Shards shards_{&context_, &view_, &feed_, &grants_, &records_};
+  Time drain_until_{0};
   bool started_ = false;
   bool fresh_ = false;  // the view, as the grants last saw it
 };
@@ -182,6 +222,9 @@ Output Member::Step(const Moment& now, const Membership& membership,
 Duration Member::NextDeadline() const { return state_->NextDeadline(); }
 bool Member::Drained() const { return state_->Drained(); }
 const Stats& Member::stats() const { return state_->stats(); }
+std::uint64_t Member::highest_version() const {
+  return state_->highest_version();
+}
 std::string Member::NotListed() const { return state_->NotListed(); }
 
 }  // namespace tenure::group

@@ -1,11 +1,12 @@
 // Member: one sidecar's part in a group of locks and shards, as a pure state
-// machine (docs/reference/protocol.md, S14 to S19). A LeaseAuthority renews the
+// machine (docs/reference/protocol.md, S14 to S22). A LeaseAuthority renews the
 // member's own Lease, and each step is told how that stands.
 //
 // Thread safety: one thread at a time.
 #ifndef TENURE_GROUP_MEMBER_H_
 #define TENURE_GROUP_MEMBER_H_
 
+#include <cstdint>
 #include <memory>
 #include <optional>
 #include <string>
@@ -32,10 +33,12 @@ class Member {
   // How long after the last step a Tick is due; Duration::max(): never.
   Duration NextDeadline() const;
 
-  // After Drain: no grant is left, and no record that has to be deleted. The
-  // member's Lease may then be deleted.
+  // After Drain: no grant is left, no record that has to be deleted, and no
+  // dead member that it is about to remove. Its Lease may then be deleted.
   bool Drained() const;
   const Stats& stats() const;
+  // A later write with a lower resource version shows a rollback.
+  std::uint64_t highest_version() const;
   // Why the group has never been listed; empty once it has.
   std::string NotListed() const;
 

@@ -1,6 +1,7 @@
 #include "sidecar/group/names.h"
 
 #include "sidecar/base/text.h"
+#include "sidecar/group/key_runs.h"
 
 namespace tenure::group {
 
@@ -40,6 +41,13 @@ std::string Names::Worker(std::string_view identity) const {
 
 std::string Names::Shard(std::int32_t shard) const {
   return Prefix(Kind::kShard) + std::to_string(shard);
+}
+
+std::string Names::Runs(std::string_view key) const {
+  const char digit = hash_(key).front();
+  const int number = digit <= '9' ? digit - '0' : digit - 'a' + 10;
+  return group_ + ".runs." +
+         std::to_string(static_cast<unsigned>(number) % kRunLeases);
 }
 
 std::string Names::Tickets(std::string_view lock) const {

@@ -31,6 +31,8 @@ class Names {
   std::string Lock(std::string_view key) const;
   std::string Worker(std::string_view identity) const;
   std::string Shard(std::int32_t shard) const;
+  // The Lease that stores the runs of `key`. It is no record.
+  std::string Runs(std::string_view key) const;
   // What the names of all tickets for `lock` begin with.
   std::string Tickets(std::string_view lock) const;
   std::string Ticket(std::string_view lock, std::string_view identity) const;

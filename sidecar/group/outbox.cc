@@ -8,6 +8,8 @@ namespace {
 
 // So many seconds' worth of locks may be created at once.
 constexpr Duration kBurst = std::chrono::seconds(1);
+// Kubernetes asks for up to 32 s.
+constexpr Duration kLongestPause = std::chrono::seconds(60);
 
 }  // namespace
 
@@ -15,7 +17,7 @@ Outbox::Outbox(std::int64_t lock_rate)
     : spacing_(lock_rate > 0 ? kBurst / lock_rate : Duration{0}) {}
 
 bool Outbox::HasRoom(Queue queue, Time now) const {
-  return in_flight_.size() < kMaxInFlight &&
+  return in_flight_.size() < kMaxInFlight && !Paused(now) &&
          (queue != Queue::kNewLock ||
           rate_used_until_ + spacing_ - kBurst <= now);
 }
@@ -44,6 +46,11 @@ std::optional<std::pair<Task, Request>> Outbox::Answered(std::uint64_t id) {
   return std::move(node.mapped());
 }
 
+void Outbox::Pause(Time now, Duration length) {
+  paused_until_ =
+      std::max(paused_until_, now + std::min(length, kLongestPause));
+}
+
 std::optional<Task> Outbox::TakeAdmitted(Time now) {
   for (const Queue queue : {Queue::kCleanup, Queue::kCreate, Queue::kNewLock}) {
     const auto index = static_cast<std::size_t>(queue);
@@ -58,10 +65,11 @@ std::optional<Task> Outbox::TakeAdmitted(Time now) {
 }
 
 Time Outbox::Next() const {
-  if (waiting_.back().empty() || in_flight_.size() >= kMaxInFlight) {
-    return kNever;
-  }
-  return rate_used_until_ + spacing_ - kBurst;
+  if (in_flight_.size() >= kMaxInFlight) return kNever;
+  const auto& [cleanups, creates, new_locks] = waiting_;
+  if (!cleanups.empty() || !creates.empty()) return paused_until_;
+  if (new_locks.empty()) return kNever;
+  return std::max(paused_until_, rate_used_until_ + spacing_ - kBurst);
 }
 
 }  // namespace tenure::group

@@ -1,4 +1,5 @@
-// Outbox: limits the requests in flight and the rate of new locks.
+// Outbox: limits the requests in flight and the rate of new locks, and pauses
+// when the API server asks for that.
 //
 // Thread safety: one thread at a time.
 // Invariants: at most kMaxInFlight requests are unanswered.
@@ -35,6 +36,10 @@ class Outbox {
   // The task that sent the request, and the request.
   std::optional<std::pair<Task, Request>> Answered(std::uint64_t id);
 
+  // Admits nothing for `length`, as after Retry-After.
+  void Pause(Time now, Duration length);
+  bool Paused(Time now) const { return now < paused_until_; }
+
   std::optional<Task> TakeAdmitted(Time now);
   // When time alone admits a task.
   Time Next() const;
@@ -46,6 +51,7 @@ class Outbox {
   const Duration spacing_;  // between new locks, on average
   // When the locks so far would have been created at that spacing.
   Time rate_used_until_{0};
+  Time paused_until_{0};
   std::uint64_t last_id_ = 0;
   std::map<std::uint64_t, std::pair<Task, Request>> in_flight_;
   std::vector<Request> unsent_;

@@ -1,10 +1,11 @@
+// The requests for a name, and their responses. record_creation.cc decides on
+// creates, and record_upkeep.cc on updates and deletes.
 #include "sidecar/group/records.h"
 
 #include <algorithm>
 #include <chrono>
 #include <utility>
 
-#include "sidecar/authority/lease_record.h"
 #include "sidecar/group/canary.h"
 
 namespace tenure::group {
@@ -13,26 +14,15 @@ namespace {
 using std::chrono::milliseconds;
 using Verb = Request::Verb;
 
-// A waiter whose view shows no record tries this often.
+// A waiter that the watch does not serve asks this often.
 constexpr Duration kTryAgain = milliseconds(1500);
 constexpr Duration kAfterError = milliseconds(250);
 constexpr Duration kAfterRefusal = milliseconds(2000);
-// The watch may show a record of ours after we have deleted it.
-constexpr Duration kWatchLag = milliseconds(1000);
-// How long a free lock is left to each older ticket. Its pod may be dead.
-constexpr Duration kTurn = milliseconds(500);
-// The wall clock may be set meanwhile.
-constexpr Duration kLookAtWall = std::chrono::seconds(10);
+constexpr int kRefusalDoublings = 4;
 constexpr Duration kBetweenWarnings = std::chrono::seconds(60);
 
-constexpr char kDenseVersions[] =
-    "the API server's resource versions are above 2^52 and rise by less than "
-    "4096 with each write, so generations would repeat; locks cannot be used "
-    "on this cluster";
-
-Duration Until(WallTime time, const Moment& now) {
-  return std::min<Duration>(time.since_epoch - now.wall.since_epoch,
-                            kLookAtWall);
+bool IsPassing(const StoreError& error) {
+  return !Answered(error.code) || error.code == ErrorCode::kThrottled;
 }
 
 }  // namespace
@@ -46,211 +36,77 @@ void Records::Advance(const std::string& name) {
     slot.view_changed = true;
     slot.create_at = Time{0};
   }
+  if (slot.own && !slot.own->changes.empty()) {
+    const Time until = slot.own->changes.front().until;
+    if (context_->now < until) {
+      context_->agenda.Add(task, until);
+    } else {
+      AnswerChanges(Reply::Outcome::kUncertain,
+                    "the API server has not stored the new limits in time",
+                    &*slot.own);
+    }
+  }
   const Time next = slot.in_flight ? kNever : Act(name, &slot);
   if (context_->names.KindOf(name) == Kind::kLock) TendTicket(name, &slot);
   context_->agenda.Add(task, next);
-  if (!slot.in_flight && slot.uid.empty() && !slot.read_due &&
-      slot.retry_at <= context_->now && grants_->FirstWaiter(name) == nullptr) {
+  if (!slot.in_flight && !slot.own && !slot.read_due &&
+      RetryAt(name, slot) <= context_->now &&
+      grants_->FirstWaiter(name) == nullptr) {
     slots_.erase(name);
   }
 }
 
+// A refused request that no caller waits for is repeated ever more rarely.
+Time Records::RetryAt(const std::string& name, const Slot& slot) {
+  if (!slot.error || IsPassing(*slot.error) ||
+      grants_->FirstWaiter(name) != nullptr) {
+    return slot.retry_at;
+  }
+  const int doublings = std::min(slot.failures - 1, kRefusalDoublings);
+  return slot.retry_at + kAfterRefusal * ((1 << doublings) - 1);
+}
+
 Time Records::Act(const std::string& name, Slot* slot) {
-  if (context_->now < slot->retry_at) return slot->retry_at;
-  if (!slot->uid.empty()) return TendOwn(name, slot);
+  Grant* const first = grants_->FirstWaiter(name);
+  if (const Time at = RetryAt(name, *slot); context_->now < at) {
+    if (first != nullptr && !first->error) first->error = slot->error;
+    return at;
+  }
+  if (slot->own) return TendOwn(name, slot);
+  // A holder that has lost its record may still be at work.
+  if (grants_->Holder(name) != nullptr) return kNever;
   if (slot->read_due) {
-    Send(Verb::kRead, name, "", slot);
+    Read(name, slot);
     return kNever;
   }
   const std::optional<Time> garbage_at = CollectGarbage(name, slot);
   if (!garbage_at) return kNever;
-  Grant* const first = grants_->FirstWaiter(name);
   if (first == nullptr) return *garbage_at;
   return std::min(*garbage_at, Contend(first, slot));
 }
 
-// S17.
-Time Records::TendOwn(const std::string& name, Slot* slot) {
-  const Entry* const entry = view_->Find(name);
-  const bool deleted = view_->version() >= slot->version &&
-                       (entry == nullptr || entry->uid != slot->uid);
-  if (deleted) slot->keep_until = WallTime{};
-  if (Grant* const holder = grants_->Holder(name)) {
-    if (deleted) grants_->Lose(holder, "somebody deleted its record");
-    return kNever;
-  }
-  const Duration kept = Until(slot->keep_until, context_->moment);
-  if (kept <= Duration{0}) {
-    Send(Verb::kDelete, name, slot->uid, slot);
-    return kNever;
-  }
-  grants_->Freed(name);
-  if (Grant* const first = grants_->FirstWaiter(name)) {
-    Block(first, {context_->options.identity, std::nullopt, true});
-  }
-  return context_->now + kept;
-}
-
-// Deletes the record that the view shows, if that is allowed. Else returns when
-// it may be.
-std::optional<Time> Records::CollectGarbage(const std::string& name,
-                                            Slot* slot) {
-  const Entry* const entry = view_->Find(name);
-  if (entry == nullptr || entry->owner == nullptr) return kNever;
-  Time at = entry->since + kWatchLag;
-  if (view_->IsOwn(*entry)) {
-    // Without a term, a copy of this process may be the one that has it.
-    if (context_->term == 0) at = std::max(at, context_->now + kWatchLag);
-  } else if (entry->serial <= entry->owner->expired) {
-    at = context_->now + Until(entry->keep_until, context_->moment);
-  } else {
-    return kNever;
-  }
-  if (context_->now < at) return at;
-  Send(Verb::kDelete, name, entry->uid, slot);
-  return std::nullopt;
-}
-
-Time Records::Contend(Grant* grant, Slot* slot) {
-  const Time now = context_->now;
-  if (context_->certainty.certainty != Certainty::kHeld ||
-      view_->last_complete_list() == 0) {
-    grant->busy.reset();
-    return kNever;  // Grants::Review wakes us
-  }
-  if (context_->membership.versions_too_dense) {
-    grant->error = StoreError{ErrorCode::kRefused, kDenseVersions};
-    context_->Wake(Topic::kGrant, grant->facts.grant);
-    return kNever;
-  }
-  if (now < slot->create_at && grant->busy) return slot->create_at;
-  const Entry* const entry = view_->Find(grant->name);
-  const bool taken = entry != nullptr && !view_->IsOwn(*entry);
-  // A try asks the API server, and so does a waiter with a stale view.
-  const bool believes = view_->fresh() && (!grant->one_try || grant->busy);
-  if (taken && believes) {
-    Block(grant, grants_->BlockerOf(*entry));
-    return kNever;
-  }
-  if (grant->kind == Kind::kWorker) {
-    if (const std::int32_t other =
-            view_->OtherShardCount(grant->facts.shards)) {
-      if (!grant->busy) {
-        context_->out.notices.push_back(
-            {true, "Waiting for workers with another shard count", grant->name,
-             "this pod wants " + std::to_string(grant->facts.shards) +
-                 " shards, and the group still runs " + std::to_string(other)});
-      }
-      // Two workers that withdrew for each other must not retry in step.
-      slot->create_at = now + kAfterError + context_->Jitter(kTryAgain);
-      Block(grant, {});
-      return slot->create_at;
-    }
-  } else if (grant->kind == Kind::kLock && !taken && view_->fresh()) {
-    if (const Time at = TurnOfOlderTickets(grant->name, *slot); now < at) {
-      Block(grant, {});
-      return at;
-    }
-  }
-  Create(grant, slot);
-  return kNever;
-}
-
-void Records::Block(Grant* grant, Blocker blocker) {
-  grant->busy = std::move(blocker);
-  grant->error.reset();
-  if (grant->kind == Kind::kShard) return grants_->End(grant);
-  context_->Wake(Topic::kGrant, grant->facts.grant);
-}
-
-// Until when the free lock `name` is left to other pods.
-Time Records::TurnOfOlderTickets(const std::string& name,
-                                 const Slot& slot) const {
-  const Grant* const own = grants_->Find(slot.ticket);
-  const bool queued = own != nullptr && own->has_record();
-  Time free_since{0};
-  int older = 0;
-  for (const auto& [ticket, entry] :
-       view_->Under(context_->names.Tickets(name))) {
-    if (entry.deleted || view_->IsOwn(entry)) continue;
-    if (queued && entry.version > own->version) continue;
-    free_since = std::max(free_since, entry.since);
-    ++older;
-  }
-  return free_since + older * kTurn;
-}
-
-// A pod has a ticket while a caller waits for another pod.
-void Records::TendTicket(const std::string& name, Slot* slot) {
-  const Grant* const first = grants_->FirstWaiter(name);
-  Grant* const ticket = grants_->Find(slot->ticket);
-  if (first == nullptr || first->one_try) {
-    if (ticket != nullptr && first == nullptr) grants_->End(ticket);
-    return;
-  }
-  if (ticket != nullptr || context_->term == 0) return;
-  const auto foreign = [this](const auto& named) {
-    return !named.second.deleted && !view_->IsOwn(named.second);
-  };
-  const Entry* const entry = view_->Find(name);
-  if ((entry == nullptr || view_->IsOwn(*entry)) &&
-      std::ranges::none_of(view_->Under(context_->names.Tickets(name)),
-                           foreign)) {
-    return;
-  }
-  Grant* const added = grants_->AddInternal(
-      Kind::kTicket, context_->names.Ticket(name, context_->options.identity));
-  added->facts.key = first->facts.key;
-  slot->ticket = added->facts.grant;
-}
-
-void Records::Create(Grant* grant, Slot* slot) {
-  const Task task{Topic::kRecord, grant->name};
-  const auto queue = grant->kind == Kind::kLock ? Outbox::Queue::kNewLock
-                                                : Outbox::Queue::kCreate;
-  grant->busy.reset();
-  if (!context_->outbox.Admit(task, queue, context_->now)) return;
-  slot->in_flight = true;
-  slot->view_changed = false;
-  slot->created_for = grant->facts.grant;
-  slot->created_in = context_->term;
-  const Options& options = context_->options;
-  Request request;
-  request.verb = Verb::kCreate;
-  Object& record = request.object;
-  record.name = grant->name;
-  record.holder = options.identity;
-  record.mark = WriteMark(options.identity,
-                          {context_->random.Next(), options.entropy[1]});
-  record.key = grant->kind == Kind::kWorker ? "worker"
-               : grant->kind == Kind::kShard
-                   ? std::to_string(grant->facts.shard)
-                   : grant->facts.key;
-  record.seconds = options.lease_duration_seconds;
-  record.shards = grant->facts.shards;
-  record.acquired = context_->moment.wall;
-  if (grant->hold_at_least > Duration{0}) {
-    record.keep_until = WallTime{
-        context_->moment.wall.since_epoch +
-        std::chrono::ceil<std::chrono::microseconds>(grant->hold_at_least)};
-  }
-  context_->outbox.Send(task, std::move(request));
-}
-
-void Records::Send(Verb verb, const std::string& name, const std::string& uid,
-                   Slot* slot) {
-  const Task task{Topic::kRecord, name};
+void Records::Send(Verb verb, Object object, Slot* slot) {
+  const Task task{Topic::kRecord, object.name};
   if (!context_->outbox.Admit(task, Outbox::Queue::kCleanup, context_->now)) {
     return;
   }
   slot->in_flight = true;
   slot->view_changed = false;
+  slot->asked_about = object.uid;
   Request request;
   request.verb = verb;
-  request.object.name = name;
-  if (!GROUP_CANARY(kDeletesByName)) request.object.uid = uid;
-  slot->deleting = uid;
+  request.object = std::move(object);
+  if (verb == Verb::kDelete && GROUP_CANARY(kDeletesByName)) {
+    request.object.uid.clear();
+  }
   context_->outbox.Send(task, std::move(request));
+}
+
+void Records::Read(const std::string& name, Slot* slot) {
+  Object object;
+  object.name = name;
+  if (const Entry* const entry = view_->Find(name)) object.uid = entry->uid;
+  Send(Verb::kRead, std::move(object), slot);
 }
 
 void Records::On(const Request& request, const Response& response) {
@@ -261,77 +117,69 @@ void Records::On(const Request& request, const Response& response) {
   const auto answered = [&response](ErrorCode code) {
     return !response.result && response.result.error().code == code;
   };
-  if (request.verb == Verb::kDelete &&
-      (response.result || answered(ErrorCode::kNotFound) ||
-       answered(ErrorCode::kConflict))) {
-    view_->NoteDeleted(name, slot.deleting);
-    slot.uid.clear();
-    slot.create_at = Time{0};
-    grants_->Freed(name);
-  } else if (request.verb == Verb::kRead && answered(ErrorCode::kNotFound)) {
+  const bool absent =
+      request.verb == Verb::kDelete
+          ? response.result || answered(ErrorCode::kNotFound) ||
+                answered(ErrorCode::kConflict)
+          : request.verb == Verb::kRead && answered(ErrorCode::kNotFound);
+  if (!response.result && !absent) {
+    return OnError(request, response.result.error(), &slot);
+  }
+  slot.error.reset();
+  if (absent) {
+    view_->NoteDeleted(name, slot.asked_about, request.object.version);
     slot.read_due = false;
-  } else if (!response.result) {
-    OnError(request, response.result.error(), &slot);
+    slot.create_at = Time{0};
+    slot.failures = 0;
+    Forget(name, &slot);
   } else if (request.verb == Verb::kCreate) {
     OnCreated(request, response.result->objects.front(), &slot);
-  } else {
+  } else if (request.verb == Verb::kRead) {
     OnRead(response.result->objects.front(), &slot);
+  } else if (const Object& record = response.result->objects.front();
+             record.keep_until == request.object.keep_until &&
+             record.ended == request.object.ended &&
+             record.failing == request.object.failing) {
+    slot.own->stored = std::make_unique<Object>(record);
+  } else {
+    OnError(request, ChangedByAdmission(name), &slot);
   }
-}
-
-// S15.
-void Records::OnCreated(const Request& request, const Object& record,
-                        Slot* slot) {
-  const Object& sent = request.object;
-  slot->uid = record.uid;
-  slot->version = record.version;
-  slot->keep_until = WallTime{};
-  if (record.holder != sent.holder || record.mark != sent.mark ||
-      record.seconds != sent.seconds || record.shards != sent.shards ||
-      record.keep_until != sent.keep_until || record.name != sent.name) {
-    return OnError(request,
-                   {ErrorCode::kRefused,
-                    "the API server stored the record " + sent.name +
-                        " changed; exempt the group's Leases from the "
-                        "admission webhook or policy that changes them"},
-                   slot);
-  }
-  if (context_->GenerationOf(record.version) == 0) {
-    return OnError(request,
-                   {ErrorCode::kRefused,
-                    "the generation would be above 2^53; lower "
-                    "--generation-offset"},
-                   slot);
-  }
-  Grant* const grant = grants_->FirstWaiter(sent.name);
-  const bool same_term =
-      slot->created_in == context_->term || GROUP_CANARY(kAnswerInLaterTerm);
-  if (grant == nullptr || grant->facts.grant != slot->created_for ||
-      !same_term || context_->certainty.certainty != Certainty::kHeld) {
-    return;
-  }
-  slot->keep_until = record.keep_until.value_or(WallTime{});
-  grants_->Award(grant, record);
-  // The next caller of this pod queues behind the other pods.
-  if (Grant* const ticket = grants_->Find(slot->ticket)) grants_->End(ticket);
 }
 
 void Records::OnRead(const Object& record, Slot* slot) {
   slot->read_due = false;
+  if (slot->own && slot->own->uid == record.uid) {
+    slot->own->stored = std::make_unique<Object>(record);
+    return;
+  }
+  Forget(record.name, slot);
   Grant* const first = grants_->FirstWaiter(record.name);
-  if (record.holder == context_->options.identity && context_->term != 0) {
-    slot->uid = record.uid;
-    slot->version = record.version;
-    slot->keep_until = WallTime{};
+  if (record.holder == context_->options.identity && context_->term != 0 &&
+      !record.terminating) {
+    Own& own = slot->own.emplace();
+    own.uid = record.uid;
+    own.version = record.version;
+    own.after_list = view_->lists_begun();
     if (GROUP_CANARY(kAdoptsRecord) && first != nullptr) {
       grants_->Award(first, record);
     }
     return;
   }
-  if (!slot->view_changed) slot->create_at = context_->now + kTryAgain;
+  // The watch shows the end of a shard, but a waiter for a lock has to ask.
+  if (context_->names.KindOf(record.name) == Kind::kLock || !record.labelled) {
+    view_->NoteRecord(record);
+  }
+  const Entry* const entry = view_->Find(record.name);
+  const bool known = entry != nullptr && entry->uid == record.uid;
+  if (known) slot->seen = entry->serial;
+  if (known || !slot->view_changed) slot->create_at = context_->now + kTryAgain;
   if (first == nullptr) return;
-  Block(first, {record.holder, std::nullopt,
-                record.keep_until > context_->moment.wall});
+  if (known && entry->owner != nullptr && !view_->fresh()) {
+    expiry_->Refresh(entry->owner->name);
+  }
+  Blocker blocker;
+  blocker.holder = record.holder;
+  Block(first, known ? grants_->BlockerOf(*entry) : blocker);
 }
 
 void Records::OnError(const Request& request, const StoreError& error,
@@ -349,13 +197,23 @@ void Records::OnError(const Request& request, const StoreError& error,
     }
     return;
   }
+  if (request.verb == Verb::kUpdate) {
+    slot->own->stored.reset();
+    if (error.code == ErrorCode::kConflict) return;
+    if (IsRefusal(error)) {
+      slot->own->undeletable = false;
+      AnswerChanges(Reply::Outcome::kForbidden, error.message, &*slot->own);
+    }
+  }
+  if (request.verb == Verb::kDelete && slot->own && IsRefusal(error)) {
+    slot->own->undeletable = true;
+  }
   ++context_->stats.request_failures;
   if (create && error.code == ErrorCode::kOutcomeUnknown) slot->read_due = true;
-  const bool passing =
-      !Answered(error.code) || error.code == ErrorCode::kThrottled;
-  const Duration pause = passing ? kAfterError : kAfterRefusal;
-  slot->retry_at = context_->now + context_->Jitter(pause) +
-                   std::clamp(error.retry_after, pause, kAfterRefusal);
+  const Duration pause = IsPassing(error) ? kAfterError : kAfterRefusal;
+  slot->error = error;
+  slot->failures = std::min(slot->failures, kRefusalDoublings) + 1;
+  slot->retry_at = context_->now + context_->Jitter(pause) + pause;
   if (context_->now >= next_warning_) {
     next_warning_ = context_->now + kBetweenWarnings;
     context_->out.notices.push_back(
@@ -365,22 +223,6 @@ void Records::OnError(const Request& request, const StoreError& error,
   first->error = error;
   first->busy.reset();
   context_->Wake(Topic::kGrant, first->facts.grant);
-}
-
-void Records::EndHold(const std::string& grant) {
-  for (auto& [name, slot] : slots_) {
-    if (slot.created_for != grant) continue;
-    slot.keep_until = WallTime{};
-    return context_->Wake(Topic::kRecord, name);
-  }
-}
-
-bool Records::Settled() const {
-  return std::ranges::all_of(slots_, [this](const auto& named) {
-    const Slot& slot = named.second;
-    return !slot.in_flight && !slot.read_due &&
-           (slot.uid.empty() || slot.keep_until > context_->moment.wall);
-  });
 }
 
 }  // namespace tenure::group

@@ -3,9 +3,8 @@
 #include <algorithm>
 #include <chrono>
 #include <cstddef>
+#include <map>
 #include <utility>
-
-#include "sidecar/group/shard_plan.h"
 
 namespace tenure::group {
 namespace {
@@ -15,8 +14,9 @@ using State = Grant::State;
 
 // A plan reads all shards, and a roll-out changes them in bursts.
 constexpr Duration kBetweenPlans = milliseconds(10);
-// The worker that a shard was dealt to may be dead.
+// The worker that a shard was dealt to may be dead, or else slow.
 constexpr Duration kFreeForAll = milliseconds(2000);
+constexpr Duration kFreeForAllLive = milliseconds(10'000);
 constexpr Duration kBetweenTakes = milliseconds(500);
 // Workers that keep changing must not prevent balance for ever.
 constexpr Duration kBalanceAtLatest = std::chrono::minutes(5);
@@ -24,11 +24,13 @@ constexpr std::ptrdiff_t kMaxDraining = 8;
 
 }  // namespace
 
-Shards::Shards(Context* context, View* view, ViewFeed* feed, Grants* grants)
+Shards::Shards(Context* context, View* view, ViewFeed* feed, Grants* grants,
+               Records* records)
     : context_(context),
       view_(view),
       feed_(feed),
       grants_(grants),
+      records_(records),
       worker_name_(context->names.Worker(context->options.identity)) {}
 
 void Shards::Advance() {
@@ -37,7 +39,7 @@ void Shards::Advance() {
     return Verify(worker);
   }
   if (worker == nullptr || worker->lost || !view_->fresh()) {
-    context_->stats.shards_free = 0;
+    context_->stats.shards_free = context_->stats.shards_failing = 0;
     shards_.clear();
     return;
   }
@@ -64,18 +66,27 @@ void Shards::Verify(Grant* worker) {
 
 int Shards::ReadWorkers(std::int32_t count) {
   const std::string& self = context_->options.identity;
-  std::vector<std::string> workers{self};
+  std::map<std::string, ShardNumbers> found{{self, {}}};
+  live_until_ = kNever;
   for (const auto& [name, entry] :
        view_->Under(context_->names.Prefix(Kind::kWorker))) {
-    if (entry.deleted || entry.owner == nullptr || entry.shards != count ||
-        view_->IsOwn(entry)) {
+    if (entry.deleted || entry.terminating || entry.owner == nullptr ||
+        entry.shards != count) {
       continue;
     }
-    workers.push_back(entry.owner->identity);
+    found[entry.owner->identity].assign(
+        entry.failing.begin(), std::ranges::lower_bound(entry.failing, count));
+    live_until_ = std::min(live_until_, entry.owner->live_until);
   }
-  std::ranges::sort(workers);
-  if (workers != workers_) {
+  std::vector<std::string> workers;
+  std::vector<ShardNumbers> failing;
+  for (auto& [identity, shards] : found) {
+    workers.push_back(identity);
+    failing.push_back(std::move(shards));
+  }
+  if (workers != workers_ || failing != failing_) {
     workers_ = std::move(workers);
+    failing_ = std::move(failing);
     workers_changed_ = context_->now;
   }
   return static_cast<int>(std::ranges::lower_bound(workers_, self) -
@@ -107,18 +118,67 @@ std::vector<int> Shards::ReadOwners(const Grant& worker, int self) const {
 
 Time Shards::Balance(Grant* worker) {
   shards_.resize(static_cast<std::size_t>(worker->facts.shards));
+  if (std::exchange(health_for_, worker->facts.shards) !=
+      worker->facts.shards) {
+    health_ = {};
+  }
   const int self = ReadWorkers(worker->facts.shards);
   const std::vector<int> owners = ReadOwners(*worker, self);
-  const ShardPlan plan =
-      PlanShards(owners, static_cast<int>(workers_.size()), self);
+  const Time health_due = PublishFailing(owners, self);
+  const ShardPlan plan = PlanShards(owners, failing_, self);
+  for (const std::int32_t number : plan.give) {
+    grants_->Drain(grants_->Find(worker->shards.at(number)));
+  }
   context_->stats.shards_free = std::ranges::count(owners, kFreeShard);
-  const Time next = TakeFree(worker, owners, plan.take);
-  if (context_->stats.shards_free > 0) return next;
-  return DrainExcess(worker, plan.quota);
+  return std::min(health_due, context_->stats.shards_free > 0
+                                  ? TakeFree(worker, owners, plan)
+                                  : DrainExcess(worker, plan));
+}
+
+void Shards::OnResult(const Call& call) {
+  const Grant* const shard = grants_->Find(call.grant);
+  if (shard == nullptr || shard->kind != Kind::kShard ||
+      shard->state != State::kHeld) {
+    return grants_->Fail(call.id, Reply::Outcome::kLost,
+                         "the shard's grant has ended, or is unknown");
+  }
+  grants_->Fail(call.id, Reply::Outcome::kOk, "");
+  if (call.code != 0) ++context_->stats.shard_failures;
+  if (shard->facts.shards != health_for_) return;
+  if (health_.OnResult(shard->facts.shard, call.code != 0, context_->now)) {
+    context_->out.notices.push_back(
+        {true, "A shard keeps failing", shard->name,
+         "its last exit code was " + std::to_string(call.code) +
+             "; it moves if another pod can try it"});
+  }
+  context_->Wake(Topic::kShards);
+}
+
+// Plans use only what is published, so that all workers agree.
+Time Shards::PublishFailing(const std::vector<int>& owners, int self) {
+  using Place = ShardHealth::Place;
+  std::vector<Place> places;
+  for (std::int32_t number = 0; const int owner : owners) {
+    const bool fails =
+        owner >= 0 && std::ranges::binary_search(
+                          failing_[static_cast<std::size_t>(owner)], number);
+    places.push_back(owner == self ? Place::kHere
+                     : fails       ? Place::kFailingElsewhere
+                                   : Place::kElsewhere);
+    ++number;
+  }
+  Time next = kNever;
+  ShardNumbers failing = health_.Failing(places, context_->now, &next);
+  context_->stats.shards_failing =
+      std::ranges::count_if(failing, [&](std::int32_t number) {
+        return owners[static_cast<std::size_t>(number)] == self;
+      });
+  records_->SetFailing(worker_name_, std::move(failing));
+  return next;
 }
 
 Time Shards::TakeFree(Grant* worker, const std::vector<int>& owners,
-                      const std::vector<std::int32_t>& dealt) {
+                      const ShardPlan& plan) {
   const Time now = context_->now;
   Time next = kNever;
   std::vector<std::int32_t> overdue;
@@ -130,9 +190,11 @@ Time Shards::TakeFree(Grant* worker, const std::vector<int>& owners,
     }
     shard.free_since = std::min(shard.free_since, now);
     const auto number = static_cast<std::int32_t>(i);
-    const bool ours = std::ranges::binary_search(dealt, number);
-    const Time at =
-        std::max(shard.take_after, ours ? now : shard.free_since + kFreeForAll);
+    const bool ours = std::ranges::binary_search(plan.take, number);
+    if (std::ranges::binary_search(plan.avoid, number)) continue;
+    const Time for_all = std::clamp(live_until_, shard.free_since + kFreeForAll,
+                                    shard.free_since + kFreeForAllLive);
+    const Time at = std::max(shard.take_after, ours ? now : for_all);
     if (now < at) {
       next = std::min(next, at);
     } else if (ours) {
@@ -161,7 +223,7 @@ void Shards::Take(Grant* worker, std::int32_t number) {
   worker->shards[number] = shard->facts.grant;
 }
 
-Time Shards::DrainExcess(Grant* worker, std::int32_t quota) {
+Time Shards::DrainExcess(Grant* worker, const ShardPlan& plan) {
   std::vector<Grant*> kept;
   std::ptrdiff_t draining = 0;
   for (const auto& [number, id] : worker->shards) {
@@ -173,7 +235,7 @@ Time Shards::DrainExcess(Grant* worker, std::int32_t quota) {
       kept.push_back(shard);
     }
   }
-  const std::ptrdiff_t excess = std::ssize(kept) - quota;
+  const std::ptrdiff_t excess = std::ssize(kept) - plan.quota;
   if (excess <= 0) {
     unbalanced_since_ = kNever;
     return kNever;
@@ -184,9 +246,12 @@ Time Shards::DrainExcess(Grant* worker, std::int32_t quota) {
       std::min(After(workers_changed_, delay),
                After(unbalanced_since_, std::max(delay, kBalanceAtLatest)));
   if (context_->now < at) return at;
+  std::erase_if(kept, [&plan](const Grant* shard) {
+    return std::ranges::binary_search(plan.pinned, shard->facts.shard);
+  });
   std::ranges::sort(kept, std::greater{}, &Grant::version);
-  kept.resize(static_cast<std::size_t>(
-      std::clamp<std::ptrdiff_t>(kMaxDraining - draining, 0, excess)));
+  kept.resize(static_cast<std::size_t>(std::clamp<std::ptrdiff_t>(
+      kMaxDraining - draining, 0, std::min(excess, std::ssize(kept)))));
   for (Grant* const shard : kept) grants_->Drain(shard);
   return kNever;
 }

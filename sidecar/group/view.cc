@@ -1,9 +1,31 @@
 #include "sidecar/group/view.h"
 
 #include <algorithm>
+#include <chrono>
 #include <vector>
 
+#include "sidecar/group/canary.h"
+
 namespace tenure::group {
+namespace {
+
+using std::chrono::microseconds;
+
+// However wrong its owner's clock is, a record is kept for a day at most, or
+// for as long as its caller has asked.
+WallTime EndOfHold(const Object& record, WallTime now) {
+  const WallTime until =
+      std::max(record.ended.value_or(record.keep_until.value_or(WallTime{})),
+               WallTime{});
+  const WallTime acquired =
+      std::max(record.acquired.value_or(until), WallTime{});
+  const auto longest = std::clamp<microseconds>(
+      until.since_epoch - acquired.since_epoch, std::chrono::days(1),
+      std::chrono::floor<microseconds>(kMaxHold));
+  return std::min(until, WallTime{now.since_epoch + longest});
+}
+
+}  // namespace
 
 void View::Put(const Object& object) {
   const Kind kind = context_->names.KindOf(object.name);
@@ -15,16 +37,15 @@ void View::Put(const Object& object) {
 }
 
 void View::PutRecord(const Object& object) {
-  const bool readable =
-      object.unreadable.empty() && !object.holder.empty() && object.seconds > 0;
   if (const auto old = entries_.find(object.name); old != entries_.end()) {
     // Somebody may have edited it. S18 covers only what was seen before.
     if (old->second.uid == object.uid &&
         old->second.version == object.version) {
       old->second.list = list_;
+      old->second.unwatched = false;
       return;
     }
-    Erase(old);
+    Erase(old, old->second.uid != object.uid);
   }
   Entry& entry = entries_[object.name];
   entry.uid = object.uid;
@@ -34,29 +55,53 @@ void View::PutRecord(const Object& object) {
   entry.list = list_;
   entry.since = context_->now;
   entry.shards = object.shards;
+  entry.failing = object.failing;
   entry.acquired = object.acquired.value_or(WallTime{});
-  // A wrong clock must not keep a record for longer than a caller can ask.
-  const WallTime latest{
-      context_->moment.wall.since_epoch +
-      std::chrono::floor<std::chrono::microseconds>(kMaxHoldAtLeast)};
-  entry.keep_until =
-      std::clamp(object.keep_until.value_or(WallTime{}), WallTime{}, latest);
+  entry.keep_until = EndOfHold(object, context_->moment.wall);
+  entry.ended = object.ended.has_value();
+  entry.terminating = object.terminating;
   ++context_->stats.records;
-  Changed(object.name, false);
-  if (!readable) {
-    context_->out.notices.push_back(
-        {true, "Left a record alone that cannot be decoded", object.name,
-         object.unreadable.empty() ? "it has no holder or no duration"
-                                   : object.unreadable});
-    return;
+  if (context_->names.KindOf(object.name) == Kind::kWorker) {
+    ++context_->stats.workers;
   }
+  Changed(object.name, false);
+  if (object.terminating) {
+    context_->out.notices.push_back(
+        {true, "A finalizer blocks the deletion of a record", object.name,
+         "nobody can have it until the finalizer is removed"});
+  }
+  if (object.unreadable.empty() && !object.holder.empty() &&
+      object.seconds > 0) {
+    return Adopt(object, &entry);
+  }
+  context_->out.notices.push_back(
+      {true, "Left a record alone that cannot be decoded", object.name,
+       object.unreadable.empty() ? "it has no holder or no duration"
+                                 : object.unreadable});
+}
+
+// Links the entry to its owner.
+void View::Adopt(const Object& object, Entry* entry) {
   Peer& owner = PeerNamed(context_->names.Member(object.holder));
   owner.identity = object.holder;
   owner.seconds = std::max(owner.seconds, object.seconds);
-  owner.newest = entry.serial;
+  owner.newest = entry->serial;
   ++owner.records;
-  entry.owner = &owner;
-  if (owner.uid.empty()) context_->Wake(Topic::kPeer, owner.name);
+  entry->owner = &owner;
+  if (owner.uid.empty()) {
+    owner.unchanged_since = context_->now;
+    context_->Wake(Topic::kPeer, owner.name);
+  }
+  const std::int64_t own = context_->options.generation_offset;
+  if (object.generation_offset.value_or(own) != own &&
+      !std::exchange(owner.other_offset, true)) {
+    ++context_->stats.offset_disagrees;
+    context_->out.notices.push_back(
+        {true, "Members disagree on --generation-offset", object.name,
+         object.holder + " has " + std::to_string(*object.generation_offset) +
+             " and this sidecar has " + std::to_string(own) +
+             "; give all members the same value, or generations can fall"});
+  }
 }
 
 void View::Remove(const Object& object) {
@@ -67,12 +112,14 @@ void View::Remove(const Object& object) {
   }
 }
 
-void View::Erase(Entries::iterator entry) {
+void View::Erase(Entries::iterator entry, bool freed) {
   const std::string name = entry->first;
   Peer* const owner = entry->second.owner;
+  const bool freed_before = entry->second.deleted;
   entries_.erase(entry);
   --context_->stats.records;
-  Changed(name, true);
+  if (context_->names.KindOf(name) == Kind::kWorker) --context_->stats.workers;
+  Changed(name, freed && !freed_before);
   if (owner == nullptr) return;
   --owner->records;
   ForgetIfUnused(std::string(owner->name));
@@ -92,6 +139,7 @@ void View::Changed(const std::string& name, bool freed) {
          ticket != entries_.end() && ticket->first.starts_with(prefix);
          ++ticket) {
       ticket->second.since = context_->now;
+      ticket->second.turns = std::min(ticket->second.turns + 1, kMaxTurns);
     }
   }
 }
@@ -106,8 +154,13 @@ void View::EndList(std::uint64_t version) {
     if (peer.list != list_) absent.emplace_back(name, peer.uid);
   }
   for (const auto& [name, uid] : absent) NoteNoLease(name, uid);
-  version_ = version;
+  Reach(version);
   complete_list_ = list_;
+}
+
+void View::Reach(std::uint64_t version) {
+  version_ = version;
+  context_->SawVersion(version);
 }
 
 void View::SetFresh(bool fresh) {
@@ -117,11 +170,27 @@ void View::SetFresh(bool fresh) {
   context_->Wake(Topic::kShards);
 }
 
-void View::NoteDeleted(const std::string& name, const std::string& uid) {
+void View::NoteDeleted(const std::string& name, const std::string& uid,
+                       std::uint64_t version) {
   const auto found = entries_.find(name);
-  if (found == entries_.end() || found->second.uid != uid) return;
+  if (found == entries_.end() || found->second.uid != uid ||
+      (version != 0 && found->second.version != version)) {
+    return;
+  }
+  if (found->second.unwatched) return Erase(found);
   found->second.deleted = true;
   Changed(name, true);
+}
+
+void View::NoteRecord(const Object& record) {
+  const auto known = entries_.find(record.name);
+  // The watch has shown this version, or will never show it.
+  const bool covered = known != entries_.end() &&
+                       known->second.uid == record.uid &&
+                       known->second.version >= record.version;
+  if (covered || (record.labelled && record.version <= version_)) return;
+  PutRecord(record);
+  entries_.find(record.name)->second.unwatched = true;
 }
 
 Peer& View::PeerNamed(const std::string& name) {
@@ -144,12 +213,25 @@ void View::NoteLease(const Object& lease) {
   peer.uid = lease.uid;
   peer.version = lease.version;
   peer.unchanged_since = context_->now;
+  // A renewal that was not seen to happen is dated by its owner's clock.
+  const microseconds recent = std::chrono::milliseconds(500) * lease.seconds;
+  const WallTime renewed =
+      std::max(lease.renewed.value_or(WallTime{}), WallTime{});
+  const microseconds age =
+      peer.renewed ? microseconds{0}
+                   : context_->moment.wall.since_epoch - renewed.since_epoch;
+  peer.live_until =
+      context_->now +
+      std::max(recent - std::max(age, microseconds{0}), microseconds{0});
 }
 
 void View::NoteNoLease(const std::string& name, const std::string& uid) {
   const auto found = peers_.find(name);
   if (found == peers_.end() || found->second.uid != uid) return;
-  if (!found->second.uid.empty()) --context_->stats.members;
+  if (!found->second.uid.empty()) {
+    --context_->stats.members;
+    found->second.unchanged_since = found->second.live_until = context_->now;
+  }
   found->second.uid.clear();
   found->second.renewed = false;
   context_->Wake(Topic::kPeer, name);
@@ -160,6 +242,7 @@ void View::ForgetIfUnused(const std::string& peer) {
   const auto found = peers_.find(peer);
   if (found->second.records > 0 || !found->second.uid.empty()) return;
   context_->Wake(Topic::kPeer, peer);
+  if (found->second.other_offset) --context_->stats.offset_disagrees;
   peers_.erase(found);
 }
 
@@ -187,6 +270,12 @@ const Peer* View::FindPeer(const std::string& name) const {
 bool View::IsOwn(const Entry& entry) const {
   return entry.owner != nullptr &&
          entry.owner->identity == context_->options.identity;
+}
+
+Duration View::WaitFor(const Peer& peer) const {
+  const std::int32_t own = context_->options.lease_duration_seconds;
+  if (GROUP_CANARY(kWaitsOwnDuration)) return context_->TakeOver(own);
+  return context_->TakeOver(std::max({own, peer.seconds, peer.lease_seconds}));
 }
 
 std::int32_t View::OtherShardCount(std::int32_t shards) const {

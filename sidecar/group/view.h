@@ -6,6 +6,7 @@
 #ifndef TENURE_GROUP_VIEW_H_
 #define TENURE_GROUP_VIEW_H_
 
+#include <chrono>
 #include <cstdint>
 #include <functional>
 #include <map>
@@ -13,10 +14,14 @@
 #include <ranges>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "sidecar/group/context.h"
 
 namespace tenure::group {
+
+// Beyond W, for the requests of a proof that a member is dead.
+inline constexpr Duration kProofMargin = std::chrono::seconds(5);
 
 // A member, this one included.
 struct Peer {
@@ -24,8 +29,10 @@ struct Peer {
   std::string identity;  // empty if no record has named it
   std::string uid;       // of its Lease; empty: none is known
   std::uint64_t version = 0;
-  Time unchanged_since{0};
+  Time unchanged_since{0};         // its Lease, or the absence of one
+  Time live_until{0};              // its last renewal counts as recent
   bool renewed = false;            // a change of its Lease was seen
+  bool other_offset = false;       // --generation-offset, on its records
   std::int32_t seconds = 0;        // the longest duration on its records
   std::int32_t lease_seconds = 0;  // the duration on its Lease, as last seen
   std::uint64_t list = 0;          // the last list that had its Lease
@@ -33,6 +40,8 @@ struct Peer {
   std::uint64_t newest = 0;   // the serial of its newest record
   std::uint64_t expired = 0;  // S18 allows deleting records up to this serial
 };
+
+inline constexpr std::int32_t kMaxTurns = 4;
 
 struct Entry {
   std::string uid;
@@ -44,9 +53,14 @@ struct Entry {
   // When it was first seen. A ticket: when its lock last became free, if later.
   Time since{0};
   WallTime acquired;
-  WallTime keep_until;
+  WallTime keep_until;  // the end of its hold
+  std::vector<std::int32_t> failing;
   std::int32_t shards = 0;
-  bool deleted = false;  // by us, which the watch has not shown yet
+  std::int32_t turns = 0;  // of a ticket: how often its lock became free
+  bool ended = false;
+  bool terminating = false;
+  bool deleted = false;    // by us, which the watch has not shown yet
+  bool unwatched = false;  // only a read has shown it
 };
 
 class View {
@@ -60,11 +74,14 @@ class View {
   // What is not Put between these two is removed.
   void BeginList() { ++list_; }
   void EndList(std::uint64_t version);
-  void Reach(std::uint64_t version) { version_ = version; }
+  void Reach(std::uint64_t version);
   void SetFresh(bool fresh);
 
   // What our own requests showed.
-  void NoteDeleted(const std::string& name, const std::string& uid);
+  // Ignored if the view has another `uid`, or another `version` unless it is 0.
+  void NoteDeleted(const std::string& name, const std::string& uid,
+                   std::uint64_t version);
+  void NoteRecord(const Object& record);
   void NoteLease(const Object& lease);
   // Ignored if the watch has shown another Lease than `uid` meanwhile.
   void NoteNoLease(const std::string& name, const std::string& uid);
@@ -82,6 +99,17 @@ class View {
   const Entry* Find(const std::string& name) const;
   const Peer* FindPeer(const std::string& name) const;
   bool IsOwn(const Entry& entry) const;
+  // It is not a record of ours that we can delete.
+  bool Blocks(const Entry& entry) const {
+    return !IsOwn(entry) || entry.terminating;
+  }
+  // It has renewed recently. Wall clocks have a say, so this proves nothing.
+  bool IsLive(const Peer& peer) const {
+    return context_->now < peer.live_until;
+  }
+  // S18: W for this peer.
+  Duration WaitFor(const Peer& peer) const;
+  const std::map<std::string, Peer>& peers() const { return peers_; }
   // The entries whose names begin with `prefix`, which ends with a dot.
   auto Under(std::string prefix) const {
     const auto first = entries_.lower_bound(prefix);
@@ -94,7 +122,8 @@ class View {
  private:
   Peer& PeerNamed(const std::string& name);
   void PutRecord(const Object& object);
-  void Erase(Entries::iterator entry);
+  void Adopt(const Object& object, Entry* entry);
+  void Erase(Entries::iterator entry, bool freed = true);
   void Changed(const std::string& name, bool freed);
   void ForgetIfUnused(const std::string& peer);
 

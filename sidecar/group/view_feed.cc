@@ -40,8 +40,6 @@ void ViewFeed::Advance() {
 
 void ViewFeed::CheckWatch() {
   const std::uint64_t own = context_->membership.version;
-  // Versions fall after a restore, and the watch then stays silent.
-  if (own < std::exchange(own_version_, own)) ListAgain();
   if (list_at_ != kNever) return;
   if (overdue_at_ == kNever && own > view_->version()) {
     awaited_ = own;

@@ -43,7 +43,6 @@ class ViewFeed {
   int failures_ = 0;  // since the watch last delivered a renewal
   std::optional<StoreError> error_;
 
-  std::uint64_t own_version_ = 0;
   std::uint64_t awaited_ = 0;  // a renewal that the watch has to show
   Time overdue_at_ = kNever;
 };

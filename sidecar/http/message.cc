@@ -53,6 +53,8 @@ void Request::Clear() {
   has_origin = false;
   only_looks = false;
   lapses = false;
+  confirms = false;
+  hold_needs_success = false;
   validity_ms.clear();
   work.clear();
   expects_continue = false;

@@ -25,7 +25,9 @@ struct Request {
   bool keep_alive = true;
   bool has_origin = false;
   bool only_looks = false;  // "Tenure-Look": for a person, not an application
-  bool lapses = false;      // "Tenure-Lapse": the caller will query its grant
+  bool lapses = false;      // "Tenure-Lapse: yes": it will query its grant
+  bool confirms = false;    // "Tenure-Lapse: unconfirmed": at least once
+  bool hold_needs_success = false;  // "Tenure-Hold: success"
   bool expects_continue = false;
   bool expects_other = false;  // any other expectation: 417
   // NOLINTBEGIN(readability-redundant-member-init)

@@ -64,6 +64,9 @@ class FieldSink : public beast::http::basic_parser<true> {
       request_->only_looks = true;
     } else if (iequals(text, "Tenure-Lapse")) {
       request_->lapses = iequals(value, "yes");
+      request_->confirms = iequals(value, "unconfirmed");
+    } else if (iequals(text, "Tenure-Hold")) {
+      request_->hold_needs_success = iequals(value, "success");
     } else if (iequals(text, "Tenure-Validity-Ms")) {
       Assign(value, &request_->validity_ms);
     } else if (iequals(text, "Tenure-Work")) {

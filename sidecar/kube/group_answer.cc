@@ -20,6 +20,8 @@ const char* VerbName(GroupVerb verb) {
       return "delete";
     case GroupVerb::kRead:
       return "get";
+    case GroupVerb::kUpdate:
+      return "update";
     case GroupVerb::kList:
       break;
   }
@@ -64,10 +66,15 @@ std::expected<group::Found, StoreError> GroupAnswer(
   if (!outcome || outcome->status / 100 != 2) {
     const bool reads =
         request.verb == GroupVerb::kRead || request.verb == GroupVerb::kList;
-    return std::unexpected(
+    StoreError error =
         LeaseAnswer(reads ? RequestKind::kRead : RequestKind::kRenew, target,
                     outcome)
-            .error());
+            .error();
+    // The token of a page has expired, which a new list remedies.
+    if (outcome && outcome->status == 410) {
+      error.code = ErrorCode::kOutcomeUnknown;
+    }
+    return std::unexpected(std::move(error));
   }
   Result<group::Found> found = ReadSuccess(request, *outcome);
   if (found) return *std::move(found);

@@ -2,14 +2,17 @@
 
 #include <openssl/sha.h>
 
+#include <algorithm>
 #include <array>
 #include <cstddef>
 #include <cstdint>
 #include <limits>
 #include <nlohmann/json.hpp>
 #include <optional>
+#include <vector>
 
 #include "sidecar/authority/lease_record.h"
+#include "sidecar/base/check.h"
 #include "sidecar/base/rfc3339.h"
 #include "sidecar/base/text.h"
 #include "sidecar/group/options.h"
@@ -25,6 +28,10 @@ using http::TextMember;
 constexpr char kKeyAnnotation[] = "tenure.dev/key";
 constexpr char kShardsAnnotation[] = "tenure.dev/shards";
 constexpr char kKeepUntilAnnotation[] = "tenure.dev/keep-until";
+constexpr char kEndedAnnotation[] = "tenure.dev/ended";
+constexpr char kFailingAnnotation[] = "tenure.dev/failing";
+constexpr char kOffsetAnnotation[] = "tenure.dev/generation-offset";
+constexpr char kKeyRunsAnnotation[] = "tenure.dev/key-runs";
 
 std::optional<WallTime> TimeIn(const nlohmann::json& object, const char* key) {
   const Result<WallTime> time = ParseMicroTime(TextMember(object, key));
@@ -34,6 +41,69 @@ std::optional<WallTime> TimeIn(const nlohmann::json& object, const char* key) {
 std::uint64_t VersionIn(const nlohmann::json& metadata) {
   return ReadNumber<std::uint64_t>(TextMember(metadata, "resourceVersion"))
       .value_or(0);
+}
+
+// "1,5". What is no shard's number is left out.
+std::vector<std::int32_t> ShardsIn(const std::string& text) {
+  std::vector<std::int32_t> shards;
+  for (const std::string& word : Split(text, ',')) {
+    const std::int32_t shard = ReadNumber<std::int32_t>(word).value_or(-1);
+    if (shard < 0 || shard >= group::kMaxShards) continue;
+    const auto place = std::ranges::lower_bound(shards, shard);
+    if (place == shards.end() || *place != shard) shards.insert(place, shard);
+  }
+  return shards;
+}
+
+// [[KEY, ID, ENDED, HOLDER, CODE], ...]
+std::optional<group::KeyRuns> RunsIn(const std::string& text) {
+  const nlohmann::json rows = http::JsonOrNull(text);
+  if (!rows.is_array()) return std::nullopt;
+  group::KeyRuns runs;
+  for (const nlohmann::json& row : rows) {
+    const auto is_text = [](const nlohmann::json& one) {
+      return one.is_string();
+    };
+    if (!row.is_array() || row.size() != 5 ||
+        !std::all_of(row.begin(), row.end() - 1, is_text) ||
+        !row[4].is_number_unsigned() || row[4] > 255) {
+      return std::nullopt;
+    }
+    const Result<WallTime> ended = ParseMicroTime(row[2].get<std::string>());
+    if (!ended) return std::nullopt;
+    runs.push_back({row[0], row[1], *ended, row[3], row[4]});
+  }
+  return runs;
+}
+
+std::string RunsText(const group::KeyRuns& runs) {
+  nlohmann::json rows = nlohmann::json::array();
+  for (const group::KeyRun& run : runs) {
+    rows.push_back(nlohmann::json::array(
+        {run.key, run.id, FormatMicroTime(run.ended), run.holder, run.code}));
+  }
+  return http::JsonText(rows);
+}
+
+// The annotations that can change after the creation.
+void SetChangeable(const group::Object& object, nlohmann::json* annotations) {
+  if (!annotations->is_object()) *annotations = nlohmann::json::object();
+  if (object.keep_until) {
+    (*annotations)[kKeepUntilAnnotation] = FormatMicroTime(*object.keep_until);
+  }
+  if (object.ended) {
+    (*annotations)[kEndedAnnotation] = FormatMicroTime(*object.ended);
+  }
+  std::string failing;
+  for (const std::int32_t shard : object.failing) {
+    failing += (failing.empty() ? "" : ",") + std::to_string(shard);
+  }
+  annotations->erase(kFailingAnnotation);
+  if (!failing.empty()) (*annotations)[kFailingAnnotation] = failing;
+  annotations->erase(kKeyRunsAnnotation);
+  if (!object.runs.empty()) {
+    (*annotations)[kKeyRunsAnnotation] = RunsText(object.runs);
+  }
 }
 
 group::Object ObjectOf(const nlohmann::json& lease) {
@@ -60,6 +130,20 @@ group::Object ObjectOf(const nlohmann::json& lease) {
           .value_or(0);
   object.acquired = TimeIn(spec, "acquireTime");
   object.keep_until = TimeIn(annotations, kKeepUntilAnnotation);
+  object.renewed = TimeIn(spec, "renewTime");
+  object.ended = TimeIn(annotations, kEndedAnnotation);
+  object.failing = ShardsIn(TextMember(annotations, kFailingAnnotation));
+  object.generation_offset =
+      ReadNumber<std::int64_t>(TextMember(annotations, kOffsetAnnotation));
+  object.labelled = object.name.starts_with(
+      TextMember(Member(metadata, "labels"), kGroupLabel) + ".");
+  object.terminating = Member(metadata, "deletionTimestamp").is_string();
+  if (const std::string text = TextMember(annotations, kKeyRunsAnnotation);
+      !text.empty()) {
+    std::optional<group::KeyRuns> runs = RunsIn(text);
+    object.runs_unreadable = !runs;
+    object.runs = std::move(runs).value_or(group::KeyRuns{});
+  }
   if (object.name.empty() || object.uid.empty() || object.version == 0) {
     object.unreadable =
         "expected a Lease with a name, a uid and a numeric resource version";
@@ -84,7 +168,10 @@ std::string GroupHash(std::string_view text) {
 }
 
 group::Object DecodeGroupObject(std::string_view json) {
-  return ObjectOf(http::JsonOrNull(WithoutManagedFields(json)));
+  std::string document = WithoutManagedFields(json);
+  group::Object object = ObjectOf(http::JsonOrNull(document));
+  object.document = std::move(document);
+  return object;
 }
 
 LeaseRecord UndecodedLease(std::string_view json) {
@@ -124,20 +211,29 @@ std::string EncodeRecord(const std::string& name_space,
   metadata["namespace"] = name_space;
   metadata["name"] = record.name;
   metadata["labels"]["app.kubernetes.io/managed-by"] = "tenure";
-  metadata["labels"][kGroupLabel] = group;
+  metadata["labels"][record.holder.empty() ? kRunsLabel : kGroupLabel] = group;
   nlohmann::json& annotations = metadata["annotations"];
+  SetChangeable(record, &annotations);
+  if (record.holder.empty()) return http::JsonText(lease);
   annotations[kWriteAnnotation] = record.mark;
   annotations[kKeyAnnotation] = record.key;
   if (record.shards > 0) {
     annotations[kShardsAnnotation] = std::to_string(record.shards);
   }
-  if (record.keep_until) {
-    annotations[kKeepUntilAnnotation] = FormatMicroTime(*record.keep_until);
+  if (record.generation_offset) {
+    annotations[kOffsetAnnotation] = std::to_string(*record.generation_offset);
   }
   nlohmann::json& spec = lease["spec"];
   spec["holderIdentity"] = record.holder;
   spec["leaseDurationSeconds"] = record.seconds;
   if (record.acquired) spec["acquireTime"] = FormatMicroTime(*record.acquired);
+  return http::JsonText(lease);
+}
+
+std::string EncodeUpdate(const group::Object& object) {
+  nlohmann::json lease = http::JsonOrNull(object.document);
+  CHECK(Member(lease, "metadata").is_object());  // it was decoded with a uid
+  SetChangeable(object, &lease["metadata"]["annotations"]);
   return http::JsonText(lease);
 }
 

@@ -14,6 +14,8 @@
 namespace tenure::kube {
 
 inline constexpr char kGroupLabel[] = "tenure.dev/group";
+// On the Leases of runs, which members do not watch.
+inline constexpr char kRunsLabel[] = "tenure.dev/runs-of";
 
 // 32 hex digits: the first half of the SHA-256 of `text`.
 std::string GroupHash(std::string_view text);
@@ -26,8 +28,13 @@ LeaseRecord UndecodedLease(std::string_view json);
 // One page of a list. Errors: kInvalidArgument.
 Result<group::Found> DecodeGroupList(std::string_view json);
 
+// Without a holder, `record` is a Lease of runs.
 std::string EncodeRecord(const std::string& name_space,
                          const std::string& group, const group::Object& record);
+
+// The stored document of `object`, with its `keep_until`, `ended`, `failing`
+// and `runs`. The uid and the version in the document are preconditions.
+std::string EncodeUpdate(const group::Object& object);
 
 // DeleteOptions with the preconditions that `object` has.
 std::string EncodeDeletion(const group::Object& object);

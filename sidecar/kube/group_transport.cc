@@ -80,6 +80,9 @@ class GroupTransport : public GroupStore {
       case group::Request::Verb::kDelete:
         return text_.Any(access, "DELETE", object.name, limit,
                          EncodeDeletion(object));
+      case group::Request::Verb::kUpdate:
+        return text_.Any(access, "PUT", object.name, limit,
+                         EncodeUpdate(object));
       case group::Request::Verb::kRead:
         return text_.Any(access, "GET", object.name, limit, "");
       case group::Request::Verb::kList:

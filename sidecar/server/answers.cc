@@ -219,6 +219,9 @@ void Answer(const Call& call, const BoardView& view, http::Reply* reply) {
     case Route::kGrant:
     case Route::kUnlock:
     case Route::kLock:
+    case Route::kOnce:
+    case Route::kHold:
+    case Route::kResult:
     case Route::kJoin:
     case Route::kShards:
     case Route::kLocks:

@@ -47,10 +47,14 @@ void GrantExchange::Start(const Call& call) {
                                  ReplyLater());
   } else if (route_ == Route::kUnlock) {
     // Without a code, a run is not recorded as done. Nothing else has failed.
-    const int usual = grant_.starts_with(kRunPrefix) ? 1 : 0;
-    const bool releases = call.grant.release && grant_.starts_with(kTermPrefix);
-    const int code = releases ? kCallerGone : call.grant.code.value_or(usual);
-    Source()->Unlock(grant_, code, ReplyLater());
+    const bool run =
+        grant_.starts_with(kRunPrefix) || grant_.starts_with(kOncePrefix);
+    Source()->Unlock(grant_, call.grant.code.value_or(run ? 1 : 0),
+                     call.grant.release, ReplyLater());
+  } else if (route_ == Route::kHold) {
+    context_->group->ChangeHold(grant_, call.grant.hold, ReplyLater());
+  } else if (route_ == Route::kResult) {
+    context_->group->ReportResult(grant_, *call.grant.code, ReplyLater());
   } else if (route_ == Route::kLocks) {
     context_->group->List(ReplyLater());
   } else {
@@ -68,7 +72,8 @@ void GrantExchange::Acquire(const Call& call) {
     return channel_->SendReply();
   }
   const char* const term = call.grant.run.empty() ? kTermPrefix : kRunPrefix;
-  grant_ = (route_ == Route::kTerm ? term : kGroupPrefix) +
+  const char* const lock = route_ == Route::kOnce ? kOncePrefix : kGroupPrefix;
+  grant_ = (route_ == Route::kTerm ? term : lock) +
            NewWorkRun("", os::ReadEntropy()).by;
   bind_ = call.grant.bind;
   owns_grant_ = true;
@@ -78,7 +83,7 @@ void GrantExchange::Acquire(const Call& call) {
 
 GrantSource* GrantExchange::Source() const {
   const bool of_group =
-      grant_.starts_with(kGroupPrefix) ||
+      grant_.starts_with(kGroupPrefix) || grant_.starts_with(kOncePrefix) ||
       grant_.starts_with(group::KindName(group::Kind::kShard));
   return of_group ? context_->group : context_->terms;
 }
@@ -121,9 +126,12 @@ CertaintyAnswer GrantExchange::TimeLeft(const Moment& now) const {
 void GrantExchange::Compose(http::Reply* reply) {
   composed_valid_ = false;
   if (reply_.status != 200) return SetGrantError(reply_, reply);
-  if (route_ == Route::kUnlock || route_ == Route::kLocks) {
-    return SetBody(200, route_ == Route::kLocks ? "{}" : R"({"unlocked":true})",
-                   reply_.more, reply);
+  if (route_ == Route::kUnlock) {
+    return SetBody(200, R"({"unlocked":true})", reply_.more, reply);
+  }
+  if (route_ == Route::kLocks || route_ == Route::kHold ||
+      route_ == Route::kResult) {
+    return SetBody(200, "{}", reply_.more, reply);
   }
   const Moment now = context_->composer->now();
   const CertaintyAnswer answer = TimeLeft(now);

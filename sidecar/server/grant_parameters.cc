@@ -83,8 +83,8 @@ Result<void> ReadHold(const std::string& text, Duration* hold) {
   const Result<Duration> read = ParseDuration(text);
   if (!read) return std::unexpected(read.error());
   *hold = *read;
-  if (*hold <= group::kMaxHoldAtLeast) return {};
-  return Invalid("expected at most 24h, found " + text);
+  if (*hold <= group::kMaxHold) return {};
+  return Invalid("expected at most 8784h (366 days), found " + text);
 }
 
 }  // namespace
@@ -111,7 +111,10 @@ Result<GrantParameters> ReadGrantParameters(std::string_view query,
                    [&](Text text) { return ReadShards(text, &read.shards); }),
            IfGiven(
                query, "holdAtLeast",
-               [&](Text text) { return ReadHold(text, &read.hold_at_least); }),
+               [&](Text text) { return ReadHold(text, &read.hold.at_least); }),
+           IfGiven(
+               query, "holdAtMost",
+               [&](Text text) { return ReadHold(text, &read.hold.at_most); }),
            IfGiven(query, "code",
                    [&](Text text) { return ReadCode(text, &read.code); }),
        }) {
@@ -121,8 +124,13 @@ Result<GrantParameters> ReadGrantParameters(std::string_view query,
       (read.grant.empty() || read.grant.size() > kLongestGrantId)) {
     return Invalid("expected ?grant=ID, with the id that came with the grant");
   }
-  if (what == Acquires::kLock && read.key.empty())
+  if ((what == Acquires::kLock || what == Acquires::kRunByKey) &&
+      read.key.empty()) {
     return Invalid("expected ?key=NAME");
+  }
+  if (what == Acquires::kRunByKey && read.run.empty()) {
+    return Invalid("expected ?run=ID");
+  }
   if (what == Acquires::kWorker && read.shards == 0)
     return Invalid("expected ?shards=COUNT");
   for (const auto& [name, flag] :

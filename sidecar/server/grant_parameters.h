@@ -12,6 +12,7 @@
 
 #include "sidecar/base/error.h"
 #include "sidecar/base/instant.h"
+#include "sidecar/group/calls.h"
 
 namespace tenure::server {
 
@@ -22,16 +23,17 @@ struct GrantParameters {
   std::string run;
   std::string key;
   std::int32_t shards = 0;
-  Duration hold_at_least{0};
+  group::HoldLimits hold;
   Duration wait{0};  // max(): forever
   bool bind = false;
-  bool lapses = false;  // the header Tenure-Lapse
+  // Of a bound term or run, by the header Tenure-Lapse.
+  group::Lapse lapse = group::Lapse::kNo;
   bool release = false;
   std::optional<int> code;
 };
 
 // What a route creates. The others name a grant.
-enum class Acquires { kNothing, kTerm, kLock, kWorker };
+enum class Acquires { kNothing, kTerm, kLock, kRunByKey, kWorker };
 
 // Errors: kInvalidArgument.
 Result<GrantParameters> ReadGrantParameters(std::string_view query,

@@ -13,6 +13,7 @@
 #include <utility>
 
 #include "sidecar/authority/authority_snapshot.h"
+#include "sidecar/authority/run_id_checks.h"
 #include "sidecar/base/deadline.h"
 #include "sidecar/base/instant.h"
 #include "sidecar/server/routes.h"
@@ -23,6 +24,7 @@ namespace tenure::server {
 inline constexpr char kTermPrefix[] = "term-";
 inline constexpr char kRunPrefix[] = "run-";
 inline constexpr char kGroupPrefix[] = "lock-";  // also of a worker
+inline constexpr char kOncePrefix[] = "once-";   // a run by key
 
 // The exit code of work whose caller is gone, as after SIGKILL. A term that
 // ends with it frees the lease at once.
@@ -53,6 +55,25 @@ inline GrantReply GrantError(int status, std::string reason,
   return reply;
 }
 
+inline GrantReply GrantLost() {
+  return GrantError(409, "lost", "the grant has ended, or is unknown");
+}
+
+inline GrantReply RunRecorded() {
+  GrantReply reply;
+  reply.more = R"("recorded":true)";
+  return reply;
+}
+
+// The reply to a request for a run that has succeeded before.
+inline GrantReply RunIsDone(const std::string& run) {
+  if (MayLackAValue(run)) {
+    return GrantError(400, "",
+                      "a run " + run + " is recorded, but " + kLacksAValue);
+  }
+  return GrantError(409, "done", "run " + run + " is recorded as done");
+}
+
 class GrantSource {
  public:
   using Done = std::function<void(GrantReply)>;
@@ -64,8 +85,10 @@ class GrantSource {
                        Done done) = 0;
   // Keeps the grant alive. Replies after a change, or after `wait`.
   virtual void Query(const std::string& grant, Duration wait, Done done) = 0;
-  // Ends the grant or the wait for it. `code` is the work's exit code.
-  virtual void Unlock(const std::string& grant, int code, Done done) = 0;
+  // Ends the grant or the wait for it. `code` is the work's exit code. With
+  // `release`, the pod does not keep the lease after a term.
+  virtual void Unlock(const std::string& grant, int code, bool release,
+                      Done done) = 0;
   // The same for a caller that is gone, or was never `told` of its grant.
   virtual void Abandon(const std::string& grant, bool told) = 0;
 };

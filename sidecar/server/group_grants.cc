@@ -27,6 +27,14 @@ std::string MembersOf(const Json& object) {
   return object.empty() ? "" : text.substr(1, text.size() - 2);
 }
 
+GrantReply Uncertain(const group::Reply& said) {
+  GrantReply reply = GrantError(503, "uncertain", said.error);
+  if (const auto proof = WholeMs(said.blocker.proof); proof > 0) {
+    reply.more = MembersOf({{"proofMs", proof}});
+  }
+  return reply;
+}
+
 GrantReply ErrorOf(const group::Reply& said) {
   switch (said.outcome) {
     case Outcome::kLost:
@@ -37,10 +45,18 @@ GrantReply ErrorOf(const group::Reply& said) {
       return GrantError(503, "draining", said.error);
     case Outcome::kLimit:
       return GrantError(503, "limit", said.error);
+    case Outcome::kDone:
+      return GrantError(409, "done", said.error);
+    case Outcome::kRepeated:
+      return GrantError(409, "repeated", said.error);
+    case Outcome::kUnrecorded:
+      return GrantError(503, "unrecorded", said.error);
     case Outcome::kOk:
       return {};
+    case Outcome::kRecorded:
+      return RunRecorded();
     case Outcome::kUncertain:
-      return GrantError(503, "uncertain", said.error);
+      return Uncertain(said);
     case Outcome::kBusy:
       break;
   }
@@ -96,12 +112,18 @@ void AddView(const group::Reply& said, const group::Stats& stats, Json* more) {
 void GroupGrants::Acquire(const std::string& grant, const Call& call,
                           Done done) {
   group::Call asked =
-      CallOf(call.route == Route::kLock ? Verb::kLock : Verb::kJoin, grant,
+      CallOf(call.route == Route::kJoin ? Verb::kJoin : Verb::kLock, grant,
              call.grant.wait);
   asked.key = call.grant.key;
   asked.shards = call.grant.shards;
-  asked.hold_at_least = call.grant.hold_at_least;
-  Submit(std::move(asked), std::move(done));
+  asked.hold = call.grant.hold;
+  asked.run = call.grant.run;
+  if (asked.run.empty()) return Submit(std::move(asked), std::move(done));
+  if (call.grant.bind) asked.lapse = call.grant.lapse;
+  Submit(std::move(asked),
+         [run = call.grant.run, done = std::move(done)](GrantReply reply) {
+           done(reply.reason == "done" ? RunIsDone(run) : std::move(reply));
+         });
 }
 
 void GroupGrants::Query(const std::string& grant, Duration wait, Done done) {
@@ -113,14 +135,34 @@ void GroupGrants::QueryShards(const std::string& grant, Duration wait,
   Submit(CallOf(Verb::kShards, grant, wait), std::move(done));
 }
 
-void GroupGrants::Unlock(const std::string& grant, int code, Done done) {
+void GroupGrants::Unlock(const std::string& grant, int code, bool /*release*/,
+                         Done done) {
   group::Call call = CallOf(Verb::kUnlock, grant);
+  call.code = code;
   call.ends_hold = code != 0;
+  const bool records = code == 0 && grant.starts_with(kOncePrefix);
+  Submit(std::move(call), [records, done = std::move(done)](GrantReply reply) {
+    const bool lost = records && reply.status == 200 && reply.more.empty();
+    done(lost ? GrantLost() : std::move(reply));
+  });
+}
+
+void GroupGrants::ChangeHold(const std::string& grant,
+                             const group::HoldLimits& hold, Done done) {
+  group::Call call = CallOf(Verb::kHold, grant);
+  call.hold = hold;
+  Submit(std::move(call), std::move(done));
+}
+
+void GroupGrants::ReportResult(const std::string& grant, int code, Done done) {
+  group::Call call = CallOf(Verb::kResult, grant);
+  call.code = code;
   Submit(std::move(call), std::move(done));
 }
 
 void GroupGrants::Abandon(const std::string& grant, bool told) {
   group::Call call = CallOf(Verb::kUnlock, grant);
+  call.code = kCallerGone;
   call.caller_gone = true;
   call.ends_hold = !told;
   Submit(std::move(call), [](const GrantReply&) {});
@@ -144,7 +186,8 @@ void GroupGrants::Submit(group::Call call, Done done) {
                 [port = port_, name = group_, post = post_, verb,
                  done = std::move(done)](const group::Reply& said) {
                   GrantReply reply = ErrorOf(said);
-                  if (said.outcome == Outcome::kOk && verb != Verb::kUnlock) {
+                  if (said.outcome == Outcome::kOk &&
+                      (verb == Verb::kList || !said.facts.grant.empty())) {
                     Json more{{"group", name}};
                     if (verb == Verb::kList)
                       AddView(said, port->Stats(), &more);

@@ -22,12 +22,16 @@ class GroupGrants : public GrantSource {
 
   void Acquire(const std::string& grant, const Call& call, Done done) override;
   void Query(const std::string& grant, Duration wait, Done done) override;
-  void Unlock(const std::string& grant, int code, Done done) override;
+  void Unlock(const std::string& grant, int code, bool release,
+              Done done) override;
   void Abandon(const std::string& grant, bool told) override;
 
   // As Query, with the shards of a worker.
   void QueryShards(const std::string& grant, Duration wait, Done done);
   // The view, for people.
+  void ChangeHold(const std::string& grant, const group::HoldLimits& hold,
+                  Done done);
+  void ReportResult(const std::string& grant, int code, Done done);
   void List(Done done);
 
  private:

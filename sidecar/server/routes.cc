@@ -34,7 +34,7 @@ struct RouteEntry {
   std::string_view parameters;
 };
 
-constexpr std::array<RouteEntry, 20> kRoutes = {{
+constexpr std::array<RouteEntry, 23> kRoutes = {{
     {"/v1/generation", Route::kGeneration, Where::kStatus, false, "lease"},
     {"/v1/status", Route::kStatus, Where::kStatus, false, "lease"},
     {"/v1/check", Route::kCheck, Where::kStatus, false,
@@ -45,7 +45,11 @@ constexpr std::array<RouteEntry, 20> kRoutes = {{
     {"/v1/unlock", Route::kUnlock, Where::kStatus, true,
      "grant, code, release"},
     {"/v1/lock", Route::kLock, Where::kControl, true,
-     "key, wait, holdAtLeast, bind"},
+     "key, wait, holdAtLeast, holdAtMost, bind"},
+    {"/v1/once", Route::kOnce, Where::kControl, true, "key, run, wait, bind"},
+    {"/v1/hold", Route::kHold, Where::kControl, true,
+     "grant, holdAtLeast, holdAtMost"},
+    {"/v1/result", Route::kResult, Where::kControl, true, "grant, code"},
     {"/v1/join", Route::kJoin, Where::kControl, true, "shards, wait, bind"},
     {"/v1/shards", Route::kShards, Where::kControl, false, "grant, wait"},
     {"/v1/locks", Route::kLocks, Where::kStatus, false, ""},
@@ -376,12 +380,18 @@ std::expected<Call, http::Reply> ReadGrantCall(
   if (call.route == Route::kLocks) return call;
   const Acquires acquires = call.route == Route::kTerm   ? Acquires::kTerm
                             : call.route == Route::kLock ? Acquires::kLock
+                            : call.route == Route::kOnce ? Acquires::kRunByKey
                             : call.route == Route::kJoin ? Acquires::kWorker
                                                          : Acquires::kNothing;
   Result<GrantParameters> read = ReadGrantParameters(query, acquires);
   if (!read) return Refuse(400, true, read.error().message);
   call.grant = *std::move(read);
-  call.grant.lapses = request.lapses;
+  if (request.confirms) call.grant.lapse = group::Lapse::kUntilQueried;
+  if (request.lapses) call.grant.lapse = group::Lapse::kYes;
+  call.grant.hold.needs_success = request.hold_needs_success;
+  if (call.route == Route::kResult && !call.grant.code) {
+    return Refuse(400, true, "expected ?code=N, the exit code of the work");
+  }
   if (acquires != Acquires::kTerm) return call;
   if (!call.grant.run.empty() && call.surface != Surface::kControl) {
     return Refuse(403, true,

@@ -35,7 +35,10 @@ enum class Route {
   kGrant,
   kUnlock,
   kLock,
+  kOnce,
+  kHold,
   kJoin,
+  kResult,
   kShards,
   kLocks,  // the last
   kWork,

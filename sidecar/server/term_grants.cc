@@ -9,8 +9,8 @@
 #include <vector>
 
 #include "sidecar/authority/last_run.h"
+#include "sidecar/authority/lease_record.h"
 #include "sidecar/authority/run_id.h"
-#include "sidecar/authority/run_id_checks.h"
 #include "sidecar/base/duration_text.h"
 #include "sidecar/base/text.h"
 
@@ -35,13 +35,7 @@ constexpr Duration kKeepEvery = milliseconds(500);
 std::optional<GrantReply> RefuseRun(const std::string& run,
                                     const AuthoritySnapshot& snapshot) {
   if (run.empty()) return std::nullopt;
-  if (WasDone(run, snapshot.runs)) {
-    if (MayLackAValue(run)) {
-      return GrantError(400, "",
-                        "a run " + run + " is recorded, but " + kLacksAValue);
-    }
-    return GrantError(409, "done", "run " + run + " is recorded as done");
-  }
+  if (WasDone(run, snapshot.runs)) return RunIsDone(run);
   const std::optional<std::string> mark = MarkAbove(run, snapshot.runs);
   if (!mark) return std::nullopt;
   return GrantError(400, "",
@@ -51,8 +45,17 @@ std::optional<GrantReply> RefuseRun(const std::string& run,
                         *mark + "; to run it anyway, use another id");
 }
 
-GrantReply Lost() {
-  return GrantError(409, "lost", "the grant has ended, or is unknown");
+// For a run that has succeeded here and is listed as done.
+GrantReply ReplyToSuccess(const std::string& run,
+                          const AuthoritySnapshot& snapshot) {
+  const std::vector<FinishedRun> known = KnownRuns(snapshot.runs);
+  const auto listed = std::ranges::find(known, run, &FinishedRun::id);
+  if (listed == known.end() || listed->pod == PodOf(snapshot.identity)) {
+    return RunRecorded();
+  }
+  return GrantError(409, "repeated",
+                    "run " + run + " was done twice: " + listed->pod +
+                        " has also completed it");
 }
 
 }  // namespace
@@ -94,7 +97,7 @@ struct TermGrants::Grant {
   std::size_t lease = 0;
   bool any_slot = false;
   bool bound = false;
-  bool lapses = false;  // although it is bound; see Hold
+  group::Lapse lapse = group::Lapse::kNo;  // although it is bound; see Hold
   State state = State::kWaiting;
   Deadline give_up;  // waiting or recording
   Done acquired;
@@ -171,7 +174,7 @@ void TermGrants::Acquire(const std::string& id, const Call& call, Done done) {
   grant.lease = call.lease.value_or(0);
   grant.any_slot = !call.lease;
   grant.bound = call.grant.bind;
-  grant.lapses = call.grant.lapses && !grant.is_run();
+  grant.lapse = call.grant.lapse;
   grant.give_up = {composer_->now().instant, call.grant.wait};
   grant.acquired = std::move(done);
   wake_->wanted = true;
@@ -180,9 +183,12 @@ void TermGrants::Acquire(const std::string& id, const Call& call, Done done) {
 
 void TermGrants::Query(const std::string& id, Duration wait, Done done) {
   const auto found = grants_.find(id);
-  if (found == grants_.end()) return Reply(&done, Lost());
+  if (found == grants_.end()) return Reply(&done, GrantLost());
   Grant* const grant = found->second.get();
   const View view = ViewOf(*grant);
+  if (grant->lapse == group::Lapse::kUntilQueried) {
+    grant->lapse = group::Lapse::kNo;
+  }
   // A caller that has not been told to stop yet learns that at once.
   const bool untold = view.snapshot->clients_must_stop && !grant->is_run() &&
                       !grant->told_to_stop;
@@ -192,12 +198,13 @@ void TermGrants::Query(const std::string& id, Duration wait, Done done) {
   Advance();
 }
 
-void TermGrants::Unlock(const std::string& id, int code, Done done) {
+void TermGrants::Unlock(const std::string& id, int code, bool release,
+                        Done done) {
   const auto found = grants_.find(id);
   Grant* const grant = found == grants_.end() ? nullptr : found->second.get();
   if (grant == nullptr || grant->state >= Grant::State::kRecording) {
     const bool unrecorded = code == 0 && id.starts_with(kRunPrefix);
-    return Reply(&done, unrecorded ? Lost() : GrantReply{});
+    return Reply(&done, unrecorded ? GrantLost() : GrantReply{});
   }
   const View view = ViewOf(*grant);
   const bool began = grant->state == Grant::State::kHeld;
@@ -205,11 +212,12 @@ void TermGrants::Unlock(const std::string& id, int code, Done done) {
   grant->code = began ? code : 0;
   if (began && !grant->is_run()) {
     failures_ = code == 0 ? 0 : std::min(failures_ + 1, kFailuresToGiveWay);
-    grant->keep_lease = code != kCallerGone && failures_ < kFailuresToGiveWay;
+    grant->keep_lease =
+        !release && code != kCallerGone && failures_ < kFailuresToGiveWay;
   }
   grant->unlocked = std::move(done);
   if (grant->is_run() && code == 0) {
-    grant->outcome = Lost();
+    grant->outcome = GrantLost();
     if (began && view.InTerm(grant->generation)) {
       grant->state = Grant::State::kRecording;
       grant->give_up = {view.now.instant, kRecordWithin};
@@ -219,7 +227,7 @@ void TermGrants::Unlock(const std::string& id, int code, Done done) {
 }
 
 void TermGrants::Abandon(const std::string& id, bool /*told*/) {
-  Unlock(id, kCallerGone, nullptr);
+  Unlock(id, kCallerGone, true, nullptr);
 }
 
 TermGrants::View TermGrants::ViewOf(const Grant& grant) const {
@@ -275,8 +283,10 @@ Duration TermGrants::Wait(Grant* grant, const View& view) {
     }
     return Duration::max();
   }
+  // A run that starts while renewals fail is likely to be repeated.
   const bool possible =
       view.held() && !snapshot.clients_must_stop &&
+      (!grant->is_run() || snapshot.server_error.empty()) &&
       std::ranges::count(snapshot.runs_under_way, grant->run.id) == 0;
   if (!result && possible && grant->retry.Passed(view.now.instant)) {
     Register(grant, view);
@@ -300,6 +310,11 @@ Duration TermGrants::Wait(Grant* grant, const View& view) {
 GrantReply TermGrants::NotAcquired(const Grant& grant, const View& view) {
   const AuthoritySnapshot& snapshot = *view.snapshot;
   if (view.held()) {
+    if (grant.is_run() && !snapshot.server_error.empty()) {
+      return GrantError(
+          503, "uncertain",
+          "no run starts while renewals fail: " + snapshot.server_error);
+    }
     if (std::ranges::count(snapshot.runs_under_way, grant.run.id) > 0) {
       return GrantError(409, "busy", "run " + grant.run.id + " is under way");
     }
@@ -371,10 +386,12 @@ Duration TermGrants::Hold(Grant* grant, const View& view) {
   // A silent term that is bound may only be busy, so it stays until the lease
   // is wanted. It withdraws its demand, or polling pods would never request it.
   // One that was told to stop has until its `drain`.
-  const bool yields = grant->lapses && !grant->told_to_stop;
+  const bool lapses = grant->lapse != group::Lapse::kNo;
+  const bool yields = lapses && !grant->is_run() && !grant->told_to_stop;
   if (yields) DeclareDemand(grant, lapses_in > Duration{0});
   Duration ends_in = Duration::max();
-  if (!grant->bound || !in_term || (yields && view.IsWanted())) {
+  if (!grant->bound || !in_term || (yields && view.IsWanted()) ||
+      (lapses && grant->is_run())) {
     ends_in = lapses_in;
   }
   if (grant->drain) ends_in = std::min(ends_in, grant->drain->Remaining(now));
@@ -401,13 +418,13 @@ Duration TermGrants::Record(Grant* grant, const View& view) {
   const bool recorded = WasDone(grant->run.id, view.snapshot->runs);
   if (recorded || grant->give_up.Passed(view.now.instant)) {
     grant->state = Grant::State::kEnding;
-    grant->outcome = GrantReply{};
-    grant->outcome.more = R"("recorded":true)";
-    if (recorded) return Duration::max();
-    grant->outcome = GrantError(
-        503, "unrecorded",
-        "run " + grant->run.id + " ended well, but was not recorded within " +
-            TimeText(kRecordWithin) + "; it may run again");
+    grant->outcome =
+        recorded
+            ? ReplyToSuccess(grant->run.id, *view.snapshot)
+            : GrantError(503, "unrecorded",
+                         "run " + grant->run.id +
+                             " ended well, but was not recorded within " +
+                             TimeText(kRecordWithin) + "; it may run again");
     return Duration::max();
   }
   if (view.held() && view.answer.generation != grant->recorded_in &&
@@ -428,7 +445,7 @@ Duration TermGrants::AnswerQueries(Grant* grant, const View& view) {
   Duration next = Duration::max();
   for (Grant::Query& query : grant->queries) {
     if (!lasts) {
-      Reply(&query.done, Lost());
+      Reply(&query.done, GrantLost());
     } else if (query.until.Passed(now) || query.news != view.News() ||
                !view.held()) {
       Reply(&query.done, GiveTime(grant, view));

@@ -32,7 +32,8 @@ class TermGrants : public GrantSource {
 
   void Acquire(const std::string& id, const Call& call, Done done) override;
   void Query(const std::string& id, Duration wait, Done done) override;
-  void Unlock(const std::string& id, int code, Done done) override;
+  void Unlock(const std::string& id, int code, bool release,
+              Done done) override;
   void Abandon(const std::string& id, bool told) override;
 
   // To be called after each change of the board. Any thread may call the

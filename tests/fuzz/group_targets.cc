@@ -43,11 +43,13 @@ void GrantQuery(std::string_view bytes) {
       Expect(!read.error().message.empty(), "an error says something");
       continue;
     }
-    Expect(read->key.size() <= group::kMaxKeyBytes &&
-               read->shards <= group::kMaxShards && read->wait >= Duration{0} &&
-               read->hold_at_least >= Duration{0} &&
-               read->hold_at_least <= group::kMaxHoldAtLeast,
-           "accepted parameters are within their limits", bytes);
+    Expect(
+        read->key.size() <= group::kMaxKeyBytes &&
+            read->shards <= group::kMaxShards && read->wait >= Duration{0} &&
+            std::min(read->hold.at_least, read->hold.at_most) >= Duration{0} &&
+            std::max(read->hold.at_least, read->hold.at_most) <=
+                group::kMaxHold,
+        "accepted parameters are within their limits", bytes);
     Expect(what != Acquires::kLock || !read->key.empty(), "a lock has a key");
     Expect(what != Acquires::kWorker || read->shards > 0,
            "a worker has a count");

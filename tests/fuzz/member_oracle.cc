@@ -18,7 +18,9 @@ bool IsAcquisition(const group::Call& call) {
 }
 
 Duration LongestWaitForReply(const group::Call& call) {
-  if (call.verb == CallVerb::kUnlock) return std::chrono::seconds(1);
+  // A run is recorded first.
+  if (call.verb == CallVerb::kUnlock) return std::chrono::seconds(31);
+  if (call.verb == CallVerb::kHold) return std::chrono::seconds(5);
   if (call.verb == CallVerb::kList) return Duration{0};
   if (!IsAcquisition(call)) return call.wait;
   return std::max<Duration>(
@@ -29,7 +31,8 @@ Duration LongestWaitForReply(const group::Call& call) {
 bool StoredAsSent(const group::Object& stored, const group::Object& sent) {
   return stored.holder == sent.holder && stored.mark == sent.mark &&
          stored.seconds == sent.seconds && stored.shards == sent.shards &&
-         stored.keep_until == sent.keep_until;
+         stored.keep_until == sent.keep_until && !stored.ended &&
+         stored.labelled;
 }
 
 }  // namespace
@@ -132,7 +135,9 @@ void MemberOracle::Check(const group::Reply& reply) {
   Expect(!node.empty(), "each call gets one reply");
   const group::Call& call = node.mapped().call;
   if (reply.outcome != group::Reply::Outcome::kOk) {
-    Expect(!reply.error.empty(), "an error says something");
+    Expect(!reply.error.empty() ||
+               reply.outcome == group::Reply::Outcome::kRecorded,
+           "an error says something");
     if (reply.outcome != group::Reply::Outcome::kLost) return;
     for (auto& [mark, created] : created_) {
       created.reported_lost |=
@@ -140,7 +145,10 @@ void MemberOracle::Check(const group::Reply& reply) {
     }
     return;
   }
-  if (call.verb == CallVerb::kUnlock || call.verb == CallVerb::kList) return;
+  if (!IsAcquisition(call) && call.verb != CallVerb::kQuery &&
+      call.verb != CallVerb::kShards) {
+    return;
+  }
   Expect(!draining_ || !IsAcquisition(call),
          "a draining member grants nothing");
   Expect(certainty_.certainty == Certainty::kHeld && reply.grounds.term &&
@@ -216,7 +224,9 @@ void MemberOracle::Check(const group::Request& request) {
   }
   in_flight_[request.id] = {request, step_, term_};
   Expect(in_flight_.size() <= group::kMaxInFlight, "requests are bounded");
+  if (request.object.name.starts_with("g.runs.")) return;
   if (request.verb == RequestVerb::kCreate) CheckCreate(request.object);
+  if (request.verb == RequestVerb::kUpdate) CheckUpdate(request.object);
   if (request.verb != RequestVerb::kDelete) return;
   Expect(!request.object.uid.empty(), "S17, S18: a deletion names a uid",
          request.object.name);
@@ -234,6 +244,16 @@ void MemberOracle::CheckCreate(const group::Object& record) {
              record.seconds == options_.lease_duration_seconds,
          "a record names its member and that member's duration");
   Expect(marks_.insert(record.mark).second, "S16: each record has a new nonce");
+}
+
+void MemberOracle::CheckUpdate(const group::Object& record) const {
+  Expect(!record.uid.empty() && record.version != 0,
+         "S20: an update names a uid and a version", record.name);
+  const auto [first, last] = sightings_.equal_range(record.uid);
+  const bool ended_before = std::any_of(first, last, [](const auto& seen) {
+    return seen.second.object.ended.has_value();
+  });
+  if (record.ended && !ended_before) CheckRecordDeletion(record);
 }
 
 void MemberOracle::CheckLeaseDeletion(const group::Object& lease) const {
@@ -269,6 +289,7 @@ bool MemberOracle::MayDelete(const Sighting& seen) const {
   const group::Object& record = seen.object;
   if (record.holder == options_.identity) return true;
   if (record.holder.empty() || record.seconds <= 0) return false;
+  if (record.ended) return true;  // S20
   return std::ranges::any_of(proofs_, [&](const Proof& proof) {
     return proof.lease == names_.Member(record.holder) &&
            seen.step <= proof.sent_in &&

@@ -70,6 +70,7 @@ class MemberOracle {
   void CheckWorker(const Created& worker) const;
   void Check(const group::Request& request);
   void CheckCreate(const group::Object& record);
+  void CheckUpdate(const group::Object& record) const;
   void CheckLeaseDeletion(const group::Object& lease) const;
   void CheckRecordDeletion(const group::Object& record) const;
 

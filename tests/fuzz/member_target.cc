@@ -137,7 +137,8 @@ class MemberRun {
     }
     const Duration duration = seconds(options_.lease_duration_seconds);
     server_.Store(NewObject("g.member.me", "me"));
-    membership_ = {};
+    membership_.problem.clear();
+    membership_.refused = membership_.versions_too_dense = false;
     membership_.grounds.term =
         TermSnapshot{term_, now_, duration * 2 / 3, duration * 99 / 100, false};
     membership_.version = server_.version;
@@ -154,6 +155,7 @@ class MemberRun {
     membership_.refused = (choice & 8U) != 0;
     membership_.versions_too_dense = (choice & 16U) != 0;
     if ((choice & 32U) != 0) membership_.version /= 2;
+    if ((choice & 64U) != 0) ++membership_.rollbacks;
   }
 
   void Submit(group::Call call) {
@@ -173,7 +175,13 @@ class MemberRun {
     } else {
       call.key = (choice & 4U) != 0 ? "b" : "a";
       if ((choice & 8U) != 0) call.key = call.grant;
-      if ((choice & 16U) != 0) call.hold_at_least = seconds(20);
+      if ((choice & 128U) != 0) {
+        call.run = (choice & 16U) != 0 ? "r1" : "r2";
+      } else {
+        if ((choice & 16U) != 0) call.hold.at_least = seconds(20);
+        if ((choice & 32U) != 0) call.hold.at_most = seconds(40);
+        call.hold.needs_success = (choice & 64U) != 0;
+      }
     }
     Submit(std::move(call));
   }
@@ -188,6 +196,11 @@ class MemberRun {
     if ((choice & 4U) != 0) call.wait = seconds(2);
     call.caller_gone = (choice & 8U) != 0;
     call.ends_hold = (choice & 16U) != 0;
+    call.code = call.ends_hold ? 1 : 0;
+    if ((choice & 32U) != 0) {
+      call.verb = (choice & 1U) != 0 ? Verb::kHold : Verb::kResult;
+      call.hold.at_most = call.wait;
+    }
     Submit(std::move(call));
   }
 
@@ -239,6 +252,18 @@ class MemberRun {
           WallTime{now_.wall.since_epoch +
                    bytes_.Pick(std::array<std::chrono::microseconds, 3>{
                        seconds(30), ages, -ages})};
+    }
+    if ((choice & 32U) != 0) {
+      const unsigned more = bytes_.Next();
+      if ((more & 1U) != 0)
+        object->ended = object->keep_until.value_or(now_.wall);
+      if ((more & 2U) != 0)
+        object->renewed = object->keep_until.value_or(now_.wall);
+      if ((more & 4U) != 0) object->failing = {0, 1, 30};
+      if ((more & 8U) != 0) object->generation_offset = 7;
+      object->terminating = (more & 16U) != 0;
+      object->labelled = (more & 32U) == 0;
+      object->runs_unreadable = (more & 64U) != 0;
     }
   }
 
@@ -313,7 +338,7 @@ class MemberRun {
   // Whatever has happened, a member can shut down once the server works.
   void Finish() {
     Give(Drain{});
-    for (int round = 0; round < 20 && !oracle_.member().Drained(); ++round) {
+    for (int round = 0; round < 40 && !oracle_.member().Drained(); ++round) {
       Settle();
       Pass(seconds(5));
     }

@@ -17,7 +17,7 @@ namespace {
 constexpr Duration kRenewEvery = 2s;
 
 std::string NameOf(const Request& request) {
-  constexpr std::array kVerbs{"create ", "delete ", "read ", "list"};
+  constexpr std::array kVerbs{"create ", "delete ", "read ", "list", "update "};
   return kVerbs.at(static_cast<std::size_t>(request.verb)) +
          request.object.name;
 }
@@ -110,7 +110,7 @@ const MemberScene::Pending& MemberScene::Lock(const std::string& grant,
                                               Duration hold_at_least) {
   Call call = CallOf(Call::Verb::kLock, grant, wait);
   call.key = key;
-  call.hold_at_least = hold_at_least;
+  call.hold.at_least = hold_at_least;
   return Submit(call);
 }
 
@@ -148,7 +148,9 @@ void MemberScene::Erase(const std::string& name) {
 
 void MemberScene::AddMember(const std::string& identity) {
   alive_.insert(identity);
-  Put(LeaseOf("g.member." + identity, identity));
+  Object lease = LeaseOf("g.member." + identity, identity);
+  lease.renewed = now.wall;
+  Put(lease);
 }
 
 void MemberScene::Renew() {

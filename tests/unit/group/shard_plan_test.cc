@@ -15,6 +15,10 @@ namespace {
 
 using testing::ElementsAre;
 
+std::vector<ShardNumbers> Healthy(int workers) {
+  return std::vector<ShardNumbers>(static_cast<std::size_t>(workers));
+}
+
 struct Holdings {
   int workers = 0;
   std::vector<int> owners;
@@ -42,7 +46,8 @@ Holdings Draw(std::uint64_t seed) {
 Holdings Dealt(const Holdings& before) {
   Holdings after = before;
   for (int self = 0; self < before.workers; ++self) {
-    const ShardPlan plan = PlanShards(before.owners, before.workers, self);
+    const ShardPlan plan =
+        PlanShards(before.owners, Healthy(before.workers), self);
     EXPECT_TRUE(std::ranges::is_sorted(plan.take));
     for (const std::int32_t shard : plan.take) {
       int& owner = after.owners.at(static_cast<std::size_t>(shard));
@@ -55,9 +60,9 @@ Holdings Dealt(const Holdings& before) {
 
 TEST(ShardPlan, DealsToTheFewestAndTiesGoByName) {
   const std::vector owners{1, kFreeShard, kFreeShard, kFreeShard, kFreeShard};
-  EXPECT_THAT(PlanShards(owners, 3, 0).take, ElementsAre(1, 3));
-  EXPECT_THAT(PlanShards(owners, 3, 1).take, ElementsAre(4));
-  EXPECT_THAT(PlanShards(owners, 3, 2).take, ElementsAre(2));
+  EXPECT_THAT(PlanShards(owners, Healthy(3), 0).take, ElementsAre(1, 3));
+  EXPECT_THAT(PlanShards(owners, Healthy(3), 1).take, ElementsAre(4));
+  EXPECT_THAT(PlanShards(owners, Healthy(3), 2).take, ElementsAre(2));
 }
 
 TEST(ShardPlan, DealsEachFreeShardToExactlyOneWorker) {
@@ -80,7 +85,8 @@ TEST(ShardPlan, OneRoundOfDrainsBalancesWithTheFewestMoves) {
     int above_fewest = 0;
     int workers_above = 0;
     for (int self = 0; self < full.workers; ++self) {
-      const int quota = PlanShards(full.owners, full.workers, self).quota;
+      const int quota =
+          PlanShards(full.owners, Healthy(full.workers), self).quota;
       quotas += quota;
       above_fewest += std::max(full.Of(self) - fewest, 0);
       workers_above += full.Of(self) > fewest ? 1 : 0;
@@ -94,7 +100,7 @@ TEST(ShardPlan, OneRoundOfDrainsBalancesWithTheFewestMoves) {
     const Holdings balanced = Dealt(drained);
     for (int self = 0; self < full.workers; ++self) {
       EXPECT_THAT(balanced.Of(self), testing::AnyOf(fewest, fewest + 1));
-      EXPECT_EQ(PlanShards(balanced.owners, full.workers, self).quota,
+      EXPECT_EQ(PlanShards(balanced.owners, Healthy(full.workers), self).quota,
                 balanced.Of(self));
     }
   }

@@ -21,20 +21,27 @@ struct StoredLeases {
   using Result = std::expected<Found, StoreError>;
   static constexpr std::size_t kPageSize = 3;
 
+  // By lists and watches.
+  static bool Shown(const Object& object) {
+    return object.labelled && !object.name.starts_with("g.runs.");
+  }
+
   // Creates or updates.
   void Store(Object object) {
     object.version = ++version;
     const auto old = objects.find(object.name);
     object.uid =
         old == objects.end() ? std::to_string(version) : old->second.uid;
-    events.push_back({WatchEvent::Kind::kChanged, object, ""});
-    objects[events.back().object.name] = std::move(object);
+    if (Shown(object))
+      events.push_back({WatchEvent::Kind::kChanged, object, ""});
+    objects[object.name] = object;
   }
 
   void Erase(const std::string& name) {
     auto node = objects.extract(name);
     if (node.empty()) return;
     node.mapped().version = ++version;
+    if (!Shown(node.mapped())) return;
     events.push_back({WatchEvent::Kind::kDeleted, node.mapped(), ""});
   }
 
@@ -50,10 +57,17 @@ struct StoredLeases {
     }
     if (!objects.contains(sent.name)) return fail(ErrorCode::kNotFound);
     const Object stored = objects.at(sent.name);
-    if (request.verb != Request::Verb::kDelete) return Found{{stored}, 0, ""};
+    const bool update = request.verb == Request::Verb::kUpdate;
+    if (request.verb != Request::Verb::kDelete && !update) {
+      return Found{{stored}, 0, ""};
+    }
     if ((!sent.uid.empty() && sent.uid != stored.uid) ||
         (sent.version != 0 && sent.version != stored.version)) {
       return fail(ErrorCode::kConflict);
+    }
+    if (update) {
+      Store(sent);
+      return Found{{objects.at(sent.name)}, 0, ""};
     }
     Erase(sent.name);
     return Found{};
@@ -68,7 +82,7 @@ struct StoredLeases {
         page.next_page = page.objects.back().name;
         break;
       }
-      page.objects.push_back(next->second);
+      if (Shown(next->second)) page.objects.push_back(next->second);
     }
     return page;
   }

@@ -43,7 +43,7 @@ TEST(GrantParameters, TheLimitsThemselvesAreAllowed) {
                               "&holdAtLeast=24h&wait=forever&shards=1024",
                           Acquires::kLock);
   ASSERT_TRUE(read);
-  EXPECT_EQ(read->hold_at_least, std::chrono::hours(24));
+  EXPECT_EQ(read->hold.at_least, std::chrono::hours(24));
   EXPECT_EQ(read->wait, Duration::max());
 }
 

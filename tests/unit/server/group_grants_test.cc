@@ -50,7 +50,7 @@ TEST(GroupRoutes, ALockGetsItsGrantAndTheTimeThatIsLeft) {
   EXPECT_EQ(call.verb, GroupVerb::kLock);
   EXPECT_EQ(call.key, "a");
   EXPECT_EQ(call.wait, seconds(3));
-  EXPECT_EQ(call.hold_at_least, seconds(60));
+  EXPECT_EQ(call.hold.at_least, seconds(60));
   EXPECT_THAT(call.grant, testing::StartsWith("lock-"));
   nlohmann::json expected = nlohmann::json::parse(R"({
       "generation": "77", "holder": "nonce", "waitedMs": 1000,

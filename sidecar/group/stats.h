@@ -1,0 +1,47 @@
+// What a group member reports to the metrics and the log. Values only.
+#ifndef TENURE_GROUP_STATS_H_
+#define TENURE_GROUP_STATS_H_
+
+#include <cstdint>
+#include <string>
+
+#include "sidecar/base/instant.h"
+
+namespace tenure::group {
+
+// For metrics and readiness.
+struct Stats {
+  bool in_term = false;
+  bool view_fresh = false;
+  std::int64_t members = 0;
+  std::int64_t records = 0;
+  std::int64_t locks_held = 0;
+  std::int64_t locks_waiting = 0;
+  std::int64_t shards_held = 0;
+  std::int64_t shards_free = 0;
+  std::int64_t shards_failing = 0;  // held by this member
+  std::int64_t workers = 0;
+  std::int64_t offset_disagrees = 0;  // members with another generation offset
+  Duration longest_wait{0};           // of the callers that wait now
+  // Totals.
+  std::int64_t granted = 0;
+  std::int64_t lost = 0;
+  std::int64_t busy = 0;
+  std::int64_t expired_members = 0;
+  std::int64_t request_failures = 0;
+  std::int64_t shard_failures = 0;
+  std::int64_t generations_refused = 0;
+  std::int64_t runs_repeated = 0;
+};
+
+// For the log.
+struct Notice {
+  bool warning = false;
+  const char* message = "";
+  std::string name;  // of the Lease that it is about
+  std::string detail;
+};
+
+}  // namespace tenure::group
+
+#endif  // TENURE_GROUP_STATS_H_
