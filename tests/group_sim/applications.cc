@@ -18,18 +18,20 @@ void Application::Kill(bool bound) {
   if (thread_.dead()) return;
   thread_.Kill();
   if ((!bound && !waiting_) || grant_.empty()) return;
+  cluster_->checker.OnStopped(grant_);
   group::Call call;
   call.verb = CallVerb::kUnlock;
   call.grant = grant_;
+  call.code = 137;
   call.caller_gone = true;
   sidecar_->Submit(call, &thread_, nullptr);
 }
 
-group::Call Application::NewGrant(CallVerb verb) {
+group::Call Application::NewGrant(CallVerb verb, const char* prefix) {
   group::Call call;
   call.verb = verb;
   waiting_ = true;
-  call.grant = grant_ = "grant-" + std::to_string(++cluster_->last_id);
+  call.grant = grant_ = prefix + std::to_string(++cluster_->last_id);
   return call;
 }
 
@@ -49,6 +51,7 @@ void Application::StopAndUnlock(const std::string& grant,
   group::Call call;
   call.verb = CallVerb::kUnlock;
   call.grant = grant;
+  call.code = failed ? 1 : 0;
   call.ends_hold = failed;
   sidecar_->Submit(call, &thread_,
                    [then = std::move(then)](const group::Reply&) { then(); });
@@ -66,15 +69,20 @@ void Locker::Begin() {
 
 void Locker::Lock(const Job& job) {
   if (quitting_) return;
-  group::Call call = NewGrant(CallVerb::kLock);
+  group::Call call =
+      NewGrant(CallVerb::kLock, job.run.empty() ? "grant-" : "once-");
   call.key = job.key;
   call.wait = job.wait;
-  call.hold_at_least = job.hold_at_least;
+  call.hold = job.hold;
+  call.run = job.run;
   fails_ = job.fails;
   if (habits_.on_asked) habits_.on_asked();
   sidecar_->Submit(call, &thread_, [this, job](const group::Reply& reply) {
     waiting_ = false;
     if (reply.outcome == Outcome::kDraining) return;
+    if (reply.outcome == Outcome::kDone) {
+      return thread_.In(kAskAgain, [this] { Begin(); });
+    }
     if (reply.outcome != Outcome::kOk) {
       cluster_->checker.Count(reply.outcome == Outcome::kBusy ? "lockBusy"
                                                               : "lockFailed");
@@ -141,13 +149,15 @@ void Worker::Follow() {
 }
 
 void Worker::Update(const group::Reply& reply) {
-  std::set<std::string> ended = std::exchange(running_, {});
+  std::set<std::string> ended;
+  for (const auto& [grant, shard] : std::exchange(running_, {}))
+    ended.insert(grant);
   for (const group::GrantFacts& shard : reply.shards) {
     if (shard.draining) {
       ended.insert(shard.grant);
     } else {
-      ended.erase(shard.grant);
-      running_.insert(shard.grant);
+      running_[shard.grant] = shard.shard;
+      if (ended.erase(shard.grant) == 0) Attempt(shard.grant, 1s);
     }
   }
   for (const std::string& grant : ended) {
@@ -155,6 +165,28 @@ void Worker::Update(const group::Reply& reply) {
     thread_.In(cluster_->chance.Between(0s, stop_time_),
                [this, grant] { StopAndUnlock(grant, [] {}); });
   }
+}
+
+void Worker::Attempt(const std::string& grant, Duration back_off) {
+  const auto shard = running_.find(grant);
+  if (shard == running_.end() || !fails_(shard->second)) return;
+  cluster_->checker.Count("shardFailed");
+  group::Call call;
+  call.verb = CallVerb::kResult;
+  call.grant = grant;
+  call.code = 1;
+  sidecar_->Submit(call, &thread_, [](const group::Reply&) {});
+  thread_.In(back_off, [this, grant, back_off] {
+    Attempt(grant, std::min<Duration>(2 * back_off, 30s));
+  });
+}
+
+std::set<std::int32_t> Worker::Working() const {
+  std::set<std::int32_t> working;
+  for (const auto& [grant, shard] : running_) {
+    if (!fails_(shard)) working.insert(shard);
+  }
+  return working;
 }
 
 }  // namespace tenure::group_sim

@@ -8,8 +8,10 @@
 #include <chrono>
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <set>
 #include <string>
+#include <utility>
 
 #include "tests/group_sim/sidecar.h"
 
@@ -29,7 +31,7 @@ class Application {
   Thread& thread() { return thread_; }
 
  protected:
-  group::Call NewGrant(group::Call::Verb verb);
+  group::Call NewGrant(group::Call::Verb verb, const char* prefix = "grant-");
   void Ask(group::Call::Verb verb, const std::string& grant, Duration wait,
            Sidecar::Replied replied);
   void StopAndUnlock(const std::string& grant, std::function<void()> then,
@@ -50,7 +52,10 @@ struct Job {
   std::string key;
   Duration pause{0};  // before it asks
   Duration wait = Duration::max();
-  Duration hold_at_least{0};
+  // NOLINTBEGIN(readability-redundant-member-init)
+  group::HoldLimits hold{};
+  std::string run{};  // its id, if it is to be done once
+  // NOLINTEND(readability-redundant-member-init)
   Duration work{0};
   bool fails = false;  // so its unlock ends the hold
 };
@@ -85,15 +90,23 @@ class Worker : public Application {
          Duration stop_time);
 
   void Quit() override;
+  // From now on, the work of these shards fails at once.
+  void Break(std::function<bool(std::int32_t)> fails) {
+    fails_ = std::move(fails);
+  }
+  // The shards whose work runs and does not fail.
+  std::set<std::int32_t> Working() const;
 
  private:
   void Join();
   void Follow();
   void Update(const group::Reply& reply);
+  void Attempt(const std::string& grant, Duration back_off);
 
   const std::int32_t shards_;
   const Duration stop_time_;
-  std::set<std::string> running_;  // grants
+  std::function<bool(std::int32_t)> fails_ = [](std::int32_t) { return false; };
+  std::map<std::string, std::int32_t> running_;  // shards, by their grants
   std::set<std::string> stopping_;
 };
 

@@ -1,8 +1,20 @@
 #include "tests/group_sim/checker.h"
 
+#include <algorithm>
 #include <chrono>
 
 namespace tenure::group_sim {
+namespace {
+
+constexpr Duration kLongestLease = std::chrono::seconds(31);
+
+WallTime Plus(WallTime time, Duration length) {
+  if (length == Duration{0}) return {};
+  return {time.since_epoch +
+          std::chrono::floor<std::chrono::microseconds>(length)};
+}
+
+}  // namespace
 
 std::string PlainHash(std::string_view text) { return std::string(text); }
 
@@ -31,6 +43,12 @@ void Checker::OnReply(const Reliance& reliance) {
   if ((!shard && facts.key.empty()) || !Relies(reliance)) return;
   const std::string name =
       shard ? GroupNames().Shard(facts.shard) : GroupNames().Lock(facts.key);
+  std::int64_t& highest = generations_[{reliance.member, name}];
+  if (facts.generation <
+      std::exchange(highest, std::max(highest, facts.generation))) {
+    Fail("generation", reliance.member + " let that of " + name + " fall");
+  }
+  if (queue_->now() < excused_until_) return;
   const auto record = server_->objects().find(name);
   if (record == server_->objects().end() ||
       record->second.mark != facts.holder) {
@@ -55,12 +73,18 @@ void Checker::OnGranted(const std::string& name, const Reliance& reliance,
       Fail("generation", "that of " + name + " did not rise");
     }
   }
-  if (reliance.hold_at_least > Duration{0}) {
+  if (record.keep_until) {
     Count("lockKept");
-    const WallTime until{
-        record.acquired.value_or(WallTime{}).since_epoch +
-        std::chrono::floor<std::chrono::microseconds>(reliance.hold_at_least)};
-    kept_[record.uid] = {facts.grant, until};
+    const WallTime acquired = record.acquired.value_or(WallTime{});
+    const group::HoldLimits& hold = reliance.hold;
+    kept_[record.uid] = {
+        facts.grant,
+        hold.needs_success ? WallTime{} : Plus(acquired, hold.at_least),
+        Plus(acquired, hold.at_most)};
+  }
+  if (const auto done = done_.find({facts.key, reliance.run});
+      done != done_.end() && done->second < record.version) {
+    Fail("once", "run " + reliance.run + " of " + name + " starts again");
   }
   if (facts.shard < 0) return;
   for (const auto& [other, held] : latest_) {
@@ -71,6 +95,33 @@ void Checker::OnGranted(const std::string& name, const Reliance& reliance,
   }
 }
 
+void Checker::OnStopped(const std::string& grant) {
+  stopped_.insert(grant);
+  for (auto& [uid, hold] : kept_) {
+    if (hold.grant == grant) hold.at_most = WallTime{};
+  }
+}
+
+void Checker::OnOutcome(const group::Call& call, const group::Reply& reply) {
+  using Outcome = group::Reply::Outcome;
+  if (reply.outcome == Outcome::kRecorded) Count("runRecorded");
+  if (reply.outcome == Outcome::kRepeated) Count("runRepeated");
+  if (reply.outcome == Outcome::kDone) {
+    Count("runSkipped");
+    if (!done_.contains({call.key, call.run}) &&
+        excused_until_ == TrueTime{0}) {
+      Fail("truth", "run " + call.run + " is skipped, and was never done");
+    }
+  }
+}
+
+void Checker::OnRestore() {
+  excused_until_ = queue_->now() + kLongestLease;
+  latest_.clear();
+  kept_.clear();
+  done_.clear();
+}
+
 void Checker::OnHoldEnded(const std::string& grant) {
   Count("holdEnded");
   std::erase_if(
@@ -79,18 +130,26 @@ void Checker::OnHoldEnded(const std::string& grant) {
 
 void Checker::OnDeleteSent(const group::Object& object, WallTime wall) {
   const auto kept = kept_.find(object.uid);
-  if (kept != kept_.end() && wall < kept->second.until) {
-    Fail("hold", object.name + " is deleted before its hold-at-least is over");
+  if (kept != kept_.end() &&
+      wall < std::max(kept->second.at_least, kept->second.at_most)) {
+    Fail("hold", object.name + " is deleted before its hold is over");
   }
 }
 
 void Checker::OnChange(const group::Event& event) {
   Count("write");
-  if (event.kind != WatchEvent::Kind::kDeleted) return;
-  kept_.erase(event.object.uid);
+  for (const group::KeyRun& run : event.object.runs) {
+    if (run.code == 0)
+      done_.try_emplace({run.key, run.id}, event.object.version);
+  }
+  if (event.kind == WatchEvent::Kind::kDeleted) {
+    kept_.erase(event.object.uid);
+  } else if (!event.object.ended) {
+    return;
+  }
   const auto held = latest_.find(event.object.name);
   if (held != latest_.end() && Relies(held->second)) {
-    Fail("record", event.object.name + " was deleted under its holder " +
+    Fail("record", event.object.name + " was given up under its holder " +
                        event.object.holder);
   }
 }

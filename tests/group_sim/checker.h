@@ -10,6 +10,7 @@
 #include <memory>
 #include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "sidecar/group/calls.h"
@@ -28,7 +29,9 @@ struct Reliance {
   CertaintyGrounds grounds;
   sim::NodeClock* clock = nullptr;
   const Thread* application = nullptr;
-  Duration hold_at_least{0};
+  group::HoldLimits hold;
+  std::string run;
+  std::string member;
 };
 
 class Checker {
@@ -42,7 +45,11 @@ class Checker {
 
   void OnReply(const Reliance& reliance);
   // The application has stopped the work of this grant, for good.
-  void OnStopped(const std::string& grant) { stopped_.insert(grant); }
+  void OnStopped(const std::string& grant);
+  // O2: what a caller is told is true.
+  void OnOutcome(const group::Call& call, const group::Reply& reply);
+  // Grants may overlap for one lease duration, and runs be repeated.
+  void OnRestore();
   void OnHoldEnded(const std::string& grant);
   void OnDeleteSent(const group::Object& object, WallTime wall);
   void OnChange(const group::Event& event);
@@ -60,7 +67,8 @@ class Checker {
 
   struct Hold {
     std::string grant;
-    WallTime until;
+    WallTime at_least;
+    WallTime at_most;
   };
 
   const sim::EventQueue* const queue_;
@@ -68,6 +76,11 @@ class Checker {
   std::map<std::string, Reliance> latest_;  // by the record's name
   std::map<std::string, Hold> kept_;        // by the uid of a granted record
   std::set<std::string> stopped_;
+  // By the key and the id: the version at which a success was first stored.
+  std::map<std::pair<std::string, std::string>, std::uint64_t> done_;
+  // By the member and the record's name.
+  std::map<std::pair<std::string, std::string>, std::int64_t> generations_;
+  TrueTime excused_until_{0};
   std::map<std::string, std::int64_t> counts_;
   std::vector<std::string> violations_;
 };

@@ -32,7 +32,15 @@ Cluster::Cluster(std::uint64_t seed, Versions versions, std::size_t page_size)
         for (Link* const link : links) link->Poll();
       }) {}
 
-Duration Link::Latency() { return cluster_->chance.Between(1ms, 4ms); }
+void Cluster::Restore(const Server::Backup& backup, bool bump) {
+  for (Link* const link : links) link->StopWatch();
+  server.Restore(backup, bump);
+  checker.OnRestore();
+}
+
+Duration Link::Latency() {
+  return faults_.delay + cluster_->chance.Between(1ms, 4ms);
+}
 
 void Link::Exchange(Thread* thread, Duration limit, bool renewal,
                     const std::function<void(bool)>& apply,

@@ -25,6 +25,9 @@ class Link;
 struct Cluster {
   Cluster(std::uint64_t seed, Versions versions, std::size_t page_size);
 
+  // The datastore goes back to `backup`. Watches stay silent.
+  void Restore(const Server::Backup& backup, bool bump);
+
   sim::EventQueue queue;
   sim::Chance chance;
   Server server;
@@ -44,6 +47,7 @@ struct LinkFaults {
   TrueTime watch_stalled{0};
   TrueTime watch_lags{0};
   Duration lag{0};
+  Duration delay{0};  // of every request and response, for good
 };
 
 class Link {

@@ -4,6 +4,7 @@
 #include <array>
 #include <cstdlib>
 #include <iostream>
+#include <optional>
 
 #include "tests/group_sim/world.h"
 
@@ -27,6 +28,7 @@ class Script {
                seed % 2 == 0 ? 200 : 4),
         keys_(chance().Between(1, 4)),
         mixed_durations_(chance().Permille(600)),
+        mixed_releases_(chance().Permille(200)),
         shards_(chance().Permille(300) ? 0 : DrawShards()),
         pods_(static_cast<std::size_t>(chance().Between(2, 4))) {
     const bool counts_race = shards_ != 0 && chance().Permille(200);
@@ -67,7 +69,7 @@ class Script {
     return static_cast<std::int32_t>(chance().Between(1, 12));
   }
 
-  Job NextJob() {
+  Job NextJob(bool released) {
     Job job;
     job.key = "k" + std::to_string(chance().Between(1, keys_));
     job.pause = chance().LongTail(500ms, 4s);
@@ -80,14 +82,21 @@ class Script {
     if (chance().Permille(300)) job.wait = chance().Between(0s, 8s);
     if (chance().Permille(300)) job.wait = 0s;
     if (chance().Permille(150)) {
-      job.hold_at_least = chance().Between(1ms, kLongestHold);
+      job.hold.at_least = chance().Between(1ms, kLongestHold);
+      job.hold.needs_success = chance().Permille(300);
+      job.fails = chance().Permille(300);
+    } else if (!released && chance().Permille(100)) {
+      job.hold.at_most = chance().Between(1ms, 4 * kLongestHold);
+    } else if (!released && chance().Permille(250)) {
+      job.run = "r" + std::to_string(now() / 20s);
       job.fails = chance().Permille(300);
     }
     return job;
   }
 
   Locker* NewLocker(Sidecar* sidecar) {
-    return world_.AddLocker(sidecar, {[this] { return NextJob(); }});
+    return world_.AddLocker(
+        sidecar, {[this, sidecar] { return NextJob(sidecar->released()); }});
   }
 
   void NewWorker(Pod* pod) {
@@ -112,6 +121,7 @@ class Script {
     settings.rates = {rate(), rate()};
     settings.rebalance_delay = 5s;
     settings.lock_rate = chance().Permille(200) ? 2 : 100;
+    settings.released = mixed_releases_ && chance().Permille(500);
     *pod = {};
     pod->sidecar = world_.AddSidecar(settings);
     for (std::int64_t i = chance().Between(1, 3); i > 0; --i) {
@@ -182,6 +192,16 @@ class Script {
     });
   }
 
+  // One at a time, because a backup is of one history.
+  void RollBack(Duration lost) {
+    if (backup_) return;
+    backup_ = world_.server.Save();
+    world_.queue.In(lost, [this] {
+      if (!calm_) world_.Restore(*backup_, chance().Permille(500));
+      backup_.reset();
+    });
+  }
+
   void InjectFaults();
   void Recover();
   void KillAHolder();
@@ -192,9 +212,11 @@ class Script {
   World world_;
   const std::int64_t keys_;
   const bool mixed_durations_;
+  const bool mixed_releases_;
   std::int32_t shards_;
   std::vector<Pod> pods_;
   bool calm_ = false;
+  std::optional<Server::Backup> backup_;
 };
 
 std::vector<Script::Fault> Script::NetworkFaults() {
@@ -230,6 +252,12 @@ std::vector<Script::Fault> Script::NetworkFaults() {
        [](Script*, Pod* p, Duration) { p->sidecar->link().StopWatch(); }},
       {"compaction",
        [](Script* s, Pod*, Duration) { s->world_.server.Compact(); }},
+      {"rollback", [](Script* s, Pod*, Duration d) { s->RollBack(d); }},
+      {"quotaFull",
+       [](Script* s, Pod*, Duration d) {
+         s->world_.server.SetQuota(s->world_.server.quota_used());
+         s->world_.queue.In(d, [s] { s->world_.server.SetQuota(SIZE_MAX); });
+       }},
   };
 }
 
@@ -306,6 +334,7 @@ void Script::InjectFaults() {
 void Script::Recover() {
   calm_ = true;
   world_.mishap_permille = 0;
+  world_.server.CatchUp();
   for (Pod& pod : pods_) {
     if (pod.shards != shards_) Terminate(&pod);
   }
@@ -357,6 +386,7 @@ void Script::CleanUp() {
   }
   world_.Run(1s);
   for (const auto& [name, object] : world_.server.objects()) {
+    if (name.starts_with("g.runs.")) continue;
     world_.checker.Fail("garbage", name + " of " + object.holder + " is left");
   }
 }

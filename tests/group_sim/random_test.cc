@@ -65,7 +65,7 @@ TEST(GroupSim, EveryGuaranteeHoldsUnderFaults) {
   for (const char* const what :
        {"lockGranted", "lockKept", "lockBusy", "lockLost", "shardGranted",
         "termLost", "watchExpired", "replayedLater", "countChanged",
-        "holdEnded"}) {
+        "holdEnded", "runRecorded", "runSkipped", "rollback", "quotaFull"}) {
     EXPECT_GE(totals[what], 10) << what;
   }
 }
@@ -112,7 +112,10 @@ INSTANTIATE_TEST_SUITE_P(
         SeededBug{"AbsentIsDead", Canary::kAbsentIsDead, "record"},
         SeededBug{"ExpiresLaterRecords", Canary::kExpiresLaterRecords,
                   "record"},
-        SeededBug{"SkipsShardCheck", Canary::kSkipsShardCheck, "count"}),
+        SeededBug{"SkipsShardCheck", Canary::kSkipsShardCheck, "count"},
+        SeededBug{"EndsWhileHeld", Canary::kEndsWhileHeld, "record"},
+        SeededBug{"RunTrustsCache", Canary::kRunTrustsCache, "once"},
+        SeededBug{"IgnoresRollback", Canary::kIgnoresRollback, "generation"}),
     [](const auto& bug) { return std::string(bug.param.name); });
 
 }  // namespace

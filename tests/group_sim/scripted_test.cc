@@ -2,70 +2,17 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include <chrono>
 #include <cstddef>
-#include <deque>
-#include <optional>
 #include <string>
 
-#include "tests/group_sim/world.h"
+#include "tests/group_sim/scene.h"
 
 namespace tenure::group_sim {
 namespace {
 
-using namespace std::chrono_literals;  // NOLINT(google-build-using-namespace)
 using testing::HasSubstr;
 using Outcome = group::Reply::Outcome;
 using Verb = group::Call::Verb;
-
-// Makes single calls. A reply appears in its place once the world has run.
-class Scene {
- public:
-  using Place = std::optional<group::Reply>;
-
-  explicit Scene(Versions versions = Versions::kCounted)
-      : world_(1, versions) {}
-  ~Scene() { EXPECT_THAT(world_.checker.violations(), testing::IsEmpty()); }
-
-  World& world() { return world_; }
-  Sidecar* Joined(const SidecarSettings& settings = {}) {
-    Sidecar* const sidecar = world_.AddSidecar(settings);
-    world_.Run(1s);
-    return sidecar;
-  }
-  // A lock's grant is named after its key and sidecar.
-  const Place& Ask(Sidecar* sidecar, Verb verb, const std::string& key,
-                   Duration wait = 0s, Duration hold_at_least = 0s) {
-    group::Call call;
-    call.verb = verb;
-    call.key = key;
-    call.grant = key + sidecar->identity();
-    call.wait = wait;
-    call.hold_at_least = hold_at_least;
-    if (verb == Verb::kUnlock) world_.checker.OnStopped(call.grant);
-    Place* const place = &places_.emplace_back();
-    sidecar->Submit(call, &thread_,
-                    [place](const group::Reply& reply) { *place = reply; });
-    return *place;
-  }
-  group::Reply Call(Sidecar* sidecar, Verb verb, const std::string& key,
-                    Duration wait = 0s, Duration hold_at_least = 0s) {
-    const Place& place = Ask(sidecar, verb, key, wait, hold_at_least);
-    for (int i = 0; i < 10'000 && !place; ++i) world_.Run(10ms);
-    return place.value();
-  }
-  void ByHand(group::Request::Verb verb, group::Object object) {
-    group::Request request;
-    request.verb = verb;
-    request.object = std::move(object);
-    ASSERT_TRUE(world_.server.Apply(request));
-  }
-
- private:
-  World world_;
-  Thread thread_{&world_.queue};
-  std::deque<Place> places_;
-};
 
 group::Object RecordOf(const std::string& key, const std::string& holder) {
   group::Object record;
@@ -193,8 +140,9 @@ TEST(GroupExpiry, AKeepUntilInTheDistantPastKeepsNothing) {
 TEST(GroupExpiry, ARecordThatCannotBeDecodedIsLeftAlone) {
   Scene scene;
   scene.ByHand(group::Request::Verb::kCreate, RecordOf("a", ""));
-  EXPECT_EQ(scene.Call(scene.Joined(), Verb::kLock, "a", 60s).outcome,
-            Outcome::kBusy);
+  const group::Reply reply = scene.Call(scene.Joined(), Verb::kLock, "a", 60s);
+  EXPECT_EQ(reply.outcome, Outcome::kUncertain);
+  EXPECT_THAT(reply.error, HasSubstr("cannot be decoded"));
 }
 
 }  // namespace

@@ -6,6 +6,8 @@
 namespace tenure::group_sim {
 namespace {
 
+using Verb = group::Request::Verb;
+
 Answer Refusal(ErrorCode code) {
   return std::unexpected(StoreError{code, ErrorCodeName(code)});
 }
@@ -44,6 +46,7 @@ void Server::Publish(WatchEvent::Kind kind, group::Object object) {
   object.version = revision_;
   if (kind == WatchEvent::Kind::kDeleted) {
     objects_.erase(object.name);
+    failed_creates_ = 0;
   } else {
     objects_[object.name] = object;
   }
@@ -66,6 +69,7 @@ void Server::WithLease(const std::string& name,
     lease.name = name;
     lease.uid = event.record.uid;
     lease.holder = event.record.holder;
+    lease.renewed = event.record.renew_time;
     lease.seconds = event.record.duration_seconds.value_or(0);
     Publish(event.kind, std::move(lease));
   }
@@ -73,27 +77,45 @@ void Server::WithLease(const std::string& name,
 }
 
 Answer Server::Apply(const group::Request& request) {
-  using Verb = group::Request::Verb;
   if (request.verb == Verb::kList) return List(request.page);
-  if (request.verb == Verb::kDelete) return Delete(request.object);
-  const std::string& name = request.object.name;
-  if (request.verb == Verb::kCreate) {
-    if (objects_.contains(name)) return Refusal(ErrorCode::kConflict);
-    group::Object record = request.object;
-    record.uid = "record-" + std::to_string(NextRevision());
-    Publish(WatchEvent::Kind::kChanged, std::move(record));
-  }
-  const auto found = objects_.find(name);
+  if (request.verb == Verb::kCreate) return Create(request.object);
+  if (request.verb != Verb::kRead) return Modify(request);
+  const auto found = objects_.find(request.object.name);
   if (found == objects_.end()) return Refusal(ErrorCode::kNotFound);
   return group::Found{{found->second}, 0, ""};
 }
 
-Answer Server::Delete(const group::Object& wanted) {
+Answer Server::Create(group::Object record) {
+  if (quota_used() >= quota_) {
+    return std::unexpected(StoreError{ErrorCode::kForbidden, "exceeded quota"});
+  }
+  const std::string name = record.name;
+  if (objects_.contains(name)) {
+    ++failed_creates_;
+    return Refusal(ErrorCode::kConflict);
+  }
+  record.uid = "record-" + std::to_string(++last_uid_);
+  NextRevision();
+  Publish(WatchEvent::Kind::kChanged, std::move(record));
+  return group::Found{{objects_.at(name)}, 0, ""};
+}
+
+// Updates or deletes.
+Answer Server::Modify(const group::Request& request) {
+  const group::Object& wanted = request.object;
+  const bool update = request.verb == Verb::kUpdate;
   const auto found = objects_.find(wanted.name);
-  if (found == objects_.end()) return Refusal(ErrorCode::kNotFound);
+  if (found == objects_.end()) {
+    return Refusal(update ? ErrorCode::kConflict : ErrorCode::kNotFound);
+  }
   if ((!wanted.uid.empty() && wanted.uid != found->second.uid) ||
       (wanted.version != 0 && wanted.version != found->second.version)) {
     return Refusal(ErrorCode::kConflict);
+  }
+  if (update) {
+    NextRevision();
+    Publish(WatchEvent::Kind::kChanged, wanted);
+    return group::Found{{found->second}, 0, ""};
   }
   if (leases_.contains(wanted.name)) {
     WithLease(wanted.name, [](sim::ApiServerModel* lease) { lease->Delete(); });
@@ -112,7 +134,7 @@ Answer Server::List(const std::string& page) {
   } else if (auto begun = listings_.extract(page)) {
     listing = std::move(begun.mapped());
   } else {
-    return Refusal(ErrorCode::kRefused);
+    return Refusal(ErrorCode::kOutcomeUnknown);
   }
   group::Found found;
   found.version = listing.version;
@@ -130,6 +152,26 @@ Answer Server::List(const std::string& page) {
 void Server::Compact() {
   compacted_ = revision_;
   listings_.clear();
+}
+
+Server::Backup Server::Save() const {
+  Backup backup{revision_, objects_, {}, history_.size()};
+  for (const auto& [name, lease] : leases_) backup.leases[name] = lease.Save();
+  return backup;
+}
+
+void Server::Restore(const Backup& backup, bool bump) {
+  highest_ = std::max(highest_, revision_);
+  objects_ = backup.objects;
+  for (auto& [name, lease] : leases_) {
+    const auto saved = backup.leases.find(name);
+    lease.Restore(saved == backup.leases.end() ? sim::ApiServerModel::Backup{}
+                                               : saved->second);
+  }
+  history_.resize(backup.changes);
+  listings_.clear();
+  revision_ = bump ? highest_ + 1000 : backup.revision;
+  compacted_ = revision_;
 }
 
 }  // namespace tenure::group_sim

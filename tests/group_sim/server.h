@@ -4,6 +4,7 @@
 #ifndef TENURE_TESTS_GROUP_SIM_SERVER_H_
 #define TENURE_TESTS_GROUP_SIM_SERVER_H_
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <deque>
@@ -35,6 +36,13 @@ class Server {
     group::Event event;
   };
 
+  struct Backup {
+    std::uint64_t revision = 0;
+    std::map<std::string, group::Object> objects;
+    std::map<std::string, sim::ApiServerModel::Backup> leases;
+    std::size_t changes = 0;
+  };
+
   Server(const sim::EventQueue* queue, Versions versions, std::size_t page_size,
          std::function<void(const group::Event&)> on_change);
 
@@ -44,6 +52,14 @@ class Server {
                  const std::function<void(sim::ApiServerModel*)>& act);
   // Watches from an older version get 410, and so do further pages of lists.
   void Compact();
+  Backup Save() const;
+  // The caller has to stop all watches. Unless `bump`, counted versions repeat.
+  void Restore(const Backup& backup, bool bump);
+  // Other writes have taken the versions past those before any restore.
+  void CatchUp() { revision_ = std::max(revision_, highest_); }
+  // Like Kubernetes, it counts creates that fail, until something is deleted.
+  void SetQuota(std::size_t leases) { quota_ = leases; }
+  std::size_t quota_used() const { return objects_.size() + failed_creates_; }
 
   const std::map<std::string, group::Object>& objects() const {
     return objects_;
@@ -57,7 +73,8 @@ class Server {
     std::deque<group::Object> rest;
   };
 
-  Answer Delete(const group::Object& wanted);
+  Answer Create(group::Object record);
+  Answer Modify(const group::Request& request);
   Answer List(const std::string& page);
   std::uint64_t NextRevision();
   void Publish(WatchEvent::Kind kind, group::Object object);
@@ -68,6 +85,10 @@ class Server {
   const std::function<void(const group::Event&)> on_change_;
   const std::uint64_t first_revision_;
   std::uint64_t revision_;
+  std::uint64_t highest_ = 0;
+  std::size_t quota_ = SIZE_MAX;
+  std::size_t failed_creates_ = 0;
+  std::uint64_t last_uid_ = 0;
   std::uint64_t compacted_ = 0;
   std::uint64_t last_token_ = 0;
   std::map<std::string, group::Object> objects_;

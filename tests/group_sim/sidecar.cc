@@ -37,10 +37,24 @@ group::Options GroupOptions(Cluster* cluster, const std::string& identity,
 // By when the HTTP API promises a response.
 Duration ReplyLimit(const group::Call& call) {
   using Verb = group::Call::Verb;
-  const bool acquires = call.verb == Verb::kLock || call.verb == Verb::kJoin;
+  if (call.verb == Verb::kUnlock && call.grant.starts_with("once")) return 32s;
+  const bool acquires = call.verb == Verb::kLock || call.verb == Verb::kJoin ||
+                        call.verb == Verb::kHold;
   const Duration wait =
       std::clamp<Duration>(call.wait, acquires ? 5s : 1s, 24h);
   return wait + wait / 50 + (acquires ? 1s : 0s);
+}
+
+void AsReleased(group::Input* input) {
+  const auto ignore = [](group::Object& object) {
+    object.ended.reset();
+    object.failing.clear();
+  };
+  if (auto* const event = std::get_if<group::Event>(input))
+    ignore(event->object);
+  auto* const response = std::get_if<group::Response>(input);
+  if (response == nullptr || !response->result) return;
+  std::ranges::for_each(response->result->objects, ignore);
 }
 
 }  // namespace
@@ -52,6 +66,7 @@ Sidecar::Sidecar(Cluster* cluster, const SidecarSettings& settings)
                 std::to_string(cluster->links.size())),
       take_over_(TakeOverWait(settings.times.lease_duration_seconds,
                               settings.times.drift_ppm)),
+      released_(settings.released),
       clock_(cluster->chance.Between(1h, 100h), settings.rates),
       renew_thread_(&cluster->queue),
       group_thread_(&cluster->queue),
@@ -119,8 +134,10 @@ void Sidecar::OnTransition(const std::string& /*lease*/,
   }
 }
 
-void Sidecar::Step(const group::Input& input) {
+void Sidecar::Step(group::Input input) {
+  if (released_) AsReleased(&input);
   const group::Output output = member_.Step(Now(), store_.Read(), input);
+  store_.SetHighestVersion(member_.highest_version());
   for (const group::Request& request : output.requests) {
     Send(request, [this, id = request.id](const Answer& answer) {
       Step(group::Response{id, answer});
@@ -145,6 +162,11 @@ void Sidecar::Step(const group::Input& input) {
 void Sidecar::Send(const group::Request& request,
                    const std::function<void(const Answer&)>& done) {
   using Verb = group::Request::Verb;
+  if (released_ && request.verb == Verb::kUpdate) {
+    return group_thread_.In(0s, [done] {
+      done(std::unexpected(StoreError{ErrorCode::kRefused, "not sent"}));
+    });
+  }
   cluster_->checker.Count("groupRequest");
   if (request.verb == Verb::kDelete) {
     cluster_->checker.OnDeleteSent(request.object, Now().wall);
@@ -188,11 +210,13 @@ void Sidecar::Answered(const group::Reply& reply) {
       checker.Fail("reply", identity_ + " gave time that it did not have");
     }
     checker.OnReply({reply.facts, reply.grounds, &clock_, caller.application,
-                     caller.call.hold_at_least});
+                     caller.call.hold, caller.call.run, identity_});
   }
   for (const group::GrantFacts& shard : reply.shards) {
-    checker.OnReply({shard, reply.grounds, &clock_, caller.application});
+    checker.OnReply(
+        {shard, reply.grounds, &clock_, caller.application, {}, "", identity_});
   }
+  checker.OnOutcome(caller.call, reply);
   caller.application->In(kSocketLatency,
                          [replied = caller.replied, reply] { replied(reply); });
 }

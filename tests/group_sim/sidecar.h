@@ -24,6 +24,8 @@ struct SidecarSettings {
   sim::ClockRates rates;
   Duration rebalance_delay = std::chrono::seconds(30);
   std::int64_t lock_rate = 100;
+  // As release 20951ecf, it updates no record and ignores what updates add.
+  bool released = false;
 };
 
 class Sidecar : private LeaseStore, private Recorder {
@@ -50,6 +52,7 @@ class Sidecar : private LeaseStore, private Recorder {
   bool ended() const { return group_thread_.dead(); }
   bool terminated() const { return terminated_; }
   bool owes_replies() const { return !callers_.empty(); }
+  bool released() const { return released_; }
   const group::Stats& stats() const { return member_.stats(); }
   Link& link() { return link_; }
   sim::NodeClock& clock() { return clock_; }
@@ -73,7 +76,7 @@ class Sidecar : private LeaseStore, private Recorder {
 
   const Moment& Now() { return clock_.Now(cluster_->queue.now()); }
   void PumpIn(Duration delay);
-  void Step(const group::Input& input);
+  void Step(group::Input input);
   void TickIn(Duration delay);
   void Send(const group::Request& request,
             const std::function<void(const Answer&)>& done);
@@ -83,6 +86,7 @@ class Sidecar : private LeaseStore, private Recorder {
   Cluster* const cluster_;
   const std::string identity_;
   const Duration take_over_;
+  const bool released_;
   sim::NodeClock clock_;
   Thread renew_thread_;
   Thread group_thread_;

@@ -1,0 +1,246 @@
+// The outcome contract (docs/concepts/outcomes.md) with short-lived, slow and
+// broken pods, quotas and rollbacks.
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <cstddef>
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "tests/group_sim/scene.h"
+
+namespace tenure::group_sim {
+namespace {
+
+using testing::HasSubstr;
+using testing::IsEmpty;
+using Outcome = group::Reply::Outcome;
+using Verb = group::Call::Verb;
+
+void Leave(Scene* scene, Sidecar* pod) {
+  pod->Terminate();
+  while (!pod->ended()) scene->world().Run(100ms);
+}
+
+// A pod that tries `key` once, and ends.
+group::Reply Tick(Scene* scene, const std::string& key,
+                  const SidecarSettings& settings = {}) {
+  Sidecar* const pod = scene->Joined(settings);
+  const group::Reply reply = scene->Call(pod, Verb::kLock, key, 0s, 2s);
+  scene->Call(pod, Verb::kUnlock, key);
+  Leave(scene, pod);
+  scene->world().Run(8s);
+  return reply;
+}
+
+TEST(ShortLivedPods, EachTakesTheKeyWhoseHoldHasExpired) {
+  Scene scene;
+  for (int tick = 0; tick < 10; ++tick) {
+    EXPECT_EQ(Tick(&scene, "a").outcome, Outcome::kOk) << tick;
+  }
+}
+
+TEST(ShortLivedPods, RemoveTheExpiredHoldsOfOtherKeys) {
+  Scene scene;
+  for (int tick = 0; tick < 10; ++tick) Tick(&scene, std::to_string(tick));
+  EXPECT_EQ(scene.world().server.objects().size(), 1);
+}
+
+TEST(ShortLivedPods, AreNotToldThatADeadOwnerIsBusyAndRemoveIt) {
+  Scene scene;
+  Sidecar* const dead = scene.Joined();
+  scene.Call(dead, Verb::kLock, "a");
+  dead->Kill();
+  scene.world().Run(10s);
+  const group::Reply first = Tick(&scene, "a");
+  EXPECT_EQ(first.outcome, Outcome::kUncertain);
+  EXPECT_GT(first.blocker.proof, 0s);
+  EXPECT_EQ(Tick(&scene, "a").outcome, Outcome::kOk);
+}
+
+TEST(ShortLivedPods, RemoveTheHoldOfAnEarlierRelease) {
+  Scene scene;
+  Tick(&scene, "a", {.times = {}, .rates = {}, .released = true});
+  EXPECT_EQ(Tick(&scene, "a").outcome, Outcome::kUncertain);
+  EXPECT_EQ(Tick(&scene, "a").outcome, Outcome::kOk);
+}
+
+TEST(ShortLivedPods, IgnoreTheTicketOfADeadWaiter) {
+  Scene scene;
+  Sidecar* const holder = scene.Joined();
+  Sidecar* const waiter = scene.Joined();
+  scene.Call(holder, Verb::kLock, "a");
+  scene.Ask(waiter, Verb::kLock, "a", Duration::max());
+  scene.world().Run(1s);
+  waiter->Kill();
+  scene.Call(holder, Verb::kUnlock, "a");
+  Leave(&scene, holder);
+  scene.world().Run(10s);
+  EXPECT_EQ(Tick(&scene, "a").outcome, Outcome::kOk);
+}
+
+TEST(Quota, TriesAtABusyKeyUseNone) {
+  Scene scene;
+  scene.Call(scene.Joined(), Verb::kLock, "a");
+  Sidecar* const other = scene.Joined();
+  for (int i = 0; i < 50; ++i) {
+    ASSERT_EQ(scene.Call(other, Verb::kLock, "a").outcome, Outcome::kBusy);
+  }
+  EXPECT_EQ(scene.world().server.quota_used(), 3);
+}
+
+TEST(Quota, AFullOneIsWaitedOut) {
+  Scene scene;
+  Sidecar* const pod = scene.Joined();
+  scene.world().server.SetQuota(1);
+  const group::Reply reply = scene.Call(pod, Verb::kLock, "a");
+  EXPECT_EQ(reply.outcome, Outcome::kUncertain);
+  EXPECT_THAT(reply.error, HasSubstr("exceeded quota"));
+  const Scene::Place& waited = scene.Ask(pod, Verb::kLock, "b", 1h);
+  scene.world().Run(30s);
+  scene.world().server.SetQuota(2);
+  scene.world().Run(5s);
+  EXPECT_EQ(waited.value().outcome, Outcome::kOk);
+}
+
+TEST(Rollback, EndsAGrantThatItHasErasedAndRefusesLowerGenerations) {
+  for (const Duration lost : {10ms, 5000ms}) {
+    Scene scene;
+    Sidecar* const pod = scene.Joined();
+    const Server::Backup backup = scene.world().server.Save();
+    for (int i = 0; i < 20; ++i) scene.Ask(pod, Verb::kLock, std::to_string(i));
+    scene.world().Run(lost + 20ms);
+    scene.world().Restore(backup, false);
+    scene.world().Run(5s);
+    EXPECT_EQ(scene.Call(pod, Verb::kQuery, "0").outcome, Outcome::kLost);
+    const group::Reply refused = scene.Call(pod, Verb::kLock, "a");
+    EXPECT_EQ(refused.outcome, Outcome::kForbidden);
+    EXPECT_THAT(refused.error, HasSubstr("--generation-offset"));
+    EXPECT_GT(pod->stats().generations_refused, 0);
+    scene.world().server.CatchUp();
+    scene.world().Run(3s);
+    EXPECT_EQ(scene.Call(pod, Verb::kLock, "a").outcome, Outcome::kOk);
+  }
+}
+
+TEST(Rollback, WithRaisedVersionsEndsGrantsAndRefusesNothing) {
+  Scene scene;
+  Sidecar* const pod = scene.Joined();
+  const Server::Backup backup = scene.world().server.Save();
+  scene.Call(pod, Verb::kLock, "a");
+  scene.world().Run(5s);
+  scene.world().Restore(backup, true);
+  scene.world().Run(3s);
+  EXPECT_EQ(scene.Call(pod, Verb::kQuery, "a").outcome, Outcome::kLost);
+  EXPECT_EQ(scene.Call(pod, Verb::kLock, "b").outcome, Outcome::kOk);
+}
+
+TEST(SlowPod, GetsALockThatTwoOthersTakeInTurn) {
+  Scene scene;
+  World& world = scene.world();
+  const Locker::Habits habits{[] { return Job{.key = "a", .work = 2s}; }};
+  world.AddLocker(scene.Joined(), habits);
+  world.AddLocker(scene.Joined(), habits);
+  Sidecar* const slow = scene.Joined();
+  slow->link().faults().delay = 400ms;
+  EXPECT_EQ(scene.Call(slow, Verb::kLock, "a", 20s).outcome, Outcome::kOk);
+}
+
+TEST(SlowPod, JoinsWithTheFewestMoves) {
+  Scene scene;
+  World& world = scene.world();
+  for (int i = 0; i < 2; ++i) world.AddWorker(scene.Joined(), 12, 100ms);
+  world.Run(60s);
+  const std::int64_t before = world.checker.count("shardGranted");
+  Sidecar* const slow = scene.Joined();
+  slow->link().faults().delay = 900ms;
+  world.AddWorker(slow, 12, 100ms);
+  world.Run(120s);
+  world.CheckShares(12, 3);
+  EXPECT_EQ(world.checker.count("shardGranted") - before, 4);
+}
+
+class ShardsHeal : public testing::Test {
+ protected:
+  void Start(int pods, std::int32_t shards) {
+    for (int i = 0; i < pods; ++i) {
+      pods_.push_back(scene_.Joined());
+      workers_.push_back(world().AddWorker(pods_.back(), shards, 100ms));
+    }
+  }
+  World& world() { return scene_.world(); }
+  std::size_t Working() const {
+    std::size_t working = 0;
+    for (const Worker* worker : workers_) working += worker->Working().size();
+    return working;
+  }
+  std::int64_t MovesIn(Duration length) {
+    const std::int64_t before = world().checker.count("shardGranted");
+    world().Run(length);
+    return world().checker.count("shardGranted") - before;
+  }
+
+  // NOLINTBEGIN(*-non-private-member-variables-in-classes)
+  Scene scene_;
+  std::vector<Sidecar*> pods_;
+  std::vector<Worker*> workers_;
+  // NOLINTEND(*-non-private-member-variables-in-classes)
+};
+
+TEST_F(ShardsHeal, ABrokenPodsShardsMoveAndStay) {
+  Start(3, 64);
+  workers_[1]->Break([](std::int32_t) { return true; });
+  world().Run(90s);
+  EXPECT_EQ(workers_[0]->Working().size(), 32);
+  EXPECT_EQ(workers_[2]->Working().size(), 32);
+  EXPECT_EQ(MovesIn(8min), 0);
+}
+
+TEST_F(ShardsHeal, ARepairedPodGetsItsShareAgain) {
+  Start(2, 8);
+  workers_[1]->Break([](std::int32_t) { return true; });
+  world().Run(90s);
+  ASSERT_THAT(workers_[1]->Working(), IsEmpty());
+  workers_[1]->Break([](std::int32_t) { return false; });
+  world().Run(11min);
+  world().CheckShares(8, 2);
+}
+
+TEST_F(ShardsHeal, AShardThatFailsEverywhereTriesEachPodOnceAndIsReported) {
+  Start(3, 12);
+  for (Worker* worker : workers_) {
+    worker->Break([](std::int32_t shard) { return shard == 5; });
+  }
+  world().Run(3min);
+  EXPECT_EQ(Working(), 11);
+  EXPECT_EQ(MovesIn(1h), 0);
+  world().CheckShares(12, 3);
+  std::int64_t failing = 0;
+  for (const Sidecar* pod : pods_) failing += pod->stats().shards_failing;
+  EXPECT_EQ(failing, 1);
+}
+
+TEST_F(ShardsHeal, ABrokenPodAndABrokenShardStopNoOtherShard) {
+  Start(2, 8);
+  workers_[0]->Break([](std::int32_t shard) { return shard == 5; });
+  workers_[1]->Break([](std::int32_t) { return true; });
+  world().Run(3min);
+  EXPECT_EQ(Working(), 7);
+}
+
+TEST_F(ShardsHeal, AFaultOfAllPodsCausesNoLastingMovesAndPasses) {
+  Start(4, 32);
+  for (Worker* worker : workers_)
+    worker->Break([](std::int32_t) { return true; });
+  world().Run(3min);
+  EXPECT_EQ(MovesIn(5min), 0);
+  for (Worker* worker : workers_)
+    worker->Break([](std::int32_t) { return false; });
+  world().Run(15min);
+  world().CheckShares(32, 4);
+  for (const Sidecar* pod : pods_) EXPECT_EQ(pod->stats().shards_failing, 0);
+}
+
+}  // namespace
+}  // namespace tenure::group_sim
