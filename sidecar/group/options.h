@@ -17,6 +17,7 @@ inline constexpr std::size_t kMaxKeyBytes = 512;
 inline constexpr std::size_t kMaxCallers = 1024;  // holding or waiting
 inline constexpr std::size_t kMaxRecords = 10'000;
 inline constexpr std::int32_t kMaxShards = 1024;
+// The longest duration that flags and parameters accept.
 inline constexpr Duration kMaxHold = std::chrono::days(366);
 
 // 32 hex digits: the first half of the SHA-256 of a text.

@@ -41,6 +41,9 @@ bool ShardHealth::OnResult(std::int32_t shard, bool failed, Time now) {
 std::vector<std::int32_t> ShardHealth::Failing(const std::vector<Place>& places,
                                                Time now, Time* next) {
   std::vector<std::int32_t> failing;
+  // A shard of an earlier count may have reported late.
+  shards_.erase(shards_.lower_bound(static_cast<std::int32_t>(places.size())),
+                shards_.end());
   for (auto& [number, one] : shards_) {
     if (!one.failing) continue;
     const Place place = places.at(static_cast<std::size_t>(number));

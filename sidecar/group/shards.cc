@@ -76,6 +76,7 @@ int Shards::ReadWorkers(std::int32_t count) {
     }
     found[entry.owner->identity].assign(
         entry.failing.begin(), std::ranges::lower_bound(entry.failing, count));
+    if (view_->IsOwn(entry)) continue;
     live_until_ = std::min(live_until_, entry.owner->live_until);
   }
   std::vector<std::string> workers;
@@ -144,7 +145,6 @@ void Shards::OnResult(const Call& call) {
   }
   grants_->Fail(call.id, Reply::Outcome::kOk, "");
   if (call.code != 0) ++context_->stats.shard_failures;
-  if (shard->facts.shards != health_for_) return;
   if (health_.OnResult(shard->facts.shard, call.code != 0, context_->now)) {
     context_->out.notices.push_back(
         {true, "A shard keeps failing", shard->name,

@@ -56,7 +56,7 @@ class Shards {
   std::uint64_t list_requested_for_ = 0;  // the version of a worker record
   std::vector<std::string> workers_;      // identities, sorted
   std::vector<ShardNumbers> failing_;     // as each of them has published
-  Time live_until_{0};                    // all of them have renewed recently
+  Time live_until_{0};  // all the others have renewed recently
   Time workers_changed_{0};
   Time unbalanced_since_ = kNever;
   Time next_plan_{0};

@@ -83,8 +83,7 @@ Result<void> ReadHold(const std::string& text, Duration* hold) {
   const Result<Duration> read = ParseDuration(text);
   if (!read) return std::unexpected(read.error());
   *hold = *read;
-  if (*hold <= group::kMaxHold) return {};
-  return Invalid("expected at most 8784h (366 days), found " + text);
+  return {};
 }
 
 }  // namespace

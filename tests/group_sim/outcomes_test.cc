@@ -24,9 +24,8 @@ void Leave(Scene* scene, Sidecar* pod) {
 }
 
 // A pod that tries `key` once, and ends.
-group::Reply Tick(Scene* scene, const std::string& key,
-                  const SidecarSettings& settings = {}) {
-  Sidecar* const pod = scene->Joined(settings);
+group::Reply Tick(Scene* scene, const std::string& key) {
+  Sidecar* const pod = scene->Joined();
   const group::Reply reply = scene->Call(pod, Verb::kLock, key, 0s, 2s);
   scene->Call(pod, Verb::kUnlock, key);
   Leave(scene, pod);
@@ -61,7 +60,12 @@ TEST(ShortLivedPods, AreNotToldThatADeadOwnerIsBusyAndRemoveIt) {
 
 TEST(ShortLivedPods, RemoveTheHoldOfAnEarlierRelease) {
   Scene scene;
-  Tick(&scene, "a", {.times = {}, .rates = {}, .released = true});
+  Sidecar* const released =
+      scene.Joined({.times = {}, .rates = {}, .released = true});
+  scene.Call(released, Verb::kLock, "a", 0s, 60s);
+  scene.Call(released, Verb::kUnlock, "a");
+  Leave(&scene, released);
+  scene.world().Run(60s);
   EXPECT_EQ(Tick(&scene, "a").outcome, Outcome::kUncertain);
   EXPECT_EQ(Tick(&scene, "a").outcome, Outcome::kOk);
 }

@@ -257,7 +257,7 @@ def test_requests_past_a_limit_name_it(group):
         ("lock?key=", "512"),
         ("lock?key=%ff", "UTF-8"),
         ("lock?wait=1s", "key="),
-        ("lock?key=a&holdAtLeast=25h", "24h"),
+        ("lock?key=a&holdAtLeast=8785h", "8784h"),
         ("join?shards=1025", "1024"),
         ("join?shards=0", "1024"),
     ]:

@@ -1,11 +1,14 @@
 """Handwritten mutants (by_hand.py) of the group member, named after the rule they break."""
 
+CREATION = "sidecar/group/record_creation.cc"
 EXPIRY = "sidecar/group/expiry.cc"
 GRANTS = "sidecar/group/grants.cc"
 MEMBER = "sidecar/group/member.cc"
 QUERIES = "sidecar/group/grant_queries.cc"
 RECORDS = "sidecar/group/records.cc"
+RUNS = "sidecar/group/runs.cc"
 SHARDS = "sidecar/group/shards.cc"
+UPKEEP = "sidecar/group/record_upkeep.cc"
 VIEW = "sidecar/group/view.cc"
 
 MUTANTS: dict[str, tuple[str, str, str]] = {
@@ -25,19 +28,19 @@ MUTANTS: dict[str, tuple[str, str, str]] = {
         "{certainty.until_renew_by, certainty.until_valid_until}",
         "{certainty.until_renew_by}",
     ),
-    "s15-a-201-of-an-earlier-term-grants": (RECORDS, "!same_term ||", ""),
+    "s15-a-201-of-an-earlier-term-grants": (CREATION, "!same_term ||", ""),
     "s15-a-201-grants-while-uncertain": (
-        RECORDS,
-        "!same_term || context_->certainty.certainty != Certainty::kHeld",
-        "!same_term",
+        CREATION,
+        "context_->rollbacks || context_->certainty.certainty != Certainty::kHeld",
+        "context_->rollbacks",
     ),
     "s15-a-201-goes-to-the-next-caller": (
-        RECORDS,
+        CREATION,
         "grant->facts.grant != slot->created_for ||",
         "",
     ),
-    "s15-a-changed-nonce-grants": (RECORDS, "record.mark != sent.mark ||", ""),
-    "s15-a-changed-duration-grants": (RECORDS, "record.seconds != sent.seconds ||", ""),
+    "s15-a-changed-nonce-grants": (CREATION, "record.mark != sent.mark ||", ""),
+    "s15-a-changed-duration-grants": (CREATION, "record.seconds != sent.seconds ||", ""),
     "s15-a-record-that-was-read-is-adopted": (RECORDS, "GROUP_CANARY(kAdoptsRecord) &&", ""),
     "s15-a-lost-create-is-not-read": (
         RECORDS,
@@ -46,14 +49,14 @@ MUTANTS: dict[str, tuple[str, str, str]] = {
     ),
     "s15-two-requests-for-one-name": (RECORDS, "slot.in_flight ? kNever :", ""),
     "s16-the-generation-is-the-members": (GRANTS, "GROUP_CANARY(kGenerationOfMember)", "true"),
-    "s16-every-record-has-the-same-nonce": (RECORDS, "context_->random.Next()", "0"),
-    "s16-dense-versions-lock": (RECORDS, "context_->membership.versions_too_dense", "false"),
+    "s16-every-record-has-the-same-nonce": (CREATION, "context_->random.Next()", "0"),
+    "s16-dense-versions-lock": (CREATION, "context_->membership.versions_too_dense", "false"),
     "s16-a-generation-above-the-highest-grants": (
-        RECORDS,
+        CREATION,
         "context_->GenerationOf(record.version) == 0",
         "false",
     ),
-    "s17-a-deletion-names-no-uid": (RECORDS, "!GROUP_CANARY(kDeletesByName)", "false"),
+    "s17-a-deletion-names-no-uid": (RECORDS, "GROUP_CANARY(kDeletesByName)", "true"),
     "s17-a-grant-lapses-without-the-drift-allowance": (
         GRANTS,
         "context_->TakeOver(context_->options.lease_duration_seconds)",
@@ -77,14 +80,14 @@ MUTANTS: dict[str, tuple[str, str, str]] = {
     ),
     "s17-any-unlock-of-a-worker-frees-its-shards": (GRANTS, "if (call.caller_gone)", "if (true)"),
     "s17-a-copy-without-a-term-deletes-records": (
-        RECORDS,
+        UPKEEP,
         "if (context_->term == 0) at = std::max(at, context_->now + kWatchLag);",
         "",
     ),
     "s18-the-watch-is-trusted": (EXPIRY, "!GROUP_CANARY(kTrustsTheWatch)", "false"),
-    "s18-the-own-duration-does-not-count": (EXPIRY, "{own, peer.seconds,", "{peer.seconds,"),
-    "s18-the-records-duration-does-not-count": (EXPIRY, "{own, peer.seconds,", "{own,"),
-    "s18-the-leases-duration-does-not-count": (EXPIRY, ", peer.lease_seconds}", "}"),
+    "s18-the-own-duration-does-not-count": (VIEW, "{own, peer.seconds,", "{peer.seconds,"),
+    "s18-the-records-duration-does-not-count": (VIEW, "{own, peer.seconds,", "{own,"),
+    "s18-the-leases-duration-does-not-count": (VIEW, ", peer.lease_seconds}", "}"),
     "s18-an-absent-member-is-dead-at-once": (EXPIRY, "GROUP_CANARY(kAbsentIsDead)", "true"),
     "s18-an-absence-covers-later-records": (
         EXPIRY,
@@ -108,8 +111,8 @@ MUTANTS: dict[str, tuple[str, str, str]] = {
     ),
     "s18-a-renewal-does-not-restart-the-wait": (
         VIEW,
-        "peer.unchanged_since = context_->now;",
-        "if (!peer.renewed) peer.unchanged_since = context_->now;",
+        "peer.version = lease.version; peer.unchanged_since",
+        "peer.version = lease.version; if (!peer.renewed) peer.unchanged_since",
     ),
     "s18-an-edited-record-counts-as-seen": (
         VIEW,
@@ -127,4 +130,27 @@ MUTANTS: dict[str, tuple[str, str, str]] = {
     "s19-only-workers-have-a-count": (VIEW, "{Kind::kWorker, Kind::kShard}", "{Kind::kWorker}"),
     "s19-a-lost-worker-takes-shards": (SHARDS, "|| worker->lost ||", "||"),
     "s19-shards-outlive-a-lost-worker": (GRANTS, "Lose(Find(id), why);", ";"),
+    "s20-a-held-record-is-marked-as-ended": (UPKEEP, "GROUP_CANARY(kEndsWhileHeld)", "true"),
+    "s20-a-record-is-marked-while-its-task-may-run": (
+        UPKEEP,
+        "may_work ? std::nullopt",
+        "false ? std::nullopt",
+    ),
+    "s20-a-deletion-names-no-version": (UPKEEP, "version = entry->version;", ""),
+    "s20-a-record-that-is-born-ended-grants": (CREATION, "record.ended ||", ""),
+    "s21-a-lower-version-grants": (CREATION, "record.version <= slot->highest_version", "false"),
+    "s21-grants-outlive-a-rollback": (
+        MEMBER,
+        'grants_.LoseAll("the datastore was rolled back");',
+        "",
+    ),
+    "s21-a-later-list-ends-no-grant": (
+        UPKEEP,
+        "view_->last_complete_list() > own.after_list",
+        "false",
+    ),
+    "s21-an-earlier-create-grants": (CREATION, "slot->rollbacks != context_->rollbacks ||", ""),
+    "s22-an-earlier-read-counts": (RUNS, "read != Read::kDone &&", "false &&"),
+    "s22-a-run-starts-without-a-write": (RUNS, "else if (!lease.writable)", "else if (false)"),
+    "s22-any-success-is-ours": (RUNS, "listed->holder == grant->facts.holder", "done"),
 }

@@ -2,7 +2,9 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <functional>
 #include <string>
+#include <utility>
 
 #include "tests/unit/group/member_scene.h"
 
@@ -142,9 +144,102 @@ TEST_F(S18DeadMember, AMemberWithAStaleViewRemovesNobody) {
   EXPECT_FALSE(Has("g.member.x"));
 }
 
-TEST_F(S18DeadMember, ADrainingMemberRemovesNobody) {
+TEST_F(S18DeadMember, ADrainingMemberFinishesTheProof) {
   Give(Drain{});
-  EXPECT_EQ(RunUntilSent("delete g.member.x"), kForever);
+  Pass(kW - 1ms);
+  EXPECT_FALSE(member.Drained());
+  Pass(301ms);
+  EXPECT_FALSE(Has("g.lock.a"));
+  EXPECT_TRUE(member.Drained());
+}
+
+TEST_F(S18DeadMember, ADrainingMemberGivesUpAProofThatFails) {
+  Withhold("delete");
+  Give(Drain{});
+  Pass(17s);
+  Give(Tick{});
+  EXPECT_TRUE(member.Drained());
+}
+
+TEST_F(S18DeadMember, ADrainingMemberWithAStaleViewProvesNothing) {
+  Withhold("list");
+  Give(Drain{});
+  Give(Event{WatchEvent::Kind::kExpired, {}, ""});
+  EXPECT_TRUE(member.Drained());
+}
+
+TEST_F(S18DeadMember, ATryIsUncertainAndSaysWhenThereIsAVerdict) {
+  const auto& reply = Lock("1", "a");
+  Pass(5s);
+  EXPECT_EQ(reply.value().outcome, Outcome::kUncertain);
+  EXPECT_THAT(reply.value().error,
+              testing::HasSubstr("x has stopped renewing"));
+  EXPECT_EQ(reply.value().blocker.proof, kW);
+}
+
+TEST_F(S18DeadMember, ATryIsBusyAsSoonAsItRenews) {
+  const auto& reply = Lock("1", "a");
+  Pass(1s);
+  Put(LeaseOf("g.member.x", "x"));
+  Pass(100ms);
+  EXPECT_EQ(reply.value().outcome, Outcome::kBusy);
+}
+
+TEST(S18Drain, WaitsOnlyForAProofThatFreesSomethingInTime) {
+  const auto waits =
+      [](const std::function<void(MemberScene*, Object*)>& edit) {
+        MemberScene scene;
+        Object record = LeaseOf("g.lock.a", "x");
+        edit(&scene, &record);
+        scene.Withhold("delete");
+        scene.Put(record);
+        scene.Give(Drain{});
+        while (!scene.withheld.empty()) scene.Serve();
+        return !scene.member.Drained();
+      };
+  const WallTime later{500'001h};
+  EXPECT_TRUE(waits([](MemberScene*, Object*) {}));
+  EXPECT_FALSE(waits([](MemberScene* s, Object*) { s->AddMember("x"); }));
+  EXPECT_FALSE(waits([](MemberScene*, Object* it) { it->seconds = 60; }));
+  EXPECT_FALSE(waits([](MemberScene*, Object* it) { it->seconds = 0; }));
+  EXPECT_FALSE(
+      waits([&](MemberScene*, Object* it) { it->keep_until = later; }));
+  EXPECT_FALSE(waits([&](MemberScene*, Object* it) { it->ended = later; }));
+  EXPECT_FALSE(waits([&](MemberScene* scene, Object* it) {
+    it->keep_until = later;
+    scene->Put(*it);
+    scene->Pass(20s);
+    *it = LeaseOf("g.other.a", "x");
+  }));
+}
+
+TEST(Liveness, ARenewalCountsForHalfALeaseDuration) {
+  for (const auto& [age, live] :
+       {std::pair{0s, 7500ms}, {5s, 2500ms}, {-60s, 7500ms}}) {
+    MemberScene scene;
+    Object lease = LeaseOf("g.member.x", "x");
+    lease.renewed = WallTime{scene.now.wall.since_epoch - age};
+    scene.Put(lease);
+    scene.Put(LeaseOf("g.lock.a", "x"));
+    scene.Pass(live - 1ms);
+    EXPECT_EQ(scene.Lock("1", "a").value().outcome, Outcome::kBusy);
+    scene.Pass(1ms);
+    EXPECT_FALSE(scene.Lock("2", "a"));
+  }
+}
+
+TEST(Liveness, WithAStaleViewTheOwnersLeaseIsRead) {
+  MemberScene scene;
+  scene.AddMember("x");
+  scene.Put(LeaseOf("g.lock.a", "x"));
+  scene.Put(LeaseOf("g.lock.b", ""));
+  scene.watch_delivers = false;
+  scene.Withhold("list");
+  scene.Pass(20s);
+  const auto& reply = scene.Lock("1", "a");
+  scene.Pass(100ms);
+  EXPECT_EQ(reply.value().outcome, Outcome::kBusy);
+  EXPECT_FALSE(scene.Lock("2", "b"));
 }
 
 TEST(S18Wait, UsesTheLongestOfThreeDurations) {
@@ -221,7 +316,9 @@ TEST(S18Records, OneThatCannotBeDecodedIsLoggedAndLeftAlone) {
   }
   scene.Pass(1min);
   EXPECT_THAT(scene.TakeSent(), IsEmpty());
-  EXPECT_EQ(scene.Lock("1", "c").value().error, "the lock is busy");
+  const auto& reply = scene.Lock("1", "c");
+  scene.Pass(5s);
+  EXPECT_EQ(reply.value().outcome, Outcome::kUncertain);
   scene.Erase("g.lock.c");
   EXPECT_EQ(scene.stats().records, 2);
 }

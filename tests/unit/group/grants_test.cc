@@ -31,7 +31,7 @@ TEST_F(BusyLock, ATryAsksTheServerAndNamesTheHolder) {
   EXPECT_EQ(reply.blocker.silent, 1s);
   EXPECT_EQ(reply.blocker.lapse, kW);
   EXPECT_FALSE(reply.blocker.kept || reply.blocker.own_caller);
-  EXPECT_THAT(TakeSent(), ElementsAre("create g.lock.a", "create g.lock.a"));
+  EXPECT_THAT(TakeSent(), ElementsAre("read g.lock.a", "read g.lock.a"));
   EXPECT_EQ(stats().busy, 2);
 }
 
@@ -81,7 +81,39 @@ TEST_F(BusyLock, TheNextCallerOfThePodQueuesBehindOtherPods) {
   Erase("g.lock.a");
   Unlock("1");
   EXPECT_FALSE(second);
-  EXPECT_EQ(RunUntilSent("create g.lock.a"), 500ms);
+  EXPECT_EQ(RunUntilSent("create g.lock.a"), 1s);
+}
+
+TEST_F(BusyLock, TheTurnOfATicketDoublesEachTimeThatItIsPassedOver) {
+  Put(LeaseOf("g.wait.a.x", "x"));
+  Erase("g.lock.a");
+  for (const Duration turn : {500ms, 1000ms, 2000ms, 4000ms, 4000ms}) {
+    Lock("1", "a", kForever);
+    EXPECT_EQ(RunUntilSent("create g.lock.a"), turn);
+    Unlock("1");
+  }
+}
+
+TEST_F(BusyLock, ATicketWithoutALiveMemberBlocksNobody) {
+  Object terminating = LeaseOf("g.wait.a.x", "x");
+  terminating.terminating = true;
+  Put(terminating);
+  Put(LeaseOf("g.wait.a.y", "y"));
+  Put(LeaseOf("g.wait.a.z", ""));
+  Erase("g.lock.a");
+  EXPECT_EQ(Lock("1", "a").value().outcome, Outcome::kOk);
+}
+
+TEST_F(BusyLock, ALongWaitIsMeasuredAndLoggedOnce) {
+  Lock("1", "a", kForever);
+  Lock("2", "a", kForever);
+  Pass(2min);
+  BeginNewTerm();
+  EXPECT_EQ(stats().longest_wait, 2min);
+  EXPECT_THAT(TakeNotices(), ElementsAre("A caller has waited for a minute"));
+  Unlock("1");
+  Unlock("2");
+  EXPECT_EQ(stats().longest_wait, 0s);
 }
 
 TEST_F(BusyLock, ATryLeavesAFreeLockToATicket) {
@@ -100,8 +132,8 @@ TEST_F(BusyLock, WithAStaleViewAWaiterAsksTheServerEveryOneAndAHalfSeconds) {
   const auto& reply = Lock("1", "a", kForever);
   watch_delivers = false;
   Withhold("list");
-  EXPECT_EQ(RunUntilSent("create g.lock.a"), 4s);
-  EXPECT_EQ(RunUntilSent("create g.lock.a"), 1500ms);
+  EXPECT_EQ(RunUntilSent("read g.lock.a"), 4s);
+  EXPECT_EQ(RunUntilSent("read g.lock.a"), 1500ms);
   server.Erase("g.lock.a");
   Pass(1500ms);
   EXPECT_EQ(reply.value().outcome, Outcome::kOk);
@@ -152,10 +184,20 @@ TEST_F(BusyLock, ATicketStaysWhileATryIsFirstInTheQueue) {
 
 TEST_F(BusyLock, AConflictAfterTheCallerLeftNeedsNoRead) {
   Withhold("create");
-  Lock("1", "a");
+  Lock("1", "b");
+  Put(LeaseOf("g.lock.b", "x"));
   Unlock("1");
   Serve();
-  EXPECT_THAT(TakeSent(), ElementsAre("create g.lock.a"));
+  EXPECT_THAT(TakeSent(), ElementsAre("create g.lock.b"));
+}
+
+TEST_F(BusyLock, AConflictThatTheViewExplainsIsBusy) {
+  Withhold("create");
+  const auto& reply = Lock("1", "b");
+  Put(LeaseOf("g.lock.b", "x"));
+  Serve();
+  EXPECT_EQ(reply.value().outcome, Outcome::kBusy);
+  EXPECT_THAT(TakeSent(), ElementsAre("create g.lock.b"));
 }
 
 TEST(Waiting, ALeftoverRecordOfThisMemberBlocksNobody) {
@@ -178,17 +220,19 @@ TEST(Waiting, ACallerThatComesAndGoesDoesNotAnswerAnUnlock) {
 
 TEST(Waiting, ACallerWithoutAVerdictAsksTheServerItself) {
   MemberScene scene;
+  scene.AddMember("x");
   scene.watch_delivers = false;
   scene.Put(LeaseOf("g.lock.a", "x"));
   scene.Withhold("create");
   scene.Lock("1", "a");
   scene.Lock("2", "a", kForever);
   scene.Serve();
-  EXPECT_THAT(scene.TakeSent(), testing::Contains("create g.lock.a").Times(2));
+  EXPECT_THAT(scene.TakeSent(), testing::Contains("read g.lock.a").Times(2));
 }
 
 TEST(Waiting, AConflictThatTheViewDoesNotExplainIsRead) {
   MemberScene scene;
+  scene.AddMember("x");
   scene.watch_delivers = false;
   Object record = LeaseOf("g.lock.a", "x");
   scene.Put(record);

@@ -132,8 +132,12 @@ const MemberScene::Pending& MemberScene::QueryShards(const std::string& grant,
   return Submit(CallOf(Call::Verb::kShards, grant, wait));
 }
 
-const MemberScene::Pending& MemberScene::Unlock(const std::string& grant) {
-  return Submit(CallOf(Call::Verb::kUnlock, grant, 0s));
+const MemberScene::Pending& MemberScene::Unlock(const std::string& grant,
+                                                int code) {
+  Call call = CallOf(Call::Verb::kUnlock, grant, 0s);
+  call.code = code;
+  call.ends_hold = code != 0;
+  return Submit(call);
 }
 
 void MemberScene::Put(Object object) {

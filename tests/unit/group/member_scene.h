@@ -48,7 +48,7 @@ class MemberScene {
                       Duration wait = 0s);
   const Pending& Query(const std::string& grant, Duration wait = 0s);
   const Pending& QueryShards(const std::string& grant, Duration wait = 0s);
-  const Pending& Unlock(const std::string& grant);
+  const Pending& Unlock(const std::string& grant, int code = 0);
   void Put(Object object);
   void Erase(const std::string& name);
   // A member that renews whenever this one would, until it is killed.
@@ -74,6 +74,9 @@ class MemberScene {
   std::vector<std::string> TakeNotices() { return std::exchange(notices_, {}); }
   bool Has(const std::string& name) const {
     return server.objects.contains(name);
+  }
+  WallTime WallIn(std::chrono::microseconds length) const {
+    return {now.wall.since_epoch + length};
   }
   const Stats& stats() const { return member.stats(); }
 

@@ -56,7 +56,7 @@ TEST(RecordErrors, ThePauseBeforeARetryDependsOnTheError) {
   };
   for (const Case& one : {Case{ErrorCode::kNotSent, 0s, 250ms, 500ms},
                           Case{ErrorCode::kThrottled, 1s, 1s, 1250ms},
-                          Case{ErrorCode::kThrottled, 1h, 2s, 2250ms},
+                          Case{ErrorCode::kThrottled, 1h, 60s, 60250ms},
                           Case{ErrorCode::kForbidden, 0s, 2s, 4s}}) {
     MemberScene scene;
     scene.Withhold("create");

@@ -65,6 +65,26 @@ TEST(ShardPlan, DealsToTheFewestAndTiesGoByName) {
   EXPECT_THAT(PlanShards(owners, Healthy(3), 2).take, ElementsAre(2));
 }
 
+TEST(ShardPlan, ABrokenWorkerGetsNoShare) {
+  const std::vector owners{0, 0, 0, 1, kFreeShard, kFreeShard, 2};
+  const std::vector<ShardNumbers> failing{{}, {0, 1, 3}, {}};
+  const ShardPlan broken = PlanShards(owners, failing, 1);
+  EXPECT_THAT(broken.take, ElementsAre());
+  EXPECT_THAT(broken.give, ElementsAre(3));
+  EXPECT_EQ(broken.quota, 1);
+  EXPECT_THAT(PlanShards(owners, failing, 2).take, ElementsAre(4, 5));
+  EXPECT_EQ(PlanShards(owners, failing, 0).quota, 3);
+}
+
+TEST(ShardPlan, IfAllWorkersAreBrokenTheyShareAndGiveNothingAway) {
+  const std::vector owners{0, 1, kFreeShard, kFreeShard};
+  const std::vector<ShardNumbers> failing{{0, 2}, {1}};
+  const ShardPlan plan = PlanShards(owners, failing, 0);
+  EXPECT_THAT(plan.take, ElementsAre(3));
+  EXPECT_THAT(plan.give, ElementsAre());
+  EXPECT_EQ(plan.quota, 2);
+}
+
 TEST(ShardPlan, DealsEachFreeShardToExactlyOneWorker) {
   for (std::uint64_t seed = 0; seed < 300; ++seed) {
     SCOPED_TRACE(seed);

@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "tests/unit/group/member_scene.h"
+#include "tests/unit/group/shard_scene.h"
 
 namespace tenure::group {
 namespace {
@@ -16,33 +16,6 @@ using testing::Contains;
 using testing::ElementsAre;
 using testing::HasSubstr;
 using testing::IsEmpty;
-
-// Of the worker "w".
-std::vector<GrantFacts> ShardsOf(MemberScene* scene) {
-  return scene->QueryShards("w").value().shards;
-}
-
-std::vector<std::int32_t> Numbers(MemberScene* scene, bool draining = false) {
-  std::vector<std::int32_t> numbers;
-  for (const GrantFacts& shard : ShardsOf(scene)) {
-    if (shard.draining == draining) numbers.push_back(shard.shard);
-  }
-  return numbers;
-}
-
-// The application keeps asking, so that its grants do not lapse.
-void Work(MemberScene* scene, Duration length) {
-  for (; length > 0s; length -= 1s) {
-    scene->Pass(std::min<Duration>(length, 1s));
-    scene->QueryShards("w");
-  }
-}
-
-void AddWorker(MemberScene* scene, const std::string& identity,
-               std::int32_t shards) {
-  scene->AddMember(identity);
-  scene->Put(LeaseOf("g.worker." + identity, identity, shards));
-}
 
 TEST(S19Count, AWorkerListsTheGroupAfterItHasCreatedItsRecord) {
   MemberScene scene;
@@ -225,11 +198,11 @@ TEST(Workers, AShardThatDoesNotDrainInTimeIsLostAndThenLapses) {
   EXPECT_EQ(scene.RunUntilSent("delete g.shard.0"), kW - 1s);
 }
 
-TEST(Balancing, AShardDealtToAnotherWorkerIsTakenAfterTwoSecondsOneAtATime) {
+TEST(Balancing, AShardDealtToAnotherWorkerIsTakenAfterTenSecondsOneAtATime) {
   MemberScene scene;
   AddWorker(&scene, "x", 4);
   scene.Join("w", 4);
-  scene.Pass(1999ms);
+  scene.Pass(9999ms);
   EXPECT_THAT(Numbers(&scene), ElementsAre(0, 2));
   EXPECT_EQ(scene.stats().shards_free, 2);
   scene.Withhold("create");
@@ -240,6 +213,13 @@ TEST(Balancing, AShardDealtToAnotherWorkerIsTakenAfterTwoSecondsOneAtATime) {
   EXPECT_EQ(scene.withheld.size(), 1U);
   scene.Serve();
   EXPECT_THAT(Numbers(&scene), ElementsAre(0, 1, 2, 3));
+}
+
+TEST(Balancing, AShardDealtToASilentWorkerIsTakenAfterTwoSeconds) {
+  MemberScene scene;
+  scene.Put(LeaseOf("g.worker.x", "x", 2));
+  scene.Join("w", 2);
+  EXPECT_EQ(scene.RunUntilSent("create g.shard.1"), 2s);
 }
 
 TEST(Balancing, RecordsThatBelongToNoWorkerChangeNoShare) {

@@ -55,9 +55,11 @@ struct StoredLeases {
       if (objects.contains(sent.name)) return fail(ErrorCode::kConflict);
       Store(sent);
     }
-    if (!objects.contains(sent.name)) return fail(ErrorCode::kNotFound);
-    const Object stored = objects.at(sent.name);
     const bool update = request.verb == Request::Verb::kUpdate;
+    if (!objects.contains(sent.name)) {
+      return fail(update ? ErrorCode::kConflict : ErrorCode::kNotFound);
+    }
+    const Object stored = objects.at(sent.name);
     if (request.verb != Request::Verb::kDelete && !update) {
       return Found{{stored}, 0, ""};
     }

@@ -98,12 +98,22 @@ TEST(GroupView, AWatchThatEndsForGoodIsFollowedByAList) {
   }
 }
 
-TEST(GroupView, VersionsThatFallCauseAList) {
+TEST(GroupView, AnotherGenerationOffsetIsReportedOnceForEachMember) {
   MemberScene scene;
-  scene.server.version = 10;
-  scene.Renew();
-  EXPECT_THAT(scene.TakeSent(), ElementsAre("list"));
-  EXPECT_EQ(scene.watches.back(), 11U);
+  scene.AddMember("x");
+  for (const auto& [name, offset] :
+       {std::pair{"g.lock.a", 0}, {"g.lock.b", 7}, {"g.lock.c", 7}}) {
+    Object record = LeaseOf(name, "x");
+    record.generation_offset = offset;
+    scene.Put(record);
+    EXPECT_EQ(scene.stats().offset_disagrees, offset / 7);
+  }
+  EXPECT_THAT(scene.TakeNotices(),
+              ElementsAre("warning: Members disagree on --generation-offset"));
+  for (const char* name : {"g.lock.a", "g.lock.b", "g.lock.c", "g.member.x"}) {
+    scene.Erase(name);
+  }
+  EXPECT_EQ(scene.stats().offset_disagrees, 0);
 }
 
 TEST(GroupView, OnlyNewChangesOfTheGroupsLeasesCount) {

@@ -9,6 +9,8 @@
 #include <nlohmann/json.hpp>
 #include <optional>
 #include <string>
+#include <tuple>
+#include <vector>
 
 #include "sidecar/base/prng.h"
 #include "sidecar/kube/group_answer.h"
@@ -25,6 +27,7 @@ group::Object DrawRecord(Prng* random) {
   constexpr std::array kPieces{"a", "\"", "\\", "\n", "é", "😀", "%", " "};
   group::Object record;
   record.name = "g.lock.a";
+  record.holder = "h";
   for (std::string* text : {&record.holder, &record.mark, &record.key}) {
     for (std::uint64_t i = random->Below(128); i > 0; --i) {
       *text += kPieces.at(random->Below(kPieces.size()));
@@ -32,9 +35,18 @@ group::Object DrawRecord(Prng* random) {
   }
   record.seconds = static_cast<std::int32_t>(random->Below(1U << 31U));
   record.shards = static_cast<std::int32_t>(random->Below(3) * 512);
-  for (std::optional<WallTime>* time : {&record.acquired, &record.keep_until}) {
+  for (std::optional<WallTime>* time :
+       {&record.acquired, &record.keep_until, &record.ended}) {
     if (random->Below(2) == 0) continue;
     *time = WallTime{std::chrono::microseconds(random->Below(1ULL << 52U))};
+  }
+  for (std::int32_t shard = 0; shard < 1024; shard += 341) {
+    if (random->Below(2) == 0) record.failing.push_back(shard);
+  }
+  record.generation_offset = random->Below(1ULL << 53U);
+  for (std::uint64_t i = random->Below(3); i > 0; --i) {
+    record.runs.push_back({record.key, record.mark, WallTime{}, record.holder,
+                           static_cast<int>(random->Below(256))});
   }
   return record;
 }
@@ -48,11 +60,56 @@ TEST(GroupCodec, AStoredRecordReadsAsItWasSent) {
     EXPECT_EQ(lease["metadata"]["labels"][kGroupLabel], "g");
     lease["metadata"]["uid"] = "u";
     lease["metadata"]["resourceVersion"] = std::to_string(version);
-    EXPECT_THAT(
-        DecodeGroupObject(lease.dump()),
-        testing::FieldsAre(sent.name, "u", version, sent.holder, sent.mark,
-                           sent.key, sent.seconds, sent.shards, sent.acquired,
-                           sent.keep_until, ""));
+    const group::Object read = DecodeGroupObject(lease.dump());
+    const auto fields = [](const group::Object& it) {
+      return std::tie(it.name, it.holder, it.mark, it.key, it.seconds,
+                      it.shards, it.acquired, it.keep_until, it.ended,
+                      it.failing, it.generation_offset, it.labelled,
+                      it.terminating, it.runs, it.runs_unreadable,
+                      it.unreadable);
+    };
+    EXPECT_EQ(fields(read), fields(sent));
+    EXPECT_EQ(read.uid, "u");
+    EXPECT_EQ(read.version, version);
+  }
+}
+
+TEST(GroupCodec, AnUpdateKeepsWhatOthersHaveAdded) {
+  auto lease = nlohmann::json::parse(kStoredRecord);
+  lease["metadata"]["finalizers"] = {"example.com/keep"};
+  lease["metadata"]["annotations"] = {{"note", "x"},
+                                      {"tenure.dev/failing", "1"}};
+  group::Object record = DecodeGroupObject(lease.dump());
+  record.failing.clear();
+  record.ended = WallTime{};
+  lease["metadata"]["annotations"] = {
+      {"note", "x"}, {"tenure.dev/ended", "1970-01-01T00:00:00.000000Z"}};
+  EXPECT_EQ(nlohmann::json::parse(EncodeUpdate(record)), lease);
+}
+
+TEST(GroupCodec, ALeaseOfRunsIsNoRecord) {
+  group::Object runs;
+  runs.name = "g.runs.3";
+  const auto lease = nlohmann::json::parse(EncodeRecord("ns", "g", runs));
+  EXPECT_EQ(lease["metadata"]["labels"][kRunsLabel], "g");
+  EXPECT_FALSE(DecodeGroupObject(lease.dump()).labelled);
+}
+
+TEST(GroupCodec, EditedAnnotationsAreSortedOutOrReported) {
+  const auto with = [](const char* name, const std::string& value) {
+    auto lease = nlohmann::json::parse(kStoredRecord);
+    lease["metadata"]["annotations"][std::string("tenure.dev/") + name] = value;
+    return DecodeGroupObject(lease.dump());
+  };
+  EXPECT_THAT(with("failing", "5,,x,-1,1,5,1024").failing,
+              testing::ElementsAre(1, 5));
+  const std::string time = R"("2026-01-01T00:00:00.000000Z")";
+  for (const std::string& text : std::vector<std::string>{
+           "x", "{}", "[1]", R"([["k","i"]])", R"([["k","i","now","h",0]])",
+           R"([["k",1,)" + time + R"(,"h",0]])",
+           R"([["k","i",)" + time + R"(,"h",256]])",
+           R"([["k","i",)" + time + R"(,"h",-1]])"}) {
+    EXPECT_TRUE(with("key-runs", text).runs_unreadable) << text;
   }
 }
 
@@ -110,6 +167,8 @@ TEST(GroupAnswers, OnlyTheApiServersOwnSuccessCounts) {
            AnswerTo(GroupVerb::kDelete, 200, kStoredRecord),  // a finalizer
            AnswerTo(GroupVerb::kDelete, 404, "<html>"),
            AnswerTo(GroupVerb::kList, 200, "{}"),
+           AnswerTo(GroupVerb::kList, 410, ""),  // the next page has expired
+           AnswerTo(GroupVerb::kUpdate, 201, kStoredRecord),
        }) {
     ASSERT_FALSE(answer);
     EXPECT_EQ(answer.error().code, ErrorCode::kOutcomeUnknown)

@@ -56,8 +56,10 @@ TEST(GrantParameters, ARefusalNamesTheLimit) {
   EXPECT_THAT(refusal("key=" + std::string(513, 'k'), Acquires::kLock),
               HasSubstr("512"));
   EXPECT_THAT(refusal("key=%FF", Acquires::kLock), HasSubstr("UTF-8"));
-  EXPECT_THAT(refusal("key=a&holdAtLeast=24h1s", Acquires::kLock),
-              HasSubstr("24h"));
+  EXPECT_THAT(refusal("key=a", Acquires::kRunByKey), HasSubstr("?run="));
+  EXPECT_THAT(refusal("run=r1", Acquires::kRunByKey), HasSubstr("?key="));
+  EXPECT_THAT(refusal("key=a&holdAtLeast=8784h1s", Acquires::kLock),
+              HasSubstr("8784h"));
   EXPECT_THAT(refusal("shards=0", Acquires::kWorker), HasSubstr("1024"));
   EXPECT_THAT(refusal("shards=1025", Acquires::kWorker), HasSubstr("1024"));
   EXPECT_THAT(refusal("grant=a&wait=3s", Acquires::kNothing),

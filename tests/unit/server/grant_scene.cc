@@ -67,14 +67,13 @@ void GrantScene::OnServer(const std::function<void()>& task) {
 }
 
 GrantCaller& GrantScene::Ask(const std::string& target, Surface surface) {
-  http::Request request;
+  http::Request request = headers;
   const bool reads = target.starts_with("grant") ||
                      target.starts_with("shards") || target == "locks";
   request.method = reads ? "GET" : "POST";
   request.target = "/v1/" + target;
   request.host = "localhost";
   request.host_fields = 1;
-  request.lapses = sends_lapse_header;
   GrantCaller& caller = callers_.emplace_back();
   OnServer([&] {
     const auto call =

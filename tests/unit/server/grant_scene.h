@@ -78,7 +78,7 @@ class GrantScene final : ControlPort, GroupPort {
   group::Call GroupReplies(const group::Reply& reply);
   std::size_t group_calls() const { return group_calls_.size(); }
 
-  bool sends_lapse_header = false;
+  http::Request headers;  // of every request
 
  private:
   Moment ReadClock();

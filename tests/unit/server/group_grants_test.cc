@@ -6,6 +6,7 @@
 #include <map>
 #include <nlohmann/json.hpp>
 #include <string>
+#include <utility>
 
 #include "tests/unit/server/grant_scene.h"
 
@@ -25,6 +26,7 @@ LocalServerOptions InGroup(int max_connections = 256) {
 // Valid for 4 s, within a term that is held for 10 s.
 group::Reply Granted() {
   group::Reply reply;
+  reply.facts.grant = "lock-1";
   reply.facts.generation = 77;
   reply.facts.holder = "nonce";
   reply.grounds = Held(41);
@@ -108,7 +110,10 @@ TEST(GroupRoutes, EachRefusalHasItsStatusAndReason) {
       {GroupOutcome::kUncertain, "503 uncertain"},
       {GroupOutcome::kForbidden, "503 forbidden"},
       {GroupOutcome::kDraining, "503 draining"},
-      {GroupOutcome::kLimit, "503 limit"}};
+      {GroupOutcome::kLimit, "503 limit"},
+      {GroupOutcome::kDone, "409 done"},
+      {GroupOutcome::kRepeated, "409 repeated"},
+      {GroupOutcome::kUnrecorded, "503 unrecorded"}};
   for (const auto& [outcome, result] : results) {
     GrantScene scene(InGroup());
     const GrantCaller& caller = scene.Ask("lock?key=a");
@@ -120,12 +125,76 @@ TEST(GroupRoutes, EachRefusalHasItsStatusAndReason) {
   EXPECT_EQ(GrantScene().Ask("lock?key=a").Result(), "404 group");
 }
 
+TEST(GroupRoutes, AnUncertainTrySaysWhenThereIsAVerdict) {
+  GrantScene scene(InGroup());
+  const GrantCaller& caller = scene.Ask("lock?key=a");
+  group::Reply reply = Refused(GroupOutcome::kUncertain);
+  reply.blocker.proof = seconds(12);
+  scene.GroupReplies(reply);
+  EXPECT_EQ(caller.body["proofMs"], 12'000);
+}
+
+TEST(GroupRoutes, HoldsAndResultsReachTheGroup) {
+  GrantScene scene(InGroup());
+  scene.headers.hold_needs_success = true;
+  scene.Ask("lock?key=a&holdAtMost=744h");
+  const group::Call lock = scene.GroupReplies(Granted());
+  EXPECT_EQ(lock.hold.at_most, std::chrono::days(31));
+  EXPECT_TRUE(lock.hold.needs_success);
+
+  const GrantCaller& hold = scene.Ask("hold?grant=lock-1&holdAtMost=1m");
+  const group::Call change = scene.GroupReplies({});
+  EXPECT_EQ(change.verb, GroupVerb::kHold);
+  EXPECT_EQ(change.hold.at_most, seconds(60));
+  EXPECT_EQ(hold.body, nlohmann::json::object());
+
+  const GrantCaller& result = scene.Ask("result?grant=shard-1&code=127");
+  const group::Call report = scene.GroupReplies({});
+  EXPECT_EQ(report.verb, GroupVerb::kResult);
+  EXPECT_EQ(report.code, 127);
+  EXPECT_EQ(result.Result(), "200");
+}
+
+TEST(GroupRoutes, ARunByKeyStaysOnlyIfItIsBound) {
+  GrantScene scene(InGroup());
+  scene.Ask("once?key=a&run=r1");
+  EXPECT_EQ(scene.GroupReplies(Granted()).lapse, group::Lapse::kYes);
+  scene.Ask("once?key=a&run=r1&bind=true");
+  const group::Call call = scene.GroupReplies(Granted());
+  EXPECT_EQ(call.lapse, group::Lapse::kNo);
+  EXPECT_EQ(call.run, "r1");
+  EXPECT_THAT(call.grant, testing::StartsWith("once-"));
+}
+
+TEST(GroupRoutes, ARunByKeyIsSkippedUnlessItsIdLacksAValue) {
+  for (const auto& [id, result] : {std::pair{"r1", 409}, {"r::1", 400}}) {
+    GrantScene scene(InGroup());
+    const GrantCaller& caller = scene.Ask(std::string("once?key=a&run=") + id);
+    scene.GroupReplies(Refused(GroupOutcome::kDone));
+    EXPECT_EQ(caller.reply.value().status, result);
+  }
+}
+
+TEST(GroupRoutes, TheSuccessOfARunByKeyIsRecordedOrAnError) {
+  GrantScene scene(InGroup());
+  const auto unlock = [&scene](const std::string& code, GroupOutcome outcome) {
+    const GrantCaller& caller = scene.Ask("unlock?grant=once-1" + code);
+    EXPECT_EQ(scene.GroupReplies(Refused(outcome)).code, code.empty() ? 1 : 0);
+    return caller.Result() +
+           (caller.body.contains("recorded") ? " stored" : "");
+  };
+  EXPECT_EQ(unlock("&code=0", GroupOutcome::kRecorded), "200 stored");
+  EXPECT_EQ(unlock("&code=0", GroupOutcome::kOk), "409 lost");
+  EXPECT_EQ(unlock("&code=0", GroupOutcome::kRepeated), "409 repeated");
+  EXPECT_EQ(unlock("", GroupOutcome::kOk), "200");
+}
+
 TEST(GroupRoutes, ABusyLockSaysWhatIsKnownOfItsHolder) {
   for (const bool own : {false, true}) {
     GrantScene scene(InGroup());
     const GrantCaller& caller = scene.Ask("lock?key=a");
     group::Reply busy = Refused(GroupOutcome::kBusy);
-    busy.blocker = {"pod", seconds(2), true, seconds(15), own};
+    busy.blocker = {"pod", seconds(2), true, seconds(15), own, ""};
     scene.GroupReplies(busy);
     nlohmann::json expected = nlohmann::json::parse(R"({
         "error": "why", "reason": "busy", "holder": "pod", "kept": true,

@@ -1,4 +1,4 @@
-// Terms and runs: what the routes ask the main loop, and what callers get.
+// Terms: what the routes ask the main loop, and what callers get.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
@@ -6,7 +6,7 @@
 #include <optional>
 #include <string>
 
-#include "tests/unit/server/grant_scene.h"
+#include "tests/unit/server/term_scene.h"
 
 namespace tenure::server {
 namespace {
@@ -14,45 +14,6 @@ namespace {
 using testing::ElementsAre;
 using testing::HasSubstr;
 using testing::IsEmpty;
-
-AuthoritySnapshot HeldSince(Duration sent, std::int64_t generation = 41) {
-  AuthoritySnapshot snapshot = Held(generation);
-  snapshot.term = TermSnapshot{generation, At(sent), seconds(10),
-                               milliseconds(14'850), false};
-  snapshot.renewals = sent.count();
-  return snapshot;
-}
-
-AuthoritySnapshot MustStopSince(Duration sent) {
-  AuthoritySnapshot snapshot = HeldSince(sent);
-  snapshot.clients_must_stop = true;
-  return snapshot;
-}
-
-AuthoritySnapshot WithRunLine(AuthoritySnapshot snapshot, const char* line) {
-  snapshot.runs = {line};
-  return snapshot;
-}
-
-// The sidecar holds "demo" under generation 41.
-class TermRoutes : public testing::Test {
- protected:
-  TermRoutes() { scene_.Publish(HeldSince(seconds(0))); }
-
-  // The query that names a new grant.
-  std::string Begin(const std::string& target) {
-    const GrantCaller& caller = scene_.Ask(target);
-    EXPECT_EQ(caller.Result(), "200");
-    scene_.TakeLoopRequests();
-    return caller.Grant();
-  }
-  void RenewAt(Duration now) {
-    scene_.Publish(HeldSince(now));
-    scene_.SetNow(now);
-  }
-
-  GrantScene scene_;
-};
 
 TEST_F(TermRoutes, ATermGetsTimeOnlyOnceTheCoreHasRegisteredIt) {
   scene_.LoopStalls();
@@ -80,6 +41,13 @@ TEST_F(TermRoutes, TheThirdFailureInARowGivesTheLeaseUp) {
     scene_.Ask("unlock?" + Begin("term") + "&code=" + code);
     EXPECT_EQ(scene_.TakeLoopRequests().at(0).ends_with(" keep"), keeps);
   }
+}
+
+TEST_F(TermRoutes, AReleaseIsNoFailure) {
+  for (int i = 0; i < 3; ++i)
+    scene_.Ask("unlock?release=true&" + Begin("term"));
+  scene_.Ask("unlock?code=1&" + Begin("term"));
+  EXPECT_THAT(scene_.TakeLoopRequests(), ElementsAre("close 41 code 1 keep"));
 }
 
 TEST_F(TermRoutes, ARegistrationForATermThatEndedMeanwhileIsUndone) {
@@ -198,7 +166,7 @@ TEST_F(TermRoutes, ABoundTermLastsUntilItsConnectionEnds) {
 
 TEST_F(TermRoutes, AnUnlockWithReleaseFreesTheLeaseOnlyOfATerm) {
   scene_.Ask("unlock?release=true&code=0&" + Begin("term"));
-  EXPECT_THAT(scene_.TakeLoopRequests(), ElementsAre("close 41 code 137"));
+  EXPECT_THAT(scene_.TakeLoopRequests(), ElementsAre("close 41"));
   scene_.Ask("unlock?release=true&code=0&" + Begin("term?run=bill-1"));
   EXPECT_THAT(scene_.TakeLoopRequests(), ElementsAre("record 41"));
 }
@@ -206,10 +174,9 @@ TEST_F(TermRoutes, AnUnlockWithReleaseFreesTheLeaseOnlyOfATerm) {
 TEST(TermLapse, ASilentBoundTermLosesItsDemandAndEndsWhenTheLeaseIsWanted) {
   for (const std::string by : {"pod", "operator", "shutdown"}) {
     GrantScene scene;
-    scene.sends_lapse_header = true;
+    scene.headers.lapses = true;
     scene.Publish(Held(41));
     scene.Ask("term?bind=true");
-    scene.Ask("term?bind=true&run=bill-1");
     scene.TakeLoopRequests();
     AuthoritySnapshot snapshot = HeldSince(seconds(15));
     scene.Publish(snapshot);
@@ -227,7 +194,7 @@ TEST(TermLapse, ASilentBoundTermLosesItsDemandAndEndsWhenTheLeaseIsWanted) {
 }
 
 TEST_F(TermRoutes, ASilentTermThatWasToldToStopDoesNotLapse) {
-  scene_.sends_lapse_header = true;
+  scene_.headers.lapses = true;
   const std::string grant = Begin("term?bind=true");
   scene_.Publish(MustStopSince(seconds(0)));
   scene_.Ask("grant?" + grant);
@@ -283,76 +250,6 @@ TEST(TermDrain, TimeThatWasPromisedOutlastsTheHandOverTimeout) {
   EXPECT_THAT(scene.TakeLoopRequests(), ElementsAre("open 41"));
   scene.SetNow(seconds(10));
   EXPECT_THAT(scene.TakeLoopRequests(), ElementsAre(HasSubstr("close 41")));
-}
-
-TEST_F(TermRoutes, ARunIsNotToldToStop) {
-  const std::string grant = Begin("term?run=bill-1");
-  scene_.Publish(MustStopSince(seconds(0)));
-  EXPECT_EQ(scene_.Ask("grant?wait=1s&" + grant).Result(), "");
-  EXPECT_EQ(scene_.Ask("grant?" + grant).body["draining"], false);
-}
-
-TEST_F(TermRoutes, ARunThatMayBeDoneOrIsUnderWayDoesNotStart) {
-  scene_.Publish(WithRunLine(Held(41), "bill-1"));
-  EXPECT_EQ(scene_.Ask("term?run=bill-1").Result(), "409 done");
-  scene_.Publish(WithRunLine(Held(41), "bill::1"));
-  EXPECT_EQ(scene_.Ask("term?run=bill::1").Result(), "400");
-  scene_.Publish(WithRunLine(Held(41), "mark bill-9"));
-  EXPECT_EQ(scene_.Ask("term?run=bill-1").Result(), "400");
-  AuthoritySnapshot busy = Held(41);
-  busy.runs_under_way = {"bill-1"};
-  scene_.Publish(busy);
-  EXPECT_EQ(scene_.Ask("term?run=bill-1").Result(), "409 busy");
-  EXPECT_THAT(scene_.TakeLoopRequests(), IsEmpty());
-}
-
-TEST_F(TermRoutes, ASuccessfulRunIsRecordedBeforeItIsDone) {
-  const std::string unlock = "unlock?code=0&" + Begin("term?run=bill-1");
-  scene_.LoopStalls();
-  const GrantCaller& caller = scene_.Ask(unlock);
-  EXPECT_EQ(scene_.Ask(unlock).Result(), "409 lost");
-  scene_.Publish(Held(42));
-  scene_.Publish(Standby("", 0));
-  scene_.LoopResumes();
-  EXPECT_THAT(scene_.TakeLoopRequests(), ElementsAre("record 41"));
-  scene_.Publish(Held(42));
-  EXPECT_EQ(caller.Result(), "");
-  scene_.Publish(WithRunLine(Held(42), "bill-1"));
-  EXPECT_EQ(caller.body["recorded"], true);
-  EXPECT_THAT(scene_.TakeLoopRequests(), ElementsAre("record 42", "done 41"));
-}
-
-TEST_F(TermRoutes, ARecordIsRetriedForThirtySeconds) {
-  const std::string grant = Begin("term?run=bill-1");
-  scene_.LoopRefuses(ErrorCode::kUnavailable);
-  const GrantCaller& caller = scene_.Ask("unlock?code=0&" + grant);
-  scene_.LoopRefuses(std::nullopt);
-  scene_.SetNow(milliseconds(50));
-  EXPECT_THAT(scene_.TakeLoopRequests(), ElementsAre("record 41", "record 41"));
-  scene_.SetNow(milliseconds(29'999));
-  EXPECT_EQ(caller.Result(), "");
-  scene_.SetNow(seconds(30));
-  EXPECT_EQ(caller.Result(), "503 unrecorded");
-}
-
-TEST_F(TermRoutes, ARunIsRecordedOnlyIfItSucceededWithinItsTerm) {
-  EXPECT_EQ(scene_.Ask("unlock?" + Begin("term?run=bill-1")).Result(), "200");
-  EXPECT_THAT(scene_.TakeLoopRequests(), ElementsAre("done 41 code 1"));
-  const std::string grant = Begin("term?run=bill-1");
-  scene_.Publish(Held(42));
-  EXPECT_EQ(scene_.Ask("unlock?code=0&" + grant).Result(), "409 lost");
-  EXPECT_THAT(scene_.TakeLoopRequests(), ElementsAre("done 41"));
-}
-
-TEST_F(TermRoutes, ARunStaysRegisteredForTheTakeOverWaitAfterItsTerm) {
-  Begin("term?run=bill-1&bind=true");
-  scene_.Publish(Standby("other", 42));
-  scene_.TakeKeepAlives();
-  scene_.SetNow(milliseconds(15'149));
-  EXPECT_EQ(scene_.TakeKeepAlives(), 1);
-  EXPECT_THAT(scene_.TakeLoopRequests(), IsEmpty());
-  scene_.SetNow(milliseconds(15'150));
-  EXPECT_THAT(scene_.TakeLoopRequests(), ElementsAre("done 41 code 137"));
 }
 
 TEST(TermLimits, EachListenerHasAQuarterOfItsConnectionsForTerms) {

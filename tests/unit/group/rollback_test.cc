@@ -1,0 +1,96 @@
+// A datastore that goes back in time: S21.
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include "tests/unit/group/member_scene.h"
+
+namespace tenure::group {
+namespace {
+
+using testing::Contains;
+using testing::HasSubstr;
+
+class S21Rollback : public testing::Test, public MemberScene {
+ protected:
+  S21Rollback() { Lock("1", "a"); }
+
+  void RollBack(std::uint64_t version) {
+    server.objects.erase("g.lock.a");
+    server.version = version;
+  }
+};
+
+TEST_F(S21Rollback, ThatTheMembersLeaseShowsEndsEveryGrant) {
+  Lock("2", "b");
+  Join("w", 1);
+  const auto& waiter = Lock("3", "b", kForever);
+  RollBack(10);
+  ++membership.rollbacks;
+  Give(Tick{});
+  for (const char* grant : {"1", "2", "w"}) {
+    EXPECT_THAT(Query(grant).value().error, HasSubstr("rolled back"));
+  }
+  EXPECT_FALSE(waiter);
+  EXPECT_EQ(watches.back(), 10U);
+}
+
+TEST_F(S21Rollback, ALaterListWithoutTheRecordEndsItsGrant) {
+  RollBack(10);
+  Give(Event{WatchEvent::Kind::kExpired, {}, ""});
+  RunUntilSent("list");
+  EXPECT_EQ(Query("1").value().outcome, Outcome::kLost);
+}
+
+TEST_F(S21Rollback, ALowerVersionOfACreateIsRefusedUntilVersionsCatchUp) {
+  const std::uint64_t highest = member.highest_version();
+  RollBack(10);
+  EXPECT_THAT(Lock("2", "b").value().error, HasSubstr("--generation-offset"));
+  EXPECT_EQ(Query("1").value().outcome, Outcome::kLost);
+  Pass(5s);
+  EXPECT_FALSE(Has("g.lock.b"));
+  TakeSent();
+  const auto& waited = Lock("3", "c", kForever);
+  Pass(5s);
+  EXPECT_EQ(waited.value().outcome, Outcome::kForbidden);
+  EXPECT_THAT(TakeSent(), testing::Not(Contains("create g.lock.c")));
+  EXPECT_EQ(stats().generations_refused, 2);
+  server.version = highest;
+  Renew();
+  EXPECT_GT(Lock("4", "c").value().facts.generation, highest);
+}
+
+TEST_F(S21Rollback, WithRaisedVersionsDelaysACallerUntilTheNextRenewal) {
+  RollBack(1000);
+  ++membership.rollbacks;
+  Give(Tick{});
+  const auto& reply = Lock("2", "b");
+  EXPECT_FALSE(reply);
+  Pass(2250ms);
+  EXPECT_EQ(reply.value().outcome, Outcome::kOk);
+}
+
+TEST_F(S21Rollback, ResponsesThatArriveOutOfOrderAreNone) {
+  Withhold("create g.lock.b");
+  const auto& reply = Lock("2", "b");
+  const Request create = TakeWithheld();
+  const Response response{create.id, server.Apply(create)};
+  Lock("3", "c");
+  Give(response);
+  EXPECT_EQ(reply.value().outcome, Outcome::kOk);
+}
+
+TEST_F(S21Rollback, ACreateFromBeforeItGrantsNothing) {
+  Withhold("create");
+  const auto& reply = Lock("2", "b");
+  const Request create = TakeWithheld();
+  const Response response{create.id, server.Apply(create)};
+  server.objects.erase("g.lock.b");
+  server.events.clear();
+  ++membership.rollbacks;
+  Give(Tick{});
+  Give(response);
+  EXPECT_FALSE(reply);
+}
+
+}  // namespace
+}  // namespace tenure::group

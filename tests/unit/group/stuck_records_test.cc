@@ -1,0 +1,154 @@
+// Records that cannot be created or deleted as usual.
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include "tests/unit/group/member_scene.h"
+
+namespace tenure::group {
+namespace {
+
+using testing::Contains;
+using testing::ElementsAre;
+using testing::HasSubstr;
+using testing::IsEmpty;
+
+class StuckRecord : public testing::Test, public MemberScene {
+ protected:
+  void ExpectUncertain(const char* cause) {
+    const auto& reply = Lock("try", "a");
+    Pass(5s);
+    EXPECT_EQ(reply.value().outcome, Outcome::kUncertain);
+    EXPECT_THAT(reply.value().error, HasSubstr(cause));
+  }
+  void AddFinalizer() {
+    Object record = server.objects.at("g.lock.a");
+    record.terminating = true;
+    Put(record);
+  }
+};
+
+TEST_F(StuckRecord, WithAFinalizerIsNeverBusy) {
+  AddMember("x");
+  Put(LeaseOf("g.lock.a", "x"));
+  AddFinalizer();
+  EXPECT_THAT(TakeNotices(), Contains(HasSubstr("finalizer")));
+  ExpectUncertain("finalizer");
+}
+
+TEST_F(StuckRecord, WithAFinalizerIsNotDeletedAgainByItsOwner) {
+  Lock("1", "a");
+  Withhold("delete");
+  Unlock("1");
+  AddFinalizer();
+  Fail(ErrorCode::kOutcomeUnknown);
+  EXPECT_EQ(RunUntilSent("delete g.lock.a"), kForever);
+  ExpectUncertain("finalizer");
+  Erase("g.lock.a");
+  EXPECT_EQ(Lock("2", "a").value().outcome, Outcome::kOk);
+}
+
+TEST_F(StuckRecord, ThatItsOwnerMayNotDeleteIsMarkedAndRetriedEverMoreRarely) {
+  Lock("1", "a");
+  Withhold("delete");
+  Unlock("1");
+  for (const Duration least : {2s, 4s, 8s, 16s, 32s, 32s}) {
+    Fail(ErrorCode::kForbidden);
+    Withhold("delete");
+    EXPECT_THAT(RunUntilSent("delete g.lock.a"),
+                testing::AllOf(testing::Ge(least), testing::Lt(least + 2s)));
+    EXPECT_TRUE(server.objects.at("g.lock.a").ended);
+  }
+  Fail(ErrorCode::kForbidden);
+  EXPECT_EQ(Lock("2", "a").value().outcome, Outcome::kForbidden);
+}
+
+TEST_F(StuckRecord, ThatAnotherMemberMayNotDeleteIsRefused) {
+  Object record = LeaseOf("g.lock.a", "x");
+  record.ended = now.wall;
+  Withhold("delete");
+  Put(record);
+  const auto& reply = Lock("1", "a");
+  Fail(ErrorCode::kForbidden);
+  EXPECT_EQ(reply.value().outcome, Outcome::kForbidden);
+}
+
+TEST_F(StuckRecord, WithoutItsLabelIsFoundByAReadAndRemovedWithItsOwner) {
+  Object record = LeaseOf("g.lock.a", "x");
+  record.labelled = false;
+  Put(record);
+  const auto& reply = Lock("1", "a", kForever);
+  Pass(kW + 1s);
+  EXPECT_EQ(reply.value().outcome, Outcome::kOk);
+}
+
+TEST_F(StuckRecord, WithoutItsLabelIsReadUntilItsOwnerDeletesIt) {
+  AddMember("x");
+  Object record = LeaseOf("g.lock.a", "x");
+  record.labelled = false;
+  Put(record);
+  const auto& reply = Lock("1", "a", kForever);
+  Pass(10s);
+  Erase("g.lock.a");
+  Pass(1500ms);
+  EXPECT_EQ(reply.value().outcome, Outcome::kOk);
+}
+
+TEST_F(StuckRecord, AShardWithoutItsLabelIsRemovedWithItsOwner) {
+  Object record = LeaseOf("g.shard.0", "x", 1);
+  record.labelled = false;
+  Put(record);
+  Join("w", 1);
+  EXPECT_LT(RunUntilSent("delete g.shard.0"), kW + 1s);
+}
+
+TEST_F(StuckRecord, ACreateThatLosesItsLabelOrComesBackEndedGrantsNothing) {
+  for (const bool ended : {false, true}) {
+    Withhold("create");
+    const auto& reply = Lock("1", "a");
+    Request create = TakeWithheld();
+    create.object.labelled = ended;
+    if (ended) create.object.ended = now.wall;
+    Give(Response{create.id, server.Apply(create)});
+    EXPECT_EQ(reply.value().outcome, Outcome::kForbidden);
+    Pass(10s);
+    EXPECT_FALSE(Has("g.lock.a"));
+  }
+}
+
+TEST_F(StuckRecord, AFullQuotaIsNoRefusal) {
+  for (const char* cause : {"exceeded quota", "status unknown for quota"}) {
+    Withhold("create");
+    const auto& reply = Lock("1", cause);
+    Give(Response{TakeWithheld().id,
+                  std::unexpected(StoreError{ErrorCode::kForbidden, cause})});
+    Pass(4s);
+    EXPECT_EQ(reply.value().outcome, Outcome::kOk);
+  }
+}
+
+TEST_F(StuckRecord, RetryAfterPausesEveryRequest) {
+  Lock("1", "b");
+  Withhold("create");
+  Lock("2", "c");
+  Fail(ErrorCode::kThrottled, 30s);
+  TakeSent();
+  Unlock("1");
+  Join("w", 1, kForever);
+  ExpectUncertain("asked this sidecar to wait");
+  Pass(24'999ms);
+  EXPECT_THAT(TakeSent(), IsEmpty());
+  Pass(1ms);
+  EXPECT_THAT(TakeSent(), Contains("delete g.lock.b"));
+}
+
+TEST_F(StuckRecord, APauseEndsAlsoIfOnlyACreateWaits) {
+  Withhold("create");
+  Join("w", 1, kForever);
+  Fail(ErrorCode::kThrottled, 3s);
+  EXPECT_EQ(RunUntilSent("create g.worker.me"), 3s);
+  EXPECT_THAT(TakeNotices(),
+              ElementsAre("warning: Request for a record failed"));
+}
+
+}  // namespace
+}  // namespace tenure::group
