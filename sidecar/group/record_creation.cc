@@ -188,7 +188,7 @@ void Records::Create(Grant* grant, Slot* slot) {
 void Records::OnCreated(const Request& request, const Object& record,
                         Slot* slot) {
   const Object& sent = request.object;
-  Own& own = slot->own.emplace();
+  Own& own = slot->own.emplace(Own{});
   own.uid = record.uid;
   own.version = record.version;
   own.after_list = view_->lists_begun();

@@ -156,7 +156,7 @@ void Records::OnRead(const Object& record, Slot* slot) {
   Grant* const first = grants_->FirstWaiter(record.name);
   if (record.holder == context_->options.identity && context_->term != 0 &&
       !record.terminating) {
-    Own& own = slot->own.emplace();
+    Own& own = slot->own.emplace(Own{});
     own.uid = record.uid;
     own.version = record.version;
     own.after_list = view_->lists_begun();

@@ -57,6 +57,48 @@ def hot_key(stage, options):
         row(title, f"{one['PerSecond']:.0f}", turns, f"{one['WorstMs']:.0f}")
 
 
+def once(stage, options):
+    """Alternates with a plain lock, from an empty record of runs until it is full."""
+
+    def timed(target):
+        began = time.perf_counter()
+        grant = link.ask("POST", target).json()["grant"]
+        assert link.ask("POST", f"/v1/unlock?grant={grant}&code=0").status == 200
+        return 1000 * (time.perf_counter() - began)
+
+    with http_socket.Connection(stage.member("--lock-rate=0").control_socket) as link:
+        pairs = [
+            (timed(f"/v1/once?key=job&run=tick-{i}&wait=30s"), timed("/v1/lock?key=plain&wait=30s"))
+            for i in range(700)
+        ]
+    table("Median ms, with the unlock", "Once by key", "Plain lock", "Ratio")
+    for title, part in ("First 100 runs", pairs[:100]), ("With 512 recorded", pairs[-100:]):
+        ours, plain = (statistics.median(times) for times in zip(*part, strict=True))
+        row(title, f"{ours:.3g}", f"{plain:.3g}", f"{ours / plain:.2f}")
+
+
+def expired_hold(stage, options):
+    def first_try(target):
+        """The first request of a new pod, which then ends."""
+        member = stage.member()
+        began = time.perf_counter()
+        grant = post(member, target).json()["grant"]
+        took = 1000 * (time.perf_counter() - began)
+        post(member, f"/v1/unlock?grant={grant}")
+        member.terminate()
+        assert member.wait() == 0
+        return took
+
+    expired, free = [], []
+    for index in range(options.rounds):
+        free.append(first_try(f"/v1/lock?key={index}&holdAtLeast=1s"))
+        time.sleep(1)
+        expired.append(first_try(f"/v1/lock?key={index}"))
+    ours, plain = statistics.median(expired), statistics.median(free)
+    table("A new pod's first try", "Expired hold", "Free key", "Ratio")
+    row("Median ms", f"{ours:.3g}", f"{plain:.3g}", f"{ours / plain:.2f}")
+
+
 def dead_pod(stage, options):
     def trial(index):
         holder, waiter = pairs[index]
@@ -186,7 +228,10 @@ def memory(stage, options):
         row(f"{records:,}", f"{grants:,}", *(f"{size:.1f}" for size in sizes))
 
 
-PARTS = {part.__name__: part for part in (speed, hot_key, dead_pod, roll_out, shards, memory)}
+PARTS = {
+    part.__name__: part
+    for part in (speed, hot_key, once, expired_hold, dead_pod, roll_out, shards, memory)
+}
 
 
 def main():

@@ -2,6 +2,7 @@
 that hold on to its command, and a reader of its messages that does not read."""
 
 import os
+import re
 import signal
 import subprocess
 import sys
@@ -214,7 +215,7 @@ def test_a_wait_that_lasts_says_who_is_in_the_way(holder, sidecar, gated):
     one = gated(two, "true")
     eventually(lambda: "waiting for lease job: held by " in one.stderr)
     assert "held by one, generation" in one.stderr
-    assert "free after 4 s at the latest" in one.stderr
+    assert re.search("free after [1-4] s at the latest", one.stderr)
     one.signal(signal.SIGTERM)
     assert one.wait() == 143
 

@@ -211,7 +211,8 @@ def test_release_is_refused_while_work_runs(sidecar):
 
 
 def test_there_is_nothing_to_release_on_standby_or_in_doubt(dev, sidecar):
-    one = sidecar("one", "--absent-lease", "take")
+    times = "--lease-duration=60s", "--renew-deadline=2s", "--renew-interval=500ms"
+    one = sidecar("one", "--absent-lease", "take", times=times)  # it stays uncertain for long
     one.wait_for("held")
     two = sidecar("two")
     two.wait_for("standby")

@@ -200,6 +200,27 @@ TEST_F(BusyLock, AConflictThatTheViewExplainsIsBusy) {
   EXPECT_THAT(TakeSent(), ElementsAre("create g.lock.b"));
 }
 
+TEST_F(BusyLock, AConflictThatOnlyAStaleViewExplainsIsRead) {
+  Withhold("create");
+  Lock("1", "b");
+  Put(LeaseOf("g.lock.b", "x"));
+  Give(Event{WatchEvent::Kind::kExpired, {}, ""});
+  Serve();
+  EXPECT_THAT(TakeSent(), testing::Contains("read g.lock.b"));
+}
+
+TEST_F(BusyLock, ALateReadDoesNotReplaceTheNextHolderInTheView) {
+  AddMember("y");
+  Withhold("read");
+  const auto& reply = Lock("1", "a");
+  const Request read = TakeWithheld();
+  const Response late{read.id, server.Apply(read)};
+  Erase("g.lock.a");
+  Put(LeaseOf("g.lock.a", "y"));
+  Give(late);
+  EXPECT_EQ(reply.value().blocker.holder, "y");
+}
+
 TEST(Waiting, ALeftoverRecordOfThisMemberBlocksNobody) {
   MemberScene scene;
   scene.Put(LeaseOf("g.lock.a", "me"));

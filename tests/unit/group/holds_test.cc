@@ -86,6 +86,28 @@ TEST_F(S20Hold, ADrainingMemberTriesThreeTimesToMarkIt) {
   }
 }
 
+TEST_F(S20Hold, ADrainingMemberWaitsOutRetryAfterToMarkIt) {
+  Hold({.at_least = 1min});
+  Withhold("create");
+  Lock("2", "b");
+  Fail(ErrorCode::kThrottled, 5s);
+  Unlock("1");
+  Give(Drain{});
+  Pass(4s);
+  EXPECT_FALSE(member.Drained());
+  Pass(1s);
+  EXPECT_TRUE(member.Drained() && Stored().ended);
+}
+
+TEST_F(S20Hold, IsNeverWrittenOntoAnotherMembersRecord) {
+  Hold({.at_least = 1min});
+  watch_delivers = false;
+  server.Erase("g.lock.a");
+  server.Store(LeaseOf("g.lock.a", "x"));
+  Unlock("1");
+  EXPECT_FALSE(Stored().ended);
+}
+
 TEST_F(S20Hold, AnUpdateThatIsStoredChangedIsAnError) {
   for (int field = 0; field < 3; ++field) {
     Hold({.at_least = 1min});

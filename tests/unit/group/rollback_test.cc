@@ -22,12 +22,13 @@ class S21Rollback : public testing::Test, public MemberScene {
 
 TEST_F(S21Rollback, ThatTheMembersLeaseShowsEndsEveryGrant) {
   Lock("2", "b");
-  Join("w", 1);
+  Withhold("create g.shard");
+  Join("a", 1);
   const auto& waiter = Lock("3", "b", kForever);
   RollBack(10);
   ++membership.rollbacks;
   Give(Tick{});
-  for (const char* grant : {"1", "2", "w"}) {
+  for (const char* grant : {"1", "2", "a"}) {
     EXPECT_THAT(Query(grant).value().error, HasSubstr("rolled back"));
   }
   EXPECT_FALSE(waiter);

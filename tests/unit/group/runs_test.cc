@@ -212,6 +212,23 @@ TEST_F(S22Run, LapsesOnlyIfItsCallerAskedOrNeverQueried) {
   EXPECT_FALSE(Has("g.lock.a3"));
 }
 
+TEST_F(S22Run, IsBusyWhileItsKeyIs) {
+  Lock("1", "a");
+  EXPECT_EQ(Once("2", "r1").value().outcome, Outcome::kBusy);
+}
+
+TEST_F(S22Run, MayEndJustAsAPauseDoes) {
+  Withhold("read");
+  Once("1", "r1");
+  Fail(ErrorCode::kThrottled, 3s);
+  Pass(2999ms);
+  now.instant.boot += 1ms;
+  now.instant.raw += 1ms;
+  TakeSent();
+  Give(Drain{});
+  EXPECT_THAT(TakeSent(), ElementsAre("delete g.lock.a"));
+}
+
 TEST_F(S22Run, WaitsOutRetryAfter) {
   Once("1", "r1");
   Once("2", "r1", "a2");

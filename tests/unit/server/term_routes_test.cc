@@ -167,6 +167,8 @@ TEST_F(TermRoutes, ABoundTermLastsUntilItsConnectionEnds) {
 TEST_F(TermRoutes, AnUnlockWithReleaseFreesTheLeaseOnlyOfATerm) {
   scene_.Ask("unlock?release=true&code=0&" + Begin("term"));
   EXPECT_THAT(scene_.TakeLoopRequests(), ElementsAre("close 41"));
+  scene_.Ask("unlock?code=137&" + Begin("term"));
+  EXPECT_THAT(scene_.TakeLoopRequests(), ElementsAre("close 41 code 137"));
   scene_.Ask("unlock?release=true&code=0&" + Begin("term?run=bill-1"));
   EXPECT_THAT(scene_.TakeLoopRequests(), ElementsAre("record 41"));
 }
