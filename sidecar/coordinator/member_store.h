@@ -7,7 +7,9 @@
 
 #include <atomic>
 #include <cstdint>
+#include <string>
 #include <utility>
+#include <vector>
 
 #include "sidecar/authority/authority_options.h"
 #include "sidecar/coordinator/lease_store.h"
@@ -35,11 +37,14 @@ class MemberStore : public LeaseStore {
   void SetHighestVersion(std::uint64_t version) { highest_ = version; }
 
  private:
-  // `lowest`: the version that it has at least, unless there was a rollback.
-  void Note(const LeaseRecord& lease, bool written, std::uint64_t lowest);
+  // `highest`: the highest version that was seen before the request.
+  void OnWritten(const LeaseRecord& lease, std::uint64_t highest);
+  void OnRead(const LeaseRecord& lease);
 
   LeaseStore* const store_;
   const SnapshotBoard* const board_;
+  // Of the last acknowledged write, and of those sent since.
+  std::vector<std::string> nonces_;
   std::atomic<std::uint64_t> version_ = 0;
   std::atomic<std::uint64_t> highest_ = 0;
   std::atomic<bool> too_dense_ = false;

@@ -78,7 +78,7 @@ struct Context {
   std::int64_t term = 0;      // its generation, also while uncertain; 0: none
   bool draining = false;
   std::uint64_t highest_version = 0;  // shown since the last rollback
-  bool rolled_back = false;           // noticed in this step
+  bool rolled_back = false;           // as this step's response shows
   std::int64_t rollbacks = 0;
   // At the last rollback: the highest version ever shown, and the member's own.
   std::uint64_t version_floor = 0;

@@ -35,7 +35,7 @@ class Member::State {
     context_.moment = now;
     Follow(membership);
     std::visit([this](const auto& one) { On(one); }, input);
-    if (context_.rolled_back) OnRollback();
+    if (std::exchange(context_.rolled_back, false)) OnRollback();
     RunDueTasks();
     context_.stats.longest_wait = grants_.LongestWait();
     context_.out.requests = context_.outbox.TakeRequests();
@@ -79,10 +79,11 @@ class Member::State {
       context_.Wake(Topic::kFeed);
       context_.SawVersion(membership.version);
     }
-    context_.rolled_back =
+    const bool rolled_back =
         membership.rollbacks != context_.membership.rollbacks &&
         !GROUP_CANARY(kIgnoresRollback);
     context_.membership = membership;
+    if (rolled_back) OnRollback();
     context_.certainty = CertaintyAt(membership.grounds, context_.moment);
     context_.term = context_.certainty.until_valid_until > Duration{0}
                         ? membership.grounds.term->generation

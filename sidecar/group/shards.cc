@@ -131,8 +131,9 @@ Time Shards::Balance(Grant* worker) {
     grants_->Drain(grants_->Find(worker->shards.at(number)));
   }
   context_->stats.shards_free = std::ranges::count(owners, kFreeShard);
+  const Time next = TakeFree(worker, owners, plan);
   return std::min(health_due, context_->stats.shards_free > 0
-                                  ? TakeFree(worker, owners, plan)
+                                  ? next
                                   : DrainExcess(worker, plan));
 }
 

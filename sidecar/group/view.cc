@@ -40,7 +40,9 @@ void View::PutRecord(const Object& object) {
   if (const auto old = entries_.find(object.name); old != entries_.end()) {
     // Somebody may have edited it. S18 covers only what was seen before.
     if (old->second.uid == object.uid &&
-        old->second.version == object.version) {
+        old->second.version == object.version &&
+        // A rollback can bring back a record that we have deleted.
+        !(old->second.deleted && old->second.deleted_in < list_)) {
       old->second.list = list_;
       old->second.unwatched = false;
       return;
@@ -179,6 +181,7 @@ void View::NoteDeleted(const std::string& name, const std::string& uid,
   }
   if (found->second.unwatched) return Erase(found);
   found->second.deleted = true;
+  found->second.deleted_in = list_;
   Changed(name, true);
 }
 

@@ -56,7 +56,8 @@ struct Entry {
   WallTime keep_until;  // the end of its hold
   std::vector<std::int32_t> failing;
   std::int32_t shards = 0;
-  std::int32_t turns = 0;  // of a ticket: how often its lock became free
+  std::int32_t turns = 0;        // of a ticket: how often its lock became free
+  std::uint64_t deleted_in = 0;  // the last list that may still show it
   bool ended = false;
   bool terminating = false;
   bool deleted = false;    // by us, which the watch has not shown yet

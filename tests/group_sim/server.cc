@@ -170,7 +170,8 @@ void Server::Restore(const Backup& backup, bool bump) {
   }
   history_.resize(backup.changes);
   listings_.clear();
-  revision_ = bump ? highest_ + 1000 : backup.revision;
+  const bool rises = bump || versions_ != Versions::kCounted;
+  revision_ = rises ? highest_ + 1000 : backup.revision;
   compacted_ = revision_;
 }
 

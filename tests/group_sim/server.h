@@ -54,6 +54,8 @@ class Server {
   void Compact();
   Backup Save() const;
   // The caller has to stop all watches. Unless `bump`, counted versions repeat.
+  // Where versions keep rising, watches cannot resume, as after
+  // --mark-compacted.
   void Restore(const Backup& backup, bool bump);
   // Other writes have taken the versions past those before any restore.
   void CatchUp() { revision_ = std::max(revision_, highest_); }

@@ -88,9 +88,30 @@ TEST_F(S21Rollback, ACreateFromBeforeItGrantsNothing) {
   server.objects.erase("g.lock.b");
   server.events.clear();
   ++membership.rollbacks;
-  Give(Tick{});
   Give(response);
   EXPECT_FALSE(reply);
+}
+
+TEST_F(S21Rollback, ARecordThatComesBackIsDeletedAgain) {
+  const Object record = server.objects.at("g.lock.a");
+  watch_delivers = false;
+  Unlock("1");
+  server.objects[record.name] = record;
+  ++membership.rollbacks;
+  Give(Tick{});
+  EXPECT_EQ(RunUntilSent("delete g.lock.a"), 1s);
+}
+
+TEST_F(S21Rollback, AListFromBeforeADeletionIsNone) {
+  Withhold("list");
+  Give(Event{WatchEvent::Kind::kExpired, {}, ""});
+  RunUntilSent("list");
+  const Request list = TakeWithheld();
+  const Response before{list.id, server.Apply(list)};
+  watch_delivers = false;
+  Unlock("1");
+  Give(before);
+  EXPECT_EQ(RunUntilSent("delete g.lock.a"), kForever);
 }
 
 }  // namespace

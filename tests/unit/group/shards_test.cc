@@ -222,6 +222,17 @@ TEST(Balancing, AShardDealtToASilentWorkerIsTakenAfterTwoSeconds) {
   EXPECT_EQ(scene.RunUntilSent("create g.shard.1"), 2s);
 }
 
+TEST(Balancing, AShardThatIsFreeAgainIsLeftToItsWorkerAgain) {
+  MemberScene scene;
+  AddWorker(&scene, "x", 2);
+  scene.Join("w", 2);
+  Work(&scene, 1s);
+  scene.Put(LeaseOf("g.shard.1", "x", 2));
+  Work(&scene, 20s);
+  scene.Erase("g.shard.1");
+  EXPECT_EQ(scene.RunUntilSent("create g.shard.1"), 10s);
+}
+
 TEST(Balancing, RecordsThatBelongToNoWorkerChangeNoShare) {
   MemberScene scene;
   scene.AddMember("a");
