@@ -45,7 +45,7 @@ class Script {
       KillAHolder();
       CleanUp();
     }
-    if (trace_) PrintWrites();
+    if (trace_) world_.PrintWrites();
     return {world_.checker.violations(), world_.checker.counts()};
   }
 
@@ -206,7 +206,6 @@ class Script {
   void Recover();
   void KillAHolder();
   void CleanUp();
-  void PrintWrites() const;
 
   const bool trace_ = std::getenv("TENURE_SIM_TRACE") != nullptr;
   World world_;
@@ -388,15 +387,6 @@ void Script::CleanUp() {
   for (const auto& [name, object] : world_.server.objects()) {
     if (name.starts_with("g.runs.")) continue;
     world_.checker.Fail("garbage", name + " of " + object.holder + " is left");
-  }
-}
-
-void Script::PrintWrites() const {
-  for (const auto& [at, event] : world_.server.history()) {
-    std::cout << at / 1ms
-              << (event.kind == WatchEvent::Kind::kDeleted ? " - " : " + ")
-              << event.object.name << " " << event.object.holder << " "
-              << event.object.seconds << "s " << event.object.uid << "\n";
   }
 }
 

@@ -1,5 +1,8 @@
 #include "tests/group_sim/world.h"
 
+#include <chrono>
+#include <iostream>
+
 namespace tenure::group_sim {
 
 void World::CheckShares(int shards, int pods) {
@@ -16,6 +19,15 @@ void World::CheckShares(int shards, int pods) {
   if (even && total == shards && with_extra == shards % pods) return;
   checker.Fail("shares", std::to_string(pods) + " pods share " +
                              std::to_string(shards) + " shards as" + found);
+}
+
+void World::PrintWrites() const {
+  for (const auto& [at, event] : server.history()) {
+    std::cout << at / std::chrono::milliseconds(1)
+              << (event.kind == WatchEvent::Kind::kDeleted ? " - " : " + ")
+              << event.object.name << " " << event.object.holder << " "
+              << event.object.seconds << "s " << event.object.uid << "\n";
+  }
 }
 
 }  // namespace tenure::group_sim

@@ -33,6 +33,7 @@ struct World : Cluster {
 
   // Fails unless `pods` workers share all shards, and differ by one at most.
   void CheckShares(int shards, int pods);
+  void PrintWrites() const;
 
   std::deque<Sidecar> sidecars;
   std::deque<Locker> lockers;
