@@ -38,8 +38,9 @@ namespaces: []
 
 guard:
   # guard.enabled -- Install the validating policy that denies deleting a Lease that
-  # Tenure created, lowering its generation, or releasing it on the holder's behalf, and
-  # changing or deleting a lock by hand. Needs Kubernetes 1.30; `auto` follows the cluster.
+  # Tenure created, lowering its generation, releasing it on the holder's behalf,
+  # changing or deleting a lock by hand, and deleting the record of a group's runs. Needs
+  # Kubernetes 1.30; `auto` follows the cluster.
   enabled: auto
 
 customResource:

@@ -37,14 +37,17 @@ def admin(
     return made
 
 
+def token(admin: Administrator) -> str:
+    path = f"/api/v1/namespaces/{admin.namespace}/serviceaccounts/default/token"
+    return str(admin.server.request("POST", path, {"spec": {}})["status"]["token"])
+
+
 def write(admin: Administrator, method: str, name: str) -> str:
     """A dry run by the default account. Returns why it is refused, or ""."""
-    tokens = f"/api/v1/namespaces/{admin.namespace}/serviceaccounts/default/token"
-    token = admin.server.request("POST", tokens, {"spec": {}})["status"]["token"]
     path = PATHS["Lease"].format(admin.namespace) + ("" if method == "POST" else f"/{name}")
     body = None if method == "DELETE" else {"metadata": {"name": name}}
     try:
-        admin.server.request(method, path + "?dryRun=All", body, token=token)
+        admin.server.request(method, path + "?dryRun=All", body, token=token(admin))
     except ApiError as error:
         return str(error.body["message"])
     return ""
@@ -95,6 +98,52 @@ def test_members_pass_the_policies_and_kubectl_does_not(admin: Administrator) ->
     assert len(leases(admin, "member")) == 1
 
 
+@pytest.mark.parametrize("name", ["ended", "keep-until", "failing"])
+def test_the_state_of_a_record_is_changed_by_members_only(admin: Administrator, name: str) -> None:
+    key, path = f"tenure.dev/{name}", PATHS["Lease"].format(admin.namespace)
+    metadata = {
+        "name": "orders.lock.1",
+        "labels": {"tenure.dev/group": "orders"},
+        "annotations": {"tenure.dev/key": "export"},
+    }
+    admin.server.request("POST", path, {"metadata": metadata})
+
+    def put(**changes: str) -> None:
+        """As a member does it: the whole Lease, without a field manager."""
+        record = admin.server.request("GET", f"{path}/orders.lock.1")
+        record["metadata"]["annotations"] = metadata["annotations"] | changes
+        admin.server.request("PUT", f"{path}/orders.lock.1", record, token=token(admin))
+
+    annotate = "kubectl annotate --overwrite lease orders.lock.1"
+    eventually(lambda: "only the member" in admin.run(f"{annotate} {key}=1 --dry-run=server || :"))
+    put(**{key: "1"})
+    put(**{key: "2"})
+    edited = "kubectl get lease orders.lock.1 -o yaml | sed 's/: \"2\"/: \"3\"/' | kubectl"
+    for command in (
+        f"{annotate} {key}=3",
+        f"{annotate} {key}-",
+        f"{edited} replace -f -",
+        f"{edited} apply -f -",
+    ):
+        assert "only the member" in admin.run(command, 1)
+    admin.run(f"{annotate} note=kept")
+    put()
+    with pytest.raises(ApiError, match="never changed"):
+        put(**{"tenure.dev/key": "import"})
+    admin.run(f"{annotate} tenure.dev/unguard=yes && {annotate} {key}=3")
+
+
+def test_the_record_of_runs_is_not_deleted_by_accident(admin: Administrator) -> None:
+    lease = {"metadata": {"name": "orders.runs.3"}}
+    admin.server.request("POST", PATHS["Lease"].format(admin.namespace), lease)
+    admin.run("kubectl label lease orders.runs.3 tenure.dev/runs-of=orders")
+    delete = "kubectl delete lease orders.runs.3"
+    eventually(lambda: "could run again" in admin.run(f"{delete} --dry-run=server || :"))
+    assert "has to stay" in admin.run("kubectl label lease orders.runs.3 tenure.dev/runs-of-", 1)
+    admin.run("kubectl annotate lease orders.runs.3 tenure.dev/unguard=yes")
+    admin.run(delete)
+
+
 def test_the_guide_ends_a_hold(admin: Administrator) -> None:
     pod = member(admin, "a")
     grant = post(pod, "/v1/lock?key=refresh&wait=30s&holdAtLeast=1h")["grant"]
@@ -107,11 +156,14 @@ def test_the_guide_ends_a_hold(admin: Administrator) -> None:
 def test_an_account_writes_only_what_is_listed(admin: Administrator) -> None:
     for kind in ("member", "lock", "wait", "worker", "shard"):
         assert write(admin, "POST", f"orders.{kind}.1") == ""
-    for name in ("billing-0", "billing-1"):
+    assert write(admin, "POST", "orders.runs.15") == ""
+    for name in ("billing-0", "billing-1", "orders.runs.0"):
         assert write(admin, "PUT", name) == ""
     for name in ("billing-2", "orders", "orders.other.1", "other.lock.1", "x.orders.lock.1"):
         assert f"Add {name} under `leases`" in write(admin, "PUT", name)
-    for name in ("billing-0", "elector"):
+    for name in ("other.runs.0", "orders.runs.x", "orders.runs.0.x"):
+        assert f"Add {name} under `leases`" in write(admin, "PUT", name)
+    for name in ("billing-0", "elector", "orders.runs.0"):
         admin.server.request(
             "POST", PATHS["Lease"].format(admin.namespace), {"metadata": {"name": name}}
         )

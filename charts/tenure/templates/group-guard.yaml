@@ -23,6 +23,9 @@ spec:
   variables:
   - name: unguard
     expression: "'kubectl -n ' + request.namespace + ' annotate lease ' + oldObject.metadata.name + ' tenure.dev/unguard=yes'"
+  # The annotations that a member updates. They decide when a lock is free and where a shard runs.
+  - name: state
+    expression: "['tenure.dev/ended', 'tenure.dev/keep-until', 'tenure.dev/failing']"
   validations:
   - expression: |-
       request.operation != 'DELETE' || has(namespaceObject.metadata.deletionTimestamp) ||
@@ -32,9 +35,49 @@ spec:
   - expression: |-
       request.operation != 'UPDATE' || (object.spec == oldObject.spec &&
         object.metadata.?labels[?'tenure.dev/group'] == oldObject.metadata.?labels[?'tenure.dev/group'] &&
-        oldObject.metadata.annotations.all(k, !k.startsWith('tenure.dev/') || k == 'tenure.dev/unguard' ||
+        oldObject.metadata.annotations.all(k, !k.startsWith('tenure.dev/') || k == 'tenure.dev/unguard' || k in variables.state ||
           object.metadata.?annotations[?k].orValue('') == oldObject.metadata.annotations[k]))
     reason: Forbidden
-    messageExpression: "'tenure: the record of a lock is never changed. To change it anyway, run this first: ' + variables.unguard"
+    messageExpression: "'tenure: the holder, group and key of a record are never changed. To change it anyway, run this first: ' + variables.unguard"
+  # kubectl, Helm and GitOps tools name a field manager in each request, and members do not.
+  - expression: |-
+      request.operation != 'UPDATE' || dyn(request).?options.?fieldManager.orValue('') == '' ||
+      variables.state.all(k, object.metadata.?annotations[?k].orValue('') == oldObject.metadata.annotations[?k].orValue(''))
+    reason: Forbidden
+    messageExpression: "'tenure: only the member that holds this record may change ' + variables.state.join(', ') + '. To change it anyway, run this first: ' + variables.unguard"
 {{ include "tenure.binds" (dict "chart" . "name" "tenure-group-guard") }}
+---
+# Guards the Leases that record a group's runs by key, as tenure-guard does for runs by lease.
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: tenure-group-runs
+  labels:
+    {{- include "tenure.labels" . | nindent 4 }}
+spec:
+  failurePolicy: Fail
+  matchConstraints:
+    objectSelector: {matchExpressions: [{key: tenure.dev/runs-of, operator: Exists}]}
+    resourceRules:
+    - {apiGroups: [coordination.k8s.io], apiVersions: [v1], operations: [UPDATE, DELETE], resources: [leases]}
+  matchConditions:
+  - name: labelled  # the selector also matches an update that adds the label
+    expression: "'tenure.dev/runs-of' in oldObject.metadata.?labels.orValue({})"
+  - name: guarded
+    expression: "oldObject.metadata.?annotations[?'tenure.dev/unguard'].orValue('') != 'yes'"
+  variables:
+  - name: group
+    expression: oldObject.metadata.labels['tenure.dev/runs-of']
+  - name: unguard
+    expression: "'kubectl -n ' + request.namespace + ' annotate lease ' + oldObject.metadata.name + ' tenure.dev/unguard=yes'"
+  validations:
+  - expression: request.operation != 'DELETE' || has(namespaceObject.metadata.deletionTimestamp)
+    reason: Forbidden
+    messageExpression: |-
+      "tenure: this Lease records completed runs, which could run again without it. To repeat one run: tenure runs -n " + request.namespace + " --group " + variables.group +
+      " --lock KEY forget ID. To delete it anyway, run this first: " + variables.unguard
+  - expression: request.operation != 'UPDATE' || object.metadata.?labels[?'tenure.dev/runs-of'].orValue('') == variables.group
+    reason: Forbidden
+    messageExpression: "'tenure: the label tenure.dev/runs-of has to stay. To change it anyway, run this first: ' + variables.unguard"
+{{ include "tenure.binds" (dict "chart" . "name" "tenure-group-runs") }}
 {{- end }}

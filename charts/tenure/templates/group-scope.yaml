@@ -40,12 +40,15 @@ spec:
   - name: groups
     expression: |-
       {{ toJson $groups }}[request.userInfo.username]
+  - name: ofGroup
+    expression: "variables.name.split('.')[0] in variables.groups"
   - name: leases
     expression: |-
       dyn({{ toJson $leases }})[?request.userInfo.username].orValue([])
   validations:
   - expression: |-
-      (variables.name.matches('^[^.]+[.](member|lock|wait|worker|shard)[.]') && variables.name.split('.')[0] in variables.groups) ||
+      (variables.ofGroup && variables.name.matches('^[^.]+[.](member|lock|wait|worker|shard)[.]')) ||
+      (variables.ofGroup && variables.name.matches('^[^.]+[.]runs[.][0-9]+$') && request.operation != 'DELETE') ||
       (request.operation != 'DELETE' && (variables.name in variables.leases{{ with .Values.namespaces }} || request.namespace in {{ toJson . }}{{ end }}))
     reason: Forbidden
     messageExpression: |-

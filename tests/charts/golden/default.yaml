@@ -865,15 +865,23 @@ spec:
   - expression: |-
       request.operation != 'UPDATE' || (object.spec == oldObject.spec &&
         object.metadata.?labels[?'tenure.dev/group'] == oldObject.metadata.?labels[?'tenure.dev/group'] &&
-        oldObject.metadata.annotations.all(k, !k.startsWith('tenure.dev/') || k == 'tenure.dev/unguard' ||
+        oldObject.metadata.annotations.all(k, !k.startsWith('tenure.dev/') || k == 'tenure.dev/unguard' || k in variables.state ||
           object.metadata.?annotations[?k].orValue('') == oldObject.metadata.annotations[k]))
-    messageExpression: '''tenure: the record of a lock is never changed. To change it anyway, run this
-      first: '' + variables.unguard'
+    messageExpression: '''tenure: the holder, group and key of a record are never changed. To change it
+      anyway, run this first: '' + variables.unguard'
+    reason: Forbidden
+  - expression: |-
+      request.operation != 'UPDATE' || dyn(request).?options.?fieldManager.orValue('') == '' ||
+      variables.state.all(k, object.metadata.?annotations[?k].orValue('') == oldObject.metadata.annotations[?k].orValue(''))
+    messageExpression: '''tenure: only the member that holds this record may change '' + variables.state.join('',
+      '') + ''. To change it anyway, run this first: '' + variables.unguard'
     reason: Forbidden
   variables:
   - expression: '''kubectl -n '' + request.namespace + '' annotate lease '' + oldObject.metadata.name
       + '' tenure.dev/unguard=yes'''
     name: unguard
+  - expression: '[''tenure.dev/ended'', ''tenure.dev/keep-until'', ''tenure.dev/failing'']'
+    name: state
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
@@ -956,6 +964,56 @@ spec:
     name: mayDelete
   - expression: '''tenure:groups:all:'' + request.namespace + '':'' + variables.account'
     name: role
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  labels:
+    app.kubernetes.io/instance: tenure
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/name: tenure
+    app.kubernetes.io/version: X.Y.Z
+    helm.sh/chart: tenure-X.Y.Z
+  name: tenure-group-runs
+spec:
+  failurePolicy: Fail
+  matchConditions:
+  - expression: '''tenure.dev/runs-of'' in oldObject.metadata.?labels.orValue({})'
+    name: labelled
+  - expression: oldObject.metadata.?annotations[?'tenure.dev/unguard'].orValue('') != 'yes'
+    name: guarded
+  matchConstraints:
+    objectSelector:
+      matchExpressions:
+      - key: tenure.dev/runs-of
+        operator: Exists
+    resourceRules:
+    - apiGroups:
+      - coordination.k8s.io
+      apiVersions:
+      - v1
+      operations:
+      - UPDATE
+      - DELETE
+      resources:
+      - leases
+  validations:
+  - expression: request.operation != 'DELETE' || has(namespaceObject.metadata.deletionTimestamp)
+    messageExpression: |-
+      "tenure: this Lease records completed runs, which could run again without it. To repeat one run: tenure runs -n " + request.namespace + " --group " + variables.group +
+      " --lock KEY forget ID. To delete it anyway, run this first: " + variables.unguard
+    reason: Forbidden
+  - expression: request.operation != 'UPDATE' || object.metadata.?labels[?'tenure.dev/runs-of'].orValue('')
+      == variables.group
+    messageExpression: '''tenure: the label tenure.dev/runs-of has to stay. To change it anyway, run this
+      first: '' + variables.unguard'
+    reason: Forbidden
+  variables:
+  - expression: oldObject.metadata.labels['tenure.dev/runs-of']
+    name: group
+  - expression: '''kubectl -n '' + request.namespace + '' annotate lease '' + oldObject.metadata.name
+      + '' tenure.dev/unguard=yes'''
+    name: unguard
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
@@ -1350,6 +1408,21 @@ spec:
   policyName: tenure-group-rights
   validationActions:
   - Warn
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  labels:
+    app.kubernetes.io/instance: tenure
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/name: tenure
+    app.kubernetes.io/version: X.Y.Z
+    helm.sh/chart: tenure-X.Y.Z
+  name: tenure-group-runs
+spec:
+  policyName: tenure-group-runs
+  validationActions:
+  - Deny
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding
