@@ -121,15 +121,19 @@ def test_the_state_of_a_record_is_changed_by_members_only(admin: Administrator, 
     edited = "kubectl get lease orders.lock.1 -o yaml | sed 's/: \"2\"/: \"3\"/' | kubectl"
     for command in (
         f"{annotate} {key}=3",
-        f"{annotate} {key}-",
         f"{edited} replace -f -",
         f"{edited} apply -f -",
     ):
         assert "only the member" in admin.run(command, 1)
     admin.run(f"{annotate} note=kept")
-    put()
+    assert "tenure.dev/unguard" in admin.run(f"{annotate} {key}-", 1)
     with pytest.raises(ApiError, match="never changed"):
-        put(**{"tenure.dev/key": "import"})
+        put(**{key: "2", "tenure.dev/key": "import"})
+    if name == "failing":
+        put()
+    else:
+        with pytest.raises(ApiError, match="never changed"):
+            put()
     admin.run(f"{annotate} tenure.dev/unguard=yes && {annotate} {key}=3")
 
 
@@ -142,6 +146,34 @@ def test_the_record_of_runs_is_not_deleted_by_accident(admin: Administrator) -> 
     assert "has to stay" in admin.run("kubectl label lease orders.runs.3 tenure.dev/runs-of-", 1)
     admin.run("kubectl annotate lease orders.runs.3 tenure.dev/unguard=yes")
     admin.run(delete)
+
+
+def test_a_member_updates_its_records_and_its_runs(admin: Administrator) -> None:
+    pod = member(admin, "a")
+
+    def listed() -> str:
+        return admin.run("tenure locks")
+
+    grant = post(pod, "/v1/lock?key=refresh&wait=30s&holdAtMost=1h")["grant"]
+    post(pod, f"/v1/hold?grant={grant}&holdAtLeast=3h&holdAtMost=4h")
+    post(pod, f"/v1/unlock?grant={grant}&code=0")
+    eventually(lambda: "ended, kept for 2h" in listed(), what=listed)
+
+    shards = f"/v1/shards?grant={post(pod, '/v1/join?shards=1&wait=30s')['grant']}"
+    (shard,) = eventually(lambda: ask(pod.control_socket, "GET", shards).json()["shards"])
+    for _ in range(3):
+        post(pod, f"/v1/result?grant={shard['grant']}&code=1")
+    eventually(lambda: "held, failing on a" in listed(), what=listed)
+    post(pod, f"/v1/result?grant={shard['grant']}&code=0")
+    eventually(lambda: "failing" not in listed(), what=listed)
+
+    for _ in range(2):
+        grant = post(pod, "/v1/once?key=export&run=monday&wait=30s")["grant"]
+        post(pod, f"/v1/unlock?grant={grant}&code=0")
+        (record,) = leases(admin, "runs")
+        assert "could run again" in admin.run(f"kubectl delete lease {record}", 1)
+        admin.run("tenure runs --group orders --lock export forget monday")
+    assert "orders." not in admin.run("tenure list")
 
 
 def test_the_guide_ends_a_hold(admin: Administrator) -> None:

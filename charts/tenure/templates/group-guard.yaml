@@ -35,10 +35,11 @@ spec:
   - expression: |-
       request.operation != 'UPDATE' || (object.spec == oldObject.spec &&
         object.metadata.?labels[?'tenure.dev/group'] == oldObject.metadata.?labels[?'tenure.dev/group'] &&
-        oldObject.metadata.annotations.all(k, !k.startsWith('tenure.dev/') || k == 'tenure.dev/unguard' || k in variables.state ||
+        oldObject.metadata.annotations.all(k, !k.startsWith('tenure.dev/') || k == 'tenure.dev/unguard' || k == 'tenure.dev/failing' ||
+          (k in variables.state && k in object.metadata.?annotations.orValue({})) ||
           object.metadata.?annotations[?k].orValue('') == oldObject.metadata.annotations[k]))
     reason: Forbidden
-    messageExpression: "'tenure: the holder, group and key of a record are never changed. To change it anyway, run this first: ' + variables.unguard"
+    messageExpression: "'tenure: this part of a record is never changed. To change it anyway, run this first: ' + variables.unguard"
   # kubectl, Helm and GitOps tools name a field manager in each request, and members do not.
   - expression: |-
       request.operation != 'UPDATE' || dyn(request).?options.?fieldManager.orValue('') == '' ||
