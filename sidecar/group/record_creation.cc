@@ -28,7 +28,8 @@ StoreError VersionsFell() {
   return {ErrorCode::kRefused,
           "the API server's resource versions have fallen, as after a restore "
           "of its datastore, so generations would repeat; restart all members "
-          "of the group with one higher --generation-offset"};
+          "of the group with one higher --generation-offset, which `tenure "
+          "offset` computes"};
 }
 
 }  // namespace

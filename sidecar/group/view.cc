@@ -5,27 +5,11 @@
 #include <vector>
 
 #include "sidecar/group/canary.h"
+#include "sidecar/group/end_of_hold.h"
 
 namespace tenure::group {
-namespace {
 
 using std::chrono::microseconds;
-
-// However wrong its owner's clock is, a record is kept for a day at most, or
-// for as long as its caller has asked.
-WallTime EndOfHold(const Object& record, WallTime now) {
-  const WallTime until =
-      std::max(record.ended.value_or(record.keep_until.value_or(WallTime{})),
-               WallTime{});
-  const WallTime acquired =
-      std::max(record.acquired.value_or(until), WallTime{});
-  const auto longest = std::clamp<microseconds>(
-      until.since_epoch - acquired.since_epoch, std::chrono::days(1),
-      std::chrono::floor<microseconds>(kMaxHold));
-  return std::min(until, WallTime{now.since_epoch + longest});
-}
-
-}  // namespace
 
 void View::Put(const Object& object) {
   const Kind kind = context_->names.KindOf(object.name);
@@ -97,7 +81,8 @@ void View::Adopt(const Object& object, Entry* entry) {
   const std::int64_t own = context_->options.generation_offset;
   if (object.generation_offset.value_or(own) != own &&
       !std::exchange(owner.other_offset, true)) {
-    ++context_->stats.offset_disagrees;
+    // The hold of a pod that has left may outlast a change of the offset.
+    if (!owner.uid.empty()) ++context_->stats.offset_disagrees;
     context_->out.notices.push_back(
         {true, "Members disagree on --generation-offset", object.name,
          object.holder + " has " + std::to_string(*object.generation_offset) +
@@ -210,6 +195,7 @@ void View::NoteLease(const Object& lease) {
   if (peer.uid == lease.uid && peer.version == lease.version) return;
   if (peer.uid.empty()) {
     ++context_->stats.members;
+    if (peer.other_offset) ++context_->stats.offset_disagrees;
     context_->Wake(Topic::kPeer, lease.name);
   }
   peer.renewed = peer.uid == lease.uid;
@@ -233,6 +219,7 @@ void View::NoteNoLease(const std::string& name, const std::string& uid) {
   if (found == peers_.end() || found->second.uid != uid) return;
   if (!found->second.uid.empty()) {
     --context_->stats.members;
+    if (found->second.other_offset) --context_->stats.offset_disagrees;
     found->second.unchanged_since = found->second.live_until = context_->now;
   }
   found->second.uid.clear();
@@ -245,7 +232,6 @@ void View::ForgetIfUnused(const std::string& peer) {
   const auto found = peers_.find(peer);
   if (found->second.records > 0 || !found->second.uid.empty()) return;
   context_->Wake(Topic::kPeer, peer);
-  if (found->second.other_offset) --context_->stats.offset_disagrees;
   peers_.erase(found);
 }
 
