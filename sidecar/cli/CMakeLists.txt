@@ -2,6 +2,7 @@ tenure_library(cli
   SOURCES access_choice.cc acquire_steps.cc completion_verb.cc desk.cc desk_verbs.cc
           direct_access.cc direct_sidecar.cc exec_verb.cc fence_verb.cc install_verb.cc
           lab_program.cc lease_list.cc live_view.cc lock_list.cc locks_verb.cc
+          group_listing.cc key_run_store.cc offset_verb.cc
           nested_exec.cc open_files.cc
           command_probe.cc network_check.cc
           inject_verb.cc run_identity.cc stop_flags.cc

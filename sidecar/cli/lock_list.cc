@@ -15,9 +15,11 @@
 #include "sidecar/base/instant.h"
 #include "sidecar/base/rfc3339.h"
 #include "sidecar/base/text.h"
+#include "sidecar/cli/group_listing.h"
 #include "sidecar/cli/lease_list.h"
 #include "sidecar/cli/output_format.h"
 #include "sidecar/group/api.h"
+#include "sidecar/group/end_of_hold.h"
 #include "sidecar/group/names.h"
 #include "sidecar/group/options.h"
 #include "sidecar/kube/group_codec.h"
@@ -29,14 +31,16 @@ using group::Kind;
 using Json = nlohmann::ordered_json;
 using Rows = std::vector<std::vector<std::string>>;
 
-constexpr std::size_t kMostWaitersShown = 3;
+constexpr std::size_t kMostPodsShown = 3;
 
 struct MemberLine {
   std::string identity;
-  const GroupLease* lease = nullptr;  // null: only its records are left
-  std::int32_t shard_count = 0;       // that its worker asks for; 0: no worker
+  const group::Object* lease = nullptr;  // null: only its records are left
+  std::int32_t shard_count = 0;  // that its worker asks for; 0: no worker
   int locks = 0;
   int shards = 0;
+  std::vector<std::int32_t> failing;              // shards
+  std::optional<std::int64_t> generation_offset;  // if a record shows it
 };
 
 struct RecordLine {
@@ -44,6 +48,7 @@ struct RecordLine {
   std::string key;
   const group::Object* record = nullptr;  // null: it is free
   std::vector<const group::Object*> tickets;
+  std::vector<std::string> failing_on;  // identities
 };
 
 // Points into a ListedGroup.
@@ -68,20 +73,34 @@ void AddFreeShards(const group::Names& names, Summary* summary) {
   }
 }
 
+void AddFailures(Summary* summary) {
+  for (const auto& [identity, member] : summary->members) {
+    for (const std::int32_t shard : member.failing) {
+      const auto line = summary->shards.find(shard);
+      if (line != summary->shards.end()) {
+        line->second.failing_on.push_back(identity);
+      }
+    }
+  }
+}
+
 Summary Summarize(const ListedGroup& listed) {
   const group::Names names(listed.name, &kube::GroupHash);
   Summary summary;
   std::map<std::string, RecordLine> locks;  // by the Lease's name
-  for (const GroupLease& lease : listed.leases) {
-    const group::Object& object = lease.object;
+  for (const group::Object& object : listed.leases) {
     const Kind kind = names.KindOf(object.name);
     if (kind == Kind::kOther || object.holder.empty()) continue;
     MemberLine& member = summary.members[object.holder];
     member.identity = object.holder;
+    if (object.generation_offset) {
+      member.generation_offset = object.generation_offset;
+    }
     if (kind == Kind::kMember) {
-      member.lease = &lease;
+      member.lease = &object;
     } else if (kind == Kind::kWorker) {
       member.shard_count = object.shards;
+      member.failing = object.failing;
     } else if (kind == Kind::kTicket) {
       RecordLine& line = locks[names.LockOfTicket(object.name)];
       line.tickets.push_back(&object);
@@ -91,7 +110,7 @@ Summary Summarize(const ListedGroup& listed) {
       locks[object.name].key = object.key;
       ++member.locks;
     } else if (const auto shard = names.ShardNumber(object.name)) {
-      summary.shards[*shard] = {object.name, "", &object, {}};
+      summary.shards[*shard] = {object.name, "", &object, {}, {}};
       summary.shard_count = std::max(summary.shard_count, object.shards);
       ++member.shards;
     }
@@ -103,6 +122,7 @@ Summary Summarize(const ListedGroup& listed) {
   }
   std::ranges::stable_sort(summary.locks, {}, &RecordLine::key);
   AddFreeShards(names, &summary);
+  AddFailures(&summary);
   return summary;
 }
 
@@ -110,7 +130,7 @@ Summary Summarize(const ListedGroup& listed) {
 std::string MemberState(const MemberLine& member, WallTime now) {
   if (member.lease == nullptr) return "gone";
   const std::optional<WallTime>& renewed = member.lease->renewed;
-  const std::chrono::seconds duration(member.lease->object.seconds);
+  const std::chrono::seconds duration(member.lease->seconds);
   const bool renews =
       renewed && now.since_epoch - renewed->since_epoch <= duration;
   return renews ? "live" : "silent";
@@ -124,32 +144,82 @@ std::string RecordState(const RecordLine& line, const Summary& summary,
   return holder == "live" ? "held" : "holder " + holder;
 }
 
-// A key that could be misread, or could steer a terminal, is a JSON string.
-std::string KeyText(const std::string& key) {
-  const bool plain = !key.empty() && OneLine(key, key.size()) == key &&
-                     key.find_first_of(" \"\\") == std::string::npos;
-  return plain ? key
-               : Json(key).dump(-1, ' ', /*ensure_ascii=*/true,
-                                Json::error_handler_t::replace);
+// A silent member's worker takes no shard.
+std::int64_t LiveWorkers(const Summary& summary, WallTime now) {
+  return std::ranges::count_if(summary.members, [now](const auto& entry) {
+    return entry.second.shard_count > 0 &&
+           MemberState(entry.second, now) == "live";
+  });
+}
+
+std::int64_t FreeShards(const Summary& summary) {
+  return std::ranges::count_if(summary.shards, [](const auto& entry) {
+    return entry.second.record == nullptr;
+  });
+}
+
+std::int64_t FailingShards(const Summary& summary) {
+  return std::ranges::count_if(summary.shards, [](const auto& entry) {
+    return !entry.second.failing_on.empty();
+  });
+}
+
+// The identities that use each offset. The records of a member that has left
+// say nothing about the members that replaced it.
+std::map<std::int64_t, std::vector<std::string>> Offsets(const Summary& summary,
+                                                         WallTime now) {
+  std::map<std::int64_t, std::vector<std::string>> offsets;
+  for (const auto& [identity, member] : summary.members) {
+    if (member.generation_offset && MemberState(member, now) == "live") {
+      offsets[*member.generation_offset].push_back(identity);
+    }
+  }
+  return offsets;
+}
+
+std::string PodsText(const std::vector<std::string>& identities) {
+  std::vector<std::string> pods;
+  for (const std::string& identity : identities) {
+    if (pods.size() == kMostPodsShown) {
+      pods.push_back("+" + std::to_string(identities.size() - pods.size()));
+      break;
+    }
+    pods.emplace_back(PodOf(identity));
+  }
+  return Joined(pods, ",");
 }
 
 std::string WaitersText(const RecordLine& line) {
-  std::vector<std::string> pods;
+  std::vector<std::string> identities;
+  identities.reserve(line.tickets.size());
   for (const group::Object* ticket : line.tickets) {
-    if (pods.size() == kMostWaitersShown) {
-      pods.push_back("+" + std::to_string(line.tickets.size() - pods.size()));
-      break;
-    }
-    pods.emplace_back(PodOf(ticket->holder));
+    identities.push_back(ticket->holder);
   }
-  return Joined(pods, ",");
+  return PodsText(identities);
+}
+
+std::string StateText(const RecordLine& line, const Summary& summary,
+                      WallTime now) {
+  std::string state = RecordState(line, summary, now);
+  if (const group::Object* record = line.record) {
+    const WallTime until = group::EndOfHold(*record, now);
+    const bool kept = until > now;
+    if (record->terminating) {
+      state = "terminating";
+    } else if (record->ended) {
+      state = kept ? "ended" : "expired";
+    }
+    if (kept) state += ", kept for " + AgeText(now, until);
+  }
+  if (line.failing_on.empty()) return state;
+  return state + ", failing on " + PodsText(line.failing_on);
 }
 
 std::vector<std::string> MemberRow(const MemberLine& member, WallTime now) {
   std::string state = MemberState(member, now);
   std::string age;
   if (member.lease != nullptr) {
-    age = AgeText(member.lease->object.acquired, now);
+    age = AgeText(member.lease->acquired, now);
     if (state == "silent" && member.lease->renewed) {
       state += " for " + AgeText(member.lease->renewed, now);
     }
@@ -164,13 +234,9 @@ std::vector<std::string> MemberRow(const MemberLine& member, WallTime now) {
 std::vector<std::string> RecordRow(const char* kind, const std::string& key,
                                    const RecordLine& line,
                                    const Summary& summary, WallTime now) {
-  std::string state = RecordState(line, summary, now);
+  const std::string state = StateText(line, summary, now);
   if (line.record == nullptr) {
     return {kind, "", "", WaitersText(line), state, key};
-  }
-  const std::optional<WallTime>& until = line.record->keep_until;
-  if (until && until->since_epoch > now.since_epoch) {
-    state += ", kept for " + AgeText(now, *until);
   }
   return {kind,
           std::string(PodOf(line.record->holder)),
@@ -180,22 +246,48 @@ std::vector<std::string> RecordRow(const char* kind, const std::string& key,
           key};
 }
 
+std::vector<std::string> Findings(const Summary& summary, WallTime now) {
+  std::vector<std::string> found;
+  const std::string of_count = " of " + std::to_string(summary.shard_count);
+  if (LiveWorkers(summary, now) == 0) found.emplace_back("no shard workers");
+  if (const std::int64_t free = FreeShards(summary); free > 0) {
+    found.push_back("free shards: " + std::to_string(free) + of_count);
+  }
+  if (const std::int64_t failing = FailingShards(summary); failing > 0) {
+    found.push_back("failing shards: " + std::to_string(failing) + of_count +
+                    "; read the application's log in the pods named above");
+  }
+  std::vector<std::string> offsets;
+  for (const auto& [offset, identities] : Offsets(summary, now)) {
+    offsets.push_back(std::to_string(offset) + " in " + PodsText(identities));
+  }
+  if (offsets.size() > 1) {
+    found.push_back("members differ in --generation-offset: " +
+                    Joined(offsets, ", ") + "; give all the highest");
+  }
+  return found;
+}
+
 Json TimeJson(const std::optional<WallTime>& time) {
   return time ? FormatMicroTime(*time) : "";
 }
 
 Json MemberJson(const MemberLine& member, WallTime now) {
-  const GroupLease none;
-  const GroupLease& lease = member.lease == nullptr ? none : *member.lease;
+  const group::Object none;
+  const group::Object& lease = member.lease == nullptr ? none : *member.lease;
   return {{"identity", member.identity},
           {"pod", PodOf(member.identity)},
           {"locks", member.locks},
           {"shards", member.shards},
           {"shardCount", member.shard_count},
-          {"acquired", TimeJson(lease.object.acquired)},
+          {"acquired", TimeJson(lease.acquired)},
           {"renewed", TimeJson(lease.renewed)},
           {"state", MemberState(member, now)},
-          {"lease", lease.object.name}};
+          {"lease", lease.name},
+          {"failingShards", member.failing},
+          {"generationOffset", member.generation_offset
+                                   ? std::to_string(*member.generation_offset)
+                                   : ""}};
 }
 
 Json RecordJson(Json entry, const RecordLine& line, const Summary& summary,
@@ -206,7 +298,12 @@ Json RecordJson(Json entry, const RecordLine& line, const Summary& summary,
   entry["acquired"] = TimeJson(record.acquired);
   entry["state"] = RecordState(line, summary, now);
   entry["lease"] = line.lease;
-  if (!entry.contains("key")) return entry;
+  entry["terminating"] = record.terminating;
+  if (!entry.contains("key")) {
+    entry["failingOn"] = line.failing_on;
+    return entry;
+  }
+  entry["ended"] = TimeJson(record.ended);
   entry["keepUntil"] = TimeJson(record.keep_until);
   entry["waiters"] = Json::array();
   for (const group::Object* ticket : line.tickets) {
@@ -217,6 +314,14 @@ Json RecordJson(Json entry, const RecordLine& line, const Summary& summary,
 }
 
 }  // namespace
+
+std::string KeyText(const std::string& key) {
+  const bool plain = !key.empty() && OneLine(key, key.size()) == key &&
+                     key.find_first_of(" \"\\") == std::string::npos;
+  return plain ? key
+               : Json(key).dump(-1, ' ', /*ensure_ascii=*/true,
+                                Json::error_handler_t::replace);
+}
 
 std::string LockTables(const std::vector<ListedGroup>& groups,
                        bool with_namespace, WallTime now) {
@@ -252,6 +357,20 @@ std::string LockTables(const std::vector<ListedGroup>& groups,
          (records.size() > 1 ? "\n" + TableText(records) : "");
 }
 
+std::vector<std::string> GroupNotes(const std::vector<ListedGroup>& groups,
+                                    bool with_namespace, WallTime now) {
+  std::vector<std::string> notes;
+  for (const ListedGroup& listed : groups) {
+    for (const std::string& finding : Findings(Summarize(listed), now)) {
+      const std::string note = "group " +
+                               (with_namespace ? listed.name_space + "/" : "") +
+                               listed.name + ": " + finding;
+      notes.push_back(OneLine(note, note.size()));
+    }
+  }
+  return notes;
+}
+
 std::string LocksJson(const std::vector<ListedGroup>& groups, WallTime now) {
   Json list = Json::array();
   for (const ListedGroup& listed : groups) {
@@ -259,6 +378,10 @@ std::string LocksJson(const std::vector<ListedGroup>& groups, WallTime now) {
     Json entry{{"namespace", listed.name_space},    {"group", listed.name},
                {"shardCount", summary.shard_count}, {"members", Json::array()},
                {"shards", Json::array()},           {"locks", Json::array()}};
+    entry["workers"] = LiveWorkers(summary, now);
+    entry["shardsFree"] = FreeShards(summary);
+    entry["shardsFailing"] = FailingShards(summary);
+    entry["offsetsDiffer"] = Offsets(summary, now).size() > 1;
     for (const auto& [identity, member] : summary.members) {
       entry["members"].push_back(MemberJson(member, now));
     }

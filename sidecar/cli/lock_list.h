@@ -5,30 +5,24 @@
 #ifndef TENURE_CLI_LOCK_LIST_H_
 #define TENURE_CLI_LOCK_LIST_H_
 
-#include <optional>
 #include <string>
 #include <vector>
 
 #include "sidecar/base/instant.h"
-#include "sidecar/group/api.h"
+#include "sidecar/cli/group_listing.h"
 
 namespace tenure::cli {
 
-struct GroupLease {
-  group::Object object;
-  std::optional<WallTime> renewed;  // of a member
-};
-
-struct ListedGroup {
-  std::string name_space;
-  std::string name;
-  std::vector<GroupLease> leases;
-};
+// A key that could be misread, or could steer a terminal, is a JSON string.
+std::string KeyText(const std::string& key);
 
 // A table of the members, and one of the locks and shards. Ages are counted
 // from the members' clocks to `now`.
 std::string LockTables(const std::vector<ListedGroup>& groups,
                        bool with_namespace, WallTime now);
+// Findings about each group as a whole, one line each.
+std::vector<std::string> GroupNotes(const std::vector<ListedGroup>& groups,
+                                    bool with_namespace, WallTime now);
 // {"groups": [...]}, in ASCII.
 std::string LocksJson(const std::vector<ListedGroup>& groups, WallTime now);
 

@@ -1,4 +1,4 @@
-// `tenure runs`: what the Lease records of `tenure exec --once`.
+// `tenure runs`: the recorded runs of a lease, or of the keys of a group.
 #include <algorithm>
 #include <array>
 #include <chrono>
@@ -14,14 +14,19 @@
 #include "sidecar/base/deadline.h"
 #include "sidecar/base/error.h"
 #include "sidecar/base/exit_code.h"
+#include "sidecar/base/rfc3339.h"
 #include "sidecar/base/text.h"
 #include "sidecar/cli/desk.h"
+#include "sidecar/cli/group_listing.h"
+#include "sidecar/cli/key_run_store.h"
+#include "sidecar/cli/lock_list.h"
 #include "sidecar/cli/output_format.h"
 #include "sidecar/cli/sidecar_answer.h"
 #include "sidecar/cli/verbs.h"
 #include "sidecar/config/sidecar_address.h"
 #include "sidecar/config/verb_flags.h"
-#include "sidecar/http/json.h"
+#include "sidecar/group/key_runs.h"
+#include "sidecar/group/options.h"
 #include "sidecar/kube/lease_client.h"
 #include "sidecar/os/clock.h"
 #include "sidecar/status/lease_status.h"
@@ -31,6 +36,11 @@ namespace {
 
 std::vector<config::FlagSpec> RunsFlags() {
   std::vector<config::FlagSpec> flags = config::QuestionFlags();
+  flags.push_back({"group", 0, "NAME",
+                   "The runs by key of this group, in place of a lease's runs.",
+                   "none"});
+  flags.push_back(
+      {"lock", 0, "KEY", "With --group: only this key.", "all keys"});
   std::ranges::move(DeskFlags(), std::back_inserter(flags));
   flags.push_back(OutputFormatFlag());
   return flags;
@@ -40,30 +50,60 @@ std::string Outcome(const FinishedRun& run) {
   return run.code == 0 ? "done" : "failed with " + std::to_string(run.code);
 }
 
-std::string Table(const std::vector<FinishedRun>& runs) {
+struct ListedRun {
+  FinishedRun run;
+  std::string key;  // empty: a lease's run
+};
+
+std::vector<ListedRun> Listed(const RunLog& log) {
+  std::vector<ListedRun> runs;
+  for (const FinishedRun& run : KnownRuns(log)) runs.push_back({run, ""});
+  return runs;
+}
+
+std::vector<ListedRun> Listed(const group::KeyRuns& stored) {
+  std::vector<ListedRun> runs;
+  for (const group::KeyRun& run : stored) {
+    runs.push_back({{run.id, FormatMicroTime(run.ended),
+                     std::string(PodOf(run.holder)), run.code},
+                    run.key});
+  }
+  return runs;
+}
+
+// REQUIRES: there is a run.
+std::string Table(const std::vector<ListedRun>& runs) {
+  const bool by_key = !runs.front().key.empty();
   std::vector<std::vector<std::string>> rows{
       {"RUN", "ENDED", "OUTCOME", "POD"}};
-  for (const FinishedRun& run : runs) {
+  if (by_key) rows.back().emplace_back("KEY");
+  for (const auto& [run, key] : runs) {
     // Without the fraction of a second.
     rows.push_back({run.id, run.ended.substr(0, run.ended.find('.')) + "Z",
                     Outcome(run), run.pod});
     for (std::string& cell : rows.back()) cell = OneLine(cell, cell.size());
+    if (by_key) rows.back().push_back(KeyText(key));
   }
   return TableText(rows);
 }
 
-std::string RunsJson(const std::vector<FinishedRun>& runs) {
-  nlohmann::ordered_json list = nlohmann::ordered_json::array();
-  for (const FinishedRun& run : runs) {
+// In ASCII, because a key may have any character.
+std::string RunsJson(const std::vector<ListedRun>& runs) {
+  using Json = nlohmann::ordered_json;
+  Json list = Json::array();
+  for (const auto& [run, key] : runs) {
     list.push_back({{"id", run.id},
                     {"ended", run.ended},
                     {"exitCode", run.code},
                     {"pod", run.pod}});
+    if (!key.empty()) list.back()["key"] = key;
   }
-  return http::OrderedJsonText({{"runs", list}}) + "\n";
+  return Json{{"runs", list}}.dump(-1, ' ', /*ensure_ascii=*/true,
+                                   Json::error_handler_t::replace) +
+         "\n";
 }
 
-int Print(const std::vector<FinishedRun>& runs, OutputFormat format) {
+int Print(const std::vector<ListedRun>& runs, OutputFormat format) {
   if (format == OutputFormat::kText && runs.empty()) {
     std::fputs("no run is recorded\n", stderr);
     return kExitOk;
@@ -131,6 +171,41 @@ Result<RunLog> Recorded(const config::ParsedFlags& flags,
   return lease->runs;
 }
 
+struct KeyChoice {
+  std::string group;  // empty: the runs of a lease
+  std::string key;    // empty: all keys
+};
+
+Result<KeyChoice> ReadKeyChoice(const config::ParsedFlags& flags) {
+  const Result<std::string> name = ReadGroupFlag(flags);
+  if (!name) return std::unexpected(name.error());
+  if (!name->empty() && flags.given.contains("lease")) {
+    return config::Usage("expected --lease or --group, found both");
+  }
+  if (!flags.given.contains("lock")) return KeyChoice{*name, ""};
+  if (name->empty())
+    return config::Usage("--lock: name its group with --group");
+  const std::vector<std::string>& keys = flags.given.at("lock");
+  if (keys.size() > 1 || keys.front().empty() ||
+      keys.front().size() > group::kMaxKeyBytes) {
+    return config::Usage("--lock: expected one key of 1 to 512 bytes");
+  }
+  return KeyChoice{*name, keys.front()};
+}
+
+int RunByKey(const KeyChoice& choice, const std::vector<std::string>& words,
+             OutputFormat format, Desk* desk) {
+  KeyRunStore store(desk->name_space(), choice.group, &desk->leases().api());
+  if (words.empty()) {
+    const Result<group::KeyRuns> runs = store.List(choice.key);
+    if (runs) return Print(Listed(*runs), format);
+    return config::Refuse(runs.error().message, CodeForError(runs.error()));
+  }
+  const Result<void> done = store.Forget(choice.key, words.back());
+  if (done) return kExitOk;
+  return config::Refuse(done.error().message, CodeForError(done.error()));
+}
+
 }  // namespace
 
 int RunRuns(const config::VerbCall& call) {
@@ -147,14 +222,16 @@ int RunRuns(const config::VerbCall& call) {
   if (!format) return config::Refuse(format.error().message, kExitUsage);
   const Result<Duration> limit = config::Timeout(*flags, "5s");
   if (!limit) return config::Refuse(limit.error().message, kExitUsage);
+  const Result<KeyChoice> choice = ReadKeyChoice(*flags);
+  if (!choice) return config::Refuse(choice.error().message, kExitUsage);
   const bool from_desk =
       !words.empty() ||
       std::ranges::any_of(
-          std::array{"namespace", "kubeconfig", "context"},
+          std::array{"group", "namespace", "kubeconfig", "context"},
           [&flags](const char* name) { return flags->given.contains(name); });
   if (!from_desk) {
     const Result<RunLog> runs = Recorded(*flags, call.environment);
-    if (runs) return Print(KnownRuns(*runs), *format);
+    if (runs) return Print(Listed(*runs), *format);
     // Without a sidecar, a lease that is named is looked up on the API server.
     const int code = CodeForError(runs.error());
     if (code != kExitUnreachable || !flags->given.contains("lease")) {
@@ -166,9 +243,10 @@ int RunRuns(const config::VerbCall& call) {
     return config::Refuse(desk.error().message,
                           config::CodeForSettings(*flags));
   }
+  if (!choice->group.empty()) return RunByKey(*choice, words, *format, &*desk);
   if (!words.empty()) return Forget(words.back(), &*desk, *limit);
   const Result<kube::NamedLease> lease = desk->Read();
-  if (lease) return Print(KnownRuns(lease->record.runs), *format);
+  if (lease) return Print(Listed(lease->record.runs), *format);
   return config::Refuse(lease.error().message, CodeForError(lease.error()));
 }
 
@@ -181,12 +259,19 @@ config::VerbHelp RunsHelp() {
       "one\n"
       "out on the API server, so that it can run again.\n"
       "\n"
+      "With --group, it lists or forgets the group's runs by key, always on "
+      "the\n"
+      "API server. `forget` needs --lock if several keys have a run of that "
+      "id.\n"
+      "\n"
       "Exits with 0; 64 for wrong usage, or a run that is not recorded; 69 if\n"
       "nobody answers; 77 if the API server forbids it, 78 if there is no way\n"
       "to reach one.\n",
       RunsFlags(),
       "  tenure runs -n billing --lease billing\n"
-      "  tenure runs -n billing --lease billing forget billing:2026-11-29\n");
+      "  tenure runs -n billing --lease billing forget billing:2026-11-29\n"
+      "  tenure runs -n billing --group shop --lock export forget "
+      "2026-11-29\n");
 }
 
 }  // namespace tenure::cli

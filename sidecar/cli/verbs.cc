@@ -21,7 +21,7 @@
 namespace tenure::cli {
 namespace {
 
-constexpr std::array<Verb, 22> kVerbs{{
+constexpr std::array<Verb, 23> kVerbs{{
     {"run", "hold a lease and serve its generation", &RunSidecarVerb,
      &RunSidecarHelp},
     {"exec", "run a command only while the lease is held", &RunExec, &ExecHelp},
@@ -45,6 +45,8 @@ constexpr std::array<Verb, 22> kVerbs{{
     {"hand-over", "have a lease moved to another pod", &RunHandOver,
      &HandOverHelp},
     {"free", "release the lease of a dead holder", &RunFree, &FreeHelp},
+    {"offset", "compute a group's --generation-offset after a restore",
+     &RunOffset, &OffsetHelp},
     {"check", "check a cluster and the workloads that use Tenure", &RunCheck,
      &CheckHelp},
     {"plan", "compute how long a lease should be", &RunPlan, nullptr},

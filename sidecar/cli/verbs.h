@@ -53,6 +53,8 @@ int RunList(const config::VerbCall& call);
 int RunLocks(const config::VerbCall& call);
 config::VerbHelp ListHelp();
 config::VerbHelp LocksHelp();
+int RunOffset(const config::VerbCall& call);
+config::VerbHelp OffsetHelp();
 int RunRelease(const config::VerbCall& call);
 config::VerbHelp ReleaseHelp();
 int RunRuns(const config::VerbCall& call);

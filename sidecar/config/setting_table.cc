@@ -55,9 +55,9 @@ const auto kTable = std::to_array<SettingSpec>({
      "Move shards between running workers once the workers have not changed "
      "for this long. Free shards are taken at once."},
     {kGroup, "generation-offset", 0, &Settings::generation_offset, "N", "",
-     "Add this to the generation of every lock and shard. After a move to a "
-     "new datastore, set it to the highest generation that your store has "
-     "seen, on all members.",
+     "Add this to the generation of every lock and shard. After a restore "
+     "or a move to a new datastore, give all members the value that `tenure "
+     "offset` prints.",
      kMaxMinGeneration},
 
     {kTimes, "preset", 0, &Settings::preset, "NAME", "",

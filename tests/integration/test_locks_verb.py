@@ -1,5 +1,6 @@
 """`tenure locks`: a group as the API server has it."""
 
+import datetime
 import hashlib
 import json
 import re
@@ -54,6 +55,20 @@ def store(dev: DevServer, name: str, holder: str, namespace: str = "default", **
     dev.request("POST", path, {"metadata": metadata, "spec": {"holderIdentity": holder, **times}})
 
 
+def live(dev: DevServer, *identities: str) -> None:
+    """Members that have just renewed for an hour."""
+    for identity in identities:
+        store(dev, f"shop.member.{digest(identity)}", identity)
+        lease = dev.lease(f"shop.member.{digest(identity)}")
+        now = datetime.datetime.now(datetime.UTC).strftime("%Y-%m-%dT%H:%M:%S.%fZ")
+        lease["spec"] |= {"renewTime": now, "leaseDurationSeconds": 3600}
+        dev.put(lease)
+
+
+def notes(dev: DevServer) -> list[str]:
+    return [line.removeprefix("tenure: group shop: ") for line in locks(dev).stderr.splitlines()]
+
+
 def test_holders_and_waiters_of_running_members(dev: DevServer, group: Group) -> None:  # noqa: F811
     a, b, c = (group.member(f"pod-{name}") for name in "abc")
     assert group.request(a, "/v1/lock?key=export:123").read() == (200, None)
@@ -72,6 +87,7 @@ def test_holders_and_waiters_of_running_members(dev: DevServer, group: Group) ->
         ("lock", "export:123", "pod-a", "pod-c,pod-b", "held"),
     ]
     assert all(re.fullmatch(r"\d+[sm]", row["AGE"]) for row in members + records)
+    assert notes(dev) == []
     (shop,) = document(dev)
     identities = [member["identity"] for member in shop["members"]]
     (lock,) = shop["locks"]
@@ -96,6 +112,52 @@ def test_what_dead_members_left(dev: DevServer) -> None:
     ]  # fmt: skip
     assert columns(records[11:12], "KEY", "WAITING", "STATE") == [("free", "w,x,y,+2", "free")]
     assert re.fullmatch(r"holder gone, kept for \d+d", records[12]["STATE"])
+
+
+def test_failing_and_free_shards(dev: DevServer) -> None:
+    live(dev, "a", "b")
+    store(dev, f"shop.worker.{digest('a')}", "a", shards="4", failing="1,2,900")
+    store(dev, f"shop.worker.{digest('b')}", "b", shards="4", failing="2")
+    for shard, holder in enumerate("ab"):
+        store(dev, f"shop.shard.{shard}", holder, key=str(shard), shards="4")
+    assert columns(tables(dev)[1], "HOLDER", "STATE") == [
+        ("a", "held"), ("b", "held, failing on a"), ("-", "free, failing on a,b"), ("-", "free"),
+    ]  # fmt: skip
+    free, failing = notes(dev)
+    assert free == "free shards: 2 of 4" and failing.startswith("failing shards: 2 of 4;")
+    (shop,) = document(dev)
+    assert (shop["workers"], shop["shardsFree"], shop["shardsFailing"]) == (2, 2, 2)
+    assert [shard["failingOn"] for shard in shop["shards"]] == [[], ["a"], ["a", "b"], []]
+    assert shop["members"][1]["failingShards"] == [2]
+
+
+def test_the_worker_of_a_silent_member_does_not_count(dev: DevServer) -> None:
+    live(dev, "a")
+    store(dev, f"shop.member.{digest('b')}", "b")
+    store(dev, f"shop.worker.{digest('b')}", "b", shards="2")
+    assert notes(dev) == ["no shard workers", "free shards: 2 of 2"]
+    assert document(dev)[0]["workers"] == 0
+
+
+def test_a_hold_whose_work_has_ended(dev: DevServer) -> None:
+    future = "2200-01-01T00:00:00.000000Z"
+    store(dev, f"shop.lock.{digest('a')}", "gone", key="a", keep_until=future, ended=future)
+    store(dev, f"shop.lock.{digest('b')}", "gone", key="b", keep_until=future, ended=LONG_AGO)
+    store(dev, f"shop.lock.{digest('c')}", "gone", key="c", keep_until=LONG_AGO)
+    kept, *others = (row["STATE"] for row in tables(dev)[1])
+    assert re.fullmatch(r"ended, kept for \d+d", kept) and others == ["expired", "holder gone"]
+    assert [lock["ended"] for lock in document(dev)[0]["locks"]] == [future, LONG_AGO, ""]
+
+
+def test_live_members_that_differ_in_their_offset(dev: DevServer, group: Group) -> None:  # noqa: F811
+    store(dev, f"shop.lock.{digest('old')}", "gone", key="old", generation_offset="7")
+    group.held(group.member("a", "--generation-offset=500"), "a")
+    assert not document(dev)[0]["offsetsDiffer"]
+    group.held(group.member("b"), "b")
+    assert "members differ in --generation-offset: 0 in b, 500 in a;" in notes(dev)[-1]
+    (shop,) = document(dev)
+    assert shop["offsetsDiffer"]
+    assert [member["generationOffset"] for member in shop["members"]] == ["500", "0", "7"]
 
 
 def test_keys_are_exact_and_steer_no_terminal(dev: DevServer) -> None:

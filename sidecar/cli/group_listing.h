@@ -1,0 +1,35 @@
+// Lists the Leases of groups on the API server, for subcommands.
+//
+// Thread safety: the thread that owns the client.
+#ifndef TENURE_CLI_GROUP_LISTING_H_
+#define TENURE_CLI_GROUP_LISTING_H_
+
+#include <string>
+#include <vector>
+
+#include "sidecar/base/error.h"
+#include "sidecar/config/flag_parser.h"
+#include "sidecar/group/api.h"
+#include "sidecar/kube/api_client.h"
+
+namespace tenure::cli {
+
+struct ListedGroup {
+  std::string name_space;
+  std::string name;
+  std::vector<group::Object> leases;
+};
+
+// The value of --group; "" without the flag. Errors: kInvalidArgument.
+Result<std::string> ReadGroupFlag(const config::ParsedFlags& flags);
+
+// Groups the Leases that have `label` by its value, which is a group's name. An
+// empty `name_space` or `group` means all. Errors: kForbidden, kUnavailable.
+Result<std::vector<ListedGroup>> ListGroups(const std::string& label,
+                                            const std::string& name_space,
+                                            const std::string& group,
+                                            kube::ApiClient* api);
+
+}  // namespace tenure::cli
+
+#endif  // TENURE_CLI_GROUP_LISTING_H_

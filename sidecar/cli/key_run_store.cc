@@ -1,0 +1,93 @@
+#include "sidecar/cli/key_run_store.h"
+
+#include <algorithm>
+#include <expected>
+#include <functional>
+#include <iterator>
+#include <string>
+#include <vector>
+
+#include "sidecar/base/error.h"
+#include "sidecar/cli/group_listing.h"
+#include "sidecar/config/verb_flags.h"
+#include "sidecar/group/api.h"
+#include "sidecar/group/key_runs.h"
+#include "sidecar/group/names.h"
+#include "sidecar/kube/api_client.h"
+#include "sidecar/kube/group_codec.h"
+#include "sidecar/kube/lease_request.h"
+
+namespace tenure::cli {
+namespace {
+
+// Members write the same Lease whenever a run ends.
+constexpr int kMostTries = 20;
+
+std::unexpected<Error> Undecodable(const std::string& lease) {
+  return Fail(ErrorCode::kUnavailable,
+              "the runs on the Lease " + lease +
+                  " cannot be decoded; repair its annotation, or delete it to "
+                  "forget them");
+}
+
+}  // namespace
+
+Result<group::KeyRuns> KeyRunStore::List(const std::string& key) {
+  const Result<std::vector<ListedGroup>> groups =
+      ListGroups(kube::kRunsLabel, name_space_, group_, api_);
+  if (!groups) return std::unexpected(groups.error());
+  const group::Names names(group_, &kube::GroupHash);
+  group::KeyRuns runs;
+  if (groups->empty()) return runs;
+  for (const group::Object& lease : groups->front().leases) {
+    if (!key.empty() && lease.name != names.Runs(key)) continue;
+    if (lease.runs_unreadable) return Undecodable(lease.name);
+    std::ranges::copy_if(lease.runs, std::back_inserter(runs),
+                         [&key](const group::KeyRun& run) {
+                           return key.empty() || run.key == key;
+                         });
+  }
+  std::ranges::stable_sort(runs, std::greater{}, &group::KeyRun::ended);
+  return runs;
+}
+
+Result<void> KeyRunStore::Forget(const std::string& key,
+                                 const std::string& id) {
+  Result<group::KeyRuns> runs = List(key);
+  if (!runs) return std::unexpected(runs.error());
+  std::erase_if(*runs,
+                [&id](const group::KeyRun& run) { return run.id != id; });
+  if (runs->empty()) return config::Usage("run " + id + " is not recorded");
+  if (runs->size() > 1) {
+    return config::Usage("run " + id + " is recorded for " +
+                         std::to_string(runs->size()) +
+                         " keys; name one with --lock");
+  }
+  Result<void> done;
+  for (int i = 0; i < kMostTries; ++i) {
+    done = Remove(runs->front());
+    if (done || done.error().code != ErrorCode::kConflict) break;
+  }
+  return done;
+}
+
+Result<void> KeyRunStore::Remove(const group::KeyRun& run) {
+  const std::string name = group::Names(group_, &kube::GroupHash).Runs(run.key);
+  const std::string path = kube::LeasesPath(name_space_) + "/" + name;
+  const Result<std::string> read =
+      kube::ResponseBody("read lease " + name, api_->Send("GET", path));
+  if (!read) return std::unexpected(read.error());
+  group::Object lease = kube::DecodeGroupObject(*read);
+  if (lease.runs_unreadable || !lease.unreadable.empty()) {
+    return Undecodable(name);
+  }
+  // An attempt that has ended since the list is another entry, and stays.
+  if (std::erase(lease.runs, run) == 0) return {};
+  const Result<std::string> written =
+      kube::ResponseBody("update lease " + name,
+                         api_->Send("PUT", path, kube::EncodeUpdate(lease)));
+  if (!written) return std::unexpected(written.error());
+  return {};
+}
+
+}  // namespace tenure::cli

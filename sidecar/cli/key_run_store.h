@@ -1,0 +1,43 @@
+// Reads and edits a group's runs by key on the API server, for `tenure runs`.
+//
+// Thread safety: the thread that owns the client.
+#ifndef TENURE_CLI_KEY_RUN_STORE_H_
+#define TENURE_CLI_KEY_RUN_STORE_H_
+
+#include <string>
+#include <utility>
+
+#include "sidecar/base/error.h"
+#include "sidecar/group/key_runs.h"
+#include "sidecar/kube/api_client.h"
+
+namespace tenure::cli {
+
+// An empty `key` means all keys. Errors: kForbidden; kUnavailable, also for a
+// Lease whose runs cannot be decoded.
+class KeyRunStore {
+ public:
+  KeyRunStore(std::string name_space, std::string group, kube::ApiClient* api)
+      : name_space_(std::move(name_space)),
+        group_(std::move(group)),
+        api_(api) {}
+
+  // The newest first.
+  Result<group::KeyRuns> List(const std::string& key);
+
+  // Removes one run with a conditional update. Errors also: kInvalidArgument if
+  // no run has that id, or runs of several keys have it.
+  Result<void> Forget(const std::string& key, const std::string& id);
+
+ private:
+  // Errors also: kConflict.
+  Result<void> Remove(const group::KeyRun& run);
+
+  const std::string name_space_;
+  const std::string group_;
+  kube::ApiClient* const api_;
+};
+
+}  // namespace tenure::cli
+
+#endif  // TENURE_CLI_KEY_RUN_STORE_H_
