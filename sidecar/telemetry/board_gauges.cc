@@ -172,7 +172,7 @@ std::vector<MetricFamily> BoardGauges(const SnapshotBoard& board,
 std::vector<MetricFamily> GroupMetrics(const std::string& group,
                                        const group::Stats& stats) {
   std::vector<MetricFamily> families;
-  const auto add = [&](const char* name, const char* help, std::int64_t value) {
+  const auto add = [&](const char* name, const char* help, auto value) {
     MetricFamily& family = families.emplace_back(Family(name, help));
     if (family.name.ends_with("_total")) family.type = MetricType::Counter;
     ClientMetric& sample = family.metric.emplace_back(
@@ -194,6 +194,24 @@ std::vector<MetricFamily> GroupMetrics(const std::string& group,
   add("tenure_shards_free",
       "Shards without a holder, as this pod's worker sees them.",
       stats.shards_free);
+  add("tenure_group_workers", "Shard workers of the group, as seen here.",
+      stats.workers);
+  add("tenure_shards_failing", "Shards held in this pod that keep failing.",
+      stats.shards_failing);
+  add("tenure_shard_failures_total", "Failures of a shard's work in this pod.",
+      stats.shard_failures);
+  add("tenure_locks_longest_wait_seconds",
+      "How long the oldest waiting caller in this pod has waited.",
+      InSeconds(stats.longest_wait));
+  add("tenure_group_generations_refused_total",
+      "Grants refused because their generation would have fallen.",
+      stats.generations_refused);
+  add("tenure_group_offset_disagrees",
+      "Members whose records show another --generation-offset.",
+      stats.offset_disagrees);
+  add("tenure_runs_repeated_total",
+      "Runs by key that another caller had also completed.",
+      stats.runs_repeated);
   add("tenure_grants_total", "Locks, workers and shards granted.",
       stats.granted);
   add("tenure_grants_lost_total", "Grants that ended without an unlock.",

@@ -105,6 +105,7 @@ tests:
   - {series: 'tenure_group_member{namespace="shop",group="orders",pod="a"}', values: '0 1x4 0 1x14'}
   - {series: 'tenure_group_view_fresh{namespace="shop",group="orders",pod="a"}', values: '0 1x20'}
   - {series: 'tenure_shards_free{namespace="shop",group="orders",pod="a"}', values: '64 0x3 8 64 0x14'}
+  - {series: 'tenure_group_workers{namespace="shop",group="orders",pod="a"}', values: '2x4 0 0 2x13'}
   - {series: 'tenure_grants_lost_total{namespace="shop",group="orders",pod="a"}', values: '0x5 64x14'}
   - {series: 'tenure_group_records{namespace="shop",group="orders",pod="a"}', values: '70x20'}
   promql_expr_test:
@@ -145,3 +146,87 @@ tests:
   - expr: count by (alertname) (ALERTS{alertstate="firing"})
     eval_time: 10m
     exp_samples: [{labels: '{alertname="TenureGroupNearlyFull"}', value: 1}]
+- name: a shard fails briefly, and later for good
+  interval: 1m
+  input_series:
+  - {series: 'tenure_shards_failing{namespace="shop",group="orders",pod="a"}', values: '0 1 0x3 1x10'}
+  promql_expr_test:
+  - {expr: 'ALERTS{alertstate="firing"}', eval_time: 3m}
+  - expr: count by (alertname) (ALERTS{alertstate="firing"})
+    eval_time: 10m
+    exp_samples: [{labels: '{alertname="TenureShardsFailing"}', value: 1}]
+- name: the last worker leaves, and later the last member
+  interval: 1m
+  input_series:
+  - {series: 'tenure_group_view_fresh{namespace="shop",group="orders",pod="a"}', values: '1x20 stale'}
+  - {series: 'tenure_group_workers{namespace="shop",group="orders",pod="a"}', values: '2x3 0x16 stale'}
+  promql_expr_test:
+  - {expr: 'ALERTS{alertstate="firing"}', eval_time: 7m}
+  - expr: count by (alertname) (ALERTS{alertstate="firing"})
+    eval_time: 15m
+    exp_samples: [{labels: '{alertname="TenureGroupWithoutWorkers"}', value: 1}]
+  - {expr: 'ALERTS{alertstate="firing"}', eval_time: 25m}
+- name: a group that only locks
+  interval: 1m
+  input_series:
+  - {series: 'tenure_group_view_fresh{namespace="shop",group="orders",pod="a"}', values: '1x20'}
+  - {series: 'tenure_group_workers{namespace="shop",group="orders",pod="a"}', values: '0x20'}
+  promql_expr_test:
+  - {expr: 'ALERTS{alertstate="firing"}', eval_time: 15m}
+- name: a caller waits
+  interval: 1m
+  input_series:
+  - {series: 'tenure_locks_longest_wait_seconds{namespace="shop",group="orders",pod="a"}', values: '0+60x10 0x5'}
+  promql_expr_test:
+  - {expr: 'ALERTS{alertstate="firing"}', eval_time: 4m}
+  - expr: count by (alertname) (ALERTS{alertstate="firing"})
+    eval_time: 8m
+    exp_samples: [{labels: '{alertname="TenureLockWaitLong"}', value: 1}]
+  - {expr: 'ALERTS{alertstate="firing"}', eval_time: 13m}
+- name: generations are refused
+  interval: 1m
+  input_series:
+  - {series: 'tenure_group_generations_refused_total{namespace="shop",group="orders",pod="a"}', values: '0x20 3x30'}
+  promql_expr_test:
+  - {expr: 'ALERTS{alertstate="firing"}', eval_time: 20m}
+  - expr: count by (alertname) (ALERTS{alertstate="firing"})
+    eval_time: 22m
+    exp_samples: [{labels: '{alertname="TenureGenerationsRefused"}', value: 1}]
+  - {expr: 'ALERTS{alertstate="firing"}', eval_time: 45m}
+- name: generations are refused before the first scrape
+  interval: 1m
+  input_series:
+  - {series: 'tenure_group_generations_refused_total{namespace="shop",group="orders",pod="a"}', values: '3x30'}
+  promql_expr_test:
+  - expr: count by (alertname) (ALERTS{alertstate="firing"})
+    eval_time: 2m
+    exp_samples: [{labels: '{alertname="TenureGenerationsRefused"}', value: 1}]
+  - {expr: 'ALERTS{alertstate="firing"}', eval_time: 25m}
+- name: offsets differ during a roll-out, and later for good
+  interval: 1m
+  input_series:
+  - {series: 'tenure_group_offset_disagrees{namespace="shop",group="orders",pod="a"}', values: '1x5 0x3 2x20'}
+  promql_expr_test:
+  - {expr: 'ALERTS{alertstate="firing"}', eval_time: 5m}
+  - expr: count by (alertname) (ALERTS{alertstate="firing"})
+    eval_time: 25m
+    exp_samples: [{labels: '{alertname="TenureGenerationOffsetsDiffer"}', value: 1}]
+- name: a run is repeated
+  interval: 1m
+  input_series:
+  - {series: 'tenure_runs_repeated_total{namespace="shop",group="orders",pod="a"}', values: '0x70 1x80'}
+  promql_expr_test:
+  - {expr: 'ALERTS{alertstate="firing"}', eval_time: 70m}
+  - expr: count by (alertname) (ALERTS{alertstate="firing"})
+    eval_time: 75m
+    exp_samples: [{labels: '{alertname="TenureRunRepeated"}', value: 1}]
+  - {expr: 'ALERTS{alertstate="firing"}', eval_time: 140m}
+- name: a run is repeated in a pod that is scraped once
+  interval: 1m
+  input_series:
+  - {series: 'tenure_runs_repeated_total{namespace="shop",group="orders",pod="a"}', values: '1 stale'}
+  promql_expr_test:
+  - expr: count by (alertname) (ALERTS{alertstate="firing"})
+    eval_time: 30m
+    exp_samples: [{labels: '{alertname="TenureRunRepeated"}', value: 1}]
+  - {expr: 'ALERTS{alertstate="firing"}', eval_time: 70m}

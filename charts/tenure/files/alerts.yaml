@@ -101,6 +101,71 @@ groups:
       description: >-
         Their work is not done. See the holders with `tenure locks -n {{ $labels.namespace }} --group
         {{ $labels.group }}`, and the logs of the workers' sidecars.
+  - alert: TenureShardsFailing
+    expr: max by (namespace, group) (tenure_shards_failing) > 0
+    for: 2m
+    labels: {severity: critical}
+    annotations:
+      summary: Shards of the group {{ $labels.group }} in {{ $labels.namespace }} keep failing
+      description: >-
+        Their work is not done, and moving them to another pod has not helped or is not possible.
+        `tenure locks -n {{ $labels.namespace }} --group {{ $labels.group }}` names the pods. Read the
+        logs of their applications.
+  - alert: TenureGroupWithoutWorkers
+    # Needs a running member, so a workload that is scaled to zero or deleted raises no alert.
+    expr: >-
+      max by (namespace, group) (tenure_group_workers and tenure_group_view_fresh == 1) == 0
+      and max by (namespace, group) (max_over_time(tenure_group_workers[1d])) > 0
+    for: 5m
+    labels: {severity: critical}
+    annotations:
+      summary: The group {{ $labels.group }} in {{ $labels.namespace }} had shard workers and has none
+      description: >-
+        Its sidecars run, but no application asks for shards, so none is done. Look for application
+        containers that crash or hang.
+  - alert: TenureLockWaitLong
+    expr: max by (namespace, group, pod) (tenure_locks_longest_wait_seconds) > 300
+    labels: {severity: warning}
+    annotations:
+      summary: A caller in the pod {{ $labels.pod }} has waited {{ $value | humanizeDuration }} in the group {{ $labels.group }}
+      description: >-
+        Its work has not started. `tenure locks -n {{ $labels.namespace }} --group {{ $labels.group }}`
+        shows who holds the key, and why.
+  - alert: TenureGenerationsRefused
+    # The second operand covers a pod that counted before its first scrape.
+    expr: >-
+      count by (namespace, group) (
+      increase(tenure_group_generations_refused_total[15m]) > 0
+      or (tenure_group_generations_refused_total > 0 unless tenure_group_generations_refused_total offset 15m)
+      )
+    labels: {severity: critical}
+    annotations:
+      summary: The group {{ $labels.group }} in {{ $labels.namespace }} refuses locks and shards whose generations would fall
+      description: >-
+        The cluster's datastore was restored or renumbered. Restarting the pods hides this alert and
+        fixes nothing. Follow "Locks and shards" in docs/operations/restore-and-migration.md.
+  - alert: TenureGenerationOffsetsDiffer
+    # A rollout that changes the offset may take this long.
+    expr: max by (namespace, group) (tenure_group_offset_disagrees) > 0
+    for: 10m
+    labels: {severity: critical}
+    annotations:
+      summary: Members of the group {{ $labels.group }} in {{ $labels.namespace }} differ in --generation-offset
+      description: >-
+        A fence rejects the members with the lower offset. Give every workload of the group the highest
+        one that `tenure locks -n {{ $labels.namespace }} --group {{ $labels.group }}` shows.
+  - alert: TenureRunRepeated
+    # The second operand covers a pod that counted before its first scrape, and may have exited since.
+    expr: >-
+      count by (namespace, group) (
+      increase(tenure_runs_repeated_total[1h]) > 0
+      or (max_over_time(tenure_runs_repeated_total[1h]) > 0 unless tenure_runs_repeated_total offset 1h)
+      )
+    labels: {severity: warning}
+    annotations:
+      summary: A run in the group {{ $labels.group }} in {{ $labels.namespace }} was done twice
+      description: >-
+        Two callers completed the same run. The sidecar's log names it; check its effects for duplicates.
   - alert: TenureGrantsLost
     # Counts the minutes with a loss, because one incident loses all the grants of a pod.
     expr: >-

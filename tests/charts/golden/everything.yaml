@@ -385,7 +385,7 @@ data:
        "id": 9,
        "type": "timeseries",
        "title": "Shards",
-       "description": "Shares should differ by one at most, with none free.",
+       "description": "Shares should differ by one at most, with none free or failing.",
        "datasource": {
         "type": "prometheus",
         "uid": "${datasource}"
@@ -412,6 +412,11 @@ data:
          "refId": "B",
          "expr": "max by (namespace, group) (tenure_shards_free{namespace=~\"$namespace\",group=~\"$group\"})",
          "legendFormat": "{{group}} free"
+        },
+        {
+         "refId": "C",
+         "expr": "max by (namespace, group) (tenure_shards_failing{namespace=~\"$namespace\",group=~\"$group\"})",
+         "legendFormat": "{{group}} failing"
         }
        ]
       },
@@ -487,7 +492,7 @@ data:
        "id": 12,
        "type": "timeseries",
        "title": "Group failures",
-       "description": "Grants that ended without an unlock, members that expired, and failed API requests.",
+       "description": "Grants that ended without an unlock, members that expired, failed API requests and shards, generations refused after a rollback, and runs that were done twice.",
        "datasource": {
         "type": "prometheus",
         "uid": "${datasource}"
@@ -519,6 +524,21 @@ data:
          "refId": "C",
          "expr": "sum by (namespace, group) (increase(tenure_group_request_failures_total{namespace=~\"$namespace\",group=~\"$group\"}[$__rate_interval]))",
          "legendFormat": "{{group}} failed requests"
+        },
+        {
+         "refId": "D",
+         "expr": "sum by (namespace, group) (increase(tenure_shard_failures_total{namespace=~\"$namespace\",group=~\"$group\"}[$__rate_interval]))",
+         "legendFormat": "{{group}} shard failures"
+        },
+        {
+         "refId": "E",
+         "expr": "sum by (namespace, group) (increase(tenure_group_generations_refused_total{namespace=~\"$namespace\",group=~\"$group\"}[$__rate_interval]))",
+         "legendFormat": "{{group}} refused generations"
+        },
+        {
+         "refId": "F",
+         "expr": "sum by (namespace, group) (increase(tenure_runs_repeated_total{namespace=~\"$namespace\",group=~\"$group\"}[$__rate_interval]))",
+         "legendFormat": "{{group}} repeated runs"
         }
        ]
       },
@@ -553,6 +573,11 @@ data:
          "refId": "B",
          "expr": "sum by (namespace, group) (tenure_group_member{namespace=~\"$namespace\",group=~\"$group\"} * tenure_group_view_fresh{namespace=~\"$namespace\",group=~\"$group\"})",
          "legendFormat": "{{group}} working"
+        },
+        {
+         "refId": "C",
+         "expr": "max by (namespace, group) (tenure_group_workers{namespace=~\"$namespace\",group=~\"$group\"})",
+         "legendFormat": "{{group}} shard workers"
         }
        ]
       },
@@ -581,6 +606,35 @@ data:
         {
          "refId": "A",
          "expr": "max by (namespace, group) (tenure_group_records{namespace=~\"$namespace\",group=~\"$group\"})",
+         "legendFormat": "{{group}}"
+        }
+       ]
+      },
+      {
+       "id": 15,
+       "type": "timeseries",
+       "title": "Longest wait",
+       "description": "How long the oldest waiting caller has waited for a lock.",
+       "datasource": {
+        "type": "prometheus",
+        "uid": "${datasource}"
+       },
+       "gridPos": {
+        "h": 8,
+        "w": 12,
+        "x": 0,
+        "y": 56
+       },
+       "fieldConfig": {
+        "defaults": {
+         "unit": "s"
+        },
+        "overrides": []
+       },
+       "targets": [
+        {
+         "refId": "A",
+         "expr": "max by (namespace, group) (tenure_locks_longest_wait_seconds{namespace=~\"$namespace\",group=~\"$group\"})",
          "legendFormat": "{{group}}"
         }
        ]
@@ -1227,6 +1281,64 @@ spec:
       for: 5m
       labels:
         severity: critical
+    - alert: TenureShardsFailing
+      annotations:
+        description: Their work is not done, and moving them to another pod has not helped or is not possible.
+          `tenure locks -n {{ $labels.namespace }} --group {{ $labels.group }}` names the pods. Read the
+          logs of their applications.
+        summary: Shards of the group {{ $labels.group }} in {{ $labels.namespace }} keep failing
+      expr: max by (namespace, group) (tenure_shards_failing) > 0
+      for: 2m
+      labels:
+        severity: critical
+    - alert: TenureGroupWithoutWorkers
+      annotations:
+        description: Its sidecars run, but no application asks for shards, so none is done. Look for application
+          containers that crash or hang.
+        summary: The group {{ $labels.group }} in {{ $labels.namespace }} had shard workers and has none
+      expr: max by (namespace, group) (tenure_group_workers and tenure_group_view_fresh == 1) == 0 and
+        max by (namespace, group) (max_over_time(tenure_group_workers[1d])) > 0
+      for: 5m
+      labels:
+        severity: critical
+    - alert: TenureLockWaitLong
+      annotations:
+        description: Its work has not started. `tenure locks -n {{ $labels.namespace }} --group {{ $labels.group
+          }}` shows who holds the key, and why.
+        summary: A caller in the pod {{ $labels.pod }} has waited {{ $value | humanizeDuration }} in the
+          group {{ $labels.group }}
+      expr: max by (namespace, group, pod) (tenure_locks_longest_wait_seconds) > 300
+      labels:
+        severity: warning
+    - alert: TenureGenerationsRefused
+      annotations:
+        description: The cluster's datastore was restored or renumbered. Restarting the pods hides this
+          alert and fixes nothing. Follow "Locks and shards" in docs/operations/restore-and-migration.md.
+        summary: The group {{ $labels.group }} in {{ $labels.namespace }} refuses locks and shards whose
+          generations would fall
+      expr: count by (namespace, group) ( increase(tenure_group_generations_refused_total[15m]) > 0 or
+        (tenure_group_generations_refused_total > 0 unless tenure_group_generations_refused_total offset
+        15m) )
+      labels:
+        severity: critical
+    - alert: TenureGenerationOffsetsDiffer
+      annotations:
+        description: A fence rejects the members with the lower offset. Give every workload of the group
+          the highest one that `tenure locks -n {{ $labels.namespace }} --group {{ $labels.group }}` shows.
+        summary: Members of the group {{ $labels.group }} in {{ $labels.namespace }} differ in --generation-offset
+      expr: max by (namespace, group) (tenure_group_offset_disagrees) > 0
+      for: 10m
+      labels:
+        severity: critical
+    - alert: TenureRunRepeated
+      annotations:
+        description: Two callers completed the same run. The sidecar's log names it; check its effects
+          for duplicates.
+        summary: A run in the group {{ $labels.group }} in {{ $labels.namespace }} was done twice
+      expr: count by (namespace, group) ( increase(tenure_runs_repeated_total[1h]) > 0 or (max_over_time(tenure_runs_repeated_total[1h])
+        > 0 unless tenure_runs_repeated_total offset 1h) )
+      labels:
+        severity: warning
     - alert: TenureGrantsLost
       annotations:
         description: Work is interrupted again and again. Look for an application that stalls or exceeds
@@ -2002,10 +2114,11 @@ spec:
   - expression: |-
       request.operation != 'UPDATE' || (object.spec == oldObject.spec &&
         object.metadata.?labels[?'tenure.dev/group'] == oldObject.metadata.?labels[?'tenure.dev/group'] &&
-        oldObject.metadata.annotations.all(k, !k.startsWith('tenure.dev/') || k == 'tenure.dev/unguard' || k in variables.state ||
+        oldObject.metadata.annotations.all(k, !k.startsWith('tenure.dev/') || k == 'tenure.dev/unguard' || k == 'tenure.dev/failing' ||
+          (k in variables.state && k in object.metadata.?annotations.orValue({})) ||
           object.metadata.?annotations[?k].orValue('') == oldObject.metadata.annotations[k]))
-    messageExpression: '''tenure: the holder, group and key of a record are never changed. To change it
-      anyway, run this first: '' + variables.unguard'
+    messageExpression: '''tenure: this part of a record is never changed. To change it anyway, run this
+      first: '' + variables.unguard'
     reason: Forbidden
   - expression: |-
       request.operation != 'UPDATE' || dyn(request).?options.?fieldManager.orValue('') == '' ||
