@@ -72,6 +72,11 @@ def deploy(admin):
     admin.apply(workload("Deployment", pod_template({"lease": "ledger"}), "ledger"))
 
 
+def allow_group(admin):
+    group = f"groups[0].name=shop,groups[0].namespace={admin.namespace}"
+    admin.install_chart("--reuse-values", f"--set {group}")
+
+
 def without_kubelet(script, pod, process):
     """Checks each `kubectl exec` and `logs` against the pod, and runs it on `process`."""
     spec = pod["spec"]
@@ -225,6 +230,39 @@ def test_recovery_raises_the_generation_and_outlives_the_lease(admin, store):
     admin.run(f"token={generation}\nsleep 1\n" + set_minimum)
     last = admin.sidecar("last", *LEDGER)
     eventually(lambda: last.generation() > generation)
+
+
+@pytest.mark.thorough
+def test_a_finalizer_is_shown_and_removed(admin):
+    allow_group(admin)
+    pod = admin.sidecar("a", *LEDGER, "--group=shop")
+    lock = f"tenure exec --control-socket {pod.control_socket} --lock export --timeout 30s --"
+    patch = shlex.quote(json.dumps({"metadata": {"finalizers": ["example.com/backup"]}}))
+    record = "$(kubectl get leases -o name | grep shop.lock)"
+    admin.run(f"{lock} sh -c 'kubectl patch {record} -p \"$0\"' {patch}")
+    eventually(lambda: "terminating" in admin.run("tenure locks"))
+    (group,) = json.loads(admin.run("tenure locks -o json"))["groups"]
+    assert group["locks"][0]["terminating"]
+    admin.follow(TROUBLESHOOTING, "Remove a finalizer")
+    admin.run(f"{lock} true")
+
+
+@pytest.mark.thorough
+def test_a_group_recovers_with_the_computed_offset(admin, store):
+    allow_group(admin)
+    admin.run("psql -c 'CREATE TABLE orders (id int)'")
+    admin.run("tenure fence postgres --group shop --table orders | psql -q -v ON_ERROR_STOP=1")
+
+    def write(name, offset, code=0):
+        pod = admin.sidecar(name, *LEDGER, "--group=shop", f"--generation-offset={offset}")
+        flags = f"--control-socket {pod.control_socket} --lock export --fence postgres"
+        output = admin.run(f"tenure exec {flags} -- psql -c 'INSERT INTO orders VALUES (1)'", code)
+        pod.stop()
+        return output
+
+    write("before", 48211374)  # as in a cluster with higher resource versions
+    assert "stale generation" in write("restored", 0, 125)
+    write("recovered", int(admin.follow(RESTORE, "Locks and shards")))
 
 
 @pytest.mark.injection
