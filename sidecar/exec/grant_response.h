@@ -40,6 +40,8 @@ struct GrantResponse {
   // With any other status.
   std::string error;  // one line
   std::string reason;
+  // With the reason "uncertain": until a silent holder is proved dead.
+  std::optional<Duration> proof;
 
   // With the reason "busy".
   std::string holder;

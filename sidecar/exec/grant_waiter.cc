@@ -20,6 +20,10 @@ constexpr Duration kRequestAgain = milliseconds(500);
 constexpr Duration kLateResponse = seconds(1);
 // With a timeout of 0: for the sidecar to start and to ask the API server.
 constexpr Duration kTimeForATry = seconds(5);
+// The sidecar undoes its steps when a wait ends, so on a slow API server only a
+// longer wait succeeds. Its end brings the current cause, so it has a limit.
+constexpr Duration kFirstUncertainWait = seconds(10);
+constexpr Duration kLongestUncertainWait = seconds(160);
 // For a renewal to reach our sidecar, and for a lapsed record to be deleted.
 constexpr Duration kPropagation = seconds(2);
 // The sidecar counts a query when it responds, up to this long after the caller
@@ -43,6 +47,9 @@ GrantWaiter::GrantWaiter(WaiterOptions options, std::string subject,
     : options_(std::move(options)),
       subject_(std::move(subject)),
       start_(now),
+      requested_(now),
+      try_for_(kTimeForATry),
+      uncertain_wait_(kFirstUncertainWait),
       failing_since_(now),
       next_line_{now, kFirstReport} {}
 
@@ -50,18 +57,26 @@ std::optional<Duration> GrantWaiter::TakeRequest(const Instant& now) {
   if (!next_request_ || !next_request_->Passed(now) || Decide(now)) {
     return std::nullopt;
   }
-  // A try comes first, because only its response names the obstacle.
-  Duration wait{0};
-  if (Busy()) wait = Timeout() ? Timeout()->Remaining(now) : Duration::max();
-  if (Busy() && options_.skip_if_held) {
-    const Deadline proof{start_, last_->caller_silent
-                                     ? Duration{0}
-                                     : ProofTime(*last_).value_or(Duration{0})};
-    wait = std::min(wait, std::max(proof.Remaining(now), kHolderCheck));
+  const Duration wait = NextWait(now);
+  if (Uncertain()) {
+    uncertain_wait_ = std::min(uncertain_wait_ * 2, kLongestUncertainWait);
   }
   next_request_.reset();
+  requested_ = now;
   waited_ = wait > Duration{0};
   return wait;
+}
+
+Duration GrantWaiter::NextWait(const Instant& now) const {
+  const Duration rest = Timeout() ? Timeout()->Remaining(now) : Duration::max();
+  if (Uncertain() && !OnlyTries()) return std::min(rest, uncertain_wait_);
+  // A try comes first, because only its response names the obstacle.
+  if (!Busy()) return Duration{0};
+  if (!options_.skip_if_held) return rest;
+  const Deadline proof{start_, last_->caller_silent
+                                   ? Duration{0}
+                                   : ProofTime(*last_).value_or(Duration{0})};
+  return std::min(rest, std::max(proof.Remaining(now), kHolderCheck));
 }
 
 void GrantWaiter::OnRefusal(const GrantResponse& response, const Instant& now) {
@@ -71,6 +86,12 @@ void GrantWaiter::OnRefusal(const GrantResponse& response, const Instant& now) {
   next_request_ = Deadline{
       response.asked, response.status == 0 ? kConnectAgain : kRequestAgain};
   if (Busy() && !waited_) next_request_ = Deadline{};
+  if (response.proof) {
+    try_for_ = LongestElapsed(start_, now) + *response.proof + kTimeForATry;
+  }
+  if (response.responded && lines_ > 0 && !said_obstacle_) {
+    next_line_ = Deadline{};
+  }
   if (response.status == 404 && response.reason.empty()) {
     End({kExitUsage,
          "this socket offers no locks or shards: it is not a control socket, "
@@ -119,10 +140,11 @@ Duration GrantWaiter::TimeLeft(const Instant& now) const {
 std::optional<Deadline> GrantWaiter::Timeout() const {
   if (!options_.timeout) return std::nullopt;
   Duration limit = *options_.timeout;
-  if (limit == Duration{0} && !Busy()) {
-    limit = kTimeForATry;
-  } else if (limit == Duration{0} && options_.skip_if_held) {
-    limit = ProofTime(*last_).value_or(Duration{0}) + kTimeForATry;
+  if (OnlyTries() && !Busy()) {
+    limit = try_for_;
+  } else if (OnlyTries() && options_.skip_if_held) {
+    limit = std::max(try_for_,
+                     ProofTime(*last_).value_or(Duration{0}) + kTimeForATry);
   }
   return Deadline{start_, limit};
 }
@@ -130,6 +152,11 @@ std::optional<Deadline> GrantWaiter::Timeout() const {
 // When to give up, with or without a timeout; none: never.
 std::optional<Deadline> GrantWaiter::Patience() const {
   if (std::optional<Deadline> timeout = Timeout()) {
+    // Only the end of a try tells whether a proof is under way.
+    if (OnlyTries() && !next_request_) {
+      timeout->after = std::max(
+          timeout->after, LongestElapsed(start_, requested_) + kTimeForATry);
+    }
     // Even the shortest timeout allows one try.
     if (!next_request_ || !last_) timeout->after += kLateResponse;
     return timeout;
@@ -166,6 +193,8 @@ NotRun GrantWaiter::GiveUp() const {
     text +=
         "; the holder was not shown to be alive in this time, so the command "
         "was not skipped: use a longer --timeout";
+  } else if (last_ && last_->proof) {
+    text += "; to take over from a dead holder, use a longer --timeout, or 0";
   }
   return {options_.not_obtained, text};
 }
@@ -183,6 +212,7 @@ std::string GrantWaiter::Obstacle() const {
 std::optional<std::string> GrantWaiter::TakeLine(const Instant& now) {
   if (!next_line_.Passed(now)) return std::nullopt;
   next_line_ = Deadline{now, kNextReport};
+  said_obstacle_ = last_ && last_->responded;
   std::string text = "waiting for ";
   if (lines_++ > 0) {
     const auto waited =

@@ -36,7 +36,8 @@ class GrantWaiter {
   void OnSignal(int signal);
 
   std::optional<NotRun> Decide(const Instant& now) const;
-  // What is waited for: after a second, then once a minute.
+  // What is waited for: after a second, then once a minute, and as soon as the
+  // sidecar first names the obstacle.
   std::optional<std::string> TakeLine(const Instant& now);
   Duration NextDeadline(const Instant& now) const;
   // As Waiter::TimeLeft.
@@ -44,6 +45,9 @@ class GrantWaiter {
 
  private:
   bool Busy() const { return last_ && last_->reason == "busy"; }
+  bool Uncertain() const { return last_ && last_->reason == "uncertain"; }
+  bool OnlyTries() const { return options_.timeout == Duration{0}; }
+  Duration NextWait(const Instant& now) const;
   bool ShowsLivingHolder(const GrantResponse& busy) const;
   std::optional<Deadline> Timeout() const;
   std::optional<Deadline> Patience() const;
@@ -55,13 +59,17 @@ class GrantWaiter {
   const std::string subject_;
   const Instant start_;
   std::optional<Deadline> next_request_ = Deadline{};  // none: one is under way
+  Instant requested_;  // when the last one was sent
   std::optional<GrantResponse> last_;
+  Duration try_for_;         // with a timeout of 0, from the start
+  Duration uncertain_wait_;  // of a request after an uncertain response
   Instant failing_since_;  // with the same FailureCode
   bool waited_ = false;    // the last request was more than a try
   bool gave_back_ = false;
   std::optional<NotRun> end_;
   Deadline next_line_;
   int lines_ = 0;
+  bool said_obstacle_ = false;
 };
 
 }  // namespace tenure::exec

@@ -21,6 +21,7 @@ constexpr int kWaitsOn = -1;
 GrantResponse Refusal(int status, const std::string& reason) {
   GrantResponse response;
   response.status = status;
+  response.responded = status != 0;
   response.reason = reason;
   response.error = "because";
   return response;
@@ -32,6 +33,12 @@ GrantResponse BusyElsewhere() {
   response.holder = "pod-b";
   response.holder_silent = Duration{0};
   response.lapse = seconds(15);
+  return response;
+}
+
+GrantResponse ProofIn(Duration time) {
+  GrantResponse response = Refusal(503, "uncertain");
+  response.proof = time;
   return response;
 }
 
@@ -82,6 +89,63 @@ TEST_F(GrantWaiterTest, ATimeoutOf0IsOneTryOfASidecarThatAnswers) {
   options_.timeout = Duration{0};
   EXPECT_EQ(CodeAfter(Refusal(0, ""), seconds(0)), kWaitsOn);
   EXPECT_EQ(CodeAfter(BusyElsewhere(), seconds(1)), 75);
+}
+
+TEST_F(GrantWaiterTest, ATimeoutOf0RepeatsItsTryWhileAProofIsUnderWay) {
+  options_.timeout = Duration{0};
+  EXPECT_EQ(CodeAfter(ProofIn(seconds(12)), seconds(5)), kWaitsOn);
+  EXPECT_EQ(waiter().TakeRequest(At(seconds(6))), Duration{0});
+  EXPECT_EQ(CodeAfter(ProofIn(seconds(1)), seconds(16)), kWaitsOn);
+  EXPECT_EQ(CodeAfter(Refusal(503, "uncertain"), seconds(21)), kWaitsOn);
+  EXPECT_EQ(CodeAt(seconds(22)), 75);
+}
+
+TEST_F(GrantWaiterTest, ATimeoutOf0EndsWhenTheSilentHolderRenews) {
+  options_.timeout = Duration{0};
+  CodeAfter(ProofIn(seconds(12)), seconds(5));
+  EXPECT_EQ(CodeAfter(BusyElsewhere(), seconds(6)), 75);
+}
+
+TEST_F(GrantWaiterTest, ATryOfASidecarThatStartedLateGetsItsFullTime) {
+  options_.timeout = Duration{0};
+  CodeAfter(Refusal(0, ""), seconds(0));
+  EXPECT_EQ(waiter().TakeRequest(At(seconds(4))), Duration{0});
+  EXPECT_EQ(CodeAt(seconds(9)), kWaitsOn);
+  EXPECT_EQ(CodeAt(seconds(10)), 69);
+}
+
+TEST_F(GrantWaiterTest, AnotherTimeoutDoesNotStayForTheProof) {
+  options_.timeout = seconds(8);
+  options_.skip_if_held = true;
+  CodeAfter(ProofIn(seconds(12)), seconds(5));
+  EXPECT_EQ(waiter().TakeRequest(At(seconds(6))), seconds(2));
+  EXPECT_EQ(CodeAt(seconds(9)), 75);
+  EXPECT_THAT(waiter().Decide(At(seconds(9)))->message,
+              HasSubstr("longer --timeout"));
+}
+
+TEST_F(GrantWaiterTest, EachUncertainResponseDoublesTheWaitUpToALimit) {
+  options_.skip_if_held = true;
+  Duration now{0};
+  for (const int wait : {0, 10, 20, 40, 80, 160, 160}) {
+    EXPECT_EQ(waiter().TakeRequest(At(now)), seconds(wait));
+    GrantResponse uncertain = Refusal(503, "uncertain");
+    uncertain.asked = At(now);
+    now += seconds(wait + 5);
+    waiter().OnRefusal(uncertain, At(now));
+  }
+  EXPECT_EQ(CodeAt(now), kWaitsOn);
+}
+
+TEST_F(GrantWaiterTest, SaysTheCauseOnceItIsKnownAndThenEveryMinute) {
+  EXPECT_EQ(waiter().TakeLine(At(seconds(1))),
+            "waiting for lock k: the sidecar has not answered yet");
+  CodeAfter(Refusal(503, "uncertain"), seconds(5));
+  EXPECT_EQ(waiter().TakeLine(At(seconds(5))),
+            "still waiting after 5 s for lock k: because");
+  CodeAfter(Refusal(503, "uncertain"), seconds(15));
+  EXPECT_EQ(waiter().TakeLine(At(seconds(64))), std::nullopt);
+  EXPECT_NE(waiter().TakeLine(At(seconds(65))), std::nullopt);
 }
 
 TEST_F(GrantWaiterTest, GivesUpOnASilentSidecarAndOnAMissingPermission) {
