@@ -1,11 +1,13 @@
 #include "sidecar/cli/acquire_steps.h"
 
+#include <fcntl.h>
 #include <poll.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
 #include <algorithm>
 #include <csignal>
+#include <cstdlib>
 #include <iterator>
 #include <map>
 #include <string>
@@ -246,6 +248,16 @@ int RunSteps(const config::ParsedFlags& flags,
   return kExitOk;
 }
 
+// The watchdog's pipe, hidden from the steps and the command; -1: none.
+int TakeStartErrorPipe(const config::Environment& environment) {
+  const int pipe =
+      ReadNumber<int>(config::Variable(environment, exec::kStartErrorVariable))
+          .value_or(-1);
+  // NOLINTNEXTLINE(concurrency-mt-unsafe): one thread
+  ::unsetenv(exec::kStartErrorVariable);
+  return ::fcntl(pipe, F_SETFD, FD_CLOEXEC) == 0 ? pipe : -1;
+}
+
 }  // namespace
 
 std::vector<config::FlagSpec> AcquireFlags() {
@@ -306,12 +318,17 @@ int RunAcquireSteps(const config::VerbCall& call) {
     return config::Refuse("exec-steps is internal; use `tenure exec`",
                           kExitUsage);
   }
+  const int start_errors = TakeStartErrorPipe(call.environment);
   StepVariables variables;
   const int code = RunSteps(*flags, call.environment, &variables);
   if (code != kExitOk) return code;
   const std::vector<std::string> command(std::next(mark), call.arguments.end());
   const int error =
       os::Program(command, os::MergedEnvironment(environ, variables)).Execute();
+  // The supervisor then explains it.
+  if (::write(start_errors, &error, sizeof error) > 0) {
+    return exec::CannotRunCode(error);
+  }
   return config::Refuse(exec::CannotRun(command.front(), error),
                         exec::CannotRunCode(error));
 }

@@ -1,5 +1,6 @@
 #include "sidecar/exec/command.h"
 
+#include <fcntl.h>
 #include <sys/prctl.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -18,7 +19,7 @@
 namespace tenure::exec {
 
 int BecomeCommand(const Command& command, const SharedDeadline& kill_at,
-                  pid_t parent) {
+                  pid_t parent, int start_errors) {
   ::setpgid(0, 0);
   if (::prctl(PR_SET_PDEATHSIG, SIGKILL) != 0) return errno;
   // The parent may have died before prctl.
@@ -26,8 +27,12 @@ int BecomeCommand(const Command& command, const SharedDeadline& kill_at,
   command.cgroup.Join();
   std::vector<std::string> words = command.launcher;
   words.insert(words.end(), command.words.begin(), command.words.end());
-  const os::Program program(
-      std::move(words), os::MergedEnvironment(environ, command.environment));
+  auto variables = command.environment;
+  if (!command.launcher.empty() && ::fcntl(start_errors, F_SETFD, 0) == 0) {
+    variables.emplace_back(kStartErrorVariable, std::to_string(start_errors));
+  }
+  const os::Program program(std::move(words),
+                            os::MergedEnvironment(environ, variables));
   os::GiveSignalsBack(command.signals);
   // S10: the guard may have stood still since it looked at the grant.
   if (kill_at.Get().Passed(os::ReadClocks().instant)) return ETIME;

@@ -16,6 +16,10 @@
 
 namespace tenure::exec {
 
+// For a launcher: the descriptor to which it writes errno, as an int, if it
+// cannot execute the command. Its exit code could be the command's own.
+inline constexpr char kStartErrorVariable[] = "TENURE_START_ERROR_FD";
+
 struct Command {
   std::vector<std::string> words;  // the first is looked up in PATH
   // If not empty, this program runs first. It gets `words` as its last
@@ -31,8 +35,9 @@ struct Command {
 // Leads a process group of its own, dies with `parent`, and runs the command
 // without a shell: not even for a script that names no interpreter. Returns
 // errno, ETIME if `kill_at` has passed, or 0 if the parent is gone already.
+// A launcher inherits `start_errors`.
 int BecomeCommand(const Command& command, const SharedDeadline& kill_at,
-                  pid_t parent);
+                  pid_t parent, int start_errors = -1);
 
 // Whether `name` runs as another user, as sudo does, so that we could not
 // signal it.

@@ -47,6 +47,9 @@ class CommandRun {
   // Names one killed process that does not end, and why; "" if there is none.
   std::string WhyItLives() const;
 
+  // Why the command could not be executed, as errno; 0: it was.
+  int start_error() const { return start_error_; }
+
   // The exit code of a run that is over. If it is not the command's own, `say`
   // gets the reason. `noun` is what the command ran under: "lease".
   int ExitCode(const Guard& guard, const std::string& noun,

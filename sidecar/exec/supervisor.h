@@ -61,6 +61,7 @@ class Supervisor {
   // Of a command that is gone. Explains a code that is not the command's own;
   // `noun` is "lease", "lock" or "shard".
   int CommandExitCode(const std::string& noun);
+  int start_error() const { return run_ ? run_->start_error() : 0; }
   // The last stop signal that was forwarded; 0: none.
   int told_to_stop() const { return told_to_stop_; }
   bool Forwarded(int signal) const { return passed_on_.contains(signal); }

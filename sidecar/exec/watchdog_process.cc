@@ -80,7 +80,7 @@ class WatchdogProcess {
     leader_ = ::fork();
     if (leader_ < 0) return NotStarted(errno);
     if (leader_ == 0) {
-      const int error = BecomeCommand(command_, kill_at_, own);
+      const int error = BecomeCommand(command_, kill_at_, own, write_end.get());
       [[maybe_unused]] const ssize_t wrote =
           ::write(write_end.get(), &error, sizeof error);
       ::_exit(kExitCannotRun);
