@@ -55,6 +55,14 @@ void GrantLink::Unlock(const std::string& grant, bool failed,
   Send({failed ? target + "&code=1" : target, "POST"}, kResponseLimit, now);
 }
 
+void GrantLink::ReportResult(const std::string& grant, int code,
+                             const Instant& now) {
+  Send({"/v1/result?grant=" + PercentEncoded(grant) +
+            "&code=" + std::to_string(code),
+        "POST"},
+       kResponseLimit, now);
+}
+
 void GrantLink::Send(const http::Question& question, Duration limit,
                      const Instant& now) {
   CHECK(!busy());

@@ -28,6 +28,8 @@ class GrantLink {
              Duration certain, const Instant& now);
   // Work that has `failed`, or never began, ends its hold-at-least.
   void Unlock(const std::string& grant, bool failed, const Instant& now);
+  // The work of a shard has ended by itself.
+  void ReportResult(const std::string& grant, int code, const Instant& now);
 
   // The outcome, once for each request. A failure has status 0.
   std::optional<GrantResponse> Receive(const Instant& now);

@@ -27,6 +27,17 @@ namespace {
 // this many searches in a row that find no process.
 constexpr int kEmptySearches = 10;
 
+struct OutcomeMessage {
+  pid_t supervisor = 0;
+  ShardOutcome outcome = ShardOutcome::kRan;
+};
+
+// Whether a later start may succeed although this one failed with `error`.
+bool IsTemporary(int error) {
+  return error == EAGAIN || error == ENOMEM || error == EMFILE ||
+         error == ENFILE || error == ETXTBSY || error == ETIME;
+}
+
 // One run of the command. The parent unlocks the grant.
 class ShardClaim : public Claim {
  public:
@@ -44,6 +55,7 @@ class ShardClaim : public Claim {
     if (command_.state() == GrantRun::State::kEnded) {
       supervisor_.Exit(command_.exit_code());
     } else if (command_.state() == GrantRun::State::kNotConfirmed) {
+      outcome_ = ShardOutcome::kInterrupted;
       supervisor_.Exit(kExitNotInTime);
     }
   }
@@ -52,12 +64,24 @@ class ShardClaim : public Claim {
     if (stops) command_.End(kExitSignal + signal);
   }
 
-  void OnCommandGone() override { command_.OnCommandGone(); }
+  void OnCommandGone() override {
+    command_.OnCommandGone();
+    const int error = supervisor_.start_error();
+    if (!supervisor_.guard().loss().empty()) {
+      outcome_ = ShardOutcome::kInterrupted;
+    } else if (error != 0 && !IsTemporary(error)) {
+      outcome_ = ShardOutcome::kCannotStart;
+    }
+  }
+
   void OnSidecarEnd(int /*code*/) override {}
+
+  ShardOutcome outcome() const { return outcome_; }
 
  private:
   GrantRun& command_;
   Supervisor& supervisor_;
+  ShardOutcome outcome_ = ShardOutcome::kRan;
 };
 
 // Removes what only the parent looks after.
@@ -73,7 +97,7 @@ void AdaptToShard(int shard, ExecOptions* options) {
 }
 
 int SuperviseShard(const ExecOptions& options, const Worker& worker,
-                   const Grant& shard, int parent_pipe) {
+                   const Grant& shard, int parent_pipe, int outcome_pipe) {
   Command command = PreparedCommand(options, Duration::max());
   command.environment.insert(
       command.environment.end(),
@@ -93,7 +117,23 @@ int SuperviseShard(const ExecOptions& options, const Worker& worker,
   GrantRun granted(options, &supervisor, "shard", shard, std::move(command),
                    unlock);
   ShardClaim claim(&granted, &supervisor);
-  return supervisor.Run(&claim);
+  const int code = supervisor.Run(&claim);
+  if (claim.outcome() != ShardOutcome::kRan) {
+    const OutcomeMessage message{::getpid(), claim.outcome()};
+    [[maybe_unused]] const ssize_t wrote =
+        ::write(outcome_pipe, &message, sizeof message);
+  }
+  return code;
+}
+
+// Does nothing if the pipe is open already. False: see errno.
+bool OpenPipe(os::Descriptor* read_end, os::Descriptor* write_end) {
+  if (read_end->get() >= 0) return true;
+  int ends[2];
+  if (::pipe2(ends, O_CLOEXEC | O_NONBLOCK) != 0) return false;
+  *read_end = os::Descriptor(ends[0]);
+  *write_end = os::Descriptor(ends[1]);
+  return true;
 }
 
 std::unexpected<Error> CannotStart(int error) {
@@ -111,11 +151,9 @@ ShardProcesses::ShardProcesses(ExecOptions* options) : options_(*options) {
 Result<pid_t> ShardProcesses::Start(
     const Worker& worker, const Grant& shard,
     const std::function<void()>& close_connections) {
-  if (pipe_read_.get() < 0) {
-    int ends[2];
-    if (::pipe2(ends, O_CLOEXEC) != 0) return CannotStart(errno);
-    pipe_read_ = os::Descriptor(ends[0]);
-    pipe_write_ = os::Descriptor(ends[1]);
+  if (!OpenPipe(&pipe_read_, &pipe_write_) ||
+      !OpenPipe(&outcome_read_, &outcome_write_)) {
+    return CannotStart(errno);
   }
   const pid_t parent = ::getpid();
   const pid_t pid = ::fork();
@@ -123,6 +161,7 @@ Result<pid_t> ShardProcesses::Start(
   if (pid > 0) return pid;
   close_connections();
   pipe_write_.Close();
+  outcome_read_.Close();
   // Signals to our process group must arrive once, through the parent.
   ::setsid();
   ::prctl(PR_SET_PDEATHSIG, SIGKILL);
@@ -134,7 +173,17 @@ Result<pid_t> ShardProcesses::Start(
     ::close(nothing);
   }
   AdaptToShard(shard.shard, &options_);
-  ::_exit(SuperviseShard(options_, worker, shard, pipe_read_.get()));
+  ::_exit(SuperviseShard(options_, worker, shard, pipe_read_.get(),
+                         outcome_write_.get()));
+}
+
+ShardOutcome ShardProcesses::TakeOutcome(pid_t pid) {
+  OutcomeMessage message;
+  while (::read(outcome_read_.get(), &message, sizeof message) > 0) {
+    outcomes_[message.supervisor] = message.outcome;
+  }
+  const auto taken = outcomes_.extract(pid);
+  return taken ? taken.mapped() : ShardOutcome::kRan;
 }
 
 bool ShardProcesses::KillOrphans(const std::vector<pid_t>& living) {

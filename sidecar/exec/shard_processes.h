@@ -13,6 +13,7 @@
 #include <sys/types.h>
 
 #include <functional>
+#include <map>
 #include <optional>
 #include <string>
 #include <vector>
@@ -32,6 +33,13 @@ struct Worker {
   int shards = 0;  // of the whole group
 };
 
+// What a supervisor's exit code cannot tell, since a command can return any.
+enum class ShardOutcome {
+  kRan,          // or a step before the command did
+  kInterrupted,  // the grant was not confirmed, or was lost
+  kCannotStart,  // the command cannot be executed in this container
+};
+
 class ShardProcesses {
  public:
   // Only the children change their copies of `options`.
@@ -40,6 +48,9 @@ class ShardProcesses {
   // `close_connections` is called first in the child.
   Result<pid_t> Start(const Worker& worker, const Grant& shard,
                       const std::function<void()>& close_connections);
+
+  // Once for each supervisor that has ended.
+  ShardOutcome TakeOutcome(pid_t pid);
 
   // Kills what killed supervisors have left, sparing the `living` ones. True
   // once nothing is left; until then, reap and call it again.
@@ -54,6 +65,10 @@ class ShardProcesses {
   // Nothing is written. Its end tells a watchdog that this process is gone.
   os::Descriptor pipe_read_;
   os::Descriptor pipe_write_;
+  // Supervisors write their outcome to it, unless that is kRan.
+  os::Descriptor outcome_read_;
+  os::Descriptor outcome_write_;
+  std::map<pid_t, ShardOutcome> outcomes_;  // read, and not yet taken
   KillRounds rounds_;
   int empty_looks_ = 0;
 };

@@ -59,7 +59,16 @@ std::optional<ShardEnd> ShardTable::OnEnded(pid_t pid, bool killed,
     if (entry.pid != pid) continue;
     entry.pid = 0;
     entry.retired |= killed;
-    ShardEnd end{entry.grant.shard, entry.told, std::nullopt};
+    // A later grant of this shard has waited only for this process.
+    for (auto& [later_id, later] : entries_) {
+      if (later.grant.shard != entry.grant.shard || later_id == id ||
+          later.retired) {
+        continue;
+      }
+      later.due = Deadline{};
+      later.back_off = Duration{0};
+    }
+    ShardEnd end{entry.grant, entry.told, std::nullopt};
     if (!entry.retired) {
       BackOff(&entry, now);
       end.restart_in = entry.back_off;
@@ -81,12 +90,9 @@ std::vector<pid_t> ShardTable::StopAll() {
   return untold;
 }
 
-bool ShardTable::MayStart(const Entry& entry, const Instant& now) const {
-  if (entry.retired || entry.pid != 0 || valid_.Passed(now)) return false;
-  // The process of an earlier grant may still be stopping.
-  return std::ranges::none_of(entries_, [&](const auto& other) {
-    return other.second.pid != 0 &&
-           other.second.grant.shard == entry.grant.shard;
+bool ShardTable::HasProcess(int shard) const {
+  return std::ranges::any_of(entries_, [shard](const auto& one) {
+    return one.second.pid != 0 && one.second.grant.shard == shard;
   });
 }
 
@@ -103,8 +109,10 @@ ShardOrders ShardTable::Decide(const Instant& now) {
     } else if (entry.retired) {
       orders.unlock.push_back(id);
       entry.due = Deadline{now, kRepeatUnlock};
-    } else if (orders.start.size() < kStartsInATurn && MayStart(entry, now)) {
-      orders.start.push_back(entry.grant);
+    } else if (orders.start.size() < kStartsInATurn && !valid_.Passed(now)) {
+      const bool blocked = HasProcess(entry.grant.shard);
+      (blocked ? orders.blocked : orders.start).push_back(entry.grant);
+      if (blocked) OnStarted(id, 0, now);
     }
   }
   std::erase_if(entries_, [](const auto& one) {
@@ -118,7 +126,7 @@ Duration ShardTable::NextDeadline(const Instant& now) const {
   for (const auto& [id, entry] : entries_) {
     if (entry.pid != 0) continue;
     const Duration due = entry.due.Remaining(now);
-    if (due < next && (entry.retired || MayStart(entry, now))) next = due;
+    if (due < next && (entry.retired || !valid_.Passed(now))) next = due;
   }
   return next;
 }

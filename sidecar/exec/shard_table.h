@@ -26,10 +26,12 @@ struct ShardOrders {
   std::vector<Grant> start;  // answer each with OnStarted
   std::vector<pid_t> stop;   // send SIGTERM
   std::vector<std::string> unlock;
+  // Due to start, but the process of an earlier grant has not ended.
+  std::vector<Grant> blocked;
 };
 
 struct ShardEnd {
-  int shard = 0;
+  Grant grant;
   bool told_to_stop = false;
   std::optional<Duration> restart_in;  // none: it is not restarted
 };
@@ -67,7 +69,7 @@ class ShardTable {
   };
 
   static void BackOff(Entry* entry, const Instant& now);
-  bool MayStart(const Entry& entry, const Instant& now) const;
+  bool HasProcess(int shard) const;
 
   std::map<std::string, Entry> entries_;  // by grant
   Deadline valid_;

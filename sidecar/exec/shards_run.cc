@@ -17,6 +17,7 @@
 #include "sidecar/exec/grant_link.h"
 #include "sidecar/exec/grant_waiter.h"
 #include "sidecar/exec/shard_processes.h"
+#include "sidecar/exec/shard_results.h"
 #include "sidecar/exec/shard_table.h"
 #include "sidecar/exec/supervisor.h"
 #include "sidecar/exec/unlocker.h"
@@ -30,8 +31,8 @@ using std::chrono::milliseconds;
 constexpr Duration kBetweenLists = milliseconds(50);
 constexpr Duration kKillOrphansAgain = milliseconds(10);
 
-// Either waits to join (waiter_), follows the worker's list (worker_), or, once
-// the worker grant has ended, waits for the last processes and unlocks.
+// Either waits to join (waiter_), follows the worker's list (worker_), or
+// unlocks what it has left. Only the exit waits for the last processes.
 class WorkerClaim : public Claim {
  public:
   WorkerClaim(ExecOptions* options, int shards, Supervisor* supervisor)
@@ -40,6 +41,7 @@ class WorkerClaim : public Claim {
         supervisor_(*supervisor),
         link_(options->control_socket),
         unlocker_(options->control_socket),
+        results_(options->control_socket),
         processes_(options) {
     Join(options->waiting);
   }
@@ -47,6 +49,7 @@ class WorkerClaim : public Claim {
   void Send() override {
     const Instant now = Supervisor::Now();
     unlocker_.Send(now);
+    results_.Send(now);
     if (waiter_) {
       if (const auto wait = waiter_->TakeRequest(now)) {
         link_.Acquire("/v1/join?shards=" + std::to_string(shards_), *wait, now);
@@ -58,14 +61,14 @@ class WorkerClaim : public Claim {
 
   std::vector<int> fds() const override {
     std::vector<int> all = unlocker_.fds();
-    all.push_back(link_.fd());
+    all.insert(all.end(), {link_.fd(), results_.fd()});
     return all;
   }
 
   Duration NextDeadline(const Instant& now) const override {
     Duration next =
         std::min({link_.NextDeadline(now), unlocker_.NextDeadline(now),
-                  table_.NextDeadline(now)});
+                  results_.NextDeadline(now), table_.NextDeadline(now)});
     if (waiter_) next = std::min(next, waiter_->NextDeadline(now));
     if (worker_ && !link_.busy()) {
       next = std::min(next, next_list_.Remaining(now));
@@ -81,6 +84,7 @@ class WorkerClaim : public Claim {
           "duration: " +
           why);
     }
+    results_.Receive(now);
     const std::optional<GrantResponse> response = link_.Receive(now);
     if (!response) return;
     return waiter_ ? OnJoinResponse(*response, now) : OnList(*response, now);
@@ -97,17 +101,20 @@ class WorkerClaim : public Claim {
     CarryOut(table_.Decide(now), now);
     UpdateProbeState(now);
     if (waiter_) ActJoining(now);
-    if (waiter_ || worker_ || !table_.empty() || !unlocker_.idle()) return;
-    if (exit_code_) return supervisor_.Exit(*exit_code_);
-    WaiterOptions again = options_.waiting;
-    again.timeout.reset();
-    Join(again);
+    if (waiter_ || worker_ || !unlocker_.idle()) return;
+    if (!exit_code_) {
+      WaiterOptions again = options_.waiting;
+      again.timeout.reset();
+      Join(again);
+    } else if (table_.empty()) {
+      supervisor_.Exit(*exit_code_);
+    }
   }
 
   void OnSignal(int signal, bool stops) override {
     if (stops) stop_signals_.insert(signal);
-    if (waiter_) {
-      if (stops) waiter_->OnSignal(signal);
+    if (stops && waiter_) {
+      waiter_->OnSignal(signal);
     } else if (stops && !exit_code_) {
       Stop(kExitOk, signal);
     } else if (signal != SIGCONT) {
@@ -139,7 +146,7 @@ class WorkerClaim : public Claim {
   void ActJoining(const Instant& now) {
     if (const auto end = waiter_->Decide(now)) {
       supervisor_.Say(end->message);
-      exit_code_ = end->exit_code;
+      Stop(end->exit_code, SIGTERM);
       link_.Cancel();
       waiter_.reset();
     } else if (const auto line = waiter_->TakeLine(now)) {
@@ -179,6 +186,7 @@ class WorkerClaim : public Claim {
 
   void LeaveGroup() {
     link_.Cancel();
+    results_.Cancel();
     if (worker_) unlocker_.Add(worker_->grant);
     worker_.reset();
     draining_ = false;
@@ -207,14 +215,24 @@ class WorkerClaim : public Claim {
   void CarryOut(const ShardOrders& orders, const Instant& now) {
     for (const pid_t pid : orders.stop) Signal(pid, SIGTERM);
     for (const std::string& grant : orders.unlock) unlocker_.Add(grant);
+    for (const Grant& shard : orders.blocked) {
+      NotStarted(shard,
+                 "its earlier command has not ended, so no new one can start");
+    }
     for (const Grant& shard : orders.start) {
       const Result<pid_t> pid = processes_.Start(*worker_, shard, [this] {
         link_.Cancel();
         unlocker_.Cancel();
+        results_.Cancel();
       });
-      if (!pid) Say(shard.shard, pid.error().message);
+      if (!pid) NotStarted(shard, pid.error().message);
       table_.OnStarted(shard.id, pid.value_or(0), now);
     }
+  }
+
+  void NotStarted(const Grant& shard, const std::string& why) {
+    Say(shard.shard, why);
+    results_.Add(shard.id, kExitOwnFailure);
   }
 
   // For probes, the work runs while any shard has a process.
@@ -232,23 +250,25 @@ class WorkerClaim : public Claim {
 
   void OnShardEnd(pid_t pid, int code, bool killed) {
     const ShardEnd end = *table_.OnEnded(pid, killed, Supervisor::Now());
+    const ShardOutcome outcome = processes_.TakeOutcome(pid);
+    const int shard = end.grant.shard;
     const std::string ended = "the command ended with " + std::to_string(code);
     if (killed) {
-      Say(end.shard, "its supervisor was killed, and the command with it");
-    } else if (end.restart_in &&
-               (code == kExitCannotRun || code == kExitNotFound)) {
+      Say(shard, "its supervisor was killed, and the command with it");
+    } else if (end.restart_in && outcome == ShardOutcome::kCannotStart) {
       // Other pods may have a command that works.
-      Say(end.shard, ended + ", so it cannot be run; giving up all shards");
+      Say(shard, "the command cannot be run; giving up all shards");
       Stop(code, SIGTERM);
     } else if (end.restart_in) {
-      Say(end.shard, ended + "; restarting it in " + TimeText(*end.restart_in));
+      Say(shard, ended + "; restarting it in " + TimeText(*end.restart_in));
+      if (outcome == ShardOutcome::kRan) results_.Add(end.grant.id, code);
     }
     // kExitNotInTime: the shard was drained before its command could start.
     const bool clean = code == kExitOk || code == kExitNotInTime ||
                        code == kExitSignal + SIGTERM ||
                        stop_signals_.contains(code - kExitSignal);
     if (clean || !end.told_to_stop) return;
-    if (!killed) Say(end.shard, ended + " when it was told to stop");
+    if (!killed) Say(shard, ended + " when it was told to stop");
     if (exit_code_ == kExitOk) exit_code_ = code;
   }
 
@@ -261,6 +281,7 @@ class WorkerClaim : public Claim {
   Supervisor& supervisor_;
   GrantLink link_;
   Unlocker unlocker_;
+  ShardResults results_;
   ShardProcesses processes_;
   ShardTable table_;
   std::optional<GrantWaiter> waiter_;

@@ -81,12 +81,26 @@ TEST_F(ShardTableTest, ANewGrantWaitsForTheProcessOfTheLostOne) {
   const ShardOrders before = Decide();
   EXPECT_THAT(before.start, IsEmpty());
   EXPECT_THAT(before.unlock, IsEmpty());
-  EXPECT_EQ(table_.NextDeadline(At(now_)), Duration::max());
   End();
   const ShardOrders after = Decide();
   EXPECT_THAT(after.unlock, ElementsAre("a"));
   ASSERT_THAT(after.start, SizeIs(1));
   EXPECT_EQ(after.start[0].id, "b");
+}
+
+TEST_F(ShardTableTest, AHungProcessFailsEachAttemptOfItsShardAndNoOther) {
+  List({ShardGrant("b"), {"other", 2, "holder", false, 8}});
+  const ShardOrders first = Decide();
+  ASSERT_THAT(first.start, SizeIs(1));
+  EXPECT_EQ(first.start[0].id, "other");
+  EXPECT_THAT(first.blocked, SizeIs(1));
+  table_.OnStarted("other", kShardPid + 1, At(now_));
+  for (const int pause : {1, 2, 4}) {
+    EXPECT_THAT(Decide().blocked, IsEmpty());
+    EXPECT_EQ(table_.NextDeadline(At(now_)), seconds(pause));
+    now_ += seconds(pause);
+    EXPECT_THAT(Decide().blocked, SizeIs(1));
+  }
 }
 
 TEST_F(ShardTableTest, AnUnlockedGrantNeverRunsAgainAndIsUnlockedUntilItGoes) {
