@@ -93,16 +93,17 @@ std::vector<FlagSpec> ExecFlags() {
        "from JOB_NAME, JOB_UID and JOB_COMPLETION_INDEX"},
       {"once", 0, "",
        "Run only if no run with this --run-id has succeeded, and record the "
-       "success on the Lease. If it is recorded already, exit with 0.",
+       "success on the Lease, or under the key of --lock. If it is recorded "
+       "already, exit with 0.",
        "false"},
       {"rerun", 0, "",
        "As --once, but run also if the run is recorded: to repair a day that "
-       "was done wrongly.",
+       "was done wrongly. Not with --lock.",
        "false"},
       {"hold-at-least", 0, "DURATION",
        "Keep the lease for at least this long after the command began, so that "
        "a duplicate that starts late finds it taken. A lock is kept only if "
-       "the command succeeds.",
+       "the command succeeds. At most 366 days, which is 8784h.",
        "0"},
       {"probe-state", 0, "FILE",
        "Record in this file when the command starts, for `tenure probe "
@@ -280,6 +281,11 @@ Result<ExecOptions> ReadOptions(const ParsedFlags& flags,
   options.launcher = *std::move(launcher);
   options.waiting.enclosing = exec::ReadEnclosing(
       config::Variable(environment, exec::kEnclosingVariable));
+  options.ending.in_recorded_run =
+      !options.ending.once.empty() || InRunUnderLock(environment) ||
+      std::ranges::any_of(
+          options.waiting.enclosing,
+          [](const exec::Enclosing& outer) { return !outer.once.empty(); });
   if (const auto ok = CheckMode(flags); !ok) {
     return std::unexpected(ok.error());
   }

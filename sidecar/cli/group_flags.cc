@@ -6,7 +6,6 @@
 #include <initializer_list>
 #include <utility>
 
-#include "sidecar/base/duration_text.h"
 #include "sidecar/base/text.h"
 #include "sidecar/config/verb_flags.h"
 #include "sidecar/exec/grant_response.h"
@@ -35,14 +34,28 @@ Result<void> RefuseWith(const ParsedFlags& flags, const std::string& mode,
 }
 
 Result<void> CheckCompany(const ParsedFlags& flags, const std::string& mode) {
-  constexpr char kNoRecord[] =
-      "no Lease stays to record the run; use --lease for that";
   return RefuseWith(
       flags, mode,
-      {{"once", kNoRecord},
-       {"rerun", kNoRecord},
-       {"lease", "to hold both, run one `tenure exec` inside the other"},
+      {{"lease", "to hold both, run one `tenure exec` inside the other"},
        {"slots", "it numbers a lease"}});
+}
+
+Result<void> CheckRunUnderLock(const ParsedFlags& flags, std::size_t keys) {
+  if (config::FlagIsOn(flags, "rerun")) {
+    return Usage(
+        "--rerun does not work with --lock: remove the record with `tenure "
+        "runs forget`, and use --once");
+  }
+  if (!config::FlagIsOn(flags, "once")) return {};
+  if (keys > 1) {
+    return Usage(
+        "--once works with one --lock only: a run is recorded under one key; "
+        "take the others with a `tenure exec --lock` inside this one");
+  }
+  return RefuseWith(
+      flags, "--once under --lock",
+      {{"hold-at-least",
+        "the record already skips a late duplicate; remove one of the two"}});
 }
 
 Result<GroupWork> ReadLocks(const ParsedFlags& flags) {
@@ -66,16 +79,9 @@ Result<GroupWork> ReadLocks(const ParsedFlags& flags) {
         "--on-uncertain=pause works with one lock only: it would stop the "
         "guards of the others, too");
   }
-  const auto hold = config::DurationFlag(flags, "hold-at-least", "0");
-  if (hold && *hold > group::kMaxHold) {
-    return Usage(
-        "--hold-at-least: expected at most 8784h (366 days) with --lock, "
-        "found " +
-        FormatDuration(*hold));
-  }
-  if (const auto ok = CheckCompany(flags, "--lock"); !ok) {
-    return std::unexpected(ok.error());
-  }
+  Result<void> ok = CheckCompany(flags, "--lock");
+  if (ok) ok = CheckRunUnderLock(flags, keys.size());
+  if (!ok) return std::unexpected(ok.error());
   return GroupWork{std::move(keys), 0};
 }
 
@@ -87,11 +93,16 @@ Result<GroupWork> ReadShardCount(const ParsedFlags& flags) {
                  "\"");
   }
   constexpr char kContinuous[] = "shards are for commands that keep running";
+  constexpr char kRunInside[] =
+      "shards are for commands that keep running; the command can run `tenure "
+      "exec --lock KEY --once` itself";
   Result<void> ok = CheckCompany(flags, "--shards");
   if (ok) {
     ok =
         RefuseWith(flags, "--shards",
                    {{"lock", "the command can run `tenure exec --lock` itself"},
+                    {"once", kRunInside},
+                    {"rerun", kRunInside},
                     {"skip-if-held", kContinuous},
                     {"hold-at-least", kContinuous}});
   }
@@ -132,6 +143,13 @@ std::vector<std::string> EnclosingLocks(
     if (key.empty()) return keys;
     keys.push_back(std::move(key));
   }
+}
+
+bool InRunUnderLock(const config::Environment& environment) {
+  for (std::size_t i = EnclosingLocks(environment).size(); i-- > 0;) {
+    if (environment.contains(exec::LockVariable(i) + "_RUN")) return true;
+  }
+  return false;
 }
 
 }  // namespace tenure::cli

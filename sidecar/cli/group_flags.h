@@ -29,6 +29,9 @@ Result<GroupWork> ReadGroupWork(const config::ParsedFlags& flags);
 // The keys that enclosing execs hold, the outermost first.
 std::vector<std::string> EnclosingLocks(const config::Environment& environment);
 
+// Whether one of them has --once.
+bool InRunUnderLock(const config::Environment& environment);
+
 }  // namespace tenure::cli
 
 #endif  // TENURE_CLI_GROUP_FLAGS_H_

@@ -3,11 +3,12 @@
 #include <algorithm>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "sidecar/authority/lease_record.h"
-#include "sidecar/base/exit_code.h"
 #include "sidecar/base/text.h"
+#include "sidecar/exec/run_outcome.h"
 
 namespace tenure::exec {
 namespace {
@@ -32,8 +33,9 @@ std::string RepeatedElsewhere(const std::string& id,
   const std::vector<FinishedRun> runs = KnownRuns(report.runs);
   const auto run = std::ranges::find(runs, id, &FinishedRun::id);
   if (run == runs.end() || run->pod == PodOf(report.identity)) return "";
-  return "warning: run " + id + " ran twice: " + OneLine(run->pod, 253) +
-         " repeated it before this pod could record it";
+  return Repeated(id, OneLine(run->pod, 253) +
+                          " repeated it before this pod could record it")
+      .message;
 }
 
 }  // namespace
@@ -49,13 +51,7 @@ Ending::Ending(const EndingOptions& options, const status::LeaseStatus& grant,
       code_(code) {
   recording_ = record_due_ = !options.once.empty() && code == 0 && !lost;
   if (recording_ && options.told_to_stop != 0) {
-    // Many programs exit with 0 when they are told to stop, with their work
-    // half done.
-    GiveUpRecording(
-        "it was told to stop by signal " +
-        std::to_string(options.told_to_stop) +
-        "; if that does not stop the command, name it in --reload-signal");
-    code_ = kExitSignal + options.told_to_stop;
+    EndUnrecorded(Interrupted(options.once, options.told_to_stop));
   }
   hold_ = !lost;
 }
@@ -103,12 +99,13 @@ void Ending::OnSignal(const Instant& now) {
 void Ending::OnRunRefused(const std::string& why) { GiveUpRecording(why); }
 
 void Ending::GiveUpRecording(const std::string& why) {
-  if (!recording_) return;
+  if (recording_) EndUnrecorded(Unrecorded(options_.once, why));
+}
+
+void Ending::EndUnrecorded(RunOutcome outcome) {
   recording_ = record_due_ = false;
-  code_ = kExitLost;
-  trouble_ = "the command ended well, but run " + options_.once +
-             " could not be recorded as done (" + why +
-             "); a second start runs it again";
+  code_ = outcome.exit_code;
+  trouble_ = std::move(outcome.message);
 }
 
 void Ending::OnNotSent(const Instant& now) {

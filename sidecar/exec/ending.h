@@ -27,7 +27,10 @@ struct EndingOptions {
   Duration hold_at_least{0};  // from the grant on
   // If the term ends before the run is recorded: how long to wait for the next.
   Duration next_term_wait{0};
+  bool in_recorded_run = false;  // this exec or an enclosing one has --once
 };
+
+struct RunOutcome;
 
 class Ending {
  public:
@@ -64,6 +67,7 @@ class Ending {
 
  private:
   void GiveUpRecording(const std::string& why);
+  void EndUnrecorded(RunOutcome outcome);
   void AwaitNextTerm(const std::string& why, const Instant& now);
   bool Holding(const Instant& now) const;
 

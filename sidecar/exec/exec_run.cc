@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <chrono>
-#include <csignal>
 #include <optional>
 #include <string>
 #include <utility>
@@ -15,6 +14,7 @@
 #include "sidecar/exec/claim.h"
 #include "sidecar/exec/ending.h"
 #include "sidecar/exec/guard.h"
+#include "sidecar/exec/run_outcome.h"
 #include "sidecar/exec/sidecar_talk.h"
 #include "sidecar/exec/supervisor.h"
 #include "sidecar/exec/waiter.h"
@@ -136,27 +136,15 @@ class LeaseClaim : public Claim {
   void BeginEnding() {
     const Guard& guard = supervisor_.guard();
     int code = supervisor_.CommandExitCode("lease");
-    if (code == 0 && guard.cut_leftovers() && InRecordedRun()) {
-      code = kExitSignal + SIGTERM;
-    }
     EndingOptions ending = options_.ending;
-    // A signal that came while only daemons were left interrupted no work.
-    const int told = guard.stopped_daemons() ? 0 : supervisor_.told_to_stop();
-    ending.told_to_stop = told != 0 ? told : guard.ended_by();
+    if (ending.in_recorded_run) code = CodeInRun(code, guard);
+    ending.told_to_stop = InterruptingSignal(supervisor_.told_to_stop(), guard);
     ending.next_term_wait = state_.lease_duration * kDurationsToRecord;
     ending_.emplace(ending, grant_, code, !guard.loss().empty());
     ended_with_ = ending_->exit_code();
     failed_ = Failed(code);
     // The grant may be long outdated.
     if (latest_) ending_->OnReport(*latest_, Now());
-  }
-
-  // Whether this exec or an enclosing one has --once.
-  bool InRecordedRun() const {
-    return !self_.id.empty() ||
-           std::ranges::any_of(
-               options_.waiting.enclosing,
-               [](const Enclosing& outer) { return !outer.once.empty(); });
   }
 
   // Whether the command failed by itself, not because it was told to stop.

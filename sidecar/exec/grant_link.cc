@@ -26,17 +26,27 @@ std::string WaitParameter(Duration wait) {
   return "&wait=" + std::to_string(ms.count()) + "ms";
 }
 
+http::Question WithCode(const std::string& route, const std::string& grant,
+                        int code) {
+  return {route + "?grant=" + PercentEncoded(grant) +
+              "&code=" + std::to_string(code),
+          "POST"};
+}
+
 }  // namespace
 
 GrantLink::GrantLink(const std::string& control_socket)
     : client_({control_socket, 0, "--control-socket"}) {}
 
 void GrantLink::Acquire(const std::string& target, Duration wait,
-                        const Instant& now) {
+                        const Instant& now, const std::string& header) {
   const Duration limit = wait == Duration::max()
                              ? wait
                              : std::max(wait, kLongestTry) + kResponseLimit;
-  Send({target + WaitParameter(wait), "POST"}, limit, now);
+  Send({.target = target + WaitParameter(wait),
+        .method = "POST",
+        .field = header},
+       limit, now);
 }
 
 void GrantLink::Query(const std::string& route, const std::string& grant,
@@ -49,18 +59,14 @@ void GrantLink::Query(const std::string& route, const std::string& grant,
        wait + kResponseLimit, now);
 }
 
-void GrantLink::Unlock(const std::string& grant, bool failed,
-                       const Instant& now) {
-  const std::string target = "/v1/unlock?grant=" + PercentEncoded(grant);
-  Send({failed ? target + "&code=1" : target, "POST"}, kResponseLimit, now);
+void GrantLink::Unlock(const std::string& grant, int code, const Instant& now,
+                       Duration wait) {
+  Send(WithCode("/v1/unlock", grant, code), wait + kResponseLimit, now);
 }
 
 void GrantLink::ReportResult(const std::string& grant, int code,
                              const Instant& now) {
-  Send({"/v1/result?grant=" + PercentEncoded(grant) +
-            "&code=" + std::to_string(code),
-        "POST"},
-       kResponseLimit, now);
+  Send(WithCode("/v1/result", grant, code), kResponseLimit, now);
 }
 
 void GrantLink::Send(const http::Question& question, Duration limit,

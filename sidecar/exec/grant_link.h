@@ -20,14 +20,17 @@ class GrantLink {
   explicit GrantLink(const std::string& control_socket);
 
   // `target` has a query, to which `wait` is added; Duration::max() is
-  // "forever". REQUIRES: not busy.
-  void Acquire(const std::string& target, Duration wait, const Instant& now);
+  // "forever". `header` is a whole line, or "". REQUIRES: not busy.
+  void Acquire(const std::string& target, Duration wait, const Instant& now,
+               const std::string& header = "");
   // Asks about a grant at `route`, which keeps it alive. The sidecar may delay
   // its response for a part of `certain`, the time that the caller has left.
   void Query(const std::string& route, const std::string& grant,
              Duration certain, const Instant& now);
-  // Work that has `failed`, or never began, ends its hold-at-least.
-  void Unlock(const std::string& grant, bool failed, const Instant& now);
+  // `code` is the work's exit code: 0 keeps a lock's hold-at-least, and records
+  // a run. The sidecar may take `wait` for that.
+  void Unlock(const std::string& grant, int code, const Instant& now,
+              Duration wait = Duration{0});
   // The work of a shard has ended by itself.
   void ReportResult(const std::string& grant, int code, const Instant& now);
 

@@ -82,6 +82,7 @@ GrantResponse ReadGrantResponse(int status, std::string_view body,
   response.asked = asked;
   response.status = status;
   if (status == 200) {
+    response.recorded = FlagMember(document, "recorded");
     if (ReadSuccess(document, elapsed, &response)) return response;
     response.status = 0;
     response.error = "the sidecar's response is no grant";

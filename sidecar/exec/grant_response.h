@@ -37,6 +37,8 @@ struct GrantResponse {
   Duration to_valid_until{0};
   std::vector<Grant> shards;
 
+  bool recorded = false;  // the run that an unlock has ended
+
   // With any other status.
   std::string error;  // one line
   std::string reason;

@@ -6,6 +6,7 @@
 
 #include "sidecar/base/duration_text.h"
 #include "sidecar/base/exit_code.h"
+#include "sidecar/exec/run_outcome.h"
 
 namespace tenure::exec {
 namespace {
@@ -94,8 +95,15 @@ void GrantWaiter::OnRefusal(const GrantResponse& response, const Instant& now) {
   }
   if (response.status == 404 && response.reason.empty()) {
     End({kExitUsage,
-         "this socket offers no locks or shards: it is not a control socket, "
-         "or the sidecar is an earlier release"});
+         options_.once.empty()
+             ? "this socket offers no locks or shards: it is not a control "
+               "socket, or the sidecar is an earlier release"
+             : "this socket records no runs under a lock: it is not a control "
+               "socket, or the sidecar is an earlier release; upgrade the "
+               "sidecar, or use --once with a lease"});
+  } else if (response.reason == "done") {
+    const RunOutcome done = AlreadyDone(options_.once, options_.once_doubt);
+    End({done.exit_code, done.message});
   } else if (response.status / 100 == 4 && response.status != 409) {
     End({kExitUsage, "the sidecar refused the request: " + response.error});
   } else if (Busy() && options_.skip_if_held && ShowsLivingHolder(response)) {

@@ -1,6 +1,7 @@
 #include "sidecar/exec/lock_run.h"
 
 #include <algorithm>
+#include <chrono>
 #include <optional>
 #include <utility>
 
@@ -11,6 +12,7 @@
 #include "sidecar/exec/grant_link.h"
 #include "sidecar/exec/grant_run.h"
 #include "sidecar/exec/grant_waiter.h"
+#include "sidecar/exec/run_outcome.h"
 #include "sidecar/exec/skip_pipe.h"
 #include "sidecar/exec/supervisor.h"
 #include "sidecar/exec/unlocker.h"
@@ -18,12 +20,21 @@
 namespace tenure::exec {
 namespace {
 
+// The sidecar responds to the unlock of a completed run within this time.
+constexpr Duration kRecordWithin = std::chrono::seconds(30);
+constexpr Duration kRecordAfterSignal = std::chrono::seconds(2);
+// The code of an unlock whose work never began, or may be half done.
+constexpr int kNotDone = 1;
+
+// Waits for the lock (waiter_), runs the command (command_), and then unlocks
+// (unlocker_) or has the run recorded (recording_).
 class LockClaim : public Claim {
  public:
   LockClaim(const ExecOptions& options, const LockOptions& lock,
             Supervisor* supervisor)
       : options_(options),
         lock_(lock),
+        run_id_(options.ending.once),
         supervisor_(*supervisor),
         subject_("lock " + OneLine(lock.key, lock.key.size())),
         waiter_(options.waiting, subject_, Supervisor::Now()),
@@ -35,10 +46,8 @@ class LockClaim : public Claim {
     const Instant now = Supervisor::Now();
     unlocker_.Send(now);
     if (command_) return command_->Send();
-    if (exit_code_) return;
-    if (const auto wait = waiter_.TakeRequest(now)) {
-      link_.Acquire(Target(), *wait, now);
-    }
+    if (exit_code_ || recording_) return;
+    if (const auto wait = waiter_.TakeRequest(now)) Request(*wait, now);
   }
 
   std::vector<int> fds() const override {
@@ -51,7 +60,10 @@ class LockClaim : public Claim {
     const Duration next = unlocker_.NextDeadline(now);
     if (command_) return std::min(next, command_->NextDeadline(now));
     if (exit_code_) return next;
-    return std::min({next, link_.NextDeadline(now), waiter_.NextDeadline(now)});
+    const Duration due = !recording_  ? waiter_.NextDeadline(now)
+                         : record_by_ ? record_by_->Remaining(now)
+                                      : Duration::max();
+    return std::min({next, link_.NextDeadline(now), due});
   }
 
   void Receive() override {
@@ -63,6 +75,7 @@ class LockClaim : public Claim {
     if (command_) return command_->Receive();
     const std::optional<GrantResponse> response = link_.Receive(now);
     if (!response) return;
+    if (recording_) return Finish(OutcomeOfUnlock(run_id_, *response));
     if (response->status == 200) return OnGranted(*response, now);
     if (response->reason == "busy" &&
         std::ranges::count(lock_.enclosing, lock_.key) != 0) {
@@ -79,7 +92,11 @@ class LockClaim : public Claim {
   void Act() override {
     const Instant now = Supervisor::Now();
     if (command_) ActOnCommand(now);
-    if (!command_ && !exit_code_) ActWaiting(now);
+    if (recording_ && record_by_ && record_by_->Passed(now)) {
+      Finish(
+          Unrecorded(run_id_, "a stop signal ended the wait for the record"));
+    }
+    if (Waiting()) ActWaiting(now);
     if (exit_code_ && unlocker_.idle()) supervisor_.Exit(*exit_code_);
   }
 
@@ -87,26 +104,38 @@ class LockClaim : public Claim {
     if (!stops) return;
     waiter_.OnSignal(signal);
     stopped_ = true;
-    if (command_) GiveBack(/*worked=*/false);
+    if (command_) GiveBack(kExitSignal + signal);
+    if (recording_ && !record_by_) {
+      record_by_ = Deadline{Supervisor::Now(), kRecordAfterSignal};
+    }
   }
 
   void OnCommandGone() override { command_->OnCommandGone(); }
 
   void OnSidecarEnd(int code) override {
-    if (!command_ && !exit_code_) supervisor_.Exit(code);
+    if (Waiting()) supervisor_.Exit(code);
   }
 
  private:
-  std::string Target() const {
-    return "/v1/lock?key=" + PercentEncoded(lock_.key) +
-           "&holdAtLeast=" + FormatDuration(options_.ending.hold_at_least);
+  bool Waiting() const { return !command_ && !recording_ && !exit_code_; }
+
+  void Request(Duration wait, const Instant& now) {
+    const std::string key = "?key=" + PercentEncoded(lock_.key);
+    if (!run_id_.empty()) {
+      return link_.Acquire("/v1/once" + key + "&run=" + PercentEncoded(run_id_),
+                           wait, now);
+    }
+    // The header ends the hold also if we are killed and the grant lapses.
+    link_.Acquire("/v1/lock" + key + "&holdAtLeast=" +
+                      FormatDuration(options_.ending.hold_at_least),
+                  wait, now, "Tenure-Hold: success");
   }
 
   void OnGranted(const GrantResponse& response, const Instant& now) {
     link_.Cancel();
     const Grant& grant = response.grant;
     grant_ = grant.id;
-    if (stopped_) return GiveBack(/*worked=*/false);
+    if (stopped_) return GiveBack(kNotDone);
     Command command = PreparedCommand(options_, waiter_.TimeLeft(now));
     const std::string name = LockVariable(lock_.enclosing.size());
     command.environment.insert(
@@ -116,36 +145,64 @@ class LockClaim : public Claim {
          {name + "_GENERATION", std::to_string(grant.generation)},
          {name + "_GROUP", response.group},
          {name + "_HOLDER", grant.holder}});
+    if (!run_id_.empty())
+      command.environment.emplace_back(name + "_RUN", run_id_);
     skips_.PassTo(&command);
     command_.emplace(
         options_, &supervisor_, "lock", grant, std::move(command),
         [this] { UnlockAndWait(options_.control_socket, grant_); });
   }
 
-  // A hold after work that was not done would make its retry skip.
-  void GiveBack(bool worked) {
-    unlocker_.Add(grant_, !worked);
+  // Only 0 keeps a hold: after work that was not done, its retry would skip.
+  void GiveBack(int code) {
+    unlocker_.Add(grant_, code);
     command_.reset();
   }
 
   void ActOnCommand(const Instant& now) {
     if (command_->state() == GrantRun::State::kEnded) {
-      exit_code_ = command_->exit_code();
-      const bool skipped = skips_.InnerSkipped();
-      if (skipped) skips_.TellOuter();
-      // Many programs exit with 0 when they are told to stop.
-      GiveBack(exit_code_ == 0 && !skipped && supervisor_.told_to_stop() == 0);
+      int code = command_->exit_code();
+      if (code == 0 && options_.ending.in_recorded_run) {
+        code = CodeInRun(code, supervisor_.guard());
+      }
+      if (code == 0) return run_id_.empty() ? OnSuccess() : OnRunSuccess(now);
+      exit_code_ = code;
+      GiveBack(code);
     } else if (command_->state() == GrantRun::State::kNotConfirmed) {
       waiter_.OnGivenBack(now);
-      GiveBack(/*worked=*/false);
+      GiveBack(kNotDone);
     }
+  }
+
+  void OnSuccess() {
+    exit_code_ = kExitOk;
+    const bool skipped = skips_.InnerSkipped();
+    if (skipped) skips_.TellOuter();
+    // Many programs exit with 0 when they are told to stop.
+    GiveBack(skipped || supervisor_.told_to_stop() != 0 ? kNotDone : kExitOk);
+  }
+
+  void OnRunSuccess(const Instant& now) {
+    if (const int signal = InterruptingSignal(supervisor_.told_to_stop(),
+                                              supervisor_.guard())) {
+      Finish(Interrupted(run_id_, signal));
+      return GiveBack(kExitSignal + signal);
+    }
+    command_.reset();
+    recording_ = true;
+    link_.Unlock(grant_, kExitOk, now, kRecordWithin);
+  }
+
+  void Finish(const RunOutcome& outcome) {
+    link_.Cancel();
+    recording_ = false;
+    supervisor_.Say(outcome.message);
+    exit_code_ = outcome.exit_code;
   }
 
   void ActWaiting(const Instant& now) {
     if (const auto end = waiter_.Decide(now)) {
-      link_.Cancel();
-      supervisor_.Say(end->message);
-      exit_code_ = end->exit_code;
+      Finish({end->exit_code, end->message});
       skips_.TellOuter();
     } else if (const auto line = waiter_.TakeLine(now)) {
       supervisor_.Say(*line);
@@ -154,16 +211,19 @@ class LockClaim : public Claim {
 
   const ExecOptions& options_;
   const LockOptions& lock_;
+  const std::string& run_id_;  // "": no --once
   Supervisor& supervisor_;
   const std::string subject_;
   GrantWaiter waiter_;
-  GrantLink link_;  // for the requests of waiter_
+  GrantLink link_;  // for the requests of waiter_, and for the record
   Unlocker unlocker_;
   SkipPipe skips_;
   std::string grant_;
   std::optional<GrantRun> command_;
-  bool stopped_ = false;          // by a signal
-  std::optional<int> exit_code_;  // once the unlock is done
+  bool recording_ = false;
+  std::optional<Deadline> record_by_;  // after a stop signal
+  bool stopped_ = false;               // by a signal
+  std::optional<int> exit_code_;       // once the unlock is done
 };
 
 }  // namespace

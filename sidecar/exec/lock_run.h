@@ -1,5 +1,5 @@
 // `tenure exec --lock`: waits for a lock of the sidecar's group, runs the
-// command under it, and unlocks.
+// command under it, and unlocks. With --once, the unlock records the run.
 //
 // Thread safety: the main thread of a process that has no other: it forks.
 // Invariants: the grant is not bound to a connection, because the command can
@@ -23,7 +23,8 @@ struct LockOptions {
 };
 
 // "TENURE_LOCK_1" for the outermost lock, whose `index` is 0. The same name
-// with "_GROUP", "_GENERATION" and "_HOLDER" describes its grant.
+// with "_GROUP", "_GENERATION" and "_HOLDER" describes its grant, and with
+// "_RUN" the run id of its --once.
 std::string LockVariable(std::size_t index);
 
 // Returns as RunExec does.

@@ -4,9 +4,11 @@
 
 #include <algorithm>
 #include <chrono>
+#include <csignal>
 #include <cstddef>
 #include <tuple>
 
+#include "sidecar/base/exit_code.h"
 #include "sidecar/os/clock.h"
 #include "sidecar/os/descriptor.h"
 
@@ -23,13 +25,13 @@ constexpr Duration kUnlockAgain = std::chrono::milliseconds(100);
 void Unlocker::Send(const Instant& now) {
   while (!queue_.empty() && requests_.size() < kUnlocksAtOnce) {
     Request& request = requests_.emplace_back(control_socket_);
-    std::tie(request.grant, request.failed) = queue_.front();
+    std::tie(request.grant, request.code) = queue_.front();
     request.retry_until = Deadline{now, kUnlockRetries};
     queue_.pop_front();
   }
   for (Request& request : requests_) {
     if (!request.link.busy() && request.send_at.Passed(now)) {
-      request.link.Unlock(request.grant, request.failed, now);
+      request.link.Unlock(request.grant, request.code, now);
     }
   }
 }
@@ -76,7 +78,7 @@ void Unlocker::Cancel() {
 void UnlockAndWait(const std::string& control_socket,
                    const std::string& grant) {
   GrantLink link(control_socket);
-  link.Unlock(grant, /*failed=*/true, os::ReadClocks().instant);
+  link.Unlock(grant, kExitSignal + SIGKILL, os::ReadClocks().instant);
   while (!link.Receive(os::ReadClocks().instant)) {
     os::Poll(link.fd(), POLLIN, link.NextDeadline(os::ReadClocks().instant));
   }

@@ -21,9 +21,9 @@ class Unlocker {
   explicit Unlocker(std::string control_socket)
       : control_socket_(std::move(control_socket)) {}
 
-  // `failed`: see GrantLink::Unlock.
-  void Add(const std::string& grant, bool failed = false) {
-    queue_.emplace_back(grant, failed);
+  // `code`: see GrantLink::Unlock.
+  void Add(const std::string& grant, int code = 0) {
+    queue_.emplace_back(grant, code);
   }
   bool idle() const { return queue_.empty() && requests_.empty(); }
 
@@ -40,14 +40,14 @@ class Unlocker {
     explicit Request(const std::string& socket) : link(socket) {}
 
     std::string grant;
-    bool failed = false;
+    int code = 0;
     Deadline retry_until;
     Deadline send_at;
     GrantLink link;
   };
 
   const std::string control_socket_;
-  std::deque<std::pair<std::string, bool>> queue_;
+  std::deque<std::pair<std::string, int>> queue_;
   std::list<Request> requests_;
 };
 

@@ -10,6 +10,7 @@
 #include "sidecar/base/duration_text.h"
 #include "sidecar/base/text.h"
 #include "sidecar/exec/job_record.h"
+#include "sidecar/exec/run_outcome.h"
 #include "sidecar/status/holder_text.h"
 
 namespace tenure::exec {
@@ -105,13 +106,9 @@ void Waiter::Judge(const status::LeaseStatus& report) {
   if (options_.job && of_job == JobRecord::kOfThisRun) {
     judged_ = NotRun{0, "run " + options_.job->name +
                             " is recorded as done; nothing was run"};
-  } else if (done && !options_.once_doubt.empty()) {
-    judged_ =
-        NotRun{kExitUsage, "nothing was run: a run " + options_.once +
-                               " is recorded, but " + options_.once_doubt};
   } else if (done) {
-    judged_ = NotRun{
-        0, "run " + options_.once + " is recorded as done; nothing was run"};
+    const RunOutcome outcome = AlreadyDone(options_.once, options_.once_doubt);
+    judged_ = NotRun{outcome.exit_code, outcome.message};
   } else if (options_.job && of_job == JobRecord::kAmbiguous) {
     judged_ = NotRun{
         kExitUsage,

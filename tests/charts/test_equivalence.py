@@ -124,6 +124,8 @@ CASES = {
     "group, empty control": member({"control": ""}),
     "group and lease": template_of({**APP, "group": "orders", "flags": "--lock-rate=5"}),
     "group, lock": member({**APP, "exec-flags": "--lock export:$(ID)"}),
+    "group, once under a lock": job({**APP, "group": "orders", "exec-flags": "--lock=a --once"}),
+    "group alone, once under a lock": member({**APP, "exec-flags": "--once --lock a --run-id=b"}),
     "group, shards": member(
         {"exec": "b", "exec-flags": "--shards=64"}, container(), container("b", livenessProbe=TCP)
     ),

@@ -135,7 +135,7 @@ def test_never_skips_for_a_dead_holder(member, gated, holding, death):
 
 def test_hold_at_least_outlasts_the_command_and_its_pod(member, gated):
     one, two = member("one"), member("two")
-    assert gated(one, "true", flags=[*LOCK, "--hold-at-least", "1h"]).wait() == 0
+    assert gated(one, "true", flags=[*LOCK, "--hold-at-least", "8784h"]).wait() == 0
     one.terminate()
     assert one.wait() == 0
     late = gated(two, "echo", "ran", flags=[*LOCK, "--skip-if-held"])
@@ -280,9 +280,13 @@ def test_without_a_sidecar_nothing_runs(tmp_path):
 @pytest.mark.parametrize(
     ("flags", "said"),
     [
-        ([*LOCK, "--once", "--run-id", "a"], "--once does not work with --lock"),
+        ([*LOCK, "--once"], "expected a run id"),
+        ([*LOCK, "--once", "--lock", "b"], "`tenure exec --lock` inside this one"),
+        ([*LOCK, "--once", "--hold-at-least", "1m"], "remove one of the two"),
+        ([*LOCK, "--rerun"], "`tenure runs forget"),
+        (["--shards", "2", "--once"], "`tenure exec --lock KEY --once`"),
         ([*LOCK, "--lease", "a"], "one `tenure exec` inside the other"),
-        ([*LOCK, "--hold-at-least", "25h"], "24h"),
+        ([*LOCK, "--hold-at-least", "8785h"], "a year"),
         ([*LOCK, "--lock", "b", "--on-uncertain", "pause"], "one lock only"),
         ([*LOCK, "--direct"], "--group"),
         (["--lock", ""], "1 to 512 bytes"),

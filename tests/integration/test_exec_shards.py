@@ -9,6 +9,7 @@ import pytest
 from group_members import member, records  # noqa: F401
 from guarded import children, send_signal, stat, state
 from process import run
+from thread_stop import PTRACE_SEIZE, ptrace
 from waiting import eventually
 
 # Logs its start and each SIGTERM. It holds a file lock, as does its child, so a
@@ -123,10 +124,80 @@ def test_a_failure_during_the_drain_is_the_exit_code(member, worker, log):
     assert one.wait() == 3
 
 
-def test_a_missing_command_gives_the_shards_up(member, gated, dev):
-    one = gated(member("one"), "/no/such/program", flags=["--shards", "8"])
-    assert one.wait() == 127
+@pytest.mark.parametrize("hook", [[], ["--on-acquire", "true"]])
+@pytest.mark.parametrize(("program", "code"), [("/no/such/program", 127), ("/etc/passwd", 126)])
+def test_a_command_that_cannot_start_gives_the_shards_up(member, gated, dev, hook, program, code):
+    one = gated(member("one"), program, flags=["--shards", "8", *hook])
+    assert one.wait() == code and f"cannot run {program}" in one.stderr
     eventually(lambda: not records(dev, "shard") and not records(dev, "worker"))
+
+
+@pytest.mark.parametrize(("code", "hook"), [(126, []), (127, []), (127, ["--on-acquire", "true"])])
+def test_a_command_that_returns_126_or_127_is_restarted(member, gated, code, hook):
+    script = f"echo $TENURE_SHARD; [ $TENURE_SHARD = 0 ] && exit {code}; exec sleep 600"
+    one = gated(member("one"), "sh", "-c", script, flags=["--shards", "2", *hook])
+    eventually(lambda: len(one.said) >= 2)
+    assert one.said[1] == f"tenure: shard 0: the command ended with {code}; restarting it in 2 s"
+    assert one.process.running and one.stdout.count("1") == 1
+
+
+def test_a_step_passes_nothing_of_its_own_to_the_command(member, gated):
+    script = "env | grep _FD; ls /proc/self/fd"
+    one, lock = member("one"), ["--lock", "a"]
+    plain = gated(one, "sh", "-c", script, flags=lock)
+    hooked = gated(one, "sh", "-c", script, flags=[*lock, "--on-acquire", script])
+    assert (plain.wait(), hooked.wait()) == (0, 0)
+    assert plain.stdout == hooked.stdout == hooked.stderr
+
+
+def test_failing_shards_move_to_a_pod_where_they_work(member, worker, gated, log):
+    broken = gated(member("one"), "false", flags=["--shards", "4"])
+    eventually(lambda: "restarting" in broken.stderr)
+    worker(member("two", "--rebalance-delay", "1h"), 4)
+    log.wait_for(two=4)
+    assert broken.process.running and "restarting it in 16 s" not in broken.stderr
+
+
+def test_a_shard_whose_command_succeeds_is_not_failing(member, gated):
+    sidecar = member("one")
+    script = "exit $TENURE_SHARD"
+    one = gated(sidecar, "sh", "-c", script, flags=["--shards", "2"])
+    eventually(lambda: one.stderr.count("restarting it in 4 s") == 2)
+    eventually(lambda: "keeps failing" in sidecar.stderr)
+    assert "shop.shard.1" in sidecar.stderr and "shop.shard.0" not in sidecar.stderr
+
+
+def test_a_process_that_survives_sigkill_holds_up_only_its_shard(member, worker, log):
+    quick = ("--rebalance-delay", "200ms")
+    sidecar = member("one", *quick, fast=True)
+    one = worker(sidecar, 4)
+    log.wait_for(one=4)
+    hung, _, pid = log.lines("start")[0]
+    # Until its tracer waits for it, its parent does not learn that it has ended.
+    ptrace(PTRACE_SEIZE, pid)
+    try:
+        sidecar.freeze()
+        eventually(lambda: one.stderr.count("the shard was lost") == 3)
+        sidecar.thaw()
+        eventually(lambda: f"shard {hung}: its earlier command has not ended" in one.stderr)
+        log.wait_for(one=3)
+        assert hung not in log.running("one")
+        worker(member("two", *quick, fast=True), 4)
+        eventually(lambda: hung in log.running("two"))
+    finally:
+        os.kill(pid, signal.SIGKILL)
+        while os.WIFSTOPPED(os.waitpid(pid, 0)[1]):
+            pass
+
+
+@pytest.mark.thorough
+def test_it_joins_on_a_slow_api_server_and_says_why_it_waits(member, worker, log, dev):
+    sidecar = member("one", "--preset", "patient")
+    dev.fault("slowStorage", delayMs=2800)
+    one = worker(sidecar, 2)
+    log.wait_for(one=2)
+    assert "the API server is slow" in one.stderr
+    dev.heal()
 
 
 def test_a_pod_has_one_worker(member, worker, log):

@@ -48,8 +48,10 @@ def test_a_job_that_does_not_wait_for_its_lease_gets_a_warning(tmp_path, kind, f
     [
         ("--shards=0", "1 to 1024"),
         ("--shards=4 --skip-if-held", "does not work with --shards"),
-        ("--lock=a --once", "does not work with --lock"),
-        ("--lock=a --hold-at-least=48h", "at most 24h"),
+        ("--lock=a --once", None),
+        ("--lock=a --lock=b --once", "one --lock only"),
+        ("--lock=a --hold-at-least=8784h", None),
+        ("--lock=a --hold-at-least=8785h", "--hold-at-least"),
         ("--timeout=soon", "--timeout"),
         ("--stop-signal=NOPE", "--stop-signal"),
         ("--fence=mysql", "expected postgres"),

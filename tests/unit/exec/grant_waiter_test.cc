@@ -164,6 +164,14 @@ TEST_F(GrantWaiterTest, AnEarlierReleaseIsNamed) {
               HasSubstr("earlier release"));
 }
 
+TEST_F(GrantWaiterTest, ARecordedRunIsSkippedUnlessItsIdIsAmbiguous) {
+  options_.once = "day:7";
+  EXPECT_EQ(CodeAfter(Refusal(409, "done"), seconds(0)), 0);
+  waiter_.reset();
+  options_.once_doubt = "it may be another";
+  EXPECT_EQ(CodeAfter(Refusal(409, "done"), seconds(0)), 64);
+}
+
 TEST_F(GrantWaiterTest, ASignalEndsTheWait) {
   waiter().OnSignal(SIGTERM);
   EXPECT_EQ(waiter().TakeRequest(At(seconds(0))), std::nullopt);
