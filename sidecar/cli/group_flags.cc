@@ -44,7 +44,7 @@ Result<void> CheckRunUnderLock(const ParsedFlags& flags, std::size_t keys) {
   if (config::FlagIsOn(flags, "rerun")) {
     return Usage(
         "--rerun does not work with --lock: remove the record with `tenure "
-        "runs forget`, and use --once");
+        "runs --group GROUP --lock KEY forget ID`, and use --once");
   }
   if (!config::FlagIsOn(flags, "once")) return {};
   if (keys > 1) {

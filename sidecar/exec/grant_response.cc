@@ -96,6 +96,7 @@ GrantResponse ReadGrantResponse(int status, std::string_view body,
   response.caller_silent = MsMember(document, "callerSilentMs");
   response.lapse = MsMember(document, "lapseMs");
   response.kept = FlagMember(document, "kept");
+  response.provisional = MsMember(document, "provisionalMs");
   return response;
 }
 

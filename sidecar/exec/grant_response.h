@@ -51,6 +51,8 @@ struct GrantResponse {
   std::optional<Duration> caller_silent;  // since a holder in this pod asked
   std::optional<Duration> lapse;          // until a dead caller's grant ends
   bool kept = false;                      // by hold-at-least
+  // The rest of that hold, while its work has not ended and may still fail.
+  std::optional<Duration> provisional;
 
   Deadline renew_by() const { return {asked, to_renew_by}; }
   Deadline valid_until() const { return {asked, to_valid_until}; }

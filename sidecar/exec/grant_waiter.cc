@@ -72,7 +72,7 @@ Duration GrantWaiter::NextWait(const Instant& now) const {
   const Duration rest = Timeout() ? Timeout()->Remaining(now) : Duration::max();
   if (Uncertain() && !OnlyTries()) return std::min(rest, uncertain_wait_);
   // A try comes first, because only its response names the obstacle.
-  if (!Busy()) return Duration{0};
+  if (!Busy() || ChecksHold()) return Duration{0};
   if (!options_.skip_if_held) return rest;
   const Deadline proof{start_, last_->caller_silent
                                    ? Duration{0}
@@ -86,7 +86,11 @@ void GrantWaiter::OnRefusal(const GrantResponse& response, const Instant& now) {
   if (FailureCode() != failure_before) failing_since_ = now;
   next_request_ = Deadline{
       response.asked, response.status == 0 ? kConnectAgain : kRequestAgain};
-  if (Busy() && !waited_) next_request_ = Deadline{};
+  if (ChecksHold()) {
+    next_request_->after = kHolderCheck;
+  } else if (Busy() && !waited_) {
+    next_request_ = Deadline{};
+  }
   if (response.proof) {
     try_for_ = LongestElapsed(start_, now) + *response.proof + kTimeForATry;
   }
@@ -106,14 +110,28 @@ void GrantWaiter::OnRefusal(const GrantResponse& response, const Instant& now) {
     End({done.exit_code, done.message});
   } else if (response.status / 100 == 4 && response.status != 409) {
     End({kExitUsage, "the sidecar refused the request: " + response.error});
-  } else if (Busy() && options_.skip_if_held && ShowsLivingHolder(response)) {
-    End({0, "skipped; nothing was run: " + subject_ + " is " + Obstacle()});
+  } else if (Busy() && options_.skip_if_held &&
+             ((Kept() && !ChecksHold()) || ShowsLivingHolder(response))) {
+    End(Skipped());
   }
 }
 
+// A record that we gave back is kept too, although nothing has run.
+bool GrantWaiter::Kept() const { return Busy() && last_->kept && !gave_back_; }
+
+// Whether to keep trying until the holder's work ends, lapses or is seen to
+// live. Not up to the end of the hold, or a duplicate would run.
+bool GrantWaiter::ChecksHold() const {
+  return options_.skip_if_held && Kept() && last_->provisional > kTimeForATry;
+}
+
+NotRun GrantWaiter::Skipped() const {
+  return {kExitOk,
+          "skipped; nothing was run: " + subject_ + " is " + Obstacle()};
+}
+
 bool GrantWaiter::ShowsLivingHolder(const GrantResponse& busy) const {
-  // A record that we gave back is kept too, although nothing has run.
-  if (busy.kept) return !gave_back_;
+  if (busy.kept && gave_back_) return false;
   const Duration waited = ShortestElapsed(start_, busy.asked);
   if (busy.caller_silent) return *busy.caller_silent + kLateQuery < waited;
   const std::optional<Duration> proof = ProofTime(busy);
@@ -190,6 +208,7 @@ std::optional<NotRun> GrantWaiter::Decide(const Instant& now) const {
 
 NotRun GrantWaiter::GiveUp() const {
   if (FailureCode() != 0) return {FailureCode(), last_->error};
+  if (ChecksHold()) return Skipped();
   const Duration timeout = options_.timeout.value_or(Duration{0});
   std::string text = timeout == Duration{0}
                          ? subject_ + " cannot be had now: "

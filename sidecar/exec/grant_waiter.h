@@ -5,7 +5,8 @@
 //
 // Thread safety: one thread at a time.
 // Invariants: a command is skipped only for a holder that was alive after the
-// wait began, or for a record that hold-at-least keeps.
+// wait began, or for a hold that has not expired. A hold whose work may have
+// been killed counts only when there is no more time to find that out.
 #ifndef TENURE_EXEC_GRANT_WAITER_H_
 #define TENURE_EXEC_GRANT_WAITER_H_
 
@@ -48,7 +49,10 @@ class GrantWaiter {
   bool Uncertain() const { return last_ && last_->reason == "uncertain"; }
   bool OnlyTries() const { return options_.timeout == Duration{0}; }
   Duration NextWait(const Instant& now) const;
+  bool Kept() const;
+  bool ChecksHold() const;
   bool ShowsLivingHolder(const GrantResponse& busy) const;
+  NotRun Skipped() const;
   std::optional<Deadline> Timeout() const;
   std::optional<Deadline> Patience() const;
   int FailureCode() const;
@@ -63,8 +67,8 @@ class GrantWaiter {
   std::optional<GrantResponse> last_;
   Duration try_for_;         // with a timeout of 0, from the start
   Duration uncertain_wait_;  // of a request after an uncertain response
-  Instant failing_since_;  // with the same FailureCode
-  bool waited_ = false;    // the last request was more than a try
+  Instant failing_since_;    // with the same FailureCode
+  bool waited_ = false;      // the last request was more than a try
   bool gave_back_ = false;
   std::optional<NotRun> end_;
   Deadline next_line_;

@@ -283,7 +283,7 @@ def test_without_a_sidecar_nothing_runs(tmp_path):
         ([*LOCK, "--once"], "expected a run id"),
         ([*LOCK, "--once", "--lock", "b"], "`tenure exec --lock` inside this one"),
         ([*LOCK, "--once", "--hold-at-least", "1m"], "remove one of the two"),
-        ([*LOCK, "--rerun"], "`tenure runs forget"),
+        ([*LOCK, "--rerun"], "forget ID`, and use --once"),
         (["--shards", "2", "--once"], "`tenure exec --lock KEY --once`"),
         ([*LOCK, "--lease", "a"], "one `tenure exec` inside the other"),
         ([*LOCK, "--hold-at-least", "8785h"], "a year"),

@@ -36,6 +36,14 @@ GrantResponse BusyElsewhere() {
   return response;
 }
 
+// Its work has not ended.
+GrantResponse KeptFor(Duration rest) {
+  GrantResponse response = BusyElsewhere();
+  response.kept = true;
+  response.provisional = rest;
+  return response;
+}
+
 GrantResponse ProofIn(Duration time) {
   GrantResponse response = Refusal(503, "uncertain");
   response.proof = time;
@@ -212,6 +220,25 @@ TEST_F(GrantWaiterTest, SkipsForAKeptRecordUnlessItMayBeItsOwn) {
   waiter_.reset();
   waiter().OnGivenBack(At(seconds(0)));
   EXPECT_EQ(CodeAfter(kept, seconds(60)), kWaitsOn);
+}
+
+TEST_F(GrantWaiterTest, AHoldOfUnfinishedWorkNeedsALivingHolder) {
+  options_.skip_if_held = true;
+  EXPECT_EQ(CodeAfter(KeptFor(seconds(99)), seconds(0)), kWaitsOn);
+  EXPECT_EQ(waiter().TakeRequest(At(milliseconds(999))), std::nullopt);
+  EXPECT_EQ(waiter().TakeRequest(At(seconds(1))), Duration{0});
+  EXPECT_EQ(CodeAfter(KeptFor(seconds(80)), seconds(19)), kWaitsOn);
+  EXPECT_EQ(CodeAfter(KeptFor(seconds(79)), seconds(20)), 0);
+}
+
+TEST_F(GrantWaiterTest, ADuplicateWaitsForNeitherTheEndOfAHoldNorAFailure) {
+  options_.skip_if_held = true;
+  EXPECT_EQ(CodeAfter(KeptFor(seconds(6)), seconds(0)), kWaitsOn);
+  EXPECT_EQ(CodeAfter(KeptFor(seconds(5)), seconds(1)), 0);
+  waiter_.reset();
+  options_.timeout = seconds(3);
+  EXPECT_EQ(CodeAfter(KeptFor(seconds(99)), seconds(2)), kWaitsOn);
+  EXPECT_EQ(CodeAt(seconds(3)), 0);
 }
 
 TEST_F(GrantWaiterTest, ATimeoutBeforeTheProofIsNoSkip) {
