@@ -1,0 +1,88 @@
+"""The scheduled jobs of the lock guide, in pods that live for one run each."""
+
+# ruff: noqa: F811
+
+import datetime
+import pathlib
+import subprocess
+import sys
+from collections.abc import Callable
+from typing import Any
+
+import yaml
+from dev_server import DevServer
+from group_members import member, records  # noqa: F401
+from manual import ROOT, Terminal, blocks, commands
+from process import BINARY, run
+from sidecar import Sidecar
+from waiting import eventually
+
+GUIDE = "docs/guides/locks.md"
+Member = Callable[..., Sidecar]
+
+
+def file_of(heading: str) -> str:
+    (text,) = (text for name, _, text in blocks(GUIDE, heading) if name)
+    return text
+
+
+def in_new_pod(member: Member, name: str, command: list[str], **variables: str) -> str:
+    pod = member(name)
+    environment = {
+        "PYTHONPATH": str(ROOT / "clients/python/src"),
+        "PYTHONDONTWRITEBYTECODE": "1",
+        "TENURE_SOCKET": pod.status_socket,
+        "TENURE_CONTROL_SOCKET": pod.control_socket,
+        **variables,
+    }
+    done = subprocess.run(command, env=environment, capture_output=True, text=True, timeout=60)
+    pod.terminate()
+    assert (done.returncode, pod.wait()) == (0, 0), done.stderr
+    return done.stdout
+
+
+def wait_for_end_of_hold(dev: DevServer) -> None:
+    for name in records(dev, "lock"):
+        text = dev.lease(name)["metadata"]["annotations"]["tenure.dev/keep-until"]
+        end = datetime.datetime.fromisoformat(text)
+        eventually(lambda end=end: datetime.datetime.now(datetime.UTC) > end)
+
+
+def test_each_tick_refreshes_after_the_hold_and_skips_within_it(
+    member: Member, dev: DevServer
+) -> None:
+    program = file_of("Skip work that is under way")
+    short = program.replace("hold_at_least=300", "hold_at_least=2")
+    assert short != program
+    for tick in range(3):
+        assert in_new_pod(member, f"tick{tick}", [sys.executable, "-c", short]) == "refreshing\n"
+        wait_for_end_of_hold(dev)
+    assert in_new_pod(member, "early", [sys.executable, "-c", program]) == "refreshing\n"
+    assert in_new_pod(member, "late", [sys.executable, "-c", program]) == "skipped\n"
+    assert len(records(dev)) == 1
+
+
+def test_the_cronjob_runs_each_scheduled_minute_once(
+    member: Member, tmp_path: pathlib.Path, dev: DevServer
+) -> None:
+    (tmp_path / "job.yaml").write_text(file_of("Run a CronJob under a key"))
+    injected = run("inject", "--image=tenure", tmp_path / "job.yaml")
+    assert injected.returncode == 0, injected.stderr
+    (job,) = (one for one in yaml.safe_load_all(injected.stdout) if one["kind"] == "CronJob")
+    (app,) = job["spec"]["jobTemplate"]["spec"]["template"]["spec"]["containers"]
+    assert "JOB_NAME" in [variable["name"] for variable in app["env"]]
+    command = [str(BINARY), *app["command"][1:], *app.get("args", [])]
+    said = [
+        in_new_pod(member, f"pod{number}", command, JOB_NAME=f"report-{minute}", PATH="/bin")
+        for number, minute in enumerate([29000000, 29000000, 29000010])
+    ]
+    assert said == ["run report-29000000\n", "", "run report-29000010\n"]
+    assert records(dev) == records(dev, "runs")
+
+
+def test_the_second_run_of_an_id_does_nothing(tmp_path: pathlib.Path, started: list[Any]) -> None:
+    terminal = Terminal(tmp_path, started)
+    terminal.start(*commands(GUIDE, "Start a sidecar"))
+    eventually((tmp_path / "tenure/control.sock").exists)
+    output = terminal.follow(GUIDE, "Run work once")
+    assert output.count("sending") == 1 and "is recorded as done" in output
