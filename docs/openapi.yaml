@@ -664,6 +664,7 @@ components:
         callerSilentMs: {type: integer, description: Since a holder in this pod last asked.}
         lapseMs: {type: integer, description: How long a dead holder's lock can last.}
         kept: {type: boolean, description: Hold-at-least is running.}
+        provisionalMs: {type: integer, description: The rest of a hold whose work has not ended.}
     Started:
       type: object
       required: [started]

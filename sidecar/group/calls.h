@@ -79,6 +79,8 @@ struct Blocker {
   // Why the record is no sign of work or of a hold; empty if it is.
   std::string doubt;
   Duration proof{0};  // until its silent owner is proved dead; 0: never
+  // The rest of a hold that its live owner may still end early; 0: none.
+  Duration provisional{0};
 };
 
 struct Reply {

@@ -51,7 +51,12 @@ Blocker Grants::BlockerOf(const Entry& entry) const {
   if (entry.terminating) {
     blocker.doubt = "a finalizer blocks the deletion of its record; remove it";
   } else if (blocker.kept) {
-    return blocker;
+    if (!entry.ended && view_->IsLive(owner)) {
+      // The time comes from a Lease, and may not fit into a Duration.
+      blocker.provisional = std::min<std::chrono::microseconds>(
+          entry.keep_until.since_epoch - context_->moment.wall.since_epoch,
+          std::chrono::floor<std::chrono::microseconds>(kMaxHold));
+    }
   } else if (entry.ended) {
     blocker.doubt = "its hold is over, and its record is not deleted yet";
   } else if (!view_->IsLive(owner)) {

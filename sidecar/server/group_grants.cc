@@ -69,6 +69,9 @@ GrantReply ErrorOf(const group::Reply& said) {
   }
   if (blocker.lapse > Duration{0}) more["lapseMs"] = WholeMs(blocker.lapse);
   if (blocker.kept) more["kept"] = true;
+  if (blocker.provisional > Duration{0}) {
+    more["provisionalMs"] = WholeMs(blocker.provisional);
+  }
   GrantReply reply = GrantError(409, "busy", said.error);
   reply.more = MembersOf(more);
   return reply;
