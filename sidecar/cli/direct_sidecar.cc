@@ -4,6 +4,7 @@
 #include <unistd.h>
 
 #include <cerrno>
+#include <chrono>
 #include <csignal>
 #include <cstdio>
 #include <cstdlib>
@@ -29,6 +30,9 @@ using os::SignalState;
 // this one.
 constexpr std::size_t kLongestPlace =
     107 - std::string_view("/tenure-XXXXXX/control.sock").size();
+
+// Stands for --drain-timeout=0, which is no limit.
+constexpr Duration kLongestDrain = std::chrono::hours(24);
 
 std::unexpected<int> RefuseToStart(const os::SignalState& signals,
                                    const config::Problems& problems,
@@ -123,6 +127,10 @@ std::expected<DirectSidecar, int> StartDirectSidecar(
     return RefuseToStart(signals, {"lease: expected one with --direct, found " +
                                    std::to_string(setup->leases.size()) +
                                    " in the file; name each by --lease"});
+  }
+  if (for_group) {
+    const Duration limit = setup->settings.drain_timeout;
+    sidecar.drain = limit == Duration{0} ? kLongestDrain : limit;
   }
   const pid_t parent = ::getpid();
   sidecar.pid = ::fork();

@@ -10,6 +10,7 @@
 #include <expected>
 #include <string>
 
+#include "sidecar/base/instant.h"
 #include "sidecar/config/flag_parser.h"
 #include "sidecar/config/load_settings.h"
 #include "sidecar/os/signals.h"
@@ -21,6 +22,9 @@ struct DirectSidecar {
   std::string folder;
   std::string status_socket;
   std::string control_socket;
+  // A member that is told to end may take this long to prove another one dead.
+  // If it were killed meanwhile, the next one would have to do the same for it.
+  Duration drain{0};
 };
 
 // `flags` may hold any of SettingFlags(). The child dies with this process,

@@ -455,6 +455,7 @@ int RunWithSidecar(const ParsedFlags& flags, const Environment& environment,
                          options->waiting.rerun ? "" : options->waiting.once);
   if (!sidecar) return sidecar.error();
   options->own_sidecar = sidecar->pid;
+  options->own_sidecar_drain = sidecar->drain;
   options->waiting.own_sidecar = true;
   options->control_socket = sidecar->control_socket;
   options->status_socket = sidecar->status_socket;

@@ -46,6 +46,7 @@ struct ExecOptions {
   // The sidecar of --direct; 0: none. If it ends before the command starts,
   // exec ends too. At the end it is told to release.
   pid_t own_sidecar = 0;
+  Duration own_sidecar_drain{0};      // see OwnSidecar
   std::vector<std::string> warnings;  // to be said at the beginning
   // What is said to a person on stderr, as one line with its newline.
   std::function<std::string(const std::string& text)> as_line;

@@ -30,7 +30,7 @@ std::optional<int> OwnSidecar::NoteEnd(pid_t pid, int status) {
 void OwnSidecar::End(const Instant& now) {
   if (!running()) return;
   if (!kill_at_) {
-    kill_at_ = Deadline{now, kEnds};
+    kill_at_ = Deadline{now, drain_ + kEnds};
     ::kill(pid_, SIGTERM);
   }
   if (kill_at_->Passed(now)) ::kill(pid_, SIGKILL);
@@ -38,7 +38,8 @@ void OwnSidecar::End(const Instant& now) {
 
 void OwnSidecar::Hurry(const Instant& now) const {
   if (!running() || !kill_at_) return;
-  if (kill_at_->Remaining(now) <= kEnds - kInTime) ::kill(pid_, SIGTERM);
+  if (kill_at_->Remaining(now) <= kill_at_->after - kInTime)
+    ::kill(pid_, SIGTERM);
 }
 
 Duration OwnSidecar::NextDeadline(const Instant& now) const {

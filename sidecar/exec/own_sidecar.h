@@ -16,15 +16,17 @@ namespace tenure::exec {
 
 class OwnSidecar {
  public:
-  explicit OwnSidecar(pid_t pid) : pid_(pid) {}  // 0: there is none
+  // `pid` 0: there is none. `drain`: how long it may have work of its own left.
+  explicit OwnSidecar(pid_t pid, Duration drain = Duration{0})
+      : pid_(pid), drain_(drain) {}
 
   bool running() const { return pid_ != 0; }
   // Call it for each reaped child. If it was the sidecar, returns the exit code
   // for a command that does not run yet.
   std::optional<int> NoteEnd(pid_t pid, int status);
 
-  // Tells it to end, and kills it if it does not within ten seconds. Call again
-  // after at most NextDeadline.
+  // Tells it to end, and kills it if it does not within ten seconds after
+  // `drain`. Call again after at most NextDeadline.
   void End(const Instant& now);
   Duration NextDeadline(const Instant& now) const;
   // Call it when somebody tells this process to end again while it waits for
@@ -33,6 +35,7 @@ class OwnSidecar {
 
  private:
   pid_t pid_;
+  Duration drain_;
   std::optional<Deadline> kill_at_;
 };
 

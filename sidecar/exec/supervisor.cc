@@ -47,7 +47,8 @@ Command PreparedCommand(const ExecOptions& options, Duration time_left) {
 }
 
 Supervisor::Supervisor(const ExecOptions& options)
-    : options_(options), own_sidecar_(options.own_sidecar) {
+    : options_(options),
+      own_sidecar_(options.own_sidecar, options.own_sidecar_drain) {
   // Orphans come here if the watchdog is killed.
   ::prctl(PR_SET_CHILD_SUBREAPER, 1);
   for (const std::string& warning : options.warnings) Say(warning);
