@@ -8,6 +8,7 @@
 
 #include <algorithm>
 #include <cerrno>
+#include <chrono>
 #include <csignal>
 #include <cstddef>
 #include <system_error>
@@ -17,6 +18,7 @@
 #include "sidecar/exec/claim.h"
 #include "sidecar/exec/grant_run.h"
 #include "sidecar/exec/process_entry.h"
+#include "sidecar/exec/shard_results.h"
 #include "sidecar/exec/supervisor.h"
 #include "sidecar/exec/unlocker.h"
 
@@ -26,6 +28,7 @@ namespace {
 // If the kernel cannot tell whether children are left, they count as gone after
 // this many searches in a row that find no process.
 constexpr int kEmptySearches = 10;
+constexpr Duration kBetweenHungResults = std::chrono::seconds(2);
 
 struct OutcomeMessage {
   pid_t supervisor = 0;
@@ -41,15 +44,36 @@ bool IsTemporary(int error) {
 // One run of the command. The parent unlocks the grant.
 class ShardClaim : public Claim {
  public:
-  ShardClaim(GrantRun* command, Supervisor* supervisor)
-      : command_(*command), supervisor_(*supervisor) {}
+  ShardClaim(const ExecOptions& options, const Grant& shard, GrantRun* command,
+             Supervisor* supervisor)
+      : shard_(shard),
+        command_(*command),
+        supervisor_(*supervisor),
+        results_(options.control_socket) {}
 
-  void Send() override { command_.Send(); }
+  // While a killed process does not end, the parent cannot restart the command,
+  // so the shard is failing. The guard wakes the loop for as long as that
+  // lasts.
+  void Send() override {
+    command_.Send();
+    const Instant now = Supervisor::Now();
+    if (supervisor_.running() && supervisor_.guard().Stuck(now) &&
+        next_result_.Passed(now)) {
+      results_.Add(shard_.id, kExitOwnFailure);
+      next_result_ = Deadline{now, kBetweenHungResults};
+    }
+    results_.Send(now);
+  }
+
   std::vector<int> fds() const override { return {command_.fd()}; }
   Duration NextDeadline(const Instant& now) const override {
     return command_.NextDeadline(now);
   }
-  void Receive() override { command_.Receive(); }
+
+  void Receive() override {
+    command_.Receive();
+    results_.Receive(Supervisor::Now());
+  }
 
   void Act() override {
     if (command_.state() == GrantRun::State::kEnded) {
@@ -79,8 +103,11 @@ class ShardClaim : public Claim {
   ShardOutcome outcome() const { return outcome_; }
 
  private:
+  const Grant& shard_;
   GrantRun& command_;
   Supervisor& supervisor_;
+  ShardResults results_;
+  Deadline next_result_;
   ShardOutcome outcome_ = ShardOutcome::kRan;
 };
 
@@ -116,7 +143,7 @@ int SuperviseShard(const ExecOptions& options, const Worker& worker,
   Supervisor supervisor(options);
   GrantRun granted(options, &supervisor, "shard", shard, std::move(command),
                    unlock);
-  ShardClaim claim(&granted, &supervisor);
+  ShardClaim claim(options, shard, &granted, &supervisor);
   const int code = supervisor.Run(&claim);
   if (claim.outcome() != ShardOutcome::kRan) {
     const OutcomeMessage message{::getpid(), claim.outcome()};

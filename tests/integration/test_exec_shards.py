@@ -167,8 +167,9 @@ def test_a_shard_whose_command_succeeds_is_not_failing(member, gated):
     assert "shop.shard.1" in sidecar.stderr and "shop.shard.0" not in sidecar.stderr
 
 
-def test_a_process_that_survives_sigkill_holds_up_only_its_shard(member, worker, log):
-    quick = ("--rebalance-delay", "200ms")
+@pytest.mark.parametrize("lost", [False, True])
+def test_a_process_that_survives_sigkill_holds_up_only_its_shard(member, worker, log, lost):
+    quick = ("--rebalance-delay", "200ms", "--drain-timeout", "2s")
     sidecar = member("one", *quick, fast=True)
     one = worker(sidecar, 4)
     log.wait_for(one=4)
@@ -178,8 +179,10 @@ def test_a_process_that_survives_sigkill_holds_up_only_its_shard(member, worker,
     try:
         sidecar.freeze()
         eventually(lambda: one.stderr.count("the shard was lost") == 3)
+        eventually(lambda: not lost or "joins again" in one.stderr)
         sidecar.thaw()
-        eventually(lambda: f"shard {hung}: its earlier command has not ended" in one.stderr)
+        eventually(lambda: "keeps failing" in sidecar.stderr, 60, lambda: one.stderr)
+        assert not lost or f"shard {hung}: its earlier command has not ended" in one.stderr
         log.wait_for(one=3)
         assert hung not in log.running("one")
         worker(member("two", *quick, fast=True), 4)
