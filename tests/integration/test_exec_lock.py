@@ -286,7 +286,7 @@ def test_without_a_sidecar_nothing_runs(tmp_path):
         ([*LOCK, "--rerun"], "forget ID`, and use --once"),
         (["--shards", "2", "--once"], "`tenure exec --lock KEY --once`"),
         ([*LOCK, "--lease", "a"], "one `tenure exec` inside the other"),
-        ([*LOCK, "--hold-at-least", "8785h"], "a year"),
+        ([*LOCK, "--hold-at-least", "8785h"], "above 8784h"),
         ([*LOCK, "--lock", "b", "--on-uncertain", "pause"], "one lock only"),
         ([*LOCK, "--direct"], "--group"),
         (["--lock", ""], "1 to 512 bytes"),

@@ -10,10 +10,11 @@ from dev_server import DevServer
 from group_members import member, records  # noqa: F401
 from guarded import Wrapper, children, kill_both_guards
 from process import Process
+from recording_server import RecordingServer
 from sidecar import Sidecar
 from waiting import eventually
 
-NOT_OBTAINED = 75
+NOT_OBTAINED, FORBIDDEN = 75, 77
 LOCK = ["--lock", "refresh"]
 HOLD = ["--hold-at-least", "1h", "--skip-if-held"]
 UNTIL_GO = 'echo on; while [ ! -e "$HOME/go" ]; do sleep 0.05; done'
@@ -104,6 +105,20 @@ def test_direct_clears_a_dead_member_and_does_not_become_one(
     assert not records(dev, "member")
 
 
+def test_a_full_quota_is_neither_a_skip_nor_a_denial(direct: Direct, dev: DevServer) -> None:
+    message = "leases is forbidden: exceeded quota: all, used: count/leases=30"
+    full = 403, {"kind": "Status", "reason": "Forbidden", "code": 403, "message": message}
+    server = RecordingServer(behind=dev.address)
+    server.answer = lambda request: full if request.command == "POST" else None
+    text = dev.kubeconfig.read_text().replace(f":{dev.address[1]}", f":{server.port}")
+    dev.kubeconfig.write_text(text)
+    try:
+        late = direct("late", *LOCK, "--skip-if-held", "--timeout", "0")
+        assert outcome(late) == (NOT_OBTAINED, "") and "exceeded quota" in late.said[-1]
+    finally:
+        server.stop()
+
+
 @pytest.mark.parametrize("pod", ["one", "two"])
 def test_a_record_that_cannot_be_deleted_is_no_reason_to_skip(
     member: Member, gated: Start, dev: DevServer, pod: str
@@ -112,5 +127,5 @@ def test_a_record_that_cannot_be_deleted_is_no_reason_to_skip(
     dev.fault("fail", "delete", status=403)
     assert gated(pods["one"], "true", flags=LOCK).wait() == 0
     late = gated(pods[pod], "echo", "ran", flags=[*LOCK, "--skip-if-held", "--timeout", "10s"])
-    assert outcome(late) == (NOT_OBTAINED, ""), late.stderr
+    assert outcome(late) == (FORBIDDEN, "") and "not allowed to delete" in late.said[-1]
     dev.heal()
