@@ -19,6 +19,10 @@
                            return, fail and wait. Then: "ran ID", "skipped ID", "failed: broken",
                            "not held: WHY" or "error: WHY"
         race ID N          N calls of once() at once: "W worked, R ran, S skipped[, WHY]"
+        set NAME VALUE     an option for all later calls: key KEY, lease NAME or lapse yes
+        stoppable ID END   as `run`, but the next line is the program's stop. The work waits for
+                           the end of its term, calls complete() if END is "complete", and
+                           returns. Any error that the stop causes is "not held: WHY"
     scenarios.py CONTROL lock   prints "ready", then obeys:
         lock KEY SECONDS|forever HOLD   "busy: HOLDER", "not held: WHY", "error: WHY", or
                            "locked KEY GENERATION HOLDER" and then as in `block`
@@ -107,6 +111,22 @@ def block():
     sys.stdin.read()
 
 
+def set_option(name, value):
+    options[name] = value == "yes" if name == "lapse" else value
+
+
+def report_once(run_id, work, **more):
+    try:
+        ran = once(run_id, work, control_socket=address, **options, **more)
+        say(f"{'ran' if ran else 'skipped'} {run_id}")
+    except NotHeld as why:
+        say(f"not held: {why}")
+    except RuntimeError as error:
+        say(f"failed: {error}")
+    except ValueError as error:
+        say(f"error: {error}")
+
+
 def run(run_id, seconds=None):
     def obey_once(term):
         say(f"running {run_id} {term.generation()}")
@@ -115,15 +135,21 @@ def run(run_id, seconds=None):
         if command == "wait":
             term.ended.wait()
 
-    try:
-        ran = once(run_id, obey_once, timeout=seconds and int(seconds), control_socket=address)
-        say(f"{'ran' if ran else 'skipped'} {run_id}")
-    except NotHeld as why:
-        say(f"not held: {why}")
-    except RuntimeError as error:
-        say(f"failed: {error}")
-    except ValueError as error:
-        say(f"error: {error}")
+    report_once(run_id, obey_once, timeout=seconds and int(seconds))
+
+
+def stoppable(run_id, end):
+    def outlast(term):
+        say(f"running {run_id} {term.generation()}")
+        term.ended.wait()
+        if end == "complete":
+            term.complete()
+
+    stop = threading.Event()
+    reader = threading.Thread(target=lambda: (sys.stdin.readline(), stop.set()))
+    reader.start()
+    report_once(run_id, outlast, stop=stop)
+    reader.join()
 
 
 def race(run_id, count):
@@ -135,7 +161,8 @@ def race(run_id, count):
 
     with ThreadPoolExecutor(int(count)) as pool:
         calls = [
-            pool.submit(once, run_id, count_once, control_socket=address) for _ in range(int(count))
+            pool.submit(once, run_id, count_once, control_socket=address, **options)
+            for _ in range(int(count))
         ]
     results = [call.exception() or call.result() for call in calls]
     errors = [f", {result}" for result in results if isinstance(result, Exception)]
@@ -220,6 +247,7 @@ def serve_shards(count):
 
 
 address, mode = sys.argv[1:]
+options = {}
 if mode in ("block", "release"):
     block()
 elif mode == "lock":
@@ -232,7 +260,7 @@ elif mode == "shards":
 elif mode == "once":
     say("ready")
     while words := sys.stdin.readline().split():
-        {"run": run, "race": race}[words[0]](*words[1:])
+        {"run": run, "race": race, "set": set_option, "stoppable": stoppable}[words[0]](*words[1:])
 elif mode == "term":
     with Reader(address=address).held() as first:
         obey(first)
