@@ -155,18 +155,26 @@ func locks() {
 }
 
 func shards() {
-	var failures sync.Map // by shard, the channel that makes its work fail
+	var inboxes sync.Map // by shard, the channel of the commands for its work
 	work := func(shard *tenure.Shard) error {
-		fail := make(chan struct{})
-		failures.Store(shard.Number(), fail)
+		commands := make(chan string, 1)
+		inboxes.Store(shard.Number(), commands)
 		generation, err := shard.Generation()
 		if err != nil {
 			return err
 		}
 		fmt.Printf("start %d/%d %d %s\n", shard.Number(), shard.Count(), generation, shard.Holder())
 		select {
-		case <-fail:
-			return errors.New("broken")
+		case command := <-commands:
+			if command == "fail" {
+				return errors.New("broken")
+			}
+			if command == "hang" {
+				fmt.Println("hung", shard.Number())
+				<-commands
+				fmt.Println("freed", shard.Number())
+			}
+			return nil
 		case <-shard.Context().Done():
 		}
 		time.Sleep(200 * time.Millisecond)
@@ -184,8 +192,9 @@ func shards() {
 	go func() {
 		defer stop()
 		for lines.Scan() && lines.Text() != "stop" {
-			fail, _ := failures.Load(number(strings.TrimPrefix(lines.Text(), "fail ")))
-			close(fail.(chan struct{}))
+			command, shard, _ := strings.Cut(lines.Text(), " ")
+			inbox, _ := inboxes.Load(number(shard))
+			inbox.(chan string) <- command
 		}
 	}()
 	if err := group.Shards(ctx, count, work); err != nil {
