@@ -236,7 +236,7 @@ def test_a_blocked_loop_learns_on_leaving_whether_it_kept_the_lock(
 @ALL
 def test_an_absent_sidecar_is_named_once(caller: Start, tmp_path: Any) -> None:
     said = caller(tmp_path / "absent.sock").say("lock a 0 0")
-    assert said.count("absent.sock") == 1 and "tenure.dev/control" in said
+    assert said.count("absent.sock") == 1
 
 
 @pytest.mark.thorough

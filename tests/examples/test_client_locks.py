@@ -194,7 +194,7 @@ def test_an_unreachable_api_server_is_not_reported_as_busy(member, caller, dev):
 def test_bad_arguments_name_their_limits(member, caller):
     program = caller(member("one"))
     assert re.match("error: .*512", program.say(f"lock {'k' * 513} 0 0"))
-    assert re.match("error: .*24", program.say("lock a 0 90000"))
+    assert re.match("error: .*(366|8784)", program.say(f"lock a 0 {367 * 86_400}"))
     take(program, "é" * 256, 0)
 
 
@@ -205,7 +205,7 @@ def test_a_pod_that_cannot_lock_is_told_the_remedy(sidecar, caller, tmp_path):
     said = caller(tmp_path / "unmounted/control.sock").say("lock a forever 0")
     assert re.match("error: .*unmounted.*tenure.dev/control", said)
     said = caller(tmp_path / "control.sock").say("lock a 0 0")
-    assert re.match("not held: .*tenure.dev/control", said)
+    assert re.match("not held: .*`tenure run`", said)
 
 
 @pytest.mark.thorough

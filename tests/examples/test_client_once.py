@@ -169,7 +169,7 @@ def test_a_pod_without_the_control_socket_is_told_the_remedy(worker, tmp_path):
         said = worker(path).say("run a")
         assert said.startswith("error:") and str(path) in said and "tenure.dev/control" in said
     said = worker(tmp_path / "control.sock").say("run a 1")
-    assert said.startswith("not held:") and "tenure.dev/control" in said
+    assert said.startswith("not held:") and "`tenure run`" in said
 
 
 def test_a_sidecar_that_is_still_starting_is_waited_for(worker, sidecar, tmp_path):

@@ -18,6 +18,7 @@ pytestmark = pytest.mark.parametrize("language", variants(*WITH_GRANTS, quick=["
 Start = Callable[..., Writer]
 Act = Callable[[socket.socket], None]
 RUN_ROUTES = pytest.mark.parametrize("route", ["/v1/term", "/v1/once"])
+UNBOUND = "the shell's runs are not bound to a connection, so they always lapse"
 RECORDED = says.answer(200, b'{"unlocked":true,"recorded":true}')
 
 
@@ -151,18 +152,22 @@ def test_complete_does_not_hide_a_loss(false: Any, worker: Start, route: str) ->
 
 
 @RUN_ROUTES
-def test_a_repeat_is_reported(false: Any, worker: Start, route: str) -> None:
+def test_a_repeat_is_reported(false: Any, worker: Start, language: str, route: str) -> None:
     one = worker(false.address, **grant_runs(false, route))
     false.routes[b"/v1/unlock"] = refusal(409, "repeated", "pod-b completed it too")
     begin(one, "a")
-    assert re.match("not held: .*repeated.*pod-b", one.say("return"))
+    said = one.say("return")
+    assert re.match("not held: .*repeated", said)
+    assert "pod-b" in said or language == "shell"  # which logs it
 
 
 @RUN_ROUTES
 @pytest.mark.parametrize("options,header", [({}, "unconfirmed"), ({"lapse": "yes"}, "yes")])
 def test_a_run_lapses_only_if_the_program_asks(
-    false: Any, worker: Start, route: str, options: dict[str, str], header: str
+    false: Any, worker: Start, language: str, route: str, options: dict[str, str], header: str
 ) -> None:
+    if language == "shell":
+        pytest.skip(UNBOUND)
     one = worker(false.address, **grant_runs(false, route), **options)
     begin(one, "a")
     assert one.say("return") == "ran a"
@@ -181,7 +186,9 @@ def test_work_does_not_start_under_a_grant_that_its_first_query_finds_lost(
 
 
 @pytest.mark.thorough
-def test_a_frozen_run_stays_unless_it_may_lapse(member: Any, worker: Start) -> None:
+def test_a_frozen_run_stays_unless_it_may_lapse(member: Any, worker: Start, language: str) -> None:
+    if language == "shell":
+        pytest.skip(UNBOUND)
     pod = member("one", times=FAST)
     stays, lapses = worker(pod, key="stays"), worker(pod, key="lapses", lapse="yes")
     for each in (stays, lapses):

@@ -5,7 +5,7 @@ import textwrap
 
 import http_socket
 import pytest
-from guarded_writers import PYTHON, Writer
+from guarded_writers import PYTHON, Writer, call
 from lease_pause import pause
 from waiting import eventually
 
@@ -63,24 +63,37 @@ def test_a_parent_that_leaves_unlocks_although_a_child_has_the_connection(progra
 
 
 @pytest.mark.thorough
-def test_a_child_keeps_the_term_of_a_killed_parent_until_it_leaves(program, dev):
+def test_a_child_that_outlives_its_parent_has_the_term_while_the_pod_has_the_lease(program, dev):
     one = program("""
         with tenure.held() as term:
             if os.fork():
-                os.kill(os.getpid(), signal.SIGKILL)
+                os._exit(0)
             input("began\\n")
             print(term.generation() > 0)
             term.ended.wait()
-            input("ended\\n")
-        signal.pause()
+            attempt(term.generation)
+            signal.pause()
     """)
-    assert one.hear() == "began" and one.wait() == -signal.SIGKILL
+    assert one.hear() == "began" and one.wait() == 0
+    assert one.is_silent(11)  # longer than the parent's last response is valid
     assert one.say("ask") == "True"
     pause(dev, "moving the database")
-    assert one.hear() == "ended"
-    assert one.is_silent(0.5) and not is_released(dev)
-    one.tell("leave")
+    assert one.hear() == "NotHeld"
     eventually(lambda: is_released(dev))
+
+
+def test_an_idle_child_does_not_keep_the_lease_of_a_killed_parent(program, sidecar):
+    one = program("""
+        with tenure.held() as term:
+            if os.fork():
+                print("began")
+            signal.pause()
+    """)
+    assert one.hear() == "began"
+    standby = sidecar("standby", times=("--preset", "default"))
+    command = [*PYTHON, "-Bc", "import tenure; tenure.held(timeout=30).__enter__()"]
+    one.signal(signal.SIGKILL)
+    call(*command, folder=".", environment={"TENURE_SOCKET": standby.status_socket})
 
 
 def test_only_the_process_that_began_a_run_records_it(program):
@@ -122,7 +135,7 @@ def test_work_that_did_not_finish_is_not_recorded(program):
         attempt(lambda: tenure.once("a", id, lease="job"))
     """)
     assert [one.hear() for _ in range(6)] == [
-        "NotHeld", "TypeError", "(True, 1)", "ValueError", "ValueError", "True",
+        "NotHeld", "TypeError", "(True, 1)", "ValueError", "SetupError", "True",
     ]  # fmt: skip
 
 

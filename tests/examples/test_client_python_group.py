@@ -1,11 +1,14 @@
 """clients/python: locks and shards with `stop`, fork, cancellation and slow work."""
 
 import json
+import signal
 import textwrap
 
 import false_sidecar as says
 import pytest
 from guarded_writers import PYTHON, Writer
+from pod import FAST
+from waiting import eventually
 
 pytestmark = pytest.mark.thorough
 
@@ -55,6 +58,50 @@ def test_a_lock_is_not_reentrant_and_outlasts_a_child_and_stop(member, program):
             attempt("a b")
     """)  # fmt: skip
     assert lines(one, 4) == ["busy", "True", "busy", "free"]
+
+
+@pytest.mark.parametrize("fault", [signal.SIGKILL, signal.SIGSTOP])
+def test_a_child_does_not_keep_the_lock_of_a_killed_or_frozen_parent(member, program, fault):
+    # Only a freeze may need a lapse.
+    times = FAST if fault == signal.SIGSTOP else ("--lease-duration", "120s")
+    pod = member("one", times=times)
+    one = program(pod.control_socket, """
+        with tenure.lock("a") as lock:
+            if os.fork() == 0:
+                print(lock.generation() > 0)
+                lock.ended.wait()
+                print("ended")
+            signal.pause()
+    """)  # fmt: skip
+    assert one.hear() == "True"
+    one.signal(fault)
+    assert program(pod.control_socket, 'with tenure.lock("a"): print("free")').hear() == "free"
+    assert one.hear() == "ended"
+
+
+def test_many_locks_do_not_hold_up_a_run(member, program):
+    one = program(member("one", "--absent-lease=take", "--lock-rate=0").control_socket, """
+        locks = [tenure.lock(str(key)) for key in range(70)]
+        for each in locks:
+            each.__enter__()
+        print(tenure.once("a", id, timeout=15))
+    """)  # fmt: skip
+    assert one.hear(60) == "True"
+
+
+def test_a_cancelled_run_that_has_completed_is_recorded(member, program):
+    one = program(member("one").control_socket, """
+        async def work(run):
+            run.complete()
+            asyncio.current_task().cancel()
+            await asyncio.Event().wait()
+
+        try:
+            asyncio.run(aio.once("a", work, key="k"))
+        except asyncio.CancelledError:
+            print(tenure.once("a", id, key="k"))
+    """)  # fmt: skip
+    assert one.hear() == "False"
 
 
 def test_cancelled_tasks_leave_neither_a_lock_nor_a_wait(member, program):
@@ -152,4 +199,4 @@ def test_a_new_grant_waits_for_the_old_work_and_a_bad_list_starts_none(false, pr
     assert one.is_silent(0.3)
     assert not any("unlock" in target for target in false.targets)
     assert one.say("return") == "start"
-    assert "/v1/unlock?grant=old" in false.targets
+    eventually(lambda: "/v1/unlock?grant=old" in false.targets)

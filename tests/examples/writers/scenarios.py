@@ -30,6 +30,9 @@
         many N             takes N locks: "holding N". Obeys check ("K valid") and leave ("left")
     scenarios.py CONTROL shards   prints "ready", reads `join COUNT`, then obeys:
         fail NUMBER        the work of that shard fails
+        return NUMBER      it returns
+        hang NUMBER        it prints "hung NUMBER" and ignores its stop signal
+        free NUMBER        the hung work prints "freed NUMBER" and returns
         stop               drains, and prints "stopped" (or at any time "error: WHY")
       The work prints "start NUMBER/COUNT GENERATION HOLDER", and 200 ms after its stop signal
       "checkpoint NUMBER GENERATION" or "lost NUMBER".
@@ -219,19 +222,25 @@ def serve_locks():
 
 
 def serve_shards(count):
-    stop, failing = threading.Event(), set()
+    stop, orders = threading.Event(), {}
 
     def obey_commands():
-        while (words := commands.readline().split()) and words[0] == b"fail":
-            failing.add(int(words[1]))
+        while len(words := commands.readline().decode().split()) == 2:
+            orders[int(words[1])] = words[0]
         stop.set()
 
     def run_shard(shard):
         say(f"start {shard.number}/{shard.count} {shard.generation()} {shard.holder}")
         while not shard.stopping.wait(0.5):
-            if shard.number in failing:
-                failing.remove(shard.number)
+            if (order := orders.pop(shard.number, None)) == "fail":
                 raise RuntimeError("broken")
+            if order == "hang":
+                say(f"hung {shard.number}")
+                while orders.pop(shard.number, None) != "free":
+                    time.sleep(0.05)
+                say(f"freed {shard.number}")
+            if order:
+                return
         time.sleep(0.2)
         try:
             say(f"checkpoint {shard.number} {shard.generation()}")

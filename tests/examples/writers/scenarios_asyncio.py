@@ -71,6 +71,22 @@ async def block(lines):
     await lines.read()
 
 
+async def set_option(_, name, value):
+    options[name] = value == "yes" if name == "lapse" else value
+
+
+async def report_once(run_id, work, **more):
+    try:
+        ran = await aio.once(run_id, work, control_socket=address, **options, **more)
+        say(f"{'ran' if ran else 'skipped'} {run_id}")
+    except (NotHeld, asyncio.CancelledError) as why:
+        say(f"not held: {why}")
+    except RuntimeError as error:
+        say(f"failed: {error}")
+    except ValueError as error:
+        say(f"error: {error}")
+
+
 async def run(lines, run_id, seconds=None):
     async def obey_once(term):
         say(f"running {run_id} {await term.generation()}")
@@ -79,16 +95,23 @@ async def run(lines, run_id, seconds=None):
         if command == b"wait":
             await term.ended.wait()
 
-    timeout = seconds and int(seconds)
-    try:
-        ran = await aio.once(run_id, obey_once, timeout=timeout, control_socket=address)
-        say(f"{'ran' if ran else 'skipped'} {run_id}")
-    except NotHeld as why:
-        say(f"not held: {why}")
-    except RuntimeError as error:
-        say(f"failed: {error}")
-    except ValueError as error:
-        say(f"error: {error}")
+    await report_once(run_id, obey_once, timeout=seconds and int(seconds))
+
+
+async def stoppable(lines, run_id, end):
+    async def outlast(term):
+        say(f"running {run_id} {await term.generation()}")
+        try:
+            await asyncio.Event().wait()
+        except asyncio.CancelledError:
+            if end != "complete":
+                raise
+            term.complete()
+
+    task = asyncio.create_task(report_once(run_id, outlast))
+    await lines.readline()
+    task.cancel()
+    await task
 
 
 async def race(_, run_id, count):
@@ -98,7 +121,9 @@ async def race(_, run_id, count):
         worked.append(await term.generation())
         await asyncio.sleep(0.02)
 
-    calls = [aio.once(run_id, count_once, control_socket=address) for _ in range(int(count))]
+    calls = [
+        aio.once(run_id, count_once, control_socket=address, **options) for _ in range(int(count))
+    ]
     results = await asyncio.gather(*calls, return_exceptions=True)
     errors = [f", {result}" for result in results if isinstance(result, Exception)]
     counts = f"{len(worked)} worked, {results.count(True)} ran, {results.count(False)} skipped"
@@ -155,19 +180,25 @@ async def serve_locks(lines):
 
 
 async def serve_shards(lines):
-    serving, failing = asyncio.current_task(), set()
+    serving, orders = asyncio.current_task(), {}
 
     async def obey_commands():
-        while (words := (await lines.readline()).split()) and words[0] == b"fail":
-            failing.add(int(words[1]))
+        while len(words := (await lines.readline()).decode().split()) == 2:
+            orders[int(words[1])] = words[0]
         serving.cancel()
 
     async def run_shard(shard):
         say(f"start {shard.number}/{shard.count} {await shard.generation()} {shard.holder}")
         while not shard.stopping.is_set():
-            if shard.number in failing:
-                failing.remove(shard.number)
+            if (order := orders.pop(shard.number, None)) == "fail":
                 raise RuntimeError("broken")
+            if order == "hang":
+                say(f"hung {shard.number}")
+                while orders.pop(shard.number, None) != "free":
+                    await asyncio.sleep(0.05)
+                say(f"freed {shard.number}")
+            if order:
+                return
             await asyncio.sleep(0.2)
         await asyncio.sleep(0.2)
         try:
@@ -206,8 +237,9 @@ async def main():
         return await serve(lines)
     if mode == "once":
         say("ready")
+        commands = {"run": run, "race": race, "set": set_option, "stoppable": stoppable}
         while words := (await lines.readline()).decode().split():
-            await {"run": run, "race": race}[words[0]](lines, *words[1:])
+            await commands[words[0]](lines, *words[1:])
         return None
     if mode == "term":
         async with aio.Reader(address=address).held(cancel=False) as term:
@@ -222,4 +254,5 @@ async def main():
 
 
 address, mode = sys.argv[1:]
+options = {}
 asyncio.run(main())

@@ -11,10 +11,13 @@ terms poll the sidecar, so a handover does not wait for them.
 """
 
 import contextlib
+import functools
 import inspect
 import json
+import logging
 import math
 import mmap
+import numbers
 import os
 import re
 import socket
@@ -23,9 +26,11 @@ import time
 import urllib.parse
 import weakref
 from collections.abc import Callable, Generator, Iterator
-from typing import Generic, TypeVar
+from typing import Any, Generic, ParamSpec, TypeVar
 
-__all__ = ["Claim", "NotHeld", "Reader", "Term", "ask", "each_term", "held", "once", "watch"]
+__all__ = [
+    "Claim", "NotHeld", "Reader", "SetupError", "Term", "ask", "each_term", "held", "once", "watch",
+]  # fmt: skip
 
 ANSWER_WITHIN = 1.0  # seconds: a sidecar that says nothing for so long is lost
 ASK_EVERY = 1.0  # seconds, during a term
@@ -38,6 +43,8 @@ BETWEEN_TERMS = 1.0  # seconds, at least, from the start of one term of a loop t
 CHECK_STOP_EVERY = 0.1  # seconds
 STALLED = 0.1  # seconds: a timeout that is noticed this late was this process's fault
 MOST_WATCHES = 4  # for one lease in one process; a sidecar allows 32 in all
+FIRST_LOG = 10.0  # seconds until a wait is logged
+NEXT_LOG = 60.0  # seconds until it is logged again
 
 _GENERATION = re.compile(r"[1-9][0-9]{0,15}")
 _HOLDER = re.compile(r"[!-~]+")
@@ -47,7 +54,13 @@ _LENGTH = re.compile(rb"\r\ncontent-length: *([0-9]{1,9})(?:\r\n|$)", re.I)
 _SHORT_VALIDITY = "Tenure-Validity-Ms: 10000\r\n"
 _TOO_LATE = "past the time it was told"
 _NO_ANSWER = "no answer within a second"
+_STOPPED = "this term was stopped"
+_LEFT = "this term was left"
+_DRAINING = "the lease is being handed over or paused"
 _Value = TypeVar("_Value")
+_Result = TypeVar("_Result")
+_Arguments = ParamSpec("_Arguments")
+_log = logging.getLogger("tenure")
 # Runs on while the machine is suspended, where the system has such a clock.
 _CLOCK = getattr(time, "CLOCK_BOOTTIME", time.CLOCK_MONOTONIC)
 
@@ -73,6 +86,10 @@ def _usual_socket() -> str:
 
 class NotHeld(Exception):
     """There is no authority to write; the text says why."""
+
+
+class SetupError(ValueError):
+    """The sidecar is missing something or refuses the request. The text names the remedy."""
 
 
 class Claim:
@@ -122,22 +139,23 @@ class Term:
         self._stop = stop
         self._why = ""
         self._creator = os.getpid()
-        # Shared with forked children: 1 once the term has ended in its creator.
-        self._over = mmap.mmap(-1, 1)
-        self._start()
+        # Shared with forked children: when the creator's claim expires; 0 once its term has ended.
+        self._creator_until = memoryview(mmap.mmap(-1, 8)).cast("d")
+        self._creator_until[0] = claim._until
+        self._start(self._follow)
         _terms.add(self)
 
-    def _start(self) -> None:
+    def _start(self, follow: Callable[[], None]) -> None:
         self._lock = threading.Lock()
         if not self._why:
-            threading.Thread(target=self._follow, name="tenure", daemon=True).start()
+            threading.Thread(target=follow, name="tenure", daemon=True).start()
 
     def _after_fork(self) -> None:
         """A child has none of the parent's threads, which may have held these locks."""
         threading.Event.__init__(self.ended)  # in place: the program may refer to it
         if self._why:
             self.ended.set()
-        self._start()
+        self._start(functools.partial(self._follow_creator, os.getppid() == self._creator))
 
     def generation(self) -> int:
         """What to attach to a write that begins now. Asks the sidecar each time,
@@ -155,21 +173,30 @@ class Term:
         with self._lock:
             self._claim, why = _continued(self._claim, claim)
             if self._stop and self._stop.is_set():
-                self._end("this term was stopped")
-            elif self._over[0]:
-                self._end("this term ended in the parent process")
-            elif why:
+                why = _STOPPED
+            elif not self._creator_until[0]:
+                why = "this term ended in the parent process"
+            if why:
                 self._end(why)
+            elif os.getpid() == self._creator:
+                self._creator_until[0] = self._claim._until
+
+    def _subject(self) -> str:
+        return f"the lease {self.lease}"
 
     def _end(self, why: str) -> None:
-        self._why = self._why or why
-        if os.getpid() == self._creator:
-            self._over[0] = 1
+        if self._why:
+            return
+        self._why, is_creator = why, os.getpid() == self._creator
+        if is_creator:
+            self._creator_until[0] = 0
         self.ended.set()
+        if is_creator:
+            _log_loss(self._subject(), why)
 
     def _leave(self) -> None:
         with self._lock:
-            self._end("this term was left")
+            self._end(_LEFT)
 
     def _follow(self) -> None:
         cues = _Cues(self._reader, self._stop)
@@ -179,6 +206,20 @@ class Term:
                 # A frozen sidecar must not delay the end.
                 self._hear(self._reader._ask(limit=self._claim._until))
         cues.close()
+
+    def _follow_creator(self, is_parent: bool) -> None:
+        """In a forked child. It sends no query, which would keep the creator's term alive."""
+        while not self.ended.wait(CHECK_STOP_EVERY):
+            until = self._creator_until[0]
+            if until and (until <= _now() or (is_parent and os.getppid() != self._creator)):
+                self._outlive_creator()
+            else:
+                self._hear(Claim(self._claim._generation, until, "", 0, self.holder, self.lease))
+
+    def _outlive_creator(self) -> None:
+        """The lease is the pod's, so a child that became a daemon has it while the pod does."""
+        self._hear(_Status(self._reader)._request("", math.inf))
+        self.ended.wait(min(ASK_EVERY, self._claim.seconds_left() / 2))
 
 
 class _Source:
@@ -240,30 +281,78 @@ class _Source:
         return _parse(answer)
 
 
+class _Status(_Source):
+    """Claims for a lease that declare no demand for it. No write may rely on them."""
+
+    _path = "/v1/status"
+
+    def __init__(self, reader: _Source) -> None:
+        self._address, self._query = reader._address, reader._query
+
+    def _parse_claim(self, status: int, document: bytes, asked: float) -> Claim:
+        claim = _read(status, document, asked)
+        return claim if claim._generation else Claim(why="the pod has lost the lease", status=409)
+
+
+class _Block(contextlib.AbstractContextManager[_Value]):
+    """A context manager. As a decorator, it refuses a function whose body would run after it."""
+
+    def __init__(self, make: Callable[[], contextlib.AbstractContextManager[_Value]]) -> None:
+        self._make = make
+        self._context = make()
+
+    def __enter__(self) -> _Value:
+        return self._context.__enter__()
+
+    def __exit__(self, *error: Any) -> bool | None:
+        return self._context.__exit__(*error)
+
+    def __call__(self, work: Callable[_Arguments, _Result]) -> Callable[_Arguments, _Result]:
+        _check_work(work)
+
+        @functools.wraps(work)
+        def guarded(*arguments: _Arguments.args, **options: _Arguments.kwargs) -> _Result:
+            with self._make():
+                result = work(*arguments, **options)
+                if inspect.iscoroutine(result):
+                    _check_ran(result)
+                return result
+
+        return guarded
+
+
 class Reader(_Source):
     """Asks one sidecar about one lease."""
 
     def __init__(self, lease: str = "", address: str = "") -> None:
         """`lease`: needed only where the sidecar has several. `address`: the path of a
         Unix socket, or "127.0.0.1:7421"; else found by the environment."""
+        _check_type("lease", lease or "", str)
+        _check_type("address", address or "", str)
         self._address = address or os.environ.get("TENURE_SOCKET") or _usual_socket()
         self._query = f"?lease={urllib.parse.quote(lease, safe='')}" if lease else ""
 
-    @contextlib.contextmanager
     def held(
         self,
         timeout: float | None = None,
         *,
         stop: threading.Event | None = None,
         release: bool = False,
-    ) -> Iterator[Term]:
+    ) -> _Block[Term]:
         """Waits until this pod holds the lease. Raises NotHeld after `timeout` seconds,
-        and ValueError if the sidecar does not have this lease. Setting `stop` ends the
+        and SetupError if the sidecar does not have this lease. Setting `stop` ends the
         wait with NotHeld, or ends the term.
 
         A handover or a pause ends the term, and waits until the block is left. Afterwards the
         pod keeps the lease for some seconds, unless `release` is true or `stop` is set."""
-        limit, began = math.inf if timeout is None else timeout, _now()
+        _check_stop(stop)
+        _check_type("release", release or False, int, "True or False")
+        limit = _limit(timeout)
+        return _Block(lambda: self._held(limit, stop, release))
+
+    @contextlib.contextmanager
+    def _held(self, limit: float, stop: threading.Event | None, release: bool) -> Iterator[Term]:
+        began = _now()
         granted = _granted_term.begin(self, limit, stop) if _HAS_GRANTS else None
         term = granted or Term(self, self._wait(limit, began, stop), stop)
         code = None
@@ -283,7 +372,9 @@ class Reader(_Source):
         """Waits for the lease, calls `work`, and repeats until `stop` is set.
 
         An exception from `work` ends the loop, unless it is NotHeld or the lease is no
-        longer held. Raises ValueError if the sidecar does not have this lease."""
+        longer held. Raises SetupError if the sidecar does not have this lease."""
+        _check_work(work)
+        _check_stop(stop)
         began = -math.inf
         while not _sleep(began + BETWEEN_TERMS - _now(), stop):
             with contextlib.suppress(NotHeld), self.held(stop=stop) as term:
@@ -305,6 +396,7 @@ class Reader(_Source):
         return self._claims(math.inf)
 
     def _wait(self, timeout: float, began: float, stop: threading.Event | None) -> Claim:
+        reminder = _Reminder()
         with contextlib.closing(self._claims(began + timeout, stop)) as claims:
             for claim in claims:
                 if stop and stop.is_set():
@@ -312,7 +404,8 @@ class Reader(_Source):
                 if claim.seconds_left() > 0:
                     return claim
                 if claim._status in (400, 404):
-                    raise ValueError(claim._why)
+                    raise SetupError(claim._why)
+                reminder.log_wait("the lease", claim._why)
         raise NotHeld(f"not held within {timeout:g} s: {claim._why}")
 
     def _claims(
@@ -329,6 +422,35 @@ class Reader(_Source):
                 cues.wait(min(pause, deadline - _now()))
         finally:
             cues.close()
+
+
+class _Reminder:
+    """When to log something that lasts: after `first` seconds, and then every minute."""
+
+    def __init__(self, first: float = FIRST_LOG) -> None:
+        self.began = _now()
+        self.due = self.began + first
+
+    def take(self) -> bool:
+        """Whether a line is due. If so, the next one is due in a minute."""
+        if _now() < self.due:
+            return False
+        self.due = _now() + NEXT_LOG
+        return True
+
+    def log_wait(self, subject: str, why: str) -> None:
+        if self.take():
+            _log_wait(subject, self.began, why)
+
+
+def _log_wait(subject: str, began: float, why: str) -> None:
+    _log.warning("Still waiting for %s after %.0f s: %s", subject, _now() - began, why)
+
+
+def _log_loss(subject: str, why: str) -> None:
+    """An end that the program or an operator asked for is no loss."""
+    if why not in (_STOPPED, _LEFT, _DRAINING):
+        _log.warning("Tenure has lost %s: %s", subject, why)
 
 
 class _SharedQuery:
@@ -477,6 +599,39 @@ if hasattr(os, "register_at_fork"):
     os.register_at_fork(after_in_child=_after_fork)
 
 
+def _check_type(name: str, value: object, kind: Any, wanted: str = "a str") -> None:
+    if not isinstance(value, kind):
+        raise TypeError(f"{name} must be {wanted}, not {type(value).__name__}")
+
+
+def _check_seconds(name: str, value: float) -> None:
+    _check_type(name, value, numbers.Real, "a number of seconds")
+    if math.isnan(value):
+        raise ValueError(f"{name} must be a number of seconds, not nan")
+
+
+def _limit(timeout: float | None) -> float:
+    if timeout is None:
+        return math.inf
+    _check_seconds("timeout", timeout)
+    return timeout
+
+
+def _check_stop(stop: object) -> None:
+    if stop and not hasattr(stop, "is_set"):
+        raise TypeError(f"stop must be a threading.Event, not {type(stop).__name__}")
+
+
+def _check_work(work: object, awaited: bool = False) -> None:
+    """Refuses what is known not to run when it is called, or called and `awaited`."""
+    if not callable(work):
+        raise TypeError(f"the work must be a function, not {type(work).__name__}")
+    if inspect.isgeneratorfunction(work) or inspect.isasyncgenfunction(work):
+        raise TypeError("the work is a generator function, so nothing would run: remove its yield")
+    if inspect.iscoroutinefunction(work) and not awaited:
+        raise TypeError("the work is a coroutine function: use tenure.aio, and await it")
+
+
 def _check_ran(result: object) -> None:
     """Calling a coroutine or generator function runs none of its body."""
     if inspect.iscoroutine(result):
@@ -531,7 +686,7 @@ def _message(method: str, target: str, headers: str = "") -> bytes:
     if _GENERATION.fullmatch(work := os.environ.get("TENURE_GENERATION", "")):
         headers += f"Tenure-Work: {work}\r\n"
     if method == "POST":
-        headers += "Content-Length: 0\r\nTenure-Lapse: yes\r\n"
+        headers += "Content-Length: 0\r\n"
     return (
         f"{method} {target} HTTP/1.1\r\nHost: localhost\r\n{headers}"
         "Accept: application/json\r\nConnection: close\r\n\r\n"
@@ -586,7 +741,7 @@ def held(
     *,
     stop: threading.Event | None = None,
     release: bool = False,
-) -> contextlib.AbstractContextManager[Term]:
+) -> _Block[Term]:
     """Reader(lease).held(timeout, stop=stop, release=release)"""
     return Reader(lease).held(timeout, stop=stop, release=release)
 
@@ -600,24 +755,32 @@ def each_term(
 
 def once(
     run_id: str,
-    work: Callable[[Term], object],
+    work: "Callable[[Run], object]",
     *,
+    key: str | None = None,
     lease: str = "",
     timeout: float | None = None,
     stop: threading.Event | None = None,
+    lapse: bool = False,
     control_socket: str = "",
 ) -> bool:
     """Calls `work` unless this run is done, in whichever pod, process or thread. Returns
     True if it ran and was recorded, and False if it was done before.
 
+    With `key` the run holds that lock of the group, in any pod; else it needs the pod's lease.
+    With `lapse`, a process that is frozen for a lease duration loses the run.
+
     An exception from `work` is recorded as a failure and passed on. Raises NotHeld after a
-    wait of `timeout` seconds, if `stop` is set, if the term ends before `work` returns, or
-    if the run cannot be recorded. Raises ValueError for a bad id, an unknown lease, a pod
-    without the control socket, or a sidecar that is too old."""
+    wait of `timeout` seconds, if `stop` ends the wait, if the term ends before `work` returns
+    and it has not called complete(), or if the run cannot be recorded or was repeated. Raises
+    SetupError for a bad id, an unknown lease, a pod without the control socket or the group,
+    or a sidecar that is too old."""
     if not _HAS_GRANTS:
         raise ImportError("once() needs the whole tenure package, not this file alone: install it")
-    request = _grant_kinds.RunRequest(run_id, lease, timeout, control_socket)
-    return _granted_term.run(request, work, stop)
+    _check_work(work)
+    _check_stop(stop)
+    request = _grant_kinds.run_request(run_id, key, lease, timeout, lapse, control_socket)
+    return _run.run(request, work, stop)
 
 
 def ask(lease: str = "") -> Claim:
@@ -631,12 +794,13 @@ def watch(lease: str = "") -> Iterator[Claim]:
 
 
 try:  # last, because these modules build on this one
-    from . import _grant_kinds, _granted_term
+    from . import _grant_kinds, _granted_term, _run
     from ._grant_kinds import Busy
     from ._lock import Lock, lock
+    from ._run import Run
     from ._shards import Shard, shards
 
-    __all__ += ["Busy", "Lock", "Shard", "lock", "shards"]
+    __all__ += ["Busy", "Lock", "Run", "Shard", "lock", "shards"]
     _HAS_GRANTS = True
 except ImportError:  # this file was copied alone
     _HAS_GRANTS = False

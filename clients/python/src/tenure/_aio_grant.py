@@ -97,6 +97,26 @@ async def _abandon(grant: Grant) -> None:
         await unlock(grant, FAILED)
 
 
+async def _log_waits(request: Request, grant: Grant) -> None:
+    """Runs beside an open attempt."""
+    while True:
+        await asyncio.sleep(request.inspect_at() - _now())
+        if request.take_log():
+            async with turns_for(request.address, "inspections"):
+                request.log_inspected(await send(grant, *request.inspection_message()))
+
+
+async def _attempt(request: Request, grant: Grant) -> Response:
+    message, deadline = request.message()
+    if deadline <= request.inspect_at():
+        return await _exchange(grant, grant.connection, message, deadline)
+    logger = asyncio.create_task(_log_waits(request, grant))
+    try:
+        return await _exchange(grant, grant.connection, message, deadline)
+    finally:
+        await finish(logger)
+
+
 async def acquire(request: Request) -> Grant | None:
     """Waits for a valid grant, which the caller must close. None after a final refusal."""
     while True:
@@ -106,18 +126,18 @@ async def acquire(request: Request) -> Grant | None:
                 cleanup.push_async_callback(_abandon, grant)
             asked, response = _now(), AT_LIMIT
             if len(grant.siblings) <= request.most_grants:
-                response = await _exchange(grant, grant.connection, *request.message())
+                response = await _attempt(request, grant)
             if grant.accept(response, asked):
-                if not grant.claim.seconds_left():  # the loop may have been blocked
+                if request.needs_query or not grant.claim.seconds_left():  # as after a stall
                     grant.claim = await query(grant)
                 if grant.claim.seconds_left():
                     cleanup.pop_all()
                     return grant
-                pause = request.retry_after(grant.claim._why or "the grant expired")
+                pause = request.retry_after(response, grant.claim._why or "the grant expired")
             elif request.is_final(response):
                 return None
             else:
-                pause = request.retry_after(response.why(request.address))
+                pause = request.retry_after(response)
         await asyncio.sleep(pause)
 
 

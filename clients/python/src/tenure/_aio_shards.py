@@ -4,11 +4,11 @@ import asyncio
 import contextlib
 from collections.abc import Awaitable, Callable
 
-from tenure import BETWEEN_TERMS, Claim, _now
+from tenure import BETWEEN_TERMS, CHECK_STOP_EVERY, Claim, _check_work, _now
 from tenure._aio_grant import acquire, send, turns_for, unlock
 from tenure._aio_sidecar import query
-from tenure._assignment import Assignment, BaseShard, Listed, poll_interval
-from tenure._grant import Grant, unlock_message
+from tenure._assignment import Assignment, BaseShard, Listed, Running, poll_interval, shard_count
+from tenure._grant import FAILED, Grant, unlock_message
 from tenure._grant_kinds import JoinRequest
 
 
@@ -29,6 +29,13 @@ class Shard(BaseShard):
     def _stop(self) -> None:
         self.stopping.set()
 
+    async def _pause(self, seconds: float) -> bool:
+        """Returns whether it is stopping."""
+        if not self.stopping.is_set():
+            with contextlib.suppress(asyncio.TimeoutError):
+                await asyncio.wait_for(self.stopping.wait(), seconds)
+        return self.stopping.is_set()
+
     def _lose(self, why: str) -> None:
         super()._lose(why)
         task, self._cancels = self._cancels, None
@@ -41,37 +48,47 @@ class _Worker:
     """Runs the shards of one worker grant, each in a task."""
 
     def __init__(
-        self, grant: Grant, count: int, work: Callable[[Shard], Awaitable[object]], cancel: bool
+        self,
+        grant: Grant,
+        count: int,
+        work: Callable[[Shard], Awaitable[object]],
+        cancel: bool,
+        running: Running,
     ) -> None:
         self._grant = grant
         self._work = work
         self._cancel = cancel
+        self._running = running
         self._assignment = Assignment(grant, count, Shard)
-        self._tasks: set[asyncio.Task[None]] = set()
+        self._has_ended = False
+        self.tasks: set[asyncio.Task[None]] = set()
 
     async def run(self) -> None:
-        """Ends after a cancellation or a loss, when all work has returned."""
+        """Ends after a loss, or after a cancellation and the drain. Lost work may still be
+        in `tasks`."""
         try:
-            try:
-                await self._follow()
-            finally:
-                await self._drain()
-        finally:  # a second cancellation cuts the drain short
-            self._assignment.lose("shards() has ended")
-            for task in self._tasks:
-                task.cancel()
-            await self._join()
+            await self._follow()
+        finally:
+            await self._drain()
 
     async def _drain(self) -> None:
-        if self._assignment.needs_polls():
+        try:
             self._assignment.leave()
-            await unlock(self._grant)
+            await unlock(self._grant)  # also admits the next join
             await self._follow()
-        await self._join()
+        except BaseException:  # a second cancellation cuts the drain short
+            for task in self.tasks:
+                task.cancel()
+            raise
+        finally:
+            self._assignment.lose("shards() has ended")
+            self._has_ended = True
+            self._close_if_idle()
 
-    async def _join(self) -> None:
-        if self._tasks:
-            await asyncio.wait(self._tasks)
+    def _close_if_idle(self) -> None:
+        """A disconnect tells the sidecar that all work has stopped."""
+        if self._has_ended and not self.tasks:
+            self._grant.close()
 
     async def _follow(self) -> None:
         while self._assignment.needs_polls():
@@ -79,35 +96,71 @@ class _Worker:
             response = await send(self._grant, *self._grant.poll_message(self._assignment.claim))
             for shard in self._assignment.hear(response, asked):
                 self._start(shard)
+            self._running.log_overdue()
             await asyncio.sleep(asked + poll_interval(response) - _now())
 
     def _start(self, shard: Shard) -> None:
         def forget(task: asyncio.Task[None]) -> None:
-            self._tasks.discard(task)
+            self.tasks.discard(task)
             shard._lose("the shard's task has ended")
             shard._active = False
+            self._close_if_idle()
 
         task = asyncio.create_task(self._serve(shard), name=f"tenure-shard-{shard.number}")
-        self._tasks.add(task)
+        self.tasks.add(task)
         task.add_done_callback(forget)
 
     async def _serve(self, shard: Shard) -> None:
         shard._cancels = asyncio.current_task() if self._cancel else None
         try:
             while not shard.stopping.is_set():
-                began = _now()
-                try:
-                    await self._work(shard)
-                except Exception as error:
-                    shard._report(error)
-                if not shard.stopping.is_set():
-                    with contextlib.suppress(asyncio.TimeoutError):
-                        await asyncio.wait_for(shard.stopping.wait(), shard._back_off(began))
+                if self._running.enter(shard):
+                    began = _now()
+                    await self._send_result(shard, await self._perform(shard))
+                    await shard._pause(shard._back_off(began))
+                else:
+                    await self._wait_for_earlier_work(shard)
         finally:
             shard._lose("the shard was unlocked")
             async with turns_for(self._grant._address, "unlocks"):
                 if not self._assignment.is_lost:  # else closing the worker's grant unlocks all
                     await send(self._grant, *unlock_message(shard._source._query))
+
+    async def _perform(self, shard: Shard) -> int:
+        try:
+            await self._work(shard)
+        except Exception as error:
+            shard._report(error)
+            return FAILED
+        finally:
+            self._running.leave(shard)
+        return 0
+
+    async def _wait_for_earlier_work(self, shard: Shard) -> None:
+        """Each back-off in which it does not return is a failure, so the shard moves."""
+        until = _now() + shard._back_off(_now())
+        while shard.number in self._running and not await shard._pause(CHECK_STOP_EVERY):
+            if _now() >= until:
+                await self._send_result(shard, FAILED)
+                return
+
+    async def _send_result(self, shard: Shard, code: int) -> None:
+        if not shard.stopping.is_set():
+            async with turns_for(self._grant._address, "results"):
+                await send(self._grant, *shard._result_message(code))
+
+
+async def _join(tasks: set[asyncio.Task[None]], running: Running) -> None:
+    """Waits for all work to return. A cancellation is passed on to it."""
+    try:
+        while tasks:
+            _, tasks = await asyncio.wait(tasks, timeout=BETWEEN_TERMS)
+            running.log_overdue()
+    finally:
+        for task in tasks:
+            task.cancel()
+        if tasks:
+            await asyncio.wait(tasks)
 
 
 async def shards(
@@ -121,11 +174,17 @@ async def shards(
     a second cancellation cancels their work.
 
     A drain only sets `shard.stopping`. A loss also cancels the work, unless `cancel` is False."""
-    request = JoinRequest(count, control_socket)
-    while True:
-        grant = await acquire(request)
-        assert grant
-        request.has_joined, began = True, _now()
-        with contextlib.closing(grant):
-            await _Worker(grant, count, work, cancel).run()
-        await asyncio.sleep(began + BETWEEN_TERMS - _now())
+    _check_work(work, awaited=True)
+    count, running = shard_count(count), Running()
+    workers: list[_Worker] = []  # the latest, and those with work that has not returned
+    try:
+        while True:
+            grant = await acquire(JoinRequest(count, control_socket, bool(workers)))
+            assert grant
+            began = _now()
+            workers = [worker for worker in workers if worker.tasks]
+            workers.append(_Worker(grant, count, work, cancel, running))
+            await workers[-1].run()
+            await asyncio.sleep(began + BETWEEN_TERMS - _now())
+    finally:
+        await _join({task for worker in workers for task in worker.tasks}, running)

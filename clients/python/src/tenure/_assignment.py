@@ -2,19 +2,32 @@
 
 It sends no requests and runs no work: _shards and _aio_shards do."""
 
-import logging
+import operator
 from collections.abc import Callable
 from typing import Generic, NamedTuple, TypeVar
 
-from . import _GENERATION, _HOLDER, Claim, NotHeld, _continued, _now, _read, _Source
+from . import (
+    _GENERATION,
+    _HOLDER,
+    ANSWER_WITHIN,
+    Claim,
+    NotHeld,
+    _continued,
+    _log,
+    _log_loss,
+    _message,
+    _now,
+    _read,
+    _Reminder,
+    _Source,
+)
 from ._grant import _ID, MIN_POLL_INTERVAL, Grant, Response
 
 FIRST_RESTART = 1.0  # seconds
 LONGEST_RESTART = 30.0  # seconds; work that ran for so long starts over at FIRST_RESTART
 POLL_BYTES_A_SECOND = 500_000  # each change sends the whole list again
+RETURNS_WITHIN = 2.0  # seconds after a loss; work that takes longer is logged
 LOST = "the shard was lost"
-
-_log = logging.getLogger("tenure")
 
 
 class Listed(NamedTuple):
@@ -41,6 +54,14 @@ def _read_list(response: Response) -> dict[int, Listed] | None:
     except (TypeError, KeyError):
         return None
     return shards
+
+
+def shard_count(count: int) -> int:
+    """Digits, as from an environment variable, are accepted too."""
+    try:
+        return int(count) if isinstance(count, str) else operator.index(count)
+    except (TypeError, ValueError):
+        raise TypeError(f"the count of shards must be an int, not {count!r}") from None
 
 
 def poll_interval(response: Response) -> float:
@@ -73,17 +94,22 @@ class BaseShard:
         self._source = _ShardSource(address, listed.grant)
         self._why = ""  # once it is lost
         self._active = False  # until its work has returned and its unlock was sent
+        self._rounds = 0  # how often it became active
         self._restart_after = FIRST_RESTART
+        self._overdue: _Reminder | None = None  # once it is lost
 
     def _stop(self) -> None:
         raise NotImplementedError
 
     def _lose(self, why: str) -> None:
         self._why = self._why or why
+        self._overdue = self._overdue or _Reminder(RETURNS_WITHIN)
         self._stop()
 
     def _generation_of(self, claim: Claim) -> int:
         if claim._status or claim._generation not in (0, self._listed.generation):
+            if not self._why:
+                _log_loss(f"shard {self.number}", claim._why or LOST)
             self._lose(claim._why or LOST)
         if self._why:
             raise NotHeld(self._why)
@@ -94,6 +120,11 @@ class BaseShard:
         if not self._why:
             _log.error("The work of shard %d failed", self.number, exc_info=error)
 
+    def _result_message(self, code: int) -> tuple[bytes, float]:
+        """For work that ended unasked or could not start. Earlier sidecars refuse it."""
+        target = f"/v1/result{self._source._query}&code={code}"
+        return _message("POST", target), _now() + ANSWER_WITHIN
+
     def _back_off(self, began: float) -> float:
         """Seconds until work that began then, and has ended unasked, starts again."""
         if _now() - began >= LONGEST_RESTART:
@@ -101,6 +132,33 @@ class BaseShard:
         seconds = self._restart_after
         self._restart_after = min(2 * seconds, LONGEST_RESTART)
         return seconds
+
+
+class Running:
+    """The shards whose work has not returned, of all worker grants of one call of shards()."""
+
+    def __init__(self) -> None:
+        self._shards: dict[int, BaseShard] = {}
+
+    def __contains__(self, number: int) -> bool:
+        return number in self._shards
+
+    def enter(self, shard: BaseShard) -> bool:
+        """False while the work of an earlier grant of this shard runs."""
+        return self._shards.setdefault(shard.number, shard) is shard
+
+    def leave(self, shard: BaseShard) -> None:
+        del self._shards[shard.number]
+
+    def log_overdue(self) -> None:
+        for shard in self._shards.copy().values():
+            if shard._overdue and shard._overdue.take():
+                _log.warning(
+                    "The work of shard %d has not returned %.0f s after its loss; "
+                    "this process cannot run that shard until it does",
+                    shard.number,
+                    _now() - shard._overdue.began,
+                )
 
 
 _Shard = TypeVar("_Shard", bound=BaseShard)
@@ -121,9 +179,9 @@ class Assignment(Generic[_Shard]):
         self._shards: dict[int, _Shard] = {}
 
     def needs_polls(self) -> bool:
-        return not self.is_lost and (
-            not self.is_leaving or any(shard._active for shard in self._shards.values())
-        )
+        """A drain does not wait for a second unlock, which may fail for ever."""
+        draining = (shard._active and shard._rounds == 1 for shard in self._shards.values())
+        return not self.is_lost and (not self.is_leaving or any(draining))
 
     def leave(self) -> None:
         self.is_leaving = True
@@ -144,15 +202,20 @@ class Assignment(Generic[_Shard]):
             claim = Claim()
         self.claim, why = _continued(self.claim, claim)
         if why:
+            if any(not shard._why for shard in self._shards.values()):
+                _log_loss("all shards of this process", why)
             self.lose(why)
         return [] if why or listed is None else self._reconcile(listed)
 
     def _reconcile(self, listed: dict[int, Listed]) -> list[_Shard]:
+        lost = []
         for number, shard in list(self._shards.items()):
             if number not in listed or listed[number].grant != shard._listed.grant:
+                lost += [] if shard._why else [str(number)]
                 shard._lose(LOST)
-                if not shard._active:  # else a new grant waits for the old work
-                    del self._shards[number]
+                del self._shards[number]
+        if lost:
+            _log_loss(f"shard {', '.join(lost)}", "the sidecar has withdrawn it")
         due = []
         for number, one in listed.items():
             if number not in self._shards:
@@ -162,5 +225,6 @@ class Assignment(Generic[_Shard]):
                 shard._stop()
             if not shard._active:  # it is new, or it has stopped and its unlock failed
                 shard._active = True
+                shard._rounds += 1
                 due.append(shard)
         return due

@@ -9,24 +9,28 @@ import contextlib
 import dataclasses
 import json
 import math
-import numbers
 import os
 import re
 import socket
 from typing import Any
 
 from . import (
+    _DRAINING,
     _LENGTH,
     _NO_ANSWER,
     ANSWER_WITHIN,
     LARGEST_ANSWER,
+    NEXT_LOG,
     REOPEN_AFTER,
     Claim,
     NotHeld,
+    _log_wait,
     _message,
     _now,
     _read,
     _reason,
+    _Registry,
+    _Reminder,
     _socket_for,
     _Source,
 )
@@ -41,7 +45,6 @@ LONGEST_POLL = 2.0  # seconds
 MIN_POLL_INTERVAL = 0.02  # seconds
 RECORDED_WITHIN = 31.0  # seconds; the sidecar gives up after 30
 FAILED = 1  # the code of a run that failed, or of a lock whose block never began
-DRAINING = "the lease is being handed over or paused"
 
 _ID = re.compile(r"[a-z0-9-]{1,64}")
 
@@ -67,13 +70,8 @@ class Response:
         if self.error:
             return f"no sidecar answers at {address}: {self.error}"
         if (reason := self.field("reason")) in ("standby", "uncertain"):
-            return str(reason)
+            return f"{reason}{_reason(self.body)}".replace(f"{reason}: {reason}", reason, 1)
         return f"the sidecar answered {self.status}{_reason(self.body)}"
-
-
-def check_seconds(name: str, value: object) -> None:
-    if not isinstance(value, numbers.Real):
-        raise TypeError(f"{name} must be a number of seconds, not {type(value).__name__}")
 
 
 def is_complete(received: bytes | bytearray, largest: int) -> bool:
@@ -107,7 +105,7 @@ class Grant(_Source):
         self.claim = Claim()  # of the response that granted it
         self.connection = _socket_for(address)
         self.received = bytearray()  # on the connection; it outlasts a cancelled request
-        self.siblings = _open_grants.setdefault(address, set())
+        self.siblings = _open_grants.setdefault((address, type(self)), set())
         self.siblings.add(self)
 
     def accept(self, response: Response, asked: float) -> bool:
@@ -130,13 +128,13 @@ class Grant(_Source):
         if status == 409:
             return Claim(why=f"the {self.subject} was lost", status=status)
         if status == 200 and self.ends_on_drain and response.field("draining") is True:
-            return Claim(why=DRAINING, status=status)
+            return Claim(why=_DRAINING, status=status)
         if type(waited := response.field("waitedMs")) is int and waited > 0:
             asked += min(waited, (_now() - asked) * 1000) / 1000
         return _read(status, document, asked, "holder")
 
     def _unreachable(self, error: Exception) -> Claim:
-        if self.is_disconnected():
+        if not self.is_inherited() and self.is_disconnected():
             return Claim(why="the sidecar has ended", status=503)
         return super()._unreachable(error)
 
@@ -144,6 +142,10 @@ class Grant(_Source):
         if response.error:
             return self._unreachable(response.error)
         return self._parse_claim(response.status, response.body, asked)
+
+    def pause(self, seconds_left: float) -> float:
+        """Seconds until its next query. 0 keeps a query open, which reports a loss at once."""
+        return 0.0
 
     def poll_message(self, known: Claim) -> tuple[bytes, float]:
         """A query that waits for a change, and the deadline for its response."""
@@ -160,7 +162,7 @@ class Grant(_Source):
 
     def is_over(self, claim: Claim) -> bool:
         """Whether queries can no longer keep it alive."""
-        return claim._status not in (0, 200) or self.is_disconnected()
+        return claim._status not in (0, 200, 503) or self.is_disconnected()
 
     def is_disconnected(self) -> bool:
         try:
@@ -182,6 +184,12 @@ class Grant(_Source):
         self.siblings.discard(self)
 
 
+class _Logged:
+    """When the wait for a subject was last logged, by any caller of this process."""
+
+    at = -math.inf
+
+
 class Request:
     """One caller's attempts to get a grant from `target` at the socket `address`."""
 
@@ -189,47 +197,95 @@ class Request:
     most_grants: float = MOST_GRANTS
     verdict_within = 0.0  # seconds that the sidecar may take, however short the wait
     has_hold = False  # the key stays busy after the connection is closed
+    needs_query = False  # before the work begins
+    lapse = "yes"  # the header Tenure-Lapse
+    subject = "the lease"  # in messages
+    inspection = ""  # a target whose response shows what the request is waiting for
 
     def __init__(self, address: str, target: str, timeout: float) -> None:
-        check_seconds("timeout", timeout)
         self.address = address
         self._target = target + ("&" if "?" in target else "?")
         self._timeout = timeout
         self._deadline = _now() + timeout
+        self._reminder = _Reminder()
+        self._logged = _logged.get((address, target), _Logged)
 
     def is_final(self, response: Response) -> bool:
         """Whether this refusal ends the wait without a grant. It may raise instead."""
         raise NotImplementedError
 
+    def obstacle(self, inspected: Response) -> str:
+        """What a 200 response to `inspection` says about this wait."""
+        raise NotImplementedError
+
+    def remedy(self, refusal: Response) -> str:
+        """What to do about a timeout."""
+        return "`tenure status` has the details"
+
+    def _wait_until(self) -> float:
+        return self._deadline
+
     def message(self) -> tuple[bytes, float]:
         """The next attempt, and the deadline for its response."""
-        if self._deadline == math.inf:
+        if (until := self._wait_until()) == math.inf:
             wait, deadline = "forever", math.inf
         else:
-            seconds = max(0.0, min(self._deadline - _now(), LONGEST_WAIT))
+            seconds = max(0.0, min(until - _now(), LONGEST_WAIT))
             wait = f"{math.ceil(seconds * 1000)}ms"
             deadline = _now() + max(seconds, self.verdict_within) + ANSWER_WITHIN
-        return _message("POST", f"{self._target}wait={wait}&bind=true"), deadline
+        target = f"{self._target}wait={wait}&bind=true"
+        return _message("POST", target, f"Tenure-Lapse: {self.lapse}\r\n"), deadline
 
-    def retry_after(self, why: str) -> float:
+    def inspect_at(self) -> float:
+        """When to find out why an attempt is still open. Ending the attempt to read the
+        cause in its refusal would lose its place in the queue."""
+        return self._reminder.due if self.inspection else math.inf
+
+    def take_log(self) -> bool:
+        """Whether to log the wait. Of many callers with the same request, one does."""
+        if not self._reminder.take() or _now() < self._logged.at + NEXT_LOG - ANSWER_WITHIN:
+            return False
+        self._logged.at = _now()
+        return True
+
+    def inspection_message(self) -> tuple[bytes, float]:
+        return _message("GET", self.inspection), _now() + ANSWER_WITHIN
+
+    def log_inspected(self, inspected: Response) -> None:
+        why = self.obstacle(inspected) if inspected.status == 200 else inspected.why(self.address)
+        _log_wait(self.subject, self._reminder.began, why)
+
+    def _has_time(self, refusal: Response) -> bool:
+        """A try lasts until the sidecar has proved a silent owner dead."""
+        return _now() < self._deadline or (
+            self._timeout <= 0 and refusal.status == 503 and refusal.field("proofMs") is not None
+        )
+
+    def retry_after(self, refusal: Response, why: str = "") -> float:
         """Seconds until the next attempt. Raises NotHeld if the time is up."""
-        if (left := self._deadline - _now()) <= 0:
-            raise NotHeld(f"not held within {self._timeout:g} s: {why}")
-        return min(left, REOPEN_AFTER)
+        why = why or refusal.why(self.address)
+        if not self._has_time(refusal):
+            remedy = f"; {self.remedy(refusal)}" if refusal.status == 409 else ""
+            raise NotHeld(f"not held within {self._timeout:g} s: {why}{remedy}")
+        if self.take_log():
+            _log_wait(self.subject, self._reminder.began, why)
+        left = self._deadline - _now()
+        return min(left, REOPEN_AFTER) if left > 0 else REOPEN_AFTER
 
 
 AT_LIMIT = Response(503, b'{"error":"too many terms and runs at once","reason":"limit"}')
 
-_open_grants: dict[str, set[Grant]] = {}  # by address, waiting or granted
+_open_grants: dict[tuple[str, type], set[Grant]] = {}  # by address and kind, waiting or granted
+_logged = _Registry[_Logged]()
 
 
 def _after_fork() -> None:
-    """A child keeps the grants that it may work under, but not its parent's waits."""
+    """With a copy of a connection, a child would hide its parent's death from the sidecar."""
     for grants in _open_grants.values():
         for grant in list(grants):
-            if not grant._query:
-                grant.close()
+            grant.close()
     _open_grants.clear()
+    _logged.reset()
 
 
 if hasattr(os, "register_at_fork"):

@@ -4,9 +4,9 @@ import contextlib
 import socket
 import threading
 import time
-from collections.abc import Callable
 
 from . import (
+    _LEFT,
     ANSWER_WITHIN,
     CHECK_STOP_EVERY,
     LARGEST_ANSWER,
@@ -15,24 +15,15 @@ from . import (
     NotHeld,
     Reader,
     Term,
-    _check_ran,
     _now,
     _parse,
     _peer,
     _sleep,
     _socket_for,
 )
-from ._grant import (
-    AT_LIMIT,
-    DRAINING,
-    FAILED,
-    MIN_POLL_INTERVAL,
-    Grant,
-    Request,
-    Response,
-    is_complete,
-)
-from ._grant_kinds import LockGrant, RunRequest, TermRequest
+from ._grant import AT_LIMIT, FAILED, MIN_POLL_INTERVAL, Grant, Request, Response, is_complete
+from ._grant_kinds import LockGrant, TermRequest
+from ._turns import turns_for
 
 
 def _receive(
@@ -99,6 +90,21 @@ def abandon(grant: Grant) -> None:
         send(grant, *grant.unlock_message(FAILED))
 
 
+def _attempt(request: Request, grant: Grant, stop: threading.Event | None) -> Response:
+    """One request for the grant. A long wait is logged meanwhile."""
+    message, deadline = request.message()
+    until = min(deadline, request.inspect_at())
+    response = _exchange(grant, grant.connection, message, until, stop)
+    while until < deadline and isinstance(response.error, TimeoutError) and _now() >= until:
+        if request.take_log():
+            with turns_for(request.address, "inspections").take(ANSWER_WITHIN) as admitted:
+                if admitted:
+                    request.log_inspected(send(grant, *request.inspection_message()))
+        until = min(deadline, request.inspect_at())
+        response = _receive(grant.connection, grant.received, until, stop)
+    return response
+
+
 def acquire(request: Request, stop: threading.Event | None) -> Grant | None:
     """Waits for a valid grant, which the caller must close. None after a final refusal."""
     pause = 0.0
@@ -109,20 +115,20 @@ def acquire(request: Request, stop: threading.Event | None) -> Grant | None:
                 cleanup.callback(abandon, grant)
             asked, response = _now(), AT_LIMIT
             if len(grant.siblings) <= request.most_grants:
-                response = _exchange(grant, grant.connection, *request.message(), stop)
+                response = _attempt(request, grant, stop)
             if stop and stop.is_set():
                 break
             if grant.accept(response, asked):
-                if not grant.claim.seconds_left():  # this process may have stalled
+                if request.needs_query or not grant.claim.seconds_left():  # as after a stall
                     grant.claim = grant._ask()
                 if grant.claim.seconds_left():
                     cleanup.pop_all()
                     return grant
-                pause = request.retry_after(grant.claim._why or "the grant expired")
+                pause = request.retry_after(response, grant.claim._why or "the grant expired")
             elif request.is_final(response):
                 return None
             else:
-                pause = request.retry_after(response.why(request.address))
+                pause = request.retry_after(response)
     raise NotHeld("the wait was stopped")
 
 
@@ -140,12 +146,16 @@ class GrantedTerm(Term):
             raise
 
     def _poll(self) -> Claim:
-        asked = _now()
-        response = send(self._grant, *self._grant.poll_message(self._claim), self._stop)
-        return self._grant.claim_of(response, asked)
+        grant, asked = self._grant, _now()
+        if not (pause := grant.pause(self._claim.seconds_left())):
+            return grant.claim_of(send(grant, *grant.poll_message(self._claim), self._stop), asked)
+        if _sleep(pause, self._stop) if self._stop else self.ended.wait(pause):
+            return Claim()
+        with turns_for(grant._address, "locks").take(self._claim.seconds_left()) as admitted:
+            return grant._ask(limit=self._claim._until) if admitted else Claim()
 
     def _follow(self) -> None:
-        grant = self._grant
+        grant, claim = self._grant, Claim()
         while not self.ended.is_set():
             asked = _now()
             claim = self._poll()
@@ -156,9 +166,14 @@ class GrantedTerm(Term):
             self._hear(claim)
             time.sleep(max(0.0, asked + MIN_POLL_INTERVAL - _now()))
         # A grant must not lapse while the block is still stopping its work.
-        if self._why == DRAINING or (self._stop and self._stop.is_set()):
-            while not grant.is_disconnected() and not grant.is_over(grant._ask()):
-                time.sleep(REOPEN_AFTER)
+        while self._why != _LEFT and not grant.is_over(claim):
+            with turns_for(grant._address, "locks").take():
+                claim = grant._ask()
+            time.sleep(REOPEN_AFTER)
+
+    def _outlive_creator(self) -> None:
+        with self._lock:
+            self._end("the parent process has ended or is frozen")
 
     def _leave(self) -> None:
         super()._leave()
@@ -175,25 +190,22 @@ class GrantedTerm(Term):
             self._grant.close()
 
 
+class _LeaseTerm(GrantedTerm):
+    """A term of held(). A forked child queries the pod's lease, not its parent's grant."""
+
+    def __init__(self, reader: Reader, grant: Grant, stop: threading.Event | None) -> None:
+        self._lease_reader = reader
+        super().__init__(grant, stop)
+
+    def _after_fork(self) -> None:
+        self._reader = self._lease_reader
+        super()._after_fork()
+
+    def _outlive_creator(self) -> None:
+        Term._outlive_creator(self)
+
+
 def begin(reader: Reader, timeout: float, stop: threading.Event | None) -> GrantedTerm | None:
     """Waits for a term. None if this sidecar gives no grant for it."""
     grant = acquire(TermRequest(reader, timeout), stop)
-    return GrantedTerm(grant, stop) if grant else None
-
-
-def run(request: RunRequest, work: Callable[[Term], object], stop: threading.Event | None) -> bool:
-    """tenure.once()"""
-    if not (grant := acquire(request, stop)):
-        return False
-    term = GrantedTerm(grant, stop)
-    try:
-        _check_ran(work(term))
-        if stop and stop.is_set():
-            raise NotHeld("this term was stopped")
-        if term.ended.is_set():
-            raise NotHeld(term._why)
-    except BaseException:
-        term._unlock(FAILED)
-        raise
-    request.check_recorded(term._unlock(0))
-    return True
+    return _LeaseTerm(reader, grant, stop) if grant else None

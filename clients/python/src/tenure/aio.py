@@ -8,21 +8,63 @@ A term belongs to the event loop that began it.
 
 import asyncio
 import contextlib
+import functools
 import inspect
 import math
-from collections.abc import AsyncGenerator, AsyncIterator, Awaitable, Callable
+from collections.abc import AsyncGenerator, AsyncIterator, Awaitable, Callable, Coroutine
+from typing import Any, ParamSpec, TypeVar
 
 import tenure
-from tenure import Claim, NotHeld, _aio_grant, _now
+from tenure import Claim, NotHeld, SetupError, _aio_grant, _now
 from tenure._aio_shards import Shard, shards
 from tenure._aio_sidecar import Cues, query
-from tenure._grant import DRAINING, FAILED, MIN_POLL_INTERVAL, Grant
-from tenure._grant_kinds import Busy, LockGrant, LockRequest, RunRequest, TermRequest
+from tenure._grant import FAILED, MIN_POLL_INTERVAL, Grant
+from tenure._grant_kinds import (
+    Busy,
+    LockRequest,
+    TermRequest,
+    check_lock,
+    check_recorded,
+    run_request,
+)
 
 __all__ = [
-    "Busy", "Claim", "Lock", "NotHeld", "Reader", "Shard", "Term",
+    "Busy", "Claim", "Lock", "NotHeld", "Reader", "Run", "SetupError", "Shard", "Term",
     "ask", "each_term", "held", "lock", "once", "shards", "watch",
 ]  # fmt: skip
+
+_Value = TypeVar("_Value")
+_Result = TypeVar("_Result")
+_Arguments = ParamSpec("_Arguments")
+
+
+class _Block(contextlib.AbstractAsyncContextManager[_Value]):
+    """A context manager. As a decorator, it refuses anything but a coroutine function."""
+
+    def __init__(self, make: Callable[[], contextlib.AbstractAsyncContextManager[_Value]]) -> None:
+        self._make = make
+        self._context = make()
+
+    async def __aenter__(self) -> _Value:
+        return await self._context.__aenter__()
+
+    async def __aexit__(self, *error: Any) -> bool | None:
+        return await self._context.__aexit__(*error)
+
+    def __call__(
+        self, work: Callable[_Arguments, Awaitable[_Result]]
+    ) -> Callable[_Arguments, Coroutine[Any, Any, _Result]]:
+        tenure._check_work(work, awaited=True)
+        layers = work, inspect.unwrap(work), type(work).__call__
+        if not any(inspect.iscoroutinefunction(layer) for layer in layers):
+            raise TypeError("the work is a plain function: use tenure, not tenure.aio")
+
+        @functools.wraps(work)
+        async def guarded(*arguments: _Arguments.args, **options: _Arguments.kwargs) -> _Result:
+            async with self._make():
+                return await work(*arguments, **options)
+
+        return guarded
 
 
 class _Interruption:
@@ -98,6 +140,10 @@ class Term:
             self._stop_following()
             if self._interruption:
                 self._interruption.schedule()
+            tenure._log_loss(self._subject(), why)
+
+    def _subject(self) -> str:
+        return f"the lease {self.lease}"
 
     def _stop_following(self) -> None:
         self._follower.cancel()
@@ -123,7 +169,7 @@ class Term:
 
     async def _leave(self) -> None:
         self._interruption = None
-        self._end("this term was left")
+        self._end(tenure._LEFT)
         self._follower.cancel()
         await asyncio.wait([self._follower])
 
@@ -136,11 +182,17 @@ class _GrantedTerm(Term):
         super().__init__(grant, grant.claim, interruption)
 
     def _stop_following(self) -> None:
-        if self._why != DRAINING:
-            self._follower.cancel()
+        """A grant must not lapse while the block still runs."""
 
     async def _poll(self) -> Claim:
-        return await _aio_grant.poll(self._grant, self._claim)
+        if not (pause := self._grant.pause(self._claim.seconds_left())):
+            return await _aio_grant.poll(self._grant, self._claim)
+        await asyncio.sleep(pause)
+        return await self._query_in_turn()
+
+    async def _query_in_turn(self) -> Claim:
+        async with _aio_grant.turns_for(self._grant._address, "locks"):
+            return await query(self._grant)
 
     async def _follow(self) -> None:
         while not self.ended.is_set():
@@ -148,26 +200,36 @@ class _GrantedTerm(Term):
             claim = await self._poll()
             self._hear(claim if claim._status or claim.seconds_left() else await query(self._grant))
             await asyncio.sleep(began + MIN_POLL_INTERVAL - _now())
-        # A drained grant must not lapse while the block still runs.
-        while not self._grant.is_over(await query(self._grant)):
+        while not self._grant.is_over(await self._query_in_turn()):
             await asyncio.sleep(tenure.REOPEN_AFTER)
+
+
+class Run(_GrantedTerm):
+    """The term of a run."""
+
+    def __init__(self, grant: Grant, subject: str, interruption: _Interruption | None) -> None:
+        self._name = subject
+        self._is_complete = False
+        super().__init__(grant, interruption)
+
+    def complete(self) -> None:
+        """Declares that the work is done, so that it is recorded even though it was told to stop
+        or is cancelled. An exception still fails the run, and a lost run is not recorded."""
+        self._is_complete = True
+
+    def _subject(self) -> str:
+        return self._name
 
 
 class Lock(_GrantedTerm):
     """A lock that this caller holds. It is a term of its own, without a lease."""
 
-    _grant: LockGrant
-
-    def __init__(self, grant: LockGrant, key: str, interruption: _Interruption | None) -> None:
+    def __init__(self, grant: Grant, key: str, interruption: _Interruption | None) -> None:
         self.key = key
         super().__init__(grant, interruption)
 
-    async def _poll(self) -> Claim:
-        if not (pause := self._grant.pause(self._claim.seconds_left())):
-            return await super()._poll()
-        await asyncio.sleep(pause)
-        async with _aio_grant.turns_for(self._grant._address, "locks"):
-            return await query(self._grant)
+    def _subject(self) -> str:
+        return f"the lock {self.key!r}"
 
     async def _confirm(self) -> None:
         """Raises NotHeld unless the lock has lasted until now."""
@@ -197,20 +259,24 @@ class Reader:
     def __init__(self, lease: str = "", address: str = "") -> None:
         self._sidecar = tenure.Reader(lease, address)
 
-    @contextlib.asynccontextmanager
-    async def held(
+    def held(
         self, timeout: float | None = None, *, cancel: bool = True, release: bool = False
-    ) -> AsyncIterator[Term]:
+    ) -> _Block[Term]:
         """Waits until this pod holds the lease. Raises NotHeld after `timeout` seconds,
-        and ValueError if the sidecar does not have this lease.
+        and SetupError if the sidecar does not have this lease.
 
         If the term ends, the block is cancelled and `async with` raises NotHeld. With
         `cancel=False` the block goes on, and should watch `term.ended`. A handover or a
         pause ends the term, and waits until the block is left. Afterwards the pod keeps the
         lease for some seconds, unless `release` is true or the program cancelled the task."""
-        interruption = _Interruption()
+        tenure._check_type("release", release or False, int, "True or False")
+        limit = tenure._limit(timeout)
+        return _Block(lambda: self._held(limit, cancel, release))
+
+    @contextlib.asynccontextmanager
+    async def _held(self, limit: float, cancel: bool, release: bool) -> AsyncIterator[Term]:
+        interruption, began = _Interruption(), _now()
         cancels = interruption if cancel else None
-        limit, began = math.inf if timeout is None else timeout, _now()
         if grant := await _aio_grant.acquire(TermRequest(self._sidecar, limit)):
             term: Term = _GrantedTerm(grant, cancels)
         else:
@@ -236,7 +302,8 @@ class Reader:
         The end of a term cancels `work`.
 
         An exception from `work` ends the loop, unless it is NotHeld or the lease is no
-        longer held. Raises ValueError if the sidecar does not have this lease."""
+        longer held. Raises SetupError if the sidecar does not have this lease."""
+        tenure._check_work(work, awaited=True)
         began = -math.inf
         while True:
             await asyncio.sleep(max(0.0, began + tenure.BETWEEN_TERMS - _now()))
@@ -260,12 +327,14 @@ class Reader:
         return self._claims(math.inf)
 
     async def _wait(self, timeout: float, began: float) -> Claim:
+        reminder = tenure._Reminder()
         async with contextlib.aclosing(self._claims(began + timeout)) as claims:
             async for claim in claims:
                 if claim.seconds_left() > 0:
                     return claim
                 if claim._status in (400, 404):
-                    raise ValueError(claim._why)
+                    raise SetupError(claim._why)
+                reminder.log_wait("the lease", claim._why)
         raise NotHeld(f"not held within {timeout:g} s: {claim._why}")
 
     async def _claims(self, deadline: float) -> AsyncGenerator[Claim, None]:
@@ -281,7 +350,7 @@ class Reader:
 
 def held(
     lease: str = "", timeout: float | None = None, *, cancel: bool = True, release: bool = False
-) -> contextlib.AbstractAsyncContextManager[Term]:
+) -> _Block[Term]:
     """Reader(lease).held(timeout, cancel=cancel, release=release)"""
     return Reader(lease).held(timeout, cancel=cancel, release=release)
 
@@ -298,48 +367,76 @@ async def _perform(result: object) -> None:
 
 async def once(
     run_id: str,
-    work: Callable[[Term], Awaitable[object]],
+    work: Callable[[Run], Awaitable[object]],
     *,
+    key: str | None = None,
     lease: str = "",
     timeout: float | None = None,
     cancel: bool = True,
+    lapse: bool = False,
     control_socket: str = "",
 ) -> bool:
     """tenure.once() for a coroutine function. The end of the term cancels `work`, unless
-    `cancel` is False. Cancelling this task records the run as failed."""
+    `cancel` is False. Cancelled work is recorded as failed, unless it has called complete()."""
+    tenure._check_work(work, awaited=True)
+    request = run_request(run_id, key, lease, timeout, lapse, control_socket)
     interruption = _Interruption()
-    grant = await _aio_grant.acquire(RunRequest(run_id, lease, timeout, control_socket))
-    if not grant:
+    if not (grant := await _aio_grant.acquire(request)):
         return False
     with contextlib.closing(grant):
-        term = _GrantedTerm(grant, interruption if cancel else None)
+        term = Run(grant, request.subject, interruption if cancel else None)
         try:
-            async with _block(term, interruption):
-                await _perform(work(term))
-                if term.ended.is_set():
-                    raise NotHeld(term._why)
+            await _perform_run(work, term, interruption)
+        except asyncio.CancelledError:
+            if term._is_complete:
+                try:
+                    check_recorded(await _aio_grant.unlock(grant, 0))
+                except NotHeld as why:  # it must not replace the cancellation
+                    tenure._log.warning("After its cancellation, %s: %s", request.subject, why)
+            raise
         except Exception:
             await _aio_grant.unlock(grant, FAILED)
             raise
-        RunRequest.check_recorded(await _aio_grant.unlock(grant, 0))
+        check_recorded(await _aio_grant.unlock(grant, 0))
     return True
 
 
-@contextlib.asynccontextmanager
-async def lock(
+async def _perform_run(
+    work: Callable[[Run], Awaitable[object]], term: Run, interruption: _Interruption
+) -> None:
+    """Returns if the run is to be recorded."""
+    async with _block(term, interruption):
+        try:
+            await _perform(work(term))
+        except asyncio.CancelledError:
+            if not (term._is_complete and interruption.withdraw()):
+                raise
+        if term.ended.is_set() and not term._is_complete:
+            raise NotHeld(term._why)
+
+
+def lock(
     key: str,
     timeout: float | None = None,
     hold_at_least: float = 0,
     *,
     cancel: bool = True,
     control_socket: str = "",
-) -> AsyncIterator[Lock]:
+) -> _Block[Lock]:
     """tenure.lock() for tasks. If the lock is lost, the block is cancelled, unless `cancel`
     is False, and `async with` raises NotHeld. A loop that is blocked for a lease duration
     loses its locks."""
+    check_lock(key, timeout, hold_at_least)
+    return _Block(lambda: _hold(key, timeout, hold_at_least, cancel, control_socket))
+
+
+@contextlib.asynccontextmanager
+async def _hold(
+    key: str, timeout: float | None, hold_at_least: float, cancel: bool, control_socket: str
+) -> AsyncIterator[Lock]:
     interruption = _Interruption()
     grant = await _aio_grant.acquire(LockRequest(key, timeout, hold_at_least, control_socket))
-    assert isinstance(grant, LockGrant)
+    assert grant
     with contextlib.closing(grant):
         locked = Lock(grant, key, interruption if cancel else None)
         try:
