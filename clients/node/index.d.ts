@@ -7,6 +7,9 @@ export class Busy extends NotHeld {
   readonly holder: string;
 }
 
+/** The sidecar is missing something or refuses the request; the message names the remedy. */
+export class SetupError extends RangeError {}
+
 /** One answer, good for as long as the sidecar said. */
 export class Claim {
   private constructor();
@@ -25,7 +28,7 @@ export class Claim {
  * that ended stays ended.
  */
 export class Term {
-  private constructor();
+  protected constructor();
   /**
    * What to attach to a write that begins now. Asks the sidecar each time, which takes a
    * second at most, or two beside other calls. Rejects with NotHeld.
@@ -39,6 +42,16 @@ export class Term {
   readonly signal: AbortSignal;
   /** Ends the term; the pod keeps the lease for some seconds. `held` does so after `work`. */
   leave(): void;
+}
+
+/** The term of a run. */
+export class Run extends Term {
+  private constructor();
+  /**
+   * Declares that the work is done, so that its return is recorded even though it was told to
+   * stop. An error still fails the run, and a run that was lost is not recorded.
+   */
+  complete(): void;
 }
 
 /** A lock that this caller holds. A lock that ended stays ended. */
@@ -91,14 +104,21 @@ export interface ControlOptions extends AbortOptions {
 }
 
 export interface OnceOptions extends HeldOptions, ControlOptions {
-  /** Needed only where the sidecar has several. */
+  /** The run holds this lock of the group, in any pod, and needs no lease. */
+  key?: string | undefined;
+  /** Needed only where the sidecar has several. Not together with `key`. */
   lease?: string | undefined;
+  /** A process that is frozen, or whose event loop is blocked, for a lease duration loses the run. */
+  lapse?: boolean;
 }
 
 export interface LockOptions extends ControlOptions {
   /** How long to wait for the lock; 0 is one try. Default: without end. */
   timeoutMs?: number;
-  /** Keeps the lock busy for this long after it was taken, even if `work` returns earlier. */
+  /**
+   * Keeps the lock busy for this long after it was taken, even if `work` returns earlier.
+   * At most 366 days.
+   */
   holdAtLeastMs?: number;
 }
 
@@ -111,14 +131,14 @@ export class Reader {
   constructor(lease?: string, address?: string);
   /**
    * Waits until this pod holds the lease, and calls `work`, whose result it returns.
-   * Rejects with NotHeld after `timeoutMs`, and with a RangeError if the sidecar does not
+   * Rejects with NotHeld after `timeoutMs`, and with a SetupError if the sidecar does not
    * have this lease.
    */
   held<T>(work: (term: Term) => T | Promise<T>, options?: TermOptions): Promise<T>;
   /**
    * Waits for the lease, calls `work`, and repeats until `signal` is aborted; then it
    * resolves. An error from `work` ends the loop, unless it is NotHeld or the lease is no
-   * longer held. Rejects with a RangeError if the sidecar does not have this lease.
+   * longer held. Rejects with a SetupError if the sidecar does not have this lease.
    */
   eachTerm(work: (term: Term) => unknown, options?: AbortOptions): Promise<void>;
   /** The Claim of this moment, within a second, or two beside other calls. */
@@ -141,17 +161,17 @@ export function eachTerm(
 ): Promise<void>;
 /**
  * Calls `work` unless the run is recorded as done, by any pod or by `tenure exec --once`.
- * Waits for the lease, and for another caller that is running the same id. Resolves to true
+ * Waits for the lease or `key`, and for another caller that is running the same id. Resolves to true
  * if `work` ran and was recorded, and to false if the run was done before.
  *
  * An error from `work` is recorded as a failure and passed on. Rejects with NotHeld after
- * `timeoutMs`, if the term ended before `work` returned, or if the run could not be recorded.
- * Rejects with a RangeError for a bad id or lease, a missing control socket, or a sidecar that
- * is too old.
+ * `timeoutMs`, if the term ended before `work` returned and it has not called complete(), or if
+ * the run could not be recorded or was repeated. Rejects with a SetupError for a bad id or lease,
+ * a missing control socket or group, or a sidecar that is too old.
  */
 export function once(
   runId: string,
-  work: (term: Term) => unknown,
+  work: (run: Run) => unknown,
   options?: OnceOptions,
 ): Promise<boolean>;
 /**
@@ -160,7 +180,7 @@ export function once(
  *
  * After `timeoutMs` it rejects with Busy, or with another NotHeld if it could not find out.
  * It also rejects with NotHeld if the lock was lost before `work` returned.
- * Rejects with a RangeError for a bad key, missing permissions, a missing group or control
+ * Rejects with a SetupError for missing permissions, a missing group or control
  * socket, or a sidecar that is too old.
  */
 export function lock<T>(

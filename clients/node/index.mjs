@@ -13,8 +13,10 @@ Object.assign(builtins, { fs, http, net, timers });
 
 export const NotHeld = tenure.NotHeld;
 export const Busy = tenure.Busy;
+export const SetupError = tenure.SetupError;
 export const Claim = tenure.Claim;
 export const Term = tenure.Term;
+export const Run = tenure.Run;
 export const Lock = tenure.Lock;
 export const Shard = tenure.Shard;
 export const Reader = tenure.Reader;

@@ -19,7 +19,9 @@ const { signal } = stop;
 const report = (error) => console.log(`${error.name}: ${error.message}`);
 """
 TYPED = """
-import { eachTerm, held, NotHeld, type Term } from 'tenure';
+import { eachTerm, held, NotHeld, once, type Term } from 'tenure';
+once('a', (run) => run.complete(), { key: 'k', lapse: true });
+once('a', (term: Term) => term.generation());
 const lease: Promise<string> = held('a', (term: Term) => term.lease, { signal: undefined });
 const loop: Promise<void> = eachTerm('a', async () => {}, { signal: AbortSignal.abort() });
 // @ts-expect-error A generation is a number.
@@ -54,7 +56,7 @@ def test_require_and_import_give_the_same_objects(program):
         console.log(names.join(' '));
         console.log(names.every((name) => module[name] === tenure[name]));
     });""")
-    classes = "Busy Claim Lock NotHeld Reader Shard Term"
+    classes = "Busy Claim Lock NotHeld Reader Run SetupError Shard Term"
     assert one.hear() == f"{classes} ask eachTerm held lock once shards watch"
     assert one.hear() == "true"
 
@@ -144,8 +146,24 @@ def test_a_bundled_program_gets_its_generation(project, false, form):
     ("once('a', () => {}, { timeout: 1 })", "timeoutMs"),
     ("shards(1, () => {}, { socket: 'a' })", "controlSocket"),
     ("eachTerm('', () => {}, { timeoutMs: 1 })", "signal"),
+    ("held('', () => {}, { timeout: 1 })", "timeoutMs"),
+    ("held('', () => {}, { timeoutMs: '500' })", "a number"),
+    ("held(() => {})", "lease"),
+    ("held('', function* () {})", "generator"),
+    ("lock('a', () => {}, { timeoutMs: NaN })", "a number"),
+    ("lock('a', async function* () {})", "generator"),
+    ("once('a', () => {}, { signal: stop })", "AbortSignal"),
+    ("once('a', () => {}, { key: 7 })", "a string"),
+    ("shards(undefined, () => {})", "count"),
+    ("ask('', { timeoutMs: 1 })", "signal"),
 ])  # fmt: skip
 def test_a_wrong_option_is_refused_with_the_known_ones(program, false, wrong, named):
     said = program(f"process.env.TENURE_CONTROL_SOCKET = 'none'; tenure.{wrong}.catch(report);")
     name, _, message = said.hear().partition(": ")
     assert (name, false.targets) == ("TypeError", []) and named in message
+
+
+def test_a_setup_error_is_still_a_range_error(program):
+    one = program("""tenure.lock('a', () => {}, { controlSocket: 'none' }).catch((error) =>
+        console.log(`${error instanceof tenure.SetupError} ${error instanceof RangeError}`));""")
+    assert one.hear() == "true true"

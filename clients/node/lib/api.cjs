@@ -2,9 +2,9 @@
 // README.md has a complete program, and index.d.ts describes the API.
 'use strict';
 
-const { Claim, NotHeld } = require('./claim.cjs');
+const { Claim, NotHeld, SetupError } = require('./claim.cjs');
 const { Busy, Lock, lock } = require('./lock.cjs');
-const { once } = require('./once.cjs');
+const { Run, once } = require('./once.cjs');
 const { Reader } = require('./reader.cjs');
 const { Shard, shards } = require('./shards.cjs');
 const { Term } = require('./term.cjs');
@@ -17,17 +17,18 @@ const { Term } = require('./term.cjs');
  * @param {(term: Term) => T | Promise<T>} work
  * @param {Options & {release?: boolean}} [options]
  */
-const held = (lease, work, options) => new Reader(lease).held(work, options);
+const held = async (lease, work, options) => new Reader(lease).held(work, options);
 
 /** @type {(lease: string, work: (term: Term) => unknown, options?: Options) => Promise<void>} */
-const eachTerm = (lease, work, options) => new Reader(lease).eachTerm(work, options);
+const eachTerm = async (lease, work, options) => new Reader(lease).eachTerm(work, options);
 
 /** @type {(lease?: string, options?: Options) => Promise<Claim>} */
-const ask = (lease, options) => new Reader(lease).ask(options);
+const ask = async (lease, options) => new Reader(lease).ask(options);
 
 /** @type {(lease?: string, options?: Options) => AsyncGenerator<Claim>} */
 const watch = (lease, options) => new Reader(lease).watch(options);
 
 module.exports = {
-  NotHeld, Busy, Claim, Term, Lock, Shard, Reader, held, eachTerm, once, lock, shards, ask, watch,
+  NotHeld, Busy, SetupError, Claim, Term, Run, Lock, Shard, Reader,
+  held, eachTerm, once, lock, shards, ask, watch,
 };

@@ -11,6 +11,9 @@ class NotHeld extends Error {
   name = 'NotHeld';
 }
 
+// Its name stays 'RangeError', for handlers that compare names.
+class SetupError extends RangeError {}
+
 /**
  * @typedef {object} Answer
  * @property {number} generation 0 if the lease is not held
@@ -107,7 +110,8 @@ function readGrant(status, body, askedMs, ofGroup) {
   if (status !== 200) {
     const word = typeof told.reason === 'string' ? told.reason.slice(0, LARGEST_REASON) : '';
     const temporary = status === 409 || status === 503;
-    const explained = ofGroup && temporary && typeof told.error === 'string';
+    const explained =
+      temporary && typeof told.error === 'string' && told.error !== word && (ofGroup || word !== 'lost');
     const why = explained ? `${word}: ${told.error.replace(`${word}: `, '')}` : temporary && word;
     return { ...notHeld(why || answer.why, status, word), document: told };
   }
@@ -131,4 +135,4 @@ function reason(body) {
   }
 }
 
-module.exports = { Claim, NotHeld, TOO_LATE, msLeft, notHeld, read, readGrant };
+module.exports = { Claim, NotHeld, SetupError, TOO_LATE, msLeft, notHeld, read, readGrant };

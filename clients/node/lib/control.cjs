@@ -2,7 +2,7 @@
 'use strict';
 
 const builtins = require('./builtins.cjs');
-const { NotHeld } = require('./claim.cjs');
+const { NotHeld, SetupError } = require('./claim.cjs');
 const { nowMs } = require('./time.cjs');
 
 /** @typedef {import('./claim.cjs').Answer} Answer */
@@ -38,16 +38,16 @@ function checkReachable(path) {
     fs.accessSync(path, fs.constants.W_OK);
   } catch (error) {
     if (/** @type {NodeJS.ErrnoException} */ (error).code === 'EACCES') {
-      throw new RangeError(`permission denied (set the pod's fsGroup); ${noSocket(path)}`);
+      throw new SetupError(`permission denied for the control socket ${path}: set the pod's fsGroup`);
     }
-    if (!fs.existsSync(path.replace(/[^/]*$/, ''))) throw new RangeError(noSocket(path));
+    if (!fs.existsSync(path.replace(/[^/]*$/, ''))) throw new SetupError(noSocket(path));
   }
 }
 
 /** @param {string} [given] */
 function controlPath(given) {
   const named = given || process.env.TENURE_CONTROL_SOCKET || usualControlSocket();
-  if (named === 'none') throw new RangeError(noSocket(named));
+  if (named === 'none') throw new SetupError(noSocket(named));
   return named.includes('/') ? named : `./${named}`;
 }
 
@@ -67,17 +67,24 @@ function retryPolicy(path, feature, final, restarting = false) {
     triedMs = nowMs();
     if ((status === 409 || status === 503) && reason !== 'forbidden') return !final.includes(reason);
     if (status === 404 && !reason) {
-      throw new RangeError(`the sidecar at ${path} is too old for ${feature}: upgrade it`);
+      throw new SetupError(`the sidecar at ${path} is too old for ${feature}: upgrade it`);
     }
-    if (status) throw new RangeError(why);
+    if (status) throw new SetupError(why);
     if (restarting) return true;
     checkReachable(path);
     return triedMs - connectedMs < NO_SIDECAR_MS;
   };
 }
 
-/** @type {(what: string, path: string, refusal: Answer) => NotHeld} */
-const notGranted = (what, path, { status, why }) =>
-  new NotHeld(`${what}: ${why}${status ? '' : `; ${why.includes(path) ? REMEDY : noSocket(path)}`}`);
+/**
+ * @param {string} what
+ * @param {Answer} refusal the last one
+ * @param {string} [remedy] for a refusal because somebody else has it
+ */
+function notGranted(what, { status, why }, remedy) {
+  const absent = why.startsWith('no sidecar answers') &&
+    'it has stopped or has not started; check its log, or outside a pod start `tenure run`';
+  return new NotHeld([`${what}: ${why}`, status === 409 ? remedy : absent].filter(Boolean).join('; '));
+}
 
 module.exports = { controlPath, notGranted, retryPolicy };

@@ -38,19 +38,20 @@ function parse(received) {
  * @param {string} request the method and the target
  * @param {number} waitMs how long the sidecar may wait before its second to respond begins
  * @param {AbortSignal} [signal]
+ * @param {Record<string, string>} more headers
  * @returns {Promise<Reply>}
  */
-async function exchange(address, request, waitMs, signal) {
+async function exchange(address, request, waitMs, signal, more = {}) {
   // Many locks or shards can fill the socket's backlog for a moment.
   for (let retryUntilMs; ;) {
-    const reply = await attempt(address, request, waitMs, signal);
+    const reply = await attempt(address, request, waitMs, signal, more);
     if (!reply.backlogFull || nowMs() >= (retryUntilMs ??= nowMs() + ANSWER_WITHIN_MS)) return reply;
     await pause(BACKLOG_RETRY_MS, signal);
   }
 }
 
 /** @type {typeof exchange} */
-function attempt(address, request, waitMs, signal) {
+function attempt(address, request, waitMs, signal, more) {
   const socket = new builtins.net.Socket();
   return new Promise((resolve) => {
     let received = Buffer.alloc(0);
@@ -77,7 +78,7 @@ function attempt(address, request, waitMs, signal) {
     });
     forget = onAbort(signal, () => fail('aborted'));
     if (signal?.aborted) return;
-    const own = { 'Content-Length': '0', Connection: 'close', 'Tenure-Lapse': 'yes' };
+    const own = { 'Content-Length': '0', Connection: 'close', ...more };
     const headers = Object.entries(requestHeaders(own));
     const lines = headers.map(([name, value]) => `${name}: ${value}\r\n`).join('');
     const { socketPath, host, port } = endpoint(address);

@@ -4,11 +4,24 @@
 
 const { msLeft, notHeld, readGrant } = require('./claim.cjs');
 const { exchange, hangUp } = require('./exchange.cjs');
+const { FIRST_LOG_MS, NEXT_LOG_MS, inspect, logWait } = require('./log.cjs');
 const { ANSWER_WITHIN_MS, patiently, shared } = require('./sidecar.cjs');
 const { nowMs, pause } = require('./time.cjs');
 
 /** @typedef {import('./claim.cjs').Answer} Answer */
-/** @typedef {'term' | 'lock' | 'worker'} Kind a run is like a term, and a shard like a lock */
+/** @typedef {'term' | 'lock' | 'worker'} Kind a run is like a term or a lock, and a shard like a lock */
+/**
+ * @typedef {object} Request
+ * @property {string} address
+ * @property {Kind} kind
+ * @property {string} target from targetOf()
+ * @property {string} subject in the log
+ * @property {number} timeoutMs
+ * @property {(refusal: Answer) => boolean} retry
+ * @property {AbortSignal | undefined} signal
+ * @property {import('./log.cjs').Inspection} [inspection] without one, the log has the last refusal
+ * @property {{lapse: boolean}} [run] a run lapses only until its first query, unless `lapse` is set
+ */
 
 // Waiting or open on one socket; the sidecar refuses more.
 const MOST_GRANTS = { term: 64, lock: 1024, worker: 64 };
@@ -20,7 +33,6 @@ const LONGEST_WAIT_MS = 86_400_000; // for one request
 const POLL_MS = 1000;
 const BETWEEN_POLLS_MS = 50;
 const RECORDED_WITHIN_MS = 30_000;
-const ABANDONED_AFTER_MS = 60_000; // a term that has ended, is not draining and is not left
 
 /** @type {Map<string, number>} waiting and open grants, by kind and address */
 const grants = new Map();
@@ -81,35 +93,41 @@ class Grant {
   }
 
   /**
-   * Requests a grant until it gets one, the deadline passes or `retry` returns false.
-   * @param {string} address
-   * @param {string} target from targetOf()
-   * @param {number} deadlineMs
-   * @param {(refusal: Answer) => boolean} retry
-   * @param {AbortSignal} [signal]
-   * @param {Kind} kind
+   * Requests a grant until it gets one, the time is up or `retry` returns false.
+   * @param {Request} request
    * @returns {Promise<{answer: Answer, grant?: Grant}>}
    */
-  static async acquire(address, target, deadlineMs, retry, signal, kind = 'term') {
-    for (;;) {
-      signal?.throwIfAborted();
-      const result = await Grant.#attempt(address, kind, target, deadlineMs, signal);
-      if (result.grant) return result;
-      signal?.throwIfAborted();
-      if (!retry(result.answer) || nowMs() >= deadlineMs) return result;
-      await pause(Math.min(RETRY_AFTER_MS, deadlineMs - nowMs()), signal);
+  static async acquire(request) {
+    const { address, timeoutMs, retry, signal, inspection } = request;
+    const deadlineMs = nowMs() + timeoutMs;
+    let why = 'no answer yet';
+    const stopLog = logWait(request.subject, () => (inspection ? inspect(address, inspection) : why));
+    // Without an inspection, an attempt ends in time to tell its cause.
+    let roundMs = inspection ? Infinity : FIRST_LOG_MS - 2 * ANSWER_WITHIN_MS;
+    try {
+      for (; ; roundMs = Math.max(roundMs, NEXT_LOG_MS - ANSWER_WITHIN_MS)) {
+        signal?.throwIfAborted();
+        const result = await Grant.#attempt(request, Math.min(deadlineMs, nowMs() + roundMs));
+        if (result.grant) return result;
+        signal?.throwIfAborted();
+        const { answer } = result;
+        // A try lasts until the sidecar has proved a silent owner dead.
+        const proving = timeoutMs <= 0 && answer.status === 503 && answer.document?.proofMs !== undefined;
+        if (!retry(answer) || (nowMs() >= deadlineMs && !proving)) return result;
+        why = answer.why;
+        await pause(proving ? RETRY_AFTER_MS : Math.min(RETRY_AFTER_MS, deadlineMs - nowMs()), signal);
+      }
+    } finally {
+      stopLog();
     }
   }
 
   /**
-   * @param {string} address
-   * @param {Kind} kind
-   * @param {string} target
+   * @param {Request} request
    * @param {number} deadlineMs
-   * @param {AbortSignal} [signal]
    * @returns {Promise<{answer: Answer, grant?: Grant}>}
    */
-  static async #attempt(address, kind, target, deadlineMs, signal) {
+  static async #attempt({ address, kind, target, signal, run }, deadlineMs) {
     const most = MOST_GRANTS[kind];
     if (grants.get(kind + address) === most) {
       return { answer: notHeld(`limit: this process has ${most} grants`, 503, 'limit') };
@@ -119,10 +137,12 @@ class Grant {
     const waitMs = Math.min(LONGEST_WAIT_MS, Math.max(0, Math.round(deadlineMs - askedMs)));
     const wait = waitMs === LONGEST_WAIT_MS ? 'forever' : waitMs && `${waitMs}ms`;
     const verdictMs = kind === 'term' ? waitMs : Math.max(waitMs + RETRY_AFTER_MS, VERDICT_WITHIN_MS);
-    const reply = await exchange(address, `POST ${target}&wait=${wait}`, verdictMs, signal);
+    const headers = { 'Tenure-Lapse': !run || run.lapse ? 'yes' : 'unconfirmed' };
+    const reply = await exchange(address, `POST ${target}&wait=${wait}`, verdictMs, signal, headers);
     let answer = answerOf(reply, askedMs, kind);
     const grant = new Grant(address, kind, answer.grant ?? '', reply.socket);
-    if (answer.generation && msLeft(answer) === 0) answer = await grant.query(); // after a stall
+    // Also after a stall.
+    if (answer.generation && (run || msLeft(answer) === 0)) answer = await grant.query();
     if (msLeft(answer) > 0 && !signal?.aborted) return { answer, grant };
     // The caller never got this lock, so its hold must not make a later try skip.
     const id = target.includes('&holdAtLeast=') && (await hangUp(reply));
@@ -144,11 +164,10 @@ class Grant {
    * after the term has ended, because the sidecar must wait while the work stops.
    * @param {(answer: Answer) => void} hear
    * @param {() => number} validMs how long the term is still valid; 0 once it has ended
-   * @param {boolean} callerUnlocks if false, a lost or abandoned grant is closed here
+   * @param {boolean} callerUnlocks if false, a lost grant is closed here
    */
   async follow(hear, validMs, callerUnlocks) {
     const { signal } = this.#unlocking;
-    let neededMs = nowMs();
     // A waiting query for each lock would double their connections.
     const longestWaitMs = this.#kind === 'lock' ? 0 : POLL_MS;
     if (!longestWaitMs) await pause(this.#gapMs(validMs()), signal);
@@ -156,10 +175,9 @@ class Grant {
       const askedMs = nowMs();
       const answer = await this.#poll(Math.floor(Math.min(longestWaitMs, validMs() / 2)), validMs());
       if (signal.aborted) return;
-      if (validMs() > 0 || answer.reason === 'draining') neededMs = nowMs();
       hear(answer);
       const lost = answer.reason === 'lost';
-      if (!callerUnlocks && (lost || nowMs() - neededMs > ABANDONED_AFTER_MS)) this.close();
+      if (!callerUnlocks && lost) this.close();
       if (lost) return;
       await pause(askedMs + this.#gapMs(validMs()) - nowMs(), signal);
     }
@@ -196,7 +214,7 @@ class Grant {
   /**
    * Unlocks with the outcome of a run.
    * @param {boolean} succeeded
-   * @returns {Promise<string>} why a success is not recorded; '' if it is
+   * @returns {Promise<Answer | undefined>} the refusal, if a success is not recorded
    */
   async unlock(succeeded) {
     this.#unlocking.abort();
@@ -208,8 +226,16 @@ class Grant {
       reply = await this.#send(request, RECORDED_WITHIN_MS);
     }
     this.close();
-    if (reply.status === 200 && reply.body.includes('"recorded":true')) return '';
-    return answerOf(reply, 0, this.#kind).why;
+    if (reply.status === 200 && reply.body.includes('"recorded":true')) return undefined;
+    return answerOf(reply, 0, this.#kind);
+  }
+
+  /**
+   * Reports that a shard's work ended unasked or could not start. Earlier sidecars refuse it.
+   * @param {boolean} failed
+   */
+  async report(failed) {
+    await this.#send(`POST /v1/result?grant=${this.#id}&code=${+failed}`, 0);
   }
 
   /** Unlocks a lock or shard, or drains a worker, and waits for the deletion of its record. */

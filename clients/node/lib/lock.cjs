@@ -1,17 +1,16 @@
 // Locks by name. index.d.ts describes them.
 'use strict';
 
-const { checkArguments } = require('./arguments.cjs');
+const { checkArguments, checkKey } = require('./arguments.cjs');
 const { NotHeld } = require('./claim.cjs');
 const { controlPath, notGranted, retryPolicy } = require('./control.cjs');
 const { Grant, targetOf } = require('./grant.cjs');
+const { keyInspection } = require('./log.cjs');
 const { Term } = require('./term.cjs');
-const { nowMs } = require('./time.cjs');
 
 /** @typedef {import('./reader.cjs').Options & {holdAtLeastMs?: number, controlSocket?: string}} Options */
 
-const LONGEST_KEY = 512; // bytes
-const LONE_SURROGATE = /\p{Surrogate}/u;
+const LONGEST_HOLD_MS = 366 * 86_400_000;
 
 class Busy extends NotHeld {
   name = 'Busy';
@@ -32,7 +31,7 @@ class Lock extends Term {
    * @param {AbortSignal} [signal]
    */
   constructor(key, grant, answer, signal) {
-    super({ grant, callerUnlocks: true }, answer, signal);
+    super({ grant, callerUnlocks: true, subject: `the lock '${key}'` }, answer, signal);
     this.#key = key;
   }
 
@@ -40,6 +39,9 @@ class Lock extends Term {
     return this.#key;
   }
 }
+
+/** @type {(refusal: import('./claim.cjs').Answer) => Busy} */
+const busy = ({ why, document }) => new Busy(`${why}; wait longer, or see \`tenure locks\``, document.holder);
 
 /**
  * @template T
@@ -50,16 +52,24 @@ class Lock extends Term {
 async function lock(key, work, options = {}) {
   checkArguments('lock()', work, options, ['timeoutMs', 'holdAtLeastMs', 'signal', 'controlSocket']);
   const { timeoutMs = Infinity, holdAtLeastMs = 0, controlSocket, signal } = options;
-  if (typeof key !== 'string' || !key || key.length > LONGEST_KEY || LONE_SURROGATE.test(key)) {
-    throw new RangeError(`the key must be 1 to ${LONGEST_KEY} bytes of UTF-8`);
+  checkKey(key);
+  if (!(holdAtLeastMs >= 0 && holdAtLeastMs <= LONGEST_HOLD_MS)) {
+    throw new RangeError(`holdAtLeastMs must be 0 to 366 days, not ${holdAtLeastMs}`);
   }
   const path = controlPath(controlSocket);
   const holdAtLeast = holdAtLeastMs === 0 ? '' : `${Math.ceil(holdAtLeastMs)}ms`;
-  const target = targetOf('/v1/lock', { key, holdAtLeast });
-  const retry = retryPolicy(path, 'lock()', ['busy', 'limit']);
-  const { answer, grant } = await Grant.acquire(path, target, nowMs() + timeoutMs, retry, signal, 'lock');
-  if (answer.reason === 'busy') throw new Busy(answer.why, answer.document.holder);
-  if (!grant) throw notGranted('the lock was not granted', path, answer);
+  const { answer, grant } = await Grant.acquire({
+    address: path,
+    kind: 'lock',
+    target: targetOf('/v1/lock', { key, holdAtLeast }),
+    subject: `the lock '${key}'`,
+    retry: retryPolicy(path, 'lock()', ['busy', 'limit']),
+    inspection: keyInspection(key),
+    timeoutMs,
+    signal,
+  });
+  if (answer.reason === 'busy') throw busy(answer);
+  if (!grant) throw notGranted('the lock was not granted', answer);
   const held = new Lock(key, grant, answer, signal);
   try {
     const result = await work(held);
@@ -73,4 +83,4 @@ async function lock(key, work, options = {}) {
   }
 }
 
-module.exports = { Busy, Lock, lock };
+module.exports = { Busy, Lock, busy, lock };

@@ -1,55 +1,83 @@
 // Runs work once across pods and processes. index.d.ts describes it.
 'use strict';
 
-const { checkArguments } = require('./arguments.cjs');
+const { checkArguments, checkKey, refuseGenerator } = require('./arguments.cjs');
 const { NotHeld } = require('./claim.cjs');
 const { controlPath, notGranted, retryPolicy } = require('./control.cjs');
 const { Grant, targetOf } = require('./grant.cjs');
+const { busy } = require('./lock.cjs');
+const { keyInspection, leaseInspection } = require('./log.cjs');
 const { Term } = require('./term.cjs');
-const { nowMs } = require('./time.cjs');
 
-/** @typedef {import('./reader.cjs').Options & {lease?: string, controlSocket?: string}} Options */
+/**
+ * @typedef {import('./reader.cjs').Options &
+ *   {key?: string, lease?: string, lapse?: boolean, controlSocket?: string}} Options
+ */
+
+const USE_KEY = "a run needs its pod's lease; pass the option key to run it in any pod";
+
+/** @type {WeakSet<Run>} */
+const completed = new WeakSet();
+
+class Run extends Term {
+  complete() {
+    completed.add(this);
+  }
+}
 
 /**
  * Waits until the run may begin. There is no grant if it is done already.
  * @param {string} run
  * @param {Options} options
  */
-async function acquireRun(run, { lease = '', controlSocket, timeoutMs = Infinity, signal }) {
+async function acquireRun(run, { key, lease, lapse = false, controlSocket, timeoutMs = Infinity, signal }) {
   if (typeof run !== 'string' || !run) throw new RangeError('the run id must be a non-empty string');
-  const path = controlPath(controlSocket);
-  const retry = retryPolicy(path, 'once()', ['done']);
-  const target = targetOf('/v1/term', { lease, run });
-  const result = await Grant.acquire(path, target, nowMs() + timeoutMs, retry, signal);
-  if (result.grant || result.answer.reason === 'done') return result;
-  throw notGranted('the run did not begin', path, result.answer);
+  if (key !== undefined) checkKey(key);
+  if (key && lease) throw new RangeError('once() takes a key or a lease, not both: a run by key needs no lease');
+  const address = controlPath(controlSocket);
+  const common = { address, subject: `the run ${run}`, run: { lapse }, timeoutMs, signal };
+  const result = await Grant.acquire(key ? {
+    ...common,
+    kind: 'lock',
+    target: targetOf('/v1/once', { key, run }),
+    retry: retryPolicy(address, 'once() with a key', ['done', 'limit']),
+    inspection: keyInspection(key),
+  } : {
+    ...common,
+    kind: 'term',
+    target: targetOf('/v1/term', { lease: lease ?? '', run }),
+    retry: retryPolicy(address, 'once()', ['done']),
+    inspection: leaseInspection(lease ?? '', USE_KEY),
+  });
+  const { reason } = result.answer;
+  if (result.grant || reason === 'done') return result;
+  if (key && reason === 'busy') throw busy(result.answer);
+  throw notGranted('the run did not begin', result.answer, reason === 'standby' ? USE_KEY : 'wait longer');
 }
 
 /**
  * @param {string} runId
- * @param {(term: Term) => unknown} work
+ * @param {(run: Run) => unknown} work
  * @param {Options} options
  */
 async function once(runId, work, options = {}) {
-  checkArguments('once()', work, options, ['lease', 'timeoutMs', 'signal', 'controlSocket']);
+  checkArguments('once()', work, options, ['key', 'lease', 'timeoutMs', 'signal', 'lapse', 'controlSocket']);
   const { answer, grant } = await acquireRun(runId, options);
   if (!grant) return false;
-  const term = new Term({ grant, callerUnlocks: true }, answer, options.signal);
+  const run = new Run({ grant, callerUnlocks: true, subject: `the run ${runId}` }, answer, options.signal);
   try {
-    const result = await work(term);
-    if (/^(Async)?Generator$/.test(Object(result)[Symbol.toStringTag] ?? '')) {
-      throw new TypeError('the work is a generator function, so nothing ran');
-    }
-    term.signal.throwIfAborted();
+    refuseGenerator(await work(run));
+    if (!completed.has(run)) run.signal.throwIfAborted();
   } catch (error) {
-    term.leave();
+    run.leave();
     await grant.unlock(false);
     throw error;
   }
-  term.leave();
-  const why = await grant.unlock(true);
-  if (why) throw new NotHeld(`the run was not recorded: ${why}`);
+  run.leave();
+  const refusal = await grant.unlock(true);
+  if (refusal?.reason === 'repeated') throw new NotHeld(`the run was ${refusal.why}`);
+  if (refusal) throw new NotHeld(`the run was not recorded: ${refusal.why}`);
   return true;
 }
 
-module.exports = { once };
+module.exports = { Run, once };

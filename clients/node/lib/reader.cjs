@@ -1,11 +1,12 @@
 // Waits for a lease. index.d.ts describes the methods.
 'use strict';
 
-const { checkArguments } = require('./arguments.cjs');
+const { checkArguments, checkOptions, checkType } = require('./arguments.cjs');
 const builtins = require('./builtins.cjs');
-const { Claim, NotHeld, msLeft } = require('./claim.cjs');
+const { Claim, NotHeld, SetupError, msLeft } = require('./claim.cjs');
 const { Cues } = require('./cues.cjs');
 const { Grant, targetOf } = require('./grant.cjs');
+const { leaseInspection, logWait } = require('./log.cjs');
 const { Sidecar } = require('./sidecar.cjs');
 const { Term } = require('./term.cjs');
 const { nowMs, onAbort, unlessAborted } = require('./time.cjs');
@@ -24,6 +25,8 @@ class Reader {
   #sidecar;
 
   constructor(lease = '', address = '') {
+    checkType('lease', lease);
+    checkType('address', address);
     this.#sidecar = new Sidecar(lease, address);
   }
 
@@ -33,7 +36,9 @@ class Reader {
    * @param {Options & {release?: boolean}} options
    * @returns {Promise<T>}
    */
-  async held(work, { timeoutMs = Infinity, signal, release = false } = {}) {
+  async held(work, options = {}) {
+    checkArguments('held()', work, options, ['timeoutMs', 'signal', 'release']);
+    const { timeoutMs = Infinity, signal, release = false } = options;
     const term = await this.#begin(timeoutMs, signal);
     let failed = false;
     try {
@@ -76,13 +81,15 @@ class Reader {
   }
 
   /** @param {Options} options */
-  async ask({ signal } = {}) {
-    return new Claim(await unlessAborted(signal, () => this.#sidecar.query({})));
+  async ask(options = {}) {
+    checkOptions('ask()', options, ['signal']);
+    return new Claim(await unlessAborted(options.signal, () => this.#sidecar.query({})));
   }
 
   /** @param {Options} options */
-  async *watch({ signal } = {}) {
-    for await (const answer of this.#answers(Infinity, signal)) yield new Claim(answer);
+  async *watch(options = {}) {
+    checkOptions('watch()', options, ['signal']);
+    for await (const answer of this.#answers(Infinity, options.signal)) yield new Claim(answer);
   }
 
   /**
@@ -92,17 +99,32 @@ class Reader {
   async #begin(timeoutMs, signal) {
     const sidecar = this.#sidecar;
     const deadlineMs = nowMs() + timeoutMs;
-    const target = targetOf('/v1/term', { lease: sidecar.lease });
-    const got = await Grant.acquire(sidecar.address, target, deadlineMs, mayBeGranted, signal);
+    const lease = sidecar.lease ?? '';
+    const subject = `the lease ${lease}`.trim();
+    const got = await Grant.acquire({
+      address: sidecar.address,
+      kind: 'term',
+      target: targetOf('/v1/term', { lease }),
+      retry: mayBeGranted,
+      inspection: leaseInspection(lease),
+      subject,
+      timeoutMs,
+      signal,
+    });
     if (got.grant) return new Term({ grant: got.grant }, got.answer, signal);
-    let { why } = got.answer;
-    // An earlier sidecar, or one at its limit, still reports its status.
-    for await (const answer of mayBeGranted(got.answer) ? [] : this.#answers(deadlineMs, signal)) {
-      if (msLeft(answer) > 0) return new Term({ sidecar }, answer, signal);
-      why = answer.why;
-      if (answer.status === 400 || answer.status === 404) throw new RangeError(why);
+    let last = got.answer;
+    const stopLog = logWait(subject, () => last.why);
+    try {
+      // An earlier sidecar, or one at its limit, still reports its status.
+      for await (last of mayBeGranted(got.answer) ? [] : this.#answers(deadlineMs, signal)) {
+        if (msLeft(last) > 0) return new Term({ sidecar }, last, signal);
+        if (last.status === 400 || last.status === 404) throw new SetupError(last.why);
+      }
+    } finally {
+      stopLog();
     }
-    throw new NotHeld(`not held within ${timeoutMs} ms: ${why}`);
+    const remedy = last.reason === 'standby' ? '; wait longer, or move the lease with `tenure hand-over`' : '';
+    throw new NotHeld(`not held within ${timeoutMs} ms: ${last.why}${remedy}`);
   }
 
   /**

@@ -3,6 +3,7 @@
 
 const { Claim, NotHeld, TOO_LATE, msLeft } = require('./claim.cjs');
 const { Cues } = require('./cues.cjs');
+const { log } = require('./log.cjs');
 const { ANSWER_WITHIN_MS } = require('./sidecar.cjs');
 const { nowMs, onAbort, unlessAborted } = require('./time.cjs');
 
@@ -10,8 +11,9 @@ const { nowMs, onAbort, unlessAborted } = require('./time.cjs');
 /** @typedef {import('./sidecar.cjs').Sidecar} Sidecar */
 /**
  * A grant, or the status of a sidecar that gave none. With `callerUnlocks`, the grant
- * outlasts the term. `observe` gets the answer to each poll of the grant.
- * @typedef {{grant: import('./grant.cjs').Grant, callerUnlocks?: boolean,
+ * outlasts the term. `observe` gets the answer to each poll of the grant. `subject` names
+ * it in the log.
+ * @typedef {{grant: import('./grant.cjs').Grant, callerUnlocks?: boolean, subject?: string,
  *   observe?: (answer: Answer) => void}} GrantSource
  * @typedef {GrantSource | {sidecar: Sidecar}} Source
  */
@@ -22,6 +24,7 @@ const EARLY_CHECK_MS = 2 * STALLED_MS; // before a response expires
 
 class Term {
   #source;
+  #subject;
   #answer;
   /** @type {Answer | undefined} the last response whose expiry was put off */
   #extended;
@@ -42,6 +45,7 @@ class Term {
    */
   constructor(source, answer, signal) {
     this.#source = 'grant' in source ? source.grant : source.sidecar;
+    this.#subject = ('grant' in source && source.subject) || `the lease ${answer.lease}`;
     this.#answer = answer;
     this.#checkExpiry();
     this.#forgetSignal = onAbort(signal, () => this.#end('this term was aborted'));
@@ -107,13 +111,17 @@ class Term {
     } else if (answer.untilMs > untilMs) {
       this.#answer = answer;
     } else if (answer.status) {
-      this.#lose(answer.why);
+      this.#lose(answer.why, answer.reason === 'draining');
     }
     if (msLeft(this.#answer) === 0) this.#lose(TOO_LATE);
   }
 
-  /** @param {string} why */
-  #lose(why) {
+  /**
+   * @param {string} why
+   * @param {boolean} requested by a handover or a pause
+   */
+  #lose(why, requested = false) {
+    if (!requested && !this.signal.aborted) log(`lost ${this.#subject}: ${why}`);
     this.#lost ||= why;
     this.#end(why);
   }

@@ -68,20 +68,34 @@ async function slowBlock(term, greeting = (generation) => `began ${term.lease} $
   term.signal.removeEventListener('abort', ended);
 }
 
-async function run(id, seconds) {
-  const timeoutMs = seconds === undefined ? undefined : seconds * 1000;
+const options = { controlSocket: address };
+
+async function reportOnce(id, work, more) {
   try {
-    const ran = await once(id, async (term) => {
-      console.log(`running ${id} ${await term.generation()}`);
-      const command = (await lines.next()).value;
-      if (command === 'fail') throw new Error('broken');
-      if (command === 'wait') await setTimeout(3_600_000, null, { signal: term.signal }).catch(() => {});
-    }, { controlSocket: address, timeoutMs });
-    return `${ran ? 'ran' : 'skipped'} ${id}`;
+    return `${await once(id, work, { ...options, ...more }) ? 'ran' : 'skipped'} ${id}`;
   } catch (error) {
-    if (error instanceof NotHeld) return `not held: ${error.message}`;
+    if (error instanceof NotHeld || error.name === 'AbortError') return `not held: ${error.message}`;
     return `${error instanceof RangeError ? 'error' : 'failed'}: ${error.message}`;
   }
+}
+
+const untilEnded = (term) => setTimeout(3_600_000, null, { signal: term.signal }).catch(() => {});
+
+const run = (id, seconds) => reportOnce(id, async (term) => {
+  console.log(`running ${id} ${await term.generation()}`);
+  const command = (await lines.next()).value;
+  if (command === 'fail') throw new Error('broken');
+  if (command === 'wait') await untilEnded(term);
+}, { timeoutMs: seconds === undefined ? undefined : seconds * 1000 });
+
+function stoppable(id, end) {
+  const stop = new AbortController();
+  lines.next().then(() => stop.abort());
+  return reportOnce(id, async (term) => {
+    console.log(`running ${id} ${await term.generation()}`);
+    await untilEnded(term);
+    if (end === 'complete') term.complete();
+  }, { signal: stop.signal });
 }
 
 async function race(id, count) {
@@ -90,7 +104,7 @@ async function race(id, count) {
     await term.generation();
     worked++;
     await setTimeout(20);
-  }, { controlSocket: address })));
+  }, options)));
   const returned = (value) => results.filter((result) => result.value === value).length;
   const error = results.find((result) => result.reason)?.reason;
   return `${worked} worked, ${returned(true)} ran, ${returned(false)} skipped${error ? `, ${error.message}` : ''}`;
@@ -142,14 +156,20 @@ const lockCommands = {
 
 async function runShards() {
   const stop = new AbortController();
-  const failures = new Map();
+  const listeners = new Map();
+  const nextOrder = (shard) => new Promise((resolve) => listeners.set(String(shard.number), resolve));
   const work = async (shard) => {
-    const stopped = new Promise((resolve, reject) => {
-      failures.set(String(shard.number), () => reject(new Error('broken')));
-      shard.signal.addEventListener('abort', resolve);
-    });
+    const stopped = new Promise((resolve) => shard.signal.addEventListener('abort', () => resolve('')));
+    const ordered = Promise.race([nextOrder(shard), stopped]);
     console.log(`start ${shard.number}/${shard.count} ${await shard.generation()} ${shard.holder}`);
-    await stopped;
+    const order = await ordered;
+    if (order === 'fail') throw new Error('broken');
+    if (order === 'hang') {
+      console.log(`hung ${shard.number}`);
+      await nextOrder(shard);
+      console.log(`freed ${shard.number}`);
+    }
+    if (order) return;
     await setTimeout(200);
     console.log(await shard.generation().then(
       (generation) => `checkpoint ${shard.number} ${generation}`,
@@ -161,8 +181,9 @@ async function runShards() {
     .then(() => 'stopped', (error) => `error: ${error.message}`)
     .then((line) => process.stdout.write(`${line}\n`, () => process.exit()));
   for await (const line of lines) {
-    if (line === 'stop') stop.abort();
-    else failures.get(line.split(' ')[1])();
+    const [command, number] = line.split(' ');
+    if (command === 'stop') stop.abort();
+    else listeners.get(number)(command);
   }
 }
 
@@ -182,8 +203,9 @@ if (mode === 'lock') {
 } else if (mode === 'once') {
   console.log('ready');
   for await (const line of lines) {
-    const [command, id, number] = line.split(' ');
-    console.log(await (command === 'run' ? run(id, number) : race(id, Number(number))));
+    const [command, name, value] = line.split(' ');
+    if (command === 'set') options[name] = name === 'lapse' || value;
+    else console.log(await { run, race, stoppable }[command](name, value));
   }
 } else if (mode === 'term') {
   await new Reader('', address).held(obey);
