@@ -21,7 +21,7 @@ tenure_lease='' tenure_generation='' tenure_holder='' tenure_why='not asked yet'
 tenure_held_lease='' _tenure_owner='' _tenure_loop=''
 _tenure_claimed='' _tenure_until=0 _tenure_term='' _tenure_follower=''
 tenure_ran=false _tenure_grant='' _tenure_grantor=''
-tenure_key='' tenure_held_by='' _tenure_exec=''
+tenure_key='' tenure_held_by='' _tenure_exec='' _tenure_runner=''
 
 # tenure_held [LEASE [SECONDS]]: waits until this pod holds the lease, for that long
 # at most. The lease needs a name only where the sidecar has several. 0: held; 1: not
@@ -34,6 +34,7 @@ tenure_held() { _tenure_wait "$@" && _tenure_begin; }
 # command. Returns 64 as tenure_held does, the function's status if it fails while the
 # lease is held, or the status of a signal that the caller traps during a term.
 tenure_each_term() {
+  _tenure_check_work "${2:-}" || return $?
   _tenure_loop_lease=$1
   shift
   while _tenure_wait "$_tenure_loop_lease" || return $?; do
@@ -44,39 +45,63 @@ tenure_each_term() {
   done
 }
 
-# tenure_once [-l LEASE] [-t SECONDS] [-s CONTROL_SOCKET] RUN_ID FUNCTION [ARGUMENT...]:
-# runs the function in a subshell unless this run is done, in whichever pod or process.
+# tenure_once [-k KEY | -l LEASE] [-t SECONDS] [-s CONTROL_SOCKET] RUN_ID FUNCTION [ARGUMENT...]:
+# runs the function in a subshell unless this run is done, in whichever pod or process. With
+# -k it holds that lock of the group, and needs no lease.
 # Returns 0 and sets $tenure_ran to true if it ran and was recorded, or to false if it was
 # done before. Else it returns the function's status, or one of `tenure exec`: 64 wrong
-# usage, 69 no usable sidecar, 75 not in that time, 79 lost or not recorded.
+# usage, 69 no usable sidecar, 75 not in that time, 79 lost, not recorded or repeated.
 tenure_once() {
-  tenure_ran=false _tenure_run_lease='' _tenure_run_limit=''
+  tenure_ran=false _tenure_run_lease='' _tenure_run_key='' _tenure_limit=''
   _tenure_control=${TENURE_CONTROL_SOCKET:-}
   while [ $# -ge 2 ]; do
     case $1 in
+      -k) _tenure_run_key=$2 && _tenure_set_key "$2" || return $? ;;
       -l) _tenure_run_lease=$2 ;;
-      -t) _tenure_run_limit=$2 ;;
+      -t) _tenure_limit=$2 ;;
       -s) _tenure_control=${2:-$_tenure_control} ;;
       *) break ;;
     esac
     shift 2
   done
-  case $#:$_tenure_run_limit in
+  case $#:$_tenure_limit in
     [01]:* | *:*[!0-9]* | *:0?*)
-      _tenure_fail 64 'usage: tenure_once [-l LEASE] [-t SECONDS] [-s SOCKET] RUN_ID FUNCTION'
+      _tenure_fail 64 'usage: tenure_once [-k KEY | -l LEASE] [-t SECONDS] [-s SOCKET] RUN_ID FUNCTION'
       return $?
       ;;
   esac
+  case $1 in -[a-z]) _tenure_fail 64 "tenure_once has no option $1" || return $? ;; esac
+  [ -z "$_tenure_run_key" ] || [ -z "$_tenure_run_lease" ] ||
+    _tenure_fail 64 'tenure_once takes a key or a lease, not both' || return $?
+  _tenure_check_work "$2" || return $?
   _tenure_wait_for_run "$1" || return $?
   [ "$_tenure_status" = 200 ] || return 0
   shift
   _tenure_identify self
-  _tenure_supervise _tenure_run_once "$@" || {
-    _tenure_result=$? tenure_why='the run failed'
-    [ "$_tenure_result" -ne 79 ] || tenure_why='the term ended before the run was recorded'
+  _tenure_supervise _tenure_run_once "$@" || [ "$_tenure_stopped_with" = 0 ] || {
+    case $_tenure_result in
+      79) tenure_why='the term ended before the run was recorded' ;;
+      "$_tenure_repeated") _tenure_result=79 tenure_why='the run was repeated by another caller' ;;
+      *) tenure_why='the run failed' ;;
+    esac
     return "$_tenure_result"
   }
   tenure_ran=true tenure_why=''
+}
+
+# How the subshell of tenure_once reports a repeat.
+_tenure_repeated=199
+
+# In the function of tenure_once: declares that the work is done, so that a status of 0 is
+# recorded even though the function was told to stop. A run that was lost is not recorded.
+tenure_complete() {
+  [ -n "$_tenure_runner" ] ||
+    _tenure_fail 64 'tenure_complete belongs in the function of tenure_once' || return $?
+  _tenure_is_alive "$_tenure_runner" && kill -USR1 "${_tenure_runner% *}"
+}
+
+_tenure_check_work() {
+  command -v -- "$1" >/dev/null || _tenure_fail 64 "the work '$1' is not a function or command"
 }
 
 # _tenure_wait_for_run RUN_ID: 0 with a grant, or if the run is done. It leaves a term of
@@ -87,12 +112,19 @@ _tenure_wait_for_run() {
     '' | *' '*) _tenure_fail 64 'a run id must not be empty or contain a space' || return $? ;;
   esac
   _tenure_find_control_socket || return $?
-  _tenure_set_deadline "$_tenure_run_limit"
-  _tenure_seen=$(_tenure_now)
+  _tenure_begin_wait "the run $1" "$_tenure_limit"
+  if [ -n "$_tenure_run_key" ]; then
+    _tenure_wait_for_key 'tenure_once -k' _tenure_confirm_run \
+      "/v1/once?key=$_tenure_encoded&run=$(_tenure_encode "$1")" && return 0
+    _tenure_result=$?
+    [ "$_tenure_result" -gt 2 ] || return 75
+    return "$_tenure_result"
+  fi
   until _tenure_acquire "$_tenure_control" /v1/term "$_tenure_run_lease" \
-    --data-urlencode "run=$1"; do
+    --data-urlencode "run=$1" && _tenure_confirm_run; do
     case $_tenure_status:$_tenure_reason in
       409:done) return 0 ;;
+      409:standby) tenure_why="$tenure_why; a run needs its pod's lease, unless it has a key (-k)" ;;
       404:)
         _tenure_fail 69 "the sidecar at $_tenure_control is too old for tenure_once: upgrade it"
         return $?
@@ -105,6 +137,16 @@ _tenure_wait_for_run() {
   return 0
 }
 
+# Queries the grant of the last response, which may have lapsed on its way, or unlocks it.
+_tenure_confirm_run() {
+  _tenure_granted=$_tenure_answer
+  _tenure_request "$_tenure_control" 1 "/v1/grant?grant=$(_tenure_text grant "$_tenure_answer")" &&
+    return 0
+  _tenure_abandon "$_tenure_granted"
+  tenure_why='the run was lost before it began'
+  return 1
+}
+
 # Completes $_tenure_control, or fails with 69.
 _tenure_find_control_socket() {
   _tenure_control=${_tenure_control:-$(_tenure_usual_control_socket)}
@@ -112,19 +154,23 @@ _tenure_find_control_socket() {
   _tenure_remedy='in a pod, add the annotation tenure.dev/control; elsewhere start'
   _tenure_remedy="$_tenure_remedy \`tenure run\` or set TENURE_CONTROL_SOCKET"
   # A pod without the annotation lacks the directory. Else the sidecar may be starting.
-  if [ "$_tenure_control" = none ] || [ ! -d "${_tenure_control%/*}/." ] ||
-    { [ -e "$_tenure_control" ] && [ ! -w "$_tenure_control" ]; }; then
+  if [ "$_tenure_control" = none ] || [ ! -d "${_tenure_control%/*}/." ]; then
     _tenure_fail 69 "no control socket at $_tenure_control: $_tenure_remedy" || return $?
+  elif [ -e "$_tenure_control" ] && [ ! -w "$_tenure_control" ]; then
+    _tenure_fail 69 "permission denied for $_tenure_control: set the pod's fsGroup" || return $?
   fi
   return 0
 }
 
 # After a failed attempt on the control socket. An absent sidecar gets 30 s.
 _tenure_may_retry() {
+  _tenure_hint="check its log, or outside a pod start \`tenure run\`"
   case $tenure_why in
-    'no sidecar answers'*) tenure_why="$tenure_why: $_tenure_remedy" ;;
+    'no sidecar answers'*) tenure_why="$tenure_why: it has stopped or has not started; $_tenure_hint" ;;
     *) _tenure_seen=$(_tenure_now) ;;
   esac
+  # A try lasts until the sidecar has proved a silent owner dead.
+  case $_tenure_limit:$_tenure_status:$_tenure_answer in 0:503:*'"proofMs":'*) return 0 ;; esac
   _tenure_has_time && [ "$(_tenure_now)" -lt $((_tenure_seen + 3000)) ]
 }
 
@@ -150,32 +196,44 @@ tenure_lock() {
       return $?
       ;;
   esac
-  # curl would send a space as a plus sign.
-  _tenure_encoded=$(printf %s "$1" | od -An -v -tx1 | tr -d ' \n' | sed 's/../%&/g')
-  [ -n "$1" ] && [ "${#_tenure_encoded}" -le 1536 ] ||
-    _tenure_fail 64 "a lock's key must have 1 to 512 bytes" || return $?
+  _tenure_set_key "$1" || return $?
   ! { _tenure_is_owner && _tenure_is_followed; } ||
     _tenure_fail 64 'this shell has a term or a lock: leave it, or lock in a subshell' || return $?
   _tenure_find_control_socket || return $?
   _tenure_forget
-  _tenure_wait_for_lock || return $?
+  _tenure_begin_wait "the lock $1" "$_tenure_limit"
+  _tenure_wait_for_key tenure_lock _tenure_accept_lock \
+    "/v1/lock?key=$_tenure_encoded&holdAtLeast=${_tenure_hold}s" || return $?
   tenure_key=$1
   _tenure_begin
 }
 
-_tenure_wait_for_lock() {
-  _tenure_set_deadline "$_tenure_limit"
-  _tenure_seen=$(_tenure_now)
+_tenure_accept_lock() { _tenure_accept "$_tenure_control"; }
+
+# curl would send a space as a plus sign.
+_tenure_encode() { printf %s "$1" | od -An -v -tx1 | tr -d ' \n' | sed 's/../%&/g'; }
+
+# _tenure_set_key KEY: for _tenure_wait_for_key.
+_tenure_set_key() {
+  _tenure_wanted=$1 _tenure_encoded=$(_tenure_encode "$1")
+  [ -n "$1" ] && [ "${#_tenure_encoded}" -le 1536 ] ||
+    _tenure_fail 64 "a lock's key must have 1 to 512 bytes"
+}
+
+# _tenure_wait_for_key CALLER ACCEPT TARGET: requests a grant until the function ACCEPT takes
+# one, or the run is done. Returns as tenure_lock does.
+_tenure_wait_for_key() {
   while :; do
     _tenure_reason='' _tenure_interrupted=''
-    _tenure_request_lock && _tenure_accept "$_tenure_control" && return 0
+    _tenure_request_key "$3" && "$2" && return 0
     [ -n "$_tenure_status" ] || _tenure_abandon "$_tenure_answer"
     [ -z "$_tenure_interrupted" ] || return "$_tenure_interrupted"
     _tenure_reason=$(_tenure_text reason "$_tenure_answer")
     [ -z "$_tenure_reason" ] || tenure_why=$(_tenure_text error "$_tenure_answer")
     case $_tenure_status:$_tenure_reason in
+      409:done) return 0 ;;
       404:)
-        _tenure_fail 69 "the sidecar at $_tenure_control is too old for tenure_lock: upgrade it"
+        _tenure_fail 69 "the sidecar at $_tenure_control is too old for $1: upgrade it"
         return $?
         ;;
       400:*) _tenure_fail 64 "$tenure_why" || return $? ;;
@@ -187,21 +245,23 @@ _tenure_wait_for_lock() {
   done
   [ "$_tenure_status:$_tenure_reason" = 409:busy ] || return 2
   tenure_held_by=$(_tenure_text holder "$_tenure_answer")
+  tenure_why="$tenure_why; wait longer, or see \`tenure locks\`"
   return 1
 }
 
 # _tenure_abandon RESPONSE: ends the hold of a lock that the caller never got, so that a later
-# try does not skip.
-_tenure_abandon() {
+# try does not skip. The subshell leaves a term of the caller alone.
+_tenure_abandon() (
   _tenure_grantor=$_tenure_control _tenure_grant=$(_tenure_text grant "$1")
   case $_tenure_grant in *[!a-z0-9-]*) _tenure_grant='' ;; esac
   _tenure_unlock 1 || :
-}
+)
 
-# One attempt. A single long request keeps its place in the queue, but must run in the
+# _tenure_request_key TARGET: one attempt.
+# A single long request keeps its place in the queue, but must run in the
 # background, because a trap interrupts only `wait`. Its response needs a temporary file;
 # without one, each attempt waits for a second.
-_tenure_request_lock() {
+_tenure_request_key() {
   _tenure_patience=3600 _tenure_file=''
   [ -z "$_tenure_deadline" ] || _tenure_patience=$(((_tenure_deadline - $(_tenure_now) + 99) / 100))
   [ "$_tenure_patience" -le 3600 ] || _tenure_patience=3600
@@ -209,8 +269,7 @@ _tenure_request_lock() {
   [ "$_tenure_patience" -le 1 ] || _tenure_file=$(mktemp 2>/dev/null) || _tenure_patience=1
   # The sidecar waits 5 s for the API server, however short the wait.
   set -- "$_tenure_control" $((_tenure_patience > 5 ? _tenure_patience + 2 : 7)) \
-    "/v1/lock?key=$_tenure_encoded&wait=${_tenure_patience}s&holdAtLeast=${_tenure_hold}s" \
-    -X POST -H 'Content-Length: 0'
+    "$1&wait=${_tenure_patience}s" -X POST -H 'Content-Length: 0'
   if [ -n "$_tenure_file" ]; then _tenure_await "$@"; else _tenure_request "$@"; fi
 }
 
@@ -220,7 +279,7 @@ _tenure_await() {
   _tenure_identify self
   { _tenure_exec='exec' && _tenure_curl "$@" -w ' %{http_code}'; } >"$_tenure_file" &
   _tenure_waiter=$!
-  (_tenure_watch_waiter "$_tenure_process" </dev/null >/dev/null 2>&1 &)
+  (_tenure_watch_waiter "$_tenure_process" </dev/null >/dev/null &)
   wait "$_tenure_waiter" || _tenure_result=$?
   if [ "$_tenure_result" -gt 128 ]; then
     _tenure_interrupted=$_tenure_result
@@ -235,36 +294,64 @@ _tenure_await() {
   _tenure_read_status "$1"
 }
 
-# _tenure_watch_waiter CALLER: in the background, cancels the wait if the caller exits.
+# _tenure_watch_waiter CALLER: in the background, logs a long wait, and cancels it if the
+# caller exits.
 _tenure_watch_waiter() {
-  set +eu
+  _tenure_detach
   _tenure_identify "$_tenure_waiter"
   set -- "$1" "$_tenure_process"
-  while [ -e "$_tenure_file" ] && _tenure_is_alive "$1"; do sleep 0.2; done
+  while [ -e "$_tenure_file" ] && _tenure_is_alive "$1"; do
+    ! _tenure_is_log_due || _tenure_log_wait "$(_tenure_key_obstacle)" 2>&7
+    sleep 0.2
+  done
   [ "${2% *}" = "$_tenure_waiter" ] && _tenure_is_alive "$2" && kill "$_tenure_waiter"
   _tenure_abandon "$(head -c 65536 "$_tenure_file")" # a caller that read it has removed it
   rm -f "$_tenure_file"
+}
+
+# Ending the request to read the cause in its refusal would lose its place in the queue.
+_tenure_key_obstacle() {
+  set -- "$(_tenure_curl "$_tenure_control" 1 /v1/locks)" \
+    "\"kind\":\"lock\",\"key\":\"$_tenure_wanted\",\"holder\":\""
+  case $1 in
+    '') echo 'no answer within a second' ;;
+    *"$2"*)
+      _tenure_held_by=$(printf '%s\n' "$1" | sed 's/},{/\n/g' | grep -F -- "$2")
+      printf '%s is held by %s\n' "$_tenure_wanted" "$(_tenure_text holder "$_tenure_held_by")"
+      ;;
+    *'"fresh":false'*) echo 'the sidecar cannot read the group from the API server' ;;
+    *) echo "see \`tenure locks\` for the holder of the key" ;;
+  esac
 }
 
 # The subshell of tenure_once, which owns the term. The function gets another one, so its
 # traps cannot change what is recorded.
 _tenure_run_once() {
   _tenure_loop=$_tenure_process _tenure_worker='' _tenure_stopped='' _tenure_follower=''
-  tenure_lease=$_tenure_run_lease tenure_key=''
-  trap '_tenure_stopped=1; kill "$_tenure_worker" 2>/dev/null || :' TERM
+  tenure_lease=$_tenure_run_lease tenure_key=$_tenure_run_key _tenure_completed=''
+  trap '_tenure_stopped=1 _tenure_woken=1; kill "$_tenure_worker" 2>/dev/null || :' TERM
+  trap '_tenure_completed=1 _tenure_woken=1' USR1 # by tenure_complete
   _tenure_accept "$_tenure_control" || exit 79
   _tenure_begin
+  _tenure_runner=$_tenure_owner
   _tenure_spawn _tenure_work "$@"
   [ -z "$_tenure_stopped" ] || kill "$_tenure_worker" 2>/dev/null || :
-  _tenure_result=0
-  wait "$_tenure_worker" || _tenure_result=$?
-  trap '' TERM
+  while :; do
+    _tenure_result=0 _tenure_woken=''
+    wait "$_tenure_worker" || _tenure_result=$?
+    [ "$_tenure_result" -gt 128 ] && [ -n "$_tenure_woken" ] || break
+  done
+  trap '' TERM USR1
   if [ -n "$_tenure_stopped" ] || ! _tenure_is_followed; then
-    wait "$_tenure_worker" 2>/dev/null || :
-    _tenure_result=79
+    [ "$_tenure_completed:$_tenure_result" = 1:0 ] || _tenure_result=79
   fi
+  [ "$_tenure_result" -ne "$_tenure_repeated" ] || _tenure_result=1
   _tenure_stop_follower
-  _tenure_unlock "$_tenure_result" || [ "$_tenure_result" -ne 0 ] || exit 79
+  _tenure_unlock "$_tenure_result" || [ "$_tenure_result" -ne 0 ] || {
+    [ "$(_tenure_text reason "$_tenure_unlocked")" = repeated ] || exit 79
+    _tenure_log "the run was repeated: $(_tenure_text error "$_tenure_unlocked")"
+    exit "$_tenure_repeated"
+  }
   exit "$_tenure_result"
 }
 
@@ -275,11 +362,15 @@ _tenure_work() {
 }
 
 # Runs a function in a subshell. In the background, because a trap interrupts only `wait`.
+# The subshell is then stopped, and $_tenure_stopped_with is its status.
 _tenure_supervise() {
+  _tenure_stopped_with=''
   _tenure_spawn "$@"
   wait "$_tenure_worker" || {
     _tenure_result=$?
-    kill "$_tenure_worker" 2>/dev/null && wait "$_tenure_worker" || :
+    if kill "$_tenure_worker" 2>/dev/null; then
+      wait "$_tenure_worker" && _tenure_stopped_with=0 || _tenure_stopped_with=$?
+    fi
     return "$_tenure_result"
   }
   return 0
@@ -308,8 +399,25 @@ _tenure_run_job() {
 # _tenure_fail STATUS WHY
 _tenure_fail() {
   tenure_why=$2
-  printf 'tenure.sh: %s\n' "$2" >&2
+  _tenure_log "$2"
   return "$1"
+}
+
+# In a subshell, so that a closed pipe does not end the caller.
+_tenure_log() { (printf 'tenure.sh: %s\n' "$1" >&2) || :; }
+
+# For a background process: only descriptor 7 still leads to the caller's standard error.
+_tenure_detach() {
+  if [ -e /proc/self/fd/2 ]; then exec 7>&2; else exec 7>/dev/null; fi
+  exec >/dev/null 2>&1
+  set +eu
+}
+
+# In a follower whose term has ended, unless that was requested.
+_tenure_log_loss() {
+  [ "$_tenure_status" != draining ] && { [ -z "$_tenure_loop" ] || _tenure_is_alive "$_tenure_loop"; } ||
+    return 0
+  _tenure_log "lost ${tenure_key:-$tenure_held_lease}: ${tenure_why:-the sidecar ended it}" 2>&7
 }
 
 # The subshell of tenure_each_term. It exits with 0 if the loop is to go on.
@@ -340,9 +448,12 @@ _tenure_forget() {
 _tenure_wait() {
   ! { [ -n "$tenure_key" ] && _tenure_is_owner && _tenure_is_followed; } ||
     _tenure_fail 64 'this shell has a lock: leave it, or wait in a subshell' || return $?
+  case ${2:-} in
+    ?*[!0-9]* | [!0-9-]* | -) _tenure_fail 64 "the timeout '$2' is not whole seconds" || return $? ;;
+  esac
   _tenure_forget
   tenure_lease=${1:-}
-  _tenure_set_deadline "${2:-}"
+  _tenure_begin_wait "the lease${1:+ $1}" "${2:-}"
   _tenure_sidecar=${TENURE_SOCKET:-$(_tenure_usual_socket)}
   until _tenure_acquire "$_tenure_sidecar" /v1/term "$tenure_lease" &&
     _tenure_accept "$_tenure_sidecar"; do
@@ -354,7 +465,11 @@ _tenure_wait() {
         return $?
         ;;
     esac
-    _tenure_has_time || return 1
+    _tenure_has_time || {
+      [ "$_tenure_reason" != standby ] ||
+        tenure_why="$tenure_why; wait longer, or move the lease with \`tenure hand-over\`"
+      return 1
+    }
     _tenure_pause
   done
   return 0
@@ -367,6 +482,7 @@ _tenure_poll_until_held() {
       return 64
     fi
     _tenure_has_time || return 1
+    ! _tenure_is_log_due || _tenure_log_wait "$tenure_why"
     # An open watch declares demand. 28: it stayed open until curl's time limit.
     _tenure_get 0.5 /v1/watch -o /dev/null || [ $? -ne 28 ] || continue
     sleep 0.5
@@ -374,16 +490,30 @@ _tenure_poll_until_held() {
   return 0
 }
 
-# _tenure_set_deadline [SECONDS]
-_tenure_set_deadline() {
-  _tenure_deadline=
-  [ -z "$1" ] || _tenure_deadline=$(($(_tenure_now) + $1 * 100))
+# _tenure_begin_wait SUBJECT [SECONDS]
+_tenure_begin_wait() {
+  _tenure_subject=$1 _tenure_deadline='' _tenure_began=$(_tenure_now)
+  _tenure_seen=$_tenure_began _tenure_log_at=$((_tenure_began + 1000))
+  [ -z "$2" ] || _tenure_deadline=$((_tenure_began + $2 * 100))
+}
+
+# After 10 s of a wait, and then every minute.
+_tenure_is_log_due() { [ "$(_tenure_now)" -ge "$_tenure_log_at" ]; }
+
+# _tenure_log_wait WHY
+_tenure_log_wait() {
+  _tenure_at=$(_tenure_now)
+  _tenure_log_at=$((_tenure_at + 6000))
+  _tenure_log "still waiting for $_tenure_subject after $(((_tenure_at - _tenure_began) / 100)) s: $1"
 }
 
 _tenure_has_time() { [ -z "$_tenure_deadline" ] || [ "$(_tenure_now)" -lt "$_tenure_deadline" ]; }
 
-# Between two attempts, unless the last one waited in the sidecar.
-_tenure_pause() { [ "$(_tenure_now)" -ge $((_tenure_asked + 50)) ] || sleep 0.5; }
+# Between two attempts. It does not sleep if the last one waited in the sidecar.
+_tenure_pause() {
+  ! _tenure_is_log_due || _tenure_log_wait "$tenure_why"
+  [ "$(_tenure_now)" -ge $((_tenure_asked + 50)) ] || sleep 0.5
+}
 
 # Grants of any kind: acquire, accept, query, follow and unlock. curl cannot keep a
 # connection open, so a grant is not bound to one, and its follower unlocks it.
@@ -399,7 +529,7 @@ _tenure_acquire() {
     -d "wait=$_tenure_patience" "$@" && return 0
   _tenure_reason=$(_tenure_text reason "$_tenure_answer")
   case $_tenure_reason in
-    busy | limit) tenure_why=$(_tenure_text error "$_tenure_answer") ;;
+    busy | limit | standby | uncertain) tenure_why=$(_tenure_text error "$_tenure_answer") ;;
   esac
   return 1
 }
@@ -453,8 +583,7 @@ _tenure_follow_grant() {
   trap '_tenure_term=""; exec 9<&-' USR1 # by _tenure_tell_follower
   # Sent to the process group, so the owner has it too, and may need time to stop.
   trap '_tenure_term="" _tenure_signal=0; exec 9<&-' TERM HUP
-  exec >/dev/null 2>&1
-  set +eu
+  _tenure_detach
   _tenure_good=$_tenure_until _tenure_signal=TERM
   while [ -n "$_tenure_term" ] && _tenure_is_alive "$_tenure_owner"; do
     [ -z "$_tenure_loop" ] || _tenure_is_alive "$_tenure_loop" || break
@@ -469,7 +598,8 @@ _tenure_follow_grant() {
     [ -z "$_tenure_term" ] || [ "$(_tenure_now)" -ge $((_tenure_polled + 20)) ] || sleep 0.2
   done
   exec 9<&-
-  _tenure_is_alive "$_tenure_owner" && kill "-$_tenure_signal" "${_tenure_owner% *}"
+  _tenure_is_alive "$_tenure_owner" && kill "-$_tenure_signal" "${_tenure_owner% *}" &&
+    [ "$_tenure_signal" = TERM ] && _tenure_log_loss
   # The grant must not lapse while the owner is still stopping its work.
   _tenure_tick=0 _tenure_silences=0
   while _tenure_is_alive "$_tenure_owner"; do
@@ -478,7 +608,7 @@ _tenure_follow_grant() {
     [ "$_tenure_tick" -eq 0 ] || continue
     _tenure_ask_grant
     case $_tenure_status in
-      200 | draining) _tenure_silences=0 ;;
+      200 | 503 | draining) _tenure_silences=0 ;;
       '') [ $((_tenure_silences += 1)) -lt 3 ] || return 0 ;;
       *) return 0 ;;
     esac
@@ -492,13 +622,15 @@ _tenure_follow_grant() {
 }
 
 # _tenure_unlock [CODE]: with the code of a run, it succeeds if that is recorded as done.
+# $_tenure_unlocked is the response.
 _tenure_unlock() {
   [ -n "$_tenure_grant" ] || return 1
   _tenure_patience=1 _tenure_route="/v1/unlock?grant=$_tenure_grant${1:+&code=$1}"
   [ "${1:-}" != 0 ] || _tenure_patience=31
   _tenure_grant=''
-  case $(_tenure_curl "$_tenure_grantor" "$_tenure_patience" "$_tenure_route" \
-    -X POST -H 'Content-Length: 0') in
+  _tenure_unlocked=$(_tenure_curl "$_tenure_grantor" "$_tenure_patience" "$_tenure_route" \
+    -X POST -H 'Content-Length: 0') || :
+  case $_tenure_unlocked in
     *'"recorded":true'*) return 0 ;;
   esac
   return 1
@@ -698,8 +830,7 @@ _tenure_follow() {
   trap 'kill "$_tenure_sleep"; exit 0' TERM # by tenure_leave
   trap '_tenure_term=""; exec 9<&-' USR1    # by _tenure_tell_follower
   # Only now: _tenure_begin waits for the end of the output, and so for the traps.
-  exec >/dev/null 2>&1
-  set +eu
+  _tenure_detach
   _tenure_good=$_tenure_until
   while [ -n "$_tenure_term" ]; do
     sleep 1 9<&- &
@@ -715,7 +846,7 @@ _tenure_follow() {
     fi
   done
   exec 9<&-
-  _tenure_is_alive "$_tenure_owner" && kill -TERM "${_tenure_owner% *}"
+  _tenure_is_alive "$_tenure_owner" && kill -TERM "${_tenure_owner% *}" && _tenure_log_loss
 }
 
 # The process in the background has its descriptor 9 open while the term lasts: no

@@ -1,6 +1,6 @@
 #!/bin/sh
 # Uses the client as applications do: scenarios.py lists the commands. `term` has only `call`,
-# and `lock` only `lock`.
+# `lock` only `lock`, and `set` no `lapse`.
 TENURE_SOCKET=$1
 # shellcheck source=clients/shell/tenure.sh
 . "$(dirname "$0")/../../../clients/shell/tenure.sh"
@@ -39,13 +39,29 @@ obey_once() {
   esac
 }
 
+outlast() {
+  trap '[ "$1" != complete ] || tenure_complete; exit 0' TERM
+  tenure_generation || return
+  echo "running $id $tenure_generation"
+  while :; do sleep 0.1; done
+}
+
+stoppable() {
+  trap : TERM
+  { { read -r _ <&3 && kill $$; } & } 3<&0
+  run '' outlast "$1"
+}
+
+once() { tenure_once -s "$control" ${key:+-k "$key"} -l "$lease" "$@"; }
+
+# run SECONDS FUNCTION [ARGUMENT]
 run() {
-  tenure_once -s "$control" -t "$1" "$id" obey_once
+  once -t "$1" "$id" "$2" "${3:-}"
   case $?:$tenure_ran in
     0:true) echo "ran $id" ;;
     0:false) echo "skipped $id" ;;
     3:*) echo 'failed: broken' ;;
-    7[59]:*) echo "not held: $tenure_why" ;;
+    7[59]:* | 143:*) echo "not held: $tenure_why" ;;
     *) echo "error: $tenure_why" ;;
   esac
 }
@@ -54,7 +70,7 @@ count_once() { tenure_generation && echo worked && sleep 0.02; }
 
 race() {
   said=$(for _ in $(seq "$1"); do
-    { tenure_once -s "$control" "$id" count_once && echo "$tenure_ran" || echo ", $tenure_why"; } &
+    { once "$id" count_once && echo "$tenure_ran" || echo ", $tenure_why"; } &
   done)
   count() { echo "$said" | grep -c "^$1"; }
   error=$(echo "$said" | grep -m1 '^,')
@@ -94,10 +110,16 @@ elif [ "$2" = block ] || [ "$2" = release ]; then
     esac
   done
 elif [ "$2" = once ]; then
-  control=$1
+  control=$1 key='' lease=''
   echo ready
-  while read -r command id number; do
-    if [ "$command" = run ]; then run "$number"; else race "$number"; fi
+  while read -r command id value; do
+    case $command:$id in
+      run:*) run "$value" obey_once ;;
+      race:*) race "$value" ;;
+      stoppable:*) stoppable "$value" ;;
+      set:key) key=$value ;;
+      set:lease) lease=$value ;;
+    esac
   done
 elif [ "$2" = term ]; then
   trap : TERM
