@@ -67,15 +67,19 @@ def starts(worker: Writer, count: int) -> set[int]:
     return {int(re.split("[ /]", worker.hear_until("start", 120))[1]) for _ in range(count)}
 
 
+def of_group(grant: str, **more: object) -> bytes:
+    """A grant of a group, which names no lease."""
+    told = json.loads(says.granted(grant=grant).partition(b"\r\n\r\n")[2])
+    del told["lease"]
+    return says.answer(200, json.dumps({**told, **more}, separators=(",", ":")).encode())
+
+
 def give_shard(false: Any, grant: str) -> None:
     """Makes the false sidecar list shard 0, under that grant, for its worker."""
-    told = json.loads(says.granted(grant="w-1").partition(b"\r\n\r\n")[2])
-    told["shards"] = [
-        {"shard": 0, "grant": grant, "generation": "42", "holder": says.HOLDER, "draining": False}
-    ]
-    listed = says.answer(200, json.dumps(told, separators=(",", ":")).encode())
-    false.routes[b"/v1/join"] = says.bound(says.granted(grant="w-1"))
-    false.routes[b"/v1/grant"] = says.whole(says.granted(grant=grant))
+    shard = {"shard": 0, "grant": grant, "generation": "42", "holder": says.HOLDER}
+    listed = of_group("w-1", shards=[{**shard, "draining": False}])
+    false.routes[b"/v1/join"] = says.bound(of_group("w-1"))
+    false.routes[b"/v1/grant"] = says.whole(of_group(grant))
     false.routes[b"/v1/shards"] = says.late(0.05, listed)
     false.routes[b"/v1/unlock"] = says.whole(says.answer(200, b'{"unlocked":true}'))
     # As a released sidecar.
@@ -127,7 +131,7 @@ def test_a_lost_worker_stays_connected_until_its_work_returns(false: Any, progra
     """A disconnect tells the sidecar that the work of all shards has stopped."""
     closed = threading.Event()
     give_shard(false, "s-1")
-    false.routes[b"/v1/join"] = until_closed(closed, says.granted(grant="w-1"))
+    false.routes[b"/v1/join"] = until_closed(closed, of_group("w-1"))
     worker = program(false.address, "shards", "join 1")
     assert starts(worker, 1) == {0}
     assert worker.say("hang 0") == "hung 0"
