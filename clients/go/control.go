@@ -16,10 +16,24 @@ import (
 const (
 	noSidecar = 30 * time.Second // as in `tenure exec`
 	connected = 2 * time.Second  // an attempt that took this long had a connection
+	// How long a call may outlast the deadline of its context, to name the holder.
+	explainWithin = 100 * time.Millisecond
+	podFolder     = "/run/tenure-control"
 )
 
 const remedy = "in a pod, add the annotation tenure.dev/control; " +
 	"elsewhere start `tenure run` or set TENURE_CONTROL_SOCKET"
+
+// SetupError says that the call or the pod's setup is wrong, so that trying again does
+// not help. It does not match ErrNotHeld.
+type SetupError struct{ why string }
+
+func (e *SetupError) Error() string { return e.why }
+
+var (
+	errNilWork   = &SetupError{"the work must not be nil"}
+	errNilOption = &SetupError{"an option must not be nil"}
+)
 
 // Control uses a sidecar's control socket. The zero Control will do where the
 // sidecar has only one lease, and for locks and shards.
@@ -29,30 +43,18 @@ type Control struct {
 	Timeout time.Duration // how long Once and Lock wait; 0: until the context ends; negative: one try
 }
 
-// demand describes a request for a grant on the control socket.
-type demand struct {
-	kind       *kind
-	target     string
-	feature    string   // what an earlier sidecar lacks
-	failure    notHeld  // the start of the error
-	final      []string // the reasons that end the wait
-	restarting bool     // the sidecar has answered before, so it is awaited without end
-}
-
 // acquire returns a grant, or the last refusal and an error. That is ErrNotHeld
 // unless the setup is wrong.
 func (c Control) acquire(ctx context.Context, wanted demand) (*grant, Claim, error) {
 	path := c.socket()
 	if path == "none" {
-		return nil, Claim{}, errors.New(noSocket(path))
+		return nil, Claim{}, &SetupError{noSocket(path)}
 	}
 	if !strings.Contains(path, "/") {
 		path = "./" + path
 	}
-	deadline := never
-	if c.Timeout != 0 {
-		deadline = sinceBoot() + min(c.Timeout, never)
-	}
+	waiting := beginWait(path, wanted)
+	defer waiting.stop()
 	var hopeless error
 	tried := sinceBoot()
 	reached := tried
@@ -67,36 +69,55 @@ func (c Control) acquire(ctx context.Context, wanted demand) (*grant, Claim, err
 		hopeless = setupError(path, wanted.feature, refusal)
 		return hopeless == nil && !slices.Contains(wanted.final, refusal.reason) && tried-reached < noSidecar
 	}
-	granted, claim := acquire(ctx, path, wanted.kind, wanted.target, deadline, retry)
+	granted, claim := waiting.acquire(ctx, c.Timeout, retry)
 	switch {
 	case granted != nil || hopeless != nil:
 		return granted, claim, hopeless
+	case errors.Is(ctx.Err(), context.DeadlineExceeded):
+		return nil, claim, fmt.Errorf("%w: %w: %s; %s",
+			wanted.failure, context.Cause(ctx), waiting.cause(explainWithin), wanted.remedy)
 	case ctx.Err() != nil:
 		return nil, claim, fmt.Errorf("%w: %w", wanted.failure, context.Cause(ctx))
-	case claim.status == 0 && strings.Contains(string(claim.why), path):
-		claim.why += "; " + remedy
 	case claim.status == 0:
-		claim.why += notHeld("; " + noSocket(path))
+		claim.why += notHeld("; " + silenceRemedy(path, claim.why))
+	case claim.reason == "busy", claim.reason == "standby":
+		claim.why += "; " + wanted.remedy
 	}
 	return nil, claim, wanted.failure + ": " + claim.why
+}
+
+// silenceRemedy advises the annotation only if nothing shows that it is in effect.
+func silenceRemedy(path string, why notHeld) string {
+	_, err := os.Stat(path)
+	inEffect := err == nil || filepath.Dir(path) == podFolder
+	named := strings.Contains(string(why), path)
+	switch {
+	case inEffect && named:
+		return "the sidecar has crashed or is restarting: see its log"
+	case inEffect:
+		return "the sidecar at " + path + " is frozen or overloaded: see its log"
+	case named:
+		return remedy
+	}
+	return noSocket(path)
 }
 
 // setupError is nil if waiting may help.
 func setupError(path, feature string, refusal Claim) error {
 	switch {
 	case refusal.reason == "forbidden":
-		return errors.New(string(refusal.why))
+		return &SetupError{string(refusal.why)}
 	case refusal.status == http.StatusConflict, refusal.status == http.StatusServiceUnavailable:
 		return nil
 	case refusal.status == http.StatusNotFound && refusal.reason == "":
-		return fmt.Errorf("the sidecar at %s is too old for %s: upgrade it", path, feature)
+		return &SetupError{fmt.Sprintf("the sidecar at %s is too old for %s: upgrade it", path, feature)}
 	case refusal.status != 0:
-		return errors.New(string(refusal.why))
+		return &SetupError{string(refusal.why)}
 	case refusal.reason == "denied":
-		return errors.New("permission denied (set the pod's fsGroup); " + noSocket(path))
+		return &SetupError{"permission denied (set the pod's fsGroup); " + noSocket(path)}
 	}
 	if _, err := os.Stat(filepath.Dir(path)); errors.Is(err, fs.ErrNotExist) {
-		return errors.New(noSocket(path))
+		return &SetupError{noSocket(path)}
 	}
 	return nil
 }
@@ -119,7 +140,7 @@ func (c Control) socket() string {
 	if folder := userFolder(); folder != "" && os.Getenv("KUBERNETES_SERVICE_HOST") == "" {
 		return folder + "/tenure" + file
 	}
-	return "/run/tenure-control" + file
+	return podFolder + file
 }
 
 // userFolder holds the sockets outside a pod, or is "" if they are under /run.

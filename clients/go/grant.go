@@ -10,7 +10,6 @@ import (
 	"io"
 	"net"
 	"net/http"
-	"net/url"
 	"os"
 	"regexp"
 	"strings"
@@ -25,6 +24,7 @@ const (
 	recordedWithin = 30 * time.Second
 	abandonedAfter = time.Minute           // a term that has ended, is not draining and is not closed
 	verdictWithin  = 5 * time.Second       // a group's wait for the API server
+	firstJoinWait  = 5 * time.Second       // ends before the first reminder
 	unlockWithin   = time.Second           // a group's wait for the deletion of a record
 	pollPerLock    = 10 * time.Millisecond // so that many locks send about 100 queries a second
 	largestGrant   = 1024 * 1024           // a list of 1,024 shards fits
@@ -36,7 +36,8 @@ var (
 	grantField = regexp.MustCompile(`"grant":"([a-z0-9-]{1,64})"`)
 )
 
-// kind tells how a grant is followed. A run is like a term, and a shard like a lock.
+// kind tells how a grant is followed. A run is like a term. A run by key and a shard
+// are like a lock.
 type kind struct {
 	name     string
 	most     int    // waiting or open on one socket; the sidecar refuses more
@@ -57,66 +58,80 @@ func (k *kind) permits(address string) target {
 // a lock. It is bound to a connection, so the sidecar frees it when this process dies.
 type grant struct {
 	address, id string
+	subject     string // for log lines
 	kind        *kind
 	following   context.Context // ends when unlocking begins
 	unfollow    context.CancelFunc
 	bound       net.Conn
 	close       func() // unlocks at once, by closing the bound connection; frees a lease
+	dropPermit  func() // lets this process request another grant in its place
 }
 
-// targetOf takes names and values in turn, and leaves out empty values.
-func targetOf(path string, parameters ...string) string {
-	path += "?bind=true"
-	for i := 0; i < len(parameters); i += 2 {
-		if value := url.QueryEscape(parameters[i+1]); value != "" {
-			path += "&" + parameters[i] + "=" + strings.ReplaceAll(value, "+", "%20")
-		}
+// acquire requests a grant until it gets one, the timeout passes, ctx ends or retry
+// returns false. A timeout of 0 is none, and a negative one is a try. Without a grant,
+// the Claim is the last refusal.
+func (w *waiter) acquire(ctx context.Context, timeout time.Duration, retry func(Claim) bool) (*grant, Claim) {
+	deadline, longest := never, never
+	if timeout != 0 {
+		deadline = sinceBoot() + min(timeout, never)
 	}
-	return path
-}
-
-// acquire requests a grant until it gets one, the deadline (of sinceBoot) passes,
-// ctx ends or retry returns false. Without a grant, the Claim is the last refusal.
-func acquire(
-	ctx context.Context, address string, kind *kind, target string, deadline time.Duration,
-	retry func(Claim) bool,
-) (*grant, Claim) {
+	// Only a refusal tells why a join waits, and a join has no place in a queue to lose.
+	if w.wanted.kind == workerKind {
+		longest = firstJoinWait
+	}
 	for {
-		granted, claim := attempt(ctx, address, kind, target, max(deadline-sinceBoot(), 0))
-		if granted != nil || ctx.Err() != nil || !retry(claim) || sinceBoot() >= deadline {
+		granted, claim := attempt(ctx, w.address, w.wanted, min(max(deadline-sinceBoot(), 0), longest))
+		if granted != nil || ctx.Err() != nil {
 			return granted, claim
 		}
-		pause(ctx, min(retryAfter, deadline-sinceBoot()))
+		w.refused(claim)
+		longest = max(longest, remindEvery)
+		switch {
+		case !retry(claim):
+			return nil, claim
+		case timeout < 0 && claim.proving:
+			pause(ctx, betweenPolls)
+		case sinceBoot() >= deadline:
+			return nil, claim
+		default:
+			pause(ctx, min(retryAfter, deadline-sinceBoot()))
+		}
 	}
 }
 
-func attempt(
-	ctx context.Context, address string, kind *kind, route string, wait time.Duration,
-) (*grant, Claim) {
+func attempt(ctx context.Context, address string, wanted demand, wait time.Duration) (*grant, Claim) {
+	kind := wanted.kind
 	release := permit(kind.permits(address), kind.most)
 	if release == nil {
 		why := fmt.Sprintf("limit: this process has %d grants", kind.most)
 		return nil, Claim{why: notHeld(why), status: http.StatusServiceUnavailable, reason: "limit"}
 	}
-	request := "POST " + route + "&wait=" + waitText(wait)
+	request := "POST " + wanted.target() + "&wait=" + waitText(wait)
 	verdict := min(wait, longestWait)
 	if kind != termKind {
 		verdict = max(verdict+retryAfter, verdictWithin)
 	}
-	got := exchange(ctx, address, kind, request, verdict+answerWithin)
-	g := &grant{address: address, kind: kind, id: got.grant, bound: got.connection}
+	if wanted.run != "" && kind == lockKind {
+		verdict += verdictWithin // the sidecar checks the record of runs after it has the key
+	}
+	got := exchange(ctx, address, kind, request, wanted.lapseHeader(), verdict+answerWithin)
+	g := &grant{
+		address: address, kind: kind, id: got.grant, subject: wanted.subject(),
+		bound: got.connection, dropPermit: sync.OnceFunc(release),
+	}
 	g.following, g.unfollow = context.WithCancel(context.Background())
 	g.close = sync.OnceFunc(func() {
 		g.unfollow()
 		got.close()
-		release()
+		g.dropPermit()
 	})
 	claim := got.claim
-	if claim.generation != 0 && claim.Left() == 0 {
-		claim = g.query() // after a stall
+	// After a stall, and to confirm a run.
+	if claim.generation != 0 && (claim.Left() == 0 || wanted.run != "") {
+		claim = g.query()
 	}
-	hasHold := strings.Contains(route, "&holdAtLeast=")
-	if claim.Left() > 0 && (!hasHold || ctx.Err() == nil) {
+	hasHold := wanted.hold != 0
+	if stopped := ctx.Err() != nil && (hasHold || wanted.run != ""); claim.Left() > 0 && !stopped {
 		return g, claim
 	}
 	// The caller never got this lock, so its hold must not make a later try skip.
@@ -150,11 +165,20 @@ func (g *grant) query() Claim {
 	}).wait()
 }
 
+// keeping tells who closes the grant of a term.
+type keeping int
+
+const (
+	keptUntilAbandoned keeping = iota // Term.Close, or follow if the program forgets to
+	keptUntilClosed                   // only Term.Close: the client called the work
+	keptUntilUnlocked                 // the caller, after the term has ended
+)
+
 // follow keeps the grant alive and reports every answer, until it is unlocked or
 // lost. This goes on after the term has ended, because the sidecar must wait while
 // the work stops. valid tells how long the term is still valid, or 0 once it has
-// ended. Without callerUnlocks, a lost or abandoned grant is closed here.
-func (g *grant) follow(hear func(Claim), valid func() time.Duration, callerUnlocks bool) {
+// ended.
+func (g *grant) follow(hear func(Claim), valid func() time.Duration, kept keeping) {
 	needed := sinceBoot()
 	if g.kind == lockKind {
 		pause(g.following, g.gap(valid()))
@@ -170,7 +194,7 @@ func (g *grant) follow(hear func(Claim), valid func() time.Duration, callerUnloc
 		}
 		hear(claim)
 		lost := claim.reason == "lost"
-		if !callerUnlocks && (lost || sinceBoot()-needed > abandonedAfter) {
+		if kept == keptUntilAbandoned && (lost || sinceBoot()-needed > abandonedAfter) {
 			g.close()
 		}
 		if lost {
@@ -229,6 +253,9 @@ func (g *grant) unlock(succeeded bool) error {
 		if got.recorded {
 			return nil
 		}
+		if got.claim.reason == "repeated" {
+			return got.claim.why
+		}
 		if got.claim.status != 0 || sinceBoot() >= retryUntil {
 			return "the run was not recorded: " + got.claim.why
 		}
@@ -251,7 +278,7 @@ func (g *grant) leave() {
 }
 
 func (g *grant) send(ctx context.Context, request string, within time.Duration) reply {
-	got := exchange(ctx, g.address, g.kind, request, within)
+	got := exchange(ctx, g.address, g.kind, request, "", within)
 	got.close()
 	return got
 }
@@ -289,10 +316,10 @@ func (r reply) close() {
 
 // exchange leaves the connection open. request is the method and the target.
 func exchange(
-	ctx context.Context, address string, kind *kind, request string, within time.Duration,
+	ctx context.Context, address string, kind *kind, request, headers string, within time.Duration,
 ) reply {
 	asked, silence := sinceBoot(), Reader{Address: address}.silence
-	connection, err := dial(ctx, address, request, within, "Content-Length: 0\r\nTenure-Lapse: yes\r\n")
+	connection, err := dial(ctx, address, request, within, "Content-Length: 0\r\n"+headers)
 	if err != nil {
 		if failed := new(net.OpError); errors.As(err, &failed) {
 			err = failed.Err // without the address, which silence adds
@@ -320,6 +347,7 @@ func readGrant(status int, document []byte, asked time.Duration, ofGroup bool) r
 	var told struct {
 		Grant, Holder, Reason, Error string
 		WaitedMs                     int64
+		ProofMs                      *int64
 		Draining, Recorded           bool
 	}
 	err := json.Unmarshal(document, &told)
@@ -327,10 +355,10 @@ func readGrant(status int, document []byte, asked time.Duration, ofGroup bool) r
 	claim := readAs(status, document, asked+waited*time.Millisecond, told.Holder)
 	switch {
 	case status != http.StatusOK:
-		claim.reason = told.Reason
+		claim.reason, claim.proving = told.Reason, told.ProofMs != nil
 		if told.Reason != "" && (status == http.StatusConflict || status == http.StatusServiceUnavailable) {
 			claim.why = notHeld(fmt.Sprintf("%.*s", largestReason, told.Reason))
-			if ofGroup && told.Error != "" {
+			if told.Error != "" && told.Error != told.Reason {
 				claim.why += notHeld(": " + strings.TrimPrefix(told.Error, told.Reason+": "))
 			}
 		}

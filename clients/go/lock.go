@@ -8,7 +8,10 @@ import (
 	"time"
 )
 
-const longestKey = 512 // bytes
+const (
+	longestKey = 512 // bytes
+	keyRemedy  = "allow a longer timeout; `tenure locks` shows the holder"
+)
 
 // BusyError says that somebody else has the lock. It matches ErrNotHeld; any other
 // ErrNotHeld from Lock leaves that unknown.
@@ -48,16 +51,19 @@ func (l *HeldLock) Close() error { return l.close() }
 // LockOption changes how a lock is taken.
 type LockOption func(*lockOptions)
 
-type lockOptions struct{ holdAtLeast string }
+type lockOptions struct{ holdAtLeast time.Duration }
 
 // HoldAtLeast keeps the lock busy for this long after it was taken, even if it is
-// closed earlier.
+// closed earlier. The limit is 366 days.
 func HoldAtLeast(duration time.Duration) LockOption {
-	return func(options *lockOptions) {
-		if duration != 0 {
-			options.holdAtLeast = fmt.Sprintf("%dms", duration.Milliseconds())
-		}
+	return func(options *lockOptions) { options.holdAtLeast = duration }
+}
+
+func checkKey(key string) error {
+	if key == "" || len(key) > longestKey {
+		return &SetupError{fmt.Sprintf("the key must be 1 to %d bytes of UTF-8", longestKey)}
 	}
+	return nil
 }
 
 // Lock waits for the lock key. It excludes all other callers in the group, also in
@@ -65,19 +71,25 @@ func HoldAtLeast(duration time.Duration) LockOption {
 // unlocks it.
 //
 // After Timeout the error is a *BusyError, or another ErrNotHeld if the sidecar could
-// not find out. If ctx ends first, it matches ErrNotHeld and the cause of ctx. Other
-// errors mean a bad key, missing permissions, a missing group or control socket, or a
-// sidecar that is too old.
+// not find out. If ctx ends first, it matches ErrNotHeld and the cause of ctx. A
+// *SetupError means a bad argument, missing permissions, a missing group or control
+// socket, or a sidecar that is too old.
 func (c Control) Lock(ctx context.Context, key string, options ...LockOption) (*HeldLock, error) {
-	if key == "" || len(key) > longestKey {
-		return nil, fmt.Errorf("the key must be 1 to %d bytes of UTF-8", longestKey)
+	if err := checkKey(key); err != nil {
+		return nil, err
 	}
 	var chosen lockOptions
 	for _, option := range options {
+		if option == nil {
+			return nil, errNilOption
+		}
 		option(&chosen)
 	}
+	if chosen.holdAtLeast < 0 {
+		return nil, &SetupError{"HoldAtLeast must not be negative"}
+	}
 	granted, claim, err := c.acquire(ctx, demand{
-		kind: lockKind, target: targetOf("/v1/lock", "key", key, "holdAtLeast", chosen.holdAtLeast),
+		kind: lockKind, route: "/v1/lock", key: key, hold: chosen.holdAtLeast, remedy: keyRemedy,
 		feature: "Lock", failure: "the lock was not granted", final: []string{"busy", "limit"},
 	})
 	if claim.reason == "busy" {
@@ -88,7 +100,7 @@ func (c Control) Lock(ctx context.Context, key string, options ...LockOption) (*
 	if err != nil {
 		return nil, err
 	}
-	term := beginGrant(ctx, granted, claim, true)
+	term := beginGrant(ctx, granted, claim, keptUntilUnlocked)
 	unlock := sync.OnceValue(func() error {
 		if term.whyLost() == nil {
 			term.hear(granted.query())
@@ -110,7 +122,8 @@ func Lock(ctx context.Context, key string, options ...LockOption) (*HeldLock, er
 	return Control{}.Lock(ctx, key, options...)
 }
 
-// TryLock is like Lock, but does not wait for a busy lock.
+// TryLock is like Lock, but does not wait for a busy lock. If the holder has fallen
+// silent, it waits about a lease duration for the proof that the holder is dead.
 func TryLock(ctx context.Context, key string, options ...LockOption) (*HeldLock, error) {
 	return Control{Timeout: -1}.Lock(ctx, key, options...)
 }

@@ -16,9 +16,12 @@ const betweenTerms = time.Second
 // An error from work ends the loop and is returned, unless it is ErrNotHeld or the
 // lease is no longer held. It also fails if the sidecar does not have this lease.
 func (r Reader) EachTerm(ctx context.Context, work func(*Term) error) error {
+	if work == nil {
+		return errNilWork
+	}
 	r.Timeout = 0
 	for ctx.Err() == nil {
-		term, err := r.Held(ctx)
+		term, err := r.held(ctx, keptUntilClosed)
 		if err != nil && ctx.Err() != nil {
 			break
 		}

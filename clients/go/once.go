@@ -2,8 +2,26 @@ package tenure
 
 import (
 	"context"
-	"errors"
 )
+
+// OnceOption changes how OnceWith runs.
+type OnceOption func(*onceOptions)
+
+type onceOptions struct {
+	byKey, lapse bool
+	key          string
+}
+
+// ByKey excludes other runs with the group's lock key, and needs no lease. Runs of
+// different keys proceed in any pods at once. Each key has its own record of run ids.
+func ByKey(key string) OnceOption {
+	return func(options *onceOptions) { options.byKey, options.key = true, key }
+}
+
+// Lapse lets another caller take the run if this process is frozen for a lease duration.
+func Lapse() OnceOption {
+	return func(options *onceOptions) { options.lapse = true }
+}
 
 // Once calls work unless the run is recorded as done, by any pod or by
 // `tenure exec --once`. It waits for the lease, and for another caller that is
@@ -11,14 +29,33 @@ import (
 // a nil error only if the run was done before.
 //
 // An error or a panic from work is recorded as a failure and passed on. The error is
-// ErrNotHeld if the wait timed out, the term ended before work returned, or the run
-// could not be recorded. The term ends with ctx, too; work must not close it.
+// ErrNotHeld if the wait timed out or ctx ended it, the term ended before work returned
+// (see Term.Complete), the run could not be recorded, or another caller completed it
+// too. The term ends with ctx, too; work must not close it.
 func (c Control) Once(ctx context.Context, runID string, work func(*Term) error) (bool, error) {
-	granted, claim, err := c.acquireRun(ctx, runID)
-	if granted == nil {
+	return c.OnceWith(ctx, runID, work)
+}
+
+// OnceWith is Once with options.
+func (c Control) OnceWith(
+	ctx context.Context, runID string, work func(*Term) error, options ...OnceOption,
+) (bool, error) {
+	if work == nil {
+		return false, errNilWork
+	}
+	wanted, err := c.runDemand(runID, options)
+	if err != nil {
 		return false, err
 	}
-	term := beginGrant(ctx, granted, claim, true)
+	granted, claim, err := c.acquire(ctx, wanted)
+	if claim.reason == "done" {
+		return false, nil
+	}
+	if err != nil {
+		return false, err
+	}
+	term := beginGrant(ctx, granted, claim, keptUntilUnlocked)
+	term.isRun = true
 	succeeded := false
 	defer func() {
 		if !succeeded {
@@ -29,7 +66,8 @@ func (c Control) Once(ctx context.Context, runID string, work func(*Term) error)
 	if err := work(term); err != nil {
 		return false, err
 	}
-	if cause := context.Cause(term.ctx); cause != nil {
+	// After Complete, the sidecar decides: it records no run whose grant was lost.
+	if cause := context.Cause(term.ctx); cause != nil && !term.completed.Load() {
 		return false, notHeld("the term ended during the run: " + cause.Error())
 	}
 	succeeded = true
@@ -43,18 +81,42 @@ func Once(ctx context.Context, runID string, work func(*Term) error) (bool, erro
 	return Control{}.Once(ctx, runID, work)
 }
 
-// acquireRun returns neither a grant nor an error if the run is done already.
-func (c Control) acquireRun(ctx context.Context, runID string) (*grant, Claim, error) {
-	if runID == "" {
-		return nil, Claim{}, errors.New("the run id must not be empty")
+// OnceWith is Control{}.OnceWith(ctx, runID, work, options...).
+func OnceWith(ctx context.Context, runID string, work func(*Term) error, options ...OnceOption) (bool, error) {
+	return Control{}.OnceWith(ctx, runID, work, options...)
+}
+
+// Complete states that the work of a run is done. The run is then recorded if the work
+// returns nil, even if it was told to stop. It panics on a term that is not from Once.
+func (t *Term) Complete() {
+	if !t.isRun {
+		panic("tenure: Complete needs the term of a run; call it only in the work of Once")
 	}
-	target := targetOf("/v1/term", "lease", c.Lease, "run", runID)
-	granted, claim, err := c.acquire(ctx, demand{
-		kind: termKind, target: target, feature: "Once", failure: "the run did not begin",
-		final: []string{"done"},
-	})
-	if claim.reason == "done" {
-		err = nil
+	t.completed.Store(true)
+}
+
+func (c Control) runDemand(runID string, options []OnceOption) (demand, error) {
+	var chosen onceOptions
+	for _, option := range options {
+		if option == nil {
+			return demand{}, errNilOption
+		}
+		option(&chosen)
 	}
-	return granted, claim, err
+	wanted := demand{
+		kind: termKind, route: "/v1/term", lease: c.Lease, run: runID, lapse: chosen.lapse,
+		feature: "Once", failure: "the run did not begin", final: []string{"done"},
+		remedy: "allow a longer timeout, or use ByKey, which needs no lease",
+	}
+	switch {
+	case runID == "":
+		return wanted, &SetupError{"the run id must not be empty"}
+	case !chosen.byKey:
+		return wanted, nil
+	case c.Lease != "":
+		return wanted, &SetupError{"a run by key needs no lease: leave out Control.Lease or ByKey"}
+	}
+	wanted.kind, wanted.route, wanted.key = lockKind, "/v1/once", chosen.key
+	wanted.feature, wanted.remedy = "ByKey", keyRemedy
+	return wanted, checkKey(chosen.key)
 }

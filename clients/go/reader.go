@@ -21,7 +21,6 @@ import (
 	"io"
 	"net"
 	"net/http"
-	"net/url"
 	"os"
 	"regexp"
 	"strconv"
@@ -63,6 +62,7 @@ type Claim struct {
 	why        notHeld
 	status     int    // of a refusal; 0: none was heard
 	reason     string // of a refused grant, as one word
+	proving    bool   // the sidecar is proving that the key's holder is dead
 	document   string // the response about a lock, worker or shard
 }
 
@@ -102,28 +102,42 @@ type Reader struct {
 }
 
 // Held waits until this pod holds the lease. The error is ErrNotHeld after
-// Timeout, that of ctx if it ended, and another one if the sidecar does not have
+// Timeout, that of ctx if it ended, and a *SetupError if the sidecar does not have
 // this lease. The term ends with ctx, too. Close it when the work has stopped: a
 // handover waits for that.
 func (r Reader) Held(ctx context.Context) (*Term, error) {
+	if r.Timeout < 0 {
+		return nil, &SetupError{"Reader.Timeout must not be negative; 0 waits until the context ends"}
+	}
+	term, err := r.held(ctx, keptUntilAbandoned)
+	if term != nil && term.granted != nil {
+		term = closeWhenDropped(term)
+	}
+	return term, err
+}
+
+func (r Reader) held(ctx context.Context, kept keeping) (*Term, error) {
 	waiting, stop := ctx, context.CancelFunc(func() {})
 	if r.Timeout > 0 {
 		waiting, stop = context.WithTimeout(ctx, r.Timeout)
 	}
 	defer stop()
-	deadline := never
-	if r.Timeout > 0 {
-		deadline = sinceBoot() + min(r.Timeout, never)
+	wanted := demand{kind: termKind, route: "/v1/term", lease: r.Lease}
+	wait := beginWait(r.address(), wanted)
+	defer wait.stop()
+	timedOut := func(why notHeld) error {
+		return notHeld(fmt.Sprintf("not held within %v: %s", r.Timeout, why))
 	}
-	target := targetOf("/v1/term", "lease", r.Lease)
-	granted, claim := acquire(ctx, r.address(), termKind, target, deadline, mayBeGranted)
+	granted, claim := wait.acquire(ctx, r.Timeout, mayBeGranted)
 	switch {
 	case granted != nil:
-		return closeWhenDropped(beginGrant(ctx, granted, claim, false)), nil
+		return beginGrant(ctx, granted, claim, kept), nil
 	case ctx.Err() != nil:
 		return nil, context.Cause(ctx)
+	case claim.reason == "standby":
+		return nil, timedOut(claim.why + "; allow a longer timeout, or move the lease with `tenure hand-over`")
 	case mayBeGranted(claim):
-		return nil, notHeld(fmt.Sprintf("not held within %v: %s", r.Timeout, claim.why))
+		return nil, timedOut(claim.why)
 	}
 	// An earlier sidecar, or one at its limit, still reports its status.
 	var term *Term
@@ -131,13 +145,14 @@ func (r Reader) Held(ctx context.Context) (*Term, error) {
 	r.Watch(waiting, func(claim Claim) bool {
 		switch {
 		case claim.status == http.StatusNotFound, claim.status == http.StatusBadRequest:
-			err = errors.New(string(claim.why)) // no ErrNotHeld
+			err = &SetupError{string(claim.why)}
 			return false
 		case claim.Left() == 0:
-			err = notHeld(fmt.Sprintf("not held within %v: %s", r.Timeout, claim.why))
+			wait.refused(claim)
+			err = timedOut(claim.why)
 			return true
 		}
-		term, err = begin(ctx, r, claim), nil
+		term, err = begin(ctx, r, wanted.subject(), claim), nil
 		return false
 	})
 	if term == nil && ctx.Err() != nil {
@@ -314,10 +329,7 @@ func usualSocket() string {
 }
 
 func (r Reader) open(path string, within time.Duration, headers string) (net.Conn, error) {
-	if r.Lease != "" {
-		path += "?lease=" + url.QueryEscape(r.Lease)
-	}
-	return dial(context.Background(), r.address(), "GET "+path, within, headers)
+	return dial(context.Background(), r.address(), "GET "+path+leaseQuery(r.Lease), within, headers)
 }
 
 // dial sends one request. One deadline for all of it: an answer that comes

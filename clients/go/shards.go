@@ -4,8 +4,9 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"log"
-	"strconv"
+	"net/http"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -18,6 +19,8 @@ const (
 	betweenQueries = 100 * time.Millisecond
 	draining       = notHeld("the shard is draining")
 )
+
+var notListed = Claim{why: "the sidecar has withdrawn the shard", status: http.StatusConflict}
 
 // Shard is a shard that this pod holds.
 type Shard struct {
@@ -57,36 +60,88 @@ func (s *Shard) Context() context.Context { return s.ctx }
 
 // run repeats the work until it is stopped, and then unlocks the shard.
 func (s *Shard) run(work func(*Shard) error) {
+	if endTurn := s.awaitTurn(); endTurn != nil {
+		s.repeat(work)
+		endTurn()
+	}
+	s.term.Close()
+	s.grant.release()
+	s.finished.Store(true)
+}
+
+// awaitTurn waits until no earlier work of this shard runs in the process, and reports
+// failures meanwhile, so that the shard moves. It returns nil if it is stopped first.
+func (s *Shard) awaitTurn() (endTurn func()) {
+	turn := target{address: s.grant.address, grant: "*" + s.term.subject}
+	backoff := firstBackoff
+	for due := sinceBoot() + backoff; s.ctx.Err() == nil; pause(s.ctx, betweenQueries) {
+		if endTurn = permit(turn, 1); endTurn != nil {
+			return endTurn
+		}
+		if sinceBoot() >= due {
+			s.report(false)
+			backoff = min(2*backoff, longestBackoff)
+			due = sinceBoot() + backoff
+		}
+	}
+	return nil
+}
+
+func (s *Shard) repeat(work func(*Shard) error) {
+	returned := make(chan struct{})
+	defer close(returned)
+	context.AfterFunc(s.ctx, func() {
+		defer remind(func(elapsed time.Duration) {
+			log.Printf("tenure: the work of shard %d has not returned %v after it was told to stop",
+				s.number, elapsed)
+		})()
+		<-returned
+	})
 	for backoff := firstBackoff; s.ctx.Err() == nil; backoff = min(2*backoff, longestBackoff) {
 		began := sinceBoot()
 		err := work(s)
+		stopped := s.ctx.Err() != nil
 		cancelled := errors.Is(err, ErrNotHeld) || errors.Is(err, context.Canceled)
-		if err != nil && (s.ctx.Err() == nil || !cancelled) {
+		if err != nil && (!stopped || !cancelled) {
 			log.Printf("tenure: shard %d failed: %v", s.number, err)
+		}
+		if !stopped {
+			s.report(err == nil)
 		}
 		if sinceBoot()-began >= longestBackoff {
 			backoff = firstBackoff
 		}
 		pause(s.ctx, backoff)
 	}
-	s.term.end(notHeld("the shard was unlocked"))
-	s.grant.release()
-	s.finished.Store(true)
+}
+
+// report ignores the response, because an earlier sidecar lacks the route.
+func (s *Shard) report(succeeded bool) {
+	code := "1"
+	if succeeded {
+		code = "0"
+	}
+	s.grant.send(s.ctx, "POST /v1/result?grant="+s.grant.id+"&code="+code, answerWithin)
 }
 
 // Shards calls work in a goroutine for each of the group's count shards that this pod
 // gets. work should run until the shard's context ends; otherwise it is restarted with
-// back-off. When ctx ends, Shards drains all shards and returns nil. Timeout does not
-// apply.
+// back-off, and a shard that keeps failing moves to another pod. When ctx ends, Shards
+// drains all shards, and returns nil once all work has returned. Timeout does not apply.
 //
 // It fails as Lock does for a wrong setup, and with ErrNotHeld if no sidecar answers in
 // the first 30 seconds.
 func (c Control) Shards(ctx context.Context, count int, work func(*Shard) error) error {
+	if work == nil {
+		return errNilWork
+	}
 	c.Timeout = 0
 	join := demand{
-		kind: workerKind, target: targetOf("/v1/join", "shards", strconv.Itoa(count)),
+		kind: workerKind, route: "/v1/join", shards: count,
 		feature: "Shards", failure: "the group was not joined",
 	}
+	var leaving sync.WaitGroup
+	defer leaving.Wait()
 	for ; ctx.Err() == nil; join.restarting = true {
 		granted, claim, err := c.acquire(ctx, join)
 		if err != nil && ctx.Err() != nil {
@@ -97,8 +152,14 @@ func (c Control) Shards(ctx context.Context, count int, work func(*Shard) error)
 		}
 		next := sinceBoot() + betweenTerms
 		// Shards outlast ctx while they drain.
-		term := newTerm(context.WithoutCancel(ctx), granted.query, claim)
-		(&worker{grant: granted, term: term, count: count, work: work, shards: map[int]*Shard{}}).serve(ctx)
+		term := newTerm(context.WithoutCancel(ctx), granted.subject, granted.query, claim)
+		joined := &worker{grant: granted, term: term, count: count, work: work, shards: map[int]*Shard{}}
+		joined.serve(ctx)
+		leaving.Add(1)
+		go func() { // hung work must not delay the next join
+			defer leaving.Done()
+			joined.leave()
+		}()
 		pause(ctx, next-sinceBoot())
 	}
 	return nil
@@ -129,9 +190,9 @@ type listedShard struct {
 	Draining      bool
 }
 
-// serve returns when the grant is lost or ctx has ended, and all work has returned.
+// serve returns when the grant is lost or ctx has ended. All work is then told to stop.
 func (w *worker) serve(ctx context.Context) {
-	go w.grant.follow(w.hear, w.term.valid, true)
+	go w.grant.follow(w.hear, w.term.valid, keptUntilUnlocked)
 	select {
 	case <-ctx.Done():
 	case <-w.term.ctx.Done():
@@ -142,7 +203,13 @@ func (w *worker) serve(ctx context.Context) {
 		shard.stop(draining)
 	}
 	w.lock.Unlock()
-	w.grant.release() // the sidecar takes no more shards
+	w.term.silent.Store(true) // the sidecar ends a worker that has no shards left
+	w.grant.release()         // the sidecar takes no more shards, and admits the next join
+	w.grant.dropPermit()
+}
+
+// leave waits for all work, because a disconnect frees the shards at once.
+func (w *worker) leave() {
 	w.running.Wait()
 	w.term.Close()
 	w.grant.close()
@@ -163,7 +230,7 @@ func (w *worker) hear(claim Claim) {
 	}
 	for _, shard := range w.shards {
 		if !granted[shard.grant.id] {
-			shard.term.end(notHeld("the shard was lost"))
+			shard.term.hear(notListed)
 		}
 	}
 }
@@ -177,13 +244,16 @@ func (w *worker) update(listed listedShard, claim Claim) {
 			last.stop(draining)
 		}
 	}
-	if w.leaving || (last != nil && !last.finished.Load()) {
+	if w.leaving || (known && !last.finished.Load()) {
 		return
+	}
+	if last != nil {
+		last.term.hear(notListed)
 	}
 	granted := &grant{address: w.grant.address, kind: lockKind, id: listed.Grant}
 	shard := &Shard{
 		number: listed.Shard, count: w.count, grant: granted,
-		term: newTerm(w.term.ctx, granted.query, claim),
+		term: newTerm(w.term.ctx, fmt.Sprint("shard ", listed.Shard), granted.query, claim),
 	}
 	shard.ctx, shard.stop = context.WithCancelCause(shard.term.ctx)
 	// A grant that is listed after its unlock is only unlocked again.

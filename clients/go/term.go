@@ -3,7 +3,9 @@ package tenure
 import (
 	"context"
 	"fmt"
+	"log"
 	"sync"
+	"sync/atomic"
 	"time"
 )
 
@@ -23,29 +25,35 @@ type termState struct {
 	lost    error // the first reason; Close and the caller's context are none
 	holder  string
 	lease   string
+
+	subject   string      // for the log
+	silent    atomic.Bool // the term is being left, so its end is no loss to log
+	isRun     bool
+	completed atomic.Bool
 }
 
-func newTerm(ctx context.Context, query func() Claim, claim Claim) *Term {
+func newTerm(ctx context.Context, subject string, query func() Claim, claim Claim) *Term {
 	ctx, end := context.WithCancelCause(ctx)
 	return &Term{&termState{
 		query: query, ctx: ctx, end: end, claim: claim, holder: claim.holder, lease: claim.lease,
+		subject: subject,
 	}}
 }
 
 // begin follows the status of a sidecar that gave no grant.
-func begin(ctx context.Context, reader Reader, claim Claim) *Term {
-	term := newTerm(ctx, reader.askAgain, claim)
+func begin(ctx context.Context, reader Reader, subject string, claim Claim) *Term {
+	term := newTerm(ctx, subject, reader.askAgain, claim)
 	go term.follow(reader)
 	return term
 }
 
-// beginGrant follows a grant. With callerUnlocks, the grant outlasts the term.
-func beginGrant(ctx context.Context, granted *grant, claim Claim, callerUnlocks bool) *Term {
-	term := newTerm(ctx, granted.query, claim)
-	if !callerUnlocks {
+// beginGrant follows a grant.
+func beginGrant(ctx context.Context, granted *grant, claim Claim, kept keeping) *Term {
+	term := newTerm(ctx, granted.subject, granted.query, claim)
+	if kept != keptUntilUnlocked {
 		term.granted = granted
 	}
-	go granted.follow(term.hear, term.valid, callerUnlocks)
+	go granted.follow(term.hear, term.valid, kept)
 	return term
 }
 
@@ -81,6 +89,7 @@ func (t *Term) Close() { t.leave((*grant).leave) }
 func (t *Term) Release() { t.leave(func(g *grant) { g.close() }) }
 
 func (t *Term) leave(unlock func(*grant)) {
+	t.silent.Store(true)
 	t.end(notHeld("this term was left"))
 	if t.granted != nil {
 		t.closing.Do(func() { unlock(t.granted) })
@@ -108,10 +117,14 @@ func (t *Term) hear(claim Claim) {
 
 // lose needs t.lock.
 func (t *Term) lose(why error) {
-	if t.lost == nil {
-		t.lost = why
-	}
 	t.end(why)
+	if t.lost != nil {
+		return
+	}
+	t.lost = why
+	if !t.silent.Load() {
+		log.Printf("tenure: lost %s: %v", t.subject, why)
+	}
 }
 
 func (t *Term) whyLost() error {

@@ -22,22 +22,29 @@ func number(word string) int {
 
 func refusal(err error) string {
 	var busy *tenure.BusyError
+	var setup *tenure.SetupError
 	switch {
-	case !errors.Is(err, tenure.ErrNotHeld):
-		return "error: " + err.Error()
 	case errors.As(err, &busy):
 		return "busy: " + busy.Holder
+	case errors.Is(err, tenure.ErrNotHeld):
+		return "not held: " + err.Error()
+	case errors.As(err, &setup):
+		return "error: " + err.Error()
 	}
-	return "not held: " + err.Error()
+	return "failed: " + err.Error()
+}
+
+// within takes seconds or "forever".
+func within(control tenure.Control, timeout string) tenure.Control {
+	control.Timeout = time.Duration(number(timeout)) * time.Second
+	if timeout == "0" {
+		control.Timeout = -1
+	}
+	return control
 }
 
 func oneLock(key, timeout, hold string) string {
-	control := group
-	if timeout == "0" {
-		control.Timeout = -1
-	} else {
-		control.Timeout = time.Duration(number(timeout)) * time.Second
-	}
+	control := within(group, timeout)
 	holdAtLeast := tenure.HoldAtLeast(time.Duration(number(hold)) * time.Second)
 	lock, err := control.Lock(context.Background(), key, holdAtLeast)
 	if err != nil {
@@ -198,7 +205,7 @@ func shards() {
 		}
 	}()
 	if err := group.Shards(ctx, count, work); err != nil {
-		fmt.Println("error:", err)
+		fmt.Println(refusal(err))
 	} else {
 		fmt.Println("stopped")
 	}

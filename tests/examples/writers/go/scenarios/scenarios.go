@@ -145,34 +145,53 @@ func abandon() {
 	}
 }
 
-func run(control tenure.Control, id string) string {
-	broken := errors.New("broken")
-	ran, err := control.Once(context.Background(), id, func(term *tenure.Term) error {
+var onceOptions []tenure.OnceOption
+
+func once(ctx context.Context, control tenure.Control, id string, then func(*tenure.Term) error) string {
+	ran, err := control.OnceWith(ctx, id, func(term *tenure.Term) error {
 		generation, err := term.Generation()
 		if err != nil {
 			return err
 		}
 		fmt.Println("running", id, generation)
+		return then(term)
+	}, onceOptions...)
+	switch {
+	case err != nil:
+		return refusal(err)
+	case ran:
+		return "ran " + id
+	}
+	return "skipped " + id
+}
+
+func run(control tenure.Control, id string) string {
+	return once(context.Background(), control, id, func(term *tenure.Term) error {
 		lines.Scan()
 		switch lines.Text() {
 		case "fail":
-			return broken
+			return errors.New("broken")
 		case "wait":
 			<-term.Context().Done()
 		}
 		return nil
 	})
-	switch {
-	case errors.Is(err, broken):
-		return "failed: broken"
-	case errors.Is(err, tenure.ErrNotHeld):
-		return "not held: " + err.Error()
-	case err != nil:
-		return "error: " + err.Error()
-	case ran:
-		return "ran " + id
-	}
-	return "skipped " + id
+}
+
+func stoppable(control tenure.Control, id string, completes bool) {
+	ctx, stop := context.WithCancel(context.Background())
+	go func() {
+		lines.Scan()
+		stop()
+	}()
+	fmt.Println(once(ctx, control, id, func(term *tenure.Term) error {
+		<-term.Context().Done()
+		if completes {
+			term.Complete()
+		}
+		return nil
+	}))
+	<-ctx.Done()
 }
 
 func race(control tenure.Control, id string, count int) string {
@@ -186,7 +205,7 @@ func race(control tenure.Control, id string, count int) string {
 	results := make(chan error)
 	for i := 0; i < count; i++ {
 		go func() {
-			did, err := control.Once(context.Background(), id, work)
+			did, err := control.OnceWith(context.Background(), id, work, onceOptions...)
 			if did {
 				ran.Add(1)
 			} else if err == nil {
@@ -206,19 +225,26 @@ func race(control tenure.Control, id string, count int) string {
 
 func runs() {
 	fmt.Println("ready")
+	control := tenure.Control{Socket: os.Args[1]}
 	for lines.Scan() {
 		command, rest, _ := strings.Cut(lines.Text(), " ")
 		id, argument, given := strings.Cut(rest, " ")
-		number, _ := strconv.Atoi(argument)
-		control := tenure.Control{Socket: os.Args[1]}
-		if command == "race" {
-			fmt.Println(race(control, id, number))
-			continue
+		switch {
+		case command == "set" && id == "key":
+			onceOptions = append(onceOptions, tenure.ByKey(argument))
+		case command == "set" && id == "lapse":
+			onceOptions = append(onceOptions, tenure.Lapse())
+		case command == "set":
+			control.Lease = argument
+		case command == "race":
+			fmt.Println(race(control, id, number(argument)))
+		case command == "stoppable":
+			stoppable(control, id, argument == "complete")
+		case given:
+			fmt.Println(run(within(control, argument), id))
+		default:
+			fmt.Println(run(control, id))
 		}
-		if given {
-			control.Timeout = max(time.Duration(number)*time.Second, time.Nanosecond)
-		}
-		fmt.Println(run(control, id))
 	}
 }
 
@@ -232,6 +258,9 @@ func main() {
 		return
 	case "cancel", "cleanup":
 		cancelled(os.Args[2] == "cleanup")
+		return
+	case "mistakes":
+		mistakes()
 		return
 	case "abandon":
 		abandon()
