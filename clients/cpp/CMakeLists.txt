@@ -8,8 +8,9 @@ include(GNUInstallDirs)
 find_package(Threads REQUIRED)
 
 add_library(tenure_client
-  src/control_socket.cc src/grant.cc src/http_exchange.cc src/lock.cc
-  src/once.cc src/shards.cc src/shared_query.cc src/sidecar.cc src/tenure.cc)
+  src/control_socket.cc src/demand.cc src/grant.cc src/http_exchange.cc
+  src/lock.cc src/once.cc src/shards.cc src/shared_query.cc src/sidecar.cc
+  src/tenure.cc src/waiter.cc)
 add_library(tenure::client ALIAS tenure_client)
 set_target_properties(tenure_client PROPERTIES
   EXPORT_NAME client POSITION_INDEPENDENT_CODE ON)

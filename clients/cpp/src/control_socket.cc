@@ -2,16 +2,17 @@
 
 #include <unistd.h>
 
-#include <algorithm>
 #include <atomic>
 #include <cerrno>
 #include <chrono>
 #include <string>
 #include <utility>
 
+#include "demand.h"
 #include "grant.h"
 #include "http_exchange.h"
 #include "sidecar.h"
+#include "waiter.h"
 
 namespace tenure {
 namespace {
@@ -19,6 +20,7 @@ namespace {
 constexpr std::chrono::seconds kNoSidecar(30);  // as in `tenure exec`
 // An attempt that took this long had a connection.
 constexpr std::chrono::seconds kConnected(2);
+constexpr const char* kPodFolder = "/run/tenure-control";
 constexpr const char* kRemedy =
     "in a pod, add the annotation tenure.dev/control; elsewhere start "
     "`tenure run` or set TENURE_CONTROL_SOCKET";
@@ -34,12 +36,23 @@ std::string UsualControlSocket() {
   const std::string folder =
       Variable("XDG_RUNTIME_DIR", geteuid() == 0 ? "" : state);
   const bool in_pod = !Variable("KUBERNETES_SERVICE_HOST", "").empty();
-  if (in_pod || folder.empty()) return "/run/tenure-control" + file;
+  if (in_pod || folder.empty()) return kPodFolder + file;
   return folder + "/tenure" + file;
 }
 
 std::string NoSocket(const std::string& path) {
   return "no control socket at " + path + ": " + kRemedy;
+}
+
+// Advises the annotation only if nothing shows that it is in effect.
+std::string SilenceRemedy(const std::string& path, const std::string& why) {
+  const bool named = why.find(path) != std::string::npos;
+  if (access(path.c_str(), F_OK) != 0 &&
+      path.substr(0, path.rfind('/')) != kPodFolder) {
+    return named ? kRemedy : NoSocket(path);
+  }
+  if (named) return "the sidecar has crashed or is restarting: see its log";
+  return "the sidecar at " + path + " is frozen or overloaded: see its log";
 }
 
 // "" if waiting may help.
@@ -69,12 +82,13 @@ ControlResult AcquireOnControl(const std::string& socket,
                                const ControlRequest& request,
                                std::chrono::milliseconds timeout,
                                const std::atomic<bool>* stop) {
+  std::string error = TimeoutError(timeout);
+  if (!error.empty()) return {{}, std::move(error), true};
   if (socket == "none") return {{}, NoSocket(socket), true};
   const std::string path =
       socket.find('/') == std::string::npos ? "./" + socket : socket;
   BootTime tried = SinceBoot();
   BootTime connected = tried;
-  std::string error;
   const auto retry = [&](const Refusal& refusal) {
     if (refusal.status == 0 && request.restarting) return true;
     const BootTime now = SinceBoot();
@@ -84,16 +98,18 @@ ControlResult AcquireOnControl(const std::string& socket,
     return request.final_reasons.count(refusal.reason) == 0 && error.empty() &&
            now - connected < kNoSidecar;
   };
-  const BootTime deadline =
-      SinceBoot() + std::min<std::chrono::milliseconds>(timeout, kYears);
-  Grant::Result acquired =
-      Grant::Acquire(path, request.kind, request.target, deadline, retry, stop);
+  Waiter waiter(path, request.demand, stop);
+  Grant::Result acquired = Grant::Acquire(waiter, timeout, retry);
   if (acquired.grant) return {std::move(acquired), ""};
   if (!error.empty()) return {std::move(acquired), std::move(error), true};
   std::string why = request.failure + ": " + acquired.refusal.why;
-  if (acquired.refusal.status == 0) {
-    const bool named = why.find(path) != std::string::npos;
-    why += "; " + (named ? kRemedy : NoSocket(path));
+  const Refusal& refusal = acquired.refusal;
+  if (stop != nullptr && *stop) {
+    why = request.failure + ": the wait was stopped";
+  } else if (refusal.status == 0) {
+    why += "; " + SilenceRemedy(path, why);
+  } else if (refusal.reason == "busy" || refusal.reason == "standby") {
+    why += "; " + request.demand.Remedy();
   }
   return {std::move(acquired), std::move(why)};
 }

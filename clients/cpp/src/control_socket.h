@@ -10,6 +10,7 @@
 #include <set>
 #include <string>
 
+#include "demand.h"
 #include "grant.h"
 
 namespace tenure {
@@ -18,8 +19,7 @@ namespace tenure {
 std::string ControlSocket(std::string given);
 
 struct ControlRequest {
-  Grant::Kind kind;
-  std::string target;
+  Demand demand;
   std::string feature;                  // what an earlier sidecar lacks
   std::string failure;                  // the start of ControlResult::why
   std::set<std::string> final_reasons;  // those that end the wait

@@ -5,7 +5,6 @@
 #include <chrono>
 #include <cstddef>
 #include <functional>
-#include <initializer_list>
 #include <memory>
 #include <mutex>
 #include <optional>
@@ -14,13 +13,17 @@
 #include <thread>
 #include <utility>
 
+#include "demand.h"
 #include "http_exchange.h"
 #include "shared_query.h"
 #include "sidecar.h"
 #include "tenure/tenure.h"
+#include "waiter.h"
 
 namespace tenure {
 namespace {
+
+using Kind = GrantKind;
 
 // Waiting or open on one socket; the sidecar refuses more.
 constexpr int kMostGrants = 64;
@@ -34,6 +37,9 @@ constexpr std::chrono::seconds kUnlockWithin(1);
 // So that many locks send about 100 queries a second.
 constexpr std::chrono::milliseconds kPollPerLock(10);
 constexpr std::chrono::milliseconds kRetryAfter(500);
+constexpr std::chrono::seconds kFirstJoinWait = kFirstReminder / 2;
+// Short, because a waiter does not read its grant meanwhile.
+constexpr std::chrono::milliseconds kInspectWithin(500);
 constexpr std::chrono::hours kLongestWait(24);  // for one request
 constexpr std::chrono::seconds kPoll(1);
 constexpr std::chrono::milliseconds kBetweenPolls(50);
@@ -52,18 +58,12 @@ std::string WaitText(BootTime wait) {
   return ms > 0 ? std::to_string(ms) + "ms" : "0";
 }
 
-std::string PercentEncoded(const std::string& text) {
-  constexpr std::string_view kHex = "0123456789ABCDEF";
-  std::string encoded;
-  for (const char c : text) {
-    const auto byte = static_cast<unsigned char>(c);
-    if (kLowercaseWord.find(c) != std::string_view::npos) {
-      encoded += c;
-    } else {
-      encoded += {'%', kHex[byte / 16U], kHex[byte % 16U]};
-    }
+// Until `deadline`, or until `wake` or `stop` is set. `stop` may be null.
+void Pause(BootTime deadline, const Wake& wake, const std::atomic<bool>* stop) {
+  if (stop == nullptr) return wake.Wait(deadline);
+  while (!*stop && !wake.IsSet() && SinceBoot() < deadline) {
+    wake.Wait(std::min<BootTime>(deadline, SinceBoot() + kCheckStopEvery));
   }
-  return encoded;
 }
 
 // "" unless the response names a valid one.
@@ -77,7 +77,7 @@ std::string GrantId(const std::string& body) {
 // The reason, followed by the response's error.
 std::string Explained(const std::string& reason, const std::string& body) {
   std::string error = Text(body, R"("error":")", kLongestError);
-  if (error.empty()) return reason;
+  if (error.empty() || error == reason) return reason;
   return error.rfind(reason + ": ", 0) == 0 ? error : reason + ": " + error;
 }
 
@@ -85,10 +85,14 @@ std::string Explained(const std::string& reason, const std::string& body) {
 std::optional<HttpAnswer> ReadResponse(Connection& connection,
                                        BootTime deadline,
                                        const std::atomic<bool>* stop,
-                                       std::string& text) {
+                                       Waiter* waiter, std::string& text) {
   while (text.size() <= kLargestResponse && !Stopped(stop)) {
-    const BootTime step =
-        stop != nullptr ? SinceBoot() + kCheckStopEvery : deadline;
+    BootTime step = deadline;
+    if (waiter != nullptr) {
+      waiter->Remind();
+      step = SinceBoot() + kPoll;
+    }
+    if (stop != nullptr) step = SinceBoot() + kCheckStopEvery;
     const auto heard = connection.Read(std::min(step, deadline), &text);
     // Silence before the step is over means that the Wake is set.
     const bool waited = SinceBoot() >= step && SinceBoot() < deadline;
@@ -113,16 +117,6 @@ std::optional<HttpAnswer> ReadResponse(Connection& connection,
 
 }  // namespace
 
-std::string GrantTarget(
-    const std::string& path,
-    std::initializer_list<std::pair<std::string, std::string>> parameters) {
-  std::string target = path + "?bind=true";
-  for (const auto& [name, value] : parameters) {
-    if (!value.empty()) target += "&" + name + "=" + PercentEncoded(value);
-  }
-  return target;
-}
-
 struct Grant::Reply {
   Claim claim;
   std::string body;
@@ -140,28 +134,56 @@ std::unique_ptr<Grant> Grant::ShardGrant(std::string id) const {
   return shard;
 }
 
-Grant::Result Grant::Acquire(const std::string& address, Kind kind,
-                             const std::string& target, BootTime deadline,
-                             const std::function<bool(const Refusal&)>& retry,
-                             const std::atomic<bool>* stop) {
+Grant::Result Grant::Acquire(Waiter& waiter, std::chrono::milliseconds timeout,
+                             const std::function<bool(const Refusal&)>& retry) {
+  const BootTime deadline =
+      SinceBoot() + std::min<std::chrono::milliseconds>(timeout, kYears);
+  // Only a refusal tells why a join waits, and a join has no place in a queue
+  // to lose.
+  BootTime longest = kYears;
+  if (waiter.demand().kind == Kind::kWorker) longest = kFirstJoinWait;
   while (true) {
-    const BootTime wait = std::max(deadline - SinceBoot(), BootTime{0});
-    Result result = Attempt(address, kind, target, wait, stop);
+    Result result = Attempt(
+        waiter, std::clamp(deadline - SinceBoot(), BootTime{0}, longest));
     if (result.grant) return result;
     result.refusal = RefusalIn(result.claim);
-    if (!retry(result.refusal) || SinceBoot() >= deadline) return result;
-    const BootTime next = std::min(SinceBoot() + kRetryAfter, deadline);
-    while (!Stopped(stop) && SinceBoot() < next) {
+    waiter.Refused(result.refusal.why);
+    longest = std::max<BootTime>(longest, kRemindEvery);
+    // The sidecar is proving that the key's holder is dead.
+    const bool proving =
+        timeout.count() == 0 &&
+        DocumentIn(result.claim).find(R"("proofMs":)") != std::string::npos;
+    if (!retry(result.refusal) || (SinceBoot() >= deadline && !proving))
+      return result;
+    const BootTime next = proving
+                              ? SinceBoot() + kBetweenPolls
+                              : std::min(SinceBoot() + kRetryAfter, deadline);
+    while (!Stopped(waiter.stop()) && SinceBoot() < next) {
       std::this_thread::sleep_for(kBetweenPolls);
     }
-    if (Stopped(stop)) return result;
+    if (Stopped(waiter.stop())) return result;
   }
 }
 
-Grant::Result Grant::Attempt(const std::string& address, Kind kind,
-                             const std::string& target, BootTime wait,
-                             const std::atomic<bool>* stop) {
+std::string Grant::Inspect(const std::string& address,
+                           const std::string& path) {
+  const auto request = [&] {
+    return Grant(address, Kind::kLock, nullptr)
+        .Send("GET " + path, kInspectWithin)
+        .claim;
+  };
+  const BootTime limit = SinceBoot() + kInspectWithin;
+  return DocumentIn(SharedQuery::For(path + "\n" + address)
+                        ->Ask(request, limit, nullptr)
+                        .value_or(Claim()));
+}
+
+Grant::Result Grant::Attempt(Waiter& waiter, BootTime wait) {
+  const std::string& address = waiter.address();
+  const Demand& demand = waiter.demand();
+  const Kind kind = demand.kind;
   const bool lock = kind == Kind::kLock;
+  const bool run = !demand.run.empty();
   auto permit = SharedQuery::For((lock ? "locks\n" : "grants\n") + address);
   const int most = lock ? kMostLocks : kMostGrants;
   if (!permit->TakePermit(most)) {
@@ -174,24 +196,28 @@ Grant::Result Grant::Attempt(const std::string& address, Kind kind,
   if (kind != Kind::kTerm) {
     verdict = std::max<BootTime>(verdict + kRetryAfter, kVerdictWithin);
   }
-  Reply reply = grant->Send("POST " + target + "&wait=" + WaitText(wait),
-                            verdict + kAnswerWithin, nullptr, stop);
+  // The sidecar checks the record of runs after it has the key.
+  if (lock && run) verdict += kVerdictWithin;
+  Reply reply =
+      grant->Send("POST " + demand.Target() + "&wait=" + WaitText(wait),
+                  verdict + kAnswerWithin, nullptr, waiter.stop(), &waiter);
   grant->id_ = GrantId(reply.body);
+  grant->subject_ = demand.Subject();
   grant->bound_ = std::move(reply.connection);
   Claim claim = std::move(reply.claim);
-  // After a stall.
-  if (claim.generation_ != 0 && !claim.Generation()) claim = grant->Query();
+  // After a stall, and to confirm a run.
+  if (claim.generation_ != 0 && (run || !claim.Generation()))
+    claim = grant->Query();
   if (claim.Generation()) return {std::move(grant), std::move(claim), {}};
-  if (target.find("&holdAtLeast=") != std::string::npos) {
-    grant->Abandon(std::move(reply.partial));
-  }
+  if (demand.hold.count() != 0) grant->Abandon(std::move(reply.partial));
   return {nullptr, std::move(claim), {}};
 }
 
 void Grant::Abandon(std::string partial) {
   if (id_.empty()) {
     bound_->HangUp();
-    ReadResponse(*bound_, SinceBoot() + kAnswerWithin, nullptr, partial);
+    ReadResponse(*bound_, SinceBoot() + kAnswerWithin, nullptr, nullptr,
+                 partial);
     id_ = GrantId(partial);
   }
   if (!id_.empty()) Unlock(/*succeeded=*/false);
@@ -203,6 +229,7 @@ std::string Grant::Question() const {
 }
 
 Claim Grant::Query() {
+  if (Inherited()) return Refused(409, kOfParent, "lost");
   const auto request = [this] {
     return Patiently([this] { return Send(Question(), kAnswerWithin).claim; });
   };
@@ -210,23 +237,25 @@ Claim Grant::Query() {
 }
 
 void Grant::Follow(const std::function<void(const Claim&)>& hear,
-                   const std::function<BootTime()>& valid, bool caller_unlocks,
+                   const std::function<BootTime()>& valid, Keeping keeping,
                    const Wake& wake, const std::atomic<bool>* stop) {
   const BootTime none{0};
   BootTime needed = SinceBoot();
-  if (kind_ == Kind::kLock) wake.Wait(needed + Gap(valid()));
+  const auto unheard_stop = [&] { return valid() > none ? stop : nullptr; };
+  if (kind_ == Kind::kLock) Pause(needed + Gap(valid()), wake, unheard_stop());
   while (!wake.IsSet()) {
     const BootTime asked = SinceBoot();
-    const Claim claim = Poll(valid(), wake, valid() > none ? stop : nullptr);
+    const Claim claim = Poll(valid(), wake, unheard_stop());
     if (wake.IsSet()) return;
     if (valid() > none || claim.reason_ == "draining") needed = SinceBoot();
     hear(claim);
-    const bool abandoned = SinceBoot() - needed > kAbandonedAfter;
-    if (claim.reason_ == "lost" || (abandoned && !caller_unlocks)) {
-      if (!caller_unlocks) Close();
-      return;
+    const bool lost = claim.reason_ == "lost";
+    if (keeping == Keeping::kUntilAbandoned &&
+        (lost || SinceBoot() - needed > kAbandonedAfter)) {
+      return Close();
     }
-    wake.Wait(asked + Gap(valid()));
+    if (lost) return;
+    Pause(asked + Gap(valid()), wake, unheard_stop());
   }
 }
 
@@ -275,41 +304,59 @@ std::string Grant::Unlock(bool succeeded) {
   const bool recorded =
       reply.claim.status_ == 200 &&
       reply.body.find(R"("recorded":true)") != std::string::npos;
-  return recorded ? "" : reply.claim.why_;
+  if (recorded) return "";
+  if (reply.claim.reason_ == "repeated") return reply.claim.why_;
+  return "the run was not recorded: " + reply.claim.why_;
 }
 
 void Grant::Release() const {
   Send("POST /v1/unlock?grant=" + id_, kUnlockWithin + kAnswerWithin);
 }
 
+// The response is ignored, because an earlier sidecar lacks the route.
+void Grant::Report(bool succeeded) const {
+  Send("POST /v1/result?grant=" + id_ + (succeeded ? "&code=0" : "&code=1"),
+       kAnswerWithin);
+}
+
 void Grant::Leave() {
   {
     const std::lock_guard lock(mutex_);
-    // A forked child must not end the term of its parent.
-    if (bound_ && !bound_->Inherited()) Release();
+    if (bound_) Release();
   }
   Close();
 }
 
 void Grant::Close() {
+  if (Inherited()) return;  // a thread of the parent may have held the mutex
+  {
+    const std::lock_guard lock(mutex_);
+    if (bound_) bound_->ShutDown();
+    bound_.reset();
+  }
+  ReturnPermit();
+}
+
+void Grant::ReturnPermit() {
   const std::lock_guard lock(mutex_);
-  if (bound_) bound_->ShutDown();
-  bound_.reset();
   if (permit_) permit_->ReturnPermit();
   permit_.reset();
 }
 
 Grant::Reply Grant::Send(const std::string& request, BootTime within,
-                         const Wake* wake,
-                         const std::atomic<bool>* stop) const {
+                         const Wake* wake, const std::atomic<bool>* stop,
+                         Waiter* waiter) const {
+  if (Inherited()) return {Refused(409, kOfParent, "lost"), "", nullptr, ""};
+  const std::string lapse =
+      waiter != nullptr ? waiter->demand().LapseHeader() : "";
   const BootTime asked = SinceBoot();
   const BootTime deadline = asked + within;
   auto connection = std::make_unique<Connection>(
-      address_,
-      RequestText(request, "Content-Length: 0\r\nTenure-Lapse: yes\r\n"),
-      deadline, wake);
+      address_, RequestText(request, "Content-Length: 0\r\n" + lapse), deadline,
+      wake, /*lasting=*/waiter != nullptr);
   std::string text;
-  if (const auto answer = ReadResponse(*connection, deadline, stop, text)) {
+  if (const auto answer =
+          ReadResponse(*connection, deadline, stop, waiter, text)) {
     return {Read(*answer, asked), answer->body, std::move(connection), ""};
   }
   const std::string why = SinceBoot() >= deadline
@@ -329,8 +376,7 @@ Claim Grant::Read(const HttpAnswer& answer, BootTime asked) const {
     claim.reason_ = Text(answer.body, R"("reason":")", kLongestWord);
     const bool temporary = answer.status == 409 || answer.status == 503;
     if (temporary && !claim.reason_.empty()) {
-      claim.why_ =
-          of_group ? Explained(claim.reason_, answer.body) : claim.reason_;
+      claim.why_ = Explained(claim.reason_, answer.body);
     }
   } else if (claim.generation_ == 0 || GrantId(answer.body).empty()) {
     claim = Refused(200, "the answer was not understood", "");

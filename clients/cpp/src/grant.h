@@ -2,7 +2,8 @@
 // lock. It is bound to a connection, so the sidecar frees it when this process
 // dies.
 //
-// Thread safety: a Grant may be shared by threads.
+// Thread safety: a Grant may be shared by threads. In a forked child it is
+// lost, and sends nothing.
 #ifndef TENURE_GRANT_H_
 #define TENURE_GRANT_H_
 
@@ -10,25 +11,29 @@
 #include <chrono>
 #include <cstdint>
 #include <functional>
-#include <initializer_list>
 #include <memory>
 #include <mutex>
 #include <string>
-#include <utility>
 
+#include "demand.h"
 #include "http_exchange.h"
 #include "shared_query.h"
 #include "tenure/tenure.h"
+#include "waiter.h"
 
 namespace tenure {
 
 // As good as for ever, and no clock overflows.
 inline constexpr std::chrono::hours kYears(24 * 365 * 10);
 
-// A request target for Grant::Acquire. Empty values are left out.
-std::string GrantTarget(
-    const std::string& path,
-    std::initializer_list<std::pair<std::string, std::string>> parameters);
+inline constexpr const char* kOfParent = "it belongs to the parent process";
+
+// Who closes the grant of a term.
+enum class Keeping : std::uint8_t {
+  kUntilAbandoned,  // the term, or Follow if the program forgets to leave it
+  kUntilLeft,       // only the term: the client called the work
+  kUntilUnlocked,   // the caller, after it has destroyed the term
+};
 
 // Why a request for a grant failed.
 struct Refusal {
@@ -41,21 +46,19 @@ struct Refusal {
 
 class Grant {
  public:
-  // How a grant is followed. A run is like a term, and a shard like a lock.
-  enum class Kind : std::uint8_t { kTerm, kLock, kWorker };
-
   struct Result {
     std::shared_ptr<Grant> grant;  // null if refused
     Claim claim;
     Refusal refusal;
   };
 
-  // Requests a grant until it gets one, `deadline` passes, `retry` is false or
-  // `stop` is true. `stop` may be null.
-  static Result Acquire(const std::string& address, Kind kind,
-                        const std::string& target, BootTime deadline,
-                        const std::function<bool(const Refusal&)>& retry,
-                        const std::atomic<bool>* stop = nullptr);
+  // Requests a grant until it gets one, `timeout` passes, `retry` is false or
+  // the waiter is stopped.
+  static Result Acquire(Waiter& waiter, std::chrono::milliseconds timeout,
+                        const std::function<bool(const Refusal&)>& retry);
+  // The body of the response to a GET, or "". Concurrent calls share it.
+  static std::string Inspect(const std::string& address,
+                             const std::string& path);
 
   // Its status is 0 unless the sidecar refused.
   static Refusal RefusalIn(const Claim& claim) {
@@ -67,13 +70,17 @@ class Grant {
   }
 
   // For Acquire. It gives the permit back when it is closed.
-  Grant(std::string address, Kind kind, std::shared_ptr<SharedQuery> permit);
+  Grant(std::string address, GrantKind kind,
+        std::shared_ptr<SharedQuery> permit);
   ~Grant() { Close(); }
   Grant(const Grant&) = delete;
   Grant& operator=(const Grant&) = delete;
 
-  // A shard of this worker. It can only be queried and released.
+  // A shard of this worker. It cannot be followed.
   std::unique_ptr<Grant> ShardGrant(std::string id) const;
+  const std::string& address() const { return address_; }
+  const std::string& subject() const { return subject_; }  // for log lines
+  bool Inherited() const { return owner_.InChild(); }
 
   // The answer to a request that starts after this call. Concurrent calls share
   // it.
@@ -82,10 +89,9 @@ class Grant {
   // Keeps the grant alive and reports every answer, until it is lost or `wake`
   // is set. This goes on after the term has ended, because the sidecar must
   // wait while the work stops. `valid` tells how long the term is still valid,
-  // or 0 once it has ended. Without `caller_unlocks`, a lost or abandoned
-  // grant is closed here. `stop`, if not null, causes a report.
+  // or 0 once it has ended. `stop`, if not null, causes a report.
   void Follow(const std::function<void(const Claim&)>& hear,
-              const std::function<BootTime()>& valid, bool caller_unlocks,
+              const std::function<BootTime()>& valid, Keeping keeping,
               const Wake& wake, const std::atomic<bool>* stop);
 
   // Unlocks with the outcome of a run. Returns why a success is not recorded,
@@ -96,19 +102,22 @@ class Grant {
   // its record.
   void Release() const;
 
+  // Tells the sidecar that a shard's work ended by itself.
+  void Report(bool succeeded) const;
+
   // Unlocks a term that is left normally, so that the pod keeps the lease.
   void Leave();
 
   // Unlocks at once, by closing the bound connection. That also frees a term's
   // lease.
   void Close();
+  // Lets this process request another grant in its place.
+  void ReturnPermit();
 
  private:
   struct Reply;
 
-  static Result Attempt(const std::string& address, Kind kind,
-                        const std::string& target, BootTime wait,
-                        const std::atomic<bool>* stop);
+  static Result Attempt(Waiter& waiter, BootTime wait);
   // Ends the hold of a lock that the caller never got, so that a later try
   // does not skip. `partial` is what came of an incomplete response.
   void Abandon(std::string partial);
@@ -117,14 +126,18 @@ class Grant {
   std::string Question() const;
   // From the start of one poll to the next.
   BootTime Gap(BootTime valid);
+  // `waiter` is given for the request that asks for the grant.
   Reply Send(const std::string& request, BootTime within,
              const Wake* wake = nullptr,
-             const std::atomic<bool>* stop = nullptr) const;
+             const std::atomic<bool>* stop = nullptr,
+             Waiter* waiter = nullptr) const;
   Claim Poll(BootTime valid, const Wake& wake, const std::atomic<bool>* stop);
 
   const std::string address_;
-  const Kind kind_;
-  std::string id_;  // set before the grant is shared
+  const GrantKind kind_;
+  const Owner owner_;
+  std::string id_;  // set before the grant is shared, as is the next
+  std::string subject_;
   SharedQuery queries_;
   std::mutex mutex_;  // for the members below
   std::unique_ptr<Connection> bound_;

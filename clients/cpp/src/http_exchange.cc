@@ -3,6 +3,7 @@
 #include <arpa/inet.h>
 #include <netinet/in.h>
 #include <poll.h>
+#include <pthread.h>
 #include <sys/eventfd.h>
 #include <sys/socket.h>
 #include <sys/un.h>
@@ -14,6 +15,9 @@
 #include <cstdlib>
 #include <cstring>
 #include <ctime>
+#include <mutex>
+#include <set>
+#include <utility>
 
 namespace tenure {
 namespace {
@@ -34,6 +38,32 @@ bool Poll(pollfd (&wanted)[2], BootTime deadline) {
     if (ready > 0) return true;
     if (ready < 0 && errno != EINTR) return false;
   }
+}
+
+// The descriptors of all open lasting Connections.
+struct OpenSockets {
+  std::mutex mutex;  // held across a fork, and while a socket opens or closes
+  std::set<int*> descriptors;
+};
+
+// Never destroyed, because threads may connect while the process exits.
+OpenSockets& TheOpenSockets() {
+  static OpenSockets* const sockets = new OpenSockets;
+  static const int registered = pthread_atfork(
+      [] { sockets->mutex.lock(); }, [] { sockets->mutex.unlock(); },
+      [] {
+        for (int* fd : sockets->descriptors) close(std::exchange(*fd, -1));
+        sockets->descriptors.clear();
+        sockets->mutex.unlock();
+      });
+  static_cast<void>(registered);  // it fails only without memory
+  return *sockets;
+}
+
+// Short queries take no lock, because a thousand threads may send them.
+std::unique_lock<std::mutex> DelayFork(bool lasting) {
+  if (!lasting) return {};
+  return std::unique_lock(TheOpenSockets().mutex);
 }
 
 }  // namespace
@@ -68,8 +98,8 @@ void Wake::Wait(BootTime deadline) const {
 }
 
 Connection::Connection(const std::string& address, const std::string& request,
-                       BootTime deadline, const Wake* wake)
-    : wake_(wake) {
+                       BootTime deadline, const Wake* wake, bool lasting)
+    : wake_(wake), lasting_(lasting) {
   if (!Connect(address, deadline)) {
     Close();
     return;
@@ -89,8 +119,10 @@ Connection::Connection(const std::string& address, const std::string& request,
 Connection::~Connection() { Close(); }
 
 void Connection::Close() {
-  if (fd_ >= 0) close(fd_);
-  fd_ = -1;
+  if (fd_ < 0) return;
+  const auto no_fork = DelayFork(lasting_);
+  if (lasting_) TheOpenSockets().descriptors.erase(&fd_);
+  close(std::exchange(fd_, -1));
 }
 
 bool Connection::Disconnected() const {
@@ -99,7 +131,7 @@ bool Connection::Disconnected() const {
 }
 
 void Connection::ShutDown() const {
-  if (open() && !Inherited()) shutdown(fd_, SHUT_RDWR);
+  if (open()) shutdown(fd_, SHUT_RDWR);
 }
 
 void Connection::HangUp() const {
@@ -128,9 +160,13 @@ bool Connection::Connect(const std::string& address, BootTime deadline) {
     }
     size = sizeof(*tcp);
   }
-  fd_ =
-      socket(storage.ss_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
-  if (fd_ < 0) return false;
+  {
+    const auto no_fork = DelayFork(lasting_);
+    fd_ = socket(storage.ss_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC,
+                 0);
+    if (fd_ < 0) return false;
+    if (lasting_) TheOpenSockets().descriptors.insert(&fd_);
+  }
   // Many locks or shards can fill the socket's backlog for a moment.
   const BootTime retry_until = std::min(deadline, SinceBoot() + kBacklogWait);
   while (true) {

@@ -38,14 +38,26 @@ class Wake {
   const int fd_;
 };
 
+// Tells a forked child from the process that made this object.
+class Owner {
+ public:
+  bool InChild() const { return getpid() != pid_; }
+
+ private:
+  pid_t pid_ = getpid();
+};
+
 // A connected socket that ends with this object.
 class Connection {
  public:
   // `address`: the path of a Unix socket, or "127.0.0.1:7421". Sends `request`.
   // Not open() if that failed or took until `deadline`. `wake` makes every
-  // deadline pass at once; may be null, else it outlives this object.
+  // deadline pass at once; may be null, else it outlives this object. A forked
+  // child closes its copy of a `lasting` one, so that the sidecar sees the
+  // death of the parent.
   Connection(const std::string& address, const std::string& request,
-             BootTime deadline, const Wake* wake = nullptr);
+             BootTime deadline, const Wake* wake = nullptr,
+             bool lasting = false);
   ~Connection();
   Connection(const Connection&) = delete;
   Connection& operator=(const Connection&) = delete;
@@ -57,10 +69,8 @@ class Connection {
   Heard Read(BootTime deadline, std::string* received);
   // Whether the peer has closed it. Does not wait.
   bool Disconnected() const;
-  // Ends the connection even if a forked child has a copy. In that child, it
-  // does nothing.
+  // Ends the connection even if a child of vfork or clone has a copy.
   void ShutDown() const;
-  bool Inherited() const { return getpid() != owner_; }
   // Withdraws the request. A response that is on its way can still be read.
   void HangUp() const;
 
@@ -70,7 +80,7 @@ class Connection {
   void Close();
 
   const Wake* const wake_;
-  const pid_t owner_ = getpid();
+  const bool lasting_;
   int fd_ = -1;
 };
 

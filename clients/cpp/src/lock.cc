@@ -9,6 +9,7 @@
 #include <string>
 
 #include "control_socket.h"
+#include "demand.h"
 #include "grant.h"
 #include "sidecar.h"
 #include "tenure/tenure.h"
@@ -16,25 +17,21 @@
 namespace tenure {
 namespace {
 
-constexpr std::size_t kLongestKey = 512;
 constexpr std::size_t kLongestHolder = 1000;
 
 ControlResult Acquire(const std::string& key, const LockOptions& options) {
-  if (key.empty() || key.size() > kLongestKey) {
-    return {{},
-            "the key must be 1 to " + std::to_string(kLongestKey) +
-                " bytes of UTF-8",
-            true};
+  if (const std::string error = KeyError(key); !error.empty())
+    return {{}, error, true};
+  if (options.hold_at_least.count() < 0) {
+    return {{}, "hold_at_least must not be negative", true};
   }
-  const auto hold_ms = options.hold_at_least.count();
-  const std::string hold = hold_ms == 0 ? "" : std::to_string(hold_ms) + "ms";
+  Demand demand;
+  demand.kind = GrantKind::kLock;
+  demand.key = key;
+  demand.hold = options.hold_at_least;
   return AcquireOnControl(
       ControlSocket(options.control_socket),
-      {Grant::Kind::kLock,
-       GrantTarget("/v1/lock", {{"key", key}, {"holdAtLeast", hold}}),
-       "Lock()",
-       "the lock was not granted",
-       {"busy", "limit"}},
+      {demand, "Lock()", "the lock was not granted", {"busy", "limit"}},
       options.timeout);
 }
 
@@ -69,9 +66,9 @@ HeldLock& HeldLock::operator=(HeldLock&& other) noexcept {
 HeldLock::~HeldLock() { Unlock(); }
 
 bool HeldLock::Unlock() {
-  if (!state_) return false;
+  if (!state_ || !state_->term || state_->result.acquired.grant->Inherited())
+    return false;
   std::call_once(state_->unlocked, [this] {
-    if (!state_->term) return;
     state_->term->Generation();  // notices a loss since the last query
     state_->held_throughout = !state_->term->Ended();
     state_->term->Leave();

@@ -7,20 +7,22 @@
 #include <utility>
 
 #include "control_socket.h"
+#include "demand.h"
 #include "grant.h"
 #include "tenure/tenure.h"
 
 namespace tenure {
 namespace {
 
-RunResult Work(const std::function<bool(Term&)>& work, Term& term) {
-  const bool succeeded = work(term);
-  if (term.Ended()) {
-    return {RunOutcome::kNotHeld,
-            "the term ended during the run: " + term.Why()};
+// "" if the call is right.
+std::string CallError(const Demand& demand, bool has_work) {
+  if (!has_work) return kEmptyWork;
+  if (demand.run.empty()) return "the run id must not be empty";
+  if (demand.kind == GrantKind::kTerm) return "";
+  if (!demand.lease.empty()) {
+    return "a run by key needs no lease: leave out the lease or the key";
   }
-  if (!succeeded) return {RunOutcome::kFailed, "the work failed"};
-  return {RunOutcome::kRan, ""};
+  return KeyError(demand.key);
 }
 
 }  // namespace
@@ -31,17 +33,26 @@ Control::Control(std::string lease, std::string socket)
 RunResult Control::Once(const std::string& run_id,
                         const std::function<bool(Term&)>& work,
                         std::chrono::milliseconds timeout) const {
-  if (run_id.empty()) {
-    return {RunOutcome::kError, "the run id must not be empty"};
-  }
+  OnceOptions options;
+  options.timeout = timeout;
+  return OnceWith(run_id, work, options);
+}
+
+RunResult Control::OnceWith(const std::string& run_id,
+                            const std::function<bool(Term&)>& work,
+                            const OnceOptions& options) const {
+  Demand demand;
+  demand.kind = options.key ? GrantKind::kLock : GrantKind::kTerm;
+  demand.lease = lease_;
+  demand.key = options.key.value_or("");
+  demand.run = run_id;
+  demand.lapse = options.lapse;
+  const std::string error = CallError(demand, static_cast<bool>(work));
+  if (!error.empty()) return {RunOutcome::kError, error};
+  const char* const feature = options.key ? "OnceOptions::key" : "Once()";
   const ControlResult result = AcquireOnControl(
-      socket_,
-      {Grant::Kind::kTerm,
-       GrantTarget("/v1/term", {{"lease", lease_}, {"run", run_id}}),
-       "Once()",
-       "the run did not begin",
-       {"done"}},
-      timeout);
+      socket_, {demand, feature, "the run did not begin", {"done"}},
+      options.timeout, options.stop);
   const Grant::Result& acquired = result.acquired;
   if (acquired.refusal.reason == "done") return {RunOutcome::kSkipped, ""};
   if (!acquired.grant) {
@@ -53,13 +64,25 @@ RunResult Control::Once(const std::string& run_id,
   const auto fail = [](Grant* grant) { grant->Unlock(/*succeeded=*/false); };
   std::unique_ptr<Grant, decltype(fail)> unfinished(acquired.grant.get(), fail);
   {
-    Term term(acquired.grant, acquired.claim);
-    RunResult worked = Work(work, term);
-    if (!worked.Done()) return worked;
+    Term term(acquired.grant, acquired.claim, /*of_run=*/true, options.stop);
+    const bool succeeded = !term.Ended() && work(term);
+    // After Complete, the sidecar decides: it records no run whose grant was
+    // lost.
+    if (term.Ended() && !term.Completed()) {
+      return {RunOutcome::kNotHeld,
+              "the term ended during the run: " + term.Why()};
+    }
+    if (!succeeded) return {RunOutcome::kFailed, "the work failed"};
   }
-  const std::string why = unfinished.release()->Unlock(/*succeeded=*/true);
-  if (why.empty()) return {RunOutcome::kRan, ""};
-  return {RunOutcome::kNotHeld, "the run was not recorded: " + why};
+  std::string why = unfinished.release()->Unlock(/*succeeded=*/true);
+  return {why.empty() ? RunOutcome::kRan : RunOutcome::kNotHeld,
+          std::move(why)};
+}
+
+RunResult OnceWith(const std::string& run_id,
+                   const std::function<bool(Term&)>& work,
+                   const OnceOptions& options) {
+  return Control().OnceWith(run_id, work, options);
 }
 
 RunResult Once(const std::string& run_id,

@@ -6,9 +6,11 @@
 #include <condition_variable>
 #include <cstddef>
 #include <cstdint>
-#include <cstdio>
 #include <exception>
 #include <functional>
+#include <future>
+#include <iterator>
+#include <list>
 #include <map>
 #include <memory>
 #include <mutex>
@@ -20,10 +22,13 @@
 #include <vector>
 
 #include "control_socket.h"
+#include "demand.h"
 #include "grant.h"
 #include "http_exchange.h"
+#include "shared_query.h"
 #include "sidecar.h"
 #include "tenure/tenure.h"
+#include "waiter.h"
 
 namespace tenure {
 namespace {
@@ -47,10 +52,7 @@ struct Listed {
 
 std::vector<Listed> ShardsIn(const std::string& document) {
   std::vector<Listed> all;
-  for (std::size_t at = 0; at != std::string::npos;) {
-    const std::size_t next = document.find(R"({")", at + 1);
-    const std::string entry = document.substr(at, next - at);
-    at = next;
+  for (const std::string& entry : Objects(document)) {
     const std::string number = Digits(entry, R"("shard":)", ",}", 9);
     if (number.empty()) continue;
     all.push_back({std::stoi(number), Text(entry, R"("grant":")", kLongestText),
@@ -75,7 +77,7 @@ class ShardRun final : public Shard {
   ShardRun& operator=(const ShardRun&) = delete;
   ShardRun(ShardRun&&) = delete;
   ShardRun& operator=(ShardRun&&) = delete;
-  ~ShardRun() override { Join(); }
+  ~ShardRun() override { thread_.join(); }
 
   int Number() const override { return listed_.number; }
   int Count() const override { return count_; }
@@ -119,47 +121,87 @@ class ShardRun final : public Shard {
     stopped_.notify_all();
   }
 
-  void Lose(const std::string& why) {
+  // Whether this is its first end.
+  bool End(const std::string& why) {
     const std::lock_guard lock(mutex_);
-    if (!lost_.exchange(true)) why_ = why;
+    const bool first = !lost_.exchange(true);
+    if (first) why_ = why;
     stopping_ = true;
     stopped_.notify_all();
+    return first;
   }
 
-  void Join() {
-    if (thread_.joinable()) thread_.join();
+  void Lose(const std::string& why) {
+    if (End(why)) Log("lost " + Name() + ": " + why);
   }
 
-  const std::string& grant_id() const { return listed_.grant; }
+  // Logs work that ignores its stop. For one thread at a time.
+  void Remind() {
+    if (!stopping_ || !working_) return;
+    if (!overdue_) overdue_.emplace();
+    if (const auto elapsed = overdue_->Due()) {
+      Log("the work of " + Name() + " has not returned " + *elapsed +
+          " after it was told to stop");
+    }
+  }
+
   bool finished() const { return finished_; }
 
  private:
+  std::string Name() const { return "shard " + std::to_string(listed_.number); }
+
   // Repeats the work until it is stopped, and then unlocks the shard.
   void Run(const Work& work) {
-    for (auto backoff = kFirstBackoff; !Stopping();
-         backoff = std::min(2 * backoff, kLongestBackoff)) {
-      const BootTime began = SinceBoot();
-      Attempt(work);
-      if (SinceBoot() - began >= kLongestBackoff) backoff = kFirstBackoff;
-      WaitForStop(backoff);
+    const auto turn = SharedQuery::For(Name() + "\n" + grant_->address());
+    if (AwaitTurn(*turn)) {
+      working_ = true;
+      Repeat(work);
+      working_ = false;
+      turn->ReturnPermit();
     }
-    Lose("the shard was unlocked");
+    End("the shard was unlocked");
     grant_->Release();
     finished_ = true;
   }
 
-  void Attempt(const Work& work) {
+  // Waits until no earlier work of this shard runs in the process, and reports
+  // failures meanwhile, so that the shard moves. False if it is stopped first.
+  bool AwaitTurn(SharedQuery& turn) {
+    auto backoff = kFirstBackoff;
+    for (BootTime due = SinceBoot() + backoff; !Stopping();
+         WaitForStop(kBetweenQueries)) {
+      if (turn.TakePermit(1)) return true;
+      if (SinceBoot() < due) continue;
+      grant_->Report(/*succeeded=*/false);
+      backoff = std::min(2 * backoff, kLongestBackoff);
+      due = SinceBoot() + backoff;
+    }
+    return false;
+  }
+
+  void Repeat(const Work& work) {
+    for (auto backoff = kFirstBackoff; !Stopping();
+         backoff = std::min(2 * backoff, kLongestBackoff)) {
+      const BootTime began = SinceBoot();
+      const bool succeeded = Attempt(work);
+      if (!Stopping()) grant_->Report(succeeded);
+      if (SinceBoot() - began >= kLongestBackoff) backoff = kFirstBackoff;
+      WaitForStop(backoff);
+    }
+  }
+
+  bool Attempt(const Work& work) {
 #if defined(__cpp_exceptions)
     try {
       work(*this);
     } catch (const std::exception& error) {
-      const std::string line = "tenure: shard " + std::to_string(Number()) +
-                               " failed: " + error.what() + "\n";
-      static_cast<void>(std::fputs(line.c_str(), stderr));
+      Log(Name() + " failed: " + error.what());
+      return false;
     }
 #else
     work(*this);
 #endif
+    return true;
   }
 
   const Listed listed_;
@@ -168,7 +210,9 @@ class ShardRun final : public Shard {
   mutable std::mutex mutex_;  // for why_, and to change the next two
   std::atomic<bool> stopping_;
   std::atomic<bool> lost_{false};
+  std::atomic<bool> working_{false};
   std::atomic<bool> finished_{false};
+  std::optional<Reminder> overdue_;
   mutable std::condition_variable stopped_;
   std::string why_;
   std::thread thread_;  // last, because it uses the others
@@ -183,29 +227,49 @@ class Worker {
         work_(work),
         claim_(std::move(joined.claim)) {}
 
-  // Returns when the grant is lost or `stop` is true, and all work has
-  // returned.
+  // Returns when the grant is lost or `stop` is true. All work is then told to
+  // stop.
   void Serve(const std::atomic<bool>& stop) {
-    const Wake done;
-    std::thread follower([this, &done] {
+    follower_ = std::thread([this] {
       grant_->Follow([this](const Claim& claim) { Hear(claim); },
-                     [this] { return Valid(); }, /*caller_unlocks=*/true, done,
+                     [this] { return Valid(); }, Keeping::kUntilUnlocked, done_,
                      nullptr);
     });
-    while (!stop && !lost_) std::this_thread::sleep_for(kCheckStopEvery);
+    while (!stop && !lost_) {
+      CheckWork();
+      std::this_thread::sleep_for(kCheckStopEvery);
+    }
     {
       const std::lock_guard lock(mutex_);
       leaving_ = true;
+      for (const auto& [id, shard] : shards_) shard->Stop();
     }
-    for (const auto& [number, shard] : shards_) shard->Stop();
-    grant_->Release();  // the sidecar takes no more shards
-    for (const auto& [number, shard] : shards_) shard->Join();
-    done.Set();
-    follower.join();
+    grant_->Release();  // the sidecar takes no more shards, and admits the next
+                        // join
+    grant_->ReturnPermit();
+  }
+
+  // Waits for all work, because a disconnect frees the shards at once.
+  // REQUIRES: Serve has returned.
+  void Leave() {
+    while (CheckWork()) std::this_thread::sleep_for(kCheckStopEvery);
+    done_.Set();
+    follower_.join();
     grant_->Close();
   }
 
  private:
+  // Logs hung work. Returns whether any shard is unfinished.
+  bool CheckWork() {
+    const std::lock_guard lock(mutex_);
+    bool unfinished = false;
+    for (const auto& [id, shard] : shards_) {
+      shard->Remind();
+      unfinished = unfinished || !shard->finished();
+    }
+    return unfinished;
+  }
+
   BootTime Valid() const {
     return lost_ ? BootTime{0} : std::max(claim_.Left(), BootTime{1});
   }
@@ -219,7 +283,9 @@ class Worker {
       Reconcile(ShardsIn(Grant::DocumentIn(claim)));
     } else if (refused || !claim_.Generation()) {
       lost_ = true;
-      for (const auto& [number, shard] : shards_) shard->Lose(claim.Why());
+      for (const auto& [id, shard] : shards_) shard->End(claim.Why());
+      // The sidecar ends a leaving worker that has no shards left.
+      if (!leaving_) Log("lost " + grant_->subject() + ": " + claim.Why());
     }
   }
 
@@ -229,26 +295,25 @@ class Worker {
       granted.insert(listed.grant);
       Update(std::move(listed));
     }
-    for (const auto& [number, shard] : shards_) {
-      if (granted.count(shard->grant_id()) == 0) {
-        shard->Lose("the shard was lost");
-      }
+    for (auto entry = shards_.begin(); entry != shards_.end();) {
+      const bool withdrawn = granted.count(entry->first) == 0;
+      if (withdrawn) entry->second->Lose("the sidecar has withdrawn the shard");
+      const bool gone = withdrawn && entry->second->finished();
+      entry = gone ? shards_.erase(entry) : std::next(entry);
     }
   }
 
   void Update(Listed listed) {
-    const int number = listed.number;
-    const auto found = shards_.find(number);
-    ShardRun* const last =
-        found == shards_.end() ? nullptr : found->second.get();
-    const bool known = last != nullptr && last->grant_id() == listed.grant;
-    if (known && listed.draining) last->Stop();
-    if (leaving_ || (last != nullptr && !last->finished())) return;
-    // A grant that is listed after its unlock is only unlocked again.
-    if (known) listed.draining = true;
-    auto grant = grant_->ShardGrant(listed.grant);
-    shards_[number] = std::make_unique<ShardRun>(std::move(listed), count_,
-                                                 std::move(grant), work_);
+    const std::string id = listed.grant;
+    if (const auto known = shards_.find(id); known != shards_.end()) {
+      if (listed.draining) known->second->Stop();
+      if (!known->second->finished()) return;
+      // A grant that is listed after its unlock is only unlocked again.
+      listed.draining = true;
+    }
+    if (leaving_) return;
+    shards_[id] = std::make_unique<ShardRun>(std::move(listed), count_,
+                                             grant_->ShardGrant(id), work_);
   }
 
   const std::shared_ptr<Grant> grant_;
@@ -256,10 +321,11 @@ class Worker {
   const Work* const work_;
   Claim claim_;  // the follower's last valid answer
   std::atomic<bool> lost_{false};
+  const Wake done_;
+  std::thread follower_;
   std::mutex mutex_;  // for the members below
   bool leaving_ = false;
-  // The latest of each number. It does not change once leaving_ is set.
-  std::map<int, std::unique_ptr<ShardRun>> shards_;
+  std::map<std::string, std::unique_ptr<ShardRun>> shards_;  // by grant id
 };
 
 }  // namespace
@@ -267,20 +333,28 @@ class Worker {
 std::optional<std::string> Shards(int count, const std::atomic<bool>& stop,
                                   const Work& work,
                                   const std::string& control_socket) {
+  if (!work) return kEmptyWork;
   const std::string socket = ControlSocket(control_socket);
-  ControlRequest join{
-      Grant::Kind::kWorker,
-      GrantTarget("/v1/join", {{"shards", std::to_string(count)}}),
-      "Shards()",
-      "the group was not joined",
-      {}};
+  Demand demand;
+  demand.kind = GrantKind::kWorker;
+  demand.shards = count;
+  ControlRequest join{demand, "Shards()", "the group was not joined", {}};
+  // Hung work must not delay the next join. The destructor waits for it.
+  std::list<std::future<void>> leaving;
   for (; !stop; join.restarting = true) {
     ControlResult result =
         AcquireOnControl(socket, join, Reader::kNoLimit, &stop);
     if (stop) break;
     if (!result.acquired.grant) return result.why;
     const BootTime next = SinceBoot() + kBetweenJoins;
-    Worker(std::move(result.acquired), count, &work).Serve(stop);
+    const auto worker =
+        std::make_shared<Worker>(std::move(result.acquired), count, &work);
+    worker->Serve(stop);
+    leaving.remove_if([](const std::future<void>& left) {
+      return left.wait_for(BootTime{0}) == std::future_status::ready;
+    });
+    leaving.push_back(
+        std::async(std::launch::async, [worker] { worker->Leave(); }));
     while (!stop && SinceBoot() < next) {
       std::this_thread::sleep_for(kCheckStopEvery);
     }

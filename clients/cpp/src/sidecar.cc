@@ -44,6 +44,16 @@ std::string Text(const std::string& document, const std::string& key,
   return text;
 }
 
+std::vector<std::string> Objects(const std::string& document) {
+  std::vector<std::string> all;
+  for (std::size_t at = 0; at != std::string::npos;) {
+    const std::size_t next = document.find(R"({")", at + 1);
+    all.push_back(document.substr(at, next - at));
+    at = next;
+  }
+  return all;
+}
+
 std::string Variable(const char* name, const std::string& otherwise) {
   const char* value = std::getenv(name);
   return value != nullptr && *value != '\0' ? value : otherwise;
@@ -194,7 +204,7 @@ void Cues::Wait(BootTime at_most) {
     permit_ = std::move(shared);
     stream_.emplace(sidecar_->address_, sidecar_->Request("/v1/watch"),
                     SinceBoot() + std::min<BootTime>(kAnswerWithin, at_most),
-                    wake_);
+                    wake_, /*lasting=*/true);
   }
   std::string cue;
   Connection::Heard heard = Connection::Heard::kNothing;

@@ -11,6 +11,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "http_exchange.h"
 #include "shared_query.h"
@@ -32,6 +33,8 @@ std::string Digits(const std::string& document, const std::string& key,
 // characters.
 std::string Text(const std::string& document, const std::string& key,
                  std::size_t most);
+// Cuts `document` at the start of each object, for lists of flat objects.
+std::vector<std::string> Objects(const std::string& document);
 // `otherwise` if the environment variable is unset or empty.
 std::string Variable(const char* name, const std::string& otherwise);
 // `line`: the method and the target.

@@ -7,8 +7,10 @@
 #include <thread>
 #include <utility>
 
+#include "demand.h"
 #include "grant.h"
 #include "sidecar.h"
+#include "waiter.h"
 
 namespace tenure {
 namespace {
@@ -57,22 +59,26 @@ std::chrono::nanoseconds Claim::Left() const {
 class Term::Course {
  public:
   // Follows the status of a sidecar that gave no grant.
-  Course(std::shared_ptr<const Sidecar> sidecar, Claim claim,
-         const std::atomic<bool>* stop = nullptr)
+  Course(std::shared_ptr<const Sidecar> sidecar, std::string subject,
+         Claim claim, const std::atomic<bool>* stop = nullptr)
       : sidecar_(std::move(sidecar)),
+        subject_(std::move(subject)),
         holder_(claim.holder_),
         lease_(claim.lease_),
         stop_(stop),
         claim_(std::move(claim)) {
+    logs_loss_ = claim_.Generation().has_value();
     Hear(claim_);
     if (!Ended()) follower_ = std::thread([this] { Follow(); });
   }
 
-  // Follows a grant. With `caller_unlocks`, the grant outlasts the term.
-  Course(std::shared_ptr<Grant> grant, bool caller_unlocks, Claim claim,
-         const std::atomic<bool>* stop = nullptr)
+  // Follows a grant.
+  Course(std::shared_ptr<Grant> grant, Keeping keeping, Claim claim,
+         const std::atomic<bool>* stop, bool of_run = false)
       : grant_(std::move(grant)),
-        caller_unlocks_(caller_unlocks),
+        keeping_(keeping),
+        of_run_(of_run),
+        subject_(grant_->subject()),
         holder_(claim.holder_),
         lease_(claim.lease_),
         stop_(stop),
@@ -86,12 +92,17 @@ class Term::Course {
     if (follower_.joinable()) follower_.join();
   }
 
+  // A forked child has neither the follower nor a usable mutex.
+  bool Inherited() const { return owner_.InChild(); }
+
   void Leave(bool release) {
+    if (Inherited()) return;
     {
       const std::lock_guard lock(mutex_);
+      logs_loss_ = false;
       End("this term was left");
     }
-    if (caller_unlocks_) return;
+    if (keeping_ == Keeping::kUntilUnlocked) return;
     wake_.Set();
     if (!grant_) return;
     if (release || (stop_ && *stop_)) return grant_->Close();
@@ -108,20 +119,34 @@ class Term::Course {
     return claim.Generation();
   }
 
+  bool Complete() {
+    if (!of_run_)
+      Log("Complete() needs the term of a run; call it only in the work of "
+          "Once()");
+    completed_ = of_run_;
+    return of_run_;
+  }
+
+  bool Completed() const { return completed_; }
   const std::string& Holder() const { return holder_; }
   const std::string& Lease() const { return lease_; }
 
   std::string Why() const {
+    if (Inherited()) return kOfParent;
     const std::lock_guard lock(mutex_);
     return why_;
   }
 
-  bool Ended() const {
+  bool Ended() {
+    if (Inherited()) return true;
     const std::lock_guard lock(mutex_);
+    // Work may return for the stop before the follower has noticed it.
+    if (of_run_) HearStop();
     return ended_;
   }
 
   bool WaitForEnd(std::chrono::milliseconds at_most) const {
+    if (Inherited()) return true;
     std::unique_lock lock(mutex_);
     return end_.wait_for(lock,
                          std::min<std::chrono::milliseconds>(at_most, kYears),
@@ -133,18 +158,26 @@ class Term::Course {
   // until its time.
   void Hear(const Claim& claim) {
     const std::lock_guard lock(mutex_);
-    if (stop_ && *stop_) {
-      End("this term was stopped");
-    } else if (claim.generation_ != 0 &&
-               (claim.generation_ != claim_.generation_ ||
-                claim.holder_ != holder_ || claim.lease_ != lease_)) {
-      End("generation " + std::to_string(claim.generation_) + " began");
+    HearStop();
+    if (claim.generation_ != 0 &&
+        (claim.generation_ != claim_.generation_ || claim.holder_ != holder_ ||
+         claim.lease_ != lease_)) {
+      Lose("generation " + std::to_string(claim.generation_) + " began");
     } else if (claim.until_ > claim_.until_) {
       claim_ = claim;
     } else if (claim.status_ != 0) {
-      End(claim.why_);
+      Lose(claim.why_);
     }
-    if (claim_.Left() <= BootTime{0}) End(claim_.why_);
+    if (claim_.Left() <= BootTime{0}) Lose(claim_.why_);
+  }
+
+  void HearStop() {
+    if (stop_ && *stop_) End("this term was stopped");
+  }
+
+  void Lose(const std::string& why) {
+    End(why);
+    if (std::exchange(logs_loss_, false)) Log("lost " + subject_ + ": " + why);
   }
 
   void End(const std::string& why) {
@@ -172,14 +205,17 @@ class Term::Course {
     const auto valid = [this] {
       return Ended() ? BootTime{0} : std::max(Left(), BootTime{1});
     };
-    grant_->Follow([this](const Claim& claim) { Hear(claim); }, valid,
-                   caller_unlocks_, wake_, stop_);
+    grant_->Follow([this](const Claim& claim) { Hear(claim); }, valid, keeping_,
+                   wake_, stop_);
   }
 
   // One of these two is null.
   const std::shared_ptr<const Sidecar> sidecar_;
   const std::shared_ptr<Grant> grant_;
-  const bool caller_unlocks_ = false;
+  const Keeping keeping_ = Keeping::kUntilLeft;
+  const bool of_run_ = false;
+  const Owner owner_;
+  const std::string subject_;  // for the log
   const std::string holder_;
   const std::string lease_;
   const std::atomic<bool>* const stop_;  // may be null
@@ -189,17 +225,31 @@ class Term::Course {
   Claim claim_;
   std::string why_;
   bool ended_ = false;
+  bool logs_loss_ = true;
+  std::atomic<bool> completed_{false};
   std::thread follower_;
 };
 
 Term::Term(std::unique_ptr<Course> course) : course_(std::move(course)) {}
-Term::Term(std::shared_ptr<Grant> grant, Claim claim)
-    : Term(std::make_unique<Course>(std::move(grant), /*caller_unlocks=*/true,
-                                    std::move(claim))) {}
+Term::Term(std::shared_ptr<Grant> grant, Claim claim, bool of_run,
+           const std::atomic<bool>* stop)
+    : Term(std::make_unique<Course>(std::move(grant), Keeping::kUntilUnlocked,
+                                    std::move(claim), stop, of_run)) {}
 Term::Term(Term&&) noexcept = default;
-Term& Term::operator=(Term&&) noexcept = default;
-Term::~Term() = default;
 
+Term& Term::operator=(Term&& other) noexcept {
+  Term last(std::move(other));
+  course_.swap(last.course_);
+  return *this;
+}
+
+// A child leaks the course: destroying it would end the parent's follower.
+Term::~Term() {
+  if (course_ && course_->Inherited()) static_cast<void>(course_.release());
+}
+
+bool Term::Complete() { return course_->Complete(); }
+bool Term::Completed() const { return course_->Completed(); }
 std::optional<std::int64_t> Term::Generation() { return course_->Generation(); }
 std::string Term::Why() const { return course_->Why(); }
 std::string Term::Holder() const { return course_->Holder(); }
@@ -219,26 +269,38 @@ Term Reader::Begin(std::chrono::milliseconds timeout,
                    const std::atomic<bool>* stop, bool* unknown) const {
   const BootTime deadline =
       SinceBoot() + std::min<std::chrono::milliseconds>(timeout, kYears);
-  Grant::Result result =
-      Grant::Acquire(sidecar_->address(), Grant::Kind::kTerm,
-                     GrantTarget("/v1/term", {{"lease", sidecar_->lease()}}),
-                     deadline, MayBeGranted, stop);
+  Demand demand;
+  demand.lease = sidecar_->lease();
+  Waiter waiter(sidecar_->address(), demand, stop);
+  Grant::Result result = Grant::Acquire(waiter, timeout, MayBeGranted);
   if (result.grant) {
-    return Term(std::make_unique<Term::Course>(
-        std::move(result.grant), /*caller_unlocks=*/false, result.claim, stop));
+    // Only EachTerm has a stop, and it knows when the work has returned.
+    const Keeping keeping =
+        stop ? Keeping::kUntilLeft : Keeping::kUntilAbandoned;
+    return Term(std::make_unique<Term::Course>(std::move(result.grant), keeping,
+                                               result.claim, stop));
   }
   Claim last = result.claim;
+  if (last.reason_ == "standby") last.why_ += "; " + demand.Remedy();
   const auto waiting = [&](const Claim& claim) {
     last = claim;
     *unknown = claim.status_ == 400 || claim.status_ == 404;
-    return !(stop && *stop) && !*unknown && claim.Left() <= BootTime{0};
+    if ((stop && *stop) || *unknown || claim.Generation()) return false;
+    waiter.Refused(claim.why_);
+    waiter.Remind();
+    return true;
   };
   // An earlier sidecar, or one at its limit, still reports its status.
   if (!MayBeGranted(result.refusal)) sidecar_->Follow(deadline, waiting, stop);
-  return Term(std::make_unique<Term::Course>(sidecar_, last, stop));
+  return Term(
+      std::make_unique<Term::Course>(sidecar_, demand.Subject(), last, stop));
 }
 
 Term Reader::Held(std::chrono::milliseconds timeout) const {
+  Claim wrong;
+  wrong.why_ = TimeoutError(timeout);
+  if (!wrong.why_.empty())
+    return Term(std::make_unique<Term::Course>(sidecar_, "", wrong));
   bool unknown = false;
   return Begin(timeout, nullptr, &unknown);
 }
@@ -246,6 +308,7 @@ Term Reader::Held(std::chrono::milliseconds timeout) const {
 std::optional<std::string> Reader::EachTerm(
     const std::atomic<bool>& stop,
     const std::function<void(Term&)>& work) const {
+  if (!work) return kEmptyWork;
   while (!stop) {
     bool unknown = false;
     Term term = Begin(kNoLimit, &stop, &unknown);

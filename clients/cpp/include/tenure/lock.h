@@ -22,15 +22,16 @@ enum class LockOutcome : std::uint8_t {
   kLocked,
   kBusy,     // somebody else has it
   kNotHeld,  // the sidecar could not find out, or is at its limit
-  // A bad key, missing permissions, a missing group or control socket, or a
-  // sidecar that is too old.
+  // A bad argument, missing permissions, a missing group or control socket, or
+  // a sidecar that is too old.
   kError,
 };
 
 struct LockOptions {
-  std::chrono::milliseconds timeout = Reader::kNoLimit;  // 0 is one try
+  // 0 is a try. It waits only for the proof that a silent holder is dead.
+  std::chrono::milliseconds timeout = Reader::kNoLimit;
   // Keeps the lock busy for this long after it was taken, even if it is
-  // unlocked earlier.
+  // unlocked earlier. The limit is 366 days.
   std::chrono::milliseconds hold_at_least{0};
   // A path; else TENURE_CONTROL_SOCKET, else the path that `tenure exec` uses.
   std::string control_socket;

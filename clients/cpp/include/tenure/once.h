@@ -7,9 +7,11 @@
 #ifndef TENURE_ONCE_H_
 #define TENURE_ONCE_H_
 
+#include <atomic>
 #include <chrono>
 #include <cstdint>
 #include <functional>
+#include <optional>
 #include <string>
 
 #include "tenure/tenure.h"
@@ -20,10 +22,11 @@ enum class RunOutcome : std::uint8_t {
   kRan,      // the work ran and was recorded
   kSkipped,  // the run was done before
   kFailed,   // the work returned false
-  // The wait timed out, the term ended before the work returned, or the run
-  // could not be recorded.
+  // The wait timed out or was stopped, the term ended before the work returned,
+  // the run could not be recorded, or another caller completed it too.
   kNotHeld,
-  // A bad id or lease, a missing control socket, or a sidecar that is too old.
+  // A bad argument, a missing group or control socket, or a sidecar that is too
+  // old.
   kError,
 };
 
@@ -35,6 +38,20 @@ struct [[nodiscard]] RunResult {
   bool Done() const {
     return outcome == RunOutcome::kRan || outcome == RunOutcome::kSkipped;
   }
+};
+
+struct OnceOptions {
+  // Excludes other runs with this lock of the group, and needs no lease. Runs
+  // of different keys proceed in any pods at once. Each key has its own record
+  // of run ids.
+  std::optional<std::string> key;
+  std::chrono::milliseconds timeout = Reader::kNoLimit;  // 0 is a try
+  // Ends the wait, or the term of the run; see Term::Complete. A signal handler
+  // may set it.
+  const std::atomic<bool>* stop = nullptr;
+  // Lets another caller take the run if this process is frozen for a lease
+  // duration.
+  bool lapse = false;
 };
 
 // Uses a sidecar's control socket.
@@ -52,16 +69,22 @@ class Control {
   RunResult Once(const std::string& run_id,
                  const std::function<bool(Term&)>& work,
                  std::chrono::milliseconds timeout = Reader::kNoLimit) const;
+  RunResult OnceWith(const std::string& run_id,
+                     const std::function<bool(Term&)>& work,
+                     const OnceOptions& options) const;
 
  private:
   std::string lease_;
   std::string socket_;
 };
 
-// Control().Once(run_id, work, timeout)
+// Control().Once(run_id, work, timeout), and so on.
 RunResult Once(const std::string& run_id,
                const std::function<bool(Term&)>& work,
                std::chrono::milliseconds timeout = Reader::kNoLimit);
+RunResult OnceWith(const std::string& run_id,
+                   const std::function<bool(Term&)>& work,
+                   const OnceOptions& options);
 
 }  // namespace tenure
 

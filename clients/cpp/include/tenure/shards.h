@@ -49,10 +49,11 @@ class Shard {
 
 // Calls `work` in a thread for each of the group's `count` shards that this pod
 // gets. `work` should run until the shard is stopping; if it returns or throws
-// earlier, it is restarted with back-off. When `stop` is true, all shards are
-// drained and the result is nullopt. A signal handler may set it.
+// earlier, it is restarted with back-off, and a shard that keeps throwing moves
+// to another pod. When `stop` is true, all shards are drained, and the result
+// is nullopt once all work has returned. A signal handler may set it.
 //
-// Returns an error for a bad count, missing permissions, a missing group or
+// Returns an error for a bad argument, missing permissions, a missing group or
 // control socket, a sidecar that is too old, or if none answers in the first 30
 // seconds. `control_socket` is as in LockOptions.
 [[nodiscard]] std::optional<std::string> Shards(

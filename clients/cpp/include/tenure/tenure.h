@@ -79,6 +79,9 @@ class Term {
   void Leave();
   // The same, but frees the lease for a waiting pod at once.
   void Release();
+  // States that the work of a run is done. The run is then recorded if the work
+  // returns true, even if it was told to stop. False on any other term.
+  bool Complete();
 
  private:
   friend class Control;
@@ -87,7 +90,9 @@ class Term {
   class Course;
   explicit Term(std::unique_ptr<Course> course);
   // The caller unlocks `grant` after it has destroyed the term.
-  Term(std::shared_ptr<Grant> grant, Claim claim);
+  Term(std::shared_ptr<Grant> grant, Claim claim, bool of_run = false,
+       const std::atomic<bool>* stop = nullptr);
+  bool Completed() const;
 
   std::unique_ptr<Course> course_;
 };
@@ -100,7 +105,8 @@ class Reader {
   explicit Reader(const std::string& lease = "", std::string address = "");
 
   // Waits until this pod holds the lease. The term has ended already if that
-  // took longer than `timeout`, or if the sidecar does not have this lease.
+  // took longer than `timeout`, if `timeout` is negative, or if the sidecar
+  // does not have this lease.
   Term Held(std::chrono::milliseconds timeout = kNoLimit) const;
 
   // Waits for the lease, calls `work`, and repeats until `stop` is true, which

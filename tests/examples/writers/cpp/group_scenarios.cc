@@ -7,11 +7,13 @@
 #include <cstdint>
 #include <cstdlib>
 #include <iostream>
+#include <map>
 #include <mutex>
 #include <sstream>
 #include <stdexcept>
 #include <string>
 #include <thread>
+#include <utility>
 #include <vector>
 
 #include "tenure/lock.h"
@@ -108,17 +110,41 @@ std::string Many(std::size_t count, const tenure::LockOptions& options) {
   return "left";
 }
 
-void Work(tenure::Shard& shard, std::atomic<int>& failing) {
+// The commands for the work of each shard.
+class Inbox {
+ public:
+  void Put(int shard, const std::string& command) {
+    const std::lock_guard lock(mutex_);
+    commands_[shard] = command;
+  }
+
+  std::string Take(int shard) {
+    const std::lock_guard lock(mutex_);
+    return std::exchange(commands_[shard], "");
+  }
+
+ private:
+  std::mutex mutex_;
+  std::map<int, std::string> commands_;
+};
+
+void Work(tenure::Shard& shard, Inbox& inbox) {
   const std::string number = std::to_string(shard.Number());
   const auto first = shard.Generation();
   if (!first) throw std::runtime_error(shard.Why());
   Say("start " + number + "/" + std::to_string(shard.Count()) + " " +
       std::to_string(*first) + " " + shard.Holder());
   while (!shard.WaitForStop(std::chrono::milliseconds(200))) {
-    int own = shard.Number();
-    if (failing.compare_exchange_strong(own, -1)) {
-      throw std::runtime_error("broken");
+    const std::string command = inbox.Take(shard.Number());
+    if (command == "fail") throw std::runtime_error("broken");
+    if (command == "hang") {
+      Say("hung " + number);
+      while (inbox.Take(shard.Number()) != "free") {
+        std::this_thread::sleep_for(std::chrono::milliseconds(20));
+      }
+      Say("freed " + number);
     }
+    if (!command.empty()) return;
   }
   std::this_thread::sleep_for(std::chrono::milliseconds(200));
   const auto last = shard.Generation();
@@ -159,14 +185,14 @@ int RunShards(const std::string& socket) {
   Say("ready");
   const int count = std::stoi(Argument(Hear()));
   std::atomic<bool> stop{false};
-  std::atomic<int> failing{-1};
-  const std::thread reader([&stop, &failing] {
+  Inbox inbox;
+  const std::thread reader([&stop, &inbox] {
     for (std::string line = Hear(); std::cin && line != "stop"; line = Hear()) {
-      failing = std::stoi(Argument(line));
+      inbox.Put(std::stoi(Argument(line)), line.substr(0, line.find(' ')));
     }
     stop = true;
   });
-  const auto work = [&failing](tenure::Shard& shard) { Work(shard, failing); };
+  const auto work = [&inbox](tenure::Shard& shard) { Work(shard, inbox); };
   const auto error = tenure::Shards(count, stop, work, socket);
   Say(error ? "error: " + *error : "stopped");
   std::_Exit(0);  // the reader may still wait for a line

@@ -1,5 +1,6 @@
 // Uses the client as applications do: scenarios.py lists the commands. One
-// more: `fork NAME` prints "NAME ok" from a child with a term of its own.
+// more: `fork NAME` prints "NAME ok" from a child with a term of its own. The
+// modes `mistakes` and `fork` are for test_client_native.py.
 
 #include <unistd.h>
 
@@ -17,7 +18,9 @@
 #include <vector>
 
 #include "group_scenarios.h"
+#include "tenure/lock.h"
 #include "tenure/once.h"
+#include "tenure/shards.h"
 #include "tenure/tenure.h"
 
 namespace {
@@ -121,20 +124,25 @@ void SlowBlock(const tenure::Reader& reader, bool release) {
   }
 }
 
+bool ObeyInRun(tenure::Term& term) {
+  std::string command;
+  std::getline(std::cin, command);
+  if (command == "fail") throw std::runtime_error("broken");
+  if (command == "wait") term.WaitForEnd(tenure::Reader::kNoLimit);
+  return true;
+}
+
 std::string Run(const tenure::Control& control, const std::string& id,
-                std::chrono::milliseconds timeout) {
-  const auto work = [&id](tenure::Term& term) {
+                const tenure::OnceOptions& options,
+                const std::function<bool(tenure::Term&)>& then) {
+  const auto work = [&id, &then](tenure::Term& term) {
     const auto generation = term.Generation();
     if (!generation) return false;
     Say("running " + id + " " + std::to_string(*generation));
-    std::string command;
-    std::getline(std::cin, command);
-    if (command == "fail") throw std::runtime_error("broken");
-    if (command == "wait") term.WaitForEnd(tenure::Reader::kNoLimit);
-    return true;
+    return then(term);
   };
   try {
-    const tenure::RunResult result = control.Once(id, work, timeout);
+    const tenure::RunResult result = control.OnceWith(id, work, options);
     if (result.outcome == tenure::RunOutcome::kRan) return "ran " + id;
     if (result.outcome == tenure::RunOutcome::kSkipped) return "skipped " + id;
     const bool not_held = result.outcome == tenure::RunOutcome::kNotHeld;
@@ -144,8 +152,24 @@ std::string Run(const tenure::Control& control, const std::string& id,
   }
 }
 
+void Stoppable(const tenure::Control& control, const std::string& id,
+               tenure::OnceOptions options, bool completes) {
+  std::atomic<bool> stopped{false};
+  options.stop = &stopped;
+  std::thread reader([&stopped] {
+    std::string ignored;
+    std::getline(std::cin, ignored);
+    stopped = true;
+  });
+  Say(Run(control, id, options, [completes](tenure::Term& term) {
+    term.WaitForEnd(tenure::Reader::kNoLimit);
+    return !completes || term.Complete();
+  }));
+  reader.join();
+}
+
 std::string Race(const tenure::Control& control, const std::string& id,
-                 int count) {
+                 const tenure::OnceOptions& options, int count) {
   std::atomic<int> worked{0};
   const auto work = [&worked](tenure::Term& term) {
     if (!term.Generation()) return false;
@@ -156,8 +180,8 @@ std::string Race(const tenure::Control& control, const std::string& id,
   std::vector<std::future<tenure::RunResult>> calls(
       static_cast<std::size_t>(count));
   for (auto& call : calls) {
-    call =
-        std::async(std::launch::async, [&] { return control.Once(id, work); });
+    call = std::async(std::launch::async,
+                      [&] { return control.OnceWith(id, work, options); });
   }
   int ran = 0;
   int skipped = 0;
@@ -172,19 +196,77 @@ std::string Race(const tenure::Control& control, const std::string& id,
          std::to_string(skipped) + " skipped" + why;
 }
 
-void Runs(const tenure::Control& control) {
+void Runs(const std::string& socket) {
   Say("ready");
+  std::string lease;
+  tenure::OnceOptions options;
   for (std::string line; std::getline(std::cin, line);) {
     std::istringstream words(line);
     std::string command;
     std::string id;
-    std::getline(std::getline(words, command, ' '), id, ' ');
-    int number = 0;
-    std::chrono::milliseconds timeout = tenure::Reader::kNoLimit;
-    if (words >> number) timeout = std::chrono::seconds(number);
-    Say(command == "race" ? Race(control, id, number)
-                          : Run(control, id, timeout));
+    std::string argument;
+    std::getline(std::getline(words, command, ' '), id, ' ') >> argument;
+    const tenure::Control control(lease, socket);
+    if (command == "set") {
+      if (id == "key") options.key = argument;
+      if (id == "lapse") options.lapse = true;
+      if (id == "lease") lease = argument;
+    } else if (command == "race") {
+      Say(Race(control, id, options, std::stoi(argument)));
+    } else if (command == "stoppable") {
+      Stoppable(control, id, options, argument == "complete");
+    } else {
+      tenure::OnceOptions timed = options;
+      if (!argument.empty())
+        timed.timeout = std::chrono::seconds(std::stoi(argument));
+      Say(Run(control, id, timed, ObeyInRun));
+    }
   }
+}
+
+// Prints the outcome of each wrong call, and then "done".
+void Mistakes(const std::string& socket) {
+  const tenure::Reader reader("", socket);
+  const tenure::Control control("", socket);
+  const std::chrono::seconds negative(-1);
+  const auto say = [](const tenure::RunResult& result) {
+    Say((result.outcome == tenure::RunOutcome::kError ? "error: " : "other: ") +
+        result.why);
+  };
+  tenure::OnceOptions empty_key;
+  empty_key.key = "";
+  Say("error: " + reader.EachTerm(stop, nullptr).value_or(""));
+  say(control.Once("a", nullptr));
+  Say("error: " + tenure::Shards(1, stop, nullptr, socket).value_or(""));
+  Say("error: " + reader.Held(negative).Why());
+  say(control.OnceWith("a", ObeyInRun, empty_key));
+  say(control.Once("a", ObeyInRun, negative));
+  Say("error: " + tenure::Lock("a", {negative, {}, socket}).Why());
+  Say("done");
+  std::cin.get();
+  Say(reader.Held().Complete() ? "completed" : "error: not the term of a run");
+}
+
+// Forks in a run and under a lock. The child prints why it has no generation,
+// destroys both, prints "child left" and stays. The parent obeys `call NAME`.
+void Fork(const std::string& socket) {
+  {
+    tenure::HeldLock lock =
+        tenure::Lock("a", {tenure::Reader::kNoLimit, {}, socket});
+    const auto work = [&lock](tenure::Term& term) {
+      if (fork() == 0) {
+        Call(term, "child");
+        return true;
+      }
+      for (std::string word; std::cin >> word >> word;) {
+        Call(term, lock.Generation() ? word : lock.Why());
+      }
+      return true;
+    };
+    if (tenure::Control("", socket).Once("a", work).Done()) return;
+  }
+  Say("child left");
+  pause();
 }
 
 }  // namespace
@@ -199,7 +281,11 @@ int main(int /*count*/, char** arguments) {
   if (mode == "lock") return RunLocks(arguments[1]);
   if (mode == "shards") return RunShards(arguments[1]);
   if (mode == "once") {
-    Runs(tenure::Control("", arguments[1]));
+    Runs(arguments[1]);
+    return 0;
+  }
+  if (mode == "mistakes" || mode == "fork") {
+    (mode == "fork" ? Fork : Mistakes)(arguments[1]);
     return 0;
   }
   if (mode == "term") {
