@@ -15,11 +15,12 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.Callable;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
+import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /** The modes "lock" and "shards" of Scenarios. */
@@ -28,7 +29,7 @@ final class GroupScenarios {
       new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
   private final PrintStream out =
       new PrintStream(new FileOutputStream(FileDescriptor.out), true, StandardCharsets.UTF_8);
-  private final Map<String, CompletableFuture<String>> failures = new ConcurrentHashMap<>();
+  private final Map<Integer, BlockingQueue<String>> inboxes = new ConcurrentHashMap<>();
   private final TenureControl control;
 
   GroupScenarios(String address) {
@@ -153,12 +154,29 @@ final class GroupScenarios {
   }
 
   private void work(Shard shard) throws Exception {
-    CompletableFuture<String> end = shard.stopping();
-    failures.put("fail " + shard.number(), end);
+    BlockingQueue<String> inbox = new LinkedBlockingQueue<>();
+    inboxes.put(shard.number(), inbox);
+    shard.stopping().thenRun(() -> inbox.add("stop"));
     out.println(
         "start " + shard.number() + "/" + shard.count() + " " + shard.generation() + " "
             + shard.holder());
-    end.get();
+    switch (inbox.take()) {
+      case "fail" -> throw new IOException("broken");
+      case "hang" -> hang(shard, inbox);
+      case "stop" -> checkpoint(shard);
+      default -> {} // "return"
+    }
+  }
+
+  private void hang(Shard shard, BlockingQueue<String> inbox) throws InterruptedException {
+    out.println("hung " + shard.number());
+    while (!inbox.take().equals("free")) {
+      // It ignores its stop signal.
+    }
+    out.println("freed " + shard.number());
+  }
+
+  private void checkpoint(Shard shard) throws InterruptedException {
     Thread.sleep(200);
     try {
       out.println("checkpoint " + shard.number() + " " + shard.generation());
@@ -174,7 +192,8 @@ final class GroupScenarios {
     Runnable obey =
         () -> {
           lines.lines().takeWhile(line -> !line.equals("stop"))
-              .forEach(line -> failures.get(line).completeExceptionally(new IOException("broken")));
+              .map(line -> line.split(" "))
+              .forEach(words -> inboxes.get(Integer.parseInt(words[1])).add(words[0]));
           main.interrupt();
         };
     Thread reader = new Thread(obey);

@@ -1,4 +1,5 @@
 import dev.tenure.NotHeld;
+import dev.tenure.RunOptions;
 import dev.tenure.TenureControl;
 import dev.tenure.TenureReader;
 import dev.tenure.Term;
@@ -20,6 +21,8 @@ import java.util.concurrent.atomic.AtomicInteger;
 public final class Scenarios {
   private static final BufferedReader LINES = new BufferedReader(new InputStreamReader(System.in));
   private static String address;
+  private static String lease = "";
+  private static RunOptions options = new RunOptions();
 
   private static void atOnce(int count, Callable<Long> action) throws InterruptedException {
     CountDownLatch start = new CountDownLatch(1);
@@ -141,7 +144,7 @@ public final class Scenarios {
     }
   }
 
-  private static String run(String id, Duration timeout) throws InterruptedException {
+  private static String run(String id, RunOptions given) throws InterruptedException {
     Work<IOException> work =
         term -> {
           System.out.println("running " + id + " " + term.generation());
@@ -153,9 +156,49 @@ public final class Scenarios {
             term.awaitEnd();
           }
         };
-    TenureControl control = new TenureControl("", address);
+    return once(id, given, work);
+  }
+
+  /** The next line interrupts the call. */
+  private static String stoppable(String id, boolean completes)
+      throws IOException, InterruptedException {
+    Work<IOException> work =
+        term -> {
+          System.out.println("running " + id + " " + term.generation());
+          try {
+            term.awaitEnd();
+          } catch (InterruptedException stop) {
+            Thread.currentThread().interrupt();
+          }
+          if (completes) {
+            term.complete();
+          }
+        };
+    var call = new FutureTask<>(() -> once(id, options, work));
+    Thread caller = new Thread(call);
+    caller.start();
+    LINES.readLine();
+    caller.interrupt();
     try {
-      boolean ran = timeout == null ? control.once(id, work) : control.once(id, timeout, work);
+      return call.get();
+    } catch (ExecutionException error) {
+      boolean stopped = error.getCause() instanceof InterruptedException;
+      return stopped ? "not held: interrupted" : error.toString();
+    }
+  }
+
+  private static void set(String name, String value) {
+    switch (name) {
+      case "key" -> options = options.key(value);
+      case "lapse" -> options = options.lapse(value.equals("yes"));
+      default -> lease = value;
+    }
+  }
+
+  private static String once(String id, RunOptions given, Work<IOException> work)
+      throws InterruptedException {
+    try {
+      boolean ran = new TenureControl(lease, address).once(id, given, work);
       return (ran ? "ran " : "skipped ") + id;
     } catch (IOException error) {
       return "failed: " + error.getMessage();
@@ -176,7 +219,7 @@ public final class Scenarios {
         };
     List<FutureTask<Boolean>> calls = new ArrayList<>();
     for (int i = 0; i < count; i++) {
-      calls.add(new FutureTask<>(() -> new TenureControl("", address).once(id, work)));
+      calls.add(new FutureTask<>(() -> new TenureControl(lease, address).once(id, options, work)));
       new Thread(calls.get(i)).start();
     }
     List<Boolean> results = new ArrayList<>();
@@ -197,11 +240,14 @@ public final class Scenarios {
     for (String line; (line = LINES.readLine()) != null; ) {
       String[] words = line.split(" ", -1);
       String id = words.length > 1 ? words[1] : "";
-      if (words[0].equals("race")) {
-        System.out.println(race(id, Integer.parseInt(words[2])));
-      } else {
-        Duration timeout = words.length > 2 ? Duration.ofSeconds(Long.parseLong(words[2])) : null;
-        System.out.println(run(id, timeout));
+      switch (words[0]) {
+        case "set" -> set(words[1], words[2]);
+        case "race" -> System.out.println(race(id, Integer.parseInt(words[2])));
+        case "stoppable" -> System.out.println(stoppable(id, words[2].equals("complete")));
+        default -> {
+          long seconds = words.length > 2 ? Long.parseLong(words[2]) : Long.MAX_VALUE;
+          System.out.println(run(id, options.timeout(Duration.ofSeconds(seconds))));
+        }
       }
     }
   }

@@ -7,7 +7,7 @@ public final class Busy extends NotHeld {
   private final String holder;
 
   Busy(String why, String holder) {
-    super(why);
+    super(why, "busy");
     this.holder = holder;
   }
 

@@ -12,7 +12,7 @@ public final class Claim {
   final String why;
   final int status; // of a refusal; 0: none was heard
   final String reason; // of a refused grant, as one word; else ""
-  final String document; // the response about a lock, worker or shard; else ""
+  final String document; // the response from a grant's route; else ""
 
   private Claim(
       long generation,

@@ -1,26 +1,23 @@
 package dev.tenure;
 
-import java.net.URLEncoder;
-import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
-import java.util.function.Predicate;
 
 /**
  * Something that one caller holds through the sidecar, such as a term or a lock. It is bound to a
  * connection, so the sidecar frees it when this process dies.
  */
 final class Grant {
-  /** How a grant is followed. A run is like a term, and a shard like a lock. */
+  /** How a grant is followed. A run is like its term or lock, and a shard like a lock. */
   enum Kind {
     TERM(64, "/v1/grant"),
     LOCK(1024, "/v1/grant"),
     WORKER(64, "/v1/shards");
 
     /** Waiting or open on one socket; the sidecar refuses more. */
-    private final int most;
+    final int most;
 
     private final String route;
 
@@ -29,27 +26,24 @@ final class Grant {
       this.route = route;
     }
 
-    private Object permits(Sidecar sidecar) {
+    Object permits(Sidecar sidecar) {
       return List.of(sidecar.address, this);
     }
   }
 
-  private static final long RETRY_AFTER_MS = 500;
-  private static final long LONGEST_WAIT_MS = 86_400_000; // for one request
+  static final long RETRY_AFTER_MS = 500;
+  static final long VERDICT_WITHIN_MS = 5000; // a group's wait for the API server
   private static final long POLL_MS = 1000;
   private static final long BETWEEN_POLLS_MS = 50;
   private static final long RECORDED_WITHIN_MS = 30_000;
-  private static final long VERDICT_WITHIN_MS = 5000; // a group's wait for the API server
   private static final long UNLOCK_WITHIN_MS = 1000; // a group's wait for a record's deletion
   private static final long POLL_MS_PER_LOCK = 10; // many locks send about 100 queries a second
 
   /** A term that has ended, is not draining and is not closed. */
   private static final long ABANDONED_AFTER_MS = 60_000;
 
-  /** The grant and its first claim, or null and the last refusal. */
-  record Result(Grant grant, Claim claim) {}
-
-  private final Sidecar sidecar;
+  final String description;
+  final Sidecar sidecar;
   private final Kind kind;
   private final Reply bound; // null for a shard
   private final String id;
@@ -57,96 +51,38 @@ final class Grant {
   private volatile boolean unlocking;
   private volatile Thread follower;
 
-  private Grant(Sidecar sidecar, Kind kind, String id, Reply bound) {
+  /** Takes over a permit of the subject's kind, and the connection of {@code bound}. */
+  Grant(Sidecar sidecar, Subject subject, Reply bound) {
+    this(sidecar, subject.kind(), subject.description(), bound.grant(), bound);
+  }
+
+  private Grant(Sidecar sidecar, Kind kind, String description, String id, Reply bound) {
     this.sidecar = sidecar;
     this.kind = kind;
+    this.description = description;
     this.bound = bound;
     this.id = id;
   }
 
-  /** A shard of this worker. It can only be queried and released. */
-  Grant shard(String shardId) {
-    return new Grant(sidecar, Kind.LOCK, shardId, null);
-  }
-
-  /** Takes names and values in turn, and leaves out empty values. */
-  static String target(String path, String... parameters) {
-    StringBuilder target = new StringBuilder(path + "?bind=true");
-    for (int i = 0; i < parameters.length; i += 2) {
-      String value = URLEncoder.encode(parameters[i + 1], StandardCharsets.UTF_8);
-      if (!value.isEmpty()) {
-        target.append("&" + parameters[i] + "=" + value.replace("+", "%20"));
-      }
-    }
-    return target.toString();
-  }
-
-  /** Requests a grant until it gets one, the deadline passes or {@code retry} is false. */
-  static Result acquire(
-      Sidecar sidecar, Kind kind, String target, long deadlineMs, Predicate<Claim> retry)
-      throws InterruptedException {
-    while (true) {
-      long waitMs = Math.max(0, deadlineMs - Sidecar.msSinceBoot());
-      Result result = attempt(sidecar, kind, target, waitMs);
-      if (result.grant != null) {
-        return result;
-      }
-      if (Thread.interrupted()) {
-        throw new InterruptedException();
-      }
-      long leftMs = deadlineMs - Sidecar.msSinceBoot();
-      if (!retry.test(result.claim) || leftMs <= 0) {
-        return result;
-      }
-      Thread.sleep(Math.min(RETRY_AFTER_MS, leftMs));
-    }
-  }
-
-  private static Result attempt(Sidecar sidecar, Kind kind, String target, long waitMs) {
-    if (!Permits.take(kind.permits(sidecar), kind.most)) {
-      String why = "limit: this process has " + kind.most + " grants";
-      return new Result(null, Claim.refused(503, why, "limit"));
-    }
-    String request = "POST " + target + "&wait=" + waitText(waitMs);
-    long verdictMs = Math.min(waitMs, LONGEST_WAIT_MS);
-    if (kind != Kind.TERM) {
-      verdictMs = Math.max(verdictMs + RETRY_AFTER_MS, VERDICT_WITHIN_MS);
-    }
-    long withinMs = verdictMs + Sidecar.ANSWER_WITHIN_MS;
-    Reply bound = Reply.to(sidecar, request, withinMs, kind != Kind.TERM);
-    Grant grant = new Grant(sidecar, kind, bound.grant(), bound);
-    Claim claim = grant.bound.claim;
-    if (claim.generation != 0 && claim.msLeft() == 0) {
-      claim = grant.query(); // after a stall
-    }
-    boolean hasHold = target.contains("&holdAtLeast=");
-    if (claim.msLeft() > 0 && !(hasHold && Thread.currentThread().isInterrupted())) {
-      return new Result(grant, claim);
-    }
-    if (hasHold) {
-      grant.abandon();
-    }
-    grant.close();
-    return new Result(null, claim.generation == 0 ? claim : Claim.none(Claim.TOO_LATE));
+  /** A shard of this worker. It can only be queried, reported on and released. */
+  Grant shard(Reply.ListedShard listed) {
+    return new Grant(sidecar, Kind.LOCK, "shard " + listed.number(), listed.grant(), null);
   }
 
   /** Ends the hold of a lock that the caller never got, so that a later try does not skip. */
-  private void abandon() {
+  void abandon() {
     boolean interrupted = Thread.interrupted();
     String late = bound.hangUp();
     if (!late.isEmpty()) {
-      send("POST /v1/unlock?grant=" + late + "&code=1", UNLOCK_WITHIN_MS + Sidecar.ANSWER_WITHIN_MS);
+      tell("POST /v1/unlock?grant=" + late + "&code=1", UNLOCK_WITHIN_MS);
     }
     if (interrupted) {
       Thread.currentThread().interrupt();
     }
   }
 
-  private static String waitText(long waitMs) {
-    if (waitMs >= LONGEST_WAIT_MS) {
-      return "forever";
-    }
-    return waitMs == 0 ? "0" : waitMs + "ms";
+  static String durationText(long ms) {
+    return ms == 0 ? "0" : ms + "ms";
   }
 
   /** The answer to a request that starts after this call. Concurrent calls share it. */
@@ -163,17 +99,17 @@ final class Grant {
 
   /**
    * Starts a thread that keeps the grant alive and reports every answer, until it is unlocked or
-   * lost. This goes on after the term has ended, because the sidecar must wait while the work stops.
+   * lost. This goes on after the term has ended: the sidecar must wait while the work stops.
    *
    * @param validMs how long the term is still valid; 0 once it has ended.
-   * @param callerUnlocks if false, a lost or abandoned grant is closed here.
+   * @param mayBeAbandoned nobody may ever close it, so it is closed here if lost or long unused.
    */
-  void follow(Consumer<Claim> hear, LongSupplier validMs, boolean callerUnlocks) {
-    follower = SharedQuery.daemon(() -> keepAlive(hear, validMs, callerUnlocks));
+  void follow(Consumer<Claim> hear, LongSupplier validMs, boolean mayBeAbandoned) {
+    follower = SharedQuery.daemon(() -> keepAlive(hear, validMs, mayBeAbandoned));
     follower.start();
   }
 
-  private void keepAlive(Consumer<Claim> hear, LongSupplier validMs, boolean callerUnlocks) {
+  private void keepAlive(Consumer<Claim> hear, LongSupplier validMs, boolean mayBeAbandoned) {
     long needed = Sidecar.msSinceBoot();
     if (kind == Kind.LOCK) {
       pause(gapMs(validMs.getAsLong()));
@@ -189,7 +125,7 @@ final class Grant {
       }
       hear.accept(claim);
       boolean lost = claim.reason.equals("lost");
-      if (!callerUnlocks && (lost || Sidecar.msSinceBoot() - needed > ABANDONED_AFTER_MS)) {
+      if (mayBeAbandoned && (lost || Sidecar.msSinceBoot() - needed > ABANDONED_AFTER_MS)) {
         close();
       }
       if (lost) {
@@ -222,7 +158,7 @@ final class Grant {
         withinMs = validMs; // asking again would add to the load of a slow sidecar
       }
     }
-    Claim claim = send(question() + "&wait=" + waitText(waitMs), withinMs).claim;
+    Claim claim = send(question() + "&wait=" + durationText(waitMs), withinMs).claim;
     boolean ended = claim.generation == 0 && claim.status == 0 && bound.disconnected();
     return ended ? Claim.refused(409, "the sidecar has ended", "lost") : claim;
   }
@@ -231,7 +167,10 @@ final class Grant {
   void recordSuccess() throws NotHeld {
     Reply reply = unlock(0, RECORDED_WITHIN_MS);
     if (!reply.recorded()) {
-      throw new NotHeld("the run was not recorded: " + reply.claim.why);
+      String reason = reply.claim.reason;
+      String what =
+          reason.equals("repeated") ? "the work was done twice" : "the run was not recorded";
+      throw new NotHeld(what + ": " + Reply.cause(reply.claim), reason);
     }
   }
 
@@ -264,19 +203,37 @@ final class Grant {
     }
   }
 
-  /**
-   * Unlocks a lock or shard, or drains a worker, and waits for the deletion of its record. An
-   * earlier interrupt does not prevent that, and stays set.
-   */
-  void release() {
-    if (closed.get()) {
-      return;
+  /** Replaces both limits of a lock's hold. */
+  void hold(long atLeastMs, long atMostMs) throws NotHeld {
+    String limits =
+        "&holdAtLeast=" + durationText(atLeastMs) + "&holdAtMost=" + durationText(atMostMs);
+    Claim answer = tell("POST /v1/hold?grant=" + id + limits, VERDICT_WITHIN_MS);
+    if (answer.status != 200) {
+      SetupException.check(answer, sidecar, "hold()");
+      throw new NotHeld("the hold was not confirmed: " + answer.why, answer.reason);
     }
+  }
+
+  /** Reports that a shard's work has ended unasked. An older sidecar's refusal is ignored. */
+  void reportResult(boolean succeeded) {
+    tell("POST /v1/result?grant=" + id + "&code=" + (succeeded ? 0 : 1), 0);
+  }
+
+  /** Unlocks a lock or shard, or drains a worker, and waits for the deletion of its record. */
+  void release() {
+    if (!closed.get()) {
+      tell("POST /v1/unlock?grant=" + id, UNLOCK_WITHIN_MS);
+    }
+  }
+
+  /** An earlier interrupt does not prevent the request, and stays set. */
+  private Claim tell(String request, long waitMs) {
     boolean interrupted = Thread.interrupted();
-    send("POST /v1/unlock?grant=" + id, UNLOCK_WITHIN_MS + Sidecar.ANSWER_WITHIN_MS);
+    Claim answer = send(request, waitMs + Sidecar.ANSWER_WITHIN_MS).claim;
     if (interrupted) {
       Thread.currentThread().interrupt();
     }
+    return answer;
   }
 
   /** Unlocks a term that is left normally, so that the pod keeps the lease. */
@@ -303,7 +260,7 @@ final class Grant {
   }
 
   private Reply send(String request, long withinMs) {
-    Reply reply = Reply.to(sidecar, request, withinMs, kind != Kind.TERM);
+    Reply reply = Reply.to(sidecar, request, withinMs, kind != Kind.TERM, "");
     reply.close();
     return reply;
   }

@@ -1,5 +1,6 @@
 package dev.tenure;
 
+import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 
 /** A lock that this caller holds. A lock that ended stays ended. May be shared by threads. */
@@ -13,7 +14,7 @@ public final class HeldLock implements AutoCloseable {
   HeldLock(String key, Grant grant, Claim claim) {
     this.key = key;
     this.grant = grant;
-    this.term = new Term(grant, claim, true);
+    this.term = new Term(grant, claim, Term.Use.GROUP);
   }
 
   /** What to attach to a write that begins now. Asks the sidecar each time. */
@@ -38,6 +39,18 @@ public final class HeldLock implements AutoCloseable {
   /** Waits until the lock ends and returns the reason. Unlike join(), it is interruptible. */
   public String awaitEnd() throws InterruptedException {
     return term.awaitEnd();
+  }
+
+  /**
+   * Replaces both limits of {@link TenureControl#lock(String, Duration, Duration, Duration)},
+   * counted from now. It also works after a loss, while the key is still kept.
+   *
+   * @throws NotHeld if the key is not kept any more, or the change was not confirmed.
+   * @throws SetupException if the sidecar or the chart's guard policy is too old.
+   */
+  public void hold(Duration holdAtLeast, Duration holdAtMost) throws NotHeld {
+    long atLeastMs = Arguments.holdMs("holdAtLeast", holdAtLeast);
+    grant.hold(atLeastMs, Arguments.holdMs("holdAtMost", holdAtMost));
   }
 
   /**

@@ -4,7 +4,22 @@ package dev.tenure;
 public class NotHeld extends Exception {
   private static final long serialVersionUID = 1;
 
+  private final String reason;
+
   NotHeld(String why) {
+    this(why, "");
+  }
+
+  NotHeld(String why, String reason) {
     super(why);
+    this.reason = reason;
+  }
+
+  /**
+   * The sidecar's keyword, if it refused a grant, a hold or the record of a run; else "". It is
+   * "repeated" if another caller has completed the same run.
+   */
+  public String reason() {
+    return reason;
   }
 }

@@ -6,6 +6,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /** A response from a grant's route, on a connection that stays open until this is closed. */
 final class Reply implements AutoCloseable {
@@ -38,16 +39,15 @@ final class Reply implements AutoCloseable {
    *
    * @param request the method and the target.
    * @param ofGroup it is about a lock, worker or shard.
+   * @param headers each with its line end.
    */
-  static Reply to(Sidecar sidecar, String request, long withinMs, boolean ofGroup) {
+  static Reply to(Sidecar sidecar, String request, long withinMs, boolean ofGroup, String headers) {
     long asked = Sidecar.msSinceBoot();
     Sidecar.Stream stream = null;
     try {
-      String headers = "Content-Length: 0\r\nTenure-Lapse: yes\r\n";
-      stream = sidecar.send(request, asked + withinMs, headers);
+      stream = sidecar.send(request, asked + withinMs, "Content-Length: 0\r\n" + headers);
       String text = stream.response(asked + withinMs);
-      Claim claim = read(text, asked, ofGroup);
-      return new Reply(ofGroup ? claim.with(text) : claim, text, stream);
+      return new Reply(read(text, asked, ofGroup).with(text), text, stream);
     } catch (SocketTimeoutException silence) {
       return new Reply(Claim.none(Claim.NO_ANSWER), "", stream);
     } catch (IOException error) {
@@ -62,8 +62,7 @@ final class Reply implements AutoCloseable {
     if (claim.status != 0) {
       String reason = find(REASON, text);
       boolean named = claim.isTemporary() && !reason.isEmpty();
-      String error = ofGroup ? find(ERROR, text).replace(reason + ": ", "") : "";
-      String why = error.isEmpty() ? reason : reason + ": " + error;
+      String why = ofGroup ? explained(reason, text) : reason;
       return Claim.refused(claim.status, named ? why : claim.why, reason);
     }
     if (claim.generation == 0 || find(GRANT, text).isEmpty()) {
@@ -79,13 +78,39 @@ final class Reply implements AutoCloseable {
     return found.find() ? Sidecar.unescaped(found) : "";
   }
 
+  private static String explained(String reason, String text) {
+    String error = find(ERROR, text).replace(reason + ": ", "");
+    return error.isEmpty() || error.equals(reason) ? reason : reason + ": " + error;
+  }
+
+  /** Why a request was refused, with the sidecar's explanation, which names the holder. */
+  static String cause(Claim refusal) {
+    boolean hasMore = refusal.why.equals(refusal.reason);
+    return hasMore ? explained(refusal.reason, refusal.document) : refusal.why;
+  }
+
+  /** Whether the sidecar is still proving that a silent holder is dead. */
+  static boolean isProving(Claim refusal) {
+    return refusal.status == 503 && refusal.document.contains("\"proofMs\":");
+  }
+
+  /** The first string with that name in a JSON text, or "". */
+  static String field(String name, String text) {
+    return find(Sidecar.text(name, 1000, ""), text);
+  }
+
+  /** Splits a JSON text before each object. */
+  static Stream<String> objectsIn(String text) {
+    return Arrays.stream(text.split("\\{(?=\")"));
+  }
+
   /** The holder that a refusal names, or "". */
   static String holderIn(Claim refusal) {
     return find(HOLDER, refusal.document);
   }
 
   static List<ListedShard> shardsIn(Claim worker) {
-    return Arrays.stream(worker.document.split("\\{(?=\")"))
+    return objectsIn(worker.document)
         .filter(entry -> SHARD.matcher(entry).find())
         .map(
             entry ->
@@ -101,7 +126,7 @@ final class Reply implements AutoCloseable {
     return find(GRANT, text);
   }
 
-  /** Withdraws the request. Returns the grant of a response, even one that was on its way, or "". */
+  /** Withdraws the request. Returns the grant of a response, even of a late one, or "". */
   String hangUp() {
     return stream == null ? "" : find(GRANT, stream.hangUp());
   }

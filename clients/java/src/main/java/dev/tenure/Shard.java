@@ -2,8 +2,12 @@ package dev.tenure;
 
 import java.lang.System.Logger.Level;
 import java.time.Duration;
+import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.LockSupport;
@@ -16,6 +20,9 @@ public final class Shard {
   private static final long LONGEST_BACKOFF_MS = 30_000;
   private static final long QUERY_FOR_MS = 10_000;
   private static final long BETWEEN_QUERIES_NS = 100_000_000;
+
+  /** The grant whose work may run in this process, by socket and shard number. */
+  private static final Map<Object, Shard> RUNNING = new ConcurrentHashMap<>();
 
   final Reply.ListedShard listed;
   private final int count;
@@ -54,7 +61,7 @@ public final class Shard {
       Claim now = grant.query();
       boolean givenUp = Sidecar.msSinceBoot() >= until || Thread.currentThread().isInterrupted();
       if (now.status != 0) {
-        lose(now.why);
+        loseAlone(now.why);
       } else if (now.msLeft() == 0 && !givenUp) {
         LockSupport.parkNanos(BETWEEN_QUERIES_NS);
       } else if (lost.get() == null) {
@@ -88,18 +95,35 @@ public final class Shard {
   }
 
   void stop(String why) {
-    stopReason.complete(why);
+    boolean first = stopReason.complete(why);
     stopped.countDown();
+    if (first && !finished.isDone()) {
+      String message = "the work of shard %d has not returned %d s after it was told to stop: %s";
+      Future<?> reminder =
+          Log.remind(Level.WARNING, seconds -> message.formatted(number(), seconds, why));
+      finished.thenRun(() -> reminder.cancel(false));
+    }
   }
 
-  void lose(String why) {
-    lost.compareAndSet(null, why);
+  /** False if it was lost or unlocked before. */
+  boolean lose(String why) {
+    boolean first = lost.compareAndSet(null, why);
     stop(why);
+    return first;
+  }
+
+  /** For a loss that the worker's own log line does not cover. */
+  void loseAlone(String why) {
+    if (lose(why)) {
+      Log.warn("lost " + grant.description + ": " + why);
+    }
   }
 
   /** Repeats the work until it is stopped, and then unlocks the shard. */
   void run(ShardWork work) {
+    Object place = List.of(grant.sidecar.address, number());
     try {
+      awaitEarlierWork(place);
       long backoffMs = FIRST_BACKOFF_MS;
       while (!isStopping()) {
         long began = Sidecar.msSinceBoot();
@@ -113,17 +137,37 @@ public final class Shard {
       lose("the shard was unlocked");
       grant.release();
     } finally {
+      RUNNING.remove(place, this);
       finished.complete(null);
     }
   }
 
+  /** Takes the place, unless it is stopped first. Failures make the sidecar try another pod. */
+  private void awaitEarlierWork(Object place) {
+    long backoffMs = FIRST_BACKOFF_MS;
+    for (Shard earlier; !isStopping() && (earlier = RUNNING.putIfAbsent(place, this)) != null; ) {
+      CompletableFuture<Object> change = CompletableFuture.anyOf(earlier.finished, stopReason);
+      change.completeOnTimeout(null, backoffMs, TimeUnit.MILLISECONDS).join();
+      if (!earlier.finished.isDone() && !isStopping()) {
+        Log.warn("shard " + number() + " cannot start: its earlier work has not returned");
+        grant.reportResult(false);
+        backoffMs = Math.min(2 * backoffMs, LONGEST_BACKOFF_MS);
+      }
+    }
+  }
+
   private void attempt(ShardWork work) {
+    boolean succeeded = false;
     try {
       work.run(this);
+      succeeded = true;
     } catch (Throwable failure) { // also an Error: nothing else would serve this shard
       if (!isStopping() || !(failure instanceof NotHeld)) {
-        System.getLogger("dev.tenure").log(Level.WARNING, "shard " + number() + " failed", failure);
+        Log.warn("shard " + number() + " failed", failure);
       }
+    }
+    if (!isStopping()) {
+      grant.reportResult(succeeded);
     }
   }
 

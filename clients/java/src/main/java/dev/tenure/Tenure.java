@@ -45,6 +45,12 @@ public final class Tenure {
     return new TenureControl("").once(runId, timeout, work);
   }
 
+  /** {@code new TenureControl("").once(runId, options, work)} */
+  public static <E extends Exception> boolean once(String runId, RunOptions options, Work<E> work)
+      throws E, NotHeld, InterruptedException {
+    return new TenureControl("").once(runId, options, work);
+  }
+
   /** {@code new TenureControl("").lock(key)} */
   public static HeldLock lock(String key) throws NotHeld, InterruptedException {
     return new TenureControl("").lock(key);

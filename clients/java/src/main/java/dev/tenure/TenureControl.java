@@ -1,13 +1,9 @@
 package dev.tenure;
 
-import java.io.IOException;
-import java.nio.charset.StandardCharsets;
-import java.nio.file.AccessDeniedException;
-import java.nio.file.AccessMode;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.function.Predicate;
 
 /** Uses a sidecar's control socket. May be shared by threads. */
@@ -15,18 +11,18 @@ public final class TenureControl {
   /** A timeout that does not pass. */
   public static final Duration NO_LIMIT = Duration.ofDays(100 * 365);
 
-  private static final int LONGEST_KEY = 512; // bytes
+  /** The largest holdAtLeast and holdAtMost of a lock. */
+  public static final Duration LONGEST_HOLD = Duration.ofDays(366);
+
   private static final long BETWEEN_JOINS_MS = 1000;
   private static final long NO_SIDECAR_MS = 30_000; // as in `tenure exec`
-  private static final String REMEDY =
-      "in a pod, add the annotation tenure.dev/control; "
-          + "elsewhere start `tenure run` or set TENURE_CONTROL_SOCKET";
+  private static final String WAIT_LONGER = "use a longer timeout";
 
   /** An attempt that took this long had a connection. */
   private static final long CONNECTED_MS = 2000;
 
   private final String lease;
-  private final String socket;
+  private final ControlSocket socket;
 
   /** @param lease needed only where the sidecar has several; else "". */
   public TenureControl(String lease) {
@@ -35,8 +31,8 @@ public final class TenureControl {
 
   /** @param socket a path; "": TENURE_CONTROL_SOCKET, else the path that `tenure exec` uses. */
   public TenureControl(String lease, String socket) {
-    this.lease = lease;
-    this.socket = socket.isEmpty() ? Sidecar.variable("TENURE_CONTROL_SOCKET", usual()) : socket;
+    this.lease = Objects.requireNonNull(lease, "lease");
+    this.socket = new ControlSocket(socket);
   }
 
   /**
@@ -45,14 +41,16 @@ public final class TenureControl {
    * {@code work} is recorded as a failure and passed on. {@code work} must not close the term.
    *
    * @return true if {@code work} ran and was recorded; false if the run was done before.
-   * @throws NotHeld if the term ended before {@code work} returned, the run could not be recorded,
-   *     or no sidecar answered for 30 seconds.
-   * @throws IllegalArgumentException for a bad id or lease, a missing control socket, or a sidecar
-   *     that is too old.
+   * @throws NotHeld if the term ended or the thread was interrupted before {@code work} returned,
+   *     unless it called {@link Term#complete()}; if the run was not recorded, or was repeated; or
+   *     if no sidecar answered for 30 seconds.
+   * @throws SetupException for an unknown lease, a missing control socket, or a sidecar that is too
+   *     old.
+   * @throws IllegalArgumentException for a bad id.
    */
   public <E extends Exception> boolean once(String runId, Work<E> work)
       throws E, NotHeld, InterruptedException {
-    return run(acquireRun(runId, Long.MAX_VALUE), work);
+    return once(runId, new RunOptions(), work);
   }
 
   /**
@@ -62,19 +60,23 @@ public final class TenureControl {
    */
   public <E extends Exception> boolean once(String runId, Duration timeout, Work<E> work)
       throws E, NotHeld, InterruptedException {
-    return run(acquireRun(runId, Sidecar.msSinceBoot() + timeout.toMillis()), work);
+    return once(runId, new RunOptions().timeout(timeout), work);
   }
 
-  private static <E extends Exception> boolean run(Grant.Result acquired, Work<E> work)
+  /**
+   * As {@link #once(String, Duration, Work)}. With a key, it waits for that lock and not for the
+   * lease, and also fails as {@link #lock(String, Duration)} does.
+   */
+  public <E extends Exception> boolean once(String runId, RunOptions options, Work<E> work)
       throws E, NotHeld, InterruptedException {
+    Objects.requireNonNull(work, "work");
+    GrantRequest.Result acquired = acquireRun(runId, Objects.requireNonNull(options, "options"));
     if (acquired.grant() == null) {
       return false;
     }
-    try (Term term = new Term(acquired.grant(), acquired.claim(), true)) {
+    try (Term term = new Term(acquired.grant(), acquired.claim(), Term.Use.RUN)) {
       work.run(term);
-      if (term.ended().isDone()) {
-        throw new NotHeld("the term ended during the run: " + term.ended().join());
-      }
+      checkFinished(term);
     } catch (Throwable failure) {
       acquired.grant().recordFailure();
       throw failure;
@@ -83,16 +85,46 @@ public final class TenureControl {
     return true;
   }
 
+  /** Work that returns after it was told to stop may be half done. */
+  private static void checkFinished(Term term) throws NotHeld {
+    if (term.isCompleted()) {
+      return;
+    }
+    if (term.ended().isDone()) {
+      throw new NotHeld("the term ended during the run: " + term.ended().join());
+    }
+    if (Thread.currentThread().isInterrupted()) {
+      throw new NotHeld(
+          "the thread was interrupted during the run; call complete() if the work has finished");
+    }
+  }
+
   /** There is no grant if the run is done already. */
-  private Grant.Result acquireRun(String runId, long deadlineMs)
+  private GrantRequest.Result acquireRun(String runId, RunOptions options)
       throws NotHeld, InterruptedException {
     if (runId == null || runId.isEmpty()) {
       throw new IllegalArgumentException("the run id must not be null or empty");
     }
-    String target = Grant.target("/v1/term", "lease", lease, "run", runId);
-    Grant.Result result = acquire(Grant.Kind.TERM, target, deadlineMs, new Retry("once()", "done"));
+    boolean byKey = options.key != null;
+    if (byKey && !lease.isEmpty()) {
+      throw new IllegalArgumentException(
+          "a run has a key or a lease, not both: pass \"\" as the lease, instead of " + lease);
+    }
+    Subject subject = (byKey ? Subject.lock(options.key) : Subject.lease(lease)).ofRun(runId);
+    String target =
+        byKey
+            ? GrantRequest.target("/v1/once", "key", options.key, "run", runId)
+            : GrantRequest.target("/v1/term", "lease", lease, "run", runId);
+    var lapse = options.lapse ? GrantRequest.Lapse.YES : GrantRequest.Lapse.UNCONFIRMED;
+    Retry retry = new Retry(byKey ? "once() with a key" : "once()", "done");
+    GrantRequest.Result result =
+        GrantRequest.forRun(socket.sidecar(), subject, target, lapse)
+            .acquire(Arguments.timeoutMs(options.timeout), retry);
     if (result.grant() != null || result.claim().reason.equals("done")) {
       return result;
+    }
+    if (byKey) {
+      checkNotBusy(result.claim());
     }
     throw notGranted("the run did not begin", result.claim());
   }
@@ -102,15 +134,17 @@ public final class TenureControl {
    * process, and is not reentrant.
    *
    * @throws NotHeld if the sidecar is at its limit, or none answered for 30 seconds.
-   * @throws IllegalArgumentException for a bad key, missing permissions, a missing group or control
-   *     socket, or a sidecar that is too old.
+   * @throws SetupException for missing permissions, a missing group or control socket, or a sidecar
+   *     that is too old.
+   * @throws IllegalArgumentException for a bad key.
    */
   public HeldLock lock(String key) throws NotHeld, InterruptedException {
     return lock(key, NO_LIMIT);
   }
 
   /**
-   * As {@link #lock(String)}, but waits for that long at most. Zero is one try.
+   * As {@link #lock(String)}, but waits for that long at most. Zero is one try. If the holder is
+   * silent, a try lasts until the sidecar knows whether it is dead: about one lease duration.
    *
    * @throws Busy if somebody else has the lock.
    * @throws NotHeld also if the sidecar could not find out.
@@ -127,64 +161,90 @@ public final class TenureControl {
    */
   public HeldLock lock(String key, Duration timeout, Duration holdAtLeast)
       throws NotHeld, InterruptedException {
-    if (key == null) {
-      throw new IllegalArgumentException("the key must be a string, not null");
-    }
-    if (key.isEmpty()
-        || key.length() > LONGEST_KEY
-        || !StandardCharsets.UTF_8.newEncoder().canEncode(key)) {
-      throw new IllegalArgumentException("the key must be 1 to " + LONGEST_KEY + " bytes of UTF-8");
-    }
-    String hold = holdAtLeast.isZero() ? "" : holdAtLeast.toMillis() + "ms";
-    String target = Grant.target("/v1/lock", "key", key, "holdAtLeast", hold);
-    long waitMs = (timeout.compareTo(NO_LIMIT) < 0 ? timeout : NO_LIMIT).toMillis();
-    Retry retry = new Retry("lock()", "busy", "limit");
-    Grant.Result result = acquire(Grant.Kind.LOCK, target, Sidecar.msSinceBoot() + waitMs, retry);
-    Claim claim = result.claim();
-    if (claim.reason.equals("busy")) {
-      throw new Busy(claim.why, Reply.holderIn(claim));
-    }
+    return lock(key, timeout, holdAtLeast, Duration.ZERO);
+  }
+
+  /**
+   * As {@link #lock(String, Duration, Duration)}.
+   *
+   * @param holdAtMost keeps the key busy for this long even if the lock is lost, unless it is
+   *     closed or this process dies while its sidecar lives. It does not end the lock.
+   */
+  public HeldLock lock(String key, Duration timeout, Duration holdAtLeast, Duration holdAtMost)
+      throws NotHeld, InterruptedException {
+    String atLeast = holdText("holdAtLeast", holdAtLeast);
+    String atMost = holdText("holdAtMost", holdAtMost);
+    String target =
+        GrantRequest.target(
+            "/v1/lock", "key", Arguments.key(key), "holdAtLeast", atLeast, "holdAtMost", atMost);
+    Retry retry = new Retry(atMost.isEmpty() ? "lock()" : "holdAtMost", "busy", "limit");
+    GrantRequest.Result result =
+        new GrantRequest(socket.sidecar(), Subject.lock(key), target)
+            .acquire(Arguments.timeoutMs(timeout), retry);
     if (result.grant() == null) {
-      throw notGranted("the lock was not granted", claim);
+      checkNotBusy(result.claim());
+      throw notGranted("the lock was not granted", result.claim());
     }
-    return new HeldLock(key, result.grant(), claim);
+    return new HeldLock(key, result.grant(), result.claim());
+  }
+
+  private static String holdText(String name, Duration hold) {
+    long ms = Arguments.holdMs(name, hold);
+    return ms == 0 ? "" : Grant.durationText(ms);
   }
 
   /**
    * Calls {@code work} in a thread for each of the group's {@code count} shards that this pod gets.
    * {@code work} should run until the shard is stopping; otherwise it is restarted with back-off.
    *
-   * @throws InterruptedException after an interrupt, once all shards are drained.
+   * @throws InterruptedException after an interrupt, once all work has returned.
    * @throws NotHeld if no sidecar answered in the first 30 seconds.
-   * @throws IllegalArgumentException as {@link #lock(String)} does, or for a bad count.
+   * @throws SetupException as {@link #lock(String)} does.
+   * @throws IllegalArgumentException for a bad count.
    */
   public void shards(int count, ShardWork work) throws NotHeld, InterruptedException {
-    String target = Grant.target("/v1/join", "shards", String.valueOf(count));
+    Objects.requireNonNull(work, "work");
+    Sidecar sidecar = socket.sidecar();
+    String target = GrantRequest.target("/v1/join", "shards", String.valueOf(count));
     Retry retry = new Retry("shards()");
-    while (true) {
-      Grant.Result result = acquire(Grant.Kind.WORKER, target, Long.MAX_VALUE, retry);
-      if (result.grant() == null) {
-        throw notGranted("the group was not joined", result.claim());
+    List<Worker> workers = new ArrayList<>(); // the last one, and lost ones whose work still runs
+    try {
+      while (true) {
+        GrantRequest.Result result =
+            new GrantRequest(sidecar, Subject.worker(count), target)
+                .acquire(NO_LIMIT.toMillis(), retry);
+        if (result.grant() == null) {
+          throw notGranted("the group was not joined", result.claim());
+        }
+        retry.restarting = true;
+        long next = Sidecar.msSinceBoot() + BETWEEN_JOINS_MS;
+        Worker worker = new Worker(result.grant(), count, work);
+        workers.removeIf(earlier -> earlier.finished.isDone());
+        workers.add(worker);
+        worker.serve(result.claim());
+        Thread.sleep(Math.max(0, next - Sidecar.msSinceBoot()));
       }
-      retry.restarting = true;
-      long next = Sidecar.msSinceBoot() + BETWEEN_JOINS_MS;
-      new Worker(result.grant(), count, work).serve(result.claim());
-      Thread.sleep(Math.max(0, next - Sidecar.msSinceBoot()));
+    } finally {
+      workers.forEach(worker -> worker.finished.join());
     }
   }
 
-  private Grant.Result acquire(Grant.Kind kind, String target, long deadlineMs, Retry retry)
-      throws InterruptedException {
-    if (socket.equals("none")) {
-      throw new IllegalArgumentException(noSocket());
+  private static void checkNotBusy(Claim refusal) throws Busy {
+    if (refusal.reason.equals("busy")) {
+      throw new Busy(refusal.why + "; " + WAIT_LONGER, Reply.holderIn(refusal));
     }
-    Sidecar sidecar = new Sidecar("", socket.contains("/") ? socket : "./" + socket);
-    return Grant.acquire(sidecar, kind, target, deadlineMs, retry);
   }
 
   private NotHeld notGranted(String what, Claim refusal) {
-    String advice = refusal.why.contains(socket) ? REMEDY : noSocket();
-    return new NotHeld(what + ": " + refusal.why + (refusal.status == 0 ? "; " + advice : ""));
+    String message = what + ": " + Reply.cause(refusal);
+    if (refusal.status == 0) {
+      message += "; " + socket.advice(refusal.why);
+    } else if (refusal.reason.equals("standby")) {
+      message += "; " + WAIT_LONGER + ", or RunOptions.key(), which needs no lease";
+    } else if (refusal.reason.equals("busy") || Reply.isProving(refusal)) {
+      message += "; " + WAIT_LONGER;
+    }
+    return new NotHeld(message, refusal.reason);
   }
 
   /** Whether to ask again after a refusal. It throws if waiting cannot help. */
@@ -208,49 +268,15 @@ public final class TenureControl {
         connected = now;
       }
       tried = now;
-      if (refusal.isTemporary() && !refusal.reason.equals("forbidden")) {
-        return !finalReasons.contains(refusal.reason);
-      }
-      if (refusal.status == 404 && refusal.reason.isEmpty()) {
-        throw new IllegalArgumentException(
-            "the sidecar at " + socket + " is too old for " + feature + ": upgrade it");
-      }
+      SetupException.check(refusal, socket.sidecar(), feature);
       if (refusal.status != 0) {
-        throw new IllegalArgumentException(refusal.why);
+        return !finalReasons.contains(refusal.reason);
       }
       if (restarting) {
         return true;
       }
-      checkReachable();
+      socket.checkReachable();
       return now - connected < NO_SIDECAR_MS;
     }
-  }
-
-  private void checkReachable() {
-    Path path = Path.of(socket).toAbsolutePath();
-    try {
-      path.getFileSystem().provider().checkAccess(path, AccessMode.WRITE);
-    } catch (AccessDeniedException denied) {
-      throw new IllegalArgumentException(
-          "permission denied (set the pod's fsGroup); " + noSocket(), denied);
-    } catch (IOException missing) {
-      if (!Files.isDirectory(path.resolveSibling("."))) {
-        throw new IllegalArgumentException(noSocket(), missing);
-      }
-    }
-  }
-
-  private String noSocket() {
-    return "no control socket at " + socket + ": " + REMEDY;
-  }
-
-  private static String usual() {
-    String instance = Sidecar.variable("TENURE_INSTANCE", "");
-    String file = instance.isEmpty() ? "/control.sock" : "/control-" + instance + ".sock";
-    String home = Sidecar.variable("HOME", "");
-    String state = Sidecar.variable("XDG_STATE_HOME", home.isEmpty() ? "" : home + "/.local/state");
-    String folder = Sidecar.variable("XDG_RUNTIME_DIR", Sidecar.isRoot() ? "" : state);
-    boolean inPod = !Sidecar.variable("KUBERNETES_SERVICE_HOST", "").isEmpty();
-    return (inPod || folder.isEmpty() ? "/run/tenure-control" : folder + "/tenure") + file;
   }
 }

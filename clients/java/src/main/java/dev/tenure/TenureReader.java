@@ -1,6 +1,8 @@
 package dev.tenure;
 
 import java.time.Duration;
+import java.util.Objects;
+import java.util.concurrent.Future;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 
@@ -11,6 +13,8 @@ public final class TenureReader {
 
   /** The least time between the starts of two terms, so that short work does not spin. */
   private static final long BETWEEN_TERMS_MS = 1000;
+
+  private static final long NO_LIMIT_MS = TenureControl.NO_LIMIT.toMillis();
 
   private final Sidecar sidecar;
 
@@ -27,50 +31,64 @@ public final class TenureReader {
   /**
    * Waits until this pod holds the lease.
    *
-   * @throws IllegalArgumentException if the sidecar does not have this lease.
+   * @throws SetupException if the sidecar does not have this lease.
    */
   public Term held() throws InterruptedException {
-    return held(Long.MAX_VALUE, why -> {});
+    return held(NO_LIMIT_MS, Term.Use.HELD, refusal -> {});
   }
 
   /**
    * Waits for that long at most.
    *
    * @throws NotHeld if this pod did not hold the lease in that time.
-   * @throws IllegalArgumentException if the sidecar does not have this lease.
+   * @throws SetupException if the sidecar does not have this lease.
    */
   public Term held(Duration timeout) throws InterruptedException, NotHeld {
-    String[] last = new String[1];
-    Term term = held(Sidecar.msSinceBoot() + timeout.toMillis(), why -> last[0] = why);
+    long timeoutMs = Arguments.timeoutMs(timeout);
+    Claim[] last = new Claim[1];
+    Term term = held(timeoutMs, Term.Use.HELD, refusal -> last[0] = refusal);
     if (term == null) {
-      throw new NotHeld("not held within " + timeout.toMillis() + " ms: " + last[0]);
+      String remedy =
+          last[0].status == 409
+              ? "use a longer timeout, or move the lease with `tenure hand-over`"
+              : "check the sidecar's status and log";
+      String cause = Reply.cause(last[0]) + "; " + remedy;
+      throw new NotHeld("not held within " + timeoutMs + " ms: " + cause, last[0].reason);
     }
     return term;
   }
 
-  /** Null after the deadline; {@code why} gets each refusal. */
-  private Term held(long deadlineMs, Consumer<String> why) throws InterruptedException {
-    String target = Grant.target("/v1/term", "lease", sidecar.lease);
-    Grant.Result result = Grant.acquire(sidecar, Grant.Kind.TERM, target, deadlineMs, TenureReader::mayBeGranted);
+  /** Null after the timeout; {@code refusals} then has got the last refusal. */
+  private Term held(long timeoutMs, Term.Use use, Consumer<Claim> refusals)
+      throws InterruptedException {
+    long deadlineMs = Sidecar.msSinceBoot() + timeoutMs;
+    String target = GrantRequest.target("/v1/term", "lease", sidecar.lease);
+    GrantRequest request = new GrantRequest(sidecar, Subject.lease(sidecar.lease), target);
+    GrantRequest.Result result = request.acquire(timeoutMs, TenureReader::mayBeGranted);
     if (result.grant() != null) {
-      return new Term(result.grant(), result.claim(), false);
+      return new Term(result.grant(), result.claim(), use);
     }
     if (mayBeGranted(result.claim())) {
-      why.accept(result.claim().why);
+      refusals.accept(result.claim());
       return null;
     }
     // An earlier sidecar, or one at its limit, still reports its status.
     Claim[] held = new Claim[1];
-    follow(
-        deadlineMs,
-        claim -> {
-          if (claim.status == 400 || claim.status == 404) {
-            throw new IllegalArgumentException(claim.why);
-          }
-          why.accept(claim.why);
-          held[0] = claim.msLeft() > 0 ? claim : null;
-          return held[0] == null;
-        });
+    Future<?> reminder = request.logWait();
+    try {
+      follow(
+          deadlineMs,
+          claim -> {
+            if (claim.status == 400 || claim.status == 404) {
+              throw new SetupException(claim.why);
+            }
+            refusals.accept(claim);
+            held[0] = claim.msLeft() > 0 ? claim : null;
+            return held[0] == null;
+          });
+    } finally {
+      reminder.cancel(false);
+    }
     return held[0] == null ? null : new Term(sidecar, held[0]);
   }
 
@@ -85,12 +103,13 @@ public final class TenureReader {
    * <p>An exception from {@code work} ends the loop, unless it is NotHeld or the lease is no
    * longer held.
    *
-   * @throws IllegalArgumentException if the sidecar does not have this lease.
+   * @throws SetupException if the sidecar does not have this lease.
    */
   public <E extends Exception> void eachTerm(Work<E> work) throws E, InterruptedException {
+    Objects.requireNonNull(work, "work");
     while (true) {
       long next;
-      try (Term term = held()) {
+      try (Term term = held(NO_LIMIT_MS, Term.Use.LOOP, refusal -> {})) {
         next = Sidecar.msSinceBoot() + BETWEEN_TERMS_MS;
         run(work, term);
         if (Thread.currentThread().isInterrupted()) {

@@ -11,6 +11,18 @@ import java.util.function.Supplier;
  * ended stays ended.
  */
 public final class Term implements AutoCloseable {
+  /** What a term is for, which decides who unlocks its grant. */
+  enum Use {
+    /** {@link #close()} unlocks. The program may never call it. */
+    HELD,
+    /** {@link #close()} unlocks, and the loop calls it when the work has returned. */
+    LOOP,
+    /** The grant outlasts the term. */
+    RUN,
+    /** As a run, for a lock or a worker. */
+    GROUP
+  }
+
   static final String LEFT = "this term was left";
   private static final long ASK_EVERY_MS = 1000;
 
@@ -20,7 +32,11 @@ public final class Term implements AutoCloseable {
   private final CompletableFuture<String> ended = new CompletableFuture<>();
   private final String holder;
   private final String lease;
+  private final String description;
+  private final Use use;
   private Claim claim;
+  private boolean endHeard;
+  private volatile boolean completed;
 
   /** Follows the status of a sidecar that gave no grant. */
   Term(Sidecar sidecar, Claim claim) {
@@ -28,6 +44,8 @@ public final class Term implements AutoCloseable {
     this.query = sidecar::ask;
     this.leave = follower::interrupt;
     this.release = leave;
+    this.description = Subject.lease(claim.lease).description();
+    this.use = Use.HELD;
     this.holder = claim.holder;
     this.lease = claim.lease;
     this.claim = claim;
@@ -35,13 +53,16 @@ public final class Term implements AutoCloseable {
     follower.start();
   }
 
-  /** Follows a grant. With {@code callerUnlocks}, the grant outlasts the term. */
-  Term(Grant grant, Claim claim, boolean callerUnlocks) {
-    this(grant, claim, callerUnlocks, heard -> {});
+  /** Follows a grant. */
+  Term(Grant grant, Claim claim, Use use) {
+    this(grant, claim, use, heard -> {});
   }
 
   /** {@code observer} gets the answer to each poll of the grant. */
-  Term(Grant grant, Claim claim, boolean callerUnlocks, Consumer<Claim> observer) {
+  Term(Grant grant, Claim claim, Use use, Consumer<Claim> observer) {
+    boolean callerUnlocks = use == Use.RUN || use == Use.GROUP;
+    this.description = grant.description;
+    this.use = use;
     this.query = grant::query;
     this.leave = callerUnlocks ? () -> {} : grant::leave;
     this.release = callerUnlocks ? () -> {} : grant::close;
@@ -56,7 +77,7 @@ public final class Term implements AutoCloseable {
           observer.accept(heard);
         },
         () -> ended.isDone() ? 0 : Math.max(1, msLeft()),
-        callerUnlocks);
+        use == Use.HELD);
   }
 
   /**
@@ -79,9 +100,26 @@ public final class Term implements AutoCloseable {
     return holder;
   }
 
-  /** The name of the Lease; with slots, that of the slot. */
+  /** The name of the Lease; with slots, that of the slot; for a run by key, "". */
   public String lease() {
     return lease;
+  }
+
+  /**
+   * Declares that the work of this run is finished, so that it is recorded when the work returns,
+   * even after an interrupt or the end of the term. The sidecar still refuses a lost run.
+   *
+   * @throws IllegalStateException if this is not the term of a run.
+   */
+  public void complete() {
+    if (use != Use.RUN) {
+      throw new IllegalStateException("complete() is only for the term that once() passes");
+    }
+    completed = true;
+  }
+
+  boolean isCompleted() {
+    return completed;
   }
 
   /** Completed with the reason when the term ends, also by leaving. */
@@ -99,8 +137,8 @@ public final class Term implements AutoCloseable {
   }
 
   /**
-   * Leaves the term. The pod keeps the lease for some seconds, so that a waiting pod does not repeat
-   * the work. Call it when the work has stopped, also after the term has ended.
+   * Leaves the term. The pod keeps the lease for some seconds, so that a waiting pod does not
+   * repeat the work. Call it when the work has stopped, also after the term has ended.
    */
   @Override
   public void close() {
@@ -136,6 +174,7 @@ public final class Term implements AutoCloseable {
    */
   private void hear(Claim heard, Executor callbacks) {
     String why = null;
+    boolean first;
     synchronized (this) {
       if (heard.generation != 0
           && (heard.generation != claim.generation
@@ -150,12 +189,18 @@ public final class Term implements AutoCloseable {
       if (why == null && claim.msLeft() == 0) {
         why = Claim.TOO_LATE;
       }
+      first = why != null && !endHeard;
+      endHeard |= first;
     }
     if (why != null && !ended.isDone()) {
       String reason = why;
       callbacks.execute(() -> ended.complete(reason)); // the first reason stays
       while (!ended.isDone()) {
         Thread.yield(); // join() could run the callbacks on this thread
+      }
+      // After the signal, which a slow logger must not delay. A handover is no loss.
+      if (first && !heard.reason.equals("draining")) {
+        Log.warn("lost " + description + ": " + (why.equals(heard.why) ? Reply.cause(heard) : why));
       }
     }
   }

@@ -5,6 +5,8 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
 
 /** Runs the shards of one worker grant. */
 final class Worker {
@@ -12,7 +14,11 @@ final class Worker {
   private final int count;
   private final ShardWork work;
   private final Map<Integer, Shard> shards = new HashMap<>(); // the latest of each number
+  private final Set<Shard> replaced = new HashSet<>(); // earlier ones that had not finished
   private boolean leaving;
+
+  /** Completed after {@link #serve}, when all work has returned and the grant is closed. */
+  final CompletableFuture<Void> finished = new CompletableFuture<>();
 
   Worker(Grant grant, int count, ShardWork work) {
     this.grant = grant;
@@ -20,9 +26,9 @@ final class Worker {
     this.work = work;
   }
 
-  /** Ends when the grant is lost or the thread is interrupted, and all work has returned. */
+  /** Ends when the grant is lost or the thread is interrupted. It does not wait for the work. */
   void serve(Claim joined) throws InterruptedException {
-    Term term = new Term(grant, joined, true, this::hear);
+    Term term = new Term(grant, joined, Term.Use.GROUP, this::hear);
     term.ended().thenAccept(why -> leave().forEach(shard -> shard.lose(why)));
     try {
       term.awaitEnd();
@@ -33,15 +39,24 @@ final class Worker {
       }
       last.forEach(shard -> shard.stop(Shard.DRAINING));
       grant.release(); // the sidecar takes no more shards
-      last.forEach(shard -> shard.finished.join());
+      // A disconnect would tell the sidecar that the work of all shards has stopped.
+      var ends = last.stream().map(shard -> shard.finished).toArray(CompletableFuture<?>[]::new);
+      CompletableFuture.allOf(ends).thenRun(() -> close(term));
+    }
+  }
+
+  private void close(Term term) {
+    try {
       term.close();
       grant.close();
+    } finally {
+      finished.complete(null);
     }
   }
 
   private synchronized List<Shard> leave() {
     leaving = true;
-    return List.copyOf(shards.values());
+    return Stream.concat(shards.values().stream(), replaced.stream()).toList();
   }
 
   private synchronized void hear(Claim claim) {
@@ -55,7 +70,7 @@ final class Worker {
     }
     for (Shard shard : shards.values()) {
       if (!granted.contains(shard.listed.grant())) {
-        shard.lose("the shard was lost");
+        shard.loseAlone("the shard was lost");
       }
     }
   }
@@ -66,10 +81,15 @@ final class Worker {
     if (known && listed.draining()) {
       last.stop(Shard.DRAINING);
     }
-    if (leaving || (last != null && !last.finished.isDone())) {
+    if (leaving || (known && !last.finished.isDone())) {
       return;
     }
-    Shard shard = new Shard(listed, count, grant.shard(listed.grant()));
+    if (last != null && !last.finished.isDone()) {
+      last.loseAlone("the shard was lost");
+      replaced.removeIf(earlier -> earlier.finished.isDone());
+      replaced.add(last);
+    }
+    Shard shard = new Shard(listed, count, grant.shard(listed));
     // A grant that is listed after its unlock is only unlocked again.
     if (listed.draining() || known) {
       shard.stop(Shard.DRAINING);

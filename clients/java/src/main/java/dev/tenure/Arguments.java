@@ -1,0 +1,42 @@
+package dev.tenure;
+
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.Objects;
+
+/** Checks the arguments of a call before any request is sent. */
+final class Arguments {
+  private static final int LONGEST_KEY = 512; // bytes
+
+  private Arguments() {}
+
+  static String key(String key) {
+    if (key == null) {
+      throw new IllegalArgumentException("the key must be a string, not null");
+    }
+    if (key.isEmpty()
+        || !StandardCharsets.UTF_8.newEncoder().canEncode(key)
+        || key.getBytes(StandardCharsets.UTF_8).length > LONGEST_KEY) {
+      throw new IllegalArgumentException("the key must be 1 to " + LONGEST_KEY + " bytes of UTF-8");
+    }
+    return key;
+  }
+
+  /** A negative timeout has passed, like the time left until an earlier deadline. */
+  static long timeoutMs(Duration timeout) {
+    if (Objects.requireNonNull(timeout, "timeout").isNegative()) {
+      return 0;
+    }
+    Duration longest = TenureControl.NO_LIMIT;
+    return (timeout.compareTo(longest) < 0 ? timeout : longest).toMillis();
+  }
+
+  static long holdMs(String name, Duration hold) {
+    Objects.requireNonNull(hold, name);
+    if (hold.isNegative() || hold.compareTo(TenureControl.LONGEST_HOLD) > 0) {
+      long days = TenureControl.LONGEST_HOLD.toDays();
+      throw new IllegalArgumentException(name + " must be 0 to " + days + " days, not " + hold);
+    }
+    return hold.toMillis();
+  }
+}

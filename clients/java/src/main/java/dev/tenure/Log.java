@@ -1,0 +1,48 @@
+package dev.tenure;
+
+import java.lang.System.Logger.Level;
+import java.util.concurrent.Future;
+import java.util.concurrent.ScheduledThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongFunction;
+
+/** Writes to the System.Logger named dev.tenure. */
+final class Log {
+  private static final long FIRST_REMINDER_S = 5;
+  private static final long NEXT_REMINDER_S = 60;
+  private static final ScheduledThreadPoolExecutor TIMER = timer();
+
+  private Log() {}
+
+  static void warn(String message) {
+    write(Level.WARNING, message, null);
+  }
+
+  static void warn(String message, Throwable cause) {
+    write(Level.WARNING, message, cause);
+  }
+
+  /**
+   * Logs a message after some seconds and then every minute, until the result is cancelled.
+   *
+   * @param message gets the seconds since this call. It may ask the sidecar.
+   */
+  static Future<?> remind(Level level, LongFunction<String> message) {
+    long began = Sidecar.msSinceBoot();
+    Runnable line =
+        () -> write(level, message.apply((Sidecar.msSinceBoot() - began + 500) / 1000), null);
+    return TIMER.scheduleWithFixedDelay(line, FIRST_REMINDER_S, NEXT_REMINDER_S, TimeUnit.SECONDS);
+  }
+
+  private static void write(Level level, String message, Throwable cause) {
+    System.getLogger("dev.tenure").log(level, message, cause);
+  }
+
+  private static ScheduledThreadPoolExecutor timer() {
+    var timer = new ScheduledThreadPoolExecutor(1, SharedQuery::daemon);
+    timer.setRemoveOnCancelPolicy(true);
+    timer.setKeepAliveTime(1, TimeUnit.MINUTES);
+    timer.allowCoreThreadTimeOut(true);
+    return timer;
+  }
+}
