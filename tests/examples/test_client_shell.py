@@ -250,3 +250,30 @@ def test_a_grant_that_crosses_a_signal_keeps_no_hold(script, false, trap):
     assert waiter.is_silent(1)
     waiter.signal(signal.SIGTERM)
     eventually(lambda: "/v1/unlock?grant=g-1&code=1" in false.targets)
+
+
+def test_a_run_by_key_that_completes_after_sigterm_is_recorded(script, member):
+    one = script("""
+        work() {
+          trap 'tenure_complete; exit 0' TERM
+          echo began
+          while :; do sleep 0.1; done
+        }
+        trap : TERM
+        for _ in 1 2; do tenure_once -k 'a b' id work; echo "$? $tenure_ran"; done
+    """, {"TENURE_CONTROL_SOCKET": member("one").control_socket})  # fmt: skip
+    assert one.hear() == "began"
+    one.signal(signal.SIGTERM)
+    assert [one.hear(), one.hear()] == ["0 true", "0 false"]
+
+
+def test_a_mistake_fails_before_any_request(script, false):
+    mistakes = (
+        "tenure_once id no_such_function", "tenure_once -x true id true",
+        "tenure_once -k '' id true", "tenure_each_term '' no_such_function",
+        "tenure_held '' 5s", "tenure_complete",
+    )  # fmt: skip
+    sockets = dict.fromkeys(("TENURE_SOCKET", "TENURE_CONTROL_SOCKET"), false.address)
+    one = script("".join(f"{each}; echo $?\n" for each in mistakes), sockets)
+    assert [one.hear() for _ in mistakes] == ["64"] * len(mistakes)
+    assert not false.targets
