@@ -2,6 +2,7 @@ package tenure
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -80,6 +81,10 @@ func (c Control) acquire(ctx context.Context, wanted demand) (*grant, Claim, err
 		return nil, claim, fmt.Errorf("%w: %w", wanted.failure, context.Cause(ctx))
 	case claim.status == 0:
 		claim.why += notHeld("; " + silenceRemedy(path, claim.why))
+	case claim.reason == "busy" && wanted.kind == lockKind:
+		busy := &BusyError{why: claim.why + "; " + wanted.remedy}
+		json.Unmarshal([]byte(claim.document), busy) // the holder is optional
+		return nil, claim, busy
 	case claim.reason == "busy", claim.reason == "standby":
 		claim.why += "; " + wanted.remedy
 	}

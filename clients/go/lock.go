@@ -2,7 +2,6 @@ package tenure
 
 import (
 	"context"
-	"encoding/json"
 	"fmt"
 	"sync"
 	"time"
@@ -13,7 +12,7 @@ const (
 	keyRemedy  = "allow a longer timeout; `tenure locks` shows the holder"
 )
 
-// BusyError says that somebody else has the lock. It matches ErrNotHeld; any other
+// BusyError says that somebody else has the key of a lock or run. It matches ErrNotHeld; any other
 // ErrNotHeld from Lock leaves that unknown.
 type BusyError struct {
 	Holder string // the identity of the sidecar that holds it; "" if that is not known
@@ -92,11 +91,6 @@ func (c Control) Lock(ctx context.Context, key string, options ...LockOption) (*
 		kind: lockKind, route: "/v1/lock", key: key, hold: chosen.holdAtLeast, remedy: keyRemedy,
 		feature: "Lock", failure: "the lock was not granted", final: []string{"busy", "limit"},
 	})
-	if claim.reason == "busy" {
-		busy := &BusyError{why: claim.why}
-		json.Unmarshal([]byte(claim.document), busy) // the holder is optional
-		return nil, busy
-	}
 	if err != nil {
 		return nil, err
 	}

@@ -203,8 +203,8 @@ func (w *worker) serve(ctx context.Context) {
 		shard.stop(draining)
 	}
 	w.lock.Unlock()
-	w.term.silent.Store(true) // the sidecar ends a worker that has no shards left
-	w.grant.release()         // the sidecar takes no more shards, and admits the next join
+	w.term.silence()  // the sidecar ends a worker that has no shards left
+	w.grant.release() // the sidecar takes no more shards, and admits the next join
 	w.grant.dropPermit()
 }
 

@@ -26,8 +26,8 @@ type termState struct {
 	holder  string
 	lease   string
 
-	subject   string      // for the log
-	silent    atomic.Bool // the term is being left, so its end is no loss to log
+	subject   string // for the log
+	silent    bool   // the term is being left or handed over, so its end is no loss to log
 	isRun     bool
 	completed atomic.Bool
 }
@@ -89,7 +89,7 @@ func (t *Term) Close() { t.leave((*grant).leave) }
 func (t *Term) Release() { t.leave(func(g *grant) { g.close() }) }
 
 func (t *Term) leave(unlock func(*grant)) {
-	t.silent.Store(true)
+	t.silence()
 	t.end(notHeld("this term was left"))
 	if t.granted != nil {
 		t.closing.Do(func() { unlock(t.granted) })
@@ -108,6 +108,9 @@ func (t *Term) hear(claim Claim) {
 	case claim.until > t.claim.until:
 		t.claim = claim
 	case claim.status != 0:
+		if claim.reason == "draining" {
+			t.silent = true
+		}
 		t.lose(claim.why)
 	}
 	if t.claim.Left() == 0 {
@@ -122,9 +125,16 @@ func (t *Term) lose(why error) {
 		return
 	}
 	t.lost = why
-	if !t.silent.Load() {
+	if !t.silent {
 		log.Printf("tenure: lost %s: %v", t.subject, why)
 	}
+}
+
+// silence logs no later loss. It waits for the line of an earlier one.
+func (t *Term) silence() {
+	t.lock.Lock()
+	defer t.lock.Unlock()
+	t.silent = true
 }
 
 func (t *Term) whyLost() error {

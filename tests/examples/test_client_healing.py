@@ -146,18 +146,23 @@ def test_a_lost_worker_stays_connected_until_its_work_returns(false: Any, progra
 
 @SHARDS
 @pytest.mark.thorough
-@pytest.mark.parametrize("fault", ["killed sidecar", "frozen sidecar"])
-def test_a_hung_shard_holds_up_no_other(member: Any, program: Start, fault: str) -> None:
+@pytest.mark.parametrize("fault", ["killed sidecar", "frozen sidecar", "API outage"])
+def test_a_hung_shard_holds_up_no_other(member: Any, dev: Any, program: Start, fault: str) -> None:
     pod = member("one", times=FAST)
     worker = program(pod.control_socket, "shards", "join 3")
     assert starts(worker, 3) == {0, 1, 2}
     assert worker.say("hang 1") == "hung 1"
-    pod.signal(signal.SIGKILL if fault == "killed sidecar" else signal.SIGSTOP)
+    if fault == "API outage":
+        dev.fault("fail", status=503)
+    else:
+        pod.signal(signal.SIGKILL if fault == "killed sidecar" else signal.SIGSTOP)
     assert {worker.hear(), worker.hear()} == {"lost 0", "lost 2"}
     if fault == "killed sidecar":
         member("one", times=FAST)
-    else:
+    elif fault == "frozen sidecar":
         pod.signal(signal.SIGCONT)
+    else:
+        dev.heal()
     assert starts(worker, 2) == {0, 2}
     eventually(lambda: worker.logged(r"shard 1\b", "not returned"))
     assert worker.logged("lost")
@@ -262,3 +267,16 @@ def test_a_loss_is_logged_once(false: Any, program: Start, mode: str, commands: 
     eventually(lambda: one.logged("lost"))
     one.is_silent(1)
     assert len(one.logged("lost")) == 1
+
+
+@ALL
+@pytest.mark.thorough
+def test_a_handover_is_not_logged_as_a_loss(false: Any, program: Start) -> None:
+    false.routes[b"/v1/term"] = says.bound(says.granted())
+    false.act = says.late(0.05, says.granted())
+    one = program(false.address, "block")
+    assert one.hear() == "began job 42"
+    false.act = says.late(0.05, says.granted(draining=True))
+    assert one.hear() == "ended"
+    assert one.say("leave") == "left"
+    assert not one.logged("lost")

@@ -166,6 +166,7 @@ class Term::Course {
     } else if (claim.until_ > claim_.until_) {
       claim_ = claim;
     } else if (claim.status_ != 0) {
+      if (claim.reason_ == "draining") logs_loss_ = false;  // an orderly end
       Lose(claim.why_);
     }
     if (claim_.Left() <= BootTime{0}) Lose(claim_.why_);

@@ -157,6 +157,8 @@ func once(ctx context.Context, control tenure.Control, id string, then func(*ten
 		return then(term)
 	}, onceOptions...)
 	switch {
+	case errors.Is(err, tenure.ErrNotHeld):
+		return "not held: " + err.Error()
 	case err != nil:
 		return refusal(err)
 	case ran:
