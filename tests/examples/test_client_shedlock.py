@@ -3,16 +3,22 @@
 import os
 import re
 import signal
+import time
 
+import false_sidecar as says
 import pytest
+import releases
 from guarded_writers import CLIENTS, WRITERS, Writer, call
+from pod import FAST
 from shedlock_jars import shedlock_jars
 from waiting import eventually
 
 pytestmark = pytest.mark.thorough
 
 HOUR = 3_600_000  # milliseconds
+DAY = 24 * HOUR
 SHORT = 3000
+LAPSED = 8  # seconds after which a lost lock of the fast preset would be free
 
 
 @pytest.fixture(scope="module")
@@ -28,7 +34,7 @@ def class_path(tmp_path_factory):
 
 @pytest.fixture
 def scheduler(class_path, tmp_path, started):
-    """Starts shedlock/Tasks.java: scheduler(sidecar or control socket, ["hold"])."""
+    """Starts shedlock/Tasks.java: scheduler(sidecar or control socket, ["hold" or "fast"])."""
 
     def start(pod, *options):
         socket = str(getattr(pod, "control_socket", pod))
@@ -167,7 +173,6 @@ def test_an_unknown_outcome_is_an_exception_and_never_a_skip(
     assert re.match("LockException: .*tenure.dev/control", run(scheduler(tmp_path / "no.sock")))
     program = scheduler(member("one"))
     assert re.match("LockException: .*512", run(program, "k" * 513))
-    assert re.match("LockException: .*24", run(program, at_most=25 * HOUR, at_least=25 * HOUR))
     dev.fault("fail", verb="create", status=500)
     assert re.match("LockException: .*uncertain", run(program))
 
@@ -179,3 +184,143 @@ def test_a_lost_lock_does_not_hide_the_exception_of_its_task(member, scheduler):
     pod.popen.kill()
     eventually(lambda: "ended" in program.say("current"))
     assert program.say("throw") == "IOException: broken"
+
+
+def lose(program, pod, dev, fault):
+    """Makes the program's task lose its lock. The task goes on."""
+    if fault == "frozen process":
+        program.signal(signal.SIGSTOP)
+        assert program.is_silent(LAPSED)
+        program.signal(signal.SIGCONT)
+    elif fault == "outage":
+        dev.fault("fail", status=503)
+        assert program.is_silent(LAPSED)
+        dev.heal()
+    else:
+        pod.popen.kill()
+    eventually(lambda: program.say("current").startswith("NotHeld"))
+
+
+def assert_never_runs(program):
+    deadline = time.monotonic() + LAPSED
+    while time.monotonic() < deadline:
+        assert run(program) != "running"
+        time.sleep(0.2)
+    eventually(lambda: run(program) == "skipped", pause=0.2)
+
+
+def run_despite_load(program, **limits):
+    """With the fast preset, a busy machine can make a try fail."""
+    eventually(lambda: run(program, **limits) == "running", 60, pause=0.2)
+
+
+@pytest.mark.parametrize("options", [[], ["hold"]], ids=["default", "hold"])
+@pytest.mark.parametrize("fault", ["frozen process", "outage"])
+def test_a_lost_lock_stays_busy_until_its_task_returns(member, scheduler, dev, fault, options):
+    pod = member("one", times=FAST)
+    first, second = scheduler(pod, *options), scheduler(member("two", times=FAST))
+    run_despite_load(first)
+    lose(first, pod, dev, fault)
+    assert_never_runs(second)
+    assert first.say("return") == "ran"
+    run_despite_load(second)
+
+
+def test_an_extension_outlasts_the_sidecar(member, scheduler, dev):
+    pod = member("one", times=FAST)
+    first, second = scheduler(pod), scheduler(member("two", times=FAST))
+    run_despite_load(first, at_most=SHORT)
+    assert first.say(f"extend {HOUR} 0") == "extended"
+    lose(first, pod, dev, "killed sidecar")
+    assert_never_runs(second)
+
+
+def test_a_lost_lock_can_be_extended(member, scheduler, dev):
+    pod = member("one", times=FAST)
+    first, second = scheduler(pod), scheduler(member("two", times=FAST))
+    run_despite_load(first)
+    lose(first, pod, dev, "frozen process")
+    assert first.say(f"extend {HOUR} {HOUR}") == "extended"
+    assert first.say("return") == "ran"
+    first.signal(signal.SIGKILL)
+    assert_never_runs(second)
+
+
+def test_an_extension_can_shorten_lock_at_least_for(two):
+    first, second = two
+    assert run(first, at_least=HOUR) == "running"
+    assert [first.say(f"extend {HOUR} 0"), first.say("return")] == ["extended", "ran"]
+    run_soon(second)
+
+
+def test_with_fast_failover_a_dead_pod_does_not_keep_its_lock(member, scheduler, dev):
+    pod = member("one", times=FAST)
+    first, second = scheduler(pod, "fast"), scheduler(member("two", times=FAST), "fast")
+    run_despite_load(first)
+    lose(first, pod, dev, "killed sidecar")
+    run_despite_load(second)
+
+
+def test_a_task_that_waited_for_a_proof_has_its_whole_limit(false, scheduler):
+    proving = says.answer(503, b'{"error":"silent","reason":"uncertain","proofMs":100}')
+    false.routes[b"/v1/lock"] = says.whole(proving)
+    false.act = says.whole(says.granted())
+    program = scheduler(false.address)
+    program.tell(f"run job {2 * SHORT} 0")
+    eventually(lambda: false.targets)
+    assert program.is_silent(2 * SHORT / 1000)
+    false.routes[b"/v1/lock"] = says.bound(says.granted())
+    assert program.hear() == "running"
+    assert program.is_silent(0.5)
+    assert generation(program) == 42
+
+
+def test_long_limits_work_and_excessive_ones_warn_once(two):
+    first, second = two
+    for name, days in (("weekly", 7), ("monthly", 31), ("rare", 400), ("rarer", 4000)):
+        assert run(first, name, days * DAY, (days - 1) * DAY) == "running"
+        assert first.say("return") == "ran"
+        assert run(second, name) == "skipped"
+    assert re.fullmatch(r"[^|]*366 days[^|]*rare", first.say("warnings"))
+
+
+def assert_extensions_work_in_the_process(program):
+    for name in ("a", "b"):
+        assert run(program, name, at_most=SHORT) == "running"
+        assert program.say(f"extend {HOUR} 0") == "extended"
+    assert program.is_silent(SHORT / 1000 + 0.5)
+    assert generation(program, "b") > 0
+
+
+@releases.skipped_without_history()
+def test_with_a_released_sidecar_the_provider_works_and_warns_once(sidecar, scheduler):
+    released = releases.build("20951ecf") / releases.PROGRAM
+    pod = sidecar("one", "--group", "shop", program=released, times=("--preset", "default"))
+    eventually(lambda: pod.certainty() != "unreachable" and pod.get("/v1/locks").json()["fresh"])
+    first, second = scheduler(pod), scheduler(pod)
+    assert_extensions_work_in_the_process(first)
+    assert run(second, "a") == "skipped"
+    assert [first.say("return"), first.say("return")] == ["ran", "ran"]
+    assert run(second, "a") == "running"
+    assert re.fullmatch(r"[^|]*can overlap[^|]*upgrade it", first.say("warnings"))
+
+
+def test_with_an_older_guard_policy_an_extension_works_and_warns_once(false, scheduler):
+    false.routes[b"/v1/lock"] = says.bound(says.granted())
+    false.routes[b"/v1/hold"] = says.whole(says.denied(503, "forbidden"))
+    false.act = says.whole(says.granted())
+    program = scheduler(false.address)
+    assert_extensions_work_in_the_process(program)
+    assert re.fullmatch(r"[^|]*extension[^|]*forbidden", program.say("warnings"))
+
+
+def test_an_unconfirmed_extension_fails_and_keeps_the_lock(false, scheduler):
+    false.routes[b"/v1/lock"] = says.bound(says.granted())
+    false.routes[b"/v1/hold"] = says.whole(says.denied(503, "uncertain"))
+    false.act = says.whole(says.granted())
+    program = scheduler(false.address)
+    assert run(program) == "running"
+    assert program.say(f"extend {HOUR} 0").startswith("LockCanNotBeExtendedException")
+    assert "/v1/unlock?grant=g-1" not in false.targets
+    assert program.say("return") == "ran"
+    assert "/v1/unlock?grant=g-1" in false.targets

@@ -7,8 +7,10 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.concurrent.Callable;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Executors;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.logging.Logger;
 import java.util.stream.Stream;
 import net.javacrumbs.shedlock.core.DefaultLockingTaskExecutor;
 import net.javacrumbs.shedlock.core.LockAssert;
@@ -18,8 +20,8 @@ import net.javacrumbs.shedlock.core.LockingTaskExecutor;
 import net.javacrumbs.shedlock.core.SimpleLock;
 
 /**
- * Runs tasks through ShedLock's executor: Tasks CONTROL_SOCKET [hold]. Each command prints a line.
- * Times are in milliseconds.
+ * Runs tasks through ShedLock's executor: Tasks CONTROL_SOCKET [hold|fast]. Each command prints a
+ * line. Times are in milliseconds.
  *
  * <pre>
  * run NAME AT_MOST AT_LEAST  "running", and the task obeys the next commands; or "skipped"
@@ -27,6 +29,7 @@ import net.javacrumbs.shedlock.core.SimpleLock;
  * current                    the key and the generation of currentLock()
  * extend AT_MOST AT_LEAST    "extended"
  * twice NAME                 unlocks a SimpleLock twice
+ * warnings                   those of the provider so far, separated by "|"
  * race NAME THREADS          each thread runs five tasks; prints the most that ran at once
  * </pre>
  *
@@ -34,6 +37,8 @@ import net.javacrumbs.shedlock.core.SimpleLock;
  */
 public final class Tasks {
   private static final BufferedReader LINES = new BufferedReader(new InputStreamReader(System.in));
+  private static final Logger LOG = Logger.getLogger(TenureLockProvider.class.getName());
+  private static final List<String> WARNINGS = new CopyOnWriteArrayList<>();
   private static TenureLockProvider provider;
   private static LockingTaskExecutor executor;
 
@@ -108,6 +113,8 @@ public final class Tasks {
         lock.unlock();
         lock.unlock();
         return "unlocked twice";
+      case "warnings":
+        return String.join("|", WARNINGS);
       case "race":
         return race(words[1], Integer.parseInt(words[2]));
       default:
@@ -129,9 +136,11 @@ public final class Tasks {
   }
 
   public static void main(String[] arguments) throws IOException {
+    LOG.setFilter(line -> WARNINGS.add(line.getMessage()));
     provider = new TenureLockProvider(arguments[0]);
     if (arguments.length > 1) {
-      provider = provider.holdWhileRunning();
+      provider =
+          arguments[1].equals("hold") ? provider.holdWhileRunning() : provider.fastFailover();
     }
     executor = new DefaultLockingTaskExecutor(provider);
     obey();

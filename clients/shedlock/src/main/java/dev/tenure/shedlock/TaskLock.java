@@ -2,6 +2,7 @@ package dev.tenure.shedlock;
 
 import dev.tenure.HeldLock;
 import dev.tenure.NotHeld;
+import dev.tenure.SetupException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Deque;
@@ -14,7 +15,10 @@ import net.javacrumbs.shedlock.core.ClockProvider;
 import net.javacrumbs.shedlock.core.LockConfiguration;
 import net.javacrumbs.shedlock.core.SimpleLock;
 
-/** The lock of one run of a task, with ShedLock's time limits. */
+/**
+ * The lock of one run of a task, with ShedLock's time limits. A lost lock is not closed before the
+ * task returns or lockAtMostFor passes, because closing lets the sidecar free the key.
+ */
 final class TaskLock {
   private static final ScheduledThreadPoolExecutor TIMER = timer();
   private static final String EXPIRED =
@@ -28,13 +32,20 @@ final class TaskLock {
   private final Deque<HeldLock> ofOwner = OF_THREAD.get();
   private final HeldLock lock;
   private final boolean holdWhileRunning;
-  private final Instant recordedAtLeastUntil;
+  private final boolean storesLimits;
+  private final Warnings warnings;
+  private Instant atMostUntil;
+  private Instant atLeastUntil;
+  private Instant storedAtLeastUntil; // by the lock's record
   private Future<?> expiry; // null with holdWhileRunning
+  private boolean finished;
 
-  TaskLock(HeldLock lock, LockConfiguration configuration, boolean holdWhileRunning) {
+  /** @param storesLimits the record has lockAtMostFor, so an extension must change it. */
+  TaskLock(HeldLock lock, boolean holdWhileRunning, boolean storesLimits, Warnings warnings) {
     this.lock = lock;
     this.holdWhileRunning = holdWhileRunning;
-    this.recordedAtLeastUntil = configuration.getLockAtLeastUntil();
+    this.storesLimits = storesLimits;
+    this.warnings = warnings;
     ofOwner.push(lock);
   }
 
@@ -47,41 +58,46 @@ final class TaskLock {
     return innermost;
   }
 
-  /** Zero if the instant has passed. */
-  static Duration until(Instant instant) {
-    Duration left = Duration.between(ClockProvider.now(), instant);
-    return left.isNegative() ? Duration.ZERO : left;
+  /**
+   * Counts the limits from now, as the sidecar does: a try can take long, and a task must not begin
+   * with a lock that has expired.
+   */
+  synchronized SimpleLock begin(Limits limits, Limits stored) {
+    Instant now = ClockProvider.now();
+    storedAtLeastUntil = now.plus(stored.atLeast());
+    return apply(limits, now);
   }
 
-  /** Applies these limits. The handle can be unlocked or extended once. */
-  synchronized SimpleLock handle(LockConfiguration limits) {
+  /** The handle can be unlocked or extended once. */
+  private SimpleLock apply(Limits limits, Instant from) {
+    Instant limit = from.plus(limits.atMost());
+    atMostUntil = limit;
+    atLeastUntil = from.plus(limits.atLeast());
+    cancelExpiry();
     if (!holdWhileRunning) {
-      expiry = closeAt(limits.getLockAtMostUntil(), EXPIRED);
+      expiry = schedule(limit, () -> expire(limit));
     }
-    return new Handle(limits.getLockAtLeastUntil());
+    return new Handle();
   }
 
   /** Not an AbstractSimpleLock, which cannot be unlocked after a failed extension. */
   private final class Handle implements SimpleLock {
-    private final Instant atLeastUntil;
     private boolean used;
-
-    Handle(Instant atLeastUntil) {
-      this.atLeastUntil = atLeastUntil;
-    }
 
     @Override
     public synchronized void unlock() {
       checkUnused();
       used = true;
-      finish(atLeastUntil);
+      finish();
     }
 
     @Override
     public synchronized Optional<SimpleLock> extend(Duration atMostFor, Duration atLeastFor) {
       checkUnused();
+      // ShedLock's constructor checks the limits.
+      var checked = new LockConfiguration(ClockProvider.now(), lock.key(), atMostFor, atLeastFor);
       Optional<SimpleLock> next =
-          renew(new LockConfiguration(ClockProvider.now(), lock.key(), atMostFor, atLeastFor));
+          renew(new Limits(checked.getLockAtLeastFor(), checked.getLockAtMostFor()));
       used = next.isPresent();
       return next;
     }
@@ -93,25 +109,61 @@ final class TaskLock {
     }
   }
 
-  private synchronized Optional<SimpleLock> renew(LockConfiguration limits) {
-    try {
-      lock.generation();
-    } catch (NotHeld unconfirmed) {
+  private synchronized Optional<SimpleLock> renew(Limits limits) {
+    Instant now = ClockProvider.now();
+    if (finished || (!holdWhileRunning && !now.isBefore(atMostUntil))) {
       return Optional.empty();
     }
-    return expiry == null || expiry.cancel(false) ? Optional.of(handle(limits)) : Optional.empty();
+    try {
+      if (!storesLimits || !store(limits, now)) {
+        lock.generation(); // the new limits last only while the lock does
+      }
+    } catch (NotHeld unconfirmed) {
+      Warnings.log("cannot extend " + lock.key() + ": " + unconfirmed.getMessage());
+      return Optional.empty();
+    }
+    return Optional.of(apply(limits, now));
   }
 
-  private synchronized void finish(Instant atLeastUntil) {
-    ofOwner.remove(lock);
-    if (expiry != null) {
-      expiry.cancel(false);
+  /** False if the cluster does not allow a record to change. */
+  private boolean store(Limits limits, Instant now) throws NotHeld {
+    Limits stored = limits.storable(lock.key(), warnings);
+    try {
+      lock.hold(stored.atLeast(), stored.atMost());
+    } catch (SetupException refused) {
+      warnings.once("an extension does not outlast a freeze or an outage", refused.getMessage());
+      return false;
     }
-    // A record cannot be changed, so this process keeps what an extension has added.
-    if (atLeastUntil.isAfter(recordedAtLeastUntil) && !until(atLeastUntil).isZero()) {
-      closeAt(atLeastUntil, FINISHED);
+    storedAtLeastUntil = now.plus(stored.atLeast());
+    return true;
+  }
+
+  private synchronized void expire(Instant limit) {
+    if (!finished && limit.equals(atMostUntil)) { // else an extension came first
+      finished = true;
+      Warnings.log(lock.key() + " is unlocked, because " + EXPIRED);
+      close(EXPIRED);
+    }
+  }
+
+  private synchronized void finish() {
+    ofOwner.remove(lock);
+    cancelExpiry();
+    if (finished) {
+      return;
+    }
+    finished = true;
+    // This process keeps the part of lockAtLeastFor that the record lacks.
+    if (atLeastUntil.isAfter(storedAtLeastUntil) && atLeastUntil.isAfter(ClockProvider.now())) {
+      schedule(atLeastUntil, () -> close(FINISHED));
     } else {
       close(FINISHED);
+    }
+  }
+
+  private void cancelExpiry() {
+    if (expiry != null) {
+      expiry.cancel(false);
     }
   }
 
@@ -120,14 +172,13 @@ final class TaskLock {
     try {
       lock.close(reason);
     } catch (NotHeld lost) {
-      System.getLogger(TenureLockProvider.class.getName())
-          .log(System.Logger.Level.WARNING, lock.key() + ": " + lost.getMessage());
+      // The client has logged the loss.
     }
   }
 
-  private Future<?> closeAt(Instant instant, String reason) {
-    long delayNs = TimeUnit.NANOSECONDS.convert(until(instant));
-    return TIMER.schedule(() -> close(reason), delayNs, TimeUnit.NANOSECONDS);
+  private static Future<?> schedule(Instant instant, Runnable action) {
+    long delayNs = TimeUnit.NANOSECONDS.convert(Duration.between(ClockProvider.now(), instant));
+    return TIMER.schedule(action, delayNs, TimeUnit.NANOSECONDS);
   }
 
   private static ScheduledThreadPoolExecutor timer() {

@@ -3,6 +3,7 @@ package dev.tenure.shedlock;
 import dev.tenure.Busy;
 import dev.tenure.HeldLock;
 import dev.tenure.NotHeld;
+import dev.tenure.SetupException;
 import dev.tenure.TenureControl;
 import java.time.Duration;
 import java.util.Optional;
@@ -18,6 +19,8 @@ import net.javacrumbs.shedlock.support.LockException;
 public final class TenureLockProvider implements ExtensibleLockProvider {
   private final TenureControl control;
   private final boolean holdWhileRunning;
+  private final boolean fastFailover;
+  private final Warnings warnings = new Warnings();
 
   /** Finds the control socket by the environment. */
   public TenureLockProvider() {
@@ -26,17 +29,27 @@ public final class TenureLockProvider implements ExtensibleLockProvider {
 
   /** @param controlSocket a path; "": TENURE_CONTROL_SOCKET, else the default path. */
   public TenureLockProvider(String controlSocket) {
-    this(new TenureControl("", controlSocket), false);
+    this(new TenureControl("", controlSocket), false, false);
   }
 
-  private TenureLockProvider(TenureControl control, boolean holdWhileRunning) {
+  private TenureLockProvider(
+      TenureControl control, boolean holdWhileRunning, boolean fastFailover) {
     this.control = control;
     this.holdWhileRunning = holdWhileRunning;
+    this.fastFailover = fastFailover;
   }
 
-  /** A provider that ignores lockAtMostFor, and keeps each lock until its task has returned. */
+  /** A provider that does not unlock at lockAtMostFor, but only when the task has returned. */
   public TenureLockProvider holdWhileRunning() {
-    return new TenureLockProvider(control, true);
+    return new TenureLockProvider(control, true, fastFailover);
+  }
+
+  /**
+   * A provider whose locks stay busy for only one lease duration after a freeze, an outage or the
+   * death of a pod. Tasks can then overlap within lockAtMostFor, so they should use a fence.
+   */
+  public TenureLockProvider fastFailover() {
+    return new TenureLockProvider(control, holdWhileRunning, true);
   }
 
   /**
@@ -58,9 +71,7 @@ public final class TenureLockProvider implements ExtensibleLockProvider {
   public Optional<SimpleLock> lock(LockConfiguration configuration) {
     String name = configuration.getName();
     try {
-      Duration atLeast = TaskLock.until(configuration.getLockAtLeastUntil());
-      HeldLock lock = control.lock(name, Duration.ZERO, atLeast);
-      return Optional.of(new TaskLock(lock, configuration, holdWhileRunning).handle(configuration));
+      return Optional.of(take(name, Limits.of(configuration)));
     } catch (Busy busy) {
       return Optional.empty();
     } catch (NotHeld | IllegalArgumentException error) {
@@ -69,5 +80,24 @@ public final class TenureLockProvider implements ExtensibleLockProvider {
       Thread.currentThread().interrupt();
       throw new LockException("cannot lock " + name + ": the thread was interrupted", interrupt);
     }
+  }
+
+  private SimpleLock take(String name, Limits limits) throws NotHeld, InterruptedException {
+    Limits stored = limits.storable(name, warnings);
+    if (!fastFailover) {
+      try {
+        HeldLock lock = control.lock(name, Duration.ZERO, stored.atLeast(), stored.atMost());
+        return new TaskLock(lock, holdWhileRunning, true, warnings).begin(limits, stored);
+      } catch (SetupException error) {
+        if (!error.isSidecarTooOld()) {
+          throw error;
+        }
+        warnings.once(
+            "tasks can overlap within lockAtMostFor after a freeze or an outage",
+            error.getMessage());
+      }
+    }
+    HeldLock lock = control.lock(name, Duration.ZERO, stored.atLeast());
+    return new TaskLock(lock, holdWhileRunning, false, warnings).begin(limits, stored);
   }
 }
