@@ -184,8 +184,9 @@ def test_a_failing_shard_moves_to_another_pod(member: Any, program: Start) -> No
     assert starts(healthy, 1) == {0}
 
 
+# In asyncio and the shell, the end of the term ends the function.
 @pytest.mark.thorough
-@ALL
+@pytest.mark.parametrize("language", ["python", "node", "go", "java", "cpp"])
 def test_the_loop_keeps_an_ended_term_while_its_function_runs(false: Any, program: Start) -> None:
     closed = threading.Event()
     false.routes[b"/v1/term"] = until_closed(closed, says.granted())
@@ -193,10 +194,9 @@ def test_the_loop_keeps_an_ended_term_while_its_function_runs(false: Any, progra
     false.routes[b"/v1/unlock"] = says.whole(says.answer(200, b'{"unlocked":true}'))
     one = program(false.address, "loop")
     assert one.hear() == "began job 42"
-    bound = any(b"bind=true" in each for each in false.requests)  # not in the shell's loop
     false.routes[b"/v1/grant"] = says.whole(says.denied(503, "uncertain"))
     assert one.is_silent(65)  # a term of held() in Go, Java or C++ is left after 60 s
-    assert not (bound and closed.is_set())
+    assert not closed.is_set()
     assert not [each for each in false.targets if "unlock" in each]
 
 
