@@ -203,7 +203,6 @@ func (w *worker) serve(ctx context.Context) {
 		shard.stop(draining)
 	}
 	w.lock.Unlock()
-	w.term.silence()  // the sidecar ends a worker that has no shards left
 	w.grant.release() // the sidecar takes no more shards, and admits the next join
 	w.grant.dropPermit()
 }
@@ -215,7 +214,22 @@ func (w *worker) leave() {
 	w.grant.close()
 }
 
+// drained tells whether the sidecar is expected to end the worker.
+func (w *worker) drained() bool {
+	w.lock.Lock()
+	defer w.lock.Unlock()
+	for _, shard := range w.shards {
+		if shard.term.ctx.Err() == nil {
+			return false
+		}
+	}
+	return w.leaving
+}
+
 func (w *worker) hear(claim Claim) {
+	if w.drained() {
+		w.term.silence()
+	}
 	w.term.hear(claim)
 	var told struct{ Shards []listedShard }
 	if claim.Left() == 0 || json.Unmarshal([]byte(claim.document), &told) != nil {

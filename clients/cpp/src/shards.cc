@@ -283,9 +283,12 @@ class Worker {
       Reconcile(ShardsIn(Grant::DocumentIn(claim)));
     } else if (refused || !claim_.Generation()) {
       lost_ = true;
-      for (const auto& [id, shard] : shards_) shard->End(claim.Why());
       // The sidecar ends a leaving worker that has no shards left.
-      if (!leaving_) Log("lost " + grant_->subject() + ": " + claim.Why());
+      bool expected = leaving_;
+      for (const auto& [id, shard] : shards_) {
+        if (shard->End(claim.Why())) expected = false;
+      }
+      if (!expected) Log("lost " + grant_->subject() + ": " + claim.Why());
     }
   }
 
