@@ -8,7 +8,7 @@ import java.util.function.LongFunction;
 
 /** Writes to the System.Logger named dev.tenure. */
 final class Log {
-  private static final long FIRST_REMINDER_S = 5;
+  private static final long FIRST_REMINDER_S = 10;
   private static final long NEXT_REMINDER_S = 60;
   private static final ScheduledThreadPoolExecutor TIMER = timer();
 
