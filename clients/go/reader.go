@@ -106,9 +106,6 @@ type Reader struct {
 // this lease. The term ends with ctx, too. Close it when the work has stopped: a
 // handover waits for that.
 func (r Reader) Held(ctx context.Context) (*Term, error) {
-	if r.Timeout < 0 {
-		return nil, &SetupError{"Reader.Timeout must not be negative; 0 waits until the context ends"}
-	}
 	term, err := r.held(ctx, keptUntilAbandoned)
 	if term != nil && term.granted != nil {
 		term = closeWhenDropped(term)
@@ -128,7 +125,7 @@ func (r Reader) held(ctx context.Context, kept keeping) (*Term, error) {
 	timedOut := func(why notHeld) error {
 		return notHeld(fmt.Sprintf("not held within %v: %s", r.Timeout, why))
 	}
-	granted, claim := wait.acquire(ctx, r.Timeout, mayBeGranted)
+	granted, claim := wait.acquire(ctx, max(r.Timeout, 0), mayBeGranted)
 	switch {
 	case granted != nil:
 		return beginGrant(ctx, granted, claim, kept), nil

@@ -17,7 +17,7 @@ def test_a_wrong_call_fails_before_any_request(false: Any, scenario: Start) -> N
     program = scenario(false.address, "mistakes")
     program.hear_until("done")
     refusals = program.heard[:-1]
-    assert len(refusals) == 7
+    assert len(refusals) == 5
     assert all(re.match("error: .* must ", line) for line in refusals), refusals
     assert not false.targets
     false.routes[b"/v1/term"] = says.bound(says.granted())

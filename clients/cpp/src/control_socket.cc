@@ -82,11 +82,10 @@ ControlResult AcquireOnControl(const std::string& socket,
                                const ControlRequest& request,
                                std::chrono::milliseconds timeout,
                                const std::atomic<bool>* stop) {
-  std::string error = TimeoutError(timeout);
-  if (!error.empty()) return {{}, std::move(error), true};
   if (socket == "none") return {{}, NoSocket(socket), true};
   const std::string path =
       socket.find('/') == std::string::npos ? "./" + socket : socket;
+  std::string error;
   BootTime tried = SinceBoot();
   BootTime connected = tried;
   const auto retry = [&](const Refusal& refusal) {

@@ -77,10 +77,4 @@ std::string KeyError(const std::string& key) {
          " bytes of UTF-8";
 }
 
-std::string TimeoutError(std::chrono::milliseconds timeout) {
-  if (timeout.count() >= 0) return "";
-  return "the timeout must not be negative; 0 tries once, and "
-         "Reader::kNoLimit waits without limit";
-}
-
 }  // namespace tenure

@@ -34,9 +34,8 @@ struct Demand {
 
 std::string PercentEncoded(const std::string& text);
 
-// These return why the argument is wrong, or "".
+// Returns why the key is wrong, or "".
 std::string KeyError(const std::string& key);
-std::string TimeoutError(std::chrono::milliseconds timeout);
 
 inline constexpr const char* kEmptyWork = "the work must not be empty";
 

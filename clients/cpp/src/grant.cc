@@ -151,7 +151,7 @@ Grant::Result Grant::Acquire(Waiter& waiter, std::chrono::milliseconds timeout,
     longest = std::max<BootTime>(longest, kRemindEvery);
     // The sidecar is proving that the key's holder is dead.
     const bool proving =
-        timeout.count() == 0 &&
+        timeout.count() <= 0 &&
         DocumentIn(result.claim).find(R"("proofMs":)") != std::string::npos;
     if (!retry(result.refusal) || (SinceBoot() >= deadline && !proving))
       return result;

@@ -298,10 +298,6 @@ Term Reader::Begin(std::chrono::milliseconds timeout,
 }
 
 Term Reader::Held(std::chrono::milliseconds timeout) const {
-  Claim wrong;
-  wrong.why_ = TimeoutError(timeout);
-  if (!wrong.why_.empty())
-    return Term(std::make_unique<Term::Course>(sidecar_, "", wrong));
   bool unknown = false;
   return Begin(timeout, nullptr, &unknown);
 }

@@ -105,8 +105,7 @@ class Reader {
   explicit Reader(const std::string& lease = "", std::string address = "");
 
   // Waits until this pod holds the lease. The term has ended already if that
-  // took longer than `timeout`, if `timeout` is negative, or if the sidecar
-  // does not have this lease.
+  // took longer than `timeout`, or if the sidecar does not have this lease.
   Term Held(std::chrono::milliseconds timeout = kNoLimit) const;
 
   // Waits for the lease, calls `work`, and repeats until `stop` is true, which

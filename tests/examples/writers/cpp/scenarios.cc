@@ -238,10 +238,8 @@ void Mistakes(const std::string& socket) {
   Say("error: " + reader.EachTerm(stop, nullptr).value_or(""));
   say(control.Once("a", nullptr));
   Say("error: " + tenure::Shards(1, stop, nullptr, socket).value_or(""));
-  Say("error: " + reader.Held(negative).Why());
   say(control.OnceWith("a", ObeyInRun, empty_key));
-  say(control.Once("a", ObeyInRun, negative));
-  Say("error: " + tenure::Lock("a", {negative, {}, socket}).Why());
+  Say("error: " + tenure::Lock("a", {{}, negative, socket}).Why());
   Say("done");
   std::cin.get();
   Say(reader.Held().Complete() ? "completed" : "error: not the term of a run");

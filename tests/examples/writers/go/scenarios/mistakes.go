@@ -3,7 +3,6 @@ package main
 import (
 	"context"
 	"fmt"
-	"time"
 
 	"tenure.dev/tenure"
 )
@@ -25,9 +24,7 @@ func mistakes() {
 		reader.EachTerm(ctx, nil),
 		errorOf(group.Once(ctx, "a", nil)),
 		group.Shards(ctx, 1, nil),
-		errorOf(tenure.Reader{Address: reader.Address, Timeout: -time.Second}.Held(ctx)),
 		errorOf(group.OnceWith(ctx, "a", nothing, tenure.ByKey(""))),
-		errorOf(group.OnceWith(ctx, "a", nothing, nil)),
 		errorOf(group.Lock(ctx, "a", nil)),
 	} {
 		fmt.Println(refusal(err))
