@@ -1,4 +1,7 @@
-"""clients/java: mistakes fail at the call, and each kind of failure has its own exception."""
+"""clients/java: mistakes fail at the call, and each kind of failure has its own exception.
+
+A drain is no failure, and is not logged.
+"""
 
 from pathlib import Path
 from typing import Any
@@ -57,3 +60,19 @@ def test_the_longest_timeout_does_not_overflow(false: Any, program: Writer) -> N
     false.routes[b"/v1/term"] = says.whole(says.denied(409, "done"))
     assert program.say("once") == "ok"
     assert false.targets[0].endswith("&wait=forever")
+
+
+def test_a_drain_is_not_logged_as_a_loss(
+    member: Any, shared_folder: Path, tmp_path: Path, started: list[Any]
+) -> None:
+    pod = member("one")
+    command = [*built("java", shared_folder, "scenarios"), pod.control_socket, "shards"]
+    started.append(worker := Writer(["sh", "-c", 'exec "$@" 2>log', "sh", *command], tmp_path))
+    assert worker.hear() == "ready"
+    assert worker.say("join 1").startswith("start 0/")
+    pod.terminate()
+    assert worker.hear().startswith("checkpoint 0")
+    assert pod.wait() == 0
+    assert worker.is_silent(1)
+    assert worker.say("stop") == "stopped"
+    assert "lost" not in (tmp_path / "log").read_text(encoding="utf-8")

@@ -14,7 +14,7 @@ public final class HeldLock implements AutoCloseable {
   HeldLock(String key, Grant grant, Claim claim) {
     this.key = key;
     this.grant = grant;
-    this.term = new Term(grant, claim, Term.Use.GROUP);
+    this.term = new Term(grant, claim, Term.Use.LOCK);
   }
 
   /** What to attach to a write that begins now. Asks the sidecar each time. */

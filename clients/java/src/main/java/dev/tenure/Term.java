@@ -19,8 +19,10 @@ public final class Term implements AutoCloseable {
     LOOP,
     /** The grant outlasts the term. */
     RUN,
-    /** As a run, for a lock or a worker. */
-    GROUP
+    /** As a run. */
+    LOCK,
+    /** As a run. The worker logs a loss itself, because its grant also ends after a drain. */
+    WORKER
   }
 
   static final String LEFT = "this term was left";
@@ -60,7 +62,7 @@ public final class Term implements AutoCloseable {
 
   /** {@code observer} gets the answer to each poll of the grant. */
   Term(Grant grant, Claim claim, Use use, Consumer<Claim> observer) {
-    boolean callerUnlocks = use == Use.RUN || use == Use.GROUP;
+    boolean callerUnlocks = use != Use.HELD && use != Use.LOOP;
     this.description = grant.description;
     this.use = use;
     this.query = grant::query;
@@ -199,7 +201,7 @@ public final class Term implements AutoCloseable {
         Thread.yield(); // join() could run the callbacks on this thread
       }
       // After the signal, which a slow logger must not delay. A handover is no loss.
-      if (first && !heard.reason.equals("draining")) {
+      if (first && use != Use.WORKER && !heard.reason.equals("draining")) {
         Log.warn("lost " + description + ": " + (why.equals(heard.why) ? Reply.cause(heard) : why));
       }
     }

@@ -28,20 +28,30 @@ final class Worker {
 
   /** Ends when the grant is lost or the thread is interrupted. It does not wait for the work. */
   void serve(Claim joined) throws InterruptedException {
-    Term term = new Term(grant, joined, Term.Use.GROUP, this::hear);
-    term.ended().thenAccept(why -> leave().forEach(shard -> shard.lose(why)));
+    Term term = new Term(grant, joined, Term.Use.WORKER, this::hear);
+    term.ended().thenAccept(this::loseAll);
     try {
       term.awaitEnd();
     } finally {
       List<Shard> last = leave();
       if (term.ended().isDone()) {
-        last.forEach(shard -> shard.lose(term.ended().join()));
+        loseAll(term.ended().join());
       }
       last.forEach(shard -> shard.stop(Shard.DRAINING));
       grant.release(); // the sidecar takes no more shards
       // A disconnect would tell the sidecar that the work of all shards has stopped.
       var ends = last.stream().map(shard -> shard.finished).toArray(CompletableFuture<?>[]::new);
       CompletableFuture.allOf(ends).thenRun(() -> close(term));
+    }
+  }
+
+  private synchronized void loseAll(String why) {
+    boolean lostAny = false;
+    for (Shard shard : leave()) {
+      lostAny |= shard.lose(why);
+    }
+    if (lostAny) {
+      Log.warn("lost " + grant.description + ": " + why);
     }
   }
 
