@@ -221,6 +221,17 @@ TEST_F(S20Hold, AnotherMembersEndedRecordIsDeletedWithinATry) {
   EXPECT_THAT(TakeSent(), ElementsAre("delete g.lock.a", "create g.lock.a"));
 }
 
+TEST_F(S20Hold, IsProvisionalOnlyWhileALiveOwnerMayStillEndIt) {
+  Object record = LeaseOf("g.lock.a", "x");
+  record.keep_until = WallIn(1h);
+  Put(record);
+  EXPECT_EQ(Lock("1", "a").value().blocker.provisional, 0s);
+  AddMember("x");
+  EXPECT_EQ(Lock("2", "a").value().blocker.provisional, 1h);
+  PutEnded(1h);
+  EXPECT_EQ(Lock("3", "a").value().blocker.provisional, 0s);
+}
+
 TEST_F(S20Hold, AnEndedRecordIsNotBusyWhileItIsBeingDeleted) {
   PutEnded(1s);
   Withhold("delete");

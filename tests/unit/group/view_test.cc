@@ -110,10 +110,14 @@ TEST(GroupView, AnotherGenerationOffsetIsReportedOnceForEachMember) {
   }
   EXPECT_THAT(scene.TakeNotices(),
               ElementsAre("warning: Members disagree on --generation-offset"));
-  for (const char* name : {"g.lock.a", "g.lock.b", "g.lock.c", "g.member.x"}) {
-    scene.Erase(name);
-  }
+  // A pod that has left does not count, although its holds may stay.
+  scene.Erase("g.member.x");
+  Object left = LeaseOf("g.lock.d", "y");
+  left.generation_offset = 7;
+  scene.Put(left);
   EXPECT_EQ(scene.stats().offset_disagrees, 0);
+  scene.AddMember("x");
+  EXPECT_EQ(scene.stats().offset_disagrees, 1);
 }
 
 TEST(GroupView, OnlyNewChangesOfTheGroupsLeasesCount) {

@@ -134,6 +134,15 @@ TEST(GroupRoutes, AnUncertainTrySaysWhenThereIsAVerdict) {
   EXPECT_EQ(caller.body["proofMs"], 12'000);
 }
 
+TEST(GroupRoutes, ABusyTrySaysHowMuchOfAHoldIsProvisional) {
+  GrantScene scene(InGroup());
+  const GrantCaller& caller = scene.Ask("lock?key=a");
+  group::Reply reply = Refused(GroupOutcome::kBusy);
+  reply.blocker.provisional = seconds(12);
+  scene.GroupReplies(reply);
+  EXPECT_EQ(caller.body["provisionalMs"], 12'000);
+}
+
 TEST(GroupRoutes, HoldsAndResultsReachTheGroup) {
   GrantScene scene(InGroup());
   scene.headers.hold_needs_success = true;
