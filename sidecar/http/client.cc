@@ -16,6 +16,7 @@
 #include "sidecar/http/event_lines.h"
 #include "sidecar/os/clock.h"
 #include "sidecar/os/descriptor.h"
+#include "sidecar/os/descriptor_passing.h"
 
 namespace tenure::http {
 namespace {
@@ -105,7 +106,12 @@ void Client::Close() {
 }
 
 // False: the connection has ended, errno says why.
-bool Client::Flush() {
+bool Client::Flush(int descriptor) {
+  if (descriptor >= 0) {
+    const ssize_t sent =
+        os::SendWithDescriptor(socket_.get(), unsent_, descriptor);
+    if (sent > 0) unsent_.erase(0, static_cast<std::size_t>(sent));
+  }
   while (!unsent_.empty()) {
     const ssize_t sent =
         ::send(socket_.get(), unsent_.data(), unsent_.size(), MSG_NOSIGNAL);
@@ -116,16 +122,16 @@ bool Client::Flush() {
   return true;
 }
 
-Result<void> Client::Send(const Question& question) {
+Result<void> Client::Send(const Question& question, int descriptor) {
   CHECK(!waiting_);
   reader_.Begin();
   unsent_ = Text(question);
   // A kept connection may have been closed in the meantime: once more on a new
   // one, for the question has not arrived then.
-  if (socket_.get() < 0 || !Flush()) {
+  if (socket_.get() < 0 || !Flush(descriptor)) {
     unsent_ = Text(question);
     int error = ConnectTo(address_, &socket_);
-    if (error == 0 && !Flush()) error = errno;
+    if (error == 0 && !Flush(descriptor)) error = errno;
     if (error != 0) {
       Close();
       return Fail(ErrorCode::kNotSent, NotReached(address_, error));

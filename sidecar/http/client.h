@@ -62,7 +62,8 @@ class Client {
 
   // Connects first if need be. REQUIRES: not waiting. Errors: kNotSent;
   // certainly nothing was asked.
-  Result<void> Send(const Question& question);
+  // A copy of `descriptor` goes with the question if the socket allows that.
+  Result<void> Send(const Question& question, int descriptor = -1);
 
   // Once fd() is ready. Empty: more is to come. Errors: kUnavailable; closed
   // then.
@@ -74,7 +75,7 @@ class Client {
   void Close();
 
  private:
-  bool Flush();
+  bool Flush(int descriptor = -1);
   Result<void> Read();
   std::unexpected<Error> Broken(const std::string& why);
 

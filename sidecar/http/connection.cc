@@ -7,11 +7,13 @@
 #include <boost/asio/error.hpp>
 #include <boost/asio/post.hpp>
 #include <boost/beast/core/read_size.hpp>
+#include <cerrno>
 #include <cstdio>
 #include <string_view>
 #include <utility>
 
 #include "sidecar/base/duration_text.h"
+#include "sidecar/os/descriptor_passing.h"
 
 namespace tenure::http {
 namespace {
@@ -126,7 +128,29 @@ PeerIds Connection::peer() {
   return {found.pid, found.uid, found.gid};
 }
 
+os::Descriptor Connection::TakeDescriptor() { return std::move(passed_); }
+
+std::size_t Connection::ReadSome(std::size_t room, SysError* error) {
+  const boost::asio::mutable_buffer into = buffer_.prepare(room);
+  if (!group_->options.accepts_descriptors) {
+    return socket_.read_some(into, *error);
+  }
+  const ssize_t got = os::ReceiveWithDescriptor(
+      socket_.native_handle(), {static_cast<char*>(into.data()), into.size()},
+      &passed_);
+  if (got > 0) return static_cast<std::size_t>(got);
+  *error = got == 0 ? SysError(boost::asio::error::eof)
+                    : SysError(errno, boost::system::system_category());
+  return 0;
+}
+
 void Connection::Read() {
+  ReadRequests();
+  // Otherwise each connection could make us keep a second descriptor.
+  passed_.Close();
+}
+
+void Connection::ReadRequests() {
   for (int round = 0; round < kReadsBeforeYield; ++round) {
     // One large request does not leave a large buffer behind.
     if (!in_request_ && buffer_.capacity() > kSmallBufferBytes) {
@@ -139,7 +163,7 @@ void Connection::Read() {
       return;
     }
     SysError error;
-    buffer_.commit(socket_.read_some(buffer_.prepare(room), error));
+    buffer_.commit(ReadSome(room, &error));
     if (error == boost::asio::error::would_block) {
       WaitReadable();
       return;

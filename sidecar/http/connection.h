@@ -63,6 +63,7 @@ class Connection final : public Channel,
   void CloseIfClientLeaves() override;
   bool ClientHasLeft() override;
   PeerIds peer() override;
+  os::Descriptor TakeDescriptor() override;
 
  private:
   enum class Phase {
@@ -80,6 +81,8 @@ class Connection final : public Channel,
   void SetDeadline(Duration wait);
 
   void Read();
+  void ReadRequests();
+  std::size_t ReadSome(std::size_t room, boost::system::error_code* error);
   void Yield();
   void WaitReadable();
   bool ServeBuffered();
@@ -112,6 +115,7 @@ class Connection final : public Channel,
   boost::beast::flat_buffer buffer_;  // read, and not parsed yet
   RequestParser parser_;
   Request request_;
+  os::Descriptor passed_;    // by the client; only during Read
   bool in_request_ = false;  // its first byte was read
   bool continued_ = false;   // 100 was sent
   bool bad_request_ = false;

@@ -14,6 +14,7 @@
 #include <string>
 
 #include "sidecar/http/message.h"
+#include "sidecar/os/descriptor.h"
 
 namespace tenure::http {
 
@@ -44,6 +45,9 @@ class Channel {
 
   virtual bool ClientHasLeft() = 0;
   virtual PeerIds peer() = 0;
+  // The descriptor that came with the request, if any. Only inside OnRequest;
+  // see ListenerOptions::accepts_descriptors.
+  virtual os::Descriptor TakeDescriptor() = 0;
 
  protected:
   ~Channel() = default;

@@ -1,6 +1,9 @@
 #include "sidecar/http/server.h"
 
+#include <poll.h>
+
 #include <boost/asio/io_context.hpp>
+#include <boost/asio/posix/stream_descriptor.hpp>
 #include <boost/asio/post.hpp>
 #include <boost/asio/steady_timer.hpp>
 #include <cstdint>
@@ -134,6 +137,42 @@ void Timer::Start(Duration wait, Task task) {
 void Timer::Cancel() {
   ++state_->current;
   state_->timer.cancel();
+}
+
+struct ReadWatch::State : std::enable_shared_from_this<State> {
+  explicit State(boost::asio::io_context* context) : stream(*context) {}
+  State(const State&) = delete;
+  State& operator=(const State&) = delete;
+  ~State() { stream.release(); }
+
+  void Wait() {
+    stream.async_wait(
+        boost::asio::posix::stream_descriptor::wait_read,
+        [weak = weak_from_this()](const boost::system::error_code& error) {
+          const std::shared_ptr<State> self = weak.lock();
+          if (self == nullptr || error) return;
+          // Asio may report a readiness that was an earlier descriptor's.
+          if (!os::Poll(self->descriptor.get(), POLLIN)) return self->Wait();
+          self->task();
+        });
+  }
+
+  os::Descriptor descriptor;
+  boost::asio::posix::stream_descriptor stream;  // borrows `descriptor`
+  Task task;
+};
+
+ReadWatch::ReadWatch(Server* server)
+    : state_(std::make_shared<State>(&server->state_->context)) {}
+
+bool ReadWatch::Start(os::Descriptor descriptor, Task task) {
+  boost::system::error_code error;
+  state_->stream.assign(descriptor.get(), error);
+  if (error) return false;
+  state_->descriptor = std::move(descriptor);
+  state_->task = std::move(task);
+  state_->Wait();
+  return true;
 }
 
 }  // namespace tenure::http

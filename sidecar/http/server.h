@@ -19,6 +19,7 @@
 #include "sidecar/http/exchange.h"
 #include "sidecar/http/listening_socket.h"
 #include "sidecar/http/request_parser.h"
+#include "sidecar/os/descriptor.h"
 
 namespace tenure::http {
 
@@ -35,6 +36,8 @@ struct ListenerOptions {
   std::string name;  // for messages: "the probe port"
   int max_connections = 256;
   int send_buffer_bytes = kSocketBufferBytes;
+  // Whether a request that arrives in one piece may bring a file descriptor.
+  bool accepts_descriptors = false;
   RequestLimits limits;
   Waits waits;
   // Called for each new connection.
@@ -66,6 +69,7 @@ class Server {
   std::size_t connections() const;
 
  private:
+  friend class ReadWatch;
   friend class Timer;
   struct State;
 
@@ -85,6 +89,23 @@ class Timer {
   void Start(Duration wait, Task task);
   // The task does not run, even if it is due. The destructor cancels, too.
   void Cancel();
+
+ private:
+  struct State;
+  const std::shared_ptr<State> state_;
+};
+
+// Runs a task on the server's thread once a descriptor is readable. Destroying
+// it cancels the task and closes the descriptor. Must not outlive the server.
+class ReadWatch {
+ public:
+  explicit ReadWatch(Server* server);
+  ReadWatch(const ReadWatch&) = delete;
+  ReadWatch& operator=(const ReadWatch&) = delete;
+
+  // Call it once. False if `descriptor` cannot be watched. The task may destroy
+  // the watch.
+  bool Start(os::Descriptor descriptor, Task task);
 
  private:
   struct State;
