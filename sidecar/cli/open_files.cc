@@ -17,7 +17,8 @@ namespace tenure::cli {
 namespace {
 
 // What the process opens for itself: event queues, timers, listeners, files
-// being read again, a resolver's sockets, a credential plugin's pipes.
+// being read again, a resolver's sockets, a credential plugin's pipes, and the
+// pidfds of server::ContainerWatch.
 constexpr std::int64_t kOwn = 48;
 // For each lease: connections for writes, fresh reads and the watch, and a new
 // one that replaces each.

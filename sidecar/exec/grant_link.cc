@@ -6,6 +6,7 @@
 #include "sidecar/base/check.h"
 #include "sidecar/base/duration_text.h"
 #include "sidecar/base/text.h"
+#include "sidecar/os/container_init.h"
 
 namespace tenure::exec {
 namespace {
@@ -43,10 +44,12 @@ void GrantLink::Acquire(const std::string& target, Duration wait,
   const Duration limit = wait == Duration::max()
                              ? wait
                              : std::max(wait, kLongestTry) + kResponseLimit;
+  // With it, the sidecar ends the grant as soon as our container is gone.
+  const os::Descriptor init = os::OpenContainerInit();
   Send({.target = target + WaitParameter(wait),
         .method = "POST",
         .field = header},
-       limit, now);
+       limit, now, init.get());
 }
 
 void GrantLink::Query(const std::string& route, const std::string& grant,
@@ -70,9 +73,9 @@ void GrantLink::ReportResult(const std::string& grant, int code,
 }
 
 void GrantLink::Send(const http::Question& question, Duration limit,
-                     const Instant& now) {
+                     const Instant& now, int descriptor) {
   CHECK(!busy());
-  const Result<void> sent = client_.Send(question);
+  const Result<void> sent = client_.Send(question, descriptor);
   send_error_ = sent ? "" : sent.error().message;
   limit_ = Deadline{now, sent ? limit : Duration{0}};
 }

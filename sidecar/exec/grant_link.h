@@ -44,7 +44,8 @@ class GrantLink {
   Duration NextDeadline(const Instant& now) const;
 
  private:
-  void Send(const http::Question& question, Duration limit, const Instant& now);
+  void Send(const http::Question& question, Duration limit, const Instant& now,
+            int descriptor = -1);
 
   http::Client client_;
   std::optional<Deadline> limit_;  // of the request, from before it was sent

@@ -11,6 +11,7 @@
 #include "sidecar/base/exit_code.h"
 #include "sidecar/base/text.h"
 #include "sidecar/os/clock.h"
+#include "sidecar/os/container_init.h"
 #include "sidecar/os/descriptor.h"
 
 namespace tenure::exec {
@@ -131,7 +132,11 @@ std::optional<SidecarReply> SidecarTalk::Send(const Instant& now) {
     return std::nullopt;
   }
   question_.asked = now;
-  if (const Result<void> sent = link_.Send({target, method}); !sent) {
+  // With it, the sidecar ends the work as soon as our container is gone.
+  const os::Descriptor init = question_.kind == SidecarReply::Kind::kWork
+                                  ? os::OpenContainerInit()
+                                  : os::Descriptor();
+  if (const auto sent = link_.Send({target, method}, init.get()); !sent) {
     question_.sent = false;
     question_.text = sent.error().message;
     AskAgain(now, kReconnect);

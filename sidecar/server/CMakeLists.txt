@@ -1,5 +1,6 @@
 tenure_library(server
-  SOURCES answers.cc api_exchange.cc documents.cc grant_exchange.cc
+  SOURCES answers.cc api_exchange.cc container_watch.cc documents.cc
+          grant_exchange.cc
           grant_parameters.cc local_server.cc loop_calls.cc reply_composer.cc
           group_grants.cc routes.cc term_grants.cc
   DEPS tenure::coordinator tenure::http tenure::status)

@@ -155,14 +155,22 @@ class ApiExchange : public http::Exchange {
         !TakePlace(&context_->fresh_checks, kMaxFreshChecks, "fresh checks")) {
       return channel_->SendReply();
     }
+    const ControlRequest request = LoopRequest(*call_);
+    if (call_->route == Route::kWork) {
+      context_->containers->WatchWork(channel_->TakeDescriptor(), request);
+    } else if (call_->route == Route::kDone) {
+      context_->containers->ForgetWork(request);
+    }
     // The connection stays until it has its reply, or the server stops.
-    context_->calls->Start(
-        LoopRequest(*call_), [this](const ControlReply& said) {
-          if (call_->fresh) --context_->fresh_checks;
-          said_ = said;
-          work_unconfirmed_ = call_->route == Route::kWork && !said.error;
-          channel_->SendReply();
-        });
+    context_->calls->Start(request, [this](const ControlReply& said) {
+      if (call_->fresh) --context_->fresh_checks;
+      said_ = said;
+      work_unconfirmed_ = call_->route == Route::kWork && !said.error;
+      if (call_->route == Route::kWork && said.error) {
+        context_->containers->ForgetWork(LoopRequest(*call_));
+      }
+      channel_->SendReply();
+    });
   }
 
   void StartWatch() {
@@ -202,6 +210,7 @@ class ApiExchange : public http::Exchange {
   // Unregisters work whose caller got no 200 and so will not start it.
   void GiveBackUnconfirmedWork() {
     if (std::exchange(work_unconfirmed_, false)) {
+      context_->containers->ForgetWork(LoopRequest(*call_));
       context_->calls->GiveBack(LoopRequest(*call_));
     }
   }

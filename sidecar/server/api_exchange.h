@@ -13,6 +13,7 @@
 
 #include "sidecar/http/exchange.h"
 #include "sidecar/http/server.h"
+#include "sidecar/server/container_watch.h"
 #include "sidecar/server/grant_source.h"
 #include "sidecar/server/group_grants.h"
 #include "sidecar/server/loop_calls.h"
@@ -31,6 +32,7 @@ struct ApiContext {
   Watchers* watchers = nullptr;
   GrantSource* terms = nullptr;
   GroupGrants* group = nullptr;
+  ContainerWatch* containers = nullptr;
   int max_connections = 0;
   int grant_callers = 0;  // that wait or are bound now
   int grant_queries = 0;  // that wait now

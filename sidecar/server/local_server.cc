@@ -9,6 +9,7 @@
 
 #include "sidecar/http/listening_socket.h"
 #include "sidecar/server/api_exchange.h"
+#include "sidecar/server/container_watch.h"
 #include "sidecar/server/loop_calls.h"
 #include "sidecar/server/reply_composer.h"
 #include "sidecar/server/term_grants.h"
@@ -179,6 +180,7 @@ class Server : public LocalServer {
         calls_(http_.get(), control, options.waits.control),
         terms_(http_.get(), board, &composer_, &calls_),
         group_(options.group_port, options.group, http_->poster()),
+        containers_(http_.get(), &calls_),
         watchers_(std::make_shared<Watchers>(board->leases().size(),
                                              http_->poster())),
         opened_(std::move(opened)),
@@ -205,13 +207,15 @@ class Server : public LocalServer {
                               (bound.surface == Surface::kControl
                                    ? composer_.options().group_connections
                                    : 0);
-      listeners_.push_back({std::move(bound.socket),
-                            {bound.surface, http_.get(), &composer_, &calls_,
-                             watchers_.get(), &terms_, &group_, connections}});
+      listeners_.push_back(
+          {std::move(bound.socket),
+           {bound.surface, http_.get(), &composer_, &calls_, watchers_.get(),
+            &terms_, &group_, &containers_, connections}});
       Listener& listener = listeners_.back();
       http::ListenerOptions options;
       options.name = SurfaceName(bound.surface);
       options.max_connections = connections;
+      options.accepts_descriptors = bound.surface == Surface::kControl;
       options.waits = composer_.options().waits.http;
       options.on_refusal = composer_.options().on_refusal;
       options.new_exchange = std::bind_front(NewApiExchange, &listener.context);
@@ -297,6 +301,7 @@ class Server : public LocalServer {
   LoopCalls calls_;
   TermGrants terms_;
   GroupGrants group_;
+  ContainerWatch containers_;
   const std::shared_ptr<Watchers> watchers_;
   std::list<Listener> listeners_;
   Opened opened_;  // but for what the listeners have
