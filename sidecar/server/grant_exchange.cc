@@ -46,6 +46,7 @@ void GrantExchange::Start(const Call& call) {
     context_->group->QueryShards(grant_, AdmitWait(call.grant.wait),
                                  ReplyLater());
   } else if (route_ == Route::kUnlock) {
+    context_->containers->ForgetGrant(grant_);
     // Without a code, a run is not recorded as done. Nothing else has failed.
     const bool run =
         grant_.starts_with(kRunPrefix) || grant_.starts_with(kOncePrefix);
@@ -78,6 +79,8 @@ void GrantExchange::Acquire(const Call& call) {
   bind_ = call.grant.bind;
   owns_grant_ = true;
   ++context_->grant_callers;
+  context_->containers->WatchGrant(channel_->TakeDescriptor(), grant_,
+                                   Source());
   Source()->Acquire(grant_, call, ReplyLater());
 }
 
@@ -161,6 +164,9 @@ bool GrantExchange::StillTrue() const {
 }
 
 void GrantExchange::OnReplied(int status) {
+  if (status == 200 && route_ == Route::kJoin) {
+    context_->containers->KeepAsWorker(grant_);
+  }
   if (status != 200 || !bind_) LetGo(status != 200);
 }
 
@@ -173,7 +179,9 @@ void GrantExchange::OnClosed() {
 void GrantExchange::LetGo(bool abandon) {
   if (!std::exchange(owns_grant_, false)) return;
   --context_->grant_callers;
-  if (abandon) Source()->Abandon(grant_, composed_valid_);
+  if (!abandon) return;
+  context_->containers->ForgetGrant(grant_);
+  Source()->Abandon(grant_, composed_valid_);
 }
 
 }  // namespace tenure::server
