@@ -4,12 +4,14 @@ import collections
 import datetime
 import json
 import re
+import subprocess
 
 import pytest
 import releases
 from dev_server import LEASES
 from group_interface import KEPT_KEY, KEY, SHARDS, ask, kind_of
 from process import BINARY
+from rig import LEASE
 from three_pods import TIMINGS
 from waiting import eventually
 
@@ -150,3 +152,26 @@ def test_shards_are_shared_between_builds_and_move_with_rising_generations(rig, 
         began, ended, successor = [(who, token) for who, one, token in notes() if one == shard]
         assert began == ended and (ended[0], successor[0]) == (0, 1)
         assert successor[1] > ended[1]
+
+
+@pytest.mark.thorough
+@pytest.mark.parametrize(
+    "flags", [(), ("--lock", KEY), ("--shards=1",)], ids=("lease", "lock", "shard")
+)
+def test_the_work_of_a_killed_container_lapses_between_builds(rig, pair, flags):
+    """An exec that is PID 1 sends a pidfd with its request, and a release must not mind."""
+    container = "unshare", "--pid", "--fork", "--kill-child", "--mount-proc"
+    if subprocess.run([*container, "true"], capture_output=True, check=False).returncode:
+        pytest.skip("cannot create a PID namespace")
+    member = rig.member(*TIMINGS, f"--lease={LEASE}", "--absent-lease=take", program=pair[0])
+    words = "exec", "--control-socket", member.control_socket, *flags, "--", "sh", "-c"
+    first = rig.start(*words, "echo up; exec sleep 600", program=pair[1], prefix=container)
+    eventually(lambda: first.stdout, 60, lambda: first.stderr)
+    first.kill()
+    assert first.said == []
+
+    def is_free():
+        kinds = set(map(kind_of, rig.group_leases()))
+        return member.status()["workRunning"] == 0 and not kinds & {"lock", "shard"}
+
+    eventually(is_free, 60, pause=0.1)
