@@ -65,9 +65,9 @@ def exec_on(sidecar: Any, *flags: object, program: object = BINARY) -> list[obje
     return [program, "exec", *sockets, *flags, "--"]
 
 
-def post_with(address: str, target: str, *descriptors: int) -> http_socket.Reply:
+def post_with(address: str, target: str, *descriptors: int, header: str = "") -> http_socket.Reply:
     with http_socket.Connection(address) as connection:
-        request = f"POST {target} HTTP/1.1\r\nHost: localhost\r\n\r\n"
+        request = f"POST {target} HTTP/1.1\r\nHost: localhost\r\n{header}\r\n"
         socket.send_fds(connection.socket, [request.encode()], descriptors)
         return connection.read()
 

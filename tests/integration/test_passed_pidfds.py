@@ -4,6 +4,7 @@
 
 import contextlib
 import os
+import re
 import select
 import signal
 import socket
@@ -81,6 +82,26 @@ def test_an_init_lives_as_long_as_its_last_thread(one, container, closing):
     assert (select.select([pidfd], [], [], 1)[0], registered(one)) == ([], 1)
     os.kill(app.init, signal.SIGKILL)
     eventually(lambda: registered(one) == 0)
+
+
+def test_a_run_by_key_is_recorded_as_failed_and_can_be_retried(one, app, pidfd, dev):
+    run = "once?key=a&run=night-1&wait=20s"
+    assert post_with(one.control_socket, f"/v1/{run}", pidfd).status == 200
+    app.kill_all()
+    assert one.control(run).status == 200
+    (record,) = records(dev, "runs")
+    annotations = dev.lease(record)["metadata"]["annotations"]
+    (runs,) = (text for text in annotations.values() if "night-1" in text)
+    assert re.search(r"\b137\b", runs), runs
+
+
+def test_only_a_hold_for_success_ends_with_the_container(one, app, pidfd):
+    for key, header in ("always", ""), ("success", "Tenure-Hold: success\r\n"):
+        target = f"/v1/lock?key={key}&holdAtLeast=1h"
+        assert post_with(one.control_socket, target, pidfd, header=header).status == 200
+    app.kill_all()
+    assert one.control("lock?key=success&wait=20s").status == 200
+    assert one.control("lock?key=always").json()["kept"]
 
 
 def test_a_descriptor_that_is_no_pidfd_is_closed_and_ends_nothing(one, closing):
