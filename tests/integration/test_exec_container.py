@@ -94,6 +94,8 @@ def test_the_sidecar_of_a_job_records_137_releases_and_exits(one, sidecar, conta
 LOCKS = {
     "one": ("--lock", "a"),
     "two": ("--lock", "a", "--lock", "b"),
+    "hold": ("--lock", "a", "--hold-at-least", "1h"),
+    "run by key": ("--lock", "a", "--once", "--run-id", "night-1"),
 }
 
 
