@@ -33,11 +33,16 @@ TERM_ROLL_OUT = "A client's term in a rollout: last write to the successor's fir
 TERM_HAND_OVER = "The same in a `tenure hand-over`"
 SHARDS_CLIENT = "64 shards go through a rollout, a scale-out, a freeze and a node loss, in Python"
 SHARDS_EXEC = "The same under `exec --shards`"
+KILLED_LEASE = "A container is killed: lease durations until its successor works, median / worst"
+KILLED_LOCK = "The same under a lock"
+KILLED_SHARDS = "The same with 8 shards"
+ROUNDS_TICKS = "Short-lived pods under a held-at-least lock go through random faults: ticks"
+ROUNDS_SHARDS = "64 shards with one broken pod go through random faults"
 OUTCOMES = "Tests in this run"
 ROWS = (
     ROLL_OUT, NO_WORK, BROKEN, CUT_OFF, NO_POWER, ALL_CUT_OFF, FROZEN, STALE, UNFENCED, BILLING,
     DJANGO_FENCED, DJANGO_UNFENCED, TERM_ROLL_OUT, TERM_HAND_OVER, SHARDS_CLIENT, SHARDS_EXEC,
-    OUTCOMES,
+    KILLED_LEASE, KILLED_LOCK, KILLED_SHARDS, ROUNDS_TICKS, ROUNDS_SHARDS, OUTCOMES,
 )  # fmt: skip
 
 

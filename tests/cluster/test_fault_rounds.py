@@ -1,0 +1,116 @@
+"""Scheduled jobs and shards go through TENURE_ROUNDS rounds of random faults. Only their ledger
+is judged: no work is missed, repeated or overlapping, except as the manual allows."""
+
+# ruff: noqa: F811
+
+import time
+
+import figures
+import pytest
+from ledger_pods import (  # noqa: F401
+    LEASE_DURATION,
+    PATIENCE,
+    SIDECAR_LOST,
+    Faults,
+    ledger_pod,
+    namespaces,
+    work,
+)
+from manifests import workload
+from pods import Pod, deployment
+from soak import ROUNDS
+from waiting import boot_now, eventually
+from work_ledger import missed, overlaps, repeated, unexcused
+
+pytestmark = pytest.mark.thorough
+GROUP = {"group": "ledger"}
+HOLD = 30  # seconds
+SHARDS = 64
+
+
+def play_tick(shop, work, faults, tick):
+    """Two Jobs get the same tick, together or in turn. The one that works is hit by a fault."""
+    flags = f"--lock=report --hold-at-least={HOLD}s --skip-if-held"
+    template = ledger_pod(work, GROUP, flags, TICK=tick)
+    jobs = [workload("Job", template, f"tick-{tick}-{copy}") for copy in "ab"]
+    together = faults.random.random() < 0.5
+
+    def until(condition):
+        return eventually(condition, PATIENCE, lambda: f"tick {tick}\n{shop.story()}", pause=0.2)
+
+    def complete(job):
+        until(lambda: shop.get("job", job["metadata"]["name"])["status"].get("completionTime"))
+
+    def starts():
+        return [row for row in work.rows() if (row.event, row.subject) == ("start", tick)]
+
+    shop.apply(*(jobs if together else jobs[:1]))
+    fault = faults.hit(Pod(shop, until(starts)[0].pod))
+    if fault in SIDECAR_LOST:
+        time.sleep(LEASE_DURATION)  # a command that has lost its lock must not complete
+    work.finish(tick)
+    complete(jobs[0])
+    if not together:
+        shop.apply(jobs[1])
+    complete(jobs[1])
+    shop.delete("job", "--all")
+    time.sleep(max(0, starts()[-1].time + HOLD + 1 - boot_now()))
+    return fault
+
+
+def test_short_lived_pods_do_each_tick_once_under_a_hold(namespaces, work):
+    faults, ticks, held = Faults(), range(ROUNDS), []
+    for tick in ticks:
+        if play_tick(namespaces["group"], work, faults, tick) in SIDECAR_LOST:
+            held.append(tick)
+
+    rows = work.rows()
+    wrong = {
+        "missed": missed(rows, ticks, held),
+        "repeated": repeated(rows, HOLD),
+        "overlapping": unexcused(overlaps(rows, one_lock=True), faults.freezes),
+    }
+    counts = ", ".join(f"{len(found)} {kind}" for kind, found in wrong.items())
+    skipped = len(missed(rows, ticks, [])) - len(wrong["missed"])
+    figures.note(
+        figures.ROUNDS_TICKS,
+        tenure=f"{counts} in {ROUNDS} rounds; skipped for a lost sidecar's hold: {skipped}",
+    )
+    assert not any(wrong.values()), wrong
+
+
+def test_all_shards_are_worked_on_beside_a_broken_pod(namespaces, work):
+    shop, faults = namespaces["group"], Faults()
+    notes, flags = {**GROUP, "flags": "--rebalance-delay=5s"}, f"--shards={SHARDS}"
+    healthy = deployment("healthy", ledger_pod(work, notes, flags), replicas=3)
+    broken = deployment("broken", ledger_pod(work, notes, flags, BROKEN=127), replicas=1)
+
+    def heal():
+        """Waits until every shard has made progress within the same 3 s."""
+
+        def idle():
+            return sorted(set(range(SHARDS)) - set(work.working(boot_now() - 3)))
+
+        eventually(lambda: not idle(), PATIENCE, lambda: f"idle: {idle()}\n{shop.story()}", 0.5)
+
+    def targets():
+        return [pod for pod in shop.pods("healthy") + shop.pods("broken") if all_running(pod)]
+
+    shop.apply(healthy, broken)
+    eventually(lambda: any(row.event == "fail" for row in work.rows()), PATIENCE, shop.story, 0.5)
+    heal()
+    for _ in range(ROUNDS):
+        faults.hit(faults.random.choice(eventually(targets, PATIENCE, shop.story, 0.5)))
+        time.sleep(LEASE_DURATION)  # a lost sidecar's commands work on for up to this long
+        heal()
+
+    stale = unexcused(overlaps(work.rows()), faults.freezes)
+    figures.note(
+        figures.ROUNDS_SHARDS,
+        tenure=f"{len(stale)} overlapping writes in {ROUNDS} rounds; all shards resumed after each",
+    )
+    assert stale == []
+
+
+def all_running(pod):
+    return all("running" in pod.container(name).get("state", {}) for name in ("tenure", "app"))
