@@ -82,6 +82,7 @@ class Process:
         prefix=(),
         user=None,
         tied=True,
+        stdin=subprocess.DEVNULL,
     ):
         """`stdout`, `stderr`: a descriptor or subprocess.PIPE, in place of the file.
         `files`: soft and hard limit of open files.
@@ -101,7 +102,7 @@ class Process:
         with open(self.log, "ab") as err, open(self.out, "ab") as out:
             self.popen = subprocess.Popen(
                 [str(word) for word in (*prefix, program, *arguments)],
-                stdin=subprocess.DEVNULL,
+                stdin=stdin,
                 stdout=out if stdout is None else stdout,
                 stderr=err if stderr is None else stderr,
                 env=_environment(home, environment),

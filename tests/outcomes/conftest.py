@@ -1,0 +1,55 @@
+"""One control plane for all scenarios, and the account of what ran."""
+
+import pathlib
+import shutil
+import signal
+import subprocess
+import sys
+from collections.abc import Iterator
+
+import pytest
+
+HERE = pathlib.Path(__file__).resolve().parent
+sys.path[:0] = [str(HERE), str(HERE.parent / "harness")]
+sys.path += [str(HERE.parent / name) for name in ("apiserver", "examples", "compat")]
+
+import binaries  # noqa: E402
+import dimensions  # noqa: E402
+from process import require_binary  # noqa: E402
+from runner import Runner  # noqa: E402
+from servers import Servers  # noqa: E402
+
+
+def pytest_configure(config: pytest.Config) -> None:
+    config.addinivalue_line("markers", "thorough: only in `make soak`")
+    # So that fixtures end what they started when the run is told to end.
+    signal.signal(signal.SIGTERM, lambda *_: sys.exit(143))
+
+
+@pytest.fixture(scope="session")
+def runner() -> Iterator[Runner]:
+    require_binary()
+    if shutil.which("go"):
+        build = HERE.parent / "apiserver/build_binaries.sh"
+        subprocess.run([build], check=True, stdout=subprocess.DEVNULL)
+    try:
+        servers = Servers()
+    except binaries.Missing as missing:
+        pytest.skip(f"THE OUTCOME SUITE DID NOT RUN: {missing}")
+    with servers:
+        made = Runner(servers)
+        yield made
+        made.close()
+
+
+def pytest_terminal_summary(terminalreporter: "pytest.TerminalReporter") -> None:
+    ran, skipped = [], {}
+    for outcome in ("passed", "failed", "skipped"):
+        for report in terminalreporter.stats.get(outcome, []):
+            name = report.nodeid.partition("test_the_ledger_keeps_the_contract[")[2]
+            if name and outcome == "skipped":
+                skipped[dimensions.parse(name[:-1])] = report.longrepr[2]
+            elif name:
+                ran.append(dimensions.parse(name[:-1]))
+    for line in dimensions.account(ran, skipped):
+        terminalreporter.write_line(line)

@@ -1,0 +1,125 @@
+"""An HTTP relay between one pod and the API server, which can fail, delay or throttle it.
+
+It ends TLS itself, because a 429 needs to see requests. All gateways share one thread.
+"""
+
+import asyncio
+import contextlib
+import functools
+import json
+import re
+import ssl
+import threading
+import time
+
+from control_plane import ControlPlane
+
+RETRY_AFTER = 6  # seconds
+IN_FLIGHT = 1.5  # seconds in which a request may have left before the 429 was read
+_STATUS = json.dumps({"kind": "Status", "status": "Failure", "code": 429}).encode()
+TOO_MANY = (
+    b"HTTP/1.1 429 Too Many Requests\r\nContent-Type: application/json\r\n"
+    b"Retry-After: %d\r\nContent-Length: %d\r\n\r\n%b" % (RETRY_AFTER, len(_STATUS), _STATUS)
+)
+RENEWAL = re.compile(r"PUT \S*/leases/(job|shop\.member\.\w+)")
+
+
+@functools.cache
+def _loop() -> asyncio.AbstractEventLoop:
+    loop = asyncio.new_event_loop()
+    threading.Thread(target=loop.run_forever, daemon=True).start()
+    return loop
+
+
+class Gateway:
+    """Thread safety: one thread may set the attributes and call the methods."""
+
+    def __init__(self, plane: ControlPlane) -> None:
+        self.target = plane.port
+        self.down = False
+        self.delay = 0.0  # of each response and watch event
+        self.write_delay = 0.0  # of each request that is no GET
+        self.throttled = False  # 429 for everything but renewals
+        self.early: list[str] = []  # requests that were repeated before their Retry-After
+        self._refused: dict[str, float] = {}
+        self._open: set[asyncio.StreamWriter] = set()
+        self._tasks: set[asyncio.Task] = set()
+        self._client = ssl.create_default_context(cafile=plane.ca_bundle)
+        context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+        context.load_cert_chain(plane.pki / "apiserver.crt", plane.pki / "apiserver.key")
+        starting = asyncio.start_server(self._serve, "127.0.0.1", 0, ssl=context)
+        self._server = asyncio.run_coroutine_threadsafe(starting, _loop()).result()
+        self.url = f"https://127.0.0.1:{self._server.sockets[0].getsockname()[1]}"
+
+    def disconnect(self) -> None:
+        _loop().call_soon_threadsafe(lambda: [one.transport.abort() for one in list(self._open)])
+
+    def new_client(self) -> None:
+        """A new process does not know of earlier Retry-After headers."""
+        self._refused = {}
+
+    def close(self) -> None:
+        _loop().call_soon_threadsafe(self._server.close)
+        self.disconnect()
+
+    async def _serve(self, reader: asyncio.StreamReader, near: asyncio.StreamWriter) -> None:
+        ends = [near]
+        self._open.add(near)
+        try:
+            with contextlib.suppress(OSError, EOFError):
+                responses, far = await asyncio.open_connection(
+                    "127.0.0.1", self.target, ssl=self._client
+                )
+                ends.append(far)
+                passing = asyncio.create_task(self._pass_responses(responses, near))
+                self._tasks.add(passing)  # the loop keeps only a weak reference
+                passing.add_done_callback(self._tasks.discard)
+                await self._pass_requests(reader, near, far)
+        finally:
+            self._open.discard(near)
+            for end in ends:
+                end.transport.abort()
+
+    async def _pass_requests(
+        self, reader: asyncio.StreamReader, near: asyncio.StreamWriter, far: asyncio.StreamWriter
+    ) -> None:
+        while True:
+            head = await reader.readuntil(b"\r\n\r\n")
+            length = re.search(rb"(?i)\ncontent-length: *(\d+)", head)
+            body = await reader.readexactly(int(length[1]) if length else 0)
+            if self.down:
+                return
+            method, target = head.decode().split(" ", 2)[:2]
+            request = f"{'WATCH' if 'watch=' in target else method} {target.partition('?')[0]}"
+            if self.throttled and not RENEWAL.fullmatch(request):
+                self._note_refusal(request)
+                near.write(TOO_MANY)
+                continue
+            if method != "GET":
+                await asyncio.sleep(self.write_delay)
+            far.write(head + body)
+
+    def _note_refusal(self, request: str) -> None:
+        now = time.monotonic()
+        since = now - self._refused.get(request, now - RETRY_AFTER)
+        if since > RETRY_AFTER - 0.5:
+            self._refused[request] = now
+        elif since > IN_FLIGHT:
+            self.early.append(request)
+
+    async def _pass_responses(
+        self, responses: asyncio.StreamReader, near: asyncio.StreamWriter
+    ) -> None:
+        def deliver(data: bytes) -> None:
+            if not near.is_closing():
+                near.write(data)
+
+        loop = asyncio.get_running_loop()
+        with contextlib.suppress(OSError):
+            while data := await responses.read(65536):
+                if self.delay:
+                    loop.call_later(self.delay, deliver, data)
+                else:
+                    deliver(data)
+        await asyncio.sleep(self.delay)
+        near.close()

@@ -1,0 +1,279 @@
+"""The course of a scenario: work begins, meets the fault, recovers, and is cleaned up."""
+
+import contextlib
+import signal
+import time
+from collections.abc import Iterator
+
+import probes
+from checker import VISIBLE_WITHIN
+from gateway import RETRY_AFTER
+from history import RUNS
+from pod import GRACE, SIDECAR_GRACE, Pod
+from stage import HOLD, Stage
+from stalls import GRANT_ENDING
+
+# The pods beside the first one.
+COMPANY = {
+    "replicas": ("trying", "steady"),
+    "ticks": (),
+    "slow": ("slow", "steady"),
+    "broken": ("broken", "trying"),
+    "mixed": ("released", "trying"),
+}
+FINALIZER = "example.com/backup"
+TRIES = 10
+BURST = 20
+
+
+class Play:
+    def __init__(self, stage: Stage) -> None:
+        self.stage, self.scenario = stage, stage.scenario
+        self.duration = stage.setup.duration
+        # A replica has no controller that would lower the quota's count.
+        if self.scenario.fault != "rollback":
+            stage.namespace.add_quota()
+        self.first = stage.add_pod("steady", paused=True)
+        self.replica = None
+
+    def run(self) -> None:
+        stage = self.stage
+        if self._begin():
+            getattr(self, self.scenario.fault)()
+            self._recover()
+        if not stage.unmet:
+            self._clean_up()
+        stage.ledger.add("*", "count", "early_requests", self._early_requests())
+        stage.wait(0)
+
+    def _begin(self) -> bool:
+        stage, first = self.stage, self.first
+        company = [stage.add_pod(role, paused=True) for role in COMPANY[self.scenario.pods]]
+        if self.scenario.fault == "rollback":
+            stage.wait(2)  # the backup has the members
+            self.replica = stage.enter_context(stage.servers.replica())
+        first.pin.touch()
+        first.paused = False
+        attempts = stage.history.attempts
+        if not stage.expect("the first work", lambda: any(a.writes for a in attempts)):
+            return False
+        if self.scenario.pods == "ticks":
+            stage.ticking = True
+            stage.add_pod("steady")
+        for pod in company:
+            pod.paused = False
+            stage.wait(0.5)
+        if stage.subject == "shard":
+            # A slow pod, or one beside a hung shard, may get its share late. That is no stall.
+            names = {pod.name for pod in company}
+            stage.wait(20, lambda: names <= {attempt.call.pod for attempt in attempts})
+        stage.wait(3)
+        return True
+
+    def _recover(self) -> None:
+        stage, scenario = self.stage, self.scenario
+        kept = scenario.fault == "frozen" and stage.subject in RUNS
+        if scenario.work == "hangs" and scenario.fault in GRANT_ENDING and not kept:
+            self._expect_work("work beside the hung one")
+        self.first.pin.unlink(missing_ok=True)
+        self._expect_work("work after the fault", times=3)
+        if scenario.pods == "slow" and stage.subject == "lock":
+            since = time.time()
+            slow = {pod.name for pod, role in stage.roles.items() if role == "slow"}
+            attempts = stage.history.attempts
+            stage.expect(
+                "the slow pod's turn",
+                lambda: any(a.call.pod in slow and a.start > since for a in attempts),
+            )
+        if (stage.subject, scenario.work) == ("shard", "fails"):
+            stage.wait(stage.history.attempts[0].start + VISIBLE_WITHIN + 5 - time.time())
+
+    def _clean_up(self) -> None:
+        stage = self.stage
+        shards = stage.subject == "shard"
+        stage.plain = True
+        if not shards:
+            stage.ticking = False
+            for pod in stage.live:
+                pod.paused = True
+            stage.expect("the last answers", lambda: all(p.idle for p in stage.live))
+            if self.scenario.pods == "ticks":
+                self._end(*stage.live)
+            elif self.scenario.fault == "none":
+                self._count_growth()
+        left: list[str] = []
+        deadline = time.monotonic() + stage.setup.patience
+        while time.monotonic() < deadline:
+            members = sum(bool(pod.sidecar or pod.application) for pod in stage.live)
+            if not (left := stage.namespace.leftovers(members, shards)):
+                break
+            stage.wait(1)
+            if not members:  # only a later pod can remove them
+                pod = stage.add_pod("steady")
+                stage.wait(stage.setup.patience, lambda pod=pod: pod.calls)
+                self._end(pod)
+        stage.ledger.add("*", "count", "records", f"{len(left)} {' '.join(left)}")
+
+    def _count_growth(self) -> None:
+        stage = self.stage
+        pod = self.first
+        before = None
+        for calls in (2, BURST):
+            goal, pod.paused = len(pod.calls) + calls, False
+            stage.wait(stage.setup.patience, lambda goal=goal: len(pod.calls) >= goal)
+            pod.paused = True
+            stage.wait(stage.setup.patience, lambda: pod.idle)
+            stage.wait(HOLD)  # a long poll ends within 2 s
+            before = before or probes.resources(pod)
+        for what, number in probes.resources(pod).items():
+            stage.ledger.add(pod.name, "count", what, number - before[what])
+
+    def _early_requests(self) -> str:
+        early = max((pod.gateway.early for pod in self.stage.pods), key=len)
+        return f"{len(early)} {', '.join(sorted(set(early)))}"
+
+    def _expect_work(self, what: str, times: int = 1) -> None:
+        # A shard's last write before the fault may be noted a moment after it.
+        since = time.time() + (self.stage.subject == "shard")
+        for done in range(1, times + 1):
+            if not self.stage.expect(what, lambda n=done: self.stage.worked_since(since, n)):
+                return
+
+    def _end(self, *pods: Pod) -> None:
+        for pod in pods:
+            pod.terminate()
+        self.stage.wait(GRACE + SIDECAR_GRACE + 5, lambda: all(pod.gone for pod in pods))
+
+    def _replace(self, pod: Pod) -> None:
+        if self.scenario.pods != "ticks":
+            self.stage.add_pod(self.stage.roles[pod])
+        pod.terminate()
+
+    def _let_go(self) -> None:
+        """Makes the first pod give up its records."""
+        self.first.pin.unlink()
+        if self.stage.subject == "shard":
+            self.first.stop_application()
+
+    @contextlib.contextmanager
+    def _during(self, pod: Pod | None = None) -> Iterator[None]:
+        who = pod.name if pod else "*"
+        self.stage.ledger.add(who, "fault", self.scenario.fault)
+        yield
+        self.stage.ledger.add(who, "heal", self.scenario.fault)
+
+    # The faults, by their names in dimensions.py.
+
+    def none(self) -> None:
+        stage = self.stage
+        if stage.subject == "lock" and self.scenario.pods == "replicas":
+            calls = stage.history.calls.values()
+            before = stage.namespace.overcharge()
+            goal = TRIES + sum(call.answer == "busy" for call in calls)
+            stage.wait(15, lambda: sum(call.answer == "busy" for call in calls) >= goal)
+            stage.ledger.add("*", "count", "quota", stage.namespace.overcharge() - before)
+
+    def slow_api(self) -> None:
+        """It is slow from the start."""
+
+    def rollout(self) -> None:
+        for pod in self.stage.live:
+            self._replace(pod)
+            self.stage.wait(1.5)
+            if self.scenario.work != "hangs":
+                pod.pin.unlink(missing_ok=True)
+            self._end(pod)
+
+    def process_killed(self) -> None:
+        pod = self.first
+        with self._during(pod):
+            pod.paused = True
+            pod.signal_process(signal.SIGKILL)
+            if self.scenario.pods == "ticks":  # its sidecar is told to stop next
+                self.stage.wait(GRACE, lambda: pod.calls)
+                pod.terminate()
+            self._expect_work("work after the kill")
+            pod.pin.unlink()
+            pod.paused = False
+
+    # The kernel kills a namespace with its PID 1.
+    container_killed = process_killed
+
+    def sidecar_killed(self) -> None:
+        with self._during(self.first):
+            self.first.sidecar.kill()
+            self.stage.wait(2)
+            if not self.first.terminating:
+                self.first.start_sidecar()
+
+    def frozen(self, with_sidecar: bool = False) -> None:
+        pod = self.first
+        with self._during(pod):
+            pod.signal_container(signal.SIGSTOP)
+            if with_sidecar:
+                pod.sidecar.freeze()
+            if self.stage.subject in RUNS and not with_sidecar:
+                self.stage.wait(2 * self.duration)
+            else:
+                self._expect_work("work beside the frozen pod")
+        if with_sidecar:
+            pod.sidecar.thaw()
+        pod.signal_container(signal.SIGCONT)
+        self.stage.wait(1)
+
+    def pod_frozen(self) -> None:
+        self.frozen(with_sidecar=True)
+
+    def outage(self) -> None:
+        with self._during():
+            self.stage.set_network(down=True)
+            for pod in self.stage.pods:
+                pod.gateway.disconnect()
+            self.stage.wait(1)
+            if self.scenario.work != "hangs":
+                self.first.pin.unlink()  # the work ends, and cannot be recorded
+            self.stage.wait(1.5 * self.duration)
+            self.stage.set_network(down=False)
+
+    def throttled(self) -> None:
+        with self._during():
+            self.stage.set_network(throttled=True)
+            self._let_go()
+            self.stage.wait(2.5 * RETRY_AFTER)
+            self.stage.set_network(throttled=False)
+
+    def quota(self) -> None:
+        with self._during():
+            self.stage.namespace.set_quota(0)
+            self._let_go()
+            self.stage.wait(VISIBLE_WITHIN + HOLD + 5)
+            self.stage.namespace.set_quota(probes.AMPLE)
+
+    def finalizer(self) -> None:
+        namespace = self.stage.namespace
+        records = [name for name in namespace.leases() if ".lock." in name or ".shard." in name]
+        with self._during():
+            namespace.set_finalizers(records, [FINALIZER])
+            self._let_go()
+            self.stage.wait(VISIBLE_WITHIN + HOLD + 5)
+            namespace.set_finalizers(records, [])
+
+    def rollback(self) -> None:
+        stage = self.stage
+        with self._during():
+            stage.set_network(target=self.replica.port)
+            stage.namespace.plane = self.replica
+            for pod in stage.pods:
+                pod.gateway.disconnect()
+            stage.wait(2 * self.duration + stage.setup.slack)
+            # The manual's remedy: stop all pods, and restart them above the store's highest token.
+            stage.ticking = False
+            self.first.pin.unlink()
+            roles = [stage.roles[pod] for pod in stage.live]
+            self._end(*stage.live)
+            token = max(attempt.generation for attempt in stage.history.attempts)
+            flag = "min-generation" if stage.subject in ("lease", "run") else "generation-offset"
+            stage.extra_flags = [f"--{flag}={token}"]
+        stage.ticking = self.scenario.pods == "ticks"
+        for role in ["steady"] if stage.ticking else roles:
+            stage.add_pod(role)

@@ -1,0 +1,210 @@
+"""One scenario's namespace and pods, and the calls that they keep making."""
+
+import contextlib
+import dataclasses
+import pathlib
+import threading
+import time
+from collections.abc import Callable
+
+import probes
+from checker import MINUTE
+from dimensions import SUPERVISORS, Scenario
+from gateway import Gateway
+from group_stage import VERBS
+from history import RUNS, SHARDS, History, Setup
+from pod import Pod, PodSpec, Request
+from programs import Program
+from rows import LedgerFile
+from servers import Servers
+from stalls import KILLS, occupied, stalls
+from workload import write_kubeconfig
+
+POLL = 0.1  # seconds
+HOLD = 3
+# Longer than any scenario, so that waiting for it to pass breaks O4 on a machine of any speed.
+ENDLESS = 600
+SLOW_POD = 0.8
+SLOW_API = 2.8
+
+
+def setup_of(scenario: Scenario) -> Setup:
+    supervised = scenario.entry in SUPERVISORS
+    scraped = scenario.entry != "direct" and scenario.pods != "ticks"
+    # The contract frees the work of a process that is known to be dead without a lapse. A dead
+    # shell is not known as such, and --direct dies with its lease.
+    unnoticed = scenario.entry == "direct" or (
+        scenario.entry == "shell" and scenario.fault == "container_killed"
+    )
+    if scenario.fault == "slow_api":
+        return Setup(15, 60, 15, supervised, scraped)
+    duration = ENDLESS if scenario.fault in KILLS and not unnoticed else 8
+    return Setup(duration, 40, 6 if scenario.pods == "slow" else 3, supervised, scraped)
+
+
+class Stage(contextlib.ExitStack):
+    """Time passes, and pods make calls, only inside `wait`."""
+
+    def __init__(
+        self, scenario: Scenario, servers: Servers, folder: pathlib.Path,
+        program: Program, released: pathlib.Path | None, stopping: threading.Event,
+    ) -> None:  # fmt: skip
+        super().__init__()
+        self.scenario, self.servers, self.setup = scenario, servers, setup_of(scenario)
+        self.subject = "lock" if scenario.subject == "held_lock" else scenario.subject
+        self.ledger = LedgerFile(folder / "ledger")
+        self.history = History()
+        self.pods: list[Pod] = []
+        self.roles: dict[Pod, str] = {}  # steady, trying, slow, broken or released
+        self.ticking = False  # a new pod follows each pod that has made its call
+        self.plain = False  # calls are short, succeed and have no hold
+        self.unmet: list[str] = []
+        self.extra_flags: list[str] = []
+        # What each gateway gets, also that of a later pod.
+        self.network = {"write_delay": SLOW_API if scenario.fault == "slow_api" else 0.0}
+        self._folder, self._program, self._released = folder, program, released
+        self._account = servers.workload(leases=[], verbs=VERBS)
+        self._token = self._account.token()
+        self.namespace = probes.Namespace(servers, self._account.namespace)
+        self._stopping = stopping
+        self._ticks = 0
+        self._next_look = 0.0
+        for name, value in dataclasses.asdict(self.setup).items():
+            self.ledger.add("*", "setup", name, float(value))
+
+    @property
+    def live(self) -> list[Pod]:
+        return [pod for pod in self.pods if not pod.gone]
+
+    @property
+    def keys(self) -> list[str]:
+        """The keys whose work can succeed."""
+        if self.subject != "shard":
+            return ["job"]
+        return [f"shard-{n}" for n in range(self.scenario.work == "fails", SHARDS)]
+
+    def add_pod(self, role: str, paused: bool = False) -> Pod:
+        name = f"{role}{len(self.pods)}"
+        gateway = Gateway(self.servers)
+        vars(gateway).update(self.network, delay=SLOW_POD if role == "slow" else 0.0)
+        kubeconfig = write_kubeconfig(
+            self._folder / f"{name}.kubeconfig", gateway.url, self.servers.ca_bundle,
+            {"token": self._token}, self.namespace.name,
+        )  # fmt: skip
+        duration = int(self.setup.duration)
+        flags = [
+            f"--kubeconfig={kubeconfig}", f"--lease-duration={duration}s",
+            f"--renew-deadline={duration * 3 // 4}s", f"--renew-interval={1 + (duration > 8)}s",
+            "--drain-timeout=8s", *self.extra_flags,
+        ]  # fmt: skip
+        if self.subject in ("lease", "run"):
+            flags += ["--lease=job", "--absent-lease=take"]
+        else:
+            flags += ["--group=shop", "--rebalance-delay=2s"]
+        program = self._program
+        if role == "released":
+            program = dataclasses.replace(program, tenure=self._released)
+        kind = role if role in ("broken", "released") else "healthy"
+        contained = self.scenario.fault == "container_killed" and not self.pods
+        spec = PodSpec(name, kind, self.scenario.entry, program, flags, contained)
+        pod = Pod(spec, self._folder, gateway, self.ledger)
+        self.callback(pod.destroy)
+        pod.paused = paused
+        self.pods.append(pod)
+        self.roles[pod] = role
+        return pod
+
+    def set_network(self, **settings: object) -> None:
+        self.network |= settings
+        for pod in self.pods:
+            vars(pod.gateway).update(settings)
+
+    def wait(self, seconds: float, until: Callable[[], object] = lambda: False) -> bool:
+        deadline = time.monotonic() + seconds
+        while True:
+            self.history.extend(self.ledger.read())
+            for pod in self.live:
+                self._step(pod)
+            self._look_at_stalls()
+            if until():
+                return True
+            if time.monotonic() > deadline:
+                return False
+            if self._stopping.wait(POLL):
+                raise InterruptedError("the test run has ended")
+
+    def expect(self, what: str, until: Callable[[], object]) -> bool:
+        """Waits for long enough that the ledger breaks O4 if the cause is a stall."""
+        reached = self.wait(self.setup.patience + HOLD + 5, until)
+        if not reached:
+            self.unmet.append(what)
+        return reached
+
+    def worked_since(self, moment: float, times: int = 1) -> bool:
+        """Whether every key had so many attempts by working pods, or every shard is running."""
+        attempts = [a for a in self.history.attempts if a.call.kind != "broken"]
+        if self.subject == "shard":
+            busy = {
+                a.key for a in attempts if any(end > moment for _, end in occupied(self.history, a))
+            }
+            return busy >= set(self.keys)
+        return sum(a.key == "job" and a.start > moment and a.succeeded for a in attempts) >= times
+
+    def request(self, pod: Pod) -> Request:
+        """The pod's next call. The first one of the first pod is the one that meets the fault."""
+        scenario, role, made = self.scenario, self.roles[pod], len(pod.calls)
+        first = pod is self.pods[0] and not made
+        turn = self._ticks if scenario.pods == "ticks" else made
+        behaviour = "broken" if role == "broken" else scenario.work
+        if behaviour == "fails" and self.subject != "shard" and (first or turn % 3 != 1):
+            behaviour = "succeeds"
+        request = Request(self.subject, timeout=int(self.setup.patience) + 20, behaviour=behaviour)
+        if self.plain:
+            request = dataclasses.replace(request, steps=0, behaviour="succeeds")
+        # Unrelated work, under a new key, which must not wait for the first call.
+        unrelated = not first and turn % 4 == 0 and role != "slow" and not self.plain
+        key = f"other-{pod.name}-{made}" if unrelated and self.subject != "run" else "job"
+        if self.subject in RUNS:
+            return dataclasses.replace(request, key=key, work=f"{key}:{self._run_number(pod, key)}")
+        if self.subject != "lock":
+            return request
+        hold = HOLD if scenario.subject == "held_lock" and not self.plain else 0
+        if hold and first and scenario.entry == "exec" and scenario.fault in KILLS:
+            hold = ENDLESS
+        tries = key == "job" and not first and (role == "trying" or scenario.pods == "ticks")
+        timeout = 0 if tries else request.timeout
+        return dataclasses.replace(request, work=key, key=key, timeout=timeout, hold=hold)
+
+    def _run_number(self, pod: Pod, key: str) -> int:
+        """Replicas go through the same runs. Ticks deliver each run until two were answered."""
+        callers = self.pods if self.scenario.pods == "ticks" else [pod]
+        calls = [call for caller in callers for call in caller.calls if call.key == key]
+        finished = sum(call.answer in ("ok", "done") for call in calls)
+        return finished // 2 if self.scenario.pods == "ticks" else finished
+
+    def _step(self, pod: Pod) -> None:
+        answered = len(pod.calls)
+        pod.step(self.history)
+        now = time.monotonic()
+        if len(pod.calls) > answered:
+            pause = {"ok": 0.2, "done": 0.0, "busy": 0.4}.get(pod.calls[-1].answer, 1.0)
+            pod.ready_at = now + (0 if self.plain else pause)
+            if self.scenario.pods == "ticks" and not pod.paused:
+                pod.terminate()
+        if pod.gone and self.ticking and pod is self.pods[-1]:
+            self.add_pod("steady").ready_at = now + 1
+        if pod.idle and not pod.paused and now >= pod.ready_at:
+            pod.ask(self.request(pod))
+            self._ticks += 1
+
+    def _look_at_stalls(self) -> None:
+        if time.monotonic() < self._next_look:
+            return
+        self._next_look = time.monotonic() + 2
+        self.history.last = max(self.history.last, time.time())
+        ongoing = (s for s in stalls(self.history, excuse_causes=False) if s.end > time.time() - 5)
+        if any(MINUTE - 5 < stall.seconds < MINUTE + 8 for stall in ongoing):
+            self.ledger.add("*", "shown", "cli", self.namespace.cli())
+            for pod in self.pods[-4:]:
+                self.ledger.add(pod.name, "shown", "log", " | ".join(probes.complaints(pod)))
+                self.ledger.add(pod.name, "shown", "metric", " ".join(probes.raised_metrics(pod)))

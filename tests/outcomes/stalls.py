@@ -1,0 +1,89 @@
+"""The times during which work was wanted and not done. Rules O4 and O6 judge their length."""
+
+import dataclasses
+import math
+from collections.abc import Iterable, Iterator
+
+from history import RUNS, Attempt, Call, History
+
+Interval = tuple[float, float]
+
+KILLS = ("process_killed", "container_killed")
+# These last longer than a lease duration, or end a grant in another way.
+GRANT_ENDING = (*KILLS, "sidecar_killed", "frozen", "pod_frozen", "outage", "rollback")
+# No pod can start work during these.
+BLOCKING = ("outage", "throttled", "quota", "finalizer", "rollback")
+LONGEST_BACK_OFF = 30  # seconds, before a failed shard is restarted
+
+
+@dataclasses.dataclass(frozen=True)
+class Stall:
+    key: str
+    start: float
+    end: float
+
+    @property
+    def seconds(self) -> float:
+        return self.end - self.start
+
+
+def subtract(interval: Interval, holes: Iterable[Interval]) -> Iterator[Interval]:
+    start, end = interval
+    for hole_start, hole_end in sorted(holes):
+        if start < min(hole_start, end):
+            yield start, min(hole_start, end)
+        start = max(start, hole_end)
+    if start < end:
+        yield start, end
+
+
+def hold_of(history: History, attempt: Attempt) -> list[Interval]:
+    """The time for which the contract keeps the key after this attempt, if it does."""
+    call = attempt.call
+    # Only a live sidecar can end a hold, and the released one does not after a lapse.
+    cut_off = call.kind == "released" or history.faults_of(
+        call.pod, ("sidecar_killed", "pod_frozen", *BLOCKING), attempt.start, call.told
+    )
+    ends_early = history.setup.supervised and call.answer not in ("ok", "") and not cut_off
+    return [(attempt.start, attempt.start + call.hold)] if call.hold and not ends_early else []
+
+
+def occupied(history: History, attempt: Attempt) -> list[Interval]:
+    """When this attempt was doing its work, or rightly kept others from it."""
+    call = attempt.call
+    if attempt.result == "failed":
+        return hold_of(history, attempt)
+    faults = history.faults_of(call.pod, GRANT_ENDING, attempt.start, min(attempt.end, call.told))
+    silent = [f for f in faults if f.kind == "frozen" and call.subject in RUNS]  # a run stays
+    lost = min((f.start for f in faults if f not in silent), default=math.inf)
+    moments = [attempt.start, *attempt.writes, *(t for t in attempt.hangs if t < lost)]
+    kept = [(fault.start, fault.end) for fault in silent]
+    return [(t, t) for t in moments] + kept + hold_of(history, attempt)
+
+
+def wanted(history: History, call: Call) -> Iterator[Interval]:
+    """When this call was one of a healthy pod."""
+    if call.kind == "healthy":
+        own = [(f.start, f.end) for f in history.faults if f.pod == call.pod]
+        yield from subtract((call.asked, min(call.told, history.last)), own)
+
+
+def stalls(history: History, excuse_causes: bool) -> Iterator[Stall]:
+    """With `excuse_causes`, a stall ends at a blocking fault or at a failure of the work."""
+    for key in sorted({key for call in history.calls.values() for key in call.keys}):
+        calls = [call for call in history.calls.values() if key in call.keys]
+        attempts = [attempt for attempt in history.attempts if attempt.key == key]
+        breaks = [(call.told, call.told) for call in calls if call.answer == "done"]
+        for attempt in attempts:
+            if attempt.call.kind != "broken":
+                breaks += occupied(history, attempt)
+            if excuse_causes and attempt.result == "failed" and attempt.call.kind != "broken":
+                back_off = LONGEST_BACK_OFF if attempt.call.subject == "shard" else 0
+                breaks.append((attempt.start, attempt.end + back_off))
+        if excuse_causes:
+            breaks += [(f.start, f.end) for f in history.faults if f.kind in BLOCKING]
+        wants = [want for call in calls for want in wanted(history, call)]
+        for start, end in subtract((history.first, history.last), breaks):
+            inside = [(max(a, start), min(b, end)) for a, b in wants if a < end and b > start]
+            if inside:
+                yield Stall(key, min(a for a, _ in inside), max(b for _, b in inside))

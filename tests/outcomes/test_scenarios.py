@@ -1,0 +1,50 @@
+"""Real programs under faults. TENURE_OUTCOMES names scenarios to run in place of the usual ones."""
+
+import concurrent.futures
+import dataclasses
+import os
+
+import binaries
+import dimensions
+import programs
+import pytest
+import releases
+from dimensions import Scenario
+from runner import Runner
+
+Futures = dict[Scenario, concurrent.futures.Future]
+
+NAMED = [dimensions.parse(name) for name in os.environ.get("TENURE_OUTCOMES", "").split()]
+SCENARIOS = NAMED or [
+    pytest.param(scenario, marks=() if scenario in dimensions.SAMPLE else pytest.mark.thorough)
+    for scenario in dimensions.all_pairs()
+]
+
+
+@pytest.fixture(scope="session")
+def outcomes(request: pytest.FixtureRequest, runner: Runner) -> Futures:
+    """Starts the scenarios of all selected tests."""
+    selected = (item for item in request.session.items if "outcomes" in item.fixturenames)
+    return runner.start([item.callspec.params["scenario"] for item in selected])
+
+
+@pytest.mark.parametrize("scenario", SCENARIOS, ids=str)
+def test_the_ledger_keeps_the_contract(scenario: Scenario, outcomes: Futures) -> None:
+    try:
+        outcome = outcomes[scenario].result()
+    except (binaries.Missing, releases.Unavailable) as reason:
+        pytest.skip(str(reason))
+    problems = [str(violation) for violation in outcome.violations[:8]]
+    problems += [f"waited in vain for {what}" for what in outcome.unmet]
+    if problems:
+        repeat = f"ledger and logs: {outcome.folder}; again: TENURE_OUTCOMES={scenario} make outcomes"
+        pytest.fail("\n".join([*problems, repeat]), pytrace=False)
+
+
+@pytest.mark.skipif(bool(NAMED), reason="TENURE_OUTCOMES names other scenarios")
+def test_a_worker_that_takes_no_lock_is_caught(runner: Runner) -> None:
+    honest = programs.program("python")
+    worker = (*honest.worker[:-1], programs.WORKERS / "lockless_worker.py")
+    scenario = dimensions.parse("python-lock-replicas-succeeds-sidecar_killed")
+    outcome = runner.play(scenario, dataclasses.replace(honest, worker=worker))
+    assert {"O1", "O2"} <= {violation.rule for violation in outcome.violations}

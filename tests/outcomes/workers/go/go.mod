@@ -1,0 +1,7 @@
+module tenure.dev/tests/outcomes
+
+go 1.21
+
+require tenure.dev/tenure v0.0.0
+
+replace tenure.dev/tenure => ../../../../clients/go
