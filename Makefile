@@ -84,6 +84,13 @@ server-tests:  ## the suites on real servers: stores, kube-apiserver, charts
 	@TENURE_TARGET=quick tools/build.sh dev
 	@$(RUN) $(SERVER_RINGS)
 
+# TENURE_OUTCOMES=all for every pair of values, or the names of scenarios.
+.PHONY: outcomes
+outcomes:  ## real programs under faults on a kube-apiserver, judged by the work that they did
+	@tools/install_packages.sh build test clients
+	@TENURE_TARGET=tenure tools/build.sh dev
+	@$(RUN) outcomes:quick
+
 .PHONY: slow-sample
 slow-sample:  ## CI's part of the slow tests: every feature, in every client
 	@tools/install_packages.sh build test clients
@@ -104,8 +111,8 @@ left-out:  ## list the tests that CI does not run; fail for a file that has no r
 # A fixed draw of mutants, so that the result is repeatable. `make soak` draws others.
 .PHONY: verify
 verify:  ## every suite, linter and sanitizer; continues after a failure
-	@$(MAKE) -j1 --keep-going format-check test lint left-out more-tests coverage fuzz-smoke \
-	  mutants digests release readme cluster-test older-kubernetes asan tsan COUNT=10 SEED=ci
+	@$(MAKE) -j1 --keep-going format-check test lint left-out more-tests outcomes coverage \
+	  fuzz-smoke mutants digests release readme cluster-test older-kubernetes asan tsan COUNT=10 SEED=ci
 
 # make sim SEEDS=100000 runs long.
 ifdef SEEDS
@@ -218,7 +225,7 @@ soak: export TENURE_MODEL_MORE ?= 1
 soak: export TENURE_STORES ?= all
 soak: export TENURE_STORE_TRIALS ?= 20
 soak: build  ## the suites that grow with their counts, at full counts; continues after a failure
-	@tools/install_packages.sh test stores more-stores
+	@tools/install_packages.sh test stores more-stores clients
 	@tests/fences/install_servers.sh consul moto dynamodb mysql || true
 	@PYTHON=$(PYTHON) tools/soak.sh $(or $(COUNT),60)
 

@@ -30,12 +30,14 @@ ROOT = pathlib.Path(__file__).resolve().parent.parent
 CTEST_RINGS = ("unit", "golden", "exhaustive", "sim", "canaries")
 PYTEST_RINGS = (
     "checks", "model", "fuzz", "contract", "integration", "examples", "apiserver",
-    "charts", "fences", "release", "cluster", "compat", "readme",
+    "charts", "fences", "release", "cluster", "compat", "readme", "outcomes",
 )
 # Tests that mostly wait, each with processes of its own: how many at once.
 AT_ONCE = {"integration": 4, "examples": 4, "fences": 4, "compat": 3}
 # Where the tests of a file share a server, they stay in one process.
 SPREAD = {"fences": "loadfile"}
+# This ring raises the priority of its session, so it gets its own, and ends with this process.
+PREFIX = {"apiserver": ["setsid", "setpriv", "--pdeathsig=TERM"]}
 
 
 @dataclasses.dataclass
@@ -166,7 +168,8 @@ def run_pytest(part, build, reports):
     env.setdefault("TENURE_BUILD", str(build))
     env.setdefault("TENURE_BINARY", str(build / "sidecar/cli/tenure"))
     done = subprocess.run(
-        pytest_command(part, listing)
+        PREFIX.get(ring, [])
+        + pytest_command(part, listing)
         + ["-n", str(AT_ONCE.get(ring, 0)), "--dist", SPREAD.get(ring, "load")]
         + ["-o", "junit_family=xunit1", f"--junitxml={junit}"],
         stdout=sys.stderr,

@@ -6,7 +6,7 @@ cd "$(dirname "$0")/.." || exit
 source tools/stages.sh
 
 stage suites 0 "${PYTHON:-/usr/bin/python3}" tests/run.py \
-  exhaustive sim model integration fences apiserver
+  exhaustive sim model integration fences apiserver outcomes
 stage pods 0 make cluster-test TENURE_TRIALS=100
 stage mutants 0 make mutants COUNT="$1"
 stage fuzz 0 make fuzz

@@ -19,6 +19,7 @@ jobs:
           - {image: "debian:12", targets: test-tools server-tests}
           - {image: "debian:12", targets: asan-sample}
           - {image: "debian:12", targets: test-tools slow-sample, java: default-jdk-headless maven}
+          - {image: "debian:12", targets: test-tools outcomes, java: default-jdk-headless}
           - {image: "debian:12", targets: readme}
     runs-on: ubuntu-24.04
     timeout-minutes: 90

@@ -28,10 +28,12 @@ def pytest_configure(config):
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(143))
     # Ahead of other work on the machine: an oracle that is not let run sees
     # nothing. Where the kernel groups processes by session, nice counts only
-    # within the group, and the group has a nice value of its own.
+    # within the group, and the group has a nice value of its own. Only a session's
+    # leader may change that, or it would change the caller's: tests/run.py starts one.
     with contextlib.suppress(OSError):
         os.nice(-10)
-        pathlib.Path("/proc/self/autogroup").write_text("-10")
+        if os.getsid(0) == os.getpid():
+            pathlib.Path("/proc/self/autogroup").write_text("-10")
 
 
 def _build_missing():

@@ -9,7 +9,7 @@ import tree
 
 STAGES = (
     "format-check", "test", "lint", "test-tools", "server-tests", "asan-sample", "release",
-    "slow-sample", "readme", "cluster-sample", "left-out",
+    "slow-sample", "readme", "cluster-sample", "left-out", "outcomes",
 )  # fmt: skip
 # Packages are a stage, too; `test` alone has a count of its own.
 COUNT_ONE = len(STAGES)

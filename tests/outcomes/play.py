@@ -40,6 +40,7 @@ class Play:
         stage = self.stage
         if self._begin():
             getattr(self, self.scenario.fault)()
+        if not stage.unmet:
             self._recover()
         if not stage.unmet:
             self._clean_up()

@@ -53,6 +53,7 @@ class Runner:
         if scenario.fault == "container_killed" and os.geteuid():
             raise binaries.Missing("a PID namespace needs root")
         folder = pathlib.Path(tempfile.mkdtemp(prefix="outcome-"))
+        (folder / "scenario").write_text(f"{scenario}\n")
         with Stage(scenario, self._servers, folder, program, released, self._stopping) as stage:
             Play(stage).run()
         outcome = Outcome(checker.check(stage.ledger.rows), stage.unmet, folder)

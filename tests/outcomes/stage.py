@@ -162,7 +162,9 @@ class Stage(contextlib.ExitStack):
         if self.plain:
             request = dataclasses.replace(request, steps=0, behaviour="succeeds")
         # Unrelated work, under a new key, which must not wait for the first call.
-        unrelated = not first and turn % 4 == 0 and role != "slow" and not self.plain
+        # A replica does it only once: each deletion corrects the quota, and would hide a leak.
+        due = turn % 4 == 0 if scenario.pods == "ticks" else not made
+        unrelated = due and not first and not self.plain
         key = f"other-{pod.name}-{made}" if unrelated and self.subject != "run" else "job"
         if self.subject in RUNS:
             return dataclasses.replace(request, key=key, work=f"{key}:{self._run_number(pod, key)}")

@@ -1,8 +1,9 @@
-"""Real programs under faults. TENURE_OUTCOMES names scenarios to run in place of the usual ones."""
+"""Real programs under faults. TENURE_OUTCOMES is `all`, or names the scenarios to run."""
 
 import concurrent.futures
 import dataclasses
 import os
+import shutil
 
 import binaries
 import dimensions
@@ -14,7 +15,8 @@ from runner import Runner
 
 Futures = dict[Scenario, concurrent.futures.Future]
 
-NAMED = [dimensions.parse(name) for name in os.environ.get("TENURE_OUTCOMES", "").split()]
+CHOICE = os.environ.get("TENURE_OUTCOMES", "")
+NAMED = dimensions.all_pairs() if CHOICE == "all" else list(map(dimensions.parse, CHOICE.split()))
 SCENARIOS = NAMED or [
     pytest.param(scenario, marks=() if scenario in dimensions.SAMPLE else pytest.mark.thorough)
     for scenario in dimensions.all_pairs()
@@ -24,8 +26,19 @@ SCENARIOS = NAMED or [
 @pytest.fixture(scope="session")
 def outcomes(request: pytest.FixtureRequest, runner: Runner) -> Futures:
     """Starts the scenarios of all selected tests."""
-    selected = (item for item in request.session.items if "outcomes" in item.fixturenames)
-    return runner.start([item.callspec.params["scenario"] for item in selected])
+    selected = (item for item in request.session.items if hasattr(item, "callspec"))
+    parameters = (item.callspec.params for item in selected)
+    return runner.start([given["scenario"] for given in parameters if "scenario" in given])
+
+
+@pytest.mark.usefixtures("outcomes")  # they run meanwhile
+def test_a_worker_that_takes_no_lock_is_caught(runner: Runner) -> None:
+    honest = programs.program("python")
+    worker = (*honest.worker[:-1], programs.WORKERS / "lockless_worker.py")
+    scenario = dimensions.parse("python-lock-replicas-succeeds-sidecar_killed")
+    outcome = runner.play(scenario, dataclasses.replace(honest, worker=worker))
+    assert {"O1", "O2"} <= {violation.rule for violation in outcome.violations}
+    shutil.rmtree(outcome.folder)
 
 
 @pytest.mark.parametrize("scenario", SCENARIOS, ids=str)
@@ -37,14 +50,6 @@ def test_the_ledger_keeps_the_contract(scenario: Scenario, outcomes: Futures) ->
     problems = [str(violation) for violation in outcome.violations[:8]]
     problems += [f"waited in vain for {what}" for what in outcome.unmet]
     if problems:
-        repeat = f"ledger and logs: {outcome.folder}; again: TENURE_OUTCOMES={scenario} make outcomes"
-        pytest.fail("\n".join([*problems, repeat]), pytrace=False)
-
-
-@pytest.mark.skipif(bool(NAMED), reason="TENURE_OUTCOMES names other scenarios")
-def test_a_worker_that_takes_no_lock_is_caught(runner: Runner) -> None:
-    honest = programs.program("python")
-    worker = (*honest.worker[:-1], programs.WORKERS / "lockless_worker.py")
-    scenario = dimensions.parse("python-lock-replicas-succeeds-sidecar_killed")
-    outcome = runner.play(scenario, dataclasses.replace(honest, worker=worker))
-    assert {"O1", "O2"} <= {violation.rule for violation in outcome.violations}
+        problems.append(f"ledger and logs: {outcome.folder}")
+        problems.append(f"to repeat it: TENURE_OUTCOMES={scenario} make outcomes")
+        pytest.fail("\n".join(problems), pytrace=False)

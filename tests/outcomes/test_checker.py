@@ -1,0 +1,180 @@
+"""Seeded bugs. Each case is a ledger, the rows that break one rule, and rows that keep it."""
+
+import pathlib
+
+import pytest
+from checker import RULES, check
+from rows import LedgerFile, parse
+
+START = """
+0 * setup duration 8
+0 * setup patience 40
+0 a up healthy
+0 b up healthy
+0 x up broken
+"""
+
+
+def work(call: str, name: str, generation: int, start: int, end: int, result: str = "ok") -> str:
+    rows = [f"{start} {call} start {name} {generation}"]
+    rows += [f"{second}.1 {call} write {name} {generation}" for second in range(start, end)]
+    rows += [f"{end} {call} end {name} {generation} {result}"] if result else []
+    return "\n".join(["", *rows, ""])
+
+
+def lock(call: str, generation: int, start: int, end: int, hold: int = 0, told: str = "ok") -> str:
+    asked = f"\n{start} {call} ask k lock k 0 {hold}"
+    return asked + work(call, "k", generation, start, end) + f"{end} {call} told {told}\n"
+
+
+def run(call: str, generation: int, start: int, result: str = "ok", told: str = "ok") -> str:
+    asked = f"\n{start} {call} ask k:1 keyed_run k 60 0"
+    done = work(call, "k:1", generation, start, start + 2, result)
+    return asked + done + f"{start + 2} {call} told {told}\n"
+
+
+def busy(second: int) -> str:
+    return f"\n{second} b.9 ask k lock k 0 0\n{second} b.9 told busy\n"
+
+
+def fault(who: str, kind: str, start: int, end: int) -> str:
+    return f"\n{start} {who} fault {kind}\n{end} {who} heal {kind}\n"
+
+
+def shards(call: str, numbers: range, start: int, end: int) -> str:
+    return "".join(work(call, f"shard-{n}", 10 + n, start, end, "") for n in numbers)
+
+
+def shown(**places: str) -> str:
+    return "".join(f"\n62 b shown {place} {text}\n" for place, text in places.items())
+
+
+EXEC = "\n0 * setup supervised 1\n"
+LONG = lock("a.1", 5, 1, 30, told="error")
+KILLED = "1 a.1 ask k lock k 0 600" + work("a.1", "k", 5, 1, 3, "") + "3 a.1 told killed\n"
+WAITS = "\n4 b.1 ask k lock k 100 0\n"
+OTHER_SHARDS = "1 a.1 ask - shard - 0 0" + shards("a.1", range(1, 4), 1, 60)
+HUNG = work("a.1", "shard-0", 9, 1, 2, "") + "".join(
+    f"{second} a.1 hang shard-0 9\n" for second in range(2, 60)
+)
+QUOTA = fault("*", "quota", 1, 80) + WAITS + "81 b.1 told error\n"
+SEEN = {"log": "the Lease quota is full", "metric": "wait=58", "cli": "quota"}
+
+# rule and name: the common rows, the faulty ones, the correct ones
+CASES = {
+    "O1 two holders": (LONG, lock("b.1", 6, 9, 11), lock("b.1", 6, 30, 32)),
+    "O1 a falling generation": (LONG, lock("b.1", 4, 31, 33), lock("b.1", 6, 31, 33)),
+    "O1 one generation in two pods": (LONG, lock("b.1", 5, 31, 33), lock("a.2", 5, 31, 33)),
+    "O1 a grant outlives a rollback": (
+        fault("*", "rollback", 5, 40) + lock("b.1", 6, 7, 9),
+        LONG,
+        lock("a.1", 5, 1, 12),
+    ),
+    "O1 an old member hides a rollback": (
+        lock("a.1", 5, 1, 3) + fault("*", "rollback", 5, 40),
+        lock("b.1", 2, 7, 9),
+        "6 b up healthy" + lock("b.1", 2, 7, 9),
+    ),
+    "O1 a resumed command goes on": (
+        EXEC + "1 a.1 ask k lock k 0 0" + work("a.1", "k", 5, 1, 3, "")
+        + fault("a", "frozen", 3, 20) + lock("b.1", 6, 15, 17),
+        "26 a.1 write k 5",
+        "20.1 a.1 write k 5",
+    ),
+    "O2 busy after the hold": (lock("a.1", 5, 1, 2, hold=5), busy(15), busy(5)),
+    "O2 busy beside a dead owner": (KILLED.replace("600", "0"), busy(20), busy(4)),
+    "O2 busy beside a frozen pod": (
+        "1 a.1 ask k lock k 0 0" + work("a.1", "k", 5, 1, 3, "") + fault("a", "pod_frozen", 3, 30),
+        busy(15),
+        busy(4),
+    ),
+    "O2 the hold of a killed command": (KILLED + busy(20), EXEC, ""),
+    "O2 success without work": ("1 a.1 ask k lock k 0 0\n", "2 a.1 told ok", "2 a.1 told error"),
+    "O2 success of half a run": (
+        "", run("a.1", 5, 1, "stopped"), run("a.1", 5, 1, "stopped", "error"),
+    ),
+    "O2 success after a loss": (
+        "1 a.1 ask k lock k 0 0" + work("a.1", "k", 5, 1, 3, "") + lock("b.1", 6, 15, 17)
+        + "20 a.1 end k 5 ok\n",
+        "20 a.1 told ok",
+        "20 a.1 told error",
+    ),
+    "O2 done after a failure": (
+        "9 b.1 ask k:1 keyed_run k 60 0\n9 b.1 told done",
+        run("a.1", 5, 1, "failed", "error"),
+        run("a.1", 5, 1),
+    ),
+    "O3 a repeat without a fault": (
+        run("a.1", 5, 1, told="error") + run("b.1", 6, 20), "", fault("*", "outage", 2, 15),
+    ),
+    "O3 both callers told true": (
+        fault("*", "outage", 2, 15) + run("a.1", 5, 1),
+        run("b.1", 6, 20),
+        run("b.1", 6, 20, told="error").replace("20 b.1 ask", "2 b.1 ask"),
+    ),
+    "O3 complete() is ignored": (
+        "2 a stop" + run("b.1", 6, 20),
+        run("a.1", 5, 1, "completed", "error"),
+        run("a.1", 5, 1, "ok", "error"),
+    ),
+    "O4 a free key is not granted": (WAITS, "50 b.1 told error", "30 b.1 told error"),
+    "O4 a frozen holder blocks": (
+        "1 a.1 ask k SUBJECT k 0 0" + work("a.1", "k", 5, 1, 3, "") + fault("a", "frozen", 3, 60)
+        + "4 b.1 ask k SUBJECT k 100 0\n",
+        "lease",
+        "run",
+    ),
+    "O4 a waiter starves": (
+        WAITS + "50 b.1 told error",
+        "".join(lock(f"a.{n}", n, 5 * n, 5 * n + 4) for n in range(1, 10)),
+        lock("a.1", 5, 1, 50),
+    ),
+    "O4 a shard stays on a broken pod": (
+        OTHER_SHARDS + "1 x.1 ask - shard - 0 0"
+        + "".join(work("x.1", "shard-0", 9, n, n, "failed") for n in (1, 2, 4, 8)),
+        "",
+        shards("a.1", range(1), 10, 60),
+    ),
+    "O4 a lost shard waits for hung work": (OTHER_SHARDS + HUNG, fault("*", "outage", 3, 15), ""),
+    "O4 a worker gives up": (OTHER_SHARDS + HUNG + "60 a.1 told error\n", "", "59 a stop"),
+    **{
+        f"O5 {what}": ("", f"9 * count {what} 20", f"9 * count {what} 0")
+        for what in ("records", "quota", "early_requests", "threads", "descriptors")
+    },
+    **{
+        f"O6 no {place}": (QUOTA, shown(**SEEN | {place: ""}), shown(**SEEN))
+        for place in SEEN
+    },
+    "O6 no cause": (QUOTA, shown(**SEEN | {"log": "still waiting"}), shown(**SEEN)),
+}  # fmt: skip
+
+
+def broken_rules(common: str, rows: str) -> set[str]:
+    text = common.replace("SUBJECT", rows) if "SUBJECT" in common else f"{common}\n{rows}"
+    return {violation.rule for violation in check(parse(START + text))}
+
+
+@pytest.mark.parametrize("name", CASES)
+def test_the_checker_tells_the_seeded_bug_from_the_correct_ledger(name: str) -> None:
+    common, faulty, correct = CASES[name]
+    assert broken_rules(common, faulty) == {name.split()[0]}
+    assert broken_rules(common, correct) == set()
+
+
+def test_every_rule_has_a_seeded_bug() -> None:
+    assert {name.split()[0] for name in CASES} == RULES.keys()
+
+
+@pytest.mark.parametrize("row", ["1 a shrug", "1 a.1 ask k lock k 0 0\n2 a.1 write k 5"])
+def test_a_malformed_ledger_is_an_error(row: str) -> None:
+    with pytest.raises(ValueError, match="the ledger has"):
+        check(parse(START + row))
+
+
+def test_a_half_written_row_is_read_when_it_is_complete(tmp_path: pathlib.Path) -> None:
+    ledger = LedgerFile(tmp_path / "ledger")
+    with ledger.path.open("ab", buffering=0) as file:
+        file.write(b"1 a up hea")
+        assert ledger.read() == []
+        file.write(b"lthy\n")
+    assert ledger.read() == parse("1 a up healthy")
