@@ -112,7 +112,8 @@ left-out:  ## list the tests that CI does not run; fail for a file that has no r
 .PHONY: verify
 verify:  ## every suite, linter and sanitizer; continues after a failure
 	@$(MAKE) -j1 --keep-going format-check test lint left-out more-tests outcomes coverage \
-	  fuzz-smoke mutants digests release readme cluster-test older-kubernetes asan tsan COUNT=10 SEED=ci
+	  fuzz-smoke mutants digests release readme cluster-test older-kubernetes asan tsan \
+	  COUNT=10 SEED=ci
 
 # make sim SEEDS=100000 runs long.
 ifdef SEEDS

@@ -36,8 +36,8 @@ PYTEST_RINGS = (
 AT_ONCE = {"integration": 4, "examples": 4, "fences": 4, "compat": 3}
 # Where the tests of a file share a server, they stay in one process.
 SPREAD = {"fences": "loadfile"}
-# This ring raises the priority of its session, so it gets its own, and ends with this process.
-PREFIX = {"apiserver": ["setsid", "setpriv", "--pdeathsig=TERM"]}
+# These rings raise the priority of their session, so each gets its own, and ends with this process.
+PREFIX = dict.fromkeys(("apiserver", "outcomes"), ["setsid", "setpriv", "--pdeathsig=TERM"])
 
 
 @dataclasses.dataclass

@@ -16,7 +16,7 @@ sys.path[:0] = [str(HERE), str(HERE.parent / "harness")]
 
 import binaries  # noqa: E402
 from control_plane import ControlPlane  # noqa: E402
-from process import require_binary  # noqa: E402
+from process import favour_session, require_binary  # noqa: E402
 from trials import Trials  # noqa: E402
 
 
@@ -28,12 +28,10 @@ def pytest_configure(config):
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(143))
     # Ahead of other work on the machine: an oracle that is not let run sees
     # nothing. Where the kernel groups processes by session, nice counts only
-    # within the group, and the group has a nice value of its own. Only a session's
-    # leader may change that, or it would change the caller's: tests/run.py starts one.
+    # within the group, and the group has a nice value of its own.
     with contextlib.suppress(OSError):
         os.nice(-10)
-        if os.getsid(0) == os.getpid():
-            pathlib.Path("/proc/self/autogroup").write_text("-10")
+    favour_session(os.getpid())
 
 
 def _build_missing():

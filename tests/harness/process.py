@@ -46,6 +46,14 @@ def die_with_parent(files=None):
         resource.setrlimit(resource.RLIMIT_NOFILE, files)
 
 
+def favour_session(pid: int) -> None:
+    """Gives the session that this process leads more CPU time, where the kernel shares it by
+    session. Does nothing for another process, whose session is its caller's."""
+    with contextlib.suppress(OSError):
+        if os.getsid(pid) == pid:
+            pathlib.Path(f"/proc/{pid}/autogroup").write_text("-10")
+
+
 def require_binary():
     """A missing `tenure` is a failure, not a reason to skip."""
     assert os.access(BINARY, os.X_OK), (

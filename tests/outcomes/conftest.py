@@ -1,5 +1,6 @@
 """One control plane for all scenarios, and the account of what ran."""
 
+import os
 import pathlib
 import shutil
 import signal
@@ -15,7 +16,7 @@ sys.path += [str(HERE.parent / name) for name in ("apiserver", "examples", "comp
 
 import binaries  # noqa: E402
 import dimensions  # noqa: E402
-from process import require_binary  # noqa: E402
+from process import favour_session, require_binary  # noqa: E402
 from runner import Runner  # noqa: E402
 from servers import Servers  # noqa: E402
 
@@ -24,6 +25,8 @@ def pytest_configure(config: pytest.Config) -> None:
     config.addinivalue_line("markers", "thorough: only in `make soak`")
     # So that fixtures end what they started when the run is told to end.
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(143))
+    # Every request of every pod passes through this process.
+    favour_session(os.getpid())
 
 
 @pytest.fixture(scope="session")

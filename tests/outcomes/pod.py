@@ -18,6 +18,8 @@ from sidecar import Sidecar
 
 GRACE = 10  # seconds from SIGTERM to SIGKILL for the application
 SIDECAR_GRACE = 25
+# As `Process` would, but without a fork of this large process.
+TIED = ("setpriv", "--pdeathsig=KILL")
 CONTAINER = ("unshare", "--pid", "--fork", "--kill-child", "--mount-proc")
 
 
@@ -102,7 +104,7 @@ class Pod:
         self._new_member()
         self.sidecar = Sidecar(
             self._folder, self.name, list(self.spec.flags), times=(),
-            program=self.spec.program.tenure, patience=5,
+            program=self.spec.program.tenure, patience=5, prefix=TIED, tied=False,
         )  # fmt: skip
         self._processes.append(self.sidecar)
 
@@ -197,7 +199,7 @@ class Pod:
             environment["TENURE_CONTROL_SOCKET"] = self.sidecar.control_socket
         self.application = Process(
             self._folder, f"{self.name}-app", arguments, environment, program=program,
-            prefix=CONTAINER if self.spec.contained else (), stdin=subprocess.PIPE,
+            prefix=TIED + CONTAINER * self.spec.contained, tied=False, stdin=subprocess.PIPE,
         )  # fmt: skip
         self._log_offset = self.application.log.stat().st_size
         self._processes.append(self.application)

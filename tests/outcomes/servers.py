@@ -9,12 +9,22 @@ from collections.abc import Iterator
 
 from control_plane import ControlPlane
 from free_port import free_port
+from process import favour_session
 
 CONTROLLERS = "kube-controller-manager"
 GATHER = 6  # seconds for which a backup waits for other scenarios that need one
 
 
-class Replica(ControlPlane):
+class Favoured(ControlPlane):
+    """Its servers get more CPU time than each of the many pods that wait for them."""
+
+    def _spawn(self, name: str, flags: list[str]) -> subprocess.Popen:
+        process = super()._spawn(name, flags)
+        favour_session(process.pid)
+        return process
+
+
+class Replica(Favoured):
     """A second API server on a copy of the first one's datastore. Switching a pod to it is a
     rollback without an outage, as in the failover of a database that replicates late."""
 
@@ -35,7 +45,7 @@ class Replica(ControlPlane):
         super()._start_etcd()
 
 
-class Servers(ControlPlane):
+class Servers(Favoured):
     PROGRAMS = (*ControlPlane.PROGRAMS, CONTROLLERS)
 
     def __init__(self) -> None:

@@ -38,8 +38,8 @@ def setup_of(scenario: Scenario) -> Setup:
     )
     if scenario.fault == "slow_api":
         return Setup(15, 60, 15, supervised, scraped)
-    duration = ENDLESS if scenario.fault in KILLS and not unnoticed else 8
-    return Setup(duration, 40, 6 if scenario.pods == "slow" else 3, supervised, scraped)
+    duration = ENDLESS if scenario.fault in KILLS and not unnoticed else 12
+    return Setup(duration, 45, 6 if scenario.pods == "slow" else 3, supervised, scraped)
 
 
 class Stage(contextlib.ExitStack):
@@ -94,7 +94,7 @@ class Stage(contextlib.ExitStack):
         duration = int(self.setup.duration)
         flags = [
             f"--kubeconfig={kubeconfig}", f"--lease-duration={duration}s",
-            f"--renew-deadline={duration * 3 // 4}s", f"--renew-interval={1 + (duration > 8)}s",
+            f"--renew-deadline={duration * 3 // 4}s", "--renew-interval=2s",
             "--drain-timeout=8s", *self.extra_flags,
         ]  # fmt: skip
         if self.subject in ("lease", "run"):
