@@ -20,6 +20,7 @@ MINUTE = 60
 VISIBLE_WITHIN = MINUTE + 8  # the scenario needs a moment to look
 # Each is the most that a count may be. The small allowances cover races and thread pools.
 LIMITS = {"records": 0, "quota": 4, "early_requests": 2, "threads": 8, "descriptors": 8}
+SILENCING = ("pod_frozen", "outage")
 # What an operator must find in a log line and in the CLI, for each cause of a stall.
 CAUSES = {
     "quota": r"quota",
@@ -85,7 +86,7 @@ def _explains_busy(history: History, owner: Call, call: Call) -> bool:
         # A silent sidecar counts as live for half a lease duration.
         silences = [
             (fault.start + setup.duration / 2, fault.end)
-            for fault in history.faults_of(owner.pod, ["pod_frozen"], owner.asked, owner.told)
+            for fault in history.faults_of(owner.pod, SILENCING, owner.asked, owner.told)
         ]
         spans += subtract((owner.asked, owner.told + lapse), silences)
     return any(start <= call.told and call.asked <= end + setup.slack for start, end in spans)
@@ -123,7 +124,11 @@ def truthful(history: History) -> Findings:
         if call.answer == "busy":
             # A live owner that could not reach the API server still has records to delete.
             since = call.asked - history.setup.duration - history.setup.slack
-            delayed = history.faults_of("*", ("outage", "throttled", "rollback"), since, call.told)
+            delayed = history.faults_of("*", ("throttled", "rollback"), since, call.told) or any(
+                fault.kind in SILENCING and since <= fault.end <= call.told
+                for fault in history.faults
+                if fault.pod != "*"
+            )
             owners = (other for other in calls if other is not call and other.key == call.key)
             if not delayed and not any(_explains_busy(history, o, call) for o in owners):
                 yield call.told, f"{call.name} was told busy, but {call.key} had no owner or hold"

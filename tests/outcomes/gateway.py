@@ -38,7 +38,7 @@ class Gateway:
         self.target = plane.port
         self.down = False
         self.delay = 0.0  # of each response and watch event
-        self.write_delay = 0.0  # of each request that is no GET
+        self.request_delay = 0.0  # of each request but a watch
         self.throttled = False  # 429 for everything but renewals
         self.early: list[str] = []  # requests that were repeated before their Retry-After
         self._refused: dict[str, float] = {}
@@ -95,8 +95,8 @@ class Gateway:
                 self._note_refusal(request)
                 near.write(TOO_MANY)
                 continue
-            if method != "GET":
-                await asyncio.sleep(self.write_delay)
+            if not request.startswith("WATCH"):
+                await asyncio.sleep(self.request_delay)
             far.write(head + body)
 
     def _note_refusal(self, request: str) -> None:

@@ -116,8 +116,9 @@ class History:
             case "fault":
                 self.faults.append(Fault(row.name, row.who, row.time))
             case "heal":
-                for fault in self.faults_of(row.who, [row.name], row.time, row.time):
-                    fault.end = row.time
+                for fault in self.faults:
+                    if (fault.pod, fault.kind) == (row.who, row.name):
+                        fault.end = min(fault.end, row.time)
             case "ask":
                 pod = row.who.partition(".")[0]
                 member = self._members[pod]

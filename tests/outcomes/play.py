@@ -76,6 +76,8 @@ class Play:
         kept = scenario.fault == "frozen" and stage.subject in RUNS
         if scenario.work == "hangs" and scenario.fault in GRANT_ENDING and not kept:
             self._expect_work("work beside the hung one")
+            if stage.subject == "shard":
+                self._leave_first_pod_alone()
         self.first.pin.unlink(missing_ok=True)
         self._expect_work("work after the fault", times=3)
         if scenario.pods == "slow" and stage.subject == "lock":
@@ -88,6 +90,16 @@ class Play:
             )
         if (stage.subject, scenario.work) == ("shard", "fails"):
             stage.wait(stage.history.attempts[0].start + VISIBLE_WITHIN + 5 - time.time())
+
+    def _leave_first_pod_alone(self) -> None:
+        """Other pods would hide that a process waits for its hung shard."""
+        stage = self.stage
+        others = [pod for pod in stage.live if pod is not self.first]
+        self._end(*others)
+        since = time.time()
+        stage.expect("the hung shard's siblings", lambda: stage.worked_since(since, first_shard=1))
+        for pod in others:
+            stage.add_pod(stage.roles[pod])
 
     def _clean_up(self) -> None:
         stage = self.stage
@@ -226,15 +238,22 @@ class Play:
         self.frozen(with_sidecar=True)
 
     def outage(self) -> None:
-        with self._during():
-            self.stage.set_network(down=True)
-            for pod in self.stage.pods:
-                pod.gateway.disconnect()
-            self.stage.wait(1)
-            if self.scenario.work != "hangs":
-                self.first.pin.unlink()  # the work ends, and cannot be recorded
-            self.stage.wait(1.5 * self.duration)
-            self.stage.set_network(down=False)
+        """It lasts longer for the first pod, so that another one gets to its work first."""
+        stage = self.stage
+        with self._during(self.first):
+            with self._during():
+                stage.set_network(down=True)
+                for pod in stage.pods:
+                    pod.gateway.disconnect()
+                stage.wait(1)
+                if self.scenario.work != "hangs":
+                    self.first.pin.unlink()  # the work ends, and cannot be recorded
+                stage.wait(self.duration)
+            stage.set_network(down=False)
+            self.first.gateway.down = True
+            since = time.time()
+            stage.wait(self.duration + 3, lambda: stage.worked_since(since))
+        self.first.gateway.down = False
 
     def throttled(self) -> None:
         with self._during():

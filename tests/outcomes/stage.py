@@ -61,7 +61,7 @@ class Stage(contextlib.ExitStack):
         self.unmet: list[str] = []
         self.extra_flags: list[str] = []
         # What each gateway gets, also that of a later pod.
-        self.network = {"write_delay": SLOW_API if scenario.fault == "slow_api" else 0.0}
+        self.network = {"request_delay": SLOW_API if scenario.fault == "slow_api" else 0.0}
         self._folder, self._program, self._released = folder, program, released
         self._account = servers.workload(leases=[], verbs=VERBS)
         self._token = self._account.token()
@@ -75,13 +75,6 @@ class Stage(contextlib.ExitStack):
     @property
     def live(self) -> list[Pod]:
         return [pod for pod in self.pods if not pod.gone]
-
-    @property
-    def keys(self) -> list[str]:
-        """The keys whose work can succeed."""
-        if self.subject != "shard":
-            return ["job"]
-        return [f"shard-{n}" for n in range(self.scenario.work == "fails", SHARDS)]
 
     def add_pod(self, role: str, paused: bool = False) -> Pod:
         name = f"{role}{len(self.pods)}"
@@ -140,14 +133,15 @@ class Stage(contextlib.ExitStack):
             self.unmet.append(what)
         return reached
 
-    def worked_since(self, moment: float, times: int = 1) -> bool:
-        """Whether every key had so many attempts by working pods, or every shard is running."""
+    def worked_since(self, moment: float, times: int = 1, first_shard: int = 0) -> bool:
+        """Whether the job succeeded so many times, or every shard that can run is running."""
         attempts = [a for a in self.history.attempts if a.call.kind != "broken"]
         if self.subject == "shard":
             busy = {
                 a.key for a in attempts if any(end > moment for _, end in occupied(self.history, a))
             }
-            return busy >= set(self.keys)
+            first_shard = max(first_shard, self.scenario.work == "fails")
+            return busy >= {f"shard-{number}" for number in range(first_shard, SHARDS)}
         return sum(a.key == "job" and a.start > moment and a.succeeded for a in attempts) >= times
 
     def request(self, pod: Pod) -> Request:

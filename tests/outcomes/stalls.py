@@ -61,10 +61,11 @@ def occupied(history: History, attempt: Attempt) -> list[Interval]:
     return [(t, t) for t in moments] + kept + hold_of(history, attempt)
 
 
-def wanted(history: History, call: Call) -> Iterator[Interval]:
-    """When this call was one of a healthy pod."""
+def wanted(history: History, call: Call, key: str) -> Iterator[Interval]:
+    """When this call was one of a healthy pod, in which the key's earlier work did not hang."""
     if call.kind == "healthy":
         own = [(f.start, f.end) for f in history.faults if f.pod == call.pod]
+        own += [(a.start, a.hangs[-1]) for a in call.attempts if a.hangs and a.key == key]
         yield from subtract((call.asked, min(call.told, history.last)), own)
 
 
@@ -81,8 +82,9 @@ def stalls(history: History, excuse_causes: bool) -> Iterator[Stall]:
                 back_off = LONGEST_BACK_OFF if attempt.call.subject == "shard" else 0
                 breaks.append((attempt.start, attempt.end + back_off))
         if excuse_causes:
-            breaks += [(f.start, f.end) for f in history.faults if f.kind in BLOCKING]
-        wants = [want for call in calls for want in wanted(history, call)]
+            blocking = history.faults_of("*", BLOCKING, history.first, history.last)
+            breaks += [(fault.start, fault.end) for fault in blocking]
+        wants = [want for call in calls for want in wanted(history, call, key)]
         for start, end in subtract((history.first, history.last), breaks):
             inside = [(max(a, start), min(b, end)) for a, b in wants if a < end and b > start]
             if inside:

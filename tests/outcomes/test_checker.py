@@ -135,7 +135,14 @@ CASES = {
         "",
         shards("a.1", range(1), 10, 60),
     ),
-    "O4 a lost shard waits for hung work": (OTHER_SHARDS + HUNG, fault("*", "outage", 3, 15), ""),
+    "O4 a lost shard stays with its hung work": (
+        OTHER_SHARDS + HUNG + "1 b.1 ask - shard - 0 0", fault("*", "outage", 3, 15), "",
+    ),
+    "O4 other shards wait for a hung one": (
+        "1 a.1 ask - shard - 0 0" + HUNG + fault("*", "outage", 3, 10),
+        "",
+        shards("a.1", range(1, 4), 12, 60),
+    ),
     "O4 a worker gives up": (OTHER_SHARDS + HUNG + "60 a.1 told error\n", "", "59 a stop"),
     **{
         f"O5 {what}": ("", f"9 * count {what} 20", f"9 * count {what} 0")
