@@ -2,7 +2,7 @@
 
 A client's worker reads one call from each line of its input, makes it as its README shows, and
 appends rows to the file LEDGER (see rows.py). It exits at the end of its input, and passes SIGTERM
-to the client. A line is `CALL SUBJECT WORK KEY TIMEOUT HOLD STEPS BEHAVIOUR`, with times in seconds.
+to the client. A line is `CALL SUBJECT WORK KEY TIMEOUT HOLD STEPS BEHAVIOUR`; times are seconds.
 
 The work takes STEPS steps, and more while the file PIN exists. A shard's work goes on until it is
 told to stop. Each step confirms the generation and notes a write.

@@ -8,7 +8,7 @@ import time
 from collections.abc import Callable
 
 import probes
-from checker import MINUTE
+from checker import MINUTE, VISIBLE_WITHIN
 from dimensions import SUPERVISORS, Scenario
 from gateway import Gateway
 from group_stage import VERBS
@@ -198,8 +198,8 @@ class Stage(contextlib.ExitStack):
             return
         self._next_look = time.monotonic() + 2
         self.history.last = max(self.history.last, time.time())
-        ongoing = (s for s in stalls(self.history, excuse_causes=False) if s.end > time.time() - 5)
-        if any(MINUTE - 5 < stall.seconds < MINUTE + 8 for stall in ongoing):
+        ongoing = (stall for stall in stalls(self.history, excuse_causes=False) if stall.unresolved)
+        if any(MINUTE - 5 < time.time() - stall.start < VISIBLE_WITHIN for stall in ongoing):
             self.ledger.add("*", "shown", "cli", self.namespace.cli())
             for pod in self.pods[-4:]:
                 self.ledger.add(pod.name, "shown", "log", " | ".join(probes.complaints(pod)))

@@ -21,6 +21,7 @@ class Stall:
     key: str
     start: float
     end: float
+    unresolved: bool  # nothing has ended it, although the last want may have
 
     @property
     def seconds(self) -> float:
@@ -88,4 +89,5 @@ def stalls(history: History, excuse_causes: bool) -> Iterator[Stall]:
         for start, end in subtract((history.first, history.last), breaks):
             inside = [(max(a, start), min(b, end)) for a, b in wants if a < end and b > start]
             if inside:
-                yield Stall(key, min(a for a, _ in inside), max(b for _, b in inside))
+                first, last = min(a for a, _ in inside), max(b for _, b in inside)
+                yield Stall(key, first, last, end == history.last)

@@ -44,6 +44,8 @@ work() {
       ;;
   esac
   row "end $name $result"
+  # This client knows nothing of the program's own SIGTERM, so only the status can fail the run.
+  case $result:$subject in stopped:*run) return 143 ;; esac
 }
 
 # Sets $answer, or fails.
