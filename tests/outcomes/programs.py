@@ -32,7 +32,6 @@ HERE = pathlib.Path(__file__).resolve().parent
 ROOT = HERE.parents[1]
 WORKERS = HERE / "workers"
 CLIENTS = ROOT / "clients"
-NEEDS = {**guarded_writers.NEEDS, "cpp": ["g++"]}
 
 
 @dataclasses.dataclass(frozen=True)
@@ -49,9 +48,8 @@ def _compile(entry: str, out: pathlib.Path) -> None:
         sources = (CLIENTS / "java/src/main/java/dev").rglob("*.java")
         command = ["javac", "-d", out, *sources, WORKERS / "OutcomeWorker.java"]
     else:
-        sources = (CLIENTS / "cpp/src").glob("*.cc")
-        command = ["g++", "-std=c++17", "-pthread", f"-I{CLIENTS}/cpp/include", *sources]
-        command += [WORKERS / "worker.cc", "-o", out / "worker"]
+        guarded_writers.call("cmake", "-S", WORKERS, "-B", out, folder=out)
+        command = ["cmake", "--build", out]
     guarded_writers.call(*command, folder=out, environment=guarded_writers.OFFLINE_GO, seconds=900)
 
 
@@ -73,7 +71,7 @@ def _compiled(entry: str) -> pathlib.Path:
 @functools.cache
 def program(entry: str) -> Program:
     """Raises binaries.Missing without the language's tools."""
-    for tool in NEEDS.get(entry, []):
+    for tool in guarded_writers.NEEDS.get(entry, []):
         if not shutil.which(tool, path=guarded_writers.path()):
             raise binaries.Missing(f"the {entry} client needs {tool}")
     worker: tuple[object, ...] = ()
