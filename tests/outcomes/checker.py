@@ -116,11 +116,12 @@ def truthful(history: History) -> Findings:
             continue
         if call.answer == "ok" and (why := _false_success(history, call)):
             yield call.told, f"{call.name} was told success, but {why}"
-        if call.answer == "done" and not any(
+        if call.answer in ("done", "repeated") and not any(
             attempt.work == call.work and attempt.succeeded and attempt.end < call.told
             for attempt in history.attempts
+            if attempt.call is not call
         ):
-            yield call.told, f"{call.name} skipped {call.work}, which had not completed"
+            yield call.told, f"{call.name} was told {call.answer}, but nobody had completed the run"
         if call.answer == "busy":
             # A live owner that could not reach the API server still has records to delete.
             since = call.asked - history.setup.duration - history.setup.slack

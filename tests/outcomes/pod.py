@@ -208,13 +208,14 @@ class Pod:
 
     def _exit(self, call: Call) -> tuple[str, str]:
         code = self.application.popen.returncode
-        message = f"exit {code}: {self.application.stderr[self._log_offset :][-400:]}"
+        said = self.application.log.read_bytes()[self._log_offset :].decode(errors="replace")
+        message = f"exit {code}: {said[-400:]}"
         if code < 0 or (self.spec.contained and self.paused):
             return "killed", message
         if code or self.spec.program.worker:
             return "error", message
         if call.attempts or call.subject == "shard":
-            return "ok", message
+            return "repeated" if " ran twice: " in said else "ok", message
         return "done" if call.subject in RUNS else "busy", message
 
     def _step_termination(self) -> None:

@@ -14,7 +14,7 @@ A row is `SECONDS WHO EVENT NAME VALUE`, with the wall clock's time. WHO is a po
 | write | worker | the same. Timed before the query that confirmed the generation |
 | hang | worker | the same. The work is alive, but neither queries nor stops |
 | end | worker | the work; generation and `ok`, `completed`, `stopped` or `failed` |
-| told | either | `ok`, `done`, `busy`, `error` or `killed`; the message |
+| told | either | `ok`, `repeated`, `done`, `busy`, `error` or `killed`; the message |
 | count | scenario | what was counted, the number |
 | shown | scenario | `log`, `metric` or `cli`; what an operator finds there |
 """

@@ -35,6 +35,7 @@ class Replica(Favoured):
 
     def _make_certificates(self) -> None:
         self.pki, self.ca_bundle = self._origin.pki, self._origin.ca_bundle
+        self.admin = self.client_kubeconfig("admin")
 
     def _start_etcd(self) -> None:
         self._origin.freeze_etcd()

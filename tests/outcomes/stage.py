@@ -8,7 +8,7 @@ import time
 from collections.abc import Callable
 
 import probes
-from checker import MINUTE, VISIBLE_WITHIN
+from checker import MINUTE, VISIBLE_WITHIN, check
 from dimensions import SUPERVISORS, Scenario
 from gateway import Gateway
 from group_stage import VERBS
@@ -22,6 +22,7 @@ from workload import write_kubeconfig
 
 POLL = 0.1  # seconds
 HOLD = 3
+ROUNDS = 3
 # Longer than any scenario, so that waiting for it to pass breaks O4 on a machine of any speed.
 ENDLESS = 600
 SLOW_POD = 0.8
@@ -127,11 +128,14 @@ class Stage(contextlib.ExitStack):
                 raise InterruptedError("the test run has ended")
 
     def expect(self, what: str, until: Callable[[], object]) -> bool:
-        """Waits for long enough that the ledger breaks O4 if the cause is a stall."""
-        reached = self.wait(self.setup.patience + HOLD + 5, until)
-        if not reached:
-            self.unmet.append(what)
-        return reached
+        """Waits for long enough that a stall breaks O4, and longer while no rule is broken."""
+        for _ in range(ROUNDS):
+            if self.wait(self.setup.patience + HOLD + 5, until):
+                return True
+            if check(self.ledger.rows):
+                break
+        self.unmet.append(what)
+        return False
 
     def worked_since(self, moment: float, times: int = 1, first_shard: int = 0) -> bool:
         """Whether the job succeeded so many times, or every shard that can run is running."""
@@ -175,7 +179,7 @@ class Stage(contextlib.ExitStack):
         """Replicas go through the same runs. Ticks deliver each run until two were answered."""
         callers = self.pods if self.scenario.pods == "ticks" else [pod]
         calls = [call for caller in callers for call in caller.calls if call.key == key]
-        finished = sum(call.answer in ("ok", "done") for call in calls)
+        finished = sum(call.answer in ("ok", "repeated", "done") for call in calls)
         return finished // 2 if self.scenario.pods == "ticks" else finished
 
     def _step(self, pod: Pod) -> None:

@@ -112,6 +112,12 @@ CASES = {
         run("b.1", 6, 20),
         run("b.1", 6, 20, told="error").replace("20 b.1 ask", "2 b.1 ask"),
     ),
+    "O3 exec does not warn of a repeat": (
+        EXEC + fault("a", "outage", 2, 25) + "1 a.1 ask k:1 keyed_run k 60 0"
+        + work("a.1", "k:1", 5, 1, 3) + run("b.1", 6, 20),
+        "26 a.1 told ok",
+        "26 a.1 told repeated",
+    ),
     "O3 complete() is ignored": (
         "2 a stop" + run("b.1", 6, 20),
         run("a.1", 5, 1, "completed", "error"),

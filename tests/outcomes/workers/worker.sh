@@ -60,7 +60,10 @@ make_call() {
       tenure_release
       ;;
     lock)
-      tenure_lock -t "$timeout" -m "$hold" "$key" || { [ $? = 1 ] && answer=busy; return; }
+      tenure_lock -t "$timeout" -m "$hold" "$key"
+      status=$?
+      [ "$status" != 1 ] || { answer=busy; return 0; }
+      [ "$status" = 0 ] || return "$status"
       work || { tenure_leave; return 1; }
       tenure_leave || return
       ;;
