@@ -67,11 +67,14 @@ def wanted(history: History, call: Call, key: str) -> Iterator[Interval]:
     if call.kind == "healthy":
         own = [(f.start, f.end) for f in history.faults if f.pod == call.pod]
         own += [(a.start, a.hangs[-1]) for a in call.attempts if a.hangs and a.key == key]
-        yield from subtract((call.asked, min(call.told, history.last)), own)
+        # A job has what it wanted once it starts. A worker wants its shards until it ends.
+        served = [] if call.subject == "shard" else [attempt.start for attempt in call.attempts]
+        yield from subtract((call.asked, min(call.told, history.last, *served)), own)
 
 
 def stalls(history: History, excuse_causes: bool) -> Iterator[Stall]:
-    """With `excuse_causes`, a stall ends at a blocking fault or at a failure of the work."""
+    """With `excuse_causes`, a stall ends at a blocking fault or at a shard's failure.
+    A job's failure always ends it, because its caller is told."""
     for key in sorted({key for call in history.calls.values() for key in call.keys}):
         calls = [call for call in history.calls.values() if key in call.keys]
         attempts = [attempt for attempt in history.attempts if attempt.key == key]
@@ -79,9 +82,11 @@ def stalls(history: History, excuse_causes: bool) -> Iterator[Stall]:
         for attempt in attempts:
             if attempt.call.kind != "broken":
                 breaks += occupied(history, attempt)
-            if excuse_causes and attempt.result == "failed" and attempt.call.kind != "broken":
-                back_off = LONGEST_BACK_OFF if attempt.call.subject == "shard" else 0
-                breaks.append((attempt.start, attempt.end + back_off))
+            if attempt.result == "failed" and attempt.call.kind != "broken":
+                if attempt.call.subject != "shard":
+                    breaks.append((attempt.start, attempt.end))
+                elif excuse_causes:
+                    breaks.append((attempt.start, attempt.end + LONGEST_BACK_OFF))
         if excuse_causes:
             blocking = history.faults_of("*", BLOCKING, history.first, history.last)
             breaks += [(fault.start, fault.end) for fault in blocking]
