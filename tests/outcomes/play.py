@@ -164,7 +164,7 @@ class Play:
 
     def _let_go(self) -> None:
         """Makes the first pod give up its records."""
-        self.first.pin.unlink()
+        self.first.pin.unlink(missing_ok=True)
         if self.stage.subject == "shard":
             self.first.stop_application()
 
@@ -206,7 +206,7 @@ class Play:
                 self.stage.wait(GRACE, lambda: pod.calls)
                 pod.terminate()
             self._expect_work("work after the kill")
-            pod.pin.unlink()
+            pod.pin.unlink(missing_ok=True)
             pod.paused = False
 
     # The kernel kills a namespace with its PID 1.
@@ -247,7 +247,7 @@ class Play:
                     pod.gateway.disconnect()
                 stage.wait(1)
                 if self.scenario.work != "hangs":
-                    self.first.pin.unlink()  # the work ends, and cannot be recorded
+                    self.first.pin.unlink(missing_ok=True)  # the work ends, and cannot be recorded
                 stage.wait(self.duration)
             stage.set_network(down=False)
             self.first.gateway.down = True
@@ -288,7 +288,7 @@ class Play:
             stage.wait(2 * self.duration + stage.setup.slack)
             # The manual's remedy: stop all pods, and restart them above the store's highest token.
             stage.ticking = False
-            self.first.pin.unlink()
+            self.first.pin.unlink(missing_ok=True)
             roles = [stage.roles[pod] for pod in stage.live]
             self._end(*stage.live)
             token = max(attempt.generation for attempt in stage.history.attempts)

@@ -187,6 +187,8 @@ class Stage(contextlib.ExitStack):
         pod.step(self.history)
         now = time.monotonic()
         if len(pod.calls) > answered:
+            if pod.calls[-1].attempts and self.subject != "shard":
+                pod.pin.unlink(missing_ok=True)  # or its next job would never end
             pause = {"ok": 0.2, "done": 0.0, "busy": 0.4}.get(pod.calls[-1].answer, 1.0)
             pod.ready_at = now + (0 if self.plain else pause)
             if self.scenario.pods == "ticks" and not pod.paused:
