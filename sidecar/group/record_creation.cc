@@ -15,9 +15,10 @@ using std::chrono::milliseconds;
 // Between the tries of a worker that waits for another shard count.
 constexpr Duration kShortestRetry = milliseconds(250);
 constexpr Duration kRetryJitter = milliseconds(1500);
-// How long a free lock is left to an older ticket. It doubles each time that
-// the ticket is passed over, because its pod may be slow.
-constexpr Duration kFirstTurn = milliseconds(500);
+// A free lock is left to an older ticket for as long as that has waited, within
+// these limits. So the turn of a slow pod doubles each time it is passed over.
+constexpr Duration kShortestTurn = milliseconds(500);
+constexpr Duration kLongestTurn = milliseconds(4000);
 
 constexpr char kDenseVersions[] =
     "the API server's resource versions are above 2^52 and rise by less than "
@@ -120,7 +121,8 @@ Time Records::TurnOfOlderTickets(const std::string& name,
       continue;
     }
     free_since = std::max(free_since, entry.since);
-    turns += kFirstTurn * (1 << std::max(entry.turns - 1, 0));
+    turns +=
+        std::clamp(entry.since - entry.created, kShortestTurn, kLongestTurn);
     live_until = std::max(live_until, entry.owner->live_until);
   }
   return std::min(free_since + turns, live_until);

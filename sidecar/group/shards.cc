@@ -130,11 +130,14 @@ Time Shards::Balance(Grant* worker) {
   for (const std::int32_t number : plan.give) {
     grants_->Drain(grants_->Find(worker->shards.at(number)));
   }
-  context_->stats.shards_free = std::ranges::count(owners, kFreeShard);
+  const std::ptrdiff_t free = std::ranges::count(owners, kFreeShard);
+  // Nobody runs a shard whose record a finalizer keeps.
+  context_->stats.shards_free =
+      free + std::ranges::count_if(
+                 view_->Under(context_->names.Prefix(Kind::kShard)),
+                 [](const auto& named) { return named.second.terminating; });
   const Time next = TakeFree(worker, owners, plan);
-  return std::min(health_due, context_->stats.shards_free > 0
-                                  ? next
-                                  : DrainExcess(worker, plan));
+  return std::min(health_due, free > 0 ? next : DrainExcess(worker, plan));
 }
 
 void Shards::OnResult(const Call& call) {

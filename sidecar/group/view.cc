@@ -43,7 +43,14 @@ void View::PutRecord(const Object& object) {
   entry.shards = object.shards;
   entry.failing = object.failing;
   entry.acquired = object.acquired.value_or(WallTime{});
-  entry.keep_until = EndOfHold(object, context_->moment.wall);
+  const WallTime wall = context_->moment.wall;
+  entry.created =
+      context_->now -
+      std::clamp<microseconds>(
+          wall.since_epoch -
+              std::max(object.acquired.value_or(wall), WallTime{}).since_epoch,
+          microseconds{0}, std::chrono::hours(1));
+  entry.keep_until = EndOfHold(object, wall);
   entry.ended = object.ended.has_value();
   entry.terminating = object.terminating;
   ++context_->stats.records;
@@ -126,7 +133,6 @@ void View::Changed(const std::string& name, bool freed) {
          ticket != entries_.end() && ticket->first.starts_with(prefix);
          ++ticket) {
       ticket->second.since = context_->now;
-      ticket->second.turns = std::min(ticket->second.turns + 1, kMaxTurns);
     }
   }
 }

@@ -41,8 +41,6 @@ struct Peer {
   std::uint64_t expired = 0;  // S18 allows deleting records up to this serial
 };
 
-inline constexpr std::int32_t kMaxTurns = 4;
-
 struct Entry {
   std::string uid;
   std::string key;
@@ -52,11 +50,11 @@ struct Entry {
   std::uint64_t list = 0;
   // When it was first seen. A ticket: when its lock last became free, if later.
   Time since{0};
+  Time created{0};  // by its owner's clock, and an hour before `since` at most
   WallTime acquired;
   WallTime keep_until;  // the end of its hold
   std::vector<std::int32_t> failing;
   std::int32_t shards = 0;
-  std::int32_t turns = 0;        // of a ticket: how often its lock became free
   std::uint64_t deleted_in = 0;  // the last list that may still show it
   bool ended = false;
   bool terminating = false;

@@ -67,7 +67,7 @@ TEST_F(BusyLock, EachOlderTicketGetsHalfASecondAndANewerOneNothing) {
   Put(LeaseOf("g.wait.b.1", "x"));
   const auto& reply = Lock("1", "a", kForever);
   Put(LeaseOf("g.wait.a.3", "x"));
-  Pass(5s);
+  Pass(100ms);
   Erase("g.lock.a");
   EXPECT_EQ(RunUntilSent("create g.lock.a"), 1s);
   EXPECT_EQ(reply.value().outcome, Outcome::kOk);
@@ -81,17 +81,25 @@ TEST_F(BusyLock, TheNextCallerOfThePodQueuesBehindOtherPods) {
   Erase("g.lock.a");
   Unlock("1");
   EXPECT_FALSE(second);
-  EXPECT_EQ(RunUntilSent("create g.lock.a"), 1s);
+  EXPECT_EQ(RunUntilSent("create g.lock.a"), 500ms);
 }
 
 TEST_F(BusyLock, TheTurnOfATicketDoublesEachTimeThatItIsPassedOver) {
   Put(LeaseOf("g.wait.a.x", "x"));
   Erase("g.lock.a");
-  for (const Duration turn : {500ms, 1000ms, 2000ms, 4000ms, 4000ms}) {
+  for (const Duration turn : {500ms, 500ms, 1000ms, 2000ms, 4000ms, 4000ms}) {
     Lock("1", "a", kForever);
     EXPECT_EQ(RunUntilSent("create g.lock.a"), turn);
     Unlock("1");
   }
+}
+
+TEST_F(BusyLock, ANewMemberDatesATicketByItsOwnersClock) {
+  Object ticket = LeaseOf("g.wait.b.x", "x");
+  ticket.acquired = WallIn(-3s);
+  Put(ticket);
+  Lock("1", "b", kForever);
+  EXPECT_EQ(RunUntilSent("create g.lock.b"), 3s);
 }
 
 TEST_F(BusyLock, ATicketWithoutALiveMemberBlocksNobody) {

@@ -47,6 +47,15 @@ TEST_F(StuckRecord, WithAFinalizerIsNotDeletedAgainByItsOwner) {
   EXPECT_EQ(Lock("2", "a").value().outcome, Outcome::kOk);
 }
 
+TEST_F(StuckRecord, AShardWithAFinalizerCountsAsFree) {
+  Object record = LeaseOf("g.shard.0", "x", 2);
+  record.terminating = true;
+  Put(record);
+  Join("w", 2);
+  Pass(1s);
+  EXPECT_EQ(stats().shards_free, 1);
+}
+
 TEST_F(StuckRecord, ThatItsOwnerMayNotDeleteIsMarkedAndRetriedEverMoreRarely) {
   Lock("1", "a");
   Withhold("delete");
