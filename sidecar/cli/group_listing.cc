@@ -1,8 +1,13 @@
 #include "sidecar/cli/group_listing.h"
 
+#include <cstdint>
+#include <limits>
 #include <map>
 #include <nlohmann/json.hpp>
+#include <optional>
 #include <string>
+#include <string_view>
+#include <tuple>
 #include <utility>
 #include <vector>
 
@@ -18,6 +23,19 @@
 #include "sidecar/kube/lease_request.h"
 
 namespace tenure::cli {
+namespace {
+
+// Kubernetes writes a count of 2000 as "2k".
+std::int64_t CountIn(std::string_view quantity) {
+  std::int64_t unit = 1;
+  if (quantity.ends_with('k')) unit = 1000;
+  if (quantity.ends_with('M')) unit = 1'000'000;
+  if (unit > 1) quantity.remove_suffix(1);
+  const std::optional<std::int32_t> number = ReadNumber<std::int32_t>(quantity);
+  return number ? *number * unit : std::numeric_limits<std::int64_t>::max();
+}
+
+}  // namespace
 
 Result<std::string> ReadGroupFlag(const config::ParsedFlags& flags) {
   std::string group = config::FlagValue(flags, "group", "");
@@ -57,6 +75,31 @@ Result<std::vector<ListedGroup>> ListGroups(const std::string& label,
     groups.push_back({where.first, where.second, std::move(leases)});
   }
   return groups;
+}
+
+std::vector<std::string> FullQuotaNotes(const std::string& name_space,
+                                        kube::ApiClient* api) {
+  constexpr char kLeases[] = "count/leases.coordination.k8s.io";
+  std::vector<std::string> notes;
+  const auto check = [&](const nlohmann::json& quota) {
+    const nlohmann::json& metadata = http::Member(quota, "metadata");
+    const nlohmann::json& status = http::Member(quota, "status");
+    const std::string hard =
+        http::TextMember(http::Member(status, "hard"), kLeases);
+    const std::string used =
+        http::TextMember(http::Member(status, "used"), kLeases);
+    if (hard.empty() || used.empty() || CountIn(used) < CountIn(hard)) return;
+    const std::string note =
+        "the quota " + http::TextMember(metadata, "namespace") + "/" +
+        http::TextMember(metadata, "name") + " is full, with " + used + " of " +
+        hard + " Leases; raise it, or no lock, shard or member can be added";
+    notes.push_back(OneLine(note, note.size()));
+  };
+  const std::string scope =
+      name_space.empty() ? "" : "/namespaces/" + name_space;
+  std::ignore =
+      api->List("ResourceQuota", "/api/v1" + scope + "/resourcequotas", check);
+  return notes;
 }
 
 }  // namespace tenure::cli

@@ -30,6 +30,11 @@ Result<std::vector<ListedGroup>> ListGroups(const std::string& label,
                                             const std::string& group,
                                             kube::ApiClient* api);
 
+// One note for each ResourceQuota that admits no further Lease. Without the
+// permission to list quotas, there are none.
+std::vector<std::string> FullQuotaNotes(const std::string& name_space,
+                                        kube::ApiClient* api);
+
 }  // namespace tenure::cli
 
 #endif  // TENURE_CLI_GROUP_LISTING_H_

@@ -48,16 +48,19 @@ int RunLocks(const config::VerbCall& call) {
                           config::CodeForSettings(*flags));
   }
   const bool all = config::FlagIsOn(*flags, "all-namespaces");
+  const std::string name_space = all ? "" : desk->name_space();
+  kube::ApiClient* const api = &desk->leases().api();
   const Result<std::vector<ListedGroup>> groups =
-      ListGroups(kube::kGroupLabel, all ? "" : desk->name_space(), *group,
-                 &desk->leases().api());
+      ListGroups(kube::kGroupLabel, name_space, *group, api);
   if (!groups) {
     return config::Refuse(groups.error().message, CodeForError(groups.error()));
   }
   const WallTime now = os::ReadClocks().wall;
   if (*format != OutputFormat::kText) {
     std::fputs(DocumentText(LocksJson(*groups, now), *format).c_str(), stdout);
-  } else if (groups->empty()) {
+    return kExitOk;
+  }
+  if (groups->empty()) {
     config::PrintProblem("no member of " +
                          (group->empty() ? "a group" : "group " + *group) +
                          (all ? " in any namespace"
@@ -69,6 +72,9 @@ int RunLocks(const config::VerbCall& call) {
     for (const std::string& note : GroupNotes(*groups, all, now)) {
       config::PrintProblem(note);
     }
+  }
+  for (const std::string& note : FullQuotaNotes(name_space, api)) {
+    config::PrintProblem(note);
   }
   return kExitOk;
 }
@@ -94,9 +100,8 @@ config::VerbHelp LocksHelp() {
       "deleted, but a finalizer keeps it and blocks its key. `failing on` "
       "names\n"
       "the pods in which a shard's work keeps failing. Notes on stderr report\n"
-      "free and failing shards, a group without shard workers, and members "
-      "that\n"
-      "differ in --generation-offset.\n"
+      "free and failing shards, a group without shard workers, members that\n"
+      "differ in --generation-offset, and a full quota for Leases.\n"
       "\n"
       "Exits with 0; 69 if the API server does not answer, 77 if it forbids\n"
       "it, 78 if there is no way to reach one, 64 for wrong usage.\n",

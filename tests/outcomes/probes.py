@@ -59,7 +59,11 @@ class Namespace:
         access = [f"--kubeconfig={self.plane.admin}", f"--namespace={self.name}"]
         return "".join(
             subprocess.run(
-                [BINARY, verb, *access], capture_output=True, text=True, check=False
+                [BINARY, verb, *access],
+                stdout=subprocess.PIPE,
+                stderr=subprocess.STDOUT,
+                text=True,
+                check=False,
             ).stdout
             for verb in ("locks", "list")
         )
