@@ -18,6 +18,7 @@ SAMPLES = {
         "drill_pictures::the_pictures_are_drawn_from_the_recording_beside_them",
         "exec_company::what_was_there_before_it_lives_on",
         "exec_hopping::it_is_dead_when_its_wrapper_says_so",
+        "exec_lock_tries::direct_clears_*",
         "exec_storm::it_runs_on_while_the_lease_is_held",
         "exec_trials::a_wrapper_that_is_killed",
         "log_volume::a_fault_that_lasts_is_said_a_few_times[writes are refused]",
@@ -29,18 +30,26 @@ SAMPLES = {
         "client_grants::a_handover_waits_for_a_slow_block",
         "client_grants::a_killed_program_frees_the_lease_for_a_waiting_pod",
         "client_grants::after_leaving_the_pod_keeps_the_lease_for_a_while",
+        "client_healing::a_failing_shard_moves_to_another_pod",
+        "client_healing::a_shard_whose_earlier_work_hangs_*",
+        "client_java::a_bad_argument_fails_before_any_request",
+        "client_java::a_setup_error_differs_from_a_bad_argument",
         "client_lock_outcomes::the_hold_outlasts_a_process_that_dies_in_its_block",
         "client_locks::a_lock_excludes_other_pods_and_processes_until_it_is_left",
         "client_locks::the_lock_of_a_killed_process_is_freed",
+        "client_native::a_wrong_call_fails_before_any_request",
         "client_node::an_abort_ends_the_term",
         "client_node::require_and_import_give_the_same_objects",
         "client_once::each_tick_runs_once_in_two_pods_of_four_processes[3-*]",
+        "client_once_by_key::keys_run_in_any_pod_at_once_and_each_id_runs_once",
+        "client_once_by_key::stopped_work_is_recorded_only_if_it_calls_complete",
         "client_packages::the_readme_installs_*[*-From the release package]",
         "client_python_group::a_loss_cancels_asyncio_work",
         "client_shards::a_shard_writes_its_checkpoint_before_it_moves",
         "client_shedlock::a_running_task_makes_others_skip_until_it_ends",
         "client_shedlock::lock_at_least_for_outlasts_the_task_and_its_process",
         "client_shedlock::lock_at_most_for_unlocks_*",
+        "client_shedlock_spring::tasks_keep_their_limits_through_faults[tenure]",
         "client_shell::a_loop_goes_on_after_a_loss",
         "client_terms::the_loop_waits_again_after_the_term_ends",
         "client_writes::the_program_raises_before_it_reads_and_fences_each_transaction",
@@ -50,6 +59,7 @@ SAMPLES = {
     "charts:slow-sample": (
         "check::the_printed_commands_fix_accounts_and_permissions",
         "groups::a_group_pod_without_a_sidecar_is_refused",
+        "groups::a_member_updates_its_records_and_its_runs",
         "groups::an_account_writes_only_what_is_listed",
         "groups::members_pass_the_policies_and_kubectl_does_not",
         "revocation::the_library_grants_and_revokes_a_group[helm4-a]",
@@ -57,8 +67,8 @@ SAMPLES = {
     # Under the sanitizers.
     "integration:sample": (
         "configuration", "contention", "control", "desk", "exec", "exec_direct", "exec_lock",
-        "exec_once", "exec_shards", "garbage", "grants", "http_api", "lifecycle", "locks",
-        "reports", "tls",
+        "exec_lock_once", "exec_once", "exec_shards", "garbage", "grants", "http_api", "lifecycle",
+        "locks", "passed_pidfds", "reports", "tls",
     ),
     # On real pods.
     "cluster:sample": ("billing", "front_page", "frozen_holder", "roll_out"),
@@ -69,11 +79,14 @@ SAMPLES = {
 # The files of which CI runs no test, by suite and reason.
 NOT_IN_CI = {
     ("cluster", "CI has time for few real pods; `make cluster-test` runs it"): (
-        "broken_pods", "by_hand", "chart_upgrade", "elector", "expiring_tokens", "frozen_django",
-        "images", "library_chart", "outages", "renewed_credentials", "shards", "sidecar",
-        "term_roll_out", "work_once", "workloads_as_they_come",
+        "broken_pods", "by_hand", "chart_upgrade", "elector", "expiring_tokens", "fault_rounds",
+        "frozen_django", "images", "killed_container", "library_chart", "outages",
+        "renewed_credentials", "shards", "sidecar", "term_roll_out", "work_once",
+        "workloads_as_they_come",
     ),
-    ("compat", "it builds every release; `make compat` runs it"): ("real_builds",),
+    ("compat", "it builds every release; `make compat` runs it"): (
+        "exec_on_earlier_sidecars", "real_builds",
+    ),
     ("fences", "CI does not install this server; `make soak` runs it"): (
         "consul", "consul_locks", "dynamodb", "dynamodb_locks", "s3", "zookeeper",
         "zookeeper_locks",

@@ -50,6 +50,7 @@ GrantScene::GrantScene(const LocalServerOptions& options,
   context_.composer = &composer_;
   context_.terms = &terms_;
   context_.group = &group_;
+  context_.containers = &containers_;
   context_.max_connections = options.max_connections;
   board_.SetListener([wake = terms_.Waker()](std::size_t) { wake(); });
   keep_running_.Start(std::chrono::hours(1), [] {});

@@ -33,6 +33,7 @@ struct GrantCaller final : http::Channel {
   void CloseIfClientLeaves() override { watched = true; }
   bool ClientHasLeft() override { return false; }
   http::PeerIds peer() override { return {}; }
+  os::Descriptor TakeDescriptor() override { return {}; }
 
   // "200", "409 lost"; empty while it waits.
   std::string Result() const;
@@ -97,6 +98,7 @@ class GrantScene final : ControlPort, GroupPort {
   LoopCalls calls_;
   TermGrants terms_;
   GroupGrants group_;
+  ContainerWatch containers_{server_.get(), &calls_};
   ApiContext context_;
   std::deque<GrantCaller> callers_;
 
