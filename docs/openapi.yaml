@@ -122,10 +122,13 @@ paths:
       - {$ref: '#/components/parameters/acquireWait'}
       - {$ref: '#/components/parameters/bind'}
       - {$ref: '#/components/parameters/run'}
-      - name: Tenure-Lapse
+      - &lapse
+        name: Tenure-Lapse
         in: header
-        description: A bound term expires after one lease duration without a query, if another pod wants the lease.
-        schema: {type: string, enum: ['yes']}
+        description: |
+          With `yes`, a bound grant expires after one lease duration without a query; a term only if
+          another pod wants the lease. With `unconfirmed`, that applies until its first query.
+        schema: {type: string, enum: ['yes', unconfirmed]}
       responses:
         '200': {$ref: '#/components/responses/Granted'}
         '400': {$ref: '#/components/responses/NotGranted'}
@@ -183,15 +186,26 @@ paths:
       x-tenure-listeners: [control]
       summary: Take a lock by name.
       parameters:
-      - name: key
+      - &key
+        name: key
         in: query
         required: true
         description: 1 to 512 bytes of UTF-8, compared exactly.
         schema: {type: string}
-      - name: holdAtLeast
+      - &holdAtLeast
+        name: holdAtLeast
         in: query
-        description: Nobody else gets the lock for this long, 24 h at most.
+        description: Nobody else gets the lock for this long, 366 days at most.
         schema: {type: string, default: '0'}
+      - &holdAtMost
+        name: holdAtMost
+        in: query
+        description: The same, but it ends when the caller unlocks or disconnects.
+        schema: {type: string, default: '0'}
+      - name: Tenure-Hold
+        in: header
+        description: holdAtLeast applies only after an unlock with the code 0.
+        schema: {type: string, enum: [success]}
       - {$ref: '#/components/parameters/acquireWait'}
       - {$ref: '#/components/parameters/bind'}
       responses:
@@ -200,6 +214,67 @@ paths:
         '404': {$ref: '#/components/responses/NotGranted'}
         '409': {$ref: '#/components/responses/NotGranted'}
         '503': {$ref: '#/components/responses/NotGranted'}
+        default: {$ref: '#/components/responses/Refused'}
+  /v1/once:
+    post:
+      operationId: once
+      tags: [grants, groups]
+      x-tenure-listeners: [control]
+      summary: Take a lock for a run, unless the run is recorded as done for that key.
+      parameters:
+      - *key
+      - {name: run, in: query, required: true, description: The run id., schema: {type: string}}
+      - *lapse
+      - {$ref: '#/components/parameters/acquireWait'}
+      - {$ref: '#/components/parameters/bind'}
+      responses:
+        '200': {$ref: '#/components/responses/Granted'}
+        '400': {$ref: '#/components/responses/NotGranted'}
+        '404': {$ref: '#/components/responses/NotGranted'}
+        '409': {$ref: '#/components/responses/NotGranted'}
+        '503': {$ref: '#/components/responses/NotGranted'}
+        default: {$ref: '#/components/responses/Refused'}
+  /v1/hold:
+    post:
+      operationId: hold
+      tags: [grants, groups]
+      x-tenure-listeners: [control]
+      summary: Replace both limits of a lock, counted from the request.
+      parameters:
+      - {$ref: '#/components/parameters/grant'}
+      - *holdAtLeast
+      - *holdAtMost
+      responses:
+        '200':
+          description: The limits are stored.
+          content:
+            application/json: {schema: {$ref: '#/components/schemas/Empty'}}
+        '400': {$ref: '#/components/responses/NotGranted'}
+        '404': {$ref: '#/components/responses/NotGranted'}
+        '409': {$ref: '#/components/responses/NotGranted'}
+        '503': {$ref: '#/components/responses/NotGranted'}
+        default: {$ref: '#/components/responses/Refused'}
+  /v1/result:
+    post:
+      operationId: result
+      tags: [grants, groups]
+      x-tenure-listeners: [control]
+      summary: Report that a shard's work has ended without being told to stop.
+      parameters:
+      - {$ref: '#/components/parameters/grant'}
+      - name: code
+        in: query
+        required: true
+        description: The exit code of the work.
+        schema: {type: integer, minimum: 0, maximum: 255}
+      responses:
+        '200':
+          description: The result is counted.
+          content:
+            application/json: {schema: {$ref: '#/components/schemas/Empty'}}
+        '400': {$ref: '#/components/responses/NotGranted'}
+        '404': {$ref: '#/components/responses/NotGranted'}
+        '409': {$ref: '#/components/responses/NotGranted'}
         default: {$ref: '#/components/responses/Refused'}
   /v1/join:
     post:
@@ -658,13 +733,17 @@ components:
         reason:
           type: string
           enum: [standby, uncertain, busy, done, limit, lease, lost, unrecorded, forbidden,
-                 draining, group]
+                 draining, group, repeated]
         holder: {type: string, description: The sidecar that has a busy lock.}
         holderSilentMs: {type: integer, description: Since its last observed renewal.}
         callerSilentMs: {type: integer, description: Since a holder in this pod last asked.}
         lapseMs: {type: integer, description: How long a dead holder's lock can last.}
         kept: {type: boolean, description: Hold-at-least is running.}
         provisionalMs: {type: integer, description: The rest of a hold whose work has not ended.}
+        proofMs: {type: integer, description: Until there is a verdict about a silent holder or waiter.}
+    Empty:
+      type: object
+      properties: {}
     Started:
       type: object
       required: [started]

@@ -180,7 +180,7 @@ def test_a_caller_that_froze_while_it_waited_does_not_keep_the_lease(pair, grant
     granted(one.status_socket)
 
 
-@pytest.mark.parametrize(("query", "headers"), [("", None), ("run=slow", LAPSES)])
+@pytest.mark.parametrize(("query", "headers"), [("", None), ("run=slow", None)])
 def test_a_silent_run_or_a_term_that_did_not_ask_to_lapse_stays(
     pair, granted, request_grant, query, headers
 ):

@@ -24,6 +24,7 @@ BAD_REQUESTS = {
 }
 WITHOUT_A_GROUP = {
     "/v1/lock": "?key=a", "/v1/join": "?shards=1", "/v1/shards": "?grant=a", "/v1/locks": "",
+    "/v1/once": "?key=a&run=a", "/v1/hold": "?grant=a", "/v1/result": "?grant=a&code=0",
 }  # fmt: skip
 
 
@@ -139,22 +140,36 @@ def use_grants(asking, one):
     asking.api.check("POST", "/v1/term", ask(one.status_socket, "POST", "/v1/term?run=a"))
 
 
-def use_a_group(asking, member):
+def use_a_group(asking, member, other):
     eventually(lambda: member.certainty() != "unreachable")
     assert asking.post(member, "/v1/lock", "?key=a&holdAtLeast=1h&wait=forever").status == 200
     assert asking.post(member, "/v1/lock", "?key=a").status == 409
     kept = asking.post(member, "/v1/lock", "?key=b&holdAtLeast=1h&wait=forever").json()["grant"]
     asking.post(member, "/v1/unlock", f"?grant={kept}")
     assert asking.post(member, "/v1/lock", "?key=b").json()["kept"]
+    eventually(lambda: other.certainty() != "unreachable")
+    assert asking.post(other, "/v1/lock", "?key=a&wait=1s").json()["provisionalMs"]
+    assert asking.post(other, "/v1/lock", "?key=d&wait=forever").status == 200
+    other.kill()
+    run = asking.post(member, "/v1/once", "?key=e&run=r1&wait=forever").json()["grant"]
+    assert asking.post(member, "/v1/unlock", f"?grant={run}&code=0").json()["recorded"]
+    assert asking.post(member, "/v1/once", "?key=e&run=r1").json()["reason"] == "done"
+    assert asking.post(member, "/v1/hold", f"?grant={run}").status == 409
+    assert asking.post(member, "/v1/result", f"?grant={run}&code=1").status == 409
+    eventually(lambda: "proofMs" in asking.post(member, "/v1/lock", "?key=d").json())
+    lock = asking.post(member, "/v1/lock", "?key=f&wait=forever").json()["grant"]
+    assert asking.post(member, "/v1/hold", f"?grant={lock}&holdAtMost=1h").status == 200
     worker = asking.post(member, "/v1/join", "?shards=1&wait=forever").json()["grant"]
     assert asking.post(member, "/v1/join", "?shards=1").status == 409
     shards = eventually(lambda: asking.get(member, "/v1/shards", f"?grant={worker}").json()["shards"])
     assert asking.get(member, "/v1/grant", f"?grant={shards[0]['grant']}").status == 200
+    assert asking.post(member, "/v1/result", f"?grant={shards[0]['grant']}&code=1").status == 200
     assert asking.get(member, "/v1/shards", "?grant=other").status == 409
     eventually(lambda: asking.get(member, "/v1/locks").json()["locks"])
     member.terminate()
     eventually(lambda: asking.post(member, "/v1/join", "?shards=1").status == 503)
     assert asking.post(member, "/v1/lock", "?key=c").status == 503
+    assert asking.post(member, "/v1/once", "?key=c&run=r1").status == 503
     member.kill()
 
 
@@ -211,7 +226,7 @@ def test_every_answer_is_documented_and_every_documented_one_is_given(
     holder.wait_for("held")
     ask_a_holder(asking, holder)
     use_grants(asking, holder)
-    use_a_group(asking, sidecar("member", "--group=shop", times=()))
+    use_a_group(asking, *(sidecar(name, "--group=shop", times=()) for name in ("member", "other")))
     ask_wrongly(asking, holder)
     ask_too_often(asking, holder)
 
@@ -257,6 +272,7 @@ def test_every_answer_is_documented_and_every_documented_one_is_given(
 
     # These need a long outage, as in test_grants.py.
     outage = {("GET", "/v1/grant", 503), ("GET", "/v1/shards", 503), ("POST", "/v1/unlock", 503)}
+    outage.add(("POST", "/v1/hold", 503))
     assert api.answered == api.documented_answers() - outage
     # Its fields are parts of Status, which has a name of its own.
     assert api.fields == api.documented_fields()
