@@ -78,7 +78,7 @@ struct Blocker {
   bool own_caller = false;  // `silent` is that of a caller of this sidecar
   // Why the record is no sign of work or of a hold; empty if it is.
   std::string doubt;
-  Duration proof{0};  // until its silent owner is proved dead; 0: never
+  Duration proof{0};  // until there is a verdict; 0: never
   // The rest of a hold that its live owner may still end early; 0: none.
   Duration provisional{0};
 };

@@ -36,7 +36,7 @@ bool Expiry::Proving(Time limit) const {
   const auto frees = [&](const auto& named) {
     const Entry& entry = named.second;
     return entry.owner != nullptr && entry.serial > entry.owner->expired &&
-           !entry.ended && entry.keep_until <= context_->moment.wall &&
+           !entry.ended && view_->HoldLeft(entry) <= Duration{0} &&
            under_way(*entry.owner);
   };
   return view_->fresh() &&

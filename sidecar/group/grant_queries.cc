@@ -39,7 +39,8 @@ void Grants::Fail(std::uint64_t call, Outcome outcome, std::string error,
 
 Blocker Grants::BlockerOf(const Entry& entry) const {
   Blocker blocker;
-  blocker.kept = entry.keep_until > context_->moment.wall;
+  const Duration hold_left = view_->HoldLeft(entry);
+  blocker.kept = hold_left > Duration{0};
   if (entry.owner == nullptr) {
     blocker.doubt = "its record cannot be decoded; delete that Lease";
     return blocker;
@@ -51,12 +52,7 @@ Blocker Grants::BlockerOf(const Entry& entry) const {
   if (entry.terminating) {
     blocker.doubt = "a finalizer blocks the deletion of its record; remove it";
   } else if (blocker.kept) {
-    if (!entry.ended && view_->IsLive(owner)) {
-      // The time comes from a Lease, and may not fit into a Duration.
-      blocker.provisional = std::min<std::chrono::microseconds>(
-          entry.keep_until.since_epoch - context_->moment.wall.since_epoch,
-          std::chrono::floor<std::chrono::microseconds>(kMaxHold));
-    }
+    if (!entry.ended && view_->IsLive(owner)) blocker.provisional = hold_left;
   } else if (entry.ended) {
     blocker.doubt = "its hold is over, and its record is not deleted yet";
   } else if (!view_->IsLive(owner)) {

@@ -242,7 +242,11 @@ void Grants::Unlock(const Call& call) {
       (grant->lost == nullptr || call.code != 0)) {
     return Record(grant, call.id, call.code);
   }
-  if (call.caller_gone) {
+  if (call.caller_gone && !grant->shards.empty()) {
+    context_->stats.shard_failures += std::ssize(grant->shards);
+    context_->out.notices.push_back(
+        {true, "A worker died while it held shards", grant->name,
+         "if one shard kills the process, `tenure exec --shards` isolates it"});
     for (const auto& [shard, id] : std::map(grant->shards)) End(Find(id));
   }
   if (!grant->shards.empty()) {

@@ -9,6 +9,8 @@
 namespace tenure::group {
 namespace {
 
+constexpr int kFailuresKept = 32;  // in a full Lease
+
 // What keys or ids of one job have in common: "export" of "export:123", and
 // nothing of a UUID.
 std::string_view PrefixOf(std::string_view text) {
@@ -39,6 +41,12 @@ void KeepLargestClass(
 void Evict(KeyRuns* runs) {
   std::vector<const KeyRun*> candidates;
   for (const KeyRun& run : *runs) candidates.push_back(&run);
+  // Only a success prevents a repeat.
+  const auto succeeded = [](const KeyRun* run) { return run->code == 0; };
+  if (std::ssize(candidates) - std::ranges::count_if(candidates, succeeded) >
+      kFailuresKept) {
+    std::erase_if(candidates, succeeded);
+  }
   KeepLargestClass([](const KeyRun& run) { return PrefixOf(run.key); },
                    &candidates);
   KeepLargestClass(

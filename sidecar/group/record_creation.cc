@@ -79,7 +79,10 @@ Time Records::Contend(Grant* grant, Slot* slot) {
     }
   } else if (grant->kind == Kind::kLock && view_->fresh()) {
     if (const Time at = TurnOfOlderTickets(grant->name, *slot); now < at) {
-      Block(grant, {});
+      Blocker ticket;
+      ticket.doubt = "it is left to a pod that has waited longer";
+      ticket.proof = at - now;
+      Block(grant, ticket);
       return at;
     }
   }

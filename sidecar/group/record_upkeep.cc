@@ -16,8 +16,6 @@ using Verb = Request::Verb;
 
 // The watch may show a record of ours after we have deleted it.
 constexpr Duration kWatchLag = milliseconds(1000);
-// An ended record that nobody waits for is left to its live owner this long.
-constexpr Duration kOwnerFirst = milliseconds(2000);
 // The wall clock may be set meanwhile.
 constexpr Duration kLookAtWall = std::chrono::seconds(10);
 constexpr Duration kChangeWithin = std::chrono::seconds(5);
@@ -200,7 +198,7 @@ std::optional<Time> Records::CollectGarbage(const std::string& name,
     return kNever;
   }
   const Time hold_over =
-      context_->now + Until(entry->keep_until, context_->moment);
+      context_->now + std::min(view_->HoldLeft(*entry), kLookAtWall);
   Time at = entry->since + kWatchLag;
   std::uint64_t version = 0;
   if (view_->IsOwn(*entry)) {
@@ -208,10 +206,10 @@ std::optional<Time> Records::CollectGarbage(const std::string& name,
     if (context_->term == 0) at = std::max(at, context_->now + kWatchLag);
   } else if (entry->serial <= entry->owner->expired) {
     at = hold_over;
-  } else if (entry->ended) {  // S20
-    const bool urgent =
-        grants_->FirstWaiter(name) != nullptr || !view_->IsLive(*entry->owner);
-    at = urgent ? hold_over : hold_over + kOwnerFirst;
+  } else if (entry->ended && (entry->owner->uid.empty() ||
+                              grants_->FirstWaiter(name) != nullptr)) {
+    // S20. Unless a caller waits, an owner that is still there judges its hold.
+    at = hold_over;
     version = entry->version;
   } else {
     return kNever;

@@ -215,6 +215,12 @@ void View::NoteLease(const Object& lease) {
   const microseconds age =
       peer.renewed ? microseconds{0}
                    : context_->moment.wall.since_epoch - renewed.since_epoch;
+  const WallTime wall = context_->moment.wall;
+  if (peer.renewed && lease.renewed) {
+    peer.behind =
+        std::clamp<microseconds>(wall.since_epoch - renewed.since_epoch,
+                                 microseconds{0}, std::chrono::hours(1));
+  }
   peer.live_until =
       context_->now +
       std::max(recent - std::max(age, microseconds{0}), microseconds{0});
@@ -231,6 +237,7 @@ void View::NoteNoLease(const std::string& name, const std::string& uid) {
   found->second.uid.clear();
   found->second.renewed = false;
   context_->Wake(Topic::kPeer, name);
+  WakeRecordsOf(found->second);
   ForgetIfUnused(name);
 }
 
@@ -246,6 +253,11 @@ void View::Expire(const std::string& name, std::uint64_t serial) {
   if (found == peers_.end()) return;
   Peer& peer = found->second;
   peer.expired = std::max(peer.expired, serial);
+  WakeRecordsOf(peer);
+}
+
+void View::WakeRecordsOf(const Peer& peer) {
+  if (peer.records == 0) return;
   for (const auto& [record, entry] : entries_) {
     if (entry.owner == &peer) context_->Wake(Topic::kRecord, record);
   }
@@ -265,6 +277,13 @@ const Peer* View::FindPeer(const std::string& name) const {
 bool View::IsOwn(const Entry& entry) const {
   return entry.owner != nullptr &&
          entry.owner->identity == context_->options.identity;
+}
+
+Duration View::HoldLeft(const Entry& entry) const {
+  const Duration left = std::clamp<microseconds>(
+      entry.keep_until.since_epoch - context_->moment.wall.since_epoch,
+      -std::chrono::days(1), std::chrono::floor<microseconds>(kMaxHold));
+  return entry.owner == nullptr ? left : left + entry.owner->behind;
 }
 
 Duration View::WaitFor(const Peer& peer) const {

@@ -29,8 +29,10 @@ struct Peer {
   std::string identity;  // empty if no record has named it
   std::string uid;       // of its Lease; empty: none is known
   std::uint64_t version = 0;
-  Time unchanged_since{0};         // its Lease, or the absence of one
-  Time live_until{0};              // its last renewal counts as recent
+  Time unchanged_since{0};  // its Lease, or the absence of one
+  Time live_until{0};       // its last renewal counts as recent
+  // How far its wall clock is behind ours, by the last renewal that was seen.
+  Duration behind{0};
   bool renewed = false;            // a change of its Lease was seen
   bool other_offset = false;       // --generation-offset, on its records
   std::int32_t seconds = 0;        // the longest duration on its records
@@ -106,6 +108,8 @@ class View {
   bool IsLive(const Peer& peer) const {
     return context_->now < peer.live_until;
   }
+  // The rest of its hold, by its owner's clock if that is known to be slower.
+  Duration HoldLeft(const Entry& entry) const;
   // S18: W for this peer.
   Duration WaitFor(const Peer& peer) const;
   const std::map<std::string, Peer>& peers() const { return peers_; }
@@ -124,6 +128,7 @@ class View {
   void Adopt(const Object& object, Entry* entry);
   void Erase(Entries::iterator entry, bool freed = true);
   void Changed(const std::string& name, bool freed);
+  void WakeRecordsOf(const Peer& peer);
   void ForgetIfUnused(const std::string& peer);
 
   Context* const context_;

@@ -124,11 +124,17 @@ TEST_F(BusyLock, ALongWaitIsMeasuredAndLoggedOnce) {
   EXPECT_EQ(stats().longest_wait, 0s);
 }
 
-TEST_F(BusyLock, ATryLeavesAFreeLockToATicket) {
+TEST_F(BusyLock, ATryLeavesAFreeLockToATicketAndIsBusyOnlyIfThatTakesIt) {
   Put(LeaseOf("g.wait.a.x", "x"));
   Erase("g.lock.a");
-  EXPECT_EQ(Lock("1", "a").value().error, "the lock is busy");
+  const auto& second = Lock("1", "a");
   EXPECT_THAT(TakeSent(), IsEmpty());
+  Put(LeaseOf("g.lock.a", "x"));
+  EXPECT_EQ(second.value().outcome, Outcome::kBusy);
+  Erase("g.lock.a");
+  const auto& first = Lock("2", "a");
+  Pass(500ms);
+  EXPECT_EQ(first.value().outcome, Outcome::kOk);
 }
 
 TEST_F(BusyLock, ATryBehindAWaiterSharesItsVerdict) {

@@ -240,12 +240,25 @@ TEST_F(S20Hold, AnEndedRecordIsNotBusyWhileItIsBeingDeleted) {
   EXPECT_EQ(reply.value().outcome, Outcome::kUncertain);
 }
 
-TEST_F(S20Hold, AnEndedRecordIsLeftToALiveOwnerForTwoSeconds) {
+TEST_F(S20Hold, AnEndedRecordThatNobodyWantsIsLeftToItsOwnerUntilThatLeaves) {
   PutEnded(5s);
   EXPECT_EQ(RunUntilSent("delete g.lock.a"), 5s);
   AddMember("x");
   PutEnded(5s);
-  EXPECT_EQ(RunUntilSent("delete g.lock.a"), 7s);
+  EXPECT_EQ(RunUntilSent("delete g.lock.a"), kForever);
+  Erase("g.member.x");
+  EXPECT_FALSE(Has("g.lock.a"));
+}
+
+TEST_F(S20Hold, IsJudgedByItsOwnersClockIfThatIsSeenToBeSlower) {
+  Object lease = LeaseOf("g.member.x", "x");
+  lease.renewed = WallIn(-180s);
+  Put(lease);
+  Put(lease);
+  PutEnded(-170s);
+  EXPECT_TRUE(Lock("1", "a").value().blocker.kept);
+  Lock("2", "a", kForever);
+  EXPECT_EQ(RunUntilSent("delete g.lock.a"), 10s);
 }
 
 TEST_F(S20Hold, AnEndedRecordThatIsEditedMeanwhileIsDeletedAgain) {

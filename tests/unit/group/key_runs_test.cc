@@ -46,6 +46,15 @@ TEST(KeyRuns, AJobEvictsItsOwnOldestRun) {
                         [](Text i) { return KeyAndId{"job:" + i, "1"}; }));
 }
 
+TEST(KeyRuns, FailuresDoNotEvictASuccess) {
+  KeyRuns runs;
+  AddRun({"mail:a", "1", {}, "", 0}, &runs);
+  for (std::size_t i = 0; i < kMaxKeyRuns + 20; ++i) {
+    AddRun({"mail:" + std::to_string(i), "1", {}, "", 1}, &runs);
+  }
+  EXPECT_NE(FindRun(runs, "mail:a", "1"), nullptr);
+}
+
 TEST(KeyRuns, LongKeysAreBoundedByTheirBytes) {
   KeyRuns runs;
   for (int i = 100; i < 400; ++i) {

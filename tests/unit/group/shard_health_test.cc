@@ -147,6 +147,9 @@ TEST_F(FailingShard, IsForgottenWithTheShardCount) {
   gone.grant = "w";
   gone.caller_gone = true;
   Submit(gone);
+  EXPECT_EQ(stats().shard_failures, 3 + 4);
+  EXPECT_THAT(TakeNotices(),
+              testing::Contains("warning: A worker died while it held shards"));
   Join("w", 2);
   Work(this, 1s);
   EXPECT_THAT(Published(), IsEmpty());
