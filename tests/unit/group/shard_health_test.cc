@@ -150,6 +150,10 @@ TEST_F(FailingShard, IsForgottenWithTheShardCount) {
   EXPECT_EQ(stats().shard_failures, 3 + 4);
   EXPECT_THAT(TakeNotices(),
               testing::Contains("warning: A worker died while it held shards"));
+  gone.grant = "lock";
+  Lock("lock", "a");
+  Submit(gone);
+  EXPECT_EQ(stats().shard_failures, 3 + 4);
   Join("w", 2);
   Work(this, 1s);
   EXPECT_THAT(Published(), IsEmpty());
