@@ -63,6 +63,7 @@ type grant struct {
 	following   context.Context // ends when unlocking begins
 	unfollow    context.CancelFunc
 	bound       net.Conn
+	grace       *grace
 	close       func() // unlocks at once, by closing the bound connection; frees a lease
 	dropPermit  func() // lets this process request another grant in its place
 }
@@ -118,6 +119,9 @@ func attempt(ctx context.Context, address string, wanted demand, wait time.Durat
 	g := &grant{
 		address: address, kind: kind, id: got.grant, subject: wanted.subject(),
 		bound: got.connection, dropPermit: sync.OnceFunc(release),
+	}
+	if wanted.run != "" {
+		g.grace = &grace{due: never}
 	}
 	g.following, g.unfollow = context.WithCancel(context.Background())
 	g.close = sync.OnceFunc(func() {
@@ -181,7 +185,7 @@ const (
 func (g *grant) follow(hear func(Claim), valid func() time.Duration, kept keeping) {
 	needed := sinceBoot()
 	if g.kind == lockKind {
-		pause(g.following, g.gap(valid()))
+		g.pause(g.gap(valid()))
 	}
 	for g.following.Err() == nil {
 		asked := sinceBoot()
@@ -200,8 +204,13 @@ func (g *grant) follow(hear func(Claim), valid func() time.Duration, kept keepin
 		if lost {
 			return
 		}
-		pause(g.following, asked+g.gap(valid())-sinceBoot())
+		g.pause(asked + g.gap(valid()) - sinceBoot())
 	}
+}
+
+func (g *grant) pause(duration time.Duration) {
+	g.grace.expect(duration)
+	pause(g.following, duration)
 }
 
 // gap is the time from the start of one poll to the next.
@@ -229,6 +238,7 @@ func (g *grant) poll(valid time.Duration) Claim {
 			limit = valid // asking again would add to the load of a slow sidecar
 		}
 	}
+	g.grace.expect(limit)
 	claim := g.send(g.following, g.kind.question+g.id+"&wait="+waitText(wait), limit).claim
 	if claim.generation == 0 && claim.status == 0 {
 		g.bound.SetDeadline(time.Now().Add(time.Millisecond))

@@ -28,6 +28,7 @@ type termState struct {
 
 	subject   string // for the log
 	silent    bool   // the term is being left or handed over, so its end is no loss to log
+	grace     *grace
 	isRun     bool
 	completed atomic.Bool
 }
@@ -53,7 +54,8 @@ func beginGrant(ctx context.Context, granted *grant, claim Claim, kept keeping) 
 	if kept != keptUntilUnlocked {
 		term.granted = granted
 	}
-	go granted.follow(term.hear, term.valid, kept)
+	term.grace = granted.grace
+	go granted.follow(term.hearPoll, term.valid, kept)
 	return term
 }
 
@@ -98,9 +100,18 @@ func (t *Term) leave(unlock func(*grant)) {
 
 // hear: what an answer means for this term. Without one, what was told last is
 // good until its time.
-func (t *Term) hear(claim Claim) {
+func (t *Term) hear(claim Claim) { t.hearWith(claim, nil) }
+
+// hearPoll lets a run outlast a stall. A failed Generation does not, because the work
+// may give up on it.
+func (t *Term) hearPoll(claim Claim) { t.hearWith(claim, t.grace) }
+
+func (t *Term) hearWith(claim Claim, allowed *grace) {
 	t.lock.Lock()
 	defer t.lock.Unlock()
+	if claim.generation != 0 {
+		t.grace.answered()
+	}
 	switch {
 	case claim.generation != 0 &&
 		(claim.generation != t.claim.generation || claim.holder != t.holder || claim.lease != t.lease):
@@ -113,7 +124,12 @@ func (t *Term) hear(claim Claim) {
 		}
 		t.lose(claim.why)
 	}
-	if t.claim.Left() == 0 {
+	if allowed.left(t.claim) > 0 {
+		return
+	}
+	if t.grace != nil {
+		t.lose(unconfirmed)
+	} else {
 		t.lose(tooLate)
 	}
 }
@@ -166,5 +182,5 @@ func (t *Term) valid() time.Duration {
 func (t *Term) left() time.Duration {
 	t.lock.Lock()
 	defer t.lock.Unlock()
-	return t.claim.Left()
+	return t.grace.left(t.claim)
 }

@@ -14,6 +14,7 @@
 #include <utility>
 
 #include "demand.h"
+#include "grace.h"
 #include "http_exchange.h"
 #include "shared_query.h"
 #include "sidecar.h"
@@ -64,6 +65,20 @@ void Pause(BootTime deadline, const Wake& wake, const std::atomic<bool>* stop) {
   while (!*stop && !wake.IsSet() && SinceBoot() < deadline) {
     wake.Wait(std::min<BootTime>(deadline, SinceBoot() + kCheckStopEvery));
   }
+}
+
+// A waiting query for each lock would double their connections.
+BootTime PollWait(Kind kind, BootTime valid) {
+  return kind == Kind::kLock ? BootTime{0}
+                             : std::min<BootTime>(kPoll, valid / 2);
+}
+
+BootTime PollLimit(Kind kind, BootTime valid) {
+  const BootTime within = PollWait(kind, valid) + kAnswerWithin;
+  if (valid <= BootTime{0}) return within;
+  // Asking again would add to the load of a slow sidecar.
+  if (kind != Kind::kTerm) return valid;
+  return std::min(within, valid);  // a frozen sidecar must not delay the end
 }
 
 // "" unless the response names a valid one.
@@ -238,14 +253,21 @@ Claim Grant::Query() {
 
 void Grant::Follow(const std::function<void(const Claim&)>& hear,
                    const std::function<BootTime()>& valid, Keeping keeping,
-                   const Wake& wake, const std::atomic<bool>* stop) {
+                   const Wake& wake, const std::atomic<bool>* stop,
+                   Grace& grace) {
   const BootTime none{0};
   BootTime needed = SinceBoot();
   const auto unheard_stop = [&] { return valid() > none ? stop : nullptr; };
-  if (kind_ == Kind::kLock) Pause(needed + Gap(valid()), wake, unheard_stop());
+  const auto pause = [&](BootTime deadline) {
+    grace.Expect(deadline);
+    Pause(deadline, wake, unheard_stop());
+  };
+  if (kind_ == Kind::kLock) pause(needed + Gap(valid()));
   while (!wake.IsSet()) {
     const BootTime asked = SinceBoot();
-    const Claim claim = Poll(valid(), wake, unheard_stop());
+    const BootTime left = valid();
+    grace.Expect(SinceBoot() + PollLimit(kind_, left));
+    const Claim claim = Poll(left, wake, unheard_stop());
     if (wake.IsSet()) return;
     if (valid() > none || claim.reason_ == "draining") needed = SinceBoot();
     hear(claim);
@@ -255,7 +277,7 @@ void Grant::Follow(const std::function<void(const Claim&)>& hear,
       return Close();
     }
     if (lost) return;
-    Pause(asked + Gap(valid()), wake, unheard_stop());
+    pause(asked + Gap(valid()));
   }
 }
 
@@ -273,14 +295,8 @@ BootTime Grant::Gap(BootTime valid) {
 
 Claim Grant::Poll(BootTime valid, const Wake& wake,
                   const std::atomic<bool>* stop) {
-  // A waiting query for each lock would double their connections.
-  const BootTime wait =
-      kind_ == Kind::kLock ? BootTime{0} : std::min<BootTime>(kPoll, valid / 2);
-  BootTime within = wait + kAnswerWithin;
-  // A frozen sidecar must not delay the end.
-  if (valid > BootTime{0}) within = std::min(within, valid);
-  // Asking again would add to the load of a slow sidecar.
-  if (valid > BootTime{0} && kind_ != Kind::kTerm) within = valid;
+  const BootTime wait = PollWait(kind_, valid);
+  const BootTime within = PollLimit(kind_, valid);
   Claim claim =
       Send(Question() + "&wait=" + WaitText(wait), within, &wake, stop).claim;
   if (claim.generation_ != 0 || claim.status_ != 0) return claim;

@@ -16,6 +16,7 @@
 #include <string>
 
 #include "demand.h"
+#include "grace.h"
 #include "http_exchange.h"
 #include "shared_query.h"
 #include "tenure/tenure.h"
@@ -92,7 +93,7 @@ class Grant {
   // or 0 once it has ended. `stop`, if not null, causes a report.
   void Follow(const std::function<void(const Claim&)>& hear,
               const std::function<BootTime()>& valid, Keeping keeping,
-              const Wake& wake, const std::atomic<bool>* stop);
+              const Wake& wake, const std::atomic<bool>* stop, Grace& grace);
 
   // Unlocks with the outcome of a run. Returns why a success is not recorded,
   // or "" if it is. REQUIRES: Follow has returned.

@@ -23,6 +23,7 @@
 
 #include "control_socket.h"
 #include "demand.h"
+#include "grace.h"
 #include "grant.h"
 #include "http_exchange.h"
 #include "shared_query.h"
@@ -231,9 +232,10 @@ class Worker {
   // stop.
   void Serve(const std::atomic<bool>& stop) {
     follower_ = std::thread([this] {
+      Grace unused;  // only a run outlasts a stall
       grant_->Follow([this](const Claim& claim) { Hear(claim); },
                      [this] { return Valid(); }, Keeping::kUntilUnlocked, done_,
-                     nullptr);
+                     nullptr, unused);
     });
     while (!stop && !lost_) {
       CheckWork();

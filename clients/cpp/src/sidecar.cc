@@ -15,7 +15,6 @@ constexpr std::chrono::seconds kUnheard(20);
 constexpr std::chrono::milliseconds kReopenAfter(500);
 constexpr int kMostWatches = 4;  // for one lease
 constexpr std::size_t kLargestReason = 300;
-constexpr std::chrono::milliseconds kStalled(100);
 constexpr char kNoAnswer[] = "no answer within a second";
 
 }  // namespace

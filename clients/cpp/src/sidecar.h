@@ -39,6 +39,8 @@ std::vector<std::string> Objects(const std::string& document);
 std::string Variable(const char* name, const std::string& otherwise);
 // `line`: the method and the target.
 std::string RequestText(const std::string& line, std::string headers);
+// A wait that ends this late shows that this process was stalled.
+inline constexpr std::chrono::milliseconds kStalled(100);
 // Asks again if this process was stalled during `request`.
 Claim Patiently(const std::function<Claim()>& request);
 

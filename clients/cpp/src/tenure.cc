@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "demand.h"
+#include "grace.h"
 #include "grant.h"
 #include "sidecar.h"
 #include "waiter.h"
@@ -155,8 +156,9 @@ class Term::Course {
 
  private:
   // What an answer means for this term. Without one, what was told last is good
-  // until its time.
-  void Hear(const Claim& claim) {
+  // until its time. A poll passes `grace`, which lets a run outlast a stall. A
+  // failed Generation does not, because the work may give up on it.
+  void Hear(const Claim& claim, Grace* grace = nullptr) {
     const std::lock_guard lock(mutex_);
     HearStop();
     if (claim.generation_ != 0 &&
@@ -169,7 +171,16 @@ class Term::Course {
       if (claim.reason_ == "draining") logs_loss_ = false;  // an orderly end
       Lose(claim.why_);
     }
-    if (claim_.Left() <= BootTime{0}) Lose(claim_.why_);
+    if (grace != nullptr && claim.generation_ != 0) grace->Answered();
+    if (LeftWith(grace) > BootTime{0}) return;
+    Lose(claim_.why_ +
+         (of_run_ ? ": the sidecar did not confirm the run" : ""));
+  }
+
+  // REQUIRES: mutex_ is held.
+  BootTime LeftWith(Grace* grace) const {
+    return of_run_ && grace != nullptr ? grace->Left(claim_.until_)
+                                       : claim_.Left();
   }
 
   void HearStop() {
@@ -187,9 +198,9 @@ class Term::Course {
     end_.notify_all();
   }
 
-  BootTime Left() const {
+  BootTime Left(Grace* grace = nullptr) const {
     const std::lock_guard lock(mutex_);
-    return claim_.Left();
+    return LeftWith(grace);
   }
 
   void Follow() {
@@ -203,11 +214,12 @@ class Term::Course {
   }
 
   void FollowGrant() {
-    const auto valid = [this] {
-      return Ended() ? BootTime{0} : std::max(Left(), BootTime{1});
+    Grace grace;
+    const auto valid = [&] {
+      return Ended() ? BootTime{0} : std::max(Left(&grace), BootTime{1});
     };
-    grant_->Follow([this](const Claim& claim) { Hear(claim); }, valid, keeping_,
-                   wake_, stop_);
+    grant_->Follow([&](const Claim& claim) { Hear(claim, &grace); }, valid,
+                   keeping_, wake_, stop_, grace);
   }
 
   // One of these two is null.

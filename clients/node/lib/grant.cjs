@@ -219,8 +219,9 @@ class Grant {
   async unlock(succeeded) {
     this.#unlocking.abort();
     const request = `POST /v1/unlock?grant=${this.#id}&code=${succeeded ? 0 : 1}`;
-    const retryUntilMs = nowMs() + ANSWER_WITHIN_MS;
     let reply = await this.#send(request, succeeded ? RECORDED_WITHIN_MS : 0);
+    // Counted from the failure, which a blocked loop may have caused.
+    const retryUntilMs = reply.timedOut ? 0 : nowMs() + ANSWER_WITHIN_MS;
     while (succeeded && !reply.status && nowMs() < retryUntilMs) {
       await pause(BETWEEN_POLLS_MS);
       reply = await this.#send(request, RECORDED_WITHIN_MS);

@@ -64,7 +64,8 @@ async function once(runId, work, options = {}) {
   checkArguments('once()', work, options, ['key', 'lease', 'timeoutMs', 'signal', 'lapse', 'controlSocket']);
   const { answer, grant } = await acquireRun(runId, options);
   if (!grant) return false;
-  const run = new Run({ grant, callerUnlocks: true, subject: `the run ${runId}` }, answer, options.signal);
+  const source = { grant, callerUnlocks: true, isRun: true, subject: `the run ${runId}` };
+  const run = new Run(source, answer, options.signal);
   try {
     refuseGenerator(await work(run));
     if (!completed.has(run)) run.signal.throwIfAborted();

@@ -12,6 +12,7 @@ const ANSWER_WITHIN_MS = 1000;
 // The timeout is counted in ticks, so that a blocked loop uses up only one of them.
 const TICKS = 10;
 const MOST_ATTEMPTS = 3;
+const NO_ANSWER = 'no answer within a second';
 const LARGEST_ANSWER = 64 * 1024;
 // A handover waits for the validity of the last response, so a caller that
 // asks again anyway requests a short one.
@@ -102,7 +103,7 @@ async function patiently(ask) {
   for (let attempt = 1; ; attempt++) {
     const askedMs = nowMs(); // before asking: the answer may be slow (S1)
     const answer = await ask(askedMs);
-    if (!answer) return notHeld('no answer within a second');
+    if (!answer) return notHeld(NO_ANSWER);
     const timely = nowMs() - askedMs <= ANSWER_WITHIN_MS;
     if (timely || (attempt > 1 && msLeft(answer) > 0) || attempt === MOST_ATTEMPTS) return answer;
   }
@@ -180,6 +181,6 @@ class Sidecar {
 }
 
 module.exports = {
-  ANSWER_WITHIN_MS, Sidecar,
+  ANSWER_WITHIN_MS, NO_ANSWER, Sidecar, TICKS,
   afterSilence, endpoint, patiently, requestHeaders, shared,
 };

@@ -4,7 +4,7 @@
 const { Claim, NotHeld, TOO_LATE, msLeft } = require('./claim.cjs');
 const { Cues } = require('./cues.cjs');
 const { log } = require('./log.cjs');
-const { ANSWER_WITHIN_MS } = require('./sidecar.cjs');
+const { ANSWER_WITHIN_MS, NO_ANSWER, TICKS } = require('./sidecar.cjs');
 const { nowMs, onAbort, unlessAborted } = require('./time.cjs');
 
 /** @typedef {import('./claim.cjs').Answer} Answer */
@@ -14,17 +14,19 @@ const { nowMs, onAbort, unlessAborted } = require('./time.cjs');
  * outlasts the term. `observe` gets the answer to each poll of the grant. `subject` names
  * it in the log.
  * @typedef {{grant: import('./grant.cjs').Grant, callerUnlocks?: boolean, subject?: string,
- *   observe?: (answer: Answer) => void}} GrantSource
+ *   isRun?: boolean, observe?: (answer: Answer) => void}} GrantSource
  * @typedef {GrantSource | {sidecar: Sidecar}} Source
  */
 
 const ASK_EVERY_MS = 1000;
 const STALLED_MS = 100; // a timer that is this late means that the loop was blocked
 const EARLY_CHECK_MS = 2 * STALLED_MS; // before a response expires
+const UNCONFIRMED = `${TOO_LATE}: the sidecar did not confirm the run`;
 
 class Term {
   #source;
   #subject;
+  #isRun;
   #answer;
   /** @type {Answer | undefined} the last response whose expiry was put off */
   #extended;
@@ -47,7 +49,9 @@ class Term {
     this.#source = 'grant' in source ? source.grant : source.sidecar;
     this.#subject = ('grant' in source && source.subject) || `the lease ${answer.lease}`;
     this.#answer = answer;
-    this.#checkExpiry();
+    this.#isRun = 'grant' in source && source.isRun;
+    if (this.#isRun) this.#checkRunExpiry();
+    else this.#checkExpiry();
     this.#forgetSignal = onAbort(signal, () => this.#end('this term was aborted'));
     if ('grant' in source) this.#followGrant(source);
     else this.#followStatus(source.sidecar);
@@ -101,8 +105,9 @@ class Term {
   /**
    * Without a new answer, the last one counts until it expires.
    * @param {Answer} answer
+   * @param {boolean} expires if false, an expiry is left to the timer
    */
-  #hear(answer) {
+  #hear(answer, expires = true) {
     const { generation, holder, lease, untilMs } = this.#answer;
     const same =
       answer.generation === generation && answer.holder === holder && answer.lease === lease;
@@ -113,7 +118,7 @@ class Term {
     } else if (answer.status) {
       this.#lose(answer.why, answer.reason === 'draining');
     }
-    if (msLeft(this.#answer) === 0) this.#lose(TOO_LATE);
+    if (expires && msLeft(this.#answer) === 0) this.#lose(this.#isRun ? UNCONFIRMED : TOO_LATE);
   }
 
   /**
@@ -151,12 +156,27 @@ class Term {
     else this.#lose(TOO_LATE);
   }
 
+  // A run stays while its loop is blocked, however often. After each block, the sidecar gets
+  // a second of ticks to confirm it.
+  #checkRunExpiry(dueMs = nowMs(), ticks = 0) {
+    const now = nowMs();
+    const left = this.#answer.untilMs - now;
+    const tickMs = ANSWER_WITHIN_MS / TICKS;
+    const owed = now - dueMs > STALLED_MS ? TICKS : ticks - 1;
+    let delayMs = owed > 0 ? tickMs : Math.min(tickMs, left);
+    if (left > ANSWER_WITHIN_MS + tickMs) delayMs = left - ANSWER_WITHIN_MS;
+    const next = () => this.#checkRunExpiry(now + delayMs, delayMs > tickMs ? 0 : owed);
+    if (delayMs > 0) this.#expiry = setTimeout(next, delayMs);
+    else this.#lose(UNCONFIRMED);
+  }
+
   /** @param {GrantSource} source */
   #followGrant({ grant, callerUnlocks = false, observe }) {
     if (!callerUnlocks) this.#grant = grant;
     grant.follow(
       (answer) => {
-        this.#hear(answer);
+        // A blocked loop can make a response old or break a request, but causes no timeout.
+        this.#hear(answer, !this.#isRun || answer.why === NO_ANSWER);
         observe?.(answer);
       },
       // Never 0 before the end: after a blocked loop, the next poll must not be put off.

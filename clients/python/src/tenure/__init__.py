@@ -53,6 +53,7 @@ _LENGTH = re.compile(rb"\r\ncontent-length: *([0-9]{1,9})(?:\r\n|$)", re.I)
 # asks again anyway requests a short one.
 _SHORT_VALIDITY = "Tenure-Validity-Ms: 10000\r\n"
 _TOO_LATE = "past the time it was told"
+_UNCONFIRMED = f"{_TOO_LATE}: the sidecar did not confirm the run"
 _NO_ANSWER = "no answer within a second"
 _STOPPED = "this term was stopped"
 _LEFT = "this term was left"
@@ -167,11 +168,11 @@ class Term:
                 return claim.generation()
         raise NotHeld(self._why)
 
-    def _hear(self, claim: Claim) -> None:
+    def _hear(self, claim: Claim, expires: bool = True) -> None:
         """What an answer means for this term. Without one, what was told last is good
         until its time."""
         with self._lock:
-            self._claim, why = _continued(self._claim, claim)
+            self._claim, why = _continued(self._claim, claim, expires)
             if self._stop and self._stop.is_set():
                 why = _STOPPED
             elif not self._creator_until[0]:
@@ -652,7 +653,7 @@ def _sleep(seconds: float, stop: threading.Event | None) -> bool:
     return True
 
 
-def _continued(known: Claim, heard: Claim) -> tuple[Claim, str]:
+def _continued(known: Claim, heard: Claim, expires: bool = True) -> tuple[Claim, str]:
     """A term's claim after a query, and why the term ends; "" if it goes on."""
     if heard._status:
         return known, heard._why
@@ -662,7 +663,7 @@ def _continued(known: Claim, heard: Claim) -> tuple[Claim, str]:
             return known, f"generation {heard._generation} began"
         if heard._until > known._until:
             known = heard
-    return known, "" if known.seconds_left() > 0 else _TOO_LATE
+    return known, _TOO_LATE if expires and not known.seconds_left() else ""
 
 
 def _left(deadline: float) -> float:

@@ -149,3 +149,17 @@ async def poll(grant: Grant, known: Claim) -> Claim:
 
 async def unlock(grant: Grant, code: int | None = None) -> Response:
     return await send(grant, *grant.unlock_message(code))
+
+
+async def record(grant: Grant) -> tuple[Response, asyncio.CancelledError | None]:
+    """Unlocks a run that has succeeded. A cancellation is returned for the caller to raise."""
+    cancellation = None
+    while True:
+        unlocking = asyncio.create_task(unlock(grant, 0))
+        while not unlocking.done():
+            try:
+                await asyncio.wait([unlocking])
+            except asyncio.CancelledError as error:
+                cancellation = error
+        if not unlocking.cancelled():  # a program that shuts down may cancel all tasks
+            return unlocking.result(), cancellation

@@ -147,9 +147,12 @@ class Grant(_Source):
         """Seconds until its next query. 0 keeps a query open, which reports a loss at once."""
         return 0.0
 
+    def poll_wait(self, known: Claim) -> float:
+        return min(self.longest_poll, known.seconds_left() / 2)
+
     def poll_message(self, known: Claim) -> tuple[bytes, float]:
         """A query that waits for a change, and the deadline for its response."""
-        wait = min(self.longest_poll, known.seconds_left() / 2)
+        wait = self.poll_wait(known)
         target = f"{self.poll_path}{self._query}&wait={int(wait * 1000)}ms"
         return _message("GET", target), min(_now() + wait + ANSWER_WITHIN, known._until)
 

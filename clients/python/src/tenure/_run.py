@@ -1,12 +1,28 @@
 """tenure.once() for threads."""
 
+import mmap
 import threading
 from collections.abc import Callable
 
-from . import _STOPPED, NotHeld, _check_ran
-from ._grant import FAILED, Grant, Request
+from . import (
+    _LEFT,
+    _NO_ANSWER,
+    _STOPPED,
+    _TOO_LATE,
+    _UNCONFIRMED,
+    ANSWER_WITHIN,
+    STALLED,
+    Claim,
+    NotHeld,
+    _check_ran,
+    _now,
+)
+from ._grant import FAILED, MIN_POLL_INTERVAL, Grant, Request
 from ._grant_kinds import check_recorded
-from ._granted_term import GrantedTerm, acquire
+from ._granted_term import GrantedTerm, acquire, send
+from ._turns import turns_for
+
+MOST_TIMEOUTS = 3  # in a row, so that constant stalls do not hide a silent sidecar
 
 
 class Run(GrantedTerm):
@@ -15,6 +31,10 @@ class Run(GrantedTerm):
     def __init__(self, grant: Grant, subject: str, stop: threading.Event | None) -> None:
         self._name = subject
         self._is_complete = False
+        self._due = _now()  # when the follower's wait ends; waking late is a stall
+        self._grace_until = 0.0
+        self._timeouts = 0
+        self._ended_in_child = mmap.mmap(-1, 1)  # shared with forked children
         super().__init__(grant, stop)
 
     def complete(self) -> None:
@@ -25,6 +45,45 @@ class Run(GrantedTerm):
     def _subject(self) -> str:
         return self._name
 
+    def _end(self, why: str) -> None:
+        if self._grant.is_inherited() and why not in (_LEFT, _STOPPED):
+            self._ended_in_child[0] = 1
+        super()._end(_UNCONFIRMED if why == _TOO_LATE else why)
+
+    def _why_unfinished(self) -> str:
+        """Why the work may have returned early; "" if nothing told it to."""
+        if self._stop and self._stop.is_set():
+            return _STOPPED
+        if not self._why and self._ended_in_child[0]:
+            return "the term ended in a forked child, which could not confirm the run"
+        return self._why
+
+    def _wake(self) -> float:
+        """Returns the time. After a stall, the sidecar gets a second to confirm the run."""
+        now = _now()
+        if now > self._due + STALLED and self._timeouts < MOST_TIMEOUTS:
+            self._grace_until = now + ANSWER_WITHIN
+        return now
+
+    def _renew(self) -> Claim:
+        grant, asked, until = self._grant, self._wake(), self._claim._until
+        if (end := self._grace_until) > max(asked, until):
+            wait, claim = 0.0, Claim()
+            with turns_for(grant._address, "locks").take(end - asked) as admitted:
+                if admitted:
+                    response = send(grant, grant._message(grant._path), end, self._stop)
+                    claim = grant.claim_of(response, asked)
+        else:
+            wait, end, claim = grant.poll_wait(self._claim), until, self._poll()
+        if claim._generation:
+            self._timeouts = 0
+        self._due = asked + wait if claim._generation else end
+        now = self._wake()
+        self._timeouts += claim._why == _NO_ANSWER and now >= until
+        self._due = now + MIN_POLL_INTERVAL
+        self._hear(claim, expires=now >= max(until, claim._until, self._grace_until))
+        return claim
+
 
 def run(request: Request, work: Callable[[Run], object], stop: threading.Event | None) -> bool:
     if not (grant := acquire(request, stop)):
@@ -32,8 +91,7 @@ def run(request: Request, work: Callable[[Run], object], stop: threading.Event |
     term = Run(grant, request.subject, stop)
     try:
         _check_ran(work(term))
-        why = _STOPPED if stop and stop.is_set() else term._why
-        if why and not term._is_complete:
+        if (why := term._why_unfinished()) and not term._is_complete:
             raise NotHeld(why)
     except BaseException:
         term._unlock(FAILED)

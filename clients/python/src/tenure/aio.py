@@ -17,7 +17,7 @@ from typing import Any, ParamSpec, TypeVar
 import tenure
 from tenure import Claim, NotHeld, SetupError, _aio_grant, _now
 from tenure._aio_shards import Shard, shards
-from tenure._aio_sidecar import Cues, query
+from tenure._aio_sidecar import TICKS, Cues, query
 from tenure._grant import FAILED, MIN_POLL_INTERVAL, Grant
 from tenure._grant_kinds import (
     Busy,
@@ -127,8 +127,8 @@ class Term:
             self._interruption.unschedule()  # it would interrupt the caller's rollback
         raise NotHeld(self._why)
 
-    def _hear(self, claim: Claim) -> None:
-        self._claim, why = tenure._continued(self._claim, claim)
+    def _hear(self, claim: Claim, expires: bool = True) -> None:
+        self._claim, why = tenure._continued(self._claim, claim, expires)
         if why:
             self._end(why)
 
@@ -194,11 +194,16 @@ class _GrantedTerm(Term):
         async with _aio_grant.turns_for(self._grant._address, "locks"):
             return await query(self._grant)
 
+    def _hear_poll(self, claim: Claim) -> None:
+        self._hear(claim)
+
     async def _follow(self) -> None:
         while not self.ended.is_set():
             began = _now()
             claim = await self._poll()
-            self._hear(claim if claim._status or claim.seconds_left() else await query(self._grant))
+            if not claim._status and not claim.seconds_left():
+                claim = await query(self._grant)
+            self._hear_poll(claim)
             await asyncio.sleep(began + MIN_POLL_INTERVAL - _now())
         while not self._grant.is_over(await self._query_in_turn()):
             await asyncio.sleep(tenure.REOPEN_AFTER)
@@ -219,6 +224,31 @@ class Run(_GrantedTerm):
 
     def _subject(self) -> str:
         return self._name
+
+    def _end(self, why: str) -> None:
+        super()._end(tenure._UNCONFIRMED if why == tenure._TOO_LATE else why)
+
+    def _hear_poll(self, claim: Claim) -> None:
+        """A blocked loop can make a response old or break a request, but causes no timeout."""
+        self._hear(claim, expires=claim._why == tenure._NO_ANSWER)
+
+    def _expire_in(self, seconds: float, grace: bool = True) -> asyncio.TimerHandle:
+        return self._tick_in(max(0.0, seconds - tenure.ANSWER_WITHIN), 0)
+
+    def _tick_in(self, seconds: float, owed: int) -> asyncio.TimerHandle:
+        return asyncio.get_running_loop().call_later(seconds, self._tick, _now() + seconds, owed)
+
+    def _tick(self, due: float, owed: int) -> None:
+        """A run stays while its loop is blocked, however often. After each block, the sidecar
+        gets a second of ticks to confirm it."""
+        left, tick = self._claim.seconds_left(), tenure.ANSWER_WITHIN / TICKS
+        owed = TICKS if _now() > due + tenure.STALLED else owed - 1
+        if left > tenure.ANSWER_WITHIN + tick:
+            self._expiry = self._expire_in(left)
+        elif left or owed > 0:
+            self._expiry = self._tick_in(tick if owed > 0 else min(tick, left), owed)
+        else:
+            self._end(tenure._TOO_LATE)
 
 
 class Lock(_GrantedTerm):
@@ -377,7 +407,8 @@ async def once(
     control_socket: str = "",
 ) -> bool:
     """tenure.once() for a coroutine function. The end of the term cancels `work`, unless
-    `cancel` is False. Cancelled work is recorded as failed, unless it has called complete()."""
+    `cancel` is False. Cancelled work is recorded as failed, unless it has called complete().
+    Once the work has returned, a cancellation waits for the record."""
     tenure._check_work(work, awaited=True)
     request = run_request(run_id, key, lease, timeout, lapse, control_socket)
     interruption = _Interruption()
@@ -385,20 +416,32 @@ async def once(
         return False
     with contextlib.closing(grant):
         term = Run(grant, request.subject, interruption if cancel else None)
+        cancellation = None
         try:
             await _perform_run(work, term, interruption)
-        except asyncio.CancelledError:
-            if term._is_complete:
-                try:
-                    check_recorded(await _aio_grant.unlock(grant, 0))
-                except NotHeld as why:  # it must not replace the cancellation
-                    tenure._log.warning("After its cancellation, %s: %s", request.subject, why)
-            raise
+        except asyncio.CancelledError as error:
+            if not term._is_complete:
+                raise
+            cancellation = error
         except Exception:
             await _aio_grant.unlock(grant, FAILED)
             raise
-        check_recorded(await _aio_grant.unlock(grant, 0))
+        response, later = await _aio_grant.record(grant)
+    if cancellation := cancellation or later:
+        try:
+            check_recorded(response)
+        except NotHeld as why:  # it must not replace the cancellation
+            tenure._log.warning("After its cancellation, %s: %s", request.subject, why)
+        raise cancellation
+    check_recorded(response)
     return True
+
+
+def _has_returned(result: object) -> bool:
+    """Whether the work is a task or future that succeeded before its caller could resume."""
+    if not isinstance(result, asyncio.Future) or not result.done() or result.cancelled():
+        return False
+    return not result.exception()
 
 
 async def _perform_run(
@@ -406,13 +449,20 @@ async def _perform_run(
 ) -> None:
     """Returns if the run is to be recorded."""
     async with _block(term, interruption):
+        result = None
         try:
-            await _perform(work(term))
+            await _perform(result := work(term))
         except asyncio.CancelledError:
+            if _has_returned(result) and not term.ended.is_set():
+                term.complete()
             if not (term._is_complete and interruption.withdraw()):
                 raise
+        except Exception:
+            term._is_complete = False
+            raise
         if term.ended.is_set() and not term._is_complete:
             raise NotHeld(term._why)
+        term.complete()  # leaving the block can be cancelled
 
 
 def lock(

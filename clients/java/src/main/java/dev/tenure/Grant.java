@@ -44,6 +44,7 @@ final class Grant {
 
   final String description;
   final Sidecar sidecar;
+  final Grace grace = new Grace();
   private final Kind kind;
   private final Reply bound; // null for a shard
   private final String id;
@@ -112,7 +113,7 @@ final class Grant {
   private void keepAlive(Consumer<Claim> hear, LongSupplier validMs, boolean mayBeAbandoned) {
     long needed = Sidecar.msSinceBoot();
     if (kind == Kind.LOCK) {
-      pause(gapMs(validMs.getAsLong()));
+      awaitPoll(gapMs(validMs.getAsLong()));
     }
     while (!unlocking) {
       long asked = Sidecar.msSinceBoot();
@@ -131,8 +132,13 @@ final class Grant {
       if (lost) {
         return;
       }
-      pause(asked + gapMs(validMs.getAsLong()) - Sidecar.msSinceBoot());
+      awaitPoll(asked + gapMs(validMs.getAsLong()) - Sidecar.msSinceBoot());
     }
+  }
+
+  private void awaitPoll(long ms) {
+    grace.expect(ms);
+    pause(ms);
   }
 
   /** From the start of one poll to the next. */
@@ -158,6 +164,7 @@ final class Grant {
         withinMs = validMs; // asking again would add to the load of a slow sidecar
       }
     }
+    grace.expect(withinMs);
     Claim claim = send(question() + "&wait=" + durationText(waitMs), withinMs).claim;
     boolean ended = claim.generation == 0 && claim.status == 0 && bound.disconnected();
     return ended ? Claim.refused(409, "the sidecar has ended", "lost") : claim;

@@ -28,7 +28,7 @@ import java.util.regex.Pattern;
 final class Sidecar {
   /** A sidecar that says nothing for so long is lost. */
   static final long ANSWER_WITHIN_MS = 1000;
-  private static final long STALLED_MS = 100;
+  static final long STALLED_MS = 100;
   private static final int LARGEST_ANSWER = 64 * 1024;
   private static final int LARGEST_RESPONSE = 1024 * 1024; // a list of 1,024 shards fits
   private static final long BACKLOG_RETRY_NS = 20_000_000;

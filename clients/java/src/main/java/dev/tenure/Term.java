@@ -36,6 +36,7 @@ public final class Term implements AutoCloseable {
   private final String lease;
   private final String description;
   private final Use use;
+  private final Grace grace; // null unless it is a run
   private Claim claim;
   private boolean endHeard;
   private volatile boolean completed;
@@ -48,6 +49,7 @@ public final class Term implements AutoCloseable {
     this.release = leave;
     this.description = Subject.lease(claim.lease).description();
     this.use = Use.HELD;
+    this.grace = null;
     this.holder = claim.holder;
     this.lease = claim.lease;
     this.claim = claim;
@@ -65,6 +67,7 @@ public final class Term implements AutoCloseable {
     boolean callerUnlocks = use != Use.HELD && use != Use.LOOP;
     this.description = grant.description;
     this.use = use;
+    this.grace = use == Use.RUN ? grant.grace : null;
     this.query = grant::query;
     this.leave = callerUnlocks ? () -> {} : grant::leave;
     this.release = callerUnlocks ? () -> {} : grant::close;
@@ -75,7 +78,7 @@ public final class Term implements AutoCloseable {
     Executor callbacks = task -> SharedQuery.daemon(task).start();
     grant.follow(
         heard -> {
-          hear(heard, callbacks);
+          hear(heard, callbacks, true);
           observer.accept(heard);
         },
         () -> ended.isDone() ? 0 : Math.max(1, msLeft()),
@@ -175,6 +178,14 @@ public final class Term implements AutoCloseable {
    * time.
    */
   private void hear(Claim heard, Executor callbacks) {
+    hear(heard, callbacks, false);
+  }
+
+  /** A poll lets a run outlast a stall. A failed query does not: the work may give up on it. */
+  private void hear(Claim heard, Executor callbacks, boolean polled) {
+    if (grace != null && heard.generation != 0) {
+      grace.answered();
+    }
     String why = null;
     boolean first;
     synchronized (this) {
@@ -188,8 +199,8 @@ public final class Term implements AutoCloseable {
       } else if (heard.status != 0) {
         why = heard.why;
       }
-      if (why == null && claim.msLeft() == 0) {
-        why = Claim.TOO_LATE;
+      if (why == null && (polled ? msLeft() : claim.msLeft()) == 0) {
+        why = grace == null ? Claim.TOO_LATE : Grace.UNCONFIRMED;
       }
       first = why != null && !endHeard;
       endHeard |= first;
@@ -208,7 +219,7 @@ public final class Term implements AutoCloseable {
   }
 
   private synchronized long msLeft() {
-    return claim.msLeft();
+    return grace == null ? claim.msLeft() : grace.msLeft(claim);
   }
 
   private void follow(Sidecar sidecar) {
