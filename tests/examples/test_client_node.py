@@ -167,3 +167,20 @@ def test_a_setup_error_is_still_a_range_error(program):
     one = program("""tenure.lock('a', () => {}, { controlSocket: 'none' }).catch((error) =>
         console.log(`${error instanceof tenure.SetupError} ${error instanceof RangeError}`));""")
     assert one.hear() == "true true"
+
+
+def test_work_that_uses_up_the_descriptors_crashes_nothing_and_keeps_no_key(project, member):
+    text = """
+        const fs = require('fs'), { once } = require('tenure');
+        const files = [];
+        async function exhaust() {
+          try { for (;;) files.push(fs.openSync('/dev/null')); } catch {}
+          await new Promise((resolve) => setTimeout(resolve, 2500));
+        }
+        once('r1', exhaust, { key: 'a' }).catch((error) => console.log(error.name))
+          .then(() => files.forEach((file) => fs.closeSync(file)))
+          .then(() => once('r2', () => {}, { key: 'a', timeoutMs: 20000 })).then(console.log);
+    """
+    socket = f"TENURE_CONTROL_SOCKET={member('one').control_socket}"
+    said = call("prlimit", "--nofile=64", "env", socket, "node", "-e", text, folder=project)
+    assert said.split() in (["true"], ["NotHeld", "true"])

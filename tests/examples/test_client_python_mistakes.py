@@ -92,3 +92,29 @@ def test_a_decorated_function_holds_the_lock_at_each_call(member: Any, run: Run)
         except TypeError:
             print("refused")
     """) == ["busy busy busy busy free", "refused"]  # fmt: skip
+
+
+def test_a_wrapped_generator_is_refused_and_a_returned_one_is_not(member: Any, run: Run) -> None:
+    assert run(member("one").control_socket, """
+        import functools
+        print(list(tenure.lock("a")(lambda: generator())()))
+        try:
+            tenure.lock("a")(functools.wraps(generator)(lambda: generator()))()
+        except TypeError:
+            print("refused")
+    """) == ["[None]", "refused"]  # fmt: skip
+
+
+def test_an_exit_is_recorded_only_with_0_and_after_complete(member: Any, run: Run) -> None:
+    assert run(member("one").control_socket, """
+        def work(run):
+            if completes:
+                run.complete()
+            raise SystemExit(code)
+
+        for completes, code in (False, 0), (True, 3), (True, 0), (True, 0):
+            try:
+                print(tenure.once("r1", work, key="a"))
+            except SystemExit as error:
+                print("exit", error.code)
+    """) == ["exit 0", "exit 3", "exit 0", "False"]  # fmt: skip

@@ -3,9 +3,17 @@
 
 const builtins = require('./builtins.cjs');
 
+/** @type {number | undefined} It stays open, so that the clock works without a free descriptor. */
+let uptime;
+const uptimeText = Buffer.alloc(64);
+
 // Runs on while the machine is suspended; performance.now() does not, and
 // os.uptime() is rounded to seconds. Hundredths of a second, rounded down.
-const bootMs = () => Number(builtins.fs.readFileSync('/proc/uptime', 'latin1').split(' ')[0]) * 1000;
+function bootMs() {
+  uptime ??= builtins.fs.openSync('/proc/uptime', 'r');
+  const length = builtins.fs.readSync(uptime, uptimeText, 0, uptimeText.length, 0);
+  return Number(uptimeText.toString('latin1', 0, length).split(' ')[0]) * 1000;
+}
 const monotonicMs = () => Number(process.hrtime.bigint() / 1_000_000n);
 const nowMs = process.platform === 'linux' ? bootMs : monotonicMs;
 

@@ -315,7 +315,8 @@ class _Block(contextlib.AbstractContextManager[_Value]):
         def guarded(*arguments: _Arguments.args, **options: _Arguments.kwargs) -> _Result:
             with self._make():
                 result = work(*arguments, **options)
-                if inspect.iscoroutine(result):
+                # A plain function may return a generator; a wrapped one has not run yet.
+                if inspect.iscoroutine(result) or _is_generator(inspect.unwrap(work)):
                     _check_ran(result)
                 return result
 
@@ -623,11 +624,15 @@ def _check_stop(stop: object) -> None:
         raise TypeError(f"stop must be a threading.Event, not {type(stop).__name__}")
 
 
+def _is_generator(work: object) -> bool:
+    return inspect.isgeneratorfunction(work) or inspect.isasyncgenfunction(work)
+
+
 def _check_work(work: object, awaited: bool = False) -> None:
     """Refuses what is known not to run when it is called, or called and `awaited`."""
     if not callable(work):
         raise TypeError(f"the work must be a function, not {type(work).__name__}")
-    if inspect.isgeneratorfunction(work) or inspect.isasyncgenfunction(work):
+    if _is_generator(work):
         raise TypeError("the work is a generator function, so nothing would run: remove its yield")
     if inspect.iscoroutinefunction(work) and not awaited:
         raise TypeError("the work is a coroutine function: use tenure.aio, and await it")

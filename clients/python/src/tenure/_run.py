@@ -39,7 +39,8 @@ class Run(GrantedTerm):
 
     def complete(self) -> None:
         """Declares that the work is done, so that its return is recorded even though it was told
-        to stop. An exception still fails the run, and a run that was lost is not recorded."""
+        to stop, and so is sys.exit(0). Any other exception still fails the run, and a run that
+        was lost is not recorded."""
         self._is_complete = True
 
     def _subject(self) -> str:
@@ -93,8 +94,12 @@ def run(request: Request, work: Callable[[Run], object], stop: threading.Event |
         _check_ran(work(term))
         if (why := term._why_unfinished()) and not term._is_complete:
             raise NotHeld(why)
-    except BaseException:
-        term._unlock(FAILED)
+    except BaseException as error:
+        exited_well = isinstance(error, SystemExit) and error.code in (None, 0)
+        if exited_well and term._is_complete:
+            check_recorded(term._unlock(0))
+        else:
+            term._unlock(FAILED)
         raise
     check_recorded(term._unlock(0))
     return True
