@@ -51,7 +51,6 @@ SAMPLES = {
         "client_shedlock::lock_at_most_for_unlocks_*",
         "client_shedlock_spring::tasks_keep_their_limits_through_faults[tenure]",
         "client_shell::a_loop_goes_on_after_a_loss",
-        "client_stalls::a_cancellation_after_the_work_has_returned_keeps_the_record",
         "client_stalls::a_run_that_was_frozen_is_recorded",
         "client_terms::the_loop_waits_again_after_the_term_ends",
         "client_writes::the_program_raises_before_it_reads_and_fences_each_transaction",
