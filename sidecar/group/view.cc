@@ -8,8 +8,19 @@
 #include "sidecar/group/end_of_hold.h"
 
 namespace tenure::group {
+namespace {
 
 using std::chrono::microseconds;
+
+constexpr microseconds kMaxAge = std::chrono::hours(1);
+
+// The age of a time from another member's clock, which may be ahead of ours.
+microseconds Age(WallTime then, WallTime now) {
+  return std::max(now.since_epoch - std::max(then, WallTime{}).since_epoch,
+                  microseconds{0});
+}
+
+}  // namespace
 
 void View::Put(const Object& object) {
   const Kind kind = context_->names.KindOf(object.name);
@@ -44,12 +55,8 @@ void View::PutRecord(const Object& object) {
   entry.failing = object.failing;
   entry.acquired = object.acquired.value_or(WallTime{});
   const WallTime wall = context_->moment.wall;
-  entry.created =
-      context_->now -
-      std::clamp<microseconds>(
-          wall.since_epoch -
-              std::max(object.acquired.value_or(wall), WallTime{}).since_epoch,
-          microseconds{0}, std::chrono::hours(1));
+  entry.created = context_->now -
+                  std::min(Age(object.acquired.value_or(wall), wall), kMaxAge);
   entry.keep_until = EndOfHold(object, wall);
   entry.ended = object.ended.has_value();
   entry.terminating = object.terminating;
@@ -208,22 +215,13 @@ void View::NoteLease(const Object& lease) {
   peer.uid = lease.uid;
   peer.version = lease.version;
   peer.unchanged_since = context_->now;
+  const microseconds age =
+      Age(lease.renewed.value_or(WallTime{}), context_->moment.wall);
+  if (peer.renewed && lease.renewed) peer.behind = std::min(age, kMaxAge);
   // A renewal that was not seen to happen is dated by its owner's clock.
   const microseconds recent = std::chrono::milliseconds(500) * lease.seconds;
-  const WallTime renewed =
-      std::max(lease.renewed.value_or(WallTime{}), WallTime{});
-  const microseconds age =
-      peer.renewed ? microseconds{0}
-                   : context_->moment.wall.since_epoch - renewed.since_epoch;
-  const WallTime wall = context_->moment.wall;
-  if (peer.renewed && lease.renewed) {
-    peer.behind =
-        std::clamp<microseconds>(wall.since_epoch - renewed.since_epoch,
-                                 microseconds{0}, std::chrono::hours(1));
-  }
-  peer.live_until =
-      context_->now +
-      std::max(recent - std::max(age, microseconds{0}), microseconds{0});
+  const microseconds left = peer.renewed ? recent : recent - age;
+  peer.live_until = context_->now + std::max(left, microseconds{0});
 }
 
 void View::NoteNoLease(const std::string& name, const std::string& uid) {

@@ -94,12 +94,14 @@ void SetChangeable(const group::Object& object, nlohmann::json* annotations) {
   if (object.ended) {
     (*annotations)[kEndedAnnotation] = FormatMicroTime(*object.ended);
   }
-  std::string failing;
+  std::vector<std::string> failing;
+  failing.reserve(object.failing.size());
   for (const std::int32_t shard : object.failing) {
-    failing += (failing.empty() ? "" : ",") + std::to_string(shard);
+    failing.push_back(std::to_string(shard));
   }
   annotations->erase(kFailingAnnotation);
-  if (!failing.empty()) (*annotations)[kFailingAnnotation] = failing;
+  if (!failing.empty())
+    (*annotations)[kFailingAnnotation] = Joined(failing, ",");
   annotations->erase(kKeyRunsAnnotation);
   if (!object.runs.empty()) {
     (*annotations)[kKeyRunsAnnotation] = RunsText(object.runs);
