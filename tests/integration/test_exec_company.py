@@ -48,7 +48,8 @@ def test_what_was_there_before_it_lives_on(holder, tmp_path, started, watchdog):
     wrapper.process, wrapper.pid = one, one.pid
     guard = wrapper.watchdog()
     go.touch()
-    pids = eventually(lambda: len(list(marks.iterdir())) == 2 and helpers(marks))
+    eventually(lambda: len(helpers(marks)) == 2)
+    pids = helpers(marks)
     try:
         if watchdog == "stopped":
             os.kill(guard, signal.SIGSTOP)
@@ -71,7 +72,8 @@ def test_what_was_there_before_it_lives_on(holder, tmp_path, started, watchdog):
 
 
 def helpers(marks):
-    return [int(path.read_text() or 0) for path in marks.iterdir()]
+    """A file is empty until its helper has written to it."""
+    return [int(text) for path in marks.iterdir() if (text := path.read_text())]
 
 
 @pytest.mark.parametrize("direct", [False, True])
