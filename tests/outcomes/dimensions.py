@@ -8,7 +8,7 @@ from typing import NamedTuple
 
 SUPERVISORS = ("exec", "direct")
 DIMENSIONS = {
-    "entry": (*SUPERVISORS, "python", "node", "go", "java", "cpp", "shell", "http"),
+    "entry": (*SUPERVISORS, "python", "asyncio", "node", "go", "java", "cpp", "shell", "http"),
     "subject": ("lease", "run", "keyed_run", "lock", "held_lock", "shard"),
     "pods": ("replicas", "ticks", "slow", "broken", "mixed"),
     "work": ("succeeds", "fails", "hangs", "forks", "finishes"),
@@ -56,7 +56,7 @@ IMPOSSIBLE = {
     },
 }
 NOT_COVERED = (
-    "the ShedLock provider and Python's asyncio client: tests/examples runs them",
+    "the ShedLock provider: tests/examples compares it with the JDBC provider",
     "O6's metric for --direct and for a new pod at each tick: no sidecar lives to be scraped",
     "O2, O4 and O5 for the calls of a released sidecar: it has the faults that they describe",
 )
@@ -88,7 +88,7 @@ SAMPLE = [
     exec-lease-broken-forks-process_killed
     exec-run-replicas-hangs-pod_frozen
     exec-lock-slow-succeeds-none
-    python-shard-replicas-hangs-outage
+    asyncio-shard-replicas-hangs-outage
     python-lock-replicas-forks-process_killed
     python-keyed_run-replicas-finishes-rollout
     node-run-replicas-succeeds-outage

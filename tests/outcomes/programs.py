@@ -76,7 +76,7 @@ def program(entry: str) -> Program:
             raise binaries.Missing(f"the {entry} client needs {tool}")
     worker: tuple[object, ...] = ()
     match entry:
-        case "python" | "http":
+        case "python" | "asyncio" | "http":
             worker = "/usr/bin/python3", "-B", WORKERS / f"{entry}_worker.py"
         case "node":
             worker = "node", WORKERS / "worker.mjs"
