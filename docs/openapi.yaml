@@ -738,6 +738,7 @@ components:
         holderSilentMs: {type: integer, description: Since its last observed renewal.}
         callerSilentMs: {type: integer, description: Since a holder in this pod last asked.}
         lapseMs: {type: integer, description: How long a dead holder's lock can last.}
+        watched: {type: boolean, description: The holder's sidecar would see its death at once.}
         kept: {type: boolean, description: Hold-at-least is running.}
         provisionalMs: {type: integer, description: The rest of a hold whose work has not ended.}
         proofMs: {type: integer, description: Until there is a verdict about a silent holder or waiter.}

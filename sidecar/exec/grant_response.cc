@@ -95,6 +95,7 @@ GrantResponse ReadGrantResponse(int status, std::string_view body,
   response.holder_silent = MsMember(document, "holderSilentMs");
   response.caller_silent = MsMember(document, "callerSilentMs");
   response.lapse = MsMember(document, "lapseMs");
+  response.watched = FlagMember(document, "watched");
   response.kept = FlagMember(document, "kept");
   response.provisional = MsMember(document, "provisionalMs");
   return response;

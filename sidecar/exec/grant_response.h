@@ -50,6 +50,7 @@ struct GrantResponse {
   std::optional<Duration> holder_silent;  // since its sidecar was seen to renew
   std::optional<Duration> caller_silent;  // since a holder in this pod asked
   std::optional<Duration> lapse;          // until a dead caller's grant ends
+  bool watched = false;                   // a dead caller's grant ends at once
   bool kept = false;                      // by hold-at-least
   // The rest of that hold, while its work has not ended and may still fail.
   std::optional<Duration> provisional;

@@ -35,10 +35,17 @@ constexpr Duration kFirstReport = seconds(1);
 constexpr Duration kNextReport = std::chrono::minutes(1);
 
 // A sidecar also renews for an application that has died, until its grant
-// lapses. Only a renewal this long after our start shows a living application.
+// ends. Only a renewal this long after our start shows a living application.
 std::optional<Duration> ProofTime(const GrantResponse& busy) {
+  if (busy.watched) return kPropagation;
   if (!busy.lapse) return std::nullopt;
   return kLateQuery + *busy.lapse + kPropagation;
+}
+
+// Until a check of the holder has a verdict, also if its whole pod is dead.
+Duration LongestCheck(const GrantResponse& busy) {
+  if (!busy.lapse) return kTimeForATry;
+  return kLateQuery + *busy.lapse + kPropagation + kTimeForATry;
 }
 
 }  // namespace
@@ -169,8 +176,7 @@ std::optional<Deadline> GrantWaiter::Timeout() const {
   if (OnlyTries() && !Busy()) {
     limit = try_for_;
   } else if (OnlyTries() && options_.skip_if_held) {
-    limit = std::max(try_for_,
-                     ProofTime(*last_).value_or(Duration{0}) + kTimeForATry);
+    limit = std::max(try_for_, LongestCheck(*last_));
   }
   return Deadline{start_, limit};
 }
@@ -216,7 +222,7 @@ NotRun GrantWaiter::GiveUp() const {
                                " waiting for " + subject_ + ": ";
   text += Obstacle();
   if (Busy() && options_.skip_if_held && !last_->caller_silent &&
-      timeout < ProofTime(*last_).value_or(Duration{0}) + kTimeForATry) {
+      timeout < LongestCheck(*last_)) {
     text +=
         "; the holder was not shown to be alive in this time, so the command "
         "was not skipped: use a longer --timeout";

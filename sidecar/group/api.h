@@ -32,6 +32,7 @@ struct Object {
   std::optional<WallTime> ended;
   std::vector<std::int32_t> failing;  // of a worker: shards, ascending
   std::optional<std::int64_t> generation_offset;
+  bool watched = false;      // its owner sees its caller's death
   bool labelled = true;      // so lists and watches of the group show it
   bool terminating = false;  // deleted, and kept by a finalizer
   KeyRuns runs;

@@ -46,6 +46,7 @@ struct Call {
   Duration wait{0};  // max(): forever
   HoldLimits hold;
   Lapse lapse = Lapse::kYes;
+  bool watched = false;      // kLock: the sidecar sees the caller's death
   int code = 0;              // kUnlock and kResult: the work's exit code
   bool caller_gone = false;  // kUnlock: so a worker's shards have stopped, too
   bool ends_hold = false;    // kUnlock: the work has failed, or never began
@@ -76,6 +77,7 @@ struct Blocker {
   bool kept = false;               // by hold-at-least
   Duration lapse{0};        // of a grant whose application has died; 0: unknown
   bool own_caller = false;  // `silent` is that of a caller of this sidecar
+  bool watched = false;     // the holder's death would end the grant at once
   // Why the record is no sign of work or of a hold; empty if it is.
   std::string doubt;
   Duration proof{0};  // until there is a verdict; 0: never

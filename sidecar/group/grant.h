@@ -38,6 +38,7 @@ struct Grant {
   std::string run;   // the id, if the lock is taken for a run
   HoldLimits hold;
   Lapse lapse = Lapse::kYes;
+  bool watched = false;
 
   // While waiting. Tickets and shards have no call.
   std::uint64_t call = 0;

@@ -48,6 +48,7 @@ Blocker Grants::BlockerOf(const Entry& entry) const {
   const Peer& owner = *entry.owner;
   blocker.holder = owner.identity;
   blocker.lapse = context_->TakeOver(owner.seconds);
+  blocker.watched = entry.watched;
   if (owner.renewed) blocker.silent = context_->now - owner.unchanged_since;
   if (entry.terminating) {
     blocker.doubt = "a finalizer blocks the deletion of its record; remove it";

@@ -58,6 +58,7 @@ void Grants::Acquire(const Call& call) {
   grant.run = call.run;
   grant.hold = call.hold;
   grant.lapse = call.lapse;
+  grant.watched = call.watched;
   grant.call = call.id;
   grant.asked = context_->now;
   grant.one_try = call.wait == Duration{0};

@@ -183,6 +183,7 @@ void Records::Create(Grant* grant, Slot* slot) {
   record.seconds = options.lease_duration_seconds;
   record.shards = grant->facts.shards;
   record.acquired = context_->moment.wall;
+  record.watched = grant->watched;
   record.generation_offset = options.generation_offset;
   const Duration hold = std::max(grant->hold.at_least, grant->hold.at_most);
   if (hold > Duration{0})

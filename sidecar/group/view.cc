@@ -58,6 +58,7 @@ void View::PutRecord(const Object& object) {
   entry.created = context_->now -
                   std::min(Age(object.acquired.value_or(wall), wall), kMaxAge);
   entry.keep_until = EndOfHold(object, wall);
+  entry.watched = object.watched;
   entry.ended = object.ended.has_value();
   entry.terminating = object.terminating;
   ++context_->stats.records;

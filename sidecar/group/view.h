@@ -58,6 +58,7 @@ struct Entry {
   std::vector<std::int32_t> failing;
   std::int32_t shards = 0;
   std::uint64_t deleted_in = 0;  // the last list that may still show it
+  bool watched = false;
   bool ended = false;
   bool terminating = false;
   bool deleted = false;    // by us, which the watch has not shown yet

@@ -29,6 +29,7 @@ constexpr char kKeyAnnotation[] = "tenure.dev/key";
 constexpr char kShardsAnnotation[] = "tenure.dev/shards";
 constexpr char kKeepUntilAnnotation[] = "tenure.dev/keep-until";
 constexpr char kEndedAnnotation[] = "tenure.dev/ended";
+constexpr char kWatchedAnnotation[] = "tenure.dev/watched";
 constexpr char kFailingAnnotation[] = "tenure.dev/failing";
 constexpr char kOffsetAnnotation[] = "tenure.dev/generation-offset";
 constexpr char kKeyRunsAnnotation[] = "tenure.dev/key-runs";
@@ -134,6 +135,7 @@ group::Object ObjectOf(const nlohmann::json& lease) {
   object.keep_until = TimeIn(annotations, kKeepUntilAnnotation);
   object.renewed = TimeIn(spec, "renewTime");
   object.ended = TimeIn(annotations, kEndedAnnotation);
+  object.watched = TextMember(annotations, kWatchedAnnotation) == "true";
   object.failing = ShardsIn(TextMember(annotations, kFailingAnnotation));
   object.generation_offset =
       ReadNumber<std::int64_t>(TextMember(annotations, kOffsetAnnotation));
@@ -219,6 +221,7 @@ std::string EncodeRecord(const std::string& name_space,
   if (record.holder.empty()) return http::JsonText(lease);
   annotations[kWriteAnnotation] = record.mark;
   annotations[kKeyAnnotation] = record.key;
+  if (record.watched) annotations[kWatchedAnnotation] = "true";
   if (record.shards > 0) {
     annotations[kShardsAnnotation] = std::to_string(record.shards);
   }

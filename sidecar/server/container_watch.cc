@@ -28,10 +28,10 @@ void ContainerWatch::WatchWork(os::Descriptor pidfd,
   Watch(std::move(pidfd), KeyOf(work), [this, done] { calls_->Tell(done); });
 }
 
-void ContainerWatch::WatchGrant(os::Descriptor pidfd, const std::string& grant,
+bool ContainerWatch::WatchGrant(os::Descriptor pidfd, const std::string& grant,
                                 GrantSource* source) {
-  Watch(std::move(pidfd), grant,
-        [source, grant] { source->Abandon(grant, /*told=*/true); });
+  return Watch(std::move(pidfd), grant,
+               [source, grant] { source->Abandon(grant, /*told=*/true); });
 }
 
 void ContainerWatch::ForgetWork(const ControlRequest& work) {
@@ -46,11 +46,11 @@ void ContainerWatch::KeepAsWorker(const std::string& grant) {
   watches_.insert(std::move(entry));
 }
 
-void ContainerWatch::Watch(os::Descriptor pidfd, const std::string& key,
+bool ContainerWatch::Watch(os::Descriptor pidfd, const std::string& key,
                            http::Task end) {
   if (pidfd.get() < 0 || watches_.size() >= kMaxWatched ||
       !os::MayBeContainerInit(pidfd.get())) {
-    return;
+    return false;
   }
   const auto entry = watches_.emplace(key, server_);
   http::ReadWatch* const watch = &entry->second;
@@ -62,6 +62,7 @@ void ContainerWatch::Watch(os::Descriptor pidfd, const std::string& key,
         end();
       });
   if (!started) watches_.erase(entry);
+  return started;
 }
 
 void ContainerWatch::Forget(const std::string& key) {

@@ -31,7 +31,8 @@ class ContainerWatch {
 
   // These ignore a `pidfd` that is missing or cannot be an init's.
   void WatchWork(os::Descriptor pidfd, const ControlRequest& work);
-  void WatchGrant(os::Descriptor pidfd, const std::string& grant,
+  // True if the container is now watched.
+  bool WatchGrant(os::Descriptor pidfd, const std::string& grant,
                   GrantSource* source);
 
   // The request was refused, or its caller has reported the end itself.
@@ -43,7 +44,7 @@ class ContainerWatch {
   void KeepAsWorker(const std::string& grant);
 
  private:
-  void Watch(os::Descriptor pidfd, const std::string& key, http::Task end);
+  bool Watch(os::Descriptor pidfd, const std::string& key, http::Task end);
   void Forget(const std::string& key);
 
   http::Server* const server_;

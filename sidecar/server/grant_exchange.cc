@@ -63,7 +63,7 @@ void GrantExchange::Start(const Call& call) {
   }
 }
 
-void GrantExchange::Acquire(const Call& call) {
+void GrantExchange::Acquire(Call call) {
   const int most = ShareOf(context_->max_connections);
   if (context_->grant_callers >= most) {
     reply_ =
@@ -79,8 +79,9 @@ void GrantExchange::Acquire(const Call& call) {
   bind_ = call.grant.bind;
   owns_grant_ = true;
   ++context_->grant_callers;
-  context_->containers->WatchGrant(channel_->TakeDescriptor(), grant_,
-                                   Source());
+  const bool contained = context_->containers->WatchGrant(
+      channel_->TakeDescriptor(), grant_, Source());
+  call.grant.watched = contained || bind_;
   Source()->Acquire(grant_, call, ReplyLater());
 }
 

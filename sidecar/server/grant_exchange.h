@@ -31,7 +31,7 @@ class GrantExchange : public std::enable_shared_from_this<GrantExchange> {
   void OnClosed();
 
  private:
-  void Acquire(const Call& call);
+  void Acquire(Call call);
   GrantSource* Source() const;
   GrantSource::Done ReplyLater();
   Duration AdmitWait(Duration wait);

@@ -26,6 +26,7 @@ struct GrantParameters {
   group::HoldLimits hold;
   Duration wait{0};  // max(): forever
   bool bind = false;
+  bool watched = false;  // it is bound, or its container is watched
   // Of a bound term or run, by the header Tenure-Lapse.
   group::Lapse lapse = group::Lapse::kNo;
   bool release = false;

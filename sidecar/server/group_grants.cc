@@ -68,6 +68,7 @@ GrantReply ErrorOf(const group::Reply& said) {
     more["callerSilentMs"] = WholeMs(*blocker.silent);
   }
   if (blocker.lapse > Duration{0}) more["lapseMs"] = WholeMs(blocker.lapse);
+  if (blocker.watched) more["watched"] = true;
   if (blocker.kept) more["kept"] = true;
   if (blocker.provisional > Duration{0}) {
     more["provisionalMs"] = WholeMs(blocker.provisional);
@@ -121,6 +122,7 @@ void GroupGrants::Acquire(const std::string& grant, const Call& call,
   asked.shards = call.grant.shards;
   asked.hold = call.grant.hold;
   asked.run = call.grant.run;
+  asked.watched = call.route != Route::kJoin && call.grant.watched;
   if (asked.run.empty()) return Submit(std::move(asked), std::move(done));
   if (call.grant.bind) asked.lapse = call.grant.lapse;
   Submit(std::move(asked),

@@ -108,6 +108,21 @@ def test_locks_are_freed_and_their_sidecar_leaves(member, container, dev, flags)
     working(container(*exec_on(two, *flags, "--skip-if-held"), *WORK))
 
 
+def test_a_duplicate_of_a_running_container_is_skipped_without_a_lapse(member, container):
+    one, two = member("one", *PATIENT), member("two", *PATIENT)
+    working(container(*exec_on(one, "--lock", "a"), *WORK))
+    duplicate = container(*exec_on(two, "--lock", "a", "--skip-if-held"), *WORK)
+    assert (duplicate.wait(), duplicate.stdout) == (0, "")
+
+
+def test_the_retry_of_a_container_that_died_with_its_sidecar_is_not_skipped(member, container):
+    one, two = member("one", fast=True), member("two", fast=True)
+    job = working(container(*exec_on(one, "--lock", "a"), *WORK))
+    one.kill()
+    job.kill_all()
+    working(container(*exec_on(two, "--lock", "a", "--skip-if-held", "--timeout", "0"), *WORK))
+
+
 def test_a_hold_outlasts_the_container_of_a_command_that_succeeded(member, container):
     one = member("one", *PATIENT)
     job = container(*exec_on(one, "--lock", "a", "--hold-at-least", "1h"), "sleep", "0.2")

@@ -149,6 +149,9 @@ def use_a_group(asking, member, other):
     assert asking.post(member, "/v1/lock", "?key=b").json()["kept"]
     eventually(lambda: other.certainty() != "unreachable")
     assert asking.post(other, "/v1/lock", "?key=a&wait=1s").json()["provisionalMs"]
+    with Connection(member.control_socket) as bound:
+        assert bound.ask("POST", "/v1/lock?key=w&bind=true&wait=forever").status == 200
+        assert asking.post(other, "/v1/lock", "?key=w&wait=1s").json()["watched"]
     assert asking.post(other, "/v1/lock", "?key=d&wait=forever").status == 200
     other.kill()
     run = asking.post(member, "/v1/once", "?key=e&run=r1&wait=forever").json()["grant"]

@@ -192,6 +192,26 @@ TEST_F(GrantWaiterTest, SkipsOnlyAfterADeadApplicationsGrantWouldHaveLapsed) {
   EXPECT_EQ(CodeAfter(BusyElsewhere(), seconds(20)), 0);
 }
 
+TEST_F(GrantWaiterTest, OneLaterRenewalIsEnoughForAWatchedHolder) {
+  options_.skip_if_held = true;
+  GrantResponse watched = BusyElsewhere();
+  watched.watched = true;
+  watched.holder_silent = seconds(1);
+  EXPECT_EQ(CodeAfter(watched, seconds(0)), kWaitsOn);
+  EXPECT_EQ(waiter().TakeRequest(At(seconds(0))), seconds(2));
+  EXPECT_EQ(CodeAfter(watched, seconds(3)), kWaitsOn);
+  EXPECT_EQ(CodeAfter(watched, seconds(4)), 0);
+}
+
+TEST_F(GrantWaiterTest, ATimeoutOf0OutlastsAWatchedHolderWhosePodHasDied) {
+  options_.skip_if_held = true;
+  options_.timeout = Duration{0};
+  GrantResponse dead = BusyElsewhere();
+  dead.watched = true;
+  dead.holder_silent.reset();
+  EXPECT_EQ(CodeAfter(dead, seconds(8)), kWaitsOn);
+}
+
 TEST_F(GrantWaiterTest, NeverSkipsWithoutASignOfLife) {
   options_.skip_if_held = true;
   GrantResponse dead = BusyElsewhere();

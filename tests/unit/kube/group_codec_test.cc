@@ -43,6 +43,7 @@ group::Object DrawRecord(Prng* random) {
   for (std::int32_t shard = 0; shard < 1024; shard += 341) {
     if (random->Below(2) == 0) record.failing.push_back(shard);
   }
+  record.watched = random->Below(2) == 0;
   record.generation_offset = random->Below(1ULL << 53U);
   for (std::uint64_t i = random->Below(3); i > 0; --i) {
     record.runs.push_back({record.key, record.mark, WallTime{}, record.holder,
@@ -64,7 +65,7 @@ TEST(GroupCodec, AStoredRecordReadsAsItWasSent) {
     const auto fields = [](const group::Object& it) {
       return std::tie(it.name, it.holder, it.mark, it.key, it.seconds,
                       it.shards, it.acquired, it.keep_until, it.ended,
-                      it.failing, it.generation_offset, it.labelled,
+                      it.watched, it.failing, it.generation_offset, it.labelled,
                       it.terminating, it.runs, it.runs_unreadable,
                       it.unreadable);
     };

@@ -143,6 +143,19 @@ TEST(GroupRoutes, ABusyTrySaysHowMuchOfAHoldIsProvisional) {
   EXPECT_EQ(caller.body["provisionalMs"], 12'000);
 }
 
+TEST(GroupRoutes, ABoundLockIsWatchedAndABusyTrySaysSo) {
+  GrantScene scene(InGroup());
+  scene.Ask("lock?key=a");
+  EXPECT_FALSE(scene.GroupReplies(Granted()).watched);
+  scene.Ask("join?shards=2&bind=true");
+  EXPECT_FALSE(scene.GroupReplies(Granted()).watched);
+  const GrantCaller& caller = scene.Ask("lock?key=b&bind=true");
+  group::Reply reply = Refused(GroupOutcome::kBusy);
+  reply.blocker.watched = true;
+  EXPECT_TRUE(scene.GroupReplies(reply).watched);
+  EXPECT_EQ(caller.body["watched"], true);
+}
+
 TEST(GroupRoutes, HoldsAndResultsReachTheGroup) {
   GrantScene scene(InGroup());
   scene.headers.hold_needs_success = true;
