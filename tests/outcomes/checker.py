@@ -68,9 +68,9 @@ def exclusive(history: History) -> Findings:
         if late:
             yield late[0], f"{first} worked {late[-1] - second.start:.1f} s into {second}"
         same_holder = first.call.pod == second.call.pod and first.generation == second.generation
-        # A sidecar that started after a rollback cannot know of it.
+        # A sidecar that joined after a rollback cannot know of it.
         unaware = any(
-            rollback.start < second.call.member_since < rollback.end
+            rollback.start - history.setup.slack < second.call.member_since < rollback.end
             for rollback in history.faults_of("*", ["rollback"], first.call.asked, second.start)
         )
         if second.generation <= first.generation and not same_holder and not unaware:

@@ -33,9 +33,11 @@ def setup_of(scenario: Scenario) -> Setup:
     supervised = scenario.entry in SUPERVISORS
     scraped = scenario.entry != "direct" and scenario.pods != "ticks"
     # The contract frees the work of a process that is known to be dead without a lapse. A dead
-    # shell is not known as such, and --direct dies with its lease.
+    # shell is not known as such: nothing sees its container end, and in `tenure_held` its death
+    # looks like an exit. --direct dies with its lease.
     unnoticed = scenario.entry == "direct" or (
-        scenario.entry == "shell" and scenario.fault == "container_killed"
+        scenario.entry == "shell"
+        and (scenario.fault == "container_killed" or scenario.subject == "lease")
     )
     if scenario.fault == "slow_api":
         return Setup(15, 60, 15, supervised, scraped)
