@@ -79,6 +79,42 @@ def test_a_child_does_not_keep_the_lock_of_a_killed_or_frozen_parent(member, pro
     assert one.hear() == "ended"
 
 
+def test_a_lock_that_is_entered_twice_names_the_mistake(member, program):
+    one = program(member("one").control_socket, """
+        async def main():
+            plain, awaited = tenure.lock("a"), aio.lock("b")
+            for _ in range(2):
+                try:
+                    with plain:
+                        print("held")
+                except RuntimeError as error:
+                    print("for each" in str(error))
+                try:
+                    async with awaited:
+                        print("held")
+                except RuntimeError as error:
+                    print("for each" in str(error))
+        asyncio.run(main())
+    """)  # fmt: skip
+    assert lines(one, 4) == ["held", "held", "True", "True"]
+
+
+def test_a_log_handler_that_blocks_does_not_keep_lost_shards_running(member, program):
+    pod = member("one")
+    one = program(pod.control_socket, """
+        import logging
+        logging.getLogger("tenure").addFilter(lambda record: time.sleep(600))
+        def work(shard):
+            os.write(1, b"started\\n")
+            shard.stopping.wait()
+            os.write(1, b"stopped\\n")
+        tenure.shards(2, work)
+    """)  # fmt: skip
+    assert lines(one, 2) == ["started"] * 2
+    pod.kill()
+    assert lines(one, 2) == ["stopped"] * 2
+
+
 def test_many_locks_do_not_hold_up_a_run(member, program):
     one = program(member("one", "--absent-lease=take", "--lock-rate=0").control_socket, """
         locks = [tenure.lock(str(key)) for key in range(70)]

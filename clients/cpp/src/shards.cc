@@ -300,6 +300,10 @@ class Worker {
       granted.insert(listed.grant);
       Update(std::move(listed));
     }
+    // Logging a loss can block, so all are stopped first.
+    for (const auto& [id, shard] : shards_) {
+      if (granted.count(id) == 0) shard->Stop();
+    }
     for (auto entry = shards_.begin(); entry != shards_.end();) {
       const bool withdrawn = granted.count(entry->first) == 0;
       if (withdrawn) entry->second->Lose("the sidecar has withdrawn the shard");

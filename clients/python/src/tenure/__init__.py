@@ -61,6 +61,7 @@ _DRAINING = "the lease is being handed over or paused"
 _Value = TypeVar("_Value")
 _Result = TypeVar("_Result")
 _Arguments = ParamSpec("_Arguments")
+_USED_TWICE = "the result of held() or lock() serves one `with` block: call it for each"
 _log = logging.getLogger("tenure")
 # Runs on while the machine is suspended, where the system has such a clock.
 _CLOCK = getattr(time, "CLOCK_BOOTTIME", time.CLOCK_MONOTONIC)
@@ -301,8 +302,12 @@ class _Block(contextlib.AbstractContextManager[_Value]):
     def __init__(self, make: Callable[[], contextlib.AbstractContextManager[_Value]]) -> None:
         self._make = make
         self._context = make()
+        self._is_used = False
 
     def __enter__(self) -> _Value:
+        if self._is_used:
+            raise RuntimeError(_USED_TWICE)
+        self._is_used = True
         return self._context.__enter__()
 
     def __exit__(self, *error: Any) -> bool | None:

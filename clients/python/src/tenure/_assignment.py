@@ -108,9 +108,10 @@ class BaseShard:
 
     def _generation_of(self, claim: Claim) -> int:
         if claim._status or claim._generation not in (0, self._listed.generation):
-            if not self._why:
-                _log_loss(f"shard {self.number}", claim._why or LOST)
+            is_news = not self._why
             self._lose(claim._why or LOST)
+            if is_news:
+                _log_loss(f"shard {self.number}", self._why)
         if self._why:
             raise NotHeld(self._why)
         return claim.generation()
@@ -202,9 +203,10 @@ class Assignment(Generic[_Shard]):
             claim = Claim()
         self.claim, why = _continued(self.claim, claim)
         if why:
-            if any(not shard._why for shard in self._shards.values()):
+            is_news = any(not shard._why for shard in self._shards.values())
+            self.lose(why)  # first, because logging can block
+            if is_news:
                 _log_loss("all shards of this process", why)
-            self.lose(why)
         return [] if why or listed is None else self._reconcile(listed)
 
     def _reconcile(self, listed: dict[int, Listed]) -> list[_Shard]:

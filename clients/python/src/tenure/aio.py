@@ -44,8 +44,12 @@ class _Block(contextlib.AbstractAsyncContextManager[_Value]):
     def __init__(self, make: Callable[[], contextlib.AbstractAsyncContextManager[_Value]]) -> None:
         self._make = make
         self._context = make()
+        self._is_used = False
 
     async def __aenter__(self) -> _Value:
+        if self._is_used:
+            raise RuntimeError(tenure._USED_TWICE)
+        self._is_used = True
         return await self._context.__aenter__()
 
     async def __aexit__(self, *error: Any) -> bool | None:

@@ -115,8 +115,12 @@ public final class Shard {
   /** For a loss that the worker's own log line does not cover. */
   void loseAlone(String why) {
     if (lose(why)) {
-      Log.warn("lost " + grant.description + ": " + why);
+      logLoss(why);
     }
+  }
+
+  void logLoss(String why) {
+    Log.warn("lost " + grant.description + ": " + why);
   }
 
   /** Repeats the work until it is stopped, and then unlocks the shard. */

@@ -1,5 +1,6 @@
 package dev.tenure;
 
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -10,6 +11,8 @@ import java.util.stream.Stream;
 
 /** Runs the shards of one worker grant. */
 final class Worker {
+  private static final String LOST = "the shard was lost";
+
   private final Grant grant;
   private final int count;
   private final ShardWork work;
@@ -78,11 +81,13 @@ final class Worker {
       granted.add(listed.grant());
       update(listed);
     }
+    List<Shard> lost = new ArrayList<>();
     for (Shard shard : shards.values()) {
-      if (!granted.contains(shard.listed.grant())) {
-        shard.loseAlone("the shard was lost");
+      if (!granted.contains(shard.listed.grant()) && shard.lose(LOST)) {
+        lost.add(shard);
       }
     }
+    lost.forEach(shard -> shard.logLoss(LOST)); // last, because logging can block
   }
 
   private void update(Reply.ListedShard listed) {
@@ -95,7 +100,7 @@ final class Worker {
       return;
     }
     if (last != null && !last.finished.isDone()) {
-      last.loseAlone("the shard was lost");
+      last.loseAlone(LOST);
       replaced.removeIf(earlier -> earlier.finished.isDone());
       replaced.add(last);
     }
