@@ -77,12 +77,12 @@ struct Blocker {
   bool kept = false;               // by hold-at-least
   Duration lapse{0};        // of a grant whose application has died; 0: unknown
   bool own_caller = false;  // `silent` is that of a caller of this sidecar
-  bool watched = false;     // the holder's death would end the grant at once
   // Why the record is no sign of work or of a hold; empty if it is.
   std::string doubt;
   Duration proof{0};  // until there is a verdict; 0: never
   // The rest of a hold that its live owner may still end early; 0: none.
   Duration provisional{0};
+  bool watched = false;  // the holder's death would end the grant at once
 };
 
 struct Reply {

@@ -201,12 +201,13 @@ void Records::OnError(const Request& request, const StoreError& error,
     slot->own->stored.reset();
     if (error.code == ErrorCode::kConflict) return;
     if (IsRefusal(error)) {
-      slot->own->undeletable = false;
       AnswerChanges(Reply::Outcome::kForbidden, error.message, &*slot->own);
     }
   }
-  if (request.verb == Verb::kDelete && slot->own && IsRefusal(error)) {
-    slot->own->undeletable = true;
+  // Deleting and marking take turns, so that neither blocks the other.
+  if (slot->own && error.code != ErrorCode::kThrottled) {
+    slot->own->undeletable = request.verb == Verb::kDelete &&
+                             (IsRefusal(error) || slot->failures > 0);
   }
   ++context_->stats.request_failures;
   if (create && error.code == ErrorCode::kOutcomeUnknown) slot->read_due = true;

@@ -51,7 +51,7 @@ class Records {
     WallTime at_least;
     WallTime at_most;
     bool needs_success = false;  // for `at_least` to apply
-    bool undeletable = false;    // refused, so it is marked as ended
+    bool undeletable = false;    // so it is marked as ended
     std::vector<std::int32_t> failing;
     // Only for records that get updates. Null: it has to be read first.
     std::unique_ptr<Object> stored;

@@ -71,6 +71,24 @@ TEST_F(StuckRecord, ThatItsOwnerMayNotDeleteIsMarkedAndRetriedEverMoreRarely) {
   EXPECT_EQ(Lock("2", "a").value().outcome, Outcome::kForbidden);
 }
 
+TEST_F(StuckRecord,
+       WhoseDeletionFailsTwiceIsMarkedUnlessTheServerIsThrottling) {
+  for (const ErrorCode code :
+       {ErrorCode::kThrottled, ErrorCode::kOutcomeUnknown}) {
+    Lock("1", "a");
+    Withhold("delete");
+    Unlock("1");
+    for (const bool again : {false, true}) {
+      Fail(code);
+      Withhold("delete");
+      RunUntilSent("delete g.lock.a");
+      EXPECT_EQ(server.objects.at("g.lock.a").ended.has_value(),
+                again && code != ErrorCode::kThrottled);
+    }
+    Serve();
+  }
+}
+
 TEST_F(StuckRecord, ThatAnotherMemberMayNotDeleteIsRefused) {
   Object record = LeaseOf("g.lock.a", "x");
   record.ended = now.wall;
