@@ -128,13 +128,15 @@ bool LeaseAuthority::State::NotesAreSlow() const {
 // Whether a note is safe to send now. The holder's next renewal will conflict
 // (which may call the webhooks twice) and be retried, so four writes and a
 // margin must fit into its renew deadline. The Lease shows only the holder's
-// duration; the deadline is usually two thirds of that.
+// duration; the deadline is usually two thirds of that. A holder that has been
+// idle for as long has no work to lose, and releases instead of retrying.
 bool LeaseAuthority::State::NoteFits(const Instant& now) const {
   const Duration duration =
       std::chrono::seconds(seen_.record().duration_seconds.value_or(0));
   const Duration deadline =
       std::min(options_.times.renew_deadline, duration * 2 / 3);
-  if (check_took_ > deadline / 5) return false;
+  const bool idle = demand_.HolderIdleFor(seen_.record(), now) >= deadline;
+  if (check_took_ > deadline / (idle ? 2 : 5)) return false;
   // A slow note succeeds only if we send it before the holder's next renewal.
   return !NotesAreSlow() ||
          LongestElapsed(seen_.holder_alive_at(), now) < check_took_ / 8;
@@ -142,15 +144,18 @@ bool LeaseAuthority::State::NoteFits(const Instant& now) const {
 
 // Slow renewals run back to back, so no standby's note fits between them. A
 // holder that does not need the lease therefore leaves a gap: it renews 1.25
-// round trips after it sent the last renewal.
+// round trips after it sent the last renewal. Where a retry would not fit, it
+// does so only after it has been idle for a renew deadline, and for longer.
 Duration LeaseAuthority::State::NextRenewal() {
   const Duration usual = schedule_.NextRenewal();
   const Duration write = schedule_.RoundTripLast();
-  if (demand_.Needed(now_.instant) ||
-      write > options_.times.renew_deadline / 5) {
+  const Duration deadline = options_.times.renew_deadline;
+  if (demand_.Needed(now_.instant)) return usual;
+  if (write <= deadline / 5) return std::max(usual, write / 4 * 5);
+  if (demand_.HolderIdleFor(seen_.record(), now_.instant) < deadline) {
     return usual;
   }
-  return std::max(usual, write / 4 * 5);
+  return std::max(usual, std::min(write / 2 * 3, deadline - write / 4 * 5));
 }
 
 void LeaseAuthority::State::FillNote(RequestKind kind, LeaseWrite* write) {

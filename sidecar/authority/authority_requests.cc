@@ -104,7 +104,9 @@ Duration LeaseAuthority::State::LimitFor(RequestKind kind) const {
       demand_.WaitsForHolder(seen_.record(), Silent(now_.instant))) {
     return std::max(usual, LongestWrite());
   }
-  if (kind == RequestKind::kWant || kind == RequestKind::kCheck) return usual;
+  if (kind == RequestKind::kWant) {
+    return std::max(usual, std::min(check_took_ / 2 * 3, LongestWrite()));
+  }
   const bool read = kind == RequestKind::kRead;
   if (!term_) {
     // A standby has time to wait for a read, too.

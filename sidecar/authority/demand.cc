@@ -94,6 +94,7 @@ void Demand::OnRecord(const LeaseRecord& before, const LeaseRecord& after,
     request_seen_ = now;
     if (WhoWishes(after.wanted) != identity_) requested_ = false;
   }
+  if (after.activity != before.activity) activity_seen_ = now;
   // The polls still count after a release, so that the requester goes first.
   if (after.holder.empty()) return;
   if (after.holder != identity_) others_turn_ = Deadline{};
@@ -191,6 +192,13 @@ Duration Demand::GivesWayIn(const LeaseRecord& record,
 bool Demand::WaitsForHolder(const LeaseRecord& record, bool silent) const {
   return (silent || outage_on_ == record.resource_version) && Yields() &&
          record.holder != identity_ && ActivityOf(record) == Activity::kCommand;
+}
+
+Duration Demand::HolderIdleFor(const LeaseRecord& record,
+                               const Instant& now) const {
+  return ActivityOf(record) == Activity::kIdle
+             ? ShortestElapsed(activity_seen_, now)
+             : Duration{0};
 }
 
 Duration Demand::AcquireDelay(const LeaseRecord& record,

@@ -81,6 +81,8 @@ class Demand {
   // Rules 4 and 5: how long until the holder grants the request on `record`;
   // Duration::max() if there is none, or time alone does not end the demand.
   Duration GivesWayIn(const LeaseRecord& record, const Instant& now) const;
+  // For how long the holder on `record` has reported that nothing uses it.
+  Duration HolderIdleFor(const LeaseRecord& record, const Instant& now) const;
   // Rule 6: how long this pod leaves a free lease to others.
   Duration AcquireDelay(const LeaseRecord& record, const Instant& now) const;
   // After an outage of the API server (`silent`) or of its writes, a holder
@@ -121,6 +123,7 @@ class Demand {
   bool requested_ = false;  // by this process, not by a copy with its identity
   bool requested_for_job_ = false;
   Instant request_seen_;
+  Instant activity_seen_;  // when the holder's report last changed
   Deadline others_turn_;
   std::optional<std::string> outage_on_;  // a resource version
 };

@@ -287,6 +287,9 @@ void LeaseAuthority::State::Failed(const Pending& request,
   if (note) {
     if (demand_.WaitsForHolder(seen_.record(), Silent(now_.instant)))
       SuspectWrites(request, error);
+    Deadline& again = kind == RequestKind::kWant ? want_after_ : check_after_;
+    again = Later(again, Deadline{now_.instant, Obeyed(error.retry_after)},
+                  now_.instant);
     RetryNote(kind, error.code);
     return;
   }
@@ -520,11 +523,19 @@ void LeaseAuthority::State::BackOff(const Pending& request,
   const Duration base = soon ? schedule_.Spacing() : interval;
   read_after_ = write_after_ = Deadline{request.write.sent.instant, base};
   if (retry_after > Duration{0}) {
-    // Cap Retry-After at one renew interval: the renewal matters more.
-    read_after_ = write_after_ =
-        Deadline{now_.instant, std::clamp(retry_after, std::min(base, interval),
-                                          std::max(base, interval))};
+    read_after_ = write_after_ = Deadline{
+        now_.instant, std::max(Obeyed(retry_after), std::min(base, interval))};
   }
+}
+
+// The part of Retry-After that is waited. If this process holds the lease, or
+// may, its next request matters more.
+Duration LeaseAuthority::State::Obeyed(Duration retry_after) const {
+  const Duration most =
+      term_ || release_ || !unsettled_.empty()
+          ? std::max(schedule_.Spacing(), schedule_.Interval())
+          : std::chrono::seconds(options_.times.lease_duration_seconds);
+  return std::min(retry_after, most);
 }
 
 }  // namespace tenure

@@ -95,9 +95,8 @@ MUTANTS = {
     ),
     "retry-after-is-believed-without-a-limit": (
         AUTHORITY,
-        "        Deadline{now_.instant, std::clamp(retry_after, std::min(base, interval),\n"
-        "                                          std::max(base, interval))};",
-        "        Deadline{now_.instant, retry_after};",
+        "  return std::min(retry_after, most);",
+        "  return std::min(retry_after, std::max(retry_after, most));",
     ),
     "a-409-to-a-renewal-is-not-read": (
         AUTHORITY,

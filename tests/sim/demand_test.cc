@@ -61,10 +61,10 @@ TEST(AStandbyInNeed, HasTheLeaseAlsoAfterASlowSpell) {
   EXPECT_LE(RunUntilHeld(world, 2, 0, minutes(9)), minutes(3) + seconds(15));
 }
 
-// Up to a fifth of the renew deadline for each write. A holder that needs the
-// lease never doubts it, however the other asks.
+// Up to the slowest writes with which a lease can be kept. A holder that needs
+// the lease never doubts it, however the other asks.
 TEST(AStandbyInNeed, HasTheLeaseAlsoWhereWritesAreSlow) {
-  for (int ms = 500; ms < 2000; ms += 120) {
+  for (int ms = 500; ms < 3500; ms += 120) {
     for (const Application first :
          {Application::kNeverAsks, Application::kWorks}) {
       SCOPED_TRACE(ms);
@@ -75,7 +75,8 @@ TEST(AStandbyInNeed, HasTheLeaseAlsoWhereWritesAreSlow) {
       LetTheOddOneBegin(world);
       const TrueTime began = world.scene().now();
       if (first == Application::kNeverAsks) {
-        EXPECT_LE(RunUntilHeld(world, 2, 0, minutes(9)) - began, seconds(30));
+        EXPECT_LE(RunUntilHeld(world, 2, 0, minutes(9)) - began,
+                  seconds(ms < 2000 ? 30 : 45));
       }
       while (world.scene().now() < minutes(5)) {
         ASSERT_EQ(HolderOf(world, 2), first == Application::kWorks ? 0 : 1);

@@ -169,6 +169,36 @@ TEST(Notes, AreNotWrittenWhereTheyCouldCostTheHolderItsLease) {
   EXPECT_FALSE(NotesAtARenewal(bench));
 }
 
+TEST(Notes, ThatAreSlowerStillGoOnlyToAHolderThatHasLongBeenIdle) {
+  const auto asks = [](Activity activity, Duration took) {
+    Bench bench(Yielding());
+    AnswerTheDryRunAfter(bench, milliseconds(2001));
+    bench.server.EditByHand([activity](LeaseRecord* record) {
+      record->generation = "1";
+      record->activity = ActivityReport(1, activity, 7);
+    });
+    int renewals = 0;
+    for (; renewals < 20 && !NotesAtARenewal(bench); ++renewals) {
+      if (bench.request) bench.Deliver(took);
+      if (!bench.request) bench.Run(seconds(2));
+    }
+    EXPECT_GE(renewals, 3);
+    return renewals < 20;
+  };
+  EXPECT_TRUE(asks(Activity::kIdle, milliseconds(2400)));
+  EXPECT_FALSE(asks(Activity::kCommand, milliseconds(2400)));
+}
+
+TEST(Notes, WaitForRetryAfter) {
+  for (const RequestKind kind : {RequestKind::kCheck, RequestKind::kWant}) {
+    Bench bench(Yielding());
+    StandByInNeed(bench);
+    ASSERT_TRUE(RunUntil(bench, kind, seconds(1)));
+    bench.FailWith(ErrorCode::kThrottled, milliseconds(10), seconds(6));
+    EXPECT_FALSE(RunUntil(bench, kind, milliseconds(5600)));
+  }
+}
+
 TEST(Notes, HeedTheShorterTimesOfTheHolder) {
   Bench bench(Yielding());
   AnswerTheDryRunAfter(bench, seconds(1));
@@ -225,6 +255,23 @@ TEST(Notes, FindAGapBetweenSlowRenewalsOnlyWhereTheLeaseIsNotNeeded) {
   EXPECT_TRUE(PausesAfterARenewalOf(seconds(2), false));
   EXPECT_FALSE(PausesAfterARenewalOf(seconds(2), true));
   EXPECT_FALSE(PausesAfterARenewalOf(milliseconds(2001), false));
+}
+
+TEST(Notes, FindAGapBetweenSlowerRenewalsOnceTheHolderHasLongBeenIdle) {
+  Bench bench(Yielding());
+  bench.server.CreateByHand(Bench::Free());
+  bench.Step(Tick{});
+  while (bench.core.Snapshot().renewals < 6) {
+    if (!bench.request) bench.Run(seconds(2));
+    if (bench.request) bench.Deliver();
+  }
+  bench.Run(seconds(2));
+  ASSERT_EQ(bench.InFlight(), RequestKind::kRenew);
+  bench.Deliver(milliseconds(2400));
+  bench.Run(milliseconds(1100));
+  EXPECT_FALSE(bench.request);
+  bench.Run(milliseconds(200));
+  EXPECT_EQ(bench.InFlight(), RequestKind::kRenew);
 }
 
 TEST(Notes, ThatMetARenewalAreWrittenOnTheNextVersion) {

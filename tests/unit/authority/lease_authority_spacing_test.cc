@@ -81,6 +81,16 @@ TEST(Spacing, IsWhatTheServerAskedForUpToOneInterval) {
   }
 }
 
+TEST(Spacing, OfAStandbyIsWhatTheServerAskedForUpToOneLeaseDuration) {
+  for (const auto& [asked, waited] : {std::pair{seconds(6), seconds(6)},
+                                      std::pair{seconds(60), seconds(15)}}) {
+    Bench bench;
+    bench.Step(Tick{});
+    bench.FailWith(ErrorCode::kThrottled, milliseconds(10), asked);
+    ExpectNext(bench, RequestKind::kRead, waited);
+  }
+}
+
 // Looks at once, but does not write again and again against another writer.
 TEST(Spacing, OfALosersNextWriteIsOneIntervalFromSending) {
   Bench bench;
