@@ -115,6 +115,38 @@ def test_a_log_handler_that_blocks_does_not_keep_lost_shards_running(member, pro
     assert lines(one, 2) == ["stopped"] * 2
 
 
+SLOW_QUERIES = {
+    "threads": """
+        def work(shard):
+            print("started")
+            sys.stdin.readline()
+            print(shard.generation() > 0)
+            shard.stopping.wait()
+        tenure.shards(1, work)
+    """,
+    "asyncio": """
+        async def work(shard):
+            print("started")
+            await asyncio.to_thread(sys.stdin.readline)
+            print(await shard.generation() > 0)
+            await shard.stopping.wait()
+        asyncio.run(aio.shards(1, work))
+    """,
+}
+
+
+@pytest.mark.parametrize("text", SLOW_QUERIES.values(), ids=SLOW_QUERIES)
+def test_a_slow_response_does_not_cost_a_shard_its_generation(member, program, text):
+    pod = member("one")
+    one = program(pod.control_socket, text)
+    assert one.hear() == "started"
+    pod.freeze()
+    one.tell("ask")
+    assert one.is_silent(2.5)
+    pod.thaw()
+    assert one.hear() == "True"
+
+
 def test_many_locks_do_not_hold_up_a_run(member, program):
     one = program(member("one", "--absent-lease=take", "--lock-rate=0").control_socket, """
         locks = [tenure.lock(str(key)) for key in range(70)]

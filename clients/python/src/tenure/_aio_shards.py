@@ -7,7 +7,16 @@ from collections.abc import Awaitable, Callable
 from tenure import BETWEEN_TERMS, CHECK_STOP_EVERY, Claim, _check_work, _now
 from tenure._aio_grant import acquire, send, turns_for, unlock
 from tenure._aio_sidecar import query
-from tenure._assignment import Assignment, BaseShard, Listed, Running, poll_interval, shard_count
+from tenure._assignment import (
+    BETWEEN_QUERIES,
+    QUERY_FOR,
+    Assignment,
+    BaseShard,
+    Listed,
+    Running,
+    poll_interval,
+    shard_count,
+)
 from tenure._grant import FAILED, Grant, unlock_message
 from tenure._grant_kinds import JoinRequest
 
@@ -24,7 +33,12 @@ class Shard(BaseShard):
         """The fencing token for a write that begins now, also while the shard drains.
         Queries the sidecar each time. Raises NotHeld."""
         async with turns_for(self._source._address, "shards"):
-            return self._generation_of(Claim() if self._why else await query(self._source))
+            until = _now() + QUERY_FOR
+            while not self._is_answered(
+                claim := Claim() if self._why else await query(self._source), until
+            ):
+                await asyncio.sleep(BETWEEN_QUERIES)
+            return self._generation_of(claim)
 
     def _stop(self) -> None:
         self.stopping.set()

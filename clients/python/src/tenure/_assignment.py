@@ -27,6 +27,8 @@ FIRST_RESTART = 1.0  # seconds
 LONGEST_RESTART = 30.0  # seconds; work that ran for so long starts over at FIRST_RESTART
 POLL_BYTES_A_SECOND = 500_000  # each change sends the whole list again
 RETURNS_WITHIN = 2.0  # seconds after a loss; work that takes longer is logged
+QUERY_FOR = 10.0  # seconds; all shards may ask at once, and a delay must not cost a checkpoint
+BETWEEN_QUERIES = 0.1  # seconds
 LOST = "the shard was lost"
 
 
@@ -105,6 +107,9 @@ class BaseShard:
         self._why = self._why or why
         self._overdue = self._overdue or _Reminder(RETURNS_WITHIN)
         self._stop()
+
+    def _is_answered(self, claim: Claim, until: float) -> bool:
+        return bool(self._why or claim._status or claim.seconds_left()) or _now() >= until
 
     def _generation_of(self, claim: Claim) -> int:
         if claim._status or claim._generation not in (0, self._listed.generation):

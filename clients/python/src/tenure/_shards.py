@@ -15,7 +15,16 @@ from . import (
     _now,
     _sleep,
 )
-from ._assignment import Assignment, BaseShard, Listed, Running, poll_interval, shard_count
+from ._assignment import (
+    BETWEEN_QUERIES,
+    QUERY_FOR,
+    Assignment,
+    BaseShard,
+    Listed,
+    Running,
+    poll_interval,
+    shard_count,
+)
 from ._grant import FAILED, Grant, unlock_message
 from ._grant_kinds import JoinRequest
 from ._granted_term import acquire, send
@@ -33,7 +42,12 @@ class Shard(BaseShard):
         """The fencing token for a write that begins now, also while the shard drains.
         Queries the sidecar each time. Raises NotHeld."""
         with turns_for(self._source._address, "shards").take():
-            return self._generation_of(Claim() if self._why else self._source._ask())
+            until = _now() + QUERY_FOR
+            while not self._is_answered(
+                claim := Claim() if self._why else self._source._ask(), until
+            ):
+                time.sleep(BETWEEN_QUERIES)
+            return self._generation_of(claim)
 
     def _stop(self) -> None:
         self.stopping.set()
