@@ -147,7 +147,7 @@ def test_a_bundled_program_gets_its_generation(project, false, form):
     ("shards(1, () => {}, { socket: 'a' })", "controlSocket"),
     ("eachTerm('', () => {}, { timeoutMs: 1 })", "signal"),
     ("held('', () => {}, { timeout: 1 })", "timeoutMs"),
-    ("held('', () => {}, { timeoutMs: '500' })", "a number"),
+    ("held('', () => {}, { timeoutMs: '5s' })", "a number"),
     ("held(() => {})", "lease"),
     ("held('', function* () {})", "generator"),
     ("lock('a', () => {}, { timeoutMs: NaN })", "a number"),
@@ -161,6 +161,21 @@ def test_a_wrong_option_is_refused_with_the_known_ones(program, false, wrong, na
     said = program(f"process.env.TENURE_CONTROL_SOCKET = 'none'; tenure.{wrong}.catch(report);")
     name, _, message = said.hear().partition(": ")
     assert (name, false.targets) == ("TypeError", []) and named in message
+
+
+@pytest.mark.parametrize("timeout", ["'500'", "null"])
+def test_digits_and_null_are_timeouts_that_end(program, member, timeout):
+    socket = member("one").control_socket
+    one = program(f"""
+        const controlSocket = '{socket}';
+        const options = {{ controlSocket, timeoutMs: {timeout} }};
+        const name = (error) => error.constructor.name;
+        tenure.lock('a', async () => {{
+          console.log(await tenure.lock('a', () => {{}}, options).catch(name));
+          console.log(await tenure.once('r', () => {{}}, {{ ...options, key: 'a' }})
+            .catch((error) => error instanceof tenure.NotHeld));
+        }}, {{ controlSocket, holdAtLeastMs: null }});""")
+    assert [one.hear(), one.hear()] == ["Busy", "true"]
 
 
 def test_a_setup_error_is_still_a_range_error(program):

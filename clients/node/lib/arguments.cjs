@@ -15,18 +15,20 @@ const isNumeric = (value) => isNumber(value) || (typeof value === 'string' && /^
 const STRING = ['a string', (value) => value === null || typeof value === 'string'];
 /** @type {Type} */
 const BOOLEAN = ['true or false', (value) => value === null || typeof value === 'boolean'];
+/** Read it with Number(), so null is 0. @type {Type} */
+const MILLISECONDS = ['a number', (value) => value === null || isNumeric(value)];
 /** @satisfies {Record<string, Type>} */
 const TYPES = {
   address: STRING,
   controlSocket: STRING,
   count: ['a number', isNumeric],
-  holdAtLeastMs: ['a number', isNumeric],
+  holdAtLeastMs: MILLISECONDS,
   key: ['a string', (value) => typeof value === 'string'],
   lapse: BOOLEAN,
   lease: STRING,
   release: BOOLEAN,
   signal: ['an AbortSignal', (value) => value === null || typeof value.aborted === 'boolean'],
-  timeoutMs: ['a number', isNumber],
+  timeoutMs: MILLISECONDS,
 };
 
 /**

@@ -57,7 +57,7 @@ async function lock(key, work, options = {}) {
     throw new RangeError(`holdAtLeastMs must be 0 to 366 days, not ${holdAtLeastMs}`);
   }
   const path = controlPath(controlSocket);
-  const holdAtLeast = holdAtLeastMs === 0 ? '' : `${Math.ceil(holdAtLeastMs)}ms`;
+  const holdAtLeast = Number(holdAtLeastMs) === 0 ? '' : `${Math.ceil(holdAtLeastMs)}ms`;
   const { answer, grant } = await Grant.acquire({
     address: path,
     kind: 'lock',
@@ -65,7 +65,7 @@ async function lock(key, work, options = {}) {
     subject: `the lock '${key}'`,
     retry: retryPolicy(path, 'lock()', ['busy', 'limit']),
     inspection: keyInspection(key),
-    timeoutMs,
+    timeoutMs: Number(timeoutMs),
     signal,
   });
   if (answer.reason === 'busy') throw busy(answer);

@@ -35,7 +35,7 @@ async function acquireRun(run, { key, lease, lapse = false, controlSocket, timeo
   if (key !== undefined) checkKey(key);
   if (key && lease) throw new RangeError('once() takes a key or a lease, not both: a run by key needs no lease');
   const address = controlPath(controlSocket);
-  const common = { address, subject: `the run ${run}`, run: { lapse }, timeoutMs, signal };
+  const common = { address, subject: `the run ${run}`, run: { lapse }, timeoutMs: Number(timeoutMs), signal };
   const result = await Grant.acquire(key ? {
     ...common,
     kind: 'lock',

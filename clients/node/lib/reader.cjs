@@ -39,7 +39,7 @@ class Reader {
   async held(work, options = {}) {
     checkArguments('held()', work, options, ['timeoutMs', 'signal', 'release']);
     const { timeoutMs = Infinity, signal, release = false } = options;
-    const term = await this.#begin(timeoutMs, signal);
+    const term = await this.#begin(Number(timeoutMs), signal);
     let failed = false;
     try {
       return await work(term);
