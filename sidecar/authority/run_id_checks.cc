@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cstddef>
+#include <cstdint>
 
 #include "sidecar/authority/run_id.h"
 #include "sidecar/base/text.h"
@@ -21,9 +22,15 @@ bool HasUnexpandedVariable(std::string_view id) {
          id.contains("{{") || id.contains('`');
 }
 
+// Its minus sign is no separator.
+bool IsNegativeNumber(std::string_view id) {
+  return id.starts_with('-') && ReadNumber<std::uint64_t>(id.substr(1));
+}
+
 }  // namespace
 
 bool MayLackAValue(std::string_view id) {
+  if (IsNegativeNumber(id)) return false;
   if (id.find_first_of("$%{<[\"'") != std::string_view::npos) return true;
   for (;;) {
     const std::size_t end = id.find_first_of(kSeparators);
@@ -51,6 +58,7 @@ std::string RunIdError(const std::string& id, const std::string& source) {
            " is not a valid run id; use at most 253 printable ASCII "
            "characters without spaces";
   }
+  if (IsNegativeNumber(id)) return "";
   for (const char edge : {id.front(), id.back()}) {
     if (edge != ':' && edge != '-') continue;
     return found + " begins or ends with \"" + edge +

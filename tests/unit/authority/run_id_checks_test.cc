@@ -22,6 +22,7 @@ TEST(RunIdChecks, NameTheMistakeInAnId) {
   }
   EXPECT_EQ(RunIdError("bill:2026-11-29", "the id"), "");
   EXPECT_EQ(RunIdError("costs:$5", "the id"), "");
+  EXPECT_EQ(RunIdError("-1002", "the id"), "");
 }
 
 TEST(RunIdChecks, DoubtAnIdWithAnEmptyOrNullPart) {
@@ -29,7 +30,8 @@ TEST(RunIdChecks, DoubtAnIdWithAnEmptyOrNullPart) {
        {"day:%F", "day::1", "day:null", "None/1", "a.undefined"}) {
     EXPECT_TRUE(MayLackAValue(id)) << id;
   }
-  for (const char* id : {"bill", "bill:2026-11-29", "s3://bucket/nullable"}) {
+  for (const char* id :
+       {"bill", "bill:2026-11-29", "s3://bucket/nullable", "-1002"}) {
     EXPECT_FALSE(MayLackAValue(id)) << id;
   }
 }
