@@ -8,6 +8,7 @@ import functools
 import os
 import resource
 import statistics
+import subprocess
 import threading
 import time
 
@@ -114,6 +115,32 @@ def dead_pod(stage, options):
         times = list(pool.map(trial, range(len(pairs))))
     table(f"Lease duration {DURATION} s, {len(times)} trials", "Median, s", "Worst, s")
     row("Dead pod until the next grant", f"{statistics.median(times):.1f}", f"{max(times):.1f}")
+
+
+def skip(stage, _options):
+    def trial(index):
+        time.sleep(index / 5)  # at any point between two renewals
+        flags = "--control-socket", waiter.control_socket, "--lock=job", "--skip-if-held"
+        began = time.monotonic()
+        command = [Tenure.program, "exec", *flags, "--", "false"]
+        subprocess.run(command, capture_output=True, check=True)
+        return time.monotonic() - began
+
+    holder, waiter = stage.member(), stage.member()
+    table("--skip-if-held beside another pod's holder, 10 trials", "Median, s", "Worst, s")
+    for title, bind in ("Its death would be seen at once", "true"), ("Any other", "false"):
+        with (
+            http_socket.Connection(holder.control_socket) as link,
+            concurrent.futures.ThreadPoolExecutor(10) as pool,
+        ):
+            grant = link.ask("POST", f"/v1/lock?key=job&wait=30s&bind={bind}").json()["grant"]
+            trials = [pool.submit(trial, index) for index in range(10)]
+            while not all(one.done() for one in trials):
+                assert holder.get(f"/v1/grant?grant={grant}").status == 200
+                time.sleep(1)
+            post(holder, f"/v1/unlock?grant={grant}")
+        times = [one.result() for one in trials]
+        row(title, f"{statistics.median(times):.1f}", f"{max(times):.1f}")
 
 
 class Worker:
@@ -230,7 +257,7 @@ def memory(stage, options):
 
 PARTS = {
     part.__name__: part
-    for part in (speed, hot_key, once, expired_hold, dead_pod, roll_out, shards, memory)
+    for part in (speed, hot_key, once, expired_hold, dead_pod, skip, roll_out, shards, memory)
 }
 
 
