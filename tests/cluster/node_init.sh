@@ -14,6 +14,10 @@ mount -t tmpfs tmpfs /run
 # A kubelet has a socket here, whatever its --root-dir.
 mkdir -p /var/lib/kubelet
 mount -t tmpfs tmpfs /var/lib/kubelet
+# It also links logs here, and before 1.30 it ignores podLogsDir.
+mount -t tmpfs tmpfs /var/log
+mkdir -p pods /var/log/pods
+mount --bind pods /var/log/pods
 # A /sys that shows this network, with the machine's control groups in it. They are made
 # private first: to unmount the copy would otherwise unmount the original.
 mkdir /run/cgroup
