@@ -178,10 +178,14 @@ def test_unguarded_and_gated_pods_are_found_on_every_page(admin):
     )  # fmt: skip
     space = admin.namespace
     for flags in ("", "-A -n default"):
-        checks = check(admin, flags, FAILED)
-        assert objects(checks["sidecars"]) == [f"Pod {space}/a-first", f"Pod {space}/z-last"]
-        assert objects(checks["scheduling-gates"]) == [f"Pod {space}/stuck"]
-        assert objects(checks["workloads"]) == [f"CronJob {space}/x", f"StatefulSet {space}/x"]
+        # With -A, it also finds what other tests have left in their namespaces.
+        found = {
+            name: [thing for thing in objects(one) if not flags or f" {space}/" in thing]
+            for name, one in check(admin, flags, FAILED).items()
+        }
+        assert found["sidecars"] == [f"Pod {space}/a-first", f"Pod {space}/z-last"]
+        assert found["scheduling-gates"] == [f"Pod {space}/stuck"]
+        assert found["workloads"] == [f"CronJob {space}/x", f"StatefulSet {space}/x"]
     assert "delete pod stuck" in admin.run("tenure check --wait --timeout=1s", FAILED)
 
 
