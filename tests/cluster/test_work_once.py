@@ -92,5 +92,7 @@ def test_each_workload_works_exactly_once_through_an_upgrade(earlier_release, ap
     assert app.sidecar_images() == {old}
     first_tick = current_tick() + 1
     new = install_tenure(app, "charts/tenure", "registry.example.com/tenure")
+    # As the upgrade guide says: the next hook could be a retry of the one that 0f8e0ab recorded.
+    app.shell(f"tenure runs --namespace {app.shop.name} --lease hook forget hook")
     roll_out_and_count(app, first_tick)
     assert app.sidecar_images() == {new}
