@@ -16,6 +16,7 @@ from control_plane import ControlPlane
 
 RETRY_AFTER = 6  # seconds
 IN_FLIGHT = 1.5  # seconds in which a request may have left before the 429 was read
+SETTLING = 12  # seconds after a write of a lease in which its holder reads without waiting in full
 _STATUS = json.dumps({"kind": "Status", "status": "Failure", "code": 429}).encode()
 TOO_MANY = (
     b"HTTP/1.1 429 Too Many Requests\r\nContent-Type: application/json\r\n"
@@ -42,6 +43,7 @@ class Gateway:
         self.throttled = False  # 429 for everything but renewals
         self.early: list[str] = []  # requests that were repeated before their Retry-After
         self._refused: dict[str, float] = {}
+        self._wrote_lease = float("-inf")
         self._open: set[asyncio.StreamWriter] = set()
         self._tasks: set[asyncio.Task] = set()
         self._client = ssl.create_default_context(cafile=plane.ca_bundle)
@@ -91,6 +93,8 @@ class Gateway:
                 return
             method, target = head.decode().split(" ", 2)[:2]
             request = f"{'WATCH' if 'watch=' in target else method} {target.partition('?')[0]}"
+            if method == "PUT" and request.endswith("/job") and "dryRun" not in target:
+                self._wrote_lease = time.monotonic()
             if self.throttled and not RENEWAL.fullmatch(request):
                 self._note_refusal(request)
                 near.write(TOO_MANY)
@@ -104,7 +108,7 @@ class Gateway:
         since = now - self._refused.get(request, now - RETRY_AFTER)
         if since > RETRY_AFTER - 0.5:
             self._refused[request] = now
-        elif since > IN_FLIGHT:
+        elif since > IN_FLIGHT and now - self._wrote_lease > SETTLING:
             self.early.append(request)
 
     async def _pass_responses(
