@@ -56,9 +56,11 @@ def team(own_plane, tmp_path, major):
     for account in ("default", "api"):
         made.kubectl("create", "serviceaccount", account)
     yield made
-    kinds = ["validating", *["mutating"] * binaries.injects()]
-    listed = ",".join(f"{kind}admissionpolic{end}" for kind in kinds for end in ("y", "ybinding"))
-    made.kubectl("delete", f"{listed},crd", "--all")
+    # `kubectl delete --all` fails on the empty lists of these kinds in Kubernetes 1.30.
+    for kind in ("validatingadmissionpolicies", "validatingadmissionpolicybindings"):
+        own_plane.request("DELETE", f"/apis/admissionregistration.k8s.io/v1/{kind}")
+    mutating = "mutatingadmissionpolicy,mutatingadmissionpolicybinding," * binaries.injects()
+    made.kubectl("delete", f"{mutating}crd", "--all")
     made.kubectl("delete", "clusterrole", "tenure-lease", "tenure-label-pod", "--ignore-not-found")
 
 
