@@ -173,7 +173,9 @@ class Stage(contextlib.ExitStack):
         hold = HOLD if scenario.subject == "held_lock" and not self.plain else 0
         if hold and first and scenario.entry == "exec" and scenario.fault in KILLS:
             hold = ENDLESS
-        tries = key == "job" and not first and (role == "trying" or scenario.pods == "ticks")
+        # A try does not queue, so the holds of a broken pod that waits would leave it no turn.
+        trying = role == "trying" and (scenario.pods, scenario.subject) != ("broken", "held_lock")
+        tries = key == "job" and not first and (trying or scenario.pods == "ticks")
         timeout = 0 if tries else request.timeout
         return dataclasses.replace(request, work=key, key=key, timeout=timeout, hold=hold)
 
