@@ -78,6 +78,12 @@ TEST(Spacing, IsWhatTheServerAskedForUpToOneInterval) {
     StartSettling(reader);
     reader.FailWith(ErrorCode::kThrottled, milliseconds(10), asked);
     ExpectNext(reader, RequestKind::kRead, waited);
+    Bench leaver;
+    leaver.Acquire();
+    leaver.Step(Drain{});
+    PassUntil(leaver, RequestKind::kRelease);
+    leaver.FailWith(ErrorCode::kThrottled, milliseconds(10), asked);
+    ExpectNext(leaver, RequestKind::kRelease, waited);
   }
 }
 

@@ -67,7 +67,8 @@ void GrantScene::OnServer(const std::function<void()>& task) {
   done->get_future().wait();
 }
 
-GrantCaller& GrantScene::Ask(const std::string& target, Surface surface) {
+GrantCaller& GrantScene::Ask(const std::string& target, Surface surface,
+                             os::Descriptor attached) {
   http::Request request = headers;
   const bool reads = target.starts_with("grant") ||
                      target.starts_with("shards") || target == "locks";
@@ -76,6 +77,7 @@ GrantCaller& GrantScene::Ask(const std::string& target, Surface surface) {
   request.host = "localhost";
   request.host_fields = 1;
   GrantCaller& caller = callers_.emplace_back();
+  caller.attached = std::move(attached);
   OnServer([&] {
     const auto call =
         Resolve(request, surface, board_.leases(), composer_.Slot());

@@ -33,7 +33,7 @@ struct GrantCaller final : http::Channel {
   void CloseIfClientLeaves() override { watched = true; }
   bool ClientHasLeft() override { return false; }
   http::PeerIds peer() override { return {}; }
-  os::Descriptor TakeDescriptor() override { return {}; }
+  os::Descriptor TakeDescriptor() override { return std::move(attached); }
 
   // "200", "409 lost"; empty while it waits.
   std::string Result() const;
@@ -41,6 +41,7 @@ struct GrantCaller final : http::Channel {
   std::string Grant() const { return "grant=" + body.value("grant", ""); }
 
   std::shared_ptr<GrantExchange> exchange;
+  os::Descriptor attached;
   bool watched = false;
   std::optional<http::Reply> reply;
   nlohmann::json body;
@@ -54,7 +55,8 @@ class GrantScene final : ControlPort, GroupPort {
 
   // `target`: "term?wait=1s", for POST or GET /v1/term?wait=1s.
   GrantCaller& Ask(const std::string& target,
-                   Surface surface = Surface::kControl);
+                   Surface surface = Surface::kControl,
+                   os::Descriptor attached = {});
   void HangUp(GrantCaller* caller);
   void Publish(AuthoritySnapshot snapshot, std::size_t lease = 0);
   // As the driver may, between the server's reading of the board and the clock.

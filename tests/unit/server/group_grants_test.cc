@@ -156,6 +156,14 @@ TEST(GroupRoutes, ABoundLockIsWatchedAndABusyTrySaysSo) {
   EXPECT_EQ(caller.body["watched"], true);
 }
 
+TEST(GroupRoutes, ALockWithTheInitOfAContainerIsWatched) {
+  os::Descriptor init = os::OpenProcess(1);
+  if (init.get() < 0) GTEST_SKIP() << "this kernel has no pidfds";
+  GrantScene scene(InGroup());
+  scene.Ask("lock?key=a", Surface::kControl, std::move(init));
+  EXPECT_TRUE(scene.GroupReplies(Granted()).watched);
+}
+
 TEST(GroupRoutes, HoldsAndResultsReachTheGroup) {
   GrantScene scene(InGroup());
   scene.headers.hold_needs_success = true;
