@@ -18,9 +18,11 @@ void CheckGroupObject(const group::Object& read) {
          "a readable record can be deleted with preconditions");
   const group::Object again =
       kube::DecodeGroupObject(kube::EncodeRecord("ns", "g", read));
-  Expect(again.name == read.name && again.holder == read.holder &&
-             again.mark == read.mark && again.key == read.key &&
-             again.seconds == read.seconds,
+  Expect(again.name == read.name && again.runs.size() == read.runs.size(),
+         "runs survive encoding", read.name);
+  if (read.holder.empty()) return;  // a Lease of runs has nothing else
+  Expect(again.holder == read.holder && again.mark == read.mark &&
+             again.key == read.key && again.seconds == read.seconds,
          "a record survives encoding", read.name);
 }
 
