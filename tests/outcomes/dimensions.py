@@ -39,6 +39,10 @@ class Scenario(NamedTuple):
         failing_shard = (self.subject, self.work) == ("shard", "fails")
         return failing_shard or self.fault in ("quota", "finalizer")
 
+    @property
+    def released_holder_stalls(self) -> bool:
+        return (self.pods, self.fault) == ("mixed", "slow_api") and self.subject in ("lease", "run")
+
 
 # The pairs of values that no scenario has, and why.
 IMPOSSIBLE = {
@@ -56,6 +60,7 @@ IMPOSSIBLE = {
     },
 }
 NOT_COVERED = (
+    "a lease with a released sidecar on a slow server: it leaves no gap for a request",
     "the ShedLock provider: tests/examples compares it with the JDBC provider",
     "O6's metric for --direct and for a new pod at each tick: no sidecar lives to be scraped",
     "O2, O4 and O5 for the calls of a released sidecar: it has the faults that they describe",
@@ -119,7 +124,7 @@ def all_pairs() -> list[Scenario]:
     chosen = list(SAMPLE)
     missing = pairs_of(possible()) - pairs_of(chosen)
     shuffled = random.Random(0).sample(possible(), len(possible()))
-    candidates = {scenario: scenario.pairs for scenario in shuffled}
+    candidates = {one: one.pairs for one in shuffled if not one.released_holder_stalls}
     while missing:
         best = max(candidates, key=lambda scenario: len(candidates[scenario] & missing))
         chosen.append(best)
