@@ -46,6 +46,14 @@ TEST(RegularUse, ContinuousUseForMoreThanTwoPausesEndsIt) {
   EXPECT_EQ(ExpectedAfter({6, 4, 4, 5}), seconds(0));
 }
 
+TEST(RegularUse, CountsByTheClockThatWentLeast) {
+  RegularUse use(seconds(5));
+  use.OnUse({seconds(0), seconds(0)}, false);
+  use.OnUse({seconds(100), seconds(20)}, false);
+  use.OnUse({seconds(200), seconds(21)}, true);
+  EXPECT_EQ(use.ExpectedFor({seconds(300), seconds(22)}), seconds(29));
+}
+
 TEST(RegularUse, RunsOutWithTime) {
   RegularUse use(seconds(5));
   Moment now;
