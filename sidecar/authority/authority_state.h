@@ -91,7 +91,6 @@ class LeaseAuthority::State {
   void EndRelease(bool acknowledged);
   void AfterRelease(const LeaseRecord& record);
   void BackOff(const Pending& request, Duration retry_after);
-  Duration Obeyed(Duration retry_after) const;
   void Refuse(const char* reason, const std::string& message,
               Refusal::Of of = Refusal::Of::kRecord);
   void Warn(WarningReason reason, const std::string& message);

@@ -284,16 +284,21 @@ void LeaseAuthority::State::Failed(const Pending& request,
     // We cannot hold without this write, even if our notes were accepted.
     if (!note && refusal_.of == Refusal::Of::kWrites) writes_accepted_ = false;
   }
+  // If this process holds the lease, or may, its next request matters more.
+  const Duration most =
+      term_ || release_ || !unsettled_.empty()
+          ? std::max(schedule_.Spacing(), schedule_.Interval())
+          : std::chrono::seconds(options_.times.lease_duration_seconds);
+  const Duration retry_after = std::min(error.retry_after, most);
   if (note) {
     if (demand_.WaitsForHolder(seen_.record(), Silent(now_.instant)))
       SuspectWrites(request, error);
     Deadline& again = kind == RequestKind::kWant ? want_after_ : check_after_;
-    again = Later(again, Deadline{now_.instant, Obeyed(error.retry_after)},
-                  now_.instant);
+    again = Later(again, Deadline{now_.instant, retry_after}, now_.instant);
     RetryNote(kind, error.code);
     return;
   }
-  BackOff(request, error.retry_after);
+  BackOff(request, retry_after);
   if (kind != RequestKind::kRead) SuspectWrites(request, error);
   if (kind == RequestKind::kRead) {
     settling_failed_ = acquire_unknown_;
@@ -523,19 +528,9 @@ void LeaseAuthority::State::BackOff(const Pending& request,
   const Duration base = soon ? schedule_.Spacing() : interval;
   read_after_ = write_after_ = Deadline{request.write.sent.instant, base};
   if (retry_after > Duration{0}) {
-    read_after_ = write_after_ = Deadline{
-        now_.instant, std::max(Obeyed(retry_after), std::min(base, interval))};
+    read_after_ = write_after_ =
+        Deadline{now_.instant, std::max(retry_after, std::min(base, interval))};
   }
-}
-
-// The part of Retry-After that is waited. If this process holds the lease, or
-// may, its next request matters more.
-Duration LeaseAuthority::State::Obeyed(Duration retry_after) const {
-  const Duration most =
-      term_ || release_ || !unsettled_.empty()
-          ? std::max(schedule_.Spacing(), schedule_.Interval())
-          : std::chrono::seconds(options_.times.lease_duration_seconds);
-  return std::min(retry_after, most);
 }
 
 }  // namespace tenure

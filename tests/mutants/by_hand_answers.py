@@ -95,8 +95,8 @@ MUTANTS = {
     ),
     "retry-after-is-believed-without-a-limit": (
         AUTHORITY,
-        "  return std::min(retry_after, most);",
-        "  return std::min(retry_after, std::max(retry_after, most));",
+        "retry_after = std::min(error.retry_after, most);",
+        "retry_after = std::min(error.retry_after, std::max(error.retry_after, most));",
     ),
     "a-409-to-a-renewal-is-not-read": (
         AUTHORITY,

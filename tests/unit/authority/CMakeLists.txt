@@ -4,7 +4,7 @@ tenure_test(authority_test
           lease_authority_answers_test.cc lease_authority_test.cc
           lease_authority_clusters_test.cc
           lease_authority_control_test.cc lease_authority_need_test.cc
-          lease_authority_notes_test.cc
+          lease_authority_notes_test.cc lease_authority_overtaken_test.cc
           lease_authority_old_writes_test.cc
           lease_authority_outcome_test.cc
           lease_authority_pacing_test.cc lease_authority_pause_test.cc
