@@ -218,7 +218,11 @@ def test_the_guide_installs_the_policy_before_the_workloads(kubernetes, tmp_path
         terminal = Administrator(tmp_path, started, server, helm)
         terminal.add_account("default")
         (script,) = commands(GUIDE, "Ordering with the admission policy")
-        terminal.run(script.replace("1.37", f"1.{binaries.minor()}"))
+        version = f"1.{binaries.minor()}"
+        if binaries.minor() < 36:
+            beta = "admissionregistration.k8s.io/v1beta1/MutatingAdmissionPolicy"
+            version += f" --api-versions {beta}"
+        terminal.run(script.replace("1.37", version))
         terminal.run(
             "kubectl create rolebinding all --clusterrole=cluster-admin"
             " --serviceaccount=default:default"
