@@ -239,6 +239,7 @@ class ControlPlane:
             input=stdin,
             capture_output=True,
             text=True,
+            timeout=900,  # `delete` waits for ever for a pod on a dead node
         )
         if check and done.returncode != 0:
             raise RuntimeError(f"kubectl {' '.join(done.args[3:])}: {done.stderr}")

@@ -10,6 +10,7 @@ PREFIX = "10.199.0"
 # etcd, the API server, the registry and the stores listen here.
 ADDRESS = f"{PREFIX}.1"
 BRIDGE = "nodes"
+BRIDGE_MAC = "02:00:00:00:00:01"
 SERVICES = "10.96.0.0/16"
 
 
@@ -26,7 +27,9 @@ def enter():
     if libc.unshare(CLONE_NEWNET) != 0:
         raise OSError(ctypes.get_errno(), "cannot make a network of its own")
     ip("link", "set", "lo", "up")
-    ip("link", "add", BRIDGE, "type", "bridge")
+    # A bridge without a MAC address of its own takes that of a port. When that node is
+    # removed, the others lose the API server until their ARP entries expire.
+    ip("link", "add", BRIDGE, "address", BRIDGE_MAC, "type", "bridge")
     ip("address", "add", f"{ADDRESS}/24", "dev", BRIDGE)
     ip("link", "set", BRIDGE, "up")
 

@@ -146,10 +146,12 @@ def test_a_node_without_power_is_followed_on_another(cluster, shop, ledger, sigh
     node = ledger.pod(holder).node
     began = boot_now_ns()
     node.cut_power()
-    next_one = follower(sight, holder)
-    figures.note(figures.NO_POWER, tenure=f"{seconds_since(began):.1f} s")
-    told(shop, "ledger", next_one, (next_one, "LeaseAcquired"))
-    node.start()
-    cluster.connect_nodes()
-    node.wait_ready()
+    try:
+        next_one = follower(sight, holder)
+        figures.note(figures.NO_POWER, tenure=f"{seconds_since(began):.1f} s")
+        told(shop, "ledger", next_one, (next_one, "LeaseAcquired"))
+    finally:
+        node.start()
+        cluster.connect_nodes()
+        node.wait_ready()
     ledger.rolled_out()
