@@ -76,8 +76,9 @@ TEST(RunIdChecks, TrustPathsTokensAndClassNames) {
   for (const char* id :
        {"bill", "bill:2026-11-29", "s3://bucket/nullable", "-1002", "chat:-7",
         "/data/a.csv", "load:/data/a.csv", "./a.csv", "../in/a.csv",
-        "file:///data/a.csv", "a%20b", "Mail::Digest:7", "aGVsbG8gd29ybGQ=",
-        "msg:q83v//7cuphUMhA+/Q==", "-Nx3aB_9kLmQ--pZ", "video:dQw4w9WgXc-"}) {
+        "file:///data/a.csv", "a%20b", "a%0Ab", "Mail::Digest:7",
+        "aGVsbG8gd29ybGQ=", "msg:q83v//7cuphUMhA+/Q==", "-Nx3aB_9kLmQ--pZ",
+        "video:dQw4w9WgXc-"}) {
     EXPECT_FALSE(MayLackAValue(id)) << id;
   }
 }
