@@ -109,7 +109,7 @@ left-out:  ## list the tests that CI does not run; fail for a file that has no r
 	@$(PYTHON) tests/left_out.py
 
 .PHONY: verify
-verify:  ## every suite, linter and sanitizer, in three lanes; continues after a failure
+verify:  ## every suite, linter and sanitizer, in four lanes; continues after a failure
 	@tools/verify.sh
 
 # make sim SEEDS=100000 runs long.
@@ -142,12 +142,17 @@ cluster-sample:  ## CI's part of cluster-test: installation, freezes, billing, a
 # The other suites run on the version in tests/apiserver/go/go.mod. For all real-pod tests
 # on one of these: TENURE_KUBERNETES=1.34 make cluster-test
 KUBERNETES ?= 1.29 1.30 1.34 1.34-beta
-.PHONY: older-kubernetes
-older-kubernetes: build  ## the charts and the README's real pods on Kubernetes 1.29, 1.30, 1.34
+.PHONY: older-kubernetes older-charts older-pods
+older-kubernetes:  ## the charts and the README's real pods on Kubernetes 1.29, 1.30, 1.34
+	@$(MAKE) --keep-going older-charts older-pods
+
+older-charts: OLDER_RING := charts
+older-pods: OLDER_RING := cluster:installation
+older-charts older-pods: build
 	@tools/install_packages.sh release test stores cluster
 	@failed=0; for version in $(KUBERNETES); do \
 	  echo "Kubernetes $$version" >&2; \
-	  TENURE_KUBERNETES=$$version $(RUN) charts cluster:installation || failed=1; \
+	  TENURE_KUBERNETES=$$version $(RUN) $(OLDER_RING) || failed=1; \
 	done; exit $$failed
 
 model:  ## Spin visits every state of a model of the protocol

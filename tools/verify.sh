@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# The stages of `make verify`. Most tests wait for timers, so three lanes run at once.
+# The stages of `make verify`. Most tests wait for timers, so four lanes run at once.
 # All stages run, also after a failure. Each writes build/verify/STAGE.log.
 set -uo pipefail
 cd "$(dirname "$0")/.." || exit
@@ -33,7 +33,9 @@ set -m
 lanes=()
 # Only one lane runs real pods or builds a release. The draw of mutants is fixed, so that
 # the result is repeatable; `make soak` draws others.
-lane pods readme cluster-test older-kubernetes &
+lane pods readme cluster-test older-pods &
+lanes+=("-$!")
+lane charts older-charts &
 lanes+=("-$!")
 lane suites format-check left-out test more-tests outcomes lint digests &
 lanes+=("-$!")

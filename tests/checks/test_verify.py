@@ -11,7 +11,7 @@ import documents
 import pytest
 import tree
 
-# The first stages of the three lanes end only when all of them have begun.
+# The first stages of three lanes end only when all of them have begun.
 MEETING = """
 readme format-check coverage:
 \t@touch $@.began; until [ $$(ls *.began | wc -l) = 3 ]; do sleep 0.05; done
@@ -47,11 +47,11 @@ def test_it_continues_after_failures_and_lists_them(verify, tmp_path):
     assert [line for line in lines if re.match(r"FAILED|\d+ passed", line)] == [
         "FAILED: stage mutants exited with 2",
         "FAILED: Sim.Seed: late",
-        "20 passed, 2 failed, 0 skipped",
+        "21 passed, 2 failed, 0 skipped",
     ]
     assert "drew 10" in (tmp_path / "build/verify/mutants.log").read_text()
     ran = set((tmp_path / "ran").read_text().split())
-    assert {"more-tests", "older-kubernetes", "tsan"} <= ran <= documents.make_targets(tree.ROOT)
+    assert {"more-tests", "older-pods", "tsan"} <= ran <= documents.make_targets(tree.ROOT)
 
 
 def test_a_signal_ends_the_lanes(verify, tmp_path):
