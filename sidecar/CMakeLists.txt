@@ -1,5 +1,5 @@
 # In the direction of the dependencies: base < authority < coordinator < adapters < cli.
-foreach(folder base os authority group http status coordinator access kube notices server telemetry exec
+foreach(folder base os yaml authority group http status coordinator access kube notices server telemetry exec
                config check inject cli)
   add_subdirectory(${folder})
 endforeach()

@@ -8,7 +8,7 @@
 #include <utility>
 
 #include "sidecar/access/credential_text.h"
-#include "sidecar/access/kubectl_yaml.h"
+#include "sidecar/access/yaml_values.h"
 #include "sidecar/base/rfc3339.h"
 #include "sidecar/base/text.h"
 #include "sidecar/http/json.h"
@@ -80,7 +80,7 @@ Result<void> CheckRequest(const KubeExec& exec, const KubeCluster& cluster,
 // message could show a token.
 json ParseAnswer(const std::string& output) {
   if (Trimmed(output).starts_with('{')) return http::JsonOrNull(output);
-  const Result<YAML::Node> document = LoadYaml(output, "");
+  const Result<yaml::Node> document = LoadYaml(output, "");
   return document ? http::JsonOrNull(YamlAsJson(*document)) : json();
 }
 

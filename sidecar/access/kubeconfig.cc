@@ -1,13 +1,13 @@
 #include "sidecar/access/kubeconfig.h"
 
-#include <yaml-cpp/yaml.h>
-
 #include <filesystem>
+#include <span>
 
 #include "sidecar/access/credential_text.h"
-#include "sidecar/access/kubectl_yaml.h"
+#include "sidecar/access/yaml_values.h"
 #include "sidecar/base/text.h"
 #include "sidecar/os/program.h"
+#include "sidecar/yaml/node.h"
 
 namespace tenure::access {
 namespace {
@@ -18,32 +18,29 @@ constexpr std::size_t kMaxKubeconfigMebibytes = 16;
 class Section {
  public:
   // `joint` stands between `where` and a member's name in messages.
-  Section(const YAML::Node& node, std::string where, std::string* complaint,
-          RepeatedKeys keys, const char* joint = ".")
-      : members_(keys == RepeatedKeys::kLastWins ? MembersOf(node)
-                                                 : FirstMembersOf(node)),
+  // `node` must outlive the section.
+  Section(const yaml::Node& node, std::string where, std::string* complaint,
+          const char* joint = ".")
+      : node_(&node),
         where_(std::move(where)),
         complaint_(complaint),
-        keys_(keys),
         joint_(joint) {
-    if (!Absent(node) && !node.IsMap()) Complain("", "a mapping");
+    if (!node.IsNull() && !node.IsMap()) Complain("", "a mapping");
   }
 
   const std::string& where() const { return where_; }
-  const YamlMembers& members() const { return members_; }
-  bool Has(const char* key) const { return !Absent(Find(key)); }
+  const yaml::Node& node() const { return *node_; }
+  bool Has(const char* key) const { return !Member(key).IsNull(); }
 
   std::string Text(const char* key) const {
-    const YAML::Node value = Find(key);
-    if (Absent(value)) return "";
-    if (value.IsScalar()) return ScalarText(value);
-    Complain(key, "a text");
-    return "";
+    const yaml::Node& value = Member(key);
+    if (value.IsList() || value.IsMap()) Complain(key, "a text");
+    return ScalarText(value);
   }
 
   bool Flag(const char* key) const {
     const std::string text = Text(key);
-    const std::optional<bool> flag = YamlBoolean(text);
+    const std::optional<bool> flag = yaml::Node::Unquoted(text).Boolean();
     if (!text.empty() && !flag) Complain(key, "true or false");
     return flag.value_or(false);
   }
@@ -59,29 +56,33 @@ class Section {
         .string();
   }
 
-  YAML::Node Member(const char* key) const { return Find(key); }
-  Section Child(const YAML::Node& node, std::string where) const {
-    return Section(node, std::move(where), complaint_, keys_);
+  // Null if it is missing.
+  const yaml::Node& Member(const char* key) const {
+    static const yaml::Node kAbsent;
+    const yaml::Node* found = node_->Find(key);
+    return found != nullptr ? *found : kAbsent;
+  }
+  Section Child(const yaml::Node& node, std::string where) const {
+    return Section(node, std::move(where), complaint_);
   }
   Section Inner(const char* key) const {
-    return Child(Find(key), where_ + "." + key);
+    return Child(Member(key), where_ + "." + key);
   }
 
-  std::vector<YAML::Node> List(const char* key) const {
-    const YAML::Node value = Find(key);
-    if (Absent(value)) return {};
-    if (!value.IsSequence()) {
-      Complain(key, "a list");
-      return {};
-    }
-    return {value.begin(), value.end()};
+  std::span<const yaml::Node> List(const char* key) const {
+    return ListOf(Member(key), key);
   }
 
   std::vector<std::string> Texts(const char* key) const {
+    return TextsOf(Member(key), key);
+  }
+
+  std::vector<std::string> TextsOf(const yaml::Node& list,
+                                   const std::string& key) const {
     std::vector<std::string> texts;
-    for (const YAML::Node& node : List(key)) {
-      if (!node.IsScalar() && !node.IsNull()) Complain(key, "a list of texts");
-      texts.push_back(ScalarText(node));
+    for (const yaml::Node& item : ListOf(list, key)) {
+      if (item.IsList() || item.IsMap()) Complain(key, "a list of texts");
+      texts.push_back(ScalarText(item));
     }
     return texts;
   }
@@ -94,29 +95,23 @@ class Section {
   }
 
  private:
-  static bool Absent(const YAML::Node& node) {
-    return !node.IsDefined() || node.IsNull();
-  }
-  YAML::Node Find(const char* key) const {
-    const auto found = members_.find(key);
-    return found == members_.end() ? YAML::Node() : found->second;
+  std::span<const yaml::Node> ListOf(const yaml::Node& list,
+                                     const std::string& key) const {
+    if (!list.IsNull() && !list.IsList()) Complain(key, "a list");
+    return Items(list, "");
   }
 
-  YamlMembers members_;
+  const yaml::Node* node_;
   std::string where_;
   std::string* complaint_;
-  RepeatedKeys keys_;
   std::string joint_;
 };
 
 std::string ReadExecConfig(const Section& cluster) {
-  const YAML::Node extensions = cluster.Member("extensions");
-  if (!extensions.IsSequence()) return "";
-  for (const auto& entry : extensions) {
-    YamlMembers members = MembersOf(entry);
-    if (ScalarText(members["name"]) != "client.authentication.k8s.io/exec")
-      continue;
-    return YamlAsJson(members["extension"]);
+  for (const yaml::Node& entry : Items(cluster.node(), "extensions")) {
+    if (entry.TextAt("name") != "client.authentication.k8s.io/exec") continue;
+    const yaml::Node* extension = entry.Find("extension");
+    return extension != nullptr ? YamlAsJson(*extension) : "null";
   }
   return "";
 }
@@ -148,7 +143,7 @@ KubeExec ReadExec(const Section& exec, const std::string& file) {
     read.command = exec.Path("command", file);
   }
   std::map<std::string, std::string> env;  // the last value of a name wins
-  for (const YAML::Node& entry : exec.List("env")) {
+  for (const yaml::Node& entry : exec.List("env")) {
     const Section pair = exec.Child(entry, exec.where() + ".env[]");
     env[pair.Text("name")] = pair.Text("value");
   }
@@ -174,8 +169,9 @@ KubeUser ReadUser(const Section& user, const std::string& file) {
                 .as_groups = user.Texts("as-groups"),
                 .as_extra = {}};
   const Section extra = user.Inner("as-user-extra");
-  for (const auto& [key, unused] : extra.members()) {
-    read.as_extra[key] = extra.Texts(key.c_str());
+  for (std::size_t i = 0; i < extra.node().keys.size(); ++i) {
+    const std::string key = ScalarText(extra.node().keys[i]);
+    read.as_extra.emplace(key, extra.TextsOf(extra.node().items[i], key));
   }
   if (user.Has("auth-provider")) {
     const Section provider = user.Inner("auth-provider");
@@ -201,7 +197,7 @@ void Merge(const Section& root, const char* list, const char* member,
            std::string* complaint, std::map<std::string, T>* merged,
            const Read& read) {
   std::map<std::string, T> added;
-  for (const YAML::Node& node : root.List(list)) {
+  for (const yaml::Node& node : root.List(list)) {
     const std::string where = root.where() + ": " + list;
     const Section entry = root.Child(node, where + "[]");
     const std::string name = entry.Text("name");
@@ -218,9 +214,9 @@ void Merge(const Section& root, const char* list, const char* member,
 std::string MergeFile(const std::string& file, const std::string& text,
                       RepeatedKeys keys, Kubeconfig* config) {
   std::string complaint;
-  const Result<YAML::Node> document = LoadYaml(text, file);
+  const Result<yaml::Node> document = LoadYaml(text, file, keys);
   if (!document) return document.error().message;
-  const Section root(*document, file, &complaint, keys, ": ");
+  const Section root(*document, file, &complaint, ": ");
   if (config->current_context.empty()) {
     config->current_context = root.Text("current-context");
   }

@@ -2,37 +2,19 @@
 
 #include <algorithm>
 #include <cstddef>
-#include <nlohmann/json.hpp>
+#include <cstdint>
 #include <string>
 
+#include "sidecar/base/check.h"
 #include "sidecar/base/error.h"
-#include "sidecar/base/text.h"
 #include "sidecar/cli/status_summary.h"
 #include "sidecar/config/flag_parser.h"
 #include "sidecar/config/verb_flags.h"
+#include "sidecar/yaml/parse.h"
+#include "sidecar/yaml/write.h"
 
 namespace tenure::cli {
 namespace {
-
-using Json = nlohmann::ordered_json;
-
-// In block style. Texts stay quoted as in JSON, so that "on", "1" and "null"
-// are texts in YAML, too.
-void AppendYaml(const Json& value, const std::string& indent,
-                std::string* text) {
-  for (auto at = value.begin(); at != value.end(); ++at) {
-    *text += indent + (value.is_object() ? at.key() + ":" : "-");
-    if (at->is_structured() && !at->empty()) {
-      *text += "\n";
-      AppendYaml(*at, indent + "  ", text);
-    } else {
-      // YAML has no surrogate pairs, so escape only text that needs it.
-      const std::string plain = at->dump();
-      const bool escape = OneLine(plain, plain.size()) != plain;
-      *text += " " + at->dump(-1, ' ', /*ensure_ascii=*/escape) + "\n";
-    }
-  }
-}
 
 // Estimates terminal columns from UTF-8 lead bytes: East Asian scripts and
 // emoji take two.
@@ -64,10 +46,12 @@ Result<OutputFormat> ReadOutputFormat(const config::ParsedFlags& flags) {
 
 std::string DocumentText(const std::string& json, OutputFormat format) {
   if (format != OutputFormat::kYaml) return json;
-  std::string text;
-  // Our own document, so no limits are needed; its keys keep their order.
-  AppendYaml(Json::parse(json), "", &text);
-  return text;
+  // Our own document, so it needs no limits.
+  yaml::ParseOptions options;
+  options.max_values = options.max_bytes = SIZE_MAX;
+  const yaml::Parsed root = yaml::ParseJson(json, options);
+  CHECK(root.has_value());
+  return WriteYaml(*root, yaml::Style::kReport);
 }
 
 std::string TableText(const std::vector<std::vector<std::string>>& rows) {

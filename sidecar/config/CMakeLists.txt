@@ -5,4 +5,4 @@ tenure_library(config
           sidecar_address.cc sidecar_setup.cc standard_output.cc unknown_variables.cc
           verb_flags.cc
   DEPS tenure::authority tenure::http tenure::os
-  PRIVATE_DEPS CLI11::CLI11 yaml-cpp)
+  PRIVATE_DEPS CLI11::CLI11 tenure::yaml)

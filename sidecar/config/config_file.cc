@@ -1,24 +1,21 @@
 #include "sidecar/config/config_file.h"
 
-#include <yaml-cpp/eventhandler.h>
-#include <yaml-cpp/yaml.h>
-
 #include <cerrno>
 #include <cstddef>
-#include <exception>
 #include <set>
-#include <sstream>
 #include <string>
 #include <system_error>
 #include <utility>
 #include <vector>
 
 #include "sidecar/base/text.h"
-#include "sidecar/base/yaml_text.h"
 #include "sidecar/config/closest_name.h"
 #include "sidecar/config/setting_table.h"
 #include "sidecar/config/settings.h"
 #include "sidecar/os/whole_file.h"
+#include "sidecar/yaml/node.h"
+#include "sidecar/yaml/parse.h"
+#include "sidecar/yaml/unicode.h"
 
 namespace tenure::config {
 namespace {
@@ -32,64 +29,31 @@ const SettingSpec* FindByKey(const std::string& key) {
   return nullptr;
 }
 
-const char* KindOf(const YAML::Node& node) {
+const char* KindOf(const yaml::Node& node) {
   if (node.IsNull()) return "nothing";
   if (node.IsMap()) return "a mapping";
-  if (node.IsSequence()) return "a list";
+  if (node.IsList()) return "a list";
   return "a single value";
 }
 
-// For the most common mistakes the parser's own words are hard to understand.
-std::string SyntaxError(const std::string& said) {
-  if (said == YAML::ErrorMsg::END_OF_SEQ_FLOW) return "a list that no ] ends";
-  if (said == YAML::ErrorMsg::END_OF_MAP_FLOW) {
-    return "a mapping that no } ends";
-  }
-  if (said == YAML::ErrorMsg::EOF_IN_SCALAR)
-    return "a quote that is not closed";
-  // The parser may quote text of the file.
-  return "what its parser calls \"" + OneLine(said, kMostShown) + "\"";
+std::string At(const std::string& name, yaml::Position position) {
+  return name + ":" + std::to_string(position.line + 1) + ":" +
+         std::to_string(position.column + 1);
 }
 
-std::string At(const std::string& name, const YAML::Mark& mark) {
-  if (mark.is_null()) return name;
-  return name + ":" + std::to_string(mark.line + 1) + ":" +
-         std::to_string(mark.column + 1);
-}
-
-// Where documents begin.
-class DocumentStarts final : public YAML::EventHandler {
- public:
-  const std::vector<YAML::Mark>& marks() const { return marks_; }
-
-  void OnDocumentStart(const YAML::Mark& mark) override {
-    marks_.push_back(mark);
+std::string Explained(const yaml::ParseError& error) {
+  switch (error.kind) {
+    case yaml::ParseError::Kind::kSyntax:
+      return "expected YAML, found " + SyntaxProblem(error);
+    case yaml::ParseError::Kind::kSecondDocument:
+      return "expected one document, found several";
+    case yaml::ParseError::Kind::kNoDocument:
+      return "expected apiVersion, kind and settings, found what no YAML "
+             "document begins with";
+    case yaml::ParseError::Kind::kRefused:
+      break;
   }
-  void OnDocumentEnd() override {}
-  void OnNull(const YAML::Mark&, YAML::anchor_t) override {}
-  void OnAlias(const YAML::Mark&, YAML::anchor_t) override {}
-  void OnScalar(const YAML::Mark&, const std::string&, YAML::anchor_t,
-                const std::string&) override {}
-  void OnSequenceStart(const YAML::Mark&, const std::string&, YAML::anchor_t,
-                       YAML::EmitterStyle::value) override {}
-  void OnSequenceEnd() override {}
-  void OnMapStart(const YAML::Mark&, const std::string&, YAML::anchor_t,
-                  YAML::EmitterStyle::value) override {}
-  void OnMapEnd() override {}
-
- private:
-  std::vector<YAML::Mark> marks_;
-};
-
-// Finds where the first two documents begin. YAML::LoadAll would never end if
-// the text begins with a comma, for example: the parser then finds empty
-// documents without end.
-std::vector<YAML::Mark> FirstDocuments(const std::string& text) {
-  std::istringstream stream(text);
-  YAML::Parser parser(stream);
-  DocumentStarts starts;
-  if (parser.HandleNextDocument(starts)) parser.HandleNextDocument(starts);
-  return starts.marks();
+  return error.message;
 }
 
 // One parse of one file.
@@ -98,19 +62,8 @@ class Parse {
   Parse(const std::string& name, Problems* problems)
       : name_(name), problems_(problems) {}
 
-  GivenValues Run(std::string_view text) {
-    const std::string whole = PreparedYaml(std::string(text));
-    const std::vector<YAML::Mark> starts = FirstDocuments(whole);
-    if (starts.size() > 1) {
-      Report(starts[1], "",
-             starts[1].pos == starts[0].pos
-                 ? "expected apiVersion, kind and settings, found what no YAML "
-                   "document begins with"
-                 : "expected one document, found several");
-      return {};
-    }
-    const YAML::Node root = YAML::Load(whole);
-    if (starts.empty() || root.IsNull()) {
+  GivenValues Run(const yaml::Node& root) {
+    if (root.IsNull()) {
       problems_->push_back(name_ +
                            ": expected apiVersion, kind and settings, "
                            "found an empty file");
@@ -118,71 +71,73 @@ class Parse {
     }
     if (!root.IsMap()) {
       Report(
-          root.Mark(), "",
+          root.position, "",
           std::string("expected a mapping of settings, found ") + KindOf(root));
       return {};
     }
     CheckHeader(root, "apiVersion", kConfigApiVersion);
     CheckHeader(root, "kind", kConfigKind);
     const std::size_t before = problems_->size();
-    for (const auto& entry : root) {
+    for (std::size_t i = 0; i < root.keys.size(); ++i) {
       // A wrong file may have a hundred thousand unknown keys, and to look for
       // a similar name for each would take a minute.
       if (problems_->size() >= before + kMaxConfigProblems) {
-        Report(entry.first.Mark(), "",
+        Report(root.keys[i].position, "",
                "expected keys of a sidecar's configuration, found " +
                    std::to_string(kMaxConfigProblems) +
                    " problems; the rest is not looked at");
         break;
       }
-      TakeEntry(entry.first, entry.second);
+      TakeEntry(root.keys[i], root.items[i]);
     }
     return std::move(given_);
   }
 
  private:
-  void Report(const YAML::Mark& mark, const std::string& key,
+  void Report(yaml::Position mark, const std::string& key,
               const std::string& message) {
     problems_->push_back(At(name_, mark) + (key.empty() ? "" : " " + key) +
                          ": " + message);
   }
 
-  void CheckHeader(const YAML::Node& root, const char* key,
+  void CheckHeader(const yaml::Node& root, const char* key,
                    const char* expected) {
-    const YAML::Node value = root[key];
-    if (!value) {
+    const yaml::Node* found = root.Find(key);
+    if (found == nullptr) {
       problems_->push_back(name_ + ": expected " + key + ": " + expected +
                            ", found none");
-    } else if (!value.IsScalar() || value.Scalar() != expected) {
-      Report(value.Mark(), key,
-             std::string("expected ") + expected + ", found " +
-                 (value.IsScalar()
-                      ? "\"" + OneLine(value.Scalar(), kMostShown) + "\""
-                      : std::string(KindOf(value))));
+    } else if (const yaml::Node& value = *found;
+               !value.IsScalar() || value.text != expected) {
+      Report(
+          value.position, key,
+          std::string("expected ") + expected + ", found " +
+              (value.IsScalar() ? "\"" + OneLine(value.text, kMostShown) + "\""
+                                : std::string(KindOf(value))));
     }
   }
 
-  void TakeEntry(const YAML::Node& key_node, const YAML::Node& value) {
+  void TakeEntry(const yaml::Node& key_node, const yaml::Node& value) {
     if (!key_node.IsScalar()) {
-      Report(key_node.Mark(), "",
+      Report(key_node.position, "",
              std::string("expected a key, found ") + KindOf(key_node));
       return;
     }
-    const std::string& key = key_node.Scalar();
+    const std::string& key = key_node.text;
     if (!seen_.insert(key).second) {
-      Report(key_node.Mark(), OneLine(key, kMostShown), "given twice");
+      Report(key_node.position, OneLine(key, kMostShown), "given twice");
       return;
     }
     if (key == "apiVersion" || key == "kind") return;
     const SettingSpec* spec = FindByKey(key);
     if (spec == nullptr) {
-      ReportUnknown(key_node.Mark(), key);
+      ReportUnknown(key_node.position, key);
       return;
     }
     GivenValue given;
     // For a missing value the parser gives the place of the next token.
     given.origin =
-        At(name_, value.IsNull() ? key_node.Mark() : value.Mark()) + " " + key;
+        At(name_, value.IsNull() ? key_node.position : value.position) + " " +
+        key;
     if (!TakeTexts(value, *spec, &given.texts)) {
       problems_->push_back(
           given.origin + ": expected " +
@@ -193,7 +148,7 @@ class Parse {
     given_[spec->flag] = std::move(given);
   }
 
-  void ReportUnknown(const YAML::Mark& mark, const std::string& key) {
+  void ReportUnknown(yaml::Position mark, const std::string& key) {
     std::vector<std::string> known{"apiVersion", "kind"};
     for (const SettingSpec& spec : SettingTable()) {
       known.push_back(FileKey(spec.flag));
@@ -204,16 +159,16 @@ class Parse {
         "unknown key" + (meant.empty() ? "" : "; did you mean " + meant + "?"));
   }
 
-  static bool TakeTexts(const YAML::Node& value, const SettingSpec& spec,
+  static bool TakeTexts(const yaml::Node& value, const SettingSpec& spec,
                         std::vector<std::string>* texts) {
     if (value.IsScalar()) {
-      texts->push_back(value.Scalar());
+      texts->push_back(value.text);
       return true;
     }
-    if (!value.IsSequence() || !IsList(spec) || value.size() == 0) return false;
-    for (const YAML::Node& member : value) {
+    if (!value.IsList() || !IsList(spec) || value.items.empty()) return false;
+    for (const yaml::Node& member : value.items) {
       if (!member.IsScalar()) return false;
-      texts->push_back(member.Scalar());
+      texts->push_back(member.text);
       if (texts->size() > kMaxSettingList) break;  // refused when applied
     }
     return true;
@@ -233,15 +188,14 @@ GivenValues ParseConfigFile(const std::string& name, std::string_view text,
     problems->push_back(name + ": expected at most 1 MiB, found more");
     return {};
   }
-  try {
-    return Parse(name, problems).Run(text);
-  } catch (const YAML::Exception& error) {
-    problems->push_back(At(name, error.mark) + ": expected YAML, found " +
-                        SyntaxError(error.msg));
-  } catch (const std::exception& error) {
-    problems->push_back(name + ": expected YAML, found " +
-                        OneLine(error.what(), kMostShown));
-  }
+  yaml::ParseOptions options;
+  options.max_values = 250'000;
+  options.merge_keys = false;
+  options.strict = false;
+  const yaml::Parsed root = yaml::ParseYaml(yaml::AsUtf8(text), options);
+  if (root) return Parse(name, problems).Run(*root);
+  problems->push_back(At(name, root.error().position) + ": " +
+                      Explained(root.error()));
   return {};
 }
 

@@ -1,6 +1,5 @@
 #include "sidecar/config/settings_text.h"
 
-#include <algorithm>
 #include <cstddef>
 #include <string>
 #include <string_view>
@@ -12,6 +11,8 @@
 #include "sidecar/config/setting_table.h"
 #include "sidecar/config/settings.h"
 #include "sidecar/config/sidecar_setup.h"
+#include "sidecar/yaml/node.h"
+#include "sidecar/yaml/write.h"
 
 namespace tenure::config {
 namespace {
@@ -36,20 +37,10 @@ FlagSpec AsFlag(const SettingSpec& spec) {
                   WithChoices(spec), DefaultText(spec), spec.choices};
 }
 
-// Plain where YAML reads it back as the same text; quoted otherwise.
+// The settings file reads any scalar as its text, but null as no value.
 std::string YamlScalar(const std::string& text) {
-  const bool plain = std::all_of(text.begin(), text.end(), [](char c) {
-    return IsNameCharacter(c) || c == '/' || c == '%';
-  });
-  if (plain && !text.empty() && text.front() != '-' && text.front() != '%') {
-    return text;
-  }
-  std::string quoted = "\"";
-  for (char c : text) {
-    if (c == '"' || c == '\\') quoted += '\\';
-    quoted += c;
-  }
-  return quoted + "\"";
+  const yaml::Node plain = yaml::Node::Unquoted(text);
+  return WriteScalar(plain.IsNull() ? yaml::Node::String(text) : plain);
 }
 
 }  // namespace

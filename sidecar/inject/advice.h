@@ -7,12 +7,14 @@
 #include <string>
 #include <vector>
 
-#include "sidecar/inject/node.h"
 #include "sidecar/inject/options.h"
 #include "sidecar/inject/request.h"
 #include "sidecar/inject/workload.h"
+#include "sidecar/yaml/node.h"
 
 namespace tenure::inject {
+
+using yaml::Node;
 
 // `object` is the workload's manifest, before injection. Each warning begins
 // with the path of a field within its pod template.

@@ -12,9 +12,11 @@
 #include <string_view>
 
 #include "sidecar/base/error.h"
-#include "sidecar/inject/node.h"
+#include "sidecar/yaml/node.h"
 
 namespace tenure::inject {
+
+using yaml::Node;
 
 inline constexpr char kAnnotationPrefix[] = "tenure.dev/";
 

@@ -7,11 +7,11 @@
 #include <utility>
 
 #include "sidecar/base/text.h"
-#include "sidecar/base/yaml_text.h"
 #include "sidecar/inject/limits.h"
-#include "sidecar/inject/parse.h"
-#include "sidecar/inject/unicode.h"
-#include "sidecar/inject/write.h"
+#include "sidecar/yaml/line_ends.h"
+#include "sidecar/yaml/parse.h"
+#include "sidecar/yaml/unicode.h"
+#include "sidecar/yaml/write.h"
 
 namespace tenure::inject {
 namespace {
@@ -73,10 +73,29 @@ bool IsPlainSeparator(std::string_view line) {
   return !after.contains('\r') && (after.empty() || after.starts_with('#'));
 }
 
+yaml::Parsed ParseManifest(std::string_view text, bool json,
+                           yaml::Usage* usage) {
+  yaml::ParseOptions options;
+  options.protected_prefix = "tenure.dev/";
+  return json ? ParseJson(text, options, usage)
+              : ParseYaml(yaml::ValidUtf8(text), options, usage);
+}
+
+std::string Explained(const yaml::ParseError& error, bool json) {
+  if (error.kind == yaml::ParseError::Kind::kRefused) return error.message;
+  if (json) return "invalid JSON";
+  if (error.kind == yaml::ParseError::Kind::kSyntax) {
+    return "invalid YAML at column " +
+           std::to_string(error.position.column + 1) + ": " + error.message;
+  }
+  return "found text after the end of the document; check the indentation, or "
+         "put a line with --- before it";
+}
+
 // Appends the documents of one file. `syntax` tells whether a failure was a
 // syntax error.
 Result<void> ReadFile(const std::string& name, std::string_view rest, bool json,
-                      Budget* budget, std::vector<Document>* documents,
+                      yaml::Usage* usage, std::vector<Document>* documents,
                       bool* syntax) {
   std::size_t line = 1;
   std::size_t number = 1;
@@ -84,24 +103,27 @@ Result<void> ReadFile(const std::string& name, std::string_view rest, bool json,
     return OneLine(name, 200) + ":" + std::to_string(at) + ": document " +
            std::to_string(number);
   };
-  const auto refuse = [&](std::size_t at, const ParseError& error) {
-    *syntax = error.syntax;
-    return Fail(ErrorCode::kInvalidArgument, place(at) + ": " + error.message);
+  const auto refuse = [&](std::size_t at, const std::string& problem) {
+    return Fail(ErrorCode::kInvalidArgument, place(at) + ": " + problem);
   };
   while (!rest.empty()) {
     const std::optional<Piece> piece =
         json ? TakeJsonPiece(&rest) : TakeYamlPiece(&rest);
-    if (!piece) return refuse(line, {0, "invalid JSON", true});
+    *syntax = !piece;
+    if (!piece) return refuse(line, "invalid JSON");
     if (!json && !IsPlainSeparator(piece->separator)) {
-      return refuse(line,
-                    {0, "found text after ---; move it to the next line"});
+      return refuse(line, "found text after ---; move it to the next line");
     }
     line += CountLines(piece->separator);
-    Parsed root;
+    yaml::Parsed root;
     if (!Trimmed(piece->text).empty()) {
-      root = (json ? ParseJson : ParseYaml)(piece->text, budget);
+      root = ParseManifest(piece->text, json, usage);
     }
-    if (!root) return refuse(line + root.error().line, root.error());
+    if (!root) {
+      *syntax = root.error().kind != yaml::ParseError::Kind::kRefused;
+      return refuse(line + root.error().position.line,
+                    Explained(root.error(), json));
+    }
     const bool empty = root->IsNull();
     if (empty && !documents->empty() && documents->back().root.IsNull()) {
       // One entry for a run of empty documents, which no budget limits.
@@ -122,17 +144,17 @@ Result<void> ReadFile(const std::string& name, std::string_view rest, bool json,
 
 // Like kubectl: text that begins with a brace is JSON, or else flow-style YAML.
 Result<std::vector<Document>> ReadJsonOrYaml(const InputFile& file,
-                                             Budget* budget) {
-  const std::string text = WithoutByteOrderMark(file.bytes);
-  const Budget before = *budget;
+                                             yaml::Usage* usage) {
+  const std::string text = yaml::WithoutByteOrderMark(file.bytes);
+  const yaml::Usage before = *usage;
   std::vector<Document> documents;
   bool syntax = false;
   const bool json = Trimmed(text).starts_with('{');
-  auto read = ReadFile(file.name, text, json, budget, &documents, &syntax);
+  auto read = ReadFile(file.name, text, json, usage, &documents, &syntax);
   if (!read && json && syntax) {
-    *budget = before;
+    *usage = before;
     documents.clear();
-    read = ReadFile(file.name, text, false, budget, &documents, &syntax);
+    read = ReadFile(file.name, text, false, usage, &documents, &syntax);
   }
   if (!read) return std::unexpected(read.error());
   return documents;
@@ -140,7 +162,7 @@ Result<std::vector<Document>> ReadJsonOrYaml(const InputFile& file,
 
 // Keeps a licence header, or the "# Source:" line of Helm.
 std::string LeadingComments(const std::string& text) {
-  const std::string lines = PreparedYaml(ValidUtf8(text));
+  const std::string lines = yaml::PreparedYaml(yaml::ValidUtf8(text));
   std::string comments;
   for (std::string_view rest = lines; !rest.empty();) {
     const std::string_view line = Trimmed(TakeUntil(&rest, "\n"));
@@ -175,7 +197,7 @@ std::string JsonReplacement(const Document& document) {
 Result<std::vector<Document>> ReadDocuments(
     const std::vector<InputFile>& files) {
   std::vector<Document> all;
-  Budget budget;
+  yaml::Usage usage;
   std::size_t bytes = 0;
   for (const InputFile& file : files) {
     bytes += file.bytes.size();
@@ -185,7 +207,7 @@ Result<std::vector<Document>> ReadDocuments(
                       ": expected at most 16 MiB of input, found more; inject "
                       "the files one at a time, or split them");
     }
-    Result<std::vector<Document>> documents = ReadJsonOrYaml(file, &budget);
+    Result<std::vector<Document>> documents = ReadJsonOrYaml(file, &usage);
     if (!documents) return documents;
     for (Document& document : *documents) {
       // Several files become one YAML stream.

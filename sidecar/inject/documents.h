@@ -9,9 +9,11 @@
 #include <vector>
 
 #include "sidecar/base/error.h"
-#include "sidecar/inject/node.h"
+#include "sidecar/yaml/node.h"
 
 namespace tenure::inject {
+
+using yaml::Node;
 
 struct InputFile {
   std::string name;  // for messages

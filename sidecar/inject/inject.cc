@@ -16,7 +16,7 @@
 #include "sidecar/inject/pod_fields.h"
 #include "sidecar/inject/rbac.h"
 #include "sidecar/inject/request.h"
-#include "sidecar/inject/write.h"
+#include "sidecar/yaml/write.h"
 
 namespace tenure::inject {
 namespace {

@@ -9,7 +9,7 @@
 
 #include "sidecar/inject/annotations.h"
 #include "sidecar/inject/pod_fields.h"
-#include "sidecar/inject/write.h"
+#include "sidecar/yaml/write.h"
 
 namespace tenure::inject {
 namespace {

@@ -10,10 +10,12 @@
 #include <string>
 #include <vector>
 
-#include "sidecar/inject/node.h"
 #include "sidecar/inject/workload.h"
+#include "sidecar/yaml/node.h"
 
 namespace tenure::inject {
+
+using yaml::Node;
 
 // Appends the entries of `patches` that turn `before` into `after`.
 void AppendPatches(const Workload& workload, const Node& before,

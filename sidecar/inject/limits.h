@@ -8,19 +8,10 @@
 namespace tenure::inject {
 
 inline constexpr std::size_t kMaxInputBytes = std::size_t{16} << 20;
-inline constexpr std::size_t kMaxDepth = 100;
-// For each YAML document. yaml-cpp may keep a token for each of them in memory.
-inline constexpr std::size_t kMaxPunctuation = 1'000'000;
 inline constexpr std::size_t kMaxObjects = 100'000;
 inline constexpr std::size_t kMaxWorkloads = 5'000;  // that are injected
 inline constexpr std::size_t kMaxContainers = 100;
 inline constexpr std::size_t kMaxAnnotationBytes = 4096;
-
-// What all documents together may still use, with their aliases expanded.
-struct Budget {
-  std::size_t values = 2'000'000;
-  std::size_t bytes = std::size_t{64} << 20;
-};
 
 }  // namespace tenure::inject
 

@@ -10,11 +10,13 @@
 
 #include "sidecar/base/error.h"
 #include "sidecar/inject/documents.h"
-#include "sidecar/inject/node.h"
 #include "sidecar/inject/options.h"
 #include "sidecar/inject/workload.h"
+#include "sidecar/yaml/node.h"
 
 namespace tenure::inject {
+
+using yaml::Node;
 
 struct Object {
   Document* document = nullptr;

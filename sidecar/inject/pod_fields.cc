@@ -5,6 +5,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <set>
+#include <span>
 #include <string>
 
 #include "sidecar/base/text.h"
@@ -164,24 +165,6 @@ Result<void> CheckPodFields(const Node& pod) {
                       "expected at most 100 containers, found more");
   }
   return {};
-}
-
-std::span<const Node> Items(const Node& node, std::string_view path) {
-  const Node* list = node.At(path);
-  if (list == nullptr || !list->IsList()) return {};
-  return list->items;
-}
-
-const Node* Named(std::span<const Node> items, std::string_view name) {
-  for (const Node& item : items) {
-    if (item.TextAt("name") == name) return &item;
-  }
-  return nullptr;
-}
-
-bool Has(const Node& node, std::string_view path) {
-  const Node* field = node.At(path);
-  return field != nullptr && !field->IsNull();
 }
 
 bool RunsTenure(const Node& node, std::string_view command_path) {

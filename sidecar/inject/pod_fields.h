@@ -4,26 +4,18 @@
 #ifndef TENURE_INJECT_POD_FIELDS_H_
 #define TENURE_INJECT_POD_FIELDS_H_
 
-#include <span>
 #include <string_view>
 
 #include "sidecar/base/error.h"
-#include "sidecar/inject/node.h"
+#include "sidecar/yaml/node.h"
 
 namespace tenure::inject {
+
+using yaml::Node;
 
 // Checks the types of those fields in a pod or pod template, so that later
 // steps can rely on them. An error begins with the field's path.
 Result<void> CheckPodFields(const Node& pod);
-
-// The items of the list at `path`; none if there is no list.
-std::span<const Node> Items(const Node& node, std::string_view path);
-
-// The item with that `name`, or null.
-const Node* Named(std::span<const Node> items, std::string_view name);
-
-// Whether the field is there and not null.
-bool Has(const Node& node, std::string_view path);
 
 // Whether the container's command, or the probe's, begins with /tenure/tenure.
 bool RunsTenure(const Node& node, std::string_view command_path);

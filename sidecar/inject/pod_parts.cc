@@ -1,8 +1,8 @@
 #include "sidecar/inject/pod_parts.h"
 
 #include "sidecar/base/check.h"
-#include "sidecar/inject/parse.h"
 #include "sidecar/inject/pod_fields.h"
+#include "sidecar/yaml/parse.h"
 
 namespace tenure::inject {
 namespace {
@@ -73,7 +73,7 @@ variables:
 
 }  // namespace
 
-PodParts::PodParts() : parts_(Literal(kParts)) {}
+PodParts::PodParts() : parts_(yaml::Literal(kParts)) {}
 
 Node PodParts::Sidecar(const Request& request, const SidecarImage& image,
                        std::int64_t grace_seconds) const {

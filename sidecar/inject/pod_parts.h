@@ -9,10 +9,12 @@
 #include <string>
 #include <string_view>
 
-#include "sidecar/inject/node.h"
 #include "sidecar/inject/request.h"
+#include "sidecar/yaml/node.h"
 
 namespace tenure::inject {
+
+using yaml::Node;
 
 struct SidecarImage {
   std::string reference;

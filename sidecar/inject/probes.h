@@ -8,10 +8,12 @@
 #include <string>
 
 #include "sidecar/base/error.h"
-#include "sidecar/inject/node.h"
 #include "sidecar/inject/request.h"
+#include "sidecar/yaml/node.h"
 
 namespace tenure::inject {
+
+using yaml::Node;
 
 // Whether the container has a probe that is to be wrapped and is not yet.
 bool HasProbeToWrap(const Node& container, const Request& request);

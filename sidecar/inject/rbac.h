@@ -9,12 +9,14 @@
 #include <vector>
 
 #include "sidecar/base/error.h"
-#include "sidecar/inject/node.h"
 #include "sidecar/inject/options.h"
 #include "sidecar/inject/request.h"
 #include "sidecar/inject/workload.h"
+#include "sidecar/yaml/node.h"
 
 namespace tenure::inject {
+
+using yaml::Node;
 
 inline constexpr char kRbacNamePrefix[] = "tenure-inject:";
 

@@ -15,8 +15,8 @@
 #include "sidecar/config/verb_flags.h"
 #include "sidecar/inject/annotations.h"
 #include "sidecar/inject/limits.h"
-#include "sidecar/inject/parse.h"
 #include "sidecar/inject/pod_fields.h"
+#include "sidecar/yaml/parse.h"
 
 namespace tenure::inject {
 namespace {
@@ -401,8 +401,8 @@ bool IsQuantity(std::string_view text) {
 }
 
 Result<void> ReadResourcesAndUser(Request* request) {
-  request->resources =
-      Literal("{requests: {cpu: 10m, memory: 16Mi}, limits: {memory: 32Mi}}");
+  request->resources = yaml::Literal(
+      "{requests: {cpu: 10m, memory: 16Mi}, limits: {memory: 32Mi}}");
   for (const std::string& item : Words(ValueOf(*request, "resources"), true)) {
     std::string_view quantity = item;
     Node* group = request->resources.Find(TakeUntil(&quantity, "."));

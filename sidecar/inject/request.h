@@ -11,10 +11,12 @@
 #include <vector>
 
 #include "sidecar/base/error.h"
-#include "sidecar/inject/node.h"
 #include "sidecar/inject/options.h"
+#include "sidecar/yaml/node.h"
 
 namespace tenure::inject {
+
+using yaml::Node;
 
 struct ExecRequest {
   std::vector<std::string> flags;

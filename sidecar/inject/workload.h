@@ -8,10 +8,12 @@
 #include <string>
 #include <string_view>
 
-#include "sidecar/inject/node.h"
 #include "sidecar/inject/options.h"
+#include "sidecar/yaml/node.h"
 
 namespace tenure::inject {
+
+using yaml::Node;
 
 struct Workload {
   std::string api_version;

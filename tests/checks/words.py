@@ -59,8 +59,7 @@ def clock_reads(root):
 
 
 def unlimited_json(root):
-    # output_format.cc reads only what this program has just written.
-    allowed = ("sidecar/http/json.cc", "sidecar/cli/output_format.cc")
+    allowed = ("sidecar/http/json.cc",)
     return _grep(
         root, re.compile(r"[jJ]son::parse\b"), "JSON parsed without http::ParseJson",
         (".h", ".cc"), under=("sidecar", "lab"), skip=lambda path: str(path) in allowed,

@@ -16,13 +16,13 @@ endif()
 
 # Only what the targets reach is compiled with clang.
 set(_subjects)
-foreach(_library base os authority group status config inject)
+foreach(_library base os yaml authority group status config inject)
   get_target_property(_sources tenure_${_library} TENURE_SOURCES)
   list(APPEND _subjects ${_sources})
 endforeach()
 set(_more
   access/credential_text.cc access/kubeconfig.cc access/status_message.cc
-  access/kubectl_yaml.cc kube/socks_handshake.cc
+  access/yaml_values.cc kube/socks_handshake.cc
   check/workload.cc http/json.cc kube/lease_codec.cc kube/watch_decoder.cc
   exec/grpc_health.cc exec/probe_check.cc
   http/accept_header.cc server/documents.cc http/message.cc

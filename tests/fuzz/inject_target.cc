@@ -3,21 +3,23 @@
 #include <string_view>
 
 #include "sidecar/inject/inject.h"
-#include "sidecar/inject/parse.h"
-#include "sidecar/inject/write.h"
+#include "sidecar/yaml/parse.h"
+#include "sidecar/yaml/unicode.h"
+#include "sidecar/yaml/write.h"
 #include "tests/fuzz/expect.h"
 #include "tests/fuzz/targets.h"
 
 namespace tenure::fuzz {
 
 void Manifests(std::string_view bytes) {
-  inject::Budget budget{20'000, 1 << 20};
-  if (const auto parsed = inject::ParseYaml(bytes, &budget)) {
-    budget = {};
-    const std::string written = inject::WriteYaml(*parsed);
-    Expect(inject::ParseYaml(written, &budget)
-                   .value_or(inject::Node::String("?")) == *parsed,
-           "written YAML reads back as the same value", written);
+  yaml::ParseOptions small;
+  small.max_values = 20'000;
+  small.max_bytes = 1 << 20;
+  if (const auto parsed = ParseYaml(yaml::ValidUtf8(bytes), small)) {
+    const std::string written = WriteYaml(*parsed);
+    Expect(
+        yaml::ParseYaml(written).value_or(yaml::Node::String("?")) == *parsed,
+        "written YAML reads back as the same value", written);
   }
 
   inject::Options options;

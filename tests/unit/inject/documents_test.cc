@@ -8,7 +8,7 @@
 
 #include "sidecar/base/prng.h"
 #include "sidecar/inject/limits.h"
-#include "sidecar/inject/write.h"
+#include "sidecar/yaml/write.h"
 #include "tests/unit/inject/manifests.h"
 
 namespace tenure::inject {
@@ -70,8 +70,7 @@ TEST(Documents, ByteOrderMarksAndLineEndsDoNotChangeTheResult) {
 TEST(Documents, JsonStaysOneJsonValue) {
   const std::string json = WriteJson(Literal(PodText(kExec)));
   const std::string output = Output(json + "\n");
-  Budget budget;
-  const Parsed list = ParseJson(output, &budget);
+  const yaml::Parsed list = yaml::ParseJson(output);
   ASSERT_TRUE(list.has_value());
   EXPECT_EQ(list->Find("items")->items, Roots(Output(PodText(kExec))));
   EXPECT_EQ(Output(output), output);

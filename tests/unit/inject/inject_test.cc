@@ -8,7 +8,7 @@
 
 #include "sidecar/base/text.h"
 #include "sidecar/inject/pod_fields.h"
-#include "sidecar/inject/write.h"
+#include "sidecar/yaml/write.h"
 #include "tests/unit/inject/manifests.h"
 
 namespace tenure::inject {

@@ -9,9 +9,11 @@
 #include <vector>
 
 #include "sidecar/inject/inject.h"
-#include "sidecar/inject/parse.h"
+#include "sidecar/yaml/parse.h"
 
 namespace tenure::inject {
+
+using yaml::Literal;
 
 inline Options TestOptions() {
   Options options;

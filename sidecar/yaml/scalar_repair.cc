@@ -1,4 +1,4 @@
-#include "sidecar/inject/scalar_repair.h"
+#include "sidecar/yaml/scalar_repair.h"
 
 #include <yaml-cpp/yaml.h>
 
@@ -7,9 +7,9 @@
 #include <utility>
 
 #include "sidecar/base/text.h"
-#include "sidecar/inject/unicode.h"
+#include "sidecar/yaml/unicode.h"
 
-namespace tenure::inject {
+namespace tenure::yaml {
 namespace {
 
 constexpr char kHiddenColon = '\xff';  // never a part of UTF-8
@@ -112,4 +112,4 @@ std::string RepairedScalar(std::string value, std::string_view source,
   return value;
 }
 
-}  // namespace tenure::inject
+}  // namespace tenure::yaml

@@ -2,9 +2,9 @@
 // resolves aliases, merge keys and repeated keys as kubectl does.
 //
 // Thread safety: one thread at a time.
-// Invariants: every copy is charged to the budget before it is made.
-#ifndef TENURE_INJECT_TREE_BUILDER_H_
-#define TENURE_INJECT_TREE_BUILDER_H_
+// Invariants: every copy is counted against the limits before it is made.
+#ifndef TENURE_YAML_TREE_BUILDER_H_
+#define TENURE_YAML_TREE_BUILDER_H_
 
 #include <cstddef>
 #include <map>
@@ -12,16 +12,20 @@
 #include <utility>
 #include <vector>
 
-#include "sidecar/inject/limits.h"
-#include "sidecar/inject/node.h"
+#include "sidecar/yaml/node.h"
+#include "sidecar/yaml/parse.h"
 
-namespace tenure::inject {
+namespace tenure::yaml {
 
 // Each event returns false if the document is refused; problem() says why. No
 // event may follow then. An `anchor` of 0 means none.
 class TreeBuilder {
  public:
-  explicit TreeBuilder(Budget* budget) : budget_(budget) {}
+  // `usage` may be null.
+  TreeBuilder(const ParseOptions& options, Usage* usage)
+      : options_(options), usage_(usage != nullptr ? usage : &own_usage_) {}
+  TreeBuilder(const TreeBuilder&) = delete;
+  TreeBuilder& operator=(const TreeBuilder&) = delete;
 
   bool Scalar(Node scalar, std::size_t anchor = 0);
   bool Alias(std::size_t anchor);
@@ -33,7 +37,7 @@ class TreeBuilder {
   Node TakeRoot() { return std::move(root_); }
 
  private:
-  struct Position {
+  struct Slot {
     std::size_t index;
     bool merged;
   };
@@ -42,7 +46,7 @@ class TreeBuilder {
     std::size_t anchor = 0;
     bool has_key = false;
     Node key;
-    std::map<std::pair<std::string, Node::Type>, Position> positions;
+    std::map<std::pair<std::string, Node::Type>, Slot> slots;
   };
 
   bool Refuse(std::string problem);
@@ -51,13 +55,15 @@ class TreeBuilder {
   bool Merge(Node source);
   bool Put(Node key, Node value, bool merged);
 
-  Budget* budget_;
+  const ParseOptions options_;
+  Usage own_usage_;
+  Usage* const usage_;
   std::vector<Frame> open_;
   std::map<std::size_t, Node> anchors_;
   Node root_;
   std::string problem_;
 };
 
-}  // namespace tenure::inject
+}  // namespace tenure::yaml
 
-#endif  // TENURE_INJECT_TREE_BUILDER_H_
+#endif  // TENURE_YAML_TREE_BUILDER_H_

@@ -1,21 +1,28 @@
-// Node: a YAML or JSON value, typed as kubectl types it. Aliases and merge keys
-// are already expanded, so a change to one node never shows in another.
+// Node: a YAML or JSON value, typed as kubectl types it. Aliases are already
+// expanded, so a change to one node never shows in another.
 //
 // Thread safety: a value.
 // Invariants: a scalar keeps its spelling (0123, no, 1e3). A mapping keeps the
 // order of its keys, and `keys[i]` belongs to `items[i]`.
-#ifndef TENURE_INJECT_NODE_H_
-#define TENURE_INJECT_NODE_H_
+#ifndef TENURE_YAML_NODE_H_
+#define TENURE_YAML_NODE_H_
 
 #include <cstdint>
 #include <initializer_list>
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 #include <utility>
 #include <vector>
 
-namespace tenure::inject {
+namespace tenure::yaml {
+
+// Within the parsed text, from 0.
+struct Position {
+  std::uint32_t line = 0;
+  std::uint32_t column = 0;
+};
 
 struct Node {
   enum class Type : std::uint8_t {
@@ -41,6 +48,8 @@ struct Node {
   bool IsString() const { return type == Type::kString; }
   bool IsList() const { return type == Type::kList; }
   bool IsMap() const { return type == Type::kMap; }
+  // Neither null nor a collection.
+  bool IsScalar() const { return !IsNull() && !IsList() && !IsMap(); }
 
   // The member, or null if it is missing or this is not a mapping.
   const Node* Find(std::string_view key) const;
@@ -51,6 +60,7 @@ struct Node {
   // The string at `path`, or "" if there is none.
   std::string_view TextAt(std::string_view path) const;
   std::optional<std::int64_t> Integer() const;
+  std::optional<bool> Boolean() const;
 
   // Both turn null into the collection. REQUIRES: null, or that collection.
   Node& Set(std::string_view key, Node value);
@@ -62,17 +72,27 @@ struct Node {
   // For messages: "a list", "the number 12".
   std::string Description() const;
 
-  // Ignores the order of keys, and whether a string has quotes.
+  // Ignores positions, the order of keys, and whether a string has quotes.
   bool operator==(const Node& other) const;
 
   Type type = Type::kNull;
   bool unquoted = false;
+  Position position;
   std::string text;
-  std::string tag;
+  std::string_view tag;  // a constant
   std::vector<Node> keys;
   std::vector<Node> items;
 };
 
-}  // namespace tenure::inject
+// The items of the list at `path`; none if there is no list.
+std::span<const Node> Items(const Node& node, std::string_view path);
 
-#endif  // TENURE_INJECT_NODE_H_
+// The item with that `name`, or null.
+const Node* Named(std::span<const Node> items, std::string_view name);
+
+// Whether the field is there and not null.
+bool Has(const Node& node, std::string_view path);
+
+}  // namespace tenure::yaml
+
+#endif  // TENURE_YAML_NODE_H_

@@ -7,11 +7,11 @@
 #include <string_view>
 #include <utility>
 
-#include "sidecar/inject/parse.h"
-#include "sidecar/inject/tree_builder.h"
-#include "sidecar/inject/unicode.h"
+#include "sidecar/yaml/parse.h"
+#include "sidecar/yaml/tree_builder.h"
+#include "sidecar/yaml/unicode.h"
 
-namespace tenure::inject {
+namespace tenure::yaml {
 namespace {
 
 class JsonEvents : public nlohmann::json::json_sax_t {
@@ -57,15 +57,17 @@ class JsonEvents : public nlohmann::json::json_sax_t {
 
 }  // namespace
 
-Parsed ParseJson(std::string_view text, Budget* budget) {
-  TreeBuilder builder(budget);
+Parsed ParseJson(std::string_view text, const ParseOptions& options,
+                 Usage* usage) {
+  TreeBuilder builder(options, usage);
   JsonEvents events(&builder);
   if (nlohmann::json::sax_parse(ValidUtf8(text), &events)) {
     return builder.TakeRoot();
   }
+  using Kind = ParseError::Kind;
   const bool syntax = builder.problem().empty();
-  return std::unexpected(
-      ParseError{0, syntax ? "invalid JSON" : builder.problem(), syntax});
+  return std::unexpected(ParseError{
+      syntax ? Kind::kSyntax : Kind::kRefused, {}, builder.problem()});
 }
 
-}  // namespace tenure::inject
+}  // namespace tenure::yaml

@@ -1,9 +1,9 @@
-#include "sidecar/inject/unicode.h"
+#include "sidecar/yaml/unicode.h"
 
 #include <array>
 #include <cstddef>
 
-namespace tenure::inject {
+namespace tenure::yaml {
 namespace {
 
 // By the number of continuation bytes.
@@ -32,6 +32,19 @@ std::string FromUtf16(std::string_view bytes, bool big_endian) {
     }
     AppendCharacter(IsSurrogate(character) ? kReplacementCharacter : character,
                     &text);
+  }
+  return text;
+}
+
+std::string FromUtf32(std::string_view bytes, bool big_endian) {
+  std::string text;
+  for (std::size_t i = 0; i + 3 < bytes.size(); i += 4) {
+    char32_t character = 0;
+    for (std::size_t j = 0; j < 4; ++j) {
+      character = character << 8U | ByteAt(bytes, i + (big_endian ? j : 3 - j));
+    }
+    const bool valid = character <= 0x10ffff && !IsSurrogate(character);
+    AppendCharacter(valid ? character : kReplacementCharacter, &text);
   }
   return text;
 }
@@ -85,4 +98,15 @@ std::string WithoutByteOrderMark(std::string_view bytes) {
   return std::string(bytes);
 }
 
-}  // namespace tenure::inject
+std::string AsUtf8(std::string_view bytes) {
+  const auto zero = [&](std::size_t i) {
+    return i < bytes.size() && bytes[i] == '\0';
+  };
+  if ((zero(0) && zero(1)) || (zero(2) && zero(3))) {
+    return WithoutByteOrderMark(FromUtf32(bytes, zero(0)));
+  }
+  if (zero(0) || zero(1)) return FromUtf16(bytes, zero(0));
+  return WithoutByteOrderMark(bytes);
+}
+
+}  // namespace tenure::yaml

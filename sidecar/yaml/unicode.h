@@ -1,14 +1,14 @@
-// UTF-8 and UTF-16, decoded as kubectl decodes a file.
+// The Unicode encodings of YAML files.
 //
 // Thread safety: pure functions.
-#ifndef TENURE_INJECT_UNICODE_H_
-#define TENURE_INJECT_UNICODE_H_
+#ifndef TENURE_YAML_UNICODE_H_
+#define TENURE_YAML_UNICODE_H_
 
 #include <optional>
 #include <string>
 #include <string_view>
 
-namespace tenure::inject {
+namespace tenure::yaml {
 
 inline constexpr char32_t kReplacementCharacter = 0xfffd;
 
@@ -21,9 +21,14 @@ void AppendCharacter(char32_t character, std::string* text);
 // Each invalid byte becomes U+FFFD.
 std::string ValidUtf8(std::string_view text);
 
-// Removes a byte order mark, and converts UTF-16 that has one to UTF-8.
+// As kubectl decodes a file: removes a byte order mark, and converts UTF-16
+// that has one to UTF-8.
 std::string WithoutByteOrderMark(std::string_view bytes);
 
-}  // namespace tenure::inject
+// The same for every encoding of the YAML standard: also UTF-32, and text
+// without a mark whose first character is ASCII.
+std::string AsUtf8(std::string_view bytes);
 
-#endif  // TENURE_INJECT_UNICODE_H_
+}  // namespace tenure::yaml
+
+#endif  // TENURE_YAML_UNICODE_H_

@@ -1,19 +1,20 @@
-#include "sidecar/inject/tree_builder.h"
+#include "sidecar/yaml/tree_builder.h"
 
 #include <algorithm>
+#include <string_view>
 
 #include "sidecar/base/text.h"
 
-namespace tenure::inject {
+namespace tenure::yaml {
 namespace {
 
-bool IsTenureKey(const Node& key) {
-  return key.text.starts_with("tenure.dev/");
-}
-
-bool HasTenureKey(const Node& node) {
-  return std::ranges::any_of(node.keys, IsTenureKey) ||
-         std::ranges::any_of(node.items, HasTenureKey);
+bool HasKeyWithPrefix(const Node& node, std::string_view prefix) {
+  return std::ranges::any_of(
+             node.keys,
+             [&](const Node& key) { return key.text.starts_with(prefix); }) ||
+         std::ranges::any_of(node.items, [&](const Node& item) {
+           return HasKeyWithPrefix(item, prefix);
+         });
 }
 
 }  // namespace
@@ -41,6 +42,8 @@ bool TreeBuilder::Open(Node collection, std::size_t anchor) {
 bool TreeBuilder::Close() {
   Frame frame = std::move(open_.back());
   open_.pop_back();
+  frame.node.keys.shrink_to_fit();
+  frame.node.items.shrink_to_fit();
   return Place(std::move(frame.node), frame.anchor);
 }
 
@@ -54,13 +57,14 @@ bool TreeBuilder::Charge(const Node& node, std::size_t depth) {
     return Refuse("expected at most 100 levels of nesting, found more");
   }
   const std::size_t bytes = node.text.size() + node.tag.size();
-  if (budget_->values == 0 || budget_->bytes < bytes) {
-    return Refuse(
-        "expected at most 2000000 values and 64 MiB with aliases expanded, "
-        "found more; split the input");
+  usage_->values += 1;
+  usage_->bytes += bytes;
+  if (usage_->values > options_.max_values ||
+      usage_->bytes > options_.max_bytes) {
+    return Refuse("expected at most " + std::to_string(options_.max_values) +
+                  " values and " + std::to_string(options_.max_bytes >> 20U) +
+                  " MiB with aliases expanded, found more; split the input");
   }
-  budget_->values -= 1;
-  budget_->bytes -= bytes;
   const auto charge = [&](const Node& child) {
     return Charge(child, depth + 1);
   };
@@ -84,11 +88,16 @@ bool TreeBuilder::Place(Node node, std::size_t anchor) {
   }
   frame.has_key = !frame.has_key;
   if (frame.has_key) {
-    if (!node.IsString() && !node.unquoted) {
+    if (options_.strict && !node.IsString() && !node.unquoted) {
       return Refuse("expected a string as a key, found " + node.Description() +
                     (node.IsMap() ? "; render templates first" : ""));
     }
     frame.key = std::move(node);
+    return true;
+  }
+  if (!options_.merge_keys) {
+    frame.node.keys.push_back(std::move(frame.key));
+    frame.node.items.push_back(std::move(node));
     return true;
   }
   if (!frame.key.unquoted || frame.key.text != "<<") {
@@ -104,8 +113,10 @@ bool TreeBuilder::Place(Node node, std::size_t anchor) {
 
 bool TreeBuilder::Merge(Node source) {
   if (!source.IsMap()) {
-    return Refuse("expected mappings after the merge key <<, found " +
-                  source.Description());
+    // Not its description, because the value may be a secret.
+    return Refuse(
+        "expected mappings after the merge key <<, found something else; "
+        "correct the file");
   }
   for (std::size_t i = 0; i < source.keys.size(); ++i) {
     if (!Put(std::move(source.keys[i]), std::move(source.items[i]), true)) {
@@ -118,8 +129,8 @@ bool TreeBuilder::Merge(Node source) {
 // The later value wins, even if it comes from a merge key.
 bool TreeBuilder::Put(Node key, Node value, bool merged) {
   Frame& frame = open_.back();
-  const auto [found, added] = frame.positions.try_emplace(
-      {key.text, key.type}, Position{frame.node.items.size(), merged});
+  const auto [found, added] = frame.slots.try_emplace(
+      {key.text, key.type}, Slot{frame.node.items.size(), merged});
   if (added) {
     frame.node.keys.push_back(std::move(key));
     frame.node.items.push_back(std::move(value));
@@ -128,15 +139,18 @@ bool TreeBuilder::Put(Node key, Node value, bool merged) {
   // Overriding a merged value is intended. Losing an explicit annotation would
   // leave the workload unguarded.
   Node& earlier = frame.node.items[found->second.index];
-  if (!found->second.merged && (IsTenureKey(key) || HasTenureKey(earlier)) &&
+  const std::string_view prefix = options_.protected_prefix;
+  if (!prefix.empty() && !found->second.merged &&
+      (key.text.starts_with(prefix) || HasKeyWithPrefix(earlier, prefix)) &&
       earlier != value) {
     return Refuse("the key \"" + OneLine(key.text, 80) +
-                  "\" is set twice, and the second value would discard a "
-                  "tenure.dev annotation; combine them");
+                  "\" is set twice, and the second value would discard a " +
+                  std::string(prefix.substr(0, prefix.find('/'))) +
+                  " annotation; combine them");
   }
   found->second.merged = merged;
   earlier = std::move(value);
   return true;
 }
 
-}  // namespace tenure::inject
+}  // namespace tenure::yaml

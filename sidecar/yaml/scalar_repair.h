@@ -1,13 +1,13 @@
 // Corrects the scalars that yaml-cpp decodes differently from kubectl.
 //
 // Thread safety: pure functions.
-#ifndef TENURE_INJECT_SCALAR_REPAIR_H_
-#define TENURE_INJECT_SCALAR_REPAIR_H_
+#ifndef TENURE_YAML_SCALAR_REPAIR_H_
+#define TENURE_YAML_SCALAR_REPAIR_H_
 
 #include <string>
 #include <string_view>
 
-namespace tenure::inject {
+namespace tenure::yaml {
 
 // In [echo, done:] kubectl reads the string "done:", and yaml-cpp a mapping.
 // This replaces such colons by a byte that RepairedScalar turns back; positions
@@ -20,6 +20,6 @@ std::string WithFinalColonsHidden(std::string text);
 std::string RepairedScalar(std::string value, std::string_view source,
                            bool unquoted);
 
-}  // namespace tenure::inject
+}  // namespace tenure::yaml
 
-#endif  // TENURE_INJECT_SCALAR_REPAIR_H_
+#endif  // TENURE_YAML_SCALAR_REPAIR_H_

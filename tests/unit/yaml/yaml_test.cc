@@ -7,18 +7,32 @@
 #include <utility>
 
 #include "sidecar/base/prng.h"
-#include "sidecar/inject/parse.h"
-#include "sidecar/inject/write.h"
-#include "tests/unit/inject/manifests.h"
+#include "sidecar/yaml/parse.h"
+#include "sidecar/yaml/unicode.h"
+#include "sidecar/yaml/write.h"
 
-namespace tenure::inject {
+namespace tenure::yaml {
 namespace {
 
 using ::testing::HasSubstr;
 
-std::string ParseProblem(const std::string& text, Budget budget = {}) {
-  const Parsed parsed = ParseYaml(text, &budget);
+std::string Repeated(const std::string& text, std::size_t count) {
+  std::string all;
+  for (; count > 0; --count) all += text;
+  return all;
+}
+
+std::string ParseProblem(const std::string& text,
+                         const ParseOptions& options = {}) {
+  const Parsed parsed = ParseYaml(text, options);
   return parsed ? "accepted" : parsed.error().message;
+}
+
+ParseOptions Limited(std::size_t values, std::size_t bytes) {
+  ParseOptions options;
+  options.max_values = values;
+  options.max_bytes = bytes;
+  return options;
 }
 
 TEST(Yaml, AScalarKeepsItsSpellingAndItsQuotes) {
@@ -82,9 +96,36 @@ TEST(Yaml, MergeKeysFollowKubectl) {
 
 TEST(Yaml, ARepeatedKeyMayNotDiscardAnAnnotation) {
   EXPECT_EQ(Literal("{a: 1, a: 2}"), Literal("{a: 2}"));
-  EXPECT_THAT(
-      ParseProblem("annotations: {tenure.dev/lease: a}\nannotations: {b: c}"),
-      HasSubstr("\"annotations\" is set twice"));
+  const std::string twice = "notes: {tenure.dev/lease: a}\nnotes: {b: c}";
+  ParseOptions options;
+  EXPECT_EQ(ParseProblem(twice, options), "accepted");
+  options.protected_prefix = "tenure.dev/";
+  EXPECT_THAT(ParseProblem(twice, options),
+              HasSubstr("\"notes\" is set twice"));
+}
+
+TEST(Yaml, WithoutMergingEveryKeyKeepsItsPosition) {
+  ParseOptions options;
+  options.merge_keys = false;
+  const Node root = ParseYaml("a: x\n<<: {b: c}\na:  z", options).value();
+  EXPECT_EQ(Node::List(root.keys), Node::Strings({"a", "<<", "a"}));
+  EXPECT_EQ(root.TextAt("a"), "x");
+  EXPECT_EQ(root.items.back().position.line, 2U);
+  EXPECT_EQ(root.items.back().position.column, 4U);
+}
+
+TEST(Yaml, BytesOfAnotherEncodingStayAsTheyAre) {
+  EXPECT_EQ(Literal("a: \"/j\xfcrg\xff\"").TextAt("a"), "/j\xfcrg\xff");
+}
+
+TEST(Yaml, EveryUnicodeEncodingIsRecognised) {
+  using std::string_literals::operator""s;
+  for (const std::string& bytes :
+       {"\xef\xbb\xbf\x61\xc3\xa4"s, "a\0\xe4\0"s, "\0a\0\xe4"s,
+        "\xff\xfe\x61\0\xe4\0"s, "a\0\0\0\xe4\0\0\0"s,
+        "\xff\xfe\0\0a\0\0\0\xe4\0\0\0"s, "\0\0\xfe\xff\0\0\0a\0\0\0\xe4"s}) {
+    EXPECT_EQ(AsUtf8(bytes), "a\u00e4");
+  }
 }
 
 TEST(Yaml, AliasesAndNestingAreBounded) {
@@ -93,8 +134,9 @@ TEST(Yaml, AliasesAndNestingAreBounded) {
     bomb += "a" + std::to_string(i) + ": &a" + std::to_string(i) + " [" +
             Repeated("*a" + std::to_string(i - 1) + ",", 9) + "]\n";
   }
-  EXPECT_THAT(ParseProblem(bomb, {10'000, 10'000}), HasSubstr("aliases"));
-  EXPECT_THAT(ParseProblem("[&a 0123456789, *a]", {100, 25}),
+  EXPECT_THAT(ParseProblem(bomb, Limited(10'000, 10'000)),
+              HasSubstr("aliases"));
+  EXPECT_THAT(ParseProblem("[&a 0123456789, *a]", Limited(100, 25)),
               HasSubstr("aliases"));
   EXPECT_THAT(ParseProblem("&a [*a]"), HasSubstr("its own anchor"));
   const auto nested = [](std::size_t depth, const std::string& inside) {
@@ -105,26 +147,26 @@ TEST(Yaml, AliasesAndNestingAreBounded) {
   EXPECT_THAT(
       ParseProblem("- &a " + nested(60, "a") + "\n- " + nested(60, "*a")),
       HasSubstr("nesting"));
-  EXPECT_THAT(ParseProblem(Repeated("[", kMaxPunctuation + 1)),
-              HasSubstr("punctuation"));
-  Budget budget;
-  EXPECT_THAT(ParseJson(Repeated("[", 100'000), &budget).error().message,
+  EXPECT_THAT(ParseProblem(Repeated("[", 1'000'001)), HasSubstr("punctuation"));
+  EXPECT_THAT(ParseJson(Repeated("[", 100'000)).error().message,
               HasSubstr("nesting"));
 }
 
 TEST(Yaml, NothingIsSilentlyCutOff) {
   EXPECT_THAT(ParseProblem("a: 1\n\x04\nb: 2"), HasSubstr("control character"));
-  EXPECT_THAT(ParseProblem("a: 1\n...\nb: 2"), HasSubstr("after the end"));
-  EXPECT_THAT(ParseProblem("a: \"open\nb: 2\n"), HasSubstr("invalid YAML"));
+  EXPECT_EQ(ParseYaml("a: 1\n...\nb: 2").error().kind,
+            ParseError::Kind::kSecondDocument);
+  EXPECT_EQ(SyntaxProblem(ParseYaml("a: \"open\nb: 2\n").error()),
+            "a quote that is not closed");
   EXPECT_THAT(ParseProblem("a: {{ .Values.a }}"), HasSubstr("templates"));
 }
 
 Node RandomString(Prng* random) {
   static constexpr std::array kPieces = {
-      "a",    "no",   "0",      "1e3",    " ",          "\n", "\t",
-      ":",    "#",    "-",      "\"",     "'",          "\\", "---",
-      "\r",   "\x01", "\u00e9", "\u2028", "<<",         "~",  "/",
-      "null", "...",  "\u0085", "\ufeff", "\U0001F600", "*",  "{"};
+      "a",      "no",     "0",          "1e3", " ",  "\n",  "\t",   ":",
+      "#",      "-",      "\"",         "'",   "\\", "---", "\r",   "\x01",
+      "\u00e9", "\u2028", "<<",         "~",   "/",  "%",   "null", "...",
+      "\u0085", "\ufeff", "\U0001F600", "*",   "{"};
   std::string text;
   for (std::uint64_t left = random->Below(5); left > 0; --left) {
     text += kPieces[random->Below(kPieces.size())];
@@ -153,16 +195,19 @@ TEST(Yaml, AnyValueReadsBackAsItWasWritten) {
   for (std::uint64_t seed = 0; seed < 2000; ++seed) {
     Prng random(seed);
     const Node node = RandomNode(&random, 0);
-    Budget budget;
     const Node broken = Node::String("not parsed");
-    ASSERT_TRUE(ParseYaml(WriteYaml(node), &budget).value_or(broken) == node)
+    ASSERT_TRUE(ParseYaml(WriteYaml(node)).value_or(broken) == node)
         << "seed " << seed << "\n"
         << WriteYaml(node);
-    ASSERT_TRUE(ParseJson(WriteJson(node), &budget).value_or(broken) == node)
+    if (node.IsList() && node.items.size() == 1 && node.items[0].IsString()) {
+      ASSERT_TRUE(Literal(WriteYaml(node, Style::kReport)) == node)
+          << "seed " << seed;
+    }
+    ASSERT_TRUE(ParseJson(WriteJson(node)).value_or(broken) == node)
         << "seed " << seed << "\n"
         << WriteJson(node);
   }
 }
 
 }  // namespace
-}  // namespace tenure::inject
+}  // namespace tenure::yaml

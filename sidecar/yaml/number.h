@@ -1,14 +1,14 @@
 // Numbers in unquoted YAML scalars, as kubectl reads them (YAML 1.1).
 //
 // Thread safety: pure functions.
-#ifndef TENURE_BASE_YAML_NUMBER_H_
-#define TENURE_BASE_YAML_NUMBER_H_
+#ifndef TENURE_YAML_NUMBER_H_
+#define TENURE_YAML_NUMBER_H_
 
 #include <cstdint>
 #include <optional>
 #include <string>
 
-namespace tenure {
+namespace tenure::yaml {
 
 // `whole` and `real` are two readings of the digits, without the sign. Neither
 // is set if the scalar is no finite number.
@@ -20,6 +20,6 @@ struct YamlDigits {
 
 YamlDigits ReadYamlDigits(std::string text);
 
-}  // namespace tenure
+}  // namespace tenure::yaml
 
-#endif  // TENURE_BASE_YAML_NUMBER_H_
+#endif  // TENURE_YAML_NUMBER_H_

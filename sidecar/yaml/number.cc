@@ -1,4 +1,4 @@
-#include "sidecar/base/yaml_number.h"
+#include "sidecar/yaml/number.h"
 
 #include <charconv>
 #include <string_view>
@@ -7,7 +7,7 @@
 
 #include "sidecar/base/text.h"
 
-namespace tenure {
+namespace tenure::yaml {
 
 YamlDigits ReadYamlDigits(std::string text) {
   if (text.starts_with('_')) return {};
@@ -32,4 +32,4 @@ YamlDigits ReadYamlDigits(std::string text) {
   return number;
 }
 
-}  // namespace tenure
+}  // namespace tenure::yaml

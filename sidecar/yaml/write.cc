@@ -1,22 +1,25 @@
-#include "sidecar/inject/write.h"
+#include "sidecar/yaml/write.h"
 
 #include <algorithm>
 #include <cstddef>
 #include <string_view>
 
 #include "sidecar/base/text.h"
-#include "sidecar/inject/unicode.h"
+#include "sidecar/yaml/unicode.h"
 
-namespace tenure::inject {
+namespace tenure::yaml {
 namespace {
 
 // YAML allows 1024 characters before the colon, unless the key follows "? ".
 constexpr std::size_t kMaxImplicitKey = 1000;
 
-// YAML forbids these characters, or takes them for line breaks.
+// YAML forbids these characters or takes them for line breaks, or a terminal
+// would hide them.
 bool NeedsEscape(char32_t c) {
-  return c < 0x20 || (c >= 0x7f && c <= 0x9f) || c == 0x2028 || c == 0x2029 ||
-         c == 0xfeff || c == 0xfffe || c == 0xffff;
+  if (c < 0x7f) return c < 0x20;
+  std::string text;
+  AppendCharacter(c, &text);
+  return OneLine(text, text.size()) != text || c == 0xfffe || c == 0xffff;
 }
 
 // Valid in both YAML and JSON.
@@ -46,23 +49,16 @@ bool CanOmitQuotes(const Node& scalar) {
     return false;
   }
   const bool harmless = std::ranges::all_of(text, [](char c) {
-    return IsNameCharacter(c) || std::string_view("/:+=").contains(c);
+    return IsNameCharacter(c) || std::string_view("/:+=%").contains(c);
   });
-  if (!harmless || text.starts_with(':')) return false;
+  if (!harmless || text.starts_with(':') || text.starts_with('%')) return false;
   return scalar.unquoted ||
          ((IsLowerCase(LowerCase(text[0])) || text[0] == '/') &&
           Node::Unquoted(text).IsString());
 }
 
-std::string YamlScalar(const Node& scalar) {
-  if (scalar.IsNull()) return "null";
-  if (scalar.IsList()) return "[]";
-  if (scalar.IsMap()) return "{}";
-  if (scalar.type == Node::Type::kTagged) {
-    return scalar.tag + " " + DoubleQuoted(scalar.text);
-  }
-  if (!scalar.IsString() || CanOmitQuotes(scalar)) return scalar.text;
-  return DoubleQuoted(scalar.text);
+std::string JsonScalar(const Node& node) {
+  return node.IsString() ? DoubleQuoted(node.text) : WriteScalar(node);
 }
 
 // Scripts stay readable as block scalars. Only the simple cases are written so,
@@ -98,7 +94,7 @@ void AppendYaml(const Node& node, std::size_t indent, std::string* out) {
     if (indent > 0 && FitsBlockScalar(node, indent)) {
       AppendBlockScalar(node.text, indent, out);
     } else {
-      out->append(YamlScalar(node)).push_back('\n');
+      out->append(WriteScalar(node)).push_back('\n');
     }
     return;
   }
@@ -110,7 +106,7 @@ void AppendYaml(const Node& node, std::size_t indent, std::string* out) {
       AppendYaml(item, indent + 2, out);
       continue;
     }
-    const std::string key = YamlScalar(node.keys[i]);
+    const std::string key = WriteScalar(node.keys[i]);
     if (key.size() > kMaxImplicitKey) {
       out->append("? ").append(key).append("\n").append(indent, ' ');
     } else {
@@ -123,9 +119,24 @@ void AppendYaml(const Node& node, std::size_t indent, std::string* out) {
   }
 }
 
+void AppendReport(const Node& collection, std::size_t indent,
+                  std::string* out) {
+  for (std::size_t i = 0; i < collection.items.size(); ++i) {
+    const Node& item = collection.items[i];
+    out->append(indent, ' ');
+    *out += collection.IsList() ? "-" : WriteScalar(collection.keys[i]) + ":";
+    if (item.items.empty()) {
+      out->append(" ").append(JsonScalar(item)).push_back('\n');
+    } else {
+      *out += '\n';
+      AppendReport(item, indent + 2, out);
+    }
+  }
+}
+
 void AppendJson(const Node& node, std::size_t indent, std::string* out) {
   if (node.items.empty()) {
-    *out += node.IsString() ? DoubleQuoted(node.text) : YamlScalar(node);
+    *out += JsonScalar(node);
     return;
   }
   *out += node.IsList() ? '[' : '{';
@@ -139,9 +150,24 @@ void AppendJson(const Node& node, std::size_t indent, std::string* out) {
 
 }  // namespace
 
-std::string WriteYaml(const Node& node) {
+std::string WriteScalar(const Node& node) {
+  if (node.IsNull()) return "null";
+  if (node.IsList()) return "[]";
+  if (node.IsMap()) return "{}";
+  if (node.type == Node::Type::kTagged) {
+    return std::string(node.tag) + " " + DoubleQuoted(node.text);
+  }
+  if (!node.IsString() || CanOmitQuotes(node)) return node.text;
+  return DoubleQuoted(node.text);
+}
+
+std::string WriteYaml(const Node& node, Style style) {
   std::string text;
-  AppendYaml(node, 0, &text);
+  if (style == Style::kReport && !node.items.empty()) {
+    AppendReport(node, 0, &text);
+  } else {
+    AppendYaml(node, 0, &text);
+  }
   return text;
 }
 
@@ -151,4 +177,4 @@ std::string WriteJson(const Node& node) {
   return text;
 }
 
-}  // namespace tenure::inject
+}  // namespace tenure::yaml

@@ -1,4 +1,4 @@
-#include "sidecar/inject/node.h"
+#include "sidecar/yaml/node.h"
 
 #include <algorithm>
 #include <cmath>
@@ -7,10 +7,13 @@
 
 #include "sidecar/base/check.h"
 #include "sidecar/base/text.h"
-#include "sidecar/base/yaml_number.h"
+#include "sidecar/yaml/number.h"
 
-namespace tenure::inject {
+namespace tenure::yaml {
 namespace {
+
+constexpr char kTrueWords[] = " y Y yes Yes YES on On ON true True TRUE ";
+constexpr char kFalseWords[] = " n N no No NO off Off OFF false False FALSE ";
 
 // `words` begins and ends with a space.
 bool IsOneOf(const std::string& text, std::string_view words) {
@@ -58,9 +61,7 @@ Node Node::Unquoted(std::string text) {
   if (text.empty() || IsOneOf(text, " ~ null Null NULL ")) return {};
   Node node = String(std::move(text));
   node.unquoted = true;
-  if (IsOneOf(node.text,
-              " y Y yes Yes YES on On ON true True TRUE"
-              " n N no No NO off Off OFF false False FALSE ")) {
+  if (IsOneOf(node.text, kTrueWords) || IsOneOf(node.text, kFalseWords)) {
     node.type = Type::kBoolean;
   } else if (NumberValue(node.text) ||
              IsOneOf(node.text,
@@ -136,6 +137,11 @@ std::optional<std::int64_t> Node::Integer() const {
   return static_cast<std::int64_t>(*value);
 }
 
+std::optional<bool> Node::Boolean() const {
+  if (type != Type::kBoolean) return std::nullopt;
+  return IsOneOf(text, kTrueWords);
+}
+
 Node& Node::Ensure(std::string_view key) {
   CHECK(IsNull() || IsMap());
   type = Type::kMap;
@@ -189,4 +195,22 @@ bool Node::operator==(const Node& other) const {
   return IsMap() ? SameMembers(*this, other) : items == other.items;
 }
 
-}  // namespace tenure::inject
+std::span<const Node> Items(const Node& node, std::string_view path) {
+  const Node* list = node.At(path);
+  if (list == nullptr || !list->IsList()) return {};
+  return list->items;
+}
+
+const Node* Named(std::span<const Node> items, std::string_view name) {
+  for (const Node& item : items) {
+    if (item.TextAt("name") == name) return &item;
+  }
+  return nullptr;
+}
+
+bool Has(const Node& node, std::string_view path) {
+  const Node* field = node.At(path);
+  return field != nullptr && !field->IsNull();
+}
+
+}  // namespace tenure::yaml
