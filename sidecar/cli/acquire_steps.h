@@ -10,8 +10,7 @@
 #include <string>
 #include <vector>
 
-#include "sidecar/base/error.h"
-#include "sidecar/config/flag_parser.h"
+#include "sidecar/config/exec_settings.h"
 #include "sidecar/config/verb_flags.h"
 #include "sidecar/exec/stop_signals.h"
 
@@ -19,12 +18,9 @@ namespace tenure::cli {
 
 inline constexpr char kAcquireStepsVerb[] = "exec-steps";
 
-std::vector<config::FlagSpec> AcquireFlags();
-
-// The words to put before the command; none if `flags` ask for no step.
-// Errors: an unknown store, an empty command.
-Result<std::vector<std::string>> AcquireLauncher(
-    const config::ParsedFlags& flags, const exec::StopSignals& signals);
+// The words to put before the command; none if `settings` ask for no step.
+std::vector<std::string> AcquireLauncher(const config::ExecSettings& settings,
+                                         const exec::StopSignals& signals);
 
 // The hidden subcommand. Returns an exit code, never 0, if the command did not
 // start.

@@ -15,10 +15,10 @@
 #include "sidecar/cli/cluster_survey.h"
 #include "sidecar/cli/desk.h"
 #include "sidecar/cli/output_format.h"
-#include "sidecar/cli/sidecar_answer.h"
 #include "sidecar/cli/verbs.h"
 #include "sidecar/config/verb_flags.h"
 #include "sidecar/os/clock.h"
+#include "sidecar/os/pause.h"
 
 namespace tenure::cli {
 namespace {
@@ -73,8 +73,9 @@ Result<check::Report> AwaitChecks(Desk* desk, bool all_namespaces, bool strict,
       announced = pending;
     }
     // Listing a large cluster is expensive, so pause for as long as it took.
-    Pause(std::min(std::max(kShortestCheckPause, LongestElapsed(start, now)),
-                   end.Remaining(now)));
+    os::Pause(
+        std::min(std::max(kShortestCheckPause, LongestElapsed(start, now)),
+                 end.Remaining(now)));
   }
 }
 

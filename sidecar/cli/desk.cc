@@ -9,9 +9,9 @@
 #include <utility>
 
 #include "sidecar/base/exit_code.h"
-#include "sidecar/cli/build_info.h"
 #include "sidecar/config/lease_name.h"
 #include "sidecar/config/verb_flags.h"
+#include "sidecar/daemon/build_info.h"
 #include "sidecar/http/json.h"
 #include "sidecar/kube/group_codec.h"
 
@@ -35,8 +35,9 @@ Result<Desk> Desk::Open(const config::ParsedFlags& flags,
   const config::LoadedSettings loaded =
       config::LoadSettings(flags, environment);
   if (!loaded.problems.empty()) return config::Usage(loaded.problems.front());
-  Result<OpenedAccess> access = OpenAccess(loaded.settings, loaded.origins,
-                                           environment, Caller::kSubcommand);
+  Result<daemon::OpenedAccess> access =
+      daemon::OpenAccess(loaded.settings, loaded.origins, environment,
+                         daemon::Caller::kSubcommand);
   if (!access) return std::unexpected(access.error());
   for (const std::string& line : access->differences) {
     config::PrintProblem(line);
@@ -44,11 +45,11 @@ Result<Desk> Desk::Open(const config::ParsedFlags& flags,
   return Desk(*std::move(access), loaded.settings, limit);
 }
 
-Desk::Desk(OpenedAccess access, const config::Settings& settings,
+Desk::Desk(daemon::OpenedAccess access, const config::Settings& settings,
            Duration limit)
     : access_(std::move(access)),
       leases_(std::make_unique<kube::LeaseClient>(
-          access_.source.get(), std::string("tenure/") + BuildVersion(),
+          access_.source.get(), std::string("tenure/") + daemon::BuildVersion(),
           limit)),
       name_space_(access_.name_space),
       lease_(settings.lease.size() == 1 ? settings.lease.front() : "") {}

@@ -13,10 +13,10 @@
 
 #include "sidecar/base/error.h"
 #include "sidecar/base/instant.h"
-#include "sidecar/cli/access_choice.h"
 #include "sidecar/config/flag_parser.h"
 #include "sidecar/config/load_settings.h"
 #include "sidecar/config/settings.h"
+#include "sidecar/daemon/access_choice.h"
 #include "sidecar/kube/lease_client.h"
 
 namespace tenure::cli {
@@ -45,9 +45,10 @@ class Desk {
   const std::string& lease() const { return lease_; }  // "": not one was named
 
  private:
-  Desk(OpenedAccess access, const config::Settings& settings, Duration limit);
+  Desk(daemon::OpenedAccess access, const config::Settings& settings,
+       Duration limit);
 
-  OpenedAccess access_;
+  daemon::OpenedAccess access_;
   std::unique_ptr<kube::LeaseClient> leases_;
   std::string name_space_;
   std::string lease_;

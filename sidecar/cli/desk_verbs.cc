@@ -16,11 +16,11 @@
 #include "sidecar/cli/desk.h"
 #include "sidecar/cli/lease_list.h"
 #include "sidecar/cli/output_format.h"
-#include "sidecar/cli/sidecar_answer.h"
 #include "sidecar/cli/verbs.h"
 #include "sidecar/config/verb_flags.h"
 #include "sidecar/kube/lease_client.h"
 #include "sidecar/os/clock.h"
+#include "sidecar/os/pause.h"
 #include "sidecar/os/signals.h"
 
 namespace tenure::cli {
@@ -120,7 +120,7 @@ class HandingOver {
         config::PrintProblem(WhyNot(before, *now) + "; waiting for it");
         said_at_ = Deadline{os::ReadClocks().instant, std::chrono::minutes(1)};
       }
-      Pause(std::chrono::milliseconds(250));
+      os::Pause(std::chrono::milliseconds(250));
     }
   }
 

@@ -9,11 +9,11 @@
 #include "sidecar/base/error.h"
 #include "sidecar/base/exit_code.h"
 #include "sidecar/base/text.h"
-#include "sidecar/cli/postgres_sql.h"
 #include "sidecar/cli/verbs.h"
 #include "sidecar/config/flag_parser.h"
 #include "sidecar/config/lease_name.h"
 #include "sidecar/config/verb_flags.h"
+#include "sidecar/fence/postgres_sql.h"
 
 namespace tenure::cli {
 namespace {
@@ -78,7 +78,7 @@ Result<std::vector<std::string>> FenceNames(const config::ParsedFlags& flags,
   return names;
 }
 
-Result<void> CheckFenceFlags(const PostgresFence& fence) {
+Result<void> CheckFenceFlags(const fence::PostgresFence& fence) {
   const bool unnamed = fence.leases.empty() && fence.groups.empty();
   if (unnamed || (fence.tables.empty() && !fence.remove)) {
     return config::Usage(
@@ -107,7 +107,7 @@ Result<void> CheckFenceFlags(const PostgresFence& fence) {
   return {};
 }
 
-Result<PostgresFence> ReadFence(const config::ParsedFlags& flags) {
+Result<fence::PostgresFence> ReadFence(const config::ParsedFlags& flags) {
   const std::string store =
       flags.positionals.empty() ? "" : flags.positionals.front();
   if (store != "postgres") {
@@ -116,7 +116,7 @@ Result<PostgresFence> ReadFence(const config::ParsedFlags& flags) {
         (store.empty() ? "none" : "\"" + OneLine(store, 40) + "\"") +
         "; examples/fences has the fences of other stores");
   }
-  PostgresFence fence;
+  fence::PostgresFence fence;
   for (const auto& [flag, names] :
        {std::pair{"lease", &fence.leases}, std::pair{"group", &fence.groups},
         std::pair{"table", &fence.tables},
@@ -139,7 +139,7 @@ Result<PostgresFence> ReadFence(const config::ParsedFlags& flags) {
 int RunFence(const config::VerbCall& call) {
   const auto flags = config::TakeFlags(call, FenceFlags(), &FenceHelp, 1);
   if (!flags) return flags.error();
-  const Result<PostgresFence> fence = ReadFence(*flags);
+  const Result<fence::PostgresFence> fence = ReadFence(*flags);
   if (!fence) return config::Refuse(fence.error().message, kExitUsage);
   for (const std::string& lease : fence->leases) {
     if (fence->remove || config::CheckLeaseName(lease)) continue;
@@ -147,7 +147,7 @@ int RunFence(const config::VerbCall& call) {
                          "\", so `tenure exec --fence` cannot write under it; "
                          "writers have to call tenure.pass");
   }
-  std::fputs(PostgresFenceSql(*fence).c_str(), stdout);
+  std::fputs(fence::PostgresFenceSql(*fence).c_str(), stdout);
   return kExitOk;
 }
 

@@ -19,12 +19,12 @@
 #include "sidecar/cli/desk.h"
 #include "sidecar/cli/exited_pod.h"
 #include "sidecar/cli/lease_list.h"
-#include "sidecar/cli/sidecar_answer.h"
 #include "sidecar/cli/verbs.h"
 #include "sidecar/config/verb_flags.h"
 #include "sidecar/kube/api_client.h"
 #include "sidecar/kube/lease_client.h"
 #include "sidecar/os/clock.h"
+#include "sidecar/os/pause.h"
 
 namespace tenure::cli {
 namespace {
@@ -55,7 +55,7 @@ class DeadHolderRelease {
   int Run() {
     std::optional<int> code = Attempt();
     while (!code) {
-      Pause(kFreePollInterval);
+      os::Pause(kFreePollInterval);
       code = Attempt();
     }
     if (exempted_) RestoreGuard();

@@ -170,8 +170,6 @@ Result<inject::Options> ReadInjectOptions(
     options.template_paths[kind] = path;
   }
   ReadAnnotationFlags(flags, &options);
-  options.exec_flags = ExecHelp().groups.front().flags;
-  options.check_exec_flags = &CheckExecFlags;
   return options;
 }
 

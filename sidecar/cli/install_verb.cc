@@ -14,9 +14,9 @@
 
 #include "sidecar/base/error.h"
 #include "sidecar/base/exit_code.h"
-#include "sidecar/cli/build_info.h"
 #include "sidecar/cli/verbs.h"
 #include "sidecar/config/verb_flags.h"
+#include "sidecar/daemon/build_info.h"
 #include "sidecar/os/descriptor.h"
 #include "sidecar/os/whole_file.h"
 
@@ -71,7 +71,8 @@ int RunInstall(const config::VerbCall& call) {
   struct stat installed{};
   stat(path.c_str(), &installed);
   std::printf("installed %s (%.1f MB, tenure %s)\n", path.c_str(),
-              static_cast<double>(installed.st_size) / 1e6, BuildVersion());
+              static_cast<double>(installed.st_size) / 1e6,
+              daemon::BuildVersion());
   return kExitOk;
 }
 

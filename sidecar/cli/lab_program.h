@@ -7,10 +7,7 @@
 
 #include <string>
 
-#include "sidecar/base/error.h"
-#include "sidecar/config/settings.h"
 #include "sidecar/config/verb_flags.h"
-#include "sidecar/os/child_process.h"
 
 namespace tenure::cli {
 
@@ -21,9 +18,6 @@ int BecomeLab(const std::string& verb, const config::VerbCall& call);
 int RunDev(const config::VerbCall& call);
 int RunDrill(const config::VerbCall& call);
 int RunPlan(const config::VerbCall& call);
-
-// The API server of `run --embedded`; its first line is its URL.
-Result<os::Companion> StartApiServer(const config::Settings& settings);
 
 }  // namespace tenure::cli
 

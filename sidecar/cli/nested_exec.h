@@ -12,16 +12,9 @@
 #include <string>
 #include <vector>
 
-#include "sidecar/base/error.h"
 #include "sidecar/config/flag_parser.h"
 
 namespace tenure::cli {
-
-// The names in `given`, which may hold several separated by commas; sorted.
-// Errors: a name Kubernetes does not allow, one given twice, two whose
-// generations would share a variable, more than 16.
-Result<std::vector<std::string>> SortedLeases(
-    const std::vector<std::string>& given);
 
 // What the exec of the lease before `leases` runs: `program` with the same
 // flags for `leases`, then `command`. With `flag` "lock", they are locks.

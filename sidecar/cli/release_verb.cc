@@ -20,6 +20,7 @@
 #include "sidecar/config/verb_flags.h"
 #include "sidecar/http/client.h"
 #include "sidecar/os/clock.h"
+#include "sidecar/os/pause.h"
 #include "sidecar/status/lease_status.h"
 
 namespace tenure::cli {
@@ -139,7 +140,7 @@ class Releasing {
         std::printf("released generation %s\n", generation.c_str());
         return kExitOk;
       }
-      Pause(std::min<Duration>(std::chrono::milliseconds(20), Left()));
+      os::Pause(std::min<Duration>(std::chrono::milliseconds(20), Left()));
     }
     return config::Refuse(
         "generation " + generation + " was not released in time: " + rest,

@@ -5,7 +5,6 @@
 #include <vector>
 
 #include "sidecar/base/exit_code.h"
-#include "sidecar/cli/sidecar_process.h"
 #include "sidecar/cli/verbs.h"
 #include "sidecar/config/flag_parser.h"
 #include "sidecar/config/host_facts.h"
@@ -14,6 +13,7 @@
 #include "sidecar/config/settings_text.h"
 #include "sidecar/config/sidecar_setup.h"
 #include "sidecar/config/verb_flags.h"
+#include "sidecar/daemon/sidecar_process.h"
 
 namespace tenure::cli {
 namespace {
@@ -46,7 +46,7 @@ int RunSidecarVerb(const config::VerbCall& call) {
     std::fputs(config::EffectiveConfig(*setup).c_str(), stdout);
     return kExitOk;
   }
-  return RunSidecar(*setup, call.environment);
+  return daemon::RunSidecar(*setup, call.environment);
 }
 
 config::VerbHelp RunSidecarHelp() {

@@ -29,6 +29,7 @@
 #include "sidecar/group/options.h"
 #include "sidecar/kube/lease_client.h"
 #include "sidecar/os/clock.h"
+#include "sidecar/os/pause.h"
 #include "sidecar/status/lease_status.h"
 
 namespace tenure::cli {
@@ -123,7 +124,7 @@ void WaitUntilTheHolderKnows(const LeaseRecord& before, Desk* desk,
   if (!WrittenByHolder(before)) return;
   const Deadline end{os::ReadClocks().instant, limit};
   while (!end.Passed(os::ReadClocks().instant)) {
-    Pause(std::chrono::milliseconds(250));
+    os::Pause(std::chrono::milliseconds(250));
     const Result<kube::NamedLease> now = desk->Read();
     if (now && now->record.write != before.write) return;
   }

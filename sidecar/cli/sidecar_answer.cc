@@ -1,7 +1,5 @@
 #include "sidecar/cli/sidecar_answer.h"
 
-#include <boost/asio/io_context.hpp>
-#include <boost/asio/steady_timer.hpp>
 #include <cstdint>
 #include <string>
 #include <utility>
@@ -57,13 +55,6 @@ std::string PollHeaders(const config::Environment& environment,
   if (shows_validity) return headers;
   return headers + "\r\nTenure-Validity-Ms: " +
          std::to_string(WholeMs(status::kPlainValidity));
-}
-
-void Pause(Duration length) {
-  boost::asio::io_context context(1);
-  boost::asio::steady_timer timer(context, length);
-  boost::system::error_code ignored;
-  timer.wait(ignored);
 }
 
 }  // namespace tenure::cli

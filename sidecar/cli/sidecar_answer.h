@@ -30,9 +30,6 @@ Result<SidecarAnswer> AskSidecar(const http::Address& address,
 std::string PollHeaders(const config::Environment& environment,
                         bool shows_validity);
 
-// Waits a while before asking again.
-void Pause(Duration length);
-
 }  // namespace tenure::cli
 
 #endif  // TENURE_CLI_SIDECAR_ANSWER_H_

@@ -11,7 +11,6 @@
 #include "sidecar/base/error.h"
 #include "sidecar/base/exit_code.h"
 #include "sidecar/base/instant.h"
-#include "sidecar/cli/command_probe.h"
 #include "sidecar/cli/live_view.h"
 #include "sidecar/cli/output_format.h"
 #include "sidecar/cli/sidecar_answer.h"
@@ -24,6 +23,7 @@
 #include "sidecar/config/sidecar_address.h"
 #include "sidecar/config/verb_flags.h"
 #include "sidecar/http/client.h"
+#include "sidecar/probe/command_probe.h"
 #include "sidecar/status/lease_status.h"
 
 namespace tenure::cli {
@@ -66,7 +66,8 @@ std::vector<FlagSpec> ProbeFlags() {
       {"output", 'o', "FORMAT", "text or json.", "text", "text|json"},
       config::TimeoutFlag("How long to wait for an answer.", "5s"),
   };
-  for (FlagSpec& flag : CommandProbeFlags()) flags.push_back(std::move(flag));
+  for (FlagSpec& flag : probe::CommandProbeFlags())
+    flags.push_back(std::move(flag));
   return flags;
 }
 
@@ -186,8 +187,8 @@ config::VerbHelp GenerationHelp() {
 int RunProbe(const config::VerbCall& call) {
   const auto flags = config::TakeFlags(call, ProbeFlags(), &ProbeHelp, 1);
   if (!flags) return flags.error();
-  if (AsksForCommandProbe(*flags)) {
-    return RunCommandProbe(*flags, call.environment);
+  if (probe::AsksForCommandProbe(*flags)) {
+    return probe::RunCommandProbe(*flags, call.environment);
   }
   const std::string which =
       flags->positionals.empty() ? "" : flags->positionals.front();

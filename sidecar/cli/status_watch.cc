@@ -17,11 +17,11 @@
 #include "sidecar/cli/live_view.h"
 #include "sidecar/cli/output_format.h"
 #include "sidecar/cli/sidecar_answer.h"
-#include "sidecar/cli/terminal.h"
 #include "sidecar/config/settings.h"
 #include "sidecar/config/sidecar_address.h"
 #include "sidecar/config/standard_output.h"
 #include "sidecar/config/verb_flags.h"
+#include "sidecar/daemon/terminal.h"
 #include "sidecar/http/client.h"
 #include "sidecar/os/clock.h"
 #include "sidecar/status/lease_status.h"
@@ -216,7 +216,7 @@ std::optional<ViewStyle> TerminalStyle(const Environment& environment) {
       config::Variable(environment, "TERM") == "dumb") {
     return std::nullopt;
   }
-  return ViewStyle{ChooseColor(config::Settings{}, environment, true),
+  return ViewStyle{daemon::ChooseColor(config::Settings{}, environment, true),
                    IsUtf8(environment),
                    // The height matters only for a view that is redrawn.
                    {.columns = TerminalSize().columns}};

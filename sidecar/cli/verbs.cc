@@ -10,13 +10,13 @@
 
 #include "sidecar/base/exit_code.h"
 #include "sidecar/cli/acquire_steps.h"
-#include "sidecar/cli/build_info.h"
 #include "sidecar/cli/lab_program.h"
 #include "sidecar/cli/output_format.h"
 #include "sidecar/config/closest_name.h"
 #include "sidecar/config/flag_parser.h"
 #include "sidecar/config/load_settings.h"
 #include "sidecar/config/verb_flags.h"
+#include "sidecar/daemon/build_info.h"
 
 namespace tenure::cli {
 namespace {
@@ -162,10 +162,12 @@ int RunVersion(const config::VerbCall& call) {
   const Result<OutputFormat> format = ReadOutputFormat(*flags);
   if (!format) return config::Refuse(format.error().message, kExitUsage);
   if (*format == OutputFormat::kText) {
-    std::printf("tenure %s (%s)\n", BuildVersion(), BuildRevision());
+    std::printf("tenure %s (%s)\n", daemon::BuildVersion(),
+                daemon::BuildRevision());
   } else {
-    const std::string json = std::string(R"({"version":")") + BuildVersion() +
-                             R"(","revision":")" + BuildRevision() + "\"}\n";
+    const std::string json = std::string(R"({"version":")") +
+                             daemon::BuildVersion() + R"(","revision":")" +
+                             daemon::BuildRevision() + "\"}\n";
     std::fputs(DocumentText(json, *format).c_str(), stdout);
   }
   return kExitOk;

@@ -38,8 +38,6 @@ int RunCompletion(const config::VerbCall& call);
 config::VerbHelp CompletionHelp();
 int RunExec(const config::VerbCall& call);
 config::VerbHelp ExecHelp();
-// The errors of `tenure exec` that follow from its flags alone.
-Result<void> CheckExecFlags(const config::ParsedFlags& flags);
 int RunFence(const config::VerbCall& call);
 config::VerbHelp FenceHelp();
 int RunFree(const config::VerbCall& call);

@@ -20,6 +20,7 @@
 #include "sidecar/config/verb_flags.h"
 #include "sidecar/http/client.h"
 #include "sidecar/os/clock.h"
+#include "sidecar/os/pause.h"
 
 namespace tenure::cli {
 namespace {
@@ -115,7 +116,7 @@ class StateWait {
       std::printf("%s\n", situation_.c_str());
       return kExitOk;
     }
-    Pause(std::min(pause_after, Left()));
+    os::Pause(std::min(pause_after, Left()));
     return std::nullopt;
   }
 
@@ -125,7 +126,7 @@ class StateWait {
     if (LongestElapsed(reached_, now) >= kReach || Left() == Duration{0}) {
       return config::Refuse(why, kExitUnreachable);
     }
-    Pause(std::min(kReconnect, Left()));
+    os::Pause(std::min(kReconnect, Left()));
     return std::nullopt;
   }
 

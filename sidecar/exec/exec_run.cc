@@ -46,11 +46,12 @@ Command GrantedCommand(const ExecOptions& options, const WorkRun& self,
                        const status::LeaseStatus& grant, Duration time_left) {
   const std::string generation = std::to_string(grant.generation);
   Command command = PreparedCommand(options, time_left);
-  command.environment.insert(command.environment.end(),
-                             {{"TENURE_LEASE", state.lease},
-                              {"TENURE_GENERATION", generation},
-                              {GenerationVariable(state.lease), generation},
-                              {"TENURE_HOLDER", state.identity}});
+  command.environment.insert(
+      command.environment.end(),
+      {{"TENURE_LEASE", state.lease},
+       {"TENURE_GENERATION", generation},
+       {config::GenerationVariable(state.lease), generation},
+       {"TENURE_HOLDER", state.identity}});
   std::vector<Enclosing> enclosing = options.waiting.enclosing;
   enclosing.push_back({state.lease, state.identity, self.by, self.id});
   command.environment.emplace_back(kEnclosingVariable,
@@ -324,16 +325,6 @@ class LeaseClaim : public Claim {
 };
 
 }  // namespace
-
-std::string GenerationVariable(std::string_view lease) {
-  std::string name = "TENURE_GENERATION_";
-  for (const char c : lease) {
-    const bool letter = IsLowerCase(c);
-    const bool digit = IsDigit(c);
-    name += letter ? static_cast<char>(c - 'a' + 'A') : digit ? c : '_';
-  }
-  return name;
-}
 
 int RunExec(const ExecOptions& options) {
   Supervisor supervisor(options);

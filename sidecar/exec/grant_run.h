@@ -14,9 +14,9 @@
 
 #include "sidecar/base/deadline.h"
 #include "sidecar/exec/command.h"
-#include "sidecar/exec/exec_run.h"
 #include "sidecar/exec/grant_link.h"
 #include "sidecar/exec/grant_response.h"
+#include "sidecar/exec/options.h"
 #include "sidecar/exec/supervisor.h"
 
 namespace tenure::exec {

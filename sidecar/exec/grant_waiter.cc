@@ -31,8 +31,6 @@ constexpr Duration kPropagation = seconds(2);
 // has sent it, and perhaps died.
 constexpr Duration kLateQuery = seconds(2);
 constexpr Duration kHolderCheck = seconds(1);
-constexpr Duration kFirstReport = seconds(1);
-constexpr Duration kNextReport = std::chrono::minutes(1);
 
 // A sidecar also renews for an application that has died, until its grant
 // ends. Only a renewal this long after our start shows a living application.
@@ -54,12 +52,11 @@ GrantWaiter::GrantWaiter(WaiterOptions options, std::string subject,
                          const Instant& now)
     : options_(std::move(options)),
       subject_(std::move(subject)),
-      start_(now),
+      clock_(now, options_.timeout),
       requested_(now),
       try_for_(kTimeForATry),
       uncertain_wait_(kFirstUncertainWait),
-      failing_since_(now),
-      next_line_{now, kFirstReport} {}
+      failing_since_(now) {}
 
 std::optional<Duration> GrantWaiter::TakeRequest(const Instant& now) {
   if (!next_request_ || !next_request_->Passed(now) || Decide(now)) {
@@ -81,9 +78,10 @@ Duration GrantWaiter::NextWait(const Instant& now) const {
   // A try comes first, because only its response names the obstacle.
   if (!Busy() || ChecksHold()) return Duration{0};
   if (!options_.skip_if_held) return rest;
-  const Deadline proof{start_, last_->caller_silent
-                                   ? Duration{0}
-                                   : ProofTime(*last_).value_or(Duration{0})};
+  const Deadline proof{clock_.start(),
+                       last_->caller_silent
+                           ? Duration{0}
+                           : ProofTime(*last_).value_or(Duration{0})};
   return std::min(rest, std::max(proof.Remaining(now), kHolderCheck));
 }
 
@@ -99,10 +97,11 @@ void GrantWaiter::OnRefusal(const GrantResponse& response, const Instant& now) {
     next_request_ = Deadline{};
   }
   if (response.proof) {
-    try_for_ = LongestElapsed(start_, now) + *response.proof + kTimeForATry;
+    try_for_ =
+        LongestElapsed(clock_.start(), now) + *response.proof + kTimeForATry;
   }
-  if (response.responded && lines_ > 0 && !said_obstacle_) {
-    next_line_ = Deadline{};
+  if (response.responded && !said_obstacle_) {
+    clock_.ReportAgain();
   }
   if (response.status == 404 && response.reason.empty()) {
     End({kExitUsage,
@@ -139,7 +138,7 @@ NotRun GrantWaiter::Skipped() const {
 
 bool GrantWaiter::ShowsLivingHolder(const GrantResponse& busy) const {
   if (busy.kept && gave_back_) return false;
-  const Duration waited = ShortestElapsed(start_, busy.asked);
+  const Duration waited = ShortestElapsed(clock_.start(), busy.asked);
   if (busy.caller_silent) return *busy.caller_silent + kLateQuery < waited;
   const std::optional<Duration> proof = ProofTime(busy);
   return proof && busy.holder_silent && *busy.holder_silent + *proof < waited;
@@ -163,13 +162,6 @@ void GrantWaiter::OnSignal(int signal) {
                                  " while waiting for " + subject_});
 }
 
-Duration GrantWaiter::TimeLeft(const Instant& now) const {
-  if (options_.timeout.value_or(Duration{0}) == Duration{0}) {
-    return Duration::max();
-  }
-  return Deadline{start_, *options_.timeout}.Remaining(now);
-}
-
 std::optional<Deadline> GrantWaiter::Timeout() const {
   if (!options_.timeout) return std::nullopt;
   Duration limit = *options_.timeout;
@@ -178,7 +170,7 @@ std::optional<Deadline> GrantWaiter::Timeout() const {
   } else if (OnlyTries() && options_.skip_if_held) {
     limit = std::max(try_for_, LongestCheck(*last_));
   }
-  return Deadline{start_, limit};
+  return Deadline{clock_.start(), limit};
 }
 
 // When to give up, with or without a timeout; none: never.
@@ -186,8 +178,9 @@ std::optional<Deadline> GrantWaiter::Patience() const {
   if (std::optional<Deadline> timeout = Timeout()) {
     // Only the end of a try tells whether a proof is under way.
     if (OnlyTries() && !next_request_) {
-      timeout->after = std::max(
-          timeout->after, LongestElapsed(start_, requested_) + kTimeForATry);
+      timeout->after =
+          std::max(timeout->after,
+                   LongestElapsed(clock_.start(), requested_) + kTimeForATry);
     }
     // Even the shortest timeout allows one try.
     if (!next_request_ || !last_) timeout->after += kLateResponse;
@@ -243,24 +236,14 @@ std::string GrantWaiter::Obstacle() const {
 }
 
 std::optional<std::string> GrantWaiter::TakeLine(const Instant& now) {
-  if (!next_line_.Passed(now)) return std::nullopt;
-  next_line_ = Deadline{now, kNextReport};
+  if (!clock_.next_line().Passed(now)) return std::nullopt;
   said_obstacle_ = last_ && last_->responded;
-  std::string text = "waiting for ";
-  if (lines_++ > 0) {
-    const auto waited =
-        std::chrono::floor<seconds>(LongestElapsed(start_, now));
-    text = "still waiting after " + TimeText(waited) + " for ";
-  }
-  text += subject_ + ": " + Obstacle();
-  if (TimeLeft(now) == Duration::max()) return text;
-  return text + "; giving up in " +
-         TimeText(std::chrono::ceil<seconds>(TimeLeft(now)));
+  return clock_.TakeLine(now, subject_ + ": " + Obstacle());
 }
 
 Duration GrantWaiter::NextDeadline(const Instant& now) const {
   if (end_) return Duration{0};
-  Duration next = next_line_.Remaining(now);
+  Duration next = clock_.next_line().Remaining(now);
   for (const std::optional<Deadline>& deadline : {next_request_, Patience()}) {
     if (deadline) next = std::min(next, deadline->Remaining(now));
   }

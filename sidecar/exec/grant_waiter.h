@@ -16,6 +16,7 @@
 #include "sidecar/base/deadline.h"
 #include "sidecar/base/instant.h"
 #include "sidecar/exec/grant_response.h"
+#include "sidecar/exec/wait_clock.h"
 #include "sidecar/exec/waiter.h"
 
 namespace tenure::exec {
@@ -42,7 +43,7 @@ class GrantWaiter {
   std::optional<std::string> TakeLine(const Instant& now);
   Duration NextDeadline(const Instant& now) const;
   // As Waiter::TimeLeft.
-  Duration TimeLeft(const Instant& now) const;
+  Duration TimeLeft(const Instant& now) const { return clock_.TimeLeft(now); }
 
  private:
   bool Busy() const { return last_ && last_->reason == "busy"; }
@@ -61,7 +62,7 @@ class GrantWaiter {
 
   const WaiterOptions options_;
   const std::string subject_;
-  const Instant start_;
+  WaitClock clock_;
   std::optional<Deadline> next_request_ = Deadline{};  // none: one is under way
   Instant requested_;  // when the last one was sent
   std::optional<GrantResponse> last_;
@@ -71,8 +72,6 @@ class GrantWaiter {
   bool waited_ = false;      // the last request was more than a try
   bool gave_back_ = false;
   std::optional<NotRun> end_;
-  Deadline next_line_;
-  int lines_ = 0;
   bool said_obstacle_ = false;
 };
 

@@ -6,22 +6,14 @@
 #ifndef TENURE_EXEC_JOB_RECORD_H_
 #define TENURE_EXEC_JOB_RECORD_H_
 
-#include <string>
 #include <string_view>
 
 #include "sidecar/authority/run_id.h"
-#include "sidecar/base/instant.h"
+#include "sidecar/config/run_identity.h"
 
 namespace tenure::exec {
 
-// The Job from which a run id was derived.
-struct JobRun {
-  std::string name;
-  std::string uid;         // "": unknown
-  std::string index;       // "": not an Indexed Job
-  bool scheduled = false;  // by a CronJob, so no other Job has its name
-  WallTime started;        // when this exec started
-};
+using config::JobRun;
 
 enum class JobRecord {
   kOfAnotherRun,  // or there is no such record

@@ -228,10 +228,6 @@ class LockClaim : public Claim {
 
 }  // namespace
 
-std::string LockVariable(std::size_t index) {
-  return "TENURE_LOCK_" + std::to_string(index + 1);
-}
-
 int RunUnderLock(const ExecOptions& options, const LockOptions& lock) {
   Supervisor supervisor(options);
   LockClaim claim(options, lock, &supervisor);

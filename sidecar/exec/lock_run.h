@@ -7,11 +7,10 @@
 #ifndef TENURE_EXEC_LOCK_RUN_H_
 #define TENURE_EXEC_LOCK_RUN_H_
 
-#include <cstddef>
 #include <string>
 #include <vector>
 
-#include "sidecar/exec/exec_run.h"
+#include "sidecar/exec/options.h"
 
 namespace tenure::exec {
 
@@ -21,11 +20,6 @@ struct LockOptions {
   bool nests = false;      // the command is the exec for the next key
   std::string outer_pipe;  // the value of kSkipPipeVariable
 };
-
-// "TENURE_LOCK_1" for the outermost lock, whose `index` is 0. The same name
-// with "_GROUP", "_GENERATION" and "_HOLDER" describes its grant, and with
-// "_RUN" the run id of its --once.
-std::string LockVariable(std::size_t index);
 
 // Returns as RunExec does.
 int RunUnderLock(const ExecOptions& options, const LockOptions& lock);

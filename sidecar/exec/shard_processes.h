@@ -20,8 +20,8 @@
 
 #include "sidecar/base/error.h"
 #include "sidecar/exec/descendants.h"
-#include "sidecar/exec/exec_run.h"
 #include "sidecar/exec/grant_response.h"
+#include "sidecar/exec/options.h"
 #include "sidecar/exec/own_children.h"
 #include "sidecar/os/descriptor.h"
 

@@ -7,7 +7,7 @@
 #ifndef TENURE_EXEC_SHARDS_RUN_H_
 #define TENURE_EXEC_SHARDS_RUN_H_
 
-#include "sidecar/exec/exec_run.h"
+#include "sidecar/exec/options.h"
 
 namespace tenure::exec {
 

@@ -27,8 +27,6 @@ constexpr Duration kOneTry = std::chrono::seconds(5);
 constexpr Duration kSeenWithin = std::chrono::seconds(2);
 // An idle holder that reports no activity gives way to a request in this time.
 constexpr Duration kIdleHolderYields = std::chrono::seconds(15);
-constexpr Duration kFirstLine = std::chrono::seconds(1);
-constexpr Duration kNextLine = std::chrono::minutes(1);
 
 // Names come from other programs' records: nothing of them may steer a
 // terminal.
@@ -46,10 +44,9 @@ std::string Since(const status::LeaseStatus& report) {
 
 Waiter::Waiter(const WaiterOptions& options, const Instant& now)
     : options_(options),
-      start_(now),
+      clock_(now, options_.timeout),
       reached_(now),
-      holder_seen_(now),
-      next_line_{now, kFirstLine} {}
+      holder_seen_(now) {}
 
 void Waiter::OnReport(const status::LeaseStatus& report) {
   if (report_ && report_->holder_generation != report.holder_generation) {
@@ -65,13 +62,12 @@ void Waiter::OnReport(const status::LeaseStatus& report) {
                                 report.refusal_reason == "notFound"));
   if (!denied) forbidden_.reset();
   if (denied && !forbidden_) forbidden_ = report.asked;
-  if (!report.refusal.empty() && !said_refusal_ && lines_ > 0) {
-    next_line_ = Deadline{};
+  if (!report.refusal.empty() && !said_refusal_) {
+    clock_.ReportAgain();
   }
   // A run that is skipped says one line, so give the holder time to renew.
-  if (options_.skip_if_held && lines_ == 0 && Taken()) {
-    next_line_ =
-        Deadline{start_, kSeenWithin + report.renew_interval + kFirstLine};
+  if (options_.skip_if_held && Taken()) {
+    clock_.DelayFirstLine(kSeenWithin + report.renew_interval);
   }
   if (!options_.once.empty()) Judge(report);
   JudgeNesting(report);
@@ -166,13 +162,6 @@ std::optional<std::int64_t> Waiter::TakeWork() {
   return report_->generation;
 }
 
-Duration Waiter::TimeLeft(const Instant& now) const {
-  if (!options_.timeout || *options_.timeout == Duration{0}) {
-    return Duration::max();
-  }
-  return Deadline{start_, *options_.timeout}.Remaining(now);
-}
-
 // Whether the lease is not available, for a caller that does not wait.
 bool Waiter::Taken() const {
   if (!report_) return false;
@@ -188,7 +177,7 @@ bool Waiter::Taken() const {
 bool Waiter::WorksHere() const {
   if (report_->certainty != Certainty::kHeld) return false;
   if (report_->holder_activity.empty()) {
-    return UnderWay() && ShortestElapsed(start_, report_->asked) >
+    return UnderWay() && ShortestElapsed(clock_.start(), report_->asked) >
                              report_->take_over + kSeenWithin;
   }
   return report_->holder_activity == ActivityName(Activity::kCommand) &&
@@ -211,7 +200,7 @@ bool Waiter::WorksElsewhere() const {
     return renewed_after(holder_seen_, kIdleHolderYields);
   }
   return report_->holder_activity != ActivityName(Activity::kIdle) &&
-         renewed_after(start_, kSeenWithin);
+         renewed_after(clock_.start(), kSeenWithin);
 }
 
 std::optional<NotRun> Waiter::Skip() const {
@@ -250,7 +239,7 @@ bool Waiter::OutOfTime(const Instant& now) const {
   if (*options_.timeout > Duration{0}) return TimeLeft(now) == Duration{0};
   // It takes a moment to see whether the holder is alive.
   return (Taken() && !options_.skip_if_held) ||
-         Deadline{start_, kOneTry}.Passed(now);
+         Deadline{clock_.start(), kOneTry}.Passed(now);
 }
 
 bool Waiter::OutOfPatience(const Instant& since, const Instant& now) const {
@@ -305,21 +294,11 @@ std::string Waiter::Obstacle() const {
 }
 
 std::optional<std::string> Waiter::TakeLine(const Instant& now) {
-  if (!next_line_.Passed(now)) return std::nullopt;
-  next_line_ = Deadline{now, kNextLine};
-  std::string text = "waiting for ";
-  if (lines_++ > 0) {
-    const auto waited =
-        std::chrono::floor<std::chrono::seconds>(LongestElapsed(start_, now));
-    text = "still waiting after " + TimeText(waited) + " for ";
-  }
+  if (!clock_.next_line().Passed(now)) return std::nullopt;
   said_refusal_ = report_ && !report_->refusal.empty();
   const std::string lease =
       report_ ? "lease " + Plain(report_->lease) : "the lease";
-  text += lease + ": " + Obstacle();
-  if (TimeLeft(now) == Duration::max()) return text;
-  return text + "; giving up in " +
-         TimeText(std::chrono::ceil<std::chrono::seconds>(TimeLeft(now)));
+  return clock_.TakeLine(now, lease + ": " + Obstacle());
 }
 
 bool Waiter::NoServer() const {
@@ -400,11 +379,11 @@ NotRun Waiter::NotObtained() const {
 }
 
 Duration Waiter::NextDeadline(const Instant& now) const {
-  Duration next = std::min(TimeLeft(now), next_line_.Remaining(now));
+  Duration next = std::min(TimeLeft(now), clock_.next_line().Remaining(now));
   const auto at = [&](const Instant& since, Duration after) {
     next = std::min(next, Deadline{since, after}.Remaining(now));
   };
-  if (options_.timeout == Duration{0}) at(start_, kOneTry);
+  if (options_.timeout == Duration{0}) at(clock_.start(), kOneTry);
   if (options_.timeout) return next;
   if (!unreachable_.empty() && !options_.own_sidecar) {
     at(reached_, options_.patience);

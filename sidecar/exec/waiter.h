@@ -17,6 +17,7 @@
 #include "sidecar/base/instant.h"
 #include "sidecar/exec/enclosing.h"
 #include "sidecar/exec/job_record.h"
+#include "sidecar/exec/wait_clock.h"
 #include "sidecar/status/lease_status.h"
 
 namespace tenure::exec {
@@ -76,7 +77,7 @@ class Waiter {
   Duration NextDeadline(const Instant& now) const;
   // The remaining timeout, for a nested exec. Duration::max() if the timeout is
   // 0 or unset: the nested exec then keeps the same setting.
-  Duration TimeLeft(const Instant& now) const;
+  Duration TimeLeft(const Instant& now) const { return clock_.TimeLeft(now); }
 
  private:
   void Judge(const status::LeaseStatus& report);
@@ -93,12 +94,10 @@ class Waiter {
   std::string Obstacle() const;
 
   const WaiterOptions options_;
-  const Instant start_;
+  WaitClock clock_;
   Instant reached_;                   // the last sign of a sidecar
   std::optional<Instant> forbidden_;  // since when
   Instant holder_seen_;  // since when holder and generation are the same
-  Deadline next_line_;
-  int lines_ = 0;
   bool said_refusal_ = false;
   std::optional<status::LeaseStatus> report_;
   std::optional<NotRun> judged_;  // of a run that is not to begin

@@ -7,9 +7,6 @@
 #include <string>
 #include <vector>
 
-#include "sidecar/base/error.h"
-#include "sidecar/config/flag_parser.h"
-
 namespace tenure::inject {
 
 enum class Rbac : std::uint8_t {
@@ -36,11 +33,6 @@ struct Options {
   std::vector<std::string> skipped;
   // The path of the pod template in custom resources, by kind.
   std::map<std::string, std::string> template_paths;
-
-  // The flags that `tenure exec` accepts.
-  std::vector<config::FlagSpec> exec_flags;
-  // Checks their values. May be null.
-  Result<void> (*check_exec_flags)(const config::ParsedFlags&) = nullptr;
 };
 
 }  // namespace tenure::inject

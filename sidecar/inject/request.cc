@@ -9,6 +9,7 @@
 
 #include "sidecar/base/text.h"
 #include "sidecar/config/closest_name.h"
+#include "sidecar/config/exec_settings.h"
 #include "sidecar/config/lease_name.h"
 #include "sidecar/config/load_settings.h"
 #include "sidecar/config/setting_table.h"
@@ -253,26 +254,17 @@ Result<config::ParsedFlags> ReadExecFlags(const std::string& annotation,
                                           const std::vector<std::string>& words,
                                           const Options& options,
                                           Request* request) {
-  std::vector<config::FlagSpec> known = options.exec_flags;
-  if (std::ranges::count(words, "--direct") > 0 ||
-      std::ranges::count(words, "--direct=true") > 0) {
-    for (config::FlagSpec& setting : config::SettingFlags()) {
-      if (std::ranges::count(known, setting.name, &config::FlagSpec::name) ==
-          0) {
-        known.push_back(std::move(setting));
-      }
-    }
-  }
-  auto flags = ParseAnnotatedFlags(annotation, words, known);
+  const bool direct = std::ranges::count(words, "--direct") > 0 ||
+                      std::ranges::count(words, "--direct=true") > 0;
+  auto flags = ParseAnnotatedFlags(
+      annotation, words,
+      direct ? config::DirectExecFlags() : config::ExecFlags());
   if (!flags) return flags;
   Result<void> ok = CheckExecSubject(annotation, *flags, *request);
-  // The kubelet expands $(NAME), so such a value is not known yet.
-  const bool known_values = !Joined(words, " ").contains("$(");
-  if (ok && known_values && options.check_exec_flags != nullptr) {
-    if (const Result<void> valid = options.check_exec_flags(*flags); !valid) {
-      ok = AnnotationError(annotation, valid.error().message);
-    }
-  }
+  // A Job's pod gets its run id from the kubelet.
+  const auto valid = config::ReadExecSettings(*flags, {{"JOB_NAME", "job"}}, {},
+                                              config::ValueSource::kManifest);
+  if (ok && !valid) ok = AnnotationError(annotation, valid.error().message);
   const bool has_leases = flags->given.contains("lease");
   if (ok && config::FlagIsOn(*flags, "direct") &&
       (has_leases || UsesGroup(*flags)) && options.rbac != Rbac::kNone) {

@@ -27,14 +27,18 @@ ALLOWED = {
     "sidecar/notices": _ADAPTER | {"access"},
     "sidecar/server": _ADAPTER | {"status"},
     "sidecar/telemetry": _ADAPTER,
-    "sidecar/config": {"base", "os", "yaml", "authority", "http"},
+    "sidecar/config": {"base", "os", "yaml", "authority", "group", "http"},
     "sidecar/inject": {"base", "yaml", "config"},
-    "sidecar/exec": {"base", "authority", "os", "http", "status"},
+    "sidecar/exec": {"base", "authority", "os", "http", "status", "config"},
     "sidecar/check": {"base", "authority", "http", "config"},
-    # The composition root sees all of sidecar/, and nothing of lab/.
+    "sidecar/fence": {"base", "os", "config", "exec"},
+    "sidecar/probe": {"base", "os", "http", "config", "exec"},
+    # The composition root of the sidecar.
+    "sidecar/daemon": _ADAPTER
+    | {"access", "kube", "notices", "server", "telemetry", "config", "exec"},
     "sidecar/cli": _ADAPTER
-    | {"access", "kube", "notices", "server", "telemetry", "config", "exec"}
-    | {"status", "yaml", "check", "inject"},
+    | {"access", "kube", "telemetry", "config", "exec", "status", "yaml"}
+    | {"fence", "probe", "daemon", "check", "inject"},
     "lab/api_server": _DESK,
     "lab/drill": _DESK,
     "lab/planning": _DESK,

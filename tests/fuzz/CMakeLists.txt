@@ -9,7 +9,7 @@ if(NOT TENURE_FUZZ)
   # Every input that is kept, also without clang.
   tenure_test(corpus_test SOURCES corpus_test.cc ${_targets}
     DEPS tenure::config tenure::exec tenure::inject tenure::kube tenure::server
-         tenure::check nlohmann_json::nlohmann_json
+         tenure::check tenure::fence tenure::probe nlohmann_json::nlohmann_json
     LABELS unit)
   return()
 endif()
@@ -24,12 +24,12 @@ set(_more
   access/credential_text.cc access/kubeconfig.cc access/status_message.cc
   access/yaml_values.cc kube/socks_handshake.cc
   check/workload.cc http/json.cc kube/lease_codec.cc kube/watch_decoder.cc
-  exec/grpc_health.cc exec/probe_check.cc
+  probe/grpc_health.cc probe/probe_check.cc
   http/accept_header.cc server/documents.cc http/message.cc
   http/query.cc http/request_parser.cc http/request_target.cc
   exec/grant_response.cc
   kube/group_codec.cc server/grant_parameters.cc
-  server/routes.cc exec/postgres_options.cc)
+  server/route_parameters.cc server/route_table.cc server/routes.cc fence/postgres_options.cc)
 list(TRANSFORM _more PREPEND "${PROJECT_SOURCE_DIR}/sidecar/")
 add_library(tenure_fuzz STATIC EXCLUDE_FROM_ALL ${_subjects} ${_more} ${_targets})
 target_link_libraries(tenure_fuzz PUBLIC tenure::flags

@@ -24,7 +24,6 @@ void Manifests(std::string_view bytes) {
 
   inject::Options options;
   options.image = "tenure:1";
-  options.exec_flags = {{"once", 0, "", "", ""}, {"lease", 0, "NAME", "", ""}};
   const auto first = inject::Inject({{"input", std::string(bytes)}}, options);
   if (!first) {
     ExpectOneLine(first.error().message);

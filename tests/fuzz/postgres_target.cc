@@ -4,7 +4,7 @@
 #include <vector>
 
 #include "sidecar/base/text.h"
-#include "sidecar/exec/postgres_options.h"
+#include "sidecar/fence/postgres_options.h"
 #include "tests/fuzz/expect.h"
 #include "tests/fuzz/targets.h"
 
@@ -13,17 +13,18 @@ namespace tenure::fuzz {
 void PostgresOptionsText(std::string_view bytes) {
   const std::string_view inherited =
       TakeUntil(&bytes, std::string_view("\0", 1));
-  const std::vector<exec::PostgresTerm> terms = {
+  const std::vector<fence::PostgresTerm> terms = {
       {"billing", "42", std::string(bytes)}};
-  const exec::PostgresOptions made = exec::WithPostgresTerms(inherited, terms);
+  const fence::PostgresOptions made =
+      fence::WithPostgresTerms(inherited, terms);
   const std::vector<std::string> arguments =
-      exec::SplitPostgresOptions(made.options);
+      fence::SplitPostgresOptions(made.options);
   Expect(arguments.size() >= 2 && arguments[arguments.size() - 2] == "-c" &&
              arguments.back() == "tenure.term=" + made.terms,
          "the server reads the terms as the last setting", made.options);
   Expect(Split(made.terms, ',').back().starts_with("billing/42/"),
          "a holder cannot add a term", made.terms);
-  Expect(exec::WithPostgresTerms(made.options, terms).options == made.options,
+  Expect(fence::WithPostgresTerms(made.options, terms).options == made.options,
          "a nested exec of the same term changes nothing", made.options);
 }
 

@@ -6,25 +6,25 @@
 
 #include "sidecar/base/error.h"
 #include "sidecar/base/text.h"
-#include "sidecar/exec/grpc_health.h"
-#include "sidecar/exec/probe_check.h"
+#include "sidecar/probe/grpc_health.h"
+#include "sidecar/probe/probe_check.h"
 #include "tests/fuzz/expect.h"
 #include "tests/fuzz/targets.h"
 
 namespace tenure::fuzz {
 
 void WrappedProbeInput(std::string_view bytes) {
-  if (const auto check = exec::ParseProbeCheck(Split(bytes, '\n'))) {
+  if (const auto check = probe::ParseProbeCheck(Split(bytes, '\n'))) {
     Expect(check->command.empty() ==
-               (check->kind != exec::ProbeCheck::Kind::kExec),
+               (check->kind != probe::ProbeCheck::Kind::kExec),
            "only an exec check has a command", std::string(bytes));
     for (const auto& [name, value] : check->headers) {
       Expect(!(name + value).contains('\r'), "a header is one line", value);
     }
   }
   std::string reply;
-  const auto at_once = exec::GrpcHealthReader().Add(bytes, &reply);
-  exec::GrpcHealthReader reader;
+  const auto at_once = probe::GrpcHealthReader().Add(bytes, &reply);
+  probe::GrpcHealthReader reader;
   std::optional<Result<void>> in_pieces;
   for (; !bytes.empty() && !in_pieces; bytes.remove_prefix(1)) {
     in_pieces = reader.Add(bytes.substr(0, 1), &reply);

@@ -1,4 +1,4 @@
 foreach(folder base os yaml authority group status http coordinator access kube notices server telemetry exec
-               config check inject cli api_server planning drill verbs)
+               config fence probe daemon check inject cli api_server planning drill verbs)
   add_subdirectory(${folder})
 endforeach()

@@ -18,10 +18,6 @@ using yaml::Literal;
 inline Options TestOptions() {
   Options options;
   options.image = "tenure:1";
-  options.exec_flags = {{"once", 0, "", "", ""},
-                        {"direct", 0, "", "", ""},
-                        {"run-id", 0, "ID", "", ""},
-                        {"lease", 'l', "NAME", "", ""}};
   return options;
 }
 

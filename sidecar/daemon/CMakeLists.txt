@@ -1,0 +1,23 @@
+tenure_library(daemon
+  SOURCES access_choice.cc direct_access.cc direct_sidecar.cc embedded_server.cc
+          group_runtime.cc open_files.cc sidecar_process.cc start_report.cc startup_memory.cc
+          terminal.cc termination.cc
+  DEPS tenure::config tenure::kube tenure::telemetry
+  PRIVATE_DEPS tenure::exec tenure::notices tenure::server tenure_dep_asio)
+
+# Of the working tree when it was configured; a package sets it itself.
+set(TENURE_REVISION "" CACHE STRING "Revision that tenure_build_info shows")
+set(_revision "${TENURE_REVISION}")
+if(NOT _revision)
+  execute_process(
+    COMMAND git rev-parse --short=12 HEAD
+    WORKING_DIRECTORY "${PROJECT_SOURCE_DIR}"
+    OUTPUT_VARIABLE _revision OUTPUT_STRIP_TRAILING_WHITESPACE ERROR_QUIET)
+endif()
+if(NOT _revision)
+  set(_revision "unknown")
+endif()
+# Only this file, so that a commit rebuilds nothing else.
+target_sources(tenure_daemon PRIVATE build_info.cc)
+set_source_files_properties(build_info.cc PROPERTIES COMPILE_DEFINITIONS
+  "TENURE_VERSION=\"${PROJECT_VERSION}\";TENURE_REVISION=\"${_revision}\"")

@@ -1,0 +1,60 @@
+// Which API server to use, and how.
+//
+// Thread safety: the main thread only.
+#ifndef TENURE_DAEMON_ACCESS_CHOICE_H_
+#define TENURE_DAEMON_ACCESS_CHOICE_H_
+
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "sidecar/access/api_access.h"
+#include "sidecar/base/error.h"
+#include "sidecar/config/load_settings.h"
+#include "sidecar/config/settings.h"
+#include "sidecar/os/descriptor.h"
+
+namespace tenure::daemon {
+
+// A sidecar belongs to its pod. The other callers run beside kubectl, and must
+// reach the cluster and the namespace that it reaches.
+enum class Caller { kSidecar, kDirectExec, kSubcommand };
+
+inline constexpr char kServiceAccount[] =
+    "/var/run/secrets/kubernetes.io/serviceaccount";
+
+// "https://10.0.0.1:443", for people.
+std::string DescribeAccess(const access::ApiAccess& access);
+
+struct OpenedAccess {
+  // Only with --embedded: the API server runs as long as this is open.
+  os::Descriptor embedded{};  // NOLINT(readability-redundant-member-init)
+  std::shared_ptr<access::AccessSource> source;
+  bool service_account = false;          // `source` is that of the pod
+  std::vector<std::string> notes;        // worth logging once
+  std::vector<std::string> differences;  // from kubectl; always shown
+  std::string name_space;                // of the leases; a valid name
+  // Where the pod is; "": in the default namespace of `source`.
+  std::string pod_namespace;
+};
+
+// docs/reference/cluster-access.md gives the order of the sources. `origins`
+// tells where each setting came from; `mount` holds the service account.
+Result<OpenedAccess> OpenAccess(
+    const config::Settings& settings,
+    const std::map<std::string, std::string>& origins,
+    const config::Environment& environment, Caller caller,
+    const std::string& mount = kServiceAccount);
+
+// The cluster and namespace that `exec --direct` of releases dd7b0af and
+// 0f8e0ab used. Nothing if they are those of `current`, or cannot be opened.
+// `current` is null if it could not be opened.
+std::optional<OpenedAccess> OpenEarlierAccess(
+    const config::Settings& settings, const config::Environment& environment,
+    const OpenedAccess* current);
+
+}  // namespace tenure::daemon
+
+#endif  // TENURE_DAEMON_ACCESS_CHOICE_H_

@@ -1,0 +1,23 @@
+// The fake API server of --embedded, which the program tenure-lab runs.
+//
+// Thread safety: the main thread only.
+#ifndef TENURE_DAEMON_EMBEDDED_SERVER_H_
+#define TENURE_DAEMON_EMBEDDED_SERVER_H_
+
+#include <string>
+
+#include "sidecar/base/error.h"
+#include "sidecar/config/settings.h"
+#include "sidecar/os/child_process.h"
+
+namespace tenure::daemon {
+
+// The path of tenure-lab. Errors: kNotFound, saying that `feature` needs it.
+Result<std::string> FindLabProgram(const std::string& feature);
+
+// The API server of `run --embedded`; its first line is its URL.
+Result<os::Companion> StartApiServer(const config::Settings& settings);
+
+}  // namespace tenure::daemon
+
+#endif  // TENURE_DAEMON_EMBEDDED_SERVER_H_

@@ -1,0 +1,213 @@
+#include "sidecar/daemon/group_runtime.h"
+
+#include <algorithm>
+#include <atomic>
+#include <future>
+#include <optional>
+#include <system_error>
+#include <thread>
+#include <utility>
+
+#include "sidecar/access/tls_context.h"
+#include "sidecar/base/deadline.h"
+#include "sidecar/coordinator/driver.h"
+#include "sidecar/coordinator/group_loop.h"
+#include "sidecar/coordinator/loop.h"
+#include "sidecar/coordinator/member_store.h"
+#include "sidecar/daemon/build_info.h"
+#include "sidecar/kube/group_codec.h"
+#include "sidecar/kube/group_transport.h"
+#include "sidecar/kube/lease_transport.h"
+#include "sidecar/os/clock.h"
+#include "sidecar/os/signals.h"
+
+namespace tenure::daemon {
+namespace {
+
+group::Options GroupOptions(const config::SidecarSetup& setup,
+                            const std::string& identity) {
+  const config::Settings& settings = setup.settings;
+  group::Options options;
+  options.group = settings.group;
+  options.identity = identity;
+  options.hash = &kube::GroupHash;
+  options.entropy = os::ReadEntropy();
+  options.lease_duration_seconds = setup.authority.times.lease_duration_seconds;
+  options.drift_ppm = setup.authority.times.drift_ppm;
+  options.generation_offset = settings.generation_offset;
+  options.lock_rate = settings.lock_rate;
+  options.rebalance_delay = settings.rebalance_delay;
+  options.drain_timeout = settings.drain_timeout == Duration{0}
+                              ? Duration::max()
+                              : settings.drain_timeout;
+  return options;
+}
+
+class RunningGroup : public GroupRuntime, Recorder {
+ public:
+  RunningGroup(const config::SidecarSetup& setup, access::AccessSource* access,
+               const std::string& name_space, const std::string& identity,
+               telemetry::Telemetry* telemetry)
+      : group_(setup.settings.group),
+        telemetry_(telemetry),
+        board_({group::Names(group_, &kube::GroupHash).Member(identity)}),
+        member_loop_(&board_),
+        transport_(kube::NewLeaseTransport(
+            member_loop_.context(), access,
+            std::make_shared<access::TlsMaterial>(), name_space,
+            board_.leases().front(), UserAgent(), nullptr, group_)),
+        store_(transport_.get(), &board_),
+        driver_({MemberLane(setup, identity)}, LeaseSetPolicy::kAll, 0, &board_,
+                this,
+                {&os::ReadClocks, &os::ReadEntropy, member_loop_.Waker()}),
+        loop_(
+            GroupOptions(setup, identity),
+            {[this] { return store_.Read(); },
+             [this](std::uint64_t version) {
+               store_.SetHighestVersion(version);
+             },
+             [this](const group::Notice& notice) { Log(notice); },
+             [this] { member_loop_.Stop(); }, [this] { leaves_.set_value(); }}),
+        records_(kube::NewGroupTransport(loop_.context(), access, name_space,
+                                         group_, UserAgent())) {
+    board_.SetListener([this](std::size_t) { loop_.MembershipChanged(); });
+  }
+
+  Result<void> Start() override {
+    const os::SignalsBlocked blocked;
+    try {
+      member_thread_ = std::thread([this] { member_loop_.Run(&driver_); });
+      thread_ = std::thread([this] { loop_.Run(records_.get()); });
+    } catch (const std::system_error& failure) {
+      return Fail(ErrorCode::kUnavailable,
+                  std::string("cannot start the threads of the group: ") +
+                      failure.what() + "; raise the pids limit");
+    }
+    return {};
+  }
+
+  void Drain(Duration limit) override {
+    draining_ = true;
+    give_up_ = {os::ReadClocks().instant, limit};
+    loop_.Drain();
+  }
+
+  bool Finish(Duration step) override {
+    const Duration left = give_up_.Remaining(os::ReadClocks().instant);
+    left_ =
+        leaving_.wait_for(std::min(step, left)) == std::future_status::ready;
+    if (!left_ && left > step) return false;
+    member_loop_.Stop();
+    member_thread_.join();
+    loop_.Stop();
+    thread_.join();
+    return true;
+  }
+
+  bool left() const override { return left_; }
+
+  void Submit(group::Call call, Done done) override {
+    loop_.Submit(std::move(call), std::move(done));
+  }
+
+  group::Stats Stats() const override { return loop_.status().stats; }
+
+  // As for a lease, an outage of the API server does not keep a pod unready.
+  std::string NotReady(const Moment& now) const override {
+    const auto member = board_.Read(0);
+    const CertaintyAnswer answer = CertaintyAt(*member, now);
+    std::string why;
+    if (draining_) {
+      why = "it is draining";
+    } else if (member->highest_generation == 0) {
+      why = store_.Read().problem;
+      if (why.empty()) why = "it is joining";
+    } else if (answer.certainty == Certainty::kUncertain) {
+      why = std::string("its membership is uncertain (") + answer.reason + ")";
+    } else {
+      why = loop_.status().not_listed;
+    }
+    return why.empty() ? "" : "group " + group_ + ": " + why;
+  }
+
+  Instant LastBeat() const override {
+    const Instant beat = loop_.status().beat;
+    const Instant member = board_.LastBeat();
+    return draining_ || beat.boot < member.boot ? beat : member;
+  }
+
+ private:
+  static std::string UserAgent() {
+    return std::string("tenure/") + BuildVersion();
+  }
+
+  DriverLease MemberLane(const config::SidecarSetup& setup,
+                         const std::string& identity) {
+    AuthorityOptions options = setup.authority;
+    options.identity = identity;
+    options.jitter_seed = os::ReadEntropy()[0];
+    return {board_.leases().front(), MemberOptions(options), &store_, nullptr};
+  }
+
+  void Log(const group::Notice& notice) {
+    telemetry_->Log(
+        notice.warning ? telemetry::LogLevel::kWarn
+                       : telemetry::LogLevel::kInfo,
+        notice.message,
+        {{"group", group_}, {"lease", notice.name}, {"err", notice.detail}});
+  }
+
+  void OnTransition(const std::string& lease, const Transition& transition,
+                    const AuthoritySnapshot& /*snapshot*/,
+                    const Moment& /*now*/) override {
+    using Kind = Transition::Kind;
+    if (transition.kind == Kind::kAcquired) {
+      Log({false, "Joined group", lease, ""});
+    } else if (transition.kind == Kind::kLost ||
+               transition.kind == Kind::kReleasing) {
+      Log({true, "Lost membership, and every grant", lease, transition.reason});
+    } else if (transition.kind == Kind::kRefused) {
+      Log({true, "Could not join group", lease, transition.message});
+    }
+  }
+
+  // Warns of the first failure in a row.
+  void OnRequest(const std::string& lease, RequestKind /*kind*/,
+                 const std::optional<StoreError>& error,
+                 Duration /*round_trip*/) override {
+    const bool failed = error && !Answered(error->code);
+    if (!std::exchange(failing_, failed) && failed) {
+      Log({true, "Request to API server failed", lease, error->message});
+    }
+  }
+
+  const std::string group_;
+  telemetry::Telemetry* const telemetry_;
+  SnapshotBoard board_;
+  Loop member_loop_;
+  const std::unique_ptr<LeaseStore> transport_;
+  MemberStore store_;
+  Driver driver_;
+  GroupLoop loop_;
+  const std::unique_ptr<GroupStore> records_;
+  std::thread member_thread_;
+  std::thread thread_;
+  bool failing_ = false;  // on the member's thread
+  std::atomic<bool> draining_ = false;
+  Deadline give_up_;
+  std::promise<void> leaves_;
+  std::future<void> leaving_ = leaves_.get_future();
+  bool left_ = false;
+};
+
+}  // namespace
+
+std::unique_ptr<GroupRuntime> GroupRuntime::New(
+    const config::SidecarSetup& setup, access::AccessSource* access,
+    const std::string& name_space, const std::string& identity,
+    telemetry::Telemetry* telemetry) {
+  return std::make_unique<RunningGroup>(setup, access, name_space, identity,
+                                        telemetry);
+}
+
+}  // namespace tenure::daemon

@@ -1,0 +1,450 @@
+#include "sidecar/daemon/sidecar_process.h"
+
+#include <algorithm>
+#include <boost/asio/io_context.hpp>
+#include <boost/asio/steady_timer.hpp>
+#include <chrono>
+#include <cstdint>
+#include <cstdio>
+#include <expected>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "sidecar/access/tls_context.h"
+#include "sidecar/base/error.h"
+#include "sidecar/base/exit_code.h"
+#include "sidecar/base/instant.h"
+#include "sidecar/base/text.h"
+#include "sidecar/config/load_settings.h"
+#include "sidecar/config/sidecar_setup.h"
+#include "sidecar/config/verb_flags.h"
+#include "sidecar/coordinator/driver.h"
+#include "sidecar/coordinator/lease_store.h"
+#include "sidecar/coordinator/lease_watch.h"
+#include "sidecar/coordinator/loop.h"
+#include "sidecar/coordinator/recorder.h"
+#include "sidecar/coordinator/snapshot_board.h"
+#include "sidecar/daemon/access_choice.h"
+#include "sidecar/daemon/build_info.h"
+#include "sidecar/daemon/direct_access.h"
+#include "sidecar/daemon/group_runtime.h"
+#include "sidecar/daemon/open_files.h"
+#include "sidecar/daemon/start_report.h"
+#include "sidecar/daemon/startup_memory.h"
+#include "sidecar/daemon/terminal.h"
+#include "sidecar/daemon/termination.h"
+#include "sidecar/kube/lease_transport.h"
+#include "sidecar/kube/single_exchange.h"
+#include "sidecar/kube/watch_stream.h"
+#include "sidecar/notices/notices.h"
+#include "sidecar/os/child_process.h"
+#include "sidecar/os/clock.h"
+#include "sidecar/server/local_server.h"
+#include "sidecar/telemetry/telemetry.h"
+
+namespace tenure::daemon {
+namespace {
+
+using config::Environment;
+using config::SidecarSetup;
+using telemetry::LogLevel;
+using telemetry::Telemetry;
+
+// After a new connection: by then its handshake and first answer are over.
+constexpr Duration kSettled = std::chrono::seconds(10);
+constexpr Duration kLastWords = std::chrono::seconds(1);
+// For reports to Kubernetes after the release. The kubelet leaves 2 s to a
+// sidecar whose application used up the pod's time.
+constexpr Duration kLastReports = std::chrono::milliseconds(800);
+// "No limit" for a timer.
+constexpr Duration kForever = std::chrono::hours(24 * 365);
+// A group needs as many descriptors as this many leases.
+constexpr std::size_t kLeasesLikeAGroup = 7;
+// For each caller of a lock: its bound connection, and one to ask on.
+constexpr std::int64_t kGroupConnections = 2 * group::kMaxCallers;
+
+telemetry::TelemetryOptions LogsAndMetrics(const SidecarSetup& setup,
+                                           const Environment& environment,
+                                           const std::string& name_space,
+                                           const std::string& identity) {
+  const bool terminal = StderrIsTerminal();
+  telemetry::TelemetryOptions options;
+  options.format = ChooseFormat(setup.settings, terminal);
+  options.level = ChooseLevel(setup.settings);
+  options.color = ChooseColor(setup.settings, environment, terminal);
+  options.name_space = name_space;
+  options.identity = identity;
+  options.version = BuildVersion();
+  options.revision = BuildRevision();
+  options.client_go_alias = setup.settings.client_go_metric_alias;
+  options.slots = setup.policy == LeaseSetPolicy::kAny;
+  return options;
+}
+
+server::LocalServerOptions Surface(const SidecarSetup& setup,
+                                   const std::string& name_space,
+                                   std::int64_t connections, GroupPort* group,
+                                   Telemetry* telemetry) {
+  const config::Settings& settings = setup.settings;
+  server::LocalServerOptions options;
+  options.name_space = name_space;
+  options.status_socket = setup.status_socket;
+  options.status_socket_optional = !setup.status_socket_asked;
+  options.status_tcp = settings.status_tcp;
+  options.status_port = static_cast<std::uint16_t>(settings.status_port);
+  options.control_socket = setup.control_socket;
+  options.control_optional = !setup.control_socket_asked;
+  options.control_mode = settings.control_socket_mode.bits;
+  options.control_group = settings.control_socket_group;
+  options.probe = settings.probe;
+  options.probe_port = static_cast<std::uint16_t>(settings.probe_port);
+  if (settings.readiness_policy == "holder") {
+    options.readiness = server::ReadinessPolicy::kHolder;
+  } else if (settings.readiness_policy == "connected") {
+    options.readiness = server::ReadinessPolicy::kConnected;
+  }
+  options.lease_set = setup.policy;
+  options.hand_over_timeout = settings.hand_over_timeout;
+  options.max_all_connections =
+      static_cast<int>(std::min(connections, kMostLocal));
+  options.group_connections =
+      static_cast<int>(connections) - options.max_all_connections;
+  options.group = settings.group;
+  options.group_port = group;
+  options.on_refusal = [telemetry](const std::string& why) {
+    telemetry->Log(LogLevel::kWarn, "Could not serve clients", {{"err", why}});
+  };
+  options.on_status_port = [telemetry](std::uint16_t port) {
+    telemetry->Log(LogLevel::kInfo, "Opened status port, which became free",
+                   {{"statusPort", std::to_string(port)}});
+  };
+  options.on_control = [telemetry](const server::ControlCall& call) {
+    telemetry->Log(LogLevel::kInfo, "Answered control request",
+                   {{"lease", call.lease},
+                    {"request", call.route},
+                    {"generation", std::to_string(call.generation)},
+                    {"status", std::to_string(call.status)},
+                    // 0: of another PID namespace, where ours has no number.
+                    {"pid", call.pid > 0 ? std::to_string(call.pid) : ""},
+                    {"uid", std::to_string(call.uid)}});
+  };
+  return options;
+}
+
+notices::RawExchange ExchangeForReports(access::AccessSource* source) {
+  return [source](boost::asio::io_context& context,
+                  std::shared_ptr<const access::ApiAccess> access,
+                  std::string text, Duration limit,
+                  notices::RestCall::Done done) {
+    kube::ExchangeOnce(context, source, std::move(access), std::move(text),
+                       limit, [done = std::move(done)](kube::HttpOutcome end) {
+                         if (!end)
+                           return done({.message = end.error().message});
+                         done({static_cast<int>(end->status), end->retry_after,
+                               std::move(end->body)});
+                       });
+  };
+}
+
+notices::NoticesOptions Reports(const SidecarSetup& setup,
+                                const OpenedAccess& access,
+                                const std::string& identity) {
+  const std::string own = access.pod_namespace.empty()
+                              ? access.source->Current()->default_namespace
+                              : access.pod_namespace;
+  notices::NoticesOptions options;
+  options.events = setup.settings.events;
+  options.resource = setup.settings.tenure_resource;
+  options.label_pod = setup.settings.label_pod;
+  options.identity = identity;
+  options.pod = setup.settings.pod_name;
+  if (setup.pod_uid_known) options.pod_uid = setup.settings.pod_uid;
+  options.pod_namespace = own.empty() ? access.name_space : own;
+  options.lease_namespace = access.name_space;
+  options.user_agent = std::string("tenure/") + BuildVersion();
+  options.jitter_seed = os::ReadEntropy()[0];
+  return options;
+}
+
+// The log and the metrics first, then, if there are any, the reports.
+class Recorders : public Recorder {
+ public:
+  Recorders(Recorder* telemetry, Recorder* reports)
+      : telemetry_(telemetry), reports_(reports) {}
+
+  void OnTransition(const std::string& lease, const Transition& transition,
+                    const AuthoritySnapshot& snapshot,
+                    const Moment& now) override {
+    telemetry_->OnTransition(lease, transition, snapshot, now);
+    if (reports_ == nullptr) return;
+    reports_->OnTransition(lease, transition, snapshot, now);
+  }
+
+  void OnRequest(const std::string& lease, RequestKind kind,
+                 const std::optional<StoreError>& error,
+                 Duration round_trip) override {
+    telemetry_->OnRequest(lease, kind, error, round_trip);
+    if (reports_ == nullptr) return;
+    reports_->OnRequest(lease, kind, error, round_trip);
+  }
+
+ private:
+  Recorder* const telemetry_;
+  Recorder* const reports_;
+};
+
+// The object graph, in the order in which each part needs those before it.
+class Sidecar {
+ public:
+  Sidecar(const SidecarSetup& setup, const Environment& environment,
+          OpenedAccess access)
+      : setup_(setup),
+        access_(std::move(access)),
+        name_space_(access_.name_space),
+        identity_(config::MakeIdentity(setup.settings, os::ReadEntropy())),
+        board_(setup.leases),
+        telemetry_(Telemetry::New(
+            LogsAndMetrics(setup, environment, name_space_, identity_),
+            &board_)),
+        loop_(&board_),
+        notices_(NewNotices()),
+        recorders_(telemetry_.get(), notices_.get()),
+        driver_(Lanes(), setup.policy,
+                os::ReadEntropy()[0] %
+                    std::max<std::size_t>(setup.leases.size(), 1),
+                &board_, &recorders_,
+                {&os::ReadClocks, &os::ReadEntropy, loop_.Waker()}),
+        group_(setup.settings.group.empty()
+                   ? nullptr
+                   : GroupRuntime::New(setup, access_.source.get(), name_space_,
+                                       identity_, telemetry_.get())) {}
+
+  Result<void> Open(std::int64_t connections) {
+    auto server = server::LocalServer::Open(
+        Surface(setup_, name_space_, connections, group_.get(),
+                telemetry_.get()),
+        &board_, &loop_, &os::ReadClocks,
+        [this](const Moment& now, bool open_metrics) {
+          return telemetry_->Render(
+              now, open_metrics,
+              {server_->connections(), server_->status_port_taken(),
+               setup_.settings.group,
+               group_ ? group_->Stats() : group::Stats{}});
+        });
+    if (!server) return std::unexpected(server.error());
+    server_ = *std::move(server);
+    return {};
+  }
+
+  void Report(bool as_text) const {
+    const auto apis = access_.source->Current();
+    const StartFacts facts{setup_,
+                           name_space_,
+                           identity_,
+                           DescribeAccess(*apis),
+                           access_.embedded.get() >= 0,
+                           server_->status_port(),
+                           server_->probe_port(),
+                           server_->status_socket(),
+                           server_->control_socket()};
+    if (as_text) std::fputs(StartText(facts).c_str(), stderr);
+    if (!as_text) LogStart(facts, telemetry_.get());
+    for (const std::string& note : setup_.notes) Note(note);
+    for (const std::string& note : access_.notes) Note(note);
+    for (const std::string& note : access_.differences) Note(note);
+    for (const std::string& note : server_->left_out()) Note(note);
+  }
+
+  int Run(Termination* termination) {
+    termination->Arm(loop_.context(), [this] {
+      const Duration limit = setup_.settings.drain_timeout;
+      loop_.Drain(limit == Duration{0} ? kForever : limit);
+      if (group_) group_->Drain(limit == Duration{0} ? kForever : limit);
+    });
+    Result<void> started = server_->Start();
+    if (started && group_) started = group_->Start();
+    if (!started) {
+      return config::Refuse(started.error().message, kExitConfiguration);
+    }
+    ReleaseMemoryLater();
+    access_.source->OnFailure([this](const std::string& why) {
+      telemetry_->Log(LogLevel::kWarn, "Could not refresh credentials",
+                      {{"err", why}});
+    });
+    if (notices_ != nullptr) notices_->Start();
+    const Loop::Exit exit = loop_.Run(&driver_);
+    const bool grants_left = group_ && !FinishGroup();
+    server_->Stop();
+    if (notices_ != nullptr) notices_->Flush(kLastReports);
+    os::KillRunningChild();
+    const bool late = exit == Loop::Exit::kDrainTimeout;
+    const bool working = WorkIsRunning();
+    if (late) {
+      telemetry_->Log(
+          LogLevel::kWarn,
+          working ? "Work did not end in time, its lease was not released"
+                  : "Could not release in time, others wait for the lease "
+                    "duration",
+          {{"namespace", name_space_}, {"holderIdentity", identity_}});
+    }
+    telemetry_->Flush(kLastWords);
+    const bool clean = exit == Loop::Exit::kDrained || (late && !working);
+    return clean && !grants_left ? kExitOk : kExitNotDrained;
+  }
+
+ private:
+  // A handshake leaves free heap pages behind.
+  void ReleaseMemoryLater() {
+    settled_.expires_after(kSettled);
+    settled_.async_wait([](const boost::system::error_code& error) {
+      if (!error) ReleaseStartupMemory();
+    });
+  }
+
+  // False if locks or shards are still held.
+  bool FinishGroup() {
+    while (!group_->Finish(kLastWords)) board_.Beat(os::ReadClocks().instant);
+    if (group_->left()) return true;
+    telemetry_->Log(
+        LogLevel::kWarn,
+        "Could not leave the group in time, others wait for the lease duration",
+        {{"group", setup_.settings.group}});
+    const group::Stats stats = group_->Stats();
+    return stats.locks_held + stats.shards_held == 0;
+  }
+
+  bool WorkIsRunning() const {
+    for (std::size_t i = 0; i < setup_.leases.size(); ++i) {
+      if (board_.Read(i)->work_running > 0) return true;
+    }
+    return false;
+  }
+
+  // Null if nothing is to be reported.
+  std::shared_ptr<notices::Notices> NewNotices() {
+    const config::Settings& settings = setup_.settings;
+    if (setup_.leases.empty() ||
+        (!settings.events && !settings.tenure_resource &&
+         !settings.label_pod)) {
+      return nullptr;
+    }
+    notices::Notices::Callbacks callbacks;
+    callbacks.on_floor = [this](std::size_t lease, std::int64_t floor) {
+      loop_.Submit({.kind = ControlRequest::Kind::kFloor,
+                    .lease = lease,
+                    .generation = floor},
+                   [](const ControlReply&) {});
+    };
+    callbacks.on_outcome = [this](const notices::Outcome& outcome) {
+      telemetry_->Log(outcome.ended ? LogLevel::kInfo : LogLevel::kDebug,
+                      outcome.ended ? "Stopped reporting to Kubernetes"
+                                    : "Reported to Kubernetes",
+                      {{"report", outcome.report},
+                       {"status", std::to_string(outcome.status)},
+                       {"err", outcome.said}});
+      if (!outcome.unreadable) return;
+      telemetry_->Log(
+          LogLevel::kWarn,
+          "Could not read the Tenure resource, so its minGeneration is not "
+          "applied",
+          {{"status", std::to_string(outcome.status)}, {"err", outcome.said}});
+    };
+    callbacks.exchange = ExchangeForReports(access_.source.get());
+    return notices::Notices::New(Reports(setup_, access_, identity_),
+                                 access_.source.get(), &board_,
+                                 std::move(callbacks));
+  }
+
+  std::vector<DriverLease> Lanes() {
+    const std::string agent = std::string("tenure/") + BuildVersion();
+    const auto tls =
+        std::make_shared<access::TlsMaterial>([this] { ReleaseMemoryLater(); });
+    std::vector<DriverLease> lanes;
+    for (const std::string& name : setup_.leases) {
+      DriverLease lane;
+      lane.name = name;
+      lane.options = setup_.authority;
+      lane.options.identity = identity_;
+      lane.options.jitter_seed = os::ReadEntropy()[0];
+      stores_.push_back(kube::NewLeaseTransport(
+          loop_.context(), access_.source.get(), tls, name_space_, name, agent,
+          [this](const std::string& note) { Note(note); }));
+      lane.store = stores_.back().get();
+      if (setup_.settings.watch) {
+        watches_.push_back(kube::NewWatchStream(
+            loop_.context(), access_.source.get(), tls,
+            {name_space_, name, agent}, os::ReadEntropy()[0]));
+        lane.watch = watches_.back().get();
+      }
+      lanes.push_back(std::move(lane));
+    }
+    return lanes;
+  }
+
+  void Note(const std::string& note) const {
+    telemetry_->Log(LogLevel::kWarn, "Continued despite a problem",
+                    {{"err", note}});
+  }
+
+  const SidecarSetup& setup_;
+  const OpenedAccess access_;
+  const std::string name_space_;
+  const std::string identity_;
+  SnapshotBoard board_;
+  const std::unique_ptr<Telemetry> telemetry_;
+  Loop loop_;
+  boost::asio::steady_timer settled_{loop_.context()};
+  std::vector<std::unique_ptr<LeaseStore>> stores_;
+  std::vector<std::unique_ptr<LeaseWatch>> watches_;
+  const std::shared_ptr<notices::Notices> notices_;
+  Recorders recorders_;
+  Driver driver_;
+  const std::unique_ptr<GroupRuntime> group_;  // null without --group
+  std::unique_ptr<server::LocalServer> server_;
+};
+
+}  // namespace
+
+int RunSidecar(const SidecarSetup& setup, const Environment& environment,
+               Caller caller, const std::string& once) {
+  Termination termination;
+  const auto refuse = [](const Error& error) {
+    for (const std::string& line : Split(error.message, '\n')) {
+      config::PrintProblem(line);
+    }
+    return kExitConfiguration;
+  };
+  const Result<std::int64_t> files =
+      setup.settings.group.empty()
+          ? ShareOpenFiles(setup.leases.size())
+          : ShareOpenFiles(setup.leases.size() + kLeasesLikeAGroup,
+                           kGroupConnections);
+  if (!files) return refuse(files.error());
+  Result<OpenedAccess> access =
+      caller == Caller::kDirectExec
+          ? OpenDirectAccess(setup, environment, once)
+          : OpenAccess(setup.settings, setup.origins, environment, caller);
+  if (!access && setup.settings.kubeconfig.empty() &&
+      access.error().code != ErrorCode::kConflict) {
+    access.error().message += ", or try --embedded";
+  }
+  if (!access) return refuse(access.error());
+  // Never destroyed: the process ends by _exit, because threads of cpprestsdk
+  // may still use it.
+  auto* sidecar = new Sidecar(setup, environment, *std::move(access));
+  if (const Result<void> open = sidecar->Open(*files); !open) {
+    return refuse(open.error());
+  }
+  // Text is for people, unless they asked for fewer lines than usual.
+  const bool as_text = ChooseFormat(setup.settings, StderrIsTerminal()) ==
+                           telemetry::LogFormat::kText &&
+                       ChooseLevel(setup.settings) <= LogLevel::kInfo;
+  sidecar->Report(as_text);
+  return sidecar->Run(&termination);
+}
+
+}  // namespace tenure::daemon

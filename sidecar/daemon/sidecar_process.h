@@ -1,0 +1,23 @@
+// The sidecar: the object graph of `tenure run`, and its life.
+//
+// Thread safety: the main thread, which becomes the loop thread.
+#ifndef TENURE_DAEMON_SIDECAR_PROCESS_H_
+#define TENURE_DAEMON_SIDECAR_PROCESS_H_
+
+#include <string>
+#include <vector>
+
+#include "sidecar/config/load_settings.h"
+#include "sidecar/config/sidecar_setup.h"
+#include "sidecar/daemon/access_choice.h"
+
+namespace tenure::daemon {
+
+// Runs until drained; the exit code. `once`: see OpenDirectAccess.
+int RunSidecar(const config::SidecarSetup& setup,
+               const config::Environment& environment,
+               Caller caller = Caller::kSidecar, const std::string& once = "");
+
+}  // namespace tenure::daemon
+
+#endif  // TENURE_DAEMON_SIDECAR_PROCESS_H_

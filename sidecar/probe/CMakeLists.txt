@@ -1,0 +1,4 @@
+tenure_library(probe
+  SOURCES command_probe.cc grpc_health.cc network_check.cc probe_check.cc
+  DEPS tenure::config
+  PRIVATE_DEPS tenure::exec tenure::http tenure_dep_asio)

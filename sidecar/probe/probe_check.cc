@@ -1,0 +1,128 @@
+#include "sidecar/probe/probe_check.h"
+
+#include <algorithm>
+#include <array>
+#include <chrono>
+#include <cstdint>
+#include <functional>
+#include <optional>
+#include <set>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "sidecar/base/error.h"
+#include "sidecar/base/instant.h"
+#include "sidecar/base/text.h"
+
+namespace tenure::probe {
+namespace {
+
+using Kind = ProbeCheck::Kind;
+using std::chrono::seconds;
+
+constexpr std::array<std::pair<std::string_view, Kind>, 5> kCheckKinds = {{
+    {"exec", Kind::kExec},
+    {"http", Kind::kHttp},
+    {"https", Kind::kHttps},
+    {"tcp", Kind::kTcp},
+    {"grpc", Kind::kGrpc},
+}};
+
+bool BreaksLine(std::string_view text) {
+  return text.find_first_of("\r\n") != std::string_view::npos;
+}
+
+// False if the key is unknown, or the value does not fit it.
+bool ReadCheckSetting(std::string_view key, std::string_view value,
+                      ProbeCheck* check) {
+  if (key == "host") {
+    check->host = value;
+    return !BreaksLine(value);
+  }
+  if (key == "header") {
+    if (!value.contains(':') || BreaksLine(value)) return false;
+    const std::string_view name = TakeUntil(&value, ":");
+    check->headers.emplace_back(name, Trimmed(value));
+    return !name.empty();
+  }
+  const std::int32_t number = ReadNumber<std::int32_t>(value).value_or(-1);
+  if (key == "delay") {
+    check->delay = seconds(number);
+    return number >= 0;
+  }
+  if (key == "period") {
+    check->period = seconds(number);
+  } else if (key == "timeout") {
+    check->timeout = seconds(number);
+  } else if (key == "failures") {
+    check->failures = number;
+  } else if (key == "port" && number <= 65535) {
+    check->port = static_cast<std::uint16_t>(number);
+  } else {
+    return false;
+  }
+  return number > 0;
+}
+
+}  // namespace
+
+Result<ProbeCheck> ParseProbeCheck(const std::vector<std::string>& words) {
+  ProbeCheck check;
+  std::set<Kind> kinds;
+  for (const std::string& word : words) {
+    std::string_view value = word;
+    const std::string_view key = TakeUntil(&value, "=");
+    const auto* const kind = std::ranges::find_if(
+        kCheckKinds, [&](const auto& one) { return one.first == key; });
+    if (kind != kCheckKinds.end()) {
+      check.kind = kind->second;
+      kinds.insert(check.kind);
+      if (check.kind == Kind::kExec) {
+        check.command.emplace_back(value);
+      } else {
+        check.target = value;
+      }
+    } else if (!ReadCheckSetting(key, value, &check)) {
+      return Fail(ErrorCode::kInvalidArgument,
+                  "cannot use \"" + OneLine(word, 80) +
+                      "\"; `tenure probe --help` lists the keys and values");
+    }
+  }
+  if (kinds.size() != 1) {
+    return Fail(ErrorCode::kInvalidArgument,
+                "expected exactly one of exec=, http=, https=, tcp= and grpc=");
+  }
+  if (check.kind != Kind::kExec && check.port == 0) {
+    return Fail(ErrorCode::kInvalidArgument, "expected port=NUMBER");
+  }
+  return check;
+}
+
+bool ProbePasses(const WrappedProbe& probe, Duration running,
+                 const std::function<bool(const ProbeCheck&)>& run,
+                 ProbeHistory* history) {
+  // In seconds, because the longest allowance does not fit a Duration.
+  const auto elapsed = std::chrono::floor<seconds>(running);
+  if (probe.startup && !history->started_up) {
+    const ProbeCheck& startup = *probe.startup;
+    history->started_up = elapsed >= startup.delay && run(startup);
+    if (!history->started_up) {
+      return !probe.readiness &&
+             elapsed < startup.delay + startup.period * startup.failures;
+    }
+  }
+  if (!probe.own) return true;
+  if (elapsed < probe.own->delay) return !probe.readiness;
+  const bool passed = run(*probe.own);
+  if (!probe.readiness) return passed;
+  if (passed) {
+    history->failures = 0;
+  } else if (history->failures && *history->failures < probe.own->failures) {
+    ++*history->failures;
+  }
+  return history->failures && *history->failures < probe.own->failures;
+}
+
+}  // namespace tenure::probe

@@ -1,0 +1,62 @@
+// A container's original probes, as `tenure probe` gets them on its command
+// line, and the verdict that it derives from them.
+//
+// Thread safety: pure functions.
+#ifndef TENURE_PROBE_PROBE_CHECK_H_
+#define TENURE_PROBE_PROBE_CHECK_H_
+
+#include <chrono>
+#include <cstdint>
+#include <functional>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "sidecar/base/error.h"
+#include "sidecar/base/instant.h"
+
+namespace tenure::probe {
+
+// The defaults are those of Kubernetes.
+struct ProbeCheck {
+  enum class Kind { kExec, kHttp, kHttps, kTcp, kGrpc };
+  Kind kind = Kind::kExec;
+  std::vector<std::string> command;
+  std::string target;  // the HTTP path, or the gRPC service
+  std::string host;    // "": the pod's address
+  std::uint16_t port = 0;
+  std::vector<std::pair<std::string, std::string>> headers;
+  std::chrono::seconds delay{0};
+  std::chrono::seconds period{10};
+  std::chrono::seconds timeout{1};
+  std::int32_t failures = 3;
+};
+
+// Each word is KEY=VALUE. Errors: kInvalidArgument.
+Result<ProbeCheck> ParseProbeCheck(const std::vector<std::string>& words);
+
+struct WrappedProbe {
+  bool readiness = false;  // otherwise liveness
+  std::optional<ProbeCheck> startup;
+  std::optional<ProbeCheck> own;
+};
+
+// The results of earlier probes since the command started.
+struct ProbeHistory {
+  bool started_up = false;
+  // Consecutive failures of the readiness check; none until it first passes.
+  std::optional<std::int32_t> failures;
+};
+
+// Whether the probe passes for a command that has run for `running`.
+//
+// The kubelet counts liveness failures. Readiness failures are counted here, so
+// that a pod which was ready as a standby turns unready at the first probe.
+bool ProbePasses(const WrappedProbe& probe, Duration running,
+                 const std::function<bool(const ProbeCheck&)>& run,
+                 ProbeHistory* history);
+
+}  // namespace tenure::probe
+
+#endif  // TENURE_PROBE_PROBE_CHECK_H_

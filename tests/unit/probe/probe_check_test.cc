@@ -1,0 +1,118 @@
+#include "sidecar/probe/probe_check.h"
+
+#include <gtest/gtest.h>
+
+#include <chrono>
+#include <cstddef>
+#include <optional>
+#include <random>
+#include <string>
+#include <vector>
+
+#include "sidecar/base/error.h"
+#include "sidecar/probe/grpc_health.h"
+
+namespace tenure::probe {
+namespace {
+
+// Calls a wrapped probe at chosen times after the command's start.
+struct ProbeTrial {
+  bool At(int second, bool healthy) {
+    const auto run = [&](const ProbeCheck& check) {
+      ran += check.command.front();
+      return healthy;
+    };
+    return ProbePasses(probe, std::chrono::seconds(second), run, &history);
+  }
+
+  WrappedProbe probe;
+  ProbeHistory history;
+  std::string ran;
+};
+
+ProbeTrial SlowStarter(bool readiness) {
+  ProbeTrial trial;
+  trial.probe = {
+      readiness,
+      ParseProbeCheck({"exec=S", "delay=5", "period=2", "failures=30"}).value(),
+      ParseProbeCheck({"exec=P", "delay=20", "failures=2"}).value()};
+  return trial;
+}
+
+TEST(ProbePasses, LivenessHoldsUntilTheStartupAllowanceEnds) {
+  ProbeTrial trial = SlowStarter(false);
+  EXPECT_TRUE(trial.At(4, false));
+  EXPECT_TRUE(trial.At(64, false));
+  EXPECT_FALSE(trial.At(65, false));
+  EXPECT_EQ(trial.ran, "SS");
+}
+
+TEST(ProbePasses, TheAllowanceEndsOnceTheStartupCheckPasses) {
+  ProbeTrial trial = SlowStarter(false);
+  EXPECT_TRUE(trial.At(6, true));
+  EXPECT_TRUE(trial.At(19, false));
+  EXPECT_FALSE(trial.At(20, false));
+  EXPECT_EQ(trial.ran, "SP");
+}
+
+TEST(ProbePasses, ReadinessToleratesFailuresOnlyAfterASuccess) {
+  ProbeTrial trial = SlowStarter(true);
+  EXPECT_FALSE(trial.At(6, false));
+  EXPECT_FALSE(trial.At(19, true));
+  EXPECT_FALSE(trial.At(20, false));
+  EXPECT_TRUE(trial.At(21, true));
+  EXPECT_TRUE(trial.At(22, false));
+  EXPECT_FALSE(trial.At(23, false));
+  EXPECT_FALSE(trial.At(24, false));
+  EXPECT_TRUE(trial.At(25, true));
+}
+
+TEST(ProbePasses, TheLongestAllowanceDoesNotOverflow) {
+  ProbeTrial trial;
+  trial.probe.startup =
+      ParseProbeCheck({"exec=S", "period=2147483647", "failures=2147483647"})
+          .value();
+  EXPECT_TRUE(trial.At(2147483647, false));
+}
+
+TEST(ParseProbeCheck, KeepsAnyWordOfACommand) {
+  std::mt19937 random(25);
+  for (int round = 0; round < 200; ++round) {
+    std::vector<std::string> command(1 + random() % 4);
+    std::vector<std::string> words;
+    for (std::string& word : command) {
+      for (auto n = random() % 8; n > 0; --n) {
+        word += "=-: \n\"[,a\xff"[random() % 10];
+      }
+      words.push_back("exec=" + word);
+    }
+    EXPECT_EQ(ParseProbeCheck(words).value().command, command) << round;
+  }
+}
+
+TEST(GrpcHealthReader, ReadsAPaddedAndSplitMessageInPiecesOfAnySize) {
+  using std::string_literals::operator""s;
+  std::mt19937 random(25);
+  for (int round = 0; round < 200; ++round) {
+    const auto status = static_cast<char>(random() % 4);
+    std::string bytes =
+        "\0\0\0\4\0\0\0\0\0"s
+        "\0\0\6\0\10\0\0\0\1\2\0\0\0xx"s
+        "\0\0\4\0\0\0\0\0\1\0\2\10"s +
+        status;
+    GrpcHealthReader reader;
+    std::string reply;
+    std::optional<Result<void>> end;
+    while (!bytes.empty()) {
+      ASSERT_FALSE(end) << round;
+      const std::size_t size = 1 + random() % 12;
+      end = reader.Add(bytes.substr(0, size), &reply);
+      bytes.erase(0, size);
+    }
+    EXPECT_TRUE(end && end->has_value() == (status == 1)) << round;
+    EXPECT_EQ(reply, "\0\0\0\4\1\0\0\0\0"s);
+  }
+}
+
+}  // namespace
+}  // namespace tenure::probe
