@@ -14,23 +14,11 @@
 namespace tenure::server {
 namespace {
 
-ControlRequest::Kind KindOf(Route route) {
-  if (route == Route::kWork) return ControlRequest::Kind::kWork;
-  if (route == Route::kDone) return ControlRequest::Kind::kDone;
-  if (route == Route::kRelease) return ControlRequest::Kind::kRelease;
-  if (route == Route::kRun) return ControlRequest::Kind::kRun;
-  if (route == Route::kFloor) return ControlRequest::Kind::kFloor;
-  if (route == Route::kStatus || route == Route::kGeneration) {
-    return ControlRequest::Kind::kKeep;
-  }
-  return ControlRequest::Kind::kFreshRead;
-}
-
 ControlRequest LoopRequest(const Call& call) {
-  return ControlRequest{KindOf(call.route), call.lease.value_or(0),
-                        call.generation,    call.run,
-                        call.failed,        call.code,
-                        call.again,         call.alone};
+  return ControlRequest{call.loop_request, call.lease.value_or(0),
+                        call.generation,   call.run,
+                        call.failed,       call.code,
+                        call.again,        call.alone};
 }
 
 class ApiExchange : public http::Exchange {
@@ -43,12 +31,12 @@ class ApiExchange : public http::Exchange {
     grant_.reset();
     call_ = Resolve(request, context_->surface, composer_->leases(),
                     composer_->Slot());
-    if (call_ && IsGrantRoute(call_->route)) {
+    if (call_ && call_->answerer == Answerer::kGrants) {
       grant_ = std::make_shared<GrantExchange>(context_, channel_);
       return grant_->Start(*call_);
     }
     if (call_ && !call_->run.by.empty()) exec_ = call_->run.by;
-    if (call_ && NeedsLoop(*call_)) return AskLoop();
+    if (call_ && call_->answerer == Answerer::kLoop) return AskLoop();
     if (call_ && call_->route == Route::kWatch && request.method == "GET") {
       StartWatch();
     }
@@ -197,7 +185,7 @@ class ApiExchange : public http::Exchange {
   // lease. The loop forgets a silent exec some time after this message. We send
   // it after computing the answer, so the deadline in the answer passes first.
   void TellWhoAsked() {
-    if (!NeedsLoop(*call_) && !call_->run.by.empty()) {
+    if (call_->answerer != Answerer::kLoop && !call_->run.by.empty()) {
       context_->calls->Tell(LoopRequest(*call_));
     } else if (composer_->LoopMustHearOfNeed()) {
       ControlRequest asked;

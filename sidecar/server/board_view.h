@@ -11,7 +11,7 @@
 
 #include "sidecar/authority/authority_snapshot.h"
 #include "sidecar/base/instant.h"
-#include "sidecar/server/local_server.h"
+#include "sidecar/server/options.h"
 
 namespace tenure::server {
 

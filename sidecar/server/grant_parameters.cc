@@ -48,7 +48,7 @@ Result<void> ReadWait(const std::string& text, bool acquires, Duration* wait) {
   return {};
 }
 
-Result<void> ReadCode(const std::string& text, std::optional<int>* code) {
+Result<void> ReadExitCode(const std::string& text, std::optional<int>* code) {
   const std::optional<std::uint8_t> read = ReadNumber<std::uint8_t>(text);
   if (!read) return Invalid("expected an exit code from 0 to 255");
   *code = *read;
@@ -86,59 +86,95 @@ Result<void> ReadHold(const std::string& text, Duration* hold) {
   return {};
 }
 
+Result<void> ReadSwitch(std::string_view query, const char* name, bool* flag) {
+  const Result<bool> value = http::QueryFlag(query, name);
+  if (!value) return std::unexpected(value.error());
+  *flag = *value;
+  return {};
+}
+
+// `done`, or an error if it succeeded without the parameter.
+Result<void> Required(Result<void> done, bool given, const char* expected) {
+  if (!done || given) return done;
+  return Invalid(expected);
+}
+
+using Text = const std::string&;
+
 }  // namespace
 
-Result<GrantParameters> ReadGrantParameters(std::string_view query,
-                                            Acquires what) {
-  const bool acquires = what != Acquires::kNothing;
-  GrantParameters read;
-  using Text = const std::string&;
-  for (const Result<void>& done : {
-           IfGiven(query, "grant",
-                   [&](Text text) -> Result<void> {
-                     read.grant = text;
-                     return {};
-                   }),
-           IfGiven(query, "run",
-                   [&](Text text) { return CheckRun(read.run = text); }),
-           IfGiven(
-               query, "wait",
-               [&](Text text) { return ReadWait(text, acquires, &read.wait); }),
-           IfGiven(query, "key",
-                   [&](Text text) { return CheckKey(read.key = text); }),
-           IfGiven(query, "shards",
-                   [&](Text text) { return ReadShards(text, &read.shards); }),
-           IfGiven(
-               query, "holdAtLeast",
-               [&](Text text) { return ReadHold(text, &read.hold.at_least); }),
-           IfGiven(
-               query, "holdAtMost",
-               [&](Text text) { return ReadHold(text, &read.hold.at_most); }),
-           IfGiven(query, "code",
-                   [&](Text text) { return ReadCode(text, &read.code); }),
-       }) {
-    if (!done) return std::unexpected(done.error());
-  }
-  if (!acquires &&
-      (read.grant.empty() || read.grant.size() > kLongestGrantId)) {
-    return Invalid("expected ?grant=ID, with the id that came with the grant");
-  }
-  if ((what == Acquires::kLock || what == Acquires::kRunByKey) &&
-      read.key.empty()) {
-    return Invalid("expected ?key=NAME");
-  }
-  if (what == Acquires::kRunByKey && read.run.empty()) {
-    return Invalid("expected ?run=ID");
-  }
-  if (what == Acquires::kWorker && read.shards == 0)
-    return Invalid("expected ?shards=COUNT");
-  for (const auto& [name, flag] :
-       {std::pair{"bind", &read.bind}, std::pair{"release", &read.release}}) {
-    const Result<bool> value = http::QueryFlag(query, name);
-    if (!value) return std::unexpected(value.error());
-    *flag = *value;
-  }
-  return read;
+Result<void> ReadRequiredGrant(std::string_view query, GrantParameters* read) {
+  const auto done = IfGiven(query, "grant", [&](Text text) -> Result<void> {
+    read->grant = text;
+    return {};
+  });
+  return Required(done,
+                  !read->grant.empty() && read->grant.size() <= kLongestGrantId,
+                  "expected ?grant=ID, with the id that came with the grant");
+}
+
+Result<void> ReadRequiredKey(std::string_view query, GrantParameters* read) {
+  const auto done = IfGiven(
+      query, "key", [&](Text text) { return CheckKey(read->key = text); });
+  return Required(done, !read->key.empty(), "expected ?key=NAME");
+}
+
+Result<void> ReadRequiredShards(std::string_view query, GrantParameters* read) {
+  const auto done = IfGiven(query, "shards", [&](Text text) {
+    return ReadShards(text, &read->shards);
+  });
+  return Required(done, read->shards != 0, "expected ?shards=COUNT");
+}
+
+Result<void> ReadRun(std::string_view query, GrantParameters* read) {
+  return IfGiven(query, "run",
+                 [&](Text text) { return CheckRun(read->run = text); });
+}
+
+Result<void> ReadRequiredRun(std::string_view query, GrantParameters* read) {
+  const auto done = ReadRun(query, read);
+  return Required(done, !read->run.empty(), "expected ?run=ID");
+}
+
+Result<void> ReadCode(std::string_view query, GrantParameters* read) {
+  return IfGiven(query, "code",
+                 [&](Text text) { return ReadExitCode(text, &read->code); });
+}
+
+Result<void> ReadRequiredCode(std::string_view query, GrantParameters* read) {
+  const auto done = ReadCode(query, read);
+  return Required(done, read->code.has_value(),
+                  "expected ?code=N, the exit code of the work");
+}
+
+Result<void> ReadAcquireWait(std::string_view query, GrantParameters* read) {
+  return IfGiven(query, "wait",
+                 [&](Text text) { return ReadWait(text, true, &read->wait); });
+}
+
+Result<void> ReadQueryWait(std::string_view query, GrantParameters* read) {
+  return IfGiven(query, "wait",
+                 [&](Text text) { return ReadWait(text, false, &read->wait); });
+}
+
+Result<void> ReadHoldAtLeast(std::string_view query, GrantParameters* read) {
+  return IfGiven(query, "holdAtLeast", [&](Text text) {
+    return ReadHold(text, &read->hold.at_least);
+  });
+}
+
+Result<void> ReadHoldAtMost(std::string_view query, GrantParameters* read) {
+  return IfGiven(query, "holdAtMost", [&](Text text) {
+    return ReadHold(text, &read->hold.at_most);
+  });
+}
+
+Result<void> ReadBind(std::string_view query, GrantParameters* read) {
+  return ReadSwitch(query, "bind", &read->bind);
+}
+
+Result<void> ReadRelease(std::string_view query, GrantParameters* read) {
+  return ReadSwitch(query, "release", &read->release);
 }
 
 }  // namespace tenure::server

@@ -33,12 +33,14 @@ struct GrantParameters {
   std::optional<int> code;
 };
 
-// What a route creates. The others name a grant.
-enum class Acquires { kNothing, kTerm, kLock, kRunByKey, kWorker };
-
-// Errors: kInvalidArgument.
-Result<GrantParameters> ReadGrantParameters(std::string_view query,
-                                            Acquires what);
+// Each reads one parameter of the query, if it is there. Errors:
+// kInvalidArgument, also if a parameter that the name calls required is
+// missing.
+using GrantReader = Result<void>(std::string_view query, GrantParameters* read);
+GrantReader ReadRequiredGrant, ReadRequiredKey, ReadRequiredShards;
+GrantReader ReadRun, ReadRequiredRun, ReadCode, ReadRequiredCode;
+GrantReader ReadAcquireWait, ReadQueryWait, ReadHoldAtLeast, ReadHoldAtMost;
+GrantReader ReadBind, ReadRelease;
 
 }  // namespace tenure::server
 

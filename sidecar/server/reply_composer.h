@@ -16,7 +16,7 @@
 
 #include "sidecar/coordinator/snapshot_board.h"
 #include "sidecar/server/answers.h"
-#include "sidecar/server/local_server.h"
+#include "sidecar/server/options.h"
 #include "sidecar/server/routes.h"
 
 namespace tenure::server {

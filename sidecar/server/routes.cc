@@ -1,19 +1,16 @@
 #include "sidecar/server/routes.h"
 
 #include <algorithm>
-#include <array>
 #include <chrono>
 #include <string_view>
-#include <tuple>
 #include <utility>
 
-#include "sidecar/authority/generation.h"
-#include "sidecar/authority/run_id.h"
 #include "sidecar/base/text.h"
 #include "sidecar/http/accept_header.h"
 #include "sidecar/http/query.h"
 #include "sidecar/http/request_target.h"
-#include "sidecar/server/documents.h"
+#include "sidecar/server/route_parameters.h"
+#include "sidecar/server/route_table.h"
 #include "sidecar/status/error_json.h"
 #include "sidecar/status/lease_status.h"
 
@@ -21,53 +18,6 @@ namespace tenure::server {
 namespace {
 
 using Refusal = std::unexpected<http::Reply>;
-
-enum class Where { kStatus, kControl, kProbe };
-
-struct RouteEntry {
-  std::string_view path;
-  Route route;
-  Where where;
-  bool post;  // POST; else GET and HEAD
-  // What the query may hold. Probes accept anything: users often cannot change
-  // what asks them, and a refusal would restart pods.
-  std::string_view parameters;
-};
-
-constexpr std::array<RouteEntry, 23> kRoutes = {{
-    {"/v1/generation", Route::kGeneration, Where::kStatus, false, "lease"},
-    {"/v1/status", Route::kStatus, Where::kStatus, false, "lease"},
-    {"/v1/check", Route::kCheck, Where::kStatus, false,
-     "generation, fresh, lease"},
-    {"/v1/watch", Route::kWatch, Where::kStatus, false, "lease"},
-    {"/v1/term", Route::kTerm, Where::kStatus, true, "lease, wait, bind, run"},
-    {"/v1/grant", Route::kGrant, Where::kStatus, false, "grant, wait"},
-    {"/v1/unlock", Route::kUnlock, Where::kStatus, true,
-     "grant, code, release"},
-    {"/v1/lock", Route::kLock, Where::kControl, true,
-     "key, wait, holdAtLeast, holdAtMost, bind"},
-    {"/v1/once", Route::kOnce, Where::kControl, true, "key, run, wait, bind"},
-    {"/v1/hold", Route::kHold, Where::kControl, true,
-     "grant, holdAtLeast, holdAtMost"},
-    {"/v1/result", Route::kResult, Where::kControl, true, "grant, code"},
-    {"/v1/join", Route::kJoin, Where::kControl, true, "shards, wait, bind"},
-    {"/v1/shards", Route::kShards, Where::kControl, false, "grant, wait"},
-    {"/v1/locks", Route::kLocks, Where::kStatus, false, ""},
-    {"/v1/work", Route::kWork, Where::kControl, true,
-     "generation, lease, run, by, alone"},
-    {"/v1/done", Route::kDone, Where::kControl, true,
-     "generation, lease, run, by, failed, code"},
-    {"/v1/release", Route::kRelease, Where::kControl, true,
-     "generation, lease"},
-    {"/v1/run", Route::kRun, Where::kControl, true,
-     "generation, lease, run, again, forget"},
-    {"/v1/floor", Route::kFloor, Where::kControl, true,
-     "floor, generation, lease"},
-    {"/startupz", Route::kStartup, Where::kProbe, false, ""},
-    {"/livez", Route::kLive, Where::kProbe, false, ""},
-    {"/readyz", Route::kReady, Where::kProbe, false, ""},
-    {"/metrics", Route::kMetrics, Where::kProbe, false, ""},
-}};
 
 bool Serves(Surface surface, Where where) {
   switch (surface) {
@@ -92,10 +42,6 @@ const char* ListenerName(Where where) {
       return "the probe port";
   }
   return "";
-}
-
-std::string Quoted(std::string_view text) {
-  return '"' + std::string(text.substr(0, 100)) + '"';
 }
 
 // Whether a request to `surface` may name `host`. A web page can reach loopback
@@ -137,7 +83,7 @@ std::optional<http::Reply> RefuseSender(const http::Request& request,
 }
 
 Refusal UnknownPath(std::string_view path, Surface surface, bool json) {
-  for (const RouteEntry& entry : kRoutes) {
+  for (const RouteEntry& entry : RouteTable()) {
     if (entry.path == path) {
       return Refuse(404, json,
                     std::string(path) + " is served on " +
@@ -145,7 +91,7 @@ Refusal UnknownPath(std::string_view path, Surface surface, bool json) {
     }
   }
   std::string text = "no route " + Quoted(path) + "; here are";
-  for (const RouteEntry& entry : kRoutes) {
+  for (const RouteEntry& entry : RouteTable()) {
     if (!Serves(surface, entry.where)) continue;
     text += entry.post ? " POST " : " GET ";
     text += entry.path;
@@ -162,140 +108,23 @@ Refusal WrongMethod(const RouteEntry& entry, bool json) {
   return refusal;
 }
 
-// Whether `tenure exec` may be asking. On the control socket it says who it is,
-// which shows that it is still running.
-bool HearsGuards(Route route, Surface surface) {
-  return surface == Surface::kControl &&
-         (route == Route::kStatus || route == Route::kGeneration);
-}
-
-std::string_view KnownParameters(const RouteEntry& entry, Surface surface) {
-  return HearsGuards(entry.route, surface) ? "lease, run, by"
-                                           : entry.parameters;
+// "generation, lease"
+std::string ParameterNames(const RouteEntry& entry, Surface surface) {
+  std::string names;
+  for (const Parameter* parameter : entry.parameters) {
+    if (parameter == nullptr || !parameter->AppliesOn(surface)) continue;
+    names.append(names.empty() ? "" : ", ").append(parameter->names);
+  }
+  return names;
 }
 
 // Refused, because a misspelt parameter would otherwise be ignored.
 Refusal UnknownParameter(const RouteEntry& entry, const std::string& unknown,
-                         bool json) {
+                         Surface surface, bool json) {
   return Refuse(400, json,
                 "no parameter " + Quoted(unknown) + " of " +
                     std::string(entry.path) +
-                    "; there are: " + std::string(entry.parameters));
-}
-
-std::expected<std::optional<std::size_t>, http::Reply> FindLease(
-    Route route, std::string_view query, bool json,
-    const std::vector<std::string>& leases, std::optional<std::size_t> slot) {
-  const Result<std::optional<std::string>> name =
-      http::QueryValue(query, "lease");
-  if (!name) return Refuse(400, json, name.error().message);
-  if (name->has_value() || (leases.empty() && route != Route::kStatus)) {
-    for (std::size_t i = 0; i < leases.size(); ++i) {
-      if (leases[i] == **name) return i;
-    }
-    const std::string text =
-        leases.empty() ? "this sidecar has a group and no lease; use a lock or "
-                         "shards, or give it --lease"
-                       : "no lease " + Quoted(**name) +
-                             " in this sidecar; here are: " + Joined(leases);
-    Refusal refusal = Refuse(404, json, text);
-    // The reason tells this apart from an earlier release without the route.
-    if (route == Route::kTerm) {
-      refusal.error().body = status::ErrorJson(text, "lease") + '\n';
-    }
-    return refusal;
-  }
-  if (leases.size() == 1) return 0;
-  if (route == Route::kStatus) return std::nullopt;
-  if (route == Route::kTerm && slot.has_value()) return std::nullopt;  // any
-  // A stream must name its slot: another one may be held later.
-  if (slot.has_value() && route != Route::kWatch) return *slot;
-  return Refuse(400, json,
-                "this sidecar has several leases: " + Joined(leases) +
-                    "; say which by lease=NAME");
-}
-
-// The number a route needs: in the query, or in the JSON body of a POST.
-std::expected<std::int64_t, http::Reply> FindNumber(
-    Route route, const http::Request& request, std::string_view query,
-    bool json) {
-  const char* const key = route == Route::kFloor ? "floor" : "generation";
-  Result<std::optional<std::string>> text = http::QueryValue(query, key);
-  if (text && !text->has_value() && route == Route::kFloor) {
-    text = http::QueryValue(query, "generation");
-  }
-  if (!text) return Refuse(400, json, text.error().message);
-  if (!request.body.empty() && route != Route::kCheck) {
-    if (text->has_value()) {
-      return Refuse(400, json,
-                    std::string("expected ") + key +
-                        " in the query or in the body, found both");
-    }
-    Result<std::string> field = BodyField(request.body, key);
-    if (!field && route == Route::kFloor) {
-      Result<std::string> other = BodyField(request.body, "generation");
-      if (other) field = std::move(other);
-    }
-    if (!field) return Refuse(400, json, field.error().message);
-    *text = *std::move(field);
-  }
-  if (!text->has_value()) {
-    return Refuse(400, json,
-                  std::string("expected ?") + key + "=N" +
-                      (route == Route::kCheck ? "" : " or a JSON body") +
-                      ", found neither");
-  }
-  const Result<std::int64_t> number =
-      route == Route::kFloor ? ParseFloor(**text) : ParseGeneration(**text);
-  if (!number) return Refuse(400, json, number.error().message);
-  return *number;
-}
-
-// In the query, or in the JSON body beside the generation.
-Result<std::string> FindRunText(const http::Request& request,
-                                std::string_view query, std::string_view key) {
-  Result<std::optional<std::string>> text = http::QueryValue(query, key);
-  if (text && !text->has_value() && !request.body.empty()) {
-    text = OptionalBodyField(request.body, key);
-  }
-  if (!text) return std::unexpected(text.error());
-  return std::move(*text).value_or("");
-}
-
-// The run to record, or the run that the work carries out, if any.
-Result<WorkRun> FindRun(Route route, const http::Request& request,
-                        std::string_view query) {
-  Result<std::string> id = FindRunText(request, query, "run");
-  if (!id) return std::unexpected(id.error());
-  if (route == Route::kRun) {
-    if (const Result<void> ok = CheckRunId(*id); !ok) {
-      return std::unexpected(ok.error());
-    }
-    return WorkRun{*std::move(id), ""};
-  }
-  Result<std::string> by = FindRunText(request, query, "by");
-  if (!by) return std::unexpected(by.error());
-  if (id->empty() && by->empty()) return WorkRun{};
-  if (const Result<void> ok = CheckRunId(*id); !ok && !id->empty()) {
-    return std::unexpected(ok.error());
-  }
-  if (const Result<void> ok = CheckRunId(*by); !ok) {
-    return Fail(ErrorCode::kInvalidArgument,
-                "by, which says who guards the work: " + ok.error().message);
-  }
-  return WorkRun{*std::move(id), *std::move(by)};
-}
-
-Result<int> ExitCodeIn(std::string_view query, bool failed) {
-  const Result<std::optional<std::string>> text =
-      http::QueryValue(query, "code");
-  if (!text) return std::unexpected(text.error());
-  const auto code =
-      ReadNumber<std::uint8_t>(text->value_or(failed ? "1" : "0"));
-  if (code) return *code;
-  return Fail(
-      ErrorCode::kInvalidArgument,
-      "code: expected an exit code from 0 to 255, found something else");
+                    "; there are: " + ParameterNames(entry, surface));
 }
 
 // A plain-text response cannot state its validity, so it has a fixed limit.
@@ -311,54 +140,25 @@ Result<Duration> ValidityOf(const http::Request& request, bool json) {
           Quoted(request.validity_ms));
 }
 
-// Whether the question can name a run.
-bool TakesRun(Route route, Surface surface) {
-  return route == Route::kRun || route == Route::kWork ||
-         route == Route::kDone || HearsGuards(route, surface);
+Reading ReadParameters(const RouteEntry& entry, const ParameterSource& source,
+                       Call* call) {
+  for (const Parameter* parameter : entry.parameters) {
+    if (parameter == nullptr || !parameter->AppliesOn(call->surface)) continue;
+    if (Reading read = parameter->read(source, call); !read) return read;
+  }
+  return {};
 }
 
-bool NeedsNumber(Route route) {
-  return route == Route::kCheck || route == Route::kWork ||
-         route == Route::kDone || route == Route::kRelease ||
-         route == Route::kRun || route == Route::kFloor;
-}
-
-// What the query and the body say, for a route that is known.
-std::expected<Call, http::Reply> ReadParameters(
-    const http::Request& request, Surface surface, std::string_view query,
-    const std::vector<std::string>& leases, std::optional<std::size_t> slot,
-    Call call) {
-  auto lease = FindLease(call.route, query, call.json, leases, slot);
-  if (!lease) return Refusal(std::move(lease.error()));
-  call.lease = *lease;
-  if (NeedsNumber(call.route)) {
-    auto number = FindNumber(call.route, request, query, call.json);
-    if (!number) return Refusal(std::move(number.error()));
-    call.generation = *number;
+std::expected<Call, http::Reply> ReadLeaseCall(const RouteEntry& entry,
+                                               const ParameterSource& source,
+                                               Call call) {
+  if (Reading read = ReadParameters(entry, source, &call); !read) {
+    return Refusal(std::move(read.error()));
   }
-  if (TakesRun(call.route, surface)) {
-    Result<WorkRun> run = FindRun(call.route, request, query);
-    if (!run) return Refuse(400, call.json, run.error().message);
-    call.run = *std::move(run);
-  }
-  for (const auto& [route, name, flag] :
-       {std::tuple{Route::kCheck, "fresh", &call.fresh},
-        std::tuple{Route::kWork, "alone", &call.alone},
-        std::tuple{Route::kDone, "failed", &call.failed},
-        std::tuple{Route::kRun, "again", &call.again}}) {
-    if (call.route != route) continue;
-    const Result<bool> value = http::QueryFlag(query, name);
-    if (!value) return Refuse(400, call.json, value.error().message);
-    *flag = *value;
-  }
-  if (call.route == Route::kDone) {
-    const Result<int> code = ExitCodeIn(query, call.failed);
-    if (!code) return Refuse(400, call.json, code.error().message);
-    call.code = *code;
-  }
+  const http::Request& request = source.request;
   // `tenure exec` watches on the control socket, and is no application.
   const bool follows =
-      call.route == Route::kWatch && surface != Surface::kControl;
+      call.route == Route::kWatch && call.surface != Surface::kControl;
   call.application = !request.only_looks && call.run.by.empty() &&
                      (follows || call.route == Route::kGeneration ||
                       call.route == Route::kCheck);
@@ -370,38 +170,19 @@ std::expected<Call, http::Reply> ReadParameters(
   return call;
 }
 
-std::expected<Call, http::Reply> ReadGrantCall(
-    const http::Request& request, std::string_view query,
-    const std::vector<std::string>& leases, std::optional<std::size_t> slot,
-    Call call) {
+std::expected<Call, http::Reply> ReadGrantCall(const RouteEntry& entry,
+                                               const ParameterSource& source,
+                                               Call call) {
+  const http::Request& request = source.request;
   if (!request.body.empty()) {
     return Refuse(400, true, "expected parameters in the query, found a body");
   }
-  if (call.route == Route::kLocks) return call;
-  const Acquires acquires = call.route == Route::kTerm   ? Acquires::kTerm
-                            : call.route == Route::kLock ? Acquires::kLock
-                            : call.route == Route::kOnce ? Acquires::kRunByKey
-                            : call.route == Route::kJoin ? Acquires::kWorker
-                                                         : Acquires::kNothing;
-  Result<GrantParameters> read = ReadGrantParameters(query, acquires);
-  if (!read) return Refuse(400, true, read.error().message);
-  call.grant = *std::move(read);
+  if (Reading read = ReadParameters(entry, source, &call); !read) {
+    return Refusal(std::move(read.error()));
+  }
   if (request.confirms) call.grant.lapse = group::Lapse::kUntilQueried;
   if (request.lapses) call.grant.lapse = group::Lapse::kYes;
   call.grant.hold.needs_success = request.hold_needs_success;
-  if (call.route == Route::kResult && !call.grant.code) {
-    return Refuse(400, true, "expected ?code=N, the exit code of the work");
-  }
-  if (acquires != Acquires::kTerm) return call;
-  if (!call.grant.run.empty() && call.surface != Surface::kControl) {
-    return Refuse(403, true,
-                  "a run is recorded on the Lease, so it needs the control "
-                  "socket; in a pod, name the container in the annotation "
-                  "tenure.dev/control");
-  }
-  auto lease = FindLease(call.route, query, true, leases, slot);
-  if (!lease) return Refusal(std::move(lease.error()));
-  call.lease = *lease;
   return call;
 }
 
@@ -429,22 +210,12 @@ Refusal Refuse(int status, bool json, std::string text) {
 }
 
 const char* RouteName(Route route) {
-  for (const RouteEntry& entry : kRoutes) {
+  for (const RouteEntry& entry : RouteTable()) {
     if (entry.route == route) {
       return entry.path.data() + entry.path.rfind('/') + 1;
     }
   }
   return "";
-}
-
-bool IsGrantRoute(Route route) {
-  return route >= Route::kTerm && route <= Route::kLocks;
-}
-
-bool NeedsLoop(const Call& call) {
-  return call.fresh || call.route == Route::kWork ||
-         call.route == Route::kDone || call.route == Route::kRelease ||
-         call.route == Route::kRun || call.route == Route::kFloor;
 }
 
 std::expected<Call, http::Reply> Resolve(const http::Request& request,
@@ -462,7 +233,7 @@ std::expected<Call, http::Reply> Resolve(const http::Request& request,
   const std::string_view path = target.path;
   const std::string_view query = target.query;
   const RouteEntry* entry = nullptr;
-  for (const RouteEntry& candidate : kRoutes) {
+  for (const RouteEntry& candidate : RouteTable()) {
     if (candidate.path == path && Serves(surface, candidate.where)) {
       entry = &candidate;
       break;
@@ -474,22 +245,26 @@ std::expected<Call, http::Reply> Resolve(const http::Request& request,
     return WrongMethod(*entry, call.json);
   }
   call.route = entry->route;
+  call.answerer = entry->answerer;
+  call.loop_request = entry->loop_request;
   call.surface = surface;
   if (entry->where == Where::kProbe) {
     call.open_metrics = entry->route == Route::kMetrics &&
                         http::PrefersOpenMetrics(request.accept);
     return call;
   }
+  const bool grants = call.answerer == Answerer::kGrants;
+  const ParameterSource source{request, query, leases, slot,
+                               call.json || grants};
   const std::string unknown =
-      http::UnknownNames(query, KnownParameters(*entry, surface));
-  if (IsGrantRoute(call.route)) {
-    if (!unknown.empty()) return UnknownParameter(*entry, unknown, true);
-    return ReadGrantCall(request, query, leases, slot, call);
+      query.empty()
+          ? ""
+          : http::UnknownNames(query, ParameterNames(*entry, surface));
+  if (!unknown.empty() && (grants || surface != Surface::kControl)) {
+    return UnknownParameter(*entry, unknown, surface, source.json);
   }
-  if (!unknown.empty() && surface != Surface::kControl) {
-    return UnknownParameter(*entry, unknown, call.json);
-  }
-  auto read = ReadParameters(request, surface, query, leases, slot, call);
+  if (grants) return ReadGrantCall(*entry, source, call);
+  auto read = ReadLeaseCall(*entry, source, call);
   // A guard may be newer than this sidecar: parameters that are not known here
   // are ignored, and the reply names them.
   (read ? read->ignored : read.error().ignored) = unknown;

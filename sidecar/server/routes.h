@@ -13,6 +13,7 @@
 
 #include "sidecar/authority/input.h"
 #include "sidecar/authority/run_id.h"
+#include "sidecar/coordinator/control_port.h"
 #include "sidecar/http/message.h"
 #include "sidecar/server/grant_parameters.h"
 
@@ -31,7 +32,7 @@ enum class Route {
   kGeneration,
   kCheck,
   kWatch,
-  kTerm,  // the first of the grant routes
+  kTerm,
   kGrant,
   kUnlock,
   kLock,
@@ -40,7 +41,7 @@ enum class Route {
   kJoin,
   kResult,
   kShards,
-  kLocks,  // the last
+  kLocks,
   kWork,
   kDone,
   kRelease,
@@ -52,9 +53,19 @@ enum class Route {
   kMetrics,
 };
 
+// Who computes the response.
+enum class Answerer {
+  kSnapshot,
+  kLoop,    // it must be asked first
+  kGrants,  // a GrantExchange, which always answers with JSON
+};
+
 // A request that may be answered.
 struct Call {
   Route route = Route::kStatus;
+  Answerer answerer = Answerer::kSnapshot;
+  // What the loop is asked, or told if the snapshot answers an exec.
+  ControlRequest::Kind loop_request = ControlRequest::Kind::kKeep;
   Surface surface = Surface::kStatusUnix;
   GrantParameters grant;
   std::optional<std::size_t> lease;  // index; none: all of them
@@ -85,12 +96,6 @@ void SetError(int status, bool json, std::string text, http::Reply* reply);
 std::unexpected<http::Reply> Refuse(int status, bool json, std::string text);
 
 const char* RouteName(Route route);  // "work", "done", ...
-
-// Whether a GrantExchange handles the route. These always answer with JSON.
-bool IsGrantRoute(Route route);
-
-// Whether the loop must be asked before the answer can be computed.
-bool NeedsLoop(const Call& call);
 
 // `slot`: which of several leases a request is about that names none; without
 // it such a request is refused.

@@ -37,29 +37,39 @@ void GroupCodec(std::string_view bytes) {
 }
 
 void GrantQuery(std::string_view bytes) {
-  using server::Acquires;
-  for (const Acquires what : {Acquires::kNothing, Acquires::kTerm,
-                              Acquires::kLock, Acquires::kWorker}) {
-    const auto read = server::ReadGrantParameters(bytes, what);
-    if (!read) {
-      Expect(!read.error().message.empty(), "an error says something");
-      continue;
-    }
-    Expect(
-        read->key.size() <= group::kMaxKeyBytes &&
-            read->shards <= group::kMaxShards && read->wait >= Duration{0} &&
-            std::min(read->hold.at_least, read->hold.at_most) >= Duration{0} &&
-            std::max(read->hold.at_least, read->hold.at_most) <=
-                group::kMaxHold,
-        "accepted parameters are within their limits", bytes);
-    Expect(what != Acquires::kLock || !read->key.empty(), "a lock has a key");
-    Expect(what != Acquires::kWorker || read->shards > 0,
-           "a worker has a count");
-    Expect(
-        what != Acquires::kNothing ||
-            (!read->grant.empty() && read->wait <= server::kLongestGrantQuery),
-        "a query names its grant, and is short", bytes);
-  }
+  server::GrantParameters read;
+  const auto accepts = [&](server::GrantReader* reader) {
+    read = {};
+    const Result<void> done = reader(bytes, &read);
+    Expect(done || !done.error().message.empty(), "an error says something");
+    return done.has_value();
+  };
+  const auto within = [](Duration time, Duration most) {
+    return time >= Duration{0} && time <= most;
+  };
+  Expect(!accepts(server::ReadRequiredKey) ||
+             (!read.key.empty() && read.key.size() <= group::kMaxKeyBytes),
+         "a lock has a key within the limit", bytes);
+  Expect(!accepts(server::ReadRequiredShards) ||
+             (read.shards > 0 && read.shards <= group::kMaxShards),
+         "a worker has a count within the limit", bytes);
+  Expect(!accepts(server::ReadRequiredGrant) || !read.grant.empty(),
+         "a query names its grant", bytes);
+  Expect(!accepts(server::ReadRequiredRun) || !read.run.empty(),
+         "a run has an id", bytes);
+  Expect(!accepts(server::ReadRequiredCode) || read.code.has_value(),
+         "a result has a code", bytes);
+  Expect(!accepts(server::ReadAcquireWait) || read.wait >= Duration{0},
+         "a wait is not negative", bytes);
+  Expect(!accepts(server::ReadQueryWait) ||
+             within(read.wait, server::kLongestGrantQuery),
+         "a query is short", bytes);
+  Expect(!accepts(server::ReadHoldAtLeast) ||
+             within(read.hold.at_least, group::kMaxHold),
+         "holdAtLeast is within its limit", bytes);
+  Expect(!accepts(server::ReadHoldAtMost) ||
+             within(read.hold.at_most, group::kMaxHold),
+         "holdAtMost is within its limit", bytes);
 }
 
 }  // namespace tenure::fuzz

@@ -88,7 +88,8 @@ void ExpectPlan(const server::Call& call, const Request& request,
              ((call.generation > 0 || call.route == Route::kFloor) &&
               request.method == "POST" && call.lease),
          "a control request is a POST with lease and generation");
-  Expect(server::NeedsLoop(call) == (call.fresh || IsControl(call.route)),
+  Expect((call.answerer == server::Answerer::kLoop) ==
+             (call.fresh || IsControl(call.route)),
          "only what must waits for the loop");
 }
 

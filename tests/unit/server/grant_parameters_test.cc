@@ -10,6 +10,7 @@
 #include <utility>
 
 #include "sidecar/base/prng.h"
+#include "tests/unit/server/asked_routes.h"
 
 namespace tenure::server {
 namespace {
@@ -31,39 +32,52 @@ TEST(GrantParameters, AKeyOfUpTo512BytesArrivesUnchanged) {
       key += plain;
       query += encoded;
     }
-    const auto read = ReadGrantParameters(query, Acquires::kLock);
+    const auto read = Post("/v1/lock?" + query, "");
     ASSERT_EQ(read.has_value(), key.size() <= 512) << query;
-    EXPECT_EQ(read ? read->key : key, key);
+    EXPECT_EQ(read ? read->grant.key : key, key);
   }
 }
 
 TEST(GrantParameters, TheLimitsThemselvesAreAllowed) {
-  const auto read =
-      ReadGrantParameters("key=" + std::string(512, 'k') +
-                              "&holdAtLeast=24h&wait=forever&shards=1024",
-                          Acquires::kLock);
+  const auto read = Post(
+      "/v1/lock?key=" + std::string(512, 'k') + "&holdAtLeast=24h&wait=forever",
+      "");
   ASSERT_TRUE(read);
-  EXPECT_EQ(read->hold.at_least, std::chrono::hours(24));
-  EXPECT_EQ(read->wait, Duration::max());
+  EXPECT_EQ(read->grant.hold.at_least, std::chrono::hours(24));
+  EXPECT_EQ(read->grant.wait, Duration::max());
+  EXPECT_TRUE(Post("/v1/join?shards=1024", ""));
+  EXPECT_TRUE(Post("/v1/unlock?grant=" + std::string(64, 'g'), ""));
 }
 
-TEST(GrantParameters, ARefusalNamesTheLimit) {
-  const auto refusal = [](const std::string& query, Acquires what) {
-    const auto read = ReadGrantParameters(query, what);
-    return read ? "" : read.error().message;
-  };
-  using testing::HasSubstr;
-  EXPECT_THAT(refusal("key=" + std::string(513, 'k'), Acquires::kLock),
-              HasSubstr("512"));
-  EXPECT_THAT(refusal("key=%FF", Acquires::kLock), HasSubstr("UTF-8"));
-  EXPECT_THAT(refusal("key=a", Acquires::kRunByKey), HasSubstr("?run="));
-  EXPECT_THAT(refusal("run=r1", Acquires::kRunByKey), HasSubstr("?key="));
-  EXPECT_THAT(refusal("key=a&holdAtLeast=8784h1s", Acquires::kLock),
-              HasSubstr("8784h"));
-  EXPECT_THAT(refusal("shards=0", Acquires::kWorker), HasSubstr("1024"));
-  EXPECT_THAT(refusal("shards=1025", Acquires::kWorker), HasSubstr("1024"));
-  EXPECT_THAT(refusal("grant=a&wait=3s", Acquires::kNothing),
-              HasSubstr("at most 2"));
+TEST(GrantParameters, ARefusalNamesTheParameterOrTheLimit) {
+  const std::pair<std::string, const char*> refusals[] = {
+      {"lock?key=" + std::string(513, 'k'), "512"},
+      {"lock?key=%FF", "UTF-8"},
+      {"lock?key=", "key: "},
+      {"lock?key=a&key=b", "key"},
+      {"lock", "?key=NAME"},
+      {"lock?key=a&wait=soon", "wait: "},
+      {"lock?key=a&holdAtLeast=long", "holdAtLeast: "},
+      {"lock?key=a&holdAtLeast=8784h1s", "8784h"},
+      {"lock?key=a&bind=perhaps", "bind"},
+      {"once?key=a", "?run="},
+      {"once?run=r1", "?key="},
+      {"once?key=a&run=a%20b", "run: "},
+      {"join", "?shards="},
+      {"join?shards=0", "1024"},
+      {"join?shards=1025", "1024"},
+      {"unlock", "?grant="},
+      {"unlock?grant=" + std::string(65, 'g'), "?grant="},
+      {"unlock?grant=a&code=256", "code: "},
+      {"result?grant=a", "?code="}};
+  for (const auto& [target, error] : refusals) {
+    const auto read = Post("/v1/" + target, "");
+    EXPECT_THAT(read ? "" : read.error().body, testing::HasSubstr(error))
+        << target;
+  }
+  EXPECT_THAT(
+      Get("/v1/grant?grant=a&wait=3s", Surface::kControl, kOne).error().body,
+      testing::HasSubstr("at most 2"));
 }
 
 }  // namespace

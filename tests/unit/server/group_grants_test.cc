@@ -318,26 +318,5 @@ TEST(GrantConnections, AQueryBeyondTheShareDoesNotWait) {
   }
 }
 
-TEST(GrantParameterErrors, NameTheParameter) {
-  const std::map<std::string, std::string> errors{
-      {"key=a&wait=soon", "wait: "},
-      {"key=a&holdAtLeast=long", "holdAtLeast: "},
-      {"key=a&code=256", "code: "},
-      {"key=a&run=a%20b", "run: "},
-      {"key=", "key: "},
-      {"key=a&key=b", "key"},
-      {"key=a&bind=perhaps", "bind"},
-      {"", "?key=NAME"}};
-  for (const auto& [query, error] : errors) {
-    const auto read = ReadGrantParameters(query, Acquires::kLock);
-    EXPECT_THAT(read ? "" : read.error().message, testing::HasSubstr(error));
-  }
-  EXPECT_FALSE(ReadGrantParameters("", Acquires::kWorker));
-  EXPECT_FALSE(ReadGrantParameters("", Acquires::kNothing));
-  const std::string longest = "grant=" + std::string(64, 'g');
-  EXPECT_TRUE(ReadGrantParameters(longest, Acquires::kNothing));
-  EXPECT_FALSE(ReadGrantParameters(longest + "g", Acquires::kNothing));
-}
-
 }  // namespace
 }  // namespace tenure::server

@@ -16,7 +16,7 @@ TEST(Routes, AControlRequestCarriesItsNumberInBodyOrQuery) {
     EXPECT_EQ(Post(path, "{\"generation\":\"123\"}")->generation, 123) << path;
     EXPECT_EQ(Post(path, "{\"generation\":123}")->generation, 123) << path;
     EXPECT_EQ(Post(std::string(path) + "?generation=123", "")->generation, 123);
-    EXPECT_TRUE(NeedsLoop(*Post(path, "{\"generation\":\"1\"}")));
+    EXPECT_EQ(Post(path, "{\"generation\":\"1\"}")->answerer, Answerer::kLoop);
   }
   EXPECT_EQ(Post("/v1/floor", "{\"floor\":\"9\"}")->generation, 9);
   EXPECT_EQ(Post("/v1/floor", "{\"generation\":\"9\"}")->generation, 9);
@@ -98,7 +98,7 @@ TEST(Routes, ARunIsNamedInBodyOrQuery) {
   EXPECT_EQ(Post("/v1/run", both)->generation, 3);
   const auto call = Post("/v1/run?generation=3&run=bill%3A2026-11-29", "");
   EXPECT_EQ(call->run.id, "bill:2026-11-29");
-  EXPECT_TRUE(NeedsLoop(*call));
+  EXPECT_EQ(call->answerer, Answerer::kLoop);
   for (const char* query :
        {"", "&run=", "&run=a%20b", "&run=a%0Ab", "&run=a&run=b"}) {
     const auto refused = Post(std::string("/v1/run?generation=3") + query, "");
@@ -133,7 +133,7 @@ TEST(Routes, WhoGuardsWorkIsHeardOnTheControlSocket) {
   const auto call =
       Get("/v1/status?run=bill-20&by=77-1", Surface::kControl, kOne);
   EXPECT_EQ(call->run, (WorkRun{"bill-20", "77-1"}));
-  EXPECT_FALSE(NeedsLoop(*call));
+  EXPECT_EQ(call->answerer, Answerer::kSnapshot);
   for (const char* target : {"/v1/status?by=7", "/v1/generation?by=7"}) {
     EXPECT_EQ(Get(target, Surface::kControl, kOne)->run, (WorkRun{"", "7"}));
     EXPECT_FALSE(Get(target, Surface::kStatusUnix, kOne));
@@ -161,6 +161,13 @@ TEST(Routes, ADeeplyNestedBodyIsRefusedAndNothingElse) {
   EXPECT_FALSE(
       Post("/v1/work", std::string(2'048, '[') + std::string(2'048, ']'))
           .has_value());
+}
+
+TEST(Routes, ARequestToForgetARunDoesNotRecordIt) {
+  const std::string target = "/v1/run?generation=1&run=a&forget=";
+  EXPECT_THAT(Post(target + "true", "").error().body,
+              testing::HasSubstr("tenure runs forget"));
+  EXPECT_TRUE(Post(target + "false", ""));
 }
 
 }  // namespace

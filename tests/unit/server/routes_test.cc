@@ -151,9 +151,9 @@ TEST(Routes, CheckNeedsAGeneration) {
   ASSERT_TRUE(call.has_value());
   EXPECT_EQ(call->generation, 17);
   EXPECT_TRUE(call->fresh);
-  EXPECT_TRUE(NeedsLoop(*call));
+  EXPECT_EQ(call->answerer, Answerer::kLoop);
   call = Get("/v1/check?generation=17", Surface::kStatusTcp, kOne);
-  EXPECT_FALSE(NeedsLoop(*call));
+  EXPECT_EQ(call->answerer, Answerer::kSnapshot);
   for (const char* query :
        {"", "?generation=", "?generation=0", "?generation=-1", "?generation=x",
         "?generation=1&generation=1", "?generation=01",

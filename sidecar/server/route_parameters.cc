@@ -1,0 +1,238 @@
+#include "sidecar/server/route_parameters.h"
+
+#include <cstdint>
+#include <utility>
+
+#include "sidecar/authority/generation.h"
+#include "sidecar/authority/run_id.h"
+#include "sidecar/base/text.h"
+#include "sidecar/http/query.h"
+#include "sidecar/server/documents.h"
+#include "sidecar/server/grant_parameters.h"
+#include "sidecar/status/error_json.h"
+
+namespace tenure::server {
+namespace {
+
+std::expected<std::optional<std::size_t>, http::Reply> FindLease(
+    Route route, std::string_view query, bool json,
+    const std::vector<std::string>& leases, std::optional<std::size_t> slot) {
+  const Result<std::optional<std::string>> name =
+      http::QueryValue(query, "lease");
+  if (!name) return Refuse(400, json, name.error().message);
+  if (name->has_value() || (leases.empty() && route != Route::kStatus)) {
+    for (std::size_t i = 0; i < leases.size(); ++i) {
+      if (leases[i] == **name) return i;
+    }
+    const std::string text =
+        leases.empty() ? "this sidecar has a group and no lease; use a lock or "
+                         "shards, or give it --lease"
+                       : "no lease " + Quoted(**name) +
+                             " in this sidecar; here are: " + Joined(leases);
+    auto refusal = Refuse(404, json, text);
+    // The reason tells this apart from an earlier release without the route.
+    if (route == Route::kTerm) {
+      refusal.error().body = status::ErrorJson(text, "lease") + '\n';
+    }
+    return refusal;
+  }
+  if (leases.size() == 1) return 0;
+  if (route == Route::kStatus) return std::nullopt;
+  if (route == Route::kTerm && slot.has_value()) return std::nullopt;  // any
+  // A stream must name its slot: another one may be held later.
+  if (slot.has_value() && route != Route::kWatch) return *slot;
+  return Refuse(400, json,
+                "this sidecar has several leases: " + Joined(leases) +
+                    "; say which by lease=NAME");
+}
+
+// The number a route needs: in the query, or in the JSON body of a POST.
+std::expected<std::int64_t, http::Reply> FindNumber(
+    Route route, const http::Request& request, std::string_view query,
+    bool json) {
+  const char* const key = route == Route::kFloor ? "floor" : "generation";
+  Result<std::optional<std::string>> text = http::QueryValue(query, key);
+  if (text && !text->has_value() && route == Route::kFloor) {
+    text = http::QueryValue(query, "generation");
+  }
+  if (!text) return Refuse(400, json, text.error().message);
+  if (!request.body.empty() && route != Route::kCheck) {
+    if (text->has_value()) {
+      return Refuse(400, json,
+                    std::string("expected ") + key +
+                        " in the query or in the body, found both");
+    }
+    Result<std::string> field = BodyField(request.body, key);
+    if (!field && route == Route::kFloor) {
+      Result<std::string> other = BodyField(request.body, "generation");
+      if (other) field = std::move(other);
+    }
+    if (!field) return Refuse(400, json, field.error().message);
+    *text = *std::move(field);
+  }
+  if (!text->has_value()) {
+    return Refuse(400, json,
+                  std::string("expected ?") + key + "=N" +
+                      (route == Route::kCheck ? "" : " or a JSON body") +
+                      ", found neither");
+  }
+  const Result<std::int64_t> number =
+      route == Route::kFloor ? ParseFloor(**text) : ParseGeneration(**text);
+  if (!number) return Refuse(400, json, number.error().message);
+  return *number;
+}
+
+// In the query, or in the JSON body beside the generation.
+Result<std::string> FindRunText(const http::Request& request,
+                                std::string_view query, std::string_view key) {
+  Result<std::optional<std::string>> text = http::QueryValue(query, key);
+  if (text && !text->has_value() && !request.body.empty()) {
+    text = OptionalBodyField(request.body, key);
+  }
+  if (!text) return std::unexpected(text.error());
+  return std::move(*text).value_or("");
+}
+
+template <typename T>
+Reading Store(Result<T> value, const ParameterSource& source, T* member) {
+  if (!value) return Refuse(400, source.json, value.error().message);
+  *member = *std::move(value);
+  return {};
+}
+
+Reading Checked(const Result<void>& ok, const ParameterSource& source,
+                const char* prefix = "") {
+  if (ok) return {};
+  return Refuse(400, source.json, prefix + ok.error().message);
+}
+
+Reading ReadLeaseName(const ParameterSource& source, Call* call) {
+  auto lease = FindLease(call->route, source.query, source.json, source.leases,
+                         source.slot);
+  if (!lease) return std::unexpected(std::move(lease.error()));
+  call->lease = *lease;
+  return {};
+}
+
+Reading ReadGenerationOrFloor(const ParameterSource& source, Call* call) {
+  auto number =
+      FindNumber(call->route, source.request, source.query, source.json);
+  if (!number) return std::unexpected(std::move(number.error()));
+  call->generation = *number;
+  return {};
+}
+
+Reading ReadFresh(const ParameterSource& source, Call* call) {
+  Reading read =
+      Store(http::QueryFlag(source.query, "fresh"), source, &call->fresh);
+  if (call->fresh) call->answerer = Answerer::kLoop;
+  return read;
+}
+
+Reading ReadAlone(const ParameterSource& source, Call* call) {
+  return Store(http::QueryFlag(source.query, "alone"), source, &call->alone);
+}
+
+Reading ReadFailed(const ParameterSource& source, Call* call) {
+  return Store(http::QueryFlag(source.query, "failed"), source, &call->failed);
+}
+
+Reading ReadAgain(const ParameterSource& source, Call* call) {
+  return Store(http::QueryFlag(source.query, "again"), source, &call->again);
+}
+
+// Ignoring it would record the run, which is the opposite of the request.
+Reading RefuseForget(const ParameterSource& source, Call* /*call*/) {
+  bool forget = false;
+  Reading read =
+      Store(http::QueryFlag(source.query, "forget"), source, &forget);
+  if (!forget) return read;
+  return Refuse(400, source.json,
+                "forget: this route only records runs; remove a record with "
+                "`tenure runs forget ID`");
+}
+
+Reading ReadCodeOfWork(const ParameterSource& source, Call* call) {
+  std::optional<std::string> text;
+  Reading read = Store(http::QueryValue(source.query, "code"), source, &text);
+  if (!read) return read;
+  const auto code =
+      ReadNumber<std::uint8_t>(text.value_or(call->failed ? "1" : "0"));
+  if (!code) {
+    return Refuse(
+        400, source.json,
+        "code: expected an exit code from 0 to 255, found something else");
+  }
+  call->code = *code;
+  return {};
+}
+
+template <bool kRequired>
+Reading ReadRunId(const ParameterSource& source, Call* call) {
+  Reading read = Store(FindRunText(source.request, source.query, "run"), source,
+                       &call->run.id);
+  if (!read || (!kRequired && call->run.id.empty())) return read;
+  return Checked(CheckRunId(call->run.id), source);
+}
+
+Reading ReadBy(const ParameterSource& source, Call* call) {
+  Reading read = Store(FindRunText(source.request, source.query, "by"), source,
+                       &call->run.by);
+  if (!read || (call->run.id.empty() && call->run.by.empty())) return read;
+  return Checked(CheckRunId(call->run.by), source,
+                 "by, which says who guards the work: ");
+}
+
+template <GrantReader kRead>
+Reading OfGrant(const ParameterSource& source, Call* call) {
+  return Checked(kRead(source.query, &call->grant), source);
+}
+
+Reading ReadRunInTerm(const ParameterSource& source, Call* call) {
+  Reading read = OfGrant<ReadRun>(source, call);
+  if (!read || call->grant.run.empty() || call->surface == Surface::kControl) {
+    return read;
+  }
+  return Refuse(403, true,
+                "a run is recorded on the Lease, so it needs the control "
+                "socket; in a pod, name the container in the annotation "
+                "tenure.dev/control");
+}
+
+}  // namespace
+
+const Parameter Parameters::kLease{"lease", ReadLeaseName};
+const Parameter Parameters::kGeneration{"generation", ReadGenerationOrFloor};
+const Parameter Parameters::kFloor{"floor, generation", ReadGenerationOrFloor};
+const Parameter Parameters::kFresh{"fresh", ReadFresh};
+const Parameter Parameters::kAlone{"alone", ReadAlone};
+const Parameter Parameters::kFailed{"failed", ReadFailed};
+const Parameter Parameters::kExitCode{"code", ReadCodeOfWork};
+const Parameter Parameters::kRunToRecord{"run", ReadRunId<true>};
+const Parameter Parameters::kAgain{"again", ReadAgain};
+const Parameter Parameters::kForget{"forget", RefuseForget};
+// `tenure exec` also sends these two with its status requests, which shows that
+// it is still running.
+const Parameter Parameters::kRunOfWork{"run", ReadRunId<false>, true};
+const Parameter Parameters::kBy{"by", ReadBy, true};
+
+const Parameter Parameters::kGrant{"grant", OfGrant<ReadRequiredGrant>};
+const Parameter Parameters::kKey{"key", OfGrant<ReadRequiredKey>};
+const Parameter Parameters::kShards{"shards", OfGrant<ReadRequiredShards>};
+const Parameter Parameters::kRunByKey{"run", OfGrant<ReadRequiredRun>};
+const Parameter Parameters::kRunInTerm{"run", ReadRunInTerm};
+const Parameter Parameters::kCode{"code", OfGrant<ReadCode>};
+const Parameter Parameters::kRequiredCode{"code", OfGrant<ReadRequiredCode>};
+const Parameter Parameters::kAcquireWait{"wait", OfGrant<ReadAcquireWait>};
+const Parameter Parameters::kQueryWait{"wait", OfGrant<ReadQueryWait>};
+const Parameter Parameters::kHoldAtLeast{"holdAtLeast",
+                                         OfGrant<ReadHoldAtLeast>};
+const Parameter Parameters::kHoldAtMost{"holdAtMost", OfGrant<ReadHoldAtMost>};
+const Parameter Parameters::kBind{"bind", OfGrant<ReadBind>};
+const Parameter Parameters::kRelease{"release", OfGrant<ReadRelease>};
+
+std::string Quoted(std::string_view text) {
+  return '"' + std::string(text.substr(0, 100)) + '"';
+}
+
+}  // namespace tenure::server

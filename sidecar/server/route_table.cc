@@ -1,0 +1,68 @@
+#include "sidecar/server/route_table.h"
+
+namespace tenure::server {
+namespace {
+
+using P = Parameters;
+using LoopRequestKind = ControlRequest::Kind;
+
+constexpr bool kGet = false;
+constexpr bool kPost = true;
+
+// clang-format off
+constexpr auto kRoutes = std::to_array<RouteEntry>({
+    {"/v1/generation", Route::kGeneration, Where::kStatus, kGet, Answerer::kSnapshot,
+     {&P::kLease, &P::kRunOfWork, &P::kBy}},
+    {"/v1/status", Route::kStatus, Where::kStatus, kGet, Answerer::kSnapshot,
+     {&P::kLease, &P::kRunOfWork, &P::kBy}},
+    {"/v1/check", Route::kCheck, Where::kStatus, kGet, Answerer::kSnapshot,
+     {&P::kGeneration, &P::kFresh, &P::kLease},
+     LoopRequestKind::kFreshRead},
+    {"/v1/watch", Route::kWatch, Where::kStatus, kGet, Answerer::kSnapshot,
+     {&P::kLease}},
+    {"/v1/term", Route::kTerm, Where::kStatus, kPost, Answerer::kGrants,
+     {&P::kLease, &P::kAcquireWait, &P::kBind, &P::kRunInTerm}},
+    {"/v1/grant", Route::kGrant, Where::kStatus, kGet, Answerer::kGrants,
+     {&P::kGrant, &P::kQueryWait}},
+    {"/v1/unlock", Route::kUnlock, Where::kStatus, kPost, Answerer::kGrants,
+     {&P::kGrant, &P::kCode, &P::kRelease}},
+    {"/v1/lock", Route::kLock, Where::kControl, kPost, Answerer::kGrants,
+     {&P::kKey, &P::kAcquireWait, &P::kHoldAtLeast, &P::kHoldAtMost, &P::kBind}},
+    {"/v1/once", Route::kOnce, Where::kControl, kPost, Answerer::kGrants,
+     {&P::kKey, &P::kRunByKey, &P::kAcquireWait, &P::kBind}},
+    {"/v1/hold", Route::kHold, Where::kControl, kPost, Answerer::kGrants,
+     {&P::kGrant, &P::kHoldAtLeast, &P::kHoldAtMost}},
+    {"/v1/result", Route::kResult, Where::kControl, kPost, Answerer::kGrants,
+     {&P::kGrant, &P::kRequiredCode}},
+    {"/v1/join", Route::kJoin, Where::kControl, kPost, Answerer::kGrants,
+     {&P::kShards, &P::kAcquireWait, &P::kBind}},
+    {"/v1/shards", Route::kShards, Where::kControl, kGet, Answerer::kGrants,
+     {&P::kGrant, &P::kQueryWait}},
+    {"/v1/locks", Route::kLocks, Where::kStatus, kGet, Answerer::kGrants},
+    {"/v1/work", Route::kWork, Where::kControl, kPost, Answerer::kLoop,
+     {&P::kLease, &P::kGeneration, &P::kRunOfWork, &P::kBy, &P::kAlone},
+     LoopRequestKind::kWork},
+    {"/v1/done", Route::kDone, Where::kControl, kPost, Answerer::kLoop,
+     {&P::kLease, &P::kGeneration, &P::kRunOfWork, &P::kBy, &P::kFailed, &P::kExitCode},
+     LoopRequestKind::kDone},
+    {"/v1/release", Route::kRelease, Where::kControl, kPost, Answerer::kLoop,
+     {&P::kLease, &P::kGeneration},
+     LoopRequestKind::kRelease},
+    {"/v1/run", Route::kRun, Where::kControl, kPost, Answerer::kLoop,
+     {&P::kLease, &P::kGeneration, &P::kRunToRecord, &P::kAgain, &P::kForget},
+     LoopRequestKind::kRun},
+    {"/v1/floor", Route::kFloor, Where::kControl, kPost, Answerer::kLoop,
+     {&P::kLease, &P::kFloor},
+     LoopRequestKind::kFloor},
+    {"/startupz", Route::kStartup, Where::kProbe, kGet, Answerer::kSnapshot},
+    {"/livez", Route::kLive, Where::kProbe, kGet, Answerer::kSnapshot},
+    {"/readyz", Route::kReady, Where::kProbe, kGet, Answerer::kSnapshot},
+    {"/metrics", Route::kMetrics, Where::kProbe, kGet, Answerer::kSnapshot},
+});
+// clang-format on
+
+}  // namespace
+
+std::span<const RouteEntry> RouteTable() { return kRoutes; }
+
+}  // namespace tenure::server
