@@ -104,9 +104,20 @@ std::string GuardProbe() {
   return R"({"metadata":{"labels":{"tenure.dev/guarded":"dry-run"}}})";
 }
 
+std::string ScopeProbe(const ScopedWrite& write) {
+  std::string name = write.object.name;
+  if (write.target == ScopedWrite::Target::kGroup) name += ".member.dry-run";
+  if (write.target == ScopedWrite::Target::kOtherLeases)
+    name = "tenure-dry-run";
+  return http::JsonText({{"apiVersion", "coordination.k8s.io/v1"},
+                         {"kind", "Lease"},
+                         {"metadata", {{"name", name}}}});
+}
+
 std::optional<bool> ReadDenial(const std::string& policy, unsigned status,
                                std::string_view body) {
-  if (status / 100 == 2) return false;
+  // A conflict is found in storage, after admission.
+  if (status / 100 == 2 || status == 409) return false;
   const std::string message = TextMember(http::JsonOrNull(body), "message");
   if (message.contains("ValidatingAdmissionPolicy '" + policy + "'")) {
     return true;

@@ -34,6 +34,8 @@ std::optional<bool> ReadInjectionProbe(std::string_view body);
 std::string ValidationProbe();
 // A merge patch of a guarded Lease that the policy tenure-guard must deny.
 std::string GuardProbe();
+// A Lease to create as the account, as a dry run.
+std::string ScopeProbe(const ScopedWrite& write);
 // Whether `policy` denied the request.
 std::optional<bool> ReadDenial(const std::string& policy, unsigned status,
                                std::string_view body);

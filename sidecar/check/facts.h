@@ -5,6 +5,7 @@
 #ifndef TENURE_CHECK_FACTS_H_
 #define TENURE_CHECK_FACTS_H_
 
+#include <compare>
 #include <cstdint>
 #include <map>
 #include <optional>
@@ -44,6 +45,19 @@ struct GuardFacts {
   std::vector<ObjectName> exempt;  // Leases with tenure.dev/unguard
 };
 
+inline constexpr char kScopePolicy[] = "tenure-group-scope";
+
+// A write by a service account that the scope policy may deny.
+struct ScopedWrite {
+  enum class Target : std::uint8_t { kLease, kGroup, kOtherLeases };
+
+  ObjectName account;
+  Target target = Target::kLease;
+  ObjectName object;  // the lease or group; for kOtherLeases, only a namespace
+
+  friend auto operator<=>(const ScopedWrite&, const ScopedWrite&) = default;
+};
+
 struct Facts {
   ServerVersion version;
   std::string name_space;  // the selected one, where dry runs are sent
@@ -64,6 +78,9 @@ struct Facts {
   // For each account and each permission of the listed objects.
   std::map<ObjectName, Result<bool>> account_exists;
   std::map<Permission, Result<bool>> allowed;
+  // Whether the scope policy denies it, for accounts whose Role covers every
+  // Lease of a namespace.
+  std::map<ScopedWrite, Result<bool>> scope_denies;
   // For each lease whose Tenure has a minGeneration above the --min-generation
   // of a listed object: whether the object's account may read that Tenure.
   std::map<Permission, Result<bool>> reads_minimum;

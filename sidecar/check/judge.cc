@@ -10,6 +10,8 @@
 #include <vector>
 
 #include "sidecar/base/text.h"
+#include "sidecar/workload/kinds.h"
+#include "sidecar/workload/pod_parts.h"
 
 namespace tenure::check {
 namespace {
@@ -208,7 +210,27 @@ void FailMisspelt(const Workload& workload, Check* check) {
               "pod first.");
 }
 
+// What the settings of a pod or pod template lead to.
+void JudgeSettings(const Workload& workload, Check* check) {
+  const std::string object = Describe(workload.kind, workload.object);
+  if (!workload.cannot_start.empty() && workload.misspelt.empty()) {
+    // Before injection, the chart's values may still change the settings.
+    check->Add(workload.has_sidecar ? Status::kFailed : Status::kWarning,
+               object, "it cannot start: " + workload.cannot_start,
+               "Correct it in the manifest and apply that.");
+  }
+  for (const workload::UnguardedWork& one : workload.unguarded_work) {
+    check->Add(one.certain ? Status::kFailed : Status::kWarning, object,
+               one.problem, "In " + one.field + ", " + one.remedy + ".");
+  }
+}
+
 std::string InjectWorkload(const Workload& workload) {
+  if (const workload::Kind* kind = workload::FindKind(workload.kind);
+      kind->custom) {
+    return "tenure inject --image IMAGE --pod-template " + workload.kind + "=" +
+           std::string(kind->template_path) + " FILE | kubectl apply -f -";
+  }
   if (workload.kind != "Job") return kInjectCommand;
   return "A Job cannot be changed, so delete it first: " +
          Kubectl(workload.object.name_space) + "delete job " +
@@ -224,15 +246,17 @@ void JudgeControllers(const Facts& facts, Report* report) {
   }
   for (const Error& error : facts.controllers.errors) check.Unknown(error);
   for (const Workload& workload : facts.controllers.items) {
+    JudgeSettings(workload, &check);
     if (!workload.misspelt.empty()) {
       FailMisspelt(workload, &check);
     } else if (workload.Misplaced()) {
-      check.Fail(workload,
-                 "its pod template has no annotation tenure.dev/lease or "
-                 "tenure.dev/group",
-                 std::string("Put Tenure's annotations under spec.") +
-                     (workload.kind == "CronJob" ? "jobTemplate.spec." : "") +
-                     "template.metadata.annotations.");
+      check.Fail(
+          workload,
+          "its pod template has no annotation tenure.dev/lease or "
+          "tenure.dev/group",
+          "Put Tenure's annotations under " +
+              std::string(workload::FindKind(workload.kind)->template_path) +
+              ".metadata.annotations.");
     } else if (workload.NeedsInjection()) {
       const Result<bool> injects = InjectsIn(facts, workload.object.name_space);
       if (!injects) check.Unknown(injects.error());
@@ -254,24 +278,24 @@ bool IsForGroup(const Permission& permission) {
   return permission.resource == "leases" && permission.object.name.empty();
 }
 
+std::string Verbs(const char* purpose) {
+  return " --verb=" + Joined(workload::PermissionVerbs(purpose), ",");
+}
+
 std::string GrantCommand(const Permission& permission) {
   const ObjectName& account = permission.account;
   const bool lease = permission.resource == "leases";
   const std::string kubectl = Kubectl(permission.object.name_space);
   // The charts never use this name, so a later `helm install` cannot collide.
   std::string purpose = "label-pod";
-  std::string rule = " --verb=patch --resource=pods";
+  std::string rule = Verbs("label") + " --resource=pods";
   if (IsForGroup(permission)) {
     purpose = "groups:all";
-    rule =
-        " --verb=get,list,watch,create,update,delete "
-        "--resource=leases.coordination.k8s.io";
+    rule = Verbs("group") + " --resource=leases.coordination.k8s.io";
   } else if (lease) {
     purpose = permission.object.name;
-    rule =
-        " --verb=get,create,update,watch "
-        "--resource=leases.coordination.k8s.io --resource-name=" +
-        purpose;
+    rule = Verbs("lease") +
+           " --resource=leases.coordination.k8s.io --resource-name=" + purpose;
   }
   const std::string role =
       "tenure-check:" + purpose + ":" + account.name_space + ":" + account.name;
@@ -319,6 +343,32 @@ void JudgeAccess(const Facts& facts, Check* check) {
   }
 }
 
+void JudgeScope(const Facts& facts, Check* check) {
+  for (const auto& [write, denied] : facts.scope_denies) {
+    const std::string account = Describe("ServiceAccount", write.account);
+    const bool group = write.target == ScopedWrite::Target::kGroup;
+    if (!denied) {
+      check->Unknown(denied.error());
+    } else if (write.target != ScopedWrite::Target::kOtherLeases) {
+      if (!*denied) continue;
+      check->Add(
+          Status::kFailed, account,
+          std::string("the policy ") + kScopePolicy + " denies it the " +
+              Describe(group ? "group" : "Lease", write.object),
+          std::string("List that for this account under `") +
+              (group ? "groups" : "leases") +
+              "` in the chart, or give the workload an account of its own.");
+    } else if (!*denied) {
+      check->Add(Status::kWarning, account,
+                 "its Role for a group also lets it write the Leases of other "
+                 "controllers in namespace " +
+                     write.object.name_space,
+                 "List it under `groups` in the chart, and do not list that "
+                 "namespace under `namespaces`.");
+    }
+  }
+}
+
 void JudgeMinGenerations(const Facts& facts, Check* check) {
   if (!facts.min_generations) {
     check->Unknown(facts.min_generations.error());
@@ -347,6 +397,7 @@ void JudgePermissions(const Facts& facts, Report* report) {
         Kubectl(account.name_space) + "create serviceaccount " + account.name);
   }
   JudgeAccess(facts, &check);
+  JudgeScope(facts, &check);
   JudgeMinGenerations(facts, &check);
   for (const Listing* listing : {&facts.controllers, &facts.pods}) {
     if (!listing->errors.empty()) check.Unknown(listing->errors.front());
@@ -381,6 +432,7 @@ void JudgePods(const Facts& facts, Report* report) {
   }
   for (const Workload& pod : facts.pods.items) {
     const std::string kubectl = Kubectl(pod.object.name_space);
+    JudgeSettings(pod, &sidecars);
     if (!pod.misspelt.empty()) {
       FailMisspelt(pod, pod.gated ? &gates : &sidecars);
     } else if (pod.gated) {

@@ -12,6 +12,8 @@
 #include <string>
 #include <vector>
 
+#include "sidecar/workload/unguarded_work.h"
+
 namespace tenure::check {
 
 struct ObjectName {
@@ -45,12 +47,17 @@ struct Workload {
   bool gated = false;  // by tenure.dev/inject
   // Why a container of Tenure's cannot start, such as "ImagePullBackOff".
   std::string start_failure;
+  // Why its flags or annotations can never start; empty if they can.
+  std::string cannot_start;
+  std::vector<workload::UnguardedWork> unguarded_work;
   // An annotation that resembles one of Tenure's, and the one it resembles.
   std::string misspelt;
   std::string intended;
 
   // The --min-generation for each of its leases; 0 if it has none.
   std::map<ObjectName, std::int64_t> min_generations;
+
+  std::vector<ObjectName> groups;  // an empty name is not known
 
   std::vector<Permission> permissions;
   // Why `permissions` is incomplete; empty if it is complete.
@@ -66,7 +73,7 @@ struct Workload {
 };
 
 // nullopt for objects that do not mention Tenure, and for finished pods and
-// Jobs. Accepts any JSON value.
+// Jobs. Accepts any JSON value. REQUIRES: workload::FindKind knows `kind`.
 std::optional<Workload> ReadWorkload(const std::string& kind,
                                      const nlohmann::json& object);
 

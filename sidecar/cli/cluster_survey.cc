@@ -11,7 +11,9 @@
 #include "sidecar/base/text.h"
 #include "sidecar/check/api_documents.h"
 #include "sidecar/check/workload.h"
+#include "sidecar/config/lease_name.h"
 #include "sidecar/kube/http_outcome.h"
+#include "sidecar/workload/kinds.h"
 
 namespace tenure::cli {
 namespace {
@@ -71,9 +73,9 @@ class ClusterSurvey {
   // After one request without a response, the others would only time out too.
   Result<bool> Ask(const std::string& what, std::string_view method,
                    const std::string& target, const std::string& body,
-                   const Interpret& interpret) {
+                   const Interpret& interpret, const std::string& user = "") {
     if (outage_) return std::unexpected(*outage_);
-    const kube::HttpOutcome outcome = api_->Send(method, target, body);
+    const kube::HttpOutcome outcome = api_->Send(method, target, body, user);
     if (outcome) {
       if (const std::optional<bool> yes = interpret(*outcome)) return *yes;
     }
@@ -97,6 +99,15 @@ class ClusterSurvey {
                [](const kube::HttpAnswer& answer) -> std::optional<bool> {
                  if (answer.status != 200 && answer.status != 404) return {};
                  return answer.status == 200;
+               });
+  }
+
+  Result<bool> Serves(const std::string& api, const std::string& resource) {
+    return Ask("discover " + resource, "GET", api, "",
+               [&](const kube::HttpAnswer& answer) -> std::optional<bool> {
+                 if (answer.status != 200 && answer.status != 404) return {};
+                 return answer.status == 200 &&
+                        answer.body.contains('"' + resource + '"');
                });
   }
 
@@ -171,8 +182,9 @@ class ClusterSurvey {
   }
 
   void ListWorkloads() {
-    const auto add = [this](const std::string& kind, const char* api,
-                            const char* resource, check::Listing* listing) {
+    const auto add = [this](const std::string& kind, const std::string& api,
+                            const std::string& resource,
+                            check::Listing* listing) {
       const Result<void> listed =
           List(kind, ResourcePath(api, scope_, resource),
                [&](const nlohmann::json& object) {
@@ -183,11 +195,15 @@ class ClusterSurvey {
       if (!listed) listing->errors.push_back(listed.error());
     };
     // The pods of all other controllers are checked as pods.
-    add("Deployment", "/apis/apps/v1", "deployments", &facts_->controllers);
-    add("StatefulSet", "/apis/apps/v1", "statefulsets", &facts_->controllers);
-    add("DaemonSet", "/apis/apps/v1", "daemonsets", &facts_->controllers);
-    add("CronJob", "/apis/batch/v1", "cronjobs", &facts_->controllers);
-    add("Job", "/apis/batch/v1", "jobs", &facts_->controllers);
+    for (const workload::Kind& kind : workload::Kinds()) {
+      if (kind.resource.empty()) continue;
+      const std::string api = "/apis/" + std::string(kind.api_version);
+      const std::string resource(kind.resource);
+      const Result<bool> served = kind.custom ? Serves(api, resource) : true;
+      if (!served) facts_->controllers.errors.push_back(served.error());
+      if (!served.value_or(false)) continue;
+      add(std::string(kind.name), api, resource, &facts_->controllers);
+    }
     add("Pod", "/api/v1",
         "pods?fieldSelector=status.phase!%3DSucceeded,status.phase!%3DFailed",
         &facts_->pods);
@@ -232,6 +248,45 @@ class ClusterSurvey {
       facts_->allowed[permission] = Allowed(permission);
     }
     ReviewMinGenerations(workload);
+    using Target = check::ScopedWrite::Target;
+    for (const auto& [lease, minimum] : workload.min_generations) {
+      TryScope({account, Target::kLease, lease});
+    }
+    for (const check::ObjectName& group : workload.groups) {
+      if (!group.name.empty()) TryScope({account, Target::kGroup, group});
+      TryScope({account, Target::kOtherLeases, {group.name_space, ""}});
+    }
+  }
+
+  // RBAC does not show what admission denies, so this writes as the account.
+  void TryScope(const check::ScopedWrite& write) {
+    const check::ObjectName& account = write.account;
+    const std::string& name_space = write.object.name_space;
+    const bool absent = facts_->policies &&
+                        !facts_->policies->names.contains(check::kScopePolicy);
+    // The account's name goes into a header.
+    if (facts_->scope_denies.contains(write) ||
+        (absent && write.target != check::ScopedWrite::Target::kOtherLeases) ||
+        !config::CheckNamespace(account.name_space) ||
+        !config::CheckLeaseName(account.name)) {
+      return;
+    }
+    // Only an account with a group's Role is subject to the policy.
+    const check::Permission create{
+        account, "leases", {name_space, ""}, "create"};
+    auto [review, added] = creates_any_lease_.try_emplace(create, false);
+    if (added) review->second = Allowed(create).value_or(false);
+    if (!review->second) return;
+    facts_->scope_denies[write] =
+        absent
+            ? false
+            : Ask("verify the scope policy by a dry run as a service account",
+                  "POST",
+                  ResourcePath("/apis/coordination.k8s.io/v1", name_space,
+                               "leases?dryRun=All"),
+                  check::ScopeProbe(write), DeniedBy(check::kScopePolicy),
+                  "system:serviceaccount:" + account.name_space + ":" +
+                      account.name);
   }
 
   Result<bool> Allowed(const check::Permission& permission) {
@@ -255,6 +310,7 @@ class ClusterSurvey {
   check::Facts* const facts_;
   const std::string scope_;
   std::optional<Error> outage_;
+  std::map<check::Permission, bool> creates_any_lease_;
   std::map<std::string, Error> no_reviews_;  // by namespace
 };
 

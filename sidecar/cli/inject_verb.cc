@@ -4,7 +4,9 @@
 #include <algorithm>
 #include <cerrno>
 #include <cstddef>
+#include <cstdint>
 #include <cstdio>
+#include <new>
 #include <string>
 #include <string_view>
 #include <system_error>
@@ -19,17 +21,18 @@
 #include "sidecar/config/lease_name.h"
 #include "sidecar/config/load_settings.h"
 #include "sidecar/config/verb_flags.h"
-#include "sidecar/inject/annotations.h"
 #include "sidecar/inject/inject.h"
 #include "sidecar/inject/limits.h"
 #include "sidecar/inject/options.h"
+#include "sidecar/workload/annotations.h"
 
 namespace tenure::cli {
 namespace {
 
-// EX_DATAERR and EX_NOINPUT of sysexits.
+// EX_DATAERR, EX_NOINPUT and EX_OSERR of sysexits.
 constexpr int kExitBadManifest = 65;
 constexpr int kExitNoManifest = 66;
+constexpr int kExitNoMemory = 71;
 constexpr std::size_t kMaxManifestFiles = 1000;
 
 std::vector<config::FlagSpec> InjectFlags() {
@@ -46,9 +49,11 @@ std::vector<config::FlagSpec> InjectFlags() {
        "can grant. full: also Events and the Tenure resource. none: no Role.",
        "minimal", "minimal|full|none"},
       {"output", 'o', "FORMAT",
-       "manifests: the input with the changes. kustomize: a Kustomize "
-       "component with patches. rbac: only the Roles and RoleBindings.",
-       "manifests", "manifests|kustomize|rbac"},
+       "manifests: the input with the changes. transformer: patches for the "
+       "`transformers` of a kustomization. kustomize: the same as a component, "
+       "which does not notice later patches. rbac: only the Roles and "
+       "RoleBindings.",
+       "manifests", "manifests|transformer|kustomize|rbac"},
       {"workload", 'w', "KIND/NAME",
        "The workload that gets the annotations below. It must be in the input. "
        "NAMESPACE/KIND/NAME also works. May be repeated.",
@@ -68,7 +73,7 @@ std::vector<config::FlagSpec> InjectFlags() {
 
 std::vector<config::FlagSpec> AnnotationFlags() {
   std::vector<config::FlagSpec> flags;
-  for (const inject::AnnotationSpec& spec : inject::AnnotationTable()) {
+  for (const workload::AnnotationSpec& spec : workload::AnnotationTable()) {
     flags.push_back({spec.name, 0, spec.value, spec.help, "", spec.choices});
   }
   flags.push_back({"annotation", 0, "NAME=VALUE",
@@ -114,12 +119,12 @@ Result<void> CheckImage(const std::string& image) {
   return config::Usage(
       "--image: expected a reference such as registry.example.com/tenure:0.2.0"
       ", found " +
-      inject::Quoted(image));
+      workload::Quoted(image));
 }
 
 void ReadAnnotationFlags(const config::ParsedFlags& flags,
                          inject::Options* options) {
-  for (const inject::AnnotationSpec& spec : inject::AnnotationTable()) {
+  for (const workload::AnnotationSpec& spec : workload::AnnotationTable()) {
     const std::vector<std::string> values = AllGiven(flags, spec.name);
     if (values.empty()) continue;
     // No value is dropped: repeating a flag extends its list.
@@ -130,7 +135,7 @@ void ReadAnnotationFlags(const config::ParsedFlags& flags,
   for (const std::string& pair : AllGiven(flags, "annotation")) {
     std::string_view value = pair;
     std::string_view name = TakeUntil(&value, "=");
-    if (name.starts_with(inject::kAnnotationPrefix)) TakeUntil(&name, "/");
+    if (name.starts_with(workload::kAnnotationPrefix)) TakeUntil(&name, "/");
     options->annotations[std::string(name)] = value;
   }
 }
@@ -143,7 +148,7 @@ Result<inject::Options> ReadInjectOptions(
       const std::string expected = ExpectedOfValue(flag, value);
       if (expected.empty()) continue;
       return config::Usage("--" + flag.name + ": expected " + expected +
-                           ", found " + inject::Quoted(value));
+                           ", found " + workload::Quoted(value));
     }
   }
   inject::Options options;
@@ -159,6 +164,8 @@ Result<inject::Options> ReadInjectOptions(
   if (rbac == "none") options.rbac = inject::Rbac::kNone;
   const std::string output = config::FlagValue(flags, "output", "");
   if (output == "kustomize") options.output = inject::OutputKind::kKustomize;
+  if (output == "transformer")
+    options.output = inject::OutputKind::kTransformer;
   if (output == "rbac") options.output = inject::OutputKind::kRbac;
   options.name_space = config::FlagValue(flags, "namespace", "");
   options.selected = AllGiven(flags, "workload");
@@ -195,16 +202,19 @@ Result<inject::InputFile> ReadManifest(const std::string& path,
                                    : "; name a manifest, or - for stdin"));
 }
 
-}  // namespace
-
-int RunInject(const config::VerbCall& call) {
+int InjectFiles(const config::VerbCall& call) {
   std::vector<config::FlagSpec> known = InjectFlags();
   for (config::FlagSpec& flag : AnnotationFlags()) {
     known.push_back(std::move(flag));
   }
-  const auto flags =
-      config::TakeFlags(call, known, &InjectHelp, kMaxManifestFiles);
+  const auto flags = config::TakeFlags(call, known, &InjectHelp, SIZE_MAX);
   if (!flags) return flags.error();
+  if (flags->positionals.size() > kMaxManifestFiles) {
+    return config::Refuse("expected at most 1000 files, found " +
+                              std::to_string(flags->positionals.size()) +
+                              "; inject them in several calls",
+                          kExitUsage);
+  }
   const auto options = ReadInjectOptions(known, *flags, call.environment);
   if (!options) return config::Refuse(options.error().message, kExitUsage);
   std::vector<std::string> paths = flags->positionals;
@@ -232,6 +242,18 @@ int RunInject(const config::VerbCall& call) {
   return kExitOk;
 }
 
+}  // namespace
+
+int RunInject(const config::VerbCall& call) {
+  try {
+    return InjectFiles(call);
+  } catch (const std::bad_alloc&) {
+    return config::Refuse(
+        "not enough memory for this input; split it, or raise the memory limit",
+        kExitNoMemory);
+  }
+}
+
 config::VerbHelp InjectHelp() {
   config::VerbHelp help = config::HelpText(
       "inject [FLAGS] [FILE...]",
@@ -242,13 +264,13 @@ config::VerbHelp InjectHelp() {
       "or with -, it reads stdin. The input may have up to 16 MiB.\n\n"
       "Exit codes: 0 printed; 64 wrong usage; 65 the input cannot be "
       "injected;\n"
-      "66 a file cannot be read; 74 the output cannot be written. After\n"
-      "another error, nothing is printed on stdout.\n",
+      "66 a file cannot be read; 71 out of memory; 74 the output cannot be\n"
+      "written. After another error, nothing is printed on stdout.\n",
       InjectFlags(),
       "  tenure inject --image registry.example.com/tenure:0.2.0 app.yaml |\n"
       "    kubectl apply -f -\n"
       "  helm template shop ./shop | tenure inject -w cronjob/billing \\\n"
-      "    --lease billing --exec true --exec-flags=--once\n");
+      "    --lease billing --exec app --exec-flags=--once\n");
   help.groups.push_back(
       {"Annotations (--NAME sets tenure.dev/NAME)", AnnotationFlags()});
   return help;

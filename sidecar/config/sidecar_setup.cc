@@ -99,7 +99,8 @@ class SetupBuilder {
     if (lease.empty() && settings().slots == 0 && !settings().group.empty()) {
       return;
     }
-    if (lease.empty()) {
+    if (lease.empty() &&
+        (settings().group.empty() || loaded_.refused.contains("lease"))) {
       Refuse(
           "lease",
           "which one? Give --lease NAME, TENURE_LEASE or `lease:` in the file");

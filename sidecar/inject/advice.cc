@@ -2,7 +2,8 @@
 
 #include <algorithm>
 
-#include "sidecar/inject/pod_fields.h"
+#include "sidecar/workload/kinds.h"
+#include "sidecar/workload/unguarded_work.h"
 
 namespace tenure::inject {
 namespace {
@@ -19,7 +20,8 @@ bool HasStandbys(const Workload& workload, const Node& object) {
 }  // namespace
 
 std::vector<std::string> AdviceFor(const Workload& workload, const Node& object,
-                                   const Request& request,
+                                   const workload::PodRequest& request,
+                                   const Permissions& permissions,
                                    const Options& options) {
   const Node& pod = *object.At(workload.template_path.value_or(""));
   const auto guarded = [&](const Node& container) {
@@ -31,28 +33,24 @@ std::vector<std::string> AdviceFor(const Workload& workload, const Node& object,
         [&](const Node& one) { return guarded(one) && Has(one, field); });
   };
   std::vector<std::string> advice;
-  if ((workload.kind == "Job" || workload.kind == "CronJob") &&
+  if (workload::MakesJobPods(workload.kind, pod) &&
       request.controllers.empty() && !request.annotations.contains("group")) {
     advice.emplace_back(
         "metadata.annotations: the job's command starts without waiting for "
         "the lease; unless it asks the sidecar itself, name its container in "
         "tenure.dev/exec");
   }
-  if (!request.passed_over.empty()) {
-    advice.push_back(
-        "metadata.annotations[tenure.dev/exec]: \"true\" guards the "
-        "container " +
-        request.annotations.at("exec") + ", and " + request.passed_over +
-        " runs without the lease; write the name of the container that must "
-        "wait");
+  for (const workload::UnguardedWork& one :
+       workload::FindUnguardedWork(pod, request.processes)) {
+    advice.push_back(one.field + ": " + one.problem + "; " + one.remedy);
   }
-  if (request.label_pod && options.rbac == Rbac::kMinimal) {
+  if (permissions.label_pod && options.rbac == Rbac::kMinimal) {
     advice.emplace_back(
         "metadata.annotations[tenure.dev/flags]: for --label-pod, the Role "
         "allows patching every pod in the namespace; with --rbac=full, the "
         "chart's policy tenure-label-pod limits that to one label");
   }
-  if (!request.group_namespaces.empty() && options.rbac != Rbac::kNone) {
+  if (!permissions.group_namespaces.empty() && options.rbac != Rbac::kNone) {
     advice.emplace_back(
         "metadata.annotations: for a group, the Role allows writing every "
         "Lease in the namespace; to limit that, list the service account "
@@ -77,7 +75,7 @@ std::vector<std::string> AdviceFor(const Workload& workload, const Node& object,
         " never finishes; set tenure.dev/standby to ready, or to unready if a "
         "Service relies on the probe");
   }
-  if (!unready && !shards && !request.label_pod && guarded_has("ports")) {
+  if (!unready && !shards && !permissions.label_pod && guarded_has("ports")) {
     advice.emplace_back(
         "spec.containers: standbys are ready, so a Service would send them "
         "traffic; if there is one, add --label-pod to tenure.dev/flags and "

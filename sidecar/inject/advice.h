@@ -8,8 +8,9 @@
 #include <vector>
 
 #include "sidecar/inject/options.h"
-#include "sidecar/inject/request.h"
+#include "sidecar/inject/rbac.h"
 #include "sidecar/inject/workload.h"
+#include "sidecar/workload/request.h"
 #include "sidecar/yaml/node.h"
 
 namespace tenure::inject {
@@ -19,7 +20,8 @@ using yaml::Node;
 // `object` is the workload's manifest, before injection. Each warning begins
 // with the path of a field within its pod template.
 std::vector<std::string> AdviceFor(const Workload& workload, const Node& object,
-                                   const Request& request,
+                                   const workload::PodRequest& request,
+                                   const Permissions& permissions,
                                    const Options& options);
 
 }  // namespace tenure::inject

@@ -92,6 +92,22 @@ std::string Explained(const yaml::ParseError& error, bool json) {
          "put a line with --- before it";
 }
 
+// Two common mistakes, for which the parser's message does not name the cause.
+std::string Hint(std::string_view text, const yaml::ParseError& error) {
+  for (std::size_t line = 0; !text.empty() && line <= error.position.line;
+       ++line) {
+    const std::string_view one = TakeUntil(&text, "\n");
+    if (line + 1 < error.position.line) continue;
+    if (Trimmed(one).starts_with("//"))
+      return "; neither JSON nor YAML has // comments";
+    if (error.kind == yaml::ParseError::Kind::kSyntax &&
+        one.substr(0, one.find_first_not_of(" \t")).contains('\t')) {
+      return "; indent with spaces, not with tabs";
+    }
+  }
+  return "";
+}
+
 // Appends the documents of one file. `syntax` tells whether a failure was a
 // syntax error.
 Result<void> ReadFile(const std::string& name, std::string_view rest, bool json,
@@ -122,7 +138,8 @@ Result<void> ReadFile(const std::string& name, std::string_view rest, bool json,
     if (!root) {
       *syntax = root.error().kind != yaml::ParseError::Kind::kRefused;
       return refuse(line + root.error().position.line,
-                    Explained(root.error(), json));
+                    Explained(root.error(), json) +
+                        (json ? "" : Hint(piece->text, root.error())));
     }
     const bool empty = root->IsNull();
     if (empty && !documents->empty() && documents->back().root.IsNull()) {
@@ -226,9 +243,10 @@ Result<std::vector<Document>> ReadDocuments(
   return all;
 }
 
-Result<std::string> WriteDocuments(const std::vector<Document>& documents) {
+Result<std::string> WriteDocuments(std::vector<Document> documents) {
   std::string out;
-  for (const Document& document : documents) {
+  for (Document& next : documents) {
+    const Document document = std::move(next);  // freed as the output grows
     if (!document.json) EndLine(&out);
     out += document.separator;
     if (document.replacement.empty()) {

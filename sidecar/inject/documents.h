@@ -35,7 +35,7 @@ Result<std::vector<Document>> ReadDocuments(
     const std::vector<InputFile>& files);
 
 // Errors: kInvalidArgument, if a document cannot be rewritten faithfully.
-Result<std::string> WriteDocuments(const std::vector<Document>& documents);
+Result<std::string> WriteDocuments(std::vector<Document> documents);
 
 }  // namespace tenure::inject
 

@@ -1,6 +1,8 @@
 #include "sidecar/inject/inject.h"
 
+#include <algorithm>
 #include <cstddef>
+#include <iterator>
 #include <map>
 #include <optional>
 #include <set>
@@ -8,14 +10,16 @@
 #include <utility>
 
 #include "sidecar/inject/advice.h"
-#include "sidecar/inject/annotations.h"
 #include "sidecar/inject/kustomize.h"
 #include "sidecar/inject/limits.h"
 #include "sidecar/inject/objects.h"
 #include "sidecar/inject/pod.h"
-#include "sidecar/inject/pod_fields.h"
 #include "sidecar/inject/rbac.h"
-#include "sidecar/inject/request.h"
+#include "sidecar/inject/stray_annotations.h"
+#include "sidecar/workload/annotations.h"
+#include "sidecar/workload/kinds.h"
+#include "sidecar/workload/request.h"
+#include "sidecar/workload/unguarded_work.h"
 #include "sidecar/yaml/write.h"
 
 namespace tenure::inject {
@@ -36,21 +40,36 @@ Result<void> Annotate(const Options& options, Node* pod) {
   for (const char* field : {"metadata", "annotations"}) {
     parent = &parent->Ensure(field);
     if (parent->IsNull() || parent->IsMap()) continue;
-    return FieldError(
+    return workload::FieldError(
         parent == pod->Find("metadata") ? "metadata" : "metadata.annotations",
         "expected a mapping, found " + parent->Description());
   }
+  if (options.annotations.contains("exec"))
+    parent->Erase(workload::kGuessAnnotation);
   for (const auto& [name, value] : options.annotations) {
-    parent->Set(kAnnotationPrefix + name, Node::String(value));
+    parent->Set(workload::kAnnotationPrefix + name, Node::String(value));
   }
   return {};
 }
 
-bool MakesJobPods(const Workload& workload, const Node& pod) {
-  const Node* labels = pod.At("metadata.labels");
-  return workload.kind == "Job" || workload.kind == "CronJob" ||
-         (labels != nullptr &&
-          labels->Find("batch.kubernetes.io/job-name") != nullptr);
+// Null if the object has no pod, or is skipped.
+const Node* PodAnnotationsOf(const Object& object) {
+  const auto& path = object.workload.template_path;
+  const Node* pod = path && !object.skipped ? object.node->At(*path) : nullptr;
+  return pod != nullptr ? pod->At("metadata.annotations") : nullptr;
+}
+
+bool AsksForInjection(const Object& object) {
+  const Node* annotations = PodAnnotationsOf(object);
+  return object.selected ||
+         (annotations != nullptr &&
+          (annotations->Find("tenure.dev/lease") != nullptr ||
+           annotations->Find("tenure.dev/group") != nullptr));
+}
+
+// An injected workload takes about 70 KiB as a tree, and 4 KiB as text.
+Node WrittenFor(const Document& document, const Node& object) {
+  return yaml::Written(document.json ? WriteJson(object) : WriteYaml(object));
 }
 
 // One run over all objects of the input.
@@ -62,6 +81,12 @@ class Injector {
       if (object.workload.name.starts_with(kRbacNamePrefix)) {
         existing_rbac_[KeyOf(*object.node)] = &object;
       }
+      const Node* own = PodAnnotationsOf(object);
+      for (std::size_t i = 0; own != nullptr && i < own->keys.size(); ++i) {
+        if (!own->keys[i].text.starts_with(workload::kAnnotationPrefix))
+          continue;
+        on_pods_.emplace(own->keys[i].text, own->items[i].text);
+      }
     }
   }
 
@@ -71,45 +96,54 @@ class Injector {
 
  private:
   Result<void> InjectWorkload(const Object& object, Node* pod);
-  Result<void> AddRbac(const Object& object, const Request& request);
+  Result<void> AddRbac(const Object& object,
+                       const workload::PodRequest& request,
+                       const Permissions& permissions);
+  void WarnOfLeases();
 
   const Options& options_;
-  const PodParts parts_;
+  AnnotationSet on_pods_;
+  std::set<std::string> leases_;  // that the workloads hold
+  std::vector<const Object*> lease_objects_;
   std::size_t workloads_ = 0;
   std::vector<std::string> warnings_;
   std::vector<Node> patches_;
   std::set<const Document*> changed_;
   std::map<ObjectKey, Object*> existing_rbac_;  // from an earlier pass
-  std::map<ObjectKey, Node> all_rbac_;
+  std::map<ObjectKey, std::string> all_rbac_;   // as YAML
   std::map<const Document*, std::vector<Node>> new_rbac_;
 };
 
 Result<void> Injector::Visit(const Object& object) {
   const Workload& workload = object.workload;
+  if (!object.skipped && workload.kind == "Lease")
+    lease_objects_.push_back(&object);
   // A Lease has annotations of its own, such as tenure.dev/paused.
   if (object.skipped || workload.Group() == "coordination.k8s.io" ||
       workload.Group() == "tenure.dev") {
     return {};
   }
-  if (!workload.template_path) {
-    return CheckNoStrayAnnotation(
-        *object.node, nullptr,
-        "this kind is no built-in workload, so it would run unguarded; move "
-        "the annotation to a pod template, pass --pod-template KIND=PATH for a "
-        "custom resource, or pass --skip " +
-            workload.Title() + " to leave it to the admission policy");
-  }
+  if (!workload.template_path)
+    return CheckOtherKind(workload, *object.node, on_pods_);
   const std::string& path = *workload.template_path;
   Node* pod = object.node->At(path);
   if (pod != nullptr && pod->IsMap()) {
     if (auto ok = InjectWorkload(object, pod); !ok) return ok;
   } else if (object.selected) {
-    return FieldError(path, "expected a pod template, found none");
+    return workload::FieldError(path, "expected a pod template, found none");
   }
-  return CheckNoStrayAnnotation(*object.node, pod,
-                                "it has no effect here; move it to " + path +
-                                    (path.empty() ? "" : ".") +
-                                    "metadata.annotations");
+  auto ok = CheckNoStrayAnnotation(*object.node, pod,
+                                   "it has no effect here; move it to " + path +
+                                       (path.empty() ? "" : ".") +
+                                       "metadata.annotations");
+  // In nested lists, the indentation could outgrow the text.
+  if (ok && changed_.contains(object.document) && !object.item.contains('.') &&
+      !workload.name.starts_with(kRbacNamePrefix)) {
+    *object.node = options_.output == OutputKind::kManifests
+                       ? WrittenFor(*object.document, *object.node)
+                       : Node();
+  }
+  return ok;
 }
 
 Result<void> Injector::InjectWorkload(const Object& object, Node* pod) {
@@ -123,55 +157,61 @@ Result<void> Injector::InjectWorkload(const Object& object, Node* pod) {
   if (object.selected && !options_.annotations.empty()) {
     if (const auto ok = Annotate(options_, pod); !ok) return refuse(ok.error());
   }
-  const Result<std::optional<Request>> read = ReadRequest(*pod, options_);
+  const bool job = workload::MakesJobPods(workload.kind, *pod);
+  const auto read = workload::ReadRequest(*pod, job);
   if (!read) return refuse(read.error());
   if (!read->has_value()) {
     if (!object.selected) return {};
     return refuse(
-        AnnotationError("lease",
-                        "it is missing; pass --lease NAME or --group NAME")
+        workload::AnnotationError(
+            "lease", "it is missing; pass --lease NAME or --group NAME")
             .error());
   }
-  const Request& request = **read;
-  if (workload.name.empty() || (options_.output == OutputKind::kKustomize &&
-                                !Has(before, "metadata.name"))) {
-    return FieldError("metadata.name", "expected a name, found none");
+  const workload::PodRequest& request = **read;
+  const bool patches = options_.output == OutputKind::kKustomize ||
+                       options_.output == OutputKind::kTransformer;
+  if (workload.name.empty() || (patches && !Has(before, "metadata.name"))) {
+    return workload::FieldError("metadata.name", "expected a name, found none");
   }
-  if (++workloads_ > kMaxWorkloads) {
-    return Fail(ErrorCode::kInvalidArgument,
-                "expected at most 5000 annotated workloads, found more; split "
-                "the input");
+  ++workloads_;
+  const auto permissions = RequiredPermissions(request, options_.rbac);
+  if (!permissions) return refuse(permissions.error());
+  for (const auto& [name_space, names] : permissions->leases) {
+    leases_.insert(names.begin(), names.end());
   }
   std::vector<std::string> warnings =
-      AdviceFor(workload, *object.node, request, options_);
-  const auto ok =
-      InjectPod({request, options_, parts_, MakesJobPods(workload, *pod)}, pod,
-                &warnings);
+      AdviceFor(workload, *object.node, request, *permissions, options_);
+  const auto ok = InjectPod({request, options_, job}, pod, &warnings);
   if (!ok) return refuse(ok.error());
   for (const std::string& warning : warnings) {
     warnings_.push_back(object.Place().append(prefix).append(warning));
   }
   if (before != *object.node) changed_.insert(object.document);
-  if (options_.output == OutputKind::kKustomize) {
+  if (patches) {
     AppendPatches(workload, before, *object.node, &patches_);
   }
-  return AddRbac(object, request);
+  return AddRbac(object, request, *permissions);
 }
 
-Result<void> Injector::AddRbac(const Object& object, const Request& request) {
-  auto wanted = RbacObjects(object.workload, *object.node, request, options_);
+Result<void> Injector::AddRbac(const Object& object,
+                               const workload::PodRequest& request,
+                               const Permissions& permissions) {
+  auto wanted = RbacObjects(object.workload, *object.node, request, permissions,
+                            options_);
   if (!wanted) return std::unexpected(wanted.error());
-  for (Node& one : *wanted) {
-    const auto [known, added] = all_rbac_.emplace(KeyOf(one), one);
-    if (!added && known->second != one) {
-      return FieldError("metadata.name",
-                        "an earlier workload has the same name but needs other "
-                        "permissions; rename one of them");
+  for (const Node& one : *wanted) {
+    const std::string text = WriteYaml(one);
+    const auto [known, added] = all_rbac_.emplace(KeyOf(one), text);
+    if (!added && known->second != text) {
+      return workload::FieldError(
+          "metadata.name",
+          "an earlier workload has the same name but needs other "
+          "permissions; rename one of them");
     }
     if (!added) continue;
     const auto existing = existing_rbac_.find(known->first);
     if (existing == existing_rbac_.end()) {
-      new_rbac_[object.document].push_back(std::move(one));
+      new_rbac_[object.document].push_back(WrittenFor(*object.document, one));
       continue;
     }
     // Other tools may have added labels, so only the permissions are updated.
@@ -188,8 +228,20 @@ Result<void> Injector::AddRbac(const Object& object, const Request& request) {
   return {};
 }
 
+void Injector::WarnOfLeases() {
+  for (const Object* lease : lease_objects_) {
+    if (!leases_.contains(lease->workload.name)) continue;
+    warnings_.push_back(
+        lease->Place() +
+        "applying this Lease again after a prune or a replace frees it while "
+        "its "
+        "holder still works; remove it, since the sidecar creates it");
+  }
+}
+
 Result<Injected> Injector::Finish(const std::vector<InputFile>& files,
                                   std::vector<Document>* documents) {
+  WarnOfLeases();
   Injected result{"", std::move(warnings_)};
   if (workloads_ == 0) {
     constexpr char kNothing[] =
@@ -202,11 +254,18 @@ Result<Injected> Injector::Finish(const std::vector<InputFile>& files,
   }
   if (options_.output == OutputKind::kKustomize) {
     result.text = KustomizeComponent(std::move(patches_), !all_rbac_.empty());
+    result.warnings.emplace_back(
+        "a component runs before the patches of its kustomization, so a patch "
+        "can remove the guard unnoticed; -o transformer fails the build then");
+    return result;
+  }
+  if (options_.output == OutputKind::kTransformer) {
+    result.text = KustomizeTransformers(patches_);
     return result;
   }
   if (options_.output == OutputKind::kRbac) {
     for (const auto& [key, one] : all_rbac_) {
-      result.text += "---\n" + WriteYaml(one);
+      result.text += "---\n" + one;
     }
     return result;
   }
@@ -222,13 +281,15 @@ Result<Injected> Injector::Finish(const std::vector<InputFile>& files,
     std::vector<Node>& rbac = new_rbac_[&document];
     if (document.root.TextAt("kind") == "List") {
       std::vector<Node>& items = document.root.Ensure("items").items;
-      items.insert(items.begin(), rbac.begin(), rbac.end());
+      items.insert(items.begin(), std::make_move_iterator(rbac.begin()),
+                   std::make_move_iterator(rbac.end()));
     } else {
       document.replacement = std::move(rbac);
     }
     document.replacement.push_back(std::move(document.root));
   }
-  Result<std::string> text = WriteDocuments(*documents);
+  all_rbac_.clear();
+  Result<std::string> text = WriteDocuments(std::move(*documents));
   if (!text) return std::unexpected(text.error());
   result.text = *std::move(text);
   return result;
@@ -242,6 +303,12 @@ Result<Injected> Inject(const std::vector<InputFile>& files,
   if (!documents) return std::unexpected(documents.error());
   Result<std::vector<Object>> objects = FindObjects(&*documents, options);
   if (!objects) return std::unexpected(objects.error());
+  if (std::cmp_greater(std::ranges::count_if(*objects, AsksForInjection),
+                       kMaxWorkloads)) {
+    return Fail(ErrorCode::kInvalidArgument,
+                "expected at most 5000 annotated workloads, found more; split "
+                "the input");
+  }
   Injector injector(options, &*objects);
   for (const Object& object : *objects) {
     if (const auto ok = injector.Visit(object); !ok) {

@@ -4,15 +4,20 @@
 #include <cstddef>
 #include <map>
 #include <set>
+#include <span>
 #include <string_view>
 #include <utility>
 
-#include "sidecar/inject/annotations.h"
-#include "sidecar/inject/pod_fields.h"
+#include "sidecar/workload/annotations.h"
+#include "sidecar/workload/pod_fields.h"
 #include "sidecar/yaml/write.h"
 
 namespace tenure::inject {
 namespace {
+
+bool ContainsNull(const Node& node) {
+  return node.IsNull() || std::ranges::any_of(node.items, ContainsNull);
+}
 
 // Collects the operations of a JSON patch (RFC 6902).
 class JsonPatch {
@@ -24,8 +29,8 @@ class JsonPatch {
     } else if (!before.IsList() || !after.IsList() ||
                !(DiffContainers(before, after, path) ||
                  DiffAppended(before, after, path))) {
-      Add("test", path, before);
-      Add("replace", path, after);
+      Test(path, before);
+      Add(before.IsNull() ? "add" : "replace", path, after);
     }
   }
 
@@ -33,7 +38,7 @@ class JsonPatch {
   void Require(const Node& parent, const std::string& path,
                std::string_view key) {
     const Node* value = parent.Find(key);
-    Add("test", Child(path, key), value != nullptr ? *value : Node());
+    Test(Child(path, key), value != nullptr ? *value : Node());
   }
 
   const Node& operations() const { return operations_; }
@@ -57,6 +62,16 @@ class JsonPatch {
                                   {"value", value}}));
   }
 
+  // Kustomize drops a field without a value, but keeps one with `null`. A test
+  // of that field alone passes in both cases.
+  void Test(const std::string& path, const Node& value) {
+    if (value.IsNull() || !ContainsNull(value)) return Add("test", path, value);
+    for (std::size_t i = 0; i < value.items.size(); ++i) {
+      Test(Child(path, value.IsMap() ? value.keys[i].text : std::to_string(i)),
+           value.items[i]);
+    }
+  }
+
   void DiffMaps(const Node& before, const Node& after,
                 const std::string& path) {
     std::map<std::string_view, const Node*> left;
@@ -74,7 +89,8 @@ class JsonPatch {
       }
     }
     for (const auto& [key, value] : left) {
-      Add("test", Child(path, key), *value);
+      Test(Child(path, key), *value);
+      if (value->IsNull()) continue;
       Add("remove", Child(path, key), Node());
       operations_.items.back().Erase("value");
     }
@@ -123,23 +139,52 @@ class JsonPatch {
   Node operations_ = Node::List();
 };
 
+// A wrapped probe has a copy of its port's number, and a probe that is added
+// later would not be wrapped.
+void RequireWrapperInputs(const Node& pod, const Node& injected,
+                          const std::string& path, JsonPatch* patch) {
+  for (const char* list : {"initContainers", "containers"}) {
+    const std::span<const Node> containers = Items(*pod.Find("spec"), list);
+    for (std::size_t i = 0; i < containers.size(); ++i) {
+      const Node* after = Named(Items(*injected.Find("spec"), list),
+                                containers[i].TextAt("name"));
+      if (after == nullptr || !workload::RunsTenure(*after, "command"))
+        continue;
+      const std::string at = path + "/spec/" + list + "/" + std::to_string(i);
+      for (const char* probe : {"livenessProbe", "startupProbe"}) {
+        if (!Has(containers[i], probe))
+          patch->Require(containers[i], at, probe);
+      }
+      if (workload::RunsTenure(*after, "livenessProbe.exec.command") ||
+          workload::RunsTenure(*after, "readinessProbe.exec.command")) {
+        patch->Require(containers[i], at, "ports");
+      }
+    }
+  }
+}
+
 // The sidecar and the Role depend on these fields, although the patch may not
 // change them.
 void RequireInputs(const Workload& workload, const Node& before,
-                   JsonPatch* patch) {
+                   const Node& after, JsonPatch* patch) {
   const std::string dotted = workload.template_path.value_or("");
   std::string path = dotted.empty() ? "" : "/" + dotted;
   std::ranges::replace(path, '.', '/');
   const Node& pod = *before.At(dotted);
-  patch->Require(*pod.Find("spec"), path + "/spec", "serviceAccountName");
+  for (const char* field :
+       {"serviceAccountName", "terminationGracePeriodSeconds", "resources"}) {
+    patch->Require(*pod.Find("spec"), path + "/spec", field);
+  }
+  RequireWrapperInputs(pod, *after.At(dotted), path, patch);
   if (!Has(pod, "metadata.annotations")) return;
   const Node& annotations = *pod.At("metadata.annotations");
   std::set<std::string> keys;
-  for (const AnnotationSpec& spec : AnnotationTable()) {
-    keys.insert(kAnnotationPrefix + std::string(spec.name));
+  for (const workload::AnnotationSpec& spec : workload::AnnotationTable()) {
+    keys.insert(workload::kAnnotationPrefix + std::string(spec.name));
   }
   for (const Node& key : annotations.keys) {
-    if (key.text.starts_with(kAnnotationPrefix)) keys.insert(key.text);
+    if (key.text.starts_with(workload::kAnnotationPrefix))
+      keys.insert(key.text);
   }
   path += "/metadata/annotations";
   for (const std::string& key : keys) patch->Require(annotations, path, key);
@@ -154,11 +199,16 @@ std::string ExactPattern(std::string_view name) {
 
 }  // namespace
 
-void AppendPatches(const Workload& workload, const Node& before,
-                   const Node& after, std::vector<Node>* patches) {
+void AppendPatches(const Workload& workload, Node before, const Node& after,
+                   std::vector<Node>* patches) {
   if (before == after) return;
+  // During a build, Kustomize keeps annotations of its own on every object.
+  if (Has(after, "metadata.annotations") &&
+      !Has(before, "metadata.annotations")) {
+    before.Ensure("metadata").Set("annotations", Node::Map());
+  }
   JsonPatch patch;
-  RequireInputs(workload, before, &patch);
+  RequireInputs(workload, before, after, &patch);
   patch.Diff(before, after, "");
   Node metadata = Node::Map({{"name", Node::String(workload.name)}});
   Node target =
@@ -192,6 +242,19 @@ std::string KustomizeComponent(std::vector<Node> patches, bool rbac) {
   return std::string("# Generated by `tenure inject -o kustomize`.\n") +
          (rbac ? "# `tenure inject -o rbac` prints rbac.yaml.\n" : "") +
          WriteYaml(component);
+}
+
+std::string KustomizeTransformers(const std::vector<Node>& patches) {
+  std::string text = "# Generated by `tenure inject -o transformer`.\n";
+  for (std::size_t i = 0; i < patches.size(); ++i) {
+    const Node name = Node::String("tenure-" + std::to_string(i + 1));
+    text += "---\n" +
+            WriteYaml(Node::Map({{"apiVersion", Node::String("builtin")},
+                                 {"kind", Node::String("PatchTransformer")},
+                                 {"metadata", Node::Map({{"name", name}})}}));
+    text += WriteYaml(patches[i]);
+  }
+  return text;
 }
 
 }  // namespace tenure::inject

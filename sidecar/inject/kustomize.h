@@ -18,11 +18,15 @@ namespace tenure::inject {
 using yaml::Node;
 
 // Appends the entries of `patches` that turn `before` into `after`.
-void AppendPatches(const Workload& workload, const Node& before,
-                   const Node& after, std::vector<Node>* patches);
+void AppendPatches(const Workload& workload, Node before, const Node& after,
+                   std::vector<Node>* patches);
 
 // A kustomization.yaml of kind Component. With `rbac` it refers to rbac.yaml.
 std::string KustomizeComponent(std::vector<Node> patches, bool rbac);
+
+// A file for the `transformers` of a kustomization. Unlike a component, it runs
+// after that kustomization's own patches, so it notices what they change.
+std::string KustomizeTransformers(const std::vector<Node>& patches);
 
 }  // namespace tenure::inject
 

@@ -10,8 +10,6 @@ namespace tenure::inject {
 inline constexpr std::size_t kMaxInputBytes = std::size_t{16} << 20;
 inline constexpr std::size_t kMaxObjects = 100'000;
 inline constexpr std::size_t kMaxWorkloads = 5'000;  // that are injected
-inline constexpr std::size_t kMaxContainers = 100;
-inline constexpr std::size_t kMaxAnnotationBytes = 4096;
 
 }  // namespace tenure::inject
 

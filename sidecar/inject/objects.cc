@@ -5,8 +5,9 @@
 #include <utility>
 
 #include "sidecar/base/text.h"
-#include "sidecar/inject/annotations.h"
 #include "sidecar/inject/limits.h"
+#include "sidecar/inject/stray_annotations.h"
+#include "sidecar/workload/annotations.h"
 
 namespace tenure::inject {
 namespace {
@@ -88,7 +89,7 @@ Result<void> Select(const Options& options, std::vector<Object>* objects) {
   for (const std::string& selector : options.selected) {
     const std::size_t count = select(selector);
     if (count == 1) continue;
-    return FieldError(
+    return workload::FieldError(
         "--workload " + selector,
         count == 0 ? "there is no such workload; " + WorkloadTitles(*objects)
                    : "it matches several workloads; write NAMESPACE/KIND/NAME");

@@ -15,7 +15,12 @@ enum class Rbac : std::uint8_t {
   kNone,
 };
 
-enum class OutputKind : std::uint8_t { kManifests, kKustomize, kRbac };
+enum class OutputKind : std::uint8_t {
+  kManifests,
+  kKustomize,
+  kTransformer,
+  kRbac,
+};
 
 struct Options {
   // If empty, an existing sidecar keeps its own.

@@ -6,9 +6,11 @@
 #include <string_view>
 #include <utility>
 
-#include "sidecar/inject/annotations.h"
-#include "sidecar/inject/pod_fields.h"
 #include "sidecar/inject/probes.h"
+#include "sidecar/workload/annotations.h"
+#include "sidecar/workload/pod_fields.h"
+#include "sidecar/workload/pod_parts.h"
+#include "sidecar/workload/unguarded_work.h"
 
 namespace tenure::inject {
 namespace {
@@ -40,17 +42,30 @@ void AddIfMissing(const Node& item, const char* list, Node* parent) {
   }
 }
 
+// The kubelet expands $(NAME) only from earlier variables. Otherwise ours goes
+// last, so that patches which address variables by index keep working.
+void AddVariable(const std::string& name, Node* container) {
+  const std::span<const Node> own = Items(*container, "env");
+  if (Named(own, name) != nullptr) return;
+  const bool referenced = std::ranges::any_of(own, [&](const Node& one) {
+    return one.TextAt("value").contains("$(" + name + ")");
+  });
+  Node& env = container->Ensure("env");
+  env.Append(workload::InjectedVariable(name));
+  if (referenced) std::ranges::rotate(env.items, env.items.end() - 1);
+}
+
 Result<void> AddMount(const Node& ours, Node* container) {
   const std::string path(ours.TextAt("mountPath"));
   for (const Node& mount : Items(*container, "volumeMounts")) {
     const std::string_view there = mount.TextAt("mountPath");
     if (there != path && there != path + "/") continue;
     if (mount.TextAt("name") == ours.TextAt("name")) return {};
-    return FieldError("volumeMounts", "the volume " +
-                                          Quoted(mount.TextAt("name")) +
-                                          " is at " + path +
-                                          ", which Tenure needs; mount it "
-                                          "elsewhere");
+    return workload::FieldError(
+        "volumeMounts", "the volume " + workload::Quoted(mount.TextAt("name")) +
+                            " is at " + path +
+                            ", which Tenure needs; mount it "
+                            "elsewhere");
   }
   container->Ensure("volumeMounts").Append(ours);
   return {};
@@ -58,12 +73,14 @@ Result<void> AddMount(const Node& ours, Node* container) {
 
 // A wrapper from an earlier pass, or written by hand, stays as it is. It must
 // not contradict the annotations.
-Result<void> CheckWrapper(const ExecRequest& exec, const Node& container) {
+Result<void> CheckWrapper(const workload::ExecRequest& exec,
+                          const Node& container) {
   const std::span<const Node> command = Items(container, "command");
   if (command.size() < 2 || command[1].text != "exec") {
-    return FieldError("command",
-                      "it runs /tenure/tenure without exec, so it would not "
-                      "wait for the lease; use tenure.dev/control instead");
+    return workload::FieldError(
+        "command",
+        "it runs /tenure/tenure without exec, so it would not "
+        "wait for the lease; use tenure.dev/control instead");
   }
   std::vector<std::string> flags;
   for (const Node& word : command.subspan(2)) {
@@ -71,16 +88,17 @@ Result<void> CheckWrapper(const ExecRequest& exec, const Node& container) {
     if (!word.text.starts_with("--probe-state=")) flags.push_back(word.text);
   }
   if (exec.flags.empty() || flags == exec.flags) return {};
-  return FieldError("command",
-                    "it already runs tenure exec with other flags than the "
-                    "annotations give; inject the original manifest instead");
+  return workload::FieldError(
+      "command",
+      "it already runs tenure exec with other flags than the "
+      "annotations give; inject the original manifest instead");
 }
 
-Result<void> WrapCommand(const PodInjection& injection, const ExecRequest& exec,
-                         Node* container) {
+Result<void> WrapCommand(const PodInjection& injection,
+                         const workload::ExecRequest& exec, Node* container) {
   const std::span<const Node> own = Items(*container, "command");
   if (own.empty() == exec.command.empty()) {
-    return FieldError(
+    return workload::FieldError(
         "command",
         own.empty()
             ? "it is missing, and a manifest does not show what the image "
@@ -90,7 +108,7 @@ Result<void> WrapCommand(const PodInjection& injection, const ExecRequest& exec,
             : "the annotation tenure.dev/command also applies to this "
               "container; remove one of them");
   }
-  std::vector<std::string> words = {kProgram, "exec"};
+  std::vector<std::string> words = {workload::kProgram, "exec"};
   words.insert(words.end(), exec.flags.begin(), exec.flags.end());
   const bool probed = HasProbeToWrap(*container, injection.request);
   if (probed) {
@@ -103,26 +121,26 @@ Result<void> WrapCommand(const PodInjection& injection, const ExecRequest& exec,
   command.items.insert(command.items.end(), own.begin(), own.end());
   container->Set("command", std::move(command));
   if (!probed) return {};
-  AddIfMissing(injection.parts.Variable("TENURE_POD_IP"), "env", container);
-  const auto ok = AddMount(injection.parts.Mount("tenure-probe"), container);
+  AddVariable("TENURE_POD_IP", container);
+  const auto ok = AddMount(workload::InjectedMount("tenure-probe"), container);
   return ok ? WrapProbes(injection.request, container) : ok;
 }
 
 Result<void> InjectContainer(const PodInjection& injection, Node* container,
                              std::string* warning) {
-  const PodParts& parts = injection.parts;
   const std::string name(container->TextAt("name"));
-  AddIfMissing(parts.Variable("TENURE_SOCKET"), "env", container);
-  Result<void> ok = AddMount(parts.Mount("tenure-status"), container);
+  AddVariable("TENURE_SOCKET", container);
+  Result<void> ok =
+      AddMount(workload::InjectedMount("tenure-status"), container);
   if (!injection.request.controllers.contains(name)) return ok;
-  if (ok) ok = AddMount(parts.Mount("tenure-bin"), container);
-  if (ok) ok = AddMount(parts.Mount("tenure-control"), container);
-  AddIfMissing(parts.Variable("TENURE_SIGNAL_SCOPE"), "env", container);
-  if (injection.job) AddIfMissing(parts.Variable("JOB_UID"), "env", container);
+  if (ok) ok = AddMount(workload::InjectedMount("tenure-bin"), container);
+  if (ok) ok = AddMount(workload::InjectedMount("tenure-control"), container);
+  AddVariable("TENURE_SIGNAL_SCOPE", container);
+  if (injection.job) AddVariable("JOB_UID", container);
   const auto exec = injection.request.exec.find(name);
   if (!ok || exec == injection.request.exec.end()) return ok;
-  if (injection.job) AddIfMissing(parts.Variable("JOB_NAME"), "env", container);
-  if (!RunsTenure(*container, "command")) {
+  if (injection.job) AddVariable("JOB_NAME", container);
+  if (!workload::RunsTenure(*container, "command")) {
     return WrapCommand(injection, exec->second, container);
   }
   if (HasProbeToWrap(*container, injection.request)) {
@@ -142,9 +160,9 @@ Result<void> InjectContainers(const PodInjection& injection,
     const std::string path = "spec." + list + "[" + std::to_string(i) + "].";
     const std::string name(container.TextAt("name"));
     if (HasReservedName(container) && !(init && IsInjected(container))) {
-      return FieldError(path + "name", "injection adds a container named " +
-                                           name +
-                                           "; rename or remove this one");
+      return workload::FieldError(path + "name",
+                                  "injection adds a container named " + name +
+                                      "; rename or remove this one");
     }
     if (init && !injection.request.controllers.contains(name)) continue;
     std::string warning;
@@ -175,10 +193,11 @@ std::size_t SidecarPosition(std::span<const Node> others, std::size_t current) {
 // annotations and the image.
 Result<void> AddSidecar(const PodInjection& injection, Node* spec,
                         std::vector<std::string>* warnings) {
-  const Request& request = injection.request;
+  const workload::PodRequest& request = injection.request;
   const std::span<const Node> before = Items(*spec, "initContainers");
   const Node* old = Named(before, "tenure");
-  SidecarImage image{injection.options.image, injection.options.pull_policy};
+  workload::SidecarImage image{injection.options.image,
+                               injection.options.pull_policy};
   if (old != nullptr && image.reference.empty()) {
     image.reference = old->TextAt("image");
   }
@@ -187,13 +206,13 @@ Result<void> AddSidecar(const PodInjection& injection, Node* spec,
   }
   if (image.pull_policy.empty()) image.pull_policy = "IfNotPresent";
   if (image.reference.empty()) {
-    return AnnotationError(
+    return workload::AnnotationError(
         request.annotations.contains("lease") ? "lease" : "group",
         "the sidecar needs an image; pass --image "
         "REGISTRY/tenure:TAG, or set TENURE_IMAGE");
   }
   const Node* grace = spec->Find("terminationGracePeriodSeconds");
-  std::vector<Node> ours = {injection.parts.Sidecar(
+  std::vector<Node> ours = {workload::SidecarContainer(
       request, image, grace != nullptr ? grace->Integer().value_or(30) : 30)};
   if (old != nullptr && *old != ours.front()) {
     warnings->emplace_back(
@@ -202,7 +221,7 @@ Result<void> AddSidecar(const PodInjection& injection, Node* spec,
   }
   if (!request.controllers.empty() ||
       Named(before, "tenure-install") != nullptr) {
-    ours.push_back(injection.parts.Installer(request, image));
+    ours.push_back(workload::InstallerContainer(request, image));
   }
   std::vector<Node> all;
   std::size_t position = 0;
@@ -218,14 +237,15 @@ Result<void> AddSidecar(const PodInjection& injection, Node* spec,
 }
 
 // Adds each of our volumes that a container mounts.
-Result<void> AddVolumes(const PodParts& parts, Node* spec) {
+Result<void> AddVolumes(Node* spec) {
   for (const char* name : {"tenure-status", "tenure-control", "tenure-bin",
                            "tenure-token", "tenure-probe"}) {
-    const Node& ours = parts.Volume(name);
+    const Node& ours = workload::InjectedVolume(name);
     const Node* own = Named(Items(*spec, "volumes"), name);
     if (own != nullptr && !Has(*own, ours.keys.back().text)) {
-      return FieldError("spec.volumes", "injection adds a volume named " +
-                                            Quoted(name) + "; rename this one");
+      return workload::FieldError(
+          "spec.volumes", "injection adds a volume named " +
+                              workload::Quoted(name) + "; rename this one");
     }
     const auto uses = [&](const Node& one) { return Mounts(one, name); };
     if (std::ranges::any_of(Items(*spec, "initContainers"), uses) ||
@@ -237,10 +257,11 @@ Result<void> AddVolumes(const PodParts& parts, Node* spec) {
 }
 
 void RemoveGate(Node* spec) {
-  if (!HasGate(*spec)) return;
+  if (!workload::HasGate(*spec)) return;
   std::vector<Node>& gates = spec->Find("schedulingGates")->items;
-  std::erase_if(gates,
-                [](const Node& gate) { return gate.TextAt("name") == kGate; });
+  std::erase_if(gates, [](const Node& gate) {
+    return gate.TextAt("name") == workload::kGate;
+  });
   if (gates.empty()) spec->Erase("schedulingGates");
 }
 
@@ -248,17 +269,22 @@ void RemoveGate(Node* spec) {
 
 Result<void> InjectPod(const PodInjection& injection, Node* pod,
                        std::vector<std::string>* warnings) {
+  if (const std::string guess = workload::GuessedContainer(*pod);
+      !guess.empty()) {
+    pod->At("metadata.annotations")
+        ->Set(workload::kGuessAnnotation, Node::String(guess));
+  }
   // "true" would mean another container once a webhook puts one first.
   for (const auto& [name, value] : injection.request.annotations) {
-    Node& annotation =
-        pod->At("metadata.annotations")->Ensure(kAnnotationPrefix + name);
+    Node& annotation = pod->At("metadata.annotations")
+                           ->Ensure(workload::kAnnotationPrefix + name);
     if (annotation.text != value) annotation = Node::String(value);
   }
   Node* spec = pod->Find("spec");
   Result<void> ok = InjectContainers(injection, "containers", spec, warnings);
   if (ok) ok = InjectContainers(injection, "initContainers", spec, warnings);
   if (ok) ok = AddSidecar(injection, spec, warnings);
-  if (ok) ok = AddVolumes(injection.parts, spec);
+  if (ok) ok = AddVolumes(spec);
   for (const std::string& secret : injection.options.pull_secrets) {
     AddIfMissing(Node::Map({{"name", Node::String(secret)}}),
                  "imagePullSecrets", spec);

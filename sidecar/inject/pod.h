@@ -10,8 +10,7 @@
 
 #include "sidecar/base/error.h"
 #include "sidecar/inject/options.h"
-#include "sidecar/inject/pod_parts.h"
-#include "sidecar/inject/request.h"
+#include "sidecar/workload/request.h"
 #include "sidecar/yaml/node.h"
 
 namespace tenure::inject {
@@ -19,9 +18,8 @@ namespace tenure::inject {
 using yaml::Node;
 
 struct PodInjection {
-  const Request& request;
+  const workload::PodRequest& request;
   const Options& options;
-  const PodParts& parts;
   bool job;  // the pod belongs to a Job
 };
 

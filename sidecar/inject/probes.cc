@@ -5,8 +5,8 @@
 #include <utility>
 #include <vector>
 
-#include "sidecar/inject/annotations.h"
-#include "sidecar/inject/pod_fields.h"
+#include "sidecar/workload/annotations.h"
+#include "sidecar/workload/pod_fields.h"
 
 namespace tenure::inject {
 namespace {
@@ -39,15 +39,17 @@ Result<void> AppendAddress(const Node& container, const Node& action,
   if (port != nullptr && port->IsString()) {
     const Node* declared = Named(Items(container, "ports"), port->text);
     if (declared == nullptr) {
-      return FieldError(path + ".port", "the container has no port named " +
-                                            Quoted(port->text) +
-                                            "; declare it, or use the number");
+      return workload::FieldError(path + ".port",
+                                  "the container has no port named " +
+                                      workload::Quoted(port->text) +
+                                      "; declare it, or use the number");
     }
     port = declared->Find("containerPort");
   }
   const std::int64_t number = port != nullptr ? port->Integer().value_or(0) : 0;
   if (number < 1 || number > 65535) {
-    return FieldError(path + ".port", "expected a port from 1 to 65535");
+    return workload::FieldError(path + ".port",
+                                "expected a port from 1 to 65535");
   }
   check->push_back("port=" + std::to_string(number));
   if (const std::string host(action.TextAt("host")); !host.empty()) {
@@ -74,8 +76,8 @@ Result<void> AppendAction(const Node& container, const Node& probe,
     return AppendAddress(container, *probe.Find("grpc"), path + ".grpc", check);
   }
   if (!Has(probe, "httpGet")) {
-    return FieldError(path,
-                      "expected exec, httpGet, tcpSocket or grpc, found none");
+    return workload::FieldError(
+        path, "expected exec, httpGet, tcpSocket or grpc, found none");
   }
   const Node& http = *probe.Find("httpGet");
   const std::string target = WithoutExpansion(http.TextAt("path"));
@@ -84,8 +86,9 @@ Result<void> AppendAction(const Node& container, const Node& probe,
   auto ok = AppendAddress(container, http, path + ".httpGet", check);
   for (const Node& header : Items(http, "httpHeaders")) {
     if (Has(header, "value") && !header.Find("value")->IsString()) {
-      return FieldError(path + ".httpGet.httpHeaders",
-                        "expected a string as the value; put it in quotes");
+      return workload::FieldError(
+          path + ".httpGet.httpHeaders",
+          "expected a string as the value; put it in quotes");
     }
     check->push_back("header=" + std::string(header.TextAt("name")) + ":" +
                      WithoutExpansion(header.TextAt("value")));
@@ -116,8 +119,8 @@ Result<void> WrapProbe(const std::string& kind, Node* container) {
   const Node* startup = ProbeOf(*container, "startup");
   if (own == nullptr && startup == nullptr) return {};
   Node command =
-      Node::Strings({kProgram, "probe", "--state=" + ProbeStatePath(*container),
-                     "--for=" + kind});
+      Node::Strings({workload::kProgram, "probe",
+                     "--state=" + ProbeStatePath(*container), "--for=" + kind});
   Result<void> ok = AppendCheck(*container, "startup", &command);
   if (ok) ok = AppendCheck(*container, kind, &command);
   if (!ok) return ok;
@@ -143,11 +146,12 @@ Result<void> WrapProbe(const std::string& kind, Node* container) {
 
 }  // namespace
 
-bool HasProbeToWrap(const Node& container, const Request& request) {
+bool HasProbeToWrap(const Node& container,
+                    const workload::PodRequest& request) {
   const auto unwrapped = [&](const char* kind) {
     const Node* probe = ProbeOf(container, kind);
-    return probe != nullptr && !(RunsTenure(container, "command") &&
-                                 RunsTenure(*probe, "exec.command"));
+    return probe != nullptr && !(workload::RunsTenure(container, "command") &&
+                                 workload::RunsTenure(*probe, "exec.command"));
   };
   return request.wrap_probes &&
          (unwrapped("liveness") || unwrapped("startup") ||
@@ -158,7 +162,7 @@ std::string ProbeStatePath(const Node& container) {
   return "/run/tenure-probe/" + std::string(container.TextAt("name"));
 }
 
-Result<void> WrapProbes(const Request& request, Node* container) {
+Result<void> WrapProbes(const workload::PodRequest& request, Node* container) {
   Result<void> ok = WrapProbe("liveness", container);
   if (ok && request.standby_ready) ok = WrapProbe("readiness", container);
   // The kubelet would not run it again after it passed on a standby.

@@ -8,7 +8,7 @@
 #include <string>
 
 #include "sidecar/base/error.h"
-#include "sidecar/inject/request.h"
+#include "sidecar/workload/request.h"
 #include "sidecar/yaml/node.h"
 
 namespace tenure::inject {
@@ -16,13 +16,13 @@ namespace tenure::inject {
 using yaml::Node;
 
 // Whether the container has a probe that is to be wrapped and is not yet.
-bool HasProbeToWrap(const Node& container, const Request& request);
+bool HasProbeToWrap(const Node& container, const workload::PodRequest& request);
 
 // The file in which `tenure exec` tells the probes whether the command runs.
 std::string ProbeStatePath(const Node& container);
 
 // An error begins with the path of the field within `container`.
-Result<void> WrapProbes(const Request& request, Node* container);
+Result<void> WrapProbes(const workload::PodRequest& request, Node* container);
 
 }  // namespace tenure::inject
 

@@ -1,6 +1,7 @@
 #include "sidecar/inject/rbac.h"
 
 #include <algorithm>
+#include <cstddef>
 #include <cstdint>
 #include <map>
 #include <string>
@@ -8,63 +9,55 @@
 #include <utility>
 
 #include "sidecar/base/text.h"
-#include "sidecar/inject/annotations.h"
+#include "sidecar/workload/annotations.h"
+#include "sidecar/workload/needs.h"
+#include "sidecar/workload/pod_parts.h"
 
 namespace tenure::inject {
 namespace {
 
 constexpr char kRbacGroup[] = "rbac.authorization.k8s.io";
 
-// `resources` and `verbs` are separated by spaces.
-Node Rule(const std::string& group, std::string_view resources,
-          std::string_view verbs, const std::vector<std::string>& names = {}) {
-  Node rule = Node::Map({{"apiGroups", Node::Strings({group})},
-                         {"resources", Node::Strings(Split(resources, ' '))}});
-  if (!names.empty()) rule.Set("resourceNames", Node::Strings(names));
-  rule.Set("verbs", Node::Strings(Split(verbs, ' ')));
-  return rule;
-}
-
 // By namespace. RBAC lets users grant only what they have, and the role `admin`
 // has nothing in tenure.dev, so such rules need Rbac::kFull.
-std::map<std::string, Node> RulesFor(const Request& request, Rbac rbac,
+std::map<std::string, Node> RulesFor(const Permissions& permissions, Rbac rbac,
                                      const std::string& pod_namespace) {
+  using workload::PermissionRule;
   std::map<std::string, Node> rules;
-  for (const auto& [name_space, leases] : request.leases) {
+  for (const auto& [name_space, leases] : permissions.leases) {
     Node& list = rules[name_space.empty() ? pod_namespace : name_space];
     const std::vector<std::string> names(leases.begin(), leases.end());
-    // The name also limits `create`, because the sidecar creates with a PUT.
-    list.Append(Rule("coordination.k8s.io", "leases", "get create update watch",
-                     names));
+    list.Append(PermissionRule("lease", names));
     if (rbac != Rbac::kFull) continue;
-    list.Append(Rule("tenure.dev", "tenures tenures/status", "get create patch",
-                     names));
-    list.Append(Rule("events.k8s.io", "events", "create patch"));
+    list.Append(PermissionRule("tenure", names));
+    list.Append(PermissionRule("events"));
   }
-  // The names of a group's Leases are not known, and RBAC has no prefixes.
-  for (const std::string& name_space : request.group_namespaces) {
+  for (const std::string& name_space : permissions.group_namespaces) {
     rules[name_space.empty() ? pod_namespace : name_space].Append(
-        Rule("coordination.k8s.io", "leases",
-             "get list watch create update delete"));
+        PermissionRule("group"));
   }
-  if (request.label_pod) {
-    rules[pod_namespace].Append(Rule("", "pods", "patch"));
-    // Marks the accounts that the policy tenure-label-pod restricts.
-    if (rbac == Rbac::kFull) {
-      rules[pod_namespace].Append(Rule("tenure.dev", "ownpod", "label"));
-    }
+  if (permissions.label_pod) {
+    rules[pod_namespace].Append(PermissionRule("label"));
+    if (rbac == Rbac::kFull)
+      rules[pod_namespace].Append(PermissionRule("labelMark"));
   }
   return rules;
 }
 
 // The permissions must exist before a hook or an early sync wave starts.
-Node LifecycleAnnotations(const Node& object, const Request& request) {
+Node LifecycleAnnotations(const Node& object, const Permissions& permissions) {
   Node ours = Node::Map();
   const Node* own = object.At("metadata.annotations");
   for (const char* key : {"helm.sh/hook", "argocd.argoproj.io/hook",
                           "argocd.argoproj.io/sync-wave"}) {
     const Node* value = own != nullptr ? own->Find(key) : nullptr;
     if (value != nullptr) ours.Set(key, *value);
+  }
+  // Argo CD does not prune hooks. It applies this policy after the whole sync.
+  if (ours.Find("argocd.argoproj.io/hook") != nullptr &&
+      object.TextAt("kind") == "Job") {
+    ours.Set("argocd.argoproj.io/hook-delete-policy",
+             Node::String("BeforeHookCreation,HookSucceeded"));
   }
   if (own != nullptr && ours.Find("helm.sh/hook") != nullptr) {
     const Node* weight = own->Find("helm.sh/hook-weight");
@@ -73,7 +66,7 @@ Node LifecycleAnnotations(const Node& object, const Request& request) {
             .value_or(0) -
         std::int64_t{1};
     ours.Set("helm.sh/hook-weight", Node::String(std::to_string(before)));
-  } else if (!request.label_pod) {
+  } else if (!permissions.label_pod) {
     // As in the charts: a terminating sidecar needs the Role to release the
     // lease. With a capital K, Helm keeps it on uninstall but not on upgrade.
     ours.Set("helm.sh/resource-policy", Node::String("Keep"));
@@ -94,10 +87,10 @@ Node Subject(const Node& pod, const std::string& name_space) {
 }
 
 // "" sorts first.
-bool NamesNamespace(const Request& request) {
-  return request.leases.upper_bound("") != request.leases.end() ||
-         request.group_namespaces.upper_bound("") !=
-             request.group_namespaces.end();
+bool NamesNamespace(const Permissions& permissions) {
+  return permissions.leases.upper_bound("") != permissions.leases.end() ||
+         permissions.group_namespaces.upper_bound("") !=
+             permissions.group_namespaces.end();
 }
 
 Node RbacObject(const char* kind, const Node& metadata) {
@@ -107,22 +100,85 @@ Node RbacObject(const char* kind, const Node& metadata) {
        {"metadata", metadata}});
 }
 
+// The Helm release that the object's labels name, or "".
+std::string HelmRelease(const Node& object) {
+  const Node* labels = object.At("metadata.labels");
+  for (const auto& [manager, release] :
+       {std::pair{"app.kubernetes.io/managed-by", "app.kubernetes.io/instance"},
+        std::pair{"heritage", "release"}}) {
+    if (labels != nullptr && labels->Find(manager) != nullptr &&
+        labels->Find(manager)->text == "Helm" &&
+        labels->Find(release) != nullptr) {
+      return labels->Find(release)->text;
+    }
+  }
+  return "";
+}
+
+// Helm refuses to install an object that another release has left behind. So
+// only a copy with the release in its name survives `helm uninstall`.
+void KeepCopiesForRelease(const std::string& release,
+                          std::vector<Node>* objects) {
+  constexpr char kPolicy[] = "helm.sh/resource-policy";
+  for (std::size_t i = 0, count = objects->size(); i < count; ++i) {
+    Node* annotations = (*objects)[i].At("metadata.annotations");
+    if (annotations == nullptr || annotations->Find(kPolicy) == nullptr)
+      continue;
+    Node copy = (*objects)[i];
+    annotations->Erase(kPolicy);
+    for (const char* path : {"metadata.name", "roleRef.name"}) {
+      if (Node* name = copy.At(path)) name->text += ":release:" + release;
+    }
+    objects->push_back(std::move(copy));
+  }
+}
+
 }  // namespace
+
+Result<Permissions> RequiredPermissions(const workload::PodRequest& request,
+                                        Rbac rbac) {
+  Permissions all;
+  for (const workload::Process& process : request.processes) {
+    if (!process.NeedsPermissions()) continue;
+    for (const std::string flag :
+         {"lease", "slots", "namespace", "label-pod"}) {
+      const auto given = process.flags.given.find(flag);
+      if (rbac == Rbac::kNone || given == process.flags.given.end() ||
+          !Joined(given->second).contains("$(")) {
+        continue;
+      }
+      return workload::AnnotationError(
+          request.FlagsAnnotation(process),
+          "--" + flag +
+              ": the Role depends on this value, so write "
+              "it without $(NAME), or pass --rbac=none");
+    }
+    const workload::Needs needs = workload::NeedsOf(process);
+    for (const std::string& lease : needs.leases) {
+      all.leases[needs.name_space].insert(lease);
+    }
+    if (needs.uses_group) all.group_namespaces.insert(needs.name_space);
+    all.label_pod |= needs.label_pod;
+  }
+  return all;
+}
 
 Result<std::vector<Node>> RbacObjects(const Workload& workload,
                                       const Node& object,
-                                      const Request& request,
+                                      const workload::PodRequest& request,
+                                      const Permissions& permissions,
                                       const Options& options) {
   std::vector<Node> objects;
   if (options.rbac == Rbac::kNone) return objects;
   std::string home = workload.name_space;
-  if (home.empty() && NamesNamespace(request)) {
+  if (home.empty() && NamesNamespace(permissions)) {
     home = options.name_space;
     if (home.empty()) {
-      return FieldError("metadata.namespace",
-                        "an annotation has --namespace, so the RoleBinding "
-                        "needs the workload's namespace; set it, or pass "
-                        "--namespace to tenure inject");
+      return workload::FieldError(
+          "metadata.namespace",
+          "an annotation has --namespace, so the RoleBinding "
+          "needs the workload's namespace; set it, or pass "
+          "--namespace to tenure inject");
     }
   }
   std::string name = kRbacNamePrefix + workload.kind + ":" + workload.name;
@@ -133,7 +189,7 @@ Result<std::vector<Node>> RbacObjects(const Workload& workload,
                                              ? "lease"
                                              : "group");
   }
-  for (auto& [name_space, rules] : RulesFor(request, options.rbac, home)) {
+  for (auto& [name_space, rules] : RulesFor(permissions, options.rbac, home)) {
     const bool foreign = name_space != home;
     const Node role_name =
         Node::String(foreign ? Joined({name, home}, ":") : name);
@@ -143,7 +199,7 @@ Result<std::vector<Node>> RbacObjects(const Workload& workload,
     metadata.Set(
         "labels",
         Node::Map({{"app.kubernetes.io/part-of", Node::String("tenure")}}));
-    if (Node lifecycle = LifecycleAnnotations(object, request);
+    if (Node lifecycle = LifecycleAnnotations(object, permissions);
         !lifecycle.items.empty()) {
       metadata.Set("annotations", std::move(lifecycle));
     }
@@ -158,6 +214,9 @@ Result<std::vector<Node>> RbacObjects(const Workload& workload,
         .Ensure("subjects")
         .Append(Subject(*object.At(workload.template_path.value_or("")),
                         foreign ? home : ""));
+  }
+  if (const std::string release = HelmRelease(object); !release.empty()) {
+    KeepCopiesForRelease(release, &objects);
   }
   return objects;
 }

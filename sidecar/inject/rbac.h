@@ -6,12 +6,15 @@
 #ifndef TENURE_INJECT_RBAC_H_
 #define TENURE_INJECT_RBAC_H_
 
+#include <map>
+#include <set>
+#include <string>
 #include <vector>
 
 #include "sidecar/base/error.h"
 #include "sidecar/inject/options.h"
-#include "sidecar/inject/request.h"
 #include "sidecar/inject/workload.h"
+#include "sidecar/workload/request.h"
 #include "sidecar/yaml/node.h"
 
 namespace tenure::inject {
@@ -20,10 +23,23 @@ using yaml::Node;
 
 inline constexpr char kRbacNamePrefix[] = "tenure-inject:";
 
+// The needs of all processes of a pod. The namespace "" is the pod's own.
+struct Permissions {
+  std::map<std::string, std::set<std::string>> leases;  // by namespace
+  std::set<std::string> group_namespaces;
+  bool label_pod = false;
+};
+
+// Errors: a flag that the Role depends on has $(NAME), unless there is to be no
+// Role. An error begins with the path of a field within the pod.
+Result<Permissions> RequiredPermissions(const workload::PodRequest& request,
+                                        Rbac rbac);
+
 // `object` is the workload's manifest. An error begins with a field's path.
 Result<std::vector<Node>> RbacObjects(const Workload& workload,
                                       const Node& object,
-                                      const Request& request,
+                                      const workload::PodRequest& request,
+                                      const Permissions& permissions,
                                       const Options& options);
 
 }  // namespace tenure::inject

@@ -1,31 +1,19 @@
 #include "sidecar/inject/workload.h"
 
 #include <algorithm>
-#include <array>
 #include <cstddef>
 
 #include "sidecar/base/text.h"
+#include "sidecar/workload/kinds.h"
 
 namespace tenure::inject {
 namespace {
 
-struct BuiltInKind {
-  const char* group;
-  const char* kind;
-  const char* template_path;
-};
-
-constexpr auto kBuiltInKinds = std::to_array<BuiltInKind>({
-    {"", "Pod", ""},
-    {"", "PodTemplate", "template"},
-    {"", "ReplicationController", "spec.template"},
-    {"apps", "DaemonSet", "spec.template"},
-    {"apps", "Deployment", "spec.template"},
-    {"apps", "ReplicaSet", "spec.template"},
-    {"apps", "StatefulSet", "spec.template"},
-    {"batch", "CronJob", "spec.jobTemplate.spec.template"},
-    {"batch", "Job", "spec.template"},
-});
+std::string GroupOf(std::string_view api_version) {
+  const std::size_t slash = api_version.find('/');
+  return slash == std::string::npos ? ""
+                                    : std::string(api_version.substr(0, slash));
+}
 
 // Longer than any valid name, and short enough to copy for each item of a list.
 std::string BoundedText(const Node& object, std::string_view path) {
@@ -34,10 +22,7 @@ std::string BoundedText(const Node& object, std::string_view path) {
 
 }  // namespace
 
-std::string Workload::Group() const {
-  const std::size_t slash = api_version.find('/');
-  return slash == std::string::npos ? "" : api_version.substr(0, slash);
-}
+std::string Workload::Group() const { return GroupOf(api_version); }
 
 std::string Workload::Title() const { return OneLine(kind + "/" + name, 200); }
 
@@ -73,10 +58,10 @@ Workload DescribeObject(const Node& object, const Workload* list,
       custom != options.template_paths.end()) {
     workload.template_path = custom->second;
   }
-  for (const BuiltInKind& known : kBuiltInKinds) {
-    if (workload.kind == known.kind && workload.Group() == known.group) {
-      workload.template_path = known.template_path;
-    }
+  const workload::Kind* known = workload::FindKind(workload.kind);
+  if (known != nullptr && !known->custom &&
+      workload.Group() == GroupOf(known->api_version)) {
+    workload.template_path = known->template_path;
   }
   return workload;
 }

@@ -93,12 +93,13 @@ std::shared_ptr<const access::ApiAccess> ApiClient::access() const {
 }
 
 HttpOutcome ApiClient::Send(std::string_view method, const std::string& target,
-                            std::string_view body) {
-  const std::shared_ptr<const access::ApiAccess> current = access();
-  std::string text = std::string(method) + " " + current->path_prefix +
+                            std::string_view body, const std::string& user) {
+  access::ApiAccess current = *access();
+  if (!user.empty()) current.impersonation = {{"Impersonate-User", user}};
+  std::string text = std::string(method) + " " + current.path_prefix +
                      WithParameter(target, "timeout=" + ServerTimeout(limit_)) +
                      " HTTP/1.1\r\n" +
-                     access::HeaderLines(*current, user_agent_);
+                     access::HeaderLines(current, user_agent_);
   if (!body.empty()) {
     text += method == "PATCH" ? "Content-Type: application/merge-patch+json"
                               : "Content-Type: application/json";

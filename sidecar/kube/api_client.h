@@ -35,8 +35,10 @@ class ApiClient {
   // `target` is a percent-encoded path with an optional query. `body` is JSON,
   // and a merge patch for PATCH. Repeats the request after Retry-After, so a
   // write must be a dry run or name the resource version that it replaces.
+  // With `user`, it impersonates that user in place of the kubeconfig's.
+  // REQUIRES: `user` has no control character.
   HttpOutcome Send(std::string_view method, const std::string& target,
-                   std::string_view body = "");
+                   std::string_view body = "", const std::string& user = "");
 
   // Calls `on_item` for each object of a collection, with one page in memory at
   // a time. `kind` is the objects' kind, such as "Lease". Errors: those of

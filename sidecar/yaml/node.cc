@@ -182,6 +182,7 @@ std::string Node::Description() const {
     case Type::kList:
       return "a list";
     case Type::kMap:
+    case Type::kWritten:
       break;
   }
   return "a mapping";

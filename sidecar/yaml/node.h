@@ -33,6 +33,7 @@ struct Node {
     kTagged,  // a scalar with a tag other than !!str, such as !!binary
     kList,
     kMap,
+    kWritten,  // a collection as the text that its writer gave; see write.h
   };
 
   static Node String(std::string text);
@@ -49,7 +50,7 @@ struct Node {
   bool IsList() const { return type == Type::kList; }
   bool IsMap() const { return type == Type::kMap; }
   // Neither null nor a collection.
-  bool IsScalar() const { return !IsNull() && !IsList() && !IsMap(); }
+  bool IsScalar() const { return type > Type::kNull && type < Type::kList; }
 
   // The member, or null if it is missing or this is not a mapping.
   const Node* Find(std::string_view key) const;

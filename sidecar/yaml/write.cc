@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cstddef>
 #include <string_view>
+#include <utility>
 
 #include "sidecar/base/text.h"
 #include "sidecar/yaml/unicode.h"
@@ -88,8 +89,19 @@ void AppendBlockScalar(std::string_view text, std::size_t indent,
   }
 }
 
+void AppendWritten(std::string_view text, std::size_t indent,
+                   std::string* out) {
+  for (std::size_t i = 0; i < text.size(); ++i) {
+    if (i > 0 && text[i - 1] == '\n' && text[i] != '\n')
+      out->append(indent, ' ');
+    *out += text[i];
+  }
+}
+
 // The first line is already indented.
 void AppendYaml(const Node& node, std::size_t indent, std::string* out) {
+  if (node.type == Node::Type::kWritten)
+    return AppendWritten(node.text, indent, out);
   if (node.items.empty()) {
     if (indent > 0 && FitsBlockScalar(node, indent)) {
       AppendBlockScalar(node.text, indent, out);
@@ -135,6 +147,8 @@ void AppendReport(const Node& collection, std::size_t indent,
 }
 
 void AppendJson(const Node& node, std::size_t indent, std::string* out) {
+  if (node.type == Node::Type::kWritten)
+    return AppendWritten(node.text, indent, out);
   if (node.items.empty()) {
     *out += JsonScalar(node);
     return;
@@ -169,6 +183,13 @@ std::string WriteYaml(const Node& node, Style style) {
     AppendYaml(node, 0, &text);
   }
   return text;
+}
+
+Node Written(std::string text) {
+  text.shrink_to_fit();
+  Node node = Node::String(std::move(text));
+  node.type = Node::Type::kWritten;
+  return node;
 }
 
 std::string WriteJson(const Node& node) {

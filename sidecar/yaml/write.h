@@ -28,6 +28,10 @@ std::string WriteYaml(const Node& node, Style style = Style::kManifest);
 // One value, for a line that the caller writes. REQUIRES: `node` has no items.
 std::string WriteScalar(const Node& node);
 
+// A stand-in for a collection, in a fraction of its memory. It can only be
+// written, in the format of `text`, alone or as the item of a list.
+Node Written(std::string text);
+
 // Indented, without a final newline. REQUIRES: the numbers and booleans are
 // spelled as in JSON, and no scalar has a tag.
 std::string WriteJson(const Node& node);

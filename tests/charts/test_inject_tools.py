@@ -146,6 +146,17 @@ def test_helm_runs_it_as_a_post_renderer(admin, each_helm):
     assert_shop_is_guarded(admin)
 
 
+def test_another_release_can_follow_one_whose_workload_has_a_fixed_name(admin, each_helm):
+    admin.run("helm create shop")
+    (script,) = commands(GUIDE, f"Helm {each_helm.major}")
+    script = script.replace("/usr/local/share/tenure/helm-plugin", str(PLUGIN))
+    script = script.replace("./shop", "./shop --set fullnameOverride=shop")
+    admin.run(script)
+    admin.run("helm uninstall shop")
+    admin.run(script[script.index("helm upgrade") :].replace("install shop", "install blue"))
+    assert_shop_is_guarded(admin)
+
+
 def test_only_helm_4_injects_hooks(admin, each_helm):
     admin.run("helm create shop")
     hook = workload("Job", pod_template({"lease": "schema", "exec": "app"}), "migrate")
@@ -158,7 +169,7 @@ def test_only_helm_4_injects_hooks(admin, each_helm):
     assert ("tenure-inject:job:migrate" in text) == (each_helm.major == "4")
 
 
-def test_the_kustomize_component_equals_the_filter_and_fails_when_stale(admin):
+def test_the_guides_kustomization_fails_when_it_is_stale(admin):
     admin.run("helm create shop")
     admin.follow(GUIDE, "Kustomize")
     assert_shop_is_guarded(admin)
@@ -169,10 +180,40 @@ def test_the_kustomize_component_equals_the_filter_and_fails_when_stale(admin):
         ("          imagePullPolicy:", "          env: [{name: A}]\n          imagePullPolicy:", 1),
         ("path: /\n", "path: /new\n", 1),
         ("  name: shop\n", "  name: store\n", 1),
+        ("containerPort: 80\n", "containerPort: 90\n", 1),
+        ("      containers:", "      terminationGracePeriodSeconds: 600\n      containers:", 1),
     ]:
         assert old in original
         (admin.folder / "shop.yaml").write_text(original.replace(old, new))
         admin.run("kubectl kustomize .", code=code)
+    (admin.folder / "shop.yaml").write_text(original)
+
+    spec = {"template": {"spec": {"containers": [{"name": "shop", "command": ["/patched"]}]}}}
+    patch = {"apiVersion": "apps/v1", "kind": "Deployment", "metadata": {"name": "shop"}}
+    with (admin.folder / "kustomization.yaml").open("a") as file:
+        yaml.safe_dump({"patches": [{"patch": yaml.safe_dump({**patch, "spec": spec})}]}, file)
+    assert "testing value" in admin.run("kubectl kustomize .", code=1)
+    (script,) = commands(GUIDE, "Kustomize")
+    admin.run(script.replace("--command /docker-entrypoint.sh", ""))
+    assert_shop_is_guarded(admin)
+    assert "/patched" in admin.run("kubectl get deployment/shop -o yaml")
+
+
+@pytest.mark.parametrize(
+    ("output", "field", "path"),
+    [("kustomize", "components", "tenure"), ("transformer", "transformers", "tenure.yaml")],
+)
+@pytest.mark.parametrize("empty", ["", "null"])
+def test_a_bare_pod_with_an_empty_field_builds(admin, output, field, path, empty):
+    app = container(livenessProbe={"httpGet": {"port": 80, "httpHeaders": None}}, env=None)
+    pod = {"apiVersion": "v1", "kind": "Pod", "metadata": {"name": "p"}}
+    text = yaml.safe_dump({**pod, "spec": {"containers": [app]}})
+    (admin.folder / "app.yaml").write_text(text.replace("null", empty))
+    write(admin, "kustomization.yaml", {"resources": ["app.yaml"], field: [path]})
+    inject = "tenure inject --lease a --exec app --rbac none app.yaml"
+    target = "tenure/kustomization.yaml" if output == "kustomize" else path
+    admin.run(f"mkdir tenure; {inject} -o {output} > {target}")
+    assert yaml.safe_load(admin.run("kubectl kustomize .")) == yaml.safe_load(admin.run(inject))
 
 
 def test_kustomize_builds_what_the_filter_prints(admin):
@@ -198,7 +239,7 @@ def test_kustomize_builds_what_the_filter_prints(admin):
             for one in yaml.safe_load_all(admin.run(command))
         }
 
-    assert objects("kubectl kustomize .") == objects("tenure inject app.yaml")
+    assert objects("kubectl kustomize .") == objects("tenure inject app.yaml 2>/dev/null")
     for changed in ({"lease": "other"}, {"exec-flags": "--once"}):
         write(admin, "app.yaml", cronjob("billing", **changed), placed)
         assert "testing value" in admin.run("kubectl kustomize .", code=1)

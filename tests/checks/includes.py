@@ -28,9 +28,10 @@ ALLOWED = {
     "sidecar/server": _ADAPTER | {"status"},
     "sidecar/telemetry": _ADAPTER,
     "sidecar/config": {"base", "os", "yaml", "authority", "group", "http"},
-    "sidecar/inject": {"base", "yaml", "config"},
+    "sidecar/workload": {"base", "yaml", "config"},
+    "sidecar/inject": {"base", "yaml", "workload"},
     "sidecar/exec": {"base", "authority", "os", "http", "status", "config"},
-    "sidecar/check": {"base", "authority", "http", "config"},
+    "sidecar/check": {"base", "yaml", "authority", "http", "config", "workload"},
     "sidecar/fence": {"base", "os", "config", "exec"},
     "sidecar/probe": {"base", "os", "http", "config", "exec"},
     # The composition root of the sidecar.
@@ -38,7 +39,7 @@ ALLOWED = {
     | {"access", "kube", "notices", "server", "telemetry", "config", "exec"},
     "sidecar/cli": _ADAPTER
     | {"access", "kube", "telemetry", "config", "exec", "status", "yaml"}
-    | {"fence", "probe", "daemon", "check", "inject"},
+    | {"fence", "probe", "daemon", "workload", "check", "inject"},
     "lab/api_server": _DESK,
     "lab/drill": _DESK,
     "lab/planning": _DESK,

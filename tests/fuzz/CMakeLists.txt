@@ -16,7 +16,7 @@ endif()
 
 # Only what the targets reach is compiled with clang.
 set(_subjects)
-foreach(_library base os yaml authority group status config inject)
+foreach(_library base os yaml authority group status config workload inject)
   get_target_property(_sources tenure_${_library} TENURE_SOURCES)
   list(APPEND _subjects ${_sources})
 endforeach()

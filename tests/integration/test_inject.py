@@ -1,9 +1,11 @@
 """The command line of `tenure inject`."""
 
 import json
+import resource
+import subprocess
 
 import pytest
-from process import run
+from process import BINARY, run
 
 USAGE, BAD_INPUT, NO_INPUT = 64, 65, 66
 POD = {"apiVersion": "v1", "kind": "Pod", "metadata": {"name": "p"},
@@ -18,13 +20,13 @@ def manifest(tmp_path):
 
 def test_flags_supply_the_annotations_and_the_image(manifest):
     done = run(
-        "inject", manifest, "--lease=a", "--lease=b", "--exec=true", "--exec-flags=--once",
+        "inject", manifest, "--lease=a", "--lease=b", "--exec=true", "--exec-flags=-E 0",
         "--exec-flags=-t 1m", "--annotation=command.app=/bill now", "--image-pull-policy=Never",
         environment={"TENURE_IMAGE": "tenure:7"},
     )  # fmt: skip
     assert (done.returncode, done.stderr) == (0, "")
     spec = json.loads(done.stdout)["items"][2]["spec"]
-    wrapper = "/tenure/tenure exec --lease a,b --once -t 1m -- /bill now"
+    wrapper = "/tenure/tenure exec --lease a,b -E 0 -t 1m -- /bill now"
     assert spec["containers"][0]["command"] == wrapper.split()
     sidecar = spec["initContainers"][0]
     assert (sidecar["image"], sidecar["imagePullPolicy"]) == ("tenure:7", "Never")
@@ -48,7 +50,8 @@ def test_a_job_that_does_not_wait_for_its_lease_gets_a_warning(tmp_path, kind, f
     [
         ("--shards=0", "1 to 1024"),
         ("--shards=4 --skip-if-held", "does not work with --shards"),
-        ("--lock=a --once", None),
+        ("--lock=a --once --run-id=b", None),
+        ("--lock=a --once", "expected a run id"),
         ("--lock=a --lock=b --once", "one --lock only"),
         ("--lock=a --hold-at-least=8784h", None),
         ("--lock=a --hold-at-least=8785h", "--hold-at-least"),
@@ -81,12 +84,41 @@ def test_shards_behind_a_readiness_probe_get_a_warning(tmp_path, flags):
     assert ("changes the count" in done.stderr) == (not flags)
 
 
+def many(folder, count, as_list=False):
+    notes = {"tenure.dev/lease": "a", "tenure.dev/exec": "app", "tenure.dev/command": "/work"}
+    pods = [{**POD, "metadata": {"name": f"p{n}", "annotations": notes}} for n in range(count)]
+    whole = [{"apiVersion": "v1", "kind": "List", "items": pods}] if as_list else pods
+    (folder / "many.yaml").write_text("".join(f"---\n{json.dumps(one)}\n" for one in whole))
+    return folder / "many.yaml"
+
+
+def with_memory(mebibytes, path):
+    if b"san_init" in BINARY.read_bytes():
+        pytest.skip("a sanitizer needs more address space")
+    return subprocess.run(
+        [BINARY, "inject", "--image=t", path], capture_output=True, text=True, check=False,
+        preexec_fn=lambda: resource.setrlimit(resource.RLIMIT_DATA, (mebibytes << 20,) * 2),
+    )  # fmt: skip
+
+
 @pytest.mark.thorough
-def test_the_number_of_workloads_is_limited(tmp_path):
-    metadata = {"name": "p", "annotations": {"tenure.dev/lease": "a"}}
-    (tmp_path / "many.json").write_text(json.dumps({**POD, "metadata": metadata}) * 5001)
-    done = run("inject", "--image=t", tmp_path / "many.json", seconds=600)
-    assert done.returncode == BAD_INPUT and "document 5001" in done.stderr
+def test_too_many_workloads_are_refused_before_the_work(tmp_path):
+    done = with_memory(48, many(tmp_path, 5001))
+    assert done.returncode == BAD_INPUT and "5000 annotated workloads" in done.stderr
+
+
+@pytest.mark.thorough
+@pytest.mark.parametrize("as_list", [False, True])
+def test_the_most_workloads_fit_in_100_mebibytes(tmp_path, as_list):
+    done = with_memory(100, many(tmp_path, 5000, as_list))
+    assert (done.returncode, done.stdout.count("kind: RoleBinding")) == (0, 5000)
+
+
+def test_running_out_of_memory_is_a_message_and_an_exit_code(tmp_path):
+    (tmp_path / "large.json").write_text(json.dumps({**POD, "values": [0] * 1_000_000}))
+    done = with_memory(48, tmp_path / "large.json")
+    assert (done.returncode, done.stdout) == (71, "")
+    assert "not enough memory" in done.stderr
 
 
 @pytest.mark.parametrize(

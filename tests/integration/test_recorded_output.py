@@ -1,7 +1,7 @@
 """Messages and manifests, compared with the transcripts in tests/golden/cli.
 
 A transcript has commands after "$ ", each followed by its output and a failing exit code.
-TENURE_REWRITE=1 records them again.
+TENURE_REWRITE_GOLDEN=1 records them again.
 """
 
 import os
@@ -36,7 +36,7 @@ def test_the_output_is_as_recorded(name, tmp_path):
     recorded = path.read_text()
     commands = re.findall(r"^\$ (.*)", recorded, re.MULTILINE)
     found = "\n".join(replay(command, tmp_path) for command in commands)
-    if os.environ.get("TENURE_REWRITE"):
+    if os.environ.get("TENURE_REWRITE_GOLDEN"):
         path.write_text(found)
     else:
         assert commands and found == recorded

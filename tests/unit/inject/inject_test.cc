@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "sidecar/base/text.h"
-#include "sidecar/inject/pod_fields.h"
+#include "sidecar/workload/pod_fields.h"
 #include "sidecar/yaml/write.h"
 #include "tests/unit/inject/manifests.h"
 
@@ -88,7 +88,7 @@ TEST(Inject, AGroupsRoleCoversAllLeases) {
    verbs: [get, list, watch, create, update, delete]})"));
   EXPECT_THAT(
       Refusal(PodText("tenure.dev/group: g, tenure.dev/flags: --slots=2")),
-      HasSubstr("--slots needs one lease, found none"));
+      HasSubstr("--slots: expected one lease to number, found 0"));
   EXPECT_THAT(
       Refusal(PodText("tenure.dev/group: g, tenure.dev/flags: -n other")),
       HasSubstr("needs the workload's namespace"));
@@ -136,6 +136,14 @@ TEST(Inject, TheRoleOfAHookIsAnEarlierHook) {
             Literal("{helm.sh/hook: pre-install, helm.sh/hook-weight: '-6'}"));
 }
 
+TEST(Inject, TheRoleOfAnArgoHookIsDeletedAfterTheSync) {
+  Node job = ObjectOfKind("batch/v1", "Job", "spec.template");
+  job.Ensure("metadata")
+      .Set("annotations", Literal("argocd.argoproj.io/hook: PreSync"));
+  EXPECT_THAT(WriteYaml(Roots(Output(WriteYaml(job))).at(0)),
+              HasSubstr("HookSucceeded"));
+}
+
 TEST(Inject, ASecondPassFollowsAChangedLeaseAndImage) {
   Options options = TestOptions();
   const std::string first = Output(PodText(kExec));
@@ -145,7 +153,7 @@ TEST(Inject, ASecondPassFollowsAChangedLeaseAndImage) {
   options.annotations["lease"] = "b";
   EXPECT_EQ(Output(first, options), Output(PodText(kExec), options));
   EXPECT_THAT(Output(first, options), Not(HasSubstr("tenure:1")));
-  options.annotations["exec-flags"] = "--once";
+  options.annotations["exec-flags"] = "--skip-if-held";
   EXPECT_THAT(Refusal(first, options), HasSubstr("with other flags"));
 }
 

@@ -1,9 +1,10 @@
-// Request: a pod's annotations, read and checked.
+// PodRequest: a pod's annotations, read and checked.
 //
 // Thread safety: values and pure functions.
-#ifndef TENURE_INJECT_REQUEST_H_
-#define TENURE_INJECT_REQUEST_H_
+#ifndef TENURE_WORKLOAD_REQUEST_H_
+#define TENURE_WORKLOAD_REQUEST_H_
 
+#include <cstdint>
 #include <map>
 #include <optional>
 #include <set>
@@ -11,10 +12,10 @@
 #include <vector>
 
 #include "sidecar/base/error.h"
-#include "sidecar/inject/options.h"
+#include "sidecar/workload/process.h"
 #include "sidecar/yaml/node.h"
 
-namespace tenure::inject {
+namespace tenure::workload {
 
 using yaml::Node;
 
@@ -26,7 +27,7 @@ struct ExecRequest {
   bool names_leases = false;  // `flags` begins with an added --lease and value
 };
 
-struct Request {
+struct PodRequest {
   // The values by name, without the prefix. In `exec` and `control`, "true" is
   // replaced by the container that it means. With a group, `control` is set.
   std::map<std::string, std::string> annotations;
@@ -34,26 +35,25 @@ struct Request {
   std::vector<std::string> sidecar_arguments;
   std::map<std::string, ExecRequest> exec;  // by container
   std::set<std::string> controllers;        // named by `exec` or `control`
-  // The other container that `exec: "true"` could have meant, or "".
-  std::string passed_over;
+  std::int64_t probe_port = 0;              // of the sidecar
   bool wrap_probes = true;
   bool standby_ready = false;
   std::string user = "65532";  // or "auto"
   Node resources;
 
-  // What the pod needs permission for: the Leases of the sidecar and of `exec
-  // --direct`, with each slot, by namespace. "" is the pod's own namespace.
-  std::map<std::string, std::set<std::string>> leases;
-  // The namespaces of its groups, in the same form.
-  std::set<std::string> group_namespaces;
-  bool label_pod = false;
+  // The sidecar first, then each `tenure exec`, as they will run.
+  std::vector<Process> processes;
+
+  // The annotation with the flags of one of `processes`.
+  std::string FlagsAnnotation(const Process& process) const;
 };
 
-// `pod` is a pod or pod template. Returns nothing if it asks for neither a
-// lease nor a group. An error begins with the path of the field within `pod`.
-Result<std::optional<Request>> ReadRequest(const Node& pod,
-                                           const Options& options);
+// `pod` is a pod or pod template; `job` tells whether it belongs to a Job.
+// Returns nothing if it asks for neither a lease nor a group. An error begins
+// with the path of the field within `pod`. A request that could never start is
+// an error.
+Result<std::optional<PodRequest>> ReadRequest(const Node& pod, bool job);
 
-}  // namespace tenure::inject
+}  // namespace tenure::workload
 
-#endif  // TENURE_INJECT_REQUEST_H_
+#endif  // TENURE_WORKLOAD_REQUEST_H_

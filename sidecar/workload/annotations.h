@@ -1,9 +1,9 @@
-// The pod annotations of Tenure: which exist, and where one is misspelt or
-// misplaced. Each is also a flag of `tenure inject`.
+// The pod annotations of Tenure: which exist, and where one is misspelt.
+// Each is also a flag of `tenure inject`.
 //
 // Thread safety: pure functions.
-#ifndef TENURE_INJECT_ANNOTATIONS_H_
-#define TENURE_INJECT_ANNOTATIONS_H_
+#ifndef TENURE_WORKLOAD_ANNOTATIONS_H_
+#define TENURE_WORKLOAD_ANNOTATIONS_H_
 
 #include <cstdint>
 #include <expected>
@@ -12,11 +12,8 @@
 #include <string_view>
 
 #include "sidecar/base/error.h"
-#include "sidecar/yaml/node.h"
 
-namespace tenure::inject {
-
-using yaml::Node;
+namespace tenure::workload {
 
 inline constexpr char kAnnotationPrefix[] = "tenure.dev/";
 
@@ -42,13 +39,6 @@ const AnnotationSpec* FindAnnotation(std::string_view name);
 // Whether `key` is one of these annotations, or a misspelling of one.
 bool ResemblesAnnotation(std::string_view key);
 
-// Refuses keys that resemble an annotation, except in the annotations of
-// `pod`. An exact copy of one of those is allowed, since charts often put the
-// same annotations on a workload and its pods. `pod` may be null. `remedy` ends
-// the message.
-Result<void> CheckNoStrayAnnotation(const Node& object, const Node* pod,
-                                    const std::string& remedy);
-
 // An error in the form "field: problem".
 std::unexpected<Error> FieldError(std::string_view field,
                                   std::string_view problem);
@@ -58,6 +48,6 @@ std::unexpected<Error> AnnotationError(std::string_view name,
 // In quotes, on one line and shortened, for messages.
 std::string Quoted(std::string_view text);
 
-}  // namespace tenure::inject
+}  // namespace tenure::workload
 
-#endif  // TENURE_INJECT_ANNOTATIONS_H_
+#endif  // TENURE_WORKLOAD_ANNOTATIONS_H_

@@ -1,21 +1,25 @@
 // The fields of a pod that injection reads or changes.
 //
 // Thread safety: pure functions.
-#ifndef TENURE_INJECT_POD_FIELDS_H_
-#define TENURE_INJECT_POD_FIELDS_H_
+#ifndef TENURE_WORKLOAD_POD_FIELDS_H_
+#define TENURE_WORKLOAD_POD_FIELDS_H_
 
+#include <cstdint>
 #include <string_view>
 
 #include "sidecar/base/error.h"
 #include "sidecar/yaml/node.h"
 
-namespace tenure::inject {
+namespace tenure::workload {
 
 using yaml::Node;
 
 // Checks the types of those fields in a pod or pod template, so that later
 // steps can rely on them. An error begins with the field's path.
 Result<void> CheckPodFields(const Node& pod);
+
+// Refuses a container that declares the sidecar's port as its own.
+Result<void> CheckPortIsFree(const Node& pod, std::int64_t port);
 
 // Whether the container's command, or the probe's, begins with /tenure/tenure.
 bool RunsTenure(const Node& node, std::string_view command_path);
@@ -26,6 +30,6 @@ bool HasGate(const Node& spec);
 inline constexpr char kGate[] = "tenure.dev/inject";
 inline constexpr char kProgram[] = "/tenure/tenure";
 
-}  // namespace tenure::inject
+}  // namespace tenure::workload
 
-#endif  // TENURE_INJECT_POD_FIELDS_H_
+#endif  // TENURE_WORKLOAD_POD_FIELDS_H_

@@ -1,4 +1,4 @@
-#include "sidecar/inject/request.h"
+#include "sidecar/workload/request.h"
 
 #include <algorithm>
 #include <cstddef>
@@ -13,14 +13,19 @@
 #include "sidecar/config/lease_name.h"
 #include "sidecar/config/load_settings.h"
 #include "sidecar/config/setting_table.h"
+#include "sidecar/config/settings.h"
 #include "sidecar/config/verb_flags.h"
-#include "sidecar/inject/annotations.h"
-#include "sidecar/inject/limits.h"
-#include "sidecar/inject/pod_fields.h"
+#include "sidecar/workload/annotations.h"
+#include "sidecar/workload/pod_fields.h"
+#include "sidecar/workload/pod_parts.h"
+#include "sidecar/workload/start_check.h"
+#include "sidecar/workload/unguarded_work.h"
 #include "sidecar/yaml/parse.h"
 
-namespace tenure::inject {
+namespace tenure::workload {
 namespace {
+
+constexpr std::size_t kMaxAnnotationBytes = 4096;
 
 using Values = std::map<std::string, std::string>;
 
@@ -32,13 +37,13 @@ std::vector<std::string> Words(std::string text, bool at_commas = false) {
   return words;
 }
 
-std::string ValueOf(const Request& request, const std::string& name) {
+std::string ValueOf(const PodRequest& request, const std::string& name) {
   const auto found = request.annotations.find(name);
   return found == request.annotations.end() ? "" : found->second;
 }
 
 // `name`, or its form for one container if the pod has that.
-std::string NameFor(const Request& request, const std::string& name,
+std::string NameFor(const PodRequest& request, const std::string& name,
                     const std::string& container) {
   const std::string own = name + "." + container;
   return request.annotations.contains(own) ? own : name;
@@ -94,7 +99,7 @@ Result<Values> ReadValues(const Node& pod) {
   return values;
 }
 
-Result<std::vector<std::string>> ReadWords(const Request& request,
+Result<std::vector<std::string>> ReadWords(const PodRequest& request,
                                            const std::string& name) {
   const std::string text = ValueOf(request, name);
   if (text.find_first_of("\"'") != std::string::npos) {
@@ -122,86 +127,32 @@ Result<config::ParsedFlags> ParseAnnotatedFlags(
   return flags;
 }
 
-Result<std::vector<std::string>> ReadLeaseNames(const std::string& annotation,
-                                                const std::string& list) {
+Result<void> CheckLeaseNames(const std::string& list) {
   // The comma makes Split keep a final empty name.
-  std::vector<std::string> names = Split(list + ",", ',');
+  const std::vector<std::string> names = Split(list + ",", ',');
   if (names.size() > config::kMaxSettingList) {
-    return AnnotationError(annotation,
-                           "expected at most 64 leases, found more");
+    return AnnotationError("lease", "expected at most 64 leases, found more");
   }
   for (const std::string& name : names) {
     if (const auto ok = config::CheckLeaseName(name); !ok) {
-      return AnnotationError(annotation, ok.error().message);
+      return AnnotationError("lease", ok.error().message);
     }
     if (std::ranges::count(names, name) > 1) {
-      return AnnotationError(annotation,
+      return AnnotationError("lease",
                              Quoted(name) + " appears twice; write it once");
     }
-  }
-  return names;
-}
-
-// The settings among `flags`. Kubernetes expands $(NAME) later, so such a value
-// cannot be checked, and must not be one that the Role depends on.
-Result<config::Settings> ReadSettings(const std::string& annotation,
-                                      const config::ParsedFlags& flags) {
-  config::Settings settings;
-  for (const config::SettingSpec& spec : config::SettingTable()) {
-    const std::string flag = spec.flag;
-    const auto given = flags.given.find(flag);
-    if (given == flags.given.end() || flag == "lease") continue;
-    if (given->second.back().contains("$(") && flag != "slots" &&
-        flag != "namespace" && flag != "label-pod") {
-      continue;
-    }
-    auto ok = config::ApplySetting(spec, {given->second.back()}, &settings);
-    if (ok && flag == "namespace") {
-      ok = config::CheckNamespace(settings.name_space);
-    }
-    if (!ok) {
-      return AnnotationError(annotation,
-                             "--" + flag + ": " + ok.error().message);
-    }
-  }
-  return settings;
-}
-
-// Records what a process needs that holds `names` with the flags of
-// `annotation`.
-Result<void> AddPermissions(const std::string& annotation,
-                            const config::ParsedFlags& flags,
-                            const std::vector<std::string>& names,
-                            bool in_group, Request* request) {
-  const Result<config::Settings> settings = ReadSettings(annotation, flags);
-  if (!settings) return std::unexpected(settings.error());
-  if (settings->slots > 0 && names.size() != 1) {
-    return AnnotationError(annotation,
-                           std::string("--slots needs one lease, found ") +
-                               (names.empty() ? "none" : "several"));
-  }
-  if (in_group) request->group_namespaces.insert(settings->name_space);
-  if (names.empty()) return {};
-  request->label_pod |= settings->label_pod;
-  std::set<std::string>& leases = request->leases[settings->name_space];
-  if (settings->slots == 0) leases.insert(names.begin(), names.end());
-  for (std::int64_t slot = 0; slot < settings->slots; ++slot) {
-    leases.insert(names.front() + "-" + std::to_string(slot));
   }
   return {};
 }
 
-Result<void> ReadSidecar(Request* request) {
+Result<void> ReadSidecar(PodRequest* request) {
   std::vector<std::string>& arguments = request->sidecar_arguments;
   arguments = {"run"};
-  Result<std::vector<std::string>> names;
   if (request->annotations.contains("lease")) {
-    names = ReadLeaseNames("lease", ValueOf(*request, "lease"));
+    if (auto ok = CheckLeaseNames(ValueOf(*request, "lease")); !ok) return ok;
     arguments.insert(arguments.end(), {"--lease", ValueOf(*request, "lease")});
   }
-  if (!names) return std::unexpected(names.error());
-  const bool in_group = request->annotations.contains("group");
-  if (in_group) {
+  if (request->annotations.contains("group")) {
     const std::string group = ValueOf(*request, "group");
     if (!config::CheckNamespace(group)) {
       return AnnotationError("group",
@@ -224,75 +175,32 @@ Result<void> ReadSidecar(Request* request) {
     return AnnotationError("flags", "--group belongs in tenure.dev/group");
   }
   arguments.insert(arguments.end(), words->begin(), words->end());
-  return AddPermissions("flags", *flags, *names, in_group, request);
+  // FindStartProblem refuses the flags if this is not the port that they open.
+  const std::uint16_t port =
+      ReadNumber<std::uint16_t>(config::FlagValue(*flags, "probe-port", ""))
+          .value_or(0);
+  request->probe_port = port != 0 ? port : config::Settings{}.probe_port;
+  return {};
 }
 
-bool UsesGroup(const config::ParsedFlags& exec_flags) {
-  return exec_flags.given.contains("lock") ||
-         exec_flags.given.contains("shards");
-}
-
-// The sidecar must have what `tenure exec` is going to ask it for.
-Result<void> CheckExecSubject(const std::string& annotation,
-                              const config::ParsedFlags& flags,
-                              const Request& request) {
-  if (config::FlagIsOn(flags, "direct") ||
-      request.annotations.contains(UsesGroup(flags) ? "group" : "lease")) {
-    return {};
-  }
-  return AnnotationError(
-      annotation,
-      UsesGroup(flags)
-          ? "--lock and --shards need a group; add tenure.dev/group"
-          : "the pod has a group and no lease, so say what the command holds: "
-            "--lock=KEY or --shards=N");
-}
-
-// With --direct, `tenure exec` also takes the sidecar's flags, and holds the
-// leases or joins the group that it names itself.
-Result<config::ParsedFlags> ReadExecFlags(const std::string& annotation,
-                                          const std::vector<std::string>& words,
-                                          const Options& options,
-                                          Request* request) {
-  const bool direct = std::ranges::count(words, "--direct") > 0 ||
-                      std::ranges::count(words, "--direct=true") > 0;
-  auto flags = ParseAnnotatedFlags(
+// With --direct, `tenure exec` also takes the sidecar's flags.
+Result<config::ParsedFlags> ReadExecFlags(
+    const std::string& annotation, const std::vector<std::string>& words) {
+  const bool direct = std::ranges::any_of(words, [](const std::string& word) {
+    return word == "--direct" || word.starts_with("--direct=");
+  });
+  return ParseAnnotatedFlags(
       annotation, words,
       direct ? config::DirectExecFlags() : config::ExecFlags());
-  if (!flags) return flags;
-  Result<void> ok = CheckExecSubject(annotation, *flags, *request);
-  // A Job's pod gets its run id from the kubelet.
-  const auto valid = config::ReadExecSettings(*flags, {{"JOB_NAME", "job"}}, {},
-                                              config::ValueSource::kManifest);
-  if (ok && !valid) ok = AnnotationError(annotation, valid.error().message);
-  const bool has_leases = flags->given.contains("lease");
-  if (ok && config::FlagIsOn(*flags, "direct") &&
-      (has_leases || UsesGroup(*flags)) && options.rbac != Rbac::kNone) {
-    Result<std::vector<std::string>> names;
-    if (has_leases) {
-      names = ReadLeaseNames(annotation, Joined(flags->given["lease"], ","));
-    }
-    if (!names) return std::unexpected(names.error());
-    ok = AddPermissions(annotation, *flags, *names, UsesGroup(*flags), request);
-  }
-  if (!ok) return std::unexpected(ok.error());
-  return flags;
 }
 
 // Reads `exec` or `control`.
 Result<std::vector<std::string>> ReadContainerNames(const Node& pod,
                                                     const std::string& name,
-                                                    Request* request) {
+                                                    PodRequest* request) {
   const std::span<const Node> regular = Items(pod, "spec.containers");
   if (ValueOf(*request, name) == "true") {
-    const Node* chosen = pod.At("metadata.annotations")
-                             ->Find("kubectl.kubernetes.io/default-container");
-    if (chosen != nullptr) chosen = Named(regular, chosen->text);
-    if (chosen == nullptr) chosen = &regular.front();
-    request->annotations[name] = chosen->TextAt("name");
-    if (name == "exec" && chosen != &regular.front()) {
-      request->passed_over = regular.front().TextAt("name");
-    }
+    request->annotations[name] = DefaultContainer(pod).TextAt("name");
   }
   std::vector<std::string> known;
   for (const auto list : {regular, Items(pod, "spec.initContainers")}) {
@@ -315,8 +223,7 @@ Result<std::vector<std::string>> ReadContainerNames(const Node& pod,
   return names;
 }
 
-Result<void> ReadControllers(const Node& pod, const Options& options,
-                             Request* request) {
+Result<void> ReadControllers(const Node& pod, PodRequest* request) {
   if (request->annotations.contains("group") &&
       Words(ValueOf(*request, "control"), true).empty()) {
     request->annotations["control"] = "true";
@@ -330,7 +237,7 @@ Result<void> ReadControllers(const Node& pod, const Options& options,
     const std::string name = NameFor(*request, "exec-flags", container);
     auto words = ReadWords(*request, name);
     if (!words) return std::unexpected(words.error());
-    const auto flags = ReadExecFlags(name, *words, options, request);
+    const auto flags = ReadExecFlags(name, *words);
     if (!flags) return std::unexpected(flags.error());
     if (config::FlagIsOn(*flags, "once") &&
         !run_ids.insert(config::FlagValue(*flags, "run-id", "")).second) {
@@ -341,8 +248,9 @@ Result<void> ReadControllers(const Node& pod, const Options& options,
           "tenure.dev/exec-flags.CONTAINER");
     }
     const std::string lease = ValueOf(*request, "lease");
-    const bool several = lease.contains(',') &&
-                         !flags->given.contains("lease") && !UsesGroup(*flags);
+    const bool several =
+        lease.contains(',') && !flags->given.contains("lease") &&
+        !flags->given.contains("lock") && !flags->given.contains("shards");
     if (several) words->insert(words->begin(), {"--lease", lease});
     auto command = ReadWords(*request, NameFor(*request, "command", container));
     if (!command) return std::unexpected(command.error());
@@ -354,7 +262,7 @@ Result<void> ReadControllers(const Node& pod, const Options& options,
 }
 
 // No annotation may be without effect.
-Result<void> CheckScopes(const Request& request) {
+Result<void> CheckScopes(const PodRequest& request) {
   for (const auto& [name, value] : request.annotations) {
     if (FindAnnotation(name)->scope == AnnotationSpec::Scope::kPod) continue;
     if (request.exec.empty()) {
@@ -392,9 +300,18 @@ bool IsQuantity(std::string_view text) {
   return IsDigits(TakeUntil(&text, ".")) && (!fraction || IsDigits(text));
 }
 
-Result<void> ReadResourcesAndUser(Request* request) {
+Result<void> ReadResourcesAndUser(const Node& pod, PodRequest* request) {
   request->resources = yaml::Literal(
       "{requests: {cpu: 10m, memory: 16Mi}, limits: {memory: 32Mi}}");
+  // The sidecar shares a budget of the whole pod, which may have no room left
+  // for a request of its own.
+  for (const std::string resource : {"cpu", "memory"}) {
+    if (!Has(pod, "spec.resources.requests." + resource) &&
+        !Has(pod, "spec.resources.limits." + resource)) {
+      continue;
+    }
+    for (Node& group : request->resources.items) group.Erase(resource);
+  }
   for (const std::string& item : Words(ValueOf(*request, "resources"), true)) {
     std::string_view quantity = item;
     Node* group = request->resources.Find(TakeUntil(&quantity, "."));
@@ -410,6 +327,10 @@ Result<void> ReadResourcesAndUser(Request* request) {
     }
     group->Set(resource, Node::String(std::string(quantity)));
   }
+  for (const char* group : {"requests", "limits"}) {
+    if (request->resources.Find(group)->items.empty())
+      request->resources.Erase(group);
+  }
   if (!request->annotations.contains("user")) return {};
   request->user = ValueOf(*request, "user");
   if (request->user != "auto" &&
@@ -423,10 +344,36 @@ Result<void> ReadResourcesAndUser(Request* request) {
   return {};
 }
 
+// Sets the request's processes, and refuses those that could never start.
+Result<void> ReadRequestedProcesses(const Node& pod, bool job,
+                                    PodRequest* request) {
+  const std::vector<std::string>& arguments = request->sidecar_arguments;
+  request->processes = {MakeProcess(false,
+                                    {arguments.begin() + 1, arguments.end()},
+                                    SidecarContainer(*request, {}, 30))};
+  for (const auto& [name, exec] : request->exec) {
+    const Node* container = Named(Items(pod, "spec.containers"), name);
+    if (container == nullptr) {
+      container = Named(Items(pod, "spec.initContainers"), name);
+    }
+    Process& process = request->processes.emplace_back(
+        MakeProcess(true, exec.flags, *container));
+    if (job) process.environment.emplace("JOB_NAME", "$(valueFrom)");
+  }
+  const auto problem = FindStartProblem(request->processes, pod);
+  if (!problem) return CheckPortIsFree(pod, request->probe_port);
+  return AnnotationError(request->FlagsAnnotation(*problem->process),
+                         problem->message);
+}
+
 }  // namespace
 
-Result<std::optional<Request>> ReadRequest(const Node& pod,
-                                           const Options& options) {
+std::string PodRequest::FlagsAnnotation(const Process& process) const {
+  return process.exec ? NameFor(*this, "exec-flags", process.container)
+                      : "flags";
+}
+
+Result<std::optional<PodRequest>> ReadRequest(const Node& pod, bool job) {
   Result<Values> values = ReadValues(pod);
   if (!values) return std::unexpected(values.error());
   if (!values->contains("lease") && !values->contains("group")) {
@@ -440,17 +387,18 @@ Result<std::optional<Request>> ReadRequest(const Node& pod,
                              : kAnnotationPrefix + values->begin()->first) +
             "; add it with the name of the lease, or add tenure.dev/group");
   }
-  Request request;
+  PodRequest request;
   request.annotations = *std::move(values);
   request.wrap_probes = ValueOf(request, "probes") != "keep";
   request.standby_ready = ValueOf(request, "standby") == "ready";
   Result<void> ok = CheckPodFields(pod);
   if (ok) ok = ReadSidecar(&request);
-  if (ok) ok = ReadResourcesAndUser(&request);
-  if (ok) ok = ReadControllers(pod, options, &request);
+  if (ok) ok = ReadResourcesAndUser(pod, &request);
+  if (ok) ok = ReadControllers(pod, &request);
   if (ok) ok = CheckScopes(request);
+  if (ok) ok = ReadRequestedProcesses(pod, job, &request);
   if (!ok) return std::unexpected(ok.error());
   return request;
 }
 
-}  // namespace tenure::inject
+}  // namespace tenure::workload

@@ -1,4 +1,4 @@
-#include "sidecar/inject/pod_fields.h"
+#include "sidecar/workload/pod_fields.h"
 
 #include <algorithm>
 #include <array>
@@ -9,11 +9,12 @@
 #include <string>
 
 #include "sidecar/base/text.h"
-#include "sidecar/inject/annotations.h"
-#include "sidecar/inject/limits.h"
+#include "sidecar/workload/annotations.h"
 
-namespace tenure::inject {
+namespace tenure::workload {
 namespace {
+
+constexpr std::size_t kMaxContainers = 100;
 
 enum class Shape : std::uint8_t {
   kMap,
@@ -135,6 +136,39 @@ Result<void> CheckContainer(const Node& container, const std::string& prefix) {
   return ok;
 }
 
+bool IsOsLabel(std::string_view key) {
+  return key == "kubernetes.io/os" || key == "beta.kubernetes.io/os";
+}
+
+bool RequiresWindows(const Node& term) {
+  return std::ranges::any_of(
+      Items(term, "matchExpressions"), [](const Node& one) {
+        const std::span<const Node> values = Items(one, "values");
+        return IsOsLabel(one.TextAt("key")) && one.TextAt("operator") == "In" &&
+               values.size() == 1 && values.front().text == "windows";
+      });
+}
+
+// Null if the pod can run on Linux.
+const char* FieldThatSelectsWindows(const Node& pod) {
+  if (pod.TextAt("spec.os.name") == "windows") return "spec.os.name";
+  const Node* selector = pod.At("spec.nodeSelector");
+  for (std::size_t i = 0; selector != nullptr && i < selector->keys.size();
+       ++i) {
+    if (IsOsLabel(selector->keys[i].text) &&
+        selector->items[i].text == "windows") {
+      return "spec.nodeSelector";
+    }
+  }
+  const std::span<const Node> terms =
+      Items(pod,
+            "spec.affinity.nodeAffinity."
+            "requiredDuringSchedulingIgnoredDuringExecution.nodeSelectorTerms");
+  if (terms.empty() || !std::ranges::all_of(terms, RequiresWindows))
+    return nullptr;
+  return "spec.affinity.nodeAffinity";
+}
+
 }  // namespace
 
 Result<void> CheckPodFields(const Node& pod) {
@@ -142,8 +176,8 @@ Result<void> CheckPodFields(const Node& pod) {
   if (Items(pod, "spec.containers").empty()) {
     return FieldError("spec.containers", "expected a container, found none");
   }
-  if (pod.TextAt("spec.os.name") == "windows") {
-    return FieldError("spec.os.name", "the sidecar needs Linux, found windows");
+  if (const char* field = FieldThatSelectsWindows(pod)) {
+    return FieldError(field, "the sidecar needs Linux, found windows");
   }
   std::set<std::string_view> names;
   for (const char* list : {"spec.initContainers", "spec.containers"}) {
@@ -167,6 +201,30 @@ Result<void> CheckPodFields(const Node& pod) {
   return {};
 }
 
+Result<void> CheckPortIsFree(const Node& pod, std::int64_t port) {
+  for (const char* list : {"spec.initContainers", "spec.containers"}) {
+    const std::span<const Node> containers = Items(pod, list);
+    for (std::size_t i = 0; i < containers.size(); ++i) {
+      for (const Node& one : Items(containers[i], "ports")) {
+        const Node* number = one.Find("containerPort");
+        const std::string_view protocol = one.TextAt("protocol");
+        // A Service or a monitor may reach the sidecar by such a name.
+        if (number == nullptr || number->Integer() != port ||
+            one.TextAt("name").contains("tenure") ||
+            !(protocol.empty() || protocol == "TCP")) {
+          continue;
+        }
+        return FieldError(list + ("[" + std::to_string(i) + "].ports"),
+                          "the sidecar listens on port " +
+                              std::to_string(port) +
+                              " too; move it with --probe-port=PORT in "
+                              "tenure.dev/flags");
+      }
+    }
+  }
+  return {};
+}
+
 bool RunsTenure(const Node& node, std::string_view command_path) {
   const std::span<const Node> command = Items(node, command_path);
   return !command.empty() && command.front().text == kProgram;
@@ -176,4 +234,4 @@ bool HasGate(const Node& spec) {
   return Named(Items(spec, "schedulingGates"), kGate) != nullptr;
 }
 
-}  // namespace tenure::inject
+}  // namespace tenure::workload

@@ -1,16 +1,13 @@
-#include "sidecar/inject/annotations.h"
+#include "sidecar/workload/annotations.h"
 
 #include <algorithm>
 #include <array>
-#include <cstddef>
-#include <map>
-#include <optional>
 #include <vector>
 
 #include "sidecar/base/text.h"
 #include "sidecar/config/closest_name.h"
 
-namespace tenure::inject {
+namespace tenure::workload {
 namespace {
 
 using Scope = AnnotationSpec::Scope;
@@ -43,36 +40,6 @@ constexpr auto kAnnotations = std::to_array<AnnotationSpec>({
     {"user", Scope::kPod, "UID",
      "The sidecar's user. auto: the cluster assigns one."},
 });
-
-using PodAnnotations = std::map<std::string_view, const Node*>;
-
-// The path from `node` to the first stray key. Among annotations, any key of
-// tenure.dev counts; elsewhere it may be a label such as tenure.dev/role.
-std::optional<std::string> FindStray(const Node& node, bool annotations,
-                                     const Node* skipped,
-                                     const PodAnnotations& allowed) {
-  if (&node == skipped) return std::nullopt;
-  for (std::size_t i = 0; i < node.items.size(); ++i) {
-    const std::string_view key =
-        node.IsMap() ? std::string_view(node.keys[i].text) : "";
-    if (ResemblesAnnotation(key) ||
-        (annotations && key.starts_with(kAnnotationPrefix))) {
-      const auto copy = allowed.find(key);
-      // The pod's "true" may have been replaced by a container's name.
-      if (copy == allowed.end() ||
-          (*copy->second != node.items[i] && node.items[i].text != "true")) {
-        return "[" + node.keys[i].text + "]";
-      }
-    }
-    if (const auto rest =
-            FindStray(node.items[i], key == "annotations", skipped, allowed)) {
-      return (node.IsMap() ? "." + node.keys[i].text
-                           : "[" + std::to_string(i) + "]") +
-             *rest;
-    }
-  }
-  return std::nullopt;
-}
 
 }  // namespace
 
@@ -113,19 +80,6 @@ bool ResemblesAnnotation(std::string_view key) {
               .empty();
 }
 
-Result<void> CheckNoStrayAnnotation(const Node& object, const Node* pod,
-                                    const std::string& remedy) {
-  const Node* own = pod != nullptr ? pod->At("metadata.annotations") : nullptr;
-  PodAnnotations allowed;
-  for (std::size_t i = 0; own != nullptr && i < own->keys.size(); ++i) {
-    allowed[own->keys[i].text] = &own->items[i];
-  }
-  const std::optional<std::string> path =
-      FindStray(object, false, own, allowed);
-  if (!path) return {};
-  return FieldError(path->substr(path->starts_with('.') ? 1 : 0), remedy);
-}
-
 std::unexpected<Error> FieldError(std::string_view field,
                                   std::string_view problem) {
   return Fail(ErrorCode::kInvalidArgument,
@@ -142,4 +96,4 @@ std::string Quoted(std::string_view text) {
   return "\"" + OneLine(text, 80) + "\"";
 }
 
-}  // namespace tenure::inject
+}  // namespace tenure::workload

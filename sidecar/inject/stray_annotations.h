@@ -1,0 +1,35 @@
+// Refuses Tenure's annotations where they have no effect, because their
+// workload would run unguarded.
+//
+// Thread safety: pure functions.
+#ifndef TENURE_INJECT_STRAY_ANNOTATIONS_H_
+#define TENURE_INJECT_STRAY_ANNOTATIONS_H_
+
+#include <set>
+#include <string>
+#include <utility>
+
+#include "sidecar/base/error.h"
+#include "sidecar/inject/workload.h"
+#include "sidecar/yaml/node.h"
+
+namespace tenure::inject {
+
+// Refuses keys that resemble an annotation, except in the annotations of
+// `pod`. An exact copy of one of those is allowed, since charts often put the
+// same annotations on a workload and its pods. `pod` may be null. `remedy` ends
+// the message.
+Result<void> CheckNoStrayAnnotation(const Node& object, const Node* pod,
+                                    const std::string& remedy);
+
+// Keys with their values.
+using AnnotationSet = std::set<std::pair<std::string, std::string>>;
+
+// For an object without a known pod template. A built-in kind, which then has
+// no pods, may have copies of `on_pods`, as Kustomize's commonAnnotations make.
+Result<void> CheckOtherKind(const Workload& workload, const Node& object,
+                            const AnnotationSet& on_pods);
+
+}  // namespace tenure::inject
+
+#endif  // TENURE_INJECT_STRAY_ANNOTATIONS_H_

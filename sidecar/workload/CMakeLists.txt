@@ -1,0 +1,11 @@
+tenure_library(workload
+  SOURCES annotations.cc kinds.cc needs.cc pod_fields.cc pod_parts.cc process.cc request.cc
+          start_check.cc unguarded_work.cc
+  DEPS tenure::config tenure::yaml)
+
+file(READ pod_parts.yaml _pod_parts)
+set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS pod_parts.yaml)
+configure_file(embedded_parts.cc.in embedded_parts.cc @ONLY)
+target_sources(tenure_workload PRIVATE "${CMAKE_CURRENT_BINARY_DIR}/embedded_parts.cc")
+set_property(TARGET tenure_workload APPEND PROPERTY
+  TENURE_SOURCES "${CMAKE_CURRENT_BINARY_DIR}/embedded_parts.cc")

@@ -1,0 +1,74 @@
+# What injection adds to a pod, and the permissions that the pod then needs. The build embeds
+# this file. Null fields are filled in for each pod; they fix the order of the output.
+containers:
+- name: tenure
+  image:
+  imagePullPolicy:
+  restartPolicy: Always
+  args:
+  env:
+  - {name: POD_NAME, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
+  - {name: POD_UID, valueFrom: {fieldRef: {fieldPath: metadata.uid}}}
+  - {name: POD_NAMESPACE, valueFrom: {fieldRef: {fieldPath: metadata.namespace}}}
+  - {name: POD_IP, valueFrom: {fieldRef: {fieldPath: status.podIP}}}
+  - {name: HOST_IP, valueFrom: {fieldRef: {fieldPath: status.hostIP}}}
+  ports:
+  - {name: tenure-probe, containerPort: 7422}
+  startupProbe: {httpGet: {path: /livez, port: 7422}, periodSeconds: 1, failureThreshold: 60}
+  livenessProbe: {httpGet: {path: /livez, port: 7422}, periodSeconds: 10, timeoutSeconds: 5}
+  readinessProbe:
+    {httpGet: {path: /readyz, port: 7422}, periodSeconds: 2, timeoutSeconds: 1, failureThreshold: 2}
+  volumeMounts:
+  - {name: tenure-status, mountPath: /run/tenure}
+  - {name: tenure-control, mountPath: /run/tenure-control}
+  - {name: tenure-token, mountPath: /var/run/secrets/kubernetes.io/serviceaccount, readOnly: true}
+- name: tenure-install
+  image:
+  imagePullPolicy:
+  args: [install, /tenure-bin]
+  volumeMounts:
+  - {name: tenure-bin, mountPath: /tenure-bin}
+securityContext:
+  runAsNonRoot: true
+  runAsUser:
+  runAsGroup: 65532
+  allowPrivilegeEscalation: false
+  readOnlyRootFilesystem: true
+  capabilities: {drop: [ALL]}
+  seccompProfile: {type: RuntimeDefault}
+volumes:
+- {name: tenure-status, emptyDir: {}}
+- {name: tenure-control, emptyDir: {}}
+- {name: tenure-bin, emptyDir: {}}
+- {name: tenure-probe, emptyDir: {}}
+- name: tenure-token
+  projected:
+    sources:
+    - serviceAccountToken: {path: token, expirationSeconds: 3600}
+    - configMap: {name: kube-root-ca.crt, items: [{key: ca.crt, path: ca.crt}]}
+    - downwardAPI: {items: [{path: namespace, fieldRef: {fieldPath: metadata.namespace}}]}
+mounts:
+- {name: tenure-status, mountPath: /run/tenure, readOnly: true}
+- {name: tenure-bin, mountPath: /tenure, readOnly: true}
+- {name: tenure-control, mountPath: /run/tenure-control, readOnly: true}
+- {name: tenure-probe, mountPath: /run/tenure-probe}
+variables:
+- {name: TENURE_SOCKET, value: /run/tenure/tenure.sock}
+- {name: TENURE_SIGNAL_SCOPE, value: command}
+- {name: TENURE_POD_IP, valueFrom: {fieldRef: {fieldPath: status.podIP}}}
+- name: JOB_NAME
+  valueFrom: {fieldRef: {fieldPath: "metadata.labels['batch.kubernetes.io/job-name']"}}
+- name: JOB_UID
+  valueFrom: {fieldRef: {fieldPath: "metadata.labels['batch.kubernetes.io/controller-uid']"}}
+permissions:
+  # For each lease, limited to its name. That also limits `create`, which is a PUT.
+  lease: {apiGroups: [coordination.k8s.io], resources: [leases], verbs: [get, create, update, watch]}
+  # Optional reports: the Tenure resource with the lease's name, and Events.
+  tenure: {apiGroups: [tenure.dev], resources: [tenures, tenures/status], verbs: [get, create, patch]}
+  events: {apiGroups: [events.k8s.io], resources: [events], verbs: [create, patch]}
+  # The names of a group's Leases are not known, and RBAC has no prefixes.
+  group:
+    {apiGroups: [coordination.k8s.io], resources: [leases], verbs: [get, list, watch, create, update, delete]}
+  label: {apiGroups: [""], resources: [pods], verbs: [patch]}
+  # There is no such resource. It marks the accounts that the policy tenure-label-pod restricts.
+  labelMark: {apiGroups: [tenure.dev], resources: [ownpod], verbs: [label]}

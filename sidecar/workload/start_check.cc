@@ -1,0 +1,117 @@
+#include "sidecar/workload/start_check.h"
+
+#include <algorithm>
+#include <utility>
+#include <variant>
+
+#include "sidecar/base/text.h"
+#include "sidecar/config/direct_setup.h"
+#include "sidecar/config/exec_settings.h"
+#include "sidecar/config/host_facts.h"
+#include "sidecar/config/sidecar_setup.h"
+#include "sidecar/workload/needs.h"
+
+namespace tenure::workload {
+namespace {
+
+config::HostFacts HostOf(const yaml::Node& pod) {
+  config::HostFacts host;
+  host.in_pod = true;
+  const yaml::Node* shared = pod.At("spec.hostNetwork");
+  host.host_network = shared != nullptr && shared->Boolean().value_or(false)
+                          ? config::HostNetwork::kYes
+                          : config::HostNetwork::kNo;
+  return host;
+}
+
+std::string ProbeProblem(const Process& sidecar,
+                         const config::Settings& settings) {
+  if (!sidecar.probed_port ||
+      (settings.probe && settings.probe_port == *sidecar.probed_port)) {
+    return "";
+  }
+  const std::string port = std::to_string(*sidecar.probed_port);
+  return "the kubelet probes the sidecar on port " + port +
+         ", which these flags do not open; " +
+         (settings.probe ? "add --probe-port=" + port : "remove --no-probe");
+}
+
+// Of the sidecar, or of the one that a direct exec starts.
+std::string SetupProblem(const Process& process, const yaml::Node& pod) {
+  VisibleSettings visible = ReadVisibleSettings(process);
+  config::LoadedSettings& loaded = visible.loaded;
+  if (!loaded.problems.empty()) return loaded.problems.front();
+  if (visible.from_file || process.has_env_from) return "";
+  loaded.refused.insert(visible.unknown.begin(), visible.unknown.end());
+  if (visible.unknown.contains("group")) loaded.settings.group = "unknown";
+  if (!process.exec) {
+    const auto setup = config::MakeSetup(loaded, HostOf(pod));
+    if (!setup) return setup.error().front();
+    if (visible.unknown.contains("probe") ||
+        visible.unknown.contains("probe-port")) {
+      return "";
+    }
+    return ProbeProblem(process, setup->settings);
+  }
+  // Each of several leases gets an exec of its own.
+  if (loaded.settings.lease.size() > 1) loaded.settings.lease.resize(1);
+  const auto setup = config::MakeDirectSetup(
+      std::move(loaded), process.ExecUsesGroup(), "/tmp", HostOf(pod));
+  return setup ? "" : setup.error().problems.front();
+}
+
+// The sidecar must have what `tenure exec` is going to ask it for.
+std::string SubjectProblem(const config::Subject& subject,
+                           const Needs& sidecar) {
+  if (!sidecar.incomplete.empty()) return "";
+  const auto* leases = std::get_if<config::Leases>(&subject);
+  if (leases == nullptr) {
+    if (sidecar.uses_group) return "";
+    return "--lock and --shards need a group; add tenure.dev/group";
+  }
+  if (sidecar.leases.empty()) {
+    return "the pod has a group and no lease, so say what the command holds: "
+           "--lock=KEY or --shards=N";
+  }
+  for (const std::string& name : leases->names) {
+    if (std::ranges::count(sidecar.leases, name) > 0) continue;
+    return "--lease: the sidecar has no lease \"" + name + "\"; use one of " +
+           Joined(sidecar.leases) + ", or add --direct";
+  }
+  return "";
+}
+
+// `sidecar` is null unless the pod has exactly one.
+std::string ExecProblem(const Process& exec, const Process* sidecar,
+                        const yaml::Node& pod) {
+  config::Environment environment = exec.environment;
+  if (exec.has_env_from) environment.emplace("TENURE_RUN_ID", "$(envFrom)");
+  const Result<config::ExecSettings> settings = config::ReadExecSettings(
+      exec.flags, environment, {}, config::ValueSource::kManifest);
+  if (!settings) return settings.error().message;
+  if (settings->disabled) return "";
+  if (settings->direct) return SetupProblem(exec, pod);
+  if (sidecar == nullptr || sidecar->other_release || sidecar->has_env_from) {
+    return "";
+  }
+  return SubjectProblem(settings->subject, NeedsOf(*sidecar));
+}
+
+}  // namespace
+
+std::optional<StartProblem> FindStartProblem(std::span<const Process> processes,
+                                             const yaml::Node& pod) {
+  const Process* sidecar = nullptr;
+  if (std::ranges::count(processes, false, &Process::exec) == 1) {
+    sidecar = &*std::ranges::find(processes, false, &Process::exec);
+  }
+  for (const Process& process : processes) {
+    if (process.other_release) continue;
+    std::string message = process.exec ? ExecProblem(process, sidecar, pod)
+                                       : SetupProblem(process, pod);
+    if (!message.empty()) return StartProblem{&process, std::move(message)};
+  }
+  return std::nullopt;
+}
+
+}  // namespace tenure::workload

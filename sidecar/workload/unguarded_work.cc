@@ -1,0 +1,92 @@
+#include "sidecar/workload/unguarded_work.h"
+
+#include <string_view>
+
+#include "sidecar/base/text.h"
+#include "sidecar/config/flag_parser.h"
+
+namespace tenure::workload {
+namespace {
+
+using yaml::Node;
+
+std::string_view AnnotationOf(const Node& pod, std::string_view key) {
+  const Node* all = pod.At("metadata.annotations");
+  const Node* one = all != nullptr ? all->Find(key) : nullptr;
+  return one != nullptr ? std::string_view(one->text) : "";
+}
+
+constexpr char kDefaultKey[] = "kubectl.kubernetes.io/default-container";
+
+void AddWorkOfContainer(const Node& container, const Process& exec,
+                        const std::string& path,
+                        std::vector<UnguardedWork>* found) {
+  const std::string name = OneLine(exec.container, 80);
+  const std::string disabled =
+      config::Variable(exec.environment, "TENURE_DISABLED");
+  const bool certain = config::ReadSwitchVariable(disabled).value_or(false);
+  if (certain || disabled.contains("$(")) {
+    found->push_back({certain, path + ".env",
+                      "with TENURE_DISABLED, the command of " + name +
+                          (certain ? " runs" : " may run") +
+                          " without the lease",
+                      "remove the variable"});
+  }
+  if (Has(container, "lifecycle.postStart") &&
+      !Has(container, "lifecycle.postStart.sleep")) {
+    found->push_back({false, path + ".lifecycle.postStart",
+                      "the postStart hook of " + name +
+                          " runs without the lease, also on standbys, where "
+                          "the command has not started",
+                      "move its work into the command or into --on-acquire"});
+  }
+}
+
+}  // namespace
+
+const Node& DefaultContainer(const Node& pod) {
+  const std::span<const Node> containers = Items(pod, "spec.containers");
+  const Node* named = Named(containers, AnnotationOf(pod, kDefaultKey));
+  return named != nullptr ? *named : containers.front();
+}
+
+std::string GuessedContainer(const Node& pod) {
+  const std::span<const Node> containers = Items(pod, "spec.containers");
+  const std::string_view exec = AnnotationOf(pod, "tenure.dev/exec");
+  if (containers.size() < 2) return "";
+  if (exec == AnnotationOf(pod, kGuessAnnotation)) return std::string(exec);
+  // The releases and injectors agree only if the default is also the first.
+  if (exec != "true" ||
+      AnnotationOf(pod, kDefaultKey) == containers.front().TextAt("name")) {
+    return "";
+  }
+  return std::string(DefaultContainer(pod).TextAt("name"));
+}
+
+std::vector<UnguardedWork> FindUnguardedWork(
+    const Node& pod, std::span<const Process> processes) {
+  std::vector<UnguardedWork> found;
+  if (const std::string guess = GuessedContainer(pod); !guess.empty()) {
+    const std::span<const Node> containers = Items(pod, "spec.containers");
+    const Node& other =
+        containers[containers[0].TextAt("name") == guess ? 1 : 0];
+    found.push_back({false, "metadata.annotations[tenure.dev/exec]",
+                     "\"true\" guards the container " + OneLine(guess, 80) +
+                         ", and " + OneLine(other.TextAt("name"), 80) +
+                         " runs without the lease",
+                     "write the name of the container that must wait"});
+  }
+  for (const char* list : {"spec.initContainers", "spec.containers"}) {
+    const std::span<const Node> containers = Items(pod, list);
+    for (const Process& process : processes) {
+      const Node* container = Named(containers, process.container);
+      if (!process.exec || container == nullptr) continue;
+      const std::string index = std::to_string(container - containers.data());
+      AddWorkOfContainer(*container, process, list + ("[" + index + "]"),
+                         &found);
+    }
+  }
+  return found;
+}
+
+}  // namespace tenure::workload

@@ -1,0 +1,107 @@
+"""`tenure check` finds workloads that cannot start, cannot write, or work unguarded."""
+
+import json
+
+import pytest
+from manifests import container, pod_template, workload
+from test_check import FAILED, admin, as_user, check, started, with_sidecar  # noqa: F401
+from waiting import eventually
+
+ROLLOUTS = {
+    "apiVersion": "apiextensions.k8s.io/v1",
+    "kind": "CustomResourceDefinition",
+    "metadata": {"name": "rollouts.argoproj.io"},
+    "spec": {
+        "group": "argoproj.io",
+        "names": {"kind": "Rollout", "plural": "rollouts"},
+        "scope": "Namespaced",
+        "versions": [{
+            "name": "v1alpha1", "served": True, "storage": True,
+            "schema": {
+                "openAPIV3Schema": {"type": "object", "x-kubernetes-preserve-unknown-fields": True}
+            },
+        }],
+    },
+}  # fmt: skip
+
+
+@pytest.fixture
+def team(admin):  # noqa: F811
+    return admin
+
+
+def inject(team, name, template):
+    (team.folder / "FILE").write_text(json.dumps(workload("Deployment", template, name)))
+    team.run("tenure inject --image=tenure:1 FILE | kubectl apply -f -")
+
+
+def findings(checks, name):
+    return sorted(f"{one['status']}: {one['message']}" for one in checks[name]["findings"])
+
+
+def test_work_outside_the_lease_fails_the_strict_check(team):
+    notes = {"lease": "a", "exec": "app"}
+    hook = {"postStart": {"exec": {"command": ["/migrate"]}}}
+    inject(team, "hook", pod_template(notes, container(lifecycle=hook)))
+    inject(team, "guess", pod_template({**notes, "exec": "true"}, container("first"), container()))
+    guess, post_start = findings(check(team, "--wait"), "workloads")
+    assert guess.startswith('warning: "true" guards the container first, and app runs')
+    assert post_start.startswith("warning: the postStart hook of app")
+    check(team, "--strict", FAILED)
+    disabled = container(env=[{"name": "TENURE_DISABLED", "value": "1"}])
+    inject(team, "disabled", pod_template(notes, disabled))
+    assert "failed: with TENURE_DISABLED" in findings(check(team, code=FAILED), "workloads")[0]
+
+
+def test_settings_that_never_start_fail_unless_another_release_reads_them(team):
+    flags = "--lease=a", "--preset=fast", "--ride-out=2m"
+    team.apply(
+        workload("Deployment", with_sidecar(*flags), "today"),
+        workload("Deployment", with_sidecar(*flags, "--later-flag=1"), "later"),
+    )
+    checks = check(team, code=FAILED)
+    (finding,) = checks["workloads"]["findings"]
+    assert finding["object"].endswith("/today") and "together with preset" in finding["message"]
+    assert f"the Lease {team.namespace}/a" in findings(checks, "permissions")[0]
+
+
+def test_a_rollout_without_pods_is_checked(team):
+    team.apply(ROLLOUTS)
+    try:
+        team.run("kubectl wait --for=condition=Established crd/rollouts.argoproj.io")
+        rollout = workload("Rollout", pod_template({"lease": "ledger", "exec": "app"}))
+        rollout["apiVersion"] = "argoproj.io/v1alpha1"
+        team.apply(rollout)
+        (team.folder / "FILE").write_text(json.dumps(rollout))
+        (finding,) = check(team, code=FAILED)["workloads"]["findings"]
+        team.run(finding["remedy"].replace("IMAGE", "example.com/tenure:1"))
+        check(team, "--wait --strict")
+    finally:
+        team.run("kubectl delete crd/rollouts.argoproj.io")
+
+
+@pytest.mark.validation
+def test_the_scope_policy_is_tried_as_the_account(team):
+    inject(team, "member", pod_template({"group": "shop"}))
+    inject(team, "leader", pod_template({"lease": "billing"}))
+    (unscoped,) = findings(check(team, "--wait"), "permissions")
+    assert unscoped.startswith("warning:") and "Leases of other controllers" in unscoped
+
+    group = f"--set groups[0].name=shop,groups[0].namespace={team.namespace}"
+    team.install_chart(group)
+    try:
+        eventually(lambda: "denies it" in team.run("tenure check || :"), pause=0.3)
+        (denied,) = findings(check(team, code=FAILED), "permissions")
+        assert denied.startswith("failed:") and denied.endswith(f"Lease {team.namespace}/billing")
+
+        resources = "deployments,serviceaccounts,localsubjectaccessreviews"
+        viewer = as_user(team, "viewer", "get,list,create", resources)
+        unverified = findings(check(team, f"{viewer} --wait"), "permissions")
+        assert any(one.startswith("notChecked: cannot verify the scope") for one in unverified)
+
+        lease = f"--set leases[0].name=billing,leases[0].namespace={team.namespace}"
+        team.install_chart(group, lease)
+        check(team, "--wait --strict")
+        assert team.run("kubectl get leases -o name") == ""
+    finally:
+        team.run("helm uninstall tenure -n tenure-system")
