@@ -224,10 +224,18 @@ class Sidecar {
                                        identity_, telemetry_.get())) {}
 
   Result<void> Open(std::int64_t connections) {
+    server::LocalServerOptions options = Surface(
+        setup_, name_space_, connections, group_.get(), telemetry_.get());
+    // A Service that selects the label would send this standby its traffic.
+    options.why_unready = [this] {
+      return notices_ == nullptr || !notices_->HasStaleLabel()
+                 ? ""
+                 : "this standby cannot remove its label "
+                   "tenure.dev/role=holder; allow its service account to patch "
+                   "pods";
+    };
     auto server = server::LocalServer::Open(
-        Surface(setup_, name_space_, connections, group_.get(),
-                telemetry_.get()),
-        &board_, &loop_, &os::ReadClocks,
+        options, &board_, &loop_, &os::ReadClocks,
         [this](const Moment& now, bool open_metrics) {
           return telemetry_->Render(
               now, open_metrics,

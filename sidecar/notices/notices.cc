@@ -1,6 +1,7 @@
 #include "sidecar/notices/notices.h"
 
 #include <algorithm>
+#include <atomic>
 #include <chrono>
 #include <condition_variable>
 #include <cstdint>
@@ -110,6 +111,8 @@ class Reports : public Notices, public std::enable_shared_from_this<Reports> {
     if (news.status) Tell(known, std::move(news), Instant{});
   }
 
+  bool HasStaleLabel() const override { return stale_label_; }
+
   void Flush(Duration limit) override {
     std::unique_lock<std::mutex> lock(mutex_);
     idle_.wait_for(lock, limit, [this] {
@@ -151,6 +154,7 @@ class Reports : public Notices, public std::enable_shared_from_this<Reports> {
       const bool any = std::ranges::any_of(
           leases_, [](const auto& one) { return one.second.holds; });
       outbox_.Put({.kind = Kind::kRole, .holds = any});
+      if (any) stale_label_ = false;
     }
     Soon();
   }
@@ -275,6 +279,10 @@ class Reports : public Notices, public std::enable_shared_from_this<Reports> {
     const Verdict verdict = outbox_.Answered(answer.status, answer.retry_after,
                                              os::ReadClocks().instant);
     const std::int64_t floor = Learn(letter, answer, verdict);
+    if (letter.kind == Kind::kRole) {
+      if (verdict == Verdict::kDelivered) labelled_holder_ = letter.holds;
+      stale_label_ = labelled_holder_ && !letter.holds;
+    }
     Outcome outcome;
     outcome.unreadable = StaysUnreadable(letter, answer, verdict) &&
                          !std::exchange(said_unreadable_, true);
@@ -350,6 +358,8 @@ class Reports : public Notices, public std::enable_shared_from_this<Reports> {
   int serial_ = 0;                 // of the last Event
   std::int64_t failed_reads_ = 0;  // of a Tenure, in a row
   bool said_unreadable_ = false;
+  bool labelled_holder_ = false;  // by the last patch that succeeded
+  std::atomic<bool> stale_label_ = false;
   Timer timer_;
 };
 

@@ -68,6 +68,10 @@ class Notices : public Recorder {
   // that a predecessor in this pod left.
   virtual void Start() = 0;
 
+  // Whether the pod still has the label "holder" because its removal failed.
+  // Any thread; it never waits.
+  virtual bool HasStaleLabel() const = 0;
+
   // For exits: waits until all is told that can be, at most `limit`.
   virtual void Flush(Duration limit) = 0;
 };

@@ -80,6 +80,9 @@ struct LocalServerOptions {
   // Called on the server's thread when the status port, taken at the start, is
   // served after all; may be empty. Must not block.
   std::function<void(std::uint16_t port)> on_status_port;
+  // Another reason to fail readiness, or ""; may be empty. Called on the
+  // server's thread. Must not block.
+  std::function<std::string()> why_unready;
   // Called on the server's thread after each control request; may be empty.
   // Must not block.
   std::function<void(const ControlCall&)> on_control;

@@ -121,6 +121,10 @@ void ReplyComposer::Compose(const Call& call, const ControlReply* said,
           view_.displaced.empty()) {
         view_.displaced = group->NotReady(view_.now);
       }
+      if (call.route == Route::kReady && options_.why_unready &&
+          view_.displaced.empty()) {
+        view_.displaced = options_.why_unready();
+      }
       Answer(call, view_, out);
     }
   } catch (const std::exception& failure) {

@@ -279,7 +279,7 @@ def test_without_the_right_the_lease_is_held_and_that_is_said_once(plane, define
             assert "RBAC forbids" in line["err"] and "verbs: [" in line["err"]
 
 
-def test_the_label_follows_the_lease(plane):
+def test_the_label_follows_the_lease_or_the_standby_turns_unready(plane):
     with Scene(plane, judged=False) as scene:
         grant(scene, "pods")
         pod = {
@@ -301,8 +301,16 @@ def test_the_label_follows_the_lease(plane):
         holder.wait_for("held", 15)
         until("holder", 60, lambda: labelled("holder"))
         scene.sidecar("b").wait_for("standby", 15)  # takes it next
+        kubectl(scene, "delete", "role,rolebinding", "reports")
+        user = f"--as=system:serviceaccount:{scene.namespace}:{ACCOUNT}"
+        may_patch = "auth", "can-i", "patch", "pods", user
+        until("revoked", 60, lambda: kubectl(scene, *may_patch, check=False).returncode != 0)
         give_up(holder)
-        until("standby", 60, lambda: labelled("standby"))
+        until("unready", 60, lambda: "cannot remove its label" in holder.probe("/readyz").text)
+        assert holder.probe("/readyz").status == 503 and labelled("holder")
+        grant(scene, "pods")
+        until("standby", 90, lambda: labelled("standby"))
+        until("ready", 60, lambda: holder.probe("/readyz").status == 200)
 
 
 def test_without_the_resource_the_lease_is_held_and_that_is_said_once(plane):
