@@ -34,7 +34,7 @@ BREACHES = [
     ),
     (
         includes.direction,
-        "sidecar/cli/a.cc",
+        "sidecar/daemon/a.cc",
         '#include "sidecar/server/b.h"\n',
         '#include "lab/server/b.h"\n',
     ),
