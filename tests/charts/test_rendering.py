@@ -10,6 +10,7 @@ import sys
 import pytest
 import yaml
 from helm import CHART, LIBRARY, ROOT
+from process import BINARY
 from project import VERSION
 
 GOLDEN = pathlib.Path(__file__).resolve().parent / "golden"
@@ -289,6 +290,12 @@ def test_several_leases_and_flags_on_several_lines(include):
 
 def test_the_pages_of_the_charts_are_those_of_their_values():
     tool = [sys.executable, str(ROOT / "tools/chart_readme.py"), "--check"]
+    done = subprocess.run(tool, capture_output=True, text=True, check=False)
+    assert done.returncode == 0, done.stderr
+
+
+def test_the_generated_data_is_that_of_the_program():
+    tool = [sys.executable, str(ROOT / "tools/chart_data.py"), "--check", str(BINARY)]
     done = subprocess.run(tool, capture_output=True, text=True, check=False)
     assert done.returncode == 0, done.stderr
 

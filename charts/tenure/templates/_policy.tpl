@@ -20,10 +20,6 @@ lifts that. A text "cel:EXPR" stands for the expression itself. */ -}}
 {{- dict "values" .Values.sidecar "key" "sidecar" "lease" "cel:variables.lease" "drain" "cel:variables.drain" "flags" list | toJson -}}
 {{- end -}}
 
-{{- define "tenure.annotations" -}}
-["tenure.dev/lease", "tenure.dev/group", "tenure.dev/exec", "tenure.dev/exec-flags", "tenure.dev/control", "tenure.dev/flags", "tenure.dev/command", "tenure.dev/resources", "tenure.dev/user", "tenure.dev/probes", "tenure.dev/standby"]
-{{- end -}}
-
 {{- /* How every policy reads the annotations. It must compile on Kubernetes 1.30. */ -}}
 {{- define "tenure.cel.annotations" -}}
 - name: pod  # the pod, or the template of one

@@ -25,7 +25,7 @@ spec:
     expression: |-
       [object.?metadata, object.?spec.template.metadata, object.?spec.jobTemplate.spec.template.metadata].exists(m,
         m.?annotations.orValue({}).exists(k, k.startsWith('tenure.dev/')) ||
-        m.?labels.orValue({}).exists(k, k in {{ include "tenure.annotations" . }})) ||
+        m.?labels.orValue({}).exists(k, k in {{ include "tenure.data.annotations" . }})) ||
       [object.?spec, object.?spec.template.spec, object.?spec.jobTemplate.spec.template.spec].exists(s,
         s.?schedulingGates.orValue([]).exists(g, g.name == 'tenure.dev/inject'))
   # Taking off a finalizer is a change as well: what is refused could never be deleted.
@@ -44,7 +44,7 @@ spec:
   - name: unknown
     expression: |-
       (object.metadata.?annotations.orValue({}).map(k, k) + variables.notes.map(k, k)).filter(k,
-        k.startsWith('tenure.dev/') && !(k in {{ include "tenure.annotations" . }}) && !(k in variables.specific))
+        k.startsWith('tenure.dev/') && !(k in {{ include "tenure.data.annotations" . }}) && !(k in variables.specific))
   - name: strays
     expression: variables.specific.filter(k, !(k.split('.', 3)[2] in variables.exec))
   - name: commandless
@@ -72,7 +72,7 @@ spec:
       {{- end }})
   validations:
   - expression: variables.unknown.size() == 0
-    messageExpression: "'tenure: there is no annotation ' + variables.unknown[0] + '. There are: {{ include "tenure.annotations" . | fromJsonArray | join ", " }}'"
+    messageExpression: "'tenure: there is no annotation ' + variables.unknown[0] + '. There are: {{ include "tenure.data.annotations" . | fromJsonArray | join ", " }}'"
   - expression: variables.asks
     messageExpression: |-
       "tenure: put tenure.dev/lease: NAME into the annotations of the pod template (" +
@@ -180,7 +180,8 @@ spec:
     expression: "variables.slots == '' ? variables.lease.split(',') : {{ until 64 | toJson }}.filter(i, i < int(variables.slots)).map(i, variables.lease + '-' + string(i))"
   # One check costs a third of what one expression may cost: hence a variable for each. Of
   # many leases the first four are looked at.
-  {{- $verbs := list "get" "create" "update" "watch" }}
+  {{- $verbs := (include "tenure.rule" (list "lease") | fromJson).verbs }}
+  {{- $withReports := concat $verbs (include "tenure.rule" (list "tenure") | fromJson).verbs | uniq }}
   {{- range $i := until 4 }}
   - name: asks{{ $i }}
     expression: authorizer.serviceAccount(request.namespace, variables.account).group('coordination.k8s.io').resource('leases').namespace(variables.space).name(variables.leases[{{ $i }}])
@@ -195,13 +196,13 @@ spec:
   - expression: |-
       variables.lease == '' || (
       {{- range $i := until 4 }}{{ if $i }} &&{{ end }}
-        (variables.leases.size() <= {{ $i }} || (variables.get{{ $i }} && variables.create{{ $i }} && variables.update{{ $i }} && variables.watch{{ $i }}))
+        (variables.leases.size() <= {{ $i }} || ({{ range $n, $verb := $verbs }}{{ if $n }} && {{ end }}variables.{{ $verb }}{{ $i }}{{ end }}))
       {{- end }})
     reason: Forbidden
     # A message may not use `authorizer`, nor a variable that does.
     messageExpression: |-
-      "tenure: the service account " + variables.account + " may not get, create, update and watch the Lease " + variables.leases.join(", ") + " in the namespace " + variables.space + ", so its pods would never hold it. Is the name right? Each name in each namespace is a lock of its own. If so, allow it: " +
-      "kubectl -n " + variables.space + " create role " + variables.role + " --verb=get,create,update,patch,watch --resource=leases.coordination.k8s.io,tenures.tenure.dev,tenures.tenure.dev/status" + variables.leases.map(l, " --resource-name=" + l).join('') +
+      "tenure: the service account " + variables.account + " may not {{ initial $verbs | join ", " }} and {{ last $verbs }} the Lease " + variables.leases.join(", ") + " in the namespace " + variables.space + ", so its pods would never hold it. Is the name right? Each name in each namespace is a lock of its own. If so, allow it: " +
+      "kubectl -n " + variables.space + " create role " + variables.role + " --verb={{ join "," $withReports }} --resource=leases.coordination.k8s.io,tenures.tenure.dev,tenures.tenure.dev/status" + variables.leases.map(l, " --resource-name=" + l).join('') +
       " && kubectl -n " + variables.space + " create rolebinding " + variables.role + " --role=" + variables.role + " --serviceaccount=" + request.namespace + ":" + variables.account
 {{ include "tenure.binds" (dict "chart" . "name" "tenure-rights-pod" "policy" "tenure-rights") }}
   matchResources:

@@ -1,7 +1,7 @@
 {{- if include "tenure.checksPods" . }}
 {{- $pods := "{apiGroups: [\"\"], apiVersions: [v1], operations: [CREATE], resources: [pods]}" }}
 {{- $workloads := list "{apiGroups: [apps], apiVersions: [v1], operations: [CREATE, UPDATE], resources: [deployments, statefulsets, daemonsets]}" "{apiGroups: [batch], apiVersions: [v1], operations: [CREATE, UPDATE], resources: [jobs, cronjobs]}" }}
-{{- $verbs := list "get" "list" "watch" "create" "update" "delete" }}
+{{- $verbs := (include "tenure.rule" (list "group") | fromJson).verbs }}
 # As tenure-rights, for tenure.dev/group: a pod that could never lock is refused, and its
 # workload gets a warning.
 apiVersion: admissionregistration.k8s.io/v1

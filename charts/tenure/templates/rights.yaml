@@ -43,15 +43,9 @@ metadata:
   labels: {app.kubernetes.io/part-of: tenure}
   annotations: {{ include "tenure.keptOnUninstall" . }}
 rules:
-- apiGroups: [coordination.k8s.io]
-  resources: [leases]
-  verbs: [get, create, update, watch]
-- apiGroups: [tenure.dev]
-  resources: [tenures, tenures/status]
-  verbs: [get, create, patch]
-- apiGroups: [events.k8s.io]
-  resources: [events]
-  verbs: [create, patch]
+{{- range list "lease" "tenure" "events" }}
+- {{ include "tenure.rule" (list .) }}
+{{- end }}
 {{- end }}
 {{- range .Values.namespaces }}
 {{- $wanted = append $wanted (printf "RoleBinding/%s/tenure-lease" .) }}

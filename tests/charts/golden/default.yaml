@@ -623,7 +623,7 @@ spec:
   - expression: |-
       [object.?metadata, object.?spec.template.metadata, object.?spec.jobTemplate.spec.template.metadata].exists(m,
         m.?annotations.orValue({}).exists(k, k.startsWith('tenure.dev/')) ||
-        m.?labels.orValue({}).exists(k, k in ["tenure.dev/lease", "tenure.dev/group", "tenure.dev/exec", "tenure.dev/exec-flags", "tenure.dev/control", "tenure.dev/flags", "tenure.dev/command", "tenure.dev/resources", "tenure.dev/user", "tenure.dev/probes", "tenure.dev/standby"])) ||
+        m.?labels.orValue({}).exists(k, k in ["tenure.dev/lease", "tenure.dev/group", "tenure.dev/exec", "tenure.dev/exec-flags", "tenure.dev/command", "tenure.dev/flags", "tenure.dev/control", "tenure.dev/probes", "tenure.dev/standby", "tenure.dev/resources", "tenure.dev/user"])) ||
       [object.?spec, object.?spec.template.spec, object.?spec.jobTemplate.spec.template.spec].exists(s,
         s.?schedulingGates.orValue([]).exists(g, g.name == 'tenure.dev/inject'))
     name: asked
@@ -667,8 +667,8 @@ spec:
   validations:
   - expression: variables.unknown.size() == 0
     messageExpression: '''tenure: there is no annotation '' + variables.unknown[0] + ''. There are: tenure.dev/lease,
-      tenure.dev/group, tenure.dev/exec, tenure.dev/exec-flags, tenure.dev/control, tenure.dev/flags,
-      tenure.dev/command, tenure.dev/resources, tenure.dev/user, tenure.dev/probes, tenure.dev/standby'''
+      tenure.dev/group, tenure.dev/exec, tenure.dev/exec-flags, tenure.dev/command, tenure.dev/flags,
+      tenure.dev/control, tenure.dev/probes, tenure.dev/standby, tenure.dev/resources, tenure.dev/user'''
   - expression: variables.asks
     messageExpression: |-
       "tenure: put tenure.dev/lease: NAME into the annotations of the pod template (" +
@@ -793,7 +793,7 @@ spec:
     name: specific
   - expression: |-
       (object.metadata.?annotations.orValue({}).map(k, k) + variables.notes.map(k, k)).filter(k,
-        k.startsWith('tenure.dev/') && !(k in ["tenure.dev/lease", "tenure.dev/group", "tenure.dev/exec", "tenure.dev/exec-flags", "tenure.dev/control", "tenure.dev/flags", "tenure.dev/command", "tenure.dev/resources", "tenure.dev/user", "tenure.dev/probes", "tenure.dev/standby"]) && !(k in variables.specific))
+        k.startsWith('tenure.dev/') && !(k in ["tenure.dev/lease", "tenure.dev/group", "tenure.dev/exec", "tenure.dev/exec-flags", "tenure.dev/command", "tenure.dev/flags", "tenure.dev/control", "tenure.dev/probes", "tenure.dev/standby", "tenure.dev/resources", "tenure.dev/user"]) && !(k in variables.specific))
     name: unknown
   - expression: variables.specific.filter(k, !(k.split('.', 3)[2] in variables.exec))
     name: strays
@@ -1238,7 +1238,7 @@ spec:
         (variables.leases.size() <= 3 || (variables.get3 && variables.create3 && variables.update3 && variables.watch3)))
     messageExpression: |-
       "tenure: the service account " + variables.account + " may not get, create, update and watch the Lease " + variables.leases.join(", ") + " in the namespace " + variables.space + ", so its pods would never hold it. Is the name right? Each name in each namespace is a lock of its own. If so, allow it: " +
-      "kubectl -n " + variables.space + " create role " + variables.role + " --verb=get,create,update,patch,watch --resource=leases.coordination.k8s.io,tenures.tenure.dev,tenures.tenure.dev/status" + variables.leases.map(l, " --resource-name=" + l).join('') +
+      "kubectl -n " + variables.space + " create role " + variables.role + " --verb=get,create,update,watch,patch --resource=leases.coordination.k8s.io,tenures.tenure.dev,tenures.tenure.dev/status" + variables.leases.map(l, " --resource-name=" + l).join('') +
       " && kubectl -n " + variables.space + " create rolebinding " + variables.role + " --role=" + variables.role + " --serviceaccount=" + request.namespace + ":" + variables.account
     reason: Forbidden
   variables:

@@ -24,10 +24,7 @@ metadata:
   namespace: {{ .Release.Namespace | quote }}
   annotations: {helm.sh/hook: test, helm.sh/hook-weight: "-1", helm.sh/hook-delete-policy: "before-hook-creation,hook-succeeded"}
 rules:
-- apiGroups: [coordination.k8s.io]
-  resources: [leases]
-  resourceNames: [{{ $lease }}]
-  verbs: [get, create, update, watch]
+- {{ include "tenure.rule" (list "lease" $lease) }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding

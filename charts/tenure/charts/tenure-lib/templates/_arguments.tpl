@@ -1,7 +1,7 @@
 {{- /* What `tenure.pod` was given: it ends here, with words, where a pod would not start. */ -}}
 {{- define "tenure.pod.arguments" -}}
 {{- $call := "include \"tenure.pod\" (dict \"chart\" . \"pod\" \"TEMPLATE\" \"lease\" \"NAME\")" -}}
-{{- $known := list "chart" "pod" "lease" "group" "exec" "execFlags" "control" "flags" "direct" "command" "resources" "user" "probes" "standby" -}}
+{{- $known := concat (list "chart" "pod" "direct") (include "tenure.data.annotations" . | replace "tenure.dev/" "" | replace "exec-flags" "execFlags" | fromJsonArray) -}}
 {{- range $key, $value := . -}}
 {{- if not (has $key $known) -}}
 {{- fail (printf "\n\ntenure.pod: found %q, expected one of: %s\n" $key (join ", " $known)) -}}

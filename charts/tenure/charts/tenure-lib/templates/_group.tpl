@@ -14,9 +14,7 @@ metadata:
   labels: {app.kubernetes.io/part-of: tenure}
   annotations: {{ include "tenure.keptOnUninstall" . }}
 rules:
-- apiGroups: [coordination.k8s.io]
-  resources: [leases]
-  verbs: [get, list, watch, create, update, delete]
+- {{ include "tenure.rule" (list "group") }}
 ---
 {{ include "tenure.binding" (dict "name" $name "serviceAccount" .serviceAccount "namespace" .namespace) }}
 {{- end -}}

@@ -37,7 +37,7 @@ A pod's spec with the sidecar in it:
 {{- $volumes := list -}}
 {{- if .direct -}}
 {{- $ours = list (include "tenure.install" $with | fromYaml) -}}
-{{- $volumes = append (include "tenure.token" $with | fromYamlArray) (dict "name" "tenure-bin" "emptyDir" dict) -}}
+{{- $volumes = include "tenure.parts" (list "volumes" "tenure-bin" "tenure-token") | fromJsonArray | reverse -}}
 {{- else -}}
 {{- $ours = list (include "tenure.sidecar" $with | fromYaml) -}}
 {{- if $control }}{{ $ours = append $ours (include "tenure.install" $with | fromYaml) }}{{ end -}}

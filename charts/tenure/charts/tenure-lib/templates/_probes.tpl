@@ -45,9 +45,9 @@ probes unchanged, with the same image. */ -}}
 
 {{- /* What such a container needs. `tenure exec` and `tenure probe` share a file in the volume. */ -}}
 {{- define "tenure.probing" -}}
-volume: {name: tenure-probe, emptyDir: {}}
-mount: {name: tenure-probe, mountPath: /run/tenure-probe}
-env: {name: TENURE_POD_IP, valueFrom: {fieldRef: {fieldPath: status.podIP}}}
+volume: {{ include "tenure.part" (list "volumes" "tenure-probe") }}
+mount: {{ include "tenure.part" (list "mounts" "tenure-probe") }}
+env: {{ include "tenure.part" (list "variables" "TENURE_POD_IP") }}
 {{- end -}}
 
 {{- /* The probe of `kind` in `container`, as arguments of `tenure probe`. The kubelet expands

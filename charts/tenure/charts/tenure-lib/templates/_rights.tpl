@@ -174,7 +174,7 @@ tenure-{{ .lease }}{{ with .slots }}:{{ . }}{{ end }}
 {{- /* The least right: one Lease. `create` is limited to it as well, because Tenure
 creates by PUT, which carries the name. The rest is for reports, and nothing depends on it. */ -}}
 {{- define "tenure.role" -}}
-{{- $leases := include "tenure.leaseNames" (dict "lease" .lease "slots" .slots) -}}
+{{- $leases := include "tenure.leaseNames" (dict "lease" .lease "slots" .slots) | fromJsonArray -}}
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
@@ -185,17 +185,16 @@ metadata:
   labels: {{ include "tenure.rbacLabels" . }}
   annotations: {{ include "tenure.keptOnUninstall" . }}
 rules:
-- apiGroups: [coordination.k8s.io]
-  resources: [leases]
-  resourceNames: {{ $leases }}
-  verbs: [get, create, update, watch]
-- apiGroups: [tenure.dev]
-  resources: [tenures, tenures/status]
-  resourceNames: {{ $leases }}
-  verbs: [get, create, patch]
-- apiGroups: [events.k8s.io]
-  resources: [events]
-  verbs: [create, patch]
+- {{ include "tenure.rule" (prepend $leases "lease") }}
+- {{ include "tenure.rule" (prepend $leases "tenure") }}
+- {{ include "tenure.rule" (list "events") }}
+{{- end -}}
+
+{{- /* Takes (list PERMISSION NAME...). An RBAC rule of _data.tpl as JSON, limited to any names. */ -}}
+{{- define "tenure.rule" -}}
+{{- $rule := get (include "tenure.data.parts" . | fromYaml).permissions (first .) -}}
+{{- with rest . }}{{ $_ := set $rule "resourceNames" . }}{{ end -}}
+{{- toJson $rule -}}
 {{- end -}}
 
 {{- define "tenure.binding" -}}
@@ -212,9 +211,9 @@ subjects:
 {{- end -}}
 
 {{- define "tenure.labelRules" -}}
-- {apiGroups: [""], resources: [pods], verbs: [patch]}
+- {{ include "tenure.rule" (list "label") }}
 # There is no such resource. It marks the accounts that the policy tenure-label-pod restricts.
-- {apiGroups: [tenure.dev], resources: [ownpod], verbs: [label]}
+- {{ include "tenure.rule" (list "labelMark") }}
 {{- end -}}
 
 {{- /* For `labelPod`. It covers all pods of the namespace, so `helm uninstall` deletes it. */ -}}

@@ -1,5 +1,5 @@
 {{- /*
-The one definition of the sidecar. `tenure.pod` (_pod.tpl) puts it into a chart's own
+The sidecar, from the parts in _data.tpl. `tenure.pod` (_pod.tpl) puts it into a chart's own
 pods, and the chart `tenure` turns the same text into the admission policy.
 
 Each takes a dict with `values` (the values of this chart) and:
@@ -9,6 +9,20 @@ Each takes a dict with `values` (the values of this chart) and:
   control   whether a container of the pod uses the control socket
   drain     how long to wait for running work after SIGTERM
 */ -}}
+
+{{- /* Takes (list SECTION NAME...). Those items of a section of the parts, as a JSON list. */ -}}
+{{- define "tenure.parts" -}}
+{{- $found := list -}}
+{{- range get (include "tenure.data.parts" . | fromYaml) (first .) -}}
+{{- if has .name (rest $) }}{{ $found = append $found . }}{{ end -}}
+{{- end -}}
+{{- toJson $found -}}
+{{- end -}}
+
+{{- /* Takes (list SECTION NAME). One item, as JSON. */ -}}
+{{- define "tenure.part" -}}
+{{- include "tenure.parts" . | fromJsonArray | first | toJson -}}
+{{- end -}}
 
 {{- define "tenure.image" -}}
 {{- $image := .values.image -}}
@@ -27,27 +41,20 @@ Each takes a dict with `values` (the values of this chart) and:
 
 {{- /* The whole of Pod Security "restricted", at the container: nothing is expected of the pod. */ -}}
 {{- define "tenure.container" -}}
+{{- $security := (include "tenure.data.parts" . | fromYaml).securityContext -}}
+{{- if eq (toString .values.user) "auto" -}}
+{{- $security = omit $security "runAsUser" "runAsGroup" -}}
+{{- else -}}
+{{- $_ := set $security "runAsUser" (.values.user | default 65532 | int64) -}}
+{{- end -}}
 image: {{ include "tenure.image" . | quote }}
 imagePullPolicy: {{ .values.image.pullPolicy }}
 resources: {{ .values.resources | default dict | toJson }}
-securityContext:
-  runAsNonRoot: true
-  {{- if ne (toString .values.user) "auto" }}
-  runAsUser: {{ .values.user | default 65532 | int64 }}
-  runAsGroup: 65532
-  {{- end }}
-  allowPrivilegeEscalation: false
-  readOnlyRootFilesystem: true
-  capabilities: {drop: [ALL]}
-  seccompProfile: {type: RuntimeDefault}
+securityContext: {{ toJson $security }}
 {{- end -}}
 
 {{- define "tenure.identity" -}}
-- {name: POD_NAME, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
-- {name: POD_UID, valueFrom: {fieldRef: {fieldPath: metadata.uid}}}
-- {name: POD_NAMESPACE, valueFrom: {fieldRef: {fieldPath: metadata.namespace}}}
-- {name: POD_IP, valueFrom: {fieldRef: {fieldPath: status.podIP}}}
-- {name: HOST_IP, valueFrom: {fieldRef: {fieldPath: status.hostIP}}}
+{{- (include "tenure.part" (list "containers" "tenure") | fromJson).env | toJson -}}
 {{- end -}}
 
 {{- /* Settings are variables, so that a flag of the pod's own wins over them. */ -}}
@@ -85,82 +92,51 @@ lease can be released soon after the app's last question. */ -}}
 {{- $run := list "run" -}}
 {{- with .lease }}{{ $run = concat $run (list "--lease" .) }}{{ end -}}
 {{- with .group }}{{ $run = concat $run (list "--group" .) }}{{ end -}}
-name: tenure
-restartPolicy: Always
-{{ include "tenure.container" . }}
-args: {{ concat $run (.values.extraArgs | default list) (.flags | default list) | toJson }}
-env:
-{{ include "tenure.identity" . }}
-{{- include "tenure.settings" . }}
-ports:
-- {name: tenure-probe, containerPort: 7422}
-# Not /startupz: that waits for the API server, and the app with it.
-startupProbe: {httpGet: {path: /livez, port: 7422}, periodSeconds: 1, failureThreshold: 60}
-livenessProbe: {httpGet: {path: /livez, port: 7422}, periodSeconds: 10, timeoutSeconds: 5}
-{{- if .values.readinessProbe.enabled }}
-readinessProbe: {httpGet: {path: /readyz, port: 7422}, periodSeconds: 2, timeoutSeconds: 1, failureThreshold: 2}
-{{- end }}
-volumeMounts:
-- {name: tenure-status, mountPath: /run/tenure}
-{{- if .control }}
-- {name: tenure-control, mountPath: /run/tenure-control}
-{{- end }}
-- {name: tenure-token, mountPath: /var/run/secrets/kubernetes.io/serviceaccount, readOnly: true}
+{{- $sidecar := include "tenure.part" (list "containers" "tenure") | fromJson -}}
+{{- range $key, $value := include "tenure.container" . | fromYaml }}{{ $_ := set $sidecar $key $value }}{{ end -}}
+{{- $_ := set $sidecar "args" (concat $run (.values.extraArgs | default list) (.flags | default list)) -}}
+{{- $_ := set $sidecar "env" (concat $sidecar.env (include "tenure.settings" . | fromYamlArray)) -}}
+{{- if not .values.readinessProbe.enabled }}{{ $_ := unset $sidecar "readinessProbe" }}{{ end -}}
+{{- range $sidecar.volumeMounts -}}
+{{- if and (eq .name "tenure-control") (not $.control) }}{{ $_ := set $sidecar "volumeMounts" (without $sidecar.volumeMounts .) }}{{ end -}}
+{{- end -}}
+{{- toYaml $sidecar -}}
 {{- end -}}
 
 {{- /* Copies the binary to where the app's containers find it. */ -}}
 {{- define "tenure.install" -}}
-name: tenure-install
-{{ include "tenure.container" . }}
-args: [install, /tenure-bin]
-volumeMounts:
-- {name: tenure-bin, mountPath: /tenure-bin}
+{{- $install := include "tenure.part" (list "containers" "tenure-install") | fromJson -}}
+{{- range $key, $value := include "tenure.container" . | fromYaml }}{{ $_ := set $install $key $value }}{{ end -}}
+{{- toYaml $install -}}
 {{- end -}}
 
 {{- define "tenure.volumes" -}}
-- {name: tenure-status, emptyDir: {}}
-{{- if .control }}
-- {name: tenure-control, emptyDir: {}}
-- {name: tenure-bin, emptyDir: {}}
-{{- end }}
-{{ include "tenure.token" . }}
-{{- end -}}
-
-{{- define "tenure.token" -}}
-- name: tenure-token
-  projected:
-    sources:
-    - serviceAccountToken: {path: token, expirationSeconds: 3600}
-    - configMap: {name: kube-root-ca.crt, items: [{key: ca.crt, path: ca.crt}]}
-    - downwardAPI: {items: [{path: namespace, fieldRef: {fieldPath: metadata.namespace}}]}
+{{- include "tenure.parts" (concat (list "volumes" "tenure-status" "tenure-token") (.control | ternary (list "tenure-control" "tenure-bin") list)) -}}
 {{- end -}}
 
 {{- /* What each container of the app gets. Read-only: it can use a socket, and not replace it. */ -}}
 {{- define "tenure.reader" -}}
-env: {name: TENURE_SOCKET, value: /run/tenure/tenure.sock}
-volumeMounts:
-- {name: tenure-status, mountPath: /run/tenure, readOnly: true}
+env: {{ include "tenure.part" (list "variables" "TENURE_SOCKET") }}
+volumeMounts: {{ include "tenure.parts" (list "mounts" "tenure-status") }}
 {{- end -}}
 
 {{- /* What a container gets that runs `tenure exec`, or uses the control socket itself. */ -}}
 {{- define "tenure.controller" -}}
-volumeMounts:
-- {name: tenure-bin, mountPath: /tenure, readOnly: true}
-- {name: tenure-control, mountPath: /run/tenure-control, readOnly: true}
+volumeMounts: {{ include "tenure.parts" (list "mounts" "tenure-bin" "tenure-control") }}
 {{- end -}}
 
 {{- /* The run's id for `exec --once`: a CronJob names its Jobs by the scheduled minute. */ -}}
 {{- define "tenure.jobName" -}}
-{name: JOB_NAME, valueFrom: {fieldRef: {fieldPath: "metadata.labels['batch.kubernetes.io/job-name']"}}}
+{{- include "tenure.part" (list "variables" "JOB_NAME") -}}
 {{- end -}}
 
 {{- /* Tells apart Jobs that are created under one name, such as Helm hooks. */ -}}
 {{- define "tenure.jobUid" -}}
-{name: JOB_UID, valueFrom: {fieldRef: {fieldPath: "metadata.labels['batch.kubernetes.io/controller-uid']"}}}
+{{- include "tenure.part" (list "variables" "JOB_UID") -}}
 {{- end -}}
 
 {{- /* `exec` signals the command alone, as the kubelet does. This is a variable because an
 older image would refuse an unknown flag. */ -}}
 {{- define "tenure.signalScope" -}}
-{name: TENURE_SIGNAL_SCOPE, value: command}
+{{- include "tenure.part" (list "variables" "TENURE_SIGNAL_SCOPE") -}}
 {{- end -}}
