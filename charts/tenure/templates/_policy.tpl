@@ -17,7 +17,7 @@ lifts that. A text "cel:EXPR" stands for the expression itself. */ -}}
 
 {{- /* The containers and volumes of tenure-lib, with what only the pod can tell left open. */ -}}
 {{- define "tenure.open" -}}
-{{- dict "values" .Values.sidecar "key" "sidecar" "lease" "cel:variables.lease" "drain" "cel:variables.drain" "flags" list | toJson -}}
+{{- dict "values" .Values.sidecar "key" "sidecar" "lease" "cel:variables.lease" "drain" "cel:variables.drain" "port" "cel:variables.probePort" "flags" list | toJson -}}
 {{- end -}}
 
 {{- /* How every policy reads the annotations. It must compile on Kubernetes 1.30. */ -}}
@@ -47,6 +47,10 @@ lifts that. A text "cel:EXPR" stands for the expression itself. */ -}}
   expression: |-
     ['tenure.dev/exec', 'tenure.dev/control'].filter(k, variables.notes[?k].orValue('') == 'true' ||
       (k == 'tenure.dev/control' && 'tenure.dev/group' in variables.notes && !variables.notes[?k].orValue('').matches(r'[^,\s]')))
+- name: guessed  # tenure.dev/exec: "true" could mean another container
+  expression: |-
+    'tenure.dev/exec' in variables.defaulted && variables.pod.spec.containers.size() > 1 &&
+    variables.notes[?'kubectl.kubernetes.io/default-container'].orValue('') != variables.first.name
 {{- range list "exec" "control" }}
 - name: {{ . }}
   expression: |-
@@ -106,6 +110,28 @@ variables.notes[?('tenure.dev/{{ . }}.' + c.name)].orValue(variables.notes[?'ten
   [p.?httpGet.host, p.?tcpSocket.host].filter(host, host.orValue('') != '').map(host, 'host=' + host.value()) +
   p.?httpGet.httpHeaders.orValue([]).map(h, 'header=' + h.name + ':' + h.value.replace('$', '$$'))
 )[0].map(w, '--{{ . }}=' + w))
+{{- end -}}
+
+{{- /* What the policy tenure-group-scope allows: `groups` and `leases` by user name, as JSON. */ -}}
+{{- define "tenure.scope" -}}
+{{- $groups := dict }}
+{{- $leases := dict }}
+{{- range .Values.groups }}
+{{- $account := printf "system:serviceaccount:%s:%s" .namespace (.serviceAccount | default "default") }}
+{{- $_ := set $groups $account (append (get $groups $account | default list) .name | uniq) }}
+{{- end }}
+{{- range .Values.leases }}
+{{- $account := printf "system:serviceaccount:%s:%s" .namespace (.serviceAccount | default "default") }}
+{{- if hasKey $groups $account }}
+{{- $_ := set $leases $account (concat (get $leases $account | default list) (include "tenure.leaseNames" (dict "lease" .name "slots" .slots) | fromJsonArray)) }}
+{{- end }}
+{{- end }}
+{{- dict "groups" $groups "leases" $leases | toJson -}}
+{{- end -}}
+
+{{- /* The user name of `variables.account`. */ -}}
+{{- define "tenure.cel.username" -}}
+'system:serviceaccount:' + request.namespace + ':' + string(variables.account)
 {{- end -}}
 
 {{- define "tenure.labels" -}}

@@ -63,6 +63,19 @@ spec:
   - name: execFlags  # of each `tenure exec` that uses the sidecar
     expression: |-
       variables.guarded.map(c, {{ include "tenure.cel.words" "exec-flags" }}.join(' ')).filter(f, !f.matches('(^| )--direct(=true)?( |$)'))
+  {{- include "tenure.cel.sidecarFlags" . | nindent 2 }}
+  {{- include "tenure.cel.flagProblems" . | nindent 2 }}
+  - name: probePort  # of the sidecar that the pod has, or will get
+    expression: |-
+      variables.init.exists(c, c.name == 'tenure') ? variables.init.filter(c, c.name == 'tenure')[0].?ports[?0].containerPort.orValue(0) :
+      {{ include "tenure.cel.probePort" . }}
+  # A port with "tenure" in its name is meant to be the sidecar's.
+  - name: clashing
+    expression: |-
+      variables.containers.filter(c, c.?ports.orValue([]).exists(p,
+        p.containerPort == variables.probePort && p.?protocol.orValue('TCP') == 'TCP' && !p.?name.orValue('').contains('tenure')))
+  - name: nodeTerms
+    expression: variables.pod.spec.?affinity.nodeAffinity.requiredDuringSchedulingIgnoredDuringExecution.nodeSelectorTerms.orValue([])
   - name: injected
     expression: |-
       variables.unwrapped.size() == 0 &&
@@ -87,7 +100,7 @@ spec:
   - expression: |-
       !(['tenure.dev/flags', 'tenure.dev/exec-flags', 'tenure.dev/command'] + variables.specific).exists(k, variables.notes[?k].orValue('').matches("[\"']"))
     message: "tenure: remove the quotes from tenure.dev/flags, tenure.dev/exec-flags and tenure.dev/command. No shell reads them: each space begins a new word. For a word with spaces, write $(NAME) and set NAME in the container's env"
-  - expression: "!variables.notes[?'tenure.dev/flags'].orValue('').matches('--lease[= ]')"
+  - expression: "!variables.flags.exists(f, f.split('=')[0] == '--lease')"
     message: "tenure: tenure.dev/flags: --lease belongs into tenure.dev/lease. For several leases: a,b"
   - expression: |-
       !variables.notes[?'tenure.dev/flags'].orValue('').matches(r'(^|\s)--group([=\s]|$)')
@@ -126,6 +139,16 @@ spec:
     message: "tenure: tenure.dev/standby: ready has to wrap the readinessProbe, but probes is set to keep. Add tenure.dev/probes: wrap"
   - expression: variables.pod.spec.?os.name.orValue('') != 'windows'
     message: "tenure: the sidecar needs Linux, and spec.os.name says windows"
+  - expression: |-
+      !['kubernetes.io/os', 'beta.kubernetes.io/os'].exists(k, variables.pod.spec.?nodeSelector[?k].orValue('') == 'windows') &&
+      !(variables.nodeTerms.size() > 0 && variables.nodeTerms.all(term, term.?matchExpressions.orValue([]).exists(e,
+        e.key == 'kubernetes.io/os' && e.operator == 'In' && e.?values.orValue([]) == ['windows'])))
+    message: "tenure: the sidecar needs Linux, and the nodeSelector or nodeAffinity selects Windows nodes"
+  - expression: variables.flagProblems.size() == 0
+    messageExpression: "'tenure: ' + variables.flagProblems[0]"
+  - expression: variables.clashing.size() == 0
+    messageExpression: |-
+      "tenure: container \"" + variables.clashing[0].name + "\" declares the port " + string(variables.probePort) + ", which the sidecar uses for its probes. Add --probe-port=PORT with a free port to tenure.dev/flags"
   - expression: |-
       variables.pod.spec.?volumes.orValue([]).all(v, v.name == 'tenure-token' ? has(v.projected) : !(v.name in ['tenure-status', 'tenure-control', 'tenure-bin', 'tenure-probe']) || has(v.emptyDir))
     message: "tenure: the pod has a volume of its own with a name that the sidecar's volumes have: tenure-status, tenure-control, tenure-bin, tenure-probe or tenure-token. Rename it"
@@ -170,12 +193,13 @@ spec:
     expression: variables.pod.?metadata.annotations[?'tenure.dev/lease'].orValue('')
   - name: account
     expression: variables.pod.spec.?serviceAccountName.orValue('default')
-  - name: flags
-    expression: variables.pod.?metadata.annotations[?'tenure.dev/flags'].orValue('')
+  {{- include "tenure.cel.sidecarFlags" . | nindent 2 }}
   - name: space  # of the leases
-    expression: "(variables.flags + ' --namespace=' + request.namespace).find('(^| )(-n|--namespace)[= ]+[a-z0-9][-a-z0-9]*').find('[a-z0-9][-a-z0-9]*$')"
+    expression: |-
+      {{ include "tenure.cel.leaseNamespace" . }}
   - name: slots  # with the flag --slots=3 it holds one of NAME-0, NAME-1 and NAME-2
-    expression: variables.flags.find('--slots[= ]+[1-9][0-9]{0,2}').find('[0-9]+$')
+    expression: |-
+      {{ include "tenure.cel.last" "[''] + variables.flags.filter(f, f.startsWith('--slots='))" }}.find('[1-9][0-9]{0,2}$')
   - name: leases
     expression: "variables.slots == '' ? variables.lease.split(',') : {{ until 64 | toJson }}.filter(i, i < int(variables.slots)).map(i, variables.lease + '-' + string(i))"
   # One check costs a third of what one expression may cost: hence a variable for each. Of
@@ -192,6 +216,14 @@ spec:
   {{- end }}
   - name: role  # not as the chart names its own, or Helm would refuse to make that later
     expression: "'tenure:' + variables.lease + ':' + variables.account"
+  {{- $scope := include "tenure.scope" . | fromJson }}
+  {{- if $scope.groups }}
+  - name: outOfScope  # the leases that the policy tenure-group-scope denies
+    expression: |-
+      [{{ include "tenure.cel.username" . }}].map(user,
+        user in {{ keys $scope.groups | sortAlpha | toJson }} && variables.space == request.namespace{{ with .Values.namespaces }} && !(request.namespace in {{ toJson . }}){{ end }} ?
+        variables.leases.filter(l, l != '' && !(l in dyn({{ toJson $scope.leases }})[?user].orValue([]))) : [])[0]
+  {{- end }}
   validations:
   - expression: |-
       variables.lease == '' || (
@@ -204,6 +236,13 @@ spec:
       "tenure: the service account " + variables.account + " may not {{ initial $verbs | join ", " }} and {{ last $verbs }} the Lease " + variables.leases.join(", ") + " in the namespace " + variables.space + ", so its pods would never hold it. Is the name right? Each name in each namespace is a lock of its own. If so, allow it: " +
       "kubectl -n " + variables.space + " create role " + variables.role + " --verb={{ join "," $withReports }} --resource=leases.coordination.k8s.io,tenures.tenure.dev,tenures.tenure.dev/status" + variables.leases.map(l, " --resource-name=" + l).join('') +
       " && kubectl -n " + variables.space + " create rolebinding " + variables.role + " --role=" + variables.role + " --serviceaccount=" + request.namespace + ":" + variables.account
+  {{- if $scope.groups }}
+  - expression: variables.outOfScope.size() == 0
+    reason: Forbidden
+    messageExpression: |-
+      "tenure: the service account " + variables.account + " is listed under `groups` in the values of the chart, so the policy tenure-group-scope denies it the Lease " + variables.outOfScope[0] +
+      ", and its pods would never hold it. Add the lease under `leases`, or use another account"
+  {{- end }}
 {{ include "tenure.binds" (dict "chart" . "name" "tenure-rights-pod" "policy" "tenure-rights") }}
   matchResources:
     resourceRules:
@@ -216,7 +255,7 @@ spec:
     {{- end }}
 ---
 # Warnings alone: what goes wrong while tenure.dev/exec holds the command back on a standby,
-# and a job whose command nothing holds back.
+# and work that runs without the lease.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
@@ -249,6 +288,12 @@ spec:
     expression: "variables.overlaps && !variables.shards"
   - name: unready
     expression: "!variables.readyStandby && variables.guarded.exists(c, has(c.readinessProbe))"
+  - name: disabled
+    expression: |-
+      variables.guarded.filter(c, c.?env.orValue([]).exists(e, e.name == 'TENURE_DISABLED' &&
+        (has(e.valueFrom) || !(e.?value.orValue('') in ['', '0', 'false', 'False', 'FALSE']))))
+  - name: hooked
+    expression: variables.guarded.filter(c, c.?lifecycle.postStart.hasValue())
   - name: labelled
     expression: "{{ .Values.sidecar.labelPod }} || variables.notes[?'tenure.dev/flags'].orValue('').contains('--label-pod')"
   validations:
@@ -258,10 +303,17 @@ spec:
       variables.guarded.all(c, (variables.wrapsProbes && variables.unwrapped.exists(u, u.name == c.name)) ||
         [c.?livenessProbe, c.?startupProbe].all(p, !p.hasValue() || p.?exec.command[?0].orValue('') == '/tenure/tenure'))
     message: "tenure: on a standby the command does not run yet, so an unwrapped livenessProbe or startupProbe restarts it again and again. Let Tenure wrap the command and its probes (tenure.dev/probes: wrap, with a current image), or remove the probe"
-  - expression: "!('tenure.dev/exec' in variables.defaulted) || variables.preferred == variables.first.name"
+  - expression: "!variables.guessed"
     messageExpression: |-
-      "tenure: tenure.dev/exec: \"true\" guards the container " + variables.main + ", and " + (variables.main == variables.preferred ? string(variables.first.name) : variables.preferred) +
+      "tenure: tenure.dev/exec: \"true\" guards the container " + variables.main + ", and " +
+      ([variables.preferred] + variables.pod.spec.containers.map(c, string(c.name))).filter(name, name != variables.main)[0] +
       " runs without the lease. Write the name of the container that must wait"
+  - expression: variables.disabled.size() == 0
+    messageExpression: |-
+      "tenure: container " + variables.disabled[0].name + " sets TENURE_DISABLED, so its command runs on every pod without the lease. Remove the variable"
+  - expression: variables.hooked.size() == 0
+    messageExpression: |-
+      "tenure: the postStart hook of container " + variables.hooked[0].name + " runs without the lease, also on standbys, where the command has not started. Move its work into the command or into --on-acquire"
   - expression: "!variables.hasStandbys || !variables.unready"
     message: "tenure: on a standby the readinessProbe fails, so a roll-out never ends. Add the annotation tenure.dev/standby: ready. If a Service selects these pods, also set sidecar.labelPod=true in the chart and add tenure.dev/role: holder to its selector"
   - expression: "!variables.overlaps || !variables.shards || !variables.unready"

@@ -28,8 +28,10 @@ spec:
     expression: variables.pod.?metadata.annotations[?'tenure.dev/group'].orValue('')
   - name: account
     expression: variables.pod.spec.?serviceAccountName.orValue('default')
+  {{- include "tenure.cel.sidecarFlags" . | nindent 2 }}
   - name: space  # of the group
-    expression: "(variables.pod.?metadata.annotations[?'tenure.dev/flags'].orValue('') + ' --namespace=' + request.namespace).find('(^| )(-n|--namespace)[= ]+[a-z0-9][-a-z0-9]*').find('[a-z0-9][-a-z0-9]*$')"
+    expression: |-
+      {{ include "tenure.cel.leaseNamespace" . }}
   # One expression can afford only two checks.
   {{- range $verbs }}
   - name: may{{ title . }}
@@ -45,6 +47,15 @@ spec:
       "List it under `groups` in the values of the chart, or allow it for every Lease of the namespace: " +
       "kubectl -n " + variables.space + " create role " + variables.role + " --verb={{ join "," $verbs }} --resource=leases.coordination.k8s.io" +
       " && kubectl -n " + variables.space + " create rolebinding " + variables.role + " --role=" + variables.role + " --serviceaccount=" + request.namespace + ":" + variables.account
+  {{- with (include "tenure.scope" . | fromJson).groups }}
+  - expression: |-
+      variables.group == '' || variables.space != request.namespace ||
+      variables.group in {{ toJson . }}[?({{ include "tenure.cel.username" . }})].orValue([string(variables.group)])
+    reason: Forbidden
+    messageExpression: |-
+      "tenure: the service account " + variables.account + " is listed under `groups` in the values of the chart, so the policy tenure-group-scope denies it the group " + variables.group +
+      ". Add that group under `groups`, or use another account"
+  {{- end }}
 {{ include "tenure.binds" (dict "chart" . "name" "tenure-group-rights-pod" "policy" "tenure-group-rights") }}
   matchResources:
     resourceRules:

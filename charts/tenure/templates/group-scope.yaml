@@ -1,18 +1,9 @@
 {{- if and .Values.groups (include "tenure.canValidate" .) }}
-{{- $groups := dict }}
-{{- $leases := dict }}
+{{- $scope := include "tenure.scope" . | fromJson }}
+{{- $groups := $scope.groups }}
+{{- $leases := $scope.leases }}
 {{- $namespaces := list }}
-{{- range .Values.groups }}
-{{- $account := printf "system:serviceaccount:%s:%s" .namespace (.serviceAccount | default "default") }}
-{{- $_ := set $groups $account (append (get $groups $account | default list) .name | uniq) }}
-{{- $namespaces = append $namespaces .namespace | uniq }}
-{{- end }}
-{{- range .Values.leases }}
-{{- $account := printf "system:serviceaccount:%s:%s" .namespace (.serviceAccount | default "default") }}
-{{- if hasKey $groups $account }}
-{{- $_ := set $leases $account (concat (get $leases $account | default list) (include "tenure.leaseNames" (dict "lease" .name "slots" .slots) | fromJsonArray)) }}
-{{- end }}
-{{- end }}
+{{- range .Values.groups }}{{ $namespaces = append $namespaces .namespace | uniq }}{{ end }}
 # Narrows the Role of a group, which covers every Lease of its namespace. It survives
 # `helm uninstall`, as that Role does.
 apiVersion: admissionregistration.k8s.io/v1

@@ -39,7 +39,11 @@ spec:
   {{- include "tenure.cel.annotations" . | nindent 2 }}
   - name: controllers  # containers that get the program and the control socket
     expression: variables.exec + variables.control
-  - name: flags
+  {{- include "tenure.cel.sidecarFlags" . | nindent 2 }}
+  - name: probePort
+    expression: |-
+      {{ include "tenure.cel.probePort" . }}
+  - name: words
     expression: variables.notes[?'tenure.dev/flags'].orValue('').findAll(r'\S+')
   - name: run
     expression: |-
@@ -84,6 +88,10 @@ spec:
   - name: resources
     expression: |-
       [variables.notes[?'tenure.dev/resources'].orValue('')].filter(text, text.matches({{ toJson $forms.resources.pattern }})).join('').findAll(r'[^,\s]+')
+  # The containers' requests must fit into the pod's, which may leave no room for defaults.
+  - name: podLevel
+    expression: |-
+      ['cpu', 'memory'].filter(name, name in variables.pod.spec.?resources.requests.orValue({}) || name in variables.pod.spec.?resources.limits.orValue({}))
   - name: volumes
     expression: |-
       variables.controllers.size() > 0 ?
@@ -91,7 +99,7 @@ spec:
       dyn({{ include "tenure.cel" (include "tenure.volumes" $without | fromYamlArray) }})
   {{- range $name, $settings := dict "controlled" $with "alone" $without }}
   {{- $sidecar := include "tenure.sidecar" $settings | fromYaml }}
-  {{- $_ := set $sidecar "args" (printf "cel:variables.run.map(w, dyn(w)) + %s + variables.flags.map(f, dyn(f))" (include "tenure.cel" (rest $sidecar.args))) }}
+  {{- $_ := set $sidecar "args" (printf "cel:variables.run.map(w, dyn(w)) + %s + variables.words.map(w, dyn(w))" (include "tenure.cel" (rest $sidecar.args))) }}
   - name: {{ $name }}
     expression: |-
       {{ include "tenure.cel" $sidecar }}
@@ -103,12 +111,14 @@ spec:
   # mutations the API server drops empty lists.
   mutations:
   # 1. Volumes, pull secrets and the gate. Another policy may put a container first before
-  #    this one runs again, so "true" is replaced by what it means.
+  #    this one runs again, so "true" is replaced by what it means. A guess is recorded for
+  #    `tenure check`.
   - patchType: JSONPatch
     jsonPatch:
       expression: |-
         variables.defaulted.map(k,
           JSONPatch{op: "add", path: "/metadata/annotations/" + jsonpatch.escapeKey(k), value: (k == 'tenure.dev/exec' ? variables.exec : variables.control).join(',')}) +
+        (variables.guessed ? [JSONPatch{op: "add", path: "/metadata/annotations/inject.tenure.dev~1guessed-container", value: variables.main}] : []) +
         {{- with .Values.sidecar.imagePullSecrets }}
         (variables.sidecarAt.size() > 0 ? [] :
           (has(object.spec.imagePullSecrets) ? [] : [JSONPatch{op: "add", path: "/spec/imagePullSecrets", value: []}]) +
@@ -121,7 +131,8 @@ spec:
         object.spec.?schedulingGates.orValue([]).transformList(i, g, g.name == 'tenure.dev/inject',
           JSONPatch{op: "remove", path: "/spec/schedulingGates/" + string(i)})
   # 2. Variables and mounts: the status socket for all, the program and the control socket for
-  #    the containers that asked.
+  #    the containers that asked. A variable comes first if one of the container's own refers
+  #    to it, because Kubernetes expands only those that come earlier.
   {{- $controls := "t.container.name in variables.controllers" }}
   {{- $probed := "t.container.name in variables.probed" }}
   - patchType: JSONPatch
@@ -136,7 +147,8 @@ spec:
           (list "variables.job && t.container.name in variables.wrapped" (include "tenure.jobName" . | fromYaml))
           (list $probed $probing.env) }} +
         variables.targets.filter(t, {{ first . }} && !t.container.?env.orValue([]).exists(e, e.name == {{ toJson (last .).name }})).map(t,
-          JSONPatch{op: "add", path: t.path + "/env/-", value: {{ include "tenure.cel" (last .) }}})
+          JSONPatch{op: "add", path: t.path + (t.container.?env.orValue([]).exists(e, e.?value.orValue('').contains('$({{ (last .).name }})')) ? "/env/0" : "/env/-"),
+            value: {{ include "tenure.cel" (last .) }}})
         {{- end }}
         {{- range list (list "true" $reader.volumeMounts) (list $controls $controller.volumeMounts) (list $probed (list $probing.mount)) }}
         {{- $condition := first . }}
@@ -150,12 +162,11 @@ spec:
   - patchType: JSONPatch
     jsonPatch:
       expression: |-
-        variables.targets.filter(t, t.container.name in variables.wrapped).map(t, [t.container].map(c, [{{ include "tenure.cel.words" "exec-flags" }}].map(flags,
+        variables.targets.filter(t, t.container.name in variables.wrapped).map(t, [t.container].map(c,
           JSONPatch{op: "add", path: t.path + "/command", value: ["/tenure/tenure", "exec"] +
-            (variables.lease.contains(',') && !flags.exists(f, f == '--lease' || f.startsWith('--lease=')) &&
-              !flags.join(' ').matches('{{ include "tenure.groupFlags" . }}') ? ['--lease', string(variables.lease)] : []) +
+            {{ include "tenure.cel.leaseArguments" . }} +
             (c.name in variables.probed ? ['--probe-state={{ $probing.mount.mountPath }}/' + c.name] : []) +
-            flags + ["--"] + c.?command.orValue({{ include "tenure.cel.words" "command" }})})[0])[0]) +
+            {{ include "tenure.cel.words" "exec-flags" }} + ["--"] + c.?command.orValue({{ include "tenure.cel.words" "command" }})})[0]) +
         {{- range $kind := list "liveness" "readiness" }}
         variables.targets.filter(t, {{ $probed }}{{ if eq $kind "readiness" }} && variables.readyStandby{{ end }} &&
             (has(t.container.{{ $kind }}Probe) || has(t.container.startupProbe))).map(t, [t.container].map(c,
@@ -185,6 +196,9 @@ spec:
         {{ index . 0 }} ? [] : ['/spec/initContainers/' + string({{ index . 1 }})].map(path,
           (has(object.spec.initContainers) ? [] : [JSONPatch{op: "add", path: "/spec/initContainers", value: []}]) +
           [JSONPatch{op: "add", path: path, value: {{ index . 2 }}}] +
+          {{- range $side := list "requests" "limits" }}
+          variables.podLevel.filter(name, name in {{ get $open.values.resources $side | keys | sortAlpha | toJson }}).map(name, JSONPatch{op: "remove", path: path + "/resources/{{ $side }}/" + name}) +
+          {{- end }}
           variables.resources.map(r, JSONPatch{op: "add", path: path + "/resources/" + r.split('=')[0].replace('.', '/'), value: r.split('=')[1]}) +
           (variables.user == 'auto' ? ['runAsUser', 'runAsGroup'].map(key, JSONPatch{op: "remove", path: path + "/securityContext/" + key}) :
            variables.user.matches({{ toJson $forms.user.pattern }}) ? [JSONPatch{op: "replace", path: path + "/securityContext/runAsUser", value: int(variables.user)}] : []))[0]

@@ -30,6 +30,7 @@ spec:
       expression: |-
         variables.defaulted.map(k,
           JSONPatch{op: "add", path: "/metadata/annotations/" + jsonpatch.escapeKey(k), value: (k == 'tenure.dev/exec' ? variables.exec : variables.control).join(',')}) +
+        (variables.guessed ? [JSONPatch{op: "add", path: "/metadata/annotations/inject.tenure.dev~1guessed-container", value: variables.main}] : []) +
         (has(object.spec.volumes) ? [] : [JSONPatch{op: "add", path: "/spec/volumes", value: []}]) +
         (variables.volumes + (variables.probed.size() > 0 ? [dyn({"emptyDir": dyn({}), "name": dyn("tenure-probe")})] : [])).filter(v,
           !object.spec.?volumes.orValue([]).exists(own, own.name == v.name)).map(v, JSONPatch{op: "add", path: "/spec/volumes/-", value: v}) +
@@ -41,15 +42,20 @@ spec:
         variables.targets.filter(t, !has(t.container.env)).map(t, JSONPatch{op: "add", path: t.path + "/env", value: []}) +
         variables.targets.filter(t, !has(t.container.volumeMounts)).map(t, JSONPatch{op: "add", path: t.path + "/volumeMounts", value: []}) +
         variables.targets.filter(t, true && !t.container.?env.orValue([]).exists(e, e.name == "TENURE_SOCKET")).map(t,
-          JSONPatch{op: "add", path: t.path + "/env/-", value: {"name": dyn("TENURE_SOCKET"), "value": dyn("/run/tenure/tenure.sock")}}) +
+          JSONPatch{op: "add", path: t.path + (t.container.?env.orValue([]).exists(e, e.?value.orValue('').contains('$(TENURE_SOCKET)')) ? "/env/0" : "/env/-"),
+            value: {"name": dyn("TENURE_SOCKET"), "value": dyn("/run/tenure/tenure.sock")}}) +
         variables.targets.filter(t, t.container.name in variables.controllers && !t.container.?env.orValue([]).exists(e, e.name == "TENURE_SIGNAL_SCOPE")).map(t,
-          JSONPatch{op: "add", path: t.path + "/env/-", value: {"name": dyn("TENURE_SIGNAL_SCOPE"), "value": dyn("command")}}) +
+          JSONPatch{op: "add", path: t.path + (t.container.?env.orValue([]).exists(e, e.?value.orValue('').contains('$(TENURE_SIGNAL_SCOPE)')) ? "/env/0" : "/env/-"),
+            value: {"name": dyn("TENURE_SIGNAL_SCOPE"), "value": dyn("command")}}) +
         variables.targets.filter(t, variables.job && t.container.name in variables.controllers && !t.container.?env.orValue([]).exists(e, e.name == "JOB_UID")).map(t,
-          JSONPatch{op: "add", path: t.path + "/env/-", value: {"name": dyn("JOB_UID"), "valueFrom": dyn({"fieldRef": dyn({"fieldPath": dyn("metadata.labels['batch.kubernetes.io/controller-uid']")})})}}) +
+          JSONPatch{op: "add", path: t.path + (t.container.?env.orValue([]).exists(e, e.?value.orValue('').contains('$(JOB_UID)')) ? "/env/0" : "/env/-"),
+            value: {"name": dyn("JOB_UID"), "valueFrom": dyn({"fieldRef": dyn({"fieldPath": dyn("metadata.labels['batch.kubernetes.io/controller-uid']")})})}}) +
         variables.targets.filter(t, variables.job && t.container.name in variables.wrapped && !t.container.?env.orValue([]).exists(e, e.name == "JOB_NAME")).map(t,
-          JSONPatch{op: "add", path: t.path + "/env/-", value: {"name": dyn("JOB_NAME"), "valueFrom": dyn({"fieldRef": dyn({"fieldPath": dyn("metadata.labels['batch.kubernetes.io/job-name']")})})}}) +
+          JSONPatch{op: "add", path: t.path + (t.container.?env.orValue([]).exists(e, e.?value.orValue('').contains('$(JOB_NAME)')) ? "/env/0" : "/env/-"),
+            value: {"name": dyn("JOB_NAME"), "valueFrom": dyn({"fieldRef": dyn({"fieldPath": dyn("metadata.labels['batch.kubernetes.io/job-name']")})})}}) +
         variables.targets.filter(t, t.container.name in variables.probed && !t.container.?env.orValue([]).exists(e, e.name == "TENURE_POD_IP")).map(t,
-          JSONPatch{op: "add", path: t.path + "/env/-", value: {"name": dyn("TENURE_POD_IP"), "valueFrom": dyn({"fieldRef": dyn({"fieldPath": dyn("status.podIP")})})}}) +
+          JSONPatch{op: "add", path: t.path + (t.container.?env.orValue([]).exists(e, e.?value.orValue('').contains('$(TENURE_POD_IP)')) ? "/env/0" : "/env/-"),
+            value: {"name": dyn("TENURE_POD_IP"), "valueFrom": dyn({"fieldRef": dyn({"fieldPath": dyn("status.podIP")})})}}) +
         variables.targets.filter(t, true && !t.container.?volumeMounts.orValue([]).exists(m, m.name == "tenure-status" && m.mountPath == "/run/tenure")).map(t,
           JSONPatch{op: "add", path: t.path + "/volumeMounts/-", value: {"mountPath": dyn("/run/tenure"), "name": dyn("tenure-status"), "readOnly": dyn(true)}}) +
         variables.targets.filter(t, t.container.name in variables.controllers && !t.container.?volumeMounts.orValue([]).exists(m, m.name == "tenure-bin" && m.mountPath == "/tenure")).map(t,
@@ -61,12 +67,11 @@ spec:
     patchType: JSONPatch
   - jsonPatch:
       expression: |-
-        variables.targets.filter(t, t.container.name in variables.wrapped).map(t, [t.container].map(c, [variables.notes[?('tenure.dev/exec-flags.' + c.name)].orValue(variables.notes[?'tenure.dev/exec-flags'].orValue('')).findAll(r'\S+')].map(flags,
+        variables.targets.filter(t, t.container.name in variables.wrapped).map(t, [t.container].map(c,
           JSONPatch{op: "add", path: t.path + "/command", value: ["/tenure/tenure", "exec"] +
-            (variables.lease.contains(',') && !flags.exists(f, f == '--lease' || f.startsWith('--lease=')) &&
-              !flags.join(' ').matches('(^| )--(lock|shards)[= ]') ? ['--lease', string(variables.lease)] : []) +
+            (variables.lease.contains(',') && !variables.notes[?('tenure.dev/exec-flags.' + c.name)].orValue(variables.notes[?'tenure.dev/exec-flags'].orValue('')).findAll(r'\S+').join(' ').matches(r'(^|\s)(--lease([=\s]|$)|-l)|(^| )--(lock|shards)[= ]') ? ['--lease', string(variables.lease)] : []) +
             (c.name in variables.probed ? ['--probe-state=/run/tenure-probe/' + c.name] : []) +
-            flags + ["--"] + c.?command.orValue(variables.notes[?('tenure.dev/command.' + c.name)].orValue(variables.notes[?'tenure.dev/command'].orValue('')).findAll(r'\S+'))})[0])[0]) +
+            variables.notes[?('tenure.dev/exec-flags.' + c.name)].orValue(variables.notes[?'tenure.dev/exec-flags'].orValue('')).findAll(r'\S+') + ["--"] + c.?command.orValue(variables.notes[?('tenure.dev/command.' + c.name)].orValue(variables.notes[?'tenure.dev/command'].orValue('')).findAll(r'\S+'))})[0]) +
         variables.targets.filter(t, t.container.name in variables.probed &&
             (has(t.container.livenessProbe) || has(t.container.startupProbe))).map(t, [t.container].map(c,
           JSONPatch{op: "add", path: t.path + "/livenessProbe", value: {
@@ -141,6 +146,8 @@ spec:
         variables.sidecarAt.size() > 0 ? [] : ['/spec/initContainers/' + string(variables.behindProxies)].map(path,
           (has(object.spec.initContainers) ? [] : [JSONPatch{op: "add", path: "/spec/initContainers", value: []}]) +
           [JSONPatch{op: "add", path: path, value: variables.controllers.size() > 0 ? variables.controlled : variables.alone}] +
+          variables.podLevel.filter(name, name in ["cpu","memory"]).map(name, JSONPatch{op: "remove", path: path + "/resources/requests/" + name}) +
+          variables.podLevel.filter(name, name in ["memory"]).map(name, JSONPatch{op: "remove", path: path + "/resources/limits/" + name}) +
           variables.resources.map(r, JSONPatch{op: "add", path: path + "/resources/" + r.split('=')[0].replace('.', '/'), value: r.split('=')[1]}) +
           (variables.user == 'auto' ? ['runAsUser', 'runAsGroup'].map(key, JSONPatch{op: "remove", path: path + "/securityContext/" + key}) :
            variables.user.matches("^(auto|[1-9][0-9]{0,9})$") ? [JSONPatch{op: "replace", path: path + "/securityContext/runAsUser", value: int(variables.user)}] : []))[0]
@@ -150,6 +157,8 @@ spec:
         variables.installAt.size() > 0 || variables.controllers.size() == 0 ? [] : ['/spec/initContainers/' + string(variables.sidecarAt[0] + 1)].map(path,
           (has(object.spec.initContainers) ? [] : [JSONPatch{op: "add", path: "/spec/initContainers", value: []}]) +
           [JSONPatch{op: "add", path: path, value: variables.install}] +
+          variables.podLevel.filter(name, name in ["cpu","memory"]).map(name, JSONPatch{op: "remove", path: path + "/resources/requests/" + name}) +
+          variables.podLevel.filter(name, name in ["memory"]).map(name, JSONPatch{op: "remove", path: path + "/resources/limits/" + name}) +
           variables.resources.map(r, JSONPatch{op: "add", path: path + "/resources/" + r.split('=')[0].replace('.', '/'), value: r.split('=')[1]}) +
           (variables.user == 'auto' ? ['runAsUser', 'runAsGroup'].map(key, JSONPatch{op: "remove", path: path + "/securityContext/" + key}) :
            variables.user.matches("^(auto|[1-9][0-9]{0,9})$") ? [JSONPatch{op: "replace", path: path + "/securityContext/runAsUser", value: int(variables.user)}] : []))[0]
@@ -185,6 +194,10 @@ spec:
       ['tenure.dev/exec', 'tenure.dev/control'].filter(k, variables.notes[?k].orValue('') == 'true' ||
         (k == 'tenure.dev/control' && 'tenure.dev/group' in variables.notes && !variables.notes[?k].orValue('').matches(r'[^,\s]')))
     name: defaulted
+  - expression: |-
+      'tenure.dev/exec' in variables.defaulted && variables.pod.spec.containers.size() > 1 &&
+      variables.notes[?'kubectl.kubernetes.io/default-container'].orValue('') != variables.first.name
+    name: guessed
   - expression: '''tenure.dev/exec'' in variables.defaulted ? [variables.main] : variables.notes[?''tenure.dev/exec''].orValue('''').findAll(r''[^,\s]+'')'
     name: exec
   - expression: '''tenure.dev/control'' in variables.defaulted ? [variables.main] + [variables.preferred].filter(name,
@@ -200,8 +213,17 @@ spec:
     name: wrapsProbes
   - expression: variables.exec + variables.control
     name: controllers
-  - expression: variables.notes[?'tenure.dev/flags'].orValue('').findAll(r'\S+')
+  - expression: |-
+      string(variables.pod.?metadata.annotations[?'tenure.dev/flags'].orValue('')).findAll(r'(--(lease|slots|namespace|group|lock-rate|rebalance-delay|generation-offset|preset|ride-out|stop-budget|lease-duration|renew-deadline|renew-interval|min-renew-interval|drift-allowance|absent-lease|min-generation|max-foreign-duration|step-aside-after|pod-name|pod-uid|kubeconfig|context|embedded-port|embedded-versions|instance|status-socket|control-socket|control-socket-mode|control-socket-group|status-port|probe-port|readiness-policy|host-network|drain-timeout|hand-over-timeout|reader-grace|log-format|log-level|color|config|timeout|timeout-code|on-uncertain|kill-margin|run-id|hold-at-least|probe-state|socket|lock|shards|fence|on-acquire|signal-scope|stop-signal|reload-signal|leftover-timeout)|-[Elnt])\s+-?[^-\s]\S*|\S+').map(f,
+        f.matches(r'^-[Elnt]') ? '--' + {"E":"timeout-code","l":"lease","n":"namespace","t":"timeout"}[f.substring(1, 2)] + '=' + f.substring(2).trim() :
+        f.matches(r'^--(no-)?(foreign-contenders|watch|embedded|status-tcp|probe|allow-host-network-tcp|events|tenure-resource|label-pod|client-go-metric-alias|direct|skip-if-held|once|rerun)(=(|true|True|TRUE|false|False|FALSE))?$') ?
+          f.split('=')[0].replace('--no-', '--') + '=' + string(f.startsWith('--no-') == f.matches('=[fF]')) : f.findAll(r'\S+').join('='))
     name: flags
+  - expression: '[[7422] + variables.flags.filter(f, f.matches(r''^--probe-port=(0*([0-9]{1,4}|[0-5][0-9]{4}|6[0-4][0-9]{3}|65[0-4][0-9]{2}|655[0-2][0-9]|6553[0-5]))$'')).map(f,
+      int(f.split(''='')[1])).filter(port, port > 0)].map(items, items[items.size() - 1])[0]'
+    name: probePort
+  - expression: variables.notes[?'tenure.dev/flags'].orValue('').findAll(r'\S+')
+    name: words
   - expression: '[''run''] + (''tenure.dev/lease'' in variables.notes ? [''--lease'', string(variables.notes[''tenure.dev/lease''])]
       : []) + (''tenure.dev/group'' in variables.notes ? [''--group'', string(variables.notes[''tenure.dev/group''])]
       : [])'
@@ -243,12 +265,15 @@ spec:
     name: user
   - expression: '[variables.notes[?''tenure.dev/resources''].orValue('''')].filter(text, text.matches("^[,\\s]*((requests|limits)\\.(cpu|memory|ephemeral-storage)=[0-9]+(\\.[0-9]+)?(m|k|[MGT]|[KMGT]i)?([,\\s]+|$))*$")).join('''').findAll(r''[^,\s]+'')'
     name: resources
+  - expression: '[''cpu'', ''memory''].filter(name, name in variables.pod.spec.?resources.requests.orValue({})
+      || name in variables.pod.spec.?resources.limits.orValue({}))'
+    name: podLevel
   - expression: |-
       variables.controllers.size() > 0 ?
       dyn([dyn({"emptyDir": dyn({}), "name": dyn("tenure-status")}), dyn({"emptyDir": dyn({}), "name": dyn("tenure-control")}), dyn({"emptyDir": dyn({}), "name": dyn("tenure-bin")}), dyn({"name": dyn("tenure-token"), "projected": dyn({"sources": dyn([dyn({"serviceAccountToken": dyn({"expirationSeconds": dyn(3600), "path": dyn("token")})}), dyn({"configMap": dyn({"items": dyn([dyn({"key": dyn("ca.crt"), "path": dyn("ca.crt")})]), "name": dyn("kube-root-ca.crt")})}), dyn({"downwardAPI": dyn({"items": dyn([dyn({"fieldRef": dyn({"fieldPath": dyn("metadata.namespace")}), "path": dyn("namespace")})])})})])})})]) :
       dyn([dyn({"emptyDir": dyn({}), "name": dyn("tenure-status")}), dyn({"name": dyn("tenure-token"), "projected": dyn({"sources": dyn([dyn({"serviceAccountToken": dyn({"expirationSeconds": dyn(3600), "path": dyn("token")})}), dyn({"configMap": dyn({"items": dyn([dyn({"key": dyn("ca.crt"), "path": dyn("ca.crt")})]), "name": dyn("kube-root-ca.crt")})}), dyn({"downwardAPI": dyn({"items": dyn([dyn({"fieldRef": dyn({"fieldPath": dyn("metadata.namespace")}), "path": dyn("namespace")})])})})])})})])
     name: volumes
-  - expression: '{"args": dyn(variables.run.map(w, dyn(w)) + [] + variables.flags.map(f, dyn(f))), "env":
+  - expression: '{"args": dyn(variables.run.map(w, dyn(w)) + [] + variables.words.map(w, dyn(w))), "env":
       dyn([dyn({"name": dyn("POD_NAME"), "valueFrom": dyn({"fieldRef": dyn({"fieldPath": dyn("metadata.name")})})}),
       dyn({"name": dyn("POD_UID"), "valueFrom": dyn({"fieldRef": dyn({"fieldPath": dyn("metadata.uid")})})}),
       dyn({"name": dyn("POD_NAMESPACE"), "valueFrom": dyn({"fieldRef": dyn({"fieldPath": dyn("metadata.namespace")})})}),
@@ -258,19 +283,20 @@ spec:
       "value": dyn(variables.drain)}), dyn({"name": dyn("TENURE_READER_GRACE"), "value": dyn("250ms")}),
       dyn({"name": dyn("TENURE_STATUS_TCP"), "value": dyn("false")})]), "image": dyn("registry.example.com/tenure:X.Y.Z"),
       "imagePullPolicy": dyn("IfNotPresent"), "livenessProbe": dyn({"httpGet": dyn({"path": dyn("/livez"),
-      "port": dyn(7422)}), "periodSeconds": dyn(10), "timeoutSeconds": dyn(5)}), "name": dyn("tenure"),
-      "ports": dyn([dyn({"containerPort": dyn(7422), "name": dyn("tenure-probe")})]), "readinessProbe":
-      dyn({"failureThreshold": dyn(2), "httpGet": dyn({"path": dyn("/readyz"), "port": dyn(7422)}), "periodSeconds":
-      dyn(2), "timeoutSeconds": dyn(1)}), "resources": dyn({"limits": dyn({"memory": dyn("32Mi")}), "requests":
-      dyn({"cpu": dyn("10m"), "memory": dyn("16Mi")})}), "restartPolicy": dyn("Always"), "securityContext":
-      dyn({"allowPrivilegeEscalation": dyn(false), "capabilities": dyn({"drop": dyn([dyn("ALL")])}), "readOnlyRootFilesystem":
-      dyn(true), "runAsGroup": dyn(65532), "runAsNonRoot": dyn(true), "runAsUser": dyn(65532), "seccompProfile":
-      dyn({"type": dyn("RuntimeDefault")})}), "startupProbe": dyn({"failureThreshold": dyn(60), "httpGet":
-      dyn({"path": dyn("/livez"), "port": dyn(7422)}), "periodSeconds": dyn(1)}), "volumeMounts": dyn([dyn({"mountPath":
-      dyn("/run/tenure"), "name": dyn("tenure-status")}), dyn({"mountPath": dyn("/var/run/secrets/kubernetes.io/serviceaccount"),
-      "name": dyn("tenure-token"), "readOnly": dyn(true)})])}'
+      "port": dyn(variables.probePort)}), "periodSeconds": dyn(10), "timeoutSeconds": dyn(5)}), "name":
+      dyn("tenure"), "ports": dyn([dyn({"containerPort": dyn(variables.probePort), "name": dyn("tenure-probe")})]),
+      "readinessProbe": dyn({"failureThreshold": dyn(2), "httpGet": dyn({"path": dyn("/readyz"), "port":
+      dyn(variables.probePort)}), "periodSeconds": dyn(2), "timeoutSeconds": dyn(1)}), "resources": dyn({"limits":
+      dyn({"memory": dyn("32Mi")}), "requests": dyn({"cpu": dyn("10m"), "memory": dyn("16Mi")})}), "restartPolicy":
+      dyn("Always"), "securityContext": dyn({"allowPrivilegeEscalation": dyn(false), "capabilities": dyn({"drop":
+      dyn([dyn("ALL")])}), "readOnlyRootFilesystem": dyn(true), "runAsGroup": dyn(65532), "runAsNonRoot":
+      dyn(true), "runAsUser": dyn(65532), "seccompProfile": dyn({"type": dyn("RuntimeDefault")})}), "startupProbe":
+      dyn({"failureThreshold": dyn(60), "httpGet": dyn({"path": dyn("/livez"), "port": dyn(variables.probePort)}),
+      "periodSeconds": dyn(1)}), "volumeMounts": dyn([dyn({"mountPath": dyn("/run/tenure"), "name": dyn("tenure-status")}),
+      dyn({"mountPath": dyn("/var/run/secrets/kubernetes.io/serviceaccount"), "name": dyn("tenure-token"),
+      "readOnly": dyn(true)})])}'
     name: alone
-  - expression: '{"args": dyn(variables.run.map(w, dyn(w)) + [] + variables.flags.map(f, dyn(f))), "env":
+  - expression: '{"args": dyn(variables.run.map(w, dyn(w)) + [] + variables.words.map(w, dyn(w))), "env":
       dyn([dyn({"name": dyn("POD_NAME"), "valueFrom": dyn({"fieldRef": dyn({"fieldPath": dyn("metadata.name")})})}),
       dyn({"name": dyn("POD_UID"), "valueFrom": dyn({"fieldRef": dyn({"fieldPath": dyn("metadata.uid")})})}),
       dyn({"name": dyn("POD_NAMESPACE"), "valueFrom": dyn({"fieldRef": dyn({"fieldPath": dyn("metadata.namespace")})})}),
@@ -281,18 +307,18 @@ spec:
       "value": dyn(variables.drain)}), dyn({"name": dyn("TENURE_READER_GRACE"), "value": dyn("250ms")}),
       dyn({"name": dyn("TENURE_STATUS_TCP"), "value": dyn("false")})]), "image": dyn("registry.example.com/tenure:X.Y.Z"),
       "imagePullPolicy": dyn("IfNotPresent"), "livenessProbe": dyn({"httpGet": dyn({"path": dyn("/livez"),
-      "port": dyn(7422)}), "periodSeconds": dyn(10), "timeoutSeconds": dyn(5)}), "name": dyn("tenure"),
-      "ports": dyn([dyn({"containerPort": dyn(7422), "name": dyn("tenure-probe")})]), "readinessProbe":
-      dyn({"failureThreshold": dyn(2), "httpGet": dyn({"path": dyn("/readyz"), "port": dyn(7422)}), "periodSeconds":
-      dyn(2), "timeoutSeconds": dyn(1)}), "resources": dyn({"limits": dyn({"memory": dyn("32Mi")}), "requests":
-      dyn({"cpu": dyn("10m"), "memory": dyn("16Mi")})}), "restartPolicy": dyn("Always"), "securityContext":
-      dyn({"allowPrivilegeEscalation": dyn(false), "capabilities": dyn({"drop": dyn([dyn("ALL")])}), "readOnlyRootFilesystem":
-      dyn(true), "runAsGroup": dyn(65532), "runAsNonRoot": dyn(true), "runAsUser": dyn(65532), "seccompProfile":
-      dyn({"type": dyn("RuntimeDefault")})}), "startupProbe": dyn({"failureThreshold": dyn(60), "httpGet":
-      dyn({"path": dyn("/livez"), "port": dyn(7422)}), "periodSeconds": dyn(1)}), "volumeMounts": dyn([dyn({"mountPath":
-      dyn("/run/tenure"), "name": dyn("tenure-status")}), dyn({"mountPath": dyn("/run/tenure-control"),
-      "name": dyn("tenure-control")}), dyn({"mountPath": dyn("/var/run/secrets/kubernetes.io/serviceaccount"),
-      "name": dyn("tenure-token"), "readOnly": dyn(true)})])}'
+      "port": dyn(variables.probePort)}), "periodSeconds": dyn(10), "timeoutSeconds": dyn(5)}), "name":
+      dyn("tenure"), "ports": dyn([dyn({"containerPort": dyn(variables.probePort), "name": dyn("tenure-probe")})]),
+      "readinessProbe": dyn({"failureThreshold": dyn(2), "httpGet": dyn({"path": dyn("/readyz"), "port":
+      dyn(variables.probePort)}), "periodSeconds": dyn(2), "timeoutSeconds": dyn(1)}), "resources": dyn({"limits":
+      dyn({"memory": dyn("32Mi")}), "requests": dyn({"cpu": dyn("10m"), "memory": dyn("16Mi")})}), "restartPolicy":
+      dyn("Always"), "securityContext": dyn({"allowPrivilegeEscalation": dyn(false), "capabilities": dyn({"drop":
+      dyn([dyn("ALL")])}), "readOnlyRootFilesystem": dyn(true), "runAsGroup": dyn(65532), "runAsNonRoot":
+      dyn(true), "runAsUser": dyn(65532), "seccompProfile": dyn({"type": dyn("RuntimeDefault")})}), "startupProbe":
+      dyn({"failureThreshold": dyn(60), "httpGet": dyn({"path": dyn("/livez"), "port": dyn(variables.probePort)}),
+      "periodSeconds": dyn(1)}), "volumeMounts": dyn([dyn({"mountPath": dyn("/run/tenure"), "name": dyn("tenure-status")}),
+      dyn({"mountPath": dyn("/run/tenure-control"), "name": dyn("tenure-control")}), dyn({"mountPath":
+      dyn("/var/run/secrets/kubernetes.io/serviceaccount"), "name": dyn("tenure-token"), "readOnly": dyn(true)})])}'
     name: controlled
   - expression: '{"args": dyn([dyn("install"), dyn("/tenure-bin")]), "image": dyn("registry.example.com/tenure:X.Y.Z"),
       "imagePullPolicy": dyn("IfNotPresent"), "name": dyn("tenure-install"), "resources": dyn({"limits":
@@ -534,10 +560,18 @@ spec:
     message: 'tenure: on a standby the command does not run yet, so an unwrapped livenessProbe or startupProbe
       restarts it again and again. Let Tenure wrap the command and its probes (tenure.dev/probes: wrap,
       with a current image), or remove the probe'
-  - expression: '!(''tenure.dev/exec'' in variables.defaulted) || variables.preferred == variables.first.name'
+  - expression: '!variables.guessed'
     messageExpression: |-
-      "tenure: tenure.dev/exec: \"true\" guards the container " + variables.main + ", and " + (variables.main == variables.preferred ? string(variables.first.name) : variables.preferred) +
+      "tenure: tenure.dev/exec: \"true\" guards the container " + variables.main + ", and " +
+      ([variables.preferred] + variables.pod.spec.containers.map(c, string(c.name))).filter(name, name != variables.main)[0] +
       " runs without the lease. Write the name of the container that must wait"
+  - expression: variables.disabled.size() == 0
+    messageExpression: '"tenure: container " + variables.disabled[0].name + " sets TENURE_DISABLED, so
+      its command runs on every pod without the lease. Remove the variable"'
+  - expression: variables.hooked.size() == 0
+    messageExpression: '"tenure: the postStart hook of container " + variables.hooked[0].name + " runs
+      without the lease, also on standbys, where the command has not started. Move its work into the command
+      or into --on-acquire"'
   - expression: '!variables.hasStandbys || !variables.unready'
     message: 'tenure: on a standby the readinessProbe fails, so a roll-out never ends. Add the annotation
       tenure.dev/standby: ready. If a Service selects these pods, also set sidecar.labelPod=true in the
@@ -580,6 +614,10 @@ spec:
       ['tenure.dev/exec', 'tenure.dev/control'].filter(k, variables.notes[?k].orValue('') == 'true' ||
         (k == 'tenure.dev/control' && 'tenure.dev/group' in variables.notes && !variables.notes[?k].orValue('').matches(r'[^,\s]')))
     name: defaulted
+  - expression: |-
+      'tenure.dev/exec' in variables.defaulted && variables.pod.spec.containers.size() > 1 &&
+      variables.notes[?'kubectl.kubernetes.io/default-container'].orValue('') != variables.first.name
+    name: guessed
   - expression: '''tenure.dev/exec'' in variables.defaulted ? [variables.main] : variables.notes[?''tenure.dev/exec''].orValue('''').findAll(r''[^,\s]+'')'
     name: exec
   - expression: '''tenure.dev/control'' in variables.defaulted ? [variables.main] + [variables.preferred].filter(name,
@@ -604,6 +642,12 @@ spec:
     name: hasStandbys
   - expression: '!variables.readyStandby && variables.guarded.exists(c, has(c.readinessProbe))'
     name: unready
+  - expression: |-
+      variables.guarded.filter(c, c.?env.orValue([]).exists(e, e.name == 'TENURE_DISABLED' &&
+        (has(e.valueFrom) || !(e.?value.orValue('') in ['', '0', 'false', 'False', 'FALSE']))))
+    name: disabled
+  - expression: variables.guarded.filter(c, c.?lifecycle.postStart.hasValue())
+    name: hooked
   - expression: false || variables.notes[?'tenure.dev/flags'].orValue('').contains('--label-pod')
     name: labelled
 ---
@@ -688,7 +732,7 @@ spec:
     message: 'tenure: remove the quotes from tenure.dev/flags, tenure.dev/exec-flags and tenure.dev/command.
       No shell reads them: each space begins a new word. For a word with spaces, write $(NAME) and set
       NAME in the container''s env'
-  - expression: '!variables.notes[?''tenure.dev/flags''].orValue('''').matches(''--lease[= ]'')'
+  - expression: '!variables.flags.exists(f, f.split(''='')[0] == ''--lease'')'
     message: 'tenure: tenure.dev/flags: --lease belongs into tenure.dev/lease. For several leases: a,b'
   - expression: '!variables.notes[?''tenure.dev/flags''].orValue('''').matches(r''(^|\s)--group([=\s]|$)'')'
     message: 'tenure: tenure.dev/flags: --group belongs in tenure.dev/group'
@@ -741,6 +785,17 @@ spec:
       Add tenure.dev/probes: wrap'
   - expression: variables.pod.spec.?os.name.orValue('') != 'windows'
     message: 'tenure: the sidecar needs Linux, and spec.os.name says windows'
+  - expression: |-
+      !['kubernetes.io/os', 'beta.kubernetes.io/os'].exists(k, variables.pod.spec.?nodeSelector[?k].orValue('') == 'windows') &&
+      !(variables.nodeTerms.size() > 0 && variables.nodeTerms.all(term, term.?matchExpressions.orValue([]).exists(e,
+        e.key == 'kubernetes.io/os' && e.operator == 'In' && e.?values.orValue([]) == ['windows'])))
+    message: 'tenure: the sidecar needs Linux, and the nodeSelector or nodeAffinity selects Windows nodes'
+  - expression: variables.flagProblems.size() == 0
+    messageExpression: '''tenure: '' + variables.flagProblems[0]'
+  - expression: variables.clashing.size() == 0
+    messageExpression: '"tenure: container \"" + variables.clashing[0].name + "\" declares the port "
+      + string(variables.probePort) + ", which the sidecar uses for its probes. Add --probe-port=PORT
+      with a free port to tenure.dev/flags"'
   - expression: 'variables.pod.spec.?volumes.orValue([]).all(v, v.name == ''tenure-token'' ? has(v.projected)
       : !(v.name in [''tenure-status'', ''tenure-control'', ''tenure-bin'', ''tenure-probe'']) || has(v.emptyDir))'
     message: 'tenure: the pod has a volume of its own with a name that the sidecar''s volumes have: tenure-status,
@@ -774,6 +829,10 @@ spec:
       ['tenure.dev/exec', 'tenure.dev/control'].filter(k, variables.notes[?k].orValue('') == 'true' ||
         (k == 'tenure.dev/control' && 'tenure.dev/group' in variables.notes && !variables.notes[?k].orValue('').matches(r'[^,\s]')))
     name: defaulted
+  - expression: |-
+      'tenure.dev/exec' in variables.defaulted && variables.pod.spec.containers.size() > 1 &&
+      variables.notes[?'kubectl.kubernetes.io/default-container'].orValue('') != variables.first.name
+    name: guessed
   - expression: '''tenure.dev/exec'' in variables.defaulted ? [variables.main] : variables.notes[?''tenure.dev/exec''].orValue('''').findAll(r''[^,\s]+'')'
     name: exec
   - expression: '''tenure.dev/control'' in variables.defaulted ? [variables.main] + [variables.preferred].filter(name,
@@ -818,6 +877,187 @@ spec:
   - expression: variables.guarded.map(c, variables.notes[?('tenure.dev/exec-flags.' + c.name)].orValue(variables.notes[?'tenure.dev/exec-flags'].orValue('')).findAll(r'\S+').join('
       ')).filter(f, !f.matches('(^| )--direct(=true)?( |$)'))
     name: execFlags
+  - expression: |-
+      string(variables.pod.?metadata.annotations[?'tenure.dev/flags'].orValue('')).findAll(r'(--(lease|slots|namespace|group|lock-rate|rebalance-delay|generation-offset|preset|ride-out|stop-budget|lease-duration|renew-deadline|renew-interval|min-renew-interval|drift-allowance|absent-lease|min-generation|max-foreign-duration|step-aside-after|pod-name|pod-uid|kubeconfig|context|embedded-port|embedded-versions|instance|status-socket|control-socket|control-socket-mode|control-socket-group|status-port|probe-port|readiness-policy|host-network|drain-timeout|hand-over-timeout|reader-grace|log-format|log-level|color|config|timeout|timeout-code|on-uncertain|kill-margin|run-id|hold-at-least|probe-state|socket|lock|shards|fence|on-acquire|signal-scope|stop-signal|reload-signal|leftover-timeout)|-[Elnt])\s+-?[^-\s]\S*|\S+').map(f,
+        f.matches(r'^-[Elnt]') ? '--' + {"E":"timeout-code","l":"lease","n":"namespace","t":"timeout"}[f.substring(1, 2)] + '=' + f.substring(2).trim() :
+        f.matches(r'^--(no-)?(foreign-contenders|watch|embedded|status-tcp|probe|allow-host-network-tcp|events|tenure-resource|label-pod|client-go-metric-alias|direct|skip-if-held|once|rerun)(=(|true|True|TRUE|false|False|FALSE))?$') ?
+          f.split('=')[0].replace('--no-', '--') + '=' + string(f.startsWith('--no-') == f.matches('=[fF]')) : f.findAll(r'\S+').join('='))
+    name: flags
+  - expression: string(variables.lease).findAll('[^,]+')
+    name: leases
+  - expression: (variables.flags + []).filter(f, f.startsWith('--slots=')).map(f, f.split('=', 2)[1]).join(',').findAll('[^,]+').filter(n,
+      n.matches('^[0-9]{1,9}$')).map(n, int(n))
+    name: slots
+  - expression: |-
+      [{'where': dyn('tenure.dev/flags'), 'given': dyn(variables.flags),
+        'facts': dyn(['run'] + (variables.leases.size() == 1 ? ['one-lease'] : []))}] +
+      variables.guarded.map(c, {
+        'where': dyn('tenure.dev/exec-flags of container "' + c.name + '"'),
+        'given': dyn(
+          string(((variables.lease.contains(',') && !variables.notes[?('tenure.dev/exec-flags.' + c.name)].orValue(variables.notes[?'tenure.dev/exec-flags'].orValue('')).findAll(r'\S+').join(' ').matches(r'(^|\s)(--lease([=\s]|$)|-l)|(^| )--(lock|shards)[= ]') ? ['--lease', string(variables.lease)] : []) + variables.notes[?('tenure.dev/exec-flags.' + c.name)].orValue(variables.notes[?'tenure.dev/exec-flags'].orValue('')).findAll(r'\S+')).join(' ')).findAll(r'(--(lease|slots|namespace|group|lock-rate|rebalance-delay|generation-offset|preset|ride-out|stop-budget|lease-duration|renew-deadline|renew-interval|min-renew-interval|drift-allowance|absent-lease|min-generation|max-foreign-duration|step-aside-after|pod-name|pod-uid|kubeconfig|context|embedded-port|embedded-versions|instance|status-socket|control-socket|control-socket-mode|control-socket-group|status-port|probe-port|readiness-policy|host-network|drain-timeout|hand-over-timeout|reader-grace|log-format|log-level|color|config|timeout|timeout-code|on-uncertain|kill-margin|run-id|hold-at-least|probe-state|socket|lock|shards|fence|on-acquire|signal-scope|stop-signal|reload-signal|leftover-timeout)|-[Elnt])\s+-?[^-\s]\S*|\S+').map(f,
+            f.matches(r'^-[Elnt]') ? '--' + {"E":"timeout-code","l":"lease","n":"namespace","t":"timeout"}[f.substring(1, 2)] + '=' + f.substring(2).trim() :
+            f.matches(r'^--(no-)?(foreign-contenders|watch|embedded|status-tcp|probe|allow-host-network-tcp|events|tenure-resource|label-pod|client-go-metric-alias|direct|skip-if-held|once|rerun)(=(|true|True|TRUE|false|False|FALSE))?$') ?
+              f.split('=')[0].replace('--no-', '--') + '=' + string(f.startsWith('--no-') == f.matches('=[fF]')) : f.findAll(r'\S+').join('='))),
+        'facts': dyn(['exec'] + c.?env.orValue([]).filter(e, e.name.matches('^(TENURE|JOB)_')).map(e, 'env:' + string(e.name)) +
+          (c.?envFrom.orValue([]).size() > 0 ? ['envFrom'] : []) +
+          (object.kind in ['Job', 'CronJob'] || 'batch.kubernetes.io/job-name' in variables.pod.?metadata.labels.orValue({}) ? ['job'] : []))})
+    name: commands
+  - expression: |-
+      variables.commands.filter(command, command.given.size() > 0 && !command.given.exists(f, f.matches(r'^(--$|[^=]*\$\()'))).map(command,
+        [command.given.filter(f, f.matches(r'^--(lease|lock|on-acquire|stop-signal|reload-signal)=') ||
+          f == [command.given.filter(other, other.split('=')[0] == f.split('=')[0])].map(items, items[items.size() - 1])[0])].map(flags, {
+          'where': dyn(command.where), 'flags': dyn(flags),
+          'line': dyn((command.facts.map(f, string(f)) + flags.map(f, string(f)) +
+            (flags.filter(f, f.startsWith('--lease=')).map(f, f.split('=', 2)[1]).join(',').findAll('[^,]+').all(l, l in variables.leases || l.contains('$(') ||
+              variables.leases.exists(own, l == own + l.find('-[0-9]{1,2}$') && variables.slots.exists(n, int(l.find('[0-9]+$')) < n))) ? [] : ['foreign-lease']) +
+            ([flags.filter(f, f.startsWith('--lock='))].exists(locks, locks.exists(f, f != locks[0])) ? ['several-locks'] : []) +
+            (flags.filter(f, f.startsWith('--renew-deadline=')).map(f, f.split('=', 2)[1]).join(',').findAll('[^,]+').exists(deadline, deadline.matches(r'^([0-9]{1,5}(\.[0-9]{1,9})?(h|m|s|ms)){1,4}$') &&
+              flags.filter(f, f.startsWith('--lease-duration=')).map(f, f.split('=', 2)[1]).join(',').findAll('[^,]+').exists(whole, whole.matches(r'^([0-9]{1,5}(\.[0-9]{1,9})?(h|m|s|ms)){1,4}$') &&
+                duration(deadline) >= duration(whole))) ? ['late-deadline'] : []) +
+            (flags.filter(f, f.startsWith('--stop-signal=')).map(f, f.split('=', 2)[1]).join(',').findAll('[^,]+').exists(stop,
+              flags.filter(f, f.startsWith('--reload-signal=')).map(f, f.split('=', 2)[1]).join(',').findAll('[^,]+').exists(reload,
+                stop.replace('SIG', '') == reload.replace('SIG', ''))) ? ['signal-twice'] : [])).join(' ') + ' ')})[0])
+    name: described
+  - expression: "[\n  {\"flags\": dyn([\"--lease\",\"--slots\",\"--namespace\",\"--group\",\"--lock-rate\"\
+      ,\"--rebalance-delay\",\"--generation-offset\",\"--preset\",\"--ride-out\",\"--stop-budget\",\"\
+      --lease-duration\",\"--renew-deadline\",\"--renew-interval\",\"--min-renew-interval\",\"--drift-allowance\"\
+      ,\"--foreign-contenders\",\"--absent-lease\",\"--min-generation\",\"--max-foreign-duration\",\"\
+      --step-aside-after\",\"--pod-name\",\"--pod-uid\",\"--kubeconfig\",\"--context\",\"--watch\",\"\
+      --embedded\",\"--embedded-port\",\"--embedded-versions\",\"--instance\",\"--status-socket\",\"--control-socket\"\
+      ,\"--control-socket-mode\",\"--control-socket-group\",\"--status-tcp\",\"--status-port\",\"--probe\"\
+      ,\"--probe-port\",\"--readiness-policy\",\"--host-network\",\"--allow-host-network-tcp\",\"--drain-timeout\"\
+      ,\"--hand-over-timeout\",\"--reader-grace\",\"--events\",\"--tenure-resource\",\"--label-pod\",\"\
+      --log-format\",\"--log-level\",\"--color\",\"--client-go-metric-alias\",\"--config\"]), \"message\"\
+      : dyn(\"unknown flag. `tenure help run` lists the flags\"), \"others\": dyn(true), \"with\": dyn([\"\
+      ^run \"])},\n  {\"flags\": dyn([\"--lease\",\"--direct\",\"--timeout\",\"--skip-if-held\",\"--timeout-code\"\
+      ,\"--on-uncertain\",\"--kill-margin\",\"--run-id\",\"--once\",\"--rerun\",\"--hold-at-least\",\"\
+      --probe-state\",\"--control-socket\",\"--status-socket\",\"--socket\",\"--instance\",\"--lock\"\
+      ,\"--shards\",\"--fence\",\"--on-acquire\",\"--signal-scope\",\"--stop-signal\",\"--reload-signal\"\
+      ,\"--leftover-timeout\",\"--slots\",\"--namespace\",\"--group\",\"--lock-rate\",\"--rebalance-delay\"\
+      ,\"--generation-offset\",\"--preset\",\"--ride-out\",\"--stop-budget\",\"--lease-duration\",\"--renew-deadline\"\
+      ,\"--renew-interval\",\"--min-renew-interval\",\"--drift-allowance\",\"--foreign-contenders\",\"\
+      --absent-lease\",\"--min-generation\",\"--max-foreign-duration\",\"--step-aside-after\",\"--pod-name\"\
+      ,\"--pod-uid\",\"--kubeconfig\",\"--context\",\"--watch\",\"--embedded\",\"--embedded-port\",\"\
+      --embedded-versions\",\"--control-socket-mode\",\"--control-socket-group\",\"--status-tcp\",\"--status-port\"\
+      ,\"--probe\",\"--probe-port\",\"--readiness-policy\",\"--host-network\",\"--allow-host-network-tcp\"\
+      ,\"--drain-timeout\",\"--hand-over-timeout\",\"--reader-grace\",\"--events\",\"--tenure-resource\"\
+      ,\"--label-pod\",\"--log-format\",\"--log-level\",\"--color\",\"--client-go-metric-alias\",\"--config\"\
+      ]), \"message\": dyn(\"unknown flag. `tenure help exec` lists the flags\"), \"others\": dyn(true)},\n\
+      \  {\"flags\": dyn([\"--lease\",\"--direct\",\"--timeout\",\"--skip-if-held\",\"--timeout-code\"\
+      ,\"--on-uncertain\",\"--kill-margin\",\"--run-id\",\"--once\",\"--rerun\",\"--hold-at-least\",\"\
+      --probe-state\",\"--control-socket\",\"--status-socket\",\"--socket\",\"--instance\",\"--lock\"\
+      ,\"--shards\",\"--fence\",\"--on-acquire\",\"--signal-scope\",\"--stop-signal\",\"--reload-signal\"\
+      ,\"--leftover-timeout\"]), \"message\": dyn(\"only --direct takes a flag of the sidecar. Move it\
+      \ to the sidecar's flags\"), \"others\": dyn(true), \"unless\": dyn(\" --direct=[^f]\"), \"with\"\
+      : dyn([\"^exec \"])},\n  {\"flags\": dyn([\"--lease\",\"--namespace\",\"--group\",\"--pod-name\"\
+      ,\"--pod-uid\",\"--kubeconfig\",\"--context\",\"--embedded-versions\",\"--instance\",\"--status-socket\"\
+      ,\"--control-socket\",\"--control-socket-group\",\"--config\",\"--run-id\",\"--probe-state\",\"\
+      --socket\",\"--lock\",\"--on-acquire\"]), \"message\": dyn(\"expected a value\"), \"valid\": dyn(\"\
+      ^(.+)$\")},\n  {\"flags\": dyn([\"--slots\",\"--lock-rate\",\"--generation-offset\",\"--min-generation\"\
+      ,\"--timeout-code\",\"--shards\"]), \"message\": dyn(\"expected a whole number\"), \"valid\": dyn(\"\
+      ^([0-9]+)$\")},\n  {\"flags\": dyn([\"--rebalance-delay\",\"--ride-out\",\"--stop-budget\",\"--lease-duration\"\
+      ,\"--renew-deadline\",\"--renew-interval\",\"--min-renew-interval\",\"--max-foreign-duration\",\"\
+      --drain-timeout\",\"--hand-over-timeout\",\"--timeout\",\"--kill-margin\",\"--hold-at-least\",\"\
+      --leftover-timeout\"]), \"message\": dyn(\"expected a duration such as 15s or 1m30s\"), \"valid\"\
+      : dyn(\"^(0|([0-9]+(\\\\.[0-9]+)?(h|m|s|ms|us|\xB5s|ns))+)$\")},\n  {\"flags\": dyn([\"--preset\"\
+      ]), \"message\": dyn(\"expected fast or default or patient\"), \"valid\": dyn(\"^(fast|default|patient)$\"\
+      )},\n  {\"flags\": dyn([\"--drift-allowance\"]), \"message\": dyn(\"expected a percentage such as\
+      \ 1%\"), \"valid\": dyn(\"^([0-9.]+%)$\")},\n  {\"flags\": dyn([\"--foreign-contenders\",\"--watch\"\
+      ,\"--embedded\",\"--status-tcp\",\"--probe\",\"--allow-host-network-tcp\",\"--events\",\"--tenure-resource\"\
+      ,\"--label-pod\",\"--client-go-metric-alias\",\"--direct\",\"--skip-if-held\",\"--once\",\"--rerun\"\
+      ]), \"message\": dyn(\"expected true or false\"), \"valid\": dyn(\"^(true|false)$\")},\n  {\"flags\"\
+      : dyn([\"--absent-lease\"]), \"message\": dyn(\"expected wait or take\"), \"valid\": dyn(\"^(wait|take)$\"\
+      )},\n  {\"flags\": dyn([\"--step-aside-after\"]), \"message\": dyn(\"expected a duration such as\
+      \ 15s or 1m30s, or never\"), \"valid\": dyn(\"^(0|([0-9]+(\\\\.[0-9]+)?(h|m|s|ms|us|\xB5s|ns))+|never)$\"\
+      )},\n  {\"flags\": dyn([\"--embedded-port\",\"--status-port\",\"--probe-port\"]), \"message\": dyn(\"\
+      expected a port up to 65535\"), \"valid\": dyn(\"^(0*([0-9]{1,4}|[0-5][0-9]{4}|6[0-4][0-9]{3}|65[0-4][0-9]{2}|655[0-2][0-9]|6553[0-5]))$\"\
+      )},\n  {\"flags\": dyn([\"--control-socket-mode\"]), \"message\": dyn(\"expected an octal file mode\
+      \ such as 0660\"), \"valid\": dyn(\"^(0*[0-7]{1,3})$\")},\n  {\"flags\": dyn([\"--readiness-policy\"\
+      ]), \"message\": dyn(\"expected certain or connected or holder\"), \"valid\": dyn(\"^(certain|connected|holder)$\"\
+      )},\n  {\"flags\": dyn([\"--host-network\"]), \"message\": dyn(\"expected auto or true or false\"\
+      ), \"valid\": dyn(\"^(auto|true|false)$\")},\n  {\"flags\": dyn([\"--reader-grace\"]), \"message\"\
+      : dyn(\"expected a duration such as 15s or 1m30s, or told\"), \"valid\": dyn(\"^(0|([0-9]+(\\\\\
+      .[0-9]+)?(h|m|s|ms|us|\xB5s|ns))+|told)$\")},\n  {\"flags\": dyn([\"--log-format\"]), \"message\"\
+      : dyn(\"expected auto or json or text\"), \"valid\": dyn(\"^(auto|json|text)$\")},\n  {\"flags\"\
+      : dyn([\"--log-level\"]), \"message\": dyn(\"expected debug or info or warn or error\"), \"valid\"\
+      : dyn(\"^(debug|info|warn|error)$\")},\n  {\"flags\": dyn([\"--color\"]), \"message\": dyn(\"expected\
+      \ auto or always or never\"), \"valid\": dyn(\"^(auto|always|never)$\")},\n  {\"flags\": dyn([\"\
+      --on-uncertain\"]), \"message\": dyn(\"expected stop or pause or ignore\"), \"valid\": dyn(\"^(stop|pause|ignore)$\"\
+      )},\n  {\"flags\": dyn([\"--fence\"]), \"message\": dyn(\"expected postgres\"), \"valid\": dyn(\"\
+      ^(postgres)$\")},\n  {\"flags\": dyn([\"--signal-scope\"]), \"message\": dyn(\"expected group or\
+      \ command\"), \"valid\": dyn(\"^(group|command)$\")},\n  {\"flags\": dyn([\"--stop-signal\",\"--reload-signal\"\
+      ]), \"message\": dyn(\"expected signals such as HUP,USR1\"), \"valid\": dyn(\"^((((SIG)?(HUP|INT|QUIT|TERM|USR1|USR2|WINCH|ALRM|PWR|RTM(IN|AX)([-+][0-9]+)?)|[0-9]+)(,|$))+)$\"\
+      )},\n  {\"flags\": dyn([\"--lease\"]), \"message\": dyn(\"expected Lease names of lower-case letters,\
+      \ digits, - and .\"), \"valid\": dyn(\"^[-a-z0-9.,]+$\")},\n  {\"flags\": dyn([\"--namespace\",\"\
+      --group\",\"--instance\"]), \"message\": dyn(\"expected lower-case letters, digits and dashes\"\
+      ), \"valid\": dyn(\"^[-a-z0-9]+$\")},\n  {\"flags\": dyn([\"--slots\"]), \"message\": dyn(\"expected\
+      \ 0 to 64\"), \"valid\": dyn(\"^0*([1-5]?[0-9]|6[0-4])$\")},\n  {\"flags\": dyn([\"--shards\"]),\
+      \ \"message\": dyn(\"expected 1 to 1024\"), \"valid\": dyn(\"^0*([1-9][0-9]{0,2}|10[01][0-9]|102[0-4])$\"\
+      )},\n  {\"flags\": dyn([\"--timeout-code\"]), \"message\": dyn(\"expected 0 to 255\"), \"valid\"\
+      : dyn(\"^0*(1?[0-9]{1,2}|2[0-4][0-9]|25[0-5])$\")},\n  {\"flags\": dyn([\"--kill-margin\"]), \"\
+      message\": dyn(\"expected at least 50ms\"), \"with\": dyn([\" --kill-margin=(0[a-z]*|[1-4]?[0-9]ms)\
+      \ \"])},\n  {\"flags\": dyn([\"--preset\"]), \"message\": dyn(\"does not work with --ride-out. Remove\
+      \ one of the two\"), \"with\": dyn([\" --ride-out=\"])},\n  {\"flags\": dyn([\"--renew-deadline\"\
+      ]), \"message\": dyn(\"must be shorter than --lease-duration\"), \"with\": dyn([\" late-deadline\
+      \ \"])},\n  {\"flags\": dyn([\"--probe\"]), \"message\": dyn(\"the sidecar's startup probe would\
+      \ never pass. Remove the flag\"), \"valid\": dyn(\"^true$\"), \"with\": dyn([\"^run \"])},\n  {\"\
+      flags\": dyn([\"--probe-port\"]), \"message\": dyn(\"the kubelet cannot probe a random port. Name\
+      \ a port\"), \"valid\": dyn(\"[1-9]\"), \"with\": dyn([\"^run \"])},\n  {\"flags\": dyn([\"--instance\"\
+      ]), \"message\": dyn(\"an instance takes a random port, which the kubelet cannot probe. Add --probe-port\"\
+      ), \"unless\": dyn(\" --probe-port=\"), \"with\": dyn([\"^run \"])},\n  {\"flags\": dyn([\"--slots\"\
+      ]), \"message\": dyn(\"needs exactly one lease\"), \"unless\": dyn(\" one-lease \"), \"valid\":\
+      \ dyn(\"^0+$\"), \"with\": dyn([\"^run \"])},\n  {\"flags\": dyn([\"--lease\",\"--slots\"]), \"\
+      message\": dyn(\"does not work with --lock or --shards. To hold both, run one `tenure exec` inside\
+      \ the other\"), \"with\": dyn([\" --(lock|shards)=\"])},\n  {\"flags\": dyn([\"--lock\",\"--once\"\
+      ,\"--rerun\",\"--skip-if-held\",\"--hold-at-least\"]), \"message\": dyn(\"does not work with --shards,\
+      \ which is for commands that keep running. Remove one of the two\"), \"with\": dyn([\" --shards=\"\
+      ])},\n  {\"flags\": dyn([\"--rerun\"]), \"message\": dyn(\"does not work with --lock. Use `tenure\
+      \ runs forget` and --once\"), \"valid\": dyn(\"^false$\"), \"with\": dyn([\" --lock=\"])},\n  {\"\
+      flags\": dyn([\"--hold-at-least\"]), \"message\": dyn(\"does not work with --once under --lock.\
+      \ Remove one of the two\"), \"with\": dyn([\" --lock=\",\" --once=true \"])},\n  {\"flags\": dyn([\"\
+      --once\"]), \"message\": dyn(\"works with one --lock only\"), \"valid\": dyn(\"^false$\"), \"with\"\
+      : dyn([\" several-locks \"])},\n  {\"flags\": dyn([\"--on-uncertain\"]), \"message\": dyn(\"works\
+      \ with one --lock only\"), \"valid\": dyn(\"^(stop|ignore)$\"), \"with\": dyn([\" several-locks\
+      \ \"])},\n  {\"flags\": dyn([\"--once\",\"--rerun\",\"--slots\"]), \"message\": dyn(\"works with\
+      \ one lease only. Name one with --lease\"), \"with\": dyn([\" --lease=(\\\\S+,\\\\S|.* --lease=)\"\
+      ])},\n  {\"flags\": dyn([\"--on-uncertain\"]), \"message\": dyn(\"works with one lease only. Name\
+      \ one with --lease\"), \"valid\": dyn(\"^(stop|ignore)$\"), \"with\": dyn([\" --lease=(\\\\S+,\\\
+      \\S|.* --lease=)\"])},\n  {\"flags\": dyn([\"--reload-signal\"]), \"message\": dyn(\"a signal is\
+      \ also a --stop-signal. Remove one\"), \"with\": dyn([\" signal-twice \"])},\n  {\"flags\": dyn([\"\
+      --socket\",\"--status-socket\",\"--control-socket\"]), \"message\": dyn(\"with --direct there is\
+      \ no sidecar to reach. Remove the flag\"), \"with\": dyn([\" --direct=true \"])},\n  {\"flags\"\
+      : dyn([\"--group\"]), \"message\": dyn(\"name what to hold in the group, with --lock or --shards\"\
+      ), \"unless\": dyn(\" --(lock|shards)=\"), \"with\": dyn([\" --direct=true \"])},\n  {\"flags\"\
+      : dyn([\"--lock\",\"--shards\"]), \"message\": dyn(\"with --direct it needs a group. Add --group=NAME\"\
+      ), \"unless\": dyn(\" (--group=|env:TENURE_GROUP |--config=|env:TENURE_CONFIG |envFrom )\"), \"\
+      with\": dyn([\" --direct=true \"])},\n  {\"flags\": dyn([\"--direct\"]), \"message\": dyn(\"does\
+      \ not use the sidecar's lease. Add --lease=NAME\"), \"unless\": dyn(\" (--(lease|lock|shards)=|--embedded=true\
+      \ |env:TENURE_LEASE |--config=|env:TENURE_CONFIG |envFrom )\"), \"valid\": dyn(\"^false$\")},\n\
+      \  {\"flags\": dyn([\"--lease\"]), \"message\": dyn(\"the sidecar does not have every lease named\
+      \ here. Add it to the pod's leases, or add --direct\"), \"unless\": dyn(\" --(direct=[^f]|control-socket=|instance=)\"\
+      ), \"with\": dyn([\" foreign-lease \"])},\n  {\"flags\": dyn([\"--once\",\"--rerun\"]), \"message\"\
+      : dyn(\"outside a Job there is no run id. Add --run-id, or set TENURE_RUN_ID\"), \"unless\": dyn(\"\
+      \ (--run-id=|job |env:(TENURE_RUN_ID|JOB_NAME) |envFrom )\"), \"valid\": dyn(\"^false$\")}\n]"
+    name: flagRules
+  - expression: |-
+      variables.described.map(command, variables.flagRules.map(rule, command.flags.filter(f,
+          (f.split('=')[0] in rule.flags) != has(rule.others) &&
+          !(has(rule.valid) && (f.contains('$(') || f.split('=', 2)[?1].orValue('').matches(rule.valid))) &&
+          (!has(rule.with) || rule.with.all(pattern, command.line.matches(pattern))) &&
+          !(has(rule.unless) && command.line.matches(rule.unless))
+        ).map(f, string(command.where) + ': ' + string(f) + ': ' + string(rule.message))).filter(found, found.size() > 0)
+      ).filter(found, found.size() > 0).map(found, found[0][0])
+    name: flagProblems
+  - expression: |-
+      variables.init.exists(c, c.name == 'tenure') ? variables.init.filter(c, c.name == 'tenure')[0].?ports[?0].containerPort.orValue(0) :
+      [[7422] + variables.flags.filter(f, f.matches(r'^--probe-port=(0*([0-9]{1,4}|[0-5][0-9]{4}|6[0-4][0-9]{3}|65[0-4][0-9]{2}|655[0-2][0-9]|6553[0-5]))$')).map(f, int(f.split('=')[1])).filter(port, port > 0)].map(items, items[items.size() - 1])[0]
+    name: probePort
+  - expression: |-
+      variables.containers.filter(c, c.?ports.orValue([]).exists(p,
+        p.containerPort == variables.probePort && p.?protocol.orValue('TCP') == 'TCP' && !p.?name.orValue('').contains('tenure')))
+    name: clashing
+  - expression: variables.pod.spec.?affinity.nodeAffinity.requiredDuringSchedulingIgnoredDuringExecution.nodeSelectorTerms.orValue([])
+    name: nodeTerms
   - expression: |-
       variables.unwrapped.size() == 0 &&
       (variables.init.exists(c, c.name == 'tenure' && c.?restartPolicy.orValue('') == 'Always' && c.?volumeMounts.orValue([]).exists(m, m.name == 'tenure-status')))
@@ -948,8 +1188,14 @@ spec:
     name: group
   - expression: variables.pod.spec.?serviceAccountName.orValue('default')
     name: account
-  - expression: (variables.pod.?metadata.annotations[?'tenure.dev/flags'].orValue('') + ' --namespace='
-      + request.namespace).find('(^| )(-n|--namespace)[= ]+[a-z0-9][-a-z0-9]*').find('[a-z0-9][-a-z0-9]*$')
+  - expression: |-
+      string(variables.pod.?metadata.annotations[?'tenure.dev/flags'].orValue('')).findAll(r'(--(lease|slots|namespace|group|lock-rate|rebalance-delay|generation-offset|preset|ride-out|stop-budget|lease-duration|renew-deadline|renew-interval|min-renew-interval|drift-allowance|absent-lease|min-generation|max-foreign-duration|step-aside-after|pod-name|pod-uid|kubeconfig|context|embedded-port|embedded-versions|instance|status-socket|control-socket|control-socket-mode|control-socket-group|status-port|probe-port|readiness-policy|host-network|drain-timeout|hand-over-timeout|reader-grace|log-format|log-level|color|config|timeout|timeout-code|on-uncertain|kill-margin|run-id|hold-at-least|probe-state|socket|lock|shards|fence|on-acquire|signal-scope|stop-signal|reload-signal|leftover-timeout)|-[Elnt])\s+-?[^-\s]\S*|\S+').map(f,
+        f.matches(r'^-[Elnt]') ? '--' + {"E":"timeout-code","l":"lease","n":"namespace","t":"timeout"}[f.substring(1, 2)] + '=' + f.substring(2).trim() :
+        f.matches(r'^--(no-)?(foreign-contenders|watch|embedded|status-tcp|probe|allow-host-network-tcp|events|tenure-resource|label-pod|client-go-metric-alias|direct|skip-if-held|once|rerun)(=(|true|True|TRUE|false|False|FALSE))?$') ?
+          f.split('=')[0].replace('--no-', '--') + '=' + string(f.startsWith('--no-') == f.matches('=[fF]')) : f.findAll(r'\S+').join('='))
+    name: flags
+  - expression: '[[string(request.namespace)] + variables.flags.filter(f, f.matches(''^--namespace=[a-z0-9][-a-z0-9]*$'')).map(f,
+      f.split(''='')[1])].map(items, items[items.size() - 1])[0]'
     name: space
   - expression: authorizer.serviceAccount(request.namespace, variables.account).group('coordination.k8s.io').resource('leases').namespace(variables.space).check('get').allowed()
     name: mayGet
@@ -1249,12 +1495,17 @@ spec:
     name: lease
   - expression: variables.pod.spec.?serviceAccountName.orValue('default')
     name: account
-  - expression: variables.pod.?metadata.annotations[?'tenure.dev/flags'].orValue('')
+  - expression: |-
+      string(variables.pod.?metadata.annotations[?'tenure.dev/flags'].orValue('')).findAll(r'(--(lease|slots|namespace|group|lock-rate|rebalance-delay|generation-offset|preset|ride-out|stop-budget|lease-duration|renew-deadline|renew-interval|min-renew-interval|drift-allowance|absent-lease|min-generation|max-foreign-duration|step-aside-after|pod-name|pod-uid|kubeconfig|context|embedded-port|embedded-versions|instance|status-socket|control-socket|control-socket-mode|control-socket-group|status-port|probe-port|readiness-policy|host-network|drain-timeout|hand-over-timeout|reader-grace|log-format|log-level|color|config|timeout|timeout-code|on-uncertain|kill-margin|run-id|hold-at-least|probe-state|socket|lock|shards|fence|on-acquire|signal-scope|stop-signal|reload-signal|leftover-timeout)|-[Elnt])\s+-?[^-\s]\S*|\S+').map(f,
+        f.matches(r'^-[Elnt]') ? '--' + {"E":"timeout-code","l":"lease","n":"namespace","t":"timeout"}[f.substring(1, 2)] + '=' + f.substring(2).trim() :
+        f.matches(r'^--(no-)?(foreign-contenders|watch|embedded|status-tcp|probe|allow-host-network-tcp|events|tenure-resource|label-pod|client-go-metric-alias|direct|skip-if-held|once|rerun)(=(|true|True|TRUE|false|False|FALSE))?$') ?
+          f.split('=')[0].replace('--no-', '--') + '=' + string(f.startsWith('--no-') == f.matches('=[fF]')) : f.findAll(r'\S+').join('='))
     name: flags
-  - expression: (variables.flags + ' --namespace=' + request.namespace).find('(^| )(-n|--namespace)[=
-      ]+[a-z0-9][-a-z0-9]*').find('[a-z0-9][-a-z0-9]*$')
+  - expression: '[[string(request.namespace)] + variables.flags.filter(f, f.matches(''^--namespace=[a-z0-9][-a-z0-9]*$'')).map(f,
+      f.split(''='')[1])].map(items, items[items.size() - 1])[0]'
     name: space
-  - expression: variables.flags.find('--slots[= ]+[1-9][0-9]{0,2}').find('[0-9]+$')
+  - expression: '[[''''] + variables.flags.filter(f, f.startsWith(''--slots=''))].map(items, items[items.size()
+      - 1])[0].find(''[1-9][0-9]{0,2}$'')'
     name: slots
   - expression: 'variables.slots == '''' ? variables.lease.split('','') : [0,1,2,3,4,5,6,7,8,9,10,11,12,13,14,15,16,17,18,19,20,21,22,23,24,25,26,27,28,29,30,31,32,33,34,35,36,37,38,39,40,41,42,43,44,45,46,47,48,49,50,51,52,53,54,55,56,57,58,59,60,61,62,63].filter(i,
       i < int(variables.slots)).map(i, variables.lease + ''-'' + string(i))'

@@ -23,7 +23,7 @@
 {{- fail (printf "\n\ntenure.pod: %q is missing. Write: %s\n" $key $call) -}}
 {{- end -}}
 {{- end -}}
-{{- if regexMatch "--lease([= ]|$)" (.flags | default "") -}}
+{{- if regexMatch (include "tenure.flagPatterns" . | fromYaml).lease (.flags | default "") -}}
 {{- fail "\n\ntenure.pod: flags: remove --lease, and write \"lease\" \"NAME\" beside \"flags\". For several leases: \"a,b\"\n" -}}
 {{- end -}}
 {{- if regexMatch "(^|\\s)--group([=\\s]|$)" (.flags | default "") -}}
@@ -117,6 +117,9 @@ standby: {pattern: '^(ready|unready)$', expected: ready or unready}
 {{- if eq "windows" (dig "os" "name" "" .spec) -}}
 {{- fail (printf "\n\ntenure.pod: the template %q is for Windows (os.name), and the sidecar needs Linux\n" .pod) -}}
 {{- end -}}
+{{- if include "tenure.selectsWindows" .spec -}}
+{{- fail (printf "\n\ntenure.pod: the template %q selects Windows nodes (nodeSelector or nodeAffinity), and the sidecar needs Linux\n" .pod) -}}
+{{- end -}}
 {{- $names := list -}}
 {{- $all := concat .spec.containers (.spec.initContainers | default list) -}}
 {{- range $all -}}
@@ -146,6 +149,28 @@ standby: {pattern: '^(ready|unready)$', expected: ready or unready}
 {{- range get $.spec $key | default list -}}
 {{- if has .name $ours -}}
 {{- fail (printf "\n\ntenure.pod: the template %q has %s of its own with the name %q, which `tenure.pod` adds. Remove it\n" $.pod $key .name) -}}
+{{- end -}}
+{{- end -}}
+{{- end -}}
+{{- end -}}
+
+{{- /* Whether a pod with this spec can be scheduled on Windows nodes only. */ -}}
+{{- define "tenure.selectsWindows" -}}
+{{- $required := ((.affinity | default dict).nodeAffinity | default dict).requiredDuringSchedulingIgnoredDuringExecution | default dict -}}
+{{- $windows := not (empty $required.nodeSelectorTerms) -}}
+{{- range $required.nodeSelectorTerms -}}
+{{- $windows = and $windows (has (dict "key" "kubernetes.io/os" "operator" "In" "values" (list "windows")) (.matchExpressions | default list)) -}}
+{{- end -}}
+{{- if or $windows (has "windows" (pick (.nodeSelector | default dict) "kubernetes.io/os" "beta.kubernetes.io/os" | values)) }}true{{ end -}}
+{{- end -}}
+
+{{- /* Takes (list SPEC PORT). Containers of a pod share their ports with the sidecar. A port with
+"tenure" in its name is meant to be the sidecar's, as for a Service that exposes its metrics. */ -}}
+{{- define "tenure.pod.ports" -}}
+{{- range $container := concat (first .).containers ((first .).initContainers | default list) -}}
+{{- range .ports -}}
+{{- if and (eq (int .containerPort) (int (last $))) (eq (.protocol | default "TCP") "TCP") (not (contains "tenure" (.name | default "" | toString))) -}}
+{{- fail (printf "\n\ntenure.pod: container %q declares the port %d, which the sidecar uses for its probes. Add --probe-port=PORT with a free port to \"flags\"\n" $container.name (int .containerPort)) -}}
 {{- end -}}
 {{- end -}}
 {{- end -}}

@@ -19,10 +19,10 @@ A pod's spec with the sidecar in it:
 {{- define "tenure.pod" -}}
 {{- include "tenure.pod.arguments" . -}}
 {{- $pod := include .pod .chart | fromYaml -}}
-{{- $values := include "tenure.pod.values" . | fromJson -}}
 {{- $exec := include "tenure.list" .exec | fromJsonArray -}}
 {{- $controllers := concat $exec (include "tenure.list" .control | fromJsonArray) | default list -}}
 {{- include "tenure.pod.spec" (dict "spec" $pod "pod" .pod "exec" .exec "control" .control "command" .command) -}}
+{{- $values := include "tenure.pod.values" (list . $pod) | fromJson -}}
 {{- if and .group (not .direct) (not (include "tenure.list" .control | fromJsonArray)) -}}
 {{- $controllers = append $controllers (first $pod.containers).name -}}
 {{- end -}}
@@ -33,6 +33,8 @@ A pod's spec with the sidecar in it:
 {{- $with := dict "values" $values "lease" .lease "group" .group "flags" $words "control" $control "drain" (printf "%ds" $drain) -}}
 {{- /* Only a Job's pods may end; only theirs have the Job's labels. */ -}}
 {{- $job := has $pod.restartPolicy (list "Never" "OnFailure") -}}
+{{- $sidecarFlags := concat ($values.extraArgs | default list) $words -}}
+{{- $checked := dict "leases" (include "tenure.list" .lease | fromJsonArray) "sidecar" $sidecarFlags -}}
 {{- $ours := list -}}
 {{- $volumes := list -}}
 {{- if .direct -}}
@@ -40,6 +42,8 @@ A pod's spec with the sidecar in it:
 {{- $volumes = include "tenure.parts" (list "volumes" "tenure-bin" "tenure-token") | fromJsonArray | reverse -}}
 {{- else -}}
 {{- $ours = list (include "tenure.sidecar" $with | fromYaml) -}}
+{{- include "tenure.checkFlags" (merge (dict "where" "flags" "words" $sidecarFlags "facts" (list "run")) $checked) -}}
+{{- include "tenure.pod.ports" (list $pod (first (first $ours).ports).containerPort) -}}
 {{- if $control }}{{ $ours = append $ours (include "tenure.install" $with | fromYaml) }}{{ end -}}
 {{- $volumes = include "tenure.volumes" $with | fromYamlArray -}}
 {{- end -}}
@@ -65,13 +69,16 @@ A pod's spec with the sidecar in it:
 {{- $wrapper := list "/tenure/tenure" "exec" -}}
 {{- $grouped := regexMatch (include "tenure.groupFlags" .) (join " " $flags) -}}
 {{- if $.direct -}}
-{{- $wrapper = concat $wrapper (list "--direct") ($grouped | ternary (list "--group" $.group) (list "--lease" $.lease)) ($values.extraArgs | default list) $words -}}
+{{- $wrapper = concat $wrapper (list "--direct") ($grouped | ternary (list "--group" $.group) (list "--lease" $.lease)) $sidecarFlags -}}
 {{- $env = concat $env (include "tenure.identity" $with | fromYamlArray) (include "tenure.variables" (include "tenure.givenSettings" $values | fromJson) | fromYamlArray) -}}
 {{- $mounts = list (first $controller) (last (include "tenure.sidecar" $with | fromYaml).volumeMounts) -}}
-{{- else if and (contains "," ($.lease | default "")) (not $grouped) (not (regexMatch "(^| )--lease([= ]|$)" (join " " $flags))) -}}
+{{- else if and (contains "," ($.lease | default "")) (not $grouped) (not (regexMatch (include "tenure.flagPatterns" . | fromYaml).lease (join " " $flags))) -}}
 {{- $wrapper = concat $wrapper (list "--lease" $.lease) -}}
 {{- end -}}
 {{- if $job }}{{ $env = append $env (include "tenure.jobName" $with | fromYaml) }}{{ end -}}
+{{- $facts := concat (list "exec") ($job | ternary (list "job") list) (empty .envFrom | ternary list (list "envFrom")) -}}
+{{- range .env }}{{ $facts = append $facts (print "env:" .name) }}{{ end -}}
+{{- include "tenure.checkFlags" (merge (dict "where" (printf "execFlags of container %q" .name) "words" (concat (slice $wrapper 2) $flags) "facts" $facts) $checked) -}}
 {{- $ready := eq ($.standby | default "") "ready" -}}
 {{- $wraps := and (ne $values.probes "keep") (or .livenessProbe .startupProbe (and $ready .readinessProbe)) -}}
 {{- /* Groups and ready standbys need a newer image anyway. */ -}}
@@ -86,7 +93,17 @@ A pod's spec with the sidecar in it:
 {{- $_ := set . "command" (concat $wrapper $flags (list "--") (.command | default (include "tenure.wordsFor" (list $.command .name) | fromJsonArray))) -}}
 {{- end -}}
 {{- $given := include "tenure.names" (.env | default list) | fromYamlArray -}}
-{{- range $env }}{{ if not (has .name $given) }}{{ $_ := set $container "env" (append ($container.env | default list) .) }}{{ end }}{{ end -}}
+{{- $ownValues := list -}}
+{{- range .env }}{{ $ownValues = append $ownValues (toString .value) }}{{ end -}}
+{{- range $env -}}
+{{- if has .name $given -}}
+{{- else if contains (printf "$(%s)" .name) (join " " $ownValues) -}}
+{{- /* Kubernetes expands only the variables that come earlier in the list. */ -}}
+{{- $_ := set $container "env" (prepend $container.env .) -}}
+{{- else -}}
+{{- $_ := set $container "env" (append ($container.env | default list) .) -}}
+{{- end -}}
+{{- end -}}
 {{- if $mounts }}{{ $_ := set . "volumeMounts" (include "tenure.mounted" (list (.volumeMounts | default list) $mounts) | fromJsonArray) }}{{ end -}}
 {{- end -}}
 {{- $at := include "tenure.position" $init | int -}}
@@ -99,8 +116,10 @@ A pod's spec with the sidecar in it:
 {{- toYaml $pod -}}
 {{- end -}}
 
-{{- /* This chart's values, overridden by the arguments of one pod. */ -}}
+{{- /* Takes (list ARGUMENTS SPEC). This chart's values, overridden by the arguments of one pod. */ -}}
 {{- define "tenure.pod.values" -}}
+{{- $podLevel := (last .).resources | default dict -}}
+{{- with first . -}}
 {{- $values := include "tenure.values" .chart | fromJson -}}
 {{- $_ := set $values "probes" (.probes | default (include "tenure.probeMode" $values)) -}}
 {{- if and (eq $values.probes "keep") (eq (.standby | default "") "ready") -}}
@@ -108,11 +127,19 @@ A pod's spec with the sidecar in it:
 {{- end -}}
 {{- with .user }}{{ $_ := set $values "user" . }}{{ end -}}
 {{- $resources := $values.resources | default dict -}}
+{{- /* The containers' requests must fit into the pod's, which may leave no room for defaults. */ -}}
+{{- range $name := list "cpu" "memory" -}}
+{{- if or (hasKey ($podLevel.requests | default dict) $name) (hasKey ($podLevel.limits | default dict) $name) -}}
+{{- range list $resources.requests $resources.limits | compact }}{{ $_ := unset . $name }}{{ end -}}
+{{- end -}}
+{{- end -}}
 {{- range include "tenure.list" .resources | fromJsonArray -}}
 {{- $key := splitList "=" . | first | splitList "." -}}
 {{- $_ := set $resources (first $key) (set (get $resources (first $key) | default dict) (last $key) (splitList "=" . | last)) -}}
 {{- end -}}
+{{- range list "requests" "limits" }}{{ if not (get $resources .) }}{{ $_ := unset $resources . }}{{ end }}{{ end -}}
 {{- set $values "resources" $resources | toJson -}}
+{{- end -}}
 {{- end -}}
 
 {{- /* The index of Tenure's containers among these init containers. Sidecars end in reverse

@@ -8,6 +8,7 @@ Each takes a dict with `values` (the values of this chart) and:
   flags     list of more flags
   control   whether a container of the pod uses the control socket
   drain     how long to wait for running work after SIGTERM
+  port      the probe port, if the flags do not show it
 */ -}}
 
 {{- /* Takes (list SECTION NAME...). Those items of a section of the parts, as a JSON list. */ -}}
@@ -85,7 +86,7 @@ lease can be released soon after the app's last question. */ -}}
 
 {{- define "tenure.sidecar" -}}
 {{- range .values.extraArgs -}}
-{{- if regexMatch "^--lease(=|$)" . -}}
+{{- if regexMatch (include "tenure.flagPatterns" . | fromYaml).lease . -}}
 {{- fail "\n\ntenure: extraArgs: remove --lease. They are for all pods, and each pod names its own lease\n" -}}
 {{- end -}}
 {{- end -}}
@@ -96,6 +97,9 @@ lease can be released soon after the app's last question. */ -}}
 {{- range $key, $value := include "tenure.container" . | fromYaml }}{{ $_ := set $sidecar $key $value }}{{ end -}}
 {{- $_ := set $sidecar "args" (concat $run (.values.extraArgs | default list) (.flags | default list)) -}}
 {{- $_ := set $sidecar "env" (concat $sidecar.env (include "tenure.settings" . | fromYamlArray)) -}}
+{{- $port := .port | default (include "tenure.probePort" $sidecar.args | atoi) -}}
+{{- $_ := set (first $sidecar.ports) "containerPort" $port -}}
+{{- range list $sidecar.startupProbe $sidecar.livenessProbe $sidecar.readinessProbe }}{{ $_ := set .httpGet "port" $port }}{{ end -}}
 {{- if not .values.readinessProbe.enabled }}{{ $_ := unset $sidecar "readinessProbe" }}{{ end -}}
 {{- range $sidecar.volumeMounts -}}
 {{- if and (eq .name "tenure-control") (not $.control) }}{{ $_ := set $sidecar "volumeMounts" (without $sidecar.volumeMounts .) }}{{ end -}}

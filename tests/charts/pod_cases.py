@@ -1,0 +1,265 @@
+"""Pod templates that every injector must accept (CASES) or refuse (REFUSED)."""
+
+from manifests import container
+from test_pod_shape import PROXY, TCP, template_of
+
+GATE = {"name": "tenure.dev/inject"}
+PORTS = [{"containerPort": 81}, {"name": "web", "containerPort": 80}]
+HTTPS = {
+    "httpGet": {
+        "port": "web",
+        "scheme": "HTTPS",
+        "path": "/up?a=$(A)",
+        "host": "::1",
+        "httpHeaders": [{"name": "Host", "value": "a b$"}, {"name": "Accept"}],
+    }
+}
+STARTUP = {
+    "grpc": {"port": 9000, "service": "a.B"},
+    "initialDelaySeconds": 5,
+    "periodSeconds": 2,
+    "failureThreshold": 90,
+    "timeoutSeconds": 4,
+    "terminationGracePeriodSeconds": 7,
+}
+SCRIPT = {"exec": {"command": ["sh", "-c", 'test "$(A)"\n', ""]}, "periodSeconds": 0}
+APP = {"exec": "app"}
+GROUP = {"group": "orders"}
+TWO = {"lease": "a,b"}
+RUN_ID = {"name": "TENURE_RUN_ID", "value": "export:$(JOB_NAME)"}
+
+
+def job(notes, **fields):
+    containers = container(**fields), container("other")
+    template = template_of(notes, *containers, restartPolicy="OnFailure")
+    template["metadata"]["labels"]["batch.kubernetes.io/job-name"] = "nightly"
+    return template
+
+
+def member(notes, *containers, **spec):
+    """A pod with a group and no lease."""
+    template = template_of({"group": "orders", **notes}, *containers, **spec)
+    del template["metadata"]["annotations"]["tenure.dev/lease"]
+    return template
+
+
+def executing(flags, notes=None, **fields):
+    """A pod whose only container has these flags of `tenure exec`."""
+    return template_of({**APP, "exec-flags": flags, **(notes or {})}, container(**fields))
+
+
+def on_nodes(*systems):
+    """A pod with one term of a required node affinity for each list of operating systems."""
+    terms = [
+        {"matchExpressions": [{"key": "kubernetes.io/os", "operator": "In", "values": values}]}
+        for values in systems
+    ]
+    required = {"requiredDuringSchedulingIgnoredDuringExecution": {"nodeSelectorTerms": terms}}
+    return template_of({}, affinity={"nodeAffinity": required})
+
+
+def inits(*names):
+    return [PROXY if name == "proxy" else container(name) for name in names]
+
+
+CASES = {
+    "sidecar alone": template_of({}, container(), container("other")),
+    "exec": template_of(APP, container(args=["0123", "no"]), container("other")),
+    "control": template_of({"control": "migrate app"}, initContainers=inits("migrate")),
+    "flags": template_of({**APP, "flags": "--ride-out 2m\n--slots=2", "exec-flags": "-t\t1m"}),
+    "several leases": template_of({**APP, "lease": "a,b"}, container(livenessProbe=TCP)),
+    "a lease for each container": template_of(
+        {
+            "lease": "a,b",
+            "exec": "migrate, app",
+            "exec-flags.app": "--lease=a",
+            "exec-flags.migrate": "--lease b",
+        },
+        initContainers=inits("fetch", "migrate"),
+    ),
+    "a migration with its own lease": template_of(
+        {"exec": "migrate,app", "exec-flags.migrate": "--direct --lease=schema --preset=fast"},
+        initContainers=inits("migrate"),
+    ),
+    "a job": job({**APP, "exec-flags": "--once", "control": "other"}),
+    "own variables": template_of(
+        APP,
+        container(
+            env=[
+                {"name": "TENURE_SOCKET", "value": "/own"},
+                {"name": "TENURE_SIGNAL_SCOPE", "value": "group"},
+            ]
+        ),
+    ),
+    "own volumes and secrets": template_of(
+        APP,
+        container(volumeMounts=[{"name": "data", "mountPath": "/data"}]),
+        volumes=[{"name": "data", "emptyDir": {}}],
+        imagePullSecrets=[{"name": "own"}],
+    ),
+    "no command": template_of(
+        {**APP, "command": "tini --\n run"}, container(command=None, args=["x"])
+    ),
+    "gate alone": template_of({}, schedulingGates=[GATE]),
+    "two gates": template_of({}, schedulingGates=[GATE, {"name": "example.com/own"}]),
+    "no grace period": template_of(APP, terminationGracePeriodSeconds=0),
+    "short grace period": template_of(APP, terminationGracePeriodSeconds=19),
+    "long grace period": template_of(APP, terminationGracePeriodSeconds=20),
+    "behind a proxy": template_of(APP, initContainers=inits("setup", "proxy", "migrate")),
+    "before a guarded init container": template_of(
+        {"exec": "migrate"}, initContainers=inits("setup", "migrate", "proxy")
+    ),
+    "a guarded native sidecar": template_of(
+        {"exec": "proxy"}, initContainers=[{**PROXY, "livenessProbe": TCP}]
+    ),
+    "user and resources": template_of(
+        {**APP, "user": "1000920000", "resources": "limits.cpu=0.5, limits.memory=64Mi"}
+    ),
+    "any user": template_of({**APP, "user": "auto"}),
+    "HTTPS probe": template_of(
+        APP, container(livenessProbe=HTTPS, readinessProbe=TCP, ports=PORTS)
+    ),
+    "HTTP probe": template_of(APP, container(livenessProbe={"httpGet": {"port": 80}})),
+    "startup probe alone": template_of(APP, container(startupProbe=STARTUP)),
+    "all probes, ready standby": template_of(
+        {**APP, "standby": "ready"},
+        container(
+            startupProbe=STARTUP,
+            livenessProbe=SCRIPT,
+            readinessProbe={**TCP, "successThreshold": 2},
+        ),
+    ),
+    "kept probes": template_of({**APP, "probes": "keep"}, container(livenessProbe=TCP)),
+    "group alone": member({}, container(), container("other")),
+    "group, chosen container": member({"control": "other"}, container(), container("other")),
+    "group, empty control": member({"control": ""}),
+    "group and lease": template_of({**APP, "group": "orders", "flags": "--lock-rate=5"}),
+    "group, lock": member({**APP, "exec-flags": "--lock export:$(ID)"}),
+    "group, once under a lock": job({**APP, "group": "orders", "exec-flags": "--lock=a --once"}),
+    "group alone, once under a lock": member({**APP, "exec-flags": "--once --lock a --run-id=b"}),
+    "group, shards": member(
+        {"exec": "b", "exec-flags": "--shards=64"}, container(), container("b", livenessProbe=TCP)
+    ),
+    "group, shards and several leases": template_of(
+        {"lease": "a,b", "group": "orders", "exec": "app,b", "exec-flags.b": "--shards=4"},
+        container(),
+        container("b"),
+    ),
+    "group, a migration with its own lease": member(
+        {"exec": "migrate", "exec-flags": "--direct --lease=schema"},
+        initContainers=inits("migrate"),
+    ),
+    "short forms": template_of(
+        {**TWO, "exec": "app,b", "exec-flags.app": "-l a -E3", "exec-flags.b": "-lb"},
+        container(),
+        container("b"),
+    ),
+    "a slot by name": executing("--lease=x-1", {"flags": "--slots 2"}),
+    "overridden flags and keywords": executing(
+        "--once --no-once --timeout=$(WAIT) --stop-signal=SIGUSR1,2 --reload-signal HUP",
+        {
+            "flags": "--no-probe --probe --reader-grace=told --step-aside-after never "
+            "--lease-duration=1m --renew-deadline=40.5s --no-events=true"
+        },
+    ),
+    "lease and run id from variables": executing(
+        "--direct --once",
+        env=[{"name": "TENURE_LEASE", "value": "y"}, {"name": "TENURE_RUN_ID", "value": "1"}],
+    ),
+    "lease and run id from a ConfigMap": executing(
+        "--direct --once", envFrom=[{"configMapRef": {"name": "settings"}}]
+    ),
+    "another probe port": template_of(
+        {"flags": "--probe-port=8000 --instance=a --probe-port 9000"},
+        container(ports=[{"containerPort": 7422}]),
+    ),
+    "ports that do not clash": template_of(
+        {},
+        container(ports=[{"containerPort": 7422, "protocol": "UDP"}]),
+        container("b", ports=[{"containerPort": 7422, "name": "tenure-metrics"}]),
+    ),
+    "pod-level memory": template_of(
+        APP,
+        container(resources={"requests": {"memory": "256Mi"}}),
+        resources={"requests": {"memory": "256Mi"}},
+    ),
+    "pod-level limits and own resources": template_of(
+        {**APP, "resources": "requests.cpu=5m"},
+        resources={"limits": {"cpu": "1", "memory": "1Gi"}},
+    ),
+    "Windows or Linux nodes": on_nodes(["windows"], ["windows", "linux"]),
+    "a variable that refers to an injected one": job({**APP, "exec-flags": "--once"}, env=[RUN_ID]),
+}
+# Pods that could never start, each with the cause that both charts name.
+CAUSES = {
+    "short lease among the flags": (template_of({"flags": "-lb"}), "--lease"),
+    "short form with =": (executing("-l=x"), "expected Lease names"),
+    "unknown sidecar flag": (template_of({"flags": "--once"}), "help run"),
+    "unknown exec flag": (executing("--onec"), "--onec: unknown flag"),
+    "sidecar flag for exec": (executing("--ride-out 2m"), "only --direct"),
+    "missing value": (executing("--run-id --once"), "--run-id: expected a value"),
+    "bad duration": (executing("-t 10"), "--timeout=10: expected a duration"),
+    "bad choice": (template_of({"flags": "--preset=quick"}), "expected fast or"),
+    "no probe": (template_of({"flags": "--no-probe"}), "would never pass"),
+    "random probe port": (template_of({"flags": "--probe-port=0"}), "Name a port"),
+    "instance": (template_of({"flags": "--instance=a"}), "Add --probe-port"),
+    "preset and ride-out": (
+        template_of({"flags": "--preset=fast --ride-out=2m"}),
+        "does not work with --ride-out",
+    ),
+    "late deadline": (
+        template_of({"flags": "--lease-duration=1m --renew-deadline=60s"}),
+        "must be shorter",
+    ),
+    "slots of several leases": (template_of({**TWO, "flags": "--slots=2"}), "exactly one lease"),
+    "foreign lease": (executing("--lease=other"), "does not have every lease"),
+    "foreign slot": (executing("-l x-2", {"flags": "--slots=2"}), "does not have every lease"),
+    "direct without a lease": (executing("--direct"), "Add --lease=NAME"),
+    "direct without a group": (executing("--direct --lock=a", GROUP), "Add --group=NAME"),
+    "direct with a socket": (executing("--direct -l y --socket=/a"), "no sidecar to reach"),
+    "once outside a Job": (executing("--once"), "Add --run-id"),
+    "once under several leases": (job({**APP, **TWO, "exec-flags": "--once"}), "one lease only"),
+    "pause under several locks": (
+        executing("--lock=a --lock=b --on-uncertain=pause", GROUP),
+        "one --lock only",
+    ),
+    "lease and lock": (executing("--lock=a -l x", GROUP), "inside the other"),
+    "shards that skip": (executing("--shards=2 --skip-if-held", GROUP), "keep running"),
+    "no shards": (executing("--shards=0", GROUP), "1 to 1024"),
+    "one signal twice": (executing("--stop-signal=HUP --reload-signal=SIGHUP"), "Remove one"),
+    "port clash": (template_of({}, container(ports=[{"containerPort": 7422}])), "--probe-port"),
+    "Windows node selector": (
+        template_of({}, nodeSelector={"kubernetes.io/os": "windows"}),
+        "needs Linux",
+    ),
+    "Windows node affinity": (on_nodes(["windows"]), "needs Linux"),
+}
+REFUSED = {
+    **{case: template for case, (template, _) in CAUSES.items()},
+    "group, bad name": member({"group": "a.b"}),
+    "group, empty name": member({"group": ""}),
+    "group, exec holds nothing": member(APP),
+    "group, one exec holds nothing": member(
+        {"exec": "app,b", "exec-flags.app": "--lock=a"}, container(), container("b")
+    ),
+    "group missing for a lock": template_of({**APP, "exec-flags": "--lock=a"}),
+    "group among the flags": template_of({"flags": "--group=orders"}),
+    "unknown container": template_of({"exec": "app,web"}),
+    "no command": template_of(APP, container(command=None)),
+    "two commands": template_of({**APP, "command": "/other"}),
+    "flags for an unguarded container": template_of({**APP, "exec-flags.b": "--once"}),
+    "quotes": template_of({"flags": "--pod-name='a'"}),
+    "lease among the flags": template_of({"flags": "--lease=b"}),
+    "bad lease": template_of({"lease": "Billing"}),
+    "one run id twice": template_of(
+        {"exec": "app,b", "exec-flags": "--once"}, container(), container("b")
+    ),
+    "undeclared port": template_of(APP, container(livenessProbe={"httpGet": {"port": "web"}})),
+    "ready without wrapping": template_of({**APP, "standby": "ready", "probes": "keep"}),
+    "root": template_of({"user": "0"}),
+    "bad resources": template_of({"resources": "cpu=1"}),
+    "misspelt": template_of({"exce": "app"}),
+    "windows": template_of(
+        {}, container(securityContext={"runAsNonRoot": True}), os={"name": "windows"}
+    ),
+}

@@ -1,0 +1,106 @@
+"""How the charts adapt a pod so that it can start, and what they warn of.
+
+test_equivalence.py shows that the injectors agree. These tests show that they are right.
+"""
+
+from typing import Any
+
+import pytest
+from manifests import container, workload
+from pod_cases import APP, CASES, CAUSES, executing
+from test_pod_shape import library, names, template_of  # noqa: F401
+
+DISABLED = "sets TENURE_DISABLED"
+FROM_MAP = {"configMapKeyRef": {"name": "settings", "key": "disabled"}}
+
+
+def admitted(cluster: Any, case: str) -> Any:
+    return cluster.create(workload("Pod", CASES[case]))["spec"]
+
+
+def probe_ports(sidecar: Any) -> set[int]:
+    probes = (sidecar[f"{kind}Probe"] for kind in ("startup", "liveness", "readiness"))
+    return {sidecar["ports"][0]["containerPort"], *(one["httpGet"]["port"] for one in probes)}
+
+
+@pytest.mark.injection
+def test_a_short_form_names_the_lease(cluster: Any) -> None:
+    app, other = admitted(cluster, "short forms")["containers"]
+    assert app["command"][2:] == ["-l", "a", "-E3", "--", "/app"]
+    assert other["command"][2:] == ["-lb", "--", "/app"]
+
+
+@pytest.mark.injection
+def test_the_probes_follow_the_last_probe_port(cluster: Any) -> None:
+    assert probe_ports(admitted(cluster, "another probe port")["initContainers"][0]) == {9000}
+
+
+def test_the_probes_follow_extra_arguments(library: Any) -> None:  # noqa: F811
+    spec = library(template_of({"flags": "--instance=a"}), extraArgs=["--probe-port=9100"])
+    assert probe_ports(spec["initContainers"][0]) == {9100}
+
+
+@pytest.mark.injection
+@pytest.mark.parametrize(
+    ("case", "cpu"), [("pod-level memory", "10m"), ("pod-level limits and own resources", "5m")]
+)
+def test_pod_level_resources_replace_the_defaults(cluster: Any, case: str, cpu: str) -> None:
+    ours = admitted(cluster, case)["initContainers"]
+    assert [one["resources"] for one in ours] == [{"requests": {"cpu": cpu}}] * 2
+
+
+@pytest.mark.injection
+def test_a_variable_precedes_those_that_refer_to_it(
+    cluster: Any,
+    library: Any,  # noqa: F811
+) -> None:
+    case = "a variable that refers to an injected one"
+    for spec in (admitted(cluster, case), library(CASES[case])):
+        assert names(spec["containers"][0]["env"])[:3] == [
+            "JOB_NAME",
+            "TENURE_RUN_ID",
+            "TENURE_SOCKET",
+        ]
+
+
+@pytest.mark.parametrize("flags", ["$(MODE) --once", "--timeout=1m -- tini -s"])
+def test_flags_that_cannot_be_read_are_passed_on(library: Any, flags: str) -> None:  # noqa: F811
+    (app,) = library(executing(flags))["containers"]
+    assert app["command"][2:] == [*flags.split(), "--", "/app"]
+
+
+@pytest.mark.validation
+def test_a_workload_is_refused_before_it_has_pods(cluster: Any) -> None:
+    """Also on clusters that validate and do not inject."""
+    for case, (template, cause) in CAUSES.items():
+        kind = "Job" if "restartPolicy" in template["spec"] else "Deployment"
+        unlabelled = {**template, "metadata": {**template["metadata"], "labels": {"app": "x"}}}
+        assert cause in cluster.refused(workload(kind, unlabelled)), case
+
+
+@pytest.mark.injection
+def test_the_policy_admits_flags_that_cannot_be_read(cluster: Any) -> None:
+    pod = cluster.create(workload("Pod", executing("$(MODE) --once")))
+    assert pod["spec"]["containers"][0]["command"][2:4] == ["$(MODE)", "--once"]
+
+
+@pytest.mark.validation
+@pytest.mark.parametrize(
+    ("fields", "warning"),
+    [
+        ({"env": [{"name": "TENURE_DISABLED", "value": "1"}]}, DISABLED),
+        ({"env": [{"name": "TENURE_DISABLED", "valueFrom": FROM_MAP}]}, DISABLED),
+        ({"env": [{"name": "TENURE_DISABLED", "value": "false"}]}, None),
+        ({"lifecycle": {"postStart": {"exec": {"command": ["/a"]}}}}, "postStart hook"),
+        ({"lifecycle": {"preStop": {"exec": {"command": ["/a"]}}}}, None),
+    ],
+)
+def test_work_outside_the_lease_gets_a_warning(
+    cluster: Any, fields: dict[str, Any], warning: str | None
+) -> None:
+    # Wrapped already, so that a cluster without injection admits it.
+    wrapped = container(
+        command=["/tenure/tenure", "exec", "--direct", "-lx", "--", "/app"], **fields
+    )
+    said = cluster.warnings(workload("Deployment", template_of(APP, wrapped)))
+    assert warning in said if warning else "without the lease" not in said
