@@ -6,7 +6,7 @@ namespace:
 
   group                 for pods of a group, with or without a lease: allows ALL Leases of the namespace
   serviceAccount        its name, if it is not to be the release's
-  createServiceAccount  false, if another template creates it
+  createServiceAccount  false, if something else creates it; true also turns off its token's automount
   slots                 3, for pods with the flag --slots=3: the Leases billing-0 to billing-2
 
 The permission comes from objects whose names contain the release and the account, so that
@@ -25,7 +25,11 @@ metadata:
   namespace: {{ $release.Namespace | quote }}
   labels: {app.kubernetes.io/part-of: tenure}
   annotations: {helm.sh/resource-policy: keep}
+{{- /* Under `helm template` the account may be someone else's, whose pods need their tokens. So the
+field is set only on request, or where the release's account has it already. */}}
+{{- if or .createServiceAccount (eq "false" (toString (lookup "v1" "ServiceAccount" $release.Namespace $account).automountServiceAccountToken)) }}
 automountServiceAccountToken: false
+{{- end }}
 ---
 {{ end -}}
 {{- with .group -}}
