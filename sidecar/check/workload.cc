@@ -4,13 +4,14 @@
 #include <initializer_list>
 #include <nlohmann/json.hpp>
 #include <string_view>
-#include <utility>
 
 #include "sidecar/base/check.h"
 #include "sidecar/base/text.h"
 #include "sidecar/check/json_path.h"
 #include "sidecar/config/closest_name.h"
 #include "sidecar/http/json.h"
+#include "sidecar/inject/options.h"
+#include "sidecar/inject/pod.h"
 #include "sidecar/workload/kinds.h"
 #include "sidecar/workload/needs.h"
 #include "sidecar/workload/pod_parts.h"
@@ -77,6 +78,24 @@ void AddPermissions(const workload::Needs& needs, Workload* workload) {
   if (needs.label_pod) add("label", "pods", {home, ""});
 }
 
+// Injects a copy, to find what injection would refuse.
+std::vector<workload::Process> ProcessesAfterInjection(yaml::Node pod,
+                                                       Workload* workload) {
+  const bool job = workload::MakesJobPods(workload->kind, pod);
+  const auto read = workload::ReadRequest(pod, job);
+  if (!read) workload->cannot_start = read.error().message;
+  const std::optional<workload::PodRequest> request =
+      read.value_or(std::nullopt);
+  if (!request) return {};
+  inject::Options options;
+  options.image = "tenure";
+  std::vector<std::string> warnings;
+  const Result<void> ok =
+      inject::InjectPod({*request, options, job}, &pod, &warnings);
+  if (!ok) workload->cannot_start = ok.error().message;
+  return request->processes;
+}
+
 void ReadContainers(const json& pod_json, Workload* workload) {
   const yaml::Node pod = NodeOf(pod_json);
   std::vector<workload::Process> processes = workload::ReadProcesses(pod);
@@ -99,10 +118,7 @@ void ReadContainers(const json& pod_json, Workload* workload) {
           "container " + problem->process->container + ": " + problem->message;
     }
   } else if (workload->annotated) {
-    auto request =
-        workload::ReadRequest(pod, workload::MakesJobPods(workload->kind, pod));
-    if (!request) workload->cannot_start = request.error().message;
-    if (request && *request) processes = std::move((*request)->processes);
+    processes = ProcessesAfterInjection(pod, workload);
   }
   for (const workload::Process& process : processes) {
     if (process.NeedsPermissions())

@@ -77,7 +77,7 @@ Process MakeProcess(bool exec, const std::vector<std::string>& words,
   process.container = container.TextAt("name");
   const std::vector<config::FlagSpec> known = MentionedFlags(exec, words);
   Result<config::ParsedFlags> flags = config::ParseFlags(known, words);
-  process.other_release = !flags;
+  process.has_unread_words = !flags || !flags->positionals.empty();
   if (!flags) {
     std::vector<std::string> rest = words;
     std::erase_if(rest, [&](const std::string& word) {

@@ -28,7 +28,7 @@ struct Process {
   bool exec = false;
   std::string container;
   config::ParsedFlags flags;
-  bool other_release = false;  // flags that this one lacks were left out
+  bool has_unread_words = false;  // such as flags of another release
   config::Environment environment;
   bool has_env_from = false;
   std::optional<std::int64_t> probed_port;  // of the container's startup probe

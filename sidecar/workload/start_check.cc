@@ -91,7 +91,8 @@ std::string ExecProblem(const Process& exec, const Process* sidecar,
   if (!settings) return settings.error().message;
   if (settings->disabled) return "";
   if (settings->direct) return SetupProblem(exec, pod);
-  if (sidecar == nullptr || sidecar->other_release || sidecar->has_env_from) {
+  if (sidecar == nullptr || sidecar->has_unread_words ||
+      sidecar->has_env_from) {
     return "";
   }
   return SubjectProblem(settings->subject, NeedsOf(*sidecar));
@@ -106,7 +107,7 @@ std::optional<StartProblem> FindStartProblem(std::span<const Process> processes,
     sidecar = &*std::ranges::find(processes, false, &Process::exec);
   }
   for (const Process& process : processes) {
-    if (process.other_release) continue;
+    if (process.has_unread_words) continue;
     std::string message = process.exec ? ExecProblem(process, sidecar, pod)
                                        : SetupProblem(process, pod);
     if (!message.empty()) return StartProblem{&process, std::move(message)};

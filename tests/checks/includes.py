@@ -31,7 +31,7 @@ ALLOWED = {
     "sidecar/workload": {"base", "yaml", "config"},
     "sidecar/inject": {"base", "yaml", "workload"},
     "sidecar/exec": {"base", "authority", "os", "http", "status", "config"},
-    "sidecar/check": {"base", "yaml", "authority", "http", "config", "workload"},
+    "sidecar/check": {"base", "yaml", "authority", "http", "config", "workload", "inject"},
     "sidecar/fence": {"base", "os", "config", "exec"},
     "sidecar/probe": {"base", "os", "http", "config", "exec"},
     # The composition root of the sidecar.

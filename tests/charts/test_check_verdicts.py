@@ -1,0 +1,35 @@
+"""`tenure check` gives the verdict of the three injectors, for the cases of test_equivalence.py."""
+
+import json
+
+from manifests import workload
+from pod_cases import CASES, REFUSED
+from test_check import FAILED, admin, check, started  # noqa: F401
+from test_equivalence import inject
+
+
+def reported(terminal, templates):
+    """What `check` says of each case, on a cluster without the chart."""
+    names = {f"case-{number}": case for number, case in enumerate(templates)}
+    terminal.apply(*(workload("Pod", templates[case], name) for name, case in names.items()))
+    checks = check(terminal, code=FAILED)  # the account has no permissions
+    said = {case: [] for case in templates}
+    for finding in checks["sidecars"]["findings"] + checks["scheduling-gates"]["findings"]:
+        said[names[finding["object"].rpartition("/")[2]]].append(finding["message"])
+    return said
+
+
+def test_injected_pods_have_no_finding(admin, tmp_path):  # noqa: F811
+    injected = {case: json.loads(inject(one, tmp_path).stdout) for case, one in CASES.items()}
+    pods = {case: {key: pod[key] for key in ("metadata", "spec")} for case, pod in injected.items()}
+    assert {case: said for case, said in reported(admin, pods).items() if said} == {}
+
+
+def test_before_injection_only_the_refused_pods_cannot_start(admin):  # noqa: F811
+    templates = {**CASES, **{f"refused: {case}": one for case, one in REFUSED.items()}}
+    refused = {
+        case
+        for case, said in reported(admin, templates).items()
+        if any("cannot start" in one or "did you mean" in one for one in said)
+    }
+    assert refused == {f"refused: {case}" for case in REFUSED}
