@@ -15,6 +15,7 @@
 #include "sidecar/inject/objects.h"
 #include "sidecar/inject/pod.h"
 #include "sidecar/inject/rbac.h"
+#include "sidecar/inject/removed_fields.h"
 #include "sidecar/inject/stray_annotations.h"
 #include "sidecar/workload/annotations.h"
 #include "sidecar/workload/kinds.h"
@@ -189,6 +190,8 @@ Result<void> Injector::InjectWorkload(const Object& object, Node* pod) {
   if (before != *object.node) changed_.insert(object.document);
   if (patches) {
     AppendPatches(workload, before, *object.node, &patches_);
+  } else if (Has(before, "metadata.resourceVersion")) {
+    MarkRemovedFields(before, object.node);
   }
   return AddRbac(object, request, *permissions);
 }

@@ -95,6 +95,24 @@ def test_kubectl_reads_the_same_values_after_injection(admin, encoding):
     assert json.dumps(after["extra"]) == json.dumps(before["extra"])
 
 
+def test_a_workload_that_was_never_applied_loses_its_unwrapped_probes(admin):
+    http = {"httpGet": {"port": 80}}
+    app = container(livenessProbe=http, startupProbe=http)
+    template = pod_template({}, schedulingGates=[{"name": "tenure.dev/inject"}])
+    template["spec"]["serviceAccountName"] = "default"
+    template["spec"]["containers"] = [app]
+    write(admin, "app.yaml", workload("Deployment", template, "shop"))
+    admin.run("kubectl create -f app.yaml")
+    read = "kubectl get deployment/shop -o json"
+    for _ in range(2):
+        admin.run(f"{read} | tenure inject --lease=shop --exec=app | kubectl apply -f -")
+        assert_shop_is_guarded(admin)
+        spec = json.loads(admin.run(read))["spec"]["template"]["spec"]
+        (app,) = spec["containers"]
+        assert app["livenessProbe"]["exec"]["command"][:2] == ["/tenure/tenure", "probe"]
+        assert "startupProbe" not in app and "schedulingGates" not in spec
+
+
 def test_a_namespace_administrator_can_guard_a_workload(admin):
     # No controller aggregates the role `admin` here, so its parts are bound.
     for part in ("admin", "edit", "view"):
