@@ -93,15 +93,16 @@ def test_the_library_leaves_the_token_of_an_existing_account(
     synced.plane.kubectl("get", "-n", SHOP, "deployment/shop", "role/shop:tenure-billing:billing")
 
 
-def test_the_library_turns_the_token_off_on_request_and_keeps_it_off(
+def test_the_library_turns_off_the_token_of_its_own_account(
     synced: Cluster, helm: Any, tmp_path: pathlib.Path
 ) -> None:
     chart = copy_with_library(HERE / "shop", tmp_path)
     helm("dependency", "update", chart)
-    for arguments in ('"createServiceAccount" true', ""):
+    for arguments in ("", "", '"createServiceAccount" true'):
         (chart / "templates/workloads.yaml").write_text(
             f'{{{{ include "tenure.rights" (dict "chart" . "lease" "a" {arguments}) }}}}'
         )
         helm("upgrade", "--install", "own", chart, "-n", SHOP, "--kubeconfig", synced.plane.admin)
         found = synced.plane.request("GET", f"/api/v1/namespaces/{SHOP}/serviceaccounts/own")
         assert found["automountServiceAccountToken"] is False
+    assert "automountServiceAccountToken: false" in helm("template", "own", chart)

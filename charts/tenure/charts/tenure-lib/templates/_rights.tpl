@@ -25,9 +25,11 @@ metadata:
   namespace: {{ $release.Namespace | quote }}
   labels: {app.kubernetes.io/part-of: tenure}
   annotations: {helm.sh/resource-policy: keep}
-{{- /* Under `helm template` the account may be someone else's, whose pods need their tokens. So the
-field is set only on request, or where the release's account has it already. */}}
-{{- if or .createServiceAccount (eq "false" (toString (lookup "v1" "ServiceAccount" $release.Namespace $account).automountServiceAccountToken)) }}
+{{- /* Under `helm template`, which cannot see even the account `default`, the account may be someone
+else's, whose pods need their tokens. An account that exists keeps its setting. */}}
+{{- $found := lookup "v1" "ServiceAccount" $release.Namespace $account }}
+{{- $new := and (not $found) (lookup "v1" "ServiceAccount" $release.Namespace "default") }}
+{{- if or .createServiceAccount $new (eq "false" (toString $found.automountServiceAccountToken)) }}
 automountServiceAccountToken: false
 {{- end }}
 ---
