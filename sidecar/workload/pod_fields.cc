@@ -10,6 +10,7 @@
 
 #include "sidecar/base/text.h"
 #include "sidecar/workload/annotations.h"
+#include "sidecar/workload/pod_parts.h"
 
 namespace tenure::workload {
 namespace {
@@ -169,6 +170,20 @@ const char* FieldThatSelectsWindows(const Node& pod) {
   return "spec.affinity.nodeAffinity";
 }
 
+Result<void> CheckNothingBelow(const Node& ours, const Node& container,
+                               const std::string& prefix) {
+  const std::string folder = std::string(ours.TextAt("mountPath")) + "/";
+  for (const Node& mount : Items(container, "volumeMounts")) {
+    const std::string_view path = mount.TextAt("mountPath");
+    if (!path.starts_with(folder) || path == folder) continue;
+    return FieldError(
+        prefix + "volumeMounts",
+        Quoted(path) + " is below " + folder +
+            ", which Tenure mounts read-only; mount it elsewhere");
+  }
+  return {};
+}
+
 }  // namespace
 
 Result<void> CheckPodFields(const Node& pod) {
@@ -219,6 +234,26 @@ Result<void> CheckPortIsFree(const Node& pod, std::int64_t port) {
                               std::to_string(port) +
                               " too; move it with --probe-port=PORT in "
                               "tenure.dev/flags");
+      }
+    }
+  }
+  return {};
+}
+
+Result<void> CheckMountPoints(const Node& pod,
+                              const std::set<std::string>& controllers) {
+  for (const std::string list : {"spec.initContainers", "spec.containers"}) {
+    const std::span<const Node> containers = Items(pod, list);
+    for (std::size_t i = 0; i < containers.size(); ++i) {
+      const std::string prefix = list + "[" + std::to_string(i) + "].";
+      const bool controls =
+          controllers.contains(std::string(containers[i].TextAt("name")));
+      for (const std::string name :
+           {"tenure-status", "tenure-bin", "tenure-control"}) {
+        const bool reads = name == "tenure-status" && list == "spec.containers";
+        if (!controls && !reads) continue;
+        auto ok = CheckNothingBelow(InjectedMount(name), containers[i], prefix);
+        if (!ok) return ok;
       }
     }
   }

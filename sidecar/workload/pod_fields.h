@@ -5,6 +5,8 @@
 #define TENURE_WORKLOAD_POD_FIELDS_H_
 
 #include <cstdint>
+#include <set>
+#include <string>
 #include <string_view>
 
 #include "sidecar/base/error.h"
@@ -20,6 +22,11 @@ Result<void> CheckPodFields(const Node& pod);
 
 // Refuses a container that declares the sidecar's port as its own.
 Result<void> CheckPortIsFree(const Node& pod, std::int64_t port);
+
+// Refuses a mount point inside a read-only volume that injection mounts,
+// because the container runtime cannot create it there.
+Result<void> CheckMountPoints(const Node& pod,
+                              const std::set<std::string>& controllers);
 
 // Whether the container's command, or the probe's, begins with /tenure/tenure.
 bool RunsTenure(const Node& node, std::string_view command_path);

@@ -395,6 +395,7 @@ Result<std::optional<PodRequest>> ReadRequest(const Node& pod, bool job) {
   if (ok) ok = ReadSidecar(&request);
   if (ok) ok = ReadResourcesAndUser(pod, &request);
   if (ok) ok = ReadControllers(pod, &request);
+  if (ok) ok = CheckMountPoints(pod, request.controllers);
   if (ok) ok = CheckScopes(request);
   if (ok) ok = ReadRequestedProcesses(pod, job, &request);
   if (!ok) return std::unexpected(ok.error());

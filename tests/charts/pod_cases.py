@@ -58,6 +58,11 @@ def on_nodes(*systems):
     return template_of({}, affinity={"nodeAffinity": required})
 
 
+def mounting(path, notes):
+    own = container(volumeMounts=[{"name": "data", "mountPath": path}])
+    return template_of(notes, own, volumes=[{"name": "data", "emptyDir": {}}])
+
+
 def inits(*names):
     return [PROXY if name == "proxy" else container(name) for name in names]
 
@@ -187,6 +192,8 @@ CASES = {
         {**APP, "resources": "requests.cpu=5m"},
         resources={"limits": {"cpu": "1", "memory": "1Gi"}},
     ),
+    "a mount beside the program": mounting("/tenure-data/a", APP),
+    "a mount below the program's folder, without the program": mounting("/tenure/conf", {}),
     "Windows or Linux nodes": on_nodes(["windows"], ["windows", "linux"]),
     "a variable that refers to an injected one": job({**APP, "exec-flags": "--once"}, env=[RUN_ID]),
 }
@@ -228,6 +235,8 @@ CAUSES = {
     "no shards": (executing("--shards=0", GROUP), "1 to 1024"),
     "one signal twice": (executing("--stop-signal=HUP --reload-signal=SIGHUP"), "Remove one"),
     "port clash": (template_of({}, container(ports=[{"containerPort": 7422}])), "--probe-port"),
+    "a mount below the program's folder": (mounting("/tenure/conf", APP), "read-only"),
+    "a mount below the socket's folder": (mounting("/run/tenure/a", {}), "read-only"),
     "Windows node selector": (
         template_of({}, nodeSelector={"kubernetes.io/os": "windows"}),
         "needs Linux",

@@ -11,7 +11,10 @@ from test_equivalence import inject
 def reported(terminal, templates):
     """What `check` says of each case, on a cluster without the chart."""
     names = {f"case-{number}": case for number, case in enumerate(templates)}
-    terminal.apply(*(workload("Pod", templates[case], name) for name, case in names.items()))
+    terminal.add_account("billing")
+    for name, case in names.items():
+        path = f"/api/v1/namespaces/{terminal.namespace}/pods"
+        terminal.server.request("POST", path, workload("Pod", templates[case], name))
     checks = check(terminal, code=FAILED)  # the account has no permissions
     said = {case: [] for case in templates}
     for finding in checks["sidecars"]["findings"] + checks["scheduling-gates"]["findings"]:

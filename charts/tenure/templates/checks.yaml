@@ -69,6 +69,11 @@ spec:
     expression: |-
       variables.init.exists(c, c.name == 'tenure') ? variables.init.filter(c, c.name == 'tenure')[0].?ports[?0].containerPort.orValue(0) :
       {{ include "tenure.cel.probePort" . }}
+  - name: nesting  # containers with a mount point inside a read-only volume of Tenure's
+    expression: |-
+      variables.containers.filter(c, c.?volumeMounts.orValue([]).exists(m,
+        c.name in variables.exec || c.name in variables.control ? m.mountPath.matches('^/(tenure|run/tenure|run/tenure-control)/.') :
+        m.mountPath.matches('^/run/tenure/.') && variables.pod.spec.containers.exists(own, own.name == c.name)))
   # A port with "tenure" in its name is meant to be the sidecar's.
   - name: clashing
     expression: |-
@@ -146,6 +151,9 @@ spec:
     message: "tenure: the sidecar needs Linux, and the nodeSelector or nodeAffinity selects Windows nodes"
   - expression: variables.flagProblems.size() == 0
     messageExpression: "'tenure: ' + variables.flagProblems[0]"
+  - expression: variables.nesting.size() == 0
+    messageExpression: |-
+      "tenure: container \"" + variables.nesting[0].name + "\" mounts a volume below /tenure/, /run/tenure/ or /run/tenure-control/, which Tenure mounts read-only. Mount it elsewhere"
   - expression: variables.clashing.size() == 0
     messageExpression: |-
       "tenure: container \"" + variables.clashing[0].name + "\" declares the port " + string(variables.probePort) + ", which the sidecar uses for its probes. Add --probe-port=PORT with a free port to tenure.dev/flags"

@@ -792,6 +792,9 @@ spec:
     message: 'tenure: the sidecar needs Linux, and the nodeSelector or nodeAffinity selects Windows nodes'
   - expression: variables.flagProblems.size() == 0
     messageExpression: '''tenure: '' + variables.flagProblems[0]'
+  - expression: variables.nesting.size() == 0
+    messageExpression: '"tenure: container \"" + variables.nesting[0].name + "\" mounts a volume below
+      /tenure/, /run/tenure/ or /run/tenure-control/, which Tenure mounts read-only. Mount it elsewhere"'
   - expression: variables.clashing.size() == 0
     messageExpression: '"tenure: container \"" + variables.clashing[0].name + "\" declares the port "
       + string(variables.probePort) + ", which the sidecar uses for its probes. Add --probe-port=PORT
@@ -1052,6 +1055,11 @@ spec:
       variables.init.exists(c, c.name == 'tenure') ? variables.init.filter(c, c.name == 'tenure')[0].?ports[?0].containerPort.orValue(0) :
       [[7422] + variables.flags.filter(f, f.matches(r'^--probe-port=(0*([0-9]{1,4}|[0-5][0-9]{4}|6[0-4][0-9]{3}|65[0-4][0-9]{2}|655[0-2][0-9]|6553[0-5]))$')).map(f, int(f.split('=')[1])).filter(port, port > 0)].map(items, items[items.size() - 1])[0]
     name: probePort
+  - expression: |-
+      variables.containers.filter(c, c.?volumeMounts.orValue([]).exists(m,
+        c.name in variables.exec || c.name in variables.control ? m.mountPath.matches('^/(tenure|run/tenure|run/tenure-control)/.') :
+        m.mountPath.matches('^/run/tenure/.') && variables.pod.spec.containers.exists(own, own.name == c.name)))
+    name: nesting
   - expression: |-
       variables.containers.filter(c, c.?ports.orValue([]).exists(p,
         p.containerPort == variables.probePort && p.?protocol.orValue('TCP') == 'TCP' && !p.?name.orValue('').contains('tenure')))

@@ -182,6 +182,11 @@ does as well. */ -}}
 {{- range $ours := last . -}}
 {{- $there := "" -}}
 {{- range $all }}{{ if eq (trimSuffix "/" .mountPath) $ours.mountPath }}{{ $there = .name }}{{ end }}{{ end -}}
+{{- range $all -}}
+{{- if and $ours.readOnly (hasPrefix (print $ours.mountPath "/") (trimSuffix "/" .mountPath)) -}}
+{{- fail (printf "\n\ntenure.pod: a container mounts the volume %q below %s/, which Tenure mounts read-only. Mount it elsewhere\n" .name $ours.mountPath) -}}
+{{- end -}}
+{{- end -}}
 {{- if not $there -}}
 {{- $all = append $all $ours -}}
 {{- else if not (has $ours.name (list $there "tenure-token")) -}}
