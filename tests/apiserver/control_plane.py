@@ -233,9 +233,8 @@ class ControlPlane:
     # Asking it.
 
     def kubectl(self, *arguments, stdin=None, check=True):
-        command = [self._programs["kubectl"], "--kubeconfig", self.admin]
         done = subprocess.run(
-            [*command, *map(str, arguments)],
+            [self._programs["kubectl"], "--kubeconfig", self.admin, *map(str, arguments)],
             input=stdin,
             capture_output=True,
             text=True,
