@@ -16,7 +16,7 @@ constexpr auto kRoutes = std::to_array<RouteEntry>({
     {"/v1/status", Route::kStatus, Where::kStatus, kGet, Answerer::kSnapshot,
      {&P::kLease, &P::kRunOfWork, &P::kBy}},
     {"/v1/check", Route::kCheck, Where::kStatus, kGet, Answerer::kSnapshot,
-     {&P::kGeneration, &P::kFresh, &P::kLease},
+     {&P::kLease, &P::kGeneration, &P::kFresh},
      LoopRequestKind::kFreshRead},
     {"/v1/watch", Route::kWatch, Where::kStatus, kGet, Answerer::kSnapshot,
      {&P::kLease}},

@@ -42,8 +42,8 @@ TEST(Routes, AParameterThatARouteDoesNotKnowIsRefusedWithThoseItKnows) {
   };
   EXPECT_EQ(refusal(Get("/v1/check?generation=3&frehs=true",
                         Surface::kStatusUnix, kOne)),
-            "400no parameter \"frehs\" of /v1/check; there are: generation, "
-            "fresh, lease\n");
+            "400no parameter \"frehs\" of /v1/check; there are: lease, "
+            "generation, fresh\n");
   for (const char* target :
        {"/v1/status?leases=demo", "/v1/status?Lease=demo", "/v1/status?x",
         "/v1/status?%6cease=demo", "/v1/status?=demo", "/v1/status?run=a&by=b",
