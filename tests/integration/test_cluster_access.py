@@ -239,9 +239,10 @@ def test_runs_prints_no_control_characters(dev):
 OVERSIZED = {
     "aliases": lambda: f"a: &a {'x' * 100_000}\nb: [{'*a,' * 20_000}]",
     "32 MiB": lambda: (
-        "a0: &a0 {}\n" + "".join(f"a{i + 1}: &a{i + 1} {{<<: [*a{i}, *a{i}]}}\n" for i in range(40))
+        "a0: &a0 {}\n" + "".join(f"a{i + 1}: &a{i + 1} [*a{i}, *a{i}]\n" for i in range(40))
     ),
-    "nesting": lambda: "a: &a [*a]",
+    "its own anchor": lambda: "a: &a [*a]",
+    "nesting": lambda: "[" * 101 + "]" * 101,
     "punctuation": lambda: "[" + "a," * 7_000_000 + "]",
     "16 MiB": lambda: "x" * (2**24 + 1),
 }
