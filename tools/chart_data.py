@@ -18,7 +18,7 @@ FLAG = re.compile(
 )
 PORT = "[0-9]{1,4}|[0-5][0-9]{4}|6[0-4][0-9]{3}|65[0-4][0-9]{2}|655[0-2][0-9]|6553[0-5]"
 SIGNAL = "(SIG)?(HUP|INT|QUIT|TERM|USR1|USR2|WINCH|ALRM|PWR|RTM(IN|AX)([-+][0-9]+)?)|[0-9]+"
-# By the placeholder in the help: a pattern for the value, and its description.
+# By the metavar in the help: a pattern for the value, and its description.
 FORMS = {
     "": ("true|false", "true or false"),
     "DURATION": (r"0|([0-9]+(\.[0-9]+)?(h|m|s|ms|us|µs|ns))+", "a duration such as 15s or 1m30s"),
@@ -36,20 +36,20 @@ CHOICES = {"ACTION", "SCOPE", "STORE"}
 class Flag:
     short: str
     name: str
-    placeholder: str
+    metavar: str
     text: str
 
     def form(self) -> tuple[str, str]:
         """A pattern for the value, and its description."""
         keywords = re.findall(r"(?:^|(?<=\. ))([a-z]+): ", self.text)
         listed = re.search(r"One of ([a-z, ]+)\.", self.text)
-        if listed or self.placeholder in CHOICES:
+        if listed or self.metavar in CHOICES:
             choices = listed[1].split(", ") if listed else keywords
             if not choices:
                 sys.exit(f"the help of --{self.name} lists no choices")
             return "|".join(choices), " or ".join(choices)
-        pattern, expected = FORMS.get(self.placeholder, (".+", "a value"))
-        if self.placeholder == "DURATION":
+        pattern, expected = FORMS.get(self.metavar, (".+", "a value"))
+        if self.metavar == "DURATION":
             return "|".join([pattern, *keywords]), ", or ".join([expected, *keywords])
         return pattern, expected
 
@@ -60,8 +60,8 @@ def help_text(program: pathlib.Path, subcommand: str) -> str:
 
 def read_flags(text: str) -> list[Flag]:
     return [
-        Flag(short, name, placeholder, " ".join(lines.split()))
-        for short, name, placeholder, lines in FLAG.findall(text)
+        Flag(short, name, metavar, " ".join(lines.split()))
+        for short, name, metavar, lines in FLAG.findall(text)
     ]
 
 
@@ -84,11 +84,11 @@ def flags(program: pathlib.Path) -> str:
     lists = {
         "run": [flag.name for flag in of_run],
         "exec": [flag.name for flag in of_exec],
-        "switches": [flag.name for flag in every if not flag.placeholder],
+        "switches": [flag.name for flag in every if not flag.metavar],
         "repeatable": [
             flag.name
             for flag in every
-            if flag.placeholder == "SIGNALS" or re.search("repeat the flag|be repeated", flag.text)
+            if flag.metavar == "SIGNALS" or re.search("repeat the flag|be repeated", flag.text)
         ],
         "short": {flag.short: flag.name for flag in every if flag.short},
     }

@@ -247,6 +247,10 @@ void JudgeControllers(const Facts& facts, Report* report) {
   for (const Error& error : facts.controllers.errors) check.Unknown(error);
   for (const Workload& workload : facts.controllers.items) {
     JudgeSettings(workload, &check);
+    if (!workload.creation_failure.empty()) {
+      check.Fail(workload, "its pods are refused: " + workload.creation_failure,
+                 "Remove that cause. For a quota, set tenure.dev/resources.");
+    }
     if (!workload.misspelt.empty()) {
       FailMisspelt(workload, &check);
     } else if (workload.Misplaced()) {

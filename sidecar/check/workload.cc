@@ -113,7 +113,9 @@ void ReadContainers(const json& pod_json, Workload* workload) {
     }
   }
   if (workload->has_sidecar) {
-    if (const auto problem = workload::FindStartProblem(processes, pod)) {
+    auto problem = workload::FindStartProblem(processes, pod);
+    if (!problem) problem = workload::FindOrderProblem(processes, pod);
+    if (problem) {
       workload->cannot_start =
           "container " + problem->process->container + ": " + problem->message;
     }
@@ -137,6 +139,17 @@ std::string StartFailure(const json& pod) {
           reason != "PodInitializing" && reason != "ContainerCreating") {
         return reason;
       }
+    }
+  }
+  return "";
+}
+
+std::string CreationFailure(const json& object) {
+  for (const json& one : Items(object, {"status", "conditions"})) {
+    if (TextMember(one, "type") == "ReplicaFailure" &&
+        TextMember(one, "reason") == "FailedCreate" &&
+        TextMember(one, "status") == "True") {
+      return TextMember(one, "message");
     }
   }
   return "";
@@ -230,6 +243,7 @@ std::optional<Workload> ReadWorkload(const std::string& kind,
         return TextMember(gate, "name") == "tenure.dev/inject";
       });
   workload.start_failure = StartFailure(pod);
+  workload.creation_failure = CreationFailure(object);
   ReadContainers(pod, &workload);
   FindMisspelling(pod, &workload);
   if (workload.has_sidecar || workload.gated || !workload.misspelt.empty() ||

@@ -47,6 +47,8 @@ struct Workload {
   bool gated = false;  // by tenure.dev/inject
   // Why a container of Tenure's cannot start, such as "ImagePullBackOff".
   std::string start_failure;
+  // Why its controller cannot create a pod, as the API server said it.
+  std::string creation_failure;
   // Why its flags or annotations can never start; empty if they can.
   std::string cannot_start;
   std::vector<workload::UnguardedWork> unguarded_work;

@@ -71,6 +71,16 @@ Result<void> AddMount(const Node& ours, Node* container) {
   return {};
 }
 
+// The pod or its account may have turned off the usual mount.
+void AddToken(Node* container) {
+  const Node& ours = workload::InjectedMount("tenure-token");
+  const std::string path(ours.TextAt("mountPath"));
+  for (const Node& mount : Items(*container, "volumeMounts")) {
+    if (mount.TextAt("mountPath").starts_with(path)) return;
+  }
+  container->Ensure("volumeMounts").Append(ours);
+}
+
 // A wrapper from an earlier pass, or written by hand, stays as it is. It must
 // not contradict the annotations.
 Result<void> CheckWrapper(const workload::ExecRequest& exec,
@@ -120,6 +130,7 @@ Result<void> WrapCommand(const PodInjection& injection,
   Node command = Node::Strings(words);
   command.items.insert(command.items.end(), own.begin(), own.end());
   container->Set("command", std::move(command));
+  if (exec.needs_token) AddToken(container);
   if (!probed) return {};
   AddVariable("TENURE_POD_IP", container);
   const auto ok = AddMount(workload::InjectedMount("tenure-probe"), container);

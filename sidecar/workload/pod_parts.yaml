@@ -52,6 +52,7 @@ mounts:
 - {name: tenure-bin, mountPath: /tenure, readOnly: true}
 - {name: tenure-control, mountPath: /run/tenure-control, readOnly: true}
 - {name: tenure-probe, mountPath: /run/tenure-probe}
+- {name: tenure-token, mountPath: /var/run/secrets/kubernetes.io/serviceaccount, readOnly: true}
 variables:
 - {name: TENURE_SOCKET, value: /run/tenure/tenure.sock}
 - {name: TENURE_SIGNAL_SCOPE, value: command}

@@ -254,9 +254,14 @@ Result<void> ReadControllers(const Node& pod, PodRequest* request) {
     if (several) words->insert(words->begin(), {"--lease", lease});
     auto command = ReadWords(*request, NameFor(*request, "command", container));
     if (!command) return std::unexpected(command.error());
-    request->exec[container] = {*std::move(words), *std::move(command),
-                                config::FlagIsOn(*flags, "direct"),
-                                flags->given.contains("shards"), several};
+    const bool direct = config::FlagIsOn(*flags, "direct");
+    request->exec[container] = {
+        .flags = *std::move(words),
+        .command = *std::move(command),
+        .direct = direct,
+        .needs_token = direct && !flags->given.contains("kubeconfig"),
+        .shards = flags->given.contains("shards"),
+        .names_leases = several};
   }
   return {};
 }

@@ -23,6 +23,7 @@ struct ExecRequest {
   std::vector<std::string> flags;
   std::vector<std::string> command;  // for a container that has none
   bool direct = false;               // it holds a lease without the sidecar
+  bool needs_token = false;          // it is direct, without --kubeconfig
   bool shards = false;               // it has --shards
   bool names_leases = false;  // `flags` begins with an added --lease and value
 };

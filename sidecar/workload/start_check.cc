@@ -10,6 +10,7 @@
 #include "sidecar/config/host_facts.h"
 #include "sidecar/config/sidecar_setup.h"
 #include "sidecar/workload/needs.h"
+#include "sidecar/workload/pod_fields.h"
 
 namespace tenure::workload {
 namespace {
@@ -111,6 +112,26 @@ std::optional<StartProblem> FindStartProblem(std::span<const Process> processes,
     std::string message = process.exec ? ExecProblem(process, sidecar, pod)
                                        : SetupProblem(process, pod);
     if (!message.empty()) return StartProblem{&process, std::move(message)};
+  }
+  return std::nullopt;
+}
+
+std::optional<StartProblem> FindOrderProblem(std::span<const Process> processes,
+                                             const yaml::Node& pod) {
+  const std::span<const yaml::Node> init = Items(pod, "spec.initContainers");
+  for (const Process& process : processes) {
+    const yaml::Node* own = Named(init, process.container);
+    if (own == nullptr || !RunsTenure(*own, "command")) continue;
+    for (const std::string name : {"tenure-install", "tenure"}) {
+      const yaml::Node* needed = Named(init, name);
+      if (needed == nullptr || needed <= own) continue;
+      // A native sidecar does not hold up the containers behind it.
+      const bool waits = own->TextAt("restartPolicy") == "Always";
+      if (name == "tenure" && (waits || process.IsDirect())) continue;
+      return StartProblem{&process, "it comes before the init container " +
+                                        name +
+                                        ", which it needs; inject again"};
+    }
   }
   return std::nullopt;
 }

@@ -23,6 +23,11 @@ struct StartProblem {
 std::optional<StartProblem> FindStartProblem(std::span<const Process> processes,
                                              const yaml::Node& pod);
 
+// An init container that comes before the injected one that it needs, as after
+// a Kustomize patch. `processes` are those of the injected `pod`.
+std::optional<StartProblem> FindOrderProblem(std::span<const Process> processes,
+                                             const yaml::Node& pod);
+
 }  // namespace tenure::workload
 
 #endif  // TENURE_WORKLOAD_START_CHECK_H_

@@ -26,6 +26,7 @@ SCRIPT = {"exec": {"command": ["sh", "-c", 'test "$(A)"\n', ""]}, "periodSeconds
 APP = {"exec": "app"}
 GROUP = {"group": "orders"}
 TWO = {"lease": "a,b"}
+TOKEN = "/var/run/secrets/kubernetes.io/serviceaccount"
 RUN_ID = {"name": "TENURE_RUN_ID", "value": "export:$(JOB_NAME)"}
 
 
@@ -85,6 +86,10 @@ CASES = {
     "a migration with its own lease": template_of(
         {"exec": "migrate,app", "exec-flags.migrate": "--direct --lease=schema --preset=fast"},
         initContainers=inits("migrate"),
+    ),
+    "a direct command with a kubeconfig": executing("--direct --lease=a --kubeconfig=/config"),
+    "a direct command with its own token": mounting(
+        TOKEN, {**APP, "exec-flags": "--direct --lease=a"}
     ),
     "a job": job({**APP, "exec-flags": "--once", "control": "other"}),
     "own variables": template_of(

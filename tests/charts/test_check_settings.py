@@ -105,3 +105,26 @@ def test_the_scope_policy_is_tried_as_the_account(team):
         assert team.run("kubectl get leases -o name") == ""
     finally:
         team.run("helm uninstall tenure -n tenure-system")
+
+
+def test_an_init_container_before_the_program_cannot_start(team):
+    notes = {"lease": "a", "exec": "migrate", "exec-flags": "--direct --lease=schema"}
+    inject(team, "shop", pod_template(notes, initContainers=[container("migrate")]))
+    check(team, "--wait")
+    path = "/spec/template/spec/initContainers"
+    move = json.dumps([{"op": "move", "from": f"{path}/2", "path": f"{path}/0"}])
+    team.run(f"kubectl patch deployment/shop --type=json -p '{move}'")
+    (said,) = findings(check(team, code=FAILED), "workloads")
+    assert "container migrate: it comes before the init container tenure-install" in said
+    team.run("kubectl get deployment/shop -o yaml | tenure inject | kubectl apply -f -")
+    check(team)
+
+
+def test_a_deployment_whose_pods_are_refused_fails(team):
+    inject(team, "shop", pod_template({"lease": "a"}))
+    cause = "failed quota: must specify limits.cpu for: tenure"
+    refused = {"type": "ReplicaFailure", "status": "True", "reason": "FailedCreate"}
+    status = json.dumps({"status": {"conditions": [{**refused, "message": cause}]}})
+    team.run(f"kubectl patch deployment/shop --subresource=status -p '{status}'")
+    checks = check(team, code=FAILED)
+    assert findings(checks, "workloads") == [f"failed: its pods are refused: {cause}"]

@@ -150,6 +150,12 @@ def test_the_annotation_as_a_label_is_refused_with_its_right_place(cluster, kind
     assert place.get(kind, "(spec.template.metadata.annotations") in said
 
 
+def test_annotations_on_the_job_template_are_refused_before_the_first_run(cluster):
+    cronjob = workload("CronJob", pod_template({}))
+    cronjob["spec"]["jobTemplate"]["metadata"] = {"annotations": {"tenure.dev/lease": "billing"}}
+    assert "(spec.jobTemplate.spec.template" in cluster.refused(cronjob)
+
+
 @pytest.mark.parametrize(
     "notes,containers,said",
     [

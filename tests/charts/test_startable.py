@@ -7,7 +7,7 @@ from typing import Any
 
 import pytest
 from manifests import container, workload
-from pod_cases import APP, CASES, CAUSES, executing
+from pod_cases import APP, CASES, CAUSES, TOKEN, executing
 from test_pod_shape import library, names, template_of  # noqa: F401
 
 DISABLED = "sets TENURE_DISABLED"
@@ -61,6 +61,45 @@ def test_a_variable_precedes_those_that_refer_to_it(
             "TENURE_RUN_ID",
             "TENURE_SOCKET",
         ]
+
+
+@pytest.mark.injection
+@pytest.mark.parametrize(
+    ("case", "volumes"),
+    [
+        ("a migration with its own lease", {"migrate": "tenure-token"}),
+        ("a direct command with a kubeconfig", {}),
+        ("a direct command with its own token", {"app": "data"}),
+    ],
+)
+def test_only_a_direct_command_gets_the_token(
+    cluster: Any, case: str, volumes: dict[str, str]
+) -> None:
+    spec = admitted(cluster, case)
+    assert {
+        one["name"]: mount["name"]
+        for one in spec["initContainers"] + spec["containers"]
+        for mount in one["volumeMounts"]
+        if mount["mountPath"] == TOKEN
+    } == {"tenure": "tenure-token", **volumes}
+
+
+@pytest.mark.validation
+@pytest.mark.parametrize("case", ["a migration with its own lease", "a lease for each container"])
+def test_an_init_container_that_was_moved_to_the_front_is_refused(
+    cluster: Any,
+    library: Any,  # noqa: F811
+    case: str,
+) -> None:
+    template = {**CASES[case], "spec": library(CASES[case])}
+    cluster.create(workload("Deployment", template))
+    template["spec"]["initContainers"].sort(key=lambda one: one["name"] != "migrate")
+    assert '"migrate" comes before' in cluster.refused(workload("Deployment", template))
+
+
+def test_the_user_may_be_a_number_from_the_values(library: Any) -> None:  # noqa: F811
+    sidecar = library(template_of({"user": 1000640000}))["initContainers"][0]
+    assert sidecar["securityContext"]["runAsUser"] == 1000640000
 
 
 @pytest.mark.parametrize("flags", ["$(MODE) --once", "--timeout=1m -- tini -s"])

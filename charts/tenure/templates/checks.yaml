@@ -23,7 +23,7 @@ spec:
   matchConditions:
   - name: asked
     expression: |-
-      [object.?metadata, object.?spec.template.metadata, object.?spec.jobTemplate.spec.template.metadata].exists(m,
+      [object.?metadata, object.?spec.template.metadata, object.?spec.jobTemplate.metadata, object.?spec.jobTemplate.spec.template.metadata].exists(m,
         m.?annotations.orValue({}).exists(k, k.startsWith('tenure.dev/')) ||
         m.?labels.orValue({}).exists(k, k in {{ include "tenure.data.annotations" . }})) ||
       [object.?spec, object.?spec.template.spec, object.?spec.jobTemplate.spec.template.spec].exists(s,
@@ -62,7 +62,7 @@ spec:
     expression: "{{ include "tenure.cel.asks" "variables.notes" }}"
   - name: execFlags  # of each `tenure exec` that uses the sidecar
     expression: |-
-      variables.guarded.map(c, {{ include "tenure.cel.words" "exec-flags" }}.join(' ')).filter(f, !f.matches('(^| )--direct(=true)?( |$)'))
+      variables.guarded.map(c, {{ include "tenure.cel.words" "exec-flags" }}.join(' ')).filter(f, !f.matches('{{ include "tenure.directFlag" . }}'))
   {{- include "tenure.cel.sidecarFlags" . | nindent 2 }}
   {{- include "tenure.cel.flagProblems" . | nindent 2 }}
   - name: probePort  # of the sidecar that the pod has, or will get
@@ -79,6 +79,13 @@ spec:
     expression: |-
       variables.containers.filter(c, c.?ports.orValue([]).exists(p,
         p.containerPort == variables.probePort && p.?protocol.orValue('TCP') == 'TCP' && !p.?name.orValue('').contains('tenure')))
+  # A Kustomize patch moves the init container that it changes to the front.
+  - name: early
+    expression: |-
+      ['tenure-install', 'tenure'].filter(name, variables.init.exists(c, c.name == name)).map(name,
+        variables.init.filter(c, c.name == name || (c.?command[?0].orValue('') == '/tenure/tenure' && c.command[?1].orValue('') == 'exec' &&
+          (name != 'tenure' || !(has(c.restartPolicy) || '--direct' in c.command || '--direct=true' in c.command))))[0].name
+      ).filter(name, !(name in ['tenure-install', 'tenure']))
   - name: nodeTerms
     expression: variables.pod.spec.?affinity.nodeAffinity.requiredDuringSchedulingIgnoredDuringExecution.nodeSelectorTerms.orValue([])
   - name: injected
@@ -151,6 +158,9 @@ spec:
     message: "tenure: the sidecar needs Linux, and the nodeSelector or nodeAffinity selects Windows nodes"
   - expression: variables.flagProblems.size() == 0
     messageExpression: "'tenure: ' + variables.flagProblems[0]"
+  - expression: variables.early.size() == 0
+    messageExpression: |-
+      "tenure: the init container \"" + variables.early[0] + "\" comes before Tenure's, which it needs. Run `tenure inject` after the last patch"
   - expression: variables.nesting.size() == 0
     messageExpression: |-
       "tenure: container \"" + variables.nesting[0].name + "\" mounts a volume below /tenure/, /run/tenure/ or /run/tenure-control/, which Tenure mounts read-only. Mount it elsewhere"

@@ -63,6 +63,11 @@ spec:
     expression: |-
       variables.unwrapped.filter(c, c.name in variables.wrapped && variables.wrapsProbes &&
         (has(c.livenessProbe) || has(c.startupProbe) || (variables.readyStandby && has(c.readinessProbe)))).map(c, c.name)
+  {{- $token := include "tenure.part" (list "mounts" "tenure-token") | fromJson }}
+  - name: tokenless  # `exec --direct` where the pod or its account turned the token off
+    expression: |-
+      variables.unwrapped.filter(c, c.name in variables.wrapped && !c.?volumeMounts.orValue([]).exists(m, m.mountPath.startsWith({{ toJson $token.mountPath }})) &&
+        [{{ include "tenure.cel.words" "exec-flags" }}.join(' ')].all(f, f.matches('{{ include "tenure.directFlag" . }}') && !f.contains('--kubeconfig'))).map(c, c.name)
   - name: targets  # the containers to change, with their paths
     expression: |-
       object.spec.containers.transformList(i, c, {'path': dyn('/spec/containers/' + string(i)), 'container': dyn(c)}) +
@@ -150,7 +155,7 @@ spec:
           JSONPatch{op: "add", path: t.path + (t.container.?env.orValue([]).exists(e, e.?value.orValue('').contains('$({{ (last .).name }})')) ? "/env/0" : "/env/-"),
             value: {{ include "tenure.cel" (last .) }}})
         {{- end }}
-        {{- range list (list "true" $reader.volumeMounts) (list $controls $controller.volumeMounts) (list $probed (list $probing.mount)) }}
+        {{- range list (list "true" $reader.volumeMounts) (list $controls $controller.volumeMounts) (list "t.container.name in variables.tokenless" (list $token)) (list $probed (list $probing.mount)) }}
         {{- $condition := first . }}
         {{- range last . }} +
         variables.targets.filter(t, {{ $condition }} && !t.container.?volumeMounts.orValue([]).exists(m, m.name == {{ toJson .name }} && m.mountPath == {{ toJson .mountPath }})).map(t,

@@ -7,7 +7,6 @@
 #include <vector>
 
 #include "sidecar/base/text.h"
-#include "sidecar/workload/pod_fields.h"
 #include "sidecar/yaml/write.h"
 #include "tests/unit/inject/manifests.h"
 

@@ -2,6 +2,8 @@
 {{- define "tenure.pod.arguments" -}}
 {{- $call := "include \"tenure.pod\" (dict \"chart\" . \"pod\" \"TEMPLATE\" \"lease\" \"NAME\")" -}}
 {{- $known := concat (list "chart" "pod" "direct") (include "tenure.data.annotations" . | replace "tenure.dev/" "" | replace "exec-flags" "execFlags" | fromJsonArray) -}}
+{{- /* Helm reads a number in the values as a float, and would print a large one with an exponent. */ -}}
+{{- if and (has (kindOf .user) (list "float64" "int" "int64")) (eq (float64 .user) (floor .user)) }}{{ $_ := set . "user" (int64 .user | toString) }}{{ end -}}
 {{- range $key, $value := . -}}
 {{- if not (has $key $known) -}}
 {{- fail (printf "\n\ntenure.pod: found %q, expected one of: %s\n" $key (join ", " $known)) -}}
@@ -174,4 +176,9 @@ standby: {pattern: '^(ready|unready)$', expected: ready or unready}
 {{- end -}}
 {{- end -}}
 {{- end -}}
+{{- end -}}
+
+{{- /* Matches flags of `tenure exec` that make it hold its lease without the sidecar. */ -}}
+{{- define "tenure.directFlag" -}}
+(^| )--direct(=true)?( |$)
 {{- end -}}

@@ -71,9 +71,15 @@ A pod's spec with the sidecar in it:
 {{- if $.direct -}}
 {{- $wrapper = concat $wrapper (list "--direct") ($grouped | ternary (list "--group" $.group) (list "--lease" $.lease)) $sidecarFlags -}}
 {{- $env = concat $env (include "tenure.identity" $with | fromYamlArray) (include "tenure.variables" (include "tenure.givenSettings" $values | fromJson) | fromYamlArray) -}}
-{{- $mounts = list (first $controller) (last (include "tenure.sidecar" $with | fromYaml).volumeMounts) -}}
+{{- $mounts = list (first $controller) (include "tenure.part" (list "mounts" "tenure-token") | fromJson) -}}
 {{- else if and (contains "," ($.lease | default "")) (not $grouped) (not (regexMatch (include "tenure.flagPatterns" . | fromYaml).lease (join " " $flags))) -}}
 {{- $wrapper = concat $wrapper (list "--lease" $.lease) -}}
+{{- end -}}
+{{- if and (not $.direct) (regexMatch (include "tenure.directFlag" .) (join " " $flags)) (not (contains "--kubeconfig" (join " " $flags))) -}}
+{{- $token := include "tenure.part" (list "mounts" "tenure-token") | fromJson -}}
+{{- $own := false -}}
+{{- range .volumeMounts }}{{ $own = or $own (hasPrefix $token.mountPath .mountPath) }}{{ end -}}
+{{- if not $own }}{{ $mounts = append $mounts $token }}{{ end -}}
 {{- end -}}
 {{- if $job }}{{ $env = append $env (include "tenure.jobName" $with | fromYaml) }}{{ end -}}
 {{- $facts := concat (list "exec") ($job | ternary (list "job") list) (empty .envFrom | ternary list (list "envFrom")) -}}
