@@ -10,7 +10,6 @@
 #include "sidecar/authority/run_id.h"
 #include "sidecar/base/deadline.h"
 #include "sidecar/base/exit_code.h"
-#include "sidecar/base/text.h"
 #include "sidecar/exec/claim.h"
 #include "sidecar/exec/ending.h"
 #include "sidecar/exec/guard.h"

@@ -755,6 +755,8 @@ spec:
           JSONPatch{op: "add", path: t.path + "/volumeMounts/-", value: {"mountPath": dyn("/tenure"), "name": dyn("tenure-bin"), "readOnly": dyn(true)}}) +
         variables.targets.filter(t, t.container.name in variables.controllers && !t.container.?volumeMounts.orValue([]).exists(m, m.name == "tenure-control" && m.mountPath == "/run/tenure-control")).map(t,
           JSONPatch{op: "add", path: t.path + "/volumeMounts/-", value: {"mountPath": dyn("/run/tenure-control"), "name": dyn("tenure-control"), "readOnly": dyn(true)}}) +
+        variables.targets.filter(t, t.container.name in variables.tokenless && !t.container.?volumeMounts.orValue([]).exists(m, m.name == "tenure-token" && m.mountPath == "/var/run/secrets/kubernetes.io/serviceaccount")).map(t,
+          JSONPatch{op: "add", path: t.path + "/volumeMounts/-", value: {"mountPath": dyn("/var/run/secrets/kubernetes.io/serviceaccount"), "name": dyn("tenure-token"), "readOnly": dyn(true)}}) +
         variables.targets.filter(t, t.container.name in variables.probed && !t.container.?volumeMounts.orValue([]).exists(m, m.name == "tenure-probe" && m.mountPath == "/run/tenure-probe")).map(t,
           JSONPatch{op: "add", path: t.path + "/volumeMounts/-", value: {"mountPath": dyn("/run/tenure-probe"), "name": dyn("tenure-probe")}})
     patchType: JSONPatch
@@ -935,6 +937,10 @@ spec:
       variables.unwrapped.filter(c, c.name in variables.wrapped && variables.wrapsProbes &&
         (has(c.livenessProbe) || has(c.startupProbe) || (variables.readyStandby && has(c.readinessProbe)))).map(c, c.name)
     name: probed
+  - expression: |-
+      variables.unwrapped.filter(c, c.name in variables.wrapped && !c.?volumeMounts.orValue([]).exists(m, m.mountPath.startsWith("/var/run/secrets/kubernetes.io/serviceaccount")) &&
+        [variables.notes[?('tenure.dev/exec-flags.' + c.name)].orValue(variables.notes[?'tenure.dev/exec-flags'].orValue('')).findAll(r'\S+').join(' ')].all(f, f.matches('(^| )--direct(=true)?( |$)') && !f.contains('--kubeconfig'))).map(c, c.name)
+    name: tokenless
   - expression: |-
       object.spec.containers.transformList(i, c, {'path': dyn('/spec/containers/' + string(i)), 'container': dyn(c)}) +
       variables.init.transformList(i, c, c.name in variables.controllers, {'path': dyn('/spec/initContainers/' + string(i)), 'container': dyn(c)})
@@ -1915,7 +1921,7 @@ spec:
   failurePolicy: Fail
   matchConditions:
   - expression: |-
-      [object.?metadata, object.?spec.template.metadata, object.?spec.jobTemplate.spec.template.metadata].exists(m,
+      [object.?metadata, object.?spec.template.metadata, object.?spec.jobTemplate.metadata, object.?spec.jobTemplate.spec.template.metadata].exists(m,
         m.?annotations.orValue({}).exists(k, k.startsWith('tenure.dev/')) ||
         m.?labels.orValue({}).exists(k, k in ["tenure.dev/lease", "tenure.dev/group", "tenure.dev/exec", "tenure.dev/exec-flags", "tenure.dev/command", "tenure.dev/flags", "tenure.dev/control", "tenure.dev/probes", "tenure.dev/standby", "tenure.dev/resources", "tenure.dev/user"])) ||
       [object.?spec, object.?spec.template.spec, object.?spec.jobTemplate.spec.template.spec].exists(s,
@@ -2042,6 +2048,9 @@ spec:
     message: 'tenure: the sidecar needs Linux, and the nodeSelector or nodeAffinity selects Windows nodes'
   - expression: variables.flagProblems.size() == 0
     messageExpression: '''tenure: '' + variables.flagProblems[0]'
+  - expression: variables.early.size() == 0
+    messageExpression: '"tenure: the init container \"" + variables.early[0] + "\" comes before Tenure''s,
+      which it needs. Run `tenure inject` after the last patch"'
   - expression: variables.nesting.size() == 0
     messageExpression: '"tenure: container \"" + variables.nesting[0].name + "\" mounts a volume below
       /tenure/, /run/tenure/ or /run/tenure-control/, which Tenure mounts read-only. Mount it elsewhere"'
@@ -2314,6 +2323,12 @@ spec:
       variables.containers.filter(c, c.?ports.orValue([]).exists(p,
         p.containerPort == variables.probePort && p.?protocol.orValue('TCP') == 'TCP' && !p.?name.orValue('').contains('tenure')))
     name: clashing
+  - expression: |-
+      ['tenure-install', 'tenure'].filter(name, variables.init.exists(c, c.name == name)).map(name,
+        variables.init.filter(c, c.name == name || (c.?command[?0].orValue('') == '/tenure/tenure' && c.command[?1].orValue('') == 'exec' &&
+          (name != 'tenure' || !(has(c.restartPolicy) || '--direct' in c.command || '--direct=true' in c.command))))[0].name
+      ).filter(name, !(name in ['tenure-install', 'tenure']))
+    name: early
   - expression: variables.pod.spec.?affinity.nodeAffinity.requiredDuringSchedulingIgnoredDuringExecution.nodeSelectorTerms.orValue([])
     name: nodeTerms
   - expression: |-
