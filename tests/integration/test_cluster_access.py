@@ -242,7 +242,7 @@ OVERSIZED = {
         "a0: &a0 {}\n" + "".join(f"a{i + 1}: &a{i + 1} [*a{i}, *a{i}]\n" for i in range(40))
     ),
     "its own anchor": lambda: "a: &a [*a]",
-    "nesting": lambda: "[" * 101 + "]" * 101,
+    "nesting": lambda: "[" * 200 + "]" * 200,
     "punctuation": lambda: "[" + "a," * 7_000_000 + "]",
     "16 MiB": lambda: "x" * (2**24 + 1),
 }
