@@ -109,7 +109,7 @@ left-out:  ## list the tests that CI does not run; fail for a file that has no r
 	@$(PYTHON) tests/left_out.py
 
 .PHONY: verify
-verify:  ## every suite, linter and sanitizer, in four lanes; continues after a failure
+verify:  ## every suite, linter and sanitizer, in three lanes; continues after a failure
 	@tools/verify.sh
 
 # make sim SEEDS=100000 runs long.

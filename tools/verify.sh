@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
-# The stages of `make verify`. Most tests wait for timers, so four lanes run at once.
+# The stages of `make verify`. Most tests wait for timers, so three lanes run at once.
+# With four, two cores are too few for the tests that hold a thousand locks.
 # All stages run, also after a failure. Each writes build/verify/STAGE.log.
 set -uo pipefail
 cd "$(dirname "$0")/.." || exit
@@ -35,11 +36,9 @@ lanes=()
 # the result is repeatable; `make soak` draws others.
 lane pods readme cluster-test older-pods &
 lanes+=("-$!")
-lane charts older-charts &
-lanes+=("-$!")
 lane suites format-check left-out test more-tests outcomes lint digests &
 lanes+=("-$!")
-lane instrumented coverage asan tsan fuzz-smoke 'mutants COUNT=10 SEED=ci' &
+lane instrumented coverage asan tsan fuzz-smoke 'mutants COUNT=10 SEED=ci' older-charts &
 lanes+=("-$!")
 set +m
 trap 'kill -- "${lanes[@]}"; wait; exit 130' HUP INT TERM
