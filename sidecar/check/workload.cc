@@ -9,6 +9,7 @@
 #include "sidecar/base/text.h"
 #include "sidecar/check/json_path.h"
 #include "sidecar/config/closest_name.h"
+#include "sidecar/config/lease_name.h"
 #include "sidecar/http/json.h"
 #include "sidecar/inject/options.h"
 #include "sidecar/inject/pod.h"
@@ -59,6 +60,10 @@ void AddPermissions(const workload::Needs& needs, Workload* workload) {
   const std::string& home = workload->object.name_space;
   const std::string& name_space =
       needs.name_space.empty() ? home : needs.name_space;
+  if (!config::CheckNamespace(name_space)) {
+    workload->unknown_leases = "it has no valid namespace";
+    return;
+  }
   const auto add = [&](const char* purpose, const char* resource,
                        const ObjectName& object) {
     for (const std::string& verb : workload::PermissionVerbs(purpose)) {
