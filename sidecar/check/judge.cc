@@ -219,7 +219,7 @@ void JudgeSettings(const Workload& workload, Check* check) {
                object, "it cannot start: " + workload.cannot_start,
                "Correct it in the manifest and apply that.");
   }
-  for (const workload::UnguardedWork& one : workload.unguarded_work) {
+  for (const workload::Hazard& one : workload.hazards) {
     check->Add(one.certain ? Status::kFailed : Status::kWarning, object,
                one.problem, "In " + one.field + ", " + one.remedy + ".");
   }

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <initializer_list>
+#include <iterator>
 #include <nlohmann/json.hpp>
 #include <string_view>
 
@@ -19,6 +20,7 @@
 #include "sidecar/workload/process.h"
 #include "sidecar/workload/request.h"
 #include "sidecar/workload/start_check.h"
+#include "sidecar/workload/unguarded_work.h"
 #include "sidecar/yaml/node.h"
 
 namespace tenure::check {
@@ -131,7 +133,9 @@ void ReadContainers(const json& pod_json, Workload* workload) {
     if (process.NeedsPermissions())
       AddPermissions(workload::NeedsOf(process), workload);
   }
-  workload->unguarded_work = workload::FindUnguardedWork(pod, processes);
+  workload->hazards = workload::FindUnguardedWork(pod, processes);
+  std::ranges::move(workload::FindStartHazards(processes, pod),
+                    std::back_inserter(workload->hazards));
 }
 
 std::string StartFailure(const json& pod) {

@@ -12,7 +12,7 @@
 #include <string>
 #include <vector>
 
-#include "sidecar/workload/unguarded_work.h"
+#include "sidecar/workload/hazard.h"
 
 namespace tenure::check {
 
@@ -51,7 +51,7 @@ struct Workload {
   std::string creation_failure;
   // Why its flags or annotations can never start; empty if they can.
   std::string cannot_start;
-  std::vector<workload::UnguardedWork> unguarded_work;
+  std::vector<workload::Hazard> hazards;
   // An annotation that resembles one of Tenure's, and the one it resembles.
   std::string misspelt;
   std::string intended;

@@ -85,6 +85,15 @@ Result<void> CheckNamespace(std::string_view name) {
   return CheckName(name, "namespace", kLongestLabel, false);
 }
 
+std::vector<std::string> SlotNames(const std::string& lease,
+                                   std::int64_t slots) {
+  std::vector<std::string> names;
+  for (std::int64_t slot = 0; slot < slots; ++slot) {
+    names.push_back(lease + "-" + std::to_string(slot));
+  }
+  return names;
+}
+
 Result<void> CheckGroupName(std::string_view name) {
   if (CheckNamespace(name)) return {};
   return Fail(ErrorCode::kInvalidArgument,

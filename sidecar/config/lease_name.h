@@ -5,8 +5,10 @@
 #ifndef TENURE_CONFIG_LEASE_NAME_H_
 #define TENURE_CONFIG_LEASE_NAME_H_
 
+#include <cstdint>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "sidecar/base/error.h"
 
@@ -21,6 +23,10 @@ Result<void> CheckNamespace(std::string_view name);
 
 // The same rule, for a group of locks and shards.
 Result<void> CheckGroupName(std::string_view name);
+
+// The Leases of `lease` under --slots: NAME-0, NAME-1 and so on.
+std::vector<std::string> SlotNames(const std::string& lease,
+                                   std::int64_t slots);
 
 // Lower-cased, with what is not allowed turned into '-', cut to `longest`; ""
 // if nothing is left.

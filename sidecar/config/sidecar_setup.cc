@@ -115,10 +115,7 @@ class SetupBuilder {
     std::vector<std::string> names = lease;
     if (slots > 0) {
       setup_.policy = LeaseSetPolicy::kAny;
-      names.clear();
-      for (std::int64_t i = 0; i < slots; ++i) {
-        names.push_back(lease.front() + "-" + std::to_string(i));
-      }
+      names = SlotNames(lease.front(), slots);
     }
     // With slots only the longest name is checked; the others are alike.
     const auto first = slots > 0 ? names.end() - 1 : names.begin();

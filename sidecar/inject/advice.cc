@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "sidecar/workload/kinds.h"
+#include "sidecar/workload/start_check.h"
 #include "sidecar/workload/unguarded_work.h"
 
 namespace tenure::inject {
@@ -40,9 +41,12 @@ std::vector<std::string> AdviceFor(const Workload& workload, const Node& object,
         "the lease; unless it asks the sidecar itself, name its container in "
         "tenure.dev/exec");
   }
-  for (const workload::UnguardedWork& one :
-       workload::FindUnguardedWork(pod, request.processes)) {
-    advice.push_back(one.field + ": " + one.problem + "; " + one.remedy);
+  for (const auto& hazards :
+       {workload::FindUnguardedWork(pod, request.processes),
+        workload::FindStartHazards(request.processes, pod)}) {
+    for (const workload::Hazard& one : hazards) {
+      advice.push_back(one.field + ": " + one.problem + "; " + one.remedy);
+    }
   }
   if (permissions.label_pod && options.rbac == Rbac::kMinimal) {
     advice.emplace_back(

@@ -19,19 +19,10 @@ bool Mounts(const Node& container, std::string_view volume) {
   return Named(Items(container, "volumeMounts"), volume) != nullptr;
 }
 
-bool IsNativeSidecar(const Node& container) {
-  return container.TextAt("restartPolicy") == "Always";
-}
-
-bool HasReservedName(const Node& container) {
-  const std::string_view name = container.TextAt("name");
-  return name == "tenure" || name == "tenure-install";
-}
-
 // Whether an init container comes from an earlier injection.
 bool IsInjected(const Node& container) {
   const std::string_view name = container.TextAt("name");
-  return (name == "tenure" && IsNativeSidecar(container) &&
+  return (name == "tenure" && workload::IsNativeSidecar(container) &&
           Mounts(container, "tenure-status")) ||
          (name == "tenure-install" && Mounts(container, "tenure-bin"));
 }
@@ -170,7 +161,8 @@ Result<void> InjectContainers(const PodInjection& injection,
     Node& container = spec->Find(list)->items[i];
     const std::string path = "spec." + list + "[" + std::to_string(i) + "].";
     const std::string name(container.TextAt("name"));
-    if (HasReservedName(container) && !(init && IsInjected(container))) {
+    if (workload::HasReservedName(container) &&
+        !(init && IsInjected(container))) {
       return workload::FieldError(path + "name",
                                   "injection adds a container named " + name +
                                       "; rename or remove this one");
@@ -195,7 +187,7 @@ std::size_t SidecarPosition(std::span<const Node> others, std::size_t current) {
         Mounts(others[i], "tenure-control")) {
       break;
     }
-    if (IsNativeSidecar(others[i]) || i < current) position = i + 1;
+    if (workload::IsNativeSidecar(others[i]) || i < current) position = i + 1;
   }
   return position;
 }

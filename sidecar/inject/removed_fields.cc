@@ -3,6 +3,8 @@
 #include <cstddef>
 #include <string_view>
 
+#include "sidecar/workload/pod_fields.h"
+
 namespace tenure::inject {
 
 void MarkRemovedFields(const yaml::Node& before, yaml::Node* after) {
@@ -16,8 +18,8 @@ void MarkRemovedFields(const yaml::Node& before, yaml::Node* after) {
       const std::string_view name = item.TextAt("name");
       const yaml::Node* earlier = Named(before.items, name);
       // Our containers differ only by the API server's defaults.
-      if (earlier == nullptr || name.empty() || name == "tenure" ||
-          name == "tenure-install") {
+      if (earlier == nullptr || name.empty() ||
+          workload::HasReservedName(item)) {
         continue;
       }
       MarkRemovedFields(*earlier, &item);

@@ -33,10 +33,7 @@ Needs NeedsOf(const Process& process) {
   } else if (settings.slots == 0) {
     needs.leases = settings.lease;
   } else if (!settings.lease.empty()) {
-    for (std::int64_t slot = 0; slot < settings.slots; ++slot) {
-      needs.leases.push_back(settings.lease.front() + "-" +
-                             std::to_string(slot));
-    }
+    needs.leases = config::SlotNames(settings.lease.front(), settings.slots);
   }
   std::erase_if(needs.leases, [](const std::string& name) {
     return !config::CheckLeaseName(name);

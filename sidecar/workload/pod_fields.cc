@@ -216,45 +216,38 @@ Result<void> CheckPodFields(const Node& pod) {
   return {};
 }
 
-Result<void> CheckPortIsFree(const Node& pod, std::int64_t port) {
+std::vector<ContainerAt> ContainersOf(const Node& pod) {
+  std::vector<ContainerAt> all;
   for (const char* list : {"spec.initContainers", "spec.containers"}) {
     const std::span<const Node> containers = Items(pod, list);
     for (std::size_t i = 0; i < containers.size(); ++i) {
-      for (const Node& one : Items(containers[i], "ports")) {
-        const Node* number = one.Find("containerPort");
-        const std::string_view protocol = one.TextAt("protocol");
-        // A Service or a monitor may reach the sidecar by such a name.
-        if (number == nullptr || number->Integer() != port ||
-            one.TextAt("name").contains("tenure") ||
-            !(protocol.empty() || protocol == "TCP")) {
-          continue;
-        }
-        return FieldError(list + ("[" + std::to_string(i) + "].ports"),
-                          "the sidecar listens on port " +
-                              std::to_string(port) +
-                              " too; move it with --probe-port=PORT in "
-                              "tenure.dev/flags");
-      }
+      all.push_back({&containers[i], list + ("[" + std::to_string(i) + "]")});
     }
   }
-  return {};
+  return all;
+}
+
+bool IsNativeSidecar(const Node& container) {
+  return container.TextAt("restartPolicy") == "Always";
+}
+
+bool HasReservedName(const Node& container) {
+  const std::string_view name = container.TextAt("name");
+  return name == "tenure" || name == "tenure-install";
 }
 
 Result<void> CheckMountPoints(const Node& pod,
                               const std::set<std::string>& controllers) {
-  for (const std::string list : {"spec.initContainers", "spec.containers"}) {
-    const std::span<const Node> containers = Items(pod, list);
-    for (std::size_t i = 0; i < containers.size(); ++i) {
-      const std::string prefix = list + "[" + std::to_string(i) + "].";
-      const bool controls =
-          controllers.contains(std::string(containers[i].TextAt("name")));
-      for (const std::string name :
-           {"tenure-status", "tenure-bin", "tenure-control"}) {
-        const bool reads = name == "tenure-status" && list == "spec.containers";
-        if (!controls && !reads) continue;
-        auto ok = CheckNothingBelow(InjectedMount(name), containers[i], prefix);
-        if (!ok) return ok;
-      }
+  for (const auto& [container, path] : ContainersOf(pod)) {
+    const bool controls =
+        controllers.contains(std::string(container->TextAt("name")));
+    for (const std::string name :
+         {"tenure-status", "tenure-bin", "tenure-control"}) {
+      const bool reads =
+          name == "tenure-status" && path.starts_with("spec.containers");
+      if (!controls && !reads) continue;
+      auto ok = CheckNothingBelow(InjectedMount(name), *container, path + ".");
+      if (!ok) return ok;
     }
   }
   return {};

@@ -4,10 +4,10 @@
 #ifndef TENURE_WORKLOAD_POD_FIELDS_H_
 #define TENURE_WORKLOAD_POD_FIELDS_H_
 
-#include <cstdint>
 #include <set>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "sidecar/base/error.h"
 #include "sidecar/yaml/node.h"
@@ -20,8 +20,17 @@ using yaml::Node;
 // steps can rely on them. An error begins with the field's path.
 Result<void> CheckPodFields(const Node& pod);
 
-// Refuses a container that declares the sidecar's port as its own.
-Result<void> CheckPortIsFree(const Node& pod, std::int64_t port);
+struct ContainerAt {
+  const Node* container;
+  std::string path;  // such as spec.containers[0]
+};
+// The init containers, then the others. `pod` may have any shape.
+std::vector<ContainerAt> ContainersOf(const Node& pod);
+
+bool IsNativeSidecar(const Node& container);
+
+// Whether the container has the name of one that injection adds.
+bool HasReservedName(const Node& container);
 
 // Refuses a mount point inside a read-only volume that injection mounts,
 // because the container runtime cannot create it there.

@@ -366,7 +366,7 @@ Result<void> ReadRequestedProcesses(const Node& pod, bool job,
     if (job) process.environment.emplace("JOB_NAME", "$(valueFrom)");
   }
   const auto problem = FindStartProblem(request->processes, pod);
-  if (!problem) return CheckPortIsFree(pod, request->probe_port);
+  if (!problem) return {};
   return AnnotationError(request->FlagsAnnotation(*problem->process),
                          problem->message);
 }

@@ -1,6 +1,8 @@
 #include "sidecar/workload/start_check.h"
 
 #include <algorithm>
+#include <cstdint>
+#include <string_view>
 #include <utility>
 #include <variant>
 
@@ -99,21 +101,95 @@ std::string ExecProblem(const Process& exec, const Process* sidecar,
   return SubjectProblem(settings->subject, NeedsOf(*sidecar));
 }
 
+// Null unless the pod has exactly one.
+const Process* SidecarAmong(std::span<const Process> processes) {
+  if (std::ranges::count(processes, false, &Process::exec) != 1) return nullptr;
+  return &*std::ranges::find(processes, false, &Process::exec);
+}
+
+std::string ProblemOf(const Process& process, const Process* sidecar,
+                      const yaml::Node& pod) {
+  if (process.has_unread_words) return "";
+  return process.exec ? ExecProblem(process, sidecar, pod)
+                      : SetupProblem(process, pod);
+}
+
+// The process as it would be if its image set the variables that it may lack.
+Process WithImageVariables(Process process) {
+  const auto& given = process.flags.given;
+  // An injected sidecar runs Tenure's image, which sets none.
+  if (!process.exec && process.container == "tenure" &&
+      (given.contains("lease") || given.contains("group"))) {
+    return process;
+  }
+  const auto assume = [&](const char* variable) {
+    process.environment.emplace(variable, "$(image)");
+  };
+  assume("TENURE_RUN_ID");
+  if (!process.NeedsPermissions()) return process;
+  assume(process.ExecUsesGroup() ? "TENURE_GROUP" : "TENURE_LEASE");
+  if (given.contains("ride-out")) return process;  // which sets both timings
+  assume("TENURE_LEASE_DURATION");
+  assume("TENURE_RENEW_DEADLINE");
+  return process;
+}
+
+bool DeclaresPort(const yaml::Node& container, std::int64_t port) {
+  return std::ranges::any_of(
+      Items(container, "ports"), [&](const yaml::Node& one) {
+        const yaml::Node* number = one.Find("containerPort");
+        const std::string_view protocol = one.TextAt("protocol");
+        // A Service or a monitor may reach the sidecar by such a name.
+        return number != nullptr && number->Integer() == port &&
+               !one.TextAt("name").contains("tenure") &&
+               (protocol.empty() || protocol == "TCP");
+      });
+}
+
 }  // namespace
 
 std::optional<StartProblem> FindStartProblem(std::span<const Process> processes,
                                              const yaml::Node& pod) {
-  const Process* sidecar = nullptr;
-  if (std::ranges::count(processes, false, &Process::exec) == 1) {
-    sidecar = &*std::ranges::find(processes, false, &Process::exec);
-  }
+  const Process* sidecar = SidecarAmong(processes);
   for (const Process& process : processes) {
-    if (process.has_unread_words) continue;
-    std::string message = process.exec ? ExecProblem(process, sidecar, pod)
-                                       : SetupProblem(process, pod);
+    std::string message = ProblemOf(WithImageVariables(process), sidecar, pod);
     if (!message.empty()) return StartProblem{&process, std::move(message)};
   }
   return std::nullopt;
+}
+
+std::vector<Hazard> FindStartHazards(std::span<const Process> processes,
+                                     const yaml::Node& pod) {
+  const Process* sidecar = SidecarAmong(processes);
+  std::vector<Hazard> found;
+  for (const auto& [container, path] : ContainersOf(pod)) {
+    const std::string name(container->TextAt("name"));
+    if (sidecar != nullptr && sidecar->probed_port &&
+        sidecar->container != name &&
+        DeclaresPort(*container, *sidecar->probed_port)) {
+      found.push_back(
+          {false, path + ".ports",
+           OneLine(name, 80) + " cannot listen on port " +
+               std::to_string(*sidecar->probed_port) +
+               ", which is the sidecar's",
+           "put tenure into the port's name if you mean the sidecar, or else "
+           "add --probe-port=PORT to the sidecar's flags"});
+    }
+    const auto process =
+        std::ranges::find(processes, name, &Process::container);
+    if (process == processes.end()) continue;
+    const std::string problem = ProblemOf(*process, sidecar, pod);
+    if (problem.empty() ||
+        !ProblemOf(WithImageVariables(*process), sidecar, pod).empty()) {
+      continue;
+    }
+    found.push_back({false, path + ".env",
+                     OneLine(name, 80) +
+                         " starts only if its image sets a variable (" +
+                         problem + ")",
+                     "set the variable, or correct the flags"});
+  }
+  return found;
 }
 
 std::optional<StartProblem> FindOrderProblem(std::span<const Process> processes,
@@ -126,8 +202,9 @@ std::optional<StartProblem> FindOrderProblem(std::span<const Process> processes,
       const yaml::Node* needed = Named(init, name);
       if (needed == nullptr || needed <= own) continue;
       // A native sidecar does not hold up the containers behind it.
-      const bool waits = own->TextAt("restartPolicy") == "Always";
-      if (name == "tenure" && (waits || process.IsDirect())) continue;
+      if (name == "tenure" && (IsNativeSidecar(*own) || process.IsDirect())) {
+        continue;
+      }
       return StartProblem{&process, "it comes before the init container " +
                                         name +
                                         ", which it needs; inject again"};

@@ -7,7 +7,9 @@
 #include <optional>
 #include <span>
 #include <string>
+#include <vector>
 
+#include "sidecar/workload/hazard.h"
 #include "sidecar/workload/process.h"
 #include "sidecar/yaml/node.h"
 
@@ -22,6 +24,11 @@ struct StartProblem {
 // assumed to be right.
 std::optional<StartProblem> FindStartProblem(std::span<const Process> processes,
                                              const yaml::Node& pod);
+
+// Problems that are not certain, because they depend on what the image sets or
+// listens on.
+std::vector<Hazard> FindStartHazards(std::span<const Process> processes,
+                                     const yaml::Node& pod);
 
 // An init container that comes before the injected one that it needs, as after
 // a Kustomize patch. `processes` are those of the injected `pod`.

@@ -4,6 +4,7 @@
 
 #include "sidecar/base/text.h"
 #include "sidecar/config/flag_parser.h"
+#include "sidecar/workload/pod_fields.h"
 
 namespace tenure::workload {
 namespace {
@@ -19,8 +20,7 @@ std::string_view AnnotationOf(const Node& pod, std::string_view key) {
 constexpr char kDefaultKey[] = "kubectl.kubernetes.io/default-container";
 
 void AddWorkOfContainer(const Node& container, const Process& exec,
-                        const std::string& path,
-                        std::vector<UnguardedWork>* found) {
+                        const std::string& path, std::vector<Hazard>* found) {
   const std::string name = OneLine(exec.container, 80);
   const std::string disabled =
       config::Variable(exec.environment, "TENURE_DISABLED");
@@ -63,9 +63,9 @@ std::string GuessedContainer(const Node& pod) {
   return std::string(DefaultContainer(pod).TextAt("name"));
 }
 
-std::vector<UnguardedWork> FindUnguardedWork(
-    const Node& pod, std::span<const Process> processes) {
-  std::vector<UnguardedWork> found;
+std::vector<Hazard> FindUnguardedWork(const Node& pod,
+                                      std::span<const Process> processes) {
+  std::vector<Hazard> found;
   if (const std::string guess = GuessedContainer(pod); !guess.empty()) {
     const std::span<const Node> containers = Items(pod, "spec.containers");
     const Node& other =
@@ -76,14 +76,12 @@ std::vector<UnguardedWork> FindUnguardedWork(
                          " runs without the lease",
                      "write the name of the container that must wait"});
   }
-  for (const char* list : {"spec.initContainers", "spec.containers"}) {
-    const std::span<const Node> containers = Items(pod, list);
+  for (const auto& [container, path] : ContainersOf(pod)) {
     for (const Process& process : processes) {
-      const Node* container = Named(containers, process.container);
-      if (!process.exec || container == nullptr) continue;
-      const std::string index = std::to_string(container - containers.data());
-      AddWorkOfContainer(*container, process, list + ("[" + index + "]"),
-                         &found);
+      if (!process.exec || container->TextAt("name") != process.container) {
+        continue;
+      }
+      AddWorkOfContainer(*container, process, path, &found);
     }
   }
   return found;

@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "sidecar/workload/hazard.h"
 #include "sidecar/workload/process.h"
 #include "sidecar/yaml/node.h"
 
@@ -19,13 +20,6 @@ namespace tenure::workload {
 inline constexpr char kGuessAnnotation[] =
     "inject.tenure.dev/guessed-container";
 
-struct UnguardedWork {
-  bool certain = false;  // the guarded command itself runs without the lease
-  std::string field;     // its path within the pod
-  std::string problem;
-  std::string remedy;
-};
-
 // The container that "true" means. REQUIRES: the pod has one.
 const yaml::Node& DefaultContainer(const yaml::Node& pod);
 
@@ -33,8 +27,8 @@ const yaml::Node& DefaultContainer(const yaml::Node& pod);
 std::string GuessedContainer(const yaml::Node& pod);
 
 // `pod` may have any shape.
-std::vector<UnguardedWork> FindUnguardedWork(
-    const yaml::Node& pod, std::span<const Process> processes);
+std::vector<Hazard> FindUnguardedWork(const yaml::Node& pod,
+                                      std::span<const Process> processes);
 
 }  // namespace tenure::workload
 

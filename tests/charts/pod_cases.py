@@ -68,7 +68,19 @@ def inits(*names):
     return [PROXY if name == "proxy" else container(name) for name in names]
 
 
+IMAGE = "starts only if its image sets"
+# Pods whose start depends on their image, each with the warning that it gets.
+WARNED = {
+    "direct without a lease": (executing("--direct"), IMAGE),
+    "direct without a group": (executing("--direct --lock=a", GROUP), IMAGE),
+    "once outside a Job": (executing("--once"), IMAGE),
+    "the sidecar's port": (
+        template_of({}, container(ports=[{"containerPort": 7422, "name": "metrics"}])),
+        "cannot listen on port 7422",
+    ),
+}
 CASES = {
+    **{case: template for case, (template, _) in WARNED.items()},
     "sidecar alone": template_of({}, container(), container("other")),
     "exec": template_of(APP, container(args=["0123", "no"]), container("other")),
     "control": template_of({"control": "migrate app"}, initContainers=inits("migrate")),
@@ -226,10 +238,7 @@ CAUSES = {
     "slots of several leases": (template_of({**TWO, "flags": "--slots=2"}), "exactly one lease"),
     "foreign lease": (executing("--lease=other"), "does not have every lease"),
     "foreign slot": (executing("-l x-2", {"flags": "--slots=2"}), "does not have every lease"),
-    "direct without a lease": (executing("--direct"), "Add --lease=NAME"),
-    "direct without a group": (executing("--direct --lock=a", GROUP), "Add --group=NAME"),
     "direct with a socket": (executing("--direct -l y --socket=/a"), "no sidecar to reach"),
-    "once outside a Job": (executing("--once"), "Add --run-id"),
     "once under several leases": (job({**APP, **TWO, "exec-flags": "--once"}), "one lease only"),
     "pause under several locks": (
         executing("--lock=a --lock=b --on-uncertain=pause", GROUP),
@@ -239,7 +248,6 @@ CAUSES = {
     "shards that skip": (executing("--shards=2 --skip-if-held", GROUP), "keep running"),
     "no shards": (executing("--shards=0", GROUP), "1 to 1024"),
     "one signal twice": (executing("--stop-signal=HUP --reload-signal=SIGHUP"), "Remove one"),
-    "port clash": (template_of({}, container(ports=[{"containerPort": 7422}])), "--probe-port"),
     "a mount below the program's folder": (mounting("/tenure/conf", APP), "read-only"),
     "a mount below the socket's folder": (mounting("/run/tenure/a", {}), "read-only"),
     "Windows node selector": (

@@ -3,7 +3,7 @@
 import json
 
 from manifests import workload
-from pod_cases import CASES, REFUSED
+from pod_cases import CASES, REFUSED, WARNED
 from test_check import FAILED, admin, check, started  # noqa: F401
 from test_equivalence import inject
 
@@ -22,10 +22,14 @@ def reported(terminal, templates):
     return said
 
 
-def test_injected_pods_have_no_finding(admin, tmp_path):  # noqa: F811
-    injected = {case: json.loads(inject(one, tmp_path).stdout) for case, one in CASES.items()}
+def test_injected_pods_get_only_the_warnings_of_inject(admin, tmp_path):  # noqa: F811
+    done = {case: inject(one, tmp_path) for case, one in CASES.items()}
+    injected = {case: json.loads(one.stdout) for case, one in done.items()}
     pods = {case: {key: pod[key] for key in ("metadata", "spec")} for case, pod in injected.items()}
-    assert {case: said for case, said in reported(admin, pods).items() if said} == {}
+    found = {case: said for case, said in reported(admin, pods).items() if said}
+    assert set(found) == set(WARNED)
+    for case, (_, warning) in WARNED.items():
+        assert warning in found[case][0] and warning in done[case].stderr, case
 
 
 def test_before_injection_only_the_refused_pods_cannot_start(admin):  # noqa: F811

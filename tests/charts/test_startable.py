@@ -7,7 +7,7 @@ from typing import Any
 
 import pytest
 from manifests import container, workload
-from pod_cases import APP, CASES, CAUSES, TOKEN, executing
+from pod_cases import APP, CASES, CAUSES, TOKEN, WARNED, executing
 from test_pod_shape import library, names, template_of  # noqa: F401
 
 DISABLED = "sets TENURE_DISABLED"
@@ -115,6 +115,18 @@ def test_a_workload_is_refused_before_it_has_pods(cluster: Any) -> None:
         kind = "Job" if "restartPolicy" in template["spec"] else "Deployment"
         unlabelled = {**template, "metadata": {**template["metadata"], "labels": {"app": "x"}}}
         assert cause in cluster.refused(workload(kind, unlabelled)), case
+
+
+@pytest.mark.injection
+def test_a_start_that_depends_on_the_image_gets_a_warning(cluster: Any) -> None:
+    warnings = {warning for _, warning in WARNED.values()}
+    for case, template in CASES.items():
+        kind = "Job" if "restartPolicy" in template["spec"] else "Deployment"
+        unlabelled = {**template, "metadata": {**template["metadata"], "labels": {"app": "x"}}}
+        said = cluster.warnings(workload(kind, unlabelled))
+        assert "resulted in error" not in said, case
+        expected = {WARNED[case][1]} if case in WARNED else set()
+        assert {warning for warning in warnings if warning in said} == expected, case
 
 
 @pytest.mark.injection

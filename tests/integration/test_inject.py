@@ -51,7 +51,6 @@ def test_a_job_that_does_not_wait_for_its_lease_gets_a_warning(tmp_path, kind, f
         ("--shards=0", "1 to 1024"),
         ("--shards=4 --skip-if-held", "does not work with --shards"),
         ("--lock=a --once --run-id=b", None),
-        ("--lock=a --once", "expected a run id"),
         ("--lock=a --lock=b --once", "one --lock only"),
         ("--lock=a --hold-at-least=8784h", None),
         ("--lock=a --hold-at-least=8785h", "--hold-at-least"),

@@ -65,9 +65,7 @@ string({{ . }}).findAll(r'{{ $patterns.flag }}').map(f,
     variables.guarded.map(c, {
       'where': dyn('tenure.dev/exec-flags of container "' + c.name + '"'),
       'given': dyn({{ include "tenure.cel.longFlags" (printf "(%s + %s).join(' ')" (include "tenure.cel.leaseArguments" .) (include "tenure.cel.words" "exec-flags")) | nindent 8 }}),
-      'facts': dyn(['exec'] + c.?env.orValue([]).filter(e, e.name.matches('^(TENURE|JOB)_')).map(e, 'env:' + string(e.name)) +
-        (c.?envFrom.orValue([]).size() > 0 ? ['envFrom'] : []) +
-        (object.kind in ['Job', 'CronJob'] || 'batch.kubernetes.io/job-name' in variables.pod.?metadata.labels.orValue({}) ? ['job'] : []))})
+      'facts': dyn(['exec'])})
 - name: described
   expression: |-
     variables.commands.filter(command, command.given.size() > 0 && !command.given.exists(f, f.matches(r'{{ $patterns.opaque }}'))).map(command,

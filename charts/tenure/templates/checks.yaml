@@ -65,20 +65,11 @@ spec:
       variables.guarded.map(c, {{ include "tenure.cel.words" "exec-flags" }}.join(' ')).filter(f, !f.matches('{{ include "tenure.directFlag" . }}'))
   {{- include "tenure.cel.sidecarFlags" . | nindent 2 }}
   {{- include "tenure.cel.flagProblems" . | nindent 2 }}
-  - name: probePort  # of the sidecar that the pod has, or will get
-    expression: |-
-      variables.init.exists(c, c.name == 'tenure') ? variables.init.filter(c, c.name == 'tenure')[0].?ports[?0].containerPort.orValue(0) :
-      {{ include "tenure.cel.probePort" . }}
   - name: nesting  # containers with a mount point inside a read-only volume of Tenure's
     expression: |-
       variables.containers.filter(c, c.?volumeMounts.orValue([]).exists(m,
         c.name in variables.exec || c.name in variables.control ? m.mountPath.matches('^/(tenure|run/tenure|run/tenure-control)/.') :
         m.mountPath.matches('^/run/tenure/.') && variables.pod.spec.containers.exists(own, own.name == c.name)))
-  # A port with "tenure" in its name is meant to be the sidecar's.
-  - name: clashing
-    expression: |-
-      variables.containers.filter(c, c.?ports.orValue([]).exists(p,
-        p.containerPort == variables.probePort && p.?protocol.orValue('TCP') == 'TCP' && !p.?name.orValue('').contains('tenure')))
   # A Kustomize patch moves the init container that it changes to the front.
   - name: early
     expression: |-
@@ -164,9 +155,6 @@ spec:
   - expression: variables.nesting.size() == 0
     messageExpression: |-
       "tenure: container \"" + variables.nesting[0].name + "\" mounts a volume below /tenure/, /run/tenure/ or /run/tenure-control/, which Tenure mounts read-only. Mount it elsewhere"
-  - expression: variables.clashing.size() == 0
-    messageExpression: |-
-      "tenure: container \"" + variables.clashing[0].name + "\" declares the port " + string(variables.probePort) + ", which the sidecar uses for its probes. Add --probe-port=PORT with a free port to tenure.dev/flags"
   - expression: |-
       variables.pod.spec.?volumes.orValue([]).all(v, v.name == 'tenure-token' ? has(v.projected) : !(v.name in ['tenure-status', 'tenure-control', 'tenure-bin', 'tenure-probe']) || has(v.emptyDir))
     message: "tenure: the pod has a volume of its own with a name that the sidecar's volumes have: tenure-status, tenure-control, tenure-bin, tenure-probe or tenure-token. Rename it"
@@ -273,7 +261,7 @@ spec:
     {{- end }}
 ---
 # Warnings alone: what goes wrong while tenure.dev/exec holds the command back on a standby,
-# and work that runs without the lease.
+# work that runs without the lease, and pods whose start depends on what their image does.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
@@ -288,11 +276,10 @@ spec:
     - {{ . }}
     {{- end }}
   matchConditions:
-  - name: exec-or-job
+  - name: asked
     expression: |-
       [object.?spec.template.metadata, object.?spec.jobTemplate.spec.template.metadata].exists(m,
-        'tenure.dev/exec' in m.?annotations.orValue({}) ||
-        (object.kind in ['Job', 'CronJob'] && 'tenure.dev/lease' in m.?annotations.orValue({})))
+        {{ include "tenure.cel.asks" "m.?annotations.orValue({})" }})
   variables:
   {{- include "tenure.cel.annotations" . | nindent 2 }}
   - name: shards
@@ -312,10 +299,43 @@ spec:
         (has(e.valueFrom) || !(e.?value.orValue('') in ['', '0', 'false', 'False', 'FALSE']))))
   - name: hooked
     expression: variables.guarded.filter(c, c.?lifecycle.postStart.hasValue())
+  {{- include "tenure.cel.sidecarFlags" . | nindent 2 }}
+  - name: probePort  # of the sidecar that the pod has, or will get
+    expression: |-
+      variables.init.exists(c, c.name == 'tenure') ? variables.init.filter(c, c.name == 'tenure')[0].?ports[?0].containerPort.orValue(0) :
+      {{ include "tenure.cel.probePort" . }}
+  # A port with "tenure" in its name is meant to be the sidecar's.
+  - name: clashing
+    expression: |-
+      variables.containers.filter(c, c.?ports.orValue([]).exists(p,
+        p.containerPort == variables.probePort && p.?protocol.orValue('TCP') == 'TCP' && !p.?name.orValue('').contains('tenure')))
+  - name: commands  # the flags and variables of each `tenure exec` whose manifest shows them all
+    expression: |-
+      variables.guarded.filter(c, c.?envFrom.orValue([]).size() == 0).map(c, {'name': string(c.name), 'line': ' ' + (
+        {{ include "tenure.cel.longFlags" (printf "(%s + %s).join(' ')" (include "tenure.cel.leaseArguments" .) (include "tenure.cel.words" "exec-flags")) | indent 8 | trim }} +
+        c.?env.orValue([]).map(e, string(e.name))).join(' ') + ' '}).filter(c, !c.line.matches(r' \$\('))
+  - name: withoutRunId
+    expression: |-
+      variables.commands.filter(c, !(object.kind in ['Job', 'CronJob']) && c.line.matches(' --(once|rerun)=true ') &&
+        !c.line.matches(' (--once=false |--run-id=|(TENURE_RUN_ID|JOB_NAME) )'))
+  - name: withoutLease
+    expression: |-
+      variables.commands.filter(c, c.line.contains(' --direct=true ') && !c.line.matches(' (--config=|TENURE_CONFIG )') &&
+        !c.line.matches(c.line.matches(' --(lock|shards)=') ? ' (--group=|TENURE_GROUP )' : ' (--lease=|--embedded=true |TENURE_LEASE )'))
   - name: labelled
     expression: "{{ .Values.sidecar.labelPod }} || variables.notes[?'tenure.dev/flags'].orValue('').contains('--label-pod')"
   validations:
-  - expression: "!(object.kind in ['Job', 'CronJob']) || size(variables.exec) + size(variables.control) > 0"
+  - expression: variables.clashing.size() == 0
+    messageExpression: |-
+      "tenure: container " + variables.clashing[0].name + " cannot listen on port " + string(variables.probePort) +
+      ", which is the sidecar's. Put tenure into the port's name if you mean the sidecar, or else add --probe-port=PORT to tenure.dev/flags"
+  - expression: variables.withoutRunId.size() == 0
+    messageExpression: |-
+      "tenure: container " + variables.withoutRunId[0].name + " starts only if its image sets TENURE_RUN_ID, because outside a Job there is no run id. Add --run-id, or set the variable in env"
+  - expression: variables.withoutLease.size() == 0
+    messageExpression: |-
+      "tenure: container " + variables.withoutLease[0].name + " starts only if its image sets TENURE_LEASE or TENURE_GROUP, because --direct does not use the sidecar's. Add --lease, or --group for a lock or shards"
+  - expression: "!(object.kind in ['Job', 'CronJob']) || !('tenure.dev/lease' in variables.notes) || size(variables.exec) + size(variables.control) > 0"
     message: "tenure: the job's command starts without waiting for the lease. Unless it asks the sidecar itself, name its container in the annotation tenure.dev/exec"
   - expression: |-
       variables.guarded.all(c, (variables.wrapsProbes && variables.unwrapped.exists(u, u.name == c.name)) ||

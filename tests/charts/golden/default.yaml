@@ -529,9 +529,8 @@ spec:
   matchConditions:
   - expression: |-
       [object.?spec.template.metadata, object.?spec.jobTemplate.spec.template.metadata].exists(m,
-        'tenure.dev/exec' in m.?annotations.orValue({}) ||
-        (object.kind in ['Job', 'CronJob'] && 'tenure.dev/lease' in m.?annotations.orValue({})))
-    name: exec-or-job
+        ['tenure.dev/lease', 'tenure.dev/group'].exists(k, k in m.?annotations.orValue({})))
+    name: asked
   matchConstraints:
     resourceRules:
     - apiGroups:
@@ -556,8 +555,20 @@ spec:
       - jobs
       - cronjobs
   validations:
-  - expression: '!(object.kind in [''Job'', ''CronJob'']) || size(variables.exec) + size(variables.control)
-      > 0'
+  - expression: variables.clashing.size() == 0
+    messageExpression: |-
+      "tenure: container " + variables.clashing[0].name + " cannot listen on port " + string(variables.probePort) +
+      ", which is the sidecar's. Put tenure into the port's name if you mean the sidecar, or else add --probe-port=PORT to tenure.dev/flags"
+  - expression: variables.withoutRunId.size() == 0
+    messageExpression: '"tenure: container " + variables.withoutRunId[0].name + " starts only if its image
+      sets TENURE_RUN_ID, because outside a Job there is no run id. Add --run-id, or set the variable
+      in env"'
+  - expression: variables.withoutLease.size() == 0
+    messageExpression: '"tenure: container " + variables.withoutLease[0].name + " starts only if its image
+      sets TENURE_LEASE or TENURE_GROUP, because --direct does not use the sidecar''s. Add --lease, or
+      --group for a lock or shards"'
+  - expression: '!(object.kind in [''Job'', ''CronJob'']) || !(''tenure.dev/lease'' in variables.notes)
+      || size(variables.exec) + size(variables.control) > 0'
     message: 'tenure: the job''s command starts without waiting for the lease. Unless it asks the sidecar
       itself, name its container in the annotation tenure.dev/exec'
   - expression: |-
@@ -654,6 +665,36 @@ spec:
     name: disabled
   - expression: variables.guarded.filter(c, c.?lifecycle.postStart.hasValue())
     name: hooked
+  - expression: |-
+      string(variables.pod.?metadata.annotations[?'tenure.dev/flags'].orValue('')).findAll(r'(--(lease|slots|namespace|group|lock-rate|rebalance-delay|generation-offset|preset|ride-out|stop-budget|lease-duration|renew-deadline|renew-interval|min-renew-interval|drift-allowance|absent-lease|min-generation|max-foreign-duration|step-aside-after|pod-name|pod-uid|kubeconfig|context|embedded-port|embedded-versions|instance|status-socket|control-socket|control-socket-mode|control-socket-group|status-port|probe-port|readiness-policy|host-network|drain-timeout|hand-over-timeout|reader-grace|log-format|log-level|color|config|timeout|timeout-code|on-uncertain|kill-margin|run-id|hold-at-least|probe-state|socket|lock|shards|fence|on-acquire|signal-scope|stop-signal|reload-signal|leftover-timeout)|-[Elnt])\s+-?[^-\s]\S*|\S+').map(f,
+        f.matches(r'^-[Elnt]') ? '--' + {"E":"timeout-code","l":"lease","n":"namespace","t":"timeout"}[f.substring(1, 2)] + '=' + f.substring(2).trim() :
+        f.matches(r'^--(no-)?(foreign-contenders|watch|embedded|status-tcp|probe|allow-host-network-tcp|events|tenure-resource|label-pod|client-go-metric-alias|direct|skip-if-held|once|rerun)(=(|true|True|TRUE|false|False|FALSE))?$') ?
+          f.split('=')[0].replace('--no-', '--') + '=' + string(f.startsWith('--no-') == f.matches('=[fF]')) : f.findAll(r'\S+').join('='))
+    name: flags
+  - expression: |-
+      variables.init.exists(c, c.name == 'tenure') ? variables.init.filter(c, c.name == 'tenure')[0].?ports[?0].containerPort.orValue(0) :
+      [[7422] + variables.flags.filter(f, f.matches(r'^--probe-port=(0*([0-9]{1,4}|[0-5][0-9]{4}|6[0-4][0-9]{3}|65[0-4][0-9]{2}|655[0-2][0-9]|6553[0-5]))$')).map(f, int(f.split('=')[1])).filter(port, port > 0)].map(items, items[items.size() - 1])[0]
+    name: probePort
+  - expression: |-
+      variables.containers.filter(c, c.?ports.orValue([]).exists(p,
+        p.containerPort == variables.probePort && p.?protocol.orValue('TCP') == 'TCP' && !p.?name.orValue('').contains('tenure')))
+    name: clashing
+  - expression: |-
+      variables.guarded.filter(c, c.?envFrom.orValue([]).size() == 0).map(c, {'name': string(c.name), 'line': ' ' + (
+        string(((variables.lease.contains(',') && !variables.notes[?('tenure.dev/exec-flags.' + c.name)].orValue(variables.notes[?'tenure.dev/exec-flags'].orValue('')).findAll(r'\S+').join(' ').matches(r'(^|\s)(--lease([=\s]|$)|-l)|(^| )--(lock|shards)[= ]') ? ['--lease', string(variables.lease)] : []) + variables.notes[?('tenure.dev/exec-flags.' + c.name)].orValue(variables.notes[?'tenure.dev/exec-flags'].orValue('')).findAll(r'\S+')).join(' ')).findAll(r'(--(lease|slots|namespace|group|lock-rate|rebalance-delay|generation-offset|preset|ride-out|stop-budget|lease-duration|renew-deadline|renew-interval|min-renew-interval|drift-allowance|absent-lease|min-generation|max-foreign-duration|step-aside-after|pod-name|pod-uid|kubeconfig|context|embedded-port|embedded-versions|instance|status-socket|control-socket|control-socket-mode|control-socket-group|status-port|probe-port|readiness-policy|host-network|drain-timeout|hand-over-timeout|reader-grace|log-format|log-level|color|config|timeout|timeout-code|on-uncertain|kill-margin|run-id|hold-at-least|probe-state|socket|lock|shards|fence|on-acquire|signal-scope|stop-signal|reload-signal|leftover-timeout)|-[Elnt])\s+-?[^-\s]\S*|\S+').map(f,
+          f.matches(r'^-[Elnt]') ? '--' + {"E":"timeout-code","l":"lease","n":"namespace","t":"timeout"}[f.substring(1, 2)] + '=' + f.substring(2).trim() :
+          f.matches(r'^--(no-)?(foreign-contenders|watch|embedded|status-tcp|probe|allow-host-network-tcp|events|tenure-resource|label-pod|client-go-metric-alias|direct|skip-if-held|once|rerun)(=(|true|True|TRUE|false|False|FALSE))?$') ?
+            f.split('=')[0].replace('--no-', '--') + '=' + string(f.startsWith('--no-') == f.matches('=[fF]')) : f.findAll(r'\S+').join('=')) +
+        c.?env.orValue([]).map(e, string(e.name))).join(' ') + ' '}).filter(c, !c.line.matches(r' \$\('))
+    name: commands
+  - expression: |-
+      variables.commands.filter(c, !(object.kind in ['Job', 'CronJob']) && c.line.matches(' --(once|rerun)=true ') &&
+        !c.line.matches(' (--once=false |--run-id=|(TENURE_RUN_ID|JOB_NAME) )'))
+    name: withoutRunId
+  - expression: |-
+      variables.commands.filter(c, c.line.contains(' --direct=true ') && !c.line.matches(' (--config=|TENURE_CONFIG )') &&
+        !c.line.matches(c.line.matches(' --(lock|shards)=') ? ' (--group=|TENURE_GROUP )' : ' (--lease=|--embedded=true |TENURE_LEASE )'))
+    name: withoutLease
   - expression: false || variables.notes[?'tenure.dev/flags'].orValue('').contains('--label-pod')
     name: labelled
 ---
@@ -804,10 +845,6 @@ spec:
   - expression: variables.nesting.size() == 0
     messageExpression: '"tenure: container \"" + variables.nesting[0].name + "\" mounts a volume below
       /tenure/, /run/tenure/ or /run/tenure-control/, which Tenure mounts read-only. Mount it elsewhere"'
-  - expression: variables.clashing.size() == 0
-    messageExpression: '"tenure: container \"" + variables.clashing[0].name + "\" declares the port "
-      + string(variables.probePort) + ", which the sidecar uses for its probes. Add --probe-port=PORT
-      with a free port to tenure.dev/flags"'
   - expression: 'variables.pod.spec.?volumes.orValue([]).all(v, v.name == ''tenure-token'' ? has(v.projected)
       : !(v.name in [''tenure-status'', ''tenure-control'', ''tenure-bin'', ''tenure-probe'']) || has(v.emptyDir))'
     message: 'tenure: the pod has a volume of its own with a name that the sidecar''s volumes have: tenure-status,
@@ -910,9 +947,7 @@ spec:
             f.matches(r'^-[Elnt]') ? '--' + {"E":"timeout-code","l":"lease","n":"namespace","t":"timeout"}[f.substring(1, 2)] + '=' + f.substring(2).trim() :
             f.matches(r'^--(no-)?(foreign-contenders|watch|embedded|status-tcp|probe|allow-host-network-tcp|events|tenure-resource|label-pod|client-go-metric-alias|direct|skip-if-held|once|rerun)(=(|true|True|TRUE|false|False|FALSE))?$') ?
               f.split('=')[0].replace('--no-', '--') + '=' + string(f.startsWith('--no-') == f.matches('=[fF]')) : f.findAll(r'\S+').join('='))),
-        'facts': dyn(['exec'] + c.?env.orValue([]).filter(e, e.name.matches('^(TENURE|JOB)_')).map(e, 'env:' + string(e.name)) +
-          (c.?envFrom.orValue([]).size() > 0 ? ['envFrom'] : []) +
-          (object.kind in ['Job', 'CronJob'] || 'batch.kubernetes.io/job-name' in variables.pod.?metadata.labels.orValue({}) ? ['job'] : []))})
+        'facts': dyn(['exec'])})
     name: commands
   - expression: |-
       variables.commands.filter(command, command.given.size() > 0 && !command.given.exists(f, f.matches(r'^(--$|[^=]*\$\()'))).map(command,
@@ -1040,16 +1075,9 @@ spec:
       \ no sidecar to reach. Remove the flag\"), \"with\": dyn([\" --direct=true \"])},\n  {\"flags\"\
       : dyn([\"--group\"]), \"message\": dyn(\"name what to hold in the group, with --lock or --shards\"\
       ), \"unless\": dyn(\" --(lock|shards)=\"), \"with\": dyn([\" --direct=true \"])},\n  {\"flags\"\
-      : dyn([\"--lock\",\"--shards\"]), \"message\": dyn(\"with --direct it needs a group. Add --group=NAME\"\
-      ), \"unless\": dyn(\" (--group=|env:TENURE_GROUP |--config=|env:TENURE_CONFIG |envFrom )\"), \"\
-      with\": dyn([\" --direct=true \"])},\n  {\"flags\": dyn([\"--direct\"]), \"message\": dyn(\"does\
-      \ not use the sidecar's lease. Add --lease=NAME\"), \"unless\": dyn(\" (--(lease|lock|shards)=|--embedded=true\
-      \ |env:TENURE_LEASE |--config=|env:TENURE_CONFIG |envFrom )\"), \"valid\": dyn(\"^false$\")},\n\
-      \  {\"flags\": dyn([\"--lease\"]), \"message\": dyn(\"the sidecar does not have every lease named\
-      \ here. Add it to the pod's leases, or add --direct\"), \"unless\": dyn(\" --(direct=[^f]|control-socket=|instance=)\"\
-      ), \"with\": dyn([\" foreign-lease \"])},\n  {\"flags\": dyn([\"--once\",\"--rerun\"]), \"message\"\
-      : dyn(\"outside a Job there is no run id. Add --run-id, or set TENURE_RUN_ID\"), \"unless\": dyn(\"\
-      \ (--run-id=|job |env:(TENURE_RUN_ID|JOB_NAME) |envFrom )\"), \"valid\": dyn(\"^false$\")}\n]"
+      : dyn([\"--lease\"]), \"message\": dyn(\"the sidecar does not have every lease named here. Add it\
+      \ to the pod's leases, or add --direct\"), \"unless\": dyn(\" --(direct=[^f]|control-socket=|instance=)\"\
+      ), \"with\": dyn([\" foreign-lease \"])}\n]"
     name: flagRules
   - expression: |-
       variables.described.map(command, variables.flagRules.map(rule, command.flags.filter(f,
@@ -1061,18 +1089,10 @@ spec:
       ).filter(found, found.size() > 0).map(found, found[0][0])
     name: flagProblems
   - expression: |-
-      variables.init.exists(c, c.name == 'tenure') ? variables.init.filter(c, c.name == 'tenure')[0].?ports[?0].containerPort.orValue(0) :
-      [[7422] + variables.flags.filter(f, f.matches(r'^--probe-port=(0*([0-9]{1,4}|[0-5][0-9]{4}|6[0-4][0-9]{3}|65[0-4][0-9]{2}|655[0-2][0-9]|6553[0-5]))$')).map(f, int(f.split('=')[1])).filter(port, port > 0)].map(items, items[items.size() - 1])[0]
-    name: probePort
-  - expression: |-
       variables.containers.filter(c, c.?volumeMounts.orValue([]).exists(m,
         c.name in variables.exec || c.name in variables.control ? m.mountPath.matches('^/(tenure|run/tenure|run/tenure-control)/.') :
         m.mountPath.matches('^/run/tenure/.') && variables.pod.spec.containers.exists(own, own.name == c.name)))
     name: nesting
-  - expression: |-
-      variables.containers.filter(c, c.?ports.orValue([]).exists(p,
-        p.containerPort == variables.probePort && p.?protocol.orValue('TCP') == 'TCP' && !p.?name.orValue('').contains('tenure')))
-    name: clashing
   - expression: |-
       ['tenure-install', 'tenure'].filter(name, variables.init.exists(c, c.name == name)).map(name,
         variables.init.filter(c, c.name == name || (c.?command[?0].orValue('') == '/tenure/tenure' && c.command[?1].orValue('') == 'exec' &&

@@ -42,18 +42,29 @@ TEST(Start, FlagsThatThePodWouldRefuseAreRefusedWithItsMessage) {
         {"flags: --preset=fast --ride-out=2m", "together with preset"},
         {"flags: --pod-name=$(A) --preset=fast --ride-out=2m", "with preset"},
         {"exec-flags: --lease=other", "has no lease \"other\""},
-        {"exec-flags: --direct", "which one?"},
-        {"exec-flags: --direct --lock=a", "needs a group"},
         {"exec-flags: --direct -l b --preset=fast --ride-out=2m",
          "with preset"},
-        {"exec-flags: --timeout=$(A) --kill-margin=1ms", "at least 50ms"},
-        {"exec-flags: --once", "expected a run id"}}) {
+        {"exec-flags: --timeout=$(A) --kill-margin=1ms", "at least 50ms"}}) {
     EXPECT_THAT(Refusal(Guarded(note)), HasSubstr(problem)) << note;
   }
   EXPECT_THAT(Refusal(Guarded("", "env: [{name: TENURE_LEASE, value: b}]")),
               HasSubstr("has no lease \"b\""));
   EXPECT_THAT(Refusal(Guarded("flags: --status-tcp", "", "hostNetwork: true")),
               HasSubstr("the node's network"));
+}
+
+TEST(Start, AVariableThatTheImageMaySetIsAWarning) {
+  for (const auto& [note, problem] :
+       {std::pair{"exec-flags: --direct", "which one?"},
+        {"exec-flags: --direct --lock=a", "needs a group"},
+        {"exec-flags: --direct -l b --renew-deadline=1m", "--renew-deadline"},
+        {"exec-flags: --once", "expected a run id"},
+        {"exec-flags: --rerun", "expected a run id"}}) {
+    ASSERT_EQ(Refusal(Guarded(note)), "accepted") << note;
+    EXPECT_THAT(WarningsOf(Guarded(note)),
+                ::testing::Contains(::testing::AllOf(
+                    HasSubstr("only if its image sets"), HasSubstr(problem))));
+  }
 }
 
 TEST(Start, WhatTheManifestDoesNotShowIsAssumedToBeRight) {
@@ -67,22 +78,25 @@ TEST(Start, WhatTheManifestDoesNotShowIsAssumedToBeRight) {
         {"exec-flags: --direct", "envFrom: [{prefix: A}]"},
         {"exec-flags: --once", "envFrom: [{prefix: A}]"},
         {"exec-flags: --once", "env: [{name: TENURE_RUN_ID, value: a$(B)}]"}}) {
-    EXPECT_EQ(Refusal(Guarded(note, more)), "accepted") << note << more;
+    ASSERT_EQ(Refusal(Guarded(note, more)), "accepted") << note << more;
+    EXPECT_THAT(WarningsOf(Guarded(note, more)),
+                ::testing::Each(::testing::Not(HasSubstr("its image"))));
   }
 }
 
 TEST(Start, TheProbesFollowThePortWhichTheApplicationMayNotUse) {
   const std::string port = "ports: [{containerPort: 7422}]";
-  EXPECT_THAT(Refusal(Guarded("", port)), HasSubstr("--probe-port=PORT"));
+  EXPECT_THAT(WarningsOf(Guarded("", port)),
+              ::testing::ElementsAre(HasSubstr("--probe-port=PORT")));
   const Node spec = InjectedSpec(Guarded("flags: --probe-port=9000", port));
   const std::string sidecar = WriteYaml(Items(spec, "initContainers").front());
   EXPECT_THAT(sidecar, HasSubstr("containerPort: 9000"));
   EXPECT_THAT(sidecar, ::testing::Not(HasSubstr("7422")));
   for (const char* other : {"protocol: UDP", "name: tenure-metrics"}) {
-    EXPECT_EQ(
-        Refusal(Guarded(
+    EXPECT_THAT(
+        WarningsOf(Guarded(
             "", std::string("ports: [{containerPort: 7422, ") + other + "}]")),
-        "accepted");
+        ::testing::IsEmpty());
   }
 }
 

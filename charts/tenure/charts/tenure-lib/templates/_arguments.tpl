@@ -166,18 +166,6 @@ standby: {pattern: '^(ready|unready)$', expected: ready or unready}
 {{- if or $windows (has "windows" (pick (.nodeSelector | default dict) "kubernetes.io/os" "beta.kubernetes.io/os" | values)) }}true{{ end -}}
 {{- end -}}
 
-{{- /* Takes (list SPEC PORT). Containers of a pod share their ports with the sidecar. A port with
-"tenure" in its name is meant to be the sidecar's, as for a Service that exposes its metrics. */ -}}
-{{- define "tenure.pod.ports" -}}
-{{- range $container := concat (first .).containers ((first .).initContainers | default list) -}}
-{{- range .ports -}}
-{{- if and (eq (int .containerPort) (int (last $))) (eq (.protocol | default "TCP") "TCP") (not (contains "tenure" (.name | default "" | toString))) -}}
-{{- fail (printf "\n\ntenure.pod: container %q declares the port %d, which the sidecar uses for its probes. Add --probe-port=PORT with a free port to \"flags\"\n" $container.name (int .containerPort)) -}}
-{{- end -}}
-{{- end -}}
-{{- end -}}
-{{- end -}}
-
 {{- /* Matches flags of `tenure exec` that make it hold its lease without the sidecar. */ -}}
 {{- define "tenure.directFlag" -}}
 (^| )--direct(=true)?( |$)

@@ -8,8 +8,6 @@ description, and `unless` does not. The description is one line of words:
 
   run or exec
   the flags, as `tenure.flags` writes them
-  env:NAME, envFrom   the container has this variable, or may have any
-  job                 the pod is a Job's
   one-lease           the sidecar has exactly one lease
   foreign-lease       --lease names a lease that the sidecar does not have
   several-locks       --lock names different keys
@@ -19,7 +17,6 @@ description, and `unless` does not. The description is one line of words:
 {{- define "tenure.flagRules.table" -}}
 {{- $data := include "tenure.data.flags" . | fromYaml -}}
 {{- $leases := `' --lease=(\S+,\S|.* --lease=)'` -}}
-{{- $configured := "--config=|env:TENURE_CONFIG |envFrom " -}}
 - {flags: {{ toJson $data.run }}, others: true, with: ['^run '], message: 'unknown flag. `tenure help run` lists the flags'}
 - {flags: {{ concat $data.exec $data.run | uniq | toJson }}, others: true, message: 'unknown flag. `tenure help exec` lists the flags'}
 - flags: {{ toJson $data.exec }}
@@ -51,22 +48,10 @@ description, and `unless` does not. The description is one line of words:
 - {flags: [reload-signal], with: [' signal-twice '], message: a signal is also a --stop-signal. Remove one}
 - {flags: [socket, status-socket, control-socket], with: [' --direct=true '], message: with --direct there is no sidecar to reach. Remove the flag}
 - {flags: [group], with: [' --direct=true '], unless: ' --(lock|shards)=', message: 'name what to hold in the group, with --lock or --shards'}
-- flags: [lock, shards]
-  with: [' --direct=true ']
-  unless: ' (--group=|env:TENURE_GROUP |{{ $configured }})'
-  message: with --direct it needs a group. Add --group=NAME
-- flags: [direct]
-  valid: '^false$'
-  unless: ' (--(lease|lock|shards)=|--embedded=true |env:TENURE_LEASE |{{ $configured }})'
-  message: does not use the sidecar's lease. Add --lease=NAME
 - flags: [lease]
   with: [' foreign-lease ']
   unless: ' --(direct=[^f]|control-socket=|instance=)'
   message: the sidecar does not have every lease named here. Add it to the pod's leases, or add --direct
-- flags: [once, rerun]
-  valid: '^false$'
-  unless: ' (--run-id=|job |env:(TENURE_RUN_ID|JOB_NAME) |envFrom )'
-  message: outside a Job there is no run id. Add --run-id, or set TENURE_RUN_ID
 {{- end -}}
 
 {{- /* The table as JSON, with the names of flags as they are written. */ -}}
@@ -152,7 +137,7 @@ at commas, as JSON. */ -}}
 {{- /* Fails at the first rule that refuses a flag. Takes a dict:
   where      the start of the message
   words      the flags, as a list
-  facts      the words of the description that only the caller knows, "run" or "exec" first
+  command    "run" or "exec"
   leases     the sidecar's leases, as a list
   sidecar    the sidecar's flags, as a list
 */ -}}
@@ -165,7 +150,7 @@ at commas, as JSON. */ -}}
 {{- range list "lease" "renew-deadline" "lease-duration" "stop-signal" "reload-signal" -}}
 {{- $_ := set $values . (include "tenure.flagValues" (list $flags .) | replace "SIG" "" | fromJsonArray) -}}
 {{- end -}}
-{{- $facts := concat .facts $flags -}}
+{{- $facts := prepend $flags .command -}}
 {{- if eq 1 (len .leases) }}{{ $facts = append $facts "one-lease" }}{{ end -}}
 {{- $slots := include "tenure.flagValues" (list (include "tenure.flags" .sidecar | fromJsonArray) "slots") | fromJsonArray | join "" | atoi -}}
 {{- range $values.lease -}}

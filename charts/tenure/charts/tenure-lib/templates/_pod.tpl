@@ -42,8 +42,7 @@ A pod's spec with the sidecar in it:
 {{- $volumes = include "tenure.parts" (list "volumes" "tenure-bin" "tenure-token") | fromJsonArray | reverse -}}
 {{- else -}}
 {{- $ours = list (include "tenure.sidecar" $with | fromYaml) -}}
-{{- include "tenure.checkFlags" (merge (dict "where" "flags" "words" $sidecarFlags "facts" (list "run")) $checked) -}}
-{{- include "tenure.pod.ports" (list $pod (first (first $ours).ports).containerPort) -}}
+{{- include "tenure.checkFlags" (merge (dict "where" "flags" "words" $sidecarFlags "command" "run") $checked) -}}
 {{- if $control }}{{ $ours = append $ours (include "tenure.install" $with | fromYaml) }}{{ end -}}
 {{- $volumes = include "tenure.volumes" $with | fromYamlArray -}}
 {{- end -}}
@@ -82,9 +81,7 @@ A pod's spec with the sidecar in it:
 {{- if not $own }}{{ $mounts = append $mounts $token }}{{ end -}}
 {{- end -}}
 {{- if $job }}{{ $env = append $env (include "tenure.jobName" $with | fromYaml) }}{{ end -}}
-{{- $facts := concat (list "exec") ($job | ternary (list "job") list) (empty .envFrom | ternary list (list "envFrom")) -}}
-{{- range .env }}{{ $facts = append $facts (print "env:" .name) }}{{ end -}}
-{{- include "tenure.checkFlags" (merge (dict "where" (printf "execFlags of container %q" .name) "words" (concat (slice $wrapper 2) $flags) "facts" $facts) $checked) -}}
+{{- include "tenure.checkFlags" (merge (dict "where" (printf "execFlags of container %q" .name) "words" (concat (slice $wrapper 2) $flags) "command" "exec") $checked) -}}
 {{- $ready := eq ($.standby | default "") "ready" -}}
 {{- $wraps := and (ne $values.probes "keep") (or .livenessProbe .startupProbe (and $ready .readinessProbe)) -}}
 {{- /* Groups and ready standbys need a newer image anyway. */ -}}
