@@ -82,6 +82,10 @@ class Injector {
       if (object.workload.name.starts_with(kRbacNamePrefix)) {
         existing_rbac_[KeyOf(*object.node)] = &object;
       }
+      if (object.workload.kind == "ServiceAccount") {
+        accounts_[{object.workload.name_space, object.workload.name}] =
+            &object.workload;
+      }
       const Node* own = PodAnnotationsOf(object);
       for (std::size_t i = 0; own != nullptr && i < own->keys.size(); ++i) {
         if (!own->keys[i].text.starts_with(workload::kAnnotationPrefix))
@@ -106,6 +110,8 @@ class Injector {
   AnnotationSet on_pods_;
   std::set<std::string> leases_;  // that the workloads hold
   std::vector<const Object*> lease_objects_;
+  // By namespace and name.
+  std::map<std::pair<std::string, std::string>, const Workload*> accounts_;
   std::size_t workloads_ = 0;
   std::vector<std::string> warnings_;
   std::vector<Node> patches_;
@@ -189,7 +195,12 @@ Result<void> Injector::InjectWorkload(const Object& object, Node* pod) {
   }
   if (before != *object.node) changed_.insert(object.document);
   if (patches) {
-    AppendPatches(workload, before, *object.node, &patches_);
+    const auto account =
+        accounts_.find({workload.name_space,
+                        std::string(pod->TextAt("spec.serviceAccountName"))});
+    AppendPatches(workload,
+                  account == accounts_.end() ? nullptr : account->second,
+                  before, *object.node, &patches_);
   } else if (Has(before, "metadata.resourceVersion")) {
     MarkRemovedFields(before, object.node);
   }

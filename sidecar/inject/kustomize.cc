@@ -166,13 +166,15 @@ void RequireWrapperInputs(const Node& pod, const Node& injected,
 // The sidecar and the Role depend on these fields, although the patch may not
 // change them.
 void RequireInputs(const Workload& workload, const Node& before,
-                   const Node& after, JsonPatch* patch) {
+                   const Node& after, bool test_account, JsonPatch* patch) {
   const std::string dotted = workload.template_path.value_or("");
   std::string path = dotted.empty() ? "" : "/" + dotted;
   std::ranges::replace(path, '.', '/');
   const Node& pod = *before.At(dotted);
-  for (const char* field :
-       {"serviceAccountName", "terminationGracePeriodSeconds", "resources"}) {
+  if (test_account) {
+    patch->Require(*pod.Find("spec"), path + "/spec", "serviceAccountName");
+  }
+  for (const char* field : {"terminationGracePeriodSeconds", "resources"}) {
     patch->Require(*pod.Find("spec"), path + "/spec", field);
   }
   RequireWrapperInputs(pod, *after.At(dotted), path, patch);
@@ -197,10 +199,24 @@ std::string ExactPattern(std::string_view name) {
   return pattern;
 }
 
+// Kustomize ignores a target that matches nothing. This empty patch has no
+// target, so it fails if the object was renamed or removed.
+Node PresencePatch(const Workload& object) {
+  Node metadata = Node::Map({{"name", Node::String(object.name)}});
+  if (!object.name_space.empty()) {
+    metadata.Set("namespace", Node::String(object.name_space));
+  }
+  const Node presence =
+      Node::Map({{"apiVersion", Node::String(object.api_version)},
+                 {"kind", Node::String(object.kind)},
+                 {"metadata", metadata}});
+  return Node::Map({{"patch", Node::String(WriteYaml(presence))}});
+}
+
 }  // namespace
 
-void AppendPatches(const Workload& workload, Node before, const Node& after,
-                   std::vector<Node>* patches) {
+void AppendPatches(const Workload& workload, const Workload* account,
+                   Node before, const Node& after, std::vector<Node>* patches) {
   if (before == after) return;
   // During a build, Kustomize keeps annotations of its own on every object.
   if (Has(after, "metadata.annotations") &&
@@ -208,9 +224,11 @@ void AppendPatches(const Workload& workload, Node before, const Node& after,
     before.Ensure("metadata").Set("annotations", Node::Map());
   }
   JsonPatch patch;
-  RequireInputs(workload, before, after, &patch);
+  // A name prefix or suffix reaches the pod's reference to its account only
+  // after all patches, so no test of that field could pass.
+  if (account != nullptr) patches->push_back(PresencePatch(*account));
+  RequireInputs(workload, before, after, account == nullptr, &patch);
   patch.Diff(before, after, "");
-  Node metadata = Node::Map({{"name", Node::String(workload.name)}});
   Node target =
       Node::Map({{"kind", Node::String(workload.kind)},
                  {"name", Node::String(ExactPattern(workload.name))}});
@@ -218,16 +236,9 @@ void AppendPatches(const Workload& workload, Node before, const Node& after,
     target.Set("group", Node::String(workload.Group()));
   }
   if (!workload.name_space.empty()) {
-    metadata.Set("namespace", Node::String(workload.name_space));
     target.Set("namespace", Node::String(workload.name_space));
   }
-  // Kustomize ignores a target that matches nothing. This empty patch has no
-  // target, so it fails if the workload was renamed.
-  const Node presence =
-      Node::Map({{"apiVersion", Node::String(workload.api_version)},
-                 {"kind", Node::String(workload.kind)},
-                 {"metadata", metadata}});
-  patches->push_back(Node::Map({{"patch", Node::String(WriteYaml(presence))}}));
+  patches->push_back(PresencePatch(workload));
   patches->push_back(
       Node::Map({{"target", target},
                  {"patch", Node::String(WriteYaml(patch.operations()))}}));

@@ -17,9 +17,10 @@ namespace tenure::inject {
 
 using yaml::Node;
 
-// Appends the entries of `patches` that turn `before` into `after`.
-void AppendPatches(const Workload& workload, Node before, const Node& after,
-                   std::vector<Node>* patches);
+// Appends the entries of `patches` that turn `before` into `after`. `account`
+// is the pod's ServiceAccount if the input has it, or null.
+void AppendPatches(const Workload& workload, const Workload* account,
+                   Node before, const Node& after, std::vector<Node>* patches);
 
 // A kustomization.yaml of kind Component. With `rbac` it refers to rbac.yaml.
 std::string KustomizeComponent(std::vector<Node> patches, bool rbac);

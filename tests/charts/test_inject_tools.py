@@ -234,6 +234,27 @@ def test_a_bare_pod_with_an_empty_field_builds(admin, output, field, path, empty
     assert yaml.safe_load(admin.run("kubectl kustomize .")) == yaml.safe_load(admin.run(inject))
 
 
+@pytest.mark.parametrize("rename", [{"namePrefix": "a-"}, {"nameSuffix": "-b"}])
+def test_kustomize_may_rename_the_service_account(admin, rename):
+    def manifests(name):
+        account = {"apiVersion": "v1", "kind": "ServiceAccount", "metadata": {"name": name}}
+        template = pod_template({"lease": "a", "exec": "app"}, serviceAccountName=name)
+        write(admin, "app.yaml", account, workload("Deployment", template, "web"))
+
+    manifests("web")
+    files = {"resources": ["app.yaml", "rbac.yaml"], "transformers": ["tenure.yaml"]}
+    write(admin, "kustomization.yaml", {**rename, **files})
+    admin.run("touch rbac.yaml tenure.yaml; kubectl kustomize . > plain.yaml")
+    admin.run("tenure inject -o transformer plain.yaml > tenure.yaml")
+    admin.run("tenure inject -o rbac plain.yaml > rbac.yaml; kubectl apply -k .")
+    (deployment,) = json.loads(admin.run("kubectl get deployments -o json"))["items"]
+    spec = deployment["spec"]["template"]["spec"]
+    assert spec["serviceAccountName"] != "web" and spec["initContainers"][0]["name"] == "tenure"
+    eventually(lambda: can_update(admin, "a", spec["serviceAccountName"]))
+    manifests("other")
+    assert "ServiceAccount" in admin.run("kubectl kustomize .", code=1)
+
+
 def test_kustomize_builds_what_the_filter_prints(admin):
     proxy = container("proxy", restartPolicy="Always")
     app = container(env=[{"name": "A", "value": "no"}], startupProbe={"tcpSocket": {"port": 80}})
