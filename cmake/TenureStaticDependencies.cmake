@@ -63,6 +63,18 @@ target_link_libraries(tenure_archive_prometheus INTERFACE Threads::Threads)
 target_link_libraries(tenure_dep_prometheus INTERFACE
   tenure_archive_prometheus)
 
+find_library(TENURE_ARCHIVE_z libz.a REQUIRED)
+add_library(tenure_archive_databases INTERFACE IMPORTED GLOBAL)
+foreach(_library pq pgcommon_shlib pgport_shlib mariadbclient)
+  target_link_libraries(tenure_archive_databases INTERFACE
+    "${TENURE_DEPS_PREFIX}/lib/lib${_library}.a")
+endforeach()
+target_link_libraries(tenure_archive_databases INTERFACE
+  OpenSSL::SSL OpenSSL::Crypto "${TENURE_ARCHIVE_z}")
+target_include_directories(tenure_archive_databases INTERFACE
+  "${TENURE_DEPS_PREFIX}/include" "${TENURE_DEPS_PREFIX}/include/mariadb")
+target_link_libraries(tenure_dep_database_clients INTERFACE tenure_archive_databases)
+
 # The program must start in any image, so it needs no loader and no library there.
 # The sanitizers' run-times need the shared ones.
 if(CMAKE_CROSSCOMPILING)

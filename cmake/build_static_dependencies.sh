@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # Builds the static libraries Debian does not ship (cpprestsdk, and the core of
-# prometheus-cpp) from Debian's own source packages, for `make release`.
+# prometheus-cpp) from Debian's own source packages, for `make release`. It also builds
+# libpq and MariaDB Connector/C: Debian's archives of them need Kerberos and plugins.
 #
 # Sources come through apt from wherever this machine's apt is configured to
 # look, under an apt configuration of our own: the machine's is only read. The
@@ -22,13 +23,13 @@ here="$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)"
 machine="$(dpkg --print-architecture)"
 arch="${TENURE_ARCH:-$machine}"
 cross=()
-libraries=(libcpprest-dev prometheus-cpp-dev)
+libraries=(libcpprest-dev prometheus-cpp-dev libpq-dev libmariadb-dev)
 if [[ "$arch" != "$machine" ]]; then
   [[ "$arch" == arm64 ]] || {
     echo "make deps: expected ARCH=$machine or ARCH=arm64, found '$arch'" >&2
     exit 64
   }
-  export CXX=aarch64-linux-gnu-g++
+  export CC=aarch64-linux-gnu-gcc CXX=aarch64-linux-gnu-g++
   cross=(-DCMAKE_TOOLCHAIN_FILE="$here/arm64.cmake")
   libraries+=(libssl-dev libyaml-cpp-dev libsqlite3-dev libc6-dev)
 fi
@@ -85,14 +86,14 @@ copy_sources() {
   done
 }
 
-apt_get() {
-  apt-get -q -o Dir::Etc::sourcelist=/dev/null \
-    -o Dir::Etc::sourceparts="$work/apt/sources.list.d" \
-    -o Dir::State::lists="$work/apt/lists" \
-    -o Dir::Cache="$work/apt/cache" \
-    -o APT::Architectures::="$machine" -o APT::Architectures::="$arch" \
-    -o APT::Sandbox::User="$(id -un)" "$@"
-}
+apt_options=(-q -o Dir::Etc::sourcelist=/dev/null
+  -o Dir::Etc::sourceparts="$work/apt/sources.list.d"
+  -o Dir::State::lists="$work/apt/lists"
+  -o Dir::Cache="$work/apt/cache"
+  -o APT::Architectures::="$machine" -o APT::Architectures::="$arch"
+  -o APT::Sandbox::User="$(id -un)")
+apt_get() { apt-get "${apt_options[@]}" "$@"; }
+apt_cache() { apt-cache "${apt_options[@]}" "$@"; }
 
 # dependency PACKAGE PATTERN: finds a package name that contains a version number.
 dependency() {
@@ -129,8 +130,19 @@ unpack_foreign_packages() {
   done) >"$work/prefix/debian/packages"
 }
 
-fetch() {  # fetch <source package>: unpacked and patched in $work/<package>
-  (cd "$work" && apt_get source --only-source "$1" >&2)
+# Prints the newest version of a source package that the mirror serves.
+served_version() {
+  local version
+  for version in $(apt_cache madison "$1" | awk '$NF == "Sources" {print $3}' | sort -Vru); do
+    (cd "$work" && apt_get source --only-source --download-only "$1=$version" >&2) &&
+      echo "$version" && return
+    echo "make deps: warning: $1 $version could not be downloaded" >&2
+  done
+  return 1
+}
+
+fetch() {  # fetch <source package> <version>: unpacked and patched in $work/<package>
+  (cd "$work" && apt_get source --only-source "$1=$2" >&2)
   local unpacked=("$work/$1"-*/)
   mv "${unpacked[0]}" "$work/$1"
   # For the list of what is in a release.
@@ -155,28 +167,59 @@ fetch_upstream() {
   echo "$1 ${version%.orig.tar.*}" >>"$work/prefix/packages"
 }
 
-build() {  # build <source dir> <name> <cmake options...>
-  local source="$1" name="$2"
-  shift 2
-  local launcher=()
-  command -v ccache >/dev/null &&
-    launcher=(-DCMAKE_CXX_COMPILER_LAUNCHER=ccache)
-  # Paths out of the objects: ccache hits in any checkout, and no build folder
-  # is named in the binary.
-  local flags="-Os -DNDEBUG -ffunction-sections -fdata-sections"
-  flags+=" -fstack-protector-strong -U_FORTIFY_SOURCE -D_FORTIFY_SOURCE=3"
-  [[ -n "$sanitize" ]] && flags="-O1 -g1 -fsanitize=$sanitize -Wno-tsan"
-  flags+=" -ffile-prefix-map=$work=."
-  # OpenSSL's configuration is in a header of each architecture.
-  [[ -n "${cross:-}" ]] && flags+=" -isystem $work/prefix/debian/usr/include"
-  CCACHE_BASEDIR="$work" CCACHE_NOHASHDIR=1 \
-    cmake -S "$source" -B "$work/build-$name" -G Ninja \
-    -DCMAKE_BUILD_TYPE=Release -DCMAKE_CXX_FLAGS_RELEASE="$flags" \
+# Paths out of the objects: ccache hits in any checkout, and no build folder
+# is named in the binary.
+flags="-Os -DNDEBUG -ffunction-sections -fdata-sections"
+flags+=" -fstack-protector-strong -U_FORTIFY_SOURCE -D_FORTIFY_SOURCE=3"
+[[ -n "$sanitize" ]] && flags="-O1 -g1 -fsanitize=$sanitize -Wno-tsan"
+flags+=" -ffile-prefix-map=$work=."
+# OpenSSL's configuration is in a header of each architecture.
+[[ -n "${cross:-}" ]] && flags+=" -isystem $work/prefix/debian/usr/include"
+launcher=$(command -v ccache || true)
+export CCACHE_BASEDIR="$work" CCACHE_NOHASHDIR=1
+
+configure() {  # configure <source dir> <name> <cmake options...>
+  cmake -S "$1" -B "$work/build-$2" -G Ninja -DCMAKE_BUILD_TYPE=Release \
+    -DCMAKE_C_FLAGS_RELEASE="$flags" -DCMAKE_CXX_FLAGS_RELEASE="$flags" \
+    -DCMAKE_C_COMPILER_LAUNCHER="$launcher" -DCMAKE_CXX_COMPILER_LAUNCHER="$launcher" \
     -DCMAKE_POSITION_INDEPENDENT_CODE=ON -DBUILD_SHARED_LIBS=OFF \
     -DCMAKE_INSTALL_PREFIX="$work/prefix" -DCMAKE_INSTALL_LIBDIR=lib \
-    "${cross[@]}" "${launcher[@]}" "$@" >&2
-  CCACHE_BASEDIR="$work" CCACHE_NOHASHDIR=1 \
-    nice ninja -C "$work/build-$name" install >&2
+    "${cross[@]}" "${@:3}" >&2
+}
+
+build() {  # with the arguments of configure
+  configure "$@"
+  nice ninja -C "$work/build-$2" install >&2
+}
+
+# With OpenSSL, and without Kerberos and LDAP.
+build_libpq() {
+  local host=() part
+  [[ -z "${cross:-}" ]] || host=(--host=aarch64-linux-gnu
+    LDFLAGS="-static -L$work/prefix/debian/usr/lib/aarch64-linux-gnu")
+  cd "$1"
+  ./configure "${host[@]}" --with-ssl=openssl --without-readline --without-zlib --without-icu \
+    --sysconfdir=/etc/postgresql-common CC="$launcher ${CC:-gcc}" CFLAGS="$flags -fPIC" >&2
+  unset MAKELEVEL MAKEFLAGS  # of a Makefile that calls this script
+  make -C src/backend generated-headers >&2
+  for part in "port libpgport_shlib.a" "common libpgcommon_shlib.a" "interfaces/libpq libpq.a"; do
+    nice make -j"$(nproc)" -C "src/${part% *}" "${part#* }" >&2
+    cp "src/${part/ //}" "$work/prefix/lib"
+  done
+  cp src/interfaces/libpq/libpq-fe.h src/include/postgres_ext.h src/include/pg_config_ext.h \
+    "$work/prefix/include"
+}
+
+# With MySQL's password methods built in.
+build_mariadb_connector() {
+  configure "$1" mariadb -DWITH_SSL=OPENSSL -DWITH_EXTERNAL_ZLIB=ON -DWITH_CURL=OFF \
+    -DWITH_UNIT_TESTS=OFF -DCMAKE_COMPILE_WARNING_AS_ERROR=OFF \
+    -DCLIENT_PLUGIN_CACHING_SHA2_PASSWORD=STATIC -DCLIENT_PLUGIN_SHA256_PASSWORD=STATIC
+  nice ninja -C "$work/build-mariadb" mariadbclient >&2
+  cp "$work/build-mariadb/libmariadb/libmariadbclient.a" "$work/prefix/lib"
+  mkdir "$work/prefix/include/mariadb"
+  cp -r "$1"/include/*.h "$1/include/mysql" "$work/build-mariadb/include/mariadb_version.h" \
+    "$work/prefix/include/mariadb"
 }
 
 mkdir "$work/prefix"
@@ -186,9 +229,14 @@ if [[ -n "${cross:-}" ]]; then
   unpack_foreign_packages
   cross+=(-DCMAKE_PREFIX_PATH="$work/prefix/debian/usr")
 fi
-fetch cpprest
-if (cd "$work" && apt_get source --only-source --download-only prometheus-cpp >&2); then
-  fetch prometheus-cpp
+# Its name has the major version of this Debian release.
+postgresql=$(dpkg-query -W -f='${source:Package}' libpq-dev)
+for source in cpprest "$postgresql" mariadb; do
+  version=$(served_version "$source")
+  fetch "$source" "$version"
+done
+if version=$(served_version prometheus-cpp); then
+  fetch prometheus-cpp "$version"
 else
   fetch_upstream prometheus-cpp
 fi
@@ -198,6 +246,8 @@ build "$work/cpprest" cpprest -DCPPREST_EXCLUDE_WEBSOCKETS=ON \
 build "$work/prometheus-cpp" prometheus-cpp -DENABLE_PULL=OFF \
   -DENABLE_PUSH=OFF -DENABLE_TESTING=OFF -DENABLE_COMPRESSION=OFF \
   -DUSE_THIRDPARTY_LIBRARIES=OFF
+(build_libpq "$work/$postgresql")
+build_mariadb_connector "$work/mariadb/libmariadb"
 
 rm -rf "$prefix"
 mv "$work/prefix" "$prefix"

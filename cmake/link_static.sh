@@ -4,12 +4,13 @@
 #
 # A static glibc still loads plugins for some functions, from whatever image the
 # program runs in. The linker warns of each such function:
-#   getaddrinfo, getgrnam_r   main() limits them to files and DNS, which are part of
-#                             the program
+#   getaddrinfo, getgrnam_r,  main() limits them to files and DNS, which are part of
+#   getpwuid, getpwuid_r,     the program
+#   getservbyname
 #   dlopen                    replaced by sidecar/os/no_plugins.cc, which loads nothing
 #   gethostbyname             in OpenSSL's BIO_gethostbyname, which nothing calls
 set -uo pipefail
-explained="Using '(getaddrinfo|getgrnam_r|dlopen|gethostbyname)' in statically linked"
+explained="Using '(getaddrinfo|getgrnam_r|getpwuid(_r)?|getservbyname|dlopen|gethostbyname)' in statically linked"
 
 said=$("$@" 2>&1)
 code=$?

@@ -9,7 +9,7 @@ set -euo pipefail
 build=(g++ cmake ninja-build ccache make pkg-config ca-certificates curl
   libssl-dev libboost-dev libcpprest-dev libyaml-cpp-dev libspdlog-dev
   nlohmann-json3-dev libcli11-dev prometheus-cpp-dev libgmock-dev
-  libsqlite3-dev)
+  libsqlite3-dev libpq-dev libmariadb-dev)
 test=(python3 python3-pytest python3-pytest-xdist python3-yaml openssl binutils procps
   gcc spin etcd-server nftables iptables iproute2 faketime tzdata zsh fish prometheus)
 browser=(chromium)

@@ -23,10 +23,17 @@ def defaults():
 
 
 BOOST, LIBSTDCXX = defaults()
+POSTGRESQL = subprocess.check_output(
+    ["dpkg-query", "-W", "-f=${source:Package}", "libpq-dev"], text=True
+)
 # Archive: (Debian package it comes from, SPDX licence).
 ARCHIVES = {
     "libcpprest.a": ("cpprest", "MIT"),
     "libprometheus-cpp-core.a": ("prometheus-cpp", "MIT"),
+    "libpq.a": (POSTGRESQL, "PostgreSQL"),
+    "libpgcommon_shlib.a": (POSTGRESQL, "PostgreSQL"),
+    "libpgport_shlib.a": (POSTGRESQL, "PostgreSQL"),
+    "libmariadbclient.a": ("mariadb", "LGPL-2.1-or-later"),
     "libssl.a": ("libssl-dev", "Apache-2.0"),
     "libcrypto.a": ("libssl-dev", "Apache-2.0"),
     "libz.a": ("zlib1g-dev", "Zlib"),
@@ -47,7 +54,12 @@ ALWAYS = {
 # These ask for no notice beside a compiled program.
 SILENT = {"BSL-1.0", "blessing", "GPL-3.0-or-later WITH GCC-exception-3.1"}
 # The packages of the sources that we build ourselves; they have the same notices.
-BUILT = {"cpprest": "libcpprest-dev", "prometheus-cpp": "prometheus-cpp-dev"}
+BUILT = {
+    "cpprest": "libcpprest-dev",
+    "prometheus-cpp": "prometheus-cpp-dev",
+    POSTGRESQL: "libpq-dev",
+    "mariadb": "libmariadb-dev",
+}
 DEBIAN = pathlib.Path("/usr/share")
 # Where the cross compiler brings its own.
 CROSS = {LIBSTDCXX: LIBSTDCXX + "-{}-cross"}
