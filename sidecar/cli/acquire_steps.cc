@@ -8,6 +8,7 @@
 #include <algorithm>
 #include <csignal>
 #include <cstdlib>
+#include <functional>
 #include <iterator>
 #include <string>
 #include <vector>
@@ -16,7 +17,9 @@
 #include "sidecar/base/text.h"
 #include "sidecar/config/load_settings.h"
 #include "sidecar/exec/command.h"
-#include "sidecar/fence/begin_term.h"
+#include "sidecar/fence/begin_mysql.h"
+#include "sidecar/fence/begin_postgres.h"
+#include "sidecar/os/exit_on_signals.h"
 #include "sidecar/os/program.h"
 #include "sidecar/os/signals.h"
 
@@ -100,6 +103,13 @@ class StepRunner {
     }
   }
 
+  // Runs a step that blocks this process. A stop signal ends the process.
+  template <typename Step>
+  auto RunHere(const Step& step) {
+    const os::ExitOnSignals stop(harmless_);
+    return step();
+  }
+
   bool stopped() const { return stopped_; }
 
  private:
@@ -109,26 +119,61 @@ class StepRunner {
   bool stopped_ = false;
 };
 
-// Sets `variables` to those that the command gets in addition.
-int RunSteps(const config::ParsedFlags& flags,
-             const config::Environment& environment, StepVariables* variables) {
+// Makes `after` the environment of this process, and so of the next steps and
+// the command.
+void ChangeEnvironment(const config::Environment& after) {
+  // NOLINTBEGIN(concurrency-mt-unsafe): one thread
+  const config::Environment before = config::ReadEnvironment();
+  for (const auto& [name, value] : before) {
+    if (!after.contains(name)) ::unsetenv(name.c_str());
+  }
+  for (const auto& [name, value] : after) {
+    const auto old = before.find(name);
+    if (old != before.end() && old->second == value) continue;
+    ::unsetenv(name.c_str());  // also its duplicates
+    ::setenv(name.c_str(), value.c_str(), 1);
+  }
+  // NOLINTEND(concurrency-mt-unsafe)
+}
+
+int BeginTerms(const std::vector<std::string>& stores, bool has_hook,
+               StepRunner* runner) {
+  config::Environment environment = config::ReadEnvironment();
+  const std::string name_space =
+      config::Variable(environment, exec::kLeaseNamespaceVariable);
+  environment.erase(exec::kLeaseNamespaceVariable);
+  const fence::PostgresStep postgres{name_space, has_hook,
+                                     std::ranges::count(stores, "mysql") > 0,
+                                     std::bind_front(&StepRunner::Run, runner)};
+  for (const std::string store : {"mysql", "postgres"}) {
+    if (std::ranges::count(stores, store) == 0) continue;
+    const Result<void> begun = runner->RunHere([&] {
+      return store == "mysql"
+                 ? fence::BeginMysqlTerm(name_space, &environment)
+                 : fence::BeginPostgresTerms(postgres, &environment);
+    });
+    if (begun) continue;
+    return config::Refuse("--fence " + store +
+                              ": the term could not begin, so the command was "
+                              "not run: " +
+                              begun.error().message,
+                          kExitOwnFailure);
+  }
+  ChangeEnvironment(environment);
+  return kExitOk;
+}
+
+int RunSteps(const config::ParsedFlags& flags) {
   StepRunner runner(
       Split(config::FlagValue(flags, "harmless-signals", ""), ','));
   const std::vector<std::string> hooks = AllValues(flags, "on-acquire");
-  if (flags.given.contains("fence")) {
-    const int code = fence::BeginPostgresTerms(
-        environment, !hooks.empty(),
-        [&](const std::vector<std::string>& words, const StepVariables& own) {
-          const int result = runner.Run(words, own);
-          return fence::StepResult{result, runner.stopped()};
-        },
-        variables);
-    if (code != kExitOk) return code;
-  }
+  const int begun =
+      BeginTerms(AllValues(flags, "fence"), !hooks.empty(), &runner);
+  if (begun != kExitOk) return begun;
   for (const std::string& hook : hooks) {
     const Result<std::vector<std::string>> words = StepWords(hook);
     if (!words) return config::Refuse(words.error().message, kExitCannotRun);
-    const int code = runner.Run(*words, *variables);
+    const int code = runner.Run(*words, {});
     if (runner.stopped()) return code;
     if (code != kExitOk) {
       return config::Refuse("--on-acquire failed with " + std::to_string(code) +
@@ -187,12 +232,10 @@ int RunAcquireSteps(const config::VerbCall& call) {
                           kExitUsage);
   }
   const int start_errors = TakeStartErrorPipe(call.environment);
-  StepVariables variables;
-  const int code = RunSteps(*flags, call.environment, &variables);
+  const int code = RunSteps(*flags);
   if (code != kExitOk) return code;
   const std::vector<std::string> command(std::next(mark), call.arguments.end());
-  const int error =
-      os::Program(command, os::MergedEnvironment(environ, variables)).Execute();
+  const int error = os::Program(command).Execute();
   // The supervisor then explains it.
   if (::write(start_errors, &error, sizeof error) > 0) {
     return exec::CannotRunCode(error);

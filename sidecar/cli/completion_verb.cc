@@ -115,7 +115,7 @@ config::Completed WhatTakes(const Verb& verb) {
   }
   const std::string name = verb.name;
   if (name == "help") taken.words = VerbWords();
-  if (name == "fence") taken.words = Named({"postgres"});
+  if (name == "fence") taken.words = Named({"postgres", "mysql"});
   if (name == "probe") taken.words = Named({"ready", "live", "startup"});
   if (name == "completion") taken.words = Named({"bash", "zsh", "fish"});
   taken.takes_folder = name == "install";

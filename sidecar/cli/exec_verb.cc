@@ -243,7 +243,7 @@ config::VerbHelp ExecHelp() {
       "\n"
       "A pod that is paused as a whole and resumed can still send one late\n"
       "write. Attach TENURE_GENERATION to every write, and let the store\n"
-      "refuse a lower one. For PostgreSQL, --fence postgres does that.\n",
+      "refuse a lower one. For PostgreSQL and MySQL, use --fence.\n",
       config::ExecFlags(),
       "  tenure exec --timeout 10m -- /app/bill --date 2026-11-29\n");
 }

@@ -1,4 +1,4 @@
-// `tenure fence`: prints the SQL that makes tables refuse stale writers.
+// `tenure fence`: prints the SQL that makes a database refuse stale writers.
 #include <cstddef>
 #include <cstdio>
 #include <expected>
@@ -13,6 +13,7 @@
 #include "sidecar/config/flag_parser.h"
 #include "sidecar/config/lease_name.h"
 #include "sidecar/config/verb_flags.h"
+#include "sidecar/fence/account_sql.h"
 #include "sidecar/fence/postgres_sql.h"
 
 namespace tenure::cli {
@@ -23,9 +24,17 @@ constexpr std::size_t kLongestFenceName = 512;
 std::vector<config::FlagSpec> FenceFlags() {
   return {
       {"lease", 'l', "NAME",
-       "The lease that guards the tables. For slots, repeat the flag "
+       "The lease whose holder may write. For slots, repeat the flag "
        "or separate names with commas: a writer needs one of them. Leases that "
        "already guard a table stay.",
+       ""},
+      {"role", 0, "ROLE",
+       "The database role that has the write privileges. Each term gets an "
+       "account with this role, in place of triggers on tables.",
+       ""},
+      {"login", 0, "USER",
+       "With --role: the job's standing account, which may begin a term and "
+       "must not be able to write.",
        ""},
       {"group", 0, "NAME",
        "The group whose locks and shards guard the tables. Each key and each "
@@ -42,8 +51,9 @@ std::vector<config::FlagSpec> FenceFlags() {
        "too.",
        "exclusive", "exclusive|shared"},
       {"login-trigger", 0, "",
-       "Also begin a term when its holder connects, so that the image needs no "
-       "psql. Needs PostgreSQL 17 and a role that can create event triggers.",
+       "Also begin a term when its holder connects, for a job without the PG* "
+       "variables. Needs PostgreSQL 17 and a role that can create event "
+       "triggers.",
        "false"},
       {"resource", 0, "NAME",
        "A resource of fence_pass that is to share the lease's generation, so "
@@ -51,7 +61,8 @@ std::vector<config::FlagSpec> FenceFlags() {
        "the lease's name, if fence_pass is installed"},
       {"remove", 0, "",
        "Print the reverse: remove the lease or group from these tables, or "
-       "without --table from all. The schema tenure goes with the last one.",
+       "without --table from all; with --role, drop the terms' accounts. The "
+       "fence's schema goes with the last one.",
        "false"},
   };
 }
@@ -84,7 +95,8 @@ Result<void> CheckFenceFlags(const fence::PostgresFence& fence) {
     return config::Usage(
         std::string(unnamed ? "--lease" : "--table") +
         " is missing; write tenure fence postgres --lease billing --table "
-        "invoice, or --group shop in place of --lease");
+        "invoice, or --group shop in place of --lease, or --role and --login "
+        "in place of --table");
   }
   for (const std::string& group : fence.groups) {
     if (!config::CheckNamespace(group)) {
@@ -108,14 +120,6 @@ Result<void> CheckFenceFlags(const fence::PostgresFence& fence) {
 }
 
 Result<fence::PostgresFence> ReadFence(const config::ParsedFlags& flags) {
-  const std::string store =
-      flags.positionals.empty() ? "" : flags.positionals.front();
-  if (store != "postgres") {
-    return config::Usage(
-        "expected the store postgres, found " +
-        (store.empty() ? "none" : "\"" + OneLine(store, 40) + "\"") +
-        "; examples/fences has the fences of other stores");
-  }
   fence::PostgresFence fence;
   for (const auto& [flag, names] :
        {std::pair{"lease", &fence.leases}, std::pair{"group", &fence.groups},
@@ -134,35 +138,107 @@ Result<fence::PostgresFence> ReadFence(const config::ParsedFlags& flags) {
   return fence;
 }
 
-}  // namespace
+Result<fence::AccountFence> ReadAccountFence(const config::ParsedFlags& flags,
+                                             const std::string& store) {
+  const std::string example =
+      "; write tenure fence " + store +
+      " --lease billing --role billing_writer --login billing_job";
+  for (const std::string flag :
+       {"table", "group", "mode", "login-trigger", "resource"}) {
+    if (!flags.given.contains(flag)) continue;
+    return config::Usage("--" + flag +
+                         " is for PostgreSQL's triggers, and does not work "
+                         "with an account for each term" +
+                         example);
+  }
+  fence::AccountFence fence;
+  fence.remove = config::FlagIsOn(flags, "remove");
+  for (const std::string flag : {"lease", "role", "login"}) {
+    Result<std::vector<std::string>> names = FenceNames(flags, flag);
+    if (!names) return std::unexpected(names.error());
+    if (names->empty() && !(flag == "login" && fence.remove)) {
+      return config::Usage("--" + flag + " is missing" + example);
+    }
+    if (flag == "lease") {
+      fence.leases = *std::move(names);
+    } else if (names->size() > 1) {
+      return config::Usage("--" + flag + ": expected one, found several");
+    }
+  }
+  for (const std::string& lease : fence.leases) {
+    if (const Result<void> ok = config::CheckLeaseName(lease); !ok) {
+      return config::Usage("--lease: " + ok.error().message);
+    }
+  }
+  fence.role = config::FlagValue(flags, "role", "");
+  fence.login = config::FlagValue(flags, "login", "");
+  if (fence.role == fence.login) {
+    return config::Usage(
+        "--login must differ from --role, because the standing account must "
+        "not be able to write" +
+        example);
+  }
+  return fence;
+}
 
-int RunFence(const config::VerbCall& call) {
-  const auto flags = config::TakeFlags(call, FenceFlags(), &FenceHelp, 1);
-  if (!flags) return flags.error();
-  const Result<fence::PostgresFence> fence = ReadFence(*flags);
-  if (!fence) return config::Refuse(fence.error().message, kExitUsage);
+Result<std::string> FenceSql(const config::ParsedFlags& flags) {
+  const std::string store =
+      flags.positionals.empty() ? "" : flags.positionals.front();
+  if (store != "postgres" && store != "mysql") {
+    return config::Usage(
+        "expected the store postgres or mysql, found " +
+        (store.empty() ? "none" : "\"" + OneLine(store, 40) + "\"") +
+        "; examples/fences has the fences of other stores");
+  }
+  if (store == "mysql" || flags.given.contains("role") ||
+      flags.given.contains("login")) {
+    const Result<fence::AccountFence> fence = ReadAccountFence(flags, store);
+    if (!fence) return std::unexpected(fence.error());
+    return store == "mysql" ? fence::MysqlAccountSql(*fence)
+                            : fence::PostgresAccountSql(*fence);
+  }
+  const Result<fence::PostgresFence> fence = ReadFence(flags);
+  if (!fence) return std::unexpected(fence.error());
   for (const std::string& lease : fence->leases) {
     if (fence->remove || config::CheckLeaseName(lease)) continue;
     config::PrintProblem("warning: no Lease can be named \"" + lease +
                          "\", so `tenure exec --fence` cannot write under it; "
                          "writers have to call tenure.pass");
   }
-  std::fputs(fence::PostgresFenceSql(*fence).c_str(), stdout);
+  return fence::PostgresFenceSql(*fence);
+}
+
+}  // namespace
+
+int RunFence(const config::VerbCall& call) {
+  const auto flags = config::TakeFlags(call, FenceFlags(), &FenceHelp, 1);
+  if (!flags) return flags.error();
+  const Result<std::string> sql = FenceSql(*flags);
+  if (!sql) return config::Refuse(sql.error().message, kExitUsage);
+  std::fputs(sql->c_str(), stdout);
   return kExitOk;
 }
 
 config::VerbHelp FenceHelp() {
   return config::HelpText(
-      "fence postgres --lease NAME|--group NAME --table NAME [FLAGS]",
-      "Prints SQL that makes PostgreSQL tables refuse the writes of a "
-      "replaced\n"
-      "holder. Run it as the owner of the tables, with psql or as a "
-      "migration.\n"
-      "It is one statement, and safe to repeat. This command connects to no\n"
-      "database.\n"
+      "fence postgres|mysql --lease NAME|--group NAME [FLAGS]",
+      "Prints SQL that makes a database refuse the writes of a replaced "
+      "holder.\n"
+      "Run it with psql or mysql; it is safe to repeat. This command connects "
+      "to\n"
+      "no database. Then run the unchanged program with `tenure exec "
+      "--fence`.\n"
       "\n"
-      "Then run the unchanged program with `tenure exec --fence postgres`.\n",
+      "With --role and --login, each term gets its own account, on "
+      "PostgreSQL,\n"
+      "MySQL or MariaDB. With --table, PostgreSQL triggers check each write, "
+      "also\n"
+      "under the locks and shards of a group.\n",
       FenceFlags(),
+      "  tenure fence postgres --lease billing --role billing_writer \\\n"
+      "    --login billing_job | psql -v ON_ERROR_STOP=1\n"
+      "  tenure fence mysql --lease billing --role billing_writer \\\n"
+      "    --login billing_job | mysql\n"
       "  tenure fence postgres --lease billing --table invoice |\n"
       "    psql -v ON_ERROR_STOP=1\n"
       "  tenure fence postgres --group shop --table export |\n"

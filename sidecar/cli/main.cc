@@ -12,12 +12,13 @@
 
 namespace {
 
-// /etc/nsswitch.conf of the image may name plugins for looking up hosts and
-// groups. They were built for that image's C library, and loading one into this
-// static program can crash it. So: files and DNS, whatever the image says.
+// /etc/nsswitch.conf of the image may name plugins for looking up hosts, users
+// and groups. They were built for that image's C library, and loading one into
+// this static program can crash it. So: files and DNS, whatever the image says.
 void LookUpNamesWithoutPlugins() {
   __nss_configure_lookup("hosts", "files dns");
   __nss_configure_lookup("group", "files");
+  __nss_configure_lookup("passwd", "files");
   __nss_configure_lookup("services", "files");
 }
 

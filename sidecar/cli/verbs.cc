@@ -40,7 +40,7 @@ constexpr std::array<Verb, 23> kVerbs{{
      &RunGeneration, &GenerationHelp},
     {kSetUp, "inject", "add the sidecar and its Role to manifests", &RunInject,
      &InjectHelp},
-    {kSetUp, "fence", "print SQL that makes tables refuse stale writers",
+    {kSetUp, "fence", "print SQL that makes a database refuse stale writers",
      &RunFence, &FenceHelp},
     {kSetUp, "check", "check a cluster and the workloads that use Tenure",
      &RunCheck, &CheckHelp},

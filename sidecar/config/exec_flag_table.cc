@@ -143,8 +143,8 @@ Result<void> ReadShards(const Values& values, ExecSettings* settings) {
 
 Result<void> ReadFences(const Values& values, ExecSettings* settings) {
   for (const std::string& store : values) {
-    if (store == "postgres") continue;
-    return Usage("expected postgres, found \"" + OneLine(store, 40) +
+    if (store == "postgres" || store == "mysql") continue;
+    return Usage("expected postgres or mysql, found \"" + OneLine(store, 40) +
                  "\"; for another store use --on-acquire");
   }
   settings->fences = values;
@@ -325,13 +325,14 @@ std::vector<ExecFlag> ExecFlagTable() {
                 "COMMAND running for each shard of this pod.",
                 "none"},
        .read = ReadShards},
-      {.spec =
-           {"fence", 0, "STORE",
-            "postgres: add the term to PGOPTIONS, for tables that `tenure "
-            "fence "
-            "postgres` guards. If psql is installed, it raises the generation "
-            "before COMMAND starts, in the database of the PG* variables.",
-            "none", "postgres"},
+      {.spec = {"fence", 0, "STORE",
+                "Begin the term in a database that `tenure fence` has "
+                "prepared, before COMMAND starts. postgres: connect with the "
+                "PG* variables, and give COMMAND the term's account, or for "
+                "guarded tables the term in PGOPTIONS. mysql: connect with "
+                "MYSQL_HOST, MYSQL_TCP_PORT, TENURE_MYSQL_USER and "
+                "TENURE_MYSQL_PASSWORD, and give COMMAND the term's account.",
+                "none", "postgres|mysql"},
        .read = ReadFences},
       {.spec = {"on-acquire", 0, "COMMAND",
                 "A shell command to run under the lease before COMMAND, with "

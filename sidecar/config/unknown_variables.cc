@@ -19,7 +19,8 @@ constexpr std::string_view kOthers[] = {
     "CONFIG",       "SOCKET",      "CONTROL_SOCKET", "ADDRESS",
     "GENERATION",   "HOLDER",      "RUN_ID",         "DISABLED",
     "SIGNAL_SCOPE", "STOP_SIGNAL", "RELOAD_SIGNAL",  "LEFTOVER_TIMEOUT",
-    "ENCLOSING",    "IMAGE",       "POD_IP"};
+    "ENCLOSING",    "IMAGE",       "POD_IP",         "DB_USER",
+    "DB_PASSWORD",  "MYSQL_USER",  "MYSQL_PASSWORD", "MYSQL_SSL_CA"};
 // `tenure exec` sets these for a lock or a shard.
 constexpr std::string_view kOfGrants[] = {
     "LOCK",         "SHARD",    "SHARDS", "SHARD_GROUP", "SHARD_GENERATION",

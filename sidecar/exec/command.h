@@ -19,6 +19,8 @@ namespace tenure::exec {
 // For a launcher: the descriptor to which it writes errno, as an int, if it
 // cannot execute the command. Its exit code could be the command's own.
 inline constexpr char kStartErrorVariable[] = "TENURE_START_ERROR_FD";
+// For a launcher, which hides it from the command.
+inline constexpr char kLeaseNamespaceVariable[] = "TENURE_LEASE_NAMESPACE";
 
 struct Command {
   std::vector<std::string> words;  // the first is looked up in PATH

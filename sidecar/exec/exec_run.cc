@@ -51,6 +51,9 @@ Command GrantedCommand(const ExecOptions& options, const WorkRun& self,
        {"TENURE_GENERATION", generation},
        {config::GenerationVariable(state.lease), generation},
        {"TENURE_HOLDER", state.identity}});
+  if (!command.launcher.empty()) {
+    command.environment.emplace_back(kLeaseNamespaceVariable, state.name_space);
+  }
   std::vector<Enclosing> enclosing = options.waiting.enclosing;
   enclosing.push_back({state.lease, state.identity, self.by, self.id});
   command.environment.emplace_back(kEnclosingVariable,

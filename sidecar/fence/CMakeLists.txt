@@ -1,13 +1,19 @@
 tenure_library(fence
-  SOURCES begin_term.cc postgres_options.cc postgres_sql.cc
+  SOURCES account_sql.cc begin_mysql.cc begin_postgres.cc held_terms.cc mysql_connection.cc
+          postgres_account.cc postgres_connection.cc postgres_options.cc postgres_sql.cc
+          term_account.cc
   DEPS tenure::config
-  PRIVATE_DEPS tenure::exec)
+  PRIVATE_DEPS tenure::exec tenure_dep_database_clients OpenSSL::Crypto)
 
-# The SQL of `tenure fence postgres`.
-foreach(_name terms lock_names tables takeover locks replication
-              replica_role guard login remove)
-  file(READ "postgres/${_name}.sql" _sql_${_name})
-  set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS "postgres/${_name}.sql")
+# The SQL of `tenure fence`. The text of postgres/terms.sql is in _sql_postgres_terms.
+foreach(_name postgres/terms postgres/lock_names postgres/tables postgres/takeover postgres/locks
+              postgres/replication postgres/replica_role postgres/guard postgres/login
+              postgres/remove postgres/accounts/schema postgres/accounts/roles
+              postgres/accounts/terms postgres/accounts/install postgres/accounts/remove
+              mysql/preflight mysql/schema mysql/accounts mysql/terms mysql/install)
+  string(REPLACE "/" "_" _variable "${_name}")
+  file(READ "${_name}.sql" _sql_${_variable})
+  set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS "${_name}.sql")
 endforeach()
 configure_file(embedded_sql.cc.in embedded_sql.cc @ONLY)
 target_sources(tenure_fence PRIVATE "${CMAKE_CURRENT_BINARY_DIR}/embedded_sql.cc")

@@ -130,9 +130,9 @@ std::vector<std::string> SplitPostgresOptions(std::string_view options) {
 }
 
 PostgresOptions WithPostgresTerms(std::string_view inherited,
-                                  const std::vector<PostgresTerm>& terms) {
+                                  const std::vector<Term>& terms) {
   InheritedOptions options = ReadInheritedOptions(inherited);
-  for (const PostgresTerm& term : terms) {
+  for (const Term& term : terms) {
     const std::string start = EncodedTermPart(term.lease, true) + "/";
     std::erase_if(options.terms, [&](const std::string& entry) {
       return entry.starts_with(start);

@@ -9,13 +9,9 @@
 #include <string_view>
 #include <vector>
 
-namespace tenure::fence {
+#include "sidecar/fence/term.h"
 
-struct PostgresTerm {
-  std::string lease;
-  std::string generation;  // decimal
-  std::string holder;
-};
+namespace tenure::fence {
 
 struct PostgresOptions {
   std::string options;  // the value of PGOPTIONS
@@ -31,7 +27,7 @@ std::vector<std::string> SplitPostgresOptions(std::string_view options);
 // Unless the user has set application_name, it names the generations, so that
 // a successor can find sessions that hold locks but have not written yet.
 PostgresOptions WithPostgresTerms(std::string_view inherited,
-                                  const std::vector<PostgresTerm>& terms);
+                                  const std::vector<Term>& terms);
 
 }  // namespace tenure::fence
 

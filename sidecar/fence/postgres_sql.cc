@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "sidecar/base/text.h"
+#include "sidecar/fence/hex_text.h"
 
 namespace tenure::fence {
 
@@ -16,8 +17,6 @@ extern const char kPostgresLoginSql[];
 extern const char kPostgresRemoveSql[];
 
 namespace {
-
-constexpr std::string_view kHex = "0123456789ABCDEF";
 
 // The parts of the DO statement around an installation or a removal.
 constexpr char kPrologueSql[] = R"sql(  failed_at text;
@@ -43,6 +42,8 @@ EXCEPTION WHEN lock_not_available THEN
 END $tenure$;
 )sql";
 
+}  // namespace
+
 std::string PostgresArray(const std::vector<std::string>& texts) {
   std::vector<std::string> literals;
   literals.reserve(texts.size());
@@ -52,8 +53,6 @@ std::string PostgresArray(const std::vector<std::string>& texts) {
   return "ARRAY[" + Joined(literals) + "]::text[]";
 }
 
-}  // namespace
-
 std::string PostgresLiteral(std::string_view text) {
   std::string literal = "E'";
   for (const char c : text) {
@@ -62,7 +61,7 @@ std::string PostgresLiteral(std::string_view text) {
         std::string_view(" /\"").contains(c)) {
       literal += c;
     } else {
-      literal += {'\\', 'x', kHex[byte / 16U], kHex[byte % 16U]};
+      literal += "\\x" + HexText({&c, 1});
     }
   }
   return literal + "'";
@@ -76,7 +75,7 @@ std::string PostgresLockName(std::string_view group, std::string_view key) {
     if (byte >= '!' && byte <= '~' && byte != '%') {
       name += c;
     } else {
-      name += {'%', kHex[byte / 16U], kHex[byte % 16U]};
+      name += "%" + HexText({&c, 1});
     }
   }
   return name;

@@ -25,6 +25,7 @@ struct PostgresFence {
 // character that ends a dollar quote or that a driver takes for a parameter.
 // REQUIRES: `text` has no zero byte.
 std::string PostgresLiteral(std::string_view text);
+std::string PostgresArray(const std::vector<std::string>& texts);
 
 // The names that the terms of a lock and of a shard have in place of a lease's:
 // "shop:lock:export:123", "shop:shard:7-of-64". They are printable ASCII.

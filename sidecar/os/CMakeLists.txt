@@ -1,6 +1,6 @@
 tenure_library(os
   SOURCES child_process.cc clock.cc container_init.cc descriptor.cc
-          descriptor_passing.cc pause.cc program.cc signals.cc whole_file.cc
+          descriptor_passing.cc exit_on_signals.cc pause.cc program.cc signals.cc whole_file.cc
   DEPS tenure::base)
 
 # Every program links it; of the static ones it is a part.

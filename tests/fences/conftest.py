@@ -71,5 +71,28 @@ def db(postgres):
     database.close()
 
 
+@pytest.fixture(scope="module")
+def account_server(request, tmp_path_factory):
+    """The server that the indirect parameter names: see account_database.py."""
+    import account_database
+
+    with account_database.serving(request.param, tmp_path_factory.mktemp("server")) as make:
+        yield make
+
+
+@pytest.fixture
+def accounts(account_server):
+    """A new database with its roles, and without a fence."""
+    database = account_server()
+    yield database
+    database.close()
+
+
+@pytest.fixture
+def fenced_accounts(accounts):
+    accounts.install()
+    return accounts
+
+
 def pytest_configure(config):
     config.addinivalue_line("markers", "thorough: not in `make test`")

@@ -51,8 +51,8 @@ class Server18(PostgresqlServer):
 class PgBouncer(store_server.StoreServer):
     """Transaction pooling over a single server connection, which all clients share."""
 
-    def __init__(self, folder, database, settings=""):
-        self.port = free_port()
+    def __init__(self, folder, database, settings="", ready=None, port=None):
+        self.port = port or free_port()
         (folder / "users").write_text('"app" ""\n')
         (folder / "pgbouncer.ini").write_text(
             f"[databases]\n* = host=127.0.0.1 port={database.port}\n[pgbouncer]\n"
@@ -62,7 +62,7 @@ class PgBouncer(store_server.StoreServer):
         )
         command = [store_server.find("pgbouncer"), "pgbouncer.ini"]
         super().__init__(folder, "pgbouncer", store_server.as_user("postgres", command))
-        self.wait_until(lambda: database.connect(port=self.port))
+        self.wait_until(lambda: (ready or database.connect)(port=self.port))
 
 
 class Session:

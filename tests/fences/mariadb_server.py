@@ -11,7 +11,7 @@ from store_server import StoreServer, as_user, find
 class MariadbServer(StoreServer):
     USER = "mysql"  # the server refuses to run as root
 
-    def __init__(self, folder):
+    def __init__(self, folder, options=()):
         data = folder / "data"
         # Two that are made at once would meet in the usual one.
         place = {"TMPDIR": str(folder)}
@@ -32,6 +32,7 @@ class MariadbServer(StoreServer):
             f"--pid-file={folder}/pid",
             "--skip-log-bin", "--innodb-buffer-pool-size=32M",
             "--innodb-flush-log-at-trx-commit=0",  # no test here cuts the power
+            *options,
         ]), place)
         self.wait_until(self.make_database)
 

@@ -3,6 +3,7 @@
 import getpass
 import pathlib
 import subprocess
+from collections.abc import Sequence
 
 import pymysql
 from free_port import free_port
@@ -12,13 +13,13 @@ PROGRAM = SERVERS / "mysql/bin/mysqld"
 
 
 class MysqlServer(StoreServer):
-    def __init__(self, folder: pathlib.Path) -> None:
+    def __init__(self, folder: pathlib.Path, options: Sequence[str] = ()) -> None:
         # It runs as this user, because another one may be unable to enter the cache.
         command = [str(PROGRAM), "--no-defaults", f"--datadir={folder}/data", f"--tmpdir={folder}",
                    f"--user={getpass.getuser()}", "--innodb-buffer-pool-size=32M"]  # fmt: skip
         subprocess.run([*command, "--initialize-insecure"], capture_output=True, check=True)
         self.port = free_port()
         command += [f"--port={self.port}", "--bind-address=127.0.0.1", "--socket=socket",
-                    "--mysqlx=OFF", "--skip-log-bin"]  # fmt: skip
+                    "--mysqlx=OFF", "--skip-log-bin", *options]  # fmt: skip
         super().__init__(folder, "mysql", command)
         self.wait_until(lambda: pymysql.connect(host="127.0.0.1", port=self.port, user="root"))

@@ -63,12 +63,12 @@ def as_user(name, command):
 
 
 @contextlib.contextmanager
-def running(kind):
+def running(kind, *arguments):
     """A server in a folder that its user may enter: pytest's are closed."""
     with tempfile.TemporaryDirectory(prefix=f"tenure-{kind.USER}-") as folder:
         if os.geteuid() == 0:
             shutil.chown(folder, kind.USER)
-        server = kind(pathlib.Path(folder))
+        server = kind(pathlib.Path(folder), *arguments)
         try:
             yield server
         finally:

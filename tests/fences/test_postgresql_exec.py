@@ -6,12 +6,12 @@ import sys
 
 import store_server
 
-store_server.need("postgresql", ["initdb", "postgres", "psql"], ["psycopg2"])
+store_server.need("postgresql", ["initdb", "postgres", "psql", "pgbouncer"], ["psycopg2"])
 
 import psycopg2  # noqa: E402
 import pytest  # noqa: E402
 from free_port import free_port  # noqa: E402
-from guarded_database import fence_sql  # noqa: E402
+from guarded_database import PgBouncer, fence_sql  # noqa: E402
 from process import BINARY, run  # noqa: E402
 
 INSERT = "INSERT INTO invoice VALUES (1)"
@@ -82,14 +82,51 @@ def test_a_missing_fence_or_lease_or_server_runs_nothing(db, fenced):
         assert (done.returncode, done.stdout) == (125, "") and message in done.stderr
 
 
-def test_without_psql_writes_are_refused_unless_a_hook_begins_the_term(db, fenced, tmp_path):
+def test_an_image_without_psql_begins_the_term(db, fenced, tmp_path):
     db.fence()
     done = fenced(program(INSERT), PATH=str(tmp_path))
-    assert done.returncode == 1 and "has not begun" in done.stderr and "--on-acquire" in done.stderr
-    hook = f"{shutil.which('psql')} -c 'SELECT tenure.begin_terms()'"
-    done = fenced(program(INSERT), "--on-acquire", hook, PATH=str(tmp_path))
-    assert (done.returncode, done.stdout) == (0, ""), done.stderr
-    assert db.rows() == [1]
+    assert (done.returncode, done.stderr, db.rows()) == (0, "", [1])
+    db.begin(2**52)
+    assert fenced(["/bin/true"], PATH=str(tmp_path)).returncode == 125
+
+
+@pytest.mark.parametrize(
+    "variables",
+    [
+        {"PGUSER": "nobody"},
+        {"PGUSER": "reader"},
+        {"PGDATABASE": "postgres"},
+        {"PGSSLMODE": "no-verify", "PGPASSWORD": "x"},
+    ],
+)
+def test_without_psql_a_command_with_its_own_connection_still_runs(db, fenced, tmp_path, variables):
+    db.fence()
+    own = [f"{name}={value}" for name, value in {**db.environment, "PGSSLMODE": "prefer"}.items()]
+    command = [shutil.which("env"), *own, *program("SELECT tenure.begin_terms()", INSERT)]
+    done = fenced(command, PATH=str(tmp_path), **variables)
+    assert (done.returncode, db.rows()) == (0, [1]) and "warning" in done.stderr
+
+
+def test_without_psql_exec_waits_for_a_pooler_that_is_starting(db, fenced, started):
+    db.fence()
+    folder = db.server.log.parent / f"bouncer-{db.name}"
+    folder.mkdir()
+    port = free_port()
+    variables = {"PATH": "/nowhere", "PGPORT": str(port), "PGPASSWORD": "x"}
+    with concurrent.futures.ThreadPoolExecutor(1) as pool:
+        done = pool.submit(fenced, ["/bin/true"], PGCONNECT_TIMEOUT="60", **variables)
+        concurrent.futures.wait([done], timeout=2)
+        started.append(PgBouncer(folder, db, port=port))
+        assert done.result().returncode == 0
+    assert db.admin(STORED) != [(None,)]
+
+
+def test_the_images_psql_connects_where_exec_cannot(db, fenced, tmp_path):
+    db.fence()
+    (tmp_path / "psql").write_text(f'#!/bin/sh\nexec {shutil.which("psql")} -U app "$@"\n')
+    (tmp_path / "psql").chmod(0o755)
+    done = fenced(["/bin/true"], PATH=f"{tmp_path}:/usr/bin", PGUSER="nobody")
+    assert (done.returncode, done.stderr) == (0, "") and db.admin(STORED) != [(None,)]
 
 
 def test_a_hook_can_connect_where_psql_alone_cannot(db, fenced):
@@ -135,13 +172,15 @@ def test_a_disabled_lease_does_not_open_the_table(db, fenced):
 
 
 @on_18
-def test_the_login_trigger_begins_the_term_without_psql(db, fenced, tmp_path):
+def test_the_login_trigger_begins_the_term_without_the_variables(db, fenced, tmp_path):
     db.fence()
     db.fence("--login-trigger", session=db.admin)
     db.fence()  # the owner can still repeat it
     old = db.writer(0)
     old(f"BEGIN; {INSERT}")
-    done = fenced(program(STORED, "SHOW tenure.term", INSERT), PATH=str(tmp_path))
+    own = [shutil.which("env"), *(f"{name}={value}" for name, value in db.environment.items())]
+    command = [*own, *program(STORED, "SHOW tenure.term", INSERT)]
+    done = fenced(command, PATH=str(tmp_path), **dict.fromkeys(db.environment, ""))
     assert done.returncode == 0, done.stderr
     stored, term = done.stdout.splitlines()
     assert term.startswith(f"billing/{stored}/")

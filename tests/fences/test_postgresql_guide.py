@@ -34,7 +34,7 @@ def test_a_fenced_table_accepts_the_holder_and_rejects_its_predecessor(terminal)
     terminal.follow(GUIDE, "Run the program")
     assert "stale generation 1 of billing" in terminal.follow(GUIDE, "Try a stale write", code=1)
     assert "has no generation" in terminal.follow(GUIDE, "Try a write without the lease", code=1)
-    terminal.follow(GUIDE, "Images without psql")
+    terminal.follow(GUIDE, "Jobs without the PG variables")
     terminal.follow(GUIDE, "Share a table with other writers")
     terminal.follow(GUIDE, "Remove the fence")
     assert terminal.run("psql -Atc 'SELECT * FROM invoice'") == "anna\nbert\ncarl\n"

@@ -13,7 +13,7 @@ namespace tenure::fuzz {
 void PostgresOptionsText(std::string_view bytes) {
   const std::string_view inherited =
       TakeUntil(&bytes, std::string_view("\0", 1));
-  const std::vector<fence::PostgresTerm> terms = {
+  const std::vector<fence::Term> terms = {
       {"billing", "42", std::string(bytes)}};
   const fence::PostgresOptions made =
       fence::WithPostgresTerms(inherited, terms);

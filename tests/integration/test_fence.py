@@ -6,13 +6,22 @@ import pytest
 from process import run
 
 FLAGS = ["--lease", "billing", "--table", "invoice"]
+ACCOUNTS = ["--lease=billing", "--role=writer", "--login=job"]
 
 
 @pytest.mark.parametrize(
     ("words", "message"),
     [
-        (FLAGS, "expected the store postgres, found none"),
-        (["mysql", *FLAGS], 'found "mysql"'),
+        (FLAGS, "expected the store postgres or mysql, found none"),
+        (["oracle", *FLAGS], 'found "oracle"'),
+        (["mysql", *FLAGS], "--table is for PostgreSQL's triggers"),
+        (["postgres", *ACCOUNTS, "--group=shop"], "--group is for PostgreSQL's triggers"),
+        (["mysql", "--lease=a", "--login=job"], "--role is missing"),
+        (["postgres", "--lease=a", "--role=writer"], "--login is missing"),
+        (["mysql", "--role=writer", "--login=job"], "--lease is missing"),
+        (["mysql", *ACCOUNTS, "--lease=Billing"], "--lease: "),
+        (["mysql", *ACCOUNTS, "--role=other"], "--role: expected one"),
+        (["mysql", "--lease=a", "--role=job", "--login=job"], "must differ"),
         (["postgres", "--table", "invoice"], "--lease is missing"),
         (["postgres", "--lease", "billing"], "--table is missing"),
         (["postgres", *FLAGS, "--table", ""], "--table: expected a name"),
@@ -29,9 +38,17 @@ def test_wrong_usage_prints_no_sql(words, message):
     assert (done.returncode, done.stdout) == (64, "") and message in done.stderr
 
 
-@pytest.mark.parametrize("flag", ["--login-trigger", "--remove"])
-def test_the_sql_has_nothing_that_a_driver_takes_for_a_parameter(flag):
-    done = run("fence", "postgres", *FLAGS, "--table", "%s ? :a ${b} $tenure$ '", flag)
+@pytest.mark.parametrize(
+    "flags",
+    [
+        [*FLAGS, "--login-trigger", "--table"],
+        [*FLAGS, "--remove", "--table"],
+        ["--lease=a", "--login=job", "--role"],
+        ["--lease=a", "--remove", "--role"],
+    ],
+)
+def test_the_sql_has_nothing_that_a_driver_takes_for_a_parameter(flags):
+    done = run("fence", "postgres", *flags, "%s ? :a ${b} $tenure$ '")
     assert (done.returncode, done.stderr) == (0, "")
     assert re.findall(r"[%?]|(?<![:\w]):\w|\$\{", done.stdout) == []
     assert done.stdout.count("$tenure$") == 2
@@ -44,4 +61,4 @@ def test_a_name_that_no_lease_can_have_gets_a_warning():
 
 def test_the_store_is_completed():
     assert run("complete-line", "fence", "p").stdout.split() == ["postgres"]
-    assert run("complete-line", "exec", "--fence", "").stdout.startswith("postgres\t")
+    assert run("complete-line", "exec", "--fence", "m").stdout.startswith("mysql\t")

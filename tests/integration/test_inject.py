@@ -56,7 +56,7 @@ def test_a_job_that_does_not_wait_for_its_lease_gets_a_warning(tmp_path, kind, f
         ("--lock=a --hold-at-least=8785h", "--hold-at-least"),
         ("--timeout=soon", "--timeout"),
         ("--stop-signal=NOPE", "--stop-signal"),
-        ("--fence=mysql", "expected postgres"),
+        ("--fence=oracle", "expected postgres or mysql"),
         ("--shards=$(COUNT)", None),
     ],
 )

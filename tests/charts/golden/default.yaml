@@ -1030,10 +1030,11 @@ spec:
       : dyn(\"^(debug|info|warn|error)$\")},\n  {\"flags\": dyn([\"--color\"]), \"message\": dyn(\"expected\
       \ auto or always or never\"), \"valid\": dyn(\"^(auto|always|never)$\")},\n  {\"flags\": dyn([\"\
       --on-uncertain\"]), \"message\": dyn(\"expected stop or pause or ignore\"), \"valid\": dyn(\"^(stop|pause|ignore)$\"\
-      )},\n  {\"flags\": dyn([\"--fence\"]), \"message\": dyn(\"expected postgres\"), \"valid\": dyn(\"\
-      ^(postgres)$\")},\n  {\"flags\": dyn([\"--signal-scope\"]), \"message\": dyn(\"expected group or\
-      \ command\"), \"valid\": dyn(\"^(group|command)$\")},\n  {\"flags\": dyn([\"--stop-signal\",\"--reload-signal\"\
-      ]), \"message\": dyn(\"expected signals such as HUP,USR1\"), \"valid\": dyn(\"^((((SIG)?(HUP|INT|QUIT|TERM|USR1|USR2|WINCH|ALRM|PWR|RTM(IN|AX)([-+][0-9]+)?)|[0-9]+)(,|$))+)$\"\
+      )},\n  {\"flags\": dyn([\"--fence\"]), \"message\": dyn(\"expected postgres or mysql\"), \"valid\"\
+      : dyn(\"^(postgres|mysql)$\")},\n  {\"flags\": dyn([\"--signal-scope\"]), \"message\": dyn(\"expected\
+      \ group or command\"), \"valid\": dyn(\"^(group|command)$\")},\n  {\"flags\": dyn([\"--stop-signal\"\
+      ,\"--reload-signal\"]), \"message\": dyn(\"expected signals such as HUP,USR1\"), \"valid\": dyn(\"\
+      ^((((SIG)?(HUP|INT|QUIT|TERM|USR1|USR2|WINCH|ALRM|PWR|RTM(IN|AX)([-+][0-9]+)?)|[0-9]+)(,|$))+)$\"\
       )},\n  {\"flags\": dyn([\"--lease\"]), \"message\": dyn(\"expected Lease names of lower-case letters,\
       \ digits, - and .\"), \"valid\": dyn(\"^[-a-z0-9.,]+$\")},\n  {\"flags\": dyn([\"--namespace\",\"\
       --group\",\"--instance\"]), \"message\": dyn(\"expected lower-case letters, digits and dashes\"\

@@ -135,8 +135,8 @@ forms:
   valid: '^(stop|pause|ignore)$'
   message: expected stop or pause or ignore
 - flags: ["fence"]
-  valid: '^(postgres)$'
-  message: expected postgres
+  valid: '^(postgres|mysql)$'
+  message: expected postgres or mysql
 - flags: ["signal-scope"]
   valid: '^(group|command)$'
   message: expected group or command

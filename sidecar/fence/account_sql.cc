@@ -1,0 +1,73 @@
+#include "sidecar/fence/account_sql.h"
+
+#include <algorithm>
+
+#include "sidecar/base/text.h"
+#include "sidecar/fence/hex_text.h"
+#include "sidecar/fence/postgres_sql.h"
+
+namespace tenure::fence {
+
+// Defined by embedded_sql.cc.in.
+extern const char kPostgresAccountsSql[];
+extern const char kPostgresAccountsInstallSql[];
+extern const char kPostgresAccountsRemoveSql[];
+extern const char kMysqlSql[];
+
+std::string MysqlLiteral(std::string_view text) {
+  if (std::ranges::all_of(text, IsNameCharacter)) {
+    return "'" + std::string(text) + "'";
+  }
+  return "X'" + HexText(text) + "'";
+}
+
+std::string PostgresAccountSql(const AccountFence& fence) {
+  return "-- Printed by tenure fence postgres. One statement, safe to repeat.\n"
+         "DO $tenure$\nDECLARE\n"
+         "  given_leases text[] := " +
+         PostgresArray(fence.leases) +
+         ";\n"
+         "  given_role text := " +
+         PostgresLiteral(fence.role) +
+         ";\n"
+         "  given_login text := " +
+         PostgresLiteral(fence.login) +
+         ";\n"
+         "  callers_role text := current_setting('role');\n"
+         "  other text;\n"
+         "BEGIN\n\n"
+         "-- Serializes concurrent installations.\n"
+         "PERFORM pg_advisory_xact_lock(hashtextextended('tenure', 0));\n\n" +
+         kPostgresAccountsSql + "\n" +
+         (fence.remove ? kPostgresAccountsRemoveSql
+                       : kPostgresAccountsInstallSql) +
+         "PERFORM set_config('role', callers_role, true);\nEND $tenure$;\n";
+}
+
+std::string MysqlAccountSql(const AccountFence& fence) {
+  // A procedure keeps the SQL mode under which it was created.
+  std::string sql =
+      "-- Printed by tenure fence mysql. Safe to repeat.\n"
+      "SET NAMES utf8mb4;\n"
+      "SET @tenure_sql_mode = @@sql_mode;\n"
+      "SET sql_mode = 'STRICT_ALL_TABLES';\n"
+      "DELIMITER //\n\n" +
+      std::string(kMysqlSql) + "\nDELIMITER ;\n";
+  for (const std::string& lease : fence.leases) {
+    const std::string names =
+        MysqlLiteral(lease) + ", " + MysqlLiteral(fence.role);
+    sql += fence.remove ? "CALL tenure_account.remove_fence(" + names + ");\n"
+                        : "CALL tenure_account.install_fence(" + names + ", " +
+                              MysqlLiteral(fence.login) + ");\n";
+  }
+  if (fence.remove) {
+    sql +=
+        "SET @tenure_statement = IF(EXISTS (SELECT 1 FROM "
+        "tenure_account.lease), 'DO 0', 'DROP DATABASE tenure_account');\n"
+        "PREPARE tenure_statement FROM @tenure_statement;\n"
+        "EXECUTE tenure_statement;\n";
+  }
+  return sql + "SET sql_mode = @tenure_sql_mode;\n";
+}
+
+}  // namespace tenure::fence

@@ -1,0 +1,199 @@
+#include "sidecar/fence/begin_mysql.h"
+
+#include <algorithm>
+#include <chrono>
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string_view>
+#include <thread>
+#include <vector>
+
+#include "sidecar/base/text.h"
+#include "sidecar/config/verb_flags.h"
+#include "sidecar/fence/account_sql.h"
+#include "sidecar/fence/held_terms.h"
+#include "sidecar/fence/mysql_connection.h"
+#include "sidecar/fence/term_account.h"
+
+namespace tenure::fence {
+namespace {
+
+constexpr char kStandingPassword[] = "TENURE_MYSQL_PASSWORD";
+
+Result<MysqlLogin> ReadLogin(const config::Environment& environment) {
+  const auto value = [&](const char* name) {
+    return config::Variable(environment, name);
+  };
+  for (const char* name : {"MYSQL_HOST", "TENURE_MYSQL_USER"}) {
+    if (!value(name).empty()) continue;
+    return config::Usage(std::string(name) +
+                         " is not set; set MYSQL_HOST, TENURE_MYSQL_USER and "
+                         "TENURE_MYSQL_PASSWORD");
+  }
+  const std::string port = value("MYSQL_TCP_PORT");
+  const std::uint16_t number =
+      ReadNumber<std::uint16_t>(port.empty() ? "3306" : port).value_or(0);
+  if (number == 0) {
+    return config::Usage("MYSQL_TCP_PORT: expected 1 to 65535, found \"" +
+                         OneLine(port, 40) + "\"");
+  }
+  return MysqlLogin{value("MYSQL_HOST"), number, value("TENURE_MYSQL_USER"),
+                    value(kStandingPassword), value("TENURE_MYSQL_SSL_CA")};
+}
+
+// The one row that a procedure of the fence returns.
+Result<std::vector<std::string>> CallProcedure(
+    MysqlConnection* server, const std::string& name,
+    const std::vector<std::string>& arguments, std::size_t columns) {
+  const auto rows = server->Run("CALL tenure_account." + name + "(" +
+                                Joined(arguments) + ")");
+  if (rows && rows->size() == 1 && rows->front().size() >= columns) {
+    return rows->front();
+  }
+  if (rows) return Fail(ErrorCode::kRefused, name + " returned no result");
+  Error error = rows.error();
+  if (error.code == ErrorCode::kNotFound) {
+    error.message += "; run the SQL of `tenure fence mysql` with this --login";
+  } else if (error.code == ErrorCode::kConflict) {
+    error.message +=
+        ". Another holder has taken over. If every holder is stale, the "
+        "cluster was restored or moved: set --min-generation";
+  } else if (error.code == ErrorCode::kForbidden) {
+    error.message +=
+        ". Give each namespace its own --role and --login. If the job has "
+        "moved, run the SQL of `tenure fence mysql` again";
+  }
+  return std::unexpected(error);
+}
+
+Result<Term> FindFencedLease(MysqlConnection* server,
+                             const std::vector<Term>& leases,
+                             const std::string& user) {
+  std::optional<Term> fenced;
+  std::vector<std::string> names;
+  for (const Term& term : leases) {
+    names.push_back(term.lease);
+    const auto row =
+        CallProcedure(server, "has_fence", {MysqlLiteral(term.lease)}, 1);
+    if (!row) return std::unexpected(row.error());
+    if (row->front() != "1") continue;
+    if (fenced) return SeveralAccounts(*fenced, term);
+    fenced = term;
+  }
+  if (fenced) return *fenced;
+  return Fail(ErrorCode::kNotFound,
+              "there is no fence for the lease " + Joined(names, " or ") +
+                  " and the login " + user +
+                  "; check both, or run the SQL of `tenure fence mysql`");
+}
+
+// The server does not tell whose a prepared transaction is. Those of other
+// programs end by themselves.
+Result<void> AwaitPreparedTransactions(MysqlConnection* server) {
+  constexpr int kPolls = 100;
+  auto waiting = server->Run("XA RECOVER");
+  for (int poll = 0; waiting && !waiting->empty(); ++poll) {
+    if (poll == kPolls) {
+      return Fail(ErrorCode::kRefused,
+                  "the prepared transaction '" +
+                      OneLine(waiting->front().back(), 130) +
+                      "' may be an older term's; end it with XA COMMIT or XA "
+                      "ROLLBACK, and try again");
+    }
+    std::this_thread::sleep_for(std::chrono::milliseconds(20));
+    const auto now = server->Run("XA RECOVER");
+    if (!now) return std::unexpected(now.error());
+    std::erase_if(*waiting, [&](const auto& one) {
+      return std::ranges::count(*now, one) == 0;
+    });
+  }
+  if (!waiting) return std::unexpected(waiting.error());
+  return {};
+}
+
+// Prints no whole line of SHOW GRANTS, which may have a password's hash.
+void WarnIfLoginWrites(MysqlConnection* server, const std::string& user,
+                       const std::string& role) {
+  for (const auto& row :
+       server->Run("SHOW GRANTS").value_or(MysqlConnection::Rows{})) {
+    std::string_view rest = row.front();
+    const std::string_view granted = TakeUntil(&rest, " TO ");
+    if (!granted.starts_with("GRANT ") || rest == "PUBLIC") continue;
+    std::string_view object = granted;
+    const std::string_view privileges = TakeUntil(&object, " ON ");
+    const auto has = [&](const std::string& word) {
+      return privileges.contains(word);
+    };
+    if (object.empty() ? !has("`" + role + "`")
+                       : !has("ALL PRIVILEGES") && !has("INSERT") &&
+                             !has("UPDATE") && !has("DELETE") && !has("DROP")) {
+      continue;
+    }
+    WarnOfStandingWrites(user,
+                         object.empty() ? "as " + role : std::string(object));
+    return;
+  }
+}
+
+// An enclosing exec has begun the term, and has kept the standing password.
+bool HasAccountAlready(const config::Environment& environment,
+                       const std::vector<Term>& leases) {
+  const std::string user = config::Variable(environment, kUserVariable);
+  return !environment.contains(kStandingPassword) &&
+         std::ranges::any_of(leases, [&](const Term& term) {
+           return user.ends_with("_" + term.generation);
+         });
+}
+
+}  // namespace
+
+Result<void> BeginMysqlTerm(const std::string& name_space,
+                            config::Environment* environment) {
+  const std::vector<Term> leases = HeldLeases(*environment);
+  if (leases.empty()) {
+    return config::Usage(
+        "it needs a lease, because keys and shards have no accounts; for "
+        "those, use examples/fences/mariadb");
+  }
+  if (HasAccountAlready(*environment, leases)) {
+    if (leases.size() == 1) return {};
+    config::PrintProblem(
+        "warning: --fence mysql: the command keeps the account of the "
+        "enclosing exec, which only that exec's lease fences");
+    return {};
+  }
+  const Result<MysqlLogin> login = ReadLogin(*environment);
+  if (!login) return std::unexpected(login.error());
+  Result<MysqlConnection> server = MysqlConnection::Open(*login);
+  if (!server) {
+    return Fail(server.error().code,
+                server.error().message +
+                    "; check MYSQL_HOST, MYSQL_TCP_PORT, TENURE_MYSQL_USER and "
+                    "TENURE_MYSQL_PASSWORD");
+  }
+  const Result<Term> term = FindFencedLease(&*server, leases, login->user);
+  if (!term) return std::unexpected(term.error());
+  const std::string lease = MysqlLiteral(term->lease);
+  const std::string generation = MysqlLiteral(term->generation);
+  const auto begun = CallProcedure(
+      &*server, "begin_term",
+      {lease, generation, MysqlLiteral(term->holder), MysqlLiteral(name_space)},
+      2);
+  if (!begun) return std::unexpected(begun.error());
+  if (begun->at(1) == "1") {
+    if (auto ok = AwaitPreparedTransactions(&*server); !ok) return ok;
+  }
+  const std::string key = DerivedSecret(
+      login->password, Joined({term->lease, term->generation, term->holder}));
+  const auto account = CallProcedure(&*server, "open_account",
+                                     {lease, generation, MysqlLiteral(key)}, 2);
+  if (!account) return std::unexpected(account.error());
+  WarnIfLoginWrites(&*server, login->user, begun->front());
+  environment->erase(kStandingPassword);
+  WarnOfStandingPassword(*environment, login->password);
+  GiveAccount({account->at(0), account->at(1)}, environment);
+  return {};
+}
+
+}  // namespace tenure::fence

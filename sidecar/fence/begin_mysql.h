@@ -1,0 +1,22 @@
+// The step of `tenure exec --fence mysql`: begins the term, and gives the
+// command its account.
+//
+// Thread safety: the main thread of a process that has no other.
+#ifndef TENURE_FENCE_BEGIN_MYSQL_H_
+#define TENURE_FENCE_BEGIN_MYSQL_H_
+
+#include <string>
+
+#include "sidecar/base/error.h"
+#include "sidecar/config/load_settings.h"
+
+namespace tenure::fence {
+
+// Changes `environment` into the command's, which must not start after an
+// error. `name_space` is the lease's, or empty. Warnings go to stderr.
+Result<void> BeginMysqlTerm(const std::string& name_space,
+                            config::Environment* environment);
+
+}  // namespace tenure::fence
+
+#endif  // TENURE_FENCE_BEGIN_MYSQL_H_

@@ -1,0 +1,191 @@
+#include "sidecar/fence/begin_postgres.h"
+
+#include <algorithm>
+#include <chrono>
+#include <optional>
+#include <thread>
+
+#include "sidecar/base/instant.h"
+#include "sidecar/base/text.h"
+#include "sidecar/config/verb_flags.h"
+#include "sidecar/fence/held_terms.h"
+#include "sidecar/fence/postgres_account.h"
+#include "sidecar/fence/postgres_connection.h"
+#include "sidecar/fence/postgres_options.h"
+#include "sidecar/fence/postgres_sql.h"
+#include "sidecar/fence/term_account.h"
+#include "sidecar/os/clock.h"
+#include "sidecar/os/program.h"
+
+namespace tenure::fence {
+namespace {
+
+constexpr int kPsqlCannotConnect = 2;
+constexpr char kCheckVariables[] =
+    "; check PGHOST, PGDATABASE, PGUSER and PGPASSWORD";
+constexpr char kCheckFence[] =
+    "Check the lease, PGDATABASE and PGUSER, or run the SQL of `tenure fence "
+    "postgres` in this database.";
+constexpr char kRefusedUnlessBegun[] =
+    "Writes are refused unless --on-acquire or the login trigger begins the "
+    "term.";
+
+// The terms are an argument, not PGOPTIONS, so that this passes PgBouncer.
+std::string BeginTermsCall(const std::string& terms) {
+  return "tenure.begin_terms(" + PostgresLiteral(terms) + ")";
+}
+
+// Going on without a term is safe: guarded tables refuse a term that has not
+// begun, and a standing account cannot write. So this stops the command only
+// where nothing else can begin the term.
+class PostgresBegin {
+ public:
+  PostgresBegin(const PostgresStep& step, config::Environment* environment)
+      : step_(step),
+        environment_(*environment),
+        leases_(HeldLeases(environment_)),
+        psql_(os::FindProgram("psql", {}, Value("PATH"))),
+        needs_account_(RefersToAccount(environment_)),
+        timeout_(ReadNumber<int>(Value("PGCONNECT_TIMEOUT"))
+                     .value_or(kConnectTimeout)) {
+    std::vector<Term> terms = HeldGrants(environment_);
+    terms.insert(terms.end(), leases_.begin(), leases_.end());
+    triggers_ = WithPostgresTerms(Value("PGOPTIONS"), terms);
+  }
+
+  Result<void> Run() {
+    if (psql_.empty() && !NamesADatabase() && !needs_account_) return GoOn();
+    Result<PostgresConnection> server = Connect();
+    if (!server) return WithoutConnection(server.error());
+    const auto account = BeginPostgresAccount(leases_, step_.name_space,
+                                              timeout_, environment_, &*server);
+    if (!account) return std::unexpected(account.error());
+    if (!*account) return BeginTriggerTerms(&*server);
+    if (!step_.after_mysql) GiveAccount(**account, &environment_);
+    environment_["PGUSER"] = (*account)->user;
+    environment_["PGPASSWORD"] = (*account)->password;
+    // Tables may have triggers too. If not, PGOPTIONS would only upset a
+    // pooler.
+    const auto schema = server->Run("SELECT to_regnamespace('tenure')");
+    if (schema && schema->empty()) return {};
+    const auto begun = server->Run("SELECT " + BeginTermsCall(triggers_.terms));
+    if (begun) return GoOn();
+    if (begun.error().code == ErrorCode::kNotFound) return {};
+    return std::unexpected(begun.error());
+  }
+
+ private:
+  std::string Value(const char* name) const {
+    return config::Variable(environment_, name);
+  }
+
+  bool NamesADatabase() const {
+    return std::ranges::any_of(
+        std::vector{"PGHOST", "PGHOSTADDR", "PGPORT", "PGDATABASE", "PGUSER",
+                    "PGSERVICE"},
+        [&](const char* name) { return !Value(name).empty(); });
+  }
+
+  // Without psql and PGPASSWORD, the command may have credentials of its own,
+  // and begin the term itself.
+  bool ReliesOnVariables() const {
+    return !step_.has_hook && NamesADatabase() &&
+           (!psql_.empty() || !Value("PGPASSWORD").empty());
+  }
+
+  Result<void> GoOn(const std::string& warning = "") {
+    if (!warning.empty()) {
+      config::PrintProblem("warning: --fence postgres: " + warning + "\n" +
+                           kRefusedUnlessBegun);
+    }
+    environment_["PGOPTIONS"] = triggers_.options;
+    return {};
+  }
+
+  // A proxy in the same pod may still be starting.
+  Result<PostgresConnection> Connect() const {
+    const bool patient =
+        psql_.empty() && (needs_account_ || ReliesOnVariables());
+    const Instant start = os::ReadClocks().instant;
+    while (true) {
+      auto server = PostgresConnection::Open(std::nullopt, timeout_);
+      if (server || server.error().code != ErrorCode::kUnavailable ||
+          !patient ||
+          LongestElapsed(start, os::ReadClocks().instant) >=
+              std::chrono::seconds(timeout_)) {
+        return server;
+      }
+      std::this_thread::sleep_for(std::chrono::milliseconds(200));
+    }
+  }
+
+  Result<void> WithoutConnection(const Error& error) {
+    if (!needs_account_) {
+      if (!psql_.empty()) return BeginWithPsql();
+      // Another driver may understand the variables, as with sslmode=no-verify.
+      if (!ReliesOnVariables() || error.code == ErrorCode::kInvalidArgument) {
+        return GoOn(error.message);
+      }
+    }
+    return Fail(error.code, error.message + kCheckVariables);
+  }
+
+  Result<void> BeginTriggerTerms(PostgresConnection* server) {
+    if (needs_account_) {
+      return Fail(ErrorCode::kNotFound,
+                  "a variable refers to TENURE_DB_USER or TENURE_DB_PASSWORD, "
+                  "but no fence gives this lease and " +
+                      server->user() + " an account. " + kCheckFence);
+    }
+    const auto begun = server->Run("SELECT " + BeginTermsCall(triggers_.terms));
+    if (begun) return GoOn();
+    const Error& error = begun.error();
+    const bool missing = error.code == ErrorCode::kNotFound;
+    // The fence may be in a database that only the hook or the command reaches.
+    if (psql_.empty() ? missing || error.code == ErrorCode::kForbidden
+                      : missing && step_.has_hook) {
+      return GoOn(error.message + "\n" + kCheckFence);
+    }
+    return Fail(
+        error.code,
+        error.message + (missing ? "\n" + std::string(kCheckFence) : ""));
+  }
+
+  // The image's psql may connect where the linked libpq cannot, as by Kerberos.
+  Result<void> BeginWithPsql() {
+    const std::string sql =
+        "DO $$BEGIN PERFORM " + BeginTermsCall(triggers_.terms) +
+        "; EXCEPTION WHEN invalid_schema_name OR undefined_function OR "
+        "SQLSTATE 'FE005' THEN RAISE " +
+        (step_.has_hook ? "WARNING" : "EXCEPTION") +
+        " USING MESSAGE = SQLERRM, HINT = '" + kCheckFence + "'; END$$";
+    const int code = step_.run(
+        {psql_, "--no-psqlrc", "--no-password", "--quiet", "--output=/dev/null",
+         "--set=SHOW_CONTEXT=never", "--command=" + OwnTransaction(sql)},
+        {{"PGCONNECT_TIMEOUT", std::to_string(timeout_)}});
+    if (code == 0) return GoOn();
+    if (code != kPsqlCannotConnect) {
+      return Fail(ErrorCode::kRefused, "psql failed");
+    }
+    const std::string problem = "psql could not connect";
+    if (!ReliesOnVariables()) return GoOn(problem);
+    return Fail(ErrorCode::kUnavailable, problem + kCheckVariables);
+  }
+
+  const PostgresStep& step_;
+  config::Environment& environment_;
+  const std::vector<Term> leases_;
+  const std::string psql_;  // "": the image has none
+  const bool needs_account_;
+  const int timeout_;
+  PostgresOptions triggers_;
+};
+
+}  // namespace
+
+Result<void> BeginPostgresTerms(const PostgresStep& step,
+                                config::Environment* environment) {
+  return PostgresBegin(step, environment).Run();
+}
+
+}  // namespace tenure::fence

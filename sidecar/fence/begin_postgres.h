@@ -1,0 +1,37 @@
+// The step of `tenure exec --fence postgres`: begins the terms of this exec and
+// of those around it in the database, for both kinds of fence.
+//
+// Thread safety: the main thread of a process that has no other.
+#ifndef TENURE_FENCE_BEGIN_POSTGRES_H_
+#define TENURE_FENCE_BEGIN_POSTGRES_H_
+
+#include <functional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "sidecar/base/error.h"
+#include "sidecar/config/load_settings.h"
+
+namespace tenure::fence {
+
+using Variables = std::vector<std::pair<std::string, std::string>>;
+
+struct PostgresStep {
+  std::string name_space;    // of the lease; may be empty
+  bool has_hook = false;     // --on-acquire may begin the term
+  bool after_mysql = false;  // TENURE_DB_USER is MySQL's account
+  // Runs a program with additional variables, and returns its exit code.
+  std::function<int(const std::vector<std::string>& words,
+                    const Variables& variables)>
+      run;
+};
+
+// Changes `environment` into the command's, which must not start after an
+// error. Warnings go to stderr.
+Result<void> BeginPostgresTerms(const PostgresStep& step,
+                                config::Environment* environment);
+
+}  // namespace tenure::fence
+
+#endif  // TENURE_FENCE_BEGIN_POSTGRES_H_

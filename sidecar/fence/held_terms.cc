@@ -1,0 +1,53 @@
+#include "sidecar/fence/held_terms.h"
+
+#include <cstddef>
+#include <map>
+#include <string>
+#include <utility>
+
+#include "sidecar/base/text.h"
+#include "sidecar/config/exec_settings.h"
+#include "sidecar/exec/enclosing.h"
+#include "sidecar/exec/options.h"
+#include "sidecar/fence/postgres_sql.h"
+
+namespace tenure::fence {
+
+std::vector<Term> HeldLeases(const config::Environment& environment) {
+  // By variable: an inner exec overwrites that of an outer one.
+  std::map<std::string, Term> held;
+  for (const exec::Enclosing& one : exec::ReadEnclosing(
+           config::Variable(environment, exec::kEnclosingVariable))) {
+    const std::string variable = config::GenerationVariable(one.lease);
+    const std::string generation = config::Variable(environment, variable);
+    if (!generation.empty())
+      held[variable] = {one.lease, generation, one.holder};
+  }
+  std::vector<Term> terms;
+  terms.reserve(held.size());
+  for (auto& [variable, term] : held) terms.push_back(std::move(term));
+  return terms;
+}
+
+std::vector<Term> HeldGrants(const config::Environment& environment) {
+  const auto value = [&](const std::string& name) {
+    return config::Variable(environment, name);
+  };
+  std::vector<Term> terms;
+  const auto shard = ReadNumber<int>(value("TENURE_SHARD"));
+  const auto shards = ReadNumber<int>(value("TENURE_SHARDS"));
+  if (shard && shards && !value("TENURE_SHARD_GENERATION").empty()) {
+    terms.push_back(
+        {PostgresShardName(value("TENURE_SHARD_GROUP"), *shard, *shards),
+         value("TENURE_SHARD_GENERATION"), value("TENURE_SHARD_HOLDER")});
+  }
+  std::size_t index = 0;
+  for (const std::string& key : exec::EnclosingLocks(environment)) {
+    const std::string name = exec::LockVariable(index++);
+    terms.push_back({PostgresLockName(value(name + "_GROUP"), key),
+                     value(name + "_GENERATION"), value(name + "_HOLDER")});
+  }
+  return terms;
+}
+
+}  // namespace tenure::fence

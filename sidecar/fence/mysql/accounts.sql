@@ -1,0 +1,162 @@
+-- Whether a view, routine, trigger or event needs this account.
+DROP PROCEDURE IF EXISTS tenure_account.is_definer//
+CREATE PROCEDURE tenure_account.is_definer(account BLOB, OUT answer BOOLEAN) SQL SECURITY INVOKER
+BEGIN
+  DECLARE pattern TEXT DEFAULT CONCAT(CONVERT(account USING utf8mb4), '@%');
+  SET answer = EXISTS (SELECT 1 FROM information_schema.routines WHERE definer LIKE pattern)
+    OR EXISTS (SELECT 1 FROM information_schema.events WHERE definer LIKE pattern)
+    OR EXISTS (SELECT 1 FROM information_schema.triggers WHERE definer LIKE pattern)
+    OR EXISTS (SELECT 1 FROM information_schema.views WHERE definer LIKE pattern);
+END//
+
+-- MariaDB ignores a definer's roles, so a view or trigger that the account creates would fail.
+-- Where the installer may, this grants the role's privileges on databases and tables directly.
+DROP PROCEDURE IF EXISTS tenure_account.copy_privileges//
+CREATE PROCEDURE tenure_account.copy_privileges(of_role BLOB, account BLOB) SQL SECURITY INVOKER
+BEGIN
+  DECLARE privileges BLOB;
+  DECLARE granted CURSOR FOR
+    SELECT CONCAT(GROUP_CONCAT(privilege_type), ' ON ', object) FROM (
+      SELECT grantee, privilege_type,
+        CONCAT('`', REPLACE(table_schema, '`', '``'), '`.*') AS object
+      FROM information_schema.schema_privileges
+      UNION ALL
+      SELECT grantee, privilege_type,
+        CONCAT('`', REPLACE(table_schema, '`', '``'), '`.`', REPLACE(table_name, '`', '``'), '`')
+      FROM information_schema.table_privileges) AS every
+    WHERE CAST(grantee AS BINARY) = CONCAT('''', of_role, '''@''''')
+    GROUP BY CAST(object AS BINARY);
+  DECLARE EXIT HANDLER FOR NOT FOUND BEGIN END;
+  DECLARE CONTINUE HANDLER FOR 1044, 1142, 1146 BEGIN END;  -- no grant option, or no such table
+  OPEN granted;
+  LOOP
+    FETCH granted INTO privileges;
+    CALL tenure_account.run(CONCAT('GRANT ', privileges, ' TO ', account));
+  END LOOP;
+END//
+
+-- Creates the account, or sets its password, for each host of the standing account.
+DROP PROCEDURE IF EXISTS tenure_account.create_account//
+CREATE PROCEDURE tenure_account.create_account(new_name BLOB, secret BLOB, of_role BLOB, of_login BLOB)
+SQL SECURITY INVOKER
+BEGIN
+  DECLARE mariadb BOOLEAN DEFAULT VERSION() LIKE '%MariaDB%';
+  DECLARE quoted_role BLOB DEFAULT CONCAT('`', REPLACE(of_role, '`', '``'), '`');
+  DECLARE identified BLOB DEFAULT CONCAT(' IDENTIFIED BY ''', secret, '''');
+  DECLARE account, options BLOB;
+  DECLARE hosts CURSOR FOR
+    SELECT CONCAT('`', new_name, '`@`', REPLACE(host, '`', '``'), '`'), IF(needs_tls, ' REQUIRE SSL', '')
+    FROM tenure_account.account WHERE name = of_login;
+  DECLARE EXIT HANDLER FOR NOT FOUND BEGIN END;
+  -- MySQL keeps a password out of its logs. MariaDB would write it to the binary log.
+  IF mariadb THEN
+    SET identified = CONCAT(' IDENTIFIED BY PASSWORD ''*', UPPER(SHA1(UNHEX(SHA1(secret)))), '''');
+  END IF;
+  OPEN hosts;
+  LOOP
+    FETCH hosts INTO account, options;
+    CALL tenure_account.run(CONCAT(
+      IF(EXISTS (SELECT 1 FROM tenure_account.account WHERE quoted = account), 'ALTER', 'CREATE'),
+      ' USER ', account, identified, options, ' ACCOUNT UNLOCK'));
+    CALL tenure_account.run(CONCAT('GRANT ', quoted_role, ' TO ', account));
+    CALL tenure_account.run(CONCAT('SET DEFAULT ROLE ', quoted_role, IF(mariadb, ' FOR ', ' TO '), account));
+    IF mariadb THEN
+      CALL tenure_account.copy_privileges(of_role, account);
+    END IF;
+  END LOOP;
+END//
+
+-- Returns when no session of an older account is left. KILL returns before a session ends, and
+-- the session can still commit. `await_logins` also waits for the logins that are under way.
+DROP PROCEDURE IF EXISTS tenure_account.end_sessions//
+CREATE PROCEDURE tenure_account.end_sessions(of_prefix BLOB, below BIGINT UNSIGNED, await_logins BOOLEAN)
+SQL SECURITY INVOKER
+BEGIN
+  DECLARE give_up DATETIME(3) DEFAULT SYSDATE(3) + INTERVAL 30 SECOND;
+  -- Sessions outside of this range are known to be another user's, or to have come too late.
+  DECLARE first_unknown BIGINT UNSIGNED DEFAULT 0;
+  DECLARE last_unknown BIGINT UNSIGNED DEFAULT (SELECT MAX(id) FROM information_schema.processlist);
+  DECLARE awaited, session_id BIGINT UNSIGNED;
+  DECLARE account BLOB;
+  DECLARE is_older, is_masked, is_unknown, spared BOOLEAN;
+  DECLARE sessions CURSOR FOR
+    SELECT id, name, masked, (masked AND over_tcp) OR (await_logins AND logging_in),
+      IF(LEFT(name, 12) = of_prefix, CAST(SUBSTRING(name, 13) AS UNSIGNED) < below, FALSE)
+    FROM tenure_account.session;
+  DECLARE CONTINUE HANDLER FOR 1094 BEGIN END;  -- the session has ended by itself
+  DECLARE EXIT HANDLER FOR 1095
+    CALL tenure_account.fail(31004, 'the installer of the fence needs CONNECTION_ADMIN (MariaDB: CONNECTION ADMIN) to end a session');
+  polling: LOOP
+    SET awaited = NULL;
+    OPEN sessions;
+    BEGIN
+      DECLARE EXIT HANDLER FOR NOT FOUND BEGIN END;
+      LOOP
+        FETCH sessions INTO session_id, account, is_masked, is_unknown, is_older;
+        -- Anybody may be running a trigger that an older term has created.
+        SET spared = FALSE;
+        IF is_older AND is_masked THEN
+          CALL tenure_account.is_definer(account, spared);
+        END IF;
+        IF is_older AND NOT spared THEN
+          KILL CONNECTION session_id;
+          SET is_unknown = TRUE;
+        ELSEIF session_id NOT BETWEEN first_unknown AND last_unknown THEN
+          SET is_unknown = FALSE;
+        END IF;
+        IF is_unknown THEN
+          SET awaited = LEAST(COALESCE(awaited, session_id), session_id);
+        END IF;
+      END LOOP;
+    END;
+    CLOSE sessions;
+    IF awaited IS NULL THEN
+      LEAVE polling;
+    ELSEIF SYSDATE(3) > give_up THEN
+      CALL tenure_account.fail(31004, CONCAT('after 30 s, session ', awaited,
+        ' may still be of an older term. Wait until it ends, or turn on performance_schema'));
+    END IF;
+    SET first_unknown = awaited;
+    DO SLEEP(0.002);
+  END LOOP;
+END//
+
+-- Ends the terms from `lowest` to just under `below`. The account of a definer stays, locked.
+DROP PROCEDURE IF EXISTS tenure_account.end_terms//
+CREATE PROCEDURE tenure_account.end_terms(of_prefix BLOB, lowest BIGINT, below BIGINT UNSIGNED)
+SQL SECURITY INVOKER
+BEGIN
+  DECLARE account, account_name BLOB;
+  DECLARE recent, needed, kept BOOLEAN DEFAULT FALSE;
+  DECLARE older CURSOR FOR
+    SELECT quoted, name, generation >= lowest FROM tenure_account.account
+    WHERE prefix = of_prefix AND generation < below;
+  OPEN older;
+  BEGIN
+    DECLARE EXIT HANDLER FOR NOT FOUND BEGIN END;
+    LOOP
+      FETCH older INTO account, account_name, recent;
+      IF recent THEN
+        CALL tenure_account.run(CONCAT('ALTER USER ', account, ' ACCOUNT LOCK'));
+      END IF;
+    END LOOP;
+  END;
+  CLOSE older;
+  -- Until its sessions are gone, an account can become a definer.
+  CALL tenure_account.end_sessions(of_prefix, below, FALSE);
+  OPEN older;
+  BEGIN
+    DECLARE EXIT HANDLER FOR NOT FOUND BEGIN END;
+    LOOP
+      FETCH older INTO account, account_name, recent;
+      CALL tenure_account.is_definer(account_name, needed);
+      IF needed THEN
+        SET kept = kept OR recent;
+      ELSE
+        CALL tenure_account.run(CONCAT('DROP USER ', account));
+      END IF;
+    END LOOP;
+  END;
+  -- A login that began before the lock can succeed. After DROP USER it gets no privileges.
+  CALL tenure_account.end_sessions(of_prefix, below, kept);
+END//

@@ -1,0 +1,77 @@
+-- GRANT or REVOKE what the standing account needs, for each of its hosts.
+DROP PROCEDURE IF EXISTS tenure_account.set_login_privileges//
+CREATE PROCEDURE tenure_account.set_login_privileges(of_login BLOB, granted BOOLEAN) SQL SECURITY INVOKER
+BEGIN
+  DECLARE verb BLOB DEFAULT IF(granted, 'GRANT ', 'REVOKE ');
+  DECLARE account BLOB;
+  DECLARE hosts CURSOR FOR
+    SELECT CONCAT(IF(granted, ' TO ', ' FROM '), quoted) FROM tenure_account.account WHERE name = of_login;
+  DECLARE EXIT HANDLER FOR NOT FOUND BEGIN END;
+  DECLARE CONTINUE HANDLER FOR 1141 BEGIN END;  -- revoked already
+  OPEN hosts;
+  LOOP
+    FETCH hosts INTO account;
+    CALL tenure_account.run(CONCAT(verb, 'EXECUTE ON tenure_account.*', account));
+    IF VERSION() NOT LIKE '%MariaDB%' THEN
+      BEGIN
+        DECLARE EXIT HANDLER FOR 1227
+          CALL tenure_account.fail(31008, 'the installer needs XA_RECOVER_ADMIN WITH GRANT OPTION');
+        CALL tenure_account.run(CONCAT(verb, 'XA_RECOVER_ADMIN ON *.*', account));
+      END;
+    END IF;
+  END LOOP;
+END//
+
+DROP PROCEDURE IF EXISTS tenure_account.remove_fence//
+CREATE PROCEDURE tenure_account.remove_fence(of_lease BLOB, of_role BLOB) SQL SECURITY INVOKER
+BEGIN
+  DECLARE own, of_login BLOB;
+  SELECT MAX(prefix), MAX(login) INTO own, of_login FROM tenure_account.lease
+    WHERE name = of_lease AND role_name = of_role;
+  IF own IS NOT NULL THEN
+    DO GET_LOCK(CONVERT(own USING utf8mb4), 40);
+    CALL tenure_account.end_terms(own, 0, ~0);
+    DELETE FROM tenure_account.lease WHERE prefix = own;
+    COMMIT;
+    IF NOT EXISTS (SELECT 1 FROM tenure_account.lease WHERE login = of_login) THEN
+      CALL tenure_account.set_login_privileges(of_login, FALSE);
+    END IF;
+    DO RELEASE_LOCK(CONVERT(own USING utf8mb4));
+  END IF;
+END//
+
+DROP PROCEDURE IF EXISTS tenure_account.install_fence//
+CREATE PROCEDURE tenure_account.install_fence(of_lease BLOB, of_role BLOB, of_login BLOB) SQL SECURITY INVOKER
+BEGIN
+  DECLARE own BLOB DEFAULT CONCAT('t', LEFT(SHA2(CONCAT(of_lease, '/', of_role), 256), 10), '_');
+  DECLARE other, earlier_login BLOB;
+  SELECT MAX(name) INTO other FROM (SELECT of_role AS name UNION SELECT of_login) AS given
+    WHERE name NOT IN (SELECT name FROM tenure_account.account);
+  IF other IS NOT NULL THEN
+    CALL tenure_account.fail(31008, CONCAT('create the role and the login first; there is no ', other));
+  END IF;
+  -- The accounts of that role would stay valid.
+  SELECT MAX(role_name) INTO other FROM tenure_account.lease
+    WHERE name = of_lease AND login = of_login AND role_name <> of_role;
+  IF other IS NOT NULL THEN
+    CALL tenure_account.fail(31008, CONCAT('first remove the fence of this lease and login with the role ', other));
+  END IF;
+  -- Tries what a term will need, with an account that is older than any term's.
+  BEGIN
+    DECLARE EXIT HANDLER FOR 1044, 1045, 1227, 1698 BEGIN
+      CALL tenure_account.end_terms(own, 0, 1);
+      CALL tenure_account.fail(31008, 'the installer needs the role WITH ADMIN OPTION, and on MariaDB also UPDATE ON mysql.*');
+    END;
+    CALL tenure_account.create_account(CONCAT(own, 0), CONCAT('Aa1-', HEX(RANDOM_BYTES(14))), of_role, of_login);
+    CALL tenure_account.run(CONCAT('DROP USER ',
+      (SELECT GROUP_CONCAT(quoted) FROM tenure_account.account WHERE name = CONCAT(own, 0))));
+  END;
+  CALL tenure_account.set_login_privileges(of_login, TRUE);
+  SELECT MAX(login) INTO earlier_login FROM tenure_account.lease WHERE prefix = own;
+  INSERT INTO tenure_account.lease (name, role_name, login, prefix) VALUES (of_lease, of_role, of_login, own)
+    ON DUPLICATE KEY UPDATE login = of_login, namespace = '';
+  COMMIT;
+  IF earlier_login NOT IN (SELECT login FROM tenure_account.lease) THEN
+    CALL tenure_account.set_login_privileges(earlier_login, FALSE);
+  END IF;
+END//

@@ -1,0 +1,58 @@
+-- Names are bytes, so that no collation makes two of them equal.
+CREATE TABLE IF NOT EXISTS tenure_account.lease (
+  name        VARBINARY(253) NOT NULL,
+  role_name   VARBINARY(512) NOT NULL,             -- has the write privileges
+  login       VARBINARY(512) NOT NULL,             -- may begin terms
+  prefix      VARBINARY(12)  NOT NULL UNIQUE,      -- with the generation, an account's name
+  namespace   VARBINARY(63)  NOT NULL DEFAULT '',  -- of the Lease, from its first term
+  generation  BIGINT         NOT NULL DEFAULT 0,
+  holder      VARBINARY(1024) NOT NULL DEFAULT '',
+  drained     BIGINT         NOT NULL DEFAULT 0,   -- no lower generation has a session
+  opened      BIGINT         NOT NULL DEFAULT 0,   -- the last generation that got its account
+  salt        VARBINARY(32)  NOT NULL DEFAULT '',  -- with the login's password, it gives the term's
+  fingerprint VARBINARY(64)  NOT NULL DEFAULT '',  -- of the term's password
+  PRIMARY KEY (name, role_name),
+  UNIQUE (name, login)
+) ENGINE = InnoDB//
+
+CREATE OR REPLACE SQL SECURITY INVOKER VIEW tenure_account.account AS
+SELECT CAST(user AS BINARY) AS name, CAST(host AS BINARY) AS host,
+  LEFT(CAST(user AS BINARY), 12) AS prefix,
+  CAST(COALESCE(NULLIF(REGEXP_SUBSTR(user, '[0-9]{1,19}$'), ''), '0') AS UNSIGNED) AS generation,
+  CONCAT('`', REPLACE(CAST(user AS BINARY), '`', '``'), '`@`',
+         REPLACE(CAST(host AS BINARY), '`', '``'), '`') AS quoted,
+  ssl_type <> '' AS needs_tls
+FROM mysql.user//
+
+-- While a session runs a trigger or a routine, the process list shows the definer's user and
+-- host in place of its own. Only the performance schema has the real user, and it may be off.
+CREATE OR REPLACE SQL SECURITY INVOKER VIEW tenure_account.session AS
+SELECT p.id, CAST(COALESCE(t.processlist_user, p.user) AS BINARY) AS name,
+  p.user = 'unauthenticated user' AS logging_in,
+  p.host REGEXP ':[0-9]+$' AS over_tcp,
+  t.processlist_user IS NULL AND p.command <> 'Sleep' AND EXISTS (
+    SELECT 1 FROM tenure_account.account a WHERE a.name = CAST(p.user AS BINARY)
+      AND a.host = CAST(REGEXP_REPLACE(p.host, ':[0-9]+$', '') AS BINARY)) AS masked
+FROM information_schema.processlist p
+LEFT JOIN performance_schema.threads t ON t.processlist_id = p.id
+-- Only standing accounts run these procedures, where they wait for each other.
+WHERE p.id <> CONNECTION_ID() AND NOT CAST(p.db AS BINARY) <=> 'tenure_account'//
+
+DROP PROCEDURE IF EXISTS tenure_account.run//
+CREATE PROCEDURE tenure_account.run(statement BLOB) SQL SECURITY INVOKER
+BEGIN
+  DECLARE EXIT HANDLER FOR SQLEXCEPTION BEGIN SET @tenure_statement = NULL; RESIGNAL; END;
+  SET @tenure_statement = CONVERT(statement USING utf8mb4);
+  PREPARE tenure_statement FROM @tenure_statement;
+  SET @tenure_statement = NULL;
+  EXECUTE tenure_statement;
+  DEALLOCATE PREPARE tenure_statement;
+END//
+
+-- MySQL takes 128 characters.
+DROP PROCEDURE IF EXISTS tenure_account.fail//
+CREATE PROCEDURE tenure_account.fail(code INT, message BLOB) SQL SECURITY INVOKER
+BEGIN
+  DECLARE shortened VARCHAR(128) DEFAULT LEFT(CONVERT(message USING utf8mb4), 128);
+  SIGNAL SQLSTATE '45000' SET MYSQL_ERRNO = code, MESSAGE_TEXT = shortened;
+END//

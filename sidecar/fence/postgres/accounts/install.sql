@@ -1,0 +1,32 @@
+FOREACH other IN ARRAY ARRAY[given_role, given_login] LOOP
+  IF NOT EXISTS (SELECT FROM pg_roles WHERE rolname::text = other) THEN
+    RAISE undefined_object USING MESSAGE = 'there is no role ' || quote_ident(other),
+      HINT = 'Create the --role with the write privileges, and the --login without them.';
+  END IF;
+END LOOP;
+
+-- Tries what a term will need, and undoes it.
+BEGIN
+  other := tenure_account.prefix('', given_role) || '0';
+  PERFORM tenure_account.create_account(other, given_role);
+  IF NOT pg_has_role(other, 'USAGE') THEN
+    RAISE insufficient_privilege USING
+      MESSAGE = current_user || ' could not end the sessions of a term',
+      HINT = 'It needs INHERIT: ALTER ROLE ' || quote_ident(current_user) || ' INHERIT';
+  END IF;
+  RAISE no_data_found;
+EXCEPTION WHEN no_data_found THEN
+  NULL;
+END;
+
+-- The accounts of that role would stay valid.
+SELECT role INTO other FROM tenure_account.lease
+  WHERE name = ANY (given_leases) AND login = given_login AND role <> given_role;
+IF FOUND THEN
+  RAISE duplicate_object USING
+    MESSAGE = given_login || ' already begins the terms of this lease with the role ' || other,
+    HINT = 'Remove that fence first, with --remove.';
+END IF;
+INSERT INTO tenure_account.lease (name, role, login)
+  SELECT DISTINCT unnest(given_leases), given_role, given_login
+  ON CONFLICT (name, role) DO UPDATE SET login = excluded.login, namespace = NULL;

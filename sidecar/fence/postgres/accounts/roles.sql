@@ -1,0 +1,112 @@
+-- An account's name is this prefix and its generation. Roles belong to the whole server, so the
+-- prefix includes the database.
+CREATE OR REPLACE FUNCTION tenure_account.prefix(lease text, role name) RETURNS text
+LANGUAGE sql STABLE SET search_path = pg_catalog, pg_temp AS $$
+  SELECT 'tenure_' || left(encode(sha256(convert_to(
+    ROW(current_database(), lease, role)::text, 'UTF8')), 'hex'), 12) || '_'
+$$;
+
+CREATE OR REPLACE FUNCTION tenure_account.accounts(prefix text)
+RETURNS TABLE (id oid, account name, generation numeric, can_login boolean)
+LANGUAGE sql STABLE SET search_path = pg_catalog, pg_temp AS $$
+  SELECT oid, rolname, substring(rolname FROM '_([0-9]+)$')::numeric, rolcanlogin
+  FROM pg_roles WHERE starts_with(rolname, prefix)
+$$;
+
+-- Membership lets the owner end the account's sessions and reassign its objects.
+CREATE OR REPLACE FUNCTION tenure_account.create_account(account text, role name) RETURNS void
+LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $$
+BEGIN
+  EXECUTE 'CREATE ROLE ' || quote_ident(account) || ' IN ROLE ' || quote_ident(role);
+  IF NOT (SELECT rolsuper FROM pg_roles WHERE rolname = current_user) THEN
+    EXECUTE 'GRANT ' || quote_ident(account) || ' TO CURRENT_USER';
+  END IF;
+EXCEPTION
+  WHEN insufficient_privilege THEN
+    RAISE insufficient_privilege USING DETAIL = SQLERRM,
+      MESSAGE = current_user || ' cannot create an account with the role ' || role,
+      HINT = concat('It needs CREATEROLE and the admin option: ALTER ROLE ',
+                    quote_ident(current_user), ' CREATEROLE; GRANT ', quote_ident(role), ' TO ',
+                    quote_ident(current_user), ' WITH ADMIN OPTION');
+  WHEN invalid_grant_operation THEN
+    RAISE invalid_grant_operation USING
+      MESSAGE = 'the role ' || role || ' has the privileges of ' || current_user ||
+                ', which manages the accounts',
+      HINT = 'Give the write privileges to a separate role, or install as another user.';
+END $$;
+
+CREATE OR REPLACE FUNCTION tenure_account.disable_accounts(prefix text, below numeric, role name)
+RETURNS void LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp
+SET client_min_messages = error AS $$
+DECLARE
+  old name;
+BEGIN
+  FOR old IN SELECT account FROM tenure_account.accounts(prefix) WHERE generation < below LOOP
+    EXECUTE 'ALTER ROLE ' || quote_ident(old) || ' NOLOGIN PASSWORD NULL';
+    CONTINUE WHEN to_regrole(quote_ident(role)) IS NULL;
+    EXECUTE 'REVOKE ' || quote_ident(role) || ' FROM ' || quote_ident(old);
+  END LOOP;
+END $$;
+
+-- Returns when no session of an older account is left. A signalled session can still commit.
+CREATE OR REPLACE FUNCTION tenure_account.end_sessions(prefix text, below numeric) RETURNS void
+LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp SET client_min_messages = error AS $$
+DECLARE
+  older oid[] := ARRAY(SELECT id FROM tenure_account.accounts(prefix) WHERE generation < below);
+  give_up timestamptz := clock_timestamp() + interval '30 s';
+  starting text[];
+  remaining int[];
+BEGIN
+  IF older = '{}' THEN
+    RETURN;
+  END IF;
+  LOOP
+    -- A session that logged in before its account was disabled may not be listed yet. Until it
+    -- is, it holds this lock. One that takes the lock later finds its account without the role.
+    starting := ARRAY(
+      SELECT virtualtransaction FROM pg_locks
+      WHERE locktype = 'object' AND classid = 'pg_database'::regclass AND mode = 'RowExclusiveLock'
+        AND granted AND pid IS NOT NULL
+        AND (starting IS NULL OR virtualtransaction = ANY (starting)));
+    PERFORM pg_stat_clear_snapshot();
+    remaining := ARRAY(SELECT pid FROM pg_stat_activity WHERE usesysid = ANY (older));
+    PERFORM pg_terminate_backend(pid) FROM unnest(remaining) AS pid;
+    EXIT WHEN remaining = '{}' AND starting = '{}';
+    IF clock_timestamp() > give_up THEN
+      RAISE USING ERRCODE = 'FE004',
+        MESSAGE = 'after 30 s, a session of an older term has not ended, or a login has not finished',
+        DETAIL = concat('Processes: ', remaining || ARRAY(
+          SELECT DISTINCT pid FROM pg_locks WHERE virtualtransaction = ANY (starting))),
+        HINT = 'Try again when they have ended.';
+    END IF;
+    PERFORM pg_sleep(0.002);
+  END LOOP;
+END $$;
+
+-- An account that cannot be dropped stays disabled, and the next term tries again.
+CREATE OR REPLACE FUNCTION tenure_account.drop_accounts(prefix text, below numeric, heir name)
+RETURNS void LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp SET lock_timeout = '250ms' AS $$
+DECLARE
+  old name;
+  details text;
+BEGIN
+  FOR old IN SELECT account FROM tenure_account.accounts(prefix) WHERE generation < below LOOP
+    BEGIN
+      IF EXISTS (SELECT FROM pg_shdepend WHERE refobjid = quote_ident(old)::regrole) THEN
+        EXECUTE 'REASSIGN OWNED BY ' || quote_ident(old) || ' TO ' || quote_ident(heir);
+        EXECUTE 'DROP OWNED BY ' || quote_ident(old);
+      END IF;
+      BEGIN
+        EXECUTE 'DROP ROLE ' || quote_ident(old);
+      EXCEPTION WHEN dependent_objects_still_exist THEN
+        GET STACKED DIAGNOSTICS details = PG_EXCEPTION_DETAIL;
+        RAISE WARNING USING MESSAGE = SQLERRM, DETAIL = details,
+          HINT = 'The account is disabled. Run REASSIGN OWNED and DROP OWNED in that database.';
+      END;
+    EXCEPTION WHEN lock_not_available OR deadlock_detected OR insufficient_privilege
+                OR undefined_object THEN
+      RAISE WARNING USING MESSAGE = 'the account ' || old || ' is disabled, but was not dropped',
+        DETAIL = SQLERRM;
+    END;
+  END LOOP;
+END $$;

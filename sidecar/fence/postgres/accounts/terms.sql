@@ -1,0 +1,166 @@
+-- `tenure exec` calls these in this order, each in its own transaction. All are safe to repeat.
+
+-- The caller's account for a term, or null if the lease has no such fence for the caller. The
+-- caller is the standing account, or a term's account in a nested exec.
+CREATE OR REPLACE FUNCTION tenure_account.account(lease text, generation bigint) RETURNS text
+LANGUAGE sql STABLE SET search_path = pg_catalog, pg_temp AS $$
+  SELECT tenure_account.prefix(l.name, l.role) || account.generation FROM tenure_account.lease l
+  WHERE l.name = account.lease AND l.login = coalesce(
+    (SELECT login FROM tenure_account.lease
+     WHERE starts_with(session_user, tenure_account.prefix(name, role))),
+    session_user)
+$$;
+
+CREATE OR REPLACE FUNCTION tenure_account.lock_current(lease text, generation bigint)
+RETURNS tenure_account.lease LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $$
+DECLARE
+  stored tenure_account.lease;
+  newest numeric;
+BEGIN
+  SELECT * INTO stored FROM tenure_account.lease l
+    WHERE l.name = lock_current.lease AND l.login = session_user FOR UPDATE;
+  IF NOT FOUND THEN
+    RAISE USING ERRCODE = 'FE005',
+      MESSAGE = session_user || ' may not begin a term of ' || lease,
+      HINT = 'Connect as the --login of `tenure fence postgres`.';
+  END IF;
+  -- After a restore of this database alone, the accounts are newer than the row.
+  SELECT greatest(max(a.generation), stored.generation) INTO newest
+    FROM tenure_account.accounts(tenure_account.prefix(lease, stored.role)) a;
+  IF (generation >= newest AND generation > 0) IS NOT TRUE THEN
+    RAISE USING ERRCODE = 'FE001',
+      MESSAGE = concat('stale generation ', generation, ' of ', lease, '; the store has ', newest),
+      HINT = 'Another holder has taken over. Stop working; do not retry. '
+             'If every holder is stale, the cluster was restored or moved: set --min-generation.';
+  END IF;
+  RETURN stored;
+END $$;
+
+-- Returns the term's salt. The new account cannot log in yet.
+CREATE OR REPLACE FUNCTION tenure_account.raise_generation(
+  lease text, generation bigint, holder text, namespace text) RETURNS uuid
+LANGUAGE plpgsql SECURITY DEFINER SET search_path = pg_catalog, pg_temp AS $$
+DECLARE
+  stored tenure_account.lease := tenure_account.lock_current(lease, generation);
+  prefix text := tenure_account.prefix(lease, stored.role);
+BEGIN
+  IF nullif(namespace, '') <> stored.namespace THEN
+    RAISE USING ERRCODE = 'FE007',
+      MESSAGE = concat('the fence of ', lease, ' for ', stored.login, ' belongs to the namespace ',
+                       stored.namespace, ', and this lease is in ', namespace),
+      HINT = 'Give each namespace its own --role and --login. '
+             'If the job has moved, run the SQL of `tenure fence postgres` again.';
+  END IF;
+  IF generation = stored.generation AND holder IS DISTINCT FROM stored.holder THEN
+    RAISE USING ERRCODE = 'FE001',
+      MESSAGE = concat('generation ', generation, ' of ', lease, ' belongs to ', stored.holder),
+      HINT = 'Stop working. If the cluster was restored or moved, set --min-generation.';
+  END IF;
+  IF current_setting('synchronous_commit') = 'off' THEN
+    PERFORM set_config('synchronous_commit', 'on', true);
+  END IF;
+  IF generation > stored.generation THEN
+    stored.salt := gen_random_uuid();
+  END IF;
+  UPDATE tenure_account.lease l
+    SET generation = raise_generation.generation, holder = raise_generation.holder,
+        salt = stored.salt, namespace = coalesce(l.namespace, nullif(raise_generation.namespace, ''))
+    WHERE (l.name, l.role) = (stored.name, stored.role);
+  PERFORM tenure_account.disable_accounts(prefix, generation, stored.role);
+  IF to_regrole(prefix || generation) IS NULL THEN
+    PERFORM tenure_account.create_account(prefix || generation, stored.role);
+  END IF;
+  RETURN stored.salt;
+END $$;
+
+-- A term works as the role, so a prepared transaction does not tell which term it is from.
+-- Those of other leases with the same role end by themselves.
+CREATE OR REPLACE FUNCTION tenure_account.await_prepared(prefix text, role name) RETURNS void
+LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $$
+DECLARE
+  give_up timestamptz := clock_timestamp() + interval '2 s';
+  names text[] := ARRAY(SELECT gid FROM pg_prepared_xacts
+                        WHERE starts_with(owner, prefix) OR pg_has_role(role, owner, 'MEMBER'));
+BEGIN
+  WHILE names <> '{}' LOOP
+    IF clock_timestamp() > give_up THEN
+      RAISE USING ERRCODE = 'FE004',
+        MESSAGE = 'an older term has the prepared transaction ' || quote_literal(names[1]),
+        HINT = 'End it with COMMIT PREPARED or ROLLBACK PREPARED, and try again.';
+    END IF;
+    PERFORM pg_sleep(0.02);
+    names := ARRAY(SELECT gid FROM pg_prepared_xacts WHERE gid = ANY (names));
+  END LOOP;
+END $$;
+
+-- Ends the older terms, and only then lets this term's account log in.
+CREATE OR REPLACE FUNCTION tenure_account.open_account(lease text, generation bigint, verifier text)
+RETURNS void LANGUAGE plpgsql SECURITY DEFINER SET search_path = pg_catalog, pg_temp AS $$
+DECLARE
+  stored tenure_account.lease := tenure_account.lock_current(lease, generation);
+  prefix text := tenure_account.prefix(lease, stored.role);
+BEGIN
+  IF generation <> stored.generation OR NOT starts_with(verifier, 'SCRAM-SHA-256$') THEN
+    RAISE invalid_parameter_value USING
+      MESSAGE = 'expected the generation that was raised, and a SCRAM verifier';
+  END IF;
+  IF NOT (SELECT rolcanlogin FROM pg_roles WHERE rolname = prefix || generation) THEN
+    PERFORM tenure_account.end_sessions(prefix, generation);
+    PERFORM tenure_account.await_prepared(prefix, stored.role);
+    PERFORM tenure_account.drop_accounts(prefix, generation, stored.role);
+  END IF;
+  EXECUTE 'ALTER ROLE ' || quote_ident(prefix || generation) || ' LOGIN PASSWORD ' ||
+          quote_literal(verifier);
+END $$;
+
+-- How the caller can write without a term, or null.
+CREATE OR REPLACE FUNCTION tenure_account.unfenced_write(lease text) RETURNS text
+LANGUAGE sql STABLE SET search_path = pg_catalog, pg_temp AS $$
+  SELECT CASE WHEN pg_has_role(session_user, l.role, 'MEMBER') THEN 'as ' || l.role ELSE (
+    SELECT c.oid::regclass::text FROM pg_class c
+    WHERE relkind IN ('r', 'p', 'v', 'f') AND relpersistence <> 't'
+      AND relnamespace NOT IN ('pg_catalog'::regnamespace, 'information_schema'::regnamespace)
+      AND (has_table_privilege(session_user, c.oid, 'DELETE, TRUNCATE')
+           OR has_any_column_privilege(session_user, c.oid, 'INSERT, UPDATE'))
+      AND (has_table_privilege(l.role, c.oid, 'DELETE, TRUNCATE')
+           OR has_any_column_privilege(l.role, c.oid, 'INSERT, UPDATE'))
+    LIMIT 1) END
+  FROM tenure_account.lease l WHERE l.name = unfenced_write.lease AND l.login = session_user
+$$;
+
+-- The term's account calls this, because a SECURITY DEFINER function may not set `role`. Its
+-- sessions then act as the role, which thus owns what they create. They also get the settings of
+-- the role and of the standing account, such as search_path. This function has no SET clause,
+-- which would undo that setting for the calling session.
+CREATE OR REPLACE FUNCTION tenure_account.adopt_role() RETURNS void LANGUAGE plpgsql AS $$
+DECLARE
+  fence record;
+  setting text;
+BEGIN
+  SELECT role, login INTO STRICT fence FROM tenure_account.lease
+    WHERE starts_with(session_user, tenure_account.prefix(name, role));
+  PERFORM pg_advisory_xact_lock(hashtextextended(session_user, 0));
+  IF EXISTS (SELECT FROM pg_db_role_setting WHERE setrole = quote_ident(session_user)::regrole) THEN
+    RETURN;
+  END IF;
+  EXECUTE 'ALTER ROLE SESSION_USER SET role = ' || quote_literal(fence.role);
+  FOR setting IN
+    SELECT one FROM pg_db_role_setting s JOIN pg_roles r ON r.oid = s.setrole, unnest(setconfig) one
+    WHERE rolname IN (fence.role, fence.login)
+      AND setdatabase IN (0, (SELECT oid FROM pg_database WHERE datname = current_database()))
+      AND split_part(one, '=', 1) NOT IN ('role', 'default_transaction_read_only')
+    ORDER BY rolname = fence.login, setdatabase
+  LOOP
+    BEGIN
+      PERFORM set_config(split_part(setting, '=', 1), substr(setting, strpos(setting, '=') + 1), false);
+      EXECUTE 'ALTER ROLE SESSION_USER SET ' || quote_ident(split_part(setting, '=', 1)) || ' FROM CURRENT';
+    EXCEPTION WHEN insufficient_privilege OR cant_change_runtime_param THEN
+      RAISE WARNING USING DETAIL = SQLERRM,
+        MESSAGE = 'the term''s account does not get the setting ' || split_part(setting, '=', 1);
+    END;
+  END LOOP;
+  PERFORM set_config('role', fence.role, false);  -- a pooler may keep this connection
+END $$;
+
+-- The others run with their caller's privileges.
+GRANT EXECUTE ON ALL FUNCTIONS IN SCHEMA tenure_account TO PUBLIC;

@@ -1,0 +1,28 @@
+// Begins a term of the PostgreSQL fence that has an account for each term.
+//
+// Thread safety: the main thread of a process that has no other.
+#ifndef TENURE_FENCE_POSTGRES_ACCOUNT_H_
+#define TENURE_FENCE_POSTGRES_ACCOUNT_H_
+
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "sidecar/base/error.h"
+#include "sidecar/config/load_settings.h"
+#include "sidecar/fence/postgres_connection.h"
+#include "sidecar/fence/term.h"
+#include "sidecar/fence/term_account.h"
+
+namespace tenure::fence {
+
+// Returns the account, and leaves `server` connected as it; or nothing, if none
+// of `leases` has such a fence for the connected user. Warnings go to stderr.
+Result<std::optional<TermAccount>> BeginPostgresAccount(
+    const std::vector<Term>& leases, const std::string& name_space,
+    int timeout_seconds, const config::Environment& environment,
+    PostgresConnection* server);
+
+}  // namespace tenure::fence
+
+#endif  // TENURE_FENCE_POSTGRES_ACCOUNT_H_

@@ -1,0 +1,107 @@
+"""The fence with an account for each term: what is particular to MySQL and MariaDB."""
+
+import concurrent.futures
+import subprocess
+
+import store_server
+
+store_server.need("postgresql", ["mariadbd"], ["psycopg2", "pymysql"])
+
+import pytest  # noqa: E402
+from account_database import MYSQL, STANDING, fails  # noqa: E402
+from waiting import eventually  # noqa: E402
+
+pytestmark = pytest.mark.parametrize("account_server", MYSQL, indirect=True)
+INSERT = "INSERT INTO invoice VALUES (1)"
+
+
+@pytest.fixture
+def pool():
+    with concurrent.futures.ThreadPoolExecutor(4) as made:
+        yield made
+
+
+@pytest.mark.parametrize("definer", ["root@localhost", "{other}", "{role}"])
+def test_a_session_inside_somebody_elses_procedure_is_ended_too(fenced_accounts, pool, definer):
+    """The process list shows it under the definer's name."""
+    db = fenced_accounts
+    definer = definer.format(other=db.other, role=db.role)
+    db.admin(f"CREATE DEFINER={definer} PROCEDURE slow() BEGIN DO SLEEP(2); {INSERT}; END")
+    old = db.begin(1)()
+    call = pool.submit(fails, old, "CALL slow()")
+    eventually(lambda: db.is_running(old))
+    db.begin(2)
+    seen = db.rows()
+    call.result()
+    assert fails(old, INSERT) and db.rows() == seen
+
+
+def test_a_trigger_outlives_its_term_and_its_callers_are_spared(fenced_accounts, pool):
+    db = fenced_accounts
+    old = db.begin(1)
+    old()("CREATE TABLE audit (n int)")
+    old()(
+        "CREATE TRIGGER audited BEFORE INSERT ON invoice FOR EACH ROW "
+        "BEGIN DO SLEEP(NEW.n); INSERT INTO audit VALUES (NEW.n); END"
+    )
+    other = db.connect(db.other)
+    insert = pool.submit(other, "INSERT INTO invoice VALUES (2)")
+    eventually(lambda: db.is_running(other))
+    db.begin(2)
+    insert.result()
+    db.begin(3)()("INSERT INTO invoice VALUES (0)")
+    assert db.rows("audit") == [0, 2] and fails(old) and len(db.accounts()) == 2
+
+
+@pytest.mark.parametrize("is_definer", [False, True])
+def test_a_login_that_stalls_across_the_takeover_cannot_write(fenced_accounts, pool, is_definer):
+    db = fenced_accounts
+    old = db.begin(1)
+    session = old()
+    if is_definer:
+        session("CREATE VIEW every AS SELECT n FROM invoice")
+    late = db.stalled_login(*old.args)
+    takeover = pool.submit(db.begin, 2)
+    concurrent.futures.wait([takeover], timeout=2)
+    resumed = pool.submit(late)
+    takeover.result()
+    assert fails(lambda: resumed.result()(INSERT)) and db.rows() == []
+
+
+def test_the_account_has_the_hosts_of_the_login(accounts):
+    db = accounts
+    db.admin(f"RENAME USER {db.login} TO {db.login}@'127.0.0.%'")
+    db.install()
+    connect = db.begin(1)
+    connect()(INSERT)
+    hosts = db.admin("SELECT host FROM mysql.user WHERE user = %s", connect.args[0])
+    db.install("--remove")
+    assert hosts == [("127.0.0.%",)] and db.accounts() == []
+
+
+def test_an_installer_that_could_not_see_or_end_sessions_is_refused(accounts):
+    db = accounts
+    for privilege in ("TRIGGER", db.kill_privilege, "PROCESS"):
+        db.admin(f"REVOKE {privilege} ON *.* FROM {db.installer}")
+        done = db.client(db.sql(), db.installer)
+        assert done.returncode != 0 and privilege in done.stderr.splitlines()[-1]
+
+
+def test_neither_another_account_nor_a_term_can_begin_a_term(fenced_accounts):
+    db = fenced_accounts
+    db.admin(f"GRANT EXECUTE ON tenure_account.* TO {db.other}")
+    connect = db.begin(1)
+    for session in (connect(), db.connect(db.other)):
+        assert fails(session, "CALL tenure_account.begin_term('billing', 9, 'a', '')")
+    standing = db.connect(db.login, STANDING, database=None)
+    assert fails(standing, "CALL tenure_account.run('CREATE USER intruder')")
+    connect()(INSERT)
+
+
+def test_a_certificate_authority_demands_its_certificate(fenced_accounts, tmp_path):
+    subprocess.run(
+        ["openssl", "req", "-x509", "-nodes", "-newkey", "rsa:2048", "-subj", "/CN=127.0.0.1",
+         "-keyout", tmp_path / "key", "-out", tmp_path / "ca"],
+        check=True, capture_output=True,
+    )  # fmt: skip
+    assert "SSL" in fenced_accounts.refusal(1, TENURE_MYSQL_SSL_CA=str(tmp_path / "ca"))
