@@ -99,7 +99,7 @@ class Accounts:
     def attempt(self, generation, command=PRINT_ENVIRONMENT, **how):
         words, variables = self.step(generation, **how)
         return subprocess.run(
-            [*words, *command], env=variables, text=True, capture_output=True, timeout=90
+            [*words, *command], env=variables, input="", text=True, capture_output=True, timeout=90
         )
 
     def begin(self, generation, **how):

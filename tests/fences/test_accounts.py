@@ -5,6 +5,7 @@ import contextlib
 import random
 import signal
 import socket
+import subprocess
 import time
 
 import store_server
@@ -230,16 +231,17 @@ def test_a_stop_signal_ends_the_wait_for_the_server(accounts):
 
 
 def test_the_command_inherits_no_socket_and_no_signal_setting(fenced_accounts):
-    script = "/bin/grep -E '^Sig(Ign|Blk)' /proc/$$/status; /bin/ls -l /proc/$$/fd"
-    said = fenced_accounts.attempt(1, ["/bin/sh", "-c", script]).stdout
-    assert "SigIgn:\t0000000000000000" in said and "socket" not in said
+    signals = ["/bin/grep", "-E", "^Sig(Ign|Blk)", "/proc/self/status"]
+    assert fenced_accounts.attempt(1, signals).stdout == subprocess.check_output(signals, text=True)
+    files = fenced_accounts.attempt(1, ["/bin/ls", "-l", "/proc/self/fd"]).stdout
+    assert "pipe" in files and "socket" not in files
 
 
 def test_installing_again_keeps_the_term_and_removing_ends_it(fenced_accounts):
     db = fenced_accounts
     connect = db.begin(5)
     session = connect()
-    db.install(user=db.ROOT)
+    db.install(user=db.ROOT if db.STORE == "postgres" else db.installer)
     db.install(lease="reports")
     session(INSERT, 1)
     assert "stale generation" in db.refusal(4)
