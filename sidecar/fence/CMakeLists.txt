@@ -8,9 +8,10 @@ tenure_library(fence
 # The SQL of `tenure fence`. The text of postgres/terms.sql is in _sql_postgres_terms.
 foreach(_name postgres/terms postgres/lock_names postgres/tables postgres/takeover postgres/locks
               postgres/replication postgres/replica_role postgres/guard postgres/login
-              postgres/remove postgres/accounts/schema postgres/accounts/roles
-              postgres/accounts/terms postgres/accounts/install postgres/accounts/remove
-              mysql/preflight mysql/schema mysql/accounts mysql/terms mysql/install)
+              postgres/namespaces postgres/remove postgres/accounts/schema
+              postgres/accounts/roles postgres/accounts/terms postgres/accounts/install
+              postgres/accounts/remove mysql/preflight mysql/schema mysql/accounts
+              mysql/terms mysql/install)
   string(REPLACE "/" "_" _variable "${_name}")
   file(READ "${_name}.sql" _sql_${_variable})
   set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS "${_name}.sql")

@@ -31,8 +31,20 @@ constexpr char kRefusedUnlessBegun[] =
     "term.";
 
 // The terms are an argument, not PGOPTIONS, so that this passes PgBouncer.
-std::string BeginTermsCall(const std::string& terms) {
-  return "tenure.begin_terms(" + PostgresLiteral(terms) + ")";
+std::string BeginTermsBlock(const std::string& terms,
+                            const std::string& name_space,
+                            const std::string& handlers = "") {
+  const std::string literal = PostgresLiteral(terms);
+  std::string block = "DO $$BEGIN ";
+  // Earlier installations lack the function.
+  if (!name_space.empty()) {
+    block +=
+        "IF to_regproc('tenure.claim_namespace') IS NOT NULL THEN "
+        "PERFORM tenure.claim_namespace(" +
+        literal + ", " + PostgresLiteral(name_space) + "); END IF; ";
+  }
+  return block + "PERFORM tenure.begin_terms(" + literal + "); " + handlers +
+         "END$$";
 }
 
 // Going on without a term is safe: guarded tables refuse a term that has not
@@ -68,7 +80,8 @@ class PostgresBegin {
     // pooler.
     const auto schema = server->Run("SELECT to_regnamespace('tenure')");
     if (schema && schema->empty()) return {};
-    const auto begun = server->Run("SELECT " + BeginTermsCall(triggers_.terms));
+    const auto begun =
+        server->Run(BeginTermsBlock(triggers_.terms, step_.name_space));
     if (begun) return GoOn();
     if (begun.error().code == ErrorCode::kNotFound) return {};
     return std::unexpected(begun.error());
@@ -137,7 +150,8 @@ class PostgresBegin {
                   "but no fence gives this lease and " +
                       server->user() + " an account. " + kCheckFence);
     }
-    const auto begun = server->Run("SELECT " + BeginTermsCall(triggers_.terms));
+    const auto begun =
+        server->Run(BeginTermsBlock(triggers_.terms, step_.name_space));
     if (begun) return GoOn();
     const Error& error = begun.error();
     const bool missing = error.code == ErrorCode::kNotFound;
@@ -153,12 +167,13 @@ class PostgresBegin {
 
   // The image's psql may connect where the linked libpq cannot, as by Kerberos.
   Result<void> BeginWithPsql() {
-    const std::string sql =
-        "DO $$BEGIN PERFORM " + BeginTermsCall(triggers_.terms) +
-        "; EXCEPTION WHEN invalid_schema_name OR undefined_function OR "
-        "SQLSTATE 'FE005' THEN RAISE " +
-        (step_.has_hook ? "WARNING" : "EXCEPTION") +
-        " USING MESSAGE = SQLERRM, HINT = '" + kCheckFence + "'; END$$";
+    const std::string sql = BeginTermsBlock(
+        triggers_.terms, step_.name_space,
+        std::string(
+            "EXCEPTION WHEN invalid_schema_name OR undefined_function OR "
+            "SQLSTATE 'FE005' THEN RAISE ") +
+            (step_.has_hook ? "WARNING" : "EXCEPTION") +
+            " USING MESSAGE = SQLERRM, HINT = '" + kCheckFence + "'; ");
     const int code = step_.run(
         {psql_, "--no-psqlrc", "--no-password", "--quiet", "--output=/dev/null",
          "--set=SHOW_CONTEXT=never", "--command=" + OwnTransaction(sql)},

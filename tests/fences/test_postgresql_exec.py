@@ -13,6 +13,7 @@ import pytest  # noqa: E402
 from free_port import free_port  # noqa: E402
 from guarded_database import PgBouncer, fence_sql  # noqa: E402
 from process import BINARY, run  # noqa: E402
+from waiting import eventually  # noqa: E402
 
 INSERT = "INSERT INTO invoice VALUES (1)"
 STORED = "SELECT generation FROM tenure.lease"
@@ -162,6 +163,21 @@ def test_each_lease_of_the_command_begins_its_term(db, fenced, direct, nested):
         done = fenced(command, lease="reports,billing,unguarded")
     assert done.returncode == 0, done.stderr
     assert (db.rows(), db.rows("report")) == ([1], [2])
+
+
+def test_another_namespace_is_refused_while_a_holder_is_connected(db, fenced):
+    db.fence()
+    options = fenced(["printenv", "PGOPTIONS"], "--namespace=a").stdout.strip()
+    holder = db.connect(options=options)
+    done = fenced(["echo", "ran"], "--namespace=b")
+    assert (done.returncode, done.stdout) == (125, "") and "from the namespace a" in done.stderr
+    assert holder.outcome(INSERT) == "ok"
+    holder.connection.close()
+    eventually(lambda: not db.admin("SELECT 1 FROM pg_stat_activity WHERE pid = %s", holder.pid))
+    moved = fenced(program(INSERT), "--namespace=b")
+    assert moved.returncode == 0 and "from the namespace a" in moved.stderr
+    assert fenced(program(INSERT), "--namespace=b").stderr == ""
+    assert db.connect(options=options).outcome(INSERT) == "FE001"
 
 
 def test_a_disabled_lease_does_not_open_the_table(db, fenced):
