@@ -246,6 +246,13 @@ bench-postgres:  ## the PostgreSQL fence: throughput with pgbench, and takeover 
 	@TENURE_TARGET=tenure tools/build.sh dev
 	@$(PYTHON) tests/bench/postgres_fence.py $(ARGS)
 
+# make bench-accounts ARGS='--servers postgres15,mysql'
+.PHONY: bench-accounts
+bench-accounts:  ## the fence with an account for each term: throughput and takeover times
+	@tools/install_packages.sh build test stores
+	@TENURE_TARGET=tenure tools/build.sh dev
+	@$(PYTHON) tests/bench/account_fence.py $(ARGS)
+
 .PHONY: bench-locks
 bench-locks: build-release-$(MACHINE)  ## locks and shards on a real kube-apiserver, beside raw calls and etcd
 	@tests/apiserver/build_binaries.sh

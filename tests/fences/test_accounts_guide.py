@@ -1,0 +1,37 @@
+"""The commands of the guide to the fence with an account for each term."""
+
+import store_server
+
+store_server.need("postgresql", ["initdb", "psql", "mariadbd"], ["psycopg2", "pymysql"])
+
+import pytest  # noqa: E402
+from manual import Terminal  # noqa: E402
+from postgresql_server import PostgresqlServer  # noqa: E402
+
+GUIDE = "docs/guides/fence-a-database.md"
+
+
+@pytest.fixture
+def terminal(tmp_path, started):
+    made = Terminal(tmp_path, started)
+    made.start("tenure run --embedded --lease billing")
+    return made
+
+
+def test_on_postgresql_the_job_writes_only_under_exec(terminal):
+    with store_server.running(PostgresqlServer) as server:
+        terminal.environment |= {"PGHOST": "127.0.0.1", "PGPORT": str(server.port)}
+        terminal.environment |= {"PGUSER": "postgres", "PGDATABASE": "postgres"}
+        assert "warning" not in terminal.follow(GUIDE, "PostgreSQL").lower()
+        assert "denied" in terminal.run("psql -U billing_job -c 'DELETE FROM invoice'", code=1)
+        terminal.follow(GUIDE, "Remove the fence")
+        assert terminal.run("psql -Atc 'SELECT * FROM invoice'") == "anna\n"
+        assert "tenure" not in terminal.run(r"psql -c '\du' -c '\dn'")
+
+
+@pytest.mark.parametrize("account_server", ["mariadb"], indirect=True)
+def test_on_mariadb_the_job_writes_under_exec(terminal, accounts):
+    (terminal.folder / ".my.cnf").write_text("[client]\nuser=root\nprotocol=tcp\n")
+    terminal.environment |= {"MYSQL_HOST": "127.0.0.1", "MYSQL_TCP_PORT": str(accounts.port)}
+    assert "warning" not in terminal.follow(GUIDE, "MySQL and MariaDB").lower()
+    assert accounts.admin("SELECT * FROM shop.invoice") == [("1",)]
