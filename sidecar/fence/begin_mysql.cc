@@ -6,7 +6,6 @@
 #include <cstdint>
 #include <optional>
 #include <string_view>
-#include <thread>
 #include <vector>
 
 #include "sidecar/base/text.h"
@@ -15,6 +14,7 @@
 #include "sidecar/fence/held_terms.h"
 #include "sidecar/fence/mysql_connection.h"
 #include "sidecar/fence/term_account.h"
+#include "sidecar/os/pause.h"
 
 namespace tenure::fence {
 namespace {
@@ -101,7 +101,7 @@ Result<void> AwaitPreparedTransactions(MysqlConnection* server) {
                       "' may be an older term's; end it with XA COMMIT or XA "
                       "ROLLBACK, and try again");
     }
-    std::this_thread::sleep_for(std::chrono::milliseconds(20));
+    os::Pause(std::chrono::milliseconds(20));
     const auto now = server->Run("XA RECOVER");
     if (!now) return std::unexpected(now.error());
     std::erase_if(*waiting, [&](const auto& one) {

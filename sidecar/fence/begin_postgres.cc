@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <chrono>
 #include <optional>
-#include <thread>
 
 #include "sidecar/base/instant.h"
 #include "sidecar/base/text.h"
@@ -15,6 +14,7 @@
 #include "sidecar/fence/postgres_sql.h"
 #include "sidecar/fence/term_account.h"
 #include "sidecar/os/clock.h"
+#include "sidecar/os/pause.h"
 #include "sidecar/os/program.h"
 
 namespace tenure::fence {
@@ -128,7 +128,7 @@ class PostgresBegin {
               std::chrono::seconds(timeout_)) {
         return server;
       }
-      std::this_thread::sleep_for(std::chrono::milliseconds(200));
+      os::Pause(std::chrono::milliseconds(200));
     }
   }
 
