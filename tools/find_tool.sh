@@ -1,9 +1,10 @@
 #!/usr/bin/env bash
 # Prints the path of a tool that Debian 12 does not package in a usable version,
 # after installing it into $TENURE_CACHE/tools if necessary:
-#   tools/find_tool.sh helm3|helm4|actionlint|ruff|mypy|eslint|tsc|postgres18|node-pg
+#   tools/find_tool.sh helm3|helm4|actionlint|ruff|mypy|eslint|tsc|postgres18|node-pg|node-mysql2
 #   tools/find_tool.sh kubernetes1.29|kubernetes1.30|kubernetes1.34   (its kube-apiserver)
 #   tools/find_tool.sh shedlock   (shedlock-core.jar, with slf4j-api.jar beside it)
+#   tools/find_tool.sh hikari     (HikariCP.jar, with the MySQL and MariaDB drivers beside it)
 # Helm and actionlint are taken from PATH if they are there. The other linters
 # are always the pinned versions, because their rules change between releases.
 set -euo pipefail
@@ -31,13 +32,20 @@ case $tool in
   kubernetes1.34) installer=micromamba program=bin/kube-apiserver packages=(kubernetes-{server,client}"=1.34.3") ;;
   # Debian's node-pg can be installed only beside Debian's own Node.js.
   node-pg) installer=npm program=node_modules/pg packages=(pg@8.16.3) ;;
+  node-mysql2) installer=npm program=node_modules/mysql2 packages=(mysql2@3.14.3) ;;
   shedlock)
     installer=mvn program=shedlock-core.jar
     packages=(net.javacrumbs.shedlock:shedlock-core:5.16.0 org.slf4j:slf4j-api:2.0.16)
     ;;
+  hikari)
+    installer=mvn program=HikariCP.jar
+    packages=(com.zaxxer:HikariCP:6.3.0 org.slf4j:slf4j-api:2.0.16
+      com.mysql:mysql-connector-j:9.3.0 org.mariadb.jdbc:mariadb-java-client:3.5.3)
+    ;;
   *)
     echo "find_tool.sh: expected helm3, helm4, actionlint, ruff, mypy, eslint, tsc," \
-      "postgres18, shedlock, node-pg or kubernetes1.29, 1.30 or 1.34, found '$tool'" >&2
+      "postgres18, shedlock, hikari, node-pg, node-mysql2" \
+      "or kubernetes1.29, 1.30 or 1.34, found '$tool'" >&2
     exit 64
     ;;
 esac

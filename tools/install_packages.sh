@@ -22,7 +22,8 @@ release=(dpkg-dev patch help2man python3 zlib1g-dev libzstd-dev)
 arm64=(g++-aarch64-linux-gnu qemu-user-static)
 # The protected stores of tests/fences: those of CI, and those of `make soak`.
 stores=(postgresql redis-server python3-psycopg2 python3-redis faketime
-  pgbouncer python3-psycopg python3-django python3-sqlalchemy libpostgresql-jdbc-java)
+  pgbouncer python3-psycopg python3-django python3-sqlalchemy libpostgresql-jdbc-java
+  python3-asyncpg)
 more_stores=(mariadb-server python3-pymysql etcd-client zookeeper python3-kazoo
   python3-venv maven)
 # The programs in the READMEs of clients/, and the shells that tenure.sh runs in.
