@@ -140,16 +140,17 @@ Result<fence::PostgresFence> ReadFence(const config::ParsedFlags& flags) {
 
 Result<fence::AccountFence> ReadAccountFence(const config::ParsedFlags& flags,
                                              const std::string& store) {
-  const std::string example =
-      "; write tenure fence " + store +
-      " --lease billing --role billing_writer --login billing_job";
+  const auto usage = [&](const std::string& flag, const char* problem) {
+    return config::Usage(
+        "--" + flag + problem + "; write tenure fence " + store +
+        " --lease billing --role billing_writer --login billing_job");
+  };
   for (const std::string flag :
        {"table", "group", "mode", "login-trigger", "resource"}) {
     if (!flags.given.contains(flag)) continue;
-    return config::Usage("--" + flag +
-                         " is for PostgreSQL's triggers, and does not work "
-                         "with an account for each term" +
-                         example);
+    return usage(flag,
+                 " is for PostgreSQL's triggers, and does not work with an "
+                 "account for each term");
   }
   fence::AccountFence fence;
   fence.remove = config::FlagIsOn(flags, "remove");
@@ -157,7 +158,7 @@ Result<fence::AccountFence> ReadAccountFence(const config::ParsedFlags& flags,
     Result<std::vector<std::string>> names = FenceNames(flags, flag);
     if (!names) return std::unexpected(names.error());
     if (names->empty() && !(flag == "login" && fence.remove)) {
-      return config::Usage("--" + flag + " is missing" + example);
+      return usage(flag, " is missing");
     }
     if (flag == "lease") {
       fence.leases = *std::move(names);
@@ -173,10 +174,9 @@ Result<fence::AccountFence> ReadAccountFence(const config::ParsedFlags& flags,
   fence.role = config::FlagValue(flags, "role", "");
   fence.login = config::FlagValue(flags, "login", "");
   if (fence.role == fence.login) {
-    return config::Usage(
-        "--login must differ from --role, because the standing account must "
-        "not be able to write" +
-        example);
+    return usage("login",
+                 " must differ from --role, because the standing account must "
+                 "not be able to write");
   }
   return fence;
 }

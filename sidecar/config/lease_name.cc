@@ -88,6 +88,7 @@ Result<void> CheckNamespace(std::string_view name) {
 std::vector<std::string> SlotNames(const std::string& lease,
                                    std::int64_t slots) {
   std::vector<std::string> names;
+  names.reserve(static_cast<std::size_t>(slots));
   for (std::int64_t slot = 0; slot < slots; ++slot) {
     names.push_back(lease + "-" + std::to_string(slot));
   }

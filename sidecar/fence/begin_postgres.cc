@@ -154,18 +154,16 @@ class PostgresBegin {
         server->Run(BeginTermsBlock(triggers_.terms, step_.name_space));
     if (begun) return GoOn();
     const Error& error = begun.error();
-    const bool missing = error.code == ErrorCode::kNotFound;
+    if (error.code == ErrorCode::kConflict) return std::unexpected(error);
+    if (!psql_.empty()) return BeginWithPsql();
     // The fence may be in a database that only the hook or the command reaches.
-    if (psql_.empty() ? missing || error.code == ErrorCode::kForbidden
-                      : missing && step_.has_hook) {
-      return GoOn(error.message + "\n" + kCheckFence);
-    }
-    return Fail(
-        error.code,
-        error.message + (missing ? "\n" + std::string(kCheckFence) : ""));
+    const std::string problem = error.message + "\n" + kCheckFence;
+    if (step_.has_hook || !HasAccountFences(server)) return GoOn(problem);
+    return Fail(error.code, problem);
   }
 
-  // The image's psql may connect where the linked libpq cannot, as by Kerberos.
+  // The image's psql may connect where the linked libpq cannot, as by Kerberos,
+  // or be a script that connects elsewhere.
   Result<void> BeginWithPsql() {
     const std::string sql = BeginTermsBlock(
         triggers_.terms, step_.name_space,

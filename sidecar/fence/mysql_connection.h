@@ -11,7 +11,7 @@
 
 #include "sidecar/base/error.h"
 
-struct st_mysql;
+struct st_mysql;  // NOLINT(readability-identifier-naming): the library's
 
 namespace tenure::fence {
 

@@ -39,14 +39,17 @@ Result<void> OpenAccount(const Term& term, const std::string& name_space,
 
 }  // namespace
 
+bool HasAccountFences(PostgresConnection* server) {
+  return !server->Run("SELECT to_regnamespace('tenure_account')")
+              .value_or("")
+              .empty();
+}
+
 Result<std::optional<TermAccount>> BeginPostgresAccount(
     const std::vector<Term>& leases, const std::string& name_space,
     int timeout_seconds, const config::Environment& environment,
     PostgresConnection* server) {
-  // A failed call would be in the server's log for each run under triggers.
-  const auto schema = server->Run("SELECT to_regnamespace('tenure_account')");
-  if (!schema) return std::unexpected(schema.error());
-  if (schema->empty()) return std::nullopt;
+  if (!HasAccountFences(server)) return std::nullopt;
   const Term* fenced = nullptr;
   TermAccount account;
   for (const Term& term : leases) {

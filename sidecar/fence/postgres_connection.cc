@@ -20,7 +20,11 @@ ErrorCode CodeOfState(std::string_view state) {
   if (state == "3F000" || state == "42883" || state == "FE005") {
     return ErrorCode::kNotFound;
   }
-  return state == "42501" ? ErrorCode::kForbidden : ErrorCode::kRefused;
+  // A stale generation, a lost guard, or another namespace's holder.
+  if (state == "FE001" || state == "FE006" || state == "FE007") {
+    return ErrorCode::kConflict;
+  }
+  return ErrorCode::kRefused;
 }
 
 }  // namespace

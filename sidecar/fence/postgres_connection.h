@@ -11,7 +11,7 @@
 #include "sidecar/base/error.h"
 #include "sidecar/fence/term_account.h"
 
-struct pg_conn;
+struct pg_conn;  // NOLINT(readability-identifier-naming): the library's
 
 namespace tenure::fence {
 
@@ -32,8 +32,8 @@ class PostgresConnection {
 
   // Runs `statement` in its own transaction, and returns the first value of its
   // result; "" for null. The server's warnings go to stderr. Errors have the
-  // server's text: kNotFound if the fence or the lease is missing, kForbidden
-  // for a missing privilege, otherwise kRefused.
+  // server's text: kNotFound if the fence or the lease is missing, kConflict
+  // if the fence would refuse any caller, otherwise kRefused.
   Result<std::string> Run(const std::string& statement);
 
   std::string user() const;

@@ -211,7 +211,7 @@ def test_a_term_that_cannot_begin_runs_nothing(accounts):
     db, url = accounts, {"URL": "TENURE_DB_USER"}
     assert f"tenure fence {db.STORE}" in db.refusal(1, **url)
     db.install()
-    assert "this lease" in db.refusal(1, lease="biling", **url).replace("the lease biling", "this lease")
+    assert f"tenure fence {db.STORE}" in db.refusal(1, lease="biling")
     said = db.refusal(1, **{db.PASSWORD: "wrong-s3cret"})
     assert db.PASSWORD in said and "s3cret" not in said
     assert "HOST" in db.refusal(1, PGCONNECT_TIMEOUT="1", **{db.PORT: str(free_port())})
