@@ -85,7 +85,8 @@ class Accounts:
     def step(self, generation, lease="billing", holder=None, **variables):
         """The words and variables of exec's begin, at a generation that the test chooses."""
         return [BINARY, "exec-steps", f"--fence={self.STORE}", "--"], {
-            **self.environment, "PATH": "/nowhere", f"TENURE_GENERATION_{lease.upper()}": str(generation),
+            **self.environment, "PATH": "/nowhere",
+            f"TENURE_GENERATION_{lease.upper()}": str(generation),
             "TENURE_ENCLOSING": f"{lease} {holder or f'pod-{generation}'} by  ", **variables,
         }  # fmt: skip
 

@@ -109,7 +109,9 @@ def test_of_racing_terms_only_the_highest_writes(fenced_accounts, pool):
             if done.returncode == 0:
                 given = printed(done)
                 with contextlib.suppress(*ERRORS):
-                    db.connect(given["TENURE_DB_USER"], given["TENURE_DB_PASSWORD"])(INSERT, generation)
+                    db.connect(given["TENURE_DB_USER"], given["TENURE_DB_PASSWORD"])(
+                        INSERT, generation
+                    )
     assert db.rows() == [14, 24, 34] and len(db.accounts()) == 1
 
 
@@ -269,7 +271,9 @@ def test_names_stay_text(accounts):
     db = accounts
     quote = '"' if db.STORE == "postgres" else "`"
     role, login = (f"{db.name[-5:]}{kind}'\"`\\ //;$$ é%?" for kind in "rl")
-    quoted_role, quoted_login = (quote + name.replace(quote, quote * 2) + quote for name in (role, login))
+    quoted_role, quoted_login = (
+        quote + name.replace(quote, quote * 2) + quote for name in (role, login)
+    )
     db.admin(f"CREATE ROLE {quoted_role}")
     db.admin(f"GRANT ALL ON invoice TO {quoted_role}")
     db.admin(f"CREATE USER {quoted_login} {'PASSWORD' if quote != '`' else 'IDENTIFIED BY'} 'x'")

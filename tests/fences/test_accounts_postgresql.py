@@ -70,7 +70,10 @@ def test_only_the_login_begins_a_term_and_nobody_else_changes_the_fence(accounts
     db.install()
     db.admin(f"GRANT pg_write_all_data TO {db.other}")
     for session in (db.begin(1)(), db.connect(db.other)):
-        assert session.outcome("SELECT tenure_account.raise_generation('billing', 9, 'a', '')") == "FE005"
+        assert (
+            session.outcome("SELECT tenure_account.raise_generation('billing', 9, 'a', '')")
+            == "FE005"
+        )
         assert session.outcome("UPDATE tenure_account.lease SET role = 'postgres'") == "42501"
         assert session.outcome("SELECT tenure_account.create_account('a', 'postgres')") == "42501"
 
@@ -107,7 +110,9 @@ def test_a_pooler_that_looks_users_up_is_fenced(fenced_accounts, started):
     folder = db.server.log.parent / f"bouncer-{db.name}"
     folder.mkdir()
     settings = "auth_type = scram-sha-256\nauth_user = postgres"
-    started.append(PgBouncer(folder, db, settings, ready=lambda port: db.connect(db.other, port=port)))
+    started.append(
+        PgBouncer(folder, db, settings, ready=lambda port: db.connect(db.other, port=port))
+    )
     port = started[-1].port
     old = db.begin(1, PGPORT=str(port))(port=port)
     old("CREATE TABLE a ()")
