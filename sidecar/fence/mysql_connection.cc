@@ -1,5 +1,6 @@
 #include "sidecar/fence/mysql_connection.h"
 
+#include <errmsg.h>
 #include <mysql.h>
 #include <mysqld_error.h>
 
@@ -68,8 +69,15 @@ Result<MysqlConnection::Rows> MysqlConnection::Run(
     if (result) AppendRows(result.get(), &rows);
     if (mysql_errno(connection) != 0) break;
   }
-  if (mysql_errno(connection) != 0) return LastError();
-  return rows;
+  if (mysql_errno(connection) == 0) return rows;
+  std::unexpected<Error> failure = LastError();
+  if (mysql_errno(connection) == CR_SERVER_LOST ||
+      mysql_errno(connection) == CR_SSL_CONNECTION_ERROR) {
+    failure.error().message +=
+        "; the server closed the connection or did not answer within 120 s, as "
+        "when commits wait for a replica";
+  }
+  return failure;
 }
 
 std::unexpected<Error> MysqlConnection::LastError() const {

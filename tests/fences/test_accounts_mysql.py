@@ -53,6 +53,25 @@ def test_a_trigger_outlives_its_term_and_its_callers_are_spared(fenced_accounts,
     assert db.rows("audit") == [0, 2] and fails(old) and len(db.accounts()) == 2
 
 
+def test_a_definer_has_the_roles_columns_routines_and_roles(accounts):
+    db, more = accounts, f"{accounts.name}more"
+    for sql in (
+        f"CREATE DATABASE {more}",
+        f"CREATE TABLE {more}.t (i int, j int)",
+        f"CREATE PROCEDURE {more}.p() DO 1",
+        f"CREATE ROLE {more}",
+        f"GRANT EXECUTE ON PROCEDURE {more}.p TO {more}",
+        f"GRANT {more} TO {db.role}",
+        f"GRANT SELECT (i) ON {more}.t TO {db.role}",
+        f"GRANT ALL ON {more}.* TO {db.installer} WITH GRANT OPTION",
+    ):
+        db.admin(sql)
+    db.install()
+    db.begin(1)()(f"CREATE PROCEDURE q() BEGIN CALL {more}.p(); SELECT count(i) FROM {more}.t; END")
+    later = db.begin(2)()
+    assert later("CALL q()") == [(0,)] and fails(later, f"SELECT j FROM {more}.t")
+
+
 @pytest.mark.parametrize("is_definer", [False, True])
 def test_a_login_that_stalls_across_the_takeover_cannot_write(fenced_accounts, pool, is_definer):
     db = fenced_accounts

@@ -119,6 +119,8 @@ def test_a_pooler_that_looks_users_up_is_fenced(fenced_accounts, started):
     old(f"BEGIN; {INSERT}")
     db.begin(2, PGPORT=str(port))(port=port)("INSERT INTO invoice VALUES (2)")
     assert fails(old, "COMMIT") and db.rows() == [2] and db.admin(OWNERS) == [(db.role,)]
+    forced = db.connect(db.login, STANDING)  # as a pooler with a forced user connects
+    assert "remove user=" in str(forced.error("SELECT tenure_account.adopt_role()"))
 
 
 def test_tls_is_verified_and_a_password_file_is_read(fenced_accounts, tmp_path):

@@ -10,24 +10,39 @@ BEGIN
 END//
 
 -- MariaDB ignores a definer's roles, so a view or trigger that the account creates would fail.
--- Where the installer may, this grants the role's privileges on databases and tables directly.
+-- Where the installer may, this grants the privileges of the role and of its roles directly. It
+-- leaves out global ones, which a login under way would keep after DROP USER.
 DROP PROCEDURE IF EXISTS tenure_account.copy_privileges//
 CREATE PROCEDURE tenure_account.copy_privileges(of_role BLOB, account BLOB) SQL SECURITY INVOKER
 BEGIN
   DECLARE privileges BLOB;
   DECLARE granted CURSOR FOR
-    SELECT CONCAT(GROUP_CONCAT(privilege_type), ' ON ', object) FROM (
-      SELECT grantee, privilege_type,
-        CONCAT('`', REPLACE(table_schema, '`', '``'), '`.*') AS object
+    WITH RECURSIVE roles (name) AS (
+      SELECT of_role
+      UNION SELECT CAST(m.role AS BINARY) FROM mysql.roles_mapping m JOIN roles r
+        ON CAST(m.user AS BINARY) = r.name AND m.host = '')
+    SELECT CONCAT(GROUP_CONCAT(DISTINCT privilege), ' ON ', object) FROM (
+      SELECT CAST(grantee AS BINARY) AS grantee, CAST(privilege_type AS BINARY) AS privilege, '' AS part,
+        CAST(CONCAT('`', REPLACE(table_schema, '`', '``'), '`.*') AS BINARY) AS object
       FROM information_schema.schema_privileges
       UNION ALL
-      SELECT grantee, privilege_type,
+      SELECT grantee, privilege_type, '',
         CONCAT('`', REPLACE(table_schema, '`', '``'), '`.`', REPLACE(table_name, '`', '``'), '`')
-      FROM information_schema.table_privileges) AS every
-    WHERE CAST(grantee AS BINARY) = CONCAT('''', of_role, '''@''''')
-    GROUP BY CAST(object AS BINARY);
+      FROM information_schema.table_privileges
+      UNION ALL
+      SELECT grantee, CONCAT(privilege_type, ' (`', REPLACE(column_name, '`', '``'), '`)'), 'columns',
+        CONCAT('`', REPLACE(table_schema, '`', '``'), '`.`', REPLACE(table_name, '`', '``'), '`')
+      FROM information_schema.column_privileges
+      UNION ALL
+      SELECT CAST(CONCAT('''', user, '''@''', host, '''') AS BINARY), 'EXECUTE', '',
+        CAST(CONCAT(routine_type, ' `', REPLACE(db, '`', '``'), '`.`',
+                    REPLACE(CAST(routine_name AS BINARY), '`', '``'), '`') AS BINARY)
+      FROM mysql.procs_priv WHERE FIND_IN_SET('Execute', proc_priv)) AS every
+    WHERE grantee IN (SELECT CONCAT('''', name, '''@''''') FROM roles)
+    GROUP BY object, part;
   DECLARE EXIT HANDLER FOR NOT FOUND BEGIN END;
-  DECLARE CONTINUE HANDLER FOR 1044, 1142, 1146 BEGIN END;  -- no grant option, or no such table
+  DECLARE CONTINUE HANDLER FOR 1044, 1142, 1143, 1370 BEGIN END;  -- no grant option
+  DECLARE CONTINUE HANDLER FOR 1054, 1146, 1305 BEGIN END;  -- the object is gone
   OPEN granted;
   LOOP
     FETCH granted INTO privileges;

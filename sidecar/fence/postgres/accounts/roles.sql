@@ -83,6 +83,13 @@ BEGIN
   END LOOP;
 END $$;
 
+CREATE OR REPLACE FUNCTION tenure_account.reassign(old name, heir name) RETURNS void
+LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp SET client_min_messages = error AS $$
+BEGIN
+  EXECUTE 'REASSIGN OWNED BY ' || quote_ident(old) || ' TO ' || quote_ident(heir);
+  EXECUTE 'DROP OWNED BY ' || quote_ident(old);
+END $$;
+
 -- An account that cannot be dropped stays disabled, and the next term tries again.
 CREATE OR REPLACE FUNCTION tenure_account.drop_accounts(prefix text, below numeric, heir name)
 RETURNS void LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp SET lock_timeout = '250ms' AS $$
@@ -93,15 +100,14 @@ BEGIN
   FOR old IN SELECT account FROM tenure_account.accounts(prefix) WHERE generation < below LOOP
     BEGIN
       IF EXISTS (SELECT FROM pg_shdepend WHERE refobjid = quote_ident(old)::regrole) THEN
-        EXECUTE 'REASSIGN OWNED BY ' || quote_ident(old) || ' TO ' || quote_ident(heir);
-        EXECUTE 'DROP OWNED BY ' || quote_ident(old);
+        PERFORM tenure_account.reassign(old, heir);
       END IF;
       BEGIN
         EXECUTE 'DROP ROLE ' || quote_ident(old);
       EXCEPTION WHEN dependent_objects_still_exist THEN
         GET STACKED DIAGNOSTICS details = PG_EXCEPTION_DETAIL;
         RAISE WARNING USING MESSAGE = SQLERRM, DETAIL = details,
-          HINT = 'The account is disabled. Run REASSIGN OWNED and DROP OWNED in that database.';
+          HINT = 'The account is disabled. As a superuser, run REASSIGN OWNED and DROP OWNED for it.';
       END;
     EXCEPTION WHEN lock_not_available OR deadlock_detected OR insufficient_privilege
                 OR undefined_object THEN

@@ -137,8 +137,12 @@ DECLARE
   fence record;
   setting text;
 BEGIN
-  SELECT role, login INTO STRICT fence FROM tenure_account.lease
+  SELECT role, login INTO fence FROM tenure_account.lease
     WHERE starts_with(session_user, tenure_account.prefix(name, role));
+  IF NOT FOUND THEN
+    RAISE USING ERRCODE = 'FE005', MESSAGE = 'the term''s account was logged in as ' || session_user,
+      HINT = 'A pooler must pass the client''s user on. In PgBouncer, remove user= from the database.';
+  END IF;
   PERFORM pg_advisory_xact_lock(hashtextextended(session_user, 0));
   IF EXISTS (SELECT FROM pg_db_role_setting WHERE setrole = quote_ident(session_user)::regrole) THEN
     RETURN;
