@@ -1,6 +1,7 @@
 """The fence with an account for each term: what is particular to MySQL and MariaDB."""
 
 import concurrent.futures
+import struct
 import subprocess
 
 import store_server
@@ -9,6 +10,7 @@ store_server.need("postgresql", ["mariadbd"], ["psycopg2", "pymysql"])
 
 import pytest  # noqa: E402
 from account_database import MYSQL, STANDING, fails  # noqa: E402
+from pymysql.constants import COMMAND  # noqa: E402
 from waiting import eventually  # noqa: E402
 
 pytestmark = pytest.mark.parametrize("account_server", MYSQL, indirect=True)
@@ -85,6 +87,49 @@ def test_a_login_that_stalls_across_the_takeover_cannot_write(fenced_accounts, p
     resumed = pool.submit(late)
     takeover.result()
     assert fails(lambda: resumed.result()(INSERT)) and db.rows() == []
+
+
+def test_no_term_begins_on_a_read_only_server(accounts):
+    db = accounts
+    db.install(user="root")
+    db.admin("SET GLOBAL read_only = 1")
+    try:
+        assert "read-only" in db.refusal(1)
+    finally:
+        db.admin("SET GLOBAL read_only = 0")
+    assert db.accounts() == [] and db.admin("SELECT generation FROM tenure_account.lease") == [(0,)]
+
+
+def test_a_replica_does_not_delay_a_term(fenced_accounts):
+    db = fenced_accounts
+    db.begin(1)
+    replica = db.connect("root", "")
+    replica("SET @master_binlog_checksum = 'CRC32', @source_binlog_checksum = 'CRC32'")
+    replica("SET @mariadb_slave_capability = 4")
+    # From the start of the first file, without flags, as server 99.
+    replica.connection._execute_command(COMMAND.COM_BINLOG_DUMP, struct.pack("<IHI", 4, 0, 99))
+    dumping = "SELECT 1 FROM information_schema.processlist WHERE command = 'Binlog Dump'"
+    eventually(lambda: db.admin(dumping))
+    db.begin(2)
+    assert db.admin(dumping)
+
+
+def test_a_strict_policy_and_a_hidden_view_stop_no_term(fenced_accounts):
+    db = fenced_accounts
+    if db.mariadb:
+        pytest.skip("both are MySQL's")
+    db.begin(1)()("CREATE VIEW hidden AS SELECT 1")
+    db.admin("SET GLOBAL partial_revokes = 1")
+    db.admin(f"REVOKE SELECT, TRIGGER, EVENT ON {db.name}.* FROM {db.installer}")
+    db.admin("INSTALL COMPONENT 'file://component_validate_password'")
+    try:
+        for name, value in {"mixed_case_count": 4, "special_char_count": 4, "length": 64}.items():
+            db.admin(f"SET GLOBAL validate_password.{name} = {value}")
+        assert db.begin(2)()("SELECT * FROM hidden") == [(1,)]
+    finally:
+        db.admin("UNINSTALL COMPONENT 'file://component_validate_password'")
+        db.admin(f"GRANT SELECT, TRIGGER, EVENT ON *.* TO {db.installer}")
+        db.admin("SET GLOBAL partial_revokes = 0")
 
 
 def test_the_account_has_the_hosts_of_the_login(accounts):

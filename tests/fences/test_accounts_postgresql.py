@@ -64,6 +64,25 @@ def test_the_account_has_the_settings_of_the_role_and_the_login(fenced_accounts)
     session(INSERT)
 
 
+def test_a_custom_setting_and_the_logins_schema_carry_over(accounts):
+    db = accounts
+    db.admin(f"""
+        ALTER ROLE {db.login} SET app.tenant = 'a''b'; ALTER ROLE {db.login} SET temp_file_limit = 99;
+        CREATE SCHEMA {db.login} AUTHORIZATION {db.role}""")
+    db.install()
+    assert "does not get the setting app.tenant" in db.attempt(1).stderr
+    db.install("--remove")
+    db.install(user="postgres")
+    session = db.begin(2)()
+    assert session("SHOW app.tenant") + session("SHOW temp_file_limit") == [("a'b",), ("99kB",)]
+    assert session("SELECT current_schemas(false)::text") == [(f"{{{db.login},public}}",)]
+
+
+def test_a_role_that_may_not_connect_is_refused(accounts):
+    accounts.admin(f"REVOKE CONNECT ON DATABASE {accounts.name} FROM PUBLIC")
+    assert "GRANT CONNECT" in accounts.client(accounts.sql(), "postgres").stderr
+
+
 def test_only_the_login_begins_a_term_and_nobody_else_changes_the_fence(accounts):
     db = accounts
     db.admin(f"ALTER DEFAULT PRIVILEGES FOR ROLE {db.installer} GRANT ALL ON TABLES TO {db.role}")

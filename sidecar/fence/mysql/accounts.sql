@@ -50,6 +50,11 @@ BEGIN
   END LOOP;
 END//
 
+-- Its start satisfies password policies.
+DROP PROCEDURE IF EXISTS tenure_account.derive_password//
+CREATE PROCEDURE tenure_account.derive_password(seed BLOB, OUT secret BLOB) SQL SECURITY INVOKER
+  SET secret = CONCAT('QxZjKvWq7-3_9-5_', LEFT(SHA2(seed, 256), 48))//
+
 -- Creates the account, or sets its password, for each host of the standing account.
 DROP PROCEDURE IF EXISTS tenure_account.create_account//
 CREATE PROCEDURE tenure_account.create_account(new_name BLOB, secret BLOB, of_role BLOB, of_login BLOB)
@@ -162,14 +167,14 @@ BEGIN
   OPEN older;
   BEGIN
     DECLARE EXIT HANDLER FOR NOT FOUND BEGIN END;
+    DECLARE CONTINUE HANDLER FOR 4006 SET needed = TRUE;  -- by an object that the installer cannot see
     LOOP
       FETCH older INTO account, account_name, recent;
       CALL tenure_account.is_definer(account_name, needed);
-      IF needed THEN
-        SET kept = kept OR recent;
-      ELSE
+      IF NOT needed THEN
         CALL tenure_account.run(CONCAT('DROP USER ', account));
       END IF;
+      SET kept = kept OR (needed AND recent);
     END LOOP;
   END;
   -- A login that began before the lock can succeed. After DROP USER it gets no privileges.

@@ -44,7 +44,7 @@ DROP PROCEDURE IF EXISTS tenure_account.install_fence//
 CREATE PROCEDURE tenure_account.install_fence(of_lease BLOB, of_role BLOB, of_login BLOB) SQL SECURITY INVOKER
 BEGIN
   DECLARE own BLOB DEFAULT CONCAT('t', LEFT(SHA2(CONCAT(of_lease, '/', of_role), 256), 10), '_');
-  DECLARE other, earlier_login BLOB;
+  DECLARE other, secret, earlier_login BLOB;
   SELECT MAX(name) INTO other FROM (SELECT of_role AS name UNION SELECT of_login) AS given
     WHERE name NOT IN (SELECT name FROM tenure_account.account);
   IF other IS NOT NULL THEN
@@ -62,7 +62,8 @@ BEGIN
       CALL tenure_account.end_terms(own, 0, 1);
       CALL tenure_account.fail(31008, 'the installer needs the role WITH ADMIN OPTION, and on MariaDB also UPDATE ON mysql.*');
     END;
-    CALL tenure_account.create_account(CONCAT(own, 0), CONCAT('Aa1-', HEX(RANDOM_BYTES(14))), of_role, of_login);
+    CALL tenure_account.derive_password(RANDOM_BYTES(32), secret);
+    CALL tenure_account.create_account(CONCAT(own, 0), secret, of_role, of_login);
     CALL tenure_account.run(CONCAT('DROP USER ',
       (SELECT GROUP_CONCAT(quoted) FROM tenure_account.account WHERE name = CONCAT(own, 0))));
   END;

@@ -8,8 +8,9 @@ DROP PROCEDURE IF EXISTS tenure_account.check_installer//
 CREATE PROCEDURE tenure_account.check_installer() SQL SECURITY DEFINER
 BEGIN
   DECLARE missing VARCHAR(128);
-  DECLARE transactions BIGINT;
-  SELECT COUNT(*) INTO transactions FROM information_schema.innodb_trx;
+  DECLARE counted BIGINT;
+  SELECT COUNT(*) INTO counted FROM information_schema.innodb_trx;
+  SELECT COUNT(*) INTO counted FROM mysql.user;
   SELECT GROUP_CONCAT(needed SEPARATOR ', ') INTO missing FROM (
     SELECT 'SELECT' AS needed UNION SELECT 'TRIGGER' UNION SELECT 'EVENT' UNION SELECT 'CREATE USER'
     UNION SELECT 'PROCESS'

@@ -30,7 +30,7 @@ CREATE OR REPLACE SQL SECURITY INVOKER VIEW tenure_account.session AS
 SELECT p.id, CAST(COALESCE(t.processlist_user, p.user) AS BINARY) AS name,
   p.user = 'unauthenticated user' AS logging_in,
   p.host REGEXP ':[0-9]+$' AS over_tcp,
-  t.processlist_user IS NULL AND p.command <> 'Sleep' AND EXISTS (
+  t.processlist_user IS NULL AND p.command NOT REGEXP '^(Sleep|Binlog Dump)' AND EXISTS (
     SELECT 1 FROM tenure_account.account a WHERE a.name = CAST(p.user AS BINARY)
       AND a.host = CAST(REGEXP_REPLACE(p.host, ':[0-9]+$', '') AS BINARY)) AS masked
 FROM information_schema.processlist p

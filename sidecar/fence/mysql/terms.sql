@@ -24,6 +24,9 @@ BEGIN
   CALL tenure_account.find_fence(of_lease, own);
   IF own IS NULL THEN
     CALL tenure_account.fail(31005, CONCAT(USER(), ' may not begin a term of ', of_lease));
+  ELSEIF CAST(@@GLOBAL.read_only AS CHAR) NOT IN ('0', 'OFF') THEN
+    -- The installer may write here all the same, which would stop replication.
+    CALL tenure_account.fail(31003, 'this server is read-only; set MYSQL_HOST to the primary');
   ELSEIF GET_LOCK(own, 40) IS NOT TRUE THEN
     CALL tenure_account.fail(31004, 'after 40 s, another term is still beginning');
   END IF;
@@ -80,14 +83,13 @@ CREATE PROCEDURE tenure_account.open_account(of_lease BLOB, given BIGINT, client
 SQL SECURITY DEFINER
 BEGIN
   DECLARE own VARCHAR(12);
-  DECLARE secret, of_role, of_login, known BLOB;
+  DECLARE secret, of_salt, of_role, of_login, known BLOB;
   DECLARE EXIT HANDLER FOR SQLEXCEPTION BEGIN DO RELEASE_ALL_LOCKS(); RESIGNAL; END;
   CALL tenure_account.lock_current(of_lease, given, own);
-  -- Its start satisfies password policies. Replication takes at most 32 characters.
-  SELECT MAX(CONCAT('Aa1-', LEFT(SHA2(CONCAT(salt, client_key), 256), 28))), MAX(role_name),
-      MAX(login), MAX(fingerprint)
-    INTO secret, of_role, of_login, known
+  SELECT MAX(salt), MAX(role_name), MAX(login), MAX(fingerprint)
+    INTO of_salt, of_role, of_login, known
     FROM tenure_account.lease WHERE prefix = own AND drained = given;
+  CALL tenure_account.derive_password(CONCAT(of_salt, client_key), secret);
   IF secret IS NULL THEN
     CALL tenure_account.fail(31003, 'the term has not begun');
   ELSEIF known <> SHA2(secret, 256)

@@ -5,6 +5,12 @@ FOREACH other IN ARRAY ARRAY[given_role, given_login] LOOP
   END IF;
 END LOOP;
 
+IF NOT has_database_privilege(given_role, current_database(), 'CONNECT') THEN
+  RAISE insufficient_privilege USING MESSAGE = 'the role ' || given_role || ' may not connect',
+    HINT = concat('GRANT CONNECT ON DATABASE ', quote_ident(current_database()), ' TO ',
+                  quote_ident(given_role));
+END IF;
+
 -- Tries what a term will need, and undoes it.
 BEGIN
   other := tenure_account.prefix('', given_role) || '0';

@@ -128,6 +128,33 @@ LANGUAGE sql STABLE SET search_path = pg_catalog, pg_temp AS $$
   FROM tenure_account.lease l WHERE l.name = unfenced_write.lease AND l.login = session_user
 $$;
 
+-- For a term's account: its role's and its standing account's settings. The last of a name counts.
+CREATE OR REPLACE FUNCTION tenure_account.inherited_settings() RETURNS TABLE (name text, value text)
+LANGUAGE sql STABLE SET search_path = pg_catalog, pg_temp AS $$
+  SELECT split_part(one, '=', 1), substr(one, strpos(one, '=') + 1)
+  FROM tenure_account.lease l JOIN pg_roles r ON r.rolname IN (l.role, l.login)
+    JOIN pg_db_role_setting s ON s.setrole = r.oid, unnest(setconfig) one
+  WHERE starts_with(session_user, tenure_account.prefix(l.name, l.role))
+    AND setdatabase IN (0, (SELECT oid FROM pg_database WHERE datname = current_database()))
+    AND split_part(one, '=', 1) NOT IN ('role', 'default_transaction_read_only')
+  ORDER BY r.rolname = l.login, setdatabase
+$$;
+
+-- Lends the owner's privileges for a setting that the account may not store, such as a custom one.
+CREATE OR REPLACE FUNCTION tenure_account.inherit_as_owner(setting text) RETURNS void
+LANGUAGE plpgsql SECURITY DEFINER SET search_path = pg_catalog, pg_temp AS $$
+DECLARE
+  one text;
+BEGIN
+  IF setting ~ '_preload_libraries$' THEN  -- a list, which would be stored as one item
+    RAISE insufficient_privilege USING MESSAGE = 'libraries are not inherited';
+  END IF;
+  FOR one IN SELECT value FROM tenure_account.inherited_settings() WHERE name = setting LOOP
+    EXECUTE 'ALTER ROLE ' || quote_ident(session_user) || ' SET ' || quote_ident(setting) || ' = ' ||
+      quote_literal(one);
+  END LOOP;
+END $$;
+
 -- The term's account calls this, because a SECURITY DEFINER function may not set `role`. Its
 -- sessions then act as the role, which thus owns what they create. They also get the settings of
 -- the role and of the standing account, such as search_path. This function has no SET clause,
@@ -135,7 +162,8 @@ $$;
 CREATE OR REPLACE FUNCTION tenure_account.adopt_role() RETURNS void LANGUAGE plpgsql AS $$
 DECLARE
   fence record;
-  setting text;
+  setting record;
+  path text;
 BEGIN
   SELECT role, login INTO fence FROM tenure_account.lease
     WHERE starts_with(session_user, tenure_account.prefix(name, role));
@@ -148,21 +176,26 @@ BEGIN
     RETURN;
   END IF;
   EXECUTE 'ALTER ROLE SESSION_USER SET role = ' || quote_literal(fence.role);
-  FOR setting IN
-    SELECT one FROM pg_db_role_setting s JOIN pg_roles r ON r.oid = s.setrole, unnest(setconfig) one
-    WHERE rolname IN (fence.role, fence.login)
-      AND setdatabase IN (0, (SELECT oid FROM pg_database WHERE datname = current_database()))
-      AND split_part(one, '=', 1) NOT IN ('role', 'default_transaction_read_only')
-    ORDER BY rolname = fence.login, setdatabase
-  LOOP
+  FOR setting IN SELECT * FROM tenure_account.inherited_settings() LOOP
     BEGIN
-      PERFORM set_config(split_part(setting, '=', 1), substr(setting, strpos(setting, '=') + 1), false);
-      EXECUTE 'ALTER ROLE SESSION_USER SET ' || quote_ident(split_part(setting, '=', 1)) || ' FROM CURRENT';
+      PERFORM set_config(setting.name, setting.value, false);
+      EXECUTE 'ALTER ROLE SESSION_USER SET ' || quote_ident(setting.name) || ' FROM CURRENT';
     EXCEPTION WHEN insufficient_privilege OR cant_change_runtime_param THEN
-      RAISE WARNING USING DETAIL = SQLERRM,
-        MESSAGE = 'the term''s account does not get the setting ' || split_part(setting, '=', 1);
+      BEGIN
+        PERFORM tenure_account.inherit_as_owner(setting.name);
+      EXCEPTION WHEN insufficient_privilege OR cant_change_runtime_param THEN
+        RAISE WARNING USING DETAIL = SQLERRM,
+          MESSAGE = 'the term''s account does not get the setting ' || setting.name,
+          HINT = 'Run GRANT SET ON PARAMETER for the role, or put the setting into PGOPTIONS.';
+      END;
     END;
   END LOOP;
+  -- "$user" now means the role, and the program may expect the standing account's schema.
+  IF to_regnamespace(quote_ident(fence.login)) IS NOT NULL THEN
+    path := replace(current_setting('search_path'), '"$user"', quote_ident(fence.login) || ', "$user"');
+    PERFORM set_config('search_path', path, false);
+    ALTER ROLE SESSION_USER SET search_path FROM CURRENT;
+  END IF;
   PERFORM set_config('role', fence.role, false);  -- a pooler may keep this connection
 END $$;
 
