@@ -10,8 +10,8 @@ BEGIN
   FOR one_name IN
     SELECT concat('FUNCTION ', oid::regprocedure) FROM pg_proc
     WHERE oid IN (SELECT tenure.own_functions()) AND proowner <> owner
-    UNION SELECT concat('TABLE ', oid::regclass) FROM pg_class
-    WHERE oid IN ('tenure.lock'::regclass, 'tenure.lease_namespace'::regclass) AND relowner <> owner
+    UNION SELECT 'TABLE tenure.lock' FROM pg_class
+    WHERE oid = 'tenure.lock'::regclass AND relowner <> owner
   LOOP
     EXECUTE concat('ALTER ', one_name, ' OWNER TO ', owner);
   END LOOP;

@@ -1,26 +1,29 @@
 -- A term has no namespace, so two namespaces with one lease name would end each other's terms.
 -- A job may also move to another namespace, which looks the same once its old pod is gone.
 
--- Unlogged, so that no publication includes it: a subscriber that lacks a table stops.
-IF to_regclass('tenure.lease_namespace') IS NULL THEN
-  CREATE UNLOGGED TABLE tenure.lease_namespace (lease text PRIMARY KEY, namespace text NOT NULL);
-END IF;
-GRANT SELECT ON tenure.lease_namespace TO PUBLIC;
+-- The namespace of each lease's last term. It is a column's comment, because a new table or column
+-- would stop logical subscribers, and would outlast the saved removal of an earlier release.
+CREATE OR REPLACE FUNCTION tenure.lease_namespaces() RETURNS jsonb LANGUAGE plpgsql AS $$
+BEGIN
+  RETURN coalesce(col_description('tenure.lease'::regclass, 1)::jsonb -> 'namespaces', '{}');
+EXCEPTION WHEN invalid_text_representation THEN
+  RETURN '{}';
+END $$;
 
 -- tenure exec calls this in the transaction that begins the terms. It refuses while the holder of
 -- another namespace is connected, and otherwise warns of the change.
 CREATE OR REPLACE FUNCTION tenure.claim_namespace(terms text, claimed text) RETURNS void
-LANGUAGE plpgsql SECURITY DEFINER SET search_path = pg_catalog, pg_temp AS $$
+LANGUAGE plpgsql SECURITY DEFINER SET search_path = pg_catalog, pg_temp SET lock_timeout = '2s' AS $$
 DECLARE
+  known  jsonb := tenure.lease_namespaces();
   one    record;
   pids   int[];
   remedy constant text := 'Give their leases different names, or each an account for each term.';
 BEGIN
   FOR one IN
-    SELECT l.name, l.generation, n.namespace
+    SELECT l.name, l.generation, known ->> l.name AS namespace
     FROM tenure.parse_terms(terms) t JOIN tenure.lease l ON l.name = t.lease
-    LEFT JOIN tenure.lease_namespace n ON n.lease = l.name
-    WHERE n.namespace IS DISTINCT FROM claimed ORDER BY l.name
+    WHERE known ->> l.name IS DISTINCT FROM claimed ORDER BY l.name
   LOOP
     PERFORM tenure.check_may_raise(one.name);
     IF one.namespace IS NOT NULL THEN
@@ -38,7 +41,12 @@ BEGIN
         MESSAGE = concat('the last term of ', one.name, ' was from the namespace ', one.namespace,
                          ', and this one is from ', claimed);
     END IF;
-    INSERT INTO tenure.lease_namespace VALUES (one.name, claimed)
-      ON CONFLICT (lease) DO UPDATE SET namespace = claimed;
+    known := known || jsonb_build_object(one.name, claimed);
+    BEGIN
+      EXECUTE 'COMMENT ON COLUMN tenure.lease.name IS ' ||
+              quote_literal(jsonb_build_object('namespaces', known));
+    EXCEPTION WHEN OTHERS THEN
+      NULL;  -- A lock or an event trigger must not stop the term. The next one tries again.
+    END;
   END LOOP;
 END $$;

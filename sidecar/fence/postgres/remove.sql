@@ -46,9 +46,6 @@ BEGIN
       PERFORM tenure.repair_replica_identity();
     END IF;
     DELETE FROM tenure.lease WHERE name = one_name;
-    IF to_regclass('tenure.lease_namespace') IS NOT NULL THEN
-      DELETE FROM tenure.lease_namespace WHERE lease = one_name;
-    END IF;
     IF to_regclass('tenure.lock') IS NOT NULL AND right(one_name, 2) = ':*' THEN
       DELETE FROM tenure.lock WHERE lock_group = left(one_name, -2);
     END IF;
@@ -72,9 +69,6 @@ BEGIN
       UNION SELECT to_regprocedure('tenure.guard_new_children()')) AS every (one));
     IF to_regclass('tenure.lock') IS NOT NULL THEN  -- earlier installations lack it
       DROP TABLE tenure.lock;
-    END IF;
-    IF to_regclass('tenure.lease_namespace') IS NOT NULL THEN
-      DROP TABLE tenure.lease_namespace;
     END IF;
   EXCEPTION WHEN insufficient_privilege OR dependent_objects_still_exist THEN
     RAISE NOTICE USING MESSAGE = 'no table is guarded any more, but the schema tenure stays',

@@ -335,5 +335,5 @@ LANGUAGE sql STABLE AS $$
     'use_shard_count', 'expected_guards', 'is_installed', 'lost_guards', 'prepare_lease',
     'record_tables', 'recorded_tables', 'triggers_of', 'accept_replicated_row',
     'repair_replica_identity', 'check_replica_writer', 'guard_replica_role', 'queue_key',
-    'wait_to_write', 'claim_namespace')
+    'wait_to_write', 'claim_namespace', 'lease_namespaces')
 $$;
