@@ -81,8 +81,8 @@ SAMPLES = {
 NOT_IN_CI = {
     ("cluster", "CI has time for few real pods; `make cluster-test` runs it"): (
         "broken_pods", "by_hand", "chart_upgrade", "elector", "expiring_tokens", "fault_rounds",
-        "frozen_django", "images", "killed_container", "library_chart", "outages",
-        "renewed_credentials", "shards", "sidecar", "term_roll_out", "work_once",
+        "frozen_accounts", "frozen_django", "images", "killed_container", "library_chart",
+        "outages", "renewed_credentials", "shards", "sidecar", "term_roll_out", "work_once",
         "workloads_as_they_come",
     ),
     ("compat", "it builds every release; `make compat` runs it"): (

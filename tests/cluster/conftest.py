@@ -17,6 +17,7 @@ ROOT = TESTS.parent
 sys.path[:0] = [str(HERE)]
 sys.path += [str(TESTS / name) for name in ("apiserver", "harness", "charts", "fences", "compat")]
 
+import account_database  # noqa: E402
 import binaries  # noqa: E402
 import cluster as whole  # noqa: E402
 import debians  # noqa: E402
@@ -106,6 +107,9 @@ def programs(request):
     if any("earlier_release" in item.fixturenames for item in request.session.items):
         with contextlib.suppress(releases.Unavailable):  # that test is skipped
             releases.build(releases.WITHOUT_GRANTS[-1], "image")
+    if any("account_server" in item.fixturenames for item in request.session.items):
+        with contextlib.suppress(pytest.skip.Exception):  # only MySQL's tests are skipped
+            account_database.install_mysql()
     return found
 
 

@@ -29,6 +29,11 @@ UNFENCED = "Stale writes accepted by a table without a fence"
 BILLING = "A billing job is triggered twice and hit by a fault: invoices"
 DJANGO_FENCED = "A Django job is frozen, with `--fence postgres`"
 DJANGO_UNFENCED = "The same job without the fence"
+ACCOUNTS = {
+    (server, fenced): f"A job on {server} is frozen, with an account for each term"
+    if fenced else f"The same job on {server} without the fence"
+    for server in ("PostgreSQL", "MariaDB", "MySQL") for fenced in (True, False)
+}  # fmt: skip
 TERM_ROLL_OUT = "A client's term in a rollout: last write to the successor's first, median / worst"
 TERM_HAND_OVER = "The same in a `tenure hand-over`"
 SHARDS_CLIENT = "64 shards go through a rollout, a scale-out, a freeze and a node loss, in Python"
@@ -41,8 +46,9 @@ ROUNDS_SHARDS = "64 shards with one broken pod go through random faults"
 OUTCOMES = "Tests in this run"
 ROWS = (
     ROLL_OUT, NO_WORK, BROKEN, CUT_OFF, NO_POWER, ALL_CUT_OFF, FROZEN, STALE, UNFENCED, BILLING,
-    DJANGO_FENCED, DJANGO_UNFENCED, TERM_ROLL_OUT, TERM_HAND_OVER, SHARDS_CLIENT, SHARDS_EXEC,
-    KILLED_LEASE, KILLED_LOCK, KILLED_SHARDS, ROUNDS_TICKS, ROUNDS_SHARDS, OUTCOMES,
+    DJANGO_FENCED, DJANGO_UNFENCED, *ACCOUNTS.values(), TERM_ROLL_OUT, TERM_HAND_OVER,
+    SHARDS_CLIENT, SHARDS_EXEC, KILLED_LEASE, KILLED_LOCK, KILLED_SHARDS, ROUNDS_TICKS,
+    ROUNDS_SHARDS, OUTCOMES,
 )  # fmt: skip
 
 

@@ -151,6 +151,15 @@ def django():
     return layer.bytes(), {"Env": ["PATH=/usr/bin:/bin"], "WorkingDir": "/app"}
 
 
+def plain_bills():
+    """A program with drivers for PostgreSQL and MySQL, and no client program."""
+    layer = Layer()
+    layer.add_busybox()
+    layer.add_packages((*PYTHON, "python3-pymysql"))
+    layer.add(HERE / "plain_bills.py", "app/plain_bills.py")
+    return layer.bytes(), {"Env": ["PATH=/usr/bin:/bin"], "WorkingDir": "/app"}
+
+
 def own_tenure():
     layer = Layer()
     with tempfile.NamedTemporaryFile() as stripped:

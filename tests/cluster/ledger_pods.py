@@ -11,7 +11,7 @@ from collections.abc import Callable, Iterator
 from typing import Any
 
 import pytest
-from django_job import named, send
+from frozen_job import named, send
 from manifests import container, pod_template
 from pods import Pod, Shop
 from waiting import boot_now

@@ -1,6 +1,7 @@
 """Pods of the cluster: what they are told to run, and what is done to them."""
 
 import contextlib
+import functools
 import json
 import os
 import pathlib
@@ -235,12 +236,16 @@ class Pod:
 
     def freeze(self):
         """Every process of the pod stands still, as on a machine that is paused."""
-        self._set("FROZEN")
+        self.freezer()()
+
+    def freezer(self):
+        """A function that freezes the pod at once, with no request."""
+        return functools.partial(_set_state, self._group("freezer"), "FROZEN")
 
     def thaw(self):
         """The boot time just before it goes on."""
         resumed = boot_now_ns()
-        self._set("THAWED")
+        _set_state(self._group("freezer"), "THAWED")
         return resumed
 
     def kill(self, name):
@@ -296,10 +301,14 @@ class Pod:
         wanted = eventually(lambda: self.container(name).get("containerID"), pause=0.05)
         return _only(self._group(hierarchy).glob(f"**/{wanted.rpartition('/')[2]}"))
 
-    def _set(self, state):
-        file = self._group("freezer") / "freezer.state"
+
+def _set_state(group, state):
+    file = group / "freezer.state"
+    try:
         file.write_text(state)
-        eventually(lambda: file.read_text().strip() == state, 10, state)
+    except FileNotFoundError:
+        raise Gone from None
+    eventually(lambda: file.read_text().strip() == state, 10, state)
 
 
 def _only(found):

@@ -10,7 +10,7 @@ from typing import Any
 import figures
 import network
 import pytest
-from django_job import named, send
+from frozen_job import named, send
 from guarded_database import Database, serving
 from manifests import container, pod_template
 from pods import ASKS, Shop, deployment

@@ -21,8 +21,9 @@ import psycopg2
 import pymysql
 import pytest
 import store_server
-from guarded_database import DebianServer, Server18, Session
+from guarded_database import PREPARED, DebianServer, Server18, Session
 from mariadb_server import MariadbServer
+from postgresql_server import PostgresqlServer
 from process import BINARY, run
 
 STANDING = "standing-s3cret"
@@ -305,27 +306,38 @@ class MysqlAccounts(Accounts):
         self.admin.connection.close()
 
 
+def install_mysql():
+    if not mysql_server.PROGRAM.exists():
+        if not shutil.which("micromamba"):
+            pytest.skip("installing MySQL needs micromamba")
+        script = pathlib.Path(__file__).with_name("install_servers.sh")
+        subprocess.run([script, "mysql"], check=True, stdout=sys.stderr)
+
+
 @contextlib.contextmanager
-def serving(name, folder, logged=True):
-    """Yields a function that makes a database. With `logged`, the server logs every statement."""
-    logs = ["--general-log", "--general-log-file=general.log", "--log-bin=binary"] * logged
-    logs += ["--log-bin-trust-function-creators"]
+def serving(name, folder, logged=True, address=None):
+    """Yields a function that makes a database. With `logged`, the server logs every statement.
+    Except for postgres18, it also listens on `address`."""
+    options = ["--general-log", "--general-log-file=general.log", "--log-bin=binary"] * logged
+    options += ["--log-bin-trust-function-creators"]
+    postgres = [Server18 if name == "postgres18" else DebianServer]
+    if address:
+        options += [f"--bind-address=127.0.0.1,{address}"]
+        if name == "postgres15":
+            settings = {**PREPARED, "listen_addresses": f"127.0.0.1,{address}"}
+            postgres = [PostgresqlServer, "127.0.0.1", settings]
     if name == "mysql":
-        if not mysql_server.PROGRAM.exists():
-            if not shutil.which("micromamba"):
-                pytest.skip("installing MySQL needs micromamba")
-            script = pathlib.Path(__file__).with_name("install_servers.sh")
-            subprocess.run([script, "mysql"], check=True, stdout=sys.stderr)
-        server = mysql_server.MysqlServer(folder, logs)
+        install_mysql()
+        server = mysql_server.MysqlServer(folder, options)
         try:
             yield functools.partial(MysqlAccounts, server)
         finally:
             server.stop()
     elif name == "mariadb":
-        with store_server.running(MariadbServer, logs) as server:
+        with store_server.running(MariadbServer, options) as server:
             yield functools.partial(MysqlAccounts, server)
     else:
-        with store_server.running(Server18 if name == "postgres18" else DebianServer) as server:
+        with store_server.running(*postgres) as server:
             (server.log.parent / "data/pg_hba.conf").write_text(
                 "host all postgres all trust\nhost all all all scram-sha-256\n"
             )
