@@ -67,7 +67,8 @@ def test_the_account_has_the_settings_of_the_role_and_the_login(fenced_accounts)
 def test_a_custom_setting_and_the_logins_schema_carry_over(accounts):
     db = accounts
     db.admin(f"""
-        ALTER ROLE {db.login} SET app.tenant = 'a''b'; ALTER ROLE {db.login} SET temp_file_limit = 99;
+        ALTER ROLE {db.login} SET app.tenant = 'a''b';
+        ALTER ROLE {db.login} SET temp_file_limit = 99;
         CREATE SCHEMA {db.login} AUTHORIZATION {db.role}""")
     db.install()
     assert "does not get the setting app.tenant" in db.attempt(1).stderr
