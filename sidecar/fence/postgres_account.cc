@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "sidecar/base/text.h"
-#include "sidecar/config/verb_flags.h"
 #include "sidecar/fence/postgres_sql.h"
 
 namespace tenure::fence {

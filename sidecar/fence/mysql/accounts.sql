@@ -141,7 +141,8 @@ BEGIN
   END LOOP;
 END//
 
--- Ends the terms from `lowest` to just under `below`. The account of a definer stays, locked.
+-- Ends the terms under `below`. The account of a definer stays, locked. Those under `lowest` were
+-- locked by an earlier term, so none of their logins is under way.
 DROP PROCEDURE IF EXISTS tenure_account.end_terms//
 CREATE PROCEDURE tenure_account.end_terms(of_prefix BLOB, lowest BIGINT, below BIGINT UNSIGNED)
 SQL SECURITY INVOKER
@@ -156,9 +157,7 @@ BEGIN
     DECLARE EXIT HANDLER FOR NOT FOUND BEGIN END;
     LOOP
       FETCH older INTO account, account_name, recent;
-      IF recent THEN
-        CALL tenure_account.run(CONCAT('ALTER USER ', account, ' ACCOUNT LOCK'));
-      END IF;
+      CALL tenure_account.run(CONCAT('ALTER USER ', account, ' ACCOUNT LOCK'));
     END LOOP;
   END;
   CLOSE older;
