@@ -212,7 +212,8 @@ build_libpq() {
 
 # With MySQL's password methods built in.
 build_mariadb_connector() {
-  configure "$1" mariadb -DWITH_SSL=OPENSSL -DWITH_EXTERNAL_ZLIB=ON -DWITH_CURL=OFF \
+  configure "$1" mariadb -DWITH_SSL=OPENSSL -DWITH_EXTERNAL_ZLIB=ON \
+    -DWITH_CURL=OFF -DREMOTEIO_PLUGIN_TYPE=OFF -DAUTH_GSSAPI_PLUGIN_TYPE=OFF \
     -DWITH_UNIT_TESTS=OFF -DCMAKE_COMPILE_WARNING_AS_ERROR=OFF \
     -DCLIENT_PLUGIN_CACHING_SHA2_PASSWORD=STATIC -DCLIENT_PLUGIN_SHA256_PASSWORD=STATIC
   nice ninja -C "$work/build-mariadb" mariadbclient >&2
