@@ -157,7 +157,15 @@ def test_a_clean_exit_leaves_nothing(group):
     one, two = group.member("one"), group.member("two")
     lock = group.held(one, "a")
     one.terminate()
-    eventually(lambda: group.lock(one, "b", "wait=0").read() == (503, "draining"))
+
+    def is_draining():
+        request = group.lock(one, "b", "wait=0")
+        answer = request.read()
+        if answer[0] == 200:  # before the signal was handled; it would hold up the exit
+            request.unlock()
+        return answer == (503, "draining")
+
+    eventually(is_draining)
     assert one.probe("/readyz").status == 503
     assert lock.ask().status == 200
     lock.unlock()
