@@ -99,12 +99,7 @@ class PostgresBegin {
         [&](const char* name) { return !Value(name).empty(); });
   }
 
-  // Without psql and PGPASSWORD, the command may have credentials of its own,
-  // and begin the term itself.
-  bool ReliesOnVariables() const {
-    return !step_.has_hook && NamesADatabase() &&
-           (!psql_.empty() || !Value("PGPASSWORD").empty());
-  }
+  bool ReliesOnVariables() const { return !step_.has_hook && NamesADatabase(); }
 
   Result<void> GoOn(const std::string& warning = "") {
     if (!warning.empty()) {
@@ -117,8 +112,8 @@ class PostgresBegin {
 
   // A proxy in the same pod may still be starting.
   Result<PostgresConnection> Connect() const {
-    const bool patient =
-        psql_.empty() && (needs_account_ || ReliesOnVariables());
+    const bool has_login = ReliesOnVariables() && !Value("PGPASSWORD").empty();
+    const bool patient = psql_.empty() && (needs_account_ || has_login);
     const Instant start = os::ReadClocks().instant;
     while (true) {
       auto server = PostgresConnection::Open(std::nullopt, timeout_);
@@ -132,15 +127,12 @@ class PostgresBegin {
     }
   }
 
+  // Without psql the command may retry, or have its own credentials, and begin
+  // the term itself.
   Result<void> WithoutConnection(const Error& error) {
-    if (!needs_account_) {
-      if (!psql_.empty()) return BeginWithPsql();
-      // Another driver may understand the variables, as with sslmode=no-verify.
-      if (!ReliesOnVariables() || error.code == ErrorCode::kInvalidArgument) {
-        return GoOn(error.message);
-      }
-    }
-    return Fail(error.code, error.message + kCheckVariables);
+    const std::string problem = error.message + kCheckVariables;
+    if (needs_account_) return Fail(error.code, problem);
+    return psql_.empty() ? GoOn(problem) : BeginWithPsql();
   }
 
   Result<void> BeginTriggerTerms(PostgresConnection* server) {

@@ -214,9 +214,9 @@ def test_a_term_that_cannot_begin_runs_nothing(accounts):
     assert f"tenure fence {db.STORE}" in db.refusal(1, **url)
     db.install()
     assert f"tenure fence {db.STORE}" in db.refusal(1, lease="biling")
-    said = db.refusal(1, **{db.PASSWORD: "wrong-s3cret"})
+    said = db.refusal(1, **url, **{db.PASSWORD: "wrong-s3cret"})
     assert db.PASSWORD in said and "s3cret" not in said
-    assert "HOST" in db.refusal(1, PGCONNECT_TIMEOUT="1", **{db.PORT: str(free_port())})
+    assert "HOST" in db.refusal(1, PGCONNECT_TIMEOUT="1", **url, **{db.PORT: str(free_port())})
     db.install(lease="reports")
     both = {"TENURE_ENCLOSING": "billing a b  reports a b  ", "TENURE_GENERATION_REPORTS": "2"}
     assert "can use only one" in db.refusal(1, **both)

@@ -95,6 +95,8 @@ def test_an_image_without_psql_begins_the_term(db, fenced, tmp_path):
     "variables",
     [
         {"PGUSER": "nobody"},
+        {"PGUSER": "nobody", "PGPASSWORD": "x"},
+        {"PGHOST": "/nowhere", "PGPASSWORD": "x", "PGCONNECT_TIMEOUT": "1"},
         {"PGUSER": "reader"},
         {"PGDATABASE": "postgres"},
         {"PGSSLMODE": "no-verify", "PGPASSWORD": "x"},
