@@ -29,6 +29,9 @@ const remedy = "in a pod, add the annotation tenure.dev/control; " +
 // not help. It does not match ErrNotHeld.
 type SetupError struct{ why string }
 
+// NewSetupError returns a *SetupError with this message, for an application's tests.
+func NewSetupError(message string) *SetupError { return &SetupError{message} }
+
 func (e *SetupError) Error() string { return e.why }
 
 var (

@@ -19,7 +19,13 @@ type BusyError struct {
 	why    notHeld
 }
 
-func (e *BusyError) Error() string { return string(e.why) }
+func (e *BusyError) Error() string {
+	if e.why == "" { // made by the application, as in a test
+		return "the key is busy"
+	}
+	return string(e.why)
+}
+
 func (e *BusyError) Unwrap() error { return ErrNotHeld }
 
 // HeldLock is a lock that this caller holds. A lock that ended stays ended.
@@ -95,6 +101,7 @@ func (c Control) Lock(ctx context.Context, key string, options ...LockOption) (*
 		return nil, err
 	}
 	term := beginGrant(ctx, granted, claim, keptUntilUnlocked)
+	term.fence = lockFence(claim.group(), key)
 	unlock := sync.OnceValue(func() error {
 		if term.whyLost() == nil {
 			term.hear(granted.query())

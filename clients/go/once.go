@@ -55,7 +55,10 @@ func (c Control) OnceWith(
 		return false, err
 	}
 	term := beginGrant(ctx, granted, claim, keptUntilUnlocked)
-	term.isRun = true
+	term.run, term.key = runID, wanted.key
+	if wanted.key != "" {
+		term.fence = lockFence(claim.group(), wanted.key)
+	}
 	succeeded := false
 	defer func() {
 		if !succeeded {
@@ -86,10 +89,16 @@ func OnceWith(ctx context.Context, runID string, work func(*Term) error, options
 	return Control{}.OnceWith(ctx, runID, work, options...)
 }
 
+// ID is the id of the run, or "" for a term that is not a run's.
+func (t *Term) ID() string { return t.run }
+
+// Key is the key of a run by key, or "" for any other term.
+func (t *Term) Key() string { return t.key }
+
 // Complete states that the work of a run is done. The run is then recorded if the work
 // returns nil, even if it was told to stop. It panics on a term that is not from Once.
 func (t *Term) Complete() {
-	if !t.isRun {
+	if t.run == "" {
 		panic("tenure: Complete needs the term of a run; call it only in the work of Once")
 	}
 	t.completed.Store(true)

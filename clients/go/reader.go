@@ -6,7 +6,7 @@
 //		return err
 //	}
 //	defer term.Close()
-//	return bill(term) // each transaction passes term.Generation() to the fence
+//	return bill(term) // each transaction goes through term.Fenced
 //
 // Standard library only. Everything here may be shared by goroutines.
 package tenure

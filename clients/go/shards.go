@@ -153,7 +153,9 @@ func (c Control) Shards(ctx context.Context, count int, work func(*Shard) error)
 		next := sinceBoot() + betweenTerms
 		// Shards outlast ctx while they drain.
 		term := newTerm(context.WithoutCancel(ctx), granted.subject, granted.query, claim)
-		joined := &worker{grant: granted, term: term, count: count, work: work, shards: map[int]*Shard{}}
+		joined := &worker{
+			grant: granted, term: term, group: claim.group(), count: count, work: work, shards: map[int]*Shard{},
+		}
 		joined.serve(ctx)
 		leaving.Add(1)
 		go func() { // hung work must not delay the next join
@@ -174,6 +176,7 @@ func Shards(ctx context.Context, count int, work func(*Shard) error) error {
 type worker struct {
 	grant   *grant
 	term    *Term
+	group   string
 	count   int
 	work    func(*Shard) error
 	running sync.WaitGroup
@@ -269,6 +272,7 @@ func (w *worker) update(listed listedShard, claim Claim) {
 		number: listed.Shard, count: w.count, grant: granted,
 		term: newTerm(w.term.ctx, fmt.Sprint("shard ", listed.Shard), granted.query, claim),
 	}
+	shard.term.fence = shardFence(w.group, listed.Shard, w.count)
 	shard.ctx, shard.stop = context.WithCancelCause(shard.term.ctx)
 	// A grant that is listed after its unlock is only unlocked again.
 	if listed.Draining || known {

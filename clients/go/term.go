@@ -25,11 +25,12 @@ type termState struct {
 	lost    error // the first reason; Close and the caller's context are none
 	holder  string
 	lease   string
+	fence   *fence
 
 	subject   string // for the log
 	silent    bool   // the term is being left or handed over, so its end is no loss to log
 	grace     *grace
-	isRun     bool
+	run, key  string // "" where they do not apply
 	completed atomic.Bool
 }
 
@@ -37,7 +38,7 @@ func newTerm(ctx context.Context, subject string, query func() Claim, claim Clai
 	ctx, end := context.WithCancelCause(ctx)
 	return &Term{&termState{
 		query: query, ctx: ctx, end: end, claim: claim, holder: claim.holder, lease: claim.lease,
-		subject: subject,
+		subject: subject, fence: leaseFence(claim.lease),
 	}}
 }
 

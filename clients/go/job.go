@@ -1,0 +1,101 @@
+package tenure
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log"
+	"time"
+)
+
+const (
+	longestPeriod      = 366 * day
+	shortestJobTimeout = time.Minute
+)
+
+// Job is work that runs once in each period, however many replicas call it. OncePer
+// makes one. It implements the Job interface of robfig/cron.
+type Job struct {
+	control Control
+	period  time.Duration
+	key     string
+	work    func(Run) error
+	jobOptions
+}
+
+// JobOption changes a Job.
+type JobOption func(*jobOptions)
+
+type jobOptions struct {
+	zone *time.Location
+	stop context.Context
+}
+
+// InZone counts periods of more than an hour on the clock of this time zone instead of UTC.
+// In an image without zone files, time.LoadLocation needs an import of time/tzdata.
+func InZone(zone *time.Location) JobOption {
+	return func(options *jobOptions) { options.zone = zone }
+}
+
+// StopWith sets the context of Job.Run. Its end cancels the wait, or ends the run's term.
+func StopWith(ctx context.Context) JobOption {
+	return func(options *jobOptions) { options.stop = ctx }
+}
+
+// OncePer declares a job that runs once in each period, in any pod of the group. It is
+// Once by key, with the current tick as the run id. The period must not be longer than
+// the shortest gap between two firings of the schedule. A Timeout of 0 stands for the
+// period, or a minute if that is longer.
+//
+// OncePer contacts no sidecar. Its error is a *SetupError.
+func (c Control) OncePer(
+	period time.Duration, key string, work func(Run) error, options ...JobOption,
+) (*Job, error) {
+	chosen := jobOptions{zone: time.UTC, stop: context.Background()}
+	for _, option := range options {
+		if option == nil {
+			return nil, errNilOption
+		}
+		option(&chosen)
+	}
+	switch {
+	case period < time.Second || period > longestPeriod || period%time.Second != 0:
+		return nil, &SetupError{fmt.Sprintf(
+			"the period must be whole seconds from 1s to 366 days, such as time.Hour; found %v", period)}
+	case work == nil:
+		return nil, errNilWork
+	case chosen.zone == nil:
+		return nil, &SetupError{"the time zone must not be nil: check the error of time.LoadLocation, " +
+			"and import time/tzdata if the image has no zone files"}
+	case chosen.stop == nil:
+		return nil, &SetupError{"the context must not be nil: leave out StopWith"}
+	case c.Lease != "":
+		return nil, &SetupError{"a job runs by key and needs no lease: leave out Control.Lease"}
+	}
+	if err := checkKey(key); err != nil {
+		return nil, err
+	}
+	if c.Timeout == 0 {
+		c.Timeout = max(period, shortestJobTimeout)
+	}
+	return &Job{control: c, period: period, key: key, work: work, jobOptions: chosen}, nil
+}
+
+// OncePer is Control{}.OncePer(period, key, work, options...).
+func OncePer(period time.Duration, key string, work func(Run) error, options ...JobOption) (*Job, error) {
+	return Control{}.OncePer(period, key, work, options...)
+}
+
+// Do runs the work unless the current tick is recorded as done. Its results are those of Once.
+func (j *Job) Do(ctx context.Context) (bool, error) {
+	work := func(term *Term) error { return j.work(term) }
+	return j.control.OnceWith(ctx, tickID(time.Now(), j.period, j.zone), work, ByKey(j.key))
+}
+
+// Run is Do for a scheduler that takes no result. It logs the error, unless that is the
+// program's own stop.
+func (j *Job) Run() {
+	if _, err := j.Do(j.stop); err != nil && !errors.Is(err, context.Cause(j.stop)) {
+		log.Printf("tenure: job %q failed: %v", j.key, err)
+	}
+}
