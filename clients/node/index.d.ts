@@ -3,11 +3,12 @@ export class NotHeld extends Error {}
 
 /** Somebody else has the lock. Any other NotHeld from `lock` leaves that unknown. */
 export class Busy extends NotHeld {
+  constructor(message?: string, holder?: string);
   /** The identity of the sidecar that holds it; '' if that is not known. */
   readonly holder: string;
 }
 
-/** The sidecar is missing something or refuses the request; the message names the remedy. */
+/** The sidecar or the fence is missing something or refuses the request; the message names the remedy. */
 export class SetupError extends RangeError {}
 
 /** One answer, good for as long as the sidecar said. */
@@ -23,11 +24,56 @@ export class Claim {
   msLeft(): number;
 }
 
+/** A Client, PoolClient or Pool of node-postgres. A test double of a Handle can take any other. */
+export interface Database {
+  query(text: string, values?: any[]): Promise<unknown>;
+}
+
+/** The client that a Pool checks out; for any other Database, itself. */
+export type ClientOf<D> =
+  // The second signature lets TypeScript infer from the first of the Pool's two.
+  D extends { totalCount: number; connect(): Promise<infer C>; connect(callback: never): void } ? C : D;
+
+/** What a term, run, lock and shard have in common. A unit test can implement it. */
+export interface Handle {
+  /** The fencing token for a write that begins now. Rejects with NotHeld. */
+  generation(options?: AbortOptions): Promise<number>;
+  /** What a fence asks for beside the generation. */
+  readonly holder: string;
+  /** Aborted when the work must stop. */
+  readonly signal: AbortSignal;
+  /**
+   * Runs `block` in one transaction behind the PostgreSQL trigger fence, commits, and returns
+   * its result. The first call begins the term. If `block` fails, it rolls back.
+   *
+   * Rejects with NotHeld if the holder is stale, with a SetupError if the fence is not
+   * installed, and with a TypeError if the client is already in a transaction.
+   */
+  fenced<D extends Database, T>(database: D, block: (client: ClientOf<D>) => T | Promise<T>): Promise<T>;
+}
+
+export interface RunHandle extends Handle {
+  /** The run id; under `oncePer`, the tick. */
+  readonly id: string;
+  /** Undefined for a run under a lease. */
+  readonly key?: string | undefined;
+  complete(): void;
+}
+
+export interface LockHandle extends Handle {
+  readonly key: string;
+}
+
+export interface ShardHandle extends Handle {
+  readonly number: number;
+  readonly count: number;
+}
+
 /**
  * From when this pod was found to hold the lease until it may hold it no more. A term
  * that ended stays ended.
  */
-export class Term {
+export class Term implements Handle {
   protected constructor();
   /**
    * What to attach to a write that begins now. Asks the sidecar each time, which takes a
@@ -42,11 +88,15 @@ export class Term {
   readonly signal: AbortSignal;
   /** Ends the term; the pod keeps the lease for some seconds. `held` does so after `work`. */
   leave(): void;
+  /** See {@link Handle.fenced}. */
+  fenced<D extends Database, T>(database: D, block: (client: ClientOf<D>) => T | Promise<T>): Promise<T>;
 }
 
 /** The term of a run. */
-export class Run extends Term {
+export class Run extends Term implements RunHandle {
   private constructor();
+  readonly id: string;
+  readonly key?: string | undefined;
   /**
    * Declares that the work is done, so that its return is recorded even though it was told to
    * stop. An error still fails the run, and a run that was lost is not recorded.
@@ -55,7 +105,7 @@ export class Run extends Term {
 }
 
 /** A lock that this caller holds. A lock that ended stays ended. */
-export class Lock {
+export class Lock implements LockHandle {
   private constructor();
   /** As a Term's. */
   generation(options?: AbortOptions): Promise<number>;
@@ -64,10 +114,12 @@ export class Lock {
   readonly key: string;
   /** Aborted when the lock is lost or unlocked; its reason is a NotHeld. */
   readonly signal: AbortSignal;
+  /** See {@link Handle.fenced}. */
+  fenced<D extends Database, T>(database: D, block: (client: ClientOf<D>) => T | Promise<T>): Promise<T>;
 }
 
 /** A shard that this pod holds. */
-export class Shard {
+export class Shard implements ShardHandle {
   private constructor();
   /**
    * As a Term's, but it waits about 10 s for a slow sidecar. It stays valid while the shard
@@ -81,6 +133,8 @@ export class Shard {
   readonly count: number;
   /** Aborted when the work must stop, because the shard drains or is lost. */
   readonly signal: AbortSignal;
+  /** See {@link Handle.fenced}. It still works while the shard drains. */
+  fenced<D extends Database, T>(database: D, block: (client: ClientOf<D>) => T | Promise<T>): Promise<T>;
 }
 
 export interface AbortOptions {
@@ -110,6 +164,15 @@ export interface OnceOptions extends HeldOptions, ControlOptions {
   lease?: string | undefined;
   /** A process that is frozen, or whose event loop is blocked, for a lease duration loses the run. */
   lapse?: boolean;
+}
+
+export interface OncePerOptions extends ControlOptions {
+  /** Default: the name of the function. */
+  key?: string | undefined;
+  /** An IANA name. It places the ticks of periods longer than an hour. Default: UTC. */
+  timeZone?: string | undefined;
+  /** How long a call waits for another caller. Default: the period, and at least a minute. */
+  timeoutMs?: number;
 }
 
 export interface LockOptions extends ControlOptions {
@@ -174,6 +237,17 @@ export function once(
   work: (run: Run) => unknown,
   options?: OnceOptions,
 ): Promise<boolean>;
+/**
+ * Declares a job for a scheduler. Each call of the job is a `once` by key, whose id is the
+ * current tick of `period`, such as '90m' or '1d'. Throws for a wrong period, function or option.
+ *
+ * The job ignores its arguments. It logs a failure, and its rejection counts as handled.
+ */
+export function oncePer(
+  period: string,
+  work: (run: RunHandle) => unknown,
+  options?: OncePerOptions,
+): () => Promise<boolean>;
 /**
  * Takes the lock `key`, calls `work`, unlocks, and returns the result of `work`. It excludes
  * all other callers in the group, also in this process, and is not reentrant.

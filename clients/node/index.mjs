@@ -24,6 +24,7 @@ export const Reader = tenure.Reader;
 export const held = tenure.held;
 export const eachTerm = tenure.eachTerm;
 export const once = tenure.once;
+export const oncePer = tenure.oncePer;
 export const lock = tenure.lock;
 export const shards = tenure.shards;
 export const ask = tenure.ask;

@@ -3,6 +3,7 @@
 'use strict';
 
 const { Claim, NotHeld, SetupError } = require('./claim.cjs');
+const { oncePer } = require('./job.cjs');
 const { Busy, Lock, lock } = require('./lock.cjs');
 const { Run, once } = require('./once.cjs');
 const { Reader } = require('./reader.cjs');
@@ -30,5 +31,5 @@ const watch = (lease, options) => new Reader(lease).watch(options);
 
 module.exports = {
   NotHeld, Busy, SetupError, Claim, Term, Run, Lock, Shard, Reader,
-  held, eachTerm, once, lock, shards, ask, watch,
+  held, eachTerm, once, oncePer, lock, shards, ask, watch,
 };

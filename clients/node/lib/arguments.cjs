@@ -28,6 +28,7 @@ const TYPES = {
   lease: STRING,
   release: BOOLEAN,
   signal: ['an AbortSignal', (value) => value === null || typeof value.aborted === 'boolean'],
+  timeZone: STRING,
   timeoutMs: MILLISECONDS,
 };
 
@@ -86,4 +87,14 @@ function checkKey(key) {
   }
 }
 
-module.exports = { checkArguments, checkKey, checkOptions, checkType, refuseGenerator };
+/**
+ * Also makes the check that checkKey() leaves to the sidecar.
+ * @param {string} key
+ */
+function checkKeyBytes(key) {
+  checkKey(key);
+  const bytes = Buffer.byteLength(key);
+  if (bytes > LONGEST_KEY) throw new RangeError(`the key must be 1 to ${LONGEST_KEY} bytes of UTF-8, not ${bytes}`);
+}
+
+module.exports = { checkArguments, checkKey, checkKeyBytes, checkOptions, checkType, refuseGenerator };

@@ -31,7 +31,7 @@ class Lock extends Term {
    * @param {AbortSignal} [signal]
    */
   constructor(key, grant, answer, signal) {
-    super({ grant, callerUnlocks: true, subject: `the lock '${key}'` }, answer, signal);
+    super({ grant, key, callerUnlocks: true, subject: `the lock '${key}'` }, answer, signal);
     this.#key = key;
   }
 

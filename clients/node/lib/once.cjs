@@ -20,6 +20,29 @@ const USE_KEY = "a run needs its pod's lease; pass the option key to run it in a
 const completed = new WeakSet();
 
 class Run extends Term {
+  #id;
+  #key;
+
+  /**
+   * @param {string} id
+   * @param {Grant} grant
+   * @param {import('./claim.cjs').Answer} answer
+   * @param {Options} options
+   */
+  constructor(id, grant, answer, { key, signal }) {
+    super({ grant, key, callerUnlocks: true, isRun: true, subject: `the run ${id}` }, answer, signal);
+    this.#id = id;
+    this.#key = key;
+  }
+
+  get id() {
+    return this.#id;
+  }
+
+  get key() {
+    return this.#key;
+  }
+
   complete() {
     completed.add(this);
   }
@@ -64,8 +87,7 @@ async function once(runId, work, options = {}) {
   checkArguments('once()', work, options, ['key', 'lease', 'timeoutMs', 'signal', 'lapse', 'controlSocket']);
   const { answer, grant } = await acquireRun(runId, options);
   if (!grant) return false;
-  const source = { grant, callerUnlocks: true, isRun: true, subject: `the run ${runId}` };
-  const run = new Run(source, answer, options.signal);
+  const run = new Run(runId, grant, answer, options);
   try {
     refuseGenerator(await work(run));
     if (!completed.has(run)) run.signal.throwIfAborted();

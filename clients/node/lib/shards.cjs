@@ -4,6 +4,7 @@
 const { checkArguments, checkType } = require('./arguments.cjs');
 const { Claim, NotHeld, msLeft } = require('./claim.cjs');
 const { controlPath, notGranted, retryPolicy } = require('./control.cjs');
+const { Fence } = require('./fence.cjs');
 const { Grant, targetOf } = require('./grant.cjs');
 const { log, reminder } = require('./log.cjs');
 const { Term } = require('./term.cjs');
@@ -105,13 +106,16 @@ class ShardRun {
 
 class Shard {
   #run;
+  #fence;
 
   /**
    * @param {ShardRun} run
    * @param {number} count
+   * @param {string} group
    */
-  constructor(run, count) {
+  constructor(run, count, group) {
     this.#run = run;
+    this.#fence = new Fence(this, 'shard', [group, run.listed.shard, count]);
     this.number = run.listed.shard;
     this.count = count;
     this.holder = run.listed.holder;
@@ -131,6 +135,14 @@ class Shard {
       await pause(BETWEEN_QUERIES_MS, signal);
     }
     throw new NotHeld(run.lost);
+  }
+
+  /**
+   * @param {unknown} database
+   * @param {import('./fence.cjs').Block} block
+   */
+  fenced(database, block) {
+    return this.#fence.transact(database, block);
   }
 }
 
@@ -164,7 +176,7 @@ async function serve({ path, count, work, running, signal }, grant, joined) {
       runs.set(listed.shard, run);
       // A grant that is listed after its unlock is only unlocked again.
       if (listed.draining || last?.listed.grant === listed.grant) run.stop();
-      const done = run.run(work, new Shard(run, count), running);
+      const done = run.run(work, new Shard(run, count, answer.document.group), running);
       unfinished.add(done);
       done.then(() => unfinished.delete(done));
     }

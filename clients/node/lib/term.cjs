@@ -3,6 +3,7 @@
 
 const { Claim, NotHeld, TOO_LATE, msLeft } = require('./claim.cjs');
 const { Cues } = require('./cues.cjs');
+const { Fence } = require('./fence.cjs');
 const { log } = require('./log.cjs');
 const { ANSWER_WITHIN_MS, NO_ANSWER, TICKS } = require('./sidecar.cjs');
 const { nowMs, onAbort, unlessAborted } = require('./time.cjs');
@@ -12,9 +13,10 @@ const { nowMs, onAbort, unlessAborted } = require('./time.cjs');
 /**
  * A grant, or the status of a sidecar that gave none. With `callerUnlocks`, the grant
  * outlasts the term. `observe` gets the answer to each poll of the grant. `subject` names
- * it in the log, unless `expectsEnd` says that the caller has asked for its end.
+ * it in the log, unless `expectsEnd` says that the caller has asked for its end. `key` is that of a lock
+ * or of a run by key.
  * @typedef {{grant: import('./grant.cjs').Grant, callerUnlocks?: boolean, subject?: string,
- *   isRun?: boolean, expectsEnd?: () => boolean, observe?: (answer: Answer) => void}} GrantSource
+ *   key?: string, isRun?: boolean, expectsEnd?: () => boolean, observe?: (answer: Answer) => void}} GrantSource
  * @typedef {GrantSource | {sidecar: Sidecar}} Source
  */
 
@@ -29,6 +31,7 @@ class Term {
   #expectsEnd;
   #isRun;
   #answer;
+  #fence;
   /** @type {Answer | undefined} the last response whose expiry was put off */
   #extended;
   #lost = ''; // why; an abort or leaving is no loss
@@ -51,6 +54,9 @@ class Term {
     this.#subject = ('grant' in source && source.subject) || `the lease ${answer.lease}`;
     this.#expectsEnd = 'grant' in source ? source.expectsEnd : undefined;
     this.#answer = answer;
+    this.#fence = 'grant' in source && source.key
+      ? new Fence(this, 'lock', [answer.document.group, source.key])
+      : new Fence(this, 'lease', [answer.lease]);
     this.#isRun = 'grant' in source && source.isRun;
     if (this.#isRun) this.#checkRunExpiry();
     else this.#checkExpiry();
@@ -78,6 +84,14 @@ class Term {
     this.#hear(answer);
     this.signal.throwIfAborted();
     return new Claim(answer).generation();
+  }
+
+  /**
+   * @param {unknown} database
+   * @param {import('./fence.cjs').Block} block
+   */
+  fenced(database, block) {
+    return this.#fence.transact(database, block);
   }
 
   /**

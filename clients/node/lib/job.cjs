@@ -1,0 +1,65 @@
+// Scheduled jobs that run once for each tick. index.d.ts describes them.
+'use strict';
+
+const { checkArguments, checkKeyBytes } = require('./arguments.cjs');
+const { once } = require('./once.cjs');
+const { parsePeriod, tickId, wallClock } = require('./tick.cjs');
+
+/** @typedef {(run: import('./once.cjs').Run) => unknown} Work */
+/**
+ * @typedef {import('./reader.cjs').Options &
+ *   {key?: string, timeZone?: string | null, controlSocket?: string}} Options
+ */
+
+const SHORTEST_TIMEOUT_MS = 60_000;
+// JavaScript gives these names to functions that were not named, or whose source is hidden.
+const NO_NAME = /^(|anonymous|default|bound .*)$/;
+
+/** @type {Map<string, string>} the source of the function behind each derived key */
+const sources = new Map();
+
+/** @param {Work} work */
+function deriveKey(work) {
+  const { name } = work;
+  if (NO_NAME.test(name)) {
+    throw new TypeError('the work of oncePer() is anonymous or bound: name the function, or pass the option key');
+  }
+  const source = String(work);
+  if ((sources.get(name) ?? source) !== source) {
+    throw new RangeError(`two different functions are named '${name}', and would skip each other's ticks: ` +
+      'rename one, or pass the option key');
+  }
+  sources.set(name, source);
+  return name;
+}
+
+/**
+ * @param {string} period
+ * @param {Work} work
+ * @param {Options} options
+ * @returns {() => Promise<boolean>}
+ */
+function oncePer(period, work, options = {}) {
+  const seconds = parsePeriod(period);
+  checkArguments('oncePer()', work, options, ['key', 'timeZone', 'timeoutMs', 'signal', 'controlSocket']);
+  if (work.length > 1) {
+    throw new TypeError('the work of oncePer() gets only the run, and arguments are not part of the key: ' +
+      'declare one job with its own key for each set of arguments');
+  }
+  const { timeZone, timeoutMs = Math.max(seconds * 1000, SHORTEST_TIMEOUT_MS), signal, controlSocket } = options;
+  const toWall = wallClock(timeZone ?? 'UTC');
+  const key = options.key ?? deriveKey(work);
+  checkKeyBytes(key);
+  return () => {
+    const id = tickId(seconds, toWall, Date.now());
+    const ran = once(id, work, { key, timeoutMs, signal, controlSocket });
+    // node-cron 3 discards a rejection, and under setInterval an unhandled one ends the process.
+    ran.catch((error) => {
+      const stopped = signal?.aborted && error === signal.reason;
+      if (!stopped) console.error('tenure: the job %s failed for %s:', key, id, error);
+    });
+    return ran;
+  };
+}
+
+module.exports = { oncePer };
