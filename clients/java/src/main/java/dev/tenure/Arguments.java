@@ -7,6 +7,7 @@ import java.util.Objects;
 /** Checks the arguments of a call before any request is sent. */
 final class Arguments {
   private static final int LONGEST_KEY = 512; // bytes
+  private static final Duration LONGEST_PERIOD = Duration.ofDays(366);
 
   private Arguments() {}
 
@@ -20,6 +21,17 @@ final class Arguments {
       throw new IllegalArgumentException("the key must be 1 to " + LONGEST_KEY + " bytes of UTF-8");
     }
     return key;
+  }
+
+  static Duration period(Duration period) {
+    Objects.requireNonNull(period, "period");
+    if (period.getNano() != 0 || period.toSeconds() < 1 || period.compareTo(LONGEST_PERIOD) > 0) {
+      throw new IllegalArgumentException(
+          "the period must be whole seconds, from 1 second to " + LONGEST_PERIOD.toDays()
+              + " days, not " + period + ": pass the time between two runs, such as"
+              + " Duration.ofHours(1)");
+    }
+    return period;
   }
 
   /** A negative timeout has passed, like the time left until an earlier deadline. */

@@ -6,7 +6,8 @@ public final class Busy extends NotHeld {
 
   private final String holder;
 
-  Busy(String why, String holder) {
+  /** @param holder see {@link #holder()}. */
+  public Busy(String why, String holder) {
     super(why, "busy");
     this.holder = holder;
   }

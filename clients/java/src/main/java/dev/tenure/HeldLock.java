@@ -1,37 +1,47 @@
 package dev.tenure;
 
+import java.sql.Connection;
+import java.sql.SQLException;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 
 /** A lock that this caller holds. A lock that ended stays ended. May be shared by threads. */
-public final class HeldLock implements AutoCloseable {
-  private final String key;
+public final class HeldLock implements AutoCloseable, LockHandle {
   private final Grant grant;
   private final Term term;
   private boolean closed;
   private String lost; // why, once it is closed; null if it was held throughout
 
   HeldLock(String key, Grant grant, Claim claim) {
-    this.key = key;
     this.grant = grant;
-    this.term = new Term(grant, claim, Term.Use.LOCK);
+    this.term = new Term(grant, claim, Term.Use.LOCK, "", key);
   }
 
   /** What to attach to a write that begins now. Asks the sidecar each time. */
+  @Override
   public long generation() throws NotHeld {
     return term.generation();
   }
 
   /** What a fence asks for beside the generation. It differs for each grant. */
+  @Override
   public String holder() {
     return term.holder();
   }
 
+  @Override
   public String key() {
-    return key;
+    return term.key();
+  }
+
+  @Override
+  public <T, E extends Exception> T fencedResult(Connection connection, SqlFunction<T, E> work)
+      throws E, NotHeld, SQLException {
+    return term.fencedResult(connection, work);
   }
 
   /** Completed with the reason when the lock is lost or closed. */
+  @Override
   public CompletableFuture<String> ended() {
     return term.ended();
   }

@@ -6,13 +6,21 @@ public class NotHeld extends Exception {
 
   private final String reason;
 
-  NotHeld(String why) {
+  /** A loss without a keyword. */
+  public NotHeld(String why) {
     this(why, "");
   }
 
-  NotHeld(String why, String reason) {
+  /** @param reason see {@link #reason()}. */
+  public NotHeld(String why, String reason) {
     super(why);
     this.reason = reason;
+  }
+
+  /** @param cause such as a database's refusal. */
+  public NotHeld(String why, Throwable cause) {
+    super(why, cause);
+    this.reason = "";
   }
 
   /**

@@ -9,12 +9,12 @@ import java.util.Objects;
  */
 public final class RunOptions {
   final String key; // null: under the lease
-  final Duration timeout;
+  private final Duration timeout; // null: the call's default
   final boolean lapse;
 
-  /** A run under the lease, with no timeout, that does not lapse. */
+  /** A run that does not lapse. For {@code once}, it is under the lease and has no timeout. */
   public RunOptions() {
-    this(null, TenureControl.NO_LIMIT, false);
+    this(null, null, false);
   }
 
   private RunOptions(String key, Duration timeout, boolean lapse) {
@@ -34,6 +34,10 @@ public final class RunOptions {
   /** The longest wait for the run to begin. Zero is one try. */
   public RunOptions timeout(Duration timeout) {
     return new RunOptions(key, Objects.requireNonNull(timeout, "timeout"), lapse);
+  }
+
+  Duration timeoutOr(Duration fallback) {
+    return timeout == null ? fallback : timeout;
   }
 
   /** Whether another caller may take over when this process is frozen for a lease duration. */

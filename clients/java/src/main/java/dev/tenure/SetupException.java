@@ -1,17 +1,17 @@
 package dev.tenure;
 
-/** The pod or its sidecar is not set up for this call, so a retry cannot help. */
+/** The pod, its sidecar or the fence is not set up for this call, so a retry cannot help. */
 public final class SetupException extends IllegalArgumentException {
   private static final long serialVersionUID = 1;
 
   private final boolean sidecarTooOld;
 
-  SetupException(String message, Throwable cause) {
+  public SetupException(String message, Throwable cause) {
     super(message, cause);
     this.sidecarTooOld = false;
   }
 
-  SetupException(String message) {
+  public SetupException(String message) {
     this(message, false);
   }
 

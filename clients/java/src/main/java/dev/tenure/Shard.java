@@ -1,6 +1,8 @@
 package dev.tenure;
 
 import java.lang.System.Logger.Level;
+import java.sql.Connection;
+import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -13,7 +15,7 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.LockSupport;
 
 /** A shard that this pod holds. May be shared by threads. */
-public final class Shard {
+public final class Shard implements ShardHandle {
   static final String DRAINING = "the shard is draining";
 
   private static final long FIRST_BACKOFF_MS = 1000;
@@ -27,6 +29,7 @@ public final class Shard {
   final Reply.ListedShard listed;
   private final int count;
   private final Grant grant;
+  private final FencedResource resource;
   private final CompletableFuture<String> stopReason = new CompletableFuture<>();
   private final CountDownLatch stopped = new CountDownLatch(1);
   private final AtomicReference<String> lost = new AtomicReference<>();
@@ -34,18 +37,21 @@ public final class Shard {
   /** Completed when the work has returned and the shard is unlocked. */
   final CompletableFuture<Void> finished = new CompletableFuture<>();
 
-  Shard(Reply.ListedShard listed, int count, Grant grant) {
+  Shard(Reply.ListedShard listed, int count, Grant grant, FencedResource resource) {
     this.listed = listed;
     this.count = count;
     this.grant = grant;
+    this.resource = resource;
   }
 
   /** From 0 to count() - 1. */
+  @Override
   public int number() {
     return listed.number();
   }
 
   /** The number of shards in the group. */
+  @Override
   public int count() {
     return count;
   }
@@ -54,6 +60,7 @@ public final class Shard {
    * What to attach to a write that begins now. Asks the sidecar each time. It stays valid while the
    * shard drains, for a last checkpoint. It waits about 10 seconds for a slow sidecar.
    */
+  @Override
   public long generation() throws NotHeld {
     // All shards may ask at once, and a slow response must not cost a checkpoint.
     long until = Sidecar.msSinceBoot() + QUERY_FOR_MS;
@@ -72,11 +79,19 @@ public final class Shard {
   }
 
   /** What a fence asks for beside the generation. It differs for each grant. */
+  @Override
   public String holder() {
     return listed.holder();
   }
 
+  @Override
+  public <T, E extends Exception> T fencedResult(Connection connection, SqlFunction<T, E> work)
+      throws E, NotHeld, SQLException {
+    return new FencedTransaction(this, resource, connection).run(work);
+  }
+
   /** Whether the work must stop, because the shard drains or is lost. */
+  @Override
   public boolean isStopping() {
     return stopReason.isDone();
   }
@@ -90,6 +105,7 @@ public final class Shard {
   }
 
   /** Waits until the work must stop, for that long at most. Returns whether it must. */
+  @Override
   public boolean awaitStop(Duration timeout) throws InterruptedException {
     return stopped.await(TimeUnit.NANOSECONDS.convert(timeout), TimeUnit.NANOSECONDS);
   }

@@ -1,6 +1,8 @@
 package dev.tenure;
 
 import java.time.Duration;
+import java.time.ZoneId;
+import java.time.ZoneOffset;
 import java.util.function.Predicate;
 
 /**
@@ -8,7 +10,7 @@ import java.util.function.Predicate;
  *
  * <pre>
  * try (Term term = Tenure.held("billing")) {
- *   bill(term); // each transaction passes term.generation() to the fence
+ *   term.fenced(connection, sql -&gt; bill(sql));
  * }
  * </pre>
  *
@@ -49,6 +51,26 @@ public final class Tenure {
   public static <E extends Exception> boolean once(String runId, RunOptions options, Work<E> work)
       throws E, NotHeld, InterruptedException {
     return new TenureControl("").once(runId, options, work);
+  }
+
+  /** {@code oncePer(period, key, ZoneOffset.UTC, work)} */
+  public static <E extends Exception> boolean oncePer(Duration period, String key, RunWork<E> work)
+      throws E, NotHeld, InterruptedException {
+    return oncePer(period, key, ZoneOffset.UTC, work);
+  }
+
+  /** {@code oncePer(period, key, zone, new RunOptions(), work)} */
+  public static <E extends Exception> boolean oncePer(
+      Duration period, String key, ZoneId zone, RunWork<E> work)
+      throws E, NotHeld, InterruptedException {
+    return oncePer(period, key, zone, new RunOptions(), work);
+  }
+
+  /** {@code new TenureControl("").oncePer(period, key, zone, options, work)} */
+  public static <E extends Exception> boolean oncePer(
+      Duration period, String key, ZoneId zone, RunOptions options, RunWork<E> work)
+      throws E, NotHeld, InterruptedException {
+    return new TenureControl("").oncePer(period, key, zone, options, work);
   }
 
   /** {@code new TenureControl("").lock(key)} */

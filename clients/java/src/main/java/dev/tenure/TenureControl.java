@@ -1,6 +1,8 @@
 package dev.tenure;
 
 import java.time.Duration;
+import java.time.Instant;
+import java.time.ZoneId;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -14,6 +16,7 @@ public final class TenureControl {
   /** The largest holdAtLeast and holdAtMost of a lock. */
   public static final Duration LONGEST_HOLD = Duration.ofDays(366);
 
+  private static final Duration SHORTEST_TICK_TIMEOUT = Duration.ofMinutes(1);
   private static final long BETWEEN_JOINS_MS = 1000;
   private static final long NO_SIDECAR_MS = 30_000; // as in `tenure exec`
   private static final String WAIT_LONGER = "use a longer timeout";
@@ -74,7 +77,8 @@ public final class TenureControl {
     if (acquired.grant() == null) {
       return false;
     }
-    try (Term term = new Term(acquired.grant(), acquired.claim(), Term.Use.RUN)) {
+    String key = Objects.requireNonNullElse(options.key, "");
+    try (Term term = new Term(acquired.grant(), acquired.claim(), Term.Use.RUN, runId, key)) {
       work.run(term);
       checkFinished(term);
     } catch (Throwable failure) {
@@ -83,6 +87,33 @@ public final class TenureControl {
     }
     acquired.grant().recordSuccess();
     return true;
+  }
+
+  /**
+   * Runs {@code work} once for the current tick of {@code period}, in whichever replica calls
+   * first. This is {@link #once(String, RunOptions, Work)} by key, with the tick as the run id. A
+   * call that is slightly early belongs to the coming tick.
+   *
+   * @param period whole seconds, from 1 second to 366 days, and no longer than the shortest time
+   *     between two firings of the schedule.
+   * @param key names the job.
+   * @param zone the schedule's time zone. It only affects periods of more than an hour.
+   * @param options their timeout defaults to the period, or one minute if that is longer.
+   * @throws IllegalArgumentException for a bad period or key.
+   */
+  public <E extends Exception> boolean oncePer(
+      Duration period, String key, ZoneId zone, RunOptions options, RunWork<E> work)
+      throws E, NotHeld, InterruptedException {
+    Objects.requireNonNull(zone, "zone");
+    Objects.requireNonNull(work, "work");
+    String tick = Ticks.id(Arguments.period(period), zone, Instant.now());
+    RunOptions byKey = Objects.requireNonNull(options, "options").key(key);
+    if (options.key != null && !options.key.equals(key)) {
+      throw new IllegalArgumentException(
+          "the job has two keys, " + key + " and " + options.key + ": remove RunOptions.key()");
+    }
+    Duration timeout = period.compareTo(SHORTEST_TICK_TIMEOUT) > 0 ? period : SHORTEST_TICK_TIMEOUT;
+    return this.<E>once(tick, byKey.timeout(options.timeoutOr(timeout)), work::run);
   }
 
   /** Work that returns after it was told to stop may be half done. */
@@ -119,7 +150,7 @@ public final class TenureControl {
     Retry retry = new Retry(byKey ? "once() with a key" : "once()", "done");
     GrantRequest.Result result =
         GrantRequest.forRun(socket.sidecar(), subject, target, lapse)
-            .acquire(Arguments.timeoutMs(options.timeout), retry);
+            .acquire(Arguments.timeoutMs(options.timeoutOr(NO_LIMIT)), retry);
     if (result.grant() != null || result.claim().reason.equals("done")) {
       return result;
     }

@@ -1,5 +1,7 @@
 package dev.tenure;
 
+import java.sql.Connection;
+import java.sql.SQLException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executor;
@@ -10,7 +12,7 @@ import java.util.function.Supplier;
  * From when this pod was found to hold the lease until it may hold it no more. A term that
  * ended stays ended.
  */
-public final class Term implements AutoCloseable {
+public final class Term implements AutoCloseable, TermHandle, RunHandle {
   /** What a term is for, which decides who unlocks its grant. */
   enum Use {
     /** {@link #close()} unlocks. The program may never call it. */
@@ -34,6 +36,9 @@ public final class Term implements AutoCloseable {
   private final CompletableFuture<String> ended = new CompletableFuture<>();
   private final String holder;
   private final String lease;
+  private final String runId;
+  private final String key;
+  private final FencedResource resource;
   private final String description;
   private final Use use;
   private final Grace grace; // null unless it is a run
@@ -52,6 +57,9 @@ public final class Term implements AutoCloseable {
     this.grace = null;
     this.holder = claim.holder;
     this.lease = claim.lease;
+    this.runId = "";
+    this.key = "";
+    this.resource = FencedResource.lease(lease);
     this.claim = claim;
     follower.setDaemon(true);
     follower.start();
@@ -59,11 +67,21 @@ public final class Term implements AutoCloseable {
 
   /** Follows a grant. */
   Term(Grant grant, Claim claim, Use use) {
-    this(grant, claim, use, heard -> {});
+    this(grant, claim, use, "", "");
+  }
+
+  /** Follows the grant of a run or a lock. What it does not have is "". */
+  Term(Grant grant, Claim claim, Use use, String runId, String key) {
+    this(grant, claim, use, runId, key, heard -> {});
   }
 
   /** {@code observer} gets the answer to each poll of the grant. */
   Term(Grant grant, Claim claim, Use use, Consumer<Claim> observer) {
+    this(grant, claim, use, "", "", observer);
+  }
+
+  private Term(
+      Grant grant, Claim claim, Use use, String runId, String key, Consumer<Claim> observer) {
     boolean callerUnlocks = use != Use.HELD && use != Use.LOOP;
     this.description = grant.description;
     this.use = use;
@@ -73,6 +91,9 @@ public final class Term implements AutoCloseable {
     this.release = callerUnlocks ? () -> {} : grant::close;
     this.holder = claim.holder;
     this.lease = claim.lease;
+    this.runId = runId;
+    this.key = key;
+    this.resource = key.isEmpty() ? FencedResource.lease(lease) : FencedResource.lock(claim, key);
     this.claim = claim;
     // The program's callbacks get their own thread, so that the grant stays alive meanwhile.
     Executor callbacks = task -> SharedQuery.daemon(task).start();
@@ -89,6 +110,7 @@ public final class Term implements AutoCloseable {
    * What to attach to a write that begins now. Asks the sidecar each time, which takes a
    * second at most, or two beside other calls.
    */
+  @Override
   public long generation() throws NotHeld {
     if (!ended.isDone()) {
       Claim now = query.get();
@@ -101,13 +123,33 @@ public final class Term implements AutoCloseable {
   }
 
   /** What a fence asks for beside the generation. The same for the whole term. */
+  @Override
   public String holder() {
     return holder;
   }
 
   /** The name of the Lease; with slots, that of the slot; for a run by key, "". */
+  @Override
   public String lease() {
     return lease;
+  }
+
+  /** The id of a run; for any other term, "". */
+  @Override
+  public String id() {
+    return runId;
+  }
+
+  /** The key of a run by key; for any other term, "". */
+  @Override
+  public String key() {
+    return key;
+  }
+
+  @Override
+  public <T, E extends Exception> T fencedResult(Connection connection, SqlFunction<T, E> work)
+      throws E, NotHeld, SQLException {
+    return new FencedTransaction(this, resource, connection).run(work);
   }
 
   /**
@@ -116,6 +158,7 @@ public final class Term implements AutoCloseable {
    *
    * @throws IllegalStateException if this is not the term of a run.
    */
+  @Override
   public void complete() {
     if (use != Use.RUN) {
       throw new IllegalStateException("complete() is only for the term that once() passes");
@@ -128,6 +171,7 @@ public final class Term implements AutoCloseable {
   }
 
   /** Completed with the reason when the term ends, also by leaving. */
+  @Override
   public CompletableFuture<String> ended() {
     return ended.copy();
   }

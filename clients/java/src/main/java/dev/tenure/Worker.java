@@ -79,7 +79,7 @@ final class Worker {
     Set<String> granted = new HashSet<>();
     for (Reply.ListedShard listed : Reply.shardsIn(claim)) {
       granted.add(listed.grant());
-      update(listed);
+      update(listed, claim);
     }
     List<Shard> lost = new ArrayList<>();
     for (Shard shard : shards.values()) {
@@ -90,7 +90,7 @@ final class Worker {
     lost.forEach(shard -> shard.logLoss(LOST)); // last, because logging can block
   }
 
-  private void update(Reply.ListedShard listed) {
+  private void update(Reply.ListedShard listed, Claim claim) {
     Shard last = shards.get(listed.number());
     boolean known = last != null && last.listed.grant().equals(listed.grant());
     if (known && listed.draining()) {
@@ -104,7 +104,8 @@ final class Worker {
       replaced.removeIf(earlier -> earlier.finished.isDone());
       replaced.add(last);
     }
-    Shard shard = new Shard(listed, count, grant.shard(listed));
+    FencedResource resource = FencedResource.shard(claim, listed.number(), count);
+    Shard shard = new Shard(listed, count, grant.shard(listed), resource);
     // A grant that is listed after its unlock is only unlocked again.
     if (listed.draining() || known) {
       shard.stop(Shard.DRAINING);
