@@ -25,17 +25,9 @@ DRIVERS = {
     "java": JDBC,
     "shedlock": JDBC,
 }
-# Rejects a row unless its own transaction has passed the fence, which rewrites the fence's row.
-INVOICES = """
-CREATE TABLE invoice (customer text);
-CREATE FUNCTION require_fence() RETURNS trigger LANGUAGE plpgsql AS $$
-BEGIN
-  ASSERT EXISTS (SELECT FROM fence WHERE pg_xact_status(xmin::text::xid8) = 'in progress'),
-    'unfenced write';
-  RETURN NEW;
-END $$;
-CREATE TRIGGER fenced BEFORE INSERT ON invoice FOR EACH ROW EXECUTE FUNCTION require_fence();
-"""
+# With the resource, it accepts programs that call fence_pass as well as those that use `fenced`.
+GUARD = "fence", "postgres", "--lease", "billing", "--table", "invoice", "--resource", "invoices"
+TAKE_OVER = "SELECT fence_pass('invoices', 9007199254740991, 'later')"
 
 
 @pytest.fixture(scope="module")
@@ -57,7 +49,8 @@ def database(server):
     """The URL of a new database with the fence."""
     psql(server, "DROP DATABASE IF EXISTS billing WITH (FORCE)", "CREATE DATABASE billing")
     url = server.removesuffix("postgres") + "billing"
-    psql(url, (CLIENTS.parent / "examples/fences/postgresql/fence.sql").read_text(), INVOICES)
+    fence = (CLIENTS.parent / "examples/fences/postgresql/fence.sql").read_text()
+    psql(url, fence, "CREATE TABLE invoice (customer text)", run_tenure(*GUARD).stdout)
     return url
 
 
@@ -155,7 +148,7 @@ def test_the_program_raises_before_it_reads_and_fences_each_transaction(
         assert psql(database, "SELECT customer FROM invoice") == ["anna", "bert"]
 
     # A program that read first would fail for the missing table.
-    psql(database, "UPDATE fence SET fencing_token = fencing_token + 1000", "DROP TABLE invoice")
+    psql(database, TAKE_OVER, "ALTER TABLE invoice RENAME TO moved")
     done = run()
     assert done.returncode != 0
     assert "stale generation" in done.stderr
@@ -181,9 +174,9 @@ def test_the_once_program_bills_each_run_once_behind_the_fence(
     assert race("day:1", 3) == ["ran", "skipped", "skipped"]
     assert psql(database, "SELECT customer FROM invoice") == ["anna"]
 
-    psql(database, "UPDATE fence SET fencing_token = fencing_token + 1000")
+    psql(database, TAKE_OVER)
     assert "stale generation" in race("day:2", 1)[0]
-    psql(database, "DELETE FROM fence")
+    psql(database, "DELETE FROM fence", "UPDATE tenure.lease SET generation = NULL")
     assert race("day:2", 1) == ["ran"]  # the failed run was not recorded as done
 
     # As after a crash between the commit and the record.
