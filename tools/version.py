@@ -28,6 +28,7 @@ FIELDS = {
     "clients/java/pom.xml": r"^  <version>",
     "clients/node/package.json": r'^  "version": "',
     "clients/python/pyproject.toml": r'^version = "',
+    "clients/python/src/tenure/__init__.py": r'^__version__ = "',
     "clients/shedlock/README.md": r"^  <version>",
     "clients/shedlock/pom.xml": r"^  <version>",
     "docs/guides/install.md": r'name: tenure-lib, version: ">=',

@@ -1,13 +1,13 @@
 """Work only while this pod holds a Tenure lease, and know under which generation.
 
-    with tenure.held("billing") as term:
-        bill(term)  # each transaction passes term.generation() to the fence
+    with tenure.held("billing") as term, term.fenced(connection):
+        bill(connection)  # one transaction, which the database refuses to a stale holder
 
 README.md has a complete program. Standard library only. Everything here may be used from
 several threads and after a fork. tenure.aio is the same API for asyncio.
 
-This file may also be copied alone. It then has no once(), lock() or shards(), and its
-terms poll the sidecar, so a handover does not wait for them.
+This file may also be copied alone. It then has no once(), once_per(), lock(), shards() or
+fenced(), and its terms poll the sidecar, so a handover does not wait for them.
 """
 
 import contextlib
@@ -30,6 +30,7 @@ import weakref
 from collections.abc import Callable, Generator, Iterator
 from typing import Any, Generic, ParamSpec, TypeVar
 
+__version__ = "0.2.0"
 __all__ = [
     "Claim", "NotHeld", "Reader", "SetupError", "Term", "ask", "each_term", "held", "once", "watch",
 ]  # fmt: skip
@@ -138,6 +139,8 @@ class Term:
         self.ended = threading.Event()  # set when the term ends, also by leaving
         self.holder = claim.holder  # what a fence asks for beside the generation
         self.lease = claim.lease  # the Lease's name; with slots, that of the slot
+        self._fence_name = reader._fence_name or (claim.lease,)
+        self._has_begun = False  # in the database of fenced()
         self._reader = reader
         self._claim = claim
         self._stop = stop
@@ -170,6 +173,13 @@ class Term:
             if not self.ended.is_set():
                 return claim.generation()
         raise NotHeld(self._why)
+
+    def fenced(self, connection: _Value) -> contextlib.AbstractContextManager[_Value]:
+        """One transaction behind the PostgreSQL trigger fence, on an idle connection of psycopg2
+        or psycopg 3. It commits unless the block raises. Raises NotHeld for a stale holder, and
+        SetupError if the database lacks the fence."""
+        _check_package("fenced()")
+        return _fenced.fenced(self, self.generation, connection)
 
     def _hear(self, claim: Claim, expires: bool = True) -> None:
         """What an answer means for this term. Without one, what was told last is good
@@ -232,6 +242,7 @@ class _Source:
     _path = "/v1/generation"
     _address: str
     _query: str
+    _fence_name: tuple[str | int, ...] = ()  # the group and the key, if it is not a lease
 
     def _parse_claim(self, status: int, document: bytes, asked: float) -> Claim:
         return _read(status, document, asked)
@@ -610,6 +621,11 @@ if hasattr(os, "register_at_fork"):
     os.register_at_fork(after_in_child=_after_fork)
 
 
+def _check_package(call: str) -> None:
+    if not _HAS_GRANTS:
+        raise ImportError(f"{call} needs the whole tenure package, not this file alone: install it")
+
+
 def _check_type(name: str, value: object, kind: Any, wanted: str = "a str") -> None:
     if not isinstance(value, kind):
         raise TypeError(f"{name} must be {wanted}, not {type(value).__name__}")
@@ -808,8 +824,7 @@ def once(
     and it has not called complete(), or if the run cannot be recorded or was repeated. Raises
     SetupError for a bad id, an unknown lease, a pod without the control socket or the group,
     or a sidecar that is too old."""
-    if not _HAS_GRANTS:
-        raise ImportError("once() needs the whole tenure package, not this file alone: install it")
+    _check_package("once()")
     _check_work(work)
     _check_stop(stop)
     request = _grant_kinds.run_request(run_id, key, lease, timeout, lapse, control_socket)
@@ -827,13 +842,18 @@ def watch(lease: str = "") -> Iterator[Claim]:
 
 
 try:  # last, because these modules build on this one
-    from . import _grant_kinds, _granted_term, _run
+    from . import _fenced, _grant_kinds, _granted_term, _run
     from ._grant_kinds import Busy
+    from ._handles import Handle, LockHandle, RunHandle, ShardHandle, TermHandle
     from ._lock import Lock, lock
+    from ._once_per import once_per
     from ._run import Run
     from ._shards import Shard, shards
 
-    __all__ += ["Busy", "Lock", "Run", "Shard", "lock", "shards"]
+    __all__ += [
+        "Busy", "Handle", "Lock", "LockHandle", "Run", "RunHandle", "Shard", "ShardHandle",
+        "TermHandle", "lock", "once_per", "shards",
+    ]  # fmt: skip
     _HAS_GRANTS = True
 except ImportError:  # this file was copied alone
     _HAS_GRANTS = False

@@ -3,8 +3,10 @@
 import asyncio
 import contextlib
 from collections.abc import Awaitable, Callable
+from typing import TypeVar
 
 from tenure import BETWEEN_TERMS, CHECK_STOP_EVERY, Claim, _check_work, _now
+from tenure._aio_fenced import fenced
 from tenure._aio_grant import acquire, send, turns_for, unlock
 from tenure._aio_sidecar import query
 from tenure._assignment import (
@@ -20,12 +22,14 @@ from tenure._assignment import (
 from tenure._grant import FAILED, Grant, unlock_message
 from tenure._grant_kinds import JoinRequest
 
+_Value = TypeVar("_Value")
+
 
 class Shard(BaseShard):
     """A shard that this pod holds."""
 
-    def __init__(self, address: str, number: int, count: int, listed: Listed) -> None:
-        super().__init__(address, number, count, listed)
+    def __init__(self, grant: Grant, number: int, count: int, listed: Listed) -> None:
+        super().__init__(grant, number, count, listed)
         self.stopping = asyncio.Event()  # set when the shard drains or is lost
         self._cancels: asyncio.Task[None] | None = None  # on a loss
 
@@ -39,6 +43,10 @@ class Shard(BaseShard):
             ):
                 await asyncio.sleep(BETWEEN_QUERIES)
             return self._generation_of(claim)
+
+    def fenced(self, connection: _Value) -> contextlib.AbstractAsyncContextManager[_Value]:
+        """As Term.fenced(). It also works while the shard drains."""
+        return fenced(self, self.generation, connection)
 
     def _stop(self) -> None:
         self.stopping.set()

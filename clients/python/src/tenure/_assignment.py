@@ -88,12 +88,14 @@ class _ShardSource(_Source):
 class BaseShard:
     """One grant of a shard."""
 
-    def __init__(self, address: str, number: int, count: int, listed: Listed) -> None:
+    def __init__(self, grant: Grant, number: int, count: int, listed: Listed) -> None:
         self.number = number  # from 0 to count - 1
         self.count = count
         self.holder = listed.holder  # a fence compares it when generations are equal
+        self._fence_name: tuple[str | int, ...] = grant.group, number, count
+        self._has_begun = False  # in the database of fenced()
         self._listed = listed
-        self._source = _ShardSource(address, listed.grant)
+        self._source = _ShardSource(grant._address, listed.grant)
         self._why = ""  # once it is lost
         self._active = False  # until its work has returned and its unlock was sent
         self._rounds = 0  # how often it became active
@@ -174,7 +176,7 @@ class Assignment(Generic[_Shard]):
     """The shards of one worker grant."""
 
     def __init__(
-        self, grant: Grant, count: int, make: Callable[[str, int, int, Listed], _Shard]
+        self, grant: Grant, count: int, make: Callable[[Grant, int, int, Listed], _Shard]
     ) -> None:
         self.claim = grant.claim
         self.is_leaving = False
@@ -226,7 +228,7 @@ class Assignment(Generic[_Shard]):
         due = []
         for number, one in listed.items():
             if number not in self._shards:
-                self._shards[number] = self._make(self._grant._address, number, self._count, one)
+                self._shards[number] = self._make(self._grant, number, self._count, one)
             shard = self._shards[number]
             if one.draining or self.is_leaving:
                 shard._stop()

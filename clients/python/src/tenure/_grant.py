@@ -102,6 +102,7 @@ class Grant(_Source):
         self._address = address
         self._query = ""  # until it is granted
         self._creator = os.getpid()
+        self.group = ""  # unless it is a lease's
         self.claim = Claim()  # of the response that granted it
         self.connection = _socket_for(address)
         self.received = bytearray()  # on the connection; it outlasts a cancelled request
@@ -114,6 +115,9 @@ class Grant(_Source):
         if not isinstance(name, str) or not _ID.fullmatch(name):
             return False
         self._query = f"?grant={name}"
+        self.group = response.field("group") or ""
+        if key := response.field("key"):
+            self._fence_name = self.group, key
         self.claim = self._parse_claim(response.status, response.body, asked)
         self.connection.setblocking(False)
         return True
@@ -203,6 +207,8 @@ class Request:
     needs_query = False  # before the work begins
     lapse = "yes"  # the header Tenure-Lapse
     subject = "the lease"  # in messages
+    run_id = ""
+    run_key: str | None = None
     inspection = ""  # a target whose response shows what the request is waiting for
 
     def __init__(self, address: str, target: str, timeout: float) -> None:

@@ -252,6 +252,7 @@ def run_request(
         _check_key(key)
         request = _KeyRunRequest("/v1/once", {"key": key, "run": run_id}, timeout, control_socket)
     request.subject = f"the run {run_id}"
+    request.run_id, request.run_key = str(run_id), key
     request.lapse = "yes" if lapse else "unconfirmed"
     request.needs_query = True  # until then it may lapse
     return request

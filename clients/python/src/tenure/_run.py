@@ -29,8 +29,10 @@ MOST_TIMEOUTS = 3  # in a row, so that constant stalls do not hide a silent side
 class Run(GrantedTerm):
     """The term of a run."""
 
-    def __init__(self, grant: Grant, subject: str, stop: threading.Event | None) -> None:
-        self._name = subject
+    def __init__(self, grant: Grant, request: Request, stop: threading.Event | None) -> None:
+        self.id = request.run_id
+        self.key = request.run_key  # None under a lease
+        self._name = request.subject
         self._is_complete = False
         self._due = _now()  # when the follower's wait ends; waking late is a stall
         self._grace_until = 0.0
@@ -90,7 +92,7 @@ class Run(GrantedTerm):
 def run(request: Request, work: Callable[[Run], object], stop: threading.Event | None) -> bool:
     if not (grant := acquire(request, stop)):
         return False
-    term = Run(grant, request.subject, stop)
+    term = Run(grant, request, stop)
     try:
         _check_ran(work(term))
         if (why := term._why_unfinished()) and not term._is_complete:

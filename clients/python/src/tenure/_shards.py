@@ -1,8 +1,10 @@
 """tenure.shards() for threads."""
 
+import contextlib
 import threading
 import time
 from collections.abc import Callable
+from typing import TypeVar
 
 from . import (
     BETWEEN_TERMS,
@@ -25,17 +27,20 @@ from ._assignment import (
     poll_interval,
     shard_count,
 )
+from ._fenced import fenced
 from ._grant import FAILED, Grant, unlock_message
 from ._grant_kinds import JoinRequest
 from ._granted_term import acquire, send
 from ._turns import turns_for
 
+_Connection = TypeVar("_Connection")
+
 
 class Shard(BaseShard):
     """A shard that this pod holds."""
 
-    def __init__(self, address: str, number: int, count: int, listed: Listed) -> None:
-        super().__init__(address, number, count, listed)
+    def __init__(self, grant: Grant, number: int, count: int, listed: Listed) -> None:
+        super().__init__(grant, number, count, listed)
         self.stopping = threading.Event()  # set when the shard drains or is lost
 
     def generation(self) -> int:
@@ -48,6 +53,10 @@ class Shard(BaseShard):
             ):
                 time.sleep(BETWEEN_QUERIES)
             return self._generation_of(claim)
+
+    def fenced(self, connection: _Connection) -> contextlib.AbstractContextManager[_Connection]:
+        """As Term.fenced(). It also works while the shard drains."""
+        return fenced(self, self.generation, connection)
 
     def _stop(self) -> None:
         self.stopping.set()

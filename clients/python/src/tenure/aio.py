@@ -1,7 +1,7 @@
 """The client for asyncio. It uses no threads, and every wait can be cancelled.
 
-    async with tenure.aio.held("billing") as term:
-        await bill(term)  # each transaction passes `await term.generation()` to the fence
+    async with tenure.aio.held("billing") as term, term.fenced(connection):
+        await bill(connection)  # one transaction, which the database refuses to a stale holder
 
 A term belongs to the event loop that began it.
 """
@@ -16,9 +16,12 @@ from typing import Any, ParamSpec, TypeVar
 
 import tenure
 from tenure import Claim, NotHeld, SetupError, _aio_grant, _now
+from tenure._aio_fenced import fenced
+from tenure._aio_handles import Handle, LockHandle, RunHandle, ShardHandle, TermHandle
+from tenure._aio_once_per import once_per
 from tenure._aio_shards import Shard, shards
 from tenure._aio_sidecar import TICKS, Cues, query
-from tenure._grant import FAILED, MIN_POLL_INTERVAL, Grant
+from tenure._grant import FAILED, MIN_POLL_INTERVAL, Grant, Request
 from tenure._grant_kinds import (
     Busy,
     LockRequest,
@@ -29,13 +32,21 @@ from tenure._grant_kinds import (
 )
 
 __all__ = [
-    "Busy", "Claim", "Lock", "NotHeld", "Reader", "Run", "SetupError", "Shard", "Term",
-    "ask", "each_term", "held", "lock", "once", "shards", "watch",
+    "Busy", "Claim", "Handle", "Lock", "LockHandle", "NotHeld", "Reader", "Run", "RunHandle",
+    "SetupError", "Shard", "ShardHandle", "Term", "TermHandle",
+    "ask", "each_term", "held", "lock", "once", "once_per", "shards", "watch",
 ]  # fmt: skip
 
 _Value = TypeVar("_Value")
 _Result = TypeVar("_Result")
 _Arguments = ParamSpec("_Arguments")
+
+
+def _check_coroutine_function(work: Callable[..., object]) -> None:
+    tenure._check_work(work, awaited=True)
+    layers = work, inspect.unwrap(work), type(work).__call__
+    if not any(inspect.iscoroutinefunction(layer) for layer in layers):
+        raise TypeError("the work is a plain function: use tenure, not tenure.aio")
 
 
 class _Block(contextlib.AbstractAsyncContextManager[_Value]):
@@ -58,10 +69,7 @@ class _Block(contextlib.AbstractAsyncContextManager[_Value]):
     def __call__(
         self, work: Callable[_Arguments, Awaitable[_Result]]
     ) -> Callable[_Arguments, Coroutine[Any, Any, _Result]]:
-        tenure._check_work(work, awaited=True)
-        layers = work, inspect.unwrap(work), type(work).__call__
-        if not any(inspect.iscoroutinefunction(layer) for layer in layers):
-            raise TypeError("the work is a plain function: use tenure, not tenure.aio")
+        _check_coroutine_function(work)
 
         @functools.wraps(work)
         async def guarded(*arguments: _Arguments.args, **options: _Arguments.kwargs) -> _Result:
@@ -112,6 +120,8 @@ class Term:
         self.ended = asyncio.Event()  # set when the term ends, also by leaving
         self.holder = claim.holder  # a fence compares it when generations are equal
         self.lease = claim.lease  # the Lease's name; with slots, that of the slot
+        self._fence_name = sidecar._fence_name or (claim.lease,)
+        self._has_begun = False  # in the database of fenced()
         self._sidecar = sidecar
         self._claim = claim
         self._interruption = interruption
@@ -130,6 +140,11 @@ class Term:
         if self._interruption and self._interruption.task is asyncio.current_task():
             self._interruption.unschedule()  # it would interrupt the caller's rollback
         raise NotHeld(self._why)
+
+    def fenced(self, connection: _Value) -> contextlib.AbstractAsyncContextManager[_Value]:
+        """tenure.Term.fenced() for a connection of asyncpg or psycopg's AsyncConnection. After a
+        cancellation the connection is idle, or closed if a statement did not stop."""
+        return fenced(self, self.generation, connection)
 
     def _hear(self, claim: Claim, expires: bool = True) -> None:
         self._claim, why = tenure._continued(self._claim, claim, expires)
@@ -216,8 +231,10 @@ class _GrantedTerm(Term):
 class Run(_GrantedTerm):
     """The term of a run."""
 
-    def __init__(self, grant: Grant, subject: str, interruption: _Interruption | None) -> None:
-        self._name = subject
+    def __init__(self, grant: Grant, request: Request, interruption: _Interruption | None) -> None:
+        self.id = request.run_id
+        self.key = request.run_key  # None under a lease
+        self._name = request.subject
         self._is_complete = False
         super().__init__(grant, interruption)
 
@@ -419,7 +436,7 @@ async def once(
     if not (grant := await _aio_grant.acquire(request)):
         return False
     with contextlib.closing(grant):
-        term = Run(grant, request.subject, interruption if cancel else None)
+        term = Run(grant, request, interruption if cancel else None)
         cancellation = None
         try:
             await _perform_run(work, term, interruption)

@@ -1,0 +1,82 @@
+"""fenced() for asyncio."""
+
+import contextlib
+from collections.abc import AsyncIterator, Awaitable, Callable
+from typing import TypeVar
+
+from tenure import NotHeld
+from tenure._aio_session import Session
+from tenure._drivers import IN_TRANSACTION, reserved
+from tenure._fence import (
+    ENDED_EARLY,
+    IS_INTACT,
+    NOT_BEGUN,
+    Fence,
+    Fenceable,
+    Step,
+    may_be_takeover,
+    sqlstate,
+    taken_over,
+)
+
+_Connection = TypeVar("_Connection")
+
+
+def fenced(
+    handle: Fenceable, generation: Callable[[], Awaitable[int]], connection: _Connection
+) -> contextlib.AbstractAsyncContextManager[_Connection]:
+    session = Session(connection)
+    fence = Fence(handle, numbered=session.is_asyncpg)
+
+    async def begin_term() -> None:
+        statements = fence.to_begin(await generation())
+        await session.begin()
+        for statement in statements:
+            await session.execute(*statement)
+        await session.commit()
+        handle._has_begun = True
+
+    async def pass_fence() -> None:
+        statement = fence.to_pass(await generation())
+        await session.begin()
+        await session.execute(*statement)
+
+    async def open_transaction() -> None:
+        if not handle._has_begun:
+            await begin_term()
+        try:
+            await pass_fence()
+        except Exception as error:
+            if sqlstate(error) != NOT_BEGUN:  # as in a second database
+                raise
+            await session.roll_back(error)
+            await begin_term()
+            await pass_fence()
+
+    @contextlib.asynccontextmanager
+    async def transaction() -> AsyncIterator[_Connection]:
+        with reserved(connection):
+            if session.is_busy():
+                raise ValueError(IN_TRANSACTION)
+            step = Step.OPEN
+            try:
+                await open_transaction()
+                step = Step.BLOCK
+                yield connection
+                step = Step.CHECK
+                if not await session.execute(IS_INTACT):
+                    raise RuntimeError(ENDED_EARLY)
+                step = Step.COMMIT
+                await session.commit()
+            except BaseException as error:
+                is_suspect = may_be_takeover(error, step, session.is_closed())
+                await session.roll_back(error)
+                fence.explain(error, step)
+                if is_suspect:
+                    try:
+                        await generation()
+                    except NotHeld as loss:
+                        raise taken_over(loss) from error
+                raise
+
+    return transaction()

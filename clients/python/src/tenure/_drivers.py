@@ -1,0 +1,65 @@
+"""Recognizes the connections of PostgreSQL drivers, without importing one."""
+
+import contextlib
+import enum
+from collections.abc import Iterator
+
+
+class Driver(enum.Enum):
+    PSYCOPG2 = enum.auto()
+    PSYCOPG = enum.auto()
+    PSYCOPG_ASYNC = enum.auto()
+    ASYNCPG = enum.auto()
+
+
+IN_TRANSACTION = (
+    "the connection is already in a transaction, and fenced() must open its own: commit or roll "
+    "back first, do not nest fenced(), and give each thread or task its own connection"
+)
+
+_CLASSES = {
+    ("psycopg2", "connection"): Driver.PSYCOPG2,
+    ("psycopg", "Connection"): Driver.PSYCOPG,
+    ("psycopg", "AsyncConnection"): Driver.PSYCOPG_ASYNC,
+    ("asyncpg", "Connection"): Driver.ASYNCPG,
+    ("asyncpg", "PoolConnectionProxy"): Driver.ASYNCPG,
+}
+_AWAITED = Driver.PSYCOPG_ASYNC, Driver.ASYNCPG
+_FRAMEWORKS = {
+    "django": "with Django, write `with transaction.atomic(), lock.fenced(connection.connection):`",
+    "sqlalchemy": "with SQLAlchemy, pass `connection.connection.dbapi_connection`, where "
+    "`connection` is `engine.connect()` or `session.connection()`, and flush inside the block",
+}
+_users: dict[int, object] = {}  # by the id of each connection that is inside fenced()
+
+
+def driver_of(connection: object, awaited: bool) -> Driver:
+    """Raises TypeError unless it is a connection for threads, or with `awaited` for asyncio."""
+    kind = connection.__class__  # unlike type(), it sees through a tracing proxy
+    classes = [(base.__module__.partition(".")[0], base.__name__) for base in kind.__mro__]
+    driver = next((_CLASSES[one] for one in classes if one in _CLASSES), None)
+    if driver and (driver in _AWAITED) == awaited:
+        return driver
+    remedy = "pass one connection, not a pool, a cursor or a URL"
+    if driver:
+        remedy = f"use this connection with the handles of {'tenure' if awaited else 'tenure.aio'}"
+    elif not awaited:
+        remedy = next((_FRAMEWORKS[name] for name, _ in classes if name in _FRAMEWORKS), remedy)
+    wanted = "asyncpg or psycopg's AsyncConnection" if awaited else "psycopg2 or psycopg 3"
+    raise TypeError(
+        f"fenced() needs a PostgreSQL connection of {wanted}, "
+        f"not {kind.__module__}.{kind.__name__}: {remedy}"
+    )
+
+
+@contextlib.contextmanager
+def reserved(connection: object) -> Iterator[None]:
+    """A connection looks idle while fenced() queries the sidecar, so a second call must not rely
+    on its status."""
+    user = object()
+    if _users.setdefault(id(connection), user) is not user:
+        raise ValueError(IN_TRANSACTION)
+    try:
+        yield
+    finally:
+        del _users[id(connection)]

@@ -1,0 +1,58 @@
+"""The interfaces of terms, locks, runs and shards, which a unit test can implement."""
+
+from contextlib import AbstractContextManager
+from threading import Event
+from typing import Protocol, TypeVar
+
+_Connection = TypeVar("_Connection")
+
+
+class Handle(Protocol):
+    """What every term, lock, run and shard has."""
+
+    @property
+    def holder(self) -> str: ...
+
+    def generation(self) -> int: ...
+
+    def fenced(self, connection: _Connection) -> AbstractContextManager[_Connection]: ...
+
+
+class TermHandle(Handle, Protocol):
+    @property
+    def lease(self) -> str: ...
+
+    @property
+    def ended(self) -> Event: ...
+
+
+class LockHandle(Handle, Protocol):
+    @property
+    def key(self) -> str: ...
+
+    @property
+    def ended(self) -> Event: ...
+
+
+class RunHandle(Handle, Protocol):
+    @property
+    def id(self) -> str: ...
+
+    @property
+    def key(self) -> str | None: ...
+
+    @property
+    def ended(self) -> Event: ...
+
+    def complete(self) -> None: ...
+
+
+class ShardHandle(Handle, Protocol):
+    @property
+    def number(self) -> int: ...
+
+    @property
+    def count(self) -> int: ...
+
+    @property
+    def stopping(self) -> Event: ...

@@ -1,0 +1,45 @@
+"""tenure.once_per() for threads."""
+
+import datetime
+import threading
+from collections.abc import Callable
+from typing import TypeVar
+
+from . import _check_stop, _check_work, once
+from ._run import Run
+from ._schedule import Job, Schedule, named_after, taking_run
+
+_Work = TypeVar("_Work", bound=Callable[[Run], object] | Callable[[], object])
+
+
+def once_per(
+    period: str | datetime.timedelta,
+    *,
+    key: str | None = None,
+    time_zone: str | datetime.tzinfo = "UTC",
+    timeout: float | None = None,
+    stop: threading.Event | None = None,
+    control_socket: str = "",
+) -> Callable[[_Work], Job[_Work, bool]]:
+    """Decorates work that a scheduler calls in every replica, so that it runs once in each
+    `period`, such as "15m" or "1d". The work takes the run, or no argument.
+
+    A call is once() with the current tick as its id, and by default the function's name as its
+    key. It waits for another replica's attempt, by default for the period and at least a minute.
+    Periods above an hour follow the wall clock of `time_zone`."""
+    schedule = Schedule(period, key, time_zone, timeout, control_socket)
+    _check_stop(stop)
+
+    def decorate(work: _Work) -> Job[_Work, bool]:
+        _check_work(work)
+        perform, job_key = taking_run(work), schedule.key_of(work)
+
+        def job() -> bool:
+            return once(
+                schedule.tick(), perform, key=job_key, timeout=schedule.timeout, stop=stop,
+                control_socket=control_socket,
+            )  # fmt: skip
+
+        return named_after(work, job)
+
+    return decorate

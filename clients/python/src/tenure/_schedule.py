@@ -1,0 +1,137 @@
+"""What once_per() checks and derives when a job is declared, for threads and asyncio."""
+
+import contextlib
+import datetime
+import functools
+import inspect
+import os
+import time
+import types
+from collections.abc import Callable
+from typing import Any, Protocol, TypeVar
+
+from . import _check_seconds, _check_type
+from ._grant_kinds import _check_key
+from ._ticks import parse_period, parse_zone, tick_id
+
+SHORTEST_TIMEOUT = 60  # seconds, by default
+
+_Work = TypeVar("_Work", covariant=True)
+_Result = TypeVar("_Result", covariant=True)
+_origins: dict[str, str] = {}  # for each derived key, the function that has it
+
+
+class Job(Protocol[_Work, _Result]):
+    """A function that once_per() has decorated."""
+
+    __name__: str
+
+    @property
+    def work(self) -> _Work:
+        """The undecorated function, for unit tests."""
+
+    def __call__(self) -> _Result: ...
+
+
+class Schedule:
+    """The arguments of once_per()."""
+
+    def __init__(
+        self,
+        period: str | datetime.timedelta,
+        key: str | None,
+        time_zone: str | datetime.tzinfo,
+        timeout: float | None,
+        control_socket: str,
+    ) -> None:
+        self._period = parse_period(period)
+        self._zone = parse_zone(time_zone)
+        if key is not None:
+            _check_key(key)
+        self._key = key
+        self.timeout = max(self._period, SHORTEST_TIMEOUT) if timeout is None else timeout
+        _check_seconds("timeout", self.timeout)
+        _check_type("control_socket", control_socket or "", (str, os.PathLike), "a path")
+
+    def tick(self) -> str:
+        return tick_id(self._period, self._zone, time.time_ns() // 1_000_000)
+
+    def key_of(self, work: Callable[..., object]) -> str:
+        return self._key or _derive_key(work)
+
+
+def _file_of(code: types.CodeType) -> str:
+    return os.path.realpath(code.co_filename)
+
+
+def _origin(work: Callable[..., object]) -> str:
+    """Equal for a function that is defined again, also under another module name."""
+    work = inspect.unwrap(work)
+    name = getattr(work, "__qualname__", type(work).__qualname__)
+    if not (code := getattr(work, "__code__", None)):
+        return name
+    if code.co_flags & inspect.CO_VARARGS:
+        # A decorator without functools.wraps gives all its functions the name of its wrapper.
+        for cell in getattr(work, "__closure__", None) or ():
+            with contextlib.suppress(ValueError):  # the cell is empty
+                if inspect.isfunction(inner := cell.cell_contents):
+                    name += f" around {inner.__qualname__} in {_file_of(inner.__code__)}"
+    return f"{name} in {_file_of(code)}"
+
+
+def _derive_key(work: Callable[..., object]) -> str:
+    key = getattr(work, "__name__", "<lambda>")
+    if key == "<lambda>":
+        raise ValueError('the work has no name to serve as its key: pass key="..." to once_per()')
+    _check_key(key)
+    origin = _origin(work)
+    if (first := _origins.setdefault(key, origin)) != origin:
+        raise ValueError(
+            f"two jobs have the key {key!r}, and would skip each other's ticks: {first}, "
+            f'and {origin}; pass key="..." to once_per() for one of them'
+        )
+    return key
+
+
+def _parameters(work: Callable[..., object]) -> list[inspect.Parameter]:
+    """Of the wrapped function, if a decorator only passes its arguments on."""
+    own = list(inspect.signature(work, follow_wrapped=False).parameters.values())
+    if any(one.kind is one.VAR_POSITIONAL for one in own):
+        return list(inspect.signature(work).parameters.values())
+    return own
+
+
+def taking_run(work: Callable[..., Any]) -> Callable[[object], Any]:
+    """The work as once() calls it. Raises TypeError if it needs more than the run."""
+    try:
+        parameters = _parameters(work)
+    except ValueError:  # some built-in functions have no signature
+        return work
+    first = parameters[0] if parameters else None
+    if first and first.name in ("self", "cls"):
+        raise TypeError("once_per() cannot decorate a method: decorate a function that calls it")
+    # An optional parameter such as dry_run=False keeps its default.
+    takes_run = (
+        first is not None
+        and first.kind not in (first.KEYWORD_ONLY, first.VAR_KEYWORD)
+        and (first.default is first.empty or first.name == "run")
+    )
+    needed = [
+        one.name for one in parameters[takes_run:]
+        if one.default is one.empty and one.kind not in (one.VAR_POSITIONAL, one.VAR_KEYWORD)
+    ]  # fmt: skip
+    if needed:
+        raise TypeError(
+            f"the work gets only the run, but also needs {', '.join(needed)}. Arguments are not "
+            "part of the key, so bind them with functools.partial and give each job its own key"
+        )
+    return work if takes_run else lambda _: work()
+
+
+def named_after(work: Callable[..., object], job: Any) -> Any:
+    """Schedulers and pickle find a job by its name. They also check the arguments of a call
+    against __wrapped__, so the work is in another attribute."""
+    functools.update_wrapper(job, work, ("__module__", "__name__", "__qualname__", "__doc__"), ())
+    del job.__wrapped__
+    job.work = work
+    return job
