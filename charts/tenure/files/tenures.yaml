@@ -1,6 +1,6 @@
 # What `kubectl get tenures` shows: one object a Lease, named as the Lease.
 # Sidecars write its status when a lease changes hands, and never need it to
-# hold one. See docs/reference/crd.md.
+# hold one. GROUP.runs has a group's runs by key. See docs/reference/crd.md.
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
 metadata:
@@ -71,6 +71,7 @@ spec:
         - rule: >-
             !has(oldSelf.status) || !has(oldSelf.status.generation) ||
             !has(self.status) || !has(self.status.generation) ||
+            !has(oldSelf.status.state) || !has(self.status.state) ||
             self.status.generation > oldSelf.status.generation ||
             !(oldSelf.status.state in ['Lost', 'Released']) ||
             self.status.state in ['Lost', 'Released']
@@ -129,7 +130,12 @@ spec:
           status:
             type: object
             description: What sidecars reported last. They write it; people read it.
-            required: [generation, state, since]
+            x-kubernetes-validations:
+            - rule: >-
+                has(self.generation) ? has(self.state) && has(self.since) :
+                !(has(self.state) || has(self.since) || has(self.holder) || has(self.identity) ||
+                has(self.lastSeen) || has(self.waiting) || has(self.conditions))
+              message: a status with more than runs needs generation, state and since
             properties:
               holder:
                 type: string
@@ -178,6 +184,30 @@ spec:
                   Name of the pod whose application was the first to ask while another
                   pod held the lease. Others that wait are not named, and the name
                   stays until the lease changes hands. Absent if none asked.
+              runs:
+                type: array
+                maxItems: 128
+                x-kubernetes-list-type: atomic
+                description: >-
+                  When runs last succeeded and failed, for monitoring. A lease has one
+                  entry. The Tenure GROUP.runs has one for each key of that group.
+                items:
+                  type: object
+                  description: The runs of a lease or of one key.
+                  required: [key]
+                  properties:
+                    key:
+                      type: string
+                      maxLength: 512
+                      description: The key of the runs. Empty for a lease.
+                    lastSuccess:
+                      type: string
+                      format: date-time
+                      description: When a run last succeeded. Absent until one has.
+                    lastFailure:
+                      type: string
+                      format: date-time
+                      description: When a run last failed. Absent until one has.
               conditions:
                 type: array
                 maxItems: 8
