@@ -1,0 +1,184 @@
+"""clients/python with Django, SQLAlchemy, APScheduler and Celery, and its README's job and test."""
+
+# ruff: noqa: F811
+
+import datetime
+import pathlib
+import textwrap
+import zoneinfo
+
+import pytest
+from client_readme import Page
+from guarded_writers import CLIENTS, call, need
+from process import run as run_tenure
+from python_drivers import (  # noqa: F401
+    Database,
+    beside_sidecar,
+    database,
+    name,
+    server,
+    store_server,
+)
+
+store_server.need("postgresql", modules=["django", "sqlalchemy"])
+
+pytestmark = pytest.mark.usefixtures("beside_sidecar")
+SCHEDULERS = "apscheduler==3.11.0", "celery==5.5.3"
+SOURCE = str(CLIENTS / "python/src")
+
+
+def python(folder: pathlib.Path, *words: str, **variables: str) -> list[str]:
+    environment = {"PYTHONPATH": SOURCE, **variables}
+    said = call("/usr/bin/python3", "-B", *words, folder=folder, environment=environment)
+    return said.splitlines()
+
+
+def variables_of(database: Database) -> dict[str, str]:
+    port, _, name = database.url.rpartition(":")[2].partition("/")
+    return {"PGHOST": "127.0.0.1", "PGPORT": port, "PGUSER": "postgres", "PGDATABASE": name}
+
+
+FRAMEWORKS = {
+    "django": """
+        import django.conf
+        django.conf.settings.configure(DATABASES={
+            "default": {"ENGINE": "django.db.backends.postgresql", "NAME": "guarded"}})
+        from django.db import connection, transaction
+        wrapper = connection
+
+        def write(lock, sql):
+            with transaction.atomic(), lock.fenced(connection.connection):
+                with transaction.atomic():  # as the ORM does
+                    connection.cursor().execute(sql)
+    """,
+    "sqlalchemy": """
+        import sqlalchemy, sqlalchemy.orm
+        wrapper = session = sqlalchemy.orm.Session(sqlalchemy.create_engine("postgresql://"))
+
+        def write(lock, sql):
+            with session, lock.fenced(session.connection().connection.dbapi_connection):
+                session.execute(sqlalchemy.text(sql))
+    """,
+}
+USES_FRAMEWORK = """
+import sys, tenure
+with tenure.lock(sys.argv[1]) as lock:
+    write(lock, f"INSERT INTO entry VALUES ('{lock.key}')")
+    for attempt in (
+        lambda: write(lock, "DO $$ BEGIN RAISE SQLSTATE 'FE001'; END $$"),
+        lambda: lock.fenced(wrapper),
+    ):
+        try:
+            attempt()
+        except Exception as error:
+            print(repr(error))
+"""
+
+
+@pytest.mark.parametrize(
+    ("framework", "remedy"),
+    [
+        ("django", "transaction.atomic(), lock.fenced(connection.connection)"),
+        ("sqlalchemy", "connection.connection.dbapi_connection"),
+    ],
+)
+def test_the_error_for_a_framework_names_a_way_that_works(
+    framework: str, remedy: str, database: Database, name: str, tmp_path: pathlib.Path
+) -> None:
+    code = textwrap.dedent(FRAMEWORKS[framework]) + USES_FRAMEWORK
+    stale, refusal = python(tmp_path, "-c", code, name, **variables_of(database))
+    assert stale.startswith("NotHeld(")
+    assert refusal.startswith("TypeError(") and remedy in refusal
+    assert name in database.lines()
+
+
+@pytest.fixture(scope="module")
+def with_schedulers(tmp_path_factory: pytest.TempPathFactory) -> str:
+    """A PYTHONPATH."""
+    need("pip", what="the tests with Python's schedulers")
+    folder = tmp_path_factory.mktemp("schedulers")
+    call("/usr/bin/python3", "-m", "pip", "install", "-q", "--no-compile", "--target", folder,
+         *SCHEDULERS, folder=folder)  # fmt: skip
+    return f"{SOURCE}:{folder}"
+
+
+TASKS = """
+import asyncio, pickle, celery, tenure
+from apscheduler.events import EVENT_JOB_ERROR, EVENT_JOB_EXECUTED
+from apscheduler.schedulers.asyncio import AsyncIOScheduler
+from tenure import aio
+
+app = celery.Celery(broker="memory://")
+
+@app.task
+@tenure.once_per("366d")
+def task(run):
+    print(run.key)
+
+@tenure.once_per("366d")
+def plain(run):
+    print(run.key)
+
+@aio.once_per("366d")
+async def coroutine(run):
+    print(run.key)
+
+async def main():
+    scheduler, events = AsyncIOScheduler(timezone="UTC"), asyncio.Queue()
+    scheduler.add_listener(events.put_nowait, EVENT_JOB_EXECUTED | EVENT_JOB_ERROR)
+    scheduler.start()
+    for job in plain, coroutine:
+        pickle.dumps(scheduler.add_job(job, misfire_grace_time=None))  # as a job store does
+        print((await events.get()).retval)
+
+asyncio.run(main())
+app.conf.task_always_eager = True
+print(task.name, task.delay().get(), task.delay().get())
+"""
+
+
+@pytest.mark.thorough
+def test_apscheduler_and_celery_accept_a_job(with_schedulers: str, tmp_path: pathlib.Path) -> None:
+    (tmp_path / "tasks.py").write_text(TASKS)
+    said = python(tmp_path, "tasks.py", PYTHONPATH=with_schedulers)
+    assert said == ["plain", "True", "coroutine", "True", "task", "__main__.task True False"]
+
+
+def copy_from_readme(folder: pathlib.Path) -> None:
+    for heading in "Run a scheduled job", "Test without a sidecar":
+        for file, code in Page("python").files_under(heading).items():
+            (folder / file).write_text(code, encoding="utf-8")
+
+
+@pytest.mark.thorough
+def test_the_readmes_unit_test_needs_no_sidecar(
+    with_schedulers: str, tmp_path: pathlib.Path
+) -> None:
+    copy_from_readme(tmp_path)
+    absent = dict.fromkeys(("TENURE_SOCKET", "TENURE_CONTROL_SOCKET"), f"{tmp_path}/none/x.sock")
+    said = python(tmp_path, "-m", "unittest", PYTHONPATH=with_schedulers, **absent)
+    assert said[-3].startswith("Ran 1 test") and said[-1] == "OK"
+
+
+# In place of waiting for the hour, it calls each job twice.
+FIRES_TWICE = """
+import runpy
+from apscheduler.schedulers.blocking import BlockingScheduler
+BlockingScheduler.start = lambda self: print(*(job.func() for job in self.get_jobs() * 2))
+runpy.run_path("jobs.py", run_name="__main__")
+"""
+
+
+@pytest.mark.thorough
+def test_the_readmes_job_reports_each_day_once(
+    with_schedulers: str, server: str, tmp_path: pathlib.Path
+) -> None:
+    copy_from_readme(tmp_path)
+    billing = Database(server, "billing", is_guarded=False)
+    billing.query("CREATE TABLE report (day date PRIMARY KEY)")
+    billing.query(run_tenure("fence", "postgres", "--group", "shop", "--table", "report").stdout)
+    today = datetime.datetime.now(zoneinfo.ZoneInfo("Europe/Berlin")).date()
+    said = python(tmp_path, "-c", FIRES_TWICE, PYTHONPATH=with_schedulers, **variables_of(billing))
+    days = billing.query("SELECT day FROM report")
+    assert said == ["True False"] or len(days) == 2  # around midnight
+    assert 0 <= (min(days) - today).days <= 1
