@@ -1,0 +1,66 @@
+"""A Node application that has the client installed, and a database for it."""
+
+import pathlib
+import shutil
+import subprocess
+import sys
+
+import pytest
+from guarded_writers import CLIENTS, call, need
+from process import run as run_tenure
+
+sys.path.append(str(CLIENTS.parent / "tests/fences"))
+import store_server  # noqa: E402
+
+PROGRAMS = pathlib.Path(__file__).resolve().parent / "node_programs"
+NO_SIDECAR = {"TENURE_SOCKET": "/dev/null", "TENURE_CONTROL_SOCKET": "none"}
+
+
+def find_tool(name: str) -> pathlib.Path:
+    need("npm", what=f"the test with {name}")
+    finder = CLIENTS.parent / "tools/find_tool.sh"
+    return pathlib.Path(subprocess.check_output([finder, name], text=True).strip())
+
+
+def create(folder: pathlib.Path, *packages: str) -> pathlib.Path:
+    """Installs the client, node_programs/ and `packages` from npm."""
+    need("node", what="the client for node")
+    if packages:
+        need("npm", what=f"the test with {packages[0]}")
+        call("npm", "install", "--no-audit", "--prefer-offline", "--prefix", folder, *packages,
+             folder=folder)  # fmt: skip
+    shutil.copytree(CLIENTS / "node", folder / "node_modules/tenure")
+    shutil.copytree(PROGRAMS, folder, dirs_exist_ok=True)
+    return folder
+
+
+def add_driver(folder: pathlib.Path) -> None:
+    (folder / "node_modules/pg").symlink_to(find_tool("node-pg"))
+
+
+class Database:
+    """A new database with the table `account`, fenced for the lease `job` and the group `shop`."""
+
+    def __init__(self, port: int, name: str = "billing") -> None:
+        self.environment = {
+            "PGHOST": "127.0.0.1", "PGPORT": str(port), "PGUSER": "postgres",
+            "PGDATABASE": "postgres", "PGSSLMODE": "disable",
+        }  # fmt: skip
+        self.sql(f"DROP DATABASE IF EXISTS {name} WITH (FORCE)", f"CREATE DATABASE {name}")
+        self.environment["PGDATABASE"] = name
+        guard = "fence", "postgres", "--lease", "job", "--group", "shop", "--table", "account"
+        self.sql("CREATE TABLE account AS SELECT 1 id, 0 settled", run_tenure(*guard).stdout)
+
+    def sql(self, *statements: str) -> str:
+        words = [word for statement in statements for word in ("-c", statement)]
+        psql = store_server.find("psql"), "-XAtq", "-v", "ON_ERROR_STOP=1"
+        return call(*psql, *words, folder="/", environment=self.environment).strip()
+
+
+@pytest.fixture(scope="module")
+def postgres_port():
+    store_server.need("postgresql", ["initdb", "postgres", "psql"], ["psycopg2"], "clients")
+    from postgresql_server import PostgresqlServer
+
+    with store_server.running(PostgresqlServer) as running:
+        yield running.port

@@ -1,0 +1,104 @@
+"""clients/node: fenced(), with node-postgres, a real PostgreSQL and a real sidecar."""
+
+import signal
+
+import node_project
+import pytest
+from guarded_writers import Writer, call
+from node_project import Database, postgres_port  # noqa: F401
+
+pytestmark = pytest.mark.thorough
+
+HANDLES = "term", "run", "runByKey", "lock", "shard"
+CONNECTIONS = "Client", "PoolClient", "Pool"
+
+
+@pytest.fixture(scope="module")
+def project(tmp_path_factory):
+    folder = node_project.create(tmp_path_factory.mktemp("application"))
+    node_project.add_driver(folder)
+    return folder
+
+
+@pytest.fixture
+def database(postgres_port):  # noqa: F811
+    return Database(postgres_port)
+
+
+def beside(pod, database):
+    sockets = {"TENURE_SOCKET": pod.status_socket, "TENURE_CONTROL_SOCKET": pod.control_socket}
+    return sockets | database.environment
+
+
+@pytest.fixture
+def passes(project, database, member):
+    """Whether a check of node_programs/fenced.mjs runs to its end."""
+    environment = beside(member("one", "--absent-lease", "take"), database)
+
+    def run(*words):
+        said = call("node", "fenced.mjs", *words, folder=project, environment=environment)
+        return "passed" in said.splitlines()
+
+    return run
+
+
+@pytest.mark.parametrize("handle", HANDLES)
+def test_each_handle_commits_under_its_own_term(passes, handle):
+    assert passes("commits", handle)
+
+
+@pytest.mark.parametrize("handle", HANDLES)
+def test_a_stale_handle_gets_not_held_before_its_block(passes, handle):
+    assert passes("stale", handle)
+
+
+@pytest.mark.parametrize("connection", CONNECTIONS)
+def test_a_failed_block_commits_nothing_and_leaves_the_connection_as_it_was(passes, connection):
+    assert passes("rollsBack", connection)
+
+
+@pytest.mark.parametrize("when", ["waiting", "querying"])
+@pytest.mark.parametrize("connection", CONNECTIONS)
+def test_a_session_that_a_successor_terminates_gives_not_held(passes, connection, when):
+    assert passes("terminated", connection, when)
+
+
+@pytest.mark.parametrize("check", [
+    "staleFromTheStartOrInTheBlock", "unlocked", "terminatedWhileHeld", "failedCommit",
+    "notInstalled", "inTransaction", "nestedAndConcurrent", "wrongArguments",
+])  # fmt: skip
+def test_each_failure_has_its_error(passes, check):
+    assert passes(check)
+
+
+@pytest.mark.parametrize(
+    "check", ["draining", "concurrentOnAPool", "beginsDespiteAStatementTimeout"]
+)
+def test_a_current_holder_can_write(passes, check):
+    assert passes(check)
+
+
+def test_the_term_begins_once_in_each_database(passes, postgres_port):  # noqa: F811
+    Database(postgres_port, "second")
+    assert passes("beginsOnceInEachDatabase")
+
+
+@pytest.mark.parametrize(("mode", "settled"), [("fenced", "100"), ("unfenced", "1")])
+def test_a_frozen_holder_overwrites_its_successor_only_without_the_fence(
+    project, database, member, started, mode, settled
+):
+    if mode == "unfenced":
+        database.sql("ALTER TABLE account DISABLE TRIGGER USER")
+    environment = beside(member("one"), database)
+
+    def read(amount):
+        started.append(made := Writer(["node", "paused.mjs", mode, amount], project, environment))
+        assert made.hear(120) == "read"
+        return made
+
+    stale = read("1")
+    stale.signal(signal.SIGSTOP)
+    assert read("100").say("write") == "done"
+    stale.signal(signal.SIGCONT)
+    assert [stale.say("write"), stale.wait()] == ["NotHeld", 0]
+    assert database.sql("SELECT settled FROM account") == settled
