@@ -62,6 +62,11 @@ prometheusRule:
   enabled: false
   # prometheusRule.labels -- Labels by which your Prometheus chooses its rules.
   labels: {}
+  # prometheusRule.jobs -- Jobs that [raise an alert](../../docs/operations/monitoring.md#alert-on-a-missed-run)
+  # unless a run succeeds in time: `[{namespace: shop, lease: billing, expectWithin: 25h}]`.
+  # For runs by key, give `group` and `key` instead of `lease`. The optional `for` delays the
+  # alert, by default for `5m`. Needs kube-state-metrics.
+  jobs: []
 
 dashboard:
   # dashboard.enabled -- Install the Grafana dashboard, as a ConfigMap that Grafana's

@@ -20,6 +20,9 @@ from sidecar import Sidecar
 HERE = pathlib.Path(__file__).resolve().parent
 ALERTS = CHART / "files/alerts.yaml"
 DASHBOARD = json.loads((CHART / "files/dashboard.json").read_text())
+# Its metrics come from kube-state-metrics: see test_missed_runs.py.
+(RUNS_PANEL,) = (one for one in DASHBOARD["panels"] if one["title"] == "Time since the last run")
+SIDECAR_PANELS = [one for one in DASHBOARD["panels"] if one is not RUNS_PANEL]
 # What Grafana puts in.
 VARIABLES = {"$__rate_interval": "10s", "$namespace": ".*", "$lease": ".*", "$group": ".*"}
 
@@ -90,7 +93,7 @@ def prometheus(tmp_path_factory):
             process.wait(30)
 
 
-@pytest.mark.parametrize("panel", DASHBOARD["panels"], ids=lambda panel: panel["title"])
+@pytest.mark.parametrize("panel", SIDECAR_PANELS, ids=lambda panel: panel["title"])
 def test_every_panel_of_the_dashboard_has_an_answer(prometheus, panel):
     for target in panel["targets"]:
         expression = target["expr"]

@@ -21,6 +21,9 @@ def test_the_library_grants_and_revokes_a_group(team, lease):
     chart = team.chart()
     team.deploy("app", chart, {"lease": lease, "group": "orders"})
     team.expect("abc", "app")
+    report = {"group": "tenure.dev", "resource": "tenures", "subresource": "status"}
+    assert team.allowed("app", name="orders.runs", verb="patch", **report)
+    assert not team.allowed("app", name="other.runs", verb="patch", **report)
     team.deploy("app", chart, {"lease": "b"})
     team.expect("b", "app")
 

@@ -18,6 +18,11 @@ groups:
 - {name: orders, namespace: shop, serviceAccount: billing}
 namespaces: [shop]
 podMonitor: {enabled: true, labels: {release: prometheus}}
-prometheusRule: {enabled: true, labels: {release: prometheus}}
+prometheusRule:
+  enabled: true
+  labels: {release: prometheus}
+  jobs:
+  - {namespace: shop, lease: billing, expectWithin: 25h}
+  - {namespace: shop, group: orders, key: digest, expectWithin: 1h30m, for: 15m}
 dashboard: {enabled: true}
 flowSchema: {enabled: true}

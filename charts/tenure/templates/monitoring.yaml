@@ -24,6 +24,9 @@ metadata:
     {{- merge (include "tenure.labels" . | fromYaml) (.Values.prometheusRule.labels | default dict) | toYaml | nindent 4 }}
 spec:
   {{- .Files.Get "files/alerts.yaml" | nindent 2 }}
+  {{- with .Values.prometheusRule.jobs }}
+  {{- include "tenure.overdue.group" . | nindent 2 }}
+  {{- end }}
 {{- end }}
 {{- if .Values.dashboard.enabled }}
 ---

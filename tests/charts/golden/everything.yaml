@@ -638,6 +638,40 @@ data:
          "legendFormat": "{{group}}"
         }
        ]
+      },
+      {
+       "id": 16,
+       "type": "timeseries",
+       "title": "Time since the last run",
+       "description": "Since each job last succeeded and last failed. Needs kube-state-metrics.",
+       "datasource": {
+        "type": "prometheus",
+        "uid": "${datasource}"
+       },
+       "gridPos": {
+        "h": 8,
+        "w": 12,
+        "x": 12,
+        "y": 56
+       },
+       "fieldConfig": {
+        "defaults": {
+         "unit": "s"
+        },
+        "overrides": []
+       },
+       "targets": [
+        {
+         "refId": "A",
+         "expr": "time() - max by (exported_namespace, name, key) (tenure_run_last_success_timestamp_seconds{exported_namespace=~\"$namespace\"})",
+         "legendFormat": "{{exported_namespace}}/{{name}} {{key}} success"
+        },
+        {
+         "refId": "B",
+         "expr": "time() - max by (exported_namespace, name, key) (tenure_run_last_failure_timestamp_seconds{exported_namespace=~\"$namespace\"})",
+         "legendFormat": "{{exported_namespace}}/{{name}} {{key}} failure"
+        }
+       ]
       }
      ]
     }
@@ -1391,6 +1425,65 @@ spec:
       for: 5m
       labels:
         severity: warning
+  - name: tenure-runs
+    rules:
+    - alert: TenureRunOverdue
+      annotations:
+        description: A success is expected within 25h. See the attempts with `tenure runs -n shop --lease
+          billing`. If there are none, look for a suspended CronJob or a scheduler that does not run.
+        summary: The job of the lease billing in shop last succeeded {{ $value | humanizeDuration }} ago
+      expr: time() - max(max_over_time(tenure_run_last_success_timestamp_seconds{exported_namespace="shop",
+        name="billing", key=""}[90900s])) > 90000
+      for: 300s
+      labels:
+        lease: billing
+        namespace: shop
+        reason: late
+        severity: critical
+    - alert: TenureRunOverdue
+      annotations:
+        description: 'A success is expected within 25h. See the attempts with `tenure runs -n shop --lease
+          billing`. If one succeeded, check that the sidecar may write its Tenure resource, and that kube-state-metrics
+          exports it: docs/operations/monitoring.md.'
+        summary: The job of the lease billing in shop has no known success
+      expr: absent(max(tenure_run_last_success_timestamp_seconds{exported_namespace="shop", name="billing",
+        key=""}))
+      for: 90300s
+      labels:
+        lease: billing
+        namespace: shop
+        reason: missing
+        severity: critical
+    - alert: TenureRunOverdue
+      annotations:
+        description: A success is expected within 1h30m. See the attempts with `tenure runs -n shop --group
+          orders`. If there are none, look for a suspended CronJob or a scheduler that does not run.
+        summary: The job digest of the group orders in shop last succeeded {{ $value | humanizeDuration
+          }} ago
+      expr: time() - max(max_over_time(tenure_run_last_success_timestamp_seconds{exported_namespace="shop",
+        name="orders.runs", key="digest"}[6900s])) > 5400
+      for: 900s
+      labels:
+        group: orders
+        key: digest
+        namespace: shop
+        reason: late
+        severity: critical
+    - alert: TenureRunOverdue
+      annotations:
+        description: 'A success is expected within 1h30m. See the attempts with `tenure runs -n shop --group
+          orders`. If one succeeded, check that the sidecar may write its Tenure resource, and that kube-state-metrics
+          exports it: docs/operations/monitoring.md.'
+        summary: The job digest of the group orders in shop has no known success
+      expr: absent(max(tenure_run_last_success_timestamp_seconds{exported_namespace="shop", name="orders.runs",
+        key="digest"}))
+      for: 6300s
+      labels:
+        group: orders
+        key: digest
+        namespace: shop
+        reason: missing
+        severity: critical
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
@@ -1518,6 +1611,17 @@ rules:
   - create
   - update
   - delete
+- apiGroups:
+  - tenure.dev
+  resourceNames:
+  - exports.runs
+  resources:
+  - tenures
+  - tenures/status
+  verbs:
+  - get
+  - create
+  - patch
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
@@ -1541,6 +1645,17 @@ rules:
   - create
   - update
   - delete
+- apiGroups:
+  - tenure.dev
+  resourceNames:
+  - orders.runs
+  resources:
+  - tenures
+  - tenures/status
+  verbs:
+  - get
+  - create
+  - patch
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding

@@ -15,6 +15,7 @@ metadata:
   annotations: {{ include "tenure.keptOnUninstall" . }}
 rules:
 - {{ include "tenure.rule" (list "group") }}
+- {{ include "tenure.rule" (list "tenure" (printf "%s.runs" (toString .group))) }}
 ---
 {{ include "tenure.binding" (dict "name" $name "serviceAccount" .serviceAccount "namespace" .namespace) }}
 {{- end -}}

@@ -1,0 +1,72 @@
+{{- /* The rule group with the alerts for `prometheusRule.jobs`, which it takes. */ -}}
+{{- define "tenure.overdue.group" -}}
+- name: tenure-runs
+  rules:
+{{- $seen := dict }}
+{{- range $index, $job := . }}
+{{- $where := printf "\n\ntenure: prometheusRule.jobs[%d]" $index }}
+{{- if eq (empty .lease) (empty .group) }}
+{{- fail (printf "%s: give either `lease`, or `group` and `key`\n" $where) }}
+{{- end }}
+{{- $within := include "tenure.overdue.seconds" .expectWithin | atoi }}
+{{- $delay := include "tenure.overdue.seconds" (.for | default "5m") | atoi }}
+{{- if or (eq $within 0) (gt (add $within $delay) (mul 1000 86400)) }}
+{{- fail (printf "%s: `expectWithin` must be above 0s, and with `for` at most 1000d. For a daily job, write 25h\n" $where) }}
+{{- end }}
+{{- $name := .lease | default (print .group ".runs") }}
+{{- $series := printf "tenure_run_last_success_timestamp_seconds{exported_namespace=%q, name=%q, key=%q}" .namespace $name (.key | default "") }}
+{{- if hasKey $seen $series }}
+{{- fail (printf "%s is the same job as jobs[%d]. Remove one of them\n" $where (get $seen $series)) }}
+{{- end }}
+{{- $_ := set $seen $series $index }}
+{{- include "tenure.overdue.rules" (dict "job" $job "series" $series "within" $within "delay" $delay) | nindent 2 }}
+{{- end }}
+{{- end -}}
+
+{{- /* The two rules of one job. They need different values of `for`, because a job that was
+just listed has no series until its first success. */ -}}
+{{- define "tenure.overdue.rules" -}}
+{{- $job := .job -}}
+{{- /* Prometheus expands labels and annotations as templates. */ -}}
+{{- $key := $job.key | default "" | replace "{{" "{{ `{{` }}" -}}
+{{- $labels := printf "namespace: %q, lease: %q" $job.namespace $job.lease -}}
+{{- $subject := printf "The job of the lease %s in %s" $job.lease $job.namespace -}}
+{{- $list := printf "`tenure runs -n %s --lease %s`" $job.namespace $job.lease -}}
+{{- if $job.group -}}
+{{- $labels = printf "namespace: %q, group: %q, key: %q" $job.namespace $job.group $key -}}
+{{- $subject = printf "The job %s of the group %s in %s" $key $job.group $job.namespace -}}
+{{- $list = printf "`tenure runs -n %s --group %s`" $job.namespace $job.group -}}
+{{- end -}}
+{{- /* If the series vanishes, the range keeps the first rule firing until the second one does. */ -}}
+- alert: TenureRunOverdue
+  expr: |-
+    time() - max(max_over_time({{ .series }}[{{ add .within .delay 600 }}s])) > {{ .within }}
+  for: {{ .delay }}s
+  labels: {severity: critical, reason: late, {{ $labels }}}
+  annotations:
+    summary: {{ print $subject " last succeeded {{ $value | humanizeDuration }} ago" | quote }}
+    description: >-
+      A success is expected within {{ $job.expectWithin }}. See the attempts with {{ $list }}.
+      If there are none, look for a suspended CronJob or a scheduler that does not run.
+- alert: TenureRunOverdue
+  expr: |-
+    absent(max({{ .series }}))
+  for: {{ add .within .delay }}s
+  labels: {severity: critical, reason: missing, {{ $labels }}}
+  annotations:
+    summary: {{ print $subject " has no known success" | quote }}
+    description: >-
+      A success is expected within {{ $job.expectWithin }}. See the attempts with {{ $list }}.
+      If one succeeded, check that the sidecar may write its Tenure resource, and that
+      kube-state-metrics exports it: docs/operations/monitoring.md.
+{{- end -}}
+
+{{- /* Takes a duration such as "1h30m". */ -}}
+{{- define "tenure.overdue.seconds" -}}
+{{- $total := 0 -}}
+{{- range regexFindAll "[0-9]+[smhd]" . -1 -}}
+{{- $unit := get (dict "s" 1 "m" 60 "h" 3600 "d" 86400) (trunc -1 .) -}}
+{{- $total = add $total (mul (trimAll "smhd" . | atoi) $unit) -}}
+{{- end -}}
+{{- $total -}}
+{{- end -}}

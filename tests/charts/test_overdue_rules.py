@@ -1,0 +1,103 @@
+"""The rules that the chart renders for `prometheusRule.jobs`, evaluated by promtool."""
+
+import json
+import pathlib
+import subprocess
+from typing import Any
+
+import pytest
+import yaml
+from helm import CHART, Helm
+from manual import blocks
+from run_monitor import RENDER, values_flag, write_rules
+from test_monitoring import program
+
+HERE = pathlib.Path(__file__).resolve().parent
+EVERYTHING = yaml.safe_load((CHART / "ci/everything-values.yaml").read_text())
+JOB = {"namespace": "shop", "expectWithin": "25h"}
+LEASE = {**JOB, "lease": "billing"}
+KEY = {**JOB, "group": "orders", "key": "digest"}
+
+
+def run_group(rules: pathlib.Path) -> list[dict[str, Any]]:
+    """Removes the other group from the file, which saves promtool most of its time."""
+    _, group = yaml.safe_load(rules.read_text())["groups"]
+    rules.write_text(yaml.safe_dump({"groups": [group]}))
+    return group["rules"]
+
+
+def promtool_test(folder: pathlib.Path, tests: str) -> None:
+    (folder / "tests.yaml").write_text(tests)
+    command = [program("promtool"), "test", "rules", folder / "tests.yaml"]
+    done = subprocess.run(command, capture_output=True, text=True, check=False)
+    assert done.returncode == 0, done.stdout + done.stderr
+
+
+def test_the_alert_fires_for_a_late_or_missing_success_only(
+    helm: Helm, tmp_path: pathlib.Path
+) -> None:
+    run_group(write_rules(helm, tmp_path, EVERYTHING["prometheusRule"]["jobs"]))
+    promtool_test(tmp_path, (HERE / "overdue_test.yaml").read_text())
+
+
+def test_keys_and_names_stay_text(each_helm: Helm, tmp_path: pathlib.Path) -> None:
+    keys = ['a"} or b{c="', "{{ $value }} {{{ `", "a\\n\n---\n# b: '", "007", " é😀\x7f\u2028"]
+    jobs = [
+        {"namespace": "123", "group": "no", "key": key, "expectWithin": "1m", "for": "0s"}
+        for key in keys
+    ]
+    run_group(write_rules(each_helm, tmp_path, jobs))
+    series, firing = [], []
+    for key in keys:
+        quoted = json.dumps(key, ensure_ascii=False)
+        labels = f'{{exported_namespace="123",name="no.runs",key={quoted}}}'
+        name = "tenure_run_last_success_timestamp_seconds"
+        series.append({"series": name + labels, "values": "0x5"})
+        labels = f'{{namespace="123",group="no",key={quoted},reason="late"}}'
+        firing.append({"labels": labels, "value": 1})
+    query = {
+        "expr": 'count by (namespace, group, key, reason) (ALERTS{alertstate="firing"})',
+        "eval_time": "3m",
+        "exp_samples": firing,
+    }
+    test = {"interval": "1m", "input_series": series, "promql_expr_test": [query]}
+    promtool_test(tmp_path, yaml.safe_dump({"rule_files": ["rules.yaml"], "tests": [test]}))
+
+
+@pytest.mark.parametrize(
+    ("jobs", "said"),
+    [
+        ([{"namespace": "shop", "lease": "billing"}], "expectWithin"),
+        ([{"lease": "billing", "expectWithin": "25h"}], "namespace"),
+        ([{**LEASE, "expectWithin": "daily"}], "expectWithin"),
+        ([{**LEASE, "expectWithin": 25}], "expectWithin"),
+        ([{**LEASE, "expectWithin": "0h"}], "must be above 0s"),
+        ([{**LEASE, "expectWithin": "99999999d"}], "at most 1000d"),
+        ([{**LEASE, "period": "24h"}], "period"),
+        ([{**LEASE, "key": "digest"}], "group"),
+        ([{**JOB, "group": "orders"}], "key"),
+        ([JOB], "jobs[0]: give either `lease`, or `group` and `key`"),
+        ([KEY, {**LEASE, **KEY}], "jobs[1]: give either"),
+        ([KEY, LEASE, {**KEY, "expectWithin": "1h"}], "jobs[2] is the same job as jobs[0]"),
+    ],
+)
+def test_a_wrong_job_is_refused(
+    helm: Helm, tmp_path: pathlib.Path, jobs: list[dict[str, Any]], said: str
+) -> None:
+    told = helm(*RENDER, values_flag(tmp_path, jobs), fails=True)
+    assert "jobs" in told and said in told
+
+
+def test_values_from_before_the_jobs_still_render(each_helm: Helm) -> None:
+    """With `--reuse-values`, the key is absent."""
+    text = each_helm(*RENDER, "--set=prometheusRule.enabled=true,prometheusRule.jobs=null")
+    assert [group["name"] for group in yaml.safe_load(text)["spec"]["groups"]] == ["tenure"]
+
+
+def test_the_manual_shows_the_rules_of_its_first_job(helm: Helm, tmp_path: pathlib.Path) -> None:
+    section = blocks("docs/operations/monitoring.md", "Alert on a missed run")
+    values, copied = (yaml.safe_load(text) for _, _, text in section)
+    rules = run_group(write_rules(helm, tmp_path, values["prometheusRule"]["jobs"]))
+    for rule in rules:
+        del rule["annotations"]
+    assert copied == rules[:2]
