@@ -46,8 +46,9 @@ final class FencedTransaction {
     } catch (Throwable failure) {
       rollBack(autoCommit, failure);
       checkNotStale(failure);
-      if (!committing) { // a commit without a response may have succeeded
-        checkNotTerminated(failure);
+      // A commit without a response may have succeeded.
+      if (!committing && find(DISCONNECTED, failure) != null) {
+        checkStillHeld(failure);
       }
       throw failure;
     }
@@ -68,7 +69,7 @@ final class FencedTransaction {
       connection.setAutoCommit(false);
       return autoCommit;
     } catch (SQLException failure) {
-      checkNotTerminated(failure);
+      checkStillHeld(failure); // a pool reports a closed connection without an SQLSTATE
       throw failure;
     }
   }
@@ -165,13 +166,11 @@ final class FencedTransaction {
   }
 
   /** A successor terminates the session of a holder that keeps a transaction open. */
-  private void checkNotTerminated(Throwable failure) throws NotHeld {
-    if (find(DISCONNECTED, failure) != null) {
-      try {
-        handle.generation();
-      } catch (NotHeld lost) {
-        throw new NotHeld("the database session ended after a loss: " + lost.getMessage(), failure);
-      }
+  private void checkStillHeld(Throwable failure) throws NotHeld {
+    try {
+      handle.generation();
+    } catch (NotHeld lost) {
+      throw new NotHeld("the database session ended after a loss: " + lost.getMessage(), failure);
     }
   }
 

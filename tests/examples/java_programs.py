@@ -1,0 +1,48 @@
+"""Builds the programs of java/, and runs Maven without installing into the shared cache."""
+
+import os
+from pathlib import Path
+
+from guarded_writers import CLIENTS, call, need
+
+PROGRAMS = Path(__file__).resolve().parent / "java"
+QUICK_START = "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC"
+JAVA = "java", *QUICK_START
+BUILDING = 900  # seconds
+
+
+def maven_environment(folder: Path) -> dict[str, str]:
+    """Maven's local repository is then `folder`/repository. It shares downloads with the cache."""
+    need("javac", "mvn", what="the Maven build")
+    user_cache = os.environ.get("XDG_CACHE_HOME") or Path.home() / ".cache"
+    cache = Path(os.environ.get("TENURE_CACHE") or f"{user_cache}/tenure") / "maven"
+    repository = folder / "repository"
+    repository.mkdir()
+    cached = {path.name for path in cache.glob("*") if path.is_dir()}
+    for name in (cached | {"com", "io", "net", "org"}) - {"dev"}:
+        (cache / name).mkdir(parents=True, exist_ok=True)
+        (repository / name).symlink_to(cache / name)
+    return {"MAVEN_OPTS": " ".join((f"-Dmaven.repo.local={repository}", *QUICK_START))}
+
+
+def libraries(folder: Path) -> str:
+    """The class path of the dependencies in java/pom.xml."""
+    call(
+        "mvn", "-q", "-B", "-f", PROGRAMS / "pom.xml",
+        "org.apache.maven.plugins:maven-dependency-plugin:3.8.1:build-classpath",
+        f"-Dmdep.outputFile={folder / 'class-path'}",
+        folder=folder, environment=maven_environment(folder), seconds=BUILDING,
+    )  # fmt: skip
+    return (folder / "class-path").read_text(encoding="utf-8")
+
+
+def compiled(folder: Path, *programs: Path, jars: str = "") -> str:
+    """The class path of the client, the programs and `jars`."""
+    need("javac", "java", what="the client for java")
+    class_path = os.pathsep.join(filter(None, (str(folder / "classes"), jars)))
+    call(
+        "javac", *(f"-J{option}" for option in QUICK_START), "-proc:none", "-cp", class_path,
+        "-d", folder / "classes", *programs, *CLIENTS.glob("java/src/main/**/*.java"),
+        folder=folder, seconds=BUILDING,
+    )  # fmt: skip
+    return class_path
