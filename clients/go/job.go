@@ -89,7 +89,7 @@ func OncePer(period time.Duration, key string, work func(Run) error, options ...
 // Do runs the work unless the current tick is recorded as done. Its results are those of Once.
 func (j *Job) Do(ctx context.Context) (bool, error) {
 	work := func(term *Term) error { return j.work(term) }
-	return j.control.OnceWith(ctx, tickID(time.Now(), j.period, j.zone), work, ByKey(j.key))
+	return j.control.OnceWith(ctx, j.tickID(time.Now()), work, ByKey(j.key))
 }
 
 // Run is Do for a scheduler that takes no result. It logs the error, unless that is the

@@ -11,9 +11,9 @@ const (
 var firstTick = time.Date(1970, time.January, 5, 0, 0, 0, 0, time.UTC)
 
 // tickID names the period that a call at the time now belongs to. All clients compute the
-// same id. The period must be a positive number of whole seconds.
-func tickID(now time.Time, period time.Duration, zone *time.Location) string {
-	layout := "2006-01-02T15:04:05"
+// same id.
+func (j *Job) tickID(now time.Time) string {
+	period, zone, layout := j.period, j.zone, "2006-01-02T15:04:05"
 	switch {
 	case period <= time.Hour: // an hour that the clocks repeat is two ticks
 		zone, layout = time.UTC, time.RFC3339

@@ -1,0 +1,75 @@
+"""clients/go: OncePer, and the unit test of its README."""
+
+import datetime
+import shutil
+from collections.abc import Callable
+from pathlib import Path
+from typing import Any
+
+import pytest
+from client_readme import Page
+from go_programs import PROGRAMS, build, go, write_application
+from guarded_writers import CLIENTS, Writer
+
+pytestmark = pytest.mark.thorough
+
+Start = Callable[..., Writer]
+
+
+@pytest.fixture(scope="module")
+def program(tmp_path_factory: pytest.TempPathFactory) -> str:
+    return build("jobs", tmp_path_factory.mktemp("go"))
+
+
+@pytest.fixture
+def replica(program: str, tmp_path: Path, started: list[Any]) -> Start:
+    def start(pod: Any, *arguments: str) -> Writer:
+        environment = {"TENURE_CONTROL_SOCKET": pod.control_socket}
+        started.append(made := Writer([program, *arguments], tmp_path, environment))
+        return made
+
+    return start
+
+
+def test_tick_ids_and_wrong_declarations(tmp_path: Path) -> None:
+    copy = shutil.copytree(CLIENTS / "go", tmp_path / "client")
+    shutil.copy(PROGRAMS / "job_test.go.txt", copy / "job_test.go")
+    shutil.copy(PROGRAMS.parent / "ticks.json", copy)
+    # The process's own zone must have no effect.
+    said = go("test", "-vet=off", "-v", ".", folder=copy, TZ="Pacific/Auckland")
+    assert said.count("--- PASS") == 4, said
+
+
+def test_the_readmes_unit_test_needs_no_sidecar(tmp_path: Path) -> None:
+    page = Page("go")
+    files = page.files_under("Write behind a fence") | page.files_under("Unit tests")
+    nowhere = dict.fromkeys(("TENURE_SOCKET", "TENURE_CONTROL_SOCKET"), str(tmp_path / "none"))
+    folder = write_application(tmp_path, files)
+    said = go("test", "-mod=mod", "-vet=off", "-v", ".", folder=folder, **nowhere)
+    assert "--- PASS: TestBillingStopsAfterALoss" in said
+
+
+def test_a_replica_takes_over_a_failed_tick_and_then_all_skip_it(
+    member: Any, replica: Start
+) -> None:
+    pod = member("one")
+    first, second, hasty = replica(pod), replica(member("two")), replica(pod, "-1s")
+    running = first.say("run")
+    _, key, tick = running.split()
+    age = datetime.datetime.now(datetime.UTC).date() - datetime.date.fromisoformat(tick)
+    assert key == "bill" and -1 <= age.days <= 366
+    second.tell("do")
+    assert hasty.say("do").startswith("ran false busy true")
+
+    assert first.say("fail") == 'tenure: job "bill" failed: no paper'
+    assert first.hear() == "returned"
+    assert second.hear_until("running") == running
+    assert second.say("succeed") == "ran true busy false error <nil>"
+    assert first.say("do") == "ran false busy false error <nil>"
+    assert hasty.say("run") == "returned"
+
+
+def test_a_stopped_job_runs_nothing_and_logs_nothing(member: Any, replica: Start) -> None:
+    stopped = replica(member("one"))
+    assert stopped.say("stop") == "returned"
+    assert stopped.say("do").startswith("running bill")
