@@ -44,7 +44,7 @@ Statement = tuple[str, tuple[str | int, ...]]
 
 
 class Fence:
-    """The fence as one handle calls it. `numbered` selects the placeholder $1 in place of %s."""
+    """The fence as one handle calls it. With `numbered`, parameters are $1 and not %s."""
 
     def __init__(self, handle: Fenceable, numbered: bool = False) -> None:
         self._name, self._holder, self._numbered = handle._fence_name, handle.holder, numbered
