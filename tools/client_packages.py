@@ -22,6 +22,7 @@ import zipfile
 from collections.abc import Iterator
 from pathlib import Path
 
+import maven_installer
 import oci_image
 from version import current as current_version
 
@@ -153,7 +154,7 @@ def shedlock_package(version: str) -> Files:
     found = subprocess.run(finder, stdout=subprocess.PIPE, text=True, check=False)
     if found.returncode != 0:
         raise MissingToolchain("Maven (Debian: maven), and let it download shedlock-core")
-    return maven_artifact(
+    return maven_installer.package(version) | maven_artifact(
         CLIENTS / "shedlock", f"tenure-shedlock-{version}", "dev.tenure.shedlock",
         "-cp", found.stdout.strip(),
         "-sourcepath", CLIENTS / "java" / JAVA_SOURCES, "-implicit:none", "-proc:none",

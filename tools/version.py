@@ -32,6 +32,7 @@ FIELDS = {
     "clients/shedlock/README.md": r"^  <version>",
     "clients/shedlock/pom.xml": r"^  <version>",
     "docs/guides/install.md": r'name: tenure-lib, version: ">=',
+    "examples/spring-scheduled/pom.xml": r"<tenure\.version>",
     "sidecar/inject/helm-plugin/plugin.yaml": r"^version: ",
 }
 # Image references, file names and tags, in all documentation and help texts.

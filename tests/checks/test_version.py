@@ -15,7 +15,7 @@ import version  # noqa: E402
 @pytest.fixture
 def copy(tmp_path):
     """The files that a user builds from or reads."""
-    for name in ("charts", "clients", "docs", "sidecar/cli", "sidecar/inject"):
+    for name in ("charts", "clients", "docs", "examples", "sidecar/cli", "sidecar/inject"):
         ignored = shutil.ignore_patterns("target", "node_modules", "__pycache__", "images")
         shutil.copytree(ROOT / name, tmp_path / name, symlinks=True, ignore=ignored)
     for name in ("CMakeLists.txt", "Dockerfile", "Makefile", "README.md"):

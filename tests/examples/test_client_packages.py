@@ -53,6 +53,9 @@ def packages(tmp_path_factory):
 def copy_sources(language, folder):
     shutil.copytree(CLIENTS / language, folder / "clients" / language, symlinks=True)
     shutil.copy(CLIENTS.parent / "LICENSE", folder)
+    if language == "java":
+        shutil.copytree(CLIENTS / "shedlock", folder / "clients/shedlock")
+        shutil.copy(CLIENTS / "pom.xml", folder / "clients")
 
 
 def serve_with_git(language, folder):
