@@ -24,6 +24,7 @@ paths:
       - {$ref: '#/components/parameters/lease'}
       - {$ref: '#/components/parameters/keptRun'}
       - {$ref: '#/components/parameters/keptBy'}
+      - {$ref: '#/components/parameters/waitsFor'}
       - {$ref: '#/components/parameters/validity'}
       - {$ref: '#/components/parameters/work'}
       - {$ref: '#/components/parameters/look'}
@@ -43,6 +44,7 @@ paths:
       - {$ref: '#/components/parameters/lease'}
       - {$ref: '#/components/parameters/keptRun'}
       - {$ref: '#/components/parameters/keptBy'}
+      - {$ref: '#/components/parameters/waitsFor'}
       responses:
         '200':
           description: |
@@ -544,6 +546,13 @@ components:
       in: query
       description: On the control socket only. The wrapper that asks, and so still runs.
       schema: {type: string, maxLength: 253}
+    waitsFor:
+      name: waitsFor
+      in: query
+      description: |
+        On the control socket only. The run that the wrapper `by` wants to start. If the
+        connection closes before it does, the sidecar records that the attempt gave up.
+      schema: {type: string, maxLength: 253}
     grant:
       name: grant
       in: query
@@ -885,6 +894,10 @@ components:
           type: array
           items: {type: string, enum: [foreignElector, generationAboveVersion, longDuration]}
           description: The same as words.
+        attempts:
+          type: array
+          items: {type: string}
+          description: The lines of the Lease's annotation `tenure.dev/attempts`.
         wantedBy:
           type: string
           description: The standby whose application waits for this lease.

@@ -44,6 +44,7 @@ AuthoritySnapshot LeaseAuthority::State::Snapshot() const {
   snapshot.paused = seen_.record().paused;
   snapshot.runs = seen_.record().runs;
   snapshot.last_run = seen_.record().last_run;
+  snapshot.attempts = seen_.record().attempts;
   snapshot.refusal = refusal_.message;
   snapshot.refusal_reason = refusal_.reason;
   // If the API server accepted our writes before, a refusal may be an outage

@@ -73,6 +73,7 @@ struct AuthoritySnapshot : CertaintyGrounds {
   std::string paused;  // the operator's reason; "": not paused
   RunLog runs;
   LastRun last_run;
+  std::string attempts;
   // Why we cannot acquire and how to fix that; empty if nothing prevents it.
   std::string refusal;
   const char* refusal_reason = "";  // a machine word: "forbidden", ...

@@ -52,7 +52,8 @@ struct LeaseRecord {
   // Why the object could not be decoded; empty if it was. A record that could
   // not is treated as held by an unknown holder (S9).
   std::string unreadable;
-  LastRun last_run;  // a summary of `runs`
+  LastRun last_run;      // a summary of `runs`
+  std::string attempts;  // the annotation, for people; see status/attempts.h
 };
 
 // What counts as a change of the record for a waiting contender (S9): a

@@ -96,8 +96,11 @@ class Runs {
     Erase(run.id);
     listed_.insert(listed_.begin(), run);
     if (listed_.size() <= kMaxRunsKept) return;
-    if (listed_.back().code == 0) hashes_.insert(0, RunHash(listed_.back().id));
-    listed_.pop_back();
+    // The newest success stays, so that its time outlasts many failures.
+    auto oldest = listed_.end() - 1;
+    if (std::ranges::find(listed_, 0, &FinishedRun::code) == oldest) --oldest;
+    if (oldest->code == 0) hashes_.insert(0, RunHash(oldest->id));
+    listed_.erase(oldest);
   }
 
   // Evicts the runs that do not fit.

@@ -27,10 +27,11 @@ struct FinishedRun {
 };
 
 // Lines, the newest run first: "bill-21 2026-12-23T02:00:11.000000Z pod-a 0".
-// When there are too many, the oldest is removed. If it succeeded, its hash
-// stays on the last line: "earlier kJ3d_x0Qb1c9...". An id alone on a line also
-// means success: earlier builds wrote that. Lines such as "mark bill-9" may
-// follow: it is unknown whether lower ids have run (see last_run.h).
+// When there are too many, the oldest is removed, but never the only success.
+// If it succeeded, its hash stays on the last line: "earlier kJ3d_x0Qb1c9...".
+// An id alone on a line also means success: earlier builds wrote that. Lines
+// such as "mark bill-9" may follow: it is unknown whether lower ids have run
+// (see last_run.h).
 using RunLog = std::vector<std::string>;
 inline constexpr std::string_view kMarkPrefix = "mark ";
 

@@ -3,7 +3,7 @@ tenure_library(cli
           desk_verbs.cc exec_verb.cc exited_pod.cc fence_verb.cc free_verb.cc group_listing.cc
           inject_verb.cc install_verb.cc key_run_store.cc lab_program.cc lease_list.cc
           live_view.cc lock_list.cc locks_verb.cc nested_exec.cc offset_verb.cc output_format.cc
-          release_verb.cc run_verb.cc runs_verb.cc sidecar_answer.cc status_summary.cc
+          release_verb.cc run_list.cc run_verb.cc runs_verb.cc sidecar_answer.cc status_summary.cc
           status_verbs.cc status_watch.cc verbs.cc wait_verb.cc
   DEPS tenure::check tenure::config tenure::daemon tenure::exec tenure::http tenure::kube
        tenure::status

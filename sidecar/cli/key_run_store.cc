@@ -5,6 +5,7 @@
 #include <functional>
 #include <iterator>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "sidecar/base/error.h"
@@ -14,6 +15,7 @@
 #include "sidecar/group/key_runs.h"
 #include "sidecar/group/names.h"
 #include "sidecar/kube/api_client.h"
+#include "sidecar/kube/attempts_codec.h"
 #include "sidecar/kube/group_codec.h"
 #include "sidecar/kube/lease_request.h"
 
@@ -32,29 +34,45 @@ std::unexpected<Error> Undecodable(const std::string& lease) {
 
 }  // namespace
 
-Result<group::KeyRuns> KeyRunStore::List(const std::string& key) {
+Result<KeyRunStore::Stored> KeyRunStore::Read(const std::string& key) {
   const Result<std::vector<ListedGroup>> groups =
       ListGroups(kube::kRunsLabel, name_space_, group_, api_);
   if (!groups) return std::unexpected(groups.error());
   const group::Names names(group_, &kube::GroupHash);
-  group::KeyRuns runs;
-  if (groups->empty()) return runs;
+  const auto chosen = [&key](const auto& one) {
+    return key.empty() || one.key == key;
+  };
+  Stored stored;
+  if (groups->empty()) return stored;
   for (const group::Object& lease : groups->front().leases) {
     if (!key.empty() && lease.name != names.Runs(key)) continue;
     if (lease.runs_unreadable) return Undecodable(lease.name);
-    std::ranges::copy_if(lease.runs, std::back_inserter(runs),
-                         [&key](const group::KeyRun& run) {
-                           return key.empty() || run.key == key;
-                         });
+    std::ranges::copy_if(lease.runs, std::back_inserter(stored.runs), chosen);
+    std::ranges::copy_if(kube::AttemptsOfLease(lease.document),
+                         std::back_inserter(stored.attempts), chosen);
   }
-  std::ranges::stable_sort(runs, std::greater{}, &group::KeyRun::ended);
-  return runs;
+  std::ranges::stable_sort(stored.runs, std::greater{}, &group::KeyRun::ended);
+  return stored;
+}
+
+Result<RunHistory> KeyRunStore::List(const std::string& key, WallTime now) {
+  Result<Stored> stored = Read(key);
+  if (!stored) return std::unexpected(stored.error());
+  std::vector<group::Object> members;
+  if (!stored->attempts.empty()) {
+    auto groups = ListGroups(kube::kGroupLabel, name_space_, group_, api_);
+    if (!groups) return std::unexpected(groups.error());
+    if (!groups->empty()) members = std::move(groups->front().leases);
+  }
+  return ListRuns(stored->runs, std::move(stored->attempts), members,
+                  group::Names(group_, &kube::GroupHash), now);
 }
 
 Result<void> KeyRunStore::Forget(const std::string& key,
                                  const std::string& id) {
-  Result<group::KeyRuns> runs = List(key);
-  if (!runs) return std::unexpected(runs.error());
+  Result<Stored> stored = Read(key);
+  if (!stored) return std::unexpected(stored.error());
+  group::KeyRuns* const runs = &stored->runs;
   std::erase_if(*runs,
                 [&id](const group::KeyRun& run) { return run.id != id; });
   if (runs->empty()) return config::Usage("run " + id + " is not recorded");

@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "sidecar/base/error.h"
+#include "sidecar/cli/run_list.h"
 #include "sidecar/group/key_runs.h"
 #include "sidecar/kube/api_client.h"
 
@@ -22,14 +23,19 @@ class KeyRunStore {
         group_(std::move(group)),
         api_(api) {}
 
-  // The newest first.
-  Result<group::KeyRuns> List(const std::string& key);
+  Result<RunHistory> List(const std::string& key, WallTime now);
 
   // Removes one run with a conditional update. Errors also: kInvalidArgument if
   // no run has that id, or runs of several keys have it.
   Result<void> Forget(const std::string& key, const std::string& id);
 
  private:
+  struct Stored {
+    group::KeyRuns runs;  // the newest first
+    status::Attempts attempts;
+  };
+
+  Result<Stored> Read(const std::string& key);
   // Errors also: kConflict.
   Result<void> Remove(const group::KeyRun& run);
 

@@ -22,12 +22,9 @@ namespace {
 using kube::NamedLease;
 using std::chrono::seconds;
 
-// By this machine's clock, which may differ from the holder's, so this is only
-// a hint.
 bool Renews(const LeaseRecord& record, WallTime now) {
-  return record.renew_time &&
-         now.since_epoch - record.renew_time->since_epoch <=
-             seconds(record.duration_seconds.value_or(0));
+  return cli::Renews(record.renew_time, record.duration_seconds.value_or(0),
+                     now);
 }
 
 // A Lease that is new, or that was emptied in another way than by a release,
@@ -79,6 +76,12 @@ std::string Time(std::optional<WallTime> time) {
 }
 
 }  // namespace
+
+bool Renews(std::optional<WallTime> renewed, std::int32_t duration_seconds,
+            WallTime now) {
+  return renewed &&
+         now.since_epoch - renewed->since_epoch <= seconds(duration_seconds);
+}
 
 std::string AgeText(std::optional<WallTime> since, WallTime now) {
   if (!since) return "";

@@ -14,6 +14,11 @@
 
 namespace tenure::cli {
 
+// By this machine's clock, which may differ from the holder's, so this is only
+// a hint.
+bool Renews(std::optional<WallTime> renewed, std::int32_t duration_seconds,
+            WallTime now);
+
 // "45s", "12m", "7h", "30d", as kubectl writes ages.
 std::string AgeText(std::optional<WallTime> since, WallTime now);
 

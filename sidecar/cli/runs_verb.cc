@@ -5,22 +5,21 @@
 #include <cstdio>
 #include <expected>
 #include <iterator>
-#include <nlohmann/json.hpp>
 #include <optional>
 #include <string>
 #include <vector>
 
 #include "sidecar/authority/run_id.h"
 #include "sidecar/base/deadline.h"
+#include "sidecar/base/duration_text.h"
 #include "sidecar/base/error.h"
 #include "sidecar/base/exit_code.h"
-#include "sidecar/base/rfc3339.h"
 #include "sidecar/base/text.h"
 #include "sidecar/cli/desk.h"
 #include "sidecar/cli/group_listing.h"
 #include "sidecar/cli/key_run_store.h"
-#include "sidecar/cli/lock_list.h"
 #include "sidecar/cli/output_format.h"
+#include "sidecar/cli/run_list.h"
 #include "sidecar/cli/sidecar_answer.h"
 #include "sidecar/cli/verbs.h"
 #include "sidecar/config/sidecar_address.h"
@@ -35,6 +34,8 @@
 namespace tenure::cli {
 namespace {
 
+constexpr int kExitOverdue = 1;
+
 std::vector<config::FlagSpec> RunsFlags() {
   std::vector<config::FlagSpec> flags = config::QuestionFlags();
   flags.push_back({"group", 0, "NAME",
@@ -42,79 +43,55 @@ std::vector<config::FlagSpec> RunsFlags() {
                    "none"});
   flags.push_back(
       {"lock", 0, "KEY", "With --group: only this key.", "all keys"});
+  flags.push_back(
+      {"expect-within", 0, "DURATION",
+       "Exit with 1 unless a run succeeded this recently, such as 25h.",
+       "none"});
   std::ranges::move(DeskFlags(), std::back_inserter(flags));
   flags.push_back(OutputFormatFlag());
   return flags;
 }
 
-std::string Outcome(const FinishedRun& run) {
-  return run.code == 0 ? "done" : "failed with " + std::to_string(run.code);
-}
-
-struct ListedRun {
-  FinishedRun run;
-  std::string key;  // empty: a lease's run
+// How to print a list, and what to expect of it.
+struct Request {
+  OutputFormat format = OutputFormat::kText;
+  std::optional<Duration> within;
 };
 
-std::vector<ListedRun> Listed(const RunLog& log) {
-  std::vector<ListedRun> runs;
-  for (const FinishedRun& run : KnownRuns(log)) runs.push_back({run, ""});
-  return runs;
-}
-
-std::vector<ListedRun> Listed(const group::KeyRuns& stored) {
-  std::vector<ListedRun> runs;
-  for (const group::KeyRun& run : stored) {
-    runs.push_back({{run.id, FormatMicroTime(run.ended),
-                     std::string(PodOf(run.holder)), run.code},
-                    run.key});
+Result<Request> ReadRequest(const config::ParsedFlags& flags) {
+  const Result<OutputFormat> format = ReadOutputFormat(flags);
+  if (!format) return std::unexpected(format.error());
+  if (!flags.given.contains("expect-within")) return Request{*format, {}};
+  const Result<Duration> within =
+      ParseDuration(flags.given.at("expect-within").back());
+  if (!within)
+    return config::Usage("--expect-within: " + within.error().message);
+  if (*within == Duration{0}) {
+    return config::Usage(
+        "--expect-within: expected a duration such as 25h, found 0");
   }
-  return runs;
-}
-
-// REQUIRES: there is a run.
-std::string Table(const std::vector<ListedRun>& runs) {
-  const bool by_key = !runs.front().key.empty();
-  std::vector<std::vector<std::string>> rows{
-      {"RUN", "ENDED", "OUTCOME", "POD"}};
-  if (by_key) rows.back().emplace_back("KEY");
-  for (const auto& [run, key] : runs) {
-    // Without the fraction of a second.
-    rows.push_back({run.id, run.ended.substr(0, run.ended.find('.')) + "Z",
-                    Outcome(run), run.pod});
-    for (std::string& cell : rows.back()) cell = OneLine(cell, cell.size());
-    if (by_key) rows.back().push_back(KeyText(key));
+  if (!flags.positionals.empty()) {
+    return config::Usage("expected --expect-within or `forget`, found both");
   }
-  return TableText(rows);
-}
-
-// In ASCII, because a key may have any character.
-std::string RunsJson(const std::vector<ListedRun>& runs) {
-  using Json = nlohmann::ordered_json;
-  Json list = Json::array();
-  for (const auto& [run, key] : runs) {
-    list.push_back({{"id", run.id},
-                    {"ended", run.ended},
-                    {"exitCode", run.code},
-                    {"pod", run.pod}});
-    if (!key.empty()) list.back()["key"] = key;
+  // Any job's success would hide that another one is overdue.
+  if (flags.given.contains("group") && !flags.given.contains("lock")) {
+    return config::Usage("--expect-within: name the job's key with --lock");
   }
-  return Json{{"runs", list}}.dump(-1, ' ', /*ensure_ascii=*/true,
-                                   Json::error_handler_t::replace) +
-         "\n";
+  return Request{*format, *within};
 }
 
-int Print(const std::vector<ListedRun>& runs, OutputFormat format) {
-  if (format == OutputFormat::kText && runs.empty()) {
-    std::fputs("no run is recorded\n", stderr);
+int Print(const RunHistory& list, const Request& request) {
+  const std::string text = request.format == OutputFormat::kText
+                               ? RunTables(list)
+                               : DocumentText(RunsJson(list), request.format);
+  std::fputs(text.c_str(), stdout);
+  if (!request.within) {
+    if (text.empty()) std::fputs("no run is recorded\n", stderr);
     return kExitOk;
   }
-  std::fputs(
-      (format == OutputFormat::kText ? Table(runs)
-                                     : DocumentText(RunsJson(runs), format))
-          .c_str(),
-      stdout);
-  return kExitOk;
+  const std::string why =
+      WhyOverdue(list, *request.within, os::ReadClocks().wall);
+  return why.empty() ? kExitOk : config::Refuse(why, kExitOverdue);
 }
 
 // A holder learns of a change with its next renewal. Until then `exec --once`
@@ -153,8 +130,8 @@ int Forget(const std::string& id, Desk* desk, Duration limit) {
 }
 
 // Of the sidecar's lease, or of one on the API server.
-Result<RunLog> Recorded(const config::ParsedFlags& flags,
-                        const config::Environment& environment) {
+Result<RunHistory> Recorded(const config::ParsedFlags& flags,
+                            const config::Environment& environment) {
   const Result<config::Question> question =
       config::ReadQuestion(flags, environment);
   if (!question) return std::unexpected(question.error());
@@ -169,7 +146,7 @@ Result<RunLog> Recorded(const config::ParsedFlags& flags,
   }
   const Result<status::LeaseStatus> lease = answer->summary.OneLease();
   if (!lease) return std::unexpected(lease.error());
-  return lease->runs;
+  return ListRuns(*lease);
 }
 
 struct KeyChoice {
@@ -195,11 +172,12 @@ Result<KeyChoice> ReadKeyChoice(const config::ParsedFlags& flags) {
 }
 
 int RunByKey(const KeyChoice& choice, const std::vector<std::string>& words,
-             OutputFormat format, Desk* desk) {
+             const Request& request, Desk* desk) {
   KeyRunStore store(desk->name_space(), choice.group, &desk->leases().api());
   if (words.empty()) {
-    const Result<group::KeyRuns> runs = store.List(choice.key);
-    if (runs) return Print(Listed(*runs), format);
+    const Result<RunHistory> runs =
+        store.List(choice.key, os::ReadClocks().wall);
+    if (runs) return Print(*runs, request);
     return config::Refuse(runs.error().message, CodeForError(runs.error()));
   }
   const Result<void> done = store.Forget(choice.key, words.back());
@@ -219,8 +197,8 @@ int RunRuns(const config::VerbCall& call) {
             (words.front() == "forget" ? "\" without an id" : "\""),
         kExitUsage);
   }
-  const Result<OutputFormat> format = ReadOutputFormat(*flags);
-  if (!format) return config::Refuse(format.error().message, kExitUsage);
+  const Result<Request> request = ReadRequest(*flags);
+  if (!request) return config::Refuse(request.error().message, kExitUsage);
   const Result<Duration> limit = config::Timeout(*flags, "5s");
   if (!limit) return config::Refuse(limit.error().message, kExitUsage);
   const Result<KeyChoice> choice = ReadKeyChoice(*flags);
@@ -231,8 +209,8 @@ int RunRuns(const config::VerbCall& call) {
           std::array{"group", "namespace", "kubeconfig", "context"},
           [&flags](const char* name) { return flags->given.contains(name); });
   if (!from_desk) {
-    const Result<RunLog> runs = Recorded(*flags, call.environment);
-    if (runs) return Print(Listed(*runs), *format);
+    const Result<RunHistory> runs = Recorded(*flags, call.environment);
+    if (runs) return Print(*runs, *request);
     // Without a sidecar, a lease that is named is looked up on the API server.
     const int code = CodeForError(runs.error());
     if (code != kExitUnreachable || !flags->given.contains("lease")) {
@@ -244,10 +222,11 @@ int RunRuns(const config::VerbCall& call) {
     return config::Refuse(desk.error().message,
                           config::CodeForSettings(*flags));
   }
-  if (!choice->group.empty()) return RunByKey(*choice, words, *format, &*desk);
+  if (!choice->group.empty()) return RunByKey(*choice, words, *request, &*desk);
   if (!words.empty()) return Forget(words.back(), &*desk, *limit);
   const Result<kube::NamedLease> lease = desk->Read();
-  if (lease) return Print(Listed(lease->record.runs), *format);
+  if (lease)
+    return Print(ListRuns(lease->record, os::ReadClocks().wall), *request);
   return config::Refuse(lease.error().message, CodeForError(lease.error()));
 }
 
@@ -258,18 +237,22 @@ config::VerbHelp RunsHelp() {
       "what the sidecar knows, or with --namespace, --kubeconfig or --context\n"
       "what the API server says, also while no pod runs. `forget ID` takes "
       "one\n"
-      "out on the API server, so that it can run again.\n"
+      "out on the API server, so that it can run again. A second table lists\n"
+      "the attempts that are running, never ended or gave up waiting.\n"
       "\n"
       "With --group, it lists or forgets the group's runs by key, always on "
       "the\n"
       "API server. `forget` needs --lock if several keys have a run of that "
       "id.\n"
       "\n"
-      "Exits with 0; 64 for wrong usage, or a run that is not recorded; 69 if\n"
-      "nobody answers; 77 if the API server forbids it, 78 if there is no way\n"
-      "to reach one.\n",
+      "Exits with 0; 1 if no run succeeded within --expect-within; 64 for "
+      "wrong\n"
+      "usage, or a run that is not recorded; 69 if nobody answers; 77 if the "
+      "API\n"
+      "server forbids it, 78 if there is no way to reach one.\n",
       RunsFlags(),
       "  tenure runs -n billing --lease billing\n"
+      "  tenure runs -n billing --lease billing --expect-within 25h\n"
       "  tenure runs -n billing --lease billing forget billing:2026-11-29\n"
       "  tenure runs -n billing --group shop --lock export forget "
       "2026-11-29\n");

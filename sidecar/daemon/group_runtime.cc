@@ -15,6 +15,7 @@
 #include "sidecar/coordinator/loop.h"
 #include "sidecar/coordinator/member_store.h"
 #include "sidecar/daemon/build_info.h"
+#include "sidecar/daemon/run_observers.h"
 #include "sidecar/kube/group_codec.h"
 #include "sidecar/kube/group_transport.h"
 #include "sidecar/kube/lease_transport.h"
@@ -47,7 +48,7 @@ class RunningGroup : public GroupRuntime, Recorder {
  public:
   RunningGroup(const config::SidecarSetup& setup, access::AccessSource* access,
                const std::string& name_space, const std::string& identity,
-               telemetry::Telemetry* telemetry)
+               telemetry::Telemetry* telemetry, RunReporter* runs)
       : group_(setup.settings.group),
         telemetry_(telemetry),
         board_({group::Names(group_, &kube::GroupHash).Member(identity)}),
@@ -68,8 +69,10 @@ class RunningGroup : public GroupRuntime, Recorder {
              },
              [this](const group::Notice& notice) { Log(notice); },
              [this] { member_loop_.Stop(); }, [this] { leaves_.set_value(); }}),
-        records_(kube::NewGroupTransport(loop_.context(), access, name_space,
-                                         group_, UserAgent())) {
+        records_(ObserveKeyRuns(
+            kube::NewGroupTransport(loop_.context(), access, name_space, group_,
+                                    UserAgent()),
+            runs)) {
     board_.SetListener([this](std::size_t) { loop_.MembershipChanged(); });
   }
 
@@ -205,9 +208,9 @@ class RunningGroup : public GroupRuntime, Recorder {
 std::unique_ptr<GroupRuntime> GroupRuntime::New(
     const config::SidecarSetup& setup, access::AccessSource* access,
     const std::string& name_space, const std::string& identity,
-    telemetry::Telemetry* telemetry) {
+    telemetry::Telemetry* telemetry, RunReporter* runs) {
   return std::make_unique<RunningGroup>(setup, access, name_space, identity,
-                                        telemetry);
+                                        telemetry, runs);
 }
 
 }  // namespace tenure::daemon

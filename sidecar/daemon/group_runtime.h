@@ -13,6 +13,7 @@
 #include "sidecar/base/error.h"
 #include "sidecar/config/sidecar_setup.h"
 #include "sidecar/coordinator/group_port.h"
+#include "sidecar/daemon/run_reporter.h"
 #include "sidecar/telemetry/telemetry.h"
 
 namespace tenure::daemon {
@@ -24,7 +25,8 @@ class GroupRuntime : public GroupPort {
                                            access::AccessSource* access,
                                            const std::string& name_space,
                                            const std::string& identity,
-                                           telemetry::Telemetry* telemetry);
+                                           telemetry::Telemetry* telemetry,
+                                           RunReporter* runs);
 
   // Starts the threads. Errors: kUnavailable.
   virtual Result<void> Start() = 0;

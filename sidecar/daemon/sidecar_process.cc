@@ -15,6 +15,8 @@
 #include <vector>
 
 #include "sidecar/access/tls_context.h"
+#include "sidecar/authority/lease_record.h"
+#include "sidecar/base/deadline.h"
 #include "sidecar/base/error.h"
 #include "sidecar/base/exit_code.h"
 #include "sidecar/base/instant.h"
@@ -33,6 +35,8 @@
 #include "sidecar/daemon/direct_access.h"
 #include "sidecar/daemon/group_runtime.h"
 #include "sidecar/daemon/open_files.h"
+#include "sidecar/daemon/run_observers.h"
+#include "sidecar/daemon/run_reporter.h"
 #include "sidecar/daemon/start_report.h"
 #include "sidecar/daemon/startup_memory.h"
 #include "sidecar/daemon/terminal.h"
@@ -60,6 +64,9 @@ constexpr Duration kLastWords = std::chrono::seconds(1);
 // For reports to Kubernetes after the release. The kubelet leaves 2 s to a
 // sidecar whose application used up the pod's time.
 constexpr Duration kLastReports = std::chrono::milliseconds(800);
+// For attempts and last results, which take several requests. It runs beside
+// kLastReports.
+constexpr Duration kLastRunReports = std::chrono::milliseconds(1500);
 // "No limit" for a timer.
 constexpr Duration kForever = std::chrono::hours(24 * 365);
 // A group needs as many descriptors as this many leases.
@@ -170,31 +177,43 @@ notices::NoticesOptions Reports(const SidecarSetup& setup,
   return options;
 }
 
-// The log and the metrics first, then, if there are any, the reports.
+RunReporter::Options RunReports(const SidecarSetup& setup,
+                                const OpenedAccess& access,
+                                const std::string& identity,
+                                Telemetry* telemetry) {
+  return {access.name_space,
+          setup.settings.group,
+          std::string(PodOf(identity)),
+          setup.settings.tenure_resource,
+          access.source.get(),
+          [telemetry](const Error& error) {
+            telemetry->Log(LogLevel::kInfo, "Could not report runs",
+                           {{"err", error.message}});
+          }};
+}
+
+// Tells each recorder in turn, except null ones.
 class Recorders : public Recorder {
  public:
-  Recorders(Recorder* telemetry, Recorder* reports)
-      : telemetry_(telemetry), reports_(reports) {}
+  explicit Recorders(std::vector<Recorder*> all) : all_(std::move(all)) {
+    std::erase(all_, nullptr);
+  }
 
   void OnTransition(const std::string& lease, const Transition& transition,
                     const AuthoritySnapshot& snapshot,
                     const Moment& now) override {
-    telemetry_->OnTransition(lease, transition, snapshot, now);
-    if (reports_ == nullptr) return;
-    reports_->OnTransition(lease, transition, snapshot, now);
+    for (Recorder* one : all_)
+      one->OnTransition(lease, transition, snapshot, now);
   }
 
   void OnRequest(const std::string& lease, RequestKind kind,
                  const std::optional<StoreError>& error,
                  Duration round_trip) override {
-    telemetry_->OnRequest(lease, kind, error, round_trip);
-    if (reports_ == nullptr) return;
-    reports_->OnRequest(lease, kind, error, round_trip);
+    for (Recorder* one : all_) one->OnRequest(lease, kind, error, round_trip);
   }
 
  private:
-  Recorder* const telemetry_;
-  Recorder* const reports_;
+  std::vector<Recorder*> all_;
 };
 
 // The object graph, in the order in which each part needs those before it.
@@ -212,7 +231,9 @@ class Sidecar {
             &board_)),
         loop_(&board_),
         notices_(NewNotices()),
-        recorders_(telemetry_.get(), notices_.get()),
+        runs_(RunReports(setup, access_, identity_, telemetry_.get())),
+        lease_runs_(ObserveLeaseRuns(&board_, &runs_)),
+        recorders_({telemetry_.get(), notices_.get(), lease_runs_.get()}),
         driver_(Lanes(), setup.policy,
                 os::ReadEntropy()[0] %
                     std::max<std::size_t>(setup.leases.size(), 1),
@@ -221,7 +242,7 @@ class Sidecar {
         group_(setup.settings.group.empty()
                    ? nullptr
                    : GroupRuntime::New(setup, access_.source.get(), name_space_,
-                                       identity_, telemetry_.get())) {}
+                                       identity_, telemetry_.get(), &runs_)) {}
 
   Result<void> Open(std::int64_t connections) {
     server::LocalServerOptions options = Surface(
@@ -234,6 +255,7 @@ class Sidecar {
                    "tenure.dev/role=holder; allow its service account to patch "
                    "pods";
     };
+    options.on_run = std::bind_front(&RunReporter::OnEvent, &runs_);
     auto server = server::LocalServer::Open(
         options, &board_, &loop_, &os::ReadClocks,
         [this](const Moment& now, bool open_metrics) {
@@ -287,7 +309,10 @@ class Sidecar {
     const Loop::Exit exit = loop_.Run(&driver_);
     const bool grants_left = group_ && !FinishGroup();
     server_->Stop();
+    const Deadline reported{os::ReadClocks().instant, kLastRunReports};
+    runs_.BeginFlush();
     if (notices_ != nullptr) notices_->Flush(kLastReports);
+    runs_.AwaitFlush(reported);
     os::KillRunningChild();
     const bool late = exit == Loop::Exit::kDrainTimeout;
     const bool working = WorkIsRunning();
@@ -409,6 +434,8 @@ class Sidecar {
   std::vector<std::unique_ptr<LeaseStore>> stores_;
   std::vector<std::unique_ptr<LeaseWatch>> watches_;
   const std::shared_ptr<notices::Notices> notices_;
+  RunReporter runs_;
+  const std::unique_ptr<Recorder> lease_runs_;
   Recorders recorders_;
   Driver driver_;
   const std::unique_ptr<GroupRuntime> group_;  // null without --group

@@ -54,7 +54,7 @@ std::vector<std::string> AdviceFor(const Workload& workload, const Node& object,
         "allows patching every pod in the namespace; with --rbac=full, the "
         "chart's policy tenure-label-pod limits that to one label");
   }
-  if (!permissions.group_namespaces.empty() && options.rbac != Rbac::kNone) {
+  if (!permissions.groups.empty() && options.rbac != Rbac::kNone) {
     advice.emplace_back(
         "metadata.annotations: for a group, the Role allows writing every "
         "Lease in the namespace; to limit that, list the service account "

@@ -32,9 +32,15 @@ std::map<std::string, Node> RulesFor(const Permissions& permissions, Rbac rbac,
     list.Append(PermissionRule("tenure", names));
     list.Append(PermissionRule("events"));
   }
-  for (const std::string& name_space : permissions.group_namespaces) {
-    rules[name_space.empty() ? pod_namespace : name_space].Append(
-        PermissionRule("group"));
+  for (const auto& [name_space, groups] : permissions.groups) {
+    Node& list = rules[name_space.empty() ? pod_namespace : name_space];
+    list.Append(PermissionRule("group"));
+    std::vector<std::string> names;
+    for (const std::string& group : groups) {
+      if (!group.empty()) names.push_back(group + ".runs");
+    }
+    if (rbac != Rbac::kFull || names.empty()) continue;
+    list.Append(PermissionRule("tenure", names));
   }
   if (permissions.label_pod) {
     rules[pod_namespace].Append(PermissionRule("label"));
@@ -89,8 +95,7 @@ Node Subject(const Node& pod, const std::string& name_space) {
 // "" sorts first.
 bool NamesNamespace(const Permissions& permissions) {
   return permissions.leases.upper_bound("") != permissions.leases.end() ||
-         permissions.group_namespaces.upper_bound("") !=
-             permissions.group_namespaces.end();
+         permissions.groups.upper_bound("") != permissions.groups.end();
 }
 
 Node RbacObject(const char* kind, const Node& metadata) {
@@ -157,7 +162,7 @@ Result<Permissions> RequiredPermissions(const workload::PodRequest& request,
     for (const std::string& lease : needs.leases) {
       all.leases[needs.name_space].insert(lease);
     }
-    if (needs.uses_group) all.group_namespaces.insert(needs.name_space);
+    if (needs.uses_group) all.groups[needs.name_space].insert(needs.group);
     all.label_pod |= needs.label_pod;
   }
   return all;

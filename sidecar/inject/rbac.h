@@ -26,7 +26,8 @@ inline constexpr char kRbacNamePrefix[] = "tenure-inject:";
 // The needs of all processes of a pod. The namespace "" is the pod's own.
 struct Permissions {
   std::map<std::string, std::set<std::string>> leases;  // by namespace
-  std::set<std::string> group_namespaces;
+  // By namespace; the name of a group is "" if it is not known.
+  std::map<std::string, std::set<std::string>> groups;
   bool label_pod = false;
 };
 

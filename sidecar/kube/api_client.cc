@@ -96,14 +96,27 @@ HttpOutcome ApiClient::Send(std::string_view method, const std::string& target,
                             std::string_view body, const std::string& user) {
   access::ApiAccess current = *access();
   if (!user.empty()) current.impersonation = {{"Impersonate-User", user}};
-  std::string text = std::string(method) + " " + current.path_prefix +
+  return SendAs(
+      current, method, target,
+      method == "PATCH" ? "application/merge-patch+json" : "application/json",
+      body);
+}
+
+HttpOutcome ApiClient::Apply(const std::string& target, std::string_view body) {
+  return SendAs(*access(), "PATCH", target, "application/apply-patch+yaml",
+                body);
+}
+
+HttpOutcome ApiClient::SendAs(const access::ApiAccess& access,
+                              std::string_view method,
+                              const std::string& target,
+                              const char* content_type, std::string_view body) {
+  std::string text = std::string(method) + " " + access.path_prefix +
                      WithParameter(target, "timeout=" + ServerTimeout(limit_)) +
-                     " HTTP/1.1\r\n" +
-                     access::HeaderLines(current, user_agent_);
+                     " HTTP/1.1\r\n" + access::HeaderLines(access, user_agent_);
   if (!body.empty()) {
-    text += method == "PATCH" ? "Content-Type: application/merge-patch+json"
-                              : "Content-Type: application/json";
-    text += "\r\nContent-Length: " + std::to_string(body.size()) + "\r\n";
+    text += std::string("Content-Type: ") + content_type +
+            "\r\nContent-Length: " + std::to_string(body.size()) + "\r\n";
   }
   return SendText(text.append("\r\n").append(body));
 }

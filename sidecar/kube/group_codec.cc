@@ -17,6 +17,7 @@
 #include "sidecar/base/text.h"
 #include "sidecar/group/options.h"
 #include "sidecar/http/json.h"
+#include "sidecar/kube/attempts_codec.h"
 #include "sidecar/kube/lease_codec.h"
 
 namespace tenure::kube {
@@ -33,11 +34,6 @@ constexpr char kWatchedAnnotation[] = "tenure.dev/watched";
 constexpr char kFailingAnnotation[] = "tenure.dev/failing";
 constexpr char kOffsetAnnotation[] = "tenure.dev/generation-offset";
 constexpr char kKeyRunsAnnotation[] = "tenure.dev/key-runs";
-
-std::optional<WallTime> TimeIn(const nlohmann::json& object, const char* key) {
-  const Result<WallTime> time = ParseMicroTime(TextMember(object, key));
-  return time ? std::optional(*time) : std::nullopt;
-}
 
 std::uint64_t VersionIn(const nlohmann::json& metadata) {
   return ReadNumber<std::uint64_t>(TextMember(metadata, "resourceVersion"))
@@ -106,6 +102,7 @@ void SetChangeable(const group::Object& object, nlohmann::json* annotations) {
   annotations->erase(kKeyRunsAnnotation);
   if (!object.runs.empty()) {
     (*annotations)[kKeyRunsAnnotation] = RunsText(object.runs);
+    DropSettledAttempts(RecordedRunsOf(object.runs), annotations);
   }
 }
 
@@ -156,6 +153,11 @@ group::Object ObjectOf(const nlohmann::json& lease) {
 }
 
 }  // namespace
+
+std::optional<WallTime> TimeIn(const nlohmann::json& object, const char* key) {
+  const Result<WallTime> time = ParseMicroTime(TextMember(object, key));
+  return time ? std::optional(*time) : std::nullopt;
+}
 
 std::string GroupHash(std::string_view text) {
   constexpr std::string_view kDigits = "0123456789abcdef";

@@ -4,6 +4,8 @@
 #ifndef TENURE_KUBE_GROUP_CODEC_H_
 #define TENURE_KUBE_GROUP_CODEC_H_
 
+#include <nlohmann/json_fwd.hpp>
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -16,6 +18,9 @@ namespace tenure::kube {
 inline constexpr char kGroupLabel[] = "tenure.dev/group";
 // On the Leases of runs, which members do not watch.
 inline constexpr char kRunsLabel[] = "tenure.dev/runs-of";
+
+// `object[key]`, if it is a time.
+std::optional<WallTime> TimeIn(const nlohmann::json& object, const char* key);
 
 // 32 hex digits: the first half of the SHA-256 of `text`.
 std::string GroupHash(std::string_view text);

@@ -9,7 +9,9 @@
 #include "sidecar/base/rfc3339.h"
 #include "sidecar/base/text.h"
 #include "sidecar/http/json.h"
+#include "sidecar/kube/attempts_codec.h"
 #include "sidecar/kube/group_codec.h"
+#include "sidecar/status/attempts.h"
 
 namespace tenure::kube {
 namespace {
@@ -167,6 +169,12 @@ void DecodeObject(const json& object, LeaseRecord* record) {
   }
   record->runs = RecordedRuns(annotations);
   record->last_run = ExportLastRun(record->runs, RecordedLastRun(annotations));
+  // Bounded, because every status response repeats it.
+  status::Attempts attempts = status::ReadAttempts(
+      annotations.Text(status::kAttemptsAnnotation).value_or(""));
+  std::erase_if(attempts, [](const auto& one) { return !one.key.empty(); });
+  attempts.resize(std::min(attempts.size(), status::kMaxAttemptsOfKey));
+  record->attempts = status::AttemptsText(attempts);
   if (const auto why = annotations.Text(kPausedAnnotation)) {
     record->paused = why->empty() ? "no reason given" : OneLine(*why, 200);
   }
@@ -208,6 +216,7 @@ void WriteRuns(const RunLog& runs, json& annotations) {
   SetOrErase(annotations, kLastRunIdAnnotation, last.id);
   SetOrErase(annotations, kLastRunOrderAnnotation, last.order);
   SetOrErase(annotations, kLastRunCopiedAnnotation, Fingerprint(last));
+  DropSettledAttempts(status::RecordedRunsOf(runs), &annotations);
 }
 
 }  // namespace

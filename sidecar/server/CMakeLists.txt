@@ -2,5 +2,6 @@ tenure_library(server
   SOURCES answers.cc api_exchange.cc container_watch.cc documents.cc
           grant_exchange.cc
           grant_parameters.cc local_server.cc loop_calls.cc reply_composer.cc
-          group_grants.cc route_parameters.cc route_table.cc routes.cc term_grants.cc
+          group_grants.cc route_parameters.cc route_table.cc routes.cc run_watch.cc
+          term_grants.cc
   DEPS tenure::coordinator tenure::http tenure::status)

@@ -37,19 +37,8 @@ std::string Why(const CertaintyAnswer& answer) {
 // One line: why there is no generation to give.
 std::string NotHeld(const BoardView& view, const LeaseView& lease,
                     const CertaintyAnswer& answer) {
-  const status::LeaseStatus status = LeaseStatusOf(view, lease);
-  std::string text = Why(answer);
-  const char* joint = ": ";
-  for (const std::string& reason :
-       {status::ServerSilence(status),
-        answer.certainty == Certainty::kStandby ? status::HolderText(status)
-                                                : "",
-        status.refusal}) {
-    if (reason.empty()) continue;
-    text += joint + reason;
-    joint = "; ";
-  }
-  return text;
+  const std::string reasons = status::WhyNotHeld(LeaseStatusOf(view, lease));
+  return Why(answer) + (reasons.empty() ? "" : ": " + reasons);
 }
 
 void SetJson(std::string document, http::Reply* reply) {

@@ -10,6 +10,7 @@
 
 #include "sidecar/http/accept_header.h"
 #include "sidecar/server/grant_exchange.h"
+#include "sidecar/server/run_watch.h"
 
 namespace tenure::server {
 namespace {
@@ -24,7 +25,10 @@ ControlRequest LoopRequest(const Call& call) {
 class ApiExchange : public http::Exchange {
  public:
   ApiExchange(ApiContext* context, http::Channel* channel)
-      : context_(context), composer_(context->composer), channel_(channel) {}
+      : context_(context),
+        composer_(context->composer),
+        channel_(channel),
+        run_(&composer_->options()) {}
 
   void OnRequest(const http::Request& request) override {
     said_.reset();
@@ -59,6 +63,9 @@ class ApiExchange : public http::Exchange {
     reply->ignored = call_->ignored;
     composed_state_ = composer_->ComposedState();
     TellWhoAsked();
+    if (!call_->waits_for.empty() && !call_->run.by.empty()) {
+      run_.ExecWaits(call_->run.by, call_->waits_for, reply->body);
+    }
   }
 
   bool StillTrue() override {
@@ -71,6 +78,10 @@ class ApiExchange : public http::Exchange {
     if (context_->surface != Surface::kControl || !call_ || !said_) return;
     if (status == 200) work_unconfirmed_ = false;
     GiveBackUnconfirmedWork();
+    if (call_->route == Route::kWork && status == 200) run_.Started();
+    if (call_->route == Route::kDone && !call_->run.id.empty()) {
+      run_.Ended(call_->run.by);
+    }
     if (!composer_->options().on_control) return;
     const http::PeerIds peer = channel_->peer();
     composer_->options().on_control(ControlCall{
@@ -102,6 +113,7 @@ class ApiExchange : public http::Exchange {
   void OnClosed() override {
     if (grant_) grant_->OnClosed();
     GiveBackUnconfirmedWork();
+    run_.Left();
     if (!exec_.empty()) {
       context_->calls->Tell({ControlRequest::Kind::kLeft, 0, 0, {"", exec_}});
     }
@@ -206,6 +218,7 @@ class ApiExchange : public http::Exchange {
   ApiContext* const context_;
   ReplyComposer* const composer_;
   http::Channel* const channel_;
+  RunWatch run_;  // of an exec under a lease
 
   // The request being answered.
   std::expected<Call, http::Reply> call_;

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "sidecar/base/rfc3339.h"
+#include "sidecar/base/text.h"
 #include "sidecar/http/json.h"
 #include "sidecar/status/lease_status.h"
 
@@ -72,6 +73,7 @@ status::LeaseStatus LeaseStatusOf(const BoardView& view,
   status.runs_under_way = snapshot.runs_under_way;
   status.runs = snapshot.runs;
   status.last_run = LastRunOf(snapshot);
+  status.attempts = Split(snapshot.attempts, '\n');
   status.holder = snapshot.holder;
   status.holder_generation = snapshot.holder_generation;
   status.holder_silent = Since(snapshot.holder_alive_at, view.now);

@@ -47,10 +47,9 @@ void GrantExchange::Start(const Call& call) {
                                  ReplyLater());
   } else if (route_ == Route::kUnlock) {
     context_->containers->ForgetGrant(grant_);
+    if (IsRun()) run_.Ended(grant_);
     // Without a code, a run is not recorded as done. Nothing else has failed.
-    const bool run =
-        grant_.starts_with(kRunPrefix) || grant_.starts_with(kOncePrefix);
-    Source()->Unlock(grant_, call.grant.code.value_or(run ? 1 : 0),
+    Source()->Unlock(grant_, call.grant.code.value_or(IsRun() ? 1 : 0),
                      call.grant.release, ReplyLater());
   } else if (route_ == Route::kHold) {
     context_->group->ChangeHold(grant_, call.grant.hold, ReplyLater());
@@ -82,7 +81,26 @@ void GrantExchange::Acquire(Call call) {
   const bool contained = context_->containers->WatchGrant(
       channel_->TakeDescriptor(), grant_, Source());
   call.grant.watched = contained || bind_;
+  if (IsRun()) {
+    const std::string lease =
+        route_ == Route::kOnce
+            ? ""
+            : context_->composer->leases()[call.lease.value_or(0)];
+    run_.Waits({{}, grant_, lease, call.grant.key, call.grant.run, ""});
+  }
   Source()->Acquire(grant_, call, ReplyLater());
+}
+
+bool GrantExchange::IsRun() const {
+  return grant_.starts_with(kRunPrefix) || grant_.starts_with(kOncePrefix);
+}
+
+// A run that is done was not missed, and neither was a wrong request.
+void GrantExchange::ReportRun(int status) {
+  if (status == 200) return run_.Started();
+  const bool missed =
+      status == 503 || (status == 409 && reply_.reason != "done");
+  return missed ? run_.Left(reply_.error) : run_.Ended(grant_);
 }
 
 GrantSource* GrantExchange::Source() const {
@@ -165,6 +183,7 @@ bool GrantExchange::StillTrue() const {
 }
 
 void GrantExchange::OnReplied(int status) {
+  if (owns_grant_ && IsRun()) ReportRun(status);
   if (status == 200 && route_ == Route::kJoin) {
     context_->containers->KeepAsWorker(grant_);
   }
@@ -174,6 +193,7 @@ void GrantExchange::OnReplied(int status) {
 void GrantExchange::OnClosed() {
   closed_ = true;
   EndWait();
+  run_.Left();
   LetGo(true);
 }
 

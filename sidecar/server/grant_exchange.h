@@ -15,13 +15,16 @@
 #include "sidecar/server/api_exchange.h"
 #include "sidecar/server/grant_source.h"
 #include "sidecar/server/routes.h"
+#include "sidecar/server/run_watch.h"
 
 namespace tenure::server {
 
 class GrantExchange : public std::enable_shared_from_this<GrantExchange> {
  public:
   GrantExchange(ApiContext* context, http::Channel* channel)
-      : context_(context), channel_(channel) {}
+      : context_(context),
+        channel_(channel),
+        run_(&context->composer->options()) {}
 
   // The rest is called as on an http::Exchange.
   void Start(const Call& call);
@@ -33,6 +36,8 @@ class GrantExchange : public std::enable_shared_from_this<GrantExchange> {
  private:
   void Acquire(Call call);
   GrantSource* Source() const;
+  bool IsRun() const;
+  void ReportRun(int status);
   GrantSource::Done ReplyLater();
   Duration AdmitWait(Duration wait);
   void EndWait();
@@ -43,6 +48,7 @@ class GrantExchange : public std::enable_shared_from_this<GrantExchange> {
 
   ApiContext* const context_;
   http::Channel* const channel_;
+  RunWatch run_;
   Route route_ = Route::kGrant;
   std::string grant_;
   Instant received_;

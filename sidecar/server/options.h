@@ -13,6 +13,7 @@
 #include "sidecar/base/instant.h"
 #include "sidecar/coordinator/group_port.h"
 #include "sidecar/http/server.h"
+#include "sidecar/status/run_event.h"
 
 namespace tenure::server {
 
@@ -86,6 +87,8 @@ struct LocalServerOptions {
   // Called on the server's thread after each control request; may be empty.
   // Must not block.
   std::function<void(const ControlCall&)> on_control;
+  // Called on the server's thread; may be empty. Must not block.
+  std::function<void(const status::RunEvent&)> on_run;
 };
 
 }  // namespace tenure::server

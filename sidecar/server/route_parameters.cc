@@ -183,6 +183,13 @@ Reading ReadBy(const ParameterSource& source, Call* call) {
                  "by, which says who guards the work: ");
 }
 
+Reading ReadWaitsFor(const ParameterSource& source, Call* call) {
+  Reading read = Store(FindRunText(source.request, source.query, "waitsFor"),
+                       source, &call->waits_for);
+  if (!read || call->waits_for.empty()) return read;
+  return Checked(CheckRunId(call->waits_for), source, "waitsFor: ");
+}
+
 template <GrantReader kRead>
 Reading OfGrant(const ParameterSource& source, Call* call) {
   return Checked(kRead(source.query, &call->grant), source);
@@ -215,6 +222,7 @@ const Parameter Parameters::kForget{"forget", RefuseForget};
 // it is still running.
 const Parameter Parameters::kRunOfWork{"run", ReadRunId<false>, true};
 const Parameter Parameters::kBy{"by", ReadBy, true};
+const Parameter Parameters::kWaitsFor{"waitsFor", ReadWaitsFor, true};
 
 const Parameter Parameters::kGrant{"grant", OfGrant<ReadRequiredGrant>};
 const Parameter Parameters::kKey{"key", OfGrant<ReadRequiredKey>};

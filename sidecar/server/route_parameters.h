@@ -41,7 +41,7 @@ struct Parameter {
 
 struct Parameters {
   static const Parameter kLease, kGeneration, kFloor, kFresh, kAlone, kFailed,
-      kExitCode, kRunToRecord, kAgain, kForget, kRunOfWork, kBy;
+      kExitCode, kRunToRecord, kAgain, kForget, kRunOfWork, kBy, kWaitsFor;
   // Of the grant routes.
   static const Parameter kGrant, kKey, kShards, kRunByKey, kRunInTerm, kCode,
       kRequiredCode, kAcquireWait, kQueryWait, kHoldAtLeast, kHoldAtMost, kBind,

@@ -74,12 +74,13 @@ struct Call {
   // run: the id alone; work, done, and questions for the state on the control
   // socket: who guards the work, and the run that it carries out.
   WorkRun run;
-  bool fresh = false;   // check: ask the API server first
-  bool failed = false;  // done: the work failed by itself
-  int code = 0;         // done: its exit code
-  bool again = false;   // run
-  bool alone = false;   // work
-  bool json = false;    // the client prefers JSON
+  std::string waits_for;  // the id of the run that an exec wants to start
+  bool fresh = false;     // check: ask the API server first
+  bool failed = false;    // done: the work failed by itself
+  int code = 0;           // done: its exit code
+  bool again = false;     // run
+  bool alone = false;     // work
+  bool json = false;      // the client prefers JSON
   bool open_metrics = false;
   // An application asks that needs the lease, and may rely on the answer.
   bool application = false;

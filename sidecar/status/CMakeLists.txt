@@ -1,4 +1,5 @@
 tenure_library(status
-  SOURCES error_json.cc holder_text.cc lease_status.cc
+  SOURCES attempts.cc error_json.cc holder_text.cc lease_status.cc pending_attempts.cc
+          run_times.cc
   DEPS tenure::authority
   PRIVATE_DEPS tenure::http)

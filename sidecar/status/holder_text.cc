@@ -2,9 +2,11 @@
 
 #include <chrono>
 #include <string_view>
+#include <vector>
 
 #include "sidecar/authority/lease_record.h"
 #include "sidecar/base/duration_text.h"
+#include "sidecar/base/text.h"
 
 namespace tenure::status {
 
@@ -55,6 +57,15 @@ std::string HolderText(const LeaseStatus& status) {
   const bool soon = status.refusal.empty() && status.take_over > Duration{0};
   return soon ? "nobody holds it; it is " + FreeAfter(status.take_over)
               : "nobody holds it";
+}
+
+std::string WhyNotHeld(const LeaseStatus& status) {
+  std::vector<std::string> reasons{
+      ServerSilence(status),
+      status.certainty == Certainty::kStandby ? HolderText(status) : "",
+      status.refusal};
+  std::erase(reasons, "");
+  return Joined(reasons, "; ");
 }
 
 }  // namespace tenure::status

@@ -31,6 +31,9 @@ std::string ServerSilence(const LeaseStatus& status);
 // Of a standby: "held by pod-a, generation 42", "last seen held by ...".
 std::string HolderText(const LeaseStatus& status);
 
+// All that keeps this sidecar from the lease, in one line; may be empty.
+std::string WhyNotHeld(const LeaseStatus& status);
+
 }  // namespace tenure::status
 
 #endif  // TENURE_STATUS_HOLDER_TEXT_H_

@@ -210,6 +210,7 @@ void VisitAll(Fields& fields, Status& status) {
   fields.Text("namespace", status.name_space);
   fields.Text("identity", status.identity);
   VisitAuthority(fields, status);
+  fields.TextsIfAny("attempts", status.attempts);
   VisitObserved(fields, status);
   VisitTimes(fields, status);
 }

@@ -44,6 +44,7 @@ struct LeaseStatus {
   std::vector<std::string> runs_under_way;  // those that are to happen once
   RunLog runs;                              // what the Lease records
   LastRun last_run;                         // a summary of `runs`
+  std::vector<std::string> attempts;        // lines of AttemptsText
 
   std::string holder;
   std::int64_t holder_generation = 0;  // 0: none known

@@ -23,7 +23,7 @@ ALLOWED = {
     "sidecar/group": {"base", "authority"},
     "sidecar/coordinator": {"base", "authority", "group", "os"},
     "sidecar/access": {"base", "os", "yaml", "http"},
-    "sidecar/kube": _ADAPTER | {"access"},
+    "sidecar/kube": _ADAPTER | {"access", "status"},
     "sidecar/notices": _ADAPTER | {"access"},
     "sidecar/server": _ADAPTER | {"status"},
     "sidecar/telemetry": _ADAPTER,
@@ -36,7 +36,7 @@ ALLOWED = {
     "sidecar/probe": {"base", "os", "http", "config", "exec"},
     # The composition root of the sidecar.
     "sidecar/daemon": _ADAPTER
-    | {"access", "kube", "notices", "server", "telemetry", "config", "exec"},
+    | {"access", "kube", "notices", "server", "status", "telemetry", "config", "exec"},
     "sidecar/cli": _ADAPTER
     | {"access", "kube", "telemetry", "config", "exec", "status", "yaml"}
     | {"fence", "probe", "daemon", "workload", "check", "inject"},

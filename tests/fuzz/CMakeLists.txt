@@ -1,4 +1,4 @@
-set(_targets core_oracle.cc core_target.cc http_target.cc kube_targets.cc
+set(_targets attempts_target.cc core_oracle.cc core_target.cc http_target.cc kube_targets.cc
              grant_response_target.cc group_targets.cc
              member_oracle.cc member_target.cc
              inject_target.cc postgres_target.cc probe_target.cc
@@ -28,7 +28,7 @@ set(_more
   http/accept_header.cc server/documents.cc http/message.cc
   http/query.cc http/request_parser.cc http/request_target.cc
   exec/grant_response.cc
-  kube/group_codec.cc server/grant_parameters.cc
+  kube/attempts_codec.cc kube/group_codec.cc server/grant_parameters.cc
   server/route_parameters.cc server/route_table.cc server/routes.cc fence/postgres_options.cc)
 list(TRANSFORM _more PREPEND "${PROJECT_SOURCE_DIR}/sidecar/")
 add_library(tenure_fuzz STATIC EXCLUDE_FROM_ALL ${_subjects} ${_more} ${_targets})
@@ -61,5 +61,6 @@ tenure_fuzz_target(checked_workload CheckedWorkload)
 tenure_fuzz_target(core Core)
 tenure_fuzz_target(member GroupMember)
 tenure_fuzz_target(grant_response GrantResponseText)
+tenure_fuzz_target(attempts AttemptsAnnotation)
 tenure_fuzz_target(enclosing EnclosingExecs)
 tenure_fuzz_target(postgres_options PostgresOptionsText)

@@ -26,6 +26,7 @@ void CheckedWorkload(std::string_view bytes);
 void Core(std::string_view bytes);
 void GroupMember(std::string_view bytes);
 void GrantResponseText(std::string_view bytes);
+void AttemptsAnnotation(std::string_view bytes);
 void EnclosingExecs(std::string_view bytes);
 void PostgresOptionsText(std::string_view bytes);
 void WrappedProbeInput(std::string_view bytes);
@@ -35,7 +36,7 @@ struct Target {
   void (*run)(std::string_view bytes);
 };
 
-inline constexpr std::array<Target, 19> kTargets = {{
+inline constexpr std::array<Target, 20> kTargets = {{
     {"lease_codec", LeaseCodec},
     {"group_codec", GroupCodec},
     {"grant_query", GrantQuery},
@@ -51,6 +52,7 @@ inline constexpr std::array<Target, 19> kTargets = {{
     {"local_http", LocalHttp},
     {"checked_workload", CheckedWorkload},
     {"grant_response", GrantResponseText},
+    {"attempts", AttemptsAnnotation},
     {"enclosing", EnclosingExecs},
     {"postgres_options", PostgresOptionsText},
     {"core", Core},

@@ -54,6 +54,19 @@ TEST(RunLog, RemembersADoneRunUntilFiveHundredLaterOnesWereDone) {
   EXPECT_EQ(full.back().size(), 8 + 10 * kMaxRunsRemembered);
 }
 
+TEST(RunLog, KeepsTheTimeOfTheNewestSuccessThroughManyFailures) {
+  RunLog log = Nights(2);
+  for (int n = 0; n < 40; ++n) {
+    log = WithRuns({Done("x-" + std::to_string(n), 1)}, log);
+  }
+  EXPECT_EQ(KnownRuns(log).size(), kMaxRunsKept);
+  EXPECT_EQ(KnownRuns(log).back(), Done("bill-1"));
+  log = WithRuns({Done("bill-2")}, log);
+  EXPECT_EQ(KnownRuns(log).back(), Done("x-25", 1));
+  EXPECT_TRUE(WasDone("bill-0", log) && WasDone("bill-1", log));
+  EXPECT_FALSE(WasDone("x-0", log));
+}
+
 TEST(RunLog, AFrequentKindOfRunDoesNotPushOutARareOne) {
   std::vector<FinishedRun> runs = {Done("monthly:10"), Done("monthly:11")};
   for (int n = 0; n < 600; ++n) runs.push_back(Done("h-" + std::to_string(n)));

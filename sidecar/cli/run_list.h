@@ -1,0 +1,54 @@
+// Runs and attempts as `tenure runs` shows them.
+//
+// Thread safety: pure functions.
+#ifndef TENURE_CLI_RUN_LIST_H_
+#define TENURE_CLI_RUN_LIST_H_
+
+#include <string>
+#include <vector>
+
+#include "sidecar/authority/lease_record.h"
+#include "sidecar/authority/run_id.h"
+#include "sidecar/base/instant.h"
+#include "sidecar/group/api.h"
+#include "sidecar/group/names.h"
+#include "sidecar/status/attempts.h"
+#include "sidecar/status/lease_status.h"
+
+namespace tenure::cli {
+
+struct RunHistory {
+  struct Run {
+    FinishedRun run;
+    std::string key;  // empty: under a lease
+  };
+  struct Attempt {
+    status::Attempt attempt;
+    bool running = false;
+  };
+
+  // The newest first.
+  std::vector<Run> runs;
+  std::vector<Attempt> attempts;
+};
+
+// A start counts as running while its pod still has the same grant. That is a
+// hint: `now` is not the holder's clock.
+RunHistory ListRuns(const LeaseRecord& lease, WallTime now);
+RunHistory ListRuns(const status::LeaseStatus& lease);
+// `members` has the Leases of the group's members and locks.
+RunHistory ListRuns(const group::KeyRuns& runs, status::Attempts attempts,
+                    const std::vector<group::Object>& members,
+                    const group::Names& names, WallTime now);
+
+// A table of the runs, then one of the attempts. Empty if there is neither.
+std::string RunTables(const RunHistory& list);
+// {"runs": [...], "attempts": [...]}, the second only if there are any.
+std::string RunsJson(const RunHistory& list);
+
+// Empty if a run succeeded at most `within` before `now`.
+std::string WhyOverdue(const RunHistory& list, Duration within, WallTime now);
+
+}  // namespace tenure::cli
+
+#endif  // TENURE_CLI_RUN_LIST_H_

@@ -1,0 +1,60 @@
+#include "sidecar/server/run_watch.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "sidecar/authority/run_id.h"
+#include "sidecar/status/holder_text.h"
+#include "sidecar/status/lease_status.h"
+
+namespace tenure::server {
+namespace {
+
+using RunEventKind = status::RunEvent::Kind;
+
+std::string WhyNoStart(const status::LeaseStatus& state,
+                       const std::string& id) {
+  if (std::ranges::count(state.runs_under_way, id) > 0) {
+    return "run " + id + " is under way";
+  }
+  return state.draining ? "the sidecar is ending" : status::WhyNotHeld(state);
+}
+
+}  // namespace
+
+void RunWatch::Waits(status::RunEvent event) {
+  waiting_ = event;
+  Tell(RunEventKind::kWaits, std::move(event));
+}
+
+void RunWatch::ExecWaits(const std::string& caller, const std::string& id,
+                         std::string_view document) {
+  const Result<status::LeaseStatus> state = status::ReadStatus(document);
+  if (!state || state->slot) return;
+  if (WasDone(id, state->runs)) return Ended(caller);
+  Waits({RunEventKind::kWaits, caller, state->lease, "", id,
+         WhyNoStart(*state, id)});
+}
+
+void RunWatch::Started() {
+  if (waiting_)
+    Tell(RunEventKind::kStarted, *std::exchange(waiting_, std::nullopt));
+}
+
+void RunWatch::Left(const std::string& cause) {
+  if (!waiting_) return;
+  waiting_->cause = cause;
+  Tell(RunEventKind::kLeft, *std::exchange(waiting_, std::nullopt));
+}
+
+void RunWatch::Ended(const std::string& caller) {
+  waiting_.reset();
+  Tell(RunEventKind::kEnded, {RunEventKind::kEnded, caller, "", "", "", ""});
+}
+
+void RunWatch::Tell(RunEventKind kind, status::RunEvent event) const {
+  event.kind = kind;
+  if (options_->on_run) options_->on_run(event);
+}
+
+}  // namespace tenure::server

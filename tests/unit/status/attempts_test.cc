@@ -1,0 +1,201 @@
+#include "sidecar/status/attempts.h"
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <chrono>
+#include <string>
+
+#include "sidecar/base/prng.h"
+#include "sidecar/status/pending_attempts.h"
+#include "sidecar/status/run_times.h"
+
+namespace tenure::status {
+namespace {
+
+using std::chrono::hours;
+using std::chrono::seconds;
+using ::testing::ElementsAre;
+using ::testing::IsEmpty;
+using ::testing::SizeIs;
+using State = Attempt::State;
+using Kind = RunEvent::Kind;
+
+WallTime At(int second) { return {seconds(1'800'000'000 + second)}; }
+
+Attempt Started(const std::string& id, const std::string& key = "") {
+  return {key, id, State::kStarted, At(10), "pod-a", ""};
+}
+
+Attempt GaveUp(const std::string& id) {
+  return {"", id, State::kGaveUp, At(10), "pod-a", "held by pod-b"};
+}
+
+std::string AnyBytes(Prng* random, std::uint64_t most) {
+  std::string text(random->Below(most), ' ');
+  for (char& c : text) c = static_cast<char>(random->Below(256));
+  return text;
+}
+
+TEST(Attempts, HaveOneLineEach) {
+  EXPECT_EQ(AttemptsText({GaveUp("night:2"), Started("1", "a b\n")}),
+            "night:2 gave-up 2027-01-15T08:00:10.000000Z pod-a key= held by "
+            "pod-b\n"
+            "1 started 2027-01-15T08:00:10.000000Z pod-a key=a%20b%0A");
+}
+
+TEST(Attempts, AnyPodKeyAndCauseSurviveTheText) {
+  for (std::uint64_t seed = 0; seed < 500; ++seed) {
+    SCOPED_TRACE(seed);
+    Prng random(seed);
+    Attempt one = GaveUp("id");
+    one.key = AnyBytes(&random, 512);
+    one.pod = AnyBytes(&random, 64);
+    one.cause = AnyBytes(&random, 2 * kMaxCause);
+    const Attempts read = ReadAttempts(AttemptsText({one, Started("other")}));
+    ASSERT_THAT(read, SizeIs(2));
+    EXPECT_EQ(read[0].key, one.key);
+    EXPECT_EQ(read[0].pod, one.pod);
+    EXPECT_LE(read[0].cause.size(), kMaxCause);
+    EXPECT_EQ(ReadAttempts(AttemptsText(read)), read);
+  }
+}
+
+TEST(Attempts, MalformedLinesAreSkipped) {
+  const std::string good = AttemptsText({Started("1")});
+  EXPECT_THAT(ReadAttempts("\nx\n1 started now pod-a key=\n"
+                           "1 ended 2027-01-15T08:00:10Z pod-a key=\n"
+                           "1 started 2027-01-15T08:00:10Z pod-a\n"
+                           "1 started 2027-01-15T08:00:10Z pod-a key=%\n" +
+                           good),
+              ElementsAre(Started("1")));
+}
+
+TEST(Attempts, OnlyItsOwnPodsLaterResultEndsAStart) {
+  Attempts attempts{Started("1")};
+  DropSettled({{"", "1", At(20), "pod-b", 0},
+               {"", "1", At(9), "pod-a", 1},
+               {"", "2", At(20), "pod-a", 0},
+               {"key", "1", At(20), "pod-a", 0}},
+              &attempts);
+  EXPECT_THAT(attempts, SizeIs(1));
+  DropSettled({{"", "1", At(10), "pod-a", 3}}, &attempts);
+  EXPECT_THAT(attempts, IsEmpty());
+}
+
+TEST(Attempts, AnySuccessSettlesAWait) {
+  Attempts attempts{GaveUp("1")};
+  DropSettled({{"", "1", At(20), "pod-a", 1}}, &attempts);
+  EXPECT_THAT(attempts, SizeIs(1));
+  DropSettled({{"", "1", At(0), "pod-b", 0}}, &attempts);
+  EXPECT_THAT(attempts, IsEmpty());
+}
+
+TEST(Attempts, AreBoundedForEachKeyAndInAll) {
+  Attempts attempts{Started("1", "rare")};
+  for (int i = 0; i < 100; ++i) {
+    AddAttempt(Started(std::to_string(i / 2), "often"), &attempts);
+  }
+  ASSERT_THAT(attempts, SizeIs(kMaxAttemptsOfKey + 1));
+  EXPECT_EQ(attempts[0].id, "49");
+  EXPECT_EQ(attempts[1].id, "48");
+  EXPECT_EQ(attempts.back().key, "rare");
+  for (int i = 0; i < 100; ++i) {
+    AddAttempt(Started("1", std::to_string(i)), &attempts);
+  }
+  EXPECT_THAT(attempts, SizeIs(kMaxAttempts));
+}
+
+class Pending : public ::testing::Test {
+ protected:
+  static Moment Now(int second) {
+    Moment now;
+    now.instant.boot = now.instant.raw = seconds(100 + second);
+    now.wall = At(second);
+    return now;
+  }
+
+  void On(int second, Kind kind, const std::string& caller,
+          const std::string& cause = "") {
+    pending_.On({kind, caller, "job", "", "1", cause}, Now(second));
+  }
+
+  Attempts Take(int second) {
+    Attempts taken;
+    for (const auto& due : pending_.Take(Now(second).instant)) {
+      taken.push_back(due.attempt);
+    }
+    return taken;
+  }
+
+  PendingAttempts pending_{"pod-a"};
+};
+
+TEST_F(Pending, AShortRunIsNeverWritten) {
+  On(0, Kind::kWaits, "a");
+  On(0, Kind::kStarted, "a");
+  EXPECT_THAT(Take(0), IsEmpty());
+  On(0, Kind::kEnded, "a");
+  EXPECT_EQ(pending_.DueIn(Now(0).instant), Duration::max());
+}
+
+TEST_F(Pending, ALongRunIsWrittenOnce) {
+  On(0, Kind::kWaits, "a", "held by pod-b");
+  EXPECT_THAT(Take(9), IsEmpty());
+  On(10, Kind::kStarted, "a");
+  EXPECT_THAT(Take(12), ElementsAre(Started("1")));
+  EXPECT_THAT(Take(20), IsEmpty());
+}
+
+TEST_F(Pending, ACallerThatAsksAgainHasNotGivenUpAndKeepsItsCause) {
+  On(0, Kind::kLeft, "try", "held by pod-b");
+  On(0, Kind::kWaits, "wait");
+  EXPECT_THAT(Take(9), IsEmpty());
+  On(10, Kind::kLeft, "wait");
+  EXPECT_THAT(Take(12), ElementsAre(GaveUp("1")));
+}
+
+TEST_F(Pending, ThoseThatWaitGiveUpWithTheSidecar) {
+  On(0, Kind::kWaits, "a", "held by pod-b");
+  pending_.EndAll(Now(10));
+  EXPECT_THAT(Take(10), ElementsAre(GaveUp("1")));
+}
+
+TEST_F(Pending, AreBounded) {
+  for (std::size_t i = 0; i <= PendingAttempts::kMaxPending; ++i) {
+    On(0, Kind::kStarted, std::to_string(i));
+  }
+  EXPECT_THAT(Take(2), SizeIs(PendingAttempts::kMaxPending));
+}
+
+TEST(RunTimes, AreThoseOfTheNewestRunsOfJobsAndNotOfEntities) {
+  EXPECT_THAT(RunTimesOf({{"bill", "3", At(3), "a", 1},
+                          {"mail:7", "x", At(3), "a", 0},
+                          {"bill:eu", "2", At(2), "a", 0},
+                          {"bill", "2", At(2), "a", 0},
+                          {"bill:eu", "1", At(1), "a", 0},
+                          {"bill", "1", At(1), "a", 0}}),
+              ElementsAre(RunTimes{"bill", At(2), At(3)},
+                          RunTimes{"bill:eu", At(2), {}}));
+}
+
+TEST(RunTimes, NeverFallUnlessAClockWasWrong) {
+  const WallTime wrong{At(0).since_epoch + hours(1)};
+  std::vector<RunTimes> all{{"a", At(5), At(4)}, {"b", wrong, {}}};
+  MergeRunTimes({{"a", At(1), {}}, {"b", At(1), {}}}, At(9), &all);
+  EXPECT_THAT(
+      all, ElementsAre(RunTimes{"a", At(5), At(4)}, RunTimes{"b", At(1), {}}));
+}
+
+TEST(RunTimes, EntitiesDoNotEvictAJob) {
+  std::vector<RunTimes> all{{"bill", At(0), {}}};
+  for (int i = 1; i < 300; ++i) {
+    MergeRunTimes({{"export:" + std::to_string(i), At(i), {}}}, At(i), &all);
+  }
+  ASSERT_THAT(all, SizeIs(kMaxRunTimes));
+  EXPECT_EQ(all.front().key, "bill");
+  EXPECT_EQ(all.back().key, "export:299");
+}
+
+}  // namespace
+}  // namespace tenure::status
