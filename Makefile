@@ -227,6 +227,7 @@ soak: export TENURE_LOCK_GRANTS ?= 10000
 soak: export TENURE_MODEL_MORE ?= 1
 soak: export TENURE_STORES ?= all
 soak: export TENURE_STORE_TRIALS ?= 20
+soak: export TENURE_SCHEDULER_TICKS ?= 100
 soak: build  ## the suites that grow with their counts, at full counts; continues after a failure
 	@tools/install_packages.sh test stores more-stores clients
 	@tests/fences/install_servers.sh consul moto dynamodb mysql || true
