@@ -47,6 +47,8 @@ SAMPLES = {
         "client_native::a_wrong_call_fails_before_any_request",
         "client_node::an_abort_ends_the_term",
         "client_node::require_and_import_give_the_same_objects",
+        "client_node_fenced::a_session_that_a_successor_terminates_*[Pool-*]",
+        "client_node_fenced::each_handle_commits_under_its_own_term",
         "client_once::each_tick_runs_once_in_two_pods_of_four_processes[3-*]",
         "client_once_by_key::keys_run_in_any_pod_at_once_and_each_id_runs_once",
         "client_once_by_key::stopped_work_is_recorded_only_if_it_calls_complete",

@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"log"
 	"slices"
 	"sync/atomic"
 )
@@ -153,6 +154,8 @@ func transact(
 		err = blameLoss(handle, err)
 	}
 	if sqlState(err) == staleGeneration && !errors.Is(err, ErrNotHeld) {
+		// EachTerm ignores ErrNotHeld, and the sidecar may see no loss.
+		log.Printf("tenure: the fence refused the transaction: %v", err)
 		return fmt.Errorf("%w: %w", notHeld("the fence refused the transaction"), err)
 	}
 	return err

@@ -57,7 +57,7 @@ def test_require_and_import_give_the_same_objects(program):
         console.log(names.every((name) => module[name] === tenure[name]));
     });""")
     classes = "Busy Claim Lock NotHeld Reader Run SetupError Shard Term"
-    assert one.hear() == f"{classes} ask eachTerm held lock once shards watch"
+    assert one.hear() == f"{classes} ask eachTerm held lock once oncePer shards watch"
     assert one.hear() == "true"
 
 

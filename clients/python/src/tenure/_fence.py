@@ -5,7 +5,7 @@ It talks to no database: _fenced and _aio_fenced do."""
 import enum
 from typing import Protocol
 
-from . import NotHeld, SetupError
+from . import NotHeld, SetupError, _log
 
 # Beginning a term can take seconds. With a snapshot, it would fail if a concurrent call was first.
 BEFORE_BEGIN = "SET TRANSACTION ISOLATION LEVEL READ COMMITTED", "SET LOCAL statement_timeout = 0"
@@ -67,7 +67,9 @@ class Fence:
         """Raises the client's own error in place of the driver's, if it has one."""
         state = sqlstate(error)
         if state == STALE:
-            raise NotHeld(f"the fence refused the transaction: {_summary(error)}") from error
+            why = f"the fence refused the transaction: {_summary(error)}"
+            _log.warning("%s", why)  # each_term ignores NotHeld, and the sidecar may see no loss
+            raise NotHeld(why) from error
         if step is Step.OPEN and state in NOT_INSTALLED:
             flag = "--lease" if len(self._name) == 1 else "--group"
             raise SetupError(

@@ -161,7 +161,9 @@ final class FencedTransaction {
   private static void checkNotStale(Throwable failure) throws NotHeld {
     SQLException stale = find(STALE, failure);
     if (stale != null) {
-      throw new NotHeld("the fence refused the transaction: " + stale.getMessage(), failure);
+      String why = "the fence refused the transaction: " + stale.getMessage();
+      Log.warn(why); // eachTerm ignores NotHeld, and the sidecar may see no loss
+      throw new NotHeld(why, failure);
     }
   }
 
