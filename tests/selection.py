@@ -91,9 +91,10 @@ NOT_IN_CI = {
     ("cluster", "CI has time for few real pods; `make cluster-test` runs it"): (
         "broken_pods", "by_hand", "chart_upgrade", "elector", "expiring_tokens", "fault_rounds",
         "frozen_accounts", "frozen_django", "images", "killed_container", "library_chart",
-        "outages", "renewed_credentials", "shards", "sidecar", "term_roll_out", "work_once",
-        "workloads_as_they_come",
+        "outages", "renewed_credentials", "shards", "sidecar", "suspended_cronjob",
+        "term_roll_out", "work_once", "workloads_as_they_come",
     ),
+    ("charts", "it builds kube-state-metrics; `make charts` runs it"): ("missed_runs",),
     ("compat", "it builds every release; `make compat` runs it"): (
         "exec_on_earlier_sidecars", "real_builds",
     ),

@@ -9,8 +9,9 @@
 namespace tenure::status {
 namespace {
 
-bool MayNameEntity(std::string_view key) {
-  return key.find_first_of(":0123456789") != std::string_view::npos;
+// "mail" of "mail:123".
+std::string_view PrefixOf(std::string_view key) {
+  return key.substr(0, key.find_first_of(":0123456789"));
 }
 
 RunTimes& EntryFor(const std::string& key, std::vector<RunTimes>* all) {
@@ -22,11 +23,18 @@ RunTimes& EntryFor(const std::string& key, std::vector<RunTimes>* all) {
 }  // namespace
 
 std::vector<RunTimes> RunTimesOf(const RecordedRuns& runs) {
-  std::map<std::string_view, int> counts;
-  for (const RecordedRun& run : runs) ++counts[run.key];
+  std::map<std::string_view, int> of_key;
+  std::map<std::string_view, int> of_prefix;
+  for (const RecordedRun& run : runs) {
+    ++of_key[run.key];
+    ++of_prefix[PrefixOf(run.key)];
+  }
   std::vector<RunTimes> all;
   for (const RecordedRun& run : runs) {
-    if (MayNameEntity(run.key) && counts[run.key] < 2) continue;
+    const std::string_view prefix = PrefixOf(run.key);
+    if (prefix != run.key && of_prefix[prefix] > 1 && of_key[run.key] == 1) {
+      continue;
+    }
     RunTimes& times = EntryFor(run.key, &all);
     std::optional<WallTime>& last =
         run.code == 0 ? times.success : times.failure;
@@ -51,7 +59,7 @@ void MergeRunTimes(const std::vector<RunTimes>& added, WallTime now,
   }
   while (all->size() > kMaxRunTimes) {
     all->erase(std::ranges::min_element(*all, {}, [](const RunTimes& one) {
-      return std::tuple(!MayNameEntity(one.key),
+      return std::tuple(PrefixOf(one.key) == one.key,
                         std::max(one.success, one.failure));
     }));
   }

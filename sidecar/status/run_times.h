@@ -25,8 +25,9 @@ struct RunTimes {
   friend bool operator==(const RunTimes&, const RunTimes&) = default;
 };
 
-// In whole seconds. Each key becomes a time series, so a key that may name an
-// entity, such as "mail:123", is left out until it has two runs.
+// In whole seconds. Each key becomes a time series, so keys that name
+// entities, such as "mail:123" beside "mail:124", are left out until they have
+// two runs.
 std::vector<RunTimes> RunTimesOf(const RecordedRuns& runs);
 
 // Keeps the later of two times, unless it is kMostClockSkew ahead of `now`.

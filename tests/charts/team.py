@@ -15,6 +15,7 @@ import releases  # noqa: E402
 SERIAL = itertools.count()
 RIGHTS = """
 {{ include "tenure.rights" (dict "chart" . "lease" .Values.lease "group" .Values.group
+  "reportRuns" .Values.reportRuns
      "serviceAccount" .Values.account "createServiceAccount" .Values.create) }}
 """
 

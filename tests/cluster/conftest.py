@@ -29,6 +29,7 @@ import network  # noqa: E402
 import nights as billing  # noqa: E402
 import psycopg2  # noqa: E402
 import releases  # noqa: E402
+import run_monitor  # noqa: E402
 import store_server  # noqa: E402
 import tokens  # noqa: E402
 from pods import Shop, deployment, worker  # noqa: E402
@@ -110,6 +111,9 @@ def programs(request):
     if any("account_server" in item.fixturenames for item in request.session.items):
         with contextlib.suppress(pytest.skip.Exception):  # only MySQL's tests are skipped
             account_database.install_mysql()
+    if any(item.path.name == "test_suspended_cronjob.py" for item in request.session.items):
+        with contextlib.suppress(pytest.skip.Exception):  # only that test is skipped
+            run_monitor.find_exporter()
     return found
 
 

@@ -36,11 +36,12 @@ void AddElapsed(const Moment& from, const Moment& now, Duration relevant,
 }  // namespace
 
 void AuthorityDigest::AddRecord(const LeaseRecord& record, StateHash* hash) {
-  // `transitions` is passed on and never looked at; times of other clocks are
-  // compared, and two writes that differ in them differ in their mark.
+  // `transitions` and `attempts` are passed on and never looked at; times of
+  // other clocks are compared, and two writes that differ in them differ in
+  // their mark.
   const auto& [uid, version, holder, seconds, acquired, renewed, transitions,
                generation, write, released, wanted, activity, runs, paused,
-               hand_over, document, unreadable, last_run] = record;
+               hand_over, document, unreadable, last_run, attempts] = record;
   hash->AddName(uid);
   hash->AddDecimal(version);
   hash->AddName(holder);

@@ -27,7 +27,7 @@
 {{- end }}
 {{- range .Values.groups }}
 {{- $namespaces = append $namespaces .namespace }}
-{{- $text := include "tenure.groupRole" (dict "group" .name "namespace" .namespace "serviceAccount" (.serviceAccount | default "default")) }}
+{{- $text := include "tenure.groupRole" (dict "group" .name "namespace" .namespace "serviceAccount" (.serviceAccount | default "default") "reportRuns" true) }}
 {{- if not (hasKey $seen $text) }}
 {{- $_ := set $seen $text true }}
 ---

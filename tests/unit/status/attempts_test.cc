@@ -169,14 +169,17 @@ TEST_F(Pending, AreBounded) {
 }
 
 TEST(RunTimes, AreThoseOfTheNewestRunsOfJobsAndNotOfEntities) {
-  EXPECT_THAT(RunTimesOf({{"bill", "3", At(3), "a", 1},
-                          {"mail:7", "x", At(3), "a", 0},
-                          {"bill:eu", "2", At(2), "a", 0},
-                          {"bill", "2", At(2), "a", 0},
-                          {"bill:eu", "1", At(1), "a", 0},
-                          {"bill", "1", At(1), "a", 0}}),
-              ElementsAre(RunTimes{"bill", At(2), At(3)},
-                          RunTimes{"bill:eu", At(2), {}}));
+  EXPECT_THAT(
+      RunTimesOf({{"bill", "3", At(3), "a", 1},
+                  {"mail:7", "x", At(3), "a", 0},
+                  {"mail:8", "x", At(3), "a", 0},
+                  {"to_s3", "1", At(2), "a", 0},
+                  {"bill:eu", "2", At(2), "a", 0},
+                  {"bill", "2", At(2), "a", 0},
+                  {"bill:eu", "1", At(1), "a", 0},
+                  {"bill", "1", At(1), "a", 0}}),
+      ElementsAre(RunTimes{"bill", At(2), At(3)}, RunTimes{"to_s3", At(2), {}},
+                  RunTimes{"bill:eu", At(2), {}}));
 }
 
 TEST(RunTimes, NeverFallUnlessAClockWasWrong) {

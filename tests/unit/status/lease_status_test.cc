@@ -34,6 +34,7 @@ LeaseStatus EveryField() {
   status.work_running = 2;
   status.runs_under_way = {"bill-21", "bill-22"};
   status.runs = {"bill-20 now pod-a 0", "bill-4"};
+  status.attempts = {"bill-21 started now pod-a key="};
   status.holder = "pod-b";
   status.holder_generation = 40;
   status.holder_since = "2026-12-23T02:00:00.000000Z";
@@ -64,18 +65,19 @@ TEST(LeaseStatus, EveryFieldGoesThereAndBack) {
   // One that is new is missing here, and in EveryField().
   const auto& [asked, lease, slot, name_space, identity, certainty, reason,
                generation, to_renew_by, to_valid_until, draining, work_running,
-               runs_under_way, runs, last_run, holder, holder_generation,
-               holder_since, holder_silent, refusal, refusal_reason,
-               warning_reasons, warning, wanted_by, holder_activity,
-               server_error, server_silent, lease_duration, renew_deadline,
-               renew_interval, try_limit, take_over, last_renewal, renewals,
-               round_trip_last, round_trip_p99, margin] = EveryField();
+               runs_under_way, runs, last_run, attempts, holder,
+               holder_generation, holder_since, holder_silent, refusal,
+               refusal_reason, warning_reasons, warning, wanted_by,
+               holder_activity, server_error, server_silent, lease_duration,
+               renew_deadline, renew_interval, try_limit, take_over,
+               last_renewal, renewals, round_trip_last, round_trip_p99,
+               margin] = EveryField();
   const LeaseStatus status = EveryField();
   EXPECT_EQ(ReadStatus(StatusJson(status)), status);
   EXPECT_EQ(ReadStatusAnswer(StatusListJson(std::array{status, status}))
                 ->leases.back(),
             status);
-  EXPECT_EQ(json::parse(StatusJson(status)).flatten().size(), 39U);
+  EXPECT_EQ(json::parse(StatusJson(status)).flatten().size(), 40U);
 }
 
 TEST(LeaseStatus, TheAnswerToAControlRequestHasLess) {

@@ -35,7 +35,7 @@ automountServiceAccountToken: false
 ---
 {{ end -}}
 {{- with .group -}}
-{{ include "tenure.groupRole" (dict "group" . "serviceAccount" $account "namespace" $release.Namespace "prefix" (print $release.Name ":")) }}
+{{ include "tenure.groupRole" (dict "group" . "serviceAccount" $account "namespace" $release.Namespace "prefix" (print $release.Name ":") "reportRuns" $.reportRuns) }}
 {{- if $.lease }}
 ---
 {{ end -}}
