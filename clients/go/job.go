@@ -13,6 +13,9 @@ const (
 	shortestJobTimeout = time.Minute
 )
 
+// It equals time.UTC, and can be told from InZone(time.UTC).
+var defaultZone = time.FixedZone("UTC", 0)
+
 // Job is work that runs once in each period, however many replicas call it. OncePer
 // makes one. It implements the Job interface of robfig/cron.
 type Job struct {
@@ -51,7 +54,7 @@ func StopWith(ctx context.Context) JobOption {
 func (c Control) OncePer(
 	period time.Duration, key string, work func(Run) error, options ...JobOption,
 ) (*Job, error) {
-	chosen := jobOptions{zone: time.UTC, stop: context.Background()}
+	chosen := jobOptions{zone: defaultZone, stop: context.Background()}
 	for _, option := range options {
 		if option == nil {
 			return nil, errNilOption
@@ -75,10 +78,25 @@ func (c Control) OncePer(
 	if err := checkKey(key); err != nil {
 		return nil, err
 	}
+	if chosen.zone == defaultZone && period > time.Hour && localClockChanges() {
+		log.Printf("tenure: job %q counts in UTC, and this process's time zone has clock changes, "+
+			"so a tick can be skipped: pass the scheduler's zone with InZone", key)
+	}
 	if c.Timeout == 0 {
 		c.Timeout = max(period, shortestJobTimeout)
 	}
 	return &Job{control: c, period: period, key: key, work: work, jobOptions: chosen}, nil
+}
+
+func localClockChanges() bool {
+	now := time.Now()
+	_, first := now.Zone()
+	for month := 1; month < 12; month++ {
+		if _, offset := now.AddDate(0, month, 0).Zone(); offset != first {
+			return true
+		}
+	}
+	return false
 }
 
 // OncePer is Control{}.OncePer(period, key, work, options...).

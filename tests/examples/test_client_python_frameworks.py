@@ -4,7 +4,6 @@
 
 import datetime
 import pathlib
-import textwrap
 import zoneinfo
 
 import pytest
@@ -38,35 +37,19 @@ def variables_of(database: Database) -> dict[str, str]:
     return {"PGHOST": "127.0.0.1", "PGPORT": port, "PGUSER": "postgres", "PGDATABASE": name}
 
 
-FRAMEWORKS = {
-    "django": """
-        import django.conf
-        django.conf.settings.configure(DATABASES={
-            "default": {"ENGINE": "django.db.backends.postgresql", "NAME": "guarded"}})
-        from django.db import connection, transaction
-        wrapper = connection
+WITH_SQLALCHEMY = """
+import sys, sqlalchemy, sqlalchemy.orm, tenure
+session = sqlalchemy.orm.Session(sqlalchemy.create_engine("postgresql://"))
 
-        def write(lock, sql):
-            with transaction.atomic(), lock.fenced(connection.connection):
-                with transaction.atomic():  # as the ORM does
-                    connection.cursor().execute(sql)
-    """,
-    "sqlalchemy": """
-        import sqlalchemy, sqlalchemy.orm
-        wrapper = session = sqlalchemy.orm.Session(sqlalchemy.create_engine("postgresql://"))
+def write(sql):
+    with session, lock.fenced(session.connection().connection.dbapi_connection):
+        session.execute(sqlalchemy.text(sql))
 
-        def write(lock, sql):
-            with session, lock.fenced(session.connection().connection.dbapi_connection):
-                session.execute(sqlalchemy.text(sql))
-    """,
-}
-USES_FRAMEWORK = """
-import sys, tenure
 with tenure.lock(sys.argv[1]) as lock:
-    write(lock, f"INSERT INTO entry VALUES ('{lock.key}')")
+    write(f"INSERT INTO entry VALUES ('{lock.key}')")
     for attempt in (
-        lambda: write(lock, "DO $$ BEGIN RAISE SQLSTATE 'FE001'; END $$"),
-        lambda: lock.fenced(wrapper),
+        lambda: write("DO $$ BEGIN RAISE SQLSTATE 'FE001'; END $$"),
+        lambda: lock.fenced(session),
     ):
         try:
             attempt()
@@ -75,21 +58,50 @@ with tenure.lock(sys.argv[1]) as lock:
 """
 
 
-@pytest.mark.parametrize(
-    ("framework", "remedy"),
-    [
-        ("django", "transaction.atomic(), lock.fenced(connection.connection)"),
-        ("sqlalchemy", "connection.connection.dbapi_connection"),
-    ],
-)
-def test_the_error_for_a_framework_names_a_way_that_works(
-    framework: str, remedy: str, database: Database, name: str, tmp_path: pathlib.Path
+def test_the_error_for_sqlalchemy_names_a_way_that_works(
+    database: Database, name: str, tmp_path: pathlib.Path
 ) -> None:
-    code = textwrap.dedent(FRAMEWORKS[framework]) + USES_FRAMEWORK
-    stale, refusal = python(tmp_path, "-c", code, name, **variables_of(database))
-    assert stale.startswith("NotHeld(")
-    assert refusal.startswith("TypeError(") and remedy in refusal
+    said = python(tmp_path, "-c", WITH_SQLALCHEMY, name, **variables_of(database))
+    assert said[-2].startswith("NotHeld(")
+    assert said[-1].startswith("TypeError(") and "connection.dbapi_connection" in said[-1]
     assert name in database.lines()
+
+
+WITH_DJANGO = """
+import contextlib, logging, sys, django.conf, tenure
+logging.disable()
+django.conf.settings.configure(DATABASES={
+    "default": {"ENGINE": "django.db.backends.postgresql", "NAME": "guarded"}})
+from django.db import connection, transaction
+
+def attempt(case, then=lambda: None, outer=contextlib.nullcontext, given=lambda: connection):
+    try:
+        with outer(), lock.fenced(given()):
+            with transaction.atomic():  # as the ORM does
+                connection.cursor().execute("INSERT INTO entry VALUES (%s)", [lock.key + case])
+            transaction.on_commit(lambda: print(case, "hook"))
+            then()
+    except Exception as error:
+        print(case, type(error).__name__)
+
+STALE = "DO $$ BEGIN RAISE SQLSTATE 'FE001'; END $$"
+with tenure.lock(sys.argv[1]) as lock:
+    attempt("stale", lambda: connection.cursor().execute(STALE))
+    attempt("marked", lambda: transaction.set_rollback(True))
+    attempt("request", outer=transaction.atomic)
+    attempt("driver", outer=transaction.atomic, given=lambda: connection.connection)
+    attempt("good")
+"""
+
+
+def test_django_and_the_database_agree_on_what_was_committed(
+    database: Database, name: str, tmp_path: pathlib.Path
+) -> None:
+    assert python(tmp_path, "-c", WITH_DJANGO, name, **variables_of(database)) == [
+        "stale NotHeld", "marked TransactionManagementError", "request ValueError",
+        "driver ValueError", "good hook",
+    ]  # fmt: skip
+    assert [line for line in database.lines() if line.startswith(name)] == [f"{name}good"]
 
 
 @pytest.fixture(scope="module")

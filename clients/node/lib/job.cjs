@@ -2,8 +2,9 @@
 'use strict';
 
 const { checkArguments, checkKeyBytes } = require('./arguments.cjs');
+const { log } = require('./log.cjs');
 const { once } = require('./once.cjs');
-const { parsePeriod, tickId, wallClock } = require('./tick.cjs');
+const { HOUR, parsePeriod, tickId, wallClock } = require('./tick.cjs');
 
 /** @typedef {(run: import('./once.cjs').Run) => unknown} Work */
 /**
@@ -17,6 +18,11 @@ const NO_NAME = /^(|anonymous|default|bound .*)$/;
 
 /** @type {Map<string, string>} the source of the function behind each derived key */
 const sources = new Map();
+
+function localClockChanges() {
+  const year = new Date().getFullYear();
+  return new Set(Array.from({ length: 12 }, (_, month) => new Date(year, month).getTimezoneOffset())).size > 1;
+}
 
 /** @param {Work} work */
 function deriveKey(work) {
@@ -48,6 +54,10 @@ function oncePer(period, work, options = {}) {
   }
   const { timeZone, timeoutMs = Math.max(seconds * 1000, SHORTEST_TIMEOUT_MS), signal, controlSocket } = options;
   const toWall = wallClock(timeZone ?? 'UTC');
+  if (!timeZone && seconds > HOUR && localClockChanges()) {
+    log("oncePer() counts in UTC, and this process's time zone has clock changes, so a tick can be skipped: " +
+      "pass the scheduler's timeZone");
+  }
   const key = options.key ?? deriveKey(work);
   checkKeyBytes(key);
   return () => {

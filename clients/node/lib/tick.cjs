@@ -68,4 +68,4 @@ function tickId(period, toWall, nowMs) {
   return period % DAY === 0 ? date : `${date}T${time}${inUtc ? 'Z' : ''}`;
 }
 
-module.exports = { parsePeriod, tickId, wallClock };
+module.exports = { HOUR, parsePeriod, tickId, wallClock };

@@ -16,7 +16,7 @@ def once_per(
     period: str | datetime.timedelta,
     *,
     key: str | None = None,
-    time_zone: str | datetime.tzinfo = "UTC",
+    time_zone: str | datetime.tzinfo | None = None,
     timeout: float | None = None,
     cancel: bool = True,
     control_socket: str = "",

@@ -26,17 +26,22 @@ _CLASSES = {
 }
 _AWAITED = Driver.PSYCOPG_ASYNC, Driver.ASYNCPG
 _FRAMEWORKS = {
-    "django": "with Django, write `with transaction.atomic(), lock.fenced(connection.connection):`",
     "sqlalchemy": "with SQLAlchemy, pass `connection.connection.dbapi_connection`, where "
     "`connection` is `engine.connect()` or `session.connection()`, and flush inside the block",
 }
 _users: dict[int, object] = {}  # by the id of each connection that is inside fenced()
 
 
+def classes_of(connection: object) -> list[tuple[str, str]]:
+    """The package and name of its class and of each base."""
+    # Unlike type(), __class__ sees through a tracing proxy.
+    bases = connection.__class__.__mro__
+    return [(base.__module__.partition(".")[0], base.__name__) for base in bases]
+
+
 def driver_of(connection: object, awaited: bool) -> Driver:
     """Raises TypeError unless it is a connection for threads, or with `awaited` for asyncio."""
-    kind = connection.__class__  # unlike type(), it sees through a tracing proxy
-    classes = [(base.__module__.partition(".")[0], base.__name__) for base in kind.__mro__]
+    kind, classes = connection.__class__, classes_of(connection)
     driver = next((_CLASSES[one] for one in classes if one in _CLASSES), None)
     if driver and (driver in _AWAITED) == awaited:
         return driver

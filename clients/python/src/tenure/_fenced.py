@@ -5,6 +5,7 @@ from collections.abc import Callable, Iterator
 from typing import Any, TypeVar
 
 from . import NotHeld
+from ._django import DjangoSession, is_django, refuse_atomic
 from ._drivers import IN_TRANSACTION, Driver, driver_of, reserved
 from ._fence import (
     ENDED_EARLY,
@@ -27,29 +28,24 @@ class _Session:
 
     def __init__(self, connection: Any) -> None:
         self._driver = driver_of(connection, awaited=False)
-        self._connection = connection
+        refuse_atomic(connection)
+        self.connection = connection
         self._transaction: Any = None
 
     def is_closed(self) -> bool:
-        return bool(self._connection.closed)
+        return bool(self.connection.closed)
 
     def is_busy(self) -> bool:
-        return not self.is_closed() and self._connection.info.transaction_status != 0
+        return not self.is_closed() and self.connection.info.transaction_status != 0
 
     def begin(self) -> None:
-        connection = self._connection
+        connection = self.connection
         transaction = connection if self._driver is Driver.PSYCOPG2 else connection.transaction()
         try:
             transaction.__enter__()
         except connection.ProgrammingError as error:  # inside psycopg2's `with connection`
             raise ValueError(IN_TRANSACTION) from error
         self._transaction = transaction
-
-    def execute(self, sql: str, arguments: tuple[object, ...] = ()) -> bool:
-        """Whether it has returned a row."""
-        with self._connection.cursor() as cursor:
-            cursor.execute(sql, arguments or None)
-            return sql.startswith("SELECT") and bool(cursor.fetchall())
 
     def commit(self) -> None:
         transaction, self._transaction = self._transaction, None
@@ -62,26 +58,34 @@ class _Session:
             with contextlib.suppress(Exception):
                 transaction.__exit__(type(error), error, error.__traceback__)
             if self.is_busy():
-                self._connection.close()
+                self.connection.close()
+
+
+def _execute(connection: Any, sql: str, arguments: tuple[object, ...] = ()) -> bool:
+    """Whether it has returned a row."""
+    with connection.cursor() as cursor:
+        cursor.execute(sql, arguments or None)
+        return sql.startswith("SELECT") and bool(cursor.fetchall())
 
 
 def fenced(
     handle: Fenceable, generation: Callable[[], int], connection: _Connection
 ) -> contextlib.AbstractContextManager[_Connection]:
-    session, fence = _Session(connection), Fence(handle)
+    session = DjangoSession(connection) if is_django(connection) else _Session(connection)
+    fence = Fence(handle)
 
     def begin_term() -> None:
         statements = fence.to_begin(generation())
         session.begin()
         for statement in statements:
-            session.execute(*statement)
+            _execute(connection, *statement)
         session.commit()
         handle._has_begun = True
 
     def pass_fence() -> None:
         statement = fence.to_pass(generation())
         session.begin()
-        session.execute(*statement)
+        _execute(connection, *statement)
 
     def open_transaction() -> None:
         if not handle._has_begun:
@@ -97,7 +101,7 @@ def fenced(
 
     @contextlib.contextmanager
     def transaction() -> Iterator[_Connection]:
-        with reserved(connection):
+        with reserved(session.connection):
             if session.is_busy():
                 raise ValueError(IN_TRANSACTION)
             step = Step.OPEN
@@ -106,7 +110,7 @@ def fenced(
                 step = Step.BLOCK
                 yield connection
                 step = Step.CHECK
-                if not session.execute(IS_INTACT):
+                if not _execute(connection, IS_INTACT):
                     raise RuntimeError(ENDED_EARLY)
                 step = Step.COMMIT
                 session.commit()

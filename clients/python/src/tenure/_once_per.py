@@ -16,7 +16,7 @@ def once_per(
     period: str | datetime.timedelta,
     *,
     key: str | None = None,
-    time_zone: str | datetime.tzinfo = "UTC",
+    time_zone: str | datetime.tzinfo | None = None,
     timeout: float | None = None,
     stop: threading.Event | None = None,
     control_socket: str = "",
@@ -26,7 +26,7 @@ def once_per(
 
     A call is once() with the current tick as its id, and by default the function's name as its
     key. It waits for another replica's attempt, by default for the period and at least a minute.
-    Periods above an hour follow the wall clock of `time_zone`."""
+    Periods above an hour follow the wall clock of `time_zone`, by default UTC."""
     schedule = Schedule(period, key, time_zone, timeout, control_socket)
     _check_stop(stop)
 

@@ -10,9 +10,9 @@ import types
 from collections.abc import Callable
 from typing import Any, Protocol, TypeVar
 
-from . import _check_seconds, _check_type
+from . import _check_seconds, _check_type, _log
 from ._grant_kinds import _check_key
-from ._ticks import parse_period, parse_zone, tick_id
+from ._ticks import UNITS, parse_period, parse_zone, tick_id
 
 SHORTEST_TIMEOUT = 60  # seconds, by default
 
@@ -40,12 +40,17 @@ class Schedule:
         self,
         period: str | datetime.timedelta,
         key: str | None,
-        time_zone: str | datetime.tzinfo,
+        time_zone: str | datetime.tzinfo | None,
         timeout: float | None,
         control_socket: str,
     ) -> None:
         self._period = parse_period(period)
-        self._zone = parse_zone(time_zone)
+        self._zone = parse_zone("UTC" if time_zone is None else time_zone)
+        if time_zone is None and self._period > UNITS["h"] and _local_clock_changes():
+            _log.warning(
+                "once_per() counts in UTC, and this process's time zone has clock changes, so a "
+                "tick can be skipped: pass the scheduler's time_zone"
+            )
         if key is not None:
             _check_key(key)
         self._key = key
@@ -58,6 +63,11 @@ class Schedule:
 
     def key_of(self, work: Callable[..., object]) -> str:
         return self._key or _derive_key(work)
+
+
+def _local_clock_changes() -> bool:
+    months = (time.time() + month * 30 * UNITS["d"] for month in range(12))
+    return len({time.localtime(at).tm_gmtoff for at in months}) > 1
 
 
 def _file_of(code: types.CodeType) -> str:

@@ -56,6 +56,11 @@ public final class Tenure {
   /** {@code oncePer(period, key, ZoneOffset.UTC, work)} */
   public static <E extends Exception> boolean oncePer(Duration period, String key, RunWork<E> work)
       throws E, NotHeld, InterruptedException {
+    if (Ticks.needsLocalZone(Arguments.period(period))) {
+      Log.warn(
+          "the job " + key + " counts in UTC, and this process's time zone has clock changes,"
+              + " so a tick can be skipped: pass the scheduler's ZoneId to oncePer()");
+    }
     return oncePer(period, key, ZoneOffset.UTC, work);
   }
 

@@ -16,6 +16,12 @@ final class Ticks {
 
   private Ticks() {}
 
+  /** Whether ticks in UTC can differ from a schedule in this process's time zone. */
+  static boolean needsLocalZone(Duration period) {
+    return period.compareTo(LONGEST_IN_UTC) > 0
+        && ZoneId.systemDefault().getRules().nextTransition(Instant.now()) != null;
+  }
+
   /** The run id of a call that begins at {@code now}. The period is in whole seconds. */
   static String id(Duration period, ZoneId zone, Instant now) {
     // A replica whose timer or clock is a little early already belongs to the coming tick.
