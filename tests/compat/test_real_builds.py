@@ -62,6 +62,20 @@ def test_a_run_happens_once_whichever_wrapper_starts_it(rig, pair):
     assert holder.status()["workRunning"] == 0
 
 
+def test_an_old_holder_keeps_its_term_and_the_attempts_of_a_new_pod(rig, old):
+    holder, standby = rig.holder(program=old), rig.sidecar()
+    generation = holder.generation()
+    start_command(rig, holder, old, "sleep 600")
+    eventually(lambda: holder.status()["workRunning"])
+    standby.wait_for("standby")
+    assert rig.once(standby, "bill-1", "--timeout=1s") == (75, False)
+    attempts = eventually(lambda: rig.annotations().get("tenure.dev/attempts"))
+    assert rig.once(holder, "other-1", program=old) == RAN
+    assert (holder.generation(), rig.annotations()["tenure.dev/attempts"]) == (generation, attempts)
+    assert rig.once(holder, "bill-1", program=old) == RAN
+    assert "gave up" not in rig.run("runs", *rig.access).stdout
+
+
 def test_a_failed_run_keeps_its_exit_code_and_can_be_retried(rig, pair):
     wrapper, sidecar = pair
     holder = rig.holder(program=sidecar)

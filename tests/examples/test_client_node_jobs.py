@@ -56,7 +56,9 @@ def test_the_readmes_unit_test_passes_without_a_sidecar(project):
 @pytest.mark.parametrize("name", ["eachTickOnce", "failures"])
 def test_a_job_is_a_run_by_key_for_each_tick(project, member, name):
     socket = member("one", "--absent-lease", "take").control_socket
-    assert check(project, NO_SIDECAR | {"TENURE_CONTROL_SOCKET": socket}, name) == "passed\n"
+    said = check(project, NO_SIDECAR | {"TENURE_CONTROL_SOCKET": socket}, name).splitlines()
+    # One job has no time zone, and the process has one.
+    assert [line for line in said if "counts in UTC" not in line] == ["passed"]
 
 
 @pytest.mark.thorough

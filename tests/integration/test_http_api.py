@@ -244,6 +244,8 @@ def test_every_answer_is_documented_and_every_documented_one_is_given(
 
     eventually(is_wanted, what="the holder knows who waits")
     asking.until(two, "holderGeneration")
+    assert asking.post(two, "/v1/term", "?run=missed").status == 409
+    asking.until(two, "attempts")
 
     slots = sidecar("slots", "--lease", "room", "--slots", "2")
     slots.wait_for("standby", lease="room-1")

@@ -27,7 +27,7 @@ def pod(sidecar):
     def start(name, times=STEADY):
         flags = ["--group=shop", "--absent-lease=take", "--step-aside-after=never"]
         made = sidecar(name, *flags, times=times)
-        eventually(lambda: made.certainty() in ("held", "standby"))
+        eventually(lambda: made.certainty() in (["held"] if name == "one" else ["held", "standby"]))
         eventually(lambda: made.get("/v1/locks").json()["fresh"])
         return made
 

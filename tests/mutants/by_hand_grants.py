@@ -13,7 +13,7 @@ MUTANTS: dict[str, tuple[str, str, str]] = {
     "a-composed-grant-stays-true": (EXCHANGE, "return !composed_valid_ ||", "return true ||"),
     "a-grant-that-was-not-sent-is-kept": (EXCHANGE, "LetGo(status != 200)", "LetGo(false)"),
     "a-bound-grant-outlives-its-connection": (EXCHANGE, "LetGo(true);", "LetGo(false);"),
-    "a-run-without-a-code-has-succeeded": (EXCHANGE, "IsRun() ? 1 : 0", "run ? 0 : 0"),
+    "a-run-without-a-code-has-succeeded": (EXCHANGE, "IsRun() ? 1 : 0", "IsRun() ? 0 : 0"),
     "a-caller-that-dies-ends-its-hold": (GROUP, "!told;", "true;"),
     "a-term-is-granted-under-another-generation": (
         TERMS,
