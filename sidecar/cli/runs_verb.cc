@@ -227,13 +227,19 @@ int RunRuns(const config::VerbCall& call) {
   const Result<kube::NamedLease> lease = desk->Read();
   if (lease)
     return Print(ListRuns(lease->record, os::ReadClocks().wall), *request);
+  // A job that never started has created no Lease.
+  if (request->within && lease.error().code == ErrorCode::kNotFound) {
+    return config::Refuse(
+        WhyOverdue({}, *request->within, {}) + ": " + lease.error().message,
+        kExitOverdue);
+  }
   return config::Refuse(lease.error().message, CodeForError(lease.error()));
 }
 
 config::VerbHelp RunsHelp() {
   return config::HelpText(
       "runs [FLAGS] [forget ID]",
-      "Lists the last 16 runs of `tenure exec --once` that the Lease records:\n"
+      "Lists a lease's last 16 runs, of `tenure exec --once` or of a client:\n"
       "what the sidecar knows, or with --namespace, --kubeconfig or --context\n"
       "what the API server says, also while no pod runs. `forget ID` takes "
       "one\n"

@@ -40,7 +40,8 @@ def test_a_random_period_is_parsed_exactly_or_refused(project):
 
 
 def test_a_wrong_job_is_refused_when_it_is_declared(project):
-    assert check(project, NO_SIDECAR, "declarations") == "passed\n"
+    repeated, last = check(project, NO_SIDECAR, "declarations").splitlines()
+    assert "another job has the key 'report'" in repeated and last == "passed"
 
 
 def test_an_application_can_construct_the_errors(project):

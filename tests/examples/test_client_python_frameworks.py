@@ -38,33 +38,52 @@ def variables_of(database: Database) -> dict[str, str]:
 
 
 WITH_SQLALCHEMY = """
-import sys, sqlalchemy, sqlalchemy.orm, tenure
-session = sqlalchemy.orm.Session(sqlalchemy.create_engine("postgresql://"))
+import logging, sys, tenure
+from sqlalchemy import Column, Integer, Text, create_engine, orm, text
+logging.disable()
+engine, name = create_engine("postgresql://", future=True), sys.argv[1]
 
-def write(sql):
-    with session, lock.fenced(session.connection().connection.dbapi_connection):
-        session.execute(sqlalchemy.text(sql))
+class Counter(orm.declarative_base()):
+    __tablename__ = name
+    id = Column(Text, primary_key=True)
+    n = Column(Integer)
 
-with tenure.lock(sys.argv[1]) as lock:
-    write(f"INSERT INTO entry VALUES ('{lock.key}')")
-    for attempt in (
-        lambda: write("DO $$ BEGIN RAISE SQLSTATE 'FE001'; END $$"),
-        lambda: lock.fenced(session),
-    ):
-        try:
-            attempt()
-        except Exception as error:
-            print(repr(error))
+Counter.metadata.create_all(engine)
+make = orm.sessionmaker(engine, expire_on_commit=False, future=True)
+first, second, kept = make(), orm.scoped_session(make), []
+with make.begin() as session:
+    session.add(Counter(id="a", n=0))
+for session in first, second, first:
+    with tenure.lock(name) as lock, lock.fenced(session):
+        kept.append(session.get(Counter, "a"))
+        kept[-1].n += 1
+
+def attempt(given, sql, then=lambda: None):
+    try:
+        with lock.fenced(given):
+            given.execute(text(sql))
+            then()
+    except Exception as error:
+        print(type(error).__name__, given.in_transaction())
+
+STALE = "DO $$ BEGIN RAISE SQLSTATE 'FE001'; END $$"
+with tenure.lock(name) as lock, engine.connect() as connection:
+    for given in first, connection:
+        attempt(given, STALE)
+        attempt(given, "SELECT 1", given.commit)
+        attempt(given, f"INSERT INTO entry VALUES ('{name}')")
+        with given.begin():
+            attempt(given, "SELECT 1")
+print(make().get(Counter, "a").n)
 """
 
 
-def test_the_error_for_sqlalchemy_names_a_way_that_works(
+def test_a_reused_session_of_sqlalchemy_loses_no_update(
     database: Database, name: str, tmp_path: pathlib.Path
 ) -> None:
     said = python(tmp_path, "-c", WITH_SQLALCHEMY, name, **variables_of(database))
-    assert said[-2].startswith("NotHeld(")
-    assert said[-1].startswith("TypeError(") and "connection.dbapi_connection" in said[-1]
-    assert name in database.lines()
+    assert said == [*["NotHeld False", "RuntimeError False", "ValueError True"] * 2, "3"]
+    assert database.lines().count(name) == 2
 
 
 WITH_DJANGO = """

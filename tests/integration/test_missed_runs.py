@@ -44,7 +44,7 @@ def once(gated, subject):
 
 
 def runs(dev, subject, *words):
-    return run("runs", "-n", "default", f"--kubeconfig={dev.kubeconfig}", *SUBJECTS[subject], *words)
+    return run("runs", f"--kubeconfig={dev.kubeconfig}", *SUBJECTS[subject], *words)
 
 
 def attempts(dev, subject):
@@ -163,6 +163,7 @@ def test_an_edited_annotation_stops_no_run(dev, pod, gated):
 
 
 def test_only_a_recent_success_meets_the_expectation(dev, subject, pod, once):
+    assert runs(dev, subject, "--expect-within=25h").returncode == OVERDUE  # without a Lease
     one = pod("one")
     assert once(one, "night:1", "false").wait() == 1
     eventually(lambda: "failed with 1" in runs(dev, subject).stdout)

@@ -35,6 +35,10 @@ function deriveKey(work) {
     throw new RangeError(`two different functions are named '${name}', and would skip each other's ticks: ` +
       'rename one, or pass the option key');
   }
+  // A reload or a test may repeat a factory too, so this is no error.
+  if (sources.has(name)) {
+    log(`another job has the key '${name}', and only one of them runs in each tick: if they differ, pass the option key`);
+  }
   sources.set(name, source);
   return name;
 }

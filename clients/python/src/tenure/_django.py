@@ -7,7 +7,7 @@ import importlib
 import sys
 from typing import Any
 
-from ._drivers import classes_of
+from ._drivers import classes_of, execute
 
 IN_ATOMIC = (
     "fenced() commits its own transaction, so it cannot join Django's: pass it "
@@ -50,6 +50,9 @@ class DjangoSession:
         atomic = importlib.import_module("django.db.transaction").atomic(self.connection.alias)
         atomic.__enter__()
         self._atomic = atomic
+
+    def execute(self, sql: str, arguments: tuple[object, ...] = ()) -> bool:
+        return execute(self.connection, sql, arguments)
 
     def commit(self) -> None:
         atomic, self._atomic = self._atomic, None

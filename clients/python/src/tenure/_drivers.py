@@ -3,6 +3,7 @@
 import contextlib
 import enum
 from collections.abc import Iterator
+from typing import Any
 
 
 class Driver(enum.Enum):
@@ -25,10 +26,6 @@ _CLASSES = {
     ("asyncpg", "PoolConnectionProxy"): Driver.ASYNCPG,
 }
 _AWAITED = Driver.PSYCOPG_ASYNC, Driver.ASYNCPG
-_FRAMEWORKS = {
-    "sqlalchemy": "with SQLAlchemy, pass `connection.connection.dbapi_connection`, where "
-    "`connection` is `engine.connect()` or `session.connection()`, and flush inside the block",
-}
 _users: dict[int, object] = {}  # by the id of each connection that is inside fenced()
 
 
@@ -48,13 +45,20 @@ def driver_of(connection: object, awaited: bool) -> Driver:
     remedy = "pass one connection, not a pool, a cursor or a URL"
     if driver:
         remedy = f"use this connection with the handles of {'tenure' if awaited else 'tenure.aio'}"
-    elif not awaited:
-        remedy = next((_FRAMEWORKS[name] for name, _ in classes if name in _FRAMEWORKS), remedy)
-    wanted = "asyncpg or psycopg's AsyncConnection" if awaited else "psycopg2 or psycopg 3"
+    wanted = "psycopg2, psycopg 3, Django or SQLAlchemy"
+    if awaited:
+        wanted = "asyncpg or psycopg's AsyncConnection"
     raise TypeError(
         f"fenced() needs a PostgreSQL connection of {wanted}, "
         f"not {kind.__module__}.{kind.__name__}: {remedy}"
     )
+
+
+def execute(connection: Any, sql: str, arguments: tuple[object, ...]) -> bool:
+    """Whether the statement has returned a row on this DB-API connection."""
+    with connection.cursor() as cursor:
+        cursor.execute(sql, arguments or None)
+        return sql.startswith("SELECT") and bool(cursor.fetchall())
 
 
 @contextlib.contextmanager

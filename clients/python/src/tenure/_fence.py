@@ -13,8 +13,8 @@ BEFORE_BEGIN = "SET TRANSACTION ISOLATION LEVEL READ COMMITTED", "SET LOCAL stat
 # rolls back an aborted transaction, and has an unknown outcome in a terminated session.
 IS_INTACT = "SELECT 1 AS intact WHERE current_setting('tenure.term', true) <> ''"
 ENDED_EARLY = (
-    "the block of fenced() ended its transaction, so later statements did not pass the fence: "
-    "leave commit and rollback to fenced()"
+    "the block of fenced() ended its transaction, so earlier statements may be committed, and "
+    "later ones did not pass the fence: leave commit and rollback to fenced()"
 )
 
 STALE, NOT_BEGUN, TERMINATED, ABORTED = "FE001", "FE003", "57P01", "25P02"

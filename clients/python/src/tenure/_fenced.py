@@ -6,7 +6,7 @@ from typing import Any, TypeVar
 
 from . import NotHeld
 from ._django import DjangoSession, is_django, refuse_atomic
-from ._drivers import IN_TRANSACTION, Driver, driver_of, reserved
+from ._drivers import IN_TRANSACTION, Driver, driver_of, execute, reserved
 from ._fence import (
     ENDED_EARLY,
     IS_INTACT,
@@ -18,6 +18,7 @@ from ._fence import (
     sqlstate,
     taken_over,
 )
+from ._sqlalchemy import SqlAlchemySession, is_sqlalchemy
 
 _Connection = TypeVar("_Connection")
 
@@ -47,6 +48,9 @@ class _Session:
             raise ValueError(IN_TRANSACTION) from error
         self._transaction = transaction
 
+    def execute(self, sql: str, arguments: tuple[object, ...] = ()) -> bool:
+        return execute(self.connection, sql, arguments)
+
     def commit(self) -> None:
         transaction, self._transaction = self._transaction, None
         transaction.__exit__(None, None, None)
@@ -61,31 +65,29 @@ class _Session:
                 self.connection.close()
 
 
-def _execute(connection: Any, sql: str, arguments: tuple[object, ...] = ()) -> bool:
-    """Whether it has returned a row."""
-    with connection.cursor() as cursor:
-        cursor.execute(sql, arguments or None)
-        return sql.startswith("SELECT") and bool(cursor.fetchall())
+def _session_of(connection: object) -> _Session | DjangoSession | SqlAlchemySession:
+    if is_django(connection):
+        return DjangoSession(connection)
+    return SqlAlchemySession(connection) if is_sqlalchemy(connection) else _Session(connection)
 
 
 def fenced(
     handle: Fenceable, generation: Callable[[], int], connection: _Connection
 ) -> contextlib.AbstractContextManager[_Connection]:
-    session = DjangoSession(connection) if is_django(connection) else _Session(connection)
-    fence = Fence(handle)
+    session, fence = _session_of(connection), Fence(handle)
 
     def begin_term() -> None:
         statements = fence.to_begin(generation())
         session.begin()
         for statement in statements:
-            _execute(connection, *statement)
+            session.execute(*statement)
         session.commit()
         handle._has_begun = True
 
     def pass_fence() -> None:
         statement = fence.to_pass(generation())
         session.begin()
-        _execute(connection, *statement)
+        session.execute(*statement)
 
     def open_transaction() -> None:
         if not handle._has_begun:
@@ -110,7 +112,7 @@ def fenced(
                 step = Step.BLOCK
                 yield connection
                 step = Step.CHECK
-                if not _execute(connection, IS_INTACT):
+                if not session.execute(IS_INTACT):
                     raise RuntimeError(ENDED_EARLY)
                 step = Step.COMMIT
                 session.commit()

@@ -95,6 +95,13 @@ def _derive_key(work: Callable[..., object]) -> str:
         raise ValueError('the work has no name to serve as its key: pass key="..." to once_per()')
     _check_key(key)
     origin = _origin(work)
+    # A reload or a test may repeat a factory too, so this is no error.
+    has_state = inspect.ismethod(work) or getattr(work, "__closure__", None)
+    if has_state and _origins.get(key) == origin:
+        _log.warning(
+            "Another job of this factory or class has the key %r, and only one of them runs in "
+            'each tick: if they differ, pass key="..." to once_per()', key,
+        )  # fmt: skip
     if (first := _origins.setdefault(key, origin)) != origin:
         raise ValueError(
             f"two jobs have the key {key!r}, and would skip each other's ticks: {first}, "

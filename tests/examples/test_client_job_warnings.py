@@ -1,4 +1,4 @@
-"""once_per warns if its default, UTC, can differ from the scheduler's own time zone."""
+"""once_per warns of declarations that would silently skip ticks."""
 
 import pytest
 from guarded_writers import CLIENTS, call, need
@@ -33,3 +33,24 @@ def test_a_daily_job_without_a_zone_warns_of_clock_changes(
     need(command[0], what="this client")
     variables = {"TZ": local, "PYTHONPATH": str(CLIENTS / "python/src")}
     assert ("counts in UTC" in call(*command, folder=tmp_path, environment=variables)) == warns
+
+
+FACTORIES = {
+    "python": """import tenure
+def make(customer):
+    @tenure.once_per("1h")
+    def bill(): return customer
+make("a"), print("first", flush=True), make("b")""",
+    "node": f"""const {{ oncePer }} = require({str(CLIENTS / "node")!r});
+const make = (customer) => oncePer('1h', function bill() {{ return customer; }});
+make('a'); console.error('first'); make('b');""",
+}
+
+
+@pytest.mark.parametrize("language", FACTORIES)
+def test_a_second_job_of_one_factory_warns_of_its_key(language, tmp_path):
+    command = *PROGRAMS[language]("", None)[:-1], FACTORIES[language]
+    need(command[0], what="this client")
+    variables = {"PYTHONPATH": str(CLIENTS / "python/src")}
+    first, warning = call(*command, folder=tmp_path, environment=variables).splitlines()
+    assert first == "first" and "has the key 'bill'" in warning
