@@ -24,7 +24,6 @@
 #include "sidecar/cli/verbs.h"
 #include "sidecar/config/sidecar_address.h"
 #include "sidecar/config/verb_flags.h"
-#include "sidecar/group/key_runs.h"
 #include "sidecar/group/options.h"
 #include "sidecar/kube/lease_client.h"
 #include "sidecar/os/clock.h"
