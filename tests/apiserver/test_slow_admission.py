@@ -37,7 +37,9 @@ def test_a_slow_webhook_ends_no_term_and_lets_the_next_one_begin(plane, seconds)
                 told = one.stderr.splitlines()[lines:]
                 assert len(told) <= FEW_LINES, told
             holder.terminate()
-            standby.wait_for("held", 2 * seconds + 5)
+            # Three slow writes: a renewal in flight, the release and the acquisition.
+            # That is still sooner than the lease could expire.
+            standby.wait_for("held", 3 * seconds + 5)
             assert holder.wait(10) == 0
 
 
