@@ -162,4 +162,9 @@ def test_tls_is_verified_and_a_password_file_is_read(fenced_accounts, tmp_path):
     strict = {"PGSSLMODE": "verify-full", "PGSSLROOTCERT": str(data / "server.crt")}
     assert db.begin(1, PGPASSWORD="", PGPASSFILE=str(passwords), **strict).args == db.begin(1).args
     strict["PGSSLROOTCERT"] = str(tmp_path / "server.crt")
-    assert "certificate verify failed" in db.refusal(2, PGCONNECT_TIMEOUT="1", **strict)
+    strict["PGCONNECT_TIMEOUT"] = "1"
+    assert "certificate verify failed" in db.refusal(2, DB_USER="TENURE_DB_USER", **strict)
+    # A command that does not refer to the account runs, but does not get one.
+    done = db.attempt(2, **strict)
+    assert "certificate verify failed" in done.stderr
+    assert "TENURE_DB_USER" not in printed(done)
