@@ -14,6 +14,10 @@ SEED = 20261129
 TAKE = ("--absent-lease", "take")
 
 
+def saw_a_holder(samplers):
+    return any(s.certainty == "held" for one in samplers for s in one.samples)
+
+
 @pytest.fixture
 def observed():
     """Samples every answer of the sidecars given to it; judged at the end."""
@@ -22,7 +26,8 @@ def observed():
     def observe(*sidecars):
         for one in sidecars:
             samplers.append(Sampler(one.name, one.status_socket).start())
-        return {sampler.name: sampler.samples for sampler in samplers}
+        # A short test can end before a sampler's first request.
+        eventually(lambda: saw_a_holder(samplers), 30, "a sample of the holder")
 
     yield observe
     for sampler in samplers:
@@ -30,7 +35,6 @@ def observed():
     history = {sampler.name: sampler.samples for sampler in samplers}
     assert oracle.overlaps(history) == []
     assert oracle.unordered_generations(history) == []
-    assert any(s.certainty == "held" for seen in history.values() for s in seen)
 
 
 @pytest.fixture
