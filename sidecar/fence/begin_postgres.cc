@@ -103,7 +103,8 @@ class PostgresBegin {
 
   Result<void> GoOn(const std::string& warning = "") {
     if (!warning.empty()) {
-      config::PrintProblem("warning: --fence postgres: " + warning + "\n" +
+      config::PrintProblem("warning: --fence postgres: " + warning +
+                           (warning.ends_with('.') ? " " : ". ") +
                            kRefusedUnlessBegun);
     }
     environment_["PGOPTIONS"] = triggers_.options;
