@@ -43,8 +43,12 @@ RunHistory OfLease(const RunLog& log, std::string_view attempts,
                    const StillHolds& still_holds) {
   RunHistory list;
   for (const FinishedRun& run : KnownRuns(log)) list.runs.push_back({run, ""});
-  AddAttempts(status::ReadAttempts(attempts), status::RecordedRunsOf(log),
-              still_holds, &list);
+  status::Attempts open = status::ReadAttempts(attempts);
+  // The oldest format records a success by its id alone, so it is not listed.
+  std::erase_if(open, [&log](const status::Attempt& one) {
+    return one.state == AttemptState::kGaveUp && WasDone(one.id, log);
+  });
+  AddAttempts(std::move(open), status::RecordedRunsOf(log), still_holds, &list);
   return list;
 }
 
