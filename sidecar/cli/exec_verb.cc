@@ -207,7 +207,7 @@ int RunWithSidecar(const ExecSettings& settings, ParsedFlags flags,
 }  // namespace
 
 config::VerbHelp ExecHelp() {
-  return config::HelpText(
+  config::VerbHelp help = config::HelpText(
       "exec [FLAGS] -- COMMAND [ARGUMENT...]",
       "Waits until the sidecar holds the lease, then runs COMMAND (without a\n"
       "shell). If the lease cannot be renewed, COMMAND is told to stop. If it\n"
@@ -246,6 +246,11 @@ config::VerbHelp ExecHelp() {
       "refuse a lower one. For PostgreSQL and MySQL, use --fence.\n",
       config::ExecFlags(),
       "  tenure exec --timeout 10m -- /app/bill --date 2026-11-29\n");
+  help.groups.front().heading = "Other flags";
+  config::ShowFirst({"lease", "lock", "shards", "direct", "once", "run-id",
+                     "timeout", "skip-if-held", "fence"},
+                    &help);
+  return help;
 }
 
 int RunExec(const config::VerbCall& call) {

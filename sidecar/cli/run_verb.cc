@@ -64,6 +64,8 @@ config::VerbHelp RunSidecarHelp() {
   help.groups = config::SettingGroups();
   help.groups.push_back(
       {"Configuration", {config::SettingFlags().back(), PrintConfigFlag()}});
+  config::ShowFirst({"lease", "namespace", "group", "preset", "embedded"},
+                    &help);
   help.example =
       "  tenure run --embedded\n"
       "  tenure run --lease billing --preset fast --config tenure.yaml\n"

@@ -8,6 +8,7 @@
 #include <utility>
 #include <vector>
 
+#include "sidecar/base/check.h"
 #include "sidecar/base/duration_text.h"
 #include "sidecar/base/error.h"
 #include "sidecar/base/exit_code.h"
@@ -58,6 +59,20 @@ VerbHelp HelpText(const std::string& usage, const std::string& about,
   VerbHelp help{usage, about, {}, example};
   if (!flags.empty()) help.groups.push_back({"Flags", flags});
   return help;
+}
+
+void ShowFirst(const std::vector<std::string>& names, VerbHelp* help) {
+  FlagGroup common{"Common flags", {}};
+  for (const std::string& name : names) {
+    for (FlagGroup& group : help->groups) {
+      const auto flag = std::ranges::find(group.flags, name, &FlagSpec::name);
+      if (flag == group.flags.end()) continue;
+      common.flags.push_back(std::move(*flag));
+      group.flags.erase(flag);
+    }
+  }
+  CHECK(common.flags.size() == names.size());
+  help->groups.insert(help->groups.begin(), std::move(common));
 }
 
 std::string RenderHelp(const VerbHelp& help) {

@@ -30,6 +30,10 @@ VerbHelp HelpText(const std::string& usage, const std::string& about,
                   const std::vector<FlagSpec>& flags,
                   const std::string& example);
 
+// Moves the named flags, in that order, to a first group of their own.
+// REQUIRES: `help` has each of them.
+void ShowFirst(const std::vector<std::string>& names, VerbHelp* help);
+
 // What --help prints.
 std::string RenderHelp(const VerbHelp& help);
 
