@@ -637,7 +637,7 @@ components:
       content: *error
     NotNow:
       description: |
-        The sidecar is ending and takes no new work, or it did not answer within 5 s;
+        The sidecar is shutting down and accepts no new work, or it did not answer within 5 s;
         then the request may still take effect.
       content: *error
     Granted:

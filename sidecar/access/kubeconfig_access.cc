@@ -176,8 +176,9 @@ Result<OpenedKubeconfig> OpenKubeconfig(const KubeconfigRequest& request) {
   opened.source = *std::move(source);
   if (selection->cluster.insecure) {
     opened.notes.push_back(
-        "The kubeconfig sets insecure-skip-tls-verify: whoever answers for " +
-        opened.source->Current()->host + " is believed to be the API server");
+        "The kubeconfig sets insecure-skip-tls-verify: any server that answers "
+        "for " +
+        opened.source->Current()->host + " is trusted as the API server");
   }
   if (selection->user.auth_provider) {
     opened.notes.emplace_back(

@@ -15,7 +15,7 @@ std::string LeaseAuthority::State::WhyNoNewWork(const StartWork& input) const {
   // Everything below waits for the outer work, which waits for this one.
   if (work_.IsNested(input.generation, input.run.by)) return "";
   if (draining_ || release_wish_ != ReleaseWish::kNo) {
-    return "this sidecar is ending and takes no new work";
+    return "this sidecar is shutting down and accepts no new work";
   }
   if (!seen_.record().paused.empty()) {
     return "the lease is paused: " + seen_.record().paused;
@@ -48,7 +48,7 @@ void LeaseAuthority::State::On(const StartWork& input) {
   if (!input.run.id.empty() && IsDone(input.run.id) &&
       !WasDone(input.run.id, seen_.record().runs)) {
     Reply(Error{ErrorCode::kUnavailable,
-                "run " + input.run.id + " is just being recorded as done"});
+                "run " + input.run.id + " is being recorded as done"});
     return;
   }
   switch (work_.Start(input.generation, input.run, now_.instant)) {
@@ -60,10 +60,10 @@ void LeaseAuthority::State::On(const StartWork& input) {
                 "there are " + std::to_string(WorkRegistry::kMaxRunning) +
                     " running commands, which is the limit; end some first"});
     case WorkRegistry::Verdict::kRunsFull:
-      return Reply(Error{ErrorCode::kUnavailable,
-                         "there are " + std::to_string(WorkRegistry::kMaxRuns) +
-                             " runs under way, the most there can be; wait for "
-                             "one to end"});
+      return Reply(Error{
+          ErrorCode::kUnavailable,
+          "there are " + std::to_string(WorkRegistry::kMaxRuns) +
+              " runs in progress, which is the limit; wait for one to end"});
     case WorkRegistry::Verdict::kRunUnderWay:
       return Reply(Error{ErrorCode::kConflict,
                          "run " + input.run.id +

@@ -120,8 +120,8 @@ void LeaseAuthority::State::WarnOfForeignElector() {
   }
   Warn(WarningReason::kForeignElector,
        holder +
-           " took this Lease and is no Tenure sidecar. Such programs measure "
-           "the lease differently, so two could hold at once: set "
+           " took this Lease and is not a Tenure sidecar. Such programs "
+           "measure the lease differently, so two could hold at once: set "
            "--foreign-contenders on every sidecar, or use a Lease of its own");
 }
 
@@ -301,10 +301,10 @@ bool LeaseAuthority::State::DropIfOvertaken(const FreshRead& input) {
     return true;
   }
   read_due_ = true;
-  Reply(Error{ErrorCode::kUnavailable,
-              "expected the API server to tell what this sidecar knows, found "
-              "another state, perhaps of before its last write; it is being "
-              "read again, ask again"});
+  Reply(
+      Error{ErrorCode::kUnavailable,
+            "the API server returned a Lease that differs from this sidecar's "
+            "copy, and may be outdated; it is being read again, so retry"});
   return true;
 }
 

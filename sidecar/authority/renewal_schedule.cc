@@ -314,11 +314,11 @@ std::string RenewalSchedule::Explain() const {
                                     : " less the drift of ";
   text += Percent(times_.drift_ppm) + "\n";
   text += "stop budget = " + ShortTimeText(valid - times_.renew_deadline) +
-          ": what guarded work has to die in\n";
+          ": the time that work has to stop\n";
   text += "take over   = " +
           ShortTimeText(
               TakeOverWait(times_.lease_duration_seconds, times_.drift_ppm)) +
-          " after the last change that a contender received\n";
+          " after the last change that a standby received\n";
   text += "margin      = " + std::to_string(times_.lease_duration_seconds) +
           "s - interval " + ShortTimeText(Interval()) + " - p99 pause " +
           ShortTimeText(PauseP99()) + " - p99 round trip " +

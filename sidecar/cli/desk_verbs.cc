@@ -92,7 +92,7 @@ class HandingOver {
       return kExitOk;
     }
     return config::Refuse("the holder of lease " + lease_ + ", " + holder +
-                              ", is no Tenure sidecar and would not heed it",
+                              ", is not a Tenure sidecar and would not heed it",
                           kExitUsage);
   }
 
@@ -221,7 +221,7 @@ int RunList(const config::VerbCall& call) {
 config::VerbHelp ListHelp() {
   return config::HelpText(
       "list [FLAGS]",
-      "Lists the leases of Tenure, as they stand on the API server: who holds\n"
+      "Lists the leases of Tenure, as the API server stores them: who holds\n"
       "each, since when, who else wants it, and the last run of --once. It\n"
       "needs a kubeconfig, and no sidecar.\n"
       "\n"

@@ -300,13 +300,13 @@ std::vector<ExecFlag> ExecFlagTable() {
             ""},
        .read = ReadText<&ExecSettings::probe_state>},
       {.spec = {"control-socket", 0, "PATH",
-                "The sidecar's control socket; also TENURE_CONTROL_SOCKET.",
+                "The sidecar's control socket; also TENURE_CONTROL_SOCKET. Not "
+                "with --direct.",
                 "same as for `tenure run`"},
        .needs_sidecar = true},
       {.spec = {"status-socket", 0, "PATH",
                 "The sidecar's status socket, passed to the command as "
-                "TENURE_SOCKET; "
-                "also that variable.",
+                "TENURE_SOCKET; also that variable. Not with --direct.",
                 "same as for `tenure run`"},
        .needs_sidecar = true},
       {.spec = {"socket", 0, "PATH", "Alias of --status-socket.", ""},
@@ -374,11 +374,9 @@ std::vector<ExecFlag> ExecFlagTable() {
       {.spec =
            {"leftover-timeout", 0, "DURATION",
             "How long the background processes of a successful command may "
-            "take to "
-            "finish. Then they are stopped, which fails a --once run; a daemon "
-            "fails it only if this flag is set. 0: they are no part of the "
-            "work; "
-            "stop them at once. Also TENURE_LEFTOVER_TIMEOUT.",
+            "take to finish. Then they are stopped, which fails a --once run; "
+            "a daemon fails it only if this flag is set. 0: they are not part "
+            "of the work; stop them at once. Also TENURE_LEFTOVER_TIMEOUT.",
             "5s"},
        .read = ReadTime<&ExecSettings::leftover_timeout>,
        .has_variable = true,

@@ -92,9 +92,8 @@ std::string StartText(const StartFacts& facts) {
   if (!curl.empty()) text += "Read the generation with\n  " + curl + "\n";
   if (facts.embedded) {
     text +=
-        "The API server is one in memory, and ends with this process. "
-        "Generations begin above a\nresource version of it, so the first is "
-        "not "
+        "The API server runs in memory, and ends with this process. "
+        "Generations start above\nits resource version, so the first is not "
         "1.\n";
   }
   return text;

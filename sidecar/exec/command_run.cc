@@ -47,10 +47,10 @@ CommandRun::CommandRun(Command command, std::function<void()> say_done)
 
 Result<void> CommandRun::Start(const Deadline& kill_at) {
   if (!SeesProcesses()) {
-    return Fail(ErrorCode::kUnavailable,
-                "/proc does not show the processes of this PID namespace, so "
-                "nobody could tell when the command has ended; mount proc at "
-                "/proc");
+    return Fail(
+        ErrorCode::kUnavailable,
+        "/proc does not show the processes of this PID namespace, so the end "
+        "of the command cannot be detected; mount proc at /proc");
   }
   command_.cgroup = CommandCgroup::Make();
   const std::string& name = command_.words.front();
@@ -214,7 +214,7 @@ int CommandRun::ExitCode(
   if (guard.cut_leftovers()) {
     say("the command left processes running, and they were stopped unfinished; "
         "wait for them in the command, raise --leftover-timeout, or set it to "
-        "0 if they are no part of the work");
+        "0 if they are not part of the work");
   }
   if (guard.stopped_daemons()) {
     say("the command left daemons running, and they were stopped; set "

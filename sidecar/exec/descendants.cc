@@ -236,7 +236,7 @@ std::string WhyOneLives(pid_t root, const Spared& spared) {
     } else if (::kill(pid, 0) != 0 && errno == EPERM) {
       text += "it runs as another user";
     } else {
-      text += "the system has not got to it yet";
+      text += "the kernel has not scheduled it yet";
     }
     return text;
   }

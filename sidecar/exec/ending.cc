@@ -139,12 +139,12 @@ Ending::Step Ending::Decide(const Instant& now) {
   if (give_up_->Passed(now)) {
     if (trouble_.empty()) {
       // The sidecar may have got the question, and only its answer is late.
-      trouble_ = report_due_
-                     ? "the sidecar could not be told that the work is done: "
-                       "unless it is gone, it renews until its pod ends"
-                     : "the sidecar was told that the work is done, and did "
-                       "not confirm it in time: whether it heard it, and so "
-                       "may release, is unknown";
+      trouble_ =
+          report_due_
+              ? "the end of the work could not be reported; if the sidecar is "
+                "still running, it renews the lease until its pod ends"
+              : "the sidecar did not confirm the end of the work in time; "
+                "whether it will release the lease is unknown";
     }
     done_ = true;
     return Step::kEnd;

@@ -297,7 +297,7 @@ class LeaseClaim : public Claim {
     if (!heard.sent) return ending_->OnNotSent(Now());
     if (heard.kind == SidecarReply::Kind::kDone) {
       if (heard.status != 200) {
-        Say("the sidecar did not take that the work is done: " +
+        Say("the sidecar rejected the report that the work is done: " +
             status::ReadError(heard.text));
       }
       ending_->OnDone();

@@ -85,7 +85,7 @@ GrantResponse ReadGrantResponse(int status, std::string_view body,
     response.recorded = FlagMember(document, "recorded");
     if (ReadSuccess(document, elapsed, &response)) return response;
     response.status = 0;
-    response.error = "the sidecar's response is no grant";
+    response.error = "the sidecar's response is not a valid grant";
     return response;
   }
   response.error = OneLine(status::ReadError(body), kLongestText);

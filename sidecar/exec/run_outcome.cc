@@ -44,7 +44,7 @@ RunOutcome Interrupted(const std::string& id, int signal) {
 }
 
 RunOutcome Unrecorded(const std::string& id, const std::string& why) {
-  return {kExitLost, "the command ended well, but run " + id +
+  return {kExitLost, "the command succeeded, but run " + id +
                          " could not be recorded as done (" + why +
                          "); a second start runs it again"};
 }

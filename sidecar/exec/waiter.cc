@@ -315,14 +315,12 @@ std::string Waiter::Situation() const {
   switch (report_->certainty) {
     case Certainty::kHeld:
       if (report_->draining) {
-        return "the sidecar is being stopped and takes no new work";
+        return "the sidecar is shutting down and accepts no new work";
       }
       if (UnderWay()) {
-        return "run " + options_.once +
-               " is under way: another start of it is not over";
+        return "run " + options_.once + " is under way in another command";
       }
-      return work_refused_.empty() ? "it was held only just now"
-                                   : work_refused_;
+      return work_refused_.empty() ? "it was acquired too late" : work_refused_;
     case Certainty::kStandby:
       if (const std::string silence = status::ServerSilence(*report_);
           !silence.empty()) {
@@ -335,7 +333,7 @@ std::string Waiter::Situation() const {
         return "no answer from the API server: " + Plain(report_->server_error);
       }
       if (report_->reason == "unsettled") {
-        return "the API server has not said yet who holds it";
+        return "the API server has not yet reported a holder";
       }
       return "the sidecar is uncertain" +
              (report_->reason.empty() ? ""

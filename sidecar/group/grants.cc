@@ -40,12 +40,12 @@ void Grants::Acquire(const Call& call) {
   if (callers_ >= kMaxCallers) {
     return Fail(call.id, Outcome::kLimit,
                 "this sidecar has " + std::to_string(kMaxCallers) +
-                    " callers that hold or wait, the most there can be");
+                    " callers that hold or wait, which is the limit");
   }
   if (lock && std::cmp_greater_equal(context_->stats.records, kMaxRecords)) {
     return Fail(call.id, Outcome::kLimit,
                 "the group has " + std::to_string(kMaxRecords) +
-                    " records, the most there can be; use shards or a shorter "
+                    " records, which is the limit; use shards or a shorter "
                     "hold-at-least");
   }
   Grant grant;
@@ -315,7 +315,7 @@ void Grants::AwaitRecord(Grant* grant) {
   }
   if (grant->code != 0) return Release(grant, grant->unlock, Outcome::kOk);
   std::string text = "run " + grant->run +
-                     " ended well, but was not recorded within " +
+                     " succeeded, but was not recorded within " +
                      TimeText(kRecordSuccessWithin) + "; it may run again";
   if (grant->error) text += ": " + grant->error->message;
   context_->out.notices.push_back(

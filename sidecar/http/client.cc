@@ -190,8 +190,10 @@ Result<Answer> Ask(const Address& address, const Question& question,
     WaitFor(client, deadline.Remaining(os::ReadClocks().instant));
     if (auto answer = client.Receive()) return *std::move(answer);
     if (deadline.Passed(os::ReadClocks().instant)) {
-      return Fail(ErrorCode::kUnavailable,
-                  NoAnswer(address, "it is silent; it may be stopped"));
+      return Fail(
+          ErrorCode::kUnavailable,
+          NoAnswer(address,
+                   "the request timed out; the process may be stopped"));
     }
   }
 }

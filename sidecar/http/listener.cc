@@ -111,9 +111,9 @@ void Listener::TellOnce(bool* told, const std::string& why) const {
 }
 
 void Listener::Pause() {
-  TellOnce(&told_starved_,
-           "expected a file descriptor for a reader of " + group_.options.name +
-               ", found none left; raise the limit of open files");
+  TellOnce(&told_starved_, "no file descriptor is left for a client of " +
+                               group_.options.name +
+                               "; raise the limit of open files");
   pause_.expires_after(group_.options.waits.accept_retry);
   pause_.async_wait([this](const SysError& error) {
     if (!error) Accept();
@@ -126,9 +126,8 @@ void Listener::Admit(int fd) {
     TellOnce(&told_full_,
              "expected at most " + std::to_string(limit) + " connections to " +
                  group_.options.name +
-                 ", found more; the one whose client is idle longest makes "
-                 "room; close some, or raise the limit of open files if it is "
-                 "low");
+                 ", found more; the longest idle one is closed; close some, or "
+                 "raise the limit of open files if it is low");
     // A client that keeps many connections open must not block the probes: the
     // kubelet would restart a healthy holder.
     if (!MakeRoom()) {

@@ -118,7 +118,7 @@ class Fields {
                 const std::string& found) const {
     if (!complaint_->empty()) return;
     *complaint_ = path_ + key + ": expected " + expected + ", found " + found +
-                  "; mend the Lease by hand";
+                  "; correct it with `kubectl edit lease`";
   }
 
   const json* object_;  // null: every field is absent

@@ -91,8 +91,8 @@ TlsSession::TlsSession(std::shared_ptr<const access::TlsContext> context,
   SSL_set_bio(ssl_, bio, bio);
   SSL_set_connect_state(ssl_);
   if (!access::ExpectServerName(context_->verify_name(), ssl_)) {
-    failure_ = "TLS: OpenSSL did not take the server's name " +
-               context_->verify_name();
+    failure_ =
+        "TLS: OpenSSL rejected the server's name " + context_->verify_name();
   }
 }
 
@@ -161,7 +161,8 @@ std::string TlsSession::Explain(int error) const {
            " (expected one that names " + context_->verify_name() +
            " in its SAN, signed by the given CA)";
   }
-  if (wire_.at_end) return "the server closed the connection without a word";
+  if (wire_.at_end)
+    return "the server closed the connection without a response";
   if (code != 0) {
     const char* const reason = ERR_reason_error_string(code);
     if (reason != nullptr) return std::string("TLS: ") + reason;

@@ -123,7 +123,7 @@ http_client_config Configure(const Question& question,
         PrepareSocket(ipv6, stream->next_layer());
         if (!access::ExpectServerName(context->verify_name(),
                                       stream->native_handle())) {
-          throw std::runtime_error("OpenSSL did not take the server's name");
+          throw std::runtime_error("OpenSSL rejected the server's name");
         }
       });
   return config;

@@ -222,7 +222,7 @@ void Answer(const Call& call, const BoardView& view, http::Reply* reply) {
     case Route::kMetrics:
       break;
   }
-  SetError(500, call.json, "this route is not answered from the board", reply);
+  SetError(500, call.json, "internal error: this route has no handler", reply);
 }
 
 void AnswerFromLoop(const Call& call, const BoardView& view,

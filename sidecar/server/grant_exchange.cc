@@ -65,10 +65,9 @@ void GrantExchange::Start(const Call& call) {
 void GrantExchange::Acquire(Call call) {
   const int most = ShareOf(context_->max_connections);
   if (context_->grant_callers >= most) {
-    reply_ =
-        GrantError(503, "limit",
-                   "this socket has " + std::to_string(most) +
-                       " callers that hold or wait, the most there can be");
+    reply_ = GrantError(503, "limit",
+                        "this socket has " + std::to_string(most) +
+                            " callers that hold or wait, which is the limit");
     return channel_->SendReply();
   }
   const char* const term = call.grant.run.empty() ? kTermPrefix : kRunPrefix;

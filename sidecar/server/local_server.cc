@@ -270,10 +270,10 @@ class Server : public LocalServer {
       const bool displaced = !listener.socket.InPlace();
       const bool told = std::exchange(listener.told_displaced, displaced);
       if (!displaced) continue;
-      const std::string why =
-          SurfaceName(listener.context.surface) + " " + listener.socket.path() +
-          " was removed or replaced, and nobody new reaches this "
-          "sidecar by it; restart its container";
+      const std::string why = SurfaceName(listener.context.surface) + " " +
+                              listener.socket.path() +
+                              " was removed or replaced, so new clients cannot "
+                              "connect to it; restart its container";
       const auto& tell = composer_.options().on_refusal;
       if (tell && !told) tell(why);
       all += (all.empty() ? "" : "; ") + why;

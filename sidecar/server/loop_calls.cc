@@ -55,8 +55,8 @@ void LoopCalls::OnSilence(std::uint64_t id, ControlRequest::Kind kind) {
   reply.error = Error{
       ErrorCode::kDeadlineExceeded,
       kind == ControlRequest::Kind::kFreshRead
-          ? "no answer of the API server came in time; nothing was changed, "
-            "ask again"
+          ? "the API server did not answer in time; nothing was changed, so "
+            "retry"
           : "the coordinator is not responding; whether the request takes "
             "effect later is unknown"};
   done(reply);

@@ -180,7 +180,7 @@ Reading ReadBy(const ParameterSource& source, Call* call) {
                        &call->run.by);
   if (!read || (call->run.id.empty() && call->run.by.empty())) return read;
   return Checked(CheckRunId(call->run.by), source,
-                 "by, which says who guards the work: ");
+                 "by, the name of the work's supervisor: ");
 }
 
 Reading ReadWaitsFor(const ParameterSource& source, Call* call) {

@@ -433,7 +433,7 @@ Duration TermGrants::Record(Grant* grant, const View& view) {
             ? ReplyToSuccess(grant->run.id, *view.snapshot)
             : GrantError(503, "unrecorded",
                          "run " + grant->run.id +
-                             " ended well, but was not recorded within " +
+                             " succeeded, but was not recorded within " +
                              TimeText(kRecordWithin) + "; it may run again");
     return Duration::max();
   }

@@ -47,7 +47,7 @@ constexpr Gauge kGauges[] = {
        return r.answer.certainty == Certainty::kHeld ? 1.0 : 0.0;
      }},
     {"tenure_lease_generation",
-     "Highest generation of the lease this process has witnessed.",
+     "Highest generation of the lease that this process has seen.",
      [](const Reading& r) {
        return static_cast<double>(r.snapshot.highest_generation);
      }},

@@ -153,7 +153,7 @@ class Metrics::State {
     append(ProcessGauges());
     prometheus::MetricFamily lines;
     lines.name = "tenure_log_lines_dropped_total";
-    lines.help = "Log lines lost because nobody read stderr fast enough.";
+    lines.help = "Log lines lost because stderr was read too slowly.";
     lines.type = prometheus::MetricType::Counter;
     lines.metric.emplace_back().counter.value = static_cast<double>(dropped);
     families.push_back(std::move(lines));
@@ -169,8 +169,8 @@ class Metrics::State {
           "Connections to the local HTTP API, this one included.",
           static_cast<double>(surface.clients));
     gauge("tenure_status_port_taken",
-          "1 while another process has the status port, and answers whoever "
-          "asks there.",
+          "1 while another process has the status port, so clients reach that "
+          "process instead.",
           surface.status_port_taken ? 1 : 0);
 
     std::ostringstream out;

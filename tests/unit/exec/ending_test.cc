@@ -117,7 +117,7 @@ TEST(Ending, IfItCouldNotEvenAskItSaysThat) {
   ending.Decide(At(Duration{0}));
   ending.OnNotSent(At(Duration{0}));
   EXPECT_EQ(ending.Decide(At(seconds(2))), Step::kEnd);
-  EXPECT_THAT(ending.trouble(), HasSubstr("could not be told"));
+  EXPECT_THAT(ending.trouble(), HasSubstr("could not be reported"));
 }
 
 TEST(Ending, ACommandThatRanForLongerThanItsGrantToldOfIsRecorded) {

@@ -28,7 +28,7 @@ TEST(RunOutcome, AnUnrecordedRunNamesTheCauseOnce) {
       AfterUnlock(503, R"({"reason":"unrecorded",)"
                        R"("error":"run day:7 was not recorded: a: b"})"),
       FieldsAre(79,
-                "the command ended well, but run day:7 could not be recorded "
+                "the command succeeded, but run day:7 could not be recorded "
                 "as done (a: b); a second start runs it again"));
 }
 
