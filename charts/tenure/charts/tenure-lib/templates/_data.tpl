@@ -77,30 +77,30 @@ permissions:
 {{- end -}}
 
 {{- define "tenure.data.flags" -}}
-run: ["lease", "slots", "namespace", "group", "lock-rate", "rebalance-delay", "generation-offset", "preset", "ride-out", "stop-budget", "lease-duration", "renew-deadline", "renew-interval", "min-renew-interval", "drift-allowance", "foreign-contenders", "absent-lease", "min-generation", "max-foreign-duration", "step-aside-after", "pod-name", "pod-uid", "kubeconfig", "context", "watch", "embedded", "embedded-port", "embedded-versions", "instance", "status-socket", "control-socket", "control-socket-mode", "control-socket-group", "status-tcp", "status-port", "probe", "probe-port", "readiness-policy", "host-network", "allow-host-network-tcp", "drain-timeout", "hand-over-timeout", "reader-grace", "events", "tenure-resource", "label-pod", "log-format", "log-level", "color", "client-go-metric-alias", "config"]
-exec: ["lease", "direct", "timeout", "skip-if-held", "timeout-code", "on-uncertain", "kill-margin", "run-id", "once", "rerun", "hold-at-least", "probe-state", "control-socket", "status-socket", "socket", "instance", "lock", "shards", "fence", "on-acquire", "signal-scope", "stop-signal", "reload-signal", "leftover-timeout"]
-switches: ["foreign-contenders", "watch", "embedded", "status-tcp", "probe", "allow-host-network-tcp", "events", "tenure-resource", "label-pod", "client-go-metric-alias", "direct", "skip-if-held", "once", "rerun"]
+run: ["lease", "namespace", "group", "preset", "embedded", "slots", "lock-rate", "rebalance-delay", "generation-offset", "ride-out", "stop-budget", "lease-duration", "renew-deadline", "renew-interval", "min-renew-interval", "drift-allowance", "foreign-contenders", "absent-lease", "min-generation", "max-foreign-duration", "step-aside-after", "pod-name", "pod-uid", "kubeconfig", "context", "watch", "embedded-port", "embedded-versions", "instance", "status-socket", "control-socket", "control-socket-mode", "control-socket-group", "status-tcp", "status-port", "probe", "probe-port", "readiness-policy", "host-network", "allow-host-network-tcp", "drain-timeout", "hand-over-timeout", "reader-grace", "events", "tenure-resource", "label-pod", "log-format", "log-level", "color", "client-go-metric-alias", "config"]
+exec: ["lease", "lock", "shards", "direct", "once", "run-id", "timeout", "skip-if-held", "fence", "timeout-code", "on-uncertain", "kill-margin", "rerun", "hold-at-least", "probe-state", "control-socket", "status-socket", "socket", "instance", "on-acquire", "signal-scope", "stop-signal", "reload-signal", "leftover-timeout"]
+switches: ["embedded", "foreign-contenders", "watch", "status-tcp", "probe", "allow-host-network-tcp", "events", "tenure-resource", "label-pod", "client-go-metric-alias", "direct", "once", "skip-if-held", "rerun"]
 repeatable: ["lease", "lock", "on-acquire", "stop-signal", "reload-signal"]
 short: {"l": "lease", "n": "namespace", "t": "timeout", "E": "timeout-code"}
 forms:
-- flags: ["lease", "namespace", "group", "pod-name", "pod-uid", "kubeconfig", "context", "embedded-versions", "instance", "status-socket", "control-socket", "control-socket-group", "config", "run-id", "probe-state", "socket", "lock", "on-acquire"]
+- flags: ["lease", "namespace", "group", "pod-name", "pod-uid", "kubeconfig", "context", "embedded-versions", "instance", "status-socket", "control-socket", "control-socket-group", "config", "lock", "run-id", "probe-state", "socket", "on-acquire"]
   valid: '^(.+)$'
   message: expected a value
-- flags: ["slots", "lock-rate", "generation-offset", "min-generation", "timeout-code", "shards"]
+- flags: ["preset"]
+  valid: '^(fast|default|patient)$'
+  message: expected fast or default or patient
+- flags: ["embedded", "foreign-contenders", "watch", "status-tcp", "probe", "allow-host-network-tcp", "events", "tenure-resource", "label-pod", "client-go-metric-alias", "direct", "once", "skip-if-held", "rerun"]
+  valid: '^(true|false)$'
+  message: expected true or false
+- flags: ["slots", "lock-rate", "generation-offset", "min-generation", "shards", "timeout-code"]
   valid: '^([0-9]+)$'
   message: expected a whole number
 - flags: ["rebalance-delay", "ride-out", "stop-budget", "lease-duration", "renew-deadline", "renew-interval", "min-renew-interval", "max-foreign-duration", "drain-timeout", "hand-over-timeout", "timeout", "kill-margin", "hold-at-least", "leftover-timeout"]
   valid: '^(0|([0-9]+(\.[0-9]+)?(h|m|s|ms|us|µs|ns))+)$'
   message: expected a duration such as 15s or 1m30s
-- flags: ["preset"]
-  valid: '^(fast|default|patient)$'
-  message: expected fast or default or patient
 - flags: ["drift-allowance"]
   valid: '^([0-9.]+%)$'
   message: expected a percentage such as 1%
-- flags: ["foreign-contenders", "watch", "embedded", "status-tcp", "probe", "allow-host-network-tcp", "events", "tenure-resource", "label-pod", "client-go-metric-alias", "direct", "skip-if-held", "once", "rerun"]
-  valid: '^(true|false)$'
-  message: expected true or false
 - flags: ["absent-lease"]
   valid: '^(wait|take)$'
   message: expected wait or take
@@ -131,12 +131,12 @@ forms:
 - flags: ["color"]
   valid: '^(auto|always|never)$'
   message: expected auto or always or never
-- flags: ["on-uncertain"]
-  valid: '^(stop|pause|ignore)$'
-  message: expected stop or pause or ignore
 - flags: ["fence"]
   valid: '^(postgres|mysql)$'
   message: expected postgres or mysql
+- flags: ["on-uncertain"]
+  valid: '^(stop|pause|ignore)$'
+  message: expected stop or pause or ignore
 - flags: ["signal-scope"]
   valid: '^(group|command)$'
   message: expected group or command
