@@ -78,6 +78,23 @@ def test_a_frozen_run_ends_unless_the_sidecar_confirms_it(
     assert not is_recorded(false)
 
 
+@BOUND
+def test_a_stall_in_every_request_does_not_hide_a_silent_sidecar(
+    false: Any, scenario: Start
+) -> None:
+    grant_runs(false)
+    run = begin(scenario, false.address, "a")
+    run.tell("wait")
+
+    def stall_and_stay_silent(connection: Any) -> None:
+        stall(1.6, run)
+        says.silent(connection)
+
+    false.routes[b"/v1/grant"] = stall_and_stay_silent
+    assert UNCONFIRMED in run.hear()
+    assert not is_recorded(false)
+
+
 PRELUDE = """
 import asyncio, ctypes, os, sys, time, tenure
 from tenure import aio
@@ -174,6 +191,22 @@ def test_constant_blocking_does_not_hide_a_silent_sidecar(
     false.routes[b"/v1/grant"] = says.silent
     assert all(UNCONFIRMED in each.hear(60) for each in runs)
     assert not is_recorded(false)
+
+
+def test_a_run_outlasts_a_stall_that_ends_just_after_its_expiry(false: Any, program: Start) -> None:
+    grant_runs(false)
+    text = """
+        def work(run):
+            stalls = [0.02]
+            def stall_once(event, _):
+                if event == "socket.connect" and stalls:
+                    time.sleep(run._claim.seconds_left() + stalls.pop())
+            sys.addaudithook(stall_once)
+            run.ended.wait(3)
+            assert not stalls
+        report(lambda: tenure.once("a", work))
+    """
+    assert program(false.address, text).hear() == "True"
 
 
 def test_a_run_whose_forked_child_saw_the_end_is_not_recorded(false: Any, program: Start) -> None:

@@ -106,6 +106,7 @@ class Grant(_Source):
         self.claim = Claim()  # of the response that granted it
         self.connection = _socket_for(address)
         self.received = bytearray()  # on the connection; it outlasts a cancelled request
+        self.asked_at = 0.0  # when a thread last got as far as sending a request
         self.siblings = _open_grants.setdefault((address, type(self)), set())
         self.siblings.add(self)
 

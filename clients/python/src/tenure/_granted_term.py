@@ -59,7 +59,7 @@ def _exchange(
     grant: Grant,
     connection: socket.socket,
     message: bytes,
-    deadline: float,
+    deadline: float | None,
     stop: threading.Event | None,
 ) -> Response:
     """Leaves the connection open."""
@@ -70,15 +70,19 @@ def _exchange(
     except (OSError, ValueError) as error:
         _raise_if_from_signal(error)
         return Response(error=error)
+    grant.asked_at = _now()
+    if deadline is None:
+        deadline = grant.asked_at + ANSWER_WITHIN
     if connection is grant.connection:
         return _receive(connection, grant.received, deadline, stop)
     return _receive(connection, bytearray(), deadline, stop, grant.largest_response)
 
 
 def send(
-    grant: Grant, message: bytes, deadline: float, stop: threading.Event | None = None
+    grant: Grant, message: bytes, deadline: float | None, stop: threading.Event | None = None
 ) -> Response:
-    """A request about a grant, on a connection of its own."""
+    """A request about a grant, on a connection of its own. Without a deadline the sidecar gets a
+    second from the moment of sending, so a stall before that does not count against it."""
     try:
         with _socket_for(grant._address) as connection:
             return _exchange(grant, connection, message, deadline, stop)
@@ -156,6 +160,7 @@ class GrantedTerm(Term):
             return grant.claim_of(send(grant, *grant.poll_message(self._claim), self._stop), asked)
         if _sleep(pause, self._stop) if self._stop else self.ended.wait(pause):
             return Claim()
+        grant.asked_at = _now()
         with turns_for(grant._address, "locks").take(self._claim.seconds_left()) as admitted:
             return grant._ask(limit=self._claim._until) if admitted else Claim()
 

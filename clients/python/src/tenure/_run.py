@@ -6,7 +6,6 @@ from collections.abc import Callable
 
 from . import (
     _LEFT,
-    _NO_ANSWER,
     _STOPPED,
     _TOO_LATE,
     _UNCONFIRMED,
@@ -75,15 +74,17 @@ class Run(GrantedTerm):
             wait, claim = 0.0, Claim()
             with turns_for(grant._address, "locks").take(end - asked) as admitted:
                 if admitted:
-                    response = send(grant, grant._message(grant._path), end, self._stop)
+                    response = send(grant, grant._message(grant._path), None, self._stop)
+                    self._timeouts += isinstance(response.error, TimeoutError)
                     claim = grant.claim_of(response, asked)
         else:
-            wait, end, claim = grant.poll_wait(self._claim), until, self._poll()
+            send_by = asked + grant.pause(self._claim.seconds_left()) + STALLED
+            wait, claim = grant.poll_wait(self._claim), self._poll()
+            end = asked if grant.asked_at > send_by else until  # a late query is a stall too
         if claim._generation:
             self._timeouts = 0
         self._due = asked + wait if claim._generation else end
         now = self._wake()
-        self._timeouts += claim._why == _NO_ANSWER and now >= until
         self._due = now + MIN_POLL_INTERVAL
         self._hear(claim, expires=now >= max(until, claim._until, self._grace_until))
         return claim
