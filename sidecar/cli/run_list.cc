@@ -28,10 +28,8 @@ bool HeldSince(std::string_view holder, std::optional<WallTime> acquired,
   return PodOf(holder) == attempt.pod && acquired && *acquired <= attempt.time;
 }
 
-// A holder of an earlier release leaves settled attempts on the Lease.
-void AddAttempts(status::Attempts attempts, const status::RecordedRuns& runs,
-                 const StillHolds& still_holds, RunHistory* list) {
-  status::DropSettled(runs, &attempts);
+void AddAttempts(status::Attempts attempts, const StillHolds& still_holds,
+                 RunHistory* list) {
   std::ranges::stable_sort(attempts, std::greater{}, &status::Attempt::time);
   for (const status::Attempt& one : attempts) {
     list->attempts.push_back(
@@ -44,11 +42,9 @@ RunHistory OfLease(const RunLog& log, std::string_view attempts,
   RunHistory list;
   for (const FinishedRun& run : KnownRuns(log)) list.runs.push_back({run, ""});
   status::Attempts open = status::ReadAttempts(attempts);
-  // The oldest format records a success by its id alone, so it is not listed.
-  std::erase_if(open, [&log](const status::Attempt& one) {
-    return one.state == AttemptState::kGaveUp && WasDone(one.id, log);
-  });
-  AddAttempts(std::move(open), status::RecordedRunsOf(log), still_holds, &list);
+  // A holder of an earlier release leaves settled attempts on the Lease.
+  status::DropSettled(log, &open);
+  AddAttempts(std::move(open), still_holds, &list);
   return list;
 }
 
@@ -139,8 +135,9 @@ RunHistory ListRuns(const group::KeyRuns& runs, status::Attempts attempts,
   const auto find = [&members](const std::string& name) {
     return std::ranges::find(members, name, &group::Object::name);
   };
+  status::DropSettled(recorded, &attempts);
   AddAttempts(
-      std::move(attempts), recorded,
+      std::move(attempts),
       [&](const status::Attempt& one) {
         const auto lock = find(names.Lock(one.key));
         if (lock == members.end()) return false;

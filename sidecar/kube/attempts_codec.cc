@@ -34,12 +34,4 @@ void SetAttempts(const status::Attempts& attempts,
   (*annotations)[status::kAttemptsAnnotation] = status::AttemptsText(attempts);
 }
 
-void DropSettledAttempts(const status::RecordedRuns& runs,
-                         nlohmann::json* annotations) {
-  status::Attempts attempts = AttemptsIn(*annotations);
-  const std::size_t before = attempts.size();
-  status::DropSettled(runs, &attempts);
-  if (attempts.size() != before) SetAttempts(attempts, annotations);
-}
-
 }  // namespace tenure::kube

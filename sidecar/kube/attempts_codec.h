@@ -20,8 +20,13 @@ void SetAttempts(const status::Attempts& attempts, nlohmann::json* annotations);
 
 // For the write that records `runs`, so that no run is listed as both ended and
 // started, and ending one costs no further request.
-void DropSettledAttempts(const status::RecordedRuns& runs,
-                         nlohmann::json* annotations);
+template <typename Runs>
+void DropSettledAttempts(const Runs& runs, nlohmann::json* annotations) {
+  status::Attempts attempts = AttemptsIn(*annotations);
+  const std::size_t before = attempts.size();
+  status::DropSettled(runs, &attempts);
+  if (attempts.size() != before) SetAttempts(attempts, annotations);
+}
 
 }  // namespace tenure::kube
 

@@ -216,7 +216,7 @@ void WriteRuns(const RunLog& runs, json& annotations) {
   SetOrErase(annotations, kLastRunIdAnnotation, last.id);
   SetOrErase(annotations, kLastRunOrderAnnotation, last.order);
   SetOrErase(annotations, kLastRunCopiedAnnotation, Fingerprint(last));
-  DropSettledAttempts(status::RecordedRunsOf(runs), &annotations);
+  DropSettledAttempts(runs, &annotations);
 }
 
 }  // namespace

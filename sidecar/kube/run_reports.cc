@@ -33,9 +33,8 @@ Result<void> Outcome(const Result<std::string>& body) {
 // `lease` with the attempts that are still open; nullopt if none is.
 std::optional<std::string> WithAttempts(const std::string& lease,
                                         status::Attempts added) {
-  status::RecordedRuns runs = status::RecordedRunsOf(DecodeLease(lease).runs);
-  if (runs.empty()) runs = RecordedRunsOf(DecodeGroupObject(lease).runs);
-  status::DropSettled(runs, &added);
+  status::DropSettled(DecodeLease(lease).runs, &added);
+  status::DropSettled(RecordedRunsOf(DecodeGroupObject(lease).runs), &added);
   if (added.empty()) return std::nullopt;
   json object = http::JsonOrNull(WithoutManagedFields(lease));
   json& annotations = object["metadata"]["annotations"];

@@ -92,6 +92,14 @@ void DropSettled(const RecordedRuns& runs, Attempts* attempts) {
   });
 }
 
+void DropSettled(const RunLog& log, Attempts* attempts) {
+  DropSettled(RecordedRunsOf(log), attempts);
+  std::erase_if(*attempts, [&log](const Attempt& one) {
+    return one.state == State::kGaveUp && one.key.empty() &&
+           WasDone(one.id, log);
+  });
+}
+
 void AddAttempt(Attempt attempt, Attempts* attempts) {
   std::size_t of_key = 1;
   std::erase_if(*attempts, [&](const Attempt& old) {

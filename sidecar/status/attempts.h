@@ -69,6 +69,8 @@ Attempts ReadAttempts(std::string_view text);
 // succeeded. A start that never ended stays after a retry has succeeded,
 // because it explains repeated work.
 void DropSettled(const RecordedRuns& runs, Attempts* attempts);
+// Also counts the successes that `log` keeps by their id alone.
+void DropSettled(const RunLog& log, Attempts* attempts);
 
 // Replaces the same pod's earlier attempt in that state, and evicts the oldest
 // that do not fit.

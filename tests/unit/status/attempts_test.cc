@@ -73,22 +73,28 @@ TEST(Attempts, MalformedLinesAreSkipped) {
 
 TEST(Attempts, OnlyItsOwnPodsLaterResultEndsAStart) {
   Attempts attempts{Started("1")};
-  DropSettled({{"", "1", At(20), "pod-b", 0},
-               {"", "1", At(9), "pod-a", 1},
-               {"", "2", At(20), "pod-a", 0},
-               {"key", "1", At(20), "pod-a", 0}},
+  DropSettled(RecordedRuns{{"", "1", At(20), "pod-b", 0},
+                           {"", "1", At(9), "pod-a", 1},
+                           {"", "2", At(20), "pod-a", 0},
+                           {"key", "1", At(20), "pod-a", 0}},
               &attempts);
   EXPECT_THAT(attempts, SizeIs(1));
-  DropSettled({{"", "1", At(10), "pod-a", 3}}, &attempts);
+  DropSettled(RecordedRuns{{"", "1", At(10), "pod-a", 3}}, &attempts);
   EXPECT_THAT(attempts, IsEmpty());
 }
 
 TEST(Attempts, AnySuccessSettlesAWait) {
   Attempts attempts{GaveUp("1")};
-  DropSettled({{"", "1", At(20), "pod-a", 1}}, &attempts);
+  DropSettled(RecordedRuns{{"", "1", At(20), "pod-a", 1}}, &attempts);
   EXPECT_THAT(attempts, SizeIs(1));
-  DropSettled({{"", "1", At(0), "pod-b", 0}}, &attempts);
+  DropSettled(RecordedRuns{{"", "1", At(0), "pod-b", 0}}, &attempts);
   EXPECT_THAT(attempts, IsEmpty());
+}
+
+TEST(Attempts, ASuccessKeptByItsIdAloneSettlesOnlyAWait) {
+  Attempts attempts{GaveUp("1"), GaveUp("2"), Started("1")};
+  DropSettled(RunLog{"1"}, &attempts);
+  EXPECT_THAT(attempts, ElementsAre(GaveUp("2"), Started("1")));
 }
 
 TEST(Attempts, AreBoundedForEachKeyAndInAll) {
