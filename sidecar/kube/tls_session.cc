@@ -161,8 +161,9 @@ std::string TlsSession::Explain(int error) const {
            " (expected one that names " + context_->verify_name() +
            " in its SAN, signed by the given CA)";
   }
-  if (wire_.at_end)
+  if (wire_.at_end) {
     return "the server closed the connection without a response";
+  }
   if (code != 0) {
     const char* const reason = ERR_reason_error_string(code);
     if (reason != nullptr) return std::string("TLS: ") + reason;
