@@ -3,6 +3,7 @@
 import json
 import re
 
+import binaries
 import pytest
 import yaml
 from manifests import container, workload
@@ -40,7 +41,11 @@ def comparable(spec):
 
 def stored(cluster, metadata, spec):
     """The spec after admission, with the API server's defaults."""
-    return comparable(cluster.create(workload("Pod", {"metadata": metadata, "spec": spec}))["spec"])
+    admitted = cluster.create(workload("Pod", {"metadata": metadata, "spec": spec}))["spec"]
+    if binaries.minor() < 37 and list(spec.get("resources", {})) == ["limits"]:
+        # These servers derive the pod's requests before the policy adds the sidecar.
+        admitted["resources"].pop("requests")
+    return comparable(admitted)
 
 
 @pytest.mark.injection
