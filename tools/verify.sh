@@ -32,13 +32,13 @@ stage builds 0 make build test-tools release
 # tests send to their programs.
 set -m
 lanes=()
-# Only one lane runs real pods or builds a release. The draw of mutants is fixed, so that
-# the result is repeatable; `make soak` draws others.
-lane pods readme cluster-test older-pods &
+# The lanes take about equally long. Only one runs real pods or builds a release. The draw
+# of mutants is fixed, so that the result is repeatable; `make soak` draws others.
+lane pods readme cluster-test older-pods fuzz-smoke 'mutants COUNT=10 SEED=ci' &
 lanes+=("-$!")
-lane suites format-check left-out test more-tests outcomes lint digests &
+lane suites format-check left-out test more-tests outcomes lint digests coverage &
 lanes+=("-$!")
-lane instrumented coverage asan tsan fuzz-smoke 'mutants COUNT=10 SEED=ci' older-charts &
+lane instrumented asan tsan older-charts &
 lanes+=("-$!")
 set +m
 trap 'kill -- "${lanes[@]}"; wait; exit 130' HUP INT TERM
