@@ -212,7 +212,8 @@ config::VerbHelp ExecHelp() {
       "Waits until the sidecar holds the lease, then runs COMMAND (without a\n"
       "shell). If the lease cannot be renewed, COMMAND is told to stop. If it\n"
       "is lost, COMMAND and all that it started are killed before another pod\n"
-      "can take the lease.\n"
+      "can take the lease. A lease excludes other pods: two commands in one\n"
+      "pod can run at once. --lock excludes those too.\n"
       "\n"
       "COMMAND gets TENURE_LEASE, TENURE_GENERATION, TENURE_HOLDER,\n"
       "TENURE_RUN_ID and TENURE_SOCKET. With several leases it gets a\n"
@@ -260,8 +261,12 @@ int RunExec(const config::VerbCall& call) {
   const std::vector<config::FlagSpec> known = config::DirectExecFlags();
   if (const auto stray = config::FirstPositional(known, own.arguments)) {
     const std::string shown = stray->substr(0, 80);
+    const bool may_be_a_name =
+        mark != call.arguments.end() && !shown.contains('/');
     return config::Refuse(
-        "put -- before the command: tenure exec [FLAGS] -- " + shown + " ...",
+        "put -- before the command: tenure exec [FLAGS] -- " + shown + " ..." +
+            (may_be_a_name ? "; or, if it is a name, use --lease or --lock"
+                           : ""),
         kExitUsage);
   }
   const auto flags = config::TakeFlags(own, known, &ExecHelp, 0);

@@ -79,13 +79,16 @@ Result<Request> ReadRequest(const config::ParsedFlags& flags) {
   return Request{*format, *within};
 }
 
-int Print(const RunHistory& list, const Request& request) {
+int Print(const RunHistory& list, const Request& request,
+          const std::string& source) {
   const std::string text = request.format == OutputFormat::kText
                                ? RunTables(list)
                                : DocumentText(RunsJson(list), request.format);
   std::fputs(text.c_str(), stdout);
   if (!request.within) {
-    if (text.empty()) std::fputs("no run is recorded\n", stderr);
+    if (text.empty()) {
+      std::fputs(("no run is recorded in " + source + "\n").c_str(), stderr);
+    }
     return kExitOk;
   }
   const std::string why =
@@ -176,7 +179,10 @@ int RunByKey(const KeyChoice& choice, const std::vector<std::string>& words,
   if (words.empty()) {
     const Result<RunHistory> runs =
         store.List(choice.key, os::ReadClocks().wall);
-    if (runs) return Print(*runs, request);
+    if (runs) {
+      return Print(*runs, request,
+                   "group " + desk->name_space() + "/" + choice.group);
+    }
     return config::Refuse(runs.error().message, CodeForError(runs.error()));
   }
   const Result<void> done = store.Forget(choice.key, words.back());
@@ -209,7 +215,7 @@ int RunRuns(const config::VerbCall& call) {
           [&flags](const char* name) { return flags->given.contains(name); });
   if (!from_desk) {
     const Result<RunHistory> runs = Recorded(*flags, call.environment);
-    if (runs) return Print(*runs, *request);
+    if (runs) return Print(*runs, *request, "the local sidecar");
     // Without a sidecar, a lease that is named is looked up on the API server.
     const int code = CodeForError(runs.error());
     if (code != kExitUnreachable || !flags->given.contains("lease")) {
@@ -224,8 +230,10 @@ int RunRuns(const config::VerbCall& call) {
   if (!choice->group.empty()) return RunByKey(*choice, words, *request, &*desk);
   if (!words.empty()) return Forget(words.back(), &*desk, *limit);
   const Result<kube::NamedLease> lease = desk->Read();
-  if (lease)
-    return Print(ListRuns(lease->record, os::ReadClocks().wall), *request);
+  if (lease) {
+    return Print(ListRuns(lease->record, os::ReadClocks().wall), *request,
+                 "lease " + lease->name_space + "/" + lease->name);
+  }
   // A job that never started has created no Lease.
   if (request->within && lease.error().code == ErrorCode::kNotFound) {
     return config::Refuse(

@@ -15,7 +15,8 @@ namespace {
 using status::LeaseStatus;
 
 constexpr char kOnlyAGroup[] =
-    "this sidecar has a group and no lease; `tenure locks` shows the group";
+    "this sidecar has a group and no lease; `tenure locks` and "
+    "`tenure runs --group NAME` read the group from the API server";
 
 std::string Seconds(Duration duration) {
   return std::to_string(

@@ -120,6 +120,9 @@ int RefuseVerb(const std::string& name) {
   if (name.starts_with('-')) {
     config::PrintProblem(found +
                          " must follow a subcommand; `tenure help` lists them");
+  } else if (name == "lock" || name == "once") {
+    config::PrintProblem("unknown subcommand " + found +
+                         "; did you mean exec --" + name + "?");
   } else {
     config::PrintProblem("unknown subcommand " + found +
                          (meant.empty() ? "; `tenure help` lists them"

@@ -261,7 +261,8 @@ std::vector<ExecFlag> ExecFlagTable() {
        .read = ReadKillMargin,
        .reads_default = true},
       {.spec = {"run-id", 0, "ID",
-                "Name of this run, for --once. Also TENURE_RUN_ID.",
+                "Name of this run. Only --once prevents its repeat. Also "
+                "TENURE_RUN_ID.",
                 "from JOB_NAME, JOB_UID and JOB_COMPLETION_INDEX"},
        .read = CheckRunIdGiven},
       {.spec = {"once", 0, "",

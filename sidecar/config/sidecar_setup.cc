@@ -101,9 +101,9 @@ class SetupBuilder {
     }
     if (lease.empty() &&
         (settings().group.empty() || loaded_.refused.contains("lease"))) {
-      Refuse(
-          "lease",
-          "which one? Give --lease NAME, TENURE_LEASE or `lease:` in the file");
+      Refuse("lease",
+             "which one? Give --lease NAME, TENURE_LEASE or `lease:` in the "
+             "--config file. For locks and shards, give --group NAME");
       return;
     }
     const std::int64_t slots = settings().slots;

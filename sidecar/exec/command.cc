@@ -54,7 +54,9 @@ bool RunsAsAnother(const std::string& name) {
 }
 
 std::string CannotRun(const std::string& name, int error) {
-  return "cannot run " + name + ": " + std::system_category().message(error);
+  const bool is_command_line = error == ENOENT && name.contains(' ');
+  return "cannot run " + name + ": " + std::system_category().message(error) +
+         (is_command_line ? "; run a whole command line with sh -c" : "");
 }
 
 int CannotRunCode(int error) {

@@ -75,6 +75,7 @@ TEST(Verbs, AnUnknownVerbExits64InOneLine) {
   for (const auto& [arguments, line] :
        std::vector<std::pair<std::vector<std::string>, std::string>>{
            {{"rnu"}, "unknown subcommand \"rnu\"; did you mean run?"},
+           {{"lock"}, "unknown subcommand \"lock\"; did you mean exec --lock?"},
            {{"xyzzy"},
             "unknown subcommand \"xyzzy\"; `tenure help` lists them"},
            {{"help", "xyzzy"},
