@@ -24,6 +24,7 @@ def test_on_postgresql_the_job_writes_only_under_exec(terminal):
         terminal.environment |= {"PGUSER": "postgres", "PGDATABASE": "postgres"}
         assert "warning" not in terminal.follow(GUIDE, "PostgreSQL").lower()
         assert "denied" in terminal.run("psql -U billing_job -c 'DELETE FROM invoice'", code=1)
+        assert '"tenure_' in terminal.follow(GUIDE, "See a stale write fail", code=2)
         terminal.follow(GUIDE, "Remove the fence")
         assert terminal.run("psql -Atc 'SELECT * FROM invoice'") == "anna\n"
         assert "tenure" not in terminal.run(r"psql -c '\du' -c '\dn'")

@@ -77,8 +77,29 @@ def test_a_lease_moves_between_two_local_contenders(terminal):
     assert "b holds lease demo" in terminal.follow(LOCAL, "Move the lease")
 
 
+@pytest.mark.thorough
+def test_each_tick_of_two_local_replicas_runs_once(terminal):
+    heading = "Run a scheduled function in two replicas"
+    terminal.create_files(LOCAL, heading)
+    terminal.environment["PYTHONPATH"] = str(ROOT / "clients/python/src")
+    _, *replicas = map(terminal.start, commands(LOCAL, heading)[0].splitlines())
+
+    def ticks():
+        return [line for replica in replicas for line in replica.stdout.splitlines()]
+
+    eventually(lambda: len(ticks()) >= 3, 60)
+    done = ticks()
+    assert len(set(done)) == len(done)
+    assert [replica.stderr for replica in replicas] == ["", ""]
+
+
 def test_a_command_runs_without_a_lease(terminal):
     assert "no lease needed" in terminal.follow(LOCAL, "Run without a lease").splitlines()
+
+
+def test_a_quoted_command_line_gets_a_hint(terminal):
+    terminal.start(*commands(TUTORIAL, "Hold a lease"))
+    assert "with sh -c" in terminal.run("tenure exec -- 'echo hello'", code=127)
 
 
 def test_an_application_reads_the_token_with_curl(terminal, holder):
