@@ -4,6 +4,7 @@ Only Go and Java allow that: the other clients leave a term at the end of its sc
 """
 
 import os
+import time
 
 import false_sidecar as says
 import pytest
@@ -37,6 +38,7 @@ def test_grants_that_the_sidecar_never_ends_are_limited(false, scenario):
     false.routes[b"/v1/grant"] = says.whole(says.granted(draining=True))
     one = scenario(false.address, "abandon")
     end_terms(one, MOST_GRANTS)
+    time.sleep(1.5)  # the Go client collects garbage a second after a term ends
     one.tell("next")
     eventually(false.streams)  # this term follows the status instead
     assert sum(target.startswith("/v1/term") for target in false.targets) == MOST_GRANTS

@@ -133,6 +133,9 @@ func stay(term held) {
 	forget()
 }
 
+// abandoned keeps the garbage collector from closing these terms.
+var abandoned []*tenure.Term
+
 // abandon waits for the end of a term for each line, and never closes one.
 func abandon() {
 	for lines.Scan() {
@@ -140,6 +143,7 @@ func abandon() {
 		if err != nil {
 			panic(err)
 		}
+		abandoned = append(abandoned, term)
 		<-term.Context().Done()
 		fmt.Println("ended in", os.Getpid())
 	}
