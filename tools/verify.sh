@@ -38,7 +38,8 @@ lane pods readme cluster-test older-pods fuzz-smoke 'mutants COUNT=10 SEED=ci' &
 lanes+=("-$!")
 lane suites format-check left-out test more-tests outcomes lint digests coverage &
 lanes+=("-$!")
-lane instrumented asan tsan older-charts &
+# The sanitizers load both cores, so they wait until the suites with short timers have run.
+lane instrumented older-charts asan tsan &
 lanes+=("-$!")
 set +m
 trap 'kill -- "${lanes[@]}"; wait; exit 130' HUP INT TERM

@@ -13,7 +13,7 @@ import tree
 
 # The first stages of three lanes end only when all of them have begun.
 MEETING = """
-readme format-check asan:
+readme format-check older-charts:
 \t@touch $@.began; until [ $$(ls *.began | wc -l) = 3 ]; do sleep 0.05; done
 """
 FAILING = """
