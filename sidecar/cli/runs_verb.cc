@@ -215,7 +215,10 @@ int RunRuns(const config::VerbCall& call) {
           [&flags](const char* name) { return flags->given.contains(name); });
   if (!from_desk) {
     const Result<RunHistory> runs = Recorded(*flags, call.environment);
-    if (runs) return Print(*runs, *request, "the local sidecar");
+    if (runs) {
+      return Print(*runs, *request,
+                   "the local sidecar's lease; --group lists runs by key");
+    }
     // Without a sidecar, a lease that is named is looked up on the API server.
     const int code = CodeForError(runs.error());
     if (code != kExitUnreachable || !flags->given.contains("lease")) {
