@@ -216,9 +216,9 @@ spec:
   - expression: variables.exec + variables.control
     name: controllers
   - expression: |-
-      string(variables.pod.?metadata.annotations[?'tenure.dev/flags'].orValue('')).findAll(r'(--(lease|slots|namespace|group|lock-rate|rebalance-delay|generation-offset|preset|ride-out|stop-budget|lease-duration|renew-deadline|renew-interval|min-renew-interval|drift-allowance|absent-lease|min-generation|max-foreign-duration|step-aside-after|pod-name|pod-uid|kubeconfig|context|embedded-port|embedded-versions|instance|status-socket|control-socket|control-socket-mode|control-socket-group|status-port|probe-port|readiness-policy|host-network|drain-timeout|hand-over-timeout|reader-grace|log-format|log-level|color|config|timeout|timeout-code|on-uncertain|kill-margin|run-id|hold-at-least|probe-state|socket|lock|shards|fence|on-acquire|signal-scope|stop-signal|reload-signal|leftover-timeout)|-[Elnt])\s+-?[^-\s]\S*|\S+').map(f,
+      string(variables.pod.?metadata.annotations[?'tenure.dev/flags'].orValue('')).findAll(r'(--(lease|namespace|group|preset|slots|lock-rate|rebalance-delay|generation-offset|ride-out|stop-budget|lease-duration|renew-deadline|renew-interval|min-renew-interval|drift-allowance|absent-lease|min-generation|max-foreign-duration|step-aside-after|pod-name|pod-uid|kubeconfig|context|embedded-port|embedded-versions|instance|status-socket|control-socket|control-socket-mode|control-socket-group|status-port|probe-port|readiness-policy|host-network|drain-timeout|hand-over-timeout|reader-grace|log-format|log-level|color|config|lock|shards|run-id|timeout|fence|timeout-code|on-uncertain|kill-margin|hold-at-least|probe-state|socket|on-acquire|signal-scope|stop-signal|reload-signal|leftover-timeout)|-[Elnt])\s+-?[^-\s]\S*|\S+').map(f,
         f.matches(r'^-[Elnt]') ? '--' + {"E":"timeout-code","l":"lease","n":"namespace","t":"timeout"}[f.substring(1, 2)] + '=' + f.substring(2).trim() :
-        f.matches(r'^--(no-)?(foreign-contenders|watch|embedded|status-tcp|probe|allow-host-network-tcp|events|tenure-resource|label-pod|client-go-metric-alias|direct|skip-if-held|once|rerun)(=(|true|True|TRUE|false|False|FALSE))?$') ?
+        f.matches(r'^--(no-)?(embedded|foreign-contenders|watch|status-tcp|probe|allow-host-network-tcp|events|tenure-resource|label-pod|client-go-metric-alias|direct|once|skip-if-held|rerun)(=(|true|True|TRUE|false|False|FALSE))?$') ?
           f.split('=')[0].replace('--no-', '--') + '=' + string(f.startsWith('--no-') == f.matches('=[fF]')) : f.findAll(r'\S+').join('='))
     name: flags
   - expression: '[[7422] + variables.flags.filter(f, f.matches(r''^--probe-port=(0*([0-9]{1,4}|[0-5][0-9]{4}|6[0-4][0-9]{3}|65[0-4][0-9]{2}|655[0-2][0-9]|6553[0-5]))$'')).map(f,
@@ -666,9 +666,9 @@ spec:
   - expression: variables.guarded.filter(c, c.?lifecycle.postStart.hasValue())
     name: hooked
   - expression: |-
-      string(variables.pod.?metadata.annotations[?'tenure.dev/flags'].orValue('')).findAll(r'(--(lease|slots|namespace|group|lock-rate|rebalance-delay|generation-offset|preset|ride-out|stop-budget|lease-duration|renew-deadline|renew-interval|min-renew-interval|drift-allowance|absent-lease|min-generation|max-foreign-duration|step-aside-after|pod-name|pod-uid|kubeconfig|context|embedded-port|embedded-versions|instance|status-socket|control-socket|control-socket-mode|control-socket-group|status-port|probe-port|readiness-policy|host-network|drain-timeout|hand-over-timeout|reader-grace|log-format|log-level|color|config|timeout|timeout-code|on-uncertain|kill-margin|run-id|hold-at-least|probe-state|socket|lock|shards|fence|on-acquire|signal-scope|stop-signal|reload-signal|leftover-timeout)|-[Elnt])\s+-?[^-\s]\S*|\S+').map(f,
+      string(variables.pod.?metadata.annotations[?'tenure.dev/flags'].orValue('')).findAll(r'(--(lease|namespace|group|preset|slots|lock-rate|rebalance-delay|generation-offset|ride-out|stop-budget|lease-duration|renew-deadline|renew-interval|min-renew-interval|drift-allowance|absent-lease|min-generation|max-foreign-duration|step-aside-after|pod-name|pod-uid|kubeconfig|context|embedded-port|embedded-versions|instance|status-socket|control-socket|control-socket-mode|control-socket-group|status-port|probe-port|readiness-policy|host-network|drain-timeout|hand-over-timeout|reader-grace|log-format|log-level|color|config|lock|shards|run-id|timeout|fence|timeout-code|on-uncertain|kill-margin|hold-at-least|probe-state|socket|on-acquire|signal-scope|stop-signal|reload-signal|leftover-timeout)|-[Elnt])\s+-?[^-\s]\S*|\S+').map(f,
         f.matches(r'^-[Elnt]') ? '--' + {"E":"timeout-code","l":"lease","n":"namespace","t":"timeout"}[f.substring(1, 2)] + '=' + f.substring(2).trim() :
-        f.matches(r'^--(no-)?(foreign-contenders|watch|embedded|status-tcp|probe|allow-host-network-tcp|events|tenure-resource|label-pod|client-go-metric-alias|direct|skip-if-held|once|rerun)(=(|true|True|TRUE|false|False|FALSE))?$') ?
+        f.matches(r'^--(no-)?(embedded|foreign-contenders|watch|status-tcp|probe|allow-host-network-tcp|events|tenure-resource|label-pod|client-go-metric-alias|direct|once|skip-if-held|rerun)(=(|true|True|TRUE|false|False|FALSE))?$') ?
           f.split('=')[0].replace('--no-', '--') + '=' + string(f.startsWith('--no-') == f.matches('=[fF]')) : f.findAll(r'\S+').join('='))
     name: flags
   - expression: |-
@@ -681,9 +681,9 @@ spec:
     name: clashing
   - expression: |-
       variables.guarded.filter(c, c.?envFrom.orValue([]).size() == 0).map(c, {'name': string(c.name), 'line': ' ' + (
-        string(((variables.lease.contains(',') && !variables.notes[?('tenure.dev/exec-flags.' + c.name)].orValue(variables.notes[?'tenure.dev/exec-flags'].orValue('')).findAll(r'\S+').join(' ').matches(r'(^|\s)(--lease([=\s]|$)|-l)|(^| )--(lock|shards)[= ]') ? ['--lease', string(variables.lease)] : []) + variables.notes[?('tenure.dev/exec-flags.' + c.name)].orValue(variables.notes[?'tenure.dev/exec-flags'].orValue('')).findAll(r'\S+')).join(' ')).findAll(r'(--(lease|slots|namespace|group|lock-rate|rebalance-delay|generation-offset|preset|ride-out|stop-budget|lease-duration|renew-deadline|renew-interval|min-renew-interval|drift-allowance|absent-lease|min-generation|max-foreign-duration|step-aside-after|pod-name|pod-uid|kubeconfig|context|embedded-port|embedded-versions|instance|status-socket|control-socket|control-socket-mode|control-socket-group|status-port|probe-port|readiness-policy|host-network|drain-timeout|hand-over-timeout|reader-grace|log-format|log-level|color|config|timeout|timeout-code|on-uncertain|kill-margin|run-id|hold-at-least|probe-state|socket|lock|shards|fence|on-acquire|signal-scope|stop-signal|reload-signal|leftover-timeout)|-[Elnt])\s+-?[^-\s]\S*|\S+').map(f,
+        string(((variables.lease.contains(',') && !variables.notes[?('tenure.dev/exec-flags.' + c.name)].orValue(variables.notes[?'tenure.dev/exec-flags'].orValue('')).findAll(r'\S+').join(' ').matches(r'(^|\s)(--lease([=\s]|$)|-l)|(^| )--(lock|shards)[= ]') ? ['--lease', string(variables.lease)] : []) + variables.notes[?('tenure.dev/exec-flags.' + c.name)].orValue(variables.notes[?'tenure.dev/exec-flags'].orValue('')).findAll(r'\S+')).join(' ')).findAll(r'(--(lease|namespace|group|preset|slots|lock-rate|rebalance-delay|generation-offset|ride-out|stop-budget|lease-duration|renew-deadline|renew-interval|min-renew-interval|drift-allowance|absent-lease|min-generation|max-foreign-duration|step-aside-after|pod-name|pod-uid|kubeconfig|context|embedded-port|embedded-versions|instance|status-socket|control-socket|control-socket-mode|control-socket-group|status-port|probe-port|readiness-policy|host-network|drain-timeout|hand-over-timeout|reader-grace|log-format|log-level|color|config|lock|shards|run-id|timeout|fence|timeout-code|on-uncertain|kill-margin|hold-at-least|probe-state|socket|on-acquire|signal-scope|stop-signal|reload-signal|leftover-timeout)|-[Elnt])\s+-?[^-\s]\S*|\S+').map(f,
           f.matches(r'^-[Elnt]') ? '--' + {"E":"timeout-code","l":"lease","n":"namespace","t":"timeout"}[f.substring(1, 2)] + '=' + f.substring(2).trim() :
-          f.matches(r'^--(no-)?(foreign-contenders|watch|embedded|status-tcp|probe|allow-host-network-tcp|events|tenure-resource|label-pod|client-go-metric-alias|direct|skip-if-held|once|rerun)(=(|true|True|TRUE|false|False|FALSE))?$') ?
+          f.matches(r'^--(no-)?(embedded|foreign-contenders|watch|status-tcp|probe|allow-host-network-tcp|events|tenure-resource|label-pod|client-go-metric-alias|direct|once|skip-if-held|rerun)(=(|true|True|TRUE|false|False|FALSE))?$') ?
             f.split('=')[0].replace('--no-', '--') + '=' + string(f.startsWith('--no-') == f.matches('=[fF]')) : f.findAll(r'\S+').join('=')) +
         c.?env.orValue([]).map(e, string(e.name))).join(' ') + ' '}).filter(c, !c.line.matches(r' \$\('))
     name: commands
@@ -927,9 +927,9 @@ spec:
       ')).filter(f, !f.matches('(^| )--direct(=true)?( |$)'))
     name: execFlags
   - expression: |-
-      string(variables.pod.?metadata.annotations[?'tenure.dev/flags'].orValue('')).findAll(r'(--(lease|slots|namespace|group|lock-rate|rebalance-delay|generation-offset|preset|ride-out|stop-budget|lease-duration|renew-deadline|renew-interval|min-renew-interval|drift-allowance|absent-lease|min-generation|max-foreign-duration|step-aside-after|pod-name|pod-uid|kubeconfig|context|embedded-port|embedded-versions|instance|status-socket|control-socket|control-socket-mode|control-socket-group|status-port|probe-port|readiness-policy|host-network|drain-timeout|hand-over-timeout|reader-grace|log-format|log-level|color|config|timeout|timeout-code|on-uncertain|kill-margin|run-id|hold-at-least|probe-state|socket|lock|shards|fence|on-acquire|signal-scope|stop-signal|reload-signal|leftover-timeout)|-[Elnt])\s+-?[^-\s]\S*|\S+').map(f,
+      string(variables.pod.?metadata.annotations[?'tenure.dev/flags'].orValue('')).findAll(r'(--(lease|namespace|group|preset|slots|lock-rate|rebalance-delay|generation-offset|ride-out|stop-budget|lease-duration|renew-deadline|renew-interval|min-renew-interval|drift-allowance|absent-lease|min-generation|max-foreign-duration|step-aside-after|pod-name|pod-uid|kubeconfig|context|embedded-port|embedded-versions|instance|status-socket|control-socket|control-socket-mode|control-socket-group|status-port|probe-port|readiness-policy|host-network|drain-timeout|hand-over-timeout|reader-grace|log-format|log-level|color|config|lock|shards|run-id|timeout|fence|timeout-code|on-uncertain|kill-margin|hold-at-least|probe-state|socket|on-acquire|signal-scope|stop-signal|reload-signal|leftover-timeout)|-[Elnt])\s+-?[^-\s]\S*|\S+').map(f,
         f.matches(r'^-[Elnt]') ? '--' + {"E":"timeout-code","l":"lease","n":"namespace","t":"timeout"}[f.substring(1, 2)] + '=' + f.substring(2).trim() :
-        f.matches(r'^--(no-)?(foreign-contenders|watch|embedded|status-tcp|probe|allow-host-network-tcp|events|tenure-resource|label-pod|client-go-metric-alias|direct|skip-if-held|once|rerun)(=(|true|True|TRUE|false|False|FALSE))?$') ?
+        f.matches(r'^--(no-)?(embedded|foreign-contenders|watch|status-tcp|probe|allow-host-network-tcp|events|tenure-resource|label-pod|client-go-metric-alias|direct|once|skip-if-held|rerun)(=(|true|True|TRUE|false|False|FALSE))?$') ?
           f.split('=')[0].replace('--no-', '--') + '=' + string(f.startsWith('--no-') == f.matches('=[fF]')) : f.findAll(r'\S+').join('='))
     name: flags
   - expression: string(variables.lease).findAll('[^,]+')
@@ -943,9 +943,9 @@ spec:
       variables.guarded.map(c, {
         'where': dyn('tenure.dev/exec-flags of container "' + c.name + '"'),
         'given': dyn(
-          string(((variables.lease.contains(',') && !variables.notes[?('tenure.dev/exec-flags.' + c.name)].orValue(variables.notes[?'tenure.dev/exec-flags'].orValue('')).findAll(r'\S+').join(' ').matches(r'(^|\s)(--lease([=\s]|$)|-l)|(^| )--(lock|shards)[= ]') ? ['--lease', string(variables.lease)] : []) + variables.notes[?('tenure.dev/exec-flags.' + c.name)].orValue(variables.notes[?'tenure.dev/exec-flags'].orValue('')).findAll(r'\S+')).join(' ')).findAll(r'(--(lease|slots|namespace|group|lock-rate|rebalance-delay|generation-offset|preset|ride-out|stop-budget|lease-duration|renew-deadline|renew-interval|min-renew-interval|drift-allowance|absent-lease|min-generation|max-foreign-duration|step-aside-after|pod-name|pod-uid|kubeconfig|context|embedded-port|embedded-versions|instance|status-socket|control-socket|control-socket-mode|control-socket-group|status-port|probe-port|readiness-policy|host-network|drain-timeout|hand-over-timeout|reader-grace|log-format|log-level|color|config|timeout|timeout-code|on-uncertain|kill-margin|run-id|hold-at-least|probe-state|socket|lock|shards|fence|on-acquire|signal-scope|stop-signal|reload-signal|leftover-timeout)|-[Elnt])\s+-?[^-\s]\S*|\S+').map(f,
+          string(((variables.lease.contains(',') && !variables.notes[?('tenure.dev/exec-flags.' + c.name)].orValue(variables.notes[?'tenure.dev/exec-flags'].orValue('')).findAll(r'\S+').join(' ').matches(r'(^|\s)(--lease([=\s]|$)|-l)|(^| )--(lock|shards)[= ]') ? ['--lease', string(variables.lease)] : []) + variables.notes[?('tenure.dev/exec-flags.' + c.name)].orValue(variables.notes[?'tenure.dev/exec-flags'].orValue('')).findAll(r'\S+')).join(' ')).findAll(r'(--(lease|namespace|group|preset|slots|lock-rate|rebalance-delay|generation-offset|ride-out|stop-budget|lease-duration|renew-deadline|renew-interval|min-renew-interval|drift-allowance|absent-lease|min-generation|max-foreign-duration|step-aside-after|pod-name|pod-uid|kubeconfig|context|embedded-port|embedded-versions|instance|status-socket|control-socket|control-socket-mode|control-socket-group|status-port|probe-port|readiness-policy|host-network|drain-timeout|hand-over-timeout|reader-grace|log-format|log-level|color|config|lock|shards|run-id|timeout|fence|timeout-code|on-uncertain|kill-margin|hold-at-least|probe-state|socket|on-acquire|signal-scope|stop-signal|reload-signal|leftover-timeout)|-[Elnt])\s+-?[^-\s]\S*|\S+').map(f,
             f.matches(r'^-[Elnt]') ? '--' + {"E":"timeout-code","l":"lease","n":"namespace","t":"timeout"}[f.substring(1, 2)] + '=' + f.substring(2).trim() :
-            f.matches(r'^--(no-)?(foreign-contenders|watch|embedded|status-tcp|probe|allow-host-network-tcp|events|tenure-resource|label-pod|client-go-metric-alias|direct|skip-if-held|once|rerun)(=(|true|True|TRUE|false|False|FALSE))?$') ?
+            f.matches(r'^--(no-)?(embedded|foreign-contenders|watch|status-tcp|probe|allow-host-network-tcp|events|tenure-resource|label-pod|client-go-metric-alias|direct|once|skip-if-held|rerun)(=(|true|True|TRUE|false|False|FALSE))?$') ?
               f.split('=')[0].replace('--no-', '--') + '=' + string(f.startsWith('--no-') == f.matches('=[fF]')) : f.findAll(r'\S+').join('='))),
         'facts': dyn(['exec'])})
     name: commands
@@ -965,59 +965,59 @@ spec:
               flags.filter(f, f.startsWith('--reload-signal=')).map(f, f.split('=', 2)[1]).join(',').findAll('[^,]+').exists(reload,
                 stop.replace('SIG', '') == reload.replace('SIG', ''))) ? ['signal-twice'] : [])).join(' ') + ' ')})[0])
     name: described
-  - expression: "[\n  {\"flags\": dyn([\"--lease\",\"--slots\",\"--namespace\",\"--group\",\"--lock-rate\"\
-      ,\"--rebalance-delay\",\"--generation-offset\",\"--preset\",\"--ride-out\",\"--stop-budget\",\"\
-      --lease-duration\",\"--renew-deadline\",\"--renew-interval\",\"--min-renew-interval\",\"--drift-allowance\"\
+  - expression: "[\n  {\"flags\": dyn([\"--lease\",\"--namespace\",\"--group\",\"--preset\",\"--embedded\"\
+      ,\"--slots\",\"--lock-rate\",\"--rebalance-delay\",\"--generation-offset\",\"--ride-out\",\"--stop-budget\"\
+      ,\"--lease-duration\",\"--renew-deadline\",\"--renew-interval\",\"--min-renew-interval\",\"--drift-allowance\"\
       ,\"--foreign-contenders\",\"--absent-lease\",\"--min-generation\",\"--max-foreign-duration\",\"\
       --step-aside-after\",\"--pod-name\",\"--pod-uid\",\"--kubeconfig\",\"--context\",\"--watch\",\"\
-      --embedded\",\"--embedded-port\",\"--embedded-versions\",\"--instance\",\"--status-socket\",\"--control-socket\"\
+      --embedded-port\",\"--embedded-versions\",\"--instance\",\"--status-socket\",\"--control-socket\"\
       ,\"--control-socket-mode\",\"--control-socket-group\",\"--status-tcp\",\"--status-port\",\"--probe\"\
       ,\"--probe-port\",\"--readiness-policy\",\"--host-network\",\"--allow-host-network-tcp\",\"--drain-timeout\"\
       ,\"--hand-over-timeout\",\"--reader-grace\",\"--events\",\"--tenure-resource\",\"--label-pod\",\"\
       --log-format\",\"--log-level\",\"--color\",\"--client-go-metric-alias\",\"--config\"]), \"message\"\
       : dyn(\"unknown flag. `tenure help run` lists the flags\"), \"others\": dyn(true), \"with\": dyn([\"\
-      ^run \"])},\n  {\"flags\": dyn([\"--lease\",\"--direct\",\"--timeout\",\"--skip-if-held\",\"--timeout-code\"\
-      ,\"--on-uncertain\",\"--kill-margin\",\"--run-id\",\"--once\",\"--rerun\",\"--hold-at-least\",\"\
-      --probe-state\",\"--control-socket\",\"--status-socket\",\"--socket\",\"--instance\",\"--lock\"\
-      ,\"--shards\",\"--fence\",\"--on-acquire\",\"--signal-scope\",\"--stop-signal\",\"--reload-signal\"\
-      ,\"--leftover-timeout\",\"--slots\",\"--namespace\",\"--group\",\"--lock-rate\",\"--rebalance-delay\"\
-      ,\"--generation-offset\",\"--preset\",\"--ride-out\",\"--stop-budget\",\"--lease-duration\",\"--renew-deadline\"\
+      ^run \"])},\n  {\"flags\": dyn([\"--lease\",\"--lock\",\"--shards\",\"--direct\",\"--once\",\"--run-id\"\
+      ,\"--timeout\",\"--skip-if-held\",\"--fence\",\"--timeout-code\",\"--on-uncertain\",\"--kill-margin\"\
+      ,\"--rerun\",\"--hold-at-least\",\"--probe-state\",\"--control-socket\",\"--status-socket\",\"--socket\"\
+      ,\"--instance\",\"--on-acquire\",\"--signal-scope\",\"--stop-signal\",\"--reload-signal\",\"--leftover-timeout\"\
+      ,\"--namespace\",\"--group\",\"--preset\",\"--embedded\",\"--slots\",\"--lock-rate\",\"--rebalance-delay\"\
+      ,\"--generation-offset\",\"--ride-out\",\"--stop-budget\",\"--lease-duration\",\"--renew-deadline\"\
       ,\"--renew-interval\",\"--min-renew-interval\",\"--drift-allowance\",\"--foreign-contenders\",\"\
       --absent-lease\",\"--min-generation\",\"--max-foreign-duration\",\"--step-aside-after\",\"--pod-name\"\
-      ,\"--pod-uid\",\"--kubeconfig\",\"--context\",\"--watch\",\"--embedded\",\"--embedded-port\",\"\
-      --embedded-versions\",\"--control-socket-mode\",\"--control-socket-group\",\"--status-tcp\",\"--status-port\"\
-      ,\"--probe\",\"--probe-port\",\"--readiness-policy\",\"--host-network\",\"--allow-host-network-tcp\"\
-      ,\"--drain-timeout\",\"--hand-over-timeout\",\"--reader-grace\",\"--events\",\"--tenure-resource\"\
-      ,\"--label-pod\",\"--log-format\",\"--log-level\",\"--color\",\"--client-go-metric-alias\",\"--config\"\
-      ]), \"message\": dyn(\"unknown flag. `tenure help exec` lists the flags\"), \"others\": dyn(true)},\n\
-      \  {\"flags\": dyn([\"--lease\",\"--direct\",\"--timeout\",\"--skip-if-held\",\"--timeout-code\"\
-      ,\"--on-uncertain\",\"--kill-margin\",\"--run-id\",\"--once\",\"--rerun\",\"--hold-at-least\",\"\
-      --probe-state\",\"--control-socket\",\"--status-socket\",\"--socket\",\"--instance\",\"--lock\"\
-      ,\"--shards\",\"--fence\",\"--on-acquire\",\"--signal-scope\",\"--stop-signal\",\"--reload-signal\"\
-      ,\"--leftover-timeout\"]), \"message\": dyn(\"only --direct takes a flag of the sidecar. Move it\
-      \ to the sidecar's flags\"), \"others\": dyn(true), \"unless\": dyn(\" --direct=[^f]\"), \"with\"\
-      : dyn([\"^exec \"])},\n  {\"flags\": dyn([\"--lease\",\"--namespace\",\"--group\",\"--pod-name\"\
-      ,\"--pod-uid\",\"--kubeconfig\",\"--context\",\"--embedded-versions\",\"--instance\",\"--status-socket\"\
-      ,\"--control-socket\",\"--control-socket-group\",\"--config\",\"--run-id\",\"--probe-state\",\"\
-      --socket\",\"--lock\",\"--on-acquire\"]), \"message\": dyn(\"expected a value\"), \"valid\": dyn(\"\
-      ^(.+)$\")},\n  {\"flags\": dyn([\"--slots\",\"--lock-rate\",\"--generation-offset\",\"--min-generation\"\
-      ,\"--timeout-code\",\"--shards\"]), \"message\": dyn(\"expected a whole number\"), \"valid\": dyn(\"\
-      ^([0-9]+)$\")},\n  {\"flags\": dyn([\"--rebalance-delay\",\"--ride-out\",\"--stop-budget\",\"--lease-duration\"\
+      ,\"--pod-uid\",\"--kubeconfig\",\"--context\",\"--watch\",\"--embedded-port\",\"--embedded-versions\"\
+      ,\"--control-socket-mode\",\"--control-socket-group\",\"--status-tcp\",\"--status-port\",\"--probe\"\
+      ,\"--probe-port\",\"--readiness-policy\",\"--host-network\",\"--allow-host-network-tcp\",\"--drain-timeout\"\
+      ,\"--hand-over-timeout\",\"--reader-grace\",\"--events\",\"--tenure-resource\",\"--label-pod\",\"\
+      --log-format\",\"--log-level\",\"--color\",\"--client-go-metric-alias\",\"--config\"]), \"message\"\
+      : dyn(\"unknown flag. `tenure help exec` lists the flags\"), \"others\": dyn(true)},\n  {\"flags\"\
+      : dyn([\"--lease\",\"--lock\",\"--shards\",\"--direct\",\"--once\",\"--run-id\",\"--timeout\",\"\
+      --skip-if-held\",\"--fence\",\"--timeout-code\",\"--on-uncertain\",\"--kill-margin\",\"--rerun\"\
+      ,\"--hold-at-least\",\"--probe-state\",\"--control-socket\",\"--status-socket\",\"--socket\",\"\
+      --instance\",\"--on-acquire\",\"--signal-scope\",\"--stop-signal\",\"--reload-signal\",\"--leftover-timeout\"\
+      ]), \"message\": dyn(\"only --direct takes a flag of the sidecar. Move it to the sidecar's flags\"\
+      ), \"others\": dyn(true), \"unless\": dyn(\" --direct=[^f]\"), \"with\": dyn([\"^exec \"])},\n \
+      \ {\"flags\": dyn([\"--lease\",\"--namespace\",\"--group\",\"--pod-name\",\"--pod-uid\",\"--kubeconfig\"\
+      ,\"--context\",\"--embedded-versions\",\"--instance\",\"--status-socket\",\"--control-socket\",\"\
+      --control-socket-group\",\"--config\",\"--lock\",\"--run-id\",\"--probe-state\",\"--socket\",\"\
+      --on-acquire\"]), \"message\": dyn(\"expected a value\"), \"valid\": dyn(\"^(.+)$\")},\n  {\"flags\"\
+      : dyn([\"--preset\"]), \"message\": dyn(\"expected fast or default or patient\"), \"valid\": dyn(\"\
+      ^(fast|default|patient)$\")},\n  {\"flags\": dyn([\"--embedded\",\"--foreign-contenders\",\"--watch\"\
+      ,\"--status-tcp\",\"--probe\",\"--allow-host-network-tcp\",\"--events\",\"--tenure-resource\",\"\
+      --label-pod\",\"--client-go-metric-alias\",\"--direct\",\"--once\",\"--skip-if-held\",\"--rerun\"\
+      ]), \"message\": dyn(\"expected true or false\"), \"valid\": dyn(\"^(true|false)$\")},\n  {\"flags\"\
+      : dyn([\"--slots\",\"--lock-rate\",\"--generation-offset\",\"--min-generation\",\"--shards\",\"\
+      --timeout-code\"]), \"message\": dyn(\"expected a whole number\"), \"valid\": dyn(\"^([0-9]+)$\"\
+      )},\n  {\"flags\": dyn([\"--rebalance-delay\",\"--ride-out\",\"--stop-budget\",\"--lease-duration\"\
       ,\"--renew-deadline\",\"--renew-interval\",\"--min-renew-interval\",\"--max-foreign-duration\",\"\
       --drain-timeout\",\"--hand-over-timeout\",\"--timeout\",\"--kill-margin\",\"--hold-at-least\",\"\
       --leftover-timeout\"]), \"message\": dyn(\"expected a duration such as 15s or 1m30s\"), \"valid\"\
-      : dyn(\"^(0|([0-9]+(\\\\.[0-9]+)?(h|m|s|ms|us|\xB5s|ns))+)$\")},\n  {\"flags\": dyn([\"--preset\"\
-      ]), \"message\": dyn(\"expected fast or default or patient\"), \"valid\": dyn(\"^(fast|default|patient)$\"\
-      )},\n  {\"flags\": dyn([\"--drift-allowance\"]), \"message\": dyn(\"expected a percentage such as\
-      \ 1%\"), \"valid\": dyn(\"^([0-9.]+%)$\")},\n  {\"flags\": dyn([\"--foreign-contenders\",\"--watch\"\
-      ,\"--embedded\",\"--status-tcp\",\"--probe\",\"--allow-host-network-tcp\",\"--events\",\"--tenure-resource\"\
-      ,\"--label-pod\",\"--client-go-metric-alias\",\"--direct\",\"--skip-if-held\",\"--once\",\"--rerun\"\
-      ]), \"message\": dyn(\"expected true or false\"), \"valid\": dyn(\"^(true|false)$\")},\n  {\"flags\"\
-      : dyn([\"--absent-lease\"]), \"message\": dyn(\"expected wait or take\"), \"valid\": dyn(\"^(wait|take)$\"\
-      )},\n  {\"flags\": dyn([\"--step-aside-after\"]), \"message\": dyn(\"expected a duration such as\
-      \ 15s or 1m30s, or never\"), \"valid\": dyn(\"^(0|([0-9]+(\\\\.[0-9]+)?(h|m|s|ms|us|\xB5s|ns))+|never)$\"\
-      )},\n  {\"flags\": dyn([\"--embedded-port\",\"--status-port\",\"--probe-port\"]), \"message\": dyn(\"\
-      expected a port up to 65535\"), \"valid\": dyn(\"^(0*([0-9]{1,4}|[0-5][0-9]{4}|6[0-4][0-9]{3}|65[0-4][0-9]{2}|655[0-2][0-9]|6553[0-5]))$\"\
+      : dyn(\"^(0|([0-9]+(\\\\.[0-9]+)?(h|m|s|ms|us|\xB5s|ns))+)$\")},\n  {\"flags\": dyn([\"--drift-allowance\"\
+      ]), \"message\": dyn(\"expected a percentage such as 1%\"), \"valid\": dyn(\"^([0-9.]+%)$\")},\n\
+      \  {\"flags\": dyn([\"--absent-lease\"]), \"message\": dyn(\"expected wait or take\"), \"valid\"\
+      : dyn(\"^(wait|take)$\")},\n  {\"flags\": dyn([\"--step-aside-after\"]), \"message\": dyn(\"expected\
+      \ a duration such as 15s or 1m30s, or never\"), \"valid\": dyn(\"^(0|([0-9]+(\\\\.[0-9]+)?(h|m|s|ms|us|\xB5\
+      s|ns))+|never)$\")},\n  {\"flags\": dyn([\"--embedded-port\",\"--status-port\",\"--probe-port\"\
+      ]), \"message\": dyn(\"expected a port up to 65535\"), \"valid\": dyn(\"^(0*([0-9]{1,4}|[0-5][0-9]{4}|6[0-4][0-9]{3}|65[0-4][0-9]{2}|655[0-2][0-9]|6553[0-5]))$\"\
       )},\n  {\"flags\": dyn([\"--control-socket-mode\"]), \"message\": dyn(\"expected an octal file mode\
       \ such as 0660\"), \"valid\": dyn(\"^(0*[0-7]{1,3})$\")},\n  {\"flags\": dyn([\"--readiness-policy\"\
       ]), \"message\": dyn(\"expected certain or connected or holder\"), \"valid\": dyn(\"^(certain|connected|holder)$\"\
@@ -1029,12 +1029,12 @@ spec:
       : dyn([\"--log-level\"]), \"message\": dyn(\"expected debug or info or warn or error\"), \"valid\"\
       : dyn(\"^(debug|info|warn|error)$\")},\n  {\"flags\": dyn([\"--color\"]), \"message\": dyn(\"expected\
       \ auto or always or never\"), \"valid\": dyn(\"^(auto|always|never)$\")},\n  {\"flags\": dyn([\"\
-      --on-uncertain\"]), \"message\": dyn(\"expected stop or pause or ignore\"), \"valid\": dyn(\"^(stop|pause|ignore)$\"\
-      )},\n  {\"flags\": dyn([\"--fence\"]), \"message\": dyn(\"expected postgres or mysql\"), \"valid\"\
-      : dyn(\"^(postgres|mysql)$\")},\n  {\"flags\": dyn([\"--signal-scope\"]), \"message\": dyn(\"expected\
-      \ group or command\"), \"valid\": dyn(\"^(group|command)$\")},\n  {\"flags\": dyn([\"--stop-signal\"\
-      ,\"--reload-signal\"]), \"message\": dyn(\"expected signals such as HUP,USR1\"), \"valid\": dyn(\"\
-      ^((((SIG)?(HUP|INT|QUIT|TERM|USR1|USR2|WINCH|ALRM|PWR|RTM(IN|AX)([-+][0-9]+)?)|[0-9]+)(,|$))+)$\"\
+      --fence\"]), \"message\": dyn(\"expected postgres or mysql\"), \"valid\": dyn(\"^(postgres|mysql)$\"\
+      )},\n  {\"flags\": dyn([\"--on-uncertain\"]), \"message\": dyn(\"expected stop or pause or ignore\"\
+      ), \"valid\": dyn(\"^(stop|pause|ignore)$\")},\n  {\"flags\": dyn([\"--signal-scope\"]), \"message\"\
+      : dyn(\"expected group or command\"), \"valid\": dyn(\"^(group|command)$\")},\n  {\"flags\": dyn([\"\
+      --stop-signal\",\"--reload-signal\"]), \"message\": dyn(\"expected signals such as HUP,USR1\"),\
+      \ \"valid\": dyn(\"^((((SIG)?(HUP|INT|QUIT|TERM|USR1|USR2|WINCH|ALRM|PWR|RTM(IN|AX)([-+][0-9]+)?)|[0-9]+)(,|$))+)$\"\
       )},\n  {\"flags\": dyn([\"--lease\"]), \"message\": dyn(\"expected Lease names of lower-case letters,\
       \ digits, - and .\"), \"valid\": dyn(\"^[-a-z0-9.,]+$\")},\n  {\"flags\": dyn([\"--namespace\",\"\
       --group\",\"--instance\"]), \"message\": dyn(\"expected lower-case letters, digits and dashes\"\
@@ -1233,9 +1233,9 @@ spec:
   - expression: variables.pod.spec.?serviceAccountName.orValue('default')
     name: account
   - expression: |-
-      string(variables.pod.?metadata.annotations[?'tenure.dev/flags'].orValue('')).findAll(r'(--(lease|slots|namespace|group|lock-rate|rebalance-delay|generation-offset|preset|ride-out|stop-budget|lease-duration|renew-deadline|renew-interval|min-renew-interval|drift-allowance|absent-lease|min-generation|max-foreign-duration|step-aside-after|pod-name|pod-uid|kubeconfig|context|embedded-port|embedded-versions|instance|status-socket|control-socket|control-socket-mode|control-socket-group|status-port|probe-port|readiness-policy|host-network|drain-timeout|hand-over-timeout|reader-grace|log-format|log-level|color|config|timeout|timeout-code|on-uncertain|kill-margin|run-id|hold-at-least|probe-state|socket|lock|shards|fence|on-acquire|signal-scope|stop-signal|reload-signal|leftover-timeout)|-[Elnt])\s+-?[^-\s]\S*|\S+').map(f,
+      string(variables.pod.?metadata.annotations[?'tenure.dev/flags'].orValue('')).findAll(r'(--(lease|namespace|group|preset|slots|lock-rate|rebalance-delay|generation-offset|ride-out|stop-budget|lease-duration|renew-deadline|renew-interval|min-renew-interval|drift-allowance|absent-lease|min-generation|max-foreign-duration|step-aside-after|pod-name|pod-uid|kubeconfig|context|embedded-port|embedded-versions|instance|status-socket|control-socket|control-socket-mode|control-socket-group|status-port|probe-port|readiness-policy|host-network|drain-timeout|hand-over-timeout|reader-grace|log-format|log-level|color|config|lock|shards|run-id|timeout|fence|timeout-code|on-uncertain|kill-margin|hold-at-least|probe-state|socket|on-acquire|signal-scope|stop-signal|reload-signal|leftover-timeout)|-[Elnt])\s+-?[^-\s]\S*|\S+').map(f,
         f.matches(r'^-[Elnt]') ? '--' + {"E":"timeout-code","l":"lease","n":"namespace","t":"timeout"}[f.substring(1, 2)] + '=' + f.substring(2).trim() :
-        f.matches(r'^--(no-)?(foreign-contenders|watch|embedded|status-tcp|probe|allow-host-network-tcp|events|tenure-resource|label-pod|client-go-metric-alias|direct|skip-if-held|once|rerun)(=(|true|True|TRUE|false|False|FALSE))?$') ?
+        f.matches(r'^--(no-)?(embedded|foreign-contenders|watch|status-tcp|probe|allow-host-network-tcp|events|tenure-resource|label-pod|client-go-metric-alias|direct|once|skip-if-held|rerun)(=(|true|True|TRUE|false|False|FALSE))?$') ?
           f.split('=')[0].replace('--no-', '--') + '=' + string(f.startsWith('--no-') == f.matches('=[fF]')) : f.findAll(r'\S+').join('='))
     name: flags
   - expression: '[[string(request.namespace)] + variables.flags.filter(f, f.matches(''^--namespace=[a-z0-9][-a-z0-9]*$'')).map(f,
@@ -1540,9 +1540,9 @@ spec:
   - expression: variables.pod.spec.?serviceAccountName.orValue('default')
     name: account
   - expression: |-
-      string(variables.pod.?metadata.annotations[?'tenure.dev/flags'].orValue('')).findAll(r'(--(lease|slots|namespace|group|lock-rate|rebalance-delay|generation-offset|preset|ride-out|stop-budget|lease-duration|renew-deadline|renew-interval|min-renew-interval|drift-allowance|absent-lease|min-generation|max-foreign-duration|step-aside-after|pod-name|pod-uid|kubeconfig|context|embedded-port|embedded-versions|instance|status-socket|control-socket|control-socket-mode|control-socket-group|status-port|probe-port|readiness-policy|host-network|drain-timeout|hand-over-timeout|reader-grace|log-format|log-level|color|config|timeout|timeout-code|on-uncertain|kill-margin|run-id|hold-at-least|probe-state|socket|lock|shards|fence|on-acquire|signal-scope|stop-signal|reload-signal|leftover-timeout)|-[Elnt])\s+-?[^-\s]\S*|\S+').map(f,
+      string(variables.pod.?metadata.annotations[?'tenure.dev/flags'].orValue('')).findAll(r'(--(lease|namespace|group|preset|slots|lock-rate|rebalance-delay|generation-offset|ride-out|stop-budget|lease-duration|renew-deadline|renew-interval|min-renew-interval|drift-allowance|absent-lease|min-generation|max-foreign-duration|step-aside-after|pod-name|pod-uid|kubeconfig|context|embedded-port|embedded-versions|instance|status-socket|control-socket|control-socket-mode|control-socket-group|status-port|probe-port|readiness-policy|host-network|drain-timeout|hand-over-timeout|reader-grace|log-format|log-level|color|config|lock|shards|run-id|timeout|fence|timeout-code|on-uncertain|kill-margin|hold-at-least|probe-state|socket|on-acquire|signal-scope|stop-signal|reload-signal|leftover-timeout)|-[Elnt])\s+-?[^-\s]\S*|\S+').map(f,
         f.matches(r'^-[Elnt]') ? '--' + {"E":"timeout-code","l":"lease","n":"namespace","t":"timeout"}[f.substring(1, 2)] + '=' + f.substring(2).trim() :
-        f.matches(r'^--(no-)?(foreign-contenders|watch|embedded|status-tcp|probe|allow-host-network-tcp|events|tenure-resource|label-pod|client-go-metric-alias|direct|skip-if-held|once|rerun)(=(|true|True|TRUE|false|False|FALSE))?$') ?
+        f.matches(r'^--(no-)?(embedded|foreign-contenders|watch|status-tcp|probe|allow-host-network-tcp|events|tenure-resource|label-pod|client-go-metric-alias|direct|once|skip-if-held|rerun)(=(|true|True|TRUE|false|False|FALSE))?$') ?
           f.split('=')[0].replace('--no-', '--') + '=' + string(f.startsWith('--no-') == f.matches('=[fF]')) : f.findAll(r'\S+').join('='))
     name: flags
   - expression: '[[string(request.namespace)] + variables.flags.filter(f, f.matches(''^--namespace=[a-z0-9][-a-z0-9]*$'')).map(f,
