@@ -116,13 +116,12 @@ int RefuseVerb(const std::string& name) {
   names.reserve(kVerbs.size());
   for (const Verb& verb : kVerbs) names.emplace_back(verb.name);
   const std::string found = "\"" + name.substr(0, 80) + "\"";
-  const std::string meant = config::ClosestName(name, names);
+  const bool is_exec_flag = name == "lock" || name == "once";
+  const std::string meant =
+      is_exec_flag ? "exec --" + name : config::ClosestName(name, names);
   if (name.starts_with('-')) {
     config::PrintProblem(found +
                          " must follow a subcommand; `tenure help` lists them");
-  } else if (name == "lock" || name == "once") {
-    config::PrintProblem("unknown subcommand " + found +
-                         "; did you mean exec --" + name + "?");
   } else {
     config::PrintProblem("unknown subcommand " + found +
                          (meant.empty() ? "; `tenure help` lists them"
