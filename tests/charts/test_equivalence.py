@@ -43,8 +43,8 @@ def stored(cluster, metadata, spec):
     """The spec after admission, with the API server's defaults."""
     admitted = cluster.create(workload("Pod", {"metadata": metadata, "spec": spec}))["spec"]
     if binaries.minor() < 37 and list(spec.get("resources", {})) == ["limits"]:
-        # These servers derive the pod's requests before the policy adds the sidecar.
-        admitted["resources"].pop("requests")
+        # These servers derive the pod's CPU request before the policy adds the sidecar.
+        del admitted["resources"]["requests"]["cpu"]
     return comparable(admitted)
 
 

@@ -201,7 +201,8 @@ def test_a_run_is_repeated_on_purpose(holder, once, tmp_path):
 
 def test_runs_are_listed_and_forgotten_one_by_one(holder, once, dev, tmp_path):
     where = ("--status-socket", str(holder.status_socket))
-    assert run("runs", *where).stderr.startswith("no run is recorded in the local sidecar")
+    none = "no run is recorded in the local sidecar's lease; --group lists runs by key\n"
+    assert run("runs", *where).stderr == none
     assert once(holder, "billing-20", "true").wait() == 0
     assert once(holder, "billing-21", "false").wait() == 1
     eventually(lambda: last_run(holder) == "billing-21")
