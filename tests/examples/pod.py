@@ -7,8 +7,9 @@ import signal
 import subprocess
 import sys
 
-from guarded import children, name_of, send_signal
+from guarded import name_of, send_signal
 from process import Process
+from process_tree import children, descendants
 from waiting import eventually
 
 # For what is to be taken over. Others keep the usual 15 s, so that a machine too
@@ -111,7 +112,7 @@ class Pod:
         todo = [self.process.pid]
         while todo:
             pid = todo.pop()
-            os.kill(pid, signal.SIGSTOP)
+            send_signal(pid, signal.SIGSTOP)
             self._frozen.append(pid)
             todo += children(pid)
         return list(self._frozen)
@@ -120,12 +121,10 @@ class Pod:
         """The worst order: the command runs, nobody is there to kill it."""
         # The innermost: with several leases there is one for each.
         watchdog = [pid for pid in self._frozen if _is_watchdog(pid)][-1]
-        todo = children(watchdog)
-        while todo:
-            pid = todo.pop()
-            os.kill(pid, signal.SIGCONT)
+        # Listed while all are frozen: one that runs again may end, or start another.
+        for pid in descendants(watchdog):
+            send_signal(pid, signal.SIGCONT)
             self._frozen.remove(pid)
-            todo += children(pid)
 
     def thaw(self):
         for pid in self._frozen:

@@ -21,6 +21,7 @@ store_server.need("postgresql", ["initdb", "postgres", "psql"], ["psycopg2", "dj
 import pytest  # noqa: E402
 from guarded_database import Database  # noqa: E402
 from process import Process  # noqa: E402
+from process_tree import descendants  # noqa: E402
 from waiting import eventually  # noqa: E402
 
 TRIALS = int(os.environ.get("TENURE_TRIALS", "2"))
@@ -44,11 +45,7 @@ PATIENCE = 90
 
 def process_tree(pid):
     """Parents first."""
-    found = [pid]
-    for one in found:
-        for children in pathlib.Path(f"/proc/{one}/task").glob("*/children"):
-            found += map(int, children.read_text().split())
-    return found
+    return [pid, *descendants(pid)]
 
 
 def send(pids, number):

@@ -10,17 +10,14 @@ from typing import Any
 
 import http_socket
 import pytest
-from guarded import children, send_signal, state
+from guarded import send_signal, state
 from process import BINARY, Process
+from process_tree import children, descendants
 from waiting import eventually
 
 UNSHARE = ("unshare", "--pid", "--fork", "--kill-child", "--mount-proc")
 # No registration or grant lapses during a test.
 PATIENT = ("--lease-duration", "10m", "--renew-deadline", "2m", "--renew-interval", "500ms")
-
-
-def descendants(pid: int) -> list[int]:
-    return [one for child in children(pid) for one in (child, *descendants(child))]
 
 
 def stop_all(pids: Iterable[int]) -> None:

@@ -9,6 +9,7 @@ import struct
 import threading
 
 from process import BINARY, Process
+from process_tree import children
 from waiting import boot_now, eventually
 
 CHILD = str(BINARY.parents[2] / "tests/integration/stamping_child")
@@ -92,12 +93,6 @@ def stat(pid):
 def state(pid):
     """The letter in /proc; "" if there is no such process."""
     return "".join(stat(pid)[:1])
-
-
-def children(pid):
-    """As the kernel lists them: a look at all processes may take seconds."""
-    lists = pathlib.Path(f"/proc/{pid}/task").glob("*/children")
-    return [int(child) for one in lists for child in one.read_text().split()]
 
 
 def ticks(pid):

@@ -5,8 +5,8 @@ import signal
 import time
 
 import pytest
-from guarded import children
 from process import BINARY, run
+from process_tree import children
 from waiting import eventually
 
 JSON = {"Accept": "application/json"}

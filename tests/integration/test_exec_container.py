@@ -14,14 +14,14 @@ from containers import (  # noqa: F401
     PATIENT,
     UNSHARE,
     container,
-    descendants,
     exec_on,
     pidfds,
     stop_all,
 )
 from group_members import member, records  # noqa: F401
-from guarded import WATCHDOG, children, name_of, state
+from guarded import WATCHDOG, name_of, state
 from http_socket import Connection
+from process_tree import children, descendants
 from test_exec_company import FILTER
 from waiting import eventually
 

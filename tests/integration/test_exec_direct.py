@@ -6,8 +6,9 @@ import subprocess
 
 import pytest
 from credential_plugin import config_with_plugin
-from guarded import CHILD, Stamps, Wrapper, children, name_of, state
+from guarded import CHILD, Stamps, Wrapper, name_of, state
 from process import BINARY, SANITIZERS, Process, run
+from process_tree import children
 from sidecar import FAST
 from waiting import eventually
 

@@ -5,7 +5,8 @@ import os
 import signal
 
 import pytest
-from guarded import children, kill_both_guards, name_of, reap
+from guarded import kill_both_guards, name_of, reap
+from process_tree import children
 from waiting import boot_now, eventually
 
 # So long that nothing of what follows can come of silence.

@@ -8,8 +8,9 @@ from collections.abc import Callable
 import pytest
 from dev_server import DevServer
 from group_members import member, records  # noqa: F401
-from guarded import Wrapper, children, kill_both_guards
+from guarded import Wrapper, kill_both_guards
 from process import Process
+from process_tree import children
 from recording_server import RecordingServer
 from sidecar import Sidecar
 from waiting import eventually

@@ -7,8 +7,9 @@ import signal
 
 import pytest
 from group_members import member, records  # noqa: F401
-from guarded import children, send_signal, stat, state
+from guarded import send_signal, stat, state
 from process import run
+from process_tree import children
 from thread_stop import PTRACE_SEIZE, ptrace
 from waiting import eventually
 

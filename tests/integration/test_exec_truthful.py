@@ -6,8 +6,9 @@ import subprocess
 import time
 
 import pytest
-from guarded import children, state
+from guarded import state
 from process import BINARY, run
+from process_tree import children
 from waiting import eventually
 
 ONCE = ["--once", "--run-id", "day:1"]
