@@ -24,9 +24,10 @@ lane() {
 }
 
 # Lanes share the packages, the development build and the release, so those come first.
+# So does the other architecture's release, whose build would starve the timed suites.
 stage packages 0 tools/install_packages.sh build test lint browser stores clients release \
   arm64 cluster clang
-stage builds 0 make build test-tools release
+stage builds 0 make build test-tools release image
 
 # Job control gives each lane a process group, and leaves it the default SIGINT, which
 # tests send to their programs.
