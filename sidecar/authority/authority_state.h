@@ -178,7 +178,7 @@ class LeaseAuthority::State {
   bool acquire_unknown_ = false;
   bool watch_denied_ = false;
   SetContention contend_;
-  int conflicts_ = 0;             // consecutive renewal conflicts
+  int conflicts_ = 0;             // in a row, as the holder
   bool read_timed_out_ = false;   // the last read did
   bool write_timed_out_ = false;  // the last write did
   bool writes_accepted_ = false;  // a write passed; none refused since

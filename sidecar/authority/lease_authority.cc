@@ -11,7 +11,7 @@
 namespace tenure {
 namespace {
 
-// How many consecutive renewal conflicts we retry without a delay.
+// How many consecutive conflicts of renewals or releases we retry at once.
 constexpr int kPromptRetries = 5;
 // After a release, how long others may go first.
 constexpr Duration kTurn = std::chrono::seconds(4);
@@ -392,8 +392,11 @@ void LeaseAuthority::State::FailedWrite(const SentWrite& write,
                                               std::chrono::milliseconds(1500))};
   } else {
     read_after_ = Deadline{};
-    // Retry at once, or a frequent writer would make every renewal conflict.
-    if (term_ && ++conflicts_ <= kPromptRetries) write_after_ = Deadline{};
+    // Retry at once, or a frequent writer would make every renewal conflict,
+    // and a standby's request would delay the release that it asks for.
+    if ((term_ || release_) && ++conflicts_ <= kPromptRetries) {
+      write_after_ = Deadline{};
+    }
   }
 }
 
@@ -436,6 +439,7 @@ void LeaseAuthority::State::BeginTerm(const SentWrite& write) {
   term.renew_after = schedule_.NextRenewal();
   term.clock_doubt = PauseWasHidden(write.sent, now_);
   term_ = term;
+  conflicts_ = 0;
   last_renewal_ = write.sent.wall;
   refusal_ = Refusal{};
   refusal_said_.clear();
