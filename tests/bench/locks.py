@@ -11,6 +11,7 @@ import statistics
 import subprocess
 import threading
 import time
+import traceback
 
 from subject import DURATION, ControlPlane, Tenure  # first: sets sys.path
 
@@ -144,27 +145,37 @@ def skip(stage, _options):
 
 
 class Worker:
-    """Follows its shards, and stops a draining one at once."""
+    """Follows its shards, stops a draining one at once, and joins again after a loss,
+    as the client libraries do."""
 
     def __init__(self, member, count):
         self.member = member
-        self.shards = {}
-        self.grants = set()  # all that it ever had
-        self._id = post(member, f"/v1/join?shards={count}&wait=50s").json()["grant"]
-        self._thread = threading.Thread(target=self._follow, daemon=True)
-        self._thread.start()
-
-    def _follow(self):
-        target = f"/v1/shards?grant={self._id}&wait=2s"
-        with contextlib.suppress(OSError), http_socket.Connection(self.member.control_socket) as c:
-            while (reply := c.ask("GET", target)).status == 200:
-                listed = reply.json()["shards"]
-                self.shards = {one["shard"] for one in listed if not one["draining"]}
-                self.grants |= {one["grant"] for one in listed}
-                for shard in listed:
-                    if shard["draining"]:
-                        c.ask("POST", f"/v1/unlock?grant={shard['grant']}")
         self.shards = set()
+        self.grants = set()  # all that it ever had
+        self.joins = 0
+        threading.Thread(target=self._run, args=(count,), daemon=True).start()
+        eventually(lambda: self.joins, 120)
+
+    def _run(self, count):
+        socket = self.member.control_socket
+        with contextlib.suppress(OSError), http_socket.Connection(socket, timeout=None) as link:
+            while True:
+                reply = link.ask("POST", f"/v1/join?shards={count}&wait=50s")
+                if reply.status == 200:
+                    self.joins += 1
+                    self._follow(link, reply.json()["grant"])
+                self.shards = set()
+                time.sleep(1)
+        self.shards = set()
+
+    def _follow(self, link, worker):
+        while (reply := link.ask("GET", f"/v1/shards?grant={worker}&wait=2s")).status == 200:
+            listed = reply.json()["shards"]
+            self.shards = {one["shard"] for one in listed if not one["draining"]}
+            self.grants |= {one["grant"] for one in listed}
+            for shard in listed:
+                if shard["draining"]:
+                    link.ask("POST", f"/v1/unlock?grant={shard['grant']}")
 
 
 def await_balance(workers, count):
@@ -191,11 +202,15 @@ def writes_a_second(plane, seconds):
 
 def shards(stage, options):
     count, seconds = 1024, 20
+    began = time.monotonic()
     workers = [Worker(stage.member(), count) for _ in range(options.members)]
     shares = await_balance(workers, count)
+    took = time.monotonic() - began
     updates, *others = writes_a_second(stage.plane, seconds)
     table(f"{count:,} shards on {len(workers)} members", "Measured")
     row("Shares", f"{shares[0]} to {shares[-1]}")
+    row("From the first member's start to that balance, s", f"{took:.0f}")
+    row("Workers that lost their grant and joined again", sum(one.joins > 1 for one in workers))
     row("Renewals a second", f"{updates:.0f}")
     row("Other writes a second", f"{sum(others):.2g}")
 
@@ -273,10 +288,17 @@ def main():
     most = resource.getrlimit(resource.RLIMIT_NOFILE)[1]
     resource.setrlimit(resource.RLIMIT_NOFILE, (most, most))
     print(f"{os.cpu_count()} cores, load {os.getloadavg()[0]:.1f}")
+    failed = []
     with ControlPlane(audit_level="Metadata") as plane:
         for name in options.parts:
-            with GroupStage(plane, Tenure.program) as stage:
-                PARTS[name](stage, options)
+            try:
+                with GroupStage(plane, Tenure.program) as stage:
+                    PARTS[name](stage, options)
+            except Exception:  # a failure is a result, and the other parts still run
+                traceback.print_exc()
+                failed.append(name)
+    if failed:
+        raise SystemExit(f"FAILED: {', '.join(failed)}")
 
 
 if __name__ == "__main__":
