@@ -17,8 +17,6 @@ REPORTS = pathlib.Path(os.environ.get("TENURE_BUILD", ROOT / "build/dev"), "repo
 HEAD = "| Scenario | Tenure | client-go elector |\n|---|---|---|\n"
 TABLE = re.compile(r"(<!-- measured -->\n).*?(<!-- end -->)", re.DOTALL)
 
-ROLL_OUT = "Restart three pods, scale to 1, then to 5: longest time without a holder"
-NO_WORK = "The same rollout: longest time between two accepted database writes"
 BROKEN = "The only holder cannot work: slowest takeover by a healthy pod"
 CUT_OFF = "The holder is cut off from the API server: failover time"
 NO_POWER = "The holder's node loses power: failover time"
@@ -34,8 +32,6 @@ ACCOUNTS = {
     if fenced else f"The same job on {server} without the fence"
     for server in ("PostgreSQL", "MariaDB", "MySQL") for fenced in (True, False)
 }  # fmt: skip
-TERM_ROLL_OUT = "A client's term in a rollout: last write to the successor's first, median / worst"
-TERM_HAND_OVER = "The same in a `tenure hand-over`"
 SHARDS_CLIENT = "64 shards go through a rollout, a scale-out, a freeze and a node loss, in Python"
 SHARDS_EXEC = "The same under `exec --shards`"
 KILLED_LEASE = "A container is killed: lease durations until its successor works, median / worst"
@@ -45,8 +41,8 @@ ROUNDS_TICKS = "Short-lived pods under a held-at-least lock go through random fa
 ROUNDS_SHARDS = "64 shards with one broken pod go through random faults"
 OUTCOMES = "Tests in this run"
 ROWS = (
-    ROLL_OUT, NO_WORK, BROKEN, CUT_OFF, NO_POWER, ALL_CUT_OFF, FROZEN, STALE, UNFENCED, BILLING,
-    DJANGO_FENCED, DJANGO_UNFENCED, *ACCOUNTS.values(), TERM_ROLL_OUT, TERM_HAND_OVER,
+    BROKEN, CUT_OFF, NO_POWER, ALL_CUT_OFF, FROZEN, STALE, UNFENCED, BILLING,
+    DJANGO_FENCED, DJANGO_UNFENCED, *ACCOUNTS.values(),
     SHARDS_CLIENT, SHARDS_EXEC, KILLED_LEASE, KILLED_LOCK, KILLED_SHARDS, ROUNDS_TICKS,
     ROUNDS_SHARDS, OUTCOMES,
 )  # fmt: skip

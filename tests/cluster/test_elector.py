@@ -8,7 +8,6 @@ import pytest
 from pods import deployment, elector
 from sight import ELECTOR, SECOND, seconds_since, watching
 from soak import TRIALS, only_in_soak
-from test_roll_out import restart_and_scale
 from waiting import boot_now_ns, eventually
 
 PAST_ITS_LEASE = 25.0  # seconds
@@ -26,11 +25,6 @@ def app(shop):
 def electors(cluster, app):
     with watching(cluster, app) as sight:
         yield sight
-
-
-def test_roll_out(app, electors):
-    restart_and_scale(app, electors)
-    figures.note(figures.ROLL_OUT, client_go=f"{max(electors.gaps()):.2f} s")
 
 
 def test_cut_off(app, electors):

@@ -3,7 +3,6 @@
 import itertools
 import statistics
 
-import figures
 import pytest
 from manifests import container, pod_template
 from pods import ASKS, deployment
@@ -58,7 +57,5 @@ def test_the_next_term_follows_at_once(shop, stores, sql, shell, capsys):
     with shop.running(deployment("leader", pod_template({"lease": "leader"}, app))) as leader:
         roll_out = gaps_of(leader.restart, 4)
         hand_over = gaps_of(lambda: shell("tenure hand-over -n shop --lease leader"), 8)
-    figures.note(figures.TERM_ROLL_OUT, tenure=roll_out)
-    figures.note(figures.TERM_HAND_OVER, tenure=hand_over)
     with capsys.disabled():
         print(f"\n  roll-out: {roll_out}; handover: {hand_over}")
