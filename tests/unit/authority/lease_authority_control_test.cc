@@ -121,6 +121,33 @@ TEST(S10Release, IsSentAgainUntilItLanded) {
   EXPECT_EQ(bench.Count(Transition::Kind::kReleased), 1);
 }
 
+// In a rollout, the new pod's request often comes just before the release.
+TEST(S10Release, IsRetriedAtOnceAfterAConflict) {
+  Bench bench;
+  bench.Acquire();
+  for (int term = 0; term < 4; ++term) {
+    bench.Step(GiveUp{bench.Ask().generation});
+    const int met = term == 3 ? 8 : 3;
+    for (int i = 0; i < met; ++i) {
+      ASSERT_EQ(bench.InFlight(), RequestKind::kRelease);
+      bench.server.EditByHand(
+          [i](LeaseRecord* record) { record->document = std::to_string(i); });
+      bench.Deliver();  // 409
+      ASSERT_EQ(bench.InFlight(), RequestKind::kRead);
+      bench.Deliver();
+      EXPECT_EQ(bench.InFlight() == RequestKind::kRelease, i < 5)
+          << "term " << term << ", conflict " << i;
+      if (!bench.request) bench.Run(seconds(1));
+    }
+    bench.Deliver();
+    EXPECT_TRUE(IsReleased(*bench.server.lease()));
+    bench.RunReading(seconds(30));
+    ASSERT_EQ(bench.InFlight(), RequestKind::kAcquire);
+    bench.Deliver();
+  }
+  EXPECT_EQ(bench.Count(Transition::Kind::kReleased), 4);
+}
+
 TEST(S10Drain, WaitsForDone) {
   Bench bench;
   const std::int64_t generation = bench.Acquire();

@@ -382,30 +382,5 @@ TEST(Conflicts, InARowDoNotDelayARenewal) {
   EXPECT_EQ(bench.Count(Transition::Kind::kLost), 0);
 }
 
-// In a rollout, the new pod's request often comes just before the release.
-TEST(Conflicts, InARowDoNotDelayARelease) {
-  Bench bench;
-  for (int term = 0; term < 4; ++term) {
-    bench.Step(GiveUp{term == 0 ? bench.Acquire() : bench.Ask().generation});
-    const int met = term == 3 ? 8 : 3;
-    for (int i = 0; i < met; ++i) {
-      ASSERT_EQ(bench.InFlight(), RequestKind::kRelease);
-      bench.server.EditByHand(
-          [i](LeaseRecord* record) { record->document = std::to_string(i); });
-      bench.Deliver();  // 409
-      ASSERT_EQ(bench.InFlight(), RequestKind::kRead);
-      bench.Deliver();
-      EXPECT_EQ(bench.InFlight() == RequestKind::kRelease, i < 5)
-          << "term " << term << ", conflict " << i;
-      if (!bench.request) bench.Run(seconds(1));
-    }
-    bench.Deliver();
-    EXPECT_TRUE(IsReleased(*bench.server.lease()));
-    ASSERT_TRUE(RunUntil(bench, RequestKind::kAcquire, seconds(30)));
-    bench.Deliver();
-  }
-  EXPECT_EQ(bench.Count(Transition::Kind::kReleased), 4);
-}
-
 }  // namespace
 }  // namespace tenure
