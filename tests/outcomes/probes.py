@@ -5,7 +5,7 @@ import json
 import re
 import subprocess
 
-from control_plane import LEASES, ControlPlane
+from control_plane import LEASES, ApiError, ControlPlane
 from pod import Pod
 from process import BINARY
 from programs import ROOT
@@ -52,8 +52,12 @@ class Namespace:
 
     def set_finalizers(self, names: list[str], finalizers: list[str]) -> None:
         change = {"metadata": {"finalizers": finalizers}}
-        for name in set(names) & set(self.leases()):
-            self.plane.request("PATCH", f"{self._leases}/{name}", change, patch=MERGE)
+        for name in names:
+            try:
+                self.plane.request("PATCH", f"{self._leases}/{name}", change, patch=MERGE)
+            except ApiError as error:
+                if error.status != 404:  # its holder may have deleted it since it was listed
+                    raise
 
     def cli(self) -> str:
         access = [f"--kubeconfig={self.plane.admin}", f"--namespace={self.name}"]
