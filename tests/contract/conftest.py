@@ -82,6 +82,9 @@ def kube_apiserver():
             binaries.find(name)
     except binaries.Missing as missing:
         pytest.skip(f"THE CONTRACT WAS NOT HELD AGAINST kube-apiserver: {missing}")
+    # A watch without a version waits up to 3 s for the server's cache to reach etcd's revision.
+    # Debian's etcd reports its revision only periodically, by default every 10 minutes.
+    os.environ["ETCD_EXPERIMENTAL_WATCH_PROGRESS_NOTIFY_INTERVAL"] = "250ms"
     with ControlPlane() as plane:
         # Begun anew, its memory of changes no longer reaches back to version 1.
         plane.restart_apiserver()

@@ -31,6 +31,12 @@ def test_without_a_version_it_begins_with_what_there_is(leases, two):
     assert events[0][1] == leases.get("a").body
 
 
+def test_it_begins_after_a_write_to_another_resource(leases, two, elsewhere):
+    """The second namespace is created last, so the store's version is ahead of every Lease."""
+    with leases.watch() as watch:
+        assert described(watch.take(2)) == ["ADDED a", "ADDED b"]
+
+
 def test_version_zero_means_any_state(leases, two):
     with leases.watch(resourceVersion=0) as watch:
         assert described(watch.take(2)) == ["ADDED a", "ADDED b"]
