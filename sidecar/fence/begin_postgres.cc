@@ -133,7 +133,7 @@ class PostgresBegin {
   Result<void> WithoutConnection(const Error& error) {
     const std::string problem = error.message + kCheckVariables;
     if (needs_account_) return Fail(error.code, problem);
-    return psql_.empty() ? GoOn(problem) : BeginWithPsql();
+    return psql_.empty() ? GoOn(problem) : BeginWithPsql(kCheckFence);
   }
 
   Result<void> BeginTriggerTerms(PostgresConnection* server) {
@@ -148,23 +148,30 @@ class PostgresBegin {
     if (begun) return GoOn();
     const Error& error = begun.error();
     if (error.code == ErrorCode::kConflict) return std::unexpected(error);
-    if (!psql_.empty()) return BeginWithPsql();
+    const bool has_accounts = HasAccountFences(server);
+    const std::string advice =
+        (has_accounts ? "No fence gives this lease and " + server->user() +
+                            " an account. "
+                      : "") +
+        kCheckFence;
+    if (!psql_.empty()) return BeginWithPsql(advice);
     // The fence may be in a database that only the hook or the command reaches.
-    const std::string problem = error.message + "\n" + kCheckFence;
-    if (step_.has_hook || !HasAccountFences(server)) return GoOn(problem);
+    const std::string problem = error.message + "\n" + advice;
+    if (step_.has_hook || !has_accounts) return GoOn(problem);
     return Fail(error.code, problem);
   }
 
   // The image's psql may connect where the linked libpq cannot, as by Kerberos,
   // or be a script that connects elsewhere.
-  Result<void> BeginWithPsql() {
+  Result<void> BeginWithPsql(const std::string& advice) {
     const std::string sql = BeginTermsBlock(
         triggers_.terms, step_.name_space,
         std::string(
             "EXCEPTION WHEN invalid_schema_name OR undefined_function OR "
             "SQLSTATE 'FE005' THEN RAISE ") +
             (step_.has_hook ? "WARNING" : "EXCEPTION") +
-            " USING MESSAGE = SQLERRM, HINT = '" + kCheckFence + "'; ");
+            " USING MESSAGE = SQLERRM, HINT = " + PostgresLiteral(advice) +
+            "; ");
     const int code = step_.run(
         {psql_, "--no-psqlrc", "--no-password", "--quiet", "--output=/dev/null",
          "--set=SHOW_CONTEXT=never", "--command=" + OwnTransaction(sql)},

@@ -1,6 +1,7 @@
 """The fence with an account for each term: what is particular to PostgreSQL."""
 
 import concurrent.futures
+import os
 import subprocess
 
 import store_server
@@ -96,6 +97,13 @@ def test_only_the_login_begins_a_term_and_nobody_else_changes_the_fence(accounts
         )
         assert session.outcome("UPDATE tenure_account.lease SET role = 'postgres'") == "42501"
         assert session.outcome("SELECT tenure_account.create_account('a', 'postgres')") == "42501"
+
+
+@pytest.mark.parametrize("path", ["/nonexistent", os.environ["PATH"]], ids=["no psql", "psql"])
+def test_a_wrong_login_is_named(fenced_accounts, path):
+    db = fenced_accounts
+    said = db.refusal(1, PGUSER=db.other, PGPASSWORD="x", PATH=path)
+    assert f"No fence gives this lease and {db.other} an account" in said
 
 
 def test_a_role_with_the_installers_privileges_is_refused(accounts):
