@@ -107,6 +107,12 @@ Result<OpenedAccess> OpenCluster(const Settings& settings, Caller caller,
     auto read = access::OpenKubeconfig(RequestFor(settings, caller, in_pod));
     if (!read && settings.kubeconfig.empty() && !in_pod) {
       read.error().message += ", or run in a pod with a service account";
+      if (caller == Caller::kSubcommand &&
+          read.error().code == ErrorCode::kNotFound) {
+        read.error().message +=
+            ". Without a cluster, run sidecars on `tenure dev`, which has a "
+            "kubeconfig, instead of --embedded";
+      }
     }
     if (!read) return std::unexpected(read.error());
     opened.source = std::move(read->source);

@@ -101,5 +101,12 @@ TEST(OpenAccess, WithoutAKubeconfigEveryWayIsTold) {
   EXPECT_THAT(opened.error().message, testing::HasSubstr("service account"));
 }
 
+TEST(OpenAccess, ASubcommandWithoutAKubeconfigIsPointedToTheDevServer) {
+  ASSERT_EQ(setenv("KUBECONFIG", "/nonexistent/config", 1), 0);
+  const auto opened = OpenAccess({}, {}, {}, Caller::kSubcommand);
+  ASSERT_FALSE(opened.has_value());
+  EXPECT_THAT(opened.error().message, testing::HasSubstr("tenure dev"));
+}
+
 }  // namespace
 }  // namespace tenure::daemon

@@ -31,7 +31,8 @@ BEGIN
     RAISE USING ERRCODE = 'FE001',
       MESSAGE = concat('stale generation ', generation, ' of ', lease, '; the store has ', newest),
       HINT = 'Another holder has taken over. Stop working; do not retry. '
-             'If every holder is stale, the cluster was restored or moved: set --min-generation.';
+             'If every holder is stale, the cluster was restored or moved: set --min-generation. '
+             'An --embedded sidecar also needs that after a restart.';
   END IF;
   RETURN stored;
 END $$;
