@@ -280,7 +280,8 @@ def main():
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--parts", nargs="+", choices=PARTS, default=list(PARTS))
     parser.add_argument("--rounds", type=int, default=9)
-    parser.add_argument("--members", type=int, default=100)
+    # The renewals of 100 members and their watch events saturate two cores.
+    parser.add_argument("--members", type=int, default=50)
     options = parser.parse_args()
     if "memory" in options.parts and not cgroup_rows.available():
         print("memory: skipped, because no control group can be created")

@@ -4,7 +4,7 @@ measured, and what 10,000 pods would need by that:
 
     tests/bench/scale.py [--only N,...]
 
-Takes about ten minutes. Nothing else should run.
+Takes about a quarter of an hour. Nothing else should run.
 """
 
 import argparse
