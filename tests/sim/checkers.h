@@ -95,8 +95,8 @@ const std::vector<Checker>& AllCheckers();
 // one's: proof that the faults bite, not a failure.
 bool UnfencedStoreWasCorrupted(const History& history);
 
-// The most requests any node sent for one lease within one minute after `from`.
-int BusiestMinute(const History& history, TrueTime from);
+// The most requests any node sent for one lease within one minute.
+int BusiestMinute(const History& history);
 
 // "name: what happened (at 12.345 s)" for each claim that does not hold.
 std::vector<std::string> Violations(const History& history);

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "tests/sim/checkers.h"
+#include "tests/sim/lanes.h"
 
 namespace tenure::sim {
 namespace {
@@ -21,16 +22,6 @@ std::string Describe(const Sent& sent) {
              std::chrono::duration_cast<std::chrono::milliseconds>(sent.at)
                  .count()) +
          " ms)";
-}
-
-using Lane = std::tuple<int, int, int>;  // node, lease, process
-
-std::map<Lane, std::vector<const Sent*>> ByLane(const History& history) {
-  std::map<Lane, std::vector<const Sent*>> lanes;
-  for (const Sent& sent : history.sent) {
-    lanes[{sent.node, sent.lease, sent.process}].push_back(&sent);
-  }
-  return lanes;
 }
 
 template <typename Bad>
@@ -246,22 +237,6 @@ Verdict OneRequestInFlight(const History& history) {
                    [](const Sent& sent) { return sent.other_in_flight; });
 }
 
-int BusiestMinute(const History& history, TrueTime from) {
-  int most = 0;
-  for (const auto& [lane, all] : ByLane(history)) {
-    std::size_t first = 0;
-    for (std::size_t i = 0; i < all.size(); ++i) {
-      while (all[i]->at - all[first]->at > std::chrono::minutes(1) ||
-             (first < i && all[first]->at < from)) {
-        ++first;
-      }
-      if (all[first]->at < from) continue;
-      most = std::max(most, static_cast<int>(i - first) + 1);
-    }
-  }
-  return most;
-}
-
 Verdict FreshReadsAndWatchesAreSpaced(const History& history) {
   const auto never = [](const Lane&, TrueTime, TrueTime) { return false; };
   if (const Beside* bad = FirstTooSoon(history, history.fresh_reads, never)) {
@@ -292,31 +267,6 @@ Verdict FreshReadsAndWatchesAreSpaced(const History& history) {
     return Describe(*bad, "watch");
   }
   return std::nullopt;
-}
-
-Verdict RequestsAreBounded(const History& history) {
-  // The worst that is not a storm: every answer is an error, and each write is
-  // followed by the read that settles it; pairs come one retry spacing apart: a
-  // quarter of the renew interval, or a second.
-  const std::chrono::minutes minute(1);
-  const Duration spacing = std::min<Duration>(history.times.renew_interval / 4,
-                                              std::chrono::seconds(1));
-  const auto bound = 2 * static_cast<int>(minute / spacing) + 30;
-  const int most = BusiestMinute(history, TrueTime{0});
-  if (most > bound) return std::to_string(most) + " requests in one minute";
-  // Nothing fails any more: renewals, as often as they are ever tuned to be and
-  // by the fastest clock, and what it takes to find out who holds.
-  TrueTime quiet = history.length;
-  for (const Incident& incident : history.incidents) {
-    if (incident.kind == Incident::Kind::kQuiet) quiet = incident.at;
-  }
-  // Or looks, at a watch that missed something.
-  const Duration least = std::min<Duration>(history.times.min_renew_interval,
-                                            std::chrono::milliseconds(1500));
-  const auto calm_bound = static_cast<int>(minute * 3 / 2 / least) + 20;
-  const int calm = BusiestMinute(history, quiet);
-  if (calm <= calm_bound) return std::nullopt;
-  return std::to_string(calm) + " requests in one minute without a fault";
 }
 
 Verdict NoStaleWriteIsAccepted(const History& history) {
