@@ -110,8 +110,8 @@ Result<OpenedAccess> OpenCluster(const Settings& settings, Caller caller,
       if (caller == Caller::kSubcommand &&
           read.error().code == ErrorCode::kNotFound) {
         read.error().message +=
-            ". Without a cluster, run sidecars on `tenure dev`, which has a "
-            "kubeconfig, instead of --embedded";
+            ". Without a cluster, use `tenure dev --kubeconfig-out FILE` "
+            "instead of --embedded, and pass --kubeconfig FILE";
       }
     }
     if (!read) return std::unexpected(read.error());

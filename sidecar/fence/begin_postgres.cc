@@ -30,6 +30,10 @@ constexpr char kRefusedUnlessBegun[] =
     "Writes are refused unless --on-acquire or the login trigger begins the "
     "term.";
 
+std::string NoAccountFor(const std::string& user) {
+  return "No fence gives this lease and " + user + " an account. ";
+}
+
 // The terms are an argument, not PGOPTIONS, so that this passes PgBouncer.
 std::string BeginTermsBlock(const std::string& terms,
                             const std::string& name_space,
@@ -139,9 +143,9 @@ class PostgresBegin {
   Result<void> BeginTriggerTerms(PostgresConnection* server) {
     if (needs_account_) {
       return Fail(ErrorCode::kNotFound,
-                  "a variable refers to TENURE_DB_USER or TENURE_DB_PASSWORD, "
-                  "but no fence gives this lease and " +
-                      server->user() + " an account. " + kCheckFence);
+                  "a variable refers to TENURE_DB_USER or "
+                  "TENURE_DB_PASSWORD. " +
+                      NoAccountFor(server->user()) + kCheckFence);
     }
     const auto begun =
         server->Run(BeginTermsBlock(triggers_.terms, step_.name_space));
@@ -150,10 +154,7 @@ class PostgresBegin {
     if (error.code == ErrorCode::kConflict) return std::unexpected(error);
     const bool has_accounts = HasAccountFences(server);
     const std::string advice =
-        (has_accounts ? "No fence gives this lease and " + server->user() +
-                            " an account. "
-                      : "") +
-        kCheckFence;
+        (has_accounts ? NoAccountFor(server->user()) : "") + kCheckFence;
     if (!psql_.empty()) return BeginWithPsql(advice);
     // The fence may be in a database that only the hook or the command reaches.
     const std::string problem = error.message + "\n" + advice;

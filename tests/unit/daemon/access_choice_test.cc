@@ -105,7 +105,8 @@ TEST(OpenAccess, ASubcommandWithoutAKubeconfigIsPointedToTheDevServer) {
   ASSERT_EQ(setenv("KUBECONFIG", "/nonexistent/config", 1), 0);
   const auto opened = OpenAccess({}, {}, {}, Caller::kSubcommand);
   ASSERT_FALSE(opened.has_value());
-  EXPECT_THAT(opened.error().message, testing::HasSubstr("tenure dev"));
+  EXPECT_THAT(opened.error().message,
+              testing::HasSubstr("tenure dev --kubeconfig-out"));
 }
 
 }  // namespace
