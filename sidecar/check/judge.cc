@@ -16,8 +16,6 @@
 namespace tenure::check {
 namespace {
 
-constexpr char kInjectCommand[] =
-    "tenure inject --image IMAGE FILE | kubectl apply -f -";
 constexpr char kRepairChart[] =
     "A new policy needs a moment: use --wait. Otherwise restore the policy and "
     "its binding with `helm upgrade`.";
@@ -225,16 +223,28 @@ void JudgeSettings(const Workload& workload, Check* check) {
   }
 }
 
+// The manifest may name no namespace.
+std::string InjectCommand(const Workload& workload,
+                          const std::string& flags = "") {
+  return "tenure inject --image IMAGE " + flags + "FILE | " +
+         Kubectl(workload.object.name_space) + "apply -f -";
+}
+
 std::string InjectWorkload(const Workload& workload) {
   if (const workload::Kind* kind = workload::FindKind(workload.kind);
       kind->custom) {
-    return "tenure inject --image IMAGE --pod-template " + workload.kind + "=" +
-           std::string(kind->template_path) + " FILE | kubectl apply -f -";
+    return InjectCommand(workload, "--pod-template " + workload.kind + "=" +
+                                       std::string(kind->template_path) + " ");
   }
-  if (workload.kind != "Job") return kInjectCommand;
-  return "A Job cannot be changed, so delete it first: " +
-         Kubectl(workload.object.name_space) + "delete job " +
-         workload.object.name + " && " + kInjectCommand;
+  if (workload.kind != "Job") return InjectCommand(workload);
+  const std::string command = Kubectl(workload.object.name_space) +
+                              "delete job " + workload.object.name;
+  return workload.has_controller
+             ? "Repair its owner, such as a CronJob. Then delete this Job and "
+               "start its run again: " +
+                   command
+             : "A Job cannot be changed, so delete it first: " + command +
+                   " && " + InjectCommand(workload);
 }
 
 void JudgeControllers(const Facts& facts, Report* report) {
@@ -422,9 +432,10 @@ std::string ReplacePod(const Workload& pod) {
   const std::string command =
       Kubectl(pod.object.name_space) + "delete pod " + pod.object.name;
   return pod.has_controller
-             ? "Once the workloads check passes, replace it: " + command
+             ? "Once the workloads check passes, replace it: " + command +
+                   " --ignore-not-found"
              : "Delete it and create it again with a sidecar: " + command +
-                   " && " + kInjectCommand;
+                   " && " + InjectCommand(pod);
 }
 
 void JudgePods(const Facts& facts, Report* report) {
@@ -457,7 +468,9 @@ void JudgePods(const Facts& facts, Report* report) {
                         : kubectl + "describe pod " + pod.object.name);
     }
   }
-  sidecars.Finish(Status::kPassed, Counted(facts.pods.items.size(), "pod") +
+  const auto ungated = static_cast<std::size_t>(
+      std::ranges::count(facts.pods.items, false, &Workload::gated));
+  sidecars.Finish(Status::kPassed, Counted(ungated, "pod") +
                                        " checked, and none lacks its sidecar");
   gates.Finish(Status::kPassed, "no pod waits for injection");
 }

@@ -151,8 +151,9 @@ class HandingOver {
     const std::string rest =
         ended ? "the handover request was withdrawn; a holder that had begun "
                 "to release continues"
-              : "to withdraw the handover request: kubectl annotate lease " +
-                    lease_ + " " + kHandOverAnnotation + "-";
+              : "to withdraw the handover request: kubectl -n " +
+                    desk_->name_space() + " annotate lease " + lease_ + " " +
+                    kHandOverAnnotation + "-";
     return config::Refuse(why.empty() ? rest : why + "; " + rest, code);
   }
 

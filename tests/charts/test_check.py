@@ -111,6 +111,19 @@ def test_the_remedy_for_an_uninjected_job_replaces_it(admin):
     check(admin, "--wait")
 
 
+@pytest.mark.parametrize("kind", ["CronJob", "Job"])
+def test_the_remedy_applies_to_the_namespace_of_the_workload(admin, kind):
+    broken = workload(kind, pod_template({"lease": "billing", "exec": "app"}))
+    admin.apply(broken)
+    (admin.folder / "FILE").write_text(json.dumps(broken))
+    admin.run("kubectl config set-context --current --namespace=kube-public")
+    where = f"--namespace={admin.namespace}"
+    (finding,) = check(admin, where, code=FAILED)["workloads"]["findings"]
+    admin.run(finding["remedy"].rpartition(": ")[2].replace("IMAGE", "example.com/tenure:1"))
+    assert admin.run("kubectl get cronjobs,jobs -o name") == ""
+    check(admin, f"{where} --wait")
+
+
 def test_a_misspelt_annotation_is_named(admin):
     typos = ["tenure.io/lease", "tenure.dev/leas", "tenur.dev/Lease"]
     for number, key in enumerate([*typos, "example.com/lease", "tenure.example.com/lease"]):

@@ -113,6 +113,31 @@ TEST(Judge, FailsAClusterThatCannotRunSidecars) {
   EXPECT_EQ(StatusOf(facts, "native-sidecars"), Status::kFailed);
 }
 
+TEST(Judge, DoesNotCountAGatedPodAmongThoseWithASidecar) {
+  Facts facts = Healthy();
+  facts.pods.items = {Annotated("Pod")};
+  facts.pods.items[0].gated = true;
+  const Report report = Judge(facts);
+  EXPECT_THAT(report.checks,
+              testing::Contains(testing::Field(
+                  &CheckResult::summary,
+                  "0 pods checked, and none lacks its sidecar")));
+}
+
+TEST(Judge, AsksForANewRunInPlaceOfAnUninjectedJobOfACronJob) {
+  Facts facts = Healthy();
+  facts.injects["shop"] = false;
+  facts.controllers.items = {Annotated("Job")};
+  facts.controllers.items[0].has_controller = true;
+  const Report report = Judge(facts);
+  const auto found =
+      std::ranges::find(report.checks, "workloads", &CheckResult::name);
+  ASSERT_EQ(found->findings.size(), 1);
+  EXPECT_THAT(found->findings[0].remedy,
+              testing::EndsWith(
+                  "start its run again: kubectl -n shop delete job ledger"));
+}
+
 TEST(Report, CutsLongTextAndKeepsAllFindingsInJson) {
   Facts facts = Healthy();
   facts.pods.items.assign(kMostFindingsShown + 3, Annotated("Pod"));
