@@ -273,7 +273,8 @@ class Play:
         namespace = self.stage.namespace
         records = [name for name in namespace.leases() if ".lock." in name or ".shard." in name]
         with self._during():
-            namespace.set_finalizers(records, [FINALIZER])
+            records = namespace.set_finalizers(records, [FINALIZER])
+            assert records, "the fault hit no record"
             self._let_go()
             self.stage.wait(VISIBLE_WITHIN + HOLD + 5)
             namespace.set_finalizers(records, [])

@@ -50,14 +50,17 @@ class Namespace:
         """By how much the quota's count exceeds the Leases that exist."""
         return int(self._quota_status()["used"][QUOTA]) - len(self.leases())
 
-    def set_finalizers(self, names: list[str], finalizers: list[str]) -> None:
-        change = {"metadata": {"finalizers": finalizers}}
+    def set_finalizers(self, names: list[str], finalizers: list[str]) -> list[str]:
+        """Returns the names of the Leases that it changed."""
+        change, changed = {"metadata": {"finalizers": finalizers}}, []
         for name in names:
             try:
                 self.plane.request("PATCH", f"{self._leases}/{name}", change, patch=MERGE)
+                changed.append(name)
             except ApiError as error:
                 if error.status != 404:  # its holder may have deleted it since it was listed
                     raise
+        return changed
 
     def cli(self) -> str:
         access = [f"--kubeconfig={self.plane.admin}", f"--namespace={self.name}"]
