@@ -136,6 +136,17 @@ void Checker::OnDeleteSent(const group::Object& object, WallTime wall) {
   }
 }
 
+void Checker::OnUpdateSent(const group::Object& object, WallTime wall) {
+  const auto kept = kept_.find(object.uid);
+  if (kept == kept_.end() || !object.ended) return;
+  Hold& hold = kept->second;
+  if (std::max(wall, *object.ended) < std::max(hold.at_least, hold.at_most)) {
+    Fail("hold", object.name + " is marked to end before its hold is over");
+  }
+  hold.at_least = std::min(hold.at_least, *object.ended);
+  hold.at_most = WallTime{};
+}
+
 void Checker::OnChange(const group::Event& event) {
   Count("write");
   for (const group::KeyRun& run : event.object.runs) {

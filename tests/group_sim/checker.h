@@ -52,6 +52,8 @@ class Checker {
   void OnRestore();
   void OnHoldEnded(const std::string& grant);
   void OnDeleteSent(const group::Object& object, WallTime wall);
+  // S20: the owner's clock judges a mark, which then bounds the hold for all.
+  void OnUpdateSent(const group::Object& object, WallTime wall);
   void OnChange(const group::Event& event);
 
   // The shards on which each application relies now.

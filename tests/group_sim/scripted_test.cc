@@ -104,6 +104,20 @@ TEST(GroupGrants, HoldAtLeastOutlastsThePodAndThenEnds) {
   EXPECT_EQ(scene.Call(second, Verb::kLock, "a", 2s).outcome, Outcome::kOk);
 }
 
+TEST(GroupGrants, AHoldThatItsOwnerHasEndedIsOverOnASlowClockToo) {
+  Scene scene;
+  Sidecar* const owner = scene.Joined();
+  Sidecar* const slow = scene.Joined();
+  slow->clock().StepWall(scene.world().queue.now(), -60s);
+  scene.Call(owner, Verb::kLock, "a", 0s, 2s);
+  // Refused deletions make the owner mark the record as ended, and its latency
+  // lets the other member delete it first.
+  owner->link().faults().forbidden = scene.world().queue.now() + 5s;
+  owner->link().faults().delay = 50ms;
+  scene.Call(owner, Verb::kUnlock, "a");
+  EXPECT_EQ(scene.Call(slow, Verb::kLock, "a", 20s).outcome, Outcome::kOk);
+}
+
 TEST(GroupGrants, ARecordDeletedByHandIsReportedLost) {
   Scene scene;
   Sidecar* const pod = scene.Joined();

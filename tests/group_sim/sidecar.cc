@@ -170,6 +170,8 @@ void Sidecar::Send(const group::Request& request,
   cluster_->checker.Count("groupRequest");
   if (request.verb == Verb::kDelete) {
     cluster_->checker.OnDeleteSent(request.object, Now().wall);
+  } else if (request.verb == Verb::kUpdate) {
+    cluster_->checker.OnUpdateSent(request.object, Now().wall);
   }
   const auto result = std::make_shared<Answer>();
   link_.Exchange(
