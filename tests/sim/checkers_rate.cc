@@ -27,7 +27,8 @@ int MostInAMinute(const Requests& requests, TrueTime from) {
 }
 
 // Whether the last three are a renewal, a read and the repeated renewal, with
-// a handover request applied between the first of the four and the read.
+// another node's handover request applied between the first of the four and
+// the read.
 bool RepeatsForAHandoverRequest(const History& history,
                                 std::span<const Sent* const> four) {
   const Sent& read = *four[2];
@@ -39,7 +40,8 @@ bool RepeatsForAHandoverRequest(const History& history,
       std::ranges::lower_bound(history.applied, four[0]->at, {}, &Applied::at),
       std::ranges::upper_bound(history.applied, read.at, {}, &Applied::at),
       [&](const Applied& write) {
-        return write.kind == RequestKind::kWant && write.lease == read.lease;
+        return write.kind == RequestKind::kWant && write.lease == read.lease &&
+               write.node != read.node;
       });
 }
 
