@@ -12,7 +12,7 @@ from project import IMAGE
 from waiting import eventually
 
 pytestmark = pytest.mark.validation
-REMEDY = f"tenure inject --image {IMAGE} FILE | kubectl apply -f -"
+REMEDY = f"tenure inject --image {IMAGE} FILE | kubectl -n NAMESPACE apply -f -"
 ASKS = pod_template({"lease": "billing", "exec": "app"})
 
 

@@ -167,7 +167,7 @@ spec:
   {{- if .Values.sidecar.image.repository }}{{ $image = include "tenure.image" (include "tenure.open" . | fromJson) }}{{ end }}
   # Nothing will add the sidecar later, so the workload is refused as well as its pods.
   - expression: "!variables.asks || (variables.injected && !variables.pod.spec.?schedulingGates.orValue([]).exists(g, g.name == 'tenure.dev/inject'))"
-    message: "tenure: this cluster does not inject the sidecar, so the work would run without its lease. Inject it into the manifest: tenure inject --image {{ $image }} FILE | kubectl apply -f -"
+    message: "tenure: this cluster does not inject the sidecar, so the work would run without its lease. Inject it into the manifest: tenure inject --image {{ $image }} FILE | kubectl -n NAMESPACE apply -f -"
   {{- end }}
 {{ include "tenure.binds" (dict "chart" . "name" "tenure-check") }}
 ---
