@@ -81,6 +81,18 @@ def test_a_hand_over_waits_for_work_and_says_so(dev, holder, desk):
     assert "tenure.dev/hand-over" not in dev.lease("job")["metadata"]["annotations"]
 
 
+def test_a_request_that_cannot_be_withdrawn_comes_with_the_command_for_it(dev, desk):
+    path = "/apis/coordination.k8s.io/v1/namespaces/reports/leases"
+    marks = {"tenure.dev/generation": "7", "tenure.dev/write": "pod-a:00"}
+    lease = {"metadata": {"name": "job", "annotations": marks}, "spec": {"holderIdentity": "pod-a"}}
+    dev.request("POST", path, lease)
+    dev.fault("delay", "update", delayMs=1, count=1)  # lets the request through
+    dev.fault("fail", "update", status=403)
+    late = desk("hand-over", "-n", "reports", "--lease", "job", "--timeout", "100ms")
+    assert late.returncode == 75
+    assert late.stderr.endswith("kubectl -n reports annotate lease job tenure.dev/hand-over-\n")
+
+
 def test_a_lease_that_no_other_pod_takes_was_not_handed_over(holder, desk):
     alone = desk("hand-over", "--lease", "job")
     assert alone.returncode == 1 and "the same pod" in alone.stderr
