@@ -48,7 +48,9 @@ void Checker::OnReply(const Reliance& reliance) {
       std::exchange(highest, std::max(highest, facts.generation))) {
     Fail("generation", reliance.member + " let that of " + name + " fall");
   }
-  if (queue_->now() < excused_until_) return;
+  if (queue_->now() < excused_until_ || listing_.contains(reliance.member)) {
+    return;
+  }
   const auto record = server_->objects().find(name);
   if (record == server_->objects().end() ||
       record->second.mark != facts.holder) {
@@ -120,6 +122,10 @@ void Checker::OnRestore() {
   latest_.clear();
   kept_.clear();
   done_.clear();
+}
+
+void Checker::OnListSent(const std::string& member) {
+  if (queue_->now() < excused_until_) listing_.insert(member);
 }
 
 void Checker::OnHoldEnded(const std::string& grant) {

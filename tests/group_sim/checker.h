@@ -50,6 +50,11 @@ class Checker {
   void OnOutcome(const group::Call& call, const group::Reply& reply);
   // Grants may overlap for one lease duration, and runs be repeated.
   void OnRestore();
+  // S21: only a list may tell a member that a restore has erased its record. So
+  // a member that begins one in that time is excused until it has completed
+  // one.
+  void OnListSent(const std::string& member);
+  void OnListed(const std::string& member) { listing_.erase(member); }
   void OnHoldEnded(const std::string& grant);
   void OnDeleteSent(const group::Object& object, WallTime wall);
   // S20: the owner's clock judges a mark, which then bounds the hold for all.
@@ -83,6 +88,7 @@ class Checker {
   // By the member and the record's name.
   std::map<std::pair<std::string, std::string>, std::int64_t> generations_;
   TrueTime excused_until_{0};
+  std::set<std::string> listing_;  // members whose excuse lasts longer
   std::map<std::string, std::int64_t> counts_;
   std::vector<std::string> violations_;
 };

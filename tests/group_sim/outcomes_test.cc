@@ -140,6 +140,23 @@ TEST(Rollback, WithRaisedVersionsEndsGrantsAndRefusesNothing) {
   EXPECT_EQ(scene.Call(pod, Verb::kLock, "b").outcome, Outcome::kOk);
 }
 
+TEST(Rollback, ThatNoRenewalShowsEndsAGrantOnceAListSucceeds) {
+  Scene scene;
+  Sidecar* const pod = scene.Joined();
+  const Server::Backup backup = scene.world().server.Save();
+  scene.Call(pod, Verb::kLock, "a");
+  scene.world().Restore(backup, true);
+  const TrueTime lists_fail_until = scene.world().queue.now() + 40s;
+  pod->link().faults().only_renewals = lists_fail_until;
+  Outcome outcome = Outcome::kOk;
+  while (outcome == Outcome::kOk &&
+         scene.world().queue.now() < lists_fail_until + 35s) {
+    outcome = scene.Call(pod, Verb::kQuery, "a", 1s).outcome;
+  }
+  EXPECT_EQ(outcome, Outcome::kLost);
+  EXPECT_GT(scene.world().queue.now(), lists_fail_until);
+}
+
 TEST(SlowPod, GetsALockThatTwoOthersTakeInTurn) {
   Scene scene;
   World& world = scene.world();

@@ -139,7 +139,11 @@ void Sidecar::Step(group::Input input) {
   const group::Output output = member_.Step(Now(), store_.Read(), input);
   store_.SetHighestVersion(member_.highest_version());
   for (const group::Request& request : output.requests) {
-    Send(request, [this, id = request.id](const Answer& answer) {
+    const bool lists = request.verb == group::Request::Verb::kList;
+    Send(request, [this, lists, id = request.id](const Answer& answer) {
+      if (lists && answer && answer->next_page.empty()) {
+        cluster_->checker.OnListed(identity_);
+      }
       Step(group::Response{id, answer});
     });
   }
@@ -172,6 +176,8 @@ void Sidecar::Send(const group::Request& request,
     cluster_->checker.OnDeleteSent(request.object, Now().wall);
   } else if (request.verb == Verb::kUpdate) {
     cluster_->checker.OnUpdateSent(request.object, Now().wall);
+  } else if (request.verb == Verb::kList) {
+    cluster_->checker.OnListSent(identity_);
   }
   const auto result = std::make_shared<Answer>();
   link_.Exchange(
