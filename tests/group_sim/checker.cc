@@ -48,7 +48,8 @@ void Checker::OnReply(const Reliance& reliance) {
       std::exchange(highest, std::max(highest, facts.generation))) {
     Fail("generation", reliance.member + " let that of " + name + " fall");
   }
-  if (queue_->now() < excused_until_ || listing_.contains(reliance.member)) {
+  if (queue_->now() < excused_until_ ||
+      (listing_.contains(reliance.member) && erased_.contains(facts.holder))) {
     return;
   }
   const auto record = server_->objects().find(name);
@@ -117,7 +118,13 @@ void Checker::OnOutcome(const group::Call& call, const group::Reply& reply) {
   }
 }
 
-void Checker::OnRestore() {
+void Checker::OnRestore(const Server::Backup& backup) {
+  for (const auto& [name, record] : server_->objects()) {
+    const auto saved = backup.objects.find(name);
+    if (saved == backup.objects.end() || saved->second.mark != record.mark) {
+      erased_.insert(record.mark);
+    }
+  }
   excused_until_ = queue_->now() + kLongestLease;
   latest_.clear();
   kept_.clear();
@@ -136,8 +143,7 @@ void Checker::OnHoldEnded(const std::string& grant) {
 
 void Checker::OnDeleteSent(const group::Object& object, WallTime wall) {
   const auto kept = kept_.find(object.uid);
-  if (kept != kept_.end() &&
-      wall < std::max(kept->second.at_least, kept->second.at_most)) {
+  if (kept != kept_.end() && wall < kept->second.End()) {
     Fail("hold", object.name + " is deleted before its hold is over");
   }
 }
@@ -146,7 +152,7 @@ void Checker::OnUpdateSent(const group::Object& object, WallTime wall) {
   const auto kept = kept_.find(object.uid);
   if (kept == kept_.end() || !object.ended) return;
   Hold& hold = kept->second;
-  if (std::max(wall, *object.ended) < std::max(hold.at_least, hold.at_most)) {
+  if (std::max(wall, *object.ended) < hold.End()) {
     Fail("hold", object.name + " is marked to end before its hold is over");
   }
   hold.at_least = std::min(hold.at_least, *object.ended);

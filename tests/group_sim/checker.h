@@ -5,6 +5,7 @@
 #ifndef TENURE_TESTS_GROUP_SIM_CHECKER_H_
 #define TENURE_TESTS_GROUP_SIM_CHECKER_H_
 
+#include <algorithm>
 #include <cstdint>
 #include <map>
 #include <memory>
@@ -48,11 +49,12 @@ class Checker {
   void OnStopped(const std::string& grant);
   // O2: what a caller is told is true.
   void OnOutcome(const group::Call& call, const group::Reply& reply);
-  // Grants may overlap for one lease duration, and runs be repeated.
-  void OnRestore();
-  // S21: only a list may tell a member that a restore has erased its record. So
-  // a member that begins one in that time is excused until it has completed
-  // one.
+  // Called before the server is restored. Grants may then overlap for one lease
+  // duration, and runs be repeated.
+  void OnRestore(const Server::Backup& backup);
+  // S21: only a list may tell a member that a restore has erased its record. If
+  // it begins one in that time, its grants of erased records are excused until
+  // it has completed one.
   void OnListSent(const std::string& member);
   void OnListed(const std::string& member) { listing_.erase(member); }
   void OnHoldEnded(const std::string& grant);
@@ -76,6 +78,7 @@ class Checker {
     std::string grant;
     WallTime at_least;
     WallTime at_most;
+    WallTime End() const { return std::max(at_least, at_most); }
   };
 
   const sim::EventQueue* const queue_;
@@ -89,6 +92,7 @@ class Checker {
   std::map<std::pair<std::string, std::string>, std::int64_t> generations_;
   TrueTime excused_until_{0};
   std::set<std::string> listing_;  // members whose excuse lasts longer
+  std::set<std::string> erased_;   // the marks of records that a restore erased
   std::map<std::string, std::int64_t> counts_;
   std::vector<std::string> violations_;
 };

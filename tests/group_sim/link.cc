@@ -34,8 +34,8 @@ Cluster::Cluster(std::uint64_t seed, Versions versions, std::size_t page_size)
 
 void Cluster::Restore(const Server::Backup& backup, bool bump) {
   for (Link* const link : links) link->StopWatch();
+  checker.OnRestore(backup);
   server.Restore(backup, bump);
-  checker.OnRestore();
 }
 
 Duration Link::Latency() {

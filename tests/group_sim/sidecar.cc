@@ -139,11 +139,7 @@ void Sidecar::Step(group::Input input) {
   const group::Output output = member_.Step(Now(), store_.Read(), input);
   store_.SetHighestVersion(member_.highest_version());
   for (const group::Request& request : output.requests) {
-    const bool lists = request.verb == group::Request::Verb::kList;
-    Send(request, [this, lists, id = request.id](const Answer& answer) {
-      if (lists && answer && answer->next_page.empty()) {
-        cluster_->checker.OnListed(identity_);
-      }
+    Send(request, [this, id = request.id](const Answer& answer) {
       Step(group::Response{id, answer});
     });
   }
@@ -186,8 +182,12 @@ void Sidecar::Send(const group::Request& request,
         Answer answer = cluster_->server.Apply(request);
         if (answers) *result = std::move(answer);
       },
-      [result, done](const StoreError* error) {
-        done(error == nullptr ? *result : std::unexpected(*error));
+      [this, verb = request.verb, result, done](const StoreError* error) {
+        if (error != nullptr) return done(std::unexpected(*error));
+        if (verb == Verb::kList && *result && (*result)->next_page.empty()) {
+          cluster_->checker.OnListed(identity_);
+        }
+        done(*result);
       });
   if (request.verb == Verb::kCreate && after_create_) {
     cluster_->queue.In(0s, std::exchange(after_create_, nullptr));
