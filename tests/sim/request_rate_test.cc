@@ -13,8 +13,9 @@ using std::chrono::milliseconds;
 using std::chrono::seconds;
 
 // For a minute without a fault, a holder renews every second. Every fourth
-// renewal follows a write of another node, and is repeated `repeats` times.
-bool IsBounded(RequestKind other_write, int repeats) {
+// renewal follows a write of node `writer`, and is repeated `repeats` times.
+// The holder is node 0.
+bool IsBounded(RequestKind other_write, int repeats, int writer = 1) {
   History history;
   history.length = seconds(60);
   history.times = *TimesForPreset("default");
@@ -30,7 +31,7 @@ bool IsBounded(RequestKind other_write, int repeats) {
     send(RequestKind::kRenew, at);
     if (second % 4 != 1) continue;
     Applied& write = history.applied.emplace_back();
-    write.node = 1;
+    write.node = writer;
     write.kind = other_write;
     write.at = at - milliseconds(500);
     for (int repeat = 1; repeat <= repeats; ++repeat) {
@@ -49,6 +50,7 @@ TEST(RequestRateChecker, AllowsOneRepeatedRenewalForEachHandoverRequest) {
 TEST(RequestRateChecker, CountsRenewalsThatAreRepeatedForAnotherReason) {
   EXPECT_TRUE(IsBounded(RequestKind::kRenew, 0));
   EXPECT_FALSE(IsBounded(RequestKind::kRenew, 1));
+  EXPECT_FALSE(IsBounded(RequestKind::kWant, 1, /*writer=*/0));
 }
 
 }  // namespace
