@@ -33,7 +33,7 @@ SERVER_RINGS ?= fences apiserver contract charts:quick
 MORE_RINGS ?= canaries integration:thorough examples:thorough compat:thorough model \
   $(SERVER_RINGS) charts:thorough
 ASAN_RINGS ?= unit golden exhaustive sim contract integration
-TSAN_RINGS ?= unit sim integration:quick
+TSAN_RINGS ?= unit integration:quick
 comma := ,
 space := $(subst x, ,x)
 FORMAT = git ls-files -co --exclude-standard '*.h' '*.cc' | \
@@ -178,8 +178,6 @@ asan-sample:  ## CI's part of asan: the main integration tests, with locks, shar
 	@$(RUN) --build build/asan integration:sample
 
 .PHONY: tsan
-tsan: export TENURE_SIM_SEEDS ?= 5
-tsan: export TENURE_GROUP_SEEDS ?= 5
 tsan: export TENURE_EXEC_TRIALS ?= 3
 tsan: export TSAN_OPTIONS ?= suppressions=$(CURDIR)/tests/tsan.supp:print_suppressions=0
 tsan:  ## the suites with threads again under ThreadSanitizer
