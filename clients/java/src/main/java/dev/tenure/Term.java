@@ -251,7 +251,13 @@ public final class Term implements AutoCloseable, TermHandle, RunHandle {
     }
     if (why != null && !ended.isDone()) {
       String reason = why;
-      callbacks.execute(() -> ended.complete(reason)); // the first reason stays
+      CompletableFuture<Void> started = new CompletableFuture<>();
+      callbacks.execute(
+          () -> {
+            started.complete(null);
+            ended.complete(reason); // the first reason stays
+          });
+      started.join(); // hundreds of locks that spin would starve the threads that they wait for
       while (!ended.isDone()) {
         Thread.yield(); // join() could run the callbacks on this thread
       }
