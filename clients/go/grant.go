@@ -64,8 +64,9 @@ type grant struct {
 	unfollow    context.CancelFunc
 	bound       net.Conn
 	grace       *grace
-	close       func() // unlocks at once, by closing the bound connection; frees a lease
-	dropPermit  func() // lets this process request another grant in its place
+	slowestGap  time.Duration // an ended lock must not add load; only follow uses it
+	close       func()        // unlocks at once, by closing the bound connection; frees a lease
+	dropPermit  func()        // lets this process request another grant in its place
 }
 
 // acquire requests a grant until it gets one, the timeout passes, ctx ends or retry
@@ -216,12 +217,13 @@ func (g *grant) pause(duration time.Duration) {
 // gap is the time from the start of one poll to the next.
 func (g *grant) gap(valid time.Duration) time.Duration {
 	if valid == 0 {
-		return retryAfter
+		return max(retryAfter, g.slowestGap)
 	}
 	gap := betweenPolls
 	if g.kind == lockKind {
 		locks := time.Duration(permitsTaken(g.kind.permits(g.address)))
 		gap = max(gap, min(valid/3, max(askEvery, locks*pollPerLock)))
+		g.slowestGap = max(g.slowestGap, gap)
 	}
 	return min(gap, valid)
 }

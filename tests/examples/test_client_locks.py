@@ -1,5 +1,6 @@
 """clients/: lock() excludes other pods, processes and threads, and says why it failed."""
 
+import itertools
 import re
 import resource
 import signal
@@ -181,6 +182,27 @@ def test_one_process_holds_a_thousand_locks(member, caller, language):
     assert program.say("check", 120) == "1000 valid"
     assert program.say("leave", 300) == "left"
     records(pod, "lock", 0)
+
+
+@pytest.mark.thorough
+def test_many_locks_are_queried_no_more_often_once_they_have_ended(false, caller, language):
+    """Otherwise a busy process that loses some of its locks loses the rest to its own queries."""
+    if language in ("shell", "asyncio"):
+        pytest.skip("a shell holds one lock, and in asyncio the first loss leaves all blocks")
+    count, numbers = 300, itertools.count()
+    false.routes[b"/v1/lock"] = lambda connection: says.bound(
+        says.granted(grant=f"g-{next(numbers)}")
+    )(connection)
+    false.routes[b"/v1/grant"] = says.whole(says.granted())
+    program = caller(false.address)
+    assert program.say(f"many {count}", 120) == f"holding {count}"
+    time.sleep(4)  # each lock's interval grows to three seconds
+    false.routes[b"/v1/grant"] = says.whole(says.denied(503, "uncertain"))
+    time.sleep(4)  # each lock ends at its next query
+    began, before = time.monotonic(), len(false.targets)
+    time.sleep(6)
+    assert len(false.targets) - before <= count * (1 + (time.monotonic() - began) / 2)
+    eventually(lambda: len(set(false.targets[before:])) >= count, what="a query for each lock")
 
 
 @pytest.mark.thorough

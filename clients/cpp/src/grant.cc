@@ -282,13 +282,15 @@ void Grant::Follow(const std::function<void(const Claim&)>& hear,
 }
 
 BootTime Grant::Gap(BootTime valid) {
-  if (valid <= BootTime{0}) return kRetryAfter;
+  if (valid <= BootTime{0})
+    return std::max<BootTime>(kRetryAfter, slowest_gap_);
   BootTime gap = kBetweenPolls;
   if (kind_ == Kind::kLock) {
     const std::lock_guard lock(mutex_);
     const int locks = permit_ ? permit_->PermitsTaken() : 0;
     const BootTime longest = std::max<BootTime>(kPoll, locks * kPollPerLock);
     gap = std::max(gap, std::min(valid / 3, longest));
+    slowest_gap_ = std::max(slowest_gap_, gap);
   }
   return std::min(gap, valid);
 }

@@ -140,6 +140,8 @@ class Grant {
   std::string id_;  // set before the grant is shared, as is the next
   std::string subject_;
   SharedQuery queries_;
+  // An ended lock must not add load. Only Follow() uses it.
+  BootTime slowest_gap_{0};
   std::mutex mutex_;  // for the members below
   std::unique_ptr<Connection> bound_;
   std::shared_ptr<SharedQuery> permit_;

@@ -73,6 +73,7 @@ class Grant {
   #bound;
   #unlocking = new AbortController();
   #closed = false;
+  #slowestGapMs = RETRY_AFTER_MS; // an ended lock must not add load
   /** @type {Promise<unknown> | undefined} */
   #leaving;
   #cancelExit = () => {};
@@ -190,11 +191,13 @@ class Grant {
    * @param {number} validMs
    */
   #gapMs(validMs) {
-    if (validMs === 0) return RETRY_AFTER_MS;
+    if (validMs === 0) return this.#slowestGapMs;
     if (this.#kind !== 'lock') return BETWEEN_POLLS_MS;
     const locks = grants.get(this.#kind + this.#address) ?? 0;
     const longestMs = Math.max(POLL_MS, locks * POLL_MS_PER_LOCK);
-    return Math.max(BETWEEN_POLLS_MS, Math.min(longestMs, validMs / 3));
+    const gapMs = Math.max(BETWEEN_POLLS_MS, Math.min(longestMs, validMs / 3));
+    this.#slowestGapMs = Math.max(this.#slowestGapMs, gapMs);
+    return gapMs;
   }
 
   /**

@@ -107,6 +107,7 @@ class Grant(_Source):
         self.connection = _socket_for(address)
         self.received = bytearray()  # on the connection; it outlasts a cancelled request
         self.asked_at = 0.0  # when a thread last got as far as sending a request
+        self.pause_after_end = REOPEN_AFTER  # seconds between queries
         self.siblings = _open_grants.setdefault((address, type(self)), set())
         self.siblings.add(self)
 

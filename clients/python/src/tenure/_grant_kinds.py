@@ -155,7 +155,9 @@ class LockGrant(Grant):
     longest_poll = 1.0
 
     def pause(self, seconds_left: float) -> float:
-        return seconds_left / 3 if len(self.siblings) > MOST_QUERIES else 0.0
+        pause = seconds_left / 3 if len(self.siblings) > MOST_QUERIES else 0.0
+        self.pause_after_end = max(self.pause_after_end, pause)  # an ended lock must not add load
+        return pause
 
 
 def _check_key(key: str) -> None:

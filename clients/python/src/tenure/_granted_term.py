@@ -10,7 +10,6 @@ from . import (
     ANSWER_WITHIN,
     CHECK_STOP_EVERY,
     LARGEST_ANSWER,
-    REOPEN_AFTER,
     Claim,
     NotHeld,
     Reader,
@@ -183,7 +182,7 @@ class GrantedTerm(Term):
         while self._why != _LEFT and not grant.is_over(claim):
             with turns_for(grant._address, "locks").take():
                 claim = grant._ask()
-            time.sleep(REOPEN_AFTER)
+            time.sleep(grant.pause_after_end)
 
     def _outlive_creator(self) -> None:
         with self._lock:

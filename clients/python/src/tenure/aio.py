@@ -225,7 +225,7 @@ class _GrantedTerm(Term):
             self._hear_poll(claim)
             await asyncio.sleep(began + MIN_POLL_INTERVAL - _now())
         while not self._grant.is_over(await self._query_in_turn()):
-            await asyncio.sleep(tenure.REOPEN_AFTER)
+            await asyncio.sleep(self._grant.pause_after_end)
 
 
 class Run(_GrantedTerm):

@@ -51,6 +51,7 @@ final class Grant {
   private final AtomicBoolean closed = new AtomicBoolean();
   private volatile boolean unlocking;
   private volatile Thread follower;
+  private long slowestGapMs = RETRY_AFTER_MS; // an ended lock must not add load; for the follower
 
   /** Takes over a permit of the subject's kind, and the connection of {@code bound}. */
   Grant(Sidecar sidecar, Subject subject, Reply bound) {
@@ -144,12 +145,13 @@ final class Grant {
   /** From the start of one poll to the next. */
   private long gapMs(long validMs) {
     if (validMs == 0) {
-      return RETRY_AFTER_MS;
+      return slowestGapMs;
     }
     long gapMs = BETWEEN_POLLS_MS;
     if (kind == Kind.LOCK) {
       long longestMs = Math.max(POLL_MS, Permits.taken(kind.permits(sidecar)) * POLL_MS_PER_LOCK);
       gapMs = Math.max(gapMs, Math.min(validMs / 3, longestMs));
+      slowestGapMs = Math.max(slowestGapMs, gapMs);
     }
     return Math.min(gapMs, validMs);
   }
