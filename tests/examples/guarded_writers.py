@@ -127,6 +127,7 @@ class Writer:
                 "PYTHONDONTWRITEBYTECODE": "1", **(environment or {}),
             },
         )
+        self.pid = self._popen.pid
         self.heard = []
         self._lines = queue.Queue()
         self._thread = threading.Thread(target=self._listen, daemon=True)

@@ -10,6 +10,7 @@ import false_sidecar as says
 import pytest
 from guarded_writers import WITH_LOCKS, variants
 from pod import FAST
+from process import favour_session
 from waiting import eventually
 
 pytestmark = pytest.mark.parametrize("language", variants(*WITH_LOCKS, quick=["python"]))
@@ -165,7 +166,7 @@ def test_a_frozen_process_loses_its_lock(member, caller, language):
 
 
 @pytest.mark.thorough
-def test_one_process_holds_a_thousand_locks(member, caller, language):
+def test_one_process_holds_a_thousand_locks(member, caller, dev, language):
     if language == "shell":
         pytest.skip("a shell holds one lock")
     soft, hard = resource.getrlimit(resource.RLIMIT_NOFILE)
@@ -177,6 +178,8 @@ def test_one_process_holds_a_thousand_locks(member, caller, language):
         program = caller(pod)
     finally:
         resource.setrlimit(resource.RLIMIT_NOFILE, (soft, hard))
+    for process in (dev, pod, program):
+        favour_session(process.pid)  # as a CPU request does
     assert program.say("many 1000", 300) == "holding 1000"
     time.sleep(17)  # longer than a lock lasts without a query
     assert program.say("check", 120) == "1000 valid"

@@ -7,6 +7,7 @@ import signal
 import pytest
 from guarded_writers import WITH_SHARDS, variants
 from pod import FAST
+from process import favour_session
 
 pytestmark = pytest.mark.parametrize("language", variants(*WITH_SHARDS, quick=["python"]))
 
@@ -127,13 +128,16 @@ def test_a_new_count_starts_when_the_old_one_has_stopped(member, worker):
 
 
 @pytest.mark.thorough
-def test_one_process_runs_the_largest_count(member, worker):
+def test_one_process_runs_the_largest_count(member, worker, dev):
     soft, hard = resource.getrlimit(resource.RLIMIT_NOFILE)
     resource.setrlimit(resource.RLIMIT_NOFILE, (max(soft, 4096), hard))
     try:
-        program = worker(member("one", "--lock-rate=0", "--drain-timeout=120s"), 1024)
+        pod = member("one", "--lock-rate=0", "--drain-timeout=120s")
+        program = worker(pod, 1024)
     finally:
         resource.setrlimit(resource.RLIMIT_NOFILE, (soft, hard))
+    for process in (dev, pod, program):
+        favour_session(process.pid)  # as a CPU request does
     began = hear(program, "start", 1024)
     program.tell("stop")
     assert hear(program, "checkpoint", 1024) == began
