@@ -35,12 +35,13 @@ set -m
 lanes=()
 # The lanes take about equally long. Only one runs real pods or builds a release. The draw
 # of mutants is fixed, so that the result is repeatable; `make soak` draws others.
-lane pods readme cluster-test older-pods fuzz-smoke 'mutants COUNT=10 SEED=ci' &
+lane pods readme cluster-test older-pods fuzz-smoke 'mutants COUNT=10 SEED=ci' \
+  digests coverage tsan &
 lanes+=("-$!")
-lane suites format-check left-out test more-tests outcomes lint digests coverage &
+lane suites format-check left-out test more-tests outcomes lint &
 lanes+=("-$!")
 # The sanitizers load both cores, so they wait until the suites with short timers have run.
-lane instrumented older-charts asan tsan &
+lane instrumented older-charts asan &
 lanes+=("-$!")
 set +m
 trap 'kill -- "${lanes[@]}"; wait; exit 130' HUP INT TERM
