@@ -147,8 +147,10 @@ const lockCommands = {
     }
     console.log(`holding ${count}`);
     while ((await lines.next()).value === 'check') {
-      const results = await Promise.allSettled(held.map((one) => one.generation()));
-      console.log(`${results.filter((result) => result.value).length} valid`);
+      // In turn: all at once would test whether the sidecar answers a thousand queries in a second.
+      let valid = 0;
+      for (const one of held) valid += await one.generation().then(() => 1, () => 0);
+      console.log(`${valid} valid`);
     }
     return 'left';
   },
