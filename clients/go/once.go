@@ -2,6 +2,7 @@ package tenure
 
 import (
 	"context"
+	"log/slog"
 )
 
 // OnceOption changes how OnceWith runs.
@@ -49,6 +50,7 @@ func (c Control) OnceWith(
 	}
 	granted, claim, err := c.acquire(ctx, wanted)
 	if claim.reason == "done" {
+		slog.DebugContext(ctx, "tenure: skipped a run that is recorded as done", "run", runID, "key", wanted.key)
 		return false, nil
 	}
 	if err != nil {

@@ -67,6 +67,9 @@ def test_a_replica_takes_over_a_failed_tick_and_then_all_skip_it(
     assert second.say("succeed") == "ran true busy false error <nil>"
     assert first.say("do") == "ran false busy false error <nil>"
     assert hasty.say("run") == "returned"
+    assert hasty.say("debug").endswith(
+        f'level=DEBUG msg="tenure: skipped a run that is recorded as done" run={tick} key=bill'
+    )
 
 
 def test_a_stopped_job_runs_nothing_and_logs_nothing(member: Any, replica: Start) -> None:

@@ -61,6 +61,22 @@ def test_a_replica_waits_takes_over_a_failed_tick_and_then_all_skip(
     assert first.say("tick P366D mail") == running.replace("bill", "mail")
 
 
+def test_a_skipped_tick_is_in_the_debug_log(
+    java: list[str], member: Any, tmp_path: Path, started: list[Any]
+) -> None:
+    debug = [java[0], "-Djdk.system.logger.level=DEBUG", *java[1:], "Jobs"]
+    command = ["sh", "-c", 'exec "$@" 2>&1', "sh", *debug]
+    socket = {"TENURE_CONTROL_SOCKET": member("one").control_socket}
+    started.append(job := Writer(command, tmp_path, socket))
+    job.hear_until("ready", 300)
+    tick = job.say(f"tick {JOB}").split()[-1]
+    assert job.say("succeed") == "true"
+    job.tell(f"tick {JOB}")
+    assert job.hear_until("DEBUG") == (
+        f"DEBUG: skipped the run {tick} of the key 'bill': it is recorded as done"
+    )
+
+
 def request(false: Any, program: Writer, command: str) -> dict[str, str]:
     false.routes[b"/v1/once"] = says.whole(says.denied(409, "done"))
     assert program.say(command) == "false"

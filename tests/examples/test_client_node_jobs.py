@@ -62,6 +62,13 @@ def test_a_job_is_a_run_by_key_for_each_tick(project, member, name):
     assert [line for line in said if "counts in UTC" not in line] == ["passed"]
 
 
+def test_a_skipped_tick_is_in_the_debug_log(project, member):
+    socket = member("one", "--absent-lease", "take").control_socket
+    variables = NO_SIDECAR | {"TENURE_CONTROL_SOCKET": socket, "NODE_DEBUG": "tenure"}
+    said = check(project, variables, "eachTickOnce")
+    assert said.count("skipped the run 2026-12-27 of the key 'bill': it is recorded as done") == 3
+
+
 @pytest.mark.thorough
 @pytest.mark.parametrize("scheduler", ["node-cron@3.0.3", "node-cron@4.6.0", "setInterval"])
 def test_the_readmes_job_logs_not_held_and_goes_on(

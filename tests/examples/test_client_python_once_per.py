@@ -179,7 +179,8 @@ def test_the_default_timeout_is_the_period_and_at_least_a_minute() -> None:
 
 
 @pytest.mark.usefixtures("socket")
-def test_calls_around_the_edge_of_a_period_share_a_tick(set_clock: Callable[[int], None]) -> None:
+def test_calls_around_the_edge_of_a_period_share_a_tick(set_clock, caplog) -> None:
+    caplog.set_level("DEBUG", "tenure")
     runs = []
 
     @tenure.once_per("1h")
@@ -196,6 +197,10 @@ def test_calls_around_the_edge_of_a_period_share_a_tick(set_clock: Callable[[int
         results.append(asyncio.run(job()) if job is in_asyncio else job())
     assert results == [True, False, True, False]
     assert runs == [("bill", "2026-12-27T02:00:00Z"), ("bill", "2026-12-27T03:00:00Z")]
+    assert [(line.levelname, line.message) for line in caplog.records if line.name == "tenure"] == [
+        ("DEBUG", f"Skipped the run {tick} of the key 'bill': it is recorded as done")
+        for _, tick in runs
+    ]
 
 
 def test_options_reach_the_run(

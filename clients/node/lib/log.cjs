@@ -1,6 +1,7 @@
 // Logs what would otherwise go unnoticed: long waits, losses and work that does not return.
 'use strict';
 
+const { debuglog } = require('node:util');
 const { exchange } = require('./exchange.cjs');
 const { nowMs } = require('./time.cjs');
 
@@ -9,6 +10,7 @@ const NEXT_LOG_MS = 60_000;
 
 /** @param {string} line */
 const log = (line) => console.error(`tenure: ${line}`);
+const debug = debuglog('tenure'); // silent without NODE_DEBUG=tenure
 
 /**
  * Calls `remind` after `firstMs`, and then every minute.
@@ -100,5 +102,5 @@ function logWait(subject, cause) {
 }
 
 module.exports = {
-  FIRST_LOG_MS, NEXT_LOG_MS, inspect, keyInspection, leaseInspection, log, logWait, reminder,
+  FIRST_LOG_MS, NEXT_LOG_MS, debug, inspect, keyInspection, leaseInspection, log, logWait, reminder,
 };

@@ -6,7 +6,7 @@ const { NotHeld } = require('./claim.cjs');
 const { controlPath, notGranted, retryPolicy } = require('./control.cjs');
 const { Grant, targetOf } = require('./grant.cjs');
 const { busy } = require('./lock.cjs');
-const { keyInspection, leaseInspection } = require('./log.cjs');
+const { debug, keyInspection, leaseInspection } = require('./log.cjs');
 const { Term } = require('./term.cjs');
 
 /**
@@ -86,7 +86,11 @@ async function acquireRun(run, { key, lease, lapse = false, controlSocket, timeo
 async function once(runId, work, options = {}) {
   checkArguments('once()', work, options, ['key', 'lease', 'timeoutMs', 'signal', 'lapse', 'controlSocket']);
   const { answer, grant } = await acquireRun(runId, options);
-  if (!grant) return false;
+  if (!grant) {
+    const ofKey = options.key ? ` of the key '${options.key}'` : '';
+    debug('skipped the run %s%s: it is recorded as done', runId, ofKey);
+    return false;
+  }
   const run = new Run(runId, grant, answer, options);
   try {
     refuseGenerator(await work(run));

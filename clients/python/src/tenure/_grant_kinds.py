@@ -4,7 +4,7 @@ import math
 import os
 import urllib.parse
 
-from . import NotHeld, Reader, SetupError, _check_seconds, _check_type, _limit, _now
+from . import NotHeld, Reader, SetupError, _check_seconds, _check_type, _limit, _log, _now
 from ._grant import MOST_QUERIES, Grant, Request, Response
 
 STARTS_WITHIN = 30.0  # seconds to wait for an absent sidecar, as `tenure exec` does
@@ -258,6 +258,11 @@ def run_request(
     request.lapse = "yes" if lapse else "unconfirmed"
     request.needs_query = True  # until then it may lapse
     return request
+
+
+def log_skipped(request: Request) -> None:
+    key = "" if request.run_key is None else f" of the key {request.run_key!r}"
+    _log.debug("Skipped %s%s: it is recorded as done", request.subject, key)
 
 
 def check_recorded(response: Response) -> None:

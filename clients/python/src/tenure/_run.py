@@ -18,7 +18,7 @@ from . import (
     _now,
 )
 from ._grant import FAILED, MIN_POLL_INTERVAL, Grant, Request
-from ._grant_kinds import check_recorded
+from ._grant_kinds import check_recorded, log_skipped
 from ._granted_term import GrantedTerm, acquire, send
 from ._turns import turns_for
 
@@ -92,6 +92,7 @@ class Run(GrantedTerm):
 
 def run(request: Request, work: Callable[[Run], object], stop: threading.Event | None) -> bool:
     if not (grant := acquire(request, stop)):
+        log_skipped(request)
         return False
     term = Run(grant, request, stop)
     try:

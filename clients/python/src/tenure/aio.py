@@ -28,6 +28,7 @@ from tenure._grant_kinds import (
     TermRequest,
     check_lock,
     check_recorded,
+    log_skipped,
     run_request,
 )
 
@@ -434,6 +435,7 @@ async def once(
     request = run_request(run_id, key, lease, timeout, lapse, control_socket)
     interruption = _Interruption()
     if not (grant := await _aio_grant.acquire(request)):
+        log_skipped(request)
         return False
     with contextlib.closing(grant):
         term = Run(grant, request, interruption if cancel else None)

@@ -1,5 +1,5 @@
-// Declares a job whose period is a year, and calls it for each line of input: do, run or
-// stop. The work prints its run, and fails if the next line is "fail".
+// Declares a job whose period is a year, and calls it for each line of input: do, run,
+// debug or stop. The work prints its run, and fails if the next line is "fail".
 //
 //	jobs [TIMEOUT]
 package main
@@ -10,6 +10,7 @@ import (
 	"errors"
 	"fmt"
 	"log"
+	"log/slog"
 	"os"
 	"time"
 
@@ -43,6 +44,10 @@ func main() {
 			ran, err := job.Do(context.Background())
 			busy := new(tenure.BusyError)
 			fmt.Println("ran", ran, "busy", errors.As(err, &busy), "error", err)
+		case "debug":
+			options := &slog.HandlerOptions{Level: slog.LevelDebug}
+			slog.SetDefault(slog.New(slog.NewTextHandler(os.Stdout, options)))
+			job.Run()
 		case "stop":
 			stop()
 			fallthrough

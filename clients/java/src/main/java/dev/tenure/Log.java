@@ -14,6 +14,10 @@ final class Log {
 
   private Log() {}
 
+  static void debug(String message) {
+    write(Level.DEBUG, message, null);
+  }
+
   static void warn(String message) {
     write(Level.WARNING, message, null);
   }

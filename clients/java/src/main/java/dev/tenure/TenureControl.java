@@ -74,10 +74,12 @@ public final class TenureControl {
       throws E, NotHeld, InterruptedException {
     Objects.requireNonNull(work, "work");
     GrantRequest.Result acquired = acquireRun(runId, Objects.requireNonNull(options, "options"));
+    String key = Objects.requireNonNullElse(options.key, "");
     if (acquired.grant() == null) {
+      String ofKey = key.isEmpty() ? "" : " of the key '" + key + "'";
+      Log.debug("skipped the run " + runId + ofKey + ": it is recorded as done");
       return false;
     }
-    String key = Objects.requireNonNullElse(options.key, "");
     try (Term term = new Term(acquired.grant(), acquired.claim(), Term.Use.RUN, runId, key)) {
       work.run(term);
       checkFinished(term);
