@@ -749,6 +749,7 @@ components:
         lapseMs: {type: integer, description: How long a dead holder's lock can last.}
         watched: {type: boolean, description: The holder's sidecar would see its death at once.}
         kept: {type: boolean, description: Hold-at-least is running.}
+        keptUntil: {type: string, format: date-time, description: When that hold ends.}
         provisionalMs: {type: integer, description: The rest of a hold whose work has not ended.}
         proofMs: {type: integer, description: Until there is a verdict about a silent holder or waiter.}
     Empty:

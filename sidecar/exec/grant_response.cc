@@ -5,6 +5,7 @@
 #include <nlohmann/json.hpp>
 #include <utility>
 
+#include "sidecar/base/rfc3339.h"
 #include "sidecar/base/text.h"
 #include "sidecar/http/json.h"
 #include "sidecar/status/error_json.h"
@@ -97,6 +98,10 @@ GrantResponse ReadGrantResponse(int status, std::string_view body,
   response.lapse = MsMember(document, "lapseMs");
   response.watched = FlagMember(document, "watched");
   response.kept = FlagMember(document, "kept");
+  if (const auto end =
+          ParseMicroTime(http::TextMember(document, "keptUntil"))) {
+    response.kept_until = *end;
+  }
   response.provisional = MsMember(document, "provisionalMs");
   return response;
 }

@@ -52,6 +52,7 @@ struct GrantResponse {
   std::optional<Duration> lapse;          // until a dead caller's grant ends
   bool watched = false;                   // a dead caller's grant ends at once
   bool kept = false;                      // by hold-at-least
+  std::optional<WallTime> kept_until;     // an older sidecar does not say
   // The rest of that hold, while its work has not ended and may still fail.
   std::optional<Duration> provisional;
 

@@ -6,6 +6,7 @@
 
 #include "sidecar/base/duration_text.h"
 #include "sidecar/base/exit_code.h"
+#include "sidecar/base/rfc3339.h"
 #include "sidecar/exec/run_outcome.h"
 
 namespace tenure::exec {
@@ -230,7 +231,11 @@ std::string GrantWaiter::Obstacle() const {
   if (last_->status == 0 && options_.own_sidecar) {
     return "its own sidecar was still starting";
   }
-  if (Busy() && last_->kept) return "kept by --hold-at-least";
+  if (Busy() && last_->kept) {
+    const std::optional<WallTime>& end = last_->kept_until;
+    return "kept by --hold-at-least" +
+           (end ? " until " + FormatSecondsTime(*end) : "");
+  }
   if (Busy() && !last_->holder.empty()) return "held by " + last_->holder;
   return last_->error;
 }

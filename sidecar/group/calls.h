@@ -73,8 +73,8 @@ struct ListedRecord {
 // Who has a lock that is busy.
 struct Blocker {
   std::string holder;
-  std::optional<Duration> silent;  // since it was seen to renew
-  bool kept = false;               // by hold-at-least
+  std::optional<Duration> silent;      // since it was seen to renew
+  std::optional<WallTime> kept_until;  // by hold-at-least, on our clock
   Duration lapse{0};        // of a grant whose application has died; 0: unknown
   bool own_caller = false;  // `silent` is that of a caller of this sidecar
   // Why the record is no sign of work or of a hold; empty if it is.

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "sidecar/authority/lease_record.h"
+#include "sidecar/base/rfc3339.h"
 #include "sidecar/group/grants.h"
 
 namespace tenure::group {
@@ -22,7 +23,10 @@ std::string BusyText(const Grant& grant, const Blocker& blocker,
            " shards; a new count starts when all its workers have stopped";
   }
   const std::string pod(PodOf(blocker.holder));
-  if (blocker.kept) return "the lock is kept by hold-at-least for " + pod;
+  if (blocker.kept_until) {
+    return "the lock is kept by hold-at-least for " + pod + " until " +
+           FormatSecondsTime(*blocker.kept_until);
+  }
   return pod.empty() ? "the lock is busy" : "the lock is held by " + pod;
 }
 
@@ -40,7 +44,11 @@ void Grants::Fail(std::uint64_t call, Outcome outcome, std::string error,
 Blocker Grants::BlockerOf(const Entry& entry) const {
   Blocker blocker;
   const Duration hold_left = view_->HoldLeft(entry);
-  blocker.kept = hold_left > Duration{0};
+  if (hold_left > Duration{0}) {
+    blocker.kept_until =
+        WallTime{context_->moment.wall.since_epoch +
+                 std::chrono::ceil<std::chrono::microseconds>(hold_left)};
+  }
   if (entry.owner == nullptr) {
     blocker.doubt = "its record cannot be decoded; delete that Lease";
     return blocker;
@@ -52,7 +60,7 @@ Blocker Grants::BlockerOf(const Entry& entry) const {
   if (owner.renewed) blocker.silent = context_->now - owner.unchanged_since;
   if (entry.terminating) {
     blocker.doubt = "a finalizer blocks the deletion of its record; remove it";
-  } else if (blocker.kept) {
+  } else if (blocker.kept_until) {
     if (!entry.ended && view_->IsLive(owner)) blocker.provisional = hold_left;
   } else if (entry.ended) {
     blocker.doubt = "its hold is over, and its record is not deleted yet";

@@ -81,7 +81,7 @@ Time Records::TendOwn(const std::string& name, Slot* slot) {
   if (Grant* const first = grants_->FirstWaiter(name)) {
     Blocker blocker;
     blocker.holder = context_->options.identity;
-    blocker.kept = true;
+    blocker.kept_until = KeptUntil(own);
     Block(first, blocker);
   }
   return context_->now +

@@ -69,7 +69,10 @@ GrantReply ErrorOf(const group::Reply& said) {
   }
   if (blocker.lapse > Duration{0}) more["lapseMs"] = WholeMs(blocker.lapse);
   if (blocker.watched) more["watched"] = true;
-  if (blocker.kept) more["kept"] = true;
+  if (blocker.kept_until) {
+    more["kept"] = true;
+    more["keptUntil"] = FormatSecondsTime(*blocker.kept_until);
+  }
   if (blocker.provisional > Duration{0}) {
     more["provisionalMs"] = WholeMs(blocker.provisional);
   }

@@ -100,7 +100,7 @@ TEST(GroupGrants, HoldAtLeastOutlastsThePodAndThenEnds) {
   first->Terminate();
   const group::Reply busy = scene.Call(second, Verb::kLock, "a", 59s);
   EXPECT_EQ(busy.outcome, Outcome::kBusy);
-  EXPECT_TRUE(busy.blocker.kept);
+  EXPECT_TRUE(busy.blocker.kept_until);
   EXPECT_EQ(scene.Call(second, Verb::kLock, "a", 2s).outcome, Outcome::kOk);
 }
 

@@ -2,6 +2,7 @@
 
 # ruff: noqa: F811
 
+import datetime
 import signal
 
 import pytest
@@ -140,7 +141,9 @@ def test_hold_at_least_outlasts_the_command_and_its_pod(member, gated):
     assert one.wait() == 0
     late = gated(two, "echo", "ran", flags=[*LOCK, "--skip-if-held"])
     assert (late.wait(), late.stdout) == (0, "")
-    assert "--hold-at-least" in late.said[-1]
+    _, _, end = late.said[-1].partition("is kept by --hold-at-least until ")
+    left = datetime.datetime.fromisoformat(end) - datetime.datetime.now(datetime.UTC)
+    assert left.days == 365
 
 
 HOLD = ["--hold-at-least", "1h", "--skip-if-held"]

@@ -328,7 +328,7 @@ TEST(S18Records, HoldAtLeastOutlastsItsMember) {
   Object record = LeaseOf("g.lock.a", "x");
   record.keep_until = WallTime{scene.now.wall.since_epoch + 40s};
   scene.Put(record);
-  EXPECT_TRUE(scene.Lock("1", "a").value().blocker.kept);
+  EXPECT_TRUE(scene.Lock("1", "a").value().blocker.kept_until);
   EXPECT_EQ(scene.RunUntilSent("delete g.lock.a"), 40s);
 }
 

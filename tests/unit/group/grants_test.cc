@@ -30,7 +30,7 @@ TEST_F(BusyLock, ATryAsksTheServerAndNamesTheHolder) {
   EXPECT_EQ(reply.error, "the lock is held by x");
   EXPECT_EQ(reply.blocker.silent, 1s);
   EXPECT_EQ(reply.blocker.lapse, kW);
-  EXPECT_FALSE(reply.blocker.kept || reply.blocker.own_caller);
+  EXPECT_FALSE(reply.blocker.kept_until || reply.blocker.own_caller);
   EXPECT_THAT(TakeSent(), ElementsAre("read g.lock.a", "read g.lock.a"));
   EXPECT_EQ(stats().busy, 2);
 }
@@ -273,12 +273,12 @@ TEST(Waiting, AConflictThatTheViewDoesNotExplainIsRead) {
   scene.Put(record);
   const Reply reply = scene.Lock("1", "a").value();
   EXPECT_EQ(reply.blocker.holder, "x");
-  EXPECT_FALSE(reply.blocker.kept);
+  EXPECT_FALSE(reply.blocker.kept_until);
   EXPECT_THAT(scene.TakeSent(),
               ElementsAre("create g.lock.a", "read g.lock.a"));
   record.keep_until = WallTime{scene.now.wall.since_epoch + 1s};
   scene.Put(record);
-  EXPECT_TRUE(scene.Lock("2", "a").value().blocker.kept);
+  EXPECT_TRUE(scene.Lock("2", "a").value().blocker.kept_until);
 }
 
 TEST(Waiting, ALockThatIsFreedDuringTheReadIsTriedAtOnce) {

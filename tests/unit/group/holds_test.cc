@@ -140,7 +140,7 @@ TEST_F(S20Hold, AtMostOutlastsTheGrantUntilItsCallerUnlocks) {
   BeginNewTerm();
   Pass(30s);
   EXPECT_FALSE(Stored().ended);
-  EXPECT_TRUE(Lock("2", "a").value().blocker.kept);
+  EXPECT_TRUE(Lock("2", "a").value().blocker.kept_until);
   Give(Drain{});
   EXPECT_TRUE(member.Drained());
   Unlock("1");
@@ -210,7 +210,7 @@ TEST_F(S20Hold, AHolderWhoseRecordIsGoneStillExcludesItsOwnPod) {
 TEST_F(S20Hold, AnotherMembersEndedRecordIsDeletedWithinATry) {
   AddMember("x");
   PutEnded(1s);
-  EXPECT_TRUE(Lock("1", "a").value().blocker.kept);
+  EXPECT_TRUE(Lock("1", "a").value().blocker.kept_until);
   Pass(1s);
   TakeSent();
   Withhold("delete");
@@ -256,7 +256,7 @@ TEST_F(S20Hold, IsJudgedByItsOwnersClockIfThatIsSeenToBeSlower) {
   Put(lease);
   Put(lease);
   PutEnded(-170s);
-  EXPECT_TRUE(Lock("1", "a").value().blocker.kept);
+  EXPECT_TRUE(Lock("1", "a").value().blocker.kept_until);
   Lock("2", "a", kForever);
   EXPECT_EQ(RunUntilSent("delete g.lock.a"), 10s);
 }

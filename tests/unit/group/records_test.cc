@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "sidecar/authority/generation.h"
+#include "sidecar/base/rfc3339.h"
 #include "tests/unit/group/member_scene.h"
 
 namespace tenure::group {
@@ -344,8 +345,9 @@ TEST(HoldAtLeast, KeepsTheRecordAfterTheUnlock) {
   scene.Lock("1", "a", 0s, 25s);
   EXPECT_EQ(scene.Unlock("1").value().outcome, Outcome::kOk);
   const Reply busy = scene.Lock("2", "a").value();
-  EXPECT_TRUE(busy.blocker.kept);
-  EXPECT_EQ(busy.error, "the lock is kept by hold-at-least for me");
+  EXPECT_EQ(busy.blocker.kept_until, scene.WallIn(25s));
+  EXPECT_EQ(busy.error, "the lock is kept by hold-at-least for me until " +
+                            FormatSecondsTime(scene.WallIn(25s)));
   scene.Give(Drain{});
   EXPECT_TRUE(scene.member.Drained());
   EXPECT_EQ(scene.RunUntilSent("delete g.lock.a"), 25s);

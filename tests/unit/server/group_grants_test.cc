@@ -226,11 +226,12 @@ TEST(GroupRoutes, ABusyLockSaysWhatIsKnownOfItsHolder) {
     GrantScene scene(InGroup());
     const GrantCaller& caller = scene.Ask("lock?key=a");
     group::Reply busy = Refused(GroupOutcome::kBusy);
-    busy.blocker = {"pod", seconds(2), true, seconds(15), own, ""};
+    busy.blocker = {"pod", seconds(2), WallTime{}, seconds(15), own, ""};
     scene.GroupReplies(busy);
     nlohmann::json expected = nlohmann::json::parse(R"({
         "error": "why", "reason": "busy", "holder": "pod", "kept": true,
-        "holderSilentMs": 2000, "lapseMs": 15000})");
+        "keptUntil": "1970-01-01T00:00:00Z", "holderSilentMs": 2000,
+        "lapseMs": 15000})");
     if (own) expected["callerSilentMs"] = 2000;
     EXPECT_EQ(caller.body, expected);
   }
