@@ -14,6 +14,10 @@
 
 namespace tenure::cli {
 
+// Follows the message that nothing was found.
+inline constexpr char kEmbeddedNotListed[] =
+    "a sidecar with --embedded is not listed, but one on `tenure dev` is";
+
 struct ListedGroup {
   std::string name_space;
   std::string name;

@@ -65,7 +65,8 @@ int RunLocks(const config::VerbCall& call) {
                          (group->empty() ? "a group" : "group " + *group) +
                          (all ? " in any namespace"
                               : " in namespace " + desk->name_space() +
-                                    "; -A lists all namespaces"));
+                                    "; -A lists all namespaces") +
+                         "; " + kEmbeddedNotListed);
   } else {
     std::fputs(LockTables(*groups, all, now).c_str(), stdout);
     std::fflush(stdout);

@@ -181,7 +181,8 @@ int RunByKey(const KeyChoice& choice, const std::vector<std::string>& words,
         store.List(choice.key, os::ReadClocks().wall);
     if (runs) {
       return Print(*runs, request,
-                   "group " + desk->name_space() + "/" + choice.group);
+                   "group " + desk->name_space() + "/" + choice.group + "; " +
+                       kEmbeddedNotListed);
     }
     return config::Refuse(runs.error().message, CodeForError(runs.error()));
   }

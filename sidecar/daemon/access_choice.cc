@@ -107,8 +107,7 @@ Result<OpenedAccess> OpenCluster(const Settings& settings, Caller caller,
     auto read = access::OpenKubeconfig(RequestFor(settings, caller, in_pod));
     if (!read && settings.kubeconfig.empty() && !in_pod) {
       read.error().message += ", or run in a pod with a service account";
-      if (caller == Caller::kSubcommand &&
-          read.error().code == ErrorCode::kNotFound) {
+      if (caller == Caller::kSubcommand) {
         read.error().message +=
             ". Without a cluster, use `tenure dev --kubeconfig-out FILE` "
             "instead of --embedded, and pass --kubeconfig FILE";

@@ -175,6 +175,7 @@ def test_keys_are_exact_and_steer_no_terminal(dev: DevServer) -> None:
 def test_groups_and_namespaces_are_selected(dev: DevServer) -> None:
     empty = locks(dev, "--group", "shop")
     assert (empty.returncode, empty.stdout) == (0, "") and "no member of group shop" in empty.stderr
+    assert "--embedded" in empty.stderr
     assert document(dev) == []
     for number in range(230):  # several pages
         store(dev, f"shop.lock.{digest(str(number))}", "a", key=str(number))

@@ -46,6 +46,7 @@ def lease_of(key: str) -> str:
 
 def test_runs_are_listed_newest_first(dev: DevServer, pod: Sidecar) -> None:
     assert listed(dev) == [] and "no run is recorded in group default/shop" in runs(dev).stderr
+    assert "--embedded" in runs(dev).stderr
     odd = "a b\x1b[2J\x9b"
     once(pod, "export", "monday")
     once(pod, odd, "monday", code=3)

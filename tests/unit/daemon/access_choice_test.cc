@@ -102,11 +102,13 @@ TEST(OpenAccess, WithoutAKubeconfigEveryWayIsTold) {
 }
 
 TEST(OpenAccess, ASubcommandWithoutAKubeconfigIsPointedToTheDevServer) {
-  ASSERT_EQ(setenv("KUBECONFIG", "/nonexistent/config", 1), 0);
-  const auto opened = OpenAccess({}, {}, {}, Caller::kSubcommand);
-  ASSERT_FALSE(opened.has_value());
-  EXPECT_THAT(opened.error().message,
-              testing::HasSubstr("tenure dev --kubeconfig-out"));
+  for (const char* const file : {"/nonexistent/config", "/dev/null"}) {
+    ASSERT_EQ(setenv("KUBECONFIG", file, 1), 0);
+    const auto opened = OpenAccess({}, {}, {}, Caller::kSubcommand);
+    ASSERT_FALSE(opened.has_value());
+    EXPECT_THAT(opened.error().message,
+                testing::HasSubstr("tenure dev --kubeconfig-out"));
+  }
 }
 
 }  // namespace
