@@ -97,7 +97,10 @@ std::expected<ParsedFlags, int> TakeFlags(const VerbCall& call,
   flags.push_back(FlagSpec{"help", 'h', "", "", ""});
   Result<ParsedFlags> parsed = ParseFlags(flags, call.arguments);
   if (!parsed) {
-    PrintProblem(parsed.error().message);
+    const std::string& why = parsed.error().message;
+    const bool lacks_remedy =
+        why.starts_with("unknown flag") && !why.contains(';');
+    PrintProblem(lacks_remedy ? why + "; usage: tenure " + help().usage : why);
     return std::unexpected(kExitUsage);
   }
   if (const std::string wrong = WrongSwitch(flags, *parsed); !wrong.empty()) {

@@ -106,6 +106,9 @@ TEST(Verbs, ACommandWithoutItsMarkIsToldWhereTheMarkStands) {
   }
   EXPECT_EQ(RunTenure({"exec", "--leese", "a"}).err,
             "tenure: unknown flag --leese; did you mean --lease?\n");
+  EXPECT_EQ(
+      RunTenure({"inject", "-f", "a.yaml"}).err,
+      "tenure: unknown flag -f; usage: tenure inject [FLAGS] [FILE...]\n");
 }
 
 TEST(Verbs, AnArgumentTooManyIsToldWithTheUsage) {
