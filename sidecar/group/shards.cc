@@ -127,6 +127,12 @@ Time Shards::Balance(Grant* worker) {
   const std::vector<int> owners = ReadOwners(*worker, self);
   const Time health_due = PublishFailing(owners, self);
   const ShardPlan plan = PlanShards(owners, failing_, self);
+  const bool spare = plan.quota == 0 && workers_.size() > owners.size();
+  if (!std::exchange(spare_, spare) && spare) {
+    context_->out.notices.push_back({false, "Standing by without a shard",
+                                     worker->name,
+                                     "the group has more workers than shards"});
+  }
   for (const std::int32_t number : plan.give) {
     grants_->Drain(grants_->Find(worker->shards.at(number)));
   }

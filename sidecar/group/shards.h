@@ -63,6 +63,7 @@ class Shards {
   std::vector<Shard> shards_;
   ShardHealth health_;
   std::int32_t health_for_ = 0;  // a count of shards
+  bool spare_ = false;           // there are too few shards for this worker
 };
 
 }  // namespace tenure::group

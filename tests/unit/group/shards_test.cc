@@ -220,6 +220,19 @@ TEST(Balancing, AShardDealtToASilentWorkerIsTakenAfterTwoSeconds) {
   EXPECT_EQ(scene.RunUntilSent("create g.shard.1"), 2s);
 }
 
+TEST(Balancing, ASpareWorkerSaysOnceWhyItHasNoShard) {
+  MemberScene scene;
+  AddWorker(&scene, "x", 1);
+  scene.Put(LeaseOf("g.shard.0", "x", 1));
+  scene.TakeNotices();
+  scene.Join("w", 1);
+  Work(&scene, 2s);
+  AddWorker(&scene, "y", 1);
+  Work(&scene, 2s);
+  EXPECT_THAT(Numbers(&scene), IsEmpty());
+  EXPECT_THAT(scene.TakeNotices(), ElementsAre("Standing by without a shard"));
+}
+
 TEST(Balancing, AShardThatIsFreeAgainIsLeftToItsWorkerAgain) {
   MemberScene scene;
   AddWorker(&scene, "x", 2);
