@@ -6,6 +6,7 @@ Object.assign(require('./lib/builtins.cjs'), {
   http: require('node:http'),
   net: require('node:net'),
   timers: require('node:timers/promises'),
+  util: require('node:util'),
   workers: require('node:worker_threads'),
 });
 

@@ -8,6 +8,7 @@
  * @property {typeof import('node:http')} http
  * @property {typeof import('node:net')} net
  * @property {typeof import('node:timers/promises')} timers
+ * @property {typeof import('node:util')} util
  * @property {typeof import('node:worker_threads')} workers
  */
 

@@ -1,7 +1,7 @@
 // Logs what would otherwise go unnoticed: long waits, losses and work that does not return.
 'use strict';
 
-const { debuglog } = require('node:util');
+const builtins = require('./builtins.cjs');
 const { exchange } = require('./exchange.cjs');
 const { nowMs } = require('./time.cjs');
 
@@ -10,7 +10,8 @@ const NEXT_LOG_MS = 60_000;
 
 /** @param {string} line */
 const log = (line) => console.error(`tenure: ${line}`);
-const debug = debuglog('tenure'); // silent without NODE_DEBUG=tenure
+/** @param {string} line shown only with NODE_DEBUG=tenure */
+const debug = (line) => builtins.util.debuglog('tenure')('%s', line);
 
 /**
  * Calls `remind` after `firstMs`, and then every minute.

@@ -88,7 +88,7 @@ async function once(runId, work, options = {}) {
   const { answer, grant } = await acquireRun(runId, options);
   if (!grant) {
     const ofKey = options.key ? ` of the key '${options.key}'` : '';
-    debug('skipped the run %s%s: it is recorded as done', runId, ofKey);
+    debug(`skipped the run ${runId}${ofKey}: it is recorded as done`);
     return false;
   }
   const run = new Run(runId, grant, answer, options);
