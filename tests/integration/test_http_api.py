@@ -146,7 +146,8 @@ def use_a_group(asking, member, other):
     assert asking.post(member, "/v1/lock", "?key=a").status == 409
     kept = asking.post(member, "/v1/lock", "?key=b&holdAtLeast=1h&wait=forever").json()["grant"]
     asking.post(member, "/v1/unlock", f"?grant={kept}")
-    assert asking.post(member, "/v1/lock", "?key=b").json().keys() >= {"kept", "keptUntil"}
+    refusal = asking.post(member, "/v1/lock", "?key=b").json()
+    assert refusal["kept"] and refusal["keptUntil"]
     eventually(lambda: other.certainty() != "unreachable")
     assert asking.post(other, "/v1/lock", "?key=a&wait=1s").json()["provisionalMs"]
     with Connection(member.control_socket) as bound:
