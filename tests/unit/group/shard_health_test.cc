@@ -111,6 +111,15 @@ TEST_F(FailingShard, DrainsForAnotherWorkerAndIsAvoidedForLongerEachTime) {
   }
 }
 
+TEST_F(FailingShard, AWorkerThatGaveEveryShardAwayIsNotCalledSpare) {
+  OtherWorker({});
+  for (const std::int32_t number : {0, 1, 2, 3}) FailThrice(number);
+  for (const std::int32_t number : {0, 1, 2, 3}) GiveAway(number);
+  Work(this, 2s);
+  EXPECT_THAT(ShardsOf(this), IsEmpty());
+  EXPECT_THAT(TakeNotices(), testing::Each("warning: A shard keeps failing"));
+}
+
 TEST_F(FailingShard, StaysIfItFailsAtEveryWorker) {
   OtherWorker({1, 9});
   FailThrice(1);
