@@ -45,6 +45,7 @@ SAMPLES = {
         "client_locks::a_lock_excludes_other_pods_and_processes_until_it_is_left",
         "client_locks::the_lock_of_a_killed_process_is_freed",
         "client_native::a_wrong_call_fails_before_any_request",
+        "client_node::a_bundled_program_gets_its_generation[esm]",
         "client_node::an_abort_ends_the_term",
         "client_node::require_and_import_give_the_same_objects",
         "client_node_fenced::a_session_that_a_successor_terminates_*[Pool-*]",
