@@ -131,8 +131,8 @@ func attempt(ctx context.Context, address string, wanted demand, wait time.Durat
 		g.dropPermit()
 	})
 	claim := got.claim
-	// After a stall, and to confirm a run.
-	if claim.generation != 0 && (claim.Left() == 0 || wanted.run != "") {
+	// Confirms a run, and a grant that a stall has left too little time for its first poll.
+	if claim.generation != 0 && (claim.Left() < answerWithin || wanted.run != "") {
 		claim = g.query()
 	}
 	hasHold := wanted.hold != 0

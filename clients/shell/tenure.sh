@@ -547,7 +547,8 @@ _tenure_acquire() {
 _tenure_accept() {
   _tenure_grantor=$1 _tenure_grant=$(_tenure_text grant "$_tenure_answer")
   case $_tenure_grant in '' | *[!a-z0-9-]*) _tenure_grant='' && return 1 ;; esac
-  _tenure_read_grant || _tenure_ask_grant || {
+  # A stall can leave too little time for the first poll.
+  { _tenure_read_grant && [ "$_tenure_until" -ge $((_tenure_at + 100)) ]; } || _tenure_ask_grant || {
     _tenure_unlock 1
     _tenure_reason=granted
     return 1

@@ -40,6 +40,17 @@ def test_a_grant_that_expired_on_its_way_keeps_no_hold(false: Any, caller: Start
     assert ENDS_THE_HOLD in false.targets
 
 
+@ALL
+def test_a_grant_that_is_about_to_expire_is_queried_before_the_work_begins(
+    false: Any, caller: Start
+) -> None:
+    """A slow process would otherwise lose its lock before its first query is answered."""
+    false.routes[b"/v1/lock"] = says.bound(says.granted(left=900))
+    false.act = says.whole(says.denied(409, "lost"))
+    assert caller(false.address).say("lock a 0 60").startswith("not held")
+    assert ENDS_THE_HOLD in false.targets  # only a lock that the program never got ends its hold
+
+
 @pytest.mark.thorough
 @pytest.mark.parametrize("language", [each for each in WITH_LOCKS if each != "shell"])
 def test_a_grant_that_crosses_the_timeout_keeps_no_hold(false: Any, caller: Start) -> None:

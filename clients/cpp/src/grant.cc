@@ -220,8 +220,9 @@ Grant::Result Grant::Attempt(Waiter& waiter, BootTime wait) {
   grant->subject_ = demand.Subject();
   grant->bound_ = std::move(reply.connection);
   Claim claim = std::move(reply.claim);
-  // After a stall, and to confirm a run.
-  if (claim.generation_ != 0 && (run || !claim.Generation()))
+  // Confirms a run, and a grant that a stall has left too little time for its
+  // first poll.
+  if (claim.generation_ != 0 && (run || claim.Left() < kAnswerWithin))
     claim = grant->Query();
   if (claim.Generation()) return {std::move(grant), std::move(claim), {}};
   if (demand.hold.count() != 0) grant->Abandon(std::move(reply.partial));

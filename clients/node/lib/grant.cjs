@@ -144,8 +144,9 @@ class Grant {
     const reply = await exchange(address, `POST ${target}&wait=${wait}`, verdictMs, signal, headers);
     let answer = answerOf(reply, askedMs, kind);
     const grant = new Grant(address, kind, answer.grant ?? '', reply.socket);
-    // Also after a stall.
-    if (answer.generation && (run || msLeft(answer) === 0)) answer = await grant.query();
+    // Confirms a run, and a grant that a stall has left too little time for its first poll.
+    const expiresSoon = msLeft(answer) < ANSWER_WITHIN_MS;
+    if (answer.generation && (run || expiresSoon)) answer = await grant.query();
     if (msLeft(answer) > 0 && !signal?.aborted) return { answer, grant };
     // The caller never got this lock, so its hold must not make a later try skip.
     const id = target.includes('&holdAtLeast=') && (await hangUp(reply));

@@ -128,7 +128,7 @@ async def acquire(request: Request) -> Grant | None:
             if len(grant.siblings) <= request.most_grants:
                 response = await _attempt(request, grant)
             if grant.accept(response, asked):
-                if request.needs_query or not grant.claim.seconds_left():  # as after a stall
+                if request.needs_query or grant.expires_soon():
                     grant.claim = await query(grant)
                 if grant.claim.seconds_left():
                     cleanup.pop_all()

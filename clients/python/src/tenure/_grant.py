@@ -124,6 +124,10 @@ class Grant(_Source):
         self.connection.setblocking(False)
         return True
 
+    def expires_soon(self) -> bool:
+        """Whether its first response leaves too little time for a query, as after a stall."""
+        return self.claim.seconds_left() < ANSWER_WITHIN
+
     def hang_up(self) -> None:
         """Withdraws the request. A response that is on its way can still be read."""
         with contextlib.suppress(OSError):

@@ -127,7 +127,7 @@ def acquire(request: Request, stop: threading.Event | None) -> Grant | None:
             if stop and stop.is_set():
                 break
             if grant.accept(response, asked):
-                if request.needs_query or not grant.claim.seconds_left():  # as after a stall
+                if request.needs_query or grant.expires_soon():
                     grant.claim = grant._ask()
                 if grant.claim.seconds_left():
                     cleanup.pop_all()

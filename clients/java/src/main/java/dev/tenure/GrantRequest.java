@@ -136,8 +136,8 @@ final class GrantRequest {
             lapse == Lapse.YES ? "Tenure-Lapse: yes\r\n" : "Tenure-Lapse: unconfirmed\r\n");
     Grant grant = new Grant(sidecar, subject, bound);
     Claim claim = bound.claim;
-    // The first query confirms a run. Any other grant needs it only after a stall.
-    if (claim.generation != 0 && (isRun || claim.msLeft() == 0)) {
+    // Confirms a run, and a grant that a stall has left too little time for its first poll.
+    if (claim.generation != 0 && (isRun || claim.msLeft() < Sidecar.ANSWER_WITHIN_MS)) {
       claim = grant.query();
     }
     boolean hasHold = target.contains("&holdAt");
