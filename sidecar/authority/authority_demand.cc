@@ -128,22 +128,38 @@ bool LeaseAuthority::State::NotesAreSlow() const {
   return check_took_ > half / 8;
 }
 
-// Whether a note is safe to send now. The Lease shows only the holder's
+// Whether the holder can afford a conflict. The Lease shows only the holder's
 // duration; its renew deadline is usually two thirds of that. A holder that has
 // been idle for as long has no work to lose, and releases instead of retrying.
-bool LeaseAuthority::State::NoteFits(const Instant& now) const {
+bool LeaseAuthority::State::NoteIsSafe(const Instant& now) const {
   const Duration duration =
       std::chrono::seconds(seen_.record().duration_seconds.value_or(0));
   const Duration deadline =
       std::min(options_.times.renew_deadline, duration * 2 / 3);
   const bool idle = demand_.HolderIdleFor(seen_.record(), now) >= deadline;
-  if (idle ? check_took_ > deadline / 2
-           : TooSlowForRequests(check_took_, deadline)) {
-    return false;
-  }
+  return idle ? check_took_ <= deadline / 2
+              : !TooSlowForRequests(check_took_, deadline);
+}
+
+bool LeaseAuthority::State::NoteFits(const Instant& now) const {
+  if (!NoteIsSafe(now)) return false;
   // A slow note succeeds only if we send it before the holder's next renewal.
   return !NotesAreSlow() ||
          LongestElapsed(seen_.holder_alive_at(), now) < check_took_ / 8;
+}
+
+// How long the standby postpones its read, to be free for a slow note when the
+// next renewal arrives. Slow renewals look overdue, and only one request can be
+// in flight. A holder's gap makes a period of up to 1.5 round trips.
+Duration LeaseAuthority::State::AwaitsRenewalFor(const Instant& now) const {
+  if (!NotesAreSlow() || !NoteIsSafe(now) ||
+      !demand_.Replaces(OwnRequest(now), seen_.record())) {
+    return Duration{0};
+  }
+  const Duration period =
+      std::max(options_.times.renew_interval, check_took_ / 2 * 3);
+  return period + check_took_ / 8 -
+         LongestElapsed(seen_.holder_alive_at(), now);
 }
 
 // Slow renewals run back to back, so no standby's note fits between them. A

@@ -56,6 +56,7 @@ NextRequest LeaseAuthority::State::Next(const Instant& now) const {
   Duration look_in = watch_.LookIn(
       now, record_heard_, interval,
       std::chrono::seconds(options_.times.lease_duration_seconds) - interval);
+  look_in = std::max(look_in, AwaitsRenewalFor(now));
   // Poll a Lease without a holder: no missing renewal would reveal a mute
   // watch, and our wait for a new holder starts only when we see it.
   if (seen_.record().holder.empty() && acquire.in > Duration{0} &&

@@ -107,7 +107,9 @@ class LeaseAuthority::State {
   NextRequest NextNote(const Instant& now) const;
   std::string OwnRequest(const Instant& now) const;
   bool NotesAreSlow() const;
+  bool NoteIsSafe(const Instant& now) const;
   bool NoteFits(const Instant& now) const;
+  Duration AwaitsRenewalFor(const Instant& now) const;
   Duration NextRenewal();
   Duration LimitFor(RequestKind kind) const;
   Duration LongestWrite() const;

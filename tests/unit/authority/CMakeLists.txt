@@ -9,7 +9,7 @@ tenure_test(authority_test
           lease_authority_outcome_test.cc
           lease_authority_pacing_test.cc lease_authority_pause_test.cc
           lease_authority_refusals_test.cc
-          lease_authority_run_test.cc
+          lease_authority_run_test.cc lease_authority_slow_notes_test.cc
           lease_authority_spacing_test.cc lease_authority_suspension_test.cc
           lease_record_test.cc lease_set_test.cc observation_test.cc output_test.cc
           renewal_schedule_test.cc run_id_test.cc watch_health_test.cc

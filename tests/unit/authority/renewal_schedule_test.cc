@@ -78,6 +78,11 @@ TEST(RenewalSchedule, ImpossibleSetsAreRefusedWithTheArithmetic) {
   times.renew_deadline = milliseconds(14'850);
   EXPECT_THAT(Refusal(times).message, testing::HasSubstr("14.85s"));
   times = {};
+  times.min_try_limit = milliseconds(1);
+  EXPECT_THAT(
+      Refusal(times).message,
+      testing::HasSubstr("2s + 3 x (try 50ms + spacing 500ms) = 3.65s"));
+  times = {};
   times.lease_duration_seconds = 1;  // would read as the release form
   EXPECT_THAT(Refusal(times).message, testing::HasSubstr("released"));
 }
