@@ -142,9 +142,9 @@ Duration LeaseAuthority::State::AcquirableIn(const Instant& now) const {
   // process (a copy of it shares the name), and no work of ours can run.
   const bool ours = seen_.record().holder == options_.identity &&
                     IsOwnMark(seen_.record().write) && work_.running() == 0;
-  const Duration free_in =
-      ours ? Duration{0}
-           : seen_.FreeIn(now, demand_.AcquireDelay(seen_.record(), now));
+  const Duration delay =
+      demand_.AcquireDelay(seen_.record(), schedule_.RoundTripLast(), now);
+  const Duration free_in = ours ? Duration{0} : seen_.FreeIn(now, delay);
   return std::max({free_in, demand_.OthersTurnEndsIn(now),
                    stand_back_.Remaining(now), write_after_.Remaining(now)});
 }

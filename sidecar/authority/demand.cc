@@ -209,7 +209,7 @@ Duration Demand::HolderIdleFor(const LeaseRecord& record,
              : Duration{0};
 }
 
-Duration Demand::AcquireDelay(const LeaseRecord& record,
+Duration Demand::AcquireDelay(const LeaseRecord& record, Duration round_trip,
                               const Instant& now) const {
   const std::string_view chosen = HandedTo(record).value_or("");
   // A hand-over applies only after a release, not if the holder died.
@@ -219,7 +219,9 @@ Duration Demand::AcquireDelay(const LeaseRecord& record,
   // Between two polls, only another pod's request is a reason to wait: a tick
   // that falls into the delay runs nowhere.
   const bool requested = !record.wanted.empty() && !IsSeldom(record.wanted);
-  return Needed(now) || (polled_ && !requested) ? Duration{0} : kCourtesy;
+  if (Needed(now) || (polled_ && !requested)) return Duration{0};
+  // The pod that requested it may first have to finish a slow read.
+  return requested ? std::max(kCourtesy, round_trip / 2 * 3) : kCourtesy;
 }
 
 }  // namespace tenure

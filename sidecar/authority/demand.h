@@ -97,7 +97,8 @@ class Demand {
   // For how long the holder on `record` has reported that nothing uses it.
   Duration HolderIdleFor(const LeaseRecord& record, const Instant& now) const;
   // Rule 6: how long this pod leaves a free lease to others.
-  Duration AcquireDelay(const LeaseRecord& record, const Instant& now) const;
+  Duration AcquireDelay(const LeaseRecord& record, Duration round_trip,
+                        const Instant& now) const;
   // After an outage of the API server (`silent`) or of its writes, a holder
   // that ran a command goes first: it may have a completed run to record.
   bool WaitsForHolder(const LeaseRecord& record, bool silent) const;

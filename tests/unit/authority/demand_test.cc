@@ -43,7 +43,9 @@ class DemandRule : public testing::Test {
   }
   std::string Requested() const { return demand_.RequestFor(record_, Now()); }
   Duration GivesWayIn() const { return demand_.GivesWayIn(record_, Now()); }
-  Duration AcquireDelay() const { return demand_.AcquireDelay(record_, Now()); }
+  Duration AcquireDelay() const {
+    return demand_.AcquireDelay(record_, Duration{0}, Now());
+  }
 
   Demand demand_{Yielding()};
   Moment now_;

@@ -88,8 +88,8 @@ Duration ReadsAfter(Duration call, Activity activity, Duration suspended = {}) {
   standby.Pass(call - milliseconds(500));
   standby.SeeRenewal();
   const Duration renewed = standby.now.instant.boot;
-  standby.now.instant.boot += suspended;
   standby.Deliver(milliseconds(500));
+  standby.now.instant.boot += suspended;
   standby.Run(seconds(10));
   EXPECT_EQ(standby.InFlight(), RequestKind::kRead);
   return standby.now.instant.boot - renewed;
@@ -115,6 +115,43 @@ TEST(SlowNotes, AreThoseThatTakeMoreThanAboutASixteenthOfTheDuration) {
     standby.RunReading(seconds(1));
     EXPECT_EQ(standby.InFlight() == RequestKind::kWant, took == bound);
   }
+}
+
+TEST(SlowNotes, AreNotSentLongAfterARenewal) {
+  for (const Duration suspended : {milliseconds(124), milliseconds(125)}) {
+    SlowStandby standby(seconds(1), Activity::kIdle);
+    standby.StartDryRun();
+    standby.Deliver(seconds(1));
+    standby.Run(seconds(3));
+    ASSERT_EQ(standby.InFlight(), RequestKind::kRead);
+    standby.SeeRenewal();
+    standby.now.instant.boot += suspended;
+    standby.Deliver(Duration{0});
+    EXPECT_EQ(standby.InFlight() == RequestKind::kWant,
+              suspended < milliseconds(125));
+  }
+}
+
+TEST(SlowNotes, LetTheirSenderFinishAReadBeforeAnIdlePodTakesTheLease) {
+  const auto waits = [](const char* wanted, Duration read) {
+    AuthorityBench idle(Yielding());
+    LeaseRecord released = AuthorityBench::Free();
+    released.wanted = wanted;
+    idle.server.CreateByHand(released);
+    idle.Step(Tick{});
+    idle.Deliver(read);
+    const Duration free_since = idle.now.instant.boot;
+    idle.Run(seconds(5));
+    while (idle.InFlight() == RequestKind::kRead) {
+      idle.Deliver(read);
+      idle.Run(seconds(5));
+    }
+    EXPECT_EQ(idle.InFlight(), RequestKind::kAcquire);
+    return idle.now.instant.boot - free_since;
+  };
+  EXPECT_EQ(waits("pod_uid_3", milliseconds(100)), seconds(1));
+  EXPECT_GE(waits("pod_uid_3", seconds(2)), seconds(3));
+  EXPECT_EQ(waits("", seconds(2)), seconds(1));
 }
 
 TEST(SlowNotes, AreMeasuredAgainAfterASuspension) {
