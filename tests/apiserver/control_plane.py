@@ -36,6 +36,7 @@ import binaries  # noqa: E402
 from certificates import CertificateAuthority, make_rsa_pair  # noqa: E402
 from free_port import free_port  # noqa: E402
 from process import die_with_parent  # noqa: E402
+from process_tree import send  # noqa: E402
 from workload import Workload, write_kubeconfig  # noqa: E402
 
 READY_LIMIT = 90.0  # seconds; 6 to 10 on a quiet machine
@@ -152,14 +153,14 @@ class ControlPlane:
         self.start_apiserver()
 
     def freeze_apiserver(self):
-        self._apiserver.send_signal(signal.SIGSTOP)
+        send([self._apiserver.pid], signal.SIGSTOP)
 
     def thaw_apiserver(self):
         self._apiserver.send_signal(signal.SIGCONT)
 
     def freeze_etcd(self):
         """Storage hangs: requests are taken and not answered."""
-        self._etcd.send_signal(signal.SIGSTOP)
+        send([self._etcd.pid], signal.SIGSTOP)
 
     def thaw_etcd(self):
         self._etcd.send_signal(signal.SIGCONT)

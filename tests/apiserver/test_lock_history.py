@@ -17,6 +17,7 @@ import time
 import network_cut
 import pytest
 from group_stage import HERE, GroupStage, go_tool
+from process_tree import send
 from sidecar import FAST
 from waiting import boot_now_ns, eventually
 
@@ -60,8 +61,7 @@ class Pod:
 
 @contextlib.contextmanager
 def frozen(*pids):
-    for pid in pids:
-        os.kill(pid, signal.SIGSTOP)
+    send(pids, signal.SIGSTOP)
     try:
         yield
     finally:

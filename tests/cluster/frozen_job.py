@@ -20,6 +20,7 @@ from typing import Any
 
 from manifests import container, pod_template, workload
 from pods import Gone, Pod, Shop
+from process_tree import send
 from soak import TRIALS
 from waiting import eventually
 
@@ -58,12 +59,6 @@ def writers(pids: list[int]) -> list[int]:
 def job_prefix(pod: Pod) -> str:
     """How the names of all pods of the same Job start."""
     return f"{pod.name.rpartition('-')[0]}-"
-
-
-def send(pids: list[int], number: int) -> None:
-    for pid in pids:
-        with contextlib.suppress(ProcessLookupError):
-            os.kill(pid, number)
 
 
 class FrozenJob(abc.ABC):

@@ -11,9 +11,10 @@ from collections.abc import Callable, Iterator
 from typing import Any
 
 import pytest
-from frozen_job import named, send
+from frozen_job import named
 from manifests import container, pod_template
 from pods import Pod, Shop
+from process_tree import send
 from waiting import boot_now
 from work_ledger import WORK, Ledger
 

@@ -10,11 +10,12 @@ from typing import Any
 import figures
 import network
 import pytest
-from frozen_job import named, send
+from frozen_job import named
 from guarded_database import Database, serving
 from manifests import container, pod_template
 from pods import ASKS, Shop, deployment
 from postgresql_server import PostgresqlServer
+from process_tree import send
 from waiting import eventually
 
 pytestmark = pytest.mark.thorough

@@ -13,6 +13,7 @@ import threading
 import time
 
 import pytest
+from process_tree import await_effect
 from waiting import GENEROUS
 
 WRITERS = pathlib.Path(__file__).resolve().parent / "writers"
@@ -171,10 +172,12 @@ class Writer:
 
     def signal(self, number):
         self._popen.send_signal(number)
+        await_effect([self._popen.pid], number)
 
     def signal_group(self, number):
         """Also to its children, as when a whole container is frozen."""
         os.killpg(self._popen.pid, number)
+        await_effect([self._popen.pid], number)
 
     def wait(self):
         """Its exit code."""

@@ -7,6 +7,7 @@ import signal
 import subprocess
 
 from process import die_with_parent
+from process_tree import send
 
 # An interpreter that starts on a machine where others build.
 PATIENT = 180.0
@@ -61,7 +62,7 @@ class LineProgram:
         return self.answer(seconds)
 
     def pause(self):
-        self.popen.send_signal(signal.SIGSTOP)
+        send([self.popen.pid], signal.SIGSTOP)
 
     def resume(self):
         self.popen.send_signal(signal.SIGCONT)

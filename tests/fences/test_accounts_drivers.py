@@ -20,8 +20,9 @@ import pytest  # noqa: E402
 from account_database import MYSQL  # noqa: E402
 from guarded_database import find_tool  # noqa: E402
 from process import Process  # noqa: E402
+from process_tree import send  # noqa: E402
 from test_postgresql_drivers import PROGRAMS, installed  # noqa: E402
-from test_postgresql_frozen_job import MANAGE, PATIENCE, process_tree, send  # noqa: E402
+from test_postgresql_frozen_job import MANAGE, PATIENCE, process_tree  # noqa: E402
 from waiting import eventually  # noqa: E402
 
 ENV = shutil.which("env")

@@ -21,7 +21,7 @@ store_server.need("postgresql", ["initdb", "postgres", "psql"], ["psycopg2", "dj
 import pytest  # noqa: E402
 from guarded_database import Database  # noqa: E402
 from process import Process  # noqa: E402
-from process_tree import descendants  # noqa: E402
+from process_tree import descendants, send  # noqa: E402
 from waiting import eventually  # noqa: E402
 
 TRIALS = int(os.environ.get("TENURE_TRIALS", "2"))
@@ -46,12 +46,6 @@ PATIENCE = 90
 def process_tree(pid):
     """Parents first."""
     return [pid, *descendants(pid)]
-
-
-def send(pids, number):
-    for pid in pids:
-        with contextlib.suppress(ProcessLookupError):
-            os.kill(pid, number)
 
 
 def trial(db, dev, folder, fenced, delay):

@@ -8,6 +8,7 @@ import resource
 import signal
 import subprocess
 
+from process_tree import await_effect
 from waiting import GENEROUS, boot_now_ns, eventually
 
 _prctl = ctypes.CDLL(None).prctl
@@ -139,6 +140,7 @@ class Process:
     def signal(self, number):
         """Does nothing once it has ended."""
         self.popen.send_signal(number)
+        await_effect([self.pid], number)
 
     def terminate(self):
         self.signal(signal.SIGTERM)

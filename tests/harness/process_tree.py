@@ -1,7 +1,12 @@
-"""The processes below a process. Any of them, or a thread, may end while it is read."""
+"""Lists and signals processes. Any of them, or a thread, may end while it is read."""
 
 import contextlib
+import os
 import pathlib
+import signal
+from collections.abc import Sequence
+
+from waiting import eventually
 
 ENDED = (FileNotFoundError, ProcessLookupError)
 
@@ -19,3 +24,27 @@ def children(pid: int) -> list[int]:
 def descendants(pid: int) -> list[int]:
     """Each parent comes before its children."""
     return [one for child in children(pid) for one in (child, *descendants(child))]
+
+
+def send(pids: Sequence[int], number: int) -> None:
+    """Ignores a process that has ended. After SIGSTOP, waits until the others have stopped."""
+    for pid in pids:
+        with contextlib.suppress(ProcessLookupError):
+            os.kill(pid, number)
+    await_effect(pids, number)
+
+
+def await_effect(pids: Sequence[int], number: int) -> None:
+    """The kernel gives a SIGSTOP to one thread, and the others keep running until that one
+    is scheduled. On a busy machine they have time to serve a request."""
+    if number == signal.SIGSTOP:
+        eventually(lambda: all(map(_is_stopping, pids)), what=f"{pids} stop", pause=0.001)
+
+
+def _is_stopping(pid: int) -> bool:
+    states: list[str] = []
+    with contextlib.suppress(*ENDED):
+        for thread in pathlib.Path(f"/proc/{pid}/task").iterdir():
+            with contextlib.suppress(*ENDED):
+                states.append((thread / "stat").read_text().rpartition(")")[2].split()[0])
+    return len(states) <= 1 or "T" in states

@@ -9,7 +9,7 @@ import struct
 import threading
 
 from process import BINARY, Process
-from process_tree import children
+from process_tree import children, send
 from waiting import boot_now, eventually
 
 CHILD = str(BINARY.parents[2] / "tests/integration/stamping_child")
@@ -177,10 +177,7 @@ def kill_both_guards(wrapper):
 
 def send_signal(pid, number):
     """Nothing, if it has ended."""
-    try:
-        os.kill(pid, number)
-    except ProcessLookupError:
-        pass
+    send([pid], number)
 
 
 def claim_end(sidecar):
