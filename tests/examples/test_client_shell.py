@@ -1,4 +1,8 @@
-"""clients/shell in pipelines, subshells and background jobs."""
+"""clients/shell in pipelines, subshells and background jobs.
+
+A line that makes a test send a signal is printed with `env echo`: zsh repeats the output of its
+own `echo` if a trap interrupts it and exits.
+"""
 
 import re
 import shutil
@@ -93,7 +97,7 @@ def test_a_refusal_that_a_subshell_sees_ends_the_term_of_the_script(script, fals
 
 def test_the_work_of_a_loop_stops_when_the_script_is_killed(script, false):
     one = script("""
-        work() { trap 'echo stopped; exit' TERM; echo began; while :; do sleep 0.1; done; }
+        work() { trap 'echo stopped; exit' TERM; env echo began; while :; do sleep 0.1; done; }
         tenure_each_term '' work
     """)
     assert one.hear() == "began"
@@ -163,7 +167,7 @@ def test_a_run_that_ends_at_once_keeps_its_status(script, sockets):
 def test_a_run_that_is_interrupted_is_not_recorded_whatever_its_status(script, sockets):
     one = script("""
         trap : TERM
-        work() { trap 'exit 0' TERM; echo began; while :; do sleep 0.1; done; }
+        work() { trap 'exit 0' TERM; env echo began; while :; do sleep 0.1; done; }
         tenure_once a work || echo interrupted
         tenure_once a true; echo "$tenure_ran"
     """, sockets)  # fmt: skip
@@ -176,7 +180,7 @@ def test_a_run_that_is_interrupted_is_not_recorded_whatever_its_status(script, s
 def test_a_loop_is_drained_by_a_pause_and_goes_on_after_it(script, sockets, dev):
     one = script("""
         set -eu
-        work() { trap 'echo stopped; exit' TERM; echo began; while :; do sleep 0.1; done; }
+        work() { trap 'echo stopped; exit' TERM; env echo began; while :; do sleep 0.1; done; }
         tenure_each_term '' work
     """, sockets)  # fmt: skip
     assert one.hear() == "began"
@@ -268,7 +272,7 @@ def test_a_run_by_key_that_completes_after_sigterm_is_recorded(script, member):
     one = script("""
         work() {
           trap 'tenure_complete; exit 0' TERM
-          echo began
+          env echo began
           while :; do sleep 0.1; done
         }
         trap : TERM
