@@ -4,6 +4,12 @@
 #include "sidecar/authority/authority_state.h"
 
 namespace tenure {
+namespace {
+
+// The longest period of a holder that leaves a gap between its slow renewals.
+Duration LongestPeriod(Duration write) { return write / 2 * 3; }
+
+}  // namespace
 
 void LeaseAuthority::State::On(const Asked& input) {
   // If nothing in this pod has polled outside of registered work, a request
@@ -150,14 +156,14 @@ bool LeaseAuthority::State::NoteFits(const Instant& now) const {
 
 // How long the standby postpones its read, to be free for a slow note when the
 // next renewal arrives. Slow renewals look overdue, and only one request can be
-// in flight. A holder's gap makes a period of up to 1.5 round trips.
+// in flight.
 Duration LeaseAuthority::State::AwaitsRenewalFor(const Instant& now) const {
-  if (!NotesAreSlow() || !NoteIsSafe(now) ||
+  if (!NotesAreSlow() || !NoteIsSafe(now) || !WrittenByHolder(seen_.record()) ||
       !demand_.Replaces(OwnRequest(now), seen_.record())) {
     return Duration{0};
   }
   const Duration period =
-      std::max(options_.times.renew_interval, check_took_ / 2 * 3);
+      std::max(options_.times.renew_interval, LongestPeriod(check_took_));
   return period + check_took_ / 8 -
          LongestElapsed(seen_.holder_alive_at(), now);
 }
@@ -176,7 +182,8 @@ Duration LeaseAuthority::State::NextRenewal() {
   if (demand_.HolderIdleFor(seen_.record(), now_.instant) < deadline) {
     return usual;
   }
-  return std::max(usual, std::min(write / 2 * 3, deadline - write / 4 * 5));
+  return std::max(usual,
+                  std::min(LongestPeriod(write), deadline - write / 4 * 5));
 }
 
 void LeaseAuthority::State::FillNote(RequestKind kind, LeaseWrite* write) {

@@ -81,6 +81,12 @@ TEST(SlowNotes, ReachAnIdleHolderWhateverTheLatency) {
   }
 }
 
+TEST(SlowNotes, GetHalfAsLongAgainAsTheDryRunTook) {
+  SlowStandby standby(seconds(2), Activity::kIdle);
+  ASSERT_TRUE(standby.Requests(milliseconds(2'500), seconds(25)));
+  EXPECT_EQ(standby.request->limit, seconds(3));
+}
+
 // From a renewal, which came during a dry run, to the next read.
 Duration ReadsAfter(Duration call, Activity activity, Duration suspended = {}) {
   SlowStandby standby(call, activity);
@@ -104,6 +110,18 @@ TEST(SlowNotes, DelayAReadOnlyUntilTheNextRenewalIsDue) {
 
 TEST(SlowNotes, DelayNoReadIfTheyCannotBeSent) {
   EXPECT_EQ(ReadsAfter(seconds(3), Activity::kCommand), milliseconds(500));
+}
+
+TEST(SlowNotes, DelayNoReadBesideAClientGoHolder) {
+  SlowStandby standby(seconds(2), Activity::kIdle);
+  standby.StartDryRun();
+  standby.server.EditByHand(
+      [](LeaseRecord* record) { record->holder = "elector"; });
+  standby.Watch(WatchEvent::Kind::kChanged);
+  standby.Pass(milliseconds(1'500));
+  standby.SeeRenewal();
+  standby.Deliver(milliseconds(500));
+  EXPECT_EQ(standby.InFlight(), RequestKind::kRead);
 }
 
 TEST(SlowNotes, AreThoseThatTakeMoreThanAboutASixteenthOfTheDuration) {
