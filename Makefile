@@ -213,8 +213,7 @@ coverage:  ## do unit and exhaustive reach every branch of the cores and the gra
 	@tools/build.sh coverage
 	@$(PYTHON) tools/coverage.py build/coverage
 
-# The full counts, in three hours on two cores. Every mutant takes three
-# hours more: `make mutants`.
+# The full counts, in three hours on two cores. `make mutants` runs every mutant.
 .PHONY: soak
 soak: export TENURE_SIM_SEEDS ?= 50000
 soak: export TENURE_GROUP_SEEDS ?= 20000

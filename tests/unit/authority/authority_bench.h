@@ -78,6 +78,14 @@ class AuthorityBench {
       if (InFlight() == RequestKind::kRead) Deliver(Duration{0});
     }
   }
+  // The same, and all requests are answered at once.
+  void RunAnswering(Duration by) {
+    const Duration until = now.instant.boot + by;
+    while (request || now.instant.boot < until) {
+      if (request) Deliver(Duration{0});
+      Run(until - now.instant.boot);
+    }
+  }
 
   // What becomes of the request in flight.
   sim::Answer Apply() {

@@ -69,6 +69,34 @@ TEST_F(DemandRule, AnExecDeclaresDemandUntilItLeavesOrFallsSilent) {
   EXPECT_FALSE(demand_.Needed(Now()));
 }
 
+// The application was suspended, too.
+TEST_F(DemandRule, CountsASuspensionAsNeitherSilenceNorIdleTime) {
+  demand_.OnExec("a", Now());
+  now_.instant.boot += hours(1);
+  EXPECT_TRUE(demand_.Needed(Now()));
+  EXPECT_EQ(demand_.HolderIdleFor(record_, Now()), Duration{0});
+}
+
+TEST_F(DemandRule, KeepsItsPollsWhenAnUnknownExecLeaves) {
+  Poll(3);
+  demand_.OnExecLeft("unknown", Now());
+  EXPECT_EQ(Requested(), "pod_uid_1");
+}
+
+TEST_F(DemandRule, DoesNotCountARenewalWithoutAPoll) {
+  Renew();
+  Poll(2);
+  EXPECT_EQ(Requested(), "");
+}
+
+TEST_F(DemandRule, DoesNotWithdrawTheRequestOfACopyWithItsIdentity) {
+  for (const char* wanted : {"another", "pod_uid_1"}) {
+    record_.wanted = wanted;
+    See();
+  }
+  EXPECT_FALSE(demand_.Replaces("", record_));
+}
+
 TEST_F(DemandRule, RemembersALimitedNumberOfExecs) {
   for (std::size_t i = 0; i <= Demand::kMaxExecs; ++i) {
     demand_.OnExec(std::to_string(i), Now());

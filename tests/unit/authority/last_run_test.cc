@@ -55,6 +55,13 @@ TEST(ImportLastRun, RecordsEachIdAndMarksTheLowerOnesAsUnknown) {
   for (const std::string& line : log) EXPECT_TRUE(IsRunLine(line)) << line;
 }
 
+TEST(ImportLastRun, ReadsNoMoreSeriesThanThatReleaseWrote) {
+  const RunLog log =
+      ImportLastRun({"a1", "a1 b1 c1 d1 e1 f1 g1 h1 i1"}, "", {});
+  EXPECT_TRUE(WasDone("h1", log));
+  EXPECT_FALSE(WasDone("i1", log));
+}
+
 TEST(ImportLastRun, LeavesOutWhatThisReleaseExported) {
   const RunLog log = WithRuns({Ended("bill-3"), Ended("by-hand")}, {});
   const LastRun last = ExportLastRun(log, {});

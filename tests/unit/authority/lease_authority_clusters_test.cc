@@ -348,5 +348,19 @@ TEST(S7Generation, AboveItsResourceVersionIsWarnedOf) {
   EXPECT_EQ(usual.WarnedOf("generationAboveVersion"), "");
 }
 
+// The first generation of a new Lease is above the version of its creation.
+TEST(S7Generation, OneAboveItsResourceVersionIsNotWarnedOf) {
+  Bench usual;
+  usual.Acquire();
+  LeaseRecord moved = Bench::Free();
+  moved.generation = usual.server.lease()->resource_version;
+  Bench bench;
+  bench.server.CreateByHand(moved);
+  bench.RunAnswering(milliseconds(1));
+  ASSERT_EQ(bench.Ask().generation,
+            std::stoll(bench.server.lease()->resource_version) + 1);
+  EXPECT_EQ(bench.WarnedOf("generationAboveVersion"), "");
+}
+
 }  // namespace
 }  // namespace tenure

@@ -315,5 +315,29 @@ TEST(S10Readers, WhoWereToldWhileTheTermEndedHoldTheReleaseBack) {
   EXPECT_EQ(bench.InFlight(), RequestKind::kRelease);
 }
 
+TEST(Polls, FromWorkThatHasEndedDeclareDemand) {
+  AuthorityBench bench(Yielding());
+  bench.Step(Tick{});
+  ASSERT_FALSE(bench.core.Snapshot().in_need);
+  bench.Step(Asked{bench.now.instant, false, Duration::max(), FromWork::kYes});
+  EXPECT_TRUE(bench.core.Snapshot().in_need);
+}
+
+TEST(JobRequest, BecomesAnOrdinaryOneWhenTheJobStopsWaiting) {
+  AuthorityBench bench(Yielding());
+  LeaseRecord held = AuthorityBench::HeldBy("pod_uid_2");
+  held.write = "pod_uid_2:00";
+  held.generation = "1";
+  held.activity = ActivityReport(1, Activity::kIdle, 7);
+  bench.server.CreateByHand(held);
+  bench.Step(Watched{true});
+  bench.Step(KeepRun{WorkRun{"", "job"}});
+  bench.RunAnswering(std::chrono::seconds(1));
+  EXPECT_EQ(bench.server.lease()->wanted, "pod_uid_1 job");
+  bench.Step(ExecLeft{"job"});
+  bench.RunAnswering(std::chrono::seconds(1));
+  EXPECT_EQ(bench.server.lease()->wanted, "pod_uid_1");
+}
+
 }  // namespace
 }  // namespace tenure

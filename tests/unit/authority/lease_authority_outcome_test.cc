@@ -48,6 +48,14 @@ TEST(S5Unknown, AReadThatShowsNothingOfOursFreesTheWay) {
   EXPECT_NE(bench.request->write.write, first);
 }
 
+TEST(S5Unknown, AReadThatFindsNoLeaseSettlesAnAcquisition) {
+  Bench bench;
+  StartAcquiring(bench);
+  bench.FailWith(ErrorCode::kOutcomeUnknown);
+  bench.FailWith(ErrorCode::kNotFound);
+  EXPECT_EQ(bench.Told(), Certainty::kStandby);
+}
+
 TEST(S5Unknown, ARenewalIsReadBeforeAnythingElseIsWritten) {
   Bench bench;
   bench.Acquire();
@@ -210,6 +218,41 @@ TEST(Time, ThreeTriesFitBeforeRenewBy) {
     bench.FailWith(ErrorCode::kOutcomeUnknown, bench.request->limit);
   }
   EXPECT_GE(tries, 3);
+}
+
+TEST(Time, EarlyTicksDoNotDisplaceAMeasuredPause) {
+  Bench bench;
+  bench.Acquire();
+  bench.Pass(seconds(5));
+  bench.Step(Tick{});
+  const Duration margin = bench.core.Snapshot().margin;
+  for (int i = 0; i < 300; ++i) bench.Step(Tick{});
+  EXPECT_EQ(bench.core.Snapshot().margin, margin);
+}
+
+TEST(Watch, IsNotRestartedByAReadThatShowsNothingNew) {
+  Bench bench;
+  bench.server.CreateByHand(Bench::HeldBy(""));
+  bench.Step(Tick{});
+  bench.Deliver();
+  bench.Step(WatchEvent{WatchEvent::Kind::kOpened, {}, ""});
+  bench.Run(seconds(2));
+  ASSERT_EQ(bench.InFlight(), RequestKind::kRead);
+  bench.Deliver();
+  EXPECT_EQ(bench.core.WatchRound(), 0U);
+}
+
+TEST(Watch, ShowsSinceWhenTheHolderHoldsAndThatItLives) {
+  Bench bench;
+  LeaseRecord held = Bench::HeldBy("other");
+  held.acquire_time = bench.now.wall;
+  bench.server.CreateByHand(held);
+  bench.RunAnswering(seconds(1));
+  bench.server.EditByHand(
+      [&bench](LeaseRecord* record) { record->renew_time = bench.now.wall; });
+  bench.Step(bench.server.changes().back().event);
+  EXPECT_EQ(bench.core.Snapshot().holder_since, held.acquire_time);
+  EXPECT_EQ(bench.core.Snapshot().holder_alive_at, bench.now.instant);
 }
 
 TEST(Watch, OldEventsAreDropped) {

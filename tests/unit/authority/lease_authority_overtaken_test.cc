@@ -62,5 +62,33 @@ TEST(SlowStorage, DoesNotKeepAStandbyFromADeadHoldersLease) {
   EXPECT_EQ(bench.Told(), Certainty::kHeld);
 }
 
+// A standby sends its request during the pause after a failed read.
+void RequestAfterAFailedRead(AuthorityBench& bench) {
+  LeaseRecord held = AuthorityBench::HeldBy("pod_uid_2");
+  held.write = "pod_uid_2:00";
+  bench.server.CreateByHand(held);
+  bench.Step(Tick{});
+  bench.Deliver();
+  bench.Run(seconds(2));
+  bench.FailWith(ErrorCode::kNotSent);
+  bench.Step(Watched{true});
+  bench.Deliver();  // the dry run
+  ASSERT_EQ(bench.InFlight(), RequestKind::kWant);
+}
+
+TEST(S3Overtaken, ARequestIsFollowedByAReadAtOnce) {
+  for (const bool applied : {true, false}) {
+    AuthorityBench bench;
+    RequestAfterAFailedRead(bench);
+    const sim::Answer answer = bench.Apply();
+    bench.server.EditByHand(
+        [](LeaseRecord* record) { record->document = "x"; });
+    bench.Pass(milliseconds(1));
+    bench.Fresh(bench.server.Get());
+    applied ? bench.Answer(answer) : bench.FailWith(ErrorCode::kConflict);
+    EXPECT_EQ(bench.InFlight(), RequestKind::kRead) << applied;
+  }
+}
+
 }  // namespace
 }  // namespace tenure

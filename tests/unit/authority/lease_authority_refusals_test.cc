@@ -127,6 +127,30 @@ TEST(FailingWrites, AreNamedWhereTheLeaseIsAbsentAndInATerm) {
   EXPECT_STREQ(holder.core.Snapshot().refusal_reason, "failed");
 }
 
+TEST(FailingWrites, AreNotNamedUnlessOneFollowsAnother) {
+  Bench holder;
+  holder.Acquire();
+  FailWrites(holder, RequestKind::kRenew, 1);
+  holder.RunAnswering(seconds(1));
+  FailWrites(holder, RequestKind::kRenew, 1);
+  EXPECT_EQ(holder.Count(Transition::Kind::kRefused), 0);
+  Bench starting;
+  starting.server.CreateByHand(Bench::Free());
+  starting.Step(Tick{});
+  starting.FailWith(ErrorCode::kNotSent);
+  FailWrites(starting, RequestKind::kAcquire, 1);
+  EXPECT_EQ(starting.Count(Transition::Kind::kRefused), 0);
+}
+
+TEST(FailingWrites, StayInTheHoldersStatusThoughEventsArrive) {
+  Bench bench;
+  bench.StartRenewing();
+  bench.FailWith(ErrorCode::kNotSent);
+  bench.server.EditByHand([](LeaseRecord* record) { record->document = "x"; });
+  bench.Step(bench.server.changes().back().event);
+  EXPECT_EQ(bench.core.Snapshot().server_error, "as told");
+}
+
 // A proxy that hangs up: nothing refuses them.
 TEST(FailingWrites, AreNotNamedWhereOnlyTheirAnswersAreLost) {
   Bench bench;

@@ -152,5 +152,51 @@ TEST(Suspension, EndsATermThatIsDrainingToo) {
   EXPECT_EQ(bench.Count(Transition::Kind::kLost), 1);
 }
 
+TEST(Suspension, EndsTheDoubtAboutAnUnansweredAcquisition) {
+  Bench bench;
+  StartAcquiring(bench);
+  bench.FailWith(ErrorCode::kOutcomeUnknown);
+  Sleep(bench, seconds(14));
+  EXPECT_EQ(bench.core.NextDeadline(bench.now), milliseconds(840));
+  Sleep(bench, milliseconds(840));
+  bench.Step(Tick{});
+  EXPECT_EQ(bench.Told(), Certainty::kStandby);
+}
+
+TEST(Suspension, ShortensTheTimeoutOfTheLastRenewalAttempt) {
+  Bench bench;
+  bench.StartRenewing();
+  bench.FailWith(ErrorCode::kOutcomeUnknown, bench.request->limit);
+  bench.Run(seconds(1));
+  ASSERT_EQ(bench.InFlight(), RequestKind::kRead);
+  Sleep(bench, seconds(1));
+  bench.Deliver();
+  ASSERT_EQ(bench.InFlight(), RequestKind::kRenew);
+  EXPECT_EQ(bench.request->limit, bench.Ask().until_renew_by);
+}
+
+TEST(Suspension, MakesTheReadOfALeaseWithoutAHolderDue) {
+  Bench bench;
+  bench.server.CreateByHand(Bench::HeldBy(""));
+  bench.Step(Tick{});
+  bench.Deliver();
+  bench.Step(WatchEvent{WatchEvent::Kind::kOpened, {}, ""});
+  Sleep(bench, milliseconds(1'500));
+  bench.Step(Tick{});
+  EXPECT_EQ(bench.InFlight(), RequestKind::kRead);
+}
+
+TEST(Suspension, GivesASilentGuardAnotherSecond) {
+  Bench bench;
+  bench.Step(StartWork{bench.Acquire(), WorkRun{"", "guard"}});
+  bench.RunAnswering(seconds(15));
+  Sleep(bench, seconds(2));
+  bench.Step(Tick{});
+  bench.RunAnswering(milliseconds(999));
+  EXPECT_EQ(bench.core.Snapshot().work_running, 1);
+  bench.RunAnswering(milliseconds(1));
+  EXPECT_EQ(bench.core.Snapshot().work_running, 0);
+}
+
 }  // namespace
 }  // namespace tenure

@@ -78,7 +78,7 @@ TEST(RunIdChecks, TrustPathsTokensAndClassNames) {
         "/data/a.csv", "load:/data/a.csv", "./a.csv", "../in/a.csv",
         "file:///data/a.csv", "a%20b", "a%0Ab", "Mail::Digest:7",
         "aGVsbG8gd29ybGQ=", "msg:q83v//7cuphUMhA+/Q==", "-Nx3aB_9kLmQ--pZ",
-        "video:dQw4w9WgXc-"}) {
+        "video:dQw4w9WgXc-", "video:dQw4w9WgX-", "a%20"}) {
     EXPECT_FALSE(MayLackAValue(id)) << id;
   }
 }

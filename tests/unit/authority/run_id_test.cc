@@ -141,6 +141,7 @@ TEST(RunLog, KeepsWhatEarlierBuildsWrote) {
   EXPECT_EQ(later.size(), 3U);
   EXPECT_TRUE(WasDone("bill-3", later));
   EXPECT_FALSE(WasDone("bill-3", WithoutRun("bill-3", log)));
+  EXPECT_EQ(WithoutRun("bill-4", log), log);
 }
 
 TEST(RunLog, HasLinesOfItsOwn) {

@@ -31,6 +31,11 @@ class Standby {
     if (news) watch_.FoundChange(now_, age, kInterval);
     heard_ = now_;
   }
+  // A new version in which the holder changed nothing, as after a new label.
+  void ReadAnEdit() {
+    watch_.Read(true, false, now_, kInterval);
+    heard_ = now_;
+  }
   // An application asked for a read of its own.
   void FindElsewhere() {
     watch_.FoundChange(now_, Duration{0}, kInterval);
@@ -88,16 +93,26 @@ TEST(WatchHealth, IsLookedAfterLessOftenWhileThereIsNoNews) {
 
 // Nothing is ever overdue after the last event.
 TEST(WatchHealth, NewsFromElsewhereEndsTheCalm) {
-  Standby standby;
-  standby.Tell(Duration{0});
-  for (int i = 0; i < 4; ++i) {
-    standby.Pass(standby.LookIn());
-    standby.Read(false);
-    standby.watch().Open();
+  for (const auto learn : {&Standby::FindElsewhere, &Standby::ReadAnEdit}) {
+    Standby standby;
+    standby.Tell(Duration{0});
+    for (int i = 0; i < 4; ++i) {
+      standby.Pass(standby.LookIn());
+      standby.Read(false);
+      standby.watch().Open();
+    }
+    EXPECT_GT(standby.LookIn(), kInterval);
+    (standby.*learn)();
+    EXPECT_EQ(standby.LookIn(), milliseconds(10'500));
   }
-  EXPECT_GT(standby.LookIn(), kInterval);
-  standby.FindElsewhere();
-  EXPECT_EQ(standby.LookIn(), milliseconds(10'500));
+}
+
+TEST(WatchHealth, HalfASecondOfClockDifferenceCostsNoRead) {
+  for (const Duration age : {milliseconds(500), milliseconds(-500)}) {
+    Standby standby;
+    standby.Tell(age);
+    EXPECT_EQ(standby.LookIn(), milliseconds(10'500));
+  }
 }
 
 TEST(WatchHealth, AWatchWhoseEveryEventIsLateIsFoundOut) {

@@ -148,6 +148,8 @@ TEST(WorkRegistry, SparesForAMomentThoseThatWereSilent) {
   work.Start(1, WorkRun{"", "heard"}, at(19));
   work.Spare(at(20), std::chrono::seconds(2));
   work.ForgetSilent(at(21));
+  work.ForgetSilent(Instant{at(21).boot, at(99).raw});
+  work.ForgetSilent(Instant{at(99).boot, at(21).raw});
   EXPECT_EQ(work.running(), 2);
   work.ForgetSilent(at(22));
   EXPECT_EQ(work.running(), 1);

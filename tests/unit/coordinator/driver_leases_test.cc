@@ -156,6 +156,52 @@ TEST(DriverLeases, WhoNeedsOneNeedsThoseBeforeIt) {
   }
 }
 
+TEST(DriverLeases, APlainTextPollNeedsThoseBeforeItToo) {
+  Bench bench({"a", "b"}, LeaseSetPolicy::kAll, true, "default", seconds(5));
+  bench.board.Ask(1, bench.now.instant, Duration::max(), FromWork::kUnstated);
+  bench.Pump();
+  EXPECT_TRUE(bench.board.Read(0)->in_need);
+}
+
+TEST(DriverLeases, WhoNeedsOneSlotNeedsThemAll) {
+  Bench bench({"a-0", "a-1"}, LeaseSetPolicy::kAny, true, "default",
+              seconds(5));
+  bench.Pump();
+  EXPECT_FALSE(bench.board.Read(1)->in_need);
+  bench.driver->Control({ControlRequest::Kind::kKeep, 0, 0, {"", "x"}},
+                        [](ControlReply) {});
+  EXPECT_TRUE(bench.board.Read(1)->in_need);
+}
+
+TEST(DriverLeases, OnlyASlotIsLimitedToOneCommand) {
+  for (const auto policy : {LeaseSetPolicy::kAny, LeaseSetPolicy::kAll}) {
+    Bench bench({"a"}, policy);
+    bench.Acquire(0);
+    for (const char* guard : {"x", "y"}) {
+      bench.driver->Control(
+          {ControlRequest::Kind::kWork, 0, bench.Ask().generation, {"", guard}},
+          [](ControlReply) {});
+    }
+    EXPECT_EQ(bench.board.Read(0)->work_running,
+              policy == LeaseSetPolicy::kAny ? 1 : 2);
+  }
+}
+
+TEST(DriverLeases, AreNotReleasedWhileAClientIsInTheTerm) {
+  Bench bench;
+  bench.Acquire(0);
+  const std::int64_t generation = bench.Ask().generation;
+  const auto client = [&](ControlRequest::Kind kind) {
+    bench.driver->Control({kind, 0, generation, {"", "x"}},
+                          [](ControlReply) {});
+  };
+  client(ControlRequest::Kind::kOpenTerm);
+  bench.driver->StartDraining();
+  EXPECT_EQ(bench.InFlight(), std::nullopt);
+  client(ControlRequest::Kind::kCloseTerm);
+  EXPECT_EQ(bench.InFlight(), RequestKind::kRelease);
+}
+
 TEST(DriverLeases, AreFinishedWhenEachIs) {
   Bench bench({"a", "b"});
   bench.Pump();

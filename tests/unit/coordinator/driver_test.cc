@@ -102,6 +102,9 @@ TEST(Driver, HoldsTheReleaseBackForAQuestionThatCameInBetween) {
     due = bench.Pump();
   }
   EXPECT_GE(waited, seconds(9));
+  for (const auto& [kind, error] : bench.recorder.requests) {
+    EXPECT_NE(error, ErrorCode::kNotSent) << "it counts as no failed request";
+  }
 }
 
 TEST(Driver, TellsTheCoreWhoAsked) {

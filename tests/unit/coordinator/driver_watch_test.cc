@@ -131,6 +131,7 @@ TEST(DriverWatch, AFloodIsBoundedAndCannotHideItsEnd) {
 TEST(DriverWatch, WithoutOneItPolls) {
   Bench bench({"a"}, LeaseSetPolicy::kAll, false);
   Standby(bench);
+  EXPECT_EQ(bench.Pump(), milliseconds(1'500));
   int reads = 0;
   for (int i = 0; i < 100; ++i) {
     bench.Pass(milliseconds(100));
@@ -142,6 +143,16 @@ TEST(DriverWatch, WithoutOneItPolls) {
   }
   EXPECT_GE(reads, 4);  // every 2 s
   EXPECT_LE(reads, 6);
+}
+
+TEST(DriverWatch, IsStartedAgainWhenARenewalIsOverdue) {
+  Bench bench;
+  Standby(bench);
+  bench.watches[0].sink({Event::kOpened, {}, ""});
+  bench.Pass(seconds(3));
+  bench.Pump();
+  bench.AnswerRead(0, Bench::HeldBy("other", "71"));
+  EXPECT_THAT(bench.watches[0].started_from, testing::ElementsAre("70", "71"));
 }
 
 }  // namespace

@@ -99,11 +99,8 @@ TEST_F(LoopTest, BeatsTheBoard) {
 
 // S12: also where nothing is due for long.
 TEST_F(LoopTest, BeatsTheBoardThoughNothingIsDue) {
-  Use("patient");  // looks again after 26 s
-  auto exit = Start();
-  OnLoop([this] {
-    store_.Answer(LeaseReply{false, DriverBench::HeldBy("other")});
-  });
+  Use("patient");
+  auto exit = Start();  // its first read stays unanswered
   Settle();
   const Instant first = board_.LastBeat();
   const auto limit = std::chrono::steady_clock::now() + seconds(30);
