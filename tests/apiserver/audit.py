@@ -144,3 +144,22 @@ def read(path, namespace, lease=None, start=0):
             if raw["stage"] == "ResponseComplete":
                 events.append(decode(raw, offset))
     return settled(events)
+
+
+def policy(level):
+    """Logs the requests on Leases, and no others."""
+    return {
+        "apiVersion": "audit.k8s.io/v1",
+        "kind": "Policy",
+        "omitStages": ["RequestReceived"],
+        "omitManagedFields": True,
+        "rules": [
+            {
+                "level": level,
+                "resources": [
+                    {"group": "coordination.k8s.io", "resources": ["leases"]}
+                ],
+            },
+            {"level": "None"},
+        ],
+    }

@@ -32,6 +32,7 @@ HERE = pathlib.Path(__file__).resolve().parent
 sys.path.insert(0, str(HERE))
 sys.path.append(str(HERE.parent / "harness"))
 
+import audit  # noqa: E402
 import binaries  # noqa: E402
 from certificates import CertificateAuthority, make_rsa_pair  # noqa: E402
 from free_port import free_port  # noqa: E402
@@ -53,24 +54,6 @@ class ApiError(Exception):
         super().__init__(f"{status}: {body.get('message', body)}")
         self.status = status
         self.body = body
-
-
-def audit_policy(level):
-    return {
-        "apiVersion": "audit.k8s.io/v1",
-        "kind": "Policy",
-        "omitStages": ["RequestReceived"],
-        "omitManagedFields": True,
-        "rules": [
-            {
-                "level": level,
-                "resources": [
-                    {"group": "coordination.k8s.io", "resources": ["leases"]}
-                ],
-            },
-            {"level": "None"},
-        ],
-    }
 
 
 class ControlPlane:
@@ -122,7 +105,7 @@ class ControlPlane:
         self.port = free_port(self.host)
         self._make_certificates()
         (self.folder / "audit-policy.json").write_text(
-            json.dumps(audit_policy(self._audit_level))
+            json.dumps(audit.policy(self._audit_level))
         )
         self._start_etcd()
         self.start_apiserver()
