@@ -64,6 +64,9 @@ class Scene:
     def __exit__(self, kind, error, trace):
         for sampler in self._samplers.values():
             sampler.stop()
+        if error is not None:  # the logs are deleted with the control plane
+            for name, program in self.programs.items():
+                error.add_note(f"The log of {name} ends:\n{program.stderr[-2000:]}")
         try:
             if kind is None and self._judged:
                 self.judge()
