@@ -135,7 +135,11 @@ def paths(*patterns: str) -> tuple[pathlib.Path, ...]:
     return tuple(path for pattern in patterns for path in sorted(ROOT.glob(pattern)))
 
 
-GRANT_TESTS = (*glob("tests/unit/server/*grant*.cc"), "tests/unit/server/term_routes_test.cc")
+GRANT_TESTS = (
+    *glob("tests/unit/server/*grant*.cc"),
+    "tests/unit/server/run_routes_test.cc",
+    "tests/unit/server/term_routes_test.cc",
+)
 SUBJECTS = {
     "core": Subject(CORE, HEADERS, PROGRAMS, by_rule=SOURCES, optimization="-O1"),
     "group": Subject(
