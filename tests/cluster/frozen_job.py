@@ -20,7 +20,7 @@ from typing import Any
 
 from manifests import container, pod_template, workload
 from pods import Gone, Pod, Shop
-from process_tree import send
+from process_tree import send_nowait
 from soak import TRIALS
 from waiting import eventually
 
@@ -145,7 +145,7 @@ class FrozenJob(abc.ABC):
     ) -> Counts:
         writing = set(writers(processes()))
         tenure = [pid for pid in named(processes(), b"/tenure") if pid not in writing]
-        cleanup.callback(send, tenure, signal.SIGCONT)
+        cleanup.callback(send_nowait, tenure, signal.SIGCONT)
         try:
             new = self._start(cleanup)
             in_transaction = self.in_transaction()
@@ -154,7 +154,7 @@ class FrozenJob(abc.ABC):
             self._until(lambda: len(self._ids(new)) >= self.BILLS or self.is_blocked())
             blocked = len(self._ids(new)) < self.BILLS
             # The worst order: the command resumes before Tenure can kill it.
-            send(tenure, signal.SIGSTOP)
+            send_nowait(tenure, signal.SIGSTOP)
         finally:
             old.thaw()
         self._until(lambda: writing.isdisjoint(processes()) and len(self._ids(new)) >= self.BILLS)

@@ -14,7 +14,7 @@ import pytest
 from frozen_job import named
 from manifests import container, pod_template
 from pods import Pod, Shop
-from process_tree import send
+from process_tree import send_nowait
 from waiting import boot_now
 from work_ledger import WORK, Ledger
 
@@ -71,8 +71,8 @@ def kill_container(pod: Pod) -> float:
     """As the OOM killer does it on cgroup v2: no watchdog gets to report. Returns when."""
     processes = pod.processes("app")
     killed = boot_now()
-    send(processes, signal.SIGSTOP)
-    send(processes, signal.SIGKILL)
+    send_nowait(processes, signal.SIGSTOP)
+    send_nowait(processes, signal.SIGKILL)
     return killed
 
 
@@ -95,7 +95,7 @@ class Faults:
         if fault == "container killed":
             kill_container(pod)
         elif fault == "command killed":
-            send(named(pod.processes("app"), b"sh"), signal.SIGKILL)
+            send_nowait(named(pod.processes("app"), b"sh"), signal.SIGKILL)
         elif fault == "pod deleted":
             pod.shop.delete("pod", pod.name)
         elif fault == "sidecar killed":

@@ -15,7 +15,7 @@ from guarded_database import Database, serving
 from manifests import container, pod_template
 from pods import ASKS, Shop, deployment
 from postgresql_server import PostgresqlServer
-from process_tree import send
+from process_tree import send_nowait
 from waiting import eventually
 
 pytestmark = pytest.mark.thorough
@@ -123,12 +123,12 @@ def freeze_and_resume(database: Database, pods: list[Any], how: str) -> None:
             if how == "exec":
                 # The worst order: the commands resume before exec or a watchdog can kill them.
                 stopped = named(processes(), b"/tenure")
-                send(stopped, signal.SIGSTOP)
+                send_nowait(stopped, signal.SIGSTOP)
         finally:
             pods[0].thaw()
         eventually(lambda: database.admin(REFUSED), PATIENCE, "a stale write", pause=0.5)
     finally:
-        send(stopped, signal.SIGCONT)
+        send_nowait(stopped, signal.SIGCONT)
 
 
 @pytest.mark.parametrize("how", ["client", "exec"])

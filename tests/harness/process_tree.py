@@ -26,11 +26,16 @@ def descendants(pid: int) -> list[int]:
     return [one for child in children(pid) for one in (child, *descendants(child))]
 
 
-def send(pids: Sequence[int], number: int) -> None:
-    """Ignores a process that has ended. After SIGSTOP, waits until the others have stopped."""
+def send_nowait(pids: Sequence[int], number: int) -> None:
+    """Ignores a process that has ended. In a frozen cgroup, the signal acts after the thaw."""
     for pid in pids:
         with contextlib.suppress(ProcessLookupError):
             os.kill(pid, number)
+
+
+def send(pids: Sequence[int], number: int) -> None:
+    """After SIGSTOP, waits until the processes have stopped. Not for a frozen cgroup."""
+    send_nowait(pids, number)
     await_effect(pids, number)
 
 
