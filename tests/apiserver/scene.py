@@ -64,14 +64,16 @@ class Scene:
     def __exit__(self, kind, error, trace):
         for sampler in self._samplers.values():
             sampler.stop()
-        if error is not None:  # the logs are deleted with the control plane
-            for name, program in self.programs.items():
-                error.add_note(f"The log of {name} ends:\n{program.stderr[-2000:]}")
         try:
             if kind is None and self._judged:
                 self.judge()
+        except AssertionError as verdict:
+            error = verdict
+            raise
         finally:
-            for program in self.programs.values():
+            for name, program in self.programs.items():
+                if error is not None:  # the logs are deleted with the control plane
+                    error.add_note(f"The log of {name} ends:\n{program.stderr[-2000:]}")
                 program.kill()
         for program in self.programs.values():
             program.stop()  # fails if a CHECK or a sanitizer reported something
