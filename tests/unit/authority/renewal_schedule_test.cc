@@ -294,6 +294,7 @@ TEST(RenewalSchedule, SlowAnswersGetFewerTriesForAWhile) {
   RenewalSchedule schedule(Default(), 1);
   schedule.AddTimeout(milliseconds(2'500));
   schedule.AddTimeout(seconds(4));
+  ExpectThreeTriesFit(schedule);
   schedule.AddRoundTrip(seconds(2));
   ExpectThreeTriesFit(schedule);
   schedule.AddRoundTrip(seconds(3));
