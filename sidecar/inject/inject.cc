@@ -193,6 +193,10 @@ Result<void> Injector::InjectWorkload(const Object& object, Node* pod) {
   for (const std::string& warning : warnings) {
     warnings_.push_back(object.Place().append(prefix).append(warning));
   }
+  if (const std::string advice = CompletionsAdvice(workload, before, request);
+      !advice.empty()) {
+    warnings_.push_back(object.Place() + advice);
+  }
   if (before != *object.node) changed_.insert(object.document);
   if (patches) {
     const auto account =

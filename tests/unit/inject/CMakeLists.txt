@@ -1,4 +1,4 @@
 tenure_test(inject_test
-  SOURCES documents_test.cc inject_test.cc refusals_test.cc start_test.cc
+  SOURCES completions_test.cc documents_test.cc inject_test.cc refusals_test.cc start_test.cc
   DEPS tenure::inject
   LABELS unit)

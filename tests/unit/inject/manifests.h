@@ -42,6 +42,10 @@ inline std::string Refusal(const std::string& text,
   return result ? "accepted" : result.error().message;
 }
 
+inline std::vector<std::string> WarningsOf(const std::string& text) {
+  return Inject({{"in", text}}, TestOptions()).value().warnings;
+}
+
 inline std::vector<Node> Roots(const std::string& text) {
   std::vector<Node> roots;
   for (Document& document :

@@ -29,10 +29,6 @@ Node InjectedSpec(const std::string& text) {
   return roots.empty() ? Node() : *roots.back().Find("spec");
 }
 
-std::vector<std::string> WarningsOf(const std::string& text) {
-  return Inject({{"in", text}}, TestOptions()).value().warnings;
-}
-
 TEST(Start, FlagsThatThePodWouldRefuseAreRefusedWithItsMessage) {
   for (const auto& [note, problem] :
        {std::pair{"flags: --no-probe", "remove --no-probe"},

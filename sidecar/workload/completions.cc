@@ -1,0 +1,66 @@
+#include "sidecar/workload/completions.h"
+
+#include <algorithm>
+#include <string>
+#include <vector>
+
+#include "sidecar/config/verb_flags.h"
+#include "sidecar/workload/pod_fields.h"
+
+namespace tenure::workload {
+namespace {
+
+// The references, as $(NAME), that may differ between the pods of one Job.
+std::vector<std::string> VaryingReferences(const Node& container,
+                                           bool indexed) {
+  std::vector<std::string> references;
+  if (indexed) references.emplace_back("$(JOB_COMPLETION_INDEX)");
+  for (const Node& entry : Items(container, "env")) {
+    const std::string name(entry.TextAt("name"));
+    if (name != "JOB_NAME" && name != "JOB_UID" &&
+        (Has(entry, "valueFrom.fieldRef") ||
+         entry.TextAt("value").contains("$("))) {
+      references.push_back("$(" + name + ")");
+    }
+  }
+  return references;
+}
+
+bool RunDiffersBetweenPods(const Process& exec, const Node& container,
+                           bool indexed) {
+  const bool has_id = exec.flags.given.contains("run-id") ||
+                      exec.environment.contains("TENURE_RUN_ID");
+  if (!has_id && indexed) return true;
+  // Each key and each lease has its own record of runs.
+  const std::string run =
+      config::FlagValue(exec.flags, "run-id", "$(TENURE_RUN_ID)") +
+      config::FlagValue(exec.flags, "lock", "") +
+      config::FlagValue(exec.flags, "lease", "");
+  return std::ranges::any_of(
+      VaryingReferences(container, indexed),
+      [&](const std::string& reference) { return run.contains(reference); });
+}
+
+}  // namespace
+
+bool CompletionsShareRunId(const Node& job, const Node& pod,
+                           std::span<const Process> processes) {
+  const Node* completions = job.At("completions");
+  if (completions == nullptr || completions->Integer().value_or(1) <= 1) {
+    return false;
+  }
+  const bool indexed = job.TextAt("completionMode") == "Indexed";
+  for (const auto& [container, path] : ContainersOf(pod)) {
+    for (const Process& process : processes) {
+      if (process.container == container->TextAt("name") &&
+          config::FlagIsOn(process.flags, "once") &&
+          !config::FlagIsOn(process.flags, "rerun") &&
+          !RunDiffersBetweenPods(process, *container, indexed)) {
+        return true;
+      }
+    }
+  }
+  return false;
+}
+
+}  // namespace tenure::workload
