@@ -14,6 +14,7 @@
 #include "sidecar/http/json.h"
 #include "sidecar/inject/options.h"
 #include "sidecar/inject/pod.h"
+#include "sidecar/workload/completions.h"
 #include "sidecar/workload/kinds.h"
 #include "sidecar/workload/needs.h"
 #include "sidecar/workload/pod_parts.h"
@@ -103,7 +104,8 @@ std::vector<workload::Process> ProcessesAfterInjection(yaml::Node pod,
   return request->processes;
 }
 
-void ReadContainers(const json& pod_json, Workload* workload) {
+void ReadContainers(const json& object, const json& pod_json,
+                    Workload* workload) {
   const yaml::Node pod = NodeOf(pod_json);
   std::vector<workload::Process> processes = workload::ReadProcesses(pod);
   Words wrapped;
@@ -136,6 +138,11 @@ void ReadContainers(const json& pod_json, Workload* workload) {
   workload->hazards = workload::FindUnguardedWork(pod, processes);
   std::ranges::move(workload::FindStartHazards(processes, pod),
                     std::back_inserter(workload->hazards));
+  if (auto shared = workload::FindSharedRunId(
+          NodeOf(object), workload::FindKind(workload->kind)->template_path,
+          processes)) {
+    workload->hazards.push_back(*std::move(shared));
+  }
 }
 
 std::string StartFailure(const json& pod) {
@@ -253,7 +260,7 @@ std::optional<Workload> ReadWorkload(const std::string& kind,
       });
   workload.start_failure = StartFailure(pod);
   workload.creation_failure = CreationFailure(object);
-  ReadContainers(pod, &workload);
+  ReadContainers(object, pod, &workload);
   FindMisspelling(pod, &workload);
   if (workload.has_sidecar || workload.gated || !workload.misspelt.empty() ||
       MentionsTenure(object) || MentionsTenure(owner) || MentionsTenure(pod)) {

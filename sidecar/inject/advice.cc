@@ -2,7 +2,6 @@
 
 #include <algorithm>
 
-#include "sidecar/workload/completions.h"
 #include "sidecar/workload/kinds.h"
 #include "sidecar/workload/start_check.h"
 #include "sidecar/workload/unguarded_work.h"
@@ -99,22 +98,6 @@ std::vector<std::string> AdviceFor(const Workload& workload, const Node& object,
         "own with tenure.dev/exec-flags.CONTAINER: --direct --lease=OTHER");
   }
   return advice;
-}
-
-std::string CompletionsAdvice(const Workload& workload, const Node& object,
-                              const workload::PodRequest& request) {
-  const std::string pod = workload.template_path.value_or("");
-  if (!pod.contains('.')) return "";
-  const std::string job = pod.substr(0, pod.rfind('.'));
-  if (!workload::CompletionsShareRunId(*object.At(job), *object.At(pod),
-                                       request.processes)) {
-    return "";
-  }
-  return job +
-         ".completions: all completions of this Job would have the same run "
-         "id, so --once would run one and skip the others; set completionMode: "
-         "Indexed, and if you give a --run-id, put $(JOB_COMPLETION_INDEX) "
-         "into it";
 }
 
 }  // namespace tenure::inject

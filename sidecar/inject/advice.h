@@ -24,12 +24,6 @@ std::vector<std::string> AdviceFor(const Workload& workload, const Node& object,
                                    const Permissions& permissions,
                                    const Options& options);
 
-// The warning for a Job in which --once would skip completions, or "". It
-// begins with the field's path in `object`. Unlike the chart, injection accepts
-// such a Job, because one step for all completions may be intended.
-std::string CompletionsAdvice(const Workload& workload, const Node& object,
-                              const workload::PodRequest& request);
-
 }  // namespace tenure::inject
 
 #endif  // TENURE_INJECT_ADVICE_H_

@@ -18,6 +18,7 @@
 #include "sidecar/inject/removed_fields.h"
 #include "sidecar/inject/stray_annotations.h"
 #include "sidecar/workload/annotations.h"
+#include "sidecar/workload/completions.h"
 #include "sidecar/workload/kinds.h"
 #include "sidecar/workload/request.h"
 #include "sidecar/workload/unguarded_work.h"
@@ -193,9 +194,10 @@ Result<void> Injector::InjectWorkload(const Object& object, Node* pod) {
   for (const std::string& warning : warnings) {
     warnings_.push_back(object.Place().append(prefix).append(warning));
   }
-  if (const std::string advice = CompletionsAdvice(workload, before, request);
-      !advice.empty()) {
-    warnings_.push_back(object.Place() + advice);
+  if (const auto shared = workload::FindSharedRunId(
+          before, workload.template_path.value_or(""), request.processes)) {
+    warnings_.push_back(object.Place() + shared->field + ": " +
+                        shared->problem + "; " + shared->remedy);
   }
   if (before != *object.node) changed_.insert(object.document);
   if (patches) {

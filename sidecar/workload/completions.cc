@@ -41,8 +41,6 @@ bool RunDiffersBetweenPods(const Process& exec, const Node& container,
       [&](const std::string& reference) { return run.contains(reference); });
 }
 
-}  // namespace
-
 bool CompletionsShareRunId(const Node& job, const Node& pod,
                            std::span<const Process> processes) {
   const Node* completions = job.At("completions");
@@ -61,6 +59,27 @@ bool CompletionsShareRunId(const Node& job, const Node& pod,
     }
   }
   return false;
+}
+
+}  // namespace
+
+std::optional<Hazard> FindSharedRunId(const Node& object,
+                                      std::string_view template_path,
+                                      std::span<const Process> processes) {
+  const Node* pod = object.At(template_path);
+  if (pod == nullptr || !template_path.contains('.')) return std::nullopt;
+  const std::string job(template_path.substr(0, template_path.rfind('.')));
+  if (!CompletionsShareRunId(*object.At(job), *pod, processes)) {
+    return std::nullopt;
+  }
+  return Hazard{
+      .field = job + ".completions",
+      .problem =
+          "all completions of this Job would have the same run id, so --once "
+          "would run one and skip the others",
+      .remedy =
+          "set completionMode: Indexed, and if you give a --run-id, put "
+          "$(JOB_COMPLETION_INDEX) into it"};
 }
 
 }  // namespace tenure::workload

@@ -5,16 +5,22 @@
 #ifndef TENURE_WORKLOAD_COMPLETIONS_H_
 #define TENURE_WORKLOAD_COMPLETIONS_H_
 
+#include <optional>
 #include <span>
+#include <string_view>
 
+#include "sidecar/workload/hazard.h"
 #include "sidecar/workload/process.h"
 #include "sidecar/yaml/node.h"
 
 namespace tenure::workload {
 
-// `job` is the mapping that holds the template `pod`.
-bool CompletionsShareRunId(const yaml::Node& job, const yaml::Node& pod,
-                           std::span<const Process> processes);
+// `object` has the pod template at `template_path`, and the hazard's field is a
+// path within `object`. It is only a warning, because one step for all
+// completions may be intended.
+std::optional<Hazard> FindSharedRunId(const yaml::Node& object,
+                                      std::string_view template_path,
+                                      std::span<const Process> processes);
 
 }  // namespace tenure::workload
 

@@ -10,7 +10,7 @@ namespace tenure::workload {
 
 struct Hazard {
   bool certain = false;  // the guarded command itself runs without the lease
-  std::string field;     // its path within the pod
+  std::string field;     // its path within the pod, or within its Job
   std::string problem;
   std::string remedy;
 };

@@ -62,6 +62,29 @@ TEST(Workload, IgnoresUnrelatedAndFinishedObjects) {
   EXPECT_FALSE(ReadWorkload("Job", job));
 }
 
+TEST(Workload, WarnsOfCompletionsThatShareARunId) {
+  json annotated = AnnotatedPod();
+  annotated["metadata"]["annotations"].update(
+      {{"tenure.dev/exec", "app"}, {"tenure.dev/exec-flags", "--once"}});
+  json injected = WithSidecar(PlainPod(), {"--lease=billing"});
+  injected["spec"]["containers"][0]["command"] = {"/tenure/tenure", "exec",
+                                                  "--once", "--", "/app"};
+  const auto warning_at = [](const std::string& field) {
+    return testing::Contains(
+        testing::AllOf(testing::Field(&workload::Hazard::field, field),
+                       testing::Field(&workload::Hazard::certain, false)));
+  };
+  for (const json& pod : {annotated, injected}) {
+    json job = {{"spec", {{"completions", 3}, {"template", pod}}}};
+    EXPECT_THAT(Read(job, "Job").hazards, warning_at("spec.completions"));
+    EXPECT_THAT(Read({{"spec", {{"jobTemplate", job}}}}, "CronJob").hazards,
+                warning_at("spec.jobTemplate.spec.completions"));
+    job["spec"]["completionMode"] = "Indexed";
+    EXPECT_THAT(Read(job, "Job").hazards,
+                testing::Not(warning_at("spec.completions")));
+  }
+}
+
 TEST(Workload, ReadsEverySpellingOfTheLeaseFlags) {
   const auto of = [](std::vector<std::string> flags) {
     return Objects(WithSidecar(PlainPod(), std::move(flags)));
