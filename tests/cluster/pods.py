@@ -13,6 +13,7 @@ import urllib.parse
 import binaries
 import network
 from manifests import container, pod_template, workload
+from process_tree import send_nowait
 from project import IMAGE
 from sight import SIDECAR
 from waiting import boot_now_ns, eventually
@@ -249,9 +250,7 @@ class Pod:
         return resumed
 
     def kill(self, name):
-        for pid in self.processes(name):
-            with contextlib.suppress(ProcessLookupError):  # with one before it
-                os.kill(pid, signal.SIGKILL)
+        send_nowait(self.processes(name), signal.SIGKILL)
 
     def run_out_of_memory(self, name):
         """Until the kernel kills a process of this container, for its limit."""
