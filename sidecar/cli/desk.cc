@@ -62,6 +62,11 @@ Result<kube::NamedLease> Desk::Read() {
                           : std::unexpected(ok.error());
   }
   Result<kube::NamedLease> lease = leases_->Read(name_space_, lease_);
+  if (!lease && lease.error().code == ErrorCode::kNotFound) {
+    lease.error().message +=
+        "; no pod has created it, or it was deleted: check the name and the "
+        "namespace with `tenure list`";
+  }
   if (!lease) return lease;
   // A record is never renewed, so it would look like a dead holder's lease.
   const nlohmann::json document = http::JsonOrNull(lease->record.document);

@@ -68,8 +68,13 @@ void RunReporter::BeginFlush() {
 
 void RunReporter::AwaitFlush(const Deadline& limit) {
   std::unique_lock<std::mutex> lock(mutex_);
-  idle_.wait_for(lock, limit.Remaining(Now()),
-                 [this] { return !started_ || flushed_; });
+  const bool flushed = idle_.wait_for(lock, limit.Remaining(Now()),
+                                      [this] { return !started_ || flushed_; });
+  lock.unlock();
+  if (flushed) return;
+  options_.on_failure({ErrorCode::kUnavailable,
+                       "the reports did not finish before the exit, so "
+                       "`tenure runs` may lack this pod's last attempt"});
 }
 
 void RunReporter::Wake(Duration within) {

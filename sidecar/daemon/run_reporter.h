@@ -34,7 +34,8 @@ class RunReporter {
     std::string pod;
     bool tenure_resource = false;
     access::AccessSource* access = nullptr;
-    // For the first failure in a row of one kind of report about a Lease.
+    // For the first failure in a row of one kind of report about a Lease, and
+    // for a flush that did not finish.
     std::function<void(const Error&)> on_failure;
   };
 

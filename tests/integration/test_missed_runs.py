@@ -155,6 +155,22 @@ def test_a_held_lease_is_left_alone_where_writes_are_slow(dev, pod):
     assert ATTEMPTS not in dev.lease("job")["metadata"]["annotations"]
 
 
+def test_an_exit_that_leaves_an_attempt_unwritten_is_logged(dev, pod):
+    pod("one")
+    two = pod("two")
+    dev.fault("slowAdmission", "update", delayMs=8000)
+    http_socket.ask(two.control_socket, "POST", "/v1/term?run=night:2")
+    two.terminate()
+    two.wait()
+    assert "Could not report runs" in two.stderr and "before the exit" in two.stderr
+
+
+def test_a_lease_that_no_job_created_is_explained(dev):
+    listed = runs(dev, "lease")
+    assert listed.returncode == USAGE
+    assert "no pod has created it" in listed.stderr and "`tenure list`" in listed.stderr
+
+
 def test_an_edited_annotation_stops_no_run(dev, pod, gated):
     one = pod("one")
     dev.request("PATCH", JOB, {"metadata": {"annotations": {ATTEMPTS: "\x1b[2J\n" * 9000}}}, MERGE)
