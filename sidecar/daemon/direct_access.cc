@@ -36,7 +36,7 @@ constexpr char kRemedy[] =
     "; choose with --namespace and --kubeconfig, which is /dev/null for the "
     "pod's own cluster";
 
-enum class Choice { kCurrent, kEarlier, kConflict, kUnknown };
+enum class Choice { kCurrent, kCurrentOfTwo, kEarlier, kConflict, kUnknown };
 
 // Whether it is certain that this caller has no Lease there.
 bool IsAbsent(const Lookup& lookup) {
@@ -63,8 +63,12 @@ Choice Choose(const Lookup& current, const Lookup& earlier,
   if (current) {
     // Two addresses can lead to one cluster.
     const bool two = earlier && earlier->record.uid != current->record.uid;
-    return two && Conflicts(current->record, earlier->record, once)
-               ? Choice::kConflict
+    if (!two) return Choice::kCurrent;
+    if (Conflicts(current->record, earlier->record, once)) {
+      return Choice::kConflict;
+    }
+    return ActivityOf(earlier->record) == Activity::kUnknown
+               ? Choice::kCurrentOfTwo
                : Choice::kCurrent;
   }
   if (earlier) return IsAbsent(current) ? Choice::kEarlier : Choice::kUnknown;
@@ -93,10 +97,10 @@ std::string Place(const OpenedAccess& access) {
 }
 
 // Waits out an outage of both places, as the sidecar would for either.
-Result<bool> UsesEarlierPlace(const Result<OpenedAccess>& current,
-                              const OpenedAccess& earlier,
-                              const std::vector<std::string>& names,
-                              const std::string& once) {
+Result<Choice> ChoosePlace(const Result<OpenedAccess>& current,
+                           const OpenedAccess& earlier,
+                           const std::vector<std::string>& names,
+                           const std::string& once) {
   Deadline give_up{os::ReadClocks().instant, kPatience};
   for (bool first = true;; first = false) {
     const Duration timeout = first ? kFirstTimeout : kRetryTimeout;
@@ -104,8 +108,9 @@ Result<bool> UsesEarlierPlace(const Result<OpenedAccess>& current,
                                 : std::unexpected(current.error());
     const Lookup there = FindLease(earlier, names, timeout);
     const Choice choice = Choose(here, there, once);
-    if (choice == Choice::kEarlier) return true;
-    if (choice == Choice::kCurrent || !current) return false;
+    if (choice != Choice::kConflict && choice != Choice::kUnknown)
+      return choice;
+    if (!current) return Choice::kCurrent;
     std::string problem =
         "cannot tell whether to use the lease in " + Place(*current) +
         " or, as earlier releases did, in " + Place(earlier) + ": ";
@@ -134,10 +139,16 @@ Result<OpenedAccess> OpenDirectAccess(const config::SidecarSetup& setup,
   std::optional<OpenedAccess> earlier = OpenEarlierAccess(
       setup.settings, environment, current ? &*current : nullptr);
   if (!earlier) return current;
-  const Result<bool> stays =
-      UsesEarlierPlace(current, *earlier, setup.leases, once);
-  if (!stays) return std::unexpected(stays.error());
-  if (!*stays) return current;
+  const Result<Choice> choice =
+      ChoosePlace(current, *earlier, setup.leases, once);
+  if (!choice) return std::unexpected(choice.error());
+  if (*choice == Choice::kCurrentOfTwo) {
+    current->differences.push_back(
+        "using the lease in " + Place(*current) +
+        ", which does not exclude earlier releases: they use the one in " +
+        Place(*earlier) + kRemedy);
+  }
+  if (*choice != Choice::kEarlier) return current;
   earlier->differences.push_back("using the existing lease in " +
                                  Place(*earlier) +
                                  ", where kubectl would not look" + kRemedy);

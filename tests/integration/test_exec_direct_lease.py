@@ -122,6 +122,18 @@ def test_of_two_leases_the_old_one_only_prevents_a_repeat(start, ran, dev):
     assert (chosen.wait(), chosen.stdout) == (0, "ran\n")
 
 
+def test_a_second_lease_that_excludes_nobody_gets_a_warning(start, dev):
+    record(dev, "team", "day:2")
+    alone = start()
+    assert alone.wait() == 0 and "does not exclude" not in alone.stderr
+    record(dev, "runners", "day:1", year=2024)
+    both = start()
+    assert both.wait() == 0 and "namespace runners" in both.stderr
+    assert "does not exclude" in both.stderr and "--namespace" in both.stderr
+    chosen = start("--namespace=team")
+    assert chosen.wait() == 0 and "does not exclude" not in chosen.stderr
+
+
 def test_of_two_leases_none_is_used_while_an_earlier_release_holds_its_own(start, dev):
     record(dev, "team", "day:1", year=2024)
     record(dev, "runners", "day:1")
