@@ -80,7 +80,8 @@ func (c Control) OncePer(
 	}
 	if chosen.zone == defaultZone && period > time.Hour && localClockChanges() {
 		log.Printf("tenure: job %q counts in UTC, and this process's time zone has clock changes, "+
-			"so a tick can be skipped: pass the scheduler's zone with InZone", key)
+			"so a tick can be skipped: pass the scheduler's zone with InZone, "+
+			"and a new key if the job has run before", key)
 	}
 	if c.Timeout == 0 {
 		c.Timeout = max(period, shortestJobTimeout)

@@ -32,7 +32,8 @@ def test_a_daily_job_without_a_zone_warns_of_clock_changes(
     command = PROGRAMS[language](period, zone)
     need(command[0], what="this client")
     variables = {"TZ": local, "PYTHONPATH": str(CLIENTS / "python/src")}
-    assert ("counts in UTC" in call(*command, folder=tmp_path, environment=variables)) == warns
+    logged = call(*command, folder=tmp_path, environment=variables)
+    assert ("counts in UTC" in logged) == ("a new key" in logged) == warns
 
 
 FACTORIES = {

@@ -60,7 +60,7 @@ function oncePer(period, work, options = {}) {
   const toWall = wallClock(timeZone ?? 'UTC');
   if (!timeZone && seconds > HOUR && localClockChanges()) {
     log("oncePer() counts in UTC, and this process's time zone has clock changes, so a tick can be skipped: " +
-      "pass the scheduler's timeZone");
+      "pass the scheduler's timeZone, and a new key if the job has run before");
   }
   const key = options.key ?? deriveKey(work);
   checkKeyBytes(key);

@@ -49,7 +49,8 @@ class Schedule:
         if time_zone is None and self._period > UNITS["h"] and _local_clock_changes():
             _log.warning(
                 "once_per() counts in UTC, and this process's time zone has clock changes, so a "
-                "tick can be skipped: pass the scheduler's time_zone"
+                "tick can be skipped: pass the scheduler's time_zone, "
+                "and a new key if the job has run before"
             )
         if key is not None:
             _check_key(key)

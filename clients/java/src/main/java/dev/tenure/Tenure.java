@@ -59,7 +59,8 @@ public final class Tenure {
     if (Ticks.needsLocalZone(Arguments.period(period))) {
       Log.warn(
           "the job " + key + " counts in UTC, and this process's time zone has clock changes,"
-              + " so a tick can be skipped: pass the scheduler's ZoneId to oncePer()");
+              + " so a tick can be skipped: pass the scheduler's ZoneId to oncePer(),"
+              + " and a new key if the job has run before");
     }
     return oncePer(period, key, ZoneOffset.UTC, work);
   }
