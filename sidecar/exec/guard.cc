@@ -67,7 +67,12 @@ void Guard::PassTime(const Instant& now) {
     killing_ = true;
   }
   if (sweep_at_ && sweep_at_->Passed(now)) killing_ = true;
-  if (doubt_at_.Passed(now)) Doubt("no renewal was acknowledged in time");
+  if (doubt_at_.Passed(now)) {
+    Doubt(sidecar_draining_
+              ? "no renewal was acknowledged in time; the sidecar was shutting "
+                "down, and waits for work only for its --drain-timeout"
+              : "no renewal was acknowledged in time");
+  }
   if (clock_doubt_ && clock_doubt_->Passed(now)) {
     Doubt("the sidecar cannot trust its clocks");
   }
@@ -154,6 +159,7 @@ void Guard::OnLoss(const std::string& why, const Instant& now) {
 }
 
 void Guard::Extend(const status::LeaseStatus& report, const Instant& now) {
+  sidecar_draining_ = report.draining;
   const Deadline doubt = DoubtAt(report);
   const Deadline kill = KillAt(report, options_.kill_margin);
   // Each report says for how long the lease is held at the least. A slow answer

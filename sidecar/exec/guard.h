@@ -133,6 +133,7 @@ class Guard {
   bool paused_ = false;  // SIGSTOP was ordered, and no SIGCONT since
   bool killing_ = false;
   bool stop_requested_ = false;
+  bool sidecar_draining_ = false;
   bool cut_leftovers_ = false;
   bool only_daemons_ = false;
   bool gone_ = false;

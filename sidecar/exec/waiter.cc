@@ -352,13 +352,15 @@ NotRun Waiter::NotObtained() const {
                       "; it may be stopped"};
   }
   if (timeout == Duration{0}) {
-    std::string text = "the lease is not available: " + Situation();
+    std::string text = "the lease is not available: " + Situation() +
+                       "; omit --timeout to wait";
     // Our own sidecar ends with us, so it never sees a lease run out.
     if (options_.own_sidecar && report_ &&
         report_->certainty == Certainty::kStandby) {
       text +=
           "; --direct --timeout 0 never takes a new lease or that of a dead "
-          "holder: use --skip-if-held in place of --timeout";
+          "holder: to skip only while a live pod holds it, use --skip-if-held "
+          "in place of --timeout";
     }
     return NotRun{options_.not_obtained, text};
   }

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "sidecar/authority/last_run.h"
 #include "sidecar/authority/run_id.h"
 #include "sidecar/status/holder_text.h"
 #include "sidecar/status/lease_status.h"
@@ -16,6 +17,9 @@ std::string WhyNoStart(const status::LeaseStatus& state,
                        const std::string& id) {
   if (std::ranges::count(state.runs_under_way, id) > 0) {
     return "run " + id + " is under way";
+  }
+  if (MarkAbove(id, state.runs)) {
+    return "it may be done already: an earlier release recorded a later run";
   }
   return state.draining ? "the sidecar is ending" : status::WhyNotHeld(state);
 }

@@ -171,6 +171,18 @@ def test_a_lease_that_no_job_created_is_explained(dev):
     assert "no pod has created it" in listed.stderr and "`tenure list`" in listed.stderr
 
 
+def test_a_run_below_an_earlier_releases_record_gives_that_as_its_cause(dev, pod):
+    one = pod("one")
+    one.terminate()
+    assert one.wait() == 0
+    record = {"tenure.dev/last-run-id": "night:7"}
+    dev.request("PATCH", JOB, {"metadata": {"annotations": record}}, MERGE)
+    direct = ["--direct", f"--kubeconfig={dev.kubeconfig}", "--lease=job"]
+    assert run("exec", *direct, "--once", "--run-id=night:6", "--", "true").returncode == USAGE
+    (attempt,) = attempts(dev, "lease")
+    assert "an earlier release" in attempt["cause"]
+
+
 def test_an_edited_annotation_stops_no_run(dev, pod, gated):
     one = pod("one")
     dev.request("PATCH", JOB, {"metadata": {"annotations": {ATTEMPTS: "\x1b[2J\n" * 9000}}}, MERGE)

@@ -68,6 +68,17 @@ TEST(Guard, TellsTheGroupToStopAtRenewByAndNotBefore) {
   EXPECT_FALSE(guard.loss().empty());
 }
 
+TEST(Guard, NamesTheDrainTimeoutOnlyIfTheSidecarWasShuttingDown) {
+  for (const bool draining : {false, true}) {
+    Guard guard = NewGuard();
+    status::LeaseStatus last = Held(seconds(1), Duration{0});
+    last.draining = draining;
+    guard.OnReport(last, At(seconds(1)));
+    EXPECT_THAT(guard.Decide(At(kRenewBy)).to_group, ElementsAre(SIGTERM));
+    EXPECT_EQ(guard.loss().contains("--drain-timeout"), draining);
+  }
+}
+
 TEST(Guard, KillsBeforeTheClaimEndsAndGoesOnUntilNothingIsLeft) {
   Guard guard = NewGuard();
   EXPECT_FALSE(guard.Decide(At(kKill - kTick)).kill);

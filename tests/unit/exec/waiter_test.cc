@@ -126,7 +126,8 @@ TEST(Waiter, WithATimeoutOf0ItDoesNotWaitForWhoeverHolds) {
   ASSERT_TRUE(end);
   EXPECT_EQ(end->exit_code, 75);
   EXPECT_EQ(end->message,
-            "the lease is not available: held by pod-b, generation 12");
+            "the lease is not available: held by pod-b, generation 12; omit "
+            "--timeout to wait");
   Waiter held = NewWaiter(Duration{0});
   held.OnReport(HeldHere());
   EXPECT_FALSE(held.Decide(At(Duration{0})));
