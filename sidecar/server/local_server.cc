@@ -7,6 +7,7 @@
 #include <utility>
 #include <vector>
 
+#include "sidecar/base/text.h"
 #include "sidecar/http/listening_socket.h"
 #include "sidecar/server/api_exchange.h"
 #include "sidecar/server/container_watch.h"
@@ -161,13 +162,15 @@ Result<Opened> BindAll(const LocalServerOptions& options) {
   if (!socket && !port && !options.status_socket.empty()) note(port);
   note(BindControl(options, &opened));
   if (errors.empty()) return opened;
-  if (errors.size() == 1) return std::unexpected(errors.front());
-  std::string all;
-  for (const Error& error : errors) all += error.message + "\n";
-  return Fail(errors.front().code,
-              all +
-                  "if another sidecar runs here, give this one a name, and it "
-                  "takes other sockets and ports: --instance b");
+  std::vector<std::string> lines;
+  for (const Error& error : errors) lines.push_back(error.message);
+  if (errors.size() > 1 &&
+      std::ranges::count(errors, ErrorCode::kConflict, &Error::code) > 0) {
+    lines.emplace_back(
+        "if another sidecar runs here, give this one a name, and it takes "
+        "other sockets and ports: --instance b");
+  }
+  return Fail(errors.front().code, Joined(lines, "\n"));
 }
 
 class Server : public LocalServer {

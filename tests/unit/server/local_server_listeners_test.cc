@@ -122,6 +122,15 @@ TEST(LocalServerListeners, ATakenPortNamesItsHolderAndTheFlag) {
   EXPECT_FALSE(std::filesystem::exists(third.control_socket()));
 }
 
+TEST(LocalServerListeners, UnusablePathsSuggestNoOtherSidecar) {
+  Scene scene;
+  scene.options().status_socket = "/dev/null/status.sock";
+  scene.options().control_socket = "/dev/null/control.sock";
+  EXPECT_THAT(WhyNot(&scene),
+              AllOf(HasSubstr("--status-socket"), HasSubstr("--control-socket"),
+                    testing::Not(HasSubstr("--instance"))));
+}
+
 TEST(LocalServerListeners, AllThatIsTakenIsToldAtOnce) {
   Scene first;
   first.Start();
