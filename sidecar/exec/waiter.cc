@@ -354,9 +354,14 @@ NotRun Waiter::NotObtained() const {
   if (timeout == Duration{0}) {
     std::string text = "the lease is not available: " + Situation() +
                        "; omit --timeout to wait";
-    // Our own sidecar ends with us, so it never sees a lease run out.
-    if (options_.own_sidecar && report_ &&
-        report_->certainty == Certainty::kStandby) {
+    const bool standby = report_ && report_->certainty == Certainty::kStandby;
+    if (standby && !report_->holder.empty() && !report_->slot &&
+        report_->holder_activity == ActivityName(Activity::kIdle)) {
+      text +=
+          "; its holder runs no command: to take the lease from an idle "
+          "holder, use --skip-if-held in place of --timeout";
+    } else if (standby && options_.own_sidecar) {
+      // Our own sidecar ends with us, so it never sees a lease run out.
       text +=
           "; --direct --timeout 0 never takes a new lease or that of a dead "
           "holder: to skip only while a live pod holds it, use --skip-if-held "

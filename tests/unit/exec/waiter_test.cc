@@ -118,6 +118,18 @@ TEST(Waiter, WithoutATimeoutItWaitsOn) {
   EXPECT_FALSE(waiter.Decide(At(std::chrono::hours(24))));
 }
 
+TEST(Waiter, WithATimeoutOf0ItSaysThatTheHolderIsIdle) {
+  Waiter waiter = NewWaiter(Duration{0});
+  status::LeaseStatus report = HeldElsewhere();
+  report.holder_activity = "idle";
+  waiter.OnReport(report);
+  const auto end = waiter.Decide(At(Duration{0}));
+  ASSERT_TRUE(end);
+  EXPECT_EQ(end->exit_code, 75);
+  EXPECT_THAT(end->message, HasSubstr("runs no command"));
+  EXPECT_THAT(end->message, HasSubstr("--skip-if-held"));
+}
+
 TEST(Waiter, WithATimeoutOf0ItDoesNotWaitForWhoeverHolds) {
   Waiter taken = NewWaiter(Duration{0});
   EXPECT_FALSE(taken.Decide(At(Duration{0})));
