@@ -163,6 +163,7 @@ Result<Opened> BindAll(const LocalServerOptions& options) {
   note(BindControl(options, &opened));
   if (errors.empty()) return opened;
   std::vector<std::string> lines;
+  lines.reserve(errors.size() + 1);
   for (const Error& error : errors) lines.push_back(error.message);
   if (errors.size() > 1 &&
       std::ranges::count(errors, ErrorCode::kConflict, &Error::code) > 0) {
