@@ -17,9 +17,9 @@ import sys
 import tempfile
 
 ROOT = pathlib.Path(__file__).resolve().parent.parent
-sys.path.insert(0, str(ROOT / "tests/harness"))
+sys.path.insert(0, str(ROOT))
 
-from dev_server import DevServer  # noqa: E402
+from tests.harness.dev_server import DevServer  # noqa: E402
 
 IMAGES = ROOT / "docs/images"
 RECORDING = "drill.json"

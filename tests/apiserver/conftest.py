@@ -10,14 +10,12 @@ import subprocess
 import sys
 
 import pytest
+from tests.harness import binaries
+from tests.harness.control_plane import ControlPlane
+from tests.harness.process import favour_session, require_binary
+from trials import Trials
 
 HERE = pathlib.Path(__file__).resolve().parent
-sys.path[:0] = [str(HERE), str(HERE.parent / "harness")]
-
-import binaries  # noqa: E402
-from control_plane import ControlPlane  # noqa: E402
-from process import favour_session, require_binary  # noqa: E402
-from trials import Trials  # noqa: E402
 
 
 def pytest_configure(config):

@@ -5,7 +5,7 @@ import dataclasses
 import json
 
 import yaml
-from kubeconfig_text import EXEC_VERSION, kubeconfig, shell_plugin
+from tests.harness.kubeconfig_text import EXEC_VERSION, kubeconfig, shell_plugin
 
 
 @dataclasses.dataclass

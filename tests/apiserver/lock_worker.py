@@ -12,10 +12,10 @@ import random
 import sys
 import time
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "harness"))
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2]))
 
-import http_socket  # noqa: E402
-from waiting import boot_now_ns  # noqa: E402
+from tests.harness import http_socket
+from tests.harness.waiting import boot_now_ns
 
 KEYS = 12
 

@@ -9,16 +9,13 @@
 import time
 
 import pytest
-
-import audit
-import network_cut
-import oracle
 from access import kubeconfig_access
-from control_plane import LEASES, ApiError
-from peer import Peer
-from process import BINARY
-from sampler import Sampler
-from sidecar import FAST, Sidecar
+from tests.harness import audit, network_cut, oracle
+from tests.harness.control_plane import LEASES, ApiError
+from tests.harness.peer import Peer
+from tests.harness.process import BINARY
+from tests.harness.sampler import Sampler
+from tests.harness.sidecar import FAST, Sidecar
 from trials import SampledTooSlowly
 
 FAST_RENEW_DEADLINE = 2 * oracle.SECOND

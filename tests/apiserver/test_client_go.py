@@ -5,10 +5,10 @@ judge; the oracle judges what this project's sidecars do, and the history.
 """
 
 import pytest
-from oracle import MILLISECOND, SECOND, landed_in_order, overlaps
 from scene import COURTESY, FREED, Scene
+from tests.harness.oracle import MILLISECOND, SECOND, landed_in_order, overlaps
+from tests.harness.waiting import boot_now_ns
 from trials import SampledTooSlowly
-from waiting import boot_now_ns
 
 # client-go compares times cut to whole seconds: foreign contenders ask for at
 # least 2 s between renewals, and the claim ends a second earlier.

@@ -3,12 +3,12 @@
 import os
 import shutil
 
-import oracle
 import pytest
 from access import in_pod_access, kubeconfig_access
-from certificates import CertificateAuthority
 from scene import Scene
-from workload import replace_file
+from tests.harness import oracle
+from tests.harness.certificates import CertificateAuthority
+from tests.harness.workload import replace_file
 
 TOKEN_CACHE = 10.0  # seconds for which the API server remembers a token
 

@@ -3,8 +3,8 @@
 import json
 
 import pytest
-from control_plane import ApiError
 from scene import Scene
+from tests.harness.control_plane import ApiError
 
 GENERATION = "tenure.dev/generation"
 

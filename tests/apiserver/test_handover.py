@@ -1,10 +1,10 @@
 """A holder that gives up, and those who wait for it."""
 
-import oracle
 import pytest
 from access import kubeconfig_access
 from scene import COURTESY, Scene
-from workload import credential_of
+from tests.harness import oracle
+from tests.harness.workload import credential_of
 
 # Renewed every 5 s: a hand-over in less than that was not found by polling.
 SLOW = dict(

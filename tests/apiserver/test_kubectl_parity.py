@@ -6,13 +6,13 @@ import os
 import re
 import subprocess
 
-import binaries
 import pytest
-from certificates import CertificateAuthority
 from kubeconfig_cases import ANNOUNCED, BOTH_REFUSE, SAME
-from process import BINARY, SANITIZERS
-from recording_server import RecordingServer
-from tunnel_proxy import TunnelProxy
+from tests.harness import binaries
+from tests.harness.certificates import CertificateAuthority
+from tests.harness.process import BINARY, SANITIZERS
+from tests.harness.recording_server import RecordingServer
+from tests.harness.tunnel_proxy import TunnelProxy
 
 # Runs in a private mount namespace.
 MOUNT_ACCOUNT = """account=/var/run/secrets/kubernetes.io/serviceaccount

@@ -8,18 +8,19 @@ import contextlib
 import itertools
 import json
 import os
+import pathlib
 import random
 import signal
 import subprocess
 import sys
 import time
 
-import network_cut
 import pytest
-from group_stage import HERE, GroupStage, go_tool
-from process_tree import send
-from sidecar import FAST
-from waiting import boot_now_ns, eventually
+from tests.harness import network_cut
+from tests.harness.group_stage import GroupStage, go_tool
+from tests.harness.process_tree import send
+from tests.harness.sidecar import FAST
+from tests.harness.waiting import boot_now_ns, eventually
 
 GRANTS = int(os.environ.get("TENURE_LOCK_GRANTS", "1000"))
 # Seconds: within the renew deadline, beyond it, and beyond the lease duration.
@@ -44,7 +45,8 @@ class Pod:
 
     def _app(self):
         arguments = self._link, self._history, str(self._chance.random())
-        return subprocess.Popen([sys.executable, "-B", HERE / "lock_worker.py", *arguments])
+        worker = pathlib.Path(__file__).with_name("lock_worker.py")
+        return subprocess.Popen([sys.executable, "-B", worker, *arguments])
 
     def kill_app(self, restart=True):
         app = self.apps.pop(0)

@@ -1,9 +1,9 @@
 """A process cut off from the API server, and only that process."""
 
 import pytest
-from network_cut import NetworkCut
 from scene import Scene, first_after
-from waiting import boot_now_ns
+from tests.harness.network_cut import NetworkCut
+from tests.harness.waiting import boot_now_ns
 
 MODES = ("requests", "answers", "refused")
 

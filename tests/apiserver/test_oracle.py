@@ -2,12 +2,11 @@
 
 import dataclasses
 
-import audit
-import oracle
-from oracle import MILLISECOND as MS
-from oracle import SECOND
-from sampler import Sample, parse_leader, parse_status
-from wall_stamps import wall_offset
+from tests.harness import audit, oracle
+from tests.harness.oracle import MILLISECOND as MS
+from tests.harness.oracle import SECOND
+from tests.harness.sampler import Sample, parse_leader, parse_status
+from tests.harness.wall_stamps import wall_offset
 
 
 def held(at, generation=7, identity="a", renew_by=2000, valid=2970, took=2):

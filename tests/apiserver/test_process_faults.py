@@ -5,12 +5,12 @@ import subprocess
 import sys
 
 import pytest
-from oracle import SECOND
 from scene import Scene, first_after
-from waiting import boot_now_ns
+from tests.harness.oracle import SECOND
+from tests.harness.waiting import boot_now_ns
 
 DURATION = 3 * SECOND  # of the preset "fast"
-THREAD_STOP = pathlib.Path(__file__).resolve().parent / "thread_stop.py"
+THREAD_STOP = pathlib.Path(__file__).resolve().parents[1] / "harness/thread_stop.py"
 
 
 def last_write_of(scene, identity):

@@ -3,10 +3,10 @@
 import json
 
 import pytest
-from oracle import SECOND
-from process import Process
 from scene import Scene
-from waiting import boot_now_ns, eventually
+from tests.harness.oracle import SECOND
+from tests.harness.process import Process
+from tests.harness.waiting import boot_now_ns, eventually
 
 MINIMAL = ("get", "create", "update", "watch", "list")
 

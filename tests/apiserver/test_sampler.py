@@ -6,10 +6,10 @@ import socket
 import threading
 import time
 
-import oracle
 import pytest
-from sampler import Sampler, parse_status
-from waiting import boot_now_ns, eventually
+from tests.harness import oracle
+from tests.harness.sampler import Sampler, parse_status
+from tests.harness.waiting import boot_now_ns, eventually
 
 DOCUMENT = json.dumps({"certainty": "held", "generation": "4", "identity": "a"})
 

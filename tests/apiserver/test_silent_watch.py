@@ -2,10 +2,10 @@
 
 import pytest
 from access import kubeconfig_access
-from oracle import SECOND
 from relay import Relay
 from scene import COURTESY, Scene
-from waiting import boot_now_ns
+from tests.harness.oracle import SECOND
+from tests.harness.waiting import boot_now_ns
 
 DURATION = 6 * SECOND
 TIMES = ("--lease-duration", "6s", "--renew-deadline", "4s", "--renew-interval", "1s")

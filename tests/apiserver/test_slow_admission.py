@@ -1,10 +1,10 @@
 """Writes of Leases that pass through a slow webhook, at the default times."""
 
 import pytest
-from oracle import SECOND
 from scene import Scene
-from slow_webhook import SlowWebhook
-from waiting import boot_now_ns, eventually
+from tests.harness.oracle import SECOND
+from tests.harness.slow_webhook import SlowWebhook
+from tests.harness.waiting import boot_now_ns, eventually
 
 HELD_FOR = 40  # seconds
 # A person reads them: what began, and what it is about.

@@ -1,11 +1,11 @@
 """Storage whose history is not what it was, and objects that are not as written.
 Not marked `trial`: they change the one control plane."""
 
-import oracle
 from access import in_pod_access
-from control_plane import ControlPlane
 from scene import Scene
 from test_credentials import need_root
+from tests.harness import oracle
+from tests.harness.control_plane import ControlPlane
 
 ADMISSION = "/apis/admissionregistration.k8s.io/v1"
 

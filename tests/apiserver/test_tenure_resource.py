@@ -6,11 +6,11 @@ import re
 
 import pytest
 from access import in_pod_access
-from control_plane import ApiError
-from http_socket import Connection
 from scene import Scene
-from waiting import eventually
-from workload import ACCOUNT, RBAC
+from tests.harness.control_plane import ApiError
+from tests.harness.http_socket import Connection
+from tests.harness.waiting import eventually
+from tests.harness.workload import ACCOUNT, RBAC
 
 DEFINITION = (
     pathlib.Path(__file__).resolve().parents[2] / "crds/tenures.yaml"

@@ -15,11 +15,11 @@ import tempfile
 import time
 
 TESTS = pathlib.Path(__file__).resolve().parents[1]
-sys.path[:0] = [str(TESTS / "fences"), str(TESTS / "harness")]
+sys.path.append(str(TESTS.parent))
 
-import account_database  # noqa: E402
-import store_server  # noqa: E402
-from process import require_binary  # noqa: E402
+from tests.harness import account_database  # noqa: E402
+from tests.harness import store_server  # noqa: E402
+from tests.harness.process import require_binary  # noqa: E402
 
 INSERT = "INSERT INTO invoice VALUES (1)"
 UPDATE = "UPDATE invoice SET n = n + 1"

@@ -7,9 +7,9 @@ import subprocess
 import sys
 import time
 
-import audit
-import network_cut
-import oracle
+from tests.harness import audit
+from tests.harness import network_cut
+from tests.harness import oracle
 from subject import (
     DEADLINE,
     DURATION,
@@ -20,8 +20,7 @@ from subject import (
 )
 
 SECOND = oracle.SECOND
-APISERVER_RING = pathlib.Path(__file__).resolve().parent.parent / "apiserver"
-THREAD_STOP = APISERVER_RING / "thread_stop.py"
+THREAD_STOP = pathlib.Path(__file__).resolve().parents[1] / "harness/thread_stop.py"
 
 
 def summary(values, unit="ms"):

@@ -16,10 +16,10 @@ import traceback
 from subject import DURATION, ControlPlane, Tenure  # first: sets sys.path
 
 import cgroup_rows
-import http_socket
+from tests.harness import http_socket
 import process_cost
-from group_stage import GroupStage, go_tool, post
-from waiting import eventually
+from tests.harness.group_stage import GroupStage, go_tool, post
+from tests.harness.waiting import eventually
 
 
 def row(*cells):

@@ -14,14 +14,14 @@ import sys
 import time
 
 TESTS = pathlib.Path(__file__).resolve().parents[1]
-sys.path[:0] = [str(TESTS / "fences"), str(TESTS / "harness")]
+sys.path.append(str(TESTS.parent))
 
-import guarded_database  # noqa: E402
-import store_server  # noqa: E402
-from guarded_database import FENCE_PASS, Database  # noqa: E402
-from postgresql_server import PostgresqlServer  # noqa: E402
-from process import require_binary  # noqa: E402
-from waiting import eventually  # noqa: E402
+from tests.harness import guarded_database  # noqa: E402
+from tests.harness import store_server  # noqa: E402
+from tests.harness.guarded_database import FENCE_PASS, Database  # noqa: E402
+from tests.harness.postgresql_server import PostgresqlServer  # noqa: E402
+from tests.harness.process import require_binary  # noqa: E402
+from tests.harness.waiting import eventually  # noqa: E402
 
 TABLES = "pgbench_accounts", "pgbench_branches", "pgbench_tellers", "pgbench_history"
 INSERT = "INSERT INTO invoice VALUES (1);"

@@ -21,10 +21,10 @@ import traceback
 
 from subject import SUBJECTS, ControlPlane, Earlier, Tenure  # first: finds the ring
 
-import binaries
+from tests.harness import binaries
 import cgroup_rows
 import fault_rows
-import network_cut
+from tests.harness import network_cut
 import scale_rows
 import steady_rows
 import work_rows

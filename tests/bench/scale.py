@@ -17,14 +17,13 @@ import sys
 
 from run import ROOT  # first: it finds the ring's parts
 
-import binaries
-from control_plane import ControlPlane
+from tests.harness import binaries
+from tests.harness.control_plane import ControlPlane
 from flood import Flood
 from scale_rows import crowd
 
-sys.path.append(str(ROOT / "tests/charts"))
 
-import helm  # noqa: E402
+from tests.harness import helm  # noqa: E402
 
 FIGURES = ROOT / "build/scale.json"
 SECONDS = 30

@@ -8,7 +8,7 @@ import sys
 import time
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path[:0] = [str(ROOT / "clients/python/src"), str(ROOT / "tests/harness")]
+sys.path[:0] = [str(ROOT / "clients/python/src"), str(ROOT)]
 STEP = 0.01
 
 
@@ -29,7 +29,7 @@ def with_client(address):
 
 
 def with_elector(port):
-    import http_socket
+    from tests.harness import http_socket
 
     while True:
         if http_socket.ask(("127.0.0.1", int(port)), "GET", "/leader").json()["leading"]:

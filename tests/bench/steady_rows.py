@@ -6,7 +6,7 @@ import statistics
 import subprocess
 import time
 
-import audit
+from tests.harness import audit
 from process_cost import cpu_seconds, memory
 from subject import Stage, Tenure, boot_now_ns, wait_until
 

@@ -15,16 +15,16 @@ import threading
 import time
 
 HERE = pathlib.Path(__file__).resolve().parent
-sys.path[:0] = [str(HERE.parent / "harness"), str(HERE.parent / "apiserver")]
+sys.path.append(str(HERE.parents[1]))
 
-import binaries  # noqa: E402
-from control_plane import LEASES, ControlPlane  # noqa: E402, F401
-from free_port import free_port  # noqa: E402
-from peer import Peer  # noqa: E402
-from sampler import Sampler  # noqa: E402
-from sidecar import Sidecar  # noqa: E402
-from waiting import boot_now_ns  # noqa: E402
-from workload import credential_of  # noqa: E402
+from tests.harness import binaries  # noqa: E402
+from tests.harness.control_plane import LEASES, ControlPlane  # noqa: E402, F401
+from tests.harness.free_port import free_port  # noqa: E402
+from tests.harness.peer import Peer  # noqa: E402
+from tests.harness.sampler import Sampler  # noqa: E402
+from tests.harness.sidecar import Sidecar  # noqa: E402
+from tests.harness.waiting import boot_now_ns  # noqa: E402
+from tests.harness.workload import credential_of  # noqa: E402
 
 RELEASE = HERE.parents[1] / "build/release/tenure"
 DURATION, DEADLINE, INTERVAL = 15, 10, 2

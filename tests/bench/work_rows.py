@@ -9,7 +9,7 @@ import time
 from subject import HERE, INTERVAL, Stage, Tenure, wait_until  # first: sets sys.path
 
 from fault_rows import summary
-from process import Process
+from tests.harness.process import Process
 
 PATIENCE = 30  # seconds, after which a trial has failed
 

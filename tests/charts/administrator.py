@@ -4,11 +4,11 @@ import json
 import pathlib
 from typing import Any
 
-import binaries
-from manual import Terminal
-from sidecar import Sidecar
-from waiting import eventually
-from workload import write_kubeconfig
+from tests.harness import binaries
+from tests.harness.manual import Terminal
+from tests.harness.sidecar import Sidecar
+from tests.harness.waiting import eventually
+from tests.harness.workload import write_kubeconfig
 
 
 class Administrator(Terminal):

@@ -5,9 +5,9 @@ import json
 import time
 from datetime import datetime, timedelta, timezone
 
-import binaries
-from control_plane import ApiError
-from manifests import pod_template, workload
+from tests.harness import binaries
+from tests.harness.control_plane import ApiError
+from tests.harness.manifests import pod_template, workload
 
 SHOP = "shop"  # every pod in it may use every Lease
 OTHER = "other"  # none may

@@ -5,20 +5,16 @@ import contextlib
 import pathlib
 import shutil
 import subprocess
-import sys
 
 import pytest
 import yaml
+from cluster import Cluster
+from tests.harness import binaries
+from tests.harness import helm as helm_program
+from tests.harness.control_plane import ControlPlane
 
 HERE = pathlib.Path(__file__).resolve().parent
 APISERVER = HERE.parent / "apiserver"
-sys.path[:0] = [str(HERE), str(APISERVER), str(HERE.parent / "harness")]
-
-import binaries  # noqa: E402
-import helm as helm_program  # noqa: E402
-from cluster import Cluster  # noqa: E402
-from control_plane import ControlPlane  # noqa: E402
-
 MONITORING = [
     "--api-versions=monitoring.coreos.com/v1/PodMonitor",
     "--api-versions=monitoring.coreos.com/v1/PrometheusRule",
@@ -26,7 +22,6 @@ MONITORING = [
 
 
 def pytest_configure(config):
-    config.addinivalue_line("markers", "thorough: only in `make verify`")
     config.addinivalue_line("markers", "injection: needs MutatingAdmissionPolicy")
     config.addinivalue_line("markers", "validation: needs ValidatingAdmissionPolicy")
 

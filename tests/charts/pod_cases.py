@@ -1,7 +1,7 @@
 """Pod templates that every injector must accept (CASES) or refuse (REFUSED)."""
 
-from manifests import container
 from test_pod_shape import PROXY, TCP, template_of
+from tests.harness.manifests import container
 
 GATE = {"name": "tenure.dev/inject"}
 PORTS = [{"containerPort": 81}, {"name": "web", "containerPort": 80}]

@@ -2,15 +2,12 @@
 
 import itertools
 import json
-import sys
 
 import pytest
 import yaml
-from helm import CHART, LIBRARY, ROOT
-from waiting import eventually
-
-sys.path.append(str(ROOT / "tests/compat"))
-import releases  # noqa: E402
+from tests.harness import releases
+from tests.harness.helm import CHART, LIBRARY
+from tests.harness.waiting import eventually
 
 SERIAL = itertools.count()
 RIGHTS = """

@@ -7,11 +7,12 @@ from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 import yaml
-from fixtures import dev, sidecar, started  # noqa: F401
-from http_socket import ask
-from sidecar import Sidecar
-from test_monitoring import ALERTS, program
-from waiting import eventually
+from test_monitoring import ALERTS
+from tests.harness.fixtures import dev, sidecar, started  # noqa: F401
+from tests.harness.http_socket import ask
+from tests.harness.run_monitor import program
+from tests.harness.sidecar import Sidecar
+from tests.harness.waiting import eventually
 
 SAMPLE = re.compile(r"^(\w+)(?:\{(.*)\})? (\S+)$", re.MULTILINE)
 TAKE = ("--absent-lease", "take")

@@ -3,9 +3,9 @@ changed, debugged and copied like any other."""
 
 import pytest
 from cluster import PATHS, SHOP
-from control_plane import ApiError
-from manifests import container, pod_template, without_tenure, workload
-from waiting import eventually
+from tests.harness.control_plane import ApiError
+from tests.harness.manifests import container, pod_template, without_tenure, workload
+from tests.harness.waiting import eventually
 
 pytestmark = pytest.mark.injection
 TENURES = f"/apis/tenure.dev/v1alpha1/namespaces/{SHOP}/tenures"

@@ -3,15 +3,15 @@
 import itertools
 import json
 
-import binaries
 import pytest
 from administrator import Administrator
 from cluster import PATHS
-from control_plane import ControlPlane
-from fixtures import started  # noqa: F401
-from free_port import free_port
-from manifests import container, pod_template, workload
-from waiting import eventually
+from tests.harness import binaries
+from tests.harness.control_plane import ControlPlane
+from tests.harness.fixtures import started  # noqa: F401
+from tests.harness.free_port import free_port
+from tests.harness.manifests import container, pod_template, workload
+from tests.harness.waiting import eventually
 
 FAILED, UNREACHABLE, FORBIDDEN = 1, 69, 77
 SERIAL = itertools.count()

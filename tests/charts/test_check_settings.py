@@ -3,9 +3,9 @@
 import json
 
 import pytest
-from manifests import container, pod_template, workload
 from test_check import FAILED, admin, as_user, check, started, with_sidecar  # noqa: F401
-from waiting import eventually
+from tests.harness.manifests import container, pod_template, workload
+from tests.harness.waiting import eventually
 
 ROLLOUTS = {
     "apiVersion": "apiextensions.k8s.io/v1",

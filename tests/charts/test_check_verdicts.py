@@ -2,10 +2,10 @@
 
 import json
 
-from manifests import workload
 from pod_cases import CASES, REFUSED, WARNED
 from test_check import FAILED, admin, check, started  # noqa: F401
 from test_equivalence import inject
+from tests.harness.manifests import workload
 
 
 def reported(terminal, templates):

@@ -3,16 +3,16 @@ and which pods the API server stores."""
 
 import json
 
-import binaries
 import pytest
 import yaml
 from conftest import get_helm
-from control_plane import ApiError
-from helm import CHART, LIBRARY
-from manifests import container, pod_template, workload
 from team import Team, released_chart
-from waiting import eventually
-from workload import write_kubeconfig
+from tests.harness import binaries
+from tests.harness.control_plane import ApiError
+from tests.harness.helm import CHART, LIBRARY
+from tests.harness.manifests import container, pod_template, workload
+from tests.harness.waiting import eventually
+from tests.harness.workload import write_kubeconfig
 
 pytestmark = pytest.mark.validation
 FIRST, SECOND = "0f8e0ab", "20951ecf"

@@ -3,14 +3,14 @@
 import json
 import re
 
-import binaries
 import pytest
 import yaml
-from manifests import container, workload
 from pod_cases import CASES, CAUSES, REFUSED
-from process import run
-from project import IMAGE
 from test_pod_shape import library, template_of  # noqa: F401
+from tests.harness import binaries
+from tests.harness.manifests import container, workload
+from tests.harness.process import run
+from tests.harness.project import IMAGE
 
 FLAGS = [f"--image={IMAGE}", "--image-pull-secret=registry-login"]
 

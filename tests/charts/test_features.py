@@ -2,13 +2,13 @@
 
 import re
 
-import binaries
 import pytest
 from conftest import get_helm
-from control_plane import ApiError
-from helm import CHART
-from manifests import pod_template, workload
-from waiting import eventually
+from tests.harness import binaries
+from tests.harness.control_plane import ApiError
+from tests.harness.helm import CHART
+from tests.harness.manifests import pod_template, workload
+from tests.harness.waiting import eventually
 
 IMAGE = "--set=sidecar.image.repository=registry.example.com/tenure"
 BETA = "--api-versions=admissionregistration.k8s.io/v1beta1/MutatingAdmissionPolicy"

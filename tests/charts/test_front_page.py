@@ -3,12 +3,12 @@ taken, and its pod has the sidecar. tests/cluster runs that pod."""
 
 import json
 
-import binaries
 import pytest
 from administrator import Administrator
-from fixtures import started  # noqa: F401
-from manifests import workload
-from manual import commands
+from tests.harness import binaries
+from tests.harness.fixtures import started  # noqa: F401
+from tests.harness.manifests import workload
+from tests.harness.manual import commands
 
 _, INJECT, _, INSTALL = commands("README.md", "Install")
 

@@ -8,13 +8,13 @@ from typing import Any
 import pytest
 from administrator import Administrator
 from cluster import PATHS
-from control_plane import ApiError
-from fixtures import started  # noqa: F401
-from http_socket import ask
-from manifests import pod_template, workload
-from manual import commands
 from test_check import FAILED, check
-from waiting import eventually
+from tests.harness.control_plane import ApiError
+from tests.harness.fixtures import started  # noqa: F401
+from tests.harness.http_socket import ask
+from tests.harness.manifests import pod_template, workload
+from tests.harness.manual import commands
+from tests.harness.waiting import eventually
 
 pytestmark = [pytest.mark.validation, pytest.mark.thorough]
 SERIAL = itertools.count()

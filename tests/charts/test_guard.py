@@ -4,8 +4,8 @@ import itertools
 
 import pytest
 from cluster import PATHS, SHOP, micro
-from control_plane import ApiError
-from manifests import pod_template, workload
+from tests.harness.control_plane import ApiError
+from tests.harness.manifests import pod_template, workload
 
 pytestmark = pytest.mark.validation
 LEASES = PATHS["Lease"].format(SHOP)

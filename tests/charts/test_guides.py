@@ -5,14 +5,14 @@ No kubelet runs here: the API server admits the pods, and processes stand in for
 import json
 import shlex
 
-import binaries
 import pytest
-from control_plane import ControlPlane
-from fixtures import started  # noqa: F401
-from manual import Terminal, commands
-from sidecar import Sidecar
-from waiting import eventually
-from workload import write_kubeconfig
+from tests.harness import binaries
+from tests.harness.control_plane import ControlPlane
+from tests.harness.fixtures import started  # noqa: F401
+from tests.harness.manual import Terminal, commands
+from tests.harness.sidecar import Sidecar
+from tests.harness.waiting import eventually
+from tests.harness.workload import write_kubeconfig
 
 INSTALL = "docs/guides/install.md"
 CRONJOBS = "docs/guides/cronjobs.md"

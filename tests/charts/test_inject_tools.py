@@ -4,16 +4,16 @@ import json
 import pathlib
 import re
 
-import binaries
 import pytest
 import yaml
 from administrator import Administrator
-from control_plane import ControlPlane
-from fixtures import started  # noqa: F401
-from manifests import container, pod_template, workload
-from manual import ROOT, commands
-from project import IMAGE
-from waiting import eventually
+from tests.harness import binaries
+from tests.harness.control_plane import ControlPlane
+from tests.harness.fixtures import started  # noqa: F401
+from tests.harness.manifests import container, pod_template, workload
+from tests.harness.manual import ROOT, commands
+from tests.harness.project import IMAGE
+from tests.harness.waiting import eventually
 
 GUIDE = "docs/guides/gitops.md"
 REFERENCE = "docs/reference/inject.md"

@@ -4,10 +4,10 @@ cannot mend."""
 import pytest
 import yaml
 from cluster import OTHER, SHOP
-from control_plane import ApiError
-from helm import ROOT
-from manifests import container, pod_template, without_tenure, workload
-from waiting import eventually
+from tests.harness.control_plane import ApiError
+from tests.harness.helm import ROOT
+from tests.harness.manifests import container, pod_template, without_tenure, workload
+from tests.harness.waiting import eventually
 
 pytestmark = pytest.mark.injection
 ALL_KINDS = ["Pod", "Deployment", "StatefulSet", "DaemonSet", "Job", "CronJob"]

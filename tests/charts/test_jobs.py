@@ -1,7 +1,7 @@
 """Both charts give each run of a Job its own id, or the Job is refused."""
 
 import pytest
-from manifests import container, pod_template, workload
+from tests.harness.manifests import container, pod_template, workload
 
 pytestmark = pytest.mark.injection
 POD_NAME = {"name": "POD", "valueFrom": {"fieldRef": {"fieldPath": "metadata.name"}}}

@@ -2,9 +2,9 @@
 
 import pytest
 from cluster import OTHER, PATHS, SHOP
-from control_plane import ApiError
-from manifests import pod_template, workload
-from waiting import eventually
+from tests.harness.control_plane import ApiError
+from tests.harness.manifests import pod_template, workload
+from tests.harness.waiting import eventually
 
 pytestmark = pytest.mark.validation
 MERGE = "application/merge-patch+json"

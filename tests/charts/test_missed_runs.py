@@ -7,11 +7,11 @@ from typing import Any
 
 import pytest
 from administrator import Administrator
-from control_plane import ControlPlane
-from fixtures import started  # noqa: F401
-from helm import Helm
-from run_monitor import monitoring, write_rules
 from test_monitoring import RUNS_PANEL
+from tests.harness.control_plane import ControlPlane
+from tests.harness.fixtures import started  # noqa: F401
+from tests.harness.helm import Helm
+from tests.harness.run_monitor import monitoring, write_rules
 
 pytestmark = pytest.mark.thorough
 

@@ -4,7 +4,6 @@ scrapes real sidecars."""
 import json
 import pathlib
 import re
-import shutil
 import subprocess
 import time
 import urllib.parse
@@ -12,10 +11,11 @@ import urllib.request
 
 import pytest
 import yaml
-from free_port import free_port
-from helm import CHART
-from process import Process
-from sidecar import Sidecar
+from tests.harness.free_port import free_port
+from tests.harness.helm import CHART
+from tests.harness.process import Process
+from tests.harness.run_monitor import program
+from tests.harness.sidecar import Sidecar
 
 HERE = pathlib.Path(__file__).resolve().parent
 ALERTS = CHART / "files/alerts.yaml"
@@ -25,13 +25,6 @@ DASHBOARD = json.loads((CHART / "files/dashboard.json").read_text())
 SIDECAR_PANELS = [one for one in DASHBOARD["panels"] if one is not RUNS_PANEL]
 # What Grafana puts in.
 VARIABLES = {"$__rate_interval": "10s", "$namespace": ".*", "$lease": ".*", "$group": ".*"}
-
-
-def program(name):
-    found = shutil.which(name)
-    if not found:
-        pytest.skip(f"MONITORING WAS NOT TESTED: no {name}; apt-get install prometheus")
-    return found
 
 
 def test_each_alert_fires_for_its_fault_and_none_for_a_roll_out(tmp_path):

@@ -7,10 +7,9 @@ from typing import Any
 
 import pytest
 import yaml
-from helm import CHART, Helm
-from manual import blocks
-from run_monitor import RENDER, values_flag, write_rules
-from test_monitoring import program
+from tests.harness.helm import CHART, Helm
+from tests.harness.manual import blocks
+from tests.harness.run_monitor import RENDER, program, values_flag, write_rules
 
 HERE = pathlib.Path(__file__).resolve().parent
 EVERYTHING = yaml.safe_load((CHART / "ci/everything-values.yaml").read_text())

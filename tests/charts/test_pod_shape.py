@@ -4,9 +4,9 @@ import json
 
 import pytest
 import yaml
-from helm import LIBRARY
-from manifests import container, pod_template, workload
-from project import VERSION
+from tests.harness.helm import LIBRARY
+from tests.harness.manifests import container, pod_template, workload
+from tests.harness.project import VERSION
 
 pytestmark = pytest.mark.injection
 EXEC = ["/tenure/tenure", "exec"]

@@ -9,9 +9,9 @@ import sys
 
 import pytest
 import yaml
-from helm import CHART, LIBRARY, ROOT
-from process import BINARY
-from project import VERSION
+from tests.harness.helm import CHART, LIBRARY, ROOT
+from tests.harness.process import BINARY
+from tests.harness.project import VERSION
 
 GOLDEN = pathlib.Path(__file__).resolve().parent / "golden"
 VALUES = sorted((CHART / "ci").glob("*-values.yaml"))

@@ -3,10 +3,10 @@ rollbacks and uninstalls, with Helm 3 and 4."""
 
 import pytest
 from conftest import get_helm
-from control_plane import ApiError
-from helm import CHART
 from team import Team, released_chart
-from waiting import eventually
+from tests.harness.control_plane import ApiError
+from tests.harness.helm import CHART
+from tests.harness.waiting import eventually
 
 
 @pytest.fixture(params=["4", "3"], ids=lambda major: f"helm{major}")

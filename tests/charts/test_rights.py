@@ -5,10 +5,10 @@ import time
 
 import pytest
 from cluster import SHOP
-from control_plane import ApiError
-from manifests import pod_template, workload
-from process import Process, run
-from workload import write_kubeconfig
+from tests.harness.control_plane import ApiError
+from tests.harness.manifests import pod_template, workload
+from tests.harness.process import Process, run
+from tests.harness.workload import write_kubeconfig
 
 ACCOUNT = "billing"
 

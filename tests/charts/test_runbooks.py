@@ -7,16 +7,13 @@ import json
 import pathlib
 import re
 import shlex
-import sys
 
 import pytest
 from administrator import Administrator
-from fixtures import started  # noqa: F401
-from manifests import container, pod_template, workload
-from manual import ROOT, blocks, commands
-from waiting import eventually
-
-sys.path.append(str(ROOT / "tests/fences"))
+from tests.harness.fixtures import started  # noqa: F401
+from tests.harness.manifests import container, pod_template, workload
+from tests.harness.manual import ROOT, blocks, commands
+from tests.harness.waiting import eventually
 
 CHECK = "docs/operations/check.md"
 MAINTENANCE = "docs/operations/maintenance.md"
@@ -190,10 +187,10 @@ def test_waiting_does_not_name_a_pod_that_was_deleted(admin):
 @pytest.fixture
 def store(admin):
     """A PostgreSQL server with the example fence, as psql's default."""
-    import store_server
+    from tests.harness import store_server
 
     store_server.need("postgresql", ["initdb", "postgres"], ["psycopg2"])
-    from postgresql_server import PostgresqlServer
+    from tests.harness.postgresql_server import PostgresqlServer
 
     with store_server.running(PostgresqlServer) as server:
         admin.environment |= {"PGHOST": "127.0.0.1", "PGPORT": str(server.port)}

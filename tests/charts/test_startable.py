@@ -6,9 +6,9 @@ test_equivalence.py shows that the injectors agree. These tests show that they a
 from typing import Any
 
 import pytest
-from manifests import container, workload
 from pod_cases import APP, CASES, CAUSES, TOKEN, WARNED, executing
 from test_pod_shape import library, names, template_of  # noqa: F401
+from tests.harness.manifests import container, workload
 
 DISABLED = "sets TENURE_DISABLED"
 FROM_MAP = {"configMapKeyRef": {"name": "settings", "key": "disabled"}}

@@ -5,14 +5,14 @@ import os
 import re
 import subprocess
 
-import binaries
 import pytest
 from cluster import OTHER, PATHS, SHOP
 from conftest import get_helm
-from control_plane import ApiError
-from helm import CHART, ROOT, copy_with_library
-from manifests import pod_template, workload
-from waiting import eventually
+from tests.harness import binaries
+from tests.harness.control_plane import ApiError
+from tests.harness.helm import CHART, ROOT, copy_with_library
+from tests.harness.manifests import pod_template, workload
+from tests.harness.waiting import eventually
 
 pytestmark = pytest.mark.validation
 WHERE = ("tenure", "--namespace=tenure-system")

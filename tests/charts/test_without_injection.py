@@ -5,11 +5,11 @@ import json
 import pytest
 from cluster import PATHS, SHOP, Cluster
 from conftest import HERE, get_helm
-from control_plane import ApiError, ControlPlane
-from helm import CHART
-from manifests import container, pod_template, workload
-from project import IMAGE
-from waiting import eventually
+from tests.harness.control_plane import ApiError, ControlPlane
+from tests.harness.helm import CHART
+from tests.harness.manifests import container, pod_template, workload
+from tests.harness.project import IMAGE
+from tests.harness.waiting import eventually
 
 pytestmark = pytest.mark.validation
 REMEDY = f"tenure inject --image {IMAGE} FILE | kubectl -n NAMESPACE apply -f -"

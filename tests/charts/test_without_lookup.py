@@ -4,13 +4,13 @@ import json
 import pathlib
 from typing import Any
 
-import binaries
 import pytest
 from cluster import OTHER, SHOP, Cluster
-from control_plane import ApiError
-from helm import CHART, copy_with_library
-from manifests import pod_template, workload
-from waiting import eventually
+from tests.harness import binaries
+from tests.harness.control_plane import ApiError
+from tests.harness.helm import CHART, copy_with_library
+from tests.harness.manifests import pod_template, workload
+from tests.harness.waiting import eventually
 
 HERE = pathlib.Path(__file__).resolve().parent
 VALUES = {

@@ -1,14 +1,10 @@
 """tools/lint_exempt.txt only shrinks. A moved file keeps its entry."""
 
 import subprocess
-import sys
 
+import lint
 import pytest
 import tree
-
-sys.path.append(str(tree.ROOT / "tools"))
-
-import lint  # noqa: E402
 
 LIST = "tools/lint_exempt.txt"
 CLOSED_AT = "20951ecf"

@@ -2,13 +2,9 @@
 
 import os
 import subprocess
-import sys
 
+import lint
 import tree
-
-sys.path.append(str(tree.ROOT / "tools"))
-
-import lint  # noqa: E402
 
 
 def run_with(folder, programs, *command):

@@ -2,14 +2,11 @@
 
 import pathlib
 import shutil
-import sys
 
 import pytest
+import version
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path.append(str(ROOT / "tools"))
-
-import version  # noqa: E402
 
 
 @pytest.fixture

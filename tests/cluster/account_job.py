@@ -1,4 +1,4 @@
-"""CronJobs that run plain_bills.py on the databases of tests/fences/account_database.py."""
+"""CronJobs that run plain_bills.py on the databases of tests/harness/account_database.py."""
 
 from collections.abc import Callable
 from typing import Any

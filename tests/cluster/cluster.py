@@ -14,16 +14,16 @@ import subprocess
 import sys
 
 HERE = pathlib.Path(__file__).resolve().parent
-sys.path += [str(HERE), str(HERE.parent / "apiserver"), str(HERE.parent / "harness")]
+sys.path.append(str(HERE.parents[1]))
 
-import binaries  # noqa: E402
 import images  # noqa: E402
 import network  # noqa: E402
 import node  # noqa: E402
-from certificates import CertificateAuthority  # noqa: E402
-from control_plane import ControlPlane  # noqa: E402
-from waiting import eventually  # noqa: E402
-from workload import replace_file  # noqa: E402
+from tests.harness import binaries  # noqa: E402
+from tests.harness.certificates import CertificateAuthority  # noqa: E402
+from tests.harness.control_plane import ControlPlane  # noqa: E402
+from tests.harness.waiting import eventually  # noqa: E402
+from tests.harness.workload import replace_file  # noqa: E402
 
 CONTROLLERS = "kube-controller-manager"
 SCHEDULER = "kube-scheduler"

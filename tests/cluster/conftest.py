@@ -7,38 +7,35 @@ import pathlib
 import shutil
 import signal
 import subprocess
-import sys
 
+import cluster as whole
+import debians
+import figures
+import images
+import network
+import nights as billing
+import psycopg2
 import pytest
+import tokens
+from pods import Shop, deployment, worker
+from sight import watching
+from soak import LONG
+from tests.harness import (
+    account_database,
+    binaries,
+    helm,
+    manual,
+    releases,
+    run_monitor,
+    store_server,
+)
+from tests.harness.postgresql_server import PostgresqlServer
+from tests.harness.project import VERSION
+from tests.harness.redis_server import RedisServer
 
 HERE = pathlib.Path(__file__).resolve().parent
 TESTS = HERE.parent
 ROOT = TESTS.parent
-sys.path[:0] = [str(HERE)]
-sys.path += [str(TESTS / name) for name in ("apiserver", "harness", "charts", "fences", "compat")]
-
-import account_database  # noqa: E402
-import binaries  # noqa: E402
-import cluster as whole  # noqa: E402
-import debians  # noqa: E402
-import figures  # noqa: E402
-import helm  # noqa: E402
-import images  # noqa: E402
-import manual  # noqa: E402
-import network  # noqa: E402
-import nights as billing  # noqa: E402
-import psycopg2  # noqa: E402
-import releases  # noqa: E402
-import run_monitor  # noqa: E402
-import store_server  # noqa: E402
-import tokens  # noqa: E402
-from pods import Shop, deployment, worker  # noqa: E402
-from postgresql_server import PostgresqlServer  # noqa: E402
-from project import VERSION  # noqa: E402
-from redis_server import RedisServer  # noqa: E402
-from sight import watching  # noqa: E402
-from soak import LONG  # noqa: E402
-
 RESTRICTED = "pod-security.kubernetes.io/enforce=restricted"
 
 
@@ -51,7 +48,6 @@ OUTCOMES = {}  # by test
 
 
 def pytest_configure(config):
-    config.addinivalue_line("markers", "thorough: only in `make verify`")
     config.addinivalue_line("markers", "injection: needs MutatingAdmissionPolicy")
 
 

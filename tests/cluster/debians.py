@@ -8,10 +8,10 @@ import shutil
 import subprocess
 import tempfile
 
-import binaries
 import images
 import oci_image
 from soak import LONG
+from tests.harness import binaries
 
 SUITES = {"debian-11": "bullseye", "debian-13": "trixie"}
 

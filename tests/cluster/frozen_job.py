@@ -18,11 +18,11 @@ import time
 from collections.abc import Callable, Iterator, Sequence
 from typing import Any
 
-from manifests import container, pod_template, workload
 from pods import Gone, Pod, Shop
-from process_tree import send_nowait
 from soak import TRIALS
-from waiting import eventually
+from tests.harness.manifests import container, pod_template, workload
+from tests.harness.process_tree import send_nowait
+from tests.harness.waiting import eventually
 
 SEED = os.environ.get("TENURE_SEED", "24")
 PATIENCE = 180  # seconds

@@ -15,10 +15,10 @@ from importlib.util import cache_from_source
 
 HERE = pathlib.Path(__file__).resolve().parent
 ROOT = HERE.parent.parent
-sys.path += [str(ROOT / "tools"), str(HERE.parent / "apiserver")]
+sys.path += [str(ROOT / "tools"), str(ROOT)]
 
-import binaries  # noqa: E402
 import oci_image  # noqa: E402
+from tests.harness import binaries  # noqa: E402
 
 ARCHITECTURE = {"x86_64": "amd64", "aarch64": "arm64"}[platform.machine()]
 BUSYBOX = "/usr/bin/busybox"

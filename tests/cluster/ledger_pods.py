@@ -12,10 +12,10 @@ from typing import Any
 
 import pytest
 from frozen_job import named
-from manifests import container, pod_template
 from pods import Pod, Shop
-from process_tree import send_nowait
-from waiting import boot_now
+from tests.harness.manifests import container, pod_template
+from tests.harness.process_tree import send_nowait
+from tests.harness.waiting import boot_now
 from work_ledger import WORK, Ledger
 
 LEASE_DURATION = 15  # seconds; the default

@@ -5,10 +5,10 @@ import contextlib
 import itertools
 import time
 
-from manifests import container, pod_template, workload
 from pods import Gone
 from soak import TRIALS
-from waiting import eventually
+from tests.harness.manifests import container, pod_template, workload
+from tests.harness.waiting import eventually
 
 NIGHTS = max(1, TRIALS // 7)  # for each fault
 CUSTOMERS = 20

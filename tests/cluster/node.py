@@ -6,10 +6,10 @@ import pathlib
 import shutil
 import subprocess
 
-import binaries
 import network
-from process import die_with_parent
-from waiting import eventually
+from tests.harness import binaries
+from tests.harness.process import die_with_parent
+from tests.harness.waiting import eventually
 
 HERE = pathlib.Path(__file__).resolve().parent
 GROUPS = pathlib.Path("/sys/fs/cgroup")

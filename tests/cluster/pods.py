@@ -10,13 +10,13 @@ import subprocess
 import sys
 import urllib.parse
 
-import binaries
 import network
-from manifests import container, pod_template, workload
-from process_tree import send_nowait
-from project import IMAGE
 from sight import SIDECAR
-from waiting import boot_now_ns, eventually
+from tests.harness import binaries
+from tests.harness.manifests import container, pod_template, workload
+from tests.harness.process_tree import send_nowait
+from tests.harness.project import IMAGE
+from tests.harness.waiting import boot_now_ns, eventually
 
 GROUPS = pathlib.Path("/sys/fs/cgroup")
 # A request takes milliseconds, and kubectl a quarter of a second of a processor.

@@ -7,9 +7,9 @@ import os
 import pathlib
 import threading
 
-import oracle
-from sampler import Sampler, parse_leader, parse_status
-from waiting import boot_now_ns, eventually
+from tests.harness import oracle
+from tests.harness.sampler import Sampler, parse_leader, parse_status
+from tests.harness.waiting import boot_now_ns, eventually
 
 FOLDER = "volumes/kubernetes.io~empty-dir/tenure-status"
 LOOK = 0.02  # seconds between two looks for new pods

@@ -8,8 +8,8 @@ import pytest
 import yaml
 from conftest import ROOT
 from nights import BEGUN, CUSTOMERS, HIT, NIGHTS, SCENES, WithSidecar, title
+from tests.harness.waiting import eventually
 from told import told
-from waiting import eventually
 
 
 def test_a_second_run_of_the_same_id_runs_nothing(shop, stores, invoices):

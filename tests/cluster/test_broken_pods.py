@@ -5,8 +5,8 @@ import figures
 import pytest
 from pods import deployment, worker
 from sight import Sight, seconds_until_held
+from tests.harness.waiting import eventually
 from told import told
-from waiting import eventually
 
 SECONDS = 5.0  # until a healthy pod works
 # The workers only poll, so they take the lease from an idle holder after three counted polls.

@@ -3,7 +3,7 @@
 import pathlib
 import subprocess
 
-from waiting import eventually
+from tests.harness.waiting import eventually
 
 TENURE = pathlib.Path(__file__).resolve().parents[2] / "build/release/tenure"
 

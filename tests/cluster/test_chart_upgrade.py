@@ -4,14 +4,14 @@ objects are kept. Pods get their sidecar from tenure-lib, and from 1.36 also by 
 import json
 import re
 
-import binaries
 import pytest
 from conftest import ROOT
-from helm import LIBRARY
-from manifests import container, pod_template
 from pods import Shop, deployment
-from project import VERSION
-from waiting import eventually
+from tests.harness import binaries
+from tests.harness.helm import LIBRARY
+from tests.harness.manifests import container, pod_template
+from tests.harness.project import VERSION
+from tests.harness.waiting import eventually
 
 pytestmark = pytest.mark.thorough
 TENURE = "tenure --namespace tenure-system"

@@ -8,7 +8,7 @@ import pytest
 from pods import deployment, elector
 from sight import ELECTOR, SECOND, seconds_since, watching
 from soak import TRIALS, only_in_soak
-from waiting import boot_now_ns, eventually
+from tests.harness.waiting import boot_now_ns, eventually
 
 PAST_ITS_LEASE = 25.0  # seconds
 pytestmark = only_in_soak

@@ -1,8 +1,8 @@
 """A pod outlives its tokens."""
 
 from soak import only_in_soak
+from tests.harness.waiting import eventually
 from tokens import TEN_MINUTES
-from waiting import eventually
 
 
 @only_in_soak

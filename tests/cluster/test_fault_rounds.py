@@ -16,10 +16,10 @@ from ledger_pods import (  # noqa: F401
     namespaces,
     work,
 )
-from manifests import workload
 from pods import Pod, deployment
 from soak import ROUNDS
-from waiting import boot_now, eventually
+from tests.harness.manifests import workload
+from tests.harness.waiting import boot_now, eventually
 from work_ledger import missed, overlaps, repeated, unexcused
 
 pytestmark = pytest.mark.thorough

@@ -3,11 +3,10 @@ they are printed there: first without the chart, then with it."""
 
 import re
 
-import binaries
-import manual
 import pytest
 from conftest import INJECT, RUN_JOB
-from waiting import eventually
+from tests.harness import binaries, manual
+from tests.harness.waiting import eventually
 
 
 @pytest.fixture

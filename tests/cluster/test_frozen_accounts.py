@@ -6,7 +6,6 @@ import io
 import pathlib
 import tarfile
 
-import account_database
 import figures
 import images
 import network
@@ -14,6 +13,7 @@ import pytest
 from account_job import DAMAGE, IMAGE, MysqlJob, PostgresJob
 from frozen_job import SEED, run_trials, summary
 from soak import LONG, TRIALS
+from tests.harness import account_database
 
 pytestmark = pytest.mark.thorough
 AT_ONCE = min(6, TRIALS)

@@ -8,9 +8,9 @@ import network
 import pytest
 from django_job import DAMAGE, DjangoJob
 from frozen_job import SEED, run_trials, summary
-from guarded_database import Database, serving
-from postgresql_server import PostgresqlServer
 from soak import TRIALS
+from tests.harness.guarded_database import Database, serving
+from tests.harness.postgresql_server import PostgresqlServer
 
 pytestmark = pytest.mark.thorough
 AT_ONCE = min(4, TRIALS)

@@ -12,8 +12,8 @@ import redis
 from pods import deployment, worker
 from sight import answers_after
 from soak import LONG, TRIALS
+from tests.harness.waiting import eventually
 from told import told
-from waiting import eventually
 
 FAST = 3.0  # seconds: the lease duration of --preset=fast
 

@@ -3,7 +3,7 @@ there, and its command is told the generation."""
 
 import debians
 import pytest
-from manifests import container, pod_template, workload
+from tests.harness.manifests import container, pod_template, workload
 
 SAY = ["sh", "-c", "echo under $TENURE_GENERATION"]
 

@@ -15,10 +15,10 @@ from ledger_pods import (  # noqa: F401
     namespaces,
     work,
 )
-from manifests import workload
 from pods import Pod
 from soak import TRIALS
-from waiting import boot_now, eventually
+from tests.harness.manifests import workload
+from tests.harness.waiting import boot_now, eventually
 from work_ledger import overlaps
 
 pytestmark = pytest.mark.thorough

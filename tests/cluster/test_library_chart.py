@@ -5,8 +5,8 @@ import pytest
 from pods import App
 from sight import SIDECAR
 from test_roll_out import NOBODY
+from tests.harness.waiting import eventually
 from told import told
-from waiting import eventually
 
 
 @pytest.fixture

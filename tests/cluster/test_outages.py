@@ -10,8 +10,8 @@ import figures
 import pytest
 from pods import deployment, worker
 from sight import seconds_since
+from tests.harness.waiting import boot_now_ns, eventually
 from told import told
-from waiting import boot_now_ns, eventually
 
 DURATION = 15.0  # of the lease, at the defaults
 RIDDEN_OUT = 7.0  # at least, of an outage that begins just before a renewal

@@ -8,8 +8,8 @@ import time
 import pytest
 from pods import deployment, worker
 from soak import only_in_soak
+from tests.harness.waiting import eventually
 from tokens import Tokens
-from waiting import eventually
 
 
 @pytest.fixture

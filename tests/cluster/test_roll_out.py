@@ -1,8 +1,8 @@
 """A Deployment is restarted and scaled: there is always one holder, and hardly ever
 none."""
 
+from tests.harness.waiting import eventually
 from told import told
-from waiting import eventually
 
 # Seconds. A lease that expired instead of being released leaves a gap of at least 13.
 NOBODY = 5.0

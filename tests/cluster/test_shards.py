@@ -11,12 +11,12 @@ import figures
 import network
 import pytest
 from frozen_job import named
-from guarded_database import Database, serving
-from manifests import container, pod_template
 from pods import ASKS, Shop, deployment
-from postgresql_server import PostgresqlServer
-from process_tree import send_nowait
-from waiting import eventually
+from tests.harness.guarded_database import Database, serving
+from tests.harness.manifests import container, pod_template
+from tests.harness.postgresql_server import PostgresqlServer
+from tests.harness.process_tree import send_nowait
+from tests.harness.waiting import eventually
 
 pytestmark = pytest.mark.thorough
 SHARDS = 64

@@ -3,13 +3,13 @@
 import time
 
 import pytest
-from manifests import container
 from pods import deployment, worker
 from sight import watching
-from slow_webhook import SlowWebhook
 from soak import only_in_soak
+from tests.harness.manifests import container
+from tests.harness.slow_webhook import SlowWebhook
+from tests.harness.waiting import eventually
 from told import told
-from waiting import eventually
 
 RIGHTS = "/apis/rbac.authorization.k8s.io/v1/namespaces/shop/rolebindings"
 DURATION = 15.0

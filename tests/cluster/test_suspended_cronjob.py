@@ -4,10 +4,10 @@ import json
 import pathlib
 
 import pytest
-from helm import Helm
-from manifests import container, pod_template, workload
 from pods import Shop
-from run_monitor import monitoring, write_rules
+from tests.harness.helm import Helm
+from tests.harness.manifests import container, pod_template, workload
+from tests.harness.run_monitor import monitoring, write_rules
 
 pytestmark = pytest.mark.thorough
 

@@ -4,9 +4,9 @@ import itertools
 import statistics
 
 import pytest
-from manifests import container, pod_template
 from pods import ASKS, deployment
-from waiting import eventually
+from tests.harness.manifests import container, pod_template
+from tests.harness.waiting import eventually
 
 pytestmark = pytest.mark.thorough
 # Seconds. A lease that expired instead of being released leaves a gap of at least 13.

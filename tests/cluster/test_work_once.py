@@ -5,10 +5,10 @@ import itertools
 import json
 import time
 
-import binaries
 import pytest
-from manifests import pod_template, workload
 from pods import Shop
+from tests.harness import binaries
+from tests.harness.manifests import pod_template, workload
 from workloads import INDEXES, Workloads, current_tick
 
 pytestmark = pytest.mark.injection

@@ -5,9 +5,9 @@ import shutil
 
 import images
 import pytest
-from manifests import container, pod_template, workload
 from pods import Shop, deployment
-from waiting import eventually
+from tests.harness.manifests import container, pod_template, workload
+from tests.harness.waiting import eventually
 
 pytestmark = pytest.mark.thorough
 

@@ -2,10 +2,10 @@
 
 import contextlib
 
-import audit
-from manifests import container, pod_template
 from pods import deployment
 from sight import watching
+from tests.harness import audit
+from tests.harness.manifests import container, pod_template
 
 TEN_MINUTES = 600  # the shortest time that Kubernetes gives a token
 IDLE = ["sh", "-c", "trap exit TERM; while :; do sleep 1; done"]

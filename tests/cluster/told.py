@@ -3,7 +3,7 @@ docs/operations/troubleshooting.md has the commands."""
 
 import re
 
-from waiting import eventually
+from tests.harness.waiting import eventually
 
 # The reason of an Event, and how the sidecar's log says the same.
 LOGGED = {

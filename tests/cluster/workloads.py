@@ -8,9 +8,9 @@ import time
 from collections.abc import Callable
 from typing import Any
 
-from manifests import container, pod_template, workload
 from pods import ASKS, Shop, deployment
-from waiting import eventually
+from tests.harness.manifests import container, pod_template, workload
+from tests.harness.waiting import eventually
 
 TICK = 10  # seconds
 INDEXES = 4

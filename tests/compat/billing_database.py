@@ -2,7 +2,7 @@
 
 import contextlib
 
-import store_server
+from tests.harness import store_server
 
 TABLES = r"""
 CREATE TABLE invoice (customer text);
@@ -39,7 +39,7 @@ class BillingDatabase(contextlib.ExitStack):
     def __init__(self) -> None:
         # These are missing where `need_postgresql` skips the test.
         import psycopg2
-        from postgresql_server import PostgresqlServer
+        from tests.harness.postgresql_server import PostgresqlServer
 
         super().__init__()
         server = self.enter_context(store_server.running(PostgresqlServer))

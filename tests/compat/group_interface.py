@@ -5,11 +5,11 @@ import pathlib
 import re
 from typing import Any
 
-import http_socket
 from program_interface import Facts, fields, metric_facts, summary
 from rig import GROUP, Rig
-from sidecar import Sidecar
-from waiting import eventually
+from tests.harness import http_socket
+from tests.harness.sidecar import Sidecar
+from tests.harness.waiting import eventually
 
 KEY, KEPT_KEY, SHARDS = "export:123", "report", 2
 # These appear or not, depending on timing.

@@ -6,13 +6,13 @@ import shlex
 import shutil
 
 import pytest
-import releases
-from client_readme import BLOCK
-from guarded_writers import NEEDS, OFFLINE_GO, call, need
 from programs import Program
-from shedlock_jars import shedlock_jars
+from tests.harness import releases
+from tests.harness.client_readme import BLOCK
+from tests.harness.guarded_writers import NEEDS, OFFLINE_GO, call, need
+from tests.harness.shedlock_jars import shedlock_jars
 
-APPLICATIONS = releases.HERE / "applications"
+APPLICATIONS = releases.COMPAT / "applications"
 LANGUAGES = {
     ".py": "python", ".mjs": "node", ".cjs": "node", ".go": "go", ".java": "java", ".cc": "cpp",
     ".sh": "shell",

@@ -6,9 +6,9 @@ import re
 from collections.abc import Iterator
 from typing import Any
 
-import http_socket
 from rig import LEASE, Rig
-from sidecar import Sidecar
+from tests.harness import http_socket
+from tests.harness.sidecar import Sidecar
 
 Facts = Iterator[tuple[str, Any]]
 

@@ -7,7 +7,7 @@ from collections.abc import Callable, Iterator
 from typing import Any
 
 import scenarios
-from releases import RELEASES
+from tests.harness.releases import RELEASES
 from three_pods import ThreePods
 
 LEASE = "--lease", "billing"

@@ -11,18 +11,15 @@ import tempfile
 from collections.abc import Iterator
 from typing import Any
 
-sys.path += [
-    str(pathlib.Path(__file__).resolve().parents[1] / name)
-    for name in ("harness", "examples", "fences")
-]
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[2]))
 
-import releases
 import source_interface
 import work_done
 from group_interface import BusyGroup, GroupObserver
 from program_interface import RUNS, Observer
 from programs import PROGRAMS
 from rig import LEASE, RAN, Rig
+from tests.harness import releases
 
 
 def stored_data(rig: Rig, program: pathlib.Path) -> dict[str, Any]:

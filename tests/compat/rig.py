@@ -5,10 +5,10 @@ import itertools
 import pathlib
 from typing import Any
 
-from dev_server import LEASES, DevServer
-from process import BINARY, Process
-from sidecar import Sidecar
-from waiting import eventually
+from tests.harness.dev_server import LEASES, DevServer
+from tests.harness.process import BINARY, Process
+from tests.harness.sidecar import Sidecar
+from tests.harness.waiting import eventually
 
 LEASE, GROUP = "job", "shop"
 # What `Rig.once` returns: the exit code, and whether the command ran.

@@ -3,9 +3,9 @@
 import pathlib
 
 import pytest
-import releases
 from rig import Rig
-from waiting import eventually
+from tests.harness import releases
+from tests.harness.waiting import eventually
 
 pytestmark = pytest.mark.thorough
 USAGE = 64

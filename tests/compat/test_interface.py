@@ -3,10 +3,10 @@
 import pytest
 import source_interface
 from group_interface import GroupObserver
-from process import BINARY
 from program_interface import Observer
-from releases import RELEASES, ROOT, record
 from rig import Rig
+from tests.harness.process import BINARY
+from tests.harness.releases import RELEASES, ROOT, record
 
 
 @pytest.fixture(scope="module")

@@ -7,13 +7,13 @@ import re
 import subprocess
 
 import pytest
-import releases
-from dev_server import LEASES
 from group_interface import KEPT_KEY, KEY, SHARDS, ask, kind_of
-from process import BINARY
 from rig import LEASE
+from tests.harness import releases
+from tests.harness.dev_server import LEASES
+from tests.harness.process import BINARY
+from tests.harness.waiting import eventually
 from three_pods import TIMINGS
-from waiting import eventually
 
 WITH_GROUPS = [one for one in releases.RELEASES if one not in releases.WITHOUT_GRANTS]
 pytestmark = pytest.mark.parametrize("release", WITH_GROUPS)

@@ -3,8 +3,8 @@
 import sys
 
 import pytest
-from guarded_writers import NEEDS, Writer, need
-from releases import ROOT
+from tests.harness.guarded_writers import NEEDS, Writer, need
+from tests.harness.releases import ROOT
 
 # test_work_done.py also runs the readers that need a compiler.
 WRITERS = {"shell": ("sh", "sh"), "python": (sys.executable, "py"), "node": ("node", "mjs")}

@@ -3,11 +3,11 @@
 import os
 
 import pytest
-import releases
-from dev_server import LEASES
-from process import BINARY
 from rig import LEASE, RAN, REFUSED, SKIPPED
-from waiting import eventually
+from tests.harness import releases
+from tests.harness.dev_server import LEASES
+from tests.harness.process import BINARY
+from tests.harness.waiting import eventually
 
 pytestmark = pytest.mark.thorough
 VERBS = "get", "list", "watch", "create", "update", "patch", "delete"

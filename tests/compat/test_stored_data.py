@@ -7,12 +7,12 @@ import socketserver
 import threading
 import types
 
-import http_socket
 import pytest
 from program_interface import RUNS
-from releases import RELEASES, record
 from rig import LEASE, RAN, REFUSED, SKIPPED
-from waiting import eventually
+from tests.harness import http_socket
+from tests.harness.releases import RELEASES, record
+from tests.harness.waiting import eventually
 
 # Release dd7b0af kept only the highest id of a series.
 REPEATED = dict.fromkeys(RELEASES, [SKIPPED] * 4) | {"dd7b0af": [REFUSED] * 2 + [SKIPPED] * 2}

@@ -4,11 +4,11 @@ import dataclasses
 import re
 
 import pytest
-import releases
 import work_done
-from client_readme import BLOCK
 from ledger import differences
 from programs import NOT_RUN, PROGRAMS
+from tests.harness import releases
+from tests.harness.client_readme import BLOCK
 from work_done import THIS_BUILD, clients_of, own_build
 
 BY_NAME = {str(program): program for program in PROGRAMS}

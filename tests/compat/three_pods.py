@@ -8,12 +8,12 @@ import signal
 from collections.abc import Iterator, Sequence
 
 from billing_database import BillingDatabase
-from guarded_writers import path
 from ledger import Ledger
-from process import Process
 from rig import Rig
-from sidecar import Sidecar
-from waiting import eventually
+from tests.harness.guarded_writers import path
+from tests.harness.process import Process
+from tests.harness.sidecar import Sidecar
+from tests.harness.waiting import eventually
 
 NAMES = "pod-0", "pod-1", "pod-2"
 # Shorter than the defaults, and still long enough for a busy machine.

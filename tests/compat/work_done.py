@@ -6,11 +6,11 @@ import pathlib
 import shutil
 from collections.abc import Sequence
 
-import releases
 from billing_database import need_postgresql
 from installation import install
-from process import BINARY
 from programs import Program
+from tests.harness import releases
+from tests.harness.process import BINARY
 from three_pods import Build, ThreePods
 
 THIS_BUILD = Build("this build", BINARY, BINARY, releases.ROOT)

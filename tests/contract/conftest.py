@@ -15,20 +15,17 @@ import pathlib
 import secrets
 import shutil
 import subprocess
-import sys
 
 import pytest
+from api_client import Leases, Server
+from tests.harness import binaries
+from tests.harness.control_plane import ControlPlane
+from tests.harness.dev_server import DevServer
+from tests.harness.process import require_binary
+from tests.harness.waiting import eventually
 
 HERE = pathlib.Path(__file__).resolve().parent
 APISERVER = HERE.parent / "apiserver"
-sys.path[:0] = [str(HERE), str(APISERVER), str(HERE.parent / "harness")]
-
-import binaries  # noqa: E402
-from api_client import Leases, Server  # noqa: E402
-from control_plane import ControlPlane  # noqa: E402
-from dev_server import DevServer  # noqa: E402
-from process import require_binary  # noqa: E402
-from waiting import eventually  # noqa: E402
 
 
 def server_names():

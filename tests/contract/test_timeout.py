@@ -7,9 +7,8 @@ switch for one: both must show the same."""
 import contextlib
 
 import pytest
-from slow_webhook import SlowWebhook
-
 from api_client import timed
+from tests.harness.slow_webhook import SlowWebhook
 
 DELAY = 0.6  # of the admission
 BRIEF = "?timeout=200ms"

@@ -1,21 +1,14 @@
 """Every example of examples/, with real pods: `tenure` processes on one
 `tenure dev`."""
 
-import pathlib
-import sys
 
-HERE = pathlib.Path(__file__).resolve().parent
-sys.path[:0] = [str(HERE), str(HERE.parent / "harness")]
-sys.path.append(str(HERE.parent / "integration"))
-sys.path.append(str(HERE.parent / "compat"))
-
-import pytest  # noqa: E402
-import releases  # noqa: E402
-from false_sidecar import FalseSidecar  # noqa: E402
-from fixtures import dev, nothing_is_left_behind, sidecar, started  # noqa: E402, F401
-from guarded_writers import Writer, built  # noqa: E402
-from pod import Pod  # noqa: E402
-from waiting import eventually  # noqa: E402
+import pytest
+from false_sidecar import FalseSidecar
+from pod import Pod
+from tests.harness import releases
+from tests.harness.fixtures import dev, nothing_is_left_behind, sidecar, started  # noqa: F401
+from tests.harness.guarded_writers import Writer, built
+from tests.harness.waiting import eventually
 
 
 @pytest.fixture
@@ -89,7 +82,3 @@ def earlier_sidecar(request, sidecar):  # noqa: F811
     made = sidecar("earlier", "--absent-lease", "take", program=program)
     made.wait_for("held")
     return made
-
-
-def pytest_configure(config):
-    config.addinivalue_line("markers", "thorough: not in `make test`")

@@ -2,7 +2,7 @@
 
 from pathlib import Path
 
-from guarded_writers import CLIENTS, OFFLINE_GO, call, need
+from tests.harness.guarded_writers import CLIENTS, OFFLINE_GO, call, need
 
 PROGRAMS = Path(__file__).resolve().parent / "go_client"
 WITH_DOWNLOADS = {name: value for name, value in OFFLINE_GO.items() if name != "GOPROXY"}

@@ -3,7 +3,7 @@
 import os
 from pathlib import Path
 
-from guarded_writers import CLIENTS, call, need
+from tests.harness.guarded_writers import CLIENTS, call, need
 
 PROGRAMS = Path(__file__).resolve().parent / "java"
 QUICK_START = "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC"

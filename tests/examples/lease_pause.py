@@ -1,6 +1,6 @@
 """Pauses the lease of these tests, as `kubectl annotate` does."""
 
-from dev_server import LEASES, DevServer
+from tests.harness.dev_server import LEASES, DevServer
 
 
 def pause(dev: DevServer, reason: str | None) -> None:

@@ -3,14 +3,11 @@
 import pathlib
 import shutil
 import subprocess
-import sys
 
 import pytest
-from guarded_writers import CLIENTS, call, need
-from process import run as run_tenure
-
-sys.path.append(str(CLIENTS.parent / "tests/fences"))
-import store_server  # noqa: E402
+from tests.harness import store_server
+from tests.harness.guarded_writers import CLIENTS, call, need
+from tests.harness.process import run as run_tenure
 
 PROGRAMS = pathlib.Path(__file__).resolve().parent / "node_programs"
 NO_SIDECAR = {"TENURE_SOCKET": "/dev/null", "TENURE_CONTROL_SOCKET": "none"}
@@ -60,7 +57,7 @@ class Database:
 @pytest.fixture(scope="module")
 def postgres_port():
     store_server.need("postgresql", ["initdb", "postgres", "psql"], ["psycopg2"], "clients")
-    from postgresql_server import PostgresqlServer
+    from tests.harness.postgresql_server import PostgresqlServer
 
     with store_server.running(PostgresqlServer) as running:
         yield running.port

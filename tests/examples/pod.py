@@ -7,10 +7,10 @@ import signal
 import subprocess
 import sys
 
-from guarded import name_of, send_signal
-from process import Process
-from process_tree import children, descendants
-from waiting import eventually
+from tests.harness.guarded import name_of, send_signal
+from tests.harness.process import Process
+from tests.harness.process_tree import children, descendants
+from tests.harness.waiting import eventually
 
 # For what is to be taken over. Others keep the usual 15 s, so that a machine too
 # busy to renew in time decides nothing.

@@ -6,21 +6,17 @@ import contextlib
 import functools
 import inspect
 import pathlib
-import sys
 import threading
 import uuid
 from collections.abc import AsyncIterator, Awaitable, Callable, Iterator
 from typing import Any
 
 import pytest
-from dev_server import DevServer
-from guarded_writers import CLIENTS
-from process import run as run_tenure
-from sidecar import Sidecar
-from waiting import eventually
-
-sys.path += [str(CLIENTS.parent / "tests/fences"), str(CLIENTS / "python/src")]
-import store_server  # noqa: E402
+from tests.harness import store_server
+from tests.harness.dev_server import DevServer
+from tests.harness.process import run as run_tenure
+from tests.harness.sidecar import Sidecar
+from tests.harness.waiting import eventually
 
 store_server.need("postgresql", ["initdb", "postgres"], ["psycopg2", "psycopg", "asyncpg"])
 
@@ -28,8 +24,8 @@ import asyncpg  # noqa: E402
 import psycopg  # noqa: E402
 import psycopg2  # noqa: E402
 import tenure  # noqa: E402
-from postgresql_server import PostgresqlServer  # noqa: E402
 from tenure import aio  # noqa: E402
+from tests.harness.postgresql_server import PostgresqlServer  # noqa: E402
 
 THREADS = ["psycopg2", "psycopg2-autocommit", "psycopg", "psycopg-autocommit"]
 ASYNCIO = ["async-psycopg", "async-psycopg-autocommit", "asyncpg", "asyncpg-pool"]

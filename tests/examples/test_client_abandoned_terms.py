@@ -8,8 +8,8 @@ import time
 
 import false_sidecar as says
 import pytest
-from guarded_writers import variants
-from waiting import eventually
+from tests.harness.guarded_writers import variants
+from tests.harness.waiting import eventually
 
 pytestmark = pytest.mark.parametrize("language", variants("go", "java"))
 

@@ -11,8 +11,8 @@ import tarfile
 import zipfile
 
 import pytest
-from guarded_writers import CLIENTS, call, need
-from shedlock_jars import shedlock_jars
+from tests.harness.guarded_writers import CLIENTS, call, need
+from tests.harness.shedlock_jars import shedlock_jars
 
 LICENCE = (CLIENTS.parent / "LICENSE").read_bytes()
 JAVA = (".jar", ".pom")

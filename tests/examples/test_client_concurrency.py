@@ -6,8 +6,8 @@ import time
 
 import false_sidecar as says
 import pytest
-from guarded_writers import variants
-from waiting import GENEROUS, eventually
+from tests.harness.guarded_writers import variants
+from tests.harness.waiting import GENEROUS, eventually
 
 in_process = pytest.mark.parametrize(
     "language", variants("python", "asyncio", "node", "go", "java", "cpp")

@@ -1,8 +1,8 @@
 """clients/go: a term that ends through its context, with and without a later Close."""
 
 import pytest
-from guarded_writers import variants
-from waiting import eventually
+from tests.harness.guarded_writers import variants
+from tests.harness.waiting import eventually
 
 pytestmark = pytest.mark.parametrize("language", variants("go"))
 

@@ -2,25 +2,22 @@
 
 import json
 import signal
-import sys
 from collections.abc import Callable, Iterator
 from pathlib import Path
 from typing import Any
 
 import pytest
-from client_readme import Page
 from go_programs import build, go, write_application
-from guarded_writers import CLIENTS, Writer
-from process import run as run_tenure
-from waiting import eventually
-
-sys.path.append(str(CLIENTS.parent / "tests/fences"))
-import store_server  # noqa: E402
+from tests.harness import store_server
+from tests.harness.client_readme import Page
+from tests.harness.guarded_writers import Writer
+from tests.harness.process import run as run_tenure
+from tests.harness.waiting import eventually
 
 store_server.need("postgresql", ["initdb", "postgres"], ["psycopg2"], "clients")
 
 import psycopg2  # noqa: E402
-from postgresql_server import PostgresqlServer  # noqa: E402
+from tests.harness.postgresql_server import PostgresqlServer  # noqa: E402
 
 pytestmark = pytest.mark.thorough
 
@@ -296,7 +293,7 @@ def test_an_open_transaction_is_refused_and_left_alone(hold: Hold, database: Dat
 @pytest.mark.parametrize("hold", ["mysql"], indirect=True)
 def test_another_kind_of_database_is_a_setup_error(hold: Hold) -> None:
     store_server.need("mariadb", ["mariadbd"], ["pymysql"], default="mariadb")
-    from mariadb_server import MariadbServer
+    from tests.harness.mariadb_server import MariadbServer
 
     with store_server.running(MariadbServer) as mariadb:
         holder = hold()

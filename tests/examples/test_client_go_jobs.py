@@ -7,9 +7,9 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from client_readme import Page
 from go_programs import PROGRAMS, build, go, write_application
-from guarded_writers import CLIENTS, Writer
+from tests.harness.client_readme import Page
+from tests.harness.guarded_writers import CLIENTS, Writer
 
 pytestmark = pytest.mark.thorough
 

@@ -8,8 +8,8 @@ from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
-from client_readme import Page
-from guarded_writers import CLIENTS, OFFLINE_GO, call, need, path
+from tests.harness.client_readme import Page
+from tests.harness.guarded_writers import CLIENTS, OFFLINE_GO, call, need, path
 
 ROOT = CLIENTS.parent
 REPOSITORY = "git.example.com/team/tenure.git"

@@ -5,11 +5,11 @@ import time
 
 import false_sidecar as says
 import pytest
-from dev_server import DevServer
-from guarded_writers import WITH_GRANTS, variants
 from lease_pause import pause
-from process import Process
-from waiting import eventually
+from tests.harness.dev_server import DevServer
+from tests.harness.guarded_writers import WITH_GRANTS, variants
+from tests.harness.process import Process
+from tests.harness.waiting import eventually
 
 pytestmark = pytest.mark.parametrize("language", variants(*WITH_GRANTS, quick=["python"]))
 

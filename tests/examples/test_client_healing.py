@@ -19,9 +19,9 @@ from typing import Any
 
 import false_sidecar as says
 import pytest
-from guarded_writers import WITH_GRANTS, WITH_SHARDS, Writer, built, variants
 from pod import FAST
-from waiting import eventually
+from tests.harness.guarded_writers import WITH_GRANTS, WITH_SHARDS, Writer, built, variants
+from tests.harness.waiting import eventually
 
 ALL = pytest.mark.parametrize("language", variants(*WITH_GRANTS, quick=["python"]))
 SHARDS = pytest.mark.parametrize("language", variants(*WITH_SHARDS, quick=["python"]))

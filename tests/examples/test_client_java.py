@@ -8,7 +8,7 @@ from typing import Any
 
 import false_sidecar as says
 import pytest
-from guarded_writers import Writer, built
+from tests.harness.guarded_writers import Writer, built
 
 pytestmark = pytest.mark.thorough
 

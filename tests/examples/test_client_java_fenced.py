@@ -1,19 +1,16 @@
 """clients/java: fenced() on PostgreSQL with a real sidecar, and the README's unit test."""
 
 import contextlib
-import sys
 from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
 
 import pytest
-from client_readme import Page
-from guarded_writers import CLIENTS, Writer, call
 from java_programs import JAVA, PROGRAMS, compiled, libraries
-from process import run as run_tenure
-
-sys.path.append(str(CLIENTS.parent / "tests/fences"))
-import store_server  # noqa: E402
+from tests.harness import store_server
+from tests.harness.client_readme import Page
+from tests.harness.guarded_writers import Writer, call
+from tests.harness.process import run as run_tenure
 
 pytestmark = pytest.mark.thorough
 
@@ -91,7 +88,7 @@ def class_path(tmp_path_factory: pytest.TempPathFactory) -> str:
 @pytest.fixture(scope="module")
 def server() -> Iterator[Any]:
     store_server.need("postgresql", ["initdb", "postgres", "psql"], ["psycopg2"], "clients")
-    from postgresql_server import PostgresqlServer
+    from tests.harness.postgresql_server import PostgresqlServer
 
     with store_server.running(PostgresqlServer) as running:
         yield running

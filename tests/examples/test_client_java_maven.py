@@ -2,20 +2,17 @@
 
 import shutil
 import signal
-import sys
 from pathlib import Path
 from typing import Any
 
+import client_packages
+import maven_installer
 import pytest
-from client_readme import Page
-from guarded_writers import CLIENTS, Writer, call
+import version
 from java_programs import BUILDING, QUICK_START, maven_environment
-from waiting import eventually
-
-sys.path.append(str(CLIENTS.parent / "tools"))
-import client_packages  # noqa: E402
-import maven_installer  # noqa: E402
-import version  # noqa: E402
+from tests.harness.client_readme import Page
+from tests.harness.guarded_writers import CLIENTS, Writer, call
+from tests.harness.waiting import eventually
 
 pytestmark = pytest.mark.thorough
 

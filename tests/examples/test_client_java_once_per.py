@@ -9,8 +9,8 @@ from urllib.parse import parse_qs, urlsplit
 
 import false_sidecar as says
 import pytest
-from guarded_writers import Writer, call
 from java_programs import JAVA, PROGRAMS, compiled
+from tests.harness.guarded_writers import Writer, call
 
 pytestmark = pytest.mark.thorough
 

@@ -1,7 +1,7 @@
 """once_per warns of declarations that would silently skip ticks."""
 
 import pytest
-from guarded_writers import CLIENTS, call, need
+from tests.harness.guarded_writers import CLIENTS, call, need
 
 PROGRAMS = {
     "python": lambda period, zone: [

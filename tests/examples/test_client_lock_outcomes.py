@@ -8,8 +8,8 @@ from typing import Any
 
 import false_sidecar as says
 import pytest
-from guarded_writers import CLIENTS, PYTHON, WITH_LOCKS, Writer, need, variants
-from waiting import eventually
+from tests.harness.guarded_writers import CLIENTS, PYTHON, WITH_LOCKS, Writer, need, variants
+from tests.harness.waiting import eventually
 
 ALL = pytest.mark.parametrize("language", variants(*WITH_LOCKS, quick=["python"]))
 ENDS_THE_HOLD = "/v1/unlock?grant=g-1&code=1"

@@ -8,10 +8,10 @@ import time
 
 import false_sidecar as says
 import pytest
-from guarded_writers import WITH_LOCKS, variants
 from pod import FAST
-from process import favour_session
-from waiting import eventually
+from tests.harness.guarded_writers import WITH_LOCKS, variants
+from tests.harness.process import favour_session
+from tests.harness.waiting import eventually
 
 pytestmark = pytest.mark.parametrize("language", variants(*WITH_LOCKS, quick=["python"]))
 

@@ -7,7 +7,7 @@ from typing import Any
 
 import false_sidecar as says
 import pytest
-from guarded_writers import Writer, variants
+from tests.harness.guarded_writers import Writer, variants
 
 Start = Callable[..., Writer]
 

@@ -6,8 +6,8 @@ import subprocess
 
 import false_sidecar as says
 import pytest
-from guarded_writers import CLIENTS, Writer, call, need
-from waiting import eventually
+from tests.harness.guarded_writers import CLIENTS, Writer, call, need
+from tests.harness.waiting import eventually
 
 pytestmark = pytest.mark.thorough
 

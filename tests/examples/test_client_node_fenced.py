@@ -4,8 +4,8 @@ import signal
 
 import node_project
 import pytest
-from guarded_writers import Writer, call
 from node_project import Database, postgres_port  # noqa: F401
+from tests.harness.guarded_writers import Writer, call
 
 pytestmark = pytest.mark.thorough
 

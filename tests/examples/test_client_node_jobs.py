@@ -5,10 +5,10 @@ import signal
 
 import node_project
 import pytest
-from client_readme import Page
-from guarded_writers import Writer, call
 from node_project import NO_SIDECAR, Database, postgres_port  # noqa: F401
-from waiting import eventually
+from tests.harness.client_readme import Page
+from tests.harness.guarded_writers import Writer, call
+from tests.harness.waiting import eventually
 
 TICKS = pathlib.Path(__file__).with_name("ticks.json")
 SEED = 20261227

@@ -5,9 +5,9 @@ import signal
 
 import false_sidecar as says
 import pytest
-from guarded_writers import WITH_GRANTS, variants
-from process import run
-from waiting import eventually
+from tests.harness.guarded_writers import WITH_GRANTS, variants
+from tests.harness.process import run
+from tests.harness.waiting import eventually
 
 pytestmark = pytest.mark.parametrize("language", variants(*WITH_GRANTS, quick=["python"]))
 

@@ -9,9 +9,9 @@ from typing import Any
 
 import false_sidecar as says
 import pytest
-from guarded_writers import WITH_GRANTS, Writer, variants
 from pod import FAST
-from waiting import eventually
+from tests.harness.guarded_writers import WITH_GRANTS, Writer, variants
+from tests.harness.waiting import eventually
 
 pytestmark = pytest.mark.parametrize("language", variants(*WITH_GRANTS, quick=["python"]))
 

@@ -9,9 +9,16 @@ import shutil
 import subprocess
 
 import pytest
-from client_readme import Page
-from guarded_writers import (
-    CLIENTS, LANGUAGES, NEEDS, OFFLINE_GO, Writer, call, need, path,
+from tests.harness.client_readme import Page
+from tests.harness.guarded_writers import (
+    CLIENTS,
+    LANGUAGES,
+    NEEDS,
+    OFFLINE_GO,
+    Writer,
+    call,
+    need,
+    path,
 )
 
 pytestmark = pytest.mark.thorough

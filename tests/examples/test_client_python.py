@@ -7,8 +7,8 @@ import threading
 
 import false_sidecar as says
 import pytest
-from guarded_writers import CLIENTS, PYTHON, Writer, call
-from waiting import GENEROUS, eventually
+from tests.harness.guarded_writers import CLIENTS, PYTHON, Writer, call
+from tests.harness.waiting import GENEROUS, eventually
 
 IMPORTS = "import asyncio, os, signal, sys, threading, tenure\n"
 

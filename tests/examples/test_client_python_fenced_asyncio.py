@@ -20,7 +20,7 @@ from python_drivers import (  # noqa: F401
     server,
     write,
 )
-from waiting import eventually
+from tests.harness.waiting import eventually
 
 pytestmark = [
     pytest.mark.usefixtures("beside_sidecar"),

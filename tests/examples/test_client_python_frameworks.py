@@ -7,9 +7,6 @@ import pathlib
 import zoneinfo
 
 import pytest
-from client_readme import Page
-from guarded_writers import CLIENTS, call, need
-from process import run as run_tenure
 from python_drivers import (  # noqa: F401
     Database,
     beside_sidecar,
@@ -18,6 +15,9 @@ from python_drivers import (  # noqa: F401
     server,
     store_server,
 )
+from tests.harness.client_readme import Page
+from tests.harness.guarded_writers import CLIENTS, call, need
+from tests.harness.process import run as run_tenure
 
 store_server.need("postgresql", modules=["django", "sqlalchemy"])
 

@@ -3,12 +3,12 @@
 import signal
 import textwrap
 
-import http_socket
 import false_sidecar as says
 import pytest
-from guarded_writers import PYTHON, Writer, call
 from lease_pause import pause
-from waiting import eventually
+from tests.harness import http_socket
+from tests.harness.guarded_writers import PYTHON, Writer, call
+from tests.harness.waiting import eventually
 
 PRELUDE = """
 import asyncio, os, signal, sys, threading, time, tenure

@@ -6,9 +6,9 @@ import textwrap
 
 import false_sidecar as says
 import pytest
-from guarded_writers import PYTHON, Writer
 from pod import FAST
-from waiting import eventually
+from tests.harness.guarded_writers import PYTHON, Writer
+from tests.harness.waiting import eventually
 
 pytestmark = pytest.mark.thorough
 

@@ -6,7 +6,7 @@ from collections.abc import Callable
 from typing import Any
 
 import pytest
-from guarded_writers import PYTHON
+from tests.harness.guarded_writers import PYTHON
 
 PRELUDE = """
 import asyncio, tenure

@@ -10,7 +10,6 @@ import pickle
 import random
 import re
 import shutil
-import sys
 import threading
 import time
 import zoneinfo
@@ -19,12 +18,10 @@ from concurrent.futures import ThreadPoolExecutor
 from typing import Any
 
 import pytest
-from guarded_writers import CLIENTS, call
-
-sys.path += [str(CLIENTS / "python/src"), str(CLIENTS.parent / "tools")]
-import tenure  # noqa: E402
-import version  # noqa: E402
-from tenure import _schedule, _ticks, aio  # noqa: E402
+import tenure
+import version
+from tenure import _schedule, _ticks, aio
+from tests.harness.guarded_writers import CLIENTS, call
 
 TICKS = json.loads(pathlib.Path(__file__).with_name("ticks.json").read_bytes())
 TWO_O_CLOCK = 1_798_336_800  # 2026-12-27T02:00:00Z

@@ -5,9 +5,9 @@ import resource
 import signal
 
 import pytest
-from guarded_writers import WITH_SHARDS, variants
 from pod import FAST
-from process import favour_session
+from tests.harness.guarded_writers import WITH_SHARDS, variants
+from tests.harness.process import favour_session
 
 pytestmark = pytest.mark.parametrize("language", variants(*WITH_SHARDS, quick=["python"]))
 

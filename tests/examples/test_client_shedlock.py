@@ -7,11 +7,11 @@ import time
 
 import false_sidecar as says
 import pytest
-import releases
-from guarded_writers import CLIENTS, WRITERS, Writer, call
 from pod import FAST
-from shedlock_jars import shedlock_jars
-from waiting import eventually
+from tests.harness import releases
+from tests.harness.guarded_writers import CLIENTS, WRITERS, Writer, call
+from tests.harness.shedlock_jars import shedlock_jars
+from tests.harness.waiting import eventually
 
 pytestmark = pytest.mark.thorough
 

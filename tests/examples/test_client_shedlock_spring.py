@@ -11,7 +11,6 @@ import os
 import re
 import shutil
 import signal
-import sys
 import time
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass
@@ -19,12 +18,10 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from guarded_writers import CLIENTS, WRITERS, Writer, call, need
 from pod import FAST
-from waiting import eventually
-
-sys.path.append(str(CLIENTS.parent / "tests/fences"))
-import store_server  # noqa: E402
+from tests.harness import store_server
+from tests.harness.guarded_writers import CLIENTS, WRITERS, Writer, call, need
+from tests.harness.waiting import eventually
 
 pytestmark = pytest.mark.thorough
 
@@ -102,7 +99,7 @@ def class_path(tmp_path_factory: pytest.TempPathFactory) -> str:
 @pytest.fixture(scope="module")
 def server() -> Iterator[Any]:
     store_server.need("postgresql", ["initdb", "postgres", "psql"], ["psycopg2"], "clients")
-    from postgresql_server import PostgresqlServer
+    from tests.harness.postgresql_server import PostgresqlServer
 
     with store_server.running(PostgresqlServer) as running:
         yield running

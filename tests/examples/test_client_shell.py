@@ -10,10 +10,10 @@ import signal
 
 import false_sidecar as says
 import pytest
-from client_readme import Page
-from guarded_writers import CLIENTS, Writer, call, variants
 from lease_pause import pause
-from waiting import eventually
+from tests.harness.client_readme import Page
+from tests.harness.guarded_writers import CLIENTS, Writer, call, variants
+from tests.harness.waiting import eventually
 
 MAIN = """
 main() {

@@ -9,8 +9,8 @@ from typing import Any
 
 import false_sidecar as says
 import pytest
-from guarded_writers import CLIENTS, PYTHON, WITH_SHARDS, Writer, need, variants
 from pod import FAST
+from tests.harness.guarded_writers import CLIENTS, PYTHON, WITH_SHARDS, Writer, need, variants
 
 Start = Callable[..., Writer]
 # The shell's runs are not bound to a connection, so they always lapse.

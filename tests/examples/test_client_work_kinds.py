@@ -4,7 +4,7 @@ import os
 import subprocess
 
 import pytest
-from guarded_writers import CLIENTS, PYTHON
+from tests.harness.guarded_writers import CLIENTS, PYTHON
 
 PRELUDE = """
 import asyncio, tenure, tenure.aio

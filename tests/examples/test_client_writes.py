@@ -4,17 +4,14 @@ import os
 import pathlib
 import signal
 import subprocess
-import sys
 
 import pytest
-from client_readme import Page
-from guarded_writers import CLIENTS, NEEDS, OFFLINE_GO, PYTHON, call, need, path
-from process import run as run_tenure
-from shedlock_jars import shedlock_jars
-from waiting import eventually
-
-sys.path.append(str(CLIENTS.parent / "tests/fences"))
-import store_server  # noqa: E402
+from tests.harness import store_server
+from tests.harness.client_readme import Page
+from tests.harness.guarded_writers import CLIENTS, NEEDS, OFFLINE_GO, PYTHON, call, need, path
+from tests.harness.process import run as run_tenure
+from tests.harness.shedlock_jars import shedlock_jars
+from tests.harness.waiting import eventually
 
 pytestmark = pytest.mark.thorough
 
@@ -33,7 +30,7 @@ TAKE_OVER = "SELECT fence_pass('invoices', 9007199254740991, 'later')"
 @pytest.fixture(scope="module")
 def server():
     store_server.need("postgresql", ["initdb", "postgres", "psql"], ["psycopg2"], "clients")
-    from postgresql_server import PostgresqlServer
+    from tests.harness.postgresql_server import PostgresqlServer
 
     with store_server.running(PostgresqlServer) as running:
         yield running.url

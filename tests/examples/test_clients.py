@@ -9,9 +9,9 @@ import time
 import false_sidecar as says
 import pytest
 from fenced_store import FencedStore
-from guarded_writers import Writer, built, variants
-from process import BINARY, Process
-from waiting import eventually
+from tests.harness.guarded_writers import Writer, built, variants
+from tests.harness.process import BINARY, Process
+from tests.harness.waiting import eventually
 
 RENEW_DEADLINE = 2.0  # of the fast preset: no claim is longer
 

@@ -7,10 +7,10 @@ import signal
 import sqlite3
 
 import pytest
-from guarded_writers import CLIENTS, PYTHON, Writer
-from manual import Terminal, commands
 from pod import EXAMPLES, FAST, Gate, call, refused
-from waiting import eventually
+from tests.harness.guarded_writers import CLIENTS, PYTHON, Writer
+from tests.harness.manual import Terminal, commands
+from tests.harness.waiting import eventually
 
 WORKER = [*PYTHON, str(EXAMPLES / "export-worker/worker.py")]
 LINES = 1000

@@ -6,8 +6,8 @@ import subprocess
 
 import pytest
 from pod import EXAMPLES, FAST, Gate, call, program, refused
-from process import BINARY
-from waiting import eventually
+from tests.harness.process import BINARY
+from tests.harness.waiting import eventually
 
 SHOP = program("flash-sale", "shop.py")
 REFUSED = 3

@@ -5,8 +5,8 @@ import sqlite3
 
 import pytest
 from pod import EXAMPLES, Gate
-from process import Process
-from waiting import eventually
+from tests.harness.process import Process
+from tests.harness.waiting import eventually
 
 APP = EXAMPLES / "leader-election/app.py"
 

@@ -4,7 +4,7 @@ lines are ones that the program takes."""
 import pytest
 import yaml
 from pod import EXAMPLES
-from process import run
+from tests.harness.process import run
 
 
 def documents(name):

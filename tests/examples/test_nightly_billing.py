@@ -11,8 +11,8 @@ import zoneinfo
 
 import pytest
 from pod import EXAMPLES, FAST, Gate, call, program, refused
-from process import BINARY, Process
-from waiting import eventually
+from tests.harness.process import BINARY, Process
+from tests.harness.waiting import eventually
 
 BILL = program("nightly-billing", "bill.py")
 SCRIPT = EXAMPLES / "nightly-billing/billing.sh"

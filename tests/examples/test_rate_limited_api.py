@@ -5,8 +5,8 @@ import urllib.request
 
 import pytest
 from pod import EXAMPLES, FAST, NOT_OBTAINED, Gate, program, refused
-from process import Process
-from waiting import eventually
+from tests.harness.process import Process
+from tests.harness.waiting import eventually
 
 CALLER = program("rate-limited-api", "caller.py")
 SLOTS = ["--lease", "api", "--slots", "2"]

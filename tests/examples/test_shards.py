@@ -5,7 +5,7 @@ import signal
 
 import pytest
 from pod import FAST, Gate, call, program, refused
-from waiting import eventually
+from tests.harness.waiting import eventually
 
 PAYMENTS = program("shards", "payments.py")
 

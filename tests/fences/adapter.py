@@ -6,8 +6,8 @@ import select
 import signal
 import subprocess
 
-from process import die_with_parent
-from process_tree import send
+from tests.harness.process import die_with_parent
+from tests.harness.process_tree import send
 
 # An interpreter that starts on a machine where others build.
 PATIENT = 180.0

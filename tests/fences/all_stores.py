@@ -4,11 +4,9 @@ import contextlib
 import importlib
 
 import aws_servers
-import consul_server
 import pytest
-import store_server
-import zookeeper_server
 from adapter import Store
+from tests.harness import consul_server, store_server, zookeeper_server
 
 NAMES = "postgresql mariadb redis etcd zookeeper consul dynamodb s3 file".split()
 DEFAULT = "postgresql mariadb redis etcd file"
@@ -48,7 +46,7 @@ def running(name, folder):
                 patch.setenv(variable, value)
             patch.syspath_prepend(aws_servers.environment()["PYTHONPATH"])
         else:
-            module = importlib.import_module(f"{name}_server")
+            module = importlib.import_module(f"tests.harness.{name}_server")
         kind = getattr(module, f"{name.capitalize()}Server")
         if hasattr(kind, "USER"):
             server = stack.enter_context(store_server.running(kind))

@@ -3,8 +3,8 @@
 import socket
 import sys
 
-from free_port import free_port
-from store_server import SERVERS, StoreServer, find
+from tests.harness.free_port import free_port
+from tests.harness.store_server import SERVERS, StoreServer, find
 
 DYNAMODB = SERVERS / "dynamodb-local"
 MOTO = SERVERS / "moto"

@@ -1,17 +1,11 @@
 """Every fence of examples/fences against its real server."""
 
-import pathlib
-import sys
 import uuid
 
-HERE = pathlib.Path(__file__).resolve().parent
-sys.path.insert(0, str(HERE))
-sys.path += [str(HERE.parent / "harness"), str(HERE.parent / "apiserver")]
-
-import direct_clients  # noqa: E402
-import pytest  # noqa: E402
-from fixtures import dev, nothing_is_left_behind, sidecar, started  # noqa: E402, F401
-from adapter import Adapter  # noqa: E402
+import direct_clients
+import pytest
+from adapter import Adapter
+from tests.harness.fixtures import dev, nothing_is_left_behind, sidecar, started  # noqa: F401
 
 
 @pytest.fixture
@@ -54,7 +48,7 @@ def adapter(started, store):  # noqa: F811
 @pytest.fixture(scope="module")
 def postgres(request):
     """Debian's PostgreSQL; or with the indirect parameter "18", that version."""
-    import guarded_database as databases  # needs psycopg2
+    from tests.harness import guarded_database as databases  # needs psycopg2
 
     newest = getattr(request, "param", "") == "18"
     with databases.serving(databases.Server18 if newest else databases.DebianServer) as server:
@@ -64,7 +58,7 @@ def postgres(request):
 @pytest.fixture
 def db(postgres):
     """A new database with the table invoice (n int), not guarded yet."""
-    from guarded_database import Database
+    from tests.harness.guarded_database import Database
 
     database = Database(postgres)
     yield database
@@ -74,7 +68,7 @@ def db(postgres):
 @pytest.fixture(scope="module")
 def account_server(request, tmp_path_factory):
     """The server that the indirect parameter names: see account_database.py."""
-    import account_database
+    from tests.harness import account_database
 
     with account_database.serving(request.param, tmp_path_factory.mktemp("server")) as make:
         yield make
@@ -92,7 +86,3 @@ def accounts(account_server):
 def fenced_accounts(accounts):
     accounts.install()
     return accounts
-
-
-def pytest_configure(config):
-    config.addinivalue_line("markers", "thorough: not in `make test`")

@@ -10,9 +10,9 @@ import time
 import urllib.parse
 
 TESTS = pathlib.Path(__file__).resolve().parents[1]
-sys.path[:0] = [str(TESTS.parent / "examples/fences/etcd"), str(TESTS / "harness")]
+sys.path[:0] = [str(TESTS.parent / "examples/fences/etcd"), str(TESTS.parent)]
 from fence import Fence, absent, coded, decoded, get, put  # noqa: E402
-from process import die_with_parent  # noqa: E402
+from tests.harness.process import die_with_parent  # noqa: E402
 
 
 class Refused(Exception):

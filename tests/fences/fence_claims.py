@@ -8,11 +8,11 @@ import subprocess
 import time
 
 import own_lock
-import process
 import pytest
-from dev_server import DevServer
-from sidecar import Sidecar
-from waiting import eventually
+from tests.harness import process
+from tests.harness.dev_server import DevServer
+from tests.harness.sidecar import Sidecar
+from tests.harness.waiting import eventually
 
 BAD_REQUESTS = {
     "not JSON": "{",

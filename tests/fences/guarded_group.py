@@ -2,7 +2,7 @@
 
 import dataclasses
 
-from guarded_database import Database, Session, fence_sql
+from tests.harness.guarded_database import Database, Session, fence_sql
 
 LEVELS = ["READ COMMITTED", "REPEATABLE READ", "SERIALIZABLE"]
 FLAGS = "--group", "shop", "--table", "invoice"

@@ -8,12 +8,12 @@ import socket
 import subprocess
 import time
 
-import store_server
+from tests.harness import store_server
 
 store_server.need("postgresql", ["initdb", "psql", "mariadbd"], ["psycopg2", "pymysql"])
 
 import pytest  # noqa: E402
-from account_database import (  # noqa: E402
+from tests.harness.account_database import (  # noqa: E402
     ERRORS,
     MYSQL,
     POSTGRES,
@@ -22,9 +22,9 @@ from account_database import (  # noqa: E402
     fails,
     printed,
 )
-from free_port import free_port  # noqa: E402
-from process import BINARY, run  # noqa: E402
-from waiting import eventually  # noqa: E402
+from tests.harness.free_port import free_port  # noqa: E402
+from tests.harness.process import BINARY, run  # noqa: E402
+from tests.harness.waiting import eventually  # noqa: E402
 
 pytestmark = pytest.mark.parametrize("account_server", POSTGRES + MYSQL, indirect=True)
 INSERT = "INSERT INTO invoice VALUES (%s)"

@@ -4,13 +4,13 @@ import json
 import os
 import subprocess
 
-import store_server
+from tests.harness import store_server
 
 store_server.need("postgresql", ["initdb", "psql", "mariadbd"], ["psycopg2", "pymysql"])
 
 import pytest  # noqa: E402
 from adapter import PATIENT, Adapter, Store  # noqa: E402
-from process import BINARY, run  # noqa: E402
+from tests.harness.process import BINARY, run  # noqa: E402
 
 pytestmark = pytest.mark.parametrize(
     "account_server", ["postgres15", "mariadb", "mysql"], indirect=True

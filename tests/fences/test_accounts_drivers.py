@@ -8,7 +8,7 @@ import signal
 import subprocess
 import sys
 
-import store_server
+from tests.harness import store_server
 
 store_server.need(
     "postgresql",
@@ -17,13 +17,13 @@ store_server.need(
 )
 
 import pytest  # noqa: E402
-from account_database import MYSQL  # noqa: E402
-from guarded_database import find_tool  # noqa: E402
-from process import Process  # noqa: E402
-from process_tree import send  # noqa: E402
 from test_postgresql_drivers import PROGRAMS, installed  # noqa: E402
 from test_postgresql_frozen_job import MANAGE, PATIENCE, process_tree  # noqa: E402
-from waiting import eventually  # noqa: E402
+from tests.harness.account_database import MYSQL  # noqa: E402
+from tests.harness.guarded_database import find_tool  # noqa: E402
+from tests.harness.process import Process  # noqa: E402
+from tests.harness.process_tree import send  # noqa: E402
+from tests.harness.waiting import eventually  # noqa: E402
 
 ENV = shutil.which("env")
 

@@ -1,12 +1,12 @@
 """The commands of the guide to the fence with an account for each term."""
 
-import store_server
+from tests.harness import store_server
 
 store_server.need("postgresql", ["initdb", "psql", "mariadbd"], ["psycopg2", "pymysql"])
 
 import pytest  # noqa: E402
-from manual import Terminal  # noqa: E402
-from postgresql_server import PostgresqlServer  # noqa: E402
+from tests.harness.manual import Terminal  # noqa: E402
+from tests.harness.postgresql_server import PostgresqlServer  # noqa: E402
 
 GUIDE = "docs/guides/fence-a-database.md"
 

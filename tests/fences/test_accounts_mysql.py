@@ -4,14 +4,14 @@ import concurrent.futures
 import struct
 import subprocess
 
-import store_server
+from tests.harness import store_server
 
 store_server.need("postgresql", ["mariadbd"], ["psycopg2", "pymysql"])
 
 import pytest  # noqa: E402
-from account_database import MYSQL, STANDING, fails  # noqa: E402
 from pymysql.constants import COMMAND  # noqa: E402
-from waiting import eventually  # noqa: E402
+from tests.harness.account_database import MYSQL, STANDING, fails  # noqa: E402
+from tests.harness.waiting import eventually  # noqa: E402
 
 pytestmark = pytest.mark.parametrize("account_server", MYSQL, indirect=True)
 INSERT = "INSERT INTO invoice VALUES (1)"

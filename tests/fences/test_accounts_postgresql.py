@@ -4,14 +4,14 @@ import concurrent.futures
 import os
 import subprocess
 
-import store_server
+from tests.harness import store_server
 
 store_server.need("postgresql", ["initdb", "psql", "pgbouncer"], ["psycopg2", "pymysql"])
 
 import pytest  # noqa: E402
-from account_database import POSTGRES, STANDING, fails, printed  # noqa: E402
-from guarded_database import PgBouncer, fence_sql  # noqa: E402
-from waiting import eventually  # noqa: E402
+from tests.harness.account_database import POSTGRES, STANDING, fails, printed  # noqa: E402
+from tests.harness.guarded_database import PgBouncer, fence_sql  # noqa: E402
+from tests.harness.waiting import eventually  # noqa: E402
 
 pytestmark = pytest.mark.parametrize("account_server", POSTGRES, indirect=True)
 INSERT = "INSERT INTO invoice VALUES (1)"

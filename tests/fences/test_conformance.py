@@ -7,9 +7,9 @@ import threading
 
 import all_stores
 import direct_clients
-import process
 import pytest
 from fence_claims import accepted, refused
+from tests.harness import process
 
 HIGHEST = 2**53 - 1
 MALFORMED = {

@@ -1,13 +1,13 @@
 """What Consul's own lock does where a fence would refuse."""
 
-import store_server
+from tests.harness import store_server
 
 store_server.need("consul")
 
 import consul_locks  # noqa: E402
 import own_lock  # noqa: E402
 import pytest  # noqa: E402
-from consul_server import PROGRAM, ConsulServer  # noqa: E402
+from tests.harness.consul_server import PROGRAM, ConsulServer  # noqa: E402
 
 store_server.need_files("consul", [PROGRAM], "tests/fences/install_servers.sh consul")
 

@@ -1,6 +1,6 @@
 """examples/fences/dynamodb against DynamoDB Local."""
 
-import store_server
+from tests.harness import store_server
 
 store_server.need("dynamodb", ["java"])
 

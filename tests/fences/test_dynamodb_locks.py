@@ -2,7 +2,7 @@
 
 import sys
 
-import store_server
+from tests.harness import store_server
 
 store_server.need("dynamodb", ["java"])
 

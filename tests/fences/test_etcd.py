@@ -1,13 +1,13 @@
 """examples/fences/etcd against a real etcd."""
 
-import store_server
+from tests.harness import store_server
 
 store_server.need("etcd", ["etcd"])
 
 import pytest  # noqa: E402
 from adapter import Store  # noqa: E402
-from etcd_server import EtcdServer  # noqa: E402
 from fence_claims import DrillClaims, FenceClaims, RestoreClaims  # noqa: E402
+from tests.harness.etcd_server import EtcdServer  # noqa: E402
 
 
 @pytest.fixture(scope="module")

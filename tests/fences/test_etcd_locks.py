@@ -2,14 +2,14 @@
 
 import os
 
-import store_server
+from tests.harness import store_server
 
 store_server.need("etcd", ["etcd"])
 
 import etcd_locks  # noqa: E402
 import own_lock  # noqa: E402
 import pytest  # noqa: E402
-from etcd_server import EtcdServer  # noqa: E402
+from tests.harness.etcd_server import EtcdServer  # noqa: E402
 
 
 @pytest.fixture(scope="module")

@@ -1,6 +1,6 @@
 """examples/fences/file on this machine's own file system."""
 
-import store_server
+from tests.harness import store_server
 
 store_server.need("file")
 

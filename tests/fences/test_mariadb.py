@@ -1,6 +1,6 @@
 """examples/fences/mariadb against a real MariaDB."""
 
-import store_server
+from tests.harness import store_server
 
 store_server.need(
     "mariadb", ["mariadbd", "mariadb-install-db"], ["pymysql"], "more-stores"
@@ -9,7 +9,7 @@ store_server.need(
 import pytest  # noqa: E402
 from adapter import Store  # noqa: E402
 from fence_claims import DrillClaims, FenceClaims, RestoreClaims  # noqa: E402
-from mariadb_server import MariadbServer  # noqa: E402
+from tests.harness.mariadb_server import MariadbServer  # noqa: E402
 
 
 @pytest.fixture(scope="module")

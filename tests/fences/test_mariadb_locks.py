@@ -1,15 +1,15 @@
 """What MariaDB's own locks do where a fence would refuse."""
 
-import store_server
+from tests.harness import store_server
 
 store_server.need(
     "mariadb", ["mariadbd", "mariadb-install-db"], ["pymysql"], "more-stores"
 )
 
-import own_lock  # noqa: E402
 import mariadb_locks  # noqa: E402
+import own_lock  # noqa: E402
 import pytest  # noqa: E402
-from mariadb_server import MariadbServer  # noqa: E402
+from tests.harness.mariadb_server import MariadbServer  # noqa: E402
 
 KINDS = [mariadb_locks.ForUpdate, mariadb_locks.GetLock]
 

@@ -4,16 +4,16 @@ import pathlib
 import uuid
 
 import all_stores
-import store_server
+from tests.harness import store_server
 
 store_server.need("mariadb", *all_stores.PACKAGED["mariadb"], default=all_stores.DEFAULT)
 
-import mysql_server  # noqa: E402
 import pymysql  # noqa: E402
 import pytest  # noqa: E402
-from mariadb_server import MariadbServer  # noqa: E402
 from pymysql.constants import CLIENT  # noqa: E402
 from released_fences import released  # noqa: E402
+from tests.harness import mysql_server  # noqa: E402
+from tests.harness.mariadb_server import MariadbServer  # noqa: E402
 
 CURRENT = pathlib.Path(__file__).resolve().parents[2] / "examples/fences/mariadb/fence.sql"
 STALE, INVALID, DENIED = 31001, 31002, 1142

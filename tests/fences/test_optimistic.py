@@ -3,7 +3,7 @@
 import concurrent.futures
 import sys
 
-import store_server
+from tests.harness import store_server
 
 store_server.need("optimistic")
 

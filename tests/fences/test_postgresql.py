@@ -1,13 +1,13 @@
 """examples/fences/postgresql against a real PostgreSQL."""
 
-import store_server
+from tests.harness import store_server
 
 store_server.need("postgresql", ["initdb", "postgres"], ["psycopg2"])
 
 import pytest  # noqa: E402
 from adapter import Store  # noqa: E402
 from fence_claims import DrillClaims, FenceClaims, RestoreClaims  # noqa: E402
-from postgresql_server import PostgresqlServer  # noqa: E402
+from tests.harness.postgresql_server import PostgresqlServer  # noqa: E402
 
 
 @pytest.fixture(scope="module")

@@ -6,7 +6,7 @@ import shutil
 import subprocess
 import sys
 
-import store_server
+from tests.harness import store_server
 
 store_server.need(
     "postgresql",
@@ -15,8 +15,8 @@ store_server.need(
 )
 
 import pytest  # noqa: E402
-from guarded_database import Database, PgBouncer, fence_sql, find_tool  # noqa: E402
-from process import BINARY  # noqa: E402
+from tests.harness.guarded_database import Database, PgBouncer, fence_sql, find_tool  # noqa: E402
+from tests.harness.process import BINARY  # noqa: E402
 
 PROGRAMS = pathlib.Path(__file__).resolve().parent / "programs"
 INSERT = "INSERT INTO invoice VALUES (1)"

@@ -4,16 +4,16 @@ import concurrent.futures
 import shutil
 import sys
 
-import store_server
+from tests.harness import store_server
 
 store_server.need("postgresql", ["initdb", "postgres", "psql", "pgbouncer"], ["psycopg2"])
 
 import psycopg2  # noqa: E402
 import pytest  # noqa: E402
-from free_port import free_port  # noqa: E402
-from guarded_database import PgBouncer, fence_sql  # noqa: E402
-from process import BINARY, run  # noqa: E402
-from waiting import eventually  # noqa: E402
+from tests.harness.free_port import free_port  # noqa: E402
+from tests.harness.guarded_database import PgBouncer, fence_sql  # noqa: E402
+from tests.harness.process import BINARY, run  # noqa: E402
+from tests.harness.waiting import eventually  # noqa: E402
 
 INSERT = "INSERT INTO invoice VALUES (1)"
 STORED = "SELECT generation FROM tenure.lease"

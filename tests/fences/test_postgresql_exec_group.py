@@ -1,13 +1,13 @@
 """`tenure exec --fence postgres` with --lock and --shards."""
 
-import store_server
+from tests.harness import store_server
 
 store_server.need("postgresql", ["initdb", "postgres", "psql"], ["psycopg2"])
 
 import pytest  # noqa: E402
 from guarded_group import Group  # noqa: E402
-from process import Process  # noqa: E402
-from waiting import eventually  # noqa: E402
+from tests.harness.process import Process  # noqa: E402
+from tests.harness.waiting import eventually  # noqa: E402
 
 WRITE = 'psql -Xq -c "INSERT INTO invoice VALUES (${TENURE_SHARD:-100})"'
 

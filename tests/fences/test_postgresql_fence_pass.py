@@ -2,13 +2,13 @@
 
 import concurrent.futures
 
-import store_server
+from tests.harness import store_server
 
 store_server.need("postgresql", ["initdb", "postgres"], ["psycopg2"])
 
 import pytest  # noqa: E402
-from guarded_database import FENCE_PASS, fence_sql  # noqa: E402
-from waiting import eventually  # noqa: E402
+from tests.harness.guarded_database import FENCE_PASS, fence_sql  # noqa: E402
+from tests.harness.waiting import eventually  # noqa: E402
 
 INSERT = "INSERT INTO invoice VALUES (1)"
 

@@ -14,15 +14,15 @@ import signal
 import sys
 import time
 
-import store_server
+from tests.harness import store_server
 
 store_server.need("postgresql", ["initdb", "postgres", "psql"], ["psycopg2", "django"])
 
 import pytest  # noqa: E402
-from guarded_database import Database  # noqa: E402
-from process import Process  # noqa: E402
-from process_tree import descendants, send  # noqa: E402
-from waiting import eventually  # noqa: E402
+from tests.harness.guarded_database import Database  # noqa: E402
+from tests.harness.process import Process  # noqa: E402
+from tests.harness.process_tree import descendants, send  # noqa: E402
+from tests.harness.waiting import eventually  # noqa: E402
 
 TRIALS = int(os.environ.get("TENURE_TRIALS", "2"))
 SEED = os.environ.get("TENURE_SEED", "24")

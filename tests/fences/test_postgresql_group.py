@@ -3,16 +3,16 @@
 import random
 import urllib.parse
 
-import store_server
+from tests.harness import store_server
 
 store_server.need("postgresql", ["initdb", "postgres", "psql"], ["psycopg2", "psycopg"])
 
 import psycopg  # noqa: E402
 import psycopg2  # noqa: E402
 import pytest  # noqa: E402
-from guarded_database import FENCE_PASS, Database, fence_sql  # noqa: E402
 from guarded_group import FLAGS, LEVELS, Group  # noqa: E402
-from process import run  # noqa: E402
+from tests.harness.guarded_database import FENCE_PASS, Database, fence_sql  # noqa: E402
+from tests.harness.process import run  # noqa: E402
 
 INSERT = "INSERT INTO invoice VALUES (1)"
 pytestmark = pytest.mark.parametrize("postgres", ["debian", "18"], indirect=True)

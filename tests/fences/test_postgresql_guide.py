@@ -1,13 +1,13 @@
 """The manual's commands for PostgreSQL, on a real server."""
 
-import store_server
+from tests.harness import store_server
 
 store_server.need("postgresql", ["initdb", "postgres"], ["psycopg2"])
 
 import pytest  # noqa: E402
-from manual import Terminal, commands  # noqa: E402
-from postgresql_server import PostgresqlServer  # noqa: E402
 from psycopg2.extensions import parse_dsn  # noqa: E402
+from tests.harness.manual import Terminal, commands  # noqa: E402
+from tests.harness.postgresql_server import PostgresqlServer  # noqa: E402
 
 GUIDE = "docs/guides/fence-a-table.md"
 

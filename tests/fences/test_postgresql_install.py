@@ -3,13 +3,13 @@
 import os
 import subprocess
 
-import store_server
+from tests.harness import store_server
 
 store_server.need("postgresql", ["initdb", "postgres", "psql"], ["psycopg2"])
 
 import pytest  # noqa: E402
-from guarded_database import FENCE_PASS, Database, fence_sql  # noqa: E402
 from psycopg2.extensions import quote_ident  # noqa: E402
+from tests.harness.guarded_database import FENCE_PASS, Database, fence_sql  # noqa: E402
 
 FLAGS = "--lease", "billing", "--table", "invoice"
 INSERT = "INSERT INTO invoice VALUES (1)"

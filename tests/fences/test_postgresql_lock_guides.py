@@ -1,6 +1,6 @@
 """The programs for locks and shards in the guides and the clients' READMEs, on a real server."""
 
-import store_server
+from tests.harness import store_server
 
 store_server.need("postgresql", ["initdb", "postgres"], ["psycopg2"])
 
@@ -8,10 +8,10 @@ import pathlib  # noqa: E402
 import signal  # noqa: E402
 
 import pytest  # noqa: E402
-from manual import ROOT, Terminal, commands  # noqa: E402
-from postgresql_server import PostgresqlServer  # noqa: E402
 from psycopg2.extensions import parse_dsn  # noqa: E402
-from waiting import eventually  # noqa: E402
+from tests.harness.manual import ROOT, Terminal, commands  # noqa: E402
+from tests.harness.postgresql_server import PostgresqlServer  # noqa: E402
+from tests.harness.waiting import eventually  # noqa: E402
 
 pytestmark = pytest.mark.thorough
 

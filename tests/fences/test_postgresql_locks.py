@@ -1,13 +1,13 @@
 """What PostgreSQL's own locks do where a fence would refuse."""
 
-import store_server
+from tests.harness import store_server
 
 store_server.need("postgresql", ["initdb", "postgres"], ["psycopg2"])
 
 import own_lock  # noqa: E402
 import postgresql_locks  # noqa: E402
 import pytest  # noqa: E402
-from postgresql_server import PostgresqlServer  # noqa: E402
+from tests.harness.postgresql_server import PostgresqlServer  # noqa: E402
 
 KINDS = [
     postgresql_locks.ForUpdate,

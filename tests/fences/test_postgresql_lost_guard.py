@@ -1,14 +1,14 @@
 """A term does not begin while a table that was guarded admits stale writers."""
 
-import store_server
+from tests.harness import store_server
 
 store_server.need("postgresql", ["initdb", "postgres", "psql"], ["psycopg2"])
 
 import pytest  # noqa: E402
-from guarded_database import FENCE_PASS, fence_sql  # noqa: E402
 from guarded_group import Group  # noqa: E402
-from process import run  # noqa: E402
 from released_fences import released  # noqa: E402
+from tests.harness.guarded_database import FENCE_PASS, fence_sql  # noqa: E402
+from tests.harness.process import run  # noqa: E402
 
 BEGIN = "SELECT tenure.begin_terms()"
 REBUILD = "DROP TABLE invoice; CREATE TABLE invoice (n int)"

@@ -1,12 +1,12 @@
 """Callers of the first fence_pass keep working, however their access was restricted."""
 
-import store_server
+from tests.harness import store_server
 
 store_server.need("postgresql", ["initdb", "postgres"], ["psycopg2"])
 
 import pytest  # noqa: E402
-from guarded_database import FENCE_PASS  # noqa: E402
 from released_fences import released  # noqa: E402
+from tests.harness.guarded_database import FENCE_PASS  # noqa: E402
 
 BODY = """
   SELECT {0}fence_first_time('billing', id); SELECT {0}fence_pass('billing', token, 'pod');

@@ -4,14 +4,14 @@ import concurrent.futures
 import itertools
 import random
 
-import store_server
+from tests.harness import store_server
 
 store_server.need("postgresql", ["initdb", "postgres", "psql"], ["psycopg2", "psycopg"])
 
 import pytest  # noqa: E402
-from guarded_database import Database  # noqa: E402
 from guarded_group import LEVELS, Group, Holder  # noqa: E402
-from waiting import eventually  # noqa: E402
+from tests.harness.guarded_database import Database  # noqa: E402
+from tests.harness.waiting import eventually  # noqa: E402
 
 PRUNE = "SELECT tenure.prune_locks('shop', '0')"
 pytestmark = pytest.mark.parametrize("postgres", ["debian", "18"], indirect=True)

@@ -4,13 +4,13 @@ import contextlib
 import os
 import signal
 
-import store_server
+from tests.harness import store_server
 
 store_server.need("postgresql", ["initdb", "postgres"], ["psycopg2"])
 
 import psycopg2  # noqa: E402
-from guarded_database import Database, DebianServer, serving  # noqa: E402
-from waiting import eventually  # noqa: E402
+from tests.harness.guarded_database import Database, DebianServer, serving  # noqa: E402
+from tests.harness.waiting import eventually  # noqa: E402
 
 INSERT = "INSERT INTO invoice VALUES (1)"
 

@@ -1,13 +1,13 @@
 """Writers with session_replication_role = replica, which skips ordinary triggers."""
 
-import store_server
+from tests.harness import store_server
 
 store_server.need("postgresql", ["initdb", "postgres"], ["psycopg2"])
 
 import pytest  # noqa: E402
-from guarded_database import fence_sql  # noqa: E402
 from guarded_group import Group  # noqa: E402
 from released_fences import released  # noqa: E402
+from tests.harness.guarded_database import fence_sql  # noqa: E402
 
 DELETE = "DELETE FROM invoice"
 INSERT = "INSERT INTO invoice VALUES (1)"

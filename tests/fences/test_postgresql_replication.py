@@ -1,15 +1,15 @@
 """The fence on both ends of logical replication."""
 
-import store_server
+from tests.harness import store_server
 
 store_server.need("postgresql", ["initdb", "postgres"], ["psycopg2"])
 
 import pytest  # noqa: E402
-from guarded_database import FENCE_PASS, Database, fence_sql, serving  # noqa: E402
 from guarded_group import Group  # noqa: E402
-from postgresql_server import PostgresqlServer  # noqa: E402
 from released_fences import released  # noqa: E402
-from waiting import eventually  # noqa: E402
+from tests.harness.guarded_database import FENCE_PASS, Database, fence_sql, serving  # noqa: E402
+from tests.harness.postgresql_server import PostgresqlServer  # noqa: E402
+from tests.harness.waiting import eventually  # noqa: E402
 
 INSERT = "INSERT INTO invoice VALUES (1)"
 PUBLISH = "CREATE PUBLICATION every FOR ALL TABLES"

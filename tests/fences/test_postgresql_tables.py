@@ -3,7 +3,7 @@
 import io
 import random
 
-import store_server
+from tests.harness import store_server
 
 store_server.need("postgresql", ["initdb", "postgres"], ["psycopg2"])
 

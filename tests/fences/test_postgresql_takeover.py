@@ -6,13 +6,13 @@ measured by tests/bench/postgres_fence.py; here a wait without end fails."""
 import concurrent.futures
 import contextlib
 
-import store_server
+from tests.harness import store_server
 
 store_server.need("postgresql", ["initdb", "postgres"], ["psycopg2", "psycopg"])
 
 import psycopg  # noqa: E402
 import pytest  # noqa: E402
-from waiting import eventually  # noqa: E402
+from tests.harness.waiting import eventually  # noqa: E402
 
 pytestmark = pytest.mark.parametrize("postgres", ["debian", "18"], indirect=True)
 

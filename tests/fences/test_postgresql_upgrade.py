@@ -1,14 +1,14 @@
 """Databases that an earlier release installed: their data and callers survive today's SQL."""
 
-import store_server
+from tests.harness import store_server
 
 store_server.need("postgresql", ["initdb", "postgres", "psql"], ["psycopg2"])
 
 import pytest  # noqa: E402
-from guarded_database import FENCE_PASS, Database, fence_sql  # noqa: E402
 from guarded_group import Holder  # noqa: E402
-from process import run  # noqa: E402
 from released_fences import released  # noqa: E402
+from tests.harness.guarded_database import FENCE_PASS, Database, fence_sql  # noqa: E402
+from tests.harness.process import run  # noqa: E402
 
 FLAGS = "--lease", "billing", "--group", "shop", "--table", "invoice"
 INSERT = "INSERT INTO invoice VALUES (1)"

@@ -1,13 +1,13 @@
 """examples/fences/redis against a real redis-server."""
 
-import store_server
+from tests.harness import store_server
 
 store_server.need("redis", ["redis-server"], ["redis"])
 
 import pytest  # noqa: E402
 from adapter import Store  # noqa: E402
 from fence_claims import DrillClaims, FenceClaims, RestoreClaims  # noqa: E402
-from redis_server import RedisServer  # noqa: E402
+from tests.harness.redis_server import RedisServer  # noqa: E402
 
 
 @pytest.fixture(scope="module")

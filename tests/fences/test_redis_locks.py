@@ -1,6 +1,6 @@
 """What Redis' own locks do where a fence would refuse."""
 
-import store_server
+from tests.harness import store_server
 
 store_server.need("redis", ["redis-server", "faketime"], ["redis"])
 
@@ -9,8 +9,8 @@ import glob  # noqa: E402
 import own_lock  # noqa: E402
 import pytest  # noqa: E402
 import redis_locks  # noqa: E402
-from redis_server import RedisServer  # noqa: E402
-from waiting import eventually  # noqa: E402
+from tests.harness.redis_server import RedisServer  # noqa: E402
+from tests.harness.waiting import eventually  # noqa: E402
 
 FAKETIME = "/usr/lib/*/faketime/libfaketime.so.1"
 

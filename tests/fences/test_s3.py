@@ -1,6 +1,6 @@
 """examples/fences/object against moto's S3."""
 
-import store_server
+from tests.harness import store_server
 
 store_server.need("s3")
 

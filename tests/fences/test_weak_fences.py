@@ -2,14 +2,14 @@
 
 import shutil
 
-import store_server
+from tests.harness import store_server
 
 store_server.need("redis", ["redis-server"], ["redis"])
 
 import pytest  # noqa: E402
 from adapter import EXAMPLES, Store  # noqa: E402
 from fence_claims import FenceClaims  # noqa: E402
-from redis_server import RedisServer  # noqa: E402
+from tests.harness.redis_server import RedisServer  # noqa: E402
 
 COMPARES = "if token < highest or (token == highest and ARGV[2] ~= known[2]) then"
 # what is weak: (file, what stands there, what stands there then, who notices)

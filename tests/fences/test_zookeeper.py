@@ -1,13 +1,13 @@
 """examples/fences/zookeeper against a real ZooKeeper."""
 
-import store_server
+from tests.harness import store_server
 
 store_server.need("zookeeper", ["java"], ["kazoo"], "more-stores")
 
 import pytest  # noqa: E402
 from adapter import Store  # noqa: E402
 from fence_claims import DrillClaims, FenceClaims, RestoreClaims  # noqa: E402
-from zookeeper_server import JAR, ZookeeperServer  # noqa: E402
+from tests.harness.zookeeper_server import JAR, ZookeeperServer  # noqa: E402
 
 store_server.need_files("zookeeper", [JAR], "tools/install_packages.sh more-stores")
 

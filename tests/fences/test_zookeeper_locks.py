@@ -1,13 +1,13 @@
 """What ZooKeeper's own lock does where a fence would refuse."""
 
-import store_server
+from tests.harness import store_server
 
 store_server.need("zookeeper", ["java"], ["kazoo"], "more-stores")
 
 import own_lock  # noqa: E402
 import pytest  # noqa: E402
 import zookeeper_locks  # noqa: E402
-from zookeeper_server import JAR, ZookeeperServer  # noqa: E402
+from tests.harness.zookeeper_server import JAR, ZookeeperServer  # noqa: E402
 
 store_server.need_files("zookeeper", [JAR], "tools/install_packages.sh more-stores")
 

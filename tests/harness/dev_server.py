@@ -3,9 +3,9 @@
 import json
 import re
 
-import http_socket
-from process import Process
-from waiting import eventually
+from tests.harness import http_socket
+from tests.harness.process import Process
+from tests.harness.waiting import eventually
 
 LEASES = "/apis/coordination.k8s.io/v1/namespaces/{}/leases"
 

@@ -6,9 +6,9 @@ import os
 import pathlib
 
 import pytest
-from dev_server import DevServer
-from process import require_binary
-from sidecar import Sidecar
+from tests.harness.dev_server import DevServer
+from tests.harness.process import require_binary
+from tests.harness.sidecar import Sidecar
 
 PR_SET_CHILD_SUBREAPER = 36
 

@@ -7,7 +7,7 @@ import os
 import pathlib
 import re
 
-from process import BINARY, Process
+from tests.harness.process import BINARY, Process
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 BLOCK = re.compile(r"(?:^`(\S+)`:\n\n)?^```(\w*)\n(.*?)^```$", re.MULTILINE | re.DOTALL)

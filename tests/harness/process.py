@@ -8,8 +8,8 @@ import resource
 import signal
 import subprocess
 
-from process_tree import await_effect
-from waiting import GENEROUS, boot_now_ns, eventually
+from tests.harness.process_tree import await_effect
+from tests.harness.waiting import GENEROUS, boot_now_ns, eventually
 
 _prctl = ctypes.CDLL(None).prctl
 PR_SET_PDEATHSIG = 1

@@ -6,7 +6,7 @@ import pathlib
 import signal
 from collections.abc import Sequence
 
-from waiting import eventually
+from tests.harness.waiting import eventually
 
 ENDED = (FileNotFoundError, ProcessLookupError)
 

@@ -6,7 +6,7 @@ import socket
 import ssl
 import threading
 
-import http_socket
+from tests.harness import http_socket
 
 VERSION = {"groupVersion": "coordination.k8s.io/v1", "version": "v1"}
 GROUP = {"name": "coordination.k8s.io", "versions": [VERSION], "preferredVersion": VERSION}

@@ -2,10 +2,9 @@
 
 import time
 
-import http_socket
-import listening
-from process import Process
-from waiting import GENEROUS
+from tests.harness import http_socket, listening
+from tests.harness.process import Process
+from tests.harness.waiting import GENEROUS
 
 # D 3 s, R 2 s, P 0.5 s: short enough for a test, long enough for a busy
 # machine.

@@ -1,19 +1,11 @@
 """Fixtures: a `tenure dev` of each test's own, and sidecars that end with it."""
 
-import pathlib
 import signal
-import sys
 
-HERE = pathlib.Path(__file__).resolve().parent
-sys.path[:0] = [str(HERE), str(HERE.parent / "harness")]
-# Its sampler, its oracle and its certificates serve here too.
-sys.path.append(str(HERE.parent / "apiserver"))
-
-import pytest  # noqa: E402
-from fixtures import dev, nothing_is_left_behind, sidecar, started  # noqa: E402, F401
-from guarded import Wrapper  # noqa: E402
-from process import Process  # noqa: E402
-
+import pytest
+from tests.harness.fixtures import dev, nothing_is_left_behind, sidecar, started  # noqa: F401
+from tests.harness.guarded import Wrapper
+from tests.harness.process import Process
 
 # Under nohup it is ignored from the start, in all that is started here, too.
 signal.signal(signal.SIGHUP, signal.SIG_DFL)
@@ -51,7 +43,3 @@ def gated(tmp_path, started):  # noqa: F811
         return made
 
     return start
-
-
-def pytest_configure(config):
-    config.addinivalue_line("markers", "thorough: not in `make test`")

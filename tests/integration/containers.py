@@ -8,12 +8,12 @@ import subprocess
 from collections.abc import Callable, Iterable, Sequence
 from typing import Any
 
-import http_socket
 import pytest
-from guarded import send_signal, state
-from process import BINARY, Process
-from process_tree import children, descendants
-from waiting import eventually
+from tests.harness import http_socket
+from tests.harness.guarded import send_signal, state
+from tests.harness.process import BINARY, Process
+from tests.harness.process_tree import children, descendants
+from tests.harness.waiting import eventually
 
 UNSHARE = ("unshare", "--pid", "--fork", "--kill-child", "--mount-proc")
 # No registration or grant lapses during a test.

@@ -6,8 +6,8 @@ import pathlib
 import shutil
 import tempfile
 
-from process import Process
-from waiting import eventually
+from tests.harness.process import Process
+from tests.harness.waiting import eventually
 
 # A drill waits for leases to run out, several times on a busy machine.
 LONG = 240.0

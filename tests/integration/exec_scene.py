@@ -10,10 +10,10 @@ import signal
 import tempfile
 import time
 
-from guarded import CHILD, Stamps, Store, Wrapper, send_signal
-from sidecar import Sidecar
-from waiting import eventually
-from wall_stamps import boot_nanos, wall_offset
+from tests.harness.guarded import CHILD, Stamps, Store, Wrapper, send_signal
+from tests.harness.sidecar import Sidecar
+from tests.harness.waiting import eventually
+from tests.harness.wall_stamps import boot_nanos, wall_offset
 
 # The preset fast: D (1 - drift allowance), the renew interval.
 VALID_FOR = 2.97

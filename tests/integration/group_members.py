@@ -1,9 +1,9 @@
 """Sidecars that belong to a group and hold no lease."""
 
 import pytest
-from dev_server import LEASES
-from sidecar import Sidecar
-from waiting import eventually
+from tests.harness.dev_server import LEASES
+from tests.harness.sidecar import Sidecar
+from tests.harness.waiting import eventually
 
 
 @pytest.fixture

@@ -8,7 +8,7 @@ import signal
 import termios
 import time
 
-from waiting import GENEROUS
+from tests.harness.waiting import GENEROUS
 
 
 class Terminal:

@@ -10,12 +10,12 @@ import urllib.parse
 
 import pytest
 import yaml
-from certificates import CertificateAuthority
-from kubeconfig_text import kubeconfig, shell_plugin
-from process import run
-from recording_server import NOT_FOUND, UNAUTHORIZED, RecordingServer
-from tunnel_proxy import TunnelProxy
-from waiting import eventually
+from tests.harness.certificates import CertificateAuthority
+from tests.harness.kubeconfig_text import kubeconfig, shell_plugin
+from tests.harness.process import run
+from tests.harness.recording_server import NOT_FOUND, UNAUTHORIZED, RecordingServer
+from tests.harness.tunnel_proxy import TunnelProxy
+from tests.harness.waiting import eventually
 
 TAKE = ("--watch=false", "--absent-lease=take")
 

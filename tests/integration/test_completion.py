@@ -9,8 +9,8 @@ import subprocess
 import time
 
 import pytest
-from process import BINARY, run
-from waiting import GENEROUS
+from tests.harness.process import BINARY, run
+from tests.harness.waiting import GENEROUS
 
 USAGE = 64
 

@@ -4,8 +4,8 @@ import signal
 
 import pytest
 from credential_plugin import config_with_plugin
-from process import run
-from waiting import eventually
+from tests.harness.process import run
+from tests.harness.waiting import eventually
 
 CONFIG, USAGE = 78, 64
 

@@ -5,10 +5,10 @@ import random
 import signal
 import time
 
-import oracle
 import pytest
-from sampler import Sampler
-from waiting import eventually
+from tests.harness import oracle
+from tests.harness.sampler import Sampler
+from tests.harness.waiting import eventually
 
 SEED = 20261129
 TAKE = ("--absent-lease", "take")

@@ -4,8 +4,8 @@ import os
 import signal
 import stat
 
-from http_socket import ask
-from waiting import eventually
+from tests.harness.http_socket import ask
+from tests.harness.waiting import eventually
 
 
 def test_work_counts_and_release_waits_for_done(dev, sidecar):

@@ -7,12 +7,12 @@ import subprocess
 import time
 
 import pytest
-from certificates import CertificateAuthority
-from kubeconfig_text import kubeconfig, shell_plugin
-from process import BINARY
 from pseudo_terminal import Terminal
-from recording_server import UNAUTHORIZED, RecordingServer
-from waiting import GENEROUS, eventually
+from tests.harness.certificates import CertificateAuthority
+from tests.harness.kubeconfig_text import kubeconfig, shell_plugin
+from tests.harness.process import BINARY
+from tests.harness.recording_server import UNAUTHORIZED, RecordingServer
+from tests.harness.waiting import GENEROUS, eventually
 
 DIRECT = ("exec", "--direct", "--watch=false", "--absent-lease=take")
 LIFETIME = 3  # seconds

@@ -5,9 +5,9 @@ import signal
 import time
 
 import pytest
-from process import BINARY, run
-from process_tree import children
-from waiting import eventually
+from tests.harness.process import BINARY, run
+from tests.harness.process_tree import children
+from tests.harness.waiting import eventually
 
 JSON = {"Accept": "application/json"}
 # With these timings an unlimited response would bind longer than any test waits.

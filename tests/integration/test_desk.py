@@ -3,7 +3,7 @@
 import json
 
 import pytest
-from process import run
+from tests.harness.process import run
 
 USAGE = 64
 

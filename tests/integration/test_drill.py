@@ -7,10 +7,18 @@ import xml.etree.ElementTree as xml
 
 import pytest
 from drilling import (
-    FAILED, NO_VERDICT, PASSED, REFUSE, SKIPPED, USAGE, Drill, adapter, fence,
+    FAILED,
+    NO_VERDICT,
+    PASSED,
+    REFUSE,
+    SKIPPED,
+    USAGE,
+    Drill,
+    adapter,
+    fence,
 )
-from process import BINARY
-from waiting import eventually
+from tests.harness.process import BINARY
+from tests.harness.waiting import eventually
 
 FAKETIME = glob.glob("/usr/lib/*/faketime/libfaketime.so.1")
 

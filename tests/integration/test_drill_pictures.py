@@ -7,7 +7,7 @@ import sys
 
 import pytest
 from open_api import ROOT
-from process import BINARY
+from tests.harness.process import BINARY
 
 pytestmark = pytest.mark.thorough
 

@@ -4,8 +4,8 @@ import re
 import signal
 
 import pytest
-from process import run
-from waiting import eventually
+from tests.harness.process import run
+from tests.harness.waiting import eventually
 
 USAGE, NOT_IN_TIME = 64, 75
 

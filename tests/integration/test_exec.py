@@ -9,9 +9,9 @@ import sys
 import types
 
 import pytest
-from guarded import CHILD, Stamps, Wrapper, state
-from process import BINARY, SANITIZERS, Process, run, said
-from waiting import eventually
+from tests.harness.guarded import CHILD, Stamps, Wrapper, state
+from tests.harness.process import BINARY, SANITIZERS, Process, run, said
+from tests.harness.waiting import eventually
 
 LOST, NOT_OBTAINED, UNREACHABLE, USAGE = 79, 75, 69, 64
 

@@ -8,14 +8,14 @@ import subprocess
 import sys
 import time
 
-import http_socket
 import pytest
 from credential_plugin import config_with_plugin
 from frozen_thread import PTRACE_SEIZE, WALL, ptrace
-from guarded import Wrapper, reap, send_signal, state, ticks
-from process import BINARY, SANITIZERS, Process
-from sidecar import FAST
-from waiting import boot_now, eventually
+from tests.harness import http_socket
+from tests.harness.guarded import Wrapper, reap, send_signal, state, ticks
+from tests.harness.process import BINARY, SANITIZERS, Process
+from tests.harness.sidecar import FAST
+from tests.harness.waiting import boot_now, eventually
 
 pytestmark = pytest.mark.thorough
 

@@ -19,11 +19,11 @@ from containers import (  # noqa: F401
     stop_all,
 )
 from group_members import member, records  # noqa: F401
-from guarded import WATCHDOG, name_of, state
-from http_socket import Connection
-from process_tree import children, descendants
 from test_exec_company import FILTER
-from waiting import eventually
+from tests.harness.guarded import WATCHDOG, name_of, state
+from tests.harness.http_socket import Connection
+from tests.harness.process_tree import children, descendants
+from tests.harness.waiting import eventually
 
 WORK = "sh", "-c", "echo started; exec sleep 600"
 TAKE = "--absent-lease", "take"

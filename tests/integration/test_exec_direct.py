@@ -6,11 +6,11 @@ import subprocess
 
 import pytest
 from credential_plugin import config_with_plugin
-from guarded import CHILD, Stamps, Wrapper, name_of, state
-from process import BINARY, SANITIZERS, Process, run
-from process_tree import children
-from sidecar import FAST
-from waiting import eventually
+from tests.harness.guarded import CHILD, Stamps, Wrapper, name_of, state
+from tests.harness.process import BINARY, SANITIZERS, Process, run
+from tests.harness.process_tree import children
+from tests.harness.sidecar import FAST
+from tests.harness.waiting import eventually
 
 LOST, NOT_OBTAINED, USAGE, CONFIGURATION, FORBIDDEN = 79, 75, 64, 78, 77
 

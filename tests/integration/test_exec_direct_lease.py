@@ -4,12 +4,12 @@ import json
 import subprocess
 
 import pytest
-from certificates import CertificateAuthority
-from dev_server import LEASES, DevServer
-from kubeconfig_text import kubeconfig
-from recording_server import RecordingServer
-from sidecar import FAST
-from waiting import eventually
+from tests.harness.certificates import CertificateAuthority
+from tests.harness.dev_server import LEASES, DevServer
+from tests.harness.kubeconfig_text import kubeconfig
+from tests.harness.recording_server import RecordingServer
+from tests.harness.sidecar import FAST
+from tests.harness.waiting import eventually
 
 CONFIGURATION = 78
 RUNNERS = {"POD_NAMESPACE": "runners"}

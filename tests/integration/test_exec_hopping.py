@@ -7,9 +7,9 @@ import struct
 import subprocess
 
 import pytest
-from guarded import CHILD, Wrapper, claim_end, send_signal, state
-from process import BINARY
-from waiting import boot_now, eventually
+from tests.harness.guarded import CHILD, Wrapper, claim_end, send_signal, state
+from tests.harness.process import BINARY
+from tests.harness.waiting import boot_now, eventually
 
 pytestmark = pytest.mark.thorough
 

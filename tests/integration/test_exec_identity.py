@@ -3,9 +3,9 @@
 import time
 
 import pytest
-from dev_server import LEASES
-from process import run
-from waiting import eventually
+from tests.harness.dev_server import LEASES
+from tests.harness.process import run
+from tests.harness.waiting import eventually
 
 USAGE = 64
 RAN, SKIPPED = (0, True), (0, False)

@@ -5,9 +5,9 @@ import os
 import signal
 
 import pytest
-from guarded import kill_both_guards, name_of, reap
-from process_tree import children
-from waiting import boot_now, eventually
+from tests.harness.guarded import kill_both_guards, name_of, reap
+from tests.harness.process_tree import children
+from tests.harness.waiting import boot_now, eventually
 
 # So long that nothing of what follows can come of silence.
 PATIENT = ("--lease-duration", "10m", "--renew-deadline", "2m")

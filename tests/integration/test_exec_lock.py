@@ -7,9 +7,9 @@ import signal
 
 import pytest
 from group_members import member, records  # noqa: F401
-from guarded import CHILD, Stamps, kill_both_guards, reap
-from process import BINARY, run
-from waiting import boot_now, eventually
+from tests.harness.guarded import CHILD, Stamps, kill_both_guards, reap
+from tests.harness.process import BINARY, run
+from tests.harness.waiting import boot_now, eventually
 
 USAGE, UNREACHABLE, NOT_OBTAINED, LOST = 64, 69, 75, 79
 LOCK = ["--lock", "export:123"]

@@ -8,12 +8,12 @@ from collections.abc import Callable
 from typing import Any
 
 import pytest
-from dev_server import DevServer
 from group_members import member, records  # noqa: F401
-from guarded import Wrapper, kill_both_guards, reap
-from process import BINARY
-from sidecar import Sidecar
-from waiting import eventually
+from tests.harness.dev_server import DevServer
+from tests.harness.guarded import Wrapper, kill_both_guards, reap
+from tests.harness.process import BINARY
+from tests.harness.sidecar import Sidecar
+from tests.harness.waiting import eventually
 
 USAGE, NOT_OBTAINED, FORBIDDEN, LOST, TERMINATED = 64, 75, 77, 79, 143
 ONCE = ["--once", "--run-id", "day:7"]

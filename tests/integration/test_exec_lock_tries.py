@@ -6,14 +6,14 @@ import pathlib
 from collections.abc import Callable
 
 import pytest
-from dev_server import DevServer
 from group_members import member, records  # noqa: F401
-from guarded import Wrapper, kill_both_guards
-from process import Process
-from process_tree import children
-from recording_server import RecordingServer
-from sidecar import Sidecar
-from waiting import eventually
+from tests.harness.dev_server import DevServer
+from tests.harness.guarded import Wrapper, kill_both_guards
+from tests.harness.process import Process
+from tests.harness.process_tree import children
+from tests.harness.recording_server import RecordingServer
+from tests.harness.sidecar import Sidecar
+from tests.harness.waiting import eventually
 
 NOT_OBTAINED, FORBIDDEN = 75, 77
 LOCK = ["--lock", "refresh"]

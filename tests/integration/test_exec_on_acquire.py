@@ -5,8 +5,8 @@ import signal
 import subprocess
 
 import pytest
-from process import BINARY, run
-from waiting import eventually
+from tests.harness.process import BINARY, run
+from tests.harness.waiting import eventually
 
 USAGE, LOST = 64, 79
 ONCE = ["--once", "--run-id", "b-1"]

@@ -6,9 +6,9 @@ import signal
 import time
 
 import pytest
-from guarded import Wrapper, kill_both_guards, reap, ticks
-from process import run
-from waiting import boot_now, eventually
+from tests.harness.guarded import Wrapper, kill_both_guards, reap, ticks
+from tests.harness.process import run
+from tests.harness.waiting import boot_now, eventually
 
 LOST, USAGE = 79, 64
 RUNS = "tenure.dev/runs"

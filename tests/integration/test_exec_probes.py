@@ -9,8 +9,8 @@ import subprocess
 import threading
 
 import pytest
-from process import BINARY
-from waiting import eventually
+from tests.harness.process import BINARY
+from tests.harness.waiting import eventually
 
 PATIENT = "timeout=60"
 

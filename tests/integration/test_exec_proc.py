@@ -3,7 +3,7 @@
 import subprocess
 
 import pytest
-from waiting import GENEROUS
+from tests.harness.waiting import GENEROUS
 
 LOST = 79
 

@@ -5,9 +5,9 @@ import re
 import signal
 
 import pytest
-from process import Process, run
-from sidecar import FAST
-from waiting import eventually
+from tests.harness.process import Process, run
+from tests.harness.sidecar import FAST
+from tests.harness.waiting import eventually
 
 NOT_OBTAINED, LOST, USAGE, CONFIGURATION = 75, 79, 64, 78
 TAKE = ("--absent-lease", "take")

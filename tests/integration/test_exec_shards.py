@@ -7,11 +7,11 @@ import signal
 
 import pytest
 from group_members import member, records  # noqa: F401
-from guarded import send_signal, stat, state
-from process import run
-from process_tree import children
-from thread_stop import PTRACE_SEIZE, ptrace
-from waiting import eventually
+from tests.harness.guarded import send_signal, stat, state
+from tests.harness.process import run
+from tests.harness.process_tree import children
+from tests.harness.thread_stop import PTRACE_SEIZE, ptrace
+from tests.harness.waiting import eventually
 
 # Logs its start and each SIGTERM. It holds a file lock, as does its child, so a
 # second command of the same shard logs an overlap.

@@ -3,7 +3,7 @@
 import signal
 
 import pytest
-from process import run
+from tests.harness.process import run
 
 USAGE = 64
 

@@ -1,10 +1,10 @@
 """`tenure exec --slots N`: any one of NAME-0 to NAME-(N-1), never more at once."""
 
 import pytest
-from guarded import Wrapper
-from process import Process, run
-from sidecar import FAST
-from waiting import eventually
+from tests.harness.guarded import Wrapper
+from tests.harness.process import Process, run
+from tests.harness.sidecar import FAST
+from tests.harness.waiting import eventually
 
 USAGE = 64
 SLOTS = {"api-0", "api-1"}

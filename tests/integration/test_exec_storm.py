@@ -10,9 +10,9 @@ import tempfile
 import time
 
 import pytest
-from guarded import CHILD, Wrapper, claim_end
-from process import BINARY
-from waiting import boot_now, eventually
+from tests.harness.guarded import CHILD, Wrapper, claim_end
+from tests.harness.process import BINARY
+from tests.harness.waiting import boot_now, eventually
 
 pytestmark = pytest.mark.thorough
 

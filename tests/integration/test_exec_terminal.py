@@ -6,10 +6,10 @@ import signal
 import time
 
 import pytest
-from guarded import state
-from process import BINARY, Process, run
 from pseudo_terminal import Terminal
-from waiting import eventually
+from tests.harness.guarded import state
+from tests.harness.process import BINARY, Process, run
+from tests.harness.waiting import eventually
 
 CTRL_C, CTRL_Z = b"\x03", b"\x1a"
 

@@ -14,10 +14,10 @@ import signal
 import tempfile
 
 import pytest
-from dev_server import DevServer
 from exec_scene import Scene
-from guarded import reap
-from waiting import boot_now, eventually
+from tests.harness.dev_server import DevServer
+from tests.harness.guarded import reap
+from tests.harness.waiting import boot_now, eventually
 
 pytestmark = pytest.mark.thorough
 

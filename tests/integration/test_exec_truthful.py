@@ -6,10 +6,10 @@ import subprocess
 import time
 
 import pytest
-from guarded import state
-from process import BINARY, run
-from process_tree import children
-from waiting import eventually
+from tests.harness.guarded import state
+from tests.harness.process import BINARY, run
+from tests.harness.process_tree import children
+from tests.harness.waiting import eventually
 
 ONCE = ["--once", "--run-id", "day:1"]
 UNTIL = 'until [ -e "$0" ]; do sleep 0.02; done'

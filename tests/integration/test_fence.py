@@ -3,7 +3,7 @@
 import re
 
 import pytest
-from process import run
+from tests.harness.process import run
 
 FLAGS = ["--lease", "billing", "--table", "invoice"]
 ACCOUNTS = ["--lease=billing", "--role=writer", "--login=job"]

@@ -3,9 +3,9 @@
 import os
 import re
 
-import http_socket
-from process import run
-from waiting import eventually
+from tests.harness import http_socket
+from tests.harness.process import run
+from tests.harness.waiting import eventually
 
 
 def start(process, *flags):

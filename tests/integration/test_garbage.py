@@ -7,8 +7,8 @@ import socket
 import time
 
 import pytest
-from http_socket import Connection, ask, connect
-from waiting import eventually
+from tests.harness.http_socket import Connection, ask, connect
+from tests.harness.waiting import eventually
 
 pytestmark = pytest.mark.thorough
 

@@ -3,10 +3,10 @@
 import concurrent.futures
 import time
 
-import http_socket
 import pytest
-from process import run
-from waiting import eventually
+from tests.harness import http_socket
+from tests.harness.process import run
+from tests.harness.waiting import eventually
 
 LONGER_THAN_THE_LEASE = 4  # seconds, with the fast preset
 LAPSES = {"Tenure-Lapse": "yes"}

@@ -6,9 +6,9 @@ import re
 
 import pytest
 from frozen_thread import FrozenThread
-from http_socket import Connection, ask
 from open_api import ROOT, OpenApi
-from waiting import eventually
+from tests.harness.http_socket import Connection, ask
+from tests.harness.waiting import eventually
 
 JSON = {"Accept": "application/json"}
 # What a request can be refused for before anybody looks which route it names.

@@ -5,7 +5,7 @@ import resource
 import subprocess
 
 import pytest
-from process import BINARY, run
+from tests.harness.process import BINARY, run
 
 USAGE, BAD_INPUT, NO_INPUT = 64, 65, 66
 POD = {"apiVersion": "v1", "kind": "Pod", "metadata": {"name": "p"},

@@ -8,8 +8,8 @@ import subprocess
 import tempfile
 
 import pytest
-from process import BINARY, run
-from waiting import GENEROUS
+from tests.harness.process import BINARY, run
+from tests.harness.waiting import GENEROUS
 
 NOT_INSTALLED = 73
 

@@ -5,9 +5,9 @@ import signal
 import time
 
 import pytest
-from http_socket import Connection, ask
-from process import refused_to_start
-from waiting import eventually
+from tests.harness.http_socket import Connection, ask
+from tests.harness.process import refused_to_start
+from tests.harness.waiting import eventually
 
 ANNOTATION = "tenure.dev/generation"
 

@@ -12,12 +12,12 @@ from collections.abc import Callable
 from typing import Any
 
 import yaml
-from dev_server import DevServer
 from group_members import member, records  # noqa: F401
-from manual import ROOT, Terminal, blocks, commands
-from process import BINARY, run
-from sidecar import Sidecar
-from waiting import eventually
+from tests.harness.dev_server import DevServer
+from tests.harness.manual import ROOT, Terminal, blocks, commands
+from tests.harness.process import BINARY, run
+from tests.harness.sidecar import Sidecar
+from tests.harness.waiting import eventually
 
 GUIDE = "docs/guides/locks.md"
 SHARDS = "docs/guides/shards.md"

@@ -4,10 +4,10 @@ import contextlib
 import resource
 import select
 
-import http_socket
 import pytest
 from group_members import records
-from waiting import eventually
+from tests.harness import http_socket
+from tests.harness.waiting import eventually
 
 MOST_CALLERS, EXTRA_CALLERS = 1024, 50
 TIMES = "--lease-duration", "60s", "--renew-interval", "200ms"

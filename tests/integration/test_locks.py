@@ -6,11 +6,11 @@ import signal
 import time
 import urllib.parse
 
-import http_socket
 import pytest
 from group_members import records
-from process import run
-from waiting import eventually
+from tests.harness import http_socket
+from tests.harness.process import run
+from tests.harness.waiting import eventually
 
 
 class Lock:

@@ -8,10 +8,10 @@ import subprocess
 import typing
 
 import pytest
-from dev_server import DevServer
-from process import run
 from test_locks import Group, group  # noqa: F401
-from waiting import eventually
+from tests.harness.dev_server import DevServer
+from tests.harness.process import run
+from tests.harness.waiting import eventually
 
 USAGE, UNREACHABLE, FORBIDDEN = 64, 69, 77
 LONG_AGO = "2020-01-01T00:00:00.000000Z"

@@ -3,8 +3,8 @@
 import re
 
 import pytest
-from manual import ROOT, Terminal, blocks, commands
-from waiting import eventually
+from tests.harness.manual import ROOT, Terminal, blocks, commands
+from tests.harness.waiting import eventually
 
 TUTORIAL = "docs/getting-started.md"
 LOCAL = "docs/guides/local-development.md"

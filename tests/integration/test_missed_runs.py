@@ -4,11 +4,11 @@ import json
 import signal
 import time
 
-import http_socket
 import pytest
-from process import run
 from test_pause import JOB, MERGE, annotate
-from waiting import eventually
+from tests.harness import http_socket
+from tests.harness.process import run
+from tests.harness.waiting import eventually
 
 ATTEMPTS = "tenure.dev/attempts"
 OVERDUE, USAGE, TIMED_OUT = 1, 64, 75

@@ -3,10 +3,10 @@
 import subprocess
 
 import pytest
-from dev_server import DevServer
-from process import run
 from test_locks import Group, group  # noqa: F401
 from test_locks_verb import store
+from tests.harness.dev_server import DevServer
+from tests.harness.process import run
 
 USAGE, UNREACHABLE, FORBIDDEN = 64, 69, 77
 

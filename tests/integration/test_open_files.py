@@ -2,8 +2,8 @@
 
 import resource
 
-import http_socket
-from waiting import GENEROUS, eventually
+from tests.harness import http_socket
+from tests.harness.waiting import GENEROUS, eventually
 
 CONFIG = 78
 

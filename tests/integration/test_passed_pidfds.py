@@ -14,9 +14,9 @@ import sys
 import pytest
 from containers import PATIENT, container, pidfds, post_with  # noqa: F401
 from group_members import member, records  # noqa: F401
-from guarded import state
-from http_socket import Connection
-from waiting import eventually
+from tests.harness.guarded import state
+from tests.harness.http_socket import Connection
+from tests.harness.waiting import eventually
 
 MOST_WATCHED = 16
 PIDFD_THREAD = os.O_EXCL

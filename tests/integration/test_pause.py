@@ -1,7 +1,7 @@
 """A person pauses a lease with an annotation, and ends the pause."""
 
-from process import run
-from waiting import eventually
+from tests.harness.process import run
+from tests.harness.waiting import eventually
 
 MERGE = {"Content-Type": "application/merge-patch+json"}
 PAUSED = "tenure.dev/paused"

@@ -4,8 +4,8 @@ import json
 import xml.etree.ElementTree
 
 import pytest
-from process import run
-from waiting import eventually
+from tests.harness.process import run
+from tests.harness.waiting import eventually
 
 OK, TOO_SMALL, USAGE, UNREACHABLE, CONFIGURATION = 0, 1, 64, 69, 78
 WORKED = (

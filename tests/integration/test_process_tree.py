@@ -7,7 +7,7 @@ import subprocess
 import sys
 import time
 
-from process_tree import send
+from tests.harness.process_tree import send
 
 # Two threads compute on one CPU, without the interpreter's lock. A third one echoes.
 ECHO = """

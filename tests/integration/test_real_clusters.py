@@ -5,7 +5,7 @@ import signal
 import time
 
 import pytest
-from waiting import boot_now, eventually
+from tests.harness.waiting import boot_now, eventually
 
 D = 6.0  # lease duration, seconds
 COURTESY = 1.0  # how long who is not in need lets others go first

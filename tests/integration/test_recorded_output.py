@@ -9,7 +9,7 @@ import re
 import subprocess
 
 import pytest
-from process import BINARY, SANITIZERS, TESTS
+from tests.harness.process import BINARY, SANITIZERS, TESTS
 
 FOLDER = TESTS / "golden/cli"
 

@@ -2,7 +2,7 @@
 
 import json
 
-from waiting import eventually
+from tests.harness.waiting import eventually
 
 REPORTS = {"Tenure resource", "Events", "label on the pod"}
 

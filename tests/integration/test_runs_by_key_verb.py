@@ -5,13 +5,13 @@ import re
 import subprocess
 import urllib.parse
 
-import http_socket
 import pytest
-from dev_server import DevServer
-from process import run
-from sidecar import Sidecar
 from test_locks import Group, group  # noqa: F401
 from test_locks_verb import columns, digest
+from tests.harness import http_socket
+from tests.harness.dev_server import DevServer
+from tests.harness.process import run
+from tests.harness.sidecar import Sidecar
 
 USAGE, UNREACHABLE, FORBIDDEN = 64, 69, 77
 

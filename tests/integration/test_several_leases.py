@@ -1,6 +1,6 @@
 """Several leases in one sidecar, and slots."""
 
-from waiting import eventually
+from tests.harness.waiting import eventually
 
 TAKE = ("--absent-lease", "take")
 

@@ -4,8 +4,8 @@ time, because they are computed when they are asked for (S1)."""
 import time
 
 from frozen_thread import FrozenThread
-from http_socket import Connection, ask
-from waiting import boot_now, eventually
+from tests.harness.http_socket import Connection, ask
+from tests.harness.waiting import boot_now, eventually
 
 
 def watch_answers(connection):

@@ -4,8 +4,8 @@ import signal
 import time
 
 import pytest
-from http_socket import Connection
-from waiting import boot_now, eventually
+from tests.harness.http_socket import Connection
+from tests.harness.waiting import boot_now, eventually
 
 D = 3.0  # lease duration of these tests, seconds
 

@@ -5,10 +5,10 @@ import json
 import os
 
 import pytest
-from certificates import CertificateAuthority
-from sidecar import Sidecar
+from tests.harness.certificates import CertificateAuthority
+from tests.harness.sidecar import Sidecar
+from tests.harness.waiting import eventually
 from tls_front import TlsFront
-from waiting import eventually
 
 NAMES = "IP:127.0.0.1,DNS:localhost"
 

@@ -4,7 +4,7 @@ import os
 import re
 
 from open_api import ROOT
-from process import BINARY
+from tests.harness.process import BINARY
 
 ERRORS_OF_THE_SYSTEM = {os.strerror(number) for number in range(1, 134)}
 # Shorter pieces between two variables say nothing by themselves.

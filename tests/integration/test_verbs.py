@@ -9,7 +9,7 @@ import threading
 import time
 
 import pytest
-from process import BINARY, run
+from tests.harness.process import BINARY, run
 
 HELD, STANDBY, UNCERTAIN, UNREACHABLE, USAGE = 0, 1, 2, 69, 64
 CONFIGURATION = 78

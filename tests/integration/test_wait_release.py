@@ -5,9 +5,9 @@ import signal
 import time
 
 import pytest
-from http_socket import connect
-from process import run
-from waiting import eventually
+from tests.harness.http_socket import connect
+from tests.harness.process import run
+from tests.harness.waiting import eventually
 
 REACHED, NOT_RELEASED, UNCERTAIN = 0, 1, 2
 USAGE, UNREACHABLE, NOT_IN_TIME = 64, 69, 75

@@ -13,8 +13,8 @@ import termios
 import time
 
 import pytest
-from process import run
-from waiting import GENEROUS, eventually
+from tests.harness.process import run
+from tests.harness.waiting import GENEROUS, eventually
 
 UNREACHABLE, USAGE = 69, 64
 WATCH = ("status", "--watch")

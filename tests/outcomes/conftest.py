@@ -8,21 +8,17 @@ import subprocess
 import sys
 from collections.abc import Iterator
 
+import dimensions
 import pytest
+from runner import Runner
+from servers import Servers
+from tests.harness import binaries
+from tests.harness.process import favour_session, require_binary
 
 HERE = pathlib.Path(__file__).resolve().parent
-sys.path[:0] = [str(HERE), str(HERE.parent / "harness")]
-sys.path += [str(HERE.parent / name) for name in ("apiserver", "examples", "compat")]
-
-import binaries  # noqa: E402
-import dimensions  # noqa: E402
-from process import favour_session, require_binary  # noqa: E402
-from runner import Runner  # noqa: E402
-from servers import Servers  # noqa: E402
 
 
 def pytest_configure(config: pytest.Config) -> None:
-    config.addinivalue_line("markers", "thorough: only in `make soak`")
     # So that fixtures end what they started when the run is told to end.
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(143))
     # Every request of every pod passes through this process.

@@ -12,7 +12,7 @@ import ssl
 import threading
 import time
 
-from control_plane import ControlPlane
+from tests.harness.control_plane import ControlPlane
 
 RETRY_AFTER = 6  # seconds
 IN_FLIGHT = 1.5  # seconds in which a request may have left before the 429 was read

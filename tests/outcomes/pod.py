@@ -11,10 +11,10 @@ from collections.abc import Sequence
 
 from gateway import Gateway
 from history import RUNS, SHARDS, Call, History
-from process import Process
 from programs import WORKERS, Program
 from rows import LedgerFile
-from sidecar import Sidecar
+from tests.harness.process import Process
+from tests.harness.sidecar import Sidecar
 
 GRACE = 10  # seconds from SIGTERM to SIGKILL for the application
 SIDECAR_GRACE = 25

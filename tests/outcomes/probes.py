@@ -5,11 +5,11 @@ import json
 import re
 import subprocess
 
-from control_plane import LEASES, ApiError, ControlPlane
 from pod import Pod
-from process import BINARY
 from programs import ROOT
-from waiting import eventually
+from tests.harness.control_plane import LEASES, ApiError, ControlPlane
+from tests.harness.process import BINARY
+from tests.harness.waiting import eventually
 
 QUOTA = "count/leases.coordination.k8s.io"
 AMPLE = 200

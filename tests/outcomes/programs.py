@@ -24,9 +24,8 @@ import hashlib
 import pathlib
 import shutil
 
-import binaries
-import guarded_writers
-from process import BINARY
+from tests.harness import binaries, guarded_writers
+from tests.harness.process import BINARY
 
 HERE = pathlib.Path(__file__).resolve().parent
 ROOT = HERE.parents[1]
@@ -89,6 +88,6 @@ def program(entry: str) -> Program:
             worker = "java", *options, "-cp", _compiled(entry), "OutcomeWorker"
     environment = {
         "CLIENTS": str(CLIENTS), "LC_ALL": "C",
-        "PYTHONPATH": f"{CLIENTS}/python/src:{ROOT}/tests/harness",
+        "PYTHONPATH": f"{CLIENTS}/python/src:{ROOT}",
     }  # fmt: skip
     return Program(BINARY, worker, environment)

@@ -8,14 +8,13 @@ import shutil
 import tempfile
 import threading
 
-import binaries
 import checker
 import programs
-import releases
 from dimensions import DIMENSIONS, Scenario
 from play import Play
 from servers import Servers
 from stage import Stage
+from tests.harness import binaries, releases
 
 AT_ONCE = int(os.environ.get("TENURE_OUTCOMES_AT_ONCE", "12"))
 

@@ -11,13 +11,13 @@ import threading
 import time
 from collections.abc import Callable, Iterator
 
-from control_plane import ControlPlane
-from group_stage import VERBS
 from pod import SIDECAR_GRACE, TIED, session
-from process import Process, favour_session, run
 from rows import LedgerFile, Row
 from scheduler_programs import Application
-from sidecar import Sidecar
+from tests.harness.control_plane import ControlPlane
+from tests.harness.group_stage import VERBS
+from tests.harness.process import Process, favour_session, run
+from tests.harness.sidecar import Sidecar
 
 POLL = 0.05  # seconds
 GRACE = 30  # the kubelet's default

@@ -13,10 +13,10 @@ import shutil
 import struct
 from collections.abc import Callable
 
-from free_port import free_port
-from guarded_writers import CLIENTS, OFFLINE_GO, call, need
-from process import Process
-from waiting import eventually
+from tests.harness.free_port import free_port
+from tests.harness.guarded_writers import CLIENTS, OFFLINE_GO, call, need
+from tests.harness.process import Process
+from tests.harness.waiting import eventually
 
 FOLDER = pathlib.Path(__file__).resolve().parent / "schedulers"
 SOURCES = {

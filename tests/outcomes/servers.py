@@ -7,9 +7,9 @@ import threading
 import time
 from collections.abc import Iterator
 
-from control_plane import ControlPlane
-from free_port import free_port
-from process import favour_session
+from tests.harness.control_plane import ControlPlane
+from tests.harness.free_port import free_port
+from tests.harness.process import favour_session
 
 CONTROLLERS = "kube-controller-manager"
 GATHER = 6  # seconds for which a backup waits for other scenarios that need one

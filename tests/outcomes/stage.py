@@ -11,14 +11,14 @@ import probes
 from checker import MINUTE, VISIBLE_WITHIN, check
 from dimensions import SUPERVISORS, Scenario
 from gateway import Gateway
-from group_stage import VERBS
 from history import RUNS, SHARDS, History, Setup
 from pod import Pod, PodSpec, Request
 from programs import Program
 from rows import LedgerFile
 from servers import Servers
 from stalls import KILLS, occupied, stalls
-from workload import write_kubeconfig
+from tests.harness.group_stage import VERBS
+from tests.harness.workload import write_kubeconfig
 
 POLL = 0.1  # seconds
 HOLD = 3

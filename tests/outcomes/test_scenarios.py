@@ -5,13 +5,12 @@ import dataclasses
 import os
 import shutil
 
-import binaries
 import dimensions
 import programs
 import pytest
-import releases
 from dimensions import Scenario
 from runner import Runner
+from tests.harness import binaries, releases
 
 Futures = dict[Scenario, concurrent.futures.Future]
 

@@ -14,13 +14,13 @@ import tempfile
 import threading
 from collections.abc import Iterator
 
-import binaries
 import pytest
-from process import TESTS, require_binary
 from rows import parse
 from scheduler_deployment import Deployment, Timings
 from scheduler_programs import BUILDERS, Application, tenure_lines
 from servers import Favoured
+from tests.harness import binaries
+from tests.harness.process import TESTS, require_binary
 from tick_checker import Verdict, disagreements, judge
 
 TICKS = int(os.environ.get("TENURE_SCHEDULER_TICKS", "20"))

@@ -7,16 +7,12 @@ import os
 import pathlib
 import re
 import subprocess
-import sys
 
 import pytest
+from tests.harness.manual import commands
+from tests.harness.project import IMAGE, VERSION
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path.append(str(ROOT / "tests/harness"))
-
-from manual import commands  # noqa: E402
-from project import IMAGE, VERSION  # noqa: E402
-
 BUILDING = 3600  # seconds, with an empty cache
 MACHINE = subprocess.check_output(["dpkg", "--print-architecture"], text=True).strip()
 ARCHITECTURES = sorted({MACHINE, "arm64"})

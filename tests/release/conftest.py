@@ -5,12 +5,10 @@ import pathlib
 import platform
 import shutil
 import subprocess
-import sys
 
 import pytest
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path.append(str(ROOT / "tools"))
 EMULATOR = "qemu-aarch64-static"
 
 

@@ -8,10 +8,9 @@ import pytest
 
 sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "bench"))
 
-from subject import LEASES, ControlPlane, Stage, Tenure, binaries  # noqa: E402
-
-from process_cost import memory  # noqa: E402
-from waiting import eventually  # noqa: E402
+from process_cost import memory
+from subject import LEASES, ControlPlane, Stage, Tenure, binaries
+from tests.harness.waiting import eventually
 
 
 def test_a_standby_is_small_again_after_the_api_server_restarted(

@@ -6,7 +6,7 @@ import threading
 import time
 from collections.abc import Iterator
 
-import http_socket
+from tests.harness import http_socket
 from work import STEP, Call, WorkFailed, serve, stop
 
 SOCKET = os.environ["TENURE_CONTROL_SOCKET"]

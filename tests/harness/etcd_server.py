@@ -2,8 +2,8 @@
 
 import urllib.request
 
-from free_port import free_port
-from store_server import StoreServer, find
+from tests.harness.free_port import free_port
+from tests.harness.store_server import StoreServer, find
 
 
 class EtcdServer(StoreServer):

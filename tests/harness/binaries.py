@@ -22,7 +22,7 @@ class Missing(Exception):
 
 
 def kubernetes_version():
-    text = (HERE / "go" / "go.mod").read_text()
+    text = (HERE.parent / "apiserver/go/go.mod").read_text()
     return re.search(r"^\s*k8s\.io/kubernetes (v\S+)", text, re.M).group(1)
 
 

@@ -9,8 +9,8 @@ from typing import Any
 
 import pytest
 
-HERE = pathlib.Path(__file__).resolve().parent
-ROOT = HERE.parents[1]
+ROOT = pathlib.Path(__file__).resolve().parents[2]
+COMPAT = ROOT / "tests/compat"
 RELEASES = ("dd7b0af", "0f8e0ab", "20951ecf")  # the oldest first
 WITHOUT_GRANTS = RELEASES[:2]  # these have no terms, runs, locks or shards for clients
 PROGRAM = "build/dev/sidecar/cli/tenure"
@@ -31,7 +31,7 @@ def skipped_without_history() -> Iterator[None]:
 
 
 def record_path(release: str) -> pathlib.Path:
-    return HERE / "records" / f"{release}.json"
+    return COMPAT / "records" / f"{release}.json"
 
 
 def record(release: str) -> Any:
@@ -39,7 +39,7 @@ def record(release: str) -> Any:
 
 
 def work_path(release: str) -> pathlib.Path:
-    return HERE / "records" / f"{release}.work.json"
+    return COMPAT / "records" / f"{release}.work.json"
 
 
 def work(release: str) -> dict[str, dict[str, int]]:
@@ -49,7 +49,7 @@ def work(release: str) -> dict[str, dict[str, int]]:
 
 def build(release: str, what: str = "program") -> pathlib.Path:
     """The release's tree in the cache. The first build takes minutes."""
-    command = [str(HERE / "build_earlier_release.sh"), release, what]
+    command = [str(COMPAT / "build_earlier_release.sh"), release, what]
     done = subprocess.run(command, capture_output=True, text=True, check=False)
     if done.returncode == NO_HISTORY:
         raise Unavailable(done.stderr.strip())

@@ -11,8 +11,8 @@ import subprocess
 import tempfile
 
 import pytest
-from process import die_with_parent
-from waiting import GENEROUS, eventually
+from tests.harness.process import die_with_parent
+from tests.harness.waiting import GENEROUS, eventually
 
 IN_CI = "postgresql redis etcd"
 # Where tests/fences/install_servers.sh puts what Debian does not have.

@@ -3,8 +3,8 @@
 import pathlib
 import socket
 
-from free_port import free_port
-from store_server import StoreServer, find
+from tests.harness.free_port import free_port
+from tests.harness.store_server import StoreServer, find
 
 # Its manifest names the jars that it needs.
 JAR = pathlib.Path("/usr/share/java/zookeeper.jar")

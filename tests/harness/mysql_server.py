@@ -6,8 +6,8 @@ import subprocess
 from collections.abc import Sequence
 
 import pymysql
-from free_port import free_port
-from store_server import SERVERS, StoreServer
+from tests.harness.free_port import free_port
+from tests.harness.store_server import SERVERS, StoreServer
 
 PROGRAM = SERVERS / "mysql/bin/mysqld"
 

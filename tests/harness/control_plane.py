@@ -10,7 +10,7 @@ in the audit log. Everything written lies in one temporary folder. Only
 processes started here are ended, by their id.
 
 As a program it runs a command with KUBECONFIG (admin) set:
-    control_plane.py -- CMD...
+    python3 -m tests.harness.control_plane -- CMD...
 """
 
 import atexit
@@ -28,17 +28,15 @@ import tempfile
 import threading
 import time
 
-HERE = pathlib.Path(__file__).resolve().parent
-sys.path.insert(0, str(HERE))
-sys.path.append(str(HERE.parent / "harness"))
-
-import audit  # noqa: E402
-import binaries  # noqa: E402
-from certificates import CertificateAuthority, make_rsa_pair  # noqa: E402
-from free_port import free_port  # noqa: E402
-from process import die_with_parent  # noqa: E402
-from process_tree import send  # noqa: E402
-from workload import Workload, write_kubeconfig  # noqa: E402
+from tests.harness import (
+    audit,
+    binaries,
+)
+from tests.harness.certificates import CertificateAuthority, make_rsa_pair
+from tests.harness.free_port import free_port
+from tests.harness.process import die_with_parent
+from tests.harness.process_tree import send
+from tests.harness.workload import Workload, write_kubeconfig
 
 READY_LIMIT = 90.0  # seconds; 6 to 10 on a quiet machine
 SERVER_NAMES = (
@@ -368,7 +366,7 @@ class ControlPlane:
 
 def main(arguments):
     if len(arguments) < 2 or arguments[0] != "--":
-        print("usage: control_plane.py -- CMD...", file=sys.stderr)
+        print("usage: python3 -m tests.harness.control_plane -- CMD...", file=sys.stderr)
         return 64
     try:
         plane = ControlPlane()

@@ -4,8 +4,8 @@ import signal
 import subprocess
 
 import psycopg2
-from free_port import free_port
-from store_server import StoreServer, as_user, find
+from tests.harness.free_port import free_port
+from tests.harness.store_server import StoreServer, as_user, find
 
 SETTINGS = {
     "unix_socket_directories": "",

@@ -15,7 +15,7 @@ import ssl
 import threading
 import time
 
-from certificates import CertificateAuthority
+from tests.harness.certificates import CertificateAuthority
 
 CONFIGURATIONS = (
     "/apis/admissionregistration.k8s.io/v1/validatingwebhookconfigurations"

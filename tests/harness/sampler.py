@@ -12,7 +12,7 @@ import socket
 import threading
 import time
 
-from waiting import boot_now_ns
+from tests.harness.waiting import boot_now_ns
 
 INTERVAL = 0.01  # 100 Hz asked for, 50 Hz demanded by the oracle
 MAX_ANSWER = 65536

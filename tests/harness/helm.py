@@ -59,7 +59,7 @@ class Helm:
 
 
 if __name__ == "__main__":
-    # For a person who wants one: tests/charts/helm.py prints where it is.
+    # For a person who wants one: tests/harness/helm.py prints where it is.
     try:
         print(find(sys.argv[1] if sys.argv[1:] else "4"))
     except Missing as missing:

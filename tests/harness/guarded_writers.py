@@ -13,10 +13,10 @@ import threading
 import time
 
 import pytest
-from process_tree import await_effect
-from waiting import GENEROUS
+from tests.harness.process_tree import await_effect
+from tests.harness.waiting import GENEROUS
 
-WRITERS = pathlib.Path(__file__).resolve().parent / "writers"
+WRITERS = pathlib.Path(__file__).resolve().parents[1] / "examples/writers"
 CLIENTS = WRITERS.parents[2] / "clients"
 NEEDS = {
     "shell": ["curl"],

@@ -2,7 +2,7 @@
 
 import re
 
-from guarded_writers import CLIENTS
+from tests.harness.guarded_writers import CLIENTS
 
 BLOCK = re.compile(r"(?:^`(\S+)`:\n\n)?^```(\w+)\n(.*?)^```$", re.MULTILINE | re.DOTALL)
 

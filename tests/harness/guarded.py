@@ -8,9 +8,9 @@ import socket
 import struct
 import threading
 
-from process import BINARY, Process
-from process_tree import children, send
-from waiting import boot_now, eventually
+from tests.harness.process import BINARY, Process
+from tests.harness.process_tree import children, send
+from tests.harness.waiting import boot_now, eventually
 
 CHILD = str(BINARY.parents[2] / "tests/integration/stamping_child")
 

@@ -3,11 +3,10 @@
 import json
 import time
 
-import binaries
-import http_socket
-from process import Process
-from sampler import Sampler, parse_leader
-from waiting import boot_now_ns, eventually
+from tests.harness import binaries, http_socket
+from tests.harness.process import Process
+from tests.harness.sampler import Sampler, parse_leader
+from tests.harness.waiting import boot_now_ns, eventually
 
 
 class Peer(Process):

@@ -16,15 +16,14 @@ import sys
 import threading
 import uuid
 
-import mysql_server
 import psycopg2
 import pymysql
 import pytest
-import store_server
-from guarded_database import PREPARED, DebianServer, Server18, Session
-from mariadb_server import MariadbServer
-from postgresql_server import PostgresqlServer
-from process import BINARY, run
+from tests.harness import mysql_server, store_server
+from tests.harness.guarded_database import PREPARED, DebianServer, Server18, Session
+from tests.harness.mariadb_server import MariadbServer
+from tests.harness.postgresql_server import PostgresqlServer
+from tests.harness.process import BINARY, run
 
 STANDING = "standing-s3cret"
 POSTGRES, MYSQL = ["postgres15", "postgres18"], ["mariadb", "mysql"]
@@ -310,7 +309,7 @@ def install_mysql():
     if not mysql_server.PROGRAM.exists():
         if not shutil.which("micromamba"):
             pytest.skip("installing MySQL needs micromamba")
-        script = pathlib.Path(__file__).with_name("install_servers.sh")
+        script = pathlib.Path(__file__).parents[1] / "fences/install_servers.sh"
         subprocess.run([script, "mysql"], check=True, stdout=sys.stderr)
 
 

@@ -3,6 +3,7 @@
 import contextlib
 import json
 import pathlib
+import shutil
 import subprocess
 import urllib.parse
 import urllib.request
@@ -11,13 +12,12 @@ from typing import Any
 
 import pytest
 import yaml
-from control_plane import ControlPlane
-from free_port import free_port
-from helm import CHART, ROOT, Helm
-from process import Process
-from test_monitoring import program
-from waiting import eventually
-from workload import write_kubeconfig
+from tests.harness.control_plane import ControlPlane
+from tests.harness.free_port import free_port
+from tests.harness.helm import CHART, ROOT, Helm
+from tests.harness.process import Process
+from tests.harness.waiting import eventually
+from tests.harness.workload import write_kubeconfig
 
 NAME = "kube-state-metrics"
 VALUES = yaml.safe_load((CHART / f"files/{NAME}-values.yaml").read_text())[NAME]
@@ -26,6 +26,13 @@ RENDER = (
     "--api-versions=monitoring.coreos.com/v1/PrometheusRule",
 )  # fmt: skip
 PATIENCE = 180  # seconds
+
+
+def program(name: str) -> str:
+    found = shutil.which(name)
+    if not found:
+        pytest.skip(f"MONITORING WAS NOT TESTED: no {name}; apt-get install prometheus")
+    return found
 
 
 def find_exporter() -> str:

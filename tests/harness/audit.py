@@ -6,7 +6,7 @@ Wall clock stamps are brought to the boot clock; both are of this machine.
 import dataclasses
 import json
 
-from wall_stamps import boot_nanos, wall_offset
+from tests.harness.wall_stamps import boot_nanos, wall_offset
 
 GENERATION = "tenure.dev/generation"
 NONCE = "tenure.dev/write"

@@ -3,7 +3,7 @@
 import pathlib
 import subprocess
 
-from guarded_writers import CLIENTS, need
+from tests.harness.guarded_writers import CLIENTS, need
 
 
 def shedlock_jars() -> list[pathlib.Path]:

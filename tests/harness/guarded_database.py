@@ -8,10 +8,10 @@ import subprocess
 
 import psycopg2
 import pytest
-import store_server
-from free_port import free_port
-from postgresql_server import PostgresqlServer
-from process import run
+from tests.harness import store_server
+from tests.harness.free_port import free_port
+from tests.harness.postgresql_server import PostgresqlServer
+from tests.harness.process import run
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 FENCE_PASS = ROOT / "examples/fences/postgresql/fence.sql"

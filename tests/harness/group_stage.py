@@ -5,12 +5,11 @@ import os
 import pathlib
 import subprocess
 
-import binaries
-import http_socket
-from control_plane import LEASES
-from process import BINARY
-from sidecar import Sidecar
-from waiting import eventually
+from tests.harness import binaries, http_socket
+from tests.harness.control_plane import LEASES
+from tests.harness.process import BINARY
+from tests.harness.sidecar import Sidecar
+from tests.harness.waiting import eventually
 
 HERE = pathlib.Path(__file__).resolve().parent
 VERBS = ("get", "list", "watch", "create", "update", "delete")
@@ -20,7 +19,7 @@ def go_tool(name, given):
     program = binaries.cache_folder() / "locks"
     # As in build_binaries.sh, so that Go's build cache serves both.
     flags = {"CGO_ENABLED": "0", "GOFLAGS": "-buildvcs=false -mod=readonly -trimpath"}
-    build = ["go", "-C", HERE / "locks_go", "build", "-o", program, "."]
+    build = ["go", "-C", HERE.parent / "apiserver/locks_go", "build", "-o", program, "."]
     subprocess.run(build, env=os.environ | flags, check=True)
     done = subprocess.run(
         [program, name], input=json.dumps(given), stdout=subprocess.PIPE, text=True, check=True

@@ -1,8 +1,8 @@
 """A redis-server of the test's own."""
 
 import redis
-from free_port import free_port
-from store_server import StoreServer, find
+from tests.harness.free_port import free_port
+from tests.harness.store_server import StoreServer, find
 
 
 class RedisServer(StoreServer):

@@ -4,8 +4,8 @@ import os
 import subprocess
 
 import pymysql
-from free_port import free_port
-from store_server import StoreServer, as_user, find
+from tests.harness.free_port import free_port
+from tests.harness.store_server import StoreServer, as_user, find
 
 
 class MariadbServer(StoreServer):

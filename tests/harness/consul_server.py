@@ -2,8 +2,8 @@
 
 import urllib.request
 
-from free_port import free_port
-from store_server import SERVERS, StoreServer
+from tests.harness.free_port import free_port
+from tests.harness.store_server import SERVERS, StoreServer
 
 PROGRAM = SERVERS / "bin/consul"
 

@@ -1,0 +1,1 @@
+"""Processes, servers and oracles that several test suites share."""
