@@ -10,6 +10,7 @@ import figures
 import pytest
 from pods import deployment, worker
 from sight import seconds_since
+from tests.harness.process_tree import send
 from tests.harness.waiting import boot_now_ns, eventually
 from told import told
 
@@ -134,7 +135,7 @@ def test_storage_that_stands_still(cluster, shop, sight, seconds):
 def test_a_kubelet_that_hangs_changes_nothing(shop, ledger, sight):
     terms = len(sight.terms())
     kubelet = ledger.pod(sight.holder()).node.find("kubelet")
-    os.kill(kubelet, signal.SIGSTOP)
+    send([kubelet], signal.SIGSTOP)
     time.sleep(DURATION + 3)
     os.kill(kubelet, signal.SIGCONT)
     assert len(sight.terms()) == terms

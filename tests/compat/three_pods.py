@@ -2,7 +2,6 @@
 
 import contextlib
 import dataclasses
-import os
 import pathlib
 import signal
 from collections.abc import Iterator, Sequence
@@ -12,6 +11,7 @@ from ledger import Ledger
 from rig import Rig
 from tests.harness.guarded_writers import path
 from tests.harness.process import Process
+from tests.harness.process_tree import send_group
 from tests.harness.sidecar import Sidecar
 from tests.harness.waiting import eventually
 
@@ -140,7 +140,7 @@ class ThreePods(Rig):
 def _signal_group(process: Process, number: int) -> bool:
     """Whether the process or one of its children was there."""
     with contextlib.suppress(ProcessLookupError):
-        os.killpg(process.pid, number)
+        send_group(process.pid, number)
         return True
     return False
 

@@ -12,6 +12,7 @@ import zoneinfo
 import pytest
 from pod import EXAMPLES, FAST, Gate, call, program, refused
 from tests.harness.process import BINARY, Process
+from tests.harness.process_tree import send
 from tests.harness.waiting import eventually
 
 BILL = program("nightly-billing", "bill.py")
@@ -77,7 +78,7 @@ def test_a_row_of_the_run_is_a_lease_with_a_fence_of_its_own(db, tmp_path):
     first = subprocess.Popen(slow, stderr=subprocess.PIPE)
     gate.wait()
     # Not its child, which waits at the gate.
-    os.kill(first.pid, signal.SIGSTOP)
+    send([first.pid], signal.SIGSTOP)
     try:
         call(*bill(db, "run-row"))
     finally:

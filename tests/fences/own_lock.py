@@ -16,6 +16,7 @@ import time
 import uuid
 
 from adapter import LineProgram
+from tests.harness.process_tree import send_group
 
 HERE = pathlib.Path(__file__).resolve().parent
 TRIALS = int(os.environ.get("TENURE_STORE_TRIALS", "2"))
@@ -36,7 +37,7 @@ class LockClient(LineProgram):
 
     def pause(self):
         # With the programs that it started, as a machine stands still.
-        os.killpg(self.popen.pid, signal.SIGSTOP)
+        send_group(self.popen.pid, signal.SIGSTOP)
         # It does stand still: a trial of a holder that runs on shows nothing.
         os.waitid(os.P_PID, self.popen.pid, os.WSTOPPED | os.WNOWAIT)
 

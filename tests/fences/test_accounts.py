@@ -9,6 +9,7 @@ import subprocess
 import time
 
 from tests.harness import store_server
+from tests.harness.process_tree import send
 
 store_server.need("postgresql", ["initdb", "psql", "mariadbd"], ["psycopg2", "pymysql"])
 
@@ -145,7 +146,7 @@ def test_an_interrupted_begin_blocks_nobody_and_can_be_repeated(fenced_accounts,
         generation = 10 + 2 * step
         with db.start(generation) as first:
             time.sleep(length * step / 7)
-            first.send_signal(number)
+            send([first.pid], number)
             db.begin(generation + step % 2)()(INSERT, generation)
             first.kill()
     assert len(db.rows()) == 8 and len(db.accounts()) == 1

@@ -5,6 +5,7 @@ import os
 import signal
 
 from tests.harness import store_server
+from tests.harness.process_tree import send
 
 store_server.need("postgresql", ["initdb", "postgres"], ["psycopg2"])
 
@@ -22,7 +23,7 @@ def test_a_term_survives_a_crash_with_asynchronous_commits():
         db.begin(7)
         processes = dict(db.admin("SELECT backend_type, pid FROM pg_stat_activity"))
         flusher = processes["walwriter"]
-        os.kill(flusher, signal.SIGSTOP)
+        send([flusher], signal.SIGSTOP)
         try:
             new = db.writer(8)
             new("SET synchronous_commit = off")

@@ -13,7 +13,7 @@ import threading
 import time
 
 import pytest
-from tests.harness.process_tree import await_effect
+from tests.harness.process_tree import await_effect, send_group
 from tests.harness.waiting import GENEROUS
 
 WRITERS = pathlib.Path(__file__).resolve().parents[1] / "examples/writers"
@@ -176,8 +176,7 @@ class Writer:
 
     def signal_group(self, number):
         """Also to its children, as when a whole container is frozen."""
-        os.killpg(self._popen.pid, number)
-        await_effect([self._popen.pid], number)
+        send_group(self._popen.pid, number)
 
     def wait(self):
         """Its exit code."""

@@ -39,6 +39,15 @@ def send(pids: Sequence[int], number: int) -> None:
     await_effect(pids, number)
 
 
+def send_group(leader: int, number: int) -> None:
+    """Like `send`, for the process group of `leader`."""
+    os.killpg(leader, number)
+    for pid in (leader, *descendants(leader)):
+        with contextlib.suppress(ProcessLookupError):
+            if os.getpgid(pid) == leader:
+                await_effect([pid], number)
+
+
 def await_effect(pids: Sequence[int], number: int) -> None:
     """The kernel gives a SIGSTOP to one thread, and the others keep running until that one
     is scheduled. On a busy machine they have time to serve a request."""

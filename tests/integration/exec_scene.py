@@ -11,6 +11,7 @@ import tempfile
 import time
 
 from tests.harness.guarded import CHILD, Stamps, Store, Wrapper, send_signal
+from tests.harness.process_tree import send
 from tests.harness.sidecar import Sidecar
 from tests.harness.waiting import eventually
 from tests.harness.wall_stamps import boot_nanos, wall_offset
@@ -70,7 +71,7 @@ class Scene:
     def freeze(self, *pids):
         """In this order, and let go on at the end of the trial."""
         for pid in pids:
-            os.kill(pid, signal.SIGSTOP)
+            send([pid], signal.SIGSTOP)
             self._frozen.append(pid)
 
     def thaw(self):

@@ -6,7 +6,7 @@ import time
 
 import pytest
 from tests.harness.process import BINARY, run
-from tests.harness.process_tree import children
+from tests.harness.process_tree import children, send
 from tests.harness.waiting import eventually
 
 JSON = {"Accept": "application/json"}
@@ -114,7 +114,7 @@ def test_a_run_is_not_skipped_after_all_its_processes_were_killed(pair, gated, r
     pids = [*children(crashed.watchdog()), crashed.watchdog(), crashed.pid]
     for number in (signal.SIGSTOP, signal.SIGKILL):
         for pid in pids:
-            os.kill(pid, number)
+            send([pid], number)
     crashed.wait()
     ran = gated(pods[retry_in], "echo", "ran", flags=flags)
     assert (ran.wait(), ran.stdout) == (0, "ran\n")

@@ -14,6 +14,7 @@ from frozen_thread import PTRACE_SEIZE, WALL, ptrace
 from tests.harness import http_socket
 from tests.harness.guarded import Wrapper, reap, send_signal, state, ticks
 from tests.harness.process import BINARY, SANITIZERS, Process
+from tests.harness.process_tree import send
 from tests.harness.sidecar import FAST
 from tests.harness.waiting import boot_now, eventually
 
@@ -52,7 +53,7 @@ def test_what_was_there_before_it_lives_on(holder, tmp_path, started, watchdog):
     pids = helpers(marks)
     try:
         if watchdog == "stopped":
-            os.kill(guard, signal.SIGSTOP)
+            send([guard], signal.SIGSTOP)
         if watchdog == "killed":
             os.kill(guard, signal.SIGKILL)
         else:

@@ -9,6 +9,7 @@ import subprocess
 import pytest
 from tests.harness.guarded import CHILD, Wrapper, claim_end, send_signal, state
 from tests.harness.process import BINARY
+from tests.harness.process_tree import send
 from tests.harness.waiting import boot_now, eventually
 
 pytestmark = pytest.mark.thorough
@@ -53,7 +54,7 @@ def test_it_is_dead_when_its_wrapper_says_so(hopper, holder):
 
 
 def test_it_is_dead_though_the_watchdog_is_stopped(hopper, holder):
-    os.kill(hopper.wrapper.watchdog(), signal.SIGSTOP)
+    send([hopper.wrapper.watchdog()], signal.SIGSTOP)
     holder.kill()
     assert hopper.wrapper.wait() == LOST
     assert hopper.is_over()
@@ -88,7 +89,7 @@ def test_they_are_dead_though_nobody_reaps_and_the_machine_is_busy(
     hoppers = [Hopper(tmp_path, patient, name) for name in "abcd"]
     started.extend(hopper.wrapper for hopper in hoppers)
     for hopper in hoppers:
-        os.kill(hopper.wrapper.watchdog(), signal.SIGSTOP)
+        send([hopper.wrapper.watchdog()], signal.SIGSTOP)
     end = claim_end(patient)
     patient.kill()
     for hopper in hoppers:
@@ -99,7 +100,7 @@ def test_they_are_dead_though_nobody_reaps_and_the_machine_is_busy(
 
 def test_it_is_dead_though_its_wrapper_is_killed_and_the_watchdog_stopped(hopper):
     watchdog = hopper.wrapper.watchdog()
-    os.kill(watchdog, signal.SIGSTOP)
+    send([watchdog], signal.SIGSTOP)
     eventually(lambda: state(watchdog) == "T")
     hopper.wrapper.signal(signal.SIGKILL)
     try:

@@ -1,12 +1,11 @@
 """A wrapper that is killed leaves nothing registered for ever: a sidecar that
 counts work which is long dead would not release, and in the end take none."""
 
-import os
 import signal
 
 import pytest
 from tests.harness.guarded import kill_both_guards, name_of, reap
-from tests.harness.process_tree import children
+from tests.harness.process_tree import children, send
 from tests.harness.waiting import boot_now, eventually
 
 # So long that nothing of what follows can come of silence.
@@ -80,7 +79,7 @@ def test_one_inside_the_other_leave_nothing_either(sidecar, gated):
     assert running(both, "a") == 1
     outer = one.watchdog()
     inner = next(pid for pid in children(outer) if name_of(pid) == "tenure")
-    os.kill(inner, signal.SIGSTOP)
+    send([inner], signal.SIGSTOP)
     kill_both_guards(one)
     eventually(lambda: running(both, "a") == 0 and running(both, "b") == 0)
 

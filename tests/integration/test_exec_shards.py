@@ -9,7 +9,7 @@ import pytest
 from group_members import member, records  # noqa: F401
 from tests.harness.guarded import send_signal, stat, state
 from tests.harness.process import run
-from tests.harness.process_tree import children
+from tests.harness.process_tree import children, send
 from tests.harness.thread_stop import PTRACE_SEIZE, ptrace
 from tests.harness.waiting import eventually
 
@@ -231,7 +231,7 @@ def test_the_shards_of_a_frozen_exec_stop_before_they_move(member, worker, log):
     one.process.freeze()
     supervisors = children(one.pid)
     for pid in supervisors:
-        os.kill(pid, signal.SIGSTOP)
+        send([pid], signal.SIGSTOP)
     log.wait_for(one=0, two=2)
     for pid in supervisors:
         send_signal(pid, signal.SIGCONT)
@@ -253,7 +253,7 @@ def test_a_killed_supervisor_affects_only_its_shard(member, worker, log, with_wa
     shard, generation, pid = log.lines("start")[0]
     supervisor, watchdog = supervisor_of(pid), int(stat(pid)[1])
     if with_watchdog:
-        os.kill(watchdog, signal.SIGSTOP)
+        send([watchdog], signal.SIGSTOP)
     os.kill(supervisor, signal.SIGKILL)
     if with_watchdog:
         send_signal(watchdog, signal.SIGKILL)
@@ -265,7 +265,7 @@ def test_a_killed_supervisor_affects_only_its_shard(member, worker, log, with_wa
 def test_a_stopped_supervisor_is_resumed(member, worker, log):
     one = worker(member("one"), 1)
     log.wait_for(one=1)
-    os.kill(supervisor_of(log.lines("start")[0][2]), signal.SIGSTOP)
+    send([supervisor_of(log.lines("start")[0][2])], signal.SIGSTOP)
     one.signal(signal.SIGTERM)
     assert one.wait() == 0
     assert log.lines("term") == log.lines("start")

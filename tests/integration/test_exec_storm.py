@@ -12,6 +12,7 @@ import time
 import pytest
 from tests.harness.guarded import CHILD, Wrapper, claim_end
 from tests.harness.process import BINARY
+from tests.harness.process_tree import send
 from tests.harness.waiting import boot_now, eventually
 
 pytestmark = pytest.mark.thorough
@@ -60,7 +61,7 @@ def stamp(path):
 def test_the_watchdog_alone_ends_it_in_time(storm, patient):
     wrapper, last = storm(patient)
     wrapper.watchdog()
-    os.kill(wrapper.pid, signal.SIGSTOP)
+    send([wrapper.pid], signal.SIGSTOP)
     end = claim_end(patient)
     eventually(lambda: last() < boot_now() - 0.3)
     assert last() < end

@@ -10,6 +10,7 @@ import pytest
 from group_members import records
 from tests.harness import http_socket
 from tests.harness.process import run
+from tests.harness.process_tree import send
 from tests.harness.waiting import eventually
 
 
@@ -179,7 +180,7 @@ def test_the_locks_of_a_dead_pod_are_freed(group, fault):
     asked = time.monotonic()
     lock = group.held(one, "a")
     valid_until = asked + (lock.body["waitedMs"] + lock.body["remainingMs"]["toValidUntil"]) / 1e3
-    one.popen.send_signal(fault)
+    one.signal(fault)
     successor = group.held(two, "a")
     assert time.monotonic() > valid_until
     assert successor.generation > lock.generation
