@@ -10,7 +10,6 @@ import pytest
 from group_members import records
 from tests.harness import http_socket
 from tests.harness.process import run
-from tests.harness.process_tree import send
 from tests.harness.waiting import eventually
 
 
