@@ -1,13 +1,91 @@
 #!/usr/bin/env bash
-# The stages of `make soak`, which sets their counts. All run, also after a failure.
-#   tools/soak.sh MUTANTS
+# `make soak`: the suites that grow with their counts, in parts of at most 40 minutes.
+#   tools/soak.sh            runs the parts that have no result yet
+#   tools/soak.sh PART...    runs these parts, also again; `pods` stands for pods-1, pods-2, ...
+#   tools/soak.sh list       shows the parts and their results
+#
+# Results, failures included, are kept in the cache for these sources and settings.
 set -uo pipefail
 cd "$(dirname "$0")/.." || exit
 source tools/stages.sh
 
-stage suites 0 "${PYTHON:-/usr/bin/python3}" tests/run.py \
-  exhaustive sim model integration fences apiserver outcomes
-stage pods 0 make cluster-test TENURE_TRIALS=100
-stage mutants 0 make mutants COUNT="$1"
-stage fuzz 0 make fuzz
+limit=2400
+run="${PYTHON:-/usr/bin/python3} tests/run.py"
+names=()
+declare -A commands
+part() { # NAME COMMAND
+  names+=("$1")
+  commands[$1]=$2
+}
+slices() { # NAME COUNT COMMAND: the command ends with a suite, whose tests the parts share
+  local number
+  for number in $(seq "$2"); do part "$1-$number" "$3@${number}of$2"; done
+}
+
+part sim "$run sim"
+part exhaustive "$run exhaustive"
+part model "$run model"
+slices integration 2 "$run integration"
+slices fences 2 "$run fences"
+slices apiserver 3 "$run apiserver"
+slices outcomes 3 "$run outcomes"
+slices pods 10 "make cluster-test TENURE_TRIALS=100 POD_TESTS=cluster"
+part mutants "make mutants COUNT=${COUNT:-60}"
+part fuzz "make fuzz"
+
+# The files as they are now, committed or not, and the variables that change what runs.
+fingerprint() {
+  local -x GIT_INDEX_FILE=$scratch/index
+  { git add --all && git write-tree; } >"$scratch/inputs" || return
+  env | grep -E '^(TENURE_\w+|PYTEST_ADDOPTS|GTEST_\w+|KUBEBUILDER_ASSETS|COUNT|SEED)=.' |
+    sort >>"$scratch/inputs"
+  sha256sum "$scratch/inputs" | cut -c1-12
+}
+
+if ! sources=$(fingerprint); then
+  echo "soak.sh: results are kept by git's hash of the sources; run it in a git clone" >&2
+  exit 69
+fi
+results=${TENURE_CACHE:?start it with make soak, which sets the counts}/soak/$sources
+logs=$results
+mkdir -p "$results"
+
+without_result() {
+  local name
+  for name in "${names[@]}"; do [ -e "$results/$name.result" ] || echo "$name"; done
+}
+
+if [ "$*" = list ]; then
+  for name in "${names[@]}"; do
+    printf '%-16s' "$name"
+    grep -sE '^[0-9]+ passed' "$results/$name.result" | tail -n 1 || echo 'not run'
+  done
+  exit
+fi
+
+chosen=()
+[ $# -gt 0 ] || mapfile -t chosen < <(without_result)
+for word in "$@"; do
+  before=${#chosen[@]}
+  for name in "${names[@]}"; do
+    [[ $name != "$word" && $name != "$word"-* ]] || chosen+=("$name")
+  done
+  if [ ${#chosen[@]} -eq "$before" ]; then
+    echo "soak.sh: there is no part '$word'; choose among: ${names[*]}" >&2
+    exit 64
+  fi
+done
+
+echo "results and logs: $results" >&2
+for name in "${chosen[@]}"; do
+  # shellcheck disable=SC2086 # the command's words
+  stage "$name" "$limit" ${commands[$name]}
+  if [ "$(fingerprint)" != "$sources" ]; then
+    rm "$results/$name.result"
+    echo "soak.sh: the sources changed during $name, so its result is not kept;" \
+      "run the soak in a clone that you do not edit" >&2
+    exit 75
+  fi
+done
+without_result | xargs --no-run-if-empty echo 'parts not run yet:'
 report

@@ -1,42 +1,94 @@
 # shellcheck shell=bash
 # Sourced by .ci/run, soak.sh and verify.sh: runs stages that may fail, then reports them all.
-# tests/run.py appends its failures and its count to the file $TENURE_TALLY.
+# A stage appends its failures and its count to the file $TENURE_TALLY, as tests/run.py does.
 
-TENURE_TALLY=$(mktemp)
-export TENURE_TALLY
-trap 'rm -f "$TENURE_TALLY"' EXIT
-trap 'exit 129' HUP
-trap 'exit 130' INT
-trap 'exit 143' TERM
+scratch=$(mktemp -d)
+trap 'rm -rf "$scratch"' EXIT
 
-times=
+# The caller may change these.
+results=$scratch # the folder for each finished stage's count and time
+logs=            # a folder for each stage's output, instead of the terminal
+show_logs=       # if set, a stage's log is printed when the stage ends
+
+# Lanes and stages with a limit have process groups of their own, which Ctrl-C does not reach.
+groups=()
+end_groups() {
+  [ ${#groups[@]} -eq 0 ] || kill -- "${groups[@]}" 2>/dev/null
+  wait
+  exit 130
+}
+trap end_groups HUP INT TERM
+
+within() { # LIMIT_SECONDS COMMAND...
+  if [ "$1" -eq 0 ]; then
+    "${@:2}"
+    return
+  fi
+  timeout --kill-after=20 "$@" &
+  local groups=("-$!")
+  wait "$!"
+}
+
+one_failure() { printf 'FAILED: %s\n0 passed, 1 failed, 0 skipped\n' "$1"; }
+
 # stage NAME LIMIT_SECONDS COMMAND...: counts what the command tallied, or one for its
-# exit code. A limit of 0 is none.
+# exit code. A limit of 0 is none. An interrupted stage leaves no result.
 stage() {
-  local name=$1 limit=$2 began=$SECONDS before code tallied
+  local name=$1 limit=$2 began=$SECONDS code
+  local -x TENURE_TALLY=$scratch/$name.tally
   shift 2
+  : >"$TENURE_TALLY"
   echo "==== $name" >&2
-  before=$(wc -l <"$TENURE_TALLY")
-  # timeout takes the command out of the terminal's process group, where Ctrl-C arrives.
-  [ "$limit" -eq 0 ] || set -- timeout --kill-after=20 "$limit" "$@"
-  "$@" </dev/null
+  if [ -n "$logs" ]; then
+    within "$limit" "$@" </dev/null >>"$logs/$name.log" 2>&1
+  else
+    within "$limit" "$@" </dev/null
+  fi
   code=$?
-  [ "$code" -eq 124 ] && echo "$name did not end within $limit s" >&2
-  tallied=$(tail -n "+$((before + 1))" "$TENURE_TALLY")
-  if [ "$code" -ne 0 ] && ! grep -qE '^[0-9]+ passed, [1-9][0-9]* failed' <<<"$tallied"; then
-    echo "FAILED: stage $name exited with $code" >>"$TENURE_TALLY"
-    echo '0 passed, 1 failed, 0 skipped' >>"$TENURE_TALLY"
-  elif [ -z "$tallied" ]; then
+  if [ "$code" -eq 124 ]; then
+    one_failure "stage $name did not end within $limit s" >>"$TENURE_TALLY"
+  elif [ "$code" -ne 0 ] && ! grep -qE '^[0-9]+ passed, [1-9][0-9]* failed' "$TENURE_TALLY"; then
+    one_failure "stage $name exited with $code" >>"$TENURE_TALLY"
+  elif [ ! -s "$TENURE_TALLY" ]; then
     echo '1 passed, 0 failed, 0 skipped' >>"$TENURE_TALLY"
   fi
-  times+=$(printf '%-14s %5d s  exit %d' "$name" $((SECONDS - began)) "$code")$'\n'
+  [ -z "$show_logs" ] || flock "$logs" tail --verbose -n +1 "$logs/$name.log" >&2
+  printf 'stage %-18s %5d s  exit %d\n' "$name" $((SECONDS - began)) "$code" |
+    tee -a "$TENURE_TALLY" >&2
+  mv "$TENURE_TALLY" "$results/$name.result"
+}
+
+run_lane() {
+  groups=()
+  trap end_groups TERM
+  "$1"
+  rm "$results/lane-$1.result"
+}
+
+# lanes FUNCTION...: runs the functions at the same time. Each calls `stage`.
+lanes() {
+  local lane groups=()
+  # Job control gives each lane a process group, and leaves it the default SIGINT, which
+  # tests send to their programs.
+  set -m
+  for lane in "$@"; do
+    one_failure "lane $lane did not finish" >"$results/lane-$lane.result"
+    run_lane "$lane" &
+    groups+=("-$!")
+  done
+  set +m
+  wait
 }
 
 # Prints the times, every failure and one total. Succeeds if something passed and nothing failed.
 report() {
-  printf '\n%s\n' "$times" >&2
-  awk '/^FAILED: / {print; next}
-       {passed += $1; failed += $3; skipped += $5}
-       END {printf "%d passed, %d failed, %d skipped\n", passed, failed, skipped
-            exit failed > 0 || passed == 0}' "$TENURE_TALLY"
+  echo >&2
+  awk -v seconds="$SECONDS" '
+    /^stage / {print; next}
+    /^FAILED: / {failures = failures $0 "\n"; next}
+    {passed += $1; failed += $3; skipped += $5; known += $7}
+    END {printf "this call took %d min %d s\n%s", seconds / 60, seconds % 60, failures
+         printf "%d passed, %d failed, %d skipped", passed, failed, skipped
+         print known ? ", " known " known failures" : ""
+         exit failed > 0 || passed == 0}' "$results"/*.result
 }

@@ -10,16 +10,12 @@ logs=build/verify
 rm -rf "$logs"
 mkdir -p "$logs"
 
-# lane NAME STAGE...: a stage is a Make target, followed by its settings.
-lane() {
-  local name=$1 words
-  shift
-  TENURE_TALLY=$PWD/$logs/$name.tally times=
-  : >"$TENURE_TALLY"
+# targets STAGE...: a stage is a Make target, followed by its settings.
+targets() {
+  local words
   for words in "$@"; do
     # shellcheck disable=SC2086 # the target and its settings are separate words
-    stage "${words%% *}" 0 make $words >"$logs/${words%% *}.log" 2>&1
-    printf '%s' "$times" | tee "$logs/$name.times" | tail -n 1 >&2
+    stage "${words%% *}" 0 make $words
   done
 }
 
@@ -29,24 +25,13 @@ stage packages 0 tools/install_packages.sh build test lint browser stores client
   arm64 cluster clang
 stage builds 0 make build test-tools release image
 
-# Job control gives each lane a process group, and leaves it the default SIGINT, which
-# tests send to their programs.
-set -m
-lanes=()
 # The lanes take about equally long. Only one runs real pods or builds a release. The draw
 # of mutants is fixed, so that the result is repeatable; `make soak` draws others.
-lane pods readme cluster-test older-pods fuzz-smoke 'mutants COUNT=10 SEED=ci' \
-  digests coverage tsan &
-lanes+=("-$!")
-lane suites format-check left-out test more-tests outcomes lint &
-lanes+=("-$!")
+pods() {
+  targets readme cluster-test older-pods fuzz-smoke 'mutants COUNT=10 SEED=ci' digests coverage tsan
+}
+suites() { targets format-check left-out test more-tests outcomes lint; }
 # The sanitizers load both cores, so they wait until the suites with short timers have run.
-lane instrumented older-charts asan &
-lanes+=("-$!")
-set +m
-trap 'kill -- "${lanes[@]}"; wait; exit 130' HUP INT TERM
-wait
-
-cat "$logs"/*.tally >>"$TENURE_TALLY"
-times+=$(cat "$logs"/*.times)
+instrumented() { targets older-charts asan; }
+lanes pods suites instrumented
 report

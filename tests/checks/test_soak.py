@@ -1,33 +1,96 @@
-"""`make soak` runs every stage, and ends with all failures."""
+"""`make soak` keeps each part's result, and a later call continues."""
 
 import os
 import shutil
+import signal
 import subprocess
 
+import pytest
 import tree
+from tests.harness.waiting import eventually
 
+# Stands for tests/run.py. The file ../SUITE holds what else that suite does.
 SUITES = """#!/bin/sh
-printf '%s\\n' 'FAILED: Sim.Seed: late' '5 passed, 1 failed, 0 skipped' >>"$TENURE_TALLY"
-exit 1
+echo "$2" >>../ran
+[ ! -e "../$2" ] || . "../$2"
 """
-MAKEFILE = "cluster-test:\n\t@true\nmutants:\n\t@echo drew $(COUNT); false\nfuzz:\n\t@echo fuzzed\n"
+FAILS = "printf 'FAILED: Sim.Seed: late\\n5 passed, 1 failed, 0 skipped\\n' >>$TENURE_TALLY; exit 1"
 
 
-def test_it_continues_after_failures_and_lists_them(tmp_path):
-    tree.write(tmp_path, "tools/python", SUITES)
-    (tmp_path / "tools/python").chmod(0o755)
-    tree.write(tmp_path, "Makefile", MAKEFILE)
-    for name in ("soak.sh", "stages.sh"):
-        shutil.copy(tree.ROOT / "tools" / name, tmp_path / "tools")
-    done = subprocess.run(
-        [tmp_path / "tools/soak.sh", "60"], capture_output=True, text=True, check=False,
-        env={"PATH": os.environ["PATH"], "PYTHON": "tools/python"},
-    )  # fmt: skip
-    assert done.returncode == 1
-    assert done.stdout.splitlines() == [
-        "drew 60",
-        "fuzzed",
-        "FAILED: Sim.Seed: late",
-        "FAILED: stage mutants exited with 2",
-        "7 passed, 2 failed, 0 skipped",
-    ]
+class Soak:
+    def __init__(self, folder):
+        self.folder, self.clone = folder, folder / "clone"
+        tree.write(self.clone, "tools/python", SUITES)
+        (self.clone / "tools/python").chmod(0o755)
+        tree.write(self.clone, "Makefile", "cluster-test mutants fuzz:\n\t@echo $@ >>../ran\n")
+        for name in ("soak.sh", "stages.sh"):
+            shutil.copy(tree.ROOT / "tools" / name, self.clone / "tools")
+        subprocess.run(["git", "init", "-q", self.clone], check=True)
+
+    def start(self, *parts, **settings):
+        (self.folder / "ran").write_text("")
+        settings |= {"PATH": os.environ["PATH"], "PYTHON": "tools/python"}
+        return subprocess.Popen(
+            [self.clone / "tools/soak.sh", *parts], stdout=subprocess.PIPE, text=True,
+            env={**settings, "TENURE_CACHE": str(self.folder / "cache")},
+        )  # fmt: skip
+
+    def __call__(self, *parts, **settings):
+        process = self.start(*parts, **settings)
+        self.lines = process.communicate(timeout=120)[0].splitlines()
+        return process.returncode
+
+    @property
+    def ran(self):
+        return (self.folder / "ran").read_text().split()
+
+    def finished(self, **settings):
+        assert self("list", **settings) == 0
+        return [line.split()[0] for line in self.lines if not line.endswith("not run")]
+
+
+@pytest.fixture
+def soak(tmp_path):
+    return Soak(tmp_path)
+
+
+def test_a_failure_stops_nothing_and_stays_until_its_part_is_named(soak):
+    (soak.folder / "sim").write_text(FAILS)
+    assert soak() == 1 and soak.ran[-1] == "fuzz"
+    ending = ["FAILED: Sim.Seed: late", f"{len(soak.ran) - 1 + 5} passed, 1 failed, 0 skipped"]
+    assert soak.lines[-2:] == ending
+    (soak.folder / "sim").unlink()
+    assert (soak(), soak.ran, soak.lines[-2:]) == (1, [], ending)
+    assert (soak("sim"), soak.ran) == (0, ["sim"])
+
+
+def test_a_later_call_continues_with_the_interrupted_part(soak):
+    (soak.folder / "model").write_text("echo $$ >../new; mv ../new ../pid; exec sleep 600")
+    process = soak.start()
+    eventually((soak.folder / "pid").exists)
+    process.send_signal(signal.SIGTERM)
+    process.communicate(timeout=60)
+    assert not os.path.exists(f"/proc/{int((soak.folder / 'pid').read_text())}")
+    (soak.folder / "model").unlink()
+    assert (soak(), soak.ran[0]) == (0, "model")
+
+
+def test_a_name_selects_all_its_slices_and_the_rest_is_listed(soak):
+    assert (soak("fences"), soak.ran) == (0, ["fences@1of2", "fences@2of2"])
+    assert soak.lines[0].startswith("parts not run yet: sim ") and "fences" not in soak.lines[0]
+    assert (soak("sim", "fence"), soak.ran) == (64, [])
+
+
+def test_a_result_counts_only_for_the_same_sources_and_settings(soak):
+    soak("sim", TENURE_SIM_SEEDS="1")
+    assert soak.finished(TENURE_SIM_SEEDS="1") == ["sim"]
+    assert soak.finished(TENURE_SIM_SEEDS="50000") == []
+    (soak.clone / "new.cc").touch()
+    assert soak.finished(TENURE_SIM_SEEDS="1") == []
+
+
+def test_an_edit_during_a_part_discards_its_result(soak):
+    (soak.folder / "exhaustive").write_text("touch new.cc")
+    assert soak() == 75
+    (soak.clone / "new.cc").unlink()
+    assert soak.finished() == ["sim"]
