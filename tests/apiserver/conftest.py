@@ -3,10 +3,7 @@ there are neither its programs nor Go to build them."""
 
 import contextlib
 import os
-import pathlib
-import shutil
 import signal
-import subprocess
 import sys
 
 import pytest
@@ -14,8 +11,6 @@ from tests.harness import binaries
 from tests.harness.control_plane import ControlPlane
 from tests.harness.process import favour_session, require_binary
 from trials import Trials
-
-HERE = pathlib.Path(__file__).resolve().parent
 
 
 def pytest_configure(config):
@@ -32,16 +27,9 @@ def pytest_configure(config):
     favour_session(os.getpid())
 
 
-def _build_missing():
-    """Where Go is there, builds what is not: a quarter of an hour, once."""
-    if shutil.which("go"):
-        build = HERE / "build_binaries.sh"
-        subprocess.run([build], check=True, stdout=subprocess.DEVNULL)
-
-
 @pytest.fixture(scope="session")
 def programs():
-    _build_missing()
+    binaries.build()
     try:
         for name in ("etcd", "kube-apiserver", "kubectl", "peer"):
             binaries.find(name)

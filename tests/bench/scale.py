@@ -12,7 +12,6 @@ import contextlib
 import dataclasses
 import json
 import resource
-import subprocess
 import sys
 
 from run import ROOT  # first: it finds the ring's parts
@@ -125,9 +124,7 @@ def main(arguments):
     parser = argparse.ArgumentParser(description=__doc__.split("\n")[0])
     parser.add_argument("--only", help="numbers of rows, from 1, separated by commas")
     options = parser.parse_args(arguments)
-    subprocess.run(
-        [binaries.HERE / "build_binaries.sh"], check=True, stdout=subprocess.DEVNULL
-    )
+    binaries.build()
     _, most = resource.getrlimit(resource.RLIMIT_NOFILE)
     resource.setrlimit(resource.RLIMIT_NOFILE, (most, most))
     figures = {}

@@ -3,8 +3,6 @@ counted as skipped, with the reason."""
 
 import contextlib
 import pathlib
-import shutil
-import subprocess
 
 import pytest
 import yaml
@@ -14,7 +12,6 @@ from tests.harness import helm as helm_program
 from tests.harness.control_plane import ControlPlane
 
 HERE = pathlib.Path(__file__).resolve().parent
-APISERVER = HERE.parent / "apiserver"
 MONITORING = [
     "--api-versions=monitoring.coreos.com/v1/PodMonitor",
     "--api-versions=monitoring.coreos.com/v1/PrometheusRule",
@@ -69,9 +66,8 @@ def template():
 @pytest.fixture(scope="session")
 def kubernetes():
     """Skips the test if no API server can be started."""
-    if shutil.which("go") and not binaries.chosen():
-        build = APISERVER / "build_binaries.sh"
-        subprocess.run([build], check=True, stdout=subprocess.DEVNULL)
+    if not binaries.chosen():
+        binaries.build()
     try:
         for name in ("etcd", "kube-apiserver", "kubectl"):
             binaries.find(name)

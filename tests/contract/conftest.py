@@ -13,8 +13,6 @@ TENURE_CONTRACT_SERVERS leaves out one of the first two.
 import os
 import pathlib
 import secrets
-import shutil
-import subprocess
 
 import pytest
 from api_client import Leases, Server
@@ -23,9 +21,6 @@ from tests.harness.control_plane import ControlPlane
 from tests.harness.dev_server import DevServer
 from tests.harness.process import require_binary
 from tests.harness.waiting import eventually
-
-HERE = pathlib.Path(__file__).resolve().parent
-APISERVER = HERE.parent / "apiserver"
 
 
 def server_names():
@@ -71,9 +66,8 @@ def embedded(tmp_path_factory):
 
 @pytest.fixture(scope="session")
 def kube_apiserver():
-    if shutil.which("go"):  # a quarter of an hour, once
-        build = APISERVER / "build_binaries.sh"
-        subprocess.run([build], check=True, stdout=subprocess.DEVNULL)
+    if not binaries.chosen():
+        binaries.build()
     try:
         for name in ("etcd", "kube-apiserver"):
             binaries.find(name)

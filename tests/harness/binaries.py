@@ -42,6 +42,13 @@ def chosen() -> str:
     return os.environ.get("TENURE_KUBERNETES", "")
 
 
+def build() -> None:
+    """Builds Kubernetes and the client-go peer into the cache, once, if Go is installed."""
+    if shutil.which("go"):
+        script = HERE.parent / "apiserver/build_binaries.sh"
+        subprocess.run([script], check=True, stdout=subprocess.DEVNULL)
+
+
 def apiserver_flags() -> list[str]:
     if not chosen().endswith("-beta"):
         return []

@@ -104,7 +104,7 @@ class StoreServer:
                 return False
 
         try:
-            eventually(answers, seconds, f"{self.name} answers")
+            eventually(answers, seconds, f"{self.name} answers", pause=0.05)
         except AssertionError:
             self.stop()
             raise

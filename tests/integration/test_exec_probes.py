@@ -9,15 +9,11 @@ import subprocess
 import threading
 
 import pytest
+from tests.harness.free_port import free_port
 from tests.harness.process import BINARY
 from tests.harness.waiting import eventually
 
 PATIENT = "timeout=60"
-
-
-def free_port():
-    with socket.create_server(("127.0.0.1", 0)) as listener:
-        return listener.getsockname()[1]
 
 
 @pytest.fixture
