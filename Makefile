@@ -11,7 +11,7 @@ SHELL := /bin/bash
 MAKEFLAGS += --no-print-directory
 
 # Optional settings, described at their targets.
-$(foreach name,ARCH ARGS COUNT DESTDIR IMAGE PROGRAMS REGISTRY SEED TAG XDG_CACHE_HOME, \
+$(foreach name,ARCH ARGS COUNT DESTDIR IMAGE PARTS PROGRAMS REGISTRY SEED TAG XDG_CACHE_HOME, \
   $(eval $(name) ?=))
 PREFIX ?= /usr/local
 MACHINE := $(shell dpkg --print-architecture 2>/dev/null)
@@ -27,7 +27,8 @@ export CCACHE_MAXSIZE ?= 3G
 # Debian's, which has Debian's pytest.
 PYTHON ?= /usr/bin/python3
 RUN := $(PYTHON) tests/run.py
-RINGS ?= unit golden exhaustive sim checks integration:quick examples:quick compat:quick
+# The Python suites mostly wait, so they run while the C++ tests are compiled.
+RINGS ?= integration:quick examples:quick compat:quick checks unit golden exhaustive sim
 # The contract suite runs on kube-apiserver, so it follows the suite that builds it.
 SERVER_RINGS ?= fences apiserver contract charts:quick
 MORE_RINGS ?= canaries integration:thorough examples:thorough compat:thorough model \
@@ -64,8 +65,8 @@ tests: test
 .PHONY: test
 test:  ## the suites that each change needs, counted in one closing line
 	@tools/install_packages.sh build test
-	@TENURE_TARGET=quick tools/build.sh dev
-	@$(RUN) $(RINGS)
+	@TENURE_TARGET=programs tools/build.sh dev
+	@$(RUN) --compile $(RINGS)
 
 .PHONY: more-tests
 more-tests: build  ## the suites that `make test` leaves out: real servers, models
@@ -129,10 +130,11 @@ fences: build  ## every fence of examples/fences against its real server
 	@$(RUN) $@
 
 # TENURE_TRIALS=100 freezes the holder a hundred times. The pods run the release's image.
+POD_TESTS ?= cluster
 .PHONY: cluster-test
 cluster-test:  ## a whole Kubernetes on this machine, with real pods, and faults in it
 	@tools/install_packages.sh build release test stores cluster
-	@$(RUN) cluster
+	@$(RUN) $(POD_TESTS)
 
 .PHONY: cluster-sample
 cluster-sample:  ## CI's part of cluster-test: installation, freezes, billing, a roll-out
@@ -174,7 +176,7 @@ asan:  ## the suites again under AddressSanitizer and UBSan
 .PHONY: asan-sample
 asan-sample:  ## CI's part of asan: the main integration tests, with locks, shards and grants
 	@tools/install_packages.sh build test
-	@TENURE_TARGET='tenure stamping_child slow_reaper' tools/build.sh asan
+	@TENURE_TARGET=programs tools/build.sh asan
 	@$(RUN) --build build/asan integration:sample
 
 .PHONY: tsan
@@ -213,7 +215,7 @@ coverage:  ## do unit and exhaustive reach every branch of the cores and the gra
 	@tools/build.sh coverage
 	@$(PYTHON) tools/coverage.py build/coverage
 
-# The full counts, in three hours on two cores. `make mutants` runs every mutant.
+# PARTS='sim outcomes' runs only those, and PARTS=list shows all with their results.
 .PHONY: soak
 soak: export TENURE_SIM_SEEDS ?= 50000
 soak: export TENURE_GROUP_SEEDS ?= 20000
@@ -225,10 +227,10 @@ soak: export TENURE_MODEL_MORE ?= 1
 soak: export TENURE_STORES ?= all
 soak: export TENURE_STORE_TRIALS ?= 20
 soak: export TENURE_SCHEDULER_TICKS ?= 100
-soak: build  ## the suites that grow with their counts, at full counts; continues after a failure
+soak: build  ## the suites that grow with their counts, in parts; a later call continues
 	@tools/install_packages.sh test stores more-stores clients
 	@tests/fences/install_servers.sh consul moto dynamodb mysql || true
-	@PYTHON=$(PYTHON) tools/soak.sh $(or $(COUNT),60)
+	@PYTHON=$(PYTHON) tools/soak.sh $(PARTS)
 
 # make bench ARGS='--rows steady,work'
 .PHONY: bench

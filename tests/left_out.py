@@ -22,12 +22,12 @@ Tests = dict[str, bool]  # by node id: whether the test is marked `thorough`
 def parts_in_ci(root: Path) -> set[str]:
     """The arguments that the stages give to tests/run.py, by a dry run of their targets."""
     script = (root / ".ci/run").read_text(encoding="utf-8")
-    targets = re.findall(r"^stage \S+ \d+ make ([a-z-]+)$", script, re.MULTILINE)
+    targets = re.findall(r"^ *stage \S+ \d+ make ([a-z-]+)$", script, re.MULTILINE)
     bare = {name: os.environ[name] for name in ("PATH", "HOME")}
     commands = subprocess.check_output(
         ["make", "--dry-run", *targets], cwd=root, env=bare, text=True
     )
-    calls = re.findall(r"tests/run\.py (?:--build \S+ )?(.*)", commands)
+    calls = re.findall(r"tests/run\.py (?:--build \S+ |--compile )?(.*)", commands)
     return set(" ".join(calls).split())
 
 
@@ -44,8 +44,8 @@ def collect(suite: str) -> Tests:
 
 
 def selected(suite: str, tests: Tests, parts: set[str]) -> set[str]:
-    own = [part for part in parts if part.partition(":")[0] == suite]
-    return {test for test in tests if any(selection.includes(p, test, tests[test]) for p in own)}
+    own = (part for part in parts if selection.suite_of(part) == suite)
+    return {test for part in own for test in selection.chosen(part, tests)}
 
 
 def reasons(suite: str) -> dict[str, str]:
@@ -67,6 +67,9 @@ def problems(suite: str, files: list[str], tests: Tests, chosen: set[str]) -> It
         for pattern in selection.SAMPLES[part]:
             if not any(selection.matches(pattern, test) for test in sample):
                 yield f"{pattern} adds no test to {part}; correct it in SAMPLES"
+    for pattern in selection.LONG.get(suite, ()):
+        if not any(selection.matches(pattern, test) for test in tests):
+            yield f"{pattern} is no test of {suite}; correct it in LONG"
     for command, (listed, pattern) in selection.README.items():
         if listed == suite and not any(selection.matches(pattern, test) for test in chosen):
             yield f"CI does not run {pattern}, the test of the README's `{command}`"

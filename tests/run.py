@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Runs rings of tests and closes with one line: N passed, N failed, N skipped.
 
-    tests/run.py [--build DIR] [--tally FILE] RING...
+    tests/run.py [--build DIR] [--tally FILE] [--compile] RING...
 
 RING:quick leaves out the tests marked `thorough`, RING:thorough runs only those.
 selection.py defines the other parts. Tests that no given part runs are counted by file.
@@ -11,18 +11,24 @@ rings in Python run under pytest and are counted from its JUnit report. A ring
 that produced no result is a failure, and so is a program that reported success
 and then exited badly. The exit code is 0 only if something passed and nothing
 failed.
+
+A known failure is a test that shows a listed fault of the product: an xfail in pytest, or
+the property `known_failure` in GoogleTest. The closing line adds their number, if any.
 """
 
 import argparse
 import collections
+import contextlib
 import dataclasses
 import json
 import os
 import pathlib
+import signal
 import subprocess
 import sys
 import time
 import xml.etree.ElementTree as xml
+from collections.abc import Iterator
 
 import selection
 
@@ -33,9 +39,14 @@ PYTEST_RINGS = (
     "charts", "fences", "release", "cluster", "compat", "readme", "outcomes",
 )
 # Tests that mostly wait, each with processes of its own: how many at once.
-AT_ONCE = {"integration": 4, "examples": 4, "fences": 4, "compat": 3}
-# Where the tests of a file share a server, they stay in one process.
-SPREAD = {"fences": "loadfile"}
+AT_ONCE = {"integration": 12, "examples": 8, "fences": 6, "compat": 4, "charts": 2}
+# A sanitizer's build needs several times the CPU time.
+AT_ONCE_INSTRUMENTED = 6
+# Where the tests of a file share a server, they stay in one process. The other suites hand
+# out single tests in order, so that the long ones start first and in different processes.
+SPREAD = {"fences": "loadfile", "charts": "loadfile"}
+# These suites read what `--compile` writes.
+AFTER_COMPILING = (*CTEST_RINGS, "checks")
 # These rings raise the priority of their session, so each gets its own, and ends with this process.
 PREFIX = dict.fromkeys(("apiserver", "outcomes"), ["setsid", "setpriv", "--pdeathsig=TERM"])
 
@@ -45,6 +56,7 @@ class Count:
     passed: int = 0
     failures: list = dataclasses.field(default_factory=list)
     skips: list = dataclasses.field(default_factory=list)
+    known: list = dataclasses.field(default_factory=list)
     collected: set = dataclasses.field(default_factory=set)
     selected: set = dataclasses.field(default_factory=set)
 
@@ -52,13 +64,18 @@ class Count:
         self.passed += other.passed
         self.failures += other.failures
         self.skips += other.skips
+        self.known += other.known
         self.collected |= other.collected
         self.selected |= other.selected
 
+    def results(self) -> int:
+        return self.passed + len(self.failures) + len(self.skips) + len(self.known)
+
     def line(self):
+        known = f", {len(self.known)} known failures" if self.known else ""
         return (
             f"{self.passed} passed, {len(self.failures)} failed, "
-            f"{len(self.skips)} skipped"
+            f"{len(self.skips)} skipped{known}"
         )
 
 
@@ -81,9 +98,14 @@ def read_report(path):
         name = f"{case.get('classname')}.{case.get('name')}"
         broken = [e for e in case if e.tag in ("failure", "error")]
         skipped = case.find("skipped")
+        known = case.find("properties/property[@name='known_failure']")
         if broken:
             said = broken[0].get("message") or broken[0].text
             count.failures.append(f"{name}: {first_line(said)}")
+        elif known is not None:
+            count.known.append(f"{name}: {first_line(known.get('value'))}")
+        elif skipped is not None and skipped.get("type") == "pytest.xfail":
+            count.known.append(f"{name}: {first_line(skipped.get('message'))}")
         elif skipped is not None or case.get("status") == "notrun":
             said = why_skipped(skipped) if skipped is not None else "disabled"
             count.skips.append(f"{name}: {first_line(said)}")
@@ -154,12 +176,12 @@ def pytest_command(part: str, listing: pathlib.Path) -> list[str]:
     return [
         sys.executable, "-B", "-m", "pytest", "-q", "-p", "no:cacheprovider",
         "-p", "tests.selection", f"--part={part}", f"--listing={listing}",
-        f"--rootdir={ROOT}", f"tests/{part.partition(':')[0]}",
+        f"--rootdir={ROOT}", f"tests/{selection.suite_of(part)}",
     ]
 
 
 def run_pytest(part, build, reports):
-    ring = part.partition(":")[0]
+    ring = selection.suite_of(part)
     junit = reports / f"pytest-{part.replace(':', '-')}.xml"
     listing = junit.with_suffix(".json")
     junit.unlink(missing_ok=True)
@@ -167,10 +189,13 @@ def run_pytest(part, build, reports):
     env = dict(os.environ, PYTHONDONTWRITEBYTECODE="1")
     env.setdefault("TENURE_BUILD", str(build))
     env.setdefault("TENURE_BINARY", str(build / "sidecar/cli/tenure"))
+    workers = AT_ONCE.get(ring, 0)
+    if build.name in ("asan", "tsan"):
+        workers = min(workers, AT_ONCE_INSTRUMENTED)
     done = subprocess.run(
         PREFIX.get(ring, [])
         + pytest_command(part, listing)
-        + ["-n", str(AT_ONCE.get(ring, 0)), "--dist", SPREAD.get(ring, "load")]
+        + ["-n", str(workers), "--dist", SPREAD.get(ring, "loadgroup")]
         + ["-o", "junit_family=xunit1", f"--junitxml={junit}"],
         stdout=sys.stderr,
         env=env,
@@ -183,27 +208,59 @@ def run_pytest(part, build, reports):
     count = count_program(ring, junit, done.returncode in (0, 5))
     tests = json.loads(listing.read_bytes())
     count.collected = set(tests)
-    count.selected = {test for test in tests if selection.includes(part, test, tests[test])}
+    count.selected = selection.chosen(part, tests)
     return count
 
 
 def run_ring(ring, build, reports):
     run = run_ctest if ring in CTEST_RINGS else run_pytest
     count = run(ring, build, reports)
-    if count.passed + len(count.failures) + len(count.skips) == 0:
+    if count.results() == 0:
         count.failures.append(f"{ring}: the ring produced no results")
     return count
+
+
+def _lowest_priority() -> None:
+    os.nice(19)
+    # Where the kernel shares CPU time by session, nice counts only within the session.
+    with contextlib.suppress(OSError):
+        pathlib.Path("/proc/self/autogroup").write_text("19", encoding="ascii")
+
+
+@contextlib.contextmanager
+def compiling(build: pathlib.Path) -> Iterator[subprocess.Popen[bytes]]:
+    """Builds the C++ tests with the CPU time that other processes leave unused."""
+    with subprocess.Popen(
+        [ROOT / "tools/build.sh", build.name], env={**os.environ, "TENURE_TARGET": "quick"},
+        stdout=subprocess.DEVNULL, start_new_session=True, preexec_fn=_lowest_priority,
+    ) as compiler:  # fmt: skip
+        try:
+            yield compiler
+        finally:
+            if compiler.poll() is None:
+                os.killpg(compiler.pid, signal.SIGTERM)
+
+
+def part_name(text: str) -> str:
+    """For argparse: a suite or a part of one. A Python suite's may end in a slice: `@2of3`."""
+    parts = [f"{ring}:{part}" for ring in PYTEST_RINGS for part in ("quick", "thorough")]
+    parts += [*PYTEST_RINGS, *selection.SAMPLES]
+    name, number, slices = selection.split_slice(text)
+    if text in CTEST_RINGS or (name in parts and 1 <= number <= slices):
+        return text
+    raise argparse.ArgumentTypeError(
+        f"expected one of {', '.join([*CTEST_RINGS, *sorted(parts)])}, found '{text}'"
+    )
 
 
 def main(arguments):
     parser = argparse.ArgumentParser(description=__doc__.split("\n")[0])
     parser.add_argument("--build", default="build/dev", help="build folder")
     parser.add_argument("--tally", default=os.environ.get("TENURE_TALLY"))
-    parts = [f"{ring}:{part}" for ring in PYTEST_RINGS for part in ("quick", "thorough")]
-    parts += selection.SAMPLES
     parser.add_argument(
-        "rings", nargs="+", choices=[*CTEST_RINGS, *PYTEST_RINGS, *parts], metavar="RING"
+        "--compile", action="store_true", help="build the C++ tests while the first suites run"
     )
+    parser.add_argument("rings", nargs="+", type=part_name, metavar="RING")
     options = parser.parse_args(arguments)
     build = (ROOT / options.build).resolve()
     reports = build / "reports"
@@ -211,18 +268,25 @@ def main(arguments):
 
     total = Count()
     rows = []
-    for ring in options.rings:
-        print(f"== {ring}", file=sys.stderr, flush=True)
-        began = time.monotonic()
-        count = run_ring(ring, build, reports)
-        rows.append((ring, count, time.monotonic() - began))
-        total.add(count)
+    with compiling(build) if options.compile else contextlib.nullcontext() as compiler:
+        for ring in options.rings:
+            print(f"== {ring}", file=sys.stderr, flush=True)
+            stale = compiler and ring in AFTER_COMPILING and compiler.wait() != 0
+            began = time.monotonic()
+            if stale:
+                count = Count(failures=[f"{ring}: the C++ tests did not compile"])
+            else:
+                count = run_ring(ring, build, reports)
+            rows.append((ring, count, time.monotonic() - began))
+            total.add(count)
 
     print()
     for ring, count, seconds in rows:
         print(f"{ring:<20} {count.line()}  ({seconds:.0f} s)")
     for skip in total.skips:
         print(f"skipped: {skip}")
+    for known in total.known:
+        print(f"known failure: {known}")
     left_out = total.collected - total.selected
     files = collections.Counter(test.partition("::")[0] for test in left_out)
     for file, number in sorted(files.items()):
@@ -238,4 +302,5 @@ def main(arguments):
 
 
 if __name__ == "__main__":
+    signal.signal(signal.SIGTERM, signal.default_int_handler)  # also ends the compiler
     sys.exit(main(sys.argv[1:]))

@@ -7,6 +7,7 @@ pattern without parameters selects them all.
 """
 
 import json
+import os
 import re
 from pathlib import Path
 
@@ -65,7 +66,6 @@ SAMPLES = {
         "client_terms::the_loop_waits_again_after_the_term_ends",
         "client_writes::the_program_raises_before_it_reads_and_fences_each_transaction",
         "client_writes::the_lock_program_loses_no_update_*[shedlock]",
-        "clients::writes_with_the_generation_and_is_refused_once_that_is_stale",
     ),
     "charts:slow-sample": (
         "check::the_printed_commands_fix_accounts_and_permissions",
@@ -85,6 +85,11 @@ SAMPLES = {
     "cluster:sample": ("billing", "front_page", "frozen_holder", "roll_out"),
     # For each older Kubernetes release.
     "cluster:installation": ("chart_upgrade", "front_page", "library_chart"),
+}  # fmt: skip
+
+# Tests that start before the others of their suite, in this order, so that no worker is left
+# with one at the end. The reports in build/dev/reports have each test's time.
+LONG = {
 }  # fmt: skip
 
 # The files of which CI runs no test, by suite and reason.
@@ -154,6 +159,35 @@ def includes(suite_and_part: str, test: str, thorough: bool) -> bool:
     return any(matches(pattern, test) for pattern in SAMPLES[suite_and_part])
 
 
+def split_slice(part: str) -> tuple[str, int, int]:
+    """`fences@2of3` is every third test of `fences`, beginning with the second."""
+    found = re.fullmatch(r"(.*)@(\d+)of(\d+)", part)
+    return (found[1], int(found[2]), int(found[3])) if found else (part, 1, 1)
+
+
+def suite_of(part: str) -> str:
+    return split_slice(part)[0].partition(":")[0]
+
+
+def chosen(part: str, tests: dict[str, bool]) -> set[str]:
+    """The tests of a part. `tests` tells for each node id whether it is thorough."""
+    whole, number, slices = split_slice(part)
+    included = sorted(test for test in tests if includes(whole, test, tests[test]))
+    return set(included[number - 1 :: slices])
+
+
+def start_order(suite: str, test: str) -> int:
+    patterns = LONG.get(suite, ())
+    return next((at for at, one in enumerate(patterns) if matches(one, test)), len(patterns))
+
+
+def pytest_configure(config: pytest.Config) -> None:
+    # Where the kernel shares CPU time by session, all workers together would otherwise get as
+    # much as one of the programs that they start and have to keep up with.
+    if hasattr(config, "workerinput"):
+        os.setsid()
+
+
 def pytest_addoption(parser: pytest.Parser) -> None:
     parser.addoption("--part", default="", help="SUITE:PART; the other tests are deselected")
     parser.addoption("--listing", help="writes {test: whether it is thorough} to this file")
@@ -166,6 +200,7 @@ def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Item
     if getattr(config, "workerinput", {}).get("workerid", "gw0") == "gw0":
         Path(config.getoption("listing")).write_text(json.dumps(tests), encoding="utf-8")
     part = config.getoption("part")
-    chosen = {test for test, thorough in tests.items() if includes(part, test, thorough)}
-    config.hook.pytest_deselected(items=[item for item in items if item.nodeid not in chosen])
-    items[:] = [item for item in items if item.nodeid in chosen]
+    kept = chosen(part, tests)
+    config.hook.pytest_deselected(items=[item for item in items if item.nodeid not in kept])
+    items[:] = [item for item in items if item.nodeid in kept]
+    items.sort(key=lambda item: start_order(suite_of(part), item.nodeid))

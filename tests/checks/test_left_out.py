@@ -19,9 +19,10 @@ FILES = ["tests/charts/test_a.py", "tests/charts/test_a_b.py"]
 
 @pytest.fixture
 def problems(monkeypatch):
-    def find(sample=(), listed=(), readme=None, files=FILES):
+    def find(sample=(), listed=(), readme=None, files=FILES, long=()):
         monkeypatch.setattr(selection, "SAMPLES", {"charts:slow-sample": sample})
         monkeypatch.setattr(selection, "NOT_IN_CI", {("charts", "slow"): listed})
+        monkeypatch.setattr(selection, "LONG", {"charts": long})
         monkeypatch.setattr(selection, "README", readme or {})
         chosen = left_out.selected("charts", TESTS, {"charts:quick", "charts:slow-sample", "fuzz"})
         return list(left_out.problems("charts", files, TESTS, chosen))
@@ -58,6 +59,19 @@ def test_an_outdated_reason_is_found(problems, name):
 def test_a_pattern_that_adds_nothing_is_found(problems, pattern):
     (problem,) = problems(sample=["a_b", pattern])
     assert problem.startswith(f"{pattern} adds no test")
+
+
+def test_a_long_test_starts_first_and_must_exist(problems):
+    (problem,) = problems(listed=["a_b"], long=["a_b::slow[java]", "a::renamed"])
+    assert problem.startswith("a::renamed is no test")
+    assert sorted(TESTS, key=lambda t: selection.start_order("charts", t)) == [JAVA, QUICK, GO]
+
+
+@pytest.mark.parametrize("slices", [1, 2, 3, 4])
+def test_each_test_is_in_exactly_one_slice(slices):
+    parts = [selection.chosen(f"charts@{n + 1}of{slices}", TESTS) for n in range(slices)]
+    assert sorted(test for part in parts for test in part) == sorted(TESTS)
+    assert max(map(len, parts)) - min(map(len, parts)) <= 1
 
 
 def test_the_test_of_a_readme_command_must_run_in_ci(problems):

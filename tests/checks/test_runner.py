@@ -4,6 +4,7 @@ import pathlib
 import subprocess
 import sys
 
+import pytest
 import tree
 
 sys.path.insert(0, str(tree.ROOT / "tests"))
@@ -86,9 +87,47 @@ def test_one_failure_or_only_skips_fail_the_run(tmp_path, monkeypatch, capsys):
         assert code == 1
 
 
-def test_an_unknown_ring_is_refused():
+def test_known_failures_are_neither_passed_nor_skipped(tmp_path, monkeypatch, capsys):
+    known = '<properties><property name="known_failure" value="starves"/></properties>'
+    report = tmp_path / "r.xml"
+    report.write_text(
+        f'<a><testcase classname="S" name="a">{known}</testcase>'
+        f'<testcase classname="S" name="b"><failure message="other"/>{known}</testcase>'
+        '<testcase classname="t" name="c"><skipped type="pytest.xfail" message="repeats"/>'
+        "</testcase></a>"
+    )
+    _, lines, _ = run_main(tmp_path, monkeypatch, capsys, run.read_report(report))
+    assert lines[-4:] == [
+        "known failure: S.a: starves",
+        "known failure: t.c: repeats",
+        "FAILED: S.b: other",
+        "0 passed, 1 failed, 0 skipped, 2 known failures",
+    ]
+
+
+@pytest.mark.parametrize("code, ran", [(0, ["examples", "unit"]), (1, ["examples"])])
+def test_only_the_cpp_suites_wait_for_the_compiler(tmp_path, monkeypatch, code, ran):
+    script = f"until [ -e examples ]; do sleep 0.01; done; touch built; exit {code}"
+    tree.write(tmp_path, "tools/build.sh", f"#!/bin/sh\ncd {tmp_path}; {script}\n")
+    (tmp_path / "tools/build.sh").chmod(0o755)
+    seen = []
+
+    def run_suite(suite, *_):
+        seen.append(suite)
+        assert (tmp_path / "built").exists() == (suite == "unit")
+        (tmp_path / suite).touch()
+        return run.Count(1)
+
+    monkeypatch.setattr(run, "ROOT", tmp_path)
+    monkeypatch.setattr(run, "run_ring", run_suite)
+    assert run.main(["--tally", "", "--compile", "examples", "unit"]) == code
+    assert seen == ran
+
+
+@pytest.mark.parametrize("name", ["nonsense", "unit@1of2", "fences@0of2", "fences@3of2"])
+def test_an_unknown_ring_is_refused(name):
     runner = pathlib.Path(run.__file__)
     done = subprocess.run(
-        [sys.executable, str(runner), "nonsense"], capture_output=True, check=False
+        [sys.executable, str(runner), name], capture_output=True, check=False
     )
     assert done.returncode == 2

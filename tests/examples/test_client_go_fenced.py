@@ -19,7 +19,7 @@ store_server.need("postgresql", ["initdb", "postgres"], ["psycopg2"], "clients")
 import psycopg2  # noqa: E402
 from tests.harness.postgresql_server import PostgresqlServer  # noqa: E402
 
-pytestmark = pytest.mark.thorough
+pytestmark = [pytest.mark.thorough, pytest.mark.xdist_group("go_fenced")]
 
 LEASE, GROUP = ("--lease", "job"), ("--group", "shop")
 LOCK = "shop:lock:it's%20%C3%BC"

@@ -12,7 +12,7 @@ from tests.harness.client_readme import Page
 from tests.harness.guarded_writers import Writer, call
 from tests.harness.process import run as run_tenure
 
-pytestmark = pytest.mark.thorough
+pytestmark = [pytest.mark.thorough, pytest.mark.xdist_group("java_fenced")]
 
 PATIENCE = 120  # seconds for a reply
 # The command that takes each kind of handle, and the name of its term in the fence.

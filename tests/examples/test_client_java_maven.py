@@ -14,7 +14,7 @@ from tests.harness.client_readme import Page
 from tests.harness.guarded_writers import CLIENTS, Writer, call
 from tests.harness.waiting import eventually
 
-pytestmark = pytest.mark.thorough
+pytestmark = [pytest.mark.thorough, pytest.mark.xdist_group("java_maven")]
 
 VERSION = version.current()
 STEMS = f"tenure-{VERSION}", f"tenure-shedlock-{VERSION}"

@@ -7,7 +7,7 @@ import pytest
 from node_project import Database, postgres_port  # noqa: F401
 from tests.harness.guarded_writers import Writer, call
 
-pytestmark = pytest.mark.thorough
+pytestmark = [pytest.mark.thorough, pytest.mark.xdist_group("node_fenced")]
 
 HANDLES = "term", "run", "runByKey", "lock", "shard"
 CONNECTIONS = "Client", "PoolClient", "Pool"

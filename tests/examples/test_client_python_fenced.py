@@ -29,7 +29,7 @@ from python_drivers import (  # noqa: F401
     write,
 )
 
-pytestmark = pytest.mark.usefixtures("beside_sidecar")
+pytestmark = [pytest.mark.usefixtures("beside_sidecar"), pytest.mark.xdist_group("python_drivers")]
 QUICK = "psycopg2", "asyncpg"
 KINDS = ["term", "run", "lock", "run by key", "shard"]
 

@@ -23,6 +23,7 @@ from python_drivers import (  # noqa: F401
 from tests.harness.waiting import eventually
 
 pytestmark = [
+    pytest.mark.xdist_group("python_drivers"),
     pytest.mark.usefixtures("beside_sidecar"),
     pytest.mark.parametrize("driver", ["async-psycopg", "asyncpg", "asyncpg-pool"]),
 ]

@@ -21,7 +21,7 @@ from tests.harness.process import run as run_tenure
 
 store_server.need("postgresql", modules=["django", "sqlalchemy"])
 
-pytestmark = pytest.mark.usefixtures("beside_sidecar")
+pytestmark = [pytest.mark.usefixtures("beside_sidecar"), pytest.mark.xdist_group("python_drivers")]
 SCHEDULERS = "apscheduler==3.11.0", "celery==5.5.3"
 SOURCE = str(CLIENTS / "python/src")
 

@@ -9,7 +9,7 @@ import time
 import false_sidecar as says
 import pytest
 from fenced_store import FencedStore
-from tests.harness.guarded_writers import Writer, built, variants
+from tests.harness.guarded_writers import VARIANTS, Writer, built, variants
 from tests.harness.process import BINARY, Process
 from tests.harness.waiting import eventually
 
@@ -62,6 +62,8 @@ def asks_until(writer, start):
     return eventually(lambda: (said := writer.say("ask")).startswith(start) and said)
 
 
+# The smoke test: `make test` runs it for every client whose toolchain is installed.
+@pytest.mark.parametrize("language", VARIANTS)
 def test_writes_with_the_generation_and_is_refused_once_that_is_stale(
     writer, store, holder
 ):
