@@ -37,11 +37,12 @@ class DebianServer(PostgresqlServer):
 
 
 class Server18(PostgresqlServer):
-    """Installed into the server's folder, which takes seconds: its user may be unable
-    to enter the tool cache, and the programs cannot be moved."""
+    """Root runs it as another user, who may be unable to enter root's tool cache. The programs
+    cannot be moved, so root installs them in /var/cache/tenure."""
 
     def __init__(self, folder):
-        self._programs = find_tool("postgres18", TENURE_CACHE=str(folder)).parent
+        cache = {"TENURE_CACHE": "/var/cache/tenure"} if os.geteuid() == 0 else {}
+        self._programs = find_tool("postgres18", **cache).parent
         super().__init__(folder, settings=PREPARED)
 
     def program(self, name):

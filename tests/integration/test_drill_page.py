@@ -17,6 +17,7 @@ def browse(folder, page, *flags):
     done = subprocess.run(
         [CHROMIUM, "--headless", "--no-sandbox", "--disable-gpu"]
         + ["--disable-dev-shm-usage", f"--user-data-dir={folder / 'profile'}"]
+        + ["--no-first-run", "--disable-background-networking", "--disable-component-update"]
         + ["--enable-logging=stderr", "--window-size=1100,1400", *flags]
         + [page.as_uri()],
         stdin=subprocess.DEVNULL,

@@ -106,8 +106,8 @@ def test_ctrl_c_reaches_a_command_with_a_process_group_of_its_own(holder, termin
 
 def test_ctrl_z_does_nothing_where_no_shell_could_continue(holder, terminal):
     # No child: one that stops between vfork and exec keeps its parent from it.
-    count = "i=0; echo on; until [ $i = 999999 ]; do i=$((i + 1)); done; echo over"
-    job = terminal(*exec_words(holder, "--", "sh", "-c", count))
+    script = 'trap "echo over; exit 0" CONT; echo on; while :; do :; done'
+    job = terminal(*exec_words(holder, "--", "sh", "-c", script))
     job.read_until("on")
     job.type(CTRL_Z)
     job.read_until("over")
