@@ -79,10 +79,20 @@ test-tools:  ## install Helm and build Kubernetes, so that no suite is skipped f
 	@tools/find_tool.sh helm4
 	@tests/apiserver/build_binaries.sh
 
-.PHONY: server-tests
-server-tests:  ## the suites on real servers: stores, kube-apiserver, charts
-	@tools/install_packages.sh build test stores
+.PHONY: test-builds
+test-builds: test-tools image  ## build what CI's stages need, so that they can run side by side
 	@TENURE_TARGET=quick tools/build.sh dev
+	@TENURE_TARGET=programs tools/build.sh asan
+
+.PHONY: server-tests store-tests kubernetes-tests
+server-tests:  ## the suites on real servers: both of the next two
+store-tests:  ## the fences, on their databases
+kubernetes-tests:  ## the sidecar, the contract and the charts, on kube-apiserver
+store-tests: SERVER_RINGS := fences
+kubernetes-tests: SERVER_RINGS := $(filter-out fences,$(SERVER_RINGS))
+server-tests store-tests kubernetes-tests:
+	@tools/install_packages.sh build test stores
+	@TENURE_TARGET=programs tools/build.sh dev
 	@$(RUN) $(SERVER_RINGS)
 
 # TENURE_OUTCOMES=all for every pair of values, or the names of scenarios.
@@ -95,7 +105,7 @@ outcomes:  ## real programs under faults on a kube-apiserver, judged by the work
 .PHONY: slow-sample
 slow-sample:  ## CI's part of the slow tests: every feature, in every client
 	@tools/install_packages.sh build test clients
-	@TENURE_TARGET=quick tools/build.sh dev
+	@TENURE_TARGET=programs tools/build.sh dev
 	@$(RUN) integration:slow-sample examples:slow-sample charts:slow-sample
 
 # The tests themselves call make, as a reader of the README does.

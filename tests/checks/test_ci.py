@@ -2,14 +2,15 @@
 drops no stage."""
 
 import os
+import re
 import subprocess
 
 import pytest
 import tree
 
 STAGES = (
-    "format-check", "test", "lint", "test-tools", "server-tests", "asan-sample", "release",
-    "slow-sample", "readme", "cluster-sample", "left-out", "outcomes",
+    "format-check", "test", "lint", "test-builds", "store-tests", "asan-sample", "release",
+    "slow-sample", "readme", "cluster-sample", "left-out", "outcomes", "kubernetes-tests",
 )  # fmt: skip
 # Packages are a stage, too; `test` alone has a count of its own.
 COUNT_ONE = len(STAGES)
@@ -68,6 +69,26 @@ def test_it_goes_on_after_a_failure_and_fails_at_the_end(ci):
 def test_a_stage_that_crashes_after_a_clean_count_is_a_failure(ci):
     done = ci(test=tally("7 passed, 0 failed, 0 skipped") + "; kill -SEGV $$$$")
     assert last_line(done) == f"{COUNT_ONE + 7} passed, 1 failed, 0 skipped"
+    assert done.returncode == 1
+
+
+def test_known_failures_are_added_up_in_the_closing_line(ci):
+    known = tally("1 passed, 0 failed, 0 skipped, 2 known failures")
+    done = ci(outcomes=known, slow_sample=known)
+    assert last_line(done) == f"{COUNT_ONE + 7} passed, 0 failed, 1 skipped, 4 known failures"
+    assert done.returncode == 0
+
+
+def test_each_stage_shows_its_output_and_its_time(ci):
+    done = ci(readme="@echo pushed")
+    assert "pushed" in done.stderr.splitlines()
+    assert len(re.findall(r"^stage \S+ +\d+ s  exit 0$", done.stdout, re.M)) == len(STAGES) + 1
+
+
+def test_a_lane_that_dies_is_a_failure(ci):
+    # The recipe's ancestors are make, timeout and the lane.
+    done = ci(outcomes="@kill -KILL $$(ps -o ppid= -p $$(ps -o ppid= -p $$PPID))")
+    assert re.search(r"FAILED: lane \w+ did not finish", done.stdout)
     assert done.returncode == 1
 
 

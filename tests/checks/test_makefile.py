@@ -35,5 +35,5 @@ def test_no_empty_setting_reaches_the_tests(tmp_path):
 def test_ci_and_workflows_call_targets_that_exist():
     files = [tree.ROOT / ".ci/run", *tree.ROOT.glob(".github/workflows/*")]
     text = "".join(path.read_text() for path in files)
-    calls = re.findall(r"(?:(?:^stage .*|run:) make|targets:) ([a-z -]+)", text, re.M)
+    calls = re.findall(r"(?:(?:^ *stage .*|run:) make|targets:) ([a-z -]+)", text, re.M)
     assert {"test", "publish"} <= set(" ".join(calls).split()) <= documents.make_targets(tree.ROOT)
