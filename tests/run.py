@@ -23,6 +23,7 @@ import dataclasses
 import json
 import os
 import pathlib
+import shutil
 import signal
 import subprocess
 import sys
@@ -180,15 +181,28 @@ def pytest_command(part: str, listing: pathlib.Path) -> list[str]:
     ]
 
 
+def environment(build: pathlib.Path) -> dict[str, str]:
+    """For pytest, and the thousands of programs that the tests start."""
+    env = dict(os.environ, PYTHONDONTWRITEBYTECODE="1")
+    env.setdefault("TENURE_BUILD", str(build))
+    env.setdefault("TENURE_BINARY", str(build / "sidecar/cli/tenure"))
+    env.setdefault("GOGC", "400")  # Kubernetes' programs then need less CPU time
+    if shutil.which("ccache"):
+        env.setdefault("CMAKE_CXX_COMPILER_LAUNCHER", "ccache")  # for the C++ client
+    # A version manager's shim takes several times as long to start as the Python behind it.
+    if "/shims/" in (shutil.which("python3") or ""):
+        ask = "python3", "-c", "import sys; print(sys.executable)"
+        python = subprocess.check_output(ask, text=True)
+        env["PATH"] = os.path.dirname(python) + os.pathsep + env["PATH"]
+    return env
+
+
 def run_pytest(part, build, reports):
     ring = selection.suite_of(part)
     junit = reports / f"pytest-{part.replace(':', '-')}.xml"
     listing = junit.with_suffix(".json")
     junit.unlink(missing_ok=True)
     listing.write_text("{}", encoding="utf-8")
-    env = dict(os.environ, PYTHONDONTWRITEBYTECODE="1")
-    env.setdefault("TENURE_BUILD", str(build))
-    env.setdefault("TENURE_BINARY", str(build / "sidecar/cli/tenure"))
     workers = AT_ONCE.get(ring, 0)
     if build.name in ("asan", "tsan"):
         workers = min(workers, AT_ONCE_INSTRUMENTED)
@@ -198,7 +212,7 @@ def run_pytest(part, build, reports):
         + ["-n", str(workers), "--dist", SPREAD.get(ring, "loadgroup")]
         + ["-o", "junit_family=xunit1", f"--junitxml={junit}"],
         stdout=sys.stderr,
-        env=env,
+        env=environment(build),
         cwd=ROOT,
         check=False,
     )

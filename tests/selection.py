@@ -90,6 +90,16 @@ SAMPLES = {
 # Tests that start before the others of their suite, in this order, so that no worker is left
 # with one at the end. The reports in build/dev/reports have each test's time.
 LONG = {
+    "integration": (
+        "http_api::every_answer_*", "drill_page", "exec_lock_tries", "missed_runs", "lock_guide",
+        "recorded_output", "wait_release",
+    ),
+    "examples": (
+        "client_shedlock_spring", "client_python_fenced", "client_python_fenced_asyncio",
+        "client_python_frameworks", "client_java_maven", "clients::writes_with_the_generation_*",
+        "nightly_billing",
+    ),
+    "compat": ("work_done",),
 }  # fmt: skip
 
 # The files of which CI runs no test, by suite and reason.

@@ -128,7 +128,8 @@ def java_classes(sources: Path, *more_options: str | Path) -> Files:
     with tempfile.TemporaryDirectory() as classes:
         options = "--release", str(JAVA_RELEASE), "-encoding", "UTF-8", "-g", "-d", classes
         files = sorted(sources.rglob("*.java"))
-        subprocess.run(["javac", *options, *more_options, *files], check=True)
+        quick_start = "-J-XX:TieredStopAtLevel=1"
+        subprocess.run(["javac", quick_start, *options, *more_options, *files], check=True)
         return read(Path(classes), "**/*.class")
 
 

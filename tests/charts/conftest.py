@@ -58,7 +58,7 @@ def template():
             "template", "tenure", chart, "--namespace=tenure-system",
             f"--kube-version={version}", *MONITORING, *words,
         )
-        return [one for one in yaml.safe_load_all(text) if one]
+        return [one for one in yaml.load_all(text, yaml.CSafeLoader) if one]
 
     return render
 

@@ -3,10 +3,9 @@
 import os
 from pathlib import Path
 
-from tests.harness.guarded_writers import CLIENTS, call, need
+from tests.harness.guarded_writers import CLIENTS, JAVAC, QUICK_START, call, need
 
 PROGRAMS = Path(__file__).resolve().parent / "java"
-QUICK_START = "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC"
 JAVA = "java", *QUICK_START
 BUILDING = 900  # seconds
 
@@ -41,7 +40,7 @@ def compiled(folder: Path, *programs: Path, jars: str = "") -> str:
     need("javac", "java", what="the client for java")
     class_path = os.pathsep.join(filter(None, (str(folder / "classes"), jars)))
     call(
-        "javac", *(f"-J{option}" for option in QUICK_START), "-proc:none", "-cp", class_path,
+        *JAVAC, "-proc:none", "-cp", class_path,
         "-d", folder / "classes", *programs, *CLIENTS.glob("java/src/main/**/*.java"),
         folder=folder, seconds=BUILDING,
     )  # fmt: skip

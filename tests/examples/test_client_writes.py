@@ -8,7 +8,7 @@ import subprocess
 import pytest
 from tests.harness import store_server
 from tests.harness.client_readme import Page
-from tests.harness.guarded_writers import CLIENTS, NEEDS, OFFLINE_GO, PYTHON, call, need, path
+from tests.harness.guarded_writers import CLIENTS, JAVAC, NEEDS, OFFLINE_GO, PYTHON, call, need, path
 from tests.harness.process import run as run_tenure
 from tests.harness.shedlock_jars import shedlock_jars
 from tests.harness.waiting import eventually
@@ -107,7 +107,7 @@ def build(variant, folder, database, heading="Write behind a fence"):
         jars = shedlock_jars() if variant == "shedlock" else []
         class_path = os.pathsep.join(map(str, [".", JDBC, *jars]))
         sources = {*CLIENTS.glob("java/src/**/*.java"), *CLIENTS.glob(f"{variant}/src/**/*.java")}
-        call("javac", "-cp", class_path, "-d", ".", name, *sources, folder=folder)
+        call(*JAVAC, "-cp", class_path, "-d", ".", name, *sources, folder=folder)
         main = name.removesuffix(".java")
         url = f"jdbc:postgresql://127.0.0.1:{port_of(database)}/billing?user=postgres"
         return ["java", "-XX:TieredStopAtLevel=1", "-cp", class_path, main, url]

@@ -38,6 +38,9 @@ PYTHON = ["env", f"PYTHONPATH={CLIENTS / 'python/src'}", "/usr/bin/python3"]
 GO = "/usr/local/go/bin"
 # No toolchain and no module is fetched.
 OFFLINE_GO = {"GOTOOLCHAIN": "local", "GOPROXY": "off", "GOFLAGS": "-buildvcs=false"}
+# A short-lived JVM spends half of its CPU time on the optimizing compiler.
+QUICK_START = "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC"
+JAVAC = "javac", *(f"-J{option}" for option in QUICK_START)
 
 
 def path():
@@ -62,7 +65,7 @@ def _build(language, out):
                  environment=OFFLINE_GO)
     elif language == "java":
         sources = (CLIENTS / "java/src/main/java").rglob("*.java")
-        call("javac", "-Xlint:all", "-Werror", "-d", out, *sources,
+        call(*JAVAC, "-Xlint:all", "-Werror", "-d", out, *sources,
              *WRITERS.glob("*.java"), folder=out)
     elif language == "cpp":
         call("cmake", "-S", WRITERS / "cpp", "-B", out, folder=out)

@@ -43,6 +43,7 @@ class Helm:
         self.program = find(major)
         self._environment = {
             "PATH": os.environ["PATH"],
+            "GOGC": "400",  # less CPU time
             "HOME": str(folder),
             "KUBECONFIG": str(kubeconfig or "/dev/null"),
         }
