@@ -92,6 +92,13 @@ def test_stopped_background_work_fails_the_run(either: Start, inner: bool) -> No
     assert outcome(either()) == (0, "ran\n")
 
 
+def test_stopped_work_that_had_detached_is_recorded_with_a_warning(either: Start) -> None:
+    job = either("setsid sleep 600 &")
+    assert job.wait() == 0
+    assert "warning: a stopped process may still have been working" in job.stderr
+    assert outcome(either()) == (0, "")
+
+
 def test_a_job_is_its_own_run(either: Start) -> None:
     script = "echo $TENURE_RUN_ID"
     assert outcome(either(script, JOB_NAME="load", JOB_UID="a")) == (0, "load:a\n")

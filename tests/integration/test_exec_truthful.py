@@ -65,6 +65,7 @@ def test_stopped_leftovers_fail_a_once_run(script, recorded, flags, timeout, cod
 def test_a_daemon_is_not_unfinished_work(script, recorded):
     job = script(f"{DAEMON}; setsid sh -c 'sleep 0.3; echo done' & echo up", *ONCE)
     assert (job.wait(), job.stdout) == (0, "up\ndone\n")
+    assert "warning: a stopped process may still have been working" in job.stderr
     assert recorded()
 
 
@@ -80,6 +81,7 @@ def test_a_stop_signal_after_the_command_fails_only_unfinished_work(
     time.sleep(0.3)  # for the watchdog's report
     job.signal(signal.SIGTERM)
     assert (job.wait(), recorded()) == (code, code == 0)
+    assert ("warning:" in job.stderr) == (code == 0)
 
 
 def test_stopped_leftovers_of_an_inner_exec_fail_the_outer_run(script, holder, recorded):
