@@ -59,6 +59,10 @@ const auto kTable = std::to_array<SettingSpec>({
      "or a move to a new datastore, give all members the value that `tenure "
      "offset` prints.",
      kMaxMinGeneration},
+    {kGroup, "busy-until-proof", 0, &Settings::busy_until_proof, "", "",
+     "Report a lock as busy while its holder has stopped renewing and is not "
+     "proved dead yet. A try then skips its work, although nobody may be doing "
+     "it."},
 
     {kTimes, "preset", 0, &Settings::preset, "NAME", "",
      "Lease duration, renew deadline and renew interval together: fast is "
@@ -111,6 +115,10 @@ const auto kTable = std::to_array<SettingSpec>({
      "Keep the lease for at least this long after an application here has "
      "polled or left a term, even if another pod requests it. never: for an "
      "application that polls once and then keeps working."},
+    {kTaking, "take-turns", 0, &Settings::take_turns, "", "",
+     "Give the lease to a waiting pod as soon as this pod's last term is left. "
+     "Set it if each pod has work of its own. Replicas that wait for the same "
+     "tick then repeat it."},
 
     {kIdentity, "pod-name", 0, &Settings::pod_name, "NAME", "the host name",
      "First part of this sidecar's name on the Lease.", 0, "", "POD_NAME"},

@@ -36,6 +36,7 @@ struct Settings {
   std::int64_t lock_rate = 100;
   Duration rebalance_delay = std::chrono::seconds(30);
   std::int64_t generation_offset = 0;
+  bool busy_until_proof = false;
 
   // Times; unset: from the preset, or derived.
   std::string preset = "default";
@@ -53,6 +54,7 @@ struct Settings {
   std::int64_t min_generation = 0;
   Duration max_foreign_duration = std::chrono::minutes(10);
   std::string step_aside_after = "5s";  // or "never"
+  bool take_turns = false;
 
   // Who we are.
   std::string pod_name;

@@ -21,6 +21,9 @@ constexpr std::string_view kOthers[] = {
     "SIGNAL_SCOPE", "STOP_SIGNAL", "RELOAD_SIGNAL",  "LEFTOVER_TIMEOUT",
     "ENCLOSING",    "IMAGE",       "POD_IP",         "DB_USER",
     "DB_PASSWORD",  "MYSQL_USER",  "MYSQL_PASSWORD", "MYSQL_SSL_CA"};
+// The client libraries read these.
+constexpr std::string_view kOfClients[] = {"FAST_FAILOVER", "FORK_KEEPS_GRANT",
+                                           "RECORD_INTERRUPTED"};
 // `tenure exec` sets these for a lock or a shard.
 constexpr std::string_view kOfGrants[] = {
     "LOCK",         "SHARD",    "SHARDS", "SHARD_GROUP", "SHARD_GENERATION",
@@ -32,6 +35,7 @@ constexpr std::string_view kOfEachLease = "GENERATION_";
 
 std::vector<std::string> KnownNames() {
   std::vector<std::string> names(std::begin(kOthers), std::end(kOthers));
+  names.insert(names.end(), std::begin(kOfClients), std::end(kOfClients));
   for (const SettingSpec& spec : SettingTable()) {
     names.push_back(VariableName(spec.flag).substr(kPrefix.size()));
   }

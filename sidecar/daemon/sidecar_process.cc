@@ -116,6 +116,8 @@ server::LocalServerOptions Surface(const SidecarSetup& setup,
   }
   options.lease_set = setup.policy;
   options.hand_over_timeout = settings.hand_over_timeout;
+  options.take_turns = settings.take_turns;
+  options.busy_until_proof = settings.busy_until_proof;
   options.max_all_connections =
       static_cast<int>(std::min(connections, kMostLocal));
   options.group_connections =
@@ -128,6 +130,17 @@ server::LocalServerOptions Surface(const SidecarSetup& setup,
   options.on_status_port = [telemetry](std::uint16_t port) {
     telemetry->Log(LogLevel::kInfo, "Opened status port, which became free",
                    {{"statusPort", std::to_string(port)}});
+  };
+  options.on_idle_holder = [telemetry](const std::string& lease,
+                                       const std::string& holder) {
+    telemetry->Log(
+        LogLevel::kWarn, "Waited a minute behind an idle holder",
+        {{"lease", lease},
+         {"holderIdentity", holder},
+         {"err",
+          "the holder keeps the lease between its terms, so that replicas do "
+          "not repeat its work; if each pod has work of its own, give every "
+          "sidecar --take-turns (TENURE_TAKE_TURNS=true)"}});
   };
   options.on_control = [telemetry](const server::ControlCall& call) {
     telemetry->Log(LogLevel::kInfo, "Answered control request",

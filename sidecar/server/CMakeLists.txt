@@ -3,5 +3,5 @@ tenure_library(server
           grant_exchange.cc
           grant_parameters.cc local_server.cc loop_calls.cc reply_composer.cc
           group_grants.cc route_parameters.cc route_table.cc routes.cc run_watch.cc
-          term_grants.cc
+          idle_holder_wait.cc term_grants.cc
   DEPS tenure::coordinator tenure::http tenure::status)

@@ -35,7 +35,7 @@ GrantReply Uncertain(const group::Reply& said) {
   return reply;
 }
 
-GrantReply ErrorOf(const group::Reply& said) {
+GrantReply ErrorOf(const group::Reply& said, bool busy_until_proof) {
   switch (said.outcome) {
     case Outcome::kLost:
       return GrantError(409, "lost", said.error);
@@ -56,6 +56,7 @@ GrantReply ErrorOf(const group::Reply& said) {
     case Outcome::kRecorded:
       return RunRecorded();
     case Outcome::kUncertain:
+      if (busy_until_proof && said.blocker.proof > Duration{0}) break;
       return Uncertain(said);
     case Outcome::kBusy:
       break;
@@ -126,7 +127,10 @@ void GroupGrants::Acquire(const std::string& grant, const Call& call,
   asked.hold = call.grant.hold;
   asked.run = call.grant.run;
   asked.watched = call.route != Route::kJoin && call.grant.watched;
-  if (asked.run.empty()) return Submit(std::move(asked), std::move(done));
+  if (asked.run.empty()) {
+    return Submit(std::move(asked), std::move(done),
+                  call.grant.busy_until_proof);
+  }
   if (call.grant.bind) asked.lapse = call.grant.lapse;
   Submit(std::move(asked), [run = call.grant.run, key = call.grant.key,
                             done = std::move(done)](GrantReply reply) {
@@ -180,7 +184,7 @@ void GroupGrants::List(Done done) {
   Submit(CallOf(Verb::kList, ""), std::move(done));
 }
 
-void GroupGrants::Submit(group::Call call, Done done) {
+void GroupGrants::Submit(group::Call call, Done done, bool busy_until_proof) {
   if (port_ == nullptr) {
     return post_([done = std::move(done)] {
       done(GrantError(404, "group",
@@ -190,26 +194,26 @@ void GroupGrants::Submit(group::Call call, Done done) {
   }
   const Verb verb = call.verb;
   // The JSON is made on the group's loop, so that it does not delay a probe.
-  port_->Submit(std::move(call),
-                [port = port_, name = group_, post = post_, verb,
-                 done = std::move(done)](const group::Reply& said) {
-                  GrantReply reply = ErrorOf(said);
-                  if (said.outcome == Outcome::kOk &&
-                      (verb == Verb::kList || !said.facts.grant.empty())) {
-                    Json more{{"group", name}};
-                    if (verb == Verb::kList)
-                      AddView(said, port->Stats(), &more);
-                    if (verb != Verb::kList) AddGrant(verb, said, &more);
-                    reply.more = MembersOf(more);
-                    reply.generation = said.facts.generation;
-                    reply.holder = said.facts.holder;
-                    reply.draining = said.facts.draining;
-                    reply.grounds = said.grounds;
-                    reply.validity = said.validity;
-                    reply.outlasts_validity = true;
-                  }
-                  post([done, reply = std::move(reply)] { done(reply); });
-                });
+  port_->Submit(
+      std::move(call),
+      [port = port_, name = group_, post = post_, verb, busy_until_proof,
+       done = std::move(done)](const group::Reply& said) {
+        GrantReply reply = ErrorOf(said, busy_until_proof);
+        if (said.outcome == Outcome::kOk &&
+            (verb == Verb::kList || !said.facts.grant.empty())) {
+          Json more{{"group", name}};
+          if (verb == Verb::kList) AddView(said, port->Stats(), &more);
+          if (verb != Verb::kList) AddGrant(verb, said, &more);
+          reply.more = MembersOf(more);
+          reply.generation = said.facts.generation;
+          reply.holder = said.facts.holder;
+          reply.draining = said.facts.draining;
+          reply.grounds = said.grounds;
+          reply.validity = said.validity;
+          reply.outlasts_validity = true;
+        }
+        post([done, reply = std::move(reply)] { done(reply); });
+      });
 }
 
 }  // namespace tenure::server

@@ -35,7 +35,7 @@ class GroupGrants : public GrantSource {
   void List(Done done);
 
  private:
-  void Submit(group::Call call, Done done);
+  void Submit(group::Call call, Done done, bool busy_until_proof = false);
 
   GroupPort* const port_;
   const std::string group_;

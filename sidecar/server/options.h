@@ -65,6 +65,8 @@ struct LocalServerOptions {
   LeaseSetPolicy lease_set = LeaseSetPolicy::kAll;
   // How long a client's term may last after it was told to stop.
   Duration hand_over_timeout = std::chrono::seconds(45);
+  bool take_turns = false;        // leaving a term releases it
+  bool busy_until_proof = false;  // for every lock; see GrantParameters
   std::string group;
   GroupPort* group_port = nullptr;  // null without a group
   int group_connections = 0;        // the control socket takes this many more
@@ -89,6 +91,10 @@ struct LocalServerOptions {
   std::function<void(const ControlCall&)> on_control;
   // Called on the server's thread; may be empty. Must not block.
   std::function<void(const status::RunEvent&)> on_run;
+  // Called on the server's thread when terms have waited for a minute behind an
+  // idle holder; may be empty. Must not block.
+  std::function<void(const std::string& lease, const std::string& holder)>
+      on_idle_holder;
 };
 
 }  // namespace tenure::server

@@ -138,7 +138,8 @@ TermGrants::TermGrants(http::Server* server, SnapshotBoard* board,
       composer_(composer),
       calls_(calls),
       post_(server->poster()),
-      timer_(server) {}
+      timer_(server),
+      idle_waits_(board->leases().size()) {}
 
 TermGrants::~TermGrants() = default;
 
@@ -213,8 +214,8 @@ void TermGrants::Unlock(const std::string& id, int code, bool release,
   if (began && !grant->is_run()) {
     failures_ = code == 0 ? 0 : std::min(failures_ + 1, kFailuresToGiveWay);
     failed_lease_ = grant->lease;
-    grant->keep_lease =
-        !release && code != kCallerGone && failures_ < kFailuresToGiveWay;
+    grant->keep_lease = !release && !composer_->options().take_turns &&
+                        code != kCallerGone && failures_ < kFailuresToGiveWay;
   }
   grant->unlocked = std::move(done);
   if (grant->is_run() && code == 0) {
@@ -264,6 +265,19 @@ void TermGrants::ForgetFailuresAfterWithdrawal() {
   if (std::exchange(was_wanted_, wanted) && !wanted) failures_ = 0;
 }
 
+// It needs no timer, because each renewal of the holder changes the board.
+void TermGrants::ReportIdleHolders(const Grant& waiting, const Instant& now) {
+  const auto& report = composer_->options().on_idle_holder;
+  if (!report || waiting.is_run()) return;
+  for (std::size_t lease = 0; lease < idle_waits_.size(); ++lease) {
+    if (!waiting.any_slot && lease != waiting.lease) continue;
+    const auto snapshot = board_->Read(lease);
+    if (idle_waits_[lease].OnWaiting(*snapshot, now)) {
+      report(board_->leases()[lease], snapshot->holder);
+    }
+  }
+}
+
 Duration TermGrants::Advance(Grant* grant) {
   using State = Grant::State;
   const View view = ViewOf(*grant);
@@ -311,6 +325,7 @@ Duration TermGrants::Wait(Grant* grant, const View& view) {
     return Duration::max();
   }
   DeclareDemand(grant, true);
+  ReportIdleHolders(*grant, view.now.instant);
   return std::min(KeepWorkAlive(grant, view),
                   grant->give_up.after == Duration::max()
                       ? Duration::max()

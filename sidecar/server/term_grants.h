@@ -14,10 +14,12 @@
 #include <map>
 #include <memory>
 #include <string>
+#include <vector>
 
 #include "sidecar/coordinator/snapshot_board.h"
 #include "sidecar/http/server.h"
 #include "sidecar/server/grant_source.h"
+#include "sidecar/server/idle_holder_wait.h"
 #include "sidecar/server/loop_calls.h"
 #include "sidecar/server/reply_composer.h"
 
@@ -50,6 +52,7 @@ class TermGrants : public GrantSource {
 
   void Advance();
   void ForgetFailuresAfterWithdrawal();
+  void ReportIdleHolders(const Grant& waiting, const Instant& now);
   // These return how long until they are due again, if nothing changes.
   Duration Advance(Grant* grant);
   Duration Wait(Grant* grant, const View& view);
@@ -75,7 +78,8 @@ class TermGrants : public GrantSource {
   const std::shared_ptr<Wake> wake_ = std::make_shared<Wake>();
   http::Timer timer_;
   std::map<std::string, std::unique_ptr<Grant>> grants_;
-  int failures_ = 0;  // of terms, in a row
+  std::vector<IdleHolderWait> idle_waits_;  // by lease
+  int failures_ = 0;                        // of terms, in a row
   std::size_t failed_lease_ = 0;
   bool was_wanted_ = false;  // that lease, when last seen
 };

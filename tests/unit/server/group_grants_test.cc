@@ -134,6 +134,43 @@ TEST(GroupRoutes, AnUncertainTrySaysWhenThereIsAVerdict) {
   EXPECT_EQ(caller.body["proofMs"], 12'000);
 }
 
+std::string TryDuringProof(GrantScene* scene, const std::string& target,
+                           Duration proof = seconds(12)) {
+  const GrantCaller& caller = scene->Ask(target);
+  group::Reply reply = Refused(GroupOutcome::kUncertain);
+  reply.blocker.holder = "dead";
+  reply.blocker.proof = proof;
+  scene->GroupReplies(reply);
+  scene->GroupReplies({});  // to the unlock that follows a refusal
+  return caller.Result() + ";" + caller.body.value("holder", "");
+}
+
+TEST(GroupRoutes, OnlyALibraryThatCannotWaitForAProofIsToldBusy) {
+  GrantScene scene(InGroup());
+  scene.headers.keep_alive = false;
+  scene.headers.accept = "application/json";
+  const std::string bound = "lock?key=a&bind=true";
+  EXPECT_EQ(TryDuringProof(&scene, bound), "409 busy;dead");
+  EXPECT_EQ(TryDuringProof(&scene, bound, seconds(0)), "503 uncertain;");
+  EXPECT_EQ(TryDuringProof(&scene, "lock?key=a"), "503 uncertain;");
+  for (bool* header : {&scene.headers.lapses, &scene.headers.keep_alive,
+                       &scene.headers.http11}) {
+    *header = !*header;
+    EXPECT_EQ(TryDuringProof(&scene, bound), "503 uncertain;");
+    *header = !*header;
+  }
+  scene.headers.accept = "*/*";
+  EXPECT_EQ(TryDuringProof(&scene, bound), "503 uncertain;");
+}
+
+TEST(GroupRoutes, BusyUntilProofAppliesToEveryLockButToNoRun) {
+  LocalServerOptions options = InGroup();
+  options.busy_until_proof = true;
+  GrantScene scene(options);
+  EXPECT_EQ(TryDuringProof(&scene, "lock?key=a"), "409 busy;dead");
+  EXPECT_EQ(TryDuringProof(&scene, "once?key=a&run=r"), "503 uncertain;");
+}
+
 TEST(GroupRoutes, ABusyTrySaysHowMuchOfAHoldIsProvisional) {
   GrantScene scene(InGroup());
   const GrantCaller& caller = scene.Ask("lock?key=a");

@@ -77,9 +77,9 @@ permissions:
 {{- end -}}
 
 {{- define "tenure.data.flags" -}}
-run: ["lease", "namespace", "group", "preset", "embedded", "slots", "lock-rate", "rebalance-delay", "generation-offset", "ride-out", "stop-budget", "lease-duration", "renew-deadline", "renew-interval", "min-renew-interval", "drift-allowance", "foreign-contenders", "absent-lease", "min-generation", "max-foreign-duration", "step-aside-after", "pod-name", "pod-uid", "kubeconfig", "context", "watch", "embedded-port", "embedded-versions", "instance", "status-socket", "control-socket", "control-socket-mode", "control-socket-group", "status-tcp", "status-port", "probe", "probe-port", "readiness-policy", "host-network", "allow-host-network-tcp", "drain-timeout", "hand-over-timeout", "reader-grace", "events", "tenure-resource", "label-pod", "log-format", "log-level", "color", "client-go-metric-alias", "config"]
+run: ["lease", "namespace", "group", "preset", "embedded", "slots", "lock-rate", "rebalance-delay", "generation-offset", "busy-until-proof", "ride-out", "stop-budget", "lease-duration", "renew-deadline", "renew-interval", "min-renew-interval", "drift-allowance", "foreign-contenders", "absent-lease", "min-generation", "max-foreign-duration", "step-aside-after", "take-turns", "pod-name", "pod-uid", "kubeconfig", "context", "watch", "embedded-port", "embedded-versions", "instance", "status-socket", "control-socket", "control-socket-mode", "control-socket-group", "status-tcp", "status-port", "probe", "probe-port", "readiness-policy", "host-network", "allow-host-network-tcp", "drain-timeout", "hand-over-timeout", "reader-grace", "events", "tenure-resource", "label-pod", "log-format", "log-level", "color", "client-go-metric-alias", "config"]
 exec: ["lease", "lock", "shards", "direct", "once", "run-id", "timeout", "skip-if-held", "fence", "timeout-code", "on-uncertain", "kill-margin", "rerun", "hold-at-least", "probe-state", "control-socket", "status-socket", "socket", "instance", "on-acquire", "signal-scope", "stop-signal", "reload-signal", "leftover-timeout"]
-switches: ["embedded", "foreign-contenders", "watch", "status-tcp", "probe", "allow-host-network-tcp", "events", "tenure-resource", "label-pod", "client-go-metric-alias", "direct", "once", "skip-if-held", "rerun"]
+switches: ["embedded", "busy-until-proof", "foreign-contenders", "take-turns", "watch", "status-tcp", "probe", "allow-host-network-tcp", "events", "tenure-resource", "label-pod", "client-go-metric-alias", "direct", "once", "skip-if-held", "rerun"]
 repeatable: ["lease", "lock", "on-acquire", "stop-signal", "reload-signal"]
 short: {"l": "lease", "n": "namespace", "t": "timeout", "E": "timeout-code"}
 forms:
@@ -89,7 +89,7 @@ forms:
 - flags: ["preset"]
   valid: '^(fast|default|patient)$'
   message: expected fast or default or patient
-- flags: ["embedded", "foreign-contenders", "watch", "status-tcp", "probe", "allow-host-network-tcp", "events", "tenure-resource", "label-pod", "client-go-metric-alias", "direct", "once", "skip-if-held", "rerun"]
+- flags: ["embedded", "busy-until-proof", "foreign-contenders", "take-turns", "watch", "status-tcp", "probe", "allow-host-network-tcp", "events", "tenure-resource", "label-pod", "client-go-metric-alias", "direct", "once", "skip-if-held", "rerun"]
   valid: '^(true|false)$'
   message: expected true or false
 - flags: ["slots", "lock-rate", "generation-offset", "min-generation", "shards", "timeout-code"]
