@@ -945,7 +945,7 @@ spec:
   - expression: |-
       string(variables.pod.?metadata.annotations[?'tenure.dev/flags'].orValue('')).findAll(r'(--(lease|namespace|group|preset|slots|lock-rate|rebalance-delay|generation-offset|ride-out|stop-budget|lease-duration|renew-deadline|renew-interval|min-renew-interval|drift-allowance|absent-lease|min-generation|max-foreign-duration|step-aside-after|pod-name|pod-uid|kubeconfig|context|embedded-port|embedded-versions|instance|status-socket|control-socket|control-socket-mode|control-socket-group|status-port|probe-port|readiness-policy|host-network|drain-timeout|hand-over-timeout|reader-grace|log-format|log-level|color|config|lock|shards|run-id|timeout|fence|timeout-code|on-uncertain|kill-margin|hold-at-least|probe-state|socket|on-acquire|signal-scope|stop-signal|reload-signal|leftover-timeout)|-[Elnt])\s+-?[^-\s]\S*|\S+').map(f,
         f.matches(r'^-[Elnt]') ? '--' + {"E":"timeout-code","l":"lease","n":"namespace","t":"timeout"}[f.substring(1, 2)] + '=' + f.substring(2).trim() :
-        f.matches(r'^--(no-)?(embedded|foreign-contenders|watch|status-tcp|probe|allow-host-network-tcp|events|tenure-resource|label-pod|client-go-metric-alias|direct|once|skip-if-held|rerun)(=(|true|True|TRUE|false|False|FALSE))?$') ?
+        f.matches(r'^--(no-)?(embedded|busy-until-proof|foreign-contenders|take-turns|watch|status-tcp|probe|allow-host-network-tcp|events|tenure-resource|label-pod|client-go-metric-alias|direct|once|skip-if-held|rerun)(=(|true|True|TRUE|false|False|FALSE))?$') ?
           f.split('=')[0].replace('--no-', '--') + '=' + string(f.startsWith('--no-') == f.matches('=[fF]')) : f.findAll(r'\S+').join('='))
     name: flags
   - expression: '[[7422] + variables.flags.filter(f, f.matches(r''^--probe-port=(0*([0-9]{1,4}|[0-5][0-9]{4}|6[0-4][0-9]{3}|65[0-4][0-9]{2}|655[0-2][0-9]|6553[0-5]))$'')).map(f,
@@ -2033,7 +2033,7 @@ spec:
   - expression: |-
       string(variables.pod.?metadata.annotations[?'tenure.dev/flags'].orValue('')).findAll(r'(--(lease|namespace|group|preset|slots|lock-rate|rebalance-delay|generation-offset|ride-out|stop-budget|lease-duration|renew-deadline|renew-interval|min-renew-interval|drift-allowance|absent-lease|min-generation|max-foreign-duration|step-aside-after|pod-name|pod-uid|kubeconfig|context|embedded-port|embedded-versions|instance|status-socket|control-socket|control-socket-mode|control-socket-group|status-port|probe-port|readiness-policy|host-network|drain-timeout|hand-over-timeout|reader-grace|log-format|log-level|color|config|lock|shards|run-id|timeout|fence|timeout-code|on-uncertain|kill-margin|hold-at-least|probe-state|socket|on-acquire|signal-scope|stop-signal|reload-signal|leftover-timeout)|-[Elnt])\s+-?[^-\s]\S*|\S+').map(f,
         f.matches(r'^-[Elnt]') ? '--' + {"E":"timeout-code","l":"lease","n":"namespace","t":"timeout"}[f.substring(1, 2)] + '=' + f.substring(2).trim() :
-        f.matches(r'^--(no-)?(embedded|foreign-contenders|watch|status-tcp|probe|allow-host-network-tcp|events|tenure-resource|label-pod|client-go-metric-alias|direct|once|skip-if-held|rerun)(=(|true|True|TRUE|false|False|FALSE))?$') ?
+        f.matches(r'^--(no-)?(embedded|busy-until-proof|foreign-contenders|take-turns|watch|status-tcp|probe|allow-host-network-tcp|events|tenure-resource|label-pod|client-go-metric-alias|direct|once|skip-if-held|rerun)(=(|true|True|TRUE|false|False|FALSE))?$') ?
           f.split('=')[0].replace('--no-', '--') + '=' + string(f.startsWith('--no-') == f.matches('=[fF]')) : f.findAll(r'\S+').join('='))
     name: flags
   - expression: |-
@@ -2048,7 +2048,7 @@ spec:
       variables.guarded.filter(c, c.?envFrom.orValue([]).size() == 0).map(c, {'name': string(c.name), 'line': ' ' + (
         string(((variables.lease.contains(',') && !variables.notes[?('tenure.dev/exec-flags.' + c.name)].orValue(variables.notes[?'tenure.dev/exec-flags'].orValue('')).findAll(r'\S+').join(' ').matches(r'(^|\s)(--lease([=\s]|$)|-l)|(^| )--(lock|shards)[= ]') ? ['--lease', string(variables.lease)] : []) + variables.notes[?('tenure.dev/exec-flags.' + c.name)].orValue(variables.notes[?'tenure.dev/exec-flags'].orValue('')).findAll(r'\S+')).join(' ')).findAll(r'(--(lease|namespace|group|preset|slots|lock-rate|rebalance-delay|generation-offset|ride-out|stop-budget|lease-duration|renew-deadline|renew-interval|min-renew-interval|drift-allowance|absent-lease|min-generation|max-foreign-duration|step-aside-after|pod-name|pod-uid|kubeconfig|context|embedded-port|embedded-versions|instance|status-socket|control-socket|control-socket-mode|control-socket-group|status-port|probe-port|readiness-policy|host-network|drain-timeout|hand-over-timeout|reader-grace|log-format|log-level|color|config|lock|shards|run-id|timeout|fence|timeout-code|on-uncertain|kill-margin|hold-at-least|probe-state|socket|on-acquire|signal-scope|stop-signal|reload-signal|leftover-timeout)|-[Elnt])\s+-?[^-\s]\S*|\S+').map(f,
           f.matches(r'^-[Elnt]') ? '--' + {"E":"timeout-code","l":"lease","n":"namespace","t":"timeout"}[f.substring(1, 2)] + '=' + f.substring(2).trim() :
-          f.matches(r'^--(no-)?(embedded|foreign-contenders|watch|status-tcp|probe|allow-host-network-tcp|events|tenure-resource|label-pod|client-go-metric-alias|direct|once|skip-if-held|rerun)(=(|true|True|TRUE|false|False|FALSE))?$') ?
+          f.matches(r'^--(no-)?(embedded|busy-until-proof|foreign-contenders|take-turns|watch|status-tcp|probe|allow-host-network-tcp|events|tenure-resource|label-pod|client-go-metric-alias|direct|once|skip-if-held|rerun)(=(|true|True|TRUE|false|False|FALSE))?$') ?
             f.split('=')[0].replace('--no-', '--') + '=' + string(f.startsWith('--no-') == f.matches('=[fF]')) : f.findAll(r'\S+').join('=')) +
         c.?env.orValue([]).map(e, string(e.name))).join(' ') + ' '}).filter(c, !c.line.matches(r' \$\('))
     name: commands
@@ -2294,7 +2294,7 @@ spec:
   - expression: |-
       string(variables.pod.?metadata.annotations[?'tenure.dev/flags'].orValue('')).findAll(r'(--(lease|namespace|group|preset|slots|lock-rate|rebalance-delay|generation-offset|ride-out|stop-budget|lease-duration|renew-deadline|renew-interval|min-renew-interval|drift-allowance|absent-lease|min-generation|max-foreign-duration|step-aside-after|pod-name|pod-uid|kubeconfig|context|embedded-port|embedded-versions|instance|status-socket|control-socket|control-socket-mode|control-socket-group|status-port|probe-port|readiness-policy|host-network|drain-timeout|hand-over-timeout|reader-grace|log-format|log-level|color|config|lock|shards|run-id|timeout|fence|timeout-code|on-uncertain|kill-margin|hold-at-least|probe-state|socket|on-acquire|signal-scope|stop-signal|reload-signal|leftover-timeout)|-[Elnt])\s+-?[^-\s]\S*|\S+').map(f,
         f.matches(r'^-[Elnt]') ? '--' + {"E":"timeout-code","l":"lease","n":"namespace","t":"timeout"}[f.substring(1, 2)] + '=' + f.substring(2).trim() :
-        f.matches(r'^--(no-)?(embedded|foreign-contenders|watch|status-tcp|probe|allow-host-network-tcp|events|tenure-resource|label-pod|client-go-metric-alias|direct|once|skip-if-held|rerun)(=(|true|True|TRUE|false|False|FALSE))?$') ?
+        f.matches(r'^--(no-)?(embedded|busy-until-proof|foreign-contenders|take-turns|watch|status-tcp|probe|allow-host-network-tcp|events|tenure-resource|label-pod|client-go-metric-alias|direct|once|skip-if-held|rerun)(=(|true|True|TRUE|false|False|FALSE))?$') ?
           f.split('=')[0].replace('--no-', '--') + '=' + string(f.startsWith('--no-') == f.matches('=[fF]')) : f.findAll(r'\S+').join('='))
     name: flags
   - expression: string(variables.lease).findAll('[^,]+')
@@ -2310,7 +2310,7 @@ spec:
         'given': dyn(
           string(((variables.lease.contains(',') && !variables.notes[?('tenure.dev/exec-flags.' + c.name)].orValue(variables.notes[?'tenure.dev/exec-flags'].orValue('')).findAll(r'\S+').join(' ').matches(r'(^|\s)(--lease([=\s]|$)|-l)|(^| )--(lock|shards)[= ]') ? ['--lease', string(variables.lease)] : []) + variables.notes[?('tenure.dev/exec-flags.' + c.name)].orValue(variables.notes[?'tenure.dev/exec-flags'].orValue('')).findAll(r'\S+')).join(' ')).findAll(r'(--(lease|namespace|group|preset|slots|lock-rate|rebalance-delay|generation-offset|ride-out|stop-budget|lease-duration|renew-deadline|renew-interval|min-renew-interval|drift-allowance|absent-lease|min-generation|max-foreign-duration|step-aside-after|pod-name|pod-uid|kubeconfig|context|embedded-port|embedded-versions|instance|status-socket|control-socket|control-socket-mode|control-socket-group|status-port|probe-port|readiness-policy|host-network|drain-timeout|hand-over-timeout|reader-grace|log-format|log-level|color|config|lock|shards|run-id|timeout|fence|timeout-code|on-uncertain|kill-margin|hold-at-least|probe-state|socket|on-acquire|signal-scope|stop-signal|reload-signal|leftover-timeout)|-[Elnt])\s+-?[^-\s]\S*|\S+').map(f,
             f.matches(r'^-[Elnt]') ? '--' + {"E":"timeout-code","l":"lease","n":"namespace","t":"timeout"}[f.substring(1, 2)] + '=' + f.substring(2).trim() :
-            f.matches(r'^--(no-)?(embedded|foreign-contenders|watch|status-tcp|probe|allow-host-network-tcp|events|tenure-resource|label-pod|client-go-metric-alias|direct|once|skip-if-held|rerun)(=(|true|True|TRUE|false|False|FALSE))?$') ?
+            f.matches(r'^--(no-)?(embedded|busy-until-proof|foreign-contenders|take-turns|watch|status-tcp|probe|allow-host-network-tcp|events|tenure-resource|label-pod|client-go-metric-alias|direct|once|skip-if-held|rerun)(=(|true|True|TRUE|false|False|FALSE))?$') ?
               f.split('=')[0].replace('--no-', '--') + '=' + string(f.startsWith('--no-') == f.matches('=[fF]')) : f.findAll(r'\S+').join('='))),
         'facts': dyn(['exec'])})
     name: commands
@@ -2331,34 +2331,35 @@ spec:
                 stop.replace('SIG', '') == reload.replace('SIG', ''))) ? ['signal-twice'] : [])).join(' ') + ' ')})[0])
     name: described
   - expression: "[\n  {\"flags\": dyn([\"--lease\",\"--namespace\",\"--group\",\"--preset\",\"--embedded\"\
-      ,\"--slots\",\"--lock-rate\",\"--rebalance-delay\",\"--generation-offset\",\"--ride-out\",\"--stop-budget\"\
-      ,\"--lease-duration\",\"--renew-deadline\",\"--renew-interval\",\"--min-renew-interval\",\"--drift-allowance\"\
-      ,\"--foreign-contenders\",\"--absent-lease\",\"--min-generation\",\"--max-foreign-duration\",\"\
-      --step-aside-after\",\"--pod-name\",\"--pod-uid\",\"--kubeconfig\",\"--context\",\"--watch\",\"\
-      --embedded-port\",\"--embedded-versions\",\"--instance\",\"--status-socket\",\"--control-socket\"\
-      ,\"--control-socket-mode\",\"--control-socket-group\",\"--status-tcp\",\"--status-port\",\"--probe\"\
-      ,\"--probe-port\",\"--readiness-policy\",\"--host-network\",\"--allow-host-network-tcp\",\"--drain-timeout\"\
-      ,\"--hand-over-timeout\",\"--reader-grace\",\"--events\",\"--tenure-resource\",\"--label-pod\",\"\
-      --log-format\",\"--log-level\",\"--color\",\"--client-go-metric-alias\",\"--config\"]), \"message\"\
-      : dyn(\"unknown flag. `tenure help run` lists the flags\"), \"others\": dyn(true), \"with\": dyn([\"\
-      ^run \"])},\n  {\"flags\": dyn([\"--lease\",\"--lock\",\"--shards\",\"--direct\",\"--once\",\"--run-id\"\
-      ,\"--timeout\",\"--skip-if-held\",\"--fence\",\"--timeout-code\",\"--on-uncertain\",\"--kill-margin\"\
+      ,\"--slots\",\"--lock-rate\",\"--rebalance-delay\",\"--generation-offset\",\"--busy-until-proof\"\
+      ,\"--ride-out\",\"--stop-budget\",\"--lease-duration\",\"--renew-deadline\",\"--renew-interval\"\
+      ,\"--min-renew-interval\",\"--drift-allowance\",\"--foreign-contenders\",\"--absent-lease\",\"--min-generation\"\
+      ,\"--max-foreign-duration\",\"--step-aside-after\",\"--take-turns\",\"--pod-name\",\"--pod-uid\"\
+      ,\"--kubeconfig\",\"--context\",\"--watch\",\"--embedded-port\",\"--embedded-versions\",\"--instance\"\
+      ,\"--status-socket\",\"--control-socket\",\"--control-socket-mode\",\"--control-socket-group\",\"\
+      --status-tcp\",\"--status-port\",\"--probe\",\"--probe-port\",\"--readiness-policy\",\"--host-network\"\
+      ,\"--allow-host-network-tcp\",\"--drain-timeout\",\"--hand-over-timeout\",\"--reader-grace\",\"\
+      --events\",\"--tenure-resource\",\"--label-pod\",\"--log-format\",\"--log-level\",\"--color\",\"\
+      --client-go-metric-alias\",\"--config\"]), \"message\": dyn(\"unknown flag. `tenure help run` lists\
+      \ the flags\"), \"others\": dyn(true), \"with\": dyn([\"^run \"])},\n  {\"flags\": dyn([\"--lease\"\
+      ,\"--lock\",\"--shards\",\"--direct\",\"--once\",\"--run-id\",\"--timeout\",\"--skip-if-held\",\"\
+      --fence\",\"--timeout-code\",\"--on-uncertain\",\"--kill-margin\",\"--rerun\",\"--hold-at-least\"\
+      ,\"--probe-state\",\"--control-socket\",\"--status-socket\",\"--socket\",\"--instance\",\"--on-acquire\"\
+      ,\"--signal-scope\",\"--stop-signal\",\"--reload-signal\",\"--leftover-timeout\",\"--namespace\"\
+      ,\"--group\",\"--preset\",\"--embedded\",\"--slots\",\"--lock-rate\",\"--rebalance-delay\",\"--generation-offset\"\
+      ,\"--busy-until-proof\",\"--ride-out\",\"--stop-budget\",\"--lease-duration\",\"--renew-deadline\"\
+      ,\"--renew-interval\",\"--min-renew-interval\",\"--drift-allowance\",\"--foreign-contenders\",\"\
+      --absent-lease\",\"--min-generation\",\"--max-foreign-duration\",\"--step-aside-after\",\"--take-turns\"\
+      ,\"--pod-name\",\"--pod-uid\",\"--kubeconfig\",\"--context\",\"--watch\",\"--embedded-port\",\"\
+      --embedded-versions\",\"--control-socket-mode\",\"--control-socket-group\",\"--status-tcp\",\"--status-port\"\
+      ,\"--probe\",\"--probe-port\",\"--readiness-policy\",\"--host-network\",\"--allow-host-network-tcp\"\
+      ,\"--drain-timeout\",\"--hand-over-timeout\",\"--reader-grace\",\"--events\",\"--tenure-resource\"\
+      ,\"--label-pod\",\"--log-format\",\"--log-level\",\"--color\",\"--client-go-metric-alias\",\"--config\"\
+      ]), \"message\": dyn(\"unknown flag. `tenure help exec` lists the flags\"), \"others\": dyn(true)},\n\
+      \  {\"flags\": dyn([\"--lease\",\"--lock\",\"--shards\",\"--direct\",\"--once\",\"--run-id\",\"\
+      --timeout\",\"--skip-if-held\",\"--fence\",\"--timeout-code\",\"--on-uncertain\",\"--kill-margin\"\
       ,\"--rerun\",\"--hold-at-least\",\"--probe-state\",\"--control-socket\",\"--status-socket\",\"--socket\"\
       ,\"--instance\",\"--on-acquire\",\"--signal-scope\",\"--stop-signal\",\"--reload-signal\",\"--leftover-timeout\"\
-      ,\"--namespace\",\"--group\",\"--preset\",\"--embedded\",\"--slots\",\"--lock-rate\",\"--rebalance-delay\"\
-      ,\"--generation-offset\",\"--ride-out\",\"--stop-budget\",\"--lease-duration\",\"--renew-deadline\"\
-      ,\"--renew-interval\",\"--min-renew-interval\",\"--drift-allowance\",\"--foreign-contenders\",\"\
-      --absent-lease\",\"--min-generation\",\"--max-foreign-duration\",\"--step-aside-after\",\"--pod-name\"\
-      ,\"--pod-uid\",\"--kubeconfig\",\"--context\",\"--watch\",\"--embedded-port\",\"--embedded-versions\"\
-      ,\"--control-socket-mode\",\"--control-socket-group\",\"--status-tcp\",\"--status-port\",\"--probe\"\
-      ,\"--probe-port\",\"--readiness-policy\",\"--host-network\",\"--allow-host-network-tcp\",\"--drain-timeout\"\
-      ,\"--hand-over-timeout\",\"--reader-grace\",\"--events\",\"--tenure-resource\",\"--label-pod\",\"\
-      --log-format\",\"--log-level\",\"--color\",\"--client-go-metric-alias\",\"--config\"]), \"message\"\
-      : dyn(\"unknown flag. `tenure help exec` lists the flags\"), \"others\": dyn(true)},\n  {\"flags\"\
-      : dyn([\"--lease\",\"--lock\",\"--shards\",\"--direct\",\"--once\",\"--run-id\",\"--timeout\",\"\
-      --skip-if-held\",\"--fence\",\"--timeout-code\",\"--on-uncertain\",\"--kill-margin\",\"--rerun\"\
-      ,\"--hold-at-least\",\"--probe-state\",\"--control-socket\",\"--status-socket\",\"--socket\",\"\
-      --instance\",\"--on-acquire\",\"--signal-scope\",\"--stop-signal\",\"--reload-signal\",\"--leftover-timeout\"\
       ]), \"message\": dyn(\"only --direct takes a flag of the sidecar. Move it to the sidecar's flags\"\
       ), \"others\": dyn(true), \"unless\": dyn(\" --direct=[^f]\"), \"with\": dyn([\"^exec \"])},\n \
       \ {\"flags\": dyn([\"--lease\",\"--namespace\",\"--group\",\"--pod-name\",\"--pod-uid\",\"--kubeconfig\"\
@@ -2366,13 +2367,13 @@ spec:
       --control-socket-group\",\"--config\",\"--lock\",\"--run-id\",\"--probe-state\",\"--socket\",\"\
       --on-acquire\"]), \"message\": dyn(\"expected a value\"), \"valid\": dyn(\"^(.+)$\")},\n  {\"flags\"\
       : dyn([\"--preset\"]), \"message\": dyn(\"expected fast or default or patient\"), \"valid\": dyn(\"\
-      ^(fast|default|patient)$\")},\n  {\"flags\": dyn([\"--embedded\",\"--foreign-contenders\",\"--watch\"\
-      ,\"--status-tcp\",\"--probe\",\"--allow-host-network-tcp\",\"--events\",\"--tenure-resource\",\"\
-      --label-pod\",\"--client-go-metric-alias\",\"--direct\",\"--once\",\"--skip-if-held\",\"--rerun\"\
-      ]), \"message\": dyn(\"expected true or false\"), \"valid\": dyn(\"^(true|false)$\")},\n  {\"flags\"\
-      : dyn([\"--slots\",\"--lock-rate\",\"--generation-offset\",\"--min-generation\",\"--shards\",\"\
-      --timeout-code\"]), \"message\": dyn(\"expected a whole number\"), \"valid\": dyn(\"^([0-9]+)$\"\
-      )},\n  {\"flags\": dyn([\"--rebalance-delay\",\"--ride-out\",\"--stop-budget\",\"--lease-duration\"\
+      ^(fast|default|patient)$\")},\n  {\"flags\": dyn([\"--embedded\",\"--busy-until-proof\",\"--foreign-contenders\"\
+      ,\"--take-turns\",\"--watch\",\"--status-tcp\",\"--probe\",\"--allow-host-network-tcp\",\"--events\"\
+      ,\"--tenure-resource\",\"--label-pod\",\"--client-go-metric-alias\",\"--direct\",\"--once\",\"--skip-if-held\"\
+      ,\"--rerun\"]), \"message\": dyn(\"expected true or false\"), \"valid\": dyn(\"^(true|false)$\"\
+      )},\n  {\"flags\": dyn([\"--slots\",\"--lock-rate\",\"--generation-offset\",\"--min-generation\"\
+      ,\"--shards\",\"--timeout-code\"]), \"message\": dyn(\"expected a whole number\"), \"valid\": dyn(\"\
+      ^([0-9]+)$\")},\n  {\"flags\": dyn([\"--rebalance-delay\",\"--ride-out\",\"--stop-budget\",\"--lease-duration\"\
       ,\"--renew-deadline\",\"--renew-interval\",\"--min-renew-interval\",\"--max-foreign-duration\",\"\
       --drain-timeout\",\"--hand-over-timeout\",\"--timeout\",\"--kill-margin\",\"--hold-at-least\",\"\
       --leftover-timeout\"]), \"message\": dyn(\"expected a duration such as 15s or 1m30s\"), \"valid\"\
@@ -2607,7 +2608,7 @@ spec:
   - expression: |-
       string(variables.pod.?metadata.annotations[?'tenure.dev/flags'].orValue('')).findAll(r'(--(lease|namespace|group|preset|slots|lock-rate|rebalance-delay|generation-offset|ride-out|stop-budget|lease-duration|renew-deadline|renew-interval|min-renew-interval|drift-allowance|absent-lease|min-generation|max-foreign-duration|step-aside-after|pod-name|pod-uid|kubeconfig|context|embedded-port|embedded-versions|instance|status-socket|control-socket|control-socket-mode|control-socket-group|status-port|probe-port|readiness-policy|host-network|drain-timeout|hand-over-timeout|reader-grace|log-format|log-level|color|config|lock|shards|run-id|timeout|fence|timeout-code|on-uncertain|kill-margin|hold-at-least|probe-state|socket|on-acquire|signal-scope|stop-signal|reload-signal|leftover-timeout)|-[Elnt])\s+-?[^-\s]\S*|\S+').map(f,
         f.matches(r'^-[Elnt]') ? '--' + {"E":"timeout-code","l":"lease","n":"namespace","t":"timeout"}[f.substring(1, 2)] + '=' + f.substring(2).trim() :
-        f.matches(r'^--(no-)?(embedded|foreign-contenders|watch|status-tcp|probe|allow-host-network-tcp|events|tenure-resource|label-pod|client-go-metric-alias|direct|once|skip-if-held|rerun)(=(|true|True|TRUE|false|False|FALSE))?$') ?
+        f.matches(r'^--(no-)?(embedded|busy-until-proof|foreign-contenders|take-turns|watch|status-tcp|probe|allow-host-network-tcp|events|tenure-resource|label-pod|client-go-metric-alias|direct|once|skip-if-held|rerun)(=(|true|True|TRUE|false|False|FALSE))?$') ?
           f.split('=')[0].replace('--no-', '--') + '=' + string(f.startsWith('--no-') == f.matches('=[fF]')) : f.findAll(r'\S+').join('='))
     name: flags
   - expression: '[[string(request.namespace)] + variables.flags.filter(f, f.matches(''^--namespace=[a-z0-9][-a-z0-9]*$'')).map(f,
@@ -3070,7 +3071,7 @@ spec:
   - expression: |-
       string(variables.pod.?metadata.annotations[?'tenure.dev/flags'].orValue('')).findAll(r'(--(lease|namespace|group|preset|slots|lock-rate|rebalance-delay|generation-offset|ride-out|stop-budget|lease-duration|renew-deadline|renew-interval|min-renew-interval|drift-allowance|absent-lease|min-generation|max-foreign-duration|step-aside-after|pod-name|pod-uid|kubeconfig|context|embedded-port|embedded-versions|instance|status-socket|control-socket|control-socket-mode|control-socket-group|status-port|probe-port|readiness-policy|host-network|drain-timeout|hand-over-timeout|reader-grace|log-format|log-level|color|config|lock|shards|run-id|timeout|fence|timeout-code|on-uncertain|kill-margin|hold-at-least|probe-state|socket|on-acquire|signal-scope|stop-signal|reload-signal|leftover-timeout)|-[Elnt])\s+-?[^-\s]\S*|\S+').map(f,
         f.matches(r'^-[Elnt]') ? '--' + {"E":"timeout-code","l":"lease","n":"namespace","t":"timeout"}[f.substring(1, 2)] + '=' + f.substring(2).trim() :
-        f.matches(r'^--(no-)?(embedded|foreign-contenders|watch|status-tcp|probe|allow-host-network-tcp|events|tenure-resource|label-pod|client-go-metric-alias|direct|once|skip-if-held|rerun)(=(|true|True|TRUE|false|False|FALSE))?$') ?
+        f.matches(r'^--(no-)?(embedded|busy-until-proof|foreign-contenders|take-turns|watch|status-tcp|probe|allow-host-network-tcp|events|tenure-resource|label-pod|client-go-metric-alias|direct|once|skip-if-held|rerun)(=(|true|True|TRUE|false|False|FALSE))?$') ?
           f.split('=')[0].replace('--no-', '--') + '=' + string(f.startsWith('--no-') == f.matches('=[fF]')) : f.findAll(r'\S+').join('='))
     name: flags
   - expression: '[[string(request.namespace)] + variables.flags.filter(f, f.matches(''^--namespace=[a-z0-9][-a-z0-9]*$'')).map(f,
