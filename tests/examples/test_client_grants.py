@@ -105,6 +105,12 @@ def test_releasing_frees_the_lease_for_a_waiting_pod(pods):
     assert int(waiting.hear().split()[2]) > generation
 
 
+def test_with_take_turns_leaving_frees_the_lease_for_a_waiting_pod(pods):
+    working, waiting = pods("--take-turns", **PATIENT)
+    assert working.say("leave") == "left"
+    assert waiting.hear().startswith("began job")
+
+
 def test_a_killed_program_frees_the_lease_for_a_waiting_pod(pods, language):
     # Outside its loop, the shell client cannot tell a kill from the end of the script.
     working, waiting = pods(mode="loop" if language == "shell" else "block", **PATIENT)

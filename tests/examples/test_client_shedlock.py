@@ -36,10 +36,10 @@ def class_path(tmp_path_factory):
 def scheduler(class_path, tmp_path, started):
     """Starts shedlock/Tasks.java: scheduler(sidecar or control socket, ["hold" or "fast"])."""
 
-    def start(pod, *options):
+    def start(pod, *options, **environment):
         socket = str(getattr(pod, "control_socket", pod))
         command = ["java", "-XX:TieredStopAtLevel=1", "-cp", class_path, "Tasks", socket, *options]
-        started.append(made := Writer(command, tmp_path))
+        started.append(made := Writer(command, tmp_path, environment))
         return made
 
     return start
@@ -253,9 +253,11 @@ def test_an_extension_can_shorten_lock_at_least_for(two):
     run_soon(second)
 
 
-def test_with_fast_failover_a_dead_pod_does_not_keep_its_lock(member, scheduler, dev):
+@pytest.mark.parametrize("by_variable", [False, True])
+def test_with_fast_failover_a_dead_pod_does_not_keep_its_lock(member, scheduler, dev, by_variable):
     pod = member("one", times=FAST)
-    first, second = scheduler(pod, "fast"), scheduler(member("two", times=FAST), "fast")
+    first = scheduler(pod, TENURE_FAST_FAILOVER="true") if by_variable else scheduler(pod, "fast")
+    second = scheduler(member("two", times=FAST), "fast")
     run_despite_load(first)
     lose(first, pod, dev, "killed sidecar")
     run_despite_load(second)

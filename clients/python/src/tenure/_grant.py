@@ -24,6 +24,7 @@ from . import (
     REOPEN_AFTER,
     Claim,
     NotHeld,
+    SetupError,
     _log_wait,
     _message,
     _now,
@@ -88,6 +89,16 @@ def unlock_message(query: str) -> tuple[bytes, float]:
     return _message("POST", f"/v1/unlock{query}"), _now() + 2 * ANSWER_WITHIN
 
 
+def _is_switched_on(variable: str) -> bool:
+    """Accepts the same values as the sidecar."""
+    value = os.environ.get(variable, "")
+    if value in ("true", "True", "TRUE", "1"):
+        return True
+    if value in ("false", "False", "FALSE", "0", ""):
+        return False
+    raise SetupError(f"{variable} is {value!r}: set it to true or false")
+
+
 class Grant(_Source):
     """A connection that requests a grant and then holds it. Closing it unlocks."""
 
@@ -102,6 +113,7 @@ class Grant(_Source):
         self._address = address
         self._query = ""  # until it is granted
         self._creator = os.getpid()
+        self.kept_by_children = _is_switched_on("TENURE_FORK_KEEPS_GRANT")
         self.group = ""  # unless it is a lease's
         self.claim = Claim()  # of the response that granted it
         self.connection = _socket_for(address)
@@ -298,7 +310,8 @@ def _after_fork() -> None:
     """With a copy of a connection, a child would hide its parent's death from the sidecar."""
     for grants in _open_grants.values():
         for grant in list(grants):
-            grant.close()
+            if not (grant.kept_by_children and grant._query):
+                grant.close()
     _open_grants.clear()
     _logged.reset()
 

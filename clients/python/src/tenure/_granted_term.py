@@ -184,6 +184,12 @@ class GrantedTerm(Term):
                 claim = grant._ask()
             time.sleep(grant.pause_after_end)
 
+    def _follow_creator(self, is_parent: bool) -> None:
+        if self._grant.kept_by_children:
+            self._follow()
+        else:
+            super()._follow_creator(is_parent)
+
     def _outlive_creator(self) -> None:
         with self._lock:
             self._end("the parent process has ended or is frozen")
@@ -204,14 +210,15 @@ class GrantedTerm(Term):
 
 
 class _LeaseTerm(GrantedTerm):
-    """A term of held(). A forked child queries the pod's lease, not its parent's grant."""
+    """A term of held(). A forked child that does not keep the grant queries the pod's lease."""
 
     def __init__(self, reader: Reader, grant: Grant, stop: threading.Event | None) -> None:
         self._lease_reader = reader
         super().__init__(grant, stop)
 
     def _after_fork(self) -> None:
-        self._reader = self._lease_reader
+        if not self._grant.kept_by_children:
+            self._reader = self._lease_reader
         super()._after_fork()
 
     def _outlive_creator(self) -> None:

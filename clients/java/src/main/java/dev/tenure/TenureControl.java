@@ -73,6 +73,7 @@ public final class TenureControl {
   public <E extends Exception> boolean once(String runId, RunOptions options, Work<E> work)
       throws E, NotHeld, InterruptedException {
     Objects.requireNonNull(work, "work");
+    boolean recordInterrupted = EnvironmentSwitch.isOn("TENURE_RECORD_INTERRUPTED");
     GrantRequest.Result acquired = acquireRun(runId, Objects.requireNonNull(options, "options"));
     String key = Objects.requireNonNullElse(options.key, "");
     if (acquired.grant() == null) {
@@ -82,7 +83,7 @@ public final class TenureControl {
     }
     try (Term term = new Term(acquired.grant(), acquired.claim(), Term.Use.RUN, runId, key)) {
       work.run(term);
-      checkFinished(term);
+      checkFinished(term, recordInterrupted);
     } catch (Throwable failure) {
       acquired.grant().recordFailure();
       throw failure;
@@ -119,16 +120,17 @@ public final class TenureControl {
   }
 
   /** Work that returns after it was told to stop may be half done. */
-  private static void checkFinished(Term term) throws NotHeld {
+  private static void checkFinished(Term term, boolean recordInterrupted) throws NotHeld {
     if (term.isCompleted()) {
       return;
     }
     if (term.ended().isDone()) {
       throw new NotHeld("the term ended during the run: " + term.ended().join());
     }
-    if (Thread.currentThread().isInterrupted()) {
+    if (!recordInterrupted && Thread.currentThread().isInterrupted()) {
       throw new NotHeld(
-          "the thread was interrupted during the run; call complete() if the work has finished");
+          "the thread was interrupted during the run; call complete() if the work has finished"
+              + ", or set TENURE_RECORD_INTERRUPTED=true");
     }
   }
 

@@ -1,6 +1,7 @@
 package dev.tenure.shedlock;
 
 import dev.tenure.Busy;
+import dev.tenure.EnvironmentSwitch;
 import dev.tenure.HeldLock;
 import dev.tenure.NotHeld;
 import dev.tenure.SetupException;
@@ -29,7 +30,10 @@ public final class TenureLockProvider implements ExtensibleLockProvider {
 
   /** @param controlSocket a path; "": TENURE_CONTROL_SOCKET, else the default path. */
   public TenureLockProvider(String controlSocket) {
-    this(new TenureControl("", controlSocket), false, false);
+    this(
+        new TenureControl("", controlSocket),
+        false,
+        EnvironmentSwitch.isOn("TENURE_FAST_FAILOVER"));
   }
 
   private TenureLockProvider(
@@ -47,6 +51,7 @@ public final class TenureLockProvider implements ExtensibleLockProvider {
   /**
    * A provider whose locks stay busy for only one lease duration after a freeze, an outage or the
    * death of a pod. Tasks can then overlap within lockAtMostFor, so they should use a fence.
+   * TENURE_FAST_FAILOVER=true selects this for every provider.
    */
   public TenureLockProvider fastFailover() {
     return new TenureLockProvider(control, holdWhileRunning, true);

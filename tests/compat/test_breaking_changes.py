@@ -1,0 +1,199 @@
+"""Programs of 20951ecf get their result back, at most with a setting outside the program."""
+
+import json
+
+import pytest
+from tests.harness import releases
+from tests.harness.guarded_writers import Writer, call, need
+from tests.harness.sidecar import Sidecar
+from tests.harness.waiting import eventually
+
+pytestmark = pytest.mark.thorough
+
+OLD, PREVIOUS, CURRENT = "20951ecf", "34f421ad", "current"
+PATIENCE = 90
+SHORT = "--lease-duration=8s", "--renew-deadline=6s", "--renew-interval=1s"
+LAPSE = 9  # seconds after which a grant has lapsed with these timings
+
+LOOP = """
+while True:
+    with tenure.held():
+        print("turn")
+        time.sleep(0.2)
+    time.sleep(2)
+"""
+# The language, the program, and how many turns each pod must get.
+TURNS = {
+    "loop": ("python", LOOP, 2),
+    "each_term": ("python", "tenure.each_term('job', lambda term: print('turn'))", 2),
+    "timeout": ("python", "with tenure.held(timeout=60): print('turn')", 1),
+    "script": ("shell", "tenure_held job || exit; echo turn; tenure_leave", 1),
+}
+TRY = """
+try:
+    with tenure.lock("refresh", timeout=0):
+        print("refreshing")
+except tenure.Busy as busy:
+    print("skipped for", busy.holder.partition("_")[0])
+"""
+DAEMON = """
+with tenure.{block} as grant:
+    if os.fork():
+        os._exit(0)
+    if os.fork() == 0:
+        sys.exit()  # leaves only its own copy
+    os.wait()
+    input("began\\n")
+    print(grant.generation() > 0)
+input()
+"""
+INTERRUPTED = """
+public class Job {
+  public static void main(String[] arguments) throws Exception {
+    try {
+      boolean ran = dev.tenure.Tenure.once("day:1", term -> Thread.currentThread().interrupt());
+      System.out.println("ran " + ran + ", interrupted " + Thread.interrupted());
+    } catch (dev.tenure.NotHeld | dev.tenure.SetupException error) {
+      System.out.println(error);
+    }
+  }
+}
+"""
+
+
+def clients_of(release):
+    with releases.skipped_without_history():
+        tree = releases.ROOT if release == CURRENT else releases.build(release, "source")
+    return tree / "clients"
+
+
+def sockets_of(pod):
+    return {"TENURE_SOCKET": pod.status_socket, "TENURE_CONTROL_SOCKET": pod.control_socket}
+
+
+@pytest.fixture
+def program(rig):
+    def start(pod, text, release=CURRENT, language="python", **variables):
+        clients = clients_of(release)
+        command = ["/usr/bin/python3", "-uc", f"import os, sys, time, tenure\n{text}"]
+        if language == "shell":
+            command = ["sh", "-c", f". {clients}/shell/tenure.sh; {text}"]
+        variables |= {"PYTHONPATH": str(clients / "python/src"), **sockets_of(pod)}
+        made = Writer(command, rig.folder, variables)
+        rig.callback(made.stop)
+        return made
+
+    return start
+
+
+@pytest.mark.parametrize("release", [OLD, CURRENT])
+@pytest.mark.parametrize("name", TURNS)
+def test_with_take_turns_every_pod_gets_the_lease(rig, program, name, release):
+    config = rig.folder / "config.yaml"
+    config.write_text("apiVersion: tenure.dev/v1alpha1\nkind: SidecarConfig\ntakeTurns: true\n")
+    # With this delay, only a release can move the lease within the test.
+    common = [*rig.access, "--absent-lease=take", "--step-aside-after=1h"]
+    language, text, turns = TURNS[name]
+    programs = []
+    for way, flags, variables in (
+        ("flag", ["--take-turns"], {}),
+        ("variable", [], {"TENURE_TAKE_TURNS": "true"}),
+        ("file", ["--config", config], {}),
+    ):
+        pod = Sidecar(rig.folder, way, [*common, *flags], variables, times=())
+        rig.callback(pod.stop)
+        pod.wait_for("standby" if programs else "held")
+        programs.append(program(pod, text, release, language))
+        assert "not a setting" not in pod.stderr
+    for one in programs:
+        assert [one.hear(PATIENCE) for _ in range(turns)] == ["turn"] * turns
+
+
+def test_without_take_turns_the_pod_that_waits_names_it(rig, program):
+    holder = rig.holder("--step-aside-after=1h")
+    assert program(holder, LOOP).hear() == "turn"
+    standby = rig.sidecar()
+    waiting = program(standby, LOOP)
+    eventually(lambda: "--take-turns" in standby.stderr, 60 + PATIENCE, pause=1)
+    (line,) = (json.loads(one) for one in standby.stderr.splitlines() if "--take-turns" in one)
+    assert (line["lease"], line["holderIdentity"]) == ("job", holder.status()["identity"])
+    assert waiting.is_silent(0)
+    assert "--take-turns" not in holder.stderr
+
+
+def test_a_try_at_a_dead_holders_lock_has_the_result_of_its_release(rig, program):
+    # A proof takes the longer of two durations, so these members cannot finish one.
+    plain = rig.member("--lease-duration=600s")
+    restored = rig.member("--lease-duration=600s", "--busy-until-proof")
+    dead = rig.member(*SHORT)
+    assert program(dead, "with tenure.lock('refresh'): input('began\\n')").hear() == "began"
+    dead.kill()
+
+    def bound_http_try():
+        target = "http://localhost/v1/lock?key=refresh&bind=true"
+        words = "curl", "-s", "-XPOST", "--unix-socket", plain.control_socket, target
+        return json.loads(call(*words, folder=rig.folder))
+
+    eventually(lambda: "proofMs" in bound_http_try(), PATIENCE, pause=0.5)
+    later = [program(plain, TRY, release) for release in (PREVIOUS, CURRENT)]
+    skipping = [program(plain, TRY, OLD), program(restored, TRY)]
+    script = program(restored, "tenure_lock -t 0 refresh; echo $?", OLD, "shell")
+    assert [one.hear() for one in skipping] == [f"skipped for {dead.name}"] * 2
+    assert script.hear() == "1"
+    assert all(one.is_silent(0.5) for one in later)
+
+
+def test_tries_that_skip_do_not_keep_a_dead_holders_lock_busy(rig, program):
+    live, dead = rig.member(*SHORT), rig.member(*SHORT)
+    assert program(dead, "with tenure.lock('refresh'): input('began\\n')").hear() == "began"
+    dead.kill()
+    eventually(lambda: program(live, TRY, OLD).hear() == "refreshing", PATIENCE, pause=2)
+
+
+@pytest.mark.parametrize("block", ["lock('import')", "held()"])
+def test_with_fork_keeps_grant_a_child_outlives_its_parent(rig, program, block):
+    pod = rig.holder("--group=shop", *SHORT)
+    daemon = program(pod, DAEMON.format(block=block), TENURE_FORK_KEEPS_GRANT="true")
+    assert (daemon.hear(), daemon.wait()) == ("began", 0)
+    waiting = program(rig.sidecar("--group=shop", *SHORT), f"with tenure.{block}: print('next')")
+    assert waiting.is_silent(LAPSE)
+    assert daemon.say("write") == "True"
+    assert waiting.hear() == "next"
+
+
+@pytest.mark.parametrize("value", ["", "1"])
+def test_a_child_has_the_lock_until_its_living_parent_leaves(rig, program, value):
+    text = """
+with tenure.lock("import") as lock:
+    if os.fork() == 0:
+        print(lock.generation() > 0)
+        print(lock.ended.wait())
+        time.sleep(600)
+    input()
+"""
+    pod = rig.member()
+    parent = program(pod, text, TENURE_FORK_KEEPS_GRANT=value)
+    assert [parent.hear(), parent.say("leave")] == ["True", "True"]
+    assert program(pod, "with tenure.lock('import'): print('next')").hear() == "next"
+
+
+def test_a_bad_value_of_fork_keeps_grant_fails_the_call(rig, program):
+    text = "try: tenure.held().__enter__()\nexcept tenure.SetupError as error: print(error)"
+    said = program(rig.holder(), text, TENURE_FORK_KEEPS_GRANT="yes").hear()
+    assert said == "TENURE_FORK_KEEPS_GRANT is 'yes': set it to true or false"
+
+
+def test_with_record_interrupted_java_work_is_done_once(rig):
+    need("javac", "java", what="the client for java")
+    (rig.folder / "Job.java").write_text(INTERRUPTED)
+    sources = clients_of(CURRENT) / "java/src/main/java"
+    call("javac", "-sourcepath", sources, "-d", ".", "Job.java", folder=rig.folder)
+    sockets = sockets_of(rig.holder())
+    for value, expected in (
+        ("", "NotHeld: the thread was interrupted"),
+        ("yes", "SetupException: TENURE_RECORD_INTERRUPTED is 'yes'"),
+        ("true", "ran true, interrupted true"),
+        ("true", "ran false"),
+    ):
+        variables = {**sockets, "TENURE_RECORD_INTERRUPTED": value}
+        assert expected in call("java", "-cp", ".", "Job", folder=rig.folder, environment=variables)
