@@ -24,3 +24,10 @@ def test_a_failed_run_does_not_show_the_figures_of_an_earlier_one(figures):
     figures["note_outcomes"]({"test_a": "failed", "test_b": "passed"})
     assert "13.5 s" not in figures["table"]()
     assert "1 passed, 1 failed, 0 skipped; failed: `test_a`" in figures["table"]()
+
+
+def test_a_run_of_the_random_faults_rewrites_only_their_table(figures):
+    figures["note"](figures["ROUNDS_SHARDS"], tenure="a new result")
+    page = figures["PAGE"].read_text()
+    before, rounds = figures["rewritten"](page, ["rounds"]).split("<!-- rounds -->")
+    assert page.startswith(before) and "| a new result |" in rounds

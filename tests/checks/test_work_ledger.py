@@ -37,6 +37,12 @@ def test_a_freeze_excuses_only_its_pod_and_its_time(judge, read):
     assert judge["unexcused"](rows, [("a", 4, 6)]) == rows[1:]
 
 
+def test_the_summary_counts_excused_writes_too_and_excuses_only_one_second(judge, read):
+    rows = read("6.01 work 0 5 a", "7 work 0 5 a", "7.01 work 0 5 a")
+    summary = judge["stale_summary"](rows, [("a", 4, 6)])
+    assert summary == "stale writes: 3 in all, 1 not excused; freezes: 1"
+
+
 def test_a_lost_sidecar_excuses_only_a_tick_that_started(judge, read):
     rows = read("1 start 0 5 a", "2 end 0 5 a", "3 start 1 6 b", "4 start 2 7 c")
     assert judge["missed"](rows, range(4), held=[2, 3]) == [1, 3]
@@ -48,3 +54,4 @@ def test_a_start_after_a_completion_is_a_repeat_within_the_hold(judge, read):
         *("21 start 1 7 c", "22 start 1 8 d", "23 end 1 8 d", "35 start 1 9 e"),
     )
     assert judge["repeated"](rows, hold=10) == [0]
+    assert judge["repeated"](rows, hold=float("inf")) == [0, 1]

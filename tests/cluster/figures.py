@@ -1,8 +1,8 @@
 #!/usr/bin/python3
 """What the ring measured: a file for each row in build/dev/reports/cluster, and from
-there into the table of docs/benchmarks.md:
+there into the tables of docs/benchmarks.md:
 
-    tests/cluster/figures.py
+    tests/cluster/figures.py [measured] [rounds]    without a name, both tables
 """
 
 import json
@@ -10,12 +10,12 @@ import os
 import pathlib
 import re
 import shutil
+import sys
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 PAGE = ROOT / "docs/benchmarks.md"
 REPORTS = pathlib.Path(os.environ.get("TENURE_BUILD", ROOT / "build/dev"), "reports/cluster")
-HEAD = "| Scenario | Tenure | client-go elector |\n|---|---|---|\n"
-TABLE = re.compile(r"(<!-- measured -->\n).*?(<!-- end -->)", re.DOTALL)
+COLUMNS = {"tenure": ("Tenure", "no result"), "client_go": ("client-go elector", "–")}
 
 BROKEN = "The only holder cannot work: slowest takeover by a healthy pod"
 CUT_OFF = "The holder is cut off from the API server: failover time"
@@ -37,7 +37,7 @@ SHARDS_EXEC = "The same under `exec --shards`"
 KILLED_LEASE = "A container is killed: lease durations until its successor works, median / worst"
 KILLED_LOCK = "The same under a lock"
 KILLED_SHARDS = "The same with 8 shards"
-ROUNDS_TICKS = "Short-lived pods under a held-at-least lock go through random faults: ticks"
+ROUNDS_TICKS = "Short-lived pods under a held-at-least lock go through random faults"
 ROUNDS_SHARDS = "64 shards with one broken pod go through random faults"
 OUTCOMES = "Tests in this run"
 ROWS = (
@@ -46,6 +46,12 @@ ROWS = (
     SHARDS_CLIENT, SHARDS_EXEC, KILLED_LEASE, KILLED_LOCK, KILLED_SHARDS, ROUNDS_TICKS,
     ROUNDS_SHARDS, OUTCOMES,
 )  # fmt: skip
+ROUNDS = ROUNDS_TICKS, ROUNDS_SHARDS
+# The rows and columns of each table, by its marker in the page. Each table shows one run.
+TABLES = {
+    "measured": ([row for row in ROWS if row not in ROUNDS], list(COLUMNS)),
+    "rounds": ([*ROUNDS, OUTCOMES], ["tenure"]),
+}
 
 
 def billing_errors(nights, customers):
@@ -75,15 +81,24 @@ def note(row, **told):
     path.write_text(json.dumps({**known, **told}))
 
 
-def table():
-    lines = HEAD
-    for number, row in enumerate(ROWS):
-        path = REPORTS / f"{number}.json"
+def table(name="measured"):
+    rows, columns = TABLES[name]
+    lines = f"| Scenario | {' | '.join(COLUMNS[one][0] for one in columns)} |\n"
+    lines += "|---" * (1 + len(columns)) + "|\n"
+    for row in rows:
+        path = REPORTS / f"{ROWS.index(row)}.json"
         told = json.loads(path.read_text()) if path.exists() else {}
-        cells = row, told.get("tenure", "no result"), told.get("client_go", "–")
+        cells = row, *(told.get(one, COLUMNS[one][1]) for one in columns)
         lines += f"| {' | '.join(cells)} |\n"
     return lines
 
 
+def rewritten(page, names):
+    marked = rf"(<!-- ({'|'.join(names)}) -->\n).*?(<!-- end -->)"
+    return re.sub(marked, lambda m: m[1] + table(m[2]) + m[3], page, flags=re.DOTALL)
+
+
 if __name__ == "__main__":
-    PAGE.write_text(TABLE.sub(lambda m: m[1] + table() + m[2], PAGE.read_text()))
+    if not set(sys.argv[1:]) <= TABLES.keys():
+        sys.exit(__doc__)
+    PAGE.write_text(rewritten(PAGE.read_text(), sys.argv[1:] or TABLES))

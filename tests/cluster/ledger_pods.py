@@ -16,7 +16,7 @@ from pods import Pod, Shop
 from tests.harness.manifests import container, pod_template
 from tests.harness.process_tree import send_nowait
 from tests.harness.waiting import boot_now
-from work_ledger import WORK, Ledger
+from work_ledger import WORK, Freeze, Ledger
 
 LEASE_DURATION = 15  # seconds; the default
 PATIENCE = 300  # seconds
@@ -83,7 +83,7 @@ class Faults:
         seed = os.environ.get("TENURE_SEED") or str(random.randrange(1 << 32))
         print(f"TENURE_SEED={seed}")
         self.random = random.Random(seed)
-        self.freezes: list[tuple[str, float, float]] = []
+        self.freezes: list[Freeze] = []
         self._deck: list[str] = []
 
     def hit(self, pod: Pod) -> str:
@@ -113,7 +113,7 @@ class Faults:
             time.sleep(seconds)
         finally:
             pod.thaw()
-        self.freezes.append((pod.name, began, boot_now() + LEASE_DURATION))
+        self.freezes.append((pod.name, began, boot_now()))
 
     def _cut_off(self, pod: Pod, seconds: float) -> None:
         pod.cut_off()

@@ -3,6 +3,7 @@ is judged: no work is missed, repeated or overlapping, except as the manual allo
 
 # ruff: noqa: F811
 
+import math
 import time
 
 import figures
@@ -20,7 +21,7 @@ from pods import Pod, deployment
 from soak import ROUNDS
 from tests.harness.manifests import workload
 from tests.harness.waiting import boot_now, eventually
-from work_ledger import missed, overlaps, repeated, unexcused
+from work_ledger import both_counts, missed, overlaps, repeated, stale_summary, unexcused
 
 pytestmark = pytest.mark.thorough
 GROUP = {"group": "ledger"}
@@ -65,16 +66,18 @@ def test_short_lived_pods_do_each_tick_once_under_a_hold(namespaces, work):
             held.append(tick)
 
     rows = work.rows()
+    stale = overlaps(rows, one_lock=True)
     wrong = {
         "missed": missed(rows, ticks, held),
         "repeated": repeated(rows, HOLD),
-        "overlapping": unexcused(overlaps(rows, one_lock=True), faults.freezes),
+        "overlapping": unexcused(stale, faults.freezes),
     }
-    counts = ", ".join(f"{len(found)} {kind}" for kind, found in wrong.items())
-    skipped = len(missed(rows, ticks, [])) - len(wrong["missed"])
     figures.note(
         figures.ROUNDS_TICKS,
-        tenure=f"{counts} in {ROUNDS} rounds; skipped for a lost sidecar's hold: {skipped}",
+        tenure=f"{ROUNDS} rounds; "
+        f"missed ticks: {both_counts(missed(rows, ticks, []), wrong['missed'])}; "
+        f"repeated ticks: {both_counts(repeated(rows, math.inf), wrong['repeated'])}; "
+        f"{stale_summary(stale, faults.freezes)}",
     )
     assert not any(wrong.values()), wrong
 
@@ -104,12 +107,13 @@ def test_all_shards_are_worked_on_beside_a_broken_pod(namespaces, work):
         time.sleep(LEASE_DURATION)  # a lost sidecar's commands work on for up to this long
         heal()
 
-    stale = unexcused(overlaps(work.rows()), faults.freezes)
+    stale = overlaps(work.rows())
     figures.note(
         figures.ROUNDS_SHARDS,
-        tenure=f"{len(stale)} overlapping writes in {ROUNDS} rounds; all shards resumed after each",
+        tenure=f"{ROUNDS} rounds; all shards resumed after each; "
+        f"{stale_summary(stale, faults.freezes)}",
     )
-    assert stale == []
+    assert unexcused(stale, faults.freezes) == []
 
 
 def all_running(pod):

@@ -3,9 +3,12 @@ All pods share one kernel, so the order of its lines is the order of the events.
 
 import dataclasses
 import pathlib
-from collections.abc import Iterable, Sequence
+from collections.abc import Iterable, Sequence, Sized
 
 GRANT_TO_START = 5  # seconds at most; a hold counts from the grant
+# The manual allows a resumed command "milliseconds" until it is killed. This adds a wait for a CPU.
+RESUME_TO_KILL = 1  # seconds
+Freeze = tuple[str, float, float]  # the pod, and when it was frozen and resumed
 # Shell, so that 64 commands fit on a small machine. It works until the file finish-TICK exists.
 WORK = """
 say() {
@@ -77,13 +80,24 @@ def overlaps(rows: Iterable[Row], one_lock: bool = False) -> list[Row]:
     return found
 
 
-def unexcused(stale: Iterable[Row], freezes: Sequence[tuple[str, float, float]]) -> list[Row]:
-    """A pod that resumes can write before it is killed. `freezes`: pod, from and until when."""
+def unexcused(stale: Iterable[Row], freezes: Sequence[Freeze]) -> list[Row]:
+    """A pod that resumes can write before it is killed."""
     return [
         row
         for row in stale
-        if not any(row.pod == pod and begin <= row.time <= end for pod, begin, end in freezes)
+        if not any(
+            row.pod == pod and frozen <= row.time <= resumed + RESUME_TO_KILL
+            for pod, frozen, resumed in freezes
+        )
     ]
+
+
+def stale_summary(stale: Sequence[Row], freezes: Sequence[Freeze]) -> str:
+    return f"stale writes: {both_counts(stale, unexcused(stale, freezes))}; freezes: {len(freezes)}"
+
+
+def both_counts(found: Sized, not_excused: Sized) -> str:
+    return f"{len(found)} in all, {len(not_excused)} not excused"
 
 
 def missed(rows: Sequence[Row], ticks: Iterable[int], held: Iterable[int]) -> list[int]:
