@@ -15,7 +15,7 @@ from tests.harness.waiting import eventually
 from tests.harness.workload import write_kubeconfig
 
 pytestmark = pytest.mark.validation
-FIRST, SECOND = "0f8e0ab", "20951ecf"
+FIRST, SECOND, THIRD = "0f8e0ab", "20951ecf", "34f421ad"
 REPOSITORY = "registry.example.com/tenure"
 OFF = {"enabled": False}
 NOTHING_CLUSTER_WIDE = {"injection": OFF, "guard": OFF, "customResource": OFF}
@@ -100,7 +100,8 @@ def bind(team, role, account):
 
 
 @cases(
-    ("release", "how"), (FIRST, "sync"), (FIRST, "deploy"), (SECOND, "deploy"), (SECOND, "sync")
+    ("release", "how"),
+    *((release, how) for release in (FIRST, SECOND, THIRD) for how in ("sync", "deploy")),
 )
 def test_accounts_keep_their_permissions_with_and_without_pods(team, release, how):
     deploy, values = getattr(team, how), values_for(team, labelPod=True)
@@ -140,6 +141,8 @@ def test_an_upgrade_names_the_accounts_that_the_label_policy_would_begin_to_limi
     ("3", "deploy", [FIRST]),
     ("4", "deploy", [FIRST, SECOND]),
     ("3", "deploy", [FIRST, SECOND, SECOND]),
+    ("4", "deploy", [THIRD]),
+    ("3", "deploy", [FIRST, SECOND, THIRD]),
     ("4", "deploy", []),
 )
 def test_a_users_binding_to_the_role_of_the_library_keeps_working(team, how, releases):
@@ -259,12 +262,13 @@ def test_a_pinned_image_of_0f8e0ab_gets_the_same_pods(team, how, pin):
 
 @pytest.mark.injection
 @pytest.mark.thorough
-def test_a_pinned_image_of_20951ecf_keeps_its_wrapped_probes(team):
+@pytest.mark.parametrize(("release", "tag"), [(SECOND, "mine"), (THIRD, "mine"), (THIRD, "0.2.0")])
+def test_a_pinned_image_keeps_its_wrapped_probes(team, release, tag):
     template = pod_template({"lease": "a", "exec": "app"}, PROBED)
     path = f"/api/v1/namespaces/{team.name}/pods?dryRun=All"
     pods = []
-    for generation, chart in enumerate((released_chart(SECOND), CHART, CHART), 1):
-        image = {"repository": REPOSITORY, "tag": "mine"}
+    for generation, chart in enumerate((released_chart(release), CHART, CHART), 1):
+        image = {"repository": REPOSITORY, "tag": tag}
         values = values_for(team, image=image, **requesting(generation))
         team.deploy("tenure", chart, {**values, "injection": {"enabled": True}})
         admitted(team, generation)
@@ -279,6 +283,9 @@ def test_a_pinned_image_of_20951ecf_keeps_its_wrapped_probes(team):
     (SECOND, "deploy", []),
     (FIRST, "deploy", ["--reuse-values"]),
     (SECOND, "deploy", ["--reuse-values"]),
+    (THIRD, "sync", []),
+    (THIRD, "deploy", []),
+    (THIRD, "deploy", ["--reuse-values"]),
 )
 def test_the_library_gives_a_pinned_image_the_same_pods(team, release, how, words):
     values = {"tenure-lib": {"image": {"repository": REPOSITORY, "tag": "mine"}}}
@@ -288,17 +295,20 @@ def test_the_library_gives_a_pinned_image_the_same_pods(team, release, how, word
         deployment = json.loads(team.kubectl("get", "deployment/app", "-o=json"))
         pods.append(work_of(deployment["spec"]["template"]["spec"]))
     assert pods[0] == pods[1] == pods[2]
-    assert ("exec" in pods[0][-1]["livenessProbe"]) == (release == SECOND)
+    assert ("exec" in pods[0][-1]["livenessProbe"]) == (release != FIRST)
 
 
 @cases(
     ("major", "release", "flag"),
     ("4", FIRST, "--reuse-values"),
+    ("4", THIRD, "--reuse-values"),
     ("3", FIRST, "--reuse-values"),
     ("4", SECOND, "--reuse-values"),
     ("3", SECOND, "--reuse-values"),
     ("4", FIRST, "--reset-then-reuse-values"),
     ("3", SECOND, "--reset-then-reuse-values"),
+    ("3", THIRD, "--reset-then-reuse-values"),
+    quick=2,
 )
 def test_the_values_of_an_earlier_release_can_be_reused(team, release, flag):
     values = {**values_for(team, labelPod=True), "dashboard": {"enabled": True}}

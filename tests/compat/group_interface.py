@@ -17,7 +17,8 @@ TRANSIENT_FIELDS = ("callerSilentMs", "lapseMs")
 COMMANDS = (
     "exec --lock free -- true", "exec --lock free -- false", f"exec --lock {KEY} -t 1s -- true",
     f"exec --lock {KEPT_KEY} --skip-if-held -- false", "exec --shards 0 -- true",
-    "exec --shards 3 -t 1s -- true",
+    "exec --shards 3 -t 1s -- true", "exec --lock free --once --run-id a -- true",
+    "exec --lock free --once --run-id a -- false", "exec --lock free --once --run-id b -- false",
 )  # fmt: skip
 
 
@@ -81,6 +82,8 @@ class GroupObserver:
         group = self.group
         holder = self.rig.holder(program=self.program)
         term, run = (ask(holder, "POST", f"term?wait=20s{more}") for more in ("", "&run=a"))
+        once = "once?key=mail&run=a&wait=20s"
+        by_key = ask(group.owner, "POST", once)
         replies = {
             "POST /v1/term": term,
             "POST /v1/term?run": run,
@@ -96,6 +99,12 @@ class GroupObserver:
             "POST /v1/join": group.worker,
             "GET /v1/shards": ask(group.owner, "GET", group.shards),
             "GET /v1/locks": group.owner.get("/v1/locks"),
+            "POST /v1/once": by_key,
+            "POST /v1/once, busy": ask(group.owner, "POST", "once?key=mail&run=a"),
+            "POST /v1/unlock, run by key": ask(
+                group.owner, "POST", f"unlock?grant={by_key.json()['grant']}&code=0"
+            ),
+            "POST /v1/once, done": ask(group.owner, "POST", once),
         }
         for route, reply in replies.items():
             yield route, f"{summary(reply)} {reply.json().get('reason', '')}".strip()

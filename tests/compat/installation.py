@@ -2,12 +2,14 @@
 
 import os
 import pathlib
+import re
 import shlex
 import shutil
 
 import pytest
+from instant_schedulers import GO_MODULE, add_scheduler
 from programs import Program
-from tests.harness import releases
+from tests.harness import binaries, releases
 from tests.harness.client_readme import BLOCK
 from tests.harness.guarded_writers import NEEDS, OFFLINE_GO, call, need
 from tests.harness.shedlock_jars import shedlock_jars
@@ -30,6 +32,8 @@ JAVA = "java", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-XX:-UsePerfData"
 def install(program: Program, libraries: pathlib.Path, folder: pathlib.Path) -> str:
     """Fills the new `folder`. Returns the command that starts a client's program in it, or ""."""
     main = _copy_source(program, libraries, folder)
+    if (folder / "pom.xml").exists():
+        return shlex.join(_spring_boot(folder, libraries / "clients"))
     if not main:
         return ""
     language, code = LANGUAGES[main.suffix], main.read_text(encoding="utf-8")
@@ -52,15 +56,17 @@ def _copy_source(
     if program.quoted:
         shutil.copytree(APPLICATIONS, folder)
         return None
-    if "/" not in program.source:
+    if (APPLICATIONS / program.source).is_file():
         folder.mkdir()
-        return pathlib.Path(shutil.copy(APPLICATIONS / program.source, folder))
+        source = APPLICATIONS / program.source  # .txt: `go vet` refuses C++ beside Go
+        return pathlib.Path(shutil.copy(source, folder / source.name.removesuffix(".txt")))
     page, _, block = program.source.partition("#")
     source = releases.build(program.release, "source") / page
     if block:
         folder.mkdir()
-        name, code = _code_block(source.read_text(encoding="utf-8"), block)
-        (folder / name).write_text(code, encoding="utf-8")
+        for title in (*program.imports, block):
+            name, code = _code_block(source.read_text(encoding="utf-8"), title)
+            (folder / name).write_text(code, encoding="utf-8")
         return folder / name
     if source.parent.name == "readers":
         shutil.copytree(libraries / page, folder)
@@ -78,6 +84,8 @@ def _code_block(page: str, title: str) -> tuple[str, str]:
 
 
 def _python(main, code, clients):
+    if "apscheduler" in code:
+        add_scheduler("apscheduler", main.parent)
     return "/usr/bin/python3", main.name  # the pods set PYTHONPATH
 
 
@@ -94,6 +102,8 @@ def _node(main, code, clients):
         call("npm", "install", "--no-audit", "--prefer-offline", "pg@8.13.1", folder=main.parent)
     if clients:
         shutil.copytree(clients / "node", main.parent / "node_modules/tenure")
+    if "node-cron" in code:
+        add_scheduler("node-cron", main.parent)
     return "node", main.name
 
 
@@ -105,6 +115,9 @@ def _go(main, code, clients):
         if "lib/pq" in code:
             module += "require github.com/lib/pq v1.10.9\n"
             del environment["GOPROXY"]
+        if GO_MODULE in code:
+            add_scheduler(GO_MODULE, main.parent)
+            module += f"require {GO_MODULE} v3.0.1\nreplace {GO_MODULE} => ./cron\n"
         main.with_name("go.mod").write_text(module)
     call("go", "build", "-mod=mod", "-o", "main", ".", folder=main.parent, environment=environment)
     return ("./main",)
@@ -118,6 +131,24 @@ def _java(main, code, clients):
     options = [f"-J{option}" for option in JAVA[1:]]
     call("javac", *options, "-cp", class_path, "-d", ".", main.name, *sources, folder=main.parent)
     return *JAVA, "-cp", class_path, main.stem
+
+
+def _spring_boot(folder: pathlib.Path, clients: pathlib.Path) -> tuple[str, ...]:
+    """One Maven build of the client and the example, so that no client enters the shared cache."""
+    need("javac", "mvn", what="the example with Spring")
+    shutil.copytree(clients / "java", folder / "client", ignore=shutil.ignore_patterns("target"))
+    version = re.findall("<version>(.*)</", (folder / "client/pom.xml").read_text("utf-8"))[0]
+    (folder / "both.xml").write_text(
+        "<project><modelVersion>4.0.0</modelVersion><groupId>test</groupId>"
+        "<artifactId>both</artifactId><version>1</version><packaging>pom</packaging>"
+        "<modules><module>client</module><module>pom.xml</module></modules></project>"
+    )
+    call(
+        "mvn", "-q", "-B", "-f", "both.xml", f"-Dmaven.repo.local={binaries.cache_root()}/maven",
+        f"-Dtenure.version={version}", "package",
+        folder=folder, environment={"MAVEN_OPTS": " ".join(JAVA[1:])}, seconds=900,
+    )  # fmt: skip
+    return *JAVA, "-jar", str(next(folder.glob("target/*.jar")))
 
 
 def _cpp(main, code, clients):

@@ -29,6 +29,7 @@ class Program:
     formats: tuple[str, ...] = ()  # see ledger.FORMATS
     continuous: bool = False  # see Ledger.outcome
     quoted: tuple[str, ...] = ()
+    imports: tuple[str, ...] = ()  # further code blocks of its page
     label: str = ""  # where the source does not identify the row
     broken_in: str = ""  # a later release that duplicates or stalls its work
     uncounted: tuple[str, ...] = ()  # the parts of the outcome that a race decides
@@ -179,7 +180,8 @@ def _of_0f8e0ab(release: str = "0f8e0ab") -> Iterator[Program]:
     yield from _examples_before_groups(release)
 
 
-def _of_20951ecf(release: str = "20951ecf") -> Iterator[Program]:
+def _since_groups(release: str, invoices: dict[str, Any]) -> Iterator[Program]:
+    """`invoices`: the database of the programs that later changed to `fenced`."""
     yield _cron_job(release)
     yield _readme_command(
         release, "exec-fence", "tenure exec --fence postgres -- ./manage.py bill",
@@ -194,9 +196,10 @@ def _of_20951ecf(release: str = "20951ecf") -> Iterator[Program]:
     yield from _readmes(
         release,
         "python/billing.py python/billing_asyncio.py node/billing.mjs go/billing.go"
-        " java/Billing.java cpp/billing.cc shell/billing.sh",
-        **INVOICES,
+        " java/Billing.java",
+        **invoices,
     )
+    yield from _readmes(release, "cpp/billing.cc shell/billing.sh", **INVOICES)
     yield from _readmes(
         release,
         "python/leader.py node/leader.cjs go/leader.go java/Leader.java cpp/leader.cc"
@@ -204,9 +207,9 @@ def _of_20951ecf(release: str = "20951ecf") -> Iterator[Program]:
         **LEADER,
     )
     yield from _readmes(
-        release, "scheduled.py node/nightly.mjs go/nightly.go java/Nightly.java cpp/nightly.cc",
-        "2026-11-29", **INVOICES,
-    )  # fmt: skip
+        release, "node/nightly.mjs go/nightly.go java/Nightly.java", "2026-11-29", **invoices
+    )
+    yield from _readmes(release, "scheduled.py cpp/nightly.cc", "2026-11-29", **INVOICES)
     yield from _readmes(release, "shell/nightly.sh", "2026-11-29")
     yield from _readmes(release, "python/export_asyncio.py shell/export.sh", "123", **EXPORTS)
     yield Program(release, "docs/guides/locks.md#export.py", "$RUN 123", **EXPORTS)
@@ -233,10 +236,46 @@ def _of_20951ecf(release: str = "20951ecf") -> Iterator[Program]:
     )  # fmt: skip
 
 
+def _scheduled_jobs(release: str) -> Iterator[Program]:
+    def job(block: str, table: str, run_id: str, **row: Any) -> Iterator[Program]:
+        return _readmes(
+            release, block, scenario=scenarios.within_one_tick, sidecar=GROUP, database=True,
+            before=_fenced("--group shop", table),
+            formats=(rf"(?P<work>.*){run_id}, generation (?P<generation>\d+)",), **row,
+        )  # fmt: skip
+
+    for source, period in (
+        ("examples/spring-scheduled", 10), ("docs/guides/local-development.md#tick.py", 5),
+    ):  # fmt: skip
+        yield Program(
+            release, source, scenario=functools.partial(scenarios.named_ticks, period=period),
+            sidecar=GROUP, formats=(r"bill\w+ (?P<work>.*)", r"(?!exit \d).*"),
+        )  # fmt: skip
+    yield from job("python/jobs.py", "report", r" \d{4}-\d\d-\d\d")
+    yield from job("go/hourly.go", "invoice", f" at {scenarios.TICK_ID}")
+    yield from job("node/scheduler.mjs", "account", "", imports=("jobs.mjs",))
+
+
+def _of_34f421ad(release: str = "34f421ad") -> Iterator[Program]:
+    yield from _scheduled_jobs(release)
+    both_fences = f"{INVOICES['before']}; {_fenced('--lease billing', 'invoice')}"
+    yield from _since_groups(release, INVOICES | {"before": both_fences})
+    # The READMEs show runs by key only as fragments.
+    for file in (
+        "mail.py", "mail.mjs", "mail.go", "Mail.java", "mail.cc.txt", "mail.sh", "mail_exec.sh",
+    ):  # fmt: skip
+        yield Program(
+            release, f"by_key_34f421ad/{file}", sidecar=GROUP, label=f"by-key/{file}",
+            formats=(r"(?P<work>sent (?P<subject>\S+)), generation (?P<generation>\d+)",),
+            uncounted=("run: pods that worked",),  # one pod may get both keys
+        )  # fmt: skip
+
+
 PROGRAMS = [
     *_of_0f8e0ab(),  # the longest first
     *_of_dd7b0af(),
-    *_of_20951ecf(),
+    *_since_groups("20951ecf", INVOICES),
+    *_of_34f421ad(),
     *(program for release in RELEASES for program in _examples_of_every_release(release)),
 ]
 NOT_RUN = {
@@ -245,4 +284,11 @@ NOT_RUN = {
     "examples/shards/throughput.py of dd7b0af and 0f8e0ab": "it measures speed",
     "the manifests of the READMEs and examples": "they need a cluster; see tests/cluster",
     "the unnamed code blocks of 0f8e0ab's clients": "all but one are fragments of a program",
-}
+    **dict.fromkeys(
+        (
+            "clients/python/README.md#test_jobs.py", "clients/node/README.md#jobs.test.mjs",
+            "clients/go/README.md#billing_test.go", "clients/java/README.md#BillingTest.java",
+        ),
+        "a unit test, which uses no sidecar; tests/examples runs today's version",
+    ),
+}  # fmt: skip

@@ -19,6 +19,7 @@ from group_interface import BusyGroup, GroupObserver
 from program_interface import RUNS, Observer
 from programs import PROGRAMS
 from rig import LEASE, RAN, Rig
+from run_history import write_history
 from tests.harness import releases
 
 
@@ -53,6 +54,8 @@ def record_interface(release: str) -> None:
     with new_rig() as rig:
         BusyGroup(rig, program, "8s")
         stored["group"] = rig.group_leases()
+    with new_rig() as rig:
+        stored["history"] = write_history(rig, program)
     text = json.dumps({"interface": interface, "stored": stored}, indent=1, sort_keys=True)
     releases.record_path(release).write_text(text.replace(folder, "/run") + "\n", encoding="utf-8")
 

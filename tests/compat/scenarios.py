@@ -3,16 +3,19 @@
 A step ends when an amount of work is done, so that its counts do not depend on speed."""
 
 import collections
+import datetime
 import re
 import signal
 import sys
+import time
 
-from ledger import Ledger
+from ledger import Entry, Ledger
 from three_pods import NAMES, PATIENCE, ThreePods
 
 # Longer than --step-aside-after, so that a lease which moves without a reason shows.
 QUIET = 7
 TICK_PERIOD, TICK_TIMEOUT, TICKS = 6, 3, 3
+TICK_ID = r"\d{4}-\d\d-\d\dT\d\d:\d\d:\d\dZ"
 ROUNDS = 6
 # Release 0f8e0ab takes about 10 s, and 20951ecf about 60 s.
 UNCLOSED_TERM_LIMIT = 30
@@ -113,6 +116,33 @@ def ticks(pods: ThreePods) -> None:
     for entry in ledger.work():
         tick = int(entry.work) // TICK_PERIOD - first + 1
         entry.work = f"invoice for tick {tick}"
+        entry.step = entry.step if tick <= TICKS else None
+
+
+def within_one_tick(pods: ThreePods) -> None:
+    """For hourly and daily jobs, whose next tick can begin 30 s before any full hour."""
+    remaining = -(time.time() + 30) % 3600
+    if remaining < PATIENCE:
+        pods.ledger.wait(remaining)
+    together(pods)
+
+
+def named_ticks(pods: ThreePods, period: int) -> None:
+    """Counts the runs of consecutive ticks, from the first that ran. Their work is the run id."""
+    ledger = pods.ledger
+
+    def runs() -> list[Entry]:
+        return [entry for entry in ledger.entries if re.fullmatch(TICK_ID, entry.work)]
+
+    def numbers() -> list[int]:
+        times = [datetime.datetime.fromisoformat(entry.work) for entry in runs()]
+        return [(one - min(times)).seconds // period + 1 for one in times]
+
+    ledger.begin("run")
+    pods.start_programs()
+    ledger.wait(PATIENCE + TICKS * period, lambda: max(numbers(), default=0) > TICKS)
+    for entry, tick in zip(runs(), numbers(), strict=True):
+        entry.work = f"tick {tick}"
         entry.step = entry.step if tick <= TICKS else None
 
 

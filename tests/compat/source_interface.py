@@ -28,7 +28,8 @@ LIBRARIES = (
 )  # fmt: skip
 # The patterns also find these, which no user calls.
 INTERNAL = re.compile(
-    r"clients/python\S+ (get|reset)|clients/java\S+ test|clients/cpp\S+ Begin"
+    r"clients/python\S+ (get|reset|decorate|log_wait|take)"
+    r"|clients/java\S+ test|clients/cpp\S+ (Begin|Completed)"
     r"|examples/fences/\w+ (attempts|checked|fence_(?!pass|first_time|operation)\w+)"
     r"|examples/fences/(?!etcd)\w+ call"
 )

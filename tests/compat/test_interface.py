@@ -17,15 +17,18 @@ def interface(tmp_path_factory):
         return found | GroupObserver(rig, BINARY).observe()
 
 
-@pytest.mark.parametrize("section", record(RELEASES[-1])["interface"])
-def test_the_released_interface_is_kept(interface, section):
-    promised = {}
-    for release in RELEASES:  # where two contradict each other, the later one stands
-        promised |= record(release)["interface"].get(section, {})
-    assert promised
+def test_the_released_interface_is_kept(interface):
+    """One test for all sections, because each xdist worker would observe the interface again."""
+    promised = {  # where two releases contradict each other, the later one stands
+        (section, name): value
+        for release in RELEASES
+        for section, facts in record(release)["interface"].items()
+        for name, value in facts.items()
+    }
+    assert {section for section, _ in promised} == record(RELEASES[-1])["interface"].keys()
     broken = [
-        f"{name}: was {value!r}, is {interface[section].get(name, 'missing')!r}"
-        for name, value in promised.items()
+        f"{section}: {name}: was {value!r}, is {interface[section].get(name, 'missing')!r}"
+        for (section, name), value in promised.items()
         if interface[section].get(name) != value
     ]
     assert not broken, "\n".join(broken)

@@ -82,6 +82,9 @@ def test_every_program_of_a_release_has_a_row(release):
         if name not in ("", "CMakeLists.txt")
     }
     published |= {str(page.parent.relative_to(tree)) for page in tree.glob("examples/*/README.md")}
+    published -= {
+        f"{program.source.partition('#')[0]}#{name}" for program in rows for name in program.imports
+    }
     # The readers belong to the first release, and have a row for each language.
     assert published - {program.source for program in rows} <= {*NOT_RUN, "examples/readers"}
 

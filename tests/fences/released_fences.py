@@ -2,7 +2,9 @@
 
 dd7b0af has the same files as 0f8e0ab. install.sql is the output of `tenure fence postgres
 --lease billing --group shop --table invoice`, and remove.sql that of `tenure fence postgres
---lease billing --group shop --remove`."""
+--lease billing --group shop --remove`. accounts_STORE.sql is the output of `tenure fence STORE
+--lease billing --role billing_writer --login billing_job`, and accounts_STORE_remove.sql that of
+the same with `--remove`. The others are copies from examples/fences."""
 
 import pathlib
 

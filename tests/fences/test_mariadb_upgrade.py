@@ -1,4 +1,4 @@
-"""Upgrading the first fence.sql on MariaDB and MySQL keeps its data and its callers."""
+"""Upgrading a released fence.sql on MariaDB and MySQL keeps its data and its callers."""
 
 import pathlib
 import uuid
@@ -34,12 +34,12 @@ def server(request, tmp_path_factory):
 
 
 class Shop:
-    """A database with the fence of 0f8e0ab, at token 7. `job` may only call fence_pass."""
+    """A database with the fence of a release, at token 7. `job` may only call fence_pass."""
 
-    def __init__(self, port):
+    def __init__(self, port, release):
         self.port, self.name = port, f"d{uuid.uuid4().hex[:12]}"
         self.run("root", f"CREATE DATABASE {self.name}", database=False)
-        self.run("root", released("0f8e0ab", "mariadb.sql"))
+        self.run("root", released(release, "mariadb.sql"))
         self.job = self.user("job", "EXECUTE ON PROCEDURE fence_pass")
         self.run("root", "INSERT INTO fence_operation (resource, id) VALUES ('invoices', 'done')")
         assert self.passes(7) == "ok"
@@ -72,10 +72,12 @@ class Shop:
 
 @pytest.fixture
 def shop(server):
-    return Shop(server.port)
+    return Shop(server.port, "0f8e0ab")
 
 
-def test_tokens_records_and_grants_survive(shop):
+@pytest.mark.parametrize("release", ["0f8e0ab", "34f421ad"])
+def test_tokens_records_and_grants_survive(server, release):
+    shop = Shop(server.port, release)
     for _ in range(2):
         shop.run("root", CURRENT.read_text())
     assert [shop.passes(token) for token in (6, 7, 8, 7)] == [STALE, "ok", "ok", STALE]

@@ -26,9 +26,15 @@ UNION SELECT concat_ws(' ', table_schema, table_name, ordinal_position, column_n
 FROM information_schema.columns WHERE table_schema IN ('public', 'tenure')"""
 
 
-def install_release(db, session=None):
-    db.owner(released("20951ecf", "postgresql.sql"))
-    (session or db.owner)(released("20951ecf", "install.sql"))
+@pytest.fixture(params=["20951ecf", "34f421ad"])
+def release(request):
+    """Each release that has the trigger fence."""
+    return request.param
+
+
+def install_release(db, release, session=None):
+    db.owner(released(release, "postgresql.sql"))
+    (session or db.owner)(released(release, "install.sql"))
 
 
 def upgrade(db, session=None):
@@ -44,7 +50,7 @@ def holder(db, what, generation):
     return Holder(db.connect(), what, generation, f"pod-{generation}")
 
 
-@pytest.mark.parametrize("commit", ["0f8e0ab", "20951ecf"])
+@pytest.mark.parametrize("commit", ["0f8e0ab", "20951ecf", "34f421ad"])
 def test_tokens_and_idempotency_records_survive(db, commit):
     job = db.connect()
     db.owner(released(commit, "postgresql.sql"))
@@ -60,9 +66,9 @@ def test_tokens_and_idempotency_records_survive(db, commit):
 
 
 @pytest.mark.parametrize("installer", ["owner", "admin"])
-def test_tables_terms_locks_and_shards_survive(db, installer):
+def test_tables_terms_locks_and_shards_survive(db, release, installer):
     db.owner("CREATE TABLE child () INHERITS (invoice); CREATE TABLE report (n int)")
-    install_release(db, getattr(db, installer))
+    install_release(db, release, getattr(db, installer))
     getattr(db, installer)("SELECT tenure.guard('reports', 'shared', 'report')")
     billing, reports = db.begin(7), db.begin(3, lease="reports")
     billing("SELECT fence_first_time('billing', 'done'), fence_pass('billing', 7, 'pod-7')")
@@ -92,21 +98,21 @@ def test_tables_terms_locks_and_shards_survive(db, installer):
     assert db.rows() == [1, 1, 20, 30]
 
 
-def test_every_released_function_and_column_is_still_installed(db):
+def test_every_released_function_and_column_is_still_installed(db, release):
     upgrade(db)
     current = set(db.admin(INTERFACE))
     old = Database(db.server)
     try:
         old.owner(released("0f8e0ab", "postgresql.sql"))
         first = set(old.admin(INTERFACE))
-        install_release(old)
+        install_release(old, release)
         assert (first | set(old.admin(INTERFACE))) - current == set()
     finally:
         old.close()
 
 
-def test_todays_program_uses_and_removes_an_earlier_installation(db, dev):
-    install_release(db)
+def test_todays_program_uses_and_removes_an_earlier_installation(db, release, dev):
+    install_release(db, release)
     old = db.begin(0)
     done = run(
         "exec", "--direct", "--kubeconfig", str(dev.kubeconfig), "--absent-lease=take",
@@ -120,13 +126,13 @@ def test_todays_program_uses_and_removes_an_earlier_installation(db, dev):
 
 
 @pytest.mark.parametrize("installer", ["owner", "admin"])
-def test_saved_migrations_of_an_earlier_release_still_run(db, installer):
+def test_saved_migrations_of_an_earlier_release_still_run(db, release, installer):
     session = getattr(db, installer)
     upgrade(db, session)
     db.begin(7)
-    install_release(db, session)
+    install_release(db, release, session)
     assert [db.begin(8).outcome(INSERT), db.writer(7).outcome(INSERT)] == ["ok", "FE001"]
     upgrade(db, session)
-    session(released("20951ecf", "remove.sql"))
+    session(released(release, "remove.sql"))
     left = db.admin("SELECT to_regnamespace('tenure'), count(*) FROM pg_event_trigger")
     assert left == [(None, 0)]

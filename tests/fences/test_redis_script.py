@@ -23,13 +23,14 @@ def test_a_refusal_is_a_value_unless_the_call_is_strict(direct):
 
 
 @pytest.mark.parametrize("form", ["{}00000000000000", "{}.0e+14", "{}E14", "{}00000000000000\n"])
-def test_tokens_and_records_of_the_first_script_keep_working(direct, request, form):
+@pytest.mark.parametrize("release", ["0f8e0ab", "34f421ad"])
+def test_tokens_and_records_of_a_released_script_keep_working(direct, request, release, form):
     client = direct()
     request.addfinalizer(lambda: client.server.config_set("maxmemory", 0))
     client.server.config_set("maxmemory-policy", "volatile-lru")
     client.server.config_set("maxmemory", "100mb")
     current = client.script
-    client.script = client.server.register_script(released("0f8e0ab", "redis.lua"))
+    client.script = client.server.register_script(released(release, "redis.lua"))
     keys = [client.fence, f"{client.fence}:done:first", client.data]
     assert client.script(keys, [form.format(17), "a", "old"])[0] == 1
     client.script = current
