@@ -106,7 +106,7 @@ outcomes:  ## real programs under faults on a kube-apiserver, judged by the work
 slow-sample:  ## CI's part of the slow tests: every feature, in every client
 	@tools/install_packages.sh build test clients
 	@TENURE_TARGET=programs tools/build.sh dev
-	@$(RUN) integration:slow-sample examples:slow-sample charts:slow-sample
+	@$(RUN) integration:slow-sample examples:slow-sample compat:slow-sample charts:slow-sample
 
 # The tests themselves call make, as a reader of the README does.
 .PHONY: readme

@@ -67,6 +67,9 @@ def problems(suite: str, files: list[str], tests: Tests, chosen: set[str]) -> It
         for pattern in selection.SAMPLES[part]:
             if not any(selection.matches(pattern, test) for test in sample):
                 yield f"{pattern} adds no test to {part}; correct it in SAMPLES"
+    if soak := {part for part in selection.SAMPLES if part.startswith(f"{suite}:soak-")}:
+        for test in sorted(tests.keys() - selected(suite, tests, soak)):
+            yield f"`make soak` does not run {test}; add it to one of its parts in SAMPLES"
     for pattern in selection.LONG.get(suite, ()):
         if not any(selection.matches(pattern, test) for test in tests):
             yield f"{pattern} is no test of {suite}; correct it in LONG"

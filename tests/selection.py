@@ -67,6 +67,7 @@ SAMPLES = {
         "client_writes::the_program_raises_before_it_reads_and_fences_each_transaction",
         "client_writes::the_lock_program_loses_no_update_*[shedlock]",
     ),
+    "compat:slow-sample": ("breaking_changes",),
     "charts:slow-sample": (
         "check::the_printed_commands_fix_accounts_and_permissions",
         "groups::a_group_pod_without_a_sidecar_is_refused",
@@ -85,6 +86,21 @@ SAMPLES = {
     "cluster:sample": ("billing", "front_page", "frozen_holder", "roll_out"),
     # For each older Kubernetes release.
     "cluster:installation": ("chart_upgrade", "front_page", "library_chart"),
+    # The parts of `make soak`, each of which fits its time limit. Together they have every test.
+    "cluster:soak-billing": ("billing", "expiring_tokens", "front_page", "frozen_holder", "images"),
+    "cluster:soak-work": ("frozen_django", "killed_container", "shards"),
+    "cluster:soak-outages": (
+        "broken_pods", "by_hand", "elector", "library_chart", "outages", "renewed_credentials",
+        "roll_out", "sidecar", "term_roll_out",
+    ),
+    "cluster:soak-workloads": (
+        "chart_upgrade", "suspended_cronjob", "work_once", "workloads_as_they_come",
+    ),
+    "cluster:soak-postgres": ("frozen_accounts::*[postgres*]",),
+    "cluster:soak-mariadb": ("frozen_accounts::*[mariadb-*]",),
+    "cluster:soak-mysql": ("frozen_accounts::*[mysql-*]",),
+    "cluster:soak-ticks": ("fault_rounds::short_lived_pods_*",),
+    "cluster:soak-shards": ("fault_rounds::all_shards_*",),
 }  # fmt: skip
 
 # Tests that start before the others of their suite, in this order, so that no worker is left
@@ -99,7 +115,7 @@ LONG = {
         "client_python_frameworks", "client_java_maven", "clients::writes_with_the_generation_*",
         "nightly_billing",
     ),
-    "compat": ("work_done",),
+    "compat": ("breaking_changes::without_take_turns_*", "interface", "work_done"),
 }  # fmt: skip
 
 # The files of which CI runs no test, by suite and reason.

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # `make soak`: the suites that grow with their counts, in parts of at most 40 minutes.
 #   tools/soak.sh            runs the parts that have no result yet
-#   tools/soak.sh PART...    runs these parts, also again; `pods` stands for pods-1, pods-2, ...
+#   tools/soak.sh PART...    runs these parts, also again; `pods` stands for every pods-NAME
 #   tools/soak.sh list       shows the parts and their results
 #
 # Results, failures included, are kept in the cache for these sources and settings.
@@ -29,7 +29,11 @@ slices integration 2 "$run integration"
 slices fences 2 "$run fences"
 slices apiserver 3 "$run apiserver"
 slices outcomes 3 "$run outcomes"
-slices pods 10 "make cluster-test TENURE_TRIALS=100 POD_TESTS=cluster"
+# tests/selection.py has the tests of each. The 50 rounds of random faults run in two halves.
+pods="make cluster-test TENURE_TRIALS=100 TENURE_ROUNDS=25"
+for name in billing work outages workloads postgres mariadb mysql {ticks,shards}-{1,2}; do
+  part "pods-$name" "$pods POD_TESTS=cluster:soak-${name%-?}"
+done
 part mutants "make mutants COUNT=${COUNT:-60}"
 part fuzz "make fuzz"
 

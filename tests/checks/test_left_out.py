@@ -79,9 +79,16 @@ def test_the_test_of_a_readme_command_must_run_in_ci(problems):
     assert "`helm install`" in problem
 
 
+def test_a_test_that_no_part_of_the_soak_has_is_found(monkeypatch):
+    monkeypatch.setattr(selection, "SAMPLES", {"charts:soak-a": ("a", "a_b::slow[go]")})
+    found = [text for text in left_out.problems("charts", FILES, TESTS, set()) if "soak" in text]
+    assert len(found) == 1 and JAVA in found[0]
+
+
 def test_the_parts_of_ci_are_read_from_its_stages():
     parts = left_out.parts_in_ci(tree.ROOT)
-    assert {"unit", "readme", "release", *selection.SAMPLES} - parts == {"cluster:installation"}
+    samples = {part for part in selection.SAMPLES if ":soak-" not in part}
+    assert {"unit", "readme", "release", *samples} - parts == {"cluster:installation"}
 
 
 def test_every_folder_of_python_tests_is_a_suite():

@@ -7,6 +7,7 @@ import subprocess
 
 import pytest
 import tree
+from tests import selection
 from tests.harness.waiting import eventually
 
 # Stands for tests/run.py. The file ../SUITE holds what else that suite does.
@@ -22,7 +23,7 @@ class Soak:
         self.folder, self.clone = folder, folder / "clone"
         tree.write(self.clone, "tools/python", SUITES)
         (self.clone / "tools/python").chmod(0o755)
-        tree.write(self.clone, "Makefile", "cluster-test mutants fuzz:\n\t@echo $@ >>../ran\n")
+        tree.write(self.clone, "Makefile", ".DEFAULT:\n\t@echo $(or $(POD_TESTS),$@) >>../ran\n")
         for name in ("soak.sh", "stages.sh"):
             shutil.copy(tree.ROOT / "tools" / name, self.clone / "tools")
         subprocess.run(["git", "init", "-q", self.clone], check=True)
@@ -79,6 +80,11 @@ def test_a_name_selects_all_its_slices_and_the_rest_is_listed(soak):
     assert (soak("fences"), soak.ran) == (0, ["fences@1of2", "fences@2of2"])
     assert soak.lines[0].startswith("parts not run yet: sim ") and "fences" not in soak.lines[0]
     assert (soak("sim", "fence"), soak.ran) == (64, [])
+
+
+def test_the_pods_parts_are_those_of_the_selection(soak):
+    assert soak("pods") == 0
+    assert set(soak.ran) == {part for part in selection.SAMPLES if ":soak-" in part}
 
 
 def test_a_result_counts_only_for_the_same_sources_and_settings(soak):

@@ -4,7 +4,6 @@ can be none it is skipped, and counted as skipped, with the reason."""
 import contextlib
 import os
 import pathlib
-import shutil
 import signal
 import subprocess
 
@@ -88,9 +87,8 @@ def pytest_runtest_setup(item):
 @pytest.fixture(scope="session")
 def programs(request):
     """Everything that comes over the network, before this process leaves it."""
-    if shutil.which("go"):
-        build = TESTS / "apiserver/build_binaries.sh"
-        subprocess.run([build], check=True, stdout=subprocess.DEVNULL)
+    if LONG or not binaries.chosen():  # the long tests need the client-go peer
+        binaries.build()
     reason = whole.unavailable()
     if reason:
         pytest.skip(f"NO POD WAS RUN: {reason}")
