@@ -8,11 +8,12 @@ import itertools
 import pathlib
 import re
 import sys
-from collections.abc import Iterable, Iterator
+from collections.abc import Callable, Iterable, Iterator
 
-from history import RUNS, Attempt, Call, History
+from fairness import unfair
+from history import RUNS, UNDER_A_LEASE, Attempt, Call, History
 from rows import Row, parse
-from stalls import BLOCKING, GRANT_ENDING, hold_of, stalls, subtract
+from stalls import CUT_OFF, GRANT_ENDING, SILENCING, hold_of, stalls, subtract
 
 Findings = Iterator[tuple[float, str]]  # when, and what
 
@@ -20,7 +21,7 @@ MINUTE = 60
 VISIBLE_WITHIN = MINUTE + 8  # the scenario needs a moment to look
 # Each is the most that a count may be. The small allowances cover races and thread pools.
 LIMITS = {"records": 0, "quota": 4, "early_requests": 2, "threads": 8, "descriptors": 8}
-SILENCING = ("pod_frozen", "outage")
+PASSING_DENIAL = 30  # seconds
 # What an operator must find in a log line and in the CLI, for each cause of a stall.
 CAUSES = {
     "quota": r"quota",
@@ -40,19 +41,32 @@ class Violation:
         return f"{self.rule} at {self.seconds:.1f} s: {self.text}"
 
 
-def _pairs(attempts: Iterable[Attempt]) -> Iterator[tuple[Attempt, Attempt]]:
-    """Attempts at the same work, the earlier one first."""
-    ordered = sorted(attempts, key=lambda attempt: (attempt.work, attempt.start))
-    for _, same in itertools.groupby(ordered, key=lambda attempt: attempt.work):
+def _pairs(
+    attempts: Iterable[Attempt], by: Callable[[Attempt], str]
+) -> Iterator[tuple[Attempt, Attempt]]:
+    """Attempts with the same value of `by`, the earlier one first."""
+    ordered = sorted(attempts, key=lambda attempt: (by(attempt), attempt.start))
+    for _, same in itertools.groupby(ordered, key=by):
         yield from itertools.combinations(same, 2)
+
+
+def _exclude_each_other(one: Attempt, other: Attempt) -> bool:
+    share_a_lease = one.call.subject in UNDER_A_LEASE and one.call.pod == other.call.pod
+    return one.key == other.key and (one.work == other.work or not share_a_lease)
+
+
+def _just_rolled_back(history: History, call: Call, moment: float) -> bool:
+    """Whether the sidecar still has time to withdraw a grant that a rollback erased."""
+    limit = history.setup.duration + history.setup.slack
+    rollbacks = history.faults_of(call.pod, ["rollback"], call.asked, moment)
+    return any(moment < rollback.start + limit for rollback in rollbacks)
 
 
 def _unstoppable(history: History, stale: Attempt, newer: Attempt, write: float) -> bool:
     """Whether the contract leaves this late write to the fence."""
     setup, pod = history.setup, stale.call.pod
-    for rollback in history.faults_of(pod, ["rollback"], stale.call.asked, write):
-        if write < rollback.start + setup.duration + setup.slack:
-            return True
+    if _just_rolled_back(history, stale.call, write):
+        return True
     # A command does not query, so it can write between resuming and being killed.
     resumed = history.faults_of(pod, ("frozen", "pod_frozen"), write - setup.slack, write)
     return bool(setup.supervised and resumed and stale.generation < newer.generation)
@@ -60,20 +74,24 @@ def _unstoppable(history: History, stale: Attempt, newer: Attempt, write: float)
 
 def exclusive(history: History) -> Findings:
     # Without a write, an attempt may have lost its grant before it noted its start.
-    for first, second in _pairs(attempt for attempt in history.attempts if attempt.writes):
+    for first, second in _pairs((a for a in history.attempts if a.writes), lambda a: a.key):
         late = [
             write for write in first.writes
             if write > second.start and not _unstoppable(history, first, second, write)
         ]  # fmt: skip
-        if late:
+        if late and _exclude_each_other(first, second):
             yield late[0], f"{first} worked {late[-1] - second.start:.1f} s into {second}"
+        if second.generation > first.generation:
+            continue
+        # A term or a shard can serve several attempts. A key is granted anew for each.
         same_holder = first.call.pod == second.call.pod and first.generation == second.generation
+        same_grant = same_holder and first.call.subject in (*UNDER_A_LEASE, "shard")
         # A sidecar that joined after a rollback cannot know of it.
         unaware = any(
             rollback.start - history.setup.slack < second.call.member_since < rollback.end
             for rollback in history.faults_of("*", ["rollback"], first.call.asked, second.start)
         )
-        if second.generation <= first.generation and not same_holder and not unaware:
+        if not same_grant and not unaware:
             yield second.start, f"the generation did not rise from {first} to {second}"
 
 
@@ -82,13 +100,22 @@ def _explains_busy(history: History, owner: Call, call: Call) -> bool:
     spans = [hold for attempt in owner.attempts for hold in hold_of(history, attempt)]
     queued = owner.timeout > 0 and not history.faults_of("*", ["finalizer"], call.asked, call.asked)
     if owner.attempts or queued or owner.answer in ("killed", ""):
-        lapse = setup.duration if owner.answer in ("killed", "error") else 0
+        lost = history.faults_of(owner.pod, GRANT_ENDING, owner.asked, owner.told) or any(
+            attempt.result != "failed" for attempt in owner.attempts
+        )
+        lapses = owner.answer == "killed" or (owner.answer == "error" and lost)
+        lapse = setup.duration if lapses else 0
         # A silent sidecar counts as live for half a lease duration.
         silences = [
             (fault.start + setup.duration / 2, fault.end)
             for fault in history.faults_of(owner.pod, SILENCING, owner.asked, owner.told)
         ]
         spans += subtract((owner.asked, owner.told + lapse), silences)
+    if owner.answer != "busy" or queued:
+        # An owner that was cut off keeps its record, and renews, until it can delete it.
+        for fault in history.faults_of(owner.pod, CUT_OFF, owner.asked, owner.told + setup.slack):
+            renews = fault.end if fault.kind in SILENCING else fault.start
+            spans.append((max(renews, owner.asked), fault.end + setup.duration))
     return any(start <= call.told and call.asked <= end + setup.slack for start, end in spans)
 
 
@@ -101,10 +128,11 @@ def _false_success(history: History, call: Call) -> str:
         return f"its work ended as {attempt.result or 'nothing'}"
     if call.subject == "lease" and not history.setup.supervised:
         return ""  # held() may return normally after a loss
+    if _just_rolled_back(history, call, attempt.end):
+        return ""
     for other in history.attempts:
-        during = other.work == attempt.work and attempt.start < other.start < attempt.end
-        rollback = history.faults_of("*", ["rollback"], call.asked, attempt.end)
-        if during and other.writes and not rollback:
+        during = attempt.start < other.start < attempt.end
+        if during and other.writes and _exclude_each_other(attempt, other):
             return f"{other} started before its work ended"
     return ""
 
@@ -112,7 +140,7 @@ def _false_success(history: History, call: Call) -> str:
 def truthful(history: History) -> Findings:
     calls = history.calls.values()
     for call in calls:
-        if call.kind == "released" or call.subject == "shard":
+        if call.subject == "shard":
             continue
         if call.answer == "ok" and (why := _false_success(history, call)):
             yield call.told, f"{call.name} was told success, but {why}"
@@ -123,38 +151,52 @@ def truthful(history: History) -> Findings:
         ):
             yield call.told, f"{call.name} was told {call.answer}, but nobody had completed the run"
         if call.answer == "busy":
-            # A live owner that could not reach the API server still has records to delete.
-            since = call.asked - history.setup.duration - history.setup.slack
-            delayed = history.faults_of("*", ("throttled", "rollback"), since, call.told) or any(
-                fault.kind in SILENCING and since <= fault.end <= call.told
-                for fault in history.faults
-                if fault.pod != "*"
-            )
             owners = (other for other in calls if other is not call and other.key == call.key)
-            if not delayed and not any(_explains_busy(history, o, call) for o in owners):
+            if not any(_explains_busy(history, o, call) for o in owners):
                 yield call.told, f"{call.name} was told busy, but {call.key} had no owner or hold"
 
 
+def _may_be_unrecorded(history: History, attempt: Attempt) -> bool:
+    """Whether the contract allows that this successful run has no record."""
+    call = attempt.call
+    if call.answer == "killed" or (attempt.result != "completed" and history.told_to_stop(call)):
+        return True
+    keeps_key = (call.subject, attempt.result) == ("keyed_run", "completed")
+    for fault in history.faults_of(call.pod, GRANT_ENDING, attempt.start, call.told):
+        outlasted = (fault.kind, fault.pod) == ("outage", "*") and fault.end < attempt.end
+        stays = fault.kind == "frozen" and not history.setup.supervised
+        if not (stays or (outlasted and keeps_key)):
+            return True
+    # A standby's request makes a renewal conflict. The holder must then read, or lose the lease.
+    return call.subject == "run" and any(
+        fault.end - fault.start > history.setup.duration
+        for fault in history.faults_of(call.pod, ["throttled"], attempt.start, call.told)
+    )
+
+
 def once(history: History) -> Findings:
-    for first, second in _pairs(a for a in history.attempts if a.call.subject in RUNS):
+    runs = (attempt for attempt in history.attempts if attempt.call.subject in RUNS)
+    for first, second in _pairs(runs, lambda attempt: attempt.work):
         call = first.call
-        if history.faults_of("*", ["rollback"], call.asked, second.call.told):
+        rollbacks = history.faults_of("*", ["rollback"], call.asked, second.call.told)
+        if any(call.asked < rollback.start + history.setup.slack for rollback in rollbacks):
             continue
-        if call.answer == second.call.answer == "ok":
-            if "released" not in (call.kind, second.call.kind):
-                yield second.start, f"{first} and {second} were both told success"
-                continue
-        if not first.succeeded or first.end > second.start:
-            continue
-        interrupted = call.answer == "killed" or history.faults_of(
-            call.pod, (*GRANT_ENDING, *BLOCKING), first.start, call.told
-        )
-        told_to_stop = first.result != "completed" and any(
-            stop.who == call.pod and stop.time < call.told for stop in history.noted("stop")
-        )
-        recorded = call.answer == "ok" and call.told < second.call.asked
-        if recorded or not (interrupted or told_to_stop):
-            yield second.start, f"{second} repeated {first}, which had completed"
+        if call.answer == "ok" and call.told < second.start:
+            yield second.start, f"{second} repeated {first}, which was recorded"
+        elif call.answer == second.call.answer == "ok":
+            yield second.start, f"{first} and {second} were both told success"
+        elif first.succeeded and not _may_be_unrecorded(history, first):
+            how = "had completed" if first.end <= second.start else "went on to complete"
+            yield second.start, f"{second} repeated {first}, which {how}"
+
+
+def _gave_up_at_denial(history: History, call: Call) -> bool:
+    slack = history.setup.slack
+    early = not call.attempts and call.told < call.asked + call.timeout - slack
+    return early and any(
+        call.asked + slack < denial.start and call.told < denial.start + PASSING_DENIAL
+        for denial in history.faults_of(call.pod, ["forbidden"], call.told, call.told)
+    )
 
 
 def progress(history: History) -> Findings:
@@ -162,21 +204,14 @@ def progress(history: History) -> Findings:
     for stall in stalls(history, excuse_causes=True):
         if stall.seconds > patience:
             yield stall.start, f"{stall.key} was wanted and idle for {stall.seconds:.0f} s"
-    faults = [(f.start, f.end) for f in history.faults if f.kind != "slow_api"]
+    yield from unfair(history)
     for call in history.calls.values():
-        if call.kind != "healthy" or call.subject != "lock":
+        if call.kind != "healthy" or history.told_to_stop(call):
             continue
-        served = min(call.told, history.last, *(attempt.start for attempt in call.attempts))
-        for start, end in subtract((call.asked, served), faults):
-            ahead = [a for a in history.attempts if a.key == call.key and start < a.start < end]
-            # The queue lets each other pod go first twice.
-            if end - start > patience and len(ahead) > 2 * len({a.call.pod for a in ahead}):
-                yield start, f"{call.name} waited {end - start:.0f} s behind {len(ahead)} grants"
-    for call in history.calls.values():
-        stopped = any(stop.who == call.pod for stop in history.noted("stop"))
-        if call.subject == "shard" and call.answer in ("ok", "error") and not stopped:
-            if call.kind == "healthy":
-                yield call.told, f"{call.name} gave up all its shards: {call.message}"
+        if call.subject == "shard" and call.answer in ("ok", "error"):
+            yield call.told, f"{call.name} gave up all its shards: {call.message}"
+        elif call.answer == "error" and _gave_up_at_denial(history, call):
+            yield call.told, f"{call.name} gave up waiting at a passing denial: {call.message}"
 
 
 def clean(history: History) -> Findings:
@@ -209,7 +244,10 @@ RULES = {"O1": exclusive, "O2": truthful, "O3": once, "O4": progress, "O5": clea
 
 
 def check(rows: Iterable[Row]) -> list[Violation]:
-    history = History(rows)
+    return violations_of(History(rows))
+
+
+def violations_of(history: History) -> list[Violation]:
     return [
         Violation(rule, time - history.first, text)
         for rule, judge in RULES.items()

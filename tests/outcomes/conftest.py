@@ -1,21 +1,16 @@
 """One control plane for all scenarios, and the account of what ran."""
 
 import os
-import pathlib
-import shutil
 import signal
-import subprocess
 import sys
 from collections.abc import Iterator
 
 import dimensions
 import pytest
 from runner import Runner
-from servers import Servers
+from servers import Servers, build_kubernetes
 from tests.harness import binaries
 from tests.harness.process import favour_session, require_binary
-
-HERE = pathlib.Path(__file__).resolve().parent
 
 
 def pytest_configure(config: pytest.Config) -> None:
@@ -28,9 +23,7 @@ def pytest_configure(config: pytest.Config) -> None:
 @pytest.fixture(scope="session")
 def runner() -> Iterator[Runner]:
     require_binary()
-    if shutil.which("go"):
-        build = HERE.parent / "apiserver/build_binaries.sh"
-        subprocess.run([build], check=True, stdout=subprocess.DEVNULL)
+    build_kubernetes()
     try:
         servers = Servers()
     except binaries.Missing as missing:
@@ -43,7 +36,7 @@ def runner() -> Iterator[Runner]:
 
 def pytest_terminal_summary(terminalreporter: "pytest.TerminalReporter") -> None:
     ran, skipped = [], {}
-    for outcome in ("passed", "failed", "skipped"):
+    for outcome in ("passed", "failed", "xfailed", "skipped"):
         for report in terminalreporter.stats.get(outcome, []):
             name = report.nodeid.partition("test_the_ledger_keeps_the_contract[")[2]
             if name and outcome == "skipped":

@@ -1,21 +1,24 @@
-"""The scenarios: their dimensions, the sample that CI runs, and a cover of all pairs of values."""
+"""The scenarios: their dimensions, their names, and the account of a run."""
 
 import collections
 import functools
 import itertools
-import random
+from collections.abc import Iterable
 from typing import NamedTuple
 
 SUPERVISORS = ("exec", "direct")
 DIMENSIONS = {
     "entry": (*SUPERVISORS, "python", "asyncio", "node", "go", "java", "cpp", "shell", "http"),
     "subject": ("lease", "run", "keyed_run", "lock", "held_lock", "shard"),
-    "pods": ("replicas", "ticks", "slow", "broken", "mixed"),
-    "work": ("succeeds", "fails", "hangs", "forks", "finishes"),
+    "pods": ("replicas", "ticks", "slow", "distant", "crowded", "broken", "mixed"),
+    "work": ("succeeds", "fails", "panics", "hangs", "forks", "finishes"),
     "fault": (
         "none", "rollout", "process_killed", "container_killed", "sidecar_killed", "frozen",
         "pod_frozen", "outage", "slow_api", "throttled", "quota", "finalizer", "rollback",
+        "forbidden", "dependency", "outage_in_work", "rollout_in_work",
     ),
+    "records": ("fresh", "aged"),
+    "timeouts": ("patient", "impatient"),
 }  # fmt: skip
 
 
@@ -25,23 +28,24 @@ class Scenario(NamedTuple):
     pods: str
     work: str
     fault: str
+    records: str = "fresh"
+    timeouts: str = "patient"
 
     def __str__(self) -> str:
-        return "-".join(self)
+        return "-".join(value for value in self if value not in self._field_defaults.values())
 
     @property
     def pairs(self) -> set[tuple[str, str]]:
         return set(itertools.combinations(self, 2))
 
     @property
-    def stalls(self) -> bool:
-        """Whether work stays undone for over a minute, so that O6 applies."""
-        failing_shard = (self.subject, self.work) == ("shard", "fails")
-        return failing_shard or self.fault in ("quota", "finalizer")
+    def failing_shard(self) -> bool:
+        return self.subject == "shard" and self.work in ("fails", "panics")
 
     @property
-    def released_holder_stalls(self) -> bool:
-        return (self.pods, self.fault) == ("mixed", "slow_api") and self.subject in ("lease", "run")
+    def stalls(self) -> bool:
+        """Whether work stays undone for over a minute, so that O6 applies."""
+        return self.failing_shard or self.fault in ("quota", "finalizer")
 
 
 # The pairs of values that no scenario has, and why.
@@ -50,9 +54,13 @@ IMPOSSIBLE = {
     ("direct", "sidecar_killed"): "--direct has no sidecar",
     ("direct", "pod_frozen"): "without a sidecar, this is the same as frozen",
     ("shard", "ticks"): "a shard's work does not end, so it has no ticks",
-    ("keyed_run", "mixed"): "the released sidecar has no runs by key",
-    ("mixed", "rollback"): "the released sidecar keeps its grants after a rollback",
-    ("mixed", "throttled"): "the released sidecar cuts Retry-After short",
+    ("shard", "impatient"): "a worker waits for shards without a timeout",
+    ("slow_api", "impatient"): "the timeout would be shorter than one request",
+    **{(entry, "panics"): "no library could catch it" for entry in ("shell", "http")},
+    **{
+        (subject, "crowded"): "only keys have unrelated work"
+        for subject in ("lease", "run", "shard")
+    },
     **{
         (subject, fault): "a lease creates and deletes no records"
         for subject in ("lease", "run")
@@ -60,85 +68,43 @@ IMPOSSIBLE = {
     },
 }
 NOT_COVERED = (
-    "a lease with a released sidecar on a slow server: it leaves no gap for a request",
     "the ShedLock provider: tests/examples compares it with the JDBC provider",
     "O6's metric for --direct and for a new pod at each tick: no sidecar lives to be scraped",
-    "O2, O4 and O5 for the calls of a released sidecar: it has the faults that they describe",
+    "O5 within the allowances of checker.LIMITS: races and thread pools cause as much",
+    "the rest of a scenario after its first violation, also after a known failure",
 )
 
 
 def parse(name: str) -> Scenario:
-    values = name.split("-")
-    known = zip(values, DIMENSIONS.values(), strict=False)
-    if len(values) != len(DIMENSIONS) or any(value not in allowed for value, allowed in known):
-        raise ValueError(f"{name} is no scenario; join one value of each with '-': {DIMENSIONS}")
-    scenario = Scenario(*values)
+    words = name.split("-")
+    given = {key: word for key, values in DIMENSIONS.items() for word in words if word in values}
+    values = Scenario._field_defaults | given
+    if list(given.values()) != words or len(values) != len(DIMENSIONS):
+        raise ValueError(
+            f"{name} is no scenario; join one value of each with '-', "
+            f"of which the last two are optional: {DIMENSIONS}"
+        )
+    scenario = Scenario(**values)
     for pair in scenario.pairs & IMPOSSIBLE.keys():
         raise ValueError(f"{name} cannot run: {IMPOSSIBLE[pair]}")
     return scenario
 
 
-# Every value but `mixed`, which needs a build of the last release.
-SAMPLE = [
-    parse(name) for name in """
-    exec-shard-replicas-fails-none
-    python-lock-replicas-succeeds-finalizer
-    go-lock-replicas-succeeds-quota
-    python-lock-replicas-succeeds-rollback
-    exec-shard-replicas-succeeds-slow_api
-    python-held_lock-ticks-succeeds-none
-    direct-held_lock-ticks-succeeds-container_killed
-    exec-held_lock-replicas-forks-container_killed
-    exec-keyed_run-ticks-fails-sidecar_killed
-    exec-lease-broken-forks-process_killed
-    exec-run-replicas-hangs-pod_frozen
-    exec-lock-slow-succeeds-none
-    asyncio-shard-replicas-hangs-outage
-    python-lock-replicas-forks-process_killed
-    python-keyed_run-replicas-finishes-rollout
-    node-run-replicas-succeeds-outage
-    node-lease-replicas-succeeds-frozen
-    go-shard-broken-succeeds-rollout
-    go-run-replicas-finishes-rollout
-    java-keyed_run-replicas-hangs-sidecar_killed
-    cpp-held_lock-replicas-fails-frozen
-    shell-keyed_run-replicas-succeeds-none
-    http-lock-replicas-succeeds-throttled
-    http-lock-replicas-succeeds-none
-    """.split()
-]  # fmt: skip
-
-
 @functools.cache
-def possible() -> list[Scenario]:
-    scenarios = itertools.starmap(Scenario, itertools.product(*DIMENSIONS.values()))
-    return [scenario for scenario in scenarios if not scenario.pairs & IMPOSSIBLE.keys()]
+def possible_pairs() -> frozenset[tuple[str, str]]:
+    dimensions = itertools.combinations(DIMENSIONS.values(), 2)
+    pairs = (pair for two in dimensions for pair in itertools.product(*two))
+    return frozenset(pairs).difference(IMPOSSIBLE)
 
 
-def pairs_of(scenarios: list[Scenario]) -> set[tuple[str, str]]:
+def pairs_of(scenarios: Iterable[Scenario]) -> set[tuple[str, str]]:
     return set().union(*(scenario.pairs for scenario in scenarios))
-
-
-def all_pairs() -> list[Scenario]:
-    """The sample, and then scenarios that each add as many missing pairs as any can."""
-    chosen = list(SAMPLE)
-    missing = pairs_of(possible()) - pairs_of(chosen)
-    shuffled = random.Random(0).sample(possible(), len(possible()))
-    candidates = {one: one.pairs for one in shuffled if not one.released_holder_stalls}
-    while missing:
-        best = max(candidates, key=lambda scenario: len(candidates[scenario] & missing))
-        chosen.append(best)
-        missing -= best.pairs
-    return chosen
 
 
 def account(ran: list[Scenario], skipped: dict[Scenario, str]) -> list[str]:
     """What a run covered, and what it did not and why."""
-    covered, pairs = pairs_of(ran), pairs_of(possible())
-    lines = [
-        f"ran {len(ran)} of {len(possible())} scenarios, "
-        f"with {len(covered)} of {len(pairs)} pairs of values"
-    ]
+    covered, pairs = pairs_of(ran), possible_pairs()
+    lines = [f"ran {len(ran)} scenarios, with {len(covered)} of {len(pairs)} pairs of values"]
     if unchosen := pairs - covered - pairs_of(list(skipped)):
         lines.append(f"not run: {len(unchosen)} pairs: not selected; `make soak` runs all")
     for reason, count in collections.Counter(skipped.values()).items():

@@ -32,6 +32,14 @@ def _loop() -> asyncio.AbstractEventLoop:
     return loop
 
 
+@functools.cache
+def _tls(plane: ControlPlane) -> tuple[ssl.SSLContext, ssl.SSLContext]:
+    """The contexts for the API server's side and for the pod's."""
+    server = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+    server.load_cert_chain(plane.pki / "apiserver.crt", plane.pki / "apiserver.key")
+    return ssl.create_default_context(cafile=plane.ca_bundle), server
+
+
 class Gateway:
     """Thread safety: one thread may set the attributes and call the methods."""
 
@@ -46,9 +54,7 @@ class Gateway:
         self._wrote_lease = float("-inf")
         self._open: set[asyncio.StreamWriter] = set()
         self._tasks: set[asyncio.Task] = set()
-        self._client = ssl.create_default_context(cafile=plane.ca_bundle)
-        context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
-        context.load_cert_chain(plane.pki / "apiserver.crt", plane.pki / "apiserver.key")
+        self._client, context = _tls(plane)
         starting = asyncio.start_server(self._serve, "127.0.0.1", 0, ssl=context)
         self._server = asyncio.run_coroutine_threadsafe(starting, _loop()).result()
         self.url = f"https://127.0.0.1:{self._server.sockets[0].getsockname()[1]}"
@@ -99,7 +105,7 @@ class Gateway:
                 self._note_refusal(request)
                 near.write(TOO_MANY)
                 continue
-            if not request.startswith("WATCH"):
+            if self.request_delay and not request.startswith("WATCH"):
                 await asyncio.sleep(self.request_delay)
             far.write(head + body)
 

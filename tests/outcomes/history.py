@@ -7,6 +7,7 @@ from collections.abc import Iterable
 from rows import Row
 
 RUNS = ("run", "keyed_run")
+UNDER_A_LEASE = ("lease", "run")
 SHARDS = 4
 
 
@@ -104,6 +105,10 @@ class History:
             and fault.start <= end and fault.end >= start
         ]  # fmt: skip
 
+    def told_to_stop(self, call: Call) -> bool:
+        stops = self.noted("stop")
+        return any(stop.who == call.pod and call.asked <= stop.time <= call.told for stop in stops)
+
     def noted(self, event: str) -> list[Row]:
         return [row for row in self.notes if row.event == event]
 
@@ -144,6 +149,8 @@ class History:
                 attempt.end, attempt.result = row.time, row.value.split()[1]
             case "stop" | "count" | "shown":
                 self.notes.append(row)
+            case "clock":
+                pass
             case _:
                 raise ValueError(f"the ledger has an unknown event: {row}")
 

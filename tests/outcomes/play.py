@@ -5,12 +5,13 @@ import signal
 import time
 from collections.abc import Iterator
 
+import aged_records
 import probes
 from checker import VISIBLE_WITHIN
 from gateway import RETRY_AFTER
-from history import RUNS
+from history import RUNS, SHARDS, UNDER_A_LEASE, Attempt
 from pod import GRACE, SIDECAR_GRACE, Pod
-from stage import HOLD, Stage
+from stage import DELAYS, ENDLESS, FINISHED, HOLD, Decided, Stage
 from stalls import GRANT_ENDING
 
 # The pods beside the first one.
@@ -18,12 +19,16 @@ COMPANY = {
     "replicas": ("trying", "steady"),
     "ticks": (),
     "slow": ("slow", "steady"),
+    "distant": ("distant", "steady"),
+    "crowded": ("slow", "neighbour"),
     "broken": ("broken", "trying"),
     "mixed": ("released", "trying"),
 }
 FINALIZER = "example.com/backup"
 TRIES = 10
 BURST = 20
+TURNS = 3  # one could be luck
+FAILURES = 3  # in a row, after which a shard is offered to another pod
 
 
 class Play:
@@ -33,21 +38,23 @@ class Play:
         # A replica has no controller that would lower the quota's count.
         if self.scenario.fault != "rollback":
             stage.namespace.add_quota()
+        if self.scenario.records == "aged":
+            for lease in aged_records.leases(stage.subject, can_lapse=self.duration != ENDLESS):
+                stage.namespace.create(lease)
         self.first = stage.add_pod("steady", paused=True)
         self.replica = None
 
     def run(self) -> None:
         stage = self.stage
-        if self._begin():
+        with contextlib.suppress(Decided):
+            self._begin()
             getattr(self, self.scenario.fault)()
-        if not stage.unmet:
             self._recover()
-        if not stage.unmet:
             self._clean_up()
         stage.ledger.add("*", "count", "early_requests", self._early_requests())
-        stage.wait(0)
+        stage.history.extend(stage.ledger.read())
 
-    def _begin(self) -> bool:
+    def _begin(self) -> None:
         stage, first = self.stage, self.first
         company = [stage.add_pod(role, paused=True) for role in COMPANY[self.scenario.pods]]
         if self.scenario.fault == "rollback":
@@ -56,8 +63,7 @@ class Play:
         first.pin.touch()
         first.paused = False
         attempts = stage.history.attempts
-        if not stage.expect("the first work", lambda: any(a.writes for a in attempts)):
-            return False
+        stage.expect("the first work", lambda: any(a.writes for a in attempts))
         if self.scenario.pods == "ticks":
             stage.ticking = True
             stage.add_pod("steady")
@@ -69,7 +75,6 @@ class Play:
             names = {pod.name for pod in company}
             stage.wait(20, lambda: names <= {attempt.call.pod for attempt in attempts})
         stage.wait(3)
-        return True
 
     def _recover(self) -> None:
         stage, scenario = self.stage, self.scenario
@@ -80,16 +85,53 @@ class Play:
                 self._leave_first_pod_alone()
         self.first.pin.unlink(missing_ok=True)
         self._expect_work("work after the fault", times=3)
-        if scenario.pods == "slow" and stage.subject == "lock":
-            since = time.time()
-            slow = {pod.name for pod, role in stage.roles.items() if role == "slow"}
-            attempts = stage.history.attempts
-            stage.expect(
-                "the slow pod's turn",
-                lambda: any(a.call.pod in slow and a.start > since for a in attempts),
-            )
-        if (stage.subject, scenario.work) == ("shard", "fails"):
+        if stage.subject in RUNS:
+            self._redeliver()
+        if stage.subject != "shard":
+            self._contest()
+        elif not scenario.failing_shard:
+            self._expect_shares()
+        else:
             stage.wait(stage.history.attempts[0].start + VISIBLE_WITHIN + 5 - time.time())
+
+    def _redeliver(self) -> None:
+        """Asks for the first run again, after later ones have been recorded."""
+        stage, since = self.stage, time.time()
+        calls = stage.history.calls.values()
+        stage.redeliver = True
+        stage.expect(
+            "an answer for the first run",
+            lambda: any(c.asked > since and c.key == "job" and c.answer in FINISHED for c in calls),
+        )
+        stage.redeliver = False
+
+    def _contest(self) -> None:
+        """A pod that is further away must get its turns while the others keep asking."""
+        stage, since = self.stage, time.time()
+        for pod in stage.live:
+            if stage.roles[pod] in DELAYS:
+                stage.contest = True
+                for turn in range(TURNS):
+                    stage.expect(
+                        f"a turn of {pod.name}",
+                        lambda calls=pod.calls, turn=turn: (
+                            sum(c.asked > since and c.answer == "ok" for c in calls) > turn
+                        ),
+                    )
+        stage.contest = False
+
+    def _expect_shares(self) -> None:
+        stage, since = self.stage, time.time()
+        healthy = {pod.name for pod in stage.live if pod.spec.kind == "healthy"}
+        stage.expect(
+            "a shard for each healthy pod",
+            lambda: healthy <= {attempt.call.pod for attempt in self._working(since)},
+        )
+
+    def _working(self, since: float) -> list[Attempt]:
+        """The attempts that have not ended, and have shown life since then."""
+        unended = (a for a in self.stage.history.attempts if not a.result and not a.call.answer)
+        return [a for a in unended if any(t > since for t in a.writes[-1:] + a.hangs[-1:])]
 
     def _leave_first_pod_alone(self) -> None:
         """Other pods would hide that a process waits for its hung shard."""
@@ -149,8 +191,7 @@ class Play:
         # A shard's last write before the fault may be noted a moment after it.
         since = time.time() + (self.stage.subject == "shard")
         for done in range(1, times + 1):
-            if not self.stage.expect(what, lambda n=done: self.stage.worked_since(since, n)):
-                return
+            self.stage.expect(what, lambda n=done: self.stage.worked_since(since, n))
 
     def _end(self, *pods: Pod) -> None:
         for pod in pods:
@@ -169,11 +210,11 @@ class Play:
             self.first.stop_application()
 
     @contextlib.contextmanager
-    def _during(self, pod: Pod | None = None) -> Iterator[None]:
-        who = pod.name if pod else "*"
-        self.stage.ledger.add(who, "fault", self.scenario.fault)
+    def _during(self, pod: Pod | None = None, kind: str = "") -> Iterator[None]:
+        who, kind = pod.name if pod else "*", kind or self.scenario.fault
+        self.stage.ledger.add(who, "fault", kind)
         yield
-        self.stage.ledger.add(who, "heal", self.scenario.fault)
+        self.stage.ledger.add(who, "heal", kind)
 
     # The faults, by their names in dimensions.py.
 
@@ -195,6 +236,20 @@ class Play:
             self.stage.wait(1.5)
             if self.scenario.work != "hangs":
                 pod.pin.unlink(missing_ok=True)
+            self._end(pod)
+
+    def rollout_in_work(self) -> None:
+        """The work outlasts each old pod's grace period, and the pod that has it goes next."""
+        old = self.stage.live
+        for pod in old:
+            pod.pin.touch()
+        while old:
+            since = time.time()
+            self.stage.wait(self.stage.setup.slack, lambda since=since: self._working(since))
+            working = {attempt.call.pod for attempt in self._working(since)}
+            pod = next((one for one in old if one.name in working), old[0])
+            old.remove(pod)
+            self._replace(pod)
             self._end(pod)
 
     def process_killed(self) -> None:
@@ -243,8 +298,7 @@ class Play:
         with self._during(self.first):
             with self._during():
                 stage.set_network(down=True)
-                for pod in stage.pods:
-                    pod.gateway.disconnect()
+                stage.disconnect()
                 stage.wait(1)
                 if self.scenario.work != "hangs":
                     self.first.pin.unlink(missing_ok=True)  # the work ends, and cannot be recorded
@@ -254,6 +308,46 @@ class Play:
             since = time.time()
             stage.wait(self.duration + 3, lambda: stage.worked_since(since))
         self.first.gateway.down = False
+
+    def outage_in_work(self) -> None:
+        """It ends for all pods at once, and the first pod's work lasts longer."""
+        stage = self.stage
+        with self._during(kind="outage"):
+            stage.set_network(down=True)
+            stage.disconnect()
+            stage.wait(self.duration + stage.setup.slack)
+        stage.set_network(down=False)
+        since = time.time()
+        stage.wait(2 * self.duration, lambda: stage.worked_since(since))
+
+    def forbidden(self) -> None:
+        stage = self.stage
+        stage.wait(2 * stage.setup.slack)  # the other pods have been waiting for a while
+        with self._during():
+            stage.set_permission(granted=False)
+            stage.wait(2 * self.duration)
+            stage.set_permission(granted=True)
+
+    def dependency(self) -> None:
+        """All work fails for a while, as when a database restarts. Then a pod joins."""
+        stage, since = self.stage, time.time()
+        attempts = stage.history.attempts
+        failures = FAILURES * (SHARDS if stage.subject == "shard" else 1)
+        with self._during():
+            stage.dependency_down.touch()
+            stage.expect(
+                "the work to fail",
+                lambda: sum(a.start > since and a.result == "failed" for a in attempts) >= failures,
+            )
+            stage.wait(self.duration / 2)
+            stage.dependency_down.unlink()
+        self.first.pin.unlink(missing_ok=True)
+        self._expect_work("work after the recovery")
+        if company := COMPANY[self.scenario.pods]:
+            pod = stage.add_pod(company[0])
+            if stage.subject == "shard":
+                stage.wait(20, lambda: any(a.call.pod == pod.name for a in attempts))
+                stage.wait(self.duration / 2)  # further shards may move
 
     def throttled(self) -> None:
         with self._during():
@@ -284,8 +378,7 @@ class Play:
         with self._during():
             stage.set_network(target=self.replica.port)
             stage.namespace.plane = self.replica
-            for pod in stage.pods:
-                pod.gateway.disconnect()
+            stage.disconnect()
             stage.wait(2 * self.duration + stage.setup.slack)
             # The manual's remedy: stop all pods, and restart them above the store's highest token.
             stage.ticking = False
@@ -293,7 +386,7 @@ class Play:
             roles = [stage.roles[pod] for pod in stage.live]
             self._end(*stage.live)
             token = max(attempt.generation for attempt in stage.history.attempts)
-            flag = "min-generation" if stage.subject in ("lease", "run") else "generation-offset"
+            flag = "min-generation" if stage.subject in UNDER_A_LEASE else "generation-offset"
             stage.extra_flags = [f"--{flag}={token}"]
         stage.ticking = self.scenario.pods == "ticks"
         for role in ["steady"] if stage.ticking else roles:

@@ -13,11 +13,13 @@ from gateway import Gateway
 from history import RUNS, SHARDS, Call, History
 from programs import WORKERS, Program
 from rows import LedgerFile
+from tests.harness import process_tree
 from tests.harness.process import Process
 from tests.harness.sidecar import Sidecar
 
 GRACE = 10  # seconds from SIGTERM to SIGKILL for the application
 SIDECAR_GRACE = 25
+DOWN = "down"  # all work fails while the scenario's folder has this file
 # As `Process` would, but without a fork of this large process.
 TIED = ("setpriv", "--pdeathsig=KILL")
 CONTAINER = ("unshare", "--pid", "--fork", "--kill-child", "--mount-proc")
@@ -98,7 +100,8 @@ class Pod:
     @property
     def idle(self) -> bool:
         started = self.sidecar is None or os.path.exists(self.sidecar.control_socket)
-        return started and not self._pending and not self.terminating
+        exiting = self.application and self.application.popen.stdin.closed
+        return started and not (self._pending or self.terminating or exiting)
 
     def start_sidecar(self) -> None:
         self._new_member()
@@ -161,14 +164,12 @@ class Pod:
         with contextlib.suppress(OSError, IndexError):  # it has ended
             if self.spec.contained:
                 pid = int(pathlib.Path(f"/proc/{pid}/task/{pid}/children").read_text().split()[0])
-            os.kill(pid, number)
+            process_tree.send([pid], number)
 
     def signal_container(self, number: int) -> None:
         # The second pass reaches a child that was forked during the first.
         for leader in self._sessions * 2:
-            for pid in session(leader):
-                with contextlib.suppress(ProcessLookupError):
-                    os.kill(pid, number)
+            process_tree.send(session(leader), number)
 
     def logs(self) -> str:
         return "".join({p.log: p.stderr for p in self._processes}.values())
@@ -192,7 +193,7 @@ class Pod:
     def _start(self, program: object, *arguments: object) -> None:
         environment = {
             "LEDGER": str(self._ledger.path), "PIN": str(self.pin), "TMPDIR": str(self._folder),
-            **self.spec.program.environment,
+            "DOWN": str(self._folder / DOWN), **self.spec.program.environment,
         }  # fmt: skip
         if self.sidecar:
             environment["TENURE_SOCKET"] = self.sidecar.status_socket
@@ -209,7 +210,8 @@ class Pod:
     def _exit(self, call: Call) -> tuple[str, str]:
         code = self.application.popen.returncode
         said = self.application.log.read_bytes()[self._log_offset :].decode(errors="replace")
-        message = f"exit {code}: {said[-400:]}"
+        # A crash gives its reason before the stack trace.
+        message = f"exit {code}: {said if len(said) < 600 else f'{said[:200]} ... {said[-400:]}'}"
         if code < 0 or (self.spec.contained and self.paused):
             return "killed", message
         if code or self.spec.program.worker:

@@ -28,6 +28,9 @@ class Namespace:
     def leases(self) -> list[str]:
         return [one["metadata"]["name"] for one in self.plane.request("GET", self._leases)["items"]]
 
+    def create(self, lease: dict) -> None:
+        self.plane.request("POST", self._leases, lease)
+
     def leftovers(self, members: int, shards: bool) -> list[str]:
         """The Leases that nobody needs while so many members live and no call is made."""
         kinds = ("lock", "wait") if shards else ("lock", "wait", "worker", "shard")

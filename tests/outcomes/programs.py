@@ -5,17 +5,19 @@ appends rows to the file LEDGER (see rows.py). It exits at the end of its input,
 to the client. A line is `CALL SUBJECT WORK KEY TIMEOUT HOLD STEPS BEHAVIOUR`; times are seconds.
 
 The work takes STEPS steps, and more while the file PIN exists. A shard's work goes on until it is
-told to stop. Each step confirms the generation and notes a write.
+told to stop. Each step confirms the generation and notes a write. It fails instead while the file
+DOWN exists.
 
 | BEHAVIOUR | The work |
 |---|---|
 | succeeds | Returns early if it is told to stop or loses its grant |
 | fails, broken | Fails at once |
+| panics | Fails at once, in a way that ordinary error handling misses: a panic, `sys.exit` |
 | hangs | Neither queries nor stops while PIN exists |
 | forks | Has a child process. Under `exec`, the child does the work |
 | finishes | Goes on after it is told to stop, and calls `complete()` in a run |
 
-Of the shards, only shard 0 fails or hangs, but all are broken.
+Of the shards, only shard 0 fails, panics or hangs, but all are broken.
 """
 
 import dataclasses

@@ -6,7 +6,7 @@ A row is `SECONDS WHO EVENT NAME VALUE`, with the wall clock's time. WHO is a po
 | Event | Written by | NAME, VALUE |
 |---|---|---|
 | setup | scenario | a field of `history.Setup`, its value |
-| up | scenario | a sidecar starts: `healthy`, `broken` or `released` |
+| up | scenario | a sidecar starts: `healthy` or `broken` |
 | stop | scenario | the pod's application gets SIGTERM |
 | fault, heal | scenario | the kind of fault |
 | ask | scenario | the work; subject, key, timeout and hold in seconds |
@@ -15,6 +15,7 @@ A row is `SECONDS WHO EVENT NAME VALUE`, with the wall clock's time. WHO is a po
 | hang | worker | the same. The work is alive, but neither queries nor stops |
 | end | worker | the work; generation and `ok`, `completed`, `stopped` or `failed` |
 | told | either | `ok`, `repeated`, `done`, `busy`, `error` or `killed`; the message |
+| clock | scenario | none. It shows how long a stall lasted in which nobody wrote a row |
 | count | scenario | what was counted, the number |
 | shown | scenario | `log`, `metric` or `cli`; what an operator finds there |
 """
@@ -52,6 +53,8 @@ class LedgerFile:
 
     def read(self) -> list[Row]:
         """The rows that are new since the last call."""
+        if self.path.stat().st_size == self._offset:
+            return []
         with self.path.open("rb") as file:
             file.seek(self._offset)
             data = file.read()

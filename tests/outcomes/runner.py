@@ -9,21 +9,39 @@ import tempfile
 import threading
 
 import checker
+import known_failures
 import programs
 from dimensions import DIMENSIONS, Scenario
 from play import Play
 from servers import Servers
-from stage import Stage
+from stage import Stage, Sufficient
+from stalls import KILLS
 from tests.harness import binaries, releases
 
-AT_ONCE = int(os.environ.get("TENURE_OUTCOMES_AT_ONCE", "12"))
+AT_ONCE = int(os.environ.get("TENURE_OUTCOMES_AT_ONCE", "16"))
+WITNESS_PLAYS = 3
 
 
 @dataclasses.dataclass
 class Outcome:
     violations: list[checker.Violation]
     unmet: list[str]  # what the scenario waited for in vain
-    folder: pathlib.Path  # has the ledger and the logs, unless all went well
+    folder: pathlib.Path  # has the ledger and the logs
+
+    def discard(self) -> None:
+        if not os.environ.get("TENURE_KEEP"):
+            shutil.rmtree(self.folder)
+
+
+def _start_order(scenario: Scenario) -> tuple[bool, bool, bool]:
+    """Rollbacks go together, to share a replica. The longest scenarios go next."""
+    longest = (
+        scenario.stalls
+        or scenario.pods in ("slow", "crowded")
+        or scenario.fault in ("slow_api", "dependency")
+    )
+    short = scenario.fault in ("none", "rollout", *KILLS) and scenario.pods == "replicas"
+    return scenario.fault != "rollback", not longest, short
 
 
 class Runner:
@@ -38,11 +56,23 @@ class Runner:
         self._pool.shutdown(cancel_futures=True)
 
     def start(self, scenarios: list[Scenario]) -> dict[Scenario, concurrent.futures.Future]:
-        """Rollbacks go together, to share a replica. The longest scenarios go next."""
-        ordered = sorted(scenarios, key=lambda one: (one.fault != "rollback", not one.stalls))
-        return {scenario: self._pool.submit(self.play, scenario) for scenario in ordered}
+        ordered = sorted(scenarios, key=_start_order)
+        return {scenario: self._pool.submit(self._decide, scenario) for scenario in ordered}
 
-    def play(self, scenario: Scenario, program: programs.Program | None = None) -> Outcome:
+    def _decide(self, scenario: Scenario) -> Outcome:
+        """On a loaded machine a starved pod can win a race, so a witness that breaks no rule is
+        played again. A play that breaks a rule is never repeated."""
+        outcome = self.play(scenario)
+        for _ in range(WITNESS_PLAYS - 1):
+            if scenario in known_failures.WITNESSES and not (outcome.violations or outcome.unmet):
+                outcome.discard()
+                outcome = self.play(scenario)
+        return outcome
+
+    def play(
+        self, scenario: Scenario, program: programs.Program | None = None,
+        sufficient: Sufficient = bool,
+    ) -> Outcome:  # fmt: skip
         """Raises binaries.Missing or releases.Unavailable if it cannot run here."""
         released = None
         with self._building[scenario.entry]:
@@ -53,9 +83,8 @@ class Runner:
             raise binaries.Missing("a PID namespace needs root")
         folder = pathlib.Path(tempfile.mkdtemp(prefix="outcome-"))
         (folder / "scenario").write_text(f"{scenario}\n")
-        with Stage(scenario, self._servers, folder, program, released, self._stopping) as stage:
+        with Stage(
+            scenario, self._servers, folder, program, released, self._stopping, sufficient
+        ) as stage:
             Play(stage).run()
-        outcome = Outcome(checker.check(stage.ledger.rows), stage.unmet, folder)
-        if not (outcome.violations or outcome.unmet or os.environ.get("TENURE_KEEP")):
-            shutil.rmtree(folder)
-        return outcome
+        return Outcome(checker.violations_of(stage.history), stage.unmet, folder)

@@ -9,10 +9,14 @@ from history import RUNS, Attempt, Call, History
 Interval = tuple[float, float]
 
 KILLS = ("process_killed", "container_killed")
+# The pod's sidecar cannot renew during these.
+SILENCING = ("pod_frozen", "outage", "forbidden")
 # These last longer than a lease duration, or end a grant in another way.
-GRANT_ENDING = (*KILLS, "sidecar_killed", "frozen", "pod_frozen", "outage", "rollback")
+GRANT_ENDING = (*KILLS, *SILENCING, "sidecar_killed", "frozen", "rollback")
+# The pod's sidecar cannot change its records during these.
+CUT_OFF = (*SILENCING, "throttled", "rollback")
 # No pod can start work during these.
-BLOCKING = ("outage", "throttled", "quota", "finalizer", "rollback")
+BLOCKING = ("outage", "forbidden", "throttled", "quota", "finalizer", "rollback")
 LONGEST_BACK_OFF = 30  # seconds, before a failed shard is restarted
 
 
@@ -41,12 +45,12 @@ def subtract(interval: Interval, holes: Iterable[Interval]) -> Iterator[Interval
 def hold_of(history: History, attempt: Attempt) -> list[Interval]:
     """The time for which the contract keeps the key after this attempt, if it does."""
     call = attempt.call
-    # Only a live sidecar can end a hold, and the released one does not after a lapse.
-    cut_off = call.kind == "released" or history.faults_of(
-        call.pod, ("sidecar_killed", "pod_frozen", *BLOCKING), attempt.start, call.told
-    )
+    if not call.hold:
+        return []
+    # Only a live sidecar can end a hold.
+    cut_off = history.faults_of(call.pod, ("sidecar_killed", *CUT_OFF), attempt.start, call.told)
     ends_early = history.setup.supervised and call.answer not in ("ok", "") and not cut_off
-    return [(attempt.start, attempt.start + call.hold)] if call.hold and not ends_early else []
+    return [] if ends_early else [(attempt.start, attempt.start + call.hold)]
 
 
 def occupied(history: History, attempt: Attempt) -> list[Interval]:
@@ -72,13 +76,22 @@ def wanted(history: History, call: Call, key: str) -> Iterator[Interval]:
         yield from subtract((call.asked, min(call.told, history.last, *served)), own)
 
 
+def _skips(calls: list[Call]) -> Iterator[Interval]:
+    """The answer `done` is progress, unless a different run is waiting."""
+    for call in calls:
+        if call.answer == "done" and not any(
+            other.asked < call.told < other.told and other.work != call.work for other in calls
+        ):
+            yield call.told, call.told
+
+
 def stalls(history: History, excuse_causes: bool) -> Iterator[Stall]:
     """With `excuse_causes`, a stall ends at a blocking fault or at a shard's failure.
     A job's failure always ends it, because its caller is told."""
     for key in sorted({key for call in history.calls.values() for key in call.keys}):
         calls = [call for call in history.calls.values() if key in call.keys]
         attempts = [attempt for attempt in history.attempts if attempt.key == key]
-        breaks = [(call.told, call.told) for call in calls if call.answer == "done"]
+        breaks = list(_skips(calls))
         for attempt in attempts:
             if attempt.call.kind != "broken":
                 breaks += occupied(history, attempt)

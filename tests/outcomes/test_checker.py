@@ -49,6 +49,23 @@ def shown(**places: str) -> str:
     return "".join(f"\n62 b shown {place} {text}\n" for place, text in places.items())
 
 
+def job(call: str, subject: str, name: str, generation: int, start: int, end: int) -> str:
+    asked = f"\n{start} {call} ask {name} {subject} k 60 0"
+    return asked + work(call, name, generation, start, end) + f"{end} {call} told ok\n"
+
+
+def turns(subject: str) -> str:
+    return "".join(job(f"a.{n}", subject, f"k:{n}", n, 5 * n, 5 * n + 4) for n in range(1, 10))
+
+
+def arrivals(count: int) -> str:
+    return "".join(
+        f"\n{15 * n} p{n} up healthy" + lock(f"p{n}.1", n, 15 * n, 15 * n + 4)
+        for n in range(1, count + 1)
+    )
+
+
+REPEAT = run("a.1", 5, 3, told="error") + run("b.1", 6, 8)
 EXEC = "\n0 * setup supervised 1\n"
 LONG = lock("a.1", 5, 1, 30, told="error")
 KILLED = "1 a.1 ask k lock k 0 600" + work("a.1", "k", 5, 1, 3, "") + "3 a.1 told killed\n"
@@ -64,7 +81,21 @@ SEEN = {"log": "the Lease quota is full", "metric": "wait=58", "cli": "quota"}
 CASES = {
     "O1 two holders": (LONG, lock("b.1", 6, 9, 11), lock("b.1", 6, 30, 32)),
     "O1 a falling generation": (LONG, lock("b.1", 4, 31, 33), lock("b.1", 6, 31, 33)),
-    "O1 one generation in two pods": (LONG, lock("b.1", 5, 31, 33), lock("a.2", 5, 31, 33)),
+    "O1 one generation in two pods": (LONG, lock("b.1", 5, 31, 33), lock("b.1", 6, 31, 33)),
+    "O1 one generation for two grants": (
+        job("a.1", "SUBJECT", "k", 5, 1, 3) + job("a.2", "SUBJECT", "k", 5, 4, 6), "lock", "lease",
+    ),
+    "O1 two runs of one key in a pod": (
+        run("a.1", 5, 1, told="error").replace("keyed_run", "SUBJECT")
+        + job("a.2", "SUBJECT", "k:2", 6, 2, 4),
+        "keyed_run",
+        "run",
+    ),
+    "O1 two runs of one lease in two pods": (
+        run("a.1", 5, 1, told="error").replace("keyed_run", "run"),
+        job("b.1", "run", "k:2", 6, 2, 4),
+        job("a.2", "run", "k:2", 5, 2, 4),
+    ),
     "O1 a grant outlives a rollback": (
         fault("*", "rollback", 5, 40) + lock("b.1", 6, 7, 9),
         LONG,
@@ -88,6 +119,27 @@ CASES = {
         busy(15),
         busy(4),
     ),
+    **{
+        f"O2 busy without an owner after {kind}": (
+            fault(who, kind, 5, 14) + busy(20), lock("a.1", 5, 0, 1), lock("a.1", 5, 4, 6),
+        )
+        for who, kind in (("*", "throttled"), ("*", "rollback"), ("a", "outage"))
+    },
+    "O2 busy after a failure": (
+        "1 a.1 ask k lock k 0 0" + work("a.1", "k", 5, 1, 2, "SUBJECT") + "2 a.1 told error"
+        + busy(9),
+        "failed",
+        "stopped",
+    ),
+    "O2 a full quota prolongs a hold": (
+        EXEC + KILLED + busy(30), fault("*", "quota", 2, 5), fault("*", "outage", 2, 5),
+    ),
+    "O2 success long after a rollback": (
+        "1 a.1 ask k lock k 0 0" + work("a.1", "k", 5, 1, 3, "") + lock("b.1", 6, 15, 17)
+        + "20 a.1 end k 5 ok\n20 a.1 told ok",
+        fault("*", "rollback", 3, 30),
+        fault("*", "rollback", 14, 30),
+    ),
     "O2 the hold of a killed command": (KILLED + busy(20), EXEC, ""),
     "O2 success without work": ("1 a.1 ask k lock k 0 0\n", "2 a.1 told ok", "2 a.1 told error"),
     "O2 success of half a run": (
@@ -108,9 +160,37 @@ CASES = {
         run("a.1", 5, 1, told="error") + run("b.1", 6, 20), "", fault("*", "outage", 2, 15),
     ),
     "O3 both callers told true": (
-        fault("*", "outage", 2, 15) + run("a.1", 5, 1),
-        run("b.1", 6, 20),
-        run("b.1", 6, 20, told="error").replace("20 b.1 ask", "2 b.1 ask"),
+        fault("*", "outage", 2, 15) + run("b.1", 6, 20),
+        run("a.1", 5, 1),
+        run("a.1", 5, 1, told="error"),
+    ),
+    "O3 a waiting caller repeats a recorded run": (
+        fault("*", "outage", 2, 15)
+        + run("b.1", 6, 20, told="error").replace("20 b.1 ask", "2 b.1 ask"),
+        run("a.1", 5, 1),
+        run("a.1", 5, 1, told="error"),
+    ),
+    **{
+        f"O3 a repeat during {kind}": (REPEAT, fault("*", kind, 1, 6), fault("*", "outage", 1, 6))
+        for kind in ("quota", "finalizer", "throttled")
+    },
+    "O3 throttling that a lease outlasts": (
+        REPEAT.replace("keyed_run", "run"),
+        fault("*", "throttled", 1, 6),
+        fault("*", "throttled", 1, 16),
+    ),
+    "O3 a frozen client loses its run": (REPEAT + fault("a", "frozen", 4, 5), "", EXEC),
+    "O3 an earlier process was stopped": (REPEAT, "1 a stop", "4 a stop"),
+    "O3 a run after a rollback is forgotten": (
+        run("a.1", 5, 10) + run("b.1", 6, 20),
+        fault("*", "rollback", 2, 30),
+        fault("*", "rollback", 15, 30),
+    ),
+    "O3 a run that outlasts an outage": (
+        "1 a.1 ask k:1 keyed_run k 60 0" + work("a.1", "k:1", 5, 1, 3, "") + run("b.1", 6, 20)
+        + "30 a.1 end k:1 5 completed\n30 a.1 told error",
+        fault("*", "outage", 3, 18),
+        fault("a", "outage", 3, 18),
     ),
     "O3 exec does not warn of a repeat": (
         EXEC + fault("a", "outage", 2, 25) + "1 a.1 ask k:1 keyed_run k 60 0"
@@ -130,10 +210,35 @@ CASES = {
         "lease",
         "run",
     ),
-    "O4 a waiter starves": (
-        WAITS + "50 b.1 told error",
-        "".join(lock(f"a.{n}", n, 5 * n, 5 * n + 4) for n in range(1, 10)),
-        lock("a.1", 5, 1, 50),
+    **{
+        f"O4 a waiter for a {subject} starves": (
+            f"4 b.1 ask k:0 {subject} k 100 0\n50 b.1 told error",
+            turns(subject),
+            job("a.1", subject, "k:1", 5, 1, 50),
+        )
+        for subject in ("lease", "run", "keyed_run", "lock")
+    },
+    "O4 a waiter starves beside a frozen pod": (
+        WAITS + "50 b.1 told error" + turns("lock"),
+        fault("x", "frozen", 9, 40),
+        fault("b", "frozen", 9, 40),
+    ),
+    "O4 new pods overtake a waiter": (WAITS + "50 b.1 told error", arrivals(3), arrivals(2)),
+    "O4 a worker gets no shard": (
+        OTHER_SHARDS + "1 b.1 ask - shard - 0 0",
+        shards("a.1", range(1), 1, 60),
+        shards("b.1", range(1), 30, 60),
+    ),
+    "O4 a skip hides a stalled run": (
+        run("a.1", 5, 1) + "4 b.1 ask k:2 keyed_run k 100 0\n60 b.1 told error",
+        "30 a.2 ask k:1 keyed_run k 60 0\n30 a.2 told done",
+        job("a.2", "keyed_run", "k:3", 6, 30, 32),
+    ),
+    "O4 a passing denial ends a wait": (
+        WAITS + fault("*", "forbidden", 10, 50), "12 b.1 told error", "45 b.1 told error",
+    ),
+    "O4 a restarted worker gives up": (
+        OTHER_SHARDS + HUNG + "60 a.1 told error\n", "0 a stop", "59 a stop",
     ),
     "O4 a shard stays on a broken pod": (
         OTHER_SHARDS + "1 x.1 ask - shard - 0 0"
@@ -142,7 +247,9 @@ CASES = {
         shards("a.1", range(1), 10, 60),
     ),
     "O4 a lost shard stays with its hung work": (
-        OTHER_SHARDS + HUNG + "1 b.1 ask - shard - 0 0", fault("*", "outage", 3, 15), "",
+        OTHER_SHARDS.replace("a.1", "b.1") + "1 a.1 ask - shard - 0 0" + HUNG,
+        fault("*", "outage", 3, 15),
+        "",
     ),
     "O4 other shards wait for a hung one": (
         "1 a.1 ask - shard - 0 0" + HUNG + fault("*", "outage", 3, 10),

@@ -2,7 +2,8 @@
 
 import dimensions
 import pytest
-from dimensions import DIMENSIONS, SAMPLE
+from cover import SAMPLE, all_pairs
+from dimensions import DIMENSIONS
 from play import COMPANY, Play
 from programs import ROOT
 
@@ -10,7 +11,11 @@ VALUES = [value for values in DIMENSIONS.values() for value in values]
 
 
 def test_the_full_run_has_every_possible_pair() -> None:
-    assert dimensions.pairs_of(dimensions.all_pairs()) == dimensions.pairs_of(dimensions.possible())
+    assert dimensions.pairs_of(all_pairs()) == dimensions.possible_pairs()
+
+
+def test_each_scenario_can_be_repeated_by_its_name() -> None:
+    assert [dimensions.parse(str(scenario)) for scenario in all_pairs()] == all_pairs()
 
 
 def test_the_sample_has_every_value_that_needs_no_released_build() -> None:
@@ -27,14 +32,19 @@ def test_every_value_is_unique_played_and_documented() -> None:
 
 def test_the_account_gives_a_reason_for_what_did_not_run() -> None:
     lines = dimensions.account(SAMPLE[:1], {SAMPLE[1]: "no Go"})
-    assert lines[0].startswith("ran 1 of ") and " with 10 of " in lines[0]
+    assert lines[0].startswith("ran 1 scenarios") and " with 21 of " in lines[0]
     assert "not run: 1 scenarios: no Go" in lines
     assert "not run: shell+shard: the shell client has no shards" in lines
 
 
 @pytest.mark.parametrize(
     ("name", "message"),
-    [("go-lock", "is no scenario"), ("shell-shard-slow-fails-none", "has no shards")],
+    [
+        ("go-lock", "is no scenario"),
+        ("go-lock-slow-fails-none-old", "is no scenario"),
+        ("go-lock-slow-fails-none-aged-fresh", "is no scenario"),
+        ("shell-shard-slow-fails-none", "has no shards"),
+    ],
 )
 def test_a_bad_name_is_refused(name: str, message: str) -> None:
     with pytest.raises(ValueError, match=message):

@@ -3,9 +3,10 @@
 import concurrent.futures
 import dataclasses
 import os
-import shutil
 
+import cover
 import dimensions
+import known_failures
 import programs
 import pytest
 from dimensions import Scenario
@@ -15,10 +16,10 @@ from tests.harness import binaries, releases
 Futures = dict[Scenario, concurrent.futures.Future]
 
 CHOICE = os.environ.get("TENURE_OUTCOMES", "")
-NAMED = dimensions.all_pairs() if CHOICE == "all" else list(map(dimensions.parse, CHOICE.split()))
+NAMED = cover.all_pairs() if CHOICE == "all" else list(map(dimensions.parse, CHOICE.split()))
 SCENARIOS = NAMED or [
-    pytest.param(scenario, marks=() if scenario in dimensions.SAMPLE else pytest.mark.thorough)
-    for scenario in dimensions.all_pairs()
+    pytest.param(scenario, marks=() if scenario in cover.SAMPLE else pytest.mark.thorough)
+    for scenario in cover.all_pairs()
 ]
 
 
@@ -35,9 +36,13 @@ def test_a_worker_that_takes_no_lock_is_caught(runner: Runner) -> None:
     honest = programs.program("python")
     worker = (*honest.worker[:-1], programs.WORKERS / "lockless_worker.py")
     scenario = dimensions.parse("python-lock-replicas-succeeds-sidecar_killed")
-    outcome = runner.play(scenario, dataclasses.replace(honest, worker=worker))
-    assert {"O1", "O2"} <= {violation.rule for violation in outcome.violations}
-    shutil.rmtree(outcome.folder)
+
+    def caught(violations: list) -> bool:
+        return {"O1", "O2"} <= {violation.rule for violation in violations}
+
+    outcome = runner.play(scenario, dataclasses.replace(honest, worker=worker), caught)
+    assert caught(outcome.violations)
+    outcome.discard()
 
 
 @pytest.mark.parametrize("scenario", SCENARIOS, ids=str)
@@ -46,9 +51,12 @@ def test_the_ledger_keeps_the_contract(scenario: Scenario, outcomes: Futures) ->
         outcome = outcomes[scenario].result()
     except (binaries.Missing, releases.Unavailable) as reason:
         pytest.skip(str(reason))
-    problems = [str(violation) for violation in outcome.violations[:8]]
-    problems += [f"waited in vain for {what}" for what in outcome.unmet]
+    causes, problems = known_failures.triage(scenario, outcome.violations)
+    problems = problems[:8] + [f"waited in vain for {what}" for what in outcome.unmet]
     if problems:
         problems.append(f"ledger and logs: {outcome.folder}")
         problems.append(f"to repeat it: TENURE_OUTCOMES={scenario} make outcomes")
         pytest.fail("\n".join(problems), pytrace=False)
+    outcome.discard()
+    if causes:
+        pytest.xfail(" ".join(causes))

@@ -9,7 +9,6 @@ import dataclasses
 import os
 import pathlib
 import shutil
-import subprocess
 import tempfile
 import threading
 from collections.abc import Iterator
@@ -18,9 +17,9 @@ import pytest
 from rows import parse
 from scheduler_deployment import Deployment, Timings
 from scheduler_programs import BUILDERS, Application, tenure_lines
-from servers import Favoured
+from servers import Favoured, build_kubernetes
 from tests.harness import binaries
-from tests.harness.process import TESTS, require_binary
+from tests.harness.process import require_binary
 from tick_checker import Verdict, disagreements, judge
 
 TICKS = int(os.environ.get("TENURE_SCHEDULER_TICKS", "20"))
@@ -42,9 +41,7 @@ class Outcome:
 @pytest.fixture(scope="module")
 def plane() -> Iterator[Favoured]:
     require_binary()
-    if shutil.which("go"):
-        build = TESTS / "apiserver/build_binaries.sh"
-        subprocess.run([build], check=True, stdout=subprocess.DEVNULL)
+    build_kubernetes()
     try:
         servers = Favoured(audit_level="None")
     except binaries.Missing as missing:

@@ -82,12 +82,19 @@ public final class OutcomeWorker {
       row(Instant.now(), "end " + name + " failed");
       throw new IOException("the work failed");
     }
+    if (how.equals("panics")) {
+      row(Instant.now(), "end " + name + " failed");
+      throw new AssertionError("the work panicked");
+    }
     Process child = how.equals("forks") ? new ProcessBuilder("sleep", "600").start() : null;
     String result = "ok";
     for (int step = 0; ; step++) {
       boolean pinned = Files.exists(Path.of(System.getenv("PIN")));
       Instant now = Instant.now();
-      if (how.equals("hangs") && step > 0 && pinned) {
+      if (Files.exists(Path.of(System.getenv("DOWN")))) {
+        result = "failed";
+        break;
+      } else if (how.equals("hangs") && step > 0 && pinned) {
         row(now, "hang " + name);
       } else if (!stop && !stopping.getAsBoolean() && confirmed(generation)) {
         row(now, "write " + name);
@@ -102,6 +109,10 @@ public final class OutcomeWorker {
     }
     if (child != null) {
       child.destroy();
+    }
+    if (result.equals("failed")) {
+      row(Instant.now(), "end " + name + " failed");
+      throw new IOException("the dependency is down");
     }
     if (how.equals("finishes") && complete != null) {
       complete.run();
@@ -145,7 +156,7 @@ public final class OutcomeWorker {
       return make();
     } catch (Busy busy) {
       return "busy";
-    } catch (Exception error) {
+    } catch (Exception | AssertionError error) {
       return "error " + error.toString().replace('\n', ' ');
     }
   }

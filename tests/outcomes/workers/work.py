@@ -55,13 +55,18 @@ class Call:
         if shard is not None and (behaviour == "finishes" or shard and behaviour != "broken"):
             behaviour = "succeeds"
         self.row(f"start {work}")
-        if behaviour in ("fails", "broken"):
+        if behaviour in ("fails", "panics", "broken"):
             self.row(f"end {work} failed")
+            if behaviour == "panics":
+                sys.exit("the work panicked")
             raise WorkFailed("the work failed")
         result = "ok"
         with forked_child() if behaviour == "forks" else contextlib.nullcontext():
             for step in itertools.count():
                 pinned, now = os.path.exists(os.environ["PIN"]), time.time()
+                if os.path.exists(os.environ["DOWN"]):
+                    self.row(f"end {work} failed")
+                    raise WorkFailed("the dependency is down")
                 if behaviour == "hangs" and step and pinned:
                     self.row(f"hang {work}")
                 elif not stopping() and generation():
@@ -85,7 +90,7 @@ def serve(make: Callable[[Call], str]) -> None:
         call = Call(line)
         try:
             answer = make(call)
-        except Exception as error:
+        except (Exception, SystemExit) as error:
             answer = f"error {type(error).__name__}: {' '.join(str(error).split())}"
         call.row(f"told {answer}")
         if stop.is_set():

@@ -25,6 +25,8 @@ using std::chrono::seconds;
 
 std::atomic<bool> stop{false};
 
+struct Panic {};  // not a std::exception
+
 struct Call {
   std::string name, subject, work, key, behaviour;
   int timeout = 0, hold = 0, steps = 0;
@@ -73,11 +75,19 @@ void Work(const Call& call, Grant& grant) {
     Row(call, "end " + work + " failed");
     throw std::runtime_error("the work failed");
   }
+  if (behaviour == "panics") {
+    Row(call, "end " + work + " failed");
+    throw Panic{};
+  }
   const pid_t child = behaviour == "forks" ? SpawnIdleChild() : 0;
   std::string result = "ok";
   for (int step = 0;; ++step) {
     const bool pinned = access(std::getenv("PIN"), F_OK) == 0;
     const std::string now = Now();
+    if (access(std::getenv("DOWN"), F_OK) == 0) {
+      result = "failed";
+      break;
+    }
     if (behaviour == "hangs" && step > 0 && pinned) {
       Row(call, "hang " + work);
     } else if (!Stopping(grant) && grant.Generation()) {
@@ -92,6 +102,10 @@ void Work(const Call& call, Grant& grant) {
   if (child != 0) {
     kill(child, SIGKILL);
     waitpid(child, nullptr, 0);
+  }
+  if (result == "failed") {
+    Row(call, "end " + work + " failed");
+    throw std::runtime_error("the dependency is down");
   }
   if constexpr (std::is_same_v<Grant, tenure::Term>) {
     if (behaviour == "finishes" && grant.Complete()) result = "completed";
@@ -123,7 +137,7 @@ std::string Make(const Call& call) {
     tenure::Term term = tenure::Held("job", seconds(call.timeout));
     try {
       Work(call, term);
-    } catch (const std::exception&) {
+    } catch (...) {
       term.Release();
       throw;
     }
@@ -150,6 +164,8 @@ int main() {
       answer = Make(call);
     } catch (const std::exception& error) {
       answer = std::string("error ") + error.what();
+    } catch (const Panic&) {
+      answer = "error the work panicked";
     }
     std::replace(answer.begin(), answer.end(), '\n', ' ');
     Row(call, "told " + answer);

@@ -27,10 +27,19 @@ async function work(call, grant) {
     row(call, `end ${name} failed`);
     throw new Error('the work failed');
   }
+  if (behaviour === 'panics') {
+    row(call, `end ${name} failed`);
+    await Promise.reject(null); // not an Error
+  }
   const child = behaviour === 'forks' ? spawn('sleep', ['600'], { stdio: 'ignore' }) : null;
   let result = 'ok';
   for (let step = 0; ; step += 1) {
     const [pinned, now] = [existsSync(process.env.PIN), Date.now()];
+    if (existsSync(process.env.DOWN)) {
+      child?.kill();
+      row(call, `end ${name} failed`);
+      throw new Error('the dependency is down');
+    }
     if (behaviour === 'hangs' && step > 0 && pinned) {
       row(call, `hang ${name}`);
     } else if (!grant.signal.aborted && await grant.generation().catch(() => false)) {

@@ -24,7 +24,11 @@ work() {
   esac
   while :; do
     moment=$(now)
-    if [ "$behaviour" = hangs ] && [ "$step" -gt 0 ] && [ -e "$PIN" ]; then
+    if [ -e "$DOWN" ]; then
+      [ -z "$child" ] || kill "$child"
+      row "end $name failed"
+      return 1
+    elif [ "$behaviour" = hangs ] && [ "$step" -gt 0 ] && [ -e "$PIN" ]; then
       row "hang $name" "$moment"
     elif [ -z "$stopping" ] && tenure_generation; then
       row "write $name" "$moment"

@@ -55,6 +55,9 @@ func (c call) do(held grant, complete func(), shard int) error {
 	case "fails", "broken":
 		c.row(time.Now(), "end "+work+" failed")
 		return errors.New("the work failed")
+	case "panics":
+		c.row(time.Now(), "end "+work+" failed")
+		panic("the work panicked")
 	case "forks":
 		child := exec.Command("sleep", "600")
 		if err := child.Start(); err != nil {
@@ -65,6 +68,10 @@ func (c call) do(held grant, complete func(), shard int) error {
 	}
 	result := "ok"
 	for step := 0; ; step++ {
+		if _, err := os.Stat(os.Getenv("DOWN")); err == nil {
+			c.row(time.Now(), "end "+work+" failed")
+			return errors.New("the dependency is down")
+		}
 		_, absent := os.Stat(os.Getenv("PIN"))
 		now := time.Now()
 		if behaviour == "hangs" && step > 0 && absent == nil {
