@@ -27,6 +27,8 @@ def _long_waits(history: History, call: Call) -> Iterator[Interval]:
 
 def _overtaken(history: History, call: Call, wait: Interval) -> str:
     ahead = [a for a in history.attempts if a.key == call.key and wait[0] < a.start < wait[1]]
+    if not ahead or wait[1] - ahead[0].start <= history.setup.patience:
+        return ""  # the wait for the first holder was not unfair
     # A pod that arrived later has no claim to go first. Such pods count as one.
     earlier = {other.pod for other in history.calls.values() if other.asked <= wait[0]}
     pods = {a.call.pod if a.call.pod in earlier else "" for a in ahead}

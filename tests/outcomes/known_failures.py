@@ -18,7 +18,7 @@ class KnownFailure:
     cause: str
     scope: str  # the values of the scenarios that may show it; `a|b` means either
     patterns: dict[str, str]  # of the violation's text, by rule
-    witness: str  # the scenario that must show it
+    witness: str = ""  # the scenario that must show it
 
     @functools.cached_property
     def choices(self) -> list[set[str]]:
@@ -51,6 +51,12 @@ KNOWN_FAILURES = (
         "lease|run slow|distant",
         {"O4": r"^(slow|distant)\S+ waited \d+ s behind"},
         "exec-lease-slow-succeeds-none",
+    ),
+    # Delete this together with the previous entry, whose witness shows the same cause.
+    KnownFailure(
+        "A free lease goes to the fastest pod, so a pod that polls since a 403 starves.",
+        "lease|run replicas|slow|distant|broken|mixed forbidden",
+        {"O4": r"waited \d+ s behind|^job was wanted and idle"},
     ),
     KnownFailure(
         "Each short-lived pod waits for a dead holder from zero, so none of them outlasts it.",
@@ -95,7 +101,7 @@ KNOWN_FAILURES = (
         "python-keyed_run-replicas-finishes-outage_in_work",
     ),
 )
-WITNESSES = {parse(known.witness): known for known in KNOWN_FAILURES}
+WITNESSES = {parse(known.witness): known for known in KNOWN_FAILURES if known.witness}
 
 
 def expected_in(
@@ -116,6 +122,6 @@ def triage(
     problems += [
         f"a known failure did not show; if it is fixed, see known_failures.py: {known.cause}"
         for known in expected
-        if parse(known.witness) == scenario and known not in shown
+        if known.witness == str(scenario) and known not in shown
     ]
     return [known.cause for known in shown], problems

@@ -223,7 +223,10 @@ CASES = {
         fault("x", "frozen", 9, 40),
         fault("b", "frozen", 9, 40),
     ),
-    "O4 new pods overtake a waiter": (WAITS + "50 b.1 told error", arrivals(3), arrivals(2)),
+    "O4 new pods overtake a waiter": (WAITS + "60 b.1 told error", arrivals(3), arrivals(2)),
+    "O4 the bound counts from the first overtaking": (
+        WAITS + arrivals(3), "60 b.1 told error", "50 b.1 told error",
+    ),
     "O4 a worker gets no shard": (
         OTHER_SHARDS + "1 b.1 ask - shard - 0 0",
         shards("a.1", range(1), 1, 60),

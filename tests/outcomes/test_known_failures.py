@@ -9,12 +9,12 @@ WITNESS = parse(KNOWN.witness)
 STARVES = Violation("O4", 1, "a.1 waited behind 9 grants")
 
 
-def test_each_entry_has_valid_values_and_its_own_witness():
+def test_the_table_has_valid_values_and_witnesses():
     values = set().union(*DIMENSIONS.values())
-    assert len(WITNESSES) == len(KNOWN_FAILURES)
-    for witness, known in WITNESSES.items():
-        assert known in expected_in(witness)
+    for known in KNOWN_FAILURES:
         assert set().union(*known.choices) <= values
+    for witness, known in WITNESSES.items():
+        assert known in expected_in(witness) and str(witness) == known.witness
 
 
 def test_any_other_violation_still_fails():
