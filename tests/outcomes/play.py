@@ -13,6 +13,7 @@ from history import RUNS, SHARDS, UNDER_A_LEASE, Attempt
 from pod import GRACE, SIDECAR_GRACE, Pod
 from stage import DELAYS, ENDLESS, FINISHED, HOLD, Decided, Stage
 from stalls import GRANT_ENDING
+from tests.harness.process import favour_session
 
 # The pods beside the first one.
 COMPANY = {
@@ -108,6 +109,10 @@ class Play:
     def _contest(self) -> None:
         """A pod that is further away must get its turns while the others keep asking."""
         stage, since = self.stage, time.time()
+        for pod in stage.live:
+            if stage.roles[pod] == "neighbour":  # a loaded machine must not make it pause
+                for process in filter(None, (pod.sidecar, pod.application)):
+                    favour_session(process.pid)
         for pod in stage.live:
             if stage.roles[pod] in DELAYS:
                 stage.contest = True

@@ -40,7 +40,7 @@ def _start_order(scenario: Scenario) -> tuple[bool, bool, bool]:
         or scenario.pods in ("slow", "crowded")
         or scenario.fault in ("slow_api", "dependency")
     )
-    short = scenario.fault in ("none", "rollout", *KILLS) and scenario.pods == "replicas"
+    short = scenario.fault in ("rollout", *KILLS) and scenario.pods != "ticks"
     return scenario.fault != "rollback", not longest, short
 
 
