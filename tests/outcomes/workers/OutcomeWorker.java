@@ -99,6 +99,10 @@ public final class OutcomeWorker {
       } else if (!stop && !stopping.getAsBoolean() && confirmed(generation)) {
         row(now, "write " + name);
       } else if (!how.equals("finishes")) {
+        if (!stop && !stopping.getAsBoolean()) { // only this query failed
+          pause();
+          continue;
+        }
         result = "stopped";
         break;
       }

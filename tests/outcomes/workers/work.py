@@ -72,6 +72,9 @@ class Call:
                 elif not stopping() and generation():
                     self.row(f"write {work}", now)
                 elif behaviour != "finishes":
+                    if not stopping():  # only this query failed
+                        time.sleep(STEP)
+                        continue
                     result = "stopped"
                     break
                 if step >= self.steps and not pinned and shard is None:

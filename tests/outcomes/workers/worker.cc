@@ -93,6 +93,10 @@ void Work(const Call& call, Grant& grant) {
     } else if (!Stopping(grant) && grant.Generation()) {
       Row(call, "write " + work, now);
     } else if (behaviour != "finishes") {
+      if (!Stopping(grant)) {  // only this query failed
+        std::this_thread::sleep_for(std::chrono::milliseconds(400));
+        continue;
+      }
       result = "stopped";
       break;
     }

@@ -45,6 +45,10 @@ async function work(call, grant) {
     } else if (!grant.signal.aborted && await grant.generation().catch(() => false)) {
       row(call, `write ${name}`, now);
     } else if (behaviour !== 'finishes') {
+      if (!grant.signal.aborted) { // only this query failed
+        await setTimeout(400);
+        continue;
+      }
       result = 'stopped';
       break;
     }

@@ -79,6 +79,10 @@ func (c call) do(held grant, complete func(), shard int) error {
 		} else if _, err := held.Generation(); err == nil && held.Context().Err() == nil {
 			c.row(now, "write "+work)
 		} else if behaviour != "finishes" {
+			if held.Context().Err() == nil { // only this query failed
+				time.Sleep(400 * time.Millisecond)
+				continue
+			}
 			result = "stopped"
 			break
 		}
