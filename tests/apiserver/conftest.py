@@ -29,7 +29,7 @@ def pytest_configure(config):
 
 @pytest.fixture(scope="session")
 def programs():
-    binaries.build()
+    binaries.build(peer=True)
     try:
         for name in ("etcd", "kube-apiserver", "kubectl", "peer"):
             binaries.find(name)

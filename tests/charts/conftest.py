@@ -66,8 +66,7 @@ def template():
 @pytest.fixture(scope="session")
 def kubernetes():
     """Skips the test if no API server can be started."""
-    if not binaries.chosen():
-        binaries.build()
+    binaries.build()
     try:
         for name in ("etcd", "kube-apiserver", "kubectl"):
             binaries.find(name)

@@ -87,8 +87,7 @@ def pytest_runtest_setup(item):
 @pytest.fixture(scope="session")
 def programs(request):
     """Everything that comes over the network, before this process leaves it."""
-    if LONG or not binaries.chosen():  # the long tests need the client-go peer
-        binaries.build()
+    binaries.build(peer=True)
     reason = whole.unavailable()
     if reason:
         pytest.skip(f"NO POD WAS RUN: {reason}")

@@ -66,8 +66,7 @@ def embedded(tmp_path_factory):
 
 @pytest.fixture(scope="session")
 def kube_apiserver():
-    if not binaries.chosen():
-        binaries.build()
+    binaries.build()
     try:
         for name in ("etcd", "kube-apiserver"):
             binaries.find(name)

@@ -8,7 +8,16 @@ import subprocess
 import pytest
 from tests.harness import store_server
 from tests.harness.client_readme import Page
-from tests.harness.guarded_writers import CLIENTS, JAVAC, NEEDS, OFFLINE_GO, PYTHON, call, need, path
+from tests.harness.guarded_writers import (
+    CLIENTS,
+    JAVAC,
+    NEEDS,
+    OFFLINE_GO,
+    PYTHON,
+    call,
+    need,
+    path,
+)
 from tests.harness.process import run as run_tenure
 from tests.harness.shedlock_jars import shedlock_jars
 from tests.harness.waiting import eventually

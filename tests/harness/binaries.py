@@ -42,9 +42,10 @@ def chosen() -> str:
     return os.environ.get("TENURE_KUBERNETES", "")
 
 
-def build() -> None:
-    """Builds Kubernetes and the client-go peer into the cache, once, if Go is installed."""
-    if shutil.which("go"):
+def build(peer: bool = False) -> None:
+    """Builds Kubernetes and the client-go peer into the cache, once, if Go is installed.
+    If TENURE_KUBERNETES names another release, only a caller that needs the peer builds."""
+    if shutil.which("go") and (peer or not chosen()):
         script = HERE.parent / "apiserver/build_binaries.sh"
         subprocess.run([script], check=True, stdout=subprocess.DEVNULL)
 

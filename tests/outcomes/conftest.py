@@ -8,7 +8,7 @@ from collections.abc import Iterator
 import dimensions
 import pytest
 from runner import Runner
-from servers import Servers, build_kubernetes
+from servers import Servers
 from tests.harness import binaries
 from tests.harness.process import favour_session, require_binary
 
@@ -23,7 +23,7 @@ def pytest_configure(config: pytest.Config) -> None:
 @pytest.fixture(scope="session")
 def runner() -> Iterator[Runner]:
     require_binary()
-    build_kubernetes()
+    binaries.build()
     try:
         servers = Servers()
     except binaries.Missing as missing:

@@ -7,20 +7,12 @@ import threading
 import time
 from collections.abc import Iterator
 
-from tests.harness import binaries
 from tests.harness.control_plane import ControlPlane
 from tests.harness.free_port import free_port
-from tests.harness.process import TESTS, favour_session
+from tests.harness.process import favour_session
 
 CONTROLLERS = "kube-controller-manager"
 GATHER = 6  # seconds for which a backup waits for other scenarios that need one
-
-
-def build_kubernetes() -> None:
-    """Builds the pinned release, unless TENURE_KUBERNETES names another."""
-    if shutil.which("go") and not binaries.chosen():
-        build = TESTS / "apiserver/build_binaries.sh"
-        subprocess.run([build], check=True, stdout=subprocess.DEVNULL)
 
 
 class Favoured(ControlPlane):

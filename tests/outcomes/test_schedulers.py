@@ -17,7 +17,7 @@ import pytest
 from rows import parse
 from scheduler_deployment import Deployment, Timings
 from scheduler_programs import BUILDERS, Application, tenure_lines
-from servers import Favoured, build_kubernetes
+from servers import Favoured
 from tests.harness import binaries
 from tests.harness.process import require_binary
 from tick_checker import Verdict, disagreements, judge
@@ -41,7 +41,7 @@ class Outcome:
 @pytest.fixture(scope="module")
 def plane() -> Iterator[Favoured]:
     require_binary()
-    build_kubernetes()
+    binaries.build()
     try:
         servers = Favoured(audit_level="None")
     except binaries.Missing as missing:
