@@ -128,6 +128,19 @@ def test_lock_at_most_for_unlocks_and_the_late_task_cannot_harm_its_successor(tw
     assert generation(successor) > 0
 
 
+def test_a_late_timer_keeps_no_key_busy(member, scheduler):
+    pod = member("one")
+    program, other = scheduler(pod, "fast"), scheduler(pod)
+    assert run(program, "kept") == "running"
+    assert [program.say(f"extend {DAY} {HOUR}"), program.say("return")] == ["extended", "ran"]
+    assert [run(program, "expired"), run(program, "extended")] == ["running", "running"]
+    assert [program.say("take kept"), program.say("take expired")] == ["busy", "busy"]
+    assert program.say(f"ahead {2 * HOUR}") == "ahead"
+    assert program.say(f"extend {HOUR} 0").startswith("LockCanNotBeExtendedException")
+    found = run(other, "extended"), program.say("take kept"), program.say("take expired")
+    assert found == ("running", "taken", "taken")
+
+
 def test_hold_while_running_ignores_lock_at_most_for(member, scheduler):
     pod = member("one")
     slow, other = scheduler(pod, "hold"), scheduler(pod)

@@ -3,8 +3,8 @@ import dev.tenure.shedlock.TenureLockProvider;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
+import java.time.Clock;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.List;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -12,6 +12,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.logging.Logger;
 import java.util.stream.Stream;
+import net.javacrumbs.shedlock.core.ClockProvider;
 import net.javacrumbs.shedlock.core.DefaultLockingTaskExecutor;
 import net.javacrumbs.shedlock.core.LockAssert;
 import net.javacrumbs.shedlock.core.LockConfiguration;
@@ -29,6 +30,8 @@ import net.javacrumbs.shedlock.core.SimpleLock;
  * current                    the key and the generation of currentLock()
  * extend AT_MOST AT_LEAST    "extended"
  * twice NAME                 unlocks a SimpleLock twice
+ * take NAME                  locks without the executor, which is reentrant: "taken" or "busy"
+ * ahead TIME                 sets ShedLock's clock ahead, so that every timer is late: "ahead"
  * warnings                   those of the provider so far, separated by "|"
  * race NAME THREADS          each thread runs five tasks; prints the most that ran at once
  * </pre>
@@ -47,7 +50,7 @@ public final class Tasks {
   }
 
   private static LockConfiguration limits(String name, String atMost, String atLeast) {
-    return new LockConfiguration(Instant.now(), name, ms(atMost), ms(atLeast));
+    return new LockConfiguration(ClockProvider.now(), name, ms(atMost), ms(atLeast));
   }
 
   private static String run(LockConfiguration limits) throws Throwable {
@@ -113,6 +116,11 @@ public final class Tasks {
         lock.unlock();
         lock.unlock();
         return "unlocked twice";
+      case "take":
+        return provider.lock(limits(words[1], "3600000", "0")).isPresent() ? "taken" : "busy";
+      case "ahead":
+        ClockProvider.setClock(Clock.offset(Clock.systemUTC(), ms(words[1])));
+        return "ahead";
       case "warnings":
         return String.join("|", WARNINGS);
       case "race":

@@ -7,6 +7,8 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.Deque;
 import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedDeque;
 import java.util.concurrent.Future;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
@@ -25,6 +27,9 @@ final class TaskLock {
       "the task ran longer than lockAtMostFor: raise it, or use holdWhileRunning()";
   private static final String FINISHED = "the task has ended";
 
+  /** The locks that wait for the timer, or that it is closing. */
+  private static final Set<TaskLock> TIMED = ConcurrentHashMap.newKeySet();
+
   /** Innermost first. Another thread may unlock, and so remove one. */
   private static final ThreadLocal<Deque<HeldLock>> OF_THREAD =
       ThreadLocal.withInitial(ConcurrentLinkedDeque::new);
@@ -34,10 +39,10 @@ final class TaskLock {
   private final boolean holdWhileRunning;
   private final boolean storesLimits;
   private final Warnings warnings;
-  private Instant atMostUntil;
+  private volatile Instant closesAt = Instant.MAX;
   private Instant atLeastUntil;
   private Instant storedAtLeastUntil; // by the lock's record
-  private Future<?> expiry; // null with holdWhileRunning
+  private Future<?> expiry; // null until the timer is needed
   private boolean finished;
 
   /** @param storesLimits the record has lockAtMostFor, so an extension must change it. */
@@ -58,6 +63,15 @@ final class TaskLock {
     return innermost;
   }
 
+  /** The timer can be late, and a try must not find the key busy for that reason. */
+  static void closeOverdue(String key) {
+    for (TaskLock task : TIMED) {
+      if (task.lock.key().equals(key)) {
+        task.expireIfDue(ClockProvider.now());
+      }
+    }
+  }
+
   /**
    * Counts the limits from now, as the sidecar does: a try can take long, and a task must not begin
    * with a lock that has expired.
@@ -70,12 +84,10 @@ final class TaskLock {
 
   /** The handle can be unlocked or extended once. */
   private SimpleLock apply(Limits limits, Instant from) {
-    Instant limit = from.plus(limits.atMost());
-    atMostUntil = limit;
     atLeastUntil = from.plus(limits.atLeast());
     cancelExpiry();
     if (!holdWhileRunning) {
-      expiry = schedule(limit, () -> expire(limit));
+      closeAt(from.plus(limits.atMost()));
     }
     return new Handle();
   }
@@ -111,7 +123,8 @@ final class TaskLock {
 
   private synchronized Optional<SimpleLock> renew(Limits limits) {
     Instant now = ClockProvider.now();
-    if (finished || (!holdWhileRunning && !now.isBefore(atMostUntil))) {
+    expireIfDue(now);
+    if (finished) {
       return Optional.empty();
     }
     try {
@@ -138,8 +151,27 @@ final class TaskLock {
     return true;
   }
 
+  private void closeAt(Instant limit) {
+    closesAt = limit;
+    TIMED.add(this);
+    expiry = schedule(limit, () -> expire(limit));
+  }
+
+  /** Not synchronized, so that a try does not wait for the extension of a lock that lasts. */
+  private void expireIfDue(Instant now) {
+    Instant limit = closesAt;
+    if (!now.isBefore(limit)) {
+      expire(limit);
+    }
+  }
+
   private synchronized void expire(Instant limit) {
-    if (!finished && limit.equals(atMostUntil)) { // else an extension came first
+    if (!limit.equals(closesAt)) {
+      return; // An extension or the end of the task came first.
+    }
+    if (finished) {
+      close(FINISHED);
+    } else {
       finished = true;
       Warnings.log(lock.key() + " is unlocked, because " + EXPIRED);
       close(EXPIRED);
@@ -155,7 +187,7 @@ final class TaskLock {
     finished = true;
     // This process keeps the part of lockAtLeastFor that the record lacks.
     if (atLeastUntil.isAfter(storedAtLeastUntil) && atLeastUntil.isAfter(ClockProvider.now())) {
-      schedule(atLeastUntil, () -> close(FINISHED));
+      closeAt(atLeastUntil);
     } else {
       close(FINISHED);
     }
@@ -173,6 +205,8 @@ final class TaskLock {
       lock.close(reason);
     } catch (NotHeld lost) {
       // The client has logged the loss.
+    } finally {
+      TIMED.remove(this);
     }
   }
 

@@ -75,6 +75,7 @@ public final class TenureLockProvider implements ExtensibleLockProvider {
   @Override
   public Optional<SimpleLock> lock(LockConfiguration configuration) {
     String name = configuration.getName();
+    TaskLock.closeOverdue(name);
     try {
       return Optional.of(take(name, Limits.of(configuration)));
     } catch (Busy busy) {
