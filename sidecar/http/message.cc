@@ -51,6 +51,7 @@ void Request::Clear() {
   http11 = true;
   keep_alive = true;
   has_origin = false;
+  has_user_agent = false;
   only_looks = false;
   lapses = false;
   confirms = false;

@@ -24,6 +24,7 @@ struct Request {
   bool http11 = true;
   bool keep_alive = true;
   bool has_origin = false;
+  bool has_user_agent = false;
   bool only_looks = false;  // "Tenure-Look": for a person, not an application
   bool lapses = false;      // "Tenure-Lapse: yes": it will query its grant
   bool confirms = false;    // "Tenure-Lapse: unconfirmed": at least once

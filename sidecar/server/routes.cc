@@ -184,11 +184,11 @@ std::expected<Call, http::Reply> ReadGrantCall(const RouteEntry& entry,
   if (request.lapses) call.grant.lapse = group::Lapse::kYes;
   call.grant.hold.needs_success = request.hold_needs_success;
   // The libraries of 20951ecf cannot wait for a proof. Only they bind a grant
-  // to a connection that they ask to close, without sending Tenure-Lapse.
-  call.grant.busy_until_proof = call.grant.bind &&
-                                call.grant.lapse == group::Lapse::kNo &&
-                                request.http11 && !request.keep_alive &&
-                                request.accept == "application/json";
+  // to a connection that they ask to close, without Tenure-Lapse or User-Agent.
+  call.grant.busy_until_proof =
+      call.grant.bind && call.grant.lapse == group::Lapse::kNo &&
+      request.http11 && !request.keep_alive && !request.has_user_agent &&
+      request.accept == "application/json";
   return call;
 }
 

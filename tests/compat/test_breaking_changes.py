@@ -132,6 +132,7 @@ def test_a_try_at_a_dead_holders_lock_has_the_result_of_its_release(rig, program
     def bound_http_try():
         target = "http://localhost/v1/lock?key=refresh&bind=true"
         words = "curl", "-s", "-XPOST", "--unix-socket", plain.control_socket, target
+        words += "-HConnection: close", "-HAccept: application/json"  # as the old libraries send
         return json.loads(call(*words, folder=rig.folder))
 
     eventually(lambda: "proofMs" in bound_http_try(), PATIENCE, pause=0.5)

@@ -154,7 +154,7 @@ TEST(GroupRoutes, OnlyALibraryThatCannotWaitForAProofIsToldBusy) {
   EXPECT_EQ(TryDuringProof(&scene, bound, seconds(0)), "503 uncertain;");
   EXPECT_EQ(TryDuringProof(&scene, "lock?key=a"), "503 uncertain;");
   for (bool* header : {&scene.headers.lapses, &scene.headers.keep_alive,
-                       &scene.headers.http11}) {
+                       &scene.headers.http11, &scene.headers.has_user_agent}) {
     *header = !*header;
     EXPECT_EQ(TryDuringProof(&scene, bound), "503 uncertain;");
     *header = !*header;
