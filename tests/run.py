@@ -210,6 +210,7 @@ def run_pytest(part, build, reports):
         PREFIX.get(ring, [])
         + pytest_command(part, listing)
         + ["-n", str(workers), "--dist", SPREAD.get(ring, "loadgroup")]
+        + ["--max-worker-restart=0"]  # with these schedulers, a restart can hang the run
         + ["-o", "junit_family=xunit1", f"--junitxml={junit}"],
         stdout=sys.stderr,
         env=environment(build),

@@ -6,13 +6,16 @@ A pattern is `FILE` or `FILE::TEST`, without `test_` and `.py`. `*` stands for a
 pattern without parameters selects them all.
 """
 
+import ctypes
 import json
 import os
 import re
+import signal
 from pathlib import Path
 
 import pytest
 
+PR_SET_PDEATHSIG = 1
 SAMPLES = {
     # The `thorough` tests that CI runs: every feature, and in every client.
     "integration:slow-sample": (
@@ -212,6 +215,9 @@ def pytest_configure(config: pytest.Config) -> None:
     # much as one of the programs that they start and have to keep up with.
     if hasattr(config, "workerinput"):
         os.setsid()
+        # A signal for the run's process group now misses this one, so it ends with its parent.
+        signal.signal(signal.SIGPWR, lambda *_: os.killpg(0, signal.SIGKILL))
+        ctypes.CDLL(None).prctl(PR_SET_PDEATHSIG, signal.SIGPWR)
 
 
 def pytest_addoption(parser: pytest.Parser) -> None:

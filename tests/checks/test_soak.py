@@ -95,8 +95,18 @@ def test_a_result_counts_only_for_the_same_sources_and_settings(soak):
     assert soak.finished(TENURE_SIM_SEEDS="1") == []
 
 
-def test_an_edit_during_a_part_discards_its_result(soak):
-    (soak.folder / "exhaustive").write_text("touch new.cc")
+def test_a_result_counts_only_for_the_same_program(soak):
+    program = soak.folder / "tenure"
+    program.write_text("old")
+    soak("sim", TENURE_BINARY=str(program))
+    assert soak.finished(TENURE_BINARY=str(program)) == ["sim"]
+    program.write_text("new")
+    assert soak.finished(TENURE_BINARY=str(program)) == []
+
+
+@pytest.mark.parametrize("edit", ["touch new.cc", "echo >>Makefile; sed -i '$d' Makefile"])
+def test_an_edit_during_a_part_discards_its_result(soak, edit):
+    (soak.folder / "exhaustive").write_text(edit)
     assert soak() == 75
-    (soak.clone / "new.cc").unlink()
+    (soak.clone / "new.cc").unlink(missing_ok=True)
     assert soak.finished() == ["sim"]

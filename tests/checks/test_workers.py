@@ -1,0 +1,44 @@
+"""A run neither waits for a pytest worker that died, nor leaves one behind."""
+
+import os
+import shutil
+import signal
+import subprocess
+import sys
+
+import tree
+from tests.harness.guarded import state
+from tests.harness.waiting import eventually
+
+CRASHES = """
+import os, pytest
+@pytest.mark.parametrize("n", range(40))
+def test_a(n): n == 30 and os._exit(1)
+"""
+WAITS = """
+import subprocess
+def test_a(): subprocess.Popen("echo $$ >new; mv new pid; exec sleep 600", shell=True).wait()
+"""
+
+
+def start(root, test):
+    tree.write(root, "tests/charts/test_a.py", test)
+    for name in ("run.py", "selection.py"):
+        shutil.copy(tree.ROOT / "tests" / name, root / "tests")
+    command = [sys.executable, root / "tests/run.py", "--tally=", "charts"]
+    return subprocess.Popen(command, stdout=subprocess.PIPE, text=True, start_new_session=True)
+
+
+def test_a_crash_fails_the_run_once(tmp_path):
+    run = start(tmp_path, CRASHES)
+    assert run.communicate(timeout=120)[0].splitlines()[-1] == "30 passed, 1 failed, 0 skipped"
+    assert run.returncode == 1
+
+
+def test_a_terminated_run_ends_the_programs_of_its_workers(tmp_path):
+    run = start(tmp_path, WAITS)
+    eventually((tmp_path / "pid").exists, 120)
+    os.killpg(run.pid, signal.SIGTERM)
+    run.communicate(timeout=120)
+    pid = int((tmp_path / "pid").read_text())
+    eventually(lambda: state(pid) in (None, "", "Z"))
