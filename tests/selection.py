@@ -60,6 +60,8 @@ SAMPLES = {
         "client_packages::the_readme_installs_*[*-From the release package]",
         "client_python_group::a_loss_cancels_asyncio_work",
         "client_shards::a_shard_writes_its_checkpoint_before_it_moves",
+        "client_shedlock::a_late_timer_*",
+        "client_shedlock::a_stall_before_the_try_*",
         "client_shedlock::a_running_task_makes_others_skip_until_it_ends",
         "client_shedlock::lock_at_least_for_outlasts_the_task_and_its_process",
         "client_shedlock::lock_at_most_for_unlocks_*",

@@ -141,6 +141,11 @@ def test_a_late_timer_keeps_no_key_busy(member, scheduler):
     assert found == ("running", "taken", "taken")
 
 
+def test_a_stall_before_the_try_does_not_start_the_task_unlocked(member, scheduler):
+    program = scheduler(member("one"))
+    assert [program.say("stalled report"), program.say("take report")] == ["taken", "busy"]
+
+
 def test_hold_while_running_ignores_lock_at_most_for(member, scheduler):
     pod = member("one")
     slow, other = scheduler(pod, "hold"), scheduler(pod)

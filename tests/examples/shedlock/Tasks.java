@@ -31,6 +31,7 @@ import net.javacrumbs.shedlock.core.SimpleLock;
  * extend AT_MOST AT_LEAST    "extended"
  * twice NAME                 unlocks a SimpleLock twice
  * take NAME                  locks without the executor, which is reentrant: "taken" or "busy"
+ * stalled NAME               the same, with limits that ran out before the call
  * ahead TIME                 sets ShedLock's clock ahead, so that every timer is late: "ahead"
  * warnings                   those of the provider so far, separated by "|"
  * race NAME THREADS          each thread runs five tasks; prints the most that ran at once
@@ -118,6 +119,10 @@ public final class Tasks {
         return "unlocked twice";
       case "take":
         return provider.lock(limits(words[1], "3600000", "0")).isPresent() ? "taken" : "busy";
+      case "stalled":
+        Duration hour = Duration.ofHours(1);
+        var past = new LockConfiguration(ClockProvider.now().minus(hour), words[1], hour, ms("0"));
+        return provider.lock(past).isPresent() ? "taken" : "busy";
       case "ahead":
         ClockProvider.setClock(Clock.offset(Clock.systemUTC(), ms(words[1])));
         return "ahead";
