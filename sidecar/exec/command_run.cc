@@ -3,6 +3,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <chrono>
 #include <csignal>
@@ -82,6 +83,10 @@ void CommandRun::CarryOut(const GuardOrders& orders, const Instant& now,
   if (orders.check_leftovers && !orders.kill && !orphaned() &&
       OnlyDaemonsBelow(watchdog_->pid())) {
     guard->OnOnlyDaemonsLeft();
+  }
+  if (guard->exit_code() == 0 && !orders.kill &&
+      std::ranges::count(orders.to_all, SIGTERM) > 0 && !orphaned()) {
+    signalled_leftovers_ |= !Below(watchdog_->pid()).empty();
   }
   for (const int signal : orders.to_command) {
     watchdog_->Tell({WatchdogOrder::Kind::kSignalCommand, signal});

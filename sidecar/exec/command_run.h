@@ -54,6 +54,8 @@ class CommandRun {
   // gets the reason. `noun` is what the command ran under: "lease".
   int ExitCode(const Guard& guard, const std::string& noun,
                const std::function<void(const std::string&)>& say) const;
+  // Whether processes outlived a successful command, and were told to stop.
+  bool signalled_leftovers() const { return signalled_leftovers_; }
 
  private:
   void KillAll(const Instant& now, Guard* guard);
@@ -72,6 +74,7 @@ class CommandRun {
   std::optional<Deadline> with_watchdog_;  // until then both of us kill
   KillRounds rounds_;
   int empty_looks_ = 0;
+  bool signalled_leftovers_ = false;
 };
 
 }  // namespace tenure::exec

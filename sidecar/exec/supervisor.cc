@@ -111,7 +111,7 @@ int Supervisor::CommandExitCode(const std::string& noun) {
   const int code = run_->ExitCode(
       *guard_, noun, [this](const std::string& text) { Say(text); });
   if (code == 0 && options_.ending.in_recorded_run &&
-      guard_->stopped_daemons()) {
+      run_->signalled_leftovers()) {
     Say("warning: a stopped process may still have been working, but that does "
         "not fail the run; to fail such a run, set --leftover-timeout "
         "(TENURE_LEFTOVER_TIMEOUT) above 0");

@@ -58,8 +58,13 @@ def test_a_process_substitution_finishes_by_default(script):
 def test_stopped_leftovers_fail_a_once_run(script, recorded, flags, timeout, code, done):
     job = script("sleep 600 & echo up", *flags, "--leftover-timeout", timeout)
     assert job.wait() == code
-    assert ("--leftover-timeout" in job.stderr) == (timeout != "0")
-    assert recorded() == done
+    assert "--leftover-timeout" in job.stderr
+    assert recorded() == done == ("warning: a stopped process" in job.stderr)
+
+
+def test_a_run_without_leftovers_gets_no_warning(script):
+    job = script("echo up", *ONCE, "--leftover-timeout=0")
+    assert (job.wait(), job.said) == (0, [])
 
 
 def test_a_daemon_is_not_unfinished_work(script, recorded):
