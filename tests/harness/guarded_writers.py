@@ -92,17 +92,22 @@ def need(*tools, what):
             pytest.skip(f"{what.upper()} DID NOT RUN: no {tool}")
 
 
-def built(language, folder, program="guarded_writer"):
-    """The command that runs it. `folder` is shared by all who test at once."""
-    need(*NEEDS.get(language, []), what=f"the client for {language}")
-    out = folder / f"writer-{language}"
+def build_once(out, build):
+    """Returns the folder `out`, which the first of all workers has filled by `build(out)`."""
     out.mkdir(exist_ok=True)
     with open(out / ".lock", "w", encoding="ascii") as lock:
         fcntl.flock(lock, fcntl.LOCK_EX)
         made = out / ".built"
         if not made.exists():
-            _build(language, out)
+            build(out)
             made.touch()
+    return out
+
+
+def built(language, folder, program="guarded_writer"):
+    """The command that runs it. `folder` is shared by all who test at once."""
+    need(*NEEDS.get(language, []), what=f"the client for {language}")
+    out = build_once(folder / f"writer-{language}", lambda out: _build(language, out))
     return _command(language, out, program)
 
 
