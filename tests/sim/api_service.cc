@@ -63,11 +63,13 @@ Answer ApiService::Read(int node, int lease_index) {
 }
 
 Duration ApiService::Trip(const Link& link) {
-  return link.one_way + scene_->chance.Between(Duration{0}, link.jitter);
+  return link.one_way + link.distance +
+         scene_->chance.Between(Duration{0}, link.jitter);
 }
 
 bool ApiService::Reachable(int node) {
-  return !server_.down && !link(node).partitioned && !link(node).refused;
+  return !server_.down && !link(node).partitioned && !link(node).refused &&
+         scene_->now() >= forbidden_until_;
 }
 
 void ApiService::Send(const Origin& origin, const Request& request,
@@ -171,6 +173,10 @@ bool ApiService::Waits(const Sent& sent) {
 void ApiService::Arrive(const Sent& sent) {
   if (server_.down) return;  // its connections died with it
   Chance& chance = scene_->chance;
+  if (!sent->waited && scene_->now() < forbidden_until_) {
+    scene_->Count(Condition::kPassing403);
+    return Answered(sent, Error(ErrorCode::kForbidden, "403"));
+  }
   if (Waits(sent)) return;
   std::uint64_t& newest =
       newest_arrived_[static_cast<std::size_t>(sent->origin.node)];
@@ -234,6 +240,9 @@ Answer ApiService::Apply(const Origin& origin, const Request& request) {
     return answer;
   }
   if (request.write.dry_run) return answer;
+  if (request.write.runs && request.write.runs->size() > kMaxRunsKept) {
+    scene_->Count(Condition::kOldRecords);
+  }
   Applied applied;
   applied.at = scene_->now();
   applied.node = origin.node;
@@ -246,6 +255,9 @@ Answer ApiService::Apply(const Origin& origin, const Request& request) {
   applied.created = answer->created;
   applied.document_kept = answer->created || request.write.document == before;
   if (request.kind == RequestKind::kAcquire) {
+    if (link(origin.node).distance > Duration{0}) {
+      scene_->Count(Condition::kFarPod);
+    }
     terms_[static_cast<std::size_t>(origin.lease)].push_back(
         AcquiredTerm{applied.holder, applied.generation});
   }

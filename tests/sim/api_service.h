@@ -27,6 +27,7 @@ namespace tenure::sim {
 struct Link {
   Duration one_way = std::chrono::milliseconds(1);
   Duration jitter = std::chrono::milliseconds(2);
+  Duration distance{0};  // adds to `one_way`, and outlasts every fault
   bool partitioned = false;
   bool refused = false;
   bool half_open = false;
@@ -95,8 +96,14 @@ class ApiService {
   ServerState& server() { return server_; }
   // How both are in this cluster where nothing is wrong with them.
   void SetUsual(const Link& link, const ServerState& server);
-  void MendLink(int node) { link(node) = usual_link_; }
+  void MendLink(int node) {
+    const Duration distance = link(node).distance;
+    link(node) = usual_link_;
+    link(node).distance = distance;
+  }
   void MendServer() { server_ = usual_server_; }
+  // Requests and new watches get 403. Open watches go on.
+  void ForbidUntil(TrueTime end) { forbidden_until_ = end; }
 
   ApiServerModel& lease(int index) {
     return leases_[static_cast<std::size_t>(index)];
@@ -169,6 +176,7 @@ class ApiService {
   ServerState usual_server_;
   std::vector<Link> links_;
   ServerState server_;
+  TrueTime forbidden_until_{0};
   std::vector<std::size_t> replica_;  // by node
   std::uint64_t last_number_ = 0;
   std::vector<std::uint64_t> newest_arrived_;  // by node

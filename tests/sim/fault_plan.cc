@@ -206,6 +206,7 @@ WorldPlan PlanWorld(std::uint64_t seed, Duration length) {
 
   WorldPlan plan;
   plan.seed = seed;
+  plan.conditions = true;
   plan.length = length;
   plan.nodes = static_cast<int>(chance.Between(2, 4));
   plan.times = DrawTimes(chance, sort);

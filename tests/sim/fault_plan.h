@@ -120,6 +120,7 @@ struct WorldPlan {
   bool restores_bump = true;  // revisions jump ahead at a restore
   // A clone draws the same bits as what it was cloned from.
   bool clones_share_entropy = false;
+  bool conditions = false;  // those of the seed apply; see conditions.h
   WorldTraits traits;
   Duration length{0};
   Duration quiet_from{0};  // no fault begins or lasts past this

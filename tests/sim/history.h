@@ -14,6 +14,7 @@
 #include "sidecar/authority/authority_options.h"
 #include "sidecar/authority/authority_snapshot.h"
 #include "sidecar/authority/output.h"
+#include "tests/sim/conditions.h"
 #include "tests/sim/event_queue.h"
 #include "tests/sim/fault_plan.h"
 #include "tests/sim/node_clock.h"
@@ -192,6 +193,7 @@ struct History {
   std::vector<Transitioned> transitions;
   std::vector<Incident> incidents;
   FaultCounts faults{};
+  ConditionCounts conditions{};
 };
 
 }  // namespace tenure::sim

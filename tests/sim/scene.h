@@ -19,6 +19,9 @@ struct Scene {
 
   TrueTime now() const { return queue.now(); }
   void Count(Fault fault) { ++history.faults[static_cast<std::size_t>(fault)]; }
+  void Count(Condition condition) {
+    ++history.conditions[static_cast<std::size_t>(condition)];
+  }
   void Note(Incident::Kind kind, int node, int lease, std::int64_t number) {
     history.incidents.push_back(Incident{now(), kind, node, lease, number});
   }

@@ -43,6 +43,11 @@ void Print(const WorldPlan& plan) {
               plan.within_allowance ? "within" : "beyond",
               plan.registers_work ? "registered" : "unregistered");
   std::printf("%s\n", Describe(plan.traits).c_str());
+  for (std::size_t i = 0; i < kConditionNames.size(); ++i) {
+    if (HasCondition(plan.seed, static_cast<Condition>(i))) {
+      std::printf("with %s\n", kConditionNames[i]);
+    }
+  }
   for (const PlannedFault& fault : plan.faults) {
     std::printf("%10.3f for %7.3f: node %d lease %d %s\n",
                 std::chrono::duration<double>(fault.at).count(),
@@ -123,6 +128,10 @@ void Report(const Totals& totals) {
     std::printf("  %-20s %9lld\n", FaultName(static_cast<Fault>(i)),
                 static_cast<long long>(totals.faults[i]));
   }
+  for (std::size_t i = 0; i < kConditionNames.size(); ++i) {
+    std::printf("  %-20s %9lld\n", kConditionNames[i],
+                static_cast<long long>(totals.conditions[i]));
+  }
 }
 
 TEST(Simulation, EveryClaimHoldsInEveryWorld) {
@@ -132,7 +141,7 @@ TEST(Simulation, EveryClaimHoldsInEveryWorld) {
   const std::int64_t first = Setting("TENURE_SIM_FIRST", 1);
   const std::int64_t count = Setting("TENURE_SIM_SEEDS", kSeeds);
   for (std::int64_t i = 0; i < count; ++i) {
-    seeds.push_back(static_cast<std::uint64_t>(first + i));
+    seeds.push_back(SearchSeed(static_cast<std::uint64_t>(first + i)));
   }
   const Totals totals =
       Sweep(seeds, SimulatedLength(), false, [](const SeedResult& bad) {
@@ -149,6 +158,10 @@ TEST(Simulation, EveryClaimHoldsInEveryWorld) {
   for (std::size_t i = 0; i < kFaultKinds; ++i) {
     EXPECT_GE(totals.faults[i], kTimesEach)
         << FaultName(static_cast<Fault>(i)) << " hardly ever happened";
+  }
+  for (std::size_t i = 0; i < kConditionNames.size(); ++i) {
+    EXPECT_GE(totals.conditions[i], kTimesEach)
+        << kConditionNames[i] << " hardly ever took effect";
   }
   EXPECT_GE(totals.corrupted * 100, totals.worlds);
 }

@@ -15,6 +15,9 @@ namespace tenure::sim {
 
 void Totals::Add(const Totals& other) {
   for (std::size_t i = 0; i < kFaultKinds; ++i) faults[i] += other.faults[i];
+  for (std::size_t i = 0; i < conditions.size(); ++i) {
+    conditions[i] += other.conditions[i];
+  }
   worlds += other.worlds;
   corrupted += other.corrupted;
   acquisitions += other.acquisitions;
@@ -41,6 +44,7 @@ SeedResult RunSeed(std::uint64_t seed, Duration length, Totals* totals) {
   SeedResult result{seed, Violations(history)};
   Totals one;
   one.faults = history.faults;
+  one.conditions = history.conditions;
   one.worlds = 1;
   one.corrupted = UnfencedStoreWasCorrupted(history) ? 1 : 0;
   one.acquisitions =

@@ -10,6 +10,7 @@
 #include <string>
 #include <vector>
 
+#include "tests/sim/conditions.h"
 #include "tests/sim/fault_plan.h"
 
 namespace tenure::sim {
@@ -22,6 +23,7 @@ struct SeedResult {
 // Sums over worlds.
 struct Totals {
   FaultCounts faults{};
+  ConditionCounts conditions{};
   std::int64_t worlds = 0;
   std::int64_t corrupted = 0;  // the unfenced store was
   std::int64_t acquisitions = 0;

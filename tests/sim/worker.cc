@@ -39,7 +39,7 @@ void Worker::Look() {
       break;
     case Phase::kWorking:
       if (held && answer->generation == generation_ && !ends &&
-          !scene_->chance.Permille(20)) {
+          scene_->now() >= fails_until_ && !scene_->chance.Permille(20)) {
         Work(asked, *answer);
       } else {
         BeginStopping();
@@ -176,12 +176,21 @@ void Worker::Stopped() {
   phase_ = Phase::kIdle;
   if (!registers_) return;
   node_->SetWorkRegistered(lease_, false);
-  TellDone(generation_, Run());
+  const bool failed = scene_->now() < fails_until_;
+  if (failed) scene_->Count(Condition::kDependencyDown);
+  if (records_runs_ && !failed) {
+    node_->Control({ControlRequest::Kind::kRun,
+                    static_cast<std::size_t>(lease_),
+                    generation_,
+                    {Run().by, ""}},
+                   [](const ControlReply&) {});
+  }
+  TellDone(generation_, Run(), failed);
 }
 
-void Worker::TellDone(std::int64_t generation, WorkRun run) {
+void Worker::TellDone(std::int64_t generation, WorkRun run, bool failed) {
   node_->Control({ControlRequest::Kind::kDone, static_cast<std::size_t>(lease_),
-                  generation, std::move(run)},
+                  generation, std::move(run), failed},
                  [](const ControlReply&) {});
 }
 

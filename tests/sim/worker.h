@@ -59,8 +59,15 @@ class Worker {
   // this pod.
   void Terminate();
   void WriteUncheckedOnce(Duration late) { unchecked_ = late; }
+  void FailUntil(TrueTime end) { fails_until_ = end; }
 
+  // From now on, registered work that succeeds is recorded as a run.
+  void RecordRuns() { records_runs_ = true; }
   void ReportFloor();
+
+  bool busy() const {
+    return phase_ == Phase::kWorking || phase_ == Phase::kStopping;
+  }
 
  private:
   enum class Phase { kIdle, kStarting, kWorking, kStopping };
@@ -76,7 +83,7 @@ class Worker {
   void Work(const Moment& asked, const CertaintyAnswer& answer);
   void BeginStopping();
   void Stopped();
-  void TellDone(std::int64_t generation, WorkRun run);
+  void TellDone(std::int64_t generation, WorkRun run, bool failed = false);
   void Write(bool raise, Duration late);
   void ArriveAtStore(std::int64_t generation, int term, bool raise);
 
@@ -97,6 +104,8 @@ class Worker {
   TrueTime kept_{0};  // when the sidecar last heard from it
   Duration hang_{0};
   Duration unchecked_{0};
+  TrueTime fails_until_{0};
+  bool records_runs_ = false;
 };
 
 }  // namespace tenure::sim

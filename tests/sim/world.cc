@@ -53,6 +53,7 @@ World::World(WorldPlan plan)
     scene_.queue.At(fault.at, [this, &fault] { Begin(fault); });
   }
   scene_.queue.At(plan_.quiet_from, [this] { Quieten(); });
+  BeginConditions();
   TakeBackups();
 }
 

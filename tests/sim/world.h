@@ -59,6 +59,12 @@ class World {
   void LoseAnswers(int node);
   void TakeBackups();
   void BeginTraits();
+  void BeginConditions();
+  void WorkThroughOutage(Duration length);
+  void FailDependency(Duration length);
+  void Forbid(Duration length);
+  void RollOut(Duration length);
+  void TimeOutStandbys(Duration length);
   void AddPod(int index);
   void AddApplication(int node, int lease);
   void KillHolder();
