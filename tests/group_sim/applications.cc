@@ -57,6 +57,12 @@ void Application::StopAndUnlock(const std::string& grant,
                    [then = std::move(then)](const group::Reply&) { then(); });
 }
 
+void Application::CountIfFar(const char* subject) {
+  if (sidecar_->link().faults().delay == 0s) return;
+  cluster_->checker.Count(sim::Condition::kFarPod);
+  cluster_->checker.Count(subject);
+}
+
 Locker::Locker(Cluster* cluster, Sidecar* sidecar, Habits habits)
     : Application(cluster, sidecar), habits_(std::move(habits)) {
   Begin();
@@ -86,18 +92,30 @@ void Locker::Lock(const Job& job) {
     if (reply.outcome != Outcome::kOk) {
       cluster_->checker.Count(reply.outcome == Outcome::kBusy ? "lockBusy"
                                                               : "lockFailed");
+      if (habits_.on_refused) habits_.on_refused();
       return thread_.In(kAskAgain, [this] { Begin(); });
     }
     ++granted_;
+    working_ = true;
+    CountIfFar(job.run.empty() ? "farLock" : "farRun");
     if (habits_.on_granted) habits_.on_granted();
     Work(cluster_->queue.now() + job.work);
   });
 }
 
 void Locker::Work(TrueTime until) {
-  const Duration left = until - cluster_->queue.now();
+  const Duration left =
+      std::max(until, prolonged_until_) - cluster_->queue.now();
   if (left <= 0s || quitting_) {
-    return StopAndUnlock(grant_, [this] { Begin(); }, fails_);
+    working_ = false;
+    if (std::exchange(prolonged_until_, 0s) > 0s) {
+      cluster_->checker.Count(sim::Condition::kLongWork);
+    }
+    if (DependencyIsDown()) {
+      cluster_->checker.Count(sim::Condition::kDependencyDown);
+    }
+    return StopAndUnlock(
+        grant_, [this] { Begin(); }, fails_ || DependencyIsDown());
   }
   Ask(CallVerb::kQuery, grant_, std::min<Duration>(left, 1s),
       [this, until](const group::Reply& reply) {
@@ -157,7 +175,9 @@ void Worker::Update(const group::Reply& reply) {
       ended.insert(shard.grant);
     } else {
       running_[shard.grant] = shard.shard;
-      if (ended.erase(shard.grant) == 0) Attempt(shard.grant, 1s);
+      if (ended.erase(shard.grant) != 0) continue;
+      CountIfFar("farShard");
+      Attempt(shard.grant, 1s);
     }
   }
   for (const std::string& grant : ended) {
@@ -167,9 +187,17 @@ void Worker::Update(const group::Reply& reply) {
   }
 }
 
+void Worker::OnDependencyDown() {
+  if (sidecar_->ended()) return;
+  for (const auto& shard : running_) {
+    thread_.In(cluster_->chance.Between(0s, 1s),
+               [this, grant = shard.first] { Attempt(grant, 1s); });
+  }
+}
+
 void Worker::Attempt(const std::string& grant, Duration back_off) {
   const auto shard = running_.find(grant);
-  if (shard == running_.end() || !fails_(shard->second)) return;
+  if (shard == running_.end() || !Fails(shard->second)) return;
   cluster_->checker.Count("shardFailed");
   group::Call call;
   call.verb = CallVerb::kResult;
@@ -184,7 +212,7 @@ void Worker::Attempt(const std::string& grant, Duration back_off) {
 std::set<std::int32_t> Worker::Working() const {
   std::set<std::int32_t> working;
   for (const auto& [grant, shard] : running_) {
-    if (!fails_(shard)) working.insert(shard);
+    if (!Fails(shard)) working.insert(shard);
   }
   return working;
 }

@@ -36,6 +36,10 @@ class Application {
            Sidecar::Replied replied);
   void StopAndUnlock(const std::string& grant, std::function<void()> then,
                      bool failed = false);
+  bool DependencyIsDown() const {
+    return cluster_->queue.now() < cluster_->dependency_down_until;
+  }
+  void CountIfFar(const char* subject);
 
   // NOLINTBEGIN(*-non-private-member-variables-in-classes)
   Cluster* const cluster_;
@@ -62,16 +66,23 @@ struct Job {
 
 class Locker : public Application {
  public:
-  // `on_asked` and `on_granted` may be null.
+  // All but `next` may be null.
   struct Habits {
     std::function<Job()> next;
     std::function<void()> on_asked = nullptr;
     std::function<void()> on_granted = nullptr;
+    std::function<void()> on_refused = nullptr;
   };
 
   Locker(Cluster* cluster, Sidecar* sidecar, Habits habits);
 
+  // Work that is under way goes on until `end`, even if it loses its lock.
+  void ProlongWork(TrueTime end) {
+    if (working_) prolonged_until_ = end;
+  }
+
   std::int64_t granted() const { return granted_; }
+  bool in_run() const { return working_ && grant_.starts_with("once"); }
 
  private:
   void Begin();
@@ -81,6 +92,8 @@ class Locker : public Application {
   const Habits habits_;
   std::int64_t granted_ = 0;
   bool fails_ = false;
+  bool working_ = false;
+  TrueTime prolonged_until_{0};
 };
 
 class Worker : public Application {
@@ -94,10 +107,15 @@ class Worker : public Application {
   void Break(std::function<bool(std::int32_t)> fails) {
     fails_ = std::move(fails);
   }
+  // Makes the running shards notice it.
+  void OnDependencyDown();
   // The shards whose work runs and does not fail.
   std::set<std::int32_t> Working() const;
 
  private:
+  bool Fails(std::int32_t shard) const {
+    return DependencyIsDown() || fails_(shard);
+  }
   void Join();
   void Follow();
   void Update(const group::Reply& reply);

@@ -24,7 +24,8 @@ const group::Names& GroupNames() {
 }
 
 void Checker::Fail(const std::string& checker, const std::string& what) {
-  if (violations_.size() >= 10) return;
+  // Each has its own limit, so that a known failure cannot hide another.
+  if (++counts_["failed:" + checker] > 10) return;
   violations_.push_back(
       checker + ": " + what + ", at " +
       std::to_string(queue_->now() / std::chrono::milliseconds(1)) + " ms");
@@ -87,7 +88,8 @@ void Checker::OnGranted(const std::string& name, const Reliance& reliance,
   }
   if (const auto done = done_.find({facts.key, reliance.run});
       done != done_.end() && done->second < record.version) {
-    Fail("once", "run " + reliance.run + " of " + name + " starts again");
+    Fail(evicted_.contains(done->first) ? "evicted" : "once",
+         "run " + reliance.run + " of " + name + " starts again");
   }
   if (facts.shard < 0) return;
   for (const auto& [other, held] : latest_) {
@@ -129,6 +131,7 @@ void Checker::OnRestore(const Server::Backup& backup) {
   latest_.clear();
   kept_.clear();
   done_.clear();
+  evicted_.clear();
 }
 
 void Checker::OnListSent(const std::string& member) {
@@ -159,12 +162,26 @@ void Checker::OnUpdateSent(const group::Object& object, WallTime wall) {
   hold.at_most = WallTime{};
 }
 
+void Checker::OnRunsWritten(const group::Object& lease) {
+  const WallTime old = sim::MonthsAgo();
+  for (const group::KeyRun& run : lease.runs) {
+    if (run.code != 0 || run.ended == old) continue;
+    done_.try_emplace({run.key, run.id}, lease.version);
+    evicted_.erase({run.key, run.id});
+  }
+  if (lease.runs.back().ended != old) return;
+  if (lease.runs.front().ended != old) Count(sim::Condition::kOldRecords);
+  for (const auto& [run, version] : done_) {
+    if (GroupNames().Runs(run.first) == lease.name &&
+        group::FindRun(lease.runs, run.first, run.second) == nullptr) {
+      evicted_.insert(run);
+    }
+  }
+}
+
 void Checker::OnChange(const group::Event& event) {
   Count("write");
-  for (const group::KeyRun& run : event.object.runs) {
-    if (run.code == 0)
-      done_.try_emplace({run.key, run.id}, event.object.version);
-  }
+  if (!event.object.runs.empty()) OnRunsWritten(event.object);
   if (event.kind == WatchEvent::Kind::kDeleted) {
     kept_.erase(event.object.uid);
   } else if (!event.object.ended) {

@@ -16,6 +16,7 @@
 
 #include "sidecar/group/calls.h"
 #include "tests/group_sim/server.h"
+#include "tests/sim/conditions.h"
 #include "tests/sim/node_clock.h"
 
 namespace tenure::group_sim {
@@ -43,6 +44,9 @@ class Checker {
   // `checker` is one word; a violation begins with it.
   void Fail(const std::string& checker, const std::string& what);
   void Count(const std::string& what) { ++counts_[what]; }
+  void Count(sim::Condition condition) {
+    Count(sim::kConditionNames.at(static_cast<std::size_t>(condition)));
+  }
 
   void OnReply(const Reliance& reliance);
   // The application has stopped the work of this grant, for good.
@@ -71,6 +75,7 @@ class Checker {
 
  private:
   bool Relies(const Reliance& reliance) const;
+  void OnRunsWritten(const group::Object& lease);
   void OnGranted(const std::string& name, const Reliance& reliance,
                  const group::Object& record);
 
@@ -88,6 +93,8 @@ class Checker {
   std::set<std::string> stopped_;
   // By the key and the id: the version at which a success was first stored.
   std::map<std::pair<std::string, std::string>, std::uint64_t> done_;
+  // Those that left their Lease while months-old runs stayed.
+  std::set<std::pair<std::string, std::string>> evicted_;
   // By the member and the record's name.
   std::map<std::pair<std::string, std::string>, std::int64_t> generations_;
   TrueTime excused_until_{0};

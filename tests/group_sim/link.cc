@@ -68,6 +68,10 @@ void Link::Exchange(Thread* thread, Duration limit, bool renewal,
     return chance.Permille(500) ? fail(limit, ErrorCode::kOutcomeUnknown)
                                 : fail(there, ErrorCode::kNotSent);
   }
+  if (now < cluster_->forbidden_until) {
+    cluster_->checker.Count(sim::Condition::kPassing403);
+    return fail(there, ErrorCode::kForbidden);
+  }
   if (now < faults_.forbidden) return fail(there, ErrorCode::kForbidden);
   if (mishap == Mishap::kThrottled) return fail(there, ErrorCode::kThrottled);
   if (mishap == Mishap::kReset) {

@@ -34,6 +34,8 @@ struct Cluster {
   Checker checker{&queue, &server};
   std::vector<Link*> links;
   std::int64_t mishap_permille = 0;  // of all requests
+  TrueTime forbidden_until{0};
+  TrueTime dependency_down_until{0};
   std::uint64_t last_id = 0;
 };
 

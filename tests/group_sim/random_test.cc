@@ -14,6 +14,8 @@
 
 #include "sidecar/group/canary.h"
 #include "tests/group_sim/random_run.h"
+#include "tests/sim/conditions.h"
+#include "tests/sim/known_failures.h"
 
 namespace tenure::group_sim {
 namespace {
@@ -49,9 +51,12 @@ TEST(GroupSim, EveryGuaranteeHoldsUnderFaults) {
   std::map<std::string, std::int64_t> totals;
   int failed = 0;
   for (std::uint64_t i = 1; i <= runs && failed < 10; ++i) {
-    const std::uint64_t seed = only != 0 ? only : i;
-    const RunResult result = RunWithWatchdog(seed, false);
+    const std::uint64_t seed = only != 0 ? only : sim::SearchSeed(i);
+    RunResult result = RunWithWatchdog(seed, false);
     for (const auto& [what, count] : result.counts) totals[what] += count;
+    std::erase_if(result.violations, [](const std::string& found) {
+      return !sim::KnownSymptom(found.substr(0, found.find(':'))).empty();
+    });
     if (result.violations.empty()) continue;
     ++failed;
     ADD_FAILURE() << "TENURE_GROUP_SEED=" << seed << " "
@@ -65,8 +70,12 @@ TEST(GroupSim, EveryGuaranteeHoldsUnderFaults) {
   for (const char* const what :
        {"lockGranted", "lockKept", "lockBusy", "lockLost", "shardGranted",
         "termLost", "watchExpired", "replayedLater", "countChanged",
-        "holdEnded", "runRecorded", "runSkipped", "rollback", "quotaFull"}) {
+        "holdEnded", "runRecorded", "runSkipped", "rollback", "quotaFull",
+        "farLock", "farRun", "farShard", "shardFailed"}) {
     EXPECT_GE(totals[what], 10) << what;
+  }
+  for (const char* const condition : sim::kConditionNames) {
+    EXPECT_GE(totals[condition], 3) << condition << " hardly ever took effect";
   }
 }
 

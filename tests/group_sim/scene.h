@@ -44,17 +44,33 @@ class Scene {
     call.grant = key + sidecar->identity();
     call.wait = wait;
     call.hold.at_least = hold_at_least;
-    if (verb == group::Call::Verb::kUnlock)
-      world_.checker.OnStopped(call.grant);
-    Place* const place = &places_.emplace_back();
-    sidecar->Submit(call, &thread_,
-                    [place](const group::Reply& reply) { *place = reply; });
-    return *place;
+    return Submit(sidecar, call);
+  }
+  // Asks for the run "r1" of `key`, bound to its connection as a client's is.
+  const Place& StartRun(Sidecar* sidecar, const std::string& key,
+                        Duration wait) {
+    group::Call call;
+    call.verb = group::Call::Verb::kLock;
+    call.key = key;
+    call.run = "r1";
+    call.grant = "once-" + key + sidecar->identity();
+    call.wait = wait;
+    call.lapse = group::Lapse::kNo;
+    call.watched = true;
+    return Submit(sidecar, call);
+  }
+  group::Reply CompleteRun(Sidecar* sidecar, const group::Reply& started) {
+    group::Call call;
+    call.verb = group::Call::Verb::kUnlock;
+    call.grant = started.facts.grant;
+    return Await(Submit(sidecar, call));
   }
   group::Reply Call(Sidecar* sidecar, group::Call::Verb verb,
                     const std::string& key, Duration wait = 0s,
                     Duration hold_at_least = 0s) {
-    const Place& place = Ask(sidecar, verb, key, wait, hold_at_least);
+    return Await(Ask(sidecar, verb, key, wait, hold_at_least));
+  }
+  group::Reply Await(const Place& place) {
     for (int i = 0; i < 10'000 && !place; ++i) world_.Run(10ms);
     return place.value();
   }
@@ -66,6 +82,15 @@ class Scene {
   }
 
  private:
+  const Place& Submit(Sidecar* sidecar, const group::Call& call) {
+    if (call.verb == group::Call::Verb::kUnlock)
+      world_.checker.OnStopped(call.grant);
+    Place* const place = &places_.emplace_back();
+    sidecar->Submit(call, &thread_,
+                    [place](const group::Reply& reply) { *place = reply; });
+    return *place;
+  }
+
   World world_;
   Thread thread_{&world_.queue};
   std::deque<Place> places_;

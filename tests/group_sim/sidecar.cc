@@ -30,6 +30,7 @@ group::Options GroupOptions(Cluster* cluster, const std::string& identity,
   options.entropy = {cluster->chance.Next(), cluster->chance.Next()};
   options.lease_duration_seconds = settings.times.lease_duration_seconds;
   options.rebalance_delay = settings.rebalance_delay;
+  options.drain_timeout = settings.drain_timeout;
   options.lock_rate = settings.lock_rate;
   return options;
 }

@@ -26,6 +26,7 @@ struct SidecarSettings {
   std::int64_t lock_rate = 100;
   // As release 20951ecf, it updates no record and ignores what updates add.
   bool released = false;
+  Duration drain_timeout = std::chrono::seconds(20);
 };
 
 class Sidecar : private LeaseStore, private Recorder {

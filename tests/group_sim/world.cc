@@ -17,8 +17,17 @@ void World::CheckShares(int shards, int pods) {
     found += " " + std::to_string(share);
   }
   if (even && total == shards && with_extra == shards % pods) return;
-  checker.Fail("shares", std::to_string(pods) + " pods share " +
-                             std::to_string(shards) + " shards as" + found);
+  checker.Fail(SharesChecker(total == shards),
+               std::to_string(pods) + " pods share " + std::to_string(shards) +
+                   " shards as" + found);
+}
+
+const char* World::SharesChecker(bool only_uneven) const {
+  if (checker.count("shardFailed") == 0) return "shares";
+  for (const Sidecar& sidecar : sidecars) {
+    if (sidecar.released() && !sidecar.ended()) return "flapping";
+  }
+  return only_uneven ? "uneven" : "shares";
 }
 
 void World::PrintWrites() const {

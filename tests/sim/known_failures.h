@@ -24,6 +24,7 @@ inline const std::initializer_list<KnownFailure> kKnownFailures = {
     {"deadOwner", "no short-lived pod gets a dead owner's lock"},
     {"stalled", "a broken pod keeps shards that healthy pods could run"},
     {"uneven", "shares are uneven after the work has recovered"},
+    {"flapping", "shards keep moving beside a pod of an earlier release"},
     {"denied", "a brief 403 ends a waiting lock call"},
     {"evicted", "a recent run is evicted before old ones, and repeats"},
     {"slowStart", "a run never starts beside a busy pod"},

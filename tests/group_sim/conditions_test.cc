@@ -1,0 +1,262 @@
+// The outcome contract under the conditions of real deployments. Each scenario
+// returns what went wrong, or "". Each test first runs it without the
+// condition.
+#include "tests/group_sim/conditions.h"
+
+#include <gtest/gtest.h>
+
+#include <string>
+
+#include "tests/group_sim/scene.h"
+#include "tests/sim/known_failures.h"
+
+namespace tenure::group_sim {
+namespace {
+
+using sim::ExpectRightOrKnown;
+using Outcome = group::Reply::Outcome;
+using Verb = group::Call::Verb;
+
+std::string Unless(Outcome expected, const group::Reply& reply) {
+  if (reply.outcome == expected) return "";
+  return "outcome " + std::to_string(static_cast<int>(reply.outcome)) + ": " +
+         reply.error;
+}
+
+void ShareTwelveShards(Scene* scene) {
+  for (int i = 0; i < 3; ++i)
+    scene->world().AddWorker(scene->Joined(), 12, 100ms);
+  scene->world().Run(60s);
+  scene->world().CheckShares(12, 3);
+}
+
+std::size_t WorkingShards(const World& world) {
+  std::size_t working = 0;
+  for (const Worker& worker : world.workers) working += worker.Working().size();
+  return working;
+}
+
+std::string BrokenPodJoinsAfter(Duration downtime) {
+  Scene scene;
+  World& world = scene.world();
+  ShareTwelveShards(&scene);
+  FailDependency(&world, downtime);
+  world.Run(downtime + 20s);
+  Sidecar* const broken = scene.Joined();
+  world.AddWorker(broken, 12, 100ms)->Break([](std::int32_t) { return true; });
+  world.Run(1min);  // It has been given its share.
+  for (int second = 0; second < 300; ++second) {
+    if (WorkingShards(world) == 12) return "";
+    world.Run(1s);
+  }
+  return broken->stats().shards_held > 0
+             ? "a broken pod keeps shards that healthy pods could run"
+             : "shards have no owner";
+}
+
+TEST(DependencyDown, ABrokenPodThatJoinsLaterStallsNoShard) {
+  ASSERT_EQ(BrokenPodJoinsAfter(0s), "");
+  ExpectRightOrKnown("stalled", BrokenPodJoinsAfter(10s));
+}
+
+std::string HealthyPodJoinsAfter(Duration downtime) {
+  Scene scene;
+  World& world = scene.world();
+  ShareTwelveShards(&scene);
+  FailDependency(&world, downtime);
+  world.Run(downtime + 20s);
+  world.AddWorker(scene.Joined(), 12, 100ms);
+  world.Run(1min);
+  if (WorkingShards(world) != 12) return "shards have no owner";
+  for (const Worker& worker : world.workers) {
+    if (worker.Working().size() != 3) {
+      return "shares are uneven after the work has recovered";
+    }
+  }
+  return "";
+}
+
+TEST(DependencyDown, AHealthyPodThatJoinsLaterTakesOnlyItsShare) {
+  ASSERT_EQ(HealthyPodJoinsAfter(0s), "");
+  ExpectRightOrKnown("uneven", HealthyPodJoinsAfter(10s));
+}
+
+std::string EarlierReleaseJoinsAfter(Duration downtime) {
+  Scene scene;
+  World& world = scene.world();
+  ShareTwelveShards(&scene);
+  FailDependency(&world, downtime);
+  world.Run(downtime + 20s);
+  world.AddWorker(scene.Joined({.times = {}, .rates = {}, .released = true}),
+                  12, 100ms);
+  world.Run(2min);
+  const std::int64_t moves = world.checker.count("shardGranted");
+  world.Run(1min);
+  return world.checker.count("shardGranted") == moves
+             ? ""
+             : "shards keep moving beside a pod of an earlier release";
+}
+
+TEST(DependencyDown, ShardsSettleBesideAnEarlierRelease) {
+  ASSERT_EQ(EarlierReleaseJoinsAfter(0s), "");
+  ExpectRightOrKnown("flapping", EarlierReleaseJoinsAfter(10s));
+}
+
+std::string JobsAfterAnOwnersDeath(const SidecarSettings& settings,
+                                   Duration timeout) {
+  Scene scene;
+  World& world = scene.world();
+  Sidecar* const dead = scene.Joined(settings);
+  scene.Call(dead, Verb::kLock, "a");
+  dead->Kill();
+  for (int tick = 0; tick < 5; ++tick) {
+    const Sidecar* const pod =
+        StartJobPod(&world, {.key = "a", .wait = timeout}, settings);
+    world.Run(3min);
+    if (pod->stats().granted > 0) return "";
+  }
+  return world.server.objects().contains(dead->lease())
+             ? "no short-lived pod gets a dead owner's lock"
+             : "the dead owner is gone, yet no job runs";
+}
+
+TEST(ShortTimeout, ALaterPodWithAShortGracePeriodGetsADeadOwnersLock) {
+  SidecarSettings settings;
+  settings.drain_timeout = 6s;
+  ASSERT_EQ(JobsAfterAnOwnersDeath(settings, 30s), "");
+  ExpectRightOrKnown("deadOwner", JobsAfterAnOwnersDeath(settings, 5s));
+}
+
+TEST(ShortTimeout, ALaterPodWithALongLeaseGetsADeadOwnersLock) {
+  SidecarSettings settings;
+  settings.times = {90, 60s, 12s};
+  ASSERT_EQ(JobsAfterAnOwnersDeath(settings, 2min), "");
+  ExpectRightOrKnown("deadOwner", JobsAfterAnOwnersDeath(settings, 30s));
+}
+
+std::string WaiterIsDeniedFor(Duration length) {
+  Scene scene;
+  Sidecar* const holder = scene.Joined();
+  Sidecar* const waiter = scene.Joined();
+  scene.Call(holder, Verb::kLock, "a");
+  const Scene::Place& waited = scene.Ask(waiter, Verb::kLock, "a", 60s);
+  scene.world().Run(8s);
+  waiter->link().faults().forbidden = scene.world().queue.now() + length;
+  scene.Call(holder, Verb::kUnlock, "a");
+  const group::Reply reply = scene.Await(waited);
+  return reply.outcome == Outcome::kForbidden
+             ? "a brief 403 ends a waiting lock call"
+             : Unless(Outcome::kOk, reply);
+}
+
+TEST(Passing403, DoesNotEndAWaitForALock) {
+  ASSERT_EQ(WaiterIsDeniedFor(0s), "");
+  ExpectRightOrKnown("denied", WaiterIsDeniedFor(500ms));
+}
+
+TEST(Passing403, WorkersThatJoinAgainGetTheirShares) {
+  Scene scene;
+  ShareTwelveShards(&scene);
+  Forbid(&scene.world(), 18s);
+  scene.world().Run(17s);
+  EXPECT_EQ(WorkingShards(scene.world()), 0);
+  scene.world().Run(90s);
+  scene.world().CheckShares(12, 3);
+}
+
+std::string OneKeyAlternatesIds(bool full) {
+  World world(1);
+  if (full) FillRuns(&world, "mail:");
+  for (const char* const id : {"welcome", "receipt", "welcome"}) {
+    StartJobPod(&world, {.key = "mail:1", .run = id});
+    world.Run(2s);
+  }
+  const auto& found = world.checker.violations();
+  if (found.size() == 1 && found.front().starts_with("evicted")) {
+    return "a recent run is evicted before old ones, and repeats";
+  }
+  if (!found.empty()) return found.back();
+  return world.checker.count("runRecorded") == 2 ? "" : "a run is missing";
+}
+
+TEST(OldRecords, AKeysSecondIdDoesNotEvictItsFirst) {
+  ASSERT_EQ(OneKeyAlternatesIds(false), "");
+  ExpectRightOrKnown("evicted", OneKeyAlternatesIds(true));
+}
+
+// Its key shares a Lease of runs with every key that begins with "q".
+void StartBusyPod(Scene* scene) {
+  scene->world().AddLocker(
+      scene->Joined(), {[id = 0]() mutable {
+        return Job{.key = "queue", .pause = 200ms, .run = std::to_string(++id)};
+      }});
+  scene->world().Run(1s);
+}
+
+std::string StartBesideABusyPod(Duration delay) {
+  Scene scene;
+  Sidecar* const pod = scene.Joined();
+  pod->link().faults().delay = delay;
+  StartBusyPod(&scene);
+  const group::Reply reply = scene.Await(scene.StartRun(pod, "quote", 30s));
+  return reply.outcome == Outcome::kUncertain
+             ? "a run never starts beside a busy pod"
+             : Unless(Outcome::kOk, reply);
+}
+
+TEST(FarPod, StartsARunBesideABusyPod) {
+  ASSERT_EQ(StartBesideABusyPod(0s), "");
+  ExpectRightOrKnown("slowStart", StartBesideABusyPod(150ms));
+}
+
+std::string RecordBesideABusyPod(Duration delay) {
+  Scene scene;
+  Sidecar* const pod = scene.Joined();
+  pod->link().faults().delay = delay;
+  const group::Reply run = scene.Await(scene.StartRun(pod, "quote", 30s));
+  StartBusyPod(&scene);
+  const group::Reply reply = scene.CompleteRun(pod, run);
+  return reply.outcome == Outcome::kUnrecorded
+             ? "a run is never recorded beside a busy pod"
+             : Unless(Outcome::kRecorded, reply);
+}
+
+TEST(FarPod, RecordsARunBesideABusyPod) {
+  ASSERT_EQ(RecordBesideABusyPod(0s), "");
+  ExpectRightOrKnown("slowRecord", RecordBesideABusyPod(150ms));
+}
+
+// The run takes 45 s. The other replica asks for it meanwhile, or afterwards.
+std::string RunOutlasts(Duration outage, bool replica_waits) {
+  Scene scene;
+  Sidecar* const pod = scene.Joined();
+  Sidecar* const replica = scene.Joined();
+  const group::Reply run = scene.Await(scene.StartRun(pod, "nightly", 0s));
+  const Scene::Place* second =
+      replica_waits ? &scene.StartRun(replica, "nightly", 1h) : nullptr;
+  scene.world().Run(3s);
+  WorkThroughOutage(&scene.world(), outage);
+  scene.world().Run(42s);
+  if (replica->stats().granted > 0) {
+    return "a second replica starts beside a live run";
+  }
+  if (scene.CompleteRun(pod, run).outcome != Outcome::kRecorded) {
+    return "a completed run that no other pod took is not recorded";
+  }
+  if (second == nullptr) second = &scene.StartRun(replica, "nightly", 1h);
+  return Unless(Outcome::kDone, scene.Await(*second));
+}
+
+TEST(LongWork, KeepsAWaitingReplicaOutThroughAnOutage) {
+  ASSERT_EQ(RunOutlasts(0s, true), "");
+  ASSERT_EQ(RunOutlasts(8s, true), "");
+  ExpectRightOrKnown("secondReplica", RunOutlasts(20s, true));
+}
+
+TEST(LongWork, IsRecordedAfterAnOutage) {
+  ASSERT_EQ(RunOutlasts(0s, false), "");
+  ExpectRightOrKnown("lostResult", RunOutlasts(20s, false));
+}
+
+}  // namespace
+}  // namespace tenure::group_sim
