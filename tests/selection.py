@@ -66,6 +66,7 @@ SAMPLES = {
         "client_shedlock::lock_at_least_for_outlasts_the_task_and_its_process",
         "client_shedlock::lock_at_most_for_unlocks_*",
         "client_shedlock_spring::tasks_keep_their_limits_through_faults[tenure]",
+        "client_shedlock_suite::*[scenarios]",
         "client_shell::a_loop_goes_on_after_a_loss",
         "client_stalls::a_run_that_was_frozen_is_recorded",
         "client_terms::the_loop_waits_again_after_the_term_ends",

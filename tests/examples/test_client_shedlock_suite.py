@@ -1,16 +1,15 @@
 """clients/shedlock: the tests that ShedLock runs on its own providers."""
 
-import os
 from pathlib import Path
 from xml.etree import ElementTree
 
 import pytest
-from tests.harness.guarded_writers import CLIENTS, call, need
+from tests.harness.binaries import cache_root
+from tests.harness.guarded_writers import CLIENTS, JAVAC, QUICK_START, call, need
 
 pytestmark = pytest.mark.thorough
 
 SUITE = Path(__file__).resolve().parent / "shedlock/suite"
-JAVA = "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC"
 FUZZ = "fuzzTestShouldPass"  # Its eight threads never pause, so it is a case of its own.
 OTHERS = {
     "lockCanNotBeExtendedTwice",
@@ -34,16 +33,14 @@ OTHERS = {
 def suite_class_path(tmp_path_factory):
     need("javac", "mvn", what="ShedLock's provider suite")
     folder = tmp_path_factory.mktemp("suite")
-    user_cache = os.environ.get("XDG_CACHE_HOME") or Path.home() / ".cache"
-    cache = os.environ.get("TENURE_CACHE") or f"{user_cache}/tenure"
     call(
-        "mvn", "-q", "-B", "--strict-checksums", f"-Dmaven.repo.local={cache}/maven",
+        "mvn", "-q", "-B", "--strict-checksums", f"-Dmaven.repo.local={cache_root()}/maven",
         "dependency:build-classpath", f"-Dmdep.outputFile={folder}/jars",
-        folder=SUITE, environment={"MAVEN_OPTS": " ".join(JAVA)}, seconds=900,
+        folder=SUITE, environment={"MAVEN_OPTS": " ".join(QUICK_START)}, seconds=900,
     )  # fmt: skip
     path = f"{folder}:{(folder / 'jars').read_text('utf-8')}"
     call(
-        "javac", *(f"-J{option}" for option in JAVA), "-cp", path, "-d", folder,
+        *JAVAC, "-cp", path, "-d", folder,
         "-sourcepath", f"{CLIENTS}/java/src/main/java:{CLIENTS}/shedlock/src/main/java",
         SUITE / "ProviderSuite.java", folder=folder,
     )  # fmt: skip
@@ -55,7 +52,8 @@ def suite_class_path(tmp_path_factory):
 )
 def test_shedlocks_provider_suite_passes(suite_class_path, member, tmp_path, fuzz, expected):
     call(
-        "java", *JAVA, "-cp", suite_class_path, "org.junit.platform.console.ConsoleLauncher",
+        "java", *QUICK_START, "-cp", suite_class_path,
+        "org.junit.platform.console.ConsoleLauncher",
         "execute", "--select-class=ProviderSuite", "--reports-dir=.", "--disable-ansi-colors",
         f"--{fuzz}-methodname=.*{FUZZ}.*", seconds=900,
         folder=tmp_path, environment={"TENURE_CONTROL_SOCKET": str(member("one").control_socket)},
