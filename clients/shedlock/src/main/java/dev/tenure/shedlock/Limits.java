@@ -8,11 +8,11 @@ import net.javacrumbs.shedlock.core.LockConfiguration;
 
 /** lockAtLeastFor and lockAtMostFor. The first is never the larger. */
 record Limits(Duration atLeast, Duration atMost) {
-  /** What is left of them now. After a stall that used them up, they begin again. */
+  /** What is left of them now. After a stall that used both up, lockAtMostFor begins again. */
   static Limits of(LockConfiguration configuration) {
     Instant now = ClockProvider.now();
     if (!configuration.getLockAtMostUntil().isAfter(now)) {
-      return new Limits(configuration.getLockAtLeastFor(), configuration.getLockAtMostFor());
+      return new Limits(Duration.ZERO, configuration.getLockAtMostFor());
     }
     return new Limits(
         left(now, configuration.getLockAtLeastUntil()),
