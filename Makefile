@@ -237,7 +237,7 @@ soak: export TENURE_MODEL_MORE ?= 1
 soak: export TENURE_STORES ?= all
 soak: export TENURE_STORE_TRIALS ?= 20
 soak: export TENURE_SCHEDULER_TICKS ?= 100
-soak: build  ## the suites that grow with their counts, in parts; a later call continues
+soak:  ## the suites that grow with their counts, in parts; a later call continues
 	@tools/install_packages.sh test stores more-stores clients
 	@tests/fences/install_servers.sh consul moto dynamodb mysql || true
 	@PYTHON=$(PYTHON) tools/soak.sh $(PARTS)

@@ -40,7 +40,7 @@ PYTEST_RINGS = (
     "charts", "fences", "release", "cluster", "compat", "readme", "outcomes",
 )
 # Tests that mostly wait, each with processes of its own: how many at once.
-AT_ONCE = {"integration": 12, "examples": 8, "fences": 6, "compat": 4, "charts": 2}
+AT_ONCE = {"integration": 12, "examples": 8, "fences": 6, "compat": 4, "charts": 2, "checks": 3}
 # A sanitizer's build needs several times the CPU time.
 AT_ONCE_INSTRUMENTED = 6
 # Where the tests of a file share a server, they stay in one process. The other suites hand
@@ -224,6 +224,12 @@ def run_pytest(part, build, reports):
     tests = json.loads(listing.read_bytes())
     count.collected = set(tests)
     count.selected = selection.chosen(part, tests)
+    complete = count.results() >= len(count.selected)
+    # Options such as -k select fewer tests on purpose.
+    if not (complete or count.failures or os.environ.get("PYTEST_ADDOPTS")):
+        count.failures.append(
+            f"{part}: only {count.results()} of {len(count.selected)} tests have a result"
+        )
     return count
 
 

@@ -11,6 +11,7 @@ import json
 import os
 import re
 import signal
+import subprocess
 from pathlib import Path
 
 import pytest
@@ -121,6 +122,7 @@ LONG = {
         "client_python_frameworks", "client_java_maven", "clients::writes_with_the_generation_*",
         "nightly_billing",
     ),
+    "checks": ("workers",),
     "compat": ("breaking_changes::without_take_turns_*", "interface", "work_done"),
 }  # fmt: skip
 
@@ -213,13 +215,20 @@ def start_order(suite: str, test: str) -> int:
     return next((at for at, one in enumerate(patterns) if matches(one, test)), len(patterns))
 
 
+def _end_worker(*_: object) -> None:
+    """As Ctrl-C does, so that fixtures are torn down; by force if that takes too long."""
+    signal.signal(signal.SIGPWR, signal.SIG_IGN)
+    subprocess.Popen(["sh", "-c", "sleep 10; kill -KILL 0"], stderr=subprocess.DEVNULL)
+    raise KeyboardInterrupt
+
+
 def pytest_configure(config: pytest.Config) -> None:
     # Where the kernel shares CPU time by session, all workers together would otherwise get as
     # much as one of the programs that they start and have to keep up with.
     if hasattr(config, "workerinput"):
         os.setsid()
         # A signal for the run's process group now misses this one, so it ends with its parent.
-        signal.signal(signal.SIGPWR, lambda *_: os.killpg(0, signal.SIGKILL))
+        signal.signal(signal.SIGPWR, _end_worker)
         ctypes.CDLL(None).prctl(PR_SET_PDEATHSIG, signal.SIGPWR)
 
 

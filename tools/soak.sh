@@ -37,19 +37,21 @@ done
 part mutants "make mutants COUNT=${COUNT:-60}"
 part fuzz "make fuzz"
 
+programs=(${TENURE_BINARY:+"$TENURE_BINARY"} ${TENURE_POD_BINARY:+"$TENURE_POD_BINARY"})
 # The files as they are now, committed or not, and the settings and programs that change what runs.
 fingerprint() {
   local -x GIT_INDEX_FILE=$scratch/index
   { git add --all && git write-tree; } >"$scratch/inputs" || return
   env | grep -E '^(TENURE_\w+|PYTEST_ADDOPTS|GTEST_\w+|KUBEBUILDER_ASSETS|COUNT|SEED)=.' |
     sort >>"$scratch/inputs"
-  cat /dev/null ${TENURE_BINARY:+"$TENURE_BINARY"} ${TENURE_POD_BINARY:+"$TENURE_POD_BINARY"} \
-    >>"$scratch/inputs"
+  cat /dev/null "${programs[@]}" >>"$scratch/inputs"
   sha256sum "$scratch/inputs" | cut -c1-12
 }
 
 # These also show an edit that has been undone.
-write_times() { git ls-files -coz --exclude-standard | xargs -0 stat -c '%n %y' 2>&1; }
+write_times() {
+  git ls-files -coz --exclude-standard | xargs -0 stat -c '%n %z' "${programs[@]}" 2>&1 | sort
+}
 
 if ! sources=$(fingerprint); then
   echo "soak.sh: results are kept by git's hash of the sources; run it in a git clone" >&2
@@ -85,12 +87,13 @@ for word in "$@"; do
   fi
 done
 
-written=$(write_times | sort)
+written=$(write_times)
+[ ${#chosen[@]} -eq 0 ] || make build || exit
 echo "results and logs: $results" >&2
 for name in "${chosen[@]}"; do
   # shellcheck disable=SC2086 # the command's words
   stage "$name" "$limit" ${commands[$name]}
-  if [ "$(write_times | sort)" != "$written" ]; then
+  if [ "$(write_times)" != "$written" ]; then
     rm "$results/$name.result"
     echo "soak.sh: the sources changed during $name, so its result is not kept;" \
       "run the soak in a clone that you do not edit" >&2

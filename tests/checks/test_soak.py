@@ -23,7 +23,8 @@ class Soak:
         self.folder, self.clone = folder, folder / "clone"
         tree.write(self.clone, "tools/python", SUITES)
         (self.clone / "tools/python").chmod(0o755)
-        tree.write(self.clone, "Makefile", ".DEFAULT:\n\t@echo $(or $(POD_TESTS),$@) >>../ran\n")
+        rules = "build:\n\t@true\n.DEFAULT:\n\t@echo $(or $(POD_TESTS),$@) >>../ran\n"
+        tree.write(self.clone, "Makefile", rules)
         for name in ("soak.sh", "stages.sh"):
             shutil.copy(tree.ROOT / "tools" / name, self.clone / "tools")
         subprocess.run(["git", "init", "-q", self.clone], check=True)

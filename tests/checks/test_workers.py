@@ -16,22 +16,29 @@ import os, pytest
 def test_a(n): n == 30 and os._exit(1)
 """
 WAITS = """
-import subprocess
+import pathlib, subprocess
+def teardown_module(): pathlib.Path("cleaned").touch()
 def test_a(): subprocess.Popen("echo $$ >new; mv new pid; exec sleep 600", shell=True).wait()
 """
 
 
-def start(root, test):
-    tree.write(root, "tests/charts/test_a.py", test)
+def start(root, test, suite="charts"):
+    tree.write(root, f"tests/{suite}/test_a.py", test)
     for name in ("run.py", "selection.py"):
         shutil.copy(tree.ROOT / "tests" / name, root / "tests")
-    command = [sys.executable, root / "tests/run.py", "--tally=", "charts"]
+    command = [sys.executable, root / "tests/run.py", "--tally=", suite]
     return subprocess.Popen(command, stdout=subprocess.PIPE, text=True, start_new_session=True)
 
 
-def test_a_crash_fails_the_run_once(tmp_path):
+def test_a_crash_fails_the_run(tmp_path):
     run = start(tmp_path, CRASHES)
     assert run.communicate(timeout=120)[0].splitlines()[-1] == "30 passed, 1 failed, 0 skipped"
+    assert run.returncode == 1
+
+
+def test_a_run_that_ends_early_fails(tmp_path):
+    run = start(tmp_path, CRASHES.replace("os._exit(1)", "pytest.exit('early', 0)"), "model")
+    assert "of 40 tests have a result" in run.communicate(timeout=120)[0]
     assert run.returncode == 1
 
 
@@ -41,4 +48,5 @@ def test_a_terminated_run_ends_the_programs_of_its_workers(tmp_path):
     os.killpg(run.pid, signal.SIGTERM)
     run.communicate(timeout=120)
     pid = int((tmp_path / "pid").read_text())
-    eventually(lambda: state(pid) in (None, "", "Z"))
+    eventually(lambda: state(pid) in (None, "", "Z"), 120)
+    assert (tmp_path / "cleaned").exists()
