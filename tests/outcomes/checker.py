@@ -72,6 +72,12 @@ def _unstoppable(history: History, stale: Attempt, newer: Attempt, write: float)
     return bool(setup.supervised and resumed and stale.generation < newer.generation)
 
 
+def _within_hold(history: History, owner: Call, moment: float) -> bool:
+    """A hold counts from the grant, which is never before the call."""
+    erased = history.faults_of("*", ["rollback"], owner.asked, moment)
+    return owner.answer == "ok" and moment < owner.asked + owner.hold and not erased
+
+
 def exclusive(history: History) -> Findings:
     # Without a write, an attempt may have lost its grant before it noted its start.
     for first, second in _pairs((a for a in history.attempts if a.writes), lambda a: a.key):
@@ -81,6 +87,8 @@ def exclusive(history: History) -> Findings:
         ]  # fmt: skip
         if late and _exclude_each_other(first, second):
             yield late[0], f"{first} worked {late[-1] - second.start:.1f} s into {second}"
+        if _within_hold(history, first.call, second.start):
+            yield second.start, f"{second} started within the hold of {first}"
         if second.generation > first.generation:
             continue
         # A term or a shard can serve several attempts. A key is granted anew for each.
@@ -178,10 +186,12 @@ def once(history: History) -> Findings:
     runs = (attempt for attempt in history.attempts if attempt.call.subject in RUNS)
     for first, second in _pairs(runs, lambda attempt: attempt.work):
         call = first.call
-        rollbacks = history.faults_of("*", ["rollback"], call.asked, second.call.told)
+        recorded = call.answer == "ok" and call.told < second.start
+        checked = second.start if recorded else second.call.told
+        rollbacks = history.faults_of("*", ["rollback"], call.asked, checked)
         if any(call.asked < rollback.start + history.setup.slack for rollback in rollbacks):
             continue
-        if call.answer == "ok" and call.told < second.start:
+        if recorded:
             yield second.start, f"{second} repeated {first}, which was recorded"
         elif call.answer == second.call.answer == "ok":
             yield second.start, f"{first} and {second} were both told success"

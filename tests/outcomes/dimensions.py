@@ -71,6 +71,8 @@ NOT_COVERED = (
     "the ShedLock provider: tests/examples compares it with the JDBC provider",
     "O6's metric for --direct and for a new pod at each tick: no sidecar lives to be scraped",
     "O5 within the allowances of checker.LIMITS: races and thread pools cause as much",
+    "O4's turns over several calls that time out: each wait is judged by itself",
+    "how long a call takes to return after its work, unless another call waits meanwhile",
     "the rest of a scenario after its first violation, also after a known failure",
 )
 

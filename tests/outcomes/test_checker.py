@@ -79,6 +79,13 @@ SEEN = {"log": "the Lease quota is full", "metric": "wait=58", "cli": "quota"}
 
 # rule and name: the common rows, the faulty ones, the correct ones
 CASES = {
+    "O1 a grant within a hold": (
+        lock("a.1", 5, 1, 3, hold=20), lock("b.1", 6, 5, 7), lock("b.1", 6, 22, 24),
+    ),
+    "O3 a repeat before the rollback": (
+        run("a.1", 5, 1) + job("b.1", "keyed_run", "k:1", 6, 5, 30),
+        fault("*", "rollback", 25, 40), fault("*", "rollback", 4, 40),
+    ),
     "O1 two holders": (LONG, lock("b.1", 6, 9, 11), lock("b.1", 6, 30, 32)),
     "O1 a falling generation": (LONG, lock("b.1", 4, 31, 33), lock("b.1", 6, 31, 33)),
     "O1 one generation in two pods": (LONG, lock("b.1", 5, 31, 33), lock("b.1", 6, 31, 33)),
