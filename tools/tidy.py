@@ -83,6 +83,15 @@ def recorded_includes(build):
     return includes
 
 
+def scanned_includes(source: pathlib.Path) -> list[pathlib.Path]:
+    """For a file that the build does not compile. Empty if the preprocessor fails."""
+    folders = f"-I{ROOT}", CLIENT.removeprefix("--extra-arg=")
+    command = ["g++", "-std=c++23", "-xc++", "-M", *folders, str(source)]
+    done = subprocess.run(command, capture_output=True, text=True, check=False)
+    names = [] if done.returncode else done.stdout.replace("\\\n", " ").split()[1:]
+    return [pathlib.Path(name).resolve() for name in names]
+
+
 class Digests:
     """Of our own files their bytes, of the system's their size and time."""
 
@@ -121,12 +130,14 @@ class Pass:
             )
             for entry in database
         }
+        # A file without a command may borrow any of them.
+        flags = {command.partition(" -o ")[0] for command in self.commands.values()}
+        self._any_command = digest(*sorted(one for one in flags if "TENURE_REVISION" not in one))
 
     def key(self, source, made_of):
         """What the verdict on one source depends on."""
-        return digest(
-            self._common, *self._checks, self.commands[source], *sorted(made_of)
-        )
+        command = self.commands.get(source, self._any_command)
+        return digest(self._common, *self._checks, command, *sorted(made_of))
 
     def examine(self, source):
         """The findings in one source, each with the lines that show it."""
@@ -172,8 +183,8 @@ def work_to_do(build, single, only):
     includes = recorded_includes(build)
 
     def with_includes(how, source):
-        files = includes.get(source)
-        if source in how.commands and files and all(file.exists() for file in files):
+        files = includes.get(source) or scanned_includes(source)
+        if files and all(file.exists() for file in files):
             return how, source, how.key(source, {digests.of(file) for file in files})
         return how, source, None
 
