@@ -84,13 +84,15 @@ test-builds: test-tools image  ## build what CI's stages need, so that they can 
 	@TENURE_TARGET=quick tools/build.sh dev
 	@TENURE_TARGET=programs tools/build.sh asan
 
-.PHONY: server-tests store-tests kubernetes-tests
-server-tests:  ## the suites on real servers: both of the next two
+.PHONY: server-tests store-tests kubernetes-tests chart-tests
+server-tests:  ## the suites on real servers: the next three
 store-tests:  ## the fences, on their databases
-kubernetes-tests:  ## the sidecar, the contract and the charts, on kube-apiserver
+kubernetes-tests:  ## the sidecar and the contract, on kube-apiserver
+chart-tests:  ## the quick tests of the charts, on kube-apiserver
 store-tests: SERVER_RINGS := fences
-kubernetes-tests: SERVER_RINGS := $(filter-out fences,$(SERVER_RINGS))
-server-tests store-tests kubernetes-tests:
+kubernetes-tests: SERVER_RINGS := apiserver contract
+chart-tests: SERVER_RINGS := charts:quick
+server-tests store-tests kubernetes-tests chart-tests:
 	@tools/install_packages.sh build test stores
 	@TENURE_TARGET=programs tools/build.sh dev
 	@$(RUN) $(SERVER_RINGS)

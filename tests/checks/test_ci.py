@@ -11,6 +11,7 @@ import tree
 STAGES = (
     "format-check", "test", "lint", "test-builds", "store-tests", "asan-sample", "release",
     "slow-sample", "readme", "cluster-sample", "left-out", "outcomes", "kubernetes-tests",
+    "chart-tests",
 )  # fmt: skip
 # Packages are a stage, too; `test` alone has a count of its own.
 COUNT_ONE = len(STAGES)
