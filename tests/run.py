@@ -187,8 +187,9 @@ def environment(build: pathlib.Path) -> dict[str, str]:
     env.setdefault("TENURE_BUILD", str(build))
     env.setdefault("TENURE_BINARY", str(build / "sidecar/cli/tenure"))
     env.setdefault("GOGC", "400")  # Kubernetes' programs then need less CPU time
-    if shutil.which("ccache"):
-        env.setdefault("CMAKE_CXX_COMPILER_LAUNCHER", "ccache")  # for the C++ client
+    # For the C++ client. By its path, as in TenureFlags.cmake, or a test's `make` would rebuild all.
+    if ccache := shutil.which("ccache"):
+        env.setdefault("CMAKE_CXX_COMPILER_LAUNCHER", ccache)
     # A version manager's shim takes several times as long to start as the Python behind it.
     if "/shims/" in (shutil.which("python3") or ""):
         ask = "python3", "-c", "import sys; print(sys.executable)"

@@ -17,7 +17,9 @@ BUILDING = 3600  # seconds, with an empty cache
 MACHINE = subprocess.check_output(["dpkg", "--print-architecture"], text=True).strip()
 ARCHITECTURES = sorted({MACHINE, "arm64"})
 # A reader has not set these, but the make that runs this suite may have.
-SETTINGS = re.compile(r"MAKE.*|MFLAGS|ARCH|ARGS|DESTDIR|IMAGE|PREFIX|PROGRAMS|TENURE_(?!CACHE).*")
+SETTINGS = re.compile(
+    r"C?MAKE.*|MFLAGS|ARCH|ARGS|DESTDIR|IMAGE|PREFIX|PROGRAMS|TENURE_(?!CACHE).*"
+)
 # The default ports and sockets are free in here, and no process outlives the script.
 APART = "unshare", "--net", "--pid", "--fork", "--kill-child", "--mount-proc"
 PREPARE = "mount -t tmpfs none /run; ip link set lo up\n"
