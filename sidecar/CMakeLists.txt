@@ -1,5 +1,5 @@
 # In the direction of the dependencies: base < authority < coordinator < adapters < daemon < cli.
-foreach(folder base os yaml authority group http status work coordinator access kube report server telemetry
+foreach(folder base os yaml cron authority group http status work coordinator access kube report server telemetry
                config exec fence probe daemon workload inject check cli)
   add_subdirectory(${folder})
 endforeach()

@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <expected>
+#include <memory>
 #include <optional>
 #include <string>
 #include <vector>
@@ -11,6 +12,7 @@
 #include "sidecar/authority/authority_snapshot.h"
 #include "sidecar/authority/input.h"
 #include "sidecar/base/instant.h"
+#include "sidecar/group/job_record.h"
 #include "sidecar/group/key_runs.h"
 
 namespace tenure::group {
@@ -38,7 +40,10 @@ struct Object {
   bool older = false;        // of a member: it is of 0.2.0 or earlier
   RunRecords runs;
   bool runs_unreadable = false;
-  KeyRuns results;         // that this write adds, even if they get no row
+  KeyRuns results;  // that this write adds, even if they get no row
+  // Of a job's record; null if its annotation cannot be decoded.
+  std::shared_ptr<const JobRecord> job;
+  std::optional<WallTime> created;  // by the API server's clock, rounded down
   std::string document;    // as stored, so that an update keeps other fields
   std::string unreadable;  // why it could not be decoded
 };

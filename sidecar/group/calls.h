@@ -3,6 +3,7 @@
 #define TENURE_GROUP_CALLS_H_
 
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <string>
 #include <vector>
@@ -10,6 +11,7 @@
 #include "sidecar/authority/authority_snapshot.h"
 #include "sidecar/base/deadline.h"
 #include "sidecar/base/instant.h"
+#include "sidecar/cron/job_spec.h"
 #include "sidecar/group/names.h"
 #include "sidecar/group/stats.h"
 
@@ -34,8 +36,9 @@ struct Call {
     kShards,
     kUnlock,
     kList,
-    kHold,   // replaces the limits of a lock
-    kResult  // a shard's work has ended by itself
+    kHold,     // replaces the limits of a lock
+    kResult,   // a shard's work has ended by itself
+    kSchedule  // waits for an attempt at a firing
   };
   std::uint64_t id = 0;
   Verb verb = Verb::kQuery;
@@ -51,6 +54,17 @@ struct Call {
   int code = 0;              // kUnlock and kResult: the work's exit code
   bool caller_gone = false;  // kUnlock: so a worker's shards have stopped, too
   bool ends_hold = false;    // kUnlock: the work has failed, or never began
+  std::shared_ptr<const cron::JobSpec> job;  // kSchedule
+  // kUnlock of a firing.
+  std::string error;
+  bool withdrawn = false;  // its work never began
+};
+
+// What the work of a firing is told.
+struct FiringFacts {
+  WallTime scheduled;
+  std::optional<WallTime> last_success;  // its scheduled time
+  std::int32_t attempt = 0;              // from 1; 0: the grant has no firing
 };
 
 struct GrantFacts {
@@ -61,6 +75,7 @@ struct GrantFacts {
   std::int32_t shard = -1;
   std::int32_t shards = 0;
   bool draining = false;
+  FiringFacts firing;
 };
 
 struct ListedRecord {

@@ -122,6 +122,7 @@ class Member::State {
     switch (call.verb) {
       case Call::Verb::kLock:
       case Call::Verb::kJoin:
+      case Call::Verb::kSchedule:
         return grants_.Acquire(call);
       case Call::Verb::kQuery:
       case Call::Verb::kShards:

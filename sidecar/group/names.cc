@@ -50,6 +50,10 @@ std::string Names::Runs(std::string_view key) const {
          std::to_string(static_cast<unsigned>(number) % kRunLeases);
 }
 
+std::string Names::Job(std::string_view key) const {
+  return group_ + ".job." + hash_(key);
+}
+
 std::string Names::QueueOfRuns(std::string_view runs) const {
   return Prefix(Kind::kLock) + "runs-" +
          std::string(runs.substr(runs.rfind('.') + 1));

@@ -33,6 +33,11 @@ struct Stats {
   std::int64_t generations_refused = 0;
   std::int64_t runs_repeated = 0;
   std::int64_t recent_runs_evicted = 0;
+  // The results of scheduled jobs that this member has stored.
+  std::int64_t attempts_succeeded = 0;
+  std::int64_t attempts_failed = 0;
+  std::int64_t attempts_interrupted = 0;
+  std::int64_t firings_missed = 0;
 };
 
 // For the log.

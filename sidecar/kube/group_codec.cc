@@ -6,6 +6,7 @@
 #include <array>
 #include <cstdint>
 #include <limits>
+#include <memory>
 #include <nlohmann/json.hpp>
 #include <optional>
 #include <utility>
@@ -20,6 +21,7 @@
 #include "sidecar/group/options.h"
 #include "sidecar/http/json.h"
 #include "sidecar/kube/attempts_codec.h"
+#include "sidecar/kube/job_codec.h"
 #include "sidecar/kube/lease_codec.h"
 
 namespace tenure::kube {
@@ -97,6 +99,7 @@ void SetChangeable(const group::Object& object, nlohmann::json* annotations) {
   if (object.ended) {
     (*annotations)[kEndedAnnotation] = FormatMicroTime(*object.ended);
   }
+  if (object.job) (*annotations)[kJobAnnotation] = EncodeJob(*object.job);
   std::vector<std::string> failing;
   failing.reserve(object.failing.size());
   for (const std::int32_t shard : object.failing) {
@@ -166,6 +169,12 @@ group::Object ObjectOf(const nlohmann::json& lease) {
   std::optional<group::RunRecords> runs = RunRecordsIn(annotations);
   object.runs_unreadable = !runs;
   object.runs = std::move(runs).value_or(group::RunRecords{});
+  object.created = TimeIn(metadata, "creationTimestamp");
+  if (Member(annotations, kJobAnnotation).is_string()) {
+    if (auto job = DecodeJob(TextMember(annotations, kJobAnnotation))) {
+      object.job = std::make_shared<const group::JobRecord>(*std::move(job));
+    }
+  }
   if (object.name.empty() || object.uid.empty() || object.version == 0) {
     object.unreadable =
         "expected a Lease with a name, a uid and a numeric resource version";
@@ -232,7 +241,8 @@ std::string EncodeRecord(const std::string& name_space,
   metadata["namespace"] = name_space;
   metadata["name"] = record.name;
   metadata["labels"]["app.kubernetes.io/managed-by"] = "tenure";
-  metadata["labels"][record.holder.empty() ? kRunsLabel : kGroupLabel] = group;
+  const bool watched = !record.holder.empty() || record.job != nullptr;
+  metadata["labels"][watched ? kGroupLabel : kRunsLabel] = group;
   nlohmann::json& annotations = metadata["annotations"];
   SetChangeable(record, &annotations);
   if (record.holder.empty()) return http::JsonText(lease);

@@ -1,0 +1,3 @@
+tenure_library(cron
+  SOURCES job_spec.cc schedule.cc
+  DEPS tenure::base)
