@@ -81,4 +81,51 @@ spec:
     reason: Forbidden
     messageExpression: "'tenure: the label tenure.dev/runs-of has to stay. To change it anyway, run this first: ' + variables.unguard"
 {{ include "tenure.binds" (dict "chart" . "name" "tenure-group-runs") }}
+---
+# Guards the records of scheduled jobs. Any member updates one, and `tenure runs forget` deletes
+# it with a uid precondition, which kubectl does not send.
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: tenure-group-jobs
+  labels:
+    {{- include "tenure.labels" . | nindent 4 }}
+spec:
+  failurePolicy: Fail
+  matchConstraints:
+    objectSelector: {matchExpressions: [{key: tenure.dev/group, operator: Exists}]}
+    resourceRules:
+    - {apiGroups: [coordination.k8s.io], apiVersions: [v1], operations: [UPDATE, DELETE], resources: [leases]}
+  matchConditions:
+  - name: job  # the selector also matches an update that adds the label
+    expression: "oldObject.metadata.name.startsWith(oldObject.metadata.?labels[?'tenure.dev/group'].orValue('') + '.job.')"
+  - name: guarded
+    expression: "oldObject.metadata.?annotations[?'tenure.dev/unguard'].orValue('') != 'yes'"
+  variables:
+  - name: group
+    expression: oldObject.metadata.labels['tenure.dev/group']
+  - name: runs
+    expression: "'tenure runs -n ' + request.namespace + ' --group ' + variables.group + ' --lock KEY'"
+  - name: unguard
+    expression: "'kubectl -n ' + request.namespace + ' annotate lease ' + oldObject.metadata.name + ' tenure.dev/unguard=yes'"
+  validations:
+  - expression: |-
+      request.operation != 'DELETE' || has(namespaceObject.metadata.deletionTimestamp) ||
+      dyn(request).?options.?preconditions.?uid.hasValue()
+    reason: Forbidden
+    messageExpression: |-
+      "tenure: this Lease records a scheduled job, whose due firing would be lost without it. To remove the job: " + variables.runs +
+      " forget. To delete it anyway, run this first: " + variables.unguard
+  - expression: request.operation != 'UPDATE' || object.metadata.?labels[?'tenure.dev/group'].orValue('') == variables.group
+    reason: Forbidden
+    messageExpression: "'tenure: the label tenure.dev/group has to stay. To change it anyway, run this first: ' + variables.unguard"
+  # kubectl, Helm and GitOps tools name a field manager in each request. Members and `tenure runs` do not.
+  - expression: |-
+      request.operation != 'UPDATE' || dyn(request).?options.?fieldManager.orValue('') == '' ||
+      object.metadata.?annotations[?'tenure.dev/job'].orValue('') == oldObject.metadata.?annotations[?'tenure.dev/job'].orValue('')
+    reason: Forbidden
+    messageExpression: |-
+      "tenure: an edit of tenure.dev/job can repeat or skip a firing. Use " + variables.runs +
+      " with start, pause, resume or forget. To change it anyway, run this first: " + variables.unguard
+{{ include "tenure.binds" (dict "chart" . "name" "tenure-group-jobs") }}
 {{- end }}

@@ -39,7 +39,7 @@ spec:
   validations:
   - expression: |-
       (variables.ofGroup && variables.name.matches('^[^.]+[.](member|lock|wait|worker|shard|silence)[.]')) ||
-      (variables.ofGroup && variables.name.matches('^[^.]+[.]runs[.][0-9]+$') && request.operation != 'DELETE') ||
+      (variables.ofGroup && variables.name.matches('^[^.]+[.](runs[.][0-9]+|job[.][0-9a-f]+)$') && request.operation != 'DELETE') ||
       (request.operation != 'DELETE' && (variables.name in variables.leases{{ with .Values.namespaces }} || request.namespace in {{ toJson . }}{{ end }}))
     reason: Forbidden
     messageExpression: |-

@@ -2571,6 +2571,69 @@ metadata:
     app.kubernetes.io/name: tenure
     app.kubernetes.io/version: X.Y.Z
     helm.sh/chart: tenure-X.Y.Z
+  name: tenure-group-jobs
+spec:
+  failurePolicy: Fail
+  matchConditions:
+  - expression: oldObject.metadata.name.startsWith(oldObject.metadata.?labels[?'tenure.dev/group'].orValue('')
+      + '.job.')
+    name: job
+  - expression: oldObject.metadata.?annotations[?'tenure.dev/unguard'].orValue('') != 'yes'
+    name: guarded
+  matchConstraints:
+    objectSelector:
+      matchExpressions:
+      - key: tenure.dev/group
+        operator: Exists
+    resourceRules:
+    - apiGroups:
+      - coordination.k8s.io
+      apiVersions:
+      - v1
+      operations:
+      - UPDATE
+      - DELETE
+      resources:
+      - leases
+  validations:
+  - expression: |-
+      request.operation != 'DELETE' || has(namespaceObject.metadata.deletionTimestamp) ||
+      dyn(request).?options.?preconditions.?uid.hasValue()
+    messageExpression: |-
+      "tenure: this Lease records a scheduled job, whose due firing would be lost without it. To remove the job: " + variables.runs +
+      " forget. To delete it anyway, run this first: " + variables.unguard
+    reason: Forbidden
+  - expression: request.operation != 'UPDATE' || object.metadata.?labels[?'tenure.dev/group'].orValue('')
+      == variables.group
+    messageExpression: '''tenure: the label tenure.dev/group has to stay. To change it anyway, run this
+      first: '' + variables.unguard'
+    reason: Forbidden
+  - expression: |-
+      request.operation != 'UPDATE' || dyn(request).?options.?fieldManager.orValue('') == '' ||
+      object.metadata.?annotations[?'tenure.dev/job'].orValue('') == oldObject.metadata.?annotations[?'tenure.dev/job'].orValue('')
+    messageExpression: |-
+      "tenure: an edit of tenure.dev/job can repeat or skip a firing. Use " + variables.runs +
+      " with start, pause, resume or forget. To change it anyway, run this first: " + variables.unguard
+    reason: Forbidden
+  variables:
+  - expression: oldObject.metadata.labels['tenure.dev/group']
+    name: group
+  - expression: '''tenure runs -n '' + request.namespace + '' --group '' + variables.group + '' --lock
+      KEY'''
+    name: runs
+  - expression: '''kubectl -n '' + request.namespace + '' annotate lease '' + oldObject.metadata.name
+      + '' tenure.dev/unguard=yes'''
+    name: unguard
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  labels:
+    app.kubernetes.io/instance: tenure
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/name: tenure
+    app.kubernetes.io/version: X.Y.Z
+    helm.sh/chart: tenure-X.Y.Z
   name: tenure-group-rights
 spec:
   failurePolicy: Fail
@@ -2750,7 +2813,7 @@ spec:
   validations:
   - expression: |-
       (variables.ofGroup && variables.name.matches('^[^.]+[.](member|lock|wait|worker|shard|silence)[.]')) ||
-      (variables.ofGroup && variables.name.matches('^[^.]+[.]runs[.][0-9]+$') && request.operation != 'DELETE') ||
+      (variables.ofGroup && variables.name.matches('^[^.]+[.](runs[.][0-9]+|job[.][0-9a-f]+)$') && request.operation != 'DELETE') ||
       (request.operation != 'DELETE' && (variables.name in variables.leases || request.namespace in ["shop"]))
     messageExpression: |-
       "tenure: this service account may write only the Leases of its groups (" + variables.groups.join(", ") + "), and create and update those listed for it. " +
@@ -3201,6 +3264,21 @@ metadata:
   name: tenure-group-guard
 spec:
   policyName: tenure-group-guard
+  validationActions:
+  - Deny
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  labels:
+    app.kubernetes.io/instance: tenure
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/name: tenure
+    app.kubernetes.io/version: X.Y.Z
+    helm.sh/chart: tenure-X.Y.Z
+  name: tenure-group-jobs
+spec:
+  policyName: tenure-group-jobs
   validationActions:
   - Deny
 ---
