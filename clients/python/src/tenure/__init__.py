@@ -6,8 +6,8 @@
 README.md has a complete program. Standard library only. Everything here may be used from
 several threads and after a fork. tenure.aio is the same API for asyncio.
 
-This file may also be copied alone. It then has no once(), once_per(), lock(), shards() or
-fenced(), and its terms poll the sidecar, so a handover does not wait for them.
+This file may also be copied alone. It then has no once(), once_per(), schedule(), lock(),
+shards() or fenced(), and its terms poll the sidecar, so a handover does not wait for them.
 """
 
 import contextlib
@@ -847,15 +847,17 @@ def watch(lease: str = "") -> Iterator[Claim]:
 try:  # last, because these modules build on this one
     from . import _fenced, _grant_kinds, _granted_term, _run
     from ._grant_kinds import Busy
-    from ._handles import Handle, LockHandle, RunHandle, ShardHandle, TermHandle
+    from ._handles import Handle, LockHandle, RunHandle, ScheduledRunHandle, ShardHandle, TermHandle
+    from ._job_loop import ScheduledRun, schedule
     from ._lock import Lock, lock
     from ._once_per import once_per
     from ._run import Run
     from ._shards import Shard, shards
 
     __all__ += [
-        "Busy", "Handle", "Lock", "LockHandle", "Run", "RunHandle", "Shard", "ShardHandle",
-        "TermHandle", "lock", "once_per", "shards",
+        "Busy", "Handle", "Lock", "LockHandle", "Run", "RunHandle", "ScheduledRun",
+        "ScheduledRunHandle", "Shard", "ShardHandle", "TermHandle",
+        "lock", "once_per", "schedule", "shards",
     ]  # fmt: skip
     _HAS_GRANTS = True
 except ImportError:  # this file was copied alone

@@ -97,6 +97,11 @@ async def _abandon(grant: Grant) -> None:
         await unlock(grant, FAILED)
 
 
+async def _withdraw(grant: Grant) -> None:
+    if withdrawal := grant.withdrawal():
+        await send(grant, *withdrawal)
+
+
 async def _log_waits(request: Request, grant: Grant) -> None:
     """Runs beside an open attempt."""
     while True:
@@ -122,8 +127,7 @@ async def acquire(request: Request) -> Grant | None:
     while True:
         async with contextlib.AsyncExitStack() as cleanup:
             grant = cleanup.enter_context(contextlib.closing(request.grant_type(request.address)))
-            if request.has_hold:
-                cleanup.push_async_callback(_abandon, grant)
+            cleanup.push_async_callback(_abandon if request.has_hold else _withdraw, grant)
             asked, response = _now(), AT_LIMIT
             if len(grant.siblings) <= request.most_grants:
                 response = await _attempt(request, grant)
@@ -151,11 +155,11 @@ async def unlock(grant: Grant, code: int | None = None) -> Response:
     return await send(grant, *grant.unlock_message(code))
 
 
-async def record(grant: Grant) -> tuple[Response, asyncio.CancelledError | None]:
-    """Unlocks a run that has succeeded. A cancellation is returned for the caller to raise."""
+async def record(grant: Grant, code: int = 0) -> tuple[Response, asyncio.CancelledError | None]:
+    """Unlocks a run with its outcome. A cancellation is returned for the caller to raise."""
     cancellation = None
     while True:
-        unlocking = asyncio.create_task(unlock(grant, 0))
+        unlocking = asyncio.create_task(unlock(grant, code))
         while not unlocking.done():
             try:
                 await asyncio.wait([unlocking])

@@ -2,6 +2,7 @@
 
 from asyncio import Event
 from contextlib import AbstractAsyncContextManager
+from datetime import datetime
 from typing import Protocol, TypeVar
 
 _Connection = TypeVar("_Connection")
@@ -45,6 +46,17 @@ class RunHandle(Handle, Protocol):
     def ended(self) -> Event: ...
 
     def complete(self) -> None: ...
+
+
+class ScheduledRunHandle(RunHandle, Protocol):
+    @property
+    def scheduled_time(self) -> datetime: ...
+
+    @property
+    def last_success(self) -> datetime | None: ...
+
+    @property
+    def attempt(self) -> int: ...
 
 
 class ShardHandle(Handle, Protocol):

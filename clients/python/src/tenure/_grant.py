@@ -145,6 +145,10 @@ class Grant(_Source):
         with contextlib.suppress(OSError):
             self.connection.shutdown(socket.SHUT_WR)
 
+    def withdrawal(self) -> tuple[bytes, float] | None:
+        """The request that gives back a grant whose work never began, if closing does not."""
+        return None
+
     def _parse_claim(self, status: int, document: bytes, asked: float) -> Claim:
         response = Response(status, document)
         if status == 409:

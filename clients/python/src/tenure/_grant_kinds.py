@@ -114,7 +114,7 @@ class _ControlRequest(Request):
             raise SetupError(response.why(self.address))
         return self.needs_query and response.status == 409 and reason == "done"
 
-    def _check_absence(self, error: Exception) -> None:
+    def _check_reachable(self, error: Exception) -> None:
         """A pod without the annotation lacks the directory. Else the sidecar may be starting."""
         if isinstance(error, PermissionError):
             raise SetupError(
@@ -122,6 +122,9 @@ class _ControlRequest(Request):
             )
         if not os.path.isdir(os.path.dirname(self.address)):
             raise SetupError(f"no control socket at {self.address} ({error}): {_REMEDY}")
+
+    def _check_absence(self, error: Exception) -> None:
+        self._check_reachable(error)
         self._absent_since = min(self._absent_since, _now())
         if _now() >= min(self._absent_since + STARTS_WITHIN, self._deadline):
             raise NotHeld(

@@ -98,6 +98,11 @@ def abandon(grant: Grant) -> None:
         send(grant, *grant.unlock_message(FAILED))
 
 
+def _withdraw(grant: Grant) -> None:
+    if withdrawal := grant.withdrawal():
+        send(grant, *withdrawal)
+
+
 def _attempt(request: Request, grant: Grant, stop: threading.Event | None) -> Response:
     """One request for the grant. A long wait is logged meanwhile."""
     message, deadline = request.message()
@@ -119,8 +124,7 @@ def acquire(request: Request, stop: threading.Event | None) -> Grant | None:
     while not _sleep(pause, stop):
         with contextlib.ExitStack() as cleanup:
             grant = cleanup.enter_context(contextlib.closing(request.grant_type(request.address)))
-            if request.has_hold:
-                cleanup.callback(abandon, grant)
+            cleanup.callback(abandon if request.has_hold else _withdraw, grant)
             asked, response = _now(), AT_LIMIT
             if len(grant.siblings) <= request.most_grants:
                 response = _attempt(request, grant, stop)

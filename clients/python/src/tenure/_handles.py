@@ -1,6 +1,7 @@
 """The interfaces of terms, locks, runs and shards, which a unit test can implement."""
 
 from contextlib import AbstractContextManager
+from datetime import datetime
 from threading import Event
 from typing import Protocol, TypeVar
 
@@ -45,6 +46,17 @@ class RunHandle(Handle, Protocol):
     def ended(self) -> Event: ...
 
     def complete(self) -> None: ...
+
+
+class ScheduledRunHandle(RunHandle, Protocol):
+    @property
+    def scheduled_time(self) -> datetime: ...
+
+    @property
+    def last_success(self) -> datetime | None: ...
+
+    @property
+    def attempt(self) -> int: ...
 
 
 class ShardHandle(Handle, Protocol):

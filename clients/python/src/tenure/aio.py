@@ -18,7 +18,14 @@ from typing import Any, ParamSpec, TypeVar
 import tenure
 from tenure import Claim, NotHeld, SetupError, _aio_grant, _now
 from tenure._aio_fenced import fenced
-from tenure._aio_handles import Handle, LockHandle, RunHandle, ShardHandle, TermHandle
+from tenure._aio_handles import (
+    Handle,
+    LockHandle,
+    RunHandle,
+    ScheduledRunHandle,
+    ShardHandle,
+    TermHandle,
+)
 from tenure._aio_shards import Shard, shards
 from tenure._aio_sidecar import TICKS, Cues, query
 from tenure._grant import FAILED, MIN_POLL_INTERVAL, Grant, Request
@@ -36,8 +43,9 @@ from tenure._schedule import Job, Schedule, named_after, taking_run
 
 __all__ = [
     "Busy", "Claim", "Handle", "Lock", "LockHandle", "NotHeld", "Reader", "Run", "RunHandle",
-    "SetupError", "Shard", "ShardHandle", "Term", "TermHandle",
-    "ask", "each_term", "held", "lock", "once", "once_per", "shards", "watch",
+    "ScheduledRun", "ScheduledRunHandle", "SetupError", "Shard", "ShardHandle", "Term",
+    "TermHandle",
+    "ask", "each_term", "held", "lock", "once", "once_per", "schedule", "shards", "watch",
 ]  # fmt: skip
 
 _Value = TypeVar("_Value")
@@ -88,8 +96,8 @@ class _Block(contextlib.AbstractAsyncContextManager[_Value]):
 class _Interruption:
     """Cancels the task that runs a `held` block, and recognizes that cancellation."""
 
-    def __init__(self) -> None:
-        task = asyncio.current_task()
+    def __init__(self, task: asyncio.Task[Any] | None = None) -> None:
+        task = task or asyncio.current_task()
         if not task:
             raise RuntimeError("tenure.aio must be used in a task")
         self.task = task
@@ -568,3 +576,6 @@ async def ask(lease: str = "") -> Claim:
 def watch(lease: str = "") -> AsyncGenerator[Claim, None]:
     """Reader(lease).watch()"""
     return Reader(lease).watch()
+
+
+from tenure._aio_job_loop import ScheduledRun, schedule  # noqa: E402 - it builds on this module

@@ -1,0 +1,126 @@
+"""Test doubles that fire the work of schedule() without a sidecar.
+
+    outcome = FakeRun(datetime(2026, 12, 27, 2, tzinfo=timezone.utc)).fire(bill)
+    assert outcome.status == "succeeded"
+"""
+
+import asyncio
+import contextlib
+import datetime
+import threading
+from collections.abc import AsyncIterator, Awaitable, Callable, Iterator
+from typing import Any, TypeVar
+
+from tenure import NotHeld, _check_ran, _check_work, aio
+from tenure._aio_job_loop import error_of, judge_task
+from tenure._job import Outcome, judge
+
+__all__ = ["AsyncFakeRun", "FakeRun", "Outcome"]
+
+_Connection = TypeVar("_Connection")
+_LOST = "the lock was lost"
+
+
+class _Fake:
+    def __init__(
+        self,
+        scheduled_time: datetime.datetime,
+        *,
+        last_success: datetime.datetime | None = None,
+        attempt: int = 1,
+        key: str = "test",
+        generation: int = 1,
+    ) -> None:
+        if any(time and time.utcoffset() is None for time in (scheduled_time, last_success)):
+            raise ValueError("a run's times need a time zone: pass tzinfo=datetime.timezone.utc")
+        self.scheduled_time = scheduled_time.astimezone(datetime.timezone.utc)
+        self.last_success = last_success and last_success.astimezone(datetime.timezone.utc)
+        self.id = self.scheduled_time.strftime("%Y-%m-%dT%H:%M:%SZ")
+        self.attempt = attempt
+        self.key = key
+        self.holder = "test"
+        self._generation = generation
+        self._why = ""
+        self._is_complete = False
+        self._create_event()
+
+    def _create_event(self) -> None:
+        raise NotImplementedError
+
+    def complete(self) -> None:
+        self._is_complete = True
+
+    def _held_generation(self) -> int:
+        if self._why:
+            raise NotHeld(self._why)
+        return self._generation
+
+
+class FakeRun(_Fake):
+    """A ScheduledRunHandle for one attempt."""
+
+    def _create_event(self) -> None:
+        self.ended = threading.Event()
+
+    def generation(self) -> int:
+        return self._held_generation()
+
+    @contextlib.contextmanager
+    def fenced(self, connection: _Connection) -> Iterator[_Connection]:
+        """Raises NotHeld after lose(). It sends nothing to the connection."""
+        self.generation()
+        yield connection
+
+    def lose(self) -> None:
+        """Loses the run, before fire() or during it."""
+        self._why = _LOST
+        self.ended.set()
+
+    def fire(self, work: Callable[[Any], object]) -> Outcome:
+        """Calls `work` with this run, and returns what schedule() would report."""
+        _check_work(work)
+        try:
+            _check_ran(work(self))
+        except (Exception, SystemExit) as error:
+            return judge(error, self._why, self._is_complete)
+        return judge(None, self._why, self._is_complete)
+
+
+class AsyncFakeRun(_Fake):
+    """FakeRun for tenure.aio."""
+
+    _interruption: aio._Interruption | None = None
+
+    def _create_event(self) -> None:
+        self.ended = asyncio.Event()
+
+    async def generation(self) -> int:
+        if self._interruption and self._interruption.task is asyncio.current_task():
+            self._interruption.unschedule()  # as in a real run
+        return self._held_generation()
+
+    @contextlib.asynccontextmanager
+    async def fenced(self, connection: _Connection) -> AsyncIterator[_Connection]:
+        await self.generation()
+        yield connection
+
+    def lose(self) -> None:
+        """Loses the run, which cancels the work unless fire() has `cancel=False`."""
+        self._why = _LOST
+        self.ended.set()
+        if self._interruption:
+            self._interruption.schedule()
+
+    async def fire(
+        self, work: Callable[[Any], Awaitable[object]], *, cancel: bool = True
+    ) -> Outcome:
+        _check_work(work, awaited=True)
+        task = asyncio.create_task(error_of(lambda: work(self)))
+        self._interruption = aio._Interruption(task) if cancel else None
+        if self._why:
+            self.lose()
+        try:
+            await asyncio.wait([task])
+        finally:
+            task.cancel()
+        return judge_task(task, self._why, self._is_complete)

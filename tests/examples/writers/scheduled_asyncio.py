@@ -1,0 +1,33 @@
+"""scheduled.py for tenure.aio."""
+
+import asyncio
+import signal
+
+from scheduled import begin, expression, key, options
+from tenure import aio
+
+
+async def work(run):
+    if (act := begin(run, await run.generation())) != "ok":
+        try:
+            await asyncio.Event().wait()
+        finally:
+            print("told", flush=True)
+            if act == "complete":
+                run.complete()
+            if act == "write":
+                await run.generation()
+
+
+async def main():
+    task = asyncio.create_task(aio.schedule(key, expression, work, **dict(options())))
+    asyncio.get_running_loop().add_signal_handler(signal.SIGTERM, task.cancel)
+    try:
+        await task
+    except asyncio.CancelledError:
+        print("stopped", flush=True)
+    except aio.SetupError as error:
+        print("setup:", error, flush=True)
+
+
+asyncio.run(main())
