@@ -72,6 +72,9 @@ Result<JobSpec> ReadJobSpec(
   }
   if (read) read = ReadLength(overdue_after, &spec.overdue_after);
   if (!read) return std::unexpected(read.error());
+  // As it is stored.
+  spec.overdue_after =
+      std::chrono::ceil<std::chrono::milliseconds>(spec.overdue_after);
   return spec;
 }
 

@@ -27,7 +27,16 @@ constexpr Time After(Time from, Duration wait) {
 }
 
 // Of tasks that are due together, earlier topics go first.
-enum class Topic { kRecord, kRun, kRunLease, kGrant, kPeer, kShards, kFeed };
+enum class Topic {
+  kJob,
+  kRecord,
+  kRun,
+  kRunLease,
+  kGrant,
+  kPeer,
+  kShards,
+  kFeed
+};
 
 struct Task {
   Topic topic = Topic::kFeed;

@@ -27,6 +27,9 @@ enum class Canary {
   kRecordsWithoutProof,  // S22: a lost run is recorded without its lock
   kIgnoresRollback,      // S21: grants outlive a rollback
   kTrustsAnySilence,     // S23: also a note from before the last renewal
+  kFiresUndeclared,      // S24: a firing from before the declaration begins
+  kKeepsMark,            // S24: a firing begins without moving the mark
+  kTrustsOwnClock,       // S25: not the API server's, too
 };
 
 inline Canary released_canary = Canary::kNone;

@@ -42,6 +42,7 @@ struct Grant {
   Lapse lapse = Lapse::kYes;
   bool keep = false;
   bool watched = false;
+  bool job = false;  // Jobs has asked for it, and sets `run` to the firing
 
   // While waiting. Tickets and shards have no call.
   std::uint64_t call = 0;
@@ -50,6 +51,7 @@ struct Grant {
   bool wait_logged = false;
   bool obstructed = false;  // by something other than a refusal
   bool paced = false;       // the limit on the bytes of runs has admitted it
+  bool patient = false;     // no refusal ends its wait
   Time give_up = kNever;    // if the lock is known to be busy
   Time fail_at = kNever;    // if nothing is known
   Time refused_since = kNever;
@@ -59,6 +61,8 @@ struct Grant {
   // Once it has its record.
   std::int64_t term = 0;
   std::uint64_t version = 0;
+  std::optional<WallTime> created;  // its record, by the API server's clock
+  Time awarded{0};
   std::uint64_t after_list = 0;  // kVerifying: a later list has to complete
   const char* lost = nullptr;    // why; null: it is not
   Time answered{0};              // the last reply that gave time
@@ -73,6 +77,8 @@ struct Grant {
   Time reply_at{0};
   Time record_until{0};
   int code = 0;
+  std::string work_error;
+  bool withdrawn = false;  // its work never began
   Reply::Outcome outcome = Reply::Outcome::kOk;
   std::string outcome_text;
 
@@ -83,8 +89,10 @@ struct Grant {
     return state == State::kVerifying || state == State::kHeld ||
            state == State::kRecording;
   }
+  bool IsRun() const { return job || !run.empty(); }
   // S17: its record stays after a loss, and until its result is stored.
   bool KeepsKey() const { return keep && lapse == Lapse::kNo; }
+  bool AwaitsStorage() const { return job || KeepsKey(); }
   bool AwaitsProof() const {
     return proof == Proof::kDue || proof == Proof::kSent;
   }

@@ -135,7 +135,7 @@ std::string Grants::WhyWaiting(const Grant& grant,
   if (context_->outbox.Paused(context_->now)) {
     return "the API server is overloaded, and has asked this sidecar to wait";
   }
-  if (!grant.run.empty() && !grant.paced &&
+  if (grant.IsRun() && !grant.paced &&
       context_->outbox.LimitsRuns(context_->now)) {
     return kRunLimitText;
   }
@@ -152,6 +152,7 @@ Time Grants::PatientUntil(const std::optional<StoreError>& error, bool blocked,
   }
   grant->refused_since = std::min(grant->refused_since, context_->now);
   if (grant->one_try) return context_->now;
+  if (grant->patient) return kNever;
   const bool may_pass = error->code == ErrorCode::kForbidden;
   if (may_pass && grant->kind == Kind::kWorker && had_worker_) return kNever;
   const bool waited = grant->obstructed ||

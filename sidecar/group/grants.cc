@@ -24,7 +24,6 @@ constexpr Duration kUnlockWithin = std::chrono::seconds(1);
 constexpr Duration kRecordWithin = std::chrono::seconds(30);
 constexpr Duration kReportKeptAfter = std::chrono::minutes(1);
 constexpr int kKilled = 137;
-constexpr char kDrainingText[] = "this sidecar is ending and grants nothing";
 
 bool HasCaller(const Grant& grant) {
   return grant.kind == Kind::kLock || grant.kind == Kind::kWorker;
@@ -36,7 +35,7 @@ void Grants::Acquire(const Call& call) {
   if (context_->draining) {
     return Fail(call.id, Outcome::kDraining, kDrainingText);
   }
-  const bool lock = call.verb == Call::Verb::kLock;
+  const bool lock = call.verb != Call::Verb::kJoin;
   if (callers_ >= kMaxCallers) {
     return Fail(call.id, Outcome::kLimit,
                 "this sidecar has " + std::to_string(kMaxCallers) +
@@ -58,7 +57,8 @@ void Grants::Acquire(const Call& call) {
   grant.run = call.run;
   grant.hold = call.hold;
   grant.lapse = call.lapse;
-  grant.keep = call.keep && !call.run.empty();
+  grant.job = call.verb == Call::Verb::kSchedule;
+  grant.keep = call.keep && grant.IsRun();
   grant.watched = call.watched;
   grant.call = call.id;
   grant.asked = context_->now;
@@ -138,7 +138,11 @@ void Grants::Leave(Grant* grant, State next) {
 
 void Grants::Changed(Grant* grant) {
   context_->Wake(Topic::kGrant, grant->facts.grant);
-  if (!grant->run.empty()) context_->Wake(Topic::kRun, grant->facts.grant);
+  if (grant->job) {
+    context_->Wake(Topic::kJob, grant->name);
+  } else if (!grant->run.empty()) {
+    context_->Wake(Topic::kRun, grant->facts.grant);
+  }
   if (grant->kind == Kind::kLock || grant->kind == Kind::kTicket) return;
   context_->Wake(Topic::kShards);
   Grant* const worker = Find(grant->worker);
@@ -150,6 +154,8 @@ void Grants::Changed(Grant* grant) {
 void Grants::Award(Grant* grant, const Object& record) {
   grant->term = context_->term;
   grant->version = record.version;
+  grant->created = record.created;
+  grant->awarded = context_->now;
   grant->facts.holder = record.mark;
   grant->facts.generation = GROUP_CANARY(kGenerationOfMember)
                                 ? context_->term
@@ -158,7 +164,7 @@ void Grants::Award(Grant* grant, const Object& record) {
   grant->busy.reset();
   grant->error.reset();
   if ((grant->kind == Kind::kWorker && !GROUP_CANARY(kSkipsShardCheck)) ||
-      !grant->run.empty()) {
+      grant->IsRun()) {
     return Leave(grant, State::kVerifying);
   }
   Confirm(grant);
@@ -279,7 +285,9 @@ void Grants::Unlock(const Call& call) {
     return Fail(call.id, Outcome::kOk, "");
   }
   if (!grant->run.empty() && grant->state == State::kHeld &&
-      (grant->lost == nullptr || call.code != 0 || grant->KeepsKey())) {
+      (grant->lost == nullptr || call.code != 0 || grant->AwaitsStorage())) {
+    grant->work_error = call.error;
+    grant->withdrawn = call.withdrawn;
     return Record(grant, call.id, call.code);
   }
   if (call.caller_gone && !grant->shards.empty()) {
@@ -305,9 +313,10 @@ void Grants::Record(Grant* grant, std::uint64_t call, int code) {
   grant->unlock = call;
   grant->reply_at = context_->now + (code == 0 ? kRecordWithin : kUnlockWithin);
   grant->record_until =
-      grant->KeepsKey() ? kNever : context_->now + kRecordWithin;
+      grant->AwaitsStorage() ? kNever : context_->now + kRecordWithin;
   grant->report_at = context_->now + kReportKeptAfter;
-  if (code == 0 && grant->lost != nullptr) {
+  // The record of a job shows by itself whether another attempt has begun.
+  if (code == 0 && grant->lost != nullptr && !grant->job) {
     if (grant->proof == Grant::Proof::kNotAsked) {
       grant->proof = Grant::Proof::kDue;
     }
@@ -364,7 +373,7 @@ void Grants::AwaitRecord(Grant* grant) {
     // A failure is not worth delaying the retry while requests fail.
     const bool gives_up =
         now >= grant->record_until ||
-        (grant->code != 0 && grant->error && !grant->KeepsKey());
+        (grant->code != 0 && grant->error && !grant->AwaitsStorage());
     const Outcome outcome =
         grant->code == 0 ? Outcome::kUnrecorded : Outcome::kOk;
     std::string text;
@@ -451,6 +460,7 @@ void Grants::Review() {
     if (grant == nullptr || grant->state == State::kEnded) continue;
     context_->Wake(Topic::kGrant, id);
     context_->Wake(Topic::kRecord, grant->name);
+    if (grant->job) context_->Wake(Topic::kJob, grant->name);
     const bool began = grant->state != State::kWaiting || !HasCaller(*grant);
     if (began && grant->term != context_->term &&
         !GROUP_CANARY(kGrantOutlivesTerm)) {

@@ -21,6 +21,9 @@
 
 namespace tenure::group {
 
+inline constexpr char kDrainingText[] =
+    "this sidecar is ending and grants nothing";
+
 class Grants {
  public:
   Grants(Context* context, const View* view, const ViewFeed* feed)

@@ -8,6 +8,7 @@
 #include "sidecar/group/canary.h"
 #include "sidecar/group/expiry.h"
 #include "sidecar/group/grants.h"
+#include "sidecar/group/jobs.h"
 #include "sidecar/group/records.h"
 #include "sidecar/group/runs.h"
 #include "sidecar/group/shards.h"
@@ -56,7 +57,7 @@ class Member::State {
 
   bool Drained() const {
     return context_.draining && grants_.empty() && records_.Settled() &&
-           expiry_.Drained();
+           jobs_.Settled() && expiry_.Drained();
   }
 
   const Stats& stats() const { return context_.stats; }
@@ -116,18 +117,21 @@ class Member::State {
     context_.draining = true;
     expiry_.Drain();
     grants_.DrainAll();
+    view_.jobs().WakeAll();
   }
 
   void On(const Call& call) {
     switch (call.verb) {
       case Call::Verb::kLock:
       case Call::Verb::kJoin:
-      case Call::Verb::kSchedule:
         return grants_.Acquire(call);
+      case Call::Verb::kSchedule:
+        return jobs_.Declare(call);
       case Call::Verb::kQuery:
       case Call::Verb::kShards:
         return grants_.Query(call);
       case Call::Verb::kUnlock:
+        jobs_.Cancel(call);
         records_.OnUnlock(call);
         return grants_.Unlock(call);
       case Call::Verb::kHold:
@@ -146,6 +150,7 @@ class Member::State {
     if (!response.result) {
       context_.outbox.Pause(context_.now, response.result.error().retry_after);
     }
+    if (task.topic == Topic::kJob) return jobs_.On(task.key, request, response);
     if (task.topic == Topic::kRunLease) return runs_.On(request, response);
     if (task.topic == Topic::kRecord) return records_.On(request, response);
     if (task.topic == Topic::kPeer) return expiry_.On(request, response);
@@ -186,6 +191,8 @@ class Member::State {
 
   void Run(const Task& task) {
     switch (task.topic) {
+      case Topic::kJob:
+        return jobs_.Advance(task.key);
       case Topic::kRecord:
         return records_.Advance(task.key);
       case Topic::kRun:
@@ -210,6 +217,7 @@ class Member::State {
   Grants grants_{&context_, &view_, &feed_};
   Records records_{&context_, &view_, &grants_, &expiry_};
   Runs runs_{&context_, &view_, &grants_};
+  Jobs jobs_{&context_, &view_, &grants_};
   Shards shards_{&context_, &view_, &feed_, &grants_, &records_};
   bool started_ = false;
   bool fresh_ = false;  // the view, as the grants last saw it

@@ -54,6 +54,13 @@ std::string Names::Job(std::string_view key) const {
   return group_ + ".job." + hash_(key);
 }
 
+std::string Names::LockOfJob(std::string_view name) const {
+  if (TakeUntil(&name, ".") != group_ || TakeUntil(&name, ".") != "job") {
+    return "";
+  }
+  return Prefix(Kind::kLock) + std::string(name);
+}
+
 std::string Names::QueueOfRuns(std::string_view runs) const {
   return Prefix(Kind::kLock) + "runs-" +
          std::string(runs.substr(runs.rfind('.') + 1));

@@ -35,6 +35,8 @@ class Names {
   std::string Runs(std::string_view key) const;
   // The Lease that stores the schedule of `key`. Members leave it in place.
   std::string Job(std::string_view key) const;
+  // "" if `name` is not that of such a Lease.
+  std::string LockOfJob(std::string_view name) const;
   // Stands for a lock in the names of the tickets for that Lease of runs.
   std::string QueueOfRuns(std::string_view runs) const;
   // What the names of all tickets for `lock` begin with.

@@ -165,7 +165,7 @@ void Records::Create(Grant* grant, Slot* slot) {
   const auto queue = grant->kind == Kind::kLock ? Outbox::Queue::kNewLock
                                                 : Outbox::Queue::kCreate;
   grant->busy.reset();
-  if (!grant->run.empty() && !Pace(grant)) return;
+  if (grant->IsRun() && !Pace(grant)) return;
   if (!context_->outbox.Admit(task, queue, context_->now)) return;
   slot->in_flight = true;
   slot->view_changed = false;

@@ -30,6 +30,8 @@ void View::Put(const Object& object) {
     PutRecord(object);
   } else {
     PutNote(object);
+    // After a rollback, a list shows an older version.
+    jobs_.Put(object, list_ != complete_list_);
   }
 }
 
@@ -125,6 +127,7 @@ void View::Adopt(const Object& object, Entry* entry) {
 
 void View::Remove(const Object& object) {
   notes_.erase(object.name);
+  jobs_.Remove(object);
   if (const auto found = entries_.find(object.name); found != entries_.end()) {
     Erase(found);
   } else {
@@ -149,6 +152,7 @@ void View::Changed(const std::string& name, bool freed) {
   const Names& names = context_->names;
   const Kind kind = names.KindOf(name);
   context_->Wake(Topic::kRecord, name);
+  jobs_.OnLockChanged(name);
   if (kind == Kind::kTicket) {
     context_->Wake(Topic::kRecord, names.LockOfTicket(name));
   } else if (kind != Kind::kLock) {
@@ -163,7 +167,13 @@ void View::Changed(const std::string& name, bool freed) {
   }
 }
 
+void View::BeginList() {
+  ++list_;
+  jobs_.BeginList();
+}
+
 void View::EndList(std::uint64_t version) {
+  jobs_.EndList();
   for (auto next = entries_.begin(); next != entries_.end();) {
     const auto entry = next++;
     if (entry->second.list != list_) Erase(entry);
@@ -189,6 +199,7 @@ void View::SetFresh(bool fresh) {
   if (std::exchange(fresh_, fresh) == fresh) return;
   for (const auto& [name, peer] : peers_) context_->Wake(Topic::kPeer, name);
   WakeSubjectsOfNotes();
+  jobs_.WakeAll();
   context_->Wake(Topic::kShards);
 }
 

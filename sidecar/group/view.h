@@ -18,6 +18,7 @@
 
 #include "sidecar/group/context.h"
 #include "sidecar/group/grant.h"
+#include "sidecar/group/job_view.h"
 #include "sidecar/group/view_entries.h"
 
 namespace tenure::group {
@@ -41,7 +42,7 @@ class View {
   void Put(const Object& object);
   void Remove(const Object& object);
   // What is not Put between these two is removed.
-  void BeginList() { ++list_; }
+  void BeginList();
   void EndList(std::uint64_t version);
   void Reach(std::uint64_t version);
   void SetFresh(bool fresh);
@@ -60,6 +61,7 @@ class View {
   // outage only does not count, so that repeated ones cannot keep a dead peer.
   void RestartWaits(Duration outage);
 
+  JobView& jobs() { return jobs_; }
   bool fresh() const { return fresh_; }
   // It has every change up to this version.
   std::uint64_t version() const { return version_; }
@@ -112,6 +114,7 @@ class View {
   void ForgetIfUnused(const std::string& peer);
 
   Context* const context_;
+  JobView jobs_{context_};
   Entries entries_;
   std::map<std::string, Peer> peers_;
   std::map<std::string, Note> notes_;

@@ -209,6 +209,7 @@ void Answer(const Call& call, const BoardView& view, http::Reply* reply) {
     case Route::kUnlock:
     case Route::kLock:
     case Route::kOnce:
+    case Route::kSchedule:
     case Route::kHold:
     case Route::kResult:
     case Route::kJoin:

@@ -33,6 +33,14 @@ void SetGrantError(const GrantReply& error, http::Reply* reply) {
 // connections. The rest are for unlocks, other queries and `exec`.
 int ShareOf(int connections) { return std::max(connections * 4 / 9, 1); }
 
+const char* GrantPrefix(const Call& call) {
+  if (call.route == Route::kTerm) {
+    return call.grant.run.empty() ? kTermPrefix : kRunPrefix;
+  }
+  if (call.route == Route::kSchedule) return kJobPrefix;
+  return call.route == Route::kOnce ? kOncePrefix : kGroupPrefix;
+}
+
 }  // namespace
 
 void GrantExchange::Start(const Call& call) {
@@ -47,6 +55,9 @@ void GrantExchange::Start(const Call& call) {
                                  ReplyLater());
   } else if (route_ == Route::kUnlock) {
     context_->containers->ForgetGrant(grant_);
+    if (grant_.starts_with(kJobPrefix)) {
+      return context_->group->EndAttempt(call.grant, ReplyLater());
+    }
     if (IsRun()) run_.Ended(grant_);
     // Without a code, a run is not recorded as done. Nothing else has failed.
     Source()->Unlock(grant_, call.grant.code.value_or(IsRun() ? 1 : 0),
@@ -70,10 +81,7 @@ void GrantExchange::Acquire(Call call) {
                             " callers that hold or wait, which is the limit");
     return channel_->SendReply();
   }
-  const char* const term = call.grant.run.empty() ? kTermPrefix : kRunPrefix;
-  const char* const lock = route_ == Route::kOnce ? kOncePrefix : kGroupPrefix;
-  grant_ = (route_ == Route::kTerm ? term : lock) +
-           NewWorkRun("", os::ReadEntropy()).by;
+  grant_ = GrantPrefix(call) + NewWorkRun("", os::ReadEntropy()).by;
   bind_ = call.grant.bind;
   owns_grant_ = true;
   ++context_->grant_callers;
@@ -106,6 +114,7 @@ void GrantExchange::ReportRun(int status) {
 GrantSource* GrantExchange::Source() const {
   const bool of_group =
       grant_.starts_with(kGroupPrefix) || grant_.starts_with(kOncePrefix) ||
+      grant_.starts_with(kJobPrefix) ||
       grant_.starts_with(group::KindName(group::Kind::kShard));
   return of_group ? context_->group : context_->terms;
 }

@@ -2,6 +2,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <memory>
 #include <nlohmann/json.hpp>
 #include <optional>
 #include <utility>
@@ -175,6 +176,31 @@ Result<void> ReadBind(std::string_view query, GrantParameters* read) {
 
 Result<void> ReadRelease(std::string_view query, GrantParameters* read) {
   return ReadSwitch(query, "release", &read->release);
+}
+
+Result<void> ReadJobOptions(std::string_view query, GrantParameters* read) {
+  Result<void> decoded;
+  auto spec = cron::ReadJobSpec([&](const cron::JobOption& option) {
+    const auto text = http::QueryValue(query, option.parameter);
+    if (!text) decoded = std::unexpected(text.error());
+    return cron::GivenOption{option.parameter, text.value_or(std::nullopt)};
+  });
+  if (!decoded) return decoded;
+  if (!spec) return std::unexpected(spec.error());
+  read->job = std::make_shared<const cron::JobSpec>(*std::move(spec));
+  read->wait = Duration::max();
+  return {};
+}
+
+Result<void> ReadErrorText(std::string_view query, GrantParameters* read) {
+  return IfGiven(query, "error", [&](Text text) -> Result<void> {
+    read->error = text;
+    return {};
+  });
+}
+
+Result<void> ReadWithdraw(std::string_view query, GrantParameters* read) {
+  return ReadSwitch(query, "withdraw", &read->withdraw);
 }
 
 }  // namespace tenure::server

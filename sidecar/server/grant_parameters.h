@@ -6,12 +6,14 @@
 
 #include <chrono>
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
 
 #include "sidecar/base/error.h"
 #include "sidecar/base/instant.h"
+#include "sidecar/cron/job_spec.h"
 #include "sidecar/group/calls.h"
 
 namespace tenure::server {
@@ -35,6 +37,10 @@ struct GrantParameters {
   bool busy_until_proof = false;
   bool release = false;
   std::optional<int> code;
+  // Of a scheduled job.
+  std::shared_ptr<const cron::JobSpec> job;
+  std::string error;
+  bool withdraw = false;
 };
 
 // Each reads one parameter of the query, if it is there. Errors:
@@ -45,6 +51,7 @@ GrantReader ReadRequiredGrant, ReadRequiredKey, ReadRequiredShards;
 GrantReader ReadRun, ReadRequiredRun, ReadCode, ReadRequiredCode;
 GrantReader ReadAcquireWait, ReadQueryWait, ReadHoldAtLeast, ReadHoldAtMost;
 GrantReader ReadBind, ReadRelease;
+GrantReader ReadJobOptions, ReadErrorText, ReadWithdraw;
 
 }  // namespace tenure::server
 

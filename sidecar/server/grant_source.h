@@ -25,6 +25,7 @@ inline constexpr char kTermPrefix[] = "term-";
 inline constexpr char kRunPrefix[] = "run-";
 inline constexpr char kGroupPrefix[] = "lock-";  // also of a worker
 inline constexpr char kOncePrefix[] = "once-";   // a run by key
+inline constexpr char kJobPrefix[] = "job-";     // an attempt at a firing
 
 struct GrantReply {
   int status = 200;

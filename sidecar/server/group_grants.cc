@@ -96,6 +96,13 @@ void AddGrant(Verb verb, const group::Reply& said, Json* more) {
     (*more)["shard"] = facts.shard;
     (*more)["shards"] = facts.shards;
   }
+  if (const group::FiringFacts& firing = facts.firing; firing.attempt > 0) {
+    (*more)["scheduledTime"] = FormatSecondsTime(firing.scheduled);
+    (*more)["attempt"] = firing.attempt;
+    if (firing.last_success) {
+      (*more)["lastSuccess"] = FormatSecondsTime(*firing.last_success);
+    }
+  }
   if (verb != Verb::kShards) return;
   Json& shards = (*more)["shards"] = Json::array();
   for (const group::GrantFacts& shard : said.shards) {
@@ -134,12 +141,17 @@ void GroupGrants::Acquire(const std::string& grant, const Call& call,
   asked.hold = call.grant.hold;
   asked.run = call.grant.run;
   asked.watched = call.route != Route::kJoin && call.grant.watched;
-  if (asked.run.empty()) {
+  asked.job = call.grant.job;
+  if (asked.run.empty() && asked.job == nullptr) {
     return Submit(std::move(asked), std::move(done),
                   call.grant.busy_until_proof);
   }
   if (call.grant.bind) asked.lapse = call.grant.lapse;
   asked.keep = call.grant.keep;
+  if (asked.job != nullptr) {
+    asked.verb = Verb::kSchedule;
+    return Submit(std::move(asked), std::move(done));
+  }
   Submit(std::move(asked), [run = call.grant.run,
                             key = call.grant.constant_key ? "" : call.grant.key,
                             done = std::move(done)](GrantReply reply) {
@@ -163,7 +175,21 @@ void GroupGrants::Unlock(const std::string& grant, int code, bool /*release*/,
   group::Call call = CallOf(Verb::kUnlock, grant);
   call.code = code;
   call.ends_hold = code != 0;
-  const bool records = code == 0 && grant.starts_with(kOncePrefix);
+  SubmitUnlock(std::move(call), grant.starts_with(kOncePrefix),
+               std::move(done));
+}
+
+void GroupGrants::EndAttempt(const GrantParameters& unlock, Done done) {
+  group::Call call = CallOf(Verb::kUnlock, unlock.grant);
+  call.code = unlock.withdraw ? 1 : unlock.code.value_or(1);
+  call.error = unlock.error;
+  call.withdrawn = unlock.withdraw;
+  SubmitUnlock(std::move(call), true, std::move(done));
+}
+
+// The caller of a run that has succeeded must learn if that was not recorded.
+void GroupGrants::SubmitUnlock(group::Call call, bool of_run, Done done) {
+  const bool records = of_run && call.code == 0;
   Submit(std::move(call), [records, done = std::move(done)](GrantReply reply) {
     const bool lost = records && reply.status == 200 && reply.more.empty();
     done(lost ? GrantLost() : std::move(reply));
@@ -187,7 +213,7 @@ void GroupGrants::Abandon(const std::string& grant, bool told) {
   group::Call call = CallOf(Verb::kUnlock, grant);
   call.code = work::kCallerGone;
   call.caller_gone = true;
-  call.ends_hold = !told;
+  call.ends_hold = call.withdrawn = !told;
   Submit(std::move(call), [](const GrantReply&) {});
 }
 

@@ -26,6 +26,8 @@ class GroupGrants : public GrantSource {
               Done done) override;
   void Abandon(const std::string& grant, bool told) override;
 
+  // As Unlock, for the grant of a scheduled job.
+  void EndAttempt(const GrantParameters& unlock, Done done);
   // As Query, with the shards of a worker.
   void QueryShards(const std::string& grant, Duration wait, Done done);
   // The view, for people.
@@ -35,6 +37,7 @@ class GroupGrants : public GrantSource {
   void List(Done done);
 
  private:
+  void SubmitUnlock(group::Call call, bool of_run, Done done);
   void Submit(group::Call call, Done done, bool busy_until_proof = false);
 
   GroupPort* const port_;

@@ -300,6 +300,12 @@ const Parameter Parameters::kHoldAtLeast{"holdAtLeast",
 const Parameter Parameters::kHoldAtMost{"holdAtMost", OfGrant<ReadHoldAtMost>};
 const Parameter Parameters::kBind{"bind", OfGrant<ReadBind>};
 const Parameter Parameters::kRelease{"release", OfGrant<ReadRelease>};
+const Parameter Parameters::kJobOptions{
+    "schedule, timeZone, startDeadline, retries, resumes, retryPause, "
+    "maxRuntime, overdueAfter",
+    OfGrant<ReadJobOptions>};
+const Parameter Parameters::kErrorText{"error", OfGrant<ReadErrorText>};
+const Parameter Parameters::kWithdraw{"withdraw", OfGrant<ReadWithdraw>};
 
 const Parameter Parameters::kApplicationHeaders{"", ReadApplicationHeaders};
 const Parameter Parameters::kLapseHeader{"", ReadLapseHeader};

@@ -45,7 +45,7 @@ struct Parameters {
   // Of the grant routes.
   static const Parameter kGrant, kKey, kShards, kRunByKey, kRunInTerm, kCode,
       kRequiredCode, kAcquireWait, kQueryWait, kHoldAtLeast, kHoldAtMost, kBind,
-      kRelease;
+      kRelease, kJobOptions, kErrorText, kWithdraw;
   // These are headers, which an older sidecar ignores where it would refuse an
   // unknown parameter. They have no name in the query.
   static const Parameter kApplicationHeaders, kLapseHeader, kHoldHeader,

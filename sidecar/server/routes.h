@@ -37,6 +37,7 @@ enum class Route {
   kUnlock,
   kLock,
   kOnce,
+  kSchedule,
   kHold,
   kJoin,
   kResult,

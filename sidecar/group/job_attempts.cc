@@ -1,0 +1,310 @@
+// What a member writes to a job's record, from its turn to the attempt's end.
+#include <algorithm>
+#include <chrono>
+#include <cstddef>
+#include <memory>
+#include <utility>
+
+#include "sidecar/base/duration_text.h"
+#include "sidecar/base/exit_code.h"
+#include "sidecar/base/rfc3339.h"
+#include "sidecar/base/text.h"
+#include "sidecar/group/canary.h"
+#include "sidecar/group/job_log.h"
+#include "sidecar/group/jobs.h"
+
+namespace tenure::group {
+namespace {
+
+constexpr int kHighestSignal = 64;
+constexpr Duration kShortestHoldOff = std::chrono::milliseconds(100);
+constexpr Duration kLongestHoldOff = std::chrono::minutes(1);
+// Beyond the rounding of a timestamp and the timeout of a request.
+constexpr std::chrono::seconds kClocksDifferBeyond{10};
+constexpr Duration kFirstJobRetry = std::chrono::milliseconds(250);
+constexpr int kDoublingsIfUnanswered = 3;
+constexpr int kDoublingsIfRefused = 6;
+constexpr Duration kBetweenJobWarnings = std::chrono::minutes(1);
+// An estimate of the JSON, without its texts.
+constexpr std::size_t kBytesOfAJobResult = 200;
+
+WallTime WallAfter(WallTime time, Duration length) {
+  return {time.since_epoch +
+          std::chrono::floor<std::chrono::microseconds>(length)};
+}
+
+std::size_t EstimatedSize(const JobRecord& record) {
+  std::size_t bytes = 3 * kBytesOfAJobResult + record.key.size();
+  for (const JobResult& result : record.results) {
+    bytes += kBytesOfAJobResult + result.holder.size() + result.error.size();
+  }
+  return bytes;
+}
+
+// S26. Work that was stopped from outside has not failed.
+void SetOutcome(const Grant& grant, JobResult* result) {
+  result->code = grant.code;
+  if (grant.code == 0) return;
+  const bool signalled =
+      grant.code > kExitSignal && grant.code <= kExitSignal + kHighestSignal;
+  const bool interrupted = signalled || grant.lost != nullptr;
+  result->outcome = interrupted ? JobResult::Outcome::kInterrupted
+                                : JobResult::Outcome::kFailed;
+  result->error = OneLine(grant.lost != nullptr ? grant.lost : grant.work_error,
+                          kMaxJobErrorBytes);
+  if (interrupted && result->error.empty()) {
+    result->error = "its process was stopped or has died";
+  }
+}
+
+}  // namespace
+
+// Returns when the attempt has run for too long.
+Time Jobs::FollowAttempt(Grant* grant, Job* job) {
+  if (!job->attempt || job->attempt->state != Attempt::State::kOpen) {
+    return kNever;
+  }
+  Attempt& attempt = *job->attempt;
+  JobResult& result = attempt.result;
+  if (grant == nullptr || !grant->has_record() ||
+      grant->facts.holder != result.holder || grant->withdrawn) {
+    attempt.state = Attempt::State::kWithdrawn;
+  } else if (grant->state == Grant::State::kRecording) {
+    attempt.state = Attempt::State::kEnded;
+    result.ended = WallAfter(result.started, context_->now - attempt.began);
+    SetOutcome(*grant, &result);
+    if (attempt.overran) {
+      result.outcome = JobResult::Outcome::kFailed;
+      result.code = std::max(result.code, 1);
+      result.error = "it ran longer than its maximum runtime of " +
+                     TimeText(attempt.spec->max_runtime);
+    }
+  } else if (grant->state == Grant::State::kHeld && !attempt.overran) {
+    const Time limit = After(attempt.began, attempt.spec->max_runtime);
+    if (context_->now < limit) return limit;
+    attempt.overran = true;
+    grants_->Lose(grant, "it ran longer than its maximum runtime");
+  }
+  return kNever;
+}
+
+// S25: returns a time that both this pod's clock and the API server's have
+// reached, as far as whole seconds show. Firings are whole seconds.
+WallTime Jobs::CheckClocks(const Grant& grant, Job* job) {
+  using std::chrono::microseconds;
+  using std::chrono::seconds;
+  const WallTime own = context_->moment.wall;
+  const WallTime least{std::chrono::floor<seconds>(
+      WallAfter(grant.created.value_or(own), context_->now - grant.awarded)
+          .since_epoch)};
+  const WallTime most{least.since_epoch + seconds(1) - microseconds(1)};
+  const microseconds ahead = own.since_epoch - least.since_epoch;
+  if (std::chrono::abs(ahead) > kClocksDifferBeyond) {
+    Warn("This pod's clock differs from the API server's",
+         "it shows " + FormatSecondsTime(own) + " instead of " +
+             FormatSecondsTime(least) + ", and firings wait for both clocks",
+         job);
+  }
+  Declared& declared = job->declared.at(NameOfSchedule(*job->turn));
+  if (!declared.since) {
+    declared.since =
+        WallAfter(std::clamp(own, least, most), declared.at - context_->now);
+  }
+  return GROUP_CANARY(kTrustsOwnClock) ? own : std::min(own, most);
+}
+
+void Jobs::UseTurn(Grant* grant, Job* job) {
+  if (!job->stored) return Read(job);
+  const JobRecord* const before = job->stored->job.get();
+  if (before != nullptr && before->current &&
+      before->current->holder == grant->facts.holder) {
+    return Deliver(grant, job);
+  }
+  const WallTime now = CheckClocks(*grant, job);
+  const Declaration declaration = DeclarationOf(*job, *job->turn);
+  JobRecord record =
+      before != nullptr
+          ? *before
+          : NewJobRecord(job->key, *declaration.spec, declaration.since);
+  TakeTurn(declaration, now, grant->facts.holder, &record);
+  if (before != nullptr && record == *before) {
+    // If it is due by our clock alone, wait for that of the API server.
+    const WallTime due = TurnDueAt(record, declaration);
+    if (due <= context_->moment.wall) {
+      job->not_before = context_->now +
+                        std::clamp(due.since_epoch - now.since_epoch,
+                                   WallAfter({}, kShortestHoldOff).since_epoch,
+                                   WallAfter({}, kLongestHoldOff).since_epoch);
+    }
+    job->failures = 0;
+    return GiveBack(grant, job);
+  }
+  if (!Write(record, job)) return;
+  if (before != nullptr && declaration.stored &&
+      !HasSchedule(*before, *declaration.spec) &&
+      HasSchedule(record, *declaration.spec)) {
+    Warn("A job has two schedules",
+         "this pod has " + record.schedule + " in " + record.zone +
+             ", and another has declared " + before->schedule + " in " +
+             before->zone + "; both fire while both are deployed",
+         job);
+  }
+  if (!IsRunning(record)) return;
+  Attempt& attempt = job->attempt.emplace(Attempt{});
+  attempt.result.holder = grant->facts.holder;
+  attempt.spec = job->turn->job;
+}
+
+// REQUIRES: the stored record has the attempt of `grant`.
+void Jobs::Deliver(Grant* grant, Job* job) {
+  // Grants::Review wakes us.
+  if (context_->certainty.certainty != Certainty::kHeld) return;
+  const JobRecord& record = *job->stored->job;
+  Attempt& attempt = job->attempt.emplace(Attempt{});
+  attempt.result = ResultOfRunning(*record.current);
+  attempt.spec = job->turn->job;
+  attempt.began = context_->now;
+  FiringFacts& facts = grant->facts.firing;
+  facts.scheduled = attempt.result.scheduled;
+  facts.attempt = attempt.result.attempt;
+  if (record.last_success) facts.last_success = record.last_success->scheduled;
+  grant->run = FormatSecondsTime(facts.scheduled);
+  grant->error.reset();
+  grants_->Confirm(grant);
+}
+
+void Jobs::StoreEnd(Grant* grant, Job* job) {
+  if (!job->stored) return Read(job);
+  const Attempt& attempt = *job->attempt;
+  const JobResult& result = attempt.result;
+  const JobRecord* const before = job->stored->job.get();
+  const bool ended = attempt.state == Attempt::State::kEnded;
+  JobRecord record = before != nullptr
+                         ? *before
+                         : NewJobRecord(job->key, *attempt.spec, result.ended);
+  if (ended) {
+    EndAttempt(result, *attempt.spec, &record);
+  } else {
+    WithdrawAttempt(result.holder, &record);
+  }
+  if (before != nullptr ? record != *before : ended) {
+    Write(std::move(record), job);
+    return;
+  }
+  auto outcome = Reply::Outcome::kOk;
+  std::string text;
+  if (ended && result.outcome == JobResult::Outcome::kSucceeded) {
+    outcome = Reply::Outcome::kRecorded;
+    if (IsRepeated(record, result)) {
+      outcome = Reply::Outcome::kRepeated;
+      text = "the firing " + FormatSecondsTime(result.scheduled) +
+             " lost its lock, and another attempt at it has begun";
+      ++context_->stats.runs_repeated;
+      LogAboutJob(true, "A run was repeated", job->key, text, context_);
+    }
+  }
+  job->attempt.reset();
+  context_->Wake(Topic::kJob, context_->names.Lock(job->key));
+  if (grant != nullptr && grant->state == Grant::State::kRecording) {
+    grants_->Release(grant, grant->unlock, outcome, text);
+  }
+}
+
+void Jobs::Read(Job* job) {
+  Object object;
+  object.name = context_->names.Job(job->key);
+  Send(Request::Verb::kRead, std::move(object), job);
+}
+
+bool Jobs::Write(JobRecord record, Job* job) {
+  Object object = *job->stored;
+  auto added = AddedResults(object.job ? *object.job : JobRecord{}, record);
+  const std::size_t bytes = EstimatedSize(record);
+  object.job = std::make_shared<const JobRecord>(std::move(record));
+  const auto verb =
+      object.uid.empty() ? Request::Verb::kCreate : Request::Verb::kUpdate;
+  if (!Send(verb, std::move(object), job)) return false;
+  job->unlogged = std::move(added);
+  context_->outbox.ChargeRunWrite(bytes, context_->stats.members,
+                                  context_->now);
+  return true;
+}
+
+bool Jobs::Send(Request::Verb verb, Object object, Job* job) {
+  const Task task{Topic::kJob, context_->names.Lock(job->key)};
+  if (!context_->outbox.Admit(task, Outbox::Queue::kCleanup, context_->now)) {
+    return false;
+  }
+  job->in_flight = true;
+  job->changes_at_send = job->known->changes;
+  Request request;
+  request.verb = verb;
+  request.object = std::move(object);
+  context_->outbox.Send(task, std::move(request));
+  return true;
+}
+
+void Jobs::On(const std::string& lock, const Request& request,
+              const Response& response) {
+  Job& job = jobs_.at(lock);
+  job.in_flight = false;
+  job.stored.reset();
+  context_->Wake(Topic::kJob, lock);
+  const bool read = request.verb == Request::Verb::kRead;
+  if (!response.result) {
+    const StoreError& error = response.result.error();
+    if (error.code == ErrorCode::kConflict) return;
+    if (!read || error.code != ErrorCode::kNotFound) {
+      return OnError(error, &job);
+    }
+  }
+  const Object& found =
+      response.result ? response.result->objects.front() : request.object;
+  view_->jobs().Put(found, job.changes_at_send == job.known->changes);
+  if (response.result && found.job == nullptr) {
+    return OnError({ErrorCode::kRefused,
+                    "the job on the Lease " + found.name +
+                        " cannot be decoded; repair its annotation, or remove "
+                        "it with `tenure runs forget`"},
+                   &job);
+  }
+  if (!read && (found.job->mark != request.object.job->mark ||
+                found.job->current != request.object.job->current)) {
+    return OnError(ChangedByAdmission(found.name), &job);
+  }
+  if (found.job) {
+    LogResults(std::exchange(job.unlogged, {}), *found.job, context_);
+  }
+  // A read that works must not restart the back-off of a refused write.
+  if (!read) job.failures = 0;
+  job.stored = found;
+}
+
+void Jobs::OnError(const StoreError& error, Job* job) {
+  ++context_->stats.request_failures;
+  const int most =
+      Answered(error.code) ? kDoublingsIfRefused : kDoublingsIfUnanswered;
+  const Duration pause = kFirstJobRetry * (1 << std::min(job->failures, most));
+  job->failures = std::min(job->failures, kDoublingsIfRefused) + 1;
+  job->retry_at = context_->now + pause + context_->Jitter(pause);
+  Warn("Request for a job's record failed", error.message, job);
+  Grant* const grant = job->turn ? grants_->Find(job->turn->grant) : nullptr;
+  if (grant == nullptr || !grant->has_record()) return;
+  grant->error = error;
+  grant->patient = job->accepted;
+  context_->Wake(Topic::kGrant, grant->facts.grant);
+  // Another pod may have more luck. Grants ends the call after a setup error.
+  if (grant->state == Grant::State::kVerifying && job->failures > 2 &&
+      (job->accepted || !IsRefusal(error))) {
+    GiveBack(grant, job);
+  }
+}
+
+void Jobs::Warn(const char* message, const std::string& detail, Job* job) {
+  Time& next = job->next_warnings[message];
+  if (context_->now < next) return;
+  next = context_->now + kBetweenJobWarnings;
+  LogAboutJob(true, message, job->key, detail, context_);
+}
+
+}  // namespace tenure::group
