@@ -22,14 +22,16 @@ constexpr std::int64_t kMillisecond = 1000 * kMicrosecond;
 constexpr std::int64_t kSecond = 1000 * kMillisecond;
 constexpr std::int64_t kMinute = 60 * kSecond;
 constexpr std::int64_t kHour = 60 * kMinute;
-constexpr std::int64_t kLongest = 366 * 24 * kHour;
+constexpr std::int64_t kDay = 24 * kHour;
+constexpr std::int64_t kLongest = 366 * kDay;
 
 struct Unit {
   const char* name;
   std::int64_t nanoseconds;
 };
 
-// Largest first, for printing.
+// Largest first, for printing. Days are not printed: older sidecars, Go and
+// Kubernetes cannot read them.
 constexpr std::array<Unit, 7> kUnits{{{"h", kHour},
                                       {"m", kMinute},
                                       {"s", kSecond},
@@ -77,6 +79,10 @@ std::int64_t TakeUnit(std::string_view* rest) {
   std::size_t length = 0;
   while (length < rest->size() && !IsDigit((*rest)[length])) ++length;
   const std::string_view name = rest->substr(0, length);
+  if (name == "d") {
+    rest->remove_prefix(length);
+    return kDay;
+  }
   for (const Unit& unit : kUnits) {
     if (name == unit.name) {
       rest->remove_prefix(length);
@@ -129,7 +135,7 @@ Result<Duration> ParseDuration(std::string_view text) {
     if (rest.empty()) return Malformed(text, "; add a unit, as in 15s");
     const std::int64_t unit = TakeUnit(&rest);
     if (unit == 0)
-      return Malformed(text, "; the units are h, m, s, ms, us, ns");
+      return Malformed(text, "; the units are d, h, m, s, ms, us, ns");
     if (whole > kLongest / unit) return Malformed(text, ", above 8784h");
     // Hours x billionths stays within 64 bits: 3.6e12 x 1e9 does not, so the
     // fraction is scaled in two steps.

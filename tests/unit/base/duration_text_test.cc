@@ -36,6 +36,15 @@ TEST(DurationText, UnitsAddUp) {
   EXPECT_EQ(Read("3ns"), nanoseconds(3));
 }
 
+TEST(DurationText, ADayIs24HoursAndIsNotPrinted) {
+  EXPECT_EQ(Read("1d12h"), hours(36));
+  EXPECT_EQ(Read("1.5d"), hours(36));
+  EXPECT_EQ(Read("366d"), hours(8784));
+  EXPECT_FALSE(ParseDuration("366d1ns").has_value());
+  EXPECT_FALSE(ParseDuration("106752d").has_value());
+  EXPECT_EQ(FormatDuration(Read("2d")), "48h");
+}
+
 TEST(DurationText, FractionsAreExact) {
   EXPECT_EQ(Read("1.5h"), minutes(90));
   EXPECT_EQ(Read("0.25s"), milliseconds(250));
