@@ -35,6 +35,14 @@ target_include_directories(tenure_dep_spdlog SYSTEM INTERFACE "${TENURE_SPDLOG_H
 target_compile_definitions(tenure_dep_spdlog INTERFACE FMT_HEADER_ONLY SPDLOG_FMT_EXTERNAL)
 target_link_libraries(tenure_dep_spdlog INTERFACE Threads::Threads)
 
+# cctz, for time zones. Debian has a static archive only of the copy in Abseil, which
+# is also newer, and needs no other part of Abseil.
+find_path(TENURE_CCTZ_HEADERS absl/time/internal/cctz/include/cctz/time_zone.h REQUIRED)
+find_library(TENURE_CCTZ NAMES libabsl_time_zone.a absl_time_zone REQUIRED)
+add_library(tenure_dep_cctz INTERFACE)
+target_include_directories(tenure_dep_cctz SYSTEM INTERFACE "${TENURE_CCTZ_HEADERS}")
+target_link_libraries(tenure_dep_cctz INTERFACE "${TENURE_CCTZ}")
+
 add_library(tenure_dep_sqlite INTERFACE)
 find_package(SQLite3 REQUIRED)
 target_link_libraries(tenure_dep_sqlite INTERFACE SQLite::SQLite3)

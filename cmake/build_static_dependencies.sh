@@ -31,7 +31,7 @@ if [[ "$arch" != "$machine" ]]; then
   }
   export CC=aarch64-linux-gnu-gcc CXX=aarch64-linux-gnu-g++
   cross=(-DCMAKE_TOOLCHAIN_FILE="$here/arm64.cmake")
-  libraries+=(libssl-dev libyaml-cpp-dev libsqlite3-dev libc6-dev)
+  libraries+=(libssl-dev libyaml-cpp-dev libsqlite3-dev libabsl-dev libc6-dev)
 fi
 cache="${TENURE_CACHE:-${XDG_CACHE_HOME:-$HOME/.cache}/tenure}"
 key="$({ cat "$here/build_static_dependencies.sh" "$here"/patches/*.patch
@@ -106,7 +106,7 @@ dependency() {
 # the cross compiler lacks the security updates.
 unpack_foreign_packages() {
   local packages=(libssl-dev zlib1g-dev libzstd-dev libyaml-cpp-dev libsqlite3-dev
-    libc6-dev "$(dependency libyaml-cpp-dev 'libyaml-cpp[0-9.]+')")
+    libabsl-dev libc6-dev "$(dependency libyaml-cpp-dev 'libyaml-cpp[0-9.]+')")
   local part package boost
   boost=$(dependency libboost-dev 'libboost[0-9.]+')
   for part in atomic chrono date-time filesystem random regex system thread; do

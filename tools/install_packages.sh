@@ -9,9 +9,9 @@ set -euo pipefail
 build=(g++ cmake ninja-build ccache make pkg-config ca-certificates curl
   libssl-dev libboost-dev libcpprest-dev libyaml-cpp-dev libspdlog-dev
   nlohmann-json3-dev libcli11-dev prometheus-cpp-dev libgmock-dev
-  libsqlite3-dev libpq-dev libmariadb-dev)
+  libsqlite3-dev libpq-dev libmariadb-dev libabsl-dev tzdata)
 test=(python3 python3-pytest python3-pytest-xdist python3-yaml openssl binutils procps
-  gcc spin etcd-server etcd-client nftables iptables iproute2 faketime tzdata zsh fish prometheus)
+  gcc spin etcd-server etcd-client nftables iptables iproute2 faketime zsh fish prometheus)
 browser=(chromium)
 lint=(clang-format-19 clang-tidy-19 git python3 python3-venv shellcheck)
 command -v npm >/dev/null || lint+=(npm)

@@ -39,6 +39,7 @@ ARCHIVES = {
     "libz.a": ("zlib1g-dev", "Zlib"),
     "libzstd.a": ("libzstd-dev", "BSD-3-Clause"),
     "libyaml-cpp.a": ("libyaml-cpp-dev", "MIT"),
+    "libabsl_time_zone.a": ("libabsl-dev", "Apache-2.0"),
     "libsqlite3.a": ("libsqlite3-dev", "blessing"),
 }
 # Compiled in from headers, and what g++ links without being told.
@@ -48,6 +49,7 @@ ALWAYS = {
     "libcli11-dev": "BSD-3-Clause",
     "libspdlog-dev": "MIT",
     "libfmt-dev": "MIT",
+    "tzdata": "NOASSERTION",  # in the public domain, for which SPDX has no identifier
     "libc6-dev": "LGPL-2.1-or-later",
     LIBSTDCXX: "GPL-3.0-or-later WITH GCC-exception-3.1",
 }

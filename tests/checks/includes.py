@@ -49,7 +49,7 @@ ALLOWED = {
 }
 # json_fwd.hpp only names types.
 EXTERNAL = re.compile(
-    r"^(boost|nlohmann|spdlog|cpprest|pplx|yaml-cpp|CLI|prometheus|openssl)/(?!json_fwd)"
+    r"^(absl|boost|nlohmann|spdlog|cpprest|pplx|yaml-cpp|CLI|prometheus|openssl)/(?!json_fwd)"
 )
 
 

@@ -99,7 +99,7 @@ def linked(program, architecture):
 
 def test_the_list_of_parts_names_all_that_is_linked(architecture, linked):
     assert "libsqlite3-dev" not in {name for name, _, _ in linked}
-    assert {"cpprest", "prometheus-cpp", "libssl-dev", "libc6-dev"} <= {
+    assert {"cpprest", "prometheus-cpp", "libssl-dev", "libc6-dev", "libabsl-dev", "tzdata"} <= {
         name for name, _, _ in linked
     }
     programs = {f"tenure-linux-{architecture}": (architecture, "0" * 64, linked)}

@@ -1,0 +1,30 @@
+// The syntax of cron expressions, as docs/reference/cron-expressions.md has it.
+//
+// Thread safety: pure functions.
+#ifndef TENURE_CRON_EXPRESSION_H_
+#define TENURE_CRON_EXPRESSION_H_
+
+#include <chrono>
+#include <cstddef>
+#include <string>
+#include <string_view>
+
+#include "sidecar/base/error.h"
+#include "sidecar/cron/calendar.h"
+
+namespace tenure::cron {
+
+inline constexpr std::size_t kMaxExpressionBytes = 200;
+
+struct Expression {
+  std::string text;               // with single spaces between the fields
+  std::chrono::seconds every{0};  // of `@every`; otherwise `calendar` applies
+  Calendar calendar;
+};
+
+// Errors: kInvalidArgument, also for an expression that never fires.
+Result<Expression> ParseExpression(std::string_view text);
+
+}  // namespace tenure::cron
+
+#endif  // TENURE_CRON_EXPRESSION_H_
