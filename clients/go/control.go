@@ -50,12 +50,9 @@ type Control struct {
 // acquire returns a grant, or the last refusal and an error. That is ErrNotHeld
 // unless the setup is wrong.
 func (c Control) acquire(ctx context.Context, wanted demand) (*grant, Claim, error) {
-	path := c.socket()
-	if path == "none" {
-		return nil, Claim{}, &SetupError{noSocket(path)}
-	}
-	if !strings.Contains(path, "/") {
-		path = "./" + path
+	path, err := c.path()
+	if err != nil {
+		return nil, Claim{}, err
 	}
 	waiting := beginWait(path, wanted)
 	defer waiting.stop()
@@ -132,6 +129,18 @@ func setupError(path, feature string, refusal Claim) error {
 
 func noSocket(path string) string {
 	return "no control socket at " + path + ": " + remedy
+}
+
+// path is the socket as dial takes it.
+func (c Control) path() (string, error) {
+	path := c.socket()
+	if path == "none" {
+		return "", &SetupError{noSocket(path)}
+	}
+	if !strings.Contains(path, "/") {
+		path = "./" + path
+	}
+	return path, nil
 }
 
 func (c Control) socket() string {

@@ -17,6 +17,8 @@ type demand struct {
 	shards          int
 	lapse           bool // a run may lapse after its work has started
 
+	job map[string]string // the parameters of a schedule; nil for any other grant
+
 	// Only for the control socket:
 	feature    string   // what an earlier sidecar lacks
 	failure    notHeld  // the start of the error
@@ -29,7 +31,7 @@ func (d demand) target() string {
 	target := d.route + "?bind=true"
 	add := func(name, value string, given bool) {
 		if given {
-			target += "&" + name + "=" + strings.ReplaceAll(url.QueryEscape(value), "+", "%20")
+			target += "&" + name + "=" + escape(value)
 		}
 	}
 	add("lease", d.lease, d.lease != "")
@@ -37,14 +39,21 @@ func (d demand) target() string {
 	add("run", d.run, d.run != "")
 	add("holdAtLeast", fmt.Sprintf("%dms", d.hold.Milliseconds()), d.hold != 0)
 	add("shards", strconv.Itoa(d.shards), d.kind == workerKind)
+	for name, value := range d.job {
+		add(name, value, true)
+	}
 	return target
 }
+
+func escape(value string) string { return strings.ReplaceAll(url.QueryEscape(value), "+", "%20") }
+
+func (d demand) isRun() bool { return d.run != "" || d.job != nil }
 
 // headers lets the sidecar replace a silent caller. By default a run lapses only
 // until its first query, so that a process which froze while it waited stalls nobody.
 func (d demand) headers() string {
 	switch {
-	case d.run == "" || d.lapse:
+	case !d.isRun() || d.lapse:
 		return "Tenure-Lapse: yes\r\n"
 	case d.kind == lockKind:
 		return "Tenure-Lapse: unconfirmed\r\nTenure-Keep: yes\r\n"
@@ -57,6 +66,8 @@ func (d demand) subject() string {
 	switch {
 	case d.kind == workerKind:
 		return "this pod's shards"
+	case d.job != nil:
+		return fmt.Sprintf("the run of job %q", d.key)
 	case d.run != "" && d.key != "":
 		return fmt.Sprintf("run %q of key %q", d.run, d.key)
 	case d.run != "":

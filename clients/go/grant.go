@@ -28,6 +28,7 @@ const (
 	unlockWithin   = time.Second           // a group's wait for the deletion of a record
 	pollPerLock    = 10 * time.Millisecond // so that many locks send about 100 queries a second
 	largestGrant   = 1024 * 1024           // a list of 1,024 shards fits
+	longestError   = 1000                  // bytes
 	never          = 100 * 365 * 24 * time.Hour
 )
 
@@ -105,8 +106,7 @@ func attempt(ctx context.Context, address string, wanted demand, wait time.Durat
 	kind := wanted.kind
 	release := permit(kind.permits(address), kind.most)
 	if release == nil {
-		why := fmt.Sprintf("limit: this process has %d grants", kind.most)
-		return nil, Claim{why: notHeld(why), status: http.StatusServiceUnavailable, reason: "limit"}
+		return nil, atLimit(kind)
 	}
 	request := "POST " + wanted.target() + "&wait=" + waitText(wait)
 	verdict := min(wait, longestWait)
@@ -117,19 +117,7 @@ func attempt(ctx context.Context, address string, wanted demand, wait time.Durat
 		verdict += verdictWithin // the sidecar checks the record of runs after it has the key
 	}
 	got := exchange(ctx, address, kind, request, wanted.headers(), verdict+answerWithin)
-	g := &grant{
-		address: address, kind: kind, id: got.grant, subject: wanted.subject(),
-		bound: got.connection, dropPermit: sync.OnceFunc(release),
-	}
-	if wanted.run != "" {
-		g.grace = &grace{due: never}
-	}
-	g.following, g.unfollow = context.WithCancel(context.Background())
-	g.close = sync.OnceFunc(func() {
-		g.unfollow()
-		got.close()
-		g.dropPermit()
-	})
+	g := newGrant(address, wanted, got, release)
 	claim := got.claim
 	// Confirms a run, and a grant that a stall has left too little time for its first poll.
 	if claim.generation != 0 && (claim.Left() < answerWithin || wanted.run != "") {
@@ -150,6 +138,29 @@ func attempt(ctx context.Context, address string, wanted demand, wait time.Durat
 		return nil, Claim{why: tooLate}
 	}
 	return nil, claim
+}
+
+func atLimit(kind *kind) Claim {
+	why := fmt.Sprintf("limit: this process has %d grants", kind.most)
+	return Claim{why: notHeld(why), status: http.StatusServiceUnavailable, reason: "limit"}
+}
+
+// newGrant takes over the connection of got, and the permit that release gives back.
+func newGrant(address string, wanted demand, got reply, release func()) *grant {
+	g := &grant{
+		address: address, kind: wanted.kind, id: got.grant, subject: wanted.subject(),
+		bound: got.connection, dropPermit: sync.OnceFunc(release),
+	}
+	if wanted.isRun() {
+		g.grace = &grace{due: never}
+	}
+	g.following, g.unfollow = context.WithCancel(context.Background())
+	g.close = sync.OnceFunc(func() {
+		g.unfollow()
+		got.close()
+		g.dropPermit()
+	})
+	return g
 }
 
 func waitText(wait time.Duration) string {
@@ -275,6 +286,15 @@ func (g *grant) unlock(succeeded bool) error {
 			return "the run was not recorded: " + got.claim.why
 		}
 	}
+}
+
+// fail unlocks an attempt of a scheduled job that has not succeeded.
+func (g *grant) fail(code int, text string) {
+	g.unfollow()
+	defer g.close()
+	text = strings.ToValidUTF8(text[:min(len(text), longestError)], "")
+	request := fmt.Sprintf("POST /v1/unlock?grant=%s&code=%d&error=%s", g.id, code, escape(text))
+	g.send(context.Background(), request, unlockWithin+answerWithin)
 }
 
 // release unlocks a lock or shard, or drains a worker, and waits for the deletion of

@@ -3,6 +3,7 @@ package tenure
 import (
 	"context"
 	"database/sql"
+	"time"
 )
 
 // Handle is what terms, runs, locks and shards have in common. Code that takes a Handle,
@@ -20,6 +21,15 @@ type Run interface {
 	ID() string
 	Key() string
 	Complete()
+}
+
+// ScheduledRun is one attempt at a firing of a scheduled job. Its ID is the scheduled
+// time in RFC 3339. FakeRun implements it for tests.
+type ScheduledRun interface {
+	Run
+	ScheduledTime() time.Time // in UTC
+	LastSuccess() time.Time   // the scheduled time of the last success; zero if there is none
+	Attempt() int             // from 1
 }
 
 // LockHandle is the Handle of a lock. *HeldLock implements it.

@@ -100,7 +100,7 @@ func (s *Shard) repeat(work func(*Shard) error) {
 	})
 	for backoff := firstBackoff; s.ctx.Err() == nil; backoff = min(2*backoff, longestBackoff) {
 		began := sinceBoot()
-		err := s.perform(work)
+		err := survive(func() error { return work(s) })
 		stopped := s.ctx.Err() != nil
 		cancelled := errors.Is(err, ErrNotHeld) || errors.Is(err, context.Canceled)
 		if err != nil && (!stopped || !cancelled) {
@@ -116,9 +116,9 @@ func (s *Shard) repeat(work func(*Shard) error) {
 	}
 }
 
-// perform turns a panic or runtime.Goexit into an error with the stack. Nothing can stop
+// survive turns a panic or runtime.Goexit into an error with the stack. Nothing can stop
 // Goexit, so the work has a goroutine of its own.
-func (s *Shard) perform(work func(*Shard) error) error {
+func survive(work func() error) error {
 	result := make(chan error, 1)
 	go func() {
 		returned := false
@@ -129,7 +129,7 @@ func (s *Shard) perform(work func(*Shard) error) error {
 				result <- fmt.Errorf("its goroutine exited\n%s", debug.Stack())
 			}
 		}()
-		err := work(s)
+		err := work()
 		returned = true
 		result <- err
 	}()

@@ -60,6 +60,16 @@ export interface RunHandle extends Handle {
   complete(): void;
 }
 
+/** One attempt at a firing of a scheduled job. Its `id` is the scheduled time in RFC 3339. */
+export interface ScheduledRunHandle extends RunHandle {
+  readonly key: string;
+  readonly scheduledTime: Date;
+  /** The scheduled time of the job's last success. */
+  readonly lastSuccess: Date | undefined;
+  /** From 1. */
+  readonly attempt: number;
+}
+
 export interface LockHandle extends Handle {
   readonly key: string;
 }
@@ -94,7 +104,7 @@ export class Term implements Handle {
 
 /** The term of a run. */
 export class Run extends Term implements RunHandle {
-  private constructor();
+  protected constructor();
   readonly id: string;
   readonly key?: string | undefined;
   /**
@@ -102,6 +112,37 @@ export class Run extends Term implements RunHandle {
    * stop. An error still fails the run, and a run that was lost is not recorded.
    */
   complete(): void;
+}
+
+/** The run that `schedule` passes to its work. */
+export class ScheduledRun extends Run implements ScheduledRunHandle {
+  private constructor();
+  readonly key: string;
+  readonly scheduledTime: Date;
+  readonly lastSuccess: Date | undefined;
+  readonly attempt: number;
+}
+
+/** What `schedule` reports about an attempt. */
+export interface Outcome {
+  status: 'succeeded' | 'failed' | 'interrupted';
+  /** What the work threw. */
+  error?: unknown;
+  /** As reported to the sidecar; '' after a success. */
+  text: string;
+}
+
+export interface FakeRun extends ScheduledRunHandle {}
+/** One attempt for a unit test. Its `fenced` passes the database to the block, and sends nothing to it. */
+export class FakeRun {
+  constructor(
+    scheduledTime: Date | string,
+    options?: { lastSuccess?: Date | string; attempt?: number; key?: string; generation?: number },
+  );
+  /** Calls `work` with this run, and resolves to what `schedule` would report. */
+  fire(work: (run: ScheduledRunHandle) => unknown): Promise<Outcome>;
+  /** Loses the run, before `fire` or during it. */
+  lose(): void;
 }
 
 /** A lock that this caller holds. A lock that ended stays ended. */
@@ -173,6 +214,26 @@ export interface OncePerOptions extends ControlOptions {
   timeZone?: string | undefined;
   /** How long a call waits for another caller. Default: the period, and at least a minute. */
   timeoutMs?: number;
+  /** As for `once`. */
+  lapse?: boolean;
+}
+
+/** The sidecar has the defaults, and checks the values. */
+export interface ScheduleOptions extends ControlOptions {
+  /** The IANA name of the zone in which the expression is read. */
+  timeZone?: string | undefined;
+  /** A firing that cannot begin within this time is missed. May be Infinity. */
+  startDeadlineMs?: number | undefined;
+  /** Further attempts after failures. */
+  retries?: number | undefined;
+  /** Further attempts after crashes, stops and losses. */
+  resumes?: number | undefined;
+  /** Before the first retry or resume. It doubles for each further one. */
+  retryPauseMs?: number | undefined;
+  /** Ends the run, and fails the attempt, after this time. */
+  maxRuntimeMs?: number | undefined;
+  /** From the first firing after a success until the job is overdue. */
+  overdueAfterMs?: number | undefined;
   /** As for `once`. */
   lapse?: boolean;
 }
@@ -250,6 +311,20 @@ export function oncePer(
   work: (run: RunHandle) => unknown,
   options?: OncePerOptions,
 ): () => Promise<boolean>;
+/**
+ * Calls `work` in one replica for each firing of the cron `expression`. Once `signal` is aborted,
+ * it ends the run, waits for `work`, and resolves. End `work` with complete().
+ *
+ * An error from `work` is logged and reported, and the loop goes on. It also outlasts a sidecar
+ * that is absent. Rejects with a SetupError for a bad expression or option, a missing control
+ * socket, group or permission, or a sidecar that is too old.
+ */
+export function schedule(
+  key: string,
+  expression: string,
+  work: (run: ScheduledRun) => unknown,
+  options?: ScheduleOptions,
+): Promise<void>;
 /**
  * Takes the lock `key`, calls `work`, unlocks, and returns the result of `work`. It excludes
  * all other callers in the group, also in this process, and is not reentrant.

@@ -9,7 +9,7 @@ import false_sidecar as says
 import pytest
 from tests.harness.guarded_writers import Writer, built
 
-WITH_SCHEDULE = ["python", "asyncio"]
+WITH_SCHEDULE = ["python", "asyncio", "node", "go", "java"]
 TIME, SECONDS = "2026-12-27T02:00:00Z", 1798336800
 RECORDED = says.answer(200, b'{"unlocked":true,"recorded":true}')
 

@@ -60,7 +60,8 @@ def call(*command, folder, environment=None, seconds=300):
 
 def _build(language, out):
     if language == "go":
-        for name, source in (("guarded_writer", "."), ("scenarios", "./scenarios")):
+        for name in ("guarded_writer", "scenarios", "scheduled"):
+            source = "." if name == "guarded_writer" else f"./{name}"
             call("go", "build", "-o", out / name, source, folder=WRITERS / "go",
                  environment=OFFLINE_GO)
     elif language == "java":

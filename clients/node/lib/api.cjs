@@ -3,10 +3,12 @@
 'use strict';
 
 const { Claim, NotHeld, SetupError } = require('./claim.cjs');
+const { FakeRun } = require('./fake_run.cjs');
 const { oncePer } = require('./job.cjs');
 const { Busy, Lock, lock } = require('./lock.cjs');
 const { Run, once } = require('./once.cjs');
 const { Reader } = require('./reader.cjs');
+const { ScheduledRun, schedule } = require('./schedule.cjs');
 const { Shard, shards } = require('./shards.cjs');
 const { Term } = require('./term.cjs');
 
@@ -30,6 +32,6 @@ const ask = async (lease, options) => new Reader(lease).ask(options);
 const watch = (lease, options) => new Reader(lease).watch(options);
 
 module.exports = {
-  NotHeld, Busy, SetupError, Claim, Term, Run, Lock, Shard, Reader,
-  held, eachTerm, once, oncePer, lock, shards, ask, watch,
+  NotHeld, Busy, SetupError, Claim, Term, Run, ScheduledRun, FakeRun, Lock, Shard, Reader,
+  held, eachTerm, once, oncePer, schedule, lock, shards, ask, watch,
 };

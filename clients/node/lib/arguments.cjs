@@ -17,6 +17,8 @@ const STRING = ['a string', (value) => value === null || typeof value === 'strin
 const BOOLEAN = ['true or false', (value) => value === null || typeof value === 'boolean'];
 /** Read it with Number(), so null is 0. @type {Type} */
 const MILLISECONDS = ['a number', (value) => value === null || isNumeric(value)];
+/** The sidecar checks its range. @type {Type} */
+const NUMBER = ['a number', isNumeric];
 /** @satisfies {Record<string, Type>} */
 const TYPES = {
   address: STRING,
@@ -26,8 +28,15 @@ const TYPES = {
   key: ['a string', (value) => typeof value === 'string'],
   lapse: BOOLEAN,
   lease: STRING,
+  maxRuntimeMs: NUMBER,
+  overdueAfterMs: NUMBER,
   release: BOOLEAN,
+  resumes: NUMBER,
+  retries: NUMBER,
+  retryPauseMs: NUMBER,
+  schedule: ['a string', (value) => typeof value === 'string'],
   signal: ['an AbortSignal', (value) => value === null || typeof value.aborted === 'boolean'],
+  startDeadlineMs: NUMBER,
   timeZone: STRING,
   timeoutMs: MILLISECONDS,
 };

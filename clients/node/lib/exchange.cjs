@@ -14,6 +14,7 @@ const BACKLOG_RETRY_MS = 20;
  * @property {string} body without a response, the reason
  * @property {import('node:net').Socket} socket the caller destroys it
  * @property {() => string} received all that has come on the socket so far
+ * @property {boolean} connected
  * @property {boolean} [timedOut]
  * @property {boolean} [backlogFull]
  */
@@ -56,11 +57,12 @@ function attempt(address, request, waitMs, signal, more) {
   return new Promise((resolve) => {
     let received = Buffer.alloc(0);
     let forget = () => {};
-    /** @param {Omit<Reply, 'socket' | 'received'>} reply */
+    let connected = false;
+    /** @param {Omit<Reply, 'socket' | 'received' | 'connected'>} reply */
     const finish = (reply) => {
       stopTimer();
       forget();
-      resolve({ ...reply, socket, received: () => received.toString() });
+      resolve({ ...reply, socket, connected, received: () => received.toString() });
     };
     /** @param {string} why */
     const fail = (why, backlogFull = false) =>
@@ -69,6 +71,7 @@ function attempt(address, request, waitMs, signal, more) {
       finish({ status: 0, body: 'no answer within a second', timedOut: true }));
     socket.on('error', (error) =>
       fail(error.message.replace(` ${address}`, ''), 'code' in error && error.code === 'EAGAIN'));
+    socket.on('connect', () => (connected = true));
     socket.on('close', () => fail('the connection was closed'));
     socket.on('data', (part) => {
       received = Buffer.concat([received, Buffer.from(part)]);

@@ -35,6 +35,7 @@ const LONGEST_WAIT_MS = 86_400_000; // for one request
 const POLL_MS = 1000;
 const BETWEEN_POLLS_MS = 50;
 const RECORDED_WITHIN_MS = 30_000;
+const LONGEST_ERROR = 1000; // bytes
 
 /** @type {Map<string, number>} waiting and open grants, by kind and address */
 const grants = new Map();
@@ -156,6 +157,36 @@ class Grant {
     return { answer: answer.generation ? notHeld('the grant expired on its way') : answer };
   }
 
+  /**
+   * Waits without a time limit for an attempt of a scheduled job. `firing` is the response that
+   * offered one, and `reached` tells whether a sidecar had the request.
+   * @param {string} address
+   * @param {string} target
+   * @param {boolean} lapse
+   * @param {AbortSignal} [signal]
+   * @returns {Promise<{answer: Answer, grant?: Grant, firing?: any, reached: boolean}>}
+   */
+  static async nextFiring(address, target, lapse, signal) {
+    const askedMs = nowMs();
+    const headers = { 'Tenure-Lapse': lapse ? 'yes' : 'unconfirmed', ...(!lapse && { 'Tenure-Keep': 'yes' }) };
+    const reply = await exchange(address, `POST ${target}`, Infinity, signal, headers);
+    const reached = reply.connected;
+    const offer = answerOf(reply, askedMs, 'lock');
+    if (!offer.grant) {
+      reply.socket.destroy();
+      return { answer: reply.status === 200 ? notHeld(offer.why) : offer, reached };
+    }
+    countGrants(`lock${address}`, 1);
+    const grant = new Grant(address, 'lock', offer.grant, reply.socket);
+    const firing = offer.document;
+    const understood = !Number.isNaN(Date.parse(firing.scheduledTime));
+    const answer = understood ? await grant.query() : notHeld('the answer was not understood');
+    if (msLeft(answer) > 0 && !signal?.aborted) return { answer, grant, firing, reached };
+    await grant.#send(`POST /v1/unlock?grant=${offer.grant}&withdraw=1`, UNLOCK_WITHIN_MS);
+    grant.close();
+    return { answer: answer.generation ? notHeld('the grant expired on its way') : answer, firing, reached };
+  }
+
   /** The answer to a request that starts after this call. Concurrent calls share it. */
   query() {
     return shared(`${this.#address} ${this.#id}`, () => patiently(async (askedMs) => {
@@ -239,6 +270,19 @@ class Grant {
     this.close();
     if (reply.status === 200 && reply.body.includes('"recorded":true')) return undefined;
     return answerOf(reply, 0, this.#kind);
+  }
+
+  /**
+   * Unlocks an attempt of a scheduled job that has not succeeded.
+   * @param {number} code
+   * @param {string} text
+   */
+  async fail(code, text) {
+    this.#unlocking.abort();
+    const bytes = Buffer.alloc(LONGEST_ERROR); // write() leaves out a character that does not fit
+    const error = encodeURIComponent(bytes.toString('utf8', 0, bytes.write(text)));
+    await this.#send(`POST /v1/unlock?grant=${this.#id}&code=${code}&error=${error}`, UNLOCK_WITHIN_MS);
+    this.close();
   }
 
   /**

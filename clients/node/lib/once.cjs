@@ -49,6 +49,9 @@ class Run extends Term {
   }
 }
 
+/** @param {Run} run */
+const isComplete = (run) => completed.has(run);
+
 /**
  * Waits until the run may begin. There is no grant if it is done already.
  * @param {string} run
@@ -125,4 +128,4 @@ async function runOnce(runId, work, options, job) {
   return true;
 }
 
-module.exports = { Run, once, runOnce };
+module.exports = { Run, isComplete, once, runOnce };

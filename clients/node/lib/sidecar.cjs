@@ -62,6 +62,7 @@ function requestHeaders(more) {
  * @returns {() => void} stops the timer
  */
 function afterSilence(waitMs, timedOut) {
+  if (waitMs === Infinity) return () => {};
   const tickMs = ANSWER_WITHIN_MS / TICKS;
   let ticks = 0;
   const tick = () => {

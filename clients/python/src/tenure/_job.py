@@ -206,7 +206,7 @@ class JobRequest(_ControlRequest):
     def log_disabled(self) -> None:
         _log.warning(
             "TENURE_DISABLED is set, so %s will never run in this process: "
-            "to run it, unset the variable and start `tenure dev`", self.subject,
+            "to run it, unset the variable and start a sidecar", self.subject,
         )  # fmt: skip
 
     def begin(self, grant: JobGrant) -> None:

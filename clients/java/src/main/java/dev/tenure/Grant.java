@@ -1,5 +1,9 @@
 package dev.tenure;
 
+import java.nio.ByteBuffer;
+import java.nio.CharBuffer;
+import java.nio.charset.CodingErrorAction;
+import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
@@ -38,6 +42,7 @@ final class Grant {
   private static final long RECORDED_WITHIN_MS = 30_000;
   private static final long UNLOCK_WITHIN_MS = 1000; // a group's wait for a record's deletion
   private static final long POLL_MS_PER_LOCK = 10; // many locks send about 100 queries a second
+  private static final int LONGEST_ERROR = 1000; // bytes
 
   /** A term that has ended, is not draining and is not closed. */
   private static final long ABANDONED_AFTER_MS = 60_000;
@@ -186,6 +191,24 @@ final class Grant {
   /** Unlocks a run that has failed. */
   void recordFailure() {
     unlock(1, 0);
+  }
+
+  /** Unlocks an attempt of a scheduled job that has not succeeded. */
+  void recordFailure(int code, String text) {
+    unfollow();
+    ByteBuffer bytes = ByteBuffer.allocate(LONGEST_ERROR); // it gets whole characters only
+    StandardCharsets.UTF_8
+        .newEncoder()
+        .onMalformedInput(CodingErrorAction.REPLACE)
+        .encode(CharBuffer.wrap(text), bytes, true);
+    String error = GrantRequest.encoded(StandardCharsets.UTF_8.decode(bytes.flip()).toString());
+    tell("POST /v1/unlock?grant=" + id + "&code=" + code + "&error=" + error, UNLOCK_WITHIN_MS);
+    close();
+  }
+
+  /** Gives back an attempt whose work never began, so that it does not count. */
+  void withdraw() {
+    tell("POST /v1/unlock?grant=" + id + "&withdraw=1", UNLOCK_WITHIN_MS);
   }
 
   /** An earlier interrupt does not prevent the record, and stays set. */

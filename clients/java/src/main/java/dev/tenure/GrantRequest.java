@@ -18,6 +18,15 @@ final class GrantRequest {
   /** The grant and its first claim, or null and the last refusal. */
   record Result(Grant grant, Claim claim) {}
 
+  /**
+   * The end of one wait for an attempt of a scheduled job.
+   *
+   * @param grant null after a refusal, or if the attempt was withdrawn.
+   * @param firing null unless the sidecar has offered one.
+   * @param reached the request had a connection.
+   */
+  record Awaited(Grant grant, Claim claim, Reply.Firing firing, boolean reached) {}
+
   private static final long LONGEST_WAIT_MS = 86_400_000; // for one request
 
   // Only a refusal tells why a join waits, and a join has no place in a queue to lose.
@@ -61,12 +70,15 @@ final class GrantRequest {
   static String target(String path, String... parameters) {
     StringBuilder target = new StringBuilder(path + "?bind=true");
     for (int i = 0; i < parameters.length; i += 2) {
-      String value = URLEncoder.encode(parameters[i + 1], StandardCharsets.UTF_8);
-      if (!value.isEmpty()) {
-        target.append("&" + parameters[i] + "=" + value.replace("+", "%20"));
+      if (!parameters[i + 1].isEmpty()) {
+        target.append("&" + parameters[i] + "=" + encoded(parameters[i + 1]));
       }
     }
     return target.toString();
+  }
+
+  static String encoded(String value) {
+    return URLEncoder.encode(value, StandardCharsets.UTF_8).replace("+", "%20");
   }
 
   /**
@@ -124,11 +136,38 @@ final class GrantRequest {
     return Math.max(0, leftMs);
   }
 
+  /** Waits without a time limit. An interrupt ends the wait, and stays set. */
+  Awaited nextFiring() {
+    Grant.Kind kind = subject.kind();
+    if (!Permits.take(kind.permits(sidecar), kind.most)) {
+      return new Awaited(null, atLimit(kind), null, false);
+    }
+    long forever = TenureControl.NO_LIMIT.toMillis();
+    Reply bound = Reply.to(sidecar, "POST " + target, forever, true, headers(kind));
+    Grant grant = new Grant(sidecar, subject, bound);
+    Claim claim = bound.claim;
+    Reply.Firing firing = null;
+    if (claim.generation != 0) {
+      firing = bound.firing();
+      claim = firing == null ? Claim.none("the answer was not understood") : grant.query();
+      if (claim.msLeft() > 0 && !Thread.currentThread().isInterrupted()) {
+        return new Awaited(grant, claim, firing, true);
+      }
+      grant.withdraw();
+    }
+    grant.close();
+    Claim refusal = claim.generation == 0 ? claim : Claim.none(Claim.TOO_LATE);
+    return new Awaited(null, refusal, firing, bound.reached());
+  }
+
+  private static Claim atLimit(Grant.Kind kind) {
+    return Claim.refused(503, "limit: this process has " + kind.most + " grants", "limit");
+  }
+
   private Result attempt(long waitMs) {
     Grant.Kind kind = subject.kind();
     if (!Permits.take(kind.permits(sidecar), kind.most)) {
-      String why = "limit: this process has " + kind.most + " grants";
-      return new Result(null, Claim.refused(503, why, "limit"));
+      return new Result(null, atLimit(kind));
     }
     String wait = waitMs >= LONGEST_WAIT_MS ? "forever" : Grant.durationText(waitMs);
     long verdictMs = Math.min(waitMs, LONGEST_WAIT_MS);

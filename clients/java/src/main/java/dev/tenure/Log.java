@@ -26,6 +26,10 @@ final class Log {
     write(Level.WARNING, message, cause);
   }
 
+  static void error(String message, Throwable cause) {
+    write(Level.ERROR, message, cause);
+  }
+
   /**
    * Logs a message after some seconds and then every minute, until the result is cancelled.
    *

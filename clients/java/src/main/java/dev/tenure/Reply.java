@@ -2,8 +2,11 @@ package dev.tenure;
 
 import java.io.IOException;
 import java.net.SocketTimeoutException;
+import java.time.DateTimeException;
+import java.time.Instant;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -18,10 +21,14 @@ final class Reply implements AutoCloseable {
   private static final Pattern ENDED_AGO_MS = Pattern.compile("\"endedAgoMs\":([0-9]{1,15})[,}]");
   private static final Pattern ERROR = Sidecar.text("error", 1000, ""); // cut there
   private static final Pattern SHARD = Pattern.compile("\"shard\":([0-9]{1,9})[,}]");
+  private static final Pattern ATTEMPT = Pattern.compile("\"attempt\":([0-9]{1,9})[,}]");
   private static final String DRAINING = "\"draining\":true";
 
   /** An entry in a worker's list. */
   record ListedShard(int number, String grant, String holder, boolean draining) {}
+
+  /** The part of a grant that describes an attempt of a scheduled job. */
+  record Firing(Instant scheduledTime, Optional<Instant> lastSuccess, int attempt) {}
 
   /** A draining term, and a response that is not understood, are refusals. */
   final Claim claim;
@@ -130,6 +137,23 @@ final class Reply implements AutoCloseable {
 
   String grant() {
     return find(GRANT, text);
+  }
+
+  /** Null if the response describes none. */
+  Firing firing() {
+    try {
+      return new Firing(
+          Instant.parse(field("scheduledTime", text)),
+          Optional.of(field("lastSuccess", text)).filter(at -> !at.isEmpty()).map(Instant::parse),
+          Integer.parseInt(find(ATTEMPT, text)));
+    } catch (DateTimeException | NumberFormatException unclear) {
+      return null;
+    }
+  }
+
+  /** Whether the request had a connection. */
+  boolean reached() {
+    return stream != null;
   }
 
   /** Withdraws the request. Returns the grant of a response, even of a late one, or "". */

@@ -20,6 +20,10 @@ record Subject(Grant.Kind kind, String description, String name) {
     return new Subject(Grant.Kind.LOCK, "the lock " + key, key);
   }
 
+  static Subject job(String key) {
+    return new Subject(Grant.Kind.LOCK, "the run of the job " + key, key);
+  }
+
   static Subject worker(int count) {
     return new Subject(Grant.Kind.WORKER, "this pod's share of " + count + " shards", "");
   }

@@ -79,6 +79,30 @@ public final class Tenure {
     return new TenureControl("").oncePer(period, key, zone, options, work);
   }
 
+  /** {@code schedule(key, expression, new ScheduleOptions(), work)} */
+  public static void schedule(String key, String expression, ScheduledWork work)
+      throws InterruptedException {
+    schedule(key, expression, new ScheduleOptions(), work);
+  }
+
+  /** {@code new TenureControl("").schedule(key, expression, options, work)} */
+  public static void schedule(
+      String key, String expression, ScheduleOptions options, ScheduledWork work)
+      throws InterruptedException {
+    new TenureControl("").schedule(key, expression, options, work);
+  }
+
+  /** {@code startSchedule(key, expression, new ScheduleOptions(), work)} */
+  public static ScheduledJob startSchedule(String key, String expression, ScheduledWork work) {
+    return startSchedule(key, expression, new ScheduleOptions(), work);
+  }
+
+  /** {@code new TenureControl("").startSchedule(key, expression, options, work)} */
+  public static ScheduledJob startSchedule(
+      String key, String expression, ScheduleOptions options, ScheduledWork work) {
+    return new TenureControl("").startSchedule(key, expression, options, work);
+  }
+
   /** {@code new TenureControl("").lock(key)} */
   public static HeldLock lock(String key) throws NotHeld, InterruptedException {
     return new TenureControl("").lock(key);

@@ -131,6 +131,36 @@ public final class TenureControl {
     return this.<E>run(tick, byKey.timeout(options.timeoutOr(timeout)), period, work::run);
   }
 
+  /**
+   * Calls {@code work} in one replica for each firing of the cron {@code expression}, until this
+   * thread is interrupted. The work has its own thread. Its exceptions are logged and reported, and
+   * the loop goes on. It also outlasts a sidecar that is absent.
+   *
+   * @throws InterruptedException after an interrupt, which also ends the run and interrupts the
+   *     work. The work has returned by then, and has succeeded only if it called complete().
+   * @throws SetupException for a bad expression or option, a missing control socket, group or
+   *     permission, or a sidecar that is too old.
+   */
+  public void schedule(String key, String expression, ScheduleOptions options, ScheduledWork work)
+      throws InterruptedException {
+    jobLoop(key, expression, options, work).run();
+  }
+
+  /** Runs {@link #schedule} in a new thread, until the result is closed. Its errors are logged. */
+  public ScheduledJob startSchedule(
+      String key, String expression, ScheduleOptions options, ScheduledWork work) {
+    return new ScheduledJob(jobLoop(key, expression, options, work));
+  }
+
+  private JobLoop jobLoop(
+      String key, String expression, ScheduleOptions options, ScheduledWork work) {
+    if (!lease.isEmpty()) {
+      throw new IllegalArgumentException(
+          "a job runs by key and needs no lease: pass \"\" as the lease, instead of " + lease);
+    }
+    return new JobLoop(socket, key, expression, options, work);
+  }
+
   /** Work that returns after it was told to stop may be half done. */
   private static void checkFinished(Term term, boolean recordInterrupted) throws NotHeld {
     if (term.isCompleted()) {

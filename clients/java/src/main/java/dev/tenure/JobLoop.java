@@ -1,0 +1,78 @@
+package dev.tenure;
+
+import java.util.Objects;
+
+/** Asks the sidecar for the attempts of a scheduled job. The sidecar makes every decision. */
+final class JobLoop {
+  private static final long ASK_AGAIN_MS = 1000;
+  private static final long NEXT_LOG_MS = 60_000;
+
+  final String key;
+  private final ControlSocket socket;
+  private final String target;
+  private final GrantRequest.Lapse lapse;
+  private final ScheduledWork work;
+  private final boolean isDisabled = EnvironmentSwitch.isOn("TENURE_DISABLED");
+  private boolean hasConnected;
+  private long nextLogMs = Long.MIN_VALUE;
+
+  JobLoop(
+      ControlSocket socket,
+      String key,
+      String expression,
+      ScheduleOptions options,
+      ScheduledWork work) {
+    this.socket = socket;
+    this.key = Arguments.key(key);
+    Objects.requireNonNull(expression, "expression");
+    this.target = Objects.requireNonNull(options, "options").target(key, expression);
+    this.lapse = options.lapse ? GrantRequest.Lapse.YES : GrantRequest.Lapse.UNCONFIRMED;
+    this.work = Objects.requireNonNull(work, "work");
+  }
+
+  /** It ends only with an interrupt or a SetupException. */
+  void run() throws InterruptedException {
+    if (isDisabled) {
+      Log.warn(
+          "TENURE_DISABLED is set, so the job " + key + " will never run in this process:"
+              + " to run it, unset the variable and start a sidecar");
+      Thread.sleep(Long.MAX_VALUE);
+    }
+    Sidecar sidecar = socket.sidecar();
+    GrantRequest request = GrantRequest.forRun(sidecar, Subject.job(key), target, lapse);
+    while (!Thread.interrupted()) {
+      GrantRequest.Awaited next = request.nextFiring();
+      hasConnected |= next.reached();
+      if (next.grant() != null) {
+        new Attempt(next.grant(), next.claim(), next.firing(), key).perform(work);
+      } else if (!Thread.currentThread().isInterrupted()) {
+        if (next.firing() == null) {
+          checkSetup(sidecar, next.claim());
+        }
+        logRefusal(next.claim());
+        Thread.sleep(ASK_AGAIN_MS);
+      }
+    }
+    throw new InterruptedException();
+  }
+
+  private void checkSetup(Sidecar sidecar, Claim refusal) {
+    if (refusal.status == 400) {
+      throw new SetupException(refusal.why);
+    }
+    if (refusal.status != 200) {
+      SetupException.check(refusal, sidecar, "schedule()");
+    }
+    if (!hasConnected) { // a sidecar that was there will be restarted
+      socket.checkReachable();
+    }
+  }
+
+  private void logRefusal(Claim refusal) {
+    if (Sidecar.msSinceBoot() >= nextLogMs) {
+      nextLogMs = Sidecar.msSinceBoot() + NEXT_LOG_MS;
+      String why = Reply.cause(refusal);
+      Log.warn("cannot schedule the job " + key + " now, and keeps trying: " + why);
+    }
+  }
+}
