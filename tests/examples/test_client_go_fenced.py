@@ -308,7 +308,7 @@ def test_the_readmes_job_bills_once_in_each_tick(
 ) -> None:
     database.run("CREATE TABLE invoice (customer text)")
     database.fence(GROUP, "invoice")
-    ((name, code),) = Page("go").files_under("Run on a schedule").items()
+    ((name, code),) = Page("go").files_under("With your own scheduler").items()
     faster = code.replace('"0 * * * *"', '"@every 1s"').replace("time.Hour", "3*time.Second")
     folder = write_application(tmp_path, {name: faster.replace("dbname=billing", database.url)})
     go("build", "-mod=mod", "-o", "hourly", ".", folder=folder)

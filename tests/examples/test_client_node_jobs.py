@@ -49,7 +49,7 @@ def test_an_application_can_construct_the_errors(project):
 
 
 def test_the_readmes_unit_test_passes_without_a_sidecar(project):
-    write_readme_files(project, "Schedule a job", "Unit tests")
+    write_readme_files(project, "With your own scheduler", "Unit tests")
     said = call("node", "--test", "jobs.test.mjs", folder=project, environment=NO_SIDECAR)
     assert " pass 1\n" in said
 
@@ -76,7 +76,7 @@ def test_the_readmes_job_logs_not_held_and_goes_on(
 ):
     project = node_project.create(tmp_path, *([scheduler] if "@" in scheduler else []))
     node_project.add_driver(project)
-    write_readme_files(project, "Schedule a job")
+    write_readme_files(project, "With your own scheduler")
     program = project / "scheduler.mjs"
     code = program.read_text().replace("'0 * * * *'", "'* * * * * *'").replace("'1h'", "'1s'")
     if scheduler == "setInterval":  # it leaves a rejection unhandled

@@ -176,7 +176,7 @@ def test_apscheduler_and_celery_accept_a_job(with_schedulers: str, tmp_path: pat
 
 
 def copy_from_readme(folder: pathlib.Path) -> None:
-    for heading in "Run a scheduled job", "Test without a sidecar":
+    for heading in "With your own scheduler", "Test without a sidecar":
         for file, code in Page("python").files_under(heading).items():
             (folder / file).write_text(code, encoding="utf-8")
 

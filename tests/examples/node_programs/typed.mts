@@ -1,7 +1,7 @@
 // Compiles only if the declarations accept node-postgres's types and hand-written doubles.
 import type { Client, Pool, PoolClient } from 'pg';
-import { Busy, NotHeld, held, lock, once, oncePer, shards } from 'tenure';
-import type { Handle, LockHandle, RunHandle, ShardHandle } from 'tenure';
+import { Busy, FakeRun, NotHeld, held, lock, once, oncePer, schedule, shards } from 'tenure';
+import type { Handle, LockHandle, RunHandle, ScheduledRunHandle, ShardHandle } from 'tenure';
 
 declare const pool: Pool, client: Client, pooled: PoolClient;
 
@@ -22,6 +22,13 @@ once('a', (run: RunHandle) => count(run));
 lock('a', (one: LockHandle) => count(one));
 shards(1, (shard: ShardHandle) => count(shard));
 oncePer('1d', (run) => run.id.length, { key: 'a', timeZone: 'UTC' }) satisfies () => Promise<boolean>;
+
+const bill = (run: ScheduledRunHandle) => run.scheduledTime.getTime() - (run.lastSuccess?.getTime() ?? 0);
+schedule('a', '@daily', bill, { timeZone: 'UTC', retries: 1, maxRuntimeMs: 1000 }) satisfies Promise<void>;
+(await new FakeRun(new Date(), { attempt: 2 }).fire(bill)).status satisfies string;
+count(new FakeRun('2026-12-27T02:00:00Z'));
+// @ts-expect-error A duration has its unit in its name.
+schedule('a', '@daily', bill, { maxRuntime: 1000 });
 
 const double: RunHandle = {
   id: '2026-12-27', holder: 'test', signal: new AbortController().signal,
