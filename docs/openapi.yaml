@@ -172,6 +172,8 @@ paths:
         in: query
         description: After a term, a waiting pod gets the lease at once instead of after --step-aside-after.
         schema: {type: boolean}
+      - {name: error, in: query, description: The error text of a scheduled job., schema: {type: string}}
+      - {name: withdraw, in: query, description: The work of a scheduled job never began., schema: {type: boolean}}
       responses:
         '200':
           description: The grant has ended, now or earlier.
@@ -226,7 +228,8 @@ paths:
       parameters:
       - *key
       - {name: run, in: query, required: true, description: The run id., schema: {type: string}}
-      - name: Tenure-Keep
+      - &keep
+        name: Tenure-Keep
         in: header
         description: A bound run that does not lapse keeps its key after a loss, until it has ended.
         schema: {type: string, enum: ['yes']}
@@ -236,6 +239,32 @@ paths:
         schema: {type: string, enum: [constant]}
       - *lapse
       - {$ref: '#/components/parameters/acquireWait'}
+      - {$ref: '#/components/parameters/bind'}
+      responses:
+        '200': {$ref: '#/components/responses/Granted'}
+        '400': {$ref: '#/components/responses/NotGranted'}
+        '404': {$ref: '#/components/responses/NotGranted'}
+        '409': {$ref: '#/components/responses/NotGranted'}
+        '503': {$ref: '#/components/responses/NotGranted'}
+        default: {$ref: '#/components/responses/Refused'}
+  /v1/schedule:
+    post:
+      operationId: schedule
+      tags: [grants, groups]
+      x-tenure-listeners: [control]
+      summary: Declare a schedule, and wait until this caller is to run an attempt.
+      parameters:
+      - *key
+      - {name: schedule, in: query, required: true, description: A cron expression., schema: {type: string}}
+      - {name: timeZone, in: query, description: An IANA name., schema: {type: string, default: UTC}}
+      - {name: startDeadline, in: query, description: 'A duration, or none.', schema: {type: string, default: 1h}}
+      - {name: retries, in: query, description: After a failure., schema: {type: integer, minimum: 0, maximum: 100, default: 0}}
+      - {name: resumes, in: query, description: After an interruption., schema: {type: integer, minimum: 0, maximum: 100, default: 5}}
+      - {name: retryPause, in: query, description: It doubles for each attempt., schema: {type: string, default: 30s}}
+      - {name: maxRuntime, in: query, description: 'A duration, or none.', schema: {type: string, default: none}}
+      - {name: overdueAfter, in: query, description: By default 1h plus maxRuntime., schema: {type: string}}
+      - *keep
+      - *lapse
       - {$ref: '#/components/parameters/bind'}
       responses:
         '200': {$ref: '#/components/responses/Granted'}
@@ -687,6 +716,9 @@ components:
         key: {type: string, description: Of a lock.}
         shard: {type: integer, description: Of a shard.}
         shards: {type: integer, description: 'Of a shard: the count.'}
+        scheduledTime: {type: string, description: 'Of a scheduled job: its firing, in RFC 3339.'}
+        attempt: {type: integer, description: 'Of a scheduled job, from 1.'}
+        lastSuccess: {type: string, description: 'Of a scheduled job: the firing that last succeeded.'}
         remainingMs: &grantTimes
           type: object
           required: [toRenewBy, toValidUntil]

@@ -55,6 +55,11 @@ Result<JobSpec> ReadJobSpec(
     return InvalidOption(expression,
                          "expected a cron expression, such as '0 2 * * *'");
   }
+  if (zone.value == "") {
+    return InvalidOption(zone,
+                         "expected a name such as Europe/Berlin, found none; "
+                         "is a variable unset?");
+  }
   // Without the zone first, to name the option that is wrong.
   Result<Schedule> schedule = Schedule::Parse(*expression.value, "");
   if (!schedule) return InvalidOption(expression, schedule.error().message);

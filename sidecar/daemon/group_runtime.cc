@@ -153,11 +153,12 @@ class RunningGroup : public GroupRuntime, Recorder {
   }
 
   void Log(const group::Notice& notice) {
-    telemetry_->Log(
-        notice.warning ? telemetry::LogLevel::kWarn
-                       : telemetry::LogLevel::kInfo,
-        notice.message,
-        {{"group", group_}, {"lease", notice.name}, {"err", notice.detail}});
+    telemetry_->Log(notice.warning ? telemetry::LogLevel::kWarn
+                                   : telemetry::LogLevel::kInfo,
+                    notice.message,
+                    {{"group", group_},
+                     {"lease", notice.name},
+                     {notice.field, notice.detail}});
   }
 
   void OnTransition(const std::string& lease, const Transition& transition,

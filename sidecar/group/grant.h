@@ -92,6 +92,8 @@ struct Grant {
   bool IsRun() const { return job || !run.empty(); }
   // S17: its record stays after a loss, and until its result is stored.
   bool KeepsKey() const { return keep && lapse == Lapse::kNo; }
+  // Its caller has promised a query before any work, and has sent none.
+  bool Unconfirmed() const { return lapse == Lapse::kUntilQueried; }
   bool AwaitsStorage() const { return job || KeepsKey(); }
   bool AwaitsProof() const {
     return proof == Proof::kDue || proof == Proof::kSent;

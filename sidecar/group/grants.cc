@@ -287,7 +287,8 @@ void Grants::Unlock(const Call& call) {
   if (!grant->run.empty() && grant->state == State::kHeld &&
       (grant->lost == nullptr || call.code != 0 || grant->AwaitsStorage())) {
     grant->work_error = call.error;
-    grant->withdrawn = call.withdrawn;
+    grant->withdrawn =
+        call.withdrawn || (call.caller_gone && grant->Unconfirmed());
     return Record(grant, call.id, call.code);
   }
   if (call.caller_gone && !grant->shards.empty()) {
@@ -433,6 +434,7 @@ void Grants::Hold(Grant* grant) {
                 (GROUP_CANARY(kLapsesEarly) ? silence / 4 : silence);
   if (context_->now >= lapses_at) {
     Lose(grant, "its application has not asked about it for a lease duration");
+    grant->withdrawn = grant->Unconfirmed();
     return grant->run.empty() ? End(grant) : Record(grant, 0, kKilled);
   }
   const Time drained = grant->lost != nullptr ? kNever : grant->drain_until;

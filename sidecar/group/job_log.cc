@@ -82,7 +82,7 @@ void LogResult(const JobResult& result, const JobRecord& record,
 void LogAboutJob(bool warning, const char* message, const std::string& key,
                  const std::string& detail, Context* context) {
   context->out.notices.push_back(
-      {warning, message, context->names.Job(key), key + ": " + detail});
+      {warning, message, context->names.Job(key), key + ": " + detail, "job"});
 }
 
 void LogDeclaration(const std::string& key, const cron::JobSpec& spec,

@@ -33,7 +33,8 @@ bool IsNonceOf(const std::string& nonce, const std::string& identity) {
 }  // namespace
 
 std::string Jobs::NameOfSchedule(const Call& call) {
-  return call.job->schedule.zone() + " " + call.job->schedule.expression();
+  return call.job->schedule.zone() + " " + call.job->schedule.expression() +
+         " " + std::to_string(call.job->overdue_after.count());
 }
 
 void Jobs::Declare(const Call& call) {

@@ -68,7 +68,7 @@ class Jobs {
   struct Job {
     std::string key;
     const JobView::Known* known = nullptr;
-    std::map<std::string, Declared> declared;  // by schedule and zone
+    std::map<std::string, Declared> declared;  // by NameOfSchedule
     std::vector<Call> callers;                 // without a grant
     std::optional<Call> turn;                  // the caller with a grant
     std::optional<Attempt> attempt;
@@ -89,6 +89,7 @@ class Jobs {
   };
 
   // jobs.cc. Functions that return a Time are due again then.
+  // It covers all that a record stores of a declaration.
   static std::string NameOfSchedule(const Call& call);
   Time Act(Job* job);
   void FollowRecord(Job* job);

@@ -173,7 +173,7 @@ void Runs::WriteResults(const std::vector<Grant*>& ended, Lease* lease) {
     if (!FindSuccess(records, row.key, row.id)) {
       AddRun(std::move(row), &records.rows);
     }
-    lease->runs.at(grant->facts.grant).write = Run::Write::kSent;
+    lease->runs.at(grant->facts.grant).writing = true;
   }
   const Readers readers =
       view_->HasOlderMember() ? Readers::kNeedRows : Readers::kReadDigests;
@@ -248,16 +248,19 @@ void Runs::OnWritten(const Request& request, const Response& response,
   const RunRecords& sent = request.object.runs;
   const bool stored =
       response.result && response.result->objects.front().runs == sent;
-  bool had_results = false;
+  const bool may_be_applied = response.result || response.result.error().code ==
+                                                     ErrorCode::kOutcomeUnknown;
   for (auto& [id, run] : lease->runs) {
-    if (run.write != Run::Write::kSent) continue;
-    run.write = stored ? Run::Write::kStored : Run::Write::kUnknown;
-    had_results = true;
+    if (!std::exchange(run.writing, false)) continue;
+    if (stored) {
+      run.write = Run::Write::kStored;
+    } else if (may_be_applied) {
+      run.write = Run::Write::kUnknown;
+    }
   }
   const std::int64_t evictions = std::exchange(lease->recent_evictions, 0);
-  if (!had_results) return;
-  if (response.result ||
-      response.result.error().code == ErrorCode::kOutcomeUnknown) {
+  if (request.object.results.empty()) return;
+  if (may_be_applied) {
     context_->outbox.ChargeRunWrite(EncodedSize(sent), context_->stats.members,
                                     context_->now);
   }

@@ -37,7 +37,8 @@ class Runs {
     // The read that has to follow the creation of its lock.
     enum class Read { kDue, kSent, kDone } read = Read::kDue;
     // The write of its result. kUnknown: one has failed, and may be applied.
-    enum class Write { kNone, kSent, kUnknown, kStored } write = Write::kNone;
+    enum class Write { kNone, kUnknown, kStored } write = Write::kNone;
+    bool writing = false;
   };
 
   struct Lease {

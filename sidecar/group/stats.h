@@ -46,6 +46,7 @@ struct Notice {
   const char* message = "";
   std::string name;  // of the Lease that it is about
   std::string detail;
+  const char* field = "err";  // the name of `detail` in the log
 };
 
 }  // namespace tenure::group

@@ -1,7 +1,10 @@
 #include "tests/group_sim/server.h"
 
 #include <algorithm>
+#include <chrono>
 #include <utility>
+
+#include "tests/sim/node_clock.h"
 
 namespace tenure::group_sim {
 namespace {
@@ -77,6 +80,10 @@ void Server::WithLease(const std::string& name,
   model.Compact();
 }
 
+WallTime Server::wall() const {
+  return sim::NodeClock(Duration{0}, {}).At(queue_->now()).wall;
+}
+
 Answer Server::Apply(const group::Request& request) {
   if (request.verb == Verb::kList) return List(request.page);
   if (request.verb == Verb::kCreate) return Create(request.object);
@@ -95,6 +102,8 @@ Answer Server::Create(group::Object record) {
     ++failed_creates_;
     return Refusal(ErrorCode::kConflict);
   }
+  record.created = {
+      std::chrono::floor<std::chrono::seconds>(wall().since_epoch)};
   record.uid = "record-" + std::to_string(++last_uid_);
   NextRevision();
   Publish(WatchEvent::Kind::kChanged, std::move(record));

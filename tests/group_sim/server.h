@@ -69,6 +69,7 @@ class Server {
   const std::map<std::string, group::Object>& objects() const {
     return objects_;
   }
+  WallTime wall() const;  // its clock is right
   const std::deque<Change>& history() const { return history_; }
   std::uint64_t compacted() const { return compacted_; }
 

@@ -38,7 +38,10 @@ group::Options GroupOptions(Cluster* cluster, const std::string& identity,
 // By when the HTTP API promises a response.
 Duration ReplyLimit(const group::Call& call) {
   using Verb = group::Call::Verb;
-  if (call.verb == Verb::kUnlock && call.grant.starts_with("once")) return 32s;
+  if (call.verb == Verb::kUnlock &&
+      (call.grant.starts_with("once") || call.grant.starts_with("job-"))) {
+    return 32s;
+  }
   const bool acquires = call.verb == Verb::kLock || call.verb == Verb::kJoin ||
                         call.verb == Verb::kHold;
   const Duration wait =

@@ -117,6 +117,25 @@ TEST_F(FullLeaseOfRuns, OnlyTheEvictionOfARecentRunIsReported) {
   EXPECT_EQ(stats().recent_runs_evicted, 2);
 }
 
+TEST_F(FullLeaseOfRuns, AWriteThatOutlivesItsRunStillCountsItsEvictions) {
+  Fill(WallIn(-59min));
+  Once("1", "r1");
+  Withhold("update");
+  const auto& reply = Unlock("1");
+  Pass(30s);
+  EXPECT_EQ(reply.value().outcome, Outcome::kUnrecorded);
+  Serve();
+  EXPECT_GT(stats().recent_runs_evicted, 0);
+}
+
+TEST_F(FullLeaseOfRuns, ADigestFoundAfterAConflictIsAnotherCallersRun) {
+  Once("1", "r1");
+  Object lease = server.objects.at(kRunsOfA);
+  lease.runs.earlier = DigestOf("a", "r1", now.wall);
+  server.Store(lease);
+  EXPECT_EQ(Unlock("1").value().outcome, Outcome::kRepeated);
+}
+
 TEST_F(FullLeaseOfRuns, KeepsItsRowsOnlyWhileAnOlderMemberIsPresent) {
   Object older = LeaseOf("g.member.x", "x");
   older.older = true;

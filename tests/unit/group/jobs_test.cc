@@ -1,0 +1,313 @@
+// A member's requests for a scheduled job, and its replies to the caller.
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <chrono>
+#include <cstddef>
+#include <memory>
+#include <string>
+#include <utility>
+
+#include "sidecar/group/job_rules.h"
+#include "tests/unit/group/member_scene.h"
+
+namespace tenure::group {
+namespace {
+
+using testing::Contains;
+using testing::ElementsAre;
+using testing::HasSubstr;
+using testing::IsEmpty;
+
+constexpr char kJobOfA[] = "g.job.a";
+
+// The scene begins at a full minute.
+class ScheduledJob : public testing::Test, public MemberScene {
+ protected:
+  ScheduledJob() { SetSchedule("@every 1m"); }
+
+  void SetSchedule(const std::string& expression) {
+    spec_.schedule = cron::Schedule::Parse(expression, "").value();
+  }
+  const Pending& Declare(const std::string& grant,
+                         const std::string& key = "a") {
+    Call call;
+    call.verb = Call::Verb::kSchedule;
+    call.grant = grant;
+    call.key = key;
+    call.job = std::make_shared<const cron::JobSpec>(spec_);
+    call.wait = kForever;
+    call.lapse = lapse_;
+    return Submit(call);
+  }
+  const Pending& Begin() {
+    const Pending& reply = Declare("1");
+    Pass(1min);
+    TakeSent();
+    TakeNotices();
+    return reply;
+  }
+  const Pending& Report(int code, std::string error, bool withdrawn = false) {
+    Call call;
+    call.verb = Call::Verb::kUnlock;
+    call.grant = "1";
+    call.code = code;
+    call.error = std::move(error);
+    call.withdrawn = withdrawn;
+    return Submit(call);
+  }
+  const JobRecord& Record() { return *server.objects.at(kJobOfA).job; }
+  const JobResult& Newest() { return Record().results.at(0); }
+  void Edit(const JobRecord& record) {
+    Object lease = server.objects.at(kJobOfA);
+    lease.job = std::make_shared<const JobRecord>(record);
+    Put(lease);
+  }
+
+  cron::JobSpec spec_;
+  Lapse lapse_ = Lapse::kNo;
+};
+
+TEST_F(ScheduledJob,
+       TheCallerIsAnsweredAtItsFiringAndTheResultPrecedesTheUnlock) {
+  const auto& reply = Declare("1");
+  EXPECT_THAT(TakeNotices(), ElementsAre("Declared a schedule"));
+  EXPECT_EQ(Record().next, WallIn(1min));
+  TakeSent();
+  Pass(1min - 1ms);
+  EXPECT_THAT(TakeSent(), IsEmpty());
+  Pass(1ms);
+  EXPECT_EQ(reply.value().facts.firing.scheduled, now.wall);
+  EXPECT_EQ(reply.value().facts.firing.attempt, 1);
+  EXPECT_EQ(Unlock("1").value().outcome, Outcome::kRecorded);
+  EXPECT_THAT(TakeSent(),
+              ElementsAre("create g.lock.a", "read g.job.a", "update g.job.a",
+                          "update g.job.a", "delete g.lock.a"));
+  EXPECT_THAT(TakeNotices(), ElementsAre("A scheduled job succeeded"));
+  EXPECT_EQ(stats().attempts_succeeded, 1);
+}
+
+TEST_F(ScheduledJob, AFailureIsStoredWithOneLineOfItsText) {
+  Begin();
+  EXPECT_EQ(Report(255, "a\nb" + std::string(1000, 'c')).value().outcome,
+            Outcome::kOk);
+  EXPECT_EQ(Newest().outcome, JobResult::Outcome::kFailed);
+  EXPECT_EQ(Newest().code, 255);
+  EXPECT_FALSE(Newest().error.contains('\n'));
+  EXPECT_LE(Newest().error.size(), kMaxJobErrorBytes + 3);
+  EXPECT_THAT(TakeNotices(), ElementsAre("warning: A scheduled job failed"));
+}
+
+TEST_F(ScheduledJob, ASignalIsAnInterruptionAndIsResumed) {
+  Begin();
+  Report(143, "");
+  const auto& reply = Declare("2");
+  Pass(30s);
+  EXPECT_EQ(reply.value().facts.firing.attempt, 2);
+  EXPECT_EQ(stats().attempts_interrupted, 1);
+}
+
+TEST_F(ScheduledJob, ALapseIsAnInterruption) {
+  lapse_ = Lapse::kYes;
+  Begin();
+  Pass(kW);
+  EXPECT_EQ(Newest().outcome, JobResult::Outcome::kInterrupted);
+  EXPECT_FALSE(Has("g.lock.a"));
+}
+
+TEST_F(ScheduledJob, WorkThatNeverBeganLeavesNoResult) {
+  Begin();
+  Report(1, "", true);
+  EXPECT_THAT(Record().results, IsEmpty());
+  EXPECT_EQ(Declare("2").value().facts.firing.attempt, 1);
+}
+
+TEST_F(ScheduledJob, ACallerThatFrozeOrDiedBeforeConfirmingUsesUpNoAttempt) {
+  lapse_ = Lapse::kUntilQueried;
+  Begin();
+  Pass(kW);
+  EXPECT_EQ(Declare("2").value().facts.firing.attempt, 1);
+  Call gone;
+  gone.verb = Call::Verb::kUnlock;
+  gone.grant = "2";
+  gone.code = 137;
+  gone.caller_gone = true;
+  Submit(gone);
+  EXPECT_EQ(Declare("3").value().facts.firing.attempt, 1);
+  Query("3");
+  gone.grant = "3";
+  Submit(gone);
+  EXPECT_EQ(Newest().outcome, JobResult::Outcome::kInterrupted);
+}
+
+TEST_F(ScheduledJob, WorkPastItsMaximumRuntimeLosesItsGrantAndHasFailed) {
+  spec_.max_runtime = 5s;
+  Begin();
+  Pass(5s);
+  EXPECT_EQ(Query("1").value().outcome, Outcome::kLost);
+  EXPECT_EQ(Unlock("1", 0).value().outcome, Outcome::kOk);
+  EXPECT_EQ(Newest().outcome, JobResult::Outcome::kFailed);
+  EXPECT_THAT(Newest().error, HasSubstr("maximum runtime of 5 s"));
+}
+
+TEST_F(ScheduledJob, AResultKeepsItsKeyUntilItIsStored) {
+  Begin();
+  Withhold("update");
+  const auto& reply = Unlock("1");
+  Pass(5min);
+  EXPECT_EQ(reply.value().outcome, Outcome::kUnrecorded);
+  EXPECT_TRUE(Has("g.lock.a"));
+  Fail(ErrorCode::kOutcomeUnknown);
+  Pass(1s);
+  EXPECT_TRUE(Record().last_success);
+  EXPECT_FALSE(Has("g.lock.a"));
+}
+
+TEST_F(ScheduledJob, AfterALostResponseTheNonceShowsThatTheAttemptHasBegun) {
+  const auto& reply = Declare("1");
+  Withhold("update");
+  Pass(1min);
+  ASSERT_TRUE(server.Apply(withheld.front()));
+  Fail(ErrorCode::kOutcomeUnknown);
+  Pass(1s);
+  EXPECT_EQ(reply.value().facts.firing.attempt, 1);
+  EXPECT_THAT(Record().results, IsEmpty());
+}
+
+TEST_F(ScheduledJob, ADrainWithdrawsAnAttemptThatHasNotReachedItsCaller) {
+  const auto& reply = Declare("1");
+  const auto& idle = Declare("2");
+  Withhold("update");
+  Pass(1min);
+  Give(Drain{});
+  EXPECT_EQ(reply.value().outcome, Outcome::kDraining);
+  EXPECT_EQ(idle.value().outcome, Outcome::kDraining);
+  EXPECT_FALSE(member.Drained());
+  Serve();
+  EXPECT_EQ(Record().current.value().attempts, 0);
+  EXPECT_TRUE(member.Drained());
+}
+
+TEST_F(ScheduledJob, ARefusedDeclarationIsASetupError) {
+  Withhold("create g.job");
+  const auto& reply = Declare("1");
+  for (int i = 0; i < 100 && !reply; ++i) {
+    if (!withheld.empty()) Fail(ErrorCode::kRefused);
+    Withhold("create g.job");
+    Pass(100ms);
+  }
+  EXPECT_EQ(reply.value().outcome, Outcome::kForbidden);
+  EXPECT_FALSE(Has("g.lock.a"));
+}
+
+TEST_F(ScheduledJob, LaterRefusalsBackOffFreeTheKeyAndEndNoWait) {
+  for (const char* const request : {"update g.job", "create g.lock"}) {
+    const auto& reply = Declare(request);
+    int refused = 0;
+    int held = 0;
+    for (int second = 0; second < 600; ++second) {
+      Withhold(request);
+      Pass(1s);
+      if (!withheld.empty()) {
+        Fail(ErrorCode::kForbidden);
+        ++refused;
+      }
+      if (Has("g.lock.a")) ++held;
+    }
+    EXPECT_FALSE(reply) << request;
+    EXPECT_LT(held, 10) << request;
+    EXPECT_GT(refused, 10) << request;
+    EXPECT_LT(refused, 300) << request;
+    Withhold("none");
+    Pass(40s);
+    EXPECT_EQ(reply.value().outcome, Outcome::kOk) << request;
+    Unlock(request);
+  }
+}
+
+TEST_F(ScheduledJob, ARecordThatCannotBeDecodedIsLeftAlone) {
+  Put(LeaseOf(kJobOfA, ""));
+  const auto& reply = Declare("1");
+  Pass(10s);
+  EXPECT_THAT(reply.value().error, HasSubstr("tenure runs forget"));
+  EXPECT_EQ(server.objects.at(kJobOfA).job, nullptr);
+}
+
+TEST_F(ScheduledJob, ForgettingTheRecordRepeatsNoFiring) {
+  Begin();
+  Unlock("1");
+  const auto& reply = Declare("2");
+  Pass(5s);
+  Erase(kJobOfA);
+  Pass(50s);
+  EXPECT_FALSE(reply);
+  Pass(5s);
+  EXPECT_EQ(reply.value().facts.firing.last_success, std::nullopt);
+}
+
+TEST_F(ScheduledJob, TheWatchDeliversARequestedRun) {
+  const auto& reply = Declare("1");
+  JobRecord record = Record();
+  record.requested = now.wall;
+  Edit(record);
+  EXPECT_EQ(reply.value().facts.firing.scheduled, now.wall);
+}
+
+TEST_F(ScheduledJob, AMarkInTheFutureIsReported) {
+  Declare("1");
+  JobRecord record = Record();
+  record.mark = WallIn(1h);
+  Edit(record);
+  EXPECT_THAT(TakeNotices(), Contains("warning: A scheduled job is stalled"));
+}
+
+TEST_F(ScheduledJob, AFiringWaitsForTheClockOfTheApiServer) {
+  const auto& reply = Declare("1");
+  Withhold("create g.lock");
+  Pass(1min);
+  withheld.front().object.created = WallIn(-40s);
+  Serve();
+  EXPECT_THAT(
+      TakeNotices(),
+      Contains("warning: This pod's clock differs from the API server's"));
+  EXPECT_FALSE(reply);
+  EXPECT_FALSE(Has("g.lock.a"));
+  EXPECT_EQ(RunUntilSent("create g.lock.a"), 39s + 1us);
+}
+
+TEST_F(ScheduledJob, AChangedOverdueTimeIsStored) {
+  Declare("1");
+  Unlock("1");
+  spec_.overdue_after = 5h;
+  Declare("2");
+  EXPECT_EQ(Record().overdue_after, 5h);
+}
+
+TEST_F(ScheduledJob, ACallerThatHasLeftGetsNoFiring) {
+  const auto& reply = Declare("1");
+  Unlock("1");
+  EXPECT_EQ(reply.value().outcome, Outcome::kLost);
+  TakeSent();
+  Pass(5min);
+  EXPECT_THAT(TakeSent(), IsEmpty());
+}
+
+TEST_F(ScheduledJob, DeclarationsAreLimitedUntilTheyExpire) {
+  Withhold("read");
+  for (int i = 1; i <= 16; ++i) {
+    SetSchedule("@every " + std::to_string(i) + "h");
+    Declare("1");
+    Unlock("1");
+  }
+  SetSchedule("@every 17h");
+  EXPECT_EQ(Declare("1").value().outcome, Outcome::kLimit);
+  for (std::size_t i = 1; i < kMaxCallers; ++i) {
+    Declare("k" + std::to_string(i), "k" + std::to_string(i));
+  }
+  EXPECT_EQ(Declare("1", "b").value().outcome, Outcome::kLimit);
+  Pass(1min);
+  EXPECT_FALSE(Declare("1"));
+}
+
+}  // namespace
+}  // namespace tenure::group
