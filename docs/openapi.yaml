@@ -270,7 +270,6 @@ paths:
         '200': {$ref: '#/components/responses/Granted'}
         '400': {$ref: '#/components/responses/NotGranted'}
         '404': {$ref: '#/components/responses/NotGranted'}
-        '409': {$ref: '#/components/responses/NotGranted'}
         '503': {$ref: '#/components/responses/NotGranted'}
         default: {$ref: '#/components/responses/Refused'}
   /v1/hold:

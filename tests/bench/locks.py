@@ -20,6 +20,7 @@ from subject import DURATION, ControlPlane, Tenure  # first: sets sys.path
 import cgroup_rows
 from tests.harness import http_socket
 import process_cost
+import schedule_rows
 from tests.harness.full_runs import departed_identity, digest, lease_of
 from tests.harness.group_stage import GroupStage, go_tool, post
 from tests.harness.waiting import eventually
@@ -312,10 +313,19 @@ def memory(stage, options):
         row(f"{records:,}", f"{grants:,}", *(f"{size:.1f}" for size in sizes))
 
 
+def schedules(stage, options):
+    table("Replicas", "Due time to grant, median ms", "Uncontended lock", "Writes for a firing")
+    for replicas in 3, options.members:
+        row(replicas, *(f"{value:.3g}" for value in schedule_rows.firings(stage, replicas)))
+    table("Three replicas of an idle job", "Measured")
+    row("Requests in 30 s, without renewals", schedule_rows.idle_requests(stage, 30))
+
+
 PARTS = {
     part.__name__: part
     for part in (
         speed, hot_key, once, ended_holds, expired_hold, dead_pod, skip, roll_out, shards, memory,
+        schedules,
     )
 }  # fmt: skip
 

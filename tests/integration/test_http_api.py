@@ -25,6 +25,7 @@ BAD_REQUESTS = {
 WITHOUT_A_GROUP = {
     "/v1/lock": "?key=a", "/v1/join": "?shards=1", "/v1/shards": "?grant=a", "/v1/locks": "",
     "/v1/once": "?key=a&run=a", "/v1/hold": "?grant=a", "/v1/result": "?grant=a&code=0",
+    "/v1/schedule": "?key=a&schedule=@daily",
 }  # fmt: skip
 
 
@@ -160,6 +161,10 @@ def use_a_group(asking, member, other):
     assert asking.post(member, "/v1/once", "?key=e&run=r1").json()["reason"] == "done"
     assert asking.post(member, "/v1/hold", f"?grant={run}").status == 409
     assert asking.post(member, "/v1/result", f"?grant={run}&code=1").status == 409
+    for _ in range(2):
+        firing = asking.post(member, "/v1/schedule", "?key=g&schedule=@every+1s").json()
+        assert asking.post(member, "/v1/unlock", f"?grant={firing['grant']}&code=0").status == 200
+    assert firing["lastSuccess"] < firing["scheduledTime"]
     eventually(lambda: "proofMs" in asking.post(member, "/v1/lock", "?key=d").json())
     lock = asking.post(member, "/v1/lock", "?key=f&wait=forever").json()["grant"]
     assert asking.post(member, "/v1/hold", f"?grant={lock}&holdAtMost=1h").status == 200
@@ -174,6 +179,7 @@ def use_a_group(asking, member, other):
     eventually(lambda: asking.post(member, "/v1/join", "?shards=1").status == 503)
     assert asking.post(member, "/v1/lock", "?key=c").status == 503
     assert asking.post(member, "/v1/once", "?key=c&run=r1").status == 503
+    assert asking.post(member, "/v1/schedule", "?key=c&schedule=@daily").status == 503
     member.kill()
 
 

@@ -78,6 +78,7 @@ TEST(JobSpec, AnErrorNamesTheOption) {
   for (const auto& [flag, value] : {
            std::pair("schedule", "0 0 30 2 *"),
            {"time-zone", "Berlin"},
+           {"time-zone", ""},
            {"start-deadline", "999ms"},
            {"retries", "101"},
            {"retries", ""},
