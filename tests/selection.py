@@ -64,6 +64,7 @@ SAMPLES = {
         "client_python_group::a_loss_cancels_asyncio_work",
         "client_schedule::a_failure_is_retried_and_its_text_is_stored",
         "client_schedule::another_replica_resumes_an_interrupted_firing[stop-*]",
+        "client_schedule_fenced::*[python]",
         "client_schedule_protocol::only_the_given_options_are_sent_*",
         "client_shards::a_shard_writes_its_checkpoint_before_it_moves",
         "client_shedlock::a_late_timer_*",

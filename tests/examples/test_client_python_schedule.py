@@ -46,7 +46,8 @@ def start(false, tmp_path, started, body):
 @pytest.mark.parametrize("first,code", [("pass", "143"), ("run.complete()", "0")])
 def test_an_exit_by_signal_ends_the_loop(false, tmp_path, started, number, first, code):
     handler = "signal.signal(signal.SIGINT, signal.default_int_handler)"
-    body = f"{handler}; {first}; print('began', flush=True); time.sleep(600)"
+    # One long sleep would put off a signal that comes just before its system call.
+    body = f"{handler}; {first}; print('began', flush=True)\n    while True: time.sleep(0.05)"
     program = start(false, tmp_path, started, body)
     assert program.hear() == "began"
     program.signal(number)
