@@ -144,7 +144,12 @@ def render(program: pathlib.Path) -> str:
     parts = re.sub(r"(?m)^ *#.*\n", "", PARTS.read_text(encoding="utf-8")).strip()
     tables = json.loads(subprocess.check_output([program.resolve(), "export-tables"]))
     annotations = json.dumps(tables["annotations"])
-    templates = {"parts": parts, "annotations": annotations, **flag_templates(tables)}
+    templates = {
+        "parts": parts,
+        "annotations": annotations,
+        "jobOptions": json.dumps(tables["jobOptions"]),
+        **flag_templates(tables),
+    }
     return (
         HEADER
         + "\n"

@@ -29,6 +29,7 @@
 #include "sidecar/daemon/direct_sidecar.h"
 #include "sidecar/daemon/open_files.h"
 #include "sidecar/exec/group/lock_run.h"
+#include "sidecar/exec/group/schedule_run.h"
 #include "sidecar/exec/group/shards_run.h"
 #include "sidecar/exec/group/skip_pipe.h"
 #include "sidecar/exec/lease/exec_run.h"
@@ -155,17 +156,19 @@ int EndAsAShellExpects(int code, const os::SignalState& signals) {
   return code;
 }
 
-int Supervise(ExecOptions* options, const config::Subject& subject,
+int Supervise(ExecOptions* options, const ExecSettings& settings,
               const Environment& environment) {
-  if (const auto* shards = std::get_if<config::Shards>(&subject)) {
+  if (const auto* shards = std::get_if<config::Shards>(&settings.subject)) {
     return exec::RunShards(options, shards->count);
   }
-  const auto* locks = std::get_if<config::Locks>(&subject);
+  const auto* locks = std::get_if<config::Locks>(&settings.subject);
   if (locks == nullptr) return exec::RunExec(*options);
-  return exec::RunUnderLock(
-      *options, {locks->keys.front(), exec::EnclosingLocks(environment),
-                 locks->keys.size() > 1,
-                 config::Variable(environment, exec::kSkipPipeVariable)});
+  const exec::LockOptions lock{
+      locks->keys.front(), exec::EnclosingLocks(environment),
+      locks->keys.size() > 1,
+      config::Variable(environment, exec::kSkipPipeVariable)};
+  return settings.job ? exec::RunOnSchedule(*options, lock, *settings.job)
+                      : exec::RunUnderLock(*options, lock);
 }
 
 // Runs the command, with a sidecar of its own if the settings ask for that.
@@ -179,15 +182,15 @@ int RunWithSidecar(const ExecSettings& settings, ParsedFlags flags,
         "\" seems to contain an unexpanded variable; Kubernetes expands only "
         "$(NAME), from the container's env");
   }
-  // With --once Ctrl-C must reach this process, because a run that was told to
-  // stop is not recorded as done.
-  if (options->waiting.once.empty()) {
+  // With --once or --schedule, Ctrl-C must reach this process, because a run
+  // that was told to stop is not recorded as done.
+  if (options->waiting.once.empty() && !settings.job) {
     options->terminal_group = exec::TerminalGroup();
   }
   if (!settings.direct) {
     std::ranges::move(Warnings(environment),
                       std::back_inserter(options->warnings));
-    return EndAsAShellExpects(Supervise(options, settings.subject, environment),
+    return EndAsAShellExpects(Supervise(options, settings, environment),
                               options->signals);
   }
   const auto* leases = std::get_if<config::Leases>(&settings.subject);
@@ -203,7 +206,7 @@ int RunWithSidecar(const ExecSettings& settings, ParsedFlags flags,
   options->waiting.own_sidecar = true;
   options->control_socket = sidecar->control_socket;
   options->status_socket = sidecar->status_socket;
-  const int code = Supervise(options, settings.subject, environment);
+  const int code = Supervise(options, settings, environment);
   daemon::RemoveFolder(*sidecar);
   return EndAsAShellExpects(code, options->signals);
 }
@@ -213,6 +216,7 @@ int RunWithSidecar(const ExecSettings& settings, ParsedFlags flags,
 ExecSettings SettingsOfFenceTest(ExecSettings settings) {
   settings.once = settings.rerun = settings.skip_if_held = false;
   settings.run = {};
+  settings.job.reset();
   settings.hold_at_least = {};
   settings.timeout_code = kExitNotInTime;
   return settings;
@@ -255,6 +259,10 @@ config::VerbHelp ExecHelp() {
       "ends,\n"
       "and gets SIGTERM before its shard moves to another pod.\n"
       "\n"
+      "With --lock and --schedule, exec runs until it is stopped, and one pod\n"
+      "of the group runs COMMAND for each firing. COMMAND also gets\n"
+      "TENURE_SCHEDULED_TIME, TENURE_LAST_SUCCESS and TENURE_ATTEMPT.\n"
+      "\n"
       "Exits with COMMAND's code (128+n for a signal), or with 75 if the\n"
       "lease was not held in time, 79 if it was lost while COMMAND ran, 69 if\n"
       "no sidecar answers, 77 if the API server forbids it, 64 for wrong\n"
@@ -276,8 +284,8 @@ config::VerbHelp ExecHelp() {
       config::ExecFlags(),
       "  tenure exec --timeout 10m -- /app/bill --date 2026-11-29\n");
   help.groups.front().heading = "Other flags";
-  config::ShowFirst({"lease", "lock", "shards", "direct", "once", "run-id",
-                     "timeout", "skip-if-held", "fence"},
+  config::ShowFirst({"lease", "lock", "schedule", "shards", "direct", "once",
+                     "run-id", "timeout", "skip-if-held", "fence"},
                     &help);
   return help;
 }

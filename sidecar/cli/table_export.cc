@@ -11,6 +11,7 @@
 #include "sidecar/config/flag_rules.h"
 #include "sidecar/config/load_settings.h"
 #include "sidecar/config/setting_table.h"
+#include "sidecar/cron/job_spec.h"
 #include "sidecar/http/json.h"
 #include "sidecar/workload/annotations.h"
 
@@ -52,6 +53,7 @@ json ExportedExecFlags() {
     flag["repeatable"] = row.repeatable;
     flag["least"] = row.least;
     flag["most"] = row.most;
+    flag["unlimited"] = row.unlimited;
   }
   return flags;
 }
@@ -82,6 +84,10 @@ int RunExportTables() {
   for (const workload::AnnotationSpec& spec : workload::AnnotationTable()) {
     tables["annotations"].push_back(std::string(workload::kAnnotationPrefix) +
                                     spec.name);
+  }
+  for (const cron::JobOption& option : cron::kJobOptions) {
+    tables["jobOptions"].push_back(
+        {{"flag", option.flag}, {"argument", option.parameter}});
   }
   std::puts(http::JsonText(tables).c_str());
   return kExitOk;

@@ -6,11 +6,13 @@
 #include <cstddef>
 #include <cstdint>
 #include <cstring>
+#include <iterator>
 #include <map>
 #include <utility>
 
 #include "sidecar/base/duration_text.h"
 #include "sidecar/base/text.h"
+#include "sidecar/config/job_flags.h"
 #include "sidecar/config/lease_name.h"
 #include "sidecar/config/sidecar_address.h"
 #include "sidecar/config/verb_flags.h"
@@ -32,6 +34,10 @@ constexpr char kContinuous[] = "shards are for commands that keep running";
 constexpr char kRunInside[] =
     "shards are for commands that keep running; the command can run `tenure "
     "exec --lock KEY --once` itself";
+constexpr char kWaitsForFirings[] =
+    "it waits for every firing; --start-deadline limits how late one may begin";
+constexpr char kFiringIsRun[] =
+    "each firing is a run, whose id is its scheduled time";
 
 template <auto kMember>
 Result<void> ReadOn(const Values& values, ExecSettings* settings) {
@@ -199,9 +205,7 @@ Result<void> ReadSignals(const Values& values, ExecSettings* settings) {
   return {};
 }
 
-}  // namespace
-
-std::vector<ExecFlag> ExecFlagTable() {
+std::vector<ExecFlag> GeneralRows() {
   return {
       {.spec =
            {"lease", 'l', "NAME",
@@ -231,7 +235,8 @@ std::vector<ExecFlag> ExecFlagTable() {
                 "lease is "
                 "available now.",
                 "no limit"},
-       .read = ReadTime<&ExecSettings::timeout>},
+       .read = ReadTime<&ExecSettings::timeout>,
+       .not_with_schedule = kWaitsForFirings},
       {.spec =
            {"skip-if-held", 0, "",
             "If another command runs under the lease, run nothing and exit "
@@ -239,11 +244,13 @@ std::vector<ExecFlag> ExecFlagTable() {
             "If the holder is idle or has died, wait for the lease and run.",
             "false"},
        .read = ReadOn<&ExecSettings::skip_if_held>,
-       .not_with_shards = kContinuous},
+       .not_with_shards = kContinuous,
+       .not_with_schedule = kWaitsForFirings},
       {.spec = {"timeout-code", 'E', "N",
                 "Exit code if the lease was not held in time.", "75"},
        .read = ReadTimeoutCode,
        .reads_default = true,
+       .not_with_schedule = kWaitsForFirings,
        .most = UINT8_MAX},
       {.spec =
            {"on-uncertain", 0, "ACTION",
@@ -268,7 +275,8 @@ std::vector<ExecFlag> ExecFlagTable() {
                 "Name of this run. Only --once prevents its repeat. Also "
                 "TENURE_RUN_ID.",
                 "from JOB_NAME, JOB_UID and JOB_COMPLETION_INDEX"},
-       .read = CheckRunIdGiven},
+       .read = CheckRunIdGiven,
+       .not_with_schedule = kFiringIsRun},
       {.spec = {"once", 0, "",
                 "Run only if no run with this --run-id has succeeded, and "
                 "record the "
@@ -278,7 +286,8 @@ std::vector<ExecFlag> ExecFlagTable() {
                 "false"},
        .read = ReadOn<&ExecSettings::once>,
        .not_with_several_leases = "a run is recorded on one Lease",
-       .not_with_shards = kRunInside},
+       .not_with_shards = kRunInside,
+       .not_with_schedule = kFiringIsRun},
       {.spec = {"rerun", 0, "",
                 "As --once, but run also if the run is recorded: to repair a "
                 "day that "
@@ -288,7 +297,8 @@ std::vector<ExecFlag> ExecFlagTable() {
        .not_with_several_leases = "a run is recorded on one Lease",
        .not_with_locks = "remove the record with `tenure runs --group GROUP "
                          "--lock KEY forget ID`, and use --once",
-       .not_with_shards = kRunInside},
+       .not_with_shards = kRunInside,
+       .not_with_schedule = kFiringIsRun},
       {.spec = {"hold-at-least", 0, "DURATION",
                 "Keep the lease for at least this long after the command "
                 "began, so that "
@@ -297,7 +307,8 @@ std::vector<ExecFlag> ExecFlagTable() {
                 "the command succeeds. At most 366 days, which is 8784h.",
                 "0"},
        .read = ReadTime<&ExecSettings::hold_at_least>,
-       .not_with_shards = kContinuous},
+       .not_with_shards = kContinuous,
+       .not_with_schedule = kFiringIsRun},
       {.spec =
            {"probe-state", 0, "FILE",
             "Record in this file when the command starts, for `tenure probe "
@@ -406,6 +417,14 @@ std::vector<ExecFlag> ExecFlagTable() {
        .reads_default = true,
        .read_when_disabled = false},
   };
+}
+
+}  // namespace
+
+std::vector<ExecFlag> ExecFlagTable() {
+  std::vector<ExecFlag> table = GeneralRows();
+  std::ranges::move(JobFlagRows(), std::back_inserter(table));
+  return table;
 }
 
 }  // namespace tenure::config

@@ -30,12 +30,14 @@ struct ExecFlag {
   const char* not_with_several_leases = nullptr;
   const char* not_with_locks = nullptr;
   const char* not_with_shards = nullptr;
+  const char* not_with_schedule = nullptr;
 
   // These describe `read` to the charts; see cli/table_export.h.
   bool repeatable = false;  // every value counts, not only the last
   // The range of a number, or of a duration in milliseconds. 0 sets no bound.
   std::int64_t least = 0;
   std::int64_t most = 0;
+  const char* unlimited = "";  // a word that is valid in place of a duration
 };
 
 // In the order of the help.

@@ -7,6 +7,7 @@
 #include "sidecar/base/text.h"
 #include "sidecar/config/exec_flag_table.h"
 #include "sidecar/config/flag_rules.h"
+#include "sidecar/config/job_flags.h"
 #include "sidecar/config/setting_table.h"
 #include "sidecar/config/verb_flags.h"
 
@@ -31,6 +32,7 @@ class ExecReader {
     settings_.leftover_timeout_given = !Given("leftover-timeout", true).empty();
     settings_.run = IdentifyRun(flags_, environment_, now);
     if (ok) ok = CheckRules();
+    if (ok) ok = ReadJob();
     if (ok) ok = CheckFenceTest();
     if (ok) ok = settings_.disabled ? CheckDisabled() : CheckSupervision();
     if (!ok) return std::unexpected(ok.error());
@@ -133,6 +135,14 @@ class ExecReader {
     return {};
   }
 
+  Result<void> ReadJob() {
+    if (!Uses("schedule")) return {};
+    Result<ScheduledJob> job = ReadScheduledJob(flags_, values_);
+    if (!job) return std::unexpected(job.error());
+    settings_.job = *std::move(job);
+    return {};
+  }
+
   Result<void> CheckFenceTest() const {
     if (!settings_.test_fence) return {};
     if (Given("fence", false).size() != 1) {
@@ -148,6 +158,12 @@ class ExecReader {
   }
 
   Result<void> CheckDisabled() const {
+    // Running it once would repeat the job at every restart of the container.
+    if (settings_.job) {
+      return Usage(
+          "--schedule does not work with TENURE_DISABLED; run the command "
+          "itself with TENURE_SCHEDULED_TIME set, or use `tenure dev`");
+    }
     if (!std::holds_alternative<Shards>(settings_.subject)) return {};
     return Usage(
         "--shards does not work with TENURE_DISABLED; run the command with "

@@ -9,6 +9,7 @@
 #include <set>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <variant>
 #include <vector>
 
@@ -17,6 +18,7 @@
 #include "sidecar/config/flag_parser.h"
 #include "sidecar/config/load_settings.h"
 #include "sidecar/config/run_identity.h"
+#include "sidecar/cron/schedule.h"
 
 namespace tenure::config {
 
@@ -31,6 +33,12 @@ struct Shards {
   int count = 0;
 };
 using Subject = std::variant<Leases, Locks, Shards>;
+
+struct ScheduledJob {
+  cron::Schedule schedule;
+  // The parameters of POST /v1/schedule that the user has given.
+  std::vector<std::pair<std::string, std::string>> parameters;
+};
 
 struct ExecSettings {
   bool UsesGroup() const { return !std::holds_alternative<Leases>(subject); }
@@ -47,6 +55,7 @@ struct ExecSettings {
   bool once = false;  // also with --rerun
   bool rerun = false;
   Duration hold_at_least{0};
+  std::optional<ScheduledJob> job;  // with --schedule
 
   std::string on_uncertain;
   Duration kill_margin{0};

@@ -1,6 +1,7 @@
 #include "sidecar/config/flag_rules.h"
 
 #include "sidecar/config/exec_flag_table.h"
+#include "sidecar/config/job_flags.h"
 
 namespace tenure::config {
 namespace {
@@ -21,6 +22,33 @@ void AddConflicts(const std::vector<ExecFlag>& table,
     if (row.*column != nullptr) add(row.spec.name, row.*column);
   }
   add("slots", reason_of_slots);
+}
+
+void AddScheduleRules(const std::vector<ExecFlag>& table,
+                      std::vector<FlagRule>* rules) {
+  rules->push_back({.flag = "schedule",
+                    .unless = {"--lock"},
+                    .conflict = "needs --lock KEY in place of a lease",
+                    .reason = "the key names the job"});
+  rules->push_back({.flag = "schedule",
+                    .with = {kSeveralLocks},
+                    .conflict = "works with one --lock only",
+                    .reason = "the key names the job; take the others with a "
+                              "`tenure exec --lock` inside this one"});
+  for (const ExecFlag& row : JobFlagRows()) {
+    if (row.spec.name == "schedule") continue;
+    rules->push_back({.flag = row.spec.name,
+                      .unless = {"--schedule"},
+                      .conflict = "works only with --schedule",
+                      .reason = "add a schedule, or remove it"});
+  }
+  for (const ExecFlag& row : table) {
+    if (row.not_with_schedule == nullptr) continue;
+    rules->push_back({.flag = row.spec.name,
+                      .with = {"--schedule"},
+                      .conflict = "does not work with --schedule",
+                      .reason = row.not_with_schedule});
+  }
 }
 
 FlagRule NoPauseWith(const char* condition, const char* conflict) {
@@ -44,6 +72,7 @@ std::vector<FlagRule> ExecFlagRules() {
   std::vector<FlagRule> rules;
   AddConflicts(table, &ExecFlag::not_with_shards, "--shards",
                "does not work with --shards", "it numbers a lease", &rules);
+  AddScheduleRules(table, &rules);
   AddConflicts(table, &ExecFlag::not_with_locks, "--lock",
                "does not work with --lock", "it numbers a lease", &rules);
   rules.push_back(NoPauseWith(kSeveralLocks, "works with one lock only"));
@@ -114,6 +143,13 @@ std::vector<FlagRule> AdmissionRules() {
        .unless = {"one-lease"},
        .reason = "needs exactly one lease",
        .valid = "^0+$"},
+      {.flag = "schedule",
+       .with = {"must-finish"},
+       .reason = kScheduleNeverEnds},
+      // The charts write the spaces within a word as no-break spaces.
+      {.flag = "schedule",
+       .reason = "expected five fields, or a macro such as @daily",
+       .valid = R"(^\pZ?(@.+|\PZ+(\pZ\PZ+){4})$)"},
       {.flag = "reload-signal",
        .with = {"signal-twice"},
        .reason = "a signal is also a --stop-signal. Remove one"},

@@ -25,10 +25,17 @@ constexpr std::string_view kOthers[] = {
 // The client libraries read these.
 constexpr std::string_view kOfClients[] = {"FAST_FAILOVER", "FORK_KEEPS_GRANT",
                                            "RECORD_INTERRUPTED"};
-// `tenure exec` sets these for a lock or a shard.
-constexpr std::string_view kOfGrants[] = {
-    "LOCK",         "SHARD",    "SHARDS", "SHARD_GROUP", "SHARD_GENERATION",
-    "SHARD_HOLDER", "LOCK_PIPE"};
+// `tenure exec` sets these for a lock, a shard or a schedule.
+constexpr std::string_view kOfGrants[] = {"LOCK",
+                                          "SHARD",
+                                          "SHARDS",
+                                          "SHARD_GROUP",
+                                          "SHARD_GENERATION",
+                                          "SHARD_HOLDER",
+                                          "LOCK_PIPE",
+                                          "SCHEDULED_TIME",
+                                          "LAST_SUCCESS",
+                                          "ATTEMPT"};
 // Used by the build of this repository. It is known, but never suggested.
 constexpr std::string_view kOfTheBuild = "CACHE";
 // `tenure exec` sets one such variable for each lease.

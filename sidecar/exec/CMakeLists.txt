@@ -7,8 +7,9 @@ tenure_library(exec
           process/terminal.cc process/urgency.cc process/wait_clock.cc process/watchdog.cc
           process/watchdog_process.cc
           group/grant_link.cc group/grant_response.cc group/grant_run.cc group/grant_waiter.cc
-          group/lock_run.cc group/shard_processes.cc group/shard_results.cc group/shard_table.cc
+          group/lock_run.cc group/schedule_outcome.cc group/schedule_run.cc
+          group/shard_processes.cc group/shard_results.cc group/shard_table.cc
           group/shards_run.cc group/skip_pipe.cc group/unlocker.cc
           lease/exec_run.cc lease/job_record.cc lease/outcome_text.cc lease/sidecar_talk.cc
           lease/waiter.cc
-  DEPS tenure::config tenure::http tenure::status tenure::work)
+  DEPS tenure::config tenure::cron tenure::http tenure::status tenure::work)

@@ -82,7 +82,8 @@ std::vector<std::string> AdviceFor(const Workload& workload, const Node& object,
         " never finishes; set tenure.dev/standby to ready, or to unready if a "
         "Service relies on the probe");
   }
-  if (!unready && !shards && !permissions.label_pod && guarded_has("ports")) {
+  if (!unready && !shards && !request.OnlySchedules() &&
+      !permissions.label_pod && guarded_has("ports")) {
     advice.emplace_back(
         "spec.containers: standbys are ready, so a Service would send them "
         "traffic; if there is one, add --label-pod to tenure.dev/flags and "

@@ -1,7 +1,7 @@
 tenure_library(workload
   SOURCES annotations.cc completions.cc kinds.cc needs.cc pod_fields.cc pod_parts.cc process.cc
           request.cc short_timeouts.cc start_check.cc unguarded_work.cc
-  DEPS tenure::config tenure::yaml)
+  DEPS tenure::config tenure::cron tenure::yaml)
 
 file(READ pod_parts.yaml _pod_parts)
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS pod_parts.yaml)

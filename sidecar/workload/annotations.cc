@@ -39,6 +39,23 @@ constexpr auto kAnnotations = std::to_array<AnnotationSpec>({
      "The sidecar's resources, such as requests.cpu=50m,limits.cpu=1."},
     {"user", Scope::kPod, "UID",
      "The sidecar's user. auto: the cluster assigns one."},
+    // Each of cron::kJobOptions becomes that flag of `tenure exec`.
+    {"schedule", Scope::kContainer, "CRON",
+     "Run the command in one pod each time this fires. It needs a group, and "
+     "--lock=KEY in the exec flags."},
+    {"time-zone", Scope::kContainer, "ZONE", "The time zone of the schedule."},
+    {"start-deadline", Scope::kContainer, "DURATION",
+     "How late a firing may begin."},
+    {"retries", Scope::kContainer, "N",
+     "How often a failed firing is tried again."},
+    {"resumes", Scope::kContainer, "N",
+     "How often an interrupted firing is started again."},
+    {"retry-pause", Scope::kContainer, "DURATION",
+     "The pause before the first retry or resume."},
+    {"max-runtime", Scope::kContainer, "DURATION",
+     "How long an attempt may run."},
+    {"overdue-after", Scope::kContainer, "DURATION",
+     "How long after a firing the job is overdue without a success."},
 });
 
 }  // namespace

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
+#include <iterator>
 #include <span>
 #include <string_view>
 #include <utility>
@@ -15,6 +16,7 @@
 #include "sidecar/config/setting_table.h"
 #include "sidecar/config/settings.h"
 #include "sidecar/config/verb_flags.h"
+#include "sidecar/cron/job_spec.h"
 #include "sidecar/workload/annotations.h"
 #include "sidecar/workload/pod_fields.h"
 #include "sidecar/workload/pod_parts.h"
@@ -62,6 +64,12 @@ std::unexpected<Error> UnknownAnnotation(const std::string& key) {
                                        : "did you mean " + meant + "?"));
 }
 
+bool IsJobOption(std::string_view name) {
+  return std::ranges::any_of(
+      cron::kJobOptions,
+      [&](const cron::JobOption& option) { return name == option.flag; });
+}
+
 Result<Values> ReadValues(const Node& pod) {
   Values values;
   if (!Has(pod, "metadata.annotations")) return values;
@@ -89,6 +97,9 @@ Result<Values> ReadValues(const Node& pod) {
     if (value.text.size() > kMaxAnnotationBytes) {
       return AnnotationError(name, "expected at most 4096 bytes, found more");
     }
+    if (value.text.empty() && IsJobOption(spec->name)) {
+      return AnnotationError(name, "it is empty; give a value, or remove it");
+    }
     const std::vector<std::string> choices = Split(spec->choices, '|');
     if (!choices.empty() && std::ranges::count(choices, value.text) == 0) {
       return AnnotationError(name, "expected " + config::OrList(spec->choices) +
@@ -110,6 +121,19 @@ Result<std::vector<std::string>> ReadWords(const PodRequest& request,
         "$(NAME) and set NAME in the container's env");
   }
   return Words(text);
+}
+
+// Each is one word, because an expression has spaces.
+std::vector<std::string> JobFlags(const PodRequest& request,
+                                  const std::string& container) {
+  std::vector<std::string> words;
+  for (const cron::JobOption& option : cron::kJobOptions) {
+    const std::string name = NameFor(request, option.flag, container);
+    if (!request.annotations.contains(name)) continue;
+    words.push_back(std::string("--") + option.flag + "=" +
+                    ValueOf(request, name));
+  }
+  return words;
 }
 
 Result<config::ParsedFlags> ParseAnnotatedFlags(
@@ -252,6 +276,11 @@ Result<void> ReadControllers(const Node& pod, PodRequest* request) {
         lease.contains(',') && !flags->given.contains("lease") &&
         !flags->given.contains("lock") && !flags->given.contains("shards");
     if (several) words->insert(words->begin(), {"--lease", lease});
+    std::ranges::move(JobFlags(*request, container),
+                      std::back_inserter(*words));
+    const bool scheduled = std::ranges::any_of(
+        *words,
+        [](const std::string& word) { return word.starts_with("--schedule"); });
     auto command = ReadWords(*request, NameFor(*request, "command", container));
     if (!command) return std::unexpected(command.error());
     const bool direct = config::FlagIsOn(*flags, "direct");
@@ -261,8 +290,12 @@ Result<void> ReadControllers(const Node& pod, PodRequest* request) {
         .direct = direct,
         .needs_token = direct && !flags->given.contains("kubeconfig"),
         .shards = flags->given.contains("shards"),
+        .scheduled = scheduled,
         .names_leases = several};
   }
+  // Every replica of a scheduled job is idle between firings.
+  request->standby_ready |= request->OnlySchedules() && request->wrap_probes &&
+                            !request->annotations.contains("standby");
   return {};
 }
 
@@ -349,6 +382,20 @@ Result<void> ReadResourcesAndUser(const Node& pod, PodRequest* request) {
   return {};
 }
 
+// A message begins with the flag that it is about.
+std::string AnnotationOfProblem(const PodRequest& request,
+                                const StartProblem& problem) {
+  for (const cron::JobOption& option : cron::kJobOptions) {
+    std::string name =
+        NameFor(request, option.flag, problem.process->container);
+    if (request.annotations.contains(name) &&
+        problem.message.starts_with(std::string("--") + option.flag)) {
+      return name;
+    }
+  }
+  return request.FlagsAnnotation(*problem.process);
+}
+
 // Sets the request's processes, and refuses those that could never start.
 Result<void> ReadRequestedProcesses(const Node& pod, bool job,
                                     PodRequest* request) {
@@ -371,11 +418,17 @@ Result<void> ReadRequestedProcesses(const Node& pod, bool job,
   }
   const auto problem = FindStartProblem(request->processes, pod);
   if (!problem) return {};
-  return AnnotationError(request->FlagsAnnotation(*problem->process),
+  return AnnotationError(AnnotationOfProblem(*request, *problem),
                          problem->message);
 }
 
 }  // namespace
+
+bool PodRequest::OnlySchedules() const {
+  return !exec.empty() && std::ranges::all_of(exec, [](const auto& one) {
+    return one.second.scheduled;
+  });
+}
 
 std::string PodRequest::FlagsAnnotation(const Process& process) const {
   return process.exec ? NameFor(*this, "exec-flags", process.container)

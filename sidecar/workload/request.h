@@ -25,6 +25,7 @@ struct ExecRequest {
   bool direct = false;               // it holds a lease without the sidecar
   bool needs_token = false;          // it is direct, without --kubeconfig
   bool shards = false;               // it has --shards
+  bool scheduled = false;            // it has --schedule
   bool names_leases = false;  // `flags` begins with an added --lease and value
 };
 
@@ -45,6 +46,8 @@ struct PodRequest {
   // The sidecar first, then each `tenure exec`, as they will run.
   std::vector<Process> processes;
 
+  // Whether there is a `tenure exec`, and each has a schedule.
+  bool OnlySchedules() const;
   // The annotation with the flags of one of `processes`.
   std::string FlagsAnnotation(const Process& process) const;
 };

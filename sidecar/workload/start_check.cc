@@ -9,6 +9,7 @@
 #include "sidecar/base/text.h"
 #include "sidecar/config/direct_setup.h"
 #include "sidecar/config/exec_settings.h"
+#include "sidecar/config/flag_rules.h"
 #include "sidecar/config/host_facts.h"
 #include "sidecar/config/sidecar_setup.h"
 #include "sidecar/workload/needs.h"
@@ -84,6 +85,16 @@ std::string SubjectProblem(const config::Subject& subject,
   return "";
 }
 
+// Whether the pod, or a Job, waits for the end of this container.
+bool MustFinish(const Process& process, const yaml::Node& pod) {
+  if (const yaml::Node* init =
+          Named(Items(pod, "spec.initContainers"), process.container)) {
+    return !IsNativeSidecar(*init);
+  }
+  const std::string_view policy = pod.TextAt("spec.restartPolicy");
+  return policy == "Never" || policy == "OnFailure";
+}
+
 // `sidecar` is null unless the pod has exactly one.
 std::string ExecProblem(const Process& exec, const Process* sidecar,
                         const yaml::Node& pod) {
@@ -93,6 +104,9 @@ std::string ExecProblem(const Process& exec, const Process* sidecar,
       exec.flags, environment, {}, config::ValueSource::kManifest);
   if (!settings) return settings.error().message;
   if (settings->disabled) return "";
+  if (settings->job && MustFinish(exec, pod)) {
+    return std::string("--schedule: ") + config::kScheduleNeverEnds;
+  }
   if (settings->direct) return SetupProblem(exec, pod);
   if (sidecar == nullptr || sidecar->has_unread_words ||
       sidecar->has_env_from) {

@@ -49,6 +49,11 @@ def executing(flags, notes=None, **fields):
     return template_of({**APP, "exec-flags": flags, **(notes or {})}, container(**fields))
 
 
+def scheduled(notes, *containers, **spec):
+    given = {**APP, "exec-flags": "--lock=billing", "schedule": "0 2 * * *", **notes}
+    return member(given, *containers, **spec)
+
+
 def on_nodes(*systems):
     """A pod with one term of a required node affinity for each list of operating systems."""
     terms = [
@@ -171,6 +176,44 @@ CASES = {
         {"exec": "migrate", "exec-flags": "--direct --lease=schema"},
         initContainers=inits("migrate"),
     ),
+    "a schedule": scheduled({}, container(livenessProbe=TCP, readinessProbe=TCP, ports=PORTS)),
+    "a schedule with every option": scheduled(
+        {
+            "schedule": " */5  1-3 * JAN,DEC MON\n",
+            "time-zone": "America/Argentina/Buenos_Aires",
+            "start-deadline": "none",
+            "retries": "0",
+            "resumes": "100",
+            "retry-pause": "1m30s",
+            "max-runtime": "2h",
+            "overdue-after": "3h",
+        }
+    ),
+    "a schedule from a variable": scheduled({"schedule": "$(CRON)", "time-zone": "$(ZONE)"}),
+    "a schedule among the flags": member(
+        {**APP, "exec-flags": "--lock a --schedule @daily", "retries": "2"},
+        container(readinessProbe=TCP),
+    ),
+    "a schedule for each container": member(
+        {
+            "exec": "app,b",
+            "exec-flags.app": "--lock=a",
+            "exec-flags.b": "--lock=b",
+            "schedule.app": "@every 10s",
+            "schedule.b": "0 2 * * *",
+            "time-zone.b": "Europe/Berlin",
+        },
+        container(readinessProbe=TCP),
+        container("b"),
+    ),
+    "a schedule beside a command with standbys": template_of(
+        {**GROUP, "exec": "app,b", "exec-flags.b": "--lock=b", "schedule.b": "@daily"},
+        container(readinessProbe=TCP),
+        container("b"),
+    ),
+    "a schedule with kept probes": scheduled({"probes": "keep"}, container(readinessProbe=TCP)),
+    "a schedule that is unready": scheduled({"standby": "unready"}, container(readinessProbe=TCP)),
+    "a schedule in a native sidecar": scheduled({"exec": "proxy"}, initContainers=inits("proxy")),
     "short forms": template_of(
         {**TWO, "exec": "app,b", "exec-flags.app": "-l a -E3", "exec-flags.b": "-lb"},
         container(),
@@ -247,6 +290,21 @@ CAUSES = {
     ),
     "lease and lock": (executing("--lock=a -l x", GROUP), "inside the other"),
     "shards that skip": (executing("--shards=2 --skip-if-held", GROUP), "keep running"),
+    "schedule in a Job": (
+        job({**APP, **GROUP, "exec-flags": "--lock=a", "schedule": "@daily"}),
+        "never finish",
+    ),
+    "schedule in an init container": (
+        scheduled({"exec": "migrate"}, initContainers=inits("migrate")),
+        "never finish",
+    ),
+    "schedule under a lease": (template_of({**APP, "schedule": "@daily"}), "needs --lock"),
+    "schedule under two locks": (scheduled({"exec-flags": "--lock=a --lock=b"}), "one --lock"),
+    "schedule and once": (scheduled({"exec-flags": "--lock=a --once"}), "each firing is a run"),
+    "schedule with six fields": (scheduled({"schedule": "0 0 2 * * *"}), "five fields"),
+    "option without a schedule": (executing("", {"time-zone": "UTC"}), "only with --schedule"),
+    "too many retries": (scheduled({"retries": "101"}), "0 to 100"),
+    "bad start deadline": (scheduled({"start-deadline": "1 h"}), "or none"),
     "bad store before a good one": (executing("--fence=x --fence=mysql"), "postgres or mysql"),
     "short kill margin": (executing("--kill-margin=49ms"), "at least 50ms"),
     "too many shards": (executing("--shards=1025", GROUP), "1 to 1024"),
@@ -269,6 +327,8 @@ REFUSED = {
         {"exec": "app,b", "exec-flags.app": "--lock=a"}, container(), container("b")
     ),
     "group missing for a lock": template_of({**APP, "exec-flags": "--lock=a"}),
+    "schedule without exec": member({"schedule": "@daily"}),
+    "schedule for an unguarded container": scheduled({"time-zone.b": "UTC"}),
     "group among the flags": template_of({"flags": "--group=orders"}),
     "unknown container": template_of({"exec": "app,web"}),
     "no command": template_of(APP, container(command=None)),

@@ -1,6 +1,7 @@
 """Init containers, probes, users and resources, through the policy and through the library."""
 
 import json
+import re
 
 import pytest
 import yaml
@@ -52,7 +53,7 @@ def library(helm, tmp_path):
         given = {}
         for note, text in template["metadata"]["annotations"].items():
             key, _, name = note.removeprefix("tenure.dev/").partition(".")
-            key = key.replace("exec-flags", "execFlags")
+            key = re.sub("-(.)", lambda found: found[1].upper(), key)
             given[key] = {**given.get(key, {}), name: text} if name else text
         values = {"image": {"repository": "registry.example.com/tenure"}, "labelPod": True,
                   "imagePullSecrets": [{"name": "registry-login"}], **values}  # fmt: skip

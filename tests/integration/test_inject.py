@@ -69,6 +69,37 @@ def test_flags_that_exec_would_refuse_are_refused(manifest, flags, said):
     assert (said or "") in done.stderr
 
 
+SCHEDULED = "--image=t", "--group=g", "--exec=true", "--exec-flags=--lock=a", "--schedule=0 2 * * *"
+
+
+@pytest.mark.parametrize(
+    ("flag", "said"),
+    [
+        ("--annotation=schedule=0 25 * * *", "[tenure.dev/schedule]: --schedule: "),
+        ("--annotation=schedule.app=0 2 30 2 *", "[tenure.dev/schedule.app]: --schedule: "),
+        ("--time-zone=Europe/Berlim", "[tenure.dev/time-zone]: --time-zone: "),
+        ("--annotation=retries=", "[tenure.dev/retries]: it is empty"),
+    ],
+)
+def test_a_bad_schedule_is_refused_with_its_annotation(manifest, flag, said):
+    done = run("inject", manifest, *SCHEDULED, "--command=/bill", flag)
+    assert (done.returncode, done.stdout) == (BAD_INPUT, "")
+    assert said in done.stderr
+
+
+def test_a_schedule_is_one_word_and_its_idle_replicas_are_ready(tmp_path):
+    app = {"name": "app", "command": ["/bill"], "ports": [{"containerPort": 80}],
+           "readinessProbe": {"tcpSocket": {"port": 80}}}  # fmt: skip
+    spec = {"replicas": 3, "template": {"spec": {"containers": [app]}}}
+    whole = {"apiVersion": "apps/v1", "kind": "Deployment", "metadata": {"name": "d"}, "spec": spec}
+    (tmp_path / "d.json").write_text(json.dumps(whole))
+    done = run("inject", tmp_path / "d.json", *SCHEDULED, "--time-zone=Asia/Tokyo", "--rbac=none")
+    assert (done.returncode, done.stderr) == (0, "")
+    (app,) = json.loads(done.stdout)["spec"]["template"]["spec"]["containers"]
+    assert app["command"][3:-2] == ["--lock=a", "--schedule=0 2 * * *", "--time-zone=Asia/Tokyo"]
+    assert app["readinessProbe"]["exec"]["command"][:2] == ["/tenure/tenure", "probe"]
+
+
 @pytest.mark.parametrize("flags", [[], ["--annotation=standby=ready"]])
 def test_shards_behind_a_readiness_probe_get_a_warning(tmp_path, flags):
     app = {"name": "app", "command": ["/work"], "readinessProbe": {"tcpSocket": {"port": 80}}}

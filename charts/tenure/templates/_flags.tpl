@@ -64,8 +64,9 @@ string({{ . }}).findAll(r'{{ $patterns.flag }}').map(f,
       'facts': dyn(['run'{{ range $extra }}{{ if hasPrefix "--probe-port=" . }}, {{ toJson . }}{{ end }}{{ end }}] + (variables.leases.size() == 1 ? ['one-lease'] : []))}] +
     variables.guarded.map(c, {
       'where': dyn('tenure.dev/exec-flags of container "' + c.name + '"'),
-      'given': dyn({{ include "tenure.cel.longFlags" (printf "(%s + %s).join(' ')" (include "tenure.cel.leaseArguments" .) (include "tenure.cel.words" "exec-flags")) | nindent 8 }}),
-      'facts': dyn(['exec'])})
+      'given': dyn({{ include "tenure.cel.longFlags" (printf "(%s + %s + %s.map(w, w.findAll(r'\\S+').join('\\u00a0'))).join(' ')" (include "tenure.cel.leaseArguments" .) (include "tenure.cel.words" "exec-flags") (include "tenure.cel.jobFlags" .)) | nindent 8 }}),
+      'facts': dyn(['exec'] + ((variables.init.exists(own, own.name == c.name) ? c.?restartPolicy.orValue('') != 'Always' :
+        variables.pod.spec.?restartPolicy.orValue('') in ['Never', 'OnFailure']) ? ['must-finish'] : []))})
 - name: described
   expression: |-
     variables.commands.filter(command, command.given.size() > 0 && !command.given.exists(f, f.matches(r'{{ $patterns.opaque }}'))).map(command,

@@ -60,11 +60,17 @@ lifts that. A text "cel:EXPR" stands for the expression itself. */ -}}
   expression: variables.containers.filter(c, c.name in variables.exec)
 - name: unwrapped  # the others were wrapped by an earlier pass, by `tenure inject` or by hand
   expression: variables.guarded.filter(c, c.?command[?0].orValue('') != '/tenure/tenure')
-- name: readyStandby
-  expression: variables.notes[?'tenure.dev/standby'].orValue('') == 'ready'
+- name: onlySchedules
+  expression: |-
+    variables.guarded.size() > 0 && variables.guarded.all(c, ['', '.' + c.name].exists(own, ('tenure.dev/schedule' + own) in variables.notes) ||
+      {{ include "tenure.cel.words" "exec-flags" }}.exists(f, f.startsWith('--schedule')))
+- name: standby
+  expression: variables.notes[?'tenure.dev/standby'].orValue('')
 - name: wrapsProbes
   expression: |-
     variables.notes[?'tenure.dev/probes'].orValue({{ include "tenure.cel.probeMode" . }}) == 'wrap'
+- name: readyStandby  # every replica of a scheduled job is idle between firings
+  expression: variables.standby == 'ready' || (variables.standby == '' && variables.onlySchedules && variables.wrapsProbes)
 {{- end -}}
 
 {{- /* The default of tenure.dev/probes, by the same rules as in `tenure.pod`. */ -}}
@@ -78,12 +84,22 @@ lifts that. A text "cel:EXPR" stands for the expression itself. */ -}}
 {{- $_ := set $found "keeps" (regexMatch (print (regexQuoteMeta $image) "[^\\w.-]") (toJson $policy.spec)) -}}
 {{- end -}}
 {{- if and (not $mode) (include "tenure.wrapsForUnknownImage" $found) }}{{ $mode = "wrap" }}{{ end -}}
-{{- with $mode }}{{ squote . }}{{ else }}variables.readyStandby || 'tenure.dev/group' in variables.notes ? 'wrap' : 'keep'{{ end -}}
+{{- with $mode }}{{ squote . }}{{ else }}variables.standby == 'ready' || variables.onlySchedules || 'tenure.dev/group' in variables.notes ? 'wrap' : 'keep'{{ end -}}
 {{- end -}}
 
 {{- /* The words of the annotation tenure.dev/KEY for the container `c`. */ -}}
 {{- define "tenure.cel.words" -}}
 variables.notes[?('tenure.dev/{{ . }}.' + c.name)].orValue(variables.notes[?'tenure.dev/{{ . }}'].orValue('')).findAll(r'\S+')
+{{- end -}}
+
+{{- /* The names of the annotations that are options of a schedule, as JSON. */ -}}
+{{- define "tenure.jobAnnotations" -}}
+{{- $names := list }}{{ range include "tenure.data.jobOptions" . | fromJsonArray }}{{ $names = append $names .flag }}{{ end }}{{ toJson $names -}}
+{{- end -}}
+
+{{- /* The flags that they give to the container `c`. Each is one word, with its spaces. */ -}}
+{{- define "tenure.cel.jobFlags" -}}
+{{ include "tenure.jobAnnotations" . }}.filter(k, ('tenure.dev/' + k) in variables.notes || ('tenure.dev/' + k + '.' + c.name) in variables.notes).map(k, '--' + k + '=' + string(variables.notes[?('tenure.dev/' + k + '.' + c.name)].orValue(variables.notes[?('tenure.dev/' + k)].orValue(''))))
 {{- end -}}
 
 {{- /* Whether the annotations in this map ask for a sidecar. */ -}}

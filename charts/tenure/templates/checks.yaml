@@ -39,8 +39,9 @@ spec:
   {{- include "tenure.cel.annotations" . | nindent 2 }}
   - name: names
     expression: variables.containers.map(c, c.name)
-  - name: specific  # tenure.dev/command.NAME and tenure.dev/exec-flags.NAME
-    expression: variables.notes.filter(k, k.matches(r'^tenure\.dev/(command|exec-flags)\.'))
+  {{- $job := include "tenure.jobAnnotations" . | fromJsonArray }}
+  - name: specific  # for one container, such as tenure.dev/command.NAME
+    expression: variables.notes.filter(k, k.matches(r'^tenure\.dev/(command|exec-flags|{{ join "|" $job }})\.'))
   - name: unknown
     expression: |-
       (object.metadata.?annotations.orValue({}).map(k, k) + variables.notes.map(k, k)).filter(k,
@@ -113,7 +114,7 @@ spec:
   - expression: "'tenure.dev/lease' in variables.notes || variables.execFlags.all(f, f.matches('{{ include "tenure.groupFlags" . }}'))"
     message: "tenure: the pod has a group and no lease, so say in tenure.dev/exec-flags what the command holds: --lock=KEY or --shards=N"
   # Without it the command would run on every pod.
-  - expression: "variables.exec.size() > 0 || !(['exec', 'exec-flags', 'command', 'probes', 'standby'].map(k, 'tenure.dev/' + k) + variables.specific).exists(k, k in variables.notes)"
+  - expression: "variables.exec.size() > 0 || !(['exec', 'exec-flags', 'command', 'probes', 'standby', '{{ join "', '" $job }}'].map(k, 'tenure.dev/' + k) + variables.specific).exists(k, k in variables.notes)"
     messageExpression: "'tenure: tenure.dev/exec is missing or empty. Write there which container has to wait for the lease: ' + variables.names.join(' or ')"
   {{- range list "exec" "control" }}
   - expression: variables.{{ . }}.all(name, name in variables.names)
@@ -289,10 +290,10 @@ spec:
     expression: |-
       !(object.kind in ['Job', 'CronJob']) && (object.kind == 'DaemonSet' || dyn(object).spec.?replicas.orValue(1) > 1 ||
         (object.kind == 'Deployment' && dyn(object).spec.?strategy.type.orValue('') != 'Recreate'))
-  - name: hasStandbys
-    expression: "variables.overlaps && !variables.shards"
   - name: unready
     expression: "!variables.readyStandby && variables.guarded.exists(c, has(c.readinessProbe))"
+  - name: hasStandbys
+    expression: "variables.overlaps && !variables.shards && (variables.unready || !variables.onlySchedules)"
   - name: disabled
     expression: |-
       variables.guarded.filter(c, c.?env.orValue([]).exists(e, e.name == 'TENURE_DISABLED' &&

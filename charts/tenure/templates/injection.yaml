@@ -171,7 +171,9 @@ spec:
           JSONPatch{op: "add", path: t.path + "/command", value: ["/tenure/tenure", "exec"] +
             {{ include "tenure.cel.leaseArguments" . }} +
             (c.name in variables.probed ? ['--probe-state={{ $probing.mount.mountPath }}/' + c.name] : []) +
-            {{ include "tenure.cel.words" "exec-flags" }} + ["--"] + c.?command.orValue({{ include "tenure.cel.words" "command" }})})[0]) +
+            {{ include "tenure.cel.words" "exec-flags" }} +
+            {{ include "tenure.cel.jobFlags" . }} +
+            ["--"] + c.?command.orValue({{ include "tenure.cel.words" "command" }})})[0]) +
         {{- range $kind := list "liveness" "readiness" }}
         variables.targets.filter(t, {{ $probed }}{{ if eq $kind "readiness" }} && variables.readyStandby{{ end }} &&
             (has(t.container.{{ $kind }}Probe) || has(t.container.startupProbe))).map(t, [t.container].map(c,

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <cstddef>
 
 #include "sidecar/base/check.h"
 #include "sidecar/base/duration_text.h"
@@ -19,6 +20,7 @@ constexpr Duration kResponseLimit = seconds(5);
 constexpr Duration kLongestTry = seconds(5);
 constexpr Duration kShortestQuery = std::chrono::milliseconds(20);
 constexpr Duration kLongestQuery = seconds(1);
+constexpr std::size_t kLongestError = 1000;
 
 // Rounded up, so that a wait for the rest of a timeout uses it up.
 std::string WaitParameter(Duration wait) {
@@ -39,14 +41,14 @@ http::Question WithCode(const std::string& route, const std::string& grant,
 GrantLink::GrantLink(const std::string& control_socket)
     : client_({control_socket, 0, "--control-socket"}) {}
 
-void GrantLink::Acquire(const std::string& target, Duration wait,
+void GrantLink::Acquire(const std::string& target, std::optional<Duration> wait,
                         const Instant& now, const std::string& header) {
-  const Duration limit = wait == Duration::max()
-                             ? wait
-                             : std::max(wait, kLongestTry) + kResponseLimit;
+  const Duration limit = !wait || *wait == Duration::max()
+                             ? Duration::max()
+                             : std::max(*wait, kLongestTry) + kResponseLimit;
   // With it, the sidecar ends the grant as soon as our container is gone.
   const os::Descriptor init = os::OpenContainerInit();
-  Send({.target = target + WaitParameter(wait),
+  Send({.target = wait ? target + WaitParameter(*wait) : target,
         .method = "POST",
         .field = header},
        limit, now, init.get());
@@ -65,6 +67,17 @@ void GrantLink::Query(const std::string& route, const std::string& grant,
 void GrantLink::Unlock(const std::string& grant, int code, const Instant& now,
                        Duration wait) {
   Send(WithCode("/v1/unlock", grant, code), wait + kResponseLimit, now);
+}
+
+void GrantLink::EndAttempt(const std::string& grant, const AttemptEnd& end,
+                           const Instant& now) {
+  http::Question unlock = WithCode("/v1/unlock", grant, end.code);
+  if (!end.error.empty()) {
+    unlock.target +=
+        "&error=" + PercentEncoded(OneLine(end.error, kLongestError));
+  }
+  if (end.withdrawn) unlock.target += "&withdraw=1";
+  Send(unlock, kRecordWithin + kResponseLimit, now);
 }
 
 void GrantLink::ReportResult(const std::string& grant, int code,

@@ -5,24 +5,31 @@
 #ifndef TENURE_EXEC_GROUP_GRANT_LINK_H_
 #define TENURE_EXEC_GROUP_GRANT_LINK_H_
 
+#include <chrono>
 #include <optional>
 #include <string>
 
 #include "sidecar/base/deadline.h"
 #include "sidecar/base/instant.h"
 #include "sidecar/exec/group/grant_response.h"
+#include "sidecar/exec/group/schedule_outcome.h"
 #include "sidecar/http/client.h"
 
 namespace tenure::exec {
+
+// The sidecar responds to the unlock of a completed run within this time.
+inline constexpr Duration kRecordWithin = std::chrono::seconds(30);
+inline constexpr Duration kRecordAfterSignal = std::chrono::seconds(2);
 
 class GrantLink {
  public:
   explicit GrantLink(const std::string& control_socket);
 
   // `target` has a query, to which `wait` is added; Duration::max() is
-  // "forever". `header` is a whole line, or "". REQUIRES: not busy.
-  void Acquire(const std::string& target, Duration wait, const Instant& now,
-               const std::string& header = "");
+  // "forever", and a route without that parameter takes none. `header` is a
+  // whole line, or "". REQUIRES: not busy.
+  void Acquire(const std::string& target, std::optional<Duration> wait,
+               const Instant& now, const std::string& header = "");
   // Asks about a grant at `route`, which keeps it alive. The sidecar may delay
   // its response for a part of `certain`, the time that the caller has left.
   void Query(const std::string& route, const std::string& grant,
@@ -31,6 +38,9 @@ class GrantLink {
   // a run. The sidecar may take `wait` for that.
   void Unlock(const std::string& grant, int code, const Instant& now,
               Duration wait = Duration{0});
+  // The unlock of a scheduled job's attempt.
+  void EndAttempt(const std::string& grant, const AttemptEnd& end,
+                  const Instant& now);
   // The work of a shard has ended by itself.
   void ReportResult(const std::string& grant, int code, const Instant& now);
 

@@ -71,6 +71,12 @@ bool ReadSuccess(const Json& document, Duration elapsed,
   response->group = http::TextMember(document, "group");
   response->to_renew_by = waited + std::min(*renew_by, *valid_until);
   response->to_valid_until = waited + *valid_until;
+  response->scheduled_time = http::TextMember(document, "scheduledTime");
+  response->last_success = http::TextMember(document, "lastSuccess");
+  const Json& attempt = http::Member(document, "attempt");
+  if (attempt.is_number_unsigned()) {
+    response->attempt = attempt.get<std::uint64_t>();
+  }
   return ReadShards(http::Member(document, "shards"), &response->shards);
 }
 

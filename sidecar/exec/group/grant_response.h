@@ -37,6 +37,10 @@ struct GrantResponse {
   Duration to_renew_by{0};
   Duration to_valid_until{0};
   std::vector<Grant> shards;
+  // For an attempt of a scheduled job. The times are in RFC 3339.
+  std::string scheduled_time;
+  std::string last_success;  // "": none
+  std::uint64_t attempt = 0;
 
   bool recorded = false;  // the run that an unlock has ended
 

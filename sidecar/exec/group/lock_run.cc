@@ -1,7 +1,6 @@
 #include "sidecar/exec/group/lock_run.h"
 
 #include <algorithm>
-#include <chrono>
 #include <optional>
 #include <utility>
 
@@ -20,9 +19,6 @@
 namespace tenure::exec {
 namespace {
 
-// The sidecar responds to the unlock of a completed run within this time.
-constexpr Duration kRecordWithin = std::chrono::seconds(30);
-constexpr Duration kRecordAfterSignal = std::chrono::seconds(2);
 // The code of an unlock whose work never began, or may be half done.
 constexpr int kNotDone = 1;
 
@@ -137,16 +133,7 @@ class LockClaim : public Claim {
     grant_ = grant.id;
     if (stopped_) return GiveBack(kNotDone);
     Command command = PreparedCommand(options_, waiter_.TimeLeft(now));
-    const std::string name = LockVariable(lock_.enclosing.size());
-    command.environment.insert(
-        command.environment.end(),
-        {{"TENURE_LOCK", lock_.key},
-         {name, lock_.key},
-         {name + "_GENERATION", std::to_string(grant.generation)},
-         {name + "_GROUP", response.group},
-         {name + "_HOLDER", grant.holder}});
-    if (!run_id_.empty())
-      command.environment.emplace_back(name + "_RUN", run_id_);
+    AddLockVariables(lock_, response, run_id_, &command);
     skips_.PassTo(&command);
     command_.emplace(
         options_, &supervisor_, "lock", grant, std::move(command),
@@ -227,6 +214,19 @@ class LockClaim : public Claim {
 };
 
 }  // namespace
+
+void AddLockVariables(const LockOptions& lock, const GrantResponse& granted,
+                      const std::string& run_id, Command* command) {
+  const std::string name = LockVariable(lock.enclosing.size());
+  command->environment.insert(
+      command->environment.end(),
+      {{"TENURE_LOCK", lock.key},
+       {name, lock.key},
+       {name + "_GENERATION", std::to_string(granted.grant.generation)},
+       {name + "_GROUP", granted.group},
+       {name + "_HOLDER", granted.grant.holder}});
+  if (!run_id.empty()) command->environment.emplace_back(name + "_RUN", run_id);
+}
 
 int RunUnderLock(const ExecOptions& options, const LockOptions& lock) {
   Supervisor supervisor(options);

@@ -10,6 +10,8 @@
 #include <string>
 #include <vector>
 
+#include "sidecar/exec/group/grant_response.h"
+#include "sidecar/exec/process/command.h"
 #include "sidecar/exec/process/options.h"
 
 namespace tenure::exec {
@@ -20,6 +22,10 @@ struct LockOptions {
   bool nests = false;      // the command is the exec for the next key
   std::string outer_pipe;  // the value of kSkipPipeVariable
 };
+
+// `run_id` is that of the run which the unlock records; "": none.
+void AddLockVariables(const LockOptions& lock, const GrantResponse& granted,
+                      const std::string& run_id, Command* command);
 
 // Returns as RunExec does.
 int RunUnderLock(const ExecOptions& options, const LockOptions& lock);

@@ -35,12 +35,6 @@ struct OutcomeMessage {
   ShardOutcome outcome = ShardOutcome::kRan;
 };
 
-// Whether a later start may succeed although this one failed with `error`.
-bool IsTemporary(int error) {
-  return error == EAGAIN || error == ENOMEM || error == EMFILE ||
-         error == ENFILE || error == ETXTBSY || error == ETIME;
-}
-
 // One run of the command. The parent unlocks the grant.
 class ShardClaim : public Claim {
  public:
@@ -93,7 +87,7 @@ class ShardClaim : public Claim {
     const int error = supervisor_.start_error();
     if (!supervisor_.guard().loss().empty()) {
       outcome_ = ShardOutcome::kInterrupted;
-    } else if (error != 0 && !IsTemporary(error)) {
+    } else if (error != 0 && !IsTemporaryStartError(error)) {
       outcome_ = ShardOutcome::kCannotStart;
     }
   }

@@ -63,4 +63,9 @@ int CannotRunCode(int error) {
   return error == ENOENT || error == ENOTDIR ? kExitNotFound : kExitCannotRun;
 }
 
+bool IsTemporaryStartError(int error) {
+  return error == EAGAIN || error == ENOMEM || error == EMFILE ||
+         error == ENFILE || error == ETXTBSY || error == ETIME;
+}
+
 }  // namespace tenure::exec

@@ -48,6 +48,8 @@ bool RunsAsAnother(const std::string& name);
 // Says that `name` could not be run; and the exit code for it.
 std::string CannotRun(const std::string& name, int error);
 int CannotRunCode(int error);
+// Whether a later start may succeed although this one failed with `error`.
+bool IsTemporaryStartError(int error);
 
 }  // namespace tenure::exec
 

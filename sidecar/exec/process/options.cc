@@ -44,7 +44,7 @@ ExecOptions OptionsFor(const config::ExecSettings& settings,
   if (leases != nullptr && !leases->names.empty() && !settings.direct) {
     options.lease = leases->names.front();
   }
-  options.run_id = settings.run.id;
+  if (!settings.job) options.run_id = settings.run.id;
   options.guarding = GuardingFor(settings);
   options.stop_signals = {settings.stop_signals, settings.reload_signals,
                           TerminalGroup() != 0};
@@ -62,7 +62,7 @@ ExecOptions OptionsFor(const config::ExecSettings& settings,
   }
   options.hold_at_least = settings.hold_at_least;
   options.in_recorded_run =
-      settings.once || InRunUnderLock(environment) ||
+      settings.once || settings.job || InRunUnderLock(environment) ||
       std::ranges::any_of(waiting.enclosing, [](const Enclosing& outer) {
         return !outer.once.empty();
       });

@@ -101,6 +101,17 @@ Result<void> Supervisor::Start(Command command,
   return started;
 }
 
+void Supervisor::ForgetCommand() {
+  CHECK(!running_ && run_);
+  run_->ReapWatchdog();
+  run_.reset();
+  guard_.reset();
+  said_stuck_ = false;
+  told_to_stop_ = 0;
+  passed_on_.clear();
+  if (options_.probe_state) options_.probe_state->MarkWaiting();
+}
+
 void Supervisor::OnReport(const status::LeaseStatus& report,
                           const Instant& now) {
   guard_->OnReport(report, now);

@@ -1,5 +1,5 @@
-// Supervisor: the event loop of `tenure exec`. It runs at most one command for
-// a Claim, forwards signals to it, and kills it by the guard's deadline.
+// Supervisor: the event loop of `tenure exec`. It runs one command at a time
+// for a Claim, forwards signals to it, and kills it by the guard's deadline.
 //
 // Thread safety: the main thread of a process that has no other: it forks.
 // Invariants: the claim hears that the command is gone only when nothing is
@@ -49,10 +49,12 @@ class Supervisor {
   void Exit(int code);
 
   // Starts the command, which may run for as long as `grant` says. `say_done`:
-  // see Watchdog::Start. REQUIRES: it is the first call.
+  // see Watchdog::Start. REQUIRES: it is the first call since ForgetCommand.
   Result<void> Start(Command command, const status::LeaseStatus& grant,
                      std::function<void()> say_done);
   bool running() const { return running_; }
+  // Returns to the state before Start. REQUIRES: the command is gone.
+  void ForgetCommand();
 
   // REQUIRES for the following: Start has succeeded.
   // Passes the report to the guard, and its deadline to the watchdog.

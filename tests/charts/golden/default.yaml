@@ -73,7 +73,9 @@ spec:
           JSONPatch{op: "add", path: t.path + "/command", value: ["/tenure/tenure", "exec"] +
             (variables.lease.contains(',') && !variables.notes[?('tenure.dev/exec-flags.' + c.name)].orValue(variables.notes[?'tenure.dev/exec-flags'].orValue('')).findAll(r'\S+').join(' ').matches(r'(^|\s)(--lease([=\s]|$)|-l)|(^| )--(lock|shards)[= ]') ? ['--lease', string(variables.lease)] : []) +
             (c.name in variables.probed ? ['--probe-state=/run/tenure-probe/' + c.name] : []) +
-            variables.notes[?('tenure.dev/exec-flags.' + c.name)].orValue(variables.notes[?'tenure.dev/exec-flags'].orValue('')).findAll(r'\S+') + ["--"] + c.?command.orValue(variables.notes[?('tenure.dev/command.' + c.name)].orValue(variables.notes[?'tenure.dev/command'].orValue('')).findAll(r'\S+'))})[0]) +
+            variables.notes[?('tenure.dev/exec-flags.' + c.name)].orValue(variables.notes[?'tenure.dev/exec-flags'].orValue('')).findAll(r'\S+') +
+            ["schedule","time-zone","start-deadline","retries","resumes","retry-pause","max-runtime","overdue-after"].filter(k, ('tenure.dev/' + k) in variables.notes || ('tenure.dev/' + k + '.' + c.name) in variables.notes).map(k, '--' + k + '=' + string(variables.notes[?('tenure.dev/' + k + '.' + c.name)].orValue(variables.notes[?('tenure.dev/' + k)].orValue('')))) +
+            ["--"] + c.?command.orValue(variables.notes[?('tenure.dev/command.' + c.name)].orValue(variables.notes[?'tenure.dev/command'].orValue('')).findAll(r'\S+'))})[0]) +
         variables.targets.filter(t, t.container.name in variables.probed &&
             (has(t.container.livenessProbe) || has(t.container.startupProbe))).map(t, [t.container].map(c,
           JSONPatch{op: "add", path: t.path + "/livenessProbe", value: {
@@ -209,14 +211,21 @@ spec:
     name: guarded
   - expression: variables.guarded.filter(c, c.?command[?0].orValue('') != '/tenure/tenure')
     name: unwrapped
-  - expression: variables.notes[?'tenure.dev/standby'].orValue('') == 'ready'
-    name: readyStandby
+  - expression: |-
+      variables.guarded.size() > 0 && variables.guarded.all(c, ['', '.' + c.name].exists(own, ('tenure.dev/schedule' + own) in variables.notes) ||
+        variables.notes[?('tenure.dev/exec-flags.' + c.name)].orValue(variables.notes[?'tenure.dev/exec-flags'].orValue('')).findAll(r'\S+').exists(f, f.startsWith('--schedule')))
+    name: onlySchedules
+  - expression: variables.notes[?'tenure.dev/standby'].orValue('')
+    name: standby
   - expression: variables.notes[?'tenure.dev/probes'].orValue('wrap') == 'wrap'
     name: wrapsProbes
+  - expression: variables.standby == 'ready' || (variables.standby == '' && variables.onlySchedules &&
+      variables.wrapsProbes)
+    name: readyStandby
   - expression: variables.exec + variables.control
     name: controllers
   - expression: |-
-      string(variables.pod.?metadata.annotations[?'tenure.dev/flags'].orValue('')).findAll(r'(--(lease|slots|namespace|group|lock-rate|rebalance-delay|generation-offset|preset|ride-out|stop-budget|lease-duration|renew-deadline|renew-interval|min-renew-interval|drift-allowance|absent-lease|min-generation|max-foreign-duration|step-aside-after|pod-name|pod-uid|kubeconfig|context|embedded-port|embedded-versions|instance|status-socket|control-socket|control-socket-mode|control-socket-group|status-port|probe-port|readiness-policy|host-network|drain-timeout|hand-over-timeout|reader-grace|log-format|log-level|color|config|timeout|timeout-code|on-uncertain|kill-margin|run-id|hold-at-least|probe-state|socket|lock|shards|fence|output|on-acquire|signal-scope|stop-signal|reload-signal|leftover-timeout)|-[Elnot])\s+-?[^-\s]\S*|\S+').map(f,
+      string(variables.pod.?metadata.annotations[?'tenure.dev/flags'].orValue('')).findAll(r'(--(lease|slots|namespace|group|lock-rate|rebalance-delay|generation-offset|preset|ride-out|stop-budget|lease-duration|renew-deadline|renew-interval|min-renew-interval|drift-allowance|absent-lease|min-generation|max-foreign-duration|step-aside-after|pod-name|pod-uid|kubeconfig|context|embedded-port|embedded-versions|instance|status-socket|control-socket|control-socket-mode|control-socket-group|status-port|probe-port|readiness-policy|host-network|drain-timeout|hand-over-timeout|reader-grace|log-format|log-level|color|config|timeout|timeout-code|on-uncertain|kill-margin|run-id|hold-at-least|probe-state|socket|lock|shards|fence|output|on-acquire|signal-scope|stop-signal|reload-signal|leftover-timeout|schedule|time-zone|start-deadline|retries|resumes|retry-pause|max-runtime|overdue-after)|-[Elnot])\s+-?[^-\s]\S*|\S+').map(f,
         f.matches(r'^-[Elnot]') ? '--' + {"E":"timeout-code","l":"lease","n":"namespace","o":"output","t":"timeout"}[f.substring(1, 2)] + '=' + f.substring(2).trim() :
         f.matches(r'^--(no-)?(busy-until-proof|foreign-contenders|take-turns|watch|embedded|status-tcp|probe|allow-host-network-tcp|events|tenure-resource|label-pod|client-go-metric-alias|direct|skip-if-held|once|rerun|test-fence)(=(|true|True|TRUE|false|False|FALSE))?$') ?
           f.split('=')[0].replace('--no-', '--') + '=' + string(f.startsWith('--no-') == f.matches('=[fF]')) : f.findAll(r'\S+').join('='))
@@ -644,10 +653,17 @@ spec:
     name: guarded
   - expression: variables.guarded.filter(c, c.?command[?0].orValue('') != '/tenure/tenure')
     name: unwrapped
-  - expression: variables.notes[?'tenure.dev/standby'].orValue('') == 'ready'
-    name: readyStandby
+  - expression: |-
+      variables.guarded.size() > 0 && variables.guarded.all(c, ['', '.' + c.name].exists(own, ('tenure.dev/schedule' + own) in variables.notes) ||
+        variables.notes[?('tenure.dev/exec-flags.' + c.name)].orValue(variables.notes[?'tenure.dev/exec-flags'].orValue('')).findAll(r'\S+').exists(f, f.startsWith('--schedule')))
+    name: onlySchedules
+  - expression: variables.notes[?'tenure.dev/standby'].orValue('')
+    name: standby
   - expression: variables.notes[?'tenure.dev/probes'].orValue('wrap') == 'wrap'
     name: wrapsProbes
+  - expression: variables.standby == 'ready' || (variables.standby == '' && variables.onlySchedules &&
+      variables.wrapsProbes)
+    name: readyStandby
   - expression: variables.guarded.all(c, variables.notes[?('tenure.dev/exec-flags.' + c.name)].orValue(variables.notes[?'tenure.dev/exec-flags'].orValue('')).findAll(r'\S+').exists(f,
       f.startsWith('--shards')))
     name: shards
@@ -655,10 +671,10 @@ spec:
       !(object.kind in ['Job', 'CronJob']) && (object.kind == 'DaemonSet' || dyn(object).spec.?replicas.orValue(1) > 1 ||
         (object.kind == 'Deployment' && dyn(object).spec.?strategy.type.orValue('') != 'Recreate'))
     name: overlaps
-  - expression: variables.overlaps && !variables.shards
-    name: hasStandbys
   - expression: '!variables.readyStandby && variables.guarded.exists(c, has(c.readinessProbe))'
     name: unready
+  - expression: variables.overlaps && !variables.shards && (variables.unready || !variables.onlySchedules)
+    name: hasStandbys
   - expression: |-
       variables.guarded.filter(c, c.?env.orValue([]).exists(e, e.name == 'TENURE_DISABLED' &&
         (has(e.valueFrom) || !(e.?value.orValue('') in ['', '0', 'false', 'False', 'FALSE']))))
@@ -666,7 +682,7 @@ spec:
   - expression: variables.guarded.filter(c, c.?lifecycle.postStart.hasValue())
     name: hooked
   - expression: |-
-      string(variables.pod.?metadata.annotations[?'tenure.dev/flags'].orValue('')).findAll(r'(--(lease|slots|namespace|group|lock-rate|rebalance-delay|generation-offset|preset|ride-out|stop-budget|lease-duration|renew-deadline|renew-interval|min-renew-interval|drift-allowance|absent-lease|min-generation|max-foreign-duration|step-aside-after|pod-name|pod-uid|kubeconfig|context|embedded-port|embedded-versions|instance|status-socket|control-socket|control-socket-mode|control-socket-group|status-port|probe-port|readiness-policy|host-network|drain-timeout|hand-over-timeout|reader-grace|log-format|log-level|color|config|timeout|timeout-code|on-uncertain|kill-margin|run-id|hold-at-least|probe-state|socket|lock|shards|fence|output|on-acquire|signal-scope|stop-signal|reload-signal|leftover-timeout)|-[Elnot])\s+-?[^-\s]\S*|\S+').map(f,
+      string(variables.pod.?metadata.annotations[?'tenure.dev/flags'].orValue('')).findAll(r'(--(lease|slots|namespace|group|lock-rate|rebalance-delay|generation-offset|preset|ride-out|stop-budget|lease-duration|renew-deadline|renew-interval|min-renew-interval|drift-allowance|absent-lease|min-generation|max-foreign-duration|step-aside-after|pod-name|pod-uid|kubeconfig|context|embedded-port|embedded-versions|instance|status-socket|control-socket|control-socket-mode|control-socket-group|status-port|probe-port|readiness-policy|host-network|drain-timeout|hand-over-timeout|reader-grace|log-format|log-level|color|config|timeout|timeout-code|on-uncertain|kill-margin|run-id|hold-at-least|probe-state|socket|lock|shards|fence|output|on-acquire|signal-scope|stop-signal|reload-signal|leftover-timeout|schedule|time-zone|start-deadline|retries|resumes|retry-pause|max-runtime|overdue-after)|-[Elnot])\s+-?[^-\s]\S*|\S+').map(f,
         f.matches(r'^-[Elnot]') ? '--' + {"E":"timeout-code","l":"lease","n":"namespace","o":"output","t":"timeout"}[f.substring(1, 2)] + '=' + f.substring(2).trim() :
         f.matches(r'^--(no-)?(busy-until-proof|foreign-contenders|take-turns|watch|embedded|status-tcp|probe|allow-host-network-tcp|events|tenure-resource|label-pod|client-go-metric-alias|direct|skip-if-held|once|rerun|test-fence)(=(|true|True|TRUE|false|False|FALSE))?$') ?
           f.split('=')[0].replace('--no-', '--') + '=' + string(f.startsWith('--no-') == f.matches('=[fF]')) : f.findAll(r'\S+').join('='))
@@ -681,7 +697,7 @@ spec:
     name: clashing
   - expression: |-
       variables.guarded.filter(c, c.?envFrom.orValue([]).size() == 0).map(c, {'name': string(c.name), 'line': ' ' + (
-        string(((variables.lease.contains(',') && !variables.notes[?('tenure.dev/exec-flags.' + c.name)].orValue(variables.notes[?'tenure.dev/exec-flags'].orValue('')).findAll(r'\S+').join(' ').matches(r'(^|\s)(--lease([=\s]|$)|-l)|(^| )--(lock|shards)[= ]') ? ['--lease', string(variables.lease)] : []) + variables.notes[?('tenure.dev/exec-flags.' + c.name)].orValue(variables.notes[?'tenure.dev/exec-flags'].orValue('')).findAll(r'\S+')).join(' ')).findAll(r'(--(lease|slots|namespace|group|lock-rate|rebalance-delay|generation-offset|preset|ride-out|stop-budget|lease-duration|renew-deadline|renew-interval|min-renew-interval|drift-allowance|absent-lease|min-generation|max-foreign-duration|step-aside-after|pod-name|pod-uid|kubeconfig|context|embedded-port|embedded-versions|instance|status-socket|control-socket|control-socket-mode|control-socket-group|status-port|probe-port|readiness-policy|host-network|drain-timeout|hand-over-timeout|reader-grace|log-format|log-level|color|config|timeout|timeout-code|on-uncertain|kill-margin|run-id|hold-at-least|probe-state|socket|lock|shards|fence|output|on-acquire|signal-scope|stop-signal|reload-signal|leftover-timeout)|-[Elnot])\s+-?[^-\s]\S*|\S+').map(f,
+        string(((variables.lease.contains(',') && !variables.notes[?('tenure.dev/exec-flags.' + c.name)].orValue(variables.notes[?'tenure.dev/exec-flags'].orValue('')).findAll(r'\S+').join(' ').matches(r'(^|\s)(--lease([=\s]|$)|-l)|(^| )--(lock|shards)[= ]') ? ['--lease', string(variables.lease)] : []) + variables.notes[?('tenure.dev/exec-flags.' + c.name)].orValue(variables.notes[?'tenure.dev/exec-flags'].orValue('')).findAll(r'\S+')).join(' ')).findAll(r'(--(lease|slots|namespace|group|lock-rate|rebalance-delay|generation-offset|preset|ride-out|stop-budget|lease-duration|renew-deadline|renew-interval|min-renew-interval|drift-allowance|absent-lease|min-generation|max-foreign-duration|step-aside-after|pod-name|pod-uid|kubeconfig|context|embedded-port|embedded-versions|instance|status-socket|control-socket|control-socket-mode|control-socket-group|status-port|probe-port|readiness-policy|host-network|drain-timeout|hand-over-timeout|reader-grace|log-format|log-level|color|config|timeout|timeout-code|on-uncertain|kill-margin|run-id|hold-at-least|probe-state|socket|lock|shards|fence|output|on-acquire|signal-scope|stop-signal|reload-signal|leftover-timeout|schedule|time-zone|start-deadline|retries|resumes|retry-pause|max-runtime|overdue-after)|-[Elnot])\s+-?[^-\s]\S*|\S+').map(f,
           f.matches(r'^-[Elnot]') ? '--' + {"E":"timeout-code","l":"lease","n":"namespace","o":"output","t":"timeout"}[f.substring(1, 2)] + '=' + f.substring(2).trim() :
           f.matches(r'^--(no-)?(busy-until-proof|foreign-contenders|take-turns|watch|embedded|status-tcp|probe|allow-host-network-tcp|events|tenure-resource|label-pod|client-go-metric-alias|direct|skip-if-held|once|rerun|test-fence)(=(|true|True|TRUE|false|False|FALSE))?$') ?
             f.split('=')[0].replace('--no-', '--') + '=' + string(f.startsWith('--no-') == f.matches('=[fF]')) : f.findAll(r'\S+').join('=')) +
@@ -714,7 +730,7 @@ spec:
   - expression: |-
       [object.?metadata, object.?spec.template.metadata, object.?spec.jobTemplate.metadata, object.?spec.jobTemplate.spec.template.metadata].exists(m,
         m.?annotations.orValue({}).exists(k, k.startsWith('tenure.dev/')) ||
-        m.?labels.orValue({}).exists(k, k in ["tenure.dev/lease", "tenure.dev/group", "tenure.dev/exec", "tenure.dev/exec-flags", "tenure.dev/command", "tenure.dev/flags", "tenure.dev/control", "tenure.dev/probes", "tenure.dev/standby", "tenure.dev/resources", "tenure.dev/user"])) ||
+        m.?labels.orValue({}).exists(k, k in ["tenure.dev/lease", "tenure.dev/group", "tenure.dev/exec", "tenure.dev/exec-flags", "tenure.dev/command", "tenure.dev/flags", "tenure.dev/control", "tenure.dev/probes", "tenure.dev/standby", "tenure.dev/resources", "tenure.dev/user", "tenure.dev/schedule", "tenure.dev/time-zone", "tenure.dev/start-deadline", "tenure.dev/retries", "tenure.dev/resumes", "tenure.dev/retry-pause", "tenure.dev/max-runtime", "tenure.dev/overdue-after"])) ||
       [object.?spec, object.?spec.template.spec, object.?spec.jobTemplate.spec.template.spec].exists(s,
         s.?schedulingGates.orValue([]).exists(g, g.name == 'tenure.dev/inject'))
     name: asked
@@ -759,7 +775,9 @@ spec:
   - expression: variables.unknown.size() == 0
     messageExpression: '''tenure: there is no annotation '' + variables.unknown[0] + ''. There are: tenure.dev/lease,
       tenure.dev/group, tenure.dev/exec, tenure.dev/exec-flags, tenure.dev/command, tenure.dev/flags,
-      tenure.dev/control, tenure.dev/probes, tenure.dev/standby, tenure.dev/resources, tenure.dev/user'''
+      tenure.dev/control, tenure.dev/probes, tenure.dev/standby, tenure.dev/resources, tenure.dev/user,
+      tenure.dev/schedule, tenure.dev/time-zone, tenure.dev/start-deadline, tenure.dev/retries, tenure.dev/resumes,
+      tenure.dev/retry-pause, tenure.dev/max-runtime, tenure.dev/overdue-after'''
   - expression: variables.asks
     messageExpression: |-
       "tenure: put tenure.dev/lease: NAME into the annotations of the pod template (" +
@@ -791,7 +809,8 @@ spec:
       )--(lock|shards)[= ]''))'
     message: 'tenure: the pod has a group and no lease, so say in tenure.dev/exec-flags what the command
       holds: --lock=KEY or --shards=N'
-  - expression: variables.exec.size() > 0 || !(['exec', 'exec-flags', 'command', 'probes', 'standby'].map(k,
+  - expression: variables.exec.size() > 0 || !(['exec', 'exec-flags', 'command', 'probes', 'standby',
+      'schedule', 'time-zone', 'start-deadline', 'retries', 'resumes', 'retry-pause', 'max-runtime', 'overdue-after'].map(k,
       'tenure.dev/' + k) + variables.specific).exists(k, k in variables.notes)
     messageExpression: '''tenure: tenure.dev/exec is missing or empty. Write there which container has
       to wait for the lease: '' + variables.names.join('' or '')'
@@ -891,17 +910,24 @@ spec:
     name: guarded
   - expression: variables.guarded.filter(c, c.?command[?0].orValue('') != '/tenure/tenure')
     name: unwrapped
-  - expression: variables.notes[?'tenure.dev/standby'].orValue('') == 'ready'
-    name: readyStandby
+  - expression: |-
+      variables.guarded.size() > 0 && variables.guarded.all(c, ['', '.' + c.name].exists(own, ('tenure.dev/schedule' + own) in variables.notes) ||
+        variables.notes[?('tenure.dev/exec-flags.' + c.name)].orValue(variables.notes[?'tenure.dev/exec-flags'].orValue('')).findAll(r'\S+').exists(f, f.startsWith('--schedule')))
+    name: onlySchedules
+  - expression: variables.notes[?'tenure.dev/standby'].orValue('')
+    name: standby
   - expression: variables.notes[?'tenure.dev/probes'].orValue('wrap') == 'wrap'
     name: wrapsProbes
+  - expression: variables.standby == 'ready' || (variables.standby == '' && variables.onlySchedules &&
+      variables.wrapsProbes)
+    name: readyStandby
   - expression: variables.containers.map(c, c.name)
     name: names
-  - expression: variables.notes.filter(k, k.matches(r'^tenure\.dev/(command|exec-flags)\.'))
+  - expression: variables.notes.filter(k, k.matches(r'^tenure\.dev/(command|exec-flags|schedule|time-zone|start-deadline|retries|resumes|retry-pause|max-runtime|overdue-after)\.'))
     name: specific
   - expression: |-
       (object.metadata.?annotations.orValue({}).map(k, k) + variables.notes.map(k, k)).filter(k,
-        k.startsWith('tenure.dev/') && !(k in ["tenure.dev/lease", "tenure.dev/group", "tenure.dev/exec", "tenure.dev/exec-flags", "tenure.dev/command", "tenure.dev/flags", "tenure.dev/control", "tenure.dev/probes", "tenure.dev/standby", "tenure.dev/resources", "tenure.dev/user"]) && !(k in variables.specific))
+        k.startsWith('tenure.dev/') && !(k in ["tenure.dev/lease", "tenure.dev/group", "tenure.dev/exec", "tenure.dev/exec-flags", "tenure.dev/command", "tenure.dev/flags", "tenure.dev/control", "tenure.dev/probes", "tenure.dev/standby", "tenure.dev/resources", "tenure.dev/user", "tenure.dev/schedule", "tenure.dev/time-zone", "tenure.dev/start-deadline", "tenure.dev/retries", "tenure.dev/resumes", "tenure.dev/retry-pause", "tenure.dev/max-runtime", "tenure.dev/overdue-after"]) && !(k in variables.specific))
     name: unknown
   - expression: variables.specific.filter(k, !(k.split('.', 3)[2] in variables.exec))
     name: strays
@@ -927,7 +953,7 @@ spec:
       ')).filter(f, !f.matches('(^| )--direct(=true)?( |$)'))
     name: execFlags
   - expression: |-
-      string(variables.pod.?metadata.annotations[?'tenure.dev/flags'].orValue('')).findAll(r'(--(lease|slots|namespace|group|lock-rate|rebalance-delay|generation-offset|preset|ride-out|stop-budget|lease-duration|renew-deadline|renew-interval|min-renew-interval|drift-allowance|absent-lease|min-generation|max-foreign-duration|step-aside-after|pod-name|pod-uid|kubeconfig|context|embedded-port|embedded-versions|instance|status-socket|control-socket|control-socket-mode|control-socket-group|status-port|probe-port|readiness-policy|host-network|drain-timeout|hand-over-timeout|reader-grace|log-format|log-level|color|config|timeout|timeout-code|on-uncertain|kill-margin|run-id|hold-at-least|probe-state|socket|lock|shards|fence|output|on-acquire|signal-scope|stop-signal|reload-signal|leftover-timeout)|-[Elnot])\s+-?[^-\s]\S*|\S+').map(f,
+      string(variables.pod.?metadata.annotations[?'tenure.dev/flags'].orValue('')).findAll(r'(--(lease|slots|namespace|group|lock-rate|rebalance-delay|generation-offset|preset|ride-out|stop-budget|lease-duration|renew-deadline|renew-interval|min-renew-interval|drift-allowance|absent-lease|min-generation|max-foreign-duration|step-aside-after|pod-name|pod-uid|kubeconfig|context|embedded-port|embedded-versions|instance|status-socket|control-socket|control-socket-mode|control-socket-group|status-port|probe-port|readiness-policy|host-network|drain-timeout|hand-over-timeout|reader-grace|log-format|log-level|color|config|timeout|timeout-code|on-uncertain|kill-margin|run-id|hold-at-least|probe-state|socket|lock|shards|fence|output|on-acquire|signal-scope|stop-signal|reload-signal|leftover-timeout|schedule|time-zone|start-deadline|retries|resumes|retry-pause|max-runtime|overdue-after)|-[Elnot])\s+-?[^-\s]\S*|\S+').map(f,
         f.matches(r'^-[Elnot]') ? '--' + {"E":"timeout-code","l":"lease","n":"namespace","o":"output","t":"timeout"}[f.substring(1, 2)] + '=' + f.substring(2).trim() :
         f.matches(r'^--(no-)?(busy-until-proof|foreign-contenders|take-turns|watch|embedded|status-tcp|probe|allow-host-network-tcp|events|tenure-resource|label-pod|client-go-metric-alias|direct|skip-if-held|once|rerun|test-fence)(=(|true|True|TRUE|false|False|FALSE))?$') ?
           f.split('=')[0].replace('--no-', '--') + '=' + string(f.startsWith('--no-') == f.matches('=[fF]')) : f.findAll(r'\S+').join('='))
@@ -943,11 +969,12 @@ spec:
       variables.guarded.map(c, {
         'where': dyn('tenure.dev/exec-flags of container "' + c.name + '"'),
         'given': dyn(
-          string(((variables.lease.contains(',') && !variables.notes[?('tenure.dev/exec-flags.' + c.name)].orValue(variables.notes[?'tenure.dev/exec-flags'].orValue('')).findAll(r'\S+').join(' ').matches(r'(^|\s)(--lease([=\s]|$)|-l)|(^| )--(lock|shards)[= ]') ? ['--lease', string(variables.lease)] : []) + variables.notes[?('tenure.dev/exec-flags.' + c.name)].orValue(variables.notes[?'tenure.dev/exec-flags'].orValue('')).findAll(r'\S+')).join(' ')).findAll(r'(--(lease|slots|namespace|group|lock-rate|rebalance-delay|generation-offset|preset|ride-out|stop-budget|lease-duration|renew-deadline|renew-interval|min-renew-interval|drift-allowance|absent-lease|min-generation|max-foreign-duration|step-aside-after|pod-name|pod-uid|kubeconfig|context|embedded-port|embedded-versions|instance|status-socket|control-socket|control-socket-mode|control-socket-group|status-port|probe-port|readiness-policy|host-network|drain-timeout|hand-over-timeout|reader-grace|log-format|log-level|color|config|timeout|timeout-code|on-uncertain|kill-margin|run-id|hold-at-least|probe-state|socket|lock|shards|fence|output|on-acquire|signal-scope|stop-signal|reload-signal|leftover-timeout)|-[Elnot])\s+-?[^-\s]\S*|\S+').map(f,
+          string(((variables.lease.contains(',') && !variables.notes[?('tenure.dev/exec-flags.' + c.name)].orValue(variables.notes[?'tenure.dev/exec-flags'].orValue('')).findAll(r'\S+').join(' ').matches(r'(^|\s)(--lease([=\s]|$)|-l)|(^| )--(lock|shards)[= ]') ? ['--lease', string(variables.lease)] : []) + variables.notes[?('tenure.dev/exec-flags.' + c.name)].orValue(variables.notes[?'tenure.dev/exec-flags'].orValue('')).findAll(r'\S+') + ["schedule","time-zone","start-deadline","retries","resumes","retry-pause","max-runtime","overdue-after"].filter(k, ('tenure.dev/' + k) in variables.notes || ('tenure.dev/' + k + '.' + c.name) in variables.notes).map(k, '--' + k + '=' + string(variables.notes[?('tenure.dev/' + k + '.' + c.name)].orValue(variables.notes[?('tenure.dev/' + k)].orValue('')))).map(w, w.findAll(r'\S+').join('\u00a0'))).join(' ')).findAll(r'(--(lease|slots|namespace|group|lock-rate|rebalance-delay|generation-offset|preset|ride-out|stop-budget|lease-duration|renew-deadline|renew-interval|min-renew-interval|drift-allowance|absent-lease|min-generation|max-foreign-duration|step-aside-after|pod-name|pod-uid|kubeconfig|context|embedded-port|embedded-versions|instance|status-socket|control-socket|control-socket-mode|control-socket-group|status-port|probe-port|readiness-policy|host-network|drain-timeout|hand-over-timeout|reader-grace|log-format|log-level|color|config|timeout|timeout-code|on-uncertain|kill-margin|run-id|hold-at-least|probe-state|socket|lock|shards|fence|output|on-acquire|signal-scope|stop-signal|reload-signal|leftover-timeout|schedule|time-zone|start-deadline|retries|resumes|retry-pause|max-runtime|overdue-after)|-[Elnot])\s+-?[^-\s]\S*|\S+').map(f,
             f.matches(r'^-[Elnot]') ? '--' + {"E":"timeout-code","l":"lease","n":"namespace","o":"output","t":"timeout"}[f.substring(1, 2)] + '=' + f.substring(2).trim() :
             f.matches(r'^--(no-)?(busy-until-proof|foreign-contenders|take-turns|watch|embedded|status-tcp|probe|allow-host-network-tcp|events|tenure-resource|label-pod|client-go-metric-alias|direct|skip-if-held|once|rerun|test-fence)(=(|true|True|TRUE|false|False|FALSE))?$') ?
               f.split('=')[0].replace('--no-', '--') + '=' + string(f.startsWith('--no-') == f.matches('=[fF]')) : f.findAll(r'\S+').join('='))),
-        'facts': dyn(['exec'])})
+        'facts': dyn(['exec'] + ((variables.init.exists(own, own.name == c.name) ? c.?restartPolicy.orValue('') != 'Always' :
+          variables.pod.spec.?restartPolicy.orValue('') in ['Never', 'OnFailure']) ? ['must-finish'] : []))})
     name: commands
   - expression: |-
       variables.commands.filter(command, command.given.size() > 0 && !command.given.exists(f, f.matches(r'^(--$|[^=]*\$\()'))).map(command,
@@ -980,134 +1007,162 @@ spec:
       ,\"--timeout-code\",\"--on-uncertain\",\"--kill-margin\",\"--run-id\",\"--once\",\"--rerun\",\"\
       --hold-at-least\",\"--probe-state\",\"--control-socket\",\"--status-socket\",\"--socket\",\"--instance\"\
       ,\"--lock\",\"--shards\",\"--fence\",\"--test-fence\",\"--output\",\"--on-acquire\",\"--signal-scope\"\
-      ,\"--stop-signal\",\"--reload-signal\",\"--leftover-timeout\",\"--slots\",\"--namespace\",\"--group\"\
-      ,\"--lock-rate\",\"--rebalance-delay\",\"--generation-offset\",\"--busy-until-proof\",\"--preset\"\
-      ,\"--ride-out\",\"--stop-budget\",\"--lease-duration\",\"--renew-deadline\",\"--renew-interval\"\
-      ,\"--min-renew-interval\",\"--drift-allowance\",\"--foreign-contenders\",\"--absent-lease\",\"--min-generation\"\
-      ,\"--max-foreign-duration\",\"--step-aside-after\",\"--take-turns\",\"--pod-name\",\"--pod-uid\"\
-      ,\"--kubeconfig\",\"--context\",\"--watch\",\"--embedded\",\"--embedded-port\",\"--embedded-versions\"\
-      ,\"--control-socket-mode\",\"--control-socket-group\",\"--status-tcp\",\"--status-port\",\"--probe\"\
-      ,\"--probe-port\",\"--readiness-policy\",\"--host-network\",\"--allow-host-network-tcp\",\"--drain-timeout\"\
-      ,\"--hand-over-timeout\",\"--reader-grace\",\"--events\",\"--tenure-resource\",\"--label-pod\",\"\
-      --log-format\",\"--log-level\",\"--color\",\"--client-go-metric-alias\",\"--config\"]), \"message\"\
-      : dyn(\"unknown flag. `tenure help exec` lists the flags\"), \"others\": dyn(true)},\n  {\"flags\"\
-      : dyn([\"--lease\",\"--direct\",\"--timeout\",\"--skip-if-held\",\"--timeout-code\",\"--on-uncertain\"\
-      ,\"--kill-margin\",\"--run-id\",\"--once\",\"--rerun\",\"--hold-at-least\",\"--probe-state\",\"\
-      --control-socket\",\"--status-socket\",\"--socket\",\"--instance\",\"--lock\",\"--shards\",\"--fence\"\
-      ,\"--test-fence\",\"--output\",\"--on-acquire\",\"--signal-scope\",\"--stop-signal\",\"--reload-signal\"\
-      ,\"--leftover-timeout\"]), \"message\": dyn(\"only --direct takes a flag of the sidecar. Move it\
-      \ to the sidecar's flags\"), \"others\": dyn(true), \"unless\": dyn(\" --direct=[^f]\"), \"with\"\
-      : dyn([\"^exec \"])},\n  {\"flags\": dyn([\"--lease\",\"--namespace\",\"--group\",\"--pod-name\"\
-      ,\"--pod-uid\",\"--kubeconfig\",\"--context\",\"--embedded-versions\",\"--instance\",\"--status-socket\"\
-      ,\"--control-socket\",\"--control-socket-group\",\"--config\",\"--run-id\",\"--probe-state\",\"\
-      --socket\",\"--lock\",\"--on-acquire\"]), \"message\": dyn(\"expected a value\"), \"valid\": dyn(\"\
-      ^(.+)$\")},\n  {\"flags\": dyn([\"--slots\"]), \"message\": dyn(\"expected 0 to 64\"), \"valid\"\
-      : dyn(\"^(0*([0-9]|[1-5]\\\\d|6[0-4]))$\")},\n  {\"flags\": dyn([\"--lock-rate\",\"--generation-offset\"\
-      ,\"--min-generation\"]), \"message\": dyn(\"expected a whole number\"), \"valid\": dyn(\"^([0-9]+)$\"\
-      )},\n  {\"flags\": dyn([\"--rebalance-delay\",\"--ride-out\",\"--stop-budget\",\"--lease-duration\"\
-      ,\"--renew-deadline\",\"--renew-interval\",\"--min-renew-interval\",\"--max-foreign-duration\",\"\
-      --drain-timeout\",\"--hand-over-timeout\",\"--timeout\",\"--kill-margin\",\"--hold-at-least\",\"\
-      --leftover-timeout\"]), \"message\": dyn(\"expected a duration such as 15s or 1m30s\"), \"valid\"\
-      : dyn(\"^(0|([0-9]+(\\\\.[0-9]+)?(h|m|s|ms|us|\xB5s|ns))+)$\")},\n  {\"flags\": dyn([\"--busy-until-proof\"\
-      ,\"--foreign-contenders\",\"--take-turns\",\"--watch\",\"--embedded\",\"--status-tcp\",\"--probe\"\
-      ,\"--allow-host-network-tcp\",\"--events\",\"--tenure-resource\",\"--label-pod\",\"--client-go-metric-alias\"\
-      ,\"--direct\",\"--skip-if-held\",\"--once\",\"--rerun\",\"--test-fence\"]), \"message\": dyn(\"\
-      expected true or false\"), \"valid\": dyn(\"^(true|false)$\")},\n  {\"flags\": dyn([\"--preset\"\
-      ]), \"message\": dyn(\"expected fast or default or patient\"), \"valid\": dyn(\"^(fast|default|patient)$\"\
-      )},\n  {\"flags\": dyn([\"--drift-allowance\"]), \"message\": dyn(\"expected a percentage such as\
-      \ 1%\"), \"valid\": dyn(\"^([0-9.]+%)$\")},\n  {\"flags\": dyn([\"--absent-lease\"]), \"message\"\
-      : dyn(\"expected wait or take\"), \"valid\": dyn(\"^(wait|take)$\")},\n  {\"flags\": dyn([\"--step-aside-after\"\
-      ]), \"message\": dyn(\"expected a duration such as 15s or 1m30s, or never\"), \"valid\": dyn(\"\
-      ^(0|([0-9]+(\\\\.[0-9]+)?(h|m|s|ms|us|\xB5s|ns))+|never)$\")},\n  {\"flags\": dyn([\"--embedded-port\"\
-      ,\"--status-port\",\"--probe-port\"]), \"message\": dyn(\"expected a port up to 65535\"), \"valid\"\
-      : dyn(\"^(0*([0-9]|[1-9]\\\\d|[1-9]\\\\d\\\\d|[1-9]\\\\d\\\\d\\\\d|[1-5]\\\\d\\\\d\\\\d\\\\d|6[0-4]\\\
-      \\d\\\\d\\\\d|65[0-4]\\\\d\\\\d|655[0-2]\\\\d|6553[0-5]))$\")},\n  {\"flags\": dyn([\"--control-socket-mode\"\
-      ]), \"message\": dyn(\"expected an octal file mode such as 0660\"), \"valid\": dyn(\"^(0*[0-7]{1,3})$\"\
-      )},\n  {\"flags\": dyn([\"--readiness-policy\"]), \"message\": dyn(\"expected certain or connected\
-      \ or holder\"), \"valid\": dyn(\"^(certain|connected|holder)$\")},\n  {\"flags\": dyn([\"--host-network\"\
-      ]), \"message\": dyn(\"expected auto or true or false\"), \"valid\": dyn(\"^(auto|true|false)$\"\
-      )},\n  {\"flags\": dyn([\"--reader-grace\"]), \"message\": dyn(\"expected a duration such as 15s\
-      \ or 1m30s, or told\"), \"valid\": dyn(\"^(0|([0-9]+(\\\\.[0-9]+)?(h|m|s|ms|us|\xB5s|ns))+|told)$\"\
-      )},\n  {\"flags\": dyn([\"--log-format\"]), \"message\": dyn(\"expected auto or json or text\"),\
-      \ \"valid\": dyn(\"^(auto|json|text)$\")},\n  {\"flags\": dyn([\"--log-level\"]), \"message\": dyn(\"\
-      expected debug or info or warn or error\"), \"valid\": dyn(\"^(debug|info|warn|error)$\")},\n  {\"\
-      flags\": dyn([\"--color\"]), \"message\": dyn(\"expected auto or always or never\"), \"valid\":\
-      \ dyn(\"^(auto|always|never)$\")},\n  {\"flags\": dyn([\"--timeout-code\"]), \"message\": dyn(\"\
-      expected 0 to 255\"), \"valid\": dyn(\"^(0*([0-9]|[1-9]\\\\d|[1-1]\\\\d\\\\d|2[0-4]\\\\d|25[0-5]))$\"\
-      )},\n  {\"flags\": dyn([\"--on-uncertain\"]), \"message\": dyn(\"expected stop or pause or ignore\"\
-      ), \"valid\": dyn(\"^(stop|pause|ignore)$\")},\n  {\"flags\": dyn([\"--shards\"]), \"message\":\
-      \ dyn(\"expected 1 to 1024\"), \"valid\": dyn(\"^(0*([1-9]|[1-9]\\\\d|[1-9]\\\\d\\\\d|10[0-1]\\\\\
-      d|102[0-4]))$\")},\n  {\"flags\": dyn([\"--fence\"]), \"message\": dyn(\"expected postgres or mysql\"\
-      ), \"valid\": dyn(\"^(postgres|mysql)$\")},\n  {\"flags\": dyn([\"--output\"]), \"message\": dyn(\"\
-      expected text or json or yaml\"), \"valid\": dyn(\"^(text|json|yaml)$\")},\n  {\"flags\": dyn([\"\
-      --signal-scope\"]), \"message\": dyn(\"expected group or command\"), \"valid\": dyn(\"^(group|command)$\"\
-      )},\n  {\"flags\": dyn([\"--stop-signal\",\"--reload-signal\"]), \"message\": dyn(\"expected signals\
-      \ such as HUP,USR1\"), \"valid\": dyn(\"^((((SIG)?(HUP|INT|QUIT|TERM|USR1|USR2|WINCH|ALRM|PWR|RTM(IN|AX)([-+][0-9]+)?)|[0-9]+)(,|$))+)$\"\
-      )},\n  {\"flags\": dyn([\"--kill-margin\"]), \"message\": dyn(\"expected at least 50ms\"), \"with\"\
-      : dyn([\" --kill-margin=(0[a-z]*|([0-9]|[1-4]\\\\d)ms) \"])},\n  {\"flags\": dyn([\"--lease\"]),\
-      \ \"message\": dyn(\"does not work with --shards: to hold both, run one `tenure exec` inside the\
-      \ other\"), \"with\": dyn([\" --shards=\"])},\n  {\"flags\": dyn([\"--skip-if-held\"]), \"message\"\
-      : dyn(\"does not work with --shards: shards are for commands that keep running\"), \"valid\": dyn(\"\
-      ^false$\"), \"with\": dyn([\" --shards=\"])},\n  {\"flags\": dyn([\"--once\",\"--rerun\"]), \"message\"\
-      : dyn(\"does not work with --shards: shards are for commands that keep running; the command can\
-      \ run `tenure exec --lock KEY --once` itself\"), \"valid\": dyn(\"^false$\"), \"with\": dyn([\"\
-      \ --shards=\"])},\n  {\"flags\": dyn([\"--hold-at-least\"]), \"message\": dyn(\"does not work with\
-      \ --shards: shards are for commands that keep running\"), \"with\": dyn([\" --shards=\"])},\n  {\"\
-      flags\": dyn([\"--lock\"]), \"message\": dyn(\"does not work with --shards: the command can run\
-      \ `tenure exec --lock` itself\"), \"with\": dyn([\" --shards=\"])},\n  {\"flags\": dyn([\"--test-fence\"\
-      ]), \"message\": dyn(\"does not work with --shards: test the group's tables with --lock and any\
-      \ key\"), \"valid\": dyn(\"^false$\"), \"with\": dyn([\" --shards=\"])},\n  {\"flags\": dyn([\"\
-      --slots\"]), \"message\": dyn(\"does not work with --shards: it numbers a lease\"), \"with\": dyn([\"\
-      \ --shards=\"])},\n  {\"flags\": dyn([\"--lease\"]), \"message\": dyn(\"does not work with --lock:\
-      \ to hold both, run one `tenure exec` inside the other\"), \"with\": dyn([\" --lock=\"])},\n  {\"\
-      flags\": dyn([\"--rerun\"]), \"message\": dyn(\"does not work with --lock: remove the record with\
-      \ `tenure runs --group GROUP --lock KEY forget ID`, and use --once\"), \"valid\": dyn(\"^false$\"\
-      ), \"with\": dyn([\" --lock=\"])},\n  {\"flags\": dyn([\"--slots\"]), \"message\": dyn(\"does not\
-      \ work with --lock: it numbers a lease\"), \"with\": dyn([\" --lock=\"])},\n  {\"flags\": dyn([\"\
-      --on-uncertain\"]), \"message\": dyn(\"works with one lock only: it would stop the supervisors of\
-      \ the others, too\"), \"valid\": dyn(\"^(stop|ignore)$\"), \"with\": dyn([\" several-locks \"])},\n\
-      \  {\"flags\": dyn([\"--once\"]), \"message\": dyn(\"works with one --lock only: a run is recorded\
-      \ under one key; take the others with a `tenure exec --lock` inside this one\"), \"valid\": dyn(\"\
-      ^false$\"), \"with\": dyn([\" several-locks \"])},\n  {\"flags\": dyn([\"--hold-at-least\"]), \"\
-      message\": dyn(\"does not work with --once under --lock: the record already skips a late duplicate;\
-      \ remove one of the two\"), \"with\": dyn([\" --lock=\",\" --once=true \"])},\n  {\"flags\": dyn([\"\
-      --group\"]), \"message\": dyn(\"name what to hold in it, with --lock or --shards\"), \"unless\"\
-      : dyn(\" --lock=| --shards=\"), \"with\": dyn([\" --direct=true \"])},\n  {\"flags\": dyn([\"--once\"\
-      ,\"--rerun\"]), \"message\": dyn(\"works with one lease only: a run is recorded on one Lease. Name\
+      ,\"--stop-signal\",\"--reload-signal\",\"--leftover-timeout\",\"--schedule\",\"--time-zone\",\"\
+      --start-deadline\",\"--retries\",\"--resumes\",\"--retry-pause\",\"--max-runtime\",\"--overdue-after\"\
+      ,\"--slots\",\"--namespace\",\"--group\",\"--lock-rate\",\"--rebalance-delay\",\"--generation-offset\"\
+      ,\"--busy-until-proof\",\"--preset\",\"--ride-out\",\"--stop-budget\",\"--lease-duration\",\"--renew-deadline\"\
+      ,\"--renew-interval\",\"--min-renew-interval\",\"--drift-allowance\",\"--foreign-contenders\",\"\
+      --absent-lease\",\"--min-generation\",\"--max-foreign-duration\",\"--step-aside-after\",\"--take-turns\"\
+      ,\"--pod-name\",\"--pod-uid\",\"--kubeconfig\",\"--context\",\"--watch\",\"--embedded\",\"--embedded-port\"\
+      ,\"--embedded-versions\",\"--control-socket-mode\",\"--control-socket-group\",\"--status-tcp\",\"\
+      --status-port\",\"--probe\",\"--probe-port\",\"--readiness-policy\",\"--host-network\",\"--allow-host-network-tcp\"\
+      ,\"--drain-timeout\",\"--hand-over-timeout\",\"--reader-grace\",\"--events\",\"--tenure-resource\"\
+      ,\"--label-pod\",\"--log-format\",\"--log-level\",\"--color\",\"--client-go-metric-alias\",\"--config\"\
+      ]), \"message\": dyn(\"unknown flag. `tenure help exec` lists the flags\"), \"others\": dyn(true)},\n\
+      \  {\"flags\": dyn([\"--lease\",\"--direct\",\"--timeout\",\"--skip-if-held\",\"--timeout-code\"\
+      ,\"--on-uncertain\",\"--kill-margin\",\"--run-id\",\"--once\",\"--rerun\",\"--hold-at-least\",\"\
+      --probe-state\",\"--control-socket\",\"--status-socket\",\"--socket\",\"--instance\",\"--lock\"\
+      ,\"--shards\",\"--fence\",\"--test-fence\",\"--output\",\"--on-acquire\",\"--signal-scope\",\"--stop-signal\"\
+      ,\"--reload-signal\",\"--leftover-timeout\",\"--schedule\",\"--time-zone\",\"--start-deadline\"\
+      ,\"--retries\",\"--resumes\",\"--retry-pause\",\"--max-runtime\",\"--overdue-after\"]), \"message\"\
+      : dyn(\"only --direct takes a flag of the sidecar. Move it to the sidecar's flags\"), \"others\"\
+      : dyn(true), \"unless\": dyn(\" --direct=[^f]\"), \"with\": dyn([\"^exec \"])},\n  {\"flags\": dyn([\"\
+      --lease\",\"--namespace\",\"--group\",\"--pod-name\",\"--pod-uid\",\"--kubeconfig\",\"--context\"\
+      ,\"--embedded-versions\",\"--instance\",\"--status-socket\",\"--control-socket\",\"--control-socket-group\"\
+      ,\"--config\",\"--run-id\",\"--probe-state\",\"--socket\",\"--lock\",\"--on-acquire\",\"--schedule\"\
+      ,\"--time-zone\"]), \"message\": dyn(\"expected a value\"), \"valid\": dyn(\"^(.+)$\")},\n  {\"\
+      flags\": dyn([\"--slots\"]), \"message\": dyn(\"expected 0 to 64\"), \"valid\": dyn(\"^(0*([0-9]|[1-5]\\\
+      \\d|6[0-4]))$\")},\n  {\"flags\": dyn([\"--lock-rate\",\"--generation-offset\",\"--min-generation\"\
+      ]), \"message\": dyn(\"expected a whole number\"), \"valid\": dyn(\"^([0-9]+)$\")},\n  {\"flags\"\
+      : dyn([\"--rebalance-delay\",\"--ride-out\",\"--stop-budget\",\"--lease-duration\",\"--renew-deadline\"\
+      ,\"--renew-interval\",\"--min-renew-interval\",\"--max-foreign-duration\",\"--drain-timeout\",\"\
+      --hand-over-timeout\",\"--timeout\",\"--kill-margin\",\"--hold-at-least\",\"--leftover-timeout\"\
+      ,\"--retry-pause\",\"--overdue-after\"]), \"message\": dyn(\"expected a duration such as 15s or\
+      \ 1m30s\"), \"valid\": dyn(\"^(0|([0-9]+(\\\\.[0-9]+)?(h|m|s|ms|us|\xB5s|ns))+)$\")},\n  {\"flags\"\
+      : dyn([\"--busy-until-proof\",\"--foreign-contenders\",\"--take-turns\",\"--watch\",\"--embedded\"\
+      ,\"--status-tcp\",\"--probe\",\"--allow-host-network-tcp\",\"--events\",\"--tenure-resource\",\"\
+      --label-pod\",\"--client-go-metric-alias\",\"--direct\",\"--skip-if-held\",\"--once\",\"--rerun\"\
+      ,\"--test-fence\"]), \"message\": dyn(\"expected true or false\"), \"valid\": dyn(\"^(true|false)$\"\
+      )},\n  {\"flags\": dyn([\"--preset\"]), \"message\": dyn(\"expected fast or default or patient\"\
+      ), \"valid\": dyn(\"^(fast|default|patient)$\")},\n  {\"flags\": dyn([\"--drift-allowance\"]), \"\
+      message\": dyn(\"expected a percentage such as 1%\"), \"valid\": dyn(\"^([0-9.]+%)$\")},\n  {\"\
+      flags\": dyn([\"--absent-lease\"]), \"message\": dyn(\"expected wait or take\"), \"valid\": dyn(\"\
+      ^(wait|take)$\")},\n  {\"flags\": dyn([\"--step-aside-after\"]), \"message\": dyn(\"expected a duration\
+      \ such as 15s or 1m30s, or never\"), \"valid\": dyn(\"^(0|([0-9]+(\\\\.[0-9]+)?(h|m|s|ms|us|\xB5\
+      s|ns))+|never)$\")},\n  {\"flags\": dyn([\"--embedded-port\",\"--status-port\",\"--probe-port\"\
+      ]), \"message\": dyn(\"expected a port up to 65535\"), \"valid\": dyn(\"^(0*([0-9]|[1-9]\\\\d|[1-9]\\\
+      \\d\\\\d|[1-9]\\\\d\\\\d\\\\d|[1-5]\\\\d\\\\d\\\\d\\\\d|6[0-4]\\\\d\\\\d\\\\d|65[0-4]\\\\d\\\\d|655[0-2]\\\
+      \\d|6553[0-5]))$\")},\n  {\"flags\": dyn([\"--control-socket-mode\"]), \"message\": dyn(\"expected\
+      \ an octal file mode such as 0660\"), \"valid\": dyn(\"^(0*[0-7]{1,3})$\")},\n  {\"flags\": dyn([\"\
+      --readiness-policy\"]), \"message\": dyn(\"expected certain or connected or holder\"), \"valid\"\
+      : dyn(\"^(certain|connected|holder)$\")},\n  {\"flags\": dyn([\"--host-network\"]), \"message\"\
+      : dyn(\"expected auto or true or false\"), \"valid\": dyn(\"^(auto|true|false)$\")},\n  {\"flags\"\
+      : dyn([\"--reader-grace\"]), \"message\": dyn(\"expected a duration such as 15s or 1m30s, or told\"\
+      ), \"valid\": dyn(\"^(0|([0-9]+(\\\\.[0-9]+)?(h|m|s|ms|us|\xB5s|ns))+|told)$\")},\n  {\"flags\"\
+      : dyn([\"--log-format\"]), \"message\": dyn(\"expected auto or json or text\"), \"valid\": dyn(\"\
+      ^(auto|json|text)$\")},\n  {\"flags\": dyn([\"--log-level\"]), \"message\": dyn(\"expected debug\
+      \ or info or warn or error\"), \"valid\": dyn(\"^(debug|info|warn|error)$\")},\n  {\"flags\": dyn([\"\
+      --color\"]), \"message\": dyn(\"expected auto or always or never\"), \"valid\": dyn(\"^(auto|always|never)$\"\
+      )},\n  {\"flags\": dyn([\"--timeout-code\"]), \"message\": dyn(\"expected 0 to 255\"), \"valid\"\
+      : dyn(\"^(0*([0-9]|[1-9]\\\\d|[1-1]\\\\d\\\\d|2[0-4]\\\\d|25[0-5]))$\")},\n  {\"flags\": dyn([\"\
+      --on-uncertain\"]), \"message\": dyn(\"expected stop or pause or ignore\"), \"valid\": dyn(\"^(stop|pause|ignore)$\"\
+      )},\n  {\"flags\": dyn([\"--shards\"]), \"message\": dyn(\"expected 1 to 1024\"), \"valid\": dyn(\"\
+      ^(0*([1-9]|[1-9]\\\\d|[1-9]\\\\d\\\\d|10[0-1]\\\\d|102[0-4]))$\")},\n  {\"flags\": dyn([\"--fence\"\
+      ]), \"message\": dyn(\"expected postgres or mysql\"), \"valid\": dyn(\"^(postgres|mysql)$\")},\n\
+      \  {\"flags\": dyn([\"--output\"]), \"message\": dyn(\"expected text or json or yaml\"), \"valid\"\
+      : dyn(\"^(text|json|yaml)$\")},\n  {\"flags\": dyn([\"--signal-scope\"]), \"message\": dyn(\"expected\
+      \ group or command\"), \"valid\": dyn(\"^(group|command)$\")},\n  {\"flags\": dyn([\"--stop-signal\"\
+      ,\"--reload-signal\"]), \"message\": dyn(\"expected signals such as HUP,USR1\"), \"valid\": dyn(\"\
+      ^((((SIG)?(HUP|INT|QUIT|TERM|USR1|USR2|WINCH|ALRM|PWR|RTM(IN|AX)([-+][0-9]+)?)|[0-9]+)(,|$))+)$\"\
+      )},\n  {\"flags\": dyn([\"--start-deadline\",\"--max-runtime\"]), \"message\": dyn(\"expected a\
+      \ duration such as 15s or 1m30s, or none\"), \"valid\": dyn(\"^(0|([0-9]+(\\\\.[0-9]+)?(h|m|s|ms|us|\xB5\
+      s|ns))+|none)$\")},\n  {\"flags\": dyn([\"--retries\",\"--resumes\"]), \"message\": dyn(\"expected\
+      \ 0 to 100\"), \"valid\": dyn(\"^(0*([0-9]|[1-9]\\\\d|10[0-0]))$\")},\n  {\"flags\": dyn([\"--kill-margin\"\
+      ]), \"message\": dyn(\"expected at least 50ms\"), \"with\": dyn([\" --kill-margin=(0[a-z]*|([0-9]|[1-4]\\\
+      \\d)ms) \"])},\n  {\"flags\": dyn([\"--lease\"]), \"message\": dyn(\"does not work with --shards:\
+      \ to hold both, run one `tenure exec` inside the other\"), \"with\": dyn([\" --shards=\"])},\n \
+      \ {\"flags\": dyn([\"--skip-if-held\"]), \"message\": dyn(\"does not work with --shards: shards\
+      \ are for commands that keep running\"), \"valid\": dyn(\"^false$\"), \"with\": dyn([\" --shards=\"\
+      ])},\n  {\"flags\": dyn([\"--once\",\"--rerun\"]), \"message\": dyn(\"does not work with --shards:\
+      \ shards are for commands that keep running; the command can run `tenure exec --lock KEY --once`\
+      \ itself\"), \"valid\": dyn(\"^false$\"), \"with\": dyn([\" --shards=\"])},\n  {\"flags\": dyn([\"\
+      --hold-at-least\"]), \"message\": dyn(\"does not work with --shards: shards are for commands that\
+      \ keep running\"), \"with\": dyn([\" --shards=\"])},\n  {\"flags\": dyn([\"--lock\"]), \"message\"\
+      : dyn(\"does not work with --shards: the command can run `tenure exec --lock` itself\"), \"with\"\
+      : dyn([\" --shards=\"])},\n  {\"flags\": dyn([\"--test-fence\"]), \"message\": dyn(\"does not work\
+      \ with --shards: test the group's tables with --lock and any key\"), \"valid\": dyn(\"^false$\"\
+      ), \"with\": dyn([\" --shards=\"])},\n  {\"flags\": dyn([\"--schedule\"]), \"message\": dyn(\"does\
+      \ not work with --shards: a schedule belongs to the key of a --lock\"), \"with\": dyn([\" --shards=\"\
+      ])},\n  {\"flags\": dyn([\"--slots\"]), \"message\": dyn(\"does not work with --shards: it numbers\
+      \ a lease\"), \"with\": dyn([\" --shards=\"])},\n  {\"flags\": dyn([\"--schedule\"]), \"message\"\
+      : dyn(\"needs --lock KEY in place of a lease: the key names the job\"), \"unless\": dyn(\" --lock=\"\
+      )},\n  {\"flags\": dyn([\"--schedule\"]), \"message\": dyn(\"works with one --lock only: the key\
+      \ names the job; take the others with a `tenure exec --lock` inside this one\"), \"with\": dyn([\"\
+      \ several-locks \"])},\n  {\"flags\": dyn([\"--time-zone\",\"--start-deadline\",\"--retries\",\"\
+      --resumes\",\"--retry-pause\",\"--max-runtime\",\"--overdue-after\"]), \"message\": dyn(\"works\
+      \ only with --schedule: add a schedule, or remove it\"), \"unless\": dyn(\" --schedule=\")},\n \
+      \ {\"flags\": dyn([\"--timeout\",\"--timeout-code\"]), \"message\": dyn(\"does not work with --schedule:\
+      \ it waits for every firing; --start-deadline limits how late one may begin\"), \"with\": dyn([\"\
+      \ --schedule=\"])},\n  {\"flags\": dyn([\"--skip-if-held\"]), \"message\": dyn(\"does not work with\
+      \ --schedule: it waits for every firing; --start-deadline limits how late one may begin\"), \"valid\"\
+      : dyn(\"^false$\"), \"with\": dyn([\" --schedule=\"])},\n  {\"flags\": dyn([\"--run-id\",\"--hold-at-least\"\
+      ]), \"message\": dyn(\"does not work with --schedule: each firing is a run, whose id is its scheduled\
+      \ time\"), \"with\": dyn([\" --schedule=\"])},\n  {\"flags\": dyn([\"--once\",\"--rerun\"]), \"\
+      message\": dyn(\"does not work with --schedule: each firing is a run, whose id is its scheduled\
+      \ time\"), \"valid\": dyn(\"^false$\"), \"with\": dyn([\" --schedule=\"])},\n  {\"flags\": dyn([\"\
+      --lease\"]), \"message\": dyn(\"does not work with --lock: to hold both, run one `tenure exec` inside\
+      \ the other\"), \"with\": dyn([\" --lock=\"])},\n  {\"flags\": dyn([\"--rerun\"]), \"message\":\
+      \ dyn(\"does not work with --lock: remove the record with `tenure runs --group GROUP --lock KEY\
+      \ forget ID`, and use --once\"), \"valid\": dyn(\"^false$\"), \"with\": dyn([\" --lock=\"])},\n\
+      \  {\"flags\": dyn([\"--slots\"]), \"message\": dyn(\"does not work with --lock: it numbers a lease\"\
+      ), \"with\": dyn([\" --lock=\"])},\n  {\"flags\": dyn([\"--on-uncertain\"]), \"message\": dyn(\"\
+      works with one lock only: it would stop the supervisors of the others, too\"), \"valid\": dyn(\"\
+      ^(stop|ignore)$\"), \"with\": dyn([\" several-locks \"])},\n  {\"flags\": dyn([\"--once\"]), \"\
+      message\": dyn(\"works with one --lock only: a run is recorded under one key; take the others with\
+      \ a `tenure exec --lock` inside this one\"), \"valid\": dyn(\"^false$\"), \"with\": dyn([\" several-locks\
+      \ \"])},\n  {\"flags\": dyn([\"--hold-at-least\"]), \"message\": dyn(\"does not work with --once\
+      \ under --lock: the record already skips a late duplicate; remove one of the two\"), \"with\": dyn([\"\
+      \ --lock=\",\" --once=true \"])},\n  {\"flags\": dyn([\"--group\"]), \"message\": dyn(\"name what\
+      \ to hold in it, with --lock or --shards\"), \"unless\": dyn(\" --lock=| --shards=\"), \"with\"\
+      : dyn([\" --direct=true \"])},\n  {\"flags\": dyn([\"--once\",\"--rerun\"]), \"message\": dyn(\"\
+      works with one lease only: a run is recorded on one Lease. Name one with --lease\"), \"valid\":\
+      \ dyn(\"^false$\"), \"with\": dyn([\" --lease=(\\\\S+,\\\\S|.* --lease=)\"])},\n  {\"flags\": dyn([\"\
+      --test-fence\"]), \"message\": dyn(\"works with one lease only: test each lease by itself. Name\
       \ one with --lease\"), \"valid\": dyn(\"^false$\"), \"with\": dyn([\" --lease=(\\\\S+,\\\\S|.* --lease=)\"\
-      ])},\n  {\"flags\": dyn([\"--test-fence\"]), \"message\": dyn(\"works with one lease only: test\
-      \ each lease by itself. Name one with --lease\"), \"valid\": dyn(\"^false$\"), \"with\": dyn([\"\
-      \ --lease=(\\\\S+,\\\\S|.* --lease=)\"])},\n  {\"flags\": dyn([\"--slots\"]), \"message\": dyn(\"\
-      works with one lease only: it numbers one lease. Name one with --lease\"), \"with\": dyn([\" --lease=(\\\
-      \\S+,\\\\S|.* --lease=)\"])},\n  {\"flags\": dyn([\"--on-uncertain\"]), \"message\": dyn(\"works\
-      \ with one lease only: it would stop the supervisors of the others, too. Name one with --lease\"\
-      ), \"valid\": dyn(\"^(stop|ignore)$\"), \"with\": dyn([\" --lease=(\\\\S+,\\\\S|.* --lease=)\"])},\n\
-      \  {\"flags\": dyn([\"--output\"]), \"message\": dyn(\"works only with --test-fence: remove it\"\
-      ), \"unless\": dyn(\" --test-fence=[^f]\")},\n  {\"flags\": dyn([\"--test-fence\"]), \"message\"\
-      : dyn(\"needs one --fence: postgres or mysql\"), \"unless\": dyn(\" --fence=\"), \"valid\": dyn(\"\
-      ^false$\")},\n  {\"flags\": dyn([\"--test-fence\"]), \"message\": dyn(\"works with one --lock only:\
-      \ any key tests the whole group\"), \"valid\": dyn(\"^false$\"), \"with\": dyn([\" several-locks\
-      \ \"])},\n  {\"flags\": dyn([\"--lease\"]), \"message\": dyn(\"expected Lease names of lower-case\
-      \ letters, digits, - and .\"), \"valid\": dyn(\"^[-a-z0-9.,]+$\")},\n  {\"flags\": dyn([\"--namespace\"\
-      ,\"--group\",\"--instance\"]), \"message\": dyn(\"expected lower-case letters, digits and dashes\"\
-      ), \"valid\": dyn(\"^[-a-z0-9]+$\")},\n  {\"flags\": dyn([\"--preset\"]), \"message\": dyn(\"does\
-      \ not work with --ride-out. Remove one of the two\"), \"with\": dyn([\" --ride-out=\"])},\n  {\"\
-      flags\": dyn([\"--renew-deadline\"]), \"message\": dyn(\"must be shorter than --lease-duration\"\
-      ), \"with\": dyn([\" late-deadline \"])},\n  {\"flags\": dyn([\"--probe\"]), \"message\": dyn(\"\
-      the sidecar's startup probe would never pass. Remove the flag\"), \"valid\": dyn(\"^true$\"), \"\
-      with\": dyn([\"^run \"])},\n  {\"flags\": dyn([\"--probe-port\"]), \"message\": dyn(\"the kubelet\
-      \ cannot probe a random port. Name a port\"), \"valid\": dyn(\"[1-9]\"), \"with\": dyn([\"^run \"\
-      ])},\n  {\"flags\": dyn([\"--instance\"]), \"message\": dyn(\"an instance takes a random port, which\
-      \ the kubelet cannot probe. Add --probe-port\"), \"unless\": dyn(\" --probe-port=\"), \"with\":\
-      \ dyn([\"^run \"])},\n  {\"flags\": dyn([\"--slots\"]), \"message\": dyn(\"needs exactly one lease\"\
-      ), \"unless\": dyn(\" one-lease \"), \"valid\": dyn(\"^0+$\"), \"with\": dyn([\"^run \"])},\n  {\"\
-      flags\": dyn([\"--reload-signal\"]), \"message\": dyn(\"a signal is also a --stop-signal. Remove\
-      \ one\"), \"with\": dyn([\" signal-twice \"])},\n  {\"flags\": dyn([\"--lease\"]), \"message\":\
-      \ dyn(\"the sidecar does not have every lease named here. Add it to the pod's leases, or add --direct\"\
-      ), \"unless\": dyn(\" --direct=[^f]| --control-socket=| --instance=\"), \"with\": dyn([\" foreign-lease\
-      \ \"])},\n  {\"flags\": dyn([\"--control-socket\",\"--status-socket\",\"--socket\"]), \"message\"\
-      : dyn(\"with --direct there is no sidecar to reach. Remove the flag\"), \"with\": dyn([\" --direct=true\
-      \ \"])}\n]"
+      ])},\n  {\"flags\": dyn([\"--slots\"]), \"message\": dyn(\"works with one lease only: it numbers\
+      \ one lease. Name one with --lease\"), \"with\": dyn([\" --lease=(\\\\S+,\\\\S|.* --lease=)\"])},\n\
+      \  {\"flags\": dyn([\"--on-uncertain\"]), \"message\": dyn(\"works with one lease only: it would\
+      \ stop the supervisors of the others, too. Name one with --lease\"), \"valid\": dyn(\"^(stop|ignore)$\"\
+      ), \"with\": dyn([\" --lease=(\\\\S+,\\\\S|.* --lease=)\"])},\n  {\"flags\": dyn([\"--output\"]),\
+      \ \"message\": dyn(\"works only with --test-fence: remove it\"), \"unless\": dyn(\" --test-fence=[^f]\"\
+      )},\n  {\"flags\": dyn([\"--test-fence\"]), \"message\": dyn(\"needs one --fence: postgres or mysql\"\
+      ), \"unless\": dyn(\" --fence=\"), \"valid\": dyn(\"^false$\")},\n  {\"flags\": dyn([\"--test-fence\"\
+      ]), \"message\": dyn(\"works with one --lock only: any key tests the whole group\"), \"valid\":\
+      \ dyn(\"^false$\"), \"with\": dyn([\" several-locks \"])},\n  {\"flags\": dyn([\"--lease\"]), \"\
+      message\": dyn(\"expected Lease names of lower-case letters, digits, - and .\"), \"valid\": dyn(\"\
+      ^[-a-z0-9.,]+$\")},\n  {\"flags\": dyn([\"--namespace\",\"--group\",\"--instance\"]), \"message\"\
+      : dyn(\"expected lower-case letters, digits and dashes\"), \"valid\": dyn(\"^[-a-z0-9]+$\")},\n\
+      \  {\"flags\": dyn([\"--preset\"]), \"message\": dyn(\"does not work with --ride-out. Remove one\
+      \ of the two\"), \"with\": dyn([\" --ride-out=\"])},\n  {\"flags\": dyn([\"--renew-deadline\"]),\
+      \ \"message\": dyn(\"must be shorter than --lease-duration\"), \"with\": dyn([\" late-deadline \"\
+      ])},\n  {\"flags\": dyn([\"--probe\"]), \"message\": dyn(\"the sidecar's startup probe would never\
+      \ pass. Remove the flag\"), \"valid\": dyn(\"^true$\"), \"with\": dyn([\"^run \"])},\n  {\"flags\"\
+      : dyn([\"--probe-port\"]), \"message\": dyn(\"the kubelet cannot probe a random port. Name a port\"\
+      ), \"valid\": dyn(\"[1-9]\"), \"with\": dyn([\"^run \"])},\n  {\"flags\": dyn([\"--instance\"]),\
+      \ \"message\": dyn(\"an instance takes a random port, which the kubelet cannot probe. Add --probe-port\"\
+      ), \"unless\": dyn(\" --probe-port=\"), \"with\": dyn([\"^run \"])},\n  {\"flags\": dyn([\"--slots\"\
+      ]), \"message\": dyn(\"needs exactly one lease\"), \"unless\": dyn(\" one-lease \"), \"valid\":\
+      \ dyn(\"^0+$\"), \"with\": dyn([\"^run \"])},\n  {\"flags\": dyn([\"--schedule\"]), \"message\"\
+      : dyn(\"it runs until it is stopped, so a Job, CronJob or init container would never finish. Use\
+      \ a Deployment, or --once without a schedule\"), \"with\": dyn([\" must-finish \"])},\n  {\"flags\"\
+      : dyn([\"--schedule\"]), \"message\": dyn(\"expected five fields, or a macro such as @daily\"),\
+      \ \"valid\": dyn(\"^\\\\pZ?(@.+|\\\\PZ+(\\\\pZ\\\\PZ+){4})$\")},\n  {\"flags\": dyn([\"--reload-signal\"\
+      ]), \"message\": dyn(\"a signal is also a --stop-signal. Remove one\"), \"with\": dyn([\" signal-twice\
+      \ \"])},\n  {\"flags\": dyn([\"--lease\"]), \"message\": dyn(\"the sidecar does not have every lease\
+      \ named here. Add it to the pod's leases, or add --direct\"), \"unless\": dyn(\" --direct=[^f]|\
+      \ --control-socket=| --instance=\"), \"with\": dyn([\" foreign-lease \"])},\n  {\"flags\": dyn([\"\
+      --control-socket\",\"--status-socket\",\"--socket\"]), \"message\": dyn(\"with --direct there is\
+      \ no sidecar to reach. Remove the flag\"), \"with\": dyn([\" --direct=true \"])}\n]"
     name: flagRules
   - expression: |-
       variables.described.map(command, variables.flagRules.map(rule, command.flags.filter(f,
@@ -1325,7 +1380,7 @@ spec:
   - expression: variables.pod.spec.?serviceAccountName.orValue('default')
     name: account
   - expression: |-
-      string(variables.pod.?metadata.annotations[?'tenure.dev/flags'].orValue('')).findAll(r'(--(lease|slots|namespace|group|lock-rate|rebalance-delay|generation-offset|preset|ride-out|stop-budget|lease-duration|renew-deadline|renew-interval|min-renew-interval|drift-allowance|absent-lease|min-generation|max-foreign-duration|step-aside-after|pod-name|pod-uid|kubeconfig|context|embedded-port|embedded-versions|instance|status-socket|control-socket|control-socket-mode|control-socket-group|status-port|probe-port|readiness-policy|host-network|drain-timeout|hand-over-timeout|reader-grace|log-format|log-level|color|config|timeout|timeout-code|on-uncertain|kill-margin|run-id|hold-at-least|probe-state|socket|lock|shards|fence|output|on-acquire|signal-scope|stop-signal|reload-signal|leftover-timeout)|-[Elnot])\s+-?[^-\s]\S*|\S+').map(f,
+      string(variables.pod.?metadata.annotations[?'tenure.dev/flags'].orValue('')).findAll(r'(--(lease|slots|namespace|group|lock-rate|rebalance-delay|generation-offset|preset|ride-out|stop-budget|lease-duration|renew-deadline|renew-interval|min-renew-interval|drift-allowance|absent-lease|min-generation|max-foreign-duration|step-aside-after|pod-name|pod-uid|kubeconfig|context|embedded-port|embedded-versions|instance|status-socket|control-socket|control-socket-mode|control-socket-group|status-port|probe-port|readiness-policy|host-network|drain-timeout|hand-over-timeout|reader-grace|log-format|log-level|color|config|timeout|timeout-code|on-uncertain|kill-margin|run-id|hold-at-least|probe-state|socket|lock|shards|fence|output|on-acquire|signal-scope|stop-signal|reload-signal|leftover-timeout|schedule|time-zone|start-deadline|retries|resumes|retry-pause|max-runtime|overdue-after)|-[Elnot])\s+-?[^-\s]\S*|\S+').map(f,
         f.matches(r'^-[Elnot]') ? '--' + {"E":"timeout-code","l":"lease","n":"namespace","o":"output","t":"timeout"}[f.substring(1, 2)] + '=' + f.substring(2).trim() :
         f.matches(r'^--(no-)?(busy-until-proof|foreign-contenders|take-turns|watch|embedded|status-tcp|probe|allow-host-network-tcp|events|tenure-resource|label-pod|client-go-metric-alias|direct|skip-if-held|once|rerun|test-fence)(=(|true|True|TRUE|false|False|FALSE))?$') ?
           f.split('=')[0].replace('--no-', '--') + '=' + string(f.startsWith('--no-') == f.matches('=[fF]')) : f.findAll(r'\S+').join('='))
@@ -1632,7 +1687,7 @@ spec:
   - expression: variables.pod.spec.?serviceAccountName.orValue('default')
     name: account
   - expression: |-
-      string(variables.pod.?metadata.annotations[?'tenure.dev/flags'].orValue('')).findAll(r'(--(lease|slots|namespace|group|lock-rate|rebalance-delay|generation-offset|preset|ride-out|stop-budget|lease-duration|renew-deadline|renew-interval|min-renew-interval|drift-allowance|absent-lease|min-generation|max-foreign-duration|step-aside-after|pod-name|pod-uid|kubeconfig|context|embedded-port|embedded-versions|instance|status-socket|control-socket|control-socket-mode|control-socket-group|status-port|probe-port|readiness-policy|host-network|drain-timeout|hand-over-timeout|reader-grace|log-format|log-level|color|config|timeout|timeout-code|on-uncertain|kill-margin|run-id|hold-at-least|probe-state|socket|lock|shards|fence|output|on-acquire|signal-scope|stop-signal|reload-signal|leftover-timeout)|-[Elnot])\s+-?[^-\s]\S*|\S+').map(f,
+      string(variables.pod.?metadata.annotations[?'tenure.dev/flags'].orValue('')).findAll(r'(--(lease|slots|namespace|group|lock-rate|rebalance-delay|generation-offset|preset|ride-out|stop-budget|lease-duration|renew-deadline|renew-interval|min-renew-interval|drift-allowance|absent-lease|min-generation|max-foreign-duration|step-aside-after|pod-name|pod-uid|kubeconfig|context|embedded-port|embedded-versions|instance|status-socket|control-socket|control-socket-mode|control-socket-group|status-port|probe-port|readiness-policy|host-network|drain-timeout|hand-over-timeout|reader-grace|log-format|log-level|color|config|timeout|timeout-code|on-uncertain|kill-margin|run-id|hold-at-least|probe-state|socket|lock|shards|fence|output|on-acquire|signal-scope|stop-signal|reload-signal|leftover-timeout|schedule|time-zone|start-deadline|retries|resumes|retry-pause|max-runtime|overdue-after)|-[Elnot])\s+-?[^-\s]\S*|\S+').map(f,
         f.matches(r'^-[Elnot]') ? '--' + {"E":"timeout-code","l":"lease","n":"namespace","o":"output","t":"timeout"}[f.substring(1, 2)] + '=' + f.substring(2).trim() :
         f.matches(r'^--(no-)?(busy-until-proof|foreign-contenders|take-turns|watch|embedded|status-tcp|probe|allow-host-network-tcp|events|tenure-resource|label-pod|client-go-metric-alias|direct|skip-if-held|once|rerun|test-fence)(=(|true|True|TRUE|false|False|FALSE))?$') ?
           f.split('=')[0].replace('--no-', '--') + '=' + string(f.startsWith('--no-') == f.matches('=[fF]')) : f.findAll(r'\S+').join('='))

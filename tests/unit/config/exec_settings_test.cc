@@ -94,5 +94,21 @@ TEST(ExecSettings, InAManifestOnlyTheValuesWithReferencesAreUnchecked) {
   }
 }
 
+TEST(ExecSettings, AJobHasOnlyTheParametersThatWereGiven) {
+  const ParsedFlags flags{
+      {{"lock", {"a"}}, {"schedule", {"@every 1s"}}, {"max-runtime", {"none"}}},
+      {}};
+  EXPECT_THAT(ReadExecSettings(flags, {}, {}).value().job.value().parameters,
+              ElementsAre(testing::Pair("schedule", "@every 1s"),
+                          testing::Pair("maxRuntime", "none")));
+}
+
+TEST(ExecSettings, AScheduleFromAVariableLeavesItsOptionsChecked) {
+  const std::string job = "--lock=a --schedule=$(CRON) --time-zone=$(ZONE)";
+  EXPECT_FALSE(ReadExec(job));
+  EXPECT_TRUE(ReadExec(job, {}, ValueSource::kManifest));
+  EXPECT_FALSE(ReadExec(job + " --retries=x", {}, ValueSource::kManifest));
+}
+
 }  // namespace
 }  // namespace tenure::config

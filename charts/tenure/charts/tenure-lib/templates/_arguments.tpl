@@ -1,16 +1,21 @@
 {{- /* What `tenure.pod` was given: it ends here, with words, where a pod would not start. */ -}}
 {{- define "tenure.pod.arguments" -}}
 {{- $call := "include \"tenure.pod\" (dict \"chart\" . \"pod\" \"TEMPLATE\" \"lease\" \"NAME\")" -}}
-{{- $known := concat (list "chart" "pod" "direct") (include "tenure.data.annotations" . | replace "tenure.dev/" "" | replace "exec-flags" "execFlags" | fromJsonArray) -}}
+{{- $names := include "tenure.data.annotations" . | replace "tenure.dev/" "" | replace "exec-flags" "execFlags" -}}
+{{- range include "tenure.data.jobOptions" . | fromJsonArray }}{{ $names = replace .flag .argument $names }}{{ end -}}
+{{- $known := concat (list "chart" "pod" "direct") (fromJsonArray $names) -}}
+{{- $byContainer := include "tenure.containerArguments" . | fromJsonArray -}}
 {{- /* Helm reads a number in the values as a float, and would print a large one with an exponent. */ -}}
-{{- if and (has (kindOf .user) (list "float64" "int" "int64")) (eq (float64 .user) (floor .user)) }}{{ $_ := set . "user" (int64 .user | toString) }}{{ end -}}
+{{- range $key, $value := pick . "user" "retries" "resumes" -}}
+{{- if and (has (kindOf $value) (list "float64" "int" "int64")) (eq (float64 $value) (floor $value)) }}{{ $_ := set $ $key (int64 $value | toString) }}{{ end -}}
+{{- end -}}
 {{- range $key, $value := . -}}
 {{- if not (has $key $known) -}}
 {{- fail (printf "\n\ntenure.pod: found %q, expected one of: %s\n" $key (join ", " $known)) -}}
 {{- end -}}
 {{- $kind := eq $key "direct" | ternary "bool" "string" -}}
 {{- $each := list $value -}}
-{{- if and (has $key (list "execFlags" "command")) (kindIs "map" $value) }}{{ $each = values $value }}{{ end -}}
+{{- if and (has $key $byContainer) (kindIs "map" $value) }}{{ $each = values $value }}{{ end -}}
 {{- range $one := $each -}}
 {{- if and (ne $key "chart") (not (kindIs $kind $one)) (not (kindIs "invalid" $one)) -}}
 {{- fail (printf "\n\ntenure.pod: %q has to be %s, found %s\n" $key (eq $kind "bool" | ternary "true or false, without quotes" "a text in quotes") (toJson $one)) -}}
@@ -45,6 +50,13 @@
 {{- include "tenure.pod.execArguments" . -}}
 {{- end -}}
 
+{{- /* The arguments that may be a dict by container, as JSON. */ -}}
+{{- define "tenure.containerArguments" -}}
+{{- $keys := list "execFlags" "command" -}}
+{{- range include "tenure.data.jobOptions" . | fromJsonArray }}{{ $keys = append $keys .argument }}{{ end -}}
+{{- toJson $keys -}}
+{{- end -}}
+
 {{- /* The grammar of arguments and of the annotations with the same names. */ -}}
 {{- define "tenure.forms" -}}
 resources:
@@ -64,7 +76,7 @@ standby: {pattern: '^(ready|unready)$', expected: ready or unready}
 {{- /* Refuses arguments that would have no effect on the containers in `exec`. */ -}}
 {{- define "tenure.pod.execArguments" -}}
 {{- $exec := include "tenure.list" .exec | fromJsonArray | uniq -}}
-{{- range $key := list "execFlags" "command" "probes" "standby" -}}
+{{- range $key := concat (include "tenure.containerArguments" . | fromJsonArray) (list "probes" "standby") -}}
 {{- $value := get $ $key -}}
 {{- if and $value (not $exec) -}}
 {{- fail (printf "\n\ntenure.pod: %s needs exec: the name of the container whose command runs under the lease\n" $key) -}}

@@ -73,12 +73,16 @@ permissions:
 {{- end -}}
 
 {{- define "tenure.data.annotations" -}}
-["tenure.dev/lease", "tenure.dev/group", "tenure.dev/exec", "tenure.dev/exec-flags", "tenure.dev/command", "tenure.dev/flags", "tenure.dev/control", "tenure.dev/probes", "tenure.dev/standby", "tenure.dev/resources", "tenure.dev/user"]
+["tenure.dev/lease", "tenure.dev/group", "tenure.dev/exec", "tenure.dev/exec-flags", "tenure.dev/command", "tenure.dev/flags", "tenure.dev/control", "tenure.dev/probes", "tenure.dev/standby", "tenure.dev/resources", "tenure.dev/user", "tenure.dev/schedule", "tenure.dev/time-zone", "tenure.dev/start-deadline", "tenure.dev/retries", "tenure.dev/resumes", "tenure.dev/retry-pause", "tenure.dev/max-runtime", "tenure.dev/overdue-after"]
+{{- end -}}
+
+{{- define "tenure.data.jobOptions" -}}
+[{"argument": "schedule", "flag": "schedule"}, {"argument": "timeZone", "flag": "time-zone"}, {"argument": "startDeadline", "flag": "start-deadline"}, {"argument": "retries", "flag": "retries"}, {"argument": "resumes", "flag": "resumes"}, {"argument": "retryPause", "flag": "retry-pause"}, {"argument": "maxRuntime", "flag": "max-runtime"}, {"argument": "overdueAfter", "flag": "overdue-after"}]
 {{- end -}}
 
 {{- define "tenure.data.flags" -}}
 run: ["lease", "slots", "namespace", "group", "lock-rate", "rebalance-delay", "generation-offset", "busy-until-proof", "preset", "ride-out", "stop-budget", "lease-duration", "renew-deadline", "renew-interval", "min-renew-interval", "drift-allowance", "foreign-contenders", "absent-lease", "min-generation", "max-foreign-duration", "step-aside-after", "take-turns", "pod-name", "pod-uid", "kubeconfig", "context", "watch", "embedded", "embedded-port", "embedded-versions", "instance", "status-socket", "control-socket", "control-socket-mode", "control-socket-group", "status-tcp", "status-port", "probe", "probe-port", "readiness-policy", "host-network", "allow-host-network-tcp", "drain-timeout", "hand-over-timeout", "reader-grace", "events", "tenure-resource", "label-pod", "log-format", "log-level", "color", "client-go-metric-alias", "config"]
-exec: ["lease", "direct", "timeout", "skip-if-held", "timeout-code", "on-uncertain", "kill-margin", "run-id", "once", "rerun", "hold-at-least", "probe-state", "control-socket", "status-socket", "socket", "instance", "lock", "shards", "fence", "test-fence", "output", "on-acquire", "signal-scope", "stop-signal", "reload-signal", "leftover-timeout"]
+exec: ["lease", "direct", "timeout", "skip-if-held", "timeout-code", "on-uncertain", "kill-margin", "run-id", "once", "rerun", "hold-at-least", "probe-state", "control-socket", "status-socket", "socket", "instance", "lock", "shards", "fence", "test-fence", "output", "on-acquire", "signal-scope", "stop-signal", "reload-signal", "leftover-timeout", "schedule", "time-zone", "start-deadline", "retries", "resumes", "retry-pause", "max-runtime", "overdue-after"]
 switches: ["busy-until-proof", "foreign-contenders", "take-turns", "watch", "embedded", "status-tcp", "probe", "allow-host-network-tcp", "events", "tenure-resource", "label-pod", "client-go-metric-alias", "direct", "skip-if-held", "once", "rerun", "test-fence"]
 repeatable: ["lease", "lock", "fence", "on-acquire", "stop-signal", "reload-signal"]
 short: {"l": "lease", "n": "namespace", "t": "timeout", "E": "timeout-code", "o": "output"}
@@ -86,10 +90,10 @@ probePort: "0*([0-9]|[1-9]\\d|[1-9]\\d\\d|[1-9]\\d\\d\\d|[1-5]\\d\\d\\d\\d|6[0-4
 {{- end -}}
 
 {{- define "tenure.data.flagRules" -}}
-- {"flags": ["lease", "namespace", "group", "pod-name", "pod-uid", "kubeconfig", "context", "embedded-versions", "instance", "status-socket", "control-socket", "control-socket-group", "config", "run-id", "probe-state", "socket", "lock", "on-acquire"], "valid": "^(.+)$", "message": "expected a value"}
+- {"flags": ["lease", "namespace", "group", "pod-name", "pod-uid", "kubeconfig", "context", "embedded-versions", "instance", "status-socket", "control-socket", "control-socket-group", "config", "run-id", "probe-state", "socket", "lock", "on-acquire", "schedule", "time-zone"], "valid": "^(.+)$", "message": "expected a value"}
 - {"flags": ["slots"], "valid": "^(0*([0-9]|[1-5]\\d|6[0-4]))$", "message": "expected 0 to 64"}
 - {"flags": ["lock-rate", "generation-offset", "min-generation"], "valid": "^([0-9]+)$", "message": "expected a whole number"}
-- {"flags": ["rebalance-delay", "ride-out", "stop-budget", "lease-duration", "renew-deadline", "renew-interval", "min-renew-interval", "max-foreign-duration", "drain-timeout", "hand-over-timeout", "timeout", "kill-margin", "hold-at-least", "leftover-timeout"], "valid": "^(0|([0-9]+(\\.[0-9]+)?(h|m|s|ms|us|µs|ns))+)$", "message": "expected a duration such as 15s or 1m30s"}
+- {"flags": ["rebalance-delay", "ride-out", "stop-budget", "lease-duration", "renew-deadline", "renew-interval", "min-renew-interval", "max-foreign-duration", "drain-timeout", "hand-over-timeout", "timeout", "kill-margin", "hold-at-least", "leftover-timeout", "retry-pause", "overdue-after"], "valid": "^(0|([0-9]+(\\.[0-9]+)?(h|m|s|ms|us|µs|ns))+)$", "message": "expected a duration such as 15s or 1m30s"}
 - {"flags": ["busy-until-proof", "foreign-contenders", "take-turns", "watch", "embedded", "status-tcp", "probe", "allow-host-network-tcp", "events", "tenure-resource", "label-pod", "client-go-metric-alias", "direct", "skip-if-held", "once", "rerun", "test-fence"], "valid": "^(true|false)$", "message": "expected true or false"}
 - {"flags": ["preset"], "valid": "^(fast|default|patient)$", "message": "expected fast or default or patient"}
 - {"flags": ["drift-allowance"], "valid": "^([0-9.]+%)$", "message": "expected a percentage such as 1%"}
@@ -110,6 +114,8 @@ probePort: "0*([0-9]|[1-9]\\d|[1-9]\\d\\d|[1-9]\\d\\d\\d|[1-5]\\d\\d\\d\\d|6[0-4
 - {"flags": ["output"], "valid": "^(text|json|yaml)$", "message": "expected text or json or yaml"}
 - {"flags": ["signal-scope"], "valid": "^(group|command)$", "message": "expected group or command"}
 - {"flags": ["stop-signal", "reload-signal"], "valid": "^((((SIG)?(HUP|INT|QUIT|TERM|USR1|USR2|WINCH|ALRM|PWR|RTM(IN|AX)([-+][0-9]+)?)|[0-9]+)(,|$))+)$", "message": "expected signals such as HUP,USR1"}
+- {"flags": ["start-deadline", "max-runtime"], "valid": "^(0|([0-9]+(\\.[0-9]+)?(h|m|s|ms|us|µs|ns))+|none)$", "message": "expected a duration such as 15s or 1m30s, or none"}
+- {"flags": ["retries", "resumes"], "valid": "^(0*([0-9]|[1-9]\\d|10[0-0]))$", "message": "expected 0 to 100"}
 - {"flags": ["kill-margin"], "with": [" --kill-margin=(0[a-z]*|([0-9]|[1-4]\\d)ms) "], "message": "expected at least 50ms"}
 - {"flags": ["lease"], "with": [" --shards="], "message": "does not work with --shards: to hold both, run one `tenure exec` inside the other"}
 - {"flags": ["skip-if-held"], "valid": "^false$", "with": [" --shards="], "message": "does not work with --shards: shards are for commands that keep running"}
@@ -117,7 +123,15 @@ probePort: "0*([0-9]|[1-9]\\d|[1-9]\\d\\d|[1-9]\\d\\d\\d|[1-5]\\d\\d\\d\\d|6[0-4
 - {"flags": ["hold-at-least"], "with": [" --shards="], "message": "does not work with --shards: shards are for commands that keep running"}
 - {"flags": ["lock"], "with": [" --shards="], "message": "does not work with --shards: the command can run `tenure exec --lock` itself"}
 - {"flags": ["test-fence"], "valid": "^false$", "with": [" --shards="], "message": "does not work with --shards: test the group's tables with --lock and any key"}
+- {"flags": ["schedule"], "with": [" --shards="], "message": "does not work with --shards: a schedule belongs to the key of a --lock"}
 - {"flags": ["slots"], "with": [" --shards="], "message": "does not work with --shards: it numbers a lease"}
+- {"flags": ["schedule"], "unless": " --lock=", "message": "needs --lock KEY in place of a lease: the key names the job"}
+- {"flags": ["schedule"], "with": [" several-locks "], "message": "works with one --lock only: the key names the job; take the others with a `tenure exec --lock` inside this one"}
+- {"flags": ["time-zone", "start-deadline", "retries", "resumes", "retry-pause", "max-runtime", "overdue-after"], "unless": " --schedule=", "message": "works only with --schedule: add a schedule, or remove it"}
+- {"flags": ["timeout", "timeout-code"], "with": [" --schedule="], "message": "does not work with --schedule: it waits for every firing; --start-deadline limits how late one may begin"}
+- {"flags": ["skip-if-held"], "valid": "^false$", "with": [" --schedule="], "message": "does not work with --schedule: it waits for every firing; --start-deadline limits how late one may begin"}
+- {"flags": ["run-id", "hold-at-least"], "with": [" --schedule="], "message": "does not work with --schedule: each firing is a run, whose id is its scheduled time"}
+- {"flags": ["once", "rerun"], "valid": "^false$", "with": [" --schedule="], "message": "does not work with --schedule: each firing is a run, whose id is its scheduled time"}
 - {"flags": ["lease"], "with": [" --lock="], "message": "does not work with --lock: to hold both, run one `tenure exec` inside the other"}
 - {"flags": ["rerun"], "valid": "^false$", "with": [" --lock="], "message": "does not work with --lock: remove the record with `tenure runs --group GROUP --lock KEY forget ID`, and use --once"}
 - {"flags": ["slots"], "with": [" --lock="], "message": "does not work with --lock: it numbers a lease"}
@@ -140,6 +154,8 @@ probePort: "0*([0-9]|[1-9]\\d|[1-9]\\d\\d|[1-9]\\d\\d\\d|[1-5]\\d\\d\\d\\d|6[0-4
 - {"flags": ["probe-port"], "valid": "[1-9]", "with": ["^run "], "message": "the kubelet cannot probe a random port. Name a port"}
 - {"flags": ["instance"], "with": ["^run "], "unless": " --probe-port=", "message": "an instance takes a random port, which the kubelet cannot probe. Add --probe-port"}
 - {"flags": ["slots"], "valid": "^0+$", "with": ["^run "], "unless": " one-lease ", "message": "needs exactly one lease"}
+- {"flags": ["schedule"], "with": [" must-finish "], "message": "it runs until it is stopped, so a Job, CronJob or init container would never finish. Use a Deployment, or --once without a schedule"}
+- {"flags": ["schedule"], "valid": "^\\pZ?(@.+|\\PZ+(\\pZ\\PZ+){4})$", "message": "expected five fields, or a macro such as @daily"}
 - {"flags": ["reload-signal"], "with": [" signal-twice "], "message": "a signal is also a --stop-signal. Remove one"}
 - {"flags": ["lease"], "with": [" foreign-lease "], "unless": " --direct=[^f]| --control-socket=| --instance=", "message": "the sidecar does not have every lease named here. Add it to the pod's leases, or add --direct"}
 - {"flags": ["control-socket", "status-socket", "socket"], "with": [" --direct=true "], "message": "with --direct there is no sidecar to reach. Remove the flag"}

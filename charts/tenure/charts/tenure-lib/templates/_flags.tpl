@@ -14,6 +14,9 @@ description, and `unless` does not. The description is one line of words:
   several-locks       --lock names different keys
   late-deadline       --renew-deadline is not below --lease-duration
   signal-twice        --stop-signal and --reload-signal have a signal in common
+  must-finish         the container belongs to a Job, or is an ordinary init container
+
+The spaces within a word, as in a schedule, are written as one no-break space.
 */ -}}
 {{- define "tenure.flagRules.table" -}}
 {{- $data := include "tenure.data.flags" . | fromYaml -}}
@@ -74,7 +77,9 @@ that a later one overrides. */ -}}
 {{- define "tenure.longFlags" -}}
 {{- $patterns := include "tenure.flagPatterns" . | fromYaml -}}
 {{- $flags := list -}}
-{{- range regexFindAll $patterns.flag (join " " .) -1 -}}
+{{- $words := list -}}
+{{- range . }}{{ $words = append $words (regexFindAll "\\S+" (toString .) -1 | join "\u00a0") }}{{ end -}}
+{{- range regexFindAll $patterns.flag (join " " $words) -1 -}}
 {{- $flag := replace " " "=" . -}}
 {{- if regexMatch $patterns.short . -}}
 {{- $flag = printf "--%s=%s" (get (include "tenure.data.flags" . | fromYaml).short (substr 1 2 .)) (substr 2 -1 . | trim) -}}
@@ -111,6 +116,7 @@ at commas, as JSON. */ -}}
   command    "run" or "exec"
   leases     the sidecar's leases, as a list
   sidecar    the sidecar's flags, as a list
+  finishes   the fact must-finish
 */ -}}
 {{- define "tenure.checkFlags" -}}
 {{- $flags := include "tenure.flags" .words | fromJsonArray -}}
@@ -122,6 +128,7 @@ at commas, as JSON. */ -}}
 {{- $_ := set $values . (include "tenure.flagValues" (list $flags .) | replace "SIG" "" | fromJsonArray) -}}
 {{- end -}}
 {{- $facts := prepend $flags .command -}}
+{{- if .finishes }}{{ $facts = append $facts "must-finish" }}{{ end -}}
 {{- if eq 1 (len .leases) }}{{ $facts = append $facts "one-lease" }}{{ end -}}
 {{- $slots := include "tenure.flagValues" (list (include "tenure.flags" .sidecar | fromJsonArray) "slots") | fromJsonArray | join "" | atoi -}}
 {{- range $values.lease -}}

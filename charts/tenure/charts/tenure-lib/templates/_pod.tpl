@@ -14,6 +14,8 @@ A pod's spec with the sidecar in it:
   control    containers that get /tenure/tenure and the control socket; with a group, the first
   flags      flags of `tenure run`, as one text
   direct     true, with exec: no sidecar; `tenure exec` holds the lease itself
+  schedule, timeZone, startDeadline, retries, resumes, retryPause, maxRuntime, overdueAfter
+             those flags of `tenure exec`; a text or a dict, too
   resources, user, probes, standby   as the annotations of these names
 */ -}}
 {{- define "tenure.pod" -}}
@@ -50,6 +52,10 @@ A pod's spec with the sidecar in it:
 {{- $targets := $pod.containers -}}
 {{- range $init }}{{ if has .name $controllers }}{{ $targets = append $targets . }}{{ end }}{{ end -}}
 {{- $probing := include "tenure.probing" . | fromYaml -}}
+{{- /* Every replica of a scheduled job is idle between firings. */ -}}
+{{- $ready := and (not .standby) (ne $values.probes "keep") -}}
+{{- range $exec }}{{ $ready = and $ready (contains "\"--schedule" (include "tenure.execWords" (list $ .))) }}{{ end -}}
+{{- $ready = or $ready (eq (.standby | default "") "ready") -}}
 {{- range $container := $targets -}}
 {{- $env := list -}}
 {{- $mounts := list -}}
@@ -64,7 +70,7 @@ A pod's spec with the sidecar in it:
 {{- if $job }}{{ $env = append $env (include "tenure.jobUid" $with | fromYaml) }}{{ end -}}
 {{- end -}}
 {{- if has .name $exec -}}
-{{- $flags := include "tenure.wordsFor" (list $.execFlags .name) | fromJsonArray -}}
+{{- $flags := include "tenure.execWords" (list $ .name) | fromJsonArray -}}
 {{- $wrapper := list "/tenure/tenure" "exec" -}}
 {{- $grouped := regexMatch (include "tenure.groupFlags" .) (join " " $flags) -}}
 {{- if $.direct -}}
@@ -81,8 +87,8 @@ A pod's spec with the sidecar in it:
 {{- if not $own }}{{ $mounts = append $mounts $token }}{{ end -}}
 {{- end -}}
 {{- if $job }}{{ $env = append $env (include "tenure.jobName" $with | fromYaml) }}{{ end -}}
-{{- include "tenure.checkFlags" (merge (dict "where" (printf "execFlags of container %q" .name) "words" (concat (slice $wrapper 2) $flags) "command" "exec") $checked) -}}
-{{- $ready := eq ($.standby | default "") "ready" -}}
+{{- $finishes := has .name (include "tenure.names" $init | fromJsonArray) | ternary (ne (.restartPolicy | default "") "Always") $job -}}
+{{- include "tenure.checkFlags" (merge (dict "where" (printf "execFlags of container %q" .name) "words" (concat (slice $wrapper 2) $flags) "command" "exec" "finishes" $finishes) $checked) -}}
 {{- $wraps := and (ne $values.probes "keep") (or .livenessProbe .startupProbe (and $ready .readinessProbe)) -}}
 {{- /* Groups and ready standbys need a newer image anyway. */ -}}
 {{- if and $wraps (not (or $values.probes $ready $.group)) }}{{ $wraps = include "tenure.releaseWrapsProbes" (dict "release" $.chart.Release "values" $values) }}{{ end -}}
@@ -166,6 +172,18 @@ the first init container that uses it. */ -}}
 {{- /* Takes (list ARGUMENT NAME). The argument is one text for all containers, or a dict. */ -}}
 {{- define "tenure.wordsFor" -}}
 {{- if kindIs "map" (first .) }}{{ include "tenure.words" (get (first .) (last .)) }}{{ else }}{{ include "tenure.words" (first .) }}{{ end -}}
+{{- end -}}
+
+{{- /* Takes (list ARGUMENTS NAME). The flags of that container's `tenure exec`. An option of a
+schedule is one word, with its spaces. */ -}}
+{{- define "tenure.execWords" -}}
+{{- $words := include "tenure.wordsFor" (list (first .).execFlags (last .)) | fromJsonArray -}}
+{{- range include "tenure.data.jobOptions" . | fromJsonArray -}}
+{{- $value := get (first $) .argument -}}
+{{- if kindIs "map" $value }}{{ $value = get $value (last $) }}{{ end -}}
+{{- if $value }}{{ $words = append $words (printf "--%s=%s" .flag $value) }}{{ end -}}
+{{- end -}}
+{{- toJson $words -}}
 {{- end -}}
 
 {{- /* The pod's own and ours, each once. */ -}}

@@ -1,0 +1,84 @@
+#include "sidecar/exec/group/schedule_outcome.h"
+
+#include <csignal>
+#include <utility>
+
+#include "sidecar/base/exit_code.h"
+
+namespace tenure::exec {
+namespace {
+
+constexpr int kFailed = 1;
+constexpr int kHighestSignal = 64;
+
+bool IsInterruption(int code) {
+  return code > kExitSignal && code <= kExitSignal + kHighestSignal;
+}
+
+}  // namespace
+
+AttemptEnd Withdrawn(std::string why) {
+  return {kFailed, std::move(why), /*withdrawn=*/true};
+}
+
+AttemptEnd EndOfCommand(const Guard& guard, int stop_signal,
+                        const std::string& name) {
+  if (!guard.loss().empty()) {
+    return {kExitSignal + SIGTERM, "the lock was lost: " + guard.loss()};
+  }
+  // Whatever its code: programs exit with 0 or 1 when they are told to stop.
+  if (const int signal = InterruptingSignal(stop_signal, guard)) {
+    return {kExitSignal + signal,
+            name + " was told to stop by signal " + std::to_string(signal)};
+  }
+  const std::optional<int> code = guard.exit_code();
+  if (!code) {
+    return {kExitSignal + SIGKILL, name + " was killed with its watchdog"};
+  }
+  if (IsInterruption(*code)) {
+    return {*code, name + " was ended by signal " +
+                       std::to_string(*code - kExitSignal)};
+  }
+  if (*code != 0) {
+    return {*code, name + " exited with " + std::to_string(*code)};
+  }
+  // Not an interruption, because the next attempt would leave them too.
+  if (guard.cut_leftovers()) {
+    return {kFailed, name + " left background processes unfinished"};
+  }
+  return {};
+}
+
+std::string EndText(const AttemptEnd& end) {
+  if (end.withdrawn) return "was withdrawn: " + end.error;
+  if (end.code == 0) return "succeeded";
+  return (IsInterruption(end.code) ? "was interrupted: " : "failed: ") +
+         end.error;
+}
+
+std::string UnlockText(const AttemptEnd& end, const GrantResponse& response) {
+  // A 200 without a grant has status 0.
+  const bool accepted = response.responded && response.status == 0;
+  if (end.code == 0 ? response.recorded : accepted) return "";
+  if (response.reason == "repeated") {
+    return "; warning: the firing ran twice: " + response.error;
+  }
+  return "; that may not be recorded" + (accepted ? "" : ": " + response.error);
+}
+
+std::optional<RunOutcome> SetupError(const GrantResponse& refusal) {
+  if (refusal.status == 404 && refusal.reason.empty()) {
+    return RunOutcome{
+        kExitUsage,
+        "this socket offers no schedules: it is not a control socket, or the "
+        "sidecar is an earlier release; upgrade the sidecar and the chart"};
+  }
+  const bool forbidden = refusal.reason == "forbidden";
+  if (!forbidden && (refusal.status / 100 != 4 || refusal.status == 409)) {
+    return std::nullopt;
+  }
+  return RunOutcome{forbidden ? kExitForbidden : kExitUsage,
+                    "the sidecar refused the schedule: " + refusal.error};
+}
+
+}  // namespace tenure::exec
