@@ -92,8 +92,8 @@ SAMPLES = {
     # Under the sanitizers.
     "integration:sample": (
         "configuration", "contention", "control", "desk", "exec", "exec_direct", "exec_lock",
-        "exec_lock_once", "exec_once", "exec_shards", "garbage", "grants", "http_api", "lifecycle",
-        "locks", "missed_runs", "passed_pidfds", "reports", "tls",
+        "exec_lock_once", "exec_once", "exec_schedule", "exec_shards", "garbage", "grants",
+        "http_api", "lifecycle", "locks", "missed_runs", "passed_pidfds", "reports", "tls",
     ),
     # On real pods.
     "cluster:sample": ("billing", "front_page", "frozen_holder", "roll_out"),
@@ -115,6 +115,7 @@ SAMPLES = {
     "cluster:soak-ticks": ("fault_rounds::short_lived_pods_*",),
     "cluster:soak-runs": ("fault_rounds::runs_by_key_*",),
     "cluster:soak-shards": ("fault_rounds::all_shards_*",),
+    "cluster:soak-schedules": ("schedules",),
 }  # fmt: skip
 
 # Tests that start before the others of their suite, in this order, so that no worker is left
@@ -138,7 +139,7 @@ NOT_IN_CI = {
     ("cluster", "CI has time for few real pods; `make cluster-test` runs it"): (
         "broken_pods", "by_hand", "chart_upgrade", "elector", "expiring_tokens", "fault_rounds",
         "frozen_accounts", "frozen_django", "images", "killed_container", "library_chart",
-        "outages", "renewed_credentials", "shards", "sidecar", "suspended_cronjob",
+        "outages", "renewed_credentials", "schedules", "shards", "sidecar", "suspended_cronjob",
         "term_roll_out", "work_once", "workloads_as_they_come",
     ),
     ("charts", "it builds kube-state-metrics; `make charts` runs it"): ("missed_runs",),

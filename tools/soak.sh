@@ -31,7 +31,7 @@ slices apiserver 3 "$run apiserver"
 slices outcomes 2 "$run outcomes"
 # tests/selection.py has the tests of each. The 50 rounds of random faults run in two halves.
 pods="make cluster-test TENURE_TRIALS=100 TENURE_ROUNDS=25"
-for name in billing work outages workloads postgres mariadb mysql {ticks,runs,shards}-{1,2}; do
+for name in billing work outages workloads postgres mariadb mysql schedules {ticks,runs,shards}-{1,2}; do
   part "pods-$name" "$pods POD_TESTS=cluster:soak-${name%-?}"
 done
 part mutants "make mutants COUNT=${COUNT:-60}"

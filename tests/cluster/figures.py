@@ -2,7 +2,7 @@
 """What the ring measured: a file for each row in build/dev/reports/cluster, and from
 there into the tables of docs/benchmarks.md:
 
-    tests/cluster/figures.py [measured] [rounds]    without a name, both tables
+    tests/cluster/figures.py [measured] [rounds] [firings]    without a name, all tables
 """
 
 import json
@@ -40,18 +40,22 @@ KILLED_SHARDS = "The same with 8 shards"
 ROUNDS_TICKS = "Short-lived pods under a held-at-least lock go through random faults"
 ROUNDS_RUNS = "Runs by key go through random faults, starting with full records"
 ROUNDS_SHARDS = "64 shards with one broken pod go through random faults"
+FIRINGS_SCRIPT = "Three replicas of a script, under `exec --schedule`"
+FIRINGS_PYTHON = "Three replicas of a Python program"
 OUTCOMES = "Tests in this run"
 ROWS = (
     BROKEN, CUT_OFF, NO_POWER, ALL_CUT_OFF, FROZEN, STALE, UNFENCED, BILLING,
     DJANGO_FENCED, DJANGO_UNFENCED, *ACCOUNTS.values(),
     SHARDS_CLIENT, SHARDS_EXEC, KILLED_LEASE, KILLED_LOCK, KILLED_SHARDS, ROUNDS_TICKS,
-    ROUNDS_RUNS, ROUNDS_SHARDS, OUTCOMES,
+    ROUNDS_RUNS, ROUNDS_SHARDS, FIRINGS_SCRIPT, FIRINGS_PYTHON, OUTCOMES,
 )  # fmt: skip
 ROUNDS = ROUNDS_TICKS, ROUNDS_RUNS, ROUNDS_SHARDS
+FIRINGS = FIRINGS_SCRIPT, FIRINGS_PYTHON
 # The rows and columns of each table, by its marker in the page. Each table shows one run.
 TABLES = {
-    "measured": ([row for row in ROWS if row not in ROUNDS], list(COLUMNS)),
+    "measured": ([row for row in ROWS if row not in ROUNDS + FIRINGS], list(COLUMNS)),
     "rounds": ([*ROUNDS, OUTCOMES], ["tenure"]),
+    "firings": ([*FIRINGS, OUTCOMES], ["tenure"]),
 }
 
 

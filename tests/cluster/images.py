@@ -133,7 +133,7 @@ def app():
     layer.add_packages(PYTHON)
     layer.add(ROOT / "clients/python/src/tenure", "app/tenure")
     layer.add(ROOT / "examples/fences/redis/fence.lua", "app/fence.lua")
-    for name in ("worker.py", "bill.py", "counted_work.py", "shard_worker.py"):
+    for name in ("worker.py", "bill.py", "counted_work.py", "shard_worker.py", "scheduled_job.py"):
         layer.add(HERE / name, f"app/{name}")
     return layer.bytes(), {"Env": ["PATH=/usr/bin:/bin"], "WorkingDir": "/app"}
 
