@@ -20,6 +20,7 @@ PR_SET_PDEATHSIG = 1
 SAMPLES = {
     # The `thorough` tests that CI runs: every feature, and in every client.
     "integration:slow-sample": (
+        "cron_oracle",
         "drill_pictures::the_pictures_are_drawn_from_the_recording_beside_them",
         "exec_company::what_was_there_before_it_lives_on",
         "exec_hopping::it_is_dead_when_its_wrapper_says_so",

@@ -206,6 +206,8 @@ std::optional<group::JobRecord> DecodeJob(std::string_view text) {
                            success.Text("holder")};
   }
   if (!ok || !fields["results"].is_array()) return std::nullopt;
+  // Only an edit by hand is too large to write back even without its results.
+  if (EncodeJob(record).size() > kMaxJobBytes) return std::nullopt;
   for (const nlohmann::json& row : fields["results"]) {
     if (record.results.size() == group::kMaxJobResults) break;
     if (auto result = ResultIn(row))

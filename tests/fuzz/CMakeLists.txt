@@ -1,7 +1,7 @@
 set(_targets attempts_target.cc core_oracle.cc core_target.cc http_target.cc kube_targets.cc
              grant_response_target.cc group_targets.cc lease_notes_target.cc
              member_oracle.cc member_target.cc
-             inject_target.cc postgres_target.cc probe_target.cc
+             inject_target.cc job_targets.cc postgres_target.cc probe_target.cc
              selector_target.cc text_targets.cc workload_target.cc
              "${PROJECT_SOURCE_DIR}/lab/api_server/selector.cc")
 
@@ -16,7 +16,7 @@ endif()
 
 # Only what the targets reach is compiled with clang.
 set(_subjects)
-foreach(_library base os yaml authority group status config workload inject)
+foreach(_library base os yaml cron authority group status config workload inject)
   get_target_property(_sources tenure_${_library} TENURE_SOURCES)
   list(APPEND _subjects ${_sources})
 endforeach()
@@ -28,12 +28,12 @@ set(_more
   http/accept_header.cc server/documents.cc http/message.cc
   http/query.cc http/request_parser.cc http/request_target.cc
   exec/grant_response.cc
-  kube/attempts_codec.cc kube/group_codec.cc server/grant_parameters.cc
+  kube/attempts_codec.cc kube/group_codec.cc kube/job_codec.cc server/grant_parameters.cc
   server/route_parameters.cc server/route_table.cc server/routes.cc fence/postgres_options.cc)
 list(TRANSFORM _more PREPEND "${PROJECT_SOURCE_DIR}/sidecar/")
 add_library(tenure_fuzz STATIC EXCLUDE_FROM_ALL ${_subjects} ${_more} ${_targets})
 target_link_libraries(tenure_fuzz PUBLIC tenure::flags
-  PRIVATE tenure_dep_asio CLI11::CLI11 nlohmann_json::nlohmann_json yaml-cpp)
+  PRIVATE tenure_dep_asio tenure_dep_cctz CLI11::CLI11 nlohmann_json::nlohmann_json yaml-cpp)
 
 add_custom_target(fuzz_targets)
 function(tenure_fuzz_target name function)
@@ -47,6 +47,8 @@ endfunction()
 tenure_fuzz_target(lease_codec LeaseCodec)
 tenure_fuzz_target(lease_notes LeaseNotes)
 tenure_fuzz_target(group_codec GroupCodec)
+tenure_fuzz_target(job_codec JobCodec)
+tenure_fuzz_target(cron_schedule CronSchedule)
 tenure_fuzz_target(grant_query GrantQuery)
 tenure_fuzz_target(micro_time MicroTime)
 tenure_fuzz_target(watch_stream WatchStream)

@@ -13,6 +13,8 @@ namespace tenure::fuzz {
 void LeaseCodec(std::string_view bytes);
 void LeaseNotes(std::string_view bytes);
 void GroupCodec(std::string_view bytes);
+void JobCodec(std::string_view bytes);
+void CronSchedule(std::string_view bytes);
 void GrantQuery(std::string_view bytes);
 void MicroTime(std::string_view bytes);
 void SocksReply(std::string_view bytes);
@@ -37,10 +39,12 @@ struct Target {
   void (*run)(std::string_view bytes);
 };
 
-inline constexpr std::array<Target, 21> kTargets = {{
+inline constexpr std::array<Target, 23> kTargets = {{
     {"lease_codec", LeaseCodec},
     {"lease_notes", LeaseNotes},
     {"group_codec", GroupCodec},
+    {"job_codec", JobCodec},
+    {"cron_schedule", CronSchedule},
     {"grant_query", GrantQuery},
     {"micro_time", MicroTime},
     {"socks_reply", SocksReply},

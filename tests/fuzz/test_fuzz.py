@@ -23,7 +23,8 @@ TARGETS = sorted(
                re.MULTILINE)
 )
 # Longest input worth trying; libFuzzer grows towards it.
-LONGEST = {"micro_time": 64, "duration_text": 128, "core": 1024, "member": 512}
+LONGEST = {"micro_time": 64, "duration_text": 128, "core": 1024, "member": 512,
+           "cron_schedule": 300, "job_codec": 16384}
 # ASan keeps each stack that ever allocated, and a recursive parser has millions:
 # with its thirty frames a million inputs fill the memory limit with stacks.
 ENVIRONMENT = {"ASAN_OPTIONS": "malloc_context_size=8", **os.environ}

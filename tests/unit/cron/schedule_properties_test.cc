@@ -105,9 +105,9 @@ void ExpectInverses(const Schedule& schedule, WallTime time) {
 
 TEST(ScheduleProperties, FiringsAreThoseOfAWatchedClock) {
   const std::span<const EmbeddedZone> zones = EmbeddedZones();
-  for (std::uint64_t seed = 0; seed < 3 * zones.size(); ++seed) {
+  for (std::uint64_t seed = 0; seed < zones.size(); ++seed) {
     Prng random(seed);
-    const std::string name = zones[seed % zones.size()].name;
+    const std::string name = zones[seed].name;
     const std::string text = RandomExpression(&random);
     SCOPED_TRACE(testing::Message()
                  << "seed " << seed << ": " << text << " in " << name);

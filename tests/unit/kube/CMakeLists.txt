@@ -1,6 +1,7 @@
 # One program a file would link OpenSSL and Beast once more each.
 tenure_test(kube_codec_test
   SOURCES group_codec_test.cc
+          job_codec_test.cc
           lease_answer_test.cc
           lease_codec_test.cc
           socks_handshake_test.cc

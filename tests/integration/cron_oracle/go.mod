@@ -1,0 +1,5 @@
+module tenure.dev/tests/cronoracle
+
+go 1.23.0
+
+require github.com/robfig/cron/v3 v3.0.1
