@@ -107,7 +107,8 @@ def test_an_edit_allows_either_schedule_only_while_both_are_deployed(judged):
     new = [attempt(firing) for firing in range(48, 100, 3)]
     assert judged(old + new, versions=versions) == [("missed", 42, "edit"), ("missed", 45, "edit")]
     assert ("missed", 44, WRONG) in judged(old[:-1] + new, versions=versions)
-    assert ("undeclared", 52, WRONG) in judged([*old, *new, attempt(52, at=52.5)], versions=versions)
+    late = attempt(52, at=52.5)
+    assert ("undeclared", 52, WRONG) in judged([*old, *new, late], versions=versions)
 
 
 def test_an_early_start_and_a_return_to_an_older_firing_are_found(judged):

@@ -22,7 +22,7 @@ def work(run: tenure.ScheduledRun) -> None:
 
     say("start")
     for _ in range(STEPS):
-        if run.stopping.wait(0.2):
+        if run.ended.wait(0.2):
             return
         say("work")
     say("end")

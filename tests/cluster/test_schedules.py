@@ -3,6 +3,7 @@ kills, freezes, an API outage and an edit of the schedule. Only their ledgers ar
 
 # ruff: noqa: F811
 
+import dataclasses
 import math
 import pathlib
 import signal
@@ -74,7 +75,7 @@ class Job:
         manifest = deployment(self.name, self.template(f"@every {period}s"))
         self.roll_out(lambda: self.shop.apply(manifest))
         if self.versions:
-            self.versions[-1] = Version(PERIOD, self.versions[-1].since, boot_now())
+            self.versions[-1] = dataclasses.replace(self.versions[-1], until=boot_now())
         self.versions.append(Version(period, since, math.inf))
 
     def pod_names(self):
@@ -92,7 +93,11 @@ class Job:
         print(self.name, self.faults[-1])
 
     def until(self, condition, pause=0.3):
-        return eventually(condition, PATIENCE, self.shop.story, pause)
+        return eventually(condition, PATIENCE, self.story, pause)
+
+    def story(self):
+        logs = "logs", f"--selector=app={self.name}", "--all-containers", "--prefix", "--tail=8"
+        return self.shop.story() + self.shop.kubectl(*logs, check=False).stdout
 
     def next_row(self, event):
         seen = len(self.ledger.rows())
@@ -126,8 +131,10 @@ class Job:
         elif kind == "pod deleted":
             path = f"/api/v1/namespaces/{self.shop.name}/pods/{pod.name}"
             self.shop.cluster.request("DELETE", path)
+            self.until(lambda: pod.name not in self.pod_names())
         else:
-            begin, end = (pod.freeze, pod.thaw) if kind == "frozen" else (pod.cut_off, pod.reconnect)
+            frozen = kind == "frozen"
+            begin, end = (pod.freeze, pod.thaw) if frozen else (pod.cut_off, pod.reconnect)
             begin()
             try:
                 time.sleep(seconds)
@@ -148,10 +155,10 @@ class Job:
         self.settle()
 
     def judge(self):
-        now = boot_now()
         last = self.versions[-1]
-        versions = [*self.versions[:-1], Version(last.period, last.since, now + last.period)]
-        return Judge(list(self.ledger.rows()), versions, self.faults, epoch=time.time() - boot_now())
+        versions = [*self.versions[:-1], dataclasses.replace(last, until=boot_now() + last.period)]
+        epoch = time.time() - boot_now()
+        return Judge(list(self.ledger.rows()), versions, self.faults, epoch)
 
 
 @pytest.fixture
@@ -192,7 +199,8 @@ def test_each_firing_is_done_once_except_as_a_fault_allows(cluster, jobs):
         until = job.next_row("end").time - 2 * EDITED_PERIOD
         judge = job.judge()
         cases = judge.cases(until)
-        result = f"{len(judge.completed)} firings done, {len(job.faults) - 1} faults; {summary(cases)}"
+        faults = sum(bool(one.pods) for one in job.faults)
+        result = f"{len(judge.completed)} firings done, {faults} faults; {summary(cases)}"
         print(job.name, result, *job.versions, *cases, sep="\n")
         figures.note(row, tenure=result)
         wrong[job.name] = [one for one in cases if one.cause == NOT_ALLOWED]
