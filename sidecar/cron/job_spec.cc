@@ -1,10 +1,19 @@
 #include "sidecar/cron/job_spec.h"
 
 #include <algorithm>
+#include <array>
+#include <chrono>
+#include <cstdint>
+#include <expected>
+#include <functional>
+#include <string>
 #include <utility>
 
 #include "sidecar/base/duration_text.h"
+#include "sidecar/base/error.h"
+#include "sidecar/base/instant.h"
 #include "sidecar/base/text.h"
+#include "sidecar/cron/schedule.h"
 
 namespace tenure::cron {
 namespace {

@@ -1,13 +1,18 @@
 #include "sidecar/kube/job_codec.h"
 
-#include <algorithm>
 #include <chrono>
+#include <cstddef>
 #include <cstdint>
 #include <nlohmann/json.hpp>
-#include <ranges>
+#include <optional>
+#include <string>
+#include <string_view>
 #include <utility>
 
+#include "sidecar/base/error.h"
+#include "sidecar/base/instant.h"
 #include "sidecar/base/rfc3339.h"
+#include "sidecar/group/job_record.h"
 #include "sidecar/http/json.h"
 
 namespace tenure::kube {

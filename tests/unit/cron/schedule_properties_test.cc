@@ -123,7 +123,8 @@ TEST(ScheduleProperties, FiringsAreThoseOfAWatchedClock) {
         const WallTime time{at.time_since_epoch() +
                             std::chrono::seconds(seconds)};
         ASSERT_NO_FATAL_FAILURE(ExpectInverses(schedule, time));
-        const auto next = std::ranges::upper_bound(firings, time);
+        const auto next =
+            std::upper_bound(firings.begin(), firings.end(), time);
         if (next == firings.end()) {
           ASSERT_GT(schedule.Next(time), WallTime{end.time_since_epoch()});
         } else {
