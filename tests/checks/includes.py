@@ -11,16 +11,17 @@ PRODUCT = ("sidecar", "lab")
 # base < authority < coordinator < adapters < cli. os is beside the coordinator:
 # below every adapter, and never seen by the pure folders. What the adapters to the
 # API server share is in access and http, below them.
-_ADAPTER = {"base", "os", "authority", "group", "http", "coordinator"}
+_ADAPTER = {"base", "os", "cron", "authority", "group", "http", "coordinator"}
 _DESK = {"base", "os", "authority", "http", "config", "exec", "status"}
 ALLOWED = {
     "sidecar/base": set(),
     "sidecar/os": {"base"},
     "sidecar/yaml": {"base"},
+    "sidecar/cron": {"base"},
     "sidecar/status": {"base", "authority", "http"},
     "sidecar/http": {"base", "os"},
     "sidecar/authority": {"base"},
-    "sidecar/group": {"base", "authority"},
+    "sidecar/group": {"base", "cron", "authority"},
     "sidecar/work": {"base", "authority", "group", "status"},
     "sidecar/coordinator": {"base", "authority", "group", "os"},
     "sidecar/access": {"base", "os", "yaml", "http"},
@@ -29,10 +30,10 @@ ALLOWED = {
     "sidecar/report": _ADAPTER | {"access", "status", "kube"},
     "sidecar/server": _ADAPTER | {"status", "work"},
     "sidecar/telemetry": _ADAPTER,
-    "sidecar/config": {"base", "os", "yaml", "authority", "group", "http"},
-    "sidecar/workload": {"base", "yaml", "authority", "config"},
+    "sidecar/config": {"base", "cron", "os", "yaml", "authority", "group", "http"},
+    "sidecar/workload": {"base", "cron", "yaml", "authority", "config"},
     "sidecar/inject": {"base", "yaml", "workload"},
-    "sidecar/exec": {"base", "authority", "os", "http", "status", "work", "config"},
+    "sidecar/exec": {"base", "cron", "authority", "os", "http", "status", "work", "config"},
     "sidecar/check": {"base", "yaml", "authority", "http", "config", "workload", "inject"},
     "sidecar/fence": {"base", "os", "config", "exec"},
     "sidecar/probe": {"base", "os", "http", "config", "exec"},
