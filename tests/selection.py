@@ -116,7 +116,7 @@ SAMPLES = {
     "cluster:soak-ticks": ("fault_rounds::short_lived_pods_*",),
     "cluster:soak-runs": ("fault_rounds::runs_by_key_*",),
     "cluster:soak-shards": ("fault_rounds::all_shards_*",),
-    "cluster:soak-schedules": ("schedules",),
+    "cluster:soak-schedules": ("schedules", "schedule_guide"),
 }  # fmt: skip
 
 # Tests that start before the others of their suite, in this order, so that no worker is left
