@@ -3,15 +3,19 @@
 #include <algorithm>
 #include <array>
 #include <chrono>
+#include <csignal>
 #include <cstdint>
 #include <expected>
 #include <functional>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "sidecar/base/duration_text.h"
 #include "sidecar/base/error.h"
+#include "sidecar/base/exit_code.h"
 #include "sidecar/base/instant.h"
+#include "sidecar/base/rfc3339.h"
 #include "sidecar/base/text.h"
 #include "sidecar/cron/schedule.h"
 
@@ -53,6 +57,23 @@ Result<void> ReadLimit(const GivenOption& option, Duration* limit) {
 }
 
 }  // namespace
+
+bool IsInterruption(int code) {
+  const int signal = code - kExitSignal;
+  return signal == SIGHUP || signal == SIGINT || signal == SIGKILL ||
+         signal == SIGTERM;
+}
+
+std::string NextFiringsText(const Schedule& schedule, WallTime now) {
+  std::vector<std::string> times;
+  std::optional<WallTime> time = schedule.Next(now);
+  for (int i = 0; i < 3 && time; ++i) {
+    times.push_back(FormatSecondsTime(*time));
+    time = schedule.Next(*time);
+  }
+  return "\"" + schedule.expression() + "\" in " + schedule.zone() +
+         " fires next at " + Joined(times);
+}
 
 Result<JobSpec> ReadJobSpec(
     const std::function<GivenOption(const JobOption&)>& given) {

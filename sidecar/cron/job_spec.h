@@ -33,6 +33,13 @@ struct JobSpec {
   Duration overdue_after = std::chrono::hours(1);
 };
 
+// Whether work that ends with this exit code was stopped from outside, by
+// SIGHUP, SIGINT, SIGKILL or SIGTERM. With any other signal it has failed.
+bool IsInterruption(int code);
+
+// Names the next three firings, for the log.
+std::string NextFiringsText(const Schedule& schedule, WallTime now);
+
 // The two names of an option.
 struct JobOption {
   const char* parameter;  // of POST /v1/schedule

@@ -6,7 +6,6 @@
 #include <utility>
 
 #include "sidecar/base/duration_text.h"
-#include "sidecar/base/exit_code.h"
 #include "sidecar/base/rfc3339.h"
 #include "sidecar/base/text.h"
 #include "sidecar/group/canary.h"
@@ -16,7 +15,6 @@
 namespace tenure::group {
 namespace {
 
-constexpr int kHighestSignal = 64;
 constexpr Duration kShortestHoldOff = std::chrono::milliseconds(100);
 constexpr Duration kLongestHoldOff = std::chrono::minutes(1);
 // Beyond the rounding of a timestamp and the timeout of a request.
@@ -45,9 +43,8 @@ std::size_t EstimatedSize(const JobRecord& record) {
 void SetOutcome(const Grant& grant, JobResult* result) {
   result->code = grant.code;
   if (grant.code == 0) return;
-  const bool signalled =
-      grant.code > kExitSignal && grant.code <= kExitSignal + kHighestSignal;
-  const bool interrupted = signalled || grant.lost != nullptr;
+  const bool interrupted =
+      cron::IsInterruption(grant.code) || grant.lost != nullptr;
   result->outcome = interrupted ? JobResult::Outcome::kInterrupted
                                 : JobResult::Outcome::kFailed;
   result->error = OneLine(grant.lost != nullptr ? grant.lost : grant.work_error,
@@ -73,9 +70,8 @@ Time Jobs::FollowAttempt(Grant* grant, Job* job) {
     attempt.state = Attempt::State::kEnded;
     result.ended = WallAfter(result.started, context_->now - attempt.began);
     SetOutcome(*grant, &result);
-    if (attempt.overran) {
+    if (attempt.overran && result.code != 0) {
       result.outcome = JobResult::Outcome::kFailed;
-      result.code = std::max(result.code, 1);
       result.error = "it ran longer than its maximum runtime of " +
                      TimeText(attempt.spec->max_runtime);
     }
@@ -139,17 +135,7 @@ void Jobs::UseTurn(Grant* grant, Job* job) {
     job->failures = 0;
     return GiveBack(grant, job);
   }
-  if (!Write(record, job)) return;
-  if (before != nullptr && declaration.stored &&
-      !HasSchedule(*before, *declaration.spec) &&
-      HasSchedule(record, *declaration.spec)) {
-    Warn("A job has two schedules",
-         "this pod has " + record.schedule + " in " + record.zone +
-             ", and another has declared " + before->schedule + " in " +
-             before->zone + "; both fire while both are deployed",
-         job);
-  }
-  if (!IsRunning(record)) return;
+  if (!Write(record, job) || !IsRunning(record)) return;
   Attempt& attempt = job->attempt.emplace(Attempt{});
   attempt.result.holder = grant->facts.holder;
   attempt.spec = job->turn->job;
@@ -167,7 +153,7 @@ void Jobs::Deliver(Grant* grant, Job* job) {
   FiringFacts& facts = grant->facts.firing;
   facts.scheduled = attempt.result.scheduled;
   facts.attempt = attempt.result.attempt;
-  if (record.last_success) facts.last_success = record.last_success->scheduled;
+  facts.last_success = SuccessBefore(record, facts.scheduled);
   grant->run = FormatSecondsTime(facts.scheduled);
   grant->error.reset();
   grants_->Confirm(grant);

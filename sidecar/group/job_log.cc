@@ -7,13 +7,10 @@
 #include "sidecar/authority/lease_record.h"
 #include "sidecar/base/duration_text.h"
 #include "sidecar/base/rfc3339.h"
-#include "sidecar/base/text.h"
 #include "sidecar/group/job_rules.h"
 
 namespace tenure::group {
 namespace {
-
-constexpr int kLoggedFirings = 3;
 
 const JobResult* SameResult(const JobRecord& record, const JobResult& result) {
   const auto found =
@@ -83,20 +80,6 @@ void LogAboutJob(bool warning, const char* message, const std::string& key,
                  const std::string& detail, Context* context) {
   context->out.notices.push_back(
       {warning, message, context->names.Job(key), key + ": " + detail, "job"});
-}
-
-void LogDeclaration(const std::string& key, const cron::JobSpec& spec,
-                    Context* context) {
-  std::vector<std::string> firings;
-  std::optional<WallTime> at = spec.schedule.Next(context->moment.wall);
-  for (int i = 0; at && i < kLoggedFirings; ++i) {
-    firings.push_back(FormatSecondsTime(*at));
-    at = spec.schedule.Next(*at);
-  }
-  LogAboutJob(false, "Declared a schedule", key,
-              spec.schedule.expression() + " in " + spec.schedule.zone() +
-                  " fires next at " + Joined(firings),
-              context);
 }
 
 std::vector<JobResult> AddedResults(const JobRecord& before,

@@ -7,7 +7,6 @@
 #include <string>
 #include <vector>
 
-#include "sidecar/cron/job_spec.h"
 #include "sidecar/group/context.h"
 #include "sidecar/group/job_record.h"
 
@@ -15,10 +14,6 @@ namespace tenure::group {
 
 void LogAboutJob(bool warning, const char* message, const std::string& key,
                  const std::string& detail, Context* context);
-
-// Names the next three firings.
-void LogDeclaration(const std::string& key, const cron::JobSpec& spec,
-                    Context* context);
 
 // The results that a write adds. Their `missed` counts only the new misses.
 std::vector<JobResult> AddedResults(const JobRecord& before,

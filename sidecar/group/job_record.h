@@ -65,7 +65,8 @@ struct JobRecord {
   std::string key;
   std::string schedule;
   std::string zone;
-  WallTime since;  // the schedule was declared
+  WallTime since;         // the schedule was declared
+  std::string stored_by;  // the nonce of the lock under which it was stored
   Duration overdue_after{0};
 
   // No firing up to this time begins any more. It only rises.

@@ -33,9 +33,13 @@ bool IsTooLate(WallTime scheduled, const cron::JobSpec& spec, WallTime now) {
 // S24: the caller may begin only firings after this time.
 WallTime FloorOf(const JobRecord& record, const Declaration& declaration) {
   if (GROUP_CANARY(kFiresUndeclared)) return record.mark;
-  const WallTime declared = HasSchedule(record, *declaration.spec)
-                                ? std::min(record.since, declaration.since)
-                                : declaration.since;
+  WallTime declared = declaration.since;
+  if (HasSchedule(record, *declaration.spec)) {
+    declared = std::min(declared, record.since);
+  } else if (declaration.spec->schedule.Latest(declared) == record.next) {
+    // The stored schedule has declared that firing, too.
+    declared = {record.next.since_epoch - kInstant};
+  }
   return std::max(record.mark, declared);
 }
 
@@ -109,7 +113,8 @@ void StoreSchedule(const Declaration& declaration, WallTime now,
   const cron::JobSpec& spec = *declaration.spec;
   record->overdue_after = spec.overdue_after;
   if (HasSchedule(*record, spec)) return;
-  if (record->next <= declaration.since && !record->paused) {
+  if (record->next <= declaration.since && !record->paused &&
+      spec.schedule.Latest(declaration.since) != record->next) {
     AddMisses(record->next, record->next, 1, record);
   }
   record->schedule = spec.schedule.expression();
@@ -130,7 +135,9 @@ void StoreSchedule(const Declaration& declaration, WallTime now,
 void Fire(const cron::JobSpec& spec, WallTime floor, WallTime scheduled,
           WallTime now, JobRecord* record) {
   DropFiring(record);
-  const bool late = IsTooLate(scheduled, spec, now);
+  const bool requested = record->requested == scheduled;
+  if (requested) record->requested.reset();
+  const bool late = !requested && IsTooLate(scheduled, spec, now);
   MissFirings(spec, floor,
               late ? scheduled : WallTime{scheduled.since_epoch - kInstant},
               record);
@@ -260,11 +267,13 @@ void TakeTurn(const Declaration& declaration, WallTime now,
   }
   const WallTime floor = FloorOf(*record, declaration);
   const std::optional<WallTime> newest = spec.schedule.Latest(now);
-  // A request goes first, or work that outlasts its period would starve it.
-  const bool fires =
-      !record->paused && newest > floor && !TakesRequest(*record);
+  // A request for another time goes first, or work that outlasts its period
+  // would starve it.
+  const bool fires = !record->paused && newest > floor &&
+                     (record->requested == newest || !TakesRequest(*record));
   if (fires || StoreDueAt(*record, declaration) <= now) {
     StoreSchedule(declaration, now, record);
+    record->stored_by = holder;
   }
   if (fires) {
     Fire(spec, floor, *newest, now, record);
@@ -284,6 +293,16 @@ void TakeTurn(const Declaration& declaration, WallTime now,
   ++record->current->attempts;
   record->current->holder = holder;
   record->current->started = now;
+}
+
+void MissDueFirings(const cron::Schedule& schedule, WallTime now,
+                    JobRecord* record) {
+  if (record->next > now) return;
+  cron::JobSpec spec;
+  spec.schedule = schedule;
+  MissFirings(spec, {record->next.since_epoch - kInstant}, now, record);
+  record->mark = std::max(record->mark, schedule.Latest(now).value_or(now));
+  record->next = FiringAfter(spec, record->mark);
 }
 
 void EndAttempt(const JobResult& result, const cron::JobSpec& spec,
@@ -307,7 +326,23 @@ void EndAttempt(const JobResult& result, const cron::JobSpec& spec,
 void WithdrawAttempt(const std::string& holder, JobRecord* record) {
   if (!record->current || record->current->holder != holder) return;
   record->current->holder.clear();
+  record->current->retry_at = record->current->started;
   --record->current->attempts;
+}
+
+std::optional<WallTime> SuccessBefore(const JobRecord& record,
+                                      WallTime scheduled) {
+  if (record.last_success && record.last_success->scheduled < scheduled) {
+    return record.last_success->scheduled;
+  }
+  std::optional<WallTime> newest;
+  for (const JobResult& result : record.results) {
+    if (result.outcome == JobOutcome::kSucceeded &&
+        result.scheduled < scheduled && newest < result.scheduled) {
+      newest = result.scheduled;
+    }
+  }
+  return newest;
 }
 
 bool IsRepeated(const JobRecord& record, const JobResult& result) {

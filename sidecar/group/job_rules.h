@@ -11,6 +11,7 @@
 #define TENURE_GROUP_JOB_RULES_H_
 
 #include <chrono>
+#include <optional>
 #include <string>
 
 #include "sidecar/base/instant.h"
@@ -26,7 +27,8 @@ inline constexpr WallTime kEndOfTime{std::chrono::seconds(253'402'300'799)};
 struct Declaration {
   const cron::JobSpec* spec = nullptr;
   WallTime since;
-  bool stored = false;  // the record has had it, perhaps not any more
+  // The record has it, or a member that is still present has replaced it.
+  bool stored = false;
 };
 
 bool HasSchedule(const JobRecord& record, const cron::JobSpec& spec);
@@ -45,10 +47,19 @@ WallTime TurnDueAt(const JobRecord& record, const Declaration& declaration);
 void TakeTurn(const Declaration& declaration, WallTime now,
               const std::string& holder, JobRecord* record);
 
+// Lists the firings that are due at `now` as missed, so that none of them
+// begins.
+void MissDueFirings(const cron::Schedule& schedule, WallTime now,
+                    JobRecord* record);
+
 // These need no lock, and change nothing if they are repeated.
 void EndAttempt(const JobResult& result, const cron::JobSpec& spec,
                 JobRecord* record);
 void WithdrawAttempt(const std::string& holder, JobRecord* record);
+
+// The newest scheduled time before `scheduled` that is known to have succeeded.
+std::optional<WallTime> SuccessBefore(const JobRecord& record,
+                                      WallTime scheduled);
 
 // Whether another attempt at the firing of `result` has begun after it.
 bool IsRepeated(const JobRecord& record, const JobResult& result);

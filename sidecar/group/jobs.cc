@@ -57,7 +57,10 @@ void Jobs::Declare(const Call& call) {
   const auto [declared, added] = job.declared.try_emplace(schedule);
   if (added) {
     declared->second.at = context_->now;
-    LogDeclaration(call.key, *call.job, context_);
+    LogAboutJob(
+        false, "Declared a schedule", call.key,
+        cron::NextFiringsText(call.job->schedule, context_->moment.wall),
+        context_);
   }
   declared->second.needed_until = kNever;
   job.callers.push_back(call);
@@ -128,16 +131,25 @@ void Jobs::FollowRecord(Job* job) {
     }
   }
   const JobRecord* const record = known.record.get();
-  const auto note_if_stored = [&](const Call& call) {
-    if (record == nullptr || !HasSchedule(*record, *call.job)) return;
-    job->accepted = true;
-    if (record->overdue_after == call.job->overdue_after) {
-      job->declared.at(NameOfSchedule(call)).stored = true;
+  const bool changed =
+      std::exchange(job->changes, known.changes) != known.changes;
+  const auto compare = [&](const Call& call) {
+    if (record == nullptr) return;
+    bool& stored = job->declared.at(NameOfSchedule(call)).stored;
+    if (HasSchedule(*record, *call.job)) {
+      job->accepted = true;
+      stored = stored || record->overdue_after == call.job->overdue_after;
+    } else if (stored && changed) {
+      Warn("A job has two schedules",
+           "another pod has stored " + record->schedule + " in " +
+               record->zone +
+               "; unless this is a rollout, give each schedule its own key",
+           job);
     }
   };
-  std::ranges::for_each(job->callers, note_if_stored);
-  if (job->turn) note_if_stored(*job->turn);
-  if (std::exchange(job->changes, known.changes) == known.changes) return;
+  std::ranges::for_each(job->callers, compare);
+  if (job->turn) compare(*job->turn);
+  if (!changed) return;
   job->delay = DelayAfter(record);
   if (record != nullptr &&
       record->mark.since_epoch - context_->moment.wall.since_epoch >
@@ -173,7 +185,17 @@ Declaration Jobs::DeclarationOf(const Job& job, const Call& call) const {
   const WallTime since{context_->moment.wall.since_epoch -
                        std::chrono::floor<std::chrono::microseconds>(
                            context_->now - declared.at)};
-  return {call.job.get(), declared.since.value_or(since), declared.stored};
+  bool stored = declared.stored;
+  // The schedule of a pod that has left must not decide when the job is
+  // overdue.
+  if (const JobRecord* const record = job.known->record.get();
+      record != nullptr && !HasSchedule(*record, *call.job) && view_->fresh()) {
+    const std::string& nonce = record->stored_by;
+    const Peer* const peer = view_->FindPeer(
+        context_->names.Member(nonce.substr(0, nonce.rfind(':'))));
+    stored = stored && peer != nullptr && !peer->uid.empty();
+  }
+  return {call.job.get(), declared.since.value_or(since), stored};
 }
 
 // By this pod's clock, and negative if it is past. At most kLongestSleep either

@@ -60,6 +60,7 @@ nlohmann::json JobJson(const group::JobRecord& record) {
       {"next", JobTime(record.next)},
       {"owed", JobTime(record.owed)},
       {"results", nlohmann::json::array()}};
+  if (!record.stored_by.empty()) json["storedBy"] = record.stored_by;
   if (record.paused) json["paused"] = true;
   if (record.requested) json["requested"] = JobTime(*record.requested);
   if (const auto& firing = record.current) {
@@ -196,6 +197,7 @@ std::optional<group::JobRecord> DecodeJob(std::string_view text) {
   record.schedule = fields.Text("schedule");
   record.zone = fields.Text("timeZone");
   record.since = fields.Time("since");
+  if (fields.Has("storedBy")) record.stored_by = fields.Text("storedBy");
   record.overdue_after =
       std::chrono::milliseconds(fields.Number("overdueAfterMs", kMaxOverdueMs));
   record.mark = fields.Time("mark");

@@ -54,6 +54,12 @@ def test_an_exit_by_signal_ends_the_loop(false, tmp_path, started, number, first
     assert program.hear() == "left" and codes(false) == [code]
 
 
+def test_an_exit_with_0_in_the_main_thread_is_a_success(false, tmp_path, started):
+    start(false, tmp_path, started, "sys.exit(0)")
+    eventually(lambda: len(queries(false, "/v1/schedule")) == 2)
+    assert codes(false) == ["0"]
+
+
 @pytest.mark.parametrize("child", ["return", "sys.exit(0)"])
 def test_a_forked_child_neither_reports_nor_schedules(false, tmp_path, started, child):
     program = start(false, tmp_path, started, f"if not os.fork(): {child}\n    os.wait()")
@@ -83,7 +89,7 @@ def test_no_exit_ends_the_loop_of_a_thread_and_options_have_python_types(false):
             eventually(lambda: len(queries(false, "/v1/schedule")) == 3)
         finally:
             stop.set()
-    assert job.result() is None and codes(false) == ["1", "0"]
+    assert job.result() is None and codes(false) == ["0", "0"]
     assert runs[0].scheduled_time.isoformat() == "2026-12-27T02:00:00+00:00"
     sent = queries(false, "/v1/schedule")[0]
     names = "timeZone", "startDeadline", "retryPause", "maxRuntime"

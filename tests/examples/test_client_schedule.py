@@ -121,12 +121,18 @@ def test_an_outage_tells_the_work_to_stop(dev, member, scheduled, acts, expected
     assert outcomes(dev, len(expected)) == expected
 
 
-def test_an_attempt_fails_at_its_longest_runtime(dev, member, scheduled):
-    one = scheduled(member("one"), "complete,ok", RARE, maxRuntime=2000, retries=1, retryPause=100)
+@pytest.mark.parametrize(
+    "acts,expected",
+    [("wait,ok", [("failed", 1), ("succeeded", 2)]), ("complete", [("succeeded", 1)])],
+)
+def test_an_attempt_fails_at_its_longest_runtime_unless_it_completes(
+    dev, member, scheduled, acts, expected
+):
+    one = scheduled(member("one"), acts, RARE, maxRuntime=2000, retries=1, retryPause=100)
     request_run(dev)
     one.began()
     assert one.hear() == "told"
-    assert outcomes(dev, 2) == [("failed", 1), ("succeeded", 2)]
+    assert outcomes(dev, len(expected)) == expected
 
 
 @pytest.mark.thorough

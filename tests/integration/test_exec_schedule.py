@@ -238,12 +238,25 @@ def test_unfinished_background_work_fails_the_attempt(one, job):
     job.logged("failed: sh left background processes unfinished")
 
 
-def test_a_missing_command_is_withdrawn_and_left_to_another_pod(two, job):
-    broken = job.fire_once({"a": two["a"]}, program="/no/such/program")
+def test_a_missing_command_is_refused_at_the_start(one, job):
+    broken = job.start(one, schedule="@yearly", program="/no/such/program")
     assert broken.wait(PATIENCE) == NOT_FOUND
-    assert "was withdrawn: cannot run /no/such/program" in broken.said[-1]
-    job.start({"b": two["b"]}, schedule=job.schedule)
-    assert job.rows(1)[0].attempt == "1"
+    assert "cannot run /no/such/program" in broken.said[-1]
+
+
+def test_a_command_that_cannot_be_executed_fails_and_does_not_end_the_loop(one, job, tmp_path):
+    script = tmp_path / "bill"
+    script.write_bytes(b"#!/bin/sh\r\ntrue\r\n")
+    script.chmod(0o755)
+    job.start(one, program=str(script))
+    job.logged(f"failed: cannot run {script}", 2)
+    assert "cannot run" in job.record()
+
+
+def test_a_command_that_aborts_has_failed(one, job):
+    job.start(one, "ulimit -c 0; kill -ABRT $$")
+    job.logged("failed: sh was ended by signal 6", 2)
+    assert {row.attempt for row in job.rows()} == {"1"}
 
 
 def test_an_idle_replica_passes_its_probes_and_exits_at_sigterm(one, job, tmp_path):

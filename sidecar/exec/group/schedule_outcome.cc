@@ -4,21 +4,23 @@
 #include <utility>
 
 #include "sidecar/base/exit_code.h"
+#include "sidecar/cron/job_spec.h"
+#include "sidecar/exec/process/command.h"
 
 namespace tenure::exec {
 namespace {
 
 constexpr int kFailed = 1;
-constexpr int kHighestSignal = 64;
-
-bool IsInterruption(int code) {
-  return code > kExitSignal && code <= kExitSignal + kHighestSignal;
-}
 
 }  // namespace
 
 AttemptEnd Withdrawn(std::string why) {
   return {kFailed, std::move(why), /*withdrawn=*/true};
+}
+
+AttemptEnd NotStarted(const std::string& name, int error) {
+  return {CannotRunCode(error), CannotRun(name, error),
+          IsTemporaryStartError(error)};
 }
 
 AttemptEnd EndOfCommand(const Guard& guard, int stop_signal,
@@ -28,14 +30,14 @@ AttemptEnd EndOfCommand(const Guard& guard, int stop_signal,
   }
   // Whatever its code: programs exit with 0 or 1 when they are told to stop.
   if (const int signal = InterruptingSignal(stop_signal, guard)) {
-    return {kExitSignal + signal,
+    return {kExitSignal + SIGTERM,
             name + " was told to stop by signal " + std::to_string(signal)};
   }
   const std::optional<int> code = guard.exit_code();
   if (!code) {
     return {kExitSignal + SIGKILL, name + " was killed with its watchdog"};
   }
-  if (IsInterruption(*code)) {
+  if (*code > kExitSignal && *code < kExitSignal + NSIG) {
     return {*code, name + " was ended by signal " +
                        std::to_string(*code - kExitSignal)};
   }
@@ -52,7 +54,7 @@ AttemptEnd EndOfCommand(const Guard& guard, int stop_signal,
 std::string EndText(const AttemptEnd& end) {
   if (end.withdrawn) return "was withdrawn: " + end.error;
   if (end.code == 0) return "succeeded";
-  return (IsInterruption(end.code) ? "was interrupted: " : "failed: ") +
+  return (cron::IsInterruption(end.code) ? "was interrupted: " : "failed: ") +
          end.error;
 }
 

@@ -23,6 +23,8 @@ struct AttemptEnd {
 };
 
 AttemptEnd Withdrawn(std::string why);
+// `error` is an errno. Unless it is temporary, the attempt has failed.
+AttemptEnd NotStarted(const std::string& name, int error);
 
 // For a command that has started and is gone. `stop_signal` is the last one
 // that it got, or 0. `name` names the command in the error.

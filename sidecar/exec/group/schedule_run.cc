@@ -12,9 +12,8 @@
 #include "sidecar/base/duration_text.h"
 #include "sidecar/base/exit_code.h"
 #include "sidecar/base/instant.h"
-#include "sidecar/base/rfc3339.h"
 #include "sidecar/base/text.h"
-#include "sidecar/cron/schedule.h"
+#include "sidecar/cron/job_spec.h"
 #include "sidecar/exec/group/grant_link.h"
 #include "sidecar/exec/group/grant_response.h"
 #include "sidecar/exec/group/grant_run.h"
@@ -32,18 +31,6 @@ constexpr Duration kAfterRefusal = std::chrono::seconds(1);
 // Until the sidecar is reached for the first time.
 constexpr Duration kWhileUnreached = std::chrono::milliseconds(50);
 constexpr Duration kBetweenWarnings = std::chrono::minutes(1);
-constexpr int kFiringsLogged = 3;
-
-std::string NextFirings(const cron::Schedule& schedule, WallTime now) {
-  std::vector<std::string> times;
-  std::optional<WallTime> time = schedule.Next(now);
-  for (int i = 0; i < kFiringsLogged && time; ++i) {
-    times.push_back(FormatSecondsTime(*time));
-    time = schedule.Next(*time);
-  }
-  return "\"" + schedule.expression() + "\" in " + schedule.zone() +
-         " fires next at " + Joined(times, ", ");
-}
 
 // In turn, it waits for an attempt, runs the command (command_), and reports
 // the attempt's end (end_).
@@ -67,13 +54,19 @@ class ScheduleClaim : public Claim {
       Stop(kExitUsage);
       return;
     }
-    Say(NextFirings(job.schedule, os::ReadClocks().wall));
+    // Now a rollout still stalls, instead of every firing failing later.
+    if (const int error = LookupError(options.command.front())) {
+      Say(CannotRun(OneLine(options.command.front(), 80), error));
+      Stop(CannotRunCode(error));
+      return;
+    }
+    Say(cron::NextFiringsText(job.schedule, os::ReadClocks().wall));
   }
 
   void Send() override {
     if (command_) return command_->Send();
     const Instant now = Supervisor::Now();
-    if (link_.busy() || !next_request_.Passed(now)) return;
+    if (exit_code_ || link_.busy() || !next_request_.Passed(now)) return;
     link_.Acquire(target_, std::nullopt, now);
     if (link_.fd() >= 0) reach_by_.reset();
   }
@@ -129,11 +122,9 @@ class ScheduleClaim : public Claim {
       Stop(kExitOk);
     }
     const int error = supervisor_.start_error();
-    // Other pods may have a command that works.
-    if (error != 0 && !IsTemporaryStartError(error)) Stop(CannotRunCode(error));
     const std::string name = OneLine(options_.command.front(), 80);
     Report(error != 0
-               ? Withdrawn(CannotRun(name, error))
+               ? NotStarted(name, error)
                : EndOfCommand(supervisor_.guard(), supervisor_.told_to_stop(),
                               options_.launcher.empty()
                                   ? name

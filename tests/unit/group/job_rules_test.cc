@@ -153,9 +153,9 @@ TEST_F(JobRules, AWithdrawnAttemptDoesNotCountButKeepsTheStartDeadline) {
 }
 
 TEST_F(JobRules, NeitherAnEditNorARollbackBeginsAFiringFromThePast) {
-  const cron::JobSpec hourly = Every("1h");
-  EXPECT_EQ(Turn({&hourly, At(-30min), false}, At(-30min)), std::nullopt);
-  EXPECT_TRUE(HasSchedule(record_, hourly));
+  const cron::JobSpec frequent = Every("1m");
+  EXPECT_EQ(Turn({&frequent, At(-90s), false}, At(-90s)), std::nullopt);
+  EXPECT_TRUE(HasSchedule(record_, frequent));
   EXPECT_EQ(Turn({&spec_, At(1min), false}, At(1min)), std::nullopt);
   EXPECT_TRUE(HasSchedule(record_, spec_));
   EXPECT_EQ(record_.results.at(0).missed, 1);
@@ -168,6 +168,30 @@ TEST_F(JobRules, AFiringThatAnEditListedAsMissedStillBeginsInAnOldPod) {
   EXPECT_TRUE(record_.results.empty());
   End(Ending::kFailed, At(3s));
   EXPECT_EQ(OverdueAt(record_), At(1h));
+}
+
+TEST_F(JobRules, AnEditKeepsAFiringThatBothSchedulesName) {
+  const cron::JobSpec other = Every("12h");
+  EXPECT_EQ(Turn({&other, At(1min), false}, At(1min)), At(0h));
+  EXPECT_TRUE(record_.results.empty());
+}
+
+TEST_F(JobRules, ARequestForAFiringThatHasNotBegunRunsItOnce) {
+  record_.requested = At(0h);
+  EXPECT_EQ(Turn(At(5h)), At(0h));
+  End(Ending::kSucceeded, At(5h));
+  EXPECT_EQ(Due(), At(24h));
+  EXPECT_EQ(record_.results.size(), 1U);
+}
+
+TEST_F(JobRules, TheLastSuccessOfARepeatIsOneBeforeIt) {
+  for (const auto day : {0h, 24h, 48h}) {
+    Turn(At(day));
+    End(Ending::kSucceeded, At(day));
+  }
+  EXPECT_EQ(SuccessBefore(record_, At(72h)), At(48h));
+  EXPECT_EQ(SuccessBefore(record_, At(48h)), At(24h));
+  EXPECT_EQ(SuccessBefore(record_, At(0h)), std::nullopt);
 }
 
 TEST_F(JobRules, AnEditDoesNotHideAnOverdueJob) {

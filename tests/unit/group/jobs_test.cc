@@ -145,9 +145,41 @@ TEST_F(ScheduledJob, WorkPastItsMaximumRuntimeLosesItsGrantAndHasFailed) {
   Begin();
   Pass(5s);
   EXPECT_EQ(Query("1").value().outcome, Outcome::kLost);
-  EXPECT_EQ(Unlock("1", 0).value().outcome, Outcome::kOk);
+  EXPECT_EQ(Unlock("1", 143).value().outcome, Outcome::kOk);
   EXPECT_EQ(Newest().outcome, JobResult::Outcome::kFailed);
   EXPECT_THAT(Newest().error, HasSubstr("maximum runtime of 5 s"));
+}
+
+TEST_F(ScheduledJob, WorkThatCompletesPastItsMaximumRuntimeIsNotRepeated) {
+  spec_.max_runtime = 5s;
+  Begin();
+  Pass(6s);
+  EXPECT_EQ(Unlock("1").value().outcome, Outcome::kRecorded);
+}
+
+TEST_F(ScheduledJob, ASignalThatTheWorkHasCausedIsAFailure) {
+  Begin();
+  Report(128 + 6, "");
+  EXPECT_EQ(Newest().outcome, JobResult::Outcome::kFailed);
+}
+
+TEST_F(ScheduledJob, TheScheduleOfAPodThatHasLeftIsReplaced) {
+  SetSchedule("@every 1h");
+  Declare("1");
+  AddMember("canary");
+  JobRecord record = Record();
+  record.schedule = "@yearly";
+  record.stored_by = "canary:1";
+  record.next = record.owed = WallIn(5000h);
+  Edit(record);
+  Pass(1min);
+  EXPECT_THAT(TakeNotices(), Contains("warning: A job has two schedules"));
+  EXPECT_EQ(Record().schedule, "@yearly");
+  Kill("canary");
+  Erase("g.member.canary");
+  Pass(11s);
+  EXPECT_EQ(Record().schedule, "@every 1h");
+  EXPECT_LT(Record().owed, WallIn(1h));
 }
 
 TEST_F(ScheduledJob, AResultKeepsItsKeyUntilItIsStored) {

@@ -37,6 +37,7 @@ JobRecord RandomJob(std::uint64_t seed) {
   job.schedule = text();
   job.zone = text();
   job.since = time();
+  job.stored_by = text();
   job.overdue_after = std::chrono::milliseconds(random.Below(1'000'000'000));
   job.mark = time();
   job.next = time();

@@ -4,7 +4,6 @@ import contextlib
 import dataclasses
 import datetime
 import math
-import threading
 import traceback
 import urllib.parse
 from typing import Any, Literal
@@ -57,18 +56,17 @@ def _is_from_signal(error: BaseException) -> bool:
 
 
 def ends_program(error: BaseException | None) -> bool:
-    """Whether the loop must pass this on. sys.exit(1) in the work is only a failure, and outside
-    the main thread any exit would end the loop in silence."""
+    """Whether the loop must pass this on. The work's own sys.exit() ends only its attempt."""
     if isinstance(error, SystemExit):
-        is_main = threading.current_thread() is threading.main_thread()
-        return is_main and (not _is_failure(error) or _is_from_signal(error))
+        return _is_from_signal(error)
     return isinstance(error, KeyboardInterrupt | GeneratorExit)
 
 
 def judge(error: BaseException | None, why: str, is_complete: bool) -> Outcome:
     """`why` is the reason for which the work was told to stop, or ""."""
-    is_exit = ends_program(error) or (isinstance(error, SystemExit) and not _is_failure(error))
-    if (is_complete and (error is None or is_exit)) or (error is None and not why):
+    if isinstance(error, SystemExit) and not _is_failure(error) and not ends_program(error):
+        error = None  # a command-line function returns this way
+    if (is_complete and (error is None or ends_program(error))) or (error is None and not why):
         return Outcome("succeeded", error)
     if error is None:
         return Outcome("interrupted", None, f"{why}; the work did not call complete()")
