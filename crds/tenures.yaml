@@ -1,6 +1,6 @@
 # What `kubectl get tenures` shows: one object a Lease, named as the Lease.
 # Sidecars write its status when a lease changes hands, and never need it to
-# hold one. GROUP.runs has a group's runs by key. See docs/reference/crd.md.
+# hold one. GROUP.runs has a group's runs by key and jobs. See docs/reference/crd.md.
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
 metadata:
@@ -208,6 +208,28 @@ spec:
                       type: string
                       format: date-time
                       description: When a run last failed. Absent until one has.
+              jobs:
+                type: array
+                maxItems: 512
+                x-kubernetes-list-type: atomic
+                description: >-
+                  When scheduled jobs are overdue, for monitoring. The Tenure GROUP.runs
+                  has one entry for each job of that group.
+                items:
+                  type: object
+                  description: One scheduled job.
+                  required: [key]
+                  properties:
+                    key:
+                      type: string
+                      maxLength: 512
+                      description: The key of the job.
+                    overdueAt:
+                      type: string
+                      format: date-time
+                      description: >-
+                        From when the job is overdue unless it succeeds. Absent while it
+                        is paused.
               conditions:
                 type: array
                 maxItems: 8

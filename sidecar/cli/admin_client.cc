@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "sidecar/base/exit_code.h"
+#include "sidecar/cli/group_listing.h"
 #include "sidecar/config/lease_name.h"
 #include "sidecar/config/verb_flags.h"
 #include "sidecar/daemon/build_info.h"
@@ -76,6 +77,12 @@ Result<kube::NamedLease> AdminClient::ReadLease() {
   const std::string group = http::TextMember(
       http::Member(http::Member(document, "metadata"), "labels"),
       kube::kGroupLabel);
+  if (!group.empty() && IsJobLease(lease_)) {
+    return config::Usage("--lease: " + lease_ +
+                         " is the record of a scheduled job; see `tenure runs "
+                         "--group " +
+                         group + "`");
+  }
   if (!group.empty()) {
     return config::Usage(
         "--lease: " + lease_ + " belongs to the group " + group +

@@ -37,6 +37,11 @@ std::int64_t CountIn(std::string_view quantity) {
 
 }  // namespace
 
+bool IsJobLease(std::string_view name) {
+  TakeUntil(&name, ".");
+  return name.starts_with("job.");
+}
+
 Result<std::string> ReadGroupFlag(const config::ParsedFlags& flags) {
   std::string group = config::FlagValue(flags, "group", "");
   if (const Result<void> ok = config::CheckGroupName(group);

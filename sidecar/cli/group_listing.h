@@ -5,6 +5,7 @@
 #define TENURE_CLI_GROUP_LISTING_H_
 
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "sidecar/base/error.h"
@@ -23,6 +24,9 @@ struct ListedGroup {
   std::string name;
   std::vector<group::Object> leases;
 };
+
+// Whether a Lease with a group's label is the record of a scheduled job.
+bool IsJobLease(std::string_view name);
 
 // The value of --group; "" without the flag. Errors: kInvalidArgument.
 Result<std::string> ReadGroupFlag(const config::ParsedFlags& flags);

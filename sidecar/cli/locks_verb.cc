@@ -15,6 +15,7 @@
 #include "sidecar/cli/verbs.h"
 #include "sidecar/config/flag_parser.h"
 #include "sidecar/config/verb_flags.h"
+#include "sidecar/group/api.h"
 #include "sidecar/kube/group_codec.h"
 #include "sidecar/os/clock.h"
 
@@ -47,11 +48,16 @@ int RunLocks(const config::VerbCall& call) {
   const bool all = config::FlagIsOn(*flags, "all-namespaces");
   const std::string name_space = all ? "" : client->name_space();
   kube::ApiClient* const api = &client->api();
-  const Result<std::vector<ListedGroup>> groups =
+  Result<std::vector<ListedGroup>> groups =
       ListGroups(kube::kGroupLabel, name_space, *group, api);
   if (!groups) {
     return config::Refuse(groups.error().message, CodeForError(groups.error()));
   }
+  // The records of jobs outlast all members.
+  std::erase_if(*groups, [](const ListedGroup& listed) {
+    return std::ranges::all_of(listed.leases, &IsJobLease,
+                               &group::Object::name);
+  });
   const WallTime now = os::ReadClocks().wall;
   if (*format != OutputFormat::kText) {
     std::fputs(DocumentText(LocksJson(*groups, now), *format).c_str(), stdout);

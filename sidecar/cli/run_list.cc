@@ -188,6 +188,7 @@ std::string RunsJson(const RunHistory& list) {
     if (!one.attempt.key.empty()) entry["key"] = one.attempt.key;
     document["attempts"].push_back(std::move(entry));
   }
+  if (!list.jobs.empty()) document["jobs"] = JobsJson(list.jobs);
   return document.dump(-1, ' ', /*ensure_ascii=*/true,
                        Json::error_handler_t::replace) +
          "\n";
@@ -201,6 +202,10 @@ std::string WhyOverdue(const RunHistory& list, Duration within, WallTime now) {
     if (run.code == 0 && ended) successes.emplace_back(run.id + ", ", *ended);
   }
   if (list.earlier_success) successes.emplace_back("", *list.earlier_success);
+  for (const ListedJob& job : list.jobs) {
+    if (job.record == nullptr || !job.record->last_success) continue;
+    successes.emplace(successes.begin(), "", job.record->last_success->ended);
+  }
   std::string last;
   for (const auto& [name, ended] : successes) {
     const auto age = now.since_epoch - ended.since_epoch;

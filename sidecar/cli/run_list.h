@@ -11,6 +11,7 @@
 #include "sidecar/authority/lease_record.h"
 #include "sidecar/authority/run_id.h"
 #include "sidecar/base/instant.h"
+#include "sidecar/cli/job_list.h"
 #include "sidecar/group/api.h"
 #include "sidecar/group/names.h"
 #include "sidecar/status/attempts.h"
@@ -34,6 +35,7 @@ struct RunHistory {
   std::vector<Attempt> attempts;
   // Of one key: its newest success that is recorded only as a digest.
   std::optional<WallTime> earlier_success;
+  std::vector<ListedJob> jobs;
 };
 
 // A start counts as running while its pod still has the same grant. That is a
@@ -47,7 +49,8 @@ RunHistory ListRuns(const group::RunRecords& runs, status::Attempts attempts,
 
 // A table of the runs, then one of the attempts. Empty if there is neither.
 std::string RunTables(const RunHistory& list);
-// {"runs": [...], "attempts": [...]}, the second only if there are any.
+// {"runs": [...], "attempts": [...], "jobs": [...]}, the last two only if there
+// are any.
 std::string RunsJson(const RunHistory& list);
 
 // Empty if a run succeeded at most `within` before `now`.

@@ -1,12 +1,15 @@
-// `tenure runs`: the recorded runs of a lease, or of the keys of a group.
+// `tenure runs`: the recorded runs of a lease, or the runs by key and the
+// scheduled jobs of a group.
 #include <algorithm>
 #include <array>
 #include <chrono>
+#include <cstddef>
 #include <cstdio>
 #include <expected>
 #include <iterator>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "sidecar/authority/run_id.h"
@@ -18,6 +21,9 @@
 #include "sidecar/base/text.h"
 #include "sidecar/cli/admin_client.h"
 #include "sidecar/cli/group_listing.h"
+#include "sidecar/cli/job_commands.h"
+#include "sidecar/cli/job_list.h"
+#include "sidecar/cli/job_store.h"
 #include "sidecar/cli/key_run_store.h"
 #include "sidecar/cli/output_format.h"
 #include "sidecar/cli/run_list.h"
@@ -25,6 +31,7 @@
 #include "sidecar/cli/verbs.h"
 #include "sidecar/config/sidecar_address.h"
 #include "sidecar/config/verb_flags.h"
+#include "sidecar/group/job_record.h"
 #include "sidecar/group/options.h"
 #include "sidecar/kube/lease_client.h"
 #include "sidecar/os/clock.h"
@@ -35,11 +42,13 @@ namespace tenure::cli {
 namespace {
 
 constexpr int kExitOverdue = 1;
+constexpr std::size_t kResultsOfEachJob = 3;  // in a list of several
 
 std::vector<config::FlagSpec> RunsFlags() {
   std::vector<config::FlagSpec> flags = config::QuestionFlags();
   flags.push_back({"group", 0, "NAME",
-                   "The runs by key of this group, in place of a lease's runs.",
+                   "The runs by key and the scheduled jobs of this group, in "
+                   "place of a lease's runs.",
                    "none"});
   flags.push_back(
       {"lock", 0, "KEY", "With --group: only this key.", "all keys"});
@@ -47,6 +56,10 @@ std::vector<config::FlagSpec> RunsFlags() {
       {"expect-within", 0, "DURATION",
        "Exit with 1 unless a run succeeded this recently, such as 25h.",
        "none"});
+  flags.push_back({"check", 0, "",
+                   "With --group: exit with 1 if a scheduled job is overdue, "
+                   "stalled or undecodable, or if there is none.",
+                   ""});
   std::ranges::move(ClusterFlags(), std::back_inserter(flags));
   flags.push_back(OutputFormatFlag());
   return flags;
@@ -56,12 +69,24 @@ std::vector<config::FlagSpec> RunsFlags() {
 struct Request {
   OutputFormat format = OutputFormat::kText;
   std::optional<Duration> within;
+  bool check = false;
 };
 
 Result<Request> ReadRequest(const config::ParsedFlags& flags) {
   const Result<OutputFormat> format = ReadOutputFormat(flags);
   if (!format) return std::unexpected(format.error());
-  if (!flags.given.contains("expect-within")) return Request{*format, {}};
+  const bool check = config::FlagIsOn(flags, "check");
+  if (check && !flags.given.contains("group")) {
+    return config::Usage(
+        "--check: name the jobs' group with --group; for a lease, use "
+        "--expect-within");
+  }
+  if (check &&
+      (flags.given.contains("expect-within") || !flags.positionals.empty())) {
+    return config::Usage("--check: expected no --expect-within and no command");
+  }
+  if (!flags.given.contains("expect-within"))
+    return Request{*format, {}, check};
   const Result<Duration> within =
       ParseDuration(flags.given.at("expect-within").back());
   if (!within)
@@ -71,7 +96,8 @@ Result<Request> ReadRequest(const config::ParsedFlags& flags) {
         "--expect-within: expected a duration such as 25h, found 0");
   }
   if (!flags.positionals.empty()) {
-    return config::Usage("expected --expect-within or `forget`, found both");
+    return config::Usage("expected --expect-within or `" +
+                         flags.positionals.front() + "`, found both");
   }
   // Any job's success would hide that another one is overdue.
   if (flags.given.contains("group") && !flags.given.contains("lock")) {
@@ -80,12 +106,36 @@ Result<Request> ReadRequest(const config::ParsedFlags& flags) {
   return Request{*format, *within};
 }
 
+std::string AllTables(const RunHistory& list) {
+  const std::string runs = RunTables(list);
+  const std::string jobs =
+      JobTables(list.jobs, list.jobs.size() == 1 ? group::kMaxJobResults
+                                                 : kResultsOfEachJob);
+  return jobs + (jobs.empty() || runs.empty() ? "" : "\n") + runs;
+}
+
+// Returns whether any job has a problem.
+bool PrintFindings(const std::vector<ListedJob>& jobs) {
+  std::fflush(stdout);
+  bool found = false;
+  for (const ListedJob& job : jobs) {
+    for (const std::string& problem : JobProblems(job)) {
+      config::PrintProblem(problem);
+      found = true;
+    }
+    for (const std::string& note : JobNotes(job)) config::PrintProblem(note);
+  }
+  return found;
+}
+
 int Print(const RunHistory& list, const Request& request,
           const std::string& source) {
   const std::string text = request.format == OutputFormat::kText
-                               ? RunTables(list)
+                               ? AllTables(list)
                                : DocumentText(RunsJson(list), request.format);
   std::fputs(text.c_str(), stdout);
+  const bool problems = PrintFindings(list.jobs);
+  if (request.check) return problems ? kExitOverdue : kExitOk;
   if (!request.within) {
     if (list.earlier_success && list.runs.empty()) {
       config::PrintProblem("the last success of this key ended at " +
@@ -178,19 +228,41 @@ Result<KeyChoice> ReadKeyChoice(const config::ParsedFlags& flags) {
   return KeyChoice{*name, keys.front()};
 }
 
-int RunByKey(const KeyChoice& choice, const std::vector<std::string>& words,
-             const Request& request, AdminClient* client) {
-  KeyRunStore store(client->name_space(), choice.group, &client->api());
-  if (words.empty()) {
-    const Result<RunHistory> runs =
-        store.List(choice.key, os::ReadClocks().wall);
-    if (runs) {
-      return Print(*runs, request,
-                   "group " + client->name_space() + "/" + choice.group + "; " +
-                       kEmbeddedNotListed);
-    }
-    return config::Refuse(runs.error().message, CodeForError(runs.error()));
+int ListByKey(const KeyChoice& choice, const Request& request,
+              AdminClient* client) {
+  const std::string& name_space = client->name_space();
+  // A check concerns only jobs, so a broken Lease of runs must not fail it.
+  Result<RunHistory> list = RunHistory{};
+  if (!request.check) {
+    list = KeyRunStore(name_space, choice.group, &client->api())
+               .List(choice.key, os::ReadClocks().wall);
   }
+  if (!list) {
+    return config::Refuse(list.error().message, CodeForError(list.error()));
+  }
+  Result<std::vector<ListedJob>> jobs =
+      JobStore(name_space, choice.group, &client->api()).List(choice.key);
+  if (!jobs) {
+    return config::Refuse(jobs.error().message, CodeForError(jobs.error()));
+  }
+  list->jobs = *std::move(jobs);
+  const int code = Print(
+      *list, request,
+      "group " + name_space + "/" + choice.group + "; " + kEmbeddedNotListed);
+  if (!request.check || !list->jobs.empty()) return code;
+  return config::Refuse(NoJobText(name_space, choice.group, choice.key),
+                        kExitOverdue);
+}
+
+int RunByKey(const KeyChoice& choice, const std::vector<std::string>& words,
+             const std::optional<JobCommand>& command, const Request& request,
+             AdminClient* client) {
+  if (words.empty()) return ListByKey(choice, request, client);
+  if (command) {
+    JobStore jobs(client->name_space(), choice.group, &client->api());
+    return RunJobCommand(*command, choice.key, &jobs);
+  }
+  KeyRunStore store(client->name_space(), choice.group, &client->api());
   const Result<void> done = store.Forget(choice.key, words.back());
   if (done) return kExitOk;
   return config::Refuse(done.error().message, CodeForError(done.error()));
@@ -202,10 +274,14 @@ int RunRuns(const config::VerbCall& call) {
   const auto flags = config::TakeFlags(call, RunsFlags(), &RunsHelp, 2);
   if (!flags) return flags.error();
   const std::vector<std::string>& words = flags->positionals;
-  if (!words.empty() && (words.front() != "forget" || words.size() != 2)) {
+  const Result<std::optional<JobCommand>> command = ReadJobCommand(words);
+  if (!command) return config::Refuse(command.error().message, kExitUsage);
+  if (*command && !flags->given.contains("lock")) {
     return config::Refuse(
-        "expected nothing or `forget ID`, found \"" + words.front() +
-            (words.front() == "forget" ? "\" without an id" : "\""),
+        (words.front() == "forget"
+             ? "expected nothing or `forget ID`, found \"forget\" without an id"
+             : words.front() + " needs a scheduled job") +
+            "; name a job with --group and --lock",
         kExitUsage);
   }
   const Result<Request> request = ReadRequest(*flags);
@@ -234,7 +310,7 @@ int RunRuns(const config::VerbCall& call) {
   auto client = AdminClient::Open(*flags, call.environment, *limit);
   if (!client) return client.error();
   if (!choice->group.empty())
-    return RunByKey(*choice, words, *request, &*client);
+    return RunByKey(*choice, words, *command, *request, &*client);
   if (!words.empty()) return Forget(words.back(), &*client, *limit);
   const Result<kube::NamedLease> lease = client->ReadLease();
   if (lease) {
@@ -252,7 +328,7 @@ int RunRuns(const config::VerbCall& call) {
 
 config::VerbHelp RunsHelp() {
   return config::HelpText(
-      "runs [FLAGS] [forget ID]",
+      "runs [FLAGS] [forget [ID] | start [TIME] | pause | resume]",
       "Lists a lease's last 16 runs, of `tenure exec --once` or of a client:\n"
       "what the sidecar knows, or with --namespace, --kubeconfig or --context\n"
       "what the API server says, also while no pod runs. `forget ID` takes "
@@ -265,17 +341,31 @@ config::VerbHelp RunsHelp() {
       "API server. `forget` needs --lock if several keys have a run of that "
       "id.\n"
       "\n"
-      "Exits with 0; 1 if no run succeeded within --expect-within; 64 for "
-      "wrong\n"
-      "usage, or a run that is not recorded; 69 if nobody answers; 77 if the "
-      "API\n"
+      "It also lists the group's scheduled jobs with their last 3 results, or "
+      "all\n"
+      "16 of a single job. These commands change the job that --lock names:\n"
+      "\n"
+      "  start [TIME]  Requests one run now, or a repeat of the firing at "
+      "TIME.\n"
+      "  pause         Begins no further firing or retry. The job is not "
+      "overdue.\n"
+      "  resume        Continues with the next firing.\n"
+      "  forget        Removes the job's record. Running pods begin a new "
+      "one.\n"
+      "\n"
+      "Exits with 0; 1 if --check or --expect-within fails; 64 for wrong "
+      "usage, or\n"
+      "a run or job that is not recorded; 69 if nobody answers; 77 if the API\n"
       "server forbids it, 78 if there is no way to reach one.\n",
       RunsFlags(),
       "  tenure runs -n billing --lease billing\n"
       "  tenure runs -n billing --lease billing --expect-within 25h\n"
       "  tenure runs -n billing --lease billing forget billing:2026-11-29\n"
       "  tenure runs -n billing --group shop --lock export forget "
-      "2026-11-29\n");
+      "2026-11-29\n"
+      "  tenure runs -n billing --group shop --check\n"
+      "  tenure runs -n billing --group shop --lock bill start "
+      "2026-11-29T02:00:00Z\n");
 }
 
 }  // namespace tenure::cli

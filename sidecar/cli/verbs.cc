@@ -50,7 +50,7 @@ constexpr std::array<Verb, 23> kVerbs{{
      &ListHelp},
     {kInspect, "locks", "list the locks and shards of groups", &RunLocks,
      &LocksHelp},
-    {kInspect, "runs", "list or forget the recorded runs of exec --once",
+    {kInspect, "runs", "list recorded runs, and control scheduled jobs",
      &RunRuns, &RunsHelp},
     {kOperate, "hand-over",
      "move a lease from a live holder, after its work has ended", &RunHandOver,

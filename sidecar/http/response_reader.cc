@@ -38,6 +38,7 @@ class ResponseReader::Parser : public beast::http::basic_parser<false> {
   std::string body;
   std::optional<std::string> retry_after;
   std::string location;
+  std::string date;
 
  private:
   using Code = beast::error_code;
@@ -53,6 +54,8 @@ class ResponseReader::Parser : public beast::http::basic_parser<false> {
       retry_after.emplace(value.data(), value.size());
     } else if (field == beast::http::field::location) {
       location.assign(value.data(), value.size());
+    } else if (field == beast::http::field::date) {
+      date.assign(value.data(), value.size());
     }
   }
   void on_header_impl(Code&) override { status = status_line_; }
@@ -142,5 +145,6 @@ const std::optional<std::string>& ResponseReader::retry_after() const {
 const std::string& ResponseReader::location() const {
   return parser_->location;
 }
+const std::string& ResponseReader::date() const { return parser_->date; }
 
 }  // namespace tenure::http

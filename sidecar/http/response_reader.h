@@ -42,6 +42,8 @@ class ResponseReader {
   const std::optional<std::string>& retry_after() const;
   // Of the Location field; "" if there is none.
   const std::string& location() const;
+  // Of the Date field; "" if there is none.
+  const std::string& date() const;
 
  private:
   class Parser;

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 #include <boost/asio/io_context.hpp>
+#include <chrono>
+#include <ctime>
 #include <expected>
 #include <nlohmann/json.hpp>
 #include <optional>
@@ -90,7 +92,17 @@ HttpOutcome ApiClient::SendText(const std::string& text) {
   connection_->session.Send(
       text, [&answer](HttpOutcome outcome) { answer = std::move(outcome); });
   while (!answer) connection_->context.run_one();
+  if (*answer) date_ = (*answer)->date;
   return *std::move(answer);
+}
+
+// The program never leaves the C locale, so the names are English.
+std::optional<WallTime> ApiClient::server_time() const {
+  std::tm fields{};
+  const char* const end =
+      strptime(date_.c_str(), "%a, %d %b %Y %H:%M:%S GMT", &fields);
+  if (end == nullptr || *end != '\0') return std::nullopt;
+  return WallTime{std::chrono::seconds(timegm(&fields))};
 }
 
 Result<void> ApiClient::List(const std::string& kind, const std::string& target,

@@ -8,6 +8,7 @@
 #include <functional>
 #include <memory>
 #include <nlohmann/json_fwd.hpp>
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -52,6 +53,8 @@ class ApiClient {
   std::shared_ptr<const access::ApiAccess> access() const;
   const std::string& user_agent() const { return user_agent_; }
   Duration limit() const { return limit_; }
+  // The Date of the last response, which is in whole seconds.
+  std::optional<WallTime> server_time() const;
 
  private:
   struct Connection;
@@ -60,6 +63,7 @@ class ApiClient {
   const std::string user_agent_;
   const Duration limit_;
   const std::unique_ptr<Connection> connection_;
+  std::string date_;
 };
 
 }  // namespace tenure::kube

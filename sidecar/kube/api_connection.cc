@@ -243,6 +243,7 @@ void ApiConnection::FinishExchange() {
   }
   keep_alive_ = reader_.keep_alive();
   answer.location = reader_.location();
+  answer.date = reader_.date();
   answer.body = reader_.TakeBody();
   phase_ = Phase::kIdle;
   streaming_ = nullptr;

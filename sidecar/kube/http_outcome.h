@@ -17,6 +17,7 @@ struct HttpAnswer {
   Duration retry_after{0};
   std::string body;
   std::string location{};  // NOLINT(readability-redundant-member-init)
+  std::string date{};      // NOLINT(readability-redundant-member-init)
 };
 
 struct HttpFailure {

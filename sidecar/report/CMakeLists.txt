@@ -1,5 +1,6 @@
 tenure_library(report
   SOURCES attempts_write.cc documents.cc holder_requests.cc holder_tracker.cc
+          job_observer.cc job_times_write.cc
           pending_attempts.cc report_queue.cc report_thread.cc reporter.cc run_observers.cc
           run_times_write.cc run_write_driver.cc
   DEPS tenure::access tenure::coordinator tenure::kube tenure::status

@@ -10,6 +10,7 @@
 
 #include "sidecar/base/deadline.h"
 #include "sidecar/report/holder_tracker.h"
+#include "sidecar/report/job_hints.h"
 #include "sidecar/status/attempts.h"
 
 namespace tenure::report {
@@ -29,6 +30,7 @@ struct Report {
     kLeaseEvent,
     kAttempts,  // adds attempts at runs to a Lease
     kRunTimes,  // writes the last results of runs to the Tenure resource
+    kJobTimes,  // writes there when scheduled jobs are overdue
   };
 
   Topic topic() const {
@@ -41,6 +43,7 @@ struct Report {
       case Kind::kAttempts:
         return Topic::kAttempts;
       case Kind::kRunTimes:
+      case Kind::kJobTimes:
         return Topic::kRunTimes;
       case Kind::kPodEvent:
       case Kind::kLeaseEvent:
@@ -51,11 +54,11 @@ struct Report {
 
   // The other reports are about the holder.
   bool IsAboutRuns() const {
-    return kind == Kind::kAttempts || kind == Kind::kRunTimes;
+    return kind == Kind::kAttempts || topic() == Topic::kRunTimes;
   }
 
   Kind kind = Kind::kReadTenure;
-  std::string lease{};  // the Lease's name; empty for kLabel
+  std::string lease{};  // the Lease's name; empty for kLabel and kJobTimes
 
   // The kind decides which of these is the content.
   std::optional<TenureStatus> status{};
@@ -63,6 +66,7 @@ struct Report {
   bool holds = false;
   tenure::status::Attempts attempts{};  // the oldest first
   tenure::status::RecordedRuns runs{};
+  JobHints jobs{};
 
   // This keeps the names of two Events of one microsecond apart.
   int serial = 0;

@@ -20,14 +20,23 @@ std::size_t LaneOf(Topic topic) {
   return IndexOf(topic == Topic::kEvents ? Topic::kTenure : topic);
 }
 
-// Attempts add up, and any other content is replaced. A report about runs keeps
-// its pause, or else each new run would repeat a refused request.
+// Attempts and jobs add up, and any other content is replaced. A report about
+// runs keeps its pause, or else each new run would repeat a refused request.
 void Merge(Report newer, Report* older) {
   if (!newer.IsAboutRuns()) {
     *older = std::move(newer);
     return;
   }
   older->runs = std::move(newer.runs);
+  for (const auto& [key, hint] : newer.jobs) {
+    // There is room for changes beside the jobs that a list has named.
+    if (!older->jobs.contains(key) &&
+        older->jobs.size() >= 2 * kMaxPublishedJobs) {
+      continue;
+    }
+    JobHint& kept = older->jobs[key];
+    kept = {kept.changed || hint.changed, hint.overdue};
+  }
   status::Attempts& all = older->attempts;
   std::ranges::move(newer.attempts, std::back_inserter(all));
   if (all.size() > status::kMaxAttempts) {
@@ -45,6 +54,13 @@ bool IsTemporary(int status, const Report& report) {
 
 void ReportQueue::Disable(Topic topic) {
   topics_[IndexOf(topic)].disabled = true;
+}
+
+void ReportQueue::LiftRateLimit() {
+  rate_limited_ = false;
+  for (Report& report : reports_) {
+    if (report.kind == Report::Kind::kJobTimes) report.not_before = {};
+  }
 }
 
 void ReportQueue::Put(Report report) {
@@ -131,6 +147,11 @@ void ReportQueue::OnWritten(Report report, const Result<void>& result,
   lane.busy = false;
   if (result) return;
   const ErrorCode code = result.error().code;
+  // The list of jobs is full. A pause would delay the jobs that are on it.
+  if (report.kind == Report::Kind::kJobTimes &&
+      code == ErrorCode::kInvalidArgument) {
+    return;
+  }
   const bool temporary =
       code == ErrorCode::kUnavailable || code == ErrorCode::kConflict;
   report.not_before = {now, temporary ? kRunRetryDelay : kLongestRefusal};

@@ -64,8 +64,9 @@ class ReportQueue {
 
   // Makes Put ignore the reports of `topic`.
   void Disable(Topic topic);
-  // Stops spacing out the reports about runs, because the process will exit.
-  void LiftRateLimit() { rate_limited_ = false; }
+  // Stops spacing out the reports about runs, because the process will exit. A
+  // failed report about jobs gets a last try, since no later run may follow.
+  void LiftRateLimit();
 
   void Put(Report report);
   // Removes the status of `lease` that has not been taken.

@@ -13,6 +13,7 @@
 #include "sidecar/os/clock.h"
 #include "sidecar/report/attempts_write.h"
 #include "sidecar/report/holder_requests.h"
+#include "sidecar/report/job_times_write.h"
 #include "sidecar/report/run_times_write.h"
 #include "sidecar/report/run_write_driver.h"
 #include "sidecar/status/run_times.h"
@@ -100,6 +101,13 @@ void Reporter::OnRunsRecorded(const std::string& lease,
   const std::lock_guard<std::mutex> lock(mutex_);
   queue_.Put(
       {.kind = Kind::kRunTimes, .lease = lease, .runs = std::move(runs)});
+  WakeWithin(queue_.DueIn(Now()));
+}
+
+void Reporter::OnJobsChanged(JobHints jobs) {
+  if (!options_.tenure_resource) return;
+  const std::lock_guard<std::mutex> lock(mutex_);
+  queue_.Put({.kind = Kind::kJobTimes, .jobs = std::move(jobs)});
   WakeWithin(queue_.DueIn(Now()));
 }
 
@@ -299,6 +307,10 @@ std::unique_ptr<RunWrite> Reporter::WriteFor(const Report& report) const {
     return std::make_unique<AttemptsWrite>(name_space, report.lease,
                                            by_key ? options_.group : "",
                                            report.attempts);
+  }
+  if (report.kind == Kind::kJobTimes) {
+    return std::make_unique<JobTimesWrite>(
+        name_space, options_.group, report.jobs, JobTimesWrite::Unlisted::kAdd);
   }
   std::vector<status::RunTimes> times = status::RunTimesOf(report.runs);
   if (times.empty()) return nullptr;

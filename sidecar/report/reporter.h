@@ -39,6 +39,7 @@
 #include "sidecar/coordinator/recorder.h"
 #include "sidecar/coordinator/snapshot_board.h"
 #include "sidecar/report/holder_tracker.h"
+#include "sidecar/report/job_hints.h"
 #include "sidecar/report/pending_attempts.h"
 #include "sidecar/report/report.h"
 #include "sidecar/report/report_queue.h"
@@ -74,6 +75,8 @@ class Reporter : public Recorder {
   void OnRunsRecorded(const std::string& lease, status::RecordedRuns runs);
   // A run by key may have no row by the time that its start would be reported.
   void OnResultsStored(const status::RecordedRuns& results);
+  // The Tenure may not match the records of these scheduled jobs.
+  void OnJobsChanged(JobHints jobs);
 
   // Returns whether the pod is still labelled "holder" because a patch failed.
   bool HasStaleLabel() const { return stale_label_; }

@@ -39,55 +39,66 @@ json RunTimesJson(const std::vector<status::RunTimes>& all) {
 
 }  // namespace
 
-RunTimesWrite::RunTimesWrite(const std::string& name_space, std::string name,
+// Unlike a POST, an apply is allowed by a Role that lists resource names.
+RunWrite::Request TenureCreation(const std::string& name_space,
+                                 const std::string& name) {
+  const json empty{{"apiVersion", "tenure.dev/v1alpha1"},
+                   {"kind", "Tenure"},
+                   {"metadata", {{"name", name}}}};
+  return {"create tenure " + name,
+          {"PATCH", TenurePath(name_space, name) + "?fieldManager=tenure-runs",
+           http::JsonText(empty), kube::kApplyBody}};
+}
+
+json ChangedRunTimes(const json& tenure,
+                     const std::vector<status::RunTimes>& added, WallTime now) {
+  const std::vector<status::RunTimes> stored = RunTimesIn(tenure);
+  std::vector<status::RunTimes> all = stored;
+  status::MergeRunTimes(added, now, &all);
+  json fields = json::object();
+  if (all != stored) fields["runs"] = RunTimesJson(all);
+  return fields;
+}
+
+// It is a merge patch, so that the applies of the holder's status keep the
+// fields.
+RunWrite::Request StatusPatch(const std::string& name_space,
+                              const std::string& name, const json& tenure,
+                              const json& fields) {
+  json patch;
+  patch["metadata"]["resourceVersion"] =
+      http::TextMember(http::Member(tenure, "metadata"), "resourceVersion");
+  patch["status"] = fields;
+  return {"update tenure " + name,
+          {"PATCH", TenurePath(name_space, name) + "/status",
+           http::JsonText(patch), kube::kMergePatchBody}};
+}
+
+RunTimesWrite::RunTimesWrite(std::string name_space, std::string name,
                              std::vector<status::RunTimes> added)
-    : name_(std::move(name)),
-      path_(TenurePath(name_space, name_)),
+    : name_space_(std::move(name_space)),
+      name_(std::move(name)),
       added_(std::move(added)) {}
 
 RunWrite::Request RunTimesWrite::Begin() {
   sent_ = Sent::kRead;
-  return {"read tenure " + name_, {"GET", path_, ""}};
+  return {"read tenure " + name_, {"GET", TenurePath(name_space_, name_), ""}};
 }
 
 RunWrite::Step RunTimesWrite::Next(const Response& response) {
   if (!response.body) {
     const bool missing = sent_ == Sent::kRead &&
                          response.body.error().code == ErrorCode::kNotFound;
-    if (missing) return Create();
-    return std::unexpected(response.body.error());
+    if (!missing) return std::unexpected(response.body.error());
+    sent_ = Sent::kCreate;
+    return TenureCreation(name_space_, name_);
   }
   if (sent_ == Sent::kPatch) return std::nullopt;
-  return Patch(*response.body, response.received);
-}
-
-// Unlike a POST, an apply is allowed by a Role that lists resource names.
-RunWrite::Request RunTimesWrite::Create() {
-  sent_ = Sent::kCreate;
-  const json empty{{"apiVersion", "tenure.dev/v1alpha1"},
-                   {"kind", "Tenure"},
-                   {"metadata", {{"name", name_}}}};
-  return {"create tenure " + name_,
-          {"PATCH", path_ + "?fieldManager=tenure-runs", http::JsonText(empty),
-           kube::kApplyBody}};
-}
-
-// It is a merge patch, so that the applies of the holder's status keep the
-// field.
-RunWrite::Step RunTimesWrite::Patch(const std::string& body, WallTime now) {
-  const json tenure = http::JsonOrNull(body);
-  const std::vector<status::RunTimes> stored = RunTimesIn(tenure);
-  std::vector<status::RunTimes> all = stored;
-  status::MergeRunTimes(added_, now, &all);
-  if (all == stored) return std::nullopt;
-  json patch;
-  patch["metadata"]["resourceVersion"] =
-      http::TextMember(http::Member(tenure, "metadata"), "resourceVersion");
-  patch["status"]["runs"] = RunTimesJson(all);
+  const json tenure = http::JsonOrNull(*response.body);
+  const json fields = ChangedRunTimes(tenure, added_, response.received);
+  if (fields.empty()) return std::nullopt;
   sent_ = Sent::kPatch;
-  return Request{"update tenure " + name_,
-                 {"PATCH", path_ + "/status", http::JsonText(patch),
-                  kube::kMergePatchBody}};
+  return StatusPatch(name_space_, name_, tenure, fields);
 }
 
 }  // namespace tenure::report

@@ -8,6 +8,7 @@
 #ifndef TENURE_REPORT_RUN_TIMES_WRITE_H_
 #define TENURE_REPORT_RUN_TIMES_WRITE_H_
 
+#include <nlohmann/json_fwd.hpp>
 #include <string>
 #include <vector>
 
@@ -17,9 +18,24 @@
 
 namespace tenure::report {
 
+// Creates an empty Tenure.
+RunWrite::Request TenureCreation(const std::string& name_space,
+                                 const std::string& name);
+
+// Returns {"runs": [...]} with `added` merged in, or {} if `tenure` has them.
+nlohmann::json ChangedRunTimes(const nlohmann::json& tenure,
+                               const std::vector<status::RunTimes>& added,
+                               WallTime now);
+
+// Replaces `fields` in the status, unless `tenure` has changed since its read.
+RunWrite::Request StatusPatch(const std::string& name_space,
+                              const std::string& name,
+                              const nlohmann::json& tenure,
+                              const nlohmann::json& fields);
+
 class RunTimesWrite : public RunWrite {
  public:
-  RunTimesWrite(const std::string& name_space, std::string name,
+  RunTimesWrite(std::string name_space, std::string name,
                 std::vector<status::RunTimes> added);
 
   Request Begin() override;
@@ -28,11 +44,8 @@ class RunTimesWrite : public RunWrite {
  private:
   enum class Sent { kRead, kCreate, kPatch };
 
-  Request Create();
-  Step Patch(const std::string& body, WallTime now);
-
+  const std::string name_space_;
   const std::string name_;
-  const std::string path_;
   const std::vector<status::RunTimes> added_;
   Sent sent_ = Sent::kRead;
 };

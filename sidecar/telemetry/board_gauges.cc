@@ -216,6 +216,18 @@ std::vector<MetricFamily> GroupMetrics(const std::string& group,
   add("tenure_recent_runs_evicted_total",
       "Successes by key that were evicted less than an hour after their end.",
       stats.recent_runs_evicted);
+  add("tenure_job_attempts_succeeded_total",
+      "Attempts of scheduled jobs that this sidecar stored as succeeded.",
+      stats.attempts_succeeded);
+  add("tenure_job_attempts_failed_total",
+      "Attempts of scheduled jobs that this sidecar stored as failed.",
+      stats.attempts_failed);
+  add("tenure_job_attempts_interrupted_total",
+      "Attempts of scheduled jobs that this sidecar stored as interrupted.",
+      stats.attempts_interrupted);
+  add("tenure_job_firings_missed_total",
+      "Firings of scheduled jobs that this sidecar stored as missed.",
+      stats.firings_missed);
   add("tenure_grants_total", "Locks, workers and shards granted.",
       stats.granted);
   add("tenure_grants_lost_total", "Grants that ended without an unlock.",

@@ -41,7 +41,7 @@ ALLOWED = {
     "sidecar/daemon": _ADAPTER
     | {"access", "kube", "report", "server", "status", "telemetry", "config", "exec"},
     "sidecar/cli": _ADAPTER
-    | {"access", "kube", "telemetry", "config", "exec", "status", "yaml"}
+    | {"access", "kube", "report", "telemetry", "config", "exec", "status", "yaml"}
     | {"fence", "probe", "daemon", "workload", "check", "inject"},
     "lab/api_server": _DESK,
     "lab/drill": _DESK,

@@ -167,6 +167,21 @@ groups:
       summary: A run in the group {{ $labels.group }} in {{ $labels.namespace }} was done twice
       description: >-
         Two callers did the work of the same run. The sidecar's log names it; check its effects for duplicates.
+  - alert: TenureJobOverdue
+    # The metric comes from kube-state-metrics, whose restart the range covers. The range is shorter
+    # than `for`, so a job that is paused before its time raises no alert.
+    expr: >-
+      time() - max by (namespace, group, key) (
+      label_replace(label_replace(last_over_time(tenure_job_overdue_timestamp_seconds[3m]),
+      "namespace", "$1", "exported_namespace", "(.*)"), "group", "$1", "name", "(.*)[.]runs")
+      ) > 0
+    for: 5m
+    labels: {severity: critical}
+    annotations:
+      summary: The job {{ $labels.key }} of the group {{ $labels.group }} in {{ $labels.namespace }} has been overdue for {{ $value | humanizeDuration }}
+      description: >-
+        A firing was due, and none has succeeded since. `tenure runs -n {{ $labels.namespace }} --group
+        {{ $labels.group }}` shows whether it failed, still runs or never began.
   - alert: TenureGrantsLost
     # Counts the minutes with a loss, because one incident loses all the grants of a pod.
     expr: >-

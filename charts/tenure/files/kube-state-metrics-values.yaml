@@ -1,4 +1,5 @@
-# Makes kube-state-metrics export when Tenure's runs last succeeded and failed.
+# Makes kube-state-metrics export when Tenure's runs last succeeded and failed, and when scheduled
+# jobs are overdue.
 # See docs/operations/monitoring.md.
 #
 # kube-prometheus-stack:     pass this file to `helm upgrade` with --values.
@@ -38,3 +39,8 @@ kube-state-metrics:
             each:
               type: Gauge
               gauge: {path: [status, runs], valueFrom: [lastFailure], labelsFromPath: {key: [key]}}
+          - name: job_overdue_timestamp_seconds
+            help: Unix time from which a scheduled job is overdue unless it succeeds.
+            each:
+              type: Gauge
+              gauge: {path: [status, jobs], valueFrom: [overdueAt], labelsFromPath: {key: [key]}}

@@ -1,0 +1,129 @@
+#include "sidecar/cli/job_commands.h"
+
+#include <cstdio>
+#include <expected>
+
+#include "sidecar/base/exit_code.h"
+#include "sidecar/base/rfc3339.h"
+#include "sidecar/base/text.h"
+#include "sidecar/cli/admin_client.h"
+#include "sidecar/cli/lock_list.h"
+#include "sidecar/config/verb_flags.h"
+#include "sidecar/cron/schedule.h"
+#include "sidecar/group/job_edits.h"
+#include "sidecar/group/job_record.h"
+
+namespace tenure::cli {
+namespace {
+
+using CommandKind = JobCommand::Kind;
+using group::JobRecord;
+
+// Each of these returns the end of a sentence about the job.
+
+Result<std::string> StartJob(std::optional<WallTime> time,
+                             const std::string& key, JobStore* store) {
+  const Result<JobRecord> stored =
+      store->Change(key, [&time](const JobRecord& record, WallTime now) {
+        time = time.value_or(now);
+        return group::WithRunRequested(record, *time, now);
+      });
+  if (!stored) return std::unexpected(stored.error());
+  return "has a run requested for " +
+         FormatSecondsTime(time.value_or(WallTime{}));
+}
+
+Result<std::string> PauseJob(const std::string& key, JobStore* store) {
+  const Result<JobRecord> stored =
+      store->Change(key, [](const JobRecord& record, WallTime) {
+        return Result<JobRecord>(group::WithPause(record));
+      });
+  if (!stored) return std::unexpected(stored.error());
+  const bool begun = stored->current && !stored->current->holder.empty();
+  return begun ? "is paused; its running attempt is not stopped" : "is paused";
+}
+
+Result<std::string> ResumeJob(const std::string& key, JobStore* store) {
+  bool was_paused = false;
+  const Result<JobRecord> stored = store->Change(
+      key, [&](const JobRecord& record, WallTime now) -> Result<JobRecord> {
+        was_paused = record.paused;
+        const Result<cron::Schedule> schedule =
+            cron::Schedule::Parse(record.schedule, record.zone);
+        if (schedule) return group::WithoutPause(record, *schedule, now);
+        return Fail(ErrorCode::kUnavailable,
+                    "cannot read the job's schedule: " +
+                        OneLine(schedule.error().message, 400) +
+                        "; use the release of tenure that its pods run");
+      });
+  if (!stored) return std::unexpected(stored.error());
+  if (!was_paused) return "is not paused";
+  return "is resumed, and fires next at " + FormatSecondsTime(stored->next);
+}
+
+Result<std::string> Apply(const JobCommand& command, const std::string& key,
+                          JobStore* store) {
+  switch (command.kind) {
+    case CommandKind::kStart:
+      return StartJob(command.time, key, store);
+    case CommandKind::kPause:
+      return PauseJob(key, store);
+    case CommandKind::kResume:
+      return ResumeJob(key, store);
+    case CommandKind::kForget:
+      break;
+  }
+  const Result<void> done = store->Forget(key);
+  if (!done) return std::unexpected(done.error());
+  return "is forgotten; pods that still declare it begin a new record";
+}
+
+}  // namespace
+
+Result<std::optional<JobCommand>> ReadJobCommand(
+    const std::vector<std::string>& words) {
+  if (words.empty()) return std::nullopt;
+  const std::string& verb = words.front();
+  if (verb == "start") {
+    if (words.size() == 1) return JobCommand{CommandKind::kStart, {}};
+    const Result<WallTime> time = ParseMicroTime(words.back());
+    if (time) return JobCommand{CommandKind::kStart, *time};
+    return config::Usage(
+        "start: expected a time such as 2026-11-29T02:00:00Z, found \"" +
+        OneLine(words.back(), 80) + "\"");
+  }
+  if (words.size() == 1) {
+    if (verb == "pause") return JobCommand{CommandKind::kPause, {}};
+    if (verb == "resume") return JobCommand{CommandKind::kResume, {}};
+    if (verb == "forget") return JobCommand{CommandKind::kForget, {}};
+  }
+  if (verb == "forget") return std::nullopt;
+  return config::Usage(
+      "expected nothing or `forget ID`, or for a scheduled job `start [TIME]`, "
+      "`pause`, `resume` or `forget`, found \"" +
+      OneLine(Joined(words, " "), 80) + "\"");
+}
+
+int RunJobCommand(const JobCommand& command, const std::string& key,
+                  JobStore* store) {
+  const Result<std::string> done = Apply(command, key, store);
+  if (done) {
+    std::fputs(("job " + KeyText(key) + " " + *done + "\n").c_str(), stdout);
+    std::fflush(stdout);
+  }
+  int code =
+      done ? kExitOk
+           : config::Refuse(done.error().message, CodeForError(done.error()));
+  // The entry of a record that is gone would raise the alert for ever.
+  const bool gone = !done && done.error().code == ErrorCode::kNotFound;
+  if (command.kind == CommandKind::kStart || (!done && !gone)) return code;
+  if (const Result<void> published = store->Publish(key); !published) {
+    config::PrintProblem(
+        "the overdue alert may not know of this: " + published.error().message +
+        "; correct that, and repeat the command");
+    if (done) code = CodeForError(published.error());
+  }
+  return code;
+}
+
+}  // namespace tenure::cli

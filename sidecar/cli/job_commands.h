@@ -1,0 +1,34 @@
+// The commands of `tenure runs` that change a scheduled job.
+//
+// Thread safety: only the main thread uses it.
+#ifndef TENURE_CLI_JOB_COMMANDS_H_
+#define TENURE_CLI_JOB_COMMANDS_H_
+
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "sidecar/base/error.h"
+#include "sidecar/base/instant.h"
+#include "sidecar/cli/job_store.h"
+
+namespace tenure::cli {
+
+struct JobCommand {
+  enum class Kind { kStart, kPause, kResume, kForget };
+  Kind kind = Kind::kStart;
+  std::optional<WallTime> time;  // of kStart
+};
+
+// Reads the arguments of `tenure runs`. Nothing if there are none, or if they
+// are `forget ID`. Errors: kInvalidArgument.
+Result<std::optional<JobCommand>> ReadJobCommand(
+    const std::vector<std::string>& words);
+
+// Prints what it did, and returns the exit code.
+int RunJobCommand(const JobCommand& command, const std::string& key,
+                  JobStore* store);
+
+}  // namespace tenure::cli
+
+#endif  // TENURE_CLI_JOB_COMMANDS_H_

@@ -1,0 +1,123 @@
+#include "sidecar/cli/job_store.h"
+
+#include <expected>
+#include <memory>
+#include <optional>
+
+#include "sidecar/cli/group_listing.h"
+#include "sidecar/cli/lock_list.h"
+#include "sidecar/group/names.h"
+#include "sidecar/kube/group_codec.h"
+#include "sidecar/kube/http_outcome.h"
+#include "sidecar/kube/lease_request.h"
+#include "sidecar/os/clock.h"
+#include "sidecar/report/job_times_write.h"
+#include "sidecar/report/run_write.h"
+
+namespace tenure::cli {
+namespace {
+
+// Members write the record twice for each firing.
+constexpr int kMostJobTries = 20;
+
+template <typename Try>
+auto RetryConflicts(const Try& one_try) {
+  auto done = one_try();
+  for (int i = 1; i < kMostJobTries; ++i) {
+    if (done || done.error().code != ErrorCode::kConflict) break;
+    done = one_try();
+  }
+  return done;
+}
+
+}  // namespace
+
+Result<std::vector<ListedJob>> JobStore::List(const std::string& key) {
+  const Result<std::vector<ListedGroup>> groups =
+      ListGroups(kube::kGroupLabel, name_space_, group_, api_);
+  if (!groups) return std::unexpected(groups.error());
+  if (groups->empty()) return std::vector<ListedJob>{};
+  return ListJobs(groups->front(), key, Now());
+}
+
+Result<group::JobRecord> JobStore::Change(const std::string& key,
+                                          const Edit& edit) {
+  return RetryConflicts([&]() -> Result<group::JobRecord> {
+    Result<group::Object> lease = Read(key);
+    if (!lease) return std::unexpected(lease.error());
+    if (lease->job == nullptr) {
+      return Fail(ErrorCode::kUnavailable, UndecodableJobText(lease->name));
+    }
+    Result<group::JobRecord> edited = edit(*lease->job, Now());
+    if (!edited || *edited == *lease->job) return edited;
+    lease->job = std::make_shared<const group::JobRecord>(*edited);
+    const Result<std::string> written = kube::ResponseBody(
+        "update lease " + lease->name,
+        api_->Send("PUT", PathOf(*lease), kube::EncodeUpdate(*lease)));
+    if (!written) return std::unexpected(written.error());
+    return edited;
+  });
+}
+
+Result<void> JobStore::Forget(const std::string& key) {
+  return RetryConflicts([&]() -> Result<void> {
+    const Result<group::Object> lease = Read(key);
+    if (!lease) return std::unexpected(lease.error());
+    const Result<std::string> deleted = kube::ResponseBody(
+        "delete lease " + lease->name,
+        api_->Send("DELETE", PathOf(*lease), kube::EncodeDeletion(*lease)));
+    if (!deleted) return std::unexpected(deleted.error());
+    return {};
+  });
+}
+
+Result<void> JobStore::Publish(const std::string& key) {
+  report::JobTimesWrite write(
+      name_space_, group_, {{key, {.changed = true, .overdue = std::nullopt}}},
+      report::JobTimesWrite::Unlisted::kSkip);
+  Result<void> done = RetryConflicts([&]() -> Result<void> {
+    report::RunWrite::Step step = write.Begin();
+    while (step && step->has_value()) {
+      const report::RunWrite::Request next = **std::move(step);
+      const auto& request = next.request;
+      Result<std::string> body = kube::ResponseBody(
+          next.action,
+          api_->Send(request.method, request.target, request.body));
+      step = write.Next({std::move(body), Duration{0}, Now()});
+    }
+    if (!step) return std::unexpected(step.error());
+    return {};
+  });
+  // RBAC also forbids a resource type that does not exist.
+  if (!done && done.error().code == ErrorCode::kForbidden) {
+    const kube::HttpOutcome type =
+        api_->Send("GET", "/apis/tenure.dev/v1alpha1");
+    if (type && type->status == 404) return {};
+  }
+  return done;
+}
+
+Result<group::Object> JobStore::Read(const std::string& key) {
+  group::Object lease;
+  lease.name = group::Names(group_, &kube::GroupHash).Job(key);
+  const Result<std::string> body = kube::ResponseBody(
+      "read lease " + lease.name, api_->Send("GET", PathOf(lease)));
+  if (!body && body.error().code == ErrorCode::kNotFound) {
+    return Fail(ErrorCode::kNotFound, NoJobText(name_space_, group_, key));
+  }
+  if (!body) return std::unexpected(body.error());
+  lease = kube::DecodeGroupObject(*body);
+  if (lease.unreadable.empty()) return lease;
+  return Fail(ErrorCode::kUnavailable,
+              "cannot read the job " + KeyText(key) + ": " + lease.unreadable);
+}
+
+std::string JobStore::PathOf(const group::Object& lease) const {
+  return kube::LeasesPath(name_space_) + "/" + lease.name;
+}
+
+WallTime JobStore::Now() const {
+  return api_->server_time().value_or(os::ReadClocks().wall);
+}
+
+}  // namespace tenure::cli

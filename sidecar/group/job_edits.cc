@@ -1,0 +1,52 @@
+#include "sidecar/group/job_edits.h"
+
+#include <algorithm>
+#include <chrono>
+#include <optional>
+
+#include "sidecar/base/rfc3339.h"
+
+namespace tenure::group {
+
+Result<JobRecord> WithRunRequested(JobRecord record, WallTime time,
+                                   WallTime now) {
+  time = {std::chrono::floor<std::chrono::seconds>(time.since_epoch)};
+  if (time > now || time < WallTime{}) {
+    return Fail(ErrorCode::kInvalidArgument,
+                "expected a time from 1970 to now (" + FormatSecondsTime(now) +
+                    "), found " + FormatSecondsTime(time));
+  }
+  if (record.requested && record.requested != time) {
+    return Fail(ErrorCode::kInvalidArgument,
+                "the run requested for " +
+                    FormatSecondsTime(*record.requested) +
+                    " has not begun; request another after it has");
+  }
+  record.requested = time;
+  return record;
+}
+
+JobRecord WithPause(JobRecord record) {
+  record.paused = true;
+  return record;
+}
+
+Result<JobRecord> WithoutPause(JobRecord record, const cron::Schedule& schedule,
+                               WallTime now) {
+  if (!record.paused) return record;
+  record.paused = false;
+  record.mark = std::max(record.mark, now);
+  const std::optional<WallTime> next =
+      schedule.Next(std::max(record.mark, record.since));
+  if (!next) {
+    return Fail(ErrorCode::kInvalidArgument,
+                "the job's schedule has no firing after " +
+                    FormatSecondsTime(record.mark) + "; forget the job");
+  }
+  record.next = *next;
+  record.owed = *next;
+  if (record.current && record.current->holder.empty()) record.current.reset();
+  return record;
+}
+
+}  // namespace tenure::group
