@@ -88,6 +88,7 @@ SAMPLES = {
         "groups::a_member_updates_its_records_and_its_runs",
         "groups::an_account_writes_only_what_is_listed",
         "groups::members_pass_the_policies_and_kubectl_does_not",
+        "job_records::members_write_the_record_and_kubectl_does_not",
         "revocation::the_library_grants_and_revokes_a_group[helm4-a]",
     ),
     # Under the sanitizers.
@@ -143,7 +144,9 @@ NOT_IN_CI = {
         "outages", "renewed_credentials", "schedules", "shards", "sidecar", "suspended_cronjob",
         "term_roll_out", "work_once", "workloads_as_they_come",
     ),
-    ("charts", "it builds kube-state-metrics; `make charts` runs it"): ("missed_runs",),
+    ("charts", "it builds kube-state-metrics; `make charts` runs it"): (
+        "missed_runs", "overdue_jobs",
+    ),
     ("compat", "it builds every release; `make compat` runs it"): (
         "exec_on_earlier_sidecars", "real_builds", "shared_lease",
     ),

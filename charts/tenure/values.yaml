@@ -39,7 +39,7 @@ namespaces: []
 guard:
   # guard.enabled -- Install the validating policy that denies deleting a Lease that
   # Tenure created, lowering its generation, releasing it on the holder's behalf,
-  # changing or deleting a lock by hand, and deleting the record of a group's runs. Needs
+  # changing or deleting a lock by hand, and deleting the record of a group's runs or jobs. Needs
   # Kubernetes 1.30; `auto` follows the cluster.
   enabled: auto
 

@@ -12,6 +12,7 @@
 #include "sidecar/cron/schedule.h"
 #include "sidecar/group/job_edits.h"
 #include "sidecar/group/job_record.h"
+#include "sidecar/group/job_rules.h"
 
 namespace tenure::cli {
 namespace {
@@ -39,8 +40,9 @@ Result<std::string> PauseJob(const std::string& key, JobStore* store) {
         return Result<JobRecord>(group::WithPause(record));
       });
   if (!stored) return std::unexpected(stored.error());
-  const bool begun = stored->current && !stored->current->holder.empty();
-  return begun ? "is paused; its running attempt is not stopped" : "is paused";
+  return group::IsRunning(*stored)
+             ? "is paused; its running attempt is not stopped"
+             : "is paused";
 }
 
 Result<std::string> ResumeJob(const std::string& key, JobStore* store) {

@@ -4,7 +4,6 @@
 #include <chrono>
 #include <nlohmann/json.hpp>
 #include <ranges>
-#include <utility>
 
 #include "sidecar/authority/lease_record.h"
 #include "sidecar/base/duration_text.h"
@@ -16,6 +15,7 @@
 #include "sidecar/cli/output_format.h"
 #include "sidecar/cron/schedule.h"
 #include "sidecar/group/api.h"
+#include "sidecar/group/job_rules.h"
 #include "sidecar/group/names.h"
 #include "sidecar/kube/group_codec.h"
 
@@ -76,7 +76,7 @@ ListedJob Describe(const group::Object& lease, const ListedGroup& listed,
   if (stored.since_epoch > now.since_epoch + kStallMargin) {
     job.stalled_until = stored;
   }
-  if (record.current && !record.current->holder.empty()) {
+  if (group::IsRunning(record)) {
     job.state = AttemptLives(record, listed, names, now)
                     ? JobState::kRunning
                     : JobState::kInterrupted;
@@ -116,6 +116,11 @@ std::string PodOfNonce(const std::string& nonce) {
 
 std::string OptionalTime(const std::optional<WallTime>& time) {
   return time ? FormatSecondsTime(*time) : "";
+}
+
+std::string TableWithDashes(std::vector<Row> rows) {
+  for (Row& row : rows) std::ranges::replace(row, std::string(), "-");
+  return TableText(rows);
 }
 
 Row JobRow(const ListedJob& job) {
@@ -170,7 +175,7 @@ void AddResultRows(const ListedJob& job, std::size_t most,
                    std::vector<Row>* rows) {
   const JobRecord& record = *job.record;
   const std::string key = KeyText(record.key);
-  if (record.current && !record.current->holder.empty()) {
+  if (group::IsRunning(record)) {
     const group::Firing& firing = *record.current;
     rows->push_back({FiringText(firing.scheduled, firing.manual),
                      std::to_string(firing.attempts), JobStateName(job.state),
@@ -262,8 +267,8 @@ std::string JobTables(const std::vector<ListedJob>& jobs,
     rows.push_back(JobRow(job));
     if (job.record != nullptr) AddResultRows(job, most_results, &results);
   }
-  return TableText(rows) +
-         (results.size() > 1 ? "\n" + TableText(results) : "");
+  return TableWithDashes(rows) +
+         (results.size() > 1 ? "\n" + TableWithDashes(results) : "");
 }
 
 Json JobsJson(const std::vector<ListedJob>& jobs) {

@@ -5,6 +5,7 @@
 #include <optional>
 
 #include "sidecar/base/rfc3339.h"
+#include "sidecar/group/job_rules.h"
 
 namespace tenure::group {
 
@@ -45,7 +46,7 @@ Result<JobRecord> WithoutPause(JobRecord record, const cron::Schedule& schedule,
   }
   record.next = *next;
   record.owed = *next;
-  if (record.current && record.current->holder.empty()) record.current.reset();
+  if (!IsRunning(record)) record.current.reset();
   return record;
 }
 

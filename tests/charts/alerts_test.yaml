@@ -239,3 +239,21 @@ tests:
     eval_time: 30m
     exp_samples: [{labels: '{alertname="TenureRunRepeated"}', value: 1}]
   - {expr: 'ALERTS{alertstate="firing"}', eval_time: 70m}
+- name: a job is overdue from 10m, kube-state-metrics restarts, and the job succeeds
+  interval: 1m
+  input_series:
+  - {series: 'tenure_job_overdue_timestamp_seconds{namespace="monitoring",exported_namespace="shop",name="orders.runs",key="bill",pod="a"}', values: '600x20 stale'}
+  - {series: 'tenure_job_overdue_timestamp_seconds{namespace="monitoring",exported_namespace="shop",name="orders.runs",key="bill",pod="b"}', values: '_x22 600x8 87000x10'}
+  promql_expr_test:
+  - {expr: 'ALERTS{alertstate="firing"}', eval_time: 14m}
+  - expr: count by (alertname, namespace, group, key) (min_over_time(ALERTS{alertstate="firing"}[1m]))
+    eval_time: 24m
+    exp_samples: [{labels: '{alertname="TenureJobOverdue",namespace="shop",group="orders",key="bill"}', value: 1}]
+  - {expr: 'ALERTS', eval_time: 35m}
+- name: a job is paused just before it is overdue, and another is not due yet
+  interval: 1m
+  input_series:
+  - {series: 'tenure_job_overdue_timestamp_seconds{exported_namespace="shop",name="orders.runs",key="paused"}', values: '600x10 stale'}
+  - {series: 'tenure_job_overdue_timestamp_seconds{exported_namespace="shop",name="orders.runs",key="weekdays"}', values: '259200x30'}
+  promql_expr_test:
+  - {expr: 'count_over_time(ALERTS{alertstate="firing"}[30m])', eval_time: 30m}

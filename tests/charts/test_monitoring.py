@@ -100,7 +100,7 @@ def test_every_panel_of_the_dashboard_has_an_answer(prometheus, panel):
 
 def test_every_alert_asks_for_metrics_that_exist(prometheus):
     for rule in rules():
-        if rule["alert"] == "TenureJobOverdue":  # from kube-state-metrics: test_missed_runs.py
+        if rule["alert"] == "TenureJobOverdue":  # from kube-state-metrics: test_overdue_jobs.py
             continue
         for metric in set(re.findall(r"\btenure_\w+", rule["expr"])):
             assert prometheus(metric), f"{rule['alert']}: there is no {metric}"

@@ -1415,6 +1415,17 @@ spec:
         > 0 unless tenure_runs_repeated_total offset 1h) )
       labels:
         severity: warning
+    - alert: TenureJobOverdue
+      annotations:
+        description: A firing was due, and none has succeeded since. `tenure runs -n {{ $labels.namespace
+          }} --group {{ $labels.group }}` shows whether it failed, still runs or never began.
+        summary: The job {{ $labels.key }} of the group {{ $labels.group }} in {{ $labels.namespace }}
+          has been overdue for {{ $value | humanizeDuration }}
+      expr: time() - max by (namespace, group, key) ( label_replace(label_replace(last_over_time(tenure_job_overdue_timestamp_seconds[3m]),
+        "namespace", "$1", "exported_namespace", "(.*)"), "group", "$1", "name", "(.*)[.]runs") ) > 0
+      for: 5m
+      labels:
+        severity: critical
     - alert: TenureGrantsLost
       annotations:
         description: Work is interrupted again and again. Look for an application that stalls or exceeds
