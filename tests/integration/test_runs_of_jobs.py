@@ -196,7 +196,12 @@ def test_other_subcommands_take_the_record_for_no_lock_or_lease(dev):
         done = run(*words, "--kubeconfig", str(dev.kubeconfig))
         return done.returncode, done.stdout, done.stderr
 
-    commands = (["locks"], ["locks", "--output=json"], ["list"], ["offset", "--group=shop", "--token=0"])
+    commands = (
+        ["locks"],
+        ["locks", "--output=json"],
+        ["list"],
+        ["offset", "--group=shop", "--token=0"],
+    )
     before = [said(*words) for words in commands]
     assert {code for code, _, _ in before} == {0}
     store(dev)
