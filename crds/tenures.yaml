@@ -107,7 +107,7 @@ spec:
               rideOut:
                 type: string
                 maxLength: 32
-                pattern: ^([0-9.]+(ms|s|m|h))+$
+                pattern: ^([0-9.]+(ms|s|m|h|d))+$
                 description: >-
                   Keep the lease while the API server is away for up to this long, such
                   as 2m. Given to pods as preset is, and used in its place.

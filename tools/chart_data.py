@@ -18,7 +18,7 @@ SIGNAL = "(SIG)?(HUP|INT|QUIT|TERM|USR1|USR2|WINCH|ALRM|PWR|RTM(IN|AX)([-+][0-9]
 # By the kind of value: a pattern for the value, and its description.
 FORMS = {
     "": ("true|false", "true or false"),
-    "DURATION": (r"0|([0-9]+(\.[0-9]+)?(h|m|s|ms|us|µs|ns))+", "a duration such as 15s or 1m30s"),
+    "DURATION": (r"0|([0-9]+(\.[0-9]+)?(d|h|m|s|ms|us|µs|ns))+", "a duration such as 15s or 1m30s"),
     "MODE": ("0*[0-7]{1,3}", "an octal file mode such as 0660"),
     "N": ("[0-9]+", "a whole number"),
     "PERCENT": ("[0-9.]+%", "a percentage such as 1%"),

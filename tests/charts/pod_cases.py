@@ -220,6 +220,7 @@ CASES = {
         container("b"),
     ),
     "a switch that is off conflicts with nothing": executing("--shards=2 --no-once", GROUP),
+    "durations in days": executing("--timeout=1d12h", {"flags": "--step-aside-after=2d"}),
     "a slot by name": executing("--lease=x-1", {"flags": "--slots 2"}),
     "overridden flags and keywords": executing(
         "--once --no-once --timeout=$(WAIT) --stop-signal=SIGUSR1,2 --reload-signal HUP",

@@ -1038,7 +1038,7 @@ spec:
       ,\"--renew-interval\",\"--min-renew-interval\",\"--max-foreign-duration\",\"--drain-timeout\",\"\
       --hand-over-timeout\",\"--timeout\",\"--kill-margin\",\"--hold-at-least\",\"--leftover-timeout\"\
       ,\"--retry-pause\",\"--overdue-after\"]), \"message\": dyn(\"expected a duration such as 15s or\
-      \ 1m30s\"), \"valid\": dyn(\"^(0|([0-9]+(\\\\.[0-9]+)?(h|m|s|ms|us|\xB5s|ns))+)$\")},\n  {\"flags\"\
+      \ 1m30s\"), \"valid\": dyn(\"^(0|([0-9]+(\\\\.[0-9]+)?(d|h|m|s|ms|us|\xB5s|ns))+)$\")},\n  {\"flags\"\
       : dyn([\"--busy-until-proof\",\"--foreign-contenders\",\"--take-turns\",\"--watch\",\"--embedded\"\
       ,\"--status-tcp\",\"--probe\",\"--allow-host-network-tcp\",\"--events\",\"--tenure-resource\",\"\
       --label-pod\",\"--client-go-metric-alias\",\"--direct\",\"--skip-if-held\",\"--once\",\"--rerun\"\
@@ -1048,7 +1048,7 @@ spec:
       message\": dyn(\"expected a percentage such as 1%\"), \"valid\": dyn(\"^([0-9.]+%)$\")},\n  {\"\
       flags\": dyn([\"--absent-lease\"]), \"message\": dyn(\"expected wait or take\"), \"valid\": dyn(\"\
       ^(wait|take)$\")},\n  {\"flags\": dyn([\"--step-aside-after\"]), \"message\": dyn(\"expected a duration\
-      \ such as 15s or 1m30s, or never\"), \"valid\": dyn(\"^(0|([0-9]+(\\\\.[0-9]+)?(h|m|s|ms|us|\xB5\
+      \ such as 15s or 1m30s, or never\"), \"valid\": dyn(\"^(0|([0-9]+(\\\\.[0-9]+)?(d|h|m|s|ms|us|\xB5\
       s|ns))+|never)$\")},\n  {\"flags\": dyn([\"--embedded-port\",\"--status-port\",\"--probe-port\"\
       ]), \"message\": dyn(\"expected a port up to 65535\"), \"valid\": dyn(\"^(0*([0-9]|[1-9]\\\\d|[1-9]\\\
       \\d\\\\d|[1-9]\\\\d\\\\d\\\\d|[1-5]\\\\d\\\\d\\\\d\\\\d|6[0-4]\\\\d\\\\d\\\\d|65[0-4]\\\\d\\\\d|655[0-2]\\\
@@ -1058,7 +1058,7 @@ spec:
       : dyn(\"^(certain|connected|holder)$\")},\n  {\"flags\": dyn([\"--host-network\"]), \"message\"\
       : dyn(\"expected auto or true or false\"), \"valid\": dyn(\"^(auto|true|false)$\")},\n  {\"flags\"\
       : dyn([\"--reader-grace\"]), \"message\": dyn(\"expected a duration such as 15s or 1m30s, or told\"\
-      ), \"valid\": dyn(\"^(0|([0-9]+(\\\\.[0-9]+)?(h|m|s|ms|us|\xB5s|ns))+|told)$\")},\n  {\"flags\"\
+      ), \"valid\": dyn(\"^(0|([0-9]+(\\\\.[0-9]+)?(d|h|m|s|ms|us|\xB5s|ns))+|told)$\")},\n  {\"flags\"\
       : dyn([\"--log-format\"]), \"message\": dyn(\"expected auto or json or text\"), \"valid\": dyn(\"\
       ^(auto|json|text)$\")},\n  {\"flags\": dyn([\"--log-level\"]), \"message\": dyn(\"expected debug\
       \ or info or warn or error\"), \"valid\": dyn(\"^(debug|info|warn|error)$\")},\n  {\"flags\": dyn([\"\
@@ -1075,7 +1075,7 @@ spec:
       ,\"--reload-signal\"]), \"message\": dyn(\"expected signals such as HUP,USR1\"), \"valid\": dyn(\"\
       ^((((SIG)?(HUP|INT|QUIT|TERM|USR1|USR2|WINCH|ALRM|PWR|RTM(IN|AX)([-+][0-9]+)?)|[0-9]+)(,|$))+)$\"\
       )},\n  {\"flags\": dyn([\"--start-deadline\",\"--max-runtime\"]), \"message\": dyn(\"expected a\
-      \ duration such as 15s or 1m30s, or none\"), \"valid\": dyn(\"^(0|([0-9]+(\\\\.[0-9]+)?(h|m|s|ms|us|\xB5\
+      \ duration such as 15s or 1m30s, or none\"), \"valid\": dyn(\"^(0|([0-9]+(\\\\.[0-9]+)?(d|h|m|s|ms|us|\xB5\
       s|ns))+|none)$\")},\n  {\"flags\": dyn([\"--retries\",\"--resumes\"]), \"message\": dyn(\"expected\
       \ 0 to 100\"), \"valid\": dyn(\"^(0*([0-9]|[1-9]\\\\d|10[0-0]))$\")},\n  {\"flags\": dyn([\"--kill-margin\"\
       ]), \"message\": dyn(\"expected at least 50ms\"), \"with\": dyn([\" --kill-margin=(0[a-z]*|([0-9]|[1-4]\\\

@@ -93,17 +93,17 @@ probePort: "0*([0-9]|[1-9]\\d|[1-9]\\d\\d|[1-9]\\d\\d\\d|[1-5]\\d\\d\\d\\d|6[0-4
 - {"flags": ["lease", "namespace", "group", "pod-name", "pod-uid", "kubeconfig", "context", "embedded-versions", "instance", "status-socket", "control-socket", "control-socket-group", "config", "run-id", "probe-state", "socket", "lock", "on-acquire", "schedule", "time-zone"], "valid": "^(.+)$", "message": "expected a value"}
 - {"flags": ["slots"], "valid": "^(0*([0-9]|[1-5]\\d|6[0-4]))$", "message": "expected 0 to 64"}
 - {"flags": ["lock-rate", "generation-offset", "min-generation"], "valid": "^([0-9]+)$", "message": "expected a whole number"}
-- {"flags": ["rebalance-delay", "ride-out", "stop-budget", "lease-duration", "renew-deadline", "renew-interval", "min-renew-interval", "max-foreign-duration", "drain-timeout", "hand-over-timeout", "timeout", "kill-margin", "hold-at-least", "leftover-timeout", "retry-pause", "overdue-after"], "valid": "^(0|([0-9]+(\\.[0-9]+)?(h|m|s|ms|us|µs|ns))+)$", "message": "expected a duration such as 15s or 1m30s"}
+- {"flags": ["rebalance-delay", "ride-out", "stop-budget", "lease-duration", "renew-deadline", "renew-interval", "min-renew-interval", "max-foreign-duration", "drain-timeout", "hand-over-timeout", "timeout", "kill-margin", "hold-at-least", "leftover-timeout", "retry-pause", "overdue-after"], "valid": "^(0|([0-9]+(\\.[0-9]+)?(d|h|m|s|ms|us|µs|ns))+)$", "message": "expected a duration such as 15s or 1m30s"}
 - {"flags": ["busy-until-proof", "foreign-contenders", "take-turns", "watch", "embedded", "status-tcp", "probe", "allow-host-network-tcp", "events", "tenure-resource", "label-pod", "client-go-metric-alias", "direct", "skip-if-held", "once", "rerun", "test-fence"], "valid": "^(true|false)$", "message": "expected true or false"}
 - {"flags": ["preset"], "valid": "^(fast|default|patient)$", "message": "expected fast or default or patient"}
 - {"flags": ["drift-allowance"], "valid": "^([0-9.]+%)$", "message": "expected a percentage such as 1%"}
 - {"flags": ["absent-lease"], "valid": "^(wait|take)$", "message": "expected wait or take"}
-- {"flags": ["step-aside-after"], "valid": "^(0|([0-9]+(\\.[0-9]+)?(h|m|s|ms|us|µs|ns))+|never)$", "message": "expected a duration such as 15s or 1m30s, or never"}
+- {"flags": ["step-aside-after"], "valid": "^(0|([0-9]+(\\.[0-9]+)?(d|h|m|s|ms|us|µs|ns))+|never)$", "message": "expected a duration such as 15s or 1m30s, or never"}
 - {"flags": ["embedded-port", "status-port", "probe-port"], "valid": "^(0*([0-9]|[1-9]\\d|[1-9]\\d\\d|[1-9]\\d\\d\\d|[1-5]\\d\\d\\d\\d|6[0-4]\\d\\d\\d|65[0-4]\\d\\d|655[0-2]\\d|6553[0-5]))$", "message": "expected a port up to 65535"}
 - {"flags": ["control-socket-mode"], "valid": "^(0*[0-7]{1,3})$", "message": "expected an octal file mode such as 0660"}
 - {"flags": ["readiness-policy"], "valid": "^(certain|connected|holder)$", "message": "expected certain or connected or holder"}
 - {"flags": ["host-network"], "valid": "^(auto|true|false)$", "message": "expected auto or true or false"}
-- {"flags": ["reader-grace"], "valid": "^(0|([0-9]+(\\.[0-9]+)?(h|m|s|ms|us|µs|ns))+|told)$", "message": "expected a duration such as 15s or 1m30s, or told"}
+- {"flags": ["reader-grace"], "valid": "^(0|([0-9]+(\\.[0-9]+)?(d|h|m|s|ms|us|µs|ns))+|told)$", "message": "expected a duration such as 15s or 1m30s, or told"}
 - {"flags": ["log-format"], "valid": "^(auto|json|text)$", "message": "expected auto or json or text"}
 - {"flags": ["log-level"], "valid": "^(debug|info|warn|error)$", "message": "expected debug or info or warn or error"}
 - {"flags": ["color"], "valid": "^(auto|always|never)$", "message": "expected auto or always or never"}
@@ -114,7 +114,7 @@ probePort: "0*([0-9]|[1-9]\\d|[1-9]\\d\\d|[1-9]\\d\\d\\d|[1-5]\\d\\d\\d\\d|6[0-4
 - {"flags": ["output"], "valid": "^(text|json|yaml)$", "message": "expected text or json or yaml"}
 - {"flags": ["signal-scope"], "valid": "^(group|command)$", "message": "expected group or command"}
 - {"flags": ["stop-signal", "reload-signal"], "valid": "^((((SIG)?(HUP|INT|QUIT|TERM|USR1|USR2|WINCH|ALRM|PWR|RTM(IN|AX)([-+][0-9]+)?)|[0-9]+)(,|$))+)$", "message": "expected signals such as HUP,USR1"}
-- {"flags": ["start-deadline", "max-runtime"], "valid": "^(0|([0-9]+(\\.[0-9]+)?(h|m|s|ms|us|µs|ns))+|none)$", "message": "expected a duration such as 15s or 1m30s, or none"}
+- {"flags": ["start-deadline", "max-runtime"], "valid": "^(0|([0-9]+(\\.[0-9]+)?(d|h|m|s|ms|us|µs|ns))+|none)$", "message": "expected a duration such as 15s or 1m30s, or none"}
 - {"flags": ["retries", "resumes"], "valid": "^(0*([0-9]|[1-9]\\d|10[0-0]))$", "message": "expected 0 to 100"}
 - {"flags": ["kill-margin"], "with": [" --kill-margin=(0[a-z]*|([0-9]|[1-4]\\d)ms) "], "message": "expected at least 50ms"}
 - {"flags": ["lease"], "with": [" --shards="], "message": "does not work with --shards: to hold both, run one `tenure exec` inside the other"}

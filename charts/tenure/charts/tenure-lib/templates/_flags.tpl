@@ -51,7 +51,7 @@ repeatable: '^--({{ join "|" $data.repeatable }})='
 # After such a word the flags are not known: it ends them, or the kubelet expands it.
 opaque: '^(--$|[^=]*\$\()'
 lease: '(^|\s)(--lease([=\s]|$){{ range $letter, $name := $data.short }}{{ if eq $name "lease" }}|-{{ $letter }}{{ end }}{{ end }})'
-# Short enough that parsing it cannot overflow.
+# Short enough that parsing it cannot overflow. Helm and CEL cannot parse days, so only the program compares those.
 duration: '^([0-9]{1,5}(\.[0-9]{1,9})?(h|m|s|ms)){1,4}$'
 probePort: '^--probe-port=({{ $data.probePort }})$'
 {{- end -}}
