@@ -30,14 +30,24 @@ Result<std::string> StartJob(std::optional<WallTime> time,
         return group::WithRunRequested(record, *time, now);
       });
   if (!stored) return std::unexpected(stored.error());
-  return "has a run requested for " +
-         FormatSecondsTime(time.value_or(WallTime{}));
+  std::string text =
+      "has a run requested for " + FormatSecondsTime(time.value_or(WallTime{}));
+  if (stored->current && !stored->paused &&
+      stored->current->scheduled != stored->requested) {
+    text += "; it begins after the attempts at the firing of " +
+            FormatSecondsTime(stored->current->scheduled);
+  }
+  return text;
 }
 
 Result<std::string> PauseJob(const std::string& key, JobStore* store) {
   const Result<JobRecord> stored =
-      store->Change(key, [](const JobRecord& record, WallTime) {
-        return Result<JobRecord>(group::WithPause(record));
+      store->Change(key, [](const JobRecord& record, WallTime now) {
+        // Even a job whose schedule this release cannot read must stop.
+        const cron::Schedule schedule =
+            cron::Schedule::Parse(record.schedule, record.zone)
+                .value_or(cron::Schedule());
+        return Result<JobRecord>(group::WithPause(record, schedule, now));
       });
   if (!stored) return std::unexpected(stored.error());
   return group::IsRunning(*stored)
@@ -46,10 +56,10 @@ Result<std::string> PauseJob(const std::string& key, JobStore* store) {
 }
 
 Result<std::string> ResumeJob(const std::string& key, JobStore* store) {
-  bool was_paused = false;
+  JobRecord before;
   const Result<JobRecord> stored = store->Change(
       key, [&](const JobRecord& record, WallTime now) -> Result<JobRecord> {
-        was_paused = record.paused;
+        before = record;
         const Result<cron::Schedule> schedule =
             cron::Schedule::Parse(record.schedule, record.zone);
         if (schedule) return group::WithoutPause(record, *schedule, now);
@@ -59,8 +69,15 @@ Result<std::string> ResumeJob(const std::string& key, JobStore* store) {
                         "; use the release of tenure that its pods run");
       });
   if (!stored) return std::unexpected(stored.error());
-  if (!was_paused) return "is not paused";
-  return "is resumed, and fires next at " + FormatSecondsTime(stored->next);
+  if (!before.paused) return "is not paused";
+  std::string text =
+      "is resumed, and fires next at " + FormatSecondsTime(stored->next);
+  if (before.owed <= before.mark && !group::IsRunning(before)) {
+    const std::string time = FormatSecondsTime(before.mark);
+    text += "; its firing of " + time +
+            " has not succeeded, and runs only after `start " + time + "`";
+  }
+  return text;
 }
 
 Result<std::string> Apply(const JobCommand& command, const std::string& key,

@@ -27,7 +27,10 @@ Result<JobRecord> WithRunRequested(JobRecord record, WallTime time,
   return record;
 }
 
-JobRecord WithPause(JobRecord record) {
+JobRecord WithPause(JobRecord record, const cron::Schedule& schedule,
+                    WallTime now) {
+  if (!record.paused) MissDueFirings(schedule, now, &record);
+  record.requested.reset();
   record.paused = true;
   return record;
 }

@@ -19,7 +19,9 @@ namespace tenure::group {
 Result<JobRecord> WithRunRequested(JobRecord record, WallTime time,
                                    WallTime now);
 
-JobRecord WithPause(JobRecord record);
+// It cancels a request, and lists the firings that are due as missed.
+JobRecord WithPause(JobRecord record, const cron::Schedule& schedule,
+                    WallTime now);
 
 // The job goes on with its first firing after `now`. One that is not paused
 // stays as it is. `schedule` is that of the record. Errors: kInvalidArgument if

@@ -109,21 +109,29 @@ def test_expect_within_counts_the_success_of_a_job(dev):
 
 @pytest.mark.parametrize("holder", ["", RUNNING["holder"]])
 def test_resume_skips_what_was_due_and_keeps_a_running_attempt(dev, holder):
-    store(dev, owed_in=-DAY, current={**RUNNING, "holder": holder})
+    store(dev, owed_in=-2 * DAY, current={**RUNNING, "holder": holder})
     before = stored(dev)
     assert "is not paused" in runs(dev, "--lock=bill", "resume").stdout
     assert stored(dev) == before
     dev.fault("fail", "update", count=3, status=409)
     runs(dev, "--lock=bill", "pause")
     runs(dev, "--check")
+    assert [result["outcome"] for result in stored(dev)["results"]] == ["missed"]
     start = int(time.time())
-    runs(dev, "--lock=bill", "resume")
+    said = runs(dev, "--lock=bill", "resume").stdout
+    assert ("has not succeeded" in said) == (not holder)
     runs(dev, "--check")
     after = stored(dev)
     assert start <= seconds(after["mark"]) <= time.time()
     assert after["next"] == after["owed"] and after["next"].endswith("T02:00:00Z")
     assert 0 < seconds(after["next"]) - seconds(after["mark"]) <= DAY
     assert ("current" in after) == bool(holder)
+
+
+def test_pause_cancels_a_request(dev):
+    store(dev, requested=PAST)
+    runs(dev, "--lock=bill", "pause")
+    assert "requested" not in stored(dev)
 
 
 def test_start_requests_one_run_and_leaves_the_mark(dev):

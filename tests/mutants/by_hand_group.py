@@ -78,7 +78,11 @@ MUTANTS: dict[str, tuple[str, str, str]] = {
         'Lose(Find(id), "its worker has ended");',
         "End(Find(id));",
     ),
-    "s17-any-unlock-of-a-worker-frees-its-shards": (GRANTS, "call.caller_gone &&", ""),
+    "s17-any-unlock-of-a-worker-frees-its-shards": (
+        GRANTS,
+        "call.caller_gone && !grant->shards.empty()",
+        "!grant->shards.empty()",
+    ),
     "s17-a-copy-without-a-term-deletes-records": (
         UPKEEP,
         "if (context_->term == 0) at = std::max(at, context_->now + kWatchLag);",
