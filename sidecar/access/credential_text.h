@@ -37,8 +37,6 @@ Result<std::string> CleanToken(std::string_view text, const std::string& where);
 Result<std::string> DecodeBase64(std::string_view text,
                                  const std::string& where);
 
-std::string EncodeBase64(std::string_view bytes);
-
 }  // namespace tenure::access
 
 #endif  // TENURE_ACCESS_CREDENTIAL_TEXT_H_

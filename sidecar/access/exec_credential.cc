@@ -9,6 +9,7 @@
 
 #include "sidecar/access/credential_text.h"
 #include "sidecar/access/yaml_values.h"
+#include "sidecar/base/base64.h"
 #include "sidecar/base/rfc3339.h"
 #include "sidecar/base/text.h"
 #include "sidecar/http/json.h"

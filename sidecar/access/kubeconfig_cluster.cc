@@ -8,6 +8,7 @@
 #include "sidecar/access/certificate_name.h"
 #include "sidecar/access/credential_text.h"
 #include "sidecar/access/server_url.h"
+#include "sidecar/base/base64.h"
 #include "sidecar/base/text.h"
 #include "sidecar/os/program.h"
 

@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "sidecar/access/credential_text.h"
+#include "sidecar/base/base64.h"
 #include "sidecar/base/text.h"
 #include "sidecar/http/json.h"
 #include "sidecar/os/clock.h"

@@ -9,6 +9,7 @@
 #include <cstddef>
 #include <vector>
 
+#include "sidecar/base/base64.h"
 #include "sidecar/base/check.h"
 #include "sidecar/base/hex.h"
 #include "sidecar/base/text.h"
@@ -40,17 +41,14 @@ Digest Hmac(const Key& key, std::string_view text) {
   return digest;
 }
 
-std::string Base64Of(const Digest& digest, int bytes = SHA256_DIGEST_LENGTH) {
-  std::array<unsigned char, 2 * SHA256_DIGEST_LENGTH> text{};
-  const int length = EVP_EncodeBlock(text.data(), digest.data(), bytes);
-  return {text.begin(), text.begin() + length};
+std::string BytesOf(const Digest& digest) {
+  return {digest.begin(), digest.end()};
 }
 
 }  // namespace
 
 std::string DerivedSecret(std::string_view password, std::string_view context) {
-  const Digest digest = Hmac(std::string(password), context);
-  return UpperHex(std::string(digest.begin(), digest.end()));
+  return UpperHex(BytesOf(Hmac(std::string(password), context)));
 }
 
 std::string ScramVerifier(const std::string& secret) {
@@ -65,8 +63,9 @@ std::string ScramVerifier(const std::string& secret) {
   Digest stored_key{};
   SHA256(client_key.data(), client_key.size(), stored_key.data());
   return "SCRAM-SHA-256$" + std::to_string(kIterations) + ":" +
-         Base64Of(salt, kSaltBytes) + "$" + Base64Of(stored_key) + ":" +
-         Base64Of(Hmac(salted, "Server Key"));
+         EncodeBase64(BytesOf(salt).substr(0, kSaltBytes)) + "$" +
+         EncodeBase64(BytesOf(stored_key)) + ":" +
+         EncodeBase64(BytesOf(Hmac(salted, "Server Key")));
 }
 
 bool RefersToAccount(const config::Environment& environment) {

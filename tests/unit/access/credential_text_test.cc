@@ -6,6 +6,7 @@
 
 #include "sidecar/access/refreshing_access.h"
 #include "sidecar/access/server_url.h"
+#include "sidecar/base/base64.h"
 #include "sidecar/os/whole_file.h"
 #include "tests/unit/access/scratch_folder.h"
 

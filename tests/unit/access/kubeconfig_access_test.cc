@@ -5,7 +5,7 @@
 
 #include "sidecar/access/access_readers.h"
 #include "sidecar/access/api_access.h"
-#include "sidecar/access/credential_text.h"
+#include "sidecar/base/base64.h"
 #include "tests/unit/access/scratch_folder.h"
 
 namespace tenure::access {

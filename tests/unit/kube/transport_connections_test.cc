@@ -10,7 +10,7 @@
 #include <sstream>
 #include <string>
 
-#include "sidecar/access/credential_text.h"
+#include "sidecar/base/base64.h"
 #include "sidecar/kube/api_channel.h"
 #include "tests/unit/kube/transport_rig.h"
 
@@ -225,7 +225,7 @@ TEST(TransportConnectionsTest, GoesThroughAConnectProxyWithTlsInside) {
   access.verify_name = "kube.test";
   access.proxy_host = "127.0.0.1";
   access.proxy_port = proxy.port();
-  access.proxy_authorization = "Basic " + access::EncodeBase64("me:secret");
+  access.proxy_authorization = "Basic " + EncodeBase64("me:secret");
   access.bearer_token = "token";
   TransportRig rig(access);
   const RequestDone done = rig.Renew();
