@@ -31,9 +31,8 @@ DRIVERS = {
     "java": JDBC,
     "shedlock": JDBC,
 }
-# With the resource, it accepts programs that call fence_pass as well as those that use `fenced`.
-GUARD = "fence", "postgres", "--lease", "billing", "--table", "invoice", "--resource", "invoices"
-TAKE_OVER = "SELECT fence_pass('invoices', 9007199254740991, 'later')"
+GUARD = "fence", "postgres", "--lease", "billing", "--table", "invoice"
+TAKE_OVER = "SELECT tenure.begin_term('billing', 9007199254740991, 'later')"
 
 
 @pytest.fixture(scope="module")
@@ -182,7 +181,7 @@ def test_the_once_program_bills_each_run_once_behind_the_fence(
 
     psql(database, TAKE_OVER)
     assert "stale generation" in race("day:2", 1)[0]
-    psql(database, "DELETE FROM fence", "UPDATE tenure.lease SET generation = NULL")
+    psql(database, "UPDATE tenure.lease SET generation = NULL")
     assert race("day:2", 1) == ["ran"]  # the failed run was not recorded as done
 
     # As after a crash between the commit and the record.
