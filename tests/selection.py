@@ -111,7 +111,7 @@ SAMPLES = {
     "cluster:soak-workloads": (
         "chart_upgrade", "suspended_cronjob", "work_once", "workloads_as_they_come",
     ),
-    "cluster:soak-postgres": ("frozen_accounts::*[postgres*]",),
+    "cluster:soak-postgres": ("fence_job", "frozen_accounts::*[postgres*]"),
     "cluster:soak-mariadb": ("frozen_accounts::*[mariadb-*]",),
     "cluster:soak-mysql": ("frozen_accounts::*[mysql-*]",),
     "cluster:soak-ticks": ("fault_rounds::short_lived_pods_*",),
@@ -140,9 +140,9 @@ LONG = {
 NOT_IN_CI = {
     ("cluster", "CI has time for few real pods; `make cluster-test` runs it"): (
         "broken_pods", "by_hand", "chart_upgrade", "elector", "expiring_tokens", "fault_rounds",
-        "frozen_accounts", "frozen_django", "images", "killed_container", "library_chart",
-        "outages", "renewed_credentials", "schedules", "shards", "sidecar", "suspended_cronjob",
-        "term_roll_out", "work_once", "workloads_as_they_come",
+        "fence_job", "frozen_accounts", "frozen_django", "images", "killed_container",
+        "library_chart", "outages", "renewed_credentials", "schedules", "shards", "sidecar",
+        "suspended_cronjob", "term_roll_out", "work_once", "workloads_as_they_come",
     ),
     ("charts", "it builds kube-state-metrics; `make charts` runs it"): (
         "missed_runs", "overdue_jobs",
