@@ -21,6 +21,11 @@ bool NamesUser(const std::string& value, const std::string& mark) {
 
 }  // namespace
 
+void AddNote(const std::string& limit, const std::string& advice,
+             FenceReport* report) {
+  report->Pass("server", "note: " + limit + ". " + advice);
+}
+
 void CheckProblems(const std::vector<std::string>& names,
                    const Result<Rows>& problems, FenceReport* report) {
   for (const std::string& name : names) {
@@ -36,7 +41,11 @@ void CheckProblems(const std::vector<std::string>& names,
   }
   if (!problems) return;
   for (const auto& row : *problems) {
-    report->Add({row.at(0), Verdict::kFail, row.at(1), row.at(2)});
+    if (row.at(0) == "note") {
+      AddNote(row.at(1), row.at(2), report);
+    } else {
+      report->Add({row.at(0), Verdict::kFail, row.at(1), row.at(2)});
+    }
   }
 }
 

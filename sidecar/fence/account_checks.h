@@ -13,8 +13,13 @@
 
 namespace tenure::fence {
 
+// States a limit of this setup that the fence cannot remove. It fails no check.
+void AddNote(const std::string& limit, const std::string& advice,
+             FenceReport* report);
+
 // `problems`: the rows of tenure_account.problems, which judges the checks in
-// `names`. REQUIRES: each row has a check's name, a problem and a remedy.
+// `names`. REQUIRES: each row has a check's name or "note", a problem and a
+// remedy.
 void CheckProblems(const std::vector<std::string>& names,
                    const Result<Rows>& problems, FenceReport* report);
 

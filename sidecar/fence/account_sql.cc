@@ -67,7 +67,9 @@ std::string MysqlAccountSql(const AccountFence& fence) {
   if (fence.remove) {
     sql +=
         "SET @tenure_statement = IF(EXISTS (SELECT 1 FROM "
-        "tenure_account.lease), 'DO 0', 'DROP DATABASE tenure_account');\n"
+        "tenure_account.lease) OR EXISTS (SELECT 1 FROM "
+        "tenure_account.foreign_object), 'DO 0', 'DROP DATABASE "
+        "tenure_account');\n"
         "PREPARE tenure_statement FROM @tenure_statement;\n"
         "EXECUTE tenure_statement;\n";
   }

@@ -55,6 +55,10 @@ Result<Term> FindFencedLease(MysqlConnection* server,
   std::vector<std::string> names;
   for (const Term& term : leases) {
     names.push_back(term.lease);
+    // A fence of version 0.2.0 lacks this. The next call reports other errors.
+    std::ignore = server->Run("CALL tenure_account.unlock_table(" +
+                              MysqlLiteral(term.lease) + ", " +
+                              MysqlLiteral(term.generation) + ")");
     const auto row =
         CallProcedure(server, "has_fence", {MysqlLiteral(term.lease)}, 1);
     if (!row) return std::unexpected(row.error());

@@ -40,6 +40,27 @@ Result<MysqlConnection> OpenMysql(const config::Environment* term) {
   return MysqlConnection::Open(*login);
 }
 
+// Only its definer may read a routine without a further privilege, and the
+// definer is no longer the job.
+Result<void> CheckRoutineBodies(MysqlConnection* own, FenceReport* report) {
+  const std::string login =
+      config::Variable(config::ReadEnvironment(), "TENURE_MYSQL_USER");
+  const auto hidden = own->Run(
+      "SELECT CONCAT(routine_schema, '.', routine_name) FROM "
+      "information_schema.routines WHERE routine_definition IS NULL AND "
+      "(definer REGEXP '^t[0-9a-f]{10}_[0-9]+@' OR "
+      "CAST(REGEXP_REPLACE(definer, '@[^@]*$', '') AS BINARY) = " +
+      MysqlLiteral(login) + ") LIMIT 10");
+  if (!hidden) return std::unexpected(hidden.error());
+  for (const auto& row : *hidden) {
+    report->Add({"privileges", Verdict::kFail,
+                 "a term cannot read or dump the job's routine " + row.at(0),
+                 "Grant the role SHOW_ROUTINE ON *.*, or on MariaDB SELECT ON "
+                 "mysql.proc"});
+  }
+  return {};
+}
+
 class MysqlStore final : public TestedStore {
  public:
   Result<void> Begin(const std::string& name_space,
@@ -83,6 +104,9 @@ class MysqlStore final : public TestedStore {
                       MysqlLiteral(config::Variable(term, "TENURE_LEASE")) +
                       ")"),
         report);
+    if (auto ok = CheckRoutineBodies(&*own, report); !ok) {
+      return std::unexpected(ok.error());
+    }
     CheckStandingAccount(
         UnfencedMysqlWrite(&*standing),
         UrlsWithPassword(term, config::Variable(config::ReadEnvironment(),

@@ -112,6 +112,14 @@ Result<void> InspectAccounts(const config::Environment& term,
       standing->Query("SELECT * FROM tenure_account.problems(" + lease +
                       ", session_user)"),
       report);
+  if (standing->IsPooled()) {
+    AddNote(
+        "a pooler's settings for the standing account do not apply to terms, "
+        "and it may keep an empty pool for each past term",
+        "Set limits for the database. In PgBouncer, set pool_idle_timeout if "
+        "your version has it, or restart it regularly",
+        report);
+  }
   CheckStandingAccount(
       standing->Run("SELECT tenure_account.unfenced_write(" + lease + ")"),
       UrlsWithPassword(term, standing->password()), report);

@@ -5,6 +5,7 @@ from tests.harness import store_server
 store_server.need("postgresql", ["initdb", "psql", "mariadbd"], ["psycopg2", "pymysql"])
 
 import pytest  # noqa: E402
+from tests.harness.account_database import SOME_POSTGRES  # noqa: E402
 from tests.harness.manual import Terminal  # noqa: E402
 from tests.harness.postgresql_server import PostgresqlServer  # noqa: E402
 
@@ -32,6 +33,18 @@ def test_on_postgresql_the_job_writes_only_under_exec(terminal):
         terminal.follow(GUIDE, "Remove the fence")
         assert terminal.run("psql -Atc 'SELECT * FROM invoice'") == "anna\n"
         assert "tenure" not in terminal.run(r"psql -c '\du' -c '\dn'")
+
+
+@pytest.mark.parametrize("account_server", SOME_POSTGRES, indirect=True)
+def test_an_administrator_who_is_no_superuser_converts_a_job(terminal, accounts):
+    db = accounts
+    db.admin(f"DROP TABLE invoice; ALTER DATABASE {db.name} OWNER TO {db.installer}")
+    db.admin(f"ALTER SCHEMA public OWNER TO {db.installer}")
+    terminal.environment |= db.environment | {"PGUSER": db.installer, "PGPASSWORD": "x"}
+    terminal.follow(GUIDE, "PostgreSQL")
+    db.admin("CREATE TABLE rate (); ALTER TABLE rate OWNER TO billing_job")
+    terminal.follow(GUIDE, "Convert a running job")
+    assert "8 of 8" in terminal.follow(GUIDE, "Test the fence")
 
 
 @pytest.mark.parametrize("account_server", ["mariadb"], indirect=True)

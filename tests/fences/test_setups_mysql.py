@@ -7,9 +7,13 @@ store_server.need("postgresql", ["mariadbd"], ["psycopg2", "pymysql"])
 import pytest  # noqa: E402
 from test_accounts_upgrade import run_released  # noqa: E402
 from tests.harness.account_database import ALL_STORES, SOME_MYSQL, STANDING, fails  # noqa: E402
-from tests.harness.fence_test import objections  # noqa: E402
+from tests.harness.fence_test import notes, objections  # noqa: E402
 
 INSERT = "INSERT INTO invoice VALUES (1)"
+
+
+def problems(said):
+    return [line for line in said.splitlines()[1:] if not line.startswith("note\t")]
 
 
 def replace(db, name, parameters):
@@ -22,7 +26,7 @@ class TestOnEveryServer:
     def test_surviving_connections_and_logins_are_caught(self, accounts, dev):
         db = accounts
         assert objections(db, dev)["fence"].startswith("fail")
-        assert db.install() == "" and objections(db, dev) == {}
+        assert problems(db.install()) == [] and objections(db, dev) == {}
         replace(db, "signal_sessions", "a BLOB, b BIGINT")
         replace(db, "end_sessions", "a BLOB, b BIGINT, c BOOLEAN")
         found = objections(db, dev)
@@ -80,16 +84,52 @@ class TestOnEveryServer:
         assert "max_user_connections is '0'" in objections(db, dev)["limits"]
         assert "removed the fence" in db.install("--remove")
         assert "nothing was removed" in db.install("--remove")
-        assert db.install() == "" and objections(db, dev) == {}
+        assert problems(db.install()) == [] and objections(db, dev) == {}
 
-    @pytest.mark.parametrize("statement", ["USE tenure_account", "FLUSH TABLES WITH READ LOCK"])
-    def test_a_frozen_holder_with_global_privileges_is_ended(self, fenced_accounts, statement):
+    @pytest.mark.parametrize(
+        "statements",
+        [
+            "USE tenure_account",
+            "FLUSH TABLES WITH READ LOCK",
+            "LOCK TABLES tenure_account.lease READ",
+            "LOCK TABLES tenure_account.lease WRITE",
+            "BEGIN; SELECT * FROM tenure_account.lease FOR UPDATE",
+            "BEGIN; SELECT * FROM tenure_account.lease LOCK IN SHARE MODE",
+            "DO GET_LOCK(LEFT(USER(), 12), 0)",
+        ],
+    )
+    def test_a_frozen_holder_with_global_privileges_is_ended(self, fenced_accounts, statements):
         db = fenced_accounts
-        db.admin(f"GRANT SELECT, INSERT, RELOAD ON *.* TO {db.role}")
+        db.admin(f"GRANT SELECT, INSERT, LOCK TABLES, RELOAD ON *.* TO {db.role}")
         old = db.begin(1)()
-        old(statement)
+        for statement in statements.split(";"):
+            old(statement)
         db.begin(2)
         assert fails(old, "SELECT 1")
+
+    @pytest.mark.parametrize(
+        "own, definition",
+        [("TABLE tenure_account.notes", "(n int)"), ("PROCEDURE tenure_account.notes", "() DO 1")],
+    )
+    def test_removing_the_last_fence_drops_nothing_of_the_users(self, accounts, own, definition):
+        db = accounts
+        run_released(db, "34f421ad")
+        db.admin(f"CREATE {own} {definition}")
+        assert "because it has notes" in db.install("--remove")
+        db.admin(f"DROP {own}")
+        db.install("--remove")
+        assert not db.admin("SHOW DATABASES LIKE 'tenure_account'")
+
+    def test_a_routine_that_later_terms_cannot_read_is_named(self, fenced_accounts, dev):
+        db = fenced_accounts
+        db.begin(1)()("CREATE PROCEDURE by_term() DO 1")
+        db.admin(f"CREATE DEFINER={db.login} PROCEDURE by_login() SQL SECURITY INVOKER DO 1")
+        found = objections(db, dev)["privileges"]
+        assert "by_term" in found and "by_login" in found
+        privilege = "SELECT ON mysql.proc" if db.mariadb else "SHOW_ROUTINE ON *.*"
+        assert privilege in found
+        db.admin(f"GRANT {privilege} TO {db.role}")
+        assert objections(db, dev) == {}
 
     def test_a_backup_lock_is_named(self, fenced_accounts):
         db = fenced_accounts
@@ -111,6 +151,18 @@ class TestOnEveryServer:
         assert db.rows() == [2] and fails(old) and objections(db, dev) == {}
 
 
+@pytest.mark.parametrize("account_server", ["mariadb"], indirect=True)
+def test_a_slow_log_that_can_record_passwords_is_named(fenced_accounts, dev):
+    db = fenced_accounts
+    db.admin("SET GLOBAL slow_query_log = 1")
+    try:
+        assert objections(db, dev) == {}
+        db.admin("SET GLOBAL log_slow_disabled_statements = ''")
+        assert "slow query log" in objections(db, dev)["server"]
+    finally:
+        db.admin("SET GLOBAL slow_query_log = 0, GLOBAL log_slow_disabled_statements = DEFAULT")
+
+
 @pytest.mark.parametrize("account_server", SOME_MYSQL[1:], indirect=True)
 class TestOnMysql:
     __test__ = ALL_STORES
@@ -127,7 +179,7 @@ class TestOnMysql:
         assert "lacks CONNECTION_ADMIN" in db.install()
         db.install("--remove")
         db.admin(f"GRANT CONNECTION_ADMIN ON *.* TO {inner}")
-        assert db.install() == "" and objections(db, dev) == {}
+        assert problems(db.install()) == [] and objections(db, dev) == {}
 
     def test_the_plugin_and_the_certificate_rule_carry_over(self, fenced_accounts, dev):
         db, data = fenced_accounts, fenced_accounts.server.log.parent / "data"
@@ -141,7 +193,8 @@ class TestOnMysql:
 
     def test_the_statistics_of_past_terms_are_bounded(self, fenced_accounts, dev):
         db = fenced_accounts
-        for generation in range(1, 111):
+        assert "for everybody" in db.install() and "for everybody" in notes(db, dev)
+        for generation in range(1001, 1111):
             db.begin(generation)()
         for table in ("accounts", "users"):
             assert (

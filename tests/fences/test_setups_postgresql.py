@@ -51,7 +51,7 @@ TIED = {
     "schema": (
         "search-path",
         "CREATE SCHEMA eu AUTHORIZATION {login}",
-        "GRANT USAGE ON SCHEMA eu TO {role}",
+        "GRANT USAGE, CREATE ON SCHEMA eu TO {role}",
     ),
     "limit": (
         "limits",

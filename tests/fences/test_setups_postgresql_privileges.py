@@ -6,7 +6,7 @@ store_server.need("postgresql", ["initdb", "psql", "pgbouncer"], ["psycopg2", "p
 
 import pytest  # noqa: E402
 from test_setups_postgresql import INSERT, SECURED  # noqa: E402
-from tests.harness.account_database import SOME_POSTGRES  # noqa: E402
+from tests.harness.account_database import SOME_POSTGRES, fails  # noqa: E402
 from tests.harness.fence_test import objections  # noqa: E402
 
 pytestmark = pytest.mark.parametrize("account_server", SOME_POSTGRES, indirect=True)
@@ -60,3 +60,34 @@ def test_routines_and_other_users_are_untested_but_extensions_pass(accounts, dev
     )
     own = {name: url.format("TENURE_DB_USER") for name, url in urls.items()}
     assert objections(db, dev, **own, QUEUE="amqp://a:b@postgres") == {}
+
+
+def test_attributes_memberships_and_creating_are_compared(accounts, dev):
+    db = accounts
+    db.admin(f"""
+        ALTER ROLE {db.login} CREATEDB; GRANT pg_monitor TO {db.login};
+        GRANT CREATE ON DATABASE {db.name} TO {db.login};
+        CREATE SCHEMA s AUTHORIZATION {db.login}; GRANT USAGE ON SCHEMA s TO {db.role}""")
+    said, found = db.install(), objections(db, dev)
+    for remedy in (
+        f"ALTER ROLE {db.role} CREATEDB",
+        f"GRANT pg_monitor TO {db.role}",
+        f"GRANT CREATE ON DATABASE {db.name} TO {db.role}",
+        f"GRANT CREATE ON SCHEMA s TO {db.role}",
+    ):
+        assert remedy in said and remedy in found["privileges"]
+        db.admin(remedy)
+    assert objections(db, dev) == {}
+
+
+def test_a_term_gets_replication_or_the_installation_says_why_not(accounts):
+    db = accounts
+    db.admin(f"ALTER ROLE {db.login} REPLICATION; ALTER ROLE {db.role} REPLICATION")
+    assert "cannot give REPLICATION" in db.install()
+    db.begin(1)()(INSERT)
+    db.install("--remove")
+    assert db.install(user="postgres") == ""
+    stream = db.begin(2)(replication="database")
+    assert stream("IDENTIFY_SYSTEM")
+    db.begin(3)
+    assert fails(stream, "IDENTIFY_SYSTEM")

@@ -9,8 +9,8 @@ store_server.need("replicated", ["initdb", "psql", "mariadbd"], ["psycopg2", "py
 
 import pytest  # noqa: E402
 from test_accounts_upgrade import run_released  # noqa: E402
-from tests.harness.account_database import MysqlAccounts, fails  # noqa: E402
-from tests.harness.fence_test import objections  # noqa: E402
+from tests.harness.account_database import STANDING, MysqlAccounts, fails  # noqa: E402
+from tests.harness.fence_test import notes, objections  # noqa: E402
 from tests.harness.free_port import free_port  # noqa: E402
 from tests.harness.mariadb_server import MariadbServer  # noqa: E402
 from tests.harness.waiting import eventually  # noqa: E402
@@ -43,20 +43,90 @@ def replica(accounts):
         yield server
 
 
+def replayed(db, replica):
+    ((written,),) = db.admin("SELECT pg_current_wal_lsn()")
+    eventually(lambda: replica.admin("SELECT 1 WHERE pg_last_wal_replay_lsn() >= %s", written))
+
+
 @on_postgres
 def test_the_first_term_after_a_promotion_ends_every_older_session(accounts, replica, dev):
     db, sessions = accounts, []
     for generation in (1, 2):
         connect = db.begin(generation)
-        ((written,),) = db.admin("SELECT pg_current_wal_lsn()")
-        eventually(
-            lambda at=written: replica.admin("SELECT 1 WHERE pg_last_wal_replay_lsn() >= %s", at)
-        )
+        replayed(db, replica)
         sessions.append(connect(port=replica.port))
     assert "is a replica" in objections(db, dev, PGPORT=str(replica.port))["fence"]
     replica.admin("SELECT pg_promote()")
     assert objections(db, dev, PGPORT=str(replica.port)) == {}
     assert all(fails(session, INSERT) for session in sessions)
+
+
+@on_postgres
+@pytest.mark.parametrize("past", ["recorded", "forgotten", "released"])
+def test_a_promotion_ends_past_terms_but_no_other_dropped_user(accounts, replica, past):
+    db, visitor = accounts, f"{accounts.name}_visitor"
+    if past == "released":
+        db.install("--remove", user="postgres")
+        run_released(db, "34f421ad")
+        db.admin(f"GRANT pg_signal_backend TO {db.installer}")
+    connect = db.begin(1)
+    replayed(db, replica)
+    old = connect(port=replica.port)
+    for generation in range(2, 110 if past == "forgotten" else 3):
+        db.begin(generation)
+    db.install(user="postgres")
+    db.admin(f"CREATE ROLE {visitor} LOGIN PASSWORD 'x'")
+    db.begin(200)
+    replayed(db, replica)
+    stranger = db.connect(visitor, port=replica.port)
+    db.admin(f"DROP ROLE {visitor}")
+    replayed(db, replica)
+    replica.admin("SELECT pg_promote()")
+    done = db.attempt(201, PGPORT=str(replica.port))
+    assert done.returncode == 0 and ("early terms" in done.stderr) == (past != "recorded")
+    assert fails(old, INSERT) and not fails(stranger, "SELECT 1")
+    ((comment,),) = db.admin("SELECT shobj_description(%s::regrole, 'pg_authid')", *db.accounts())
+    assert comment.count(",") <= 101
+
+
+@on_postgres
+def test_a_replicas_gap_and_the_privilege_for_a_promotion_are_named(accounts, replica, dev):
+    db = accounts
+    db.install("--remove", user="postgres")
+    eventually(lambda: db.admin("SELECT 1 FROM pg_stat_replication"))
+    assert "from its promotion" in db.install()
+    remedy = f"GRANT pg_signal_backend TO {db.installer}"
+    assert remedy in objections(db, dev)["privileges"]
+    db.admin(remedy)
+    assert "from its promotion" in notes(db, dev)
+
+
+@pytest.mark.parametrize("account_server", ["mariadb"], indirect=True)
+def test_a_promoted_mariadb_replica_ends_a_past_term(accounts, dev):
+    db = accounts
+    with store_server.running(MariadbServer, ["--server-id=2"]) as server:
+        replica = db.connect("root", "", database=None, port=server.port)
+        replica(
+            f"CHANGE MASTER TO master_host='127.0.0.1', master_port={db.port}, master_user='root'"
+        )
+        replica("START SLAVE")
+
+        def caught_up():
+            ((position,),) = db.admin("SELECT @@gtid_binlog_pos")
+            assert replica("SELECT MASTER_GTID_WAIT(%s, 30)", position) == [(0,)]
+
+        db.admin("SET sql_log_bin = 1")
+        db.admin(f"ALTER USER {db.login} IDENTIFIED BY '{STANDING}'")
+        caught_up()
+        assert "from its promotion" in db.install() and "from its promotion" in notes(db, dev)
+        connect = db.begin(100)
+        caught_up()
+        old = connect(port=server.port)
+        db.begin(101)
+        caught_up()
+        replica("STOP SLAVE")
+        db.begin(102, MYSQL_TCP_PORT=str(server.port))(port=server.port)(INSERT)
+        assert fails(old, INSERT)
 
 
 @on_postgres

@@ -11,12 +11,23 @@ def command(db, dev, *flags):
     return [BINARY, "exec", *direct, f"--fence={db.STORE}", *(flags or ["--lease=billing"])]
 
 
-def objections(db, dev, *flags, **variables):
-    """The checks that did not pass, each as "RESULT: DETAIL. REMEDY" by its name."""
-    done = subprocess.run(
+def _run(db, dev, *flags, **variables):
+    return subprocess.run(
         [*command(db, dev, *flags), "--test-fence", "-o", "json"],
         env={**db.environment, **variables}, capture_output=True, text=True, timeout=300,
     )  # fmt: skip
+
+
+def notes(db, dev, **variables):
+    """The detail of the check `server`, in a test that passes."""
+    done = _run(db, dev, **variables)
+    assert done.returncode == 0, done.stdout + done.stderr
+    return next(c["detail"] for c in json.loads(done.stdout)["checks"] if c["name"] == "server")
+
+
+def objections(db, dev, *flags, **variables):
+    """The checks that did not pass, each as "RESULT: DETAIL. REMEDY" by its name."""
+    done = _run(db, dev, *flags, **variables)
     assert done.stdout, done.stderr
     report = json.loads(done.stdout)
     assert {"takeover", "old-connections", "old-login"} <= {c["name"] for c in report["checks"]}

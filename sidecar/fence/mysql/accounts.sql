@@ -50,6 +50,10 @@ BEGIN
   END LOOP;
 END//
 
+DROP PROCEDURE IF EXISTS tenure_account.derive_prefix//
+CREATE PROCEDURE tenure_account.derive_prefix(of_lease BLOB, of_role BLOB, OUT own BLOB) SQL SECURITY INVOKER
+  SET own = CONCAT('t', LEFT(SHA2(CONCAT(of_lease, '/', of_role), 256), 10), '_')//
+
 -- Its start satisfies password policies.
 DROP PROCEDURE IF EXISTS tenure_account.derive_password//
 CREATE PROCEDURE tenure_account.derive_password(seed BLOB, OUT secret BLOB) SQL SECURITY INVOKER

@@ -22,6 +22,21 @@ BEGIN
   END LOOP;
 END//
 
+-- What the user keeps in this database. It stops the removal of the last fence from dropping it.
+CREATE OR REPLACE SQL SECURITY INVOKER VIEW tenure_account.foreign_object AS
+SELECT CAST(table_name AS BINARY) AS name FROM information_schema.tables
+WHERE table_schema = 'tenure_account' AND CAST(table_name AS BINARY) NOT IN (
+  'lease', 'account', 'account_options', 'foreign_object', 'kill_procedure', 'missing_definer', 'session')
+UNION SELECT CAST(event_name AS BINARY) FROM information_schema.events WHERE event_schema = 'tenure_account'
+UNION SELECT CAST(routine_name AS BINARY) FROM information_schema.routines
+WHERE routine_schema = 'tenure_account' AND (routine_type <> 'PROCEDURE' OR CAST(routine_name AS BINARY) NOT IN (
+  'installer_has', 'missing_privileges', 'check_installer', 'run', 'fail',
+  'is_definer', 'copy_privileges', 'derive_prefix', 'derive_password', 'create_account', 'kill_session',
+  'signal_sessions', 'forget_statistics', 'end_sessions', 'end_terms',
+  'unlock_table', 'find_fence', 'has_fence', 'lock_current', 'begin_term', 'open_account',
+  'has_other_writers', 'list_problems', 'problems',
+  'set_login_privileges', 'remove_fence', 'restore_definers', 'install_fence'))//
+
 DROP PROCEDURE IF EXISTS tenure_account.remove_fence//
 CREATE PROCEDURE tenure_account.remove_fence(of_lease BLOB, of_role BLOB) SQL SECURITY INVOKER
 BEGIN
@@ -43,6 +58,8 @@ BEGIN
                         ' fence of --lease ', of_lease, ' --role ', of_role) USING utf8mb4) AS removal
   UNION ALL SELECT CONVERT(CONCAT('the account ', name, ' remains, locked, as a definer') USING utf8mb4)
   FROM tenure_account.account WHERE prefix = own
+  UNION ALL SELECT CONVERT(CONCAT('the database tenure_account remains, because it has ', name) USING utf8mb4)
+  FROM tenure_account.foreign_object WHERE NOT EXISTS (SELECT 1 FROM tenure_account.lease)
   UNION ALL SELECT CONVERT(CONCAT('fences that remain on this server: ', COALESCE(
     GROUP_CONCAT('--lease ', name, ' --role ', role_name SEPARATOR ', '), 'none')) USING utf8mb4)
   FROM tenure_account.lease;
@@ -71,9 +88,9 @@ END//
 DROP PROCEDURE IF EXISTS tenure_account.install_fence//
 CREATE PROCEDURE tenure_account.install_fence(of_lease BLOB, of_role BLOB, of_login BLOB) SQL SECURITY INVOKER
 BEGIN
-  DECLARE own BLOB DEFAULT CONCAT('t', LEFT(SHA2(CONCAT(of_lease, '/', of_role), 256), 10), '_');
-  DECLARE other, secret, earlier_login BLOB;
+  DECLARE own, other, secret, earlier_login BLOB;
   DECLARE clustered BOOLEAN;
+  CALL tenure_account.derive_prefix(of_lease, of_role, own);
   CALL tenure_account.has_other_writers(clustered);
   IF clustered AND NOT EXISTS (SELECT 1 FROM tenure_account.lease WHERE prefix = own) THEN
     CALL tenure_account.fail(31008,

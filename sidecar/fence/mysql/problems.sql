@@ -1,5 +1,6 @@
 -- What makes a term differ from its standing account, or lets an older one write. The installation
--- and `tenure exec --test-fence` both report these. A kind is the name of a check of that test.
+-- and `tenure exec --test-fence` both report these. A kind is the name of a check of that test, or
+-- `note` for a limit of this setup that fails no check.
 
 -- Whether other servers accept writes too. Their sessions cannot be seen or ended from here.
 DROP PROCEDURE IF EXISTS tenure_account.has_other_writers//
@@ -34,6 +35,16 @@ BEGIN
            IF(may_drop, opt_in, 'GRANT DROP ON performance_schema.* to the installer'))
   FROM DUAL WHERE @@performance_schema AND NOT (may_drop AND inheriting)
     AND LEAST(@@performance_schema_accounts_size, @@performance_schema_users_size) < 0
+  UNION SELECT 'note', 'every 100 terms, the fence resets the statistics by user, account and thread in performance_schema, for everybody',
+    'To keep them, set performance_schema_accounts_size and performance_schema_users_size'
+  FROM DUAL WHERE @@performance_schema AND may_drop AND inheriting
+    AND LEAST(@@performance_schema_accounts_size, @@performance_schema_users_size) < 0
+  UNION SELECT 'note', 'a term''s connection to a replica can write from its promotion until the next term',
+    'Read from replicas as the standing account, and let replication filters pass tenure_account'
+  FROM information_schema.processlist WHERE command LIKE 'Binlog Dump%'
+  /*M! UNION SELECT 'server', 'the slow query log can record the passwords of terms',
+    'Add sp to log_slow_disabled_statements'
+  FROM DUAL WHERE @@GLOBAL.slow_query_log AND NOT FIND_IN_SET('sp', @@GLOBAL.log_slow_disabled_statements) */
   UNION SELECT 'limits', CONCAT('terms do not get the limits, certificate rules or password plugin of ', of_login), opt_in
   FROM tenure_account.account_options o WHERE o.name = of_login AND o.customized AND NOT inheriting
   UNION SELECT 'privileges', CONCAT('the definer ', d.name, ' of a view, trigger, routine or event is missing'),

@@ -1,5 +1,38 @@
--- `tenure exec` calls has_fence, begin_term and open_account, in this order. All are safe to
--- repeat. They send nothing while they hold the named lock, so a frozen caller cannot keep it.
+-- `tenure exec` calls unlock_table, has_fence, begin_term and open_account, in this order. All are safe
+-- to repeat. They send nothing while they hold the named lock, so a frozen caller cannot keep it.
+
+-- If the fence's table stays locked for a second, ends the sessions of the lease's older terms. Without
+-- the table, any account may be the role, and the caller cannot be checked.
+DROP PROCEDURE IF EXISTS tenure_account.unlock_table//
+CREATE PROCEDURE tenure_account.unlock_table(of_lease BLOB, below BIGINT) SQL SECURITY DEFINER
+BEGIN
+  DECLARE table_wait BIGINT DEFAULT @@lock_wait_timeout;
+  DECLARE row_wait BIGINT DEFAULT @@innodb_lock_wait_timeout;
+  DECLARE counted BIGINT;
+  DECLARE locked BOOLEAN DEFAULT FALSE;
+  DECLARE of_role, own BLOB;
+  DECLARE roles CURSOR FOR SELECT DISTINCT name FROM tenure_account.account;
+  DECLARE EXIT HANDLER FOR NOT FOUND BEGIN END;
+  SET SESSION lock_wait_timeout = 1, SESSION innodb_lock_wait_timeout = 1;
+  BEGIN
+    DECLARE EXIT HANDLER FOR 1205 SET locked = TRUE;
+    DECLARE EXIT HANDLER FOR SQLEXCEPTION BEGIN END;  -- has_fence reports it
+    -- A lock that allows this read lasts until begin_term ends its session.
+    SELECT COUNT(holder) INTO counted FROM tenure_account.lease WHERE name = of_lease LOCK IN SHARE MODE;
+  END;
+  COMMIT;
+  SET SESSION lock_wait_timeout = table_wait, SESSION innodb_lock_wait_timeout = row_wait;
+  IF locked THEN
+    OPEN roles;
+    LOOP
+      FETCH roles INTO of_role;
+      CALL tenure_account.derive_prefix(of_lease, of_role, own);
+      IF EXISTS (SELECT 1 FROM tenure_account.account WHERE prefix = own) THEN
+        CALL tenure_account.signal_sessions(own, below);
+      END IF;
+    END LOOP;
+  END IF;
+END//
 
 DROP PROCEDURE IF EXISTS tenure_account.find_fence//
 CREATE PROCEDURE tenure_account.find_fence(of_lease BLOB, OUT found_prefix VARCHAR(12))
@@ -27,7 +60,12 @@ BEGIN
   ELSEIF CAST(@@GLOBAL.read_only AS CHAR) NOT IN ('0', 'OFF') THEN
     -- The installer may write here all the same, which would stop replication.
     CALL tenure_account.fail(31003, 'this server is read-only; set MYSQL_HOST to the primary');
-  ELSEIF GET_LOCK(own, 40) IS NOT TRUE THEN
+  ELSEIF IS_USED_LOCK(own) THEN  -- any session can take a named lock
+    IF EXISTS (SELECT 1 FROM tenure_account.session WHERE id = IS_USED_LOCK(own) AND LEFT(name, 12) = own) THEN
+      CALL tenure_account.signal_sessions(own, given);
+    END IF;
+  END IF;
+  IF GET_LOCK(own, 40) IS NOT TRUE THEN
     CALL tenure_account.fail(31004, 'after 40 s, another term is still beginning');
   END IF;
   -- After a crash or a restore, the accounts can be newer than the row.

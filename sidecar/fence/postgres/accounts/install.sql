@@ -40,7 +40,7 @@ INSERT INTO tenure_account.lease (name, role, login)
 
 PERFORM tenure_account.set_readers(earlier_logins);
 -- Version 0.2.0 recorded no origin.
-PERFORM tenure_account.record_origin(a.account, l.name)
+PERFORM tenure_account.record_origin(a.account, l)
   FROM tenure_account.lease l, tenure_account.accounts(tenure_account.prefix(l.name, l.role)) a
   WHERE shobj_description(a.id, 'pg_authid') IS NULL AND pg_has_role(a.id, 'USAGE');
 

@@ -1,5 +1,6 @@
 -- What makes a term differ from its standing account, or lets an older one write. The installation
--- and `tenure exec --test-fence` both report these. A kind is the name of a check of that test.
+-- and `tenure exec --test-fence` both report these. A kind is the name of a check of that test, or
+-- `note` for a limit of this setup that fails no check.
 
 CREATE OR REPLACE FUNCTION tenure_account.bypasses(role oid, secured oid) RETURNS boolean
 LANGUAGE sql STABLE SET search_path = pg_catalog, pg_temp AS $$
@@ -36,6 +37,41 @@ RETURNS TABLE (problem text, remedy text) LANGUAGE sql STABLE SET search_path = 
     AND rule ~ '\m(SESSION_USER|CURRENT_USER|CURRENT_ROLE|USER)\M'
     AND NOT EXISTS (SELECT FROM policies o WHERE o.name = p.name AND o.polroles = ARRAY[role::oid]
                     AND o.rule !~ 'SESSION_USER')
+$$;
+
+-- What the standing account may do beyond tables and routines, and the role may not.
+CREATE OR REPLACE FUNCTION tenure_account.missing_privileges(role regrole, login regrole)
+RETURNS TABLE (problem text, remedy text) LANGUAGE sql STABLE SET search_path = pg_catalog, pg_temp AS $$
+  SELECT concat(login, ' has ', attribute, ', and ', role, ' does not'),
+    concat('ALTER ROLE ', role, ' ', attribute, '. If the job does not need it, remove it from ', login)
+  FROM pg_roles j, pg_roles w, LATERAL (VALUES ('CREATEDB', j.rolcreatedb > w.rolcreatedb),
+    ('CREATEROLE', j.rolcreaterole > w.rolcreaterole), ('REPLICATION', j.rolreplication > w.rolreplication)) a (attribute, missing)
+  WHERE j.oid = login AND w.oid = role AND missing
+  UNION ALL
+  SELECT concat('the installer cannot give REPLICATION to the terms of ', role),
+    'Install as a superuser, or from PostgreSQL 16 give the installer REPLICATION'
+  FROM pg_roles WHERE oid = login AND rolreplication AND NOT tenure_account.may_give_replication()
+  UNION ALL
+  SELECT DISTINCT concat(login, ' is a member of ', roleid::regrole, ', and ', role, ' is not'),
+    concat('GRANT ', roleid::regrole, ' TO ', role, '. If the job does not need it, revoke it from ', login)
+  FROM pg_auth_members WHERE member = login
+    AND NOT pg_has_role(role, roleid, 'MEMBER') AND NOT pg_has_role(roleid, role, 'MEMBER')
+  UNION ALL
+  SELECT concat(login, ' has ', one, ' on ', place, ', and ', role, ' does not'), concat('GRANT ', one, ' ON ', place, ' TO ', role)
+  FROM (SELECT one, 'DATABASE ' || quote_ident(current_database()) FROM unnest('{CREATE, TEMPORARY}'::text[]) one
+        WHERE has_database_privilege(login, current_database(), one) > has_database_privilege(role, current_database(), one)
+        UNION ALL SELECT 'CREATE', 'SCHEMA ' || quote_ident(nspname) FROM pg_namespace
+        WHERE nspname !~ '^pg_' AND has_schema_privilege(login, oid, 'CREATE') > has_schema_privilege(role, oid, 'CREATE')
+        LIMIT 10) missing (one, place)
+$$;
+
+-- A takeover interrupts CREATE INDEX CONCURRENTLY. IF NOT EXISTS then skips the index, which enforces nothing.
+CREATE OR REPLACE FUNCTION tenure_account.invalid_indexes(role name)
+RETURNS TABLE (problem text, remedy text) LANGUAGE sql STABLE SET search_path = pg_catalog, pg_temp AS $$
+  SELECT concat('the index ', c.oid::regclass, ' is invalid, as after an interrupted CREATE INDEX CONCURRENTLY'),
+    concat('Unless it is still being built, run REINDEX INDEX CONCURRENTLY ', c.oid::regclass)
+  FROM pg_index JOIN pg_class c ON c.oid = indexrelid
+  WHERE NOT indisvalid AND relkind = 'i' AND pg_has_role(role, relowner, 'MEMBER') ORDER BY c.oid LIMIT 10
 $$;
 
 -- `stops`: the job would go wrong without an error, so a new installation fails.
@@ -98,6 +134,8 @@ BEGIN
     AND has_function_privilege(job, oid, 'EXECUTE') > has_function_privilege(writer, oid, 'EXECUTE')
   ORDER BY oid LIMIT 10;
 
+  RETURN QUERY SELECT 'privileges', p.*, false FROM tenure_account.missing_privileges(writer, job) p;
+
   RETURN QUERY SELECT 'limits', concat('the connection limit of ', job, ' does not apply to its terms'),
     concat('ALTER ROLE ', writer, ' CONNECTION LIMIT ', j.rolconnlimit), true
   FROM pg_roles j, pg_roles w WHERE (j.oid, w.oid) = (job, writer) AND j.rolconnlimit > 0 AND w.rolconnlimit <= 0;
@@ -125,4 +163,23 @@ BEGIN
     AND pg_has_role(r.oid, writer, 'MEMBER')
     AND NOT EXISTS (SELECT FROM tenure_account.lease l WHERE starts_with(rolname, tenure_account.prefix(l.name, l.role)))
     AND NOT EXISTS (SELECT FROM pg_database d WHERE starts_with(shobj_description(r.oid, 'pg_authid'), d.oid || ' '));
+
+  RETURN QUERY SELECT 'server', concat('the account ', a.account, ' of a past term could not be dropped'),
+    concat('As a superuser, in each database that refers to it: REASSIGN OWNED BY ', a.account, ' TO ', writer,
+           '; DROP OWNED BY ', a.account), false
+  FROM tenure_account.lease l, tenure_account.accounts(tenure_account.prefix(l.name, l.role)) a
+  WHERE l.name = problems.lease AND login = standing AND a.generation < l.generation
+    AND EXISTS (SELECT FROM pg_shdepend WHERE refobjid = a.id AND classid <> 'pg_auth_members'::regclass)
+  ORDER BY a.generation LIMIT 3;
+
+  RETURN QUERY SELECT 'server', i.*, false FROM tenure_account.invalid_indexes(pg_get_userbyid(writer)) i;
+
+  IF EXISTS (SELECT FROM pg_stat_replication
+             WHERE pid NOT IN (SELECT active_pid FROM pg_replication_slots WHERE active AND slot_type = 'logical')) THEN
+    RETURN QUERY SELECT 'note', 'a term''s connection to a replica can write from its promotion until the next term',
+      'Read from replicas as the standing account, and begin a new term after a failover', false;
+    RETURN QUERY SELECT 'privileges', 'after a promotion, the installer could not end the sessions of past terms',
+      concat('GRANT pg_signal_backend TO ', nspowner::regrole), false
+    FROM pg_namespace WHERE nspname = 'tenure_account' AND NOT pg_has_role(nspowner, 'pg_signal_backend', 'USAGE');
+  END IF;
 END $$;

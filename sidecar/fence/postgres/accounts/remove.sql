@@ -14,8 +14,15 @@ IF NOT FOUND THEN
   RAISE WARNING USING MESSAGE = 'nothing was removed, because no fence has this lease and role';
 END IF;
 IF NOT EXISTS (SELECT FROM tenure_account.lease) THEN
-  other := current_setting('client_min_messages');
-  SET LOCAL client_min_messages = warning;
-  DROP SCHEMA tenure_account CASCADE;
-  PERFORM set_config('client_min_messages', other, true);
+  -- All or nothing, because `tenure exec` expects the functions wherever it finds the schema.
+  BEGIN
+    DROP TRIGGER IF EXISTS require_owner ON tenure_account.lease;
+    EXECUTE 'DROP FUNCTION ' || tenure_account.own_functions();
+    DROP TABLE tenure_account.lease;
+    DROP SCHEMA tenure_account;
+  EXCEPTION WHEN dependent_objects_still_exist THEN
+    GET STACKED DIAGNOSTICS other = PG_EXCEPTION_DETAIL;
+    RAISE NOTICE USING MESSAGE = 'the schema tenure_account remains, because other objects depend on it',
+      DETAIL = other, HINT = 'Move or drop them, and run this again.';
+  END;
 END IF;

@@ -13,6 +13,12 @@ LANGUAGE sql STABLE SET search_path = pg_catalog, pg_temp AS $$
   FROM pg_roles WHERE starts_with(rolname, prefix)
 $$;
 
+CREATE OR REPLACE FUNCTION tenure_account.may_give_replication() RETURNS boolean
+LANGUAGE sql STABLE SET search_path = pg_catalog, pg_temp AS $$
+  SELECT rolsuper OR (rolreplication AND current_setting('server_version_num')::int >= 160000)
+  FROM pg_roles r JOIN pg_namespace ON nspowner = r.oid WHERE nspname = 'tenure_account'
+$$;
+
 -- Membership lets the owner end the account's sessions and reassign its objects.
 CREATE OR REPLACE FUNCTION tenure_account.create_account(account text, role name) RETURNS void
 LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $$
@@ -20,6 +26,10 @@ BEGIN
   EXECUTE 'CREATE ROLE ' || quote_ident(account) || ' IN ROLE ' || quote_ident(role) || ' CONNECTION LIMIT ' ||
     coalesce((SELECT nullif(rolconnlimit, 0) FROM pg_roles WHERE rolname = role
               AND col_description('tenure_account.lease'::regclass, 2) = 'limited'), -1);
+  -- The server checks this attribute before a session takes its role.
+  IF (SELECT rolreplication FROM pg_roles WHERE rolname = role) AND tenure_account.may_give_replication() THEN
+    EXECUTE 'ALTER ROLE ' || quote_ident(account) || ' REPLICATION';
+  END IF;
   IF NOT (SELECT rolsuper FROM pg_roles WHERE rolname = current_user) THEN
     EXECUTE 'GRANT ' || quote_ident(account) || ' TO CURRENT_USER';
   END IF;
@@ -95,6 +105,23 @@ CREATE OR REPLACE FUNCTION tenure_account.end_sessions(prefix text, below numeri
 LANGUAGE sql SET search_path = pg_catalog, pg_temp AS $$
   SELECT tenure_account.end_sessions_of(ARRAY(SELECT id FROM tenure_account.accounts(prefix) WHERE generation < below))
 $$;
+
+-- Ends the sessions of older terms that lock the fence's table for more than reading, as a role with
+-- pg_write_all_data can. It must not read that table, so it cannot check its caller.
+CREATE OR REPLACE FUNCTION tenure_account.unlock_table(lease text, below bigint) RETURNS void
+LANGUAGE plpgsql SECURITY DEFINER SET search_path = pg_catalog, pg_temp SET client_min_messages = error AS $$
+DECLARE
+  lockers constant int[] := ARRAY(
+    SELECT pid FROM pg_locks WHERE relation = 'tenure_account.lease'::regclass AND mode <> 'AccessShareLock');
+BEGIN
+  IF lockers <> '{}' THEN
+    PERFORM pg_terminate_backend(s.pid)
+    FROM pg_stat_activity s JOIN pg_auth_members m ON m.member = s.usesysid
+      JOIN tenure_account.accounts(tenure_account.prefix(lease, pg_get_userbyid(m.roleid))) a ON a.id = s.usesysid
+    WHERE s.pid = ANY (lockers) AND s.datname = current_database() AND a.generation < below
+      AND pg_has_role(a.id, 'USAGE');
+  END IF;
+END $$;
 
 CREATE OR REPLACE FUNCTION tenure_account.reassign(old name, heir name) RETURNS void
 LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp SET client_min_messages = error AS $$

@@ -3,13 +3,15 @@
 -- The caller's account for a term, or null if the lease has no such fence for the caller. The
 -- caller is the standing account, or a term's account in a nested exec.
 CREATE OR REPLACE FUNCTION tenure_account.account(lease text, generation bigint) RETURNS text
-LANGUAGE sql STABLE SET search_path = pg_catalog, pg_temp AS $$
-  SELECT tenure_account.prefix(l.name, l.role) || account.generation FROM tenure_account.lease l
-  WHERE l.name = account.lease AND l.login = coalesce(
-    (SELECT login FROM tenure_account.lease
-     WHERE starts_with(session_user, tenure_account.prefix(name, role))),
-    session_user)
-$$;
+LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $$
+BEGIN
+  PERFORM tenure_account.unlock_table(lease, generation);
+  RETURN (SELECT tenure_account.prefix(l.name, l.role) || account.generation FROM tenure_account.lease l
+    WHERE l.name = account.lease AND l.login = coalesce(
+      (SELECT login FROM tenure_account.lease
+       WHERE starts_with(session_user, tenure_account.prefix(name, role))),
+      session_user));
+END $$;
 
 CREATE OR REPLACE FUNCTION tenure_account.lock_current(lease text, generation bigint)
 RETURNS tenure_account.lease LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $$
@@ -95,7 +97,7 @@ BEGIN
   PERFORM tenure_account.disable_accounts(prefix, generation, stored.role);
   IF to_regrole(prefix || generation) IS NULL THEN
     PERFORM tenure_account.create_account(prefix || generation, stored.role);
-    PERFORM tenure_account.record_origin(prefix || generation, lease);
+    PERFORM tenure_account.record_origin(prefix || generation, stored);
     PERFORM tenure_account.store_reported_settings(prefix || generation, stored.role, stored.login);
     stored.salt := tenure_account.salt_for(to_regrole(prefix || generation), stored.salt);
   END IF;
@@ -132,6 +134,7 @@ RETURNS void LANGUAGE plpgsql SECURITY DEFINER SET search_path = pg_catalog, pg_
 DECLARE
   stored tenure_account.lease := tenure_account.lock_current(lease, generation);
   prefix text := tenure_account.prefix(lease, stored.role);
+  found_index record;
 BEGIN
   IF generation <> stored.generation OR NOT starts_with(verifier, 'SCRAM-SHA-256$') THEN
     RAISE invalid_parameter_value USING
@@ -141,6 +144,9 @@ BEGIN
     PERFORM tenure_account.end_sessions(prefix, generation);
     PERFORM tenure_account.await_prepared(prefix, stored.role);
     PERFORM tenure_account.drop_accounts(prefix, generation, stored.role);
+    FOR found_index IN SELECT * FROM tenure_account.invalid_indexes(stored.role) LOOP
+      RAISE WARNING USING MESSAGE = found_index.problem, HINT = found_index.remedy;
+    END LOOP;
   END IF;
   EXECUTE 'ALTER ROLE ' || quote_ident(prefix || generation) || ' LOGIN PASSWORD ' ||
           quote_literal(verifier);
@@ -228,8 +234,26 @@ BEGIN
   PERFORM set_config('role', fence.role, false);  -- a pooler may keep this connection
 END $$;
 
--- The others run with their caller's privileges.
-GRANT EXECUTE ON ALL FUNCTIONS IN SCHEMA tenure_account TO PUBLIC;
+-- The fence's functions, as a list for GRANT or DROP. The schema may also have the user's.
+CREATE OR REPLACE FUNCTION tenure_account.own_functions() RETURNS text
+LANGUAGE sql STABLE SET search_path = pg_catalog, pg_temp AS $$
+  SELECT string_agg(to_regprocedure('tenure_account.' || one)::text, ', ') FROM unnest(ARRAY[
+    'require_owner()', 'set_readers(name[])',
+    'prefix(text, name)', 'accounts(text)', 'may_give_replication()', 'create_account(text, name)',
+    'disable_accounts(text, numeric, name)', 'end_sessions_of(oid[])', 'end_sessions(text, numeric)',
+    'unlock_table(text, bigint)', 'reassign(name, name)', 'drop_accounts(text, numeric, name)',
+    'origin(text)', 'history(tenure_account.lease)', 'record_origin(text, tenure_account.lease)',
+    'salt_for(oid, uuid)', 'find_lost_terms(tenure_account.lease)',
+    'bypasses(oid, oid)', 'row_security_problems(regrole, regrole)', 'missing_privileges(regrole, regrole)',
+    'invalid_indexes(name)', 'problems(text, name)',
+    'account(text, bigint)', 'lock_current(text, bigint)', 'settings_of(name, name)',
+    'store_reported_settings(text, name, name)', 'raise_generation(text, bigint, text, text)',
+    'await_prepared(text, name)', 'open_account(text, bigint, text)', 'unfenced_write(text)',
+    'inherited_settings()', 'inherit_as_owner(text)', 'adopt_role()', 'own_functions()']) one
+$$;
+
+-- Those without SECURITY DEFINER run with their caller's privileges.
+EXECUTE 'GRANT EXECUTE ON FUNCTION ' || tenure_account.own_functions() || ' TO PUBLIC';
 
 -- A function of the restored schema that was not created again is the user's. The error undoes its drop.
 SELECT string_agg(one, ', ') INTO other FROM unnest(restored_functions) one WHERE to_regprocedure(one) IS NULL;
