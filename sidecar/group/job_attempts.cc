@@ -277,6 +277,11 @@ void Jobs::OnError(const StoreError& error, Job* job) {
   Grant* const grant = job->turn ? grants_->Find(job->turn->grant) : nullptr;
   if (grant == nullptr || !grant->has_record()) return;
   grant->error = error;
+  if (error.code == ErrorCode::kForbidden && IsRefusal(error)) {
+    grant->error->message +=
+        "; if a policy of the chart denies this, upgrade the chart, because "
+        "those up to 0.2.0 refuse scheduled jobs";
+  }
   grant->patient = job->accepted;
   context_->Wake(Topic::kGrant, grant->facts.grant);
   // Another pod may have more luck. Grants ends the call after a setup error.

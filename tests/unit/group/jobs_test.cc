@@ -224,11 +224,12 @@ TEST_F(ScheduledJob, ARefusedDeclarationIsASetupError) {
   Withhold("create g.job");
   const auto& reply = Declare("1");
   for (int i = 0; i < 100 && !reply; ++i) {
-    if (!withheld.empty()) Fail(ErrorCode::kRefused);
+    if (!withheld.empty()) Fail(ErrorCode::kForbidden);
     Withhold("create g.job");
     Pass(100ms);
   }
   EXPECT_EQ(reply.value().outcome, Outcome::kForbidden);
+  EXPECT_THAT(reply.value().error, HasSubstr("upgrade the chart"));
   EXPECT_FALSE(Has("g.lock.a"));
 }
 
