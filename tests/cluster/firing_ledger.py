@@ -118,7 +118,12 @@ class Judge:
         return range(since, math.floor(version.until + self._epoch) + 1, version.period)
 
     def _causes_of_miss(self, firing: int, successor: int) -> Iterator[str]:
-        """A firing is missed only if no attempt could begin before its successor was due."""
+        # While two schedules are deployed, a firing of one may stand for that of the other.
+        due = firing - self._epoch
+        both = [one.period for one in self._versions if one.since <= due <= one.until]
+        if len(both) > 1 and any(abs(firing - done) < max(both) for done in self.completed):
+            yield "edit"
+        # Otherwise it is missed only if no attempt could begin before its successor was due.
         replaced = successor - self._epoch
         for fault in self._faults:
             if replaced < fault.began:
@@ -134,11 +139,6 @@ class Judge:
                 for one in self._attempts
             ):
                 yield fault.kind
-        # While two schedules are deployed, a firing of one may stand for that of the other.
-        due = firing - self._epoch
-        both = [one.period for one in self._versions if one.since <= due <= one.until]
-        if len(both) > 1 and any(abs(firing - done) < max(both) for done in self.completed):
-            yield "edit"
 
     def _further_attempts(self) -> Iterator[Case]:
         previous: dict[int, Attempt] = {}

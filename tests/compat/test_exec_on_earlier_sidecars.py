@@ -33,6 +33,13 @@ def test_a_failing_shard_is_restarted(rig: Rig, old: pathlib.Path) -> None:
     assert all("restarting it" in line for line in worker.said)
 
 
+def test_a_schedule_is_refused_with_the_remedy(rig: Rig, old: pathlib.Path) -> None:
+    socket = ("--control-socket", rig.member(program=old).control_socket)
+    run = rig.run("exec", *socket, "--lock=a", "--schedule=@every 1s", "--", "echo", "ran")
+    assert (run.wait(), run.stdout) == (USAGE, "")
+    assert "upgrade the sidecar" in run.said[-1]
+
+
 def test_a_run_by_key_is_refused_with_the_remedy(rig: Rig) -> None:
     with releases.skipped_without_history():
         program = releases.build("20951ecf") / releases.PROGRAM

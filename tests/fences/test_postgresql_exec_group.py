@@ -37,6 +37,14 @@ def test_a_stale_lock_runs_nothing(db, fenced):
     assert (done.wait(60), done.stdout) == (125, "")
 
 
+def test_each_firing_of_a_schedule_is_begun_for_its_command(db, fenced):
+    earlier = Group(db).begun("a", 1)
+    replica = fenced(WRITE, "--lock", "a", "--schedule", "@every 1s")
+    eventually(lambda: len(db.rows()) >= 2, 60, lambda: replica.stderr, pause=0.05)
+    assert earlier.write() == "FE001"
+    assert "failed" not in replica.stderr
+
+
 def test_each_shard_is_begun_for_its_command(db, fenced):
     shop = Group(db)
     earlier = shop.begun((1, 2), 1)

@@ -189,7 +189,7 @@ def test_a_stopped_command_is_resumed_in_another_pod_whatever_its_code(two, job,
     stopped = job.working()
     stopped.signal(signal.SIGTERM)
     assert stopped.wait() == 0
-    assert stopped.said[-1].endswith("was interrupted: sh was told to stop by signal 15")
+    assert stopped.said[-1].endswith("did not complete: sh was told to stop by signal 15")
     assert set(resumed(job)) == {"a", "b"}
 
 
@@ -204,7 +204,7 @@ def test_a_command_that_finishes_after_sigterm_succeeds_and_ends_the_loop(one, j
 def test_a_crashed_command_is_resumed(one, job):
     job.fire_once(one, ONLY_AT_FIRST + "kill -9 $$")
     resumed(job)
-    assert "was interrupted: sh was ended by signal 9" in job.log()
+    assert "did not complete: sh was ended by signal 9" in job.log()
 
 
 @pytest.mark.parametrize("killed", ["supervisor", "watchdog", "both", "sidecar"])
@@ -230,7 +230,7 @@ def test_the_longest_run_stops_the_command_and_fails_the_attempt(one, job):
     flags = "--max-runtime=1s", "--retries=1", "--resumes=0"
     job.fire_once(one, f"trap 'exit 0' TERM; {ONLY_AT_FIRST}{HANG}", *flags)
     resumed(job)
-    assert "the lock was lost" in job.log()
+    assert "did not complete: the lock was lost: " in job.log() and "maximum runtime" in job.log()
 
 
 def test_unfinished_background_work_fails_the_attempt(one, job):

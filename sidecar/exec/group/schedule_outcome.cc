@@ -54,7 +54,8 @@ AttemptEnd EndOfCommand(const Guard& guard, int stop_signal,
 std::string EndText(const AttemptEnd& end) {
   if (end.withdrawn) return "was withdrawn: " + end.error;
   if (end.code == 0) return "succeeded";
-  return (cron::IsInterruption(end.code) ? "was interrupted: " : "failed: ") +
+  // Not "interrupted": past the maximum runtime, the sidecar counts a failure.
+  return (cron::IsInterruption(end.code) ? "did not complete: " : "failed: ") +
          end.error;
 }
 

@@ -48,7 +48,7 @@ TEST_F(EndOfAttempt, ACodeAboveTheSignalsIsAFailure) {
 
 TEST_F(EndOfAttempt, ACrashIsAnInterruption) {
   EXPECT_EQ(EndText(AfterExit(137)),
-            "was interrupted: bill was ended by signal 9");
+            "did not complete: bill was ended by signal 9");
 }
 
 TEST_F(EndOfAttempt, ZeroAfterAStopSignalIsAnInterruption) {
