@@ -41,8 +41,10 @@ Result<std::string> StartJob(std::optional<WallTime> time,
 }
 
 Result<std::string> PauseJob(const std::string& key, JobStore* store) {
+  std::optional<WallTime> cancelled;
   const Result<JobRecord> stored =
-      store->Change(key, [](const JobRecord& record, WallTime now) {
+      store->Change(key, [&cancelled](const JobRecord& record, WallTime now) {
+        cancelled = record.requested;
         // Even a job whose schedule this release cannot read must stop.
         const cron::Schedule schedule =
             cron::Schedule::Parse(record.schedule, record.zone)
@@ -50,9 +52,25 @@ Result<std::string> PauseJob(const std::string& key, JobStore* store) {
         return Result<JobRecord>(group::WithPause(record, schedule, now));
       });
   if (!stored) return std::unexpected(stored.error());
-  return group::IsRunning(*stored)
-             ? "is paused; its running attempt is not stopped"
-             : "is paused";
+  std::string text = "is paused";
+  if (group::IsRunning(*stored)) text += "; its running attempt is not stopped";
+  if (cancelled) {
+    text += "; the run requested for " + FormatSecondsTime(*cancelled) +
+            " is cancelled";
+  }
+  return text;
+}
+
+// The newest work that a resume does not make up for.
+std::optional<WallTime> NewestUndone(const JobRecord& paused,
+                                     const JobRecord& resumed) {
+  if (resumed.results != paused.results)
+    return resumed.results.front().scheduled;
+  if (group::IsRunning(paused)) return std::nullopt;
+  if (paused.current && paused.current->manual)
+    return paused.current->scheduled;
+  if (paused.owed <= paused.mark) return paused.mark;
+  return std::nullopt;
 }
 
 Result<std::string> ResumeJob(const std::string& key, JobStore* store) {
@@ -72,8 +90,8 @@ Result<std::string> ResumeJob(const std::string& key, JobStore* store) {
   if (!before.paused) return "is not paused";
   std::string text =
       "is resumed, and fires next at " + FormatSecondsTime(stored->next);
-  if (before.owed <= before.mark && !group::IsRunning(before)) {
-    const std::string time = FormatSecondsTime(before.mark);
+  if (const std::optional<WallTime> undone = NewestUndone(before, *stored)) {
+    const std::string time = FormatSecondsTime(*undone);
     text += "; its firing of " + time +
             " has not succeeded, and runs only after `start " + time + "`";
   }

@@ -164,16 +164,16 @@ void Jobs::StoreEnd(Grant* grant, Job* job) {
   const Attempt& attempt = *job->attempt;
   const JobResult& result = attempt.result;
   const JobRecord* const before = job->stored->job.get();
-  const bool ended = attempt.state == Attempt::State::kEnded;
-  JobRecord record = before != nullptr
-                         ? *before
-                         : NewJobRecord(job->key, *attempt.spec, result.ended);
+  // A job that was forgotten meanwhile must not return for its last result.
+  const bool ended =
+      attempt.state == Attempt::State::kEnded && before != nullptr;
+  JobRecord record = before != nullptr ? *before : JobRecord{};
   if (ended) {
     EndAttempt(result, *attempt.spec, &record);
   } else {
     WithdrawAttempt(result.holder, &record);
   }
-  if (before != nullptr ? record != *before : ended) {
+  if (before != nullptr && record != *before) {
     Write(std::move(record), job);
     return;
   }

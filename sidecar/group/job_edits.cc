@@ -39,6 +39,7 @@ Result<JobRecord> WithoutPause(JobRecord record, const cron::Schedule& schedule,
                                WallTime now) {
   if (!record.paused) return record;
   record.paused = false;
+  MissDueFirings(schedule, now, &record);
   record.mark = std::max(record.mark, now);
   const std::optional<WallTime> next =
       schedule.Next(std::max(record.mark, record.since));

@@ -113,13 +113,14 @@ void StoreSchedule(const Declaration& declaration, WallTime now,
   const cron::JobSpec& spec = *declaration.spec;
   record->overdue_after = spec.overdue_after;
   if (HasSchedule(*record, spec)) return;
-  if (record->next <= declaration.since && !record->paused &&
-      spec.schedule.Latest(declaration.since) != record->next) {
+  const bool shared = spec.schedule.Latest(declaration.since) == record->next;
+  if (record->next <= declaration.since && !record->paused && !shared) {
     AddMisses(record->next, record->next, 1, record);
   }
   record->schedule = spec.schedule.expression();
   record->zone = spec.schedule.zone();
-  record->since = std::max(now, declaration.since);
+  record->since = shared ? WallTime{record->next.since_epoch - kInstant}
+                         : std::max(now, declaration.since);
   record->next = FiringAfter(spec, std::max(record->mark, record->since));
   if (record->current && now < record->current->until) {
     record->current->until = record->next;

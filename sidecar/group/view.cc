@@ -270,6 +270,7 @@ void View::NoteNoLease(const std::string& name, const std::string& uid) {
     if (found->second.other_offset) --context_->stats.offset_disagrees;
     found->second.unchanged_since = found->second.live_until = context_->now;
     WakeRecordsOf(found->second);
+    jobs_.WakeAll();
   }
   found->second.uid.clear();
   found->second.renewed = false;

@@ -54,6 +54,16 @@ def test_an_exit_by_signal_ends_the_loop(false, tmp_path, started, number, first
     assert program.hear() == "left" and codes(false) == [code]
 
 
+@pytest.mark.parametrize("parameters", ["number, frame", "*_"])
+def test_an_exit_with_0_from_a_handler_that_replaces_itself_is_no_success(
+    false, tmp_path, started, parameters
+):
+    handler = f"lambda {parameters}: (signal.signal(15, signal.SIG_IGN), sys.exit(0))"
+    body = f"signal.signal(15, {handler}); os.kill(os.getpid(), 15); time.sleep(60)"
+    assert start(false, tmp_path, started, body).hear() == "left"
+    assert codes(false) == ["143"]
+
+
 def test_an_exit_with_0_in_the_main_thread_is_a_success(false, tmp_path, started):
     start(false, tmp_path, started, "sys.exit(0)")
     eventually(lambda: len(queries(false, "/v1/schedule")) == 2)

@@ -130,8 +130,15 @@ def test_resume_skips_what_was_due_and_keeps_a_running_attempt(dev, holder):
 
 def test_pause_cancels_a_request(dev):
     store(dev, requested=PAST)
-    runs(dev, "--lock=bill", "pause")
+    assert f"{PAST} is cancelled" in runs(dev, "--lock=bill", "pause").stdout
     assert "requested" not in stored(dev)
+
+
+def test_resume_lists_and_names_the_firings_of_the_pause(dev):
+    store(dev, owed_in=-2 * DAY, paused=True)
+    said = runs(dev, "--lock=bill", "resume").stdout
+    (missed,) = stored(dev)["results"]
+    assert missed["outcome"] == "missed" and f"`start {missed['scheduled']}`" in said
 
 
 def test_start_requests_one_run_and_leaves_the_mark(dev):

@@ -176,6 +176,15 @@ TEST_F(JobRules, AnEditKeepsAFiringThatBothSchedulesName) {
   EXPECT_TRUE(record_.results.empty());
 }
 
+TEST_F(JobRules, AnEditKeepsASharedFiringBehindARequest) {
+  spec_ = Every("12h");
+  declared_ = {&spec_, At(1min), false};
+  record_.requested = At(-48h);
+  EXPECT_EQ(Turn(At(1min)), At(-48h));
+  End(Ending::kSucceeded, At(2min));
+  EXPECT_EQ(Turn(At(2min)), At(0h));
+}
+
 TEST_F(JobRules, ARequestForAFiringThatHasNotBegunRunsItOnce) {
   record_.requested = At(0h);
   EXPECT_EQ(Turn(At(5h)), At(0h));

@@ -177,7 +177,6 @@ TEST_F(ScheduledJob, TheScheduleOfAPodThatHasLeftIsReplaced) {
   EXPECT_EQ(Record().schedule, "@yearly");
   Kill("canary");
   Erase("g.member.canary");
-  Pass(11s);
   EXPECT_EQ(Record().schedule, "@every 1h");
   EXPECT_LT(Record().owed, WallIn(1h));
 }
@@ -276,6 +275,14 @@ TEST_F(ScheduledJob, ForgettingTheRecordRepeatsNoFiring) {
   EXPECT_FALSE(reply);
   Pass(5s);
   EXPECT_EQ(reply.value().facts.firing.last_success, std::nullopt);
+}
+
+TEST_F(ScheduledJob, TheLastResultDoesNotBringBackAForgottenJob) {
+  Begin();
+  Erase(kJobOfA);
+  EXPECT_EQ(Unlock("1").value().outcome, Outcome::kOk);
+  Pass(2min);
+  EXPECT_FALSE(Has(kJobOfA));
 }
 
 TEST_F(ScheduledJob, TheWatchDeliversARequestedRun) {

@@ -74,7 +74,7 @@ TEST(GroupRoutes, AWorkerGetsItsShardsAndAShardItsNumber) {
 
   const GrantCaller& shards = scene.Ask("shards?wait=2s&" + worker.Grant());
   group::Reply reply = Granted();
-  reply.shards = {{"shard-1", 78, "other", "", 0, 8, true}};
+  reply.shards = {{"shard-1", 78, "other", "", 0, 8, true, {}}};
   const group::Call query = scene.GroupReplies(reply);
   EXPECT_EQ(query.verb, GroupVerb::kShards);
   EXPECT_EQ(query.grant, join.grant);

@@ -52,6 +52,12 @@ def _is_from_signal(error: BaseException) -> bool:
         _raise_if_from_signal(error)
     except BaseException:
         return True
+    # A handler that has been replaced meanwhile still has its caller's frame as an argument.
+    for frame, _ in traceback.walk_tb(error.__traceback__):
+        for value in frame.f_locals.values():
+            values = value if type(value) is tuple else (value,)
+            if frame.f_back and any(one is frame.f_back for one in values):
+                return True
     return False
 
 
