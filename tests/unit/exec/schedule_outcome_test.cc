@@ -56,7 +56,7 @@ TEST_F(EndOfAttempt, ZeroAfterAStopSignalIsAnInterruption) {
 }
 
 TEST_F(EndOfAttempt, AFailureAfterAStopSignalIsAnInterruption) {
-  EXPECT_EQ(AfterExit(1, SIGINT).code, 130);
+  EXPECT_EQ(AfterExit(1, SIGQUIT).code, 143);
 }
 
 TEST_F(EndOfAttempt, ZeroAfterDoubtIsAnInterruption) {
