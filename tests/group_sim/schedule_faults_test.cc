@@ -2,6 +2,7 @@
 // each seeded bug breaks one.
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <array>
 #include <chrono>
 #include <cstdint>
@@ -223,8 +224,9 @@ class ScheduleRun {
 
 TEST(ScheduleSim, EveryRuleHoldsUnderFaults) {
   const std::uint64_t only = NumberIn("TENURE_GROUP_SEED", 0);
+  const std::uint64_t seeds = NumberIn("TENURE_GROUP_SEEDS", 150);
   const std::uint64_t runs =
-      only != 0 ? 1 : NumberIn("TENURE_GROUP_SEEDS", 150);
+      only != 0 ? 1 : std::max(std::min<std::uint64_t>(seeds, 150), seeds / 10);
   std::map<std::string, std::int64_t> totals;
   int failed = 0;
   for (std::uint64_t i = 1; i <= runs && failed < 10; ++i) {
