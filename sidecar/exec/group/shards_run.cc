@@ -52,7 +52,7 @@ class WorkerClaim : public Claim {
     results_.Send(now);
     if (waiter_) {
       if (const auto wait = waiter_->TakeRequest(now)) {
-        link_.Acquire("/v1/join?shards=" + std::to_string(shards_), *wait, now);
+        link_.Acquire("/v1/join?shards=" + std::to_string(shards_), wait, now);
       }
     } else if (worker_ && !link_.busy() && next_list_.Passed(now)) {
       link_.Query("/v1/shards", worker_->grant, renew_by_.Remaining(now), now);
