@@ -8,7 +8,6 @@
 #include <string>
 #include <utility>
 
-#include "sidecar/group/job_rules.h"
 #include "tests/unit/group/member_scene.h"
 
 namespace tenure::group {

@@ -61,11 +61,12 @@ class JobObserverTest : public ::testing::Test {
   JobObserverTest() {
     auto store = std::make_unique<ScriptedStore>();
     store_ = store.get();
-    observer_ = ObserveJobs(std::move(store), "shop", [this](JobHints hints) {
-      for (const auto& [key, hint] : std::move(hints)) {
-        reports_.push_back(key + (hint.changed ? " changed" : " seen"));
-      }
-    });
+    observer_ =
+        ObserveJobs(std::move(store), "shop", [this](const JobHints& hints) {
+          for (const auto& [key, hint] : hints) {
+            reports_.push_back(key + (hint.changed ? " changed" : " seen"));
+          }
+        });
     observer_->Watch(1, [](const group::Event&) {});
   }
 
