@@ -63,9 +63,11 @@ def test_each_route_takes_the_parameters_that_are_documented(api, holder):
             assert named == api.parameters(method, path)
             continue
         # No such lease, so nothing is done, but what is not known is named.
-        query = "&".join(f"{name}=nothing" for name in sorted(names | {"other"}))
-        reply = ask(holder.control_socket, method, f"{path}?{query}")
-        ignored = set(reply.headers["tenure-ignored"].split(", "))
+        ignored = set()
+        for name in names - {"lease"}:  # the header has no room for all at once
+            query = f"lease=nothing&other=nothing&{name}=nothing"
+            reply = ask(holder.control_socket, method, f"{path}?{query}")
+            ignored |= set(reply.headers["tenure-ignored"].split(", "))
         assert ignored == (names | {"other"}) - api.parameters(method, path), path
 
 
