@@ -164,8 +164,9 @@ def test_a_lost_run_by_key_stays_connected_and_succeeds_only_by_complete(
         says.bound(says.granted())(connection)
 
     def unlock(connection: socket.socket) -> None:
-        was_closed.append(bound[0].fileno() < 0 or bool(select.select(bound, [], [], 0)[0]))
+        closed = bound[0].fileno() < 0 or bool(select.select(bound, [], [], 0)[0])
         connection.sendall(RECORDED)
+        was_closed.append(closed)  # last, or the test's stop could overtake the response
 
     one = worker(false.address, **grant_runs(false, "/v1/once"))
     false.routes |= {b"/v1/once": grant, b"/v1/unlock": unlock}
