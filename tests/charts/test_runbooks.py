@@ -99,6 +99,8 @@ def test_every_block_of_commands_has_a_test():
     source = here.read_text() + here.with_name("test_restore.py").read_text()
     tested = {(globals()[page], title) for page, title in re.findall(r'([A-Z]+), "(.+?)"', source)
               if page in globals()}  # fmt: skip
+    jobs = here.with_name("test_overdue_jobs.py").read_text()
+    tested |= set(re.findall(r'follow\("(docs/.+?)", "(.+?)"', jobs))
     pages = [path.relative_to(ROOT) for path in (ROOT / "docs/operations").glob("*.md")]
     for page in (*map(str, pages), NETWORK, MESH):
         parts = re.split(r"^#+ (.*)\n(?=\n)", (ROOT / page).read_text(), flags=re.MULTILINE)
