@@ -4,6 +4,7 @@ ended with it, and seen if it is not."""
 import ctypes
 import os
 import pathlib
+import signal
 
 import pytest
 from tests.harness.dev_server import DevServer
@@ -11,6 +12,13 @@ from tests.harness.process import require_binary
 from tests.harness.sidecar import Sidecar
 
 PR_SET_CHILD_SUBREAPER = 36
+
+
+def _was_killed(pid: str) -> bool:
+    """On a busy machine, a process outlives SIGKILL until it is next scheduled."""
+    status = pathlib.Path(f"/proc/{pid}/status").read_text(errors="replace")
+    pending = status.partition("ShdPnd:")[2].split()[0]
+    return bool(int(pending, 16) >> (signal.SIGKILL - 1) & 1)
 
 
 @pytest.fixture(scope="session", autouse=True)
@@ -24,6 +32,8 @@ def nothing_is_left_behind():
     alive = []
     for pid in left:
         try:
+            if _was_killed(pid):
+                continue
             command = pathlib.Path(f"/proc/{pid}/cmdline").read_text()
         except OSError:
             continue
