@@ -40,7 +40,8 @@ def section(program: pathlib.Path, name: str) -> str:
 
 
 def render(program: pathlib.Path) -> str:
-    subcommands = re.findall(r"^  ([a-z][a-z-]*)  +(.+)$", help_text(program), re.MULTILINE)
+    listed = help_text(program, "--all")
+    subcommands = re.findall(r"^  ([a-z][a-z-]*)  +(.+)$", listed, re.MULTILINE)
     if not subcommands:
         sys.exit(f"`{program} help` lists no subcommands")
     rows = [f"| [`{name}`](#tenure-{name}) | {purpose} |\n" for name, purpose in subcommands]

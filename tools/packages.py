@@ -64,7 +64,8 @@ def output(*command: str | Path) -> bytes:
 
 def man_pages(command: Command) -> dict[str, bytes]:
     """An overview and a page for each subcommand, by file name."""
-    verbs = re.findall(r"^  ([a-z][a-z-]*)  +(\S.*)$", output(*command, "help").decode(), re.M)
+    listed = output(*command, "help", "--all").decode()
+    verbs = re.findall(r"^  ([a-z][a-z-]*)  +(\S.*)$", listed, re.M)
     pages = {"tenure.1": ("help", SUMMARY)}
     pages |= {f"tenure-{verb}.1": (f"{verb} --help", summary) for verb, summary in verbs}
     number = version.current()

@@ -329,12 +329,13 @@ int RunRuns(const config::VerbCall& call) {
 config::VerbHelp RunsHelp() {
   return config::HelpText(
       "runs [FLAGS] [forget [ID] | start [TIME] | pause | resume]",
-      "Lists a lease's last 16 runs, of `tenure exec --once` or of a client:\n"
-      "what the sidecar knows, or with --namespace, --kubeconfig or --context\n"
-      "what the API server says, also while no pod runs. `forget ID` takes "
-      "one\n"
-      "out on the API server, so that it can run again. A second table lists\n"
-      "the attempts that are running, never ended or gave up waiting.\n"
+      "Lists a lease's last 16 runs, of `tenure exec --once` or of a client.\n"
+      "It asks the local sidecar. With --namespace, --kubeconfig or "
+      "--context,\n"
+      "or with --lease if no sidecar answers, it asks the API server, which\n"
+      "also works while no pod runs. `forget ID` removes a run on the API\n"
+      "server, so that it can run again. A second table lists the attempts\n"
+      "that are running, never ended or gave up waiting.\n"
       "\n"
       "With --group, it lists or forgets the group's runs by key, always on "
       "the\n"

@@ -28,13 +28,14 @@ constexpr char kInspect[] = "Inspect";
 constexpr char kOperate[] = "Operate";
 constexpr char kDevelop[] = "Develop and test";
 constexpr char kOther[] = "Other";
+constexpr char kInternal[] = "Called by injected pods";
 
 // In the order of the help.
 constexpr std::array<Verb, 23> kVerbs{{
     {kWork, "run", "start the sidecar: hold a lease and serve its generation",
      &RunSidecarVerb, &RunSidecarHelp},
-    {kWork, "exec", "run a command under a lease, a lock or shards", &RunExec,
-     &ExecHelp},
+    {kWork, "exec", "run a command under a lease, a lock, a schedule or shards",
+     &RunExec, &ExecHelp},
     {kWork, "wait", "wait until the lease is held here, or on standby",
      &RunWait, &WaitHelp},
     {kWork, "generation", "print the generation, if the lease is held",
@@ -65,18 +66,19 @@ constexpr std::array<Verb, 23> kVerbs{{
      &OffsetHelp},
     {kDevelop, "dev", "run an API server for Leases in memory", &RunDev,
      nullptr},
-    {kDevelop, "drill", "show whether your store refuses a late write",
-     &RunDrill, nullptr},
+    {kDevelop, "drill", "show how a fence refuses a late write", &RunDrill,
+     nullptr},
     {kDevelop, "plan", "compute how long a lease should be", &RunPlan, nullptr},
-    {kOther, "probe", "ask whether the sidecar or command is ready or alive",
-     &RunProbe, &ProbeHelp},
-    {kOther, "install", "copy this program to a volume, from an init container",
-     &RunInstall, &InstallHelp},
     {kOther, "completion", "print completion for bash, zsh or fish",
      &RunCompletion, &CompletionHelp},
     {kOther, "version", "print the version", &RunVersion, &VersionHelp},
     {kOther, "help", "print this list, or the help of a subcommand", &RunHelp,
      &HelpHelp},
+    {kInternal, "probe", "ask whether the sidecar or command is ready or alive",
+     &RunProbe, &ProbeHelp},
+    {kInternal, "install",
+     "copy this program to a volume, from an init container", &RunInstall,
+     &InstallHelp},
 }};
 
 const Verb* FindVerb(std::string_view name) {
@@ -86,10 +88,15 @@ const Verb* FindVerb(std::string_view name) {
   return nullptr;
 }
 
-std::string VerbList() {
+config::FlagSpec AllFlag() {
+  return {"all", 0, "", "Also list the subcommands that only pods call.", ""};
+}
+
+std::string VerbList(bool all) {
   std::string text;
   std::string_view task;
   for (const Verb& verb : kVerbs) {
+    if (verb.task == kInternal && !all) continue;
     if (std::exchange(task, verb.task) != verb.task) {
       text += "\n" + std::string(task) + ":\n";
     }
@@ -100,12 +107,12 @@ std::string VerbList() {
   return text;
 }
 
-std::string Overview() {
+std::string Overview(bool all) {
   return "usage: tenure SUBCOMMAND [FLAGS]\n\n"
          "Leader election and locks for Kubernetes, with fencing tokens. The\n"
          "sidecar holds a Lease for its pod and serves the token, called the\n"
          "generation, on a local socket.\n" +
-         VerbList() +
+         VerbList(all) +
          "\nExample, in two terminals and without a cluster:\n"
          "  tenure run --embedded --lease billing\n"
          "  tenure exec -- printenv TENURE_GENERATION\n"
@@ -138,7 +145,7 @@ std::span<const Verb> Verbs() { return kVerbs; }
 int RunCommandLine(std::vector<std::string> arguments,
                    const config::Environment& environment) {
   if (arguments.empty()) {
-    std::fputs(Overview().c_str(), stderr);
+    std::fputs(Overview(false).c_str(), stderr);
     return kExitUsage;
   }
   std::string name = arguments.front();
@@ -183,10 +190,10 @@ config::VerbHelp VersionHelp() {
 }
 
 int RunHelp(const config::VerbCall& call) {
-  const auto flags = config::TakeFlags(call, {}, &HelpHelp, 1);
+  const auto flags = config::TakeFlags(call, {AllFlag()}, &HelpHelp, 1);
   if (!flags) return flags.error();
   if (flags->positionals.empty()) {
-    std::fputs(Overview().c_str(), stdout);
+    std::fputs(Overview(config::FlagIsOn(*flags, "all")).c_str(), stdout);
     return kExitOk;
   }
   const Verb* verb = FindVerb(flags->positionals.front());
@@ -199,9 +206,9 @@ int RunHelp(const config::VerbCall& call) {
 }
 
 config::VerbHelp HelpHelp() {
-  return config::HelpText("help [SUBCOMMAND]",
-                          "Prints the subcommands, or the help of one.\n", {},
-                          "  tenure help run\n");
+  return config::HelpText("help [FLAGS] [SUBCOMMAND]",
+                          "Prints the subcommands, or the help of one.\n",
+                          {AllFlag()}, "  tenure help run\n");
 }
 
 }  // namespace tenure::cli

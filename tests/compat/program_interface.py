@@ -85,7 +85,9 @@ class Observer:
         return done.wait(), done.stdout
 
     def subcommands(self) -> list[str]:
-        return re.findall(r"^  ([a-z-]+)  ", self.run("help")[1], re.MULTILINE)
+        # Releases without `--all` list every subcommand.
+        listed = self.run("help --all")[1] or self.run("help")[1]
+        return re.findall(r"^  ([a-z-]+)  ", listed, re.MULTILINE)
 
     def flags(self) -> Facts:
         """The help and the parser are made from one list of flags."""

@@ -55,13 +55,27 @@ TEST(Verbs, HelpOfEachIsCompleteAndHasAnExample) {
   }
 }
 
-TEST(Verbs, TheListNamesEachOnStdoutOnlyIfAskedFor) {
+TEST(Verbs, TheListIsOnStdoutOnlyIfAskedFor) {
   const Ran asked = RunTenure({"--help"});
   EXPECT_EQ(asked.code, 0);
   const Ran wrong = RunTenure({});
   EXPECT_EQ(wrong.code, 64);
   EXPECT_THAT(wrong.out, IsEmpty());
   EXPECT_EQ(asked.out, wrong.err);
+}
+
+TEST(Verbs, OnlyTheFullListHasThoseThatPodsCall) {
+  const Ran usual = RunTenure({"help"});
+  for (const Verb& verb : Verbs()) {
+    const std::string name = verb.name;
+    EXPECT_EQ(usual.out.contains(verb.summary),
+              name != "probe" && name != "install")
+        << name;
+  }
+}
+
+TEST(Verbs, TheFullListNamesEachUnderItsTask) {
+  const Ran asked = RunTenure({"help", "--all"});
   for (const Verb& verb : Verbs()) {
     EXPECT_THAT(asked.out, HasSubstr(verb.name));
     EXPECT_THAT(asked.out, HasSubstr(verb.summary));
