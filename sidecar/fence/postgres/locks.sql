@@ -142,7 +142,7 @@ BEGIN
     MESSAGE = concat('generation ', generation, ' of ', name, ' has not begun; the store has ',
                      coalesce(floor::text, 'none')),
     HINT = concat('Commit tenure.begin_', kind, ' before the first read. tenure exec --fence '
-                  'postgres does so if psql is installed and the PG* variables are set.');
+                  'postgres does so if the PG* variables are set.');
 END $$;
 
 -- Gives the group the rows of this shard's count, unless it has them. Returns

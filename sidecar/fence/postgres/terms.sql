@@ -144,8 +144,8 @@ BEGIN
     MESSAGE = concat('generation ', generation, ' of ', lease, ' has not begun; the store has ',
                      coalesce(stored.generation::text, 'none')),
     HINT = 'Commit tenure.begin_term(lease, generation, holder) before the first read. '
-           'tenure exec --fence postgres does so if psql is installed and the PG* variables are '
-           'set. Otherwise use --on-acquire, or tenure fence postgres --login-trigger.';
+           'tenure exec --fence postgres does so if the PG* variables are set. '
+           'Otherwise use --on-acquire, or tenure fence postgres --login-trigger.';
 EXCEPTION WHEN SQLSTATE 'FE999' THEN
   RAISE;  -- keeps the locks, as in tenure.check_writer
 END $$;
