@@ -109,7 +109,8 @@ SAMPLES = {
         "roll_out", "sidecar", "term_roll_out",
     ),
     "cluster:soak-workloads": (
-        "chart_upgrade", "suspended_cronjob", "work_once", "workloads_as_they_come",
+        "chart_upgrade", "suspended_cronjob", "work_once", "workload_guides",
+        "workloads_as_they_come",
     ),
     "cluster:soak-postgres": ("fence_job", "frozen_accounts::*[postgres*]"),
     "cluster:soak-mariadb": ("frozen_accounts::*[mariadb-*]",),
@@ -142,7 +143,8 @@ NOT_IN_CI = {
         "broken_pods", "by_hand", "chart_upgrade", "elector", "expiring_tokens", "fault_rounds",
         "fence_job", "frozen_accounts", "frozen_django", "images", "killed_container",
         "library_chart", "outages", "renewed_credentials", "schedule_guide", "schedules", "shards",
-        "sidecar", "suspended_cronjob", "term_roll_out", "work_once", "workloads_as_they_come",
+        "sidecar", "suspended_cronjob", "term_roll_out", "work_once", "workload_guides",
+        "workloads_as_they_come",
     ),
     ("charts", "it builds kube-state-metrics; `make charts` runs it"): (
         "missed_runs", "overdue_jobs",
@@ -167,7 +169,7 @@ NOT_IN_CI = {
 
 # The start of each command in README.md, and the test that reads it there and runs it.
 _FENCE = "fences", "postgresql_guide::the_readmes_fence_admits_only_the_command_under_the_lease"
-_GROUP = "integration", "manual::the_readmes_lock_and_shards_get_their_tokens"
+_GROUP = "integration", "manual::the_readmes_schedule_lock_and_shards_run"
 _CHART = "charts", "front_page::with_the_chart_the_pod_gets_one_sidecar_on_either_route"
 _IMAGE = "readme", "commands::the_pushed_image_works_on_each_architecture"
 _RUN = "readme", "commands::make_run_holds_a_lease_until_ctrl_c"
@@ -189,7 +191,8 @@ README = {
     "export PGUSER=billing_job": _FENCE,
     "tenure exec --fence postgres --test-fence": _FENCE,
     "tenure exec --fence postgres --": _FENCE,
-    "tenure exec --lock": _GROUP,
+    "tenure exec --lock billing --schedule": _GROUP,
+    "tenure exec --lock export:123": _GROUP,
     "tenure exec --shards": _GROUP,
 }
 

@@ -31,7 +31,7 @@ FIELDS = {
     "clients/python/src/tenure/__init__.py": r'^__version__ = "',
     "clients/shedlock/README.md": r"^  <version>",
     "clients/shedlock/pom.xml": r"^  <version>",
-    "docs/guides/install.md": r'name: tenure-lib, version: ">=',
+    "docs/reference/installation.md": r'name: tenure-lib, version: ">=',
     "examples/spring-scheduled/pom.xml": r"<tenure\.version>",
     "sidecar/inject/helm-plugin/plugin.yaml": r"^version: ",
 }
@@ -42,7 +42,10 @@ PAGES = (
     "docs/**/*.md", "examples/**/README.md", "sidecar/cli/*.cc",
 )  # fmt: skip
 # These pages also name earlier releases.
-HISTORY = ("docs/guides/upgrade.md", "docs/development/adr/", "docs/benchmarks")
+HISTORY = (
+    "docs/guides/upgrade.md", "docs/reference/compatibility.md", "docs/development/adr/",
+    "docs/benchmarks",
+)  # fmt: skip
 
 
 def current(root: Path = ROOT) -> str:

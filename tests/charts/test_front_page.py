@@ -17,7 +17,7 @@ _, INJECT, _, INSTALL = commands("README.md", "Install")
 def reader(tmp_path, own_plane, started, helm):  # noqa: F811
     made = Administrator(tmp_path, started, own_plane, helm)
     made.run("kubectl create serviceaccount default || :")  # no controller runs here
-    made.create_files("README.md", "Examples")
+    made.create_files("README.md", "Install")
     yield made
     made.run("kubectl delete cronjob billing")
 

@@ -15,6 +15,7 @@ from tests.harness.waiting import eventually
 from tests.harness.workload import write_kubeconfig
 
 INSTALL = "docs/guides/install.md"
+METHODS = "docs/reference/installation.md"
 CRONJOBS = "docs/guides/cronjobs.md"
 DEPLOYMENTS = "docs/guides/deployments.md"
 
@@ -83,7 +84,8 @@ def assert_the_job_runs_once(operator):
     ])  # fmt: skip
     assert "billing under generation" in operator.run(command)
     assert "billing under generation" not in operator.run(command)
-    assert "tonight" in operator.follow(CRONJOBS, "Check and repeat runs")
+    assert "tonight" in operator.follow(CRONJOBS, "Check that it ran")
+    operator.follow(CRONJOBS, "Repeat a run")
     again = operator.admitted("job/again")["containers"][0]
     (run_id,) = (one["value"] for one in again["env"] if one["name"] == "TENURE_RUN_ID")
     command = command.replace("env ", f"env TENURE_RUN_ID={run_id} ", 1)
@@ -133,7 +135,7 @@ def test_a_deployment_gets_its_lease_by_tenure_inject(operator):
 
 
 def test_a_cronjob_is_guarded_by_the_library_chart(operator):
-    operator.follow(INSTALL, "Use the library chart")
+    operator.follow(METHODS, "Use the library chart")
     assert_the_job_runs_once(operator)
 
 
@@ -144,7 +146,7 @@ def test_an_upgrade_keeps_the_pull_secret_and_an_uninstall_removes_the_leases(op
     holder.stop()
     operator.follow(INSTALL, "Use a private registry")
     operator.follow(INSTALL, "Upgrade")
-    operator.follow(INSTALL, "Render the chart without a cluster")
+    operator.follow(METHODS, "Render the chart without a cluster")
     assert "# Rendered for Kubernetes v1.34" in (operator.folder / "tenure.yaml").read_text()
     assert "registry-login" in operator.run("helm get values tenure -n tenure-system")
 

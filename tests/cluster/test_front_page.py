@@ -12,7 +12,7 @@ from tests.harness.waiting import eventually
 @pytest.fixture
 def reader(shell, pushed, tmp_path):
     """Runs commands in a folder that has the README's manifest."""
-    for name, _, text in manual.blocks("README.md", "Examples"):
+    for name, _, text in manual.blocks("README.md", "Install"):
         if name:
             (tmp_path / name).write_text(text, encoding="utf-8")
     yield lambda text: shell(f"cd {tmp_path}\n{text}")

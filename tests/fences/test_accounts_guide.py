@@ -6,7 +6,7 @@ store_server.need("postgresql", ["initdb", "psql", "mariadbd"], ["psycopg2", "py
 
 import pytest  # noqa: E402
 from tests.harness.account_database import SOME_POSTGRES  # noqa: E402
-from tests.harness.manual import Terminal  # noqa: E402
+from tests.harness.manual import Terminal, shown  # noqa: E402
 from tests.harness.postgresql_server import PostgresqlServer  # noqa: E402
 
 GUIDE = "docs/guides/fence-a-database.md"
@@ -27,7 +27,8 @@ def test_on_postgresql_the_job_writes_only_under_exec(terminal):
         assert "denied" in terminal.run("psql -U billing_job -c 'DELETE FROM invoice'", code=1)
         assert '"tenure_' in terminal.follow(GUIDE, "See a stale write fail", code=2)
         terminal.follow(GUIDE, "Convert a running job")
-        assert "8 of 8" in terminal.follow(GUIDE, "Test the fence")
+        said = terminal.follow(GUIDE, "Test the fence")
+        assert set(shown(GUIDE, "Test the fence")) <= set(said.splitlines())
         terminal.create_files(GUIDE, "Test it in the cluster")
         assert terminal.run("tenure inject --image t:1 test-fence.yaml").count("--test-fence") > 1
         terminal.follow(GUIDE, "Remove the fence")

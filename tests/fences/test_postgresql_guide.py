@@ -4,9 +4,11 @@ from tests.harness import store_server
 
 store_server.need("postgresql", ["initdb", "postgres"], ["psycopg2"])
 
+import re  # noqa: E402
+
 import pytest  # noqa: E402
 from psycopg2.extensions import parse_dsn  # noqa: E402
-from tests.harness.manual import Terminal, commands  # noqa: E402
+from tests.harness.manual import Terminal, commands, shown  # noqa: E402
 from tests.harness.postgresql_server import PostgresqlServer  # noqa: E402
 
 GUIDE = "docs/guides/fence-a-table.md"
@@ -29,13 +31,20 @@ def terminal(tmp_path, started, url):
 
 
 def test_a_fenced_table_accepts_the_holder_and_rejects_its_predecessor(terminal):
-    terminal.start("tenure run --embedded --lease billing")
+    terminal.start("tenure run --embedded --group shop --lease billing")
     terminal.follow(GUIDE, "Install the fence")
     terminal.follow(GUIDE, "Run the program")
-    assert "stale generation 1 of billing" in terminal.follow(GUIDE, "Try a stale write", code=1)
-    assert "has no generation" in terminal.follow(GUIDE, "Try a write without the lease", code=1)
-    terminal.follow(GUIDE, "Jobs without the PG variables")
-    assert "guard only invoice" in terminal.follow(GUIDE, "Test the fence")
+    said = terminal.follow(GUIDE, "Try a stale write", code=1)
+    assert re.sub(r"\d+", "N", *shown(GUIDE, "Try a stale write")) in re.sub(r"\d+", "N", said)
+    assert "has no generation" in terminal.follow(GUIDE, "Try a write without the lock", code=1)
+    said = terminal.follow(GUIDE, "Test the fence")
+    assert set(shown(GUIDE, "Test the fence")) <= set(said.splitlines())
+
+    lease = "tenure fence postgres --lease billing --table invoice"
+    terminal.run(f"{lease} | psql -v ON_ERROR_STOP=1")
+    terminal.follow("docs/reference/postgres-fence.md", "Jobs without the PG variables")
+    terminal.run(f"{lease} --remove | psql -v ON_ERROR_STOP=1")
+
     terminal.follow(GUIDE, "Share a table with other writers")
     terminal.follow(GUIDE, "Remove the fence")
     assert terminal.run("psql -Atc 'SELECT * FROM invoice'") == "anna\nbert\ncarl\n"

@@ -27,6 +27,11 @@ def commands(page, heading):
     return [text for name, kind, text in blocks(page, heading) if kind == "sh" and not name]
 
 
+def shown(page: str, heading: str) -> list[str]:
+    """The lines of output that a section shows."""
+    return "".join(text for _, kind, text in blocks(page, heading) if kind == "text").splitlines()
+
+
 class Terminal:
     """A shell in a folder that looks like a checkout, with `tenure` on its PATH."""
 

@@ -20,12 +20,13 @@ from tests.harness.sidecar import Sidecar
 from tests.harness.waiting import eventually
 
 GUIDE = "docs/guides/locks.md"
+REFERENCE = "docs/reference/locks.md"
 SHARDS = "docs/guides/shards.md"
 Member = Callable[..., Sidecar]
 
 
 def file_of(heading: str) -> str:
-    (text,) = (text for name, _, text in blocks(GUIDE, heading) if name)
+    (text,) = (text for name, _, text in blocks(REFERENCE, heading) if name)
     return text
 
 
@@ -87,7 +88,7 @@ def test_the_second_run_of_an_id_does_nothing(tmp_path: pathlib.Path, started: l
     terminal = Terminal(tmp_path, started)
     terminal.start(*commands(GUIDE, "Start a sidecar"))
     eventually((tmp_path / "tenure/control.sock").exists)
-    output = terminal.follow(GUIDE, "Run work once")
+    output = terminal.follow(REFERENCE, "Run work once")
     assert output.count("sending") == 1 and "is recorded as done" in output
 
 
@@ -97,6 +98,29 @@ def test_a_command_runs_under_a_lock(tmp_path: pathlib.Path, started: list[Any])
     eventually((tmp_path / "tenure/control.sock").exists)
     output = terminal.follow(GUIDE, "Run a command under a lock")
     assert re.search(r"^export:123 under generation \d+$", output, re.MULTILINE)
+
+
+def test_two_python_programs_take_turns(tmp_path: pathlib.Path, started: list[Any]) -> None:
+    terminal = Terminal(tmp_path, started)
+    terminal.environment["PYTHONPATH"] = str(ROOT / "clients/python/src")
+    terminal.start(*commands(GUIDE, "Start a sidecar"))
+    eventually((tmp_path / "tenure/control.sock").exists)
+    output = terminal.follow(GUIDE, "Take a lock from Python")
+    turns = re.match(r"start under generation (\d+)\nend\n" * 2, output)
+    assert turns and int(turns[1]) < int(turns[2]), output
+
+
+def test_the_programs_container_gets_the_control_socket(
+    tmp_path: pathlib.Path, started: list[Any]
+) -> None:
+    terminal = Terminal(tmp_path, started)
+    terminal.create_files(GUIDE, "Deploy the program")
+    (script,) = commands(GUIDE, "Deploy the program")
+    terminal.run(script.replace("| kubectl apply -f -", "> injected.yaml"))
+    injected = yaml.safe_load_all((tmp_path / "injected.yaml").read_text())
+    (deployment,) = (one for one in injected if one["kind"] == "Deployment")
+    (app,) = deployment["spec"]["template"]["spec"]["containers"]
+    assert "/run/tenure-control" in [mount["mountPath"] for mount in app["volumeMounts"]]
 
 
 def test_the_deployment_runs_every_shard_with_the_stated_role(

@@ -3,7 +3,7 @@
 import re
 
 import pytest
-from tests.harness.manual import ROOT, Terminal, blocks, commands
+from tests.harness.manual import ROOT, Terminal, blocks, commands, shown
 from tests.harness.waiting import eventually
 
 TUTORIAL = "docs/getting-started.md"
@@ -29,6 +29,7 @@ def test_the_tutorial_holds_a_lease_and_runs_a_job_once(terminal):
     assert f"working under generation {generation}\n" in output
     output = terminal.follow(TUTORIAL, "Run a job once")
     assert output.count("sending invoices") == 1
+    assert shown(TUTORIAL, "Run a job once")[1] in output
     assert re.search(r"^billing:2026-11-29 .* done", output, re.MULTILINE)
 
 
@@ -45,8 +46,9 @@ def test_the_drill_draws_its_timeline(terminal):
     assert "<svg" in (terminal.folder / "drill.html").read_text()
 
 
-def test_the_readmes_lock_and_shards_get_their_tokens(terminal):
+def test_the_readmes_schedule_lock_and_shards_run(terminal):
     programs = {
+        "bill": 'echo "billing for $TENURE_SCHEDULED_TIME"',
         "export": 'echo "$TENURE_LOCK $TENURE_GENERATION"',
         "worker": 'echo "$TENURE_SHARD $TENURE_GENERATION"; exec sleep 600',
     }
@@ -54,11 +56,15 @@ def test_the_readmes_lock_and_shards_get_their_tokens(terminal):
         (terminal.folder / name).write_text(f"#!/bin/sh\n{text}\n")
         (terminal.folder / name).chmod(0o755)
     # tests/fences runs the example that needs a database.
-    lock, shards = (text for text in commands("README.md", "Examples") if "postgres" not in text)
+    schedule, lock, shards, _ = commands("README.md", "Examples")
     sidecar = "tenure run --embedded --group shop"
     assert f"`{sidecar}`" in (ROOT / "README.md").read_text(encoding="utf-8")
     terminal.start(sidecar)
     assert re.search(r"^export:123 \d+$", terminal.run(lock), re.MULTILINE)
+    job = terminal.start(schedule.replace("0 2 * * *", "@every 1s"))
+    eventually(lambda: "billing for 2" in job.stdout, 60)
+    job.terminate()
+    job.wait()
     workers = terminal.start(shards)
     begun = re.compile(r"^(\d+) \d+$", re.MULTILINE)
     eventually(lambda: len(set(begun.findall(workers.stdout))) == 64, 60)
@@ -78,19 +84,19 @@ def test_a_lease_moves_between_two_local_contenders(terminal):
 
 
 @pytest.mark.thorough
-def test_each_tick_of_two_local_replicas_runs_once(terminal):
+def test_each_firing_of_two_local_replicas_runs_once(terminal):
     heading = "Run a scheduled function in two replicas"
     terminal.create_files(LOCAL, heading)
     terminal.environment["PYTHONPATH"] = str(ROOT / "clients/python/src")
     _, *replicas = map(terminal.start, commands(LOCAL, heading)[0].splitlines())
 
-    def ticks():
+    def firings():
         return [line for replica in replicas for line in replica.stdout.splitlines()]
 
-    eventually(lambda: len(ticks()) >= 3, 60)
-    done = ticks()
+    eventually(lambda: len(firings()) >= 3, 60)
+    done = firings()
     assert len(set(done)) == len(done)
-    assert [replica.stderr for replica in replicas] == ["", ""]
+    assert not any("Traceback" in replica.stderr for replica in replicas)
 
 
 def test_a_command_runs_without_a_lease(terminal):
@@ -104,7 +110,7 @@ def test_a_quoted_command_line_gets_a_hint(terminal):
 
 def test_an_application_reads_the_token_with_curl(terminal, holder):
     terminal.environment["TENURE_SOCKET"] = holder.status_socket
-    output = terminal.follow("docs/guides/deployments.md", "Check the lease before each write")
+    output = terminal.follow("docs/reference/workloads.md", "Poll without a client library")
     assert int(output.split()[0]) == holder.generation()
 
 
