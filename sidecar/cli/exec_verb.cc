@@ -226,14 +226,13 @@ int TestFence(const ExecSettings& settings, const ParsedFlags& flags,
               const Environment& environment, ExecOptions* options) {
   const Result<OutputFormat> format = ReadOutputFormat(flags);
   if (!format) return config::Refuse(format.error().message, kExitUsage);
-  return RunFenceTest({settings.fences.front(), *format,
-                       settings.UsesGroup() ? "" : options->control_socket,
-                       [&](std::optional<Duration> limit) {
-                         if (!settings.timeout)
-                           options->waiting.timeout = limit;
-                         return RunWithSidecar(settings, flags, environment,
-                                               options);
-                       }});
+  return RunFenceTest(
+      {settings.fences.front(), *format, settings.skipped_checks,
+       settings.UsesGroup() ? "" : options->control_socket,
+       [&](std::optional<Duration> limit) {
+         if (!settings.timeout) options->waiting.timeout = limit;
+         return RunWithSidecar(settings, flags, environment, options);
+       }});
 }
 
 }  // namespace

@@ -188,6 +188,7 @@ int RunFenceTest(const FenceTest& test) {
                      std::to_string(code),
                  "See its message, and repeat the test");
   }
+  for (const std::string& name : test.skipped_checks) report.Skip(name);
   std::fputs(FenceReportText(report, test.format).c_str(), stdout);
   return code != kExitOk || report.Passed() ? code : kExitFenceNotProved;
 }

@@ -158,6 +158,19 @@ Result<void> ReadFences(const Values& values, ExecSettings* settings) {
   return {};
 }
 
+Result<void> ReadSkippedChecks(const Values& values, ExecSettings* settings) {
+  for (const std::string& text : values) {
+    for (std::string& name : Split(text, ',')) {
+      if (std::ranges::count(kSkippableChecks, name) == 0) {
+        return Usage("expected replicas, pooler or dumps, found \"" +
+                     OneLine(name, 40) + "\"; the other checks must pass");
+      }
+      settings->skipped_checks.push_back(std::move(name));
+    }
+  }
+  return {};
+}
+
 Result<void> ReadHooks(const Values& values, ExecSettings* settings) {
   for (const std::string& hook : values) {
     if (Trimmed(hook).empty()) {
@@ -362,6 +375,13 @@ std::vector<ExecFlag> GeneralRows() {
        .read = ReadOn<&ExecSettings::test_fence>,
        .not_with_several_leases = "test each lease by itself",
        .not_with_shards = "test the group's tables with --lock and any key"},
+      {.spec = {"skip-check", 0, "CHECKS",
+                "With --test-fence: accept that these stay untested, after you "
+                "have applied their remedies: replicas, pooler or dumps, "
+                "separated by commas.",
+                "none"},
+       .read = ReadSkippedChecks,
+       .repeatable = true},
       {.spec = {"output", 'o', "FORMAT",
                 "With --test-fence: text, json or yaml.", "text",
                 "text|json|yaml"}},

@@ -5,6 +5,7 @@
 #ifndef TENURE_CONFIG_EXEC_SETTINGS_H_
 #define TENURE_CONFIG_EXEC_SETTINGS_H_
 
+#include <array>
 #include <optional>
 #include <set>
 #include <string>
@@ -40,6 +41,10 @@ struct ScheduledJob {
   std::vector<std::pair<std::string, std::string>> parameters;
 };
 
+// The checks of --test-fence that depend on what only the user can see.
+inline constexpr std::array<std::string_view, 3> kSkippableChecks = {
+    "replicas", "pooler", "dumps"};
+
 struct ExecSettings {
   bool UsesGroup() const { return !std::holds_alternative<Leases>(subject); }
 
@@ -68,6 +73,7 @@ struct ExecSettings {
   std::optional<std::string> probe_state;
   std::vector<std::string> fences;
   bool test_fence = false;
+  std::vector<std::string> skipped_checks;
   std::vector<std::string> on_acquire;
 };
 

@@ -95,10 +95,12 @@ std::vector<FlagRule> ExecFlagRules() {
   AddConflicts(table, &ExecFlag::not_with_several_leases, kSeveralLeases,
                "works with one lease only", "it numbers one lease", &rules);
   rules.push_back(NoPauseWith(kSeveralLeases, "works with one lease only"));
-  rules.push_back({.flag = "output",
-                   .unless = {"--test-fence"},
-                   .conflict = "works only with --test-fence",
-                   .reason = "remove it"});
+  for (const char* flag : {"output", "skip-check"}) {
+    rules.push_back({.flag = flag,
+                     .unless = {"--test-fence"},
+                     .conflict = "works only with --test-fence",
+                     .reason = "remove it"});
+  }
   rules.push_back({.flag = "test-fence",
                    .unless = {"--fence"},
                    .conflict = "needs one --fence",

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <map>
 
+#include "sidecar/config/exec_settings.h"
 #include "sidecar/fence/term_account.h"
 
 namespace tenure::fence {
@@ -19,18 +20,25 @@ bool NamesUser(const std::string& value, const std::string& mark) {
          (value.contains('@') || value.contains("user="));
 }
 
+const char* DetailOfPass(const std::string& check) {
+  if (check == "replicas") return "the server reports no replica";
+  if (check == "dumps") return "the fence does not stop the job's pg_dump";
+  return check == "server" ? "no known problem" : kLikeStanding;
+}
+
 }  // namespace
 
-void AddNote(const std::string& limit, const std::string& advice,
-             FenceReport* report) {
-  report->Pass("server", "note: " + limit + ". " + advice);
+void AddUnseenRisk(const std::string& name, const std::string& risk,
+                   const std::string& remedy, FenceReport* report) {
+  report->Add({name, Verdict::kUntested, risk,
+               remedy + ". Then add --skip-check " + name});
 }
 
 void CheckProblems(const std::vector<std::string>& names,
                    const Result<Rows>& problems, FenceReport* report) {
   for (const std::string& name : names) {
     if (problems) {
-      report->Pass(name, name == "server" ? "no known problem" : kLikeStanding);
+      report->Pass(name, DetailOfPass(name));
     } else {
       report->Add({name, Verdict::kUntested,
                    problems.error().code == ErrorCode::kNotFound
@@ -42,7 +50,9 @@ void CheckProblems(const std::vector<std::string>& names,
   if (!problems) return;
   for (const auto& row : *problems) {
     if (row.at(0) == "note") {
-      AddNote(row.at(1), row.at(2), report);
+      report->Pass("server", "note: " + row.at(1) + ". " + row.at(2));
+    } else if (std::ranges::count(config::kSkippableChecks, row.at(0)) > 0) {
+      AddUnseenRisk(row.at(0), row.at(1), row.at(2), report);
     } else {
       report->Add({row.at(0), Verdict::kFail, row.at(1), row.at(2)});
     }

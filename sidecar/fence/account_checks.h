@@ -13,9 +13,10 @@
 
 namespace tenure::fence {
 
-// States a limit of this setup that the fence cannot remove. It fails no check.
-void AddNote(const std::string& limit, const std::string& advice,
-             FenceReport* report);
+// Leaves a check untested, because only the user can see whether `risk`
+// applies. REQUIRES: `name` is one of config::kSkippableChecks.
+void AddUnseenRisk(const std::string& name, const std::string& risk,
+                   const std::string& remedy, FenceReport* report);
 
 // `problems`: the rows of tenure_account.problems, which judges the checks in
 // `names`. REQUIRES: each row has a check's name or "note", a problem and a

@@ -24,6 +24,7 @@ void AppendReason(const std::string& more, std::string* text) {
 
 const char* VerdictName(Verdict verdict) {
   if (verdict == Verdict::kPass) return "pass";
+  if (verdict == Verdict::kSkipped) return "skipped";
   return verdict == Verdict::kFail ? "fail" : "untested";
 }
 
@@ -45,9 +46,17 @@ void FenceReport::Pass(const std::string& name, const std::string& detail) {
   Add({name, Verdict::kPass, detail, ""});
 }
 
+void FenceReport::Skip(const std::string& name) {
+  for (FenceCheck& check : checks_) {
+    if (check.name == name && check.verdict == Verdict::kUntested) {
+      check.verdict = Verdict::kSkipped;
+    }
+  }
+}
+
 bool FenceReport::Passed() const {
   return !checks_.empty() && std::ranges::all_of(checks_, [](const auto& one) {
-    return one.verdict == Verdict::kPass;
+    return one.verdict <= Verdict::kSkipped;
   });
 }
 

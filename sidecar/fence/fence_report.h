@@ -9,7 +9,8 @@
 
 namespace tenure::fence {
 
-enum class Verdict { kPass, kUntested, kFail };  // from best to worst
+// From best to worst.
+enum class Verdict { kPass, kSkipped, kUntested, kFail };
 
 const char* VerdictName(Verdict verdict);
 
@@ -25,8 +26,11 @@ class FenceReport {
   // A check keeps its worst verdict, with all the distinct reasons for it.
   void Add(FenceCheck check);
   void Pass(const std::string& name, const std::string& detail);
+  // Accepts that this check is untested. Any other verdict stays.
+  void Skip(const std::string& name);
 
-  bool Passed() const;  // false without any check
+  // Whether each check passed or was skipped. False without any check.
+  bool Passed() const;
   const std::vector<FenceCheck>& checks() const { return checks_; }
 
  private:

@@ -99,7 +99,7 @@ class MysqlStore final : public TestedStore {
                     "the server or a proxy depend on the user's name",
                     report);
     CheckProblems(
-        {"privileges", "limits", "server"},
+        {"privileges", "limits", "server", "replicas"},
         standing->Run("CALL tenure_account.problems(" +
                       MysqlLiteral(config::Variable(term, "TENURE_LEASE")) +
                       ")"),

@@ -107,18 +107,21 @@ Result<void> InspectAccounts(const config::Environment& term,
       "Give the role and the standing account USAGE on the same schemas, and "
       "update the fence; or put the setting into PGOPTIONS",
       report);
-  CheckProblems(
-      {"search-path", "row-security", "privileges", "limits", "server"},
-      standing->Query("SELECT * FROM tenure_account.problems(" + lease +
-                      ", session_user)"),
-      report);
+  CheckProblems({"search-path", "row-security", "privileges", "limits",
+                 "server", "replicas", "dumps"},
+                standing->Query("SELECT * FROM tenure_account.problems(" +
+                                lease + ", session_user)"),
+                report);
   if (standing->IsPooled()) {
-    AddNote(
-        "a pooler's settings for the standing account do not apply to terms, "
-        "and it may keep an empty pool for each past term",
-        "Set limits for the database. In PgBouncer, set pool_idle_timeout if "
-        "your version has it, or restart it regularly",
+    AddUnseenRisk(
+        "pooler",
+        "a pooler's limit and mode for the standing account do not apply to "
+        "terms, and it may keep an empty pool for each past term",
+        "Set the limit and the mode for the database instead of the user, and "
+        "let the pooler free unused pools or restart it regularly",
         report);
+  } else {
+    report->Pass("pooler", "the connection is direct");
   }
   CheckStandingAccount(
       standing->Run("SELECT tenure_account.unfenced_write(" + lease + ")"),

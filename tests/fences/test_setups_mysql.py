@@ -107,6 +107,18 @@ class TestOnEveryServer:
         db.begin(2)
         assert fails(old, "SELECT 1")
 
+    def test_another_fences_login_cannot_end_a_holder(self, fenced_accounts):
+        db, unlock = fenced_accounts, "CALL tenure_account.unlock_table('billing', 9)"
+        db.admin(f"CREATE ROLE {db.name}_w")
+        db.install(user="root", role=f"{db.name}_w", login=db.other)  # as in another namespace
+        old = db.begin(1)()
+        db.admin("LOCK TABLES tenure_account.lease WRITE")
+        db.connect(db.other)(unlock)
+        old(INSERT)
+        db.connect(db.login, STANDING, database=None)(unlock)
+        db.admin("UNLOCK TABLES")
+        assert fails(old, INSERT)
+
     @pytest.mark.parametrize(
         "own, definition",
         [("TABLE tenure_account.notes", "(n int)"), ("PROCEDURE tenure_account.notes", "() DO 1")],

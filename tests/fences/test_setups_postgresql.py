@@ -106,6 +106,8 @@ def test_the_test_disturbs_no_holder(fenced_accounts, dev, tmp_path, started):
         f"{test} --shards 2",
         f"{test} -la,b",
         f"{test} -o xml",
+        f"{test} --skip-check old-login",
+        "tenure exec --skip-check pooler -- true",
         f"tenure exec -- {test}",
         "tenure exec --test-fence",
         "tenure exec -o json -- true",
@@ -252,7 +254,7 @@ def test_a_term_has_its_settings_behind_a_pooler(fenced_accounts, dev, started, 
     state = "SELECT current_user, current_setting('timezone'), current_setting('statement_timeout')"
     assert all(other(state) == session(state) for other in others)
     assert session(state) == [(db.role, "Asia/Tokyo", "70s")] and db.rows("eu.invoice") == [1]
-    assert objections(db, dev, PGPORT=port) == {}
+    assert objections(db, dev, skip="pooler", PGPORT=port) == {}
     run_released(db, "34f421ad")
     assert "Asia/Tokyo" in objections(db, dev, PGPORT=port)["settings"]
 

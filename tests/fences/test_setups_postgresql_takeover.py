@@ -1,6 +1,8 @@
 """What a takeover or a removal on PostgreSQL must end, and what it must leave alone."""
 
 import concurrent.futures
+import os
+import subprocess
 
 from tests.harness import store_server
 
@@ -9,8 +11,8 @@ store_server.need("postgresql", ["initdb", "psql", "pgbouncer"], ["psycopg2", "p
 import pytest  # noqa: E402
 from test_accounts_upgrade import run_released  # noqa: E402
 from test_setups_postgresql import INSERT, pooler  # noqa: E402
-from tests.harness.account_database import SOME_POSTGRES, fails  # noqa: E402
-from tests.harness.fence_test import notes, objections  # noqa: E402
+from tests.harness.account_database import SOME_POSTGRES, STANDING, fails  # noqa: E402
+from tests.harness.fence_test import command, objections  # noqa: E402
 from tests.harness.waiting import eventually  # noqa: E402
 
 pytestmark = pytest.mark.parametrize("account_server", SOME_POSTGRES, indirect=True)
@@ -55,10 +57,33 @@ def test_a_lock_on_the_fences_table_blocks_no_successor(fenced_accounts, lock):
     old = db.begin(1)()
     old(f"BEGIN; {lock}")
     for spared in ("'billing', 1", "'reports', 2"):
-        db.connect(db.other)(f"SELECT tenure_account.unlock_table({spared})")
+        db.connect(db.login, STANDING)(f"SELECT tenure_account.unlock_table({spared})")
+    db.connect(db.other)("SELECT tenure_account.unlock_table('billing', 2)")
     old(INSERT)
     db.begin(2)
     assert fails(old, "COMMIT") and db.rows() == []
+
+
+def test_only_the_fences_present_login_can_end_a_holder_that_locks_its_table(fenced_accounts):
+    db, unlock = fenced_accounts, "SELECT tenure_account.unlock_table('billing', 9)"
+    old = db.begin(1)()
+    db.install(login=db.other)
+    db.admin(f"CREATE ROLE {db.name}_w; GRANT {db.name}_w TO {db.installer} WITH ADMIN OPTION")
+    db.install(role=f"{db.name}_w")  # the same lease in another namespace
+    db.admin(f"GRANT UPDATE ON tenure_account.lease TO {db.role}")
+    old("BEGIN; LOCK tenure_account.lease")
+    db.connect(db.login, STANDING)(unlock)
+    old(INSERT)
+    db.begin(2, PGUSER=db.other, PGPASSWORD="x")
+    assert fails(old, "COMMIT")
+
+
+def test_a_term_signals_its_other_sessions_as_its_account(fenced_accounts):
+    connect = fenced_accounts.begin(1)
+    first, second = connect(), connect()
+    assert fails(first, "SELECT pg_cancel_backend(%s)", second.pid)
+    first("SET ROLE NONE")
+    assert first("SELECT pg_cancel_backend(%s)", second.pid) == [(True,)]
 
 
 def test_an_index_that_the_takeover_interrupted_is_named(fenced_accounts, dev):
@@ -87,6 +112,51 @@ def test_accounts_that_cannot_be_dropped_fail_the_test(fenced_accounts, dev):
     assert objections(db, dev) == {}
 
 
-def test_the_test_states_a_poolers_growth(fenced_accounts, dev, started):
+def test_a_poolers_rules_for_a_user_are_no_pass(fenced_accounts, dev, started):
     db = fenced_accounts
-    assert "empty pool" in notes(db, dev, PGPORT=pooler(db, started, "query_wait_timeout = 5"))
+    users = db.server.log.parent / f"users-{db.name}"  # [users] hides a user from auth_query
+    users.write_text(f'"{db.login}" "{STANDING}"\n')
+    limit = f"[users]\n{db.login} = max_user_connections=2"
+    port = pooler(db, started, f"query_wait_timeout = 5\nauth_file = {users}\n{limit}")
+    found = objections(db, dev, PGPORT=port)
+    assert found.pop("pooler").startswith("untested") and not found
+
+
+def test_a_fence_that_stops_the_jobs_dump_is_no_pass(fenced_accounts, dev):
+    db = fenced_accounts
+
+    def dumps(*flags):
+        dump = [db.server.program("pg_dump"), "--schema-only", *flags]
+        return db.attempt(1, dump, PATH=os.environ["PATH"]).returncode == 0
+
+    assert "pg_dump" in db.install(lease="reports", login=db.other)
+    assert not dumps() and dumps("--exclude-schema=tenure_account")
+    remedy = f"GRANT SELECT ON tenure_account.lease TO {db.role}"
+    assert remedy in objections(db, dev)["dumps"]
+    test = [*command(db, dev), "--test-fence", "--skip-check=dumps,pooler"]
+    report = subprocess.check_output(test, env=db.environment, text=True)
+    results = dict(line.split()[:2] for line in report.splitlines())
+    assert (results["dumps"], results["pooler"]) == ("skipped", "pass")
+    db.admin(remedy)
+    assert objections(db, dev) == {}
+
+
+def test_a_replication_connection_is_not_taken_for_a_replica(fenced_accounts, dev):
+    db = fenced_accounts
+    with open(db.server.log.parent / "data/pg_hba.conf", "a") as rules:
+        rules.write("host replication postgres all trust\n")
+    db.admin("SELECT pg_reload_conf()")
+    db.connect("postgres", replication="database")
+    backup = {"replication": "true", "application_name": "pg_basebackup"}
+    eventually(lambda: not fails(lambda: db.connect("postgres", **backup)))
+    assert len(db.admin("SELECT 1 FROM pg_stat_replication")) == 2
+    assert db.install() == "" and objections(db, dev) == {}
+
+
+def test_a_replica_that_is_down_is_no_pass(fenced_accounts, dev):
+    db = fenced_accounts
+    db.admin("SELECT pg_create_physical_replication_slot('standby')")
+    try:
+        assert list(objections(db, dev)) == ["replicas"]
+    finally:
+        db.admin("SELECT pg_drop_replication_slot('standby')")

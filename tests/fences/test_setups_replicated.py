@@ -10,7 +10,7 @@ store_server.need("replicated", ["initdb", "psql", "mariadbd"], ["psycopg2", "py
 import pytest  # noqa: E402
 from test_accounts_upgrade import run_released  # noqa: E402
 from tests.harness.account_database import STANDING, MysqlAccounts, fails  # noqa: E402
-from tests.harness.fence_test import notes, objections  # noqa: E402
+from tests.harness.fence_test import objections  # noqa: E402
 from tests.harness.free_port import free_port  # noqa: E402
 from tests.harness.mariadb_server import MariadbServer  # noqa: E402
 from tests.harness.waiting import eventually  # noqa: E402
@@ -98,7 +98,9 @@ def test_a_replicas_gap_and_the_privilege_for_a_promotion_are_named(accounts, re
     remedy = f"GRANT pg_signal_backend TO {db.installer}"
     assert remedy in objections(db, dev)["privileges"]
     db.admin(remedy)
-    assert "from its promotion" in notes(db, dev)
+    found = objections(db, dev)
+    assert "from its promotion" in found.pop("replicas") and not found
+    assert objections(db, dev, skip="replicas") == {}
 
 
 @pytest.mark.parametrize("account_server", ["mariadb"], indirect=True)
@@ -118,7 +120,9 @@ def test_a_promoted_mariadb_replica_ends_a_past_term(accounts, dev):
         db.admin("SET sql_log_bin = 1")
         db.admin(f"ALTER USER {db.login} IDENTIFIED BY '{STANDING}'")
         caught_up()
-        assert "from its promotion" in db.install() and "from its promotion" in notes(db, dev)
+        assert "from its promotion" in db.install()
+        assert "from its promotion" in objections(db, dev)["replicas"]
+        assert objections(db, dev, skip="replicas") == {}
         connect = db.begin(100)
         caught_up()
         old = connect(port=server.port)
@@ -127,6 +131,31 @@ def test_a_promoted_mariadb_replica_ends_a_past_term(accounts, dev):
         replica("STOP SLAVE")
         db.begin(102, MYSQL_TCP_PORT=str(server.port))(port=server.port)(INSERT)
         assert fails(old, INSERT)
+
+
+@pytest.mark.parametrize("account_server", ["mariadb"], indirect=True)
+def test_a_filtered_mariadb_replica_is_named_and_can_be_repaired(accounts):
+    db, tables = accounts, f"{accounts.name}.%"
+    options = ["--server-id=2", f"--replicate-wild-do-table={tables}"]
+    with store_server.running(MariadbServer, options) as server:
+        replica = db.connect("root", "", database=None, port=server.port)
+        file, position, *_ = db.admin("SHOW MASTER STATUS")[0]
+        replica(
+            "CHANGE MASTER TO master_host='127.0.0.1', master_user='root', "
+            f"master_port={db.port}, master_log_file='{file}', master_log_pos={position}"
+        )
+        replica("START SLAVE")
+        eventually(lambda: db.admin("SHOW SLAVE HOSTS"))
+        assert "replication filter" in db.install()
+        eventually(lambda: "Unknown database" in str(replica("SHOW SLAVE STATUS")))
+        replica("STOP SLAVE")
+        replica("SET GLOBAL replicate_wild_do_table = %s", f"{tables},tenure_account.%")
+        replica("CREATE DATABASE tenure_account CHARACTER SET utf8mb4 COLLATE utf8mb4_bin")
+        replica("START SLAVE")
+        db.begin(7)
+        ((position,),) = db.admin("SELECT @@gtid_binlog_pos")
+        assert replica("SELECT MASTER_GTID_WAIT(%s, 30)", position) == [(0,)]
+        assert replica("SELECT generation FROM tenure_account.lease") == [(7,)]
 
 
 @on_postgres

@@ -25,13 +25,16 @@ def notes(db, dev, **variables):
     return next(c["detail"] for c in json.loads(done.stdout)["checks"] if c["name"] == "server")
 
 
-def objections(db, dev, *flags, **variables):
+def objections(db, dev, *flags, skip="", **variables):
     """The checks that did not pass, each as "RESULT: DETAIL. REMEDY" by its name."""
+    if skip:
+        flags = (*(flags or ["--lease=billing"]), f"--skip-check={skip}")
     done = _run(db, dev, *flags, **variables)
     assert done.stdout, done.stderr
     report = json.loads(done.stdout)
     assert {"takeover", "old-connections", "old-login"} <= {c["name"] for c in report["checks"]}
-    others = [check for check in report["checks"] if check["result"] != "pass"]
+    assert {c["name"] for c in report["checks"] if c["result"] == "skipped"} <= {*skip.split(",")}
+    others = [check for check in report["checks"] if check["result"] not in ("pass", "skipped")]
     assert all(check["remedy"] for check in others)
     assert (done.returncode, report["passed"]) == ((1, False) if others else (0, True)), done.stderr
     assert db.environment[db.PASSWORD] not in done.stdout + done.stderr

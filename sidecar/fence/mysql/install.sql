@@ -26,14 +26,14 @@ END//
 CREATE OR REPLACE SQL SECURITY INVOKER VIEW tenure_account.foreign_object AS
 SELECT CAST(table_name AS BINARY) AS name FROM information_schema.tables
 WHERE table_schema = 'tenure_account' AND CAST(table_name AS BINARY) NOT IN (
-  'lease', 'account', 'account_options', 'foreign_object', 'kill_procedure', 'missing_definer', 'session')
+  'lease', 'account', 'account_options', 'caller', 'foreign_object', 'kill_procedure', 'missing_definer', 'session')
 UNION SELECT CAST(event_name AS BINARY) FROM information_schema.events WHERE event_schema = 'tenure_account'
 UNION SELECT CAST(routine_name AS BINARY) FROM information_schema.routines
 WHERE routine_schema = 'tenure_account' AND (routine_type <> 'PROCEDURE' OR CAST(routine_name AS BINARY) NOT IN (
   'installer_has', 'missing_privileges', 'check_installer', 'run', 'fail',
   'is_definer', 'copy_privileges', 'derive_prefix', 'derive_password', 'create_account', 'kill_session',
   'signal_sessions', 'forget_statistics', 'end_sessions', 'end_terms',
-  'unlock_table', 'find_fence', 'has_fence', 'lock_current', 'begin_term', 'open_account',
+  'record_callers', 'unlock_table', 'find_fence', 'has_fence', 'lock_current', 'begin_term', 'open_account',
   'has_other_writers', 'list_problems', 'problems',
   'set_login_privileges', 'remove_fence', 'restore_definers', 'install_fence'))//
 
@@ -49,6 +49,7 @@ BEGIN
     CALL tenure_account.end_terms(own, 0, ~0);
     DELETE FROM tenure_account.lease WHERE prefix = own;
     COMMIT;
+    CALL tenure_account.record_callers();
     IF NOT EXISTS (SELECT 1 FROM tenure_account.lease WHERE login = of_login) THEN
       CALL tenure_account.set_login_privileges(of_login, FALSE);
     END IF;
@@ -124,6 +125,7 @@ BEGIN
     VALUES (of_lease, of_role, of_login, own, TRUE)
     ON DUPLICATE KEY UPDATE login = of_login, namespace = '';
   COMMIT;
+  CALL tenure_account.record_callers();
   IF earlier_login NOT IN (SELECT login FROM tenure_account.lease) THEN
     CALL tenure_account.set_login_privileges(earlier_login, FALSE);
   END IF;

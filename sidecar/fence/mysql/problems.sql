@@ -39,8 +39,9 @@ BEGIN
     'To keep them, set performance_schema_accounts_size and performance_schema_users_size'
   FROM DUAL WHERE @@performance_schema AND may_drop AND inheriting
     AND LEAST(@@performance_schema_accounts_size, @@performance_schema_users_size) < 0
-  UNION SELECT 'note', 'a term''s connection to a replica can write from its promotion until the next term',
-    'Read from replicas as the standing account, and let replication filters pass tenure_account'
+  UNION SELECT 'replicas', 'a term''s connection to a replica can write from its promotion until the next term',
+    CONCAT('Make sure that the job connects to replicas only as the standing account, and that they still replicate: ',
+           'a replication filter must pass tenure_account')
   FROM information_schema.processlist WHERE command LIKE 'Binlog Dump%'
   /*M! UNION SELECT 'server', 'the slow query log can record the passwords of terms',
     'Add sp to log_slow_disabled_statements'

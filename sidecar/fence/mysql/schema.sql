@@ -69,7 +69,7 @@ WHERE p.id <> CONNECTION_ID() AND (NOT CAST(p.db AS BINARY) <=> 'tenure_account'
   OR COALESCE(t.processlist_user, p.user) REGEXP '^t[0-9a-f]{10}_')//
 
 DROP PROCEDURE IF EXISTS tenure_account.run//
-CREATE PROCEDURE tenure_account.run(statement BLOB) SQL SECURITY INVOKER
+CREATE PROCEDURE tenure_account.run(statement MEDIUMBLOB) SQL SECURITY INVOKER
 BEGIN
   DECLARE EXIT HANDLER FOR SQLEXCEPTION BEGIN SET @tenure_statement = NULL; RESIGNAL; END;
   SET @tenure_statement = CONVERT(statement USING utf8mb4);

@@ -1,8 +1,26 @@
 -- `tenure exec` calls unlock_table, has_fence, begin_term and open_account, in this order. All are safe
 -- to repeat. They send nothing while they hold the named lock, so a frozen caller cannot keep it.
 
--- If the fence's table stays locked for a second, ends the sessions of the lease's older terms. Without
--- the table, any account may be the role, and the caller cannot be checked.
+-- Copies each fence's names into a view that reads no table: a hash of the lease and the login, then the prefix.
+DROP PROCEDURE IF EXISTS tenure_account.record_callers//
+CREATE PROCEDURE tenure_account.record_callers() SQL SECURITY INVOKER
+BEGIN
+  DECLARE entry BLOB;
+  DECLARE entries MEDIUMBLOB DEFAULT '';
+  DECLARE fences CURSOR FOR SELECT CONCAT(SHA2(CONCAT(name, '/', login), 256), prefix, ' ') FROM tenure_account.lease;
+  OPEN fences;
+  BEGIN
+    DECLARE EXIT HANDLER FOR NOT FOUND BEGIN END;
+    LOOP
+      FETCH fences INTO entry;
+      SET entries = CONCAT(entries, entry);
+    END LOOP;
+  END;
+  CALL tenure_account.run(CONCAT(
+    'CREATE OR REPLACE SQL SECURITY INVOKER VIEW tenure_account.caller AS SELECT ', QUOTE(entries), ' AS entries'));
+END//
+
+-- If the fence's table stays locked for a second, ends the sessions of the caller's older terms.
 DROP PROCEDURE IF EXISTS tenure_account.unlock_table//
 CREATE PROCEDURE tenure_account.unlock_table(of_lease BLOB, below BIGINT) SQL SECURITY DEFINER
 BEGIN
@@ -10,9 +28,7 @@ BEGIN
   DECLARE row_wait BIGINT DEFAULT @@innodb_lock_wait_timeout;
   DECLARE counted BIGINT;
   DECLARE locked BOOLEAN DEFAULT FALSE;
-  DECLARE of_role, own BLOB;
-  DECLARE roles CURSOR FOR SELECT DISTINCT name FROM tenure_account.account;
-  DECLARE EXIT HANDLER FOR NOT FOUND BEGIN END;
+  DECLARE wanted, own BLOB;
   SET SESSION lock_wait_timeout = 1, SESSION innodb_lock_wait_timeout = 1;
   BEGIN
     DECLARE EXIT HANDLER FOR 1205 SET locked = TRUE;
@@ -23,14 +39,12 @@ BEGIN
   COMMIT;
   SET SESSION lock_wait_timeout = table_wait, SESSION innodb_lock_wait_timeout = row_wait;
   IF locked THEN
-    OPEN roles;
-    LOOP
-      FETCH roles INTO of_role;
-      CALL tenure_account.derive_prefix(of_lease, of_role, own);
-      IF EXISTS (SELECT 1 FROM tenure_account.account WHERE prefix = own) THEN
-        CALL tenure_account.signal_sessions(own, below);
-      END IF;
-    END LOOP;
+    SET wanted = SHA2(CONCAT(of_lease, '/', CAST(REGEXP_REPLACE(USER(), '@[^@]*$', '') AS BINARY)), 256);
+    SET own = (SELECT SUBSTRING(entries, NULLIF(LOCATE(wanted, CAST(entries AS BINARY)), 0) + LENGTH(wanted), 12)
+               FROM tenure_account.caller);
+    IF own IS NOT NULL THEN
+      CALL tenure_account.signal_sessions(own, below);
+    END IF;
   END IF;
 END//
 

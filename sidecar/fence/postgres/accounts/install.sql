@@ -38,6 +38,7 @@ INSERT INTO tenure_account.lease (name, role, login)
   SELECT DISTINCT unnest(given_leases), given_role, given_login
   ON CONFLICT (name, role) DO UPDATE SET login = excluded.login, namespace = NULL;
 
+PERFORM tenure_account.record_callers();
 PERFORM tenure_account.set_readers(earlier_logins);
 -- Version 0.2.0 recorded no origin.
 PERFORM tenure_account.record_origin(a.account, l)

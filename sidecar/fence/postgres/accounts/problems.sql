@@ -1,6 +1,5 @@
 -- What makes a term differ from its standing account, or lets an older one write. The installation
--- and `tenure exec --test-fence` both report these. A kind is the name of a check of that test, or
--- `note` for a limit of this setup that fails no check.
+-- and `tenure exec --test-fence` both report these. A kind is the name of a check of that test.
 
 CREATE OR REPLACE FUNCTION tenure_account.bypasses(role oid, secured oid) RETURNS boolean
 LANGUAGE sql STABLE SET search_path = pg_catalog, pg_temp AS $$
@@ -72,6 +71,23 @@ RETURNS TABLE (problem text, remedy text) LANGUAGE sql STABLE SET search_path = 
     concat('Unless it is still being built, run REINDEX INDEX CONCURRENTLY ', c.oid::regclass)
   FROM pg_index JOIN pg_class c ON c.oid = indexrelid
   WHERE NOT indisvalid AND relkind = 'i' AND pg_has_role(role, relowner, 'MEMBER') ORDER BY c.oid LIMIT 10
+$$;
+
+-- The job may run pg_dump, as Rails does. If it may not read some table of the user's, it could not before.
+CREATE OR REPLACE FUNCTION tenure_account.stops_dump(role oid) RETURNS boolean
+LANGUAGE sql STABLE SET search_path = pg_catalog, pg_temp AS $$
+  SELECT ARRAY['tenure_account.lease'::regclass::oid] = ARRAY(
+    SELECT oid FROM pg_class WHERE relkind IN ('r', 'p') AND NOT has_table_privilege(role, oid, 'SELECT')
+      AND relnamespace::regnamespace::text !~ '^(pg_|information_schema$)')
+$$;
+
+-- Whether a physical replica is connected. A logical connection has a database. Only privileged users
+-- see the state, so the server's backup tools are known by their names.
+CREATE OR REPLACE FUNCTION tenure_account.has_replica() RETURNS boolean
+LANGUAGE sql STABLE SET search_path = pg_catalog, pg_temp AS $$
+  SELECT EXISTS (SELECT FROM pg_stat_replication r JOIN pg_stat_activity a USING (pid)
+    WHERE a.datid IS NULL AND coalesce(r.state, '') NOT IN ('startup', 'backup')
+      AND r.application_name NOT IN ('pg_basebackup', 'pg_receivewal'))
 $$;
 
 -- `stops`: the job would go wrong without an error, so a new installation fails.
@@ -174,10 +190,17 @@ BEGIN
 
   RETURN QUERY SELECT 'server', i.*, false FROM tenure_account.invalid_indexes(pg_get_userbyid(writer)) i;
 
-  IF EXISTS (SELECT FROM pg_stat_replication
-             WHERE pid NOT IN (SELECT active_pid FROM pg_replication_slots WHERE active AND slot_type = 'logical')) THEN
-    RETURN QUERY SELECT 'note', 'a term''s connection to a replica can write from its promotion until the next term',
-      'Read from replicas as the standing account, and begin a new term after a failover', false;
+  RETURN QUERY SELECT 'dumps', 'pg_dump fails in a term, because it may not read tenure_account.lease',
+    concat('If every standing account of this database has a password, GRANT SELECT ON tenure_account.lease TO ', writer,
+           '. Otherwise give any pg_dump of the job --exclude-schema=tenure_account'), false
+  WHERE tenure_account.stops_dump(writer);
+
+  RETURN QUERY SELECT 'replicas', 'a term''s connection to a replica can write from its promotion until the next term',
+    'Make sure that the job connects to replicas only as the standing account', false
+  WHERE tenure_account.has_replica()
+    OR EXISTS (SELECT FROM pg_replication_slots WHERE slot_type = 'physical' AND NOT active);
+
+  IF tenure_account.has_replica() THEN
     RETURN QUERY SELECT 'privileges', 'after a promotion, the installer could not end the sessions of past terms',
       concat('GRANT pg_signal_backend TO ', nspowner::regrole), false
     FROM pg_namespace WHERE nspname = 'tenure_account' AND NOT pg_has_role(nspowner, 'pg_signal_backend', 'USAGE');

@@ -13,6 +13,7 @@ END LOOP;
 IF NOT FOUND THEN
   RAISE WARNING USING MESSAGE = 'nothing was removed, because no fence has this lease and role';
 END IF;
+PERFORM tenure_account.record_callers();
 IF NOT EXISTS (SELECT FROM tenure_account.lease) THEN
   -- All or nothing, because `tenure exec` expects the functions wherever it finds the schema.
   BEGIN

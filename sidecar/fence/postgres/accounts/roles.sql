@@ -106,8 +106,16 @@ LANGUAGE sql SET search_path = pg_catalog, pg_temp AS $$
   SELECT tenure_account.end_sessions_of(ARRAY(SELECT id FROM tenure_account.accounts(prefix) WHERE generation < below))
 $$;
 
--- Ends the sessions of older terms that lock the fence's table for more than reading, as a role with
--- pg_write_all_data can. It must not read that table, so it cannot check its caller.
+-- Copies each fence's names into the comment on unlock_table, which no lock on a table can hide.
+CREATE OR REPLACE FUNCTION tenure_account.record_callers() RETURNS void
+LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $$
+BEGIN
+  EXECUTE 'COMMENT ON FUNCTION tenure_account.unlock_table(text, bigint) IS ' || quote_nullable(
+    (SELECT jsonb_agg(l) FROM (SELECT name, role, login FROM tenure_account.lease) l));
+END $$;
+
+-- Ends the sessions of the caller's older terms that lock the fence's table for more than reading, as a
+-- role with pg_write_all_data can. It must not read that table.
 CREATE OR REPLACE FUNCTION tenure_account.unlock_table(lease text, below bigint) RETURNS void
 LANGUAGE plpgsql SECURITY DEFINER SET search_path = pg_catalog, pg_temp SET client_min_messages = error AS $$
 DECLARE
@@ -116,11 +124,14 @@ DECLARE
 BEGIN
   IF lockers <> '{}' THEN
     PERFORM pg_terminate_backend(s.pid)
-    FROM pg_stat_activity s JOIN pg_auth_members m ON m.member = s.usesysid
-      JOIN tenure_account.accounts(tenure_account.prefix(lease, pg_get_userbyid(m.roleid))) a ON a.id = s.usesysid
-    WHERE s.pid = ANY (lockers) AND s.datname = current_database() AND a.generation < below
-      AND pg_has_role(a.id, 'USAGE');
+    FROM jsonb_to_recordset(obj_description('tenure_account.unlock_table(text, bigint)'::regprocedure, 'pg_proc')::jsonb)
+        AS l (name text, role name, login name),
+      tenure_account.accounts(tenure_account.prefix(l.name, l.role)) a JOIN pg_stat_activity s ON s.usesysid = a.id
+    WHERE l.name = lease AND l.login = session_user AND a.generation < below
+      AND s.pid = ANY (lockers) AND s.datname = current_database() AND pg_has_role(a.id, 'USAGE');
   END IF;
+EXCEPTION WHEN data_exception THEN  -- somebody has replaced the comment, so the caller waits for the lock
+  NULL;
 END $$;
 
 CREATE OR REPLACE FUNCTION tenure_account.reassign(old name, heir name) RETURNS void

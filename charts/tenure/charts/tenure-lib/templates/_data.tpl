@@ -82,15 +82,15 @@ permissions:
 
 {{- define "tenure.data.flags" -}}
 run: ["lease", "slots", "namespace", "group", "lock-rate", "rebalance-delay", "generation-offset", "busy-until-proof", "preset", "ride-out", "stop-budget", "lease-duration", "renew-deadline", "renew-interval", "min-renew-interval", "drift-allowance", "foreign-contenders", "absent-lease", "min-generation", "max-foreign-duration", "step-aside-after", "take-turns", "pod-name", "pod-uid", "kubeconfig", "context", "watch", "embedded", "embedded-port", "embedded-versions", "instance", "status-socket", "control-socket", "control-socket-mode", "control-socket-group", "status-tcp", "status-port", "probe", "probe-port", "readiness-policy", "host-network", "allow-host-network-tcp", "drain-timeout", "hand-over-timeout", "reader-grace", "events", "tenure-resource", "label-pod", "log-format", "log-level", "color", "client-go-metric-alias", "config"]
-exec: ["lease", "direct", "timeout", "skip-if-held", "timeout-code", "on-uncertain", "kill-margin", "run-id", "once", "rerun", "hold-at-least", "probe-state", "control-socket", "status-socket", "socket", "instance", "lock", "shards", "fence", "test-fence", "output", "on-acquire", "signal-scope", "stop-signal", "reload-signal", "leftover-timeout", "schedule", "time-zone", "start-deadline", "retries", "resumes", "retry-pause", "max-runtime", "overdue-after"]
+exec: ["lease", "direct", "timeout", "skip-if-held", "timeout-code", "on-uncertain", "kill-margin", "run-id", "once", "rerun", "hold-at-least", "probe-state", "control-socket", "status-socket", "socket", "instance", "lock", "shards", "fence", "test-fence", "skip-check", "output", "on-acquire", "signal-scope", "stop-signal", "reload-signal", "leftover-timeout", "schedule", "time-zone", "start-deadline", "retries", "resumes", "retry-pause", "max-runtime", "overdue-after"]
 switches: ["busy-until-proof", "foreign-contenders", "take-turns", "watch", "embedded", "status-tcp", "probe", "allow-host-network-tcp", "events", "tenure-resource", "label-pod", "client-go-metric-alias", "direct", "skip-if-held", "once", "rerun", "test-fence"]
-repeatable: ["lease", "lock", "fence", "on-acquire", "stop-signal", "reload-signal"]
+repeatable: ["lease", "lock", "fence", "skip-check", "on-acquire", "stop-signal", "reload-signal"]
 short: {"l": "lease", "n": "namespace", "t": "timeout", "E": "timeout-code", "o": "output"}
 probePort: "0*([0-9]|[1-9]\\d|[1-9]\\d\\d|[1-9]\\d\\d\\d|[1-5]\\d\\d\\d\\d|6[0-4]\\d\\d\\d|65[0-4]\\d\\d|655[0-2]\\d|6553[0-5])"
 {{- end -}}
 
 {{- define "tenure.data.flagRules" -}}
-- {"flags": ["lease", "namespace", "group", "pod-name", "pod-uid", "kubeconfig", "context", "embedded-versions", "instance", "status-socket", "control-socket", "control-socket-group", "config", "run-id", "probe-state", "socket", "lock", "on-acquire", "schedule", "time-zone"], "valid": "^(.+)$", "message": "expected a value"}
+- {"flags": ["lease", "namespace", "group", "pod-name", "pod-uid", "kubeconfig", "context", "embedded-versions", "instance", "status-socket", "control-socket", "control-socket-group", "config", "run-id", "probe-state", "socket", "lock", "skip-check", "on-acquire", "schedule", "time-zone"], "valid": "^(.+)$", "message": "expected a value"}
 - {"flags": ["slots"], "valid": "^(0*([0-9]|[1-5]\\d|6[0-4]))$", "message": "expected 0 to 64"}
 - {"flags": ["lock-rate", "generation-offset", "min-generation"], "valid": "^([0-9]+)$", "message": "expected a whole number"}
 - {"flags": ["rebalance-delay", "ride-out", "stop-budget", "lease-duration", "renew-deadline", "renew-interval", "min-renew-interval", "max-foreign-duration", "drain-timeout", "hand-over-timeout", "timeout", "kill-margin", "hold-at-least", "leftover-timeout", "retry-pause", "overdue-after"], "valid": "^(0|([0-9]+(\\.[0-9]+)?(d|h|m|s|ms|us|µs|ns))+)$", "message": "expected a duration such as 15s or 1m30s"}
@@ -143,7 +143,7 @@ probePort: "0*([0-9]|[1-9]\\d|[1-9]\\d\\d|[1-9]\\d\\d\\d|[1-5]\\d\\d\\d\\d|6[0-4
 - {"flags": ["test-fence"], "valid": "^false$", "with": [" --lease=(\\S+,\\S|.* --lease=)"], "message": "works with one lease only: test each lease by itself. Name one with --lease"}
 - {"flags": ["slots"], "with": [" --lease=(\\S+,\\S|.* --lease=)"], "message": "works with one lease only: it numbers one lease. Name one with --lease"}
 - {"flags": ["on-uncertain"], "valid": "^(stop|ignore)$", "with": [" --lease=(\\S+,\\S|.* --lease=)"], "message": "works with one lease only: it would stop the supervisors of the others, too. Name one with --lease"}
-- {"flags": ["output"], "unless": " --test-fence=[^f]", "message": "works only with --test-fence: remove it"}
+- {"flags": ["output", "skip-check"], "unless": " --test-fence=[^f]", "message": "works only with --test-fence: remove it"}
 - {"flags": ["test-fence"], "valid": "^false$", "unless": " --fence=", "message": "needs one --fence: postgres or mysql"}
 - {"flags": ["test-fence"], "valid": "^false$", "with": [" several-locks "], "message": "works with one --lock only: any key tests the whole group"}
 - {"flags": ["lease"], "valid": "^[-a-z0-9.,]+$", "message": "expected Lease names of lower-case letters, digits, - and ."}
