@@ -26,6 +26,12 @@ def test_a_failed_run_does_not_show_the_figures_of_an_earlier_one(figures):
     assert "1 passed, 1 failed, 0 skipped; failed: `test_a`" in figures["table"]()
 
 
+@pytest.mark.parametrize(("outcome", "shown"), [("passed", False), ("skipped", True)])
+def test_the_count_of_tests_is_shown_unless_all_passed(figures, outcome, shown):
+    figures["note_outcomes"]({"test_a": "passed", "test_b": outcome})
+    assert (figures["OUTCOMES"] in figures["table"]()) == shown
+
+
 def test_a_run_of_the_random_faults_rewrites_only_their_table(figures):
     figures["note"](figures["ROUNDS_SHARDS"], tenure="a new result")
     page = figures["PAGE"].read_text()

@@ -42,7 +42,7 @@ ROUNDS_RUNS = "Runs by key go through random faults, starting with full records"
 ROUNDS_SHARDS = "64 shards with one broken pod go through random faults"
 FIRINGS_SCRIPT = "Three replicas of a script, under `exec --schedule`"
 FIRINGS_PYTHON = "Three replicas of a Python program"
-OUTCOMES = "Tests in this run"
+OUTCOMES = "Not every test passed"  # a table has this row only then
 ROWS = (
     BROKEN, CUT_OFF, NO_POWER, ALL_CUT_OFF, FROZEN, STALE, UNFENCED, BILLING,
     DJANGO_FENCED, DJANGO_UNFENCED, *ACCOUNTS.values(),
@@ -73,6 +73,8 @@ def clear():
 def note_outcomes(outcomes):
     """`outcomes`: by test, "passed", "failed" or "skipped"."""
     every = list(outcomes.values())
+    if set(every) == {"passed"}:
+        return
     counts = ", ".join(f"{every.count(kind)} {kind}" for kind in ("passed", "failed", "skipped"))
     failed = [f"failed: `{name}`" for name, kind in outcomes.items() if kind == "failed"]
     note(OUTCOMES, tenure="; ".join([counts, *failed]))
@@ -92,6 +94,8 @@ def table(name="measured"):
     lines += "|---" * (1 + len(columns)) + "|\n"
     for row in rows:
         path = REPORTS / f"{ROWS.index(row)}.json"
+        if row == OUTCOMES and not path.exists():
+            continue
         told = json.loads(path.read_text()) if path.exists() else {}
         cells = row, *(told.get(one, COLUMNS[one][1]) for one in columns)
         lines += f"| {' | '.join(cells)} |\n"

@@ -50,23 +50,19 @@ def table(reports, store):
 
 
 def drills(reports):
-    """A row for each drill, a column for each store; a store whose soak was not
-    run is not in it."""
-    stores = {}
+    """A row for each store, which names every drill that did not pass. A store whose
+    soak was not run has no row."""
+    rows = []
     for file in sorted(reports.glob("drills-*.json")):
         store = file.stem.removeprefix("drills-")
         again = reports / f"pauses-{store}.json"
         if again.exists():
-            stores[store] = json.loads(file.read_text(encoding="utf-8"))
-            stores[store]["pause"] += f", {json.loads(again.read_text())} times again"
-    if not stores:
-        return None
-    rows = [["drill", *stores], ["---"] * (len(stores) + 1)]
-    names = list(dict.fromkeys(name for each in stores.values() for name in each))
-    for name in names:
-        said = [each.get(name, "not tried") for each in stores.values()]
-        rows.append([f"`{name}`", *said])
-    return "".join("| " + " | ".join(row) + " |\n" for row in rows)
+            results = json.loads(file.read_text(encoding="utf-8"))
+            others = [f"`{name}`: {said}" for name, said in results.items() if said != "passed"]
+            passed = "; ".join([f"{len(results) - len(others)} of {len(results)}", *others])
+            rows.append(f"| {store} | {passed} | {json.loads(again.read_text())} |\n")
+    head = "| store | drills passed | repeats of `pause` passed |\n|---|---|---|\n"
+    return head + "".join(rows) if rows else None
 
 
 def rewrite(page, reports):

@@ -24,15 +24,15 @@ def test_a_store_that_was_measured_gets_its_rows_and_others_keep_theirs(tmp_path
     assert table.rewrite(page, tmp_path) == page
 
 
-def test_what_the_drills_said_has_a_column_for_each_store_of_a_soak(tmp_path):
-    said = {"pause": "passed", "api-restart": "passed"}
-    for store in ("redis", "etcd", "file"):
+def test_each_store_of_a_soak_has_a_row_that_names_its_failed_drills(tmp_path):
+    for store, restart in {"redis": "failed", "etcd": "passed", "file": "passed"}.items():
+        said = {"pause": "passed", "api-restart": restart}
         (tmp_path / f"drills-{store}.json").write_text(json.dumps(said))
     for store in ("redis", "etcd"):
-        (tmp_path / f"pauses-{store}.json").write_text("20\n")
+        (tmp_path / f"pauses-{store}.json").write_text('"20 of 20"')
     page = table.rewrite("<!-- measured drills -->\nold\n<!-- end -->\n", tmp_path)
-    assert page == (
-        "<!-- measured drills -->\n| drill | etcd | redis |\n| --- | --- | --- |\n"
-        "| `pause` | passed, 20 times again | passed, 20 times again |\n"
-        "| `api-restart` | passed | passed |\n<!-- end -->\n"
-    )
+    assert page.splitlines()[3:] == [
+        "| etcd | 2 of 2 | 20 of 20 |",
+        "| redis | 1 of 2; `api-restart`: failed | 20 of 20 |",
+        "<!-- end -->",
+    ]
