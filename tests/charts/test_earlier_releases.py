@@ -319,3 +319,13 @@ def test_the_values_of_an_earlier_release_can_be_reused(team, release, flag):
     assert permissions(team, "default") == before[0]
     assert policies(team).keys() >= {*before[1], "tenure-check", "tenure-group-guard"}
     team.kubectl("get", "configmap/tenure-dashboard")
+
+
+@pytest.mark.thorough
+def test_a_rollback_restores_the_last_releases_policies_and_permissions(team):
+    team.deploy("tenure", released_chart(THIRD), values_for(team, labelPod=True))
+    eventually(lambda: labels_pods(team, "default"))
+    before = permissions(team, "default"), policies(team)
+    team.run("upgrade", "tenure", CHART, "--reset-then-reuse-values")
+    team.run("rollback", "tenure")
+    eventually(lambda: (permissions(team, "default"), policies(team)) == before)
