@@ -238,7 +238,7 @@ def test_the_shard_program_writes_to_each_shard_and_once_more_after_sigterm(
 
 
 def test_four_workers_of_one_pod_run_a_scheduled_job_once(database, environment):
-    (code,) = Page().files_under("Workers and scheduled jobs").values()
+    (code,) = Page().files_under("Run once").values()
     for runs, run_id in enumerate(("02:00", "03:00"), start=1):
         workers = [
             subprocess.Popen([*PYTHON, "-c", code, run_id], env=environment) for _ in range(4)
