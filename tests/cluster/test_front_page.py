@@ -16,10 +16,10 @@ def reader(shell, pushed, tmp_path):
         if name:
             (tmp_path / name).write_text(text, encoding="utf-8")
     yield lambda text: shell(f"cd {tmp_path}\n{text}")
-    shell("kubectl delete cronjob/billing job/tonight --ignore-not-found --cascade=foreground")
+    shell("kubectl delete cronjob/billing job/trial --ignore-not-found --cascade=foreground")
 
 
-def run_tonight(reader):
+def run_trial(reader):
     """Returns the run's generation."""
     said = reader(RUN_JOB)
     generation = re.search(r"^billing under generation (\d+)$", said, re.MULTILINE)
@@ -32,7 +32,7 @@ def test_one_command_guards_the_job_without_the_chart(reader):
     assert reader("helm list --all-namespaces --short") == ""
     assert len(INJECT.splitlines()) == 1
     reader(INJECT)
-    run_tonight(reader)
+    run_trial(reader)
     reader("tenure check")
     reader(INJECT.replace("kubectl apply", "kubectl delete"))
 
@@ -41,14 +41,14 @@ def test_with_the_chart_the_job_is_injected_or_cannot_start_unguarded(reader, in
     assert f"Sidecar injection: {'on' if binaries.injects() else 'off'}" in installed
     applied = reader("kubectl apply -f billing.yaml 2>&1 || :")
     if binaries.minor() < 30:
-        reader("kubectl create job --from=cronjob/billing tonight")
+        reader("kubectl create job --from=cronjob/billing trial")
         eventually(lambda: "SchedulingGated" in reader("kubectl get pods"), 60, pause=0.5)
         assert "tenure inject" in reader("! tenure check")
-        reader("kubectl delete job tonight --cascade=foreground")
+        reader("kubectl delete job trial --cascade=foreground")
     elif not binaries.injects():
         assert "tenure inject" in applied
     if not binaries.injects():
         reader(INJECT)
-    generation = run_tonight(reader)
+    generation = run_trial(reader)
     if binaries.injects():
         eventually(lambda: generation in reader("kubectl get tenures"), 60, pause=0.5)
