@@ -44,6 +44,13 @@ void LeaseAuthority::State::On(const StartWork& input) {
                                           "); read the generation again"});
     return;
   }
+  // The release waits only for a request in flight. A slow pod always has one,
+  // and would keep the lease for as long as its jobs follow each other.
+  if (ReleaseIn(now_.instant) == Duration{0}) {
+    Reply(Error{ErrorCode::kConflict,
+                "the lease is being released; wait for the next term"});
+    return;
+  }
   // The run is done but not yet on the Lease; its guard may have been killed.
   if (!input.run.id.empty() && IsDone(input.run.id) &&
       !WasDone(input.run.id, seen_.record().runs)) {
@@ -53,6 +60,7 @@ void LeaseAuthority::State::On(const StartWork& input) {
   }
   switch (work_.Start(input.generation, input.run, now_.instant)) {
     case WorkRegistry::Verdict::kTaken:
+      demand_.OnJobStarted(now_.instant, /*overlaps=*/work_.running() > 1);
       return Reply(std::nullopt);
     case WorkRegistry::Verdict::kFull:
       return Reply(

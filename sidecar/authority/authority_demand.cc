@@ -60,11 +60,18 @@ bool LeaseAuthority::State::IsRequested() const {
          demand_.IsRequested(seen_.record(), schedule_.RoundTripLast());
 }
 
+bool LeaseAuthority::State::OwesTurn(const Instant& now) const {
+  return demand_.OwesTurn(schedule_.RoundTripSustained(), now);
+}
+
 // How long until the holder releases a lease that it does not need. It does so
-// only if a standby has asked for the lease.
+// only if a standby has asked for the lease, or could not have asked.
 Duration LeaseAuthority::State::StepAsideIn(const Instant& now) const {
-  if (work_.running() > 0 || !IsRequested()) return Duration::max();
-  return std::max(demand_.GivesWayIn(seen_.record(), now),
+  const bool owes_turn = OwesTurn(now);
+  if (work_.running() > 0 || !(owes_turn || IsRequested())) {
+    return Duration::max();
+  }
+  return std::max(demand_.GivesWayIn(seen_.record(), now, owes_turn),
                   promised_.OutlastsWorkBy(now));
 }
 
@@ -121,8 +128,9 @@ NextRequest LeaseAuthority::State::NextNote(const Instant& now) const {
   }
   if (want_in == Duration::max()) return {};
   if (!known) return {RequestKind::kCheck, std::max(check_in, want_in)};
-  if (!NoteFits(now)) return {};
-  return {RequestKind::kWant, want_in};
+  if (NoteFits(now)) return {RequestKind::kWant, want_in};
+  if (!NoteIsSafe(now) || !MayKeepTryingToQueue(check_took_)) return {};
+  return {RequestKind::kWant, edit_in};
 }
 
 bool LeaseAuthority::State::MayRequest() const {
@@ -161,10 +169,15 @@ std::string LeaseAuthority::State::OwnRequest(const Instant& now) const {
   return demand_.RequestFor(seen_.record(), now);
 }
 
-bool LeaseAuthority::State::NotesAreSlow() const {
+// Such renewals leave little room for the write of another pod.
+bool LeaseAuthority::State::IsSlowWrite(Duration write) const {
   const Duration half =
       std::chrono::seconds(options_.times.lease_duration_seconds) / 2;
-  return check_took_ > half / 8;
+  return write > half / 8;
+}
+
+bool LeaseAuthority::State::NotesAreSlow() const {
+  return IsSlowWrite(check_took_);
 }
 
 // Whether the holder can afford a conflict. The Lease shows only the holder's
@@ -246,7 +259,8 @@ void LeaseAuthority::State::FillNote(RequestKind kind, LeaseWrite* write) {
 void LeaseAuthority::State::RetryNote(const SentWrite& note, ErrorCode code) {
   if (code != ErrorCode::kConflict || note.kind == RequestKind::kCheck) return;
   if (!NotesAreSlow()) want_after_ = Deadline{};
-  if (!NotesAreSlow() || IsReleased(seen_.record())) {
+  if (!NotesAreSlow() || MayKeepTryingToQueue(check_took_) ||
+      IsReleased(seen_.record())) {
     queue_.RetryAfter(Deadline{});
   }
   last_note_.due = last_note_.tries_left > 0;

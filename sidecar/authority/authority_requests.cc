@@ -257,8 +257,12 @@ void LeaseAuthority::State::FillHolderWrite(RequestKind kind, LeaseWrite* write,
     write->runs = sent->runs = WithRuns(runs, seen_.record().runs);
     sent->new_runs = runs;
   }
-  if (release && demand_.WasBusy(now_.instant) && IsRequested()) {
-    write->queue = queue_.ForBusyRelease(seen_.record(), now_);
+  if (release && demand_.WasBusy(now_.instant) &&
+      (IsRequested() || OwesTurn(now_.instant))) {
+    const Duration took = schedule_.RoundTripSustained();
+    const bool slow = IsSlowWrite(took) && !draining_;
+    write->queue = queue_.ForBusyRelease(
+        seen_.record(), now_, slow ? std::optional(took) : std::nullopt);
   }
   if (!release) {
     write->activity =

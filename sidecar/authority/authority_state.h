@@ -114,6 +114,8 @@ class LeaseAuthority::State {
   bool RequestIsDue(const Instant& now) const;
   Duration QueueEditIn(const Instant& now) const;
   bool IsRequested() const;
+  bool OwesTurn(const Instant& now) const;
+  bool IsSlowWrite(Duration write) const;
   std::string OwnRequest(const Instant& now) const;
   bool NotesAreSlow() const;
   bool NoteIsSafe(const Instant& now) const;

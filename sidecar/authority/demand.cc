@@ -23,6 +23,7 @@ constexpr Duration kSeldomRequestWait = std::chrono::seconds(90);
 // The threshold for "seldom" that such holders use by default.
 constexpr Duration kSeldomPolls = std::chrono::seconds(5);
 constexpr int kJobsUnderRequest = 2;
+constexpr Duration kBreak = std::chrono::seconds(1);  // between two jobs
 constexpr Duration kCourtesy = std::chrono::seconds(1);
 // After `tenure hand-over` to one pod, all other pods wait this long.
 constexpr Duration kChosenFirst = std::chrono::seconds(5);
@@ -67,6 +68,12 @@ void Demand::OnGivenUp() {
   term_left_.reset();
   regular_use_.Forget();
   given_up_ = true;
+}
+
+void Demand::OnJobStarted(const Instant& now, bool overlaps) {
+  if (overlaps) return;
+  several_jobs_ = Left(kBreak, work_ended_, now) > Duration{0};
+  if (!several_jobs_) jobs_began_ = now;
 }
 
 void Demand::OnJobEnded(bool requested) {
@@ -129,6 +136,7 @@ void Demand::OnAcquired(const Instant& now) {
   acquired_ = now;
   work_ended_.reset();
   jobs_under_request_ = 0;
+  several_jobs_ = false;
 }
 
 bool Demand::WasBusy(const Instant& now) const {
@@ -195,8 +203,14 @@ bool Demand::IsRequested(const LeaseRecord& record, Duration write) const {
          (given_up_ && Yields() && TooSlowForRequests(write, renew_deadline_));
 }
 
-Duration Demand::GivesWayIn(const LeaseRecord& record,
-                            const Instant& now) const {
+bool Demand::OwesTurn(Duration write, const Instant& now) const {
+  return several_jobs_ && TooSlowForRequests(write, renew_deadline_) &&
+         Left(renew_deadline_, work_ended_, now) > Duration{0} &&
+         ShortestElapsed(jobs_began_, *work_ended_) >= renew_deadline_;
+}
+
+Duration Demand::GivesWayIn(const LeaseRecord& record, const Instant& now,
+                            bool owes_turn) const {
   if (!Yields()) return Duration::max();
   const Duration wait =
       IsSeldom(record.wanted) ? kSeldomRequestWait : Duration{0};
@@ -205,7 +219,8 @@ Duration Demand::GivesWayIn(const LeaseRecord& record,
           ? Duration{0}
           : std::max(Left(validity_when_left_, term_left_, now),
                      regular_use_.ExpectedFor(now));
-  const bool had_turn = jobs_under_request_ == kJobsUnderRequest && !watched_;
+  const bool had_turn =
+      (owes_turn || jobs_under_request_ == kJobsUnderRequest) && !watched_;
   return std::max({had_turn ? Duration{0} : DeclaredFor(now),
                    Left(wait, request_seen_, now),
                    Left(step_aside_after_, term_left_, now), expected_back,
@@ -236,6 +251,11 @@ Duration Demand::AcquireDelay(const LeaseRecord& record, Duration round_trip,
   // that falls into the delay runs nowhere.
   const bool requested = !record.wanted.empty() && !IsSeldom(record.wanted);
   if (Needed(now) || (polled_ && !requested)) return Duration{0};
+  // After rule 9, the last holder could hardly request the lease back.
+  if (!record.queue.empty() && record.holder.empty() &&
+      TooSlowForRequests(round_trip, renew_deadline_)) {
+    return renew_deadline_ + round_trip;
+  }
   // The pod that requested it may first have to finish a slow read.
   return requested ? std::max(kCourtesy, round_trip / 2 * 3) : kCourtesy;
 }

@@ -64,6 +64,8 @@ std::vector<QueueEntry> ReadQueue(std::string_view text) {
   return entries;
 }
 
+bool MayKeepTryingToQueue(Duration write) { return write * 2 <= kOpenTurn; }
+
 LeaseQueue::LeaseQueue(const AuthorityOptions& options)
     : identity_(options.identity),
       pod_(ShortHash(options.identity)),
@@ -102,6 +104,11 @@ void LeaseQueue::OnRecord(const LeaseRecord& before, const LeaseRecord& after,
       rare_open_turn_ = {now.instant, kRareOpenTurnInterval};
     }
   }
+  // On a slow server, an open turn is every pod's only chance to join, and has
+  // room for one write. So it starts again for the pods that lost the race.
+  const bool slow_turn = !entries_.empty() && entries_.front().pod == kAnyPod &&
+                         entries_.front().turn > kOpenTurn;
+  if (slow_turn && entries_.size() > earlier.size()) changed_at_ = now.instant;
   if (!changed) return;
   released_ = IsReleased(after);
   changed_at_ = now.instant;
@@ -114,6 +121,8 @@ void LeaseQueue::OnRecord(const LeaseRecord& before, const LeaseRecord& after,
           : Duration{0};
   if (!waiting || after.holder == identity_) {
     passed_over_ = false;
+  } else if (slow_turn) {
+    passed_over_ = !after.write.starts_with(identity_ + ":");
   } else if (new_term && !before.write.starts_with(identity_ + ":")) {
     passed_over_ = true;
     if (was_queued && !Queued()) {
@@ -135,11 +144,13 @@ bool LeaseQueue::HasOtherPods() const {
 // However many queued pods have died, a caller that only tries gets the lease.
 // Queued pods that are alive still go before it.
 Duration LeaseQueue::TurnsLimit() const {
+  Duration open = kOpenTurn;
   Duration longest{0};
   for (const QueueEntry& entry : entries_) {
-    if (entry.pod != kAnyPod) longest = std::max(longest, entry.turn);
+    Duration& most = entry.pod == kAnyPod ? open : longest;
+    most = std::max(most, entry.turn);
   }
-  return std::min(kOpenTurn + longest, lease_duration_) +
+  return std::min(open + longest, lease_duration_) +
          (Queued() ? Duration{0} : kLeastTurn);
 }
 
@@ -213,15 +224,19 @@ std::string LeaseQueue::ForAcquisition(const Instant& now) const {
   return QueueText(kept);
 }
 
-std::string LeaseQueue::ForBusyRelease(const LeaseRecord& record,
-                                       const Moment& now) const {
+std::string LeaseQueue::ForBusyRelease(
+    const LeaseRecord& record, const Moment& now,
+    std::optional<Duration> slow_write) const {
   std::vector<QueueEntry> entries = entries_;
-  if (record.transitions.value_or(0) % kTermsPerOpenTurn ==
-          kTermsPerOpenTurn - 1 &&
-      WallAge(record.acquire_time, now.wall) < kShortTerm &&
-      (unused_open_turns_ < kUnusedOpenTurns ||
-       rare_open_turn_.Passed(now.instant))) {
-    entries.insert(entries.begin(), {std::string(kAnyPod), kOpenTurn});
+  const bool due = record.transitions.value_or(0) % kTermsPerOpenTurn ==
+                       kTermsPerOpenTurn - 1 &&
+                   WallAge(record.acquire_time, now.wall) < kShortTerm &&
+                   (unused_open_turns_ < kUnusedOpenTurns ||
+                    rare_open_turn_.Passed(now.instant));
+  if (due || slow_write) {
+    const Duration turn = std::clamp(slow_write.value_or(Duration{0}) * 2,
+                                     kOpenTurn, kMaxQueueTurn);
+    entries.insert(entries.begin(), {std::string(kAnyPod), turn});
   }
   return QueueText(entries);
 }

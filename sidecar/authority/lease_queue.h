@@ -10,7 +10,8 @@
 // A pod can queue only if the Lease stays unchanged for one of its round trips,
 // and no other pod sees it fail. So a lease that keeps changing hands gets an
 // open turn now and then, which belongs to no pod. Open turns cost time, so
-// they become rare while no slow pod shows up.
+// they become rare while no slow pod shows up. A slow holder's renewals leave
+// no such gap, so it leaves an open turn whenever it gives way.
 //
 // Each edit makes the holder's next renewal conflict, and near pods could keep
 // that up until a far holder loses its term. So a pod edits a held Lease only
@@ -49,6 +50,10 @@ struct QueueEntry {
 std::string QueueText(const std::vector<QueueEntry>& entries);
 std::vector<QueueEntry> ReadQueue(std::string_view text);
 
+// Whether a pod whose writes take this long tries to join whenever it may. It
+// then always has a request in flight, so two must fit into an open turn.
+bool MayKeepTryingToQueue(Duration write);
+
 class LeaseQueue {
  public:
   explicit LeaseQueue(const AuthorityOptions& options);
@@ -72,9 +77,10 @@ class LeaseQueue {
   // The annotation for this pod's acquisition.
   std::string ForAcquisition(const Instant& now) const;
   // The annotation for the release of `record`, if this pod was busy under
-  // it and another pod is waiting.
-  std::string ForBusyRelease(const LeaseRecord& record,
-                             const Moment& now) const;
+  // it and another pod is waiting. `slow_write`: how long this pod's writes
+  // take, if they may have kept others from joining.
+  std::string ForBusyRelease(const LeaseRecord& record, const Moment& now,
+                             std::optional<Duration> slow_write = {}) const;
 
  private:
   bool Queued() const;

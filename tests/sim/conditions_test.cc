@@ -107,8 +107,12 @@ TEST(FarPod, GetsALeaseThatTwoOthersTakeInTurn) {
 }
 
 // The most jobs that one of three near pods runs during one wait of a far pod.
-int MostJobsAhead(Duration distance, Duration job, bool watch_denied = false) {
+int MostJobsAhead(Duration distance, Duration job, bool watch_denied = false,
+                  Duration near_distance = Duration{0}) {
   World world(PlanForJobs(4));
+  for (const int near : {0, 1, 2}) {
+    world.service().link(near).distance = near_distance;
+  }
   world.service().link(3).distance = distance;
   world.RunUntil(minutes(1));
   if (watch_denied) {
@@ -146,9 +150,54 @@ TEST(FarPod, WaitsForThreeJobsOfEachOtherPodAtMost) {
 // Seventeen terms are six for each near pod, and then those ahead in the queue.
 TEST(FarPod, QueuesInAnOpenTurnIfTheLeaseChangesWithinItsRoundTrip) {
   EXPECT_LE(MostJobsAhead(milliseconds(400), milliseconds(500)), 8);
-  EXPECT_LE(MostJobsAhead(milliseconds(700), seconds(1)), 8);
-  // This pod misses an open turn whenever it has a request in flight.
+  EXPECT_LE(MostJobsAhead(milliseconds(500), seconds(1)), 8);
+  // These pods miss an open turn if they have a request in flight for long.
+  EXPECT_LE(MostJobsAhead(milliseconds(700), seconds(1)), 30);
   EXPECT_LE(MostJobsAhead(milliseconds(1200), seconds(2)), 30);
+}
+
+TEST(FarPod, QueuesBetweenRenewalsAlthoughItsWritesAreSlow) {
+  EXPECT_LE(MostJobsAhead(milliseconds(500), seconds(2)), 5);
+  EXPECT_LE(MostJobsAhead(milliseconds(700), seconds(2)), 3);
+}
+
+// The holder always has a renewal in flight, and few requests get through.
+// While a pod waits, no other works for more than 70 s.
+TEST(SlowServer, PodsStillTakeTurns) {
+  for (const int one_way : {500, 800, 1100, 1400}) {
+    for (const int further : {0, 400}) {
+      for (const int job : {1, 2}) {
+        EXPECT_LE(MostJobsAhead(milliseconds(one_way + further), seconds(job),
+                                false, milliseconds(one_way)),
+                  70 / job)
+            << one_way << " + " << further << " ms, jobs of " << job << " s";
+      }
+    }
+  }
+}
+
+int JobsBesideAnIdlePod(Duration distance) {
+  World world(PlanForJobs(2));
+  for (const int node : {0, 1}) world.service().link(node).distance = distance;
+  world.RunUntil(minutes(1));
+  JobLoop pod(&world, 0, milliseconds(500));
+  EXPECT_TRUE(JobStarts(&world, &pod, minutes(2)));
+  const TrueTime end = world.scene().now() + minutes(5);
+  while (world.scene().now() < end) {
+    pod.Step();
+    world.RunUntil(world.scene().now() + milliseconds(20));
+    const std::string holder = world.service().lease(0).lease()->holder;
+    if (PodOf(holder) == "pod-1") return 0;
+  }
+  return pod.completed();
+}
+
+TEST(SlowServer, AnIdlePodDoesNotTakeTheLeaseFromABusyOne) {
+  const int usual = JobsBesideAnIdlePod(Duration{0});
+  ASSERT_GT(usual, 500);
+  EXPECT_EQ(JobsBesideAnIdlePod(milliseconds(900)), usual);
+  // No request could arrive, so the pod leaves a gap after each 10 s of jobs.
+  EXPECT_GE(JobsBesideAnIdlePod(milliseconds(1400)), usual * 4 / 10);
 }
 
 TEST(FarPod, KeepsItsTermWhileNearPodsJoinAndLeaveTheQueue) {

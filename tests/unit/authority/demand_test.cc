@@ -208,6 +208,37 @@ TEST_F(DemandRule, AHolderThatGaveUpAssumesARequestIfNoneCanBeWritten) {
   EXPECT_TRUE(requested());
 }
 
+TEST_F(DemandRule, JobsWithoutABreakOweATurnIfNoPodCanRequestOne) {
+  const auto owes_after = [this](Duration pause, Duration job) {
+    Pass(pause);
+    demand_.OnJobStarted(Now(), /*overlaps=*/false);
+    Pass(job);
+    demand_.OnJobStarted(Now(), /*overlaps=*/true);
+    demand_.OnWorkEnded(Now());
+    return demand_.OwesTurn(seconds(3), Now());
+  };
+  demand_.OnAcquired(Now());
+  EXPECT_FALSE(owes_after(seconds(0), seconds(30))) << "one job";
+  EXPECT_FALSE(owes_after(seconds(2), seconds(6))) << "after a break";
+  EXPECT_FALSE(owes_after(seconds(0), seconds(3)));
+  EXPECT_TRUE(owes_after(seconds(0), seconds(3)));
+  EXPECT_FALSE(demand_.OwesTurn(seconds(2), Now())) << "requests arrive";
+  demand_.OnExec("next", Now());
+  EXPECT_EQ(demand_.GivesWayIn(record_, Now(), true), seconds(0));
+  Pass(seconds(11));
+  EXPECT_FALSE(demand_.OwesTurn(seconds(3), Now()));
+}
+
+TEST_F(DemandRule, AnIdlePodLeavesAnOpenTurnOfASlowServerToOthers) {
+  record_.holder = "";
+  EXPECT_EQ(demand_.AcquireDelay(record_, seconds(3), Now()), seconds(1));
+  record_.queue = "* 3000";
+  EXPECT_EQ(demand_.AcquireDelay(record_, seconds(3), Now()), seconds(13));
+  EXPECT_EQ(demand_.AcquireDelay(record_, seconds(1), Now()), seconds(1));
+  record_.holder = "dead";
+  EXPECT_EQ(demand_.AcquireDelay(record_, seconds(3), Now()), seconds(1));
+}
+
 TEST_F(DemandRule, AHolderThatNeverGivesWayAssumesNoRequest) {
   AuthorityOptions options = Yielding();
   options.step_aside_after = Duration::max();

@@ -186,7 +186,7 @@ TEST_F(Queueing, ALeaseOfAnotherProgramOrAnUnreadableOneIsNotEdited) {
   EXPECT_EQ(Queue(), "a 1\n" + Own());
 }
 
-TEST_F(Queueing, ASlowEditWaitsForARenewalAndNeverDelaysTheExit) {
+TEST_F(Queueing, ASlowEditThatFitsTwiceIntoAnOpenTurnIsSentAtOnce) {
   server.CreateByHand(Free());
   Edit([](LeaseRecord* record) { record->holder = record->wanted = "other"; });
   Step(Watched{true});
@@ -194,6 +194,17 @@ TEST_F(Queueing, ASlowEditWaitsForARenewalAndNeverDelaysTheExit) {
   ASSERT_EQ(InFlight(), RequestKind::kCheck);
   Deliver(1s);
   RunAnswering(1s);
+  EXPECT_EQ(Queue(), "a 1\n" + Own(3500));
+}
+
+TEST_F(Queueing, ASlowEditWaitsForARenewalAndNeverDelaysTheExit) {
+  server.CreateByHand(Free());
+  Edit([](LeaseRecord* record) { record->holder = record->wanted = "other"; });
+  Step(Watched{true});
+  Hold("a 1");
+  ASSERT_EQ(InFlight(), RequestKind::kCheck);
+  Deliver(1600ms);
+  RunAnswering(100ms);
   EXPECT_EQ(Queue(), "a 1");
   Hold("a 1");
   Release("* 3000\na 1");
