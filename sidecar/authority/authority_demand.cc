@@ -259,9 +259,10 @@ void LeaseAuthority::State::FillNote(RequestKind kind, LeaseWrite* write) {
 void LeaseAuthority::State::RetryNote(const SentWrite& note, ErrorCode code) {
   if (code != ErrorCode::kConflict || note.kind == RequestKind::kCheck) return;
   if (!NotesAreSlow()) want_after_ = Deadline{};
-  if (!NotesAreSlow() || MayKeepTryingToQueue(check_took_) ||
-      IsReleased(seen_.record())) {
+  if (!NotesAreSlow() || IsReleased(seen_.record())) {
     queue_.RetryAfter(Deadline{});
+  } else {
+    queue_.RetryInNextTerm();  // it would lose to the next renewal too
   }
   last_note_.due = last_note_.tries_left > 0;
   // A lagging replica may return the refused version again: do not retry on it.

@@ -20,6 +20,8 @@ constexpr Duration kLeastTurn = milliseconds(500);
 // Longer than the interval at which a pod without a watch reads the Lease.
 constexpr Duration kTurnToPoll = milliseconds(2000);
 constexpr Duration kOpenTurn = milliseconds(3000);
+// The length tells other pods that a slow holder has left the open turn.
+constexpr Duration kLeastSlowTurn = milliseconds(3200);
 // A prime, so that it does not always fall to the same one of a few pods.
 constexpr std::int32_t kTermsPerOpenTurn = 17;
 // The turn of a pod with a round trip of 100 ms.
@@ -90,6 +92,10 @@ void LeaseQueue::OnRecord(const LeaseRecord& before, const LeaseRecord& after,
   if (was_queued && !Queued()) joined_ = false;
   const bool new_term =
       before.generation && before.generation != after.generation;
+  if (new_term || (IsReleased(after) && !released_)) {
+    edit_term_ended_ = true;
+    if (std::exchange(retry_in_next_term_, false)) retry_after_ = Deadline{};
+  }
   if (earlier.empty() || entries_.empty() ||
       earlier.front().pod != entries_.front().pod) {
     terms_out_of_turn_ = 0;
@@ -107,7 +113,7 @@ void LeaseQueue::OnRecord(const LeaseRecord& before, const LeaseRecord& after,
   // On a slow server, an open turn is every pod's only chance to join, and has
   // room for one write. So it starts again for the pods that lost the race.
   const bool slow_turn = !entries_.empty() && entries_.front().pod == kAnyPod &&
-                         entries_.front().turn > kOpenTurn;
+                         entries_.front().turn >= kLeastSlowTurn;
   if (slow_turn && entries_.size() > earlier.size()) changed_at_ = now.instant;
   if (!changed) return;
   released_ = IsReleased(after);
@@ -129,6 +135,11 @@ void LeaseQueue::OnRecord(const LeaseRecord& before, const LeaseRecord& after,
       extra_turn_ = std::min(extra_turn_ + kTurnToPoll, kMaxQueueTurn);
     }
   }
+}
+
+void LeaseQueue::RetryInNextTerm() {
+  retry_in_next_term_ = !edit_term_ended_;
+  if (edit_term_ended_) retry_after_ = Deadline{};
 }
 
 bool LeaseQueue::Queued() const {
@@ -196,6 +207,7 @@ Duration LeaseQueue::EditIn(bool waiting, const Instant& now) const {
 std::string LeaseQueue::StartEdit(Duration round_trip, bool polls,
                                   const Instant& now) {
   retry_after_ = Deadline{now, kCheckAgain};
+  edit_term_ended_ = retry_in_next_term_ = false;
   std::vector<QueueEntry> entries = entries_;
   const auto own = [this](const QueueEntry& one) { return one.pod == pod_; };
   if (std::erase_if(entries, own) == 0) {
@@ -234,8 +246,9 @@ std::string LeaseQueue::ForBusyRelease(
                    (unused_open_turns_ < kUnusedOpenTurns ||
                     rare_open_turn_.Passed(now.instant));
   if (due || slow_write) {
-    const Duration turn = std::clamp(slow_write.value_or(Duration{0}) * 2,
-                                     kOpenTurn, kMaxQueueTurn);
+    const Duration turn =
+        slow_write ? std::clamp(*slow_write * 2, kLeastSlowTurn, kMaxQueueTurn)
+                   : kOpenTurn;
     entries.insert(entries.begin(), {std::string(kAnyPod), turn});
   }
   return QueueText(entries);

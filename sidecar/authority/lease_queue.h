@@ -73,6 +73,8 @@ class LeaseQueue {
   // Returns the annotation with that edit. `polls`: this pod has no watch.
   std::string StartEdit(Duration round_trip, bool polls, const Instant& now);
   void RetryAfter(const Deadline& pause) { retry_after_ = pause; }
+  // After a conflict: the pause ends with the term in which the edit was sent.
+  void RetryInNextTerm();
 
   // The annotation for this pod's acquisition.
   std::string ForAcquisition(const Instant& now) const;
@@ -97,6 +99,8 @@ class LeaseQueue {
   bool released_ = false;
   bool joined_ = false;  // by this process, not by a copy with its identity
   bool passed_over_ = false;
+  bool edit_term_ended_ = false;
+  bool retry_in_next_term_ = false;
   Duration extra_turn_{0};     // grows with each turn that this pod has missed
   int terms_out_of_turn_ = 0;  // in a row, with the same first entry
   Instant changed_at_;         // the last change of the Lease (S9)
