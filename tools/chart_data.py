@@ -148,6 +148,8 @@ def render(program: pathlib.Path) -> str:
         "parts": parts,
         "annotations": annotations,
         "jobOptions": json.dumps(tables["jobOptions"]),
+        "hazards": "\n".join(f"{key}: {json.dumps(one)}" for key, one in tables["hazards"].items()),
+        "acceptAnnotation": tables["acceptAnnotation"],
         **flag_templates(tables),
     }
     return (

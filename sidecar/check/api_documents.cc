@@ -119,9 +119,10 @@ std::optional<bool> ReadDenial(const std::string& policy, unsigned status,
   // A conflict is found in storage, after admission.
   if (status / 100 == 2 || status == 409) return false;
   const std::string message = TextMember(http::JsonOrNull(body), "message");
-  if (message.contains("ValidatingAdmissionPolicy '" + policy + "'")) {
-    return true;
-  }
+  std::string_view rest = message;
+  TakeUntil(&rest, "ValidatingAdmissionPolicy '");
+  // Kustomize may have added a prefix or a suffix.
+  if (TakeUntil(&rest, "'").contains(policy)) return true;
   // Quotas are checked last, after all policies have admitted the request.
   if (message.contains("forbidden: failed quota: ") ||
       message.contains("forbidden: exceeded quota: ")) {

@@ -5,15 +5,20 @@
 #ifndef TENURE_CHECK_FACTS_H_
 #define TENURE_CHECK_FACTS_H_
 
+#include <algorithm>
 #include <compare>
 #include <cstdint>
 #include <map>
 #include <optional>
 #include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "sidecar/base/error.h"
+#include "sidecar/base/instant.h"
+#include "sidecar/check/pod_trial.h"
+#include "sidecar/check/surroundings.h"
 #include "sidecar/check/workload.h"
 
 namespace tenure::check {
@@ -29,6 +34,12 @@ struct ServerVersion {
 
 // The names of the chart's admission policies.
 struct InstalledPolicies {
+  // A Kustomize namePrefix or nameSuffix may have extended the name.
+  bool Has(const std::string& policy) const {
+    return std::ranges::any_of(
+        names, [&](const std::string& name) { return name.contains(policy); });
+  }
+
   std::set<std::string> names;
   std::set<std::string> bound;  // those that a binding refers to
 };
@@ -75,6 +86,11 @@ struct Facts {
 
   Listing controllers;
   Listing pods;
+  Surroundings surroundings;
+  std::map<std::pair<std::string, ObjectName>, PodTrial> pod_trials;  // by kind
+  // Why some of `surroundings` or `pod_trials` is missing.
+  std::vector<Error> unobserved;
+  std::optional<WallTime> now;  // by the API server's clock
   // For each account and each permission of the listed objects.
   std::map<ObjectName, Result<bool>> account_exists;
   std::map<Permission, Result<bool>> allowed;

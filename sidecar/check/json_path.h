@@ -11,6 +11,7 @@
 #include <string_view>
 
 #include "sidecar/http/json.h"
+#include "sidecar/yaml/node.h"
 
 namespace tenure::check {
 
@@ -31,6 +32,9 @@ inline std::span<const nlohmann::json> Items(
   if (array == nullptr) return {};
   return *array;
 }
+
+// The same value, for the rules that `tenure inject` shares.
+yaml::Node NodeOf(const nlohmann::json& value);
 
 }  // namespace tenure::check
 

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "sidecar/base/text.h"
+#include "sidecar/check/symptoms.h"
 #include "sidecar/workload/kinds.h"
 #include "sidecar/workload/pod_parts.h"
 
@@ -40,12 +41,15 @@ class Check {
 
   void Add(Status status, std::string object, std::string message,
            std::string remedy) {
-    findings_.push_back(
-        {status, std::move(object), std::move(message), std::move(remedy)});
+    Add({status, std::move(object), std::move(message), std::move(remedy)});
+  }
+  void Add(Finding finding) {
+    (finding.status == Status::kNote ? notes_ : findings_)
+        .push_back(std::move(finding));
   }
   void Fail(const Workload& workload, std::string message, std::string remedy) {
-    Add(Status::kFailed, Describe(workload.kind, workload.object),
-        std::move(message), std::move(remedy));
+    Add(Status::kFailed, workload.Title(), std::move(message),
+        std::move(remedy));
   }
 
   // Records that a fact is missing, once for each distinct reason.
@@ -70,14 +74,15 @@ class Check {
       summary = status == Status::kNotChecked ? "information is missing"
                                               : Counted(worst, "problem");
     }
-    report_->checks.push_back(
-        {name_, status, std::move(summary), std::move(findings_)});
+    report_->checks.push_back({name_, status, std::move(summary),
+                               std::move(findings_), std::move(notes_)});
   }
 
  private:
   Report* const report_;
   const std::string name_;
   std::vector<Finding> findings_;
+  std::vector<Finding> notes_;
   std::set<std::string> reasons_;
 };
 
@@ -115,8 +120,7 @@ void JudgeCluster(const Facts& facts, Report* report) {
 bool JudgePolicy(const Facts& facts, const std::string& policy,
                  const Result<bool>& in_force, Check* check) {
   if (in_force.value_or(false)) return true;
-  const bool installed =
-      facts.policies && facts.policies->names.contains(policy);
+  const bool installed = facts.policies && facts.policies->Has(policy);
   if (in_force && installed) {
     check->Add(Status::kFailed, "",
                "the policy " + policy +
@@ -164,8 +168,7 @@ void JudgeGuard(const Facts& facts, Report* report) {
   }
   const std::optional<bool>& denies = facts.guard->denies;
   const bool in_force = denies && JudgePolicy(facts, policy, *denies, &check);
-  const bool installed =
-      facts.policies && facts.policies->names.contains(policy);
+  const bool installed = facts.policies && facts.policies->Has(policy);
   if (in_force || installed) {
     for (const ObjectName& lease : facts.guard->exempt) {
       check.Add(Status::kWarning, Describe("Lease", lease),
@@ -190,8 +193,17 @@ void JudgeBindings(const Facts& facts, Report* report) {
       facts.policies.value_or(InstalledPolicies{});
   for (const std::string& name : policies.names) {
     if (policies.bound.contains(name)) continue;
+    const bool renamed =
+        std::ranges::any_of(policies.bound, [&](const std::string& wanted) {
+          return !wanted.empty() && name.contains(wanted) &&
+                 !policies.names.contains(wanted);
+        });
     check.Add(Status::kFailed, "", "the policy " + name + " has no binding",
-              kRepairChart);
+              renamed
+                  ? "Kustomize has renamed the policy, but not its binding's "
+                    "spec.policyName. Patch that to " +
+                        name + "."
+                  : kRepairChart);
   }
   if (policies.names.empty()) {
     check.Finish(Status::kNotApplicable, "no admission policy is installed");
@@ -210,7 +222,7 @@ void FailMisspelt(const Workload& workload, Check* check) {
 
 // What the settings of a pod or pod template lead to.
 void JudgeSettings(const Workload& workload, Check* check) {
-  const std::string object = Describe(workload.kind, workload.object);
+  const std::string object = workload.Title();
   if (!workload.cannot_start.empty() && workload.misspelt.empty()) {
     // Before injection, the chart's values may still change the settings.
     check->Add(workload.has_sidecar ? Status::kFailed : Status::kWarning,
@@ -218,8 +230,10 @@ void JudgeSettings(const Workload& workload, Check* check) {
                "Correct it in the manifest and apply that.");
   }
   for (const workload::Hazard& one : workload.hazards) {
-    check->Add(one.certain ? Status::kFailed : Status::kWarning, object,
-               one.problem, "In " + one.field + ", " + one.remedy + ".");
+    Finding finding = FindingOf(workload, one);
+    // Every pod and Job would repeat the notes of its owner.
+    if (finding.status == Status::kNote && workload.has_controller) continue;
+    check->Add(std::move(finding));
   }
 }
 
@@ -245,6 +259,19 @@ std::string InjectWorkload(const Workload& workload) {
                    command
              : "A Job cannot be changed, so delete it first: " + command +
                    " && " + InjectCommand(workload);
+}
+
+// The other checks need none of these permissions, so their lack fails nothing.
+void JudgeSymptoms(const Facts& facts, Check* check) {
+  for (Finding& finding : FindSymptoms(facts)) check->Add(std::move(finding));
+  for (const Error& error : facts.unobserved) {
+    if (error.code == ErrorCode::kUnavailable) {
+      check->Unknown(error);
+      continue;
+    }
+    check->Add(Status::kNote, "", error.message,
+               "With that permission, the check finds more problems.");
+  }
 }
 
 void JudgeControllers(const Facts& facts, Report* report) {
@@ -281,6 +308,7 @@ void JudgeControllers(const Facts& facts, Report* report) {
                  InjectWorkload(workload));
     }
   }
+  JudgeSymptoms(facts, &check);
   check.Finish(Status::kPassed,
                Counted(facts.controllers.items.size(), "workload") +
                    " with Tenure in " +
@@ -417,8 +445,7 @@ void JudgePermissions(const Facts& facts, Report* report) {
     if (!listing->errors.empty()) check.Unknown(listing->errors.front());
     for (const Workload& workload : listing->items) {
       if (workload.unknown_leases.empty()) continue;
-      check.Add(Status::kNotChecked, Describe(workload.kind, workload.object),
-                workload.unknown_leases,
+      check.Add(Status::kNotChecked, workload.Title(), workload.unknown_leases,
                 "Run `tenure status` in its pod, which reports a missing "
                 "permission.");
     }

@@ -7,6 +7,7 @@
 #include "sidecar/base/exit_code.h"
 #include "sidecar/base/text.h"
 #include "sidecar/http/json.h"
+#include "sidecar/workload/hazard.h"
 
 namespace tenure::check {
 namespace {
@@ -20,6 +21,8 @@ StatusNames NamesOf(Status status) {
   switch (status) {
     case Status::kPassed:
       return {"passed", "ok"};
+    case Status::kNote:
+      return {"note", "note"};
     case Status::kNotApplicable:
       return {"notApplicable", "not in use"};
     case Status::kNotChecked:
@@ -48,8 +51,10 @@ std::string FindingsText(const std::vector<Finding>& findings) {
   std::string text;
   for (const Finding& finding : std::span(findings).first(shown)) {
     text += ReportLine(
-        "", "- " + (finding.object.empty() ? "" : finding.object + ": ") +
-                finding.message);
+        finding.status == Status::kNote ? "note" : "",
+        "- " + (finding.object.empty() ? "" : finding.object + ": ") +
+            finding.message +
+            (finding.hazard.empty() ? "" : " [" + finding.hazard + "]"));
     text += ReportLine("", "  " + finding.remedy);
   }
   if (shown < findings.size()) {
@@ -57,6 +62,30 @@ std::string FindingsText(const std::vector<Finding>& findings) {
                                " more; -o json lists all of them");
   }
   return text;
+}
+
+std::string HowToAccept(const Report& report) {
+  for (const CheckResult& check : report.checks) {
+    for (const Finding& finding : check.findings) {
+      if (finding.hazard.empty()) continue;
+      return std::string(
+                 "\nTo accept a hazard, list its name in the pod annotation ") +
+             workload::kAcceptAnnotation + ".\n";
+    }
+  }
+  return "";
+}
+
+nlohmann::ordered_json FindingsJson(const std::vector<Finding>& findings) {
+  nlohmann::ordered_json all = nlohmann::ordered_json::array();
+  for (const Finding& finding : findings) {
+    all.push_back({{"status", NamesOf(finding.status).json},
+                   {"object", finding.object},
+                   {"message", finding.message},
+                   {"remedy", finding.remedy}});
+    if (!finding.hazard.empty()) all.back()["hazard"] = finding.hazard;
+  }
+  return all;
 }
 
 }  // namespace
@@ -75,8 +104,9 @@ std::string ReportText(const Report& report) {
   for (const CheckResult& check : report.checks) {
     text += ReportLine(NamesOf(check.status).text,
                        check.name + ": " + check.summary);
-    text += FindingsText(check.findings);
+    text += FindingsText(check.findings) + FindingsText(check.notes);
   }
+  text += HowToAccept(report);
   const auto count = [&report](Status status) {
     return std::to_string(CountOf(report, status));
   };
@@ -89,17 +119,11 @@ std::string ReportJson(const Report& report, bool strict) {
   using nlohmann::ordered_json;
   ordered_json checks = ordered_json::array();
   for (const CheckResult& check : report.checks) {
-    ordered_json findings = ordered_json::array();
-    for (const Finding& finding : check.findings) {
-      findings.push_back({{"status", NamesOf(finding.status).json},
-                          {"object", finding.object},
-                          {"message", finding.message},
-                          {"remedy", finding.remedy}});
-    }
     checks.push_back({{"name", check.name},
                       {"status", NamesOf(check.status).json},
                       {"summary", check.summary},
-                      {"findings", findings}});
+                      {"findings", FindingsJson(check.findings)},
+                      {"notes", FindingsJson(check.notes)}});
   }
   const bool success = ExitCode(report, strict) == kExitOk;
   return http::OrderedJsonText({{"success", success}, {"checks", checks}}) +

@@ -13,6 +13,7 @@ namespace tenure::check {
 // In rising order of severity.
 enum class Status {
   kPassed,
+  kNote,           // of a finding only; it changes no result
   kNotApplicable,  // an optional part is not installed
   kNotChecked,
   kWarning,
@@ -24,6 +25,8 @@ struct Finding {
   std::string object;  // "Deployment shop/ledger"; empty for the cluster
   std::string message;
   std::string remedy;
+  // NOLINTNEXTLINE(readability-redundant-member-init)
+  std::string hazard{};  // its name, if it is one
 
   friend bool operator==(const Finding&, const Finding&) = default;
 };
@@ -33,6 +36,7 @@ struct CheckResult {
   Status status = Status::kPassed;
   std::string summary;
   std::vector<Finding> findings;
+  std::vector<Finding> notes;
 };
 
 struct Report {

@@ -2,27 +2,30 @@
 
 #include <algorithm>
 #include <initializer_list>
-#include <iterator>
 #include <nlohmann/json.hpp>
+#include <span>
 #include <string_view>
 
 #include "sidecar/base/check.h"
+#include "sidecar/base/rfc3339.h"
 #include "sidecar/base/text.h"
 #include "sidecar/check/json_path.h"
+#include "sidecar/check/pod_trial.h"
 #include "sidecar/config/lease_name.h"
 #include "sidecar/http/json.h"
 #include "sidecar/inject/options.h"
 #include "sidecar/inject/pod.h"
 #include "sidecar/workload/annotations.h"
-#include "sidecar/workload/completions.h"
+#include "sidecar/workload/find_hazards.h"
 #include "sidecar/workload/kinds.h"
 #include "sidecar/workload/needs.h"
+#include "sidecar/workload/pod_fields.h"
 #include "sidecar/workload/pod_parts.h"
 #include "sidecar/workload/process.h"
 #include "sidecar/workload/request.h"
-#include "sidecar/workload/short_timeouts.h"
+#include "sidecar/workload/standbys.h"
 #include "sidecar/workload/start_check.h"
-#include "sidecar/workload/unguarded_work.h"
+#include "sidecar/workload/subject.h"
 #include "sidecar/yaml/node.h"
 
 namespace tenure::check {
@@ -42,18 +45,6 @@ Words SplitAt(std::string text, std::string_view separators) {
   Words words = Split(text, ' ');
   std::erase(words, "");
   return words;
-}
-
-yaml::Node NodeOf(const json& value) {
-  if (value.is_string()) return yaml::Node::String(value.get<std::string>());
-  if (!value.is_structured())
-    return yaml::Node::Unquoted(http::JsonText(value));
-  yaml::Node node = value.is_object() ? yaml::Node::Map() : yaml::Node::List();
-  for (auto at = value.begin(); at != value.end(); ++at) {
-    if (value.is_object()) node.keys.push_back(yaml::Node::String(at.key()));
-    node.items.push_back(NodeOf(*at));
-  }
-  return node;
 }
 
 void AddPermissions(const workload::Needs& needs, Workload* workload) {
@@ -87,27 +78,70 @@ void AddPermissions(const workload::Needs& needs, Workload* workload) {
   if (needs.label_pod) add("label", "pods", {home, ""});
 }
 
-// Injects a copy, to find what injection would refuse.
-std::vector<workload::Process> ProcessesAfterInjection(yaml::Node pod,
-                                                       Workload* workload) {
-  const bool job = workload::MakesJobPods(workload->kind, pod);
-  const auto read = workload::ReadRequest(pod, job);
+// Injects the pod, to find what injection would refuse. Returns whether it did.
+bool TryInjection(yaml::Node* pod, std::vector<workload::Process>* processes,
+                  Workload* workload) {
+  const bool job = workload::MakesJobPods(workload->kind, *pod);
+  const auto read = workload::ReadRequest(*pod, job);
   if (!read) workload->cannot_start = read.error().message;
   const std::optional<workload::PodRequest> request =
       read.value_or(std::nullopt);
-  if (!request) return {};
+  processes->clear();
+  if (!request) return false;
+  *processes = request->processes;
   inject::Options options;
   options.image = "tenure";
   std::vector<std::string> warnings;
   const Result<void> ok =
-      inject::InjectPod({*request, options, job}, &pod, &warnings);
+      inject::InjectPod({*request, options, job}, pod, &warnings);
   if (!ok) workload->cannot_start = ok.error().message;
-  return request->processes;
+  return ok.has_value();
+}
+
+Workload::Rollout RolloutOf(const workload::Subject& subject,
+                            const workload::Outline& outline) {
+  const yaml::Node& object = subject.object;
+  const std::int64_t old =
+      subject.kind == "DaemonSet"
+          ? workload::CountAt(object, "status.currentNumberScheduled", 0) -
+                workload::CountAt(object, "status.updatedNumberScheduled", 0)
+          : workload::CountAt(object, "status.replicas", 0) -
+                workload::CountAt(object, "status.updatedReplicas", 0);
+  if (old <= 0 || workload::IsTrue(object, "spec.paused") ||
+      workload::CountAt(object, "spec.updateStrategy.rollingUpdate.partition",
+                        0) > 0) {
+    return Workload::Rollout::kFine;
+  }
+  if (outline.most_ready &&
+      workload::RolloutStalls(subject, *outline.most_ready)) {
+    return Workload::Rollout::kBlockedByStandbys;
+  }
+  const bool overdue = std::ranges::any_of(
+      Items(object, "status.conditions"), [](const yaml::Node& one) {
+        return one.TextAt("reason") == "ProgressDeadlineExceeded";
+      });
+  return overdue ? Workload::Rollout::kOverdue : Workload::Rollout::kFine;
+}
+
+void ReadHazards(const json& object_json, const yaml::Node& pod,
+                 std::span<const workload::Process> processes,
+                 Workload* workload) {
+  const yaml::Node object = NodeOf(object_json);
+  const workload::Subject subject{
+      workload->kind, object, workload::FindKind(workload->kind)->template_path,
+      pod, processes};
+  workload->hazards = workload::FindHazards(subject);
+  workload->outline = workload::OutlineOf(subject);
+  workload->rollout = RolloutOf(subject, workload->outline);
+  // The chart's sidecar.labelPod may still add the flag.
+  if (!workload->has_sidecar && workload->outline.labels_pods == false) {
+    workload->outline.labels_pods.reset();
+  }
 }
 
 void ReadContainers(const json& object, const json& pod_json,
                     Workload* workload) {
-  const yaml::Node pod = NodeOf(pod_json);
+  yaml::Node pod = NodeOf(pod_json);
   std::vector<workload::Process> processes = workload::ReadProcesses(pod);
   Words wrapped;
   for (const workload::Process& process : processes) {
@@ -122,6 +156,7 @@ void ReadContainers(const json& object, const json& pod_json,
       workload->unwrapped.push_back(name);
     }
   }
+  bool readable = true;
   if (workload->has_sidecar) {
     auto problem = workload::FindStartProblem(processes, pod);
     if (!problem) problem = workload::FindOrderProblem(processes, pod);
@@ -130,24 +165,15 @@ void ReadContainers(const json& object, const json& pod_json,
           "container " + problem->process->container + ": " + problem->message;
     }
   } else if (workload->annotated) {
-    processes = ProcessesAfterInjection(pod, workload);
+    readable = TryInjection(&pod, &processes, workload);
   }
   for (const workload::Process& process : processes) {
     if (process.NeedsPermissions())
       AddPermissions(workload::NeedsOf(process), workload);
   }
-  workload->hazards = workload::FindUnguardedWork(pod, processes);
-  std::ranges::move(workload::FindStartHazards(processes, pod),
-                    std::back_inserter(workload->hazards));
-  // A workload that recovers slowly still works, and must pass --strict.
-  std::ranges::move(
-      workload::FindShortTimeouts(processes, pod, workload::Recovery::kNever),
-      std::back_inserter(workload->hazards));
-  if (auto shared = workload::FindSharedRunId(
-          NodeOf(object), workload::FindKind(workload->kind)->template_path,
-          processes)) {
-    workload->hazards.push_back(*std::move(shared));
-  }
+  if (!readable || processes.empty()) return;
+  if (!workload->has_sidecar) processes = workload::ReadProcesses(pod);
+  ReadHazards(object, pod, processes, workload);
 }
 
 std::string StartFailure(const json& pod) {
@@ -174,6 +200,16 @@ std::string CreationFailure(const json& object) {
     }
   }
   return "";
+}
+
+void ReadProgress(const json& object, Workload* workload) {
+  const Result<WallTime> created =
+      ParseMicroTime(TextMember(At(object, {"metadata"}), "creationTimestamp"));
+  if (created) workload->created = *created;
+  workload->trial_pod = TrialPod(workload->kind, object);
+  workload->never_had_pod = workload->kind == "Job" &&
+                            At(object, {"status", "failed"}).is_null() &&
+                            At(object, {"status", "succeeded"}).is_null();
 }
 
 const json& PodOf(const std::string& kind, const json& object) {
@@ -262,6 +298,7 @@ std::optional<Workload> ReadWorkload(const std::string& kind,
   FindMisspelling(pod, &workload);
   if (workload.has_sidecar || workload.gated || !workload.misspelt.empty() ||
       MentionsTenure(object) || MentionsTenure(owner) || MentionsTenure(pod)) {
+    ReadProgress(object, &workload);
     return workload;
   }
   return std::nullopt;

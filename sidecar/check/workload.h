@@ -12,7 +12,9 @@
 #include <string>
 #include <vector>
 
+#include "sidecar/base/instant.h"
 #include "sidecar/workload/hazard.h"
+#include "sidecar/workload/neighbors.h"
 
 namespace tenure::check {
 
@@ -34,6 +36,8 @@ struct Permission {
 };
 
 struct Workload {
+  enum class Rollout : std::uint8_t { kFine, kBlockedByStandbys, kOverdue };
+
   std::string kind;  // "Pod", "Deployment", ...
   ObjectName object;
   ObjectName account;
@@ -52,6 +56,11 @@ struct Workload {
   // Why its flags or annotations can never start; empty if they can.
   std::string cannot_start;
   std::vector<workload::Hazard> hazards;
+  workload::Outline outline;
+  Rollout rollout = Rollout::kFine;
+  std::optional<WallTime> created;
+  std::string trial_pod;       // see TrialPod
+  bool never_had_pod = false;  // a Job, none of whose pods has ended
   // An annotation that resembles one of Tenure's, and the one it resembles.
   std::string misspelt;
   std::string intended;
@@ -65,6 +74,10 @@ struct Workload {
   // Why `permissions` is incomplete; empty if it is complete.
   std::string unknown_leases;
 
+  // "Deployment shop/ledger"
+  std::string Title() const {
+    return kind + " " + object.name_space + "/" + object.name;
+  }
   // Tenure's annotations are present, but not where they take effect.
   bool Misplaced() const { return !annotated && !has_sidecar; }
   // Its commands would run without the lease.

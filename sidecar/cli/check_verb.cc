@@ -10,6 +10,7 @@
 #include "sidecar/base/deadline.h"
 #include "sidecar/base/error.h"
 #include "sidecar/base/exit_code.h"
+#include "sidecar/base/text.h"
 #include "sidecar/check/judge.h"
 #include "sidecar/check/report.h"
 #include "sidecar/cli/admin_client.h"
@@ -83,8 +84,16 @@ Result<check::Report> AwaitChecks(AdminClient* client, bool all_namespaces,
 
 int RunCheck(const config::VerbCall& call) {
   const auto flags =
-      config::TakeFlags(call, ClusterCheckFlags(), &CheckHelp, 0);
+      config::TakeFlags(call, ClusterCheckFlags(), &CheckHelp, 1);
   if (!flags) return flags.error();
+  if (!flags->positionals.empty()) {
+    return config::Refuse(
+        "unexpected argument \"" + OneLine(flags->positionals.front(), 200) +
+            "\"; `tenure check` examines a cluster. To check a file, run "
+            "`tenure inject --image IMAGE FILE`, which warns of the same "
+            "hazards",
+        kExitUsage);
+  }
   const Result<OutputFormat> format = ReadOutputFormat(*flags);
   if (!format) return config::Refuse(format.error().message, kExitUsage);
   const Result<Duration> timeout =

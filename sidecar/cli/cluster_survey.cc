@@ -5,11 +5,13 @@
 #include <map>
 #include <nlohmann/json_fwd.hpp>
 #include <optional>
+#include <set>
 #include <string_view>
 #include <utility>
 
 #include "sidecar/base/text.h"
 #include "sidecar/check/api_documents.h"
+#include "sidecar/check/pod_trial.h"
 #include "sidecar/check/workload.h"
 #include "sidecar/config/lease_name.h"
 #include "sidecar/kube/http_outcome.h"
@@ -57,7 +59,9 @@ class ClusterSurvey {
     for (const check::Workload& workload : facts_->controllers.items) {
       if (workload.NeedsInjection()) ProbeInjection(workload.object.name_space);
       ReviewAccess(workload);
+      TryPod(workload);
     }
+    facts_->now = api_->server_time();
     for (const check::Workload& pod : facts_->pods.items) ReviewAccess(pod);
   }
 
@@ -188,6 +192,7 @@ class ClusterSurvey {
       const Result<void> listed =
           List(kind, ResourcePath(api, scope_, resource),
                [&](const nlohmann::json& object) {
+                 if (kind == "Pod") facts_->surroundings.AddPod(object);
                  if (auto workload = check::ReadWorkload(kind, object)) {
                    listing->items.push_back(*std::move(workload));
                  }
@@ -204,9 +209,41 @@ class ClusterSurvey {
       if (!served.value_or(false)) continue;
       add(std::string(kind.name), api, resource, &facts_->controllers);
     }
+    if (!facts_->controllers.items.empty()) {
+      ListNeighbors("Service", "/api/v1", "services");
+      ListNeighbors("PodDisruptionBudget", "/apis/policy/v1",
+                    "poddisruptionbudgets");
+    }
     add("Pod", "/api/v1",
         "pods?fieldSelector=status.phase!%3DSucceeded,status.phase!%3DFailed",
         &facts_->pods);
+  }
+
+  void ListNeighbors(const std::string& kind, const std::string& api,
+                     const std::string& resource) {
+    const Result<void> listed =
+        List(kind, ResourcePath(api, scope_, resource),
+             [&](const nlohmann::json& object) {
+               facts_->surroundings.AddNeighbor(kind, object);
+             });
+    if (!listed) facts_->unobserved.push_back(listed.error());
+  }
+
+  void TryPod(const check::Workload& job) {
+    const std::string& name_space = job.object.name_space;
+    if (job.trial_pod.empty() || no_trials_.contains(name_space)) return;
+    const Result<bool> tried = Ask(
+        "create a Job's pod as a dry run", "POST",
+        ResourcePath("/api/v1", name_space, "pods?dryRun=All"), job.trial_pod,
+        [&](const kube::HttpAnswer& answer) -> std::optional<bool> {
+          const auto trial = check::ReadPodTrial(answer.status, answer.body);
+          if (!trial) return std::nullopt;
+          facts_->pod_trials[{job.kind, job.object}] = *trial;
+          return true;
+        });
+    if (tried) return;
+    facts_->unobserved.push_back(tried.error());
+    no_trials_.insert(name_space);
   }
 
   void ListMinGenerations() {
@@ -262,8 +299,8 @@ class ClusterSurvey {
   void TryScope(const check::ScopedWrite& write) {
     const check::ObjectName& account = write.account;
     const std::string& name_space = write.object.name_space;
-    const bool absent = facts_->policies &&
-                        !facts_->policies->names.contains(check::kScopePolicy);
+    const bool absent =
+        facts_->policies && !facts_->policies->Has(check::kScopePolicy);
     // The account's name goes into a header.
     if (facts_->scope_denies.contains(write) ||
         (absent && write.target != check::ScopedWrite::Target::kOtherLeases) ||
@@ -311,6 +348,7 @@ class ClusterSurvey {
   const std::string scope_;
   std::optional<Error> outage_;
   std::map<check::Permission, bool> creates_any_lease_;
+  std::set<std::string> no_trials_;          // namespaces
   std::map<std::string, Error> no_reviews_;  // by namespace
 };
 

@@ -14,6 +14,7 @@
 #include "sidecar/cron/job_spec.h"
 #include "sidecar/http/json.h"
 #include "sidecar/workload/annotations.h"
+#include "sidecar/workload/hazard.h"
 
 namespace tenure::cli {
 namespace {
@@ -85,6 +86,11 @@ int RunExportTables() {
     tables["annotations"].push_back(std::string(workload::kAnnotationPrefix) +
                                     spec.name);
   }
+  for (const workload::HazardSpec& spec : workload::HazardTable()) {
+    tables["hazards"][spec.name] = {{"problem", spec.problem},
+                                    {"remedy", spec.remedy}};
+  }
+  tables["acceptAnnotation"] = workload::kAcceptAnnotation;
   for (const cron::JobOption& option : cron::kJobOptions) {
     tables["jobOptions"].push_back(
         {{"flag", option.flag}, {"argument", option.parameter}});

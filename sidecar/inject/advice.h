@@ -1,28 +1,41 @@
 // Warnings about workloads that can be injected but may not behave as intended.
 //
-// Thread safety: pure functions.
+// Thread safety: one thread.
 #ifndef TENURE_INJECT_ADVICE_H_
 #define TENURE_INJECT_ADVICE_H_
 
 #include <string>
 #include <vector>
 
+#include "sidecar/inject/objects.h"
 #include "sidecar/inject/options.h"
 #include "sidecar/inject/rbac.h"
-#include "sidecar/inject/workload.h"
-#include "sidecar/workload/request.h"
-#include "sidecar/yaml/node.h"
+#include "sidecar/workload/neighbors.h"
 
 namespace tenure::inject {
 
-using yaml::Node;
+// Reports each hazard that is not accepted. The objects must outlive it.
+class Advice {
+ public:
+  Advice(const Options& options, std::vector<std::string>* warnings)
+      : options_(options), warnings_(warnings) {}
 
-// `object` is the workload's manifest, before injection. Each warning begins
-// with the path of a field within its pod template.
-std::vector<std::string> AdviceFor(const Workload& workload, const Node& object,
-                                   const workload::PodRequest& request,
-                                   const Permissions& permissions,
-                                   const Options& options);
+  // REQUIRES: the workload has just been injected.
+  void AddWorkload(const Object& object, const Permissions& permissions);
+  // For an object without pods.
+  void AddOther(const Object& object);
+  // Reports the hazards that involve several objects.
+  void Finish();
+
+ private:
+  void Report(const Object& object, const workload::Hazard& hazard);
+
+  const Options& options_;
+  std::vector<std::string>* const warnings_;
+  std::vector<const Object*> objects_;
+  std::vector<workload::Outline> outlines_;  // of `objects_`
+  std::vector<workload::Neighbor> neighbors_;
+};
 
 }  // namespace tenure::inject
 

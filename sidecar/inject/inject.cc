@@ -18,7 +18,6 @@
 #include "sidecar/inject/removed_fields.h"
 #include "sidecar/inject/stray_annotations.h"
 #include "sidecar/workload/annotations.h"
-#include "sidecar/workload/completions.h"
 #include "sidecar/workload/kinds.h"
 #include "sidecar/workload/request.h"
 #include "sidecar/workload/unguarded_work.h"
@@ -115,6 +114,7 @@ class Injector {
   std::map<std::pair<std::string, std::string>, const Workload*> accounts_;
   std::size_t workloads_ = 0;
   std::vector<std::string> warnings_;
+  Advice advice_{options_, &warnings_};
   std::vector<Node> patches_;
   std::set<const Document*> changed_;
   std::map<ObjectKey, Object*> existing_rbac_;  // from an earlier pass
@@ -131,8 +131,10 @@ Result<void> Injector::Visit(const Object& object) {
       workload.Group() == "tenure.dev") {
     return {};
   }
-  if (!workload.template_path)
+  if (!workload.template_path) {
+    advice_.AddOther(object);
     return CheckOtherKind(workload, *object.node, on_pods_);
+  }
   const std::string& path = *workload.template_path;
   Node* pod = object.node->At(path);
   if (pod != nullptr && pod->IsMap()) {
@@ -187,18 +189,13 @@ Result<void> Injector::InjectWorkload(const Object& object, Node* pod) {
   for (const auto& [name_space, names] : permissions->leases) {
     leases_.insert(names.begin(), names.end());
   }
-  std::vector<std::string> warnings =
-      AdviceFor(workload, *object.node, request, *permissions, options_);
+  std::vector<std::string> warnings;
   const auto ok = InjectPod({request, options_, job}, pod, &warnings);
   if (!ok) return refuse(ok.error());
   for (const std::string& warning : warnings) {
     warnings_.push_back(object.Place().append(prefix).append(warning));
   }
-  if (const auto shared = workload::FindSharedRunId(
-          before, workload.template_path.value_or(""), request.processes)) {
-    warnings_.push_back(object.Place() + shared->field + ": " +
-                        shared->problem + "; " + shared->remedy);
-  }
+  advice_.AddWorkload(object, *permissions);
   if (before != *object.node) changed_.insert(object.document);
   if (patches) {
     const auto account =
@@ -261,6 +258,7 @@ void Injector::WarnOfLeases() {
 
 Result<Injected> Injector::Finish(const std::vector<InputFile>& files,
                                   std::vector<Document>* documents) {
+  advice_.Finish();
   WarnOfLeases();
   Injected result{"", std::move(warnings_)};
   if (workloads_ == 0) {

@@ -6,10 +6,12 @@
 #include <string_view>
 #include <utility>
 
+#include "sidecar/base/text.h"
 #include "sidecar/inject/probes.h"
 #include "sidecar/workload/annotations.h"
 #include "sidecar/workload/pod_fields.h"
 #include "sidecar/workload/pod_parts.h"
+#include "sidecar/workload/side_effects.h"
 #include "sidecar/workload/unguarded_work.h"
 
 namespace tenure::inject {
@@ -76,17 +78,20 @@ void AddToken(Node* container) {
 // not contradict the annotations.
 Result<void> CheckWrapper(const workload::ExecRequest& exec,
                           const Node& container) {
-  const std::span<const Node> command = Items(container, "command");
-  if (command.size() < 2 || command[1].text != "exec") {
+  const std::vector<std::string> command =
+      workload::WordsBehindLauncher(container);
+  const std::span<const Node> own = Items(container, "command");
+  if (workload::RunsTenure(container, "command") &&
+      (own.size() < 2 || own[1].text != "exec")) {
     return workload::FieldError(
         "command",
         "it runs /tenure/tenure without exec, so it would not "
         "wait for the lease; use tenure.dev/control instead");
   }
   std::vector<std::string> flags;
-  for (const Node& word : command.subspan(2)) {
-    if (word.text == "--") break;
-    if (!word.text.starts_with("--probe-state=")) flags.push_back(word.text);
+  for (const std::string& word : std::span(command).subspan(2)) {
+    if (word == "--") break;
+    if (!word.starts_with("--probe-state=")) flags.push_back(word);
   }
   if (exec.flags.empty() || flags == exec.flags) return {};
   return workload::FieldError(
@@ -128,8 +133,10 @@ Result<void> WrapCommand(const PodInjection& injection,
   return ok ? WrapProbes(injection.request, container) : ok;
 }
 
-Result<void> InjectContainer(const PodInjection& injection, Node* container,
-                             std::string* warning) {
+// Only in a pod that is injected already can a launcher precede our wrapper.
+// Elsewhere, such an exec is the application's own.
+Result<void> InjectContainer(const PodInjection& injection, bool again,
+                             Node* container, std::string* warning) {
   const std::string name(container->TextAt("name"));
   AddVariable("TENURE_SOCKET", container);
   Result<void> ok =
@@ -143,6 +150,9 @@ Result<void> InjectContainer(const PodInjection& injection, Node* container,
   if (!ok || exec == injection.request.exec.end()) return ok;
   if (injection.job) AddVariable("JOB_NAME", container);
   if (!workload::RunsTenure(*container, "command")) {
+    if (again && !workload::WordsBehindLauncher(*container).empty()) {
+      return CheckWrapper(exec->second, *container);
+    }
     return WrapCommand(injection, exec->second, container);
   }
   if (HasProbeToWrap(*container, injection.request)) {
@@ -157,6 +167,8 @@ Result<void> InjectContainers(const PodInjection& injection,
                               const std::string& list, Node* spec,
                               std::vector<std::string>* warnings) {
   const bool init = list == "initContainers";
+  const bool again =
+      Named(Items(*spec, "initContainers"), "tenure-install") != nullptr;
   for (std::size_t i = 0; i < Items(*spec, list).size(); ++i) {
     Node& container = spec->Find(list)->items[i];
     const std::string path = "spec." + list + "[" + std::to_string(i) + "].";
@@ -169,8 +181,12 @@ Result<void> InjectContainers(const PodInjection& injection,
     }
     if (init && !injection.request.controllers.contains(name)) continue;
     std::string warning;
-    if (const auto ok = InjectContainer(injection, &container, &warning); !ok) {
+    if (const auto ok = InjectContainer(injection, again, &container, &warning);
+        !ok) {
       return Fail(ok.error().code, path + ok.error().message);
+    }
+    for (Node& mount : workload::MissingMountsBelowVarRun(container)) {
+      container.Ensure("volumeMounts").Append(std::move(mount));
     }
     if (!warning.empty()) warnings->push_back(path + warning);
   }
@@ -259,6 +275,19 @@ Result<void> AddVolumes(Node* spec) {
   return {};
 }
 
+void ExtendAnnotations(Node* pod) {
+  const Node& ours = workload::InjectedAnnotations();
+  for (std::size_t i = 0; i < ours.keys.size(); ++i) {
+    const std::string& key = ours.keys[i].text;
+    std::string list(workload::AnnotationOf(*pod, key));
+    for (const Node& item : ours.items[i].items) {
+      if (std::ranges::count(Split(list, ','), item.text) > 0) continue;
+      list += (list.empty() ? "" : ",") + item.text;
+      pod->At("metadata.annotations")->Set(key, Node::String(list));
+    }
+  }
+}
+
 void RemoveGate(Node* spec) {
   if (!workload::HasGate(*spec)) return;
   std::vector<Node>& gates = spec->Find("schedulingGates")->items;
@@ -283,6 +312,7 @@ Result<void> InjectPod(const PodInjection& injection, Node* pod,
                            ->Ensure(workload::kAnnotationPrefix + name);
     if (annotation.text != value) annotation = Node::String(value);
   }
+  ExtendAnnotations(pod);
   Node* spec = pod->Find("spec");
   Result<void> ok = InjectContainers(injection, "containers", spec, warnings);
   if (ok) ok = InjectContainers(injection, "initContainers", spec, warnings);

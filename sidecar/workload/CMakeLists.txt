@@ -1,6 +1,7 @@
 tenure_library(workload
-  SOURCES annotations.cc completions.cc kinds.cc needs.cc pod_fields.cc pod_parts.cc process.cc
-          request.cc short_timeouts.cc start_check.cc unguarded_work.cc
+  SOURCES annotations.cc completions.cc find_hazards.cc hazard.cc kinds.cc needs.cc neighbors.cc
+          pod_fields.cc pod_parts.cc process.cc request.cc run_ids.cc short_timeouts.cc
+          side_effects.cc standbys.cc start_check.cc subject.cc unguarded_work.cc
   DEPS tenure::config tenure::cron tenure::yaml)
 
 file(READ pod_parts.yaml _pod_parts)

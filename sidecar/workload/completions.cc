@@ -72,14 +72,7 @@ std::optional<Hazard> FindSharedRunId(const Node& object,
   if (!CompletionsShareRunId(*object.At(job), *pod, processes)) {
     return std::nullopt;
   }
-  return Hazard{
-      .field = job + ".completions",
-      .problem =
-          "all completions of this Job would have the same run id, so --once "
-          "would run one and skip the others",
-      .remedy =
-          "set completionMode: Indexed, and if you give a --run-id, put "
-          "$(JOB_COMPLETION_INDEX) into it"};
+  return MakeHazard("shared-run-id", job + ".completions");
 }
 
 }  // namespace tenure::workload

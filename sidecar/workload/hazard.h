@@ -1,19 +1,61 @@
-// Hazard: something in a pod that injection accepts and warns of.
+// The hazards: what injection accepts in a workload, and warns of. `tenure
+// inject`, `tenure check` and the chart take their names and texts from here.
 //
-// Thread safety: a value.
+// Thread safety: values and pure functions.
 #ifndef TENURE_WORKLOAD_HAZARD_H_
 #define TENURE_WORKLOAD_HAZARD_H_
 
+#include <cstdint>
+#include <initializer_list>
+#include <set>
+#include <span>
 #include <string>
+#include <string_view>
+
+#include "sidecar/yaml/node.h"
 
 namespace tenure::workload {
 
+enum class Severity : std::uint8_t {
+  kNote,     // advice; the workload may well work
+  kWarning,  // work stops, is skipped or repeats: `check --strict` fails
+  kFailure,  // the guarded command runs without the lease: `check` fails
+};
+
+struct HazardSpec {
+  const char* name;
+  Severity severity;  // the highest; a doubtful case has a lower one
+  // In both, {0} and {1} stand for details of the case.
+  const char* problem;
+  const char* remedy;
+};
+
+std::span<const HazardSpec> HazardTable();
+
 struct Hazard {
-  bool certain = false;  // the guarded command itself runs without the lease
-  std::string field;     // its path within the pod, or within its Job
+  // Lowers it to a note, unless the harm is `certain`.
+  Hazard NoteUnless(bool certain) &&;
+  // "field: problem; remedy [name]"
+  std::string Text() const;
+
+  std::string name;
+  Severity severity = Severity::kNote;
+  bool accepted = false;
+  std::string field;
   std::string problem;
   std::string remedy;
 };
+
+// REQUIRES: the table has `name`.
+Hazard MakeHazard(std::string_view name, std::string field,
+                  std::initializer_list<std::string_view> details = {});
+
+// The pod annotation that lists accepted hazards. It has a prefix of its own,
+// so earlier charts admit it, and a pod of the library chart can have it.
+inline constexpr char kAcceptAnnotation[] = "check.tenure.dev/accept";
+
+// `pod` may have any shape.
+std::set<std::string> AcceptedHazards(const yaml::Node& pod);
 
 }  // namespace tenure::workload
 

@@ -258,6 +258,33 @@ bool RunsTenure(const Node& node, std::string_view command_path) {
   return !command.empty() && command.front().text == kProgram;
 }
 
+bool HasInstaller(const Node& pod) {
+  return Named(Items(pod, "spec.initContainers"), "tenure-install") != nullptr;
+}
+
+std::vector<std::string> WordsBehindLauncher(const Node& container) {
+  std::vector<std::string> words;
+  for (const char* field : {"command", "args"}) {
+    for (const Node& word : Items(container, field)) words.push_back(word.text);
+  }
+  const auto start = std::ranges::adjacent_find(
+      words, [](const std::string& first, const std::string& second) {
+        return first == kProgram && second == "exec";
+      });
+  return {start, words.end()};
+}
+
+std::string_view AnnotationOf(const Node& object, std::string_view key) {
+  const Node* all = object.At("metadata.annotations");
+  const Node* one = all != nullptr ? all->Find(key) : nullptr;
+  return one != nullptr ? std::string_view(one->text) : "";
+}
+
+bool IsTrue(const Node& node, std::string_view path) {
+  const Node* value = node.At(path);
+  return value != nullptr && value->Boolean().value_or(false);
+}
+
 bool HasGate(const Node& spec) {
   return Named(Items(spec, "schedulingGates"), kGate) != nullptr;
 }

@@ -40,6 +40,19 @@ Result<void> CheckMountPoints(const Node& pod,
 // Whether the container's command, or the probe's, begins with /tenure/tenure.
 bool RunsTenure(const Node& node, std::string_view command_path);
 
+// Whether the pod has the init container that provides /tenure/tenure.
+bool HasInstaller(const Node& pod);
+
+// The container's `command` and `args`, from /tenure/tenure exec on. A webhook
+// may put a launcher before an injected command. Empty if there are no such
+// words.
+std::vector<std::string> WordsBehindLauncher(const Node& container);
+
+// "" if the object or pod template has no such annotation.
+std::string_view AnnotationOf(const Node& object, std::string_view key);
+
+bool IsTrue(const Node& node, std::string_view path);
+
 // Whether the pod's spec has the scheduling gate tenure.dev/inject.
 bool HasGate(const Node& spec);
 

@@ -88,6 +88,8 @@ const Node& InjectedVariable(std::string_view name) {
   return Part("variables", name);
 }
 
+const Node& InjectedAnnotations() { return *Parts().Find("annotations"); }
+
 Node PermissionRule(std::string_view purpose,
                     const std::vector<std::string>& names) {
   const Node* defined = Parts().Find("permissions")->Find(purpose);

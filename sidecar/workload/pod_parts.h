@@ -30,6 +30,9 @@ const Node& InjectedVolume(std::string_view name);
 const Node& InjectedMount(std::string_view name);
 const Node& InjectedVariable(std::string_view name);
 
+// Maps the name of a pod annotation to the items that its list needs.
+const Node& InjectedAnnotations();
+
 // A rule of a Role, limited to `names` if there are any. REQUIRES: `purpose` is
 // a key under `permissions`.
 Node PermissionRule(std::string_view purpose,

@@ -61,6 +61,11 @@ variables:
   valueFrom: {fieldRef: {fieldPath: "metadata.labels['batch.kubernetes.io/job-name']"}}
 - name: JOB_UID
   valueFrom: {fieldRef: {fieldPath: "metadata.labels['batch.kubernetes.io/controller-uid']"}}
+# Pod annotations with a list, to which these items are added. Without this one, the cluster
+# autoscaler may keep a node because of the volumes above.
+annotations:
+  cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes:
+    [tenure-status, tenure-control, tenure-bin, tenure-probe]
 permissions:
   # For each lease, limited to its name. That also limits `create`, which is a PUT.
   lease: {apiGroups: [coordination.k8s.io], resources: [leases], verbs: [get, create, update, watch]}

@@ -7,14 +7,13 @@
 #include "sidecar/config/exec_settings.h"
 #include "sidecar/config/setting_table.h"
 #include "sidecar/config/verb_flags.h"
+#include "sidecar/workload/pod_fields.h"
 
 namespace tenure::workload {
 namespace {
 
-using yaml::Node;
-
 // The words after the program; none if the container runs another program.
-std::vector<std::string> TenureArguments(const Node& container) {
+std::vector<std::string> TenureArguments(const Node& container, bool injected) {
   std::vector<std::string> words;
   if (Items(container, "command").empty() &&
       (container.TextAt("name") == "tenure" ||
@@ -26,7 +25,11 @@ std::vector<std::string> TenureArguments(const Node& container) {
       if (word.IsString()) words.push_back(word.text);
     }
   }
-  if (words.empty() || !("/" + words.front()).ends_with("/tenure")) return {};
+  if (words.empty() || !("/" + words.front()).ends_with("/tenure")) {
+    if (!injected) return {};
+    words = WordsBehindLauncher(container);
+    if (words.empty()) return {};
+  }
   return {words.begin() + 1, std::find(words.begin() + 1, words.end(), "--")};
 }
 
@@ -101,10 +104,12 @@ Process MakeProcess(bool exec, const std::vector<std::string>& words,
 
 std::vector<Process> ReadProcesses(const Node& pod) {
   std::vector<Process> processes;
+  const bool injected = HasInstaller(pod);
   for (const bool init : {true, false}) {
     for (const Node& container :
          Items(pod, init ? "spec.initContainers" : "spec.containers")) {
-      const std::vector<std::string> words = TenureArguments(container);
+      const std::vector<std::string> words =
+          TenureArguments(container, injected);
       if (words.empty()) continue;
       const bool exec = words.front() == "exec";
       const bool keeps_running =

@@ -9,7 +9,6 @@
 
 #include "sidecar/authority/renewal_schedule.h"
 #include "sidecar/base/duration_text.h"
-#include "sidecar/base/text.h"
 #include "sidecar/config/exec_settings.h"
 #include "sidecar/config/host_facts.h"
 #include "sidecar/config/sidecar_setup.h"
@@ -44,39 +43,28 @@ std::optional<AuthorityOptions> TimingsOf(const Process& sidecar) {
 }
 
 std::optional<Hazard> JudgeTimeout(const Process& exec, const Process& sidecar,
-                                   Recovery reported) {
+                                   const std::string& path) {
   const std::optional<Duration> timeout = TimeoutOf(exec);
   const auto timings = timeout ? TimingsOf(sidecar) : std::nullopt;
   if (!timings) return std::nullopt;
   const Duration wait = TakeOverWait(timings->times.lease_duration_seconds,
                                      timings->times.drift_ppm);
   const Duration each = std::max(*timeout, timings->least_observation);
-  Hazard hazard;
-  hazard.problem =
-      "after a holder dies, " + OneLine(exec.container, 80) + " times out in ";
-  hazard.remedy = "raise --timeout above " +
-                  TimeText(std::chrono::ceil<std::chrono::seconds>(wait));
+  const std::string enough =
+      TimeText(std::chrono::ceil<std::chrono::seconds>(wait));
   if (each == Duration{0}) {
-    hazard.problem +=
-        "every later pod, because no sidecar lives long enough to prove the "
-        "death";
-    hazard.remedy += ", or allow a longer --drain-timeout and grace period";
-    return hazard;
+    return MakeHazard("no-recovery", path, {exec.container, enough});
   }
   const std::int64_t failures = (wait - *timeout + each - Duration{1}) / each;
-  if (reported == Recovery::kNever || failures <= kUsualFailures) {
-    return std::nullopt;
-  }
-  hazard.problem +=
-      "about " + std::to_string(failures) + " pods before one runs";
-  return hazard;
+  if (failures <= kUsualFailures) return std::nullopt;
+  return MakeHazard("slow-recovery", path,
+                    {exec.container, enough, std::to_string(failures)});
 }
 
 }  // namespace
 
 std::vector<Hazard> FindShortTimeouts(std::span<const Process> processes,
-                                      const yaml::Node& pod,
-                                      Recovery reported) {
+                                      const yaml::Node& pod) {
   // In any other pod, the sidecar outlives the command's restarts.
   const bool pod_ends = pod.TextAt("spec.restartPolicy") == "Never";
   const auto shared = std::ranges::find(processes, false, &Process::exec);
@@ -87,8 +75,7 @@ std::vector<Hazard> FindShortTimeouts(std::span<const Process> processes,
     if (exec == processes.end() || !exec->exec) continue;
     if (!exec->IsDirect() && (!pod_ends || shared == processes.end())) continue;
     if (auto hazard =
-            JudgeTimeout(*exec, exec->IsDirect() ? *exec : *shared, reported)) {
-      hazard->field = path;
+            JudgeTimeout(*exec, exec->IsDirect() ? *exec : *shared, path)) {
       found.push_back(*std::move(hazard));
     }
   }

@@ -15,12 +15,9 @@
 
 namespace tenure::workload {
 
-// kSlowOrNever also reports settings with which more than two pods fail.
-enum class Recovery { kNever, kSlowOrNever };
-
 // `pod` may have any shape.
 std::vector<Hazard> FindShortTimeouts(std::span<const Process> processes,
-                                      const yaml::Node& pod, Recovery reported);
+                                      const yaml::Node& pod);
 
 }  // namespace tenure::workload
 

@@ -182,12 +182,8 @@ std::vector<Hazard> FindStartHazards(std::span<const Process> processes,
         sidecar->container != name &&
         DeclaresPort(*container, *sidecar->probed_port)) {
       found.push_back(
-          {false, path + ".ports",
-           OneLine(name, 80) + " cannot listen on port " +
-               std::to_string(*sidecar->probed_port) +
-               ", which is the sidecar's",
-           "put tenure into the port's name if you mean the sidecar, or else "
-           "add --probe-port=PORT to the sidecar's flags"});
+          MakeHazard("port-conflict", path + ".ports",
+                     {name, std::to_string(*sidecar->probed_port)}));
     }
     const auto process =
         std::ranges::find(processes, name, &Process::container);
@@ -197,11 +193,8 @@ std::vector<Hazard> FindStartHazards(std::span<const Process> processes,
         !ProblemOf(WithImageVariables(*process), sidecar, pod).empty()) {
       continue;
     }
-    found.push_back({false, path + ".env",
-                     OneLine(name, 80) +
-                         " starts only if its image sets a variable (" +
-                         problem + ")",
-                     "set the variable, or correct the flags"});
+    found.push_back(
+        MakeHazard("image-variable", path + ".env", {name, problem}));
   }
   return found;
 }

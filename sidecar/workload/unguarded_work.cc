@@ -9,14 +9,6 @@
 namespace tenure::workload {
 namespace {
 
-using yaml::Node;
-
-std::string_view AnnotationOf(const Node& pod, std::string_view key) {
-  const Node* all = pod.At("metadata.annotations");
-  const Node* one = all != nullptr ? all->Find(key) : nullptr;
-  return one != nullptr ? std::string_view(one->text) : "";
-}
-
 constexpr char kDefaultKey[] = "kubectl.kubernetes.io/default-container";
 
 void AddWorkOfContainer(const Node& container, const Process& exec,
@@ -26,19 +18,14 @@ void AddWorkOfContainer(const Node& container, const Process& exec,
       config::Variable(exec.environment, "TENURE_DISABLED");
   const bool certain = config::ReadSwitchVariable(disabled).value_or(false);
   if (certain || disabled.contains("$(")) {
-    found->push_back({certain, path + ".env",
-                      "with TENURE_DISABLED, the command of " + name +
-                          (certain ? " runs" : " may run") +
-                          " without the lease",
-                      "remove the variable"});
+    found->push_back(MakeHazard("disabled", path + ".env",
+                                {name, certain ? "runs" : "may run"}));
+    if (!certain) found->back().severity = Severity::kWarning;
   }
   if (Has(container, "lifecycle.postStart") &&
       !Has(container, "lifecycle.postStart.sleep")) {
-    found->push_back({false, path + ".lifecycle.postStart",
-                      "the postStart hook of " + name +
-                          " runs without the lease, also on standbys, where "
-                          "the command has not started",
-                      "move its work into the command or into --on-acquire"});
+    found->push_back(
+        MakeHazard("post-start-hook", path + ".lifecycle.postStart", {name}));
   }
 }
 
@@ -70,11 +57,9 @@ std::vector<Hazard> FindUnguardedWork(const Node& pod,
     const std::span<const Node> containers = Items(pod, "spec.containers");
     const Node& other =
         containers[containers[0].TextAt("name") == guess ? 1 : 0];
-    found.push_back({false, "metadata.annotations[tenure.dev/exec]",
-                     "\"true\" guards the container " + OneLine(guess, 80) +
-                         ", and " + OneLine(other.TextAt("name"), 80) +
-                         " runs without the lease",
-                     "write the name of the container that must wait"});
+    found.push_back(MakeHazard("guessed-container",
+                               "metadata.annotations[tenure.dev/exec]",
+                               {guess, other.TextAt("name")}));
   }
   for (const auto& [container, path] : ContainersOf(pod)) {
     for (const Process& process : processes) {

@@ -27,6 +27,7 @@ APP = {"exec": "app"}
 GROUP = {"group": "orders"}
 TWO = {"lease": "a,b"}
 TOKEN = "/var/run/secrets/kubernetes.io/serviceaccount"
+VAR_RUN = {"name": "run", "mountPath": "/var/run"}
 RUN_ID = {"name": "TENURE_RUN_ID", "value": "export:$(JOB_NAME)"}
 
 
@@ -107,6 +108,12 @@ CASES = {
     "a direct command with a kubeconfig": executing("--direct --lease=a --kubeconfig=/config"),
     "a direct command with its own token": mounting(
         TOKEN, {**APP, "exec-flags": "--direct --lease=a"}
+    ),
+    "a volume at /var/run": template_of(
+        APP,
+        container(volumeMounts=[VAR_RUN], livenessProbe=TCP),
+        container("other", volumeMounts=[VAR_RUN]),
+        volumes=[{"name": "run", "emptyDir": {}}],
     ),
     "a job": job({**APP, "exec-flags": "--once", "control": "other"}),
     "own variables": template_of(

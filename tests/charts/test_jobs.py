@@ -71,4 +71,4 @@ def test_completions_that_would_share_a_run_id_are_refused(
     if admitted:
         assert cluster.create(made)["kind"] == kind
     else:
-        assert "Set completionMode: Indexed" in cluster.refused(made)
+        assert "set completionMode: Indexed" in cluster.refused(made)

@@ -333,4 +333,4 @@ def test_a_large_pod_stays_within_the_cost_limit_of_the_policies(injected):
 def test_completions_that_would_share_the_run_id_of_one_container_are_refused(cluster):
     job = workload("Job", template_of({"exec": "app", "exec-flags.app": "--once"}))
     job["spec"]["completions"] = 3
-    assert "Set completionMode: Indexed" in cluster.refused(job)
+    assert "set completionMode: Indexed" in cluster.refused(job)

@@ -10,7 +10,7 @@ from pod_cases import APP, CASES, CAUSES, TOKEN, WARNED, executing
 from test_pod_shape import library, names, template_of  # noqa: F401
 from tests.harness.manifests import container, workload
 
-DISABLED = "sets TENURE_DISABLED"
+DISABLED = "with TENURE_DISABLED"
 FROM_MAP = {"configMapKeyRef": {"name": "settings", "key": "disabled"}}
 
 

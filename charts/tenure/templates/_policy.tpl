@@ -58,8 +58,12 @@ lifts that. A text "cel:EXPR" stands for the expression itself. */ -}}
 {{- end }}
 - name: guarded
   expression: variables.containers.filter(c, c.name in variables.exec)
-- name: unwrapped  # the others were wrapped by an earlier pass, by `tenure inject` or by hand
-  expression: variables.guarded.filter(c, c.?command[?0].orValue('') != '/tenure/tenure')
+# The others were wrapped by an earlier pass, by `tenure inject` or by hand. In a pod that is
+# injected already, a webhook may have put its launcher before the wrapper.
+- name: unwrapped
+  expression: |-
+    variables.guarded.filter(c, c.?command[?0].orValue('') != '/tenure/tenure' &&
+      !(variables.init.exists(own, own.name == 'tenure-install') && {{ include "tenure.cel.runs" "exec" }}))
 - name: onlySchedules
   expression: |-
     variables.guarded.size() > 0 && variables.guarded.all(c, ['', '.' + c.name].exists(own, ('tenure.dev/schedule' + own) in variables.notes) ||
@@ -71,6 +75,27 @@ lifts that. A text "cel:EXPR" stands for the expression itself. */ -}}
     variables.notes[?'tenure.dev/probes'].orValue({{ include "tenure.cel.probeMode" . }}) == 'wrap'
 - name: readyStandby  # every replica of a scheduled job is idle between firings
   expression: variables.standby == 'ready' || (variables.standby == '' && variables.onlySchedules && variables.wrapsProbes)
+{{- end -}}
+
+{{- /* Whether the container `c` has /tenure/tenure and then these words in `command` or `args`. */ -}}
+{{- define "tenure.cel.runs" -}}
+([''] + (c.?command.orValue([]) + c.?args.orValue([])).map(w, string(w)) + ['']).join('\n').contains('\n/tenure/tenure\n{{ replace " " "\\n" . }}\n')
+{{- end -}}
+
+{{- /* Takes (list NAME CONDITION DETAIL...), all but the first in CEL. The validation that
+reports this hazard of sidecar/workload/hazard.cc, unless `variables.notes` accepts it. */ -}}
+{{- define "tenure.hazard" -}}
+{{- $name := first . -}}
+{{- $hazard := get (include "tenure.data.hazards" . | fromYaml) $name | required (print "there is no hazard " $name) -}}
+{{- $message := printf "tenure: %s; %s [%s]" $hazard.problem $hazard.remedy $name | toJson -}}
+{{- range $i, $detail := rest (rest .) -}}
+{{- $message = replace (printf "{%d}" $i) (printf "\" + string(%s) + \"" $detail) $message -}}
+{{- end -}}
+- expression: |-
+    !({{ index . 1 }}) ||
+    '{{ $name }}' in variables.notes[?'{{ include "tenure.data.acceptAnnotation" . }}'].orValue('').findAll(r'[^,\s]+')
+  messageExpression: |-
+    {{ $message }}
 {{- end -}}
 
 {{- /* The default of tenure.dev/probes, by the same rules as in `tenure.pod`. */ -}}
@@ -155,7 +180,8 @@ app.kubernetes.io/name: tenure
 app.kubernetes.io/instance: {{ .Release.Name | quote }}
 app.kubernetes.io/managed-by: {{ .Release.Service }}
 app.kubernetes.io/version: {{ .Chart.AppVersion | quote }}
-helm.sh/chart: {{ .Chart.Name }}-{{ .Chart.Version }}
+{{- /* Flux appends +DIGEST to the version, and a label has no plus. */}}
+helm.sh/chart: {{ print .Chart.Name "-" .Chart.Version | replace "+" "_" | trunc 63 | trimAll "-_." | quote }}
 {{- end -}}
 
 {{- define "tenure.binds" -}}

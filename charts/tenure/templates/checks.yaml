@@ -85,7 +85,8 @@ spec:
       variables.unwrapped.size() == 0 &&
       (variables.init.exists(c, c.name == 'tenure' && c.?restartPolicy.orValue('') == 'Always' && c.?volumeMounts.orValue([]).exists(m, m.name == 'tenure-status'))
       {{- if not $injects }} ||
-       variables.containers.exists(c, c.?command[?0].orValue('') == '/tenure/tenure' && c.command[?2].orValue('') == '--direct')
+       variables.containers.exists(c, {{ include "tenure.cel.runs" "exec --direct" }} &&
+         (c.?command[?0].orValue('') == '/tenure/tenure' || variables.init.exists(own, own.name == 'tenure-install')))
       {{- end }})
   validations:
   - expression: variables.unknown.size() == 0
@@ -260,108 +261,4 @@ spec:
     {{- range $what }}
     - {{ . }}
     {{- end }}
----
-# Warnings alone: what goes wrong while tenure.dev/exec holds the command back on a standby,
-# work that runs without the lease, and pods whose start depends on what their image does.
-apiVersion: admissionregistration.k8s.io/v1
-kind: ValidatingAdmissionPolicy
-metadata:
-  name: tenure-advice
-  labels:
-    {{- include "tenure.labels" . | nindent 4 }}
-spec:
-  failurePolicy: Ignore
-  matchConstraints:
-    resourceRules:
-    {{- range $what }}
-    - {{ . }}
-    {{- end }}
-  matchConditions:
-  - name: asked
-    expression: |-
-      [object.?spec.template.metadata, object.?spec.jobTemplate.spec.template.metadata].exists(m,
-        {{ include "tenure.cel.asks" "m.?annotations.orValue({})" }})
-  variables:
-  {{- include "tenure.cel.annotations" . | nindent 2 }}
-  - name: shards
-    expression: |-
-      variables.guarded.all(c, {{ include "tenure.cel.words" "exec-flags" }}.exists(f, f.startsWith('--shards')))
-  - name: overlaps  # several pods run, at least during a roll-out
-    expression: |-
-      !(object.kind in ['Job', 'CronJob']) && (object.kind == 'DaemonSet' || dyn(object).spec.?replicas.orValue(1) > 1 ||
-        (object.kind == 'Deployment' && dyn(object).spec.?strategy.type.orValue('') != 'Recreate'))
-  - name: unready
-    expression: "!variables.readyStandby && variables.guarded.exists(c, has(c.readinessProbe))"
-  - name: hasStandbys
-    expression: "variables.overlaps && !variables.shards && (variables.unready || !variables.onlySchedules)"
-  - name: disabled
-    expression: |-
-      variables.guarded.filter(c, c.?env.orValue([]).exists(e, e.name == 'TENURE_DISABLED' &&
-        (has(e.valueFrom) || !(e.?value.orValue('') in ['', '0', 'false', 'False', 'FALSE']))))
-  - name: hooked
-    expression: variables.guarded.filter(c, c.?lifecycle.postStart.hasValue())
-  {{- include "tenure.cel.sidecarFlags" . | nindent 2 }}
-  - name: probePort  # of the sidecar that the pod has, or will get
-    expression: |-
-      variables.init.exists(c, c.name == 'tenure') ? variables.init.filter(c, c.name == 'tenure')[0].?ports[?0].containerPort.orValue(0) :
-      {{ include "tenure.cel.probePort" . }}
-  # A port with "tenure" in its name is meant to be the sidecar's.
-  - name: clashing
-    expression: |-
-      variables.containers.filter(c, c.?ports.orValue([]).exists(p,
-        p.containerPort == variables.probePort && p.?protocol.orValue('TCP') == 'TCP' && !p.?name.orValue('').contains('tenure')))
-  - name: commands  # the flags and variables of each `tenure exec` whose manifest shows them all
-    expression: |-
-      variables.guarded.filter(c, c.?envFrom.orValue([]).size() == 0).map(c, {'name': string(c.name), 'line': ' ' + (
-        {{ include "tenure.cel.longFlags" (printf "(%s + %s).join(' ')" (include "tenure.cel.leaseArguments" .) (include "tenure.cel.words" "exec-flags")) | indent 8 | trim }} +
-        c.?env.orValue([]).map(e, string(e.name))).join(' ') + ' '}).filter(c, !c.line.matches(r' \$\('))
-  - name: withoutRunId
-    expression: |-
-      variables.commands.filter(c, !(object.kind in ['Job', 'CronJob']) && c.line.matches(' --(once|rerun)=true ') &&
-        !c.line.matches(' (--once=false |--run-id=|(TENURE_RUN_ID|JOB_NAME) )'))
-  - name: withoutLease
-    expression: |-
-      variables.commands.filter(c, c.line.contains(' --direct=true ') && !c.line.matches(' (--config=|TENURE_CONFIG )') &&
-        !c.line.matches(c.line.matches(' --(lock|shards)=') ? ' (--group=|TENURE_GROUP )' : ' (--lease=|--embedded=true |TENURE_LEASE )'))
-  - name: labelled
-    expression: "{{ .Values.sidecar.labelPod }} || variables.notes[?'tenure.dev/flags'].orValue('').contains('--label-pod')"
-  validations:
-  - expression: variables.clashing.size() == 0
-    messageExpression: |-
-      "tenure: container " + variables.clashing[0].name + " cannot listen on port " + string(variables.probePort) +
-      ", which is the sidecar's. Put tenure into the port's name if you mean the sidecar, or else add --probe-port=PORT to tenure.dev/flags"
-  - expression: variables.withoutRunId.size() == 0
-    messageExpression: |-
-      "tenure: container " + variables.withoutRunId[0].name + " starts only if its image sets TENURE_RUN_ID, because outside a Job there is no run id. Add --run-id, or set the variable in env"
-  - expression: variables.withoutLease.size() == 0
-    messageExpression: |-
-      "tenure: container " + variables.withoutLease[0].name + " starts only if its image sets TENURE_LEASE or TENURE_GROUP, because --direct does not use the sidecar's. Add --lease, or --group for a lock or shards"
-  - expression: "!(object.kind in ['Job', 'CronJob']) || !('tenure.dev/lease' in variables.notes) || size(variables.exec) + size(variables.control) > 0"
-    message: "tenure: the job's command starts without waiting for the lease. Unless it asks the sidecar itself, name its container in the annotation tenure.dev/exec"
-  - expression: |-
-      variables.guarded.all(c, (variables.wrapsProbes && variables.unwrapped.exists(u, u.name == c.name)) ||
-        [c.?livenessProbe, c.?startupProbe].all(p, !p.hasValue() || p.?exec.command[?0].orValue('') == '/tenure/tenure'))
-    message: "tenure: on a standby the command does not run yet, so an unwrapped livenessProbe or startupProbe restarts it again and again. Let Tenure wrap the command and its probes (tenure.dev/probes: wrap, with a current image), or remove the probe"
-  - expression: "!variables.guessed"
-    messageExpression: |-
-      "tenure: tenure.dev/exec: \"true\" guards the container " + variables.main + ", and " +
-      ([variables.preferred] + variables.pod.spec.containers.map(c, string(c.name))).filter(name, name != variables.main)[0] +
-      " runs without the lease. Write the name of the container that must wait"
-  - expression: variables.disabled.size() == 0
-    messageExpression: |-
-      "tenure: container " + variables.disabled[0].name + " sets TENURE_DISABLED, so its command runs on every pod without the lease. Remove the variable"
-  - expression: variables.hooked.size() == 0
-    messageExpression: |-
-      "tenure: the postStart hook of container " + variables.hooked[0].name + " runs without the lease, also on standbys, where the command has not started. Move its work into the command or into --on-acquire"
-  - expression: "!variables.hasStandbys || !variables.unready"
-    message: "tenure: on a standby the readinessProbe fails, so a roll-out never ends. Add the annotation tenure.dev/standby: ready. If a Service selects these pods, also set sidecar.labelPod=true in the chart and add tenure.dev/role: holder to its selector"
-  - expression: "!variables.overlaps || !variables.shards || !variables.unready"
-    message: "tenure: without a shard the readinessProbe fails, so a roll-out that changes the count never ends. Add the annotation tenure.dev/standby: ready"
-  - expression: "!variables.hasStandbys || variables.unready || variables.labelled || !variables.guarded.exists(c, has(c.ports))"
-    message: "tenure: standbys are ready, so a Service would send them traffic although the command does not run there. If one selects these pods, set sidecar.labelPod=true in the chart and add tenure.dev/role: holder to its selector"
-  - expression: |-
-      !variables.hasStandbys || 'tenure.dev/group' in variables.notes || !variables.pod.spec.containers.exists(c, c.name in variables.exec) ||
-      !variables.init.exists(c, c.name in variables.exec && !has(c.restartPolicy) && !('--direct' in {{ include "tenure.cel.words" "exec-flags" }}))
-    message: "tenure: the init container waits for the lease that another pod's command holds, so a roll-out never ends. Give it a lease of its own: tenure.dev/exec-flags.NAME: --direct --lease=OTHER"
-{{ include "tenure.binds" (dict "chart" . "name" "tenure-advice" "action" "Warn") }}
 {{- end }}

@@ -68,6 +68,10 @@ spec:
     expression: |-
       variables.unwrapped.filter(c, c.name in variables.wrapped && !c.?volumeMounts.orValue([]).exists(m, m.mountPath.startsWith({{ toJson $token.mountPath }})) &&
         [{{ include "tenure.cel.words" "exec-flags" }}.join(' ')].all(f, f.matches('{{ include "tenure.directFlag" . }}') && !f.contains('--kubeconfig'))).map(c, c.name)
+  # A volume at /var/run can hide Tenure's mounts below /run, so they are repeated below it.
+  - name: coverRun
+    expression: |-
+      variables.containers.filter(c, c.?volumeMounts.orValue([]).exists(m, m.mountPath in ['/var/run', '/var/run/'] && !m.?readOnly.orValue(false))).map(c, c.name)
   - name: targets  # the containers to change, with their paths
     expression: |-
       object.spec.containers.transformList(i, c, {'path': dyn('/spec/containers/' + string(i)), 'container': dyn(c)}) +
@@ -124,6 +128,10 @@ spec:
         variables.defaulted.map(k,
           JSONPatch{op: "add", path: "/metadata/annotations/" + jsonpatch.escapeKey(k), value: (k == 'tenure.dev/exec' ? variables.exec : variables.control).join(',')}) +
         (variables.guessed ? [JSONPatch{op: "add", path: "/metadata/annotations/inject.tenure.dev~1guessed-container", value: variables.main}] : []) +
+        {{- range $key, $items := (include "tenure.data.parts" . | fromYaml).annotations }}
+        [variables.notes[?{{ toJson $key }}].orValue('')].map(own, JSONPatch{op: "add", path: "/metadata/annotations/" + jsonpatch.escapeKey({{ toJson $key }}),
+          value: ((own == '' ? [] : [string(own)]) + {{ toJson $items }}.filter(item, !(item in own.split(',')))).join(',')}) +
+        {{- end }}
         {{- with .Values.sidecar.imagePullSecrets }}
         (variables.sidecarAt.size() > 0 ? [] :
           (has(object.spec.imagePullSecrets) ? [] : [JSONPatch{op: "add", path: "/spec/imagePullSecrets", value: []}]) +
@@ -157,9 +165,13 @@ spec:
         {{- end }}
         {{- range list (list "true" $reader.volumeMounts) (list $controls $controller.volumeMounts) (list "t.container.name in variables.tokenless" (list $token)) (list $probed (list $probing.mount)) }}
         {{- $condition := first . }}
-        {{- range last . }} +
-        variables.targets.filter(t, {{ $condition }} && !t.container.?volumeMounts.orValue([]).exists(m, m.name == {{ toJson .name }} && m.mountPath == {{ toJson .mountPath }})).map(t,
-          JSONPatch{op: "add", path: t.path + "/volumeMounts/-", value: {{ include "tenure.cel" . }}})
+        {{- range $mount := last . }}
+        {{- $paths := list .mountPath }}
+        {{- if hasPrefix "/run/" .mountPath }}{{ $paths = append $paths (print "/var" .mountPath) }}{{ end }}
+        {{- range $again, $path := $paths }} +
+        variables.targets.filter(t, {{ if $again }}t.container.name in variables.coverRun && {{ end }}{{ $condition }} && !t.container.?volumeMounts.orValue([]).exists(m, {{ if not $again }}m.name == {{ toJson $mount.name }} && {{ end }}m.mountPath == {{ toJson $path }})).map(t,
+          JSONPatch{op: "add", path: t.path + "/volumeMounts/-", value: {{ include "tenure.cel" (set (deepCopy $mount) "mountPath" $path) }}})
+        {{- end }}
         {{- end }}
         {{- end }}
   # 3. Commands and probes, as in _pod.tpl and _probes.tpl of tenure-lib. `args` stay: the

@@ -44,11 +44,12 @@ spec:
     expression: |-
       variables.containers.exists(c, c.?env.orValue([]).exists(e, e.name == 'TENURE_RUN_ID')) ?
         variables.varying.exists(names, 'TENURE_RUN_ID' in names) : variables.indexed
-  validations:
-  - expression: |-
+  - name: differ
+    expression: |-
       variables.ids.all(id, id == '' ? variables.defaultVaries :
         (variables.indexed && id.contains('$(JOB_COMPLETION_INDEX)')) ||
         variables.varying.exists(names, names.exists(name, id.contains('$(' + name + ')'))))
-    message: "tenure: all completions of this Job would have the same run id, so --once would run one and skip the others. Set completionMode: Indexed, and if you give a --run-id, put $(JOB_COMPLETION_INDEX) into it"
+  validations:
+  {{- include "tenure.hazard" (list "shared-run-id" "!variables.differ") | nindent 2 }}
 {{ include "tenure.binds" (dict "chart" . "name" "tenure-once") }}
 {{- end }}

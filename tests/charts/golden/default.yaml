@@ -31,6 +31,8 @@ spec:
         variables.defaulted.map(k,
           JSONPatch{op: "add", path: "/metadata/annotations/" + jsonpatch.escapeKey(k), value: (k == 'tenure.dev/exec' ? variables.exec : variables.control).join(',')}) +
         (variables.guessed ? [JSONPatch{op: "add", path: "/metadata/annotations/inject.tenure.dev~1guessed-container", value: variables.main}] : []) +
+        [variables.notes[?"cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes"].orValue('')].map(own, JSONPatch{op: "add", path: "/metadata/annotations/" + jsonpatch.escapeKey("cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes"),
+          value: ((own == '' ? [] : [string(own)]) + ["tenure-status","tenure-control","tenure-bin","tenure-probe"].filter(item, !(item in own.split(',')))).join(',')}) +
         (has(object.spec.volumes) ? [] : [JSONPatch{op: "add", path: "/spec/volumes", value: []}]) +
         (variables.volumes + (variables.probed.size() > 0 ? [dyn({"emptyDir": dyn({}), "name": dyn("tenure-probe")})] : [])).filter(v,
           !object.spec.?volumes.orValue([]).exists(own, own.name == v.name)).map(v, JSONPatch{op: "add", path: "/spec/volumes/-", value: v}) +
@@ -58,14 +60,20 @@ spec:
             value: {"name": dyn("TENURE_POD_IP"), "valueFrom": dyn({"fieldRef": dyn({"fieldPath": dyn("status.podIP")})})}}) +
         variables.targets.filter(t, true && !t.container.?volumeMounts.orValue([]).exists(m, m.name == "tenure-status" && m.mountPath == "/run/tenure")).map(t,
           JSONPatch{op: "add", path: t.path + "/volumeMounts/-", value: {"mountPath": dyn("/run/tenure"), "name": dyn("tenure-status"), "readOnly": dyn(true)}}) +
+        variables.targets.filter(t, t.container.name in variables.coverRun && true && !t.container.?volumeMounts.orValue([]).exists(m, m.mountPath == "/var/run/tenure")).map(t,
+          JSONPatch{op: "add", path: t.path + "/volumeMounts/-", value: {"mountPath": dyn("/var/run/tenure"), "name": dyn("tenure-status"), "readOnly": dyn(true)}}) +
         variables.targets.filter(t, t.container.name in variables.controllers && !t.container.?volumeMounts.orValue([]).exists(m, m.name == "tenure-bin" && m.mountPath == "/tenure")).map(t,
           JSONPatch{op: "add", path: t.path + "/volumeMounts/-", value: {"mountPath": dyn("/tenure"), "name": dyn("tenure-bin"), "readOnly": dyn(true)}}) +
         variables.targets.filter(t, t.container.name in variables.controllers && !t.container.?volumeMounts.orValue([]).exists(m, m.name == "tenure-control" && m.mountPath == "/run/tenure-control")).map(t,
           JSONPatch{op: "add", path: t.path + "/volumeMounts/-", value: {"mountPath": dyn("/run/tenure-control"), "name": dyn("tenure-control"), "readOnly": dyn(true)}}) +
+        variables.targets.filter(t, t.container.name in variables.coverRun && t.container.name in variables.controllers && !t.container.?volumeMounts.orValue([]).exists(m, m.mountPath == "/var/run/tenure-control")).map(t,
+          JSONPatch{op: "add", path: t.path + "/volumeMounts/-", value: {"mountPath": dyn("/var/run/tenure-control"), "name": dyn("tenure-control"), "readOnly": dyn(true)}}) +
         variables.targets.filter(t, t.container.name in variables.tokenless && !t.container.?volumeMounts.orValue([]).exists(m, m.name == "tenure-token" && m.mountPath == "/var/run/secrets/kubernetes.io/serviceaccount")).map(t,
           JSONPatch{op: "add", path: t.path + "/volumeMounts/-", value: {"mountPath": dyn("/var/run/secrets/kubernetes.io/serviceaccount"), "name": dyn("tenure-token"), "readOnly": dyn(true)}}) +
         variables.targets.filter(t, t.container.name in variables.probed && !t.container.?volumeMounts.orValue([]).exists(m, m.name == "tenure-probe" && m.mountPath == "/run/tenure-probe")).map(t,
-          JSONPatch{op: "add", path: t.path + "/volumeMounts/-", value: {"mountPath": dyn("/run/tenure-probe"), "name": dyn("tenure-probe")}})
+          JSONPatch{op: "add", path: t.path + "/volumeMounts/-", value: {"mountPath": dyn("/run/tenure-probe"), "name": dyn("tenure-probe")}}) +
+        variables.targets.filter(t, t.container.name in variables.coverRun && t.container.name in variables.probed && !t.container.?volumeMounts.orValue([]).exists(m, m.mountPath == "/var/run/tenure-probe")).map(t,
+          JSONPatch{op: "add", path: t.path + "/volumeMounts/-", value: {"mountPath": dyn("/var/run/tenure-probe"), "name": dyn("tenure-probe")}})
     patchType: JSONPatch
   - jsonPatch:
       expression: |-
@@ -209,7 +217,9 @@ spec:
     name: control
   - expression: variables.containers.filter(c, c.name in variables.exec)
     name: guarded
-  - expression: variables.guarded.filter(c, c.?command[?0].orValue('') != '/tenure/tenure')
+  - expression: |-
+      variables.guarded.filter(c, c.?command[?0].orValue('') != '/tenure/tenure' &&
+        !(variables.init.exists(own, own.name == 'tenure-install') && ([''] + (c.?command.orValue([]) + c.?args.orValue([])).map(w, string(w)) + ['']).join('\n').contains('\n/tenure/tenure\nexec\n')))
     name: unwrapped
   - expression: |-
       variables.guarded.size() > 0 && variables.guarded.all(c, ['', '.' + c.name].exists(own, ('tenure.dev/schedule' + own) in variables.notes) ||
@@ -257,6 +267,9 @@ spec:
       variables.unwrapped.filter(c, c.name in variables.wrapped && !c.?volumeMounts.orValue([]).exists(m, m.mountPath.startsWith("/var/run/secrets/kubernetes.io/serviceaccount")) &&
         [variables.notes[?('tenure.dev/exec-flags.' + c.name)].orValue(variables.notes[?'tenure.dev/exec-flags'].orValue('')).findAll(r'\S+').join(' ')].all(f, f.matches('(^| )--direct(=true)?( |$)') && !f.contains('--kubeconfig'))).map(c, c.name)
     name: tokenless
+  - expression: variables.containers.filter(c, c.?volumeMounts.orValue([]).exists(m, m.mountPath in ['/var/run',
+      '/var/run/'] && !m.?readOnly.orValue(false))).map(c, c.name)
+    name: coverRun
   - expression: |-
       object.spec.containers.transformList(i, c, {'path': dyn('/spec/containers/' + string(i)), 'container': dyn(c)}) +
       variables.init.transformList(i, c, c.name in variables.controllers, {'path': dyn('/spec/initContainers/' + string(i)), 'container': dyn(c)})
@@ -564,57 +577,109 @@ spec:
       - jobs
       - cronjobs
   validations:
-  - expression: variables.clashing.size() == 0
-    messageExpression: |-
-      "tenure: container " + variables.clashing[0].name + " cannot listen on port " + string(variables.probePort) +
-      ", which is the sidecar's. Put tenure into the port's name if you mean the sidecar, or else add --probe-port=PORT to tenure.dev/flags"
-  - expression: variables.withoutRunId.size() == 0
-    messageExpression: '"tenure: container " + variables.withoutRunId[0].name + " starts only if its image
-      sets TENURE_RUN_ID, because outside a Job there is no run id. Add --run-id, or set the variable
-      in env"'
-  - expression: variables.withoutLease.size() == 0
-    messageExpression: '"tenure: container " + variables.withoutLease[0].name + " starts only if its image
-      sets TENURE_LEASE or TENURE_GROUP, because --direct does not use the sidecar''s. Add --lease, or
-      --group for a lock or shards"'
-  - expression: '!(object.kind in [''Job'', ''CronJob'']) || !(''tenure.dev/lease'' in variables.notes)
-      || size(variables.exec) + size(variables.control) > 0'
-    message: 'tenure: the job''s command starts without waiting for the lease. Unless it asks the sidecar
-      itself, name its container in the annotation tenure.dev/exec'
   - expression: |-
-      variables.guarded.all(c, (variables.wrapsProbes && variables.unwrapped.exists(u, u.name == c.name)) ||
-        [c.?livenessProbe, c.?startupProbe].all(p, !p.hasValue() || p.?exec.command[?0].orValue('') == '/tenure/tenure'))
-    message: 'tenure: on a standby the command does not run yet, so an unwrapped livenessProbe or startupProbe
-      restarts it again and again. Let Tenure wrap the command and its probes (tenure.dev/probes: wrap,
-      with a current image), or remove the probe'
-  - expression: '!variables.guessed'
-    messageExpression: |-
-      "tenure: tenure.dev/exec: \"true\" guards the container " + variables.main + ", and " +
-      ([variables.preferred] + variables.pod.spec.containers.map(c, string(c.name))).filter(name, name != variables.main)[0] +
-      " runs without the lease. Write the name of the container that must wait"
-  - expression: variables.disabled.size() == 0
-    messageExpression: '"tenure: container " + variables.disabled[0].name + " sets TENURE_DISABLED, so
-      its command runs on every pod without the lease. Remove the variable"'
-  - expression: variables.hooked.size() == 0
-    messageExpression: '"tenure: the postStart hook of container " + variables.hooked[0].name + " runs
-      without the lease, also on standbys, where the command has not started. Move its work into the command
-      or into --on-acquire"'
-  - expression: '!variables.hasStandbys || !variables.unready'
-    message: 'tenure: on a standby the readinessProbe fails, so a roll-out never ends. Add the annotation
-      tenure.dev/standby: ready. If a Service selects these pods, also set sidecar.labelPod=true in the
-      chart and add tenure.dev/role: holder to its selector'
-  - expression: '!variables.overlaps || !variables.shards || !variables.unready'
-    message: 'tenure: without a shard the readinessProbe fails, so a roll-out that changes the count never
-      ends. Add the annotation tenure.dev/standby: ready'
-  - expression: '!variables.hasStandbys || variables.unready || variables.labelled || !variables.guarded.exists(c,
-      has(c.ports))'
-    message: 'tenure: standbys are ready, so a Service would send them traffic although the command does
-      not run there. If one selects these pods, set sidecar.labelPod=true in the chart and add tenure.dev/role:
-      holder to its selector'
+      !(variables.disabled.size() > 0) ||
+      'disabled' in variables.notes[?'check.tenure.dev/accept'].orValue('').findAll(r'[^,\s]+')
+    messageExpression: '"tenure: with TENURE_DISABLED, the command of " + string(variables.disabled[0].name)
+      + " " + string(variables.disabled[0].env.exists(e, e.name == ''TENURE_DISABLED'' && has(e.valueFrom))
+      ? ''may run'' : ''runs'') + " without the lease; remove the variable [disabled]"'
   - expression: |-
-      !variables.hasStandbys || 'tenure.dev/group' in variables.notes || !variables.pod.spec.containers.exists(c, c.name in variables.exec) ||
-      !variables.init.exists(c, c.name in variables.exec && !has(c.restartPolicy) && !('--direct' in variables.notes[?('tenure.dev/exec-flags.' + c.name)].orValue(variables.notes[?'tenure.dev/exec-flags'].orValue('')).findAll(r'\S+')))
-    message: 'tenure: the init container waits for the lease that another pod''s command holds, so a roll-out
-      never ends. Give it a lease of its own: tenure.dev/exec-flags.NAME: --direct --lease=OTHER'
+      !(variables.guessed) ||
+      'guessed-container' in variables.notes[?'check.tenure.dev/accept'].orValue('').findAll(r'[^,\s]+')
+    messageExpression: '"tenure: \"true\" guards the container " + string(variables.main) + ", and " +
+      string(([variables.preferred] + variables.pod.spec.containers.map(c, string(c.name))).filter(name,
+      name != variables.main)[0]) + " runs without the lease; write the name of the container that must
+      wait in tenure.dev/exec [guessed-container]"'
+  - expression: |-
+      !(variables.hooked.size() > 0) ||
+      'post-start-hook' in variables.notes[?'check.tenure.dev/accept'].orValue('').findAll(r'[^,\s]+')
+    messageExpression: '"tenure: the postStart hook of " + string(variables.hooked[0].name) + " runs without
+      the lease, also on standbys, where the command has not started; move its work into the command or
+      into --on-acquire [post-start-hook]"'
+  - expression: |-
+      !(object.kind in ['Job', 'CronJob'] && 'tenure.dev/lease' in variables.notes && size(variables.exec) + size(variables.control) == 0) ||
+      'unguarded-job' in variables.notes[?'check.tenure.dev/accept'].orValue('').findAll(r'[^,\s]+')
+    messageExpression: '"tenure: the job''s command starts without waiting for the lease; unless it asks
+      the sidecar itself, name its container in tenure.dev/exec [unguarded-job]"'
+  - expression: |-
+      !(variables.clashing.size() > 0) ||
+      'port-conflict' in variables.notes[?'check.tenure.dev/accept'].orValue('').findAll(r'[^,\s]+')
+    messageExpression: '"tenure: " + string(variables.clashing[0].name) + " cannot listen on port " +
+      string(variables.probePort) + ", which is the sidecar''s; put tenure into the port''s name if you
+      mean the sidecar, or else add --probe-port=PORT to the sidecar''s flags [port-conflict]"'
+  - expression: |-
+      !(variables.withoutRunId.size() > 0) ||
+      'image-variable' in variables.notes[?'check.tenure.dev/accept'].orValue('').findAll(r'[^,\s]+')
+    messageExpression: '"tenure: " + string(variables.withoutRunId[0].name) + " starts only if its image
+      sets a variable (" + string(''TENURE_RUN_ID, because outside a Job --once has no run id without
+      --run-id'') + "); set the variable, or correct the flags [image-variable]"'
+  - expression: |-
+      !(variables.withoutLease.size() > 0) ||
+      'image-variable' in variables.notes[?'check.tenure.dev/accept'].orValue('').findAll(r'[^,\s]+')
+    messageExpression: '"tenure: " + string(variables.withoutLease[0].name) + " starts only if its image
+      sets a variable (" + string(''TENURE_LEASE or TENURE_GROUP, because --direct needs its own --lease
+      or --group'') + "); set the variable, or correct the flags [image-variable]"'
+  - expression: |-
+      !(variables.inheritsUser && variables.pod.spec.?securityContext.runAsUser.orValue(1) == 0) ||
+      'root-sidecar' in variables.notes[?'check.tenure.dev/accept'].orValue('').findAll(r'[^,\s]+')
+    messageExpression: '"tenure: the sidecar inherits runAsUser: 0 from the pod, and refuses to start
+      as root; set tenure.dev/user to a user id such as 65532 [root-sidecar]"'
+  - expression: |-
+      !(variables.readOnlyRun.size() > 0) ||
+      'read-only-run' in variables.notes[?'check.tenure.dev/accept'].orValue('').findAll(r'[^,\s]+')
+    messageExpression: '"tenure: " + string(variables.readOnlyRun[0][0]) + " mounts " + string(variables.readOnlyRun[0][1])
+      + " read-only, so Tenure''s sockets cannot be mounted below /run, to which /var/run links in most
+      images; make that mount writable, or mount only the files that it needs [read-only-run]"'
+  - expression: |-
+      !(variables.constant.size() > 0) ||
+      'constant-run-id' in variables.notes[?'check.tenure.dev/accept'].orValue('').findAll(r'[^,\s]+')
+    messageExpression: '"tenure: the run id of " + string(variables.constant[0].name) + " never changes,
+      so --once runs the first Job and skips all later ones; remove the id to get one for each scheduled
+      time, or compute it in the command [constant-run-id]"'
+  - expression: |-
+      !(variables.undefined.size() > 0) ||
+      'undefined-variable' in variables.notes[?'check.tenure.dev/accept'].orValue('').findAll(r'[^,\s]+')
+    messageExpression: '"tenure: the run id of " + string(variables.undefined[0][0]) + " refers to " +
+      string(variables.undefined[0][1]) + ", which is not defined before it in env, so the container exits
+      with 64; define the variable, or remove the id to get the Job''s [undefined-variable]"'
+  - expression: |-
+      !(variables.withoutOnce.size() > 0) ||
+      'run-id-without-once' in variables.notes[?'check.tenure.dev/accept'].orValue('').findAll(r'[^,\s]+')
+    messageExpression: '"tenure: " + string(variables.withoutOnce[0].name) + " has --run-id without --once,
+      so another pod repeats a finished run; add --once, or --no-once if the id is only a name [run-id-without-once]"'
+  - expression: |-
+      !(variables.hasStandbys && variables.unready && variables.standby != 'unready') ||
+      'unready-standbys' in variables.notes[?'check.tenure.dev/accept'].orValue('').findAll(r'[^,\s]+')
+    messageExpression: '"tenure: the readinessProbe fails on a standby, so a rollout never finishes; add
+      the annotation tenure.dev/standby: ready, or unready if a Service relies on the probe [unready-standbys]"'
+  - expression: |-
+      !(variables.overlaps && variables.shards && variables.unready && variables.standby != 'unready') ||
+      'unready-shards' in variables.notes[?'check.tenure.dev/accept'].orValue('').findAll(r'[^,\s]+')
+    messageExpression: '"tenure: the readinessProbe fails without a shard, so a rollout that changes the
+      count never finishes; add the annotation tenure.dev/standby: ready [unready-shards]"'
+  - expression: |-
+      !(variables.initWaits) ||
+      'waiting-init-container' in variables.notes[?'check.tenure.dev/accept'].orValue('').findAll(r'[^,\s]+')
+    messageExpression: '"tenure: the init container waits for the lease that another pod''s command holds,
+      so a rollout never finishes; give it a lease of its own with tenure.dev/exec-flags.CONTAINER: --direct
+      --lease=OTHER [waiting-init-container]"'
+  - expression: |-
+      !(variables.unwrappedProbe) ||
+      'unwrapped-probe' in variables.notes[?'check.tenure.dev/accept'].orValue('').findAll(r'[^,\s]+')
+    messageExpression: '"tenure: an unwrapped livenessProbe or startupProbe restarts a command that waits
+      for the lease, again and again; set tenure.dev/probes: wrap, with a current image, or remove the
+      probe [unwrapped-probe]"'
+  - expression: |-
+      !(variables.hasStandbys && !variables.unready && !variables.labelled && variables.guarded.exists(c, has(c.ports))) ||
+      'ready-standbys' in variables.notes[?'check.tenure.dev/accept'].orValue('').findAll(r'[^,\s]+')
+    messageExpression: '"tenure: standbys are ready, so a Service would send them traffic; if one selects
+      these pods, add --label-pod to tenure.dev/flags, and add tenure.dev/role: holder to its selector
+      [ready-standbys]"'
+  - expression: |-
+      !(variables.takesHostPort) ||
+      'host-port' in variables.notes[?'check.tenure.dev/accept'].orValue('').findAll(r'[^,\s]+')
+    messageExpression: '"tenure: with hostNetwork the sidecar takes a port of the node, so a rollout''s
+      new pod stays Pending unless another node is free; use the strategy Recreate, or maxSurge: 0 [host-port]"'
   variables:
   - expression: 'object.kind == ''Pod'' ? dyn(object) : object.kind == ''CronJob'' ? dyn(object).spec.jobTemplate.spec.template
       : dyn(object).spec.template'
@@ -651,7 +716,9 @@ spec:
     name: control
   - expression: variables.containers.filter(c, c.name in variables.exec)
     name: guarded
-  - expression: variables.guarded.filter(c, c.?command[?0].orValue('') != '/tenure/tenure')
+  - expression: |-
+      variables.guarded.filter(c, c.?command[?0].orValue('') != '/tenure/tenure' &&
+        !(variables.init.exists(own, own.name == 'tenure-install') && ([''] + (c.?command.orValue([]) + c.?args.orValue([])).map(w, string(w)) + ['']).join('\n').contains('\n/tenure/tenure\nexec\n')))
     name: unwrapped
   - expression: |-
       variables.guarded.size() > 0 && variables.guarded.all(c, ['', '.' + c.name].exists(own, ('tenure.dev/schedule' + own) in variables.notes) ||
@@ -679,7 +746,7 @@ spec:
       variables.guarded.filter(c, c.?env.orValue([]).exists(e, e.name == 'TENURE_DISABLED' &&
         (has(e.valueFrom) || !(e.?value.orValue('') in ['', '0', 'false', 'False', 'FALSE']))))
     name: disabled
-  - expression: variables.guarded.filter(c, c.?lifecycle.postStart.hasValue())
+  - expression: variables.guarded.filter(c, c.?lifecycle.postStart.hasValue() && !c.?lifecycle.postStart.sleep.hasValue())
     name: hooked
   - expression: |-
       string(variables.pod.?metadata.annotations[?'tenure.dev/flags'].orValue('')).findAll(r'(--(lease|slots|namespace|group|lock-rate|rebalance-delay|generation-offset|preset|ride-out|stop-budget|lease-duration|renew-deadline|renew-interval|min-renew-interval|drift-allowance|absent-lease|min-generation|max-foreign-duration|step-aside-after|pod-name|pod-uid|kubeconfig|context|embedded-port|embedded-versions|instance|status-socket|control-socket|control-socket-mode|control-socket-group|status-port|probe-port|readiness-policy|host-network|drain-timeout|hand-over-timeout|reader-grace|log-format|log-level|color|config|timeout|timeout-code|on-uncertain|kill-margin|run-id|hold-at-least|probe-state|socket|lock|shards|fence|skip-check|output|on-acquire|signal-scope|stop-signal|reload-signal|leftover-timeout|schedule|time-zone|start-deadline|retries|resumes|retry-pause|max-runtime|overdue-after)|-[Elnot])\s+-?[^-\s]\S*|\S+').map(f,
@@ -711,8 +778,54 @@ spec:
       variables.commands.filter(c, c.line.contains(' --direct=true ') && !c.line.matches(' (--config=|TENURE_CONFIG )') &&
         !c.line.matches(c.line.matches(' --(lock|shards)=') ? ' (--group=|TENURE_GROUP )' : ' (--lease=|--embedded=true |TENURE_LEASE )'))
     name: withoutLease
-  - expression: false || variables.notes[?'tenure.dev/flags'].orValue('').contains('--label-pod')
+  - expression: |-
+      variables.notes[?'tenure.dev/flags'].orValue('').contains('--label-pod') ||
+      variables.init.exists(c, c.name == 'tenure' && c.?env.orValue([]).exists(e, e.name == 'TENURE_LABEL_POD'))
     name: labelled
+  - expression: |-
+      variables.guarded.map(c, [' ' + string(variables.notes[?('tenure.dev/exec-flags.' + c.name)].orValue(variables.notes[?'tenure.dev/exec-flags'].orValue('')).findAll(r'\S+').join(' ')).findAll(r'(--(lease|slots|namespace|group|lock-rate|rebalance-delay|generation-offset|preset|ride-out|stop-budget|lease-duration|renew-deadline|renew-interval|min-renew-interval|drift-allowance|absent-lease|min-generation|max-foreign-duration|step-aside-after|pod-name|pod-uid|kubeconfig|context|embedded-port|embedded-versions|instance|status-socket|control-socket|control-socket-mode|control-socket-group|status-port|probe-port|readiness-policy|host-network|drain-timeout|hand-over-timeout|reader-grace|log-format|log-level|color|config|timeout|timeout-code|on-uncertain|kill-margin|run-id|hold-at-least|probe-state|socket|lock|shards|fence|skip-check|output|on-acquire|signal-scope|stop-signal|reload-signal|leftover-timeout|schedule|time-zone|start-deadline|retries|resumes|retry-pause|max-runtime|overdue-after)|-[Elnot])\s+-?[^-\s]\S*|\S+').map(f,
+          f.matches(r'^-[Elnot]') ? '--' + {"E":"timeout-code","l":"lease","n":"namespace","o":"output","t":"timeout"}[f.substring(1, 2)] + '=' + f.substring(2).trim() :
+          f.matches(r'^--(no-)?(busy-until-proof|foreign-contenders|take-turns|watch|embedded|status-tcp|probe|allow-host-network-tcp|events|tenure-resource|label-pod|client-go-metric-alias|direct|skip-if-held|once|rerun|test-fence)(=(|true|True|TRUE|false|False|FALSE))?$') ?
+            f.split('=')[0].replace('--no-', '--') + '=' + string(f.startsWith('--no-') == f.matches('=[fF]')) : f.findAll(r'\S+').join('=')).map(f, string(f)).join(' ') + ' '].map(line, {
+        'name': dyn(c.name), 'line': dyn(line), 'env': dyn(c.?env.orValue([])), 'hasEnvFrom': dyn(c.?envFrom.orValue([]).size() > 0),
+        'once': dyn(line.contains(' --once=true ') && !line.contains(' --once=false ')),
+        'id': dyn(line.contains(' --run-id=') ? line.find(r' --run-id=\S+') : c.?env.orValue([]).filter(e, e.name == 'TENURE_RUN_ID').map(e,
+          has(e.valueFrom) ? '$(TENURE_RUN_ID)' : string(e.?value.orValue(''))).join(''))})[0])
+    name: runs
+  - expression: |-
+      variables.runs.filter(run, run.once && !run.hasEnvFrom).map(run, [string(run.name)] + string(run.id).findAll(r'\$\([^)]*\)').filter(ref,
+        !ref.matches(r'\((JOB_NAME|JOB_UID|JOB_COMPLETION_INDEX)\)|_SERVICE_HOST\)|_PORT') &&
+        !run.env.exists(e, '$(' + e.name + ')' == ref))).filter(pair, pair.size() > 1)
+    name: undefined
+  - expression: |-
+      variables.runs.filter(run, object.kind == 'CronJob' && run.once && run.id != '' && !run.line.contains(' --rerun=true ') &&
+        (string(run.id) + string(run.line).findAll(r' --(lock|lease)=\S+').join('')).findAll(r'\$\([^)]*\)').all(ref,
+          run.env.exists(e, '$(' + e.name + ')' == ref && !has(e.valueFrom) && !e.?value.orValue('').contains('$('))))
+    name: constant
+  - expression: variables.runs.filter(run, run.line.contains(' --run-id=') && !run.line.matches(' (--once=|--rerun=true
+      )'))
+    name: withoutOnce
+  - expression: |-
+      variables.containers.filter(c, c.name in variables.exec || c.name in variables.control || !variables.init.exists(own, own.name == c.name)).map(c,
+        [string(c.name)] + c.?volumeMounts.orValue([]).filter(m, m.?readOnly.orValue(false) && m.mountPath.matches('^(/var)?/run/?$')).map(m, string(m.mountPath))
+      ).filter(pair, pair.size() > 1)
+    name: readOnlyRun
+  - expression: |-
+      variables.init.exists(c, c.name == 'tenure') ? variables.init.exists(c, c.name == 'tenure' && !c.?securityContext.runAsUser.hasValue()) :
+      variables.notes[?'tenure.dev/user'].orValue('65532') == 'auto'
+    name: inheritsUser
+  - expression: |-
+      !variables.guarded.all(c, (variables.wrapsProbes && variables.unwrapped.exists(u, u.name == c.name)) ||
+        [c.?livenessProbe, c.?startupProbe].all(p, !p.hasValue() || p.?exec.command[?0].orValue('') == '/tenure/tenure'))
+    name: unwrappedProbe
+  - expression: |-
+      variables.hasStandbys && !('tenure.dev/group' in variables.notes) && variables.pod.spec.containers.exists(c, c.name in variables.exec) &&
+      variables.init.exists(c, c.name in variables.exec && !has(c.restartPolicy) && !('--direct' in variables.notes[?('tenure.dev/exec-flags.' + c.name)].orValue(variables.notes[?'tenure.dev/exec-flags'].orValue('')).findAll(r'\S+')))
+    name: initWaits
+  - expression: |-
+      object.kind == 'Deployment' && variables.pod.spec.?hostNetwork.orValue(false) && !variables.pod.spec.containers.exists(c, has(c.ports)) &&
+      dyn(object).spec.?strategy.type.orValue('') != 'Recreate' && !string(dyn(object).spec.?strategy.rollingUpdate.maxSurge.orValue(1)).startsWith('0')
+    name: takesHostPort
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
@@ -908,7 +1021,9 @@ spec:
     name: control
   - expression: variables.containers.filter(c, c.name in variables.exec)
     name: guarded
-  - expression: variables.guarded.filter(c, c.?command[?0].orValue('') != '/tenure/tenure')
+  - expression: |-
+      variables.guarded.filter(c, c.?command[?0].orValue('') != '/tenure/tenure' &&
+        !(variables.init.exists(own, own.name == 'tenure-install') && ([''] + (c.?command.orValue([]) + c.?args.orValue([])).map(w, string(w)) + ['']).join('\n').contains('\n/tenure/tenure\nexec\n')))
     name: unwrapped
   - expression: |-
       variables.guarded.size() > 0 && variables.guarded.all(c, ['', '.' + c.name].exists(own, ('tenure.dev/schedule' + own) in variables.notes) ||
@@ -1587,12 +1702,11 @@ spec:
       - cronjobs
   validations:
   - expression: |-
-      variables.ids.all(id, id == '' ? variables.defaultVaries :
-        (variables.indexed && id.contains('$(JOB_COMPLETION_INDEX)')) ||
-        variables.varying.exists(names, names.exists(name, id.contains('$(' + name + ')'))))
-    message: 'tenure: all completions of this Job would have the same run id, so --once would run one
-      and skip the others. Set completionMode: Indexed, and if you give a --run-id, put $(JOB_COMPLETION_INDEX)
-      into it'
+      !(!variables.differ) ||
+      'shared-run-id' in variables.notes[?'check.tenure.dev/accept'].orValue('').findAll(r'[^,\s]+')
+    messageExpression: '"tenure: all completions of this Job would have the same run id, so --once would
+      run one and skip the others; set completionMode: Indexed, and if you give a --run-id, put $(JOB_COMPLETION_INDEX)
+      into it [shared-run-id]"'
   variables:
   - expression: 'object.kind == ''Job'' ? dyn(object).spec : dyn(object).spec.jobTemplate.spec'
     name: job
@@ -1618,6 +1732,11 @@ spec:
       variables.containers.exists(c, c.?env.orValue([]).exists(e, e.name == 'TENURE_RUN_ID')) ?
         variables.varying.exists(names, 'TENURE_RUN_ID' in names) : variables.indexed
     name: defaultVaries
+  - expression: |-
+      variables.ids.all(id, id == '' ? variables.defaultVaries :
+        (variables.indexed && id.contains('$(JOB_COMPLETION_INDEX)')) ||
+        variables.varying.exists(names, names.exists(name, id.contains('$(' + name + ')'))))
+    name: differ
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy

@@ -72,7 +72,8 @@ TEST(Workload, WarnsOfCompletionsThatShareARunId) {
   const auto warning_at = [](const std::string& field) {
     return testing::Contains(
         testing::AllOf(testing::Field(&workload::Hazard::field, field),
-                       testing::Field(&workload::Hazard::certain, false)));
+                       testing::Field(&workload::Hazard::severity,
+                                      workload::Severity::kWarning)));
   };
   for (const json& pod : {annotated, injected}) {
     json job = {{"spec", {{"completions", 3}, {"template", pod}}}};
@@ -93,10 +94,12 @@ TEST(Workload, AShortTimeoutIsAWarningOnlyIfNoLaterPodCanRun) {
                                                "--timeout=0", "--", "/app"};
     return Read({{"spec", {{"template", pod}}}}, "Job").hazards;
   };
-  EXPECT_THAT(hazards("--ride-out=2m"), testing::IsEmpty());
-  EXPECT_THAT(
-      hazards("--drain-timeout=2s"),
-      testing::ElementsAre(testing::Field(&workload::Hazard::certain, false)));
+  EXPECT_THAT(hazards("--ride-out=2m"),
+              testing::Each(testing::Field(&workload::Hazard::severity,
+                                           workload::Severity::kNote)));
+  EXPECT_THAT(hazards("--drain-timeout=2s"),
+              testing::ElementsAre(testing::Field(
+                  &workload::Hazard::severity, workload::Severity::kWarning)));
 }
 
 TEST(Workload, ReadsEverySpellingOfTheLeaseFlags) {

@@ -62,6 +62,9 @@ variables:
   valueFrom: {fieldRef: {fieldPath: "metadata.labels['batch.kubernetes.io/job-name']"}}
 - name: JOB_UID
   valueFrom: {fieldRef: {fieldPath: "metadata.labels['batch.kubernetes.io/controller-uid']"}}
+annotations:
+  cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes:
+    [tenure-status, tenure-control, tenure-bin, tenure-probe]
 permissions:
   lease: {apiGroups: [coordination.k8s.io], resources: [leases], verbs: [get, create, update, watch]}
   tenure: {apiGroups: [tenure.dev], resources: [tenures, tenures/status], verbs: [get, create, patch]}
@@ -78,6 +81,43 @@ permissions:
 
 {{- define "tenure.data.jobOptions" -}}
 [{"argument": "schedule", "flag": "schedule"}, {"argument": "timeZone", "flag": "time-zone"}, {"argument": "startDeadline", "flag": "start-deadline"}, {"argument": "retries", "flag": "retries"}, {"argument": "resumes", "flag": "resumes"}, {"argument": "retryPause", "flag": "retry-pause"}, {"argument": "maxRuntime", "flag": "max-runtime"}, {"argument": "overdueAfter", "flag": "overdue-after"}]
+{{- end -}}
+
+{{- define "tenure.data.hazards" -}}
+blocked-drain: {"problem": "standbys are unready, so the PodDisruptionBudget {0} allows no eviction, and `kubectl drain` never finishes", "remedy": "add the annotation tenure.dev/standby: ready, or remove the budget"}
+burstable: {"problem": "the sidecar's requests differ from its limits, so the pod's QoS class falls from Guaranteed to Burstable", "remedy": "set equal ones in tenure.dev/resources"}
+constant-run-id: {"problem": "the run id of {0} never changes, so --once runs the first Job and skips all later ones", "remedy": "remove the id to get one for each scheduled time, or compute it in the command"}
+disabled: {"problem": "with TENURE_DISABLED, the command of {0} {1} without the lease", "remedy": "remove the variable"}
+empty-service: {"problem": "the Service {0} has no endpoints, because {1}", "remedy": "find the cause with: {2}"}
+group-role: {"problem": "for a group, the Role allows writing every Lease in the namespace", "remedy": "to limit that, list the service account under `groups` in the chart"}
+guessed-container: {"problem": "\"true\" guards the container {0}, and {1} runs without the lease", "remedy": "write the name of the container that must wait in tenure.dev/exec"}
+hidden-sockets: {"problem": "the volume at /var/run can hide Tenure's sockets from {0}", "remedy": "inject the manifest again, or render it with the current library chart"}
+host-port: {"problem": "with hostNetwork the sidecar takes a port of the node, so a rollout's new pod stays Pending unless another node is free", "remedy": "use the strategy Recreate, or maxSurge: 0"}
+image-variable: {"problem": "{0} starts only if its image sets a variable ({1})", "remedy": "set the variable, or correct the flags"}
+label-role: {"problem": "for --label-pod, the Role allows patching every pod in the namespace", "remedy": "with --rbac=full, the chart's policy tenure-label-pod limits that to one label"}
+no-recovery: {"problem": "after a holder dies, {0} times out in every later pod, because no sidecar lives long enough to prove the death", "remedy": "raise --timeout above {1}, or allow a longer --drain-timeout and grace period"}
+port-conflict: {"problem": "{0} cannot listen on port {1}, which is the sidecar's", "remedy": "put tenure into the port's name if you mean the sidecar, or else add --probe-port=PORT to the sidecar's flags"}
+post-start-hook: {"problem": "the postStart hook of {0} runs without the lease, also on standbys, where the command has not started", "remedy": "move its work into the command or into --on-acquire"}
+read-only-run: {"problem": "{0} mounts {1} read-only, so Tenure's sockets cannot be mounted below /run, to which /var/run links in most images", "remedy": "make that mount writable, or mount only the files that it needs"}
+ready-standbys: {"problem": "standbys are ready, so a Service would send them traffic", "remedy": "if one selects these pods, add --label-pod to tenure.dev/flags, and add tenure.dev/role: holder to its selector"}
+root-sidecar: {"problem": "the sidecar inherits runAsUser: 0 from the pod, and refuses to start as root", "remedy": "set tenure.dev/user to a user id such as 65532"}
+run-id-without-once: {"problem": "{0} has --run-id without --once, so another pod repeats a finished run", "remedy": "add --once, or --no-once if the id is only a name"}
+shared-lease: {"problem": "it waits for the lease {0}, which the command of {1} never releases", "remedy": "give it a lease of its own"}
+shared-run-id: {"problem": "all completions of this Job would have the same run id, so --once would run one and skip the others", "remedy": "set completionMode: Indexed, and if you give a --run-id, put $(JOB_COMPLETION_INDEX) into it"}
+slow-recovery: {"problem": "after a holder dies, {0} times out in about {2} pods before one runs", "remedy": "raise --timeout above {1}"}
+stalled-rollout: {"problem": "its rollout is stalled, because {0}", "remedy": "{1}"}
+undefined-variable: {"problem": "the run id of {0} refers to {1}, which is not defined before it in env, so the container exits with 64", "remedy": "define the variable, or remove the id to get the Job's"}
+unguarded-job: {"problem": "the job's command starts without waiting for the lease", "remedy": "unless it asks the sidecar itself, name its container in tenure.dev/exec"}
+unknown-hazard: {"problem": "there is no hazard {0} to accept", "remedy": "use the name that the warning shows"}
+unready-shards: {"problem": "the readinessProbe fails without a shard, so a rollout that changes the count never finishes", "remedy": "add the annotation tenure.dev/standby: ready"}
+unready-standbys: {"problem": "the readinessProbe fails on a standby, so a rollout never finishes", "remedy": "add the annotation tenure.dev/standby: ready, or unready if a Service relies on the probe"}
+unset-label: {"problem": "the Service {0} selects the label tenure.dev/role, which no sidecar sets, so it has no endpoints", "remedy": "add --label-pod to tenure.dev/flags"}
+unwrapped-probe: {"problem": "an unwrapped livenessProbe or startupProbe restarts a command that waits for the lease, again and again", "remedy": "set tenure.dev/probes: wrap, with a current image, or remove the probe"}
+waiting-init-container: {"problem": "the init container waits for the lease that another pod's command holds, so a rollout never finishes", "remedy": "give it a lease of its own with tenure.dev/exec-flags.CONTAINER: --direct --lease=OTHER"}
+{{- end -}}
+
+{{- define "tenure.data.acceptAnnotation" -}}
+check.tenure.dev/accept
 {{- end -}}
 
 {{- define "tenure.data.flags" -}}

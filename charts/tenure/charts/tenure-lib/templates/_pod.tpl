@@ -125,6 +125,13 @@ A pod's spec with the sidecar in it:
 {{- toYaml $pod -}}
 {{- end -}}
 
+{{- /* The annotations for the pod template, which `tenure.pod` cannot reach. */ -}}
+{{- define "tenure.podAnnotations" -}}
+{{- $all := dict -}}
+{{- range $key, $items := (include "tenure.data.parts" . | fromYaml).annotations }}{{ $_ := set $all $key (join "," $items) }}{{ end -}}
+{{- toYaml $all -}}
+{{- end -}}
+
 {{- /* Takes (list ARGUMENTS SPEC). This chart's values, overridden by the arguments of one pod. */ -}}
 {{- define "tenure.pod.values" -}}
 {{- $podLevel := (last .).resources | default dict -}}
@@ -200,7 +207,16 @@ schedule is one word, with its spaces. */ -}}
 does as well. */ -}}
 {{- define "tenure.mounted" -}}
 {{- $all := first . -}}
-{{- range $ours := last . -}}
+{{- $wanted := last . -}}
+{{- /* A volume at /var/run can hide our mounts below /run, so they are repeated below it. */ -}}
+{{- range $all -}}
+{{- if and (eq (trimSuffix "/" .mountPath) "/var/run") (not .readOnly) -}}
+{{- range last $ -}}
+{{- if hasPrefix "/run/" .mountPath }}{{ $wanted = append $wanted (set (deepCopy .) "mountPath" (print "/var" .mountPath)) }}{{ end -}}
+{{- end -}}
+{{- end -}}
+{{- end -}}
+{{- range $ours := $wanted -}}
 {{- $there := "" -}}
 {{- range $all }}{{ if eq (trimSuffix "/" .mountPath) $ours.mountPath }}{{ $there = .name }}{{ end }}{{ end -}}
 {{- range $all -}}

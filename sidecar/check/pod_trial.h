@@ -1,0 +1,38 @@
+// The dry run of a Job's or CronJob's pod. Unlike a Deployment, a Job does not
+// show in its status that its pods are refused.
+//
+// Thread safety: values and pure functions.
+#ifndef TENURE_CHECK_POD_TRIAL_H_
+#define TENURE_CHECK_POD_TRIAL_H_
+
+#include <cstdint>
+#include <nlohmann/json_fwd.hpp>
+#include <optional>
+#include <string>
+#include <string_view>
+
+namespace tenure::check {
+
+// The pod that the Job controller would send. Returns "" if there is nothing to
+// try: for other kinds, and for a Job that is suspended or has a pod.
+std::string TrialPod(const std::string& kind, const nlohmann::json& object);
+
+struct PodTrial {
+  enum class Verdict : std::uint8_t {
+    kAdmitted,
+    kRefused,
+    kNoRoom,  // a quota is used up, which may pass
+    // By another webhook or policy, which may treat the controller differently.
+    kRefusedToCaller,
+  };
+
+  Verdict verdict = Verdict::kAdmitted;
+  std::string message;
+};
+
+// Returns nullopt if the response says nothing about the pod.
+std::optional<PodTrial> ReadPodTrial(unsigned status, std::string_view body);
+
+}  // namespace tenure::check
+
+#endif  // TENURE_CHECK_POD_TRIAL_H_

@@ -1,0 +1,158 @@
+#include "sidecar/check/symptoms.h"
+
+#include <algorithm>
+#include <chrono>
+#include <set>
+#include <string>
+
+#include "sidecar/base/text.h"
+#include "sidecar/workload/neighbors.h"
+
+namespace tenure::check {
+namespace {
+
+using workload::Hazard;
+using workload::MakeHazard;
+using workload::Neighbor;
+
+// A younger pod may still be starting, or waiting for a new Lease.
+constexpr Duration kSettlingTime = std::chrono::minutes(2);
+
+std::string CommandOn(const Workload& workload, const std::string& verb) {
+  std::string kind = workload.kind;
+  std::ranges::transform(kind, kind.begin(), LowerCase);
+  return "kubectl -n " + workload.object.name_space + " " + verb + " " + kind +
+         " " + workload.object.name;
+}
+
+Finding RefusedPods(const Workload& job, const PodTrial& trial) {
+  using enum PodTrial::Verdict;
+  Finding finding{.object = job.Title(),
+                  .message = "its pods are refused: " + trial.message,
+                  .remedy = trial.message.contains(" quota")
+                                ? "Set tenure.dev/resources, or change the "
+                                  "quota."
+                                : "Remove that cause."};
+  if (job.kind == "Job") {
+    finding.remedy +=
+        std::string(" A Job keeps its template, so after a change of the ") +
+        (job.has_controller ? "CronJob" : "manifest") +
+        ", delete it: " + CommandOn(job, "delete");
+  }
+  // A Job without any pod confirms a refusal that could be the caller's alone.
+  if (trial.verdict == kNoRoom ||
+      (trial.verdict == kRefusedToCaller && !job.never_had_pod)) {
+    finding.status = Status::kNote;
+    finding.message = "a dry run of its pod was refused: " + trial.message;
+  }
+  return finding;
+}
+
+Hazard StalledRollout(const Workload& workload) {
+  if (workload.rollout != Workload::Rollout::kBlockedByStandbys) {
+    return MakeHazard(
+        "stalled-rollout", "",
+        {"its new pods did not become ready in time",
+         "find the cause with: " + CommandOn(workload, "describe")});
+  }
+  const std::string finish =
+      workload.kind == "Deployment"
+          ? "finish this rollout with: " + CommandOn(workload, "patch") +
+                R"( -p '{"spec":{"strategy":{"rollingUpdate":)"
+                R"({"maxUnavailable":"100%"}}}}')"
+          : "delete the old pods";
+  return MakeHazard("stalled-rollout", "",
+                    {"a new pod is unready while an old one holds the lease",
+                     "deploy it with tenure.dev/standby: ready, or " + finish});
+}
+
+Hazard EmptyService(const Neighbor& service, const Workload& pod) {
+  const bool lacks_label = service.selector.contains(workload::kRoleLabel);
+  return MakeHazard(
+      "empty-service", "",
+      {service.name,
+       lacks_label ? "no ready pod has the label tenure.dev/role=holder"
+                   : "none of its pods is ready",
+       "tenure list -n " + pod.object.name_space + " && " +
+           CommandOn(pod, "describe")});
+}
+
+void AddEmptyServices(const Facts& facts, std::vector<Finding>* findings) {
+  // A missing pod may be the endpoint.
+  if (!facts.pods.errors.empty() || !facts.now) return;
+  std::set<const Neighbor*> reported;
+  for (const Workload& pod : facts.pods.items) {
+    if (pod.outline.makes_jobs || !pod.has_sidecar || !pod.created ||
+        facts.now->since_epoch - pod.created->since_epoch < kSettlingTime) {
+      continue;
+    }
+    for (const Neighbor* service :
+         facts.surroundings.EmptyServices(pod.object.name_space)) {
+      const auto role = service->selector.find(workload::kRoleLabel);
+      // There need not be a standby, and unset-label covers a missing label.
+      if (role != service->selector.end() &&
+          (role->second != "holder" || pod.outline.labels_pods == false)) {
+        continue;
+      }
+      if (workload::SelectsAnyRole(service->selector, pod.outline.labels) &&
+          reported.insert(service).second) {
+        findings->push_back(
+            FindingOf(pod, pod.outline.Own(EmptyService(*service, pod))));
+      }
+    }
+  }
+}
+
+void AddNeighborHazards(const Facts& facts, std::vector<Finding>* findings) {
+  std::vector<const Workload*> all;
+  std::vector<const workload::Outline*> outlines;
+  for (const Listing* listing : {&facts.controllers, &facts.pods}) {
+    for (const Workload& one : listing->items) {
+      all.push_back(&one);
+      outlines.push_back(&one.outline);
+    }
+  }
+  for (const auto& [index, hazard] : workload::FindNeighborHazards(
+           outlines, facts.surroundings.neighbors())) {
+    findings->push_back(FindingOf(*all[index], hazard));
+  }
+}
+
+}  // namespace
+
+Finding FindingOf(const Workload& workload, const Hazard& hazard) {
+  Finding finding{.status = Status::kNote,
+                  .object = workload.Title(),
+                  .message = hazard.problem,
+                  .remedy = "In " + hazard.field + ", " + hazard.remedy + ".",
+                  .hazard = hazard.name};
+  // These end with a command.
+  if (hazard.field.empty()) finding.remedy = "To repair it, " + hazard.remedy;
+  if (hazard.accepted) {
+    finding.message = "accepted: " + finding.message;
+  } else if (hazard.severity != workload::Severity::kNote) {
+    finding.status = hazard.severity == workload::Severity::kFailure
+                         ? Status::kFailed
+                         : Status::kWarning;
+  }
+  return finding;
+}
+
+std::vector<Finding> FindSymptoms(const Facts& facts) {
+  std::vector<Finding> findings;
+  for (const Workload& one : facts.controllers.items) {
+    const auto trial = facts.pod_trials.find({one.kind, one.object});
+    if (trial != facts.pod_trials.end() &&
+        trial->second.verdict != PodTrial::Verdict::kAdmitted) {
+      findings.push_back(RefusedPods(one, trial->second));
+    }
+    if (one.rollout != Workload::Rollout::kFine) {
+      findings.push_back(FindingOf(one, one.outline.Own(StalledRollout(one))));
+    }
+  }
+  AddNeighborHazards(facts, &findings);
+  AddEmptyServices(facts, &findings);
+  return findings;
+}
+
+}  // namespace tenure::check

@@ -1,0 +1,63 @@
+#include "sidecar/workload/find_hazards.h"
+
+#include <algorithm>
+#include <set>
+#include <string>
+#include <utility>
+
+#include "sidecar/workload/annotations.h"
+#include "sidecar/workload/completions.h"
+#include "sidecar/workload/kinds.h"
+#include "sidecar/workload/pod_fields.h"
+#include "sidecar/workload/run_ids.h"
+#include "sidecar/workload/short_timeouts.h"
+#include "sidecar/workload/side_effects.h"
+#include "sidecar/workload/standbys.h"
+#include "sidecar/workload/start_check.h"
+#include "sidecar/workload/unguarded_work.h"
+
+namespace tenure::workload {
+namespace {
+
+// Only a container that uses the control socket needs the installer.
+bool IsUnguardedJob(const Subject& subject) {
+  return MakesJobPods(subject.kind, subject.pod) &&
+         subject.Sidecar() != nullptr && !HasInstaller(subject.pod) &&
+         subject.GuardedContainers().empty();
+}
+
+}  // namespace
+
+std::vector<Hazard> FindHazards(const Subject& subject) {
+  const Node& pod = subject.pod;
+  std::vector<Hazard> found;
+  if (IsUnguardedJob(subject)) {
+    found.push_back(MakeHazard("unguarded-job", "metadata.annotations"));
+  }
+  for (const std::vector<Hazard>& more :
+       {FindUnguardedWork(pod, subject.processes),
+        FindStartHazards(subject.processes, pod),
+        FindShortTimeouts(subject.processes, pod), FindRunIdHazards(subject),
+        FindStandbyHazards(subject), FindSideEffects(subject)}) {
+    found.insert(found.end(), more.begin(), more.end());
+  }
+  const std::set<std::string> accepted = AcceptedHazards(pod);
+  for (const std::string& name : accepted) {
+    if (std::ranges::count(HazardTable(), name, &HazardSpec::name) > 0) {
+      continue;
+    }
+    found.push_back(MakeHazard(
+        "unknown-hazard",
+        std::string("metadata.annotations[") + kAcceptAnnotation + "]",
+        {Quoted(name)}));
+  }
+  for (Hazard& one : found) one.field.insert(0, subject.FieldPrefix());
+  if (auto shared = FindSharedRunId(subject.object, subject.template_path,
+                                    subject.processes)) {
+    found.push_back(*std::move(shared));
+  }
+  for (Hazard& one : found) one.accepted = accepted.contains(one.name);
+  return found;
+}
+
+}  // namespace tenure::workload

@@ -1,0 +1,181 @@
+#include "sidecar/workload/hazard.h"
+
+#include <algorithm>
+#include <array>
+#include <cstddef>
+#include <utility>
+
+#include "sidecar/base/check.h"
+#include "sidecar/base/text.h"
+#include "sidecar/workload/pod_fields.h"
+
+namespace tenure::workload {
+namespace {
+
+using enum Severity;
+
+constexpr auto kHazards = std::to_array<HazardSpec>({
+    // Work outside the lease.
+    {"disabled", kFailure,
+     "with TENURE_DISABLED, the command of {0} {1} without the lease",
+     "remove the variable"},
+    {"guessed-container", kWarning,
+     "\"true\" guards the container {0}, and {1} runs without the lease",
+     "write the name of the container that must wait in tenure.dev/exec"},
+    {"post-start-hook", kWarning,
+     "the postStart hook of {0} runs without the lease, also on standbys, "
+     "where the command has not started",
+     "move its work into the command or into --on-acquire"},
+    {"unguarded-job", kNote,
+     "the job's command starts without waiting for the lease",
+     "unless it asks the sidecar itself, name its container in "
+     "tenure.dev/exec"},
+    // Pods that may not start.
+    {"port-conflict", kWarning,
+     "{0} cannot listen on port {1}, which is the sidecar's",
+     "put tenure into the port's name if you mean the sidecar, or else add "
+     "--probe-port=PORT to the sidecar's flags"},
+    {"image-variable", kWarning,
+     "{0} starts only if its image sets a variable ({1})",
+     "set the variable, or correct the flags"},
+    {"root-sidecar", kWarning,
+     "the sidecar inherits runAsUser: 0 from the pod, and refuses to start as "
+     "root",
+     "set tenure.dev/user to a user id such as 65532"},
+    {"read-only-run", kWarning,
+     "{0} mounts {1} read-only, so Tenure's sockets cannot be mounted below "
+     "/run, to which /var/run links in most images",
+     "make that mount writable, or mount only the files that it needs"},
+    {"hidden-sockets", kNote,
+     "the volume at /var/run can hide Tenure's sockets from {0}",
+     "inject the manifest again, or render it with the current library chart"},
+    // Runs that are skipped or repeated.
+    {"shared-run-id", kWarning,
+     "all completions of this Job would have the same run id, so --once would "
+     "run one and skip the others",
+     "set completionMode: Indexed, and if you give a --run-id, put "
+     "$(JOB_COMPLETION_INDEX) into it"},
+    {"constant-run-id", kWarning,
+     "the run id of {0} never changes, so --once runs the first Job and skips "
+     "all later ones",
+     "remove the id to get one for each scheduled time, or compute it in the "
+     "command"},
+    {"undefined-variable", kWarning,
+     "the run id of {0} refers to {1}, which is not defined before it in env, "
+     "so the container exits with 64",
+     "define the variable, or remove the id to get the Job's"},
+    {"run-id-without-once", kWarning,
+     "{0} has --run-id without --once, so another pod repeats a finished run",
+     "add --once, or --no-once if the id is only a name"},
+    {"no-recovery", kWarning,
+     "after a holder dies, {0} times out in every later pod, because no "
+     "sidecar lives long enough to prove the death",
+     "raise --timeout above {1}, or allow a longer --drain-timeout and grace "
+     "period"},
+    {"slow-recovery", kNote,
+     "after a holder dies, {0} times out in about {2} pods before one runs",
+     "raise --timeout above {1}"},
+    {"shared-lease", kWarning,
+     "it waits for the lease {0}, which the command of {1} never releases",
+     "give it a lease of its own"},
+    // Standbys.
+    {"unready-standbys", kWarning,
+     "the readinessProbe fails on a standby, so a rollout never finishes",
+     "add the annotation tenure.dev/standby: ready, or unready if a Service "
+     "relies on the probe"},
+    {"unready-shards", kNote,
+     "the readinessProbe fails without a shard, so a rollout that changes the "
+     "count never finishes",
+     "add the annotation tenure.dev/standby: ready"},
+    {"waiting-init-container", kWarning,
+     "the init container waits for the lease that another pod's command holds, "
+     "so a rollout never finishes",
+     "give it a lease of its own with tenure.dev/exec-flags.CONTAINER: "
+     "--direct --lease=OTHER"},
+    {"unwrapped-probe", kNote,
+     "an unwrapped livenessProbe or startupProbe restarts a command that waits "
+     "for the lease, again and again",
+     "set tenure.dev/probes: wrap, with a current image, or remove the probe"},
+    {"ready-standbys", kNote,
+     "standbys are ready, so a Service would send them traffic",
+     "if one selects these pods, add --label-pod to tenure.dev/flags, and add "
+     "tenure.dev/role: holder to its selector"},
+    {"blocked-drain", kWarning,
+     "standbys are unready, so the PodDisruptionBudget {0} allows no eviction, "
+     "and `kubectl drain` never finishes",
+     "add the annotation tenure.dev/standby: ready, or remove the budget"},
+    {"unset-label", kWarning,
+     "the Service {0} selects the label tenure.dev/role, which no sidecar "
+     "sets, so it has no endpoints",
+     "add --label-pod to tenure.dev/flags"},
+    // What only a cluster's state shows.
+    {"stalled-rollout", kWarning, "its rollout is stalled, because {0}", "{1}"},
+    {"empty-service", kWarning, "the Service {0} has no endpoints, because {1}",
+     "find the cause with: {2}"},
+    // Side effects of injection.
+    {"burstable", kNote,
+     "the sidecar's requests differ from its limits, so the pod's QoS class "
+     "falls from Guaranteed to Burstable",
+     "set equal ones in tenure.dev/resources"},
+    {"host-port", kNote,
+     "with hostNetwork the sidecar takes a port of the node, so a rollout's "
+     "new pod stays Pending unless another node is free",
+     "use the strategy Recreate, or maxSurge: 0"},
+    {"label-role", kNote,
+     "for --label-pod, the Role allows patching every pod in the namespace",
+     "with --rbac=full, the chart's policy tenure-label-pod limits that to one "
+     "label"},
+    {"group-role", kNote,
+     "for a group, the Role allows writing every Lease in the namespace",
+     "to limit that, list the service account under `groups` in the chart"},
+    {"unknown-hazard", kNote, "there is no hazard {0} to accept",
+     "use the name that the warning shows"},
+});
+
+std::string Filled(std::string_view text,
+                   std::initializer_list<std::string_view> details) {
+  std::string filled(TakeUntil(&text, "{"));
+  while (!text.empty()) {
+    const auto index = ReadNumber<std::size_t>(TakeUntil(&text, "}"));
+    CHECK(index.has_value() && *index < details.size());
+    filled += OneLine(std::data(details)[*index], 1000);
+    filled += TakeUntil(&text, "{");
+  }
+  return filled;
+}
+
+}  // namespace
+
+std::span<const HazardSpec> HazardTable() { return kHazards; }
+
+Hazard Hazard::NoteUnless(bool certain) && {
+  if (!certain) severity = kNote;
+  return std::move(*this);
+}
+
+std::string Hazard::Text() const {
+  return field + ": " + problem + "; " + remedy + " [" + name + "]";
+}
+
+Hazard MakeHazard(std::string_view name, std::string field,
+                  std::initializer_list<std::string_view> details) {
+  const auto* const spec = std::ranges::find(kHazards, name, &HazardSpec::name);
+  CHECK(spec != kHazards.end());
+  return {.name = spec->name,
+          .severity = spec->severity,
+          .field = std::move(field),
+          .problem = Filled(spec->problem, details),
+          .remedy = Filled(spec->remedy, details)};
+}
+
+std::set<std::string> AcceptedHazards(const yaml::Node& pod) {
+  std::string list(AnnotationOf(pod, kAcceptAnnotation).substr(0, 4096));
+  std::ranges::replace_if(list, IsSpace, ',');
+  std::set<std::string> names;
+  for (std::string& name : Split(list, ',')) {
+    if (!name.empty()) names.insert(std::move(name));
+  }
+  return names;
+}
+
+}  // namespace tenure::workload

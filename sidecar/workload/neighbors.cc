@@ -1,0 +1,224 @@
+#include "sidecar/workload/neighbors.h"
+
+#include <algorithm>
+#include <string_view>
+#include <tuple>
+
+#include "sidecar/base/text.h"
+#include "sidecar/workload/kinds.h"
+#include "sidecar/workload/pod_fields.h"
+#include "sidecar/workload/standbys.h"
+
+namespace tenure::workload {
+namespace {
+
+using Found = std::vector<std::pair<std::size_t, Hazard>>;
+
+std::string NamespaceOf(const Node& object, const std::string& fallback) {
+  const std::string_view own = object.TextAt("metadata.namespace");
+  return own.empty() ? fallback : OneLine(own, 253);
+}
+
+// Whether it wants its leases while the release's other workloads run.
+bool RunsBesideOthers(const Subject& subject) {
+  const std::vector<std::string> hooks =
+      Split(std::string(AnnotationOf(subject.object, "helm.sh/hook")), ',');
+  const auto is_alone = [](const std::string& hook) {
+    return Trimmed(hook) == "pre-install" || Trimmed(hook) == "post-delete";
+  };
+  return subject.kind != "Pod" && subject.Replicas() > 0 &&
+         !IsTrue(subject.object, "spec.suspend") &&
+         (hooks.empty() || !std::ranges::all_of(hooks, is_alone));
+}
+
+void AddSharedLeases(std::span<const Outline* const> workloads, Found* found) {
+  std::map<std::pair<std::string, std::string>, const Outline*> keepers;
+  for (const Outline* one : workloads) {
+    if (one->makes_jobs) continue;
+    for (const auto& lease : one->leases) keepers.emplace(lease, one);
+  }
+  for (std::size_t i = 0; i < workloads.size(); ++i) {
+    if (!workloads[i]->makes_jobs) continue;
+    for (const auto& lease : workloads[i]->leases) {
+      const auto keeper = keepers.find(lease);
+      if (keeper == keepers.end()) continue;
+      found->emplace_back(i, MakeHazard("shared-lease", "metadata.annotations",
+                                        {lease.second, keeper->second->title}));
+    }
+  }
+}
+
+// Finds the workloads of a selector without a search through all of them.
+class LabelIndex {
+ public:
+  explicit LabelIndex(std::span<const Outline* const> workloads)
+      : workloads_(workloads) {
+    for (std::size_t i = 0; i < workloads.size(); ++i) {
+      const Outline& one = *workloads[i];
+      having_[{one.name_space, "", ""}].push_back(i);
+      for (const auto& [key, value] : one.labels) {
+        having_[{one.name_space, key, value}].push_back(i);
+      }
+    }
+  }
+
+  std::vector<std::size_t> SelectedBy(const Neighbor& neighbor) const {
+    std::span<const std::size_t> fewest = Having({neighbor.name_space, "", ""});
+    for (const auto& [key, value] : neighbor.selector) {
+      if (key == kRoleLabel) continue;
+      const auto some = Having({neighbor.name_space, key, value});
+      if (some.size() < fewest.size()) fewest = some;
+    }
+    std::vector<std::size_t> selected;
+    for (const std::size_t i : fewest) {
+      if (SelectsAnyRole(neighbor.selector, workloads_[i]->labels)) {
+        selected.push_back(i);
+      }
+    }
+    return selected;
+  }
+
+ private:
+  using Key = std::tuple<std::string, std::string, std::string>;
+
+  std::span<const std::size_t> Having(const Key& key) const {
+    const auto found = having_.find(key);
+    if (found == having_.end()) return {};
+    return found->second;
+  }
+
+  const std::span<const Outline* const> workloads_;
+  std::map<Key, std::vector<std::size_t>> having_;
+};
+
+bool MatchesExpressions(const Node& budget, const Labels& labels) {
+  return std::ranges::all_of(
+      Items(budget, "selector.matchExpressions"), [&](const Node& term) {
+        const auto label = labels.find(std::string(term.TextAt("key")));
+        const std::string_view op = term.TextAt("operator");
+        const bool has = label != labels.end() &&
+                         (op == "Exists" || op == "DoesNotExist" ||
+                          std::ranges::count(Items(term, "values"),
+                                             label->second, &Node::text) > 0);
+        return has == (op == "In" || op == "Exists");
+      });
+}
+
+// Whether the budget would allow an eviction if the standbys were ready, and
+// allows none as they are.
+bool BlocksEviction(const Node& budget, const Outline& workload) {
+  if (!workload.most_ready || !MatchesExpressions(budget, workload.labels)) {
+    return false;
+  }
+  const std::int64_t replicas = workload.replicas;
+  const auto most =
+      ScaledCount(budget.Find("maxUnavailable"), replicas, Rounding::kUp);
+  const std::int64_t needed =
+      most ? replicas - *most
+           : ScaledCount(budget.Find("minAvailable"), replicas, Rounding::kUp)
+                 .value_or(0);
+  return needed < replicas && needed >= *workload.most_ready;
+}
+
+}  // namespace
+
+Labels LabelsAt(const Node& node, const char* path) {
+  Labels labels;
+  const Node* map = node.At(path);
+  for (std::size_t i = 0; map != nullptr && i < map->keys.size(); ++i) {
+    labels.emplace(map->keys[i].text, map->items[i].text);
+  }
+  return labels;
+}
+
+Hazard Outline::Own(Hazard hazard) const {
+  hazard.accepted = accepted.contains(hazard.name);
+  if (!hazard.field.empty()) hazard.field.insert(0, field_prefix);
+  return hazard;
+}
+
+Outline OutlineOf(const Subject& subject, const std::string& name_space) {
+  Outline outline;
+  outline.title = OneLine(subject.kind, 80) + "/" +
+                  OneLine(subject.object.TextAt("metadata.name"), 253);
+  outline.name_space = NamespaceOf(subject.object, name_space);
+  outline.field_prefix = subject.FieldPrefix();
+  outline.labels = LabelsAt(subject.pod, "metadata.labels");
+  outline.accepted = AcceptedHazards(subject.pod);
+  outline.labels_pods =
+      outline.labels.contains(kRoleLabel) || MayLabelPod(subject);
+  outline.makes_jobs = MakesJobPods(subject.kind, subject.pod);
+  outline.replicas = subject.Replicas();
+  outline.most_ready = MostReadyPods(subject);
+  if (!RunsBesideOthers(subject)) return outline;
+  for (const Guarded& guarded : subject.GuardedContainers()) {
+    if (guarded.init && !outline.makes_jobs) continue;
+    const Claim claim = ClaimOf(subject, *guarded.exec);
+    for (const std::string& lease : claim.leases) {
+      outline.leases.emplace(
+          claim.name_space.empty() ? outline.name_space : claim.name_space,
+          lease);
+    }
+  }
+  return outline;
+}
+
+std::optional<Neighbor> ReadNeighbor(const std::string& kind,
+                                     const Node& object,
+                                     const std::string& name_space) {
+  Neighbor neighbor;
+  neighbor.name_space = NamespaceOf(object, name_space);
+  neighbor.name = OneLine(object.TextAt("metadata.name"), 253);
+  if (kind == "Service") {
+    neighbor.selector = LabelsAt(object, "spec.selector");
+    if (neighbor.selector.empty()) return std::nullopt;
+    return neighbor;
+  }
+  // A budget that covers other pods too may allow evictions after all.
+  if (kind != "PodDisruptionBudget" || !Has(object, "spec.selector") ||
+      CountAt(object, "status.disruptionsAllowed", 0) > 0) {
+    return std::nullopt;
+  }
+  neighbor.selector = LabelsAt(object, "spec.selector.matchLabels");
+  if (neighbor.selector.contains(kRoleLabel)) return std::nullopt;
+  neighbor.is_budget = true;
+  neighbor.spec = *object.Find("spec");
+  return neighbor;
+}
+
+bool SelectsAnyRole(const Labels& selector, const Labels& labels) {
+  return std::ranges::all_of(selector, [&](const auto& wanted) {
+    const auto label = labels.find(wanted.first);
+    return wanted.first == kRoleLabel ||
+           (label != labels.end() && label->second == wanted.second);
+  });
+}
+
+Found FindNeighborHazards(std::span<const Outline* const> workloads,
+                          std::span<const Neighbor> neighbors) {
+  Found found;
+  AddSharedLeases(workloads, &found);
+  const LabelIndex index(workloads);
+  for (const Neighbor& neighbor : neighbors) {
+    if (!neighbor.is_budget && !neighbor.selector.contains(kRoleLabel))
+      continue;
+    const std::vector<std::size_t> selected = index.SelectedBy(neighbor);
+    const bool labelled = std::ranges::any_of(selected, [&](std::size_t i) {
+      return workloads[i]->labels_pods.value_or(false);
+    });
+    const auto victim = std::ranges::find_if(selected, [&](std::size_t i) {
+      return neighbor.is_budget
+                 ? BlocksEviction(neighbor.spec, *workloads[i])
+                 : !labelled && workloads[i]->labels_pods.has_value();
+    });
+    if (victim == selected.end()) continue;
+    found.emplace_back(
+        *victim,
+        MakeHazard(neighbor.is_budget ? "blocked-drain" : "unset-label",
+                   "metadata.annotations", {neighbor.name}));
+  }
+  for (auto& [i, hazard] : found) hazard = workloads[i]->Own(std::move(hazard));
+  return found;
+}
+
+}  // namespace tenure::workload

@@ -1,0 +1,144 @@
+"""Workloads with a hazard (HAZARDS), and similar ones that work (SOUND)."""
+
+import dataclasses
+
+from tests.harness.manifests import container, pod_template, workload
+
+TCP = {"tcpSocket": {"port": 8080}}
+PORTS = [{"containerPort": 8080}]
+DAY = [{"name": "DAY", "value": "2026-12-30"}]
+ONCE = "--once --run-id=bill:$(DAY)"
+HOLDER = {"app": "x", "tenure.dev/role": "holder"}
+
+
+@dataclasses.dataclass
+class Case:
+    hazard: str
+    objects: list
+    strict: bool = True  # `check --strict` fails; otherwise it is a note
+    admission: bool = True  # the chart's policy sees it
+
+
+def guarded(kind, notes=None, *, name="x", spec=None, pod=None, **fields):
+    notes = {"lease": "x", "exec": "app", **(notes or {})}
+    made = workload(kind, pod_template(notes, container(**fields), **(pod or {})), name)
+    made["spec"] |= spec or {}
+    return made
+
+
+def cronjob(flags, **fields):
+    return guarded("CronJob", {"exec-flags": flags}, **fields)
+
+
+def probed(notes=None, replicas=3, **spec):
+    return guarded("Deployment", notes, spec={"replicas": replicas, **spec}, readinessProbe=TCP)
+
+
+def mounting(path, **more):
+    mounts = [{"name": "run", "mountPath": path, **more}]
+    return guarded("Job", pod={"volumes": [{"name": "run", "emptyDir": {}}]}, volumeMounts=mounts)
+
+
+def hook(events, lease="x"):
+    job = guarded("Job", {"lease": lease}, name="migrate")
+    job["metadata"]["annotations"] = {"helm.sh/hook": events}
+    return job
+
+
+def service(selector):
+    spec = {"selector": selector, "ports": [{"port": 8080}]}
+    return {"apiVersion": "v1", "kind": "Service", "metadata": {"name": "web"}, "spec": spec}
+
+
+def budget(selector=None, **spec):
+    spec["selector"] = selector or {"matchLabels": {"app": "x"}}
+    head = {"apiVersion": "policy/v1", "kind": "PodDisruptionBudget"}
+    return {**head, "metadata": {"name": "x"}, "spec": spec}
+
+
+def term(operator, *values):
+    return {"matchExpressions": [{"key": "app", "operator": operator, "values": list(values)}]}
+
+
+READY, UNREADY = {"standby": "ready"}, {"standby": "unready"}
+FROM_MAP = [{"name": "DAY", "valueFrom": {"configMapKeyRef": {"name": "a", "key": "day"}}}]
+MIGRATE = {"initContainers": [container("migrate")]}
+HAZARDS = {
+    "constant variable": Case("constant-run-id", [cronjob(ONCE, env=DAY)]),
+    "constant id": Case("constant-run-id", [cronjob("--once --run-id invoices")]),
+    "constant id in env": Case(
+        "constant-run-id", [cronjob("--once", env=[{"name": "TENURE_RUN_ID", "value": "a"}])]
+    ),
+    "suspended": Case(
+        "constant-run-id", [cronjob(ONCE, env=DAY, spec={"suspend": True})], strict=False
+    ),
+    "undefined": Case("undefined-variable", [cronjob(ONCE)]),
+    "defined too late": Case(
+        "undefined-variable",
+        [cronjob("--once", env=[{"name": "TENURE_RUN_ID", "value": "$(DAY)"}, *FROM_MAP])],
+        admission=False,
+    ),
+    "id in each replica": Case(
+        "run-id-without-once",
+        [guarded("Deployment", {"exec-flags": "--run-id=a"}, spec={"replicas": 3})],
+    ),
+    "id as a name": Case("run-id-without-once", [cronjob("--run-id=$(JOB_NAME)")], strict=False),
+    "unready standbys": Case("unready-standbys", [probed()]),
+    "unready successor": Case("unready-standbys", [probed(replicas=1)]),
+    "recreated": Case("unready-standbys", [probed(strategy={"type": "Recreate"})], strict=False),
+    "all at once": Case(
+        "unready-standbys",
+        [probed(strategy={"rollingUpdate": {"maxUnavailable": "100%"}})],
+        strict=False,
+    ),
+    "a spare slot": Case("unready-standbys", [probed({"flags": "--slots=4"})], strict=False),
+    "a script as the probe": Case(
+        "unready-standbys",
+        [guarded("Deployment", readinessProbe={"exec": {"command": ["/up"]}})],
+        strict=False,
+    ),
+    "migration": Case(
+        "waiting-init-container", [guarded("Deployment", {"exec": "migrate,app"}, pod=MIGRATE)]
+    ),
+    "hook": Case("shared-lease", [guarded("Deployment"), hook("pre-upgrade")], admission=False),
+    "budget": Case("blocked-drain", [probed(UNREADY), budget(maxUnavailable=1)], admission=False),
+    "budget by expression": Case(
+        "blocked-drain",
+        [probed(UNREADY), budget(term("In", "x"), minAvailable="50%")],
+        admission=False,
+    ),
+    "label": Case("unset-label", [probed(READY), service(HOLDER)], admission=False),
+    "ready standbys": Case("ready-standbys", [guarded("Deployment", ports=PORTS)], strict=False),
+    "read-only": Case("read-only-run", [mounting("/var/run", readOnly=True)]),
+    "root": Case(
+        "root-sidecar",
+        [guarded("Job", {"user": "auto"}, pod={"securityContext": {"runAsUser": 0}})],
+    ),
+    "host network": Case(
+        "host-port", [guarded("Deployment", pod={"hostNetwork": True})], strict=False
+    ),
+    "guaranteed": Case(
+        "burstable",
+        [guarded("Job", resources={"limits": {"cpu": "1", "memory": "1Gi"}})],
+        strict=False,
+        admission=False,
+    ),
+}
+SOUND = {
+    "default id": [cronjob("--once")],
+    "id of the Job": [cronjob("--once --run-id=bill:$(JOB_NAME)")],
+    "id from a ConfigMap": [cronjob(ONCE, env=FROM_MAP)],
+    "id from envFrom": [cronjob(ONCE, envFrom=[{"configMapRef": {"name": "a"}}])],
+    "constant id of one Job": [guarded("Job", {"exec-flags": ONCE}, env=DAY)],
+    "constant id that is rerun": [cronjob("--rerun --run-id=a")],
+    "id declared as a name": [cronjob("--run-id=a --no-once")],
+    "standbys unready on purpose": [probed(UNREADY)],
+    "budget with ready standbys": [probed(READY), budget(maxUnavailable=1)],
+    "budget that allows all": [probed(UNREADY), budget(maxUnavailable="100%")],
+    "budget of other pods": [probed(UNREADY), budget(term("NotIn", "x"), maxUnavailable=1)],
+    "hook with its own lease": [guarded("Deployment"), hook("pre-upgrade", "schema")],
+    "hook before the installation": [guarded("Deployment"), hook("pre-install")],
+    "labelled": [probed({**READY, "flags": "--label-pod"}), service(HOLDER)],
+    "label of other pods": [probed(READY), service({**HOLDER, "app": "y"})],
+    "writable /var/run": [mounting("/var/run")],
+}

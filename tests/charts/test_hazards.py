@@ -1,0 +1,127 @@
+"""`tenure inject`, `tenure check` and the chart's policy report the same hazards."""
+
+import copy
+import json
+import re
+
+import pytest
+from hazard_cases import HAZARDS, SOUND, guarded
+from test_check import FAILED, admin, check, started  # noqa: F401
+from tests.harness.helm import ROOT
+from tests.harness.process import run
+
+ACCEPT = "check.tenure.dev/accept"
+RBAC = {"label-role", "group-role"}
+
+
+def names(text):
+    return set(re.findall(r"\[([a-z-]+)\]$", text, re.MULTILINE)) - RBAC
+
+
+def inject(objects, folder):
+    path = folder / "objects.json"
+    path.write_text(json.dumps({"apiVersion": "v1", "kind": "List", "items": objects}))
+    done = run("inject", "--image=registry.example.com/tenure:1", path)
+    assert done.returncode == 0, done.stderr
+    return json.loads(done.stdout)["items"], done.stderr
+
+
+def accepting(objects, hazards):
+    objects = copy.deepcopy(objects)
+    for one in objects:
+        spec = one["spec"].get("jobTemplate", one)["spec"]
+        if "template" in spec:
+            spec["template"]["metadata"]["annotations"][ACCEPT] = hazards
+    return objects
+
+
+def reported(checks, part):
+    return {one.get("hazard") for one in checks["workloads"][part]}
+
+
+def sampled(cases, *quick):
+    return [pytest.param(one, marks=() if one in quick else pytest.mark.thorough) for one in cases]
+
+
+@pytest.mark.parametrize("case", sampled(HAZARDS, "constant variable", "hook", "budget", "label"))
+def test_inject_and_check_name_the_hazard_until_it_is_accepted(admin, tmp_path, case):  # noqa: F811
+    one = HAZARDS[case]
+    injected, said = inject(one.objects, tmp_path)
+    assert names(said) == {one.hazard}
+    admin.apply(*injected)
+    checks = check(admin, "--wait")
+    assert reported(checks, "findings") == ({one.hazard} if one.strict else set())
+    assert reported(checks, "notes") == (set() if one.strict else {one.hazard})
+    check(admin, "--strict", FAILED if one.strict else 0)
+
+    injected, said = inject(accepting(one.objects, f"disabled, {one.hazard}"), tmp_path)
+    assert said == ""
+    admin.enter(f"{admin.namespace}-accepted")
+    admin.apply(*injected)
+    (note,) = check(admin, "--wait --strict")["workloads"]["notes"]
+    assert note["hazard"] == one.hazard and note["message"].startswith("accepted: ")
+
+
+@pytest.mark.parametrize("case", sampled(SOUND, "labelled"))
+def test_a_workload_that_works_has_no_hazard(admin, tmp_path, case):  # noqa: F811
+    injected, said = inject(SOUND[case], tmp_path)
+    assert names(said) == set()
+    admin.apply(*injected)
+    assert check(admin, "--wait --strict")["workloads"]["notes"] == []
+
+
+def test_inject_names_each_hazard_and_no_other(tmp_path):
+    for case, one in HAZARDS.items():
+        assert names(inject(one.objects, tmp_path)[1]) == {one.hazard}, case
+    for case, objects in SOUND.items():
+        assert names(inject(objects, tmp_path)[1]) == set(), case
+
+
+@pytest.mark.thorough
+@pytest.mark.validation
+def test_the_policy_warns_in_the_words_of_inject(cluster, tmp_path):
+    def warnings(objects):
+        said = "".join(cluster.warnings(one) for one in objects)
+        assert "resulted in error" not in said
+        return said
+
+    def workloads(objects):
+        return [one for one in objects if one["kind"] in ("Deployment", "Job", "CronJob")]
+
+    for case, one in HAZARDS.items():
+        if not one.admission:
+            continue
+        injected, said = inject(one.objects, tmp_path)
+        text = re.search(r"\): \S+: (.*)", said)[1]
+        assert f"tenure: {text}" in warnings(workloads(injected)), case
+        assert names(warnings(accepting(workloads(injected), one.hazard))) == set(), case
+    for case, objects in SOUND.items():
+        assert names(warnings(workloads(inject(objects, tmp_path)[0]))) == set(), case
+
+
+@pytest.mark.injection
+def test_the_policy_warns_before_injection_too(cluster):
+    for case, one in HAZARDS.items():
+        # This cluster's chart labels the pods that it injects.
+        if one.admission and one.hazard != "ready-standbys":
+            assert names(cluster.warnings(one.objects[0])) == {one.hazard}, case
+    for case, objects in SOUND.items():
+        assert names(cluster.warnings(objects[0])) == set(), case
+
+
+@pytest.mark.validation
+def test_completions_may_share_a_run_id_if_that_is_accepted(cluster, tmp_path):
+    job = guarded("Job", {"exec-flags": "--once"}, spec={"completions": 3})
+    assert "[shared-run-id]" in cluster.refused(inject([job], tmp_path)[0][-1])
+    cluster.create(inject(accepting([job], "shared-run-id"), tmp_path)[0][-1])
+
+
+def test_a_misspelt_name_accepts_nothing(tmp_path):
+    said = inject(accepting(HAZARDS["constant id"].objects, "constant-runid"), tmp_path)[1]
+    assert names(said) == {"constant-run-id", "unknown-hazard"}
+
+
+def test_the_manual_lists_every_hazard():
+    page = (ROOT / "docs/reference/hazards.md").read_text(encoding="utf-8")
+    listed = re.findall(r"^\| `([a-z-]+)` \|", page, re.MULTILINE)
+    assert sorted(listed) == sorted(json.loads(run("export-tables").stdout)["hazards"])

@@ -1,0 +1,94 @@
+#include "sidecar/check/symptoms.h"
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <chrono>
+#include <nlohmann/json.hpp>
+#include <string>
+#include <vector>
+
+#include "sidecar/check/pod_trial.h"
+
+namespace tenure::check {
+namespace {
+
+using nlohmann::json;
+using testing::ElementsAre;
+using testing::Field;
+using testing::HasSubstr;
+using testing::IsEmpty;
+
+json ReadyPod(const std::string& role) {
+  json pod = json::parse(R"({
+      "metadata": {"namespace": "shop", "name": "a", "labels": {"app": "web"},
+                   "creationTimestamp": "1970-01-01T00:00:00Z"},
+      "spec": {"containers": [{"name": "app", "command": ["/app"]}],
+               "initContainers": [{"name": "tenure", "restartPolicy": "Always",
+                                   "args": ["run", "-la", "--label-pod"]}]},
+      "status": {"conditions": [{"type": "Ready", "status": "True"}]}})");
+  pod["metadata"]["labels"]["tenure.dev/role"] = role;
+  return pod;
+}
+
+std::vector<Finding> BehindService(const json& selector, const json& pod,
+                                   std::chrono::minutes age) {
+  Facts facts;
+  facts.now = WallTime{age};
+  facts.surroundings.AddNeighbor(
+      "Service", {{"metadata", {{"namespace", "shop"}, {"name", "web"}}},
+                  {"spec", {{"selector", selector}}}});
+  facts.surroundings.AddPod(pod);
+  facts.pods.items.assign(2, ReadWorkload("Pod", pod).value_or(Workload{}));
+  return FindSymptoms(facts);
+}
+
+constexpr std::chrono::minutes kOld{3};
+
+TEST(Symptoms, AServiceWithoutAHolderIsEmptyOnceItsPodsHaveSettled) {
+  const json holder = {{"app", "web"}, {"tenure.dev/role", "holder"}};
+  EXPECT_THAT(BehindService(holder, ReadyPod("standby"), kOld),
+              ElementsAre(Field(&Finding::message,
+                                HasSubstr("no ready pod has the label"))));
+  EXPECT_THAT(BehindService(holder, ReadyPod("standby"), {}), IsEmpty());
+  EXPECT_THAT(BehindService(holder, ReadyPod("holder"), kOld), IsEmpty());
+  EXPECT_THAT(
+      BehindService({{"tenure.dev/role", "standby"}}, ReadyPod("holder"), kOld),
+      IsEmpty());
+}
+
+TEST(Symptoms, AServiceOfUnreadyPodsIsEmpty) {
+  json pod = ReadyPod("holder");
+  pod["status"]["conditions"][0]["status"] = "False";
+  EXPECT_THAT(BehindService({{"app", "web"}}, pod, kOld),
+              ElementsAre(Field(&Finding::status, Status::kWarning)));
+  EXPECT_THAT(BehindService({{"app", "other"}}, pod, kOld), IsEmpty());
+  pod["metadata"]["annotations"]["check.tenure.dev/accept"] = "empty-service";
+  EXPECT_THAT(BehindService({{"app", "web"}}, pod, kOld),
+              ElementsAre(Field(&Finding::status, Status::kNote)));
+}
+
+TEST(Symptoms, AForeignWebhooksRefusalFailsOnlyAJobWithoutAnyPod) {
+  const auto trial = ReadPodTrial(
+      400, R"({"message": "admission webhook \"a\" denied the request"})");
+  for (const bool stuck : {true, false}) {
+    Facts facts;
+    Workload& job = facts.controllers.items.emplace_back();
+    job.kind = "Job";
+    job.never_had_pod = stuck;
+    facts.pod_trials[{job.kind, job.object}] = trial.value_or(PodTrial{});
+    EXPECT_THAT(FindSymptoms(facts),
+                ElementsAre(Field(&Finding::status,
+                                  stuck ? Status::kFailed : Status::kNote)));
+  }
+}
+
+TEST(PodTrial, AMissingPermissionOrAnOutageSaysNothingAboutThePod) {
+  EXPECT_FALSE(ReadPodTrial(
+      403, R"({"message": "User \"a\" cannot create resource \"pods\""})"));
+  EXPECT_FALSE(ReadPodTrial(500, R"({"message": "failed calling webhook"})"));
+  EXPECT_FALSE(ReadPodTrial(403, "<html>"));
+}
+
+}  // namespace
+}  // namespace tenure::check
