@@ -37,7 +37,11 @@ Result<StoreCommand> FindStore(const std::string& url,
         "expected a URL such as redis://127.0.0.1:6379, found \"" + url + "\"");
   }
   const std::string name = "tenure-store-" + scheme;
-  const std::string program = os::FindProgram(name, folders, path);
+  std::string program = os::FindProgram(name, folders, path);
+  // PostgreSQL has two schemes.
+  if (program.empty() && scheme == "postgres") {
+    program = os::FindProgram(name + "ql", folders, path);
+  }
   if (!program.empty()) return StoreCommand{program, url};
   return Fail(ErrorCode::kInvalidArgument,
               "there is no program " + name +

@@ -182,8 +182,9 @@ Result<fence::AccountFence> ReadAccountFence(const config::ParsedFlags& flags,
 }
 
 Result<std::string> FenceSql(const config::ParsedFlags& flags) {
-  const std::string store =
+  std::string store =
       flags.positionals.empty() ? "" : flags.positionals.front();
+  if (store == "postgresql") store = "postgres";
   if (store != "postgres" && store != "mysql") {
     return config::Usage(
         "expected the store postgres or mysql, found " +

@@ -249,7 +249,9 @@ std::vector<std::string> RecordRow(const char* kind, const std::string& key,
 std::vector<std::string> Findings(const Summary& summary, WallTime now) {
   std::vector<std::string> found;
   const std::string of_count = " of " + std::to_string(summary.shard_count);
-  if (LiveWorkers(summary, now) == 0) found.emplace_back("no shard workers");
+  if (summary.shard_count > 0 && LiveWorkers(summary, now) == 0) {
+    found.emplace_back("no shard workers");
+  }
   if (const std::int64_t free = FreeShards(summary); free > 0) {
     found.push_back("free shards: " + std::to_string(free) + of_count);
   }

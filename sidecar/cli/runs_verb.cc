@@ -33,6 +33,7 @@
 #include "sidecar/config/verb_flags.h"
 #include "sidecar/group/job_record.h"
 #include "sidecar/group/options.h"
+#include "sidecar/kube/group_codec.h"
 #include "sidecar/kube/lease_client.h"
 #include "sidecar/os/clock.h"
 #include "sidecar/os/pause.h"
@@ -228,6 +229,19 @@ Result<KeyChoice> ReadKeyChoice(const config::ParsedFlags& flags) {
   return KeyChoice{*name, keys.front()};
 }
 
+// Follows "no run is recorded in".
+std::string GroupText(const std::string& group, AdminClient* client) {
+  const std::string text = "group " + client->name_space() + "/" + group;
+  for (const char* label : {kube::kGroupLabel, kube::kRunsLabel}) {
+    const auto found =
+        ListGroups(label, client->name_space(), group, &client->api());
+    if (!found || !found->empty()) return text;
+  }
+  return text +
+         ", and there is no such group; `tenure locks` lists the groups, and " +
+         kEmbeddedNotListed;
+}
+
 int ListByKey(const KeyChoice& choice, const Request& request,
               AdminClient* client) {
   const std::string& name_space = client->name_space();
@@ -246,9 +260,9 @@ int ListByKey(const KeyChoice& choice, const Request& request,
     return config::Refuse(jobs.error().message, CodeForError(jobs.error()));
   }
   list->jobs = *std::move(jobs);
-  const int code = Print(
-      *list, request,
-      "group " + name_space + "/" + choice.group + "; " + kEmbeddedNotListed);
+  const bool nothing = list->runs.empty() && list->jobs.empty();
+  const int code =
+      Print(*list, request, nothing ? GroupText(choice.group, client) : "");
   if (!request.check || !list->jobs.empty()) return code;
   return config::Refuse(NoJobText(name_space, choice.group, choice.key),
                         kExitOverdue);

@@ -1,6 +1,7 @@
 tenure_library(daemon
   SOURCES access_choice.cc direct_access.cc direct_sidecar.cc embedded_server.cc
-          group_runtime.cc open_files.cc sidecar_process.cc
+          group_runtime.cc new_lease_wait.cc open_files.cc report_lines.cc run_lines.cc
+          sidecar_process.cc
           start_report.cc startup_memory.cc terminal.cc termination.cc
   DEPS tenure::config tenure::kube tenure::telemetry
   PRIVATE_DEPS tenure::exec tenure::report tenure::server tenure_dep_asio)

@@ -23,6 +23,7 @@
 #include "sidecar/report/job_hints.h"
 #include "sidecar/report/job_observer.h"
 #include "sidecar/report/run_observers.h"
+#include "sidecar/status/reason_text.h"
 
 namespace tenure::daemon {
 namespace {
@@ -133,7 +134,8 @@ class RunningGroup : public GroupRuntime, Recorder {
       why = store_.Read().problem;
       if (why.empty()) why = "it is joining";
     } else if (answer.certainty == Certainty::kUncertain) {
-      why = std::string("its membership is uncertain (") + answer.reason + ")";
+      why = std::string("its membership is uncertain (") + answer.reason +
+            "): " + status::WhyUncertain(answer.reason);
     } else {
       why = loop_.status().not_listed;
     }

@@ -32,7 +32,10 @@
 #include "sidecar/daemon/build_info.h"
 #include "sidecar/daemon/direct_access.h"
 #include "sidecar/daemon/group_runtime.h"
+#include "sidecar/daemon/new_lease_wait.h"
 #include "sidecar/daemon/open_files.h"
+#include "sidecar/daemon/report_lines.h"
+#include "sidecar/daemon/run_lines.h"
 #include "sidecar/daemon/start_report.h"
 #include "sidecar/daemon/startup_memory.h"
 #include "sidecar/daemon/terminal.h"
@@ -88,6 +91,16 @@ telemetry::TelemetryOptions LogsAndMetrics(const SidecarSetup& setup,
   return options;
 }
 
+std::string DetailOf(const server::ControlCall& call) {
+  if (call.status != 200) return "";
+  if (call.route == "work") return "work starts under the lease";
+  if (call.route == "run") return "a run is recorded as done";
+  if (call.route != "done") return "";
+  return call.code == 0
+             ? "the work has ended"
+             : "the work has ended with exit code " + std::to_string(call.code);
+}
+
 server::LocalServerOptions Surface(const SidecarSetup& setup,
                                    const std::string& name_space,
                                    std::int64_t connections, GroupPort* group,
@@ -139,11 +152,15 @@ server::LocalServerOptions Surface(const SidecarSetup& setup,
           "sidecar --take-turns (TENURE_TAKE_TURNS=true)"}});
   };
   options.on_control = [telemetry](const server::ControlCall& call) {
-    telemetry->Log(LogLevel::kInfo, "Answered control request",
+    // A run has a line of its own.
+    const bool routine = call.of_run && call.status == 200;
+    telemetry->Log(routine ? LogLevel::kDebug : LogLevel::kInfo,
+                   "Answered control request",
                    {{"lease", call.lease},
                     {"request", call.route},
                     {"generation", std::to_string(call.generation)},
                     {"status", std::to_string(call.status)},
+                    {"detail", DetailOf(call)},
                     // 0: of another PID namespace, where ours has no number.
                     {"pid", call.pid > 0 ? std::to_string(call.pid) : ""},
                     {"uid", std::to_string(call.uid)}});
@@ -211,7 +228,11 @@ class Sidecar {
         reporter_(Reports(setup, access_, identity_), access_.source.get(),
                   &board_, ReportCallbacks()),
         lease_runs_(report::ObserveLeaseRuns(&board_, &reporter_)),
-        recorders_({telemetry_.get(), &reporter_, lease_runs_.get()}),
+        new_lease_wait_(ObserveNewLeaseWait(
+            setup.authority.absent_lease == AbsentLease::kWait, &loop_,
+            telemetry_.get())),
+        recorders_({telemetry_.get(), &reporter_, lease_runs_.get(),
+                    new_lease_wait_.get()}),
         driver_(Lanes(), setup.policy,
                 os::ReadEntropy()[0] %
                     std::max<std::size_t>(setup.leases.size(), 1),
@@ -235,6 +256,9 @@ class Sidecar {
                    "pods";
     };
     options.on_run = std::bind_front(&report::Reporter::OnRunEvent, &reporter_);
+    options.on_run_step = [this](const status::RunStep& step) {
+      run_lines_.On(step, os::ReadClocks().instant);
+    };
     auto server = server::LocalServer::Open(
         options, &board_, &loop_, &os::ReadClocks,
         [this](const Moment& now, bool open_metrics) {
@@ -334,30 +358,12 @@ class Sidecar {
   }
 
   report::ReporterCallbacks ReportCallbacks() {
-    report::ReporterCallbacks callbacks;
+    report::ReporterCallbacks callbacks = ReportLines(setup_, telemetry_.get());
     callbacks.on_floor = [this](std::size_t lease, std::int64_t floor) {
       loop_.Submit({.kind = ControlRequest::Kind::kFloor,
                     .lease = lease,
                     .generation = floor},
                    [](const ControlReply&) {});
-    };
-    callbacks.on_holder_outcome = [this](const report::HolderOutcome& outcome) {
-      telemetry_->Log(outcome.refused ? LogLevel::kInfo : LogLevel::kDebug,
-                      outcome.refused ? "Stopped reporting to Kubernetes"
-                                      : "Reported to Kubernetes",
-                      {{"report", outcome.report},
-                       {"status", std::to_string(outcome.status)},
-                       {"err", outcome.error}});
-      if (!outcome.unreadable) return;
-      telemetry_->Log(
-          LogLevel::kWarn,
-          "Could not read the Tenure resource, so its minGeneration is not "
-          "applied",
-          {{"status", std::to_string(outcome.status)}, {"err", outcome.error}});
-    };
-    callbacks.on_run_failure = [this](const Error& error) {
-      telemetry_->Log(LogLevel::kInfo, "Could not report runs",
-                      {{"err", error.message}});
     };
     return callbacks;
   }
@@ -405,6 +411,8 @@ class Sidecar {
   std::vector<std::unique_ptr<LeaseWatch>> watches_;
   report::Reporter reporter_;
   const std::unique_ptr<Recorder> lease_runs_;
+  const std::unique_ptr<Recorder> new_lease_wait_;
+  RunLines run_lines_{telemetry_.get()};
   Recorders recorders_;
   Driver driver_;
   const std::unique_ptr<GroupRuntime> group_;  // null without --group

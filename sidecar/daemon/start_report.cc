@@ -1,11 +1,13 @@
 #include "sidecar/daemon/start_report.h"
 
+#include <chrono>
 #include <cstdint>
 #include <string>
 #include <vector>
 
 #include "sidecar/authority/lease_set.h"
 #include "sidecar/authority/renewal_schedule.h"
+#include "sidecar/base/duration_text.h"
 #include "sidecar/base/text.h"
 #include "sidecar/daemon/build_info.h"
 #include "sidecar/telemetry/telemetry.h"
@@ -109,7 +111,13 @@ void LogStart(const StartFacts& facts, telemetry::Telemetry* telemetry) {
                   {"namespace", facts.name_space},
                   {"holderIdentity", facts.identity},
                   {"server", facts.api_server}});
-  telemetry->Log(LogLevel::kInfo, "Computed lease timings",
+  const auto& times = setup.authority.times;
+  telemetry->Log(
+      LogLevel::kInfo, "Using lease timings",
+      {{"leaseDurationMs", std::to_string(WholeMs(std::chrono::seconds(
+                               times.lease_duration_seconds)))},
+       {"renewDeadlineMs", std::to_string(WholeMs(times.renew_deadline))}});
+  telemetry->Log(LogLevel::kDebug, "Computed lease timings",
                  {{"arithmetic", JoinedLines(Arithmetic(facts))}});
   telemetry->Log(LogLevel::kInfo, "Started listening",
                  {{"statusSocket", facts.status_socket},

@@ -94,7 +94,10 @@ std::string HowToReach(const std::error_code& error, const std::string& flag) {
   }
   return "; start `tenure run` as the same user (with --embedded if there is "
          "no cluster), or say where it listens with " +
-         flag;
+         flag +
+         (flag == "--control-socket"
+              ? "; `tenure exec --direct` needs no sidecar"
+              : "");
 }
 
 short Client::events() const { return unsent_.empty() ? POLLIN : POLLOUT; }

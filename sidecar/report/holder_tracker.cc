@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "sidecar/authority/lease_record.h"
+#include "sidecar/status/reason_text.h"
 
 namespace tenure::report {
 namespace {
@@ -11,23 +12,8 @@ using State = TenureStatus::State;
 
 // Why a term ended without a release, by the core's word for it.
 std::string WhyLost(std::string_view reason) {
-  if (reason == "expired") {
-    return "no renewal was acknowledged in time";
-  }
-  if (reason == "conflict") return "another pod has taken it";
-  if (reason == "emptied") return "somebody removed the holder from the Lease";
-  if (reason == "deleted" || reason == "recreated") {
-    return "the Lease was deleted";
-  }
-  if (reason == "generation") {
-    return "the Lease has a higher generation than this pod's";
-  }
-  if (reason == "copied") return "a copy of this sidecar has renewed it";
-  if (reason == "floor") {
-    return "a generation as high as this one was already in use; this pod "
-           "takes the lease again above it";
-  }
-  return std::string(reason);
+  const std::string_view why = status::WhyTermEnded(reason);
+  return std::string(why.empty() ? reason : why);
 }
 
 std::string WaitingPod(const AuthoritySnapshot& snapshot) {

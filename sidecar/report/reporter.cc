@@ -129,7 +129,8 @@ void Reporter::Flush(Duration holder_limit, Duration runs_limit) {
   });
   lock.unlock();
   if (flushed) return;
-  callbacks_.on_run_failure({ErrorCode::kUnavailable,
+  callbacks_.on_run_failure(Topic::kAttempts,
+                            {ErrorCode::kUnavailable,
                              "the reports did not finish before the exit, so "
                              "`tenure runs` may lack this pod's last attempt"});
 }
@@ -241,6 +242,7 @@ void Reporter::OnResponse(const Report& report, const RestResponse& response) {
   const Verdict verdict = HandBack(report, response);
   HolderOutcome outcome;
   outcome.report = LogName(report);
+  outcome.topic = report.topic();
   outcome.status = response.status;
   outcome.refused = verdict == Verdict::kRefused;
   outcome.unreadable = report.kind == Kind::kReadTenure &&
@@ -322,7 +324,9 @@ std::unique_ptr<RunWrite> Reporter::WriteFor(const Report& report) const {
 
 void Reporter::OnWritten(const Report& report, const Result<void>& result) {
   // The failure is logged first, because an idle queue lets the process exit.
-  if (!result && !report.failed) callbacks_.on_run_failure(result.error());
+  if (!result && !report.failed) {
+    callbacks_.on_run_failure(report.topic(), result.error());
+  }
   const std::lock_guard<std::mutex> lock(mutex_);
   queue_.OnWritten(report, result, Now());
   WakeWithin(Duration{0});

@@ -12,6 +12,7 @@
 
 #include "sidecar/base/error.h"
 #include "sidecar/report/documents.h"
+#include "sidecar/report/report.h"
 
 namespace tenure::report {
 
@@ -28,8 +29,9 @@ struct ReporterOptions {
 // This describes one request about the holder, for the log.
 struct HolderOutcome {
   const char* report = "";  // "Events", ...
-  int status = 0;           // 0 if no response came
-  std::string error;        // the cause and the remedy; empty after a success
+  Topic topic = Topic::kTenure;
+  int status = 0;     // 0 if no response came
+  std::string error;  // the cause and the remedy; empty after a success
   // The topic is now tried only seldom. This is true once in a row of refusals.
   bool refused = false;
   // The Tenure cannot be read, for a lasting reason. This is true at most once.
@@ -43,7 +45,7 @@ struct ReporterCallbacks {
   std::function<void(const HolderOutcome&)> on_holder_outcome;
   // A report about runs failed for the first time in a row, or Flush could
   // not wait for it.
-  std::function<void(const Error&)> on_run_failure;
+  std::function<void(Topic, const Error&)> on_run_failure;
 };
 
 }  // namespace tenure::report

@@ -8,6 +8,7 @@
 #include "sidecar/server/documents.h"
 #include "sidecar/status/holder_text.h"
 #include "sidecar/status/lease_status.h"
+#include "sidecar/status/reason_text.h"
 
 namespace tenure::server {
 namespace {
@@ -145,9 +146,12 @@ std::string NotReady(const BoardView& view, const LeaseView& lease) {
   const AuthoritySnapshot& snapshot = *lease.snapshot;
   const CertaintyAnswer answer = CertaintyAt(snapshot, view.now);
   if (IsReady(view.readiness, snapshot, answer)) return {};
+  const std::string cause = snapshot.refusal.empty()
+                                ? status::WhyUncertain(answer.reason)
+                                : snapshot.refusal;
   return "lease " + std::string(lease.name) + " is " + Why(answer) +
          (snapshot.draining ? ", draining" : "") +
-         (snapshot.refusal.empty() ? "" : ": " + snapshot.refusal);
+         (cause.empty() ? "" : ": " + cause);
 }
 
 void AnswerReady(const Call& call, const BoardView& view, http::Reply* reply) {

@@ -82,11 +82,13 @@ class ApiExchange : public http::Exchange {
     if (call_->route == Route::kDone && !call_->run.id.empty()) {
       run_.Ended(call_->run.by);
     }
+    const bool of_run = TellRunStep(status);
     if (!composer_->options().on_control) return;
     const http::PeerIds peer = channel_->peer();
     composer_->options().on_control(ControlCall{
         RouteName(call_->route), composer_->leases()[call_->lease.value_or(0)],
-        call_->generation, status, peer.pid, peer.uid, peer.gid});
+        call_->generation, status, peer.pid, peer.uid, peer.gid, call_->code,
+        of_run});
   }
 
   // The status document at once, then at each transition and renewal. The timer
@@ -205,6 +207,30 @@ class ApiExchange : public http::Exchange {
       asked.lease = call_->lease.value_or(0);
       context_->calls->Tell(asked);
     }
+  }
+
+  // Returns whether the call starts or ends the run of an exec.
+  bool TellRunStep(int status) const {
+    using StepKind = status::RunStep::Kind;
+    const auto& tell = composer_->options().on_run_step;
+    if (!tell || call_->run.id.empty()) return false;
+    const std::string& lease = composer_->leases()[call_->lease.value_or(0)];
+    status::RunStep step{.caller = lease + " " + call_->run.id};
+    if (call_->route == Route::kDone) {
+      step.kind = StepKind::kEnded;
+      step.code = call_->code;
+      step.outcome = call_->code == 0 ? "unrecorded" : "stopped";
+      if (call_->failed) step.outcome = "failed";
+    } else if (status == 200 && call_->route == Route::kRun) {
+      step.kind = StepKind::kRecorded;
+    } else if (status == 200 && call_->route == Route::kWork) {
+      step.lease = lease;
+      step.id = call_->run.id;
+    } else {
+      return false;
+    }
+    tell(step);
+    return step.kind != StepKind::kRecorded;
   }
 
   // Unregisters work whose caller got no 200 and so will not start it.

@@ -41,6 +41,19 @@ const char* GrantPrefix(const Call& call) {
   return call.route == Route::kOnce ? kOncePrefix : kGroupPrefix;
 }
 
+void TellStep(const ApiContext* context, const status::RunStep& step) {
+  const auto& tell = context->composer->options().on_run_step;
+  if (tell) tell(step);
+}
+
+// `reply` is that to the run's unlock.
+std::string OutcomeOfRun(std::optional<int> code, const GrantReply& reply) {
+  if (!code) return "abandoned";
+  if (*code != 0) return "failed";
+  if (reply.status == 200) return "succeeded";
+  return reply.reason.empty() ? "unrecorded" : reply.reason;
+}
+
 }  // namespace
 
 void GrantExchange::Start(const Call& call) {
@@ -61,7 +74,8 @@ void GrantExchange::Start(const Call& call) {
     if (IsRun()) run_.Ended(grant_);
     // Without a code, a run is not recorded as done. Nothing else has failed.
     Source()->Unlock(grant_, call.grant.code.value_or(IsRun() ? 1 : 0),
-                     call.grant.release, ReplyLater());
+                     call.grant.release,
+                     IsRun() ? EndRunAndReply(call.grant.code) : ReplyLater());
   } else if (route_ == Route::kHold) {
     context_->group->ChangeHold(grant_, call.grant.hold, ReplyLater());
   } else if (route_ == Route::kResult) {
@@ -95,6 +109,10 @@ void GrantExchange::Acquire(Call call) {
             ? ""
             : context_->composer->leases()[call.lease.value_or(0)];
     run_.Waits({{}, grant_, lease, call.grant.key, call.grant.run, ""});
+    start_ = {.caller = grant_,
+              .lease = lease,
+              .key = call.grant.key,
+              .id = call.grant.run};
   }
   Source()->Acquire(grant_, call, ReplyLater());
 }
@@ -105,7 +123,10 @@ bool GrantExchange::IsRun() const {
 
 // A run that is done was not missed, and neither was a wrong request.
 void GrantExchange::ReportRun(int status) {
-  if (status == 200) return run_.Started();
+  if (status == 200) {
+    TellStep(context_, start_);
+    return run_.Started();
+  }
   const bool missed =
       status == 503 || (status == 409 && reply_.reason != "done");
   return missed ? run_.Left(reply_.error) : run_.Ended(grant_);
@@ -138,6 +159,18 @@ GrantSource::Done GrantExchange::ReplyLater() {
     self->EndWait();
     self->reply_ = std::move(reply);
     self->channel_->SendReply();
+  };
+}
+
+// The caller may have left by the time of the reply.
+GrantSource::Done GrantExchange::EndRunAndReply(std::optional<int> code) {
+  return [context = context_, grant = grant_, code,
+          reply_later = ReplyLater()](GrantReply reply) {
+    TellStep(context, {.kind = status::RunStep::Kind::kEnded,
+                       .caller = grant,
+                       .outcome = OutcomeOfRun(code, reply),
+                       .code = code});
+    reply_later(std::move(reply));
   };
 }
 
@@ -210,6 +243,9 @@ void GrantExchange::LetGo(bool abandon) {
   if (!std::exchange(owns_grant_, false)) return;
   --context_->grant_callers;
   if (!abandon) return;
+  TellStep(context_, {.kind = status::RunStep::Kind::kEnded,
+                      .caller = grant_,
+                      .outcome = "abandoned"});
   context_->containers->ForgetGrant(grant_);
   Source()->Abandon(grant_, composed_valid_);
 }

@@ -9,6 +9,7 @@
 #define TENURE_SERVER_GRANT_EXCHANGE_H_
 
 #include <memory>
+#include <optional>
 #include <string>
 
 #include "sidecar/http/exchange.h"
@@ -16,6 +17,7 @@
 #include "sidecar/server/grant_source.h"
 #include "sidecar/server/routes.h"
 #include "sidecar/server/run_watch.h"
+#include "sidecar/status/run_step.h"
 
 namespace tenure::server {
 
@@ -39,6 +41,7 @@ class GrantExchange : public std::enable_shared_from_this<GrantExchange> {
   bool IsRun() const;
   void ReportRun(int status);
   GrantSource::Done ReplyLater();
+  GrantSource::Done EndRunAndReply(std::optional<int> code);
   Duration AdmitWait(Duration wait);
   void EndWait();
   // The connection and the grant have nothing more to do with each other.
@@ -49,6 +52,7 @@ class GrantExchange : public std::enable_shared_from_this<GrantExchange> {
   ApiContext* const context_;
   http::Channel* const channel_;
   RunWatch run_;
+  status::RunStep start_;  // of the run that is asked for
   Route route_ = Route::kGrant;
   std::string grant_;
   Instant received_;

@@ -14,6 +14,7 @@
 #include "sidecar/coordinator/group_port.h"
 #include "sidecar/http/server.h"
 #include "sidecar/status/run_event.h"
+#include "sidecar/status/run_step.h"
 
 namespace tenure::server {
 
@@ -45,6 +46,8 @@ struct ControlCall {
   std::int64_t pid = 0;
   std::int64_t uid = -1;
   std::int64_t gid = -1;
+  int code = 0;         // the work's exit code, for "done"
+  bool of_run = false;  // it belongs to a run that on_run_step is told of
 };
 
 struct LocalServerOptions {
@@ -91,6 +94,8 @@ struct LocalServerOptions {
   std::function<void(const ControlCall&)> on_control;
   // Called on the server's thread; may be empty. Must not block.
   std::function<void(const status::RunEvent&)> on_run;
+  // A run starts, is recorded or ends. On the server's thread; may be empty.
+  std::function<void(const status::RunStep&)> on_run_step;
   // Called on the server's thread when terms have waited for a minute behind an
   // idle holder; may be empty. Must not block.
   std::function<void(const std::string& lease, const std::string& holder)>

@@ -1,4 +1,4 @@
 tenure_library(status
-  SOURCES attempts.cc error_json.cc holder_text.cc lease_status.cc run_times.cc
+  SOURCES attempts.cc error_json.cc holder_text.cc lease_status.cc reason_text.cc run_times.cc
   DEPS tenure::authority
   PRIVATE_DEPS tenure::http)

@@ -23,6 +23,7 @@
 #include "sidecar/base/text.h"
 #include "sidecar/coordinator/snapshot_board.h"
 #include "sidecar/os/clock.h"
+#include "sidecar/status/reason_text.h"
 #include "sidecar/telemetry/line_writer.h"
 #include "sidecar/telemetry/log_lines.h"
 #include "sidecar/telemetry/metrics.h"
@@ -75,6 +76,24 @@ LogText LogTextOf(const Transition& transition, RequestKind tried) {
       return {LogLevel::kWarn, "Raised a lease warning"};
   }
   return {LogLevel::kWarn, "Changed"};
+}
+
+// The transition's `reason`, for an operator.
+const char* DetailOf(const Transition& transition) {
+  const std::string& reason = transition.reason;
+  if (transition.kind == Transition::Kind::kUncertain) {
+    return status::WhyUncertain(reason);
+  }
+  if (transition.kind == Transition::Kind::kLost ||
+      transition.kind == Transition::Kind::kReleasing) {
+    return status::WhyTermEnded(reason);
+  }
+  if (transition.kind == Transition::Kind::kCertain) {
+    return reason == "held" ? "the API server has confirmed that this pod "
+                              "holds the lease"
+                            : "this pod does not hold the lease, and stands by";
+  }
+  return reason == "absent" ? "the Lease does not exist yet" : "";
 }
 
 std::string Number(std::int64_t value) {
@@ -146,6 +165,7 @@ class LoggingTelemetry : public Telemetry {
                 {"state", CertaintyName(answer.certainty)},
                 {"remainingMs", remaining},
                 {"reason", transition.reason},
+                {"detail", DetailOf(transition)},
                 {"err", transition.message},
                 {"leftOut", left_out}});
   }

@@ -29,7 +29,7 @@ ALLOWED = {
     # It is above kube, whose codec and connection it needs for the attempts on a Lease.
     "sidecar/report": _ADAPTER | {"access", "status", "kube"},
     "sidecar/server": _ADAPTER | {"status", "work"},
-    "sidecar/telemetry": _ADAPTER,
+    "sidecar/telemetry": _ADAPTER | {"status"},
     "sidecar/config": {"base", "cron", "os", "yaml", "authority", "group", "http"},
     "sidecar/workload": {"base", "cron", "yaml", "authority", "config"},
     "sidecar/inject": {"base", "yaml", "workload"},

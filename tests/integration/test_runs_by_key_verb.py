@@ -46,7 +46,8 @@ def listed(dev: DevServer, *words: str) -> list[tuple[str, ...]]:
 
 def test_runs_are_listed_newest_first(dev: DevServer, pod: Sidecar) -> None:
     assert listed(dev) == [] and "no run is recorded in group default/shop" in runs(dev).stderr
-    assert "--embedded" in runs(dev).stderr
+    misspelt = runs(dev, "--group=shpo").stderr
+    assert "there is no such group" in misspelt and "--embedded" in misspelt
     odd = "a b\x1b[2J\x9b"
     once(pod, "export", "monday")
     once(pod, odd, "monday", code=3)

@@ -65,7 +65,7 @@ def test_nobody_there_is_69_with_one_line_that_says_where_and_what_to_do(tmp_pat
         assert done.returncode == UNREACHABLE
         assert path in done.stderr
         assert "start `tenure run`" in done.stderr
-        assert done.stderr.endswith(f"where it listens with {flag}\n")
+        assert f"where it listens with {flag}" in done.stderr
         assert len(done.stderr.splitlines()) == 1
 
 

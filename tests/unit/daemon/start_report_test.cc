@@ -80,7 +80,7 @@ TEST(StartReport, LogsSayTheSameInOneLineEach) {
   const std::string text = testing::internal::GetCapturedStderr();
   EXPECT_EQ(std::count(text.begin(), text.end(), '\n'), 3);
   EXPECT_THAT(text, HasSubstr("\"holderIdentity\":\"me\""));
-  EXPECT_THAT(text, HasSubstr("; valid_until = sent + 14.85s"));
+  EXPECT_THAT(text, HasSubstr("\"leaseDurationMs\":15000"));
   EXPECT_THAT(text, HasSubstr("\"readGeneration\":\"curl http://127"));
   EXPECT_THAT(text, Not(HasSubstr("probePort")));
 }

@@ -58,6 +58,14 @@ TEST_F(StoreClientTest, FindsTheProgramByScheme) {
   EXPECT_TRUE(FindStore("x:", {}, "/nonexistent:" + folder_));
 }
 
+TEST_F(StoreClientTest, PostgresqlHasTwoSchemes) {
+  const std::string program = folder_ + "/tenure-store-postgresql";
+  std::filesystem::rename(Script("exit 0").front(), program);
+  EXPECT_EQ(
+      FindStore("postgres://host", {folder_}, "").value_or(StoreCommand{}),
+      StoreCommand({program, "postgres://host"}));
+}
+
 TEST_F(StoreClientTest, WhatCannotBeFoundIsRefusedInOneLine) {
   const auto none = FindStore("x://host", {folder_}, "");
   ASSERT_FALSE(none);

@@ -230,7 +230,8 @@ TEST(Answers, EveryLeaseMustBeReadyButOneSlotIsEnough) {
   EXPECT_EQ(Ask(Asking(Route::kReady), some, seconds(1), slots).status, 200);
   EXPECT_EQ(Ask(Asking(Route::kReady), some, seconds(10), slots).status, 503);
   EXPECT_EQ(Ask(Asking(Route::kReady), {Held(1), Unsettled()}, seconds(1)).body,
-            "not ready: lease b is uncertain (unsettled)\n");
+            "not ready: lease b is uncertain (unsettled): the API server has "
+            "not yet shown who holds the lease\n");
 }
 
 TEST(Answers, StartupEndsWhenEveryFirstReadWasAnswered) {

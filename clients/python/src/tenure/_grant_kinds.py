@@ -202,6 +202,8 @@ class _KeyRequest(_ControlRequest):
             return False
         if response.status == 409 and reason == "busy":
             why = f"{self._key!r} is busy: {error}; wait longer, or see `tenure locks`"
+            if response.field("callerSilentMs") is not None:
+                why += ". The holder is in this pod, and may be this process: locks do not nest"
             raise Busy(why, str(response.field("holder") or ""))
         if error:
             raise NotHeld(f"could not lock {self._key!r}: {error}")
