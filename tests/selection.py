@@ -109,7 +109,7 @@ SAMPLES = {
         "roll_out", "sidecar", "term_roll_out",
     ),
     "cluster:soak-workloads": (
-        "chart_upgrade", "suspended_cronjob", "work_once", "workload_guides",
+        "chart_upgrade", "other_tools", "suspended_cronjob", "work_once", "workload_guides",
         "workloads_as_they_come",
     ),
     "cluster:soak-postgres": ("fence_job", "frozen_accounts::*[postgres*]"),
@@ -142,9 +142,9 @@ NOT_IN_CI = {
     ("cluster", "CI has time for few real pods; `make cluster-test` runs it"): (
         "broken_pods", "by_hand", "chart_upgrade", "elector", "expiring_tokens", "fault_rounds",
         "fence_job", "frozen_accounts", "frozen_django", "images", "killed_container",
-        "library_chart", "outages", "renewed_credentials", "schedule_guide", "schedules", "shards",
-        "sidecar", "suspended_cronjob", "term_roll_out", "work_once", "workload_guides",
-        "workloads_as_they_come",
+        "library_chart", "other_tools", "outages", "renewed_credentials", "schedule_guide",
+        "schedules", "shards", "sidecar", "suspended_cronjob", "term_roll_out", "work_once",
+        "workload_guides", "workloads_as_they_come",
     ),
     ("charts", "it builds kube-state-metrics; `make charts` runs it"): (
         "missed_runs", "overdue_jobs",

@@ -17,6 +17,7 @@ import subprocess
 import sys
 
 import client_packages
+import krew
 import oci_image
 import packages
 import sbom
@@ -128,6 +129,7 @@ def collect(builds, image):
     for architecture, build in builds.items():
         packages.write_tarball(build, shared, architecture, DIST)
         packages.write_deb(build, shared, architecture, DIST)
+    krew.write(builds, notices, DIST)
     client_packages.write(DIST)
     text = sbom.document(current_version(), time_of_commit(), described)
     (DIST / "tenure.spdx.json").write_text(text, encoding="utf-8")

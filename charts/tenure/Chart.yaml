@@ -5,6 +5,15 @@ version: 0.3.0
 appVersion: "0.3.0"
 kubeVersion: ">=1.29.0-0"
 keywords: [lease, leader-election, fencing, cronjob, sidecar]
+annotations:
+  artifacthub.io/license: Apache-2.0
+  artifacthub.io/category: integration-delivery
+  artifacthub.io/crds: |
+    - kind: Tenure
+      version: v1alpha1
+      name: tenures.tenure.dev
+      displayName: Tenure
+      description: The holder, generation and last runs of a lease
 dependencies:
 # It lies in charts/, and its values are this chart's `sidecar`.
 - name: tenure-lib

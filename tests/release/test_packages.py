@@ -1,9 +1,12 @@
 """`make install`, the tarball and the Debian package work without the checkout."""
 
 import gzip
+import hashlib
+import json
 import os
 import re
 import subprocess
+import tarfile
 
 import dist
 import packages
@@ -59,6 +62,17 @@ def shell(prefix, tmp_path_factory):
 def test_the_release_has_the_client_packages(release):
     assert len([*release.glob("tenure-client-*.tar.gz"), *release.glob("*.whl")]) == 5
     assert not list(release.glob("*client*.tgz")), "make publish would push it as a chart"
+
+
+def test_the_krew_manifest_names_an_archive_of_plain_files(release, tmp_path):
+    (platform,) = json.loads((release / "tenure.yaml").read_text())["spec"]["platforms"]
+    archive = release / platform["uri"].rpartition("/")[2]
+    assert hashlib.sha256(archive.read_bytes()).hexdigest() == platform["sha256"]
+    with tarfile.open(archive) as packed:
+        assert all(entry.isfile() for entry in packed) and "LICENSE" in packed.getnames()
+    subprocess.check_call(["tar", "-xf", archive, "-C", tmp_path])
+    (tmp_path / "kubectl-tenure").symlink_to(platform["bin"])
+    assert subprocess.check_output([tmp_path / "kubectl-tenure", "version"]).startswith(b"tenure ")
 
 
 def test_the_embedded_server_grants_a_lease(shell):

@@ -7,3 +7,6 @@ appVersion: "0.3.0"
 # The sidecar is an init container that keeps running: Kubernetes 1.29.
 kubeVersion: ">=1.29.0-0"
 keywords: [lease, leader-election, fencing, cronjob, sidecar]
+annotations:
+  artifacthub.io/license: Apache-2.0
+  artifacthub.io/category: integration-delivery
