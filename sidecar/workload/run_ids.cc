@@ -71,10 +71,10 @@ std::string RunIdOf(const Process& exec) {
   return config::FlagValue(exec.flags, "run-id", fallback);
 }
 
-bool HasSeveralPods(const Subject& subject) {
-  return std::max({subject.Replicas(),
-                   CountAt(subject.Spec(), "parallelism", 1),
-                   CountAt(subject.Spec(), "completions", 1)}) > 1;
+// Replicas may run a daemon, whose id is only a name.
+bool IsJobWithSeveralPods(const Subject& subject) {
+  return std::max(CountAt(subject.Spec(), "parallelism", 1),
+                  CountAt(subject.Spec(), "completions", 1)) > 1;
 }
 
 }  // namespace
@@ -98,7 +98,7 @@ std::vector<Hazard> FindRunIdHazards(const Subject& subject) {
       if (!exec.flags.given.contains("run-id")) continue;
       found.push_back(
           MakeHazard("run-id-without-once", guarded.path, {exec.container})
-              .NoteUnless(constant && HasSeveralPods(subject)));
+              .NoteUnless(constant && IsJobWithSeveralPods(subject)));
     } else if (!rerun && !config::FlagIsOn(exec.flags, "once")) {
       continue;
     } else if (!expanded.undefined.empty()) {

@@ -81,6 +81,11 @@ HAZARDS = {
     "id in each replica": Case(
         "run-id-without-once",
         [guarded("Deployment", {"exec-flags": "--run-id=a"}, spec={"replicas": 3})],
+        strict=False,
+    ),
+    "id in each pod of a Job": Case(
+        "run-id-without-once",
+        [guarded("Job", {"exec-flags": "--run-id=a"}, spec={"parallelism": 3})],
     ),
     "id as a name": Case("run-id-without-once", [cronjob("--run-id=$(JOB_NAME)")], strict=False),
     "unready standbys": Case("unready-standbys", [probed()]),
