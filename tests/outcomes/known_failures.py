@@ -35,6 +35,11 @@ KNOWN_FAILURES = (
         "lease|run slow slow_api",
         {"O4": r"^slow\S+ waited \d+ s behind"},
     ),
+    KnownFailure(
+        "With full records, a member of 0.2.0 evicts a key's recent run when it records the next.",
+        "keyed_run mixed aged",
+        {"O3": r"repeated job:\d+ in .*, which was recorded"},
+    ),
 )
 WITNESSES = {parse(known.witness): known for known in KNOWN_FAILURES if known.witness}
 
