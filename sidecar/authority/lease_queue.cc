@@ -114,7 +114,12 @@ void LeaseQueue::OnRecord(const LeaseRecord& before, const LeaseRecord& after,
   // room for one write. So it starts again for the pods that lost the race.
   const bool slow_turn = !entries_.empty() && entries_.front().pod == kAnyPod &&
                          entries_.front().turn >= kLeastSlowTurn;
-  if (slow_turn && entries_.size() > earlier.size()) changed_at_ = now.instant;
+  // Pods that leave and join again must not prolong it without end.
+  if (changed) most_entries_ = 0;
+  if (entries_.size() > most_entries_) {
+    most_entries_ = entries_.size();
+    if (slow_turn) changed_at_ = now.instant;
+  }
   if (!changed) return;
   released_ = IsReleased(after);
   changed_at_ = now.instant;

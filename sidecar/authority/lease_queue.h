@@ -96,6 +96,7 @@ class LeaseQueue {
   Duration jitter_;
 
   std::vector<QueueEntry> entries_;
+  std::size_t most_entries_ = 0;  // since the last change of the Lease
   bool released_ = false;
   bool joined_ = false;  // by this process, not by a copy with its identity
   bool passed_over_ = false;

@@ -186,6 +186,30 @@ TEST_F(Queueing, ALeaseOfAnotherProgramOrAnUnreadableOneIsNotEdited) {
   EXPECT_EQ(Queue(), "a 1\n" + Own());
 }
 
+TEST(LeaseQueue, APodThatLeavesAndJoinsAgainDoesNotProlongAnOpenTurn) {
+  LeaseQueue queue{AuthorityOptions{}};
+  LeaseRecord record;
+  record.uid = "u";
+  record.holder = "slow";
+  Moment now;
+  const auto see = [&](const std::string& entries) {
+    LeaseRecord next = record;
+    next.holder = "";
+    next.duration_seconds = 1;
+    next.released = next.renew_time = WallTime{};
+    next.queue = entries;
+    queue.OnRecord(record, next, /*waiting=*/false, now);
+    record = next;
+    now.instant.boot += 2s;
+    now.instant.raw += 2s;
+    return queue.TurnIn(now.instant, 0s);
+  };
+  EXPECT_EQ(see("* 3200"), 1200ms);
+  EXPECT_EQ(see("* 3200\na 500"), 1700ms);
+  EXPECT_EQ(see("* 3200"), 0s);
+  EXPECT_EQ(see("* 3200\na 500"), 0s);
+}
+
 TEST_F(Queueing, ASlowEditThatFitsTwiceIntoAnOpenTurnIsSentAtOnce) {
   server.CreateByHand(Free());
   Edit([](LeaseRecord* record) { record->holder = record->wanted = "other"; });
