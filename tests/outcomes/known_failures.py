@@ -31,8 +31,8 @@ class KnownFailure:
 
 KNOWN_FAILURES = (
     KnownFailure(
-        "If all writes take more than 2 s, the slowest pod can wait behind many terms of a lease.",
-        "lease|run slow slow_api",
+        "A pod whose requests take longer than a term can wait behind many terms of a lease.",
+        "lease|run slow",
         {"O4": r"^slow\S+ waited \d+ s behind"},
     ),
     KnownFailure(
