@@ -60,7 +60,7 @@ void LeaseAuthority::State::On(const StartWork& input) {
   }
   switch (work_.Start(input.generation, input.run, now_.instant)) {
     case WorkRegistry::Verdict::kTaken:
-      demand_.OnJobStarted(now_.instant, /*overlaps=*/work_.running() > 1);
+      if (work_.running() == 1) streak_.OnStarted(now_.instant);
       return Reply(std::nullopt);
     case WorkRegistry::Verdict::kFull:
       return Reply(
@@ -94,6 +94,7 @@ void LeaseAuthority::State::On(const FinishWork& input) {
     NoteRun(input.run.id, input.code);
   }
   demand_.OnWorkEnded(now_.instant);
+  streak_.OnEnded(now_.instant);
   demand_.OnJobEnded(IsRequested());
   if (input.failed) demand_.OnGivenUp();
   if (term_ && work_.running() == 0) {

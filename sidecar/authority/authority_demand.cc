@@ -61,7 +61,9 @@ bool LeaseAuthority::State::IsRequested() const {
 }
 
 bool LeaseAuthority::State::OwesTurn(const Instant& now) const {
-  return demand_.OwesTurn(schedule_.RoundTripSustained(), now);
+  const Duration deadline = options_.times.renew_deadline;
+  return TooSlowForRequests(schedule_.RoundTripSustained(), deadline) &&
+         streak_.Lasted(deadline, now);
 }
 
 // How long until the holder releases a lease that it does not need. It does so

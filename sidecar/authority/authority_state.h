@@ -16,6 +16,7 @@
 #include <vector>
 
 #include "sidecar/authority/demand.h"
+#include "sidecar/authority/job_streak.h"
 #include "sidecar/authority/lease_authority.h"
 #include "sidecar/authority/lease_queue.h"
 #include "sidecar/authority/observation.h"
@@ -150,6 +151,7 @@ class LeaseAuthority::State {
   Observation seen_;
   WorkRegistry work_;
   Demand demand_;
+  JobStreak streak_;
   LeaseQueue queue_;
   PromisedValidity promised_;
   WatchHealth watch_;

@@ -23,7 +23,6 @@ constexpr Duration kSeldomRequestWait = std::chrono::seconds(90);
 // The threshold for "seldom" that such holders use by default.
 constexpr Duration kSeldomPolls = std::chrono::seconds(5);
 constexpr int kJobsUnderRequest = 2;
-constexpr Duration kBreak = std::chrono::seconds(1);  // between two jobs
 constexpr Duration kCourtesy = std::chrono::seconds(1);
 // After `tenure hand-over` to one pod, all other pods wait this long.
 constexpr Duration kChosenFirst = std::chrono::seconds(5);
@@ -68,12 +67,6 @@ void Demand::OnGivenUp() {
   term_left_.reset();
   regular_use_.Forget();
   given_up_ = true;
-}
-
-void Demand::OnJobStarted(const Instant& now, bool overlaps) {
-  if (overlaps) return;
-  several_jobs_ = Left(kBreak, work_ended_, now) > Duration{0};
-  if (!several_jobs_) jobs_began_ = now;
 }
 
 void Demand::OnJobEnded(bool requested) {
@@ -136,7 +129,6 @@ void Demand::OnAcquired(const Instant& now) {
   acquired_ = now;
   work_ended_.reset();
   jobs_under_request_ = 0;
-  several_jobs_ = false;
 }
 
 bool Demand::WasBusy(const Instant& now) const {
@@ -201,12 +193,6 @@ bool Demand::Needed(const Instant& now) const {
 bool Demand::IsRequested(const LeaseRecord& record, Duration write) const {
   return !record.wanted.empty() ||
          (given_up_ && Yields() && TooSlowForRequests(write, renew_deadline_));
-}
-
-bool Demand::OwesTurn(Duration write, const Instant& now) const {
-  return several_jobs_ && TooSlowForRequests(write, renew_deadline_) &&
-         Left(renew_deadline_, work_ended_, now) > Duration{0} &&
-         ShortestElapsed(jobs_began_, *work_ended_) >= renew_deadline_;
 }
 
 Duration Demand::GivesWayIn(const LeaseRecord& record, const Instant& now,

@@ -48,7 +48,6 @@ class Demand {
   void OnGivenUp();
   // A job or a client's term has ended, in any way.
   void OnWorkEnded(const Instant& now) { work_ended_ = now; }
-  void OnJobStarted(const Instant& now, bool overlaps);
   void OnJobEnded(bool requested);
 
   // Events on the Lease.
@@ -89,10 +88,8 @@ class Demand {
   // Whether the holder has a request: on `record`, or by rule 7. `write` is how
   // long its last write took.
   bool IsRequested(const LeaseRecord& record, Duration write) const;
-  // Rule 9: whether the holder gives way although it has no request.
-  bool OwesTurn(Duration write, const Instant& now) const;
   // Rules 4 and 5: how long until the holder grants a request;
-  // Duration::max() if time alone does not end the demand.
+  // Duration::max() if time alone does not end the demand. `owes_turn`: rule 9.
   Duration GivesWayIn(const LeaseRecord& record, const Instant& now,
                       bool owes_turn = false) const;
   // For how long the holder on `record` has reported that nothing uses it.
@@ -132,10 +129,6 @@ class Demand {
   Instant acquired_;
   std::optional<Instant> work_ended_;  // since then
   int jobs_under_request_ = 0;         // rule 8
-  // Rule 9: the start of the jobs that have followed each other without a
-  // break.
-  Instant jobs_began_;
-  bool several_jobs_ = false;
 
   // Rule 3. A poll counts once a later renewal shows no new activity.
   std::optional<Instant> counted_;

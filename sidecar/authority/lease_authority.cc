@@ -459,6 +459,7 @@ void LeaseAuthority::State::BeginTerm(const SentWrite& write) {
   refusal_ = Refusal{};
   refusal_said_.clear();
   demand_.OnAcquired(now_.instant);
+  streak_ = {};
   release_wish_ = draining_ && work_.running() == 0
                       ? ReleaseWish::kWhenReadersLeft
                       : ReleaseWish::kNo;

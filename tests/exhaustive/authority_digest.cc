@@ -145,7 +145,7 @@ void AuthorityDigest::Add(const LeaseAuthority& core, const Moment& now,
                           StateHash* hash) {
   // Not told: the options, which are the same everywhere; counters that only
   // make the next serial; what is only reported; the leftovers of a step.
-  const auto& [options, valid_for, schedule, seen, work, demand, queue,
+  const auto& [options, valid_for, schedule, seen, work, demand, streak, queue,
                promised, watch, term, release, pending, unsettled, own_marks,
                last_id, last_term, highest, floor, renewals, last_renewal,
                acquire_sent, server_seen, note_refused_on, checked_at,

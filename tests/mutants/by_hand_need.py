@@ -51,8 +51,8 @@ MUTANTS = {
     ),
     "who-steps-aside-does-not-wait-for-the-work": (
         AUTHORITY_NEED,
-        "if (work_.running() > 0 || !IsRequested())",
-        "if (!IsRequested())",
+        "if (work_.running() > 0 || !(owes_turn || IsRequested()))",
+        "if (!(owes_turn || IsRequested()))",
     ),
     "who-was-told-in-a-term-is-forgotten": (
         AUTHORITY_NEED,

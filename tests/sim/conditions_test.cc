@@ -124,7 +124,8 @@ int MostJobsAhead(Duration distance, Duration job, bool watch_denied = false,
                   JobLoop(&world, 2, job), JobLoop(&world, 3, job)};
   std::array<int, 3> before{};
   int most = 0;
-  while (world.scene().now() < minutes(6)) {
+  const TrueTime end = minutes(near_distance > Duration{0} ? 10 : 6);
+  while (world.scene().now() < end) {
     for (JobLoop& pod : pods) pod.Step();
     world.RunUntil(world.scene().now() + milliseconds(20));
     for (std::size_t i = 0; i < before.size(); ++i) {

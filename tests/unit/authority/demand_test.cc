@@ -5,6 +5,7 @@
 #include <string>
 #include <utility>
 
+#include "sidecar/authority/job_streak.h"
 #include "sidecar/base/prng.h"
 #include "tests/unit/authority/authority_bench.h"
 
@@ -208,25 +209,27 @@ TEST_F(DemandRule, AHolderThatGaveUpAssumesARequestIfNoneCanBeWritten) {
   EXPECT_TRUE(requested());
 }
 
-TEST_F(DemandRule, JobsWithoutABreakOweATurnIfNoPodCanRequestOne) {
-  const auto owes_after = [this](Duration pause, Duration job) {
+TEST_F(DemandRule, OnlySeveralJobsWithoutABreakMakeAStreak) {
+  JobStreak streak;
+  const auto lasted_after = [&](Duration pause, Duration job) {
     Pass(pause);
-    demand_.OnJobStarted(Now(), /*overlaps=*/false);
+    streak.OnStarted(Now());
     Pass(job);
-    demand_.OnJobStarted(Now(), /*overlaps=*/true);
-    demand_.OnWorkEnded(Now());
-    return demand_.OwesTurn(seconds(3), Now());
+    streak.OnEnded(Now());
+    return streak.Lasted(seconds(10), Now());
   };
-  demand_.OnAcquired(Now());
-  EXPECT_FALSE(owes_after(seconds(0), seconds(30))) << "one job";
-  EXPECT_FALSE(owes_after(seconds(2), seconds(6))) << "after a break";
-  EXPECT_FALSE(owes_after(seconds(0), seconds(3)));
-  EXPECT_TRUE(owes_after(seconds(0), seconds(3)));
-  EXPECT_FALSE(demand_.OwesTurn(seconds(2), Now())) << "requests arrive";
-  demand_.OnExec("next", Now());
-  EXPECT_EQ(demand_.GivesWayIn(record_, Now(), true), seconds(0));
+  EXPECT_FALSE(lasted_after(seconds(0), seconds(30))) << "one job";
+  EXPECT_FALSE(lasted_after(seconds(2), seconds(6))) << "after a break";
+  EXPECT_FALSE(lasted_after(seconds(0), seconds(3)));
+  EXPECT_TRUE(lasted_after(seconds(0), seconds(3)));
   Pass(seconds(11));
-  EXPECT_FALSE(demand_.OwesTurn(seconds(3), Now()));
+  EXPECT_FALSE(streak.Lasted(seconds(10), Now()));
+}
+
+TEST_F(DemandRule, AHolderThatOwesATurnGivesWayAlthoughItsJobsWait) {
+  demand_.OnExec("next", Now());
+  EXPECT_GT(demand_.GivesWayIn(record_, Now()), seconds(0));
+  EXPECT_EQ(demand_.GivesWayIn(record_, Now(), true), seconds(0));
 }
 
 TEST_F(DemandRule, AnIdlePodLeavesAnOpenTurnOfASlowServerToOthers) {

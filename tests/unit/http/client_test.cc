@@ -128,7 +128,8 @@ TEST(Client, NobodyThereIsToldWithThePathAndNothingWasAsked) {
   ASSERT_FALSE(asked);
   EXPECT_EQ(asked.error().code, ErrorCode::kNotSent);
   EXPECT_THAT(asked.error().message, HasSubstr("/nonexistent/s"));
-  EXPECT_THAT(asked.error().message, EndsWith("with --control-socket"));
+  EXPECT_THAT(asked.error().message, HasSubstr("with --control-socket"));
+  EXPECT_THAT(asked.error().message, EndsWith("needs no sidecar"));
   EXPECT_FALSE(link.waiting());
   EXPECT_FALSE(Client({std::string(200, 'x')}).Send({"/"}));
 }
