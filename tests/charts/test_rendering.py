@@ -311,4 +311,5 @@ def test_the_schema_and_the_values_have_the_same_keys():
     for chart in (CHART, LIBRARY):
         schema = json.loads((chart / "values.schema.json").read_text())
         values = yaml.safe_load((chart / "values.yaml").read_text())
-        assert set(schema["properties"]) - {"global"} == set(values)
+        # Only a parent chart sets these.
+        assert set(schema["properties"]) - {"global", "enabled"} == set(values)
