@@ -154,7 +154,7 @@ def test_complete_does_not_hide_a_loss(false: Any, worker: Start, route: str) ->
 
 @pytest.mark.parametrize("completes", [True, False])
 def test_a_lost_run_by_key_stays_connected_and_succeeds_only_by_complete(
-    false: Any, worker: Start, completes: bool
+    false: Any, worker: Start, language: str, completes: bool
 ) -> None:
     bound: list[socket.socket] = []
     was_closed: list[bool] = []
@@ -166,7 +166,7 @@ def test_a_lost_run_by_key_stays_connected_and_succeeds_only_by_complete(
     def unlock(connection: socket.socket) -> None:
         closed = bound[0].fileno() < 0 or bool(select.select(bound, [], [], 0)[0])
         connection.sendall(RECORDED)
-        was_closed.append(closed)  # last, or the test's stop could overtake the response
+        was_closed.append(closed)
 
     one = worker(false.address, **grant_runs(false, "/v1/once"))
     false.routes |= {b"/v1/once": grant, b"/v1/unlock": unlock}
@@ -175,8 +175,10 @@ def test_a_lost_run_by_key_stays_connected_and_succeeds_only_by_complete(
         one.tell("wait")
     false.routes[b"/v1/grant"] = says.whole(says.denied(409, "lost"))
     eventually(lambda: was_closed)
-    if completes:
-        one.tell("stop")  # some programs print the outcome only then
+    # Some programs print the outcome only at a stop. In asyncio that cancels the call, and could
+    # overtake the response.
+    if completes and language != "asyncio":
+        one.tell("stop")
     assert re.match("ran a" if completes else "not held: .*[cC]omplete", one.hear())
     assert "Tenure-Keep: yes" in requests_to(false, "/v1/once")[0]
     assert ["&code=0 " in each for each in requests_to(false, "/v1/unlock")] == [completes]
