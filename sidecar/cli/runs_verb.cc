@@ -231,7 +231,7 @@ Result<KeyChoice> ReadKeyChoice(const config::ParsedFlags& flags) {
 
 // Follows "no run is recorded in".
 std::string GroupText(const std::string& group, AdminClient* client) {
-  const std::string text = "group " + client->name_space() + "/" + group;
+  std::string text = "group " + client->name_space() + "/" + group;
   for (const char* label : {kube::kGroupLabel, kube::kRunsLabel}) {
     const auto found =
         ListGroups(label, client->name_space(), group, &client->api());
