@@ -60,7 +60,9 @@ void LeaseAuthority::State::On(const StartWork& input) {
   }
   switch (work_.Start(input.generation, input.run, now_.instant)) {
     case WorkRegistry::Verdict::kTaken:
-      if (work_.running() == 1) streak_.OnStarted(now_.instant);
+      if (work_.running() == 1) {
+        streak_.OnStarted(now_.instant, !input.run.id.empty());
+      }
       return Reply(std::nullopt);
     case WorkRegistry::Verdict::kFull:
       return Reply(

@@ -62,7 +62,10 @@ bool LeaseAuthority::State::IsRequested() const {
 
 bool LeaseAuthority::State::OwesTurn(const Instant& now) const {
   const Duration deadline = options_.times.renew_deadline;
-  return TooSlowForRequests(schedule_.RoundTripSustained(), deadline) &&
+  const Duration write = queue_.write_time();
+  // The writes that record runs fill the gaps between slow renewals.
+  return (TooSlowForRequests(write, deadline) ||
+          (streak_.records_runs() && IsSlowWrite(write))) &&
          streak_.Lasted(deadline, now);
 }
 
@@ -250,8 +253,7 @@ void LeaseAuthority::State::FillNote(RequestKind kind, LeaseWrite* write) {
     want_after_ = Deadline{now, kCheckAgain};
   }
   if (QueueEditIn(now) != Duration::max()) {
-    write->queue =
-        queue_.StartEdit(schedule_.RoundTripLast(), watch_denied_, now);
+    write->queue = queue_.StartEdit(watch_denied_, now);
   }
   if (NotesSilence(now)) write->silence = seen_.SilenceNote(now);
   if (draining_) last_note_ = {false, last_note_.tries_left - 1};

@@ -69,6 +69,11 @@ NextRequest LeaseAuthority::State::Next(const Instant& now) const {
   }
   const NextRequest poll{RequestKind::kRead, std::max(look_in, read_in)};
   const NextRequest note = NextNote(now);
+  // Slow reads follow each other without a break, and would use up an open
+  // turn.
+  if (IsReleased(seen_.record()) && note.in == Duration{0} &&
+      acquire.in > Duration{0})
+    return note;
   const bool soon =
       acquire.in != Duration::max() && acquire.in - kSoon <= poll.in;
   const NextRequest& next = soon ? acquire : poll;
@@ -257,12 +262,11 @@ void LeaseAuthority::State::FillHolderWrite(RequestKind kind, LeaseWrite* write,
     write->runs = sent->runs = WithRuns(runs, seen_.record().runs);
     sent->new_runs = runs;
   }
-  if (release && demand_.WasBusy(now_.instant) &&
+  // A renewal, a conflict and a read can come between the work and its release.
+  if (release && demand_.WasBusy(now_.instant, queue_.write_time() * 3) &&
       (IsRequested() || OwesTurn(now_.instant))) {
-    const Duration took = schedule_.RoundTripSustained();
-    const bool slow = IsSlowWrite(took) && !draining_;
-    write->queue = queue_.ForBusyRelease(
-        seen_.record(), now_, slow ? std::optional(took) : std::nullopt);
+    write->queue = queue_.StartRelease(IsSlowWrite(queue_.write_time()),
+                                       draining_, now_.instant);
   }
   if (!release) {
     write->activity =

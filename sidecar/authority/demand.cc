@@ -131,8 +131,8 @@ void Demand::OnAcquired(const Instant& now) {
   jobs_under_request_ = 0;
 }
 
-bool Demand::WasBusy(const Instant& now) const {
-  return work_ended_ && ShortestElapsed(*work_ended_, now) <=
+bool Demand::WasBusy(const Instant& now, Duration delay) const {
+  return work_ended_ && ShortestElapsed(*work_ended_, now) - delay <=
                             ShortestElapsed(acquired_, *work_ended_);
 }
 
@@ -237,11 +237,6 @@ Duration Demand::AcquireDelay(const LeaseRecord& record, Duration round_trip,
   // that falls into the delay runs nowhere.
   const bool requested = !record.wanted.empty() && !IsSeldom(record.wanted);
   if (Needed(now) || (polled_ && !requested)) return Duration{0};
-  // After rule 9, the last holder could hardly request the lease back.
-  if (!record.queue.empty() && record.holder.empty() &&
-      TooSlowForRequests(round_trip, renew_deadline_)) {
-    return renew_deadline_ + round_trip;
-  }
   // The pod that requested it may first have to finish a slow read.
   return requested ? std::max(kCourtesy, round_trip / 2 * 3) : kCourtesy;
 }

@@ -70,7 +70,9 @@ class Demand {
   std::uint64_t activity() const { return activity_; }
 
   // Whether work went on for more than half of the time since the acquisition.
-  bool WasBusy(const Instant& now) const;
+  // The last `delay` does not count: slow requests may have held up the
+  // release.
+  bool WasBusy(const Instant& now, Duration delay) const;
   // Rule 1.
   bool Declared(const Instant& now) const {
     return DeclaredFor(now) > Duration{0};

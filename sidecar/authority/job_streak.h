@@ -16,7 +16,8 @@ namespace tenure {
 class JobStreak {
  public:
   // Call it only for a job that starts while no other one runs.
-  void OnStarted(const Instant& now) {
+  void OnStarted(const Instant& now, bool is_run) {
+    records_runs_ = is_run;
     several_ = ended_ && ShortestElapsed(*ended_, now) < kBreak;
     if (!several_) began_ = now;
   }
@@ -28,6 +29,7 @@ class JobStreak {
     return several_ && ShortestElapsed(began_, *ended_) >= length &&
            ShortestElapsed(*ended_, now) < length;
   }
+  bool records_runs() const { return records_runs_; }
 
  private:
   static constexpr Duration kBreak = std::chrono::seconds(1);
@@ -35,6 +37,7 @@ class JobStreak {
   Instant began_;
   std::optional<Instant> ended_;
   bool several_ = false;
+  bool records_runs_ = false;
 };
 
 }  // namespace tenure

@@ -148,6 +148,7 @@ void LeaseAuthority::State::On(const RequestDone& input) {
     const Refusal::Of of = read ? Refusal::Of::kReads : Refusal::Of::kWrites;
     if (accepted && refusal_.of == of) refusal_ = Refusal{};
     if (accepted && !read) {
+      queue_.OnWriteAnswered(took);
       writes_accepted_ = true;
       write_failed_ = false;
     }

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <optional>
 #include <utility>
 
 #include "sidecar/authority/run_id.h"
@@ -20,14 +21,10 @@ constexpr Duration kLeastTurn = milliseconds(500);
 // Longer than the interval at which a pod without a watch reads the Lease.
 constexpr Duration kTurnToPoll = milliseconds(2000);
 constexpr Duration kOpenTurn = milliseconds(3000);
-// The length tells other pods that a slow holder has left the open turn.
-constexpr Duration kLeastSlowTurn = milliseconds(3200);
-// A prime, so that it does not always fall to the same one of a few pods.
-constexpr std::int32_t kTermsPerOpenTurn = 17;
-// The turn of a pod with a round trip of 100 ms.
-constexpr Duration kSlowPodsTurn = milliseconds(800);
-constexpr int kUnusedOpenTurns = 2;
-constexpr Duration kRareOpenTurnInterval = std::chrono::minutes(1);
+constexpr Duration kBetweenOpenTurns = std::chrono::seconds(30);
+constexpr std::string_view kShortTermsLine = "short-terms=";
+// A pod with faster writes finds a gap between other pods' writes.
+constexpr Duration kSlowWrite = milliseconds(100);
 // A longer term leaves a gap between two renewals.
 constexpr Duration kShortTerm = milliseconds(4000);
 // After one such term, its holder lets the other pods go first anyway.
@@ -39,6 +36,23 @@ Duration WallAge(const std::optional<WallTime>& then, WallTime now) {
   return std::min<microseconds>(
       std::chrono::abs(now.since_epoch - then.value_or(WallTime{}).since_epoch),
       std::chrono::days(1));
+}
+
+Duration ReadShortTerms(std::string_view text) {
+  const std::size_t start = text.find(kShortTermsLine);
+  if (start == std::string_view::npos) return Duration{0};
+  text.remove_prefix(start + kShortTermsLine.size());
+  return milliseconds(
+      ReadNumber<std::uint32_t>(Trimmed(TakeUntil(&text, "\n"))).value_or(0));
+}
+
+std::string AnnotationText(const std::vector<QueueEntry>& entries,
+                           Duration short_terms) {
+  std::string text = QueueText(entries);
+  if (short_terms < milliseconds(1)) return text;
+  if (!text.empty()) text += '\n';
+  return text.append(kShortTermsLine) +
+         std::to_string(short_terms / milliseconds(1));
 }
 
 }  // namespace
@@ -102,26 +116,20 @@ void LeaseQueue::OnRecord(const LeaseRecord& before, const LeaseRecord& after,
   } else if (new_term) {
     terms_out_of_turn_ = std::min(terms_out_of_turn_ + 1, kTermsOutOfTurn);
   }
-  for (const QueueEntry& entry : entries_) {
-    if (entry.pod != kAnyPod) {
-      if (entry.turn >= kSlowPodsTurn) unused_open_turns_ = 0;
-    } else if (changed) {
-      unused_open_turns_ = std::min(unused_open_turns_ + 1, kUnusedOpenTurns);
-      rare_open_turn_ = {now.instant, kRareOpenTurnInterval};
-    }
-  }
-  // On a slow server, an open turn is every pod's only chance to join, and has
-  // room for one write. So it starts again for the pods that lost the race.
-  const bool slow_turn = !entries_.empty() && entries_.front().pod == kAnyPod &&
-                         entries_.front().turn >= kLeastSlowTurn;
-  // Pods that leave and join again must not prolong it without end.
+  short_terms_ = ReadShortTerms(after.queue);
+  if (before.generation != after.generation) term_began_ = now.instant;
+  // An open turn may have room for only one write, so it starts again for the
+  // pods that lost the race. Pods that leave and join again must not prolong it
+  // without end.
   if (changed) most_entries_ = 0;
   if (entries_.size() > most_entries_) {
     most_entries_ = entries_.size();
-    if (slow_turn) changed_at_ = now.instant;
+    if (HasOpenTurn()) changed_at_ = now.instant;
   }
   if (!changed) return;
   released_ = IsReleased(after);
+  releaser_ =
+      released_ ? ShortHash(after.write.substr(0, after.write.rfind(':'))) : "";
   changed_at_ = now.instant;
   editable_ = {now.instant,
                before.uid.empty() ? Duration{0} : earliest_renewal_};
@@ -132,8 +140,6 @@ void LeaseQueue::OnRecord(const LeaseRecord& before, const LeaseRecord& after,
           : Duration{0};
   if (!waiting || after.holder == identity_) {
     passed_over_ = false;
-  } else if (slow_turn) {
-    passed_over_ = !after.write.starts_with(identity_ + ":");
   } else if (new_term && !before.write.starts_with(identity_ + ":")) {
     passed_over_ = true;
     if (was_queued && !Queued()) {
@@ -147,8 +153,23 @@ void LeaseQueue::RetryInNextTerm() {
   if (edit_term_ended_) retry_after_ = Deadline{};
 }
 
-bool LeaseQueue::Queued() const {
-  return std::ranges::count(entries_, pod_, &QueueEntry::pod) > 0;
+void LeaseQueue::OnWriteAnswered(Duration took) {
+  write_time_ = std::min(std::exchange(last_write_, took), took);
+}
+
+bool LeaseQueue::Has(const std::string& pod) const {
+  return std::ranges::count(entries_, pod, &QueueEntry::pod) > 0;
+}
+
+bool LeaseQueue::HasOpenTurn() const {
+  return released_ && !entries_.empty() && entries_.front().pod == kAnyPod;
+}
+
+// The pod must hear of the release, finish a request, and send its own.
+QueueEntry LeaseQueue::OwnEntry(bool polls) const {
+  const Duration turn = kLeastTurn + write_time_ * 3 + extra_turn_ +
+                        (polls ? kTurnToPoll : Duration{0});
+  return {pod_, std::min(turn, kMaxQueueTurn)};
 }
 
 bool LeaseQueue::HasOtherPods() const {
@@ -192,37 +213,36 @@ Duration LeaseQueue::TurnIn(const Instant& now, Duration courtesy) const {
 }
 
 Duration LeaseQueue::EditIn(bool waiting, const Instant& now) const {
-  // An open turn is for the pods that could not join in time.
-  const bool joins = waiting &&
-                     (passed_over_ || (HasOtherPods() && !released_)) &&
+  // A near pod leaves an open turn to the slow ones, unless the pod that has
+  // released the lease would then get it back first.
+  const bool has_reason =
+      released_ ? write_time_ >= kSlowWrite || Has(releaser_) : HasOtherPods();
+  const bool joins = waiting && (passed_over_ || has_reason) &&
                      entries_.size() < kMaxQueuedPods;
   if (Queued() ? waiting || !joined_ : !joins) return Duration::max();
   const Duration retry_in = retry_after_.Remaining(now);
   if (released_) {
     // Any pod may leave, or its turn would be wasted.
     const bool allowed =
-        Queued() || (!entries_.empty() && entries_.front().pod == kAnyPod &&
-                     TurnsElapsed(now) < entries_.front().turn);
+        Queued() ||
+        (HasOpenTurn() && TurnsElapsed(now) < entries_.front().turn);
     return allowed ? retry_in : Duration::max();
   }
   if (editable_.Passed(now)) return Duration::max();
   return std::max(retry_in, jitter_ - LongestElapsed(changed_at_, now));
 }
 
-std::string LeaseQueue::StartEdit(Duration round_trip, bool polls,
-                                  const Instant& now) {
+std::string LeaseQueue::StartEdit(bool polls, const Instant& now) {
   retry_after_ = Deadline{now, kCheckAgain};
   edit_term_ended_ = retry_in_next_term_ = false;
   std::vector<QueueEntry> entries = entries_;
   const auto own = [this](const QueueEntry& one) { return one.pod == pod_; };
   if (std::erase_if(entries, own) == 0) {
     joined_ = true;
-    // The pod must hear of the release, finish a request, and send its own.
-    const Duration turn = kLeastTurn + round_trip * 3 + extra_turn_ +
-                          (polls ? kTurnToPoll : Duration{0});
-    entries.push_back({pod_, std::min(turn, kMaxQueueTurn)});
+    entries.insert(std::ranges::find(entries, releaser_, &QueueEntry::pod),
+                   OwnEntry(polls));
   }
-  return QueueText(entries);
+  return AnnotationText(entries, short_terms_);
 }
 
 std::string LeaseQueue::ForAcquisition(const Instant& now) const {
@@ -238,25 +258,28 @@ std::string LeaseQueue::ForAcquisition(const Instant& now) const {
       kept.push_back(entry);
     }
   }
-  return QueueText(kept);
+  const bool in_a_row =
+      released_before_ + ShortestElapsed(changed_at_, now) < kShortTerm;
+  return AnnotationText(kept, in_a_row ? short_terms_ : Duration{0});
 }
 
-std::string LeaseQueue::ForBusyRelease(
-    const LeaseRecord& record, const Moment& now,
-    std::optional<Duration> slow_write) const {
+std::string LeaseQueue::StartRelease(bool blocked_others, bool exits,
+                                     const Instant& now) {
   std::vector<QueueEntry> entries = entries_;
-  const bool due = record.transitions.value_or(0) % kTermsPerOpenTurn ==
-                       kTermsPerOpenTurn - 1 &&
-                   WallAge(record.acquire_time, now.wall) < kShortTerm &&
-                   (unused_open_turns_ < kUnusedOpenTurns ||
-                    rare_open_turn_.Passed(now.instant));
-  if (due || slow_write) {
-    const Duration turn =
-        slow_write ? std::clamp(*slow_write * 2, kLeastSlowTurn, kMaxQueueTurn)
-                   : kOpenTurn;
+  const Duration term = LongestElapsed(term_began_, now);
+  Duration short_terms = term < kShortTerm ? short_terms_ + term : Duration{0};
+  if ((blocked_others && !exits) || short_terms >= kBetweenOpenTurns) {
+    const Duration turn = std::clamp(write_time_ * 2, kOpenTurn, kMaxQueueTurn);
     entries.insert(entries.begin(), {std::string(kAnyPod), turn});
+    short_terms = Duration{0};
   }
-  return QueueText(entries);
+  // As the only entry, it would go before the pod that has made the request.
+  if (!exits && write_time_ >= kSlowWrite && !entries.empty() &&
+      entries.size() < kMaxQueuedPods) {
+    joined_ = true;
+    entries.push_back(OwnEntry(/*polls=*/false));
+  }
+  return AnnotationText(entries, short_terms);
 }
 
 }  // namespace tenure

@@ -8,10 +8,12 @@
 // one turn, once.
 //
 // A pod can queue only if the Lease stays unchanged for one of its round trips,
-// and no other pod sees it fail. So a lease that keeps changing hands gets an
-// open turn now and then, which belongs to no pod. Open turns cost time, so
-// they become rare while no slow pod shows up. A slow holder's renewals leave
-// no such gap, so it leaves an open turn whenever it gives way.
+// and no other pod sees it fail. So after half a minute of short terms the
+// lease gets an open turn, which belongs to no pod. The holders add up that
+// time in the annotation, because each may live only briefly. A slow holder's
+// renewals leave no gap either, so it leaves an open turn whenever it gives
+// way. A slow pod needs an open turn only once: the write that releases the
+// lease also puts it at the end of the queue.
 //
 // Each edit makes the holder's next renewal conflict, and near pods could keep
 // that up until a far holder loses its term. So a pod edits a held Lease only
@@ -24,7 +26,6 @@
 
 #include <chrono>
 #include <cstddef>
-#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -61,6 +62,10 @@ class LeaseQueue {
   // `waiting`: this pod has declared demand, and may acquire the lease.
   void OnRecord(const LeaseRecord& before, const LeaseRecord& after,
                 bool waiting, const Moment& now);
+  // Reads do not count, because slow admission delays only writes.
+  void OnWriteAnswered(Duration took);
+  // The shorter of the last two, which ignores a single slow response.
+  Duration write_time() const { return write_time_; }
 
   bool HasOtherPods() const;
   // How long a released lease is still left to the entries ahead of this pod.
@@ -71,21 +76,23 @@ class LeaseQueue {
   // has no reason to, or would disturb another pod's turn.
   Duration EditIn(bool waiting, const Instant& now) const;
   // Returns the annotation with that edit. `polls`: this pod has no watch.
-  std::string StartEdit(Duration round_trip, bool polls, const Instant& now);
+  std::string StartEdit(bool polls, const Instant& now);
   void RetryAfter(const Deadline& pause) { retry_after_ = pause; }
   // After a conflict: the pause ends with the term in which the edit was sent.
   void RetryInNextTerm();
 
   // The annotation for this pod's acquisition.
   std::string ForAcquisition(const Instant& now) const;
-  // The annotation for the release of `record`, if this pod was busy under
-  // it and another pod is waiting. `slow_write`: how long this pod's writes
-  // take, if they may have kept others from joining.
-  std::string ForBusyRelease(const LeaseRecord& record, const Moment& now,
-                             std::optional<Duration> slow_write = {}) const;
+  // The annotation for this pod's release, if it was busy and another pod may
+  // be waiting. `blocked_others`: its slow renewals may have kept them from
+  // joining.
+  std::string StartRelease(bool blocked_others, bool exits, const Instant& now);
 
  private:
-  bool Queued() const;
+  bool Has(const std::string& pod) const;
+  bool Queued() const { return Has(pod_); }
+  bool HasOpenTurn() const;
+  QueueEntry OwnEntry(bool polls) const;
   Duration TurnsLimit() const;
   Duration TurnsElapsed(const Instant& now) const;
 
@@ -95,6 +102,8 @@ class LeaseQueue {
   Duration earliest_renewal_;
   Duration jitter_;
 
+  Duration last_write_ = Duration::max();
+  Duration write_time_{0};
   std::vector<QueueEntry> entries_;
   std::size_t most_entries_ = 0;  // since the last change of the Lease
   bool released_ = false;
@@ -106,8 +115,9 @@ class LeaseQueue {
   int terms_out_of_turn_ = 0;  // in a row, with the same first entry
   Instant changed_at_;         // the last change of the Lease (S9)
   Deadline editable_;
-  int unused_open_turns_ = 0;  // since a slow pod was last queued
-  Deadline rare_open_turn_;
+  std::string releaser_;     // the hash of the pod that has released the lease
+  Duration short_terms_{0};  // in a row, before the current one
+  Instant term_began_;
   Duration released_before_{0};  // the age of a release at the first read
   Deadline retry_after_;
 };

@@ -279,7 +279,6 @@ Duration RenewalSchedule::Margin() const {
 }
 
 void RenewalSchedule::AddRoundTrip(Duration round_trip) {
-  sustained_ = std::min(last_, round_trip);
   last_ = round_trip;
   const Duration bounded =
       std::min(round_trip, Duration(std::chrono::hours(1)));

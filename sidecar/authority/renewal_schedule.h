@@ -66,8 +66,6 @@ class RenewalSchedule {
   Duration Spacing() const;        // between a failed try and the next
   Duration RoundTripP99() const;   // 0 before the first sample
   Duration RoundTripLast() const;  // of the last answered request
-  // The shorter of the last two, which ignores a single slow response.
-  Duration RoundTripSustained() const { return sustained_; }
   Duration PauseP99() const;
   // D - P - p99 pause - p99 round trip: what is left for trouble.
   Duration Margin() const;
@@ -113,7 +111,6 @@ class RenewalSchedule {
   Samples round_trips_;
   Samples pauses_;
   Duration last_{0};
-  Duration sustained_{0};
   Duration slow_{0};  // slowest recent round trip; decays with each answer
   int tries_ = 0;
   Duration try_limit_{0};

@@ -90,9 +90,8 @@ void AuthorityDigest::AddWrite(const SentWrite& write, const Moment& now,
 void AuthorityDigest::AddSchedule(const RenewalSchedule& schedule,
                                   StateHash* hash) {
   // Pauses and the last round trip are only reported.
-  [[maybe_unused]] const auto& [times, jitter, round_trips, pauses, last,
-                                sustained, slow, tries, try_limit, interval] =
-      schedule;
+  [[maybe_unused]] const auto& [times, jitter, round_trips, pauses, last, slow,
+                                tries, try_limit, interval] = schedule;
   // Of fewer than a hundred round trips the p99 is the longest, and the limit
   // of a try is as much as the core can tell of it. Every answer takes as long.
   hash->Add(try_limit);

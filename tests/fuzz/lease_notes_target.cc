@@ -18,6 +18,14 @@ void LeaseNotes(std::string_view bytes) {
   }
   Expect(ReadQueue(QueueText(queue)) == queue, "a queue is read back", bytes);
 
+  LeaseRecord record;
+  record.queue = bytes;
+  LeaseQueue holder{AuthorityOptions{}};
+  holder.OnRecord({}, record, /*waiting=*/false, {});
+  Expect(
+      ReadQueue(holder.StartRelease(false, false, {})).size() >= queue.size(),
+      "a release keeps the queue", bytes);
+
   constexpr int kDriftPpm = 10'000;
   const auto silence = ReadSilence(bytes, kDriftPpm);
   if (!silence) return;

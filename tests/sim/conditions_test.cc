@@ -148,12 +148,8 @@ TEST(FarPod, WaitsForThreeJobsOfEachOtherPodAtMost) {
   EXPECT_LE(MostJobsAhead(kFarPodDelay, seconds(2), true), 3);
 }
 
-// Seventeen terms are six for each near pod, and then those ahead in the queue.
-TEST(FarPod, QueuesInAnOpenTurnIfTheLeaseChangesWithinItsRoundTrip) {
-  EXPECT_LE(MostJobsAhead(milliseconds(400), milliseconds(500)), 8);
-  EXPECT_LE(MostJobsAhead(milliseconds(500), seconds(1)), 8);
-  // These pods miss an open turn if they have a request in flight for long.
-  EXPECT_LE(MostJobsAhead(milliseconds(700), seconds(1)), 30);
+// It misses an open turn if it has a request in flight for long.
+TEST(FarPod, QueuesInALaterOpenTurnIfOnlyOneRequestFitsIntoIt) {
   EXPECT_LE(MostJobsAhead(milliseconds(1200), seconds(2)), 30);
 }
 

@@ -213,7 +213,7 @@ TEST_F(DemandRule, OnlySeveralJobsWithoutABreakMakeAStreak) {
   JobStreak streak;
   const auto lasted_after = [&](Duration pause, Duration job) {
     Pass(pause);
-    streak.OnStarted(Now());
+    streak.OnStarted(Now(), /*is_run=*/false);
     Pass(job);
     streak.OnEnded(Now());
     return streak.Lasted(seconds(10), Now());
@@ -232,14 +232,13 @@ TEST_F(DemandRule, AHolderThatOwesATurnGivesWayAlthoughItsJobsWait) {
   EXPECT_EQ(demand_.GivesWayIn(record_, Now(), true), seconds(0));
 }
 
-TEST_F(DemandRule, AnIdlePodLeavesAnOpenTurnOfASlowServerToOthers) {
-  record_.holder = "";
-  EXPECT_EQ(demand_.AcquireDelay(record_, seconds(3), Now()), seconds(1));
-  record_.queue = "* 3000";
-  EXPECT_EQ(demand_.AcquireDelay(record_, seconds(3), Now()), seconds(13));
-  EXPECT_EQ(demand_.AcquireDelay(record_, seconds(1), Now()), seconds(1));
-  record_.holder = "dead";
-  EXPECT_EQ(demand_.AcquireDelay(record_, seconds(3), Now()), seconds(1));
+TEST_F(DemandRule, ADelayedReleaseDoesNotMakeATermIdle) {
+  demand_.OnAcquired(Now());
+  Pass(seconds(1));
+  demand_.OnWorkEnded(Now());
+  Pass(seconds(3));
+  EXPECT_FALSE(demand_.WasBusy(Now(), seconds(1)));
+  EXPECT_TRUE(demand_.WasBusy(Now(), seconds(2)));
 }
 
 TEST_F(DemandRule, AHolderThatNeverGivesWayAssumesNoRequest) {

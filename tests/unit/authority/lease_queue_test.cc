@@ -356,39 +356,80 @@ TEST_F(Queueing, WaitingJobsKeepARequestedLeaseForTwoJobs) {
   EXPECT_EQ(Queue(), "") << "the pod that released was not passed over";
 }
 
-TEST_F(Queueing, OneShortTermInSeventeenEndsWithAnOpenTurn) {
-  const LeaseQueue queue(Options());
-  LeaseRecord record;
-  record.acquire_time = now.wall;
-  std::string turns;
-  for (int term = 0; term < 34; ++term) {
-    record.transitions = term;
-    turns += queue.ForBusyRelease(record, now);
-    EXPECT_EQ(queue.ForBusyRelease(record,
-                                   {now.instant, {now.wall.since_epoch + 4s}}),
-              "");
+// The queue of a pod that has just acquired the lease.
+class Releasing : public Queueing {
+ protected:
+  LeaseQueue Holding(const std::string& entries, Duration write = 0s) {
+    LeaseQueue queue(Options());
+    LeaseRecord record = HeldBy(Options().identity);
+    record.generation = "7";
+    record.queue = entries;
+    queue.OnRecord({}, record, false, now);
+    queue.OnWriteAnswered(write);
+    return queue;
   }
-  EXPECT_EQ(turns, "* 3000* 3000");
+  std::string AfterTerm(const std::string& entries, Duration term) {
+    LeaseQueue queue = Holding(entries);
+    Pass(term);
+    return queue.StartRelease(false, false, now.instant);
+  }
+};
+
+TEST_F(Releasing, HalfAMinuteOfShortTermsEndsWithAnOpenTurn) {
+  EXPECT_EQ(AfterTerm("", 1s), "short-terms=1000");
+  EXPECT_EQ(AfterTerm("short-terms=x", 1s), "short-terms=1000");
+  EXPECT_EQ(AfterTerm("a 1\nshort-terms=28999", 1s), "a 1\nshort-terms=29999");
+  EXPECT_EQ(AfterTerm("a 1\nshort-terms=29000", 1s), "* 3000\na 1");
+  EXPECT_EQ(AfterTerm("a 1\nshort-terms=29000", 4s), "a 1");
 }
 
-TEST_F(Queueing, OpenTurnsAreRareUntilASlowPodQueues) {
-  LeaseQueue queue(Options());
-  LeaseRecord record = Free();
-  record.transitions = 16;
-  const auto opens_after = [&](const char* entries, Duration pause = 0s) {
-    const LeaseRecord before = record;
-    record.write += "x";
-    record.queue = entries;
-    queue.OnRecord(before, record, false, now);
-    Pass(pause);
-    record.acquire_time = now.wall;
-    return queue.ForBusyRelease(record, now) != entries;
+TEST_F(Releasing, TheSumOfShortTermsIsReadBackAmongAnyEntries) {
+  Prng random(2);
+  std::string entries;
+  for (std::size_t pods = 0; pods <= kMaxQueuedPods; ++pods) {
+    const std::string text =
+        entries + "short-terms=" + std::to_string(1 + random.Below(29'999));
+    EXPECT_EQ(AfterTerm(text, 0s), text);
+    entries += ShortHash(std::to_string(random.Next())) + " 500\n";
+  }
+}
+
+TEST_F(Queueing, ABreakEndsASeriesOfShortTerms) {
+  Begin();
+  Release("a 4000\nshort-terms=5");
+  EXPECT_EQ(TimeToHold(), 4s);
+  EXPECT_EQ(Queue(), "");
+}
+
+TEST_F(Queueing, EditsAndAcquisitionsPassOnTheSumOfShortTerms) {
+  Begin("a 1\nshort-terms=5");
+  EXPECT_EQ(Queue(), "a 1\n" + Own() + "\nshort-terms=5");
+  Release(Queue());
+  TimeToHold();
+  EXPECT_EQ(Queue(), "short-terms=5");
+}
+
+TEST_F(Releasing, ASlowPodThatStaysGoesToTheEndOfTheQueue) {
+  const auto release = [this](const std::string& entries, Duration write,
+                              bool exits = false) {
+    return Holding(entries, write).StartRelease(write > 1s, exits, now.instant);
   };
-  EXPECT_TRUE(opens_after("* 3000"));
-  EXPECT_FALSE(opens_after("* 3000\na 799"));
-  EXPECT_TRUE(opens_after("", 1min));
-  EXPECT_FALSE(opens_after("* 3000"));
-  EXPECT_TRUE(opens_after("a 800"));
+  EXPECT_EQ(release("a 1", 99ms), "a 1");
+  EXPECT_EQ(release("a 1", 100ms), "a 1\n" + Own(800));
+  EXPECT_EQ(release("", 100ms), "");
+  EXPECT_EQ(release("", 2s), "* 4000\n" + Own(6500));
+  EXPECT_EQ(release("a 1", 2s, /*exits=*/true), "a 1");
+  const std::string full =
+      QueueText(std::vector<QueueEntry>(kMaxQueuedPods, {"a", 1s}));
+  EXPECT_EQ(release(full, 100ms), full);
+}
+
+TEST_F(Queueing, APodJoinsAheadOfTheOneThatHasLeftTheOpenTurn) {
+  Begin();
+  const std::string releaser = "\n" + ShortHash("other") + " 900";
+  Release("* 3000" + releaser);
+  RunAnswering(0s);
+  EXPECT_EQ(Queue(), "* 3000\n" + Own() + releaser);
 }
 
 }  // namespace

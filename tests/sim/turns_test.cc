@@ -1,0 +1,166 @@
+// Pods that run jobs without a break take turns at a lease, also if their
+// requests take longer than the jobs.
+#include <gtest/gtest.h>
+
+#include <chrono>
+#include <cstddef>
+#include <cstdint>
+#include <deque>
+#include <memory>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "tests/sim/caller.h"
+#include "tests/sim/calm_world.h"
+
+namespace tenure::sim {
+namespace {
+
+using std::chrono::milliseconds;
+using std::chrono::minutes;
+using std::chrono::seconds;
+
+struct Contest {
+  int round_trip_ms = 0;  // of all pods
+  int admission_ms = 0;
+  int further_ms = 0;  // the last pod's extra round trip
+  int job_ms = 0;
+  bool once = false;
+};
+
+struct JobStart {
+  int pod = 0;
+  TrueTime asked{0};
+  TrueTime started{0};
+};
+
+// Repeats `tenure exec`, with the pause that starting a process takes.
+class BusyPod {
+ public:
+  BusyPod(World* world, int pod, const Contest& contest, TrueTime from)
+      : world_(world), pod_(pod), contest_(contest), next_at_(from) {}
+
+  void Step(std::vector<JobStart>* starts) {
+    if (!exec_) {
+      if (Now() >= next_at_) Ask(starts);
+    } else if (exec_->finished()) {
+      exec_.reset();
+      running_ = false;
+      next_at_ = Now() + milliseconds(world_->scene().chance.Between(20, 250));
+    } else if (running_) {
+      exec_->Poll();
+      running_ = Now() < next_at_;
+      if (!running_) exec_->Finish(0);
+    }
+  }
+
+ private:
+  TrueTime Now() const { return world_->scene().now(); }
+
+  void Ask(std::vector<JobStart>* starts) {
+    const std::string id = std::to_string(pod_) + ":" + std::to_string(++jobs_);
+    CallerOptions options;
+    options.run = {contest_.once ? id : "", id};
+    options.wait = minutes(30);
+    options.longest_delay = milliseconds(3);
+    options.on_start = [this, starts, asked = Now()] {
+      starts->push_back({pod_, asked, Now()});
+      running_ = true;
+      next_at_ = Now() + milliseconds(contest_.job_ms);
+    };
+    options.on_outcome = [](const work::Outcome&) {};
+    exec_ = std::make_shared<Caller>(&world_->scene(), &world_->node(pod_),
+                                     std::move(options));
+    exec_->Poll();
+  }
+
+  World* const world_;
+  const int pod_;
+  const Contest contest_;
+  TrueTime next_at_;  // the start of the next job, or the end of this one
+  std::shared_ptr<Caller> exec_;
+  bool running_ = false;
+  int jobs_ = 0;
+};
+
+constexpr int kContestants = 3;
+
+// The last pod arrives when the others are taking turns already.
+std::vector<JobStart> PlayContest(const Contest& contest, std::uint64_t seed) {
+  WorldPlan plan = CalmPlan(kContestants, minutes(30));
+  plan.seed = seed;
+  plan.traits.applications.assign(kContestants, Application::kNeverAsks);
+  plan.traits.admission = milliseconds(contest.admission_ms);
+  World world(plan);
+  std::deque<BusyPod> pods;
+  for (int pod = 0; pod < kContestants; ++pod) {
+    const bool last = pod == kContestants - 1;
+    world.service().link(pod).distance =
+        milliseconds(contest.round_trip_ms + (last ? contest.further_ms : 0)) /
+        2;
+    pods.emplace_back(&world, pod, contest, seconds(last ? 100 : 60 + pod));
+  }
+  world.RunUntil(minutes(1));
+  std::vector<JobStart> starts;
+  while (world.scene().now() < minutes(6)) {
+    for (BusyPod& pod : pods) pod.Step(&starts);
+    world.RunUntil(world.scene().now() + milliseconds(50));
+  }
+  return starts;
+}
+
+void ExpectTurnsOf(int pod, const std::vector<JobStart>& starts,
+                   Duration first_wait, int most_jobs) {
+  std::vector<int> ahead(kContestants);
+  int own = 0;
+  for (const JobStart& start : starts) {
+    if (start.pod == pod) {
+      if (own++ == 0) {
+        EXPECT_LE(start.started - start.asked, first_wait);
+      }
+      ahead.assign(kContestants, 0);
+    } else if (own > 0) {
+      ASSERT_LE(++ahead[static_cast<std::size_t>(start.pod)], most_jobs);
+    }
+  }
+  EXPECT_GE(own, 3);
+}
+
+void ExpectTurns(Contest contest, Duration first_wait) {
+  std::uint64_t seed = 0;
+  for (const int job_ms : {200, 800, 2000}) {
+    for (const bool once : {false, true}) {
+      SCOPED_TRACE(testing::Message()
+                   << contest.round_trip_ms << " + " << contest.admission_ms
+                   << " + " << contest.further_ms << " ms, jobs of " << job_ms
+                   << " ms, once: " << once);
+      contest.job_ms = job_ms;
+      contest.once = once;
+      ExpectTurnsOf(kContestants - 1, PlayContest(contest, ++seed), first_wait,
+                    3);
+    }
+  }
+}
+
+TEST(Turns, ASlowPodNeedsOneOpenTurnAndThenKeepsItsPlace) {
+  for (const int further_ms : {200, 800, 1400}) {
+    ExpectTurns({.further_ms = further_ms}, seconds(45));
+  }
+}
+
+TEST(Turns, AreKeptOnASlowNetwork) {
+  for (const int round_trip_ms : {400, 1000, 1600, 2800}) {
+    ExpectTurns({.round_trip_ms = round_trip_ms, .further_ms = 800},
+                minutes(1));
+  }
+}
+
+TEST(Turns, AreKeptUnderSlowAdmission) {
+  for (const int admission_ms : {500, 1500, 2800}) {
+    ExpectTurns({.admission_ms = admission_ms, .further_ms = 20}, minutes(1));
+  }
+}
+
+}  // namespace
+}  // namespace tenure::sim
