@@ -1,6 +1,7 @@
 #include "sidecar/group/silence_notes.h"
 
 #include <algorithm>
+#include <chrono>
 #include <utility>
 
 #include "sidecar/authority/lease_record.h"
@@ -8,6 +9,11 @@
 #include "sidecar/group/canary.h"
 
 namespace tenure::group {
+namespace {
+
+constexpr Duration kRetryDeletion = std::chrono::seconds(10);
+
+}  // namespace
 
 // The version of the member's Lease (S18a). Without a Lease, the versions of
 // the records that a 404 has covered (S18b).
@@ -54,6 +60,9 @@ void SilenceNotes::Store(const Peer& peer, Duration length) {
 void SilenceNotes::Sweep(const std::string& member) {
   const auto notes = view_->NotesAbout(member);
   if (notes.empty() || !view_->fresh()) return;
+  if (context_->now < next_sweep_) {
+    return context_->agenda.Add({Topic::kPeer, member}, next_sweep_);
+  }
   const Peer* const peer = view_->FindPeer(member);
   const std::string state = peer == nullptr ? "" : StateOf(*peer);
   const Note* longest = nullptr;
@@ -88,8 +97,14 @@ bool SilenceNotes::Send(Request::Verb verb, Object note) {
 void SilenceNotes::On(const Request& request, const Response& response) {
   in_flight_.erase(request.object.name);
   if (request.verb == Request::Verb::kDelete) {
-    // After a failure, the next list shows the note again.
-    view_->Remove(request.object);
+    const bool gone = response.result ||
+                      response.result.error().code == ErrorCode::kNotFound ||
+                      response.result.error().code == ErrorCode::kConflict;
+    if (gone) return view_->Remove(request.object);
+    ++context_->stats.request_failures;
+    next_sweep_ = context_->now + kRetryDeletion;
+    context_->Wake(Topic::kPeer,
+                   context_->names.MemberOfNote(request.object.name));
   } else if (!response.result) {
     ++context_->stats.request_failures;
     context_->out.notices.push_back(

@@ -41,6 +41,7 @@ class SilenceNotes {
   View* const view_;
   std::set<std::string> stored_;
   std::set<std::string> in_flight_;
+  Time next_sweep_{0};  // after a failed deletion
 };
 
 }  // namespace tenure::group

@@ -125,6 +125,20 @@ TEST(S23Note, NeedsA404ATermAndAnApiServerThatIsNotOverloaded) {
   }
 }
 
+TEST(S23Note, OnlyADeletionThatMayHaveLeftItIsRepeated) {
+  for (const ErrorCode code : {ErrorCode::kOutcomeUnknown, ErrorCode::kNotFound,
+                               ErrorCode::kConflict}) {
+    MemberScene scene;
+    scene.Withhold("delete");
+    scene.Put(BriefMember::NoteOf(kEarlierNote, BriefMember(true).Leave()));
+    scene.Fail(code);
+    scene.Serve();
+    EXPECT_TRUE(scene.Has(kEarlierNote));
+    scene.Pass(10s);
+    EXPECT_EQ(scene.Has(kEarlierNote), code != ErrorCode::kOutcomeUnknown);
+  }
+}
+
 TEST(S23Note, OtherLeasesAreLeftAlone) {
   MemberScene scene;
   Object terminating = BriefMember::NoteOf("g.silence.x.a", "s 1");
