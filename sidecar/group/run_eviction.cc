@@ -18,6 +18,8 @@ namespace {
 using Digests = std::vector<std::string_view>;  // the newest first
 
 constexpr std::size_t kSparedRows = 8;
+// The limit of 0.2.0 for the keys, ids and nonces of all rows.
+constexpr std::size_t kMaxRowText = std::size_t{96} * 1024;
 
 // Keeps the candidates whose digests have the most frequent beginning of `size`
 // characters. The beginning with the oldest candidate wins a tie.
@@ -38,6 +40,17 @@ void KeepMostFrequent(const Digests& digests, std::size_t size,
   });
 }
 
+// The indexes, from `first` on, of the most frequent key that has the most
+// frequent prefix. Random ids make each run of a key a job of its own.
+std::vector<std::size_t> OfMostFrequentKey(const Digests& digests,
+                                           std::size_t first) {
+  std::vector<std::size_t> candidates(digests.size() - first);
+  std::iota(candidates.begin(), candidates.end(), first);
+  KeepMostFrequent(digests, kKeyPrefixSize, &candidates);
+  KeepMostFrequent(digests, kKeySize, &candidates);
+  return candidates;
+}
+
 // The index of the success that goes next. REQUIRES: spared < digests.size().
 std::size_t Choose(const Digests& digests, std::size_t spared) {
   std::unordered_set<std::string_view> jobs(digests.size());
@@ -48,12 +61,20 @@ std::size_t Choose(const Digests& digests, std::size_t spared) {
     }
   }
   if (superseded >= spared) return superseded;
-  std::vector<std::size_t> candidates(digests.size() - spared);
-  std::iota(candidates.begin(), candidates.end(), spared);
-  KeepMostFrequent(digests, kKeyPrefixSize, &candidates);
-  // Random ids make each run of a key a job of its own.
-  KeepMostFrequent(digests, kKeySize, &candidates);
-  return candidates.back();
+  return OfMostFrequentKey(digests, spared).back();
+}
+
+// How many of these successes may have rows beside a member of 0.2.0.
+std::size_t RowsForOlderMembers(const std::vector<const KeyRun*>& rows,
+                                const Digests& digests) {
+  std::size_t text = 1;
+  for (const KeyRun* const row : rows) {
+    text += row->key.size() + row->id.size() + row->holder.size();
+  }
+  const std::size_t most =
+      std::clamp(rows.size() * kMaxRowText / text, kRecentRows, kMaxRows);
+  return most - kRecentRows +
+         std::min(OfMostFrequentKey(digests, 0).size(), kRecentRows);
 }
 
 template <typename Item>
@@ -78,16 +99,19 @@ std::string Shorten(Readers readers, RunRecords* records) {
   }
   const std::size_t digests = records->earlier.size() / kDigestSize;
   const std::size_t successes = digests + rows.size();
+  Digests listed = SplitDigests(all);
+  const bool need_rows = readers == Readers::kNeedRows;
+  const std::size_t most_rows =
+      need_rows ? RowsForOlderMembers(rows, listed) : 0;
+  // For a member that reads only rows, this step is the eviction.
+  const std::size_t spared = need_rows ? most_rows / 2 : kSparedRows;
   const auto fits = [&] {
-    if (readers == Readers::kNeedRows) {
-      return rows.size() <= kMaxRows && bytes <= kMaxRowBytes;
-    }
+    if (need_rows) return rows.size() <= most_rows && bytes <= kMaxRowBytes;
     const std::size_t stored = std::min(successes - rows.size(), kMaxDigests);
     return bytes + stored * kDigestSize <= kSuccessBytes;
   };
-  for (Digests listed = SplitDigests(all); rows.size() > 1 && !fits();) {
-    const std::size_t index =
-        Choose(listed, std::min(kSparedRows, rows.size() - 1));
+  while (rows.size() > 1 && !fits()) {
+    const std::size_t index = Choose(listed, std::min(spared, rows.size() - 1));
     TakeAt(index, &listed);
     bytes -= EncodedSize(*TakeAt(index, &rows));
   }
@@ -141,6 +165,10 @@ void DropFailures(std::size_t room, KeyRuns* runs) {
 }
 
 }  // namespace
+
+void LeaveRoomForOlderMembers(RunRecords* records) {
+  Shorten(Readers::kNeedRows, records);
+}
 
 std::vector<WallTime> Evict(Readers readers, RunRecords* records) {
   std::vector<WallTime> forgotten =

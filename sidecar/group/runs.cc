@@ -84,7 +84,10 @@ void Runs::Advance(const std::string& name) {
   if (!ended.empty() && !waits) {
     if (Admit(name)) WriteResults(ended, &lease);
   } else if (probes) {
-    if (Admit(name)) Send(WriteVerb(*lease.stored), *lease.stored, &lease);
+    if (!Admit(name)) return;
+    Object probe = *lease.stored;
+    LeaveRoomForOlderMembers(&probe.runs);
+    Send(WriteVerb(*lease.stored), std::move(probe), &lease);
   } else if (reads && Admit(name)) {
     Object object;
     object.name = name;
@@ -98,7 +101,7 @@ bool Runs::Start(const Lease& lease, Grant* grant) {
   if (done) {
     grants_->Skip(grant, *done);
   } else if (!lease.writable) {
-    return true;  // a write that changes nothing shows that it can be stored
+    return true;  // a write without a result shows that one can be stored
   } else if (context_->certainty.certainty == Certainty::kHeld) {
     grants_->Confirm(grant);
   } else {

@@ -103,8 +103,29 @@ TEST(RunEviction, RowsStayForMembersThatNeedThem) {
   RunRecords records = FullRows();
   AddRun(RowOf({"job", "1"}), &records.rows);
   EXPECT_THAT(Evict(Readers::kNeedRows, &records), testing::IsEmpty());
+  EXPECT_EQ(records.rows.size(), kMaxRows - kRecentRows + 1);
+  EXPECT_THAT(records.earlier,
+              testing::EndsWith(DigestOf("mail:511", "welcome", {})));
+}
+
+TEST(RunEviction, RecentRunsOfAKeyKeepTheirRowsAndUseUpTheRoom) {
+  RunRecords records = FullRows();
+  for (int run = 0; run < 200; ++run) {
+    AddRun(RowOf({"mail:all", std::to_string(run)}), &records.rows);
+    Evict(Readers::kNeedRows, &records);
+  }
+  EXPECT_NE(FindRun(records.rows, "mail:all", "0"), nullptr);
   EXPECT_EQ(records.rows.size(), kMaxRows);
-  EXPECT_EQ(records.earlier, DigestOf("mail:511", "welcome", {}));
+}
+
+TEST(RunEviction, LongRowsLeaveRoomWithinTheBytesThatOlderMembersKeep) {
+  RunRecords records;
+  for (int i = 100; i < 300; ++i) {  // 500 bytes each
+    AddRun(RowOf({std::string(416, 'k') + std::to_string(i), "r"}),
+           &records.rows);
+  }
+  LeaveRoomForOlderMembers(&records);
+  EXPECT_EQ(records.rows.size() + kRecentRows - 1, 96U * 1024 / 500);
 }
 
 TEST(RunEviction, TheLimitsCountEncodedBytes) {
