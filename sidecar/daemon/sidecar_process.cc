@@ -359,6 +359,10 @@ class Sidecar {
 
   report::ReporterCallbacks ReportCallbacks() {
     report::ReporterCallbacks callbacks = ReportLines(setup_, telemetry_.get());
+    callbacks.is_awaited = [this](const std::string& lease) {
+      return group_ &&
+             std::ranges::count(group_->Stats().awaited_run_leases, lease) > 0;
+    };
     callbacks.on_floor = [this](std::size_t lease, std::int64_t floor) {
       loop_.Submit({.kind = ControlRequest::Kind::kFloor,
                     .lease = lease,

@@ -39,6 +39,7 @@ class Member::State {
     if (std::exchange(context_.rolled_back, false)) OnRollback();
     RunDueTasks();
     context_.stats.longest_wait = grants_.LongestWait();
+    context_.stats.awaited_run_leases = view_.AwaitedRunLeases();
     context_.out.requests = context_.outbox.TakeRequests();
     return std::exchange(context_.out, {});
   }

@@ -66,6 +66,15 @@ std::string Names::QueueOfRuns(std::string_view runs) const {
          std::string(runs.substr(runs.rfind('.') + 1));
 }
 
+std::string Names::TicketsForRuns() const {
+  return Prefix(Kind::kTicket) + "runs-";
+}
+
+std::string Names::RunsOfTicket(std::string_view ticket) const {
+  ticket.remove_prefix(TicketsForRuns().size());
+  return group_ + ".runs." + std::string(TakeUntil(&ticket, "."));
+}
+
 std::string Names::Tickets(std::string_view lock) const {
   return Prefix(Kind::kTicket) +
          std::string(lock.substr(Prefix(Kind::kLock).size())) + ".";

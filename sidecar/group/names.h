@@ -39,6 +39,9 @@ class Names {
   std::string LockOfJob(std::string_view name) const;
   // Stands for a lock in the names of the tickets for that Lease of runs.
   std::string QueueOfRuns(std::string_view runs) const;
+  // The prefix of all such tickets, and the Lease for which one of them waits.
+  std::string TicketsForRuns() const;
+  std::string RunsOfTicket(std::string_view ticket) const;
   // What the names of all tickets for `lock` begin with.
   std::string Tickets(std::string_view lock) const;
   std::string Ticket(std::string_view lock, std::string_view identity) const;

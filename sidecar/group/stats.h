@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <string>
+#include <vector>
 
 #include "sidecar/base/instant.h"
 
@@ -23,6 +24,8 @@ struct Stats {
   std::int64_t workers = 0;
   std::int64_t offset_disagrees = 0;  // members with another generation offset
   Duration longest_wait{0};           // of the callers that wait now
+  // The Leases of runs for which a live member has a ticket.
+  std::vector<std::string> awaited_run_leases;
   // Totals.
   std::int64_t granted = 0;
   std::int64_t lost = 0;

@@ -353,13 +353,26 @@ std::vector<const Entry*> View::TicketsAhead(const std::string& lock,
   const bool queued = own != nullptr && own->has_record();
   std::vector<const Entry*> tickets;
   for (const auto& [name, entry] : Under(context_->names.Tickets(lock))) {
-    if (!entry.deleted && !entry.terminating && entry.owner != nullptr &&
-        !IsOwn(entry) && IsLive(*entry.owner) &&
+    if (IsLiveTicket(entry) && !IsOwn(entry) &&
         (!queued || entry.version <= own->version)) {
       tickets.push_back(&entry);
     }
   }
   return tickets;
+}
+
+bool View::IsLiveTicket(const Entry& ticket) const {
+  return !ticket.deleted && !ticket.terminating && ticket.owner != nullptr &&
+         IsLive(*ticket.owner);
+}
+
+std::vector<std::string> View::AwaitedRunLeases() const {
+  const Names& names = context_->names;
+  std::vector<std::string> leases;
+  for (const auto& [name, entry] : Under(names.TicketsForRuns())) {
+    if (IsLiveTicket(entry)) leases.push_back(names.RunsOfTicket(name));
+  }
+  return leases;
 }
 
 bool View::HasOlderMember() const {

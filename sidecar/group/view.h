@@ -26,7 +26,7 @@ namespace tenure::group {
 // Beyond W, for the requests of a proof that a member is dead.
 inline constexpr Duration kProofMargin = std::chrono::seconds(5);
 
-// The part of `named` whose names begin with `prefix`, which ends with a dot.
+// The part of `named` whose names begin with `prefix`, which is not empty.
 auto WithPrefix(const auto& named, std::string prefix) {
   const auto first = named.lower_bound(prefix);
   ++prefix.back();
@@ -97,12 +97,15 @@ class View {
   // be null.
   std::vector<const Entry*> TicketsAhead(const std::string& lock,
                                          const Grant* own) const;
+  // The Leases of runs for which a live member, perhaps this one, has a ticket.
+  std::vector<std::string> AwaitedRunLeases() const;
   // Whether a member is present that reads only the rows of a Lease of runs.
   bool HasOlderMember() const;
   // S19: the count of a worker or shard that is not `shards`; 0 if none.
   std::int32_t OtherShardCount(std::int32_t shards) const;
 
  private:
+  bool IsLiveTicket(const Entry& ticket) const;
   Peer& PeerNamed(const std::string& name);
   void PutRecord(const Object& object);
   void PutNote(const Object& object);

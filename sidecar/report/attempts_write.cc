@@ -23,22 +23,6 @@ using nlohmann::json;
 // This leaves a holder time to read and renew, even if it is busy.
 constexpr Duration kLeastGap = std::chrono::milliseconds(100);
 
-// Callers that keep giving up at a key would otherwise change its Lease faster
-// than a slow owner can record the run, and so free the key.
-constexpr std::chrono::seconds kRepeatedWait{30};
-
-bool RepeatsARecentWait(const status::Attempt& added,
-                        const status::Attempts& all) {
-  constexpr auto kGaveUp = status::Attempt::State::kGaveUp;
-  return added.state == kGaveUp && !added.key.empty() &&
-         std::ranges::any_of(all, [&added](const status::Attempt& old) {
-           return old.state == kGaveUp && old.key == added.key &&
-                  old.id == added.id &&
-                  std::chrono::abs(added.time.since_epoch -
-                                   old.time.since_epoch) < kRepeatedWait;
-         });
-}
-
 // Returns `lease` with the attempts that are still open, or nothing if none is.
 std::optional<std::string> WithAttempts(const std::string& lease,
                                         status::Attempts added) {
@@ -48,13 +32,10 @@ std::optional<std::string> WithAttempts(const std::string& lease,
   std::erase_if(added, [&by_key](const status::Attempt& one) {
     return group::FindDigest(by_key.earlier, one.key, one.id).has_value();
   });
+  if (added.empty()) return std::nullopt;
   json object = http::JsonOrNull(kube::WithoutManagedFields(lease));
   json& annotations = object["metadata"]["annotations"];
   status::Attempts all = kube::AttemptsIn(annotations);
-  std::erase_if(added, [&all](const status::Attempt& one) {
-    return RepeatsARecentWait(one, all);
-  });
-  if (added.empty()) return std::nullopt;
   for (const status::Attempt& one : added) status::AddAttempt(one, &all);
   kube::SetAttempts(all, &annotations);
   return http::JsonText(object);

@@ -293,6 +293,13 @@ void Reporter::RaiseFloor(const std::string& lease, const std::string& tenure) {
 }
 
 void Reporter::SendAboutRuns(Report report) {
+  // Callers that keep giving up at a key could otherwise change its Lease
+  // faster than a slow owner can record the run.
+  if (report.kind == Kind::kAttempts && callbacks_.is_awaited(report.lease)) {
+    return OnWritten(report, Fail(ErrorCode::kUnavailable,
+                                  "a pod waits to record a run in lease " +
+                                      report.lease + ", and goes first"));
+  }
   std::unique_ptr<RunWrite> write = WriteFor(report);
   if (write == nullptr) return OnWritten(report, {});
   DriveRunWrite(std::move(write), access_, options_.user_agent, kRequestTimeout,

@@ -46,6 +46,8 @@ struct ReporterCallbacks {
   // A report about runs failed for the first time in a row, or Flush could
   // not wait for it.
   std::function<void(Topic, const Error&)> on_run_failure;
+  // Whether a member of the group waits to store a result in this Lease.
+  std::function<bool(const std::string& lease)> is_awaited;
 };
 
 }  // namespace tenure::report

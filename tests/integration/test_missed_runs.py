@@ -7,6 +7,7 @@ import time
 import pytest
 from test_pause import JOB, MERGE, annotate
 from tests.harness import http_socket
+from tests.harness.full_runs import lease_of
 from tests.harness.process import run
 from tests.harness.waiting import eventually
 
@@ -116,6 +117,24 @@ def test_a_client_that_gave_up_is_listed(dev, subject, pod, once):
     route = "/v1/once?key=bill&" if subject == "key" else "/v1/term?"
     assert http_socket.ask(pod("two").control_socket, "POST", f"{route}run=night:2").status == 409
     await_attempts(dev, subject, ("night:2", "gave up", "two"), ("night:1", "running", "one"))
+
+
+@pytest.mark.parametrize("subject", ["key"])
+def test_a_wait_is_not_listed_while_a_pod_has_a_ticket_to_record(dev, subject, pod, once, tmp_path):
+    end = tmp_path / "end"
+    owner = once(pod("one"), "night:1", "sh", "-c", f"until [ -e {end} ]; do sleep 0.05; done")
+    await_attempts(dev, subject, ("night:1", "running", "one"))
+    two = pod("two")
+    match = {"verb": "update", "name": lease_of("bill")}
+    dev.request("POST", "/faults", {"match": match, "action": "fail", "status": 409})
+    end.touch()
+    leases = JOB.removesuffix("/job")
+    eventually(lambda: "shop.wait.runs-" in json.dumps(dev.request("GET", leases).json()))
+    assert once(two, "night:2", "true", flags=["--timeout=1s"]).wait() == TIMED_OUT
+    eventually(lambda: "waits to record a run" in two.stderr)
+    dev.heal()
+    assert owner.wait() == 0
+    await_attempts(dev, subject, ("night:2", "gave up", "two"))
 
 
 def test_a_short_lived_pod_records_a_pause_before_it_exits(dev, pod):

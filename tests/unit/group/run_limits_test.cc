@@ -84,6 +84,15 @@ TEST_F(BusyLeaseOfRuns, ATicketDelaysOthersForTenSecondsAtMost) {
   EXPECT_EQ(RunUntilSent("update g.runs.10"), 10s);
 }
 
+TEST_F(BusyLeaseOfRuns, ReportsLearnOfTheTicketsOfLiveMembers) {
+  AddTicket();
+  Put(LeaseOf("g.wait.a.x", "x"));
+  Put(LeaseOf("g.wait.runs-3.dead", "dead"));
+  EXPECT_THAT(member.stats().awaited_run_leases, ElementsAre(kRunsOfA));
+  Erase("g.wait.runs-10.x");
+  EXPECT_THAT(member.stats().awaited_run_leases, ElementsAre());
+}
+
 class FullLeaseOfRuns : public RunScene {
  protected:
   void Fill(WallTime ended) {
@@ -102,6 +111,17 @@ class FullLeaseOfRuns : public RunScene {
  private:
   int runs_ = 0;
 };
+
+TEST_F(FullLeaseOfRuns, HasRoomForAnOlderMemberBeforeTheFirstRunStarts) {
+  Object lease = LeaseOf(kRunsOfA, "");
+  for (std::size_t i = 0; i < kMaxRows; ++i) {
+    lease.runs.rows.push_back({"a" + std::to_string(i), "r", now.wall, "x", 0});
+  }
+  Put(lease);
+  EXPECT_EQ(Once("1", "r1").value().outcome, Outcome::kOk);
+  EXPECT_EQ(Stored().size(), kMaxRows - kRecentRows + 1);
+  EXPECT_EQ(Once("2", "r", "a511").value().outcome, Outcome::kDone);
+}
 
 TEST_F(FullLeaseOfRuns, OnlyTheEvictionOfARecentRunIsReported) {
   constexpr char kWarning[] =

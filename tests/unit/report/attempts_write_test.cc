@@ -79,29 +79,6 @@ TEST(AttemptsWrite, AHeldLeaseIsLeftAloneAfterASlowDryRun) {
   EXPECT_EQ(step.error().code, ErrorCode::kUnavailable);
 }
 
-TEST(AttemptsWrite, AWaitForAKeyIsNotedOnceInHalfAMinute) {
-  status::Attempt old;
-  old.key = "job";
-  old.id = "night";
-  old.state = status::Attempt::State::kGaveUp;
-  old.time.since_epoch = std::chrono::hours(480'000);
-  old.pod = "pod-a";
-  old.cause = "busy";
-  const auto is_written = [&old](const std::string& id, int seconds_later) {
-    status::Attempt added = old;
-    added.id = id;
-    added.pod = "pod-b";
-    added.time.since_epoch += std::chrono::seconds(seconds_later);
-    AttemptsWrite write("shop", "job", "orders", {added});
-    write.Begin();
-    const std::string line = status::AttemptsText({old});
-    return write.Next(LeaseOf("", line)).value().has_value();
-  };
-  EXPECT_FALSE(is_written("night", 29));
-  EXPECT_TRUE(is_written("night", 30));
-  EXPECT_TRUE(is_written("morning", 1));
-}
-
 TEST(AttemptsWrite, OnlyTheLeaseOfAGroupIsCreated) {
   const RunWrite::Response missing{Fail(ErrorCode::kNotFound, "no"), {}, {}};
   EXPECT_FALSE(BegunWrite().Next(missing));
