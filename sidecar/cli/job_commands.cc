@@ -32,19 +32,24 @@ Result<std::string> StartJob(std::optional<WallTime> time,
   if (!stored) return std::unexpected(stored.error());
   std::string text =
       "has a run requested for " + FormatSecondsTime(time.value_or(WallTime{}));
-  if (stored->current && !stored->paused &&
-      stored->current->scheduled != stored->requested) {
+  const std::optional<group::Firing>& ahead =
+      stored->unfinished || stored->paused ? stored->unfinished
+                                           : stored->current;
+  if (ahead && ahead->scheduled != stored->requested) {
     text += "; it begins after the attempts at the firing of " +
-            FormatSecondsTime(stored->current->scheduled);
+            FormatSecondsTime(ahead->scheduled);
   }
   return text;
 }
 
 Result<std::string> PauseJob(const std::string& key, JobStore* store) {
-  std::optional<WallTime> cancelled;
+  std::vector<WallTime> cancelled;
   const Result<JobRecord> stored =
       store->Change(key, [&cancelled](const JobRecord& record, WallTime now) {
-        cancelled = record.requested;
+        cancelled.clear();
+        if (record.unfinished)
+          cancelled.push_back(record.unfinished->scheduled);
+        if (record.requested) cancelled.push_back(*record.requested);
         // Even a job whose schedule this release cannot read must stop.
         const cron::Schedule schedule =
             cron::Schedule::Parse(record.schedule, record.zone)
@@ -54,9 +59,9 @@ Result<std::string> PauseJob(const std::string& key, JobStore* store) {
   if (!stored) return std::unexpected(stored.error());
   std::string text = "is paused";
   if (group::IsRunning(*stored)) text += "; its running attempt is not stopped";
-  if (cancelled) {
-    text += "; the run requested for " + FormatSecondsTime(*cancelled) +
-            " is cancelled";
+  for (const WallTime time : cancelled) {
+    text +=
+        "; the run requested for " + FormatSecondsTime(time) + " is cancelled";
   }
   return text;
 }
@@ -67,8 +72,6 @@ std::optional<WallTime> NewestUndone(const JobRecord& paused,
   if (resumed.results != paused.results)
     return resumed.results.front().scheduled;
   if (group::IsRunning(paused)) return std::nullopt;
-  if (paused.current && paused.current->manual)
-    return paused.current->scheduled;
   if (paused.owed <= paused.mark) return paused.mark;
   return std::nullopt;
 }

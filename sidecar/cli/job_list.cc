@@ -80,7 +80,8 @@ ListedJob Describe(const group::Object& lease, const ListedGroup& listed,
     job.state = AttemptLives(record, listed, names, now)
                     ? JobState::kRunning
                     : JobState::kInterrupted;
-  } else if (record.current && now < record.current->until) {
+  } else if (record.unfinished ||
+             (record.current && now < record.current->until)) {
     job.state = JobState::kRetrying;
   } else {
     job.state =
@@ -232,6 +233,7 @@ Json ListedJobJson(const ListedJob& job) {
   entry["requested"] = OptionalTime(record.requested);
   entry["stalledUntil"] = OptionalTime(job.stalled_until);
   if (record.current) entry["current"] = CurrentJson(*record.current);
+  if (record.unfinished) entry["unfinished"] = CurrentJson(*record.unfinished);
   entry["results"] = Json::array();
   for (const JobResult& result : record.results) {
     entry["results"].push_back(JobResultJson(result));
@@ -317,7 +319,13 @@ std::vector<std::string> JobNotes(const ListedJob& job) {
     notes.push_back(subject + ": the run requested for " +
                     FormatSecondsTime(*record.requested) + " has not begun");
   }
-  if (job.state == JobState::kRetrying && !record.paused) {
+  if (record.unfinished) {
+    notes.push_back(subject + ": the run requested for " +
+                    FormatSecondsTime(record.unfinished->scheduled) +
+                    " is due again at " +
+                    FormatSecondsTime(record.unfinished->retry_at));
+  }
+  if (job.state == JobState::kRetrying && record.current && !record.paused) {
     notes.push_back(subject + ": the next attempt is due at " +
                     FormatSecondsTime(record.current->retry_at));
   }

@@ -31,6 +31,7 @@ JobRecord WithPause(JobRecord record, const cron::Schedule& schedule,
                     WallTime now) {
   if (!record.paused) MissDueFirings(schedule, now, &record);
   record.requested.reset();
+  record.unfinished.reset();
   record.paused = true;
   return record;
 }

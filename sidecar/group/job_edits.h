@@ -19,7 +19,8 @@ namespace tenure::group {
 Result<JobRecord> WithRunRequested(JobRecord record, WallTime time,
                                    WallTime now);
 
-// It cancels a request, and lists the firings that are due as missed.
+// It cancels the requested runs that wait, and lists the firings that are due
+// as missed.
 JobRecord WithPause(JobRecord record, const cron::Schedule& schedule,
                     WallTime now);
 

@@ -7,7 +7,6 @@
 #include "sidecar/authority/lease_record.h"
 #include "sidecar/base/duration_text.h"
 #include "sidecar/base/rfc3339.h"
-#include "sidecar/group/job_rules.h"
 
 namespace tenure::group {
 namespace {
@@ -37,13 +36,14 @@ std::string AttemptText(const JobResult& result) {
 }
 
 std::string SequelText(const JobRecord& record, const JobResult& result) {
-  const std::optional<Firing>& firing = record.current;
+  const std::optional<Firing>& firing =
+      result.manual && record.unfinished ? record.unfinished : record.current;
   if (!firing || firing->scheduled != result.scheduled) {
     return "; this firing gets no further attempt";
   }
-  return IsRunning(record) ? "; its next attempt has begun"
-                           : "; its next attempt is at " +
-                                 FormatSecondsTime(firing->retry_at);
+  return !firing->holder.empty() ? "; its next attempt has begun"
+                                 : "; its next attempt is at " +
+                                       FormatSecondsTime(firing->retry_at);
 }
 
 void LogResult(const JobResult& result, const JobRecord& record,

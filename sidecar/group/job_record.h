@@ -77,6 +77,8 @@ struct JobRecord {
   std::optional<WallTime> requested;  // by `tenure runs start`
 
   std::optional<Firing> current;
+  // A requested run waits here between its attempts, so that firings go on.
+  std::optional<Firing> unfinished;
   std::optional<JobSuccess> last_success;  // of the newest scheduled time
   std::vector<JobResult> results;          // the newest first
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cstdint>
 #include <optional>
+#include <ranges>
 #include <utility>
 #include <vector>
 
@@ -26,8 +27,20 @@ WallTime FiringAfter(const cron::JobSpec& spec, WallTime time) {
   return spec.schedule.Next(time).value_or(kEndOfTime);
 }
 
-bool IsTooLate(WallTime scheduled, const cron::JobSpec& spec, WallTime now) {
-  return now.since_epoch - scheduled.since_epoch > Micros(spec.start_deadline);
+// If a requested run has kept a firing waiting, its start deadline counts from
+// the end of that run.
+bool IsTooLate(const JobRecord& record, WallTime scheduled,
+               const cron::JobSpec& spec, WallTime now) {
+  WallTime from = scheduled;
+  const auto late = [&](WallTime time) {
+    return time.since_epoch - from.since_epoch > Micros(spec.start_deadline);
+  };
+  for (const JobResult& result : std::views::reverse(record.results)) {
+    if (result.manual && !late(result.started)) {
+      from = std::max(from, result.ended);
+    }
+  }
+  return late(now);
 }
 
 // S24: the caller may begin only firings after this time.
@@ -63,8 +76,7 @@ void AddMisses(WallTime first, WallTime last, std::int32_t count,
                JobRecord* record) {
   JobResult* const newest =
       record->results.empty() ? nullptr : &record->results.front();
-  if (newest != nullptr && newest->outcome == JobOutcome::kMissed &&
-      !newest->manual) {
+  if (newest != nullptr && newest->outcome == JobOutcome::kMissed) {
     // A change of the schedule may have listed the first one already.
     if (newest->scheduled >= first) --count;
     newest->scheduled = std::max(newest->scheduled, last);
@@ -95,15 +107,7 @@ void MissFirings(const cron::JobSpec& spec, WallTime from, WallTime to,
 void DropFiring(JobRecord* record) {
   const std::optional<Firing> firing = std::exchange(record->current, {});
   if (!firing || firing->attempts > 0) return;
-  if (!firing->manual) {
-    return AddMisses(firing->scheduled, firing->scheduled, 1, record);
-  }
-  JobResult missed;
-  missed.outcome = JobOutcome::kMissed;
-  missed.first_missed = missed.scheduled = firing->scheduled;
-  missed.manual = true;
-  missed.missed = 1;
-  AddResult(std::move(missed), record);
+  AddMisses(firing->scheduled, firing->scheduled, 1, record);
 }
 
 // The mark stays, because a pod with the old schedule may still begin its
@@ -138,7 +142,7 @@ void Fire(const cron::JobSpec& spec, WallTime floor, WallTime scheduled,
   DropFiring(record);
   const bool requested = record->requested == scheduled;
   if (requested) record->requested.reset();
-  const bool late = !requested && IsTooLate(scheduled, spec, now);
+  const bool late = !requested && IsTooLate(*record, scheduled, spec, now);
   MissFirings(spec, floor,
               late ? scheduled : WallTime{scheduled.since_epoch - kInstant},
               record);
@@ -154,19 +158,53 @@ void Fire(const cron::JobSpec& spec, WallTime floor, WallTime scheduled,
   firing.until = record->next;
 }
 
-// A request waits for the retries of another firing, unless those are paused.
-bool TakesRequest(const JobRecord& record) {
-  return record.requested && (!record.current || record.paused ||
-                              record.current->scheduled == *record.requested);
+// The requested run whose attempt comes next. It waits for the retries of
+// another firing, unless those are paused.
+std::optional<Firing> NextRequested(const JobRecord& record) {
+  std::optional<Firing> run = record.unfinished;
+  if (record.requested && (!run || run->scheduled == *record.requested)) {
+    run = Firing{};
+    run->scheduled = *record.requested;
+    run->manual = true;
+    run->until = kEndOfTime;
+  }
+  const bool waits = run && record.current && !record.paused &&
+                     record.current->scheduled != run->scheduled;
+  return waits ? std::nullopt : run;
+}
+
+WallTime RequestDueAt(const JobRecord& record) {
+  const std::optional<Firing> run = NextRequested(record);
+  return run ? run->retry_at : kEndOfTime;
+}
+
+void TakeRequest(WallTime now, JobRecord* record) {
+  std::optional<Firing> run = NextRequested(*record);
+  if (!run || now < run->retry_at) return;
+  if (record->current && record->current->scheduled != run->scheduled) {
+    DropFiring(record);
+  }
+  if (record->requested == run->scheduled) record->requested.reset();
+  record->unfinished.reset();
+  record->current = std::move(run);
+}
+
+// REQUIRES: the current firing waits for an attempt.
+void SetAsideIfRequested(JobRecord* record) {
+  if (!record->current->manual) return;
+  record->unfinished = std::exchange(record->current, std::nullopt);
 }
 
 bool MayBegin(const JobRecord& record) {
   return record.current && (!record.paused || record.current->manual);
 }
 
-bool IsOver(const Firing& firing, const cron::JobSpec& spec, WallTime now) {
-  return now >= firing.until || (firing.attempts == 0 && !firing.manual &&
-                                 IsTooLate(firing.scheduled, spec, now));
+// REQUIRES: there is a current firing.
+bool IsOver(const JobRecord& record, const cron::JobSpec& spec, WallTime now) {
+  const Firing& firing = *record.current;
+  return now >= firing.until ||
+         (firing.attempts == 0 &&
+          IsTooLate(record, firing.scheduled, spec, now));
 }
 
 JobResult Interruption(const Firing& firing, WallTime now) {
@@ -195,6 +233,8 @@ void PlanRepeat(const JobResult& result, const cron::JobSpec& spec,
                     record->last_success->scheduled == firing.scheduled;
   if (!allowed || done || firing.retry_at >= firing.until) {
     record->current.reset();
+  } else {
+    SetAsideIfRequested(record);
   }
 }
 
@@ -212,6 +252,10 @@ void NoteSuccess(const JobResult& result, const cron::JobSpec& spec,
     record->owed = std::max(record->next, newest.value_or(WallTime{}));
   }
   // A late report also ends the wait for a resume.
+  if (result.manual && record->unfinished &&
+      record->unfinished->scheduled == result.scheduled) {
+    record->unfinished.reset();
+  }
   const std::optional<Firing>& firing = record->current;
   if (firing && firing->scheduled == result.scheduled &&
       (firing->holder == result.holder ||
@@ -251,8 +295,9 @@ JobRecord NewJobRecord(const std::string& key, const cron::JobSpec& spec,
 }
 
 WallTime TurnDueAt(const JobRecord& record, const Declaration& declaration) {
-  if (IsRunning(record) || TakesRequest(record)) return WallTime{};
-  WallTime due = StoreDueAt(record, declaration);
+  if (IsRunning(record)) return WallTime{};
+  WallTime due =
+      std::min(StoreDueAt(record, declaration), RequestDueAt(record));
   if (MayBegin(record)) due = std::min(due, record.current->retry_at);
   if (record.paused) return due;
   return std::min(due,
@@ -270,26 +315,19 @@ void TakeTurn(const Declaration& declaration, WallTime now,
   const std::optional<WallTime> newest = spec.schedule.Latest(now);
   // A request for another time goes first, or work that outlasts its period
   // would starve it.
-  const bool fires = !record->paused && newest > floor &&
-                     (record->requested == newest || !TakesRequest(*record));
+  const bool fires =
+      !record->paused && newest > floor &&
+      (record->requested == newest || now < RequestDueAt(*record));
   if (fires || StoreDueAt(*record, declaration) <= now) {
     StoreSchedule(declaration, now, record);
     record->stored_by = holder;
   }
   if (fires) {
     Fire(spec, floor, *newest, now, record);
-  } else if (MayBegin(*record) && IsOver(*record->current, spec, now)) {
+  } else if (MayBegin(*record) && IsOver(*record, spec, now)) {
     DropFiring(record);
   }
-  if (TakesRequest(*record)) {
-    if (record->current && record->current->scheduled != record->requested) {
-      DropFiring(record);
-    }
-    Firing& firing = record->current.emplace(Firing{});
-    firing.scheduled = *std::exchange(record->requested, std::nullopt);
-    firing.manual = true;
-    firing.until = FiringAfter(spec, now);
-  }
+  TakeRequest(now, record);
   if (!MayBegin(*record) || now < record->current->retry_at) return;
   ++record->current->attempts;
   record->current->holder = holder;
@@ -329,6 +367,7 @@ void WithdrawAttempt(const std::string& holder, JobRecord* record) {
   record->current->holder.clear();
   record->current->retry_at = record->current->started;
   --record->current->attempts;
+  SetAsideIfRequested(record);
 }
 
 std::optional<WallTime> SuccessBefore(const JobRecord& record,

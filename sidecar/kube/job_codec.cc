@@ -47,6 +47,17 @@ nlohmann::json ResultJson(const JobResult& result) {
   return json;
 }
 
+nlohmann::json FiringJson(const group::Firing& firing) {
+  return {{"scheduled", JobTime(firing.scheduled)},
+          {"manual", firing.manual},
+          {"until", JobTime(firing.until)},
+          {"attempts", firing.attempts},
+          {"failures", firing.failures},
+          {"holder", firing.holder},
+          {"started", JobTime(firing.started)},
+          {"retryAt", JobTime(firing.retry_at)}};
+}
+
 nlohmann::json JobJson(const group::JobRecord& record) {
   nlohmann::json json{
       {"key", record.key},
@@ -63,16 +74,8 @@ nlohmann::json JobJson(const group::JobRecord& record) {
   if (!record.stored_by.empty()) json["storedBy"] = record.stored_by;
   if (record.paused) json["paused"] = true;
   if (record.requested) json["requested"] = JobTime(*record.requested);
-  if (const auto& firing = record.current) {
-    json["current"] = {{"scheduled", JobTime(firing->scheduled)},
-                       {"manual", firing->manual},
-                       {"until", JobTime(firing->until)},
-                       {"attempts", firing->attempts},
-                       {"failures", firing->failures},
-                       {"holder", firing->holder},
-                       {"started", JobTime(firing->started)},
-                       {"retryAt", JobTime(firing->retry_at)}};
-  }
+  if (record.current) json["current"] = FiringJson(*record.current);
+  if (record.unfinished) json["unfinished"] = FiringJson(*record.unfinished);
   if (const auto& success = record.last_success) {
     json["lastSuccess"] = {{"scheduled", JobTime(success->scheduled)},
                            {"ended", JobTime(success->ended)},
@@ -207,6 +210,9 @@ std::optional<group::JobRecord> DecodeJob(std::string_view text) {
   if (fields.Has("requested")) record.requested = fields.Time("requested");
   if (fields.Has("current"))
     record.current = FiringIn(fields.Object("current"));
+  if (fields.Has("unfinished")) {
+    record.unfinished = FiringIn(fields.Object("unfinished"));
+  }
   if (fields.Has("lastSuccess")) {
     const JobFields success = fields.Object("lastSuccess");
     record.last_success = {success.Time("scheduled"), success.Time("ended"),

@@ -134,6 +134,17 @@ def test_pause_cancels_a_request(dev):
     assert "requested" not in stored(dev)
 
 
+def test_an_unfinished_requested_run_outlasts_resume_and_is_cancelled_by_pause(dev):
+    store(dev, paused=True, unfinished={**RUNNING, "holder": "", "manual": True})
+    runs(dev, "--lock=bill", "resume")
+    job = shown(dev)
+    assert (job["state"], job["unfinished"]["scheduledTime"]) == ("retrying", PAST)
+    assert f"the run requested for {PAST} is due again" in runs(dev).stderr
+    assert f"after the attempts at the firing of {PAST}" in runs(dev, "--lock=bill", "start").stdout
+    assert runs(dev, "--lock=bill", "pause").stdout.count("is cancelled") == 2
+    assert shown(dev)["state"] == "idle"
+
+
 def test_resume_lists_and_names_the_firings_of_the_pause(dev):
     store(dev, owed_in=-2 * DAY, paused=True)
     said = runs(dev, "--lock=bill", "resume").stdout

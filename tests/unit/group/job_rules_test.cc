@@ -263,6 +263,63 @@ TEST_F(JobRules, ARequestDoesNotSatisfyAFiringThatIsDue) {
   EXPECT_EQ(Turn(At(4s)), At(0h));
 }
 
+TEST_F(JobRules, TheStartDeadlineCountsFromTheEndOfRequestedRuns) {
+  for (const auto start : {-1h, 2h}) {
+    record_.requested = At(start);
+    EXPECT_EQ(Turn(At(start)), At(start));
+    End(Ending::kSucceeded, At(start + 3h));
+  }
+  const JobRecord waiting = record_;
+  EXPECT_EQ(Turn(At(6h)), At(0h));
+  record_ = waiting;
+  EXPECT_EQ(Turn(At(6h + 1s)), std::nullopt);
+}
+
+TEST_F(JobRules, ARequestDoesNotReviveAFiringThatWasTooLateAlready) {
+  record_.requested = At(2h);
+  Turn(At(2h));
+  End(Ending::kSucceeded, At(3h));
+  EXPECT_EQ(Turn(At(3h)), std::nullopt);
+}
+
+TEST_F(JobRules, AFiringRunsBetweenTheAttemptsOfARequestedRun) {
+  spec_.retries = spec_.resumes = 1;
+  const JobRecord fresh = record_;
+  for (const Ending ending : {Ending::kFailed, Ending::kInterrupted}) {
+    record_ = fresh;
+    record_.requested = At(-48h);
+    Turn(At(-1min));
+    End(ending, At(-1s));
+    EXPECT_EQ(Turn(At(0s)), At(0h));
+    End(Ending::kSucceeded, At(1s));
+    EXPECT_EQ(Due(), At(29s));
+    ASSERT_EQ(Turn(At(29s)), At(-48h));
+    End(ending, At(30s));
+    EXPECT_EQ(Due(), At(24h));
+  }
+}
+
+TEST_F(JobRules, AWithdrawnRequestOutlastsAFiringAndAnotherRequest) {
+  record_.requested = At(-48h);
+  Turn(At(-1s));
+  WithdrawAttempt("pod:1", &record_);
+  record_.requested = At(-24h);
+  for (const auto scheduled : {-48h, -24h, 0h}) {
+    ASSERT_EQ(Turn(At(1s)), At(scheduled));
+    EXPECT_EQ(record_.current->attempts, 1);
+    End(Ending::kSucceeded, At(1s));
+  }
+}
+
+TEST_F(JobRules, ALateSuccessEndsTheResumeOfARequestedRun) {
+  record_.requested = At(-48h);
+  Turn(At(-1h));
+  const JobResult late = Ended(Ending::kSucceeded, At(-59min));
+  Turn(At(-58min));
+  EndAttempt(late, spec_, &record_);
+  EXPECT_EQ(Due(), At(0h));
+}
+
 // Otherwise a member would spin, or sleep through its turn.
 TEST_F(JobRules, ATurnThatIsDueChangesTheRecordAndAnEarlyOneBeginsNothing) {
   const std::array specs{Every("1m"), Every("7m")};

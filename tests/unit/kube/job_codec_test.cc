@@ -66,6 +66,10 @@ JobRecord RandomJob(std::uint64_t seed) {
     result.code = count();
     result.error = flag() ? text() : "";
   }
+  if (flag()) {
+    job.unfinished = {time(),  true, time(), 100 + count(),
+                      count(), "",   time(), time()};
+  }
   return job;
 }
 
