@@ -55,6 +55,7 @@ struct Call {
   bool caller_gone = false;  // kUnlock: so a worker's shards have stopped, too
   bool ends_hold = false;    // kUnlock: the work has failed, or never began
   std::shared_ptr<const cron::JobSpec> job;  // kSchedule
+  bool confirms = false;  // kSchedule: a query precedes any work
   // kUnlock of a firing.
   std::string error;
   bool withdrawn = false;  // its work never began

@@ -43,6 +43,8 @@ struct Grant {
   bool keep = false;
   bool watched = false;
   bool job = false;  // Jobs has asked for it, and sets `run` to the firing
+  // Its caller has promised a query before any work, and has sent none.
+  bool unconfirmed = false;
 
   // While waiting. Tickets and shards have no call.
   std::uint64_t call = 0;
@@ -92,8 +94,6 @@ struct Grant {
   bool IsRun() const { return job || !run.empty(); }
   // S17: its record stays after a loss, and until its result is stored.
   bool KeepsKey() const { return keep && lapse == Lapse::kNo; }
-  // Its caller has promised a query before any work, and has sent none.
-  bool Unconfirmed() const { return lapse == Lapse::kUntilQueried; }
   bool AwaitsStorage() const { return job || KeepsKey(); }
   bool AwaitsProof() const {
     return proof == Proof::kDue || proof == Proof::kSent;

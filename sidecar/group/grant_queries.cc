@@ -208,6 +208,7 @@ void Grants::Query(const Call& call) {
        grant->state != Grant::State::kLeaving)) {
     return Fail(call.id, Outcome::kLost, "the grant has ended, or is unknown");
   }
+  grant->unconfirmed = false;
   if (grant->lapse == Lapse::kUntilQueried) grant->lapse = Lapse::kNo;
   // A grant must not lapse while its caller waits for this reply.
   const Time latest =

@@ -58,6 +58,7 @@ void Grants::Acquire(const Call& call) {
   grant.hold = call.hold;
   grant.lapse = call.lapse;
   grant.job = call.verb == Call::Verb::kSchedule;
+  grant.unconfirmed = call.confirms;
   grant.keep = call.keep && grant.IsRun();
   grant.watched = call.watched;
   grant.call = call.id;
@@ -288,7 +289,7 @@ void Grants::Unlock(const Call& call) {
       (grant->lost == nullptr || call.code != 0 || grant->AwaitsStorage())) {
     grant->work_error = call.error;
     grant->withdrawn =
-        call.withdrawn || (call.caller_gone && grant->Unconfirmed());
+        call.withdrawn || (call.caller_gone && grant->unconfirmed);
     return Record(grant, call.id, call.code);
   }
   if (call.caller_gone && !grant->shards.empty()) {
@@ -434,7 +435,7 @@ void Grants::Hold(Grant* grant) {
                 (GROUP_CANARY(kLapsesEarly) ? silence / 4 : silence);
   if (context_->now >= lapses_at) {
     Lose(grant, "its application has not asked about it for a lease duration");
-    grant->withdrawn = grant->Unconfirmed();
+    grant->withdrawn = grant->unconfirmed;
     return grant->run.empty() ? End(grant) : Record(grant, 0, kKilled);
   }
   const Time drained = grant->lost != nullptr ? kNever : grant->drain_until;

@@ -150,6 +150,7 @@ void GroupGrants::Acquire(const std::string& grant, const Call& call,
   asked.keep = call.grant.keep;
   if (asked.job != nullptr) {
     asked.verb = Verb::kSchedule;
+    asked.confirms = call.grant.lapse != group::Lapse::kNo;
     return Submit(std::move(asked), std::move(done));
   }
   Submit(std::move(asked), [run = call.grant.run,

@@ -226,6 +226,20 @@ def test_a_kill_is_followed_by_a_resume(member, job, killed):
     assert replica.process.running == (killed in ("watchdog", "sidecar"))
 
 
+def test_an_exec_that_is_frozen_at_its_firing_uses_up_no_attempt(member, job, dev):
+    options = {"schedule": "0 0 29 2 *"}
+    frozen = job.start({"a": member("a", fast=True)}, "true", "--resumes=0", **options)
+    eventually(job.record, PATIENCE, job.log)
+    frozen.process.freeze()
+    run("runs", f"--kubeconfig={dev.kubeconfig}", "--group=shop", "--lock=billing", "start")
+    eventually(lambda: '"manual":true' in job.record(), PATIENCE, job.record)
+    job.start({"b": member("b")}, "true", "--resumes=0", **options)
+    job.logged("succeeded")
+    frozen.process.thaw()
+    job.logged("was withdrawn")
+    assert [(row.pod, row.attempt) for row in job.rows()] == [("b", "1")]
+
+
 def test_the_longest_run_stops_the_command_and_fails_the_attempt(one, job):
     flags = "--max-runtime=1s", "--retries=1", "--resumes=0"
     job.fire_once(one, f"trap 'exit 0' TERM; {ONLY_AT_FIRST}{HANG}", *flags)

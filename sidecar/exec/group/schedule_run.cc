@@ -67,7 +67,8 @@ class ScheduleClaim : public Claim {
     if (command_) return command_->Send();
     const Instant now = Supervisor::Now();
     if (exit_code_ || link_.busy() || !next_request_.Passed(now)) return;
-    link_.Acquire(target_, std::nullopt, now);
+    // With this header, an attempt counts only from GrantRun's first query.
+    link_.Acquire(target_, std::nullopt, now, "Tenure-Lapse: yes");
     if (link_.fd() >= 0) reach_by_.reset();
   }
 

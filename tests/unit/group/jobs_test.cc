@@ -37,6 +37,7 @@ class ScheduledJob : public testing::Test, public MemberScene {
     call.job = std::make_shared<const cron::JobSpec>(spec_);
     call.wait = kForever;
     call.lapse = lapse_;
+    call.confirms = confirms_;
     return Submit(call);
   }
   const Pending& Begin() {
@@ -65,6 +66,7 @@ class ScheduledJob : public testing::Test, public MemberScene {
 
   cron::JobSpec spec_;
   Lapse lapse_ = Lapse::kNo;
+  bool confirms_ = false;
 };
 
 TEST_F(ScheduledJob,
@@ -114,6 +116,17 @@ TEST_F(ScheduledJob, ALapseIsAnInterruption) {
   EXPECT_FALSE(Has("g.lock.a"));
 }
 
+TEST_F(ScheduledJob, ALapseCountsOnlyAfterThePromisedQuery) {
+  lapse_ = Lapse::kYes;
+  confirms_ = true;
+  Begin();
+  Pass(kW);
+  EXPECT_EQ(Declare("2").value().facts.firing.attempt, 1);
+  Query("2");
+  Pass(kW);
+  EXPECT_EQ(Newest().outcome, JobResult::Outcome::kInterrupted);
+}
+
 TEST_F(ScheduledJob, WorkThatNeverBeganLeavesNoResult) {
   Begin();
   Report(1, "", true);
@@ -123,6 +136,7 @@ TEST_F(ScheduledJob, WorkThatNeverBeganLeavesNoResult) {
 
 TEST_F(ScheduledJob, ACallerThatFrozeOrDiedBeforeConfirmingUsesUpNoAttempt) {
   lapse_ = Lapse::kUntilQueried;
+  confirms_ = true;
   Begin();
   Pass(kW);
   EXPECT_EQ(Declare("2").value().facts.firing.attempt, 1);
