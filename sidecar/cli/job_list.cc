@@ -28,8 +28,6 @@ using JobState = ListedJob::State;
 using Json = nlohmann::ordered_json;
 using Row = std::vector<std::string>;
 
-// Far more than the clocks of two API servers differ.
-constexpr std::chrono::minutes kStallMargin{1};
 // A healthy job takes a moment to begin.
 constexpr std::chrono::seconds kDueMargin{2};
 
@@ -72,10 +70,7 @@ ListedJob Describe(const group::Object& lease, const ListedGroup& listed,
       record.next.since_epoch + kDueMargin <= now.since_epoch) {
     job.due_since = record.next;
   }
-  const WallTime stored = std::max(record.mark, record.since);
-  if (stored.since_epoch > now.since_epoch + kStallMargin) {
-    job.stalled_until = stored;
-  }
+  job.stalled_until = group::StalledUntil(record, now);
   if (group::IsRunning(record)) {
     job.state = AttemptLives(record, listed, names, now)
                     ? JobState::kRunning

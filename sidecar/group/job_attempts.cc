@@ -109,6 +109,17 @@ WallTime Jobs::CheckClocks(const Grant& grant, Job* job) {
   return GROUP_CANARY(kTrustsOwnClock) ? own : std::min(own, most);
 }
 
+// A job is stalled only if its record is ahead of both clocks.
+void Jobs::CheckStall(const Grant& grant, JobRecord* record, Job* job) {
+  const WallTime own = context_->moment.wall;
+  if (!StalledUntil(*record, own)) return;
+  const WallTime owed = OwedDespiteStall(
+      *record, *job->turn->job, std::max(own, grant.created.value_or(own)));
+  if (std::exchange(record->owed, owed) == owed) {
+    job->next_stall_check = context_->now + kLongestHoldOff;
+  }
+}
+
 void Jobs::UseTurn(Grant* grant, Job* job) {
   if (!job->stored) return Read(job);
   const JobRecord* const before = job->stored->job.get();
@@ -123,6 +134,7 @@ void Jobs::UseTurn(Grant* grant, Job* job) {
           ? *before
           : NewJobRecord(job->key, *declaration.spec, declaration.since);
   TakeTurn(declaration, now, grant->facts.holder, &record);
+  CheckStall(*grant, &record, job);
   if (before != nullptr && record == *before) {
     // If it is due by our clock alone, wait for that of the API server.
     const WallTime due = TurnDueAt(record, declaration);

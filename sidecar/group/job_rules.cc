@@ -16,6 +16,8 @@ using JobOutcome = JobResult::Outcome;
 
 constexpr std::chrono::microseconds kInstant{1};
 constexpr Duration kAbandonedAfter = std::chrono::minutes(1);
+// Far more than the clocks of two API servers differ.
+constexpr std::chrono::minutes kStalledBeyond{1};
 constexpr int kMaxPauseDoublings = 10;
 constexpr std::int32_t kMaxMissesInARow = 1'000'000'000;
 
@@ -292,6 +294,22 @@ JobRecord NewJobRecord(const std::string& key, const cron::JobSpec& spec,
   record.next = record.owed = kEndOfTime;
   StoreSchedule({&spec, since, false}, since, &record);
   return record;
+}
+
+std::optional<WallTime> StalledUntil(const JobRecord& record, WallTime now) {
+  const WallTime stored = std::max(record.mark, record.since);
+  if (stored.since_epoch - now.since_epoch <= kStalledBeyond) {
+    return std::nullopt;
+  }
+  return stored;
+}
+
+WallTime OwedDespiteStall(const JobRecord& record, const cron::JobSpec& spec,
+                          WallTime now) {
+  const std::optional<WallTime> until = StalledUntil(record, now);
+  if (!until || record.paused) return record.owed;
+  const WallTime next = FiringAfter(spec, now);
+  return next <= *until ? std::min(record.owed, next) : record.owed;
 }
 
 WallTime TurnDueAt(const JobRecord& record, const Declaration& declaration) {

@@ -38,6 +38,14 @@ JobResult ResultOfRunning(const Firing& firing);
 JobRecord NewJobRecord(const std::string& key, const cron::JobSpec& spec,
                        WallTime since);
 
+// A stored time that is well ahead of `now`. Wrong clocks have written it.
+std::optional<WallTime> StalledUntil(const JobRecord& record, WallTime now);
+
+// `record.owed`, or the next firing if a stall keeps that from beginning. Once
+// that is stored, the job becomes overdue as any other that does not run.
+WallTime OwedDespiteStall(const JobRecord& record, const cron::JobSpec& spec,
+                          WallTime now);
+
 // From when a turn would change `record`.
 WallTime TurnDueAt(const JobRecord& record, const Declaration& declaration);
 

@@ -16,7 +16,6 @@ constexpr std::size_t kMaxSchedulesOfAKey = 16;
 constexpr Duration kDeclarationLasts = std::chrono::minutes(1);
 // The wall clock may be set while a caller waits.
 constexpr Duration kLongestSleep = std::chrono::seconds(10);
-constexpr std::chrono::minutes kStalledBeyond{1};
 
 // The head start of the pod that last succeeded. The others are spread over a
 // time that grows with their number, so that few of them collide.
@@ -151,11 +150,10 @@ void Jobs::FollowRecord(Job* job) {
   if (job->turn) compare(*job->turn);
   if (!changed) return;
   job->delay = DelayAfter(record);
-  if (record != nullptr &&
-      record->mark.since_epoch - context_->moment.wall.since_epoch >
-          kStalledBeyond) {
+  if (record == nullptr) return;
+  if (const auto until = StalledUntil(*record, context_->moment.wall)) {
     Warn("A scheduled job is stalled",
-         "no firing up to " + FormatSecondsTime(record->mark) +
+         "no firing up to " + FormatSecondsTime(*until) +
              " can begin, which is ahead of this pod's clock; if this clock is "
              "right, use `tenure runs forget`",
          job);
@@ -208,6 +206,11 @@ Duration Jobs::UntilDue(const Job& job, const Call& call) const {
       lock->owner != nullptr &&
       IsNonceOf(record->current->holder, lock->owner->identity)) {
     return kLongestSleep;
+  }
+  if (context_->now >= job.next_stall_check &&
+      OwedDespiteStall(*record, *call.job, context_->moment.wall) !=
+          record->owed) {
+    return -kLongestSleep;
   }
   constexpr auto kLimit =
       std::chrono::floor<std::chrono::microseconds>(kLongestSleep);

@@ -78,6 +78,7 @@ class Jobs {
     std::int64_t removals = 0;
     Duration delay{0};  // of our turns, after they are due
     Time not_before{0};
+    Time next_stall_check{0};
 
     std::optional<Object> stored;  // to write from. Without a uid: absent
     std::vector<JobResult> unlogged;
@@ -103,6 +104,7 @@ class Jobs {
   // job_attempts.cc
   Time FollowAttempt(Grant* grant, Job* job);
   WallTime CheckClocks(const Grant& grant, Job* job);
+  void CheckStall(const Grant& grant, JobRecord* record, Job* job);
   void UseTurn(Grant* grant, Job* job);
   void Deliver(Grant* grant, Job* job);
   void StoreEnd(Grant* grant, Job* job);

@@ -314,6 +314,36 @@ TEST_F(ScheduledJob, AMarkInTheFutureIsReported) {
   EXPECT_THAT(TakeNotices(), Contains("warning: A scheduled job is stalled"));
 }
 
+TEST_F(ScheduledJob, AStalledJobOwesTheFiringThatItCannotBegin) {
+  const auto& reply = Declare("1");
+  JobRecord record = Record();
+  record.mark = WallIn(100h);
+  record.next = record.owed = WallIn(100h + 1min);
+  Edit(record);
+  record.owed = WallIn(1min);
+  EXPECT_EQ(Record(), record);
+  TakeSent();
+  Pass(5min);
+  EXPECT_THAT(TakeSent(), IsEmpty());
+  EXPECT_FALSE(reply);
+}
+
+TEST_F(ScheduledJob, APodWhoseClockAloneIsBehindMakesNoJobOverdue) {
+  Declare("1");
+  JobRecord record = Record();
+  record.mark = WallIn(100h);
+  record.next = record.owed = WallIn(100h + 1min);
+  Withhold("create g.lock");
+  Edit(record);
+  ASSERT_FALSE(withheld.empty());
+  withheld.front().object.created = record.mark;
+  Serve();
+  TakeSent();
+  Pass(59s);
+  EXPECT_THAT(TakeSent(), IsEmpty());
+  EXPECT_EQ(Record(), record);
+}
+
 TEST_F(ScheduledJob, AFiringWaitsForTheClockOfTheApiServer) {
   const auto& reply = Declare("1");
   Withhold("create g.lock");
