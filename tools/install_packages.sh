@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Installs the Debian packages that are missing, and only those:
+# Installs the Debian packages that are missing:
 #   tools/install_packages.sh build [test] [browser] [lint] [clang] [release]
 #     [arm64] [stores] [more-stores] [cluster] [publish] [clients]
 # A user other than root installs them through sudo.
@@ -72,6 +72,10 @@ for package in "${wanted[@]}"; do
   grep -qxF -- "$package" <<<"$present" || missing+=("$package")
 done
 [ ${#missing[@]} -eq 0 ] && exit 0
+# The programs embed tzdata, and a base image comes with an old one.
+if [[ " $* " == *" build "* && " ${missing[*]} " != *" tzdata "* ]]; then
+  missing+=(tzdata)
+fi
 
 as_root=()
 if [ "$(id -u)" -ne 0 ]; then

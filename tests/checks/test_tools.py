@@ -33,6 +33,13 @@ def test_a_user_installs_packages_through_sudo(tmp_path):
     assert install.startswith("sudo ") and install.endswith(" chromium")
 
 
+def test_setting_up_a_build_machine_upgrades_its_time_zones(tmp_path):
+    programs = {"id": "echo 1000", "dpkg-query": "echo tzdata installed", "sudo": 'echo "$@" >&2'}
+    done = run_with(tmp_path, programs, "tools/install_packages.sh", "build")
+    (install,) = [line for line in done.stderr.splitlines() if "apt-get install" in line]
+    assert "tzdata" in install.split()
+
+
 def test_a_user_whom_sudo_refuses_is_told_what_to_ask_for(tmp_path):
     programs = {"id": "echo 1000", "dpkg-query": "", "sudo": "exit 1"}
     done = run_with(tmp_path, programs, "tools/install_packages.sh", "browser")
