@@ -130,6 +130,7 @@ paths:
         description: |
           With `yes`, a bound grant expires after one lease duration without a query; a term only if
           another pod wants the lease. With `unconfirmed`, that applies until its first query.
+          With either, an attempt of a scheduled job counts only from its first query.
         schema: {type: string, enum: ['yes', unconfirmed]}
       responses:
         '200': {$ref: '#/components/responses/Granted'}

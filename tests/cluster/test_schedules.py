@@ -6,10 +6,12 @@ kills, freezes, an API outage and an edit of the schedule. Only their ledgers ar
 import dataclasses
 import math
 import pathlib
+import shutil
 import signal
 import tempfile
 import time
 
+import evidence
 import figures
 import pytest
 from firing_ledger import API_OUTAGE, NOT_ALLOWED, Fault, Judge, Version, summary
@@ -25,6 +27,7 @@ from work_ledger import Ledger
 pytestmark = pytest.mark.thorough
 PERIOD, EDITED_PERIOD = 4, 3  # seconds
 SHORT, LONG = 5, 22  # seconds, against a lease duration of 15 s
+EVIDENCE = figures.REPORTS / "schedules"
 # Kubernetes expands "$(NAME)" in a command, so this has backquotes.
 SCRIPT = """
 firing=`date -u -D %Y-%m-%dT%H:%M:%SZ -d "$TENURE_SCHEDULED_TIME" +%s`
@@ -164,7 +167,13 @@ class Job:
 @pytest.fixture
 def jobs(namespaces):
     shop = namespaces["group"]
-    yield [Job(shop, "script"), Job(shop, "program")]
+    both = [Job(shop, "script"), Job(shop, "program")]
+    with evidence.recording(shop, "ledger", EVIDENCE):
+        yield both
+    for job in both:
+        shutil.copy(job.ledger.folder / "rows", EVIDENCE / f"{job.name}.rows")
+        history = "".join(f"{one}\n" for one in (*job.versions, *job.faults))
+        (EVIDENCE / f"{job.name}.faults").write_text(history)
     shop.delete("deployment", "--all")
 
 
@@ -204,4 +213,4 @@ def test_each_firing_is_done_once_except_as_a_fault_allows(cluster, jobs):
         print(job.name, result, *job.versions, *cases, sep="\n")
         figures.note(row, tenure=result)
         wrong[job.name] = [one for one in cases if one.cause == NOT_ALLOWED]
-    assert not any(wrong.values()), wrong
+    assert not any(wrong.values()), f"{wrong}; see {EVIDENCE}"

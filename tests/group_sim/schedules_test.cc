@@ -132,6 +132,39 @@ TEST(Schedules, ARolloutDuringTheWorkResumesItInANewPod) {
   EXPECT_TRUE(attempts[1].recorded);
 }
 
+// As tests/cluster/test_schedules.py, at every phase of the two periods.
+TEST(Schedules, RolloutsAnEditAndFaultsOfOtherMembersCostNoFiring) {
+  for (Duration phase = 0s; phase < 12s; phase += 190ms) {
+    SCOPED_TRACE(phase.count());
+    Replicas pods;
+    pods.work.length = 800ms;
+    const auto roll_out = [&pods](const std::string& schedule) {
+      for (int i = 0; i < 3; ++i) {
+        pods.Add(1, {{"schedule", schedule}, {"retryPause", "100ms"}});
+        pods.world().Run(2300ms);
+        if (pods.all.size() > 3) pods.all.at(pods.all.size() - 4).Terminate();
+      }
+    };
+    pods.world().Run(phase);
+    for (const char* const schedule : {"@every 4s", "@every 3s"}) {
+      roll_out(schedule);
+      const WallTime from = pods.ledger.now();
+      pods.Joined()->Kill();
+      pods.Joined()->Freeze(22s, 0s);
+      roll_out(schedule);
+      pods.world().Run(25s);
+      const WallTime to = pods.ledger.now();
+      pods.world().Run(3s);
+      const cron::Schedule& firings = pods.all.back().spec().schedule;
+      for (WallTime at = *firings.Next(from); at <= to;
+           at = *firings.Next(at)) {
+        const auto attempts = pods.ledger.AttemptsAt(at);
+        EXPECT_TRUE(!attempts.empty() && attempts.back()->recorded) << schedule;
+      }
+    }
+  }
+}
+
 TEST(Schedules, TheWorkOfADeadPodIsResumed) {
   Replicas pods;
   pods.work.length = 60s;
