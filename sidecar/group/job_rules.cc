@@ -316,7 +316,9 @@ WallTime TurnDueAt(const JobRecord& record, const Declaration& declaration) {
   if (IsRunning(record)) return WallTime{};
   WallTime due =
       std::min(StoreDueAt(record, declaration), RequestDueAt(record));
-  if (MayBegin(record)) due = std::min(due, record.current->retry_at);
+  if (MayBegin(record)) {
+    due = std::min({due, record.current->retry_at, record.current->until});
+  }
   if (record.paused) return due;
   return std::min(due,
                   FiringAfter(*declaration.spec, FloorOf(record, declaration)));
