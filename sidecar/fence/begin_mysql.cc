@@ -249,6 +249,8 @@ Result<void> BeginMysqlTerm(const std::string& name_space,
                     "; check MYSQL_HOST, MYSQL_TCP_PORT, TENURE_MYSQL_USER and "
                     "TENURE_MYSQL_PASSWORD");
   }
+  // A transaction left open between the calls would block other callers.
+  std::ignore = server->Run("SET autocommit = 1, completion_type = 0");
   // So that the server names a lock before the connection times out.
   std::ignore = server->Run(
       "SET lock_wait_timeout = CAST(LEAST(@@lock_wait_timeout, 110) AS "

@@ -1,10 +1,13 @@
 // The TestedStore of MySQL and MariaDB.
 #include <chrono>
 #include <memory>
+#include <set>
 #include <string>
+#include <string_view>
 #include <utility>
 #include <vector>
 
+#include "sidecar/base/text.h"
 #include "sidecar/fence/account_checks.h"
 #include "sidecar/fence/account_sql.h"
 #include "sidecar/fence/begin_mysql.h"
@@ -16,6 +19,7 @@ namespace tenure::fence {
 namespace {
 
 // For CompareSessions. Settings can differ by init_connect, or by a proxy.
+// The limit overrides sql_select_limit.
 constexpr char kMysqlSessionSql[] = R"sql(
 SELECT 'settings', 'sql_mode', CAST(@@sql_mode AS BINARY)
 UNION SELECT 'settings', 'time_zone', @@time_zone
@@ -27,7 +31,8 @@ UNION SELECT 'privileges', CAST(CONCAT('SELECT on ', table_schema, '.', table_na
 FROM information_schema.columns
   WHERE table_schema NOT IN ('tenure_account', 'information_schema') AND privileges LIKE '%select%'
 UNION SELECT 'privileges', CAST(CONCAT('access to ', routine_schema, '.', routine_name, '()') AS BINARY), 'granted'
-FROM information_schema.routines WHERE routine_schema <> 'tenure_account')sql";
+FROM information_schema.routines WHERE routine_schema <> 'tenure_account'
+LIMIT 18446744073709551615)sql";
 
 // As the term's account, or without `term` as the standing account.
 Result<MysqlConnection> OpenMysql(const config::Environment* term) {
@@ -59,6 +64,42 @@ Result<void> CheckRoutineBodies(MysqlConnection* own, FenceReport* report) {
                  "mysql.proc"});
   }
   return {};
+}
+
+// Each privilege on the server or on a database in these lines of SHOW GRANTS,
+// with its object.
+std::set<std::pair<std::string, std::string>> BroadGrants(const Rows& grants) {
+  std::set<std::pair<std::string, std::string>> found;
+  for (const auto& row : grants) {
+    std::string_view rest = row.front();
+    if (TakeUntil(&rest, " ") != "GRANT") continue;
+    const std::string_view privileges = TakeUntil(&rest, " ON ");
+    const std::string_view object = TakeUntil(&rest, " TO ");
+    if (!object.ends_with(".*") || object.contains("tenure_account")) continue;
+    for (const std::string& one : Split(privileges, ',')) {
+      found.emplace(Trimmed(one), object);
+    }
+  }
+  return found;
+}
+
+void CompareBroadGrants(const Rows& standing, const Rows& term,
+                        FenceReport* report) {
+  const auto held = BroadGrants(term);
+  for (const auto& [privilege, object] : BroadGrants(standing)) {
+    // SELECT is compared by column, and the fence grants XA_RECOVER_ADMIN.
+    bool covered = privilege == "USAGE" || privilege == "SELECT" ||
+                   privilege == "XA_RECOVER_ADMIN";
+    for (const char* place : {object.c_str(), "*.*"}) {
+      covered = covered || held.contains({privilege, place}) ||
+                held.contains({"ALL PRIVILEGES", place});
+    }
+    if (covered) continue;
+    report->Add(
+        {"privileges", Verdict::kFail,
+         "a term lacks " + Joined({privilege, object}, " ON "),
+         "Grant that to the role, or revoke it from the standing account"});
+  }
 }
 
 class MysqlStore final : public TestedStore {
@@ -104,6 +145,9 @@ class MysqlStore final : public TestedStore {
                       MysqlLiteral(config::Variable(term, "TENURE_LEASE")) +
                       ")"),
         report);
+    const auto standing_grants = standing->Run("SHOW GRANTS");
+    if (!standing_grants) return std::unexpected(standing_grants.error());
+    CompareBroadGrants(*standing_grants, *grants, report);
     if (auto ok = CheckRoutineBodies(&*own, report); !ok) {
       return std::unexpected(ok.error());
     }

@@ -50,6 +50,18 @@ BEGIN
   END LOOP;
 END//
 
+DROP PROCEDURE IF EXISTS tenure_account.give_role//
+CREATE PROCEDURE tenure_account.give_role(of_role BLOB, account BLOB) SQL SECURITY INVOKER
+BEGIN
+  DECLARE mariadb BOOLEAN DEFAULT VERSION() LIKE '%MariaDB%';
+  DECLARE quoted_role BLOB DEFAULT CONCAT('`', REPLACE(of_role, '`', '``'), '`');
+  CALL tenure_account.run(CONCAT('GRANT ', quoted_role, ' TO ', account));
+  CALL tenure_account.run(CONCAT('SET DEFAULT ROLE ', quoted_role, IF(mariadb, ' FOR ', ' TO '), account));
+  IF mariadb THEN
+    CALL tenure_account.copy_privileges(of_role, account);
+  END IF;
+END//
+
 DROP PROCEDURE IF EXISTS tenure_account.derive_prefix//
 CREATE PROCEDURE tenure_account.derive_prefix(of_lease BLOB, of_role BLOB, OUT own BLOB) SQL SECURITY INVOKER
   SET own = CONCAT('t', LEFT(SHA2(CONCAT(of_lease, '/', of_role), 256), 10), '_')//
@@ -65,13 +77,13 @@ CREATE PROCEDURE tenure_account.create_account(new_name BLOB, secret BLOB, of_ro
 SQL SECURITY INVOKER
 BEGIN
   DECLARE mariadb BOOLEAN DEFAULT VERSION() LIKE '%MariaDB%';
-  DECLARE quoted_role BLOB DEFAULT CONCAT('`', REPLACE(of_role, '`', '``'), '`');
   DECLARE identified BLOB DEFAULT CONCAT(' BY ''', secret, '''');
   DECLARE inheriting BOOLEAN DEFAULT NOT EXISTS (
     SELECT 1 FROM tenure_account.lease WHERE prefix = LEFT(new_name, 12) AND NOT inherits);
-  DECLARE account, method, options BLOB;
+  DECLARE of_host, account, method, options BLOB;
+  DECLARE lifetime INT;  -- of the standing password, in days; 0 is forever
   DECLARE hosts CURSOR FOR
-    SELECT CONCAT('`', new_name, '`@`', REPLACE(host, '`', '``'), '`'),
+    SELECT host, CONCAT('`', new_name, '`@`', REPLACE(host, '`', '``'), '`'),
       IF(inheriting AND NOT mariadb, plugin, ''),
       IF(inheriting, clauses, IF(clauses LIKE ' REQUIRE%', ' REQUIRE SSL', ''))
     FROM tenure_account.account_options WHERE name = of_login;
@@ -82,15 +94,20 @@ BEGIN
   END IF;
   OPEN hosts;
   LOOP
-    FETCH hosts INTO account, method, options;
+    FETCH hosts INTO of_host, account, method, options;
+    IF mariadb THEN
+      SET lifetime = (SELECT JSON_VALUE(priv, '$.password_lifetime') FROM mysql.global_priv
+                      WHERE CAST(user AS BINARY) = of_login AND CAST(host AS BINARY) = of_host);
+    ELSE
+      SET lifetime = (SELECT password_lifetime FROM mysql.user
+                      WHERE CAST(user AS BINARY) = of_login AND CAST(host AS BINARY) = of_host);
+    END IF;
+    SET options = CONCAT(options, CASE WHEN lifetime = 0 THEN ' PASSWORD EXPIRE NEVER'
+      WHEN lifetime > 0 AND inheriting THEN CONCAT(' PASSWORD EXPIRE INTERVAL ', lifetime, ' DAY') ELSE '' END);
     CALL tenure_account.run(CONCAT(
       IF(EXISTS (SELECT 1 FROM tenure_account.account WHERE quoted = account), 'ALTER', 'CREATE'),
       ' USER ', account, ' IDENTIFIED', method, identified, options, ' ACCOUNT UNLOCK'));
-    CALL tenure_account.run(CONCAT('GRANT ', quoted_role, ' TO ', account));
-    CALL tenure_account.run(CONCAT('SET DEFAULT ROLE ', quoted_role, IF(mariadb, ' FOR ', ' TO '), account));
-    IF mariadb THEN
-      CALL tenure_account.copy_privileges(of_role, account);
-    END IF;
+    CALL tenure_account.give_role(of_role, account);
   END LOOP;
 END//
 

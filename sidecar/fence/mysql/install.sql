@@ -26,12 +26,13 @@ END//
 CREATE OR REPLACE SQL SECURITY INVOKER VIEW tenure_account.foreign_object AS
 SELECT CAST(table_name AS BINARY) AS name FROM information_schema.tables
 WHERE table_schema = 'tenure_account' AND CAST(table_name AS BINARY) NOT IN (
-  'lease', 'account', 'account_options', 'caller', 'foreign_object', 'kill_procedure', 'missing_definer', 'session')
+  'lease', 'account', 'account_options', 'caller', 'defined_object', 'foreign_object', 'kill_procedure',
+  'missing_definer', 'session')
 UNION SELECT CAST(event_name AS BINARY) FROM information_schema.events WHERE event_schema = 'tenure_account'
 UNION SELECT CAST(routine_name AS BINARY) FROM information_schema.routines
 WHERE routine_schema = 'tenure_account' AND (routine_type <> 'PROCEDURE' OR CAST(routine_name AS BINARY) NOT IN (
   'installer_has', 'missing_privileges', 'check_installer', 'run', 'fail',
-  'is_definer', 'copy_privileges', 'derive_prefix', 'derive_password', 'create_account', 'kill_session',
+  'is_definer', 'copy_privileges', 'give_role', 'derive_prefix', 'derive_password', 'create_account', 'kill_session',
   'signal_sessions', 'forget_statistics', 'end_sessions', 'end_terms',
   'record_callers', 'unlock_table', 'find_fence', 'has_fence', 'lock_current', 'begin_term', 'open_account',
   'has_other_writers', 'list_problems', 'problems',
@@ -68,19 +69,19 @@ END//
 
 -- After a restore, creates the locked accounts that the objects of earlier terms run as.
 DROP PROCEDURE IF EXISTS tenure_account.restore_definers//
-CREATE PROCEDURE tenure_account.restore_definers(own BLOB, of_role BLOB, of_login BLOB) SQL SECURITY INVOKER
+CREATE PROCEDURE tenure_account.restore_definers(own BLOB, of_role BLOB) SQL SECURITY INVOKER
 BEGIN
-  DECLARE lost, secret BLOB;
-  DECLARE definers CURSOR FOR SELECT name FROM tenure_account.missing_definer
-    WHERE LEFT(name, 12) = own AND name NOT IN (SELECT name FROM tenure_account.account);
+  DECLARE lost, account, secret BLOB;
+  DECLARE definers CURSOR FOR
+    SELECT name, CONCAT('`', name, '`@`', REPLACE(host, '`', '``'), '`')
+    FROM tenure_account.missing_definer WHERE LEFT(name, 12) = own;
   DECLARE EXIT HANDLER FOR NOT FOUND, 1227, 4006 BEGIN END;  -- list_problems names what is left
   OPEN definers;
   LOOP
-    FETCH definers INTO lost;
+    FETCH definers INTO lost, account;
     CALL tenure_account.derive_password(RANDOM_BYTES(32), secret);
-    CALL tenure_account.create_account(lost, secret, of_role, of_login);
-    CALL tenure_account.run(CONCAT('ALTER USER ',
-      (SELECT GROUP_CONCAT(quoted) FROM tenure_account.account WHERE name = lost), ' ACCOUNT LOCK'));
+    CALL tenure_account.run(CONCAT('CREATE USER ', account, ' IDENTIFIED BY ''', secret, ''' ACCOUNT LOCK'));
+    CALL tenure_account.give_role(of_role, account);
     UPDATE tenure_account.lease SET fingerprint = '' WHERE CONCAT(prefix, generation) = lost;
     COMMIT;
   END LOOP;
@@ -129,6 +130,6 @@ BEGIN
   IF earlier_login NOT IN (SELECT login FROM tenure_account.lease) THEN
     CALL tenure_account.set_login_privileges(earlier_login, FALSE);
   END IF;
-  CALL tenure_account.restore_definers(own, of_role, of_login);
+  CALL tenure_account.restore_definers(own, of_role);
   CALL tenure_account.list_problems(own);
 END//

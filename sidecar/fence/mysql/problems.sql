@@ -48,6 +48,10 @@ BEGIN
   FROM DUAL WHERE @@GLOBAL.slow_query_log AND NOT FIND_IN_SET('sp', @@GLOBAL.log_slow_disabled_statements) */
   UNION SELECT 'limits', CONCAT('terms do not get the limits, certificate rules or password plugin of ', of_login), opt_in
   FROM tenure_account.account_options o WHERE o.name = of_login AND o.customized AND NOT inheriting
+  UNION SELECT 'privileges', CONCAT(s.name, ' runs as ', of_login, ', and fails for everybody without that account''s privileges'),
+    'Create it again in a term, or with another DEFINER, before you revoke them'
+  FROM tenure_account.defined_object s
+  WHERE s.runs_as_definer AND s.account = CONCAT(of_login, '@', SUBSTRING_INDEX(s.account, '@', -1))
   UNION SELECT 'privileges', CONCAT('the definer ', d.name, ' of a view, trigger, routine or event is missing'),
     'Run the SQL of `tenure fence mysql` again, as an administrator who may set any definer'
   FROM tenure_account.missing_definer d WHERE LEFT(d.name, 12) = own;

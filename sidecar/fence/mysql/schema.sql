@@ -43,13 +43,21 @@ SELECT CAST(user AS BINARY) AS name, CAST(host AS BINARY) AS host,
     OR (VERSION() NOT LIKE '%MariaDB%' AND plugin <> 'caching_sha2_password') AS customized
 FROM mysql.user//
 
+-- The views, triggers, routines and events, each with the account that is its definer.
+CREATE OR REPLACE SQL SECURITY INVOKER VIEW tenure_account.defined_object AS
+SELECT CAST(definer AS BINARY) AS account, CAST(CONCAT(routine_schema, '.', routine_name) AS BINARY) AS name,
+  CAST(security_type AS BINARY) = 'DEFINER' AS runs_as_definer FROM information_schema.routines
+UNION SELECT CAST(definer AS BINARY), CAST(CONCAT(event_schema, '.', event_name) AS BINARY), TRUE
+FROM information_schema.events
+UNION SELECT CAST(definer AS BINARY), CAST(CONCAT(trigger_schema, '.', trigger_name) AS BINARY), TRUE
+FROM information_schema.triggers
+UNION SELECT CAST(definer AS BINARY), CAST(CONCAT(table_schema, '.', table_name) AS BINARY),
+  CAST(security_type AS BINARY) = 'DEFINER' FROM information_schema.views//
+
 -- A dump of one database has its definers' names, but not their accounts.
 CREATE OR REPLACE SQL SECURITY INVOKER VIEW tenure_account.missing_definer AS
-SELECT DISTINCT SUBSTRING_INDEX(account, '@', 1) AS name FROM (
-  SELECT CAST(definer AS BINARY) AS account FROM information_schema.routines
-  UNION SELECT CAST(definer AS BINARY) FROM information_schema.events
-  UNION SELECT CAST(definer AS BINARY) FROM information_schema.triggers
-  UNION SELECT CAST(definer AS BINARY) FROM information_schema.views) AS definers
+SELECT DISTINCT SUBSTRING_INDEX(account, '@', 1) AS name, SUBSTRING_INDEX(account, '@', -1) AS host
+FROM tenure_account.defined_object
 WHERE CONVERT(account USING utf8mb4) REGEXP '^t[0-9a-f]{10}_[0-9]+@'
   AND account NOT IN (SELECT CONCAT(a.name, '@', a.host) FROM tenure_account.account a)//
 
