@@ -14,8 +14,9 @@ Result<std::string> CallFunction(PostgresConnection* server,
                                  const std::string& name,
                                  std::vector<std::string> arguments) {
   std::ranges::transform(arguments, arguments.begin(), PostgresLiteral);
-  return server->Run("SELECT tenure_account." + name + "(" + Joined(arguments) +
-                     ")");
+  // The job's lock_timeout is meant for its own statements.
+  return server->Run("SET LOCAL lock_timeout = 0; SELECT tenure_account." +
+                     name + "(" + Joined(arguments) + ")");
 }
 
 // Sets the account's password, which the server never sees.
@@ -49,6 +50,7 @@ DECLARE
   stored oid[];
   others int[];
 BEGIN
+  SET LOCAL lock_timeout = 0;
   PERFORM pg_advisory_xact_lock(hashtextextended(session_user, 0));
   SET LOCAL ROLE NONE;
   stored := ARRAY(SELECT setdatabase FROM pg_db_role_setting, unnest(setconfig) one

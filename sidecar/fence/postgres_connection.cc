@@ -68,6 +68,14 @@ void FinishAndWait(PGconn* connection) {
   if (idle) os::Poll(socket.get(), POLLRDHUP, std::chrono::milliseconds(250));
 }
 
+// Repeats a refused login to learn its SQLSTATE, because the server may not
+// speak English.
+bool MetConnectionLimit(PGconn* connection) {
+  PQsetErrorVerbosity(connection, PQERRORS_SQLSTATE);
+  PQreset(connection);
+  return TextOf(PQerrorMessage(connection)).contains(":  53300");
+}
+
 }  // namespace
 
 int ConnectTimeout(const config::Environment& environment) {
@@ -123,6 +131,10 @@ Result<PostgresConnection> PostgresConnection::Open(
     return Fail(ErrorCode::kThrottled, std::move(message));
   }
   const PGPing ping = PQpingParams(keys.data(), values.data(), 0);
+  // A second wrong password could lock the standing account.
+  if (account && ping == PQPING_OK && MetConnectionLimit(connection)) {
+    return Fail(ErrorCode::kThrottled, std::move(message));
+  }
   return Fail(ping == PQPING_OK           ? ErrorCode::kUnauthenticated
               : ping == PQPING_NO_ATTEMPT ? ErrorCode::kInvalidArgument
                                           : ErrorCode::kUnavailable,

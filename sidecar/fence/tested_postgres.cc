@@ -117,7 +117,8 @@ Result<void> InspectAccounts(const config::Environment& term,
         "pooler",
         "a pooler's limit and mode for the standing account do not apply to "
         "terms, and it may keep an empty pool for each past term",
-        "Set the limit and the mode for the database instead of the user, and "
+        "Set the pool size and the mode for the database instead of the user, "
+        "keep its total limits above what one holder can use, and "
         "let the pooler free unused pools or restart it regularly",
         report);
   } else {

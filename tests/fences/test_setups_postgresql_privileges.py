@@ -91,3 +91,35 @@ def test_a_term_gets_replication_or_the_installation_says_why_not(accounts):
     assert stream("IDENTIFY_SYSTEM")
     db.begin(3)
     assert fails(stream, "IDENTIFY_SYSTEM")
+
+
+def test_what_the_standing_account_still_owns_is_named(accounts, dev):
+    db = accounts
+    db.admin(f"""
+        CREATE MATERIALIZED VIEW totals AS SELECT 1; ALTER TABLE totals OWNER TO {db.login};
+        GRANT ALL ON totals TO {db.role}; REVOKE ALL ON totals FROM {db.login};
+        SELECT lo_create(4242); ALTER LARGE OBJECT 4242 OWNER TO {db.login}""")
+    remedy = f"REASSIGN OWNED BY {db.login} TO {db.role}"
+    for text in (db.install(), objections(db, dev)["standing-account"]):
+        assert "totals" in text and "4242" in text and remedy in text
+    db.admin(remedy)
+    assert objections(db, dev) == {}
+
+
+def test_privileges_on_rarer_objects_are_compared(accounts, dev):
+    db = accounts
+    db.admin("""
+        SELECT lo_create(4242); CREATE TYPE mood AS ENUM (); REVOKE ALL ON TYPE mood FROM PUBLIC;
+        CREATE FOREIGN DATA WRAPPER w; CREATE SERVER s FOREIGN DATA WRAPPER w""")
+    missing = ["SELECT ON LARGE OBJECT 4242", "USAGE ON TYPE public.mood"]
+    missing += ["USAGE ON FOREIGN SERVER s"]
+    if db.admin.connection.server_version >= 150000:
+        missing += ["SET ON PARAMETER session_replication_role"]
+    for privilege in missing:
+        db.admin(f"GRANT {privilege} TO {db.login}")
+    said, found = db.install(), objections(db, dev)["privileges"]
+    for privilege in missing:
+        remedy = f"GRANT {privilege} TO {db.role}"
+        assert remedy in said and remedy in found
+        db.admin(remedy)
+    assert objections(db, dev) == {}

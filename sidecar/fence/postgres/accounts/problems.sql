@@ -64,6 +64,44 @@ RETURNS TABLE (problem text, remedy text) LANGUAGE sql STABLE SET search_path = 
         LIMIT 10) missing (one, place)
 $$;
 
+-- The same for the remaining kinds of object that have privileges. Not every version has each catalog.
+CREATE OR REPLACE FUNCTION tenure_account.missing_grants(role regrole, login regrole)
+RETURNS SETOF text LANGUAGE plpgsql STABLE SET search_path = pg_catalog, pg_temp AS $$
+DECLARE
+  kind record;
+BEGIN
+  FOR kind IN SELECT * FROM (VALUES ('TYPE', 'pg_type', 'typacl'), ('LANGUAGE', 'pg_language', 'lanacl'),
+    ('FOREIGN SERVER', 'pg_foreign_server', 'srvacl'), ('FOREIGN DATA WRAPPER', 'pg_foreign_data_wrapper', 'fdwacl'),
+    ('LARGE OBJECT', 'pg_largeobject_metadata', 'lomacl'), ('TABLESPACE', 'pg_tablespace', 'spcacl'),
+    ('PARAMETER', 'pg_parameter_acl', 'paracl')) kinds (word, source, acl)
+    WHERE has_table_privilege(to_regclass(source), 'SELECT')
+  LOOP
+    RETURN QUERY EXECUTE concat($query$
+      SELECT concat(j.privilege_type, ' ON ', $3, ' ', (pg_identify_object(classid, objid, 0)).identity)
+      FROM (SELECT oid, $query$, kind.acl, ' AS acl FROM ', kind.source, $query$) o
+        JOIN pg_shdepend ON (classid, objid, refobjid) = ($4, o.oid, $2), aclexplode(acl) j
+      WHERE j.grantee = $2 AND NOT EXISTS (SELECT FROM aclexplode(acl) w WHERE w.privilege_type = j.privilege_type
+        AND pg_has_role($1, nullif(w.grantee, 0), 'USAGE') IS NOT FALSE) LIMIT 10$query$)
+    USING role::oid, login::oid, kind.word, replace(kind.source, '_metadata', '')::regclass::oid;
+  END LOOP;
+END $$;
+
+-- A term takes this database's settings into every database. The job is taken to use those in
+-- which the role has objects or privileges.
+CREATE OR REPLACE FUNCTION tenure_account.differing_settings(role regrole, login regrole)
+RETURNS TABLE (setting text, other name) LANGUAGE sql STABLE SET search_path = pg_catalog, pg_temp AS $$
+  WITH effective AS (
+    SELECT DISTINCT ON (datname, name) datname, name, one
+    FROM pg_database d JOIN pg_db_role_setting ON setdatabase IN (0, d.oid),
+      unnest(setconfig) one, split_part(one, '=', 1) name
+    WHERE setrole = login AND name NOT IN ('role', 'default_transaction_read_only')
+    ORDER BY datname, name, setdatabase DESC)
+  SELECT DISTINCT e.name, d.datname FROM pg_database d JOIN effective e ON e.datname IN (d.datname, current_database())
+  WHERE d.datname <> current_database() AND NOT datistemplate AND has_database_privilege(role, d.oid, 'CONNECT')
+    AND EXISTS (SELECT FROM pg_shdepend WHERE dbid = d.oid AND pg_has_role(role, refobjid, 'USAGE'))
+  GROUP BY d.datname, e.name, e.one HAVING count(*) = 1 ORDER BY 2, 1 LIMIT 10
+$$;
+
 -- A takeover interrupts CREATE INDEX CONCURRENTLY. IF NOT EXISTS then skips the index, which enforces nothing.
 CREATE OR REPLACE FUNCTION tenure_account.invalid_indexes(role name)
 RETURNS TABLE (problem text, remedy text) LANGUAGE sql STABLE SET search_path = pg_catalog, pg_temp AS $$
@@ -152,6 +190,25 @@ BEGIN
 
   RETURN QUERY SELECT 'privileges', p.*, false FROM tenure_account.missing_privileges(writer, job) p;
 
+  RETURN QUERY SELECT DISTINCT 'privileges', concat(job, ' has ', one, ', and ', writer, ' does not'),
+    concat('GRANT ', one, ' TO ', writer), false FROM tenure_account.missing_grants(writer, job) one;
+
+  RETURN QUERY SELECT 'standing-account', concat(job, ' owns the ', o.type, ' ', o.identity, ', so it can change it without a term'),
+    concat('REASSIGN OWNED BY ', job, ' TO ', writer), false
+  FROM pg_shdepend JOIN pg_database d ON d.oid = dbid,
+    pg_identify_object(classid, CASE datname WHEN current_database() THEN objid END, 0) o
+  WHERE refobjid = job AND deptype = 'o' AND datname = current_database() AND coalesce(o.schema, '') !~ '^pg_'
+    AND o.type NOT IN ('schema', 'extension', 'default acl', 'user mapping') LIMIT 5;
+
+  RETURN QUERY SELECT 'settings', concat('in the database ', other, ', a term would not have the ', setting, ' of ', job),
+    concat('Move it to ALTER DATABASE, or set one value for ', job, ' in all databases. Or give each database its own role'), true
+  FROM tenure_account.differing_settings(writer, job);
+
+  RETURN QUERY SELECT 'limits', 'a frozen holder can use up the connections of this database, and so block its successor',
+    concat('Set a limit below ', datconnlimit, ' with ALTER ROLE ', writer, ' CONNECTION LIMIT'), false
+  FROM pg_database, pg_roles w WHERE datname = current_database() AND w.oid = writer
+    AND datconnlimit > 0 AND rolconnlimit NOT BETWEEN 1 AND datconnlimit - 1;
+
   RETURN QUERY SELECT 'limits', concat('the connection limit of ', job, ' does not apply to its terms'),
     concat('ALTER ROLE ', writer, ' CONNECTION LIMIT ', j.rolconnlimit), true
   FROM pg_roles j, pg_roles w WHERE (j.oid, w.oid) = (job, writer) AND j.rolconnlimit > 0 AND w.rolconnlimit <= 0;
@@ -199,6 +256,11 @@ BEGIN
     'Make sure that the job connects to replicas only as the standing account', false
   WHERE tenure_account.has_replica()
     OR EXISTS (SELECT FROM pg_replication_slots WHERE slot_type = 'physical' AND NOT active);
+
+  RETURN QUERY SELECT 'replicas',
+    concat('the publication ', pubname, ' includes tenure_account.lease, and a subscriber without that table stops'),
+    'Create the table, empty, on each subscriber', false
+  FROM pg_publication WHERE puballtables;
 
   IF tenure_account.has_replica() THEN
     RETURN QUERY SELECT 'privileges', 'after a promotion, the installer could not end the sessions of past terms',

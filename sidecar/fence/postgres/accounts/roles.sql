@@ -31,7 +31,9 @@ BEGIN
     EXECUTE 'ALTER ROLE ' || quote_ident(account) || ' REPLICATION';
   END IF;
   IF NOT (SELECT rolsuper FROM pg_roles WHERE rolname = current_user) THEN
-    EXECUTE 'GRANT ' || quote_ident(account) || ' TO CURRENT_USER';
+    -- Version 16 gives a creator the admin option, and demands it also for an account from before an upgrade.
+    EXECUTE concat('GRANT ', quote_ident(account), ' TO CURRENT_USER',
+      CASE WHEN current_setting('server_version_num')::int < 160000 THEN ' WITH ADMIN OPTION' END);
   END IF;
 EXCEPTION
   WHEN insufficient_privilege THEN
