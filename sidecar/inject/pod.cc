@@ -164,11 +164,11 @@ Result<void> InjectContainer(const PodInjection& injection, bool again,
 }
 
 Result<void> InjectContainers(const PodInjection& injection,
-                              const std::string& list, Node* spec,
+                              const std::string& list, Node* pod,
                               std::vector<std::string>* warnings) {
   const bool init = list == "initContainers";
-  const bool again =
-      Named(Items(*spec, "initContainers"), "tenure-install") != nullptr;
+  const bool again = workload::HasInstaller(*pod);
+  Node* spec = pod->Find("spec");
   for (std::size_t i = 0; i < Items(*spec, list).size(); ++i) {
     Node& container = spec->Find(list)->items[i];
     const std::string path = "spec." + list + "[" + std::to_string(i) + "].";
@@ -233,6 +233,9 @@ Result<void> AddSidecar(const PodInjection& injection, Node* spec,
   const Node* grace = spec->Find("terminationGracePeriodSeconds");
   std::vector<Node> ours = {workload::SidecarContainer(
       request, image, grace != nullptr ? grace->Integer().value_or(30) : 30)};
+  if (!workload::NeedsStartupProbe(request, *spec)) {
+    ours.front().Erase("startupProbe");
+  }
   if (old != nullptr && *old != ours.front()) {
     warnings->emplace_back(
         "spec.initContainers: replaced the container tenure, which differed "
@@ -314,8 +317,8 @@ Result<void> InjectPod(const PodInjection& injection, Node* pod,
   }
   ExtendAnnotations(pod);
   Node* spec = pod->Find("spec");
-  Result<void> ok = InjectContainers(injection, "containers", spec, warnings);
-  if (ok) ok = InjectContainers(injection, "initContainers", spec, warnings);
+  Result<void> ok = InjectContainers(injection, "containers", pod, warnings);
+  if (ok) ok = InjectContainers(injection, "initContainers", pod, warnings);
   if (ok) ok = AddSidecar(injection, spec, warnings);
   if (ok) ok = AddVolumes(spec);
   for (const std::string& secret : injection.options.pull_secrets) {

@@ -1,6 +1,9 @@
 #include "sidecar/workload/pod_parts.h"
 
+#include <algorithm>
+
 #include "sidecar/base/check.h"
+#include "sidecar/workload/pod_fields.h"
 #include "sidecar/yaml/parse.h"
 
 namespace tenure::workload {
@@ -35,6 +38,19 @@ Node Container(std::string_view name, const PodRequest& request,
     security.Set("runAsUser", Node::Unquoted(request.user));
   }
   return container;
+}
+
+// Whether nothing runs in a guarded container before the sidecar answers.
+bool WaitsForSidecar(const Node& container) {
+  for (const std::string& word : WordsBehindLauncher(container)) {
+    if (word == "--") break;
+    for (const Node& flag : Items(Parts(), "needStartupProbe.flags")) {
+      if (word.starts_with(flag.text)) return false;
+    }
+  }
+  return std::ranges::none_of(
+      Items(Parts(), "needStartupProbe.fields"),
+      [&](const Node& field) { return Has(container, field.text); });
 }
 
 }  // namespace
@@ -74,6 +90,18 @@ Node SidecarContainer(const PodRequest& request, const SidecarImage& image,
 
 Node InstallerContainer(const PodRequest& request, const SidecarImage& image) {
   return Container("tenure-install", request, image);
+}
+
+bool NeedsStartupProbe(const PodRequest& request, const Node& spec) {
+  const auto waits = [&](const Node& container) {
+    return HasReservedName(container) ||
+           (request.exec.contains(std::string(container.TextAt("name"))) &&
+            WaitsForSidecar(container));
+  };
+  const std::string_view policy = spec.TextAt("restartPolicy");
+  return (policy != "Never" && policy != "OnFailure") ||
+         !std::ranges::all_of(Items(spec, "initContainers"), waits) ||
+         !std::ranges::all_of(Items(spec, "containers"), waits);
 }
 
 const Node& InjectedVolume(std::string_view name) {

@@ -63,6 +63,16 @@ bool IsUnknownFlag(std::string_view word,
 
 bool HasReference(const std::string& value) { return value.contains("$("); }
 
+// A mesh redirects a probe to its own port, under a longer path such as
+// /app-health/tenure/livez.
+std::optional<std::int64_t> ProbedPort(const Node& container,
+                                       const std::string& probe) {
+  const Node* port = container.At(probe + ".httpGet.port");
+  const std::string_view path = container.TextAt(probe + ".httpGet.path");
+  if (port == nullptr || std::ranges::count(path, '/') > 1) return std::nullopt;
+  return port->Integer();
+}
+
 }  // namespace
 
 bool Process::IsDirect() const {
@@ -96,9 +106,7 @@ Process MakeProcess(bool exec, const std::vector<std::string>& words,
     if (Has(entry, "valueFrom")) text = "$(valueFrom)";
   }
   process.has_env_from = !Items(container, "envFrom").empty();
-  if (const Node* port = container.At("startupProbe.httpGet.port")) {
-    process.probed_port = port->Integer();
-  }
+  process.probed_port = ProbedPort(container, "startupProbe");
   return process;
 }
 
@@ -114,9 +122,12 @@ std::vector<Process> ReadProcesses(const Node& pod) {
       const bool exec = words.front() == "exec";
       const bool keeps_running =
           !init || container.TextAt("restartPolicy") == "Always";
-      if (exec || (words.front() == "run" && keeps_running)) {
-        processes.push_back(
-            MakeProcess(exec, {words.begin() + 1, words.end()}, container));
+      if (!exec && (words.front() != "run" || !keeps_running)) continue;
+      Process& process = processes.emplace_back(
+          MakeProcess(exec, {words.begin() + 1, words.end()}, container));
+      // Injection may have left out the startup probe.
+      if (injected && !process.probed_port) {
+        process.probed_port = ProbedPort(container, "livenessProbe");
       }
     }
   }

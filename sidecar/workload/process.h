@@ -31,7 +31,7 @@ struct Process {
   bool has_unread_words = false;  // such as flags of another release
   config::Environment environment;
   bool has_env_from = false;
-  std::optional<std::int64_t> probed_port;  // of the container's startup probe
+  std::optional<std::int64_t> probed_port;  // where the kubelet probes it
 };
 
 // `words` follow the subcommand. `container` may have any shape.

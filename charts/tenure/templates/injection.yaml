@@ -92,6 +92,14 @@ spec:
     expression: variables.init.transformList(i, c, c.name == 'tenure', i)
   - name: installAt
     expression: variables.init.transformList(i, c, c.name == 'tenure-install', i)
+  - name: ends
+    expression: object.spec.?restartPolicy.orValue('') in ['Never', 'OnFailure']
+  {{- $need := (include "tenure.data.parts" . | fromYaml).needStartupProbe }}
+  - name: needsStartupProbe  # valid once the commands are wrapped
+    expression: |-
+      !variables.ends || variables.containers.exists(c, !(c.name in variables.exec) ||{{ range $need.fields }} has(c.{{ . }}) ||{{ end }}
+        [(c.?command.orValue([]) + c.?args.orValue([])).map(w, string(w)).join('\n').split('\n--\n')[0]].exists(wrapper,
+          {{ toJson $need.flags }}.exists(flag, wrapper.contains('\n' + flag))))
   - name: user
     expression: variables.notes[?'tenure.dev/user'].orValue({{ $user := .Values.sidecar.user | default 65532 }}'{{ kindIs "string" $user | ternary $user (int64 $user) }}')
   - name: resources
@@ -121,7 +129,8 @@ spec:
   mutations:
   # 1. Volumes, pull secrets and the gate. Another policy may put a container first before
   #    this one runs again, so "true" is replaced by what it means. A guess is recorded for
-  #    `tenure check`.
+  #    `tenure check`. A container that was added since the last pass gets the socket next, so
+  #    the sidecar needs its startup probe after all.
   - patchType: JSONPatch
     jsonPatch:
       expression: |-
@@ -132,6 +141,12 @@ spec:
         [variables.notes[?{{ toJson $key }}].orValue('')].map(own, JSONPatch{op: "add", path: "/metadata/annotations/" + jsonpatch.escapeKey({{ toJson $key }}),
           value: ((own == '' ? [] : [string(own)]) + {{ toJson $items }}.filter(item, !(item in own.split(',')))).join(',')}) +
         {{- end }}
+        {{- $startup := (include "tenure.part" (list "containers" "tenure") | fromJson).startupProbe }}
+        {{- $_ := set $startup.httpGet "port" "cel:variables.init[at].livenessProbe.httpGet.port" }}
+        {{- $_ := set $startup.httpGet "path" "cel:variables.init[at].livenessProbe.httpGet.path" }}
+        variables.sidecarAt.filter(at, variables.ends && !has(variables.init[at].startupProbe) && variables.init[at].?livenessProbe.httpGet.path.hasValue() &&
+          object.spec.containers.exists(c, !c.?volumeMounts.orValue([]).exists(m, m.name == 'tenure-status'))).map(at,
+          JSONPatch{op: "add", path: "/spec/initContainers/" + string(at) + "/startupProbe", value: {{ include "tenure.cel" $startup }}}) +
         {{- with .Values.sidecar.imagePullSecrets }}
         (variables.sidecarAt.size() > 0 ? [] :
           (has(object.spec.imagePullSecrets) ? [] : [JSONPatch{op: "add", path: "/spec/imagePullSecrets", value: []}]) +
@@ -207,14 +222,17 @@ spec:
         variables.targets.filter(t, {{ $probed }} && has(t.container.startupProbe)).map(t, JSONPatch{op: "remove", path: t.path + "/startupProbe"})
   # 4. The sidecar, and then the container that copies the program.
   {{- range list
-    (list "variables.sidecarAt.size() > 0" "variables.behindProxies" "variables.controllers.size() > 0 ? variables.controlled : variables.alone")
-    (list "variables.installAt.size() > 0 || variables.controllers.size() == 0" "variables.sidecarAt[0] + 1" "variables.install") }}
+    (list "variables.sidecarAt.size() > 0" "variables.behindProxies" "variables.controllers.size() > 0 ? variables.controlled : variables.alone" "variables.needsStartupProbe")
+    (list "variables.installAt.size() > 0 || variables.controllers.size() == 0" "variables.sidecarAt[0] + 1" "variables.install" "") }}
   - patchType: JSONPatch
     jsonPatch:
       expression: |-
         {{ index . 0 }} ? [] : ['/spec/initContainers/' + string({{ index . 1 }})].map(path,
           (has(object.spec.initContainers) ? [] : [JSONPatch{op: "add", path: "/spec/initContainers", value: []}]) +
           [JSONPatch{op: "add", path: path, value: {{ index . 2 }}}] +
+          {{- with index . 3 }}
+          ({{ . }} ? [] : [JSONPatch{op: "remove", path: path + "/startupProbe"}]) +
+          {{- end }}
           {{- range $side := list "requests" "limits" }}
           variables.podLevel.filter(name, name in {{ get $open.values.resources $side | keys | sortAlpha | toJson }}).map(name, JSONPatch{op: "remove", path: path + "/resources/{{ $side }}/" + name}) +
           {{- end }}

@@ -29,6 +29,13 @@ containers:
   args: [install, /tenure-bin]
   volumeMounts:
   - {name: tenure-bin, mountPath: /tenure-bin}
+# The sidecar's startup probe delays a pod by seconds, and `exec` waits for the sidecar itself. So a
+# pod that ends has no such probe if `exec` guards all its containers, and none has one of these.
+needStartupProbe:
+  # The kubelet runs them without waiting for `exec`, unless they are wrapped.
+  fields: [lifecycle, startupProbe, livenessProbe, readinessProbe]
+  # Prefixes of flags with which `exec` may not wait. A variable may expand to such a flag.
+  flags: ["-t", "--timeout", "--direct", "$("]
 securityContext:
   runAsNonRoot: true
   runAsUser:
