@@ -33,6 +33,9 @@ spec:
         (variables.guessed ? [JSONPatch{op: "add", path: "/metadata/annotations/inject.tenure.dev~1guessed-container", value: variables.main}] : []) +
         [variables.notes[?"cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes"].orValue('')].map(own, JSONPatch{op: "add", path: "/metadata/annotations/" + jsonpatch.escapeKey("cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes"),
           value: ((own == '' ? [] : [string(own)]) + ["tenure-status","tenure-control","tenure-bin","tenure-probe"].filter(item, !(item in own.split(',')))).join(',')}) +
+        variables.sidecarAt.filter(at, variables.ends && !has(variables.init[at].startupProbe) && variables.init[at].?livenessProbe.httpGet.path.hasValue() &&
+          object.spec.containers.exists(c, !c.?volumeMounts.orValue([]).exists(m, m.name == 'tenure-status'))).map(at,
+          JSONPatch{op: "add", path: "/spec/initContainers/" + string(at) + "/startupProbe", value: {"failureThreshold": dyn(60), "httpGet": dyn({"path": dyn(variables.init[at].livenessProbe.httpGet.path), "port": dyn(variables.init[at].livenessProbe.httpGet.port)}), "periodSeconds": dyn(1)}}) +
         (has(object.spec.volumes) ? [] : [JSONPatch{op: "add", path: "/spec/volumes", value: []}]) +
         (variables.volumes + (variables.probed.size() > 0 ? [dyn({"emptyDir": dyn({}), "name": dyn("tenure-probe")})] : [])).filter(v,
           !object.spec.?volumes.orValue([]).exists(own, own.name == v.name)).map(v, JSONPatch{op: "add", path: "/spec/volumes/-", value: v}) +
@@ -158,6 +161,7 @@ spec:
         variables.sidecarAt.size() > 0 ? [] : ['/spec/initContainers/' + string(variables.behindProxies)].map(path,
           (has(object.spec.initContainers) ? [] : [JSONPatch{op: "add", path: "/spec/initContainers", value: []}]) +
           [JSONPatch{op: "add", path: path, value: variables.controllers.size() > 0 ? variables.controlled : variables.alone}] +
+          (variables.needsStartupProbe ? [] : [JSONPatch{op: "remove", path: path + "/startupProbe"}]) +
           variables.podLevel.filter(name, name in ["cpu","memory"]).map(name, JSONPatch{op: "remove", path: path + "/resources/requests/" + name}) +
           variables.podLevel.filter(name, name in ["memory"]).map(name, JSONPatch{op: "remove", path: path + "/resources/limits/" + name}) +
           variables.resources.map(r, JSONPatch{op: "add", path: path + "/resources/" + r.split('=')[0].replace('.', '/'), value: r.split('=')[1]}) +
@@ -289,6 +293,13 @@ spec:
     name: sidecarAt
   - expression: variables.init.transformList(i, c, c.name == 'tenure-install', i)
     name: installAt
+  - expression: object.spec.?restartPolicy.orValue('') in ['Never', 'OnFailure']
+    name: ends
+  - expression: |-
+      !variables.ends || variables.containers.exists(c, !(c.name in variables.exec) || has(c.lifecycle) || has(c.startupProbe) || has(c.livenessProbe) || has(c.readinessProbe) ||
+        [(c.?command.orValue([]) + c.?args.orValue([])).map(w, string(w)).join('\n').split('\n--\n')[0]].exists(wrapper,
+          ["-t","--timeout","--direct","$("].exists(flag, wrapper.contains('\n' + flag))))
+    name: needsStartupProbe
   - expression: variables.notes[?'tenure.dev/user'].orValue('65532')
     name: user
   - expression: '[variables.notes[?''tenure.dev/resources''].orValue('''')].filter(text, text.matches("^[,\\s]*((requests|limits)\\.(cpu|memory|ephemeral-storage)=[0-9]+(\\.[0-9]+)?(m|k|[MGT]|[KMGT]i)?([,\\s]+|$))*$")).join('''').findAll(r''[^,\s]+'')'
