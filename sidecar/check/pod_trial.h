@@ -1,5 +1,5 @@
-// The dry run of a Job's or CronJob's pod. Unlike a Deployment, a Job does not
-// show in its status that its pods are refused.
+// The dry run of a workload's pod. Unlike a Deployment, a Job, StatefulSet or
+// DaemonSet does not show in its status that its pods are refused.
 //
 // Thread safety: values and pure functions.
 #ifndef TENURE_CHECK_POD_TRIAL_H_
@@ -13,8 +13,8 @@
 
 namespace tenure::check {
 
-// The pod that the Job controller would send. Returns "" if there is nothing to
-// try: for other kinds, and for a Job that is suspended or has a pod.
+// The pod that the controller would send. Returns "" if there is nothing to
+// try: for other kinds, and for a workload that is suspended or has its pods.
 std::string TrialPod(const std::string& kind, const nlohmann::json& object);
 
 struct PodTrial {

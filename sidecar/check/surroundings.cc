@@ -15,7 +15,7 @@ using nlohmann::json;
 void Surroundings::AddNeighbor(const std::string& kind, const json& object) {
   auto neighbor = workload::ReadNeighbor(kind, NodeOf(object));
   if (!neighbor) return;
-  if (!neighbor->is_budget && At(object, {"spec", "type"}) != "ExternalName") {
+  if (!neighbor->is_budget) {
     empty_[neighbor->name_space].push_back(
         {neighbors_.size(),
          At(object, {"spec", "publishNotReadyAddresses"}) == true});

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <optional>
 #include <set>
 #include <string>
 
@@ -17,6 +18,14 @@ using workload::Neighbor;
 
 // A younger pod may still be starting, or waiting for a new Lease.
 constexpr Duration kSettlingTime = std::chrono::minutes(2);
+// The default of a Deployment, for the kinds that have none.
+constexpr Duration kProgressDeadline = std::chrono::minutes(10);
+
+bool HasLasted(const std::optional<WallTime>& since, Duration time,
+               const Facts& facts) {
+  return since && facts.now &&
+         facts.now->since_epoch - since->since_epoch >= time;
+}
 
 std::string CommandOn(const Workload& workload, const std::string& verb) {
   std::string kind = workload.kind;
@@ -46,6 +55,45 @@ Finding RefusedPods(const Workload& job, const PodTrial& trial) {
     finding.message = "a dry run of its pod was refused: " + trial.message;
   }
   return finding;
+}
+
+bool IsStalled(const Workload& workload, const Facts& facts) {
+  if (workload.rollout != Workload::Rollout::kWithoutDeadline) {
+    return workload.rollout != Workload::Rollout::kFine;
+  }
+  const std::string title = workload.Title();
+  return std::ranges::any_of(facts.pods.items, [&](const Workload& pod) {
+    return pod.controller == title && !pod.terminating &&
+           HasLasted(pod.unready_since, kProgressDeadline, facts);
+  });
+}
+
+void AddStuckPods(const Facts& facts, std::vector<Finding>* findings) {
+  for (const Workload& pod : facts.pods.items) {
+    // The check `sidecars` reports Tenure's own containers.
+    if (pod.obstacle.empty() || pod.terminating || !pod.start_failure.empty() ||
+        !HasLasted(pod.unready_since, kSettlingTime, facts)) {
+      continue;
+    }
+    std::string remedy = "find the cause with: " + CommandOn(pod, "describe");
+    if (pod.controller.starts_with("Job ")) {
+      remedy +=
+          "; if the template is wrong, correct it and delete the Job: "
+          "kubectl -n " +
+          pod.object.name_space + " delete job " +
+          pod.controller.substr(pod.controller.find('/') + 1);
+    }
+    findings->push_back(FindingOf(
+        pod,
+        pod.outline.Own(MakeHazard("stuck-pod", "", {pod.obstacle, remedy}))));
+  }
+}
+
+// A Service for one pod of a StatefulSet is empty while that pod stands by.
+bool IsForOneStandby(const Neighbor& service, const Workload& pod) {
+  return pod.outline.most_ready &&
+         (service.selector.contains("statefulset.kubernetes.io/pod-name") ||
+          service.selector.contains("apps.kubernetes.io/pod-index"));
 }
 
 Hazard StalledRollout(const Workload& workload) {
@@ -79,11 +127,11 @@ Hazard EmptyService(const Neighbor& service, const Workload& pod) {
 
 void AddEmptyServices(const Facts& facts, std::vector<Finding>* findings) {
   // A missing pod may be the endpoint.
-  if (!facts.pods.errors.empty() || !facts.now) return;
+  if (!facts.pods.errors.empty()) return;
   std::set<const Neighbor*> reported;
   for (const Workload& pod : facts.pods.items) {
-    if (pod.outline.makes_jobs || !pod.has_sidecar || !pod.created ||
-        facts.now->since_epoch - pod.created->since_epoch < kSettlingTime) {
+    if (pod.outline.makes_jobs || !pod.has_sidecar || pod.terminating ||
+        !HasLasted(pod.created, kSettlingTime, facts)) {
       continue;
     }
     for (const Neighbor* service :
@@ -95,7 +143,7 @@ void AddEmptyServices(const Facts& facts, std::vector<Finding>* findings) {
         continue;
       }
       if (workload::SelectsAnyRole(service->selector, pod.outline.labels) &&
-          reported.insert(service).second) {
+          !IsForOneStandby(*service, pod) && reported.insert(service).second) {
         findings->push_back(
             FindingOf(pod, pod.outline.Own(EmptyService(*service, pod))));
       }
@@ -146,10 +194,11 @@ std::vector<Finding> FindSymptoms(const Facts& facts) {
         trial->second.verdict != PodTrial::Verdict::kAdmitted) {
       findings.push_back(RefusedPods(one, trial->second));
     }
-    if (one.rollout != Workload::Rollout::kFine) {
+    if (IsStalled(one, facts)) {
       findings.push_back(FindingOf(one, one.outline.Own(StalledRollout(one))));
     }
   }
+  AddStuckPods(facts, &findings);
   AddNeighborHazards(facts, &findings);
   AddEmptyServices(facts, &findings);
   return findings;

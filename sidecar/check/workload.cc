@@ -116,6 +116,9 @@ Workload::Rollout RolloutOf(const workload::Subject& subject,
       workload::RolloutStalls(subject, *outline.most_ready)) {
     return Workload::Rollout::kBlockedByStandbys;
   }
+  if (object.TextAt("spec.updateStrategy.type") == "RollingUpdate") {
+    return Workload::Rollout::kWithoutDeadline;
+  }
   const bool overdue = std::ranges::any_of(
       Items(object, "status.conditions"), [](const yaml::Node& one) {
         return one.TextAt("reason") == "ProgressDeadlineExceeded";
@@ -202,10 +205,45 @@ std::string CreationFailure(const json& object) {
   return "";
 }
 
+// The kubelet retries these for ever, and a Job counts no failure. A crash loop
+// is different: the command has run, and may end on purpose.
+std::string Obstacle(const json& pod) {
+  for (const char* list : {"initContainerStatuses", "containerStatuses"}) {
+    for (const json& status : Items(pod, {"status", list})) {
+      const std::string reason =
+          TextMember(At(status, {"state", "waiting"}), "reason");
+      if (reason.contains("Image") || reason.starts_with("CreateContainer")) {
+        return "the container " + TextMember(status, "name") + " is in " +
+               reason;
+      }
+    }
+  }
+  return "";
+}
+
+void ReadPodState(const json& pod, Workload* workload) {
+  workload->terminating = !At(pod, {"metadata", "deletionTimestamp"}).is_null();
+  workload->obstacle = Obstacle(pod);
+  for (const json& owner : Items(pod, {"metadata", "ownerReferences"})) {
+    if (At(owner, {"controller"}) != true) continue;
+    workload->controller = TextMember(owner, "kind") + " " +
+                           workload->object.name_space + "/" +
+                           TextMember(owner, "name");
+  }
+  workload->unready_since = workload->created;
+  for (const json& one : Items(pod, {"status", "conditions"})) {
+    if (TextMember(one, "type") != "Ready") continue;
+    const auto since = ParseMicroTime(TextMember(one, "lastTransitionTime"));
+    if (since) workload->unready_since = *since;
+    if (TextMember(one, "status") == "True") workload->unready_since.reset();
+  }
+}
+
 void ReadProgress(const json& object, Workload* workload) {
   const Result<WallTime> created =
       ParseMicroTime(TextMember(At(object, {"metadata"}), "creationTimestamp"));
   if (created) workload->created = *created;
+  if (workload->kind == "Pod") ReadPodState(object, workload);
   workload->trial_pod = TrialPod(workload->kind, object);
   workload->never_had_pod = workload->kind == "Job" &&
                             At(object, {"status", "failed"}).is_null() &&

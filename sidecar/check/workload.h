@@ -36,7 +36,13 @@ struct Permission {
 };
 
 struct Workload {
-  enum class Rollout : std::uint8_t { kFine, kBlockedByStandbys, kOverdue };
+  enum class Rollout : std::uint8_t {
+    kFine,
+    kBlockedByStandbys,
+    kOverdue,
+    kWithoutDeadline,  // under way, and only its pods show whether it is
+                       // stalled
+  };
 
   std::string kind;  // "Pod", "Deployment", ...
   ObjectName object;
@@ -59,6 +65,12 @@ struct Workload {
   workload::Outline outline;
   Rollout rollout = Rollout::kFine;
   std::optional<WallTime> created;
+  // Of a pod.
+  std::string controller;  // as its Title
+  bool terminating = false;
+  std::optional<WallTime> unready_since;
+  std::string obstacle;  // why the kubelet cannot start one of its containers
+
   std::string trial_pod;       // see TrialPod
   bool never_had_pod = false;  // a Job, none of whose pods has ended
   // An annotation that resembles one of Tenure's, and the one it resembles.

@@ -233,7 +233,7 @@ class ClusterSurvey {
     const std::string& name_space = job.object.name_space;
     if (job.trial_pod.empty() || no_trials_.contains(name_space)) return;
     const Result<bool> tried = Ask(
-        "create a Job's pod as a dry run", "POST",
+        "create a workload's pod as a dry run", "POST",
         ResourcePath("/api/v1", name_space, "pods?dryRun=All"), job.trial_pod,
         [&](const kube::HttpAnswer& answer) -> std::optional<bool> {
           const auto trial = check::ReadPodTrial(answer.status, answer.body);

@@ -32,6 +32,15 @@ void Advice::AddWorkload(const Object& object, const Permissions& permissions) {
   }
 }
 
+void Advice::AddPlainWorkload(const Object& object) {
+  const std::string path = object.workload.template_path.value_or("");
+  const workload::Subject subject{
+      object.workload.kind, *object.node, path, *object.node->At(path), {}};
+  objects_.push_back(&object);
+  outlines_.push_back(workload::OutlineOf(subject, options_.name_space));
+  outlines_.back().labels_pods.reset();
+}
+
 void Advice::AddOther(const Object& object) {
   if (auto neighbor = workload::ReadNeighbor(object.workload.kind, *object.node,
                                              options_.name_space)) {

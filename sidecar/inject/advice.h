@@ -22,6 +22,8 @@ class Advice {
 
   // REQUIRES: the workload has just been injected.
   void AddWorkload(const Object& object, const Permissions& permissions);
+  // For a workload without Tenure, which may share a disruption budget.
+  void AddPlainWorkload(const Object& object);
   // For an object without pods.
   void AddOther(const Object& object);
   // Reports the hazards that involve several objects.

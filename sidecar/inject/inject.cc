@@ -171,6 +171,7 @@ Result<void> Injector::InjectWorkload(const Object& object, Node* pod) {
   const auto read = workload::ReadRequest(*pod, job);
   if (!read) return refuse(read.error());
   if (!read->has_value()) {
+    advice_.AddPlainWorkload(object);
     if (!object.selected) return {};
     return refuse(
         workload::AnnotationError(

@@ -21,10 +21,14 @@ std::string NamespaceOf(const Node& object, const std::string& fallback) {
 
 // Whether it wants its leases while the release's other workloads run.
 bool RunsBesideOthers(const Subject& subject) {
-  const std::vector<std::string> hooks =
-      Split(std::string(AnnotationOf(subject.object, "helm.sh/hook")), ',');
+  // Argo CD ignores Helm's hooks beside its own.
+  std::string events(AnnotationOf(subject.object, "argocd.argoproj.io/hook"));
+  if (events.empty()) events = AnnotationOf(subject.object, "helm.sh/hook");
+  const std::vector<std::string> hooks = Split(events, ',');
   const auto is_alone = [](const std::string& hook) {
-    return Trimmed(hook) == "pre-install" || Trimmed(hook) == "post-delete";
+    const std::string_view event = Trimmed(hook);
+    return event == "pre-install" || event == "post-delete" ||
+           event == "PostDelete";
   };
   return subject.kind != "Pod" && subject.Replicas() > 0 &&
          !IsTrue(subject.object, "spec.suspend") &&
@@ -104,20 +108,43 @@ bool MatchesExpressions(const Node& budget, const Labels& labels) {
       });
 }
 
-// Whether the budget would allow an eviction if the standbys were ready, and
-// allows none as they are.
-bool BlocksEviction(const Node& budget, const Outline& workload) {
-  if (!workload.most_ready || !MatchesExpressions(budget, workload.labels)) {
-    return false;
+// The workload to blame, if the budget would allow an eviction with ready
+// standbys, and allows none as they are. It counts all the pods that it covers.
+std::optional<std::size_t> FindBlocker(
+    const Node& budget, std::span<const Outline* const> workloads,
+    std::span<const std::size_t> selected) {
+  std::optional<std::size_t> blocker;
+  std::int64_t replicas = 0;
+  std::int64_t ready = 0;
+  for (const std::size_t i : selected) {
+    const Outline& one = *workloads[i];
+    if (one.makes_jobs || !MatchesExpressions(budget, one.labels)) continue;
+    const std::int64_t most_ready = one.most_ready.value_or(one.replicas);
+    replicas += one.replicas;
+    ready += std::min(most_ready, one.replicas);
+    if (!blocker && most_ready < one.replicas) blocker = i;
   }
-  const std::int64_t replicas = workload.replicas;
+  // ScaledCount multiplies it.
+  replicas = std::min<std::int64_t>(replicas, INT32_MAX);
   const auto most =
       ScaledCount(budget.Find("maxUnavailable"), replicas, Rounding::kUp);
   const std::int64_t needed =
       most ? replicas - *most
            : ScaledCount(budget.Find("minAvailable"), replicas, Rounding::kUp)
                  .value_or(0);
-  return needed < replicas && needed >= *workload.most_ready;
+  return needed < replicas && needed >= ready ? blocker : std::nullopt;
+}
+
+// The workload to blame, if none of those selected can get kRoleLabel.
+std::optional<std::size_t> FindUnlabelled(
+    std::span<const Outline* const> workloads,
+    std::span<const std::size_t> selected) {
+  std::optional<std::size_t> first;
+  for (const std::size_t i : selected) {
+    if (workloads[i]->labels_pods.value_or(false)) return std::nullopt;
+    if (!first && workloads[i]->labels_pods.has_value()) first = i;
+  }
+  return first;
 }
 
 }  // namespace
@@ -148,7 +175,8 @@ Outline OutlineOf(const Subject& subject, const std::string& name_space) {
   outline.labels_pods =
       outline.labels.contains(kRoleLabel) || MayLabelPod(subject);
   outline.makes_jobs = MakesJobPods(subject.kind, subject.pod);
-  outline.replicas = subject.Replicas();
+  // A pod is counted with its controller.
+  outline.replicas = subject.kind == "Pod" ? 0 : subject.Replicas();
   outline.most_ready = MostReadyPods(subject);
   if (!RunsBesideOthers(subject)) return outline;
   for (const Guarded& guarded : subject.GuardedContainers()) {
@@ -171,7 +199,10 @@ std::optional<Neighbor> ReadNeighbor(const std::string& kind,
   neighbor.name = OneLine(object.TextAt("metadata.name"), 253);
   if (kind == "Service") {
     neighbor.selector = LabelsAt(object, "spec.selector");
-    if (neighbor.selector.empty()) return std::nullopt;
+    if (neighbor.selector.empty() ||
+        object.TextAt("spec.type") == "ExternalName") {
+      return std::nullopt;
+    }
     return neighbor;
   }
   // A budget that covers other pods too may allow evictions after all.
@@ -203,15 +234,10 @@ Found FindNeighborHazards(std::span<const Outline* const> workloads,
     if (!neighbor.is_budget && !neighbor.selector.contains(kRoleLabel))
       continue;
     const std::vector<std::size_t> selected = index.SelectedBy(neighbor);
-    const bool labelled = std::ranges::any_of(selected, [&](std::size_t i) {
-      return workloads[i]->labels_pods.value_or(false);
-    });
-    const auto victim = std::ranges::find_if(selected, [&](std::size_t i) {
-      return neighbor.is_budget
-                 ? BlocksEviction(neighbor.spec, *workloads[i])
-                 : !labelled && workloads[i]->labels_pods.has_value();
-    });
-    if (victim == selected.end()) continue;
+    const std::optional<std::size_t> victim =
+        neighbor.is_budget ? FindBlocker(neighbor.spec, workloads, selected)
+                           : FindUnlabelled(workloads, selected);
+    if (!victim) continue;
     found.emplace_back(
         *victim,
         MakeHazard(neighbor.is_budget ? "blocked-drain" : "unset-label",

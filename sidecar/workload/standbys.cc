@@ -19,8 +19,10 @@ bool HasStandbys(const Subject& subject) {
 }
 
 bool HasUnwrapped(const Guarded& guarded, const std::string& probe) {
+  // A webhook may have put its launcher before the wrapper.
   return !guarded.init && Has(*guarded.container, probe) &&
-         !RunsTenure(*guarded.container, probe + ".exec.command");
+         std::ranges::count(Items(*guarded.container, probe + ".exec.command"),
+                            std::string_view(kProgram), &Node::text) == 0;
 }
 
 // Whether only the guarded command can answer its readiness probe.

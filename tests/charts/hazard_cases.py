@@ -39,14 +39,14 @@ def mounting(path, **more):
     return guarded("Job", pod={"volumes": [{"name": "run", "emptyDir": {}}]}, volumeMounts=mounts)
 
 
-def hook(events, lease="x"):
+def hook(events, lease="x", key="helm.sh/hook"):
     job = guarded("Job", {"lease": lease}, name="migrate")
-    job["metadata"]["annotations"] = {"helm.sh/hook": events}
+    job["metadata"]["annotations"] = {key: events}
     return job
 
 
-def service(selector):
-    spec = {"selector": selector, "ports": [{"port": 8080}]}
+def service(selector, **more):
+    spec = {"selector": selector, "ports": [{"port": 8080}], **more}
     return {"apiVersion": "v1", "kind": "Service", "metadata": {"name": "web"}, "spec": spec}
 
 
@@ -63,6 +63,7 @@ def term(operator, *values):
 READY, UNREADY = {"standby": "ready"}, {"standby": "unready"}
 FROM_MAP = [{"name": "DAY", "valueFrom": {"configMapKeyRef": {"name": "a", "key": "day"}}}]
 MIGRATE = {"initContainers": [container("migrate")]}
+ARGO = "argocd.argoproj.io/hook"
 HAZARDS = {
     "constant variable": Case("constant-run-id", [cronjob(ONCE, env=DAY)]),
     "constant id": Case("constant-run-id", [cronjob("--once --run-id invoices")]),
@@ -106,6 +107,9 @@ HAZARDS = {
         "waiting-init-container", [guarded("Deployment", {"exec": "migrate,app"}, pod=MIGRATE)]
     ),
     "hook": Case("shared-lease", [guarded("Deployment"), hook("pre-upgrade")], admission=False),
+    "hook of Argo CD": Case(
+        "shared-lease", [guarded("Deployment"), hook("PreSync", key=ARGO)], admission=False
+    ),
     "budget": Case("blocked-drain", [probed(UNREADY), budget(maxUnavailable=1)], admission=False),
     "budget by expression": Case(
         "blocked-drain",
@@ -143,6 +147,8 @@ SOUND = {
     "budget of other pods": [probed(UNREADY), budget(term("NotIn", "x"), maxUnavailable=1)],
     "hook with its own lease": [guarded("Deployment"), hook("pre-upgrade", "schema")],
     "hook before the installation": [guarded("Deployment"), hook("pre-install")],
+    "hook after Argo CD's deletion": [guarded("Deployment"), hook("PostDelete", key=ARGO)],
+    "selector of an alias": [probed(READY), service(HOLDER, type="ExternalName", externalName="a")],
     "labelled": [probed({**READY, "flags": "--label-pod"}), service(HOLDER)],
     "label of other pods": [probed(READY), service({**HOLDER, "app": "y"})],
     "writable /var/run": [mounting("/var/run")],

@@ -1,8 +1,9 @@
-"""`tenure check` finds refused pods of Jobs, stalled rollouts and Services without endpoints."""
+"""`tenure check` finds refused or stuck pods, stalled rollouts and Services without endpoints."""
 
 import json
 
 import pytest
+from cluster import micro
 from hazard_cases import HOLDER, READY, UNREADY, guarded, probed, service
 from test_check import FAILED, admin, as_user, check, started  # noqa: F401
 from test_hazards import inject
@@ -101,3 +102,62 @@ def test_a_service_is_not_empty_while_its_pods_are_new(team):
     pod = guarded("Pod", {"flags": "--label-pod"})
     deploy(team, probed({**READY, "flags": "--label-pod"}, 1), service(HOLDER), pod)
     check(team, "--wait --strict")
+
+
+def test_a_pod_that_exceeds_the_whole_quota_with_its_sidecar_fails(team):
+    add_quota(team, "0")
+    resources = {"limits": {"cpu": "4"}}
+    deploy(team, guarded("CronJob", {"resources": "limits.cpu=100m"}, resources=resources))
+    (finding,) = check(team, "--strict", FAILED)["workloads"]["findings"]
+    assert "exceeded quota" in finding["message"]
+
+
+def test_the_missing_pods_of_statefulsets_and_daemonsets_are_tried(team):
+    room = {"accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": "1Gi"}}}
+    claims = {"volumeClaimTemplates": [{"metadata": {"name": "data"}, "spec": room}]}
+    mounts = [{"name": "data", "mountPath": "/data"}]
+    deploy(team, guarded("StatefulSet", spec=claims, volumeMounts=mounts), guarded("DaemonSet"))
+    set_status(team, "daemonset/x", desiredNumberScheduled=1)
+    check(team, "--wait --strict")
+    add_quota(team, "0")
+    findings = check(team, code=FAILED)["workloads"]["findings"]
+    assert ["must specify limits.cpu" in one["message"] for one in findings] == [True, True]
+
+
+def test_the_dry_run_of_a_job_with_a_long_name_is_valid(team):
+    own = {"manualSelector": True, "selector": {"matchLabels": {"app": "x"}}}
+    deploy(team, guarded("Job", name="a" * 54 + "." + "b" * 20, spec=own))
+    assert check(team, "--wait --strict")["workloads"]["notes"] == []
+
+
+def deploy_with_pod(team, controller):
+    pod = guarded("Pod")
+    owner = {key: controller[key] for key in ("apiVersion", "kind")}
+    pod["metadata"]["ownerReferences"] = [{**owner, "name": "x", "uid": "1", "controller": True}]
+    deploy(team, controller, pod)
+
+
+def unready_for(team, seconds, **status):
+    unready = {"type": "Ready", "status": "False", "lastTransitionTime": micro(-seconds)}
+    set_status(team, "pod/x", conditions=[unready], **status)
+
+
+def test_a_job_whose_container_cannot_be_created_is_stuck(team):
+    deploy_with_pod(team, guarded("Job"))
+    app = {"name": "app", "state": {"waiting": {"reason": "ImagePullBackOff"}}}
+    unready_for(team, 0, containerStatuses=[app])
+    check(team, "--wait --strict")
+    unready_for(team, 180)
+    (finding,) = check(team, "--strict", FAILED)["workloads"]["findings"]
+    assert finding["hazard"] == "stuck-pod" and "app is in ImagePullBackOff" in finding["message"]
+    team.run(finding["remedy"].rpartition(": ")[2])
+
+
+def test_the_rollout_of_a_statefulset_is_stalled_by_a_pod_that_stays_unready(team):
+    deploy_with_pod(team, guarded("StatefulSet", spec={"replicas": 3}))
+    set_status(team, "statefulset/x", replicas=3, updatedReplicas=1, readyReplicas=2)
+    unready_for(team, 180)
+    check(team, "--wait --strict")
+    unready_for(team, 660)
+    (finding,) = check(team, "--strict", FAILED)["workloads"]["findings"]
+    assert finding["hazard"] == "stalled-rollout"

@@ -5,9 +5,10 @@ import json
 import re
 
 import pytest
-from hazard_cases import HAZARDS, SOUND, guarded
+from hazard_cases import HAZARDS, SOUND, UNREADY, budget, guarded, probed
 from test_check import FAILED, admin, check, started  # noqa: F401
 from tests.harness.helm import ROOT
+from tests.harness.manifests import pod_template, workload
 from tests.harness.process import run
 
 ACCEPT = "check.tenure.dev/accept"
@@ -114,6 +115,12 @@ def test_completions_may_share_a_run_id_if_that_is_accepted(cluster, tmp_path):
     job = guarded("Job", {"exec-flags": "--once"}, spec={"completions": 3})
     assert "[shared-run-id]" in cluster.refused(inject([job], tmp_path)[0][-1])
     cluster.create(inject(accepting([job], "shared-run-id"), tmp_path)[0][-1])
+
+
+def test_a_budget_counts_the_pods_of_all_its_workloads(tmp_path):
+    both = [probed(UNREADY), workload("Deployment", pod_template({}), "plain")]
+    for least, hazards in ((1, set()), (3, {"blocked-drain"})):
+        assert names(inject([*both, budget(minAvailable=least)], tmp_path)[1]) == hazards
 
 
 def test_a_misspelt_name_accepts_nothing(tmp_path):

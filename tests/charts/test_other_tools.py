@@ -57,6 +57,16 @@ def test_the_applications_own_exec_behind_a_launcher_is_still_wrapped(cluster, t
         assert made["spec"]["containers"][0]["command"] == ["/tenure/tenure", "exec", "--", *own]
 
 
+def test_check_passes_a_pod_whose_probes_a_mesh_and_a_launcher_rewrote(admin, tmp_path):  # noqa: F811
+    *rbac, pod = inject([guarded("Pod", livenessProbe={"tcpSocket": {"port": 80}})], tmp_path)[0]
+    sidecar = pod["spec"]["initContainers"][0]
+    for probe in ("startupProbe", "livenessProbe"):
+        sidecar[probe]["httpGet"] = {"path": "/app-health/tenure/livez", "port": 15020}
+    pod["spec"]["containers"][0]["livenessProbe"]["exec"]["command"].insert(0, "/vault/env")
+    admin.apply(*rbac, pod)
+    assert check(admin, "--wait --strict")["sidecars"]["notes"] == []
+
+
 def test_the_sockets_are_mounted_again_below_a_volume_at_var_run(admin, tmp_path):  # noqa: F811
     """test_equivalence.py has the other two injectors."""
     *rbac, job = inject([mounting("/var/run/")], tmp_path)[0]

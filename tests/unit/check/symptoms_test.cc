@@ -68,6 +68,42 @@ TEST(Symptoms, AServiceOfUnreadyPodsIsEmpty) {
               ElementsAre(Field(&Finding::status, Status::kNote)));
 }
 
+TEST(Symptoms, AServiceThatWasScaledToZeroIsNotReported) {
+  json pod = ReadyPod("holder");
+  pod["status"]["conditions"][0]["status"] = "False";
+  pod["metadata"]["deletionTimestamp"] = "1970-01-01T00:05:00Z";
+  EXPECT_THAT(BehindService({{"app", "web"}}, pod, kOld), IsEmpty());
+}
+
+TEST(Symptoms, TheServiceOfOneUnreadyStandbyIsNotReported) {
+  const json own = {{"statefulset.kubernetes.io/pod-name", "a"}};
+  json pod = ReadyPod("standby");
+  pod["metadata"]["labels"].update(own);
+  pod["status"]["conditions"][0]["status"] = "False";
+  EXPECT_EQ(BehindService(own, pod, kOld).size(), 1U);
+  json& app = pod["spec"]["containers"][0];
+  app["command"] = {"/tenure/tenure", "exec", "--", "/app"};
+  app["readinessProbe"]["tcpSocket"]["port"] = 80;
+  EXPECT_THAT(BehindService(own, pod, kOld), IsEmpty());
+}
+
+TEST(PodTrial, OnlyAPodAboveTheWholeQuotaIsRefusedForGood) {
+  const auto refused = [](const std::string& wanted, const std::string& limit) {
+    const json status = {
+        {"message", "exceeded quota: q, requested: a=1,b=" + wanted +
+                        ", used: a=1,b=1, limited: a=1,b=" + limit}};
+    return ReadPodTrial(403, status.dump()).value_or(PodTrial{}).verdict ==
+           PodTrial::Verdict::kRefused;
+  };
+  EXPECT_TRUE(refused("1056Mi", "1Gi"));
+  EXPECT_TRUE(refused("1Ki", "1k"));
+  EXPECT_TRUE(refused("1010m", "1"));
+  EXPECT_FALSE(refused("1024Mi", "1Gi"));
+  EXPECT_FALSE(refused("600m", "4"));
+  EXPECT_FALSE(refused("1", "1e3"));
+  EXPECT_FALSE(refused("i", ""));
+}
+
 TEST(Symptoms, AForeignWebhooksRefusalFailsOnlyAJobWithoutAnyPod) {
   const auto trial = ReadPodTrial(
       400, R"({"message": "admission webhook \"a\" denied the request"})");

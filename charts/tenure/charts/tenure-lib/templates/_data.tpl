@@ -29,12 +29,8 @@ containers:
   args: [install, /tenure-bin]
   volumeMounts:
   - {name: tenure-bin, mountPath: /tenure-bin}
-# The sidecar's startup probe delays a pod by seconds, and `exec` waits for the sidecar itself. So a
-# pod that ends has no such probe if `exec` guards all its containers, and none has one of these.
 needStartupProbe:
-  # The kubelet runs them without waiting for `exec`, unless they are wrapped.
   fields: [lifecycle, startupProbe, livenessProbe, readinessProbe]
-  # Prefixes of flags with which `exec` may not wait. A variable may expand to such a flag.
   flags: ["-t", "--timeout", "--direct", "$("]
 securityContext:
   runAsNonRoot: true
@@ -113,6 +109,7 @@ shared-lease: {"problem": "it waits for the lease {0}, which the command of {1} 
 shared-run-id: {"problem": "all completions of this Job would have the same run id, so --once would run one and skip the others", "remedy": "set completionMode: Indexed, and if you give a --run-id, put $(JOB_COMPLETION_INDEX) into it"}
 slow-recovery: {"problem": "after a holder dies, {0} times out in about {2} pods before one runs", "remedy": "raise --timeout above {1}"}
 stalled-rollout: {"problem": "its rollout is stalled, because {0}", "remedy": "{1}"}
+stuck-pod: {"problem": "it does not start, because {0}", "remedy": "{1}"}
 undefined-variable: {"problem": "the run id of {0} refers to {1}, which is not defined before it in env, so the container exits with 64", "remedy": "define the variable, or remove the id to get the Job's"}
 unguarded-job: {"problem": "the job's command starts without waiting for the lease", "remedy": "unless it asks the sidecar itself, name its container in tenure.dev/exec"}
 unknown-hazard: {"problem": "there is no hazard {0} to accept", "remedy": "use the name that the warning shows"}
