@@ -36,15 +36,16 @@ def template_of(notes, *containers, **spec):
 
 
 @pytest.fixture
-def library(helm, tmp_path):
+def library(helm, tmp_path_factory):
     """Renders a pod template through `tenure.pod`, with its annotations as arguments."""
-    (tmp_path / "templates").mkdir()
-    (tmp_path / "charts").mkdir()
-    (tmp_path / "charts/tenure-lib").symlink_to(LIBRARY)
+    chart = tmp_path_factory.mktemp("library")
+    (chart / "templates").mkdir()
+    (chart / "charts").mkdir()
+    (chart / "charts/tenure-lib").symlink_to(LIBRARY)
     depends = [{"name": "tenure-lib", "version": VERSION}]
     described = {"apiVersion": "v2", "name": "c", "version": "1.0.0", "dependencies": depends}
-    (tmp_path / "Chart.yaml").write_text(json.dumps(described))
-    (tmp_path / "templates/x.yaml").write_text(
+    (chart / "Chart.yaml").write_text(json.dumps(described))
+    (chart / "templates/x.yaml").write_text(
         '{{ define "p" }}{{ toYaml .Values.spec }}{{ end }}{{ include "tenure.pod" '
         '(set (set (deepCopy .Values.arguments) "chart" .) "pod" "p") }}'
     )
@@ -58,8 +59,8 @@ def library(helm, tmp_path):
         values = {"image": {"repository": "registry.example.com/tenure"}, "labelPod": True,
                   "imagePullSecrets": [{"name": "registry-login"}], **values}  # fmt: skip
         everything = {"spec": template["spec"], "arguments": given, "tenure-lib": values}
-        (tmp_path / "values.yaml").write_text(json.dumps(everything))
-        text = helm("template", tmp_path, fails=fails)
+        (chart / "values.yaml").write_text(json.dumps(everything))
+        text = helm("template", chart, fails=fails)
         return text if fails else yaml.safe_load(text)
 
     return render

@@ -90,14 +90,14 @@ def test_an_injected_job_has_a_calm_log_and_is_checked_from_a_pod(shell, pushed,
     (tmp_path / "billing.yaml").write_text(json.dumps(workload("CronJob", template, "billing")))
     try:
         shell(f"cd {tmp_path}\n{INJECT}\n{RUN_JOB}")
-        text = shell("kubectl logs job/tonight -c tenure")
+        text = shell("kubectl logs job/trial -c tenure")
         log = [json.loads(line) for line in text.splitlines()]
         assert all(line["level"] == "info" and "err" not in line for line in log), log
         (run,) = (line for line in log if line["msg"] == "Finished run")
-        assert run["outcome"] == "succeeded" and run["run"].startswith("tonight")
+        assert run["outcome"] == "succeeded" and run["run"].startswith("trial")
 
         (commands,) = manual.commands(GUIDE, "As a pod")
         said = shell(f"IMAGE={IMAGE}\n{commands.replace('--lease billing', '--lease calm')}")
         assert " passed, 0 failed" in said and run["run"] in said
     finally:
-        shell("kubectl delete cronjob/billing job/tonight --ignore-not-found --cascade=foreground")
+        shell("kubectl delete cronjob/billing job/trial --ignore-not-found --cascade=foreground")
