@@ -65,7 +65,7 @@ bool LeaseAuthority::State::OwesTurn(const Instant& now) const {
   const Duration write = queue_.write_time();
   // The writes that record runs fill the gaps between slow renewals.
   return (TooSlowForRequests(write, deadline) ||
-          (streak_.records_runs() && IsSlowWrite(write))) &&
+          (streak_.records_runs() && BlocksOthers())) &&
          streak_.Lasted(deadline, now);
 }
 
@@ -179,6 +179,14 @@ bool LeaseAuthority::State::IsSlowWrite(Duration write) const {
   const Duration half =
       std::chrono::seconds(options_.times.lease_duration_seconds) / 2;
   return write > half / 8;
+}
+
+// Whether this holder's writes justify an open turn. Under a short lease, the
+// writes of an ordinary server are slow too, but cost far less than that turn.
+bool LeaseAuthority::State::BlocksOthers() const {
+  const Duration write = queue_.write_time();
+  return TooSlowForRequests(write, options_.times.renew_deadline) ||
+         (IsSlowWrite(write) && write > std::chrono::milliseconds(900));
 }
 
 bool LeaseAuthority::State::NotesAreSlow() const {

@@ -265,8 +265,7 @@ void LeaseAuthority::State::FillHolderWrite(RequestKind kind, LeaseWrite* write,
   // A renewal, a conflict and a read can come between the work and its release.
   if (release && demand_.WasBusy(now_.instant, queue_.write_time() * 3) &&
       (IsRequested() || OwesTurn(now_.instant))) {
-    write->queue = queue_.StartRelease(IsSlowWrite(queue_.write_time()),
-                                       draining_, now_.instant);
+    write->queue = queue_.StartRelease(BlocksOthers(), draining_, now_.instant);
   }
   if (!release) {
     write->activity =

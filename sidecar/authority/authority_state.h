@@ -117,6 +117,7 @@ class LeaseAuthority::State {
   bool IsRequested() const;
   bool OwesTurn(const Instant& now) const;
   bool IsSlowWrite(Duration write) const;
+  bool BlocksOthers() const;
   std::string OwnRequest(const Instant& now) const;
   bool NotesAreSlow() const;
   bool NoteIsSafe(const Instant& now) const;

@@ -148,7 +148,10 @@ void LeaseAuthority::State::On(const RequestDone& input) {
     const Refusal::Of of = read ? Refusal::Of::kReads : Refusal::Of::kWrites;
     if (accepted && refusal_.of == of) refusal_ = Refusal{};
     if (accepted && !read) {
-      queue_.OnWriteAnswered(took);
+      // A conflict skips the storage, so it can only show that writes are
+      // slower.
+      if (input.result || took > queue_.write_time())
+        queue_.OnWriteAnswered(took);
       writes_accepted_ = true;
       write_failed_ = false;
     }

@@ -117,7 +117,10 @@ void LeaseQueue::OnRecord(const LeaseRecord& before, const LeaseRecord& after,
     terms_out_of_turn_ = std::min(terms_out_of_turn_ + 1, kTermsOutOfTurn);
   }
   short_terms_ = ReadShortTerms(after.queue);
-  if (before.generation != after.generation) term_began_ = now.instant;
+  if (before.generation != after.generation && after.holder == identity_) {
+    term_began_ = now.instant;
+    if (std::exchange(has_held_, true)) keeps_place_ = true;
+  }
   // An open turn may have room for only one write, so it starts again for the
   // pods that lost the race. Pods that leave and join again must not prolong it
   // without end.
@@ -166,9 +169,9 @@ bool LeaseQueue::HasOpenTurn() const {
 }
 
 // The pod must hear of the release, finish a request, and send its own.
-QueueEntry LeaseQueue::OwnEntry(bool polls) const {
+QueueEntry LeaseQueue::OwnEntry() const {
   const Duration turn = kLeastTurn + write_time_ * 3 + extra_turn_ +
-                        (polls ? kTurnToPoll : Duration{0});
+                        (polls_ ? kTurnToPoll : Duration{0});
   return {pod_, std::min(turn, kMaxQueueTurn)};
 }
 
@@ -187,7 +190,9 @@ Duration LeaseQueue::TurnsLimit() const {
     Duration& most = entry.pod == kAnyPod ? open : longest;
     most = std::max(most, entry.turn);
   }
-  return std::min(open + longest, lease_duration_) +
+  // An open turn alone can last as long as a short lease.
+  return (HasOpenTurn() ? open + std::min(longest, lease_duration_)
+                        : std::min(open + longest, lease_duration_)) +
          (Queued() ? Duration{0} : kLeastTurn);
 }
 
@@ -239,8 +244,10 @@ std::string LeaseQueue::StartEdit(bool polls, const Instant& now) {
   const auto own = [this](const QueueEntry& one) { return one.pod == pod_; };
   if (std::erase_if(entries, own) == 0) {
     joined_ = true;
+    polls_ = polls;
+    keeps_place_ = keeps_place_ || released_;
     entries.insert(std::ranges::find(entries, releaser_, &QueueEntry::pod),
-                   OwnEntry(polls));
+                   OwnEntry());
   }
   return AnnotationText(entries, short_terms_);
 }
@@ -274,10 +281,10 @@ std::string LeaseQueue::StartRelease(bool blocked_others, bool exits,
     short_terms = Duration{0};
   }
   // As the only entry, it would go before the pod that has made the request.
-  if (!exits && write_time_ >= kSlowWrite && !entries.empty() &&
-      entries.size() < kMaxQueuedPods) {
+  if (!exits && (keeps_place_ || blocked_others) && write_time_ >= kSlowWrite &&
+      !entries.empty() && entries.size() < kMaxQueuedPods) {
     joined_ = true;
-    entries.push_back(OwnEntry(/*polls=*/false));
+    entries.push_back(OwnEntry());
   }
   return AnnotationText(entries, short_terms);
 }

@@ -92,7 +92,7 @@ class LeaseQueue {
   bool Has(const std::string& pod) const;
   bool Queued() const { return Has(pod_); }
   bool HasOpenTurn() const;
-  QueueEntry OwnEntry(bool polls) const;
+  QueueEntry OwnEntry() const;
   Duration TurnsLimit() const;
   Duration TurnsElapsed(const Instant& now) const;
 
@@ -109,6 +109,11 @@ class LeaseQueue {
   bool released_ = false;
   bool joined_ = false;  // by this process, not by a copy with its identity
   bool passed_over_ = false;
+  bool polls_ = false;
+  bool has_held_ = false;
+  // It has held the lease twice, or needed an open turn. Any other pod probably
+  // exits after its job, and its entry would only be in the way.
+  bool keeps_place_ = false;
   bool edit_term_ended_ = false;
   bool retry_in_next_term_ = false;
   Duration extra_turn_{0};     // grows with each turn that this pod has missed

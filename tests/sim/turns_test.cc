@@ -110,21 +110,22 @@ std::vector<JobStart> PlayContest(const Contest& contest, std::uint64_t seed) {
   return starts;
 }
 
+// A pod keeps its place from its second term on, at the latest.
 void ExpectTurnsOf(int pod, const std::vector<JobStart>& starts,
                    Duration first_wait, int most_jobs) {
   std::vector<int> ahead(kContestants);
   int own = 0;
   for (const JobStart& start : starts) {
     if (start.pod == pod) {
-      if (own++ == 0) {
+      if (++own <= 2) {
         EXPECT_LE(start.started - start.asked, first_wait);
       }
       ahead.assign(kContestants, 0);
-    } else if (own > 0) {
+    } else if (own >= 2) {
       ASSERT_LE(++ahead[static_cast<std::size_t>(start.pod)], most_jobs);
     }
   }
-  EXPECT_GE(own, 3);
+  EXPECT_GE(own, 4);
 }
 
 void ExpectTurns(Contest contest, Duration first_wait) {

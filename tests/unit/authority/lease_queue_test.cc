@@ -359,12 +359,13 @@ TEST_F(Queueing, WaitingJobsKeepARequestedLeaseForTwoJobs) {
 // The queue of a pod that has just acquired the lease.
 class Releasing : public Queueing {
  protected:
-  LeaseQueue Holding(const std::string& entries, Duration write = 0s) {
+  LeaseQueue Holding(const std::string& entries, Duration write = 0s,
+                     int terms = 2) {
     LeaseQueue queue(Options());
     LeaseRecord record = HeldBy(Options().identity);
     record.generation = "7";
     record.queue = entries;
-    queue.OnRecord({}, record, false, now);
+    for (; terms > 0; --terms) queue.OnRecord({}, record, false, now);
     queue.OnWriteAnswered(write);
     return queue;
   }
@@ -422,6 +423,22 @@ TEST_F(Releasing, ASlowPodThatStaysGoesToTheEndOfTheQueue) {
   const std::string full =
       QueueText(std::vector<QueueEntry>(kMaxQueuedPods, {"a", 1s}));
   EXPECT_EQ(release(full, 100ms), full);
+}
+
+TEST_F(Releasing, APodThatHasRunOneJobDoesNotQueueAgain) {
+  EXPECT_EQ(Holding("a 1", 300ms, 1).StartRelease(false, false, now.instant),
+            "a 1");
+}
+
+TEST_F(Queueing, TheOrderOutlastsAnOpenTurnThatIsAsLongAsTheLease) {
+  AuthorityOptions options = Options();
+  options.times.lease_duration_seconds = 3;
+  LeaseQueue queue(options);
+  LeaseRecord record = Free();
+  record.renew_time = now.wall;
+  record.queue = "* 3000\na 900\n" + Own();
+  queue.OnRecord({}, record, true, now);
+  EXPECT_EQ(queue.TurnIn(now.instant, 0s), 3900ms);
 }
 
 TEST_F(Queueing, APodJoinsAheadOfTheOneThatHasLeftTheOpenTurn) {
