@@ -87,6 +87,10 @@ constexpr auto kHazards = std::to_array<HazardSpec>({
      "the readinessProbe fails without a shard, so a rollout that changes the "
      "count never finishes",
      "add the annotation tenure.dev/standby: ready"},
+    {"missing-replicas", kNote,
+     "a StatefulSet creates no pod after an unready standby, so it never gets "
+     "all its replicas",
+     "set podManagementPolicy: Parallel, or tenure.dev/standby: ready"},
     {"waiting-init-container", kWarning,
      "the init container waits for the lease that another pod's command holds, "
      "so a rollout never finishes",

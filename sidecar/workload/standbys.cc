@@ -75,6 +75,16 @@ void AddWaitingInitContainer(const Subject& subject,
   }
 }
 
+// By default, a StatefulSet creates a pod only once all earlier ones are ready.
+bool LacksReplicas(const Subject& subject) {
+  if (subject.kind != "StatefulSet" ||
+      subject.object.TextAt("spec.podManagementPolicy") == "Parallel") {
+    return false;
+  }
+  const auto most = MostReadyPods(subject);
+  return most && *most < subject.Replicas() - 1;
+}
+
 }  // namespace
 
 Claim ClaimOf(const Subject& subject, const Process& exec) {
@@ -185,6 +195,8 @@ std::vector<Hazard> FindStandbyHazards(const Subject& subject) {
         MakeHazard(each_has("shards") ? "unready-shards" : "unready-standbys",
                    "spec.containers")
             .NoteUnless(most && RolloutStalls(subject, *most)));
+  } else if (LacksReplicas(subject)) {
+    found.push_back(MakeHazard("missing-replicas", "spec.containers"));
   }
   const bool listens = std::ranges::any_of(all, [](const Guarded& one) {
     return !one.init && Has(*one.container, "ports");

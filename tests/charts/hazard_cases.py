@@ -103,6 +103,12 @@ HAZARDS = {
         [guarded("Deployment", readinessProbe={"exec": {"command": ["/up"]}})],
         strict=False,
     ),
+    "pods in order": Case(
+        "missing-replicas",
+        [guarded("StatefulSet", UNREADY, spec={"replicas": 3}, readinessProbe=TCP)],
+        strict=False,
+        admission=False,
+    ),
     "migration": Case(
         "waiting-init-container", [guarded("Deployment", {"exec": "migrate,app"}, pod=MIGRATE)]
     ),

@@ -98,6 +98,7 @@ hidden-sockets: {"problem": "the volume at /var/run can hide Tenure's sockets fr
 host-port: {"problem": "with hostNetwork the sidecar takes a port of the node, so a rollout's new pod stays Pending unless another node is free", "remedy": "use the strategy Recreate, or maxSurge: 0"}
 image-variable: {"problem": "{0} starts only if its image sets a variable ({1})", "remedy": "set the variable, or correct the flags"}
 label-role: {"problem": "for --label-pod, the Role allows patching every pod in the namespace", "remedy": "with --rbac=full, the chart's policy tenure-label-pod limits that to one label"}
+missing-replicas: {"problem": "a StatefulSet creates no pod after an unready standby, so it never gets all its replicas", "remedy": "set podManagementPolicy: Parallel, or tenure.dev/standby: ready"}
 no-recovery: {"problem": "after a holder dies, {0} times out in every later pod, because no sidecar lives long enough to prove the death", "remedy": "raise --timeout above {1}, or allow a longer --drain-timeout and grace period"}
 port-conflict: {"problem": "{0} cannot listen on port {1}, which is the sidecar's", "remedy": "put tenure into the port's name if you mean the sidecar, or else add --probe-port=PORT to the sidecar's flags"}
 post-start-hook: {"problem": "the postStart hook of {0} runs without the lease, also on standbys, where the command has not started", "remedy": "move its work into the command or into --on-acquire"}
