@@ -272,6 +272,12 @@ bench-locks: build-release-$(MACHINE)  ## locks and shards on a real kube-apiser
 	@tests/apiserver/build_binaries.sh
 	@$(PYTHON) tests/bench/locks.py $(ARGS)
 
+# make bench-jobs ARGS='--rounds 21'
+.PHONY: bench-jobs
+bench-jobs: build-release-$(MACHINE)  ## the start of a guarded Job on real pods, beside a plain one
+	@tools/install_packages.sh test cluster
+	@TENURE_POD_BINARY=build/release/tenure $(PYTHON) tests/cluster/job_start.py $(ARGS)
+
 .PHONY: deps
 deps:  ## once: the static libraries that Debian does not ship, into the cache
 	@tools/install_packages.sh build release
