@@ -132,7 +132,6 @@ TEST(S23Note, OnlyADeletionThatMayHaveLeftItIsRepeated) {
     scene.Withhold("delete");
     scene.Put(BriefMember::NoteOf(kEarlierNote, BriefMember(true).Leave()));
     scene.Fail(code);
-    scene.Serve();
     EXPECT_TRUE(scene.Has(kEarlierNote));
     scene.Pass(10s);
     EXPECT_EQ(scene.Has(kEarlierNote), code != ErrorCode::kOutcomeUnknown);
