@@ -115,9 +115,10 @@ def _this_machine():
 
 
 @pytest.fixture(scope="session")
-def other_debians(programs):
+def other_debians(programs, request):
     """The archive of each image, or why there is none."""
-    return debians.find_all()
+    needed = any(item.path.name == "test_images.py" for item in request.session.items)
+    return debians.find_all() if needed else {}
 
 
 @pytest.fixture(scope="session")
