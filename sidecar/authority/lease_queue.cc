@@ -274,8 +274,15 @@ std::string LeaseQueue::StartRelease(bool blocked_others, bool exits,
                                      const Instant& now) {
   std::vector<QueueEntry> entries = entries_;
   const Duration term = LongestElapsed(term_began_, now);
-  Duration short_terms = term < kShortTerm ? short_terms_ + term : Duration{0};
-  if ((blocked_others && !exits) || short_terms >= kBetweenOpenTurns) {
+  Duration short_terms =
+      term < kShortTerm || blocked_others ? short_terms_ + term : Duration{0};
+  // Others can join during the term of a near pod, so one distant pod need not
+  // cost an open turn each time.
+  const bool all_slow =
+      blocked_others && std::ranges::all_of(entries, [](const QueueEntry& one) {
+        return one.turn >= kLeastTurn + kSlowWrite * 3;
+      });
+  if ((all_slow && !exits) || short_terms >= kBetweenOpenTurns) {
     const Duration turn = std::clamp(write_time_ * 2, kOpenTurn, kMaxQueueTurn);
     entries.insert(entries.begin(), {std::string(kAnyPod), turn});
     short_terms = Duration{0};

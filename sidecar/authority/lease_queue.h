@@ -11,9 +11,9 @@
 // and no other pod sees it fail. So after half a minute of short terms the
 // lease gets an open turn, which belongs to no pod. The holders add up that
 // time in the annotation, because each may live only briefly. A slow holder's
-// renewals leave no gap either, so it leaves an open turn whenever it gives
-// way. A slow pod needs an open turn only once: the write that releases the
-// lease also puts it at the end of the queue.
+// renewals leave no gap either, so it leaves an open turn unless a near pod
+// is queued. A slow pod needs an open turn only once: the write that releases
+// the lease also puts it at the end of the queue.
 //
 // Each edit makes the holder's next renewal conflict, and near pods could keep
 // that up until a far holder loses its term. So a pod edits a held Lease only

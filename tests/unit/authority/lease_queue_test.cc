@@ -419,7 +419,9 @@ TEST_F(Releasing, ASlowPodThatStaysGoesToTheEndOfTheQueue) {
   EXPECT_EQ(release("a 1", 100ms), "a 1\n" + Own(800));
   EXPECT_EQ(release("", 100ms), "");
   EXPECT_EQ(release("", 2s), "* 4000\n" + Own(6500));
-  EXPECT_EQ(release("a 1", 2s, /*exits=*/true), "a 1");
+  EXPECT_EQ(release("a 800", 2s), "* 4000\na 800\n" + Own(6500));
+  EXPECT_EQ(release("a 799", 2s), "a 799\n" + Own(6500));
+  EXPECT_EQ(release("a 800", 2s, /*exits=*/true), "a 800");
   const std::string full =
       QueueText(std::vector<QueueEntry>(kMaxQueuedPods, {"a", 1s}));
   EXPECT_EQ(release(full, 100ms), full);
