@@ -280,10 +280,14 @@ void Jobs::On(const std::string& lock, const Request& request,
 
 void Jobs::OnError(const StoreError& error, Job* job) {
   ++context_->stats.request_failures;
-  const int most =
-      Answered(error.code) ? kDoublingsIfRefused : kDoublingsIfUnanswered;
+  // An API server that has just started refuses all requests for a moment, so
+  // the outage before must not count as refusals. A result keeps the key busy.
+  const bool has_result =
+      job->attempt && job->attempt->state == Attempt::State::kEnded;
+  const int most = Answered(error.code) && !has_result ? kDoublingsIfRefused
+                                                       : kDoublingsIfUnanswered;
   const Duration pause = kFirstJobRetry * (1 << std::min(job->failures, most));
-  job->failures = std::min(job->failures, kDoublingsIfRefused) + 1;
+  job->failures = std::min(job->failures + 1, most);
   job->retry_at = context_->now + pause + context_->Jitter(pause);
   Warn("Request for a job's record failed", error.message, job);
   Grant* const grant = job->turn ? grants_->Find(job->turn->grant) : nullptr;

@@ -223,6 +223,11 @@ void Records::OnError(const Request& request, const StoreError& error,
   ++context_->stats.request_failures;
   if (create && error.code == ErrorCode::kOutcomeUnknown) slot->read_due = true;
   const Duration pause = IsPassing(error) ? kAfterError : kAfterRefusal;
+  // An API server that has just started refuses all requests for a moment, so
+  // the outage before must not count as refusals.
+  if (!IsPassing(error) && slot->error && IsPassing(*slot->error)) {
+    slot->failures = 0;
+  }
   slot->error = error;
   slot->failures = std::min(slot->failures, kRefusalDoublings) + 1;
   slot->retry_at = context_->now + context_->Jitter(pause) + pause;

@@ -270,6 +270,20 @@ TEST_F(ScheduledJob, LaterRefusalsBackOffFreeTheKeyAndEndNoWait) {
   }
 }
 
+TEST_F(ScheduledJob, AResultIsStoredSoonAfterAnOutageThatEndsWithRefusals) {
+  Begin();
+  Withhold("update g.job");
+  Report(0, "");
+  for (int failure = 0; failure < 10; ++failure) {
+    Fail(failure < 7 ? ErrorCode::kNotSent : ErrorCode::kForbidden);
+    Withhold("read g.job");
+    ASSERT_LE(RunUntilSent("read g.job.a"), 4s) << failure;
+  }
+  Serve();
+  EXPECT_TRUE(Record().last_success);
+  EXPECT_FALSE(Has("g.lock.a"));
+}
+
 TEST_F(ScheduledJob, ARecordThatCannotBeDecodedIsLeftAlone) {
   Put(LeaseOf(kJobOfA, ""));
   const auto& reply = Declare("1");

@@ -47,6 +47,20 @@ TEST_F(StuckRecord, WithAFinalizerIsNotDeletedAgainByItsOwner) {
   EXPECT_EQ(Lock("2", "a").value().outcome, Outcome::kOk);
 }
 
+TEST_F(StuckRecord, IsDeletedSoonAfterAnOutageThatEndsWithARefusal) {
+  Lock("1", "a");
+  Withhold("");
+  Unlock("1");
+  for (int failure = 0; failure < 6; ++failure) {
+    Fail(ErrorCode::kNotSent);
+    Withhold("");
+    Pass(500ms);
+  }
+  Fail(ErrorCode::kForbidden);
+  Pass(4s);
+  EXPECT_FALSE(Has("g.lock.a"));
+}
+
 TEST_F(StuckRecord, AShardWithAFinalizerCountsAsFree) {
   Object record = LeaseOf("g.shard.0", "x", 2);
   record.terminating = true;
