@@ -190,7 +190,11 @@ void GrantScene::Submit(group::Call call, GroupPort::Done done) {
 }
 
 group::Stats GrantScene::Stats() const {
-  return {.view_fresh = true, .members = 3, .records = 5};
+  group::Stats stats;
+  stats.view_fresh = true;
+  stats.members = 3;
+  stats.records = 5;
+  return stats;
 }
 
 group::Call GrantScene::GroupReplies(const group::Reply& reply) {
