@@ -9,6 +9,12 @@ namespace {
 // The longest period of a holder that leaves a gap between its slow renewals.
 Duration LongestPeriod(Duration write) { return write / 2 * 3; }
 
+// Such renewals leave little room for the write of another pod.
+bool IsSlowWrite(Duration write, const LeaseTimes& times) {
+  const Duration half = std::chrono::seconds(times.lease_duration_seconds) / 2;
+  return write > half / 8;
+}
+
 }  // namespace
 
 void LeaseAuthority::State::On(const Asked& input) {
@@ -174,23 +180,17 @@ std::string LeaseAuthority::State::OwnRequest(const Instant& now) const {
   return demand_.RequestFor(seen_.record(), now);
 }
 
-// Such renewals leave little room for the write of another pod.
-bool LeaseAuthority::State::IsSlowWrite(Duration write) const {
-  const Duration half =
-      std::chrono::seconds(options_.times.lease_duration_seconds) / 2;
-  return write > half / 8;
-}
-
 // Whether this holder's writes justify an open turn. Under a short lease, the
 // writes of an ordinary server are slow too, but cost far less than that turn.
 bool LeaseAuthority::State::BlocksOthers() const {
   const Duration write = queue_.write_time();
   return TooSlowForRequests(write, options_.times.renew_deadline) ||
-         (IsSlowWrite(write) && write > std::chrono::milliseconds(900));
+         (IsSlowWrite(write, options_.times) &&
+          write > std::chrono::milliseconds(900));
 }
 
 bool LeaseAuthority::State::NotesAreSlow() const {
-  return IsSlowWrite(check_took_);
+  return IsSlowWrite(check_took_, options_.times);
 }
 
 // Whether the holder can afford a conflict. The Lease shows only the holder's

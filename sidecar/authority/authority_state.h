@@ -116,7 +116,6 @@ class LeaseAuthority::State {
   Duration QueueEditIn(const Instant& now) const;
   bool IsRequested() const;
   bool OwesTurn(const Instant& now) const;
-  bool IsSlowWrite(Duration write) const;
   bool BlocksOthers() const;
   std::string OwnRequest(const Instant& now) const;
   bool NotesAreSlow() const;

@@ -69,9 +69,7 @@ class Demand {
   // Rises whenever the application is heard of. The holder publishes it.
   std::uint64_t activity() const { return activity_; }
 
-  // Whether work went on for more than half of the time since the acquisition.
-  // The last `delay` does not count: slow requests may have held up the
-  // release.
+  // Whether work went on for half of this term, without its last `delay`.
   bool WasBusy(const Instant& now, Duration delay) const;
   // Rule 1.
   bool Declared(const Instant& now) const {

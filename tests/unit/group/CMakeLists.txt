@@ -1,5 +1,5 @@
 tenure_test(group_test
-  SOURCES expiry_test.cc grants_test.cc holds_test.cc job_rules_test.cc jobs_test.cc
+  SOURCES expiry_test.cc grants_test.cc holds_test.cc job_rules_test.cc jobs_test.cc job_refusals_test.cc
           lost_runs_test.cc run_eviction_test.cc
           refusals_test.cc run_limits_test.cc member_scene.cc
           member_test.cc records_test.cc rollback_test.cc runs_test.cc shard_health_test.cc

@@ -8,7 +8,7 @@
 #include <string>
 #include <utility>
 
-#include "tests/unit/group/member_scene.h"
+#include "tests/unit/group/job_scene.h"
 
 namespace tenure::group {
 namespace {
@@ -17,57 +17,6 @@ using testing::Contains;
 using testing::ElementsAre;
 using testing::HasSubstr;
 using testing::IsEmpty;
-
-constexpr char kJobOfA[] = "g.job.a";
-
-// The scene begins at a full minute.
-class ScheduledJob : public testing::Test, public MemberScene {
- protected:
-  ScheduledJob() { SetSchedule("@every 1m"); }
-
-  void SetSchedule(const std::string& expression) {
-    spec_.schedule = cron::Schedule::Parse(expression, "").value();
-  }
-  const Pending& Declare(const std::string& grant,
-                         const std::string& key = "a") {
-    Call call;
-    call.verb = Call::Verb::kSchedule;
-    call.grant = grant;
-    call.key = key;
-    call.job = std::make_shared<const cron::JobSpec>(spec_);
-    call.wait = kForever;
-    call.lapse = lapse_;
-    call.confirms = confirms_;
-    return Submit(call);
-  }
-  const Pending& Begin() {
-    const Pending& reply = Declare("1");
-    Pass(1min);
-    TakeSent();
-    TakeNotices();
-    return reply;
-  }
-  const Pending& Report(int code, std::string error, bool withdrawn = false) {
-    Call call;
-    call.verb = Call::Verb::kUnlock;
-    call.grant = "1";
-    call.code = code;
-    call.error = std::move(error);
-    call.withdrawn = withdrawn;
-    return Submit(call);
-  }
-  const JobRecord& Record() { return *server.objects.at(kJobOfA).job; }
-  const JobResult& Newest() { return Record().results.at(0); }
-  void Edit(const JobRecord& record) {
-    Object lease = server.objects.at(kJobOfA);
-    lease.job = std::make_shared<const JobRecord>(record);
-    Put(lease);
-  }
-
-  cron::JobSpec spec_;
-  Lapse lapse_ = Lapse::kNo;
-  bool confirms_ = false;
-};
 
 TEST_F(ScheduledJob,
        TheCallerIsAnsweredAtItsFiringAndTheResultPrecedesTheUnlock) {
@@ -230,66 +179,6 @@ TEST_F(ScheduledJob, ADrainWithdrawsAnAttemptThatHasNotReachedItsCaller) {
   Serve();
   EXPECT_EQ(Record().current.value().attempts, 0);
   EXPECT_TRUE(member.Drained());
-}
-
-TEST_F(ScheduledJob, ARefusedDeclarationIsASetupError) {
-  Withhold("create g.job");
-  const auto& reply = Declare("1");
-  for (int i = 0; i < 100 && !reply; ++i) {
-    if (!withheld.empty()) Fail(ErrorCode::kForbidden);
-    Withhold("create g.job");
-    Pass(100ms);
-  }
-  EXPECT_EQ(reply.value().outcome, Outcome::kForbidden);
-  EXPECT_THAT(reply.value().error, HasSubstr("upgrade the chart"));
-  EXPECT_FALSE(Has("g.lock.a"));
-}
-
-TEST_F(ScheduledJob, LaterRefusalsBackOffFreeTheKeyAndEndNoWait) {
-  for (const char* const request : {"update g.job", "create g.lock"}) {
-    const auto& reply = Declare(request);
-    int refused = 0;
-    int held = 0;
-    for (int second = 0; second < 600; ++second) {
-      Withhold(request);
-      Pass(1s);
-      if (!withheld.empty()) {
-        Fail(ErrorCode::kForbidden);
-        ++refused;
-      }
-      if (Has("g.lock.a")) ++held;
-    }
-    EXPECT_FALSE(reply) << request;
-    EXPECT_LT(held, 10) << request;
-    EXPECT_GT(refused, 10) << request;
-    EXPECT_LT(refused, 300) << request;
-    Withhold("none");
-    Pass(40s);
-    EXPECT_EQ(reply.value().outcome, Outcome::kOk) << request;
-    Unlock(request);
-  }
-}
-
-TEST_F(ScheduledJob, AResultIsStoredSoonAfterAnOutageThatEndsWithRefusals) {
-  Begin();
-  Withhold("update g.job");
-  Report(0, "");
-  for (int failure = 0; failure < 10; ++failure) {
-    Fail(failure < 7 ? ErrorCode::kNotSent : ErrorCode::kForbidden);
-    Withhold("read g.job");
-    ASSERT_LE(RunUntilSent("read g.job.a"), 4s) << failure;
-  }
-  Serve();
-  EXPECT_TRUE(Record().last_success);
-  EXPECT_FALSE(Has("g.lock.a"));
-}
-
-TEST_F(ScheduledJob, ARecordThatCannotBeDecodedIsLeftAlone) {
-  Put(LeaseOf(kJobOfA, ""));
-  const auto& reply = Declare("1");
-  Pass(10s);
-  EXPECT_THAT(reply.value().error, HasSubstr("tenure runs forget"));
-  EXPECT_EQ(server.objects.at(kJobOfA).job, nullptr);
 }
 
 TEST_F(ScheduledJob, ForgettingTheRecordRepeatsNoFiring) {
