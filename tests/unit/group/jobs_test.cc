@@ -4,9 +4,7 @@
 
 #include <chrono>
 #include <cstddef>
-#include <memory>
 #include <string>
-#include <utility>
 
 #include "tests/unit/group/job_scene.h"
 
