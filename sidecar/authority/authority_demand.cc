@@ -271,7 +271,9 @@ void LeaseAuthority::State::FillNote(RequestKind kind, LeaseWrite* write) {
 void LeaseAuthority::State::RetryNote(const SentWrite& note, ErrorCode code) {
   if (code != ErrorCode::kConflict || note.kind == RequestKind::kCheck) return;
   if (!NotesAreSlow()) want_after_ = Deadline{};
-  if (!NotesAreSlow() || IsReleased(seen_.record())) {
+  // A term's first edit usually loses to the note of a nearer pod.
+  const bool second_fits = check_took_ < options_.times.renew_interval / 2;
+  if (!NotesAreSlow() || second_fits || IsReleased(seen_.record())) {
     queue_.RetryAfter(Deadline{});
   } else {
     queue_.RetryInNextTerm();  // it would lose to the next renewal too

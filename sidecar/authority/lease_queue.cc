@@ -25,8 +25,11 @@ constexpr Duration kBetweenOpenTurns = std::chrono::seconds(30);
 constexpr std::string_view kShortTermsLine = "short-terms=";
 // A pod with faster writes finds a gap between other pods' writes.
 constexpr Duration kSlowWrite = milliseconds(100);
-// A longer term leaves a gap between two renewals.
-constexpr Duration kShortTerm = milliseconds(4000);
+// Such a pod can hardly join again, so it keeps its place from its first term.
+constexpr Duration kVerySlowWrite = milliseconds(500);
+// A longer term leaves several gaps between renewals.
+constexpr Duration kShortTerm = milliseconds(8000);
+constexpr Duration kBreakBetweenTerms = milliseconds(4000);
 // After one such term, its holder lets the other pods go first anyway.
 constexpr int kTermsOutOfTurn = 2;
 constexpr Duration kUsualClockSkew = milliseconds(2000);
@@ -266,7 +269,7 @@ std::string LeaseQueue::ForAcquisition(const Instant& now) const {
     }
   }
   const bool in_a_row =
-      released_before_ + ShortestElapsed(changed_at_, now) < kShortTerm;
+      released_before_ + ShortestElapsed(changed_at_, now) < kBreakBetweenTerms;
   return AnnotationText(kept, in_a_row ? short_terms_ : Duration{0});
 }
 
@@ -288,7 +291,9 @@ std::string LeaseQueue::StartRelease(bool blocked_others, bool exits,
     short_terms = Duration{0};
   }
   // As the only entry, it would go before the pod that has made the request.
-  if (!exits && (keeps_place_ || blocked_others) && write_time_ >= kSlowWrite &&
+  if (!exits &&
+      write_time_ >=
+          (keeps_place_ || blocked_others ? kSlowWrite : kVerySlowWrite) &&
       !entries.empty() && entries.size() < kMaxQueuedPods) {
     joined_ = true;
     entries.push_back(OwnEntry());

@@ -43,7 +43,7 @@ TEST_F(Releasing, HalfAMinuteOfShortTermsEndsWithAnOpenTurn) {
   EXPECT_EQ(AfterTerm("short-terms=x", 1s), "short-terms=1000");
   EXPECT_EQ(AfterTerm("a 1\nshort-terms=28999", 1s), "a 1\nshort-terms=29999");
   EXPECT_EQ(AfterTerm("a 1\nshort-terms=29000", 1s), "* 3000\na 1");
-  EXPECT_EQ(AfterTerm("a 1\nshort-terms=29000", 4s), "a 1");
+  EXPECT_EQ(AfterTerm("a 1\nshort-terms=29000", 8s), "a 1");
 }
 
 TEST_F(Releasing, TheSumOfShortTermsIsReadBackAmongAnyEntries) {
@@ -74,7 +74,9 @@ TEST_F(Releasing, ASlowPodThatStaysGoesToTheEndOfTheQueue) {
   EXPECT_EQ(release(full, 100ms), full);
 }
 
-TEST_F(Releasing, APodThatHasRunOneJobDoesNotQueueAgain) {
+TEST_F(Releasing, APodThatHasRunOneJobQueuesAgainOnlyIfItIsVerySlow) {
+  EXPECT_EQ(Holding("a 1", 500ms, 1).StartRelease(false, false, now.instant),
+            "a 1\n" + Own(2000));
   EXPECT_EQ(Holding("a 1", 300ms, 1).StartRelease(false, false, now.instant),
             "a 1");
 }
