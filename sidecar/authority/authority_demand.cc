@@ -166,11 +166,12 @@ Duration LeaseAuthority::State::QueueEditIn(const Instant& now) const {
       (!read_due_ && record.resource_version == note_refused_on_)) {
     return Duration::max();
   }
-  if (IsReleased(record)) return edit_in;
-  if (!WrittenByHolder(record) || !record.unreadable.empty() ||
-      (draining_ && !NoteFits(now))) {
+  if (!IsReleased(record) &&
+      (!WrittenByHolder(record) || !record.unreadable.empty() ||
+       (draining_ && !NoteFits(now)))) {
     return Duration::max();
   }
+  // A client that waits in a series of requests keeps its place between them.
   return waits ? edit_in : std::max(edit_in, demand_.WithdrawsIn(now));
 }
 

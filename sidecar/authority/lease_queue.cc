@@ -124,13 +124,16 @@ void LeaseQueue::OnRecord(const LeaseRecord& before, const LeaseRecord& after,
     term_began_ = now.instant;
     if (std::exchange(has_held_, true)) keeps_place_ = true;
   }
-  // An open turn may have room for only one write, so it starts again for the
-  // pods that lost the race. Pods that leave and join again must not prolong it
-  // without end.
+  // A slow holder's open turn may have room for only one write, so it starts
+  // again for the pods that lost the race. Pods that leave and join again must
+  // not prolong it without end.
   if (changed) most_entries_ = 0;
   if (entries_.size() > most_entries_) {
     most_entries_ = entries_.size();
-    if (HasOpenTurn()) changed_at_ = now.instant;
+    if (HasOpenTurn() &&
+        (entries_.front().turn > kOpenTurn || Has(releaser_))) {
+      changed_at_ = now.instant;
+    }
   }
   if (!changed) return;
   released_ = IsReleased(after);

@@ -134,11 +134,13 @@ TEST_F(Queueing, APodLeavesWhenItsDemandEnds) {
   EXPECT_EQ(Queue(), "a 1");
 }
 
-TEST_F(Queueing, APodWithoutDemandGivesUpItsTurnAtOnce) {
+TEST_F(Queueing, APodWithoutDemandKeepsItsTurnForHalfASecond) {
   Begin("a 1");
   Step(Watched{false});
   Release("b 500\n" + Own());
-  RunAnswering(0s);
+  RunAnswering(499ms);
+  EXPECT_EQ(Queue(), "b 500\n" + Own());
+  RunAnswering(2ms);
   EXPECT_EQ(Queue(), "b 500");
 }
 
