@@ -32,6 +32,10 @@ JobRecord WithPause(JobRecord record, const cron::Schedule& schedule,
   if (!record.paused) MissDueFirings(schedule, now, &record);
   record.requested.reset();
   record.unfinished.reset();
+  // A requested run ignores the pause, so it must get no further attempt.
+  if (record.current && record.current->manual) {
+    record.current->until = record.current->started;
+  }
   record.paused = true;
   return record;
 }

@@ -30,7 +30,7 @@ WallTime FiringAfter(const cron::JobSpec& spec, WallTime time) {
 }
 
 // If a requested run has kept a firing waiting, its start deadline counts from
-// the end of that run.
+// the end of that run. An interruption may have been noticed only hours later.
 bool IsTooLate(const JobRecord& record, WallTime scheduled,
                const cron::JobSpec& spec, WallTime now) {
   WallTime from = scheduled;
@@ -38,7 +38,8 @@ bool IsTooLate(const JobRecord& record, WallTime scheduled,
     return time.since_epoch - from.since_epoch > Micros(spec.start_deadline);
   };
   for (const JobResult& result : std::views::reverse(record.results)) {
-    if (result.manual && !late(result.started)) {
+    if (result.manual && result.outcome != JobOutcome::kInterrupted &&
+        !late(result.started)) {
       from = std::max(from, result.ended);
     }
   }

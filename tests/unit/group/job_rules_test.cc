@@ -10,6 +10,7 @@
 #include <string>
 
 #include "sidecar/base/prng.h"
+#include "sidecar/group/job_edits.h"
 
 namespace tenure::group {
 namespace {
@@ -280,6 +281,22 @@ TEST_F(JobRules, ARequestDoesNotReviveAFiringThatWasTooLateAlready) {
   Turn(At(2h));
   End(Ending::kSucceeded, At(3h));
   EXPECT_EQ(Turn(At(3h)), std::nullopt);
+}
+
+TEST_F(JobRules, ARequestedRunWhosePodDiedExtendsNoStartDeadline) {
+  spec_.resumes = 0;
+  record_.requested = At(-48h);
+  Turn(At(-1h));
+  EXPECT_EQ(Turn(At(12h)), std::nullopt);
+}
+
+TEST_F(JobRules, APauseEndsTheRetriesOfARequestedRunThatIsRunning) {
+  spec_.retries = 5;
+  record_.requested = At(-48h);
+  Turn(At(-1h));
+  record_ = WithPause(record_, spec_.schedule, At(-59min));
+  End(Ending::kFailed, At(-58min));
+  EXPECT_EQ(Turn(At(-30min)), std::nullopt);
 }
 
 TEST_F(JobRules, AFiringRunsBetweenTheAttemptsOfARequestedRun) {
