@@ -29,7 +29,13 @@ class KnownFailure:
         return bool(pattern and re.search(pattern, violation.text))
 
 
-KNOWN_FAILURES: tuple[KnownFailure, ...] = ()
+KNOWN_FAILURES = (
+    KnownFailure(
+        "A pod whose requests take longer than a term can wait behind many terms of a lease.",
+        "lease|run slow",
+        {"O4": r"^slow\S+ waited \d+ s behind"},
+    ),
+)
 WITNESSES = {parse(known.witness): known for known in KNOWN_FAILURES if known.witness}
 
 
