@@ -1,7 +1,6 @@
 // What a holder writes into the queue when it releases the lease.
 #include <gtest/gtest.h>
 
-#include <chrono>
 #include <cstddef>
 #include <string>
 #include <vector>
