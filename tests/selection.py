@@ -149,6 +149,9 @@ NOT_IN_CI = {
     ("charts", "it builds kube-state-metrics; `make charts` runs it"): (
         "missed_runs", "overdue_jobs",
     ),
+    ("charts", "test_hazards.py covers the injectors in CI; `make charts` runs it"): (
+        "check_injectors",
+    ),
     ("compat", "it builds every release; `make compat` runs it"): (
         "exec_on_earlier_sidecars", "real_builds", "shared_lease",
     ),
