@@ -110,9 +110,10 @@ Duration LeaseAuthority::State::NextDeadline(const Moment& now) const {
 
 bool LeaseAuthority::State::WantsWatch() const {
   // Do not open a watch during a write that may make us the holder. Keep an
-  // open watch, because it reports the winner if we lose.
-  const bool acquiring = !term_ && !watch_.watching() && pending_ &&
-                         pending_->write.kind != RequestKind::kRead;
+  // open watch, because it reports the winner if we lose. Notes have no mark:
+  // a slow pod sends them without a break, and its watch would never open.
+  const bool acquiring =
+      !term_ && !watch_.watching() && pending_ && !pending_->write.mark.empty();
   // A holder normally learns of changes from its renewals. It also watches if
   // foreign electors may take an emptied Lease at once, or if it does not need
   // the lease and so should notice a standby's wish quickly.

@@ -103,6 +103,8 @@ void Demand::OnRecord(const LeaseRecord& before, const LeaseRecord& after,
     if (WhoWishes(after.wanted) != identity_) requested_ = false;
   }
   if (after.activity != before.activity) activity_seen_ = now;
+  // Another pod's whole term can fall between two reads.
+  if (after.generation != before.generation) others_turn_ = Deadline{};
   // The polls still count after a release, so that the requester goes first.
   if (after.holder.empty()) return;
   if (after.holder != identity_) others_turn_ = Deadline{};

@@ -34,6 +34,9 @@ constexpr Duration kBreakBetweenTerms = milliseconds(4000);
 constexpr int kTermsOutOfTurn = 2;
 constexpr Duration kUsualClockSkew = milliseconds(2000);
 
+// A pod must hear of the release, finish a request, and send its own.
+Duration TurnFor(Duration write) { return kLeastTurn + write * 3; }
+
 // By wall clocks, so it may decide the order of pods and nothing else.
 Duration WallAge(const std::optional<WallTime>& then, WallTime now) {
   return std::min<microseconds>(
@@ -174,10 +177,9 @@ bool LeaseQueue::HasOpenTurn() const {
   return released_ && !entries_.empty() && entries_.front().pod == kAnyPod;
 }
 
-// The pod must hear of the release, finish a request, and send its own.
 QueueEntry LeaseQueue::OwnEntry() const {
-  const Duration turn = kLeastTurn + write_time_ * 3 + extra_turn_ +
-                        (polls_ ? kTurnToPoll : Duration{0});
+  const Duration turn =
+      TurnFor(write_time_) + extra_turn_ + (polls_ ? kTurnToPoll : Duration{0});
   return {pod_, std::min(turn, kMaxQueueTurn)};
 }
 
@@ -271,9 +273,11 @@ std::string LeaseQueue::ForAcquisition(const Instant& now) const {
       kept.push_back(entry);
     }
   }
-  const bool in_a_row =
-      released_before_ + ShortestElapsed(changed_at_, now) < kBreakBetweenTerms;
-  return AnnotationText(kept, in_a_row ? short_terms_ : Duration{0});
+  // The handover counts too, so that slow ones do not postpone the open turn.
+  const Duration gap = released_before_ + ShortestElapsed(changed_at_, now);
+  const bool in_a_row = short_terms_ > Duration{0} && gap < kBreakBetweenTerms;
+  return AnnotationText(
+      kept, in_a_row ? short_terms_ + gap + write_time_ * 2 : Duration{0});
 }
 
 std::string LeaseQueue::StartRelease(bool blocked_others, bool exits,
@@ -286,7 +290,7 @@ std::string LeaseQueue::StartRelease(bool blocked_others, bool exits,
   // cost an open turn each time.
   const bool all_slow =
       blocked_others && std::ranges::all_of(entries, [](const QueueEntry& one) {
-        return one.turn >= kLeastTurn + kSlowWrite * 3;
+        return one.turn >= TurnFor(kSlowWrite);
       });
   if ((all_slow && !exits) || short_terms >= kBetweenOpenTurns) {
     const Duration turn = std::clamp(write_time_ * 2, kOpenTurn, kMaxQueueTurn);

@@ -29,13 +29,7 @@ class KnownFailure:
         return bool(pattern and re.search(pattern, violation.text))
 
 
-KNOWN_FAILURES = (
-    KnownFailure(
-        "A pod whose requests take longer than a term can wait behind many terms of a lease.",
-        "lease|run slow",
-        {"O4": r"^slow\S+ waited \d+ s behind"},
-    ),
-)
+KNOWN_FAILURES: tuple[KnownFailure, ...] = ()
 WITNESSES = {parse(known.witness): known for known in KNOWN_FAILURES if known.witness}
 
 

@@ -112,7 +112,10 @@ void SimWatch::Start(std::string resource_version, Sink sink) {
                      });
     return;
   }
-  OpenIn(scene_->chance.Between(milliseconds(1), milliseconds(4)), epoch_);
+  // The handshakes of TCP and TLS take two round trips before the request.
+  OpenIn(scene_->chance.Between(milliseconds(1), milliseconds(4)) +
+             service_->link(origin_.node).distance * 5,
+         epoch_);
 }
 
 void SimWatch::Stop() {

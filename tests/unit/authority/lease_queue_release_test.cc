@@ -1,10 +1,11 @@
-// What a holder writes into the queue when it releases the lease.
+// How a pod keeps its turn after it has released the lease.
 #include <gtest/gtest.h>
 
 #include <cstddef>
 #include <string>
 #include <vector>
 
+#include "sidecar/authority/demand.h"
 #include "sidecar/authority/lease_queue.h"
 #include "sidecar/base/prng.h"
 #include "tests/unit/authority/authority_bench.h"
@@ -78,6 +79,41 @@ TEST_F(Releasing, APodThatHasRunOneJobQueuesAgainOnlyIfItIsVerySlow) {
             "a 1\n" + Own(2000));
   EXPECT_EQ(Holding("a 1", 300ms, 1).StartRelease(false, false, now.instant),
             "a 1");
+}
+
+TEST_F(Releasing, AHandoverAndItsTwoWritesCountTowardTheOpenTurn) {
+  const LeaseQueue queue = Holding("short-terms=5", 100ms);
+  const LeaseQueue first = Holding("", 100ms);
+  Pass(1s);
+  EXPECT_EQ(queue.ForAcquisition(now.instant), "short-terms=1205");
+  EXPECT_EQ(first.ForAcquisition(now.instant), "");
+}
+
+TEST_F(Releasing, OthersHaveHadTheirTurnEvenIfTheirTermWasNotSeen) {
+  Demand demand(Yielding());
+  demand.OnReleased(now.instant, 4s);
+  LeaseRecord own = Free();
+  own.generation = "7";
+  LeaseRecord later = own;
+  demand.OnRecord(own, later, now.instant);
+  EXPECT_EQ(demand.OthersTurnEndsIn(now.instant), 4s);
+  later.generation = "9";
+  demand.OnRecord(own, later, now.instant);
+  EXPECT_EQ(demand.OthersTurnEndsIn(now.instant), 0s);
+}
+
+TEST_F(Releasing, ANoteDoesNotStopAWatchThatIsStillOpening) {
+  AuthorityOptions options = Options();
+  options.check_writes = true;
+  AuthorityBench standby(options);
+  standby.server.CreateByHand(HeldBy("other"));
+  standby.Step(Tick{});
+  standby.Deliver();
+  ASSERT_EQ(standby.InFlight(), RequestKind::kCheck);
+  EXPECT_TRUE(standby.core.WantsWatch());
+
+  StartAcquiring(*this);
+  EXPECT_FALSE(core.WantsWatch());
 }
 
 }  // namespace

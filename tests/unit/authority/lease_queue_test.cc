@@ -370,7 +370,7 @@ TEST_F(Queueing, EditsAndAcquisitionsPassOnTheSumOfShortTerms) {
   EXPECT_EQ(Queue(), "a 1\n" + Own() + "\nshort-terms=5");
   Release(Queue());
   TimeToHold();
-  EXPECT_EQ(Queue(), "short-terms=5");
+  EXPECT_EQ(Queue(), "short-terms=6");
 }
 
 TEST_F(Queueing, TheOrderOutlastsAnOpenTurnThatIsAsLongAsTheLease) {
