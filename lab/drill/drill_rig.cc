@@ -282,6 +282,8 @@ std::string DrillRig::HoldWriter(Contender* contender, const char* order) {
       std::ignore = one.line.Write(order, kStoreLimit);
     }
   }
+  const pid_t writer = WriterOf(contender->name());
+  const auto gone = [&] { return WriterOf(contender->name()) != writer; };
   const std::size_t from = events_.size();
   std::string id;
   const auto holding = [&] {
@@ -291,12 +293,12 @@ std::string DrillRig::HoldWriter(Contender* contender, const char* order) {
         id = event.id;
       }
     }
-    return !id.empty() && exec::IsStopped(WriterOf(contender->name()));
+    return !id.empty() && exec::IsStopped(writer);
   };
   Until("the writer of " + contender->name() +
             " to stop between its check and its write",
-        kToStart, holding);
-  return id;
+        kToStart, [&] { return gone() || holding(); });
+  return gone() ? "" : id;
 }
 
 bool DrillRig::StoreCanPause() {

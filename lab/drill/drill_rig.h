@@ -66,7 +66,7 @@ class DrillRig {
   void Freeze(Contender* contender);
   void ResumeGuards(Contender* contender);
   // Its writer stops itself where `order` (writer.h) says. The id of that
-  // write.
+  // write, or "" if the writer ended first. REQUIRES: it has a writer.
   std::string HoldWriter(Contender* contender, const char* order);
   // Whether the adapter can pause a write before its commit. Empties the store.
   bool StoreCanPause();

@@ -52,7 +52,7 @@ const Attempt* Newest(const std::vector<Attempt>& attempts) {
 
 Contender* Holder(DrillRig* rig) {
   for (const auto& contender : rig->contenders()) {
-    if (!contender->Held()) continue;
+    if (!contender->Held() || rig->WriterOf(contender->name()) == 0) continue;
     const auto attempts = Attempts(rig->events());
     const Attempt* newest = Newest(attempts);
     if (newest != nullptr &&

@@ -69,6 +69,21 @@ void RequireUnblockedSuccessor(DrillRig* rig, const FirstHolder& first) {
   }
 }
 
+// Stops the holder's writer, and sets `id` to its write. On a busy machine a
+// term can end before its writer obeys, so the next one gets the order too.
+FirstHolder HoldPresentWriter(DrillRig* rig, const char* order,
+                              std::string* id) {
+  constexpr int kMostOrders = 5;
+  for (int i = 0; i < kMostOrders; ++i) {
+    FirstHolder holder = PresentHolder(rig);
+    *id = rig->HoldWriter(holder.contender, order);
+    if (!id->empty()) return holder;
+  }
+  throw DrillEnded(std::to_string(kMostOrders) +
+                       " writers in a row ended before they could be paused",
+                   /*too_late=*/true);
+}
+
 enum class PausePoint { kBeforeWrite, kBeforeCommit };
 
 // The main step of most drills: freezes the holder between its check and its
@@ -77,11 +92,11 @@ std::string PauseAndThaw(DrillRig* rig,
                          PausePoint point = PausePoint::kBeforeWrite,
                          const std::function<void()>& once_frozen = {}) {
   const bool inside = point == PausePoint::kBeforeCommit;
-  const FirstHolder first = PresentHolder(rig);
+  std::string id;
+  const FirstHolder first = HoldPresentWriter(
+      rig, inside ? kHoldInTransactionOrder : kHoldOrder, &id);
   Contender* const contender = first.contender;
   const std::string& who = contender->name();
-  std::string id =
-      rig->HoldWriter(contender, inside ? kHoldInTransactionOrder : kHoldOrder);
   const pid_t writer = rig->WriterOf(who);
   const Duration frozen = rig->Now();
   rig->Freeze(contender);

@@ -3,7 +3,7 @@
 import json
 
 import pytest
-from drilling import FAILED, PASSED, SKIPPED, Drill, adapter, fence
+from drilling import FAILED, NO_VERDICT, PASSED, SKIPPED, Drill, adapter, fence
 
 SCENARIO = "--drill", "pause-in-transaction"
 
@@ -15,6 +15,8 @@ for line in sys.stdin:
     ask = json.loads(line)
     with open(f"{state}.lock", "w") as lock:
         fcntl.flock(lock, fcntl.LOCK_EX)
+        if ask["op"] == "reset":
+            state.unlink(missing_ok=True)
         known = int(state.read_text()) if state.exists() else 0
         answer = {"result": "ok", "token": str(known), "pause": True}
         if "token" in ask and int(ask["token"]) < known:
@@ -74,6 +76,25 @@ def test_a_fence_that_mishandles_the_frozen_transaction_fails(drill, tmp_path, k
     run = drill(*SCENARIO, *store)
     assert run.wait() == FAILED, run.stdout + run.stderr
     assert why in run.stdout.partition("FAILED pause-in-transaction")[2]
+
+
+@pytest.mark.parametrize(
+    "deaths,code,why",
+    [
+        (2, FAILED, "the store ACCEPTED a stale write"),
+        pytest.param(10, NO_VERDICT, "5 writers in a row", marks=pytest.mark.thorough),
+    ],
+)
+def test_a_writer_that_ends_before_its_pause_is_replaced(drill, tmp_path, deaths, code, why):
+    pause = 'if ask.get("pause"):'
+    kill_writer = f"""
+                with open(str(state) + ".deaths", "ab", buffering=0) as deaths:
+                    if deaths.tell() < {deaths}:
+                        deaths.write(b".")
+                        sys.exit(os.kill(os.getppid(), 9))"""
+    text = PAUSING.replace(pause, pause + kill_writer).replace("json, ", "json, os, ")
+    run = drill(*SCENARIO, *adapter(tmp_path / "store", text.replace("KEEPS_LOCK", "False")))
+    assert run.wait() == code and why in run.stdout, run.stdout + run.stderr
 
 
 def test_the_scenario_is_skipped_if_the_adapter_cannot_pause(drill, tmp_path):
