@@ -116,10 +116,11 @@ Result<void> InspectAccounts(const config::Environment& term,
     AddUnseenRisk(
         "pooler",
         "a pooler's limit and mode for the standing account do not apply to "
-        "terms, and it may keep an empty pool for each past term",
+        "terms, a frozen holder that fills it blocks its successor, and it "
+        "may keep an empty pool for each past term",
         "Set the pool size and the mode for the database instead of the user, "
-        "keep its total limits above what one holder can use, and "
-        "let the pooler free unused pools or restart it regularly",
+        "keep max_db_connections and max_client_conn above what one holder can "
+        "use, and set pool_idle_timeout or restart the pooler regularly",
         report);
   } else {
     report->Pass("pooler", "the connection is direct");

@@ -285,3 +285,18 @@ def test_names_stay_text(accounts):
     assert db.rows() == [1, 2]
     db.install("--remove", role=role, login=login, user=db.ROOT)
     assert db.accounts() == []
+
+
+def test_a_rotated_user_name_is_refused_until_the_fence_is_installed_for_it(fenced_accounts):
+    db, new = fenced_accounts, f"{fenced_accounts.login}2"
+    postgres = db.STORE == "postgres"
+    how = f"IN ROLE {db.login} PASSWORD" if postgres else "IDENTIFIED BY"
+    db.admin(f"CREATE USER {new} {how} 'x'")
+    rotated = {"PGUSER" if postgres else "TENURE_MYSQL_USER": new, db.PASSWORD: "x"}
+    old = db.begin(1)()
+    said = db.refusal(2, **rotated)
+    assert new in said and "--login" in said and f"run the SQL of `tenure fence {db.STORE}`" in said
+    db.install(login=new)
+    old("SELECT 1")
+    db.begin(2, **rotated)()("INSERT INTO invoice VALUES (2)")
+    assert fails(old, "SELECT 1") and db.refusal(3)

@@ -119,7 +119,22 @@ def test_a_poolers_rules_for_a_user_are_no_pass(fenced_accounts, dev, started):
     limit = f"[users]\n{db.login} = max_user_connections=2"
     port = pooler(db, started, f"query_wait_timeout = 5\nauth_file = {users}\n{limit}")
     found = objections(db, dev, PGPORT=port)
+    assert "max_db_connections" in found["pooler"] and "pool_idle_timeout" in found["pooler"]
     assert found.pop("pooler").startswith("untested") and not found
+
+
+def test_a_past_term_leaves_at_most_an_empty_pool(fenced_accounts, started):
+    db = fenced_accounts
+    users = db.server.log.parent / f"users-{db.name}"
+    users.write_text('"watcher" "x"\n')
+    port = pooler(db, started, f"auth_file = {users}\nstats_users = watcher")
+    *past, present = (db.begin(generation, PGPORT=port).args[0] for generation in range(1, 5))
+    console = ["psql", "-XAt", f"postgresql://watcher:x@127.0.0.1:{port}/pgbouncer", "-c"]
+    pools, servers = (
+        subprocess.check_output([*console, f"SHOW {name}"], text=True)
+        for name in ("POOLS", "SERVERS")
+    )
+    assert present in pools and all(pools.count(one) <= 1 and one not in servers for one in past)
 
 
 def test_a_fence_that_stops_the_jobs_dump_is_no_pass(fenced_accounts, dev):

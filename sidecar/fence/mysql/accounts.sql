@@ -143,6 +143,29 @@ BEGIN
   END LOOP;
 END//
 
+-- The same from the process list alone. A busy session under a definer's name may be anybody's.
+DROP PROCEDURE IF EXISTS tenure_account.signal_listed_sessions//
+CREATE PROCEDURE tenure_account.signal_listed_sessions(of_prefix BLOB, below BIGINT UNSIGNED) SQL SECURITY INVOKER
+BEGIN
+  DECLARE session_id BIGINT UNSIGNED;
+  DECLARE account BLOB;
+  DECLARE spared BOOLEAN;
+  DECLARE older CURSOR FOR SELECT id, user, command <> 'Sleep' AS busy FROM information_schema.processlist
+    WHERE IF(LEFT(CAST(user AS BINARY), 12) = of_prefix, CAST(SUBSTRING(user, 13) AS UNSIGNED) < below, FALSE)
+    ORDER BY busy;
+  DECLARE EXIT HANDLER FOR NOT FOUND, 31004 BEGIN END;
+  OPEN older;
+  LOOP
+    FETCH older INTO session_id, account, spared;
+    IF spared THEN
+      CALL tenure_account.is_definer(account, spared);
+    END IF;
+    IF NOT spared THEN
+      CALL tenure_account.kill_session(session_id);
+    END IF;
+  END LOOP;
+END//
+
 -- The performance schema keeps the statistics of a dropped account, and cannot forget only one.
 DROP PROCEDURE IF EXISTS tenure_account.forget_statistics//
 CREATE PROCEDURE tenure_account.forget_statistics(own BLOB) SQL SECURITY INVOKER

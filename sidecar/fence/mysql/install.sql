@@ -33,9 +33,9 @@ UNION SELECT CAST(routine_name AS BINARY) FROM information_schema.routines
 WHERE routine_schema = 'tenure_account' AND (routine_type <> 'PROCEDURE' OR CAST(routine_name AS BINARY) NOT IN (
   'installer_has', 'missing_privileges', 'check_installer', 'run', 'fail',
   'is_definer', 'copy_privileges', 'give_role', 'derive_prefix', 'derive_password', 'create_account', 'kill_session',
-  'signal_sessions', 'forget_statistics', 'end_sessions', 'end_terms',
+  'signal_sessions', 'signal_listed_sessions', 'forget_statistics', 'end_sessions', 'end_terms',
   'record_callers', 'unlock_table', 'find_fence', 'has_fence', 'lock_current', 'begin_term', 'open_account',
-  'has_other_writers', 'list_problems', 'problems',
+  'has_other_writers', 'can_lock_routines', 'list_problems', 'problems',
   'set_login_privileges', 'remove_fence', 'restore_definers', 'install_fence'))//
 
 DROP PROCEDURE IF EXISTS tenure_account.remove_fence//

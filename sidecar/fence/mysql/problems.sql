@@ -13,14 +13,32 @@ BEGIN
   SET answer = (@tenure_galera OR @tenure_group) IS TRUE;
 END//
 
+-- MariaDB loads a procedure from mysql.proc, so no procedure can end a session that locks that table.
+DROP PROCEDURE IF EXISTS tenure_account.can_lock_routines//
+CREATE PROCEDURE tenure_account.can_lock_routines(of_role BLOB, OUT answer BOOLEAN) SQL SECURITY INVOKER
+BEGIN
+  IF VERSION() LIKE '%MariaDB%' THEN
+    SET answer = (
+      WITH RECURSIVE roles (name) AS (
+        SELECT of_role UNION SELECT 'PUBLIC'
+        UNION SELECT CAST(m.role AS BINARY) FROM mysql.roles_mapping m JOIN roles r
+          ON CAST(m.user AS BINARY) = r.name AND m.host = '')
+      SELECT COUNT(*) > 0 FROM roles JOIN (
+        SELECT CAST(user AS BINARY) AS name FROM mysql.user WHERE host = '' AND CAST(lock_tables_priv AS BINARY) = 'Y'
+        UNION SELECT CAST(user AS BINARY) FROM mysql.db WHERE host = '' AND lock_tables_priv = 'Y' AND 'mysql' LIKE db
+      ) AS lockers USING (name));
+  END IF;
+END//
+
 DROP PROCEDURE IF EXISTS tenure_account.list_problems//
 CREATE PROCEDURE tenure_account.list_problems(own BLOB) SQL SECURITY DEFINER
 BEGIN
-  DECLARE clustered, may_drop BOOLEAN;
-  DECLARE missing, of_login BLOB;
+  DECLARE clustered, may_drop, may_lock BOOLEAN;
+  DECLARE missing, of_login, of_role BLOB;
   DECLARE inheriting BOOLEAN;
   DECLARE opt_in BLOB DEFAULT CONCAT('UPDATE tenure_account.lease SET inherits = TRUE WHERE prefix = ''', own, '''');
-  SELECT login, inherits INTO of_login, inheriting FROM tenure_account.lease WHERE prefix = own;
+  SELECT login, role_name, inherits INTO of_login, of_role, inheriting FROM tenure_account.lease WHERE prefix = own;
+  CALL tenure_account.can_lock_routines(of_role, may_lock);
   CALL tenure_account.has_other_writers(clustered);
   CALL tenure_account.missing_privileges(missing);
   CALL tenure_account.installer_has('DROP', 'performance_schema', may_drop);
@@ -30,6 +48,9 @@ BEGIN
   FROM DUAL WHERE clustered
   UNION SELECT 'privileges', CONCAT('the installer lacks ', missing), 'Grant that ON *.*'
   FROM DUAL WHERE missing IS NOT NULL
+  UNION SELECT 'privileges', 'a frozen holder can lock mysql.proc, and so block its successor',
+    CONCAT('Give ', of_role, ' LOCK TABLES only on the job''s databases, not on *.* or mysql.*')
+  FROM DUAL WHERE may_lock
   UNION SELECT 'server', 'performance_schema keeps the statistics of every past term in memory',
     CONCAT('Set performance_schema_accounts_size and performance_schema_users_size, or ',
            IF(may_drop, opt_in, 'GRANT DROP ON performance_schema.* to the installer'))

@@ -20,7 +20,8 @@ BEGIN
     'CREATE OR REPLACE SQL SECURITY INVOKER VIEW tenure_account.caller AS SELECT ', QUOTE(entries), ' AS entries'));
 END//
 
--- If the fence's table stays locked for a second, ends the sessions of the caller's older terms.
+-- If a table that begin_term reads before it ends sessions stays locked for a second, ends the sessions
+-- of the caller's older terms. To find them it reads information_schema, which nobody can lock.
 DROP PROCEDURE IF EXISTS tenure_account.unlock_table//
 CREATE PROCEDURE tenure_account.unlock_table(of_lease BLOB, below BIGINT) SQL SECURITY DEFINER
 BEGIN
@@ -35,14 +36,16 @@ BEGIN
     DECLARE EXIT HANDLER FOR SQLEXCEPTION BEGIN END;  -- has_fence reports it
     -- A lock that allows this read lasts until begin_term ends its session.
     SELECT COUNT(holder) INTO counted FROM tenure_account.lease WHERE name = of_lease LOCK IN SHARE MODE;
+    SELECT COUNT(*) INTO counted FROM tenure_account.session WHERE FALSE;
   END;
   COMMIT;
   SET SESSION lock_wait_timeout = table_wait, SESSION innodb_lock_wait_timeout = row_wait;
   IF locked THEN
     SET wanted = SHA2(CONCAT(of_lease, '/', CAST(REGEXP_REPLACE(USER(), '@[^@]*$', '') AS BINARY)), 256);
-    SET own = (SELECT SUBSTRING(entries, NULLIF(LOCATE(wanted, CAST(entries AS BINARY)), 0) + LENGTH(wanted), 12)
-               FROM tenure_account.caller);
+    SET own = (SELECT SUBSTRING(view_definition, NULLIF(LOCATE(wanted, CAST(view_definition AS BINARY)), 0) + LENGTH(wanted), 12)
+               FROM information_schema.views WHERE table_schema = 'tenure_account' AND table_name = 'caller');
     IF own IS NOT NULL THEN
+      CALL tenure_account.signal_listed_sessions(own, below);
       CALL tenure_account.signal_sessions(own, below);
     END IF;
   END IF;

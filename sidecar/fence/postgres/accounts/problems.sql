@@ -204,6 +204,16 @@ BEGIN
     concat('Move it to ALTER DATABASE, or set one value for ', job, ' in all databases. Or give each database its own role'), true
   FROM tenure_account.differing_settings(writer, job);
 
+  -- Such a lock can stop every login, and one on a view covers its tables. Anybody may lock pg_settings, which has none.
+  RETURN QUERY SELECT 'privileges', 'a frozen holder can lock the system catalogs, and so block its successor',
+    concat('Give ', writer, ' privileges on the job''s tables in place of SUPERUSER, pg_write_all_data, pg_maintain ',
+           'or grants in pg_catalog'), false
+  FROM pg_roles r, pg_class c
+  WHERE pg_has_role(writer, r.oid, 'MEMBER')
+    AND relnamespace = 'pg_catalog'::regnamespace AND relkind IN ('r', 'v') AND relname <> 'pg_settings'
+    AND has_table_privilege(r.oid, c.oid, concat('UPDATE, DELETE, TRUNCATE',
+      CASE WHEN current_setting('server_version_num')::int >= 170000 THEN ', MAINTAIN' END)) LIMIT 1;
+
   RETURN QUERY SELECT 'limits', 'a frozen holder can use up the connections of this database, and so block its successor',
     concat('Set a limit below ', datconnlimit, ' with ALTER ROLE ', writer, ' CONNECTION LIMIT'), false
   FROM pg_database, pg_roles w WHERE datname = current_database() AND w.oid = writer
