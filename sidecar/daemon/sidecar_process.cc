@@ -445,7 +445,7 @@ int RunSidecar(const SidecarSetup& setup, const Environment& environment,
           ? OpenDirectAccess(setup, environment, once)
           : OpenAccess(setup.settings, setup.origins, environment, caller);
   if (!access && setup.settings.kubeconfig.empty() &&
-      access.error().code != ErrorCode::kConflict) {
+      !setup.settings.embedded && access.error().code != ErrorCode::kConflict) {
     access.error().message += ", or try --embedded";
   }
   if (!access) return refuse(access.error());

@@ -55,3 +55,10 @@ def test_a_command_for_a_cluster_asks_for_a_kubeconfig(image, words):
     """tests/cluster/test_other_tools.py runs them as a pod."""
     done = image(*words)
     assert done.returncode == 78 and "kubeconfig" in done.stderr.lower(), done.stderr
+
+
+def test_an_embedded_server_names_the_missing_program_as_the_only_remedy(image):
+    done = image("run", "--embedded")
+    assert done.returncode == 78
+    assert "tenure-lab" in done.stderr
+    assert "try --embedded" not in done.stderr
