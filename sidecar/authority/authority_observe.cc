@@ -52,7 +52,9 @@ void LeaseAuthority::State::Observe(const LeaseRecord& record, bool watched) {
   const bool first = seen_.presence() != Observation::Presence::kPresent;
   const bool request_changed = seen_.record().wanted != record.wanted;
   demand_.OnRecord(seen_.record(), record, now_.instant);
-  queue_.OnRecord(seen_.record(), record, Waits(now_.instant), now_);
+  const bool between_requests = demand_.WithdrawsIn(now_.instant) > Duration{0};
+  queue_.OnRecord(seen_.record(), record,
+                  Waits(now_.instant) || between_requests, now_);
   const Duration interval = options_.times.renew_interval;
   const Duration age = AgeOf(record, seen_.record(), now_.wall);
   const Duration sooner = RenewedSooner(record, seen_.record(), interval);

@@ -90,7 +90,9 @@ class Queueing : public testing::Test, public AuthorityBench {
 TEST_F(Queueing, OnlyAPodThatWasPassedOverStartsAQueue) {
   Begin();
   EXPECT_EQ(Queue(), "");
+  Step(Watched{false});  // also between two requests of its client
   Hold("");
+  Step(Watched{true});
   RunAnswering(100ms);
   EXPECT_EQ(Queue(), Own());
   Release(Queue() + "\nb 700");
