@@ -1,5 +1,6 @@
 #include "sidecar/inject/advice.h"
 
+#include <set>
 #include <utility>
 
 #include "sidecar/workload/find_hazards.h"
@@ -9,18 +10,53 @@
 
 namespace tenure::inject {
 
+Advice::Advice(const Options& options, std::span<const Object> input,
+               std::vector<std::string>* warnings)
+    : options_(options), warnings_(warnings), name_space_(options.name_space) {
+  // Many charts name the release's namespace in only some of their objects.
+  std::set<std::string> named;
+  for (const Object& one : input) named.insert(one.workload.name_space);
+  named.erase("");
+  if (name_space_.empty() && named.size() == 1) name_space_ = *named.begin();
+  for (const Object& one : input) {
+    if (one.workload.kind != "HorizontalPodAutoscaler") continue;
+    const Target target(NamespaceOf(one),
+                        one.node->TextAt("spec.scaleTargetRef.kind"),
+                        one.node->TextAt("spec.scaleTargetRef.name"));
+    scaled_to_[target] = workload::CountAt(*one.node, "spec.maxReplicas", 1);
+  }
+}
+
+std::string Advice::NamespaceOf(const Object& object) const {
+  const std::string& own = object.workload.name_space;
+  return own.empty() ? name_space_ : own;
+}
+
+workload::Subject Advice::SubjectOf(const Object& object) const {
+  const Workload& own = object.workload;
+  const std::string& path = *own.template_path;
+  workload::Subject subject{
+      own.kind, *object.node, path, *object.node->At(path), {}};
+  const auto scaled =
+      scaled_to_.find({NamespaceOf(object), own.kind, own.name});
+  // An autoscaler leaves a workload with no replicas alone.
+  if (scaled != scaled_to_.end() && subject.Replicas() > 0) {
+    subject.scaled_to = scaled->second;
+  }
+  return subject;
+}
+
 void Advice::AddWorkload(const Object& object, const Permissions& permissions) {
-  const std::string path = object.workload.template_path.value_or("");
-  const Node& pod = *object.node->At(path);
-  const std::vector<workload::Process> processes = workload::ReadProcesses(pod);
-  const workload::Subject subject{object.workload.kind, *object.node, path, pod,
-                                  processes};
+  workload::Subject subject = SubjectOf(object);
+  const std::vector<workload::Process> processes =
+      workload::ReadProcesses(subject.pod);
+  subject.processes = processes;
   for (const workload::Hazard& one : workload::FindHazards(subject)) {
     Report(object, one);
   }
   objects_.push_back(&object);
   const workload::Outline& outline =
-      outlines_.emplace_back(workload::OutlineOf(subject, options_.name_space));
+      outlines_.emplace_back(workload::OutlineOf(subject, name_space_));
   if (permissions.label_pod && options_.rbac == Rbac::kMinimal) {
     Report(object,
            outline.Own(workload::MakeHazard(
@@ -33,17 +69,14 @@ void Advice::AddWorkload(const Object& object, const Permissions& permissions) {
 }
 
 void Advice::AddPlainWorkload(const Object& object) {
-  const std::string path = object.workload.template_path.value_or("");
-  const workload::Subject subject{
-      object.workload.kind, *object.node, path, *object.node->At(path), {}};
   objects_.push_back(&object);
-  outlines_.push_back(workload::OutlineOf(subject, options_.name_space));
+  outlines_.push_back(workload::OutlineOf(SubjectOf(object), name_space_));
   outlines_.back().labels_pods.reset();
 }
 
 void Advice::AddOther(const Object& object) {
   if (auto neighbor = workload::ReadNeighbor(object.workload.kind, *object.node,
-                                             options_.name_space)) {
+                                             name_space_)) {
     neighbors_.push_back(*std::move(neighbor));
   }
 }

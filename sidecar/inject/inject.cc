@@ -77,7 +77,7 @@ Node WrittenFor(const Document& document, const Node& object) {
 class Injector {
  public:
   Injector(const Options& options, std::vector<Object>* objects)
-      : options_(options) {
+      : options_(options), advice_(options, *objects, &warnings_) {
     for (Object& object : *objects) {
       if (object.workload.name.starts_with(kRbacNamePrefix)) {
         existing_rbac_[KeyOf(*object.node)] = &object;
@@ -114,7 +114,7 @@ class Injector {
   std::map<std::pair<std::string, std::string>, const Workload*> accounts_;
   std::size_t workloads_ = 0;
   std::vector<std::string> warnings_;
-  Advice advice_{options_, &warnings_};
+  Advice advice_;
   std::vector<Node> patches_;
   std::set<const Document*> changed_;
   std::map<ObjectKey, Object*> existing_rbac_;  // from an earlier pass

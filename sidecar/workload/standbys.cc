@@ -25,6 +25,18 @@ bool HasUnwrapped(const Guarded& guarded, const std::string& probe) {
                             std::string_view(kProgram), &Node::text) == 0;
 }
 
+// The library chart cannot write annotations, so it marks the installer.
+bool IsUnreadyOnPurpose(const Node& pod) {
+  const Node* installer =
+      Named(Items(pod, "spec.initContainers"), "tenure-install");
+  const Node* mark = installer == nullptr
+                         ? nullptr
+                         : Named(Items(*installer, "env"), "STANDBY");
+  return (mark != nullptr
+              ? mark->TextAt("value")
+              : AnnotationOf(pod, "tenure.dev/standby")) == "unready";
+}
+
 // Whether only the guarded command can answer its readiness probe.
 bool ProbeNeedsCommand(const Subject& subject, const Node& container) {
   const Node* port = nullptr;
@@ -189,7 +201,7 @@ std::vector<Hazard> FindStandbyHazards(const Subject& subject) {
   }
   if (all.empty() || !HasStandbys(subject)) return found;
   const bool unready = unwrapped("readinessProbe");
-  if (unready && AnnotationOf(subject.pod, "tenure.dev/standby") != "unready") {
+  if (unready && !IsUnreadyOnPurpose(subject.pod)) {
     const auto most = MostReadyPods(subject);
     found.push_back(
         MakeHazard(each_has("shards") ? "unready-shards" : "unready-standbys",

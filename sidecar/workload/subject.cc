@@ -47,7 +47,7 @@ const Node& Subject::Spec() const {
 std::int64_t Subject::Replicas() const {
   return kind == "DaemonSet"
              ? CountAt(object, "status.desiredNumberScheduled", 2)
-             : CountAt(object, "spec.replicas", 1);
+             : scaled_to.value_or(CountAt(object, "spec.replicas", 1));
 }
 
 std::int64_t Subject::ReadyPods() const {

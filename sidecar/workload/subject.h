@@ -5,6 +5,7 @@
 #define TENURE_WORKLOAD_SUBJECT_H_
 
 #include <cstdint>
+#include <optional>
 #include <span>
 #include <string>
 #include <string_view>
@@ -44,6 +45,8 @@ struct Subject {
   std::string_view template_path;
   const yaml::Node& pod;  // as it is after injection
   std::span<const Process> processes;
+  // The most replicas that an autoscaler gives it.
+  std::optional<std::int64_t> scaled_to = std::nullopt;
 };
 
 // The number at `path`, kept within 0 and 2^31; `fallback` if there is none.

@@ -22,7 +22,8 @@ def inject(template, folder):
 
 def comparable(spec):
     """The order of variables, mounts and volumes has no meaning here. The test's chart
-    sets `labelPod`, for which the filter has only the sidecar's flag."""
+    sets `labelPod`, for which the filter has only the sidecar's flag. The library records
+    `standby` in the installer, where the others have the annotation."""
     if isinstance(spec, list):
         return [
             comparable(item)
@@ -36,6 +37,7 @@ def comparable(spec):
         if key in ("env", "volumeMounts", "volumes")
         else comparable(value)
         for key, value in spec.items()
+        if value != [{"name": "STANDBY", "value": "unready"}]
     }
 
 

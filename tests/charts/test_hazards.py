@@ -2,11 +2,14 @@
 
 import copy
 import json
+import pathlib
 import re
+from typing import Any
 
 import pytest
-from hazard_cases import HAZARDS, SOUND, UNREADY, budget, guarded, probed
+from hazard_cases import HAZARDS, SOUND, TCP, UNREADY, budget, guarded, probed
 from test_check import FAILED, admin, check, started  # noqa: F401
+from test_pod_shape import library  # noqa: F401
 from tests.harness.helm import ROOT
 from tests.harness.manifests import pod_template, workload
 from tests.harness.process import run
@@ -121,6 +124,41 @@ def test_a_budget_counts_the_pods_of_all_its_workloads(tmp_path):
     both = [probed(UNREADY), workload("Deployment", pod_template({}), "plain")]
     for least, hazards in ((1, set()), (3, {"blocked-drain"})):
         assert names(inject([*both, budget(minAvailable=least)], tmp_path)[1]) == hazards
+
+
+def autoscaler(kind: str, name: str = "x") -> dict[str, Any]:
+    target = {"apiVersion": "apps/v1", "kind": kind, "name": name}
+    spec = {"scaleTargetRef": target, "minReplicas": 2, "maxReplicas": 4}
+    head = {"apiVersion": "autoscaling/v2", "kind": "HorizontalPodAutoscaler"}
+    return {**head, "metadata": {"name": "x"}, "spec": spec}
+
+
+def test_inject_counts_the_replicas_of_an_autoscaler(tmp_path: pathlib.Path) -> None:
+    single = [guarded("StatefulSet", readinessProbe=TCP), budget(minAvailable=1)]
+    said = inject([*single, autoscaler("StatefulSet")], tmp_path)[1]
+    assert names(said) == {"unready-standbys", "blocked-drain"}
+    for other in (autoscaler("Deployment"), autoscaler("StatefulSet", "y")):
+        assert inject([*single, other], tmp_path)[1] == ""
+
+
+def test_inject_relates_objects_that_omit_the_namespace(tmp_path: pathlib.Path) -> None:
+    for case in ("hook", "budget", "label"):
+        first, second = copy.deepcopy(HAZARDS[case].objects)
+        first["metadata"]["namespace"] = "shop"
+        assert names(inject([first, second], tmp_path)[1]) == {HAZARDS[case].hazard}
+        second["metadata"]["namespace"] = "other"
+        assert names(inject([first, second], tmp_path)[1]) == set()
+
+
+def test_check_sees_the_librarys_unready_standby(admin: Any, library: Any) -> None:  # noqa: F811
+    for notes, hazards in (({}, {"unready-standbys"}), (UNREADY, set())):
+        made = probed(notes)
+        rbac = inject([made], admin.folder)[0][:-1]
+        template = made["spec"]["template"]
+        template["spec"] = library(template, labelPod=False) | {"serviceAccountName": "default"}
+        del template["metadata"]["annotations"]
+        admin.apply(*rbac, made)
+        assert reported(check(admin, "--wait"), "findings") == hazards
 
 
 def test_a_misspelt_name_accepts_nothing(tmp_path):

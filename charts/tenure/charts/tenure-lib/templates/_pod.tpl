@@ -48,6 +48,8 @@ A pod's spec with the sidecar in it:
 {{- if $control }}{{ $ours = append $ours (include "tenure.install" $with | fromYaml) }}{{ end -}}
 {{- $volumes = include "tenure.volumes" $with | fromYamlArray -}}
 {{- end -}}
+{{- /* For `tenure check`, in place of the annotation. */ -}}
+{{- if eq (.standby | default "") "unready" }}{{ $_ := set (last $ours) "env" (list (dict "name" "STANDBY" "value" "unready")) }}{{ end -}}
 {{- $init := $pod.initContainers | default list -}}
 {{- $targets := $pod.containers -}}
 {{- range $init }}{{ if has .name $controllers }}{{ $targets = append $targets . }}{{ end }}{{ end -}}
