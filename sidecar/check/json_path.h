@@ -33,6 +33,15 @@ inline std::span<const nlohmann::json> Items(
   return *array;
 }
 
+// Whether its status has that condition as "True".
+inline bool HasCondition(const nlohmann::json& object, std::string_view type) {
+  for (const nlohmann::json& one : Items(object, {"status", "conditions"})) {
+    if (http::TextMember(one, "type") != type) continue;
+    return http::TextMember(one, "status") == "True";
+  }
+  return false;
+}
+
 // The same value, for the rules that `tenure inject` shares.
 yaml::Node NodeOf(const nlohmann::json& value);
 

@@ -1,12 +1,12 @@
 #include "sidecar/check/symptoms.h"
 
 #include <algorithm>
-#include <chrono>
 #include <optional>
 #include <set>
 #include <string>
 
 #include "sidecar/base/text.h"
+#include "sidecar/check/obstacle.h"
 #include "sidecar/workload/neighbors.h"
 
 namespace tenure::check {
@@ -16,15 +16,11 @@ using workload::Hazard;
 using workload::MakeHazard;
 using workload::Neighbor;
 
-// A younger pod may still be starting, or waiting for a new Lease.
-constexpr Duration kSettlingTime = std::chrono::minutes(2);
-// The default of a Deployment, for the kinds that have none.
-constexpr Duration kProgressDeadline = std::chrono::minutes(10);
-
 bool HasLasted(const std::optional<WallTime>& since, Duration time,
                const Facts& facts) {
   return since && facts.now &&
-         facts.now->since_epoch - since->since_epoch >= time;
+         std::max<Duration>(facts.now->since_epoch - since->since_epoch, {}) >=
+             time;
 }
 
 std::string CommandOn(const Workload& workload, const std::string& verb) {
@@ -68,14 +64,41 @@ bool IsStalled(const Workload& workload, const Facts& facts) {
   });
 }
 
+void AddFailedJob(const Workload& one, const Facts& facts,
+                  std::vector<Finding>* findings) {
+  const auto& [name_space, name] = one.object;
+  std::string job = one.only_failed_pods ? name : "";
+  if (one.kind == "CronJob") {
+    job = facts.surroundings.FailedJob(name_space, name);
+  }
+  if (job.empty()) return;
+  const char* const what = one.only_failed_pods
+                               ? "its pods have failed so far"
+                               : "its last finished Job failed";
+  findings->push_back(FindingOf(
+      one,
+      one.outline.Own(MakeHazard("failed-job", "", {what, name_space, job}))));
+}
+
 void AddStuckPods(const Facts& facts, std::vector<Finding>* findings) {
+  std::set<std::string> working;  // controllers
+  for (const Workload& pod : facts.pods.items) {
+    if (pod.has_controller && !pod.unready_since && !pod.terminating) {
+      working.insert(pod.controller);
+    }
+  }
   for (const Workload& pod : facts.pods.items) {
     // The check `sidecars` reports Tenure's own containers.
-    if (pod.obstacle.empty() || pod.terminating || !pod.start_failure.empty() ||
-        !HasLasted(pod.unready_since, kSettlingTime, facts)) {
+    if (!pod.obstacle || pod.terminating || !pod.start_failure.empty() ||
+        !HasLasted(pod.unready_since, pod.obstacle->patience, facts)) {
       continue;
     }
-    std::string remedy = "find the cause with: " + CommandOn(pod, "describe");
+    const Obstacle& obstacle = *pod.obstacle;
+    std::string remedy = "find the cause with: ";
+    remedy += obstacle.log.empty()
+                  ? CommandOn(pod, "describe")
+                  : "kubectl -n " + pod.object.name_space + " logs " +
+                        pod.object.name + " -c " + obstacle.log;
     if (pod.controller.starts_with("Job ")) {
       remedy +=
           "; if the template is wrong, correct it and delete the Job: "
@@ -83,9 +106,10 @@ void AddStuckPods(const Facts& facts, std::vector<Finding>* findings) {
           pod.object.name_space + " delete job " +
           pod.controller.substr(pod.controller.find('/') + 1);
     }
-    findings->push_back(FindingOf(
-        pod,
-        pod.outline.Own(MakeHazard("stuck-pod", "", {pod.obstacle, remedy}))));
+    const Hazard hazard = MakeHazard("stuck-pod", "", {obstacle.cause, remedy})
+                              .NoteUnless(obstacle.stops_work &&
+                                          !working.contains(pod.controller));
+    findings->push_back(FindingOf(pod, pod.outline.Own(hazard)));
   }
 }
 
@@ -114,7 +138,15 @@ Hazard StalledRollout(const Workload& workload) {
                      "deploy it with tenure.dev/standby: ready, or " + finish});
 }
 
-Hazard EmptyService(const Neighbor& service, const Workload& pod) {
+Hazard EmptyService(const Neighbor& service, const Workload& pod,
+                    const Facts& facts) {
+  const std::string port = facts.surroundings.MissingPort(service);
+  if (!port.empty()) {
+    return MakeHazard(
+        "empty-service", "",
+        {service.name, "no ready pod declares its targetPort " + port,
+         CommandOn(pod, "describe")});
+  }
   const bool lacks_label = service.selector.contains(workload::kRoleLabel);
   return MakeHazard(
       "empty-service", "",
@@ -144,8 +176,8 @@ void AddEmptyServices(const Facts& facts, std::vector<Finding>* findings) {
       }
       if (workload::SelectsAnyRole(service->selector, pod.outline.labels) &&
           !IsForOneStandby(*service, pod) && reported.insert(service).second) {
-        findings->push_back(
-            FindingOf(pod, pod.outline.Own(EmptyService(*service, pod))));
+        findings->push_back(FindingOf(
+            pod, pod.outline.Own(EmptyService(*service, pod, facts))));
       }
     }
   }
@@ -194,6 +226,7 @@ std::vector<Finding> FindSymptoms(const Facts& facts) {
         trial->second.verdict != PodTrial::Verdict::kAdmitted) {
       findings.push_back(RefusedPods(one, trial->second));
     }
+    AddFailedJob(one, facts, &findings);
     if (IsStalled(one, facts)) {
       findings.push_back(FindingOf(one, one.outline.Own(StalledRollout(one))));
     }

@@ -98,6 +98,18 @@ bool TryInjection(yaml::Node* pod, std::vector<workload::Process>* processes,
   return ok.has_value();
 }
 
+// Until the controller has seen a change, the condition is about the last one.
+bool IsOverdue(const yaml::Node& object) {
+  const std::int64_t generation =
+      workload::CountAt(object, "metadata.generation", 0);
+  return workload::CountAt(object, "status.observedGeneration", generation) >=
+             generation &&
+         std::ranges::any_of(
+             Items(object, "status.conditions"), [](const yaml::Node& one) {
+               return one.TextAt("reason") == "ProgressDeadlineExceeded";
+             });
+}
+
 Workload::Rollout RolloutOf(const workload::Subject& subject,
                             const workload::Outline& outline) {
   const yaml::Node& object = subject.object;
@@ -107,7 +119,11 @@ Workload::Rollout RolloutOf(const workload::Subject& subject,
                 workload::CountAt(object, "status.updatedNumberScheduled", 0)
           : workload::CountAt(object, "status.replicas", 0) -
                 workload::CountAt(object, "status.updatedReplicas", 0);
-  if (old <= 0 || workload::IsTrue(object, "spec.paused") ||
+  // A first rollout has no old pods, and neither has one by Recreate.
+  const bool down =
+      subject.Replicas() > 0 && subject.ReadyPods() == 0 && !outline.most_ready;
+  if ((old <= 0 && !(down && IsOverdue(object))) ||
+      workload::IsTrue(object, "spec.paused") ||
       workload::CountAt(object, "spec.updateStrategy.rollingUpdate.partition",
                         0) > 0) {
     return Workload::Rollout::kFine;
@@ -119,11 +135,8 @@ Workload::Rollout RolloutOf(const workload::Subject& subject,
   if (object.TextAt("spec.updateStrategy.type") == "RollingUpdate") {
     return Workload::Rollout::kWithoutDeadline;
   }
-  const bool overdue = std::ranges::any_of(
-      Items(object, "status.conditions"), [](const yaml::Node& one) {
-        return one.TextAt("reason") == "ProgressDeadlineExceeded";
-      });
-  return overdue ? Workload::Rollout::kOverdue : Workload::Rollout::kFine;
+  return IsOverdue(object) ? Workload::Rollout::kOverdue
+                           : Workload::Rollout::kFine;
 }
 
 void ReadHazards(const json& object_json, const yaml::Node& pod,
@@ -135,6 +148,7 @@ void ReadHazards(const json& object_json, const yaml::Node& pod,
       pod, processes};
   workload->hazards = workload::FindHazards(subject);
   workload->outline = workload::OutlineOf(subject);
+  if (workload->kind == "Pod") workload->obstacle = FindObstacle(subject);
   workload->rollout = RolloutOf(subject, workload->outline);
   // The chart's sidecar.labelPod may still add the flag.
   if (!workload->has_sidecar && workload->outline.labels_pods == false) {
@@ -205,25 +219,8 @@ std::string CreationFailure(const json& object) {
   return "";
 }
 
-// The kubelet retries these for ever, and a Job counts no failure. A crash loop
-// is different: the command has run, and may end on purpose.
-std::string Obstacle(const json& pod) {
-  for (const char* list : {"initContainerStatuses", "containerStatuses"}) {
-    for (const json& status : Items(pod, {"status", list})) {
-      const std::string reason =
-          TextMember(At(status, {"state", "waiting"}), "reason");
-      if (reason.contains("Image") || reason.starts_with("CreateContainer")) {
-        return "the container " + TextMember(status, "name") + " is in " +
-               reason;
-      }
-    }
-  }
-  return "";
-}
-
 void ReadPodState(const json& pod, Workload* workload) {
   workload->terminating = !At(pod, {"metadata", "deletionTimestamp"}).is_null();
-  workload->obstacle = Obstacle(pod);
   for (const json& owner : Items(pod, {"metadata", "ownerReferences"})) {
     if (At(owner, {"controller"}) != true) continue;
     workload->controller = TextMember(owner, "kind") + " " +
@@ -231,12 +228,15 @@ void ReadPodState(const json& pod, Workload* workload) {
                            TextMember(owner, "name");
   }
   workload->unready_since = workload->created;
-  for (const json& one : Items(pod, {"status", "conditions"})) {
-    if (TextMember(one, "type") != "Ready") continue;
-    const auto since = ParseMicroTime(TextMember(one, "lastTransitionTime"));
-    if (since) workload->unready_since = *since;
-    if (TextMember(one, "status") == "True") workload->unready_since.reset();
+  // A pod without a node has only the first.
+  for (const char* type : {"PodScheduled", "Ready"}) {
+    for (const json& one : Items(pod, {"status", "conditions"})) {
+      if (TextMember(one, "type") != type) continue;
+      const auto since = ParseMicroTime(TextMember(one, "lastTransitionTime"));
+      if (since) workload->unready_since = *since;
+    }
   }
+  if (HasCondition(pod, "Ready")) workload->unready_since.reset();
 }
 
 void ReadProgress(const json& object, Workload* workload) {
@@ -245,9 +245,14 @@ void ReadProgress(const json& object, Workload* workload) {
   if (created) workload->created = *created;
   if (workload->kind == "Pod") ReadPodState(object, workload);
   workload->trial_pod = TrialPod(workload->kind, object);
-  workload->never_had_pod = workload->kind == "Job" &&
-                            At(object, {"status", "failed"}).is_null() &&
-                            At(object, {"status", "succeeded"}).is_null();
+  if (workload->kind != "Job" ||
+      !At(object, {"status", "succeeded"}).is_null()) {
+    return;
+  }
+  const json& ready = At(object, {"status", "ready"});
+  workload->never_had_pod = At(object, {"status", "failed"}).is_null();
+  workload->only_failed_pods =
+      !workload->never_had_pod && (ready.is_null() || ready == 0);
 }
 
 const json& PodOf(const std::string& kind, const json& object) {
@@ -263,12 +268,7 @@ const json& PodOf(const std::string& kind, const json& object) {
 bool HasFinished(const json& object) {
   const std::string phase = TextMember(At(object, {"status"}), "phase");
   return phase == "Succeeded" || phase == "Failed" ||
-         std::ranges::any_of(
-             Items(object, {"status", "conditions"}), [](const json& one) {
-               const std::string type = TextMember(one, "type");
-               return (type == "Complete" || type == "Failed") &&
-                      TextMember(one, "status") == "True";
-             });
+         HasCondition(object, "Complete") || HasCondition(object, "Failed");
 }
 
 bool MentionsTenure(const json& object) {

@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "sidecar/base/instant.h"
+#include "sidecar/check/obstacle.h"
 #include "sidecar/workload/hazard.h"
 #include "sidecar/workload/neighbors.h"
 
@@ -69,10 +70,11 @@ struct Workload {
   std::string controller;  // as its Title
   bool terminating = false;
   std::optional<WallTime> unready_since;
-  std::string obstacle;  // why the kubelet cannot start one of its containers
+  std::optional<Obstacle> obstacle;
 
-  std::string trial_pod;       // see TrialPod
-  bool never_had_pod = false;  // a Job, none of whose pods has ended
+  std::string trial_pod;          // see TrialPod
+  bool never_had_pod = false;     // a Job, none of whose pods has ended
+  bool only_failed_pods = false;  // a Job, none of whose pods is ready
   // An annotation that resembles one of Tenure's, and the one it resembles.
   std::string misspelt;
   std::string intended;

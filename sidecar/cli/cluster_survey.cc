@@ -192,6 +192,8 @@ class ClusterSurvey {
       const Result<void> listed =
           List(kind, ResourcePath(api, scope_, resource),
                [&](const nlohmann::json& object) {
+                 if (kind == "CronJob") facts_->surroundings.AddCronJob(object);
+                 if (kind == "Job") facts_->surroundings.AddJob(object);
                  if (kind == "Pod") facts_->surroundings.AddPod(object);
                  if (auto workload = check::ReadWorkload(kind, object)) {
                    listing->items.push_back(*std::move(workload));

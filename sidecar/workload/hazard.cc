@@ -114,7 +114,9 @@ constexpr auto kHazards = std::to_array<HazardSpec>({
      "add --label-pod to tenure.dev/flags"},
     // What only a cluster's state shows.
     {"stalled-rollout", kWarning, "its rollout is stalled, because {0}", "{1}"},
-    {"stuck-pod", kWarning, "it does not start, because {0}", "{1}"},
+    {"stuck-pod", kWarning, "it is stuck, because {0}", "{1}"},
+    {"failed-job", kNote, "{0}",
+     "find the cause with: kubectl -n {1} describe job {2}"},
     {"empty-service", kWarning, "the Service {0} has no endpoints, because {1}",
      "find the cause with: {2}"},
     // Side effects of injection.

@@ -1,12 +1,14 @@
 """`tenure check` finds refused or stuck pods, stalled rollouts and Services without endpoints."""
 
 import json
+from typing import Any
 
 import pytest
 from cluster import micro
 from hazard_cases import HOLDER, READY, UNREADY, guarded, probed, service
 from test_check import FAILED, admin, as_user, check, started  # noqa: F401
 from test_hazards import inject
+from tests.harness.manifests import container
 
 LIMITS = {"limits": {"cpu": "500m"}}
 
@@ -161,3 +163,117 @@ def test_the_rollout_of_a_statefulset_is_stalled_by_a_pod_that_stays_unready(tea
     unready_for(team, 660)
     (finding,) = check(team, "--strict", FAILED)["workloads"]["findings"]
     assert finding["hazard"] == "stalled-rollout"
+
+
+Object = dict[str, Any]
+RUNNING: Object = {"state": {"running": {}}}
+STARTING = {"state": {"waiting": {"reason": "PodInitializing"}}}
+
+
+def verdict(team: Any) -> str:
+    """The level, hazard and message of each finding and note."""
+    workloads = check(team, "--wait")["workloads"]
+    said = workloads["findings"] + workloads["notes"]
+    return "\n".join(f"{one['status']} {one['hazard']}: {one['message']}" for one in said)
+
+
+def job_pod(name: str = "x", **spec: Any) -> Object:
+    pod = guarded("Pod", name=name, pod={"restartPolicy": "OnFailure", **spec})
+    pod["spec"]["containers"].append(container("proxy"))
+    pod["metadata"]["labels"]["batch.kubernetes.io/job-name"] = "x"
+    owner = {"apiVersion": "batch/v1", "kind": "Job", "name": "x", "uid": "1", "controller": True}
+    pod["metadata"]["ownerReferences"] = [owner]
+    return pod
+
+
+def states(**by_name: Object) -> list[Object]:
+    return [{"name": name, **state} for name, state in by_name.items()]
+
+
+def crashing(code: int, restarts: int = 3) -> Object:
+    last = {"lastState": {"terminated": {"exitCode": code}}, "restartCount": restarts}
+    return {"state": {"waiting": {"reason": "CrashLoopBackOff"}}, **last}
+
+
+def unschedulable_for(team: Any, seconds: int) -> None:
+    why = {"reason": "Unschedulable", "message": "no GPU", "lastTransitionTime": micro(-seconds)}
+    set_status(team, "pod/x", conditions=[{"type": "PodScheduled", "status": "False", **why}])
+
+
+def test_an_unschedulable_pod_is_a_warning_unless_another_one_works(team: Any) -> None:
+    deploy(team, guarded("Job"), job_pod(), job_pod("y"))
+    unschedulable_for(team, 180)
+    assert verdict(team) == ""
+    unschedulable_for(team, 660)
+    assert verdict(team) == "warning stuck-pod: it is stuck, because it is unschedulable: no GPU"
+    set_status(team, "pod/y", conditions=[{"type": "Ready", "status": "True"}])
+    assert verdict(team).startswith("note stuck-pod")
+
+
+def test_a_pod_that_a_queue_holds_back_is_not_stuck(team: Any) -> None:
+    deploy(team, job_pod(schedulingGates=[{"name": "kueue.x-k8s.io/admission"}]))
+    unschedulable_for(team, 660)
+    assert verdict(team) == ""
+
+
+def test_a_crash_loop_is_a_warning_if_it_stops_the_work(team: Any) -> None:
+    deploy(team, guarded("Job"), job_pod())
+    ended = {"state": {"terminated": {"exitCode": 1}}, "restartCount": 3}
+    for app, proxy, expected in (
+        (crashing(1), RUNNING, "warning stuck-pod"),
+        (ended, RUNNING, "warning stuck-pod"),
+        (RUNNING, crashing(1), "note stuck-pod"),
+        (crashing(1) | RUNNING, RUNNING, ""),
+        (crashing(1, restarts=1), RUNNING, ""),
+        (crashing(0), RUNNING, ""),
+        (crashing(75), RUNNING, ""),
+    ):
+        unready_for(team, 0, containerStatuses=states(app=app, proxy=proxy))
+        assert verdict(team).partition(":")[0] == expected, (app, proxy)
+
+
+def test_a_pod_that_lacks_a_volume_is_stuck(team: Any) -> None:
+    deploy(team, job_pod(volumes=[{"name": "key", "secret": {"secretName": "absent"}}]))
+    apps = states(app=STARTING, proxy=STARTING)
+    unready_for(team, 660, containerStatuses=apps, initContainerStatuses=states(tenure=STARTING))
+    assert verdict(team).startswith("warning stuck-pod: it is stuck, because no container")
+    unready_for(team, 660, initContainerStatuses=states(tenure=RUNNING))
+    assert verdict(team) == ""
+
+
+def test_a_container_that_outlives_a_jobs_command_is_noted(team: Any) -> None:
+    deploy(team, job_pod())
+    done = {"state": {"terminated": {"exitCode": 0}}}
+    unready_for(team, 660, containerStatuses=states(app=done, proxy=RUNNING))
+    said = verdict(team)
+    assert said.startswith("note stuck-pod") and "proxy keeps the Job running" in said
+
+
+def test_a_failed_job_is_noted_until_a_later_one_succeeds(team: Any) -> None:
+    deploy(team, guarded("CronJob"))
+    for name in "ab":
+        team.run(f"kubectl create job {name} --from=cronjob/x")
+    set_status(team, "job/a", failed=3, startTime=micro())
+    assert verdict(team) == "note failed-job: its pods have failed so far"
+    failed = [{"type": one, "status": "True"} for one in ("FailureTarget", "Failed")]
+    set_status(team, "job/a", conditions=failed)
+    assert verdict(team) == "note failed-job: its last finished Job failed"
+    set_status(team, "cronjob/x", lastSuccessfulTime=micro(5))
+    assert verdict(team) == ""
+
+
+def test_a_first_rollout_is_stalled_until_a_pod_is_ready_or_it_is_changed(team: Any) -> None:
+    deploy(team, probed(READY))
+    late = {"type": "Progressing", "status": "False", "reason": "ProgressDeadlineExceeded"}
+    counts = {"replicas": 3, "updatedReplicas": 3, "observedGeneration": 1}
+    set_status(team, "deployment/x", conditions=[late], **counts)
+    assert verdict(team).startswith("warning stalled-rollout")
+    set_status(team, "deployment/x", readyReplicas=1)
+    assert verdict(team) == ""
+    set_status(team, "deployment/x", updatedReplicas=1)
+    team.run("kubectl set image deployment/x app=registry.example.com/app:2")
+    assert verdict(team) == ""
+
+
+def test_a_file_is_referred_to_inject(team: Any) -> None:
+    assert "tenure inject --image IMAGE FILE" in team.run("tenure check app.yaml", 64)

@@ -32,12 +32,13 @@ json ReadyPod(const std::string& role) {
 }
 
 std::vector<Finding> BehindService(const json& selector, const json& pod,
-                                   std::chrono::minutes age) {
+                                   std::chrono::minutes age, json spec = {}) {
+  spec["selector"] = selector;
   Facts facts;
   facts.now = WallTime{age};
   facts.surroundings.AddNeighbor(
-      "Service", {{"metadata", {{"namespace", "shop"}, {"name", "web"}}},
-                  {"spec", {{"selector", selector}}}});
+      "Service",
+      {{"metadata", {{"namespace", "shop"}, {"name", "web"}}}, {"spec", spec}});
   facts.surroundings.AddPod(pod);
   facts.pods.items.assign(2, ReadWorkload("Pod", pod).value_or(Workload{}));
   return FindSymptoms(facts);
@@ -66,6 +67,24 @@ TEST(Symptoms, AServiceOfUnreadyPodsIsEmpty) {
   pod["metadata"]["annotations"]["check.tenure.dev/accept"] = "empty-service";
   EXPECT_THAT(BehindService({{"app", "web"}}, pod, kOld),
               ElementsAre(Field(&Finding::status, Status::kNote)));
+}
+
+TEST(Symptoms, AServiceIsEmptyIfNoPodDeclaresItsNamedPort) {
+  const json web = {{"app", "web"}};
+  json pod = ReadyPod("holder");
+  json spec;
+  spec["ports"][0]["targetPort"] = "http";
+  EXPECT_THAT(
+      BehindService(web, pod, kOld, spec),
+      ElementsAre(Field(&Finding::message, HasSubstr("targetPort http"))));
+  json headless = spec;
+  headless["clusterIP"] = "None";
+  EXPECT_THAT(BehindService(web, pod, kOld, headless), IsEmpty());
+  json numbered = spec;
+  numbered["ports"][1]["targetPort"] = 80;
+  EXPECT_THAT(BehindService(web, pod, kOld, numbered), IsEmpty());
+  pod["spec"]["containers"][0]["ports"][0]["name"] = "http";
+  EXPECT_THAT(BehindService(web, pod, kOld, spec), IsEmpty());
 }
 
 TEST(Symptoms, AServiceThatWasScaledToZeroIsNotReported) {

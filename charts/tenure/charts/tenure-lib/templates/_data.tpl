@@ -92,6 +92,7 @@ burstable: {"problem": "the sidecar's requests differ from its limits, so the po
 constant-run-id: {"problem": "the run id of {0} never changes, so --once runs the first Job and skips all later ones", "remedy": "remove the id to get one for each scheduled time, or compute it in the command"}
 disabled: {"problem": "with TENURE_DISABLED, the command of {0} {1} without the lease", "remedy": "remove the variable"}
 empty-service: {"problem": "the Service {0} has no endpoints, because {1}", "remedy": "find the cause with: {2}"}
+failed-job: {"problem": "{0}", "remedy": "find the cause with: kubectl -n {1} describe job {2}"}
 group-role: {"problem": "for a group, the Role allows writing every Lease in the namespace", "remedy": "to limit that, list the service account under `groups` in the chart"}
 guessed-container: {"problem": "\"true\" guards the container {0}, and {1} runs without the lease", "remedy": "write the name of the container that must wait in tenure.dev/exec"}
 hidden-sockets: {"problem": "the volume at /var/run can hide Tenure's sockets from {0}", "remedy": "inject the manifest again, or render it with the current library chart"}
@@ -110,7 +111,7 @@ shared-lease: {"problem": "it waits for the lease {0}, which the command of {1} 
 shared-run-id: {"problem": "all completions of this Job would have the same run id, so --once would run one and skip the others", "remedy": "set completionMode: Indexed, and if you give a --run-id, put $(JOB_COMPLETION_INDEX) into it"}
 slow-recovery: {"problem": "after a holder dies, {0} times out in about {2} pods before one runs", "remedy": "raise --timeout above {1}"}
 stalled-rollout: {"problem": "its rollout is stalled, because {0}", "remedy": "{1}"}
-stuck-pod: {"problem": "it does not start, because {0}", "remedy": "{1}"}
+stuck-pod: {"problem": "it is stuck, because {0}", "remedy": "{1}"}
 undefined-variable: {"problem": "the run id of {0} refers to {1}, which is not defined before it in env, so the container exits with 64", "remedy": "define the variable, or remove the id to get the Job's"}
 unguarded-job: {"problem": "the job's command starts without waiting for the lease", "remedy": "unless it asks the sidecar itself, name its container in tenure.dev/exec"}
 unknown-hazard: {"problem": "there is no hazard {0} to accept", "remedy": "use the name that the warning shows"}
