@@ -22,7 +22,8 @@ struct Obstacle {
   std::string cause;
   Duration patience;  // for so long, a healthy pod may look the same
   bool stops_work = true;
-  std::string log = {};  // the container whose log explains it, if any
+  // The container whose log explains it.
+  std::optional<std::string> log = std::nullopt;
 };
 
 std::optional<Obstacle> FindObstacle(const workload::Subject& pod);

@@ -95,10 +95,9 @@ void AddStuckPods(const Facts& facts, std::vector<Finding>* findings) {
     }
     const Obstacle& obstacle = *pod.obstacle;
     std::string remedy = "find the cause with: ";
-    remedy += obstacle.log.empty()
-                  ? CommandOn(pod, "describe")
-                  : "kubectl -n " + pod.object.name_space + " logs " +
-                        pod.object.name + " -c " + obstacle.log;
+    remedy += !obstacle.log ? CommandOn(pod, "describe")
+                            : "kubectl -n " + pod.object.name_space + " logs " +
+                                  pod.object.name + " -c " + *obstacle.log;
     if (pod.controller.starts_with("Job ")) {
       remedy +=
           "; if the template is wrong, correct it and delete the Job: "
