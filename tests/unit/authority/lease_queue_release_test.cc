@@ -27,6 +27,7 @@ class Releasing : public testing::Test, public AuthorityBench {
     LeaseRecord record = HeldBy(Options().identity);
     record.generation = "7";
     record.queue = entries;
+    record.renew_time = now.wall;
     for (; terms > 0; --terms) queue.OnRecord({}, record, false, now);
     queue.OnWriteAnswered(write);
     return queue;
