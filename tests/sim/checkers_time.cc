@@ -27,7 +27,9 @@ Verdict NoTwoHeldAtOnce(const History& history) {
           !readers.Held(node, lease, at)) {
         continue;
       }
-      if (holder >= 0 && !readers.Indistinguishable(holder, node, lease)) {
+      if (holder >= 0 && !readers.Indistinguishable(holder, node, lease) &&
+          !readers.ReleasedByCopy(holder, lease, at) &&
+          !readers.ReleasedByCopy(node, lease, at)) {
         return Nodes(holder, node, lease) + At(at);
       }
       holder = node;
@@ -49,7 +51,9 @@ Verdict NoClaimOutlivesATakeOver(const History& history) {
       for (int other = 0; other < readers.nodes(); ++other) {
         if (other != holder && !readers.EverUnreliable(other) &&
             !readers.Indistinguishable(holder, other, lease) &&
-            readers.Ask(other, lease, at).until_valid_until > Duration{0}) {
+            readers.Ask(other, lease, at).until_valid_until > Duration{0} &&
+            !readers.ReleasedByCopy(holder, lease, at) &&
+            !readers.ReleasedByCopy(other, lease, at)) {
           return Nodes(holder, other, lease) + At(at);
         }
       }

@@ -93,6 +93,20 @@ class Readers {
     return history_.clones_share_entropy && board != nullptr &&
            board->identity == identity;
   }
+  // Whether such a copy has released the lease during this node's term.
+  // REQUIRES: the node has a term.
+  bool ReleasedByCopy(int node, int lease, TrueTime at) const {
+    if (!history_.clones_share_entropy) return false;
+    const Published& board = *boards_[Slot(node, lease)];
+    const std::string own =
+        history_.identities[static_cast<std::size_t>(board.identity)] + ":";
+    return std::ranges::any_of(history_.applied, [&](const Applied& write) {
+      return write.kind == RequestKind::kRelease && write.lease == lease &&
+             write.node != node && write.at <= at &&
+             write.generation >= board.grounds.term->generation &&
+             write.mark.starts_with(own);
+    });
+  }
   int nodes() const { return static_cast<int>(history_.clocks.size()); }
   // The node's clock is outside what is assumed of clocks, now or ever.
   bool Unreliable(int node) const {
