@@ -10,14 +10,18 @@ namespace tenure::fence {
 namespace {
 
 constexpr std::size_t kLongestReason = 1000;
+constexpr std::size_t kLongestList = 4000;
 
 std::string ReasonLine(std::string text) {
   std::ranges::replace_if(text, IsSpace, ' ');
   return OneLine(text, kLongestReason);
 }
 
+// A remedy is often a command, so a long list omits whole reasons.
 void AppendReason(const std::string& more, std::string* text) {
-  if (!text->contains(more)) *text = ReasonLine(*text + "; " + more);
+  constexpr char kOmitted[] = "; and more";
+  if (text->contains(more) || text->ends_with(kOmitted)) return;
+  *text += text->size() < kLongestList ? "; " + more : kOmitted;
 }
 
 }  // namespace

@@ -80,6 +80,18 @@ def test_attributes_memberships_and_creating_are_compared(accounts, dev):
     assert objections(db, dev) == {}
 
 
+def test_a_long_list_of_remedies_cuts_none_short(accounts, dev):
+    db = accounts
+    schemas = [f"s{number}".ljust(60, "x") for number in range(50)]
+    db.install()
+    for one in schemas:
+        db.admin(f"CREATE SCHEMA {one}; GRANT USAGE ON SCHEMA {one} TO {db.login}")
+    remedies = objections(db, dev)["search-path"].rpartition(". ")[2].split("; ")
+    assert remedies.pop() == "and more"
+    assert len(remedies) > 20
+    assert set(remedies) < {f"GRANT USAGE ON SCHEMA {one} TO {db.role}" for one in schemas}
+
+
 def test_a_term_gets_replication_or_the_installation_says_why_not(accounts):
     db = accounts
     db.admin(f"ALTER ROLE {db.login} REPLICATION; ALTER ROLE {db.role} REPLICATION")
