@@ -58,7 +58,7 @@ def test_a_command_for_a_cluster_asks_for_a_kubeconfig(image, words):
 
 
 def test_an_embedded_server_names_the_missing_program_as_the_only_remedy(image):
-    done = image("run", "--embedded")
+    done = image("run", "--embedded", "--status-socket=/status", "--control-socket=/control")
     assert done.returncode == 78
     assert "tenure-lab" in done.stderr
     assert "try --embedded" not in done.stderr
