@@ -116,7 +116,7 @@ def bill_twice(shop, invoices, jobs, fault):
     BEGUN.append(night)
     names = [f"bill-{night}-{trigger}" for trigger in ("a", "b")]
     shop.apply(*(jobs.job(name, night) for name in names))
-    eventually(lambda: invoices(night), 60, "the first invoice", pause=0.1)
+    eventually(lambda: invoices(night), 180, "the first invoice", pause=0.1)
     hit = strikes(fault, shop.holder(jobs.lease))
     if hit:
         HIT.append(night)

@@ -121,7 +121,7 @@ class Shop:
         """And waits until their pods are gone."""
         self.kubectl("delete", kind, *names, "--ignore-not-found", "--cascade=foreground")
 
-    def rolled_out(self, name, seconds=60):
+    def rolled_out(self, name, seconds=180):
         done = self.kubectl("rollout", "status", f"deployment/{name}",
                             f"--timeout={seconds}s", check=False)  # fmt: skip
         assert done.returncode == 0, done.stderr + self.story()

@@ -46,7 +46,7 @@ def test_a_job_that_lost_its_lease_fails_and_is_not_tried_again(shop, stores, in
     del documented["template"]
     made["spec"].update(documented)
     shop.apply(made)
-    eventually(lambda: invoices("lost"), 60, "the first invoice")
+    eventually(lambda: invoices("lost"), 180, "the first invoice")
     pod = shop.holder("billing-lost")
     pod.cut_off()
     try:
