@@ -294,11 +294,11 @@ class Pod:
     def _group(self, hierarchy):
         uid = self.document["metadata"]["uid"]
         every = GROUPS / hierarchy / self.node.group
-        return _only(every.glob(f"kubepods/**/pod{uid}"))
+        return _find_group(every / "kubepods", f"pod{uid}")
 
     def _container_group(self, hierarchy, name):
         wanted = eventually(lambda: self.container(name).get("containerID"), pause=0.05)
-        return _only(self._group(hierarchy).glob(f"**/{wanted.rpartition('/')[2]}"))
+        return _find_group(self._group(hierarchy), wanted.rpartition("/")[2])
 
 
 def _set_state(group, state):
@@ -310,9 +310,9 @@ def _set_state(group, state):
     eventually(lambda: file.read_text().strip() == state, 10, state)
 
 
-def _only(found):
-    """Of the control groups that were found."""
-    group = next(found, None)
-    if group is None:
-        raise Gone
-    return group
+def _find_group(parent, name):
+    """Unlike Path.glob, os.walk skips the groups of other pods that vanish during the search."""
+    for folder, children, _ in os.walk(parent):
+        if name in children:
+            return pathlib.Path(folder, name)
+    raise Gone
