@@ -27,9 +27,7 @@ Verdict NoTwoHeldAtOnce(const History& history) {
           !readers.Held(node, lease, at)) {
         continue;
       }
-      if (holder >= 0 && !readers.Indistinguishable(holder, node, lease) &&
-          !readers.ReleasedByCopy(holder, lease, at) &&
-          !readers.ReleasedByCopy(node, lease, at)) {
+      if (holder >= 0 && !readers.OverlapByCopy(holder, node, lease, at)) {
         return Nodes(holder, node, lease) + At(at);
       }
       holder = node;
@@ -50,10 +48,8 @@ Verdict NoClaimOutlivesATakeOver(const History& history) {
       }
       for (int other = 0; other < readers.nodes(); ++other) {
         if (other != holder && !readers.EverUnreliable(other) &&
-            !readers.Indistinguishable(holder, other, lease) &&
             readers.Ask(other, lease, at).until_valid_until > Duration{0} &&
-            !readers.ReleasedByCopy(holder, lease, at) &&
-            !readers.ReleasedByCopy(other, lease, at)) {
+            !readers.OverlapByCopy(holder, other, lease, at)) {
           return Nodes(holder, other, lease) + At(at);
         }
       }

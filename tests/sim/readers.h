@@ -107,6 +107,11 @@ class Readers {
              write.mark.starts_with(own);
     });
   }
+  // Whether such a copy explains that both nodes have a term.
+  bool OverlapByCopy(int a, int b, int lease, TrueTime at) const {
+    return Indistinguishable(a, b, lease) || ReleasedByCopy(a, lease, at) ||
+           ReleasedByCopy(b, lease, at);
+  }
   int nodes() const { return static_cast<int>(history_.clocks.size()); }
   // The node's clock is outside what is assumed of clocks, now or ever.
   bool Unreliable(int node) const {
