@@ -62,10 +62,7 @@ constexpr Duration kSettled = std::chrono::seconds(10);
 constexpr Duration kLastWords = std::chrono::seconds(1);
 // For reports to Kubernetes after the release. The kubelet leaves 2 s to a
 // sidecar whose application used up the pod's time.
-constexpr Duration kLastReports = std::chrono::milliseconds(800);
-// For attempts and last results, which take several requests. It runs beside
-// kLastReports.
-constexpr Duration kLastRunReports = std::chrono::milliseconds(1500);
+constexpr Duration kLastReports = std::chrono::milliseconds(1500);
 // "No limit" for a timer.
 constexpr Duration kForever = std::chrono::hours(24 * 365);
 // A group needs as many descriptors as this many leases.
@@ -312,7 +309,13 @@ class Sidecar {
     const Loop::Exit exit = loop_.Run(&driver_);
     const bool grants_left = group_ && !FinishGroup();
     server_->Stop();
-    reporter_.Flush(kLastReports, kLastRunReports);
+    if (!reporter_.Flush(kLastReports)) {
+      telemetry_->Log(
+          LogLevel::kInfo, "Could not finish reporting before exit",
+          {{"detail",
+            "the API server is slow, so Events and the Tenure resource may be "
+            "out of date; `tenure list` reads the Lease itself"}});
+    }
     os::KillRunningChild();
     const bool late = exit == Loop::Exit::kDrainTimeout;
     const bool working = WorkIsRunning();

@@ -16,10 +16,6 @@ bool IsEvent(const Report& report) { return report.topic() == Topic::kEvents; }
 
 std::size_t IndexOf(Topic topic) { return static_cast<std::size_t>(topic); }
 
-std::size_t LaneOf(Topic topic) {
-  return IndexOf(topic == Topic::kEvents ? Topic::kTenure : topic);
-}
-
 // Attempts and jobs add up, and any other content is replaced. A report about
 // runs keeps its pause, or else each new run would repeat a refused request.
 void Merge(Report newer, Report* older) {
@@ -53,7 +49,7 @@ bool IsTemporary(int status, const Report& report) {
 }  // namespace
 
 void ReportQueue::Disable(Topic topic) {
-  topics_[IndexOf(topic)].disabled = true;
+  lanes_[IndexOf(topic)].disabled = true;
 }
 
 void ReportQueue::LiftRateLimit() {
@@ -64,7 +60,7 @@ void ReportQueue::LiftRateLimit() {
 }
 
 void ReportQueue::Put(Report report) {
-  if (topics_[IndexOf(report.topic())].disabled) return;
+  if (lanes_[IndexOf(report.topic())].disabled) return;
   if (Report* older = FindSameSubject(report)) {
     return Merge(std::move(report), older);
   }
@@ -100,7 +96,7 @@ std::optional<Report> ReportQueue::Take(const Instant& now) {
   }
   Report report = std::move(*next);
   reports_.erase(next);
-  lanes_[LaneOf(report.topic())].busy = true;
+  lanes_[IndexOf(report.topic())].busy = true;
   if (report.IsAboutRuns()) {
     run_burst_restored_ = {now,
                            run_burst_restored_.Remaining(now) + kRunInterval};
@@ -115,7 +111,7 @@ std::optional<Report> ReportQueue::Take(const Instant& now) {
 ReportQueue::Verdict ReportQueue::OnResponse(Report report, int status,
                                              Duration retry_after,
                                              const Instant& now) {
-  Lane& lane = lanes_[LaneOf(report.topic())];
+  Lane& lane = lanes_[IndexOf(report.topic())];
   CHECK(lane.busy);
   lane.busy = false;
   if (IsTemporary(status, report)) {
@@ -134,7 +130,7 @@ ReportQueue::Verdict ReportQueue::OnResponse(Report report, int status,
     return OnRefusal(std::move(report), status == 404, now);
   }
   if (status >= 300) return Verdict::kDropped;
-  topics_[IndexOf(report.topic())].refusals = 0;
+  lane.refusals = 0;
   return Verdict::kDelivered;
 }
 
@@ -142,7 +138,7 @@ ReportQueue::Verdict ReportQueue::OnResponse(Report report, int status,
 // forbid another.
 void ReportQueue::OnWritten(Report report, const Result<void>& result,
                             const Instant& now) {
-  Lane& lane = lanes_[LaneOf(report.topic())];
+  Lane& lane = lanes_[IndexOf(report.topic())];
   CHECK(lane.busy);
   lane.busy = false;
   if (result) return;
@@ -171,23 +167,21 @@ Duration ReportQueue::DueIn(const Instant& now) const {
 }
 
 bool ReportQueue::Idle(Topic topic, const Instant& now) const {
-  return !lanes_[LaneOf(topic)].busy &&
+  return !lanes_[IndexOf(topic)].busy &&
          std::ranges::none_of(reports_, [&](const Report& report) {
-           return LaneOf(report.topic()) == LaneOf(topic) &&
-                  DueIn(report, now) == Duration{0};
+           return report.topic() == topic && DueIn(report, now) == Duration{0};
          });
 }
 
 Duration ReportQueue::DueIn(const Report& report, const Instant& now) const {
-  const Lane& lane = lanes_[LaneOf(report.topic())];
+  const Lane& lane = lanes_[IndexOf(report.topic())];
   if (lane.busy) return Duration::max();
   const Duration spacing =
       rate_limited_ && report.IsAboutRuns()
           ? run_burst_restored_.Remaining(now) - kRunInterval * (kRunBurst - 1)
           : Duration{0};
-  return std::max({spacing, lane.pause.Remaining(now),
-                   topics_[IndexOf(report.topic())].pause.Remaining(now),
-                   report.not_before.Remaining(now)});
+  return std::max(
+      {spacing, lane.pause.Remaining(now), report.not_before.Remaining(now)});
 }
 
 Report* ReportQueue::FindSameSubject(const Report& report) {
@@ -204,14 +198,14 @@ ReportQueue::Verdict ReportQueue::OnRefusal(Report report, bool not_found,
     if (not_found) without_tenure_.insert(report.lease);
     return Verdict::kDropped;
   }
-  TopicState& topic = topics_[IndexOf(report.topic())];
-  const int refusals = ++topic.refusals;
+  Lane& lane = lanes_[IndexOf(report.topic())];
+  const int refusals = ++lane.refusals;
   // A missing Tenure is created at once. If that also returns 404, the API
   // server does not know the resource type.
   if (not_found && report.kind == Report::Kind::kStatus && !report.prepare) {
     report.prepare = true;
   } else {
-    topic.pause = {now, Backoff(refusals - 1, kLongestRefusal)};
+    lane.pause = {now, Backoff(refusals - 1, kLongestRefusal)};
   }
   PutBack(std::move(report));
   return refusals == kFewRefusals ? Verdict::kRefused : Verdict::kAgain;

@@ -5,11 +5,10 @@
 // OnResponse if it is about the holder, and to OnWritten if it is about runs.
 // DueIn says when to call Take again.
 //
-// A report travels in one of four lanes: the pod label, attempts, run times,
-// and the Tenure's status together with the Events. Each lane has at most one
-// report in flight, which keeps its writes in order, and no lane waits for a
-// response in another. That matters because a Service routes by the label, and
-// because a short-lived pod has little time to write its attempts.
+// Each topic has a lane with at most one report in flight, which keeps its
+// writes in order, and no lane waits for a response in another. That matters
+// because a Service routes by the label, and because a pod that exits has
+// little time to write its last status and its attempts.
 //
 // A refused report is never given up, because the permission or the CRD may be
 // added later. It is only tried less often.
@@ -88,13 +87,10 @@ class ReportQueue {
   bool Idle(Topic topic, const Instant& now) const;
 
  private:
-  struct TopicState {
-    bool disabled = false;
-    int refusals = 0;  // in a row
-    Deadline pause;
-  };
   struct Lane {
+    bool disabled = false;
     bool busy = false;
+    int refusals = 0;  // in a row
     int failures = 0;  // of the server or the network, in a row
     Deadline pause;
   };
@@ -106,8 +102,7 @@ class ReportQueue {
   Duration Backoff(int failures, Duration longest = kLongestDelay);
 
   std::list<Report> reports_;
-  std::array<TopicState, kTopics> topics_;
-  std::array<Lane, kTopics> lanes_;       // by the first topic of each
+  std::array<Lane, kTopics> lanes_;
   std::set<std::string> without_tenure_;  // leases, as last read
   Deadline run_burst_restored_;
   bool rate_limited_ = true;

@@ -7,7 +7,6 @@
 
 #include "sidecar/access/status_message.h"
 #include "sidecar/authority/lease_record.h"
-#include "sidecar/base/deadline.h"
 #include "sidecar/group/names.h"
 #include "sidecar/kube/group_codec.h"
 #include "sidecar/os/clock.h"
@@ -111,28 +110,30 @@ void Reporter::OnJobsChanged(JobHints jobs) {
   WakeWithin(queue_.DueIn(Now()));
 }
 
-void Reporter::Flush(Duration holder_limit, Duration runs_limit) {
-  const Deadline runs_end{Now(), runs_limit};
+bool Reporter::Flush(Duration limit) {
   std::unique_lock<std::mutex> lock(mutex_);
   pending_.EndAll(os::ReadClocks());
   EnqueueAttempts(Now());
   queue_.LiftRateLimit();
   WakeWithin(queue_.DueIn(Now()));
-  if (!timer_) return;
-  idle_.wait_for(lock, holder_limit, [this] {
-    return queue_.Idle(Topic::kTenure, Now()) &&
-           queue_.Idle(Topic::kLabel, Now());
-  });
-  const bool flushed = idle_.wait_for(lock, runs_end.Remaining(Now()), [this] {
-    return queue_.Idle(Topic::kAttempts, Now()) &&
-           queue_.Idle(Topic::kRunTimes, Now());
+  if (!timer_) return true;
+  bool holder_done = false;
+  bool runs_done = false;
+  idle_.wait_for(lock, limit, [&] {
+    const auto idle = [&](Topic topic) { return queue_.Idle(topic, Now()); };
+    holder_done =
+        idle(Topic::kTenure) && idle(Topic::kEvents) && idle(Topic::kLabel);
+    runs_done = idle(Topic::kAttempts) && idle(Topic::kRunTimes);
+    return holder_done && runs_done;
   });
   lock.unlock();
-  if (flushed) return;
-  callbacks_.on_run_failure(Topic::kAttempts,
-                            {ErrorCode::kUnavailable,
-                             "the reports did not finish before the exit, so "
-                             "`tenure runs` may lack this pod's last attempt"});
+  if (!runs_done) {
+    callbacks_.on_run_failure(
+        Topic::kAttempts, {ErrorCode::kUnavailable,
+                           "the reports did not finish before the exit, so "
+                           "`tenure runs` may lack this pod's last attempt"});
+  }
+  return holder_done;
 }
 
 void Reporter::Enqueue(const std::string& lease, HolderUpdate update,

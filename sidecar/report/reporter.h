@@ -82,8 +82,8 @@ class Reporter : public Recorder {
   bool HasStaleLabel() const { return stale_label_; }
 
   // Sends all that is due before the process exits. Callers that still wait for
-  // a run have given up. Both limits count from this call.
-  void Flush(Duration holder_limit, Duration runs_limit);
+  // a run have given up. Returns false if reports about the holder took longer.
+  bool Flush(Duration limit);
 
  private:
   struct TrackedLease {

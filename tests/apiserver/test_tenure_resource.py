@@ -9,6 +9,7 @@ from access import in_pod_access
 from scene import Scene
 from tests.harness.control_plane import ApiError
 from tests.harness.http_socket import Connection
+from tests.harness.slow_webhook import SlowWebhook
 from tests.harness.waiting import eventually
 from tests.harness.workload import ACCOUNT, RBAC
 
@@ -18,6 +19,7 @@ DEFINITION = (
 REPORTING = (
     "--tenure-resource", "--events", "--absent-lease", "take", "--log-level", "debug",
 )  # fmt: skip
+UNFINISHED = "Could not finish reporting before exit"
 # As docs/reference/rbac.md has them.
 RULES = {
     "tenures": {
@@ -158,6 +160,31 @@ def test_the_table_follows_a_hand_over_and_events_tell_of_it(plane, defined):
         assert "LeaseReleased" in kubectl(scene, "describe", "lease", "demo").stdout
 
 
+def test_a_slow_event_delays_no_status_and_an_exit_before_it_is_logged(plane, defined):
+    with Scene(plane, judged=False) as scene:
+        grant(scene, "tenures", "events")
+        path = f"/apis/tenure.dev/v1alpha1/namespaces/{scene.namespace}/tenures"
+        folder = scene.work.folder / "webhook"
+        with SlowWebhook(plane.request, folder, scene.namespace, 60, resource="events") as webhook:
+            probes = webhook.calls
+            holder = scene.sidecar("a", *REPORTING)
+            holder.wait_for("held", 15)
+            until("an Event in flight", 30, lambda: webhook.calls > probes)
+            first = int(generation(holder))
+            give_up(holder)
+
+            def ended():
+                items = plane.request("GET", path)["items"]
+                status = items and items[0].get("status")
+                return status and (status["generation"], status["state"]) != (first, "Acquired")
+
+            until("the end of the term", 60, ended)
+            assert '"report":"Events"' not in holder.stderr
+            holder.terminate()
+            assert holder.wait(30) == 0
+            until("the log line", 10, lambda: UNFINISHED in holder.stderr)
+
+
 def test_in_a_pod_it_reports_without_being_told_to(plane, defined):
     with Scene(plane, judged=False) as scene:
         grant(scene, "tenures", "events")
@@ -254,7 +281,8 @@ def test_runs_stand_alone_and_outlast_the_reports_of_the_lease(plane, defined):
         holder.wait_for("held", 15)
         until("its row", 60, lambda: told(scene, holder))
         holder.terminate()
-        wait_row(scene, HOLDER="")
+        holder.wait(30)
+        until("the last report", 60, lambda: not row(scene)["HOLDER"] or UNFINISHED in holder.stderr)
         assert plane.request("GET", f"{path}/demo")["status"]["runs"] == runs
         message = refusal(state=None)
         assert together in message and "no such key" not in message

@@ -21,6 +21,15 @@ CONFIGURATIONS = (
     "/apis/admissionregistration.k8s.io/v1/validatingwebhookconfigurations"
 )
 IN_FORCE_LIMIT = 20.0
+# The API group of each resource, and the fields that a valid object needs.
+RESOURCES = {
+    "leases": ("coordination.k8s.io", {}),
+    "events": ("events.k8s.io", {
+        "eventTime": "2026-01-01T00:00:00.000000Z", "type": "Normal", "reason": "Probe",
+        "action": "Probe", "reportingController": "tenure.dev/test", "reportingInstance": "test",
+        "regarding": {"namespace": "default"},
+    }),
+}  # fmt: skip
 
 
 class _Answerer(http.server.BaseHTTPRequestHandler):
@@ -58,9 +67,11 @@ class _Server(http.server.ThreadingHTTPServer):
 
 class SlowWebhook:
     """`request(method, path, body)` asks the API server as an administrator and
-    raises for other than 2xx. `policy`: what follows when the webhook fails."""
+    raises for other than 2xx. `policy`: what follows when the webhook fails.
+    With `resource="events"`, it delays Events instead of Leases."""
 
-    def __init__(self, request, folder, namespace, seconds, policy="Fail"):
+    def __init__(self, request, folder, namespace, seconds, policy="Fail", resource="leases"):
+        self._resource = resource
         self.seconds = seconds
         self.calls = 0
         self.closing = threading.Event()
@@ -112,10 +123,10 @@ class SlowWebhook:
                     },
                     "rules": [
                         {
-                            "apiGroups": ["coordination.k8s.io"],
+                            "apiGroups": [RESOURCES[self._resource][0]],
                             "apiVersions": ["v1"],
                             "operations": ["CREATE", "UPDATE", "DELETE"],
-                            "resources": ["leases"],
+                            "resources": [self._resource],
                         }
                     ],
                     "namespaceSelector": {
@@ -134,11 +145,12 @@ class SlowWebhook:
     def _wait_in_force(self):
         """A dry run that it saw: from then on every write passes through it."""
         slowly, self.seconds = self.seconds, 0.0
-        leases = f"/apis/coordination.k8s.io/v1/namespaces/{self._namespace}/leases"
-        probe = {"metadata": {"name": "is-the-webhook-there"}}
+        group, fields = RESOURCES[self._resource]
+        path = f"/apis/{group}/v1/namespaces/{self._namespace}/{self._resource}"
+        probe = {"metadata": {"name": "is-the-webhook-there"}, **fields}
         deadline = time.monotonic() + IN_FORCE_LIMIT
         while not self.calls:
             assert time.monotonic() < deadline, "the webhook was never asked"
-            self._request("POST", f"{leases}?dryRun=All", probe)
+            self._request("POST", f"{path}?dryRun=All", probe)
             time.sleep(0.02)
         self.seconds = slowly

@@ -248,11 +248,12 @@ TEST(ReportQueue, WhatWaitsForItsTimeCanBeWithdrawn) {
   EXPECT_FALSE(queue.Take(Later(seconds(9))));
 }
 
-TEST(ReportQueue, AReportInFlightHoldsUpNeitherTheLabelNorAttempts) {
+TEST(ReportQueue, AReportInFlightHoldsUpNoOtherTopic) {
   ReportQueue queue(1);
   const Instant now = Later(seconds(1));
-  for (const ReportKind kind : {ReportKind::kStatus, ReportKind::kRunTimes,
-                                ReportKind::kAttempts, ReportKind::kLabel}) {
+  for (const ReportKind kind :
+       {ReportKind::kPodEvent, ReportKind::kStatus, ReportKind::kRunTimes,
+        ReportKind::kAttempts, ReportKind::kLabel}) {
     queue.Put({.kind = kind});
     const Report taken = queue.Take(now).value();
     EXPECT_EQ(taken.kind, kind);
@@ -282,7 +283,7 @@ TEST(ReportQueue, AStatusGoesBeforeOlderEvents) {
   queue.Put(NumberedEvent(1));
   queue.Put(Status(1));
   EXPECT_EQ(queue.Take(Later(seconds(1))).value().kind, ReportKind::kStatus);
-  EXPECT_FALSE(queue.Take(Later(seconds(1))));
+  EXPECT_EQ(queue.Take(Later(seconds(1))).value().kind, ReportKind::kPodEvent);
 }
 
 TEST(ReportQueue, RunsAreSpacedOutAfterABurstExceptAtTheExit) {
