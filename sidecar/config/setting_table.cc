@@ -118,8 +118,8 @@ const auto kTable = std::to_array<SettingSpec>({
      0, "", "", "never"},
     {kTaking, "take-turns", 0, &Settings::take_turns, "", "",
      "Give the lease to a waiting pod as soon as this pod's last term is left. "
-     "Set it if each pod has work of its own. Replicas that wait for the same "
-     "tick then repeat it."},
+     "Set it if each pod has work of its own. Replicas that wait to do the "
+     "same work then repeat it."},
 
     {kIdentity, "pod-name", 0, &Settings::pod_name, "NAME", "the host name",
      "First part of this sidecar's name on the Lease.", 0, "", "POD_NAME"},
