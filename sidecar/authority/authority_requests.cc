@@ -74,8 +74,11 @@ NextRequest LeaseAuthority::State::Next(const Instant& now) const {
   if (IsReleased(seen_.record()) && note.in == Duration{0} &&
       acquire.in > Duration{0})
     return note;
-  const bool soon =
-      acquire.in != Duration::max() && acquire.in - kSoon <= poll.in;
+  // A pod ahead in the queue will change the Lease, so that read is needed.
+  const bool behind =
+      IsReleased(seen_.record()) && queue_.HasOtherPods() && !queue_.IsNext();
+  const bool soon = acquire.in != Duration::max() &&
+                    acquire.in - (behind ? Duration{0} : kSoon) <= poll.in;
   const NextRequest& next = soon ? acquire : poll;
   return next.in <= note.in ? next : note;
 }

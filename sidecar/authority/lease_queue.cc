@@ -189,6 +189,12 @@ bool LeaseQueue::HasOtherPods() const {
   });
 }
 
+bool LeaseQueue::IsNext() const {
+  const auto next = std::ranges::find_if(
+      entries_, [](const QueueEntry& entry) { return entry.pod != kAnyPod; });
+  return next != entries_.end() && next->pod == pod_;
+}
+
 // However many queued pods have died, a caller that only tries gets the lease.
 // Queued pods that are alive still go before it.
 Duration LeaseQueue::TurnsLimit() const {
@@ -199,8 +205,10 @@ Duration LeaseQueue::TurnsLimit() const {
     most = std::max(most, entry.turn);
   }
   // An open turn alone can last as long as a short lease.
-  return (HasOpenTurn() ? open + std::min(longest, lease_duration_)
-                        : std::min(open + longest, lease_duration_)) +
+  // Otherwise two turns keep the order behind one dead pod.
+  return (HasOpenTurn()
+              ? open + std::min(longest, lease_duration_)
+              : std::min(std::min(open, longest) + longest, lease_duration_)) +
          (Queued() ? Duration{0} : kLeastTurn);
 }
 

@@ -59,7 +59,8 @@ class LeaseQueue {
  public:
   explicit LeaseQueue(const AuthorityOptions& options);
 
-  // `waiting`: this pod has declared demand, and may acquire the lease.
+  // `waiting`: this pod waits for the lease, or its client may be between two
+  // requests of one wait.
   void OnRecord(const LeaseRecord& before, const LeaseRecord& after,
                 bool waiting, const Moment& now);
   // Reads do not count, because slow admission delays only writes.
@@ -68,6 +69,8 @@ class LeaseQueue {
   Duration write_time() const { return write_time_; }
 
   bool HasOtherPods() const;
+  // Whether this pod is queued, with no other pod ahead of it.
+  bool IsNext() const;
   // How long a released lease is still left to the entries ahead of this pod.
   // `courtesy` is added if there are any.
   Duration TurnIn(const Instant& now, Duration courtesy) const;

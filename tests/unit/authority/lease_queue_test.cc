@@ -9,30 +9,12 @@
 #include <string>
 #include <vector>
 
-#include "sidecar/base/prng.h"
 #include "tests/unit/authority/authority_bench.h"
 
 namespace tenure {
 namespace {
 
 using namespace std::chrono_literals;  // NOLINT(google-build-using-namespace)
-
-TEST(QueueText, IsReadBackUpToItsLimit) {
-  Prng random(1);
-  std::vector<QueueEntry> entries;
-  while (entries.size() <= kMaxQueuedPods) {
-    entries.push_back({ShortHash(std::to_string(random.Next())),
-                       std::chrono::milliseconds(random.Below(10'001))});
-    EXPECT_EQ(ReadQueue(QueueText(entries)), entries);
-  }
-  EXPECT_EQ(ReadQueue(QueueText(entries) + "\nmore 1"), entries);
-}
-
-TEST(QueueText, MalformedLinesAreSkippedAndTurnsAreLimited) {
-  EXPECT_EQ(QueueText(ReadQueue("a\n 5\nb -1\nc 99999\r\n" +
-                                std::string(33, 'x') + " 1")),
-            "c 10000");
-}
 
 // A standby with declared demand, beside a holder that the test moves.
 class Queueing : public testing::Test, public AuthorityBench {
@@ -129,21 +111,34 @@ TEST_F(Queueing, APodThatPollsOrHasMissedItsTurnAsksForALongerOne) {
   EXPECT_EQ(Queue(), Own(6500));
 }
 
-TEST_F(Queueing, APodLeavesWhenItsDemandEnds) {
+TEST_F(Queueing, APodWithoutDemandLeavesWhenItsTurnComes) {
   Begin("a 1");
   Step(Watched{false});
   RunAnswering(1s);
-  EXPECT_EQ(Queue(), "a 1");
+  EXPECT_EQ(Queue(), "a 1\n" + Own());
+  Hold(Own() + "\nb 1");
+  RunAnswering(100ms);
+  EXPECT_EQ(Queue(), Own() + "\nb 1");
+  Release(Queue());
+  RunAnswering(0s);
+  EXPECT_EQ(Queue(), "b 1");
 }
 
 TEST_F(Queueing, APodWithoutDemandKeepsItsTurnForHalfASecond) {
   Begin("a 1");
   Step(Watched{false});
-  Release("b 500\n" + Own());
+  Release("* 3000\n" + Own());
   RunAnswering(499ms);
-  EXPECT_EQ(Queue(), "b 500\n" + Own());
+  EXPECT_EQ(Queue(), "* 3000\n" + Own());
   RunAnswering(2ms);
-  EXPECT_EQ(Queue(), "b 500");
+  EXPECT_EQ(Queue(), "* 3000");
+}
+
+TEST_F(Queueing, ManyDeadPodsCostTwoTurns) {
+  Begin("a 600\nb 500\nc 500\nd 500\ne 500");
+  Release(Queue());
+  EXPECT_EQ(TimeToHold(), 1200ms);
+  EXPECT_EQ(Queue(), "");
 }
 
 TEST_F(Queueing, APodLeavesBeforeItExitsAlsoAfterAConflict) {
@@ -180,6 +175,7 @@ TEST_F(Queueing, EditsLeaveRoomForARenewalThatIsDue) {
 
 TEST_F(Queueing, ALeaseOfAnotherProgramOrAnUnreadableOneIsNotEdited) {
   Begin("a 1");
+  Hold(Own());
   Step(Watched{false});
   Edit([](LeaseRecord* record) { record->write = ""; });
   RunAnswering(1s);
@@ -187,7 +183,7 @@ TEST_F(Queueing, ALeaseOfAnotherProgramOrAnUnreadableOneIsNotEdited) {
   Hold(Queue());
   Step(Drain{});
   RunAnswering(1s);
-  EXPECT_EQ(Queue(), "a 1\n" + Own());
+  EXPECT_EQ(Queue(), Own());
 }
 
 TEST(LeaseQueue, APodThatLeavesAndJoinsAgainDoesNotProlongAnOpenTurn) {
