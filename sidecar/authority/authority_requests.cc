@@ -278,7 +278,6 @@ void LeaseAuthority::State::FillHolderWrite(RequestKind kind, LeaseWrite* write,
     if (renewals_ % every == every - 1 && demand_.Needed(now_.instant)) {
       write->wanted = "";
     }
-    term_->runs_due = false;
     sent->term = term_->serial;
     sent->after_doubt = term_->clock_doubt;
   }

@@ -492,6 +492,12 @@ void LeaseAuthority::State::Extend(const SentWrite& write) {
 // REQUIRES: a term, and that the record shows `write`.
 void LeaseAuthority::State::RunsWritten(const SentWrite& write) {
   if (write.new_runs.empty()) return;
+  const auto written = [&write](const FinishedRun& run) {
+    return std::ranges::find(write.new_runs, run) != write.new_runs.end();
+  };
+  term_->runs_due = std::ranges::any_of(
+      term_->new_runs,
+      [&](const FinishedRun& run) { return run.code == 0 && !written(run); });
   if (seen_.record().runs != write.runs) {
     Warn(WarningReason::kRunsNotKept,
          "The API server does not keep what `exec --once` records, the "
@@ -502,9 +508,7 @@ void LeaseAuthority::State::RunsWritten(const SentWrite& write) {
     return;
   }
   EndWarning(WarningReason::kRunsNotKept);
-  std::erase_if(term_->new_runs, [&write](const FinishedRun& run) {
-    return std::ranges::find(write.new_runs, run) != write.new_runs.end();
-  });
+  std::erase_if(term_->new_runs, written);
 }
 
 void LeaseAuthority::State::EndTerm(EndReason reason) {

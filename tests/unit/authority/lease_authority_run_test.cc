@@ -68,6 +68,15 @@ TEST(Runs, AreWrittenAgainUntilTheRecordShowsThem) {
   EXPECT_EQ(Recorded(bench.core.Snapshot().runs), "bill-20 0");
 }
 
+TEST(Runs, AreWrittenAgainAtOnceAfterAConflict) {
+  Bench bench;
+  const std::int64_t generation = bench.Acquire();
+  bench.server.EditByHand([](LeaseRecord* record) { record->wanted = "b"; });
+  bench.Step(RecordRun{generation, "bill-20"});
+  bench.RunAnswering(seconds(0));
+  EXPECT_EQ(Recorded(bench.server.lease()->runs), "bill-20 0");
+}
+
 TEST(Runs, OfALostAnswerAreSettledByReading) {
   Bench bench;
   const std::int64_t generation = bench.Acquire();
