@@ -171,14 +171,8 @@ Duration LeaseAuthority::State::QueueEditIn(const Instant& now) const {
        (draining_ && !NoteFits(now)))) {
     return Duration::max();
   }
-  if (waits) return edit_in;
-  // A caller may try again, so its pod keeps its place until its turn comes.
-  // The only entry has no place to lose, and would still count as a request.
-  if (MayRequest() && queue_.HasOtherPods() &&
-      !(IsReleased(record) && queue_.IsNext())) {
-    return Duration::max();
-  }
-  return std::max(edit_in, demand_.WithdrawsIn(now));
+  // A client that waits in a series of requests keeps its place between them.
+  return waits ? edit_in : std::max(edit_in, demand_.WithdrawsIn(now));
 }
 
 // What this standby wants tenure.dev/wanted to say; "": no request.

@@ -214,15 +214,7 @@ TEST(FarPod, KeepsItsTermWhileNearPodsJoinAndLeaveTheQueue) {
     pods[0].Step();
     pods[1].Step();
     for (std::size_t pod = 2; pod < pods.size(); ++pod) {
-      // During a term, a pod leaves the queue only when it exits.
-      SimNode& node = world.node(static_cast<int>(pod));
-      if ((step + 5 * pod) % 35 >= 20) {
-        node.Drain();
-      } else if (node.alive()) {
-        pods[pod].Step();
-      } else {
-        node.StartProcess();
-      }
+      (step + 5 * pod) % 35 < 20 ? pods[pod].Step() : pods[pod].GiveUp();
     }
     world.RunUntil(world.scene().now() + milliseconds(100));
     ASSERT_EQ(world.node(0).AnswerNow(0).certainty, Certainty::kHeld) << step;

@@ -111,27 +111,21 @@ TEST_F(Queueing, APodThatPollsOrHasMissedItsTurnAsksForALongerOne) {
   EXPECT_EQ(Queue(), Own(6500));
 }
 
-TEST_F(Queueing, APodWithoutDemandLeavesWhenItsTurnComes) {
+TEST_F(Queueing, APodLeavesWhenItsDemandEnds) {
   Begin("a 1");
   Step(Watched{false});
   RunAnswering(1s);
-  EXPECT_EQ(Queue(), "a 1\n" + Own());
-  Hold(Own() + "\nb 1");
-  RunAnswering(100ms);
-  EXPECT_EQ(Queue(), Own() + "\nb 1");
-  Release(Queue());
-  RunAnswering(0s);
-  EXPECT_EQ(Queue(), "b 1");
+  EXPECT_EQ(Queue(), "a 1");
 }
 
 TEST_F(Queueing, APodWithoutDemandKeepsItsTurnForHalfASecond) {
   Begin("a 1");
   Step(Watched{false});
-  Release("* 3000\n" + Own());
+  Release("b 500\n" + Own());
   RunAnswering(499ms);
-  EXPECT_EQ(Queue(), "* 3000\n" + Own());
+  EXPECT_EQ(Queue(), "b 500\n" + Own());
   RunAnswering(2ms);
-  EXPECT_EQ(Queue(), "* 3000");
+  EXPECT_EQ(Queue(), "b 500");
 }
 
 TEST_F(Queueing, ManyDeadPodsCostTwoTurns) {
@@ -175,7 +169,6 @@ TEST_F(Queueing, EditsLeaveRoomForARenewalThatIsDue) {
 
 TEST_F(Queueing, ALeaseOfAnotherProgramOrAnUnreadableOneIsNotEdited) {
   Begin("a 1");
-  Hold(Own());
   Step(Watched{false});
   Edit([](LeaseRecord* record) { record->write = ""; });
   RunAnswering(1s);
@@ -183,7 +176,7 @@ TEST_F(Queueing, ALeaseOfAnotherProgramOrAnUnreadableOneIsNotEdited) {
   Hold(Queue());
   Step(Drain{});
   RunAnswering(1s);
-  EXPECT_EQ(Queue(), Own());
+  EXPECT_EQ(Queue(), "a 1\n" + Own());
 }
 
 TEST(LeaseQueue, APodThatLeavesAndJoinsAgainDoesNotProlongAnOpenTurn) {
