@@ -209,7 +209,11 @@ Duration Demand::GivesWayIn(const LeaseRecord& record, const Instant& now,
                      regular_use_.ExpectedFor(now));
   const bool had_turn =
       (owes_turn || jobs_under_request_ == kJobsUnderRequest) && !watched_;
+  // The lease may have arrived between two requests of a waiting client.
+  const Duration returns_in = WithdrawsIn(now);
+  const bool in_gap = returns_in < Left(kReopenWithin, acquired_, now);
   return std::max({had_turn ? Duration{0} : DeclaredFor(now),
+                   in_gap ? returns_in : Duration{0},
                    Left(wait, request_seen_, now),
                    Left(step_aside_after_, term_left_, now), expected_back,
                    Left(std::max(step_aside_after_, wait), polled_, now),

@@ -103,6 +103,19 @@ TEST_F(Releasing, OthersHaveHadTheirTurnEvenIfTheirTermWasNotSeen) {
   EXPECT_EQ(demand.OthersTurnEndsIn(now.instant), 0s);
 }
 
+TEST_F(Releasing, ALeaseThatArrivesBetweenTwoRequestsWaitsForTheNext) {
+  Demand demand(Yielding());
+  demand.OnExec("first", now.instant);
+  demand.OnExecLeft("first", now.instant);
+  Pass(100ms);
+  demand.OnAcquired(now.instant);
+  EXPECT_EQ(demand.GivesWayIn({}, now.instant), 400ms);
+  demand.OnExec("second", now.instant);
+  Pass(100ms);
+  demand.OnExecLeft("second", now.instant);
+  EXPECT_EQ(demand.GivesWayIn({}, now.instant), 0s);
+}
+
 TEST_F(Releasing, ANoteDoesNotStopAWatchThatIsStillOpening) {
   AuthorityOptions options = Options();
   options.check_writes = true;
