@@ -110,7 +110,7 @@ def test_no_run_starts_while_renewals_fail(job, dev, sidecar, status):
         dev.fault("fail", verb="update", status=status)
     else:
         dev.fault("close")
-    eventually(lambda: dev.strikes() >= 4)
+    eventually(lambda: one.status().get("renewalError"))
     job.end()
     refused = job.call(one, timeout=1)
     assert refused.wait() != 0
