@@ -31,6 +31,12 @@ bool Has(const History& history, Fault fault) {
   return history.faults[static_cast<std::size_t>(fault)] > 0;
 }
 
+// Where writes take this long, one that is given up has to be followed by one
+// that takes all the time that is left.
+bool MayLoseTerms(const History& history) {
+  return history.traits.admission > history.times.renew_deadline * 7 / 20;
+}
+
 const Incident* KilledHolder(const History& history) {
   for (const Incident& incident : history.incidents) {
     if (incident.kind == Incident::Kind::kHolderKilled) return &incident;
@@ -136,10 +142,14 @@ Verdict SomeoneHoldsAfterFaultsStop(const History& history) {
     // Who follows one that was killed may still have to wait in a short world.
     const bool waits =
         killed != nullptr && killed->at + bound >= history.length;
-    // One that was released just before the end is on its way to the next.
+    // One that was released just before the end is on its way to the next,
+    // and so is one that L5 allows to be lost.
     const Duration way = seconds(3) + 2 * history.traits.admission;
     const auto late_release = [&](const auto& write) {
-      return write.lease == lease && write.kind == RequestKind::kRelease &&
+      const bool regains =
+          write.kind == RequestKind::kAcquire && MayLoseTerms(history);
+      return write.lease == lease &&
+             (regains || write.kind == RequestKind::kRelease) &&
              write.at + way >= history.length;
     };
     const bool released = std::ranges::any_of(history.applied, late_release) ||
@@ -197,11 +207,8 @@ Verdict AKilledHolderIsFollowedInTime(const History& history) {
 }
 
 Verdict NoTermIsLostToSlowness(const History& history) {
-  // Where writes take longer than that, one that is given up has to be followed
-  // by one that takes all the time that is left.
-  const bool room =
-      history.traits.admission <= history.times.renew_deadline * 7 / 20;
-  if (!history.clocks_within_allowance || !room) return std::nullopt;
+  if (!history.clocks_within_allowance || MayLoseTerms(history))
+    return std::nullopt;
   const TrueTime calm = QuietFrom(history) + CalmAfter(history.times);
   for (const Transitioned& one : history.transitions) {
     const bool lost = one.kind == Transition::Kind::kLost ||

@@ -143,7 +143,8 @@ Verdict NobodyHoldsWhileAReaderRelies(const History& history) {
       for (int other = 0; other < readers.nodes(); ++other) {
         if (other != reader && !readers.EverUnreliable(other) &&
             !readers.IsCopyOf(told->identity, other, lease) &&
-            readers.Held(other, lease, at)) {
+            readers.Held(other, lease, at) &&
+            !readers.ReleasedByCopy(*told, at)) {
           return Nodes(reader, other, lease) + At(at);
         }
       }

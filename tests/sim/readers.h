@@ -107,6 +107,21 @@ class Readers {
              write.mark.starts_with(own);
     });
   }
+  // The same since the process that gave this response last wrote the Lease.
+  bool ReleasedByCopy(const Told& told, TrueTime at) const {
+    const std::string own =
+        history_.identities[static_cast<std::size_t>(told.identity)] + ":";
+    bool released = false;
+    for (const Applied& write : history_.applied) {
+      if (write.at > at || write.lease != told.lease ||
+          !write.mark.starts_with(own)) {
+        continue;
+      }
+      released = write.node != told.node &&
+                 (released || write.kind == RequestKind::kRelease);
+    }
+    return released && history_.clones_share_entropy;
+  }
   // Whether such a copy explains that both nodes have a term.
   bool OverlapByCopy(int a, int b, int lease, TrueTime at) const {
     return Indistinguishable(a, b, lease) || ReleasedByCopy(a, lease, at) ||
