@@ -29,6 +29,7 @@ void WatchHealth::Tell() {
 void WatchHealth::ToldChange(const Instant& now, Duration age,
                              Duration sooner) {
   since_ = now;
+  overdue_by_.reset();
   late_ = Duration{0};
   sooner_ = sooner;
   age_ = age;
@@ -48,11 +49,13 @@ void WatchHealth::FoundChange(const Instant& now, Duration age,
   late_ = Duration{0};
   calm_ = 0;
   since_ = Instant{now.boot - ago, now.raw - ago};
+  overdue_by_ = Deadline{now, interval + kSlack};
 }
 
 void WatchHealth::Read(bool news, bool back, const Instant& now,
                        Duration interval) {
   const bool overdue = OverdueIn(now, interval) == Duration{0};
+  if (overdue_by_ && overdue_by_->Passed(now)) overdue_by_.reset();
   if (news) calm_ = 0;
   if (!news && overdue && late_ > Duration{0}) {
     // The clocks differ or writes are slow. The watch may also be late: a
@@ -77,7 +80,9 @@ Duration WatchHealth::OverdueIn(const Instant& now, Duration interval) const {
   const Duration due =
       calm_ == 0 ? interval + kSlack : kLookAgain * (1 << (calm_ - 1));
   const Duration earlier = late_ > Duration{0} ? late_ + sooner_ : Duration{0};
-  return std::max(due - earlier - LongestElapsed(since_, now), Duration{0});
+  return std::clamp(
+      due - earlier - LongestElapsed(since_, now), Duration{0},
+      overdue_by_ ? overdue_by_->Remaining(now) : Duration::max());
 }
 
 Duration WatchHealth::LookAgainIn(const Instant& now, const Instant& heard) {

@@ -19,6 +19,7 @@
 #include <cstdint>
 #include <optional>
 
+#include "sidecar/base/deadline.h"
 #include "sidecar/base/instant.h"
 
 namespace tenure {
@@ -70,6 +71,9 @@ class WatchHealth {
   Duration late_{0};
   Duration sooner_{0};
   std::uint64_t round_ = 0;
+  // The renewal after a change that a read has found is overdue by then,
+  // whatever the clocks say.
+  std::optional<Deadline> overdue_by_;
 };
 
 }  // namespace tenure

@@ -210,7 +210,9 @@ void AuthorityDigest::Add(const LeaseAuthority& core, const Moment& now,
   hash->AddText(denial_said.value_or(""));
   if (acquire_unknown) AddElapsed(acquire_sent, now, valid_for, hash);
   [[maybe_unused]] const auto& [watching, missed, calm, since, age, usual, late,
-                                sooner, round] = watch;
+                                sooner, round, overdue_by] = watch;
+  hash->Add(overdue_by.has_value());
+  if (overdue_by) AddDeadline(*overdue_by, now, hash);
   AddElapsed(since, now, good, hash);
   hash->Add(calm);
   hash->Add(late);
