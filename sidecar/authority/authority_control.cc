@@ -53,7 +53,7 @@ void LeaseAuthority::State::On(const StartWork& input) {
   }
   // The run is done but not yet on the Lease; its guard may have been killed.
   if (!input.run.id.empty() && IsDone(input.run.id) &&
-      !WasDone(input.run.id, seen_.record().runs)) {
+      !WasDone(input.run.id, RecordedRuns(term_, seen_.record()))) {
     Reply(Error{ErrorCode::kUnavailable,
                 "run " + input.run.id + " is being recorded as done"});
     return;
@@ -197,7 +197,8 @@ void LeaseAuthority::State::On(const RecordRun& input) {
 bool LeaseAuthority::State::IsDone(const std::string& id) const {
   const std::vector<FinishedRun>& runs = term_->new_runs;
   const auto run = std::ranges::find(runs, id, &FinishedRun::id);
-  return run == runs.end() ? WasDone(id, seen_.record().runs) : run->code == 0;
+  return run == runs.end() ? WasDone(id, RecordedRuns(term_, seen_.record()))
+                           : run->code == 0;
 }
 
 void LeaseAuthority::State::NoteRun(const std::string& id, int code) {

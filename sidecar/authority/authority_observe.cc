@@ -48,6 +48,9 @@ void LeaseAuthority::State::Observe(const LeaseRecord& record, bool watched) {
     Refuse("unreadable", UnreadableMessage(record));
     return;
   }
+  if (term_ && !term_->newer_runs && Overtaken(record)) {
+    term_->newer_runs = seen_.record().runs;
+  }
   const std::string holder = seen_.record().holder;
   const bool first = seen_.presence() != Observation::Presence::kPresent;
   const bool request_changed = seen_.record().wanted != record.wanted;

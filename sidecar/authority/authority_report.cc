@@ -45,7 +45,7 @@ AuthoritySnapshot LeaseAuthority::State::Snapshot() const {
   snapshot.holder_alive_at = seen_.holder_alive_at();
   snapshot.holder_since = seen_.record().acquire_time;
   snapshot.paused = seen_.record().paused;
-  snapshot.runs = seen_.record().runs;
+  snapshot.runs = RecordedRuns(term_, seen_.record());
   snapshot.last_run = seen_.record().last_run;
   snapshot.attempts = seen_.record().attempts;
   snapshot.refusal = refusal_.message;

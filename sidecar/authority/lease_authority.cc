@@ -480,6 +480,7 @@ void LeaseAuthority::State::Extend(const SentWrite& write) {
                        PauseWasHidden(write.sent, now_);
   term_->request_failed = false;
   term_->renewal_error.clear();
+  term_->newer_runs.reset();
   RunsWritten(write);
   last_renewal_ = write.sent.wall;
   conflicts_ = 0;

@@ -74,7 +74,15 @@ struct Term {
   // retry usually succeeds, so only the error of a further one is published.
   bool request_failed = false;
   std::string renewal_error;
+  // The recorded runs, from when a read has returned an older Lease until the
+  // next renewal. Only that tells a lagging replica from a restore.
+  std::optional<RunLog> newer_runs;
 };
+
+inline const RunLog& RecordedRuns(const std::optional<Term>& term,
+                                  const LeaseRecord& record) {
+  return term && term->newer_runs ? *term->newer_runs : record.runs;
+}
 
 // A release that is not acknowledged yet: the same one is sent again until it
 // is, or until the lease has run out for everybody.

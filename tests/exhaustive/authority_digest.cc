@@ -169,7 +169,8 @@ void AuthorityDigest::Add(const LeaseAuthority& core, const Moment& now,
   if (term) {
     [[maybe_unused]] const auto& [serial, uid, generation, sent, renew_after,
                                   doubt, new_runs, runs_due, clients,
-                                  request_failed, renewal_error] = *term;
+                                  request_failed, renewal_error, newer_runs] =
+        *term;
     for (const std::string& client : clients) hash->AddText(client);
     hash->AddSerial(serial);
     hash->AddName(uid);

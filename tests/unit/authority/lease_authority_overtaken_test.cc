@@ -90,5 +90,22 @@ TEST(S3Overtaken, ARequestIsFollowedByAReadAtOnce) {
   }
 }
 
+TEST(S3Overtaken, AnOlderLeaseDoesNotMakeTheHolderForgetARun) {
+  AuthorityBench bench;
+  const auto generation = bench.Acquire();
+  const sim::Answer older = bench.server.Get();
+  bench.Step(RecordRun{generation, "bill"});
+  bench.Deliver();
+  bench.Run(seconds(2));
+  bench.FailWith(ErrorCode::kConflict);
+  ASSERT_EQ(bench.InFlight(), RequestKind::kRead);
+  bench.Answer(older);
+  EXPECT_TRUE(WasDone("bill", bench.core.Snapshot().runs));
+
+  bench.Step(RecordRun{generation, "mail"});
+  bench.RunAnswering(seconds(2));
+  EXPECT_TRUE(WasDone("mail", bench.core.Snapshot().runs));
+}
+
 }  // namespace
 }  // namespace tenure
