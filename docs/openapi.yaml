@@ -25,6 +25,7 @@ paths:
       - {$ref: '#/components/parameters/keptRun'}
       - {$ref: '#/components/parameters/keptBy'}
       - {$ref: '#/components/parameters/waitsFor'}
+      - {$ref: '#/components/parameters/urgent'}
       - {$ref: '#/components/parameters/validity'}
       - {$ref: '#/components/parameters/work'}
       - {$ref: '#/components/parameters/look'}
@@ -45,6 +46,7 @@ paths:
       - {$ref: '#/components/parameters/keptRun'}
       - {$ref: '#/components/parameters/keptBy'}
       - {$ref: '#/components/parameters/waitsFor'}
+      - {$ref: '#/components/parameters/urgent'}
       responses:
         '200':
           description: |
@@ -124,6 +126,10 @@ paths:
       - {$ref: '#/components/parameters/acquireWait'}
       - {$ref: '#/components/parameters/bind'}
       - {$ref: '#/components/parameters/run'}
+      - name: Tenure-Wait
+        in: header
+        description: The caller asks again after `wait`, so that is not its timeout.
+        schema: {type: string, enum: [repeated]}
       - &lapse
         name: Tenure-Lapse
         in: header
@@ -590,6 +596,13 @@ components:
         On the control socket only. The run that the wrapper `by` wants to start. If the
         connection closes before it does, the sidecar records that the attempt gave up.
       schema: {type: string, maxLength: 253}
+    urgent:
+      name: urgent
+      in: query
+      description: |
+        On the control socket only. The wrapper `by` has at most 5 s of its timeout left, so
+        the sidecar does not wait for an open turn.
+      schema: {type: boolean, default: false}
     grant:
       name: grant
       in: query

@@ -602,6 +602,9 @@ _tenure_acquire() {
   shift 3
   [ -z "$_tenure_named" ] || set -- "$@" --data-urlencode "lease=$_tenure_named"
   _tenure_has_time || _tenure_patience=0
+  # In the last 5 s of the timeout, the sidecar may treat the request as urgent.
+  [ -n "$_tenure_deadline" ] && [ $(($(_tenure_now) + 500)) -ge "$_tenure_deadline" ] ||
+    set -- "$@" -H 'Tenure-Wait: repeated'
   _tenure_request "$_tenure_to" 2 "$_tenure_route" -X POST -H 'Content-Length: 0' -G \
     -d "wait=$_tenure_patience" "$@" && return 0
   _tenure_reason=$(_tenure_text reason "$_tenure_answer")

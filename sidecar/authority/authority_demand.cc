@@ -15,6 +15,10 @@ bool IsSlowWrite(Duration write, const LeaseTimes& times) {
   return write > half / 8;
 }
 
+bool MayRequest(const SetContention& contend, bool draining) {
+  return !draining && (contend.allowed || contend.needs_slot);
+}
+
 }  // namespace
 
 void LeaseAuthority::State::On(const Asked& input) {
@@ -34,6 +38,10 @@ void LeaseAuthority::State::On(const Asked& input) {
 
 void LeaseAuthority::State::On(const Watched& input) {
   demand_.OnWatch(input.open, now_.instant);
+}
+
+void LeaseAuthority::State::On(const Urgent&) {
+  queue_.OnUrgentCaller(now_.instant);
 }
 
 void LeaseAuthority::State::On(const ExecLeft& input) {
@@ -144,12 +152,8 @@ NextRequest LeaseAuthority::State::NextNote(const Instant& now) const {
   return {RequestKind::kWant, edit_in};
 }
 
-bool LeaseAuthority::State::MayRequest() const {
-  return !draining_ && (contend_.allowed || contend_.needs_slot);
-}
-
 bool LeaseAuthority::State::Waits(const Instant& now) const {
-  return MayRequest() && demand_.Declared(now);
+  return MayRequest(contend_, draining_) && demand_.Declared(now);
 }
 
 bool LeaseAuthority::State::RequestIsDue(const Instant& now) const {
@@ -177,7 +181,7 @@ Duration LeaseAuthority::State::QueueEditIn(const Instant& now) const {
 
 // What this standby wants tenure.dev/wanted to say; "": no request.
 std::string LeaseAuthority::State::OwnRequest(const Instant& now) const {
-  if (!MayRequest()) return "";
+  if (!MayRequest(contend_, draining_)) return "";
   return demand_.RequestFor(seen_.record(), now);
 }
 
@@ -247,6 +251,19 @@ Duration LeaseAuthority::State::NextRenewal() {
                   std::min(LongestPeriod(write), deadline - write / 4 * 5));
 }
 
+// One slow response shortens the tuned interval for minutes, and a distant
+// pod's request would not fit into it. An idle holder has no work for it to
+// protect.
+Duration LeaseAuthority::State::RenewAfter(const Instant& now) const {
+  const LeaseTimes& times = options_.times;
+  if (demand_.Needed(now) || work_.running() > 0 ||
+      promised_.EndsIn(now) > Duration{0} ||
+      TooSlowForRequests(queue_.write_time(), times.renew_deadline)) {
+    return term_->renew_after;
+  }
+  return std::max(term_->renew_after, times.renew_interval / 10 * 9);
+}
+
 void LeaseAuthority::State::FillNote(RequestKind kind, LeaseWrite* write) {
   write->note_only = true;
   write->dry_run = kind == RequestKind::kCheck;
@@ -271,10 +288,13 @@ void LeaseAuthority::State::FillNote(RequestKind kind, LeaseWrite* write) {
 // If a note conflicted, reads the Lease so as to retry on the newer version.
 void LeaseAuthority::State::RetryNote(const SentWrite& note, ErrorCode code) {
   if (code != ErrorCode::kConflict || note.kind == RequestKind::kCheck) return;
-  if (!NotesAreSlow()) want_after_ = Deadline{};
+  queue_.OnConflict(LongestElapsed(note.sent.instant, now_.instant));
+  const bool futile = queue_.KeepsConflicting() && !draining_;
+  if (!NotesAreSlow() && !futile) want_after_ = Deadline{};
   // A term's first edit usually loses to the note of a nearer pod.
   const bool second_fits = check_took_ < options_.times.renew_interval / 2;
-  if (!NotesAreSlow() || second_fits || IsReleased(seen_.record())) {
+  if ((!futile && (!NotesAreSlow() || second_fits)) ||
+      IsReleased(seen_.record())) {
     queue_.RetryAfter(Deadline{});
   } else {
     queue_.RetryInNextTerm();  // it would lose to the next renewal too

@@ -126,7 +126,7 @@ bool LeaseAuthority::State::WantsWatch() const {
 }
 
 bool LeaseAuthority::State::Takeable(const Moment& now) const {
-  return !term_ && !release_ && !draining_ && !MustRead() &&
+  return !term_ && !release_ && !draining_ && !read_due_ &&
          !Silent(now.instant) && AcquirableIn(now.instant) == Duration{0};
 }
 

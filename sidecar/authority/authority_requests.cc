@@ -37,8 +37,9 @@ NextRequest LeaseAuthority::State::Next(const Instant& now) const {
   }
   if (term_) return NextInTerm(now);
   if (draining_ && !MayHold(now)) return NextBeforeExit(now);
+  CHECK(read_due_ || seen_.presence() != Observation::Presence::kUnknown);
   // After a long silence our record is too old for a write: read first.
-  if (MustRead() || Silent(now)) return {RequestKind::kRead, read_in};
+  if (read_due_ || Silent(now)) return {RequestKind::kRead, read_in};
   if (seen_.presence() == Observation::Presence::kAbsent) {
     return {RequestKind::kCreate,
             std::max(write_in, create_after_.Remaining(now))};
@@ -90,7 +91,7 @@ NextRequest LeaseAuthority::State::NextInTerm(const Instant& now) const {
   const Duration due =
       term_->clock_doubt || term_->runs_due
           ? Duration{0}
-          : term_->renew_after - LongestElapsed(term_->sent.instant, now);
+          : RenewAfter(now) - LongestElapsed(term_->sent.instant, now);
   const NextRequest next =
       read_due_ ? NextRequest{RequestKind::kRead, read_after_.Remaining(now)}
                 : NextRequest{RequestKind::kRenew, std::max(due, write_in)};
@@ -136,11 +137,6 @@ Duration LeaseAuthority::State::LimitFor(RequestKind kind) const {
 bool LeaseAuthority::State::Silent(const Instant& now) const {
   return LongestElapsed(server_seen_, now) >=
          std::chrono::seconds(options_.times.lease_duration_seconds);
-}
-
-bool LeaseAuthority::State::MustRead() const {
-  CHECK(read_due_ || seen_.presence() != Observation::Presence::kUnknown);
-  return read_due_;
 }
 
 Duration LeaseAuthority::State::AcquirableIn(const Instant& now) const {

@@ -53,6 +53,7 @@ class LeaseAuthority::State {
   void On(const FreshRead& input);
   void On(const Asked& input);
   void On(const Watched& input);
+  void On(const Urgent& input);
   void On(const ExecLeft& input);
   void On(const SetContention& input);
   void On(const StartWork& input);
@@ -110,7 +111,6 @@ class LeaseAuthority::State {
   NextRequest NextNote(const Instant& now) const;
   NextRequest NextBeforeExit(const Instant& now) const;
   bool NotesSilence(const Instant& now) const;
-  bool MayRequest() const;
   bool Waits(const Instant& now) const;
   bool RequestIsDue(const Instant& now) const;
   Duration QueueEditIn(const Instant& now) const;
@@ -123,6 +123,7 @@ class LeaseAuthority::State {
   bool NoteFits(const Instant& now) const;
   Duration AwaitsRenewalFor(const Instant& now) const;
   Duration NextRenewal();
+  Duration RenewAfter(const Instant& now) const;
   Duration LimitFor(RequestKind kind) const;
   Duration LongestWrite() const;
   void Send(RequestKind kind, const Entropy& entropy);
@@ -138,7 +139,6 @@ class LeaseAuthority::State {
   bool ClientsMustStop() const;
   bool AcknowledgedBy(const LeaseRecord& record, const SentWrite& write) const;
   bool IsOwnMark(const std::string& mark) const;
-  bool MustRead() const;
   bool Silent(const Instant& now) const;
 
   void Emit(Transition::Kind kind, const char* reason = "",

@@ -3,12 +3,13 @@
 #ifndef TENURE_AUTHORITY_INPUT_H_
 #define TENURE_AUTHORITY_INPUT_H_
 
+#include <chrono>
 #include <cstdint>
 #include <string>
 #include <variant>
 
+#include "sidecar/authority/control_input.h"  // IWYU pragma: export
 #include "sidecar/authority/lease_record.h"
-#include "sidecar/authority/run_id.h"
 #include "sidecar/base/error.h"
 #include "sidecar/base/instant.h"
 
@@ -85,6 +86,10 @@ struct Watched {
   bool open = false;
 };
 
+// A waiting caller has at most kUrgentWithin of its timeout left.
+struct Urgent {};
+inline constexpr Duration kUrgentWithin = std::chrono::seconds(5);
+
 // Whether this lease may be contended for now; decided by LeaseSet. Without
 // permission a standby only observes, unless it `needs_slot`: then it requests
 // the lease, because it will contend for whichever slot is released.
@@ -95,55 +100,10 @@ struct SetContention {
   friend bool operator==(const SetContention&, const SetContention&) = default;
 };
 
-// Requests from the control socket and the command line. Each gets a
-// ControlReply in the output of the same step.
-struct StartWork {  // POST /v1/work
-  std::int64_t generation = 0;
-  WorkRun run{};  // NOLINT(readability-redundant-member-init): may be left out
-  bool alone = false;  // refused while other work is registered
-};
-struct FinishWork {  // POST /v1/done
-  std::int64_t generation = 0;
-  WorkRun run{};  // NOLINT(readability-redundant-member-init): may be left out
-  bool failed = false;  // the command failed without being told to stop
-  int code = 0;         // exit code of the run, also if it was told to end
-};
-// The guard `run.by` asked for the status, so it is still alive. It may still
-// be waiting for the lease.
-struct KeepRun {
-  WorkRun run;
-};
-// The guard `by` closed its connection. Its work, if any, stays registered.
-struct ExecLeft {
-  std::string by;
-};
-// A client enters or leaves a term. Only an explicit GiveUp overrides it.
-struct ClientTerm {
-  std::int64_t generation = 0;
-  std::string id;
-  bool open = false;
-  bool keep_lease = false;  // it was left normally, not given up
-};
-struct GiveUp {  // POST /v1/release
-  std::int64_t generation = 0;
-  // The application did not confirm that it stopped, so wait for readers.
-  bool readers_may_rely = false;
-};
-struct RecordRun {  // POST /v1/run
-  std::int64_t generation = 0;
-  std::string run_id;
-  bool again = false;  // a deliberate repeat: record the run again
-};
-struct RaiseFloor {  // POST /v1/floor
-  std::int64_t floor = 0;
-};
-// SIGTERM: no new work, release after the last `done`, then finished.
-struct Drain {};
-
 using Input =
     std::variant<Tick, RequestDone, WatchEvent, FreshRead, Asked, Watched,
                  ExecLeft, SetContention, StartWork, FinishWork, KeepRun,
-                 ClientTerm, GiveUp, RecordRun, RaiseFloor, Drain>;
+                 ClientTerm, GiveUp, RecordRun, RaiseFloor, Drain, Urgent>;
 
 }  // namespace tenure
 

@@ -5,6 +5,7 @@
 #include <optional>
 #include <utility>
 
+#include "sidecar/authority/input.h"
 #include "sidecar/authority/run_id.h"
 #include "sidecar/authority/term.h"
 #include "sidecar/base/text.h"
@@ -32,6 +33,7 @@ constexpr Duration kShortTerm = milliseconds(8000);
 constexpr Duration kBreakBetweenTerms = milliseconds(4000);
 // After one such term, its holder lets the other pods go first anyway.
 constexpr int kTermsOutOfTurn = 2;
+constexpr Duration kReturnWithin = std::chrono::minutes(5);
 constexpr Duration kUsualClockSkew = milliseconds(2000);
 
 // A pod must hear of the release, finish a request, and send its own.
@@ -99,6 +101,10 @@ LeaseQueue::LeaseQueue(const AuthorityOptions& options)
 void LeaseQueue::OnRecord(const LeaseRecord& before, const LeaseRecord& after,
                           bool waiting, const Moment& now) {
   const bool changed = Changed(before, after);
+  if (before.holder != after.holder || before.wanted != after.wanted ||
+      before.queue != after.queue) {
+    conflicted_for_ = Duration{0};
+  }
   // No pod could use its turn during a pause.
   if (before.paused != after.paused) {
     changed_at_ = now.instant;
@@ -108,6 +114,8 @@ void LeaseQueue::OnRecord(const LeaseRecord& before, const LeaseRecord& after,
   const bool was_queued = Queued();
   const std::vector<QueueEntry> earlier =
       std::exchange(entries_, ReadQueue(after.queue));
+  std::erase_if(were_ahead_,
+                [this](const QueueEntry& one) { return !Has(one.pod); });
   if (was_queued != Queued()) retry_after_ = Deadline{};
   if (was_queued && !Queued()) joined_ = false;
   const bool new_term =
@@ -125,6 +133,7 @@ void LeaseQueue::OnRecord(const LeaseRecord& before, const LeaseRecord& after,
   short_terms_ = ReadShortTerms(after.queue);
   if (before.generation != after.generation && after.holder == identity_) {
     term_began_ = now.instant;
+    may_return_ = Deadline{};
     if (std::exchange(has_held_, true)) keeps_place_ = true;
   }
   // A slow holder's open turn may have room for only one write, so it starts
@@ -163,6 +172,14 @@ void LeaseQueue::OnRecord(const LeaseRecord& before, const LeaseRecord& after,
 void LeaseQueue::RetryInNextTerm() {
   retry_in_next_term_ = !edit_term_ended_;
   if (edit_term_ended_) retry_after_ = Deadline{};
+}
+
+bool LeaseQueue::KeepsConflicting() const {
+  return conflicted_for_ >= kCheckAgain;
+}
+
+void LeaseQueue::OnUrgentCaller(const Instant& now) {
+  urgent_ = {now, kUrgentWithin};
 }
 
 void LeaseQueue::OnWriteAnswered(Duration took) {
@@ -226,7 +243,7 @@ Duration LeaseQueue::TurnIn(const Instant& now, Duration courtesy) const {
   Duration ahead{0};
   for (const QueueEntry& entry : entries_) {
     if (entry.pod == pod_) break;
-    ahead += entry.turn;
+    if (entry.pod != kAnyPod || urgent_.Passed(now)) ahead += entry.turn;
   }
   if (ahead == Duration{0}) return ahead;
   return AtLeastZero(std::min(ahead + courtesy, TurnsLimit()) -
@@ -238,7 +255,8 @@ Duration LeaseQueue::EditIn(bool waiting, const Instant& now) const {
   // released the lease would then get it back first.
   const bool has_reason =
       released_ ? write_time_ >= kSlowWrite || Has(releaser_) : HasOtherPods();
-  const bool joins = waiting && (passed_over_ || has_reason) &&
+  const bool joins = waiting &&
+                     (passed_over_ || has_reason || !may_return_.Passed(now)) &&
                      entries_.size() < kMaxQueuedPods;
   if (Queued() ? waiting || !joined_ : !joins) return Duration::max();
   const Duration retry_in = retry_after_.Remaining(now);
@@ -258,12 +276,20 @@ std::string LeaseQueue::StartEdit(bool polls, const Instant& now) {
   edit_term_ended_ = retry_in_next_term_ = false;
   std::vector<QueueEntry> entries = entries_;
   const auto own = [this](const QueueEntry& one) { return one.pod == pod_; };
-  if (std::erase_if(entries, own) == 0) {
+  if (Queued()) {
+    were_ahead_.assign(entries.begin(), std::ranges::find_if(entries, own));
+    may_return_ = {now, kReturnWithin};
+    std::erase_if(entries, own);
+  } else {
     joined_ = true;
     polls_ = polls;
     keeps_place_ = keeps_place_ || released_;
-    entries.insert(std::ranges::find(entries, releaser_, &QueueEntry::pod),
-                   OwnEntry());
+    const auto stays_ahead = [&](const QueueEntry& one) {
+      if (one.pod == releaser_) return false;
+      return one.pod == kAnyPod || may_return_.Passed(now) ||
+             std::ranges::count(were_ahead_, one.pod, &QueueEntry::pod) > 0;
+    };
+    entries.insert(std::ranges::find_if_not(entries, stays_ahead), OwnEntry());
   }
   return AnnotationText(entries, short_terms_);
 }

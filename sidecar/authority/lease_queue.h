@@ -5,7 +5,8 @@
 // therefore appends itself to the annotation tenure.dev/queue. A released lease
 // is left to each queued pod for the turn that this pod has asked for. The next
 // holder removes itself and the pods whose turns ran out, so a dead pod costs
-// one turn, once.
+// one turn, once. A pod whose caller has timed out leaves, because an entry
+// counts as a request, and returns to its old place if the caller tries again.
 //
 // A pod can queue only if the Lease stays unchanged for one of its round trips,
 // and no other pod sees it fail. So after half a minute of short terms the
@@ -63,6 +64,8 @@ class LeaseQueue {
   // requests of one wait.
   void OnRecord(const LeaseRecord& before, const LeaseRecord& after,
                 bool waiting, const Moment& now);
+  // Until that caller's timeout, this pod does not wait for an open turn.
+  void OnUrgentCaller(const Instant& now);
   // Reads do not count, because slow admission delays only writes.
   void OnWriteAnswered(Duration took);
   // The shorter of the last two, which ignores a single slow response.
@@ -83,6 +86,9 @@ class LeaseQueue {
   void RetryAfter(const Deadline& pause) { retry_after_ = pause; }
   // After a conflict: the pause ends with the term in which the edit was sent.
   void RetryInNextTerm();
+  void OnConflict(Duration took) { conflicted_for_ += took; }
+  // Whether the holder's writes seem to leave no gap for this pod.
+  bool KeepsConflicting() const;
 
   // The annotation for this pod's acquisition.
   std::string ForAcquisition(const Instant& now) const;
@@ -128,6 +134,11 @@ class LeaseQueue {
   Instant term_began_;
   Duration released_before_{0};  // the age of a release at the first read
   Deadline retry_after_;
+  Duration conflicted_for_{0};  // since the holder or a request changed
+  Deadline urgent_;
+  // After this pod has left without a term: the pods that were ahead of it.
+  std::vector<QueueEntry> were_ahead_;
+  Deadline may_return_;
 };
 
 }  // namespace tenure

@@ -26,9 +26,10 @@ struct ControlRequest {
     kFreshRead,
     kOpenTerm,  // a client enters the term; `run.by` identifies it
     kCloseTerm,
-    kKeep,   // an exec asked for the state: its work is still guarded
-    kLeft,   // an exec closed its connection
-    kAsked,  // an application asked; see SnapshotBoard::TakeAsked
+    kKeep,    // an exec asked for the state: its work is still guarded
+    kLeft,    // an exec closed its connection
+    kAsked,   // an application asked; see SnapshotBoard::TakeAsked
+    kUrgent,  // a waiting caller is about to time out
   };
   Kind kind = Kind::kWork;
   std::size_t lease = 0;  // index on the board

@@ -362,6 +362,11 @@ void Driver::Control(const ControlRequest& request, ControlPort::Done done) {
     case ControlRequest::Kind::kAsked:  // ReportReaders and Pump do it all
       done(ControlReply{});
       break;
+    case ControlRequest::Kind::kUrgent:
+      Step(request.lease, Urgent{});
+      SpreadDemand(request.lease, Urgent{});
+      done(ControlReply{});
+      break;
     case ControlRequest::Kind::kLeft:
       EndDemand(request.run.by);
       done(ControlReply{});

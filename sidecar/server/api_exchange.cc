@@ -201,6 +201,10 @@ class ApiExchange : public http::Exchange {
   void TellWhoAsked() {
     if (call_->answerer != Answerer::kLoop && !call_->run.by.empty()) {
       context_->calls->Tell(LoopRequest(*call_));
+      if (call_->urgent) {
+        context_->calls->Tell(
+            {ControlRequest::Kind::kUrgent, call_->lease.value_or(0)});
+      }
     } else if (composer_->LoopMustHearOfNeed()) {
       ControlRequest asked;
       asked.kind = ControlRequest::Kind::kAsked;

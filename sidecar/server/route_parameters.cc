@@ -196,6 +196,10 @@ Reading ReadWaitsFor(const ParameterSource& source, Call* call) {
   return Checked(CheckRunId(call->waits_for), source, "waitsFor: ");
 }
 
+Reading ReadUrgent(const ParameterSource& source, Call* call) {
+  return Store(http::QueryFlag(source.query, "urgent"), source, &call->urgent);
+}
+
 template <GrantReader kRead>
 Reading OfGrant(const ParameterSource& source, Call* call) {
   return Checked(kRead(source.query, &call->grant), source);
@@ -263,6 +267,11 @@ Reading ReadRunHeaders(const ParameterSource& source, Call* call) {
   return {};
 }
 
+Reading ReadWaitHeader(const ParameterSource& source, Call* call) {
+  call->repeats = HeaderIs(source, "tenure-wait", "repeated");
+  return {};
+}
+
 Reading ReadHoldHeader(const ParameterSource& source, Call* call) {
   call->grant.hold.needs_success = HeaderIs(source, "tenure-hold", "success");
   return {};
@@ -285,6 +294,7 @@ const Parameter Parameters::kForget{"forget", RefuseForget};
 const Parameter Parameters::kRunOfWork{"run", ReadRunId<false>, true};
 const Parameter Parameters::kBy{"by", ReadBy, true};
 const Parameter Parameters::kWaitsFor{"waitsFor", ReadWaitsFor, true};
+const Parameter Parameters::kUrgent{"urgent", ReadUrgent, true};
 
 const Parameter Parameters::kGrant{"grant", OfGrant<ReadRequiredGrant>};
 const Parameter Parameters::kKey{"key", OfGrant<ReadRequiredKey>};
@@ -309,6 +319,7 @@ const Parameter Parameters::kWithdraw{"withdraw", OfGrant<ReadWithdraw>};
 
 const Parameter Parameters::kApplicationHeaders{"", ReadApplicationHeaders};
 const Parameter Parameters::kLapseHeader{"", ReadLapseHeader};
+const Parameter Parameters::kWaitHeader{"", ReadWaitHeader};
 const Parameter Parameters::kHoldHeader{"", ReadHoldHeader};
 const Parameter Parameters::kRunHeaders{"", ReadRunHeaders};
 

@@ -41,7 +41,8 @@ struct Parameter {
 
 struct Parameters {
   static const Parameter kLease, kGeneration, kFloor, kFresh, kAlone, kFailed,
-      kExitCode, kRunToRecord, kAgain, kForget, kRunOfWork, kBy, kWaitsFor;
+      kExitCode, kRunToRecord, kAgain, kForget, kRunOfWork, kBy, kWaitsFor,
+      kUrgent;
   // Of the grant routes.
   static const Parameter kGrant, kKey, kShards, kRunByKey, kRunInTerm, kCode,
       kRequiredCode, kAcquireWait, kQueryWait, kHoldAtLeast, kHoldAtMost, kBind,
@@ -49,7 +50,7 @@ struct Parameters {
   // These are headers, which an older sidecar ignores where it would refuse an
   // unknown parameter. They have no name in the query.
   static const Parameter kApplicationHeaders, kLapseHeader, kHoldHeader,
-      kRunHeaders;
+      kRunHeaders, kWaitHeader;
 };
 
 // In quotes and shortened, for a refusal.

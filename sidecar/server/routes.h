@@ -81,6 +81,8 @@ struct Call {
   int code = 0;           // done: its exit code
   bool again = false;     // run
   bool alone = false;     // work
+  bool urgent = false;    // the exec is about to time out
+  bool repeats = false;   // term: `wait` is only a part of the timeout
   bool json = false;      // the client prefers JSON
   bool open_metrics = false;
   // The caller is an application: it needs the lease, and may rely on "held".

@@ -116,9 +116,9 @@ void TermGrants::Acquire(const std::string& id, const Call& call, Done done) {
                                        " waiting or open terms and runs here, "
                                        "found as many; try again later"));
   }
-  const work::ClientOptions client{call.grant.run, call.grant.wait,
-                                   call.grant.bind, call.grant.lapse,
-                                   options.hand_over_timeout};
+  const work::ClientOptions client{
+      call.grant.run,   call.grant.wait,           call.grant.bind,
+      call.grant.lapse, options.hand_over_timeout, call.repeats};
   Grant& grant = *(
       grants_[id] = std::make_unique<Grant>(client, composer_->now().instant));
   grant.run = {call.grant.run, id};
@@ -225,6 +225,8 @@ Duration TermGrants::Advance(Grant* grant) {
   UpdateDemand(grant);
   Send(grant, command);
   if (state.TakeKeepAlive(now)) calls_->Tell(grant->Request(Kind::kKeep));
+  if (state.TakeUrgency(view.lease))
+    calls_->Tell(grant->Request(Kind::kUrgent));
   if (!state.ended() && !state.attempt().registered()) {
     ReportIdleHolders(*grant, now);
   }

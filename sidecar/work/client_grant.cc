@@ -101,6 +101,13 @@ bool ClientGrant::TakeKeepAlive(const Instant& now) {
   return true;
 }
 
+// It needs no timer: an open turn begins with a change of the lease.
+bool ClientGrant::TakeUrgency(const LeaseView& lease) {
+  return attempt_.phase() == Phase::kWaiting && !lease.held() &&
+         !options_.repeats && IsUrgent(respond_by_.Remaining(lease.now)) &&
+         !std::exchange(urgent_, true);
+}
+
 bool ClientGrant::OnQuery(const LeaseView& lease) {
   if (options_.lapse == group::Lapse::kUntilQueried) {
     options_.lapse = group::Lapse::kNo;

@@ -40,6 +40,7 @@ struct ClientOptions {
   bool bound = false;
   group::Lapse lapse = group::Lapse::kNo;
   Duration hand_over_timeout{0};
+  bool repeats = false;  // The client asks again when `wait` is over.
 };
 
 class ClientGrant {
@@ -52,6 +53,8 @@ class ClientGrant {
     attempt_.OnReply(now, reply);
   }
   bool TakeKeepAlive(const Instant& now);
+  // Returns true once, when the core has to learn that the wait is urgent.
+  bool TakeUrgency(const LeaseView& lease);
 
   // Notes a query. Returns true if it must be answered at once, because the
   // client does not know yet that it has to stop.
@@ -84,6 +87,7 @@ class ClientGrant {
   ClientOptions options_;
   Attempt attempt_;
   bool has_demand_ = false;
+  bool urgent_ = false;
   bool told_to_stop_ = false;
   int exit_code_ = 0;
 

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "sidecar/authority/canary.h"
+#include "sidecar/authority/input.h"
 #include "sidecar/authority/last_run.h"
 
 namespace tenure::work {
@@ -47,6 +48,8 @@ std::string RenewalsFailText(const LeaseView& lease) {
   return "no run starts while renewals fail: " +
          std::string(lease.renewal_error);
 }
+
+bool IsUrgent(Duration time_left) { return time_left <= kUrgentWithin; }
 
 // One lease duration is for the rest of the term, and four are for an outage
 // and the next acquisition. A short lease does not make outages shorter.

@@ -55,6 +55,10 @@ Obstacle ObstacleTo(const Run& run, const LeaseView& lease);
 // The message for Obstacle::kRenewalsFail.
 std::string RenewalsFailText(const LeaseView& lease);
 
+// Whether a caller with so much of its timeout left cannot afford an open turn,
+// in which the lease stays free for slow pods.
+bool IsUrgent(Duration time_left);
+
 // For how long after its success a run tries to get recorded.
 Duration RecordLimit(const LeaseView& lease);
 

@@ -114,8 +114,8 @@ MUTANTS = {
     ),
     "a-silence-is-no-reason-to-read": (
         REQUESTS,
-        "  if (MustRead() || Silent(now)) return",
-        "  if (MustRead()) return",
+        "  if (read_due_ || Silent(now)) return",
+        "  if (read_due_) return",
     ),
     "a-doubt-does-not-hurry-the-renewal": (
         REQUESTS,

@@ -69,6 +69,10 @@ work::Command Caller::StepExec(const work::LeaseView& lease) {
   if (keep_alive_.Passed(lease.now)) {
     keep_alive_ = {lease.now, kCallerPollInterval};
     Tell(ControlRequest::Kind::kKeep);
+    if (exec_.phase() == work::Phase::kWaiting &&
+        work::IsUrgent(give_up_.Remaining(lease.now))) {
+      Tell(ControlRequest::Kind::kUrgent);
+    }
   }
   // The whole pod gets SIGTERM.
   if (snapshot_->draining && exec_.phase() > work::Phase::kRunning) {
@@ -93,6 +97,7 @@ work::Command Caller::StepClient(const work::LeaseView& lease) {
     grant_->Promise(lease);
   }
   if (grant_->TakeKeepAlive(lease.now)) Tell(ControlRequest::Kind::kKeep);
+  if (grant_->TakeUrgency(lease)) Tell(ControlRequest::Kind::kUrgent);
   if (has_demand_ == grant_->has_demand()) return command;
   has_demand_ = grant_->has_demand();
   if (!grant_->is_run()) {

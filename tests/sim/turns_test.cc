@@ -2,6 +2,7 @@
 // requests take longer than the jobs.
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
@@ -21,12 +22,18 @@ using std::chrono::milliseconds;
 using std::chrono::minutes;
 using std::chrono::seconds;
 
+constexpr int kContestants = 3;
+
 struct Contest {
   int round_trip_ms = 0;  // of all pods
   int admission_ms = 0;
   int further_ms = 0;  // the last pod's extra round trip
   int job_ms = 0;
   bool once = false;
+  bool client = false;
+  Duration timeout = minutes(30);
+  // The last pod waits for only 2 s at a time, and then pauses for 1 s.
+  bool last_retries = false;
 };
 
 struct JobStart {
@@ -48,6 +55,7 @@ class BusyPod {
       exec_.reset();
       running_ = false;
       next_at_ = Now() + milliseconds(world_->scene().chance.Between(20, 250));
+      if (Retries()) next_at_ += seconds(1);
     } else if (running_) {
       exec_->Poll();
       running_ = Now() < next_at_;
@@ -57,19 +65,27 @@ class BusyPod {
 
  private:
   TrueTime Now() const { return world_->scene().now(); }
+  bool Retries() const {
+    return contest_.last_retries && pod_ == kContestants - 1;
+  }
 
   void Ask(std::vector<JobStart>* starts) {
     const std::string id = std::to_string(pod_) + ":" + std::to_string(++jobs_);
     CallerOptions options;
     options.run = {contest_.once ? id : "", id};
-    options.wait = minutes(30);
+    options.wait = Retries() ? seconds(2) : contest_.timeout;
+    options.client = contest_.client;
     options.longest_delay = milliseconds(3);
     options.on_start = [this, starts, asked = Now()] {
       starts->push_back({pod_, asked, Now()});
       running_ = true;
       next_at_ = Now() + milliseconds(contest_.job_ms);
     };
-    options.on_outcome = [](const work::Outcome&) {};
+    options.on_outcome = [this](const work::Outcome& outcome) {
+      EXPECT_TRUE(Retries() || outcome.kind != work::Outcome::Kind::kWithdrawn)
+          << "pod " << pod_ << " timed out after " << Now() / seconds(1)
+          << " s";
+    };
     exec_ = std::make_shared<Caller>(&world_->scene(), &world_->node(pod_),
                                      std::move(options));
     exec_->Poll();
@@ -83,8 +99,6 @@ class BusyPod {
   bool running_ = false;
   int jobs_ = 0;
 };
-
-constexpr int kContestants = 3;
 
 // The last pod arrives when the others are taking turns already.
 std::vector<JobStart> PlayContest(const Contest& contest, std::uint64_t seed) {
@@ -161,6 +175,42 @@ TEST(Turns, AreKeptUnderSlowAdmission) {
   for (const int admission_ms : {500, 1500, 2800}) {
     ExpectTurns({.admission_ms = admission_ms, .further_ms = 20}, minutes(1));
   }
+}
+
+TEST(Turns, NoShortTimeoutRunsOutInAnOpenTurn) {
+  for (const bool client : {false, true}) {
+    const Contest contest{
+        .job_ms = 200, .once = true, .client = client, .timeout = seconds(4)};
+    ExpectTurnsOf(0, PlayContest(contest, 1), contest.timeout, 3);
+  }
+}
+
+TEST(Turns, ACallerThatTimesOutAndRetriesReturnsToItsPlace) {
+  const std::vector<JobStart> starts =
+      PlayContest({.further_ms = 20, .job_ms = 3000, .last_retries = true}, 1);
+  const auto jobs = [&](int pod) {
+    return std::ranges::count(starts, pod, &JobStart::pod);
+  };
+  EXPECT_GE(jobs(kContestants - 1) * 3, jobs(0));
+  for (const int patient : {0, 1})
+    ExpectTurnsOf(patient, starts, seconds(15), 3);
+}
+
+TEST(Turns, ASlowPodReachesAnIdleHolderAfterASlowMoment) {
+  WorldPlan plan = CalmPlan(2, minutes(30));
+  plan.traits.applications.assign(2, Application::kNeverAsks);
+  World world(plan);
+  world.RunUntil(minutes(1));
+  const int slow = 1 - HolderOf(world, 2);
+  world.service().link(slow).distance = milliseconds(600);
+  world.service().server().admission = seconds(1);
+  world.RunUntil(seconds(70));
+  world.service().MendServer();
+  std::vector<JobStart> starts;
+  BusyPod pod(&world, slow, {}, seconds(70));
+  pod.Step(&starts);
+  world.RunUntil(seconds(100));
+  EXPECT_EQ(starts.size(), 1U);
 }
 
 }  // namespace

@@ -87,6 +87,9 @@ class LeaseClaim : public Claim {
   }
 
   void Send() override {
+    const bool tries = options_.waiting.timeout == Duration{0};
+    sidecar_.SetUrgent(IsWaiting() &&
+                       (tries || work::IsUrgent(waiter_.TimeLeft(Now()))));
     if (const auto reply = sidecar_.Send(Now())) OnReply(*reply);
   }
 

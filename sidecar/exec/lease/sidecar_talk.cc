@@ -57,7 +57,8 @@ std::string SidecarTalk::StateTarget() {
   const std::string who =
       keeps_run_ && !self_.id.empty()
           ? "&run=" + PercentEncoded(self_.id) + "&by=" + self_.by
-          : Optional("by=" + self_.by + waits);
+          : Optional("by=" + self_.by + waits +
+                     (urgent_ ? "&urgent=true" : ""));
   if (!lease_.empty()) return "/v1/status?lease=" + lease_ + who;
   return "/v1/generation" + (who.empty() ? "" : "?" + who.substr(1));
 }

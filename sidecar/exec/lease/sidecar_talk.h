@@ -50,6 +50,8 @@ class SidecarTalk {
   void KeepRun() { keeps_run_ = true; }
   // The work is to be registered only while the pod has no other.
   void WorkAlone() { alone_ = true; }
+  // Queries of the status say whether the wait is about to time out.
+  void SetUrgent(bool urgent) { urgent_ = urgent; }
   // From now on the state of this lease: of several slots, the one that was
   // granted.
   void Follow(const std::string& lease);
@@ -94,6 +96,7 @@ class SidecarTalk {
   bool knows_optional_ = true;   // the sidecar, until it refuses one
   bool keeps_run_ = false;
   bool alone_ = false;
+  bool urgent_ = false;
   bool asking_ = true;
 };
 
