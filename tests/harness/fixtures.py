@@ -8,6 +8,7 @@ import signal
 
 import pytest
 from tests.harness.dev_server import DevServer
+from tests.harness.lease_times import marked_times
 from tests.harness.process import require_binary
 from tests.harness.sidecar import Sidecar
 
@@ -64,13 +65,14 @@ def dev(tmp_path, started):
 
 
 @pytest.fixture
-def sidecar(tmp_path, started, dev):
+def sidecar(request, tmp_path, started, dev):
     """Starts sidecars on `dev`: sidecar("a", "--lease", "job")."""
 
     def start(name, *arguments, environment=None, **options):
         given = ["--kubeconfig", str(dev.kubeconfig), *arguments]
         if "--lease" not in arguments:
             given += ["--lease", "job"]
+        options.setdefault("times", marked_times(request))
         made = Sidecar(tmp_path, name, given, environment, **options)
         started.append(made)
         return made

@@ -5,8 +5,11 @@ import json
 import pytest
 from test_cluster_access import configure, server  # noqa: F401
 from tests.harness import http_socket
+from tests.harness.lease_times import steady
 from tests.harness.process import run
 from tests.harness.waiting import eventually
+
+pytestmark = steady
 
 IN_POD = {"KUBERNETES_SERVICE_HOST": "127.0.0.1"}
 FORBIDDEN = (403, {"kind": "Status", "reason": "Forbidden", "message": "it is forbidden"})

@@ -5,7 +5,10 @@ import signal
 import stat
 
 from tests.harness.http_socket import ask
+from tests.harness.lease_times import short_lease, steady
 from tests.harness.waiting import eventually
+
+pytestmark = steady
 
 
 def test_work_counts_and_release_waits_for_done(dev, sidecar):
@@ -84,6 +87,7 @@ def test_sockets_are_gone_after_the_end(sidecar):
     assert not os.path.exists(one.control_socket)
 
 
+@short_lease
 def test_a_socket_left_by_a_killed_process_is_taken_over(sidecar):
     one = sidecar("one", "--absent-lease", "take")
     one.wait_for("held")

@@ -4,8 +4,11 @@ import re
 import signal
 
 import pytest
+from tests.harness.lease_times import short_lease, steady
 from tests.harness.process import run
 from tests.harness.waiting import eventually
+
+pytestmark = steady
 
 USAGE, NOT_IN_TIME = 64, 75
 
@@ -56,6 +59,7 @@ def test_a_waiting_command_says_since_when_the_holder_holds(holder, sidecar, gat
     assert re.search(rf"held by one, .* since {since}Z; .*; giving up in \d+ s", waiting.stderr)
 
 
+@short_lease
 def test_a_pause_is_complete_also_if_the_holder_has_died(holder, dev):
     holder.kill()
     lease = dev.lease("job")

@@ -10,8 +10,11 @@ import types
 
 import pytest
 from tests.harness.guarded import CHILD, Stamps, Wrapper, state
+from tests.harness.lease_times import short_lease, steady
 from tests.harness.process import BINARY, SANITIZERS, Process, run, said
 from tests.harness.waiting import eventually
+
+pytestmark = steady
 
 LOST, NOT_OBTAINED, UNREACHABLE, USAGE = 79, 75, 69, 64
 
@@ -140,6 +143,7 @@ def test_a_signal_while_waiting_ends_the_wait(holder, sidecar, gated):
     assert one.wait() == 143
 
 
+@short_lease
 def test_a_lease_not_held_in_time_is_75_with_the_holder(holder, sidecar, gated):
     two = sidecar("two")
     two.wait_for("standby")
@@ -214,6 +218,7 @@ def test_wrong_usage_is_64_in_one_line(arguments, word):
     assert word in done.stderr and len(done.stderr.splitlines()) == 1
 
 
+@short_lease
 def test_a_kill_margin_that_finds_no_room_is_said(holder, gated):
     one = gated(holder, "true", flags=["--kill-margin", "5s"])
     assert one.wait() == 0
@@ -239,6 +244,7 @@ def test_of_several_leases_one_must_be_named(sidecar, gated):
     assert (named.wait(), named.stdout) == (0, "b\n")
 
 
+@short_lease
 def test_of_slots_the_one_that_is_held_is_followed(sidecar, gated):
     slots = sidecar("one", "--absent-lease", "take", "--lease", "s", "--slots", "3")
     one = gated(slots, *sh("echo $TENURE_LEASE; sleep 3"))
@@ -262,6 +268,7 @@ def test_a_draining_sidecar_waits_for_the_command_and_then_releases(
     assert not dev.lease("job")["spec"].get("holderIdentity")
 
 
+@short_lease
 def test_doubt_stops_the_command_and_is_79(holder, gated, dev, tmp_path):
     told = tmp_path / "told"
     one = gated(

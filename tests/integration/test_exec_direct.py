@@ -7,10 +7,12 @@ import subprocess
 import pytest
 from credential_plugin import config_with_plugin
 from tests.harness.guarded import CHILD, Stamps, Wrapper, name_of, state
+from tests.harness.lease_times import marked_times, short_lease, steady
 from tests.harness.process import BINARY, SANITIZERS, Process, run
 from tests.harness.process_tree import children
-from tests.harness.sidecar import FAST
 from tests.harness.waiting import eventually
+
+pytestmark = steady
 
 LOST, NOT_OBTAINED, USAGE, CONFIGURATION, FORBIDDEN = 79, 75, 64, 78, 77
 
@@ -20,19 +22,19 @@ class Direct(Wrapper):
         self.process = Process(
             folder,
             name,
-            ["exec", "--direct", *FAST, *arguments, "--", *command],
+            ["exec", "--direct", *arguments, "--", *command],
             {"TMPDIR": str(folder)},
         )
         self.pid = self.process.pid
 
 
 @pytest.fixture
-def direct(tmp_path, started, dev):
+def direct(request, tmp_path, started, dev):
     count = iter(range(100))
 
     def start(*command, flags=("--absent-lease", "take")):
         given = ["--kubeconfig", str(dev.kubeconfig), "--lease", "job", *flags]
-        made = Direct(tmp_path, f"d{next(count)}", given, command)
+        made = Direct(tmp_path, f"d{next(count)}", [*marked_times(request), *given], command)
         started.append(made)
         return made
 
@@ -57,6 +59,7 @@ def test_it_releases_at_once_although_the_command_asked(tmp_path, dev):
     assert free(dev)
 
 
+@short_lease
 def test_a_timeout_of_0_says_that_it_would_never_follow_a_dead_holder(direct, holder):
     holder.kill()
     wrapper = direct("true", flags=["--timeout", "0"])
@@ -138,6 +141,7 @@ def test_a_sidecar_of_its_own_that_is_killed_is_named(direct):
 
 
 @pytest.mark.parametrize("what", ["guard killed", "sidecar killed", "api gone"])
+@short_lease
 def test_the_command_dies_with_what_held_the_lease(direct, dev, tmp_path, what):
     stamps = Stamps(tmp_path / "stamps")
     one = direct(CHILD, str(stamps.folder), "", "ignore-term", "tree")

@@ -5,8 +5,11 @@ import signal
 import subprocess
 
 import pytest
+from tests.harness.lease_times import short_lease, steady
 from tests.harness.process import BINARY, run
 from tests.harness.waiting import eventually
+
+pytestmark = steady
 
 USAGE, LOST = 64, 79
 ONCE = ["--once", "--run-id", "b-1"]
@@ -70,6 +73,7 @@ def hook_pid(job):
     return int(eventually(lambda: [line for line in job.said if line.isdigit()])[0])
 
 
+@short_lease
 def test_a_hook_is_killed_when_the_lease_is_lost(holder, gated):
     flags = ["--on-acquire", "trap '' TERM; echo $$; exec sleep 600", "--on-uncertain", "ignore"]
     job = gated(holder, "echo", "ran", flags=flags)

@@ -7,8 +7,11 @@ import time
 
 import pytest
 from tests.harness.guarded import Wrapper, kill_both_guards, reap, ticks
+from tests.harness.lease_times import short_lease, steady
 from tests.harness.process import run
 from tests.harness.waiting import boot_now, eventually
+
+pytestmark = steady
 
 LOST, USAGE = 79, 64
 RUNS = "tenure.dev/runs"
@@ -114,6 +117,7 @@ def test_a_start_that_was_killed_is_followed_when_its_command_is_dead(
     reap(watchdog)
 
 
+@short_lease
 def test_one_that_nobody_speaks_for_is_followed_when_its_deadline_is_past(
     holder, once, tmp_path
 ):
@@ -128,6 +132,7 @@ def test_one_that_nobody_speaks_for_is_followed_when_its_deadline_is_past(
     assert 1 < boot_now() - killed < 10
 
 
+@short_lease
 def test_a_run_longer_than_a_lease_duration_stays_under_way_and_is_recorded(
     holder, once, dev, tmp_path
 ):
@@ -277,6 +282,7 @@ def test_a_record_that_is_lost_on_its_way_is_settled(holder, once, dev):
     assert recorded(dev) == "billing-20"
 
 
+@short_lease
 def test_a_run_that_cannot_be_recorded_is_79_and_says_so(holder, once, dev, tmp_path):
     go = tmp_path / "go"
     one = once(holder, "billing-20", "sh", "-c", f"until [ -e {go} ]; do sleep 0.01; done")
@@ -313,6 +319,7 @@ def test_the_lease_is_held_at_least_as_long_as_asked(holder, once):
     assert boot_now() - began >= 1.5
 
 
+@short_lease
 def test_the_lease_is_held_longer_than_its_first_claim(holder, once):
     began = boot_now()
     one = once(holder, "billing-20", "sleep", "3.2", flags=["--hold-at-least", "5s"])

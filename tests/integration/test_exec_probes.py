@@ -10,8 +10,11 @@ import threading
 
 import pytest
 from tests.harness.free_port import free_port
+from tests.harness.lease_times import steady
 from tests.harness.process import BINARY
 from tests.harness.waiting import eventually
+
+pytestmark = steady
 
 PATIENT = "timeout=60"
 

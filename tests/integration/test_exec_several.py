@@ -5,8 +5,8 @@ import re
 import signal
 
 import pytest
+from tests.harness.lease_times import STEADY
 from tests.harness.process import Process, run
-from tests.harness.sidecar import FAST
 from tests.harness.waiting import eventually
 
 NOT_OBTAINED, LOST, USAGE, CONFIGURATION = 75, 79, 64, 78
@@ -21,7 +21,7 @@ def direct(tmp_path, started, dev):
         made = Process(
             tmp_path,
             f"d{next(count)}",
-            ["exec", "--direct", *FAST, *TAKE]
+            ["exec", "--direct", *STEADY, *TAKE]
             + ["--kubeconfig", str(dev.kubeconfig), *words],
             {"TMPDIR": str(tmp_path), **(environment or {})},
         )

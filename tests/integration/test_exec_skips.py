@@ -3,7 +3,10 @@
 import signal
 
 import pytest
+from tests.harness.lease_times import short_lease, steady
 from tests.harness.process import run
+
+pytestmark = steady
 
 USAGE = 64
 
@@ -20,6 +23,7 @@ def test_a_run_is_skipped_while_another_command_runs(holder, sidecar, gated):
     )
 
 
+@short_lease
 def test_a_run_is_not_skipped_for_a_holder_that_died(holder, sidecar, gated):
     two = sidecar("two")
     two.wait_for("standby")
@@ -28,6 +32,7 @@ def test_a_run_is_not_skipped_for_a_holder_that_died(holder, sidecar, gated):
     assert (ran.wait(), ran.stdout) == (0, "ran\n")
 
 
+@short_lease
 def test_a_dead_holder_that_only_polls_knew_of_is_no_reason(holder, sidecar, gated):
     two = sidecar("two", "--no-watch")
     two.wait_for("standby")

@@ -8,8 +8,11 @@ import time
 import pytest
 from pseudo_terminal import Terminal
 from tests.harness.guarded import state
+from tests.harness.lease_times import short_lease, steady
 from tests.harness.process import BINARY, Process, run
 from tests.harness.waiting import eventually
+
+pytestmark = steady
 
 CTRL_C, CTRL_Z = b"\x03", b"\x1a"
 
@@ -114,6 +117,7 @@ def test_ctrl_z_does_nothing_where_no_shell_could_continue(holder, terminal):
     assert job.end() == 0
 
 
+@short_lease
 def test_a_job_that_ctrl_z_stopped_goes_on_or_ends_with_its_claim(
     holder, terminal, tmp_path
 ):

@@ -7,9 +7,12 @@ import time
 
 import pytest
 from tests.harness.guarded import state
+from tests.harness.lease_times import short_lease, steady
 from tests.harness.process import BINARY, run
 from tests.harness.process_tree import children
 from tests.harness.waiting import eventually
+
+pytestmark = steady
 
 ONCE = ["--once", "--run-id", "day:1"]
 UNTIL = 'until [ -e "$0" ]; do sleep 0.02; done'
@@ -40,6 +43,7 @@ def script(holder, gated, tmp_path):
     return start
 
 
+@short_lease
 def test_background_work_finishes_even_beyond_one_lease_duration(script, recorded):
     job = script("(sleep 3.5; echo done) & echo up", *ONCE, "--leftover-timeout=1m")
     assert (job.wait(), job.stdout) == (0, "up\ndone\n")
@@ -104,6 +108,7 @@ def test_a_lost_lease_stops_the_workers_in_any_scope(sidecar, gated, dev):
     assert (job.wait(), job.stdout) == (79, "up\nstop\n")
 
 
+@short_lease
 def test_leftovers_are_stopped_when_the_lease_is_lost(script, holder):
     job = script("sleep 600 & echo up", "--leftover-timeout=10m")
     holder.signal(signal.SIGKILL)
@@ -212,6 +217,7 @@ def test_an_inner_exec_that_would_wait_for_the_outer_is_refused(script, holder, 
         assert "enclosing" in job.stderr
 
 
+@short_lease
 def test_a_completed_run_is_recorded_after_an_outage(script, holder, dev, recorded, tmp_path):
     job = script(f"echo up; {UNTIL}", *ONCE)
     dev.fault("fail", status=503)
@@ -223,6 +229,7 @@ def test_a_completed_run_is_recorded_after_an_outage(script, holder, dev, record
 
 
 @pytest.mark.parametrize("status", [429, 500])
+@short_lease
 def test_a_waiting_duplicate_is_skipped_after_writes_failed(
     script, holder, sidecar, gated, dev, tmp_path, status
 ):

@@ -9,7 +9,10 @@ import threading
 import time
 
 import pytest
+from tests.harness.lease_times import steady
 from tests.harness.process import BINARY, run
+
+pytestmark = steady
 
 HELD, STANDBY, UNCERTAIN, UNREACHABLE, USAGE = 0, 1, 2, 69, 64
 CONFIGURATION = 78
