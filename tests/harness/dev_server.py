@@ -46,6 +46,12 @@ class DevServer(Process):
         assert reply.status in (200, 201), reply
         return reply.json()
 
+    def patch(self, name, change, namespace="default"):
+        """A merge patch. Unlike a read and a `put`, it cannot conflict with a renewal."""
+        merge = {"Content-Type": "application/merge-patch+json"}
+        reply = self.request("PATCH", f"{LEASES.format(namespace)}/{name}", change, merge)
+        assert reply.status == 200, reply
+
     def delete(self, name, namespace="default"):
         reply = self.request("DELETE", f"{LEASES.format(namespace)}/{name}")
         assert reply.status == 200, reply

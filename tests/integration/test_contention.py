@@ -7,6 +7,7 @@ import time
 
 import pytest
 from tests.harness import oracle
+from tests.harness.lease_times import STEADY_DURATION, steady
 from tests.harness.sampler import Sampler
 from tests.harness.waiting import eventually
 
@@ -63,6 +64,12 @@ def held_generation(sidecars):
 
 def someone_holds(sidecars):
     return eventually(lambda: holders(sidecars), 30, "a holder")[0]
+
+
+def renews_twice(holder):
+    """The first renewal may have been sent before the call."""
+    before = holder.status()["renewals"]
+    eventually(lambda: holder.status()["renewals"] >= before + 2)
 
 
 def test_a_release_is_taken_by_exactly_one(three):
@@ -130,16 +137,18 @@ def test_stale_reads_after_lost_replies_make_no_second_holder(dev, three):
     assert held_generation(three) >= before
 
 
+@steady
 def test_a_lost_reply_to_a_renewal_does_not_end_the_term(dev, three):
     before = highest(three)
     for action in ("close", "silence"):
         dev.fault(action, "update", count=1, applied=True)
         eventually(dev.strikes)
         dev.heal()
-        time.sleep(1.0)
+        renews_twice(three[0])
         assert highest(three) == before
 
 
+@steady
 def test_without_the_watch_a_standby_polls_and_takes_over(sidecar, observed):
     one = sidecar("one", *TAKE, "--watch=false")
     first = int(one.wait_for("held")["generation"])
@@ -149,7 +158,7 @@ def test_without_the_watch_a_standby_polls_and_takes_over(sidecar, observed):
     began = time.monotonic()
     one.control("release", first)
     two.wait_for("held")
-    assert time.monotonic() - began < 2.5  # polled at 0.5 s; D is 3 s
+    assert time.monotonic() - began < STEADY_DURATION / 3  # it did not wait for the expiry
     assert two.generation() > first
 
 
@@ -161,21 +170,17 @@ def test_a_deleted_lease_ends_the_term_and_the_next_is_higher(dev, three):
 
 def test_a_foreign_write_ends_the_term(dev, three):
     before = highest(three)
-    lease = dev.lease("job")
-    lease["spec"]["holderIdentity"] = "somebody-else"
-    lease["spec"]["leaseDurationSeconds"] = 3
-    dev.put(lease)
+    dev.patch("job", {"spec": {"holderIdentity": "somebody-else", "leaseDurationSeconds": 3}})
     eventually(lambda: not holders(three))
     eventually(lambda: highest(three) > before, 30)
 
 
+@steady
 def test_labels_and_unknown_annotations_survive(dev, three):
-    lease = dev.lease("job")
-    lease["metadata"].setdefault("labels", {})["team"] = "blue"
-    lease["metadata"]["annotations"]["example.com/note"] = "keep"
-    dev.put(lease)
-    before = highest(three)
-    time.sleep(1.5)
+    before = held_generation(three)
+    added = {"labels": {"team": "blue"}, "annotations": {"example.com/note": "keep"}}
+    dev.patch("job", {"metadata": added})
+    renews_twice(three[0])
     assert highest(three) == before  # touching metadata ends no term
     meta = dev.lease("job")["metadata"]
     assert meta["labels"]["team"] == "blue"

@@ -62,8 +62,6 @@ def test_a_waiting_command_says_since_when_the_holder_holds(holder, sidecar, gat
 @short_lease
 def test_a_pause_is_complete_also_if_the_holder_has_died(holder, dev):
     holder.kill()
-    lease = dev.lease("job")
-    lease["metadata"]["annotations"]["tenure.dev/paused"] = "moving"
-    dev.request("PUT", "/apis/coordination.k8s.io/v1/namespaces/default/leases/job", lease)
+    dev.patch("job", {"metadata": {"annotations": {"tenure.dev/paused": "moving"}}})
     desk = ["--kubeconfig", str(dev.kubeconfig)]
     eventually(lambda: "paused, and not renewed for" in run("list", *desk).stdout)

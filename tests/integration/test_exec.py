@@ -147,13 +147,13 @@ def test_a_signal_while_waiting_ends_the_wait(holder, sidecar, gated):
 def test_a_lease_not_held_in_time_is_75_with_the_holder(holder, sidecar, gated):
     two = sidecar("two")
     two.wait_for("standby")
-    one = gated(two, "touch", "never", flags=["--timeout", "300ms"])
+    one = gated(two, "touch", "never", flags=["--timeout", "2500ms"])
+    patient = gated(two, "true", flags=["--timeout", "3500ms", "-E", "5"])
     assert one.wait() == NOT_OBTAINED
     assert "held by one, generation" in one.stderr
     # 3 s is what a dead holder is waited for.
     assert "longer --timeout" in one.stderr
     assert len(one.said) == 1
-    patient = gated(two, "true", flags=["--timeout", "3500ms", "-E", "5"])
     assert patient.wait() == 5
     assert "longer --timeout" not in patient.stderr
 
@@ -272,9 +272,9 @@ def test_a_draining_sidecar_waits_for_the_command_and_then_releases(
 def test_doubt_stops_the_command_and_is_79(holder, gated, dev, tmp_path):
     told = tmp_path / "told"
     one = gated(
-        holder, *sh(f"trap 'echo > {told}; exit 0' TERM; while :; do sleep 0.02; done")
+        holder, *sh(f"trap 'echo > {told}; exit 0' TERM; echo on; while :; do sleep 0.02; done")
     )
-    eventually(lambda: holder.status()["workRunning"] == 1)
+    eventually(lambda: one.stdout)
     dev.kill()
     assert one.wait() == LOST
     assert told.exists()
@@ -282,8 +282,8 @@ def test_doubt_stops_the_command_and_is_79(holder, gated, dev, tmp_path):
 
 
 def test_a_deleted_lease_stops_the_command_at_once(holder, gated, dev):
-    one = gated(holder, "sleep", "60")
-    eventually(lambda: holder.status()["workRunning"] == 1)
+    one = gated(holder, *sh("echo on; exec sleep 60"))
+    eventually(lambda: one.stdout)
     dev.delete("job")
     assert one.wait() == LOST
 

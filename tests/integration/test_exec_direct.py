@@ -98,7 +98,7 @@ def test_the_next_one_starts_when_the_first_has_ended(direct, tmp_path):
 def test_a_lease_not_held_in_time_is_75(direct, dev):
     first = direct("sleep", "60")
     first.watchdog()
-    second = direct("true", flags=["--timeout", "500ms"])
+    second = direct("true", flags=["--timeout", "2s"])
     assert second.wait() == NOT_OBTAINED
     assert "longer --timeout" in second.stderr
     first.signal(signal.SIGTERM)
@@ -108,7 +108,7 @@ def test_a_lease_not_held_in_time_is_75(direct, dev):
 
 def test_a_dead_api_server_is_named_with_its_address(direct, dev):
     dev.kill()
-    one = direct("true", flags=["--timeout", "1s"])
+    one = direct("true", flags=["--timeout", "2s"])
     assert one.wait() == NOT_OBTAINED
     told = one.stderr.splitlines()[-1]
     assert "no answer from the API server" in told

@@ -2,6 +2,7 @@
 counts work which is long dead would not release, and in the end take none."""
 
 import signal
+import time
 
 import pytest
 from tests.harness.guarded import kill_both_guards, name_of, reap
@@ -66,6 +67,7 @@ def test_work_that_runs_is_not_forgotten(holder, gated, tmp_path):
     until = boot_now() + 5
     while boot_now() < until:
         assert running(holder) == 1
+        time.sleep(0.01)
     go.touch()
     assert one.wait() == 0
     assert running(holder) == 0
@@ -90,5 +92,6 @@ def test_work_that_a_person_registered_stays(holder):
     until = boot_now() + 4
     while boot_now() < until:
         assert running(holder) == 1
+        time.sleep(0.01)
     assert holder.control("done", generation).status == 200
     assert running(holder) == 0

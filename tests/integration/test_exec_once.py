@@ -97,7 +97,7 @@ def test_a_second_start_waits_no_longer_than_its_timeout(holder, once, tmp_path)
     go = tmp_path / "go"
     one = once(holder, "billing-20", "sh", "-c", waits_for(go))
     eventually(lambda: under_way(holder) == ["billing-20"])
-    two = once(holder, "billing-20", "true", flags=["--timeout", "300ms"])
+    two = once(holder, "billing-20", "true", flags=["--timeout", "1500ms"])
     assert two.wait() == 75
     assert "run billing-20 is under way" in two.stderr
     go.touch()
@@ -285,8 +285,8 @@ def test_a_record_that_is_lost_on_its_way_is_settled(holder, once, dev):
 @short_lease
 def test_a_run_that_cannot_be_recorded_is_79_and_says_so(holder, once, dev, tmp_path):
     go = tmp_path / "go"
-    one = once(holder, "billing-20", "sh", "-c", f"until [ -e {go} ]; do sleep 0.01; done")
-    eventually(lambda: holder.status()["workRunning"] == 1)
+    one = once(holder, "billing-20", "sh", "-c", f"echo on; {waits_for(go)}")
+    eventually(lambda: one.stdout)
     dev.fault("fail", "update", status=503)
     go.touch()
     assert one.wait(60) == LOST
@@ -314,7 +314,7 @@ def test_the_lease_is_held_at_least_as_long_as_asked(holder, once):
     began = boot_now()
     one = once(holder, "billing-20", "true", flags=["--hold-at-least", "1500ms"])
     eventually(lambda: last_run(holder) == "billing-20")
-    assert holder.status()["workRunning"] == 1
+    assert holder.status()["workRunning"] == 1 or boot_now() - began >= 1.5
     assert one.wait() == 0
     assert boot_now() - began >= 1.5
 

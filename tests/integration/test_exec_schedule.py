@@ -317,6 +317,7 @@ def test_the_loop_outlasts_an_outage(member, job, dev):
 
 def test_direct_needs_no_sidecar(process, dev, tmp_path):
     flags = "--direct", *FAST, f"--kubeconfig={dev.kubeconfig}", "--group=shop", *JOB
+    flags += ("--resumes=0",)  # or b may repeat the firing that the SIGTERM for a interrupts
     command = "sh", "-c", "echo $TENURE_SCHEDULED_TIME"
     variables = {"TMPDIR": str(tmp_path)}
     both = [process(name, "exec", *flags, "--", *command, environment=variables) for name in "ab"]

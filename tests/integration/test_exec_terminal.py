@@ -72,10 +72,10 @@ def test_sigstop_for_the_command_stops_it_alone(holder, gated):
 
 
 def test_after_the_answer_ctrl_c_ends_the_command(holder, terminal):
-    asked = terminal(*exec_words(holder, "--", "sh", "-c", "read a </dev/tty; sleep 60"))
-    time.sleep(1)  # it reads, and nothing shows that
+    script = 'read a </dev/tty; echo "got $a"; exec sleep 60'
+    asked = terminal(*exec_words(holder, "--", "sh", "-c", script))
     asked.type(b"blue\n")
-    time.sleep(0.5)
+    asked.read_until("got blue")
     asked.type(CTRL_C)
     assert asked.end() == 128 + signal.SIGINT
 

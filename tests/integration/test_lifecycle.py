@@ -6,6 +6,7 @@ import time
 
 import pytest
 from tests.harness.http_socket import Connection, ask
+from tests.harness.lease_times import STEADY_DURATION, steady
 from tests.harness.process import refused_to_start
 from tests.harness.waiting import eventually
 
@@ -104,6 +105,7 @@ def test_sigterm_releases_and_exits_0(dev, sidecar):
     assert spec["leaseDurationSeconds"] == 1  # client-go's release form
 
 
+@steady
 def test_a_release_is_taken_over_at_once(sidecar):
     one = sidecar("one", "--absent-lease", "take")
     first = int(one.wait_for("held")["generation"])
@@ -113,7 +115,7 @@ def test_a_release_is_taken_over_at_once(sidecar):
     began = time.monotonic()
     one.signal(signal.SIGTERM)
     second = int(two.wait_for("held")["generation"])
-    assert time.monotonic() - began < 2.0  # D is 3 s: it did not wait
+    assert time.monotonic() - began < STEADY_DURATION / 3  # it did not wait for the expiry
     assert second > first
 
 

@@ -29,16 +29,17 @@ def test_answers_turn_uncertain_and_the_claim_ends_without_the_driver(sidecar):
     with Connection(one.status_socket) as connection:
         with FrozenThread(one.pid):  # the main thread runs the loop
             seen = watch_answers(connection)
-    asked, _, first = seen[0]
+    asked, answered, first = seen[0]
+    late = answered - asked + 0.05  # the deadlines count from some time within that request
     assert first["certainty"] == "held"
     renew_by = asked + first["remainingMs"]["toRenewBy"] / 1000
     valid_until = asked + first["remainingMs"]["toValidUntil"] / 1000
     for asked, answered, status in seen:
-        if asked > renew_by + 0.05:
+        if asked > renew_by + late:
             assert status["certainty"] != "held"
         elif answered < renew_by - 0.05:
             assert status["certainty"] == "held"
-        if asked > valid_until + 0.05:
+        if asked > valid_until + late:
             assert not status["remainingMs"]["toValidUntil"]
         elif answered < valid_until - 0.05:
             assert status["remainingMs"]["toValidUntil"]

@@ -4,7 +4,9 @@ import signal
 import time
 
 import pytest
+from exec_scene import on_boot_clock
 from tests.harness.http_socket import Connection
+from tests.harness.lease_times import STEADY_DURATION, steady
 from tests.harness.waiting import boot_now, eventually
 
 D = 3.0  # lease duration of these tests, seconds
@@ -19,22 +21,22 @@ def pair(sidecar):
     return one, two
 
 
-def last_renewal_seen(dev):
-    """When the record changed last, as a contender can know it."""
+def await_renewal(dev):
     before = dev.lease("job")["metadata"]["resourceVersion"]
 
     def changed():
         return dev.lease("job")["metadata"]["resourceVersion"] != before
 
     eventually(changed)
-    return boot_now()
 
 
 def test_a_killed_holder_is_replaced_after_its_duration_and_not_before(dev, pair):
     one, two = pair
     first = one.generation()
-    renewed = last_renewal_seen(dev)
+    await_renewal(dev)
     one.kill()
+    # The record's own stamp, because this test may see a renewal later than the standby does.
+    renewed = on_boot_clock(dev.lease("job")["spec"]["renewTime"])
     second = int(two.wait_for("held")["generation"])
     waited = boot_now() - renewed
     assert waited >= D * 0.99
@@ -81,8 +83,7 @@ def test_a_holder_thawed_past_its_doubt_is_held_only_after_a_renewal(sidecar):
         status = kept.read().json()
         if status["certainty"] == "held":
             assert status["remainingMs"]["toRenewBy"] > 1000
-    one.wait_for("held")
-    assert one.status()["generation"] >= first
+    assert int(one.wait_for("held")["generation"]) >= int(first)
 
 
 def test_a_stopped_process_that_missed_its_term_takes_a_higher_one(sidecar):
@@ -94,6 +95,7 @@ def test_a_stopped_process_that_missed_its_term_takes_a_higher_one(sidecar):
     eventually(lambda: one.generation() > first)  # S6: a new term
 
 
+@steady
 def test_running_work_delays_the_next_term_of_the_same_process(sidecar):
     one = sidecar("one", "--absent-lease", "take")
     first = int(one.wait_for("held")["generation"])
@@ -107,4 +109,4 @@ def test_running_work_delays_the_next_term_of_the_same_process(sidecar):
     assert one.generation() == 0
     assert one.control("done", first).status == 200
     eventually(lambda: one.generation() > first + 100)
-    assert boot_now() - began < D
+    assert boot_now() - began < STEADY_DURATION / 2

@@ -150,7 +150,7 @@ def test_insecure_is_obeyed_and_said_aloud(secured):
     path.write_text(json.dumps(document))
     one = secured.sidecar(str(path))
     one.wait_for("held")
-    assert "insecure" in one.stderr
+    eventually(lambda: "insecure" in one.stderr)
 
 
 def test_a_handshake_without_an_answer_is_given_up_each_time(secured):

@@ -33,7 +33,7 @@ def test_what_is_so_already_is_reached_at_once(sidecar):
 def test_a_state_that_does_not_come_is_75_with_the_one_found(sidecar):
     one = sidecar("one", "--absent-lease", "take")
     one.wait_for("held")
-    done = wait(one, "standby", "--timeout", "300ms")
+    done = wait(one, "standby", "--timeout", "1500ms")
     assert (done.returncode, done.stdout) == (NOT_IN_TIME, "")
     assert "held, generation" in done.stderr
 
