@@ -118,7 +118,8 @@ def test_generations_that_the_cluster_forgot_are_passed_by(replica, rows, tmp_pa
     pods = [replica(name) for name in ("one", "two")]
     assert writer(rows)[1] > known
     one_writer_at_a_time(rows)
-    told = [pod for pod in pods if any("told" in line for line in pod.said())]
+    # The other pod can write before this one has read the answer to its report.
+    told = eventually(lambda: [pod for pod in pods if any("told" in line for line in pod.said())])
     assert len(told) == 1 and any("refused" in line for line in told[0].said())
 
 

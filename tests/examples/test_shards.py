@@ -1,7 +1,9 @@
 """examples/shards: accounts spread over the shards of a group."""
 
+import contextlib
 import re
 import signal
+import sqlite3
 
 import pytest
 from pod import FAST, Gate, call, program, refused
@@ -33,6 +35,12 @@ def report(bank):
     return tuple(int(number) for number in found.groups())
 
 
+def shards_with_bookings(bank, count):
+    with contextlib.closing(sqlite3.connect(bank, timeout=60)) as db:
+        query = "SELECT count(DISTINCT hash % ?) FROM account WHERE balance > 0"
+        return db.execute(query, (count,)).fetchone()[0]
+
+
 def wait_until_booked(bank, count):
     eventually(lambda: report(bank) == (count, 0, count), 60, lambda: report(bank), pause=0.2)
 
@@ -40,7 +48,8 @@ def wait_until_booked(bank, count):
 def test_every_payment_is_booked_once_while_pods_come_and_go(worker, bank):
     call(*PAYMENTS, "queue", bank, 16, 40)
     first = worker(4)
-    eventually(lambda: report(bank)[0] > 0, pause=0.1)
+    # A Python that gets SIGINT while it starts exits with 1, which exec passes on.
+    eventually(lambda: shards_with_bookings(bank, 4) == 4, pause=0.02)
     worker(4)
     first.process.signal(signal.SIGINT)
     assert first.wait() == 0, first.stderr
