@@ -205,7 +205,8 @@ def test_set_e_fails_a_run_at_its_first_failed_command(script, sockets):
 
 
 def test_the_readme_runs_a_job_once(sidecar, tmp_path):
-    holder = sidecar("holder", "--lease", "billing", "--absent-lease", "take")
+    flags = "--lease", "billing", "--absent-lease", "take"
+    holder = sidecar("holder", *flags, times=("--preset", "default"))
     holder.wait_for("held")
     (code,) = Page("shell").files_under("Run once").values()
     (tmp_path / "tenure.sh").symlink_to(CLIENTS / "shell/tenure.sh")

@@ -17,7 +17,7 @@ async def coroutine(term):
 
 @pytest.fixture
 def python(sidecar):
-    one = sidecar("one", "--absent-lease=take")
+    one = sidecar("one", "--absent-lease=take", times=("--preset", "default"))
     one.wait_for("held")
     environment = os.environ | {
         "PYTHONPATH": str(CLIENTS / "python/src"),

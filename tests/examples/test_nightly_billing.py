@@ -150,7 +150,8 @@ def test_each_day_is_billed_once_across_a_clock_change(tmp_path, zone, hour):
 @pytest.fixture
 def night(db, dev, sidecar, started, tmp_path):
     """What the CronJob's container runs, beside its sidecar."""
-    one = sidecar("one", "--absent-lease", "take", "--lease", "billing")
+    flags = "--absent-lease", "take", "--lease", "billing"
+    one = sidecar("one", *flags, times=("--preset", "default"))
     one.wait_for("held")
     count = iter(range(100))
 

@@ -61,7 +61,7 @@ def test_a_paused_caller_whose_slot_was_given_away_is_refused(upstream, pod, tmp
     held, late = Gate(tmp_path, "held"), Gate(tmp_path, "late")
     api = upstream()
     slots = [*SLOTS, *FAST]
-    other = pod(slots, *CALLER, api.port, "--before", held.command)
+    other = pod(SLOTS, *CALLER, api.port, "--before", held.command)
     held.wait()
     paused = pod(slots, *CALLER, api.port, "--before", late.command)
     late.wait()
