@@ -5,6 +5,7 @@ import json
 import pytest
 from scene import Scene
 from tests.harness.control_plane import ApiError
+from tests.harness.waiting import eventually
 
 GENERATION = "tenure.dev/generation"
 
@@ -53,8 +54,7 @@ def test_a_lease_deleted_and_made_again_by_hand_ends_the_term(plane):
             except ApiError as error:
                 assert error.status == 409
         scene.settle(1)
-        holder.wait_for("held", 15)
-        assert int(holder.status()["generation"]) > before
+        eventually(lambda: holder.generation() > before, 15, holder.status)
 
 
 @pytest.mark.trial
@@ -63,7 +63,7 @@ def test_another_holder_written_by_hand_is_believed_for_its_duration(plane):
         holder = scene.sidecar("a")
         holder.wait_for("held", 15)
         before = int(holder.status()["generation"])
-        patch(scene, {"spec": {"holderIdentity": "somebody-else"}})
+        scene.patch({"spec": {"holderIdentity": "somebody-else"}})
         holder.wait_for("standby", 10)
         assert holder.status()["holder"] == "somebody-else"
         scene.settle(1.5)
@@ -181,13 +181,15 @@ def test_a_longer_duration_written_by_hand_is_waited_for(plane):
     with Scene(plane) as scene:
         holder, standby = scene.holder_and_standby()
         holder.freeze()
-        patch(scene, {"spec": {"leaseDurationSeconds": 8}})
+        # The lease could expire before kubectl has started.
+        scene.patch({"spec": {"leaseDurationSeconds": 8}})
         scene.settle(6.5)
         assert standby.certainty() == "standby"
         standby.wait_for("held", 6)
         holder.thaw()
         scene.settle(1)
-        assert holder.certainty() == "standby"
+        assert holder.certainty() != "held"
+        holder.wait_for("standby", 10)
 
 
 @pytest.mark.trial

@@ -4,6 +4,7 @@ import pytest
 from access import kubeconfig_access
 from scene import COURTESY, Scene
 from tests.harness import oracle
+from tests.harness.waiting import eventually
 from tests.harness.workload import credential_of
 
 # Renewed every 5 s: a hand-over in less than that was not found by polling.
@@ -80,7 +81,7 @@ def test_a_second_sigterm_exits_at_once_and_releases_nothing(plane):
         generation = holder.status()["generation"]
         assert holder.control("work", generation, timeout=15).status == 200
         holder.terminate()
-        scene.settle(0.3)
+        eventually(lambda: holder.status().get("draining"))  # two pending signals merge
         holder.terminate()
         holder.wait(5)
         assert scene.get()["spec"]["holderIdentity"]

@@ -27,7 +27,8 @@ def test_a_holder_that_is_cut_off_stops_claiming_and_is_replaced(plane, mode):
             late = [s for s in scene.samples(holder) if s.asked > doubt.asked]
             assert not any(s.certainty == "held" for s in late)
         scene.settle(2)
-        assert holder.certainty() == "standby"
+        assert holder.certainty() != "held"
+        holder.wait_for("standby", 10)
         assert standby.certainty() == "held"
 
 

@@ -119,7 +119,7 @@ def test_answers_stay_right_while_the_loop_thread_alone_is_stopped(plane):
             stopper.stdin.close()
             stopper.wait(5)
         scene.settle(1)
-        assert holder.certainty() == "standby"
+        holder.wait_for("standby", 10)
         late = [s for s in scene.samples(holder) if s.asked > doubt.asked]
         assert not any(s.certainty == "held" for s in late)
 

@@ -30,7 +30,7 @@ def test_acquires_renews_and_releases_under_the_minimal_role(plane):
     with Scene(plane, verbs=MINIMAL) as scene:
         sidecar = scene.sidecar("a")
         sidecar.wait_for("held", 15)
-        scene.settle(2)
+        eventually(lambda: sidecar.status()["renewals"] >= 3, 10, sidecar.status)
         held = scene.get()
         status = sidecar.status()
         assert held["spec"]["holderIdentity"] == status["identity"]

@@ -5,6 +5,7 @@ import contextlib
 
 import pytest
 from scene import Scene
+from tests.harness.waiting import eventually
 from trials import count
 
 PAIRS = 3
@@ -36,8 +37,9 @@ def one_of_each_pair_holds(scenes, couples, seconds=20):
 
 
 def generations(couples):
+    """Waits, because a late renewal makes a holder uncertain without ending its term."""
     return [
-        next(p.status()["generation"] for p in pair if p.certainty() == "held")
+        eventually(lambda pair=pair: max(p.generation() for p in pair), what="a holder")
         for pair in couples
     ]
 

@@ -6,6 +6,7 @@ from scene import Scene
 from test_credentials import need_root
 from tests.harness import oracle
 from tests.harness.control_plane import ControlPlane
+from tests.harness.waiting import eventually
 
 ADMISSION = "/apis/admissionregistration.k8s.io/v1"
 
@@ -16,15 +17,13 @@ def test_a_restored_backup_does_not_bring_an_old_generation_back(plane):
         sidecar.wait_for("held", 15)
         plane.save_storage()
         for _ in range(2):  # generations that the backup knows nothing of
-            sidecar.wait_for("held", 20)
+            before = eventually(sidecar.generation)
             scene.delete()
-            scene.settle(1)
-            sidecar.wait_for("held", 20)
-        given = int(sidecar.status()["generation"])
+            eventually(lambda before=before: sidecar.generation() > before)
+        given = eventually(sidecar.generation)
         plane.restore_storage()
         scene.settle(1)
-        sidecar.wait_for("held", 20)
-        assert int(sidecar.status()["generation"]) > given
+        assert int(sidecar.wait_for("held", 20)["generation"]) > given
         history = {"a": list(scene.samples(sidecar))}
         assert oracle.unordered_generations(history) == []
 

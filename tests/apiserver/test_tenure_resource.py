@@ -161,7 +161,7 @@ def test_the_table_follows_a_hand_over_and_events_tell_of_it(plane, defined):
 
 
 def test_a_slow_event_delays_no_status_and_an_exit_before_it_is_logged(plane, defined):
-    with Scene(plane, judged=False) as scene:
+    with Scene(plane, flags=(), judged=False) as scene:
         grant(scene, "tenures", "events")
         path = f"/apis/tenure.dev/v1alpha1/namespaces/{scene.namespace}/tenures"
         folder = scene.work.folder / "webhook"
@@ -216,7 +216,7 @@ def test_a_frozen_holder_cannot_write_over_its_successor(plane, defined):
 
 
 def test_the_server_refuses_to_turn_a_generation_back(plane, defined):
-    with Scene(plane, judged=False) as scene:
+    with Scene(plane, flags=(), judged=False) as scene:
         grant(scene, "tenures")
         holder = scene.sidecar("a", *REPORTING)
         holder.wait_for("held", 15)
@@ -370,7 +370,7 @@ def test_the_label_follows_the_lease_or_the_standby_turns_unready(plane):
         scene.sidecar("b").wait_for("standby", 15)  # takes it next
         kubectl(scene, "delete", "role,rolebinding", "reports")
         user = f"--as=system:serviceaccount:{scene.namespace}:{ACCOUNT}"
-        may_patch = "auth", "can-i", "patch", "pods", user
+        may_patch = "auth", "can-i", "patch", "pods/a", user
         until("revoked", 60, lambda: kubectl(scene, *may_patch, check=False).returncode != 0)
         give_up(holder)
         until("unready", 60, lambda: "cannot remove its label" in holder.probe("/readyz").text)
@@ -383,7 +383,7 @@ def test_the_label_follows_the_lease_or_the_standby_turns_unready(plane):
 def test_without_the_resource_the_lease_is_held_and_that_is_said_once(plane):
     crd = "crd/tenures.tenure.dev"
     plane.kubectl("delete", crd, "--ignore-not-found")
-    with Scene(plane, judged=False) as scene:
+    with Scene(plane, flags=(), judged=False) as scene:
         grant(scene, "tenures", "events")
         holder = scene.sidecar("a", *REPORTING)
         holder.wait_for("held", 15)
