@@ -288,17 +288,19 @@ void LeaseAuthority::State::FillNote(RequestKind kind, LeaseWrite* write) {
 // If a note conflicted, reads the Lease so as to retry on the newer version.
 void LeaseAuthority::State::RetryNote(const SentWrite& note, ErrorCode code) {
   if (code != ErrorCode::kConflict || note.kind == RequestKind::kCheck) return;
-  queue_.OnConflict(LongestElapsed(note.sent.instant, now_.instant));
-  const bool futile = queue_.KeepsConflicting() && !draining_;
-  if (!NotesAreSlow() && !futile) want_after_ = Deadline{};
-  // A term's first edit usually loses to the note of a nearer pod.
+  const Duration took = LongestElapsed(note.sent.instant, now_.instant);
+  queue_.OnConflict(took);
+  const Deadline pause = queue_.KeepsConflicting() && !draining_
+                             ? Deadline{now_.instant, took * 2}
+                             : Deadline{};
+  if (!NotesAreSlow()) want_after_ = pause;
+  // A term's first edit usually loses to the note of a nearer pod. A slower
+  // second one would lose to the next renewal too.
   const bool second_fits = check_took_ < options_.times.renew_interval / 2;
-  if ((!futile && (!NotesAreSlow() || second_fits)) ||
-      IsReleased(seen_.record())) {
-    queue_.RetryAfter(Deadline{});
-  } else {
-    queue_.RetryInNextTerm();  // it would lose to the next renewal too
+  if (!NotesAreSlow() || second_fits || IsReleased(seen_.record())) {
+    queue_.RetryAfter(pause);
   }
+  queue_.RetryInNextTerm();
   last_note_.due = last_note_.tries_left > 0;
   // A lagging replica may return the refused version again: do not retry on it.
   note_refused_on_ = note.based_on;

@@ -133,7 +133,7 @@ void LeaseQueue::OnRecord(const LeaseRecord& before, const LeaseRecord& after,
   short_terms_ = ReadShortTerms(after.queue);
   if (before.generation != after.generation && after.holder == identity_) {
     term_began_ = now.instant;
-    may_return_ = Deadline{};
+    may_return_ = urgent_ = Deadline{};
     if (std::exchange(has_held_, true)) keeps_place_ = true;
   }
   // A slow holder's open turn may have room for only one write, so it starts
@@ -240,10 +240,14 @@ Duration LeaseQueue::TurnsElapsed(const Instant& now) const {
 
 Duration LeaseQueue::TurnIn(const Instant& now, Duration courtesy) const {
   if (!released_) return Duration{0};
+  const bool urgent = !urgent_.Passed(now);
   Duration ahead{0};
   for (const QueueEntry& entry : entries_) {
     if (entry.pod == pod_) break;
-    if (entry.pod != kAnyPod || urgent_.Passed(now)) ahead += entry.turn;
+    if (urgent && entry.pod == kAnyPod) continue;
+    ahead += entry.turn;
+    // If the first pod does not come, the others may be dead or waiting too.
+    if (urgent) break;
   }
   if (ahead == Duration{0}) return ahead;
   return AtLeastZero(std::min(ahead + courtesy, TurnsLimit()) -

@@ -64,7 +64,8 @@ class LeaseQueue {
   // requests of one wait.
   void OnRecord(const LeaseRecord& before, const LeaseRecord& after,
                 bool waiting, const Moment& now);
-  // Until that caller's timeout, this pod does not wait for an open turn.
+  // For kUrgentWithin, or until it acquires, this pod waits only for the turn
+  // of the first queued pod.
   void OnUrgentCaller(const Instant& now);
   // Reads do not count, because slow admission delays only writes.
   void OnWriteAnswered(Duration took);

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "sidecar/authority/canary.h"
+#include "sidecar/authority/input.h"
 #include "sidecar/base/duration_text.h"
 
 namespace tenure::work {
@@ -86,7 +87,9 @@ Duration ClientGrant::NextDeadline(const Instant& now) const {
   if (supervise_at_) next = std::min(next, supervise_at_->Remaining(now));
   if (NeedsKeepAlive()) next = std::min(next, keep_alive_at_.Remaining(now));
   if (respond_by_.after != Duration::max() && !respond_by_.Passed(now)) {
-    next = std::min(next, respond_by_.Remaining(now));
+    const Duration left = respond_by_.Remaining(now);
+    const bool patient = attempt_.phase() == Phase::kWaiting && !IsUrgent(left);
+    next = std::min(next, patient ? left - kUrgentWithin : left);
   }
   return next;
 }
@@ -101,7 +104,6 @@ bool ClientGrant::TakeKeepAlive(const Instant& now) {
   return true;
 }
 
-// It needs no timer: an open turn begins with a change of the lease.
 bool ClientGrant::TakeUrgency(const LeaseView& lease) {
   return attempt_.phase() == Phase::kWaiting && !lease.held() &&
          !options_.repeats && IsUrgent(respond_by_.Remaining(lease.now)) &&

@@ -90,6 +90,30 @@ TEST_F(Releasing, AHandoverAndItsTwoWritesCountTowardTheOpenTurn) {
   EXPECT_EQ(first.ForAcquisition(now.instant), "");
 }
 
+TEST_F(Releasing, AnUrgentCallerWaitsOnlyForTheFirstQueuedPod) {
+  for (const char* entries : {"* 3000\na 600\nb 700", "a 600\nb 700"}) {
+    LeaseQueue queue(Options());
+    LeaseRecord record = Free();
+    record.queue = entries;
+    record.renew_time = now.wall;
+    queue.OnRecord({}, record, true, now);
+    EXPECT_GE(queue.TurnIn(now.instant, 0s), 1300ms);
+    queue.OnUrgentCaller(now.instant);
+    EXPECT_EQ(queue.TurnIn(now.instant, 0s), 600ms);
+  }
+}
+
+TEST_F(Releasing, ConflictsCountUntilTheHolderChanges) {
+  LeaseQueue queue(Options());
+  queue.OnConflict(4s);
+  EXPECT_FALSE(queue.KeepsConflicting());
+  queue.OnConflict(1s);
+  queue.OnRecord(HeldBy("a"), HeldBy("a"), true, now);
+  EXPECT_TRUE(queue.KeepsConflicting());
+  queue.OnRecord(HeldBy("a"), Free(), true, now);
+  EXPECT_FALSE(queue.KeepsConflicting());
+}
+
 TEST_F(Releasing, OthersHaveHadTheirTurnEvenIfTheirTermWasNotSeen) {
   Demand demand(Yielding());
   demand.OnReleased(now.instant, 4s);
