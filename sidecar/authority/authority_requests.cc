@@ -124,7 +124,12 @@ Duration LeaseAuthority::State::LimitFor(RequestKind kind) const {
     const bool slow = read ? read_timed_out_ : write_timed_out_;
     return slow ? std::max(usual, LongestWrite()) : usual;
   }
-  if (!write_timed_out_) return usual;
+  if (!write_timed_out_) {
+    // Fast reads shorten the tuned limit, also while every write is slow.
+    const Duration write =
+        std::min(queue_.write_time() / 2 * 3, LongestWrite());
+    return read ? usual : std::max(usual, write);
+  }
   const Duration age = LongestElapsed(term_->sent.instant, now_.instant);
   const Duration end = age < options_.times.renew_deadline
                            ? options_.times.renew_deadline
