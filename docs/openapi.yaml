@@ -601,7 +601,7 @@ components:
       in: query
       description: |
         On the control socket only. The wrapper `by` has at most 5 s of its timeout left, so
-        the sidecar does not wait for an open turn.
+        the sidecar leaves a free lease to other pods for only 0.5 s.
       schema: {type: boolean, default: false}
     grant:
       name: grant

@@ -244,11 +244,10 @@ Duration LeaseQueue::TurnIn(const Instant& now, Duration courtesy) const {
   Duration ahead{0};
   for (const QueueEntry& entry : entries_) {
     if (entry.pod == pod_) break;
-    if (urgent && entry.pod == kAnyPod) continue;
-    ahead += entry.turn;
-    // If the first pod does not come, the others may be dead or waiting too.
-    if (urgent) break;
+    if (!urgent || entry.pod != kAnyPod) ahead += entry.turn;
   }
+  // The pods ahead may be dead, or waiting for the open turn.
+  if (urgent) ahead = std::min(ahead, kLeastTurn);
   if (ahead == Duration{0}) return ahead;
   return AtLeastZero(std::min(ahead + courtesy, TurnsLimit()) -
                      TurnsElapsed(now));

@@ -64,8 +64,8 @@ class LeaseQueue {
   // requests of one wait.
   void OnRecord(const LeaseRecord& before, const LeaseRecord& after,
                 bool waiting, const Moment& now);
-  // For kUrgentWithin, or until it acquires, this pod waits only for the turn
-  // of the first queued pod.
+  // For kUrgentWithin, or until it acquires, this pod leaves a free lease to
+  // others only for the shortest turn.
   void OnUrgentCaller(const Instant& now);
   // Reads do not count, because slow admission delays only writes.
   void OnWriteAnswered(Duration took);

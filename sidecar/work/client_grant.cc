@@ -105,9 +105,10 @@ bool ClientGrant::TakeKeepAlive(const Instant& now) {
 }
 
 bool ClientGrant::TakeUrgency(const LeaseView& lease) {
-  return attempt_.phase() == Phase::kWaiting && !lease.held() &&
-         !options_.repeats && IsUrgent(respond_by_.Remaining(lease.now)) &&
-         !std::exchange(urgent_, true);
+  const bool urgent = attempt_.phase() == Phase::kWaiting && !lease.held() &&
+                      !options_.repeats &&
+                      IsUrgent(respond_by_.Remaining(lease.now));
+  return !std::exchange(urgent_, urgent) && urgent;
 }
 
 bool ClientGrant::OnQuery(const LeaseView& lease) {

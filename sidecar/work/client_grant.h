@@ -53,7 +53,7 @@ class ClientGrant {
     attempt_.OnReply(now, reply);
   }
   bool TakeKeepAlive(const Instant& now);
-  // Returns true once, when the core has to learn that the wait is urgent.
+  // Returns true when the wait has become urgent, which the core must learn.
   bool TakeUrgency(const LeaseView& lease);
 
   // Notes a query. Returns true if it must be answered at once, because the

@@ -90,7 +90,7 @@ TEST_F(Releasing, AHandoverAndItsTwoWritesCountTowardTheOpenTurn) {
   EXPECT_EQ(first.ForAcquisition(now.instant), "");
 }
 
-TEST_F(Releasing, AnUrgentCallerWaitsOnlyForTheFirstQueuedPod) {
+TEST_F(Releasing, AnUrgentCallerWaitsOnlyForTheShortestTurn) {
   for (const char* entries : {"* 3000\na 600\nb 700", "a 600\nb 700"}) {
     LeaseQueue queue(Options());
     LeaseRecord record = Free();
@@ -99,7 +99,7 @@ TEST_F(Releasing, AnUrgentCallerWaitsOnlyForTheFirstQueuedPod) {
     queue.OnRecord({}, record, true, now);
     EXPECT_GE(queue.TurnIn(now.instant, 0s), 1300ms);
     queue.OnUrgentCaller(now.instant);
-    EXPECT_EQ(queue.TurnIn(now.instant, 0s), 600ms);
+    EXPECT_EQ(queue.TurnIn(now.instant, 0s), 500ms);
   }
 }
 
