@@ -49,7 +49,9 @@ void WatchHealth::FoundChange(const Instant& now, Duration age,
   late_ = Duration{0};
   calm_ = 0;
   since_ = Instant{now.boot - ago, now.raw - ago};
-  overdue_by_ = Deadline{now, interval + kSlack};
+  // If the age is wrong, the pauses between reads grow too early.
+  overdue_by_.reset();
+  if (ago > kLookAgain) overdue_by_ = Deadline{now, interval + kSlack};
 }
 
 void WatchHealth::Read(bool news, bool back, const Instant& now,

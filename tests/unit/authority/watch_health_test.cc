@@ -54,6 +54,20 @@ class Standby {
   Instant heard_ = now_;
 };
 
+TEST(WatchHealth, AClockThatIsAheadDoesNotHideAnOverdueRenewal) {
+  Standby standby;
+  standby.watch().Close();
+  standby.Read(true, minutes(1));
+  Duration waited{0};
+  while (waited < kInterval) {
+    standby.watch().Open();
+    waited += standby.LookIn();
+    standby.Pass(standby.LookIn());
+    standby.Read(false);
+  }
+  EXPECT_EQ(waited, kInterval + milliseconds(500));
+}
+
 // One that opens again and again and tells nothing is no better than none.
 TEST(WatchHealth, WhoMissedAChangeIsNotBelievedBeforeItTellsOne) {
   Standby standby;
