@@ -89,6 +89,7 @@ def test_freezes_in_turn(three):
         holder.signal(signal.SIGSTOP)
         time.sleep(rng.uniform(1.0, 4.0))
         holder.signal(signal.SIGCONT)
+        eventually(lambda: len(holders(three)) == 1, 30)
         assert held_generation(three) >= before
         assert len(holders(others)) <= 1
 
