@@ -5,8 +5,9 @@ import signal
 import time
 
 import pytest
-from test_pause import JOB, MERGE, annotate
+from test_pause import annotate
 from tests.harness import http_socket
+from tests.harness.dev_server import LEASES
 from tests.harness.full_runs import lease_of
 from tests.harness.process import run
 from tests.harness.waiting import eventually
@@ -68,7 +69,7 @@ def test_a_long_run_is_listed_until_it_ends(dev, subject, pod, once, tmp_path):
     assert work.wait() == 0
     listed = json.loads(runs(dev, subject, "-o", "json").stdout)
     assert [*listed] == ["runs"] and listed["runs"][0]["exitCode"] == 0
-    leases = dev.request("GET", JOB.removesuffix("/job")).json()["items"]
+    leases = dev.request("GET", LEASES.format("default")).json()["items"]
     assert ATTEMPTS not in json.dumps(leases)
 
 
@@ -128,7 +129,7 @@ def test_a_wait_is_not_listed_while_a_pod_has_a_ticket_to_record(dev, subject, p
     match = {"verb": "update", "name": lease_of("bill")}
     dev.request("POST", "/faults", {"match": match, "action": "fail", "status": 409})
     end.touch()
-    leases = JOB.removesuffix("/job")
+    leases = LEASES.format("default")
     eventually(lambda: "shop.wait.runs-" in json.dumps(dev.request("GET", leases).json()))
     assert once(two, "night:2", "true", flags=["--timeout=1s"]).wait() == TIMED_OUT
     eventually(lambda: "waits to record a run" in two.stderr)
@@ -195,7 +196,7 @@ def test_a_run_below_an_earlier_releases_record_gives_that_as_its_cause(dev, pod
     one.terminate()
     assert one.wait() == 0
     record = {"tenure.dev/last-run-id": "night:7"}
-    dev.request("PATCH", JOB, {"metadata": {"annotations": record}}, MERGE)
+    dev.patch("job", {"metadata": {"annotations": record}})
     direct = ["--direct", f"--kubeconfig={dev.kubeconfig}", "--lease=job"]
     assert run("exec", *direct, "--once", "--run-id=night:6", "--", "true").returncode == USAGE
     (attempt,) = attempts(dev, "lease")
@@ -204,7 +205,7 @@ def test_a_run_below_an_earlier_releases_record_gives_that_as_its_cause(dev, pod
 
 def test_an_edited_annotation_stops_no_run(dev, pod, gated):
     one = pod("one")
-    dev.request("PATCH", JOB, {"metadata": {"annotations": {ATTEMPTS: "\x1b[2J\n" * 9000}}}, MERGE)
+    dev.patch("job", {"metadata": {"annotations": {ATTEMPTS: "\x1b[2J\n" * 9000}}})
     assert gated(one, "true", flags=["--once", "--run-id=night:1"]).wait() == 0
     assert attempts(dev, "lease") == []
 
@@ -230,7 +231,7 @@ def test_only_a_recent_success_meets_the_expectation(dev, subject, pod, once):
 def test_a_success_from_the_future_hides_no_missed_run(dev, pod):
     pod("one")
     record = {"tenure.dev/runs": "night:1 2099-01-01T00:00:00.000000Z one 0"}
-    dev.request("PATCH", JOB, {"metadata": {"annotations": record}}, MERGE)
+    dev.patch("job", {"metadata": {"annotations": record}})
     late = runs(dev, "lease", "--expect-within=25h")
     assert late.returncode == OVERDUE and "check the clocks" in late.stderr
 

@@ -3,15 +3,12 @@
 from tests.harness.process import run
 from tests.harness.waiting import eventually
 
-MERGE = {"Content-Type": "application/merge-patch+json"}
 PAUSED = "tenure.dev/paused"
-JOB = "/apis/coordination.k8s.io/v1/namespaces/default/leases/job"
 
 
 def annotate(dev, value):
     """As `kubectl annotate` does it."""
-    patch = {"metadata": {"annotations": {PAUSED: value}}}
-    dev.request("PATCH", JOB, patch, MERGE)
+    dev.patch("job", {"metadata": {"annotations": {PAUSED: value}}})
 
 
 def test_nobody_holds_a_lease_that_is_paused(dev, sidecar):
