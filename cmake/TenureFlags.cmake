@@ -60,6 +60,20 @@ endif()
 include(CheckPIESupported)
 check_pie_supported()
 
+if(CMAKE_BUILD_TYPE STREQUAL "Debug" AND CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND
+   NOT TENURE_STATIC)
+  # gold links these large programs in less than half the time.
+  include(CheckLinkerFlag)
+  check_linker_flag(CXX -fuse-ld=gold TENURE_HAS_GOLD)
+  if(TENURE_HAS_GOLD)
+    target_link_options(tenure_flags INTERFACE -fuse-ld=gold)
+  endif()
+  # Relocating the sanitizers' tables would be two thirds of the time of each start.
+  if(TENURE_SANITIZE)
+    set(CMAKE_CXX_LINK_OPTIONS_PIE -no-pie)
+  endif()
+endif()
+
 find_program(TENURE_CCACHE ccache)
 if(TENURE_CCACHE AND NOT CMAKE_CXX_COMPILER_LAUNCHER)
   set(CMAKE_CXX_COMPILER_LAUNCHER "${TENURE_CCACHE}")
