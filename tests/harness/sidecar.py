@@ -4,7 +4,7 @@ import time
 
 from tests.harness import http_socket, listening
 from tests.harness.process import Process
-from tests.harness.waiting import GENEROUS
+from tests.harness.waiting import GENEROUS, poll_interval
 
 # D 3 s, R 2 s, P 0.5 s: short enough for a test, long enough for a busy
 # machine.
@@ -73,26 +73,28 @@ class Sidecar(Process):
 
     def wait_for(self, certainty, seconds=GENEROUS, lease=""):
         """Returns the first status with that certainty, as soon as it is read."""
-        deadline = time.monotonic() + seconds
+        began = time.monotonic()
         last = None
-        while self.running and time.monotonic() < deadline:
+        while self.running and (waited := time.monotonic() - began) < seconds:
             try:
                 last = self.status(lease)
                 if last["certainty"] == certainty:
                     return last
             except OSError as error:
                 last = error
-            time.sleep(0.005)
+            time.sleep(poll_interval(waited))
         raise AssertionError(
             f"{self.name} was not {certainty} within {seconds} s "
             f"(exit code {self.popen.poll()}): {last}\n{self.stderr[-3000:]}"
         )
 
     def probe_address(self):
-        return ("127.0.0.1", self._probe_port or listening.probe_port(self.pid))
+        self._probe_port = self._probe_port or listening.probe_port(self.pid)
+        return ("127.0.0.1", self._probe_port)
 
     def tcp_address(self):
-        return ("127.0.0.1", self._status_port or listening.status_port(self.pid))
+        self._status_port = self._status_port or listening.status_port(self.pid)
+        return ("127.0.0.1", self._status_port)
 
     # Control.
 
