@@ -175,7 +175,7 @@ def run_ctest(ring, build, reports):
 def pytest_command(part: str, listing: pathlib.Path) -> list[str]:
     """To be run in ROOT, where pytest finds the plugin."""
     return [
-        sys.executable, "-B", "-m", "pytest", "-q", "-p", "no:cacheprovider",
+        sys.executable, "-m", "pytest", "-q", "-p", "no:cacheprovider",
         "-p", "tests.selection", f"--part={part}", f"--listing={listing}",
         f"--rootdir={ROOT}", f"tests/{selection.suite_of(part)}",
     ]
@@ -183,7 +183,8 @@ def pytest_command(part: str, listing: pathlib.Path) -> list[str]:
 
 def environment(build: pathlib.Path) -> dict[str, str]:
     """For pytest, and the thousands of programs that the tests start."""
-    env = dict(os.environ, PYTHONDONTWRITEBYTECODE="1")
+    env = dict(os.environ)
+    env.pop("PYTHONDONTWRITEBYTECODE", None)  # or each process compiles the same modules
     env.setdefault("TENURE_BUILD", str(build))
     env.setdefault("TENURE_BINARY", str(build / "sidecar/cli/tenure"))
     env.setdefault("GOGC", "400")  # Kubernetes' programs then need less CPU time
@@ -207,6 +208,10 @@ def run_pytest(part, build, reports):
     workers = AT_ONCE.get(ring, 0)
     if build.name in ("asan", "tsan"):
         workers = min(workers, AT_ONCE_INSTRUMENTED)
+    env = environment(build)
+    if workers > 2:  # compiles the tests once, instead of in all workers at the same time
+        collect = [*pytest_command(part, listing), "--collect-only"]
+        subprocess.run(collect, capture_output=True, env=env, cwd=ROOT, check=False)
     done = subprocess.run(
         PREFIX.get(ring, [])
         + pytest_command(part, listing)
@@ -214,7 +219,7 @@ def run_pytest(part, build, reports):
         + ["--max-worker-restart=0"]  # with these schedulers, a restart can hang the run
         + ["-o", "junit_family=xunit1", f"--junitxml={junit}"],
         stdout=sys.stderr,
-        env=environment(build),
+        env=env,
         cwd=ROOT,
         check=False,
     )
