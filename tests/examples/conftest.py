@@ -7,7 +7,7 @@ from false_sidecar import FalseSidecar
 from pod import Pod
 from tests.harness import releases
 from tests.harness.fixtures import dev, nothing_is_left_behind, sidecar, started  # noqa: F401
-from tests.harness.guarded_writers import Writer, built
+from tests.harness.guarded_writers import CLIENTS, Writer, build_once, built, call
 from tests.harness.waiting import eventually
 
 
@@ -37,6 +37,15 @@ def shared_folder(tmp_path_factory, worker_id):
     """One folder for all xdist workers."""
     base = tmp_path_factory.getbasetemp()
     return base if worker_id == "master" else base.parent
+
+
+@pytest.fixture(scope="session")
+def packages(shared_folder):
+    """The folder with the release package of each client."""
+    script = CLIENTS.parent / "tools/client_packages.py"
+    return build_once(
+        shared_folder / "packages", lambda out: call("/usr/bin/python3", script, out, folder=out)
+    )
 
 
 @pytest.fixture

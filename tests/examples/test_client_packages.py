@@ -50,13 +50,6 @@ WAYS = [
 ]
 
 
-@pytest.fixture(scope="module")
-def packages(tmp_path_factory):
-    folder = tmp_path_factory.mktemp("packages")
-    call("/usr/bin/python3", CLIENTS.parent / "tools/client_packages.py", folder, folder=folder)
-    return folder
-
-
 def copy_sources(language, folder):
     shutil.copytree(CLIENTS / language, folder / "clients" / language, symlinks=True)
     shutil.copy(CLIENTS.parent / "LICENSE", folder)
@@ -89,6 +82,7 @@ def environment(language, tmp_path):
         "MAVEN_OPTS": f"-Dmaven.repo.local={CACHE / 'maven'}"
         " -XX:TieredStopAtLevel=1 -XX:+UseSerialGC",  # a third of the time
         "PIP_DISABLE_PIP_VERSION_CHECK": "1", "PIP_RETRIES": "0",
+        "CCACHE_BASEDIR": str(tmp_path),
     }
     if language == "go":
         made["GOMODCACHE"] = str(tmp_path / "modules")

@@ -9,7 +9,7 @@ import false_sidecar as says
 import pytest
 from pod import FAST
 from tests.harness import releases
-from tests.harness.guarded_writers import CLIENTS, JAVAC, WRITERS, Writer, build_once, call
+from tests.harness.guarded_writers import JAVAC, WRITERS, Writer, build_once, call
 from tests.harness.shedlock_jars import shedlock_jars
 from tests.harness.waiting import eventually
 
@@ -22,14 +22,13 @@ LAPSED = 8  # seconds after which a lost lock of the fast preset would be free
 
 
 @pytest.fixture(scope="module")
-def class_path(shared_folder):
+def class_path(shared_folder, packages):
     jars, source = shedlock_jars(), WRITERS.parent / "shedlock/Tasks.java"
 
     def path(out):
-        return os.pathsep.join(map(str, [out, *jars, *out.glob("*[0-9].jar")]))
+        return os.pathsep.join(map(str, [out, *jars, *packages.glob("*[0-9].jar")]))
 
     def build(out):
-        call("/usr/bin/python3", CLIENTS.parent / "tools/client_packages.py", out, folder=out)
         call(*JAVAC, "-cp", path(out), "-d", out, source, folder=out)
 
     return path(build_once(shared_folder / "shedlock", build))

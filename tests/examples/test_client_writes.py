@@ -120,8 +120,10 @@ def build(variant, folder, database, heading="Write behind a fence"):
         url = f"jdbc:postgresql://127.0.0.1:{port_of(database)}/billing?user=postgres"
         return ["java", "-XX:TieredStopAtLevel=1", "-cp", class_path, main, url]
     if variant == "cpp":
-        call("g++", "-std=c++17", "-pthread", "-I", CLIENTS / "cpp/include", "-o", "billing", name,
-             *CLIENTS.glob("cpp/src/*.cc"), "-lpqxx", "-lpq", folder=folder)  # fmt: skip
+        compiler = "g++", "-std=c++17", "-pthread", "-I", CLIENTS / "cpp/include"
+        for source in (name, *CLIENTS.glob("cpp/src/*.cc")):
+            call("ccache", *compiler, "-c", source, folder=folder)
+        call(*compiler, "-o", "billing", *folder.glob("*.o"), "-lpqxx", "-lpq", folder=folder)
         return ["./billing"]
     return [*PYTHON, name]
 
