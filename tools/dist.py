@@ -68,7 +68,7 @@ def runnable(builds):
 
 def write_man_pages(command, folder):
     folder.mkdir()
-    for name, page in packages.man_pages(command).items():
+    for name, page in packages.man_pages(*command).items():
         (folder / name).write_bytes(page)
 
 

@@ -28,7 +28,7 @@ def write(builds: dict[str, Path], notices: str, to: Path) -> None:
         files = {name: ((build / name).read_bytes(), 0o755) for name in ("tenure", "tenure-lab")}
         files["LICENSE"] = (packages.ROOT / "LICENSE").read_bytes(), 0o644
         files[packages.NOTICES] = notices.encode(), 0o644
-        archive = gzip.compress(oci_image.tar(files), mtime=0)
+        archive = gzip.compress(oci_image.tar(files), 6, mtime=0)
         name = f"tenure-krew-{version.current()}-{architecture}.tar.gz"
         (to / name).write_bytes(archive)
         platforms.append({

@@ -4,6 +4,7 @@
     tools/packages.py FOLDER_OF_PROGRAMS PREFIX [DESTDIR]
 """
 
+import functools
 import gzip
 import os
 import re
@@ -62,7 +63,8 @@ def output(*command: str | Path) -> bytes:
     return subprocess.check_output(command, env=environment)
 
 
-def man_pages(command: Command) -> dict[str, bytes]:
+@functools.cache
+def man_pages(*command: str | Path) -> dict[str, bytes]:
     """An overview and a page for each subcommand, by file name."""
     listed = output(*command, "help", "--all").decode()
     verbs = re.findall(r"^  ([a-z][a-z-]*)  +(\S.*)$", listed, re.M)
@@ -83,7 +85,7 @@ def man_pages(command: Command) -> dict[str, bytes]:
 def shared_files(command: Command, notices: str = "") -> dict[str, bytes]:
     """The files that are the same for all architectures, by path below the prefix."""
     files = {path: output(*command, "completion", shell) for shell, path in COMPLETIONS.items()}
-    pages = man_pages(command)
+    pages = dict(man_pages(*command))
     pages["tenure-lab.1"] = pages["kubectl-tenure.1"] = pages["tenure.1"]
     files |= {f"share/man/man1/{name}": page for name, page in pages.items()}
     files["share/doc/tenure/copyright"] = (ROOT / "LICENSE").read_bytes()
@@ -139,7 +141,7 @@ def write_deb(programs: Path, shared: dict[str, bytes], architecture: str, to: P
         (root / "DEBIAN").mkdir()
         (root / "DEBIAN").chmod(0o755)
         (root / "DEBIAN/control").write_text(control, encoding="utf-8")
-        output("dpkg-deb", "--root-owner-group", "-Zgzip", "--build", root, to)
+        output("dpkg-deb", "--root-owner-group", "-Zgzip", "-z6", "--build", root, to)
 
 
 def main(programs: str, prefix: str, destdir: str = "") -> None:
