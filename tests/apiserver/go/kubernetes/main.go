@@ -35,7 +35,7 @@ func main() {
 	case "kube-scheduler":
 		command = scheduler.NewSchedulerCommand()
 	case "kubectl":
-		// It words its errors itself.
+		// For older checkouts that share the cache; see ../kubectl.
 		kubectlutil.CheckErr(cli.RunNoErrOutput(kubectl.NewDefaultKubectlCommand()))
 		return
 	case "kubelet":
