@@ -3,10 +3,13 @@
 import dataclasses
 import http.client
 import json
-import ssl
+import pathlib
 import time
 import typing
 import urllib.parse
+
+from tests.harness.certificates import client_context
+from tests.harness.connection_pool import ConnectionPool
 
 GROUP = "coordination.k8s.io"
 ROOT = f"/apis/{GROUP}/v1"
@@ -29,13 +32,15 @@ class Server:
     client: tuple = None
     forget: typing.Callable[[], None] | None = None  # drops the history of changes
 
+    def __post_init__(self) -> None:
+        self.pool = ConnectionPool(self.connect)
+
     def connect(self, timeout=LIMIT):
         where = urllib.parse.urlsplit(self.url)
         if where.scheme == "http":
             return http.client.HTTPConnection(where.netloc, timeout=timeout)
-        context = ssl.create_default_context(cafile=self.ca)
-        if self.client:
-            context.load_cert_chain(*self.client)
+        trusted = pathlib.Path(self.ca).read_text("ascii", "ignore") if self.ca else None
+        context = client_context(trusted, self.client)
         return http.client.HTTPSConnection(
             where.netloc, timeout=timeout, context=context
         )
@@ -86,14 +91,8 @@ class Leases:
                 body = json.dumps(body)
             if media:
                 headers["Content-Type"] = media
-        connection = self.server.connect()
-        try:
-            connection.request(method, path, body, headers)
-            answer = connection.getresponse()
-            text = answer.read().decode(errors="replace")
-            return Reply(answer.status, answer.getheaders(), text)
-        finally:
-            connection.close()
+        answer, content = self.server.pool.request(method, path, body, headers, LIMIT)
+        return Reply(answer.status, answer.getheaders(), content.decode(errors="replace"))
 
     def create(self, name, spec=None, query="", **metadata):
         return self.call("POST", self.path + query, lease(name, spec, **metadata))
@@ -107,6 +106,10 @@ class Leases:
 
     def list(self, query="", accept=None):
         return self.call("GET", self.path + query, accept=accept)
+
+    def wait_cached(self, name: str) -> None:
+        """Until reads that may be stale, those with a version, show this Lease as it is now."""
+        assert self.get(name, f"?resourceVersion={self.get(name).version}").code == 200
 
     def patch(self, name, patch, media=MERGE, query=""):
         return self.call("PATCH", f"{self.path}/{name}{query}", patch, media)

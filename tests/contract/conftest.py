@@ -76,8 +76,6 @@ def kube_apiserver():
     # Debian's etcd reports its revision only periodically, by default every 10 minutes.
     os.environ["ETCD_EXPERIMENTAL_WATCH_PROGRESS_NOTIFY_INTERVAL"] = "250ms"
     with ControlPlane() as plane:
-        # Begun anew, its memory of changes no longer reaches back to version 1.
-        plane.restart_apiserver()
         yield Server(
             "kube-apiserver",
             plane.url,

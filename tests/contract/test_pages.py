@@ -1,11 +1,9 @@
 """Paginated lists, and the watch that follows one: how a group reads its Leases."""
 
-import concurrent.futures
-import json
 import urllib.parse
 
 import pytest
-from api_client import TABLE, Leases, Reply, Server, described, expect, lease
+from api_client import TABLE, Leases, Reply, Server, described, expect
 
 GROUP = {"tenure.dev/group": "shop"}
 SELECTOR = "tenure.dev/group=shop"
@@ -77,6 +75,7 @@ def test_pages_cross_namespaces(leases: Leases, elsewhere: Leases) -> None:
 
 
 def test_any_version_comes_in_one_page(leases: Leases, five: None) -> None:
+    leases.wait_cached("a")
     (found,) = pages(leases, limit=2, resourceVersion=0)
     assert len(names(found)) > 2
 
@@ -112,18 +111,9 @@ def test_a_full_group_with_its_members_can_be_listed(embedded: Server) -> None:
     """Only the fake server has a capacity. Filling kube-apiserver takes a minute."""
     leases = Leases(embedded, "full-group")
     wanted = [f"shop.lock.{number:05}" for number in range(10_100)]
-    headers = {**leases.server.headers(), "Content-Type": "application/json"}
-
-    def create(some: list[str]) -> None:
-        connection = leases.server.connect()
-        for name in some:
-            connection.request("POST", leases.path, json.dumps(lease(name, labels=GROUP)), headers)
-            response = connection.getresponse()
-            assert (response.status, response.read()[:1]) == (201, b"{")
-        connection.close()
-
-    with concurrent.futures.ThreadPoolExecutor(8) as pool:
-        list(pool.map(create, [wanted[start::8] for start in range(8)]))
+    for name in wanted:
+        reply = leases.create(name, labels=GROUP)
+        assert (reply.code, reply.text[:1]) == (201, "{")
     found = pages(leases, limit=500, labelSelector=SELECTOR)
     assert names(*found) == wanted
     assert len(found) == 21 and len({one.version for one in found}) == 1

@@ -75,6 +75,8 @@ def test_selectors(leases, three, selector, expected):
 
 
 def test_an_old_version_is_a_floor(leases, three):
+    for name in "abc":
+        leases.wait_cached(name)
     version = leases.get("a").version
     for query in ("0", "1", version, f"{version}&resourceVersionMatch=NotOlderThan"):
         listed = leases.list(f"?resourceVersion={query}")

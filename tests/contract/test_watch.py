@@ -159,16 +159,11 @@ def test_a_forgotten_version_is_gone(leases):
         first = watch.next()
     if first is None or first[0] != "ERROR":
         # A server as young as its first version: make it forget.
-        connection = leases.server.connect()
-        for count in range(1, MANY):
-            connection.request(
-                "PATCH",
-                f"{leases.path}/a",
-                '{"spec":{"leaseTransitions":%d}}' % count,
-                {"Content-Type": "application/merge-patch+json"},
-            )
-            connection.getresponse().read()
-        connection.close()
+        forget = leases.server.forget
+        for count in range(1, 3 if forget else MANY):
+            assert leases.patch("a", {"spec": {"leaseTransitions": count}}).code == 200
+        if forget:
+            forget()
         with leases.watch(resourceVersion=oldest, timeoutSeconds=1) as watch:
             first = watch.next()
             assert watch.next() is None

@@ -1,6 +1,8 @@
 """A certificate authority of our own, by the openssl program."""
 
+import functools
 import pathlib
+import ssl
 import subprocess
 
 
@@ -10,10 +12,27 @@ def _openssl(*arguments):
     )
     if done.returncode != 0:
         raise RuntimeError(f"openssl {arguments[0]} failed: {done.stderr}")
+    return done.stdout
+
+
+@functools.cache
+def client_context(trusted: str | None, client: tuple | None) -> ssl.SSLContext:
+    """`trusted`: certificates as PEM text. `client`: the paths of a certificate and its key."""
+    context = ssl.create_default_context(cadata=trusted)
+    if client:
+        context.load_cert_chain(*client)
+    return context
+
+
+@functools.cache
+def _rsa_key() -> str:
+    return _openssl("genrsa", "2048")
 
 
 def make_rsa_pair(private, public):
-    _openssl("genrsa", "-out", private, "2048")
+    """The same pair throughout a process, because a new one takes up to a second."""
+    private.touch(0o600)
+    private.write_text(_rsa_key())
     _openssl("rsa", "-in", private, "-pubout", "-out", public)
 
 

@@ -32,7 +32,8 @@ from tests.harness import (
     audit,
     binaries,
 )
-from tests.harness.certificates import CertificateAuthority, make_rsa_pair
+from tests.harness.certificates import CertificateAuthority, client_context, make_rsa_pair
+from tests.harness.connection_pool import ConnectionPool
 from tests.harness.free_port import free_port
 from tests.harness.process import die_with_parent
 from tests.harness.process_tree import send
@@ -71,6 +72,8 @@ class ControlPlane:
         self._apiserver = None
         self._serial = 0
         self._lock = threading.Lock()
+        self._as_admin = ConnectionPool(lambda timeout: self._connection(True, timeout))
+        self._as_bearer = ConnectionPool(lambda timeout: self._connection(False, timeout))
         self._programs = {name: binaries.find(name) for name in self.PROGRAMS}
 
     def __enter__(self):
@@ -116,6 +119,8 @@ class ControlPlane:
                 process.kill()  # nothing of it is kept
                 process.wait()
         self._apiserver = self._etcd = None
+        self._as_admin.close()
+        self._as_bearer.close()
         atexit.unregister(self.stop)
         if not os.environ.get("TENURE_KEEP"):
             shutil.rmtree(self.folder, ignore_errors=True)
@@ -232,18 +237,20 @@ class ControlPlane:
         headers = {"Content-Type": patch or "application/json"}
         if token:
             headers["Authorization"] = f"Bearer {token}"
-        connection = self._connection(admin=token is None, timeout=timeout)
-        try:
-            text = json.dumps(body) if body is not None else None
-            connection.request(method, path, text, headers)
-            answer = connection.getresponse()
-            raw = answer.read()
-        finally:
-            connection.close()
+        pool = self._as_admin if token is None else self._as_bearer
+        text = json.dumps(body) if body is not None else None
+        answer, raw = pool.request(method, path, text, headers, timeout)
         decoded = json.loads(raw) if raw[:1] == b"{" else {"message": raw.decode()}
         if not 200 <= answer.status < 300:
             raise ApiError(answer.status, decoded)
         return decoded
+
+    def find(self, path: str) -> dict | None:
+        """The object at `path`, or None if the server does not return one now."""
+        try:
+            return self.request("GET", path)
+        except (OSError, http.client.HTTPException, ApiError):
+            return None
 
     def lease(self, namespace, name):
         return self.request("GET", f"{LEASES.format(namespace)}/{name}")
@@ -258,9 +265,8 @@ class ControlPlane:
     # Inside.
 
     def _connection(self, admin, timeout):
-        context = ssl.create_default_context(cafile=str(self.ca_bundle))
-        if admin:
-            context.load_cert_chain(self.pki / "admin.crt", self.pki / "admin.key")
+        client = (self.pki / "admin.crt", self.pki / "admin.key") if admin else None
+        context = client_context(self.ca_bundle.read_text(), client)
         return http.client.HTTPSConnection(
             self.host, self.port, context=context, timeout=timeout
         )
@@ -354,7 +360,7 @@ class ControlPlane:
                 return
             except (OSError, http.client.HTTPException, ApiError) as error:
                 last = error
-            time.sleep(0.05)
+            time.sleep(0.1)
         raise RuntimeError(
             f"kube-apiserver was not ready in {READY_LIMIT:.0f} s ({last}): "
             + self._tail("kube-apiserver")
