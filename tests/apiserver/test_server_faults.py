@@ -16,6 +16,8 @@ def pairs(plane):
     """Some leases, each with a holder and a standby, judged at the end."""
     with contextlib.ExitStack() as stack:
         scenes = [stack.enter_context(Scene(plane)) for _ in range(PAIRS)]
+        for scene in scenes:
+            scene.free_lease()
         holders = [scene.sidecar("a") for scene in scenes]
         for holder in holders:
             holder.wait_for("held", 15)

@@ -1,6 +1,7 @@
 """Storage whose history is not what it was, and objects that are not as written.
-Not marked `trial`: they change the one control plane."""
+Tests that change or start a control plane are not marked `trial`."""
 
+import pytest
 from access import in_pod_access
 from scene import Scene
 from test_credentials import need_root
@@ -72,6 +73,7 @@ def drop_policy(plane, name):
         plane.request("DELETE", f"{ADMISSION}/{kind}/{name}")
 
 
+@pytest.mark.trial(one_in=20)
 def test_a_write_that_admission_changed_is_not_believed(plane):
     expression = "Object{spec: Object.spec{leaseDurationSeconds: 2}}"
     with Scene(plane) as scene:

@@ -11,7 +11,7 @@ from tests.harness.control_plane import ApiError
 from tests.harness.http_socket import Connection
 from tests.harness.slow_webhook import SlowWebhook
 from tests.harness.waiting import eventually
-from tests.harness.workload import ACCOUNT, RBAC
+from tests.harness.workload import ACCOUNT
 
 DEFINITION = (
     pathlib.Path(__file__).resolve().parents[2] / "crds/tenures.yaml"
@@ -44,27 +44,15 @@ RULES = {
 
 @pytest.fixture
 def defined(plane):
+    if plane.find("/apis/apiextensions.k8s.io/v1/customresourcedefinitions/tenures.tenure.dev"):
+        return
     plane.kubectl("apply", "--server-side", "-f", DEFINITION)
     plane.kubectl("wait", "--for=condition=Established", "crd/tenures.tenure.dev")
 
 
 def grant(scene, *names):
     """A second Role, as a chart adds it."""
-    rbac = RBAC.format(scene.namespace)
-    role = {"metadata": {"name": "reports"}, "rules": [RULES[name] for name in names]}
-    scene.plane.request("POST", f"{rbac}/roles", role)
-    binding = {
-        "metadata": {"name": "reports"},
-        "roleRef": {
-            "apiGroup": "rbac.authorization.k8s.io",
-            "kind": "Role",
-            "name": "reports",
-        },
-        "subjects": [
-            {"kind": "ServiceAccount", "name": ACCOUNT, "namespace": scene.namespace}
-        ],
-    }
-    scene.plane.request("POST", f"{rbac}/rolebindings", binding)
+    scene.work.grant_rules("reports", [RULES[name] for name in names])
 
 
 def kubectl(scene, *arguments, check=True):
@@ -73,7 +61,7 @@ def kubectl(scene, *arguments, check=True):
 
 def until(what, seconds, look):
     """Looks seldom, because most looks start a kubectl."""
-    return eventually(look, seconds, what, pause=0.1)
+    return eventually(look, seconds, what, pause=0.25)
 
 
 def row(scene):

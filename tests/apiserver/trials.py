@@ -12,6 +12,8 @@ too little: it is done again, at most twice.
 import concurrent.futures
 import os
 
+import pytest
+
 # Few enough that two cores sample at 50 Hz and answer in time.
 AT_ONCE = int(os.environ.get("TENURE_TRIALS_AT_ONCE", "6"))
 
@@ -20,8 +22,12 @@ def count():
     return int(os.environ.get("TENURE_TRIALS", "1"))
 
 
+def one_in(item: pytest.Item) -> int:
+    return item.get_closest_marker("trial").kwargs.get("one_in", 1)
+
+
 def trials_of(item):
-    return max(1, count() // item.get_closest_marker("trial").kwargs.get("one_in", 1))
+    return max(1, count() // one_in(item))
 
 
 ATTEMPTS = 3
@@ -46,10 +52,10 @@ class Trials:
         self._running = {}
 
     def start(self, items, plane):
-        """Queues every trial of `items`, in their order. Once."""
+        """Queues every trial of `items`, the long ones first. Once."""
         if self._running:
             return
-        for item in items:
+        for item in sorted(items, key=one_in, reverse=True):
             arguments = {"plane": plane}
             if hasattr(item, "callspec"):
                 arguments |= item.callspec.params

@@ -170,7 +170,7 @@ class Sampler:
         while not self._stopping.is_set():
             self._answers.append(self._ask())
             due = max(due + INTERVAL, time.monotonic())
-            self._stopping.wait(max(0.0, due - time.monotonic()))
+            time.sleep(max(0.0, due - time.monotonic()))
 
     def _ask(self):
         began = boot_now_ns()

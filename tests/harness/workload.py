@@ -9,6 +9,8 @@ import shutil
 import subprocess
 import time
 
+from tests.harness.waiting import eventually
+
 RBAC = "/apis/rbac.authorization.k8s.io/v1/namespaces/{}"
 ACCOUNT = "sidecar"
 
@@ -78,6 +80,19 @@ class Workload:
         self.plane.request("POST", f"{self._rbac}/roles", self._role(verbs))
         self.plane.request("POST", f"{self._rbac}/rolebindings", self._binding())
         self._wait_granted(verbs)
+
+    def grant_rules(self, name: str, rules: list[dict]) -> None:
+        """Adds a further Role, and waits until its first rule is in force."""
+        role = {"metadata": {"name": name}, "rules": rules}
+        self.plane.request("POST", f"{self._rbac}/roles", role)
+        self.plane.request("POST", f"{self._rbac}/rolebindings", self._binding(name))
+        rule = rules[0]
+        target = {
+            "group": rule["apiGroups"][0],
+            "resource": rule["resources"][0],
+            "name": rule.get("resourceNames", [""])[0],
+        }
+        eventually(lambda: self._allowed(rule["verbs"][0], **target), what=name, pause=0.02)
 
     def set_verbs(self, verbs):
         """Replaces the Role's verbs and waits until that is in force."""
@@ -186,20 +201,20 @@ class Workload:
             ],
         }
 
-    def _binding(self):
+    def _binding(self, role=ACCOUNT):
         return {
-            "metadata": {"name": ACCOUNT},
+            "metadata": {"name": role},
             "roleRef": {
                 "apiGroup": "rbac.authorization.k8s.io",
                 "kind": "Role",
-                "name": ACCOUNT,
+                "name": role,
             },
             "subjects": [
                 {"kind": "ServiceAccount", "name": ACCOUNT, "namespace": self.namespace}
             ],
         }
 
-    def _allowed(self, verb):
+    def _allowed(self, verb, **target):
         review = {
             "spec": {
                 "user": self.user,
@@ -209,6 +224,7 @@ class Workload:
                     "group": "coordination.k8s.io",
                     "resource": "leases",
                     "name": self.leases[0] if self.leases else "",
+                    **target,
                 },
             }
         }
