@@ -95,11 +95,7 @@ class Cluster(ControlPlane):
     def wait_for_account(self, namespace):
         """The controllers make it a moment after the namespace."""
         path = f"/api/v1/namespaces/{namespace}/serviceaccounts/default"
-
-        def there():
-            return self.kubectl("get", "--raw", path, check=False).returncode == 0
-
-        eventually(there, 30, f"{namespace} has a service account")
+        eventually(lambda: self.find(path), 30, f"{namespace} has a service account", pause=0.1)
 
     def renew_authority(self):
         """The API server shows a certificate of a new authority, which everybody was

@@ -80,15 +80,13 @@ class Node:
         return self
 
     def wait_ready(self, seconds=START):
-        eventually(self.ready, seconds, f"{self.name} is ready: see {self.folder}")
+        eventually(self.ready, seconds, f"{self.name} is ready: see {self.folder}", pause=0.1)
 
     def ready(self):
         assert self._process.poll() is None, self.log()
-        done = self._cluster.kubectl(
-            "get", "node", self.name, "-o",
-            'jsonpath={.status.conditions[?(@.type=="Ready")].status}', check=False,
-        )  # fmt: skip
-        return done.stdout == "True"
+        node = self._cluster.find(f"/api/v1/nodes/{self.name}") or {}
+        conditions = node.get("status", {}).get("conditions", [])
+        return any((one["type"], one["status"]) == ("Ready", "True") for one in conditions)
 
     def log(self):
         return "".join(

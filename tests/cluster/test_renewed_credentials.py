@@ -38,7 +38,7 @@ def test_a_new_authority_costs_nobody_the_lease(cluster, shop, ledger, sight):
     began = time.monotonic()
     cluster.restart_apiserver()
     away = f"the API server was away for {time.monotonic() - began:.1f} s"
-    eventually(lambda: all(node.ready() for node in cluster.nodes), 60)
+    eventually(lambda: all(node.ready() for node in cluster.nodes), 60, pause=0.1)
     assert len(sight.terms()) == terms, away
     # Those that start now trust it, too.
     ledger.restart()
