@@ -47,8 +47,7 @@ def _compile(entry: str, out: pathlib.Path) -> None:
         command = ["go", "build", "-C", WORKERS / "go", "-o", out / "worker", "."]
     elif entry == "java":
         sources = (CLIENTS / "java/src/main/java/dev").rglob("*.java")
-        brief = "-J-XX:TieredStopAtLevel=1", "-J-XX:+UseSerialGC"  # for a short-lived JVM
-        command = ["javac", *brief, "-d", out, *sources, WORKERS / "OutcomeWorker.java"]
+        command = [*guarded_writers.JAVAC, "-d", out, *sources, WORKERS / "OutcomeWorker.java"]
     else:
         guarded_writers.call("cmake", "-S", WORKERS, "-B", out, folder=out)
         command = ["cmake", "--build", out]
