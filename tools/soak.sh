@@ -27,7 +27,7 @@ part exhaustive "$run exhaustive"
 part model "$run model"
 slices integration 2 "$run integration"
 slices fences 2 "$run fences"
-slices apiserver 3 "$run apiserver"
+slices apiserver 4 "$run apiserver"
 slices outcomes 2 "$run outcomes"
 # tests/selection.py has the tests of each. The 50 rounds of random faults run in two halves.
 pods="make cluster-test TENURE_TRIALS=100 TENURE_ROUNDS=25"
