@@ -22,7 +22,7 @@ Tests = dict[str, bool]  # by node id: whether the test is marked `thorough`
 def parts_in_ci(root: Path) -> set[str]:
     """The arguments that the stages give to tests/run.py, by a dry run of their targets."""
     script = (root / ".ci/run").read_text(encoding="utf-8")
-    targets = re.findall(r"^ *stage \S+ \d+ make ([a-z-]+)$", script, re.MULTILINE)
+    targets = re.findall(r"^ *stage \S+ \d+ make ([a-z-]+)", script, re.MULTILINE)
     bare = {name: os.environ[name] for name in ("PATH", "HOME")}
     commands = subprocess.check_output(
         ["make", "--dry-run", *targets], cwd=root, env=bare, text=True
