@@ -1,4 +1,4 @@
-"""Helm, and one API server for the whole ring. What is not there is skipped, and
+"""Helm, and two API servers for each worker. What is not there is skipped, and
 counted as skipped, with the reason."""
 
 import contextlib
@@ -7,6 +7,7 @@ import pathlib
 import pytest
 import yaml
 from cluster import Cluster
+from reusable_plane import ReusablePlane
 from tests.harness import binaries
 from tests.harness import helm as helm_program
 from tests.harness.control_plane import ControlPlane
@@ -80,11 +81,22 @@ def plane(kubernetes):
         yield started
 
 
-@pytest.fixture(scope="module")
-def own_plane(kubernetes):
-    """For a file that installs charts itself."""
-    with ControlPlane() as started:
+@pytest.fixture(scope="session")
+def reusable_plane(kubernetes):
+    with ReusablePlane() as started:
         yield started
+
+
+@pytest.fixture(scope="module")
+def own_plane(reusable_plane):
+    """Empty at the start of a file, which may install charts itself."""
+    return reusable_plane.emptied()
+
+
+@pytest.fixture
+def empty_plane(reusable_plane):
+    """Empty at the start of each test. It is the server of `own_plane`: use one in a file."""
+    return reusable_plane.emptied()
 
 
 @pytest.fixture(scope="session")

@@ -51,17 +51,11 @@ def major():
 
 
 @pytest.fixture
-def team(own_plane, tmp_path, major):
-    made = Team(own_plane, get_helm(major, tmp_path, own_plane.admin), tmp_path)
-    for account in ("default", "api"):
-        made.kubectl("create", "serviceaccount", account)
-    yield made
-    # `kubectl delete --all` fails on the empty lists of these kinds in Kubernetes 1.30.
-    for kind in ("validatingadmissionpolicies", "validatingadmissionpolicybindings"):
-        own_plane.request("DELETE", f"/apis/admissionregistration.k8s.io/v1/{kind}")
-    mutating = "mutatingadmissionpolicy,mutatingadmissionpolicybinding," * binaries.injects()
-    made.kubectl("delete", f"{mutating}crd", "--all")
-    made.kubectl("delete", "clusterrole", "tenure-lease", "tenure-label-pod", "--ignore-not-found")
+def team(empty_plane, tmp_path, major):
+    made = Team(empty_plane, get_helm(major, tmp_path, empty_plane.admin), tmp_path)
+    for name in ("default", "api"):
+        made.post(f"/api/v1/namespaces/{made.name}/serviceaccounts", {"metadata": {"name": name}})
+    return made
 
 
 def values_for(team, **sidecar):

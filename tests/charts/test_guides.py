@@ -7,7 +7,6 @@ import shlex
 
 import pytest
 from tests.harness import binaries
-from tests.harness.control_plane import ControlPlane
 from tests.harness.fixtures import started  # noqa: F401
 from tests.harness.manual import Terminal, commands
 from tests.harness.sidecar import Sidecar
@@ -59,15 +58,8 @@ class Operator(Terminal):
 
 
 @pytest.fixture
-def server(plane):
-    """An empty cluster. `plane` skips the test if none can be started."""
-    with ControlPlane() as fresh:
-        yield fresh
-
-
-@pytest.fixture
-def operator(tmp_path, server, started, helm):  # noqa: F811
-    return Operator(tmp_path, started, server, helm)
+def operator(tmp_path, empty_plane, started, helm):  # noqa: F811
+    return Operator(tmp_path, started, empty_plane, helm)
 
 
 def assert_the_job_runs_once(operator):

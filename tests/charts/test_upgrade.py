@@ -1,12 +1,11 @@
-"""The chart's life in a cluster, with Helm 3 and 4. It comes after the tests that need
-the chart installed: each of its tests begins with taking it away."""
+"""The chart's life in a cluster, with Helm 3 and 4."""
 
 import os
 import re
 import subprocess
 
 import pytest
-from cluster import OTHER, PATHS, SHOP
+from cluster import OTHER, PATHS, SHOP, Cluster
 from conftest import get_helm
 from tests.harness import binaries
 from tests.harness.control_plane import ApiError
@@ -18,8 +17,15 @@ pytestmark = pytest.mark.validation
 WHERE = ("tenure", "--namespace=tenure-system")
 IMAGE = "--set=sidecar.image.repository=registry.example.com/tenure"
 LEASE = f"--set=leases[0].name=night,leases[0].namespace={OTHER}"
-# wait_for_policies needs this permission, which the upgrades of earlier tests revoke.
-BILLING = f"--set=leases[0].name=billing,leases[0].namespace={SHOP}"
+# wait_for_policies needs this permission. It follows LEASE.
+BILLING = f"--set=leases[1].name=billing,leases[1].namespace={SHOP}"
+
+
+@pytest.fixture
+def cluster(empty_plane):
+    """Without the chart."""
+    empty_plane.request("POST", "/api/v1/namespaces", {"metadata": {"name": "tenure-system"}})
+    return Cluster(empty_plane)
 
 
 def policies(cluster):
@@ -33,16 +39,6 @@ def rights(cluster):
     return cluster.plane.request("GET", path)["rules"]
 
 
-def take_away(cluster, folder):
-    """The chart that an earlier test installed, if there is one."""
-    if policies(cluster):
-        get_helm("4", folder, cluster.plane.admin)("uninstall", *WHERE)
-        # Kept on purpose, like the Roles that it narrows.
-        kinds = "validatingadmissionpolicy,validatingadmissionpolicybinding"
-        cluster.plane.kubectl("delete", "--ignore-not-found", kinds, "tenure-group-scope")
-    assert not policies(cluster)
-
-
 def gates(cluster, pod):
     """None while only some of the policies have ended."""
     try:
@@ -53,10 +49,9 @@ def gates(cluster, pod):
 
 @pytest.mark.parametrize("major", ["4", "3"])
 def test_install_upgrade_rollback_uninstall_and_again(cluster, tmp_path, major):
-    take_away(cluster, tmp_path)
     helm = get_helm(major, tmp_path, cluster.plane.admin)
 
-    said = helm("install", *WHERE, CHART, IMAGE, LEASE)
+    said = helm("install", *WHERE, CHART, IMAGE, LEASE, BILLING)
     assert "tenure.dev/lease: billing" in said and "kubectl get leases -A" in said
     cluster.wait_for_policies()
     assert "tenure-label-pod" not in policies(cluster)
@@ -72,7 +67,7 @@ def test_install_upgrade_rollback_uninstall_and_again(cluster, tmp_path, major):
     # Nothing injects any more: what must not run twice waits, as it has the gate.
     gate = [{"name": "tenure.dev/inject"}]
     pod = workload("Pod", pod_template({"lease": "night"}, schedulingGates=gate))
-    eventually(lambda: gates(cluster, pod) == gate, what="the injection has ended")
+    eventually(lambda: gates(cluster, pod) == gate, what="the injection has ended", pause=0.1)
 
     # What stayed is taken over again.
     helm("install", *WHERE, CHART, IMAGE, LEASE)
@@ -83,7 +78,6 @@ def test_install_upgrade_rollback_uninstall_and_again(cluster, tmp_path, major):
 def test_each_part_can_be_switched_and_switched_back(cluster, tmp_path):
     """Also where what was switched off stays in the cluster, as Roles and the resource
     Tenure do."""
-    take_away(cluster, tmp_path)
     helm = get_helm("4", tmp_path, cluster.plane.admin)
     helm("install", *WHERE, CHART, IMAGE, LEASE)
     before = helm("get", "manifest", *WHERE)
@@ -105,7 +99,6 @@ def test_each_part_can_be_switched_and_switched_back(cluster, tmp_path):
 @pytest.mark.parametrize("major", ["4", "3"])
 def test_another_release_takes_over_what_stayed(cluster, tmp_path, major):
     """As the chart's page says for the message that Helm gives."""
-    take_away(cluster, tmp_path)
     helm = get_helm(major, tmp_path, cluster.plane.admin)
     helm("install", *WHERE, CHART, IMAGE, LEASE)
     helm("uninstall", *WHERE)
@@ -122,8 +115,6 @@ def test_another_release_takes_over_what_stayed(cluster, tmp_path, major):
 
 @pytest.mark.parametrize("major", ["4", "3"])
 def test_the_chart_is_installed_after_the_crd(cluster, tmp_path, major):
-    take_away(cluster, tmp_path)
-    cluster.plane.kubectl("delete", "--ignore-not-found", "-f", str(ROOT / "crds"))
     cluster.plane.kubectl("apply", "-f", str(ROOT / "crds"))
     helm = get_helm(major, tmp_path, cluster.plane.admin)
     assert "cannot be imported" in helm("install", *WHERE, CHART, IMAGE, LEASE, fails=True)
@@ -135,7 +126,6 @@ def test_the_chart_is_installed_after_the_crd(cluster, tmp_path, major):
 
 
 def test_the_guide_upgrades_a_chart_that_uses_the_library(cluster, tmp_path):
-    take_away(cluster, tmp_path)
     helm = get_helm("4", tmp_path, cluster.plane.admin)
     chart = copy_with_library(ROOT / "tests/charts/shop", tmp_path)
     (chart / "values.yaml").unlink()
@@ -153,18 +143,9 @@ def test_the_guide_upgrades_a_chart_that_uses_the_library(cluster, tmp_path):
 def test_what_is_wrong_since_before_the_chart_can_be_deleted(cluster, tmp_path):
     thing = workload("Deployment", pod_template({"exce": "app"}), "old")
     thing["metadata"]["finalizers"] = ["example.com/mine"]
-    take_away(cluster, tmp_path)
-
-    def made():
-        """Refused while the policies have not yet ended."""
-        try:
-            return cluster.create(thing, OTHER, keep=True)
-        except ApiError:
-            return None
-
-    eventually(made)
+    cluster.create(thing, OTHER, keep=True)
     helm = get_helm("4", tmp_path, cluster.plane.admin)
-    helm("install", *WHERE, CHART, IMAGE, BILLING)
+    helm("install", *WHERE, CHART, IMAGE, LEASE, BILLING)
     cluster.wait_for_policies()
     run = cluster.plane.kubectl
     with pytest.raises(RuntimeError, match="there is no annotation"):
@@ -174,14 +155,12 @@ def test_what_is_wrong_since_before_the_chart_can_be_deleted(cluster, tmp_path):
     run("-n", OTHER, "patch", "deployment", "old", "--type=merge", "--patch", done)
     with pytest.raises(ApiError):
         cluster.plane.request("GET", f"{PATHS['Deployment'].format(OTHER)}/old")
-    helm("uninstall", *WHERE)
 
 
 def test_the_test_hook_is_a_pod_that_the_policies_take(cluster, tmp_path):
     """`helm test` itself needs a kubelet; here the API server reads what it makes."""
-    take_away(cluster, tmp_path)
     helm = get_helm("4", tmp_path, cluster.plane.admin)
-    helm("install", *WHERE, CHART, IMAGE, BILLING)
+    helm("install", *WHERE, CHART, IMAGE, LEASE, BILLING)
     cluster.wait_for_policies()
     hooks = helm("get", "hooks", *WHERE)
     cluster.plane.kubectl("apply", "-n", OTHER, "-f", "-", stdin=hooks.replace(
@@ -193,7 +172,6 @@ def test_the_test_hook_is_a_pod_that_the_policies_take(cluster, tmp_path):
     # In this image /tenure is the program, so no folder can be mounted there.
     mounts = [one["mountPath"] for one in spec["containers"][0]["volumeMounts"]]
     assert "/run/tenure" in mounts and "/tenure" not in mounts
-    helm("uninstall", *WHERE)
 
 
 def test_the_commands_of_the_page_work_as_printed(cluster, tmp_path):

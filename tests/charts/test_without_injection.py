@@ -5,7 +5,7 @@ import json
 import pytest
 from cluster import PATHS, SHOP, Cluster
 from conftest import HERE, get_helm
-from tests.harness.control_plane import ApiError, ControlPlane
+from tests.harness.control_plane import ApiError
 from tests.harness.helm import CHART
 from tests.harness.manifests import container, pod_template, workload
 from tests.harness.project import IMAGE
@@ -25,17 +25,16 @@ def is_refused(cluster, thing):
 
 
 @pytest.fixture(scope="module")
-def validating(plane, tmp_path_factory):
-    with ControlPlane() as own:
-        made = Cluster(own)
-        made.create(workload("CronJob", ASKS, "earlier"), keep=True)
-        get_helm("4", tmp_path_factory.mktemp("helm"), own.admin)(
-            "install", "tenure", CHART, "--namespace=tenure-system", "--create-namespace",
-            "--values", HERE / "cluster-values.yaml", "--set=injection.enabled=false",
-            "--set=sidecar.labelPod=false",
-        )  # fmt: skip
-        eventually(lambda: is_refused(made, workload("Pod", ASKS)), 60)
-        yield made
+def validating(own_plane, tmp_path_factory):
+    made = Cluster(own_plane)
+    made.create(workload("CronJob", ASKS, "earlier"), keep=True)
+    get_helm("4", tmp_path_factory.mktemp("helm"), own_plane.admin)(
+        "install", "tenure", CHART, "--namespace=tenure-system", "--create-namespace",
+        "--values", HERE / "cluster-values.yaml", "--set=injection.enabled=false",
+        "--set=sidecar.labelPod=false",
+    )  # fmt: skip
+    eventually(lambda: is_refused(made, workload("Pod", ASKS)), 60, pause=0.1)
+    return made
 
 
 @pytest.mark.parametrize(
