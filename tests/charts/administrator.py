@@ -4,11 +4,15 @@ import json
 import pathlib
 from typing import Any
 
+from cluster import PATHS
 from tests.harness import binaries
+from tests.harness.control_plane import ApiError
 from tests.harness.manual import Terminal
 from tests.harness.sidecar import Sidecar
 from tests.harness.waiting import eventually
 from tests.harness.workload import write_kubeconfig
+
+LAST_APPLIED = "kubectl.kubernetes.io/last-applied-configuration"
 
 
 class Administrator(Terminal):
@@ -24,9 +28,10 @@ class Administrator(Terminal):
         self.server.request("POST", "/api/v1/namespaces", {"metadata": {"name": namespace}})
         self.add_account("default")  # no controller runs here
         config = self.folder / "admin.kubeconfig"
-        config.write_text(pathlib.Path(self.server.admin).read_text())
+        settings = json.loads(self.server.admin.read_text())
+        settings["contexts"][0]["context"]["namespace"] = namespace
+        config.write_text(json.dumps(settings))
         self.environment["KUBECONFIG"] = str(config)
-        self.run(f"kubectl config set-context --current --namespace={namespace}")
 
     def add_account(self, name: str) -> None:
         path = f"/api/v1/namespaces/{self.namespace}/serviceaccounts"
@@ -40,8 +45,24 @@ class Administrator(Terminal):
         return config
 
     def apply(self, *objects: dict[str, Any]) -> None:
-        items = json.dumps({"apiVersion": "v1", "kind": "List", "items": objects})
-        self.server.kubectl("apply", "-n", self.namespace, "-f=-", stdin=items)
+        """As `kubectl apply`, which is started only for updates and unusual kinds."""
+        rest = [one for one in objects if one["kind"] not in PATHS or not self._create(one)]
+        if rest:
+            items = json.dumps({"apiVersion": "v1", "kind": "List", "items": rest})
+            self.server.kubectl("apply", "-n", self.namespace, "-f=-", stdin=items)
+
+    def _create(self, thing: dict[str, Any]) -> bool:
+        """Returns False if it exists."""
+        notes = {**thing["metadata"].get("annotations", {}), LAST_APPLIED: json.dumps(thing)}
+        body = {**thing, "metadata": {**thing["metadata"], "annotations": notes}}
+        query = "?fieldManager=kubectl-client-side-apply&fieldValidation=Strict"
+        try:
+            self.server.request("POST", PATHS[thing["kind"]].format(self.namespace) + query, body)
+        except ApiError as error:
+            if error.status != 409:
+                raise
+            return False
+        return True
 
     def install_chart(self, *flags: str) -> None:
         self.run(

@@ -6,6 +6,7 @@ import json
 import pytest
 import yaml
 from tests.harness import releases
+from tests.harness.control_plane import ControlPlane
 from tests.harness.helm import CHART, LIBRARY
 from tests.harness.waiting import eventually
 
@@ -22,6 +23,16 @@ def released_chart(release):
         return releases.build(release, "source") / "charts/tenure"
     except releases.Unavailable as why:
         pytest.skip(str(why))
+
+
+def allowed(plane: ControlPlane, namespace: str, account: str, **what: str) -> bool:
+    spec = {
+        "user": f"system:serviceaccount:{namespace}:{account}",
+        "groups": [f"system:serviceaccounts:{namespace}"],
+        "resourceAttributes": {"namespace": namespace, **what},
+    }
+    path = "/apis/authorization.k8s.io/v1/subjectaccessreviews"
+    return bool(plane.request("POST", path, {"spec": spec})["status"]["allowed"])
 
 
 class Team:
@@ -59,7 +70,8 @@ class Team:
         flags = self.values_flag(values), f"--kube-version={version}", "--skip-tests"
         text = self.run("template", release, chart, *flags)
         self.kubectl("apply", "--server-side", "-f-", stdin=text)
-        now = {(one["kind"], one["metadata"]["name"]) for one in yaml.safe_load_all(text) if one}
+        objects = yaml.load_all(text, yaml.CSafeLoader)
+        now = {(one["kind"], one["metadata"]["name"]) for one in objects if one}
         for kind, name in self.synced.get(release, set()) - now:
             self.kubectl("delete", kind, name)
         self.synced[release] = now
@@ -85,13 +97,7 @@ class Team:
         return folder
 
     def allowed(self, account, **what):
-        user = f"system:serviceaccount:{self.name}:{account}"
-        spec = {
-            "user": user, "groups": [f"system:serviceaccounts:{self.name}"],
-            "resourceAttributes": {"namespace": self.name, **what},
-        }  # fmt: skip
-        review = self.post("/apis/authorization.k8s.io/v1/subjectaccessreviews", {"spec": spec})
-        return review["status"]["allowed"]
+        return allowed(self.plane, self.name, account, **what)
 
     def expect(self, leases, account="default"):
         """Of the leases a, b and c, the account may update exactly these."""

@@ -1,12 +1,12 @@
 """Which alerts fire for real sidecars. promtool evaluates one scrape, held for 12 minutes."""
 
 import functools
+import json
 import re
 import subprocess
 from concurrent.futures import ThreadPoolExecutor
 
 import pytest
-import yaml
 from test_monitoring import ALERTS
 from tests.harness.fixtures import dev, sidecar, started  # noqa: F401
 from tests.harness.http_socket import ask
@@ -46,7 +46,7 @@ def expect(tmp_path):
         }
         test = {"interval": "1m", "input_series": series, "promql_expr_test": [firing]}
         path = tmp_path / "replay.yaml"
-        path.write_text(yaml.safe_dump({"rule_files": [str(ALERTS)], "tests": [test]}))
+        path.write_text(json.dumps({"rule_files": [str(ALERTS)], "tests": [test]}))
         done = subprocess.run(
             [promtool, "test", "rules", path], capture_output=True, text=True, check=False
         )
@@ -55,7 +55,7 @@ def expect(tmp_path):
     def wait(pods, *alerts, earlier=None):
         """`earlier`: metrics that had another value in the first minute."""
         found = functools.partial(differences, pods, alerts, earlier or {})
-        eventually(lambda: not found(), what=found)
+        eventually(lambda: not found(), what=found, pause=0.2)
 
     return wait
 
@@ -180,7 +180,7 @@ def test_falling_generations_raise_an_alert(member, expect, dev):  # noqa: F811
     pod = member("a")
     call(pod, f"unlock?grant={call(pod, 'lock?key=a&wait=30s')['grant']}")
     dev.storage(versions="40")
-    eventually(lambda: call(pod, "lock?key=a&wait=2s").get("reason") == "forbidden")
+    eventually(lambda: call(pod, "lock?key=a&wait=2s").get("reason") == "forbidden", pause=0.1)
     expect({"shop": [pod]}, "TenureGenerationsRefused")
 
 
@@ -189,6 +189,6 @@ def test_a_waiting_caller_shows_how_long_it_has_waited(member):
     grant = call(pod, "lock?key=a&wait=30s")["grant"]
     with ThreadPoolExecutor() as pool:
         pool.submit(call, pod, "lock?key=a&wait=50s")
-        eventually(lambda: 1 < gauge(pod, "tenure_locks_longest_wait_seconds") < 60)
+        eventually(lambda: 1 < gauge(pod, "tenure_locks_longest_wait_seconds") < 60, pause=0.1)
         call(pod, f"unlock?grant={grant}")
     eventually(lambda: gauge(pod, "tenure_locks_longest_wait_seconds") == 0)

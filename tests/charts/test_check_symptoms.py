@@ -1,10 +1,9 @@
 """`tenure check` finds refused or stuck pods, stalled rollouts and Services without endpoints."""
 
-import json
 from typing import Any
 
 import pytest
-from cluster import micro
+from cluster import PATHS, micro
 from hazard_cases import HOLDER, READY, UNREADY, guarded, probed, service
 from test_check import FAILED, admin, as_user, check, started  # noqa: F401
 from test_hazards import inject
@@ -23,14 +22,18 @@ def deploy(team, *objects):
 
 
 def set_status(team, name, **status):
-    patch = json.dumps({"status": status})
-    team.run(f"kubectl patch {name} --subresource=status --type=merge -p '{patch}'")
+    kind, name = name.split("/")
+    (path,) = (path for known, path in PATHS.items() if known.lower() == kind)
+    path = f"{path.format(team.namespace)}/{name}/status"
+    team.server.request("PATCH", path, {"status": status}, patch="application/merge-patch+json")
 
 
 def add_quota(team, used):
     """With the status that a controller would write."""
-    team.run("kubectl create quota compute --hard=limits.cpu=4")
-    set_status(team, "quota/compute", hard={"limits.cpu": "4"}, used={"limits.cpu": used})
+    hard = {"limits.cpu": "4"}
+    quota = {"metadata": {"name": "compute"}, "spec": {"hard": hard}}
+    team.apply({"apiVersion": "v1", "kind": "ResourceQuota", **quota})
+    set_status(team, "resourcequota/compute", hard=hard, used={"limits.cpu": used})
 
 
 def test_a_cronjob_and_its_stuck_job_fail_until_the_remedy_is_followed(team):

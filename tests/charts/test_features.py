@@ -1,8 +1,10 @@
 """The chart installs what the cluster's version has, says so, and drops no setting silently."""
 
+import functools
 import re
 
 import pytest
+import yaml
 from conftest import get_helm
 from tests.harness import binaries
 from tests.harness.control_plane import ApiError
@@ -36,12 +38,10 @@ def reported(text):
         ("1.37.2", [IMAGE, "--set=validation.enabled=false"], None, False),
     ],
 )
-def test_the_manifest_has_what_its_comment_says(
-    each_helm, template, version, words, mutating, validating
-):
+def test_the_manifest_has_what_its_comment_says(each_helm, version, words, mutating, validating):
     text = each_helm("template", CHART, f"--kube-version={version}", *words)
     assert reported(text) == (bool(mutating), validating, validating)
-    made = template(each_helm, *words, version=version)
+    made = [one for one in yaml.load_all(text, yaml.CSafeLoader) if one]
     versions = {one["apiVersion"] for one in made if one["kind"].startswith("Mutating")}
     assert versions == ({f"admissionregistration.k8s.io/{mutating}"} if mutating else set())
     names = {one["metadata"]["name"] for one in made if one["kind"].startswith("Validating")}
@@ -86,7 +86,8 @@ def admission(plane):
 @pytest.mark.parametrize("major", ["4", "3"])
 def test_default_values_install_and_the_notes_are_true(own_plane, tmp_path, major):
     def becomes(outcome):
-        eventually(lambda: admission(own_plane) == outcome, what=lambda: admission(own_plane))
+        now = functools.partial(admission, own_plane)
+        eventually(lambda: now() == outcome, what=now, pause=0.1)
 
     own_plane.kubectl("create", "serviceaccount", "default", check=False)
     helm = get_helm(major, tmp_path, own_plane.admin)

@@ -7,6 +7,7 @@ import re
 import pytest
 import yaml
 from administrator import Administrator
+from team import allowed
 from tests.harness import binaries
 from tests.harness.control_plane import ControlPlane
 from tests.harness.fixtures import started  # noqa: F401
@@ -73,8 +74,8 @@ def cronjob(name, **notes):
 
 
 def can_update(admin, lease, account="default"):
-    user = f"system:serviceaccount:{admin.namespace}:{account}"
-    return admin.run(f"kubectl auth can-i update leases/{lease} --as {user} || :").startswith("yes")
+    asks = {"group": "coordination.k8s.io", "resource": "leases", "verb": "update", "name": lease}
+    return allowed(admin.server, admin.namespace, account, **asks)
 
 
 def assert_shop_is_guarded(admin):

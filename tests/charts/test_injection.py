@@ -1,6 +1,8 @@
 """What the admission policies make of pods, and what they say of those that they
 cannot mend."""
 
+import json
+
 import pytest
 import yaml
 from cluster import OTHER, SHOP
@@ -222,14 +224,17 @@ def test_a_sidecar_of_the_pods_own_is_refused(cluster):
 
 def test_a_pod_without_a_right_is_refused_with_commands_that_help(cluster):
     template = pod_template({"lease": "ledger"}, serviceAccountName="billing")
-    warned = cluster.warnings(workload("Deployment", template), OTHER)
+    deployment = workload("Deployment", template)
+    words = "create", "--dry-run=server", "-n", OTHER, "-f-"
+    warned = cluster.plane.kubectl(*words, stdin=json.dumps(deployment)).stderr
+    assert warned == cluster.warnings(deployment, OTHER)
     assert "Warning" in warned and "create rolebinding" in warned
     said = cluster.refused(workload("Pod", template), OTHER)
     create_role, bind = said[said.index("kubectl -n") :].split(" && ")
     for command in (create_role, bind):
         cluster.plane.kubectl(*command.split()[1:])
     assert cluster.create(workload("Pod", template), OTHER)
-    assert "create rolebinding" not in cluster.warnings(workload("Deployment", template), OTHER)
+    assert "create rolebinding" not in cluster.warnings(deployment, OTHER)
 
 
 def test_a_lease_of_another_namespace_needs_its_right_there(cluster):

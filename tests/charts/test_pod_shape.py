@@ -61,7 +61,7 @@ def library(helm, tmp_path_factory):
         everything = {"spec": template["spec"], "arguments": given, "tenure-lib": values}
         (chart / "values.yaml").write_text(json.dumps(everything))
         text = helm("template", chart, fails=fails)
-        return text if fails else yaml.safe_load(text)
+        return text if fails else yaml.load(text, yaml.CSafeLoader)
 
     return render
 

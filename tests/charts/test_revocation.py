@@ -12,7 +12,8 @@ from tests.harness.waiting import eventually
 @pytest.fixture(params=["4", "3"], ids=lambda major: f"helm{major}")
 def team(request, own_plane, tmp_path):
     yield Team(own_plane, get_helm(request.param, tmp_path, own_plane.admin), tmp_path)
-    own_plane.kubectl("delete", "clusterrole", "tenure-lease", "--ignore-not-found")
+    roles = "/apis/rbac.authorization.k8s.io/v1/clusterroles"
+    own_plane.request("DELETE", f"{roles}?fieldSelector=metadata.name%3Dtenure-lease")
 
 
 @pytest.mark.thorough

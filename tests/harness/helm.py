@@ -1,5 +1,6 @@
 """Helm 3 and 4, from PATH or conda-forge: see tools/find_tool.sh."""
 
+import functools
 import os
 import pathlib
 import shutil
@@ -15,6 +16,7 @@ class Missing(Exception):
     """Helm is not there and cannot be fetched; the message says why."""
 
 
+@functools.cache
 def find(major):
     done = subprocess.run(
         [ROOT / "tools/find_tool.sh", f"helm{major}"], capture_output=True, text=True, check=False
@@ -43,7 +45,8 @@ class Helm:
         self.program = find(major)
         self._environment = {
             "PATH": os.environ["PATH"],
-            "GOGC": "400",  # less CPU time
+            "GOGC": "off",  # less CPU time: it collects garbage only near the limit
+            "GOMEMLIMIT": "256MiB",
             "HOME": str(folder),
             "KUBECONFIG": str(kubeconfig or "/dev/null"),
         }
