@@ -5,8 +5,10 @@ import re
 import subprocess
 
 import pytest
+import yaml
 from cluster import OTHER, PATHS, SHOP, Cluster
 from conftest import get_helm
+from test_features import BETA
 from tests.harness import binaries
 from tests.harness.control_plane import ApiError
 from tests.harness.helm import CHART, ROOT, copy_with_library
@@ -19,6 +21,8 @@ IMAGE = "--set=sidecar.image.repository=registry.example.com/tenure"
 LEASE = f"--set=leases[0].name=night,leases[0].namespace={OTHER}"
 # wait_for_policies needs this permission. It follows LEASE.
 BILLING = f"--set=leases[1].name=billing,leases[1].namespace={SHOP}"
+# For tests of the ownership of Roles and the CRD. Policies take most of an installation's time.
+WITHOUT_POLICIES = (CHART, IMAGE, LEASE, "--set=validation.enabled=false")
 
 
 @pytest.fixture
@@ -37,6 +41,10 @@ def policies(cluster):
 def rights(cluster):
     path = f"/apis/rbac.authorization.k8s.io/v1/namespaces/{OTHER}/roles/tenure-night"
     return cluster.plane.request("GET", path)["rules"]
+
+
+def objects(manifest):
+    return [one for one in yaml.load_all(manifest, yaml.CSafeLoader) if one]
 
 
 def gates(cluster, pod):
@@ -77,23 +85,27 @@ def test_install_upgrade_rollback_uninstall_and_again(cluster, tmp_path, major):
 
 def test_each_part_can_be_switched_and_switched_back(cluster, tmp_path):
     """Also where what was switched off stays in the cluster, as Roles and the resource
-    Tenure do."""
+    Tenure do. Each upgrade switches one part back and the next one over, so neighbors in the
+    list must not depend on each other."""
     helm = get_helm("4", tmp_path, cluster.plane.admin)
     helm("install", *WHERE, CHART, IMAGE, LEASE)
     before = helm("get", "manifest", *WHERE)
     usual = [CHART, IMAGE, LEASE, "--reset-values"]
+    offline = ["--no-hooks", f"--kube-version=1.{binaries.minor()}"]
+    offline += [BETA] * binaries.injects()
     for change in (
-        "validation.enabled=false,injection.enabled=false",
-        "guard.enabled=false", "customResource.enabled=false",
-        "dashboard.enabled=true", "flowSchema.enabled=true", "sidecar.labelPod=true",
-        "namespaces={other}", "leases=null", "leases[0].slots=3",
+        "validation.enabled=false,injection.enabled=false", "dashboard.enabled=true",
+        "leases=null", "guard.enabled=false", "namespaces={other}", "customResource.enabled=false",
+        "flowSchema.enabled=true", "sidecar.labelPod=true", "leases[0].slots=3",
         *["injection.enabled=false"] * binaries.injects(),
     ):  # fmt: skip
         helm("upgrade", *WHERE, *usual, "--set", change)
-        assert helm("get", "manifest", *WHERE) != before, change
-        helm("upgrade", *WHERE, *usual)
-        assert helm("get", "manifest", *WHERE) == before
-    helm("uninstall", *WHERE)
+        now = objects(helm("get", "manifest", *WHERE))
+        assert now != objects(before), change
+        fresh = helm("template", *WHERE, CHART, IMAGE, LEASE, *offline, "--set", change)
+        assert now == objects(fresh), f"the change before {change} left a trace"
+    helm("upgrade", *WHERE, *usual)
+    assert helm("get", "manifest", *WHERE) == before
 
 
 @pytest.mark.parametrize("major", ["4", "3"])
@@ -102,26 +114,25 @@ def test_another_release_takes_over_what_stayed(cluster, tmp_path, major):
     helm = get_helm(major, tmp_path, cluster.plane.admin)
     helm("install", *WHERE, CHART, IMAGE, LEASE)
     helm("uninstall", *WHERE)
-    other = ["install", "locks", "--namespace=other", CHART, IMAGE, LEASE]
+    other = ["install", "locks", "--namespace=other", *WITHOUT_POLICIES]
     told = helm(*other, fails=True)
     page = (CHART / "README.md").read_text()
     said = "exists and cannot be imported into the current release"
     assert said in told and said in page and "--take-ownership" in page
     helm(*other, "--take-ownership")
     helm("uninstall", "locks", "--namespace=other")
-    helm("install", *WHERE, CHART, IMAGE, LEASE, "--take-ownership")
-    helm("uninstall", *WHERE)
+    helm("install", *WHERE, *WITHOUT_POLICIES, "--take-ownership")
 
 
 @pytest.mark.parametrize("major", ["4", "3"])
 def test_the_chart_is_installed_after_the_crd(cluster, tmp_path, major):
     cluster.plane.kubectl("apply", "-f", str(ROOT / "crds"))
     helm = get_helm(major, tmp_path, cluster.plane.admin)
-    assert "cannot be imported" in helm("install", *WHERE, CHART, IMAGE, LEASE, fails=True)
+    assert "cannot be imported" in helm("install", *WHERE, *WITHOUT_POLICIES, fails=True)
     page = (ROOT / "docs/reference/crd.md").read_text()
     for remedy in ("--set customResource.enabled=false", "--take-ownership"):
         assert f"`{remedy}`" in page
-        helm("install", *WHERE, CHART, IMAGE, LEASE, *remedy.split())
+        helm("install", *WHERE, *WITHOUT_POLICIES, *remedy.split())
         helm("uninstall", *WHERE)
 
 
