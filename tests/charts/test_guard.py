@@ -1,11 +1,13 @@
 """Who may write what: the guard of Leases, and the label of a sidecar's own pod."""
 
+import contextlib
 import itertools
 
 import pytest
 from cluster import PATHS, SHOP, micro
 from tests.harness.control_plane import ApiError
 from tests.harness.manifests import pod_template, workload
+from tests.harness.waiting import eventually
 
 pytestmark = pytest.mark.validation
 LEASES = PATHS["Lease"].format(SHOP)
@@ -123,7 +125,13 @@ def test_a_namespace_takes_its_leases_along(cluster):
     with pytest.raises(ApiError):
         cluster.plane.request("DELETE", f"{path}/x")
     cluster.plane.request("DELETE", "/api/v1/namespaces/going")
-    cluster.plane.request("DELETE", f"{path}/x")
+
+    def deleted():
+        """The policy reads the namespace from a cache."""
+        with contextlib.suppress(ApiError):
+            return cluster.plane.request("DELETE", f"{path}/x")
+
+    eventually(deleted)
 
 
 @pytest.fixture(scope="module")

@@ -233,7 +233,7 @@ def test_a_pod_without_a_right_is_refused_with_commands_that_help(cluster):
     create_role, bind = said[said.index("kubectl -n") :].split(" && ")
     for command in (create_role, bind):
         cluster.plane.kubectl(*command.split()[1:])
-    assert cluster.create(workload("Pod", template), OTHER)
+    eventually(lambda: taken(cluster, workload("Pod", template)))
     assert "create rolebinding" not in cluster.warnings(deployment, OTHER)
 
 
@@ -244,7 +244,7 @@ def test_a_lease_of_another_namespace_needs_its_right_there(cluster):
     assert "Is the name right?" in said
     for command in said[said.index("kubectl -n") :].split(" && "):
         cluster.plane.kubectl(*command.split()[1:])
-    assert cluster.create(pod, OTHER)
+    eventually(lambda: taken(cluster, pod))
 
 
 @pytest.mark.parametrize(

@@ -51,7 +51,8 @@ def used(plane):
     """What the account did to the Lease, as rights: a PUT that makes the object takes
     `create`. And what it was refused."""
     verbs, refused = set(), []
-    for line in plane.audit_log.read_text().splitlines():
+    *lines, _unfinished = plane.audit_log.read_bytes().split(b"\n")
+    for line in lines:
         event = json.loads(line)
         if event["user"]["username"] != f"system:serviceaccount:{SHOP}:{ACCOUNT}":
             continue
