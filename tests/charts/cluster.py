@@ -8,6 +8,7 @@ import ssl
 import time
 from datetime import datetime, timedelta, timezone
 
+from policy_reload import wait_for_reload
 from tests.harness import binaries
 from tests.harness.control_plane import ApiError
 from tests.harness.manifests import pod_template, workload
@@ -85,6 +86,7 @@ class Cluster:
         """Until they are in force, a moment after they were made."""
         if binaries.minor() < 30:
             return
+        wait_for_reload(self.plane)
         stray = workload("Pod", pod_template({"exec": "app"}))
         asks = workload("Pod", pod_template({"lease": "billing"}))
         deadline, refusal = time.monotonic() + seconds, "no pod with a lease was refused"

@@ -5,22 +5,14 @@ import http.client
 import json
 from typing import Any
 
-from tests.harness import binaries
-from tests.harness.control_plane import ApiError, ControlPlane
+from policy_reload import wait_for_reload
+from tests.harness.control_plane import ControlPlane
 from tests.harness.waiting import eventually
 
 # The API server may create these after it reports that it is ready.
 BUILT_IN = {
     "services/specs/default/kubernetes",
     *(f"namespaces/{name}" for name in ("default", "kube-public", "kube-node-lease")),
-}
-FAILING_PATCH = {"expression": "[JSONPatch{op: 'remove', path: '/absent'}]"}
-REFUSING: dict[str, dict[str, Any]] = {
-    "validating": {"validations": [{"expression": "false"}]},
-    "mutating": {
-        "reinvocationPolicy": "Never",
-        "mutations": [{"patchType": "JSONPatch", "jsonPatch": FAILING_PATCH}],
-    },
 }
 
 
@@ -29,19 +21,18 @@ def encoded(key: str) -> str:
 
 
 class ReusablePlane(ControlPlane):
-    _uses = 0
+    _initial: set[str] | None = None
 
     def emptied(self) -> "ReusablePlane":
         """Deletes what was created since the first call, outside kube-system. It deletes in
         etcd, because no controller runs here that would finish the deletion of a namespace."""
-        self._uses += 1
-        if self._uses == 1:
+        if self._initial is None:
             eventually(lambda: self._keys() >= BUILT_IN, 60, "the built-in objects", pause=0.1)
             self._initial = self._keys()
         else:
             # A policy that outlives the CRD of its parameter can miss the next CRD for 30 s.
             self._delete("validatingadmission", "mutatingadmission")
-            self._wait_for_reload()
+            wait_for_reload(self)
             self._delete("")
             eventually(lambda: "tenure.dev" not in str(self.request("GET", "/apis")), pause=0.1)
         return self
@@ -66,35 +57,3 @@ class ReusablePlane(ControlPlane):
         for key in sorted(self._keys() - self._initial):
             if key.startswith(prefixes) and "kube-system" not in key.split("/"):
                 self._call_etcd("deleterange", key=key)
-
-    def _wait_for_reload(self) -> None:
-        """Deleted policies have ended once a later policy of their kind is in force."""
-        names = []
-        if binaries.minor() >= 30:
-            names.append(self._add_policy("validating", "v1", validationActions=["Deny"]))
-        if binaries.injects():
-            names.append(self._add_policy("mutating", "v1beta1" if binaries.minor() < 36 else "v1"))
-        eventually(lambda: all(map(self._refuses, names)), 90, "reloaded policies", pause=0.1)
-
-    def _add_policy(self, kind: str, version: str, **binding: Any) -> str:
-        """Returns its name, which is also that of the only ConfigMap that it refuses."""
-        name = f"{kind}-{self._uses}"
-        rule = {
-            "apiGroups": [""], "apiVersions": ["v1"], "operations": ["CREATE"],
-            "resources": ["configmaps"], "resourceNames": [name],
-        }  # fmt: skip
-        for resource, spec in (
-            ("policies", {"matchConstraints": {"resourceRules": [rule]}, **REFUSING[kind]}),
-            ("policybindings", {"policyName": name, **binding}),
-        ):
-            path = f"/apis/admissionregistration.k8s.io/{version}/{kind}admission{resource}"
-            self.request("POST", path, {"metadata": {"name": name}, "spec": spec})
-        return name
-
-    def _refuses(self, name: str) -> bool:
-        path = "/api/v1/namespaces/default/configmaps?dryRun=All"
-        try:
-            self.request("POST", path, {"metadata": {"name": name}})
-        except ApiError as error:
-            return "denied request" in str(error)
-        return False

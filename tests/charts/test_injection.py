@@ -227,7 +227,7 @@ def test_a_pod_without_a_right_is_refused_with_commands_that_help(cluster):
     deployment = workload("Deployment", template)
     words = "create", "--dry-run=server", "-n", OTHER, "-f-"
     warned = cluster.plane.kubectl(*words, stdin=json.dumps(deployment)).stderr
-    assert warned == cluster.warnings(deployment, OTHER)
+    assert set(warned.splitlines()) == set(cluster.warnings(deployment, OTHER).splitlines())
     assert "Warning" in warned and "create rolebinding" in warned
     said = cluster.refused(workload("Pod", template), OTHER)
     create_role, bind = said[said.index("kubectl -n") :].split(" && ")

@@ -5,6 +5,7 @@ import json
 import pytest
 from cluster import PATHS, SHOP, Cluster
 from conftest import HERE, get_helm
+from policy_reload import wait_for_reload
 from tests.harness.control_plane import ApiError
 from tests.harness.helm import CHART
 from tests.harness.manifests import container, pod_template, workload
@@ -33,6 +34,7 @@ def validating(own_plane, tmp_path_factory):
         "--values", HERE / "cluster-values.yaml", "--set=injection.enabled=false",
         "--set=sidecar.labelPod=false",
     )  # fmt: skip
+    wait_for_reload(own_plane)
     eventually(lambda: is_refused(made, workload("Pod", ASKS)), 60, pause=0.1)
     return made
 
