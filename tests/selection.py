@@ -133,6 +133,7 @@ LONG = {
         "client_python_frameworks", "client_java_maven", "clients::writes_with_the_generation_*",
         "nightly_billing",
     ),
+    "charts": ("upgrade", "equivalence", "earlier_releases", "guides"),
     "checks": ("workers",),
     "compat": ("breaking_changes::without_take_turns_*", "interface", "work_done"),
 }  # fmt: skip
