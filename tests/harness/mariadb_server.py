@@ -1,11 +1,10 @@
 """A MariaDB server of the test's own."""
 
-import os
-import subprocess
-
 import pymysql
 from tests.harness.free_port import free_port
-from tests.harness.store_server import StoreServer, as_user, find
+from tests.harness.store_server import StoreServer, as_user, find, initialize
+
+SMALL_LOG = "--innodb-log-file-size=16M"  # each server gets a copy
 
 
 class MariadbServer(StoreServer):
@@ -16,21 +15,16 @@ class MariadbServer(StoreServer):
         # Two that are made at once would meet in the usual one.
         place = {"TMPDIR": str(folder)}
         own = ["--no-defaults", f"--datadir={data}"]
-        subprocess.run(
-            as_user(self.USER, [find("mariadb-install-db"), *own])
-            + ["--auth-root-authentication-method=normal", "--skip-test-db"],
-            cwd=folder,
-            env={**os.environ, **place},
-            stdout=subprocess.DEVNULL,
-            check=True,
-        )
+        install = [find("mariadb-install-db"), "--no-defaults", "--datadir=./data"]
+        install += ["--auth-root-authentication-method=normal", "--skip-test-db"]
+        initialize(folder, [*install, SMALL_LOG], self.USER)
         self.port = free_port()
         self.url = f"mariadb://root@127.0.0.1:{self.port}/tenure"
         super().__init__(folder, "mariadb", as_user(self.USER, [
             find("mariadbd"), *own, f"--port={self.port}",
             "--bind-address=127.0.0.1", f"--socket={folder}/socket",
             f"--pid-file={folder}/pid",
-            "--skip-log-bin", "--innodb-buffer-pool-size=32M",
+            "--skip-log-bin", "--innodb-buffer-pool-size=32M", SMALL_LOG,
             "--innodb-flush-log-at-trx-commit=0",  # no test here cuts the power
             *options,
         ]), place)

@@ -2,12 +2,11 @@
 
 import getpass
 import pathlib
-import subprocess
 from collections.abc import Sequence
 
 import pymysql
 from tests.harness.free_port import free_port
-from tests.harness.store_server import SERVERS, StoreServer
+from tests.harness.store_server import SERVERS, StoreServer, initialize
 
 PROGRAM = SERVERS / "mysql/bin/mysqld"
 
@@ -17,9 +16,11 @@ class MysqlServer(StoreServer):
         self, folder: pathlib.Path, options: Sequence[str] = (), program: pathlib.Path = PROGRAM
     ) -> None:
         # It runs as this user, because another one may be unable to enter the cache.
-        command = [str(program), "--no-defaults", f"--datadir={folder}/data", f"--tmpdir={folder}",
-                   f"--user={getpass.getuser()}", "--innodb-buffer-pool-size=32M"]  # fmt: skip
-        subprocess.run([*command, "--initialize-insecure"], capture_output=True, check=True)
+        command = [str(program), "--no-defaults", f"--user={getpass.getuser()}",
+                   "--innodb-buffer-pool-size=32M"]  # fmt: skip
+        initialize(folder, [*command, "--datadir=./data", "--initialize-insecure"])
+        (folder / "data/auto.cnf").unlink()  # so that each server draws its own UUID
+        command += [f"--datadir={folder}/data", f"--tmpdir={folder}"]
         self.port = free_port()
         command += [f"--port={self.port}", "--bind-address=127.0.0.1", "--socket=socket",
                     "--mysqlx=OFF", "--skip-log-bin", *options]  # fmt: skip

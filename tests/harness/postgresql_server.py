@@ -1,11 +1,10 @@
 """A PostgreSQL cluster of the test's own."""
 
 import signal
-import subprocess
 
 import psycopg2
 from tests.harness.free_port import free_port
-from tests.harness.store_server import StoreServer, as_user, find
+from tests.harness.store_server import StoreServer, as_user, find, initialize
 
 SETTINGS = {
     "unix_socket_directories": "",
@@ -24,13 +23,8 @@ class PostgresqlServer(StoreServer):
 
     def __init__(self, folder, address="127.0.0.1", settings=None):
         data = folder / "data"
-        subprocess.run(
-            as_user(self.USER, [self.program("initdb"), "-D", data, "-U", self.USER])
-            + ["-A", "trust", "--no-sync", "--encoding=UTF8", "--locale=C"],
-            cwd=folder,
-            stdout=subprocess.DEVNULL,
-            check=True,
-        )
+        initdb = [str(self.program("initdb")), "-D", "data", "-U", self.USER, "-A", "trust"]
+        initialize(folder, [*initdb, "--no-sync", "--encoding=UTF8", "--locale=C"], self.USER)
         with open(data / "pg_hba.conf", "a", encoding="utf-8") as rules:
             rules.write("host all all all trust\n")  # all that reach the address
         self.port = port = free_port()

@@ -2,6 +2,8 @@
 its pid, and killed by the kernel should the tests be killed."""
 
 import contextlib
+import fcntl
+import hashlib
 import importlib.util
 import os
 import pathlib
@@ -20,6 +22,7 @@ CACHE = os.environ.get("TENURE_CACHE") or pathlib.Path(
     os.environ.get("XDG_CACHE_HOME") or pathlib.Path.home() / ".cache", "tenure"
 )
 SERVERS = pathlib.Path(CACHE, "stores")
+DEBIAN_POSTGRESQL = sorted(map(str, pathlib.Path("/usr/lib/postgresql").glob("*/bin")))[-1:]
 
 
 def need(name, programs=(), modules=(), packages="stores", default=IN_CI):
@@ -49,17 +52,39 @@ def _skip(name, why):
 
 def find(program):
     """In PATH, and where Debian keeps servers that only root starts."""
-    postgresql = sorted(pathlib.Path("/usr/lib/postgresql").glob("*/bin"))
-    places = [os.environ.get("PATH", ""), "/usr/sbin", *map(str, postgresql[-1:])]
+    places = [os.environ.get("PATH", ""), "/usr/sbin", *DEBIAN_POSTGRESQL]
     return shutil.which(program, path=":".join(places))
 
 
 def as_user(name, command):
     """`command` as that user where we are root: some servers refuse root."""
-    if os.geteuid() != 0:
+    if name is None or os.geteuid() != 0:
         return command
     return ["setpriv", f"--reuid={name}", f"--regid={name}", "--clear-groups",
             "--pdeathsig=KILL", *command]
+
+
+def initialize(folder: pathlib.Path, command: list[str], user: str | None = None) -> None:
+    """Gives `folder` the directory `data` that `command` creates in its working directory.
+    That takes seconds, so the result is cached until the command or its program changes."""
+    program = os.stat(command[0])
+    key = hashlib.sha256(repr((command, program.st_size, program.st_mtime)).encode()).hexdigest()
+    archive = SERVERS / "initialized" / f"{key[:16]}.tar"
+    archive.parent.mkdir(parents=True, exist_ok=True)
+    with open(archive.with_suffix(".lock"), "wb") as lock:
+        fcntl.flock(lock, fcntl.LOCK_EX)
+        if not archive.exists():
+            done = subprocess.run(
+                as_user(user, command), cwd=folder, env={**os.environ, "TMPDIR": str(folder)},
+                capture_output=True, text=True,
+            )  # fmt: skip
+            assert done.returncode == 0, done.stdout + done.stderr
+            partial = archive.with_suffix(".partial")
+            subprocess.run(["tar", "-cSf", partial, "-C", folder, "data"], check=True)
+            partial.rename(archive)
+            return
+    with open(archive, "rb") as content:  # `user` may be unable to enter the cache
+        subprocess.run(as_user(user, ["tar", "-xmf", "-"]), stdin=content, cwd=folder, check=True)
 
 
 @contextlib.contextmanager
