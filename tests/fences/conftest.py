@@ -1,17 +1,64 @@
 """Every fence of examples/fences against its real server."""
 
+import contextlib
+import os
+import pathlib
 import uuid
+from collections.abc import Callable, Iterator
 
 import direct_clients
 import pytest
-from adapter import Adapter
+from adapter import Adapter, Store
 from tests.harness.fixtures import dev, nothing_is_left_behind, sidecar, started  # noqa: F401
+from tests.harness.store_server import DEBIAN_POSTGRESQL
+
+
+def pytest_itemcollected(item: pytest.Item) -> None:
+    """With `--dist loadgroup`, the tests of a file that share a server stay in one process."""
+    given = item.callspec.params if hasattr(item, "callspec") else {}
+    servers = [given[name] for name in ("account_server", "postgres", "store") if name in given]
+    item.add_marker(pytest.mark.xdist_group("-".join([item.path.stem, *servers])))
+
+
+@pytest.fixture(scope="session", autouse=True)
+def psql_without_wrapper() -> Iterator[None]:
+    """Debian's /usr/bin/psql is a Perl script that takes longer than psql itself."""
+    with pytest.MonkeyPatch.context() as patch:
+        patch.setenv("PATH", os.pathsep.join([*DEBIAN_POSTGRESQL, os.environ["PATH"]]))
+        yield
+
+
+@pytest.fixture(scope="session")
+def built(tmp_path_factory: pytest.TempPathFactory) -> pathlib.Path:
+    """A folder for compiled programs, which all workers share."""
+    own = tmp_path_factory.getbasetemp()
+    return own.parent if "PYTEST_XDIST_WORKER" in os.environ else own
+
+
+@pytest.fixture(scope="module")
+def observer_of() -> Iterator[Callable[[Store], Adapter]]:
+    """Keeps one adapter running for as long as the tests use the same store."""
+    adapters: dict[Store, Adapter] = {}
+
+    def get(store: Store) -> Adapter:
+        if store not in adapters:
+            running.close()
+            adapters.clear()
+            adapters[store] = Adapter(store, "", "observer")
+            running.callback(adapters[store].stop)
+        return adapters[store]
+
+    with contextlib.ExitStack() as running:
+        yield get
 
 
 @pytest.fixture
-def observer(adapter):
-    """An adapter that the test uses to read the resource."""
-    return adapter("observer")
+def observer(store, observer_of):
+    """An adapter that the test uses to read its resource, which no other test has."""
+    made = observer_of(store)
+    made.resource = f"r:{uuid.uuid4()}"
+    made.reset()
+    return made
 
 
 @pytest.fixture
@@ -29,16 +76,12 @@ def direct(store, observer):
 
 
 @pytest.fixture
-def adapter(started, store):  # noqa: F811
+def adapter(started, store, observer):  # noqa: F811
     """Starts adapters on a resource that no other test has; the module of the
     test has the fixture `store`: adapter("a"), holder "a"."""
-    resource = f"r:{uuid.uuid4()}"
-    first = Adapter(store, resource, "nobody")
-    started.append(first)
-    first.reset()
 
     def start(holder):
-        made = Adapter(store, resource, holder)
+        made = Adapter(store, observer.resource, holder)
         started.append(made)
         return made
 
@@ -77,7 +120,7 @@ def account_server(request, tmp_path_factory):
 @pytest.fixture
 def accounts(account_server):
     """A new database with its roles, and without a fence."""
-    database = account_server()
+    database = account_server(quick_logins=True)
     yield database
     database.close()
 

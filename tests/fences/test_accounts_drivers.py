@@ -17,7 +17,7 @@ store_server.need(
 )
 
 import pytest  # noqa: E402
-from test_postgresql_drivers import PROGRAMS, installed  # noqa: E402
+from test_postgresql_drivers import PROGRAMS, go_program, installed, java_program  # noqa: E402
 from test_postgresql_frozen_job import MANAGE, PATIENCE, process_tree  # noqa: E402
 from tests.harness.account_database import MYSQL  # noqa: E402
 from tests.harness.guarded_database import find_tool  # noqa: E402
@@ -45,18 +45,11 @@ def node(driver):
 
 
 def go(folder):
-    if not (folder / "gomysql").exists():
-        command = [installed("go"), "build", "-buildvcs=false", "-o", folder / "gomysql"]
-        subprocess.run(command, cwd=PROGRAMS / "gomysql", check=True)
-    return [folder / "gomysql"]
+    return go_program(folder, "gomysql")
 
 
 def hikari(folder):
-    path = f"{folder}:{find_tool('hikari').parent}/*:/usr/share/java/postgresql.jar"
-    if not (folder / "WithHikari.class").exists():
-        command = [installed("javac"), "-cp", path, "-d", folder, PROGRAMS / "WithHikari.java"]
-        subprocess.run(command, check=True)
-    return [installed("java"), "-XX:TieredStopAtLevel=1", "-cp", path, "WithHikari"]
+    return java_program(folder, "WithHikari", f"{find_tool('hikari').parent}/*")
 
 
 ON_POSTGRES = {
@@ -125,11 +118,6 @@ class Job:
         send(self.frozen, signal.SIGCONT)
         self.process.stop()
         self.process.popen.stdout.close()
-
-
-@pytest.fixture(scope="module")
-def built(tmp_path_factory):
-    return tmp_path_factory.mktemp("programs")
 
 
 @pytest.fixture

@@ -16,6 +16,7 @@ store_server.need(
 
 import pytest  # noqa: E402
 from tests.harness.guarded_database import Database, PgBouncer, fence_sql, find_tool  # noqa: E402
+from tests.harness.guarded_writers import JAVAC, QUICK_START, build_once, call  # noqa: E402
 from tests.harness.process import BINARY  # noqa: E402
 
 PROGRAMS = pathlib.Path(__file__).resolve().parent / "programs"
@@ -33,16 +34,22 @@ def node_pg(folder):
     return ["env", f"NODE_PATH={modules}", installed("node"), PROGRAMS / "with_node_pg.cjs"]
 
 
-def pgx(folder):
-    command = [installed("go"), "build", "-buildvcs=false", "-o", folder / "pgx"]
-    subprocess.run(command, cwd=PROGRAMS / "pgx", check=True)
-    return [folder / "pgx"]
+def go_program(folder: pathlib.Path, name: str) -> list[pathlib.Path]:
+    build = installed("go"), "build", "-buildvcs=false", "-ldflags=-s -w", "-o"
+    out = build_once(folder / name, lambda out: call(*build, out / name, folder=PROGRAMS / name))
+    return [out / name]
+
+
+def java_program(folder: pathlib.Path, name: str, *jars: str) -> list[str]:
+    installed("javac")
+    path = ":".join([str(folder / name), *jars, "/usr/share/java/postgresql.jar"])
+    build = *JAVAC, "-cp", path, "-d", ".", PROGRAMS / f"{name}.java"
+    build_once(folder / name, lambda out: call(*build, folder=out))
+    return [installed("java"), *QUICK_START, "-cp", path, name]
 
 
 def jdbc(folder):
-    subprocess.run([installed("javac"), "-d", folder, PROGRAMS / "WithJdbc.java"], check=True)
-    path = f"{folder}:/usr/share/java/postgresql.jar"
-    return ["java", "-XX:TieredStopAtLevel=1", "-cp", path, "WithJdbc"]
+    return java_program(folder, "WithJdbc")
 
 
 DRIVERS = {
@@ -51,7 +58,7 @@ DRIVERS = {
     "sqlalchemy": lambda _: [sys.executable, PROGRAMS / "with_sqlalchemy.py"],
     "django": lambda _: [sys.executable, "-B", PROGRAMS / "shop/manage.py", "run_sql"],
     "node-pg": node_pg,
-    "pgx": pgx,
+    "pgx": lambda folder: go_program(folder, "pgx"),
     "jdbc with options": lambda folder: [*jdbc(folder), "options"],
 }
 
@@ -74,9 +81,9 @@ def under_lease(dev):
 
 @pytest.mark.parametrize("name", DRIVERS)
 def test_a_driver_installs_the_fence_and_writes_only_under_the_current_term(
-    db, under_lease, tmp_path, name
+    db, under_lease, built, name
 ):
-    driver = DRIVERS[name](tmp_path)
+    driver = DRIVERS[name](built)
     db.owner('CREATE TABLE "50%s :odd ? {x}" ()')
     flags = "--lease", "billing", "--table", "invoice", "--table", "50%s :odd ? {x}"
     done = run(db, driver, fence_sql(*flags), PGUSER="owner")
@@ -100,9 +107,9 @@ def test_a_driver_installs_the_fence_and_writes_only_under_the_current_term(
 
 @pytest.mark.parametrize("name", DRIVERS)
 def test_a_driver_and_pgoptions_name_the_same_lock(
-    db: Database, tmp_path: pathlib.Path, name: str
+    db: Database, built: pathlib.Path, name: str
 ) -> None:
-    driver = DRIVERS[name](tmp_path)
+    driver = DRIVERS[name](built)
     db.owner(fence_sql("--group", "shop", "--table", "invoice"))
     done = run(db, driver, "DO $$BEGIN PERFORM tenure.begin_lock('shop', 'a/b,c d', 7, 'x'); END$$")
     assert done.returncode == 0, done.stderr
@@ -112,9 +119,9 @@ def test_a_driver_and_pgoptions_name_the_same_lock(
     assert db.rows() == [1]
 
 
-def test_jdbc_at_its_defaults_is_refused_and_told_what_to_set(db, under_lease, tmp_path):
+def test_jdbc_at_its_defaults_is_refused_and_told_what_to_set(db, under_lease, built):
     db.fence()
-    done = run(db, [*under_lease, *jdbc(tmp_path)], INSERT)
+    done = run(db, [*under_lease, *jdbc(built)], INSERT)
     assert done.returncode == 1 and "FE002" in done.stderr and '"options"' in done.stderr
 
 

@@ -4,9 +4,12 @@ Both kinds have the table invoice (n int), a role that may write it, a standing 
 may not, another writer, and an installer that is no superuser. All log in with passwords.
 """
 
+import base64
 import concurrent.futures
 import contextlib
 import functools
+import hashlib
+import hmac
 import itertools
 import os
 import pathlib
@@ -35,6 +38,8 @@ if ALL_STORES:
 SOME_POSTGRES, SOME_MYSQL = (names if ALL_STORES else names[:1] for names in (POSTGRES, MYSQL))
 ERRORS = psycopg2.Error, pymysql.Error
 PRINT_ENVIRONMENT = [shutil.which("env"), "-0"]
+# MariaDB's client library parses all of them for each TLS connection, even if it verifies nothing.
+NO_PUBLIC_CAS = {"SSL_CERT_FILE": os.devnull}
 _numbers = itertools.count()
 
 
@@ -69,7 +74,9 @@ def printed(done):
 
 
 class Accounts:
-    def __init__(self, server):
+    def __init__(self, server, quick_logins=False):
+        """`quick_logins` saves most of the CPU time of a login; benchmarks must not use it."""
+        self.quick_logins = quick_logins
         self.server, self.port = server, server.port
         self.name = f"d{next(_numbers)}x{uuid.uuid4().hex[:6]}"
         self.role, self.login, self.other, self.installer = (
@@ -140,8 +147,8 @@ class PostgresAccounts(Accounts):
         self.admin(f"""
             CREATE ROLE {self.role};
             CREATE ROLE {self.login} LOGIN PASSWORD '{self.verifier(STANDING)}';
-            CREATE ROLE {self.other} LOGIN PASSWORD 'x';
-            CREATE ROLE {self.installer} LOGIN CREATEROLE PASSWORD 'x';
+            CREATE ROLE {self.other} LOGIN PASSWORD '{self.verifier('x')}';
+            CREATE ROLE {self.installer} LOGIN CREATEROLE PASSWORD '{self.verifier('x')}';
             GRANT {self.role} TO {self.installer} WITH ADMIN OPTION;
             GRANT CREATE ON DATABASE {self.name} TO {self.installer};
             GRANT CREATE ON SCHEMA public TO {self.role};
@@ -154,7 +161,13 @@ class PostgresAccounts(Accounts):
         }  # fmt: skip
 
     def verifier(self, password):
-        return psycopg2.extensions.encrypt_password(password, "-", self.admin.connection)
+        """For SCRAM (RFC 5802). libpq's own function always takes 4096 iterations."""
+        salt, iterations = os.urandom(16), 1 if self.quick_logins else 4096
+        salted = hashlib.pbkdf2_hmac("sha256", password.encode(), salt, iterations)
+        stored = hashlib.sha256(hmac.digest(salted, b"Client Key", "sha256")).digest()
+        parts = salt, stored, hmac.digest(salted, b"Server Key", "sha256")
+        encoded = (base64.b64encode(part).decode() for part in parts)
+        return "SCRAM-SHA-256${}:{}${}:{}".format(iterations, *encoded)
 
     def set_standing_password(self, password):
         self.admin(f"ALTER ROLE {self.login} PASSWORD '{self.verifier(password)}'")
@@ -231,6 +244,7 @@ class MysqlAccounts(Accounts):
         self.environment = {
             "MYSQL_HOST": "127.0.0.1", "MYSQL_TCP_PORT": str(self.port),
             "TENURE_MYSQL_USER": self.login, "TENURE_MYSQL_PASSWORD": STANDING,
+            **(NO_PUBLIC_CAS if self.quick_logins else {}),
         }  # fmt: skip
 
     def set_standing_password(self, password):
@@ -278,6 +292,7 @@ class MysqlAccounts(Accounts):
         return subprocess.run(
             ["mariadb", *words, *["-px"] * (user != "root")],
             input=sql, capture_output=True, text=True, timeout=60,
+            env={**os.environ, **NO_PUBLIC_CAS},
         )  # fmt: skip
 
     def accounts(self):
