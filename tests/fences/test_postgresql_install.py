@@ -78,17 +78,19 @@ def test_a_view_and_an_ambiguous_name_are_refused(db):
 @pytest.mark.parametrize("conforming", ["on", "off"])
 def test_odd_names_stay_text(db, conforming):
     db.owner(f'CREATE SCHEMA "Odd schema"; SET standard_conforming_strings = {conforming}')
-    nobody = db.connect()
+    nobody, tables = db.connect(), {}
     for name in ("Order", "select", "a b", "a.b", "it's", 'say "x"', "back\\slash", "50%s :name ?",
                  "$tenure$", "x'); DROP TABLE invoice; --", "Größe", "[a,b]", "1"):  # fmt: skip
         quoted = quote_ident(name, nobody.connection)
         for given, table in ((name, quoted), (f"Odd schema.{name}", f'"Odd schema".{quoted}')):
             db.owner(f"CREATE TABLE {table} (n int)")
-            for spelling in (given, table):
-                db.fence(table=spelling, lease="a/b \\'c")
-                assert nobody.outcome(f"DELETE FROM {table}") == "FE002", spelling
-                db.fence("--remove", table=spelling, lease="a/b \\'c")
-                assert nobody.outcome(f"DELETE FROM {table}") == "ok", spelling
+            tables[given] = table
+    for spellings in (tables.keys(), tables.values()):
+        flags = [word for spelling in spellings for word in ("--table", spelling)]
+        for more, expected in (([], "FE002"), (["--remove"], "ok")):
+            db.owner(fence_sql("--lease", "a/b \\'c", *flags, *more))
+            for spelling, table in zip(spellings, tables.values(), strict=True):
+                assert nobody.outcome(f"DELETE FROM {table}") == expected, spelling
     assert db.rows() == []
 
 
