@@ -168,6 +168,7 @@ class TestAfterATakeover:
         db = fenced_accounts
         if db.STORE == "postgres":
             db.admin(f"GRANT CREATE ON SCHEMA public TO {db.other}")
+            db.admin(f"ALTER ROLE {db.other} PASSWORD 'x'")  # JDBC demands 4096 SCRAM iterations
         fixed = {"PGUSER": db.other, "PGPASSWORD": "x", **urls(db, db.other, "x")}
         old = job("old", [ENV, *map("=".join, fixed.items()), *driver(built)])
         work_and_lose_lease(old)
