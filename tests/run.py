@@ -44,8 +44,8 @@ AT_ONCE = {"integration": 12, "examples": 8, "fences": 6, "compat": 4, "charts":
 # A sanitizer's build needs several times the CPU time.
 AT_ONCE_INSTRUMENTED = 6
 # Where the tests of a file share a server, they stay in one process. The other suites hand
-# out single tests in order, so that the long ones start first and in different processes.
-SPREAD = {"fences": "loadfile", "charts": "loadfile"}
+# out single tests or groups in order, so that the long ones start first.
+SPREAD = {"charts": "loadfile"}
 # These suites read what `--compile` writes.
 AFTER_COMPILING = (*CTEST_RINGS, "checks")
 # These rings raise the priority of their session, so each gets its own, and ends with this process.
