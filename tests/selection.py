@@ -134,6 +134,7 @@ LONG = {
         "nightly_billing",
     ),
     "charts": ("upgrade", "equivalence", "earlier_releases", "guides"),
+    "fences": ("postgresql_drivers", "accounts", "accounts_dri*", "setups_postgresql"),
     "checks": ("workers",),
     "compat": ("breaking_changes::without_take_turns_*", "interface", "work_done"),
 }  # fmt: skip
