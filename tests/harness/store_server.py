@@ -11,6 +11,7 @@ import shutil
 import signal
 import subprocess
 import tempfile
+import time
 
 import pytest
 from tests.harness.process import die_with_parent
@@ -66,9 +67,11 @@ def as_user(name, command):
 
 def initialize(folder: pathlib.Path, command: list[str], user: str | None = None) -> None:
     """Gives `folder` the directory `data` that `command` creates in its working directory.
-    That takes seconds, so the result is cached until the command or its program changes."""
+    That takes seconds, so the result is cached until one of its inputs changes."""
     program = os.stat(command[0])
-    key = hashlib.sha256(repr((command, program.st_size, program.st_mtime)).encode()).hexdigest()
+    # initdb stores the time zone in postgresql.conf.
+    inputs = command, program.st_size, program.st_mtime, os.environ.get("TZ"), time.tzname
+    key = hashlib.sha256(repr(inputs).encode()).hexdigest()
     archive = SERVERS / "initialized" / f"{key[:16]}.tar"
     archive.parent.mkdir(parents=True, exist_ok=True)
     with open(archive.with_suffix(".lock"), "wb") as lock:
