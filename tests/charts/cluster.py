@@ -1,10 +1,7 @@
 """Pods, workloads and Leases for a cluster that has the chart, by requests alone: no
 kubelet runs them."""
 
-import http.client
-import json
 import re
-import ssl
 import time
 from datetime import datetime, timedelta, timezone
 
@@ -38,8 +35,6 @@ def micro(seconds=0):
 class Cluster:
     def __init__(self, plane):
         self.plane = plane
-        self._tls = ssl.create_default_context(cafile=plane.ca_bundle)
-        self._tls.load_cert_chain(plane.pki / "admin.crt", plane.pki / "admin.key")
         for name in (SHOP, OTHER):
             labels = {"pod-security.kubernetes.io/enforce": "restricted"}
             self.post("/api/v1/namespaces", {"metadata": {"name": name, "labels": labels}})
@@ -69,17 +64,8 @@ class Cluster:
     def warnings(self, thing, namespace=SHOP):
         """What `kubectl apply` shows beside an object that is taken."""
         path = PATHS[thing["kind"]].format(namespace) + "?dryRun=All&fieldValidation=Strict"
-        server = http.client.HTTPSConnection(
-            self.plane.host, self.plane.port, context=self._tls, timeout=60
-        )
-        try:
-            server.request("POST", path, json.dumps(thing), {"Content-Type": "application/json"})
-            response = server.getresponse()
-            body = response.read()
-        finally:
-            server.close()
-        assert response.status == 201, body
-        quoted = (one.partition('"')[2][:-1] for one in response.headers.get_all("Warning", []))
+        headers, _ = self.plane.exchange("POST", path, thing, timeout=60)
+        quoted = (one.partition('"')[2][:-1] for one in headers.get_all("Warning", []))
         return "".join(re.sub(r"\\(.)", r"\1", f"Warning: {one}\n") for one in quoted)
 
     def wait_for_policies(self, seconds=30):

@@ -1,9 +1,6 @@
 """A control plane that is emptied between its users, for a fraction of the CPU time of a start."""
 
 import base64
-import http.client
-import json
-from typing import Any
 
 from policy_reload import wait_for_reload
 from tests.harness.control_plane import ControlPlane
@@ -17,7 +14,7 @@ BUILT_IN = {
 
 
 def encoded(key: str) -> str:
-    return base64.b64encode(key.encode()).decode()
+    return base64.b64encode(f"/registry/{key}".encode()).decode()
 
 
 class ReusablePlane(ControlPlane):
@@ -37,23 +34,12 @@ class ReusablePlane(ControlPlane):
             eventually(lambda: "tenure.dev" not in str(self.request("GET", "/apis")), pause=0.1)
         return self
 
-    def _call_etcd(self, method: str, **keys: str) -> Any:
-        body = {name: encoded(f"/registry/{key}") for name, key in keys.items()}
-        options = {"keys_only": True} if method == "range" else {}
-        connection = http.client.HTTPConnection("127.0.0.1", self._etcd_port, timeout=60)
-        try:
-            connection.request("POST", f"/v3/kv/{method}", json.dumps({**body, **options}))
-            response = connection.getresponse()
-            assert response.status == 200, response.read()
-            return json.load(response)
-        finally:
-            connection.close()
-
     def _keys(self) -> set[str]:
-        found = self._call_etcd("range", key="", range_end="~")["kvs"]
-        return {base64.b64decode(one["key"]).decode().removeprefix("/registry/") for one in found}
+        found = self._call_etcd("range", key=encoded(""), range_end=encoded("~"), keys_only=True)
+        keys = (base64.b64decode(one["key"]).decode() for one in found["kvs"])
+        return {key.removeprefix("/registry/") for key in keys}
 
     def _delete(self, *prefixes: str) -> None:
         for key in sorted(self._keys() - self._initial):
             if key.startswith(prefixes) and "kube-system" not in key.split("/"):
-                self._call_etcd("deleterange", key=key)
+                self._call_etcd("deleterange", key=encoded(key))

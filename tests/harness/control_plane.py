@@ -188,16 +188,8 @@ class ControlPlane:
 
     def compact_storage(self) -> None:
         """Drops all older versions, from etcd and from the API server's cache."""
-
-        def call(method: str, body: dict) -> dict:
-            connection = http.client.HTTPConnection("127.0.0.1", self._etcd_port, timeout=60)
-            try:
-                connection.request("POST", f"/v3/kv/{method}", json.dumps(body))
-                return json.load(connection.getresponse())["header"]
-            finally:
-                connection.close()
-
-        call("compaction", {"revision": call("range", {"key": "AA=="})["revision"]})
+        revision = self._call_etcd("range", key="AA==")["header"]["revision"]
+        self._call_etcd("compaction", revision=revision)
         self.restart_apiserver()
 
     def save_storage(self):
@@ -234,6 +226,10 @@ class ControlPlane:
     def request(self, method, path, body=None, token=None, timeout=20.0, patch=None):
         """One request as the administrator, or as the bearer of `token`.
         Returns the decoded body; raises ApiError for other than 2xx."""
+        return self.exchange(method, path, body, token, timeout, patch)[1]
+
+    def exchange(self, method, path, body=None, token=None, timeout=20.0, patch=None):
+        """As `request`, but returns the response's headers and its body."""
         headers = {"Content-Type": patch or "application/json"}
         if token:
             headers["Authorization"] = f"Bearer {token}"
@@ -243,7 +239,7 @@ class ControlPlane:
         decoded = json.loads(raw) if raw[:1] == b"{" else {"message": raw.decode()}
         if not 200 <= answer.status < 300:
             raise ApiError(answer.status, decoded)
-        return decoded
+        return answer.headers, decoded
 
     def find(self, path: str) -> dict | None:
         """The object at `path`, or None if the server does not return one now."""
@@ -263,6 +259,16 @@ class ControlPlane:
         return Workload(self, f"ring-{serial}", list(leases), list(verbs))
 
     # Inside.
+
+    def _call_etcd(self, method: str, **body: object) -> dict:
+        connection = http.client.HTTPConnection("127.0.0.1", self._etcd_port, timeout=60)
+        try:
+            connection.request("POST", f"/v3/kv/{method}", json.dumps(body))
+            response = connection.getresponse()
+            assert response.status == 200, response.read()
+            return json.load(response)
+        finally:
+            connection.close()
 
     def _connection(self, admin, timeout):
         client = (self.pki / "admin.crt", self.pki / "admin.key") if admin else None
