@@ -30,6 +30,7 @@ class ReusablePlane(ControlPlane):
             # A policy that outlives the CRD of its parameter can miss the next CRD for 30 s.
             self._delete("validatingadmission", "mutatingadmission")
             wait_for_reload(self)
+            self._delete_services()
             self._delete("")
             eventually(lambda: "tenure.dev" not in str(self.request("GET", "/apis")), pause=0.1)
         return self
@@ -38,6 +39,13 @@ class ReusablePlane(ControlPlane):
         found = self._call_etcd("range", key=encoded(""), range_end=encoded("~"), keys_only=True)
         keys = (base64.b64decode(one["key"]).decode() for one in found["kvs"])
         return {key.removeprefix("/registry/") for key in keys}
+
+    def _delete_services(self) -> None:
+        """Through the API server, which then frees their addresses and node ports."""
+        for key in self._keys() - self._initial:
+            if key.startswith("services/specs/"):
+                namespace, name = key.split("/")[2:]
+                self.request("DELETE", f"/api/v1/namespaces/{namespace}/services/{name}")
 
     def _delete(self, *prefixes: str) -> None:
         for key in sorted(self._keys() - self._initial):
