@@ -7,7 +7,9 @@ from cluster import PATHS, micro
 from hazard_cases import HOLDER, READY, UNREADY, guarded, probed, service
 from test_check import FAILED, admin, as_user, check, started  # noqa: F401
 from test_hazards import inject
-from tests.harness.manifests import container
+from tests.harness.control_plane import ApiError
+from tests.harness.manifests import container, pod_template, workload
+from tests.harness.waiting import eventually
 
 LIMITS = {"limits": {"cpu": "500m"}}
 
@@ -34,6 +36,17 @@ def add_quota(team, used):
     quota = {"metadata": {"name": "compute"}, "spec": {"hard": hard}}
     team.apply({"apiVersion": "v1", "kind": "ResourceQuota", **quota})
     set_status(team, "resourcequota/compute", hard=hard, used={"limits.cpu": used})
+
+    def in_force() -> bool:
+        """Admission reads quotas from a cache."""
+        path = PATHS["Pod"].format(team.namespace) + "?dryRun=All"
+        try:
+            team.server.request("POST", path, workload("Pod", pod_template({}), "unlimited"))
+        except ApiError as error:
+            return "must specify limits.cpu" in str(error)
+        return False
+
+    eventually(in_force, what="the quota is in force")
 
 
 def test_a_cronjob_and_its_stuck_job_fail_until_the_remedy_is_followed(team):
