@@ -1,8 +1,8 @@
 #!/usr/bin/env bash
 # Builds the Kubernetes servers (one binary, five names), kubectl and the tests'
 # client-go peer from their Go modules into $TENURE_CACHE/kubernetes/<version>.
-# Later calls find them there, and rebuild the last two when their source changed
-# (they share the packages, so that takes seconds). Prints the folder as its last
+# Later calls find them there, and build the peer again when its source changed
+# (it shares the packages, so that takes seconds). Prints the folder as its last
 # line. One caller builds at a time (flock), so a second one waits instead of
 # compiling the same 2,000 packages again.
 #
@@ -32,18 +32,15 @@ fi
 for name in kube-apiserver kube-controller-manager kube-proxy kube-scheduler kubelet; do
   ln -sfn kubernetes "$out/$name"
 done
-# Keyed by content: a fresh clone has fresh times.
-build_if_changed() { # name folder
-  local hash
-  hash=$(cat go.mod go.sum "$2"/*.go | sha256sum | cut -d' ' -f1)
-  if [ ! -x "$out/$1" ] || [ "$(cat "$out/$1.sha256" 2>/dev/null)" != "$hash" ]; then
-    echo "building $2" >&2
-    build "$1" "./$2"
-    echo "$hash" >"$out/$1.sha256"
-  fi
-}
-build_if_changed peer peer
-# Behind a link, because older checkouts that share the cache replace `kubectl`.
-build_if_changed kubectl-only kubectl
+# Without the servers' packages it starts in half the time. It is behind a link,
+# because older checkouts that share the cache replace `kubectl`.
+[ -x "$out/kubectl-only" ] || build kubectl-only k8s.io/kubernetes/cmd/kubectl
 ln -sfn kubectl-only "$out/kubectl"
+# Keyed by content: a fresh clone has fresh times.
+source_hash=$(cat go.mod go.sum peer/*.go | sha256sum | cut -d' ' -f1)
+if [ ! -x "$out/peer" ] || [ "$(cat "$out/peer.sha256" 2>/dev/null)" != "$source_hash" ]; then
+  echo "building the client-go peer" >&2
+  build peer ./peer
+  echo "$source_hash" >"$out/peer.sha256"
+fi
 echo "$out"

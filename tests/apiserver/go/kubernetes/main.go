@@ -35,7 +35,7 @@ func main() {
 	case "kube-scheduler":
 		command = scheduler.NewSchedulerCommand()
 	case "kubectl":
-		// For older checkouts that share the cache; see ../kubectl.
+		// For older checkouts that share the cache.
 		kubectlutil.CheckErr(cli.RunNoErrOutput(kubectl.NewDefaultKubectlCommand()))
 		return
 	case "kubelet":
