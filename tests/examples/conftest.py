@@ -6,7 +6,13 @@ import pytest
 from false_sidecar import FalseSidecar
 from pod import Pod
 from tests.harness import releases
-from tests.harness.fixtures import dev, nothing_is_left_behind, sidecar, started  # noqa: F401
+from tests.harness.fixtures import (  # noqa: F401
+    dev,
+    nothing_is_left_behind,
+    shared_folder,
+    sidecar,
+    started,
+)
 from tests.harness.guarded_writers import CLIENTS, Writer, build_once, built, call
 from tests.harness.waiting import eventually
 
@@ -33,14 +39,7 @@ def false(tmp_path, started):  # noqa: F811
 
 
 @pytest.fixture(scope="session")
-def shared_folder(tmp_path_factory, worker_id):
-    """One folder for all xdist workers."""
-    base = tmp_path_factory.getbasetemp()
-    return base if worker_id == "master" else base.parent
-
-
-@pytest.fixture(scope="session")
-def packages(shared_folder):
+def packages(shared_folder):  # noqa: F811
     """The folder with the release package of each client."""
     script = CLIENTS.parent / "tools/client_packages.py"
     return build_once(

@@ -2,14 +2,19 @@
 
 import contextlib
 import os
-import pathlib
 import uuid
 from collections.abc import Callable, Iterator
 
 import direct_clients
 import pytest
 from adapter import Adapter, Store
-from tests.harness.fixtures import dev, nothing_is_left_behind, sidecar, started  # noqa: F401
+from tests.harness.fixtures import (  # noqa: F401
+    dev,
+    nothing_is_left_behind,
+    shared_folder,
+    sidecar,
+    started,
+)
 from tests.harness.store_server import DEBIAN_POSTGRESQL
 
 
@@ -26,13 +31,6 @@ def psql_without_wrapper() -> Iterator[None]:
     with pytest.MonkeyPatch.context() as patch:
         patch.setenv("PATH", os.pathsep.join([*DEBIAN_POSTGRESQL, os.environ["PATH"]]))
         yield
-
-
-@pytest.fixture(scope="session")
-def built(tmp_path_factory: pytest.TempPathFactory) -> pathlib.Path:
-    """A folder for compiled programs, which all workers share."""
-    own = tmp_path_factory.getbasetemp()
-    return own.parent if "PYTEST_XDIST_WORKER" in os.environ else own
 
 
 @pytest.fixture(scope="module")

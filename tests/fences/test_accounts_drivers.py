@@ -145,8 +145,10 @@ def work_and_lose_lease(old):
     "account_server, driver", CASES, indirect=["account_server"], scope="module"
 )
 class TestAfterATakeover:
-    def test_the_program_can_neither_write_nor_run_ddl(self, fenced_accounts, job, driver, built):
-        db, command = fenced_accounts, driver(built)
+    def test_the_program_can_neither_write_nor_run_ddl(
+        self, fenced_accounts, job, driver, shared_folder
+    ):
+        db, command = fenced_accounts, driver(shared_folder)
         old = job("old", command)
         work_and_lose_lease(old)
         (account,) = db.accounts()
@@ -164,13 +166,13 @@ class TestAfterATakeover:
         assert old("CREATE TABLE late (n int)").startswith("failed")
         assert (db.rows(), tables(db)) == ([1, 2], {"invoice", "early"})
 
-    def test_with_a_fixed_account_it_does_both(self, fenced_accounts, job, driver, built):
+    def test_with_a_fixed_account_it_does_both(self, fenced_accounts, job, driver, shared_folder):
         db = fenced_accounts
         if db.STORE == "postgres":
             db.admin(f"GRANT CREATE ON SCHEMA public TO {db.other}")
             db.admin(f"ALTER ROLE {db.other} PASSWORD 'x'")  # JDBC demands 4096 SCRAM iterations
         fixed = {"PGUSER": db.other, "PGPASSWORD": "x", **urls(db, db.other, "x")}
-        old = job("old", [ENV, *map("=".join, fixed.items()), *driver(built)])
+        old = job("old", [ENV, *map("=".join, fixed.items()), *driver(shared_folder)])
         work_and_lose_lease(old)
         before = db.accounts()
         assert job("new", [shutil.which("cat")])("begun") == "begun"

@@ -81,9 +81,9 @@ def under_lease(dev):
 
 @pytest.mark.parametrize("name", DRIVERS)
 def test_a_driver_installs_the_fence_and_writes_only_under_the_current_term(
-    db, under_lease, built, name
+    db, under_lease, shared_folder, name
 ):
-    driver = DRIVERS[name](built)
+    driver = DRIVERS[name](shared_folder)
     db.owner('CREATE TABLE "50%s :odd ? {x}" ()')
     flags = "--lease", "billing", "--table", "invoice", "--table", "50%s :odd ? {x}"
     done = run(db, driver, fence_sql(*flags), PGUSER="owner")
@@ -107,9 +107,9 @@ def test_a_driver_installs_the_fence_and_writes_only_under_the_current_term(
 
 @pytest.mark.parametrize("name", DRIVERS)
 def test_a_driver_and_pgoptions_name_the_same_lock(
-    db: Database, built: pathlib.Path, name: str
+    db: Database, shared_folder: pathlib.Path, name: str
 ) -> None:
-    driver = DRIVERS[name](built)
+    driver = DRIVERS[name](shared_folder)
     db.owner(fence_sql("--group", "shop", "--table", "invoice"))
     done = run(db, driver, "DO $$BEGIN PERFORM tenure.begin_lock('shop', 'a/b,c d', 7, 'x'); END$$")
     assert done.returncode == 0, done.stderr
@@ -119,9 +119,9 @@ def test_a_driver_and_pgoptions_name_the_same_lock(
     assert db.rows() == [1]
 
 
-def test_jdbc_at_its_defaults_is_refused_and_told_what_to_set(db, under_lease, built):
+def test_jdbc_at_its_defaults_is_refused_and_told_what_to_set(db, under_lease, shared_folder):
     db.fence()
-    done = run(db, [*under_lease, *jdbc(built)], INSERT)
+    done = run(db, [*under_lease, *jdbc(shared_folder)], INSERT)
     assert done.returncode == 1 and "FE002" in done.stderr and '"options"' in done.stderr
 
 

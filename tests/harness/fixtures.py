@@ -43,6 +43,13 @@ def nothing_is_left_behind():
     assert not alive, f"processes left behind: {alive}"
 
 
+@pytest.fixture(scope="session")
+def shared_folder(tmp_path_factory, worker_id):
+    """One folder for all xdist workers."""
+    base = tmp_path_factory.getbasetemp()
+    return base if worker_id == "master" else base.parent
+
+
 @pytest.fixture
 def started():
     """What is to be stopped at the end, last started first."""
