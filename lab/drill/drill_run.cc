@@ -1,5 +1,7 @@
 #include "lab/drill/drill_run.h"
 
+#include <sys/auxv.h>
+
 #include <algorithm>
 #include <string>
 #include <utility>
@@ -19,6 +21,14 @@ DrillResult PlayOnce(const Drill& drill, const DrillOptions& options,
   DrillResult result;
   result.name = drill.name;
   result.what = drill.what;
+  // Only a dynamic loader reads LD_PRELOAD. `tenure` is linked as this program.
+  if (drill.needs_faketime && ::getauxval(AT_BASE) == 0) {
+    result.verdict.outcome = DrillOutcome::kSkipped;
+    result.verdict.why =
+        "this static build cannot load libfaketime to step wall clocks; use "
+        "the development build";
+    return result;
+  }
   DrillRig rig(options, drill.name, signals);
   std::string trouble;
   try {

@@ -301,7 +301,7 @@ std::string WhySkipped(const Drill& drill, const DrillOptions& options) {
   }
   if (drill.needs_faketime && options.faketime.empty()) {
     return "it needs libfaketime to step wall clocks, which was not found; "
-           "install faketime";
+           "install faketime, and use the development build";
   }
   return "";
 }

@@ -86,6 +86,12 @@ def test_the_drill_passes(shell):
     assert re.search(r'"outcome": *"passed"', shell("tenure drill -o json"))
 
 
+@pytest.mark.parametrize("prefix", ["make install"], indirect=True)
+def test_the_drill_does_not_claim_to_have_stepped_a_clock(shell):
+    output = shell("tenure drill --drill clock-step || echo exit $?")
+    assert "SKIPPED clock-step: this static build" in output and output.endswith("exit 3\n")
+
+
 def test_the_helm_plugin_is_installed(prefix):
     plugin = prefix / "share/tenure/helm-plugin"
     assert sorted(path.name for path in plugin.iterdir()) == ["inject.sh", "plugin.yaml"]
