@@ -127,6 +127,7 @@ LONG = {
     "integration": (
         "http_api::every_answer_*", "drill_page", "exec_lock_tries", "missed_runs", "lock_guide",
         "recorded_output", "wait_release", "exec_once::a_run_that_cannot_be_recorded_*",
+        "garbage::a_request_with_one_byte_changed", "grants::an_outage_*", "tls",
     ),
     "examples": (
         "client_shedlock_spring", "client_python_fenced", "client_python_fenced_asyncio",
