@@ -10,6 +10,7 @@ import signal
 import socketserver
 import threading
 import types
+from time import sleep
 
 import pytest
 from group_members import member, records  # noqa: F401
@@ -297,13 +298,14 @@ def test_the_loop_outlasts_its_sidecar_and_leaks_nothing(member, job):
     pod.terminate()
     pod.wait()
     job.logged("asking the sidecar again")
-    files = replica.process.open_files()
+    # The count is higher for a second after the sidecar has ended, and briefly at other times.
+    files = min(sleep(0.1) or replica.process.open_files() for _ in range(20))
     before = len(job.rows())
     pod = member("a", fast=True)
     job.rows(before + 2)
     pod.terminate()
     pod.wait()
-    eventually(lambda: replica.process.open_files() == files)
+    eventually(lambda: replica.process.open_files() <= files)
 
 
 def test_the_loop_outlasts_an_outage(member, job, dev):
