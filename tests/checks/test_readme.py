@@ -37,7 +37,7 @@ def test_every_command_has_a_test():
 
 
 def test_ci_runs_make_test_as_typed():
-    assert re.search(r"^ *stage test \d+ make test( |$)", (tree.ROOT / ".ci/run").read_text(), re.M)
+    assert re.search(r"^ *stage test \d+ make test$", (tree.ROOT / ".ci/run").read_text(), re.M)
 
 
 @pytest.mark.parametrize("language", ["sh", "console", ""])

@@ -8,11 +8,11 @@ import socket
 import struct
 import threading
 
-from tests.harness.process import BUILD, Process
+from tests.harness.process import BINARY, Process
 from tests.harness.process_tree import children, send
 from tests.harness.waiting import boot_now, eventually
 
-CHILD = str(BUILD / "tests/integration/stamping_child")
+CHILD = str(BINARY.parents[2] / "tests/integration/stamping_child")
 
 
 class Store:

@@ -19,8 +19,6 @@ BINARY = pathlib.Path(
     os.environ.get("TENURE_BINARY")
     or pathlib.Path(__file__).resolve().parents[2] / "build/dev/sidecar/cli/tenure"
 )
-# The build with the tests' own programs, which a release lacks.
-BUILD = pathlib.Path(os.environ.get("TENURE_BUILD") or BINARY.parent.parent.parent)
 TESTS = pathlib.Path(__file__).resolve().parents[1]
 # Sanitizers report on stderr and with an exit code that nothing else uses.
 SANITIZERS = {

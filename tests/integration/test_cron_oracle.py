@@ -10,9 +10,9 @@ from pathlib import Path
 import pytest
 from tests.examples.go_programs import go
 from tests.harness.guarded_writers import call
-from tests.harness.process import BUILD
+from tests.harness.process import BINARY
 
-FIRINGS = BUILD / "tests/integration/cron_firings"
+FIRINGS = BINARY.parents[2] / "tests/integration/cron_firings"
 CASES = 100_000
 
 

@@ -11,14 +11,14 @@ import time
 
 import pytest
 from tests.harness.guarded import CHILD, Wrapper, claim_end
-from tests.harness.process import BINARY, BUILD
+from tests.harness.process import BINARY
 from tests.harness.process_tree import send
 from tests.harness.waiting import boot_now, eventually
 
 pytestmark = pytest.mark.thorough
 
 LOST = 79
-SLOW_REAPER = BUILD / "tests/integration/libslow_reaper.so"
+SLOW_REAPER = BINARY.parents[2] / "tests/integration/libslow_reaper.so"
 
 
 @pytest.fixture
