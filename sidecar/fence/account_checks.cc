@@ -91,7 +91,7 @@ void CheckStandingAccount(const Result<std::string>& target,
     report->Add(
         {name, Verdict::kUntested, target.error().message, kUpdateFence});
   } else if (target->empty()) {
-    report->Pass(name, "it has no write privileges");
+    report->Pass(name, "it cannot write the role's tables");
   } else {
     report->Add({name, Verdict::kFail,
                  "it can write " + *target + " without a term",

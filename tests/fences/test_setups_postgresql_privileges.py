@@ -135,3 +135,22 @@ def test_privileges_on_rarer_objects_are_compared(accounts, dev):
         assert remedy in said and remedy in found
         db.admin(remedy)
     assert objections(db, dev) == {}
+
+
+@pytest.mark.parametrize("place", ["", " IN SCHEMA public"])
+def test_privileges_on_future_tables_are_compared(accounts, dev, place):
+    db = accounts
+    alter = f"ALTER DEFAULT PRIVILEGES FOR ROLE {db.other}{place}"
+    db.admin(f"""
+        {alter} GRANT INSERT, SELECT ON TABLES TO {db.login};
+        {alter} GRANT USAGE ON SEQUENCES TO {db.login};
+        ALTER DEFAULT PRIVILEGES FOR ROLE {db.other} GRANT SELECT ON TABLES TO {db.role}""")
+    said, found = db.install(), objections(db, dev)
+    for check, remedy in (
+        ("privileges", f"{alter} GRANT INSERT ON TABLES TO {db.role}"),
+        ("privileges", f"{alter} GRANT USAGE ON SEQUENCES TO {db.role}"),
+        ("standing-account", f"{alter} REVOKE INSERT ON TABLES FROM {db.login}"),
+    ):
+        assert found[check].startswith("fail") and remedy in found[check] and remedy in said
+        db.admin(remedy)
+    assert objections(db, dev) == {}

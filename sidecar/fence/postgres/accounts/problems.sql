@@ -86,6 +86,29 @@ BEGIN
   END LOOP;
 END $$;
 
+-- Default privileges that the standing account gets on what others create, such as a migration's new tables.
+CREATE OR REPLACE FUNCTION tenure_account.future_problems(role regrole, login regrole)
+RETURNS TABLE (kind text, problem text, remedy text) LANGUAGE sql STABLE SET search_path = pg_catalog, pg_temp AS $$
+  WITH defaults AS (
+    SELECT defaclrole::regrole AS creator, defaclnamespace AS place, objects, nullif(grantee, 0) AS grantee, privilege_type AS one,
+      concat('ALTER DEFAULT PRIVILEGES FOR ROLE ', defaclrole::regrole,
+             ' IN SCHEMA ' || nullif(defaclnamespace, 0)::regnamespace) AS command
+    FROM pg_default_acl JOIN (VALUES ('r', 'tables'), ('S', 'sequences'), ('n', 'schemas')) t (letter, objects)
+      ON letter = defaclobjtype::text, aclexplode(defaclacl) WHERE defaclrole <> login),
+  standing AS (SELECT * FROM defaults WHERE pg_has_role(login, grantee, 'USAGE') IS NOT FALSE)
+  SELECT 'privileges', concat(login, ' gets privileges on the new ', objects, ' of ', creator, ' that ', role, ' lacks'),
+    concat(command, ' GRANT ', string_agg(DISTINCT one, ', '), ' ON ', upper(objects), ' TO ', role)
+  FROM standing j WHERE one NOT IN ('REFERENCES', 'TRIGGER', 'MAINTAIN') AND NOT pg_has_role(role, creator, 'USAGE') AND NOT EXISTS (
+    SELECT FROM defaults w WHERE (w.creator, w.objects, w.one) = (j.creator, j.objects, j.one) AND w.place IN (0, j.place)
+      AND pg_has_role(role, w.grantee, 'USAGE') IS NOT FALSE)
+  GROUP BY command, creator, objects
+  UNION ALL
+  SELECT 'standing-account', concat(login, ' can write the new tables of ', creator, ' without a term'),
+    concat(command, ' REVOKE ', string_agg(DISTINCT one, ', '), ' ON TABLES FROM ', coalesce(grantee::regrole::text, 'PUBLIC'))
+  FROM standing WHERE objects = 'tables' AND one IN ('INSERT', 'UPDATE', 'DELETE', 'TRUNCATE') AND coalesce(grantee, login) = login
+  GROUP BY command, creator, grantee
+$$;
+
 -- A term takes this database's settings into every database. The job is taken to use those in
 -- which the role has objects or privileges.
 CREATE OR REPLACE FUNCTION tenure_account.differing_settings(role regrole, login regrole)
@@ -189,6 +212,8 @@ BEGIN
   ORDER BY oid LIMIT 10;
 
   RETURN QUERY SELECT 'privileges', p.*, false FROM tenure_account.missing_privileges(writer, job) p;
+
+  RETURN QUERY SELECT p.*, false FROM tenure_account.future_problems(writer, job) p;
 
   RETURN QUERY SELECT DISTINCT 'privileges', concat(job, ' has ', one, ', and ', writer, ' does not'),
     concat('GRANT ', one, ' TO ', writer), false FROM tenure_account.missing_grants(writer, job) one;

@@ -245,7 +245,7 @@ LANGUAGE sql STABLE SET search_path = pg_catalog, pg_temp AS $$
     'origin(text)', 'history(tenure_account.lease)', 'record_origin(text, tenure_account.lease)',
     'salt_for(oid, uuid)', 'find_lost_terms(tenure_account.lease)',
     'bypasses(oid, oid)', 'row_security_problems(regrole, regrole)', 'missing_privileges(regrole, regrole)',
-    'missing_grants(regrole, regrole)', 'differing_settings(regrole, regrole)',
+    'missing_grants(regrole, regrole)', 'future_problems(regrole, regrole)', 'differing_settings(regrole, regrole)',
     'invalid_indexes(name)', 'stops_dump(oid)', 'has_replica()', 'problems(text, name)',
     'account(text, bigint)', 'lock_current(text, bigint)', 'settings_of(name, name)',
     'store_reported_settings(text, name, name)', 'raise_generation(text, bigint, text, text)',
