@@ -182,7 +182,7 @@ void JudgeGuard(const Facts& facts, Report* report) {
   } else {
     check.Finish(Status::kNotApplicable,
                  denies ? "no policy protects Leases"
-                        : "there is no Lease to protect yet");
+                        : "no Lease has the label tenure.dev/guarded");
   }
 }
 
