@@ -84,8 +84,8 @@ def test_short_lived_pods_do_each_tick_once_under_a_hold(namespaces, work):
     figures.note(
         figures.ROUNDS_TICKS,
         tenure=f"{ROUNDS} rounds; "
-        f"missed ticks: {both_counts(missed(rows, ticks, []), wrong['missed'])}; "
-        f"repeated ticks: {both_counts(repeated(rows, math.inf), wrong['repeated'])}; "
+        f"missed runs: {both_counts(missed(rows, ticks, []), wrong['missed'])}; "
+        f"repeated runs: {both_counts(repeated(rows, math.inf), wrong['repeated'])}; "
         f"{stale_summary(stale, faults.freezes)}",
     )
     assert not any(wrong.values()), wrong
@@ -108,7 +108,7 @@ def test_runs_by_key_do_each_tick_once(namespaces, work):
     lost, twice = missed(rows, ticks, []), repeated(rows, math.inf)
     figures.note(
         figures.ROUNDS_RUNS,
-        tenure=f"{ROUNDS} rounds; missed ticks: {len(lost)}; repeated ticks: {len(twice)}; "
+        tenure=f"{ROUNDS} rounds; missed runs: {len(lost)}; repeated runs: {len(twice)}; "
         f"{stale_summary(stale, faults.freezes)}",
     )
     assert (lost, twice, unexcused(stale, faults.freezes)) == ([], [], [])
