@@ -21,8 +21,9 @@ def find(major):
     done = subprocess.run(
         [ROOT / "tools/find_tool.sh", f"helm{major}"], capture_output=True, text=True, check=False
     )
-    if done.returncode:
+    if done.returncode == 69:  # no installer
         raise Missing(f"no Helm {major} on PATH or from conda-forge: {done.stderr[-300:]}")
+    assert done.returncode == 0, done.stderr
     return pathlib.Path(done.stdout.strip())
 
 

@@ -76,7 +76,8 @@ def initialize(folder: pathlib.Path, command: list[str], user: str | None = None
     archive.parent.mkdir(parents=True, exist_ok=True)
     with open(archive.with_suffix(".lock"), "wb") as lock:
         fcntl.flock(lock, fcntl.LOCK_EX)
-        if not archive.exists():
+        # The archive is missing, or a crash of the machine has truncated it.
+        if subprocess.run(["tar", "-tf", archive, "data"], capture_output=True).returncode:
             done = subprocess.run(
                 as_user(user, command), cwd=folder, env={**os.environ, "TMPDIR": str(folder)},
                 capture_output=True, text=True,
