@@ -11,6 +11,10 @@ BUILT_IN = {
     "services/specs/default/kubernetes",
     *(f"namespaces/{name}" for name in ("default", "kube-public", "kube-node-lease")),
 }
+# The API server writes these at any time.
+ITS_OWN = "configmaps/kube-system/", "leases/kube-system/", "namespaces/kube-system"
+# Of the built-in objects, these decide admission and access. The prefixes include bindings.
+RESTORED = "namespaces/", "role", "clusterrole"
 
 
 def encoded(key: str) -> str:
@@ -18,36 +22,40 @@ def encoded(key: str) -> str:
 
 
 class ReusablePlane(ControlPlane):
-    _initial: set[str] | None = None
+    _initial: dict[str, str] | None = None
 
     def emptied(self) -> "ReusablePlane":
-        """Deletes what was created since the first call, outside kube-system. It deletes in
-        etcd, because no controller runs here that would finish the deletion of a namespace."""
+        """Deletes what was created since the first call, and restores namespaces and RBAC. It
+        writes to etcd, because no controller here would finish the deletion of a namespace."""
         if self._initial is None:
-            eventually(lambda: self._keys() >= BUILT_IN, 60, "the built-in objects", pause=0.1)
-            self._initial = self._keys()
+            eventually(lambda: self._stored().keys() >= BUILT_IN, 60, "the built-in objects")
+            self._initial = self._stored()
         else:
             # A policy that outlives the CRD of its parameter can miss the next CRD for 30 s.
             self._delete("validatingadmission", "mutatingadmission")
             wait_for_reload(self)
             self._delete_services()
             self._delete("")
-            eventually(lambda: "tenure.dev" not in str(self.request("GET", "/apis")), pause=0.1)
+            for key, value in self._initial.items() - self._stored().items():
+                if key.startswith(RESTORED):
+                    self._call_etcd("put", key=encoded(key), value=value)
+            eventually(lambda: "tenure.dev" not in str(self.request("GET", "/apis")))
         return self
 
-    def _keys(self) -> set[str]:
-        found = self._call_etcd("range", key=encoded(""), range_end=encoded("~"), keys_only=True)
-        keys = (base64.b64decode(one["key"]).decode() for one in found["kvs"])
-        return {key.removeprefix("/registry/") for key in keys}
+    def _stored(self) -> dict[str, str]:
+        return {
+            base64.b64decode(one["key"]).decode().removeprefix("/registry/"): one["value"]
+            for one in self._call_etcd("range", key=encoded(""), range_end=encoded("~"))["kvs"]
+        }
 
     def _delete_services(self) -> None:
         """Through the API server, which then frees their addresses and node ports."""
-        for key in self._keys() - self._initial:
+        for key in self._stored().keys() - self._initial:
             if key.startswith("services/specs/"):
                 namespace, name = key.split("/")[2:]
                 self.request("DELETE", f"/api/v1/namespaces/{namespace}/services/{name}")
 
     def _delete(self, *prefixes: str) -> None:
-        for key in sorted(self._keys() - self._initial):
-            if key.startswith(prefixes) and "kube-system" not in key.split("/"):
+        for key in sorted(self._stored().keys() - self._initial):
+            if key.startswith(prefixes) and not key.startswith(ITS_OWN):
                 self._call_etcd("deleterange", key=encoded(key))
