@@ -86,11 +86,15 @@ def test_odd_names_stay_text(db, conforming):
             db.owner(f"CREATE TABLE {table} (n int)")
             tables[given] = table
     for spellings in (tables.keys(), tables.values()):
-        flags = [word for spelling in spellings for word in ("--table", spelling)]
-        for more, expected in (([], "FE002"), (["--remove"], "ok")):
-            db.owner(fence_sql("--lease", "a/b \\'c", *flags, *more))
-            for spelling, table in zip(spellings, tables.values(), strict=True):
-                assert nobody.outcome(f"DELETE FROM {table}") == expected, spelling
+        # For any two tables, some round guards only one, so a swap of their names shows.
+        for bit in range(len(tables).bit_length()):
+            chosen = [one for number, one in enumerate(spellings, 1) if number >> bit & 1]
+            flags = [word for spelling in chosen for word in ("--table", spelling)]
+            for more, guarded in (([], chosen), (["--remove"], [])):
+                db.owner(fence_sql("--lease", "a/b \\'c", *flags, *more))
+                for spelling, table in zip(spellings, tables.values(), strict=True):
+                    expected = "FE002" if spelling in guarded else "ok"
+                    assert nobody.outcome(f"DELETE FROM {table}") == expected, spelling
     assert db.rows() == []
 
 
