@@ -92,6 +92,18 @@ def test_the_drill_does_not_claim_to_have_stepped_a_clock(shell):
     assert "SKIPPED clock-step: this static build" in output and output.endswith("exit 3\n")
 
 
+@pytest.mark.parametrize("prefix", ["make install"], indirect=True)
+def test_all_drills_list_the_clock_step_as_not_run(shell):
+    # This adapter exits at once, which ends the other scenarios early.
+    output = shell(
+        "ln -s /bin/false tenure-store-none; "
+        "tenure drill --all --store none://x --store-path . -o json || :"
+    )
+    report = json.loads(output)
+    assert report["unsupported"] == ["clock-step"]
+    assert "clock-step" not in [each["name"] for each in report["drills"]]
+
+
 def test_the_helm_plugin_is_installed(prefix):
     plugin = prefix / "share/tenure/helm-plugin"
     assert sorted(path.name for path in plugin.iterdir()) == ["inject.sh", "plugin.yaml"]
