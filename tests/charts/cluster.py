@@ -1,14 +1,16 @@
 """Pods, workloads and Leases for a cluster that has the chart, by requests alone: no
 kubelet runs them."""
 
+import contextlib
 import re
-import time
 from datetime import datetime, timedelta, timezone
 
+import yaml
 from policy_reload import wait_for_reload
 from tests.harness import binaries
 from tests.harness.control_plane import ApiError
 from tests.harness.manifests import pod_template, workload
+from tests.harness.waiting import eventually
 
 SHOP = "shop"  # every pod in it may use every Lease
 OTHER = "other"  # none may
@@ -24,6 +26,10 @@ PATHS = {
     "RoleBinding": "/apis/rbac.authorization.k8s.io/v1/namespaces/{}/rolebindings",
     "ResourceQuota": "/api/v1/namespaces/{}/resourcequotas",
 }
+
+
+def objects_in(text: str) -> list[dict]:
+    return [one for one in yaml.load_all(text, yaml.CSafeLoader) if one]
 
 
 def micro(seconds=0):
@@ -68,24 +74,19 @@ class Cluster:
         quoted = (one.partition('"')[2][:-1] for one in headers.get_all("Warning", []))
         return "".join(re.sub(r"\\(.)", r"\1", f"Warning: {one}\n") for one in quoted)
 
-    def wait_for_policies(self, seconds=30):
+    def wait_for_policies(self):
         """Until they are in force, a moment after they were made."""
         if binaries.minor() < 30:
             return
         wait_for_reload(self.plane)
-        stray = workload("Pod", pod_template({"exec": "app"}))
         asks = workload("Pod", pod_template({"lease": "billing"}))
-        deadline, refusal = time.monotonic() + seconds, "no pod with a lease was refused"
-        while time.monotonic() < deadline:
-            try:
-                self.create(stray)
-            except ApiError:
-                if not binaries.injects():
-                    return
-                try:
-                    if "initContainers" in self.create(asks)["spec"]:
-                        return
-                except ApiError as error:
-                    refusal = error
-            time.sleep(0.1)
-        raise AssertionError(f"the policies are not in force; {refusal}")
+
+        def injected() -> bool:
+            """The injection also needs its parameters and the pod's permission."""
+            with contextlib.suppress(ApiError):
+                return "initContainers" in self.create(asks)["spec"]
+            return False
+
+        if binaries.injects():
+            eventually(injected, 30, lambda: self.refused(asks))
+        self.refused(workload("Pod", pod_template({"exec": "app"})))

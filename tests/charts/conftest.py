@@ -5,8 +5,7 @@ import contextlib
 import pathlib
 
 import pytest
-import yaml
-from cluster import Cluster
+from cluster import Cluster, objects_in
 from reusable_plane import ReusablePlane
 from tests.harness import binaries
 from tests.harness import helm as helm_program
@@ -59,7 +58,7 @@ def template():
             "template", "tenure", chart, "--namespace=tenure-system",
             f"--kube-version={version}", *MONITORING, *words,
         )
-        return [one for one in yaml.load_all(text, yaml.CSafeLoader) if one]
+        return objects_in(text)
 
     return render
 

@@ -49,6 +49,6 @@ def _try_policy(plane: ControlPlane, kind: str, version: str, **binding: Any) ->
 
     for path, spec in specs.items():
         plane.request("POST", path, {**named, "spec": spec})
-    eventually(refuses, 90, f"the {kind} policies are reloaded", pause=0.1)
+    eventually(refuses, 90, f"the {kind} policies are reloaded")
     for path in specs:
         plane.request("DELETE", f"{path}/{name}")

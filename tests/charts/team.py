@@ -4,11 +4,11 @@ import itertools
 import json
 
 import pytest
-import yaml
+from cluster import objects_in
 from tests.harness import releases
-from tests.harness.control_plane import ControlPlane
 from tests.harness.helm import CHART, LIBRARY
 from tests.harness.waiting import eventually
+from tests.harness.workload import allowed
 
 SERIAL = itertools.count()
 RIGHTS = """
@@ -23,16 +23,6 @@ def released_chart(release):
         return releases.build(release, "source") / "charts/tenure"
     except releases.Unavailable as why:
         pytest.skip(str(why))
-
-
-def allowed(plane: ControlPlane, namespace: str, account: str, **what: str) -> bool:
-    spec = {
-        "user": f"system:serviceaccount:{namespace}:{account}",
-        "groups": [f"system:serviceaccounts:{namespace}"],
-        "resourceAttributes": {"namespace": namespace, **what},
-    }
-    path = "/apis/authorization.k8s.io/v1/subjectaccessreviews"
-    return bool(plane.request("POST", path, {"spec": spec})["status"]["allowed"])
 
 
 class Team:
@@ -70,8 +60,7 @@ class Team:
         flags = self.values_flag(values), f"--kube-version={version}", "--skip-tests"
         text = self.run("template", release, chart, *flags)
         self.kubectl("apply", "--server-side", "-f-", stdin=text)
-        objects = yaml.load_all(text, yaml.CSafeLoader)
-        now = {(one["kind"], one["metadata"]["name"]) for one in objects if one}
+        now = {(one["kind"], one["metadata"]["name"]) for one in objects_in(text)}
         for kind, name in self.synced.get(release, set()) - now:
             self.kubectl("delete", kind, name)
         self.synced[release] = now

@@ -180,7 +180,7 @@ def test_falling_generations_raise_an_alert(member, expect, dev):  # noqa: F811
     pod = member("a")
     call(pod, f"unlock?grant={call(pod, 'lock?key=a&wait=30s')['grant']}")
     dev.storage(versions="40")
-    eventually(lambda: call(pod, "lock?key=a&wait=2s").get("reason") == "forbidden", pause=0.1)
+    eventually(lambda: call(pod, "lock?key=a&wait=2s").get("reason") == "forbidden")
     expect({"shop": [pod]}, "TenureGenerationsRefused")
 
 
@@ -189,6 +189,6 @@ def test_a_waiting_caller_shows_how_long_it_has_waited(member):
     grant = call(pod, "lock?key=a&wait=30s")["grant"]
     with ThreadPoolExecutor() as pool:
         pool.submit(call, pod, "lock?key=a&wait=50s")
-        eventually(lambda: 1 < gauge(pod, "tenure_locks_longest_wait_seconds") < 60, pause=0.1)
+        eventually(lambda: 1 < gauge(pod, "tenure_locks_longest_wait_seconds") < 60)
         call(pod, f"unlock?grant={grant}")
     eventually(lambda: gauge(pod, "tenure_locks_longest_wait_seconds") == 0)

@@ -105,14 +105,14 @@ def test_new_pods_get_the_policy_of_their_lease(cluster):
     usual = settings(cluster, "shared")
     policy(cluster, "shared", rideOut="2m", readinessPolicy="connected")
     wanted = {"TENURE_RIDE_OUT": "2m", "TENURE_READINESS_POLICY": "connected"}
-    eventually(lambda: settings(cluster, "shared") == usual | wanted, pause=0.1)
+    eventually(lambda: settings(cluster, "shared") == usual | wanted)
     assert settings(cluster, "other") == usual
 
 
 def test_the_pods_own_flags_win_and_the_charts_settings_do_not(cluster):
     policy(cluster, "urgent", preset="fast")
     wanted = {"TENURE_PRESET": "fast"}
-    eventually(lambda: wanted.items() <= settings(cluster, "urgent").items(), pause=0.1)
+    eventually(lambda: wanted.items() <= settings(cluster, "urgent").items())
     flags = {"flags": "--ride-out=1m"}
     assert "TENURE_PRESET" not in settings(cluster, "urgent", **flags)
 

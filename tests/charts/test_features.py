@@ -4,7 +4,7 @@ import functools
 import re
 
 import pytest
-import yaml
+from cluster import objects_in
 from conftest import get_helm
 from tests.harness import binaries
 from tests.harness.control_plane import ApiError
@@ -41,7 +41,7 @@ def reported(text):
 def test_the_manifest_has_what_its_comment_says(each_helm, version, words, mutating, validating):
     text = each_helm("template", CHART, f"--kube-version={version}", *words)
     assert reported(text) == (bool(mutating), validating, validating)
-    made = [one for one in yaml.load_all(text, yaml.CSafeLoader) if one]
+    made = objects_in(text)
     versions = {one["apiVersion"] for one in made if one["kind"].startswith("Mutating")}
     assert versions == ({f"admissionregistration.k8s.io/{mutating}"} if mutating else set())
     names = {one["metadata"]["name"] for one in made if one["kind"].startswith("Validating")}
@@ -87,7 +87,7 @@ def admission(plane):
 def test_default_values_install_and_the_notes_are_true(own_plane, tmp_path, major):
     def becomes(outcome):
         now = functools.partial(admission, own_plane)
-        eventually(lambda: now() == outcome, what=now, pause=0.1)
+        eventually(lambda: now() == outcome, what=now)
 
     own_plane.kubectl("create", "serviceaccount", "default", check=False)
     helm = get_helm(major, tmp_path, own_plane.admin)

@@ -7,7 +7,6 @@ import re
 import pytest
 import yaml
 from administrator import Administrator
-from team import allowed
 from tests.harness import binaries
 from tests.harness.control_plane import ControlPlane
 from tests.harness.fixtures import started  # noqa: F401
@@ -15,6 +14,7 @@ from tests.harness.manifests import container, pod_template, workload
 from tests.harness.manual import ROOT, commands
 from tests.harness.project import IMAGE
 from tests.harness.waiting import eventually
+from tests.harness.workload import allowed
 
 GUIDE = "docs/guides/gitops.md"
 REFERENCE = "docs/reference/inject.md"

@@ -5,8 +5,7 @@ import re
 import subprocess
 
 import pytest
-import yaml
-from cluster import OTHER, PATHS, SHOP, Cluster
+from cluster import OTHER, PATHS, SHOP, Cluster, objects_in
 from conftest import get_helm
 from test_features import BETA
 from tests.harness import binaries
@@ -43,10 +42,6 @@ def rights(cluster):
     return cluster.plane.request("GET", path)["rules"]
 
 
-def objects(manifest):
-    return [one for one in yaml.load_all(manifest, yaml.CSafeLoader) if one]
-
-
 def gates(cluster, pod):
     """None while only some of the policies have ended."""
     try:
@@ -75,7 +70,7 @@ def test_install_upgrade_rollback_uninstall_and_again(cluster, tmp_path, major):
     # Nothing injects any more: what must not run twice waits, as it has the gate.
     gate = [{"name": "tenure.dev/inject"}]
     pod = workload("Pod", pod_template({"lease": "night"}, schedulingGates=gate))
-    eventually(lambda: gates(cluster, pod) == gate, what="the injection has ended", pause=0.1)
+    eventually(lambda: gates(cluster, pod) == gate, what="the injection has ended")
 
     # What stayed is taken over again.
     helm("install", *WHERE, CHART, IMAGE, LEASE)
@@ -100,10 +95,10 @@ def test_each_part_can_be_switched_and_switched_back(cluster, tmp_path):
         *["injection.enabled=false"] * binaries.injects(),
     ):  # fmt: skip
         helm("upgrade", *WHERE, *usual, "--set", change)
-        now = objects(helm("get", "manifest", *WHERE))
-        assert now != objects(before), change
+        now = objects_in(helm("get", "manifest", *WHERE))
+        assert now != objects_in(before), change
         fresh = helm("template", *WHERE, CHART, IMAGE, LEASE, *offline, "--set", change)
-        assert now == objects(fresh), f"the change before {change} left a trace"
+        assert now == objects_in(fresh), f"the change before {change} left a trace"
     helm("upgrade", *WHERE, *usual)
     assert helm("get", "manifest", *WHERE) == before
 

@@ -35,7 +35,7 @@ def validating(own_plane, tmp_path_factory):
         "--set=sidecar.labelPod=false",
     )  # fmt: skip
     wait_for_reload(own_plane)
-    eventually(lambda: is_refused(made, workload("Pod", ASKS)), 60, pause=0.1)
+    eventually(lambda: is_refused(made, workload("Pod", ASKS)), 60)
     return made
 
 

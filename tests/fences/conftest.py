@@ -1,6 +1,7 @@
 """Every fence of examples/fences against its real server."""
 
 import contextlib
+import functools
 import os
 import uuid
 from collections.abc import Callable, Iterator
@@ -36,15 +37,13 @@ def psql_without_wrapper() -> Iterator[None]:
 @pytest.fixture(scope="module")
 def observer_of() -> Iterator[Callable[[Store], Adapter]]:
     """Keeps one adapter running for as long as the tests use the same store."""
-    adapters: dict[Store, Adapter] = {}
 
+    @functools.lru_cache(maxsize=1)
     def get(store: Store) -> Adapter:
-        if store not in adapters:
-            running.close()
-            adapters.clear()
-            adapters[store] = Adapter(store, "", "observer")
-            running.callback(adapters[store].stop)
-        return adapters[store]
+        running.close()
+        made = Adapter(store, "", "observer")
+        running.callback(made.stop)
+        return made
 
     with contextlib.ExitStack() as running:
         yield get

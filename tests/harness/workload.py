@@ -8,6 +8,7 @@ import pathlib
 import shutil
 import subprocess
 import time
+from typing import Any
 
 from tests.harness.waiting import eventually
 
@@ -54,6 +55,16 @@ def replace_file(path, text):
     os.replace(fresh, path)
 
 
+def allowed(plane: Any, namespace: str, account: str, **what: str) -> bool:
+    spec = {
+        "user": f"system:serviceaccount:{namespace}:{account}",
+        "groups": [f"system:serviceaccounts:{namespace}"],
+        "resourceAttributes": {"namespace": namespace, **what},
+    }
+    path = "/apis/authorization.k8s.io/v1/subjectaccessreviews"
+    return bool(plane.request("POST", path, {"spec": spec})["status"]["allowed"])
+
+
 class Workload:
     def __init__(self, plane, namespace, leases, verbs):
         self.plane = plane
@@ -92,7 +103,7 @@ class Workload:
             "resource": rule["resources"][0],
             "name": rule.get("resourceNames", [""])[0],
         }
-        eventually(lambda: self._allowed(rule["verbs"][0], **target), what=name, pause=0.02)
+        eventually(lambda: self._allowed(rule["verbs"][0], **target), what=name)
 
     def set_verbs(self, verbs):
         """Replaces the Role's verbs and waits until that is in force."""
@@ -215,21 +226,9 @@ class Workload:
         }
 
     def _allowed(self, verb, **target):
-        review = {
-            "spec": {
-                "user": self.user,
-                "resourceAttributes": {
-                    "namespace": self.namespace,
-                    "verb": verb,
-                    "group": "coordination.k8s.io",
-                    "resource": "leases",
-                    "name": self.leases[0] if self.leases else "",
-                    **target,
-                },
-            }
-        }
-        path = "/apis/authorization.k8s.io/v1/subjectaccessreviews"
-        return self.plane.request("POST", path, review)["status"]["allowed"]
+        name = self.leases[0] if self.leases else ""
+        lease = {"group": "coordination.k8s.io", "resource": "leases", "name": name}
+        return allowed(self.plane, self.namespace, ACCOUNT, verb=verb, **lease | target)
 
     def _wait_granted(self, verbs):
         deadline = time.monotonic() + 20.0
