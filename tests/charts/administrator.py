@@ -70,6 +70,15 @@ class Administrator(Terminal):
             " --set sidecar.image.repository=registry.example.com/tenure " + " ".join(flags)
         )
 
+    def fence_ledger(self) -> None:
+        """Installs the account fence of the lease `ledger`, for the user `ledger_job`."""
+        self.environment["PGDATABASE"] = "postgres"
+        self.run(
+            "psql -qc \"CREATE ROLE writer; CREATE ROLE ledger_job LOGIN PASSWORD 'secret'\"\n"
+            "tenure fence postgres --lease ledger --role writer --login ledger_job"
+            " | psql -q -v ON_ERROR_STOP=1"
+        )
+
     def sidecar(self, name: str, *flags: str) -> Sidecar:
         """A process in place of a pod, with the permissions of the default account."""
         common = [

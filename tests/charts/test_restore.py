@@ -113,7 +113,8 @@ def admin(tmp_path, plane, database, started, helm):  # noqa: F811
     made.enter("books")
     made.environment |= {"PGHOST": "127.0.0.1", "PGPORT": str(database.port)}
     made.environment["PGUSER"] = database.USER
-    made.run("psql -qf examples/fences/postgresql/fence.sql -c 'CREATE TABLE reports (id int)'")
+    made.fence_ledger()
+    made.run("psql -qc 'CREATE TABLE reports (id int)'")
     made.run("tenure fence postgres --group shop --table reports | psql -q -v ON_ERROR_STOP=1")
     made.install_chart(
         "--set leases[0].name=ledger,leases[0].namespace=books",
@@ -136,6 +137,8 @@ def add_due_cronjob(admin, name):
     template = pod_template({}, container(command=REPORT), labels={"app": name})
     cronjob = workload("CronJob", template, name)
     cronjob["spec"] |= {"schedule": f"{due.minute} {due.hour} * * *", "timeZone": "Etc/UTC"}
+    # A Job with labels of its own does not get those of its pods.
+    cronjob["spec"]["jobTemplate"]["metadata"] = {"labels": {"task": name}}
     admin.apply(cronjob)
     status = {"status": {"lastScheduleTime": f"{due - datetime.timedelta(days=1):%FT%H:%M}:00Z"}}
     path = f"/apis/batch/v1/namespaces/books/cronjobs/{name}/status"
@@ -144,8 +147,8 @@ def add_due_cronjob(admin, name):
 
 def objects(admin, kind, app):
     """Those that are not being deleted."""
-    group = "apis/batch/v1" if kind == "jobs" else "api/v1"
-    path = f"/{group}/namespaces/books/{kind}?labelSelector=app%3D{app}"
+    group, label = ("apis/batch/v1", "task") if kind == "jobs" else ("api/v1", "app")
+    path = f"/{group}/namespaces/books/{kind}?labelSelector={label}%3D{app}"
     found = admin.server.request("GET", path)["items"]
     return [one for one in found if "deletionTimestamp" not in one["metadata"]]
 
@@ -180,11 +183,11 @@ def reports(admin):
 
 
 def write_ledger(admin, name, *flags):
-    """Starts a holder of the lease, and writes under its generation."""
+    """Starts a holder of the lease, and passes the fence with its generation."""
     pod = admin.sidecar(name, "--lease=ledger", *flags)
     pod.wait_for("held")
-    write = f"SELECT fence_pass('ledger', {pod.generation()}, '{name}')"
-    admin.run(f'psql -c "{write}"')
+    flags = f"--control-socket {pod.control_socket} --fence postgres"
+    admin.run(f"PGUSER=ledger_job PGPASSWORD=secret tenure exec {flags} -- psql -c 'SELECT 1'")
     return pod
 
 
@@ -199,7 +202,7 @@ def work_after_a_snapshot(admin, during_the_job=False):
     if during_the_job:
         admin.run(save)
     run_job_pods(admin)
-    admin.run("kubectl wait --for=condition=Complete job -l app=report --timeout=90s")
+    admin.run("kubectl wait --for=condition=Complete job -l task=report --timeout=90s")
     write_ledger(admin, "ledger-first").stop()
     write_ledger(admin, "ledger-late").stop()
     assert reports(admin) == 1
@@ -209,6 +212,8 @@ def work_after_a_snapshot(admin, during_the_job=False):
 
 def stop_and_restore(admin, job):
     """Steps 1 and 2. The controller manager stays stopped."""
+    evicted = f"/api/v1/namespaces/books/pods/{names(admin, 'pods', 'ledger')[0]}/status"
+    admin.server.request("PATCH", evicted, {"status": {"phase": "Failed"}}, patch=MERGE)
     assert_shown(admin.follow(RESTORE, "1. Stop the workloads"), "1. Stop the workloads")
     assert job in (admin.folder / "runs-before.txt").read_text()
     admin.server.stop_controllers()

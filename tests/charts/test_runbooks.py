@@ -198,7 +198,7 @@ def store(admin):
     with store_server.running(PostgresqlServer) as server:
         admin.environment |= {"PGHOST": "127.0.0.1", "PGPORT": str(server.port)}
         admin.environment["PGUSER"] = server.USER
-        admin.run("psql -qf examples/fences/postgresql/fence.sql")
+        admin.fence_ledger()
         yield server
 
 
@@ -209,7 +209,7 @@ def test_recovery_raises_the_generation_and_outlives_the_lease(admin, store):
     manifest = shlex.quote(settings.replace("billing", "ledger"))
     admin.run(f"kubectl apply --server-side -f - <<< {manifest}")
     token = 48211374
-    admin.run(f"psql -c \"INSERT INTO fence VALUES ('ledger', {token}, 'before the restore')\"")
+    admin.run(f"psql -c 'UPDATE tenure_account.lease SET generation = {token}'")
     before = holding(admin, "before")
     assert before.generation() < token
 
@@ -308,19 +308,25 @@ def test_monitoring_is_added_to_an_installation(admin):
     installed = admin.run("kubectl -n tenure-system get podmonitors,prometheusrules,configmaps")
     for name in ("podmonitor.", "prometheusrule.", "tenure-dashboard"):
         assert name in installed
+    selected = "podmonitors,prometheusrules -l release=kube-prometheus-stack -o name"
+    assert len(admin.run(f"kubectl -n tenure-system get {selected}").split()) == 2
 
 
 @pytest.mark.thorough
-def test_the_network_policy_names_every_api_server(admin):
-    addresses = ["192.0.2.1", "192.0.2.2"]
+@pytest.mark.parametrize(
+    ("family", "prefix", "bits"), [("IPv4", "192.0.2.", 32), ("IPv6", "2001:db8::", 128)]
+)
+def test_the_network_policy_names_every_api_server(admin, family, prefix, bits):
+    addresses = [f"{prefix}1", f"{prefix}2"]
+    admin.run("kubectl -n default delete endpointslice kubernetes --ignore-not-found")
     admin.server.request("POST", "/apis/discovery.k8s.io/v1/namespaces/default/endpointslices", {
-        "metadata": {"name": "kubernetes"}, "addressType": "IPv4", "ports": [{"port": 6443}],
+        "metadata": {"name": "kubernetes"}, "addressType": family, "ports": [{"port": 6443}],
         "endpoints": [{"addresses": [address]} for address in addresses],
     })  # fmt: skip
     admin.follow(NETWORK, "Add the rules")
     policy = json.loads(admin.run("kubectl get networkpolicy ledger-tenure -o json"))
     (egress,) = policy["spec"]["egress"]
-    assert egress["to"] == [{"ipBlock": {"cidr": f"{address}/32"}} for address in addresses]
+    assert egress["to"] == [{"ipBlock": {"cidr": f"{address}/{bits}"}} for address in addresses]
     assert egress["ports"] == [{"port": 6443, "protocol": "TCP"}]
 
 

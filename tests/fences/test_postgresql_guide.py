@@ -8,7 +8,7 @@ import re  # noqa: E402
 
 import pytest  # noqa: E402
 from psycopg2.extensions import parse_dsn  # noqa: E402
-from tests.harness.manual import Terminal, commands, shown  # noqa: E402
+from tests.harness.manual import ROOT, Terminal, commands, shown  # noqa: E402
 from tests.harness.postgresql_server import PostgresqlServer  # noqa: E402
 
 GUIDE = "docs/guides/fence-a-table.md"
@@ -68,8 +68,9 @@ def test_the_readmes_fence_admits_only_the_command_under_the_lease(terminal):
 def test_recovery_reads_the_stored_token(terminal):
     terminal.run("psql -f examples/fences/postgresql/fence.sql")
     terminal.run("psql -c \"SELECT fence_pass('ledger', 48211374, 'ledger-0')\"")
-    (read,) = commands("docs/operations/restore-and-migration.md", "Recover")
-    assert terminal.run(read + "echo $token") == "48211374\n"
+    query = "SELECT fencing_token FROM fence WHERE resource = 'ledger'"
+    assert query in (ROOT / "docs/operations/restore-and-migration.md").read_text()
+    assert terminal.run(f'psql -Atc "{query}"') == "48211374\n"
 
 
 def test_the_drill_passes_on_the_readers_database(terminal):
