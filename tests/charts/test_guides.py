@@ -3,17 +3,20 @@
 No kubelet runs here: the API server admits the pods, and processes stand in for them."""
 
 import json
+import re
 import shlex
 
 import pytest
+from team import released_chart
 from tests.harness import binaries
 from tests.harness.fixtures import started  # noqa: F401
-from tests.harness.manual import Terminal, commands
+from tests.harness.manual import ROOT, Terminal, commands
 from tests.harness.sidecar import Sidecar
 from tests.harness.waiting import eventually
 from tests.harness.workload import write_kubeconfig
 
 INSTALL = "docs/guides/install.md"
+UPGRADE = "docs/guides/upgrade.md"
 METHODS = "docs/reference/installation.md"
 CRONJOBS = "docs/guides/cronjobs.md"
 DEPLOYMENTS = "docs/guides/deployments.md"
@@ -147,4 +150,28 @@ def test_an_upgrade_keeps_the_pull_secret_and_an_uninstall_removes_the_leases(op
     attempt = "kubectl delete lease ledger --dry-run=server || :"
     eventually(lambda: "tenure.dev/unguard" not in operator.run(attempt))
     operator.run(clean_up)
-    assert operator.run("kubectl get leases,roles,rolebindings -o name") == ""
+    assert operator.run("kubectl get leases,roles,rolebindings,crds -o name") == ""
+
+
+def inline_command(page: str, start: str) -> str:
+    (found,) = re.findall(f"`({start} [^`]*)`", (ROOT / page).read_text())
+    return found
+
+
+@pytest.mark.thorough
+def test_a_pinned_release_is_upgraded_edited_and_rolled_back(operator: Operator) -> None:
+    digest = f"sha256:{'0' * 64}"
+    operator.create_files(INSTALL, "Install the chart")
+    (install,) = commands(INSTALL, "Install the chart")
+    old = f"{released_chart('34f421ad')} --set sidecar.image.digest={digest}"
+    operator.run(install.replace("charts/tenure", old))
+    (upgrade,) = commands(UPGRADE, "2. Upgrade the chart")
+    operator.run(upgrade.replace("NEW-TAG", "20270101"))
+    operator.run(inline_command(INSTALL, "helm get values"))
+    operator.run(install)
+    assert "/tenure:20270101" in operator.run("helm get hooks tenure -n tenure-system")
+
+    history = operator.run(inline_command(UPGRADE, "helm history"))
+    (revision,) = re.findall(r"^(\d+).*tenure-0\.2\.0", history, re.MULTILINE)
+    operator.run(inline_command(UPGRADE, "helm rollback").replace("REVISION", revision))
+    assert f"/tenure@{digest}" in operator.run("helm get hooks tenure -n tenure-system")

@@ -18,6 +18,7 @@ pytestmark = pytest.mark.validation
 WHERE = ("tenure", "--namespace=tenure-system")
 IMAGE = "--set=sidecar.image.repository=registry.example.com/tenure"
 LEASE = f"--set=leases[0].name=night,leases[0].namespace={OTHER}"
+PINNED = f"image.digest=sha256:{'0' * 64}"
 # wait_for_policies needs this permission. It follows LEASE.
 BILLING = f"--set=leases[1].name=billing,leases[1].namespace={SHOP}"
 # For tests of the ownership of Roles and the CRD. Policies take most of an installation's time.
@@ -138,11 +139,11 @@ def test_the_guide_upgrades_a_chart_that_uses_the_library(cluster, tmp_path):
     helm("dependency", "update", chart)
     where = ("shop", "--namespace=library")
     image = "--set=tenure-lib.image.repository=example.com/tenure"
-    helm("install", *where, chart, "--create-namespace", image)
+    helm("install", *where, chart, "--create-namespace", f"{image},tenure-lib.{PINNED}")
     guide = (ROOT / "docs/guides/upgrade.md").read_text()
     (flags,) = re.findall(r"`([^`\n]*tenure-lib.image.tag=NEW-TAG)`", guide)
-    helm("upgrade", *where, chart, *flags.split())
-    assert "example.com/tenure:NEW-TAG" in helm("get", "manifest", *where)
+    helm("upgrade", *where, chart, *flags.replace("NEW-TAG", "20270101").split())
+    assert "example.com/tenure:20270101" in helm("get", "manifest", *where)
     helm("uninstall", *where)
 
 
