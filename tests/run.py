@@ -185,6 +185,7 @@ def environment(build: pathlib.Path) -> dict[str, str]:
     """For pytest, and the thousands of programs that the tests start."""
     env = dict(os.environ)
     env.pop("PYTHONDONTWRITEBYTECODE", None)  # or each process compiles the same modules
+    env.pop("PYTHONOPTIMIZE", None)  # it removes the assertions of the harness
     env.setdefault("TENURE_BUILD", str(build))
     env.setdefault("TENURE_BINARY", str(build / "sidecar/cli/tenure"))
     env.setdefault("GOGC", "400")  # Kubernetes' programs then need less CPU time

@@ -31,6 +31,12 @@ within() { # LIMIT_SECONDS COMMAND...
 
 one_failure() { printf 'FAILED: %s\n0 passed, 1 failed, 0 skipped\n' "$1"; }
 
+unrecorded() { # NAME
+  echo "FAILED: cannot write the result of $1; is the disk full?" >&2
+  rm -f "$results/$1.result"
+  exit 74
+}
+
 # stage NAME LIMIT_SECONDS COMMAND...: counts what the command tallied, or one for its
 # exit code. A limit of 0 is none. An interrupted stage leaves no result.
 stage() {
@@ -51,11 +57,11 @@ stage() {
     one_failure "stage $name exited with $code" >>"$TENURE_TALLY"
   elif [ ! -s "$TENURE_TALLY" ]; then
     echo '1 passed, 0 failed, 0 skipped' >>"$TENURE_TALLY"
-  fi
+  fi || unrecorded "$name"
   [ -z "$show_logs" ] || flock "$logs" tail --verbose -n +1 "$logs/$name.log" >&2
   printf 'stage %-18s %5d s  exit %d\n' "$name" $((SECONDS - began)) "$code" |
     tee -a "$TENURE_TALLY" >&2
-  mv "$TENURE_TALLY" "$results/$name.result"
+  mv "$TENURE_TALLY" "$results/$name.result" || unrecorded "$name"
 }
 
 run_lane() {
@@ -72,7 +78,9 @@ lanes() {
   # tests send to their programs.
   set -m
   for lane in "$@"; do
-    one_failure "lane $lane did not finish" >"$results/lane-$lane.result"
+    one_failure "lane $lane did not finish" >"$results/lane-$lane.result" || unrecorded "lane-$lane"
+  done
+  for lane in "$@"; do
     run_lane "$lane" &
     groups+=("-$!")
   done

@@ -93,6 +93,18 @@ def test_a_lane_that_dies_is_a_failure(ci):
     assert done.returncode == 1
 
 
+@pytest.mark.parametrize("then", ["full; bad", "full; lanes bad", "l() { full; bad; }; lanes l"])
+def test_a_failure_that_a_full_disk_cannot_record_fails_the_run(then):
+    script = f"""
+        source tools/stages.sh
+        full() {{ trap '' XFSZ; ulimit -f 0; }}
+        bad() {{ stage bad 0 false; }}
+        stage good 0 true; {then}; report
+    """
+    done = subprocess.run(["bash", "-c", script], cwd=tree.ROOT, capture_output=True, timeout=60)
+    assert done.returncode in (1, 74)
+
+
 def test_no_stage_is_dropped_late_in_a_run(ci, monkeypatch):
     # bash counts from what it finds.
     monkeypatch.setenv("SECONDS", "5000")

@@ -26,6 +26,7 @@ def start(root, test, suite="charts"):
     tree.write(root, f"tests/{suite}/test_a.py", test)
     for name in ("run.py", "selection.py"):
         shutil.copy(tree.ROOT / "tests" / name, root / "tests")
+    shutil.copy(tree.ROOT / "pytest.ini", root)
     command = [sys.executable, root / "tests/run.py", "--tally=", suite]
     return subprocess.Popen(command, stdout=subprocess.PIPE, text=True, start_new_session=True)
 
@@ -40,6 +41,18 @@ def test_a_run_that_ends_early_fails(tmp_path):
     run = start(tmp_path, CRASHES.replace("os._exit(1)", "pytest.exit('early', 0)"), "model")
     assert "of 40 tests have a result" in run.communicate(timeout=120)[0]
     assert run.returncode == 1
+
+
+def test_an_exception_in_a_thread_fails_the_run(tmp_path):
+    test = "import threading\ndef test_a(): t = threading.Timer(0, [].pop); t.start(); t.join()"
+    run = start(tmp_path, test, "model")
+    assert run.communicate(timeout=120)[0].endswith("0 passed, 1 failed, 0 skipped\n")
+
+
+def test_pythonoptimize_does_not_remove_the_assertions_of_shared_code(tmp_path, monkeypatch):
+    monkeypatch.setenv("PYTHONOPTIMIZE", "1")
+    run = start(tmp_path, "def test_a(): exec('assert False')", "model")
+    assert run.communicate(timeout=120)[0].endswith("0 passed, 1 failed, 0 skipped\n")
 
 
 def test_a_terminated_run_ends_the_programs_of_its_workers(tmp_path):
