@@ -96,7 +96,8 @@ std::string HowToReach(const std::error_code& error, const std::string& flag) {
          "no cluster), or say where it listens with " +
          flag +
          (flag == "--control-socket"
-              ? "; `tenure exec --direct` needs no sidecar"
+              ? " (in a pod, /run/tenure-control/control.sock); "
+                "`tenure exec --direct` needs no sidecar"
               : "");
 }
 

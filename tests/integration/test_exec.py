@@ -183,7 +183,8 @@ def test_nobody_there_is_69_and_says_where(tmp_path):
     assert done.returncode == UNREACHABLE
     assert path in done.stderr and len(done.stderr.splitlines()) == 1
     assert "start `tenure run`" in done.stderr
-    assert done.stderr.endswith("--control-socket; `tenure exec --direct` needs no sidecar\n")
+    assert "--control-socket (in a pod, /run/tenure-control/control.sock)" in done.stderr
+    assert done.stderr.endswith("; `tenure exec --direct` needs no sidecar\n")
 
 
 def test_a_sidecar_that_starts_late_is_waited_for(sidecar, gated, tmp_path):
