@@ -12,7 +12,7 @@ import shutil
 
 import pytest
 from administrator import Administrator
-from tests.harness import store_server
+from tests.harness import binaries, store_server
 from tests.harness.control_plane import ControlPlane
 from tests.harness.fixtures import started  # noqa: F401
 from tests.harness.free_port import free_port
@@ -226,6 +226,8 @@ def stop_and_restore(admin, job):
 def assert_shown(output, heading):
     """The output has the column headings that the page shows."""
     (shown,) = (text for _, kind, text in blocks(RESTORE, heading) if not kind)
+    if binaries.minor() < 30:  # it lacks these columns of CronJobs and Jobs
+        shown = re.sub("TIMEZONE|STATUS(?= +COMPLETIONS)", "", shown)
     for line in re.findall(r"^[A-Z][A-Z -]+$", shown, re.MULTILINE):
         assert " ".join(line.split()) in " ".join(output.split())
 
