@@ -70,6 +70,13 @@ class Administrator(Terminal):
             " --set sidecar.image.repository=registry.example.com/tenure " + " ".join(flags)
         )
 
+    def wait_for_crd(self) -> None:
+        """The API server delays creations by 2 s while a CRD is new. A pod's exit is shorter."""
+        self.run("kubectl wait --for=condition=Established crd/tenures.tenure.dev")
+        version = "tenure.dev/v1alpha1"
+        probe = {"apiVersion": version, "kind": "Tenure", "metadata": {"name": "probe"}}
+        self.server.request("POST", f"/apis/{version}/namespaces/default/tenures?dryRun=All", probe)
+
     def fence_ledger(self) -> None:
         """Installs the account fence of the lease `ledger`, for the user `ledger_job`."""
         self.environment["PGDATABASE"] = "postgres"

@@ -144,7 +144,7 @@ def test_a_minimum_generation_that_pods_cannot_read_fails(admin):
     (admin.folder / "FILE").write_text(json.dumps(workload("Deployment", pod_template({}))))
     admin.run("kubectl apply -f crds/")
     try:
-        admin.run("kubectl wait --for=condition=Established crd/tenures.tenure.dev")
+        admin.wait_for_crd()
         inject("--flags=--min-generation=69")
         check(admin, "--wait --strict")
         admin.apply({

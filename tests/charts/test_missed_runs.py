@@ -53,7 +53,7 @@ def test_the_alert_fires_when_runs_stop_and_resolves_after_a_success(
         "--set 'leases[0].name=billing,leases[0].namespace=shop'",
         "--set 'groups[0].name=orders,groups[0].namespace=shop'",
     )
-    admin.run("kubectl wait --for=condition=Established crd/tenures.tenure.dev")
+    admin.wait_for_crd()
     idle = {"apiVersion": "tenure.dev/v1alpha1", "kind": "Tenure", "metadata": {"name": "never"}}
     admin.apply(idle)
 

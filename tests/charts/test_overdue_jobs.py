@@ -30,7 +30,7 @@ def admin(request, tmp_path, own_plane, started, helm):  # noqa: F811
         f"--set 'groups[0].name=shop,groups[0].namespace={made.namespace}'",
         f"--set 'leases[0].name=ledger,leases[0].namespace={made.namespace}'",
     )
-    made.run("kubectl wait --for=condition=Established crd/tenures.tenure.dev")
+    made.wait_for_crd()
     return made
 
 
@@ -73,7 +73,7 @@ def test_the_alert_needs_no_period_and_no_pod(admin, tmp_path):
     scheduled = run_once(pod, "tick", "schedule=@every%202s&overdueAfter=3s")
     pod.terminate()
     assert pod.wait(60) == 0, pod.stderr
-    assert published(admin).keys() == {"tick", "weekdays", "paused"}
+    assert published(admin).keys() == {"tick", "weekdays", "paused"}, pod.stderr
     assert published(admin)["tick"] == stamp(scheduled + 5)
 
     # The chart's rule with shorter waits. alerts_test.yaml tests the real ones.

@@ -120,7 +120,7 @@ def admin(tmp_path, plane, database, started, helm):  # noqa: F811
         "--set leases[0].name=ledger,leases[0].namespace=books",
         "--set groups[0].name=shop,groups[0].namespace=books",
     )
-    made.run("kubectl wait --for=condition=Established crd/tenures.tenure.dev")
+    made.wait_for_crd()
     ledger = workload("Deployment", pod_template({}, labels={"app": "ledger"}), "ledger")
     ledger["spec"] |= {"replicas": 2, "selector": {"matchLabels": {"app": "ledger"}}}
     made.apply(ledger)

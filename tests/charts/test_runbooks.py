@@ -35,7 +35,7 @@ def admin(tmp_path, own_plane, started, helm):  # noqa: F811
     made = Administrator(tmp_path, started, own_plane, helm)
     made.enter(f"books-{next(SERIAL)}")
     made.install_chart(f"--set leases[0].name=ledger,leases[0].namespace={made.namespace}")
-    made.run("kubectl wait --for=condition=Established crd/tenures.tenure.dev")
+    made.wait_for_crd()
     made.follow(CHECK, "Check an installation")
     return made
 
