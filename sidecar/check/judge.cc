@@ -192,13 +192,16 @@ void JudgeBindings(const Facts& facts, Report* report) {
   const InstalledPolicies policies =
       facts.policies.value_or(InstalledPolicies{});
   for (const std::string& name : policies.names) {
-    if (policies.bound.contains(name)) continue;
     const bool renamed =
         std::ranges::any_of(policies.bound, [&](const std::string& wanted) {
-          return !wanted.empty() && name.contains(wanted) &&
+          return wanted.starts_with("tenure-") && name.contains(wanted) &&
                  !policies.names.contains(wanted);
         });
-    check.Add(Status::kFailed, "", "the policy " + name + " has no binding",
+    const bool bound = policies.bound.contains(name);
+    if (bound && !renamed) continue;
+    check.Add(Status::kFailed, "",
+              "the policy " + name +
+                  (bound ? " lacks one of its bindings" : " has no binding"),
               renamed
                   ? "Kustomize has renamed the policy, but not its binding's "
                     "spec.policyName. Patch that to " +

@@ -142,13 +142,14 @@ def test_check_finds_the_policies_under_a_name_prefix(admin, helm, template):  #
     (folder / "kustomization.yaml").write_text(json.dumps(kustomization))
     admin.run(f"kubectl apply --server-side -k {folder}")
     try:
-        for one in made:
-            if one["kind"] != "MutatingAdmissionPolicy":
+        # Which references Kustomize renames depends on its version.
+        for one in yaml.safe_load_all(admin.run(f"kubectl kustomize {folder}")):
+            if one["spec"].get("policyName", "prod-").startswith("prod-"):
                 continue
-            name = f"prod-{one['metadata']['name']}"
+            name = f"prod-{one['spec']['policyName']}"
             assert f"Patch that to {name}." in admin.run("tenure check", FAILED)
             patch = json.dumps({"spec": {"policyName": name}})
-            binding = f"mutatingadmissionpolicybinding/{name}"
+            binding = f"{one['kind']}/{one['metadata']['name']}"
             admin.run(f"kubectl patch {binding} --type=merge -p '{patch}'")
         assert check(admin, "--wait --strict")["validation"]["status"] == "passed"
     finally:
