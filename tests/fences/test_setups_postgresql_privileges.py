@@ -154,3 +154,40 @@ def test_privileges_on_future_tables_are_compared(accounts, dev, place):
         assert found[check].startswith("fail") and remedy in found[check] and remedy in said
         db.admin(remedy)
     assert objections(db, dev) == {}
+
+
+@pytest.mark.parametrize(
+    "setup, remedy",
+    [
+        (
+            "GRANT pg_monitor TO {login}, {role}; {alter} GRANT ALL ON TABLES TO pg_monitor",
+            "REVOKE pg_monitor FROM {login}",
+        ),
+        (
+            "{alter} GRANT INSERT ON TABLES TO PUBLIC",
+            "{alter} GRANT INSERT ON TABLES TO {role}; {alter} REVOKE INSERT ON TABLES FROM PUBLIC",
+        ),
+        (
+            "{alter} REVOKE ALL ON ROUTINES FROM PUBLIC; {alter} GRANT ALL ON ROUTINES TO {login}",
+            "{alter} GRANT EXECUTE ON FUNCTIONS TO {role}",
+        ),
+        (
+            """CREATE SCHEMA s; {alter} IN SCHEMA s GRANT ALL ON TABLES TO PUBLIC;
+            {alter} IN SCHEMA public GRANT ALL ON FUNCTIONS TO {login};
+            GRANT pg_read_all_data TO {role}; {alter} GRANT SELECT ON TABLES TO {login}""",
+            None,
+        ),
+    ],
+    ids=["a group", "PUBLIC", "functions", "harmless"],
+)
+def test_default_privileges_count_by_their_effect(accounts, dev, setup, remedy):
+    db = accounts
+    alter = f"ALTER DEFAULT PRIVILEGES FOR ROLE {db.other}"
+    names = {"alter": alter, "login": db.login, "role": db.role}
+    db.admin(setup.format(**names))
+    db.install()
+    if remedy:
+        (found,) = objections(db, dev).values()
+        assert found.startswith("fail") and remedy.format(**names) in found
+        db.admin(remedy.format(**names))
+    assert objections(db, dev) == {}

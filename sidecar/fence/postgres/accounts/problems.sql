@@ -93,20 +93,31 @@ RETURNS TABLE (kind text, problem text, remedy text) LANGUAGE sql STABLE SET sea
     SELECT defaclrole::regrole AS creator, defaclnamespace AS place, objects, nullif(grantee, 0) AS grantee, privilege_type AS one,
       concat('ALTER DEFAULT PRIVILEGES FOR ROLE ', defaclrole::regrole,
              ' IN SCHEMA ' || nullif(defaclnamespace, 0)::regnamespace) AS command
-    FROM pg_default_acl JOIN (VALUES ('r', 'tables'), ('S', 'sequences'), ('n', 'schemas')) t (letter, objects)
-      ON letter = defaclobjtype::text, aclexplode(defaclacl) WHERE defaclrole <> login),
-  standing AS (SELECT * FROM defaults WHERE pg_has_role(login, grantee, 'USAGE') IS NOT FALSE)
+    FROM pg_default_acl d JOIN (VALUES ('r', 'tables'), ('S', 'sequences'), ('n', 'schemas'), ('f', 'functions'), ('T', 'types'))
+      t (letter, objects) ON letter = defaclobjtype::text, aclexplode(defaclacl)
+    -- Without an entry for all schemas, PUBLIC may use new functions and types.
+    WHERE defaclrole <> login AND (letter NOT IN ('f', 'T') OR EXISTS (SELECT FROM pg_default_acl o
+      WHERE (o.defaclrole, o.defaclobjtype, o.defaclnamespace) = (d.defaclrole, d.defaclobjtype, 0)))),
+  standing AS (
+    SELECT * FROM defaults WHERE pg_has_role(login, grantee, 'USAGE') IS NOT FALSE
+      AND has_schema_privilege(login, nullif(place, 0), 'USAGE') IS NOT FALSE),
+  writes AS (
+    SELECT command, creator, grantee, string_agg(DISTINCT one, ', ') || ' ON TABLES' AS what FROM standing
+    WHERE objects = 'tables' AND one IN ('INSERT', 'UPDATE', 'DELETE', 'TRUNCATE') GROUP BY command, creator, grantee)
   SELECT 'privileges', concat(login, ' gets privileges on the new ', objects, ' of ', creator, ' that ', role, ' lacks'),
-    concat(command, ' GRANT ', string_agg(DISTINCT one, ', '), ' ON ', upper(objects), ' TO ', role)
-  FROM standing j WHERE one NOT IN ('REFERENCES', 'TRIGGER', 'MAINTAIN') AND NOT pg_has_role(role, creator, 'USAGE') AND NOT EXISTS (
-    SELECT FROM defaults w WHERE (w.creator, w.objects, w.one) = (j.creator, j.objects, j.one) AND w.place IN (0, j.place)
-      AND pg_has_role(role, w.grantee, 'USAGE') IS NOT FALSE)
+    concat('As ', creator, ': ', command, ' GRANT ', string_agg(DISTINCT one, ', '), ' ON ', upper(objects), ' TO ', role)
+  FROM standing j WHERE one NOT IN ('REFERENCES', 'TRIGGER', 'MAINTAIN') AND NOT pg_has_role(role, creator, 'USAGE')
+    AND (one = 'SELECT' AND pg_has_role(role, to_regrole('pg_read_all_data'), 'USAGE')) IS NOT TRUE
+    AND NOT EXISTS (SELECT FROM defaults w WHERE (w.creator, w.objects, w.one) = (j.creator, j.objects, j.one)
+      AND w.place IN (0, j.place) AND pg_has_role(role, w.grantee, 'USAGE') IS NOT FALSE)
   GROUP BY command, creator, objects
   UNION ALL
-  SELECT 'standing-account', concat(login, ' can write the new tables of ', creator, ' without a term'),
-    concat(command, ' REVOKE ', string_agg(DISTINCT one, ', '), ' ON TABLES FROM ', coalesce(grantee::regrole::text, 'PUBLIC'))
-  FROM standing WHERE objects = 'tables' AND one IN ('INSERT', 'UPDATE', 'DELETE', 'TRUNCATE') AND coalesce(grantee, login) = login
-  GROUP BY command, creator, grantee
+  SELECT 'standing-account', concat(login, ' can write the new tables of ', creator, ' without a term'), CASE
+    WHEN grantee <> login THEN concat('End its membership, as with REVOKE ', grantee::regrole, ' FROM ', login)
+    WHEN grantee = login THEN concat('As ', creator, ': ', command, ' REVOKE ', what, ' FROM ', login)
+    ELSE concat('As ', creator, ': ', command, ' GRANT ', what, ' TO ', role, '; ', command, ' REVOKE ', what,
+                ' FROM PUBLIC. Grant the same to your other writers') END
+  FROM writes
 $$;
 
 -- A term takes this database's settings into every database. The job is taken to use those in
