@@ -1,6 +1,7 @@
 """On real pods: a volume at /var/run, a launcher, a drain, and the image as a workstation."""
 
 import json
+import re
 
 import images
 import pytest
@@ -37,7 +38,7 @@ def completes(shop, job):
         "wait", "--for=condition=complete", f"job/{name}", "--timeout=180s", check=False
     )
     assert done.returncode == 0, shop.story()
-    assert shop.kubectl("logs", f"job/{name}", "-c", "app").stdout.split()[1].isdigit()
+    assert re.search(r"(?m)^under \d+$", shop.kubectl("logs", f"job/{name}", "-c", "app").stdout)
     shop.delete("job", name)
 
 
