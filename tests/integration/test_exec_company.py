@@ -9,6 +9,7 @@ import sys
 import time
 
 import pytest
+from containers import UNSHARE
 from credential_plugin import config_with_plugin
 from frozen_thread import PTRACE_SEIZE, WALL, ptrace
 from tests.harness import http_socket
@@ -75,6 +76,29 @@ def test_what_was_there_before_it_lives_on(holder, tmp_path, started, watchdog):
 def helpers(marks):
     """A file is empty until its helper has written to it."""
     return [int(text) for path in marks.iterdir() if (text := path.read_text())]
+
+
+@pytest.mark.skipif(os.geteuid() != 0, reason="a PID namespace needs root")
+def test_the_kill_skips_the_zombies_of_a_stopped_watchdog(sidecar, tmp_path, started):
+    """That search would use up the kill margin. On one CPU it also delays the watchdog's end."""
+    times = ("--lease-duration", "10s", "--renew-deadline", "7s")
+    holder = sidecar("one", "--absent-lease", "take", times=times)
+    holder.wait_for("held")
+    zombies, mark = 2000, tmp_path / "mark"
+    job = f"kill -STOP $PPID; for i in $(seq {zombies}); do (: &); done; touch {mark}; sleep 600"
+    # A process's counters include those of the children that it has reaped.
+    counted = ["-c", '"$@"; echo $?; grep syscr /proc/$$/io', "sh"]
+    one = Process(
+        tmp_path, "x", [*counted, *exec_words(holder), "sh", "-c", job],
+        program="/bin/sh", prefix=("taskset", "-c", str(min(os.sched_getaffinity(0))), *UNSHARE),
+    )  # fmt: skip
+    started.append(one)
+    eventually(mark.exists, 120)
+    holder.kill()
+    one.wait()
+    code, _, reads = one.stdout.split()
+    assert int(code) == LOST
+    assert int(reads) < zombies
 
 
 @pytest.mark.parametrize("direct", [False, True])

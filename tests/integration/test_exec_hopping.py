@@ -7,7 +7,8 @@ import struct
 import subprocess
 
 import pytest
-from tests.harness.guarded import CHILD, Wrapper, claim_end, send_signal, state
+from exec_scene import on_boot_clock
+from tests.harness.guarded import CHILD, Wrapper, send_signal, state
 from tests.harness.process import BINARY
 from tests.harness.process_tree import send
 from tests.harness.waiting import boot_now, eventually
@@ -15,6 +16,7 @@ from tests.harness.waiting import boot_now, eventually
 pytestmark = pytest.mark.thorough
 
 LOST = 79
+VALID_FOR = 9.9  # the lease duration of `patient`, less the drift allowance
 
 
 class Hopper:
@@ -83,15 +85,16 @@ def busy():
 
 
 def test_they_are_dead_though_nobody_reaps_and_the_machine_is_busy(
-    tmp_path, patient, started, busy
+    tmp_path, dev, patient, started, busy
 ):
     """Thousands of dead children make each look at all processes take seconds."""
     hoppers = [Hopper(tmp_path, patient, name) for name in "abcd"]
     started.extend(hopper.wrapper for hopper in hoppers)
     for hopper in hoppers:
         send([hopper.wrapper.watchdog()], signal.SIGSTOP)
-    end = claim_end(patient)
     patient.kill()
+    # Read after the kill, because a renewal would move it.
+    end = on_boot_clock(dev.lease("job")["spec"]["renewTime"]) + VALID_FOR
     for hopper in hoppers:
         assert hopper.wrapper.wait() == LOST
         assert hopper.last() < end

@@ -130,6 +130,8 @@ void CommandRun::KillAll(const Instant& now, Guard* guard) {
 // While the watchdog lives, all processes of the command are below it, orphans
 // too.
 void CommandRun::KillBelowWatchdog(const Instant& now) {
+  // A killed watchdog no longer shows as stopped, and needs a CPU to end.
+  if (ended_watchdog_) return;
   const pid_t watchdog = watchdog_->pid();
   if (!with_watchdog_) with_watchdog_ = Deadline{now, kWithWatchdog};
   // A watchdog that is stopped or too slow is killed: the command's processes
