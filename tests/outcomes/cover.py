@@ -35,6 +35,11 @@ SAMPLE = [*WITNESSES, *map(parse, """
     http-lock-replicas-succeeds-throttled
     http-lock-replicas-succeeds-none
     go-keyed_run-distant-succeeds-none
+    go-lease-distant-succeeds-none
+    cpp-run-distant-succeeds-none
+    cpp-lock-distant-succeeds-none
+    go-held_lock-distant-succeeds-none
+    cpp-shard-distant-succeeds-none
     cpp-run-replicas-finishes-rollout_in_work-aged
     go-shard-broken-succeeds-dependency
     go-shard-replicas-succeeds-dependency

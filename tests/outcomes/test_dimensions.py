@@ -22,6 +22,10 @@ def test_the_sample_has_every_value_that_needs_no_released_build() -> None:
     assert set(VALUES) - {value for scenario in SAMPLE for value in scenario} == {"mixed"}
 
 
+def test_the_sample_has_a_distant_pod_for_every_subject() -> None:
+    assert {one.subject for one in SAMPLE if one.pods == "distant"} == set(DIMENSIONS["subject"])
+
+
 def test_every_value_is_unique_played_and_documented() -> None:
     manual = (ROOT / "docs/development/testing.md").read_text(encoding="utf-8")
     assert len(set(VALUES)) == len(VALUES)
