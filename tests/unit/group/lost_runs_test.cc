@@ -4,6 +4,7 @@
 
 #include <string>
 
+#include "tests/unit/group/job_scene.h"
 #include "tests/unit/group/run_scene.h"
 
 namespace tenure::group {
@@ -124,6 +125,57 @@ TEST_F(S22LostRun, ThatAnotherPodHasCompletedIsARepeat) {
   EXPECT_THAT(TakeNotices(), Contains("warning: A run was repeated"));
 }
 
+TEST_F(S22LostRun, WaitsOutRetryAfterBeforeItReadsItsLock) {
+  Withhold("create");
+  Lock("2", "b");
+  Fail(ErrorCode::kThrottled, 3s);
+  const auto& reply = Unlock("1");
+  EXPECT_EQ(RunUntilSent("read g.lock.a"), 3s);
+  EXPECT_EQ(reply.value().outcome, Outcome::kRecorded);
+}
+
+TEST_F(S22LostRun, IsRecordedIfOnlyALockBeforeItsStartWasRemoved) {
+  Withhold("read");
+  Start("2", "a2", Lapse::kNo);
+  Erase("g.lock.a2");
+  Serve();
+  BeginNewTerm();
+  EXPECT_EQ(Query("2").value().outcome, Outcome::kLost);
+  EXPECT_EQ(Unlock("2").value().outcome, Outcome::kRecorded);
+}
+
+TEST_F(S22LostRun, ARunThatWasNotLostIsRecordedWithoutARead) {
+  Start("2", "a2", Lapse::kNo);
+  TakeSent();
+  EXPECT_EQ(Unlock("2").value().outcome, Outcome::kRecorded);
+  EXPECT_THAT(TakeSent(), ElementsAre("update g.runs.10", "delete g.lock.a2"));
+}
+
+TEST_F(S22LostRun, ALockWithoutARunCannotKeepItsKey) {
+  Call call = RunCall("2", "", "b");
+  call.lapse = Lapse::kNo;
+  call.keep = true;
+  EXPECT_EQ(Submit(call).value().outcome, Outcome::kOk);
+  BeginNewTerm();
+  Pass(kW);
+  EXPECT_FALSE(Has("g.lock.b"));
+}
+
+using FiringInAnOutage = ScheduledJob;
+
+TEST_F(FiringInAnOutage, ReachesItsCallerAsSoonAsTheMemberRenews) {
+  const auto& reply = Declare("1");
+  Pass(52s);
+  renews = false;
+  Withhold("update");
+  Pass(11s);
+  Serve();
+  EXPECT_FALSE(reply);
+  renews = true;
+  Renew();
+  EXPECT_EQ(reply.value().facts.firing.attempt, 1);
+}
+
 // The member "x" is silent, and this one cannot renew either.
 class S18Outage : public testing::Test, public MemberScene {
  protected:
@@ -158,6 +210,19 @@ TEST_F(S18Outage, ASecondOneOnlyPausesTheWait) {
   const Duration took = RunUntilSent("delete g.member.x");
   EXPECT_GE(took, kW - 10s);
   EXPECT_LT(took, kW - 9s);
+}
+
+TEST_F(S18Outage, DoesNotRestartTheWaitForAMemberWithoutALease) {
+  Object lock = LeaseOf("g.lock.a", "gone");
+  lock.seconds *= 4;
+  Put(lock);
+  Pass(12s);
+  BeginNewTerm();
+  const auto& reply = Lock("1", "a");
+  Pass(5s);
+  const Duration rest = 4 * kW - 17s;
+  EXPECT_EQ(reply.value().blocker.proof, rest + 5s);  // for its requests
+  EXPECT_EQ(RunUntilSent("delete g.lock.a"), rest);
 }
 
 }  // namespace

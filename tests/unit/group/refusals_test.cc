@@ -48,6 +48,18 @@ TEST_F(Refusal, EndsACallThatWasWaitingAfterAMinute) {
   EXPECT_EQ(second.value().outcome, Outcome::kForbidden);
 }
 
+TEST_F(Refusal, EndsACallThatASlowRequestHadDelayedAfterAMinute) {
+  Withhold("create");
+  const auto& earlier = Lock("1", "a", kForever);
+  Pass(1s);
+  const auto& later = Lock("2", "b", kForever);
+  Pass(4s);
+  Deny();
+  EXPECT_EQ(Await(later), 5s);
+  EXPECT_EQ(Await(earlier), 55s);
+  EXPECT_EQ(earlier.value().outcome, Outcome::kForbidden);
+}
+
 TEST_F(Refusal, NeverEndsTheJoinOfAPodThatHasHadAWorker) {
   Join("w", 1);
   Deny();

@@ -84,6 +84,25 @@ TEST_F(BusyLeaseOfRuns, ATicketDelaysOthersForTenSecondsAtMost) {
   EXPECT_EQ(RunUntilSent("update g.runs.10"), 10s);
 }
 
+TEST_F(BusyLeaseOfRuns, ATicketInAStaleViewDelaysNothing) {
+  Once("1", "r1");
+  AddTicket();
+  Give(Event{WatchEvent::Kind::kExpired, {}, ""});
+  EXPECT_EQ(Unlock("1").value().outcome, Outcome::kRecorded);
+}
+
+TEST_F(BusyLeaseOfRuns, AMemberTakesATicketOnlyWithinATerm) {
+  Once("1", "r1");
+  AddTicket();
+  Unlock("1");
+  membership.grounds.term.reset();
+  Pass(1s);
+  EXPECT_FALSE(Has(kOwnTicket));
+  BeginNewTerm();
+  Pass(20ms);
+  EXPECT_TRUE(Has(kOwnTicket));
+}
+
 TEST_F(BusyLeaseOfRuns, ReportsLearnOfTheTicketsOfLiveMembers) {
   AddTicket();
   Put(LeaseOf("g.wait.a.x", "x"));
@@ -172,6 +191,21 @@ TEST_F(FullLeaseOfRuns, KeepsItsRowsOnlyWhileAnOlderMemberIsPresent) {
   EXPECT_LE(EncodedSize(Records()), kSuccessBytes);
 }
 
+TEST_F(FullLeaseOfRuns, KeepsNoRowsForAnOlderMemberThatLeftOnlyALock) {
+  Object older = LeaseOf("g.member.x", "x");
+  older.older = true;
+  Put(older);
+  Put(LeaseOf("g.lock.b", "x"));
+  Erase("g.member.x");
+  Object lease = LeaseOf(kRunsOfA, "");
+  for (int i = 0; i < 400; ++i) {
+    lease.runs.rows.push_back({"a", "old" + std::to_string(i), {}, "x", 0});
+  }
+  Put(lease);
+  RunAtOnce();
+  EXPECT_LT(Stored().size(), 400U);
+}
+
 TEST_F(FullLeaseOfRuns, RunsBeyondTheLimitOnBytesWaitAndAreToldWhy) {
   for (int i = 0; i < 400; ++i) AddMember("x" + std::to_string(i));
   Fill({});
@@ -184,6 +218,29 @@ TEST_F(FullLeaseOfRuns, RunsBeyondTheLimitOnBytesWaitAndAreToldWhy) {
   EXPECT_EQ(Lock("lock", "b").value().outcome, Outcome::kOk);
   Pass(5s);
   EXPECT_THAT(second.value().error, HasSubstr("limit on the bytes"));
+}
+
+TEST_F(FullLeaseOfRuns, ARunThatTheLimitHasAdmittedDoesNotBlameIt) {
+  for (int i = 0; i < 400; ++i) AddMember("x" + std::to_string(i));
+  Fill({});
+  Withhold("create g.lock.b");
+  const auto& admitted = Once("admitted", "r1", "b");
+  for (int i = 0; i < 20; ++i) RunAtOnce();
+  const auto& limited = Once("limited", "r1", "a2");
+  Pass(5s);
+  EXPECT_THAT(limited.value().error, HasSubstr("limit on the bytes"));
+  EXPECT_THAT(admitted.value().error, HasSubstr("the API server is slow"));
+}
+
+TEST_F(FullLeaseOfRuns, ARunBehindSlowRequestsDoesNotBlameTheLimit) {
+  Withhold("create");
+  for (std::size_t i = 0; i < kMaxInFlight; ++i) {
+    Lock(std::to_string(i), "b" + std::to_string(i));
+  }
+  const auto& reply = Once("run", "r1");
+  Pass(5s);
+  EXPECT_THAT(reply.value().error, HasSubstr("the API server is slow"));
+  EXPECT_THAT(TakeNotices(), ElementsAre());
 }
 
 // The bytes that a member writes in ten minutes, if runs end at once.

@@ -247,5 +247,57 @@ TEST_F(S22Run, WaitsOutRetryAfter) {
   EXPECT_EQ(reply.value().outcome, Outcome::kRecorded);
 }
 
+TEST_F(S22Run, WaitsOutRetryAfterBeforeItTestsItsPermission) {
+  Withhold("read");
+  const auto& reply = Once("1", "r1");
+  const Request read = TakeWithheld();
+  Withhold("create g.lock");
+  Lock("2", "b");
+  Fail(ErrorCode::kThrottled, 3s);
+  Give(Response{read.id, server.Apply(read)});
+  EXPECT_EQ(RunUntilSent("create g.runs.10"), 3s);
+  EXPECT_EQ(reply.value().outcome, Outcome::kOk);
+}
+
+TEST_F(S22Run, AConflictOfACreateShowsNoPermissionToUpdate) {
+  Withhold("create g.runs");
+  const auto& reply = Once("1", "r1");
+  const Request create = TakeWithheld();
+  Put(LeaseOf(kRunsOfA, ""));
+  Withhold("update");
+  Give(Response{create.id, server.Apply(create)});
+  ASSERT_FALSE(reply);
+  Fail(ErrorCode::kForbidden);
+  EXPECT_EQ(reply.value().outcome, Outcome::kForbidden);
+}
+
+TEST_F(S22Run, IsWrittenAgainIfItsWriteWasLost) {
+  Once("1", "r1");
+  Withhold("update");
+  const auto& reply = Unlock("1");
+  Fail(ErrorCode::kOutcomeUnknown);
+  Pass(500ms);
+  EXPECT_EQ(reply.value().outcome, Outcome::kRecorded);
+  EXPECT_EQ(Stored().size(), 1U);
+}
+
+TEST_F(S22Run, AnotherCallersRowIsARepeatEvenAfterALostWrite) {
+  Once("1", "r1");
+  Withhold("update");
+  const auto& reply = Unlock("1");
+  RecordElsewhere("r1", 0);
+  Fail(ErrorCode::kOutcomeUnknown);
+  Pass(500ms);
+  EXPECT_EQ(reply.value().outcome, Outcome::kRepeated);
+}
+
+TEST(RunRecords, AreEmptyOnlyWithoutRowsDigestsAndLostAttempts) {
+  const KeyRuns rows{{"a", "r1", {}, "x", 1}};
+  EXPECT_TRUE(RunRecords{}.empty());
+  EXPECT_FALSE((RunRecords{rows, "", {}}.empty()));
+  EXPECT_FALSE((RunRecords{{}, DigestOf("a", "r1", {}), {}}.empty()));
+  EXPECT_FALSE((RunRecords{{}, "", rows}.empty()));
+}
+
 }  // namespace
 }  // namespace tenure::group

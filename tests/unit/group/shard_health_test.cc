@@ -1,4 +1,6 @@
 // Shards whose work fails. tests/group_sim has several such pods together.
+#include "sidecar/group/shard_health.h"
+
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
@@ -220,6 +222,98 @@ TEST_F(FailingShard, AWorkerThatIsBeingDeletedGetsNothing) {
   Put(worker);
   FailThrice(1);
   EXPECT_THAT(Numbers(this, true), IsEmpty());
+}
+
+TEST_F(FailingShard, StaysUntilItsMarkIsPublished) {
+  OtherWorker({});
+  Withhold("update g.worker");
+  FailThrice(1);
+  Report(GrantOf(1), 1);
+  EXPECT_THAT(Numbers(this, true), IsEmpty());
+  Serve();
+  Report(GrantOf(1), 1);
+  EXPECT_THAT(Numbers(this, true), ElementsAre(1));
+}
+
+TEST_F(FailingShard, AShardThatIsOnlyRequestedIsNoPartOfTheShare) {
+  Withhold("create g.shard");
+  for (const std::int32_t number : {2, 3}) Unlock(GrantOf(number));
+  Work(this, 1s);
+  OtherWorker({});
+  FailThrice(1);
+  Report(GrantOf(1), 1);
+  EXPECT_THAT(Numbers(this), ElementsAre(0, 1));
+  Serve();
+  Report(GrantOf(1), 1);
+  EXPECT_THAT(Numbers(this, true), ElementsAre(1));
+}
+
+TEST_F(FailingShard, KeepsItsMarkWhenAShardThatNeverFailedSucceeds) {
+  OtherWorker({});
+  FailThrice(1);
+  GiveAway(1);
+  Work(this, 1s);
+  EXPECT_EQ(Report(GrantOf(0), 0), Outcome::kOk);
+  EXPECT_THAT(Published(), ElementsAre(1));
+}
+
+TEST_F(FailingShard, IsAvoidedOnlyBrieflyAgainOnceItHasRunHere) {
+  OtherWorker({});
+  GiveAway(0);
+  GiveAway(3);
+  for (int round = 0; round < 2; ++round) {
+    Work(this, 41s);
+    EXPECT_EQ(FailUntilDrained(1), 7s);
+    GiveAway(1);
+    Work(this, 31s);
+    EXPECT_THAT(Published(), IsEmpty());
+    Erase("g.shard.1");
+  }
+}
+
+class WanderingShard : public FailingShard {
+ protected:
+  // Shard 1 fails in "x", then here, and then in `pods` further pods, of which
+  // only the last one remains. It is then free.
+  void Visit(int pods) {
+    OtherWorker({1});
+    GiveAway(1);
+    Work(this, 1s);
+    Erase("g.shard.1");
+    Work(this, 1s);
+    FailThrice(1);
+    Unlock(GrantOf(1));
+    for (int i = 1; i <= pods; ++i) {
+      const std::string pod = "y" + std::to_string(i);
+      Object worker = LeaseOf("g.worker." + pod, pod, 4);
+      worker.failing = {1};
+      Put(worker);
+      Put(LeaseOf("g.shard.1", pod, 4));
+      Work(this, 20ms);
+      Erase(i < pods ? worker.name : "g.shard.1");
+    }
+    Work(this, 1s);
+  }
+};
+
+TEST_F(WanderingShard, IsLeftToTheWorkerThatHasGoneLongestWithoutIt) {
+  Visit(62);
+  EXPECT_THAT(Numbers(this), ElementsAre(0, 2, 3));
+}
+
+TEST_F(WanderingShard, GoesToTheNextWorkerOnceItsOldestHoldersAreForgotten) {
+  Visit(65);
+  EXPECT_THAT(Numbers(this), ElementsAre(0, 1, 2, 3));
+}
+
+TEST(ShardHealth, OnlyTheLastResultOfEachShardCanMoveIt) {
+  ShardHealth health;
+  for (Time now = 1s; now <= 5s; now += 1s) {
+    for (const std::int32_t shard : {0, 1}) health.OnResult(shard, true, now);
+  }
+  health.OnResult(0, false, 5s);
+  EXPECT_THAT(health.TakeRelapses(),
+              ElementsAre(testing::Field(&ShardHealth::Relapse::shard, 1)));
 }
 
 }  // namespace

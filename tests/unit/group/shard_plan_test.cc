@@ -113,6 +113,24 @@ TEST(ShardPlan, AnOlderWorkerWithAMarkIsOfferedNothingForBalance) {
   EXPECT_THAT(PlanShards(shards, workers, 0).movable, ElementsAre());
 }
 
+TEST(ShardPlan, AnOlderWorkerWithoutMarksGetsItsShare) {
+  const std::vector<PlannedShard> shards{{0}, {0}};
+  const std::vector<PlannedWorker> workers{{}, {{}, true}};
+  EXPECT_EQ(PlanShards(shards, workers, 1).quota, 1);
+}
+
+TEST(ShardPlan, WorkersThatMarkTheSameShardRestIfItRunsInItsHolder) {
+  EXPECT_EQ(Plan({0, 0, 0}, {{}, {0}, {0}}, 1).quota, 0);
+  EXPECT_EQ(Plan({0, 0, 0}, {{0}, {0}, {0}}, 1).quota, 1);
+}
+
+TEST(ShardPlan, ARestingWorkerGetsAFailingShardOnlyInItsTurn) {
+  const std::vector<PlannedShard> shards{{kFreeShard, 1}, {0}};
+  const std::vector<PlannedWorker> workers{{{0}}, {{0}}, {{1}}};
+  EXPECT_THAT(PlanShards(shards, workers, 1).take, ElementsAre(0));
+  EXPECT_THAT(PlanShards(shards, workers, 2).take, ElementsAre());
+}
+
 TEST(ShardPlan, DealsEachFreeShardToExactlyOneWorker) {
   for (std::uint64_t seed = 0; seed < 300; ++seed) {
     SCOPED_TRACE(seed);

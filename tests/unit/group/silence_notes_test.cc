@@ -155,5 +155,24 @@ TEST(S23Note, OtherLeasesAreLeftAlone) {
   EXPECT_THAT(scene.TakeSent(), testing::IsEmpty());
 }
 
+// The member "x" has no Lease, and a hold keeps its newest lock.
+TEST(LeavingMember, DoesNotStayForARecordThatItMayAlreadyDelete) {
+  for (const bool ended : {false, true}) {
+    MemberScene scene(TestOptions(), "delete");
+    Object lock = LeaseOf("g.lock.a", "x");
+    if (ended) lock.ended = scene.now.wall;
+    scene.Put(lock);
+    if (!ended) scene.Pass(kW);
+    scene.Fail(ErrorCode::kForbidden);
+    Object held = LeaseOf("g.lock.b", "x");
+    held.keep_until = scene.WallIn(1h);
+    scene.Put(held);
+    scene.Give(Drain{});
+    EXPECT_TRUE(scene.member.Drained());
+    scene.Put(LeaseOf("g.lock.c", "x"));
+    EXPECT_FALSE(scene.member.Drained());
+  }
+}
+
 }  // namespace
 }  // namespace tenure::group
