@@ -4,54 +4,15 @@
 #include <gtest/gtest.h>
 
 #include <array>
-#include <chrono>
 #include <cstdint>
 #include <optional>
-#include <string>
 
 #include "sidecar/base/prng.h"
 #include "sidecar/group/job_edits.h"
+#include "tests/unit/group/job_rules_scene.h"
 
 namespace tenure::group {
 namespace {
-
-using namespace std::chrono_literals;  // NOLINT(google-build-using-namespace)
-using Ending = JobResult::Outcome;
-
-// A midnight.
-WallTime At(std::chrono::microseconds time) { return {480'000h + time}; }
-
-cron::JobSpec Every(const std::string& period) {
-  cron::JobSpec spec;
-  spec.schedule = cron::Schedule::Parse("@every " + period, "").value();
-  return spec;
-}
-
-class JobRules : public testing::Test {
- protected:
-  // Returns the scheduled time of the attempt that has begun.
-  std::optional<WallTime> Turn(WallTime now) { return Turn(declared_, now); }
-  std::optional<WallTime> Turn(const Declaration& declaration, WallTime now) {
-    TakeTurn(declaration, now, "pod:" + std::to_string(++locks_), &record_);
-    if (!IsRunning(record_)) return std::nullopt;
-    return record_.current->scheduled;
-  }
-  JobResult Ended(Ending outcome, WallTime now) const {
-    JobResult result = ResultOfRunning(record_.current.value());
-    result.outcome = outcome;
-    result.ended = now;
-    return result;
-  }
-  void End(Ending outcome, WallTime now) {
-    EndAttempt(Ended(outcome, now), spec_, &record_);
-  }
-  WallTime Due() const { return TurnDueAt(record_, declared_); }
-
-  cron::JobSpec spec_ = Every("24h");
-  Declaration declared_{&spec_, At(-5h), true};
-  JobRecord record_ = NewJobRecord("k", spec_, At(-5h));
-  int locks_ = 0;
-};
 
 TEST_F(JobRules, AFiringBeginsAtItsTimeAndOnlyOnce) {
   EXPECT_EQ(Due(), At(0h));
@@ -366,6 +327,32 @@ TEST_F(JobRules, ATurnThatIsDueChangesTheRecordAndAnEarlyOneBeginsNothing) {
       ASSERT_EQ(record_, once);
     }
   }
+}
+
+TEST_F(JobRules, TheSameExpressionInAnotherZoneIsAnotherSchedule) {
+  spec_.schedule = cron::Schedule::Parse("@daily", "").value();
+  record_ = NewJobRecord("k", spec_, At(-5h));
+  spec_.schedule = cron::Schedule::Parse("@daily", "Asia/Tokyo").value();
+  Turn({&spec_, At(-4h), false}, At(-4h));
+  EXPECT_EQ(record_.zone, "Asia/Tokyo");
+  EXPECT_EQ(record_.next, At(15h));
+}
+
+TEST_F(JobRules, AStallOwesOnlyAFiringThatWouldBeginWithoutIt) {
+  record_.next = record_.owed = At(48h);
+  record_.mark = At(-1s);
+  EXPECT_EQ(OwedDespiteStall(record_, spec_, At(-2h)), At(48h));
+  record_.mark = At(0h);
+  EXPECT_EQ(OwedDespiteStall(record_, spec_, At(-2h)), At(0h));
+  record_.paused = true;
+  EXPECT_EQ(OwedDespiteStall(record_, spec_, At(-2h)), At(48h));
+}
+
+TEST_F(JobRules, ResultsHaveTheNamesThatRecordsStore) {
+  EXPECT_STREQ(OutcomeName(Ending::kSucceeded), "succeeded");
+  EXPECT_STREQ(OutcomeName(Ending::kFailed), "failed");
+  EXPECT_STREQ(OutcomeName(Ending::kInterrupted), "interrupted");
+  EXPECT_STREQ(OutcomeName(Ending::kMissed), "missed");
 }
 
 }  // namespace

@@ -1,0 +1,100 @@
+// Scheduled jobs that lose their lock, their membership or their caller.
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <cstddef>
+#include <string>
+
+#include "sidecar/group/job_rules.h"
+#include "tests/unit/group/job_scene.h"
+
+namespace tenure::group {
+namespace {
+
+using testing::Contains;
+using testing::HasSubstr;
+using testing::IsEmpty;
+
+TEST_F(ScheduledJob, AnErrorAfterTheLossOfTheGrantIsAnInterruption) {
+  Begin();
+  Erase("g.lock.a");
+  Report(1, "cancelled");
+  EXPECT_EQ(Newest().outcome, JobResult::Outcome::kInterrupted);
+  EXPECT_THAT(Newest().error, HasSubstr("deleted its record"));
+}
+
+TEST_F(ScheduledJob, ASuccessAfterAnotherPodsResumeIsReportedAsARepeat) {
+  spec_.retry_pause = 1s;
+  Begin();
+  Erase("g.lock.a");
+  JobRecord record = Record();
+  for (const char* const holder : {"other:1", "other:2"}) {
+    Pass(1s);
+    TakeTurn({&spec_, record.since, true}, now.wall, holder, &record);
+  }
+  Edit(record);
+  EXPECT_EQ(Unlock("1").value().outcome, Outcome::kRepeated);
+  EXPECT_THAT(TakeNotices(), Contains("warning: A run was repeated"));
+  EXPECT_EQ(stats().runs_repeated, 1);
+}
+
+TEST_F(ScheduledJob, AnAttemptThatLosesItsLockBeforeTheGrantDoesNotCount) {
+  const auto& reply = Declare("1");
+  Withhold("update g.job");
+  Pass(1min);
+  Erase("g.lock.a");
+  Serve();
+  EXPECT_EQ(reply.value().facts.firing.attempt, 1);
+  EXPECT_EQ(Record().current.value().holder,
+            server.objects.at("g.lock.a").mark);
+  EXPECT_THAT(Record().results, IsEmpty());
+}
+
+TEST_F(ScheduledJob, AStoredAttemptIsNotGrantedWhileTheMemberIsUncertain) {
+  const auto& reply = Declare("1");
+  Withhold("update g.job");
+  Pass(1min);
+  renews = false;
+  Pass(11s);
+  Serve();
+  EXPECT_FALSE(reply);
+  renews = true;
+  Renew();
+  EXPECT_EQ(reply.value().facts.firing.attempt, 1);
+}
+
+TEST_F(ScheduledJob, ACallerThatLeavesEndsOnlyItsOwnWait) {
+  const auto& staying = Declare("1");
+  const auto& leaving = Declare("2", "b");
+  Unlock("2");
+  EXPECT_EQ(leaving.value().outcome, Outcome::kLost);
+  Pass(1min);
+  EXPECT_EQ(staying.value().outcome, Outcome::kOk);
+}
+
+TEST_F(ScheduledJob, AnAttemptIsWithdrawnLongAfterItsCallerHasLeft) {
+  Declare("1");
+  Withhold("update g.job");
+  Pass(1min);
+  ASSERT_TRUE(server.Apply(withheld.at(0)));
+  Unlock("1");
+  Pass(2min);
+  Fail(ErrorCode::kOutcomeUnknown);
+  Pass(1s);
+  EXPECT_EQ(Record().current.value().attempts, 0);
+}
+
+TEST_F(ScheduledJob, AQueuedReadIsDroppedWithItsDeclaration) {
+  Withhold("read g.job");
+  for (std::size_t i = 0; i <= kMaxInFlight; ++i) {
+    Declare("1", std::to_string(i));
+    Unlock("1");
+  }
+  Pass(2min);
+  EXPECT_EQ(TakeSent().size(), kMaxInFlight);
+  Serve();
+  EXPECT_THAT(TakeSent(), IsEmpty());
+}
+
+}  // namespace
+}  // namespace tenure::group
