@@ -41,9 +41,11 @@ std::string SequelText(const JobRecord& record, const JobResult& result) {
   if (!firing || firing->scheduled != result.scheduled) {
     return "; this firing gets no further attempt";
   }
-  return !firing->holder.empty() ? "; its next attempt has begun"
-                                 : "; its next attempt is at " +
-                                       FormatSecondsTime(firing->retry_at);
+  if (!firing->holder.empty()) return "; its next attempt has begun";
+  if (record.paused && !firing->manual) {
+    return "; the job is paused, so this firing gets no further attempt";
+  }
+  return "; its next attempt is at " + FormatSecondsTime(firing->retry_at);
 }
 
 void LogResult(const JobResult& result, const JobRecord& record,
@@ -86,8 +88,10 @@ std::vector<JobResult> AddedResults(const JobRecord& before,
                                     const JobRecord& after) {
   std::vector<JobResult> added;
   for (const JobResult& result : after.results) {
+    // After a change of the schedule, two gaps can begin with the same firing.
+    if (std::ranges::count(before.results, result) > 0) continue;
     const JobResult* const old = SameResult(before, result);
-    if (old != nullptr && old->missed == result.missed) continue;
+    if (old != nullptr && old->missed >= result.missed) continue;
     added.insert(added.begin(), result);
     if (old != nullptr) added.front().missed -= old->missed;
   }
