@@ -63,8 +63,7 @@ Time Jobs::FollowAttempt(Grant* grant, Job* job) {
   }
   Attempt& attempt = *job->attempt;
   JobResult& result = attempt.result;
-  if (grant == nullptr || !grant->has_record() ||
-      grant->facts.holder != result.holder || grant->withdrawn) {
+  if (grant == nullptr || !grant->has_record() || grant->withdrawn) {
     attempt.state = Attempt::State::kWithdrawn;
   } else if (grant->state == Grant::State::kRecording) {
     attempt.state = Attempt::State::kEnded;
