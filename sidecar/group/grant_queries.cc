@@ -93,7 +93,11 @@ std::optional<Blocker> Grants::Busy(const Grant& grant) {
     return blocker;
   }
   const Grant* const first = FirstWaiter(grant.name);
+  const Entry* const entry = view_->Find(grant.name);
+  const bool blocked = entry != nullptr && view_->Blocks(*entry);
   if (first != &grant && !first->busy) {
+    // The record may belong to no working holder, so await the caller ahead.
+    if (blocked && !BlockerOf(*entry).doubt.empty()) return std::nullopt;
     // The caller ahead is about to get it, unless the API server is away.
     if (!grant.one_try || first->error ||
         context_->certainty.certainty != Certainty::kHeld) {
@@ -101,10 +105,7 @@ std::optional<Blocker> Grants::Busy(const Grant& grant) {
     }
     return Blocker{};
   }
-  const Entry* const entry = view_->Find(grant.name);
-  if (first->busy && entry != nullptr && view_->Blocks(*entry)) {
-    return BlockerOf(*entry);
-  }
+  if (first->busy && blocked) return BlockerOf(*entry);
   return first->busy;
 }
 

@@ -177,6 +177,16 @@ TEST_F(S18DeadMember, ATryIsUncertainAndSaysWhenThereIsAVerdict) {
   EXPECT_EQ(reply.value().blocker.proof, kW);
 }
 
+TEST_F(S18DeadMember, ATryBehindAnotherTryIsUncertainToo) {
+  Withhold("read");
+  Lock("1", "a");
+  const auto& reply = Lock("2", "a");
+  Serve();
+  Pass(5s);
+  EXPECT_EQ(reply.value().outcome, Outcome::kUncertain);
+  EXPECT_EQ(reply.value().blocker.proof, kW);
+}
+
 TEST_F(S18DeadMember, ATryIsBusyAsSoonAsItRenews) {
   const auto& reply = Lock("1", "a");
   Pass(1s);

@@ -142,6 +142,12 @@ TEST_F(BusyLock, ATryBehindAWaiterSharesItsVerdict) {
   EXPECT_EQ(Lock("2", "a").value().blocker.holder, "x");
 }
 
+TEST_F(BusyLock, ATryDoesNotWaitForTheReadOfAnotherTry) {
+  Withhold("read");
+  Lock("1", "a");
+  EXPECT_EQ(Lock("2", "a").value().outcome, Outcome::kBusy);
+}
+
 TEST_F(BusyLock, WithAStaleViewAWaiterAsksTheServerEveryOneAndAHalfSeconds) {
   const auto& reply = Lock("1", "a", kForever);
   watch_delivers = false;

@@ -35,6 +35,16 @@ TEST_F(StuckRecord, WithAFinalizerIsNeverBusy) {
   ExpectUncertain("finalizer");
 }
 
+TEST_F(StuckRecord, IsNotBusyForATryBehindAnotherTry) {
+  Put(LeaseOf("g.lock.a", ""));
+  Withhold("read");
+  Lock("1", "a");
+  const auto& reply = Lock("2", "a");
+  Serve();
+  Pass(5s);
+  EXPECT_THAT(reply.value().error, HasSubstr("cannot be decoded"));
+}
+
 TEST_F(StuckRecord, WithAFinalizerIsNotDeletedAgainByItsOwner) {
   Lock("1", "a");
   Withhold("delete");
