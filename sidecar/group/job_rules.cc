@@ -388,6 +388,11 @@ void WithdrawAttempt(const std::string& holder, JobRecord* record) {
   record->current->holder.clear();
   record->current->retry_at = record->current->started;
   --record->current->attempts;
+  // A pause has cancelled this requested run.
+  if (record->current->manual &&
+      record->current->until <= record->current->started) {
+    return record->current.reset();
+  }
   SetAsideIfRequested(record);
 }
 

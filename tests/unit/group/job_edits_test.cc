@@ -77,6 +77,16 @@ TEST_F(JobEdits, APauseCancelsARequestAndListsTheDueFiringsAsMissed) {
   EXPECT_EQ(Due(), kEndOfTime);
 }
 
+TEST_F(JobEdits, APauseCancelsARequestedRunWhoseAttemptIsThenWithdrawn) {
+  Start(At(-48h), At(-1h));
+  Turn(At(-1h));
+  WithdrawAttempt("pod:1", &record_);
+  ASSERT_EQ(Turn(At(-1h)), At(-48h));
+  Pause(At(-1h));
+  WithdrawAttempt("pod:2", &record_);
+  EXPECT_EQ(Due(), kEndOfTime);
+}
+
 TEST_F(JobEdits, RepeatingAPauseOrAResumeChangesNothing) {
   EXPECT_EQ(WithoutPause(record_, spec_.schedule, At(50h)).value(), record_);
   Pause(At(-1h));
