@@ -26,6 +26,8 @@ def test_on_postgresql_the_job_writes_only_under_exec(terminal):
         assert "warning" not in terminal.follow(GUIDE, "PostgreSQL").lower()
         assert "denied" in terminal.run("psql -U billing_job -c 'DELETE FROM invoice'", code=1)
         assert '"tenure_' in terminal.follow(GUIDE, "See a stale write fail", code=2)
+        terminal.run("psql -c 'ALTER DATABASE postgres OWNER TO billing_job'")
+        terminal.run("psql -c 'REVOKE CONNECT ON DATABASE postgres FROM PUBLIC'")
         terminal.follow(GUIDE, "Convert a running job")
         said = terminal.follow(GUIDE, "Test the fence")
         assert set(shown(GUIDE, "Test the fence")) <= set(said.splitlines())
