@@ -94,10 +94,16 @@ std::optional<Blocker> Grants::Busy(const Grant& grant) {
   }
   const Grant* const first = FirstWaiter(grant.name);
   const Entry* const entry = view_->Find(grant.name);
-  const bool blocked = entry != nullptr && view_->Blocks(*entry);
+  if (entry != nullptr && view_->Blocks(*entry)) {
+    Blocker blocker = BlockerOf(*entry);
+    if (first->busy) return blocker;
+    // A doubt is no verdict, so it need not wait for the first caller's read.
+    if (!blocker.doubt.empty()) {
+      if (first->error || !view_->fresh()) return std::nullopt;
+      return blocker;
+    }
+  }
   if (first != &grant && !first->busy) {
-    // The record may belong to no working holder, so await the caller ahead.
-    if (blocked && !BlockerOf(*entry).doubt.empty()) return std::nullopt;
     // The caller ahead is about to get it, unless the API server is away.
     if (!grant.one_try || first->error ||
         context_->certainty.certainty != Certainty::kHeld) {
@@ -105,7 +111,6 @@ std::optional<Blocker> Grants::Busy(const Grant& grant) {
     }
     return Blocker{};
   }
-  if (first->busy && blocked) return BlockerOf(*entry);
   return first->busy;
 }
 

@@ -45,6 +45,18 @@ TEST_F(StuckRecord, IsNotBusyForATryBehindAnotherTry) {
   EXPECT_THAT(reply.value().error, HasSubstr("cannot be decoded"));
 }
 
+TEST_F(StuckRecord, IsNotBlamedWhileTheApiServerIsAway) {
+  Put(LeaseOf("g.lock.a", ""));
+  Withhold("read");
+  const auto& reply = Lock("1", "a");
+  Fail(ErrorCode::kNotSent);
+  Withhold("");
+  Pass(5s);
+  EXPECT_THAT(reply.value().error, testing::Not(HasSubstr("decoded")));
+  Give(Event{WatchEvent::Kind::kExpired, {}, ""});
+  ExpectUncertain("the API server is slow");
+}
+
 TEST_F(StuckRecord, WithAFinalizerIsNotDeletedAgainByItsOwner) {
   Lock("1", "a");
   Withhold("delete");
