@@ -51,7 +51,7 @@ std::string OutcomeOfRun(std::optional<int> code, const GrantReply& reply) {
   if (!code) return "abandoned";
   if (*code != 0) return "failed";
   if (reply.status == 200) return "succeeded";
-  return reply.reason.empty() ? "unrecorded" : reply.reason;
+  return reply.reason;
 }
 
 }  // namespace
