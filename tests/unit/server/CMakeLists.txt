@@ -15,6 +15,7 @@ tenure_test(local_server_test
 
 tenure_test(grants_test
   SOURCES grant_parameters_test.cc grant_scene.cc group_grants_test.cc
-          run_routes_test.cc take_turns_test.cc term_routes_test.cc
+          run_routes_test.cc schedule_routes_test.cc take_turns_test.cc
+          term_routes_test.cc
   DEPS tenure::server nlohmann_json::nlohmann_json
   LABELS unit)

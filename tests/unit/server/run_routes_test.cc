@@ -4,7 +4,9 @@
 
 #include <optional>
 #include <string>
+#include <vector>
 
+#include "sidecar/status/run_step.h"
 #include "tests/unit/server/term_scene.h"
 
 namespace tenure::server {
@@ -155,6 +157,35 @@ TEST_F(TermRoutes, ASilentBoundRunLapsesOnlyIfItAskedOrNeverQueried) {
   for (const std::string& grant : {frozen, lapses}) {
     EXPECT_EQ(scene_.Ask("grant?" + grant).Result(), "409 lost");
   }
+}
+
+TEST_F(TermRoutes, ARunGetsNoTimeFromALaterTerm) {
+  const std::string grant = Begin("term?run=bill-1");
+  scene_.Publish(Held(42));
+  EXPECT_EQ(scene_.Ask("grant?" + grant).Result(), "409 lost");
+  EXPECT_THAT(scene_.TakeLoopRequests(), IsEmpty());  // It stays registered.
+}
+
+TEST(RunSteps, TheLogGetsTheStartOfARunAndItsOutcome) {
+  const auto logged = [](const char* code, const AuthoritySnapshot& at_end) {
+    std::vector<std::string> steps;
+    LocalServerOptions options;
+    options.on_run_step = [&steps](const status::RunStep& step) {
+      const bool ended = step.kind == status::RunStep::Kind::kEnded;
+      steps.push_back(ended ? step.outcome : step.id);
+    };
+    GrantScene scene(options);
+    scene.Publish(Held(41));
+    const std::string grant = scene.Ask("term?run=bill-1").Grant();
+    scene.Publish(at_end);
+    scene.Ask("unlock?" + grant + code);
+    scene.Publish(WithRunLine(at_end, "bill-1"));
+    return steps;
+  };
+  EXPECT_THAT(logged("&code=0", Held(41)), ElementsAre("bill-1", "succeeded"));
+  EXPECT_THAT(logged("&code=3", Held(41)), ElementsAre("bill-1", "failed"));
+  EXPECT_THAT(logged("", Held(41)), ElementsAre("bill-1", "abandoned"));
+  EXPECT_THAT(logged("&code=0", Held(42)), ElementsAre("bill-1", "lost"));
 }
 
 }  // namespace

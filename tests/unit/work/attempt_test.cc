@@ -1,4 +1,3 @@
-// ClientGrant is tested through its routes, in tests/unit/server.
 #include "sidecar/work/attempt.h"
 
 #include <gmock/gmock.h>
@@ -71,6 +70,14 @@ TEST_F(AttemptTest, WaitsWhileAnythingIsInTheWay) {
   status_.wanted_by = "pod-b";
   EXPECT_EQ(Step().kind, kRegister);
   EXPECT_EQ(Step().kind, kNone);
+}
+
+TEST_F(AttemptTest, NamesItsRunAndTheCommandThatAwaitsAReply) {
+  EXPECT_EQ(attempt_->run().id, "bill");
+  Step();
+  EXPECT_EQ(attempt_->pending(), kRegister);
+  EXPECT_EQ(Answer().kind, kStart);
+  EXPECT_EQ(attempt_->pending(), kNone);
 }
 
 TEST_F(AttemptTest, OnlyARunWaitsWhileRenewalsFail) {
