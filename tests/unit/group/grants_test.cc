@@ -137,6 +137,16 @@ TEST_F(BusyLock, ATryLeavesAFreeLockToATicketAndIsBusyOnlyIfThatTakesIt) {
   EXPECT_EQ(first.value().outcome, Outcome::kOk);
 }
 
+TEST_F(BusyLock, ATryBehindAnotherTryAlsoWaitsForATicketsTurn) {
+  Put(LeaseOf("g.wait.a.x", "x"));
+  Erase("g.lock.a");
+  Lock("1", "a");
+  const auto& reply = Lock("2", "a");
+  EXPECT_FALSE(reply);
+  Pass(600ms);
+  EXPECT_TRUE(reply.value().blocker.own_caller);
+}
+
 TEST_F(BusyLock, ATryBehindAWaiterSharesItsVerdict) {
   Lock("1", "a", kForever);
   EXPECT_EQ(Lock("2", "a").value().blocker.holder, "x");
