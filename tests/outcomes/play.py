@@ -82,7 +82,7 @@ class Play:
         kept = scenario.fault == "frozen" and stage.subject in RUNS
         if scenario.work == "hangs" and scenario.fault in GRANT_ENDING and not kept:
             self._expect_work("work beside the hung one")
-            if stage.subject == "shard":
+            if stage.subject == "shard" and scenario.fault != "rollback":  # its pod is gone
                 self._leave_first_pod_alone()
         self.first.pin.unlink(missing_ok=True)
         self._expect_work("work after the fault", times=3)
