@@ -143,7 +143,8 @@ void LeaseAuthority::State::On(const ClientTerm& input) {
     }
     return Reply(std::nullopt);
   }
-  if (!held || ClientsMustStop()) {
+  // A term can arrive before its demand, so a release may be due.
+  if (!held || ClientsMustStop() || ReleaseIn(now_.instant) == Duration{0}) {
     return Reply(Error{ErrorCode::kConflict,
                        "generation " + std::to_string(input.generation) +
                            " has ended or is being given up"});

@@ -37,6 +37,12 @@ void LeaseAuthority::State::On(const Asked& input) {
 }
 
 void LeaseAuthority::State::On(const Watched& input) {
+  // A due release may be waiting for a request in flight. A slow pod always has
+  // one, and would keep the lease for as long as its terms follow each other.
+  if (term_ && pending_ && term_->clients.empty() &&
+      StepAsideIn(now_.instant) == Duration{0}) {
+    release_wish_ = std::max(release_wish_, ReleaseWish::kEndsNow);
+  }
   demand_.OnWatch(input.open, now_.instant);
 }
 

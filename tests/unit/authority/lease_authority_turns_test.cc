@@ -84,6 +84,45 @@ TEST(HolderTurns, NoJobStartsWhileTheReleaseWaitsForARenewal) {
   EXPECT_EQ(holder.InFlight(), RequestKind::kRelease);
 }
 
+TEST(HolderTurns, TheNextTermDoesNotCancelAReleaseThatWaitsForARenewal) {
+  for (const bool released : {true, false}) {
+    DistantHolder holder(2800ms);
+    const std::int64_t generation = holder.Ask().generation;
+    ASSERT_EQ(holder.InFlight(), RequestKind::kRenew);
+    holder.Step(Watched{true});
+    holder.Step(ClientTerm{generation, "1", true});
+    holder.Step(ClientTerm{generation, "1", false, !released});
+    holder.Step(Watched{false});
+    holder.Pass(100ms);
+    holder.Step(Watched{true});
+    const auto code = ReplyCode(holder.Step(ClientTerm{generation, "2", true}));
+    EXPECT_EQ(code == ErrorCode::kConflict, released);
+    holder.Deliver(2700ms);
+    EXPECT_EQ(holder.InFlight() == RequestKind::kRelease, released);
+  }
+}
+
+TEST(HolderTurns, NorDoesATermThatArrivesBeforeItsDemand) {
+  DistantHolder holder(2800ms);
+  const std::int64_t generation = holder.Ask().generation;
+  holder.Step(Watched{true});
+  holder.Step(ClientTerm{generation, "1", false});
+  holder.Step(Watched{false});
+  EXPECT_EQ(ReplyCode(holder.Step(ClientTerm{generation, "2", true})),
+            ErrorCode::kConflict);
+}
+
+TEST(HolderTurns, ASilentTermThatReturnsKeepsTheLease) {
+  DistantHolder holder(2800ms);
+  const std::int64_t generation = holder.Ask().generation;
+  holder.Step(Watched{true});
+  holder.Step(ClientTerm{generation, "silent", true});
+  holder.Step(ClientTerm{generation, "released", false});
+  holder.Step(Watched{false});
+  holder.Step(Watched{true});
+  EXPECT_FALSE(ReplyCode(holder.Step(ClientTerm{generation, "2", true})));
+}
+
 TEST(HolderTurns, AHolderThatIsTooSlowForRequestsLeavesAnOpenTurn) {
   AuthorityOptions fast = Yielding();
   fast.times = *TimesForPreset("fast");
