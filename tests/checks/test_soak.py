@@ -57,13 +57,13 @@ def soak(tmp_path):
 
 
 def test_a_failure_stops_nothing_and_stays_until_its_part_is_named(soak):
-    (soak.folder / "sim").write_text(FAILS)
+    (soak.folder / "model").write_text(FAILS)
     assert soak() == 1 and soak.ran[-1] == "fuzz"
     ending = ["FAILED: Sim.Seed: late", f"{len(soak.ran) - 1 + 5} passed, 1 failed, 0 skipped"]
     assert soak.lines[-2:] == ending
-    (soak.folder / "sim").unlink()
+    (soak.folder / "model").unlink()
     assert (soak(), soak.ran, soak.lines[-2:]) == (1, [], ending)
-    assert (soak("sim"), soak.ran) == (0, ["sim"])
+    assert (soak("model"), soak.ran) == (0, ["model"])
 
 
 def test_a_later_call_continues_with_the_interrupted_part(soak):
@@ -110,4 +110,4 @@ def test_an_edit_during_a_part_discards_its_result(soak, edit):
     (soak.folder / "exhaustive").write_text(edit)
     assert soak() == 75
     (soak.clone / "new.cc").unlink(missing_ok=True)
-    assert soak.finished() == ["sim"]
+    assert soak.finished() == ["sim", "group-sim"]
