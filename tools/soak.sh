@@ -22,9 +22,9 @@ slices() { # NAME COUNT COMMAND: the command ends with a suite, whose tests the 
   for number in $(seq "$2"); do part "$1-$number" "$3@${number}of$2"; done
 }
 
-groups=GroupSim.EveryGuaranteeHoldsUnderFaults # it takes as long as all other simulations
-part sim "env GTEST_FILTER=-$groups $run sim"
-part group-sim "env GTEST_FILTER=$groups $run sim"
+longest=GroupSim.EveryGuaranteeHoldsUnderFaults # it takes as long as all other simulations
+part sim "env GTEST_FILTER=-$longest $run sim"
+part group-sim "env GTEST_FILTER=$longest $run sim"
 part exhaustive "$run exhaustive"
 part model "$run model"
 slices integration 2 "$run integration"
