@@ -97,11 +97,8 @@ std::optional<Blocker> Grants::Busy(const Grant& grant) {
   if (entry != nullptr && view_->Blocks(*entry)) {
     Blocker blocker = BlockerOf(*entry);
     if (first->busy) return blocker;
-    // A doubt is no verdict, so it need not wait for the first caller's read.
-    if (!blocker.doubt.empty()) {
-      if (first->error || !view_->fresh()) return std::nullopt;
-      return blocker;
-    }
+    // The record may have no working holder, so await the first caller's read.
+    if (!blocker.doubt.empty()) return std::nullopt;
   }
   if (first != &grant && !first->busy) {
     // The caller ahead is about to get it, unless the API server is away.
@@ -171,6 +168,10 @@ Time Grants::PatientUntil(const std::optional<StoreError>& error, bool blocked,
 void Grants::Wait(Grant* grant) {
   const Time now = context_->now;
   const std::optional<Blocker> blocker = Busy(*grant);
+  // If the caller ahead times out, this try may have no time for its own read.
+  if (grant->one_try && FirstWaiter(grant->name) != grant) {
+    grant->busy = blocker;
+  }
   const std::optional<StoreError> error = ErrorOf(*grant);
   if (now >= grant->give_up && blocker && blocker->doubt.empty()) {
     ++context_->stats.busy;

@@ -187,6 +187,16 @@ TEST_F(S18DeadMember, ATryBehindAnotherTryIsUncertainToo) {
   EXPECT_EQ(reply.value().blocker.proof, kW);
 }
 
+TEST_F(S18DeadMember, AMemberThatIsCutOffPromisesNoProof) {
+  renews = false;
+  Withhold("");
+  for (const char* const id : {"1", "2", "3"}) {
+    const auto& reply = Lock(id, "a");
+    Pass(5s);
+    EXPECT_EQ(reply.value().blocker.proof, 0s) << id;
+  }
+}
+
 TEST_F(S18DeadMember, ATryIsBusyAsSoonAsItRenews) {
   const auto& reply = Lock("1", "a");
   Pass(1s);

@@ -140,11 +140,12 @@ TEST_F(BusyLock, ATryLeavesAFreeLockToATicketAndIsBusyOnlyIfThatTakesIt) {
 TEST_F(BusyLock, ATryBehindAnotherTryAlsoWaitsForATicketsTurn) {
   Put(LeaseOf("g.wait.a.x", "x"));
   Erase("g.lock.a");
-  Lock("1", "a");
+  const auto& first = Lock("1", "a");
   const auto& reply = Lock("2", "a");
   EXPECT_FALSE(reply);
   Pass(600ms);
-  EXPECT_TRUE(reply.value().blocker.own_caller);
+  EXPECT_EQ(first.value().outcome, Outcome::kOk);
+  EXPECT_EQ(reply.value().outcome, Outcome::kBusy);
 }
 
 TEST_F(BusyLock, ATryBehindAWaiterSharesItsVerdict) {
