@@ -85,7 +85,10 @@ if [ ! -e "$folder/complete" ]; then
       ;;
     npm) npm install --loglevel=error --no-audit --no-fund --prefix "$folder" "${packages[@]}" ;;
     # With the settings of tests/apiserver/build_binaries.sh, to share its build cache.
-    go) CGO_ENABLED=0 GOBIN=$folder go install -trimpath -ldflags='-s -w' "${packages[@]}" ;;
+    go)
+      CGO_ENABLED=0 GOBIN=$folder go install -trimpath -gcflags=all=-dwarf=false \
+        -ldflags='-s -w' "${packages[@]}"
+      ;;
     mvn)
       for package in "${packages[@]}"; do
         MAVEN_OPTS="-XX:TieredStopAtLevel=1 -XX:+UseSerialGC ${MAVEN_OPTS:-}" mvn -q -B \

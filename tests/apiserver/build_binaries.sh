@@ -6,7 +6,7 @@
 # line. One caller builds at a time (flock), so a second one waits instead of
 # compiling the same 2,000 packages again.
 #
-# CGO_ENABLED and -trimpath must be the same in every call: Go's build cache
+# CGO_ENABLED and GOFLAGS must be the same in every call: Go's build cache
 # keys on both, and a difference costs a quarter of an hour.
 set -euo pipefail
 here=$(cd "$(dirname "$0")" && pwd)
@@ -16,7 +16,9 @@ out=$cache/kubernetes/$version
 mkdir -p "$out"
 exec 9>"$out/.lock"
 flock 9
-export CGO_ENABLED=0 GOFLAGS='-buildvcs=false -mod=readonly -trimpath'
+export CGO_ENABLED=0 GOFLAGS='-buildvcs=false -mod=readonly -trimpath -gcflags=all=-dwarf=false'
+# The compiler collects garbage less often, unless it nears the limit.
+export GOGC=${GOGC:-800} GOMEMLIMIT=${GOMEMLIMIT:-2GiB}
 component=k8s.io/component-base/version
 flags="-s -w -X $component.gitVersion=$version -X $component.gitMajor=1"
 flags+=" -X $component.gitMinor=$(cut -d. -f2 <<<"$version")"

@@ -24,7 +24,7 @@ install_consul() {
     "github.com/hashicorp/consul@$consul" | sed -n 's/.*"Dir": "\(.*\)".*/\1/p') &&
     cp -r --no-preserve=mode "$source" "$building/consul" &&
     cd "$building/consul" &&
-    CGO_ENABLED=0 GOFLAGS='-buildvcs=false -mod=mod -trimpath' \
+    CGO_ENABLED=0 GOFLAGS='-buildvcs=false -mod=mod -trimpath -gcflags=all=-dwarf=false' \
       nice go build -ldflags '-s -w' -o "$building/made" . &&
     mv "$building/made" "$cache/bin/consul"
 }

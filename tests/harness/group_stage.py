@@ -18,7 +18,10 @@ VERBS = ("get", "list", "watch", "create", "update", "delete")
 def go_tool(name, given):
     program = binaries.cache_folder() / "locks"
     # As in build_binaries.sh, so that Go's build cache serves both.
-    flags = {"CGO_ENABLED": "0", "GOFLAGS": "-buildvcs=false -mod=readonly -trimpath"}
+    flags = {
+        "CGO_ENABLED": "0",
+        "GOFLAGS": "-buildvcs=false -mod=readonly -trimpath -gcflags=all=-dwarf=false",
+    }
     build = ["go", "-C", HERE.parent / "apiserver/locks_go", "build", "-o", program, "."]
     subprocess.run(build, env=os.environ | flags, check=True)
     done = subprocess.run(
