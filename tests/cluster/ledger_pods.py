@@ -14,7 +14,7 @@ import pytest
 from frozen_job import named
 from pods import Pod, Shop
 from tests.harness.manifests import container, pod_template
-from tests.harness.process_tree import send_nowait
+from tests.harness.process_tree import send, send_nowait
 from tests.harness.waiting import boot_now
 from work_ledger import WORK, Freeze, Ledger
 
@@ -71,7 +71,7 @@ def kill_container(pod: Pod) -> float:
     """As the OOM killer does it on cgroup v2: no watchdog gets to report. Returns when."""
     processes = pod.processes("app")
     killed = boot_now()
-    send_nowait(processes, signal.SIGSTOP)
+    send(processes, signal.SIGSTOP)
     send_nowait(processes, signal.SIGKILL)
     return killed
 

@@ -193,6 +193,7 @@ TEST(WhyOneLivesTest, NamesTheTracer) {
 TEST(KillListedTest, ReachesAllBelowTheRootAndNotTheRoot) {
   const Tree tree;
   ::kill(tree.root(), SIGSTOP);  // or it would leave none of them unreaped
+  ASSERT_EQ(::waitpid(tree.root(), nullptr, WUNTRACED), tree.root());
   KillListed(tree.root(), {});
   EXPECT_EQ(::kill(tree.root(), 0), 0);
   EXPECT_EQ(tree.DiedOf().at(tree.grandchild()), SIGKILL);
