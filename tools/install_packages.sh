@@ -13,7 +13,7 @@ build=(g++ cmake ninja-build ccache make pkg-config ca-certificates curl
 test=(python3 python3-pytest python3-pytest-xdist python3-yaml openssl binutils procps
   gcc spin etcd-server etcd-client nftables iptables iproute2 faketime zsh fish prometheus)
 browser=(chromium)
-lint=(clang-format-19 clang-tidy-19 git python3 python3-venv shellcheck)
+lint=(clang-format-19 clang-tidy-22 git python3 python3-venv shellcheck)
 command -v npm >/dev/null || lint+=(npm)
 publish=(gh skopeo)
 clang=(clang-19 libclang-rt-19-dev llvm-19)

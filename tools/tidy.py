@@ -12,10 +12,6 @@ What was clean is not read again until something that it is made of changed: a f
 that it includes (as ninja recorded them), its compile command, .clang-tidy or
 clang-tidy; for unused includes the source's own text. What was found clean is
 remembered in $TENURE_CACHE/tidy, so that a fresh clone starts warm.
-
-misc-include-cleaner is kept for its half that finds unused includes. The other
-half asks each .cc to repeat what its own header includes, which Google's style
-does not; it has no switch in this version, so its messages are dropped here.
 """
 
 import concurrent.futures
@@ -31,11 +27,11 @@ import lint
 
 ROOT = pathlib.Path(__file__).resolve().parent.parent
 PRODUCT = ("sidecar", "lab")
-TIDY = os.environ.get("CLANG_TIDY", "clang-tidy-19")
+# From version 22, the checks skip system headers, which halves their time.
+TIDY = os.environ.get("CLANG_TIDY", "clang-tidy-22")
 # The C++ client is a CMake project of its own, so no compile command has its headers.
 CLIENT = f"--extra-arg=-I{ROOT}/clients/cpp/include"
 FOUND = re.compile(r"^\S.*: (?:error|warning): .*\[[^\]]+\]$")
-DROPPED = re.compile(r"no header providing .* \[misc-include-cleaner")
 EXEMPT = lint.exempt_files(ROOT)
 # Reported in exempt files, too.
 ALWAYS = re.compile(r"\[(misc-include-cleaner|clang-diagnostic-(error|shadow))")
@@ -50,7 +46,7 @@ def is_product(source, root):
 def is_reported(finding):
     path = pathlib.Path(finding.partition(":")[0]).resolve()
     # clang stumbles over a header of cpprestsdk; that is not ours.
-    if not path.is_relative_to(ROOT) or DROPPED.search(finding):
+    if not path.is_relative_to(ROOT):
         return False
     return path.relative_to(ROOT) not in EXEMPT or bool(ALWAYS.search(finding))
 
