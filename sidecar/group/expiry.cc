@@ -56,7 +56,8 @@ bool Expiry::Obstructs(const Peer& peer) const {
   const auto freed = [&](const auto& named) {
     const Entry& entry = named.second;
     return entry.owner == &peer && entry.serial > peer.expired &&
-           !entry.ended && view_->HoldLeft(entry) <= Duration{0};
+           !entry.deleted && !entry.ended &&
+           view_->HoldLeft(entry) <= Duration{0};
   };
   return !peer.uid.empty() ||
          (peer.newest > peer.expired &&

@@ -174,5 +174,19 @@ TEST(LeavingMember, DoesNotStayForARecordThatItMayAlreadyDelete) {
   }
 }
 
+TEST(LeavingMember, DoesNotStayForARecordThatAReadFoundAbsent) {
+  MemberScene scene(TestOptions(), "create g.lock.a");
+  scene.Lock("g1", "a");
+  scene.Put(LeaseOf("g.lock.a", "x"));
+  scene.watch_delivers = false;
+  scene.Erase("g.lock.a");
+  scene.Fail(ErrorCode::kOutcomeUnknown);
+  scene.Give(Drain{});
+  ASSERT_LT(scene.RunUntilSent("read g.lock.a"), 2s);
+  EXPECT_TRUE(scene.member.Drained());
+  scene.Pass(10s);
+  EXPECT_FALSE(scene.Has(kOwnNote));
+}
+
 }  // namespace
 }  // namespace tenure::group
