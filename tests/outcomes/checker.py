@@ -182,6 +182,15 @@ def _may_be_unrecorded(history: History, attempt: Attempt) -> bool:
     )
 
 
+def _may_have_read_first(history: History, call: Call, repeat: Attempt) -> bool:
+    """Whether the repeat may have taken the key and read the runs before `call` stored its own."""
+    close = repeat.call.asked < call.told and repeat.start < call.told + history.setup.slack
+    return close and any(
+        fault.pod == call.pod and fault.end - fault.start > history.setup.duration
+        for fault in history.faults_of(call.pod, SILENCING, call.asked, call.told)
+    )
+
+
 def once(history: History) -> Findings:
     runs = (attempt for attempt in history.attempts if attempt.call.subject in RUNS)
     for first, second in _pairs(runs, lambda attempt: attempt.work):
@@ -191,7 +200,8 @@ def once(history: History) -> Findings:
         rollbacks = history.faults_of("*", ["rollback"], call.asked, checked)
         if any(call.asked < rollback.start + history.setup.slack for rollback in rollbacks):
             continue
-        if recorded:
+        raced = call.subject == "keyed_run" and _may_have_read_first(history, call, second)
+        if recorded and not raced:
             yield second.start, f"{second} repeated {first}, which was recorded"
         elif call.answer == second.call.answer == "ok":
             yield second.start, f"{first} and {second} were both told success"

@@ -33,6 +33,10 @@ def run(call: str, generation: int, start: int, result: str = "ok", told: str = 
     return asked + done + f"{start + 2} {call} told {told}\n"
 
 
+def waiting_run(start: int, told: str = "repeated") -> str:
+    return run("b.1", 6, start, told=told).replace(f"{start} b.1 ask", "2 b.1 ask")
+
+
 def busy(second: int) -> str:
     return f"\n{second} b.9 ask k lock k 0 0\n{second} b.9 told busy\n"
 
@@ -66,6 +70,7 @@ def arrivals(count: int) -> str:
 
 
 REPEAT = run("a.1", 5, 3, told="error") + run("b.1", 6, 8)
+RECORDED_LATE = run("a.1", 5, 1).replace("3 a.1 told", "19.9 a.1 told") + "0 * setup slack 3\n"
 EXEC = "\n0 * setup supervised 1\n"
 LONG = lock("a.1", 5, 1, 30, told="error")
 KILLED = "1 a.1 ask k lock k 0 600" + work("a.1", "k", 5, 1, 3, "") + "3 a.1 told killed\n"
@@ -172,11 +177,22 @@ CASES = {
         run("a.1", 5, 1, told="error"),
     ),
     "O3 a waiting caller repeats a recorded run": (
-        fault("*", "outage", 2, 15)
-        + run("b.1", 6, 20, told="error").replace("20 b.1 ask", "2 b.1 ask"),
+        fault("*", "outage", 2, 15) + waiting_run(20, "error"),
         run("a.1", 5, 1),
         run("a.1", 5, 1, told="error"),
     ),
+    **{
+        f"O3 a late record is ignored {how}": (
+            RECORDED_LATE, rows, fault("a", "outage", 2, 19) + waiting_run(20),
+        )
+        for how, rows in {
+            "after an outage of all pods": fault("*", "outage", 2, 19) + waiting_run(20),
+            "after a short outage": fault("a", "outage", 15, 19) + waiting_run(20),
+            "by a later start": fault("a", "outage", 2, 19) + waiting_run(24),
+            "by a new caller": fault("a", "outage", 2, 19) + run("b.1", 6, 20, told="repeated"),
+            "without a warning": fault("a", "outage", 2, 19) + waiting_run(20, "ok"),
+        }.items()
+    },
     **{
         f"O3 a repeat during {kind}": (REPEAT, fault("*", kind, 1, 6), fault("*", "outage", 1, 6))
         for kind in ("quota", "finalizer", "throttled")
