@@ -10,6 +10,7 @@ namespace {
 struct Share {
   const PlannedWorker* worker = nullptr;
   int held = 0;
+  int running = 0;  // held, and not marked by this worker
   bool rests = false;
   int quota = 0;
 };
@@ -38,6 +39,7 @@ std::vector<Share> SharesOf(std::span<const PlannedShard> shards,
     if (shards[index].owner < 0) continue;
     Share& share = shares[static_cast<std::size_t>(shards[index].owner)];
     ++share.held;
+    if (!share.worker->Marks(static_cast<std::int32_t>(index))) ++share.running;
     if (marks[index] == 0) share.rests = false;
   }
   for (Share& share : shares) {
@@ -68,11 +70,28 @@ void SetQuotas(int shards, std::vector<Share>* shares) {
   }
 }
 
+bool Donates(const Share& own, const std::vector<Share>& shares,
+             std::span<const PlannedShard> shards) {
+  // Without marks it needs no donor, since any shard can fill its quota.
+  const auto idle = [](const Share& share) {
+    return share.held == 0 && !share.rests && !share.worker->marked.empty();
+  };
+  const auto moving = [](const PlannedShard& shard) { return shard.owner < 0; };
+  const Share& donor =
+      *std::ranges::max_element(shares, {}, [](const Share& share) {
+        return std::tuple(!share.worker->older, share.running, -share.quota);
+      });
+  return &donor == &own && own.running > 1 &&
+         std::ranges::any_of(shares, idle) &&
+         std::ranges::none_of(shards, moving);
+}
+
 Share& TakerOf(std::int32_t shard, std::optional<int> next_turn,
                std::vector<Share>* shares) {
   Share& best =
       *std::ranges::min_element(*shares, {}, [shard](const Share& share) {
-        return std::tuple(share.worker->Marks(shard), share.rests, share.held);
+        return std::tuple(share.worker->Marks(shard), share.rests, share.held,
+                          share.running > 0);
       });
   if (!next_turn || (!best.worker->Marks(shard) && !best.rests)) return best;
   return (*shares)[static_cast<std::size_t>(*next_turn)];
@@ -87,6 +106,7 @@ ShardPlan PlanShards(std::span<const PlannedShard> shards,
   const Share& own = shares[static_cast<std::size_t>(self)];
   ShardPlan plan;
   plan.quota = own.quota;
+  plan.donates = Donates(own, shares, shards);
   for (std::int32_t number = 0; const PlannedShard& shard : shards) {
     const auto wants = [number](const Share& share) {
       return !share.rests && share.held < share.quota &&
@@ -95,6 +115,7 @@ ShardPlan PlanShards(std::span<const PlannedShard> shards,
     if (shard.owner == kFreeShard) {
       Share& taker = TakerOf(number, shard.next_turn, &shares);
       ++taker.held;
+      ++taker.running;
       if (&taker == &own) plan.take.push_back(number);
     } else if (shard.owner == self && std::ranges::any_of(shares, wants)) {
       plan.movable.push_back(number);

@@ -35,7 +35,7 @@ struct PlannedShard {
 
 struct PlannedWorker {
   ShardNumbers marked;  // as failing
-  // Up to 0.2.0, a worker with marks may decline its share.
+  // Up to 0.2.0, a worker with marks may decline its share, and none donates.
   bool older = false;
 
   bool Marks(std::int32_t shard) const {
@@ -48,6 +48,9 @@ struct ShardPlan {
   std::int32_t quota = 0;
   // Held, and a worker below its quota has not marked it.
   ShardNumbers movable;
+  // Failing shards have left a worker without any, and this worker runs the
+  // most. It gives up one of them, whatever its quota.
+  bool donates = false;
 };
 
 // The plan for the worker `self`.

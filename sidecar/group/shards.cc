@@ -324,7 +324,7 @@ Time Shards::DrainExcess(Grant* worker, const ShardPlan& plan) {
   std::ptrdiff_t excess = std::ssize(kept) - plan.quota;
   std::vector<Grant*> movable;
   Time next = kNever;
-  // A shard that works never moves to make room for one that fails.
+  // A shard that works does not move to make room for one that fails.
   for (Grant* const shard : kept) {
     const std::int32_t number = shard->facts.shard;
     if (std::ranges::binary_search(plan.movable, number)) {
@@ -336,6 +336,8 @@ Time Shards::DrainExcess(Grant* worker, const ShardPlan& plan) {
       next = std::min(next, shard->asked + kProbation);
     }
   }
+  const std::ptrdiff_t draining = std::ssize(worker->shards) - std::ssize(kept);
+  if (plan.donates) excess = std::max(excess, 1 - draining);
   if (excess <= 0) {
     unbalanced_since_ = kNever;
     return next;
@@ -349,7 +351,6 @@ Time Shards::DrainExcess(Grant* worker, const ShardPlan& plan) {
   std::ranges::sort(movable, std::greater{}, [this](const Grant* shard) {
     return std::pair(!own().Marks(shard->facts.shard), shard->version);
   });
-  const std::ptrdiff_t draining = std::ssize(worker->shards) - std::ssize(kept);
   movable.resize(static_cast<std::size_t>(std::clamp<std::ptrdiff_t>(
       kMaxDraining - draining, 0, std::min(excess, std::ssize(movable)))));
   for (Grant* const shard : movable) {

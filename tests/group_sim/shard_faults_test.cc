@@ -159,6 +159,21 @@ TEST(ABrokenShard, DoesNotKeepAJoiningPodFromItsShare) {
   EXPECT_THAT(group.Working(), testing::Each(SizeIs(testing::Ge(3))));
 }
 
+TEST(ABrokenShard, LeavesNoPodIdleWhileAnotherRunsTwo) {
+  for (const int pods : {2, 3, 4}) {
+    for (std::int32_t broken = 0; broken <= pods; ++broken) {
+      SCOPED_TRACE(testing::Message() << pods << " pods, shard " << broken);
+      Workers group(pods, pods + 1);
+      group.Set([broken](int, std::int32_t shard) { return shard == broken; });
+      group.world().Run(5min);
+      const auto working = group.Working();
+      EXPECT_THAT(working, testing::Each(SizeIs(1)));
+      group.world().Run(10min);
+      EXPECT_EQ(group.Working(), working);
+    }
+  }
+}
+
 TEST(AFaultOfAllPods, MovesNothingIfItIsShort) {
   for (const Duration spread : {1s, 10s}) {
     Workers group(3, 12);

@@ -196,6 +196,20 @@ TEST_F(FailingShard, DisplacesNoShardThatWorks) {
   EXPECT_THAT(Numbers(this, true), ElementsAre(2));
 }
 
+TEST_F(FailingShard, LeavesNoWorkerIdleWhileThisOneRunsTwoOthers) {
+  FailThrice(3);
+  OtherWorker({3});
+  GiveAway(0);
+  AddMember("y");
+  Object idle = LeaseOf("g.worker.y", "y", 4);
+  idle.failing = {3};
+  Put(idle);
+  Work(this, 31s);
+  EXPECT_THAT(Numbers(this, true), ElementsAre(2));
+  Report(GrantOf(3), 1);
+  EXPECT_THAT(Numbers(this), ElementsAre(1, 3));
+}
+
 TEST_F(FailingShard, IsForgottenWithTheShardCount) {
   FailThrice(3);
   Call gone;

@@ -171,5 +171,40 @@ TEST(ShardPlan, OneRoundOfDrainsBalancesWithTheFewestMoves) {
   }
 }
 
+TEST(ShardPlan, TheWorkerThatRunsMostDonatesToOneThatFailuresLeftIdle) {
+  const std::vector<ShardNumbers> marks{{}, {3}, {3}};
+  EXPECT_TRUE(Plan({0, 0, 1, 1}, marks, 0).donates);
+  EXPECT_FALSE(Plan({0, 0, 1, 1}, marks, 1).donates);
+  EXPECT_TRUE(Plan({0, 1, 1, 1}, marks, 1).donates);
+  EXPECT_FALSE(Plan({0, 0, 1, 2}, marks, 0).donates);
+}
+
+TEST(ShardPlan, AShardThatOnlyABrokenWorkerMarksCanBeDonated) {
+  EXPECT_TRUE(Plan({0, 0, 1, 1}, {{3}, {3}, {1, 3}, {3}}, 0).donates);
+}
+
+TEST(ShardPlan, AnOlderWorkerIsNotExpectedToDonate) {
+  const std::vector<PlannedShard> shards{{0}, {0}, {0}, {1}, {1}, {1}};
+  const std::vector<PlannedWorker> workers{{{}, true}, {{5}}, {{5}}};
+  EXPECT_TRUE(PlanShards(shards, workers, 1).donates);
+}
+
+TEST(ShardPlan, ADonatedShardArrivesAlthoughTheFailingOneCameFirst) {
+  EXPECT_THAT(Plan({0, kFreeShard, 1}, {{2}, {2}}, 1).take, ElementsAre(1));
+}
+
+TEST(ShardPlan, NoWorkerDonatesWhileAShardIsOnItsWay) {
+  EXPECT_FALSE(Plan({0, 0, kHeldByNoWorker, 0}, {{3}, {3}}, 0).donates);
+}
+
+TEST(ShardPlan, NoWorkerDonatesItsOnlyShardThatRuns) {
+  EXPECT_FALSE(Plan({0, 0}, {{1}, {1}}, 0).donates);
+}
+
+TEST(ShardPlan, NoWorkerDonatesToOneThatRestsOrHasNoMarks) {
+  EXPECT_FALSE(Plan({0, 0, 0}, {{}, {2}}, 0).donates);
+  EXPECT_FALSE(Plan({0, 0, 0}, {{2}, {}}, 0).donates);
+}
+
 }  // namespace
 }  // namespace tenure::group
