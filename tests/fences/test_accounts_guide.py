@@ -5,8 +5,8 @@ from tests.harness import store_server
 store_server.need("postgresql", ["initdb", "psql", "mariadbd"], ["psycopg2", "pymysql"])
 
 import pytest  # noqa: E402
-from tests.harness.account_database import SOME_POSTGRES  # noqa: E402
-from tests.harness.manual import Terminal, shown  # noqa: E402
+from tests.harness.account_database import SOME_POSTGRES, serving  # noqa: E402
+from tests.harness.manual import Terminal, commands, shown  # noqa: E402
 from tests.harness.postgresql_server import PostgresqlServer  # noqa: E402
 
 GUIDE = "docs/guides/fence-a-database.md"
@@ -28,7 +28,7 @@ def test_on_postgresql_the_job_writes_only_under_exec(terminal):
         assert '"tenure_' in terminal.follow(GUIDE, "See a stale write fail", code=2)
         terminal.run("psql -c 'ALTER DATABASE postgres OWNER TO billing_job'")
         terminal.run("psql -c 'REVOKE CONNECT ON DATABASE postgres FROM PUBLIC'")
-        terminal.follow(GUIDE, "Convert a running job")
+        terminal.follow(GUIDE, "Revoke on PostgreSQL")
         said = terminal.follow(GUIDE, "Test the fence")
         assert set(shown(GUIDE, "Test the fence")) <= set(said.splitlines())
         terminal.create_files(GUIDE, "Test it in the cluster")
@@ -46,7 +46,7 @@ def test_an_administrator_who_is_no_superuser_converts_a_job(terminal, accounts)
     terminal.environment |= db.environment | {"PGUSER": db.installer, "PGPASSWORD": "x"}
     terminal.follow(GUIDE, "PostgreSQL")
     db.admin("CREATE TABLE rate (); ALTER TABLE rate OWNER TO billing_job")
-    terminal.follow(GUIDE, "Convert a running job")
+    terminal.follow(GUIDE, "Revoke on PostgreSQL")
     assert "8 of 8" in terminal.follow(GUIDE, "Test the fence")
 
 
@@ -56,3 +56,29 @@ def test_on_mariadb_the_job_writes_under_exec(terminal, accounts):
     terminal.environment |= {"MYSQL_HOST": "127.0.0.1", "MYSQL_TCP_PORT": str(accounts.port)}
     assert "warning" not in terminal.follow(GUIDE, "MySQL and MariaDB").lower()
     assert accounts.admin("SELECT * FROM shop.invoice") == [("1",)]
+
+
+def test_a_converted_job_on_mariadb_keeps_its_view(tmp_path, started, dev):
+    terminal = Terminal(tmp_path, started)
+    (tmp_path / ".my.cnf").write_text("[client]\nuser=root\nprotocol=tcp\n")
+    view = "VIEW billed AS SELECT * FROM invoice"
+    with serving("mariadb", tmp_path) as make:
+        terminal.environment |= {
+            "MYSQL_HOST": "127.0.0.1",
+            "MYSQL_TCP_PORT": str(make.args[0].port),
+            "KUBECONFIG": str(dev.kubeconfig),
+        }
+        setup, install = commands(GUIDE, "MySQL and MariaDB")[0].rstrip().rsplit("\n", 1)
+        terminal.run(setup)
+        terminal.run("mysql -e 'GRANT ALL ON shop.* TO billing_job'")
+        terminal.run(f"mysql shop -e 'CREATE DEFINER=billing_job {view}'")
+        assert "billed" in terminal.run(install)
+
+        (tmp_path / "objects.sql").write_text(f"DROP VIEW billed; CREATE {view}")
+        listed = terminal.follow(GUIDE, "Revoke on MySQL and MariaDB")
+        assert "`shop`.*" in listed and "`tenure_account`" in listed
+        terminal.run("mysql -e 'REVOKE ALL ON shop.* FROM billing_job'")
+
+        (tmp_path / "objects.sql").write_text("INSERT INTO billed VALUES ('anna')")
+        assert "warning" not in terminal.follow(GUIDE, "Revoke on MySQL and MariaDB").lower()
+        assert terminal.run("mysql shop -Ne 'SELECT * FROM billed'") == "anna\n"

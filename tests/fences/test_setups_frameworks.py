@@ -49,7 +49,7 @@ def prepared_by_the_guide(name, terminal):
         script = commands(GUIDE, "PostgreSQL" if postgres else "MySQL and MariaDB")[0]
         terminal.run(script)
         if postgres:
-            terminal.follow(GUIDE, "Convert a running job")
+            terminal.follow(GUIDE, "Revoke on PostgreSQL")
         url = (
             f"postgresql://127.0.0.1:{port}/postgres"
             if postgres
