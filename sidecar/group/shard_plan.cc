@@ -10,7 +10,8 @@ namespace {
 struct Share {
   const PlannedWorker* worker = nullptr;
   int held = 0;
-  int running = 0;  // held, and not marked by this worker
+  int running = 0;            // held, and not marked by this worker
+  bool has_unmarked = false;  // holds a shard that no worker marks
   bool rests = false;
   int quota = 0;
 };
@@ -32,17 +33,16 @@ std::vector<Share> SharesOf(std::span<const PlannedShard> shards,
     return marks[index] == 1 || owner < 0 ||
            !workers[static_cast<std::size_t>(owner)].Marks(shard);
   };
-  for (Share& share : shares) {
-    share.rests = std::ranges::any_of(share.worker->marked, counts);
-  }
   for (std::size_t index = 0; index < shards.size(); ++index) {
     if (shards[index].owner < 0) continue;
     Share& share = shares[static_cast<std::size_t>(shards[index].owner)];
     ++share.held;
     if (!share.worker->Marks(static_cast<std::int32_t>(index))) ++share.running;
-    if (marks[index] == 0) share.rests = false;
+    if (marks[index] == 0) share.has_unmarked = true;
   }
   for (Share& share : shares) {
+    share.rests = !share.has_unmarked &&
+                  std::ranges::any_of(share.worker->marked, counts);
     share.rests |= share.worker->older && !share.worker->marked.empty();
   }
   return shares;
@@ -77,22 +77,26 @@ bool Donates(const Share& own, const std::vector<Share>& shares,
     return share.held == 0 && !share.rests && !share.worker->marked.empty();
   };
   const auto moving = [](const PlannedShard& shard) { return shard.owner < 0; };
+  // A shard that another worker marks may run nowhere else.
+  const auto can_donate = [](const Share& share) {
+    return !share.worker->older && share.running > 1 && share.has_unmarked;
+  };
   const Share& donor =
-      *std::ranges::max_element(shares, {}, [](const Share& share) {
-        return std::tuple(!share.worker->older, share.running, -share.quota);
+      *std::ranges::max_element(shares, {}, [&](const Share& share) {
+        return std::tuple(can_donate(share), share.running, -share.quota);
       });
-  return &donor == &own && own.running > 1 &&
+  return &donor == &own && can_donate(own) &&
          std::ranges::any_of(shares, idle) &&
          std::ranges::none_of(shards, moving);
 }
 
 Share& TakerOf(std::int32_t shard, std::optional<int> next_turn,
                std::vector<Share>* shares) {
-  Share& best =
-      *std::ranges::min_element(*shares, {}, [shard](const Share& share) {
-        return std::tuple(share.worker->Marks(shard), share.rests, share.held,
-                          share.running > 0);
-      });
+  // The last key keeps a donated shard from returning to its donor.
+  Share& best = *std::ranges::min_element(*shares, {}, [&](const Share& share) {
+    return std::tuple(share.worker->Marks(shard), share.rests, share.held,
+                      !next_turn && share.running > 0);
+  });
   if (!next_turn || (!best.worker->Marks(shard) && !best.rests)) return best;
   return (*shares)[static_cast<std::size_t>(*next_turn)];
 }

@@ -6,6 +6,7 @@
 #include <functional>
 #include <map>
 #include <ranges>
+#include <tuple>
 #include <utility>
 
 namespace tenure::group {
@@ -349,7 +350,8 @@ Time Shards::DrainExcess(Grant* worker, const ShardPlan& plan) {
                After(unbalanced_since_, std::max(delay, kBalanceAtLatest)));
   if (now < at) return at;
   std::ranges::sort(movable, std::greater{}, [this](const Grant* shard) {
-    return std::pair(!own().Marks(shard->facts.shard), shard->version);
+    const std::int32_t number = shard->facts.shard;
+    return std::tuple(!own().Marks(number), !IsMarked(number), shard->version);
   });
   movable.resize(static_cast<std::size_t>(std::clamp<std::ptrdiff_t>(
       kMaxDraining - draining, 0, std::min(excess, std::ssize(movable)))));

@@ -210,6 +210,13 @@ TEST_F(FailingShard, LeavesNoWorkerIdleWhileThisOneRunsTwoOthers) {
   EXPECT_THAT(Numbers(this), ElementsAre(1, 3));
 }
 
+TEST_F(FailingShard, ThatRunsHereMovesForBalanceAfterTheOthers) {
+  OtherWorker({3});
+  AddWorker(this, "y", 4);
+  Work(this, 31s);
+  EXPECT_THAT(Numbers(this, true), ElementsAre(1, 2));
+}
+
 TEST_F(FailingShard, IsForgottenWithTheShardCount) {
   FailThrice(3);
   Call gone;

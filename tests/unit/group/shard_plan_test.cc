@@ -179,7 +179,8 @@ TEST(ShardPlan, TheWorkerThatRunsMostDonatesToOneThatFailuresLeftIdle) {
   EXPECT_FALSE(Plan({0, 0, 1, 2}, marks, 0).donates);
 }
 
-TEST(ShardPlan, AShardThatOnlyABrokenWorkerMarksCanBeDonated) {
+TEST(ShardPlan, ADonorNeedsOneShardThatNobodyMarks) {
+  EXPECT_FALSE(Plan({0, 0, 1, 1}, {{3}, {3}, {0, 1, 3}, {3}}, 0).donates);
   EXPECT_TRUE(Plan({0, 0, 1, 1}, {{3}, {3}, {1, 3}, {3}}, 0).donates);
 }
 
