@@ -90,15 +90,22 @@ bool Donates(const Share& own, const std::vector<Share>& shares,
          std::ranges::none_of(shards, moving);
 }
 
-Share& TakerOf(std::int32_t shard, std::optional<int> next_turn,
+Share& TakerOf(std::int32_t number, const PlannedShard& shard,
                std::vector<Share>* shares) {
   // The last key keeps a donated shard from returning to its donor.
   Share& best = *std::ranges::min_element(*shares, {}, [&](const Share& share) {
-    return std::tuple(share.worker->Marks(shard), share.rests, share.held,
-                      !next_turn && share.running > 0);
+    return std::tuple(share.worker->Marks(number), share.rests, share.held,
+                      !shard.next_turn && share.running > 0);
   });
-  if (!next_turn || (!best.worker->Marks(shard) && !best.rests)) return best;
-  return (*shares)[static_cast<std::size_t>(*next_turn)];
+  if (!shard.next_turn) return best;
+  const auto eligible = [number](const Share& share) {
+    return !share.worker->Marks(number) && !share.rests;
+  };
+  Share& next = (*shares)[static_cast<std::size_t>(*shard.next_turn)];
+  // The recovery of another shard clears marks, so they alone would let this
+  // one go back and forth between two workers.
+  return !eligible(best) || (shard.moved_before && eligible(next)) ? next
+                                                                   : best;
 }
 
 }  // namespace
@@ -117,7 +124,7 @@ ShardPlan PlanShards(std::span<const PlannedShard> shards,
              !share.worker->Marks(number);
     };
     if (shard.owner == kFreeShard) {
-      Share& taker = TakerOf(number, shard.next_turn, &shares);
+      Share& taker = TakerOf(number, shard, &shares);
       ++taker.held;
       ++taker.running;
       if (&taker == &own) plan.take.push_back(number);

@@ -4,6 +4,7 @@
 //
 // A free shard goes to the worker with the fewest that has not marked it and
 // does not rest. If there is none, a failing shard visits the workers in turn.
+// From its second move on, the turn also decides between such workers.
 //
 // A worker rests while shards fail only there and it runs no other. It then
 // gets no shard for balance. Resting never keeps a failing shard from moving.
@@ -31,6 +32,7 @@ struct PlannedShard {
   // Of a free shard that failed in its last holder: the worker that has gone
   // longest without it.
   std::optional<int> next_turn = std::nullopt;
+  bool moved_before = false;  // it was marked when it came to that holder
 };
 
 struct PlannedWorker {

@@ -153,6 +153,7 @@ std::vector<PlannedShard> Shards::ReadOwners(const Grant& worker) const {
   for (std::size_t i = 0; i < owners.size(); ++i) {
     if (owners[i].owner != kFreeShard || !shards_[i].failed_there) continue;
     owners[i].next_turn = NextTurn(shards_[i]);
+    owners[i].moved_before = shards_[i].holders.size() > 1;
   }
   return owners;
 }

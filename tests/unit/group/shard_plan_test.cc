@@ -198,6 +198,14 @@ TEST(ShardPlan, NoWorkerDonatesWhileAShardIsOnItsWay) {
   EXPECT_FALSE(Plan({0, 0, kHeldByNoWorker, 0}, {{3}, {3}}, 0).donates);
 }
 
+TEST(ShardPlan, AShardThatFailedAgainGoesInTurnAlthoughMarksHaveEnded) {
+  const std::vector<PlannedShard> shards{{kFreeShard, 2, true}, {2}};
+  std::vector<PlannedWorker> workers{{{0}}, {}, {}};
+  EXPECT_THAT(PlanShards(shards, workers, 2).take, ElementsAre(0));
+  workers[2].marked = {0};
+  EXPECT_THAT(PlanShards(shards, workers, 1).take, ElementsAre(0));
+}
+
 TEST(ShardPlan, NoWorkerDonatesItsOnlyShardThatRuns) {
   EXPECT_FALSE(Plan({0, 0}, {{1}, {1}}, 0).donates);
 }
