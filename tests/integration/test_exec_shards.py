@@ -9,7 +9,7 @@ import pytest
 from group_members import member, records  # noqa: F401
 from tests.harness.guarded import send_signal, stat, state
 from tests.harness.process import run
-from tests.harness.process_tree import children, send
+from tests.harness.process_tree import children, send, send_nowait
 from tests.harness.thread_stop import PTRACE_SEIZE, ptrace
 from tests.harness.waiting import eventually
 
@@ -265,7 +265,7 @@ def test_a_killed_supervisor_affects_only_its_shard(member, worker, log, with_wa
 def test_a_stopped_supervisor_is_resumed(member, worker, log):
     one = worker(member("one"), 1)
     log.wait_for(one=1)
-    send([supervisor_of(log.lines("start")[0][2])], signal.SIGSTOP)
+    send_nowait([supervisor_of(log.lines("start")[0][2])], signal.SIGSTOP)  # resumed at once
     one.signal(signal.SIGTERM)
     assert one.wait() == 0
     assert log.lines("term") == log.lines("start")
