@@ -14,6 +14,10 @@ struct Share {
   bool has_unmarked = false;  // holds a shard that no worker marks
   bool rests = false;
   int quota = 0;
+
+  bool Accepts(std::int32_t shard) const {
+    return !rests && !worker->Marks(shard);
+  }
 };
 
 std::vector<Share> SharesOf(std::span<const PlannedShard> shards,
@@ -98,14 +102,12 @@ Share& TakerOf(std::int32_t number, const PlannedShard& shard,
                       !shard.next_turn && share.running > 0);
   });
   if (!shard.next_turn) return best;
-  const auto eligible = [number](const Share& share) {
-    return !share.worker->Marks(number) && !share.rests;
-  };
   Share& next = (*shares)[static_cast<std::size_t>(*shard.next_turn)];
   // The recovery of another shard clears marks, so they alone would let this
   // one go back and forth between two workers.
-  return !eligible(best) || (shard.moved_before && eligible(next)) ? next
-                                                                   : best;
+  return !best.Accepts(number) || (shard.moved_before && next.Accepts(number))
+             ? next
+             : best;
 }
 
 }  // namespace
@@ -120,8 +122,7 @@ ShardPlan PlanShards(std::span<const PlannedShard> shards,
   plan.donates = Donates(own, shares, shards);
   for (std::int32_t number = 0; const PlannedShard& shard : shards) {
     const auto wants = [number](const Share& share) {
-      return !share.rests && share.held < share.quota &&
-             !share.worker->Marks(number);
+      return share.held < share.quota && share.Accepts(number);
     };
     if (shard.owner == kFreeShard) {
       Share& taker = TakerOf(number, shard, &shares);
