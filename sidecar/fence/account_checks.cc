@@ -95,7 +95,8 @@ void CheckStandingAccount(const Result<std::string>& target,
   } else {
     report->Add({name, Verdict::kFail,
                  "it can write " + *target + " without a term",
-                 "Revoke that, or a stale holder can use it"});
+                 "Revoke the standing account's write privileges, or a stale "
+                 "holder can use them"});
   }
 }
 

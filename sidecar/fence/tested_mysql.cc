@@ -95,10 +95,10 @@ void CompareBroadGrants(const Rows& standing, const Rows& term,
                 held.contains({"ALL PRIVILEGES", place});
     }
     if (covered) continue;
-    report->Add(
-        {"privileges", Verdict::kFail,
-         "a term lacks " + Joined({privilege, object}, " ON "),
-         "Grant that to the role, or revoke it from the standing account"});
+    report->Add({"privileges", Verdict::kFail,
+                 "a term lacks " + Joined({privilege, object}, " ON "),
+                 "Grant each privilege that a term lacks to the role, or "
+                 "revoke it from the standing account"});
   }
 }
 

@@ -55,6 +55,7 @@ def test_objects_that_run_as_the_standing_account_are_named(accounts, dev):
     db.admin(f"{own} SQL SECURITY INVOKER VIEW harmless AS SELECT n FROM invoice")
     said, found = db.install(), objections(db, dev).get("privileges", "")
     assert fails(db.admin, INSERT) and "harmless" not in said
+    assert "Dropping a routine also drops the grants on it" in said
     for one in ("TRIGGER doubled", "VIEW unpaid", "EVENT nightly", "PROCEDURE bill"):
         assert all(f".{one.split()[1]} runs as {db.login}" in text for text in (said, found))
         db.admin(f"DROP {one}")

@@ -46,7 +46,7 @@ BEGIN
     CAST('this cluster has several writers, and a term ends sessions on only one' AS BINARY) AS warning,
     CAST('Compare the generation in each transaction, as examples/fences/mariadb does' AS BINARY) AS remedy
   FROM DUAL WHERE clustered
-  UNION SELECT 'privileges', CONCAT('the installer lacks ', missing), 'Grant that ON *.*'
+  UNION SELECT 'privileges', CONCAT('the installer lacks ', missing), 'Grant the installer its missing privileges ON *.*'
   FROM DUAL WHERE missing IS NOT NULL
   UNION SELECT 'privileges', 'a frozen holder can lock mysql.proc, and so block its successor',
     CONCAT('Give ', of_role, ' LOCK TABLES only on the job''s databases, not on *.* or mysql.*')
@@ -70,7 +70,8 @@ BEGIN
   UNION SELECT 'limits', CONCAT('terms do not get the limits, certificate rules or password plugin of ', of_login), opt_in
   FROM tenure_account.account_options o WHERE o.name = of_login AND o.customized AND NOT inheriting
   UNION SELECT 'privileges', CONCAT(s.name, ' runs as ', of_login, ', and fails for everybody without that account''s privileges'),
-    'Create it again in a term, or with another DEFINER, before you revoke them'
+    CONCAT('Before you revoke the privileges of ', of_login, ', recreate each object that runs as it, in a term or with ',
+           'another DEFINER. Dropping a routine also drops the grants on it, so grant those again')
   FROM tenure_account.defined_object s
   WHERE s.runs_as_definer AND s.account = CONCAT(of_login, '@', SUBSTRING_INDEX(s.account, '@', -1))
   UNION SELECT 'privileges', CONCAT('the definer ', d.name, ' of a view, trigger, routine or event is missing'),

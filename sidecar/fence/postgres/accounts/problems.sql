@@ -178,7 +178,7 @@ BEGIN
     SELECT defaclrole AS creator, defaclnamespace AS place, defaclobjtype AS type, grantee, privilege_type
     FROM pg_default_acl, aclexplode(defaclacl) WHERE grantee NOT IN (job, writer))
   SELECT DISTINCT 'privileges', concat('the default privileges of ', job, ' do not apply to what ', writer,
-    ' creates'), concat('Repeat them with ALTER DEFAULT PRIVILEGES FOR ROLE ', writer), true
+    ' creates'), concat('Repeat the default privileges with ALTER DEFAULT PRIVILEGES FOR ROLE ', writer), true
   FROM (SELECT place, type, grantee, privilege_type FROM defaults WHERE creator = job
         EXCEPT SELECT place, type, grantee, privilege_type FROM defaults WHERE creator = writer) missing;
 
@@ -237,7 +237,7 @@ BEGIN
     AND o.type NOT IN ('schema', 'extension', 'default acl', 'user mapping') LIMIT 5;
 
   RETURN QUERY SELECT 'settings', concat('in the database ', other, ', a term would not have the ', setting, ' of ', job),
-    concat('Move it to ALTER DATABASE, or set one value for ', job, ' in all databases. Or give each database its own role'), true
+    concat('Move the setting to ALTER DATABASE, or set one value for ', job, ' in all databases. Or give each database its own role'), true
   FROM tenure_account.differing_settings(writer, job);
 
   -- Such a lock can stop every login, and one on a view covers its tables. Anybody may lock pg_settings, which has none.
