@@ -17,7 +17,7 @@ PAGE = ROOT / "docs/benchmarks.md"
 REPORTS = pathlib.Path(os.environ.get("TENURE_BUILD", ROOT / "build/dev"), "reports/cluster")
 COLUMNS = {"tenure": ("Tenure", "no result"), "client_go": ("client-go elector", "–")}
 
-BROKEN = "The only holder cannot work: slowest takeover by a healthy pod"
+BROKEN = "The only holder cannot work: longest time until a healthy pod holds"
 CUT_OFF = "The holder is cut off from the API server: failover time"
 NO_POWER = "The holder's node loses power: failover time"
 ALL_CUT_OFF = "All pods are cut off for 25 s: fewest ready Service endpoints"
