@@ -1,5 +1,7 @@
 """The commands of the guide to the fence with an account for each term."""
 
+import re
+
 from tests.harness import store_server
 
 store_server.need("postgresql", ["initdb", "psql", "mariadbd"], ["psycopg2", "pymysql"])
@@ -38,6 +40,22 @@ def test_on_postgresql_the_job_writes_only_under_exec(terminal):
         assert "tenure" not in terminal.run(r"psql -c '\du' -c '\dn'")
 
 
+def test_with_the_secret_the_job_never_starts_as_the_standing_account(terminal):
+    secret = commands(GUIDE, "Pass the account to your program")[0]
+    variables = dict(re.findall(r"--from-literal=(\w+)=(\S+)", secret))
+    without_psql = 'env PATH=/nowhere "$(command -v tenure)" exec --fence postgres'
+    with store_server.running(PostgresqlServer) as server:
+        local = {"PGHOST": "127.0.0.1", "PGPORT": str(server.port), "PGDATABASE": "postgres"}
+        terminal.environment |= local | {"PGUSER": "postgres"}
+        terminal.follow(GUIDE, "PostgreSQL")
+        terminal.environment |= variables | local
+        assert "8 of 8" in terminal.run(f"{without_psql} --test-fence")
+        job = f"{without_psql} -- /usr/bin/printenv PGUSER"
+        assert terminal.run(job).startswith("tenure_")
+        terminal.run("psql -U postgres -c 'ALTER ROLE billing_job NOLOGIN'")
+        assert "not permitted to log in" in terminal.run(job, code=125)
+
+
 @pytest.mark.parametrize("account_server", SOME_POSTGRES, indirect=True)
 def test_an_administrator_who_is_no_superuser_converts_a_job(terminal, accounts):
     db = accounts
@@ -58,11 +76,12 @@ def test_on_mariadb_the_job_writes_under_exec(terminal, accounts):
     assert accounts.admin("SELECT * FROM shop.invoice") == [("1",)]
 
 
-def test_a_converted_job_on_mariadb_keeps_its_view(tmp_path, started, dev):
+@pytest.mark.parametrize("kind", ["mariadb", pytest.param("mysql", marks=pytest.mark.thorough)])
+def test_a_converted_job_keeps_its_view(tmp_path, started, dev, kind):
     terminal = Terminal(tmp_path, started)
     (tmp_path / ".my.cnf").write_text("[client]\nuser=root\nprotocol=tcp\n")
     view = "VIEW billed AS SELECT * FROM invoice"
-    with serving("mariadb", tmp_path) as make:
+    with serving(kind, tmp_path) as make:
         terminal.environment |= {
             "MYSQL_HOST": "127.0.0.1",
             "MYSQL_TCP_PORT": str(make.args[0].port),
