@@ -249,11 +249,14 @@ int RunDrill(const config::VerbCall& call) {
 config::VerbHelp DrillHelp() {
   return config::HelpText(
       "drill [FLAGS]",
-      "Shows whether your store refuses a late write. Two pods, or what\n"
-      "stands for them, compete for a lease. The holder is paused for longer\n"
-      "than its lease, the other takes over and writes, and the first one\n"
-      "wakes up and writes, too. The drill passes only if the store refuses\n"
-      "that write.\n"
+      "Shows whether the fence of a store's adapter refuses a late write, on\n"
+      "data of its own. To test a fence on your application's tables, use\n"
+      "`tenure exec --fence STORE --test-fence`.\n"
+      "\n"
+      "Two pods, or what stands for them, compete for a lease. The holder is\n"
+      "paused for longer than its lease, the other takes over and writes, and\n"
+      "the first one wakes up and writes, too. The drill passes only if the\n"
+      "store refuses that write.\n"
       "\n"
       "Exits with 0 if every drill passed; 1 if a late write was accepted,\n"
       "two held at once, or the new holder was blocked; 2 if a drill came to\n"

@@ -230,18 +230,14 @@ config::VerbHelp FenceHelp() {
       "no database. Then run the unchanged program with `tenure exec "
       "--fence`.\n"
       "\n"
-      "With --role and --login, each term gets its own account, on "
-      "PostgreSQL,\n"
-      "MySQL or MariaDB. With --table, PostgreSQL triggers check each write, "
-      "also\n"
-      "under the locks and shards of a group.\n",
+      "For a lease, use --role and --login: each term gets its own account,\n"
+      "on PostgreSQL, MySQL or MariaDB. For the schedules, locks and shards\n"
+      "of a group, use --table: PostgreSQL triggers check each write.\n",
       FenceFlags(),
       "  tenure fence postgres --lease billing --role billing_writer \\\n"
       "    --login billing_job | psql -v ON_ERROR_STOP=1\n"
       "  tenure fence mysql --lease billing --role billing_writer \\\n"
       "    --login billing_job | mysql\n"
-      "  tenure fence postgres --lease billing --table invoice |\n"
-      "    psql -v ON_ERROR_STOP=1\n"
       "  tenure fence postgres --group shop --table export |\n"
       "    psql -v ON_ERROR_STOP=1\n");
 }
