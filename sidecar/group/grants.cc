@@ -173,7 +173,9 @@ void Grants::Award(Grant* grant, const Object& record) {
 
 void Grants::Confirm(Grant* grant) {
   Leave(grant, State::kHeld);
-  grant->answered = context_->now;
+  // No caller relies on a shard before a reply has listed it.
+  const Grant* const worker = Find(grant->worker);
+  grant->answered = worker != nullptr ? worker->answered : context_->now;
   if (grant->kind == Kind::kTicket) {
     // Its place is known only now, and the watch may have shown it already.
     return context_->Wake(Topic::kRecord,

@@ -196,6 +196,17 @@ TEST(Workers, AShardThatDoesNotDrainInTimeIsLostAndThenLapses) {
   EXPECT_EQ(scene.RunUntilSent("delete g.shard.0"), kW - 1s);
 }
 
+TEST(Workers, AShardThatWasNeverListedLapsesWithItsWorker) {
+  MemberScene scene;
+  scene.AddMember("x");
+  scene.Put(LeaseOf("g.shard.0", "x", 1));
+  scene.Join("w", 1);
+  scene.Pass(10s);
+  scene.Erase("g.shard.0");
+  ASSERT_EQ(scene.stats().shards_held, 1);
+  EXPECT_EQ(scene.RunUntilSent("delete g.shard.0"), kW - 10s);
+}
+
 // Grants that are due together are handled in the order of their ids, and a
 // real worker's id comes before those of its shards.
 TEST(Workers, AReplyAtTheDrainTimeoutNoLongerHasTheShard) {
