@@ -67,8 +67,11 @@ void SetQuotas(int shards, std::vector<Share>* shares) {
       sharers.push_back(&share);
     }
   }
-  std::ranges::stable_sort(sharers, std::greater{}, &Share::held);
   const int count = static_cast<int>(sharers.size());
+  // An excess does not count, or the order would change while it drains.
+  std::ranges::stable_sort(sharers, std::greater{}, [&](const Share* share) {
+    return std::min(share->held, shards / count + 1);
+  });
   for (int rank = 0; Share* const share : sharers) {
     share->quota = shards / count + (rank++ < shards % count ? 1 : 0);
   }

@@ -75,6 +75,24 @@ TEST(ShardPlan, DealsToTheFewestAndTiesGoByName) {
   EXPECT_THAT(Plan(owners, Healthy(3), 2).take, ElementsAre(2));
 }
 
+TEST(ShardPlan, TheOrderInWhichDrainsEndChangesNoQuota) {
+  for (std::uint64_t seed = 0; seed < 200; ++seed) {
+    Holdings now = Dealt(Draw(seed));
+    std::ranges::replace(now.owners, kHeldByNoWorker, 0);
+    const Holdings before = now;
+    const auto quota = [](const Holdings& holdings, int worker) {
+      return Plan(holdings.owners, Healthy(holdings.workers), worker).quota;
+    };
+    for (std::size_t shard = 0; shard < now.owners.size(); ++shard) {
+      const int owner = now.owners[shard];
+      if (now.Of(owner) <= quota(now, owner)) continue;
+      ASSERT_EQ(quota(now, owner), quota(before, owner)) << "seed " << seed;
+      now.owners[shard] = kFreeShard;
+      now = Dealt(now);
+    }
+  }
+}
+
 TEST(ShardPlan, ARestingWorkerGetsNoShare) {
   const std::vector owners{0, 0, 0, 1, kFreeShard, kFreeShard, 2};
   const std::vector<ShardNumbers> marks{{}, {0, 1, 3}, {}};
