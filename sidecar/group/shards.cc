@@ -301,6 +301,9 @@ Time Shards::TakeFree(Grant* worker, const std::vector<PlannedShard>& owners,
   };
   if (!overdue.empty() && std::ranges::none_of(worker->shards, requested)) {
     Take(worker, overdue[context_->random.Below(overdue.size())]);
+    // By then a dead worker's record is gone.
+    drain_after_ =
+        now + context_->TakeOver(context_->options.lease_duration_seconds);
   }
   return next;
 }
@@ -345,6 +348,7 @@ Time Shards::DrainExcess(Grant* worker, const ShardPlan& plan) {
     return next;
   }
   unbalanced_since_ = std::min(unbalanced_since_, now);
+  if (now < drain_after_) return drain_after_;
   const Duration delay = context_->options.rebalance_delay;
   const Time at =
       std::min(After(workers_changed_, delay),

@@ -74,6 +74,7 @@ class Shards {
   Time live_until_{0};  // all the others have renewed recently
   Time workers_changed_{0};
   Time unbalanced_since_ = kNever;
+  Time drain_after_{0};  // another worker has failed to take a shard
   Time next_plan_{0};
   std::vector<Shard> shards_;
   ShardHealth health_;

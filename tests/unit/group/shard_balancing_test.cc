@@ -132,6 +132,33 @@ TEST(Balancing, WorkersThatKeepChangingDelayItByFiveMinutesAtMost) {
   EXPECT_THAT(Numbers(&scene, true), ElementsAre(1));
 }
 
+TEST(Balancing, AShardIsDrainedOnlyOnceForADeadWorker) {
+  MemberScene scene;
+  scene.Join("w", 2);
+  AddWorker(&scene, "x", 2);
+  Work(&scene, 29s);
+  scene.Kill("x");
+  Work(&scene, 2s);
+  ASSERT_THAT(Numbers(&scene, true), ElementsAre(1));
+  scene.Unlock(ShardsOf(&scene).back().grant);
+  Work(&scene, 1min);
+  EXPECT_THAT(Numbers(&scene), ElementsAre(0, 1));
+}
+
+TEST(Balancing, AShardThatALiveWorkerLeftFreeIsOfferedAgainLater) {
+  MemberScene scene;
+  scene.Join("w", 2);
+  AddWorker(&scene, "x", 2);
+  Work(&scene, 31s);
+  scene.Unlock(ShardsOf(&scene).back().grant);
+  scene.TakeSent();
+  scene.RunUntilSent("create g.shard.1");
+  Work(&scene, kW - 1ms);
+  EXPECT_THAT(Numbers(&scene), ElementsAre(0, 1));
+  scene.Pass(1ms);
+  EXPECT_THAT(Numbers(&scene, true), ElementsAre(1));
+}
+
 TEST(Balancing, AStaleViewMovesNoShard) {
   MemberScene scene;
   scene.Join("w", 2);
