@@ -68,9 +68,13 @@ void SetQuotas(int shards, std::vector<Share>* shares) {
     }
   }
   const int count = static_cast<int>(sharers.size());
-  // An excess does not count, or the order would change while it drains.
+  // An excess does not count, or the order would change while it drains. But
+  // older workers count it, and all must agree.
+  const bool older = std::ranges::any_of(
+      *shares, [](const Share& share) { return share.worker->older; });
+  const int counted = older ? shards : shards / count + 1;
   std::ranges::stable_sort(sharers, std::greater{}, [&](const Share* share) {
-    return std::min(share->held, shards / count + 1);
+    return std::min(share->held, counted);
   });
   for (int rank = 0; Share* const share : sharers) {
     share->quota = shards / count + (rank++ < shards % count ? 1 : 0);

@@ -93,6 +93,14 @@ TEST(ShardPlan, TheOrderInWhichDrainsEndChangesNoQuota) {
   }
 }
 
+TEST(ShardPlan, BesideAnOlderWorkerTheLargestHolderKeepsTheRemainder) {
+  const std::vector<PlannedShard> shards{{0}, {0}, {0}, {1}, {1}, {1}, {1}};
+  std::vector<PlannedWorker> workers(3);
+  EXPECT_EQ(PlanShards(shards, workers, 1).quota, 2);
+  workers[0].older = true;
+  EXPECT_EQ(PlanShards(shards, workers, 1).quota, 3);
+}
+
 TEST(ShardPlan, ARestingWorkerGetsNoShare) {
   const std::vector owners{0, 0, 0, 1, kFreeShard, kFreeShard, 2};
   const std::vector<ShardNumbers> marks{{}, {0, 1, 3}, {}};
