@@ -21,6 +21,8 @@ constexpr Duration kBetweenPlans = milliseconds(10);
 constexpr Duration kFreeForAll = milliseconds(2000);
 constexpr Duration kFreeForAllLive = milliseconds(10'000);
 constexpr Duration kBetweenTakes = milliseconds(500);
+// A renewal wakes no plan.
+constexpr Duration kCheckRenewals = milliseconds(1000);
 // Workers that keep changing must not prevent balance for ever.
 constexpr Duration kBalanceAtLatest = std::chrono::minutes(5);
 // A shard that failed elsewhere may be about to fail here.
@@ -78,7 +80,7 @@ void Shards::Verify(Grant* worker) {
 void Shards::ReadWorkers(std::int32_t count) {
   const std::string& self = context_->options.identity;
   std::map<std::string, PlannedWorker> found{{self, {}}};
-  live_until_ = kNever;
+  live_until_ = renewed_since_ = kNever;
   for (const auto& [name, entry] :
        view_->Under(context_->names.Prefix(Kind::kWorker))) {
     if (entry.deleted || entry.terminating || entry.owner == nullptr ||
@@ -90,6 +92,7 @@ void Shards::ReadWorkers(std::int32_t count) {
         entry.owner->older};
     if (view_->IsOwn(entry)) continue;
     live_until_ = std::min(live_until_, entry.owner->live_until);
+    renewed_since_ = std::min(renewed_since_, entry.owner->unchanged_since);
   }
   std::vector<std::string> identities;
   workers_.clear();
@@ -301,9 +304,7 @@ Time Shards::TakeFree(Grant* worker, const std::vector<PlannedShard>& owners,
   };
   if (!overdue.empty() && std::ranges::none_of(worker->shards, requested)) {
     Take(worker, overdue[context_->random.Below(overdue.size())]);
-    // By then a dead worker's record is gone.
-    drain_after_ =
-        now + context_->TakeOver(context_->options.lease_duration_seconds);
+    took_overdue_ = now;
   }
   return next;
 }
@@ -348,11 +349,14 @@ Time Shards::DrainExcess(Grant* worker, const ShardPlan& plan) {
     return next;
   }
   unbalanced_since_ = std::min(unbalanced_since_, now);
-  if (now < drain_after_) return drain_after_;
   const Duration delay = context_->options.rebalance_delay;
-  const Time at =
-      std::min(After(workers_changed_, delay),
-               After(unbalanced_since_, std::max(delay, kBalanceAtLatest)));
+  Time at = After(workers_changed_, delay);
+  // The worker that would get the shards may be dead.
+  if (now >= live_until_ || renewed_since_ < took_overdue_) {
+    at = std::max(at, now + kCheckRenewals);
+  }
+  at =
+      std::min(at, After(unbalanced_since_, std::max(delay, kBalanceAtLatest)));
   if (now < at) return at;
   std::ranges::sort(movable, std::greater{}, [this](const Grant* shard) {
     const std::int32_t number = shard->facts.shard;

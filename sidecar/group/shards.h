@@ -71,10 +71,11 @@ class Shards {
   std::vector<std::string> identities_;   // of the workers, sorted
   std::vector<PlannedWorker> workers_;    // as each of them has published
   int self_ = 0;
-  Time live_until_{0};  // all the others have renewed recently
+  Time live_until_{0};     // all the others have renewed recently
+  Time renewed_since_{0};  // all the others
+  Time took_overdue_{0};   // a shard that was dealt to another worker
   Time workers_changed_{0};
   Time unbalanced_since_ = kNever;
-  Time drain_after_{0};  // another worker has failed to take a shard
   Time next_plan_{0};
   std::vector<Shard> shards_;
   ShardHealth health_;

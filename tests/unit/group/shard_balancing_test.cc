@@ -145,7 +145,7 @@ TEST(Balancing, AShardIsDrainedOnlyOnceForADeadWorker) {
   EXPECT_THAT(Numbers(&scene), ElementsAre(0, 1));
 }
 
-TEST(Balancing, AShardThatALiveWorkerLeftFreeIsOfferedAgainLater) {
+TEST(Balancing, AShardThatALiveWorkerLeftFreeIsOfferedAfterItsRenewal) {
   MemberScene scene;
   scene.Join("w", 2);
   AddWorker(&scene, "x", 2);
@@ -153,9 +153,24 @@ TEST(Balancing, AShardThatALiveWorkerLeftFreeIsOfferedAgainLater) {
   scene.Unlock(ShardsOf(&scene).back().grant);
   scene.TakeSent();
   scene.RunUntilSent("create g.shard.1");
-  Work(&scene, kW - 1ms);
+  scene.Kill("x");
+  Work(&scene, 2s);
   EXPECT_THAT(Numbers(&scene), ElementsAre(0, 1));
-  scene.Pass(1ms);
+  scene.AddMember("x");
+  Work(&scene, 1s);
+  EXPECT_THAT(Numbers(&scene, true), ElementsAre(1));
+}
+
+TEST(Balancing, AWorkerThatHasStoppedRenewingDelaysItUntilItsRecordIsGone) {
+  MemberScene scene;
+  scene.Join("w", 2);
+  AddWorker(&scene, "x", 2);
+  AddWorker(&scene, "y", 2);
+  Work(&scene, 21s);
+  scene.Kill("x");
+  Work(&scene, 20s);
+  EXPECT_THAT(Numbers(&scene), ElementsAre(0, 1));
+  Work(&scene, 30s);
   EXPECT_THAT(Numbers(&scene, true), ElementsAre(1));
 }
 
