@@ -68,6 +68,7 @@ NextRequest LeaseAuthority::State::Next(const Instant& now) const {
   if (refusal_.of == Refusal::Of::kReads) {
     look_in = std::min(look_in, check_after_.Remaining(now));
   }
+  look_in = std::max(look_in, poll_after_.Remaining(now));
   const NextRequest poll{RequestKind::kRead, std::max(look_in, read_in)};
   const NextRequest note = NextNote(now);
   // Slow reads follow each other without a break, and would use up an open

@@ -559,7 +559,7 @@ void LeaseAuthority::State::BackOff(const Pending& request,
   const Duration base = soon ? schedule_.Spacing() : interval;
   read_after_ = write_after_ = Deadline{request.write.sent.instant, base};
   if (retry_after > Duration{0}) {
-    read_after_ = write_after_ =
+    read_after_ = write_after_ = poll_after_ =
         Deadline{now_.instant, std::max(retry_after, std::min(base, interval))};
   }
 }

@@ -207,6 +207,22 @@ TEST(Time, RetryAfterIsHonouredOnlyUpToTheNextSlot) {
   EXPECT_TRUE(bench.request);
 }
 
+TEST(Time, AWatchEventDoesNotMakeAStandbyPollBeforeRetryAfter) {
+  Bench bench;
+  bench.server.CreateByHand(Bench::HeldBy("other"));
+  bench.Step(Tick{});
+  bench.Deliver();
+  bench.Run(seconds(2));
+  ASSERT_EQ(bench.InFlight(), RequestKind::kRead);
+  bench.FailWith(ErrorCode::kThrottled, milliseconds(0), seconds(6));
+  bench.server.EditByHand([](LeaseRecord* record) { record->queue = "a 500"; });
+  bench.Step(WatchEvent{WatchEvent::Kind::kChanged, *bench.server.lease(), ""});
+  bench.Run(milliseconds(5999));
+  EXPECT_FALSE(bench.request);
+  bench.Run(milliseconds(1));
+  EXPECT_EQ(bench.InFlight(), RequestKind::kRead);
+}
+
 TEST(Time, ThreeTriesFitBeforeRenewBy) {
   Bench bench;
   bench.Acquire();
