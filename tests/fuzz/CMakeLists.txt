@@ -27,7 +27,8 @@ set(_more
   probe/grpc_health.cc probe/probe_check.cc
   http/accept_header.cc server/documents.cc http/message.cc
   http/query.cc http/request_parser.cc http/request_target.cc
-  exec/group/grant_response.cc check/json_path.cc
+  exec/group/grant_response.cc exec/process/run_outcome.cc
+  check/json_path.cc check/obstacle.cc check/pod_trial.cc
   kube/attempts_codec.cc kube/group_codec.cc kube/job_codec.cc server/grant_parameters.cc
   server/route_parameters.cc server/route_table.cc server/routes.cc fence/postgres_options.cc)
 list(TRANSFORM _more PREPEND "${PROJECT_SOURCE_DIR}/sidecar/")
