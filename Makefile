@@ -204,6 +204,7 @@ tsan:  ## the suites with threads again under ThreadSanitizer
 .PHONY: mutants
 mutants:  ## change the cores, driver, loop and grants in small ways; do the tests notice?
 	@tools/install_packages.sh build test
+	@TENURE_TARGET=tenure_cron tools/build.sh dev
 	@$(PYTHON) tests/mutants/mutate.py $(if $(COUNT),--count $(COUNT)) \
 	  $(if $(SEED),--seed $(SEED))
 

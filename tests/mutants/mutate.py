@@ -52,7 +52,7 @@ MODEL = ("tests/sim/api_server_model.cc",)
 SIM = [
     str(path.relative_to(ROOT))
     for path in sorted((ROOT / "tests/sim").glob("*.cc"))
-    if path.name not in ("canary_test.cc", "print_digests.cc")
+    if not path.name.endswith(("canary_test.cc", "print_digests.cc"))
 ]
 COMPILER = ["g++", "-std=c++23", "-fPIC"]
 # A bound moved by one is noticed where the index leaves its vector.
@@ -66,7 +66,8 @@ HEADERS = (
     ROOT / "sidecar/coordinator/driver.h",
 )
 STANDARD = ("algorithm", "charconv", "compare", "cstdio", "deque", "limits", "utility")
-LIBRARIES = ["-lgmock", "-lgtest", "-lgtest_main", "-lpthread"]
+CRON = "build/dev/sidecar/cron/libtenure_cron.a"  # CMake generates its time zones
+LIBRARIES = [CRON, "-labsl_time_zone", "-lgmock", "-lgtest", "-lgtest_main", "-lpthread"]
 # More than this and the mutant hangs, which is noticed, too. Seconds of
 # processor time: how busy the machine is decides nothing.
 CPU_LIMIT = 240
