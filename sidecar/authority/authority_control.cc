@@ -132,8 +132,8 @@ void LeaseAuthority::State::On(const KeepRun& input) {
 
 void LeaseAuthority::State::On(const ClientTerm& input) {
   const bool held = term_ && term_->generation == input.generation;
-  if (held) std::erase(term_->clients, input.id);
   if (!input.open) {
+    if (held) std::erase(term_->clients, input.id);
     demand_.OnWorkEnded(now_.instant);
     if (input.keep_lease) {
       demand_.OnTermLeft(now_.instant,
