@@ -178,7 +178,10 @@ class MemberRun {
       if ((choice & 128U) != 0) {
         call.run = (choice & 16U) != 0 ? "r1" : "r2";
         call.keep = (choice & 32U) != 0;
-        if (call.keep) call.lapse = group::Lapse::kNo;
+        if (call.keep) {
+          call.lapse = group::Lapse::kNo;
+          keepers_.push_back(call.grant);
+        }
       } else {
         if ((choice & 16U) != 0) call.hold.at_least = seconds(20);
         if ((choice & 32U) != 0) call.hold.at_most = seconds(40);
@@ -340,7 +343,15 @@ class MemberRun {
   // Whatever has happened, a member can shut down once the server works.
   void Finish() {
     Give(Drain{});
+    // A run that keeps its key waits for its caller, and then for a term.
+    for (const std::string& grant : keepers_) {
+      group::Call unlock;
+      unlock.verb = group::Call::Verb::kUnlock;
+      unlock.grant = grant;
+      Submit(std::move(unlock));
+    }
     for (int round = 0; round < 40 && !oracle_.member().Drained(); ++round) {
+      if (!keepers_.empty()) Renew();
       Settle();
       Pass(seconds(5));
     }
@@ -359,6 +370,7 @@ class MemberRun {
   std::int64_t term_ = 0;
   std::uint64_t last_call_ = 0;
   std::vector<std::string> grants_{"lock-unknown"};
+  std::vector<std::string> keepers_;
   std::deque<group::Request> requests_;
   group::StoredLeases server_;
 };
