@@ -358,11 +358,10 @@ def main(arguments):
     options = parser.parse_args(arguments)
 
     mutants = all_mutants()
-    chosen = drawn(mutants, options.count, options.seed)
+    of_subject = [mutant for mutant in mutants if options.subject in (None, subject_of(mutant))]
+    chosen = drawn(of_subject, options.count, options.seed)
     if options.only:
         chosen = [mutant for mutant in chosen if mutant.name in options.only]
-    if options.subject:
-        chosen = [mutant for mutant in chosen if subject_of(mutant) == options.subject]
     if options.list:
         for mutant in chosen:
             print(f"{mutant.name}  {mutant.path}:{mutant.line}  {mutant.what}")
