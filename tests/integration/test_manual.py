@@ -88,7 +88,10 @@ def test_each_firing_of_two_local_replicas_runs_once(terminal):
     heading = "Run a scheduled function in two replicas"
     terminal.create_files(LOCAL, heading)
     terminal.environment["PYTHONPATH"] = str(ROOT / "clients/python/src")
-    _, *replicas = map(terminal.start, commands(LOCAL, heading)[0].splitlines())
+    sidecar, *programs = commands(LOCAL, heading)[0].splitlines()
+    terminal.start(sidecar)
+    eventually((terminal.folder / "tenure/control.sock").exists)
+    replicas = [terminal.start(program) for program in programs]
 
     def firings():
         return [line for replica in replicas for line in replica.stdout.splitlines()]
