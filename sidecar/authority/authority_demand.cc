@@ -143,7 +143,8 @@ NextRequest LeaseAuthority::State::NextNote(const Instant& now) const {
   const Duration want_in = wants ? std::min(request_in, edit_in) : edit_in;
   // A note makes the holder's next renewal conflict, which is risky if writes
   // are slow. So measure them first, unless a recent dry run did.
-  const bool known = LongestElapsed(checked_at_, now) < kCheckAgain * 2;
+  const bool known =
+      LongestElapsed(dry_run_.answered_at, now) < kCheckAgain * 2;
   // Writes were refused, or never tried: a dry run tells if they work now.
   const bool in_doubt =
       !writes_accepted_ || refusal_.of == Refusal::Of::kWrites;
@@ -154,7 +155,7 @@ NextRequest LeaseAuthority::State::NextNote(const Instant& now) const {
   if (want_in == Duration::max()) return {};
   if (!known) return {RequestKind::kCheck, std::max(check_in, want_in)};
   if (NoteFits(now)) return {RequestKind::kWant, want_in};
-  if (!NoteIsSafe(now) || !MayKeepTryingToQueue(check_took_)) return {};
+  if (!NoteIsSafe(now) || !MayKeepTryingToQueue(dry_run_.took)) return {};
   return {RequestKind::kWant, edit_in};
 }
 
@@ -201,7 +202,7 @@ bool LeaseAuthority::State::BlocksOthers() const {
 }
 
 bool LeaseAuthority::State::NotesAreSlow() const {
-  return IsSlowWrite(check_took_, options_.times);
+  return IsSlowWrite(dry_run_.took, options_.times);
 }
 
 // Whether the holder can afford a conflict. The Lease shows only the holder's
@@ -213,15 +214,15 @@ bool LeaseAuthority::State::NoteIsSafe(const Instant& now) const {
   const Duration deadline =
       std::min(options_.times.renew_deadline, duration * 2 / 3);
   const bool idle = demand_.HolderIdleFor(seen_.record(), now) >= deadline;
-  return idle ? check_took_ <= deadline / 2
-              : !TooSlowForRequests(check_took_, deadline);
+  return idle ? dry_run_.took <= deadline / 2
+              : !TooSlowForRequests(dry_run_.took, deadline);
 }
 
 bool LeaseAuthority::State::NoteFits(const Instant& now) const {
   if (!NoteIsSafe(now)) return false;
   // A slow note succeeds only if we send it before the holder's next renewal.
   return !NotesAreSlow() ||
-         LongestElapsed(seen_.holder_alive_at(), now) < check_took_ / 8;
+         LongestElapsed(seen_.holder_alive_at(), now) < dry_run_.took / 8;
 }
 
 // How long the standby postpones its read, to be free for a slow note when the
@@ -234,8 +235,8 @@ Duration LeaseAuthority::State::AwaitsRenewalFor(const Instant& now) const {
     return Duration{0};
   }
   const Duration period =
-      std::max(options_.times.renew_interval, LongestPeriod(check_took_));
-  return period + check_took_ / 8 -
+      std::max(options_.times.renew_interval, LongestPeriod(dry_run_.took));
+  return period + dry_run_.took / 8 -
          LongestElapsed(seen_.holder_alive_at(), now);
 }
 
@@ -302,7 +303,7 @@ void LeaseAuthority::State::RetryNote(const SentWrite& note, ErrorCode code) {
   if (!NotesAreSlow()) want_after_ = pause;
   // A term's first edit usually loses to the note of a nearer pod. A slower
   // second one would lose to the next renewal too.
-  const bool second_fits = check_took_ < options_.times.renew_interval / 2;
+  const bool second_fits = dry_run_.took < options_.times.renew_interval / 2;
   if (!NotesAreSlow() || second_fits || IsReleased(seen_.record())) {
     queue_.RetryAfter(pause);
   }

@@ -116,7 +116,7 @@ Duration LeaseAuthority::State::LimitFor(RequestKind kind) const {
     return std::max(usual, LongestWrite());
   }
   if (kind == RequestKind::kWant) {
-    const Duration took = std::min(check_took_, LongestWrite());
+    const Duration took = std::min(dry_run_.took, LongestWrite());
     return std::max(usual, std::min(took / 2 * 3, LongestWrite()));
   }
   const bool read = kind == RequestKind::kRead;

@@ -173,8 +173,7 @@ class LeaseAuthority::State {
   Instant acquire_sent_;         // of the last acquisition without an answer
   Instant server_seen_;          // the last sign of life
   std::string note_refused_on_;  // a resource version
-  Instant checked_at_;           // the last answer to a dry run
-  Duration check_took_ = Duration::max();
+  LastDryRun dry_run_;
   std::string server_error_;  // of the last request, if it got no answer
   Instant record_heard_;      // when an answer or event last told the state
   Deadline read_after_;

@@ -136,8 +136,8 @@ void LeaseAuthority::State::On(const RequestDone& input) {
     server_error_.clear();
     (read ? read_timed_out_ : write_timed_out_) = false;
     if (request.write.kind == RequestKind::kCheck) {
-      checked_at_ = now_.instant;
-      check_took_ = took;
+      dry_run_.answered_at = now_.instant;
+      dry_run_.took = took;
       if (input.result || input.result.error().code != ErrorCode::kThrottled) {
         demand_.OnWritesWork();
       }

@@ -108,6 +108,12 @@ struct Refusal {
 // How long until a request that was refused is tried again.
 inline constexpr Duration kCheckAgain = std::chrono::seconds(5);
 
+// The last dry run that was answered.
+struct LastDryRun {
+  Instant answered_at;
+  Duration took = Duration::max();
+};
+
 // The note that a standby writes before it exits. Only a conflict repeats it.
 struct LastNote {
   bool due = true;

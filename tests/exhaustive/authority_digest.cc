@@ -147,14 +147,14 @@ void AuthorityDigest::Add(const LeaseAuthority& core, const Moment& now,
   const auto& [options, valid_for, schedule, seen, work, demand, streak, queue,
                promised, watch, term, release, pending, unsettled, own_marks,
                last_id, last_term, highest, floor, renewals, last_renewal,
-               acquire_sent, server_seen, note_refused_on, checked_at,
-               check_took, server_error, record_heard, read_after, poll_after,
-               write_after, create_after, stand_back, watch_after, want_after,
-               check_after, denial_said, warnings, refusal, refusal_said,
-               announced, read_due, acquire_unknown, watch_denied, contend,
-               conflicts, read_timed_out, write_timed_out, writes_accepted,
-               write_failed, settling_failed, release_wish, last_note, draining,
-               finished, now_of_step, out, due] = *core.state_;
+               acquire_sent, server_seen, note_refused_on, dry_run,
+               server_error, record_heard, read_after, poll_after, write_after,
+               create_after, stand_back, watch_after, want_after, check_after,
+               denial_said, warnings, refusal, refusal_said, announced,
+               read_due, acquire_unknown, watch_denied, contend, conflicts,
+               read_timed_out, write_timed_out, writes_accepted, write_failed,
+               settling_failed, release_wish, last_note, draining, finished,
+               now_of_step, out, due] = *core.state_;
   CHECK(!demand.Yields() && !options.check_writes);  // nobody asks here
   const Duration good = std::chrono::seconds(
       options.times.lease_duration_seconds);  // nothing is watched for longer
