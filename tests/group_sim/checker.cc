@@ -52,7 +52,8 @@ void Checker::OnReply(const Reliance& reliance) {
     Fail("generation", reliance.member + " let that of " + name + " fall");
   }
   if (queue_->now() < excused_until_ ||
-      (listing_.contains(reliance.member) && erased_.contains(facts.holder))) {
+      ((listing_.contains(reliance.member) || MayStillList(reliance.member)) &&
+       erased_.contains(facts.holder))) {
     return;
   }
   const auto record = server_->objects().find(name);
@@ -134,6 +135,10 @@ void Checker::OnRestore(const Server::Backup& backup) {
     }
   }
   excused_until_ = queue_->now() + kLongestLease;
+  list_due_.clear();
+  for (const auto& [member, until] : paused_until_) {
+    list_due_[member] = std::max(until, queue_->now()) + kLongestLease;
+  }
   latest_.clear();
   kept_.clear();
   done_.clear();
@@ -142,7 +147,25 @@ void Checker::OnRestore(const Server::Backup& backup) {
 }
 
 void Checker::OnListSent(const std::string& member) {
-  if (queue_->now() < excused_until_) listing_.insert(member);
+  if (MayStillList(member)) listing_.insert(member);
+}
+
+void Checker::OnListed(const std::string& member) {
+  listing_.erase(member);
+  list_due_[member] = TrueTime{0};
+}
+
+void Checker::OnPaused(const std::string& member, TrueTime until) {
+  const TrueTime from =
+      std::max(std::exchange(paused_until_[member], until), queue_->now());
+  TrueTime& due = list_due_.try_emplace(member, excused_until_).first->second;
+  if (queue_->now() < due) due += until - from;
+}
+
+bool Checker::MayStillList(const std::string& member) const {
+  const auto due = list_due_.find(member);
+  return queue_->now() < excused_until_ ||
+         (due != list_due_.end() && queue_->now() < due->second);
 }
 
 void Checker::OnHoldEnded(const std::string& grant) {

@@ -58,9 +58,10 @@ class Checker {
   void OnRestore(const Server::Backup& backup);
   // S21: only a list may tell a member that a restore has erased its record. If
   // it begins one in that time, its grants of erased records are excused until
-  // it has completed one.
+  // it has completed one. Time in which it is paused does not count.
   void OnListSent(const std::string& member);
-  void OnListed(const std::string& member) { listing_.erase(member); }
+  void OnPaused(const std::string& member, TrueTime until);
+  void OnListed(const std::string& member);
   void OnHoldEnded(const std::string& grant);
   void OnDeleteSent(const group::Object& object, WallTime wall);
   // S20: the owner's clock judges a mark, which then bounds the hold for all.
@@ -78,6 +79,7 @@ class Checker {
   const std::vector<std::string>& violations() const { return violations_; }
 
  private:
+  bool MayStillList(const std::string& member) const;
   bool Relies(const Reliance& reliance) const;
   void OnRunsWritten(const group::Object& lease);
   void OnGranted(const std::string& name, const Reliance& reliance,
@@ -105,6 +107,9 @@ class Checker {
   // By the member and the record's name.
   std::map<std::pair<std::string, std::string>, std::int64_t> generations_;
   TrueTime excused_until_{0};
+  // By member.
+  std::map<std::string, TrueTime> paused_until_;
+  std::map<std::string, TrueTime> list_due_;
   std::set<std::string> listing_;  // members whose excuse lasts longer
   std::set<std::string> erased_;   // the marks of records that a restore erased
   std::map<std::string, std::int64_t> counts_;

@@ -41,12 +41,16 @@ class GroupChecker : public testing::Test {
     reliance.member = "member";
     checker_.OnReply(reliance);
   }
-  // Erases the record of "a". A minute later, the member is still listing.
-  void EraseAndKeepListing() {
+  // Erases the record of "a".
+  void Erase() {
     const Server::Backup backup = server_.Save();
     Create("a");
     checker_.OnRestore(backup);
     server_.Restore(backup, true);
+  }
+  // A minute later, the member is still listing.
+  void EraseAndKeepListing() {
+    Erase();
     checker_.OnListSent("member");
     queue_.RunUntil(60s);
   }
@@ -63,6 +67,31 @@ TEST_F(GroupChecker, ExcusesAnErasedRecordUntilAListIsComplete) {
   Grant("a");
   EXPECT_THAT(checker_.violations(), IsEmpty());
   checker_.OnListed("member");
+  Grant("a");
+  EXPECT_THAT(checker_.violations(),
+              ElementsAre(HasSubstr("without its record")));
+}
+
+TEST_F(GroupChecker, ExtendsTheTimeToListByExactlyThePauses) {
+  checker_.OnPaused("member", 10s);
+  Erase();
+  queue_.RunUntil(20s);
+  checker_.OnPaused("member", 30s);
+  checker_.OnPaused("member", 40s);
+  queue_.RunUntil(60s);
+  Grant("a");
+  EXPECT_THAT(checker_.violations(), IsEmpty());
+  queue_.RunUntil(61s);
+  Grant("a");
+  EXPECT_THAT(checker_.violations(),
+              ElementsAre(HasSubstr("without its record")));
+}
+
+TEST_F(GroupChecker, ExcusesNoPausedMemberThatHasListed) {
+  Erase();
+  checker_.OnListed("member");
+  checker_.OnPaused("member", 40s);
+  queue_.RunUntil(40s);
   Grant("a");
   EXPECT_THAT(checker_.violations(),
               ElementsAre(HasSubstr("without its record")));

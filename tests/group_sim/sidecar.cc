@@ -256,7 +256,12 @@ void Sidecar::Kill() {
 
 void Sidecar::Freeze(Duration length, Duration later) {
   renew_thread_.Pause(length);
-  group_thread_.Pause(length + later);
+  StallGroup(length + later);
+}
+
+void Sidecar::StallGroup(Duration length) {
+  group_thread_.Pause(length);
+  cluster_->checker.OnPaused(identity_, group_thread_.paused_until());
 }
 
 }  // namespace tenure::group_sim

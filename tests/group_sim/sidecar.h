@@ -41,7 +41,7 @@ class Sidecar : private LeaseStore, private Recorder {
   void Kill();
   // The renewing thread wakes first, and the other one `later` after it.
   void Freeze(Duration length, Duration later);
-  void StallGroup(Duration length) { group_thread_.Pause(length); }
+  void StallGroup(Duration length);
   // Runs once, when the next create has been sent.
   void AfterCreate(std::function<void()> act) {
     after_create_ = std::move(act);
