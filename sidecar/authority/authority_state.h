@@ -177,7 +177,7 @@ class LeaseAuthority::State {
   std::string server_error_;  // of the last request, if it got no answer
   Instant record_heard_;      // when an answer or event last told the state
   Deadline read_after_;
-  Deadline poll_after_;  // Retry-After, which no watch event lifts
+  Deadline poll_after_;  // Retry-After, which only a holder's write lifts
   Deadline write_after_;
   Deadline create_after_;
   Deadline stand_back_;   // before acquiring again

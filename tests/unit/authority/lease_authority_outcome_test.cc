@@ -223,6 +223,21 @@ TEST(Time, AWatchEventDoesNotMakeAStandbyPollBeforeRetryAfter) {
   EXPECT_EQ(bench.InFlight(), RequestKind::kRead);
 }
 
+TEST(Time, ARenewalInTheWatchLetsAStandbyPollBeforeRetryAfter) {
+  Bench bench;
+  bench.server.CreateByHand(Bench::HeldBy("other"));
+  bench.Step(Tick{});
+  bench.Deliver();
+  bench.Run(seconds(2));
+  bench.FailWith(ErrorCode::kThrottled, milliseconds(0), seconds(10));
+  bench.server.EditByHand(
+      [](LeaseRecord* record) { record->write = "other:2"; });
+  bench.Step(WatchEvent{WatchEvent::Kind::kChanged, *bench.server.lease(), ""});
+  bench.Run(seconds(4));
+  ASSERT_TRUE(bench.request);
+  EXPECT_EQ(bench.InFlight(), RequestKind::kRead);
+}
+
 TEST(Time, ThreeTriesFitBeforeRenewBy) {
   Bench bench;
   bench.Acquire();
