@@ -350,7 +350,7 @@ Time Shards::DrainExcess(Grant* worker, const ShardPlan& plan) {
   }
   unbalanced_since_ = std::min(unbalanced_since_, now);
   const Duration delay = context_->options.rebalance_delay;
-  Time at = After(workers_changed_, delay);
+  Time at = After(std::max(workers_changed_, took_overdue_), delay);
   // The worker that would get the shards may be dead.
   if (now >= live_until_ || renewed_since_ < took_overdue_) {
     at = std::max(at, now + kCheckRenewals);

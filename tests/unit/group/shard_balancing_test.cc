@@ -146,7 +146,9 @@ TEST(Balancing, AShardIsDrainedOnlyOnceForADeadWorker) {
 }
 
 TEST(Balancing, AShardThatALiveWorkerLeftFreeIsOfferedAfterItsRenewal) {
-  MemberScene scene;
+  Options options = TestOptions();
+  options.rebalance_delay = 1s;
+  MemberScene scene(options);
   scene.Join("w", 2);
   AddWorker(&scene, "x", 2);
   Work(&scene, 31s);
@@ -158,6 +160,20 @@ TEST(Balancing, AShardThatALiveWorkerLeftFreeIsOfferedAfterItsRenewal) {
   EXPECT_THAT(Numbers(&scene), ElementsAre(0, 1));
   scene.AddMember("x");
   Work(&scene, 1s);
+  EXPECT_THAT(Numbers(&scene, true), ElementsAre(1));
+}
+
+TEST(Balancing, AShardThatALiveWorkerLeftFreeStaysForTheDelay) {
+  MemberScene scene;
+  scene.Join("w", 2);
+  AddWorker(&scene, "x", 2);
+  Work(&scene, 30s);
+  scene.Unlock(ShardsOf(&scene).back().grant);
+  scene.TakeSent();
+  scene.RunUntilSent("create g.shard.1");
+  Work(&scene, 30s - 1ms);
+  EXPECT_THAT(Numbers(&scene), ElementsAre(0, 1));
+  scene.Pass(1ms);
   EXPECT_THAT(Numbers(&scene, true), ElementsAre(1));
 }
 

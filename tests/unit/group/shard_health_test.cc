@@ -135,7 +135,9 @@ TEST_F(FailingShard, GoesToAWorkerWithoutMarksOnlyUpToItsShare) {
   OtherWorker({});
   EXPECT_EQ(FailUntilDrained(0), 7s);
   EXPECT_EQ(FailUntilDrained(1), 7s);
-  EXPECT_EQ(FailUntilDrained(2), 181s);
+  // The third stays until the first two, which nobody took, have come back.
+  EXPECT_EQ(FailUntilDrained(2), 61s);
+  EXPECT_THAT(Numbers(this), ElementsAre(0, 1, 3));
 }
 
 TEST_F(FailingShard, StaysInALonePod) {
