@@ -38,6 +38,7 @@ def run_both(admin: Administrator, run_id: str, code: int) -> int:
     admin.run(f"{once} --lock='{KEY}' -- sh -c 'exit {code}'", code)
     pod.terminate()
     assert pod.wait(60) == 0, pod.stderr
+    print(pod.stderr)  # a failure then shows whether its last reports were sent
     return before
 
 
