@@ -27,7 +27,6 @@ void ViewFeed::Advance() {
   if (!std::exchange(listing_, true)) {
     list_at_ = overdue_at_ = kNever;
     page_.clear();
-    watch_broke_ = false;
     context_->out.stop_watch = true;
     context_->out.watch_from.reset();
     view_->BeginList();
@@ -76,14 +75,7 @@ void ViewFeed::ListAfterBackOff() {
 
 void ViewFeed::On(const Event& event) {
   using Kind = WatchEvent::Kind;
-  if (listing_) return;
-  if (event.kind == Kind::kClosed) {
-    watch_broke_ = true;
-    return;
-  }
-  if (event.kind == Kind::kOpened) {
-    // S21: a resumed watch does not show what a restore has erased.
-    if (watch_broke_ && list_at_ == kNever) ListAfterBackOff();
+  if (listing_ || event.kind == Kind::kOpened || event.kind == Kind::kClosed) {
     return;
   }
   if (event.kind == Kind::kExpired || event.kind == Kind::kDenied) {

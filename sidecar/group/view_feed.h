@@ -39,7 +39,6 @@ class ViewFeed {
   Time list_at_{0};  // kNever: no list is due
   bool listing_ = false;
   bool in_flight_ = false;
-  bool watch_broke_ = false;  // since the last list began
   std::string page_;
   int failures_ = 0;  // since the watch last delivered a renewal
   std::optional<StoreError> error_;

@@ -141,23 +141,6 @@ TEST(GroupView, OnlyNewChangesOfTheGroupsLeasesCount) {
   EXPECT_THAT(scene.TakeSent(), IsEmpty());
 }
 
-TEST(GroupView, IsListedOnceWhenABrokenWatchIsOpenAgain) {
-  MemberScene scene;
-  scene.Give(Event{EventKind::kClosed, {}, ""});
-  scene.Pass(1s);
-  EXPECT_THAT(scene.TakeSent(), IsEmpty());
-  // Further breaks do not postpone the list.
-  for (int i = 0; i < 5; ++i) {
-    scene.Give(Event{EventKind::kOpened, {}, ""});
-    scene.Give(Event{EventKind::kClosed, {}, ""});
-  }
-  scene.Pass(500ms);
-  EXPECT_THAT(scene.TakeSent(), ElementsAre("list"));
-  scene.Give(Event{EventKind::kOpened, {}, ""});
-  scene.Pass(5s);
-  EXPECT_THAT(scene.TakeSent(), IsEmpty());
-}
-
 TEST(GroupView, IsListedWithoutWhatThisMemberHasDeleted) {
   MemberScene scene;
   const GrantFacts held = scene.Lock("1", "a").value().facts;
