@@ -51,10 +51,10 @@ void Checker::OnReply(const Reliance& reliance) {
       std::exchange(highest, std::max(highest, facts.generation))) {
     Fail("generation", reliance.member + " let that of " + name + " fall");
   }
-  if (queue_->now() < excused_until_ ||
-      ((listing_.contains(reliance.member) || MayStillList(reliance.member)) &&
-       erased_.contains(facts.holder))) {
-    return;
+  if (queue_->now() < excused_until_) return;
+  if (erased_.contains(facts.holder) &&
+      (listing_.contains(reliance.member) || MayStillList(reliance.member))) {
+    return Count("erasedGrantExcused");  // a known violation of O1
   }
   const auto record = server_->objects().find(name);
   if (record == server_->objects().end() ||

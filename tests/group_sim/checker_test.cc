@@ -81,6 +81,7 @@ TEST_F(GroupChecker, ExtendsTheTimeToListByExactlyThePauses) {
   queue_.RunUntil(60s);
   Grant("a");
   EXPECT_THAT(checker_.violations(), IsEmpty());
+  EXPECT_EQ(checker_.counts().at("erasedGrantExcused"), 1);
   queue_.RunUntil(61s);
   Grant("a");
   EXPECT_THAT(checker_.violations(),
