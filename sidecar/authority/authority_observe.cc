@@ -248,7 +248,7 @@ void LeaseAuthority::State::On(const WatchEvent& input) {
     return;
   }
   // The holder's writes pass. Only a poll would reveal a stall after this one.
-  if (input.record.write != seen_.record().write) poll_after_ = Deadline{};
+  if (Changed(seen_.record(), input.record)) poll_after_ = Deadline{};
   Observe(input.record, true);
   if (!input.record.unreadable.empty()) return;  // S5: it settles nothing
   EndIfContradicted(input.record);

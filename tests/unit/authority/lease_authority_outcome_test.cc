@@ -230,8 +230,9 @@ TEST(Time, ARenewalInTheWatchLetsAStandbyPollBeforeRetryAfter) {
   bench.Deliver();
   bench.Run(seconds(2));
   bench.FailWith(ErrorCode::kThrottled, milliseconds(0), seconds(10));
+  // A client-go holder changes nothing else.
   bench.server.EditByHand(
-      [](LeaseRecord* record) { record->write = "other:2"; });
+      [](LeaseRecord* record) { record->renew_time = WallTime{seconds(7)}; });
   bench.Step(WatchEvent{WatchEvent::Kind::kChanged, *bench.server.lease(), ""});
   bench.Run(seconds(4));
   ASSERT_TRUE(bench.request);
