@@ -63,6 +63,9 @@ constexpr Duration kLastWords = std::chrono::seconds(1);
 // For reports to Kubernetes after the release. The kubelet leaves 2 s to a
 // sidecar whose application used up the pod's time.
 constexpr Duration kLastReports = std::chrono::milliseconds(1500);
+// Added for the results of runs after a clean release. They take several
+// requests, and a Job's lost success would raise an alert until its next run.
+constexpr Duration kLastResults = std::chrono::seconds(5);
 // "No limit" for a timer.
 constexpr Duration kForever = std::chrono::hours(24 * 365);
 // A group needs as many descriptors as this many leases.
@@ -309,7 +312,8 @@ class Sidecar {
     const Loop::Exit exit = loop_.Run(&driver_);
     const bool grants_left = group_ && !FinishGroup();
     server_->Stop();
-    if (!reporter_.Flush(kLastReports)) {
+    const bool released = exit == Loop::Exit::kDrained && !grants_left;
+    if (!reporter_.Flush(kLastReports, released ? kLastResults : Duration{0})) {
       telemetry_->Log(
           LogLevel::kInfo, "Could not finish reporting before exit",
           {{"detail",

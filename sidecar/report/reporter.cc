@@ -110,22 +110,26 @@ void Reporter::OnJobsChanged(JobHints jobs) {
   WakeWithin(queue_.DueIn(Now()));
 }
 
-bool Reporter::Flush(Duration limit) {
+bool Reporter::Flush(Duration limit, Duration extra_for_results) {
   std::unique_lock<std::mutex> lock(mutex_);
   pending_.EndAll(os::ReadClocks());
   EnqueueAttempts(Now());
   queue_.LiftRateLimit();
   WakeWithin(queue_.DueIn(Now()));
   if (!timer_) return true;
+  const auto idle = [&](Topic topic) { return queue_.Idle(topic, Now()); };
   bool holder_done = false;
   bool runs_done = false;
-  idle_.wait_for(lock, limit, [&] {
-    const auto idle = [&](Topic topic) { return queue_.Idle(topic, Now()); };
+  const auto all_done = [&] {
     holder_done =
         idle(Topic::kTenure) && idle(Topic::kEvents) && idle(Topic::kLabel);
     runs_done = idle(Topic::kAttempts) && idle(Topic::kRunTimes);
     return holder_done && runs_done;
-  });
+  };
+  if (!idle_.wait_for(lock, limit, all_done)) {
+    idle_.wait_for(lock, extra_for_results,
+                   [&] { return all_done() || idle(Topic::kRunTimes); });
+  }
   lock.unlock();
   if (!runs_done) {
     callbacks_.on_run_failure(

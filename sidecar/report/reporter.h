@@ -83,7 +83,8 @@ class Reporter : public Recorder {
 
   // Sends all that is due before the process exits. Callers that still wait for
   // a run have given up. Returns false if reports about the holder took longer.
-  bool Flush(Duration limit);
+  // The last results of runs may take `extra_for_results` beyond `limit`.
+  bool Flush(Duration limit, Duration extra_for_results);
 
  private:
   struct TrackedLease {

@@ -13,6 +13,7 @@ from tests.harness.fixtures import started  # noqa: F401
 from tests.harness.http_socket import Connection, ask
 from tests.harness.job_records import job_lease, stamp
 from tests.harness.run_monitor import monitoring
+from tests.harness.slow_webhook import SlowWebhook
 from tests.harness.waiting import eventually
 
 pytestmark = pytest.mark.thorough
@@ -97,6 +98,18 @@ def test_the_alert_needs_no_period_and_no_pod(admin, tmp_path):
         admin.run(f"{tick} forget")
         monitor.wait_for("absent(ALERTS)")
     assert published(admin).keys() == {"weekdays", "paused"}
+
+
+@pytest.mark.parametrize("admin", ["slow"], indirect=True)
+def test_an_exiting_pod_waits_for_a_slow_report_of_its_success(admin, tmp_path):
+    request = admin.server.request
+    with SlowWebhook(request, tmp_path / "webhook", "slow", 2, resource="tenures"):
+        admin.run(
+            "tenure exec --direct --tenure-resource --group=shop --lock=bill"
+            " --once --run-id=night:1 -- true"
+        )
+    tenure = request("GET", "/apis/tenure.dev/v1alpha1/namespaces/slow/tenures/shop.runs")
+    assert [run["key"] for run in tenure["status"]["runs"] if "lastSuccess" in run] == ["bill"]
 
 
 @pytest.mark.parametrize("admin", ["lost"], indirect=True)

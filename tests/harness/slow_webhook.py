@@ -21,10 +21,11 @@ CONFIGURATIONS = (
     "/apis/admissionregistration.k8s.io/v1/validatingwebhookconfigurations"
 )
 IN_FORCE_LIMIT = 20.0
-# The API group of each resource, and the fields that a valid object needs.
+# The API version of each resource, and the fields that a valid object needs.
 RESOURCES = {
-    "leases": ("coordination.k8s.io", {}),
-    "events": ("events.k8s.io", {
+    "leases": ("coordination.k8s.io/v1", {}),
+    "tenures": ("tenure.dev/v1alpha1", {"apiVersion": "tenure.dev/v1alpha1", "kind": "Tenure"}),
+    "events": ("events.k8s.io/v1", {
         "eventTime": "2026-01-01T00:00:00.000000Z", "type": "Normal", "reason": "Probe",
         "action": "Probe", "reportingController": "tenure.dev/test", "reportingInstance": "test",
         "regarding": {"namespace": "default"},
@@ -68,7 +69,7 @@ class _Server(http.server.ThreadingHTTPServer):
 class SlowWebhook:
     """`request(method, path, body)` asks the API server as an administrator and
     raises for other than 2xx. `policy`: what follows when the webhook fails.
-    With `resource="events"`, it delays Events instead of Leases."""
+    `resource`: which of RESOURCES it delays."""
 
     def __init__(self, request, folder, namespace, seconds, policy="Fail", resource="leases"):
         self._resource = resource
@@ -112,6 +113,7 @@ class SlowWebhook:
     def _configuration(self):
         authority = base64.b64encode(self._authority.read_bytes()).decode()
         port = self._server.server_address[1]
+        group, version = RESOURCES[self._resource][0].split("/")
         return {
             "metadata": {"name": self._namespace},
             "webhooks": [
@@ -123,8 +125,8 @@ class SlowWebhook:
                     },
                     "rules": [
                         {
-                            "apiGroups": [RESOURCES[self._resource][0]],
-                            "apiVersions": ["v1"],
+                            "apiGroups": [group],
+                            "apiVersions": [version],
                             "operations": ["CREATE", "UPDATE", "DELETE"],
                             "resources": [self._resource],
                         }
@@ -145,8 +147,8 @@ class SlowWebhook:
     def _wait_in_force(self):
         """A dry run that it saw: from then on every write passes through it."""
         slowly, self.seconds = self.seconds, 0.0
-        group, fields = RESOURCES[self._resource]
-        path = f"/apis/{group}/v1/namespaces/{self._namespace}/{self._resource}"
+        version, fields = RESOURCES[self._resource]
+        path = f"/apis/{version}/namespaces/{self._namespace}/{self._resource}"
         probe = {"metadata": {"name": "is-the-webhook-there"}, **fields}
         deadline = time.monotonic() + IN_FORCE_LIMIT
         while not self.calls:
