@@ -54,7 +54,7 @@ const auto kTable = std::to_array<SettingSpec>({
     {kGroup, "rebalance-delay", 0, &Settings::rebalance_delay, "DURATION", "",
      "Move shards between running workers once the workers have not changed "
      "for this long. A worker also waits this long after it took a shard that "
-     "another left free. Free shards are taken without this delay."},
+     "stayed free. Free shards are taken without this delay."},
     {kGroup, "generation-offset", 0, &Settings::generation_offset, "N", "",
      "Add this to the generation of every lock and shard. After a restore "
      "or a move to a new datastore, give all members the value that `tenure "
