@@ -81,6 +81,13 @@ report::ReporterCallbacks ReportLines(const config::SidecarSetup& setup,
     telemetry->Log(excused ? LogLevel::kDebug : LogLevel::kInfo,
                    "Could not report runs", {{"err", error.message}});
   };
+  callbacks.on_results_unreported = [=] {
+    telemetry->Log(
+        LogLevel::kWarn, "Could not report runs",
+        {{"err",
+          "the Tenure resource was not updated before the exit, so an overdue "
+          "alert may be false; `tenure runs` has the recorded results"}});
+  };
   return callbacks;
 }
 

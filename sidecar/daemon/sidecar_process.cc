@@ -312,8 +312,7 @@ class Sidecar {
     const Loop::Exit exit = loop_.Run(&driver_);
     const bool grants_left = group_ && !FinishGroup();
     server_->Stop();
-    const bool released = exit == Loop::Exit::kDrained && !grants_left;
-    if (!reporter_.Flush(kLastReports, released ? kLastResults : Duration{0})) {
+    if (!reporter_.Flush(kLastReports, ExtraTimeForResults(exit))) {
       telemetry_->Log(
           LogLevel::kInfo, "Could not finish reporting before exit",
           {{"detail",
@@ -355,6 +354,12 @@ class Sidecar {
         {{"group", setup_.settings.group}});
     const group::Stats stats = group_->Stats();
     return stats.locks_held + stats.shards_held == 0;
+  }
+
+  Duration ExtraTimeForResults(Loop::Exit exit) const {
+    if (exit != Loop::Exit::kDrained || (group_ && !group_->left())) return {};
+    return std::clamp(loop_.DrainTimeLeft() - kLastReports, Duration{0},
+                      kLastResults);
   }
 
   bool WorkIsRunning() const {

@@ -52,10 +52,10 @@ void ReportQueue::Disable(Topic topic) {
   lanes_[IndexOf(topic)].disabled = true;
 }
 
-void ReportQueue::LiftRateLimit() {
-  rate_limited_ = false;
+void ReportQueue::PrepareForExit() {
+  exiting_ = true;
   for (Report& report : reports_) {
-    if (report.kind == Report::Kind::kJobTimes) report.not_before = {};
+    if (report.topic() == Topic::kRunTimes) report.not_before = {};
   }
 }
 
@@ -151,6 +151,9 @@ void ReportQueue::OnWritten(Report report, const Result<void>& result,
   const bool temporary =
       code == ErrorCode::kUnavailable || code == ErrorCode::kConflict;
   report.not_before = {now, temporary ? kRunRetryDelay : kLongestRefusal};
+  if (temporary && exiting_ && report.topic() == Topic::kRunTimes) {
+    report.not_before = {now, Backoff(lane.failures++, kLongestExitDelay)};
+  }
   report.failed = true;
   if (Report* newer = FindSameSubject(report)) {
     Merge(*newer, &report);
@@ -167,9 +170,11 @@ Duration ReportQueue::DueIn(const Instant& now) const {
 }
 
 bool ReportQueue::Idle(Topic topic, const Instant& now) const {
+  const Duration soon =
+      exiting_ && topic == Topic::kRunTimes ? kLongestExitDelay : Duration{0};
   return !lanes_[IndexOf(topic)].busy &&
          std::ranges::none_of(reports_, [&](const Report& report) {
-           return report.topic() == topic && DueIn(report, now) == Duration{0};
+           return report.topic() == topic && DueIn(report, now) <= soon;
          });
 }
 
@@ -177,7 +182,7 @@ Duration ReportQueue::DueIn(const Report& report, const Instant& now) const {
   const Lane& lane = lanes_[IndexOf(report.topic())];
   if (lane.busy) return Duration::max();
   const Duration spacing =
-      rate_limited_ && report.IsAboutRuns()
+      !exiting_ && report.IsAboutRuns()
           ? run_burst_restored_.Remaining(now) - kRunInterval * (kRunBurst - 1)
           : Duration{0};
   return std::max(

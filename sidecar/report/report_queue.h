@@ -50,6 +50,7 @@ class ReportQueue {
   static constexpr int kRunBurst = 8;
   static constexpr Duration kRunInterval = std::chrono::seconds(5);
   static constexpr Duration kRunRetryDelay = std::chrono::seconds(15);
+  static constexpr Duration kLongestExitDelay = std::chrono::seconds(2);
 
   enum class Verdict {
     kDelivered,
@@ -63,9 +64,9 @@ class ReportQueue {
 
   // Makes Put ignore the reports of `topic`.
   void Disable(Topic topic);
-  // Stops spacing out the reports about runs, because the process will exit. A
-  // failed report about jobs gets a last try, since no later run may follow.
-  void LiftRateLimit();
+  // Stops spacing out the reports about runs. Failed reports of results are
+  // tried again soon, since no later run may follow.
+  void PrepareForExit();
 
   void Put(Report report);
   // Removes the status of `lease` that has not been taken.
@@ -83,7 +84,8 @@ class ReportQueue {
 
   // Returns Duration::max() if no report waits in a free lane.
   Duration DueIn(const Instant& now) const;
-  // Returns whether nothing is in flight or due in the lane of `topic`.
+  // Returns whether nothing is in flight or due in the lane of `topic`. At the
+  // exit, a result that will be retried soon counts as due.
   bool Idle(Topic topic, const Instant& now) const;
 
  private:
@@ -105,7 +107,7 @@ class ReportQueue {
   std::array<Lane, kTopics> lanes_;
   std::set<std::string> without_tenure_;  // leases, as last read
   Deadline run_burst_restored_;
-  bool rate_limited_ = true;
+  bool exiting_ = false;
   Prng jitter_;
 };
 

@@ -114,24 +114,23 @@ bool Reporter::Flush(Duration limit, Duration extra_for_results) {
   std::unique_lock<std::mutex> lock(mutex_);
   pending_.EndAll(os::ReadClocks());
   EnqueueAttempts(Now());
-  queue_.LiftRateLimit();
+  queue_.PrepareForExit();
   WakeWithin(queue_.DueIn(Now()));
   if (!timer_) return true;
   const auto idle = [&](Topic topic) { return queue_.Idle(topic, Now()); };
-  bool holder_done = false;
-  bool runs_done = false;
-  const auto all_done = [&] {
-    holder_done =
-        idle(Topic::kTenure) && idle(Topic::kEvents) && idle(Topic::kLabel);
-    runs_done = idle(Topic::kAttempts) && idle(Topic::kRunTimes);
-    return holder_done && runs_done;
+  const auto holder_idle = [&] {
+    return idle(Topic::kTenure) && idle(Topic::kEvents) && idle(Topic::kLabel);
   };
-  if (!idle_.wait_for(lock, limit, all_done)) {
-    idle_.wait_for(lock, extra_for_results,
-                   [&] { return all_done() || idle(Topic::kRunTimes); });
-  }
+  idle_.wait_for(lock, limit, [&] {
+    return holder_idle() && idle(Topic::kAttempts) && idle(Topic::kRunTimes);
+  });
+  const bool results_done = idle_.wait_for(
+      lock, extra_for_results, [&] { return idle(Topic::kRunTimes); });
+  const bool attempts_done = idle(Topic::kAttempts);
+  const bool holder_done = holder_idle();
   lock.unlock();
-  if (!runs_done) {
+  if (!results_done) callbacks_.on_results_unreported();
+  if (!attempts_done) {
     callbacks_.on_run_failure(
         Topic::kAttempts, {ErrorCode::kUnavailable,
                            "the reports did not finish before the exit, so "

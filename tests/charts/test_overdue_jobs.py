@@ -112,6 +112,16 @@ def test_an_exiting_pod_waits_for_a_slow_report_of_its_success(admin, tmp_path):
     assert [run["key"] for run in tenure["status"]["runs"] if "lastSuccess" in run] == ["bill"]
 
 
+@pytest.mark.parametrize("admin", ["hurried"], indirect=True)
+def test_a_report_ends_with_the_drain_timeout_and_a_warning(admin, tmp_path):
+    with SlowWebhook(admin.server.request, tmp_path / "webhook", "hurried", 5, resource="tenures"):
+        output = admin.run(
+            "tenure exec --direct --tenure-resource --drain-timeout=2s --group=shop --lock=bill"
+            " --once --run-id=night:1 -- true 2>&1"
+        )
+    assert "an overdue alert may be false" in output
+
+
 @pytest.mark.parametrize("admin", ["lost"], indirect=True)
 def test_a_report_that_died_with_its_sidecar_is_made_up_for(admin):
     store(admin, "billing", DAY)

@@ -140,7 +140,7 @@ TEST(JobReports, AFailedReportKeepsItsJobsAndGetsALastTryAtTheExit) {
     put(std::to_string(i), true);
   }
   EXPECT_FALSE(queue.Take({}));
-  queue.LiftRateLimit();
+  queue.PrepareForExit();
   Report second = queue.Take({}).value_or(Report{});
   EXPECT_TRUE(second.jobs["a"].changed);
   EXPECT_EQ(second.jobs.size(), 2 * kMaxPublishedJobs);

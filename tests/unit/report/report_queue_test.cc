@@ -295,10 +295,34 @@ TEST(ReportQueue, RunsAreSpacedOutAfterABurstExceptAtTheExit) {
   }
   for (int i = 0; i < 100; ++i) queue.Put(OneAttempt(i));
   EXPECT_EQ(queue.DueIn(now), ReportQueue::kRunInterval);
-  queue.LiftRateLimit();
+  queue.PrepareForExit();
   const Report merged = queue.Take(now).value();
   ASSERT_EQ(merged.attempts.size(), status::kMaxAttempts);
   EXPECT_EQ(merged.attempts.back().id, "99");
+}
+
+TEST(ReportQueue, AtTheExitResultsAreRetriedSoonUnlessTheyAreRefused) {
+  for (const ReportKind kind : {ReportKind::kRunTimes, ReportKind::kJobTimes}) {
+    ReportQueue queue(1);
+    Duration time = seconds(1);
+    const auto fail = [&](ErrorCode code) {
+      const Instant now = Later(time);
+      queue.OnWritten(queue.Take(now).value(), Fail(code, ""), now);
+    };
+    queue.Put({.kind = kind});
+    fail(ErrorCode::kUnavailable);
+    queue.PrepareForExit();
+    ASSERT_EQ(queue.DueIn(Later(time)), Duration{0});
+    for (const auto code : {ErrorCode::kUnavailable, ErrorCode::kConflict,
+                            ErrorCode::kUnavailable}) {
+      fail(code);
+      EXPECT_FALSE(queue.Take(Later(time)));
+      EXPECT_FALSE(queue.Idle(Topic::kRunTimes, Later(time)));
+      time += seconds(2);
+    }
+    fail(ErrorCode::kForbidden);
+    EXPECT_TRUE(queue.Idle(Topic::kRunTimes, Later(time)));
+  }
 }
 
 TEST(ReportQueue, FailedAttemptsAreKeptInOrderAndPauseOnlyTheirLease) {
