@@ -144,7 +144,7 @@ class Node:
         (GROUPS / "cpu" / self.group / "cpu.shares").write_text("16384")
 
     def _remove_groups(self):
-        for hierarchy in HIERARCHIES:
+        for hierarchy in (*HIERARCHIES, "unified"):  # the runtime creates the last
             top = GROUPS / hierarchy / self.group
             for folder, _, _ in os.walk(top, topdown=False):
                 eventually(lambda folder=folder: _removed(folder), 20, folder)
