@@ -148,11 +148,18 @@ void ReportQueue::OnWritten(Report report, const Result<void>& result,
       code == ErrorCode::kInvalidArgument) {
     return;
   }
-  const bool temporary =
+  const bool retry_soon =
       code == ErrorCode::kUnavailable || code == ErrorCode::kConflict;
+  const bool temporary = retry_soon || code == ErrorCode::kThrottled;
   report.not_before = {now, temporary ? kRunRetryDelay : kLongestRefusal};
-  if (temporary && exiting_ && report.topic() == Topic::kRunTimes) {
+  if (retry_soon && exiting_ && report.topic() == Topic::kRunTimes) {
     report.not_before = {now, Backoff(lane.failures++, kLongestExitDelay)};
+  }
+  // Without the permission, a last try for each key would only delay the exit.
+  if (!temporary && exiting_) {
+    reports_.remove_if([&report](const Report& other) {
+      return other.kind == report.kind && other.failed;
+    });
   }
   report.failed = true;
   if (Report* newer = FindSameSubject(report)) {
@@ -171,7 +178,7 @@ Duration ReportQueue::DueIn(const Instant& now) const {
 
 bool ReportQueue::Idle(Topic topic, const Instant& now) const {
   const Duration soon =
-      exiting_ && topic == Topic::kRunTimes ? kLongestExitDelay : Duration{0};
+      exiting_ && topic == Topic::kRunTimes ? kRunRetryDelay : Duration{0};
   return !lanes_[IndexOf(topic)].busy &&
          std::ranges::none_of(reports_, [&](const Report& report) {
            return report.topic() == topic && DueIn(report, now) <= soon;

@@ -85,7 +85,7 @@ class ReportQueue {
   // Returns Duration::max() if no report waits in a free lane.
   Duration DueIn(const Instant& now) const;
   // Returns whether nothing is in flight or due in the lane of `topic`. At the
-  // exit, a result that will be retried soon counts as due.
+  // exit, a result that has failed temporarily counts as due.
   bool Idle(Topic topic, const Instant& now) const;
 
  private:

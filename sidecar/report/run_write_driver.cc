@@ -1,6 +1,7 @@
 #include "sidecar/report/run_write_driver.h"
 
 #include <expected>
+#include <optional>
 #include <utility>
 
 #include "sidecar/kube/api_client.h"
@@ -48,6 +49,7 @@ class RunWriteDriver : public std::enable_shared_from_this<RunWriteDriver> {
 
   void OnOutcome(kube::HttpOutcome outcome) {
     const Moment now = os::ReadClocks();
+    const std::optional<ErrorCode> temporary = TemporaryCode(outcome);
     RunWrite::Step step =
         write_->Next({kube::ResponseBody(current_.action, std::move(outcome)),
                       LongestElapsed(sent_, now.instant), now.wall});
@@ -56,6 +58,7 @@ class RunWriteDriver : public std::enable_shared_from_this<RunWriteDriver> {
     if (step.error().code == ErrorCode::kConflict) {
       if (++conflicts_ < kMostConflicts) return Begin();
     }
+    if (temporary) step.error().code = *temporary;
     done_(std::unexpected(step.error()));
   }
 
@@ -72,6 +75,15 @@ class RunWriteDriver : public std::enable_shared_from_this<RunWriteDriver> {
 };
 
 }  // namespace
+
+std::optional<ErrorCode> TemporaryCode(const kube::HttpOutcome& outcome) {
+  if (!outcome || outcome->status < 400) return std::nullopt;
+  if (outcome->has_retry_after) return ErrorCode::kThrottled;
+  if (outcome->status == 401 || outcome->status == 408) {
+    return ErrorCode::kUnavailable;
+  }
+  return std::nullopt;
+}
 
 void DriveRunWrite(std::unique_ptr<RunWrite> write,
                    access::AccessSource* access, std::string user_agent,

@@ -12,16 +12,22 @@
 
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 
 #include "sidecar/access/api_access.h"
 #include "sidecar/base/error.h"
 #include "sidecar/base/instant.h"
+#include "sidecar/kube/http_outcome.h"
 #include "sidecar/report/run_write.h"
 
 namespace tenure::report {
 
 using RunWriteDone = std::function<void(const Result<void>&)>;
+
+// Returns the code of a failure that its HTTP status alone would misjudge. The
+// session has already retried as often as Retry-After allows.
+std::optional<ErrorCode> TemporaryCode(const kube::HttpOutcome& outcome);
 
 // `timeout` applies to each request. `access` must outlive the call of `done`.
 void DriveRunWrite(std::unique_ptr<RunWrite> write,

@@ -320,6 +320,13 @@ TEST(ReportQueue, AtTheExitResultsAreRetriedSoonUnlessTheyAreRefused) {
       EXPECT_FALSE(queue.Idle(Topic::kRunTimes, Later(time)));
       time += seconds(2);
     }
+    fail(ErrorCode::kThrottled);
+    EXPECT_EQ(queue.DueIn(Later(time)), ReportQueue::kRunRetryDelay);
+    EXPECT_FALSE(queue.Idle(Topic::kRunTimes, Later(time)));
+    time += ReportQueue::kRunRetryDelay;
+    Report other{.kind = kind, .lease = "other"};
+    other.failed = true;
+    queue.Put(other);
     fail(ErrorCode::kForbidden);
     EXPECT_TRUE(queue.Idle(Topic::kRunTimes, Later(time)));
   }
