@@ -13,6 +13,9 @@ from tests.harness.waiting import eventually
 from tests.harness.workload import write_kubeconfig
 
 LAST_APPLIED = "kubectl.kubernetes.io/last-applied-configuration"
+# Unlike a release, a development build parses all of them for each Event or status.
+# On a busy machine, that uses up the time for a pod's last reports.
+NO_PUBLIC_CAS = {"SSL_CERT_FILE": "/dev/null"}
 
 
 class Administrator(Terminal):
@@ -21,6 +24,7 @@ class Administrator(Terminal):
         self.server = server
         self.namespace = "default"
         self.environment["KUBECONFIG"] = str(server.admin)
+        self.environment |= NO_PUBLIC_CAS
 
     def enter(self, namespace: str) -> None:
         """Creates a namespace and makes it the current one."""
@@ -71,7 +75,7 @@ class Administrator(Terminal):
         )
 
     def wait_for_crd(self) -> None:
-        """The API server delays creations by 2 s while a CRD is new. A pod's exit is shorter."""
+        """The API server delays creations by 2 s while a CRD is new."""
         self.run("kubectl wait --for=condition=Established crd/tenures.tenure.dev")
         version = "tenure.dev/v1alpha1"
         probe = {"apiVersion": version, "kind": "Tenure", "metadata": {"name": "probe"}}
@@ -92,7 +96,7 @@ class Administrator(Terminal):
             f"--kubeconfig={self.kubeconfig_of('default')}", f"--namespace={self.namespace}",
             "--absent-lease=take", "--tenure-resource", "--events",
         ]  # fmt: skip
-        made = Sidecar(self.folder, name, [*common, *flags], times=())
+        made = Sidecar(self.folder, name, [*common, *flags], times=(), environment=NO_PUBLIC_CAS)
         self._started.append(made)
         eventually(lambda: made.certainty() != "unreachable", what=lambda: made.stderr)
         return made
