@@ -222,6 +222,7 @@ def test_removing_the_entry_revokes_it_and_uninstalling_does_not(admin: Administ
 @pytest.mark.parametrize("source", ["check", "policy", "inject"])
 def test_remedy(admin: Administrator, source: str) -> None:
     """Each of the three grants what a group needs."""
+    check(admin, "--wait")  # the fixture waits only for a policy that survives an uninstall
     admin.add_account("worker")
     template = pod_template({"group": "orders"}, serviceAccountName="worker")
     admin.apply(workload("Deployment", template))
