@@ -5,7 +5,7 @@
 #   tools/find_tool.sh kubernetes1.29|kubernetes1.30|kubernetes1.34   (its kube-apiserver)
 #   tools/find_tool.sh shedlock   (shedlock-core.jar, with slf4j-api.jar beside it)
 #   tools/find_tool.sh hikari     (HikariCP.jar, with the MySQL and MariaDB drivers beside it)
-#   tools/find_tool.sh postgres13|...|postgres17|mysql8|flyway
+#   tools/find_tool.sh postgres13|...|postgres17|mysql8|flyway|knex
 #   tools/find_tool.sh kube-state-metrics   (built with Go, which takes several minutes)
 # Helm and actionlint are taken from PATH if they are there. The other linters
 # are always the pinned versions, because their rules change between releases.
@@ -37,6 +37,10 @@ case $tool in
   # Debian's node-pg can be installed only beside Debian's own Node.js.
   node-pg) installer=npm program=node_modules/pg packages=(pg@8.16.3) ;;
   node-mysql2) installer=npm program=node_modules/mysql2 packages=(mysql2@3.14.3) ;;
+  knex) # with Drizzle beside it
+    installer=npm program=node_modules/knex
+    packages=(knex@3.1.0 pg@8.16.3 dotenv@16.4.7 drizzle-orm@0.36.4 postgres@3.4.5)
+    ;;
   shedlock)
     installer=mvn program=shedlock-core.jar
     packages=(net.javacrumbs.shedlock:shedlock-core:5.16.0 org.slf4j:slf4j-api:2.0.16)
@@ -58,8 +62,8 @@ case $tool in
     ;;
   *)
     echo "find_tool.sh: expected helm3, helm4, actionlint, ruff, mypy, eslint, tsc," \
-      "postgres13 to 18, mysql8, flyway, shedlock, hikari, node-pg, node-mysql2, kube-state-metrics" \
-      "or kubernetes1.29, 1.30 or 1.34, found '$tool'" >&2
+      "postgres13 to 18, mysql8, flyway, knex, shedlock, hikari, node-pg, node-mysql2," \
+      "kube-state-metrics or kubernetes1.29, 1.30 or 1.34, found '$tool'" >&2
     exit 64
     ;;
 esac

@@ -2,7 +2,7 @@
 # Installs the Debian packages that are missing:
 #   tools/install_packages.sh build [test] [integration] [kubernetes] [model] [browser]
 #     [lint] [clang] [release] [arm64] [stores] [more-stores] [cluster] [dockerfile]
-#     [publish] [clients]
+#     [publish] [clients] [frameworks]
 # It never removes a package: at a conflict it stops.
 # A user other than root installs them through sudo.
 # With nothing missing it takes a few milliseconds and asks the network nothing.
@@ -30,11 +30,14 @@ arm64=(g++-aarch64-linux-gnu qemu-user-static)
 stores=(postgresql redis-server python3-psycopg2 python3-redis faketime
   pgbouncer python3-psycopg python3-django python3-sqlalchemy libpostgresql-jdbc-java
   python3-asyncpg mariadb-server python3-pymysql etcd-server etcd-client)
-more_stores=(zookeeper python3-kazoo python3-venv maven)
+more_stores=(zookeeper python3-kazoo python3-venv maven
+  php-cli php-laravel-framework php-mysql php-pgsql)
 # The programs in the READMEs of clients/, and the shells that tenure.sh runs in.
 clients=(postgresql python3-psycopg2 python3-psycopg libpostgresql-jdbc-java libpqxx-dev
   git python3-pip esbuild zsh)
 command -v busybox >/dev/null || clients+=(busybox-static)
+# What the manual's recipes for scheduled jobs run on, in `make verify`.
+frameworks=(python3-django php-cli php-laravel-framework)
 
 # What a node of tests/cluster is made of, a registry, and what pods there run.
 cluster=(containerd runc containernetworking-plugins docker-registry skopeo
@@ -59,11 +62,12 @@ for group in "$@"; do
     dockerfile) wanted+=("${dockerfile[@]}") ;;
     cluster) wanted+=("${cluster[@]}") ;;
     clients) wanted+=("${clients[@]}") ;;
+    frameworks) wanted+=("${frameworks[@]}") ;;
     publish) wanted+=("${publish[@]}") ;;
     *)
       echo "install_packages.sh: expected build, test, integration, kubernetes, model, browser," \
-        "lint, clang, release, arm64, stores, more-stores, cluster, dockerfile, publish or" \
-        "clients, found '$group'" >&2
+        "lint, clang, release, arm64, stores, more-stores, cluster, dockerfile, publish," \
+        "clients or frameworks, found '$group'" >&2
       exit 64
       ;;
   esac
