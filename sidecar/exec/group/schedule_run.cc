@@ -14,6 +14,7 @@
 #include "sidecar/base/instant.h"
 #include "sidecar/base/text.h"
 #include "sidecar/cron/job_spec.h"
+#include "sidecar/cron/schedule.h"
 #include "sidecar/exec/group/grant_link.h"
 #include "sidecar/exec/group/grant_response.h"
 #include "sidecar/exec/group/grant_run.h"
@@ -32,6 +33,8 @@ constexpr Duration kAfterRefusal = std::chrono::seconds(1);
 // Until the sidecar is reached for the first time.
 constexpr Duration kWhileUnreached = std::chrono::milliseconds(50);
 constexpr Duration kBetweenWarnings = std::chrono::minutes(1);
+// Shorter work may just have begun right before a firing.
+constexpr Duration kMayHangAfter = std::chrono::seconds(10);
 
 // In turn, it waits for an attempt, runs the command (command_), and reports
 // the attempt's end (end_).
@@ -41,6 +44,7 @@ class ScheduleClaim : public Claim {
                 const config::ScheduledJob& job, Supervisor* supervisor)
       : options_(options),
         lock_(lock),
+        schedule_(job.schedule),
         supervisor_(*supervisor),
         target_("/v1/schedule?key=" + PercentEncoded(lock.key)),
         link_(options.control_socket),
@@ -48,6 +52,7 @@ class ScheduleClaim : public Claim {
         reach_by_(Deadline{Supervisor::Now(), options.waiting.patience}) {
     for (const auto& [name, value] : job.parameters) {
       target_ += "&" + name + "=" + PercentEncoded(value);
+      has_max_runtime_ |= name == "maxRuntime";
     }
     if (std::ranges::count(lock.enclosing, lock.key) != 0) {
       Say("an enclosing `tenure exec` holds this key, so no firing could run; "
@@ -86,6 +91,7 @@ class ScheduleClaim : public Claim {
 
   void Receive() override {
     if (command_) {
+      WarnOfBlockedFiring();
       // After a stop signal, a confirmation must not start the command.
       if (supervisor_.running() || !exit_code_) command_->Receive();
       return;
@@ -131,6 +137,12 @@ class ScheduleClaim : public Claim {
                               options_.launcher.empty()
                                   ? name
                                   : name + " or a step before it"));
+    if (end_ && cron::IsInterruption(end_->code) &&
+        supervisor_.Forwarded(SIGTERM) && supervisor_.guard().loss().empty()) {
+      Say("SIGTERM interrupted the attempt; to let short work finish during a "
+          "rollout, make it ignore the signal (in a script: trap '' TERM) and "
+          "set --reload-signal=TERM");
+    }
     supervisor_.ForgetCommand();
   }
 
@@ -144,6 +156,17 @@ class ScheduleClaim : public Claim {
 
   void Stop(int code) {
     if (!exit_code_) exit_code_ = code;
+  }
+
+  // The responses to the grant's queries wake the loop often enough for this.
+  void WarnOfBlockedFiring() {
+    if (!warn_at_ || os::ReadClocks().wall < *warn_at_ ||
+        ShortestElapsed(began_, Supervisor::Now()) < kMayHangAfter) {
+      return;
+    }
+    warn_at_.reset();
+    Say("the next firing is due, and waits for the running command; if the "
+        "command can hang, set --max-runtime (tenure.dev/max-runtime)");
   }
 
   void OnRefusal(const GrantResponse& response, const Instant& now) {
@@ -167,6 +190,7 @@ class ScheduleClaim : public Claim {
     link_.Cancel();
     granted_ = response;
     began_ = Supervisor::Now();
+    if (!has_max_runtime_) warn_at_ = schedule_.Next(os::ReadClocks().wall);
     Command command = PreparedCommand(options_, Duration::max());
     AddLockVariables(lock_, response, response.scheduled_time, &command);
     // All are set, to replace those of an enclosing exec.
@@ -211,6 +235,8 @@ class ScheduleClaim : public Claim {
 
   const ExecOptions& options_;
   const LockOptions& lock_;
+  const cron::Schedule schedule_;
+  bool has_max_runtime_ = false;
   Supervisor& supervisor_;
   std::string target_;
   GrantLink link_;  // for the wait, and for the report
@@ -220,6 +246,7 @@ class ScheduleClaim : public Claim {
 
   GrantResponse granted_;  // of the latest attempt
   Instant began_;
+  std::optional<WallTime> warn_at_;  // the first firing after began_
   Duration took_{0};
   std::optional<GrantRun> command_;
   std::optional<AttemptEnd> end_;
