@@ -740,6 +740,7 @@ components:
         holder: {type: string, description: The holder to pass to a fence.}
         lease: {type: string, description: Of a term or run.}
         group: {type: string}
+        namespace: {type: string, description: Of the group.}
         key: {type: string, description: Of a lock.}
         shard: {type: integer, description: Of a shard.}
         shards: {type: integer, description: 'Of a shard: the count.'}
@@ -764,6 +765,7 @@ components:
         generation: {$ref: '#/components/schemas/Decimal'}
         holder: {type: string}
         group: {type: string}
+        namespace: {type: string, description: Of the group.}
         remainingMs: *grantTimes
         waitedMs: {type: integer}
         draining: {type: boolean}
@@ -782,6 +784,7 @@ components:
       required: [group, members, records, fresh, locks]
       properties:
         group: {type: string}
+        namespace: {type: string, description: Of the group.}
         members: {type: integer}
         records: {type: integer}
         fresh: {type: boolean, description: The watch is on time.}

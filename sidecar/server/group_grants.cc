@@ -232,26 +232,28 @@ void GroupGrants::Submit(group::Call call, Done done, bool busy_until_proof) {
   }
   const Verb verb = call.verb;
   // The JSON is made on the group's loop, so that it does not delay a probe.
-  port_->Submit(
-      std::move(call),
-      [port = port_, name = group_, post = post_, verb, busy_until_proof,
-       done = std::move(done)](const group::Reply& said) {
-        GrantReply reply = ErrorOf(said, busy_until_proof);
-        if (said.outcome == Outcome::kOk &&
-            (verb == Verb::kList || !said.facts.grant.empty())) {
-          Json more{{"group", name}};
-          if (verb == Verb::kList) AddView(said, port->Stats(), &more);
-          if (verb != Verb::kList) AddGrant(verb, said, &more);
-          reply.more = MembersOf(more);
-          reply.generation = said.facts.generation;
-          reply.holder = said.facts.holder;
-          reply.draining = said.facts.draining;
-          reply.grounds = said.grounds;
-          reply.validity = said.validity;
-          reply.outlasts_validity = true;
-        }
-        post([done, reply = std::move(reply)] { done(reply); });
-      });
+  port_->Submit(std::move(call),
+                [port = port_, name = group_, name_space = name_space_,
+                 post = post_, verb, busy_until_proof,
+                 done = std::move(done)](const group::Reply& said) {
+                  GrantReply reply = ErrorOf(said, busy_until_proof);
+                  if (said.outcome == Outcome::kOk &&
+                      (verb == Verb::kList || !said.facts.grant.empty())) {
+                    Json more{{"group", name}};
+                    if (!name_space.empty()) more["namespace"] = name_space;
+                    if (verb == Verb::kList)
+                      AddView(said, port->Stats(), &more);
+                    if (verb != Verb::kList) AddGrant(verb, said, &more);
+                    reply.more = MembersOf(more);
+                    reply.generation = said.facts.generation;
+                    reply.holder = said.facts.holder;
+                    reply.draining = said.facts.draining;
+                    reply.grounds = said.grounds;
+                    reply.validity = said.validity;
+                    reply.outlasts_validity = true;
+                  }
+                  post([done, reply = std::move(reply)] { done(reply); });
+                });
 }
 
 }  // namespace tenure::server

@@ -17,8 +17,12 @@ namespace tenure::server {
 class GroupGrants : public GrantSource {
  public:
   // `port` is null if the sidecar is in no group.
-  GroupGrants(GroupPort* port, std::string group, http::Poster post)
-      : port_(port), group_(std::move(group)), post_(std::move(post)) {}
+  GroupGrants(GroupPort* port, std::string group, http::Poster post,
+              std::string name_space = "")
+      : port_(port),
+        group_(std::move(group)),
+        post_(std::move(post)),
+        name_space_(std::move(name_space)) {}
 
   void Acquire(const std::string& grant, const Call& call, Done done) override;
   void Query(const std::string& grant, Duration wait, Done done) override;
@@ -43,6 +47,7 @@ class GroupGrants : public GrantSource {
   GroupPort* const port_;
   const std::string group_;
   const http::Poster post_;
+  const std::string name_space_;
 };
 
 }  // namespace tenure::server

@@ -69,6 +69,7 @@ bool ReadSuccess(const Json& document, Duration elapsed,
       std::min(MsMember(document, "waitedMs").value_or(Duration{0}), elapsed);
   response->grant = *std::move(grant);
   response->group = http::TextMember(document, "group");
+  response->name_space = http::TextMember(document, "namespace");
   response->to_renew_by = waited + std::min(*renew_by, *valid_until);
   response->to_valid_until = waited + *valid_until;
   response->scheduled_time = http::TextMember(document, "scheduledTime");

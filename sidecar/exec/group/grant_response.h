@@ -34,6 +34,7 @@ struct GrantResponse {
   // With status 200. The times count from `asked`.
   Grant grant;
   std::string group;
+  std::string name_space;  // empty from a sidecar before version 0.4.0
   Duration to_renew_by{0};
   Duration to_valid_until{0};
   std::vector<Grant> shards;

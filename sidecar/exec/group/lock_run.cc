@@ -224,6 +224,7 @@ void AddLockVariables(const LockOptions& lock, const GrantResponse& granted,
        {name, lock.key},
        {name + "_GENERATION", std::to_string(granted.grant.generation)},
        {name + "_GROUP", granted.group},
+       {name + "_NAMESPACE", granted.name_space},
        {name + "_HOLDER", granted.grant.holder}});
   if (!run_id.empty()) command->environment.emplace_back(name + "_RUN", run_id);
 }
