@@ -146,7 +146,7 @@ soak: verify  ## the same as verify
 
 verify-tools: build test-tools
 	@tools/install_packages.sh $(filter-out model,$(SUITE_PACKAGES)) $(filter model,$(PARTS)) \
-	  $(if $(filter integration% asan,$(PARTS)),browser)
+	  $(if $(filter integration% asan,$(PARTS)),browser) $(if $(filter examples%,$(PARTS)),frameworks)
 ifneq ($(filter fences% pods-mysql,$(PARTS)),)
 	@tools/install_packages.sh more-stores
 	@tests/fences/install_servers.sh consul moto dynamodb mysql || true
@@ -159,7 +159,7 @@ endif
 
 .PHONY: unit golden exhaustive sim canaries model contract checks integration examples apiserver charts compat
 unit golden exhaustive sim canaries contract checks integration examples apiserver charts compat: build
-	@tools/install_packages.sh test $(filter integration,$@) $(if $(filter examples,$@),clients) \
+	@tools/install_packages.sh test $(filter integration,$@) $(if $(filter examples,$@),clients frameworks) \
 	  $(if $(filter contract apiserver charts,$@),kubernetes)
 	@$(RUN) $@
 
