@@ -57,13 +57,15 @@ def begin_fenced(db, lock):
     mine = {"r": lock.key, "g": lock.generation(), "h": lock.holder}
     db.execute("BEGIN IMMEDIATE")
     db.execute("INSERT OR IGNORE INTO fence VALUES (:r, 0, '')", mine)
+    # Clearing the holder always changes the row. MySQL and MariaDB count no unchanged one.
     passed = db.execute(
-        "UPDATE fence SET token = :g, holder = :h WHERE resource = :r"
+        "UPDATE fence SET token = :g, holder = '' WHERE resource = :r"
         " AND (token < :g OR (token = :g AND holder = :h))",
         mine,
     )
     if passed.rowcount == 0:
         raise Replaced("the store has a newer generation")
+    db.execute("UPDATE fence SET holder = :h WHERE resource = :r", mine)
 
 
 def published(db, export):

@@ -91,13 +91,15 @@ def conditional(db, count, pay):
 def pass_fence(db, generation, holder):
     """In the transaction of what it protects. A higher generation passes, and so
     does the same one of the same holder, who writes more than once."""
+    # Clearing the holder always changes the row. MySQL and MariaDB count no unchanged one.
     passed = db.execute(
-        "UPDATE fence SET token = :g, holder = :h WHERE resource = 'item'"
+        "UPDATE fence SET token = :g, holder = '' WHERE resource = 'item'"
         " AND (token < :g OR (token = :g AND holder = :h))",
         {"g": generation, "h": holder},
     )
     if passed.rowcount == 0:
         raise StaleHolder
+    db.execute("UPDATE fence SET holder = :h WHERE resource = 'item'", {"h": holder})
 
 
 def fenced(db, count, pay):

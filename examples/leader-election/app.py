@@ -86,12 +86,16 @@ class Sidecar:
 
 def pass_fence(db, generation, holder):
     """In the transaction of what it protects; False: somebody newer was here."""
+    # Clearing the holder always changes the row. MySQL and MariaDB count no unchanged one.
     passed = db.execute(
-        "UPDATE fence SET token = :g, holder = :h WHERE resource = 'work'"
+        "UPDATE fence SET token = :g, holder = '' WHERE resource = 'work'"
         " AND (token < :g OR (token = :g AND holder = :h))",
         {"g": generation, "h": holder},
     )
-    return passed.rowcount == 1
+    if passed.rowcount == 0:
+        return False
+    db.execute("UPDATE fence SET holder = :h WHERE resource = 'work'", {"h": holder})
+    return True
 
 
 def write(db, generation, holder):

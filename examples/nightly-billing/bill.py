@@ -148,13 +148,15 @@ def claim_row(db, day, row_lease):
 
 def pass_fence(db):
     generation, holder = me()
+    # Clearing the holder always changes the row. MySQL and MariaDB count no unchanged one.
     if not changed(
         db,
-        "UPDATE fence SET token = :g, holder = :h WHERE resource = 'billing'"
+        "UPDATE fence SET token = :g, holder = '' WHERE resource = 'billing'"
         " AND (token < :g OR (token = :g AND holder = :h))",
         g=generation, h=holder,
     ):
         raise Replaced
+    db.execute("UPDATE fence SET holder = :h WHERE resource = 'billing'", {"h": holder})
 
 
 def fenced(db, day, work, _, replace=False):
