@@ -267,8 +267,11 @@ def test_the_fence_test_passes_on_a_fence_and_fails_on_a_broken_one(journey):
     secret = manual.commands(FENCE, "Pass the account to your program")[0]
     journey.run(manual.commands(FENCE, "PostgreSQL")[0])
     journey.run(secret.replace("db.shop.svc", "$PGHOST --from-literal=PGPORT=$PGPORT"))
-    report = journey.follow(FENCE, "Test it in the cluster", "Run the test Job")
-    assert "8 of 8" in report, report
+    journey.follow(FENCE, "Test it in the cluster")
+    program = 'python3 -c "import psycopg2; psycopg2.connect(str())"'
+    journey.run(f"sed -i 's/billing:1/counter:1/; s/value: .*/value: {program}/' test-fence.yaml")
+    report = journey.follow(FENCE, "Run the test Job")
+    assert "8 of 8" in report and "worked in both terms" in report, report
     journey.until(lambda: journey.get("job", "test-fence")["status"].get("succeeded"))
     journey.run("psql -c 'GRANT INSERT ON invoice TO billing_job'")
     assert "can write public.invoice" in journey.follow(FENCE, "Run the test Job")
