@@ -1,5 +1,5 @@
 tenure_library(cron
-  SOURCES calendar.cc expression.cc job_spec.cc schedule.cc time_zone.cc
+  SOURCES calendar.cc expression.cc job_spec.cc schedule.cc time_zone.cc warnings.cc
   ALONE "${CMAKE_CURRENT_BINARY_DIR}/embedded_zones.cc"
   DEPS tenure::base
   PRIVATE_DEPS tenure_dep_cctz)

@@ -8,8 +8,8 @@
 namespace tenure::cron {
 namespace {
 
-// 29 February can be eight years away, as from 2096 to 2104.
-constexpr int kMonthsToSearch = 8 * 12 + 1;
+// A fifth Monday in February can be 40 years away, as from 2072 to 2112.
+constexpr int kMonthsToSearch = 40 * 12 + 1;
 
 // The search runs forwards (1) or backwards (-1). This is the nearest value in
 // `bits` that is not behind `from` in that direction, or -1.
@@ -24,17 +24,35 @@ int Nearest(std::uint64_t bits, int from, int direction) {
 // Where a search enters a month, a day or an hour.
 int Edge(int direction) { return direction > 0 ? 0 : 59; }
 
+// `first` is the weekday with which a month of `length` days begins.
+std::uint64_t NthWeekdays(std::uint64_t selected, unsigned first,
+                          unsigned length) {
+  std::uint64_t days = 0;
+  for (; selected != 0; selected &= selected - 1) {
+    const auto bit = static_cast<unsigned>(std::countr_zero(selected));
+    const unsigned earliest = 1 + (bit + 7 - first) % 7;
+    const unsigned week =
+        bit / 7 == kLastWeek ? (length - earliest) / 7 : bit / 7;
+    days |= std::uint64_t{1} << (earliest + 7 * week);
+  }
+  return days;
+}
+
 std::uint64_t SelectedDays(const Calendar& calendar,
                            std::chrono::year_month month) {
   if ((calendar.months >> unsigned{month.month()} & 1) == 0) return 0;
   std::uint64_t weeks = 0;
   for (int i = 0; i < 6; ++i) weeks = weeks << 7 | calendar.weekdays;
   const std::chrono::weekday first{std::chrono::local_days(month / 1)};
-  const std::uint64_t by_weekday = weeks >> first.c_encoding() << 1;
   const unsigned length{(month / std::chrono::last).day()};
+  const std::uint64_t by_weekday =
+      weeks >> first.c_encoding() << 1 |
+      NthWeekdays(calendar.nth_weekdays, first.c_encoding(), length);
+  const std::uint64_t by_date =
+      calendar.days | (calendar.last_day ? std::uint64_t{1} << length : 0);
   const std::uint64_t existing = (std::uint64_t{2} << length) - 2;
-  return existing & (calendar.either_day ? calendar.days | by_weekday
-                                         : calendar.days & by_weekday);
+  return existing &
+         (calendar.either_day ? by_date | by_weekday : by_date & by_weekday);
 }
 
 std::optional<std::chrono::minutes> NearestTimeOfDay(const Calendar& calendar,

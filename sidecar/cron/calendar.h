@@ -11,6 +11,9 @@
 
 namespace tenure::cron {
 
+// The rows of Calendar::nth_weekdays: 0 to 4 for #1 to #5, and this one for L.
+inline constexpr int kLastWeek = 5;
+
 // Bit n of a field is set if it selects the value n.
 struct Calendar {
   std::uint64_t minutes = 0;
@@ -18,6 +21,9 @@ struct Calendar {
   std::uint64_t days = 0;      // from 1
   std::uint64_t months = 0;    // from 1
   std::uint64_t weekdays = 0;  // Sunday is 0
+  // Bit 7 * row + weekday selects that weekday once in a month.
+  std::uint64_t nth_weekdays = 0;
+  bool last_day = false;
   // Both day fields are restricted, so a day needs to match only one of them.
   bool either_day = false;
   // Neither the minute nor the hour begins with a wildcard.

@@ -106,6 +106,16 @@ Result<Schedule> Schedule::Parse(std::string_view expression,
   if (!loaded) return std::unexpected(loaded.error());
   schedule.rules_ = std::make_shared<Rules>(
       Rules{parsed->every, parsed->calendar, *std::move(loaded)});
+  // Clocks change on such days, so a zone can skip every selected time. By the
+  // year 9900, only its permanent rules apply.
+  constexpr std::chrono::sys_days kLate(std::chrono::year(9900) / 1 / 1);
+  if (parsed->calendar.nth_weekdays != 0 &&
+      !schedule.Next(WallTime{kLate.time_since_epoch()})) {
+    return Fail(ErrorCode::kInvalidArgument,
+                "\"" + schedule.expression_ + "\" never fires in " +
+                    schedule.zone_ +
+                    ", whose clocks skip that time; choose another hour");
+  }
   return schedule;
 }
 
