@@ -69,12 +69,13 @@ func (c Control) serveJob(ctx context.Context, wanted demand, work func(Schedule
 	if err != nil {
 		return err
 	}
+	defer registerJob(path, wanted.key)()
 	hasConnected, logged := false, -never
 	for ctx.Err() == nil {
 		next := nextFiring(ctx, path, wanted)
 		hasConnected = hasConnected || next.reached
 		if next.granted != nil {
-			runAttempt(ctx, wanted.key, next, work)
+			runAttempt(ctx, wanted, next, work)
 			continue
 		}
 		if ctx.Err() != nil {
@@ -145,13 +146,15 @@ func (r scheduledRun) ScheduledTime() time.Time { return r.firing.ScheduledTime 
 func (r scheduledRun) LastSuccess() time.Time   { return r.firing.LastSuccess }
 func (r scheduledRun) Attempt() int             { return r.firing.Attempt }
 
-func runAttempt(ctx context.Context, key string, next awaited, work func(ScheduledRun) error) {
-	granted, id := next.granted, next.ScheduledTime.Format(time.RFC3339)
+func runAttempt(ctx context.Context, wanted demand, next awaited, work func(ScheduledRun) error) {
+	key, granted, id := wanted.key, next.granted, next.ScheduledTime.Format(time.RFC3339)
 	term := beginGrant(ctx, granted, next.claim, keptUntilUnlocked)
 	term.run, term.key, term.fence = id, key, lockFence(next.claim.group(), key)
-	outcome := performAttempt(scheduledRun{term, next.firing}, work, &term.completed)
-	term.Close()
 	name := fmt.Sprintf("attempt %d of job %q for %s", next.Attempt, key, id)
+	returned := warnIfHung(term.Context(), name, wanted.lapse)
+	outcome := performAttempt(scheduledRun{term, next.firing}, work, &term.completed)
+	returned()
+	term.Close()
 	text, _, _ := strings.Cut(fmt.Sprint(outcome.Err), "\ngoroutine ") // without a panic's stack
 	switch outcome.Status {
 	case Succeeded:

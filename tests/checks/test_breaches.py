@@ -5,6 +5,7 @@ import subprocess
 
 import collisions
 import documents
+import imports
 import includes
 import purity
 import pytest
@@ -145,6 +146,18 @@ def test_a_missing_document_is_reported(tmp_path):
     small_tree(tmp_path)
     (tmp_path / "SECURITY.md").unlink()
     assert documents.missing_documents(tmp_path) == ["SECURITY.md is missing"]
+
+
+@pytest.mark.parametrize(
+    "back",
+    ["from tenure.a import A", "from . import a", "import tenure.a", "def f(): from .a import A"],
+)
+def test_a_circular_import_is_reported(tmp_path, back):
+    write(tmp_path, f"{imports.PACKAGE}/a.py", "from tenure import b")
+    write(tmp_path, f"{imports.PACKAGE}/b.py", "from .c import C")
+    assert imports.circular_imports(tmp_path) == []
+    write(tmp_path, f"{imports.PACKAGE}/c.py", back)
+    assert len(imports.circular_imports(tmp_path)) == 1
 
 
 def test_a_vague_name_is_reported(tmp_path):

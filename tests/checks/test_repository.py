@@ -7,6 +7,7 @@ import subprocess
 
 import collisions
 import documents
+import imports
 import includes
 import purity
 import pytest
@@ -21,6 +22,7 @@ RULES = [
     required.missing_entries,
     required.unused_libraries,
     required.outdated_crds,
+    imports.circular_imports,
     includes.direction,
     includes.external_headers,
     collisions.namespaces,

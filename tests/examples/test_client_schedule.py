@@ -138,6 +138,20 @@ def test_an_attempt_fails_at_its_longest_runtime_unless_it_completes(
 
 
 @pytest.mark.thorough
+def test_a_hung_function_is_logged_with_the_settings_that_free_its_key(member, scheduled):
+    one, two = member("one"), member("two")
+    kept = scheduled(one, "hang", key="kept", maxRuntime=3000)
+    freed = scheduled(one, "hang", key="freed", maxRuntime=3000, lapse=1)
+    kept.began()
+    freed.began()
+    blocked = scheduled(two, key="kept")
+    assert scheduled(two, key="freed").hear(60).startswith("began")
+    eventually(lambda: re.search("(?i)has not returned .* set max_?runtime.* and lapse", kept.log))
+    eventually(lambda: re.search("has not returned .* cannot run the job until", freed.log))
+    assert blocked.is_silent(2)
+
+
+@pytest.mark.thorough
 @pytest.mark.parametrize("acts", ["ok", "wait,ok"])
 def test_the_loop_outlasts_a_restart_of_its_sidecar(member, scheduled, acts):
     pod = member("one", times=FAST)

@@ -91,6 +91,14 @@ def test_work_that_was_told_to_stop_succeeds_only_by_complete(false, scheduled, 
         assert ("did not complete" in one.log) == (code != "0")
 
 
+@pytest.mark.parametrize("second,warns", [("bill", True), ("mail", False)])
+def test_two_functions_on_one_key_get_a_warning(false, scheduled, second, warns):
+    serve(false)
+    one = scheduled(false.address, environment={"SECOND_KEY": second})
+    eventually(lambda: len(false.requests) == 2)
+    assert bool(re.search("already schedules .*bill.*its own key", one.log)) == warns
+
+
 def test_an_attempt_that_never_began_is_withdrawn(false, scheduled):
     serve(false, firing())
     false.routes[b"/v1/grant"] = LOST

@@ -5,7 +5,7 @@ const { checkArguments, checkKeyBytes, checkType } = require('./arguments.cjs');
 const { SetupError } = require('./claim.cjs');
 const { controlPath, retryPolicy } = require('./control.cjs');
 const { Grant, targetOf } = require('./grant.cjs');
-const { NEXT_LOG_MS, log } = require('./log.cjs');
+const { FIRST_LOG_MS, NEXT_LOG_MS, log } = require('./log.cjs');
 const { Run, isComplete } = require('./once.cjs');
 const { CODES, perform } = require('./outcome.cjs');
 const { nowMs, pause } = require('./time.cjs');
@@ -21,6 +21,9 @@ const ASK_AGAIN_MS = 1000;
 const SIDECAR_OPTIONS = /** @type {const} */ ([
   'timeZone', 'startDeadlineMs', 'retries', 'resumes', 'retryPauseMs', 'maxRuntimeMs', 'overdueAfterMs',
 ]);
+
+/** @type {string[]} the socket and key of each running loop */
+const scheduled = [];
 
 class ScheduledRun extends Run {
   #firing;
@@ -71,15 +74,41 @@ function optionsQuery(options) {
 }
 
 /**
+ * @param {string} name
+ * @param {AbortSignal} signal
+ * @param {boolean} lapse
+ * @returns {() => void} to be called when the work has returned
+ */
+function warnIfHung(name, signal, lapse) {
+  const advice = lapse
+    ? 'this process cannot run the job until it returns'
+    : 'it keeps the key; to free the key of a hung job, set maxRuntimeMs and lapse: true';
+  const line = `${name} has not returned ${FIRST_LOG_MS / 1000} s after it was told to stop: ${advice}`;
+  /** @type {NodeJS.Timeout | undefined} */
+  let timer;
+  const start = () => {
+    timer = setTimeout(log, FIRST_LOG_MS, line).unref();
+  };
+  signal.addEventListener('abort', start);
+  return () => {
+    signal.removeEventListener('abort', start);
+    clearTimeout(timer);
+  };
+}
+
+/**
  * @param {string} key
  * @param {ScheduledRun} run
  * @param {Grant} grant
  * @param {(run: ScheduledRun) => unknown} work
+ * @param {boolean} lapse
  */
-async function runAttempt(key, run, grant, work) {
-  const { status, error, text } = await perform(run, work, () => isComplete(run));
-  run.leave();
+async function runAttempt(key, run, grant, work, lapse) {
   const name = `attempt ${run.attempt} of the job '${key}' for ${run.id}`;
+  const returned = warnIfHung(name, run.signal, lapse);
+  const { status, error, text } = await perform(run, work, () => isComplete(run));
+  returned();
+  run.leave();
   if (status === 'succeeded') {
     const refusal = await grant.unlock(true);
     if (refusal) log(`${name} succeeded, but its record was not confirmed: ${refusal.why}`);
@@ -107,7 +136,7 @@ async function loop(key, expression, work, options) {
     const { answer, grant, firing, reached } = await Grant.nextFiring(address, target, lapse, signal);
     connected ||= reached;
     if (grant) {
-      await runAttempt(key, new ScheduledRun(firing, grant, answer, { key, signal }), grant, work);
+      await runAttempt(key, new ScheduledRun(firing, grant, answer, { key, signal }), grant, work, lapse);
     } else if (!signal?.aborted) {
       // A sidecar that was there will be restarted.
       if (!firing && (answer.status || !connected)) checkSetup(answer);
@@ -121,6 +150,22 @@ async function loop(key, expression, work, options) {
 }
 
 /**
+ * Warns of a second loop for the key, which the sidecar would take for a replica.
+ * @param {string} address
+ * @param {string} key
+ * @returns {() => void} to be called when the loop has ended
+ */
+function register(address, key) {
+  const entry = `${address}\0${key}`;
+  if (scheduled.includes(entry)) {
+    log(`this process already schedules the job '${key}', and each firing calls only one of the ` +
+      'functions: give each job its own key');
+  }
+  scheduled.push(entry);
+  return () => scheduled.splice(scheduled.indexOf(entry), 1);
+}
+
+/**
  * @param {string} key
  * @param {string} expression
  * @param {(run: ScheduledRun) => unknown} work
@@ -130,7 +175,10 @@ async function schedule(key, expression, work, options = {}) {
   checkKeyBytes(key);
   checkType('schedule', expression ?? null);
   checkArguments('schedule()', work, options, [...SIDECAR_OPTIONS, 'signal', 'lapse', 'controlSocket']);
-  if (!isDisabled()) return loop(key, expression, work, options);
+  if (!isDisabled()) {
+    const unregister = register(controlPath(options.controlSocket), key);
+    return loop(key, expression, work, options).finally(unregister);
+  }
   log(`TENURE_DISABLED is set, so the job '${key}' will never run in this process: ` +
     'to run it, unset the variable and start a sidecar');
   while (!options.signal?.aborted) await pause(NEXT_LOG_MS, options.signal);

@@ -9,6 +9,7 @@ import java.time.ZoneId;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 
 /** scheduled.py for Java. */
@@ -19,6 +20,9 @@ public class Scheduled {
       options = with(options, each.split("=")[0], each.split("=")[1]);
     }
     Deque<String> acts = new ArrayDeque<>(List.of(arguments[2].split(",")));
+    if (System.getenv("SECOND_KEY") != null) {
+      Tenure.startSchedule(System.getenv("SECOND_KEY"), arguments[1], options, run -> {});
+    }
     try {
       var job = Tenure.startSchedule(arguments[0], arguments[1], options, run -> work(run, acts));
       Runtime.getRuntime().addShutdownHook(new Thread(() -> stop(job)));
@@ -68,6 +72,9 @@ public class Scheduled {
         System.out.println("told");
         if (act.equals("complete")) {
           run.complete();
+        }
+        if (act.equals("hang")) {
+          new CompletableFuture<Void>().join();
         }
         if (act.equals("write")) {
           run.generation();

@@ -24,9 +24,11 @@ async function work(run) {
   if (!run.signal.aborted) await once(run.signal, 'abort');
   console.log('told');
   if (act === 'complete') run.complete();
+  if (act === 'hang') await new Promise(() => setInterval(() => {}, 60_000));
   if (act === 'write') await run.generation();
 }
 
+if (process.env.SECOND_KEY) schedule(process.env.SECOND_KEY, expression, () => {}, options);
 try {
   await schedule(key, expression, work, options);
   console.log('stopped');

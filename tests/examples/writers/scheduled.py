@@ -10,6 +10,9 @@ crash     fails in the harshest way that the language can survive
 wait      waits until it is told to stop, prints "told", and returns
 complete  as wait, but calls complete()
 write     as wait, but then asks for the generation, which fails
+hang      never returns
+
+With $SECOND_KEY, another function is scheduled too, under that key.
 
 The other languages' programs do the same.
 """
@@ -53,6 +56,8 @@ def work(run):
         print("told", flush=True)
         if act == "complete":
             run.complete()
+        if act == "hang":
+            threading.Event().wait()
         if act == "write":
             run.generation()
 
@@ -60,6 +65,8 @@ def work(run):
 if __name__ == "__main__":
     stop = threading.Event()
     signal.signal(signal.SIGTERM, lambda *_: stop.set())
+    if second := os.environ.get("SECOND_KEY"):
+        threading.Thread(target=tenure.schedule, args=(second, expression, id), daemon=True).start()
     try:
         tenure.schedule(key, expression, work, stop=stop, **dict(options()))
         print("stopped", flush=True)

@@ -1,6 +1,7 @@
 """scheduled.py for tenure.aio."""
 
 import asyncio
+import os
 import signal
 
 from scheduled import begin, expression, key, options
@@ -15,12 +16,16 @@ async def work(run):
             print("told", flush=True)
             if act == "complete":
                 run.complete()
+            if act == "hang":
+                await asyncio.Event().wait()
             if act == "write":
                 await run.generation()
 
 
 async def main():
     task = asyncio.create_task(aio.schedule(key, expression, work, **dict(options())))
+    if second := os.environ.get("SECOND_KEY"):
+        task = asyncio.gather(task, aio.schedule(second, expression, id))
     asyncio.get_running_loop().add_signal_handler(signal.SIGTERM, task.cancel)
     try:
         await task

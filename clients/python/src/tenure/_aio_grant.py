@@ -4,17 +4,23 @@ import asyncio
 import contextlib
 import os
 import socket
+import threading
+import time
 
 from tenure import (
     ANSWER_WITHIN,
+    CHECK_STOP_EVERY,
     LARGEST_ANSWER,
     Claim,
+    _granted_term,
     _now,
     _parse,
     _peer,
     _Registry,
+    _Reminder,
     _socket_for,
 )
+from tenure._aio_executor import ExecutorCalls, log_running
 from tenure._aio_sidecar import TICKS, finish, query
 from tenure._grant import AT_LIMIT, FAILED, MOST_QUERIES, Grant, Request, Response, is_complete
 
@@ -153,6 +159,32 @@ async def poll(grant: Grant, known: Claim) -> Claim:
 
 async def unlock(grant: Grant, code: int | None = None) -> Response:
     return await send(grant, *grant.unlock_message(code))
+
+
+async def leave(
+    grant: Grant, calls: ExecutorCalls, subject: str, unlocks: bool, code: int | None = None
+) -> None:
+    """Closes the grant of a block, once its `calls` have returned. It does not wait for them,
+    because the code after the block may be what stops them."""
+
+    def keep() -> None:  # in a thread, because the calls can outlast the loop
+        with contextlib.closing(grant):
+            reminder, next_query = _Reminder(), _now()
+            while calls.running():
+                if _now() >= next_query:
+                    grant._ask()  # else the grant would lapse
+                    next_query = _now() + grant.pause_after_end
+                log_running(subject, reminder)
+                time.sleep(CHECK_STOP_EVERY)
+            if unlocks:
+                _granted_term.send(grant, *grant.unlock_message(code))
+
+    if calls.running() and not grant.is_inherited():
+        threading.Thread(target=keep, name="tenure", daemon=True).start()
+        return
+    with contextlib.closing(grant):
+        if unlocks and not grant.is_inherited():
+            await unlock(grant, code)
 
 
 async def record(grant: Grant, code: int = 0) -> tuple[Response, asyncio.CancelledError | None]:

@@ -1,4 +1,4 @@
-"""tenure.aio.schedule(). tenure.aio imports this module last, because it builds on Run."""
+"""tenure.aio.schedule()"""
 
 import asyncio
 import contextlib
@@ -6,9 +6,10 @@ import datetime
 from collections.abc import Awaitable, Callable
 from typing import Any
 
-from tenure import _STOPPED, _aio_grant, _check_work
+from tenure import _STOPPED, FIRST_LOG, _aio_grant, _check_work
+from tenure._aio_executor import ExecutorCalls
+from tenure._aio_terms import Run, _Interruption, _perform
 from tenure._job import Duration, JobGrant, JobRequest, Outcome, ends_program, judge
-from tenure.aio import Run, _Interruption, _perform
 
 
 class ScheduledRun(Run):
@@ -23,8 +24,9 @@ class ScheduledRun(Run):
         super().__init__(grant, request, interruption)
 
 
-async def error_of(call: Callable[[], object]) -> BaseException | None:
+async def error_of(call: Callable[[], object], calls: ExecutorCalls) -> BaseException | None:
     """In a task of its own, so that a cancellation inside the work cannot end the loop."""
+    calls.track()
     try:
         await _perform(call())
     except BaseException as error:
@@ -54,6 +56,12 @@ async def _wait(task: asyncio.Task[Any], run: ScheduledRun) -> asyncio.Cancelled
     return cancellation
 
 
+async def _warn_if_hung(request: JobRequest, grant: JobGrant, run: ScheduledRun) -> None:
+    await run.ended.wait()
+    await asyncio.sleep(FIRST_LOG)
+    request.log_hung(grant)
+
+
 async def _attempt(
     request: JobRequest,
     grant: JobGrant,
@@ -61,10 +69,15 @@ async def _attempt(
     cancel: bool,
 ) -> None:
     request.begin(grant)
-    task = asyncio.create_task(error_of(lambda: work(run)))
-    run: ScheduledRun = ScheduledRun(grant, request, _Interruption(task) if cancel else None)
+    run = ScheduledRun(grant, request, None)
+    task = asyncio.create_task(error_of(lambda: work(run), run._calls))
+    run._interruption = _Interruption(task) if cancel else None
+    warning = asyncio.create_task(_warn_if_hung(request, grant, run))
     cancellation = await _wait(task, run)
-    outcome = judge_task(task, run._why, run._is_complete)
+    why = run._why
+    cancellation = await run._wait_for_calls() or cancellation
+    warning.cancel()
+    outcome = judge_task(task, why, run._is_complete)
     request.log_outcome(grant, outcome)
     grant.error_text = outcome.text
     try:
@@ -109,8 +122,9 @@ async def schedule(
     if request.is_disabled:
         request.log_disabled()
         await asyncio.Event().wait()
-    while True:
-        grant = await _aio_grant.acquire(request)
-        assert isinstance(grant, JobGrant)
-        with contextlib.closing(grant):
-            await _attempt(request, grant, work, cancel)
+    with request.registered():
+        while True:
+            grant = await _aio_grant.acquire(request)
+            assert isinstance(grant, JobGrant)
+            with contextlib.closing(grant):
+                await _attempt(request, grant, work, cancel)

@@ -6,6 +6,7 @@ from collections.abc import Awaitable, Callable
 from typing import TypeVar
 
 from tenure import BETWEEN_TERMS, CHECK_STOP_EVERY, Claim, _check_work, _now, _raise_if_from_signal
+from tenure._aio_executor import ExecutorCalls
 from tenure._aio_fenced import fenced
 from tenure._aio_grant import acquire, send, turns_for, unlock
 from tenure._aio_sidecar import query
@@ -149,15 +150,19 @@ class _Worker:
                     await send(self._grant, *unlock_message(shard._source._query))
 
     async def _perform(self, shard: Shard) -> int:
+        calls = ExecutorCalls()
+        calls.track()
         try:
             await self._work(shard)
         except asyncio.CancelledError as error:
             # Unless this task was cancelled, the work has awaited one that was.
             if shard.stopping.is_set() or getattr(asyncio.current_task(), "cancelling", int)():
+                shard._stop()  # a thread of the work may be waiting for that
                 raise
             shard._report(error)
             return FAILED
         except (KeyboardInterrupt, GeneratorExit):
+            shard._stop()
             raise
         except BaseException as error:  # SystemExit would end the loop, and so all shards
             if isinstance(error, SystemExit):
@@ -165,7 +170,10 @@ class _Worker:
             shard._report(error)
             return FAILED
         finally:
+            cancellation = await calls.wait(f"shard {shard.number}")
             self._running.leave(shard)
+            if cancellation:
+                raise cancellation
         return 0
 
     async def _wait_for_earlier_work(self, shard: Shard) -> None:

@@ -1,4 +1,4 @@
-"""fenced() on Django's connection, whose transactions Django must begin and end itself.
+"""Django's connections, whose transactions Django must begin and end itself.
 
 Django is not a dependency: a program that has such a connection has loaded it."""
 
@@ -26,6 +26,18 @@ def refuse_atomic(connection: object) -> None:
         for wrapper in sys.modules["django.db"].connections.all():
             if wrapper.connection is connection and wrapper.in_atomic_block:
                 raise ValueError(IN_ATOMIC)
+
+
+def close_broken_connections() -> None:
+    """Makes this thread reconnect after a database restart. Django does that only in requests."""
+    connections = getattr(sys.modules.get("django.db"), "connections", None)
+    if connections is None or not sys.modules["django.conf"].settings.configured:
+        return
+    for alias in connections:
+        with contextlib.suppress(Exception):  # such as a missing driver for an unused database
+            wrapper = connections[alias]
+            if wrapper.connection and not wrapper.in_atomic_block and not wrapper.is_usable():
+                wrapper.close()
 
 
 class DjangoSession:

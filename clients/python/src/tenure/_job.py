@@ -4,12 +4,15 @@ import contextlib
 import dataclasses
 import datetime
 import math
+import os
 import traceback
 import urllib.parse
+from collections.abc import Iterator
 from typing import Any, Literal
 
 from . import (
     ANSWER_WITHIN,
+    FIRST_LOG,
     LARGEST_ANSWER,
     NotHeld,
     SetupError,
@@ -32,6 +35,8 @@ ASK_AGAIN_AFTER = 1.0  # seconds
 
 Duration = str | float | datetime.timedelta
 Status = Literal["succeeded", "failed", "interrupted"]
+
+_scheduled: list[tuple[int, str, str | None]] = []  # the process, socket and key of each loop
 
 
 @dataclasses.dataclass(frozen=True)
@@ -213,12 +218,36 @@ class JobRequest(_ControlRequest):
             "to run it, unset the variable and start a sidecar", self.subject,
         )  # fmt: skip
 
+    @contextlib.contextmanager
+    def registered(self) -> Iterator[None]:
+        """Warns of a second loop for the key, which the sidecar would take for a replica."""
+        entry = os.getpid(), self.address, self.run_key
+        _scheduled.append(entry)
+        try:
+            if _scheduled.count(entry) > 1:
+                _log.warning(
+                    "This process already schedules %s, and each firing calls only one of the "
+                    "functions: give each job its own key", self.subject,
+                )  # fmt: skip
+            yield
+        finally:
+            _scheduled.remove(entry)
+
     def begin(self, grant: JobGrant) -> None:
         self._has_connected = True
         self.run_id = grant.run_id
 
     def _name(self, grant: JobGrant) -> str:
         return f"Attempt {grant.attempt} of {self.subject} for {grant.run_id}"
+
+    def log_hung(self, grant: JobGrant) -> None:
+        advice = "it keeps the key; to free the key of a hung job, set max_runtime and lapse=True"
+        if self.lapse == "yes":
+            advice = "this process cannot run the job until it returns"
+        _log.warning(
+            "%s has not returned %.0f s after it was told to stop: %s",
+            self._name(grant), FIRST_LOG, advice,
+        )  # fmt: skip
 
     def log_outcome(self, grant: JobGrant, outcome: Outcome) -> None:
         if outcome.status == "failed":

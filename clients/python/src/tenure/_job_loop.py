@@ -5,7 +5,8 @@ import math
 import threading
 from collections.abc import Callable
 
-from . import NotHeld, _check_ran, _check_stop, _check_work, _sleep
+from . import FIRST_LOG, NotHeld, _check_ran, _check_stop, _check_work, _sleep
+from ._django import close_broken_connections
 from ._granted_term import acquire
 from ._job import Duration, JobGrant, JobRequest, ends_program, judge
 from ._run import Run
@@ -29,13 +30,23 @@ def _attempt(
 ) -> None:
     request.begin(grant)
     run, error = ScheduledRun(grant, request, stop), None
+    returned = threading.Event()
+
+    def warn_if_hung() -> None:
+        run.ended.wait()
+        if not returned.wait(FIRST_LOG):
+            request.log_hung(grant)
+
     try:
+        threading.Thread(target=warn_if_hung, name="tenure", daemon=True).start()
+        close_broken_connections()
         _check_ran(work(run))
     except BaseException as raised:
         error = raised
     if grant.is_inherited():  # a forked child must not run a second loop
         run._leave()
         raise error or NotHeld("the work returned in a forked child: end the child with os._exit()")
+    returned.set()
     outcome = judge(error, run._why_unfinished(), run._is_complete)
     grant.error_text = outcome.text
     response = run._unlock(outcome.code)
@@ -78,10 +89,11 @@ def schedule(
     if request.is_disabled:
         request.log_disabled()
         _sleep(math.inf, stop)
-    while True:
-        try:
-            grant = acquire(request, stop)
-        except NotHeld:  # only `stop` ends the wait
-            return
-        assert isinstance(grant, JobGrant)
-        _attempt(request, grant, work, stop)
+    with request.registered():
+        while True:
+            try:
+                grant = acquire(request, stop)
+            except NotHeld:  # only `stop` ends the wait
+                return
+            assert isinstance(grant, JobGrant)
+            _attempt(request, grant, work, stop)

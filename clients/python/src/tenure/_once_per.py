@@ -6,6 +6,7 @@ from collections.abc import Callable
 from typing import TypeVar
 
 from . import _check_stop, _check_work
+from ._django import close_broken_connections
 from ._run import Run, run
 from ._schedule import Job, Schedule, named_after, taking_run
 
@@ -37,6 +38,7 @@ def once_per(
 
         def job() -> bool:
             request = schedule.request(job_key)
+            close_broken_connections()
             if not (ran := run(request, perform, stop)):
                 schedule.warn_if_used_up(request)
             return ran

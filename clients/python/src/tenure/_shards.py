@@ -27,6 +27,7 @@ from ._assignment import (
     poll_interval,
     shard_count,
 )
+from ._django import close_broken_connections
 from ._fenced import fenced
 from ._grant import FAILED, Grant, unlock_message
 from ._grant_kinds import JoinRequest
@@ -138,6 +139,7 @@ class _Worker:
 
     def _perform(self, shard: Shard) -> int:
         try:
+            close_broken_connections()
             _check_ran(self._work(shard))
         except BaseException as error:  # SystemExit would leave the shard without work
             shard._report(error)

@@ -1,4 +1,4 @@
-"""The client for asyncio. It uses no threads, and every wait can be cancelled.
+"""The client for asyncio. It never blocks the loop, and every wait for a grant can be cancelled.
 
     async with tenure.aio.held("billing") as term, term.fenced(connection):
         await bill(connection)  # one transaction, which the database refuses to a stale holder
@@ -17,7 +17,6 @@ from typing import Any, ParamSpec, TypeVar
 
 import tenure
 from tenure import Claim, NotHeld, SetupError, _aio_grant, _now
-from tenure._aio_fenced import fenced
 from tenure._aio_handles import (
     Handle,
     LockHandle,
@@ -26,9 +25,11 @@ from tenure._aio_handles import (
     ShardHandle,
     TermHandle,
 )
+from tenure._aio_job_loop import ScheduledRun, schedule
 from tenure._aio_shards import Shard, shards
-from tenure._aio_sidecar import TICKS, Cues, query
-from tenure._grant import FAILED, MIN_POLL_INTERVAL, Grant, Request
+from tenure._aio_sidecar import Cues, query
+from tenure._aio_terms import Lock, Run, Term, _GrantedTerm, _Interruption, _perform
+from tenure._grant import FAILED, Request
 from tenure._grant_kinds import (
     Busy,
     LockRequest,
@@ -93,221 +94,10 @@ class _Block(contextlib.AbstractAsyncContextManager[_Value]):
         return guarded
 
 
-class _Interruption:
-    """Cancels the task that runs a `held` block, and recognizes that cancellation."""
-
-    def __init__(self, task: asyncio.Task[Any] | None = None) -> None:
-        task = task or asyncio.current_task()
-        if not task:
-            raise RuntimeError("tenure.aio must be used in a task")
-        self.task = task
-        # Python 3.10 does not count cancellations.
-        self._earlier: int = getattr(task, "cancelling", lambda: 0)()
-        self._scheduled: asyncio.Handle | None = None
-        self._delivered = False
-
-    def schedule(self) -> None:
-        """Not at once: a task that cancels itself could leave the block before it awaits."""
-        self._scheduled = asyncio.get_running_loop().call_soon(self._deliver)
-
-    def _deliver(self) -> None:
-        self._delivered = self.task.cancel()
-
-    def unschedule(self) -> None:
-        if self._scheduled:
-            self._scheduled.cancel()
-
-    def withdraw(self) -> bool:
-        """Whether this object cancelled the task, and nothing else did."""
-        self.unschedule()
-        delivered, self._delivered = self._delivered, False
-        return delivered and getattr(self.task, "uncancel", lambda: 0)() <= self._earlier
-
-
-class Term:
-    """From when this pod was found to hold the lease until it may hold it no more.
-    A term that ended stays ended."""
-
-    def __init__(
-        self, sidecar: tenure._Source, claim: Claim, interruption: _Interruption | None
-    ) -> None:
-        self.ended = asyncio.Event()  # set when the term ends, also by leaving
-        self.holder = claim.holder  # a fence compares it when generations are equal
-        self.lease = claim.lease  # the Lease's name; with slots, that of the slot
-        self._fence_name = sidecar._fence_name or (claim.lease,)
-        self._has_begun = False  # in the database of fenced()
-        self._sidecar = sidecar
-        self._claim = claim
-        self._interruption = interruption
-        self._why = ""
-        self._expiry = self._expire_in(claim.seconds_left())
-        self._follower = asyncio.create_task(self._follow())
-
-    async def generation(self) -> int:
-        """The fencing token for a write that begins now. Queries the sidecar each time.
-        Raises NotHeld."""
-        if not self.ended.is_set():
-            claim = await query(self._sidecar)
-            self._hear(claim)
-            if not self.ended.is_set():
-                return claim.generation()
-        if self._interruption and self._interruption.task is asyncio.current_task():
-            self._interruption.unschedule()  # it would interrupt the caller's rollback
-        raise NotHeld(self._why)
-
-    def fenced(self, connection: _Value) -> contextlib.AbstractAsyncContextManager[_Value]:
-        """tenure.Term.fenced() for a connection of asyncpg or psycopg's AsyncConnection. After a
-        cancellation the connection is idle, or closed if a statement did not stop."""
-        return fenced(self, self.generation, connection)
-
-    def _hear(self, claim: Claim, expires: bool = True) -> None:
-        self._claim, why = tenure._continued(self._claim, claim, expires)
-        if why:
-            self._end(why)
-
-    def _end(self, why: str) -> None:
-        if not self.ended.is_set():
-            self._why = why
-            self.ended.set()
-            self._expiry.cancel()
-            self._stop_following()
-            if self._interruption:
-                self._interruption.schedule()
-            tenure._log_loss(self._subject(), why)
-
-    def _subject(self) -> str:
-        return f"the lease {self.lease}"
-
-    def _stop_following(self) -> None:
-        self._follower.cancel()
-
-    def _expire_in(self, seconds: float, grace: bool = True) -> asyncio.TimerHandle:
-        return asyncio.get_running_loop().call_later(seconds, self._check_expiry, grace)
-
-    def _check_expiry(self, grace: bool) -> None:
-        """A frozen sidecar must not delay the end. But if the loop was blocked when the
-        response expired, the term has had no chance to ask, and gets one."""
-        if left := self._claim.seconds_left():
-            self._expiry = self._expire_in(left)
-        elif grace and _now() > self._claim._until + tenure.STALLED:
-            self._expiry = self._expire_in(tenure.ANSWER_WITHIN, grace=False)
-        else:
-            self._end(tenure._TOO_LATE)
-
-    async def _follow(self) -> None:
-        async with contextlib.aclosing(Cues(self._sidecar)) as cues:
-            while not self.ended.is_set():
-                await cues.wait(min(tenure.ASK_EVERY, self._claim.seconds_left() / 2))
-                self._hear(await query(self._sidecar))
-
-    async def _leave(self) -> None:
-        self._interruption = None
-        self._end(tenure._LEFT)
-        self._follower.cancel()
-        await asyncio.wait([self._follower])
-
-
-class _GrantedTerm(Term):
-    """A term that the sidecar counts as work until its grant is closed."""
-
-    def __init__(self, grant: Grant, interruption: _Interruption | None) -> None:
-        self._grant = grant
-        super().__init__(grant, grant.claim, interruption)
-
-    def _stop_following(self) -> None:
-        """A grant must not lapse while the block still runs."""
-
-    async def _poll(self) -> Claim:
-        if not (pause := self._grant.pause(self._claim.seconds_left())):
-            return await _aio_grant.poll(self._grant, self._claim)
-        await asyncio.sleep(pause)
-        return await self._query_in_turn()
-
-    async def _query_in_turn(self) -> Claim:
-        async with _aio_grant.turns_for(self._grant._address, "locks"):
-            return await query(self._grant)
-
-    def _hear_poll(self, claim: Claim) -> None:
-        self._hear(claim)
-
-    async def _follow(self) -> None:
-        while not self.ended.is_set():
-            began = _now()
-            claim = await self._poll()
-            if not claim._status and not claim.seconds_left():
-                claim = await query(self._grant)
-            self._hear_poll(claim)
-            await asyncio.sleep(began + MIN_POLL_INTERVAL - _now())
-        while not self._grant.is_over(await self._query_in_turn()):
-            await asyncio.sleep(self._grant.pause_after_end)
-
-
-class Run(_GrantedTerm):
-    """The term of a run."""
-
-    def __init__(self, grant: Grant, request: Request, interruption: _Interruption | None) -> None:
-        self.id = request.run_id
-        self.key = request.run_key  # None under a lease
-        self._name = request.subject
-        self._is_complete = False
-        super().__init__(grant, interruption)
-
-    def complete(self) -> None:
-        """Declares that the work is done, so that it is recorded even though it was told to stop
-        or is cancelled. An exception still fails the run. After a loss, only a run by key is
-        recorded, and only if nobody else has had the key."""
-        self._is_complete = True
-
-    def _subject(self) -> str:
-        return self._name
-
-    def _end(self, why: str) -> None:
-        super()._end(tenure._UNCONFIRMED if why == tenure._TOO_LATE else why)
-
-    def _hear_poll(self, claim: Claim) -> None:
-        """A blocked loop can make a response old or break a request, but causes no timeout."""
-        self._hear(claim, expires=claim._why == tenure._NO_ANSWER)
-
-    def _expire_in(self, seconds: float, grace: bool = True) -> asyncio.TimerHandle:
-        return self._tick_in(max(0.0, seconds - tenure.ANSWER_WITHIN), 0)
-
-    def _tick_in(self, seconds: float, owed: int) -> asyncio.TimerHandle:
-        return asyncio.get_running_loop().call_later(seconds, self._tick, _now() + seconds, owed)
-
-    def _tick(self, due: float, owed: int) -> None:
-        """A run stays while its loop is blocked, however often. After each block, the sidecar
-        gets a second of ticks to confirm it."""
-        left, tick = self._claim.seconds_left(), tenure.ANSWER_WITHIN / TICKS
-        owed = TICKS if _now() > due + tenure.STALLED else owed - 1
-        if left > tenure.ANSWER_WITHIN + tick:
-            self._expiry = self._expire_in(left)
-        elif left or owed > 0:
-            self._expiry = self._tick_in(tick if owed > 0 else min(tick, left), owed)
-        else:
-            self._end(tenure._TOO_LATE)
-
-
-class Lock(_GrantedTerm):
-    """A lock that this caller holds. It is a term of its own, without a lease."""
-
-    def __init__(self, grant: Grant, key: str, interruption: _Interruption | None) -> None:
-        self.key = key
-        super().__init__(grant, interruption)
-
-    def _subject(self) -> str:
-        return f"the lock {self.key!r}"
-
-    async def _confirm(self) -> None:
-        """Raises NotHeld unless the lock has lasted until now."""
-        if not self.ended.is_set():
-            self._hear(await query(self._grant))
-        if self.ended.is_set() and not self._grant.is_inherited():
-            raise NotHeld(f"the lock ended during the block: {self._why}")
-
-
 @contextlib.asynccontextmanager
 async def _block(term: Term, interruption: _Interruption) -> AsyncIterator[None]:
     """Turns the term's cancellation into NotHeld, and leaves the term."""
+    term._calls.track()
     try:
         yield
     except asyncio.CancelledError:
@@ -359,9 +149,7 @@ class Reader:
             raise
         finally:
             if grant:
-                with contextlib.closing(grant):
-                    if not release and not grant.is_inherited():
-                        await _aio_grant.unlock(grant, code)
+                await _aio_grant.leave(grant, term._calls, term._subject(), not release, code)
 
     async def each_term(self, work: Callable[[Term], Awaitable[object]]) -> None:
         """Waits for the lease, awaits `work`, and repeats until this task is cancelled.
@@ -424,11 +212,6 @@ def held(
 async def each_term(lease: str, work: Callable[[Term], Awaitable[object]]) -> None:
     """Reader(lease).each_term(work)"""
     await Reader(lease).each_term(work)
-
-
-async def _perform(result: object) -> None:
-    """A plain function has already run, and must not be recorded as failed."""
-    tenure._check_ran(await result if inspect.isawaitable(result) else result)
 
 
 async def once(
@@ -496,6 +279,7 @@ async def _perform_run(
         except asyncio.CancelledError:
             if _has_returned(result) and not term.ended.is_set():
                 term.complete()
+            await term._wait_for_calls()
             if not (term._is_complete and interruption.withdraw()):
                 raise
         except Exception:
@@ -557,15 +341,13 @@ async def _hold(
     interruption = _Interruption()
     grant = await _aio_grant.acquire(LockRequest(key, timeout, hold_at_least, control_socket))
     assert grant
-    with contextlib.closing(grant):
-        locked = Lock(grant, key, interruption if cancel else None)
-        try:
-            async with _block(locked, interruption):
-                yield locked
-                await locked._confirm()
-        finally:
-            if not grant.is_inherited():
-                await _aio_grant.unlock(grant)  # so that the next try finds it free
+    locked = Lock(grant, key, interruption if cancel else None)
+    try:
+        async with _block(locked, interruption):
+            yield locked
+            await locked._confirm()
+    finally:  # with an unlock, so that the next try finds it free
+        await _aio_grant.leave(grant, locked._calls, locked._subject(), unlocks=True)
 
 
 async def ask(lease: str = "") -> Claim:
@@ -576,6 +358,3 @@ async def ask(lease: str = "") -> Claim:
 def watch(lease: str = "") -> AsyncGenerator[Claim, None]:
     """Reader(lease).watch()"""
     return Reader(lease).watch()
-
-
-from tenure._aio_job_loop import ScheduledRun, schedule  # noqa: E402 - it builds on this module

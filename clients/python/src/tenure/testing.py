@@ -11,8 +11,10 @@ import threading
 from collections.abc import AsyncIterator, Awaitable, Callable, Iterator
 from typing import Any, TypeVar
 
-from tenure import NotHeld, _check_ran, _check_work, aio
+from tenure import NotHeld, _check_ran, _check_work
+from tenure._aio_executor import ExecutorCalls
 from tenure._aio_job_loop import error_of, judge_task
+from tenure._aio_terms import _Interruption
 from tenure._job import Outcome, judge
 
 __all__ = ["AsyncFakeRun", "FakeRun", "Outcome"]
@@ -89,7 +91,7 @@ class FakeRun(_Fake):
 class AsyncFakeRun(_Fake):
     """FakeRun for tenure.aio."""
 
-    _interruption: aio._Interruption | None = None
+    _interruption: _Interruption | None = None
 
     def _create_event(self) -> None:
         self.ended = asyncio.Event()
@@ -115,12 +117,18 @@ class AsyncFakeRun(_Fake):
         self, work: Callable[[Any], Awaitable[object]], *, cancel: bool = True
     ) -> Outcome:
         _check_work(work, awaited=True)
-        task = asyncio.create_task(error_of(lambda: work(self)))
-        self._interruption = aio._Interruption(task) if cancel else None
+        calls = ExecutorCalls()
+        task = asyncio.create_task(error_of(lambda: work(self), calls))
+        self._interruption = _Interruption(task) if cancel else None
         if self._why:
             self.lose()
         try:
             await asyncio.wait([task])
         finally:
             task.cancel()
+        calls.close()
+        if calls.running():
+            self.ended.set()
+        if cancellation := await calls.wait(f"the job {self.key!r}"):
+            raise cancellation
         return judge_task(task, self._why, self._is_complete)

@@ -60,6 +60,9 @@ func work(run tenure.ScheduledRun) error {
 	if act == "complete" {
 		run.Complete()
 	}
+	if act == "hang" {
+		time.Sleep(time.Hour)
+	}
 	if act == "write" {
 		_, err = run.Generation()
 	}
@@ -69,6 +72,9 @@ func work(run tenure.ScheduledRun) error {
 func main() {
 	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGTERM)
 	defer stop()
+	if second := os.Getenv("SECOND_KEY"); second != "" {
+		go tenure.Schedule(ctx, second, os.Args[2], func(tenure.ScheduledRun) error { return nil })
+	}
 	err := tenure.Schedule(ctx, os.Args[1], os.Args[2], work, options()...)
 	switch setup := new(tenure.SetupError); {
 	case err == nil:

@@ -5,6 +5,7 @@ import java.sql.SQLException;
 import java.time.Instant;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Future;
 
 /** Runs and reports one attempt of a scheduled job. */
 final class Attempt implements ScheduledRunHandle {
@@ -28,12 +29,15 @@ final class Attempt implements ScheduledRunHandle {
    *
    * @throws InterruptedException once the work has returned and its outcome is reported.
    */
-  void perform(ScheduledWork work) throws InterruptedException {
+  void perform(ScheduledWork work, boolean lapses) throws InterruptedException {
     CompletableFuture<Void> reported = new CompletableFuture<>();
     Runnable task =
         () -> {
           try {
-            report(Outcome.of(this, work, term::isCompleted));
+            CompletableFuture<Future<?>> warning = ended().thenApply(why -> warnIfHung(lapses));
+            Outcome outcome = Outcome.of(this, work, term::isCompleted);
+            warning.thenAccept(pending -> pending.cancel(false));
+            report(outcome);
           } finally {
             grant.close();
             reported.complete(null);
@@ -57,13 +61,27 @@ final class Attempt implements ScheduledRunHandle {
     }
   }
 
+  private String name() {
+    return "attempt " + attempt() + " of the job " + key() + " for " + id();
+  }
+
+  private Future<?> warnIfHung(boolean lapses) {
+    String advice =
+        lapses
+            ? "this process cannot run the job until it returns"
+            : "it keeps the key; to free the key of a hung job, set maxRuntime and lapse(true)";
+    return Log.warnLater(
+        name() + " has not returned " + Log.FIRST_REMINDER_S + " s after it was told to stop: "
+            + advice);
+  }
+
   private void report(Outcome outcome) {
     synchronized (grant) {
       hasReturned = true; // an interrupt must not cut the report short
     }
     Thread.interrupted();
     term.close();
-    String name = "attempt " + attempt() + " of the job " + key() + " for " + id();
+    String name = name();
     if (outcome.status() == Outcome.Status.FAILED) {
       Log.warn(name + " failed", outcome.error());
       grant.recordFailure(FAILED, outcome.text());

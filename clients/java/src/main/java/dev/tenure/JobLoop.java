@@ -1,11 +1,16 @@
 package dev.tenure;
 
+import java.util.List;
+import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.ConcurrentHashMap;
 
 /** Asks the sidecar for the attempts of a scheduled job. The sidecar makes every decision. */
 final class JobLoop {
   private static final long ASK_AGAIN_MS = 1000;
   private static final long NEXT_LOG_MS = 60_000;
+  // The number of running loops by socket and key.
+  private static final Map<List<Object>, Integer> LOOPS = new ConcurrentHashMap<>();
 
   final String key;
   private final ControlSocket socket;
@@ -39,12 +44,27 @@ final class JobLoop {
       Thread.sleep(Long.MAX_VALUE);
     }
     Sidecar sidecar = socket.sidecar();
+    List<Object> entry = List.of(sidecar.address, key);
+    if (LOOPS.merge(entry, 1, Integer::sum) > 1) { // the sidecar would take it for a replica
+      Log.warn(
+          "this process already schedules the job " + key + ", and each firing calls only one"
+              + " of the functions: give each job its own key");
+    }
+    try {
+      serve(sidecar);
+    } finally {
+      LOOPS.computeIfPresent(entry, (same, count) -> count == 1 ? null : count - 1);
+    }
+  }
+
+  private void serve(Sidecar sidecar) throws InterruptedException {
     GrantRequest request = GrantRequest.forRun(sidecar, Subject.job(key), target, lapse);
     while (!Thread.interrupted()) {
       GrantRequest.Awaited next = request.nextFiring();
       hasConnected |= next.reached();
       if (next.grant() != null) {
-        new Attempt(next.grant(), next.claim(), next.firing(), key).perform(work);
+        new Attempt(next.grant(), next.claim(), next.firing(), key)
+            .perform(work, lapse == GrantRequest.Lapse.YES);
       } else if (!Thread.currentThread().isInterrupted()) {
         if (next.firing() == null) {
           checkSetup(sidecar, next.claim());

@@ -8,7 +8,7 @@ import java.util.function.LongFunction;
 
 /** Writes to the System.Logger named dev.tenure. */
 final class Log {
-  private static final long FIRST_REMINDER_S = 10;
+  static final long FIRST_REMINDER_S = 10;
   private static final long NEXT_REMINDER_S = 60;
   private static final ScheduledThreadPoolExecutor TIMER = timer();
 
@@ -40,6 +40,11 @@ final class Log {
     Runnable line =
         () -> write(level, message.apply((Sidecar.msSinceBoot() - began + 500) / 1000), null);
     return TIMER.scheduleWithFixedDelay(line, FIRST_REMINDER_S, NEXT_REMINDER_S, TimeUnit.SECONDS);
+  }
+
+  /** Logs a message once after some seconds, unless the result is cancelled. */
+  static Future<?> warnLater(String message) {
+    return TIMER.schedule(() -> warn(message), FIRST_REMINDER_S, TimeUnit.SECONDS);
   }
 
   private static void write(Level level, String message, Throwable cause) {

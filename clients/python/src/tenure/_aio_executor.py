@@ -1,0 +1,111 @@
+"""Tracks the executor calls of asyncio work, so that their key is kept until they return.
+
+Cancelling `await asyncio.to_thread(f)` discards the only handle on `f`, which goes on. asyncio has
+no hook for that, so the loop's run_in_executor() is wrapped. Outside tracked work, the wrapper
+passes each call on unchanged.
+"""
+
+import asyncio
+import concurrent.futures
+import contextvars
+import functools
+from collections.abc import Callable
+from typing import Any
+
+from tenure import CHECK_STOP_EVERY, _log, _now, _Reminder
+
+
+class ExecutorCalls:
+    """The calls of one term, lock, run or shard. Only running() may be used from other threads."""
+
+    def __init__(self) -> None:
+        self._is_closed = False
+        # Each unfinished call, and the future through which the work awaits it.
+        self._calls: dict[concurrent.futures.Future[Any], asyncio.Future[Any]] = {}
+
+    def track(self) -> None:
+        """Covers this task, and the tasks that it creates from now on."""
+        loop: Any = asyncio.get_running_loop()
+        if hasattr(loop, "__dict__") and not hasattr(loop, "_tenure_tracks_calls"):
+            loop._tenure_tracks_calls = True
+            loop.run_in_executor = functools.partial(_run_in_executor, loop, loop.run_in_executor)
+        _tracked.set((*_open_trackers(), self))
+
+    def close(self) -> None:
+        """Keeps only calls whose `await` was cancelled. Any other belongs to a background task,
+        which may be meant to outlive the work."""
+        self._is_closed = True
+        for call, awaited in self._calls.copy().items():
+            if awaited.cancelled():
+                call.cancel()  # if it is still queued
+            else:
+                self._forget(call)
+
+    def running(self) -> bool:
+        return bool(self._calls)
+
+    async def wait(
+        self, subject: str, give_up: Callable[[], bool] = lambda: False
+    ) -> asyncio.CancelledError | None:
+        """Closes, and waits for the calls. A cancellation is returned for the caller to raise."""
+        self.close()
+        cancellation, reminder = None, _Reminder()
+        while self.running() and not give_up():
+            log_running(subject, reminder)
+            try:
+                await asyncio.sleep(CHECK_STOP_EVERY)
+            except asyncio.CancelledError as error:
+                cancellation = error
+        return cancellation
+
+    def _add(self, call: concurrent.futures.Future[Any], awaited: asyncio.Future[Any]) -> None:
+        self._calls[call] = awaited
+        call.add_done_callback(self._forget)
+
+    def _forget(self, call: concurrent.futures.Future[Any]) -> None:
+        self._calls.pop(call, None)
+
+
+_tracked = contextvars.ContextVar[tuple[ExecutorCalls, ...]]("tenure_executor_calls", default=())
+
+
+def _open_trackers() -> list[ExecutorCalls]:
+    return [tracker for tracker in _tracked.get() if not tracker._is_closed]
+
+
+def log_running(subject: str, reminder: _Reminder) -> None:
+    if reminder.take():
+        _log.warning(
+            "Tenure has not released %s after %.0f s: a cancelled call of to_thread() or "
+            "run_in_executor() is still running", subject, _now() - reminder.began,
+        )  # fmt: skip
+
+
+def _run_in_executor(
+    loop: asyncio.AbstractEventLoop,
+    original: Callable[..., asyncio.Future[Any]],
+    executor: concurrent.futures.Executor | None,
+    func: Callable[..., Any],
+    *args: Any,
+) -> asyncio.Future[Any]:
+    if not (trackers := _open_trackers()):
+        return original(executor, func, *args)
+    if executor is not None:
+        call = executor.submit(func, *args)
+        awaited = asyncio.wrap_future(call, loop=loop)
+    else:  # the default executor is private, so a second future mirrors its state
+        call = concurrent.futures.Future()
+        awaited = original(None, _mirrored, call, func, *args)
+        awaited.add_done_callback(lambda _: call.cancel())
+    for tracker in trackers:
+        tracker._add(call, awaited)
+    return awaited
+
+
+def _mirrored(call: concurrent.futures.Future[None], func: Callable[..., Any], *args: Any) -> Any:
+    if not call.set_running_or_notify_cancel():
+        return None
+    try:
+        return func(*args)
+    finally:
+        call.set_result(None)
