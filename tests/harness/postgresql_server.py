@@ -32,5 +32,10 @@ class PostgresqlServer(StoreServer):
         command = [self.program("postgres"), "-D", data, "-p", port, "-h", address]
         for name, value in (SETTINGS | (settings or {})).items():
             command += ["-c", f"{name}={value}"]
-        super().__init__(folder, "postgresql", as_user(self.USER, command))
+        self._folder, self._command = folder, as_user(self.USER, command)
+        self.start()
+
+    def start(self):
+        """Also after stop(), with the same data and port."""
+        super().__init__(self._folder, "postgresql", self._command)
         self.wait_until(lambda: psycopg2.connect(self.url).close() or True)

@@ -193,6 +193,7 @@ def test_a_stopped_command_is_resumed_in_another_pod_whatever_its_code(two, job,
     stopped.signal(signal.SIGTERM)
     assert stopped.wait() == 0
     assert stopped.said[-1].endswith("did not complete: sh was told to stop by signal 15")
+    assert "trap '' TERM) and set --reload-signal=TERM" in job.log()
     assert set(resumed(job)) == {"a", "b"}
 
 
@@ -201,7 +202,7 @@ def test_a_command_that_finishes_after_sigterm_succeeds_and_ends_the_loop(one, j
     stopped = job.working()
     stopped.signal(signal.SIGTERM)
     assert stopped.wait() == 0
-    assert stopped.said[-1].endswith("succeeded")
+    assert stopped.said[-1].endswith("succeeded") and "--reload-signal" not in job.log()
 
 
 def test_a_crashed_command_is_resumed(one, job):

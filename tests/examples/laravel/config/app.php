@@ -1,0 +1,9 @@
+<?php
+
+return ['timezone' => 'UTC', 'providers' => [
+    Illuminate\Cache\CacheServiceProvider::class,
+    Illuminate\Database\DatabaseServiceProvider::class,
+    Illuminate\Filesystem\FilesystemServiceProvider::class,
+    Illuminate\Foundation\Providers\ConsoleSupportServiceProvider::class,
+    Illuminate\Queue\QueueServiceProvider::class,
+]];
