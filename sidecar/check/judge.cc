@@ -255,7 +255,8 @@ std::string InjectWorkload(const Workload& workload) {
   }
   if (workload.kind != "Job") return InjectCommand(workload);
   const std::string command = Kubectl(workload.object.name_space) +
-                              "delete job " + workload.object.name;
+                              "delete job " + workload.object.name +
+                              " --cascade=foreground";
   return workload.has_controller
              ? "Repair its owner, such as a CronJob. Then delete this Job and "
                "start its run again: " +

@@ -115,7 +115,8 @@ void AddStuckPods(const Facts& facts, std::vector<Finding>* findings) {
           "; if the template is wrong, correct it and delete the Job: "
           "kubectl -n " +
           pod.object.name_space + " delete job " +
-          pod.controller.substr(pod.controller.find('/') + 1);
+          pod.controller.substr(pod.controller.find('/') + 1) +
+          " --cascade=foreground";
     }
     const Hazard hazard = MakeHazard("stuck-pod", "", {obstacle.cause, remedy})
                               .NoteUnless(stopped);

@@ -9,6 +9,7 @@
 #include "sidecar/base/text.h"
 #include "sidecar/inject/probes.h"
 #include "sidecar/workload/annotations.h"
+#include "sidecar/workload/kinds.h"
 #include "sidecar/workload/pod_fields.h"
 #include "sidecar/workload/pod_parts.h"
 #include "sidecar/workload/side_effects.h"
@@ -27,11 +28,6 @@ bool IsInjected(const Node& container) {
   return (name == "tenure" && workload::IsNativeSidecar(container) &&
           Mounts(container, "tenure-status")) ||
          (name == "tenure-install" && Mounts(container, "tenure-bin"));
-}
-
-bool RunsToCompletion(const Node& spec) {
-  const std::string_view policy = spec.TextAt("restartPolicy");
-  return policy == "Never" || policy == "OnFailure";
 }
 
 void AddIfMissing(const Node& item, const char* list, Node* parent) {
@@ -190,7 +186,7 @@ Result<void> InjectContainers(const PodInjection& injection,
         !ok) {
       return Fail(ok.error().code, path + ok.error().message);
     }
-    if (!init && !RunsToCompletion(*spec) &&
+    if (!init && !workload::RunsToCompletion(*pod) &&
         injection.request.exec.contains(name) &&
         !Has(container, "readinessProbe")) {
       AddVariable("TENURE_REQUIRE_EXECUTABLE", &container);
@@ -223,8 +219,9 @@ std::size_t SidecarPosition(std::span<const Node> others, std::size_t current) {
 
 // Containers from an earlier injection are replaced, so that they follow the
 // annotations and the image.
-Result<void> AddSidecar(const PodInjection& injection, Node* spec,
+Result<void> AddSidecar(const PodInjection& injection, Node* pod,
                         std::vector<std::string>* warnings) {
+  Node* spec = pod->Find("spec");
   const workload::PodRequest& request = injection.request;
   const std::span<const Node> before = Items(*spec, "initContainers");
   const Node* old = Named(before, "tenure");
@@ -246,7 +243,7 @@ Result<void> AddSidecar(const PodInjection& injection, Node* spec,
   const Node* grace = spec->Find("terminationGracePeriodSeconds");
   std::vector<Node> ours = {workload::SidecarContainer(
       request, image, grace != nullptr ? grace->Integer().value_or(30) : 30)};
-  if (RunsToCompletion(*spec) && request.controllers.empty()) {
+  if (workload::RunsToCompletion(*pod) && request.controllers.empty()) {
     AddVariable("TENURE_AWAIT_DECISION", &ours.front());
   }
   if (old != nullptr && *old != ours.front()) {
@@ -332,7 +329,7 @@ Result<void> InjectPod(const PodInjection& injection, Node* pod,
   Node* spec = pod->Find("spec");
   Result<void> ok = InjectContainers(injection, "containers", pod, warnings);
   if (ok) ok = InjectContainers(injection, "initContainers", pod, warnings);
-  if (ok) ok = AddSidecar(injection, spec, warnings);
+  if (ok) ok = AddSidecar(injection, pod, warnings);
   if (ok) ok = AddVolumes(spec);
   for (const std::string& secret : injection.options.pull_secrets) {
     AddIfMissing(Node::Map({{"name", Node::String(secret)}}),

@@ -9,6 +9,7 @@
 #include "sidecar/workload/completions.h"
 #include "sidecar/workload/pod_fields.h"
 #include "sidecar/workload/run_ids.h"
+#include "sidecar/workload/schedules.h"
 #include "sidecar/workload/short_timeouts.h"
 #include "sidecar/workload/side_effects.h"
 #include "sidecar/workload/standbys.h"
@@ -24,7 +25,8 @@ std::vector<Hazard> FindHazards(const Subject& subject) {
        {FindUnguardedWork(pod, subject.processes),
         FindStartHazards(subject.processes, pod),
         FindShortTimeouts(subject.processes, pod), FindRunIdHazards(subject),
-        FindStandbyHazards(subject), FindSideEffects(subject)}) {
+        FindScheduleHazards(subject), FindStandbyHazards(subject),
+        FindSideEffects(subject)}) {
     found.insert(found.end(), more.begin(), more.end());
   }
   const std::set<std::string> accepted = AcceptedHazards(pod);

@@ -92,6 +92,16 @@ constexpr auto kHazards = std::to_array<HazardSpec>({
     {"shared-lease", kWarning,
      "it waits for the lease {0}, which the command of {1} never releases",
      "if both may run at once, give it a lease of its own"},
+    // Schedules. These are notes, because 0.3.0 passes `check --strict` with
+    // them. cron/warnings.cc has the texts of the first three.
+    {"oversized-step", kNote, "{0}", "{1}"},
+    {"two-day-fields", kNote, "{0}", "{1}"},
+    {"ignored-tz", kNote, "{0}", "{1}"},
+    {"shared-key", kNote,
+     "{0} and {1} schedule different commands on the key {2}, so each firing "
+     "runs only one of them",
+     "give each its own key, with --lock=KEY in tenure.dev/exec-flags.{1}"},
+
     // Standbys.
     {"unready-standbys", kWarning,
      "the readinessProbe fails on a standby, so a rollout never finishes",

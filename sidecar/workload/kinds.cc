@@ -31,6 +31,11 @@ const Kind* FindKind(std::string_view name) {
   return found == kKinds.end() ? nullptr : found;
 }
 
+bool RunsToCompletion(const yaml::Node& pod) {
+  const std::string_view policy = pod.TextAt("spec.restartPolicy");
+  return policy == "Never" || policy == "OnFailure";
+}
+
 bool MakesJobPods(std::string_view kind, const yaml::Node& pod) {
   const yaml::Node* labels = pod.At("metadata.labels");
   if (labels != nullptr &&
@@ -38,8 +43,7 @@ bool MakesJobPods(std::string_view kind, const yaml::Node& pod) {
     return true;
   }
   if (const Kind* known = FindKind(kind)) return known->makes_jobs;
-  const std::string_view policy = pod.TextAt("spec.restartPolicy");
-  return policy == "Never" || policy == "OnFailure";
+  return RunsToCompletion(pod);
 }
 
 }  // namespace tenure::workload

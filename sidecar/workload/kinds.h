@@ -26,6 +26,9 @@ std::span<const Kind> Kinds();
 // Null if it is not known.
 const Kind* FindKind(std::string_view name);
 
+// Whether the restart policy lets the pod end.
+bool RunsToCompletion(const yaml::Node& pod);
+
 // Whether the pods get the labels of a Job. For an unknown kind this is assumed
 // if they may end, which only a Job's controller expects.
 bool MakesJobPods(std::string_view kind, const yaml::Node& pod);

@@ -12,6 +12,7 @@
 #include "sidecar/config/flag_rules.h"
 #include "sidecar/config/host_facts.h"
 #include "sidecar/config/sidecar_setup.h"
+#include "sidecar/workload/kinds.h"
 #include "sidecar/workload/needs.h"
 #include "sidecar/workload/pod_fields.h"
 
@@ -91,8 +92,7 @@ bool MustFinish(const Process& process, const yaml::Node& pod) {
           Named(Items(pod, "spec.initContainers"), process.container)) {
     return !IsNativeSidecar(*init);
   }
-  const std::string_view policy = pod.TextAt("spec.restartPolicy");
-  return policy == "Never" || policy == "OnFailure";
+  return RunsToCompletion(pod);
 }
 
 // `sidecar` is null unless the pod has exactly one.

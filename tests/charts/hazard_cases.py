@@ -30,6 +30,14 @@ def cronjob(flags, **fields):
     return guarded("CronJob", {"exec-flags": flags}, **fields)
 
 
+def scheduled(expression, notes=None, second=None, **fields):
+    """`second`: the fields of another container with the same flags."""
+    notes = {"group": "g", "exec-flags": "--lock=bill", "schedule": expression, **(notes or {})}
+    containers = [container(**fields)] + ([container("mail", **second)] if second else [])
+    notes["exec"] = ",".join(one["name"] for one in containers)
+    return workload("Deployment", pod_template(notes, *containers))
+
+
 def probed(notes=None, replicas=3, **spec):
     return guarded("Deployment", notes, spec={"replicas": replicas, **spec}, readinessProbe=TCP)
 
@@ -74,7 +82,14 @@ FROM_MAP = [{"name": "DAY", "valueFrom": {"configMapKeyRef": {"name": "a", "key"
 MIGRATE = {"initContainers": [container("migrate")]}
 PROXY = {"initContainers": [container("proxy", restartPolicy="Always")]}
 ARGO = "argocd.argoproj.io/hook"
+STOCKHOLM = [{"name": "TZ", "value": "Europe/Stockholm"}]
+MAIL = {"image": container()["image"], "args": ["mail"]}
+NOTE = {"strict": False, "admission": False}
 HAZARDS = {
+    "step": Case("oversized-step", [scheduled("*/90 * * * *")], **NOTE),
+    "first Monday": Case("two-day-fields", [scheduled("0 9 1-7 * 1")], **NOTE),
+    "TZ": Case("ignored-tz", [scheduled("0 2 * * *", env=STOCKHOLM)], **NOTE),
+    "two commands": Case("shared-key", [scheduled("@daily", second=MAIL)], **NOTE),
     "constant variable": Case("constant-run-id", [cronjob(ONCE, env=DAY)]),
     "constant id": Case("constant-run-id", [cronjob("--once --run-id invoices")]),
     "constant id in env": Case(
@@ -154,6 +169,10 @@ HAZARDS = {
     ),
 }
 SOUND = {
+    "step of a whole field": [scheduled("*/60 */24 L * ?")],
+    "TZ is UTC": [scheduled("0 2 * * FRIL", env=[{"name": "TZ", "value": "Etc/UTC"}])],
+    "TZ and an interval": [scheduled("@every 5m", env=STOCKHOLM)],
+    "one command twice": [scheduled("@daily", second={"image": container()["image"]})],
     "default id": [cronjob("--once")],
     "id of the Job": [cronjob("--once --run-id=bill:$(JOB_NAME)")],
     "id from a ConfigMap": [cronjob(ONCE, env=FROM_MAP)],

@@ -93,6 +93,8 @@ SELECT = r"(\S+): (\w+) to the Service's selector", Manifest.select
 OWN_ACCOUNT = r"create a service account .* set (\w+)", Manifest.use_own_account
 REMOVE_ID: Step = "remove the id", lambda m: m.set_exec_flags("--once")
 SET_FIELD: Step = r"(?:set|with) (\w+): (\w+)", lambda m, key, value: m.spec.update({key: value})
+SCHEDULE = "tenure.dev/schedule"
+QUOTED_SCHEDULE: Step = r" '([^']+)'", lambda m, it: m.annotate(SCHEDULE, it)
 RAISE_TIMEOUT: Step = (
     r"raise (--timeout) above (\d[\d hmins]*)",
     lambda m, flag, time: m.set_exec_flags(f"{flag}={re.sub(' |in', '', time)}1s"),
@@ -165,6 +167,14 @@ REMEDIES = [
            (r"guard the command with (\S+) instead", Manifest.use_lease), ADD_FLAG, SELECT),
     Remedy("blocked-drain", [probed(UNREADY), budget(maxUnavailable=1), WEB],
            ANNOTATE, ADD_FLAG, SELECT),
+    Remedy("oversized-step", "step",
+           (r"write (\d+) in its place", lambda m, it: m.annotate(SCHEDULE, f"{it} * * * *"))),
+    Remedy("oversized-step", "step", QUOTED_SCHEDULE),
+    Remedy("two-day-fields", "first Monday", QUOTED_SCHEDULE),
+    Remedy("ignored-tz", "TZ", (r"set (\S+): (Europe/Stockholm)", Manifest.annotate)),
+    Remedy("ignored-tz", "TZ", (r"set (\S+): .* or (UTC)", Manifest.annotate)),
+    Remedy("shared-key", "two commands",
+           (r"with (--\S+) in (\S+)", lambda m, flag, key: m.annotate(key, flag))),
     Remedy("unset-label", "label", ADD_FLAG),
     Remedy("burstable", "guaranteed",
            (r"set equal ones in (tenure\.dev/\w+)", lambda m, key: m.annotate(key, EQUAL))),

@@ -134,8 +134,8 @@ TEST(Judge, AsksForANewRunInPlaceOfAnUninjectedJobOfACronJob) {
       std::ranges::find(report.checks, "workloads", &CheckResult::name);
   ASSERT_EQ(found->findings.size(), 1);
   EXPECT_THAT(found->findings[0].remedy,
-              testing::EndsWith(
-                  "start its run again: kubectl -n shop delete job ledger"));
+              testing::EndsWith("start its run again: kubectl -n shop delete "
+                                "job ledger --cascade=foreground"));
 }
 
 TEST(Report, CutsLongTextAndKeepsAllFindingsInJson) {

@@ -101,10 +101,12 @@ guessed-container: {"problem": "\"true\" guards the container {0}, and {1} runs 
 hidden-sockets: {"problem": "the volume at /var/run can hide Tenure's sockets from {0}", "remedy": "inject the manifest again, or render it with the current library chart"}
 host-port: {"problem": "with hostNetwork the sidecar takes a port of the node, so a rollout's new pod stays Pending unless another node is free", "remedy": "use the strategy Recreate, or maxSurge: 0"}
 ignored-setting: {"problem": "its sidecar does not use {0} of the Tenure {1}", "remedy": "add {2} to tenure.dev/flags, in place of any conflicting flag"}
+ignored-tz: {"problem": "{0}", "remedy": "{1}"}
 image-variable: {"problem": "{0} starts only if its image sets a variable ({1})", "remedy": "set the variable in env"}
 label-role: {"problem": "for --label-pod, the Role lets all pods of the default service account patch every pod in the namespace", "remedy": "create a service account for this workload, and set serviceAccountName while none of its pods runs"}
 missing-replicas: {"problem": "a StatefulSet creates no pod after an unready standby, so it never gets all its replicas", "remedy": "create it again with podManagementPolicy: Parallel"}
 no-recovery: {"problem": "after a holder dies, {0} times out in every later pod, because no sidecar lives long enough to prove the death", "remedy": "raise --timeout above {1}"}
+oversized-step: {"problem": "{0}", "remedy": "{1}"}
 port-conflict: {"problem": "{0} cannot listen on port {1}, which is the sidecar's", "remedy": "put tenure into the port's name if you mean the sidecar, or else add --probe-port=PORT to the sidecar's flags"}
 post-start-hook: {"problem": "the postStart hook of {0} runs without the lease, also on standbys, where the command has not started", "remedy": "move its work into the command or into --on-acquire"}
 read-only-run: {"problem": "{0} mounts {1} read-only, so Tenure's sockets cannot be mounted below /run, to which /var/run links in most images", "remedy": "make that mount writable, or mount only the files that it needs"}
@@ -112,11 +114,13 @@ ready-standbys: {"problem": "port {1} of the Service {0} also reaches standbys, 
 refused-sidecar: {"problem": "a policy admits its pods only without the sidecar: {0}", "remedy": "set tenure.dev/resources: limits.cpu=200m if the policy requires a CPU limit, or tenure.dev/user: auto if it restricts user ids"}
 root-sidecar: {"problem": "the sidecar inherits runAsUser: 0 from the pod, and refuses to start as root", "remedy": "set tenure.dev/user to a user id such as 65532"}
 run-id-without-once: {"problem": "{0} has --run-id without --once, so another pod repeats a finished run", "remedy": "add --once, or --no-once if the id is only a name"}
+shared-key: {"problem": "{0} and {1} schedule different commands on the key {2}, so each firing runs only one of them", "remedy": "give each its own key, with --lock=KEY in tenure.dev/exec-flags.{1}"}
 shared-lease: {"problem": "it waits for the lease {0}, which the command of {1} never releases", "remedy": "if both may run at once, give it a lease of its own"}
 shared-run-id: {"problem": "all completions of this Job would have the same run id, so --once would run one and skip the others", "remedy": "set completionMode: Indexed, and if you give a --run-id, put $(JOB_COMPLETION_INDEX) into it"}
 slow-recovery: {"problem": "after a holder dies, {0} times out in about {2} pods before one runs", "remedy": "raise --timeout above {1}"}
 stalled-rollout: {"problem": "its rollout is stalled, because its new pods did not become ready in time", "remedy": "find the cause with: {0}"}
 stuck-pod: {"problem": "it is stuck, because {0}", "remedy": "{1}"}
+two-day-fields: {"problem": "{0}", "remedy": "{1}"}
 undefined-variable: {"problem": "the run id of {0} refers to {1}, which is not defined before it in env, so the container exits with 64", "remedy": "define the variable, or remove the id to get the Job's"}
 unguarded-job: {"problem": "its command has to ask the sidecar whether the pod holds the lease", "remedy": "if the command does not ask, name its container in tenure.dev/exec"}
 unknown-hazard: {"problem": "there is no hazard {0} to accept", "remedy": "use the name that the warning shows"}
@@ -133,19 +137,19 @@ check.tenure.dev/accept
 
 {{- define "tenure.data.flags" -}}
 run: ["lease", "slots", "namespace", "group", "lock-rate", "rebalance-delay", "generation-offset", "busy-until-proof", "preset", "ride-out", "stop-budget", "lease-duration", "renew-deadline", "renew-interval", "min-renew-interval", "drift-allowance", "foreign-contenders", "absent-lease", "min-generation", "max-foreign-duration", "step-aside-after", "take-turns", "await-decision", "pod-name", "pod-uid", "kubeconfig", "context", "watch", "embedded", "embedded-port", "embedded-versions", "instance", "status-socket", "control-socket", "control-socket-mode", "control-socket-group", "status-tcp", "status-port", "probe", "probe-port", "readiness-policy", "host-network", "allow-host-network-tcp", "drain-timeout", "hand-over-timeout", "reader-grace", "events", "tenure-resource", "label-pod", "log-format", "log-level", "color", "client-go-metric-alias", "config"]
-exec: ["lease", "direct", "timeout", "skip-if-held", "timeout-code", "on-uncertain", "kill-margin", "run-id", "once", "rerun", "hold-at-least", "probe-state", "control-socket", "status-socket", "socket", "instance", "lock", "shards", "fence", "test-fence", "skip-check", "output", "on-acquire", "signal-scope", "stop-signal", "reload-signal", "leftover-timeout", "schedule", "time-zone", "start-deadline", "retries", "resumes", "retry-pause", "max-runtime", "overdue-after"]
-switches: ["busy-until-proof", "foreign-contenders", "take-turns", "await-decision", "watch", "embedded", "status-tcp", "probe", "allow-host-network-tcp", "events", "tenure-resource", "label-pod", "client-go-metric-alias", "direct", "skip-if-held", "once", "rerun", "test-fence"]
+exec: ["lease", "direct", "timeout", "skip-if-held", "timeout-code", "on-uncertain", "kill-margin", "run-id", "once", "rerun", "hold-at-least", "probe-state", "control-socket", "status-socket", "socket", "instance", "lock", "shards", "fence", "require-fence", "test-fence", "test-command", "skip-check", "output", "on-acquire", "signal-scope", "stop-signal", "reload-signal", "leftover-timeout", "schedule", "time-zone", "start-deadline", "retries", "resumes", "retry-pause", "max-runtime", "overdue-after"]
+switches: ["busy-until-proof", "foreign-contenders", "take-turns", "await-decision", "watch", "embedded", "status-tcp", "probe", "allow-host-network-tcp", "events", "tenure-resource", "label-pod", "client-go-metric-alias", "direct", "skip-if-held", "once", "rerun", "require-fence", "test-fence"]
 repeatable: ["lease", "lock", "fence", "skip-check", "on-acquire", "stop-signal", "reload-signal"]
 short: {"l": "lease", "n": "namespace", "t": "timeout", "E": "timeout-code", "o": "output"}
 probePort: "0*([0-9]|[1-9]\\d|[1-9]\\d\\d|[1-9]\\d\\d\\d|[1-5]\\d\\d\\d\\d|6[0-4]\\d\\d\\d|65[0-4]\\d\\d|655[0-2]\\d|6553[0-5])"
 {{- end -}}
 
 {{- define "tenure.data.flagRules" -}}
-- {"flags": ["lease", "namespace", "group", "pod-name", "pod-uid", "kubeconfig", "context", "embedded-versions", "instance", "status-socket", "control-socket", "control-socket-group", "config", "run-id", "probe-state", "socket", "lock", "skip-check", "on-acquire", "schedule", "time-zone"], "valid": "^(.+)$", "message": "expected a value"}
+- {"flags": ["lease", "namespace", "group", "pod-name", "pod-uid", "kubeconfig", "context", "embedded-versions", "instance", "status-socket", "control-socket", "control-socket-group", "config", "run-id", "probe-state", "socket", "lock", "test-command", "skip-check", "on-acquire", "schedule", "time-zone"], "valid": "^(.+)$", "message": "expected a value"}
 - {"flags": ["slots"], "valid": "^(0*([0-9]|[1-5]\\d|6[0-4]))$", "message": "expected 0 to 64"}
 - {"flags": ["lock-rate", "generation-offset", "min-generation"], "valid": "^([0-9]+)$", "message": "expected a whole number"}
 - {"flags": ["rebalance-delay", "ride-out", "stop-budget", "lease-duration", "renew-deadline", "renew-interval", "min-renew-interval", "max-foreign-duration", "drain-timeout", "hand-over-timeout", "timeout", "kill-margin", "hold-at-least", "leftover-timeout", "retry-pause", "overdue-after"], "valid": "^(0|([0-9]+(\\.[0-9]+)?(d|h|m|s|ms|us|µs|ns))+)$", "message": "expected a duration such as 15s or 1m30s"}
-- {"flags": ["busy-until-proof", "foreign-contenders", "take-turns", "await-decision", "watch", "embedded", "status-tcp", "probe", "allow-host-network-tcp", "events", "tenure-resource", "label-pod", "client-go-metric-alias", "direct", "skip-if-held", "once", "rerun", "test-fence"], "valid": "^(true|false)$", "message": "expected true or false"}
+- {"flags": ["busy-until-proof", "foreign-contenders", "take-turns", "await-decision", "watch", "embedded", "status-tcp", "probe", "allow-host-network-tcp", "events", "tenure-resource", "label-pod", "client-go-metric-alias", "direct", "skip-if-held", "once", "rerun", "require-fence", "test-fence"], "valid": "^(true|false)$", "message": "expected true or false"}
 - {"flags": ["preset"], "valid": "^(fast|default|patient)$", "message": "expected fast or default or patient"}
 - {"flags": ["drift-allowance"], "valid": "^([0-9.]+%)$", "message": "expected a percentage such as 1%"}
 - {"flags": ["absent-lease"], "valid": "^(wait|take)$", "message": "expected wait or take"}
@@ -194,11 +198,13 @@ probePort: "0*([0-9]|[1-9]\\d|[1-9]\\d\\d|[1-9]\\d\\d\\d|[1-5]\\d\\d\\d\\d|6[0-4
 - {"flags": ["test-fence"], "valid": "^false$", "with": [" --lease=(\\S+,\\S|.* --lease=)"], "message": "works with one lease only: test each lease by itself. Name one with --lease"}
 - {"flags": ["slots"], "with": [" --lease=(\\S+,\\S|.* --lease=)"], "message": "works with one lease only: it numbers one lease. Name one with --lease"}
 - {"flags": ["on-uncertain"], "valid": "^(stop|ignore)$", "with": [" --lease=(\\S+,\\S|.* --lease=)"], "message": "works with one lease only: it would stop the supervisors of the others, too. Name one with --lease"}
-- {"flags": ["output", "skip-check"], "unless": " --test-fence=[^f]", "message": "works only with --test-fence: remove it"}
+- {"flags": ["output", "skip-check", "test-command"], "unless": " --test-fence=[^f]", "message": "works only with --test-fence: remove it"}
+- {"flags": ["require-fence"], "valid": "^false$", "unless": " --fence=", "message": "needs --fence: postgres or mysql"}
 - {"flags": ["test-fence"], "valid": "^false$", "unless": " --fence=", "message": "needs one --fence: postgres or mysql"}
-- {"flags": ["test-fence"], "valid": "^false$", "with": [" several-locks "], "message": "works with one --lock only: any key tests the whole group"}
+- {"flags": ["test-fence"], "valid": "^false$", "with": [" several-locks "], "message": "works with one --lock only: test each key by itself"}
 - {"flags": ["lease"], "valid": "^[-a-z0-9.,]+$", "message": "expected Lease names of lower-case letters, digits, - and ."}
 - {"flags": ["namespace", "group", "instance"], "valid": "^[-a-z0-9]+$", "message": "expected lower-case letters, digits and dashes"}
+- {"flags": ["fence"], "valid": "^(postgres)$", "with": [" --shards="], "message": "shards have no accounts. On MySQL, fence them as in examples/fences/mariadb"}
 - {"flags": ["preset"], "with": [" --ride-out="], "message": "does not work with --ride-out. Remove one of the two"}
 - {"flags": ["renew-deadline"], "with": [" late-deadline "], "message": "must be shorter than --lease-duration"}
 - {"flags": ["probe"], "valid": "^true$", "with": ["^run "], "message": "the sidecar's liveness probe would never pass. Remove the flag"}
