@@ -6,6 +6,8 @@ tenure_library(cli
           live_view.cc lock_list.cc locks_verb.cc nested_exec.cc offset_verb.cc output_format.cc
           release_verb.cc run_list.cc run_verb.cc runs_verb.cc sidecar_answer.cc status_summary.cc
           status_verbs.cc status_watch.cc table_export.cc test_fence.cc verbs.cc wait_verb.cc
+          guarded_cronjobs.cc job_summary.cc lease_jobs.cc overview.cc overview_text.cc
+          schedule_warnings.cc
   DEPS tenure::check tenure::config tenure::daemon tenure::exec tenure::http tenure::kube
        tenure::status
   PRIVATE_DEPS tenure::fence tenure::inject tenure::probe tenure::report tenure::yaml tenure_dep_asio)

@@ -18,6 +18,7 @@
 #include "sidecar/cli/acquire_steps.h"
 #include "sidecar/cli/nested_exec.h"
 #include "sidecar/cli/output_format.h"
+#include "sidecar/cli/schedule_warnings.h"
 #include "sidecar/cli/test_fence.h"
 #include "sidecar/cli/verbs.h"
 #include "sidecar/config/exec_settings.h"
@@ -353,6 +354,9 @@ int RunExec(const config::VerbCall& call) {
   if (settings->test_fence) {
     return TestFence(*settings, *flags, call.environment, &options);
   }
+  const ScheduleWarnings schedule = CheckSchedule(
+      *settings, call.environment, options.command, options.control_socket);
+  std::ranges::copy(schedule.lines, std::back_inserter(options.warnings));
   return RunWithSidecar(*settings, *flags, call.environment, &options);
 }
 

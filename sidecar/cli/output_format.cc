@@ -14,10 +14,7 @@
 #include "sidecar/yaml/write.h"
 
 namespace tenure::cli {
-namespace {
 
-// Estimates terminal columns from UTF-8 lead bytes: East Asian scripts and
-// emoji take two.
 std::size_t DisplayWidth(const std::string& text) {
   std::size_t width = 0;
   for (const char c : text) {
@@ -26,8 +23,6 @@ std::size_t DisplayWidth(const std::string& text) {
   }
   return width;
 }
-
-}  // namespace
 
 config::FlagSpec OutputFormatFlag() {
   return {"output",        'o', "FORMAT", "text, json or yaml.", "text",

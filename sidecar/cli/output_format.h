@@ -4,6 +4,7 @@
 #ifndef TENURE_CLI_OUTPUT_FORMAT_H_
 #define TENURE_CLI_OUTPUT_FORMAT_H_
 
+#include <cstddef>
 #include <string>
 #include <vector>
 
@@ -20,6 +21,10 @@ Result<OutputFormat> ReadOutputFormat(const config::ParsedFlags& flags);
 
 // `json`, a document that this program wrote, or the same as YAML.
 std::string DocumentText(const std::string& json, OutputFormat format);
+// Estimates terminal columns from UTF-8 lead bytes: East Asian scripts and
+// emoji take two.
+std::size_t DisplayWidth(const std::string& text);
+
 // The first row has the headings. As kubectl writes it.
 std::string TableText(const std::vector<std::vector<std::string>>& rows);
 

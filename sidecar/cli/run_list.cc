@@ -162,6 +162,10 @@ RunHistory ListRuns(const group::RunRecords& runs, status::Attempts attempts,
   return list;
 }
 
+std::string AttemptText(const RunHistory::Attempt& attempt) {
+  return Outcome(attempt) + (": " + Cause(attempt));
+}
+
 std::string RunTables(const RunHistory& list) {
   const bool both = !list.runs.empty() && !list.attempts.empty();
   return RunTable(list.runs) + (both ? "\n" : "") + AttemptTable(list.attempts);

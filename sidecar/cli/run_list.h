@@ -47,6 +47,9 @@ RunHistory ListRuns(const group::RunRecords& runs, status::Attempts attempts,
                     const std::vector<group::Object>& members,
                     const group::Names& names, WallTime now);
 
+// "gave up: its caller stopped waiting"
+std::string AttemptText(const RunHistory::Attempt& attempt);
+
 // A table of the runs, then one of the attempts. Empty if there is neither.
 std::string RunTables(const RunHistory& list);
 // {"runs": [...], "attempts": [...], "jobs": [...]}, the last two only if there

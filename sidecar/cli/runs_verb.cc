@@ -1,9 +1,13 @@
-// `tenure runs`: the recorded runs of a lease, or the runs by key and the
-// scheduled jobs of a group.
+// `tenure runs`: the overview of all jobs, the recorded runs of a lease, or the
+// runs by key and the scheduled jobs of a group.
+#include <sys/ioctl.h>
+#include <unistd.h>
+
 #include <algorithm>
 #include <array>
 #include <chrono>
 #include <cstddef>
+#include <cstdint>
 #include <cstdio>
 #include <expected>
 #include <iterator>
@@ -24,13 +28,17 @@
 #include "sidecar/cli/job_commands.h"
 #include "sidecar/cli/job_list.h"
 #include "sidecar/cli/job_store.h"
+#include "sidecar/cli/job_summary.h"
 #include "sidecar/cli/key_run_store.h"
 #include "sidecar/cli/output_format.h"
+#include "sidecar/cli/overview.h"
+#include "sidecar/cli/overview_text.h"
 #include "sidecar/cli/run_list.h"
 #include "sidecar/cli/sidecar_answer.h"
 #include "sidecar/cli/verbs.h"
 #include "sidecar/config/sidecar_address.h"
 #include "sidecar/config/verb_flags.h"
+#include "sidecar/daemon/terminal.h"
 #include "sidecar/group/job_record.h"
 #include "sidecar/group/options.h"
 #include "sidecar/kube/group_codec.h"
@@ -47,6 +55,8 @@ constexpr std::size_t kResultsOfEachJob = 3;  // in a list of several
 
 std::vector<config::FlagSpec> RunsFlags() {
   std::vector<config::FlagSpec> flags = config::QuestionFlags();
+  flags.push_back(
+      {"all-namespaces", 'A', "", "Every job of all namespaces.", "false"});
   flags.push_back({"group", 0, "NAME",
                    "The runs by key and the scheduled jobs of this group, in "
                    "place of a lease's runs.",
@@ -57,10 +67,11 @@ std::vector<config::FlagSpec> RunsFlags() {
       {"expect-within", 0, "DURATION",
        "Exit with 1 unless a run succeeded this recently, such as 25h.",
        "none"});
-  flags.push_back({"check", 0, "",
-                   "With --group: exit with 1 if a scheduled job is overdue, "
-                   "stalled or undecodable, or if there is none.",
-                   ""});
+  flags.push_back(
+      {"check", 0, "",
+       "Exit with 1 if a job is overdue, stalled or undecodable, or if there "
+       "is none. Without --group, also if its last run failed or was missed.",
+       ""});
   std::ranges::move(ClusterFlags(), std::back_inserter(flags));
   flags.push_back(OutputFormatFlag());
   return flags;
@@ -73,14 +84,34 @@ struct Request {
   bool check = false;
 };
 
+bool NamesCluster(const config::ParsedFlags& flags) {
+  return config::FlagIsOn(flags, "all-namespaces") ||
+         std::ranges::any_of(ClusterFlags(), [&](const config::FlagSpec& flag) {
+           return flags.given.contains(flag.name);
+         });
+}
+
+bool NamesNoJob(const config::ParsedFlags& flags) {
+  return flags.positionals.empty() &&
+         std::ranges::none_of(
+             std::array{"lease", "group", "lock", "expect-within"},
+             [&](const char* name) { return flags.given.contains(name); });
+}
+
 Result<Request> ReadRequest(const config::ParsedFlags& flags) {
   const Result<OutputFormat> format = ReadOutputFormat(flags);
   if (!format) return std::unexpected(format.error());
   const bool check = config::FlagIsOn(flags, "check");
-  if (check && !flags.given.contains("group")) {
+  if (config::FlagIsOn(flags, "all-namespaces") && !NamesNoJob(flags)) {
     return config::Usage(
-        "--check: name the jobs' group with --group; for a lease, use "
-        "--expect-within");
+        "--all-namespaces lists every job; with --lease, --group, --lock, "
+        "--expect-within or a command, use --namespace");
+  }
+  if (check && !flags.given.contains("group") &&
+      !(NamesCluster(flags) && NamesNoJob(flags))) {
+    return config::Usage(
+        "--check: name the jobs' group with --group, or give -A or -n alone; "
+        "for a lease, use --expect-within");
   }
   if (check &&
       (flags.given.contains("expect-within") || !flags.positionals.empty())) {
@@ -196,11 +227,11 @@ Result<RunHistory> Recorded(const config::ParsedFlags& flags,
   const Result<SidecarAnswer> answer = AskSidecar(
       question->address, "/v1/status" + question->query, question->limit);
   if (!answer) {
-    return Fail(
-        answer.error().code,
-        answer.error().message + "; or ask the API server with " +
-            (flags.given.contains("lease") ? "--namespace"
-                                           : "--lease and --namespace"));
+    return Fail(answer.error().code,
+                answer.error().message + "; or ask the API server with " +
+                    (flags.given.contains("lease")
+                         ? "--namespace"
+                         : "--lease and --namespace, or -A for every job"));
   }
   const Result<status::LeaseStatus> lease = answer->summary.OneLease();
   if (!lease) return std::unexpected(lease.error());
@@ -282,6 +313,45 @@ int RunByKey(const KeyChoice& choice, const std::vector<std::string>& words,
   return config::Refuse(done.error().message, CodeForError(done.error()));
 }
 
+// 0 if the output has no width, as in a pipe.
+std::size_t OutputColumns(const config::Environment& environment) {
+  winsize size{};
+  if (::ioctl(STDOUT_FILENO, TIOCGWINSZ, &size) != 0) size.ws_col = 0;
+  return ReadNumber<std::uint16_t>(config::Variable(environment, "COLUMNS"))
+      .value_or(size.ws_col);
+}
+
+int ListEveryJob(bool all, const Request& request,
+                 const config::Environment& environment, AdminClient* client) {
+  const Result<JobOverview> overview =
+      ReadOverview(client->name_space(), all, &client->api());
+  if (!overview)
+    return config::Refuse(overview.error().message, kExitUnreachable);
+  std::string text;
+  if (request.format != OutputFormat::kText) {
+    text = DocumentText(OverviewJson(*overview), request.format);
+  } else if (!overview->jobs.empty()) {
+    text = OverviewTable(
+        *overview, OutputColumns(environment),
+        daemon::ChooseColor({}, environment, ::isatty(STDOUT_FILENO) == 1));
+  }
+  std::fputs(text.c_str(), stdout);
+  std::fflush(stdout);
+  for (const std::string& note : ForbiddenNotes(*overview)) {
+    config::PrintProblem(note);
+  }
+  if (request.check &&
+      std::ranges::any_of(overview->jobs, &IsProblem, &JobSummary::health)) {
+    return kExitOverdue;
+  }
+  if (!overview->forbidden.empty()) return kExitForbidden;
+  if (!overview->jobs.empty()) return kExitOk;
+  config::PrintProblem(all ? "no job in any namespace"
+                           : "no job in namespace " + client->name_space() +
+                                 "; -A lists all namespaces");
+  return request.check ? kExitOverdue : kExitOk;
+}
+
 }  // namespace
 
 int RunRuns(const config::VerbCall& call) {
@@ -304,12 +374,7 @@ int RunRuns(const config::VerbCall& call) {
   if (!limit) return config::Refuse(limit.error().message, kExitUsage);
   const Result<KeyChoice> choice = ReadKeyChoice(*flags);
   if (!choice) return config::Refuse(choice.error().message, kExitUsage);
-  const bool from_cluster =
-      !words.empty() ||
-      std::ranges::any_of(
-          std::array{"group", "namespace", "kubeconfig", "context"},
-          [&flags](const char* name) { return flags->given.contains(name); });
-  if (!from_cluster) {
+  if (words.empty() && choice->group.empty() && !NamesCluster(*flags)) {
     const Result<RunHistory> runs = Recorded(*flags, call.environment);
     if (runs) {
       return Print(*runs, *request,
@@ -323,6 +388,12 @@ int RunRuns(const config::VerbCall& call) {
   }
   auto client = AdminClient::Open(*flags, call.environment, *limit);
   if (!client) return client.error();
+  // With -n alone, TENURE_LEASE names a lease.
+  const bool all = config::FlagIsOn(*flags, "all-namespaces");
+  if (NamesNoJob(*flags) &&
+      (all || request->check || client->lease().empty())) {
+    return ListEveryJob(all, *request, call.environment, &*client);
+  }
   if (!choice->group.empty())
     return RunByKey(*choice, words, *command, *request, &*client);
   if (!words.empty()) return Forget(words.back(), &*client, *limit);
@@ -343,7 +414,11 @@ int RunRuns(const config::VerbCall& call) {
 config::VerbHelp RunsHelp() {
   return config::HelpText(
       "runs [FLAGS] [forget [ID] | start [TIME] | pause | resume]",
-      "Lists a lease's last 16 runs, of `tenure exec --once` or of a client.\n"
+      "With -A, or with -n and no name, lists every job, with problems first:\n"
+      "schedules, runs by key or under a lease, and guarded CronJobs.\n"
+      "\n"
+      "Otherwise it lists a lease's last 16 runs, of `exec --once` or a "
+      "client.\n"
       "It asks the local sidecar. With --namespace, --kubeconfig or "
       "--context,\n"
       "or with --lease if no sidecar answers, it asks the API server, which\n"
@@ -373,6 +448,7 @@ config::VerbHelp RunsHelp() {
       "a run or job that is not recorded; 69 if nobody answers; 77 if the API\n"
       "server forbids it, 78 if there is no way to reach one.\n",
       RunsFlags(),
+      "  tenure runs -A\n"
       "  tenure runs -n billing --lease billing\n"
       "  tenure runs -n billing --lease billing --expect-within 25h\n"
       "  tenure runs -n billing --lease billing forget billing:2026-11-29\n"

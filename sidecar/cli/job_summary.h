@@ -1,0 +1,86 @@
+// JobSummary: one job in the overview of `tenure runs`, whether it is a
+// schedule, a CronJob, or the runs under a lease or a kind of key.
+//
+// Thread safety: values and pure functions.
+#ifndef TENURE_CLI_JOB_SUMMARY_H_
+#define TENURE_CLI_JOB_SUMMARY_H_
+
+#include <cstddef>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "sidecar/base/instant.h"
+#include "sidecar/group/job_record.h"
+
+namespace tenure::cli {
+
+// The most urgent first. Those up to kMissed fail `tenure runs --check`.
+enum class JobHealth {
+  kUndecodable,
+  kStalled,
+  kOverdue,
+  kFailing,
+  kMissed,
+  kUnknown,  // some of its objects could not be read
+  kRetrying,
+  kDue,
+  kPaused,
+  kRunning,
+  kNew,
+  kOk,
+  kSucceeded,  // it has no known schedule, so a later run may be missing
+};
+
+const char* HealthName(JobHealth health);
+inline bool IsProblem(JobHealth health) { return health <= JobHealth::kMissed; }
+inline bool IsHealthy(JobHealth health) {
+  return health >= JobHealth::kRunning;
+}
+
+struct PastRun {
+  using Outcome = group::JobResult::Outcome;
+
+  Outcome outcome = Outcome::kSucceeded;
+  WallTime time;
+  std::string error;
+  std::string pod;
+  // A success makes up only for the earlier failures of its own series.
+  std::string series;
+};
+
+struct JobSummary {
+  enum class Kind { kSchedule, kKey, kLease, kCronJob };
+  static constexpr std::size_t kRecentRuns = 10;
+
+  // Sets `health` and `cause`, unless a more urgent state is set.
+  void Raise(JobHealth to, const std::string& why = "");
+  // Sorts `runs`, and takes `last_success` and `last_error` from them.
+  void SortRuns();
+  // Also raises `health` to what the runs show.
+  void JudgeRuns(WallTime now);
+
+  Kind kind = Kind::kSchedule;
+  std::string name_space;
+  std::string group;
+  std::string name;  // "export:*" for several keys
+  std::size_t keys = 1;
+  JobHealth health = JobHealth::kSucceeded;
+  std::string cause;  // of its state, beyond `last_error`
+  std::optional<WallTime> last_success;
+  std::optional<WallTime> next;
+  std::optional<PastRun> last_error;
+  std::vector<PastRun> runs;  // the newest first
+};
+
+// What a key or run id has before its varying part: "export:" of "export:eu",
+// "bill-" of "bill-2027-01-02", nothing of a UUID, and all of "s3-backup".
+std::string KindOfKey(std::string_view key);
+
+// The cause of an overdue job, whose first firing without a success is `owed`.
+std::string OverdueCause(WallTime owed, WallTime now);
+
+}  // namespace tenure::cli
+
+#endif  // TENURE_CLI_JOB_SUMMARY_H_

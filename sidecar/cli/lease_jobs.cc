@@ -1,0 +1,226 @@
+#include "sidecar/cli/lease_jobs.h"
+
+#include <algorithm>
+#include <cstddef>
+#include <iterator>
+#include <map>
+#include <nlohmann/json.hpp>
+#include <set>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "sidecar/authority/lease_record.h"
+#include "sidecar/base/instant.h"
+#include "sidecar/base/rfc3339.h"
+#include "sidecar/cli/group_listing.h"
+#include "sidecar/cli/job_list.h"
+#include "sidecar/cli/job_summary.h"
+#include "sidecar/cli/lease_list.h"
+#include "sidecar/cli/lock_list.h"
+#include "sidecar/cli/run_list.h"
+#include "sidecar/group/earlier_runs.h"
+#include "sidecar/group/job_record.h"
+#include "sidecar/group/job_rules.h"
+#include "sidecar/group/names.h"
+#include "sidecar/http/json.h"
+#include "sidecar/kube/attempts_codec.h"
+#include "sidecar/kube/group_codec.h"
+#include "sidecar/kube/lease_codec.h"
+#include "sidecar/status/attempts.h"
+
+namespace tenure::cli {
+namespace {
+
+std::string ExitText(int code) {
+  return code == 0 ? "" : "exited with " + std::to_string(code);
+}
+
+void AddResults(const group::JobRecord& record, JobSummary* job) {
+  for (const group::JobResult& result : record.results) {
+    PastRun run{result.outcome, result.ended,
+                result.error.empty() ? ExitText(result.code) : result.error, "",
+                ""};
+    std::size_t count = 1;
+    if (result.outcome == PastRun::Outcome::kMissed) {
+      run.time = result.scheduled;
+      count = std::min(static_cast<std::size_t>(result.missed),
+                       JobSummary::kRecentRuns);
+    }
+    job->runs.insert(job->runs.end(), count, run);
+  }
+  if (record.last_success) job->last_success = record.last_success->ended;
+  job->SortRuns();
+}
+
+// Whether the newest firing that has had all its attempts did not succeed.
+bool LastFiringFailed(const ListedJob& listed) {
+  const group::JobRecord& record = *listed.record;
+  const auto& open = record.current ? record.current : record.unfinished;
+  const bool goes_on = listed.state == ListedJob::State::kRunning ||
+                       listed.state == ListedJob::State::kRetrying;
+  for (const group::JobResult& result : record.results) {
+    if (result.outcome == PastRun::Outcome::kSucceeded) return false;
+    if (result.outcome == PastRun::Outcome::kMissed) continue;
+    if (!goes_on || !open || open->scheduled != result.scheduled) return true;
+  }
+  return false;
+}
+
+void JudgeSchedule(const ListedJob& listed, WallTime now, JobSummary* job) {
+  const group::JobRecord& record = *listed.record;
+  if (listed.stalled_until) {
+    job->Raise(JobHealth::kStalled,
+               "nothing fires before " +
+                   FormatSecondsTime(*listed.stalled_until) +
+                   "; correct the clocks, then forget the job");
+  }
+  if (record.paused)
+    return job->Raise(JobHealth::kPaused, "paused with `tenure runs pause`");
+  const std::string late = OverdueCause(record.owed, now);
+  std::string obstacle;
+  if (listed.state == ListedJob::State::kRunning) {
+    obstacle = ", and still runs";
+    job->Raise(JobHealth::kRunning);
+  } else if (listed.state == ListedJob::State::kInterrupted) {
+    obstacle = ", and its pod died";
+    job->Raise(JobHealth::kDue, late + obstacle);
+  } else if (listed.due_since) {
+    obstacle = ", and no pod runs it";
+    job->Raise(JobHealth::kDue, late + obstacle);
+  } else if (listed.state == ListedJob::State::kRetrying) {
+    job->Raise(JobHealth::kRetrying);
+  } else if (!record.results.empty() && record.owed <= record.mark &&
+             record.results.front().outcome == PastRun::Outcome::kMissed) {
+    // After a pause, the missed firings are not owed.
+    obstacle = ", and no pod began it in time";
+    job->Raise(JobHealth::kMissed, late + obstacle);
+  }
+  if (listed.overdue) job->Raise(JobHealth::kOverdue, late + obstacle);
+  if (LastFiringFailed(listed)) job->Raise(JobHealth::kFailing, job->cause);
+  job->Raise(job->last_success ? JobHealth::kOk : JobHealth::kNew);
+}
+
+JobSummary UndecodableLease(const std::string& name) {
+  JobSummary job;
+  job.kind = JobSummary::Kind::kLease;
+  job.name = name;
+  job.Raise(JobHealth::kUndecodable, "its record cannot be decoded");
+  return job;
+}
+
+JobSummary SummarizeSchedule(const ListedJob& listed, WallTime now) {
+  if (listed.record == nullptr) return UndecodableLease(listed.lease);
+  JobSummary job;
+  job.name = listed.record->key;
+  if (listed.next != group::kEndOfTime) job.next = listed.next;
+  AddResults(*listed.record, &job);
+  JudgeSchedule(listed, now, &job);
+  return job;
+}
+
+// Of a lease, or of the keys of one kind.
+JobSummary SummarizeRuns(const RunHistory& history) {
+  std::set<std::string> keys;
+  for (const RunHistory::Run& one : history.runs) keys.insert(one.key);
+  for (const RunHistory::Attempt& one : history.attempts)
+    keys.insert(one.attempt.key);
+  JobSummary job;
+  job.kind = JobSummary::Kind::kKey;
+  if (keys.empty()) return job;
+  job.keys = keys.size();
+  job.name = job.keys == 1 ? *keys.begin() : KindOfKey(*keys.begin()) + "*";
+  const auto add = [&job](const std::string& key, const std::string& id,
+                          PastRun run) {
+    run.series = KindOfKey(id) + " " + key;
+    if (!run.error.empty()) {
+      run.error.insert(
+          0, "run " + id + (job.keys > 1 ? " of " + KeyText(key) : "") + " ");
+    }
+    job.runs.push_back(std::move(run));
+  };
+  using enum PastRun::Outcome;
+  for (const auto& [run, key] : history.runs) {
+    add(key, run.id,
+        {run.code == 0 ? kSucceeded : kFailed,
+         ParseMicroTime(run.ended).value_or(WallTime{}), ExitText(run.code),
+         run.pod, ""});
+  }
+  for (const RunHistory::Attempt& one : history.attempts) {
+    const status::Attempt& attempt = one.attempt;
+    if (one.running) {
+      job.Raise(JobHealth::kRunning);
+      continue;
+    }
+    const bool gave_up = attempt.state == status::Attempt::State::kGaveUp;
+    add(attempt.key, attempt.id,
+        {gave_up ? kMissed : kInterrupted, attempt.time, AttemptText(one),
+         attempt.pod, ""});
+  }
+  return job;
+}
+
+std::map<std::string, RunHistory> ByKindOfKey(const RunHistory& history) {
+  std::map<std::string, RunHistory> kinds;
+  for (const RunHistory::Run& one : history.runs) {
+    kinds[KindOfKey(one.key)].runs.push_back(one);
+  }
+  for (const RunHistory::Attempt& one : history.attempts) {
+    kinds[KindOfKey(one.attempt.key)].attempts.push_back(one);
+  }
+  return kinds;
+}
+
+}  // namespace
+
+void LeaseJobs::Add(const nlohmann::json& lease, WallTime now) {
+  const nlohmann::json& metadata = http::Member(lease, "metadata");
+  const std::string name = http::TextMember(metadata, "name");
+  const std::string text = http::JsonText(lease);
+  const std::string member_of = GroupOfLease(lease);
+  const std::string runs_of =
+      http::TextMember(http::Member(metadata, "labels"), kube::kRunsLabel);
+  if (!member_of.empty()) {
+    ListedGroup& listed = groups_[member_of].listed;
+    listed.name = member_of;
+    listed.leases.push_back(kube::DecodeGroupObject(text));
+  } else if (!runs_of.empty()) {
+    const group::Object object = kube::DecodeGroupObject(text);
+    if (object.runs_unreadable) leases_.push_back(UndecodableLease(name));
+    Group& stored = groups_[runs_of];
+    std::ranges::copy(object.runs.rows, std::back_inserter(stored.runs.rows));
+    std::ranges::copy(object.runs.lost, std::back_inserter(stored.runs.lost));
+    stored.runs.earlier += object.runs.earlier;
+    std::ranges::copy(kube::AttemptsOfLease(text),
+                      std::back_inserter(stored.attempts));
+  } else {
+    const LeaseRecord record = kube::DecodeLease(text);
+    JobSummary& job =
+        leases_.emplace_back(SummarizeRuns(ListRuns(record, now)));
+    job.kind = JobSummary::Kind::kLease;
+    job.name = name;
+    if (!record.paused.empty()) {
+      job.Raise(JobHealth::kPaused, "its lease is paused: " + record.paused);
+    }
+  }
+}
+
+std::vector<JobSummary> LeaseJobs::Summarize(WallTime now) const {
+  std::vector<JobSummary> jobs = leases_;
+  for (const auto& [name, stored] : groups_) {
+    for (const ListedJob& listed : ListJobs(stored.listed, "", now)) {
+      jobs.emplace_back(SummarizeSchedule(listed, now)).group = name;
+    }
+    const RunHistory all =
+        ListRuns(stored.runs, stored.attempts, stored.listed.leases,
+                 group::Names(name, &kube::GroupHash), now);
+    for (const auto& [kind, history] : ByKindOfKey(all)) {
+      JobSummary& job = jobs.emplace_back(SummarizeRuns(history));
+      job.group = name;
+      job.last_success = group::NewestOfKey(stored.runs.earlier, job.name);
+    }
+  }
+  return jobs;
+}
+
+}  // namespace tenure::cli

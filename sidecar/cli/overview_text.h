@@ -1,0 +1,28 @@
+// The overview of jobs as `tenure runs` prints it.
+//
+// Thread safety: pure functions.
+#ifndef TENURE_CLI_OVERVIEW_TEXT_H_
+#define TENURE_CLI_OVERVIEW_TEXT_H_
+
+#include <cstddef>
+#include <string>
+#include <vector>
+
+#include "sidecar/cli/overview.h"
+
+namespace tenure::cli {
+
+// A table and its totals. With 0 `columns`, each row is one line.
+// REQUIRES: there is a job.
+std::string OverviewTable(const JobOverview& overview, std::size_t columns,
+                          bool color);
+
+// {"jobs": [...], "forbidden": [...]}, in ASCII.
+std::string OverviewJson(const JobOverview& overview);
+
+// Sentences that name the namespaces which were not read in full.
+std::vector<std::string> ForbiddenNotes(const JobOverview& overview);
+
+}  // namespace tenure::cli
+
+#endif  // TENURE_CLI_OVERVIEW_TEXT_H_
