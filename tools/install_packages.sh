@@ -14,7 +14,7 @@ build=(g++ cmake ninja-build ccache make pkg-config ca-certificates curl
   libsqlite3-dev libpq-dev libmariadb-dev libabsl-dev tzdata)
 test=(python3 python3-pytest python3-pytest-xdist python3-yaml openssl binutils procps)
 # The integration tests beyond those of `make test`.
-integration=(etcd-server iproute2 zsh fish)
+integration=(etcd-server iproute2 zsh fish python3-croniter)
 # A real control plane, its network faults, and the charts' alerts.
 kubernetes=(etcd-server etcd-client nftables iptables iproute2 faketime prometheus)
 model=(gcc spin)

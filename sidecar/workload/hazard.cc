@@ -100,7 +100,8 @@ constexpr auto kHazards = std::to_array<HazardSpec>({
     {"shared-key", kNote,
      "{0} and {1} schedule different commands on the key {2}, so each firing "
      "runs only one of them",
-     "give each its own key, with --lock=KEY in tenure.dev/exec-flags.{1}"},
+     "put all flags of {1} into tenure.dev/exec-flags.{1}, with a --lock=KEY "
+     "of its own"},
 
     // Standbys.
     {"unready-standbys", kWarning,

@@ -239,6 +239,19 @@ tests:
     eval_time: 30m
     exp_samples: [{labels: '{alertname="TenureRunRepeated"}', value: 1}]
   - {expr: 'ALERTS{alertstate="firing"}', eval_time: 70m}
+- name: an attempt fails, one does before the first scrape, and a scrape is lost later
+  interval: 1m
+  input_series:
+  - {series: 'tenure_job_attempts_failed_total{namespace="shop",group="orders",pod="a"}', values: '0x70 1x9 stale _x3 1x80'}
+  - {series: 'tenure_job_attempts_failed_total{namespace="web",group="orders",pod="a"}', values: '1 stale'}
+  promql_expr_test:
+  - expr: count by (alertname, namespace) (ALERTS{alertstate="firing"})
+    eval_time: 30m
+    exp_samples: [{labels: '{alertname="TenureJobFailed",namespace="web"}', value: 1}]
+  - expr: count by (alertname, namespace) (ALERTS{alertstate="firing"})
+    eval_time: 75m
+    exp_samples: [{labels: '{alertname="TenureJobFailed",namespace="shop"}', value: 1}]
+  - {expr: 'ALERTS', eval_time: 142m}
 - name: a job is overdue from 10m, kube-state-metrics restarts, and the job succeeds
   interval: 1m
   input_series:

@@ -208,6 +208,8 @@ CASES = {
             "overdue-after": "3h",
         }
     ),
+    "a schedule on the last day": scheduled({"schedule": "0 2 L * *"}),
+    "a schedule on nth weekdays": scheduled({"schedule": "0 2 ? * TUE#2,FRIL"}),
     "a schedule from a variable": scheduled({"schedule": "$(CRON)", "time-zone": "$(ZONE)"}),
     "a schedule among the flags": member(
         {**APP, "exec-flags": "--lock a --schedule @daily", "retries": "2"},

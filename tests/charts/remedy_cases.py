@@ -174,7 +174,7 @@ REMEDIES = [
     Remedy("ignored-tz", "TZ", (r"set (\S+): (Europe/Stockholm)", Manifest.annotate)),
     Remedy("ignored-tz", "TZ", (r"set (\S+): .* or (UTC)", Manifest.annotate)),
     Remedy("shared-key", "two commands",
-           (r"with (--\S+) in (\S+)", lambda m, flag, key: m.annotate(key, flag))),
+           (r"into (\S+), with a (--\S+)", Manifest.annotate)),
     Remedy("unset-label", "label", ADD_FLAG),
     Remedy("burstable", "guaranteed",
            (r"set equal ones in (tenure\.dev/\w+)", lambda m, key: m.annotate(key, EQUAL))),

@@ -58,7 +58,7 @@ def test_inject_and_check_name_the_hazard_until_it_is_accepted(admin, tmp_path, 
     assert reported(checks, "notes") == (set() if one.strict else {one.hazard})
     check(admin, "--strict", FAILED if one.strict else 0)
 
-    injected, said = inject(accepting(one.objects, f"label-role, {one.hazard}"), tmp_path)
+    injected, said = inject(accepting(one.objects, ", ".join([*RBAC, one.hazard])), tmp_path)
     assert said == ""
     admin.enter(f"{admin.namespace}-accepted")
     admin.apply(*injected)

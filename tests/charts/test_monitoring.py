@@ -21,7 +21,7 @@ HERE = pathlib.Path(__file__).resolve().parent
 ALERTS = CHART / "files/alerts.yaml"
 DASHBOARD = json.loads((CHART / "files/dashboard.json").read_text())
 # Its metrics come from kube-state-metrics: see test_missed_runs.py.
-(RUNS_PANEL,) = (one for one in DASHBOARD["panels"] if one["title"] == "Time since the last run")
+(RUNS_PANEL,) = (one for one in DASHBOARD["panels"] if "last success" in one["title"])
 SIDECAR_PANELS = [one for one in DASHBOARD["panels"] if one is not RUNS_PANEL]
 # What Grafana puts in.
 VARIABLES = {"$__rate_interval": "10s", "$namespace": ".*", "$lease": ".*", "$group": ".*"}
@@ -89,7 +89,7 @@ def prometheus(tmp_path_factory):
 @pytest.mark.parametrize("panel", SIDECAR_PANELS, ids=lambda panel: panel["title"])
 def test_every_panel_of_the_dashboard_has_an_answer(prometheus, panel):
     for target in panel["targets"]:
-        expression = target["expr"]
+        expression = target["expr"].removesuffix(" > 0")
         for name, value in VARIABLES.items():
             expression = expression.replace(name, value)
         samples = prometheus(expression)

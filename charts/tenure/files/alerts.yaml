@@ -182,6 +182,19 @@ groups:
       description: >-
         A firing was due, and none has succeeded since. `tenure runs -n {{ $labels.namespace }} --group
         {{ $labels.group }}` shows whether it failed, still runs or never began.
+  - alert: TenureJobFailed
+    # The first operand covers a pod that counted before its first scrape, and may have exited since.
+    expr: >-
+      sum by (namespace, group) (
+      (max_over_time(tenure_job_attempts_failed_total[1h]) unless last_over_time(tenure_job_attempts_failed_total[1h] offset 1h))
+      or increase(tenure_job_attempts_failed_total[1h])
+      ) > 0
+    labels: {severity: warning}
+    annotations:
+      summary: A scheduled job of the group {{ $labels.group }} in {{ $labels.namespace }} failed within the last hour
+      description: >-
+        `tenure runs -n {{ $labels.namespace }}` names the job and its error, and shows whether it has
+        succeeded since.
   - alert: TenureGrantsLost
     # Counts the minutes with a loss, because one incident loses all the grants of a pod.
     expr: >-

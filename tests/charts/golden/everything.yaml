@@ -69,9 +69,9 @@ data:
      ],
      "timezone": "browser",
      "schemaVersion": 39,
-     "refresh": "30s",
+     "refresh": "1m",
      "time": {
-      "from": "now-1h",
+      "from": "now-24h",
       "to": "now"
      },
      "templating": {
@@ -146,9 +146,9 @@ data:
      "panels": [
       {
        "id": 1,
-       "type": "state-timeline",
-       "title": "Who holds",
-       "description": "1: this pod holds the lease. Never two at once.",
+       "type": "timeseries",
+       "title": "Did a scheduled job fail?",
+       "description": "Attempts that failed or were interrupted in the hour before. `tenure runs -A` names the jobs and their errors.",
        "datasource": {
         "type": "prometheus",
         "uid": "${datasource}"
@@ -161,23 +161,35 @@ data:
        },
        "fieldConfig": {
         "defaults": {
-         "unit": "short"
+         "unit": "short",
+         "min": 0,
+         "decimals": 0,
+         "custom": {
+          "axisLabel": "attempts in the last hour",
+          "axisSoftMax": 2,
+          "lineInterpolation": "stepAfter"
+         }
         },
         "overrides": []
        },
        "targets": [
         {
          "refId": "A",
-         "expr": "max by (namespace, lease, pod) (tenure_lease_held{namespace=~\"$namespace\",lease=~\"$lease\"})",
-         "legendFormat": "{{lease}}: {{pod}}"
+         "expr": "round(sum by (namespace, group) ((max_over_time(tenure_job_attempts_failed_total{namespace=~\"$namespace\",group=~\"$group\"}[1h]) unless last_over_time(tenure_job_attempts_failed_total{namespace=~\"$namespace\",group=~\"$group\"}[1h] offset 1h)) or increase(tenure_job_attempts_failed_total{namespace=~\"$namespace\",group=~\"$group\"}[1h])))",
+         "legendFormat": "{{namespace}}/{{group}}"
+        },
+        {
+         "refId": "B",
+         "expr": "round(sum by (namespace, group) ((max_over_time(tenure_job_attempts_interrupted_total{namespace=~\"$namespace\",group=~\"$group\"}[1h]) unless last_over_time(tenure_job_attempts_interrupted_total{namespace=~\"$namespace\",group=~\"$group\"}[1h] offset 1h)) or increase(tenure_job_attempts_interrupted_total{namespace=~\"$namespace\",group=~\"$group\"}[1h]))) > 0",
+         "legendFormat": "{{namespace}}/{{group}} interrupted"
         }
        ]
       },
       {
        "id": 2,
        "type": "timeseries",
-       "title": "Generation",
-       "description": "Rises each time the lease changes hands, and never falls.",
+       "title": "Was a firing missed?",
+       "description": "Firings that no pod began in time. While a group has no pod, nothing counts them, but `tenure runs -A` shows the job as overdue.",
        "datasource": {
         "type": "prometheus",
         "uid": "${datasource}"
@@ -190,23 +202,30 @@ data:
        },
        "fieldConfig": {
         "defaults": {
-         "unit": "none"
+         "unit": "short",
+         "min": 0,
+         "decimals": 0,
+         "custom": {
+          "axisLabel": "firings in the last hour",
+          "axisSoftMax": 2,
+          "lineInterpolation": "stepAfter"
+         }
         },
         "overrides": []
        },
        "targets": [
         {
          "refId": "A",
-         "expr": "max by (namespace, lease) (tenure_lease_generation{namespace=~\"$namespace\",lease=~\"$lease\"})",
-         "legendFormat": "{{namespace}}/{{lease}}"
+         "expr": "round(sum by (namespace, group) ((max_over_time(tenure_job_firings_missed_total{namespace=~\"$namespace\",group=~\"$group\"}[1h]) unless last_over_time(tenure_job_firings_missed_total{namespace=~\"$namespace\",group=~\"$group\"}[1h] offset 1h)) or increase(tenure_job_firings_missed_total{namespace=~\"$namespace\",group=~\"$group\"}[1h])))",
+         "legendFormat": "{{namespace}}/{{group}}"
         }
        ]
       },
       {
        "id": 3,
        "type": "timeseries",
-       "title": "State of each pod",
-       "description": "A pod that is uncertain does no work.",
+       "title": "Does each lease have a holder?",
+       "description": "1 is normal. A paused lease and an unused slot have none. `tenure list -A` names the holders.",
        "datasource": {
         "type": "prometheus",
         "uid": "${datasource}"
@@ -219,23 +238,30 @@ data:
        },
        "fieldConfig": {
         "defaults": {
-         "unit": "none"
+         "unit": "short",
+         "min": 0,
+         "decimals": 0,
+         "custom": {
+          "axisLabel": "holders",
+          "axisSoftMax": 2,
+          "lineInterpolation": "stepAfter"
+         }
         },
         "overrides": []
        },
        "targets": [
         {
          "refId": "A",
-         "expr": "max by (namespace, lease, pod, state) (tenure_authority_state{namespace=~\"$namespace\",lease=~\"$lease\"}) == 1",
-         "legendFormat": "{{pod}}: {{state}}"
+         "expr": "sum by (namespace, lease) (tenure_lease_held{namespace=~\"$namespace\",lease=~\"$lease\"})",
+         "legendFormat": "{{namespace}}/{{lease}}"
         }
        ]
       },
       {
        "id": 4,
        "type": "timeseries",
-       "title": "Renewals, 99th percentile",
-       "description": "Time that the API server takes, and what the holder can wait.",
+       "title": "Was a lease, lock or shard lost?",
+       "description": "Each loss interrupts work. A pod that loses its membership of a group loses all its locks and shards. The sidecar's log has the reason.",
        "datasource": {
         "type": "prometheus",
         "uid": "${datasource}"
@@ -248,28 +274,40 @@ data:
        },
        "fieldConfig": {
         "defaults": {
-         "unit": "s"
+         "unit": "short",
+         "min": 0,
+         "decimals": 0,
+         "custom": {
+          "axisLabel": "losses in the last hour",
+          "axisSoftMax": 2,
+          "lineInterpolation": "stepAfter"
+         }
         },
         "overrides": []
        },
        "targets": [
         {
          "refId": "A",
-         "expr": "histogram_quantile(0.99, sum by (namespace, lease, le) (rate(tenure_renew_duration_seconds_bucket{namespace=~\"$namespace\",lease=~\"$lease\"}[$__rate_interval])))",
-         "legendFormat": "{{lease}}"
+         "expr": "round(sum by (namespace, lease) ((max_over_time(tenure_authority_lost_total{namespace=~\"$namespace\",lease=~\"$lease\",reason!~\"released|wanted\"}[1h]) unless last_over_time(tenure_authority_lost_total{namespace=~\"$namespace\",lease=~\"$lease\",reason!~\"released|wanted\"}[1h] offset 1h)) or increase(tenure_authority_lost_total{namespace=~\"$namespace\",lease=~\"$lease\",reason!~\"released|wanted\"}[1h])))",
+         "legendFormat": "lease {{namespace}}/{{lease}}"
         },
         {
          "refId": "B",
-         "expr": "max by (namespace, lease) (tenure_renew_deadline_seconds{namespace=~\"$namespace\",lease=~\"$lease\"})",
-         "legendFormat": "{{lease}}: deadline"
+         "expr": "round(sum by (namespace, group) ((max_over_time(tenure_grants_lost_total{namespace=~\"$namespace\",group=~\"$group\"}[1h]) unless last_over_time(tenure_grants_lost_total{namespace=~\"$namespace\",group=~\"$group\"}[1h] offset 1h)) or increase(tenure_grants_lost_total{namespace=~\"$namespace\",group=~\"$group\"}[1h])))",
+         "legendFormat": "group {{namespace}}/{{group}}"
+        },
+        {
+         "refId": "C",
+         "expr": "sum by (namespace, group) (resets(tenure_group_member{namespace=~\"$namespace\",group=~\"$group\"}[1h])) > 0",
+         "legendFormat": "membership of {{namespace}}/{{group}}"
         }
        ]
       },
       {
        "id": 5,
        "type": "timeseries",
-       "title": "Terms that ended, by reason",
-       "description": "released is a roll-out; anything else is worth a look.",
+       "title": "Is a shard's work left undone?",
+       "description": "Shards that have no holder, or that keep failing. `tenure locks -A` names them.",
        "datasource": {
         "type": "prometheus",
         "uid": "${datasource}"
@@ -282,23 +320,30 @@ data:
        },
        "fieldConfig": {
         "defaults": {
-         "unit": "none"
+         "unit": "short",
+         "min": 0,
+         "decimals": 0,
+         "custom": {
+          "axisLabel": "shards",
+          "axisSoftMax": 2,
+          "lineInterpolation": "stepAfter"
+         }
         },
         "overrides": []
        },
        "targets": [
         {
          "refId": "A",
-         "expr": "sum by (lease, reason) (increase(tenure_authority_lost_total{namespace=~\"$namespace\",lease=~\"$lease\"}[$__rate_interval]))",
-         "legendFormat": "{{lease}}: {{reason}}"
+         "expr": "max by (namespace, group) (tenure_shards_free{namespace=~\"$namespace\",group=~\"$group\"}) + sum by (namespace, group) (tenure_shards_failing{namespace=~\"$namespace\",group=~\"$group\"})",
+         "legendFormat": "{{namespace}}/{{group}}"
         }
        ]
       },
       {
        "id": 6,
        "type": "timeseries",
-       "title": "Renewals that failed, by reason",
-       "description": "One now and then does no harm: there is time for several tries.",
+       "title": "How long do callers wait for a lock?",
+       "description": "The longest current wait. `tenure locks -A` names the holder.",
        "datasource": {
         "type": "prometheus",
         "uid": "${datasource}"
@@ -311,323 +356,8 @@ data:
        },
        "fieldConfig": {
         "defaults": {
-         "unit": "none"
-        },
-        "overrides": []
-       },
-       "targets": [
-        {
-         "refId": "A",
-         "expr": "sum by (lease, reason) (increase(tenure_renew_failures_total{namespace=~\"$namespace\",lease=~\"$lease\"}[$__rate_interval]))",
-         "legendFormat": "{{lease}}: {{reason}}"
-        }
-       ]
-      },
-      {
-       "id": 7,
-       "type": "timeseries",
-       "title": "Pods that could not take the lease",
-       "description": "1: for want of a right, mostly. `tenure status` in the pod has the reason.",
-       "datasource": {
-        "type": "prometheus",
-        "uid": "${datasource}"
-       },
-       "gridPos": {
-        "h": 8,
-        "w": 12,
-        "x": 0,
-        "y": 24
-       },
-       "fieldConfig": {
-        "defaults": {
-         "unit": "none"
-        },
-        "overrides": []
-       },
-       "targets": [
-        {
-         "refId": "A",
-         "expr": "max by (namespace, lease, pod) (tenure_acquisition_refused{namespace=~\"$namespace\",lease=~\"$lease\"})",
-         "legendFormat": "{{pod}}"
-        }
-       ]
-      },
-      {
-       "id": 8,
-       "type": "timeseries",
-       "title": "Work running",
-       "description": "Commands under `tenure exec`, and work that was registered.",
-       "datasource": {
-        "type": "prometheus",
-        "uid": "${datasource}"
-       },
-       "gridPos": {
-        "h": 8,
-        "w": 12,
-        "x": 12,
-        "y": 24
-       },
-       "fieldConfig": {
-        "defaults": {
-         "unit": "none"
-        },
-        "overrides": []
-       },
-       "targets": [
-        {
-         "refId": "A",
-         "expr": "sum by (namespace, lease) (tenure_work_running{namespace=~\"$namespace\",lease=~\"$lease\"})",
-         "legendFormat": "{{lease}}"
-        }
-       ]
-      },
-      {
-       "id": 9,
-       "type": "timeseries",
-       "title": "Shards",
-       "description": "Shares should differ by one at most, with none free or failing.",
-       "datasource": {
-        "type": "prometheus",
-        "uid": "${datasource}"
-       },
-       "gridPos": {
-        "h": 8,
-        "w": 12,
-        "x": 0,
-        "y": 32
-       },
-       "fieldConfig": {
-        "defaults": {
-         "unit": "none"
-        },
-        "overrides": []
-       },
-       "targets": [
-        {
-         "refId": "A",
-         "expr": "sum by (namespace, group, pod) (tenure_shards_held{namespace=~\"$namespace\",group=~\"$group\"})",
-         "legendFormat": "{{pod}}"
-        },
-        {
-         "refId": "B",
-         "expr": "max by (namespace, group) (tenure_shards_free{namespace=~\"$namespace\",group=~\"$group\"})",
-         "legendFormat": "{{group}} free"
-        },
-        {
-         "refId": "C",
-         "expr": "max by (namespace, group) (tenure_shards_failing{namespace=~\"$namespace\",group=~\"$group\"})",
-         "legendFormat": "{{group}} failing"
-        }
-       ]
-      },
-      {
-       "id": 10,
-       "type": "timeseries",
-       "title": "Locks",
-       "description": "Locks that are held, and callers that wait for one.",
-       "datasource": {
-        "type": "prometheus",
-        "uid": "${datasource}"
-       },
-       "gridPos": {
-        "h": 8,
-        "w": 12,
-        "x": 12,
-        "y": 32
-       },
-       "fieldConfig": {
-        "defaults": {
-         "unit": "none"
-        },
-        "overrides": []
-       },
-       "targets": [
-        {
-         "refId": "A",
-         "expr": "sum by (namespace, group) (tenure_locks_held{namespace=~\"$namespace\",group=~\"$group\"})",
-         "legendFormat": "{{group}} held"
-        },
-        {
-         "refId": "B",
-         "expr": "sum by (namespace, group) (tenure_locks_waiting{namespace=~\"$namespace\",group=~\"$group\"})",
-         "legendFormat": "{{group}} waiting"
-        }
-       ]
-      },
-      {
-       "id": 11,
-       "type": "timeseries",
-       "title": "Grants a second",
-       "description": "Locks and shards granted, and callers that found a lock busy.",
-       "datasource": {
-        "type": "prometheus",
-        "uid": "${datasource}"
-       },
-       "gridPos": {
-        "h": 8,
-        "w": 12,
-        "x": 0,
-        "y": 40
-       },
-       "fieldConfig": {
-        "defaults": {
-         "unit": "none"
-        },
-        "overrides": []
-       },
-       "targets": [
-        {
-         "refId": "A",
-         "expr": "sum by (namespace, group) (rate(tenure_grants_total{namespace=~\"$namespace\",group=~\"$group\"}[$__rate_interval]))",
-         "legendFormat": "{{group}} granted"
-        },
-        {
-         "refId": "B",
-         "expr": "sum by (namespace, group) (rate(tenure_locks_busy_total{namespace=~\"$namespace\",group=~\"$group\"}[$__rate_interval]))",
-         "legendFormat": "{{group}} busy"
-        }
-       ]
-      },
-      {
-       "id": 12,
-       "type": "timeseries",
-       "title": "Group failures",
-       "description": "Grants that ended without an unlock, members that expired, failed API requests and shards, generations refused after a rollback, and runs that were done twice.",
-       "datasource": {
-        "type": "prometheus",
-        "uid": "${datasource}"
-       },
-       "gridPos": {
-        "h": 8,
-        "w": 12,
-        "x": 12,
-        "y": 40
-       },
-       "fieldConfig": {
-        "defaults": {
-         "unit": "none"
-        },
-        "overrides": []
-       },
-       "targets": [
-        {
-         "refId": "A",
-         "expr": "sum by (namespace, group) (increase(tenure_grants_lost_total{namespace=~\"$namespace\",group=~\"$group\"}[$__rate_interval]))",
-         "legendFormat": "{{group}} lost grants"
-        },
-        {
-         "refId": "B",
-         "expr": "sum by (namespace, group) (increase(tenure_group_expired_members_total{namespace=~\"$namespace\",group=~\"$group\"}[$__rate_interval]))",
-         "legendFormat": "{{group}} expired members"
-        },
-        {
-         "refId": "C",
-         "expr": "sum by (namespace, group) (increase(tenure_group_request_failures_total{namespace=~\"$namespace\",group=~\"$group\"}[$__rate_interval]))",
-         "legendFormat": "{{group}} failed requests"
-        },
-        {
-         "refId": "D",
-         "expr": "sum by (namespace, group) (increase(tenure_shard_failures_total{namespace=~\"$namespace\",group=~\"$group\"}[$__rate_interval]))",
-         "legendFormat": "{{group}} shard failures"
-        },
-        {
-         "refId": "E",
-         "expr": "sum by (namespace, group) (increase(tenure_group_generations_refused_total{namespace=~\"$namespace\",group=~\"$group\"}[$__rate_interval]))",
-         "legendFormat": "{{group}} refused generations"
-        },
-        {
-         "refId": "F",
-         "expr": "sum by (namespace, group) (increase(tenure_runs_repeated_total{namespace=~\"$namespace\",group=~\"$group\"}[$__rate_interval]))",
-         "legendFormat": "{{group}} repeated runs"
-        }
-       ]
-      },
-      {
-       "id": 13,
-       "type": "timeseries",
-       "title": "Group members",
-       "description": "Working members renew their Lease and have a fresh view of the group.",
-       "datasource": {
-        "type": "prometheus",
-        "uid": "${datasource}"
-       },
-       "gridPos": {
-        "h": 8,
-        "w": 12,
-        "x": 0,
-        "y": 48
-       },
-       "fieldConfig": {
-        "defaults": {
-         "unit": "none"
-        },
-        "overrides": []
-       },
-       "targets": [
-        {
-         "refId": "A",
-         "expr": "max by (namespace, group) (tenure_group_members{namespace=~\"$namespace\",group=~\"$group\"})",
-         "legendFormat": "{{group}} known"
-        },
-        {
-         "refId": "B",
-         "expr": "sum by (namespace, group) (tenure_group_member{namespace=~\"$namespace\",group=~\"$group\"} * tenure_group_view_fresh{namespace=~\"$namespace\",group=~\"$group\"})",
-         "legendFormat": "{{group}} working"
-        },
-        {
-         "refId": "C",
-         "expr": "max by (namespace, group) (tenure_group_workers{namespace=~\"$namespace\",group=~\"$group\"})",
-         "legendFormat": "{{group}} shard workers"
-        }
-       ]
-      },
-      {
-       "id": 14,
-       "type": "timeseries",
-       "title": "Group records",
-       "description": "At 10,000, new locks are refused.",
-       "datasource": {
-        "type": "prometheus",
-        "uid": "${datasource}"
-       },
-       "gridPos": {
-        "h": 8,
-        "w": 12,
-        "x": 12,
-        "y": 48
-       },
-       "fieldConfig": {
-        "defaults": {
-         "unit": "none"
-        },
-        "overrides": []
-       },
-       "targets": [
-        {
-         "refId": "A",
-         "expr": "max by (namespace, group) (tenure_group_records{namespace=~\"$namespace\",group=~\"$group\"})",
-         "legendFormat": "{{group}}"
-        }
-       ]
-      },
-      {
-       "id": 15,
-       "type": "timeseries",
-       "title": "Longest wait",
-       "description": "How long the oldest waiting caller has waited for a lock.",
-       "datasource": {
-        "type": "prometheus",
-        "uid": "${datasource}"
-       },
-       "gridPos": {
-        "h": 8,
-        "w": 12,
-        "x": 0,
-        "y": 56
-       },
-       "fieldConfig": {
-        "defaults": {
-         "unit": "s"
+         "unit": "s",
+         "min": 0
         },
         "overrides": []
        },
@@ -635,15 +365,45 @@ data:
         {
          "refId": "A",
          "expr": "max by (namespace, group) (tenure_locks_longest_wait_seconds{namespace=~\"$namespace\",group=~\"$group\"})",
-         "legendFormat": "{{group}}"
+         "legendFormat": "{{namespace}}/{{group}}"
         }
        ]
       },
       {
-       "id": 16,
+       "id": 7,
        "type": "timeseries",
-       "title": "Time since the last run",
-       "description": "Since each job last succeeded and last failed. Needs kube-state-metrics.",
+       "title": "Is the API server slow?",
+       "description": "The 99th percentile of the time that a lease's renewal takes.",
+       "datasource": {
+        "type": "prometheus",
+        "uid": "${datasource}"
+       },
+       "gridPos": {
+        "h": 8,
+        "w": 12,
+        "x": 0,
+        "y": 24
+       },
+       "fieldConfig": {
+        "defaults": {
+         "unit": "s",
+         "min": 0
+        },
+        "overrides": []
+       },
+       "targets": [
+        {
+         "refId": "A",
+         "expr": "histogram_quantile(0.99, sum by (namespace, lease, le) (rate(tenure_renew_duration_seconds_bucket{namespace=~\"$namespace\",lease=~\"$lease\"}[$__rate_interval])))",
+         "legendFormat": "{{namespace}}/{{lease}}"
+        }
+       ]
+      },
+      {
+       "id": 8,
+       "type": "timeseries",
+       "title": "How old is each job's last success?",
+       "description": "Also for CronJobs, whose pods end before they are scraped. Only this panel needs the Tenure resource and kube-state-metrics: see docs/operations/monitoring.md.",
        "datasource": {
         "type": "prometheus",
         "uid": "${datasource}"
@@ -652,11 +412,12 @@ data:
         "h": 8,
         "w": 12,
         "x": 12,
-        "y": 56
+        "y": 24
        },
        "fieldConfig": {
         "defaults": {
-         "unit": "s"
+         "unit": "s",
+         "min": 0
         },
         "overrides": []
        },
@@ -664,12 +425,7 @@ data:
         {
          "refId": "A",
          "expr": "time() - max by (exported_namespace, name, key) (tenure_run_last_success_timestamp_seconds{exported_namespace=~\"$namespace\"})",
-         "legendFormat": "{{exported_namespace}}/{{name}} {{key}} success"
-        },
-        {
-         "refId": "B",
-         "expr": "time() - max by (exported_namespace, name, key) (tenure_run_last_failure_timestamp_seconds{exported_namespace=~\"$namespace\"})",
-         "legendFormat": "{{exported_namespace}}/{{name}} {{key}} failure"
+         "legendFormat": "{{exported_namespace}}/{{name}} {{key}}"
         }
        ]
       }
@@ -969,9 +725,9 @@ spec:
   - expression: variables.exec + variables.control
     name: controllers
   - expression: |-
-      string(variables.pod.?metadata.annotations[?'tenure.dev/flags'].orValue('')).findAll(r'(--(lease|slots|namespace|group|lock-rate|rebalance-delay|generation-offset|preset|ride-out|stop-budget|lease-duration|renew-deadline|renew-interval|min-renew-interval|drift-allowance|absent-lease|min-generation|max-foreign-duration|step-aside-after|pod-name|pod-uid|kubeconfig|context|embedded-port|embedded-versions|instance|status-socket|control-socket|control-socket-mode|control-socket-group|status-port|probe-port|readiness-policy|host-network|drain-timeout|hand-over-timeout|reader-grace|log-format|log-level|color|config|timeout|timeout-code|on-uncertain|kill-margin|run-id|hold-at-least|probe-state|socket|lock|shards|fence|skip-check|output|on-acquire|signal-scope|stop-signal|reload-signal|leftover-timeout|schedule|time-zone|start-deadline|retries|resumes|retry-pause|max-runtime|overdue-after)|-[Elnot])\s+-?[^-\s]\S*|\S+').map(f,
+      string(variables.pod.?metadata.annotations[?'tenure.dev/flags'].orValue('')).findAll(r'(--(lease|slots|namespace|group|lock-rate|rebalance-delay|generation-offset|preset|ride-out|stop-budget|lease-duration|renew-deadline|renew-interval|min-renew-interval|drift-allowance|absent-lease|min-generation|max-foreign-duration|step-aside-after|pod-name|pod-uid|kubeconfig|context|embedded-port|embedded-versions|instance|status-socket|control-socket|control-socket-mode|control-socket-group|status-port|probe-port|readiness-policy|host-network|drain-timeout|hand-over-timeout|reader-grace|log-format|log-level|color|config|timeout|timeout-code|on-uncertain|kill-margin|run-id|hold-at-least|probe-state|socket|lock|shards|fence|test-command|skip-check|output|on-acquire|signal-scope|stop-signal|reload-signal|leftover-timeout|schedule|time-zone|start-deadline|retries|resumes|retry-pause|max-runtime|overdue-after)|-[Elnot])\s+-?[^-\s]\S*|\S+').map(f,
         f.matches(r'^-[Elnot]') ? '--' + {"E":"timeout-code","l":"lease","n":"namespace","o":"output","t":"timeout"}[f.substring(1, 2)] + '=' + f.substring(2).trim() :
-        f.matches(r'^--(no-)?(busy-until-proof|foreign-contenders|take-turns|await-decision|watch|embedded|status-tcp|probe|allow-host-network-tcp|events|tenure-resource|label-pod|client-go-metric-alias|direct|skip-if-held|once|rerun|test-fence)(=(|true|True|TRUE|false|False|FALSE))?$') ?
+        f.matches(r'^--(no-)?(busy-until-proof|foreign-contenders|take-turns|await-decision|watch|embedded|status-tcp|probe|allow-host-network-tcp|events|tenure-resource|label-pod|client-go-metric-alias|direct|skip-if-held|once|rerun|require-fence|test-fence)(=(|true|True|TRUE|false|False|FALSE))?$') ?
           f.split('=')[0].replace('--no-', '--') + '=' + string(f.startsWith('--no-') == f.matches('=[fF]')) : f.findAll(r'\S+').join('='))
     name: flags
   - expression: '[[7422] + variables.flags.filter(f, f.matches(r''^--probe-port=(0*([0-9]|[1-9]\d|[1-9]\d\d|[1-9]\d\d\d|[1-5]\d\d\d\d|6[0-4]\d\d\d|65[0-4]\d\d|655[0-2]\d|6553[0-5]))$'')).map(f,
@@ -1452,6 +1208,16 @@ spec:
       for: 5m
       labels:
         severity: critical
+    - alert: TenureJobFailed
+      annotations:
+        description: '`tenure runs -n {{ $labels.namespace }}` names the job and its error, and shows
+          whether it has succeeded since.'
+        summary: A scheduled job of the group {{ $labels.group }} in {{ $labels.namespace }} failed within
+          the last hour
+      expr: sum by (namespace, group) ( (max_over_time(tenure_job_attempts_failed_total[1h]) unless last_over_time(tenure_job_attempts_failed_total[1h]
+        offset 1h)) or increase(tenure_job_attempts_failed_total[1h]) ) > 0
+      labels:
+        severity: warning
     - alert: TenureGrantsLost
       annotations:
         description: Work is interrupted again and again. Look for an application that stalls or exceeds
@@ -2128,9 +1894,9 @@ spec:
   - expression: variables.guarded.filter(c, c.?lifecycle.postStart.hasValue() && !c.?lifecycle.postStart.sleep.hasValue())
     name: hooked
   - expression: |-
-      string(variables.pod.?metadata.annotations[?'tenure.dev/flags'].orValue('')).findAll(r'(--(lease|slots|namespace|group|lock-rate|rebalance-delay|generation-offset|preset|ride-out|stop-budget|lease-duration|renew-deadline|renew-interval|min-renew-interval|drift-allowance|absent-lease|min-generation|max-foreign-duration|step-aside-after|pod-name|pod-uid|kubeconfig|context|embedded-port|embedded-versions|instance|status-socket|control-socket|control-socket-mode|control-socket-group|status-port|probe-port|readiness-policy|host-network|drain-timeout|hand-over-timeout|reader-grace|log-format|log-level|color|config|timeout|timeout-code|on-uncertain|kill-margin|run-id|hold-at-least|probe-state|socket|lock|shards|fence|skip-check|output|on-acquire|signal-scope|stop-signal|reload-signal|leftover-timeout|schedule|time-zone|start-deadline|retries|resumes|retry-pause|max-runtime|overdue-after)|-[Elnot])\s+-?[^-\s]\S*|\S+').map(f,
+      string(variables.pod.?metadata.annotations[?'tenure.dev/flags'].orValue('')).findAll(r'(--(lease|slots|namespace|group|lock-rate|rebalance-delay|generation-offset|preset|ride-out|stop-budget|lease-duration|renew-deadline|renew-interval|min-renew-interval|drift-allowance|absent-lease|min-generation|max-foreign-duration|step-aside-after|pod-name|pod-uid|kubeconfig|context|embedded-port|embedded-versions|instance|status-socket|control-socket|control-socket-mode|control-socket-group|status-port|probe-port|readiness-policy|host-network|drain-timeout|hand-over-timeout|reader-grace|log-format|log-level|color|config|timeout|timeout-code|on-uncertain|kill-margin|run-id|hold-at-least|probe-state|socket|lock|shards|fence|test-command|skip-check|output|on-acquire|signal-scope|stop-signal|reload-signal|leftover-timeout|schedule|time-zone|start-deadline|retries|resumes|retry-pause|max-runtime|overdue-after)|-[Elnot])\s+-?[^-\s]\S*|\S+').map(f,
         f.matches(r'^-[Elnot]') ? '--' + {"E":"timeout-code","l":"lease","n":"namespace","o":"output","t":"timeout"}[f.substring(1, 2)] + '=' + f.substring(2).trim() :
-        f.matches(r'^--(no-)?(busy-until-proof|foreign-contenders|take-turns|await-decision|watch|embedded|status-tcp|probe|allow-host-network-tcp|events|tenure-resource|label-pod|client-go-metric-alias|direct|skip-if-held|once|rerun|test-fence)(=(|true|True|TRUE|false|False|FALSE))?$') ?
+        f.matches(r'^--(no-)?(busy-until-proof|foreign-contenders|take-turns|await-decision|watch|embedded|status-tcp|probe|allow-host-network-tcp|events|tenure-resource|label-pod|client-go-metric-alias|direct|skip-if-held|once|rerun|require-fence|test-fence)(=(|true|True|TRUE|false|False|FALSE))?$') ?
           f.split('=')[0].replace('--no-', '--') + '=' + string(f.startsWith('--no-') == f.matches('=[fF]')) : f.findAll(r'\S+').join('='))
     name: flags
   - expression: |-
@@ -2143,9 +1909,9 @@ spec:
     name: clashing
   - expression: |-
       variables.guarded.filter(c, c.?envFrom.orValue([]).size() == 0).map(c, {'name': string(c.name), 'line': ' ' + (
-        string(((variables.lease.contains(',') && !variables.notes[?('tenure.dev/exec-flags.' + c.name)].orValue(variables.notes[?'tenure.dev/exec-flags'].orValue('')).findAll(r'\S+').join(' ').matches(r'(^|\s)(--lease([=\s]|$)|-l)|(^| )--(lock|shards)[= ]') ? ['--lease', string(variables.lease)] : []) + variables.notes[?('tenure.dev/exec-flags.' + c.name)].orValue(variables.notes[?'tenure.dev/exec-flags'].orValue('')).findAll(r'\S+')).join(' ')).findAll(r'(--(lease|slots|namespace|group|lock-rate|rebalance-delay|generation-offset|preset|ride-out|stop-budget|lease-duration|renew-deadline|renew-interval|min-renew-interval|drift-allowance|absent-lease|min-generation|max-foreign-duration|step-aside-after|pod-name|pod-uid|kubeconfig|context|embedded-port|embedded-versions|instance|status-socket|control-socket|control-socket-mode|control-socket-group|status-port|probe-port|readiness-policy|host-network|drain-timeout|hand-over-timeout|reader-grace|log-format|log-level|color|config|timeout|timeout-code|on-uncertain|kill-margin|run-id|hold-at-least|probe-state|socket|lock|shards|fence|skip-check|output|on-acquire|signal-scope|stop-signal|reload-signal|leftover-timeout|schedule|time-zone|start-deadline|retries|resumes|retry-pause|max-runtime|overdue-after)|-[Elnot])\s+-?[^-\s]\S*|\S+').map(f,
+        string(((variables.lease.contains(',') && !variables.notes[?('tenure.dev/exec-flags.' + c.name)].orValue(variables.notes[?'tenure.dev/exec-flags'].orValue('')).findAll(r'\S+').join(' ').matches(r'(^|\s)(--lease([=\s]|$)|-l)|(^| )--(lock|shards)[= ]') ? ['--lease', string(variables.lease)] : []) + variables.notes[?('tenure.dev/exec-flags.' + c.name)].orValue(variables.notes[?'tenure.dev/exec-flags'].orValue('')).findAll(r'\S+')).join(' ')).findAll(r'(--(lease|slots|namespace|group|lock-rate|rebalance-delay|generation-offset|preset|ride-out|stop-budget|lease-duration|renew-deadline|renew-interval|min-renew-interval|drift-allowance|absent-lease|min-generation|max-foreign-duration|step-aside-after|pod-name|pod-uid|kubeconfig|context|embedded-port|embedded-versions|instance|status-socket|control-socket|control-socket-mode|control-socket-group|status-port|probe-port|readiness-policy|host-network|drain-timeout|hand-over-timeout|reader-grace|log-format|log-level|color|config|timeout|timeout-code|on-uncertain|kill-margin|run-id|hold-at-least|probe-state|socket|lock|shards|fence|test-command|skip-check|output|on-acquire|signal-scope|stop-signal|reload-signal|leftover-timeout|schedule|time-zone|start-deadline|retries|resumes|retry-pause|max-runtime|overdue-after)|-[Elnot])\s+-?[^-\s]\S*|\S+').map(f,
           f.matches(r'^-[Elnot]') ? '--' + {"E":"timeout-code","l":"lease","n":"namespace","o":"output","t":"timeout"}[f.substring(1, 2)] + '=' + f.substring(2).trim() :
-          f.matches(r'^--(no-)?(busy-until-proof|foreign-contenders|take-turns|await-decision|watch|embedded|status-tcp|probe|allow-host-network-tcp|events|tenure-resource|label-pod|client-go-metric-alias|direct|skip-if-held|once|rerun|test-fence)(=(|true|True|TRUE|false|False|FALSE))?$') ?
+          f.matches(r'^--(no-)?(busy-until-proof|foreign-contenders|take-turns|await-decision|watch|embedded|status-tcp|probe|allow-host-network-tcp|events|tenure-resource|label-pod|client-go-metric-alias|direct|skip-if-held|once|rerun|require-fence|test-fence)(=(|true|True|TRUE|false|False|FALSE))?$') ?
             f.split('=')[0].replace('--no-', '--') + '=' + string(f.startsWith('--no-') == f.matches('=[fF]')) : f.findAll(r'\S+').join('=')) +
         c.?env.orValue([]).map(e, string(e.name))).join(' ') + ' '}).filter(c, !c.line.matches(r' \$\('))
     name: commands
@@ -2158,9 +1924,9 @@ spec:
         !c.line.matches(c.line.matches(' --(lock|shards)=') ? ' (--group=|TENURE_GROUP )' : ' (--lease=|--embedded=true |TENURE_LEASE )'))
     name: withoutLease
   - expression: |-
-      variables.guarded.map(c, [' ' + string(variables.notes[?('tenure.dev/exec-flags.' + c.name)].orValue(variables.notes[?'tenure.dev/exec-flags'].orValue('')).findAll(r'\S+').join(' ')).findAll(r'(--(lease|slots|namespace|group|lock-rate|rebalance-delay|generation-offset|preset|ride-out|stop-budget|lease-duration|renew-deadline|renew-interval|min-renew-interval|drift-allowance|absent-lease|min-generation|max-foreign-duration|step-aside-after|pod-name|pod-uid|kubeconfig|context|embedded-port|embedded-versions|instance|status-socket|control-socket|control-socket-mode|control-socket-group|status-port|probe-port|readiness-policy|host-network|drain-timeout|hand-over-timeout|reader-grace|log-format|log-level|color|config|timeout|timeout-code|on-uncertain|kill-margin|run-id|hold-at-least|probe-state|socket|lock|shards|fence|skip-check|output|on-acquire|signal-scope|stop-signal|reload-signal|leftover-timeout|schedule|time-zone|start-deadline|retries|resumes|retry-pause|max-runtime|overdue-after)|-[Elnot])\s+-?[^-\s]\S*|\S+').map(f,
+      variables.guarded.map(c, [' ' + string(variables.notes[?('tenure.dev/exec-flags.' + c.name)].orValue(variables.notes[?'tenure.dev/exec-flags'].orValue('')).findAll(r'\S+').join(' ')).findAll(r'(--(lease|slots|namespace|group|lock-rate|rebalance-delay|generation-offset|preset|ride-out|stop-budget|lease-duration|renew-deadline|renew-interval|min-renew-interval|drift-allowance|absent-lease|min-generation|max-foreign-duration|step-aside-after|pod-name|pod-uid|kubeconfig|context|embedded-port|embedded-versions|instance|status-socket|control-socket|control-socket-mode|control-socket-group|status-port|probe-port|readiness-policy|host-network|drain-timeout|hand-over-timeout|reader-grace|log-format|log-level|color|config|timeout|timeout-code|on-uncertain|kill-margin|run-id|hold-at-least|probe-state|socket|lock|shards|fence|test-command|skip-check|output|on-acquire|signal-scope|stop-signal|reload-signal|leftover-timeout|schedule|time-zone|start-deadline|retries|resumes|retry-pause|max-runtime|overdue-after)|-[Elnot])\s+-?[^-\s]\S*|\S+').map(f,
           f.matches(r'^-[Elnot]') ? '--' + {"E":"timeout-code","l":"lease","n":"namespace","o":"output","t":"timeout"}[f.substring(1, 2)] + '=' + f.substring(2).trim() :
-          f.matches(r'^--(no-)?(busy-until-proof|foreign-contenders|take-turns|await-decision|watch|embedded|status-tcp|probe|allow-host-network-tcp|events|tenure-resource|label-pod|client-go-metric-alias|direct|skip-if-held|once|rerun|test-fence)(=(|true|True|TRUE|false|False|FALSE))?$') ?
+          f.matches(r'^--(no-)?(busy-until-proof|foreign-contenders|take-turns|await-decision|watch|embedded|status-tcp|probe|allow-host-network-tcp|events|tenure-resource|label-pod|client-go-metric-alias|direct|skip-if-held|once|rerun|require-fence|test-fence)(=(|true|True|TRUE|false|False|FALSE))?$') ?
             f.split('=')[0].replace('--no-', '--') + '=' + string(f.startsWith('--no-') == f.matches('=[fF]')) : f.findAll(r'\S+').join('=')).map(f, string(f)).join(' ') + ' '].map(line, {
         'name': dyn(c.name), 'line': dyn(line), 'env': dyn(c.?env.orValue([])), 'hasEnvFrom': dyn(c.?envFrom.orValue([]).size() > 0),
         'once': dyn(line.contains(' --once=true ') && !line.contains(' --once=false ')),
@@ -2443,9 +2209,9 @@ spec:
       ')).filter(f, !f.matches('(^| )--direct(=true)?( |$)'))
     name: execFlags
   - expression: |-
-      string(variables.pod.?metadata.annotations[?'tenure.dev/flags'].orValue('')).findAll(r'(--(lease|slots|namespace|group|lock-rate|rebalance-delay|generation-offset|preset|ride-out|stop-budget|lease-duration|renew-deadline|renew-interval|min-renew-interval|drift-allowance|absent-lease|min-generation|max-foreign-duration|step-aside-after|pod-name|pod-uid|kubeconfig|context|embedded-port|embedded-versions|instance|status-socket|control-socket|control-socket-mode|control-socket-group|status-port|probe-port|readiness-policy|host-network|drain-timeout|hand-over-timeout|reader-grace|log-format|log-level|color|config|timeout|timeout-code|on-uncertain|kill-margin|run-id|hold-at-least|probe-state|socket|lock|shards|fence|skip-check|output|on-acquire|signal-scope|stop-signal|reload-signal|leftover-timeout|schedule|time-zone|start-deadline|retries|resumes|retry-pause|max-runtime|overdue-after)|-[Elnot])\s+-?[^-\s]\S*|\S+').map(f,
+      string(variables.pod.?metadata.annotations[?'tenure.dev/flags'].orValue('')).findAll(r'(--(lease|slots|namespace|group|lock-rate|rebalance-delay|generation-offset|preset|ride-out|stop-budget|lease-duration|renew-deadline|renew-interval|min-renew-interval|drift-allowance|absent-lease|min-generation|max-foreign-duration|step-aside-after|pod-name|pod-uid|kubeconfig|context|embedded-port|embedded-versions|instance|status-socket|control-socket|control-socket-mode|control-socket-group|status-port|probe-port|readiness-policy|host-network|drain-timeout|hand-over-timeout|reader-grace|log-format|log-level|color|config|timeout|timeout-code|on-uncertain|kill-margin|run-id|hold-at-least|probe-state|socket|lock|shards|fence|test-command|skip-check|output|on-acquire|signal-scope|stop-signal|reload-signal|leftover-timeout|schedule|time-zone|start-deadline|retries|resumes|retry-pause|max-runtime|overdue-after)|-[Elnot])\s+-?[^-\s]\S*|\S+').map(f,
         f.matches(r'^-[Elnot]') ? '--' + {"E":"timeout-code","l":"lease","n":"namespace","o":"output","t":"timeout"}[f.substring(1, 2)] + '=' + f.substring(2).trim() :
-        f.matches(r'^--(no-)?(busy-until-proof|foreign-contenders|take-turns|await-decision|watch|embedded|status-tcp|probe|allow-host-network-tcp|events|tenure-resource|label-pod|client-go-metric-alias|direct|skip-if-held|once|rerun|test-fence)(=(|true|True|TRUE|false|False|FALSE))?$') ?
+        f.matches(r'^--(no-)?(busy-until-proof|foreign-contenders|take-turns|await-decision|watch|embedded|status-tcp|probe|allow-host-network-tcp|events|tenure-resource|label-pod|client-go-metric-alias|direct|skip-if-held|once|rerun|require-fence|test-fence)(=(|true|True|TRUE|false|False|FALSE))?$') ?
           f.split('=')[0].replace('--no-', '--') + '=' + string(f.startsWith('--no-') == f.matches('=[fF]')) : f.findAll(r'\S+').join('='))
     name: flags
   - expression: string(variables.lease).findAll('[^,]+')
@@ -2459,9 +2225,9 @@ spec:
       variables.guarded.map(c, {
         'where': dyn('tenure.dev/exec-flags of container "' + c.name + '"'),
         'given': dyn(
-          string(((variables.lease.contains(',') && !variables.notes[?('tenure.dev/exec-flags.' + c.name)].orValue(variables.notes[?'tenure.dev/exec-flags'].orValue('')).findAll(r'\S+').join(' ').matches(r'(^|\s)(--lease([=\s]|$)|-l)|(^| )--(lock|shards)[= ]') ? ['--lease', string(variables.lease)] : []) + variables.notes[?('tenure.dev/exec-flags.' + c.name)].orValue(variables.notes[?'tenure.dev/exec-flags'].orValue('')).findAll(r'\S+') + ["schedule","time-zone","start-deadline","retries","resumes","retry-pause","max-runtime","overdue-after"].filter(k, ('tenure.dev/' + k) in variables.notes || ('tenure.dev/' + k + '.' + c.name) in variables.notes).map(k, '--' + k + '=' + string(variables.notes[?('tenure.dev/' + k + '.' + c.name)].orValue(variables.notes[?('tenure.dev/' + k)].orValue('')))).map(w, w.findAll(r'\S+').join('\u00a0'))).join(' ')).findAll(r'(--(lease|slots|namespace|group|lock-rate|rebalance-delay|generation-offset|preset|ride-out|stop-budget|lease-duration|renew-deadline|renew-interval|min-renew-interval|drift-allowance|absent-lease|min-generation|max-foreign-duration|step-aside-after|pod-name|pod-uid|kubeconfig|context|embedded-port|embedded-versions|instance|status-socket|control-socket|control-socket-mode|control-socket-group|status-port|probe-port|readiness-policy|host-network|drain-timeout|hand-over-timeout|reader-grace|log-format|log-level|color|config|timeout|timeout-code|on-uncertain|kill-margin|run-id|hold-at-least|probe-state|socket|lock|shards|fence|skip-check|output|on-acquire|signal-scope|stop-signal|reload-signal|leftover-timeout|schedule|time-zone|start-deadline|retries|resumes|retry-pause|max-runtime|overdue-after)|-[Elnot])\s+-?[^-\s]\S*|\S+').map(f,
+          string(((variables.lease.contains(',') && !variables.notes[?('tenure.dev/exec-flags.' + c.name)].orValue(variables.notes[?'tenure.dev/exec-flags'].orValue('')).findAll(r'\S+').join(' ').matches(r'(^|\s)(--lease([=\s]|$)|-l)|(^| )--(lock|shards)[= ]') ? ['--lease', string(variables.lease)] : []) + variables.notes[?('tenure.dev/exec-flags.' + c.name)].orValue(variables.notes[?'tenure.dev/exec-flags'].orValue('')).findAll(r'\S+') + ["schedule","time-zone","start-deadline","retries","resumes","retry-pause","max-runtime","overdue-after"].filter(k, ('tenure.dev/' + k) in variables.notes || ('tenure.dev/' + k + '.' + c.name) in variables.notes).map(k, '--' + k + '=' + string(variables.notes[?('tenure.dev/' + k + '.' + c.name)].orValue(variables.notes[?('tenure.dev/' + k)].orValue('')))).map(w, w.findAll(r'\S+').join('\u00a0'))).join(' ')).findAll(r'(--(lease|slots|namespace|group|lock-rate|rebalance-delay|generation-offset|preset|ride-out|stop-budget|lease-duration|renew-deadline|renew-interval|min-renew-interval|drift-allowance|absent-lease|min-generation|max-foreign-duration|step-aside-after|pod-name|pod-uid|kubeconfig|context|embedded-port|embedded-versions|instance|status-socket|control-socket|control-socket-mode|control-socket-group|status-port|probe-port|readiness-policy|host-network|drain-timeout|hand-over-timeout|reader-grace|log-format|log-level|color|config|timeout|timeout-code|on-uncertain|kill-margin|run-id|hold-at-least|probe-state|socket|lock|shards|fence|test-command|skip-check|output|on-acquire|signal-scope|stop-signal|reload-signal|leftover-timeout|schedule|time-zone|start-deadline|retries|resumes|retry-pause|max-runtime|overdue-after)|-[Elnot])\s+-?[^-\s]\S*|\S+').map(f,
             f.matches(r'^-[Elnot]') ? '--' + {"E":"timeout-code","l":"lease","n":"namespace","o":"output","t":"timeout"}[f.substring(1, 2)] + '=' + f.substring(2).trim() :
-            f.matches(r'^--(no-)?(busy-until-proof|foreign-contenders|take-turns|await-decision|watch|embedded|status-tcp|probe|allow-host-network-tcp|events|tenure-resource|label-pod|client-go-metric-alias|direct|skip-if-held|once|rerun|test-fence)(=(|true|True|TRUE|false|False|FALSE))?$') ?
+            f.matches(r'^--(no-)?(busy-until-proof|foreign-contenders|take-turns|await-decision|watch|embedded|status-tcp|probe|allow-host-network-tcp|events|tenure-resource|label-pod|client-go-metric-alias|direct|skip-if-held|once|rerun|require-fence|test-fence)(=(|true|True|TRUE|false|False|FALSE))?$') ?
               f.split('=')[0].replace('--no-', '--') + '=' + string(f.startsWith('--no-') == f.matches('=[fF]')) : f.findAll(r'\S+').join('='))),
         'facts': dyn(['exec'] + ((variables.init.exists(own, own.name == c.name) ? c.?restartPolicy.orValue('') != 'Always' :
           variables.pod.spec.?restartPolicy.orValue('') in ['Never', 'OnFailure']) ? ['must-finish'] : []))})
@@ -2497,23 +2263,24 @@ spec:
       : dyn([\"^run \"])},\n  {\"flags\": dyn([\"--lease\",\"--direct\",\"--timeout\",\"--skip-if-held\"\
       ,\"--timeout-code\",\"--on-uncertain\",\"--kill-margin\",\"--run-id\",\"--once\",\"--rerun\",\"\
       --hold-at-least\",\"--probe-state\",\"--control-socket\",\"--status-socket\",\"--socket\",\"--instance\"\
-      ,\"--lock\",\"--shards\",\"--fence\",\"--test-fence\",\"--skip-check\",\"--output\",\"--on-acquire\"\
-      ,\"--signal-scope\",\"--stop-signal\",\"--reload-signal\",\"--leftover-timeout\",\"--schedule\"\
-      ,\"--time-zone\",\"--start-deadline\",\"--retries\",\"--resumes\",\"--retry-pause\",\"--max-runtime\"\
-      ,\"--overdue-after\",\"--slots\",\"--namespace\",\"--group\",\"--lock-rate\",\"--rebalance-delay\"\
-      ,\"--generation-offset\",\"--busy-until-proof\",\"--preset\",\"--ride-out\",\"--stop-budget\",\"\
-      --lease-duration\",\"--renew-deadline\",\"--renew-interval\",\"--min-renew-interval\",\"--drift-allowance\"\
-      ,\"--foreign-contenders\",\"--absent-lease\",\"--min-generation\",\"--max-foreign-duration\",\"\
-      --step-aside-after\",\"--take-turns\",\"--await-decision\",\"--pod-name\",\"--pod-uid\",\"--kubeconfig\"\
-      ,\"--context\",\"--watch\",\"--embedded\",\"--embedded-port\",\"--embedded-versions\",\"--control-socket-mode\"\
-      ,\"--control-socket-group\",\"--status-tcp\",\"--status-port\",\"--probe\",\"--probe-port\",\"--readiness-policy\"\
-      ,\"--host-network\",\"--allow-host-network-tcp\",\"--drain-timeout\",\"--hand-over-timeout\",\"\
-      --reader-grace\",\"--events\",\"--tenure-resource\",\"--label-pod\",\"--log-format\",\"--log-level\"\
-      ,\"--color\",\"--client-go-metric-alias\",\"--config\"]), \"message\": dyn(\"unknown flag. `tenure\
-      \ help exec` lists the flags\"), \"others\": dyn(true)},\n  {\"flags\": dyn([\"--lease\",\"--direct\"\
-      ,\"--timeout\",\"--skip-if-held\",\"--timeout-code\",\"--on-uncertain\",\"--kill-margin\",\"--run-id\"\
-      ,\"--once\",\"--rerun\",\"--hold-at-least\",\"--probe-state\",\"--control-socket\",\"--status-socket\"\
-      ,\"--socket\",\"--instance\",\"--lock\",\"--shards\",\"--fence\",\"--test-fence\",\"--skip-check\"\
+      ,\"--lock\",\"--shards\",\"--fence\",\"--require-fence\",\"--test-fence\",\"--test-command\",\"\
+      --skip-check\",\"--output\",\"--on-acquire\",\"--signal-scope\",\"--stop-signal\",\"--reload-signal\"\
+      ,\"--leftover-timeout\",\"--schedule\",\"--time-zone\",\"--start-deadline\",\"--retries\",\"--resumes\"\
+      ,\"--retry-pause\",\"--max-runtime\",\"--overdue-after\",\"--slots\",\"--namespace\",\"--group\"\
+      ,\"--lock-rate\",\"--rebalance-delay\",\"--generation-offset\",\"--busy-until-proof\",\"--preset\"\
+      ,\"--ride-out\",\"--stop-budget\",\"--lease-duration\",\"--renew-deadline\",\"--renew-interval\"\
+      ,\"--min-renew-interval\",\"--drift-allowance\",\"--foreign-contenders\",\"--absent-lease\",\"--min-generation\"\
+      ,\"--max-foreign-duration\",\"--step-aside-after\",\"--take-turns\",\"--await-decision\",\"--pod-name\"\
+      ,\"--pod-uid\",\"--kubeconfig\",\"--context\",\"--watch\",\"--embedded\",\"--embedded-port\",\"\
+      --embedded-versions\",\"--control-socket-mode\",\"--control-socket-group\",\"--status-tcp\",\"--status-port\"\
+      ,\"--probe\",\"--probe-port\",\"--readiness-policy\",\"--host-network\",\"--allow-host-network-tcp\"\
+      ,\"--drain-timeout\",\"--hand-over-timeout\",\"--reader-grace\",\"--events\",\"--tenure-resource\"\
+      ,\"--label-pod\",\"--log-format\",\"--log-level\",\"--color\",\"--client-go-metric-alias\",\"--config\"\
+      ]), \"message\": dyn(\"unknown flag. `tenure help exec` lists the flags\"), \"others\": dyn(true)},\n\
+      \  {\"flags\": dyn([\"--lease\",\"--direct\",\"--timeout\",\"--skip-if-held\",\"--timeout-code\"\
+      ,\"--on-uncertain\",\"--kill-margin\",\"--run-id\",\"--once\",\"--rerun\",\"--hold-at-least\",\"\
+      --probe-state\",\"--control-socket\",\"--status-socket\",\"--socket\",\"--instance\",\"--lock\"\
+      ,\"--shards\",\"--fence\",\"--require-fence\",\"--test-fence\",\"--test-command\",\"--skip-check\"\
       ,\"--output\",\"--on-acquire\",\"--signal-scope\",\"--stop-signal\",\"--reload-signal\",\"--leftover-timeout\"\
       ,\"--schedule\",\"--time-zone\",\"--start-deadline\",\"--retries\",\"--resumes\",\"--retry-pause\"\
       ,\"--max-runtime\",\"--overdue-after\"]), \"message\": dyn(\"only --direct takes a flag of the sidecar.\
@@ -2521,11 +2288,11 @@ spec:
       \ \"with\": dyn([\"^exec \"])},\n  {\"flags\": dyn([\"--lease\",\"--namespace\",\"--group\",\"--pod-name\"\
       ,\"--pod-uid\",\"--kubeconfig\",\"--context\",\"--embedded-versions\",\"--instance\",\"--status-socket\"\
       ,\"--control-socket\",\"--control-socket-group\",\"--config\",\"--run-id\",\"--probe-state\",\"\
-      --socket\",\"--lock\",\"--skip-check\",\"--on-acquire\",\"--schedule\",\"--time-zone\"]), \"message\"\
-      : dyn(\"expected a value\"), \"valid\": dyn(\"^(.+)$\")},\n  {\"flags\": dyn([\"--slots\"]), \"\
-      message\": dyn(\"expected 0 to 64\"), \"valid\": dyn(\"^(0*([0-9]|[1-5]\\\\d|6[0-4]))$\")},\n  {\"\
-      flags\": dyn([\"--lock-rate\",\"--generation-offset\",\"--min-generation\"]), \"message\": dyn(\"\
-      expected a whole number\"), \"valid\": dyn(\"^([0-9]+)$\")},\n  {\"flags\": dyn([\"--rebalance-delay\"\
+      --socket\",\"--lock\",\"--test-command\",\"--skip-check\",\"--on-acquire\",\"--schedule\",\"--time-zone\"\
+      ]), \"message\": dyn(\"expected a value\"), \"valid\": dyn(\"^(.+)$\")},\n  {\"flags\": dyn([\"\
+      --slots\"]), \"message\": dyn(\"expected 0 to 64\"), \"valid\": dyn(\"^(0*([0-9]|[1-5]\\\\d|6[0-4]))$\"\
+      )},\n  {\"flags\": dyn([\"--lock-rate\",\"--generation-offset\",\"--min-generation\"]), \"message\"\
+      : dyn(\"expected a whole number\"), \"valid\": dyn(\"^([0-9]+)$\")},\n  {\"flags\": dyn([\"--rebalance-delay\"\
       ,\"--ride-out\",\"--stop-budget\",\"--lease-duration\",\"--renew-deadline\",\"--renew-interval\"\
       ,\"--min-renew-interval\",\"--max-foreign-duration\",\"--drain-timeout\",\"--hand-over-timeout\"\
       ,\"--timeout\",\"--kill-margin\",\"--hold-at-least\",\"--leftover-timeout\",\"--retry-pause\",\"\
@@ -2533,38 +2300,39 @@ spec:
       \ dyn(\"^(0|([0-9]+(\\\\.[0-9]+)?(d|h|m|s|ms|us|\xB5s|ns))+)$\")},\n  {\"flags\": dyn([\"--busy-until-proof\"\
       ,\"--foreign-contenders\",\"--take-turns\",\"--await-decision\",\"--watch\",\"--embedded\",\"--status-tcp\"\
       ,\"--probe\",\"--allow-host-network-tcp\",\"--events\",\"--tenure-resource\",\"--label-pod\",\"\
-      --client-go-metric-alias\",\"--direct\",\"--skip-if-held\",\"--once\",\"--rerun\",\"--test-fence\"\
-      ]), \"message\": dyn(\"expected true or false\"), \"valid\": dyn(\"^(true|false)$\")},\n  {\"flags\"\
-      : dyn([\"--preset\"]), \"message\": dyn(\"expected fast or default or patient\"), \"valid\": dyn(\"\
-      ^(fast|default|patient)$\")},\n  {\"flags\": dyn([\"--drift-allowance\"]), \"message\": dyn(\"expected\
-      \ a percentage such as 1%\"), \"valid\": dyn(\"^([0-9.]+%)$\")},\n  {\"flags\": dyn([\"--absent-lease\"\
-      ]), \"message\": dyn(\"expected wait or take\"), \"valid\": dyn(\"^(wait|take)$\")},\n  {\"flags\"\
-      : dyn([\"--step-aside-after\"]), \"message\": dyn(\"expected a duration such as 15s or 1m30s, or\
-      \ never\"), \"valid\": dyn(\"^(0|([0-9]+(\\\\.[0-9]+)?(d|h|m|s|ms|us|\xB5s|ns))+|never)$\")},\n\
-      \  {\"flags\": dyn([\"--embedded-port\",\"--status-port\",\"--probe-port\"]), \"message\": dyn(\"\
-      expected a port up to 65535\"), \"valid\": dyn(\"^(0*([0-9]|[1-9]\\\\d|[1-9]\\\\d\\\\d|[1-9]\\\\\
-      d\\\\d\\\\d|[1-5]\\\\d\\\\d\\\\d\\\\d|6[0-4]\\\\d\\\\d\\\\d|65[0-4]\\\\d\\\\d|655[0-2]\\\\d|6553[0-5]))$\"\
-      )},\n  {\"flags\": dyn([\"--control-socket-mode\"]), \"message\": dyn(\"expected an octal file mode\
-      \ such as 0660\"), \"valid\": dyn(\"^(0*[0-7]{1,3})$\")},\n  {\"flags\": dyn([\"--readiness-policy\"\
-      ]), \"message\": dyn(\"expected certain or connected or holder\"), \"valid\": dyn(\"^(certain|connected|holder)$\"\
-      )},\n  {\"flags\": dyn([\"--host-network\"]), \"message\": dyn(\"expected auto or true or false\"\
-      ), \"valid\": dyn(\"^(auto|true|false)$\")},\n  {\"flags\": dyn([\"--reader-grace\"]), \"message\"\
-      : dyn(\"expected a duration such as 15s or 1m30s, or told\"), \"valid\": dyn(\"^(0|([0-9]+(\\\\\
-      .[0-9]+)?(d|h|m|s|ms|us|\xB5s|ns))+|told)$\")},\n  {\"flags\": dyn([\"--log-format\"]), \"message\"\
-      : dyn(\"expected auto or json or text\"), \"valid\": dyn(\"^(auto|json|text)$\")},\n  {\"flags\"\
-      : dyn([\"--log-level\"]), \"message\": dyn(\"expected debug or info or warn or error\"), \"valid\"\
-      : dyn(\"^(debug|info|warn|error)$\")},\n  {\"flags\": dyn([\"--color\"]), \"message\": dyn(\"expected\
-      \ auto or always or never\"), \"valid\": dyn(\"^(auto|always|never)$\")},\n  {\"flags\": dyn([\"\
-      --timeout-code\"]), \"message\": dyn(\"expected 0 to 255\"), \"valid\": dyn(\"^(0*([0-9]|[1-9]\\\
-      \\d|[1-1]\\\\d\\\\d|2[0-4]\\\\d|25[0-5]))$\")},\n  {\"flags\": dyn([\"--on-uncertain\"]), \"message\"\
-      : dyn(\"expected stop or pause or ignore\"), \"valid\": dyn(\"^(stop|pause|ignore)$\")},\n  {\"\
-      flags\": dyn([\"--shards\"]), \"message\": dyn(\"expected 1 to 1024\"), \"valid\": dyn(\"^(0*([1-9]|[1-9]\\\
-      \\d|[1-9]\\\\d\\\\d|10[0-1]\\\\d|102[0-4]))$\")},\n  {\"flags\": dyn([\"--fence\"]), \"message\"\
-      : dyn(\"expected postgres or mysql\"), \"valid\": dyn(\"^(postgres|mysql)$\")},\n  {\"flags\": dyn([\"\
-      --output\"]), \"message\": dyn(\"expected text or json or yaml\"), \"valid\": dyn(\"^(text|json|yaml)$\"\
-      )},\n  {\"flags\": dyn([\"--signal-scope\"]), \"message\": dyn(\"expected group or command\"), \"\
-      valid\": dyn(\"^(group|command)$\")},\n  {\"flags\": dyn([\"--stop-signal\",\"--reload-signal\"\
-      ]), \"message\": dyn(\"expected signals such as HUP,USR1\"), \"valid\": dyn(\"^((((SIG)?(HUP|INT|QUIT|TERM|USR1|USR2|WINCH|ALRM|PWR|RTM(IN|AX)([-+][0-9]+)?)|[0-9]+)(,|$))+)$\"\
+      --client-go-metric-alias\",\"--direct\",\"--skip-if-held\",\"--once\",\"--rerun\",\"--require-fence\"\
+      ,\"--test-fence\"]), \"message\": dyn(\"expected true or false\"), \"valid\": dyn(\"^(true|false)$\"\
+      )},\n  {\"flags\": dyn([\"--preset\"]), \"message\": dyn(\"expected fast or default or patient\"\
+      ), \"valid\": dyn(\"^(fast|default|patient)$\")},\n  {\"flags\": dyn([\"--drift-allowance\"]), \"\
+      message\": dyn(\"expected a percentage such as 1%\"), \"valid\": dyn(\"^([0-9.]+%)$\")},\n  {\"\
+      flags\": dyn([\"--absent-lease\"]), \"message\": dyn(\"expected wait or take\"), \"valid\": dyn(\"\
+      ^(wait|take)$\")},\n  {\"flags\": dyn([\"--step-aside-after\"]), \"message\": dyn(\"expected a duration\
+      \ such as 15s or 1m30s, or never\"), \"valid\": dyn(\"^(0|([0-9]+(\\\\.[0-9]+)?(d|h|m|s|ms|us|\xB5\
+      s|ns))+|never)$\")},\n  {\"flags\": dyn([\"--embedded-port\",\"--status-port\",\"--probe-port\"\
+      ]), \"message\": dyn(\"expected a port up to 65535\"), \"valid\": dyn(\"^(0*([0-9]|[1-9]\\\\d|[1-9]\\\
+      \\d\\\\d|[1-9]\\\\d\\\\d\\\\d|[1-5]\\\\d\\\\d\\\\d\\\\d|6[0-4]\\\\d\\\\d\\\\d|65[0-4]\\\\d\\\\d|655[0-2]\\\
+      \\d|6553[0-5]))$\")},\n  {\"flags\": dyn([\"--control-socket-mode\"]), \"message\": dyn(\"expected\
+      \ an octal file mode such as 0660\"), \"valid\": dyn(\"^(0*[0-7]{1,3})$\")},\n  {\"flags\": dyn([\"\
+      --readiness-policy\"]), \"message\": dyn(\"expected certain or connected or holder\"), \"valid\"\
+      : dyn(\"^(certain|connected|holder)$\")},\n  {\"flags\": dyn([\"--host-network\"]), \"message\"\
+      : dyn(\"expected auto or true or false\"), \"valid\": dyn(\"^(auto|true|false)$\")},\n  {\"flags\"\
+      : dyn([\"--reader-grace\"]), \"message\": dyn(\"expected a duration such as 15s or 1m30s, or told\"\
+      ), \"valid\": dyn(\"^(0|([0-9]+(\\\\.[0-9]+)?(d|h|m|s|ms|us|\xB5s|ns))+|told)$\")},\n  {\"flags\"\
+      : dyn([\"--log-format\"]), \"message\": dyn(\"expected auto or json or text\"), \"valid\": dyn(\"\
+      ^(auto|json|text)$\")},\n  {\"flags\": dyn([\"--log-level\"]), \"message\": dyn(\"expected debug\
+      \ or info or warn or error\"), \"valid\": dyn(\"^(debug|info|warn|error)$\")},\n  {\"flags\": dyn([\"\
+      --color\"]), \"message\": dyn(\"expected auto or always or never\"), \"valid\": dyn(\"^(auto|always|never)$\"\
+      )},\n  {\"flags\": dyn([\"--timeout-code\"]), \"message\": dyn(\"expected 0 to 255\"), \"valid\"\
+      : dyn(\"^(0*([0-9]|[1-9]\\\\d|[1-1]\\\\d\\\\d|2[0-4]\\\\d|25[0-5]))$\")},\n  {\"flags\": dyn([\"\
+      --on-uncertain\"]), \"message\": dyn(\"expected stop or pause or ignore\"), \"valid\": dyn(\"^(stop|pause|ignore)$\"\
+      )},\n  {\"flags\": dyn([\"--shards\"]), \"message\": dyn(\"expected 1 to 1024\"), \"valid\": dyn(\"\
+      ^(0*([1-9]|[1-9]\\\\d|[1-9]\\\\d\\\\d|10[0-1]\\\\d|102[0-4]))$\")},\n  {\"flags\": dyn([\"--fence\"\
+      ]), \"message\": dyn(\"expected postgres or mysql\"), \"valid\": dyn(\"^(postgres|mysql)$\")},\n\
+      \  {\"flags\": dyn([\"--output\"]), \"message\": dyn(\"expected text or json or yaml\"), \"valid\"\
+      : dyn(\"^(text|json|yaml)$\")},\n  {\"flags\": dyn([\"--signal-scope\"]), \"message\": dyn(\"expected\
+      \ group or command\"), \"valid\": dyn(\"^(group|command)$\")},\n  {\"flags\": dyn([\"--stop-signal\"\
+      ,\"--reload-signal\"]), \"message\": dyn(\"expected signals such as HUP,USR1\"), \"valid\": dyn(\"\
+      ^((((SIG)?(HUP|INT|QUIT|TERM|USR1|USR2|WINCH|ALRM|PWR|RTM(IN|AX)([-+][0-9]+)?)|[0-9]+)(,|$))+)$\"\
       )},\n  {\"flags\": dyn([\"--start-deadline\",\"--max-runtime\"]), \"message\": dyn(\"expected a\
       \ duration such as 15s or 1m30s, or none\"), \"valid\": dyn(\"^(0|([0-9]+(\\\\.[0-9]+)?(d|h|m|s|ms|us|\xB5\
       s|ns))+|none)$\")},\n  {\"flags\": dyn([\"--retries\",\"--resumes\"]), \"message\": dyn(\"expected\
@@ -2625,35 +2393,39 @@ spec:
       \  {\"flags\": dyn([\"--on-uncertain\"]), \"message\": dyn(\"works with one lease only: it would\
       \ stop the supervisors of the others, too. Name one with --lease\"), \"valid\": dyn(\"^(stop|ignore)$\"\
       ), \"with\": dyn([\" --lease=(\\\\S+,\\\\S|.* --lease=)\"])},\n  {\"flags\": dyn([\"--output\",\"\
-      --skip-check\"]), \"message\": dyn(\"works only with --test-fence: remove it\"), \"unless\": dyn(\"\
-      \ --test-fence=[^f]\")},\n  {\"flags\": dyn([\"--test-fence\"]), \"message\": dyn(\"needs one --fence:\
-      \ postgres or mysql\"), \"unless\": dyn(\" --fence=\"), \"valid\": dyn(\"^false$\")},\n  {\"flags\"\
-      : dyn([\"--test-fence\"]), \"message\": dyn(\"works with one --lock only: any key tests the whole\
-      \ group\"), \"valid\": dyn(\"^false$\"), \"with\": dyn([\" several-locks \"])},\n  {\"flags\": dyn([\"\
-      --lease\"]), \"message\": dyn(\"expected Lease names of lower-case letters, digits, - and .\"),\
-      \ \"valid\": dyn(\"^[-a-z0-9.,]+$\")},\n  {\"flags\": dyn([\"--namespace\",\"--group\",\"--instance\"\
-      ]), \"message\": dyn(\"expected lower-case letters, digits and dashes\"), \"valid\": dyn(\"^[-a-z0-9]+$\"\
-      )},\n  {\"flags\": dyn([\"--preset\"]), \"message\": dyn(\"does not work with --ride-out. Remove\
-      \ one of the two\"), \"with\": dyn([\" --ride-out=\"])},\n  {\"flags\": dyn([\"--renew-deadline\"\
-      ]), \"message\": dyn(\"must be shorter than --lease-duration\"), \"with\": dyn([\" late-deadline\
-      \ \"])},\n  {\"flags\": dyn([\"--probe\"]), \"message\": dyn(\"the sidecar's liveness probe would\
-      \ never pass. Remove the flag\"), \"valid\": dyn(\"^true$\"), \"with\": dyn([\"^run \"])},\n  {\"\
-      flags\": dyn([\"--probe-port\"]), \"message\": dyn(\"the kubelet cannot probe a random port. Name\
-      \ a port\"), \"valid\": dyn(\"[1-9]\"), \"with\": dyn([\"^run \"])},\n  {\"flags\": dyn([\"--instance\"\
-      ]), \"message\": dyn(\"an instance takes a random port, which the kubelet cannot probe. Add --probe-port\"\
-      ), \"unless\": dyn(\" --probe-port=\"), \"with\": dyn([\"^run \"])},\n  {\"flags\": dyn([\"--slots\"\
-      ]), \"message\": dyn(\"needs exactly one lease\"), \"unless\": dyn(\" one-lease \"), \"valid\":\
-      \ dyn(\"^0+$\"), \"with\": dyn([\"^run \"])},\n  {\"flags\": dyn([\"--schedule\"]), \"message\"\
-      : dyn(\"it runs until it is stopped, so a Job, CronJob or init container would never finish. Use\
-      \ a Deployment, or --once without a schedule\"), \"with\": dyn([\" must-finish \"])},\n  {\"flags\"\
-      : dyn([\"--schedule\"]), \"message\": dyn(\"expected five fields, or a macro such as @daily\"),\
-      \ \"valid\": dyn(\"^\\\\pZ?(@.+|\\\\PZ+(\\\\pZ\\\\PZ+){4})$\")},\n  {\"flags\": dyn([\"--reload-signal\"\
-      ]), \"message\": dyn(\"a signal is also a --stop-signal. Remove one\"), \"with\": dyn([\" signal-twice\
-      \ \"])},\n  {\"flags\": dyn([\"--lease\"]), \"message\": dyn(\"the sidecar does not have every lease\
-      \ named here. Add it to the pod's leases, or add --direct\"), \"unless\": dyn(\" --direct=[^f]|\
-      \ --control-socket=| --instance=\"), \"with\": dyn([\" foreign-lease \"])},\n  {\"flags\": dyn([\"\
-      --control-socket\",\"--status-socket\",\"--socket\"]), \"message\": dyn(\"with --direct there is\
-      \ no sidecar to reach. Remove the flag\"), \"with\": dyn([\" --direct=true \"])}\n]"
+      --skip-check\",\"--test-command\"]), \"message\": dyn(\"works only with --test-fence: remove it\"\
+      ), \"unless\": dyn(\" --test-fence=[^f]\")},\n  {\"flags\": dyn([\"--require-fence\"]), \"message\"\
+      : dyn(\"needs --fence: postgres or mysql\"), \"unless\": dyn(\" --fence=\"), \"valid\": dyn(\"^false$\"\
+      )},\n  {\"flags\": dyn([\"--test-fence\"]), \"message\": dyn(\"needs one --fence: postgres or mysql\"\
+      ), \"unless\": dyn(\" --fence=\"), \"valid\": dyn(\"^false$\")},\n  {\"flags\": dyn([\"--test-fence\"\
+      ]), \"message\": dyn(\"works with one --lock only: test each key by itself\"), \"valid\": dyn(\"\
+      ^false$\"), \"with\": dyn([\" several-locks \"])},\n  {\"flags\": dyn([\"--lease\"]), \"message\"\
+      : dyn(\"expected Lease names of lower-case letters, digits, - and .\"), \"valid\": dyn(\"^[-a-z0-9.,]+$\"\
+      )},\n  {\"flags\": dyn([\"--namespace\",\"--group\",\"--instance\"]), \"message\": dyn(\"expected\
+      \ lower-case letters, digits and dashes\"), \"valid\": dyn(\"^[-a-z0-9]+$\")},\n  {\"flags\": dyn([\"\
+      --fence\"]), \"message\": dyn(\"shards have no accounts. On MySQL, fence them as in examples/fences/mariadb\"\
+      ), \"valid\": dyn(\"^(postgres)$\"), \"with\": dyn([\" --shards=\"])},\n  {\"flags\": dyn([\"--preset\"\
+      ]), \"message\": dyn(\"does not work with --ride-out. Remove one of the two\"), \"with\": dyn([\"\
+      \ --ride-out=\"])},\n  {\"flags\": dyn([\"--renew-deadline\"]), \"message\": dyn(\"must be shorter\
+      \ than --lease-duration\"), \"with\": dyn([\" late-deadline \"])},\n  {\"flags\": dyn([\"--probe\"\
+      ]), \"message\": dyn(\"the sidecar's liveness probe would never pass. Remove the flag\"), \"valid\"\
+      : dyn(\"^true$\"), \"with\": dyn([\"^run \"])},\n  {\"flags\": dyn([\"--probe-port\"]), \"message\"\
+      : dyn(\"the kubelet cannot probe a random port. Name a port\"), \"valid\": dyn(\"[1-9]\"), \"with\"\
+      : dyn([\"^run \"])},\n  {\"flags\": dyn([\"--instance\"]), \"message\": dyn(\"an instance takes\
+      \ a random port, which the kubelet cannot probe. Add --probe-port\"), \"unless\": dyn(\" --probe-port=\"\
+      ), \"with\": dyn([\"^run \"])},\n  {\"flags\": dyn([\"--slots\"]), \"message\": dyn(\"needs exactly\
+      \ one lease\"), \"unless\": dyn(\" one-lease \"), \"valid\": dyn(\"^0+$\"), \"with\": dyn([\"^run\
+      \ \"])},\n  {\"flags\": dyn([\"--schedule\"]), \"message\": dyn(\"it runs until it is stopped, so\
+      \ a Job, CronJob or init container would never finish. Use a Deployment, or --once without a schedule\"\
+      ), \"with\": dyn([\" must-finish \"])},\n  {\"flags\": dyn([\"--schedule\"]), \"message\": dyn(\"\
+      expected five fields, or a macro such as @daily\"), \"valid\": dyn(\"^\\\\pZ?(@.+|\\\\PZ+(\\\\pZ\\\
+      \\PZ+){4})$\")},\n  {\"flags\": dyn([\"--reload-signal\"]), \"message\": dyn(\"a signal is also\
+      \ a --stop-signal. Remove one\"), \"with\": dyn([\" signal-twice \"])},\n  {\"flags\": dyn([\"--lease\"\
+      ]), \"message\": dyn(\"the sidecar does not have every lease named here. Add it to the pod's leases,\
+      \ or add --direct\"), \"unless\": dyn(\" --direct=[^f]| --control-socket=| --instance=\"), \"with\"\
+      : dyn([\" foreign-lease \"])},\n  {\"flags\": dyn([\"--control-socket\",\"--status-socket\",\"--socket\"\
+      ]), \"message\": dyn(\"with --direct there is no sidecar to reach. Remove the flag\"), \"with\"\
+      : dyn([\" --direct=true \"])}\n]"
     name: flagRules
   - expression: |-
       variables.described.map(command, variables.flagRules.map(rule, command.flags.filter(f,
@@ -2878,9 +2650,9 @@ spec:
   - expression: variables.pod.spec.?serviceAccountName.orValue('default')
     name: account
   - expression: |-
-      string(variables.pod.?metadata.annotations[?'tenure.dev/flags'].orValue('')).findAll(r'(--(lease|slots|namespace|group|lock-rate|rebalance-delay|generation-offset|preset|ride-out|stop-budget|lease-duration|renew-deadline|renew-interval|min-renew-interval|drift-allowance|absent-lease|min-generation|max-foreign-duration|step-aside-after|pod-name|pod-uid|kubeconfig|context|embedded-port|embedded-versions|instance|status-socket|control-socket|control-socket-mode|control-socket-group|status-port|probe-port|readiness-policy|host-network|drain-timeout|hand-over-timeout|reader-grace|log-format|log-level|color|config|timeout|timeout-code|on-uncertain|kill-margin|run-id|hold-at-least|probe-state|socket|lock|shards|fence|skip-check|output|on-acquire|signal-scope|stop-signal|reload-signal|leftover-timeout|schedule|time-zone|start-deadline|retries|resumes|retry-pause|max-runtime|overdue-after)|-[Elnot])\s+-?[^-\s]\S*|\S+').map(f,
+      string(variables.pod.?metadata.annotations[?'tenure.dev/flags'].orValue('')).findAll(r'(--(lease|slots|namespace|group|lock-rate|rebalance-delay|generation-offset|preset|ride-out|stop-budget|lease-duration|renew-deadline|renew-interval|min-renew-interval|drift-allowance|absent-lease|min-generation|max-foreign-duration|step-aside-after|pod-name|pod-uid|kubeconfig|context|embedded-port|embedded-versions|instance|status-socket|control-socket|control-socket-mode|control-socket-group|status-port|probe-port|readiness-policy|host-network|drain-timeout|hand-over-timeout|reader-grace|log-format|log-level|color|config|timeout|timeout-code|on-uncertain|kill-margin|run-id|hold-at-least|probe-state|socket|lock|shards|fence|test-command|skip-check|output|on-acquire|signal-scope|stop-signal|reload-signal|leftover-timeout|schedule|time-zone|start-deadline|retries|resumes|retry-pause|max-runtime|overdue-after)|-[Elnot])\s+-?[^-\s]\S*|\S+').map(f,
         f.matches(r'^-[Elnot]') ? '--' + {"E":"timeout-code","l":"lease","n":"namespace","o":"output","t":"timeout"}[f.substring(1, 2)] + '=' + f.substring(2).trim() :
-        f.matches(r'^--(no-)?(busy-until-proof|foreign-contenders|take-turns|await-decision|watch|embedded|status-tcp|probe|allow-host-network-tcp|events|tenure-resource|label-pod|client-go-metric-alias|direct|skip-if-held|once|rerun|test-fence)(=(|true|True|TRUE|false|False|FALSE))?$') ?
+        f.matches(r'^--(no-)?(busy-until-proof|foreign-contenders|take-turns|await-decision|watch|embedded|status-tcp|probe|allow-host-network-tcp|events|tenure-resource|label-pod|client-go-metric-alias|direct|skip-if-held|once|rerun|require-fence|test-fence)(=(|true|True|TRUE|false|False|FALSE))?$') ?
           f.split('=')[0].replace('--no-', '--') + '=' + string(f.startsWith('--no-') == f.matches('=[fF]')) : f.findAll(r'\S+').join('='))
     name: flags
   - expression: '[[string(request.namespace)] + variables.flags.filter(f, f.matches(''^--namespace=[a-z0-9][-a-z0-9]*$'')).map(f,
@@ -3345,9 +3117,9 @@ spec:
   - expression: variables.pod.spec.?serviceAccountName.orValue('default')
     name: account
   - expression: |-
-      string(variables.pod.?metadata.annotations[?'tenure.dev/flags'].orValue('')).findAll(r'(--(lease|slots|namespace|group|lock-rate|rebalance-delay|generation-offset|preset|ride-out|stop-budget|lease-duration|renew-deadline|renew-interval|min-renew-interval|drift-allowance|absent-lease|min-generation|max-foreign-duration|step-aside-after|pod-name|pod-uid|kubeconfig|context|embedded-port|embedded-versions|instance|status-socket|control-socket|control-socket-mode|control-socket-group|status-port|probe-port|readiness-policy|host-network|drain-timeout|hand-over-timeout|reader-grace|log-format|log-level|color|config|timeout|timeout-code|on-uncertain|kill-margin|run-id|hold-at-least|probe-state|socket|lock|shards|fence|skip-check|output|on-acquire|signal-scope|stop-signal|reload-signal|leftover-timeout|schedule|time-zone|start-deadline|retries|resumes|retry-pause|max-runtime|overdue-after)|-[Elnot])\s+-?[^-\s]\S*|\S+').map(f,
+      string(variables.pod.?metadata.annotations[?'tenure.dev/flags'].orValue('')).findAll(r'(--(lease|slots|namespace|group|lock-rate|rebalance-delay|generation-offset|preset|ride-out|stop-budget|lease-duration|renew-deadline|renew-interval|min-renew-interval|drift-allowance|absent-lease|min-generation|max-foreign-duration|step-aside-after|pod-name|pod-uid|kubeconfig|context|embedded-port|embedded-versions|instance|status-socket|control-socket|control-socket-mode|control-socket-group|status-port|probe-port|readiness-policy|host-network|drain-timeout|hand-over-timeout|reader-grace|log-format|log-level|color|config|timeout|timeout-code|on-uncertain|kill-margin|run-id|hold-at-least|probe-state|socket|lock|shards|fence|test-command|skip-check|output|on-acquire|signal-scope|stop-signal|reload-signal|leftover-timeout|schedule|time-zone|start-deadline|retries|resumes|retry-pause|max-runtime|overdue-after)|-[Elnot])\s+-?[^-\s]\S*|\S+').map(f,
         f.matches(r'^-[Elnot]') ? '--' + {"E":"timeout-code","l":"lease","n":"namespace","o":"output","t":"timeout"}[f.substring(1, 2)] + '=' + f.substring(2).trim() :
-        f.matches(r'^--(no-)?(busy-until-proof|foreign-contenders|take-turns|await-decision|watch|embedded|status-tcp|probe|allow-host-network-tcp|events|tenure-resource|label-pod|client-go-metric-alias|direct|skip-if-held|once|rerun|test-fence)(=(|true|True|TRUE|false|False|FALSE))?$') ?
+        f.matches(r'^--(no-)?(busy-until-proof|foreign-contenders|take-turns|await-decision|watch|embedded|status-tcp|probe|allow-host-network-tcp|events|tenure-resource|label-pod|client-go-metric-alias|direct|skip-if-held|once|rerun|require-fence|test-fence)(=(|true|True|TRUE|false|False|FALSE))?$') ?
           f.split('=')[0].replace('--no-', '--') + '=' + string(f.startsWith('--no-') == f.matches('=[fF]')) : f.findAll(r'\S+').join('='))
     name: flags
   - expression: '[[string(request.namespace)] + variables.flags.filter(f, f.matches(''^--namespace=[a-z0-9][-a-z0-9]*$'')).map(f,

@@ -19,6 +19,7 @@ var (
 	wildcardRange = regexp.MustCompile(`[*?]-`)
 	interval      = regexp.MustCompile(`^@every ([0-9]+(\.[0-9]+)?[a-z]+)+$`)
 	longFraction  = regexp.MustCompile(`(\.[0-9]{9})[0-9]+`)
+	monthlyDay    = regexp.MustCompile(`(?i)[\s,](L|(sun|mon|tue|wed|thu|fri|sat)(L|#0*[1-5]))([\s,]|$)`)
 	days          = regexp.MustCompile(`[0-9]+(\.[0-9]+)?d`)
 )
 
@@ -74,6 +75,10 @@ func (counts tally) judge(c testCase, answer string) error {
 	message, refused := strings.CutPrefix(answer, "refused ")
 	schedule, err := parse(inHours(c.expression))
 	if err != nil || location(c.zone) == nil {
+		if !refused && monthlyDay.MatchString(c.expression) { // croniter checks these
+			counts["case: only Tenure accepts: L or #"]++
+			return nil
+		}
 		if !refused {
 			return errors.New("robfig/cron refuses it")
 		}

@@ -1,0 +1,123 @@
+"""`tenure runs -A` for CronJobs. A server with fixed lists gives them a past, and a fixed time."""
+
+import email.utils
+import http.server
+import json
+import pathlib
+import threading
+from collections.abc import Iterator
+from typing import Any
+
+import pytest
+from tests.harness.job_pods import overview
+from tests.harness.job_records import stamp
+from tests.harness.manifests import pod_template, workload
+
+MIDNIGHT = 20_820 * 86_400
+NOW = 8  # All times here are hours after that midnight. The CronJobs fire at 02:00.
+
+
+def at(hour: float) -> str:
+    return stamp(MIDNIGHT + hour * 3600)
+
+
+class Lists(http.server.BaseHTTPRequestHandler):
+    server: "Cluster"
+
+    def do_GET(self) -> None:
+        items = self.server.items[self.path.split("?")[0].split("/")[-1]]
+        body = json.dumps({"items": items}).encode()
+        self.send_response_only(200)
+        self.send_header("Date", email.utils.formatdate(MIDNIGHT + NOW * 3600, usegmt=True))
+        self.send_header("Content-Length", str(len(body)))
+        self.end_headers()
+        self.wfile.write(body)
+
+
+class Cluster(http.server.HTTPServer):
+    def __init__(self, folder: pathlib.Path) -> None:
+        super().__init__(("127.0.0.1", 0), Lists)
+        self.items: dict[str, list[Any]] = {"leases": [], "cronjobs": [], "jobs": []}
+        self._kubeconfig = folder / "kubeconfig"
+        self._kubeconfig.write_text(
+            f"clusters: [{{name: a, cluster: {{server: 'http://127.0.0.1:{self.server_port}'}}}}]\n"
+            "contexts: [{name: a, context: {cluster: a}}]\ncurrent-context: a\n"
+        )
+
+    def add(self, resource: str, thing: dict[str, Any], **metadata: Any) -> None:
+        metadata |= {"namespace": "shop", "uid": "1", "resourceVersion": "1"}
+        self.items[resource].append(thing | {"metadata": metadata})
+
+    def cronjob(self, name: str, fired: float, succeeded: float, **spec: Any) -> None:
+        made = workload("CronJob", pod_template({"lease": "shared", "exec": "app"}))
+        made["spec"] |= {"schedule": "0 2 * * *", **spec}
+        made["status"] = {"lastScheduleTime": at(fired), "lastSuccessfulTime": at(succeeded)}
+        self.add("cronjobs", made, name=name, creationTimestamp=at(-1000))
+
+    def job(self, owner: str, end: str = "", ready: int = 0) -> None:
+        condition = {"type": end, "status": "True", "lastTransitionTime": at(2.1), "reason": "Why"}
+        made = {"status": {"conditions": [condition] if end else None, "ready": ready}}
+        owners = [{"kind": "CronJob", "name": owner}]
+        self.add("jobs", made, name=f"{owner}-29980920", ownerReferences=owners)
+
+    def lease(self, *runs: tuple[str, float, int], **notes: str) -> None:
+        """A run has the name of its Job, its end and its exit code."""
+        notes["runs"] = "\n".join(f"{job} {at(end)} {job}-x7k2p {code}" for job, end, code in runs)
+        annotations = {f"tenure.dev/{key}": value for key, value in notes.items()}
+        self.add("leases", {"spec": {}}, name="shared", annotations=annotations)
+
+    def shown(self, *fields: str) -> dict[str, str]:
+        jobs = overview(self._kubeconfig, "-A")
+        return {name: " ".join(str(jobs[name][one]) for one in fields).strip() for name in jobs}
+
+
+@pytest.fixture
+def cluster(tmp_path: pathlib.Path) -> Iterator[Cluster]:
+    with Cluster(tmp_path) as made:
+        threading.Thread(target=made.serve_forever, args=[0.02]).start()
+        yield made
+        made.shutdown()
+
+
+def test_a_cronjob_is_judged_without_any_lease(cluster: Cluster) -> None:
+    cluster.add("cronjobs", workload("CronJob", pod_template({})), name="unguarded")
+    cluster.cronjob("fine", 2, 2.1)
+    cluster.cronjob("zoned", 1, 1.1, timeZone="Europe/Berlin")
+    cluster.cronjob("other-zone", 1, 1.1)
+    cluster.cronjob("suspended", -46, -45, suspend=True)
+    cluster.cronjob("skipped", -22, -21)
+    for name in ("failed", "stuck", "long"):
+        cluster.cronjob(name, 2, -21)
+    cluster.cronjob("hung", -22, -45)
+    cluster.job("failed", "Failed")
+    cluster.job("stuck")
+    cluster.job("long", ready=1)
+    cluster.job("hung", ready=1)
+    assert cluster.shown("state", "cause", "lastError") == {
+        "fine": "ok", "zoned": "ok", "other-zone": "ok", "long": "running",
+        "suspended": "paused the CronJob is suspended",
+        "skipped": "overdue was due 6h ago, and no Job was created",
+        "failed": "overdue was due 6h ago Job failed-29980920 failed: Why",
+        "stuck": "overdue was due 6h ago, and Job stuck-29980920 has no ready pod",
+        "hung": "overdue was due 30h ago, and Job hung-29980920 still runs",
+    }  # fmt: skip
+    firings = cluster.shown("nextFiring")
+    assert [firings[one] for one in ("fine", "zoned", "other-zone")] == [at(26), at(25), ""]
+
+
+def test_cronjobs_that_share_a_lease_keep_their_own_results(cluster: Cluster) -> None:
+    cluster.cronjob("bill", 2, -21)
+    cluster.cronjob("bill-2", 2, 2.1)
+    cluster.job("bill", "Failed")
+    cluster.lease(("hook", 3, 0), ("bill-2-29980920", 2.1, 0), ("bill-29980920", 2.05, 3))
+    assert cluster.shown("state", "lastError") == {
+        "bill": "overdue run bill-29980920 exited with 3", "bill-2": "ok", "shared": "succeeded",
+    }  # fmt: skip
+    assert [one.count("outcome") for one in cluster.shown("recent").values()] == [2, 1, 1]
+
+
+def test_the_only_cronjob_of_a_lease_has_its_manual_runs_and_its_pause(cluster: Cluster) -> None:
+    cluster.cronjob("bill", 2, -21)
+    cluster.lease(("trial", 3, 0), paused="audit")
+    shown = cluster.shown("state", "cause", "lastSuccess")
+    assert shown == {"bill": f"paused its lease is paused: audit {at(3)}"}
