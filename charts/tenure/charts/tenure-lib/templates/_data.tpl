@@ -114,7 +114,7 @@ ready-standbys: {"problem": "port {1} of the Service {0} also reaches standbys, 
 refused-sidecar: {"problem": "a policy admits its pods only without the sidecar: {0}", "remedy": "set tenure.dev/resources: limits.cpu=200m if the policy requires a CPU limit, or tenure.dev/user: auto if it restricts user ids"}
 root-sidecar: {"problem": "the sidecar inherits runAsUser: 0 from the pod, and refuses to start as root", "remedy": "set tenure.dev/user to a user id such as 65532"}
 run-id-without-once: {"problem": "{0} has --run-id without --once, so another pod repeats a finished run", "remedy": "add --once, or --no-once if the id is only a name"}
-shared-key: {"problem": "{0} and {1} schedule different commands on the key {2}, so each firing runs only one of them", "remedy": "give each its own key, with --lock=KEY in tenure.dev/exec-flags.{1}"}
+shared-key: {"problem": "{0} and {1} schedule different commands on the key {2}, so each firing runs only one of them", "remedy": "put all flags of {1} into tenure.dev/exec-flags.{1}, with a --lock=KEY of its own"}
 shared-lease: {"problem": "it waits for the lease {0}, which the command of {1} never releases", "remedy": "if both may run at once, give it a lease of its own"}
 shared-run-id: {"problem": "all completions of this Job would have the same run id, so --once would run one and skip the others", "remedy": "set completionMode: Indexed, and if you give a --run-id, put $(JOB_COMPLETION_INDEX) into it"}
 slow-recovery: {"problem": "after a holder dies, {0} times out in about {2} pods before one runs", "remedy": "raise --timeout above {1}"}
