@@ -8,6 +8,7 @@ tenure_library(cli
           status_verbs.cc status_watch.cc table_export.cc test_fence.cc verbs.cc wait_verb.cc
           guarded_cronjobs.cc job_summary.cc lease_jobs.cc overview.cc overview_text.cc
           schedule_warnings.cc
+          fence_preflight.cc
   DEPS tenure::check tenure::config tenure::daemon tenure::exec tenure::http tenure::kube
        tenure::status
   PRIVATE_DEPS tenure::fence tenure::inject tenure::probe tenure::report tenure::yaml tenure_dep_asio)

@@ -38,22 +38,6 @@ std::vector<std::string> AllValues(const config::ParsedFlags& flags,
                                     : found->second;
 }
 
-// An image without a shell can still run a program with plain arguments.
-Result<std::vector<std::string>> StepWords(const std::string& command) {
-  if (::access(kStepShell, X_OK) == 0) {
-    return std::vector<std::string>{kStepShell, "-c", command};
-  }
-  std::vector<std::string> words = Split(command, ' ');
-  std::erase(words, "");
-  if (words.empty() ||
-      command.find_first_of("|&;<>()$`\\\"'*?[#~\t\n") != std::string::npos) {
-    return config::Usage(
-        "--on-acquire: this command needs /bin/sh, which is missing; name a "
-        "program and plain arguments");
-  }
-  return words;
-}
-
 // Runs steps one after another, and notices stop signals meanwhile.
 class StepRunner {
  public:
@@ -138,19 +122,20 @@ void ChangeEnvironment(const config::Environment& after) {
 }
 
 int BeginTerms(const std::vector<std::string>& stores, bool has_hook,
-               StepRunner* runner) {
+               bool required, StepRunner* runner) {
   config::Environment environment = config::ReadEnvironment();
   const std::string name_space =
       config::Variable(environment, exec::kLeaseNamespaceVariable);
   environment.erase(exec::kLeaseNamespaceVariable);
-  const fence::PostgresStep postgres{name_space, has_hook,
-                                     std::ranges::count(stores, "mysql") > 0,
-                                     std::bind_front(&StepRunner::Run, runner)};
+  const fence::PostgresStep postgres{
+      name_space, has_hook, std::ranges::count(stores, "mysql") > 0,
+      std::bind_front(&StepRunner::Run, runner), required};
   for (const std::string store : {"mysql", "postgres"}) {
     if (std::ranges::count(stores, store) == 0) continue;
     const Result<void> begun = runner->RunHere([&] {
       return store == "mysql"
-                 ? fence::BeginMysqlTerm(name_space, &environment)
+                 ? fence::BeginMysqlTerm(name_space, /*in_test=*/false,
+                                         &environment)
                  : fence::BeginPostgresTerms(postgres, &environment);
     });
     if (begun) continue;
@@ -169,10 +154,12 @@ int RunSteps(const config::ParsedFlags& flags) {
       Split(config::FlagValue(flags, "harmless-signals", ""), ','));
   const std::vector<std::string> hooks = AllValues(flags, "on-acquire");
   const int begun =
-      BeginTerms(AllValues(flags, "fence"), !hooks.empty(), &runner);
+      BeginTerms(AllValues(flags, "fence"), !hooks.empty(),
+                 config::FlagIsOn(flags, "require-fence"), &runner);
   if (begun != kExitOk) return begun;
   for (const std::string& hook : hooks) {
-    const Result<std::vector<std::string>> words = StepWords(hook);
+    const Result<std::vector<std::string>> words =
+        StepWords("--on-acquire", hook);
     if (!words) return config::Refuse(words.error().message, kExitCannotRun);
     const int code = runner.Run(*words, {});
     if (runner.stopped()) return code;
@@ -197,6 +184,23 @@ int TakeStartErrorPipe(const config::Environment& environment) {
 
 }  // namespace
 
+Result<std::vector<std::string>> StepWords(const std::string& flag,
+                                           const std::string& command) {
+  if (::access(kStepShell, X_OK) == 0) {
+    return std::vector<std::string>{kStepShell, "-c", command};
+  }
+  std::vector<std::string> words = Split(command, ' ');
+  std::erase(words, "");
+  if (words.empty() ||
+      command.find_first_of("|&;<>()$`\\\"'*?[#~\t\n") != std::string::npos) {
+    return config::Usage(
+        flag +
+        ": this command needs /bin/sh, which is missing; name a "
+        "program and plain arguments");
+  }
+  return words;
+}
+
 std::vector<std::string> AcquireLauncher(const config::ExecSettings& settings,
                                          const exec::StopSignals& signals) {
   if (settings.test_fence) {
@@ -211,6 +215,7 @@ std::vector<std::string> AcquireLauncher(const config::ExecSettings& settings,
     words.push_back("--on-acquire=" + hook);
   }
   if (words.empty()) return words;
+  if (settings.require_fence) words.emplace_back("--require-fence");
   // The sender of a forwarded signal is unknown, so USR1 and USR2 count as the
   // image's STOPSIGNAL.
   std::vector<std::string> harmless;

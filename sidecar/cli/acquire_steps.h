@@ -18,6 +18,11 @@ namespace tenure::cli {
 
 inline constexpr char kAcquireStepsVerb[] = "exec-steps";
 
+// The words that run the shell command of `flag`. An image without a shell can
+// still run a program with plain arguments.
+Result<std::vector<std::string>> StepWords(const std::string& flag,
+                                           const std::string& command);
+
 // The words to put before the command; none if `settings` ask for no step.
 std::vector<std::string> AcquireLauncher(const config::ExecSettings& settings,
                                          const exec::StopSignals& signals);

@@ -16,6 +16,7 @@
 #include "sidecar/base/instant.h"
 #include "sidecar/base/text.h"
 #include "sidecar/cli/acquire_steps.h"
+#include "sidecar/cli/fence_preflight.h"
 #include "sidecar/cli/nested_exec.h"
 #include "sidecar/cli/output_format.h"
 #include "sidecar/cli/schedule_warnings.h"
@@ -153,7 +154,9 @@ int RunWithoutLease(const ExecSettings& settings,
       "second run away");
   if (!settings.fences.empty() || !settings.on_acquire.empty()) {
     config::PrintProblem(
-        "without a lease, --fence and --on-acquire are skipped");
+        "without a lease, --fence and --on-acquire are skipped" +
+        std::string(
+            settings.fences.empty() ? "" : "; --require-fence refuses that"));
   }
   ExecOptions probed;
   Result<void> marked = OpenProbeState(settings, &probed);
@@ -247,8 +250,13 @@ int TestFence(const ExecSettings& settings, const ParsedFlags& flags,
               const Environment& environment, ExecOptions* options) {
   const Result<OutputFormat> format = ReadOutputFormat(flags);
   if (!format) return config::Refuse(format.error().message, kExitUsage);
+  Result<std::vector<std::string>> command;
+  if (!settings.test_command.empty()) {
+    command = StepWords("--test-command", settings.test_command);
+  }
+  if (!command) return config::Refuse(command.error().message, kExitUsage);
   return RunFenceTest(
-      {settings.fences.front(), *format, settings.skipped_checks,
+      {settings.fences.front(), *format, settings.skipped_checks, *command,
        settings.UsesGroup() ? "" : options->control_socket,
        [&](std::optional<Duration> limit) {
          if (!settings.timeout) options->waiting.timeout = limit;
@@ -357,6 +365,10 @@ int RunExec(const config::VerbCall& call) {
   const ScheduleWarnings schedule = CheckSchedule(
       *settings, call.environment, options.command, options.control_socket);
   std::ranges::copy(schedule.lines, std::back_inserter(options.warnings));
+  if (!ScheduleMayStart(*settings, *flags, call.environment,
+                        options.control_socket)) {
+    return kExitOwnFailure;
+  }
   return RunWithSidecar(*settings, *flags, call.environment, &options);
 }
 

@@ -20,6 +20,7 @@ namespace tenure::cli {
 namespace {
 
 constexpr std::size_t kLongestFenceName = 512;
+constexpr std::size_t kLongestAccountFenceName = 253;  // as MySQL stores it
 
 std::vector<config::FlagSpec> FenceFlags() {
   return {
@@ -39,7 +40,12 @@ std::vector<config::FlagSpec> FenceFlags() {
       {"group", 0, "NAME",
        "The group whose locks and shards guard the tables. Each key and each "
        "shard has its own generation, and a writer needs one of them. Can be "
-       "repeated, and combined with --lease.",
+       "repeated, and combined with --lease. With --role: the group of --lock.",
+       ""},
+      {"lock", 0, "KEY",
+       "With --role and one --group, in place of --lease: the key of a "
+       "schedule or of a fixed lock, whose terms get accounts. Can be "
+       "repeated.",
        ""},
       {"table", 0, "NAME",
        "A table, as TABLE or SCHEMA.TABLE, with its partitions and inheritance "
@@ -48,7 +54,7 @@ std::vector<config::FlagSpec> FenceFlags() {
       {"mode", 0, "MODE",
        "exclusive: refuse stale writers and writers without a generation. "
        "shared: refuse only stale writers, for tables that web requests write "
-       "too.",
+       "too. Each installation sets the mode, and warns if that changes it.",
        "exclusive", "exclusive|shared"},
       {"login-trigger", 0, "",
        "Also begin a term when its holder connects, for a job without the PG* "
@@ -85,6 +91,12 @@ Result<std::vector<std::string>> FenceNames(const config::ParsedFlags& flags,
                            "control characters, found \"" +
                            OneLine(name, 80) + "\"");
     }
+    if (flag == "group" && !config::CheckNamespace(name)) {
+      return config::Usage(
+          "--group: expected at most 63 lower-case letters, digits and dashes, "
+          "as in `tenure run --group`, found \"" +
+          OneLine(name, 80) + "\"");
+    }
   }
   return names;
 }
@@ -97,14 +109,6 @@ Result<void> CheckFenceFlags(const fence::PostgresFence& fence) {
         " is missing; write tenure fence postgres --lease billing --table "
         "invoice, or --group shop in place of --lease, or --role and --login "
         "in place of --table");
-  }
-  for (const std::string& group : fence.groups) {
-    if (!config::CheckNamespace(group)) {
-      return config::Usage(
-          "--group: expected at most 63 lower-case letters, digits and dashes, "
-          "as in `tenure run --group`, found \"" +
-          OneLine(group, 80) + "\"");
-    }
   }
   if (fence.mode != "exclusive" && fence.mode != "shared") {
     return config::Usage("--mode: expected exclusive or shared, found \"" +
@@ -138,26 +142,56 @@ Result<fence::PostgresFence> ReadFence(const config::ParsedFlags& flags) {
   return fence;
 }
 
+// The names that the keys of --lock have in the fence.
+Result<std::vector<std::string>> AccountKeys(const config::ParsedFlags& flags) {
+  const auto groups = FenceNames(flags, "group");
+  if (!groups) return std::unexpected(groups.error());
+  auto keys = FenceNames(flags, "lock");
+  if (!keys) return keys;
+  if (keys->empty() && !groups->empty()) {
+    return config::Usage(
+        "--group needs --lock KEY for an account for each term; for shards and "
+        "keys that vary, use PostgreSQL's triggers, with --table");
+  }
+  if (!keys->empty() && groups->size() != 1) {
+    return config::Usage("--lock needs one --group, that of the job's pods");
+  }
+  for (std::string& key : *keys) {
+    key = fence::PostgresLockName(groups->front(), key);
+    if (key.size() <= kLongestAccountFenceName) continue;
+    return config::Usage(
+        "--lock: expected at most 253 bytes in GROUP:lock:KEY, with the key "
+        "percent-encoded, found " +
+        std::to_string(key.size()) + "; use a shorter key");
+  }
+  return keys;
+}
+
 Result<fence::AccountFence> ReadAccountFence(const config::ParsedFlags& flags,
                                              const std::string& store) {
   const auto usage = [&](const std::string& flag, const char* problem) {
     return config::Usage(
         "--" + flag + problem + "; write tenure fence " + store +
-        " --lease billing --role billing_writer --login billing_job");
+        " --lease billing --role billing_writer --login billing_job, or "
+        "--group shop --lock billing in place of --lease");
   };
   for (const std::string flag :
-       {"table", "group", "mode", "login-trigger", "resource"}) {
+       {"table", "mode", "login-trigger", "resource"}) {
     if (!flags.given.contains(flag)) continue;
     return usage(flag,
                  " is for PostgreSQL's triggers, and does not work with an "
                  "account for each term");
   }
+  const auto keys = AccountKeys(flags);
+  if (!keys) return std::unexpected(keys.error());
   fence::AccountFence fence;
   fence.remove = config::FlagIsOn(flags, "remove");
   for (const std::string flag : {"lease", "role", "login"}) {
     Result<std::vector<std::string>> names = FenceNames(flags, flag);
     if (!names) return std::unexpected(names.error());
-    if (names->empty() && !(flag == "login" && fence.remove)) {
+    const bool optional = (flag == "login" && fence.remove) ||
+                          (flag == "lease" && !keys->empty());
+    if (names->empty() && !optional) {
       return usage(flag, " is missing");
     }
     if (flag == "lease") {
@@ -171,6 +205,7 @@ Result<fence::AccountFence> ReadAccountFence(const config::ParsedFlags& flags,
       return config::Usage("--lease: " + ok.error().message);
     }
   }
+  fence.leases.insert(fence.leases.end(), keys->begin(), keys->end());
   fence.role = config::FlagValue(flags, "role", "");
   fence.login = config::FlagValue(flags, "login", "");
   if (fence.role == fence.login) {
@@ -192,7 +227,7 @@ Result<std::string> FenceSql(const config::ParsedFlags& flags) {
         "; examples/fences has the fences of other stores");
   }
   if (store == "mysql" || flags.given.contains("role") ||
-      flags.given.contains("login")) {
+      flags.given.contains("login") || flags.given.contains("lock")) {
     const Result<fence::AccountFence> fence = ReadAccountFence(flags, store);
     if (!fence) return std::unexpected(fence.error());
     return store == "mysql" ? fence::MysqlAccountSql(*fence)
@@ -230,14 +265,15 @@ config::VerbHelp FenceHelp() {
       "no database. Then run the unchanged program with `tenure exec "
       "--fence`.\n"
       "\n"
-      "For a lease, use --role and --login: each term gets its own account,\n"
-      "on PostgreSQL, MySQL or MariaDB. For the schedules, locks and shards\n"
-      "of a group, use --table: PostgreSQL triggers check each write.\n",
+      "For a lease, a schedule or a fixed lock, use --role and --login: each\n"
+      "term gets its own account, on PostgreSQL, MySQL or MariaDB. For shards\n"
+      "and keys that vary, use --table: PostgreSQL triggers check each "
+      "write.\n",
       FenceFlags(),
       "  tenure fence postgres --lease billing --role billing_writer \\\n"
       "    --login billing_job | psql -v ON_ERROR_STOP=1\n"
-      "  tenure fence mysql --lease billing --role billing_writer \\\n"
-      "    --login billing_job | mysql\n"
+      "  tenure fence mysql --group shop --lock billing \\\n"
+      "    --role billing_writer --login billing_job | mysql\n"
       "  tenure fence postgres --group shop --table export |\n"
       "    psql -v ON_ERROR_STOP=1\n");
 }

@@ -21,6 +21,7 @@
 #include "sidecar/cli/sidecar_answer.h"
 #include "sidecar/config/load_settings.h"
 #include "sidecar/fence/fence_report.h"
+#include "sidecar/fence/program_trial.h"
 #include "sidecar/fence/takeover_trial.h"
 #include "sidecar/fence/tested_store.h"
 #include "sidecar/http/client.h"
@@ -180,14 +181,16 @@ int RunFenceTest(const FenceTest& test) {
   std::signal(SIGCHLD, SIG_DFL);
   const auto store =
       test.store == "mysql" ? fence::TestedMysql() : fence::TestedPostgres();
-  fence::FenceReport report;
-  fence::TakeoverTrial trial(store.get(), &report);
+  fence::ProgramTrial program(test.command);
+  fence::FenceReport report(program.has_command());
+  fence::TakeoverTrial trial(store.get(), &program, &report);
   const int code = RunBothTerms(test, &trial);
   if (code != kExitOk) {
     trial.GiveUp("the lease or lock was not held, and exec ended with " +
                      std::to_string(code),
                  "See its message, and repeat the test");
   }
+  report.Add(program.Check());
   for (const std::string& name : test.skipped_checks) report.Skip(name);
   std::fputs(FenceReportText(report, test.format).c_str(), stdout);
   return code != kExitOk || report.Passed() ? code : kExitFenceNotProved;

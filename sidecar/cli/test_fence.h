@@ -20,6 +20,7 @@ struct FenceTest {
   std::string store;  // postgres or mysql
   OutputFormat format = OutputFormat::kText;
   std::vector<std::string> skipped_checks;
+  std::vector<std::string> command;  // of --test-command; may be empty
   // Of a sidecar that keeps its lease after a command; otherwise "".
   std::string control_socket;
   // Runs an exec whose launcher calls ReportTerm, and returns its exit code.
@@ -27,8 +28,8 @@ struct FenceTest {
   std::function<int(std::optional<Duration> limit)> hold_term;
 };
 
-// Prints the checks. Returns 0 if all pass or are skipped, the code of an exec
-// that failed, or 1.
+// Prints the checks. Returns 0 if none fails or is untested, the code of an
+// exec that failed, or 1.
 int RunFenceTest(const FenceTest& test);
 
 // Writes this process's variables to stdout, and waits for the end of stdin.

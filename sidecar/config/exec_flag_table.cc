@@ -181,6 +181,14 @@ Result<void> ReadHooks(const Values& values, ExecSettings* settings) {
   return {};
 }
 
+Result<void> ReadTestCommand(const Values& values, ExecSettings* settings) {
+  if (Trimmed(values.back()).empty()) {
+    return Usage("expected a command, found an empty one");
+  }
+  settings->test_command = values.back();
+  return {};
+}
+
 // The spellings of a Dockerfile's STOPSIGNAL.
 std::map<std::string, int> SignalsByName() {
   std::map<std::string, int> signals;
@@ -367,14 +375,26 @@ std::vector<ExecFlag> GeneralRows() {
                 "none", "postgres|mysql"},
        .read = ReadFences,
        .repeatable = true},
+      {.spec = {"require-fence", 0, "",
+                "With --fence: start COMMAND only if its term has begun in the "
+                "database, and otherwise exit with 125.",
+                "false"},
+       .read = ReadOn<&ExecSettings::require_fence>},
       {.spec = {"test-fence", 0, "",
                 "With --fence: test the installed fence in place of running "
                 "COMMAND, which may be left out. It takes the lease twice, "
-                "changes no data, and exits with 0 only if every check passes.",
+                "changes no data, and exits with 1 if a check fails or is "
+                "untested.",
                 "false"},
        .read = ReadOn<&ExecSettings::test_fence>,
        .not_with_several_leases = "test each lease by itself",
        .not_with_shards = "test the group's tables with --lock and any key"},
+      {.spec = {"test-command", 0, "COMMAND",
+                "With --test-fence: a harmless shell command of your program, "
+                "such as an update of no rows. It must succeed in a term, fail "
+                "as the replaced holder, and succeed in the next term.",
+                "none"},
+       .read = ReadTestCommand},
       {.spec = {"skip-check", 0, "CHECKS",
                 "With --test-fence: accept that these stay untested, after you "
                 "have applied their remedies: replicas, pooler or dumps, "

@@ -34,6 +34,7 @@ class ExecReader {
     if (ok) ok = CheckRules();
     if (ok) ok = ReadJob();
     if (ok) ok = CheckFenceTest();
+    if (ok) ok = CheckFence();
     if (ok) ok = settings_.disabled ? CheckDisabled() : CheckSupervision();
     if (!ok) return std::unexpected(ok.error());
     return std::move(settings_);
@@ -140,6 +141,20 @@ class ExecReader {
     Result<ScheduledJob> job = ReadScheduledJob(flags_, values_);
     if (!job) return std::unexpected(job.error());
     settings_.job = *std::move(job);
+    return {};
+  }
+
+  Result<void> CheckFence() const {
+    if (settings_.require_fence && settings_.disabled) {
+      return Usage(
+          "--require-fence does not work with TENURE_DISABLED, because no term "
+          "begins; remove one of the two");
+    }
+    // The lease or key of an enclosing exec can have accounts.
+    if (Uses("shards") && std::ranges::count(settings_.fences, "mysql") > 0 &&
+        !settings_.disabled && !environment_.contains("TENURE_HOLDER")) {
+      return Usage(std::string("--fence=mysql: ") + kShardsHaveNoAccounts);
+    }
     return {};
   }
 

@@ -95,12 +95,16 @@ std::vector<FlagRule> ExecFlagRules() {
   AddConflicts(table, &ExecFlag::not_with_several_leases, kSeveralLeases,
                "works with one lease only", "it numbers one lease", &rules);
   rules.push_back(NoPauseWith(kSeveralLeases, "works with one lease only"));
-  for (const char* flag : {"output", "skip-check"}) {
+  for (const char* flag : {"output", "skip-check", "test-command"}) {
     rules.push_back({.flag = flag,
                      .unless = {"--test-fence"},
                      .conflict = "works only with --test-fence",
                      .reason = "remove it"});
   }
+  rules.push_back({.flag = "require-fence",
+                   .unless = {"--fence"},
+                   .conflict = "needs --fence",
+                   .reason = "postgres or mysql"});
   rules.push_back({.flag = "test-fence",
                    .unless = {"--fence"},
                    .conflict = "needs one --fence",
@@ -108,7 +112,7 @@ std::vector<FlagRule> ExecFlagRules() {
   rules.push_back({.flag = "test-fence",
                    .with = {kSeveralLocks},
                    .conflict = "works with one --lock only",
-                   .reason = "any key tests the whole group"});
+                   .reason = "test each key by itself"});
   return rules;
 }
 
@@ -120,6 +124,10 @@ std::vector<FlagRule> AdmissionRules() {
       LabelLike("namespace"),
       LabelLike("group"),
       LabelLike("instance"),
+      {.flag = "fence",
+       .value = "mysql",
+       .with = {"--shards"},
+       .reason = kShardsHaveNoAccounts},
       {.flag = "preset",
        .with = {"--ride-out"},
        .reason = "does not work with --ride-out. Remove one of the two"},

@@ -24,6 +24,9 @@ inline constexpr char kSeveralLocks[] = "several-locks";
 
 inline constexpr char kNoSidecarToReach[] =
     "with --direct there is no sidecar to reach";
+inline constexpr char kShardsHaveNoAccounts[] =
+    "shards have no accounts. On MySQL, fence them as in "
+    "examples/fences/mariadb";
 inline constexpr char kScheduleNeverEnds[] =
     "it runs until it is stopped, so a Job, CronJob or init container would "
     "never finish. Use a Deployment, or --once without a schedule";

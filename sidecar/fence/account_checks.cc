@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <map>
 
-#include "sidecar/config/exec_settings.h"
 #include "sidecar/fence/term_account.h"
 
 namespace tenure::fence {
@@ -22,17 +21,12 @@ bool NamesUser(const std::string& value, const std::string& mark) {
 
 const char* DetailOfPass(const std::string& check) {
   if (check == "replicas") return "the server reports no replica";
+  if (check == "row-security") return "it hides no rows from a term";
   if (check == "dumps") return "the fence does not stop the job's pg_dump";
   return check == "server" ? "no known problem" : kLikeStanding;
 }
 
 }  // namespace
-
-void AddUnseenRisk(const std::string& name, const std::string& risk,
-                   const std::string& remedy, FenceReport* report) {
-  report->Add({name, Verdict::kUntested, risk,
-               remedy + ". Then add --skip-check " + name});
-}
 
 void CheckProblems(const std::vector<std::string>& names,
                    const Result<Rows>& problems, FenceReport* report) {
@@ -51,8 +45,11 @@ void CheckProblems(const std::vector<std::string>& names,
   for (const auto& row : *problems) {
     if (row.at(0) == "note") {
       report->Pass("server", "note: " + row.at(1) + ". " + row.at(2));
-    } else if (std::ranges::count(config::kSkippableChecks, row.at(0)) > 0) {
-      AddUnseenRisk(row.at(0), row.at(1), row.at(2), report);
+    } else if (row.at(0) == "replicas") {  // no trial sees a promotion
+      report->Add({row.at(0), Verdict::kUntested, row.at(1),
+                   row.at(2) + ". Then add --skip-check replicas"});
+    } else if (row.back() == "warning") {
+      report->Add({row.at(0), Verdict::kWarning, row.at(1), row.at(2)});
     } else {
       report->Add({row.at(0), Verdict::kFail, row.at(1), row.at(2)});
     }
@@ -84,8 +81,9 @@ void CheckStandingAccount(const Result<std::string>& target,
                           FenceReport* report) {
   const std::string name = "standing-account";
   for (const std::string& url : urls) {
-    report->Add({name, Verdict::kFail, url + " has its password",
-                 "Write TENURE_DB_USER:TENURE_DB_PASSWORD there"});
+    report->Guess(name, url + " has its password",
+                  "Unless it is for a replica, write "
+                  "TENURE_DB_USER:TENURE_DB_PASSWORD there");
   }
   if (!target) {
     report->Add(
@@ -110,10 +108,10 @@ void CheckOtherUsers(const config::Environment& term,
         })) {
       continue;
     }
-    report->Add({"standing-account", Verdict::kUntested,
-                 variable.first + " names another user than the term's",
-                 "Write TENURE_DB_USER and TENURE_DB_PASSWORD there. If it "
-                 "cannot write this database, unset it for the test"});
+    report->Guess("standing-account",
+                  variable.first + " names another user than the term's",
+                  "If the job writes this database through it, write "
+                  "TENURE_DB_USER and TENURE_DB_PASSWORD there");
   }
 }
 

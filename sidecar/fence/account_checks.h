@@ -13,14 +13,8 @@
 
 namespace tenure::fence {
 
-// Leaves a check untested, because only the user can see whether `risk`
-// applies. REQUIRES: `name` is one of config::kSkippableChecks.
-void AddUnseenRisk(const std::string& name, const std::string& risk,
-                   const std::string& remedy, FenceReport* report);
-
-// `problems`: the rows of tenure_account.problems, which judges the checks in
-// `names`. REQUIRES: each row has a check's name or "note", a problem and a
-// remedy.
+// `problems` judges the checks in `names`. REQUIRES: each row has a check's
+// name or "note", a problem and a remedy. The word "warning" may follow.
 void CheckProblems(const std::vector<std::string>& names,
                    const Result<Rows>& problems, FenceReport* report);
 

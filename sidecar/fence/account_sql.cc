@@ -10,19 +10,25 @@ namespace tenure::fence {
 
 // Defined by embedded_sql.cc.in.
 extern const char kPostgresAccountsSql[];
-extern const char kPostgresAccountsInstallSql[];
+extern const char kPostgresAccountsHeaderSql[];
+extern const char kPostgresAccountsVariablesSql[];
 extern const char kPostgresAccountsRemoveSql[];
 extern const char kMysqlSql[];
+extern const char kMysqlHeaderSql[];
+extern const char kMysqlRemoveSql[];
 
 std::string MysqlLiteral(std::string_view text) {
-  if (std::ranges::all_of(text, IsNameCharacter)) {
+  if (std::ranges::all_of(
+          text, [](char c) { return IsNameCharacter(c) || c == ':'; })) {
     return "'" + std::string(text) + "'";
   }
   return "X'" + UpperHex(text) + "'";
 }
 
 std::string PostgresAccountSql(const AccountFence& fence) {
-  return "-- Printed by tenure fence postgres. One statement, safe to repeat.\n"
+  return "-- Printed by tenure fence postgres. One statement, safe to "
+         "repeat.\n" +
+         std::string(fence.remove ? "" : kPostgresAccountsHeaderSql) +
          "DO $tenure$\nDECLARE\n"
          "  given_leases text[] := " +
          PostgresArray(fence.leases) +
@@ -31,32 +37,24 @@ std::string PostgresAccountSql(const AccountFence& fence) {
          PostgresLiteral(fence.role) +
          ";\n"
          "  given_login text := " +
-         PostgresLiteral(fence.login) +
-         ";\n"
-         "  callers_role text := current_setting('role');\n"
-         "  other text;\n"
-         "  finding record;\n"
-         "  restored jsonb;\n"
-         "  restored_functions text[];\n"
-         "  earlier_logins name[];\n"
+         PostgresLiteral(fence.login) + ";\n" + kPostgresAccountsVariablesSql +
          "BEGIN\n\n"
          "-- Serializes concurrent installations.\n"
          "PERFORM pg_advisory_xact_lock(hashtextextended('tenure', 0));\n\n" +
-         kPostgresAccountsSql + "\n" +
-         (fence.remove ? kPostgresAccountsRemoveSql
-                       : kPostgresAccountsInstallSql) +
+         (fence.remove ? kPostgresAccountsRemoveSql : kPostgresAccountsSql) +
          "PERFORM set_config('role', callers_role, true);\nEND $tenure$;\n";
 }
 
 std::string MysqlAccountSql(const AccountFence& fence) {
   // A procedure keeps the SQL mode under which it was created.
-  std::string sql =
-      "-- Printed by tenure fence mysql. Safe to repeat.\n"
-      "SET NAMES utf8mb4;\n"
-      "SET @tenure_sql_mode = @@sql_mode;\n"
-      "SET sql_mode = 'STRICT_ALL_TABLES';\n"
-      "DELIMITER //\n\n" +
-      std::string(kMysqlSql) + "\nDELIMITER ;\n";
+  std::string sql = "-- Printed by tenure fence mysql. Safe to repeat.\n" +
+                    std::string(fence.remove ? "" : kMysqlHeaderSql) +
+                    "SET NAMES utf8mb4;\n"
+                    "SET @tenure_sql_mode = @@sql_mode;\n"
+                    "SET sql_mode = 'STRICT_ALL_TABLES';\n"
+                    "DELIMITER //\n\n" +
+                    (fence.remove ? kMysqlRemoveSql : kMysqlSql) +
+                    "\nDELIMITER ;\n";
   for (const std::string& lease : fence.leases) {
     const std::string names =
         MysqlLiteral(lease) + ", " + MysqlLiteral(fence.role);
@@ -66,12 +64,16 @@ std::string MysqlAccountSql(const AccountFence& fence) {
   }
   if (fence.remove) {
     sql +=
-        "SET @tenure_statement = IF(EXISTS (SELECT 1 FROM "
-        "tenure_account.lease) OR EXISTS (SELECT 1 FROM "
-        "tenure_account.foreign_object), 'DO 0', 'DROP DATABASE "
-        "tenure_account');\n"
+        "DROP PROCEDURE tenure_account.remove_fence;\n"
+        "DROP VIEW tenure_account.foreign_object;\n"
+        "SET @tenure_statement = IF(@tenure_unused, 'DROP DATABASE "
+        "tenure_account', 'DO 0');\n"
         "PREPARE tenure_statement FROM @tenure_statement;\n"
         "EXECUTE tenure_statement;\n";
+  } else {
+    sql +=
+        "DROP PROCEDURE tenure_account.install_fence;\n"
+        "DROP PROCEDURE tenure_account.restore_definers;\n";
   }
   return sql + "SET sql_mode = @tenure_sql_mode;\n";
 }

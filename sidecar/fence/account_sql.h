@@ -13,9 +13,9 @@
 namespace tenure::fence {
 
 struct AccountFence {
-  std::vector<std::string> leases;
-  std::string role;   // has the write privileges
-  std::string login;  // the standing account
+  std::vector<std::string> leases;  // a key by its PostgresLockName
+  std::string role;                 // has the write privileges
+  std::string login;                // the standing account
   bool remove = false;
 };
 

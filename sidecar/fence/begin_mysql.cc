@@ -4,6 +4,7 @@
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
+#include <iterator>
 #include <optional>
 #include <string_view>
 #include <tuple>
@@ -14,6 +15,7 @@
 #include "sidecar/fence/account_sql.h"
 #include "sidecar/fence/held_terms.h"
 #include "sidecar/fence/mysql_connection.h"
+#include "sidecar/fence/postgres_sql.h"
 #include "sidecar/fence/term_account.h"
 #include "sidecar/os/pause.h"
 
@@ -48,29 +50,47 @@ Result<std::vector<std::string>> CallProcedure(
   return std::unexpected(error);
 }
 
-Result<Term> FindFencedLease(MysqlConnection* server,
-                             const std::vector<Term>& leases,
-                             const std::string& user) {
-  std::optional<Term> fenced;
-  std::vector<std::string> names;
-  for (const Term& term : leases) {
-    names.push_back(term.lease);
-    // A fence of version 0.2.0 lacks this. The next call reports other errors.
-    std::ignore = server->Run("CALL tenure_account.unlock_table(" +
-                              MysqlLiteral(term.lease) + ", " +
-                              MysqlLiteral(term.generation) + ")");
-    const auto row =
-        CallProcedure(server, "has_fence", {MysqlLiteral(term.lease)}, 1);
-    if (!row) return std::unexpected(row.error());
-    if (row->front() != "1") continue;
-    if (fenced) return SeveralAccounts(*fenced, term);
-    fenced = term;
-  }
-  if (fenced) return *fenced;
-  return Fail(ErrorCode::kNotFound,
-              "there is no fence for the lease " + Joined(names, " or ") +
-                  " and the login " + user +
-                  "; check both, or run the SQL of `tenure fence mysql`");
+Result<MysqlConnection> OpenStanding(const MysqlLogin& login) {
+  Result<MysqlConnection> server = MysqlConnection::Open(login);
+  if (server) return server;
+  return Fail(server.error().code,
+              server.error().message +
+                  "; check MYSQL_HOST, MYSQL_TCP_PORT, TENURE_MYSQL_USER and "
+                  "TENURE_MYSQL_PASSWORD");
+}
+
+Result<bool> HasFence(MysqlConnection* server, const std::string& name) {
+  const auto row = CallProcedure(server, "has_fence", {MysqlLiteral(name)}, 1);
+  if (!row) return std::unexpected(row.error());
+  return row->front() == "1";
+}
+
+std::unexpected<Error> NoFence(const std::string& flags,
+                               const std::string& user) {
+  return Fail(
+      ErrorCode::kNotFound,
+      "there is no fence for " + flags + " with --login " + user +
+          "; check these, or run the SQL of `tenure fence mysql` with them");
+}
+
+Result<Term> FindFencedTerm(MysqlConnection* server,
+                            const config::Environment& environment,
+                            const std::string& name_space,
+                            const std::string& user) {
+  std::vector<std::string> tried;
+  const auto found =
+      FindTermWithAccounts(environment, name_space, [&](const Term& term) {
+        tried.push_back(FenceFlagsOf(term.lease));
+        // A fence of version 0.2.0 lacks this. The next call reports other
+        // errors.
+        std::ignore = server->Run("CALL tenure_account.unlock_table(" +
+                                  MysqlLiteral(term.lease) + ", " +
+                                  MysqlLiteral(term.generation) + ")");
+        return HasFence(server, term.lease);
+      });
+  if (!found) return std::unexpected(found.error());
+  if (const std::optional<Term>& term = *found) return *term;
+  return NoFence(Joined(tried, " or "), user);
 }
 
 // The server does not tell whose a prepared transaction is. Those of other
@@ -148,10 +168,10 @@ Result<std::string> DefinerOfActiveRole(MysqlConnection* server) {
 
 // An enclosing exec has begun the term, and has kept the standing password.
 bool HasAccountAlready(const config::Environment& environment,
-                       const std::vector<Term>& leases) {
+                       const std::vector<Term>& terms) {
   const std::string user = config::Variable(environment, kUserVariable);
   return !environment.contains(kStandingPassword) &&
-         std::ranges::any_of(leases, [&](const Term& term) {
+         std::ranges::any_of(terms, [&](const Term& term) {
            return user.ends_with("_" + term.generation);
          });
 }
@@ -225,44 +245,54 @@ Result<std::string> CallableMysqlDefiner(MysqlConnection* server) {
   return routine;
 }
 
-Result<void> BeginMysqlTerm(const std::string& name_space,
-                            config::Environment* environment) {
-  const std::vector<Term> leases = HeldLeases(*environment);
-  if (leases.empty()) {
-    return config::Usage(
-        "it needs a lease, because keys and shards have no accounts; for "
-        "those, use examples/fences/mariadb");
+Result<void> CheckMysqlKey(const std::string& group, const std::string& key,
+                           const config::Environment& environment) {
+  const Result<MysqlLogin> login = ReadMysqlLogin(environment);
+  if (!login) return std::unexpected(login.error());
+  Result<MysqlConnection> server = OpenStanding(*login);
+  if (!server) return std::unexpected(server.error());
+  const std::string name = PostgresLockName(group, key);
+  const Result<bool> found = HasFence(&*server, name);
+  if (found.value_or(false)) return {};
+  if (!found && found.error().code != ErrorCode::kNotFound) {
+    return std::unexpected(found.error());
   }
-  if (HasAccountAlready(*environment, leases)) {
-    if (leases.size() == 1) return {};
+  return NoFence(FenceFlagsOf(name), login->user);
+}
+
+Result<void> BeginMysqlTerm(const std::string& name_space, bool in_test,
+                            config::Environment* environment) {
+  std::vector<Term> held = HeldLeases(*environment);
+  if (!HasAccountAlready(*environment, held)) {
+    std::ranges::move(HeldGrants(*environment), std::back_inserter(held));
+  }
+  if (HasAccountAlready(*environment, held)) {
+    if (held.size() == 1) return {};
     config::PrintProblem(
         "warning: --fence mysql: the command keeps the account of the "
-        "enclosing exec, which only that exec's lease fences");
+        "enclosing exec, which only that exec's lease or key fences");
     return {};
   }
   const Result<MysqlLogin> login = ReadMysqlLogin(*environment);
   if (!login) return std::unexpected(login.error());
-  Result<MysqlConnection> server = MysqlConnection::Open(*login);
-  if (!server) {
-    return Fail(server.error().code,
-                server.error().message +
-                    "; check MYSQL_HOST, MYSQL_TCP_PORT, TENURE_MYSQL_USER and "
-                    "TENURE_MYSQL_PASSWORD");
-  }
+  Result<MysqlConnection> server = OpenStanding(*login);
+  if (!server) return std::unexpected(server.error());
   // A transaction left open between the calls would block other callers.
   std::ignore = server->Run("SET autocommit = 1, completion_type = 0");
   // So that the server names a lock before the connection times out.
   std::ignore = server->Run(
       "SET lock_wait_timeout = CAST(LEAST(@@lock_wait_timeout, 110) AS "
       "UNSIGNED)");
-  const Result<Term> term = FindFencedLease(&*server, leases, login->user);
+  const Result<Term> term =
+      FindFencedTerm(&*server, *environment, name_space, login->user);
   if (!term) return std::unexpected(term.error());
   const std::string lease = MysqlLiteral(term->lease);
   const std::string generation = MysqlLiteral(term->generation);
-  const auto begun = CallProcedure(
-      &*server, "begin_term",
-      {lease, generation, MysqlLiteral(term->holder), MysqlLiteral(name_space)},
-      2);
+  const auto begun =
+      CallProcedure(&*server, "begin_term",
+                    {lease, generation, MysqlLiteral(term->holder),
+                     MysqlLiteral(term->name_space)},
+                    2);
   if (!begun) return std::unexpected(begun.error());
   if (begun->at(1) == "1") {
     if (auto ok = AwaitPreparedTransactions(&*server); !ok) return ok;
@@ -275,7 +305,7 @@ Result<void> BeginMysqlTerm(const std::string& name_space,
   const std::string target = UnfencedMysqlWrite(&*server).value_or("");
   if (!target.empty()) WarnOfStandingWrites(login->user, target);
   environment->erase(kStandingPassword);
-  WarnOfStandingPassword(*environment, login->password);
+  if (!in_test) WarnOfStandingPassword(*environment, login->password);
   GiveAccount({account->at(0), account->at(1)}, environment);
   return {};
 }

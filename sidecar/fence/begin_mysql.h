@@ -22,9 +22,14 @@ Result<MysqlLogin> ReadMysqlLogin(const config::Environment& environment);
 Result<std::string> UnfencedMysqlWrite(MysqlConnection* server);
 
 // Changes `environment` into the command's, which must not start after an
-// error. `name_space` is the lease's, or empty. Warnings go to stderr.
-Result<void> BeginMysqlTerm(const std::string& name_space,
+// error. `name_space` is the lease's, or empty. Warnings go to stderr;
+// `in_test` leaves those about URLs to the test.
+Result<void> BeginMysqlTerm(const std::string& name_space, bool in_test,
                             config::Environment* environment);
+
+// Like CheckPostgresKey.
+Result<void> CheckMysqlKey(const std::string& group, const std::string& key,
+                           const config::Environment& environment);
 
 // Each SCHEMA.ROUTINE that these lines of SHOW GRANTS name. MySQL leaves those
 // of a role out of information_schema.

@@ -23,14 +23,25 @@ constexpr int kPsqlCannotConnect = 2;
 constexpr char kCheckVariables[] =
     "; check PGHOST, PGDATABASE, PGUSER and PGPASSWORD";
 constexpr char kCheckFence[] =
-    "Check the lease, PGDATABASE and PGUSER, or run the SQL of `tenure fence "
+    "Check the lease or key, PGDATABASE and PGUSER, or run the SQL of `tenure "
+    "fence "
     "postgres` in this database.";
 constexpr char kRefusedUnlessBegun[] =
     "No term has begun. Writes are refused only where a fence is installed, "
-    "until --on-acquire or the login trigger begins the term.";
+    "until --on-acquire or the login trigger begins the term. To run the "
+    "command only in a term, add --require-fence.";
+
+bool NamesADatabase(const config::Environment& environment) {
+  return std::ranges::any_of(
+      std::vector{"PGHOST", "PGHOSTADDR", "PGPORT", "PGDATABASE", "PGUSER",
+                  "PGSERVICE"},
+      [&](const char* name) {
+        return !config::Variable(environment, name).empty();
+      });
+}
 
 std::string NoAccountFor(const std::string& user) {
-  return "No fence gives this lease and " + user + " an account. ";
+  return "No fence gives this lease or key and " + user + " an account. ";
 }
 
 // The terms are an argument, not PGOPTIONS, so that this passes PgBouncer.
@@ -50,16 +61,15 @@ std::string BeginTermsBlock(const std::string& terms,
          "END$$";
 }
 
-// Going on without a term is safe: guarded tables refuse a term that has not
-// begun, and a standing account cannot write. So this stops the command only
-// where nothing else can begin the term.
+// Without --require-fence, this stops the command only where nothing else can
+// begin the term. Guarded tables refuse a term that has not begun.
 class PostgresBegin {
  public:
   PostgresBegin(const PostgresStep& step, config::Environment* environment)
       : step_(step),
         environment_(*environment),
         leases_(HeldLeases(environment_)),
-        psql_(os::FindProgram("psql", {}, Value("PATH"))),
+        psql_(step.in_test ? "" : os::FindProgram("psql", {}, Value("PATH"))),
         needs_account_(RefersToAccount(environment_)),
         timeout_(ConnectTimeout(environment_)) {
     std::vector<Term> terms = HeldGrants(environment_);
@@ -68,18 +78,22 @@ class PostgresBegin {
   }
 
   Result<void> Run() {
-    if (psql_.empty() && !NamesADatabase() && !needs_account_ &&
+    if (psql_.empty() && !NamesADatabase(environment_) && !needs_account_ &&
         !step_.must_begin) {
-      return GoOn();
+      return GoOn("no PG* variable names a database");
     }
     const std::string ignored = IgnoredLoginRule(environment_);
     if (!ignored.empty()) config::PrintProblem("warning: " + ignored);
     Result<PostgresConnection> server = Connect();
     if (!server) return WithoutConnection(server.error());
-    const auto account = BeginPostgresAccount(leases_, step_.name_space,
-                                              timeout_, environment_, &*server);
+    const std::string password = server->password();
+    const auto account = BeginPostgresAccount(step_.name_space, timeout_,
+                                              environment_, &*server);
     if (!account) return std::unexpected(account.error());
     if (!*account) return BeginTriggerTerms(&*server);
+    if (!step_.in_test && password != (*account)->password) {
+      WarnOfStandingPassword(environment_, password);
+    }
     if (!step_.after_mysql) GiveAccount(**account, &environment_);
     environment_["PGUSER"] = (*account)->user;
     environment_["PGPASSWORD"] = (*account)->password;
@@ -90,7 +104,12 @@ class PostgresBegin {
     const auto begun =
         server->Run(BeginTermsBlock(triggers_.terms, step_.name_space));
     if (begun) return GoOn();
-    if (begun.error().code == ErrorCode::kNotFound) return {};
+    // The role of a key need not write the tables that its group guards.
+    const ErrorCode code = begun.error().code;
+    if (code == ErrorCode::kNotFound ||
+        (code == ErrorCode::kForbidden && leases_.empty())) {
+      return {};
+    }
     return std::unexpected(begun.error());
   }
 
@@ -99,14 +118,9 @@ class PostgresBegin {
     return config::Variable(environment_, name);
   }
 
-  bool NamesADatabase() const {
-    return std::ranges::any_of(
-        std::vector{"PGHOST", "PGHOSTADDR", "PGPORT", "PGDATABASE", "PGUSER",
-                    "PGSERVICE"},
-        [&](const char* name) { return !Value(name).empty(); });
+  bool ReliesOnVariables() const {
+    return !step_.has_hook && NamesADatabase(environment_);
   }
-
-  bool ReliesOnVariables() const { return !step_.has_hook && NamesADatabase(); }
 
   Result<void> GoOn(const std::string& warning = "") {
     if (!warning.empty()) {
@@ -121,7 +135,8 @@ class PostgresBegin {
   // A proxy in the same pod may still be starting.
   Result<PostgresConnection> Connect() const {
     const bool has_login = ReliesOnVariables() && !Value("PGPASSWORD").empty();
-    const bool patient = psql_.empty() && (needs_account_ || has_login);
+    const bool patient = (step_.must_begin && NamesADatabase(environment_)) ||
+                         (psql_.empty() && (needs_account_ || has_login));
     const Instant start = os::ReadClocks().instant;
     while (true) {
       auto server = PostgresConnection::Open(std::nullopt, timeout_);
@@ -139,7 +154,9 @@ class PostgresBegin {
   // the term itself.
   Result<void> WithoutConnection(const Error& error) {
     const std::string problem = error.message + kCheckVariables;
-    if (needs_account_ || step_.must_begin) return Fail(error.code, problem);
+    if (needs_account_ || (step_.must_begin && psql_.empty())) {
+      return Fail(error.code, problem);
+    }
     return psql_.empty() ? GoOn(problem) : BeginWithPsql(kCheckFence);
   }
 
@@ -176,25 +193,30 @@ class PostgresBegin {
   // The image's psql may connect where the linked libpq cannot, as by Kerberos,
   // or be a script that connects elsewhere.
   Result<void> BeginWithPsql(const std::string& advice) {
+    const bool may_go_on = step_.has_hook && !step_.must_begin;
     const std::string sql = BeginTermsBlock(
         triggers_.terms, step_.name_space,
         std::string(
             "EXCEPTION WHEN invalid_schema_name OR undefined_function OR "
             "SQLSTATE 'FE005' THEN RAISE ") +
-            (step_.has_hook ? "WARNING" : "EXCEPTION") +
+            (may_go_on ? "WARNING" : "EXCEPTION") +
             " USING MESSAGE = CASE SQLSTATE WHEN '3F000' THEN 'found no fence "
             "for this job' ELSE SQLERRM END, HINT = " +
-            PostgresLiteral(advice) + "; ");
+            PostgresLiteral(may_go_on ? advice + " " + kRefusedUnlessBegun
+                                      : advice) +
+            "; ");
     const int code = step_.run(
         {psql_, "--no-psqlrc", "--no-password", "--quiet", "--output=/dev/null",
-         "--set=SHOW_CONTEXT=never", "--command=" + OwnTransaction(sql)},
+         "--set=SHOW_CONTEXT=never",
+         "--command=" +
+             OwnTransaction("SET LOCAL client_min_messages = notice; " + sql)},
         {{"PGCONNECT_TIMEOUT", std::to_string(timeout_)}});
     if (code == 0) return GoOn();
     if (code != kPsqlCannotConnect) {
       return Fail(ErrorCode::kRefused, "psql failed");
     }
     const std::string problem = "psql could not connect";
-    if (!ReliesOnVariables()) return GoOn(problem);
+    if (!ReliesOnVariables() && !step_.must_begin) return GoOn(problem);
     return Fail(ErrorCode::kUnavailable, problem + kCheckVariables);
   }
 
@@ -212,6 +234,39 @@ class PostgresBegin {
 Result<void> BeginPostgresTerms(const PostgresStep& step,
                                 config::Environment* environment) {
   return PostgresBegin(step, environment).Run();
+}
+
+Result<void> CheckPostgresKey(const std::string& group, const std::string& key,
+                              const config::Environment& environment) {
+  auto server =
+      PostgresConnection::Open(std::nullopt, ConnectTimeout(environment));
+  if (!server) {
+    return Fail(NamesADatabase(environment) ? ErrorCode::kUnavailable
+                                            : ErrorCode::kInvalidArgument,
+                server.error().message + kCheckVariables);
+  }
+  const std::string name = PostgresLockName(group, key);
+  std::vector<std::string> lookups = {"SELECT tenure_account.account(" +
+                                      PostgresLiteral(name) + ", 0)"};
+  if (!RefersToAccount(environment)) {
+    // Earlier fences lack tenure.is_installed.
+    const std::string guard = PostgresLiteral(group + ":*");
+    lookups.push_back(
+        "SELECT 1 FROM tenure.triggers() WHERE " + guard +
+        " = ANY (arguments) UNION SELECT 1 FROM tenure.lease WHERE name = " +
+        guard);
+  }
+  for (const std::string& lookup : lookups) {
+    const Result<std::string> found = server->Run(lookup);
+    if (found && !found->empty()) return {};
+    if (!found && found.error().code != ErrorCode::kNotFound) {
+      return std::unexpected(found.error());
+    }
+  }
+  return Fail(ErrorCode::kNotFound,
+              "there is no fence for " + FenceFlagsOf(name) + " --login " +
+                  server->user() + ". " + InstalledAccountFences(&*server) +
+                  kCheckFence);
 }
 
 }  // namespace tenure::fence

@@ -25,14 +25,19 @@ struct PostgresStep {
   std::function<int(const std::vector<std::string>& words,
                     const Variables& variables)>
       run;
-  // Fails where a job would try psql, or go on with a warning.
-  bool must_begin = false;
+  bool must_begin = false;  // fails where it would go on with a warning
+  bool in_test = false;     // uses no psql, and leaves the URLs to the test
 };
 
 // Changes `environment` into the command's, which must not start after an
 // error. Warnings go to stderr.
 Result<void> BeginPostgresTerms(const PostgresStep& step,
                                 config::Environment* environment);
+
+// Fails with kNotFound or kInvalidArgument if no term of this key could begin.
+// Other errors leave that open. It changes nothing in the database.
+Result<void> CheckPostgresKey(const std::string& group, const std::string& key,
+                              const config::Environment& environment);
 
 }  // namespace tenure::fence
 

@@ -29,6 +29,7 @@ void AppendReason(const std::string& more, std::string* text) {
 const char* VerdictName(Verdict verdict) {
   if (verdict == Verdict::kPass) return "pass";
   if (verdict == Verdict::kSkipped) return "skipped";
+  if (verdict == Verdict::kWarning) return "warning";
   return verdict == Verdict::kFail ? "fail" : "untested";
 }
 
@@ -50,9 +51,15 @@ void FenceReport::Pass(const std::string& name, const std::string& detail) {
   Add({name, Verdict::kPass, detail, ""});
 }
 
+void FenceReport::Guess(const std::string& name, const std::string& detail,
+                        const std::string& remedy) {
+  if (!tests_program_) Add({name, Verdict::kWarning, detail, remedy});
+}
+
 void FenceReport::Skip(const std::string& name) {
   for (FenceCheck& check : checks_) {
-    if (check.name == name && check.verdict == Verdict::kUntested) {
+    if (check.name == name && (check.verdict == Verdict::kUntested ||
+                               check.verdict == Verdict::kWarning)) {
       check.verdict = Verdict::kSkipped;
     }
   }
@@ -60,7 +67,7 @@ void FenceReport::Skip(const std::string& name) {
 
 bool FenceReport::Passed() const {
   return !checks_.empty() && std::ranges::all_of(checks_, [](const auto& one) {
-    return one.verdict <= Verdict::kSkipped;
+    return one.verdict <= Verdict::kWarning;
   });
 }
 

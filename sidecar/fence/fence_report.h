@@ -10,7 +10,7 @@
 namespace tenure::fence {
 
 // From best to worst.
-enum class Verdict { kPass, kSkipped, kUntested, kFail };
+enum class Verdict { kPass, kSkipped, kWarning, kUntested, kFail };
 
 const char* VerdictName(Verdict verdict);
 
@@ -23,17 +23,24 @@ struct FenceCheck {
 
 class FenceReport {
  public:
+  explicit FenceReport(bool tests_program) : tests_program_(tests_program) {}
+
   // A check keeps its worst verdict, with all the distinct reasons for it.
   void Add(FenceCheck check);
   void Pass(const std::string& name, const std::string& detail);
-  // Accepts that this check is untested. Any other verdict stays.
+  // A warning about how the program may connect, unless it is tested itself.
+  void Guess(const std::string& name, const std::string& detail,
+             const std::string& remedy);
+  // Accepts that this check is untested or has a warning. Any other verdict
+  // stays.
   void Skip(const std::string& name);
 
-  // Whether each check passed or was skipped. False without any check.
+  // Whether no check failed or is untested. False without any check.
   bool Passed() const;
   const std::vector<FenceCheck>& checks() const { return checks_; }
 
  private:
+  bool tests_program_;
   std::vector<FenceCheck> checks_;
 };
 

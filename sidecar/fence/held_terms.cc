@@ -45,9 +45,47 @@ std::vector<Term> HeldGrants(const config::Environment& environment) {
   for (const std::string& key : exec::EnclosingLocks(environment)) {
     const std::string name = exec::LockVariable(index++);
     terms.push_back({PostgresLockName(value(name + "_GROUP"), key),
-                     value(name + "_GENERATION"), value(name + "_HOLDER")});
+                     value(name + "_GENERATION"), value(name + "_HOLDER"),
+                     value(name + "_NAMESPACE")});
   }
   return terms;
+}
+
+std::string NameOfOnlyTerm(const config::Environment& environment) {
+  const std::vector<Term> keys = HeldGrants(environment);
+  return keys.empty() ? config::Variable(environment, "TENURE_LEASE")
+                      : keys.back().lease;
+}
+
+Result<std::optional<Term>> FindTermWithAccounts(
+    const config::Environment& environment, const std::string& name_space,
+    const std::function<Result<bool>(const Term&)>& has_accounts) {
+  std::vector<Term> leases = HeldLeases(environment);
+  for (Term& lease : leases) lease.name_space = name_space;
+  std::optional<Term> found;
+  for (const std::vector<Term>& terms : {leases, HeldGrants(environment)}) {
+    for (const Term& term : terms) {
+      const Result<bool> has = has_accounts(term);
+      if (!has) return std::unexpected(has.error());
+      if (!*has) continue;
+      if (found) {
+        return Fail(
+            ErrorCode::kInvalidArgument,
+            found->lease + " and " + term.lease +
+                " both have an account for each term, and a command can use "
+                "only one; remove one of the two fences");
+      }
+      found = term;
+    }
+    if (found) break;
+  }
+  return found;
+}
+
+std::string FenceFlagsOf(std::string_view name) {
+  const std::string first(TakeUntil(&name, ":lock:"));
+  return name.empty() ? "--lease " + first
+                      : "--group " + first + " --lock " + std::string(name);
 }
 
 }  // namespace tenure::fence

@@ -5,6 +5,7 @@
 
 #include "sidecar/base/text.h"
 #include "sidecar/config/verb_flags.h"
+#include "sidecar/fence/held_terms.h"
 #include "sidecar/fence/postgres_sql.h"
 
 namespace tenure::fence {
@@ -20,11 +21,11 @@ Result<std::string> CallFunction(PostgresConnection* server,
 }
 
 // Sets the account's password, which the server never sees.
-Result<void> OpenAccount(const Term& term, const std::string& name_space,
-                         PostgresConnection* server, TermAccount* account) {
+Result<void> OpenAccount(const Term& term, PostgresConnection* server,
+                         TermAccount* account) {
   const auto salt =
       CallFunction(server, "raise_generation",
-                   {term.lease, term.generation, term.holder, name_space});
+                   {term.lease, term.generation, term.holder, term.name_space});
   if (!salt) return std::unexpected(salt.error());
   account->password = DerivedSecret(server->password(), *salt);
   const auto opened = CallFunction(
@@ -137,41 +138,39 @@ bool HasAccountFences(PostgresConnection* server) {
 }
 
 std::string InstalledAccountFences(PostgresConnection* server) {
-  const std::string sentence =
-      server
-          ->Run(
-              "SELECT 'This database has accounts for ' || string_agg("
-              "concat('--lease ', name, ' --login ', login), ', ') || '.' FROM "
-              "tenure_account.lease")
-          .value_or("");
-  return sentence.empty() ? "" : sentence + " ";
+  const auto rows =
+      server->Query("SELECT name, login FROM tenure_account.lease");
+  if (!rows || rows->empty()) return "";
+  std::vector<std::string> fences;
+  for (const auto& row : *rows) {
+    fences.push_back(FenceFlagsOf(row.at(0)) + " --login " + row.at(1));
+  }
+  return "This database has accounts for " + Joined(fences) + ". ";
 }
 
 Result<std::optional<TermAccount>> BeginPostgresAccount(
-    const std::vector<Term>& leases, const std::string& name_space,
-    int timeout_seconds, const config::Environment& environment,
-    PostgresConnection* server) {
+    const std::string& name_space, int timeout_seconds,
+    const config::Environment& environment, PostgresConnection* server) {
   if (!HasAccountFences(server)) return std::nullopt;
-  const Term* fenced = nullptr;
   TermAccount account;
-  for (const Term& term : leases) {
-    const auto user =
-        CallFunction(server, "account", {term.lease, term.generation});
-    if (!user) return std::unexpected(user.error());
-    if (user->empty()) continue;
-    if (fenced != nullptr) return SeveralAccounts(*fenced, term);
-    fenced = &term;
-    account.user = *user;
-  }
-  if (fenced == nullptr) return std::nullopt;
+  const auto found = FindTermWithAccounts(
+      environment, name_space, [&](const Term& term) -> Result<bool> {
+        const auto user =
+            CallFunction(server, "account", {term.lease, term.generation});
+        if (!user) return std::unexpected(user.error());
+        if (!user->empty()) account.user = *user;
+        return !user->empty();
+      });
+  if (!found) return std::unexpected(found.error());
+  const std::optional<Term>& fenced = *found;
+  if (!fenced) return std::nullopt;
   // An enclosing exec has begun the term.
   if (account.user == server->user()) {
     return TermAccount{account.user, server->password()};
   }
-  if (auto ok = OpenAccount(*fenced, name_space, server, &account); !ok) {
+  if (auto ok = OpenAccount(*fenced, server, &account); !ok) {
     return std::unexpected(ok.error());
   }
-  WarnOfStandingPassword(environment, server->password());
   if (const auto ok = LogInAs(account, timeout_seconds, server); !ok) {
     return std::unexpected(ok.error());
   }

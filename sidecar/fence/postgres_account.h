@@ -6,12 +6,10 @@
 
 #include <optional>
 #include <string>
-#include <vector>
 
 #include "sidecar/base/error.h"
 #include "sidecar/config/load_settings.h"
 #include "sidecar/fence/postgres_connection.h"
-#include "sidecar/fence/term.h"
 #include "sidecar/fence/term_account.h"
 
 namespace tenure::fence {
@@ -23,11 +21,11 @@ bool HasAccountFences(PostgresConnection* server);
 std::string InstalledAccountFences(PostgresConnection* server);
 
 // Returns the account, and leaves `server` connected as it; or nothing, if none
-// of `leases` has such a fence for the connected user. Warnings go to stderr.
+// of the held terms has such a fence for the connected user. Warnings go to
+// stderr.
 Result<std::optional<TermAccount>> BeginPostgresAccount(
-    const std::vector<Term>& leases, const std::string& name_space,
-    int timeout_seconds, const config::Environment& environment,
-    PostgresConnection* server);
+    const std::string& name_space, int timeout_seconds,
+    const config::Environment& environment, PostgresConnection* server);
 
 }  // namespace tenure::fence
 

@@ -28,13 +28,19 @@ ErrorCode CodeOfState(std::string_view state) {
   if (state == "FE001" || state == "FE006" || state == "FE007") {
     return ErrorCode::kConflict;
   }
-  return ErrorCode::kRefused;
+  return state == "42501" ? ErrorCode::kForbidden : ErrorCode::kRefused;
 }
 
 Error ErrorOf(const PGresult* result) {
   const std::string state =
       TextOf(PQresultErrorField(result, PG_DIAG_SQLSTATE));
-  return {CodeOfState(state), TextOf(PQresultErrorMessage(result))};
+  std::string message = TextOf(PQresultErrorMessage(result));
+  // The hint of a fence before version 0.4.0 would make a shared table
+  // exclusive.
+  if (state == "FE006" && !message.contains("--mode")) {
+    message += " If others write to the table too, add --mode shared.";
+  }
+  return {CodeOfState(state), std::move(message)};
 }
 
 PostgresConnection::Rows RowsOf(const PGresult* result) {

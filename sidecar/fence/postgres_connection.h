@@ -46,7 +46,7 @@ class PostgresConnection {
   // result; "" for null. The server's warnings go to stderr. Errors have the
   // server's text: kNotFound if the fence or the lease is missing, kConflict
   // if the fence would refuse any caller, kUnavailable if the connection is
-  // closed, kDeadlineExceeded, otherwise kRefused.
+  // closed, kDeadlineExceeded, kForbidden, otherwise kRefused.
   Result<std::string> Run(const std::string& statement);
   // The same without a transaction, for all rows. The limit covers a commit,
   // which statement_timeout does not. After it, the connection is unusable.

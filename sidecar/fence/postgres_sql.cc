@@ -10,6 +10,7 @@
 namespace tenure::fence {
 
 // Defined by embedded_sql.cc.in.
+extern const char kPostgresHeaderSql[];
 extern const char kPostgresFunctionsSql[];
 extern const char kPostgresLocksSql[];
 extern const char kPostgresGuardSql[];
@@ -88,8 +89,9 @@ std::string PostgresShardName(std::string_view group, int shard, int shards) {
 
 std::string PostgresFenceSql(const PostgresFence& fence) {
   std::string sql =
-      "-- Printed by tenure fence postgres. One statement, safe to repeat.\n"
-      "DO $tenure$\nDECLARE\n";
+      "-- Printed by tenure fence postgres. One statement, safe to repeat.\n";
+  if (!fence.remove) sql += kPostgresHeaderSql;
+  sql += "DO $tenure$\nDECLARE\n";
   const auto declare = [&](const std::string& name, const std::string& value) {
     sql += "  given_" + name + " := " + value + ";\n";
   };

@@ -88,6 +88,10 @@ bool TakeoverTrial::RunFirstTerm(config::Environment term) {
     }
     old_sessions_.push_back(*std::move(session));
   }
+  // Under a connection limit, the program needs the room for its pool.
+  if (program_.has_command() && old_sessions_.size() <= kTrialConnections) {
+    old_sessions_.resize(1);
+  }
   // The next term needs a connection to begin.
   if (old_sessions_.size() > 1) old_sessions_.pop_back();
   old_term_ = std::move(term);
@@ -102,10 +106,14 @@ void TakeoverTrial::RunSecondTerm(config::Environment term) {
     return GiveUp("the second term does not follow the first",
                   "Test one lease or slot, with --direct --lease NAME");
   }
+  // The database still has the old term, but the sidecar does not. So only the
+  // database can make the program's next run differ from this one.
+  program_.RunBeforeTakeover(old_term_);
   if (const auto alive = PrepareOldSessions(); !alive) {
     return GiveUp(
         "a connection failed before the takeover: " + alive.error().message,
-        "Repeat the test while no other job waits");
+        "Repeat the test while no other job waits, and between a schedule's "
+        "firings");
   }
   if (const auto begun = Begin(&term); !begun) {
     report_.Add(
@@ -115,6 +123,7 @@ void TakeoverTrial::RunSecondTerm(config::Environment term) {
   report_.Pass("takeover", "the next term began despite an open transaction");
   TryOldSessions();
   TryOldLogins();
+  program_.RunAfterTakeover(old_term_, term);
   // A server that is down refuses everybody.
   if (const auto session = ConnectAndWrite(term); !session) {
     GiveUp("the second term is refused too: " + session.error().message,

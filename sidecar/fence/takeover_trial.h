@@ -11,14 +11,15 @@
 #include "sidecar/base/error.h"
 #include "sidecar/config/load_settings.h"
 #include "sidecar/fence/fence_report.h"
+#include "sidecar/fence/program_trial.h"
 #include "sidecar/fence/tested_store.h"
 
 namespace tenure::fence {
 
 class TakeoverTrial {
  public:
-  TakeoverTrial(TestedStore* store, FenceReport* report)
-      : store_(*store), report_(*report) {}
+  TakeoverTrial(TestedStore* store, ProgramTrial* program, FenceReport* report)
+      : store_(*store), program_(*program), report_(*report) {}
 
   // `term`: the variables that exec gives a launcher, while it holds the term.
   // False if the trial cannot go on; the report then says why.
@@ -37,6 +38,7 @@ class TakeoverTrial {
   void TryOldLogins();
 
   TestedStore& store_;
+  ProgramTrial& program_;
   FenceReport& report_;
   config::Environment old_term_;
   std::vector<std::string> writes_;

@@ -12,6 +12,8 @@ struct Term {
   std::string lease;
   std::string generation;  // decimal
   std::string holder;
+  // NOLINTNEXTLINE(readability-redundant-member-init): it may be omitted
+  std::string name_space{};  // may be empty
 };
 
 }  // namespace tenure::fence

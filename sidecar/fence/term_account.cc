@@ -108,16 +108,10 @@ void WarnOfStandingPassword(const config::Environment& environment,
                             std::string_view password) {
   for (const std::string& name : UrlsWithPassword(environment, password)) {
     config::PrintProblem("warning: " + OneLine(name, 80) +
-                         " has the standing account's password; write "
+                         " has the standing account's password; unless it is "
+                         "for a replica, write "
                          "TENURE_DB_USER:TENURE_DB_PASSWORD there");
   }
-}
-
-std::unexpected<Error> SeveralAccounts(const Term& one, const Term& other) {
-  return Fail(ErrorCode::kInvalidArgument,
-              "the leases " + one.lease + " and " + other.lease +
-                  " both have an account for each term, and a command can use "
-                  "only one; remove one of the two fences");
 }
 
 }  // namespace tenure::fence

@@ -8,9 +8,7 @@
 #include <string_view>
 #include <vector>
 
-#include "sidecar/base/error.h"
 #include "sidecar/config/load_settings.h"
-#include "sidecar/fence/term.h"
 
 namespace tenure::fence {
 
@@ -47,9 +45,6 @@ void WarnOfStandingWrites(const std::string& user, const std::string& target);
 // Of each variable with a URL that has the standing account's password.
 void WarnOfStandingPassword(const config::Environment& environment,
                             std::string_view password);
-
-// The error for a command under several leases that each have accounts.
-std::unexpected<Error> SeveralAccounts(const Term& one, const Term& other);
 
 }  // namespace tenure::fence
 

@@ -11,6 +11,7 @@
 #include "sidecar/fence/account_checks.h"
 #include "sidecar/fence/account_sql.h"
 #include "sidecar/fence/begin_mysql.h"
+#include "sidecar/fence/held_terms.h"
 #include "sidecar/fence/mysql_connection.h"
 #include "sidecar/fence/term_account.h"
 #include "sidecar/fence/tested_store.h"
@@ -102,11 +103,39 @@ void CompareBroadGrants(const Rows& standing, const Rows& term,
   }
 }
 
+// `grants`: the term's.
+Result<void> CheckMariadb(MysqlConnection* own, const Rows& grants,
+                          FenceReport* report) {
+  // MySQL skips the comment, and returns no row.
+  const auto logged = own->Run(
+      "SELECT 0 FROM DUAL WHERE FALSE /*M! UNION SELECT "
+      "@@GLOBAL.slow_query_log AND NOT FIND_IN_SET('sp', "
+      "@@GLOBAL.log_slow_disabled_statements) */");
+  if (!logged) return std::unexpected(logged.error());
+  if (logged->empty()) return {};
+  if (logged->front().at(0) == "1") {
+    report->Add({"server", Verdict::kFail,
+                 "the slow query log can record the passwords of terms",
+                 "Add sp to log_slow_disabled_statements"});
+  }
+  // Procedures are loaded from that table, so none can end such a session.
+  for (const auto& [privilege, object] : BroadGrants(grants)) {
+    if (privilege != "LOCK TABLES" && privilege != "ALL PRIVILEGES") continue;
+    if (object != "*.*" && object != "`mysql`.*" && object != "`%`.*") continue;
+    report->Add(
+        {"privileges", Verdict::kFail,
+         "a frozen holder can lock mysql.proc, and so block its successor",
+         "Give the role LOCK TABLES only on the job's databases, not on *.* or "
+         "mysql.*"});
+  }
+  return {};
+}
+
 class MysqlStore final : public TestedStore {
  public:
   Result<void> Begin(const std::string& name_space,
                      config::Environment* term) override {
-    return BeginMysqlTerm(name_space, term);
+    return BeginMysqlTerm(name_space, /*in_test=*/true, term);
   }
 
   Result<Session> Connect(const config::Environment& term) override {
@@ -139,16 +168,17 @@ class MysqlStore final : public TestedStore {
                     "Give the role the same privileges, and let no rule of "
                     "the server or a proxy depend on the user's name",
                     report);
-    CheckProblems(
-        {"privileges", "limits", "server", "replicas"},
-        standing->Run("CALL tenure_account.problems(" +
-                      MysqlLiteral(config::Variable(term, "TENURE_LEASE")) +
-                      ")"),
-        report);
+    CheckProblems({"privileges", "limits", "server", "replicas"},
+                  standing->Run("CALL tenure_account.problems(" +
+                                MysqlLiteral(NameOfOnlyTerm(term)) + ")"),
+                  report);
     const auto standing_grants = standing->Run("SHOW GRANTS");
     if (!standing_grants) return std::unexpected(standing_grants.error());
     CompareBroadGrants(*standing_grants, *grants, report);
     if (auto ok = CheckRoutineBodies(&*own, report); !ok) {
+      return std::unexpected(ok.error());
+    }
+    if (auto ok = CheckMariadb(&*own, *grants, report); !ok) {
       return std::unexpected(ok.error());
     }
     CheckStandingAccount(
@@ -161,9 +191,9 @@ class MysqlStore final : public TestedStore {
     if (!routine) return std::unexpected(routine.error());
     if (!routine->empty()) {
       report->Add(
-          {"standing-account", Verdict::kUntested,
+          {"standing-account", Verdict::kWarning,
            "it may call " + *routine + ", which may write as its definer",
-           "Grant EXECUTE on it only to the role"});
+           "If it writes, grant EXECUTE on it only to the role"});
     }
     return std::vector<std::string>{"SELECT 1"};
   }

@@ -2,6 +2,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -15,6 +16,9 @@
 #include "sidecar/fence/tested_store.h"
 
 namespace tenure::fence {
+
+extern const char kPostgresDiagnosisSql[];  // see embedded_sql.cc.in
+
 namespace {
 
 // For CompareSessions, given a row `fence`. The standing account is meant to
@@ -30,32 +34,6 @@ WHERE setdatabase IN (0, (SELECT oid FROM pg_database WHERE datname = current_da
 UNION SELECT 'search-path', 'the table ' || relname, relnamespace::regnamespace::text FROM pg_class
 WHERE relkind IN ('r', 'p', 'v', 'm', 'f') AND relpersistence <> 't' AND pg_table_is_visible(oid)
 ORDER BY 1 DESC, 2)sql";
-
-// For a term, given a row `fence`: code whose effect no catalog shows. A
-// policy for the role shows that somebody has considered the role's name.
-constexpr char kPostgresDoubtsSql[] = R"sql(
-(SELECT 'standing-account', concat('it may call ', p.oid::regprocedure, ', which can write as ', proowner::regrole),
-  concat('Grant EXECUTE on it to ', role, ' in place of PUBLIC and ', login, '. If it only reads, declare it STABLE')
-FROM fence, pg_proc p
-WHERE prosecdef AND provolatile = 'v' AND prorettype NOT IN ('trigger'::regtype, 'event_trigger'::regtype)
-  AND pronamespace::regnamespace::text NOT IN ('tenure', 'tenure_account')
-  AND EXISTS (SELECT FROM pg_roles r WHERE pg_has_role(login, r.oid, 'MEMBER')
-              AND has_function_privilege(r.oid, p.oid, 'EXECUTE') AND has_schema_privilege(r.oid, pronamespace, 'USAGE'))
-  AND NOT (has_function_privilege('public', p.oid, 'EXECUTE')
-           AND EXISTS (SELECT FROM pg_depend WHERE (classid, objid) = (p.tableoid, p.oid) AND deptype = 'e'))
-ORDER BY 2 LIMIT 10)
-UNION (SELECT DISTINCT 'row-security',
-  concat('the policy ', polname, ' ON ', polrelid::regclass, ' calls ', f.oid::regprocedure, ', which may read the user''s name'),
-  concat('Add a policy TO ', role, ' alone that admits the job''s rows without SESSION_USER')
-FROM fence JOIN pg_roles w ON rolname = role, pg_policy p
-  JOIN pg_depend ON (classid, objid) = (p.tableoid, p.oid)
-  JOIN pg_proc f ON (refclassid, refobjid) = (f.tableoid, f.oid) JOIN pg_language l ON l.oid = prolang
-WHERE lanname NOT IN ('c', 'internal') AND row_security_active(polrelid)
-  AND has_any_column_privilege(w.oid, polrelid, 'SELECT, INSERT, UPDATE')
-  AND (polroles = '{0}' OR EXISTS (SELECT FROM unnest(polroles) r WHERE pg_has_role(w.oid, nullif(r, 0), 'USAGE')))
-  AND NOT EXISTS (SELECT FROM pg_policy o WHERE o.polrelid = p.polrelid AND o.polroles = ARRAY[w.oid]
-                  AND (o.oid <> p.oid OR prosrc !~* 'session_user'))
-ORDER BY 2 LIMIT 10))sql";
 
 // Each table that `guard` has triggers on, with a write that the caller may
 // make, or null. The triggers fire even for no row.
@@ -86,14 +64,39 @@ Result<Rows> QueryAsCommand(const config::Environment& term,
   return server->Query(statement);
 }
 
+// The rows of diagnosis.sql. `fence`: a WITH clause for the fence's row.
+Result<Rows> Diagnose(const std::string& fence, PostgresConnection* standing) {
+  // PostgreSQL 15 added this catalog.
+  const auto catalog = standing->Run("SELECT to_regclass('pg_parameter_acl')");
+  if (!catalog) return std::unexpected(catalog.error());
+  const std::string start =
+      "SET LOCAL search_path = pg_catalog, pg_temp; SET LOCAL jit = off; " +
+      fence + ", parameters AS (SELECT " +
+      (catalog->empty() ? "0::oid, 0::oid, NULL::aclitem[]"
+                        : "tableoid, oid, paracl FROM pg_parameter_acl") +
+      ") SELECT problems.* FROM (SELECT fence_name, "
+      "quote_ident(login)::regrole AS job, quote_ident(role)::regrole AS "
+      "writer FROM fence) given, LATERAL (";
+  Rows problems;
+  for (std::string_view rest = kPostgresDiagnosisSql; !rest.empty();) {
+    std::string_view query = Trimmed(TakeUntil(&rest, "\n\n"));
+    if (query.ends_with(';')) query.remove_suffix(1);
+    const auto rows = standing->Query(
+        OwnTransaction(start + std::string(query) + ") problems"));
+    if (!rows) return std::unexpected(rows.error());
+    problems.insert(problems.end(), rows->begin(), rows->end());
+  }
+  return problems;
+}
+
 Result<void> InspectAccounts(const config::Environment& term,
                              FenceReport* report) {
   auto standing = PostgresConnection::Open(std::nullopt, ConnectTimeout(term));
   if (!standing) return std::unexpected(standing.error());
-  const std::string lease =
-      PostgresLiteral(config::Variable(term, "TENURE_LEASE"));
+  const std::string lease = PostgresLiteral(NameOfOnlyTerm(term));
   const std::string fence =
-      "WITH fence AS (SELECT role, login FROM tenure_account.lease WHERE name "
+      "WITH fence AS (SELECT name AS fence_name, role, login FROM "
+      "tenure_account.lease WHERE name "
       "= " +
       lease + " AND login = " + PostgresLiteral(standing->user()) + ")";
   const std::string session = fence + kPostgresSessionSql;
@@ -107,32 +110,27 @@ Result<void> InspectAccounts(const config::Environment& term,
       "Give the role and the standing account USAGE on the same schemas, and "
       "update the fence; or put the setting into PGOPTIONS",
       report);
+  const Result<Rows> problems = Diagnose(fence, &*standing);
+  if (!problems) return std::unexpected(problems.error());
   CheckProblems({"search-path", "row-security", "privileges", "limits",
                  "server", "replicas", "dumps"},
-                standing->Query("SELECT * FROM tenure_account.problems(" +
-                                lease + ", session_user)"),
-                report);
+                problems, report);
   if (standing->IsPooled()) {
-    AddUnseenRisk(
-        "pooler",
-        "a pooler's limit and mode for the standing account do not apply to "
-        "terms, a frozen holder that fills it blocks its successor, and it "
-        "may keep an empty pool for each past term",
-        "Set the pool size and the mode for the database instead of the user, "
-        "keep max_db_connections and max_client_conn above what one holder can "
-        "use, and set pool_idle_timeout or restart the pooler regularly",
-        report);
+    report->Add(
+        {"pooler", Verdict::kWarning,
+         "a pooler's limit and mode for the standing account do not apply to "
+         "terms, a frozen holder that fills it blocks its successor, and it "
+         "may keep an empty pool for each past term",
+         "Set the pool size and the mode for the database instead of the user, "
+         "keep max_db_connections and max_client_conn above what one holder "
+         "can "
+         "use, and set pool_idle_timeout or restart the pooler regularly"});
   } else {
     report->Pass("pooler", "the connection is direct");
   }
   CheckStandingAccount(
       standing->Run("SELECT tenure_account.unfenced_write(" + lease + ")"),
       UrlsWithPassword(term, standing->password()), report);
-  const auto doubts = QueryAsCommand(term, fence + kPostgresDoubtsSql);
-  if (!doubts) return std::unexpected(doubts.error());
-  for (const auto& row : *doubts) {
-    report->Add({row.at(0), Verdict::kUntested, row.at(1), row.at(2)});
-  }
   CheckOtherUsers(term, {"postg", "pgsql", "psql", "dbname="}, report);
   if (standing->password().empty()) {
     report->Add(
@@ -173,7 +171,7 @@ class PostgresStore final : public TestedStore {
                      config::Environment* term) override {
     PostgresStep step;
     step.name_space = name_space;
-    step.must_begin = true;
+    step.must_begin = step.in_test = true;
     term->erase(kUserVariable);
     return BeginPostgresTerms(step, term);
   }
@@ -189,7 +187,7 @@ class PostgresStore final : public TestedStore {
   Result<std::vector<std::string>> Inspect(const config::Environment& term,
                                            FenceReport* report) override {
     if (const std::string ignored = IgnoredLoginRule(term); !ignored.empty()) {
-      report->Add({"settings", Verdict::kFail, ignored, "Then unset it"});
+      report->Add({"settings", Verdict::kWarning, ignored, "Then unset it"});
     }
     if (!term.contains(kUserVariable)) return InspectTriggers(term, report);
     if (auto ok = InspectAccounts(term, report); !ok) {

@@ -1,6 +1,5 @@
--- What makes a term differ from its standing account, or lets an older one write. The installation
--- and `tenure exec --test-fence` both report these. A kind is the name of a check of that test, or
--- `note` for a limit of this setup that fails no check.
+-- The problems that only the installer can see. The installation and `tenure exec --test-fence` report
+-- them. A kind is the name of a check of that test, or `note` for a limit that fails no check.
 
 -- Whether other servers accept writes too. Their sessions cannot be seen or ended from here.
 DROP PROCEDURE IF EXISTS tenure_account.has_other_writers//
@@ -13,32 +12,14 @@ BEGIN
   SET answer = (@tenure_galera OR @tenure_group) IS TRUE;
 END//
 
--- MariaDB loads a procedure from mysql.proc, so no procedure can end a session that locks that table.
-DROP PROCEDURE IF EXISTS tenure_account.can_lock_routines//
-CREATE PROCEDURE tenure_account.can_lock_routines(of_role BLOB, OUT answer BOOLEAN) SQL SECURITY INVOKER
-BEGIN
-  IF VERSION() LIKE '%MariaDB%' THEN
-    SET answer = (
-      WITH RECURSIVE roles (name) AS (
-        SELECT of_role UNION SELECT 'PUBLIC'
-        UNION SELECT CAST(m.role AS BINARY) FROM mysql.roles_mapping m JOIN roles r
-          ON CAST(m.user AS BINARY) = r.name AND m.host = '')
-      SELECT COUNT(*) > 0 FROM roles JOIN (
-        SELECT CAST(user AS BINARY) AS name FROM mysql.user WHERE host = '' AND CAST(lock_tables_priv AS BINARY) = 'Y'
-        UNION SELECT CAST(user AS BINARY) FROM mysql.db WHERE host = '' AND lock_tables_priv = 'Y' AND 'mysql' LIKE db
-      ) AS lockers USING (name));
-  END IF;
-END//
-
 DROP PROCEDURE IF EXISTS tenure_account.list_problems//
 CREATE PROCEDURE tenure_account.list_problems(own BLOB) SQL SECURITY DEFINER
 BEGIN
-  DECLARE clustered, may_drop, may_lock BOOLEAN;
-  DECLARE missing, of_login, of_role BLOB;
+  DECLARE clustered, may_drop BOOLEAN;
+  DECLARE missing, of_login BLOB;
   DECLARE inheriting BOOLEAN;
   DECLARE opt_in BLOB DEFAULT CONCAT('UPDATE tenure_account.lease SET inherits = TRUE WHERE prefix = ''', own, '''');
-  SELECT login, role_name, inherits INTO of_login, of_role, inheriting FROM tenure_account.lease WHERE prefix = own;
-  CALL tenure_account.can_lock_routines(of_role, may_lock);
+  SELECT login, inherits INTO of_login, inheriting FROM tenure_account.lease WHERE prefix = own;
   CALL tenure_account.has_other_writers(clustered);
   CALL tenure_account.missing_privileges(missing);
   CALL tenure_account.installer_has('DROP', 'performance_schema', may_drop);
@@ -48,9 +29,6 @@ BEGIN
   FROM DUAL WHERE clustered
   UNION SELECT 'privileges', CONCAT('the installer lacks ', missing), 'Grant the installer its missing privileges ON *.*'
   FROM DUAL WHERE missing IS NOT NULL
-  UNION SELECT 'privileges', 'a frozen holder can lock mysql.proc, and so block its successor',
-    CONCAT('Give ', of_role, ' LOCK TABLES only on the job''s databases, not on *.* or mysql.*')
-  FROM DUAL WHERE may_lock
   UNION SELECT 'server', 'performance_schema keeps the statistics of every past term in memory',
     CONCAT('Set performance_schema_accounts_size and performance_schema_users_size, or ',
            IF(may_drop, opt_in, 'GRANT DROP ON performance_schema.* to the installer'))
@@ -64,9 +42,6 @@ BEGIN
     CONCAT('Make sure that the job connects to replicas only as the standing account, and that they still replicate: ',
            'a replication filter must pass tenure_account')
   FROM information_schema.processlist WHERE command LIKE 'Binlog Dump%'
-  /*M! UNION SELECT 'server', 'the slow query log can record the passwords of terms',
-    'Add sp to log_slow_disabled_statements'
-  FROM DUAL WHERE @@GLOBAL.slow_query_log AND NOT FIND_IN_SET('sp', @@GLOBAL.log_slow_disabled_statements) */
   UNION SELECT 'limits', CONCAT('terms do not get the limits, certificate rules or password plugin of ', of_login), opt_in
   FROM tenure_account.account_options o WHERE o.name = of_login AND o.customized AND NOT inheriting
   UNION SELECT 'privileges', CONCAT(s.name, ' runs as ', of_login, ', and fails for everybody without that account''s privileges'),

@@ -3,6 +3,7 @@ DECLARE
   targets  regclass[] := ARRAY(SELECT tenure.find_table(one) FROM unnest(given_tables) one);
   one_name text;
   unlinked text;
+  changed  text;
   disabled record;
   owner    regrole := (SELECT relowner FROM pg_class WHERE oid = 'tenure.lease'::regclass);
 BEGIN
@@ -49,6 +50,17 @@ BEGIN
     EXECUTE concat('ALTER TABLE ', disabled.relation, ' ENABLE TRIGGER ', disabled.name);
     RAISE NOTICE USING MESSAGE = concat('enabled trigger ', disabled.name, ' on ', disabled.relation);
   END LOOP;
+  SELECT string_agg(c.oid::regclass::text, ', ') INTO changed
+  FROM tenure.with_children(targets) one, LATERAL (  -- OFFSET keeps the planner from asking for every table's mode
+    SELECT c.oid, tenure.mode_of(n.nspname, c.relname) AS mode
+    FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace WHERE c.oid = one OFFSET 0) c
+  WHERE c.mode <> given_mode;
+  IF changed IS NOT NULL THEN
+    RAISE WARNING USING MESSAGE = concat('the mode of ', changed, ' changes to ', given_mode),
+      HINT = CASE given_mode
+        WHEN 'shared' THEN 'Writers without a term are now accepted. To undo that, install with --mode exclusive.'
+        ELSE 'Writers without a term, such as a web application, are now refused. To undo that, install with --mode shared.' END;
+  END IF;
   PERFORM tenure.guard(one, given_mode, VARIADIC targets) FROM unnest(given_leases) one;
   PERFORM tenure.record_tables(NULL, '{}');
   IF given_mode = 'shared' THEN

@@ -3,7 +3,9 @@ DECLARE
   remaining text[] := '{}';
 BEGIN
   IF to_regclass('tenure_account.lease') IS NOT NULL THEN
-    remaining := ARRAY(SELECT concat('accounts (--lease ', name, ' --role ', role, ')')
+    remaining := ARRAY(SELECT concat('accounts (',
+                         CASE WHEN name ~ ':' THEN '--group ' || regexp_replace(name, '[:]lock:', ' --lock ') ELSE '--lease ' || name END,
+                         ' --role ', role, ')')
                        FROM tenure_account.lease ORDER BY 1);
   END IF;
   IF to_regprocedure('tenure.triggers()') IS NOT NULL THEN

@@ -45,6 +45,17 @@ LANGUAGE sql STABLE AS $$
   FROM jsonb_to_recordset(tenure.recorded_tables()) r (lease text, schema_name name, table_name name)
 $$;
 
+-- The mode of a table's trigger, or else the recorded one. Records before version 0.4.0 have none.
+CREATE OR REPLACE FUNCTION tenure.mode_of(schema_name name, table_name name) RETURNS text
+LANGUAGE sql STABLE AS $$
+  SELECT coalesce(
+    (SELECT min(t.arguments[1]) FROM tenure.triggers() t
+       JOIN pg_class c ON c.oid = t.relation JOIN pg_namespace n ON n.oid = c.relnamespace
+     WHERE (n.nspname, c.relname) = ($1, $2) AND NOT t.per_row),
+    (SELECT min(r.mode) FROM jsonb_to_recordset(tenure.recorded_tables()) r (schema_name name, table_name name, mode text)
+     WHERE (r.schema_name, r.table_name) = ($1, $2)))
+$$;
+
 -- Adds the guarded tables to the record, except children of guarded parents. For the
 -- lease `removed`, it forgets these tables and the names that no table has.
 CREATE OR REPLACE FUNCTION tenure.record_tables(removed text, tables oid[])
@@ -58,7 +69,8 @@ BEGIN
   roots AS (
     SELECT * FROM guarded
     EXCEPT SELECT i.inhrelid, g.lease FROM guarded g JOIN pg_inherits i ON i.inhparent = g.relation)
-  SELECT coalesce(jsonb_agg(every ORDER BY every), '[]') INTO wanted FROM (
+  SELECT coalesce(jsonb_agg(to_jsonb(every) || jsonb_build_object('mode', tenure.mode_of(schema_name, table_name))
+                            ORDER BY every), '[]') INTO wanted FROM (
     SELECT e.lease, e.schema_name, e.table_name FROM tenure.expected_guards() e
     WHERE e.lease IS DISTINCT FROM removed OR (e.relation IS NOT NULL AND e.relation <> ALL (tables))
     UNION SELECT r.lease, n.nspname, c.relname
@@ -99,8 +111,14 @@ BEGIN
   IF lost IS NOT NULL THEN
     RAISE USING ERRCODE = 'FE006',
       MESSAGE = concat('no term of ', lease, ' can begin, because a guard is lost: ', lost),
-      HINT = 'Run the SQL of tenure fence postgres again with --table for each of them, outside '
-             'tenure exec. If a table needs no guard any more, add --remove.';
+      HINT = concat('Outside tenure exec, run the SQL of tenure fence postgres again with ', (
+        SELECT string_agg(flags, ', and again with ') FROM (
+          SELECT concat(string_agg(DISTINCT '--table ' || l.relation::text, ' '), ' --mode ',
+                        coalesce(mode, 'shared if others write there too, or else exclusive')) AS flags
+          FROM tenure.lost_guards(whole) l JOIN pg_class c ON c.oid = l.relation
+            JOIN pg_namespace n ON n.oid = c.relnamespace, tenure.mode_of(n.nspname, c.relname) mode
+          GROUP BY mode ORDER BY mode) repairs),
+        '. If a table needs no guard any more, add --remove.');
   END IF;
   IF NOT EXISTS (SELECT FROM tenure.lease l WHERE l.name = whole) AND tenure.is_installed(whole) THEN
     PERFORM tenure.check_may_raise(lease);
@@ -335,5 +353,5 @@ LANGUAGE sql STABLE AS $$
     'use_shard_count', 'expected_guards', 'is_installed', 'lost_guards', 'prepare_lease',
     'record_tables', 'recorded_tables', 'triggers_of', 'accept_replicated_row',
     'repair_replica_identity', 'check_replica_writer', 'guard_replica_role', 'queue_key',
-    'wait_to_write', 'claim_namespace', 'lease_namespaces')
+    'wait_to_write', 'claim_namespace', 'lease_namespaces', 'mode_of')
 $$;

@@ -46,7 +46,7 @@ PERFORM tenure_account.record_origin(a.account, l)
   WHERE shobj_description(a.id, 'pg_authid') IS NULL AND pg_has_role(a.id, 'USAGE');
 
 other := NULL;
-FOR finding IN SELECT * FROM tenure_account.problems(given_leases[1], given_login::name) LOOP
+FOR finding IN SELECT * FROM tenure_account.problems(given_leases[1], given_login::name) WHERE kind <> 'note' LOOP
   IF finding.stops AND earlier_logins = '{}' THEN
     other := concat_ws(E'\n', other, finding.problem || '. ' || finding.remedy);
   ELSE

@@ -21,8 +21,13 @@ IF EXISTS (SELECT FROM pg_namespace n JOIN pg_roles o ON o.oid = n.nspowner, pg_
       MESSAGE = 'tenure_account.lease needs a new owner, but it was altered, or other objects depend on its schema',
       HINT = 'Move those objects. Or run DROP SCHEMA tenure_account CASCADE, and install each fence again.';
   END IF;
-  restored_functions := ARRAY(SELECT (pg_identify_object(tableoid, oid, 0)).identity FROM pg_proc
-                              WHERE pronamespace = to_regnamespace('tenure_account'));
+  SELECT string_agg(p.oid::regprocedure::text, ', ') INTO other FROM pg_proc p WHERE pronamespace = to_regnamespace('tenure_account')
+    AND NOT EXISTS (SELECT FROM unnest(own_functions) one WHERE to_regprocedure('tenure_account.' || one) = p.oid);
+  IF other IS NOT NULL THEN
+    RAISE dependent_objects_still_exist USING
+      MESSAGE = 'tenure_account needs a new owner, but it has functions that are not the fence''s: ' || other,
+      HINT = 'Move them with ALTER ROUTINE ... SET SCHEMA, and install again.';
+  END IF;
   SELECT jsonb_agg(l) INTO restored FROM tenure_account.lease l;
   other := current_setting('client_min_messages');
   SET LOCAL client_min_messages = warning;
@@ -72,7 +77,7 @@ FOR finding IN
 LOOP
   CONTINUE WHEN finding.name = ANY (given_leases) AND finding.role = given_role;
   RAISE WARNING USING MESSAGE =
-    concat('install the restored fence of --lease ', finding.name, ' --role ', finding.role, ' again too');
+    concat('install the restored fence of ', finding.name, ' with --role ', finding.role, ' again too');
 END LOOP;
 
 -- Default privileges may have given others more than reading.

@@ -128,6 +128,15 @@ BEGIN
   END LOOP;
 END $$;
 
+-- A takeover interrupts CREATE INDEX CONCURRENTLY. IF NOT EXISTS then skips the index, which enforces nothing.
+CREATE OR REPLACE FUNCTION tenure_account.invalid_indexes(role name)
+RETURNS TABLE (problem text, remedy text) LANGUAGE sql STABLE SET search_path = pg_catalog, pg_temp AS $$
+  SELECT concat('the index ', c.oid::regclass, ' is invalid, as after an interrupted CREATE INDEX CONCURRENTLY'),
+    concat('Unless it is still being built, run REINDEX INDEX CONCURRENTLY ', c.oid::regclass)
+  FROM pg_index JOIN pg_class c ON c.oid = indexrelid
+  WHERE NOT indisvalid AND relkind = 'i' AND pg_has_role(role, relowner, 'MEMBER') ORDER BY c.oid LIMIT 10
+$$;
+
 -- Ends the older terms, and only then lets this term's account log in.
 CREATE OR REPLACE FUNCTION tenure_account.open_account(lease text, generation bigint, verifier text)
 RETURNS void LANGUAGE plpgsql SECURITY DEFINER SET search_path = pg_catalog, pg_temp AS $$
@@ -234,32 +243,6 @@ BEGIN
   PERFORM set_config('role', fence.role, false);  -- a pooler may keep this connection
 END $$;
 
--- The fence's functions, as a list for GRANT or DROP. The schema may also have the user's.
-CREATE OR REPLACE FUNCTION tenure_account.own_functions() RETURNS text
-LANGUAGE sql STABLE SET search_path = pg_catalog, pg_temp AS $$
-  SELECT string_agg(to_regprocedure('tenure_account.' || one)::text, ', ') FROM unnest(ARRAY[
-    'require_owner()', 'set_readers(name[])',
-    'prefix(text, name)', 'accounts(text)', 'may_give_replication()', 'create_account(text, name)',
-    'disable_accounts(text, numeric, name)', 'end_sessions_of(oid[])', 'end_sessions(text, numeric)',
-    'record_callers()', 'unlock_table(text, bigint)', 'reassign(name, name)', 'drop_accounts(text, numeric, name)',
-    'origin(text)', 'history(tenure_account.lease)', 'record_origin(text, tenure_account.lease)',
-    'salt_for(oid, uuid)', 'find_lost_terms(tenure_account.lease)',
-    'bypasses(oid, oid)', 'row_security_problems(regrole, regrole)', 'missing_privileges(regrole, regrole)',
-    'missing_grants(regrole, regrole)', 'future_problems(regrole, regrole)', 'differing_settings(regrole, regrole)',
-    'invalid_indexes(name)', 'stops_dump(oid)', 'has_replica()', 'problems(text, name)',
-    'account(text, bigint)', 'lock_current(text, bigint)', 'settings_of(name, name)',
-    'store_reported_settings(text, name, name)', 'raise_generation(text, bigint, text, text)',
-    'await_prepared(text, name)', 'open_account(text, bigint, text)', 'unfenced_write(text)',
-    'inherited_settings()', 'inherit_as_owner(text)', 'adopt_role()', 'own_functions()']) one
-$$;
-
 -- Those without SECURITY DEFINER run with their caller's privileges.
-EXECUTE 'GRANT EXECUTE ON FUNCTION ' || tenure_account.own_functions() || ' TO PUBLIC';
-
--- A function of the restored schema that was not created again is the user's. The error undoes its drop.
-SELECT string_agg(one, ', ') INTO other FROM unnest(restored_functions) one WHERE to_regprocedure(one) IS NULL;
-IF other IS NOT NULL THEN
-  RAISE dependent_objects_still_exist USING
-    MESSAGE = 'tenure_account needs a new owner, but it has functions that are not the fence''s: ' || other,
-    HINT = 'Move them with ALTER ROUTINE ... SET SCHEMA, and install again.';
-END IF;
+EXECUTE (SELECT concat('GRANT EXECUTE ON FUNCTION ', string_agg(to_regprocedure('tenure_account.' || one)::text, ', '), ' TO PUBLIC')
+         FROM unnest(own_functions) one);

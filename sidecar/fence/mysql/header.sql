@@ -1,0 +1,9 @@
+--
+-- Creates: the database tenure_account, with the table lease, views and procedures. Each term creates
+--   a user tHASH_GENERATION, ends the sessions of the previous one, and drops or locks it. Every 100
+--   terms it may reset performance_schema.accounts and users. None of your tables is changed.
+-- Runs with the installer's rights: unlock_table, has_fence, begin_term, open_account, problems,
+--   list_problems. The first four act only on the caller's fence, and the others only read.
+-- Grants: to the standing account, EXECUTE on tenure_account.*, and on MySQL XA_RECOVER_ADMIN.
+--   To a term's user, the role, and on MariaDB also that role's privileges except global ones.
+-- The calls of install_fence at the end name the lease or key, the role and the standing account.
