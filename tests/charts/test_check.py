@@ -107,7 +107,7 @@ def test_the_remedy_for_an_uninjected_job_replaces_it(admin):
     admin.apply(job)
     (admin.folder / "FILE").write_text(json.dumps(job))
     (finding,) = check(admin, code=FAILED)["workloads"]["findings"]
-    admin.run(finding["remedy"].partition(": ")[2].replace("IMAGE", "example.com/tenure:1"))
+    admin.run_remedy(finding["remedy"])
     check(admin, "--wait")
 
 
@@ -119,7 +119,7 @@ def test_the_remedy_applies_to_the_namespace_of_the_workload(admin, kind):
     admin.run("kubectl config set-context --current --namespace=kube-public")
     where = f"--namespace={admin.namespace}"
     (finding,) = check(admin, where, code=FAILED)["workloads"]["findings"]
-    admin.run(finding["remedy"].rpartition(": ")[2].replace("IMAGE", "example.com/tenure:1"))
+    admin.run_remedy(finding["remedy"])
     assert admin.run("kubectl get cronjobs,jobs -o name") == ""
     check(admin, f"{where} --wait")
 

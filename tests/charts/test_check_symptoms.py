@@ -167,7 +167,7 @@ def test_a_job_whose_container_cannot_be_created_is_stuck(team):
     unready_for(team, 180)
     (finding,) = check(team, "--strict", FAILED)["workloads"]["findings"]
     assert finding["hazard"] == "stuck-pod" and "app is in ImagePullBackOff" in finding["message"]
-    team.run(finding["remedy"].rpartition(": ")[2])
+    team.run_remedy(finding["remedy"])
     assert team.run("kubectl get jobs -o name") == ""
 
 
