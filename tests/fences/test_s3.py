@@ -5,12 +5,13 @@ from tests.harness import store_server
 store_server.need("s3")
 
 import concurrent.futures  # noqa: E402
+import runpy  # noqa: E402
 import sys  # noqa: E402
 import uuid  # noqa: E402
 
 import aws_servers  # noqa: E402
 import pytest  # noqa: E402
-from adapter import Store  # noqa: E402
+from adapter import EXAMPLES, Store  # noqa: E402
 from fence_claims import DrillClaims, FenceClaims, RestoreClaims  # noqa: E402
 
 store_server.need_files(
@@ -86,3 +87,17 @@ def test_the_server_lets_one_of_racing_conditional_puts_through(bucket):
                 for i, racer in enumerate(racers)
             ]
             assert sum(each.result() for each in race) == 1
+
+
+def test_bytes_stay_bytes_and_a_foreign_object_is_refused(store, bucket):
+    example = runpy.run_path(EXAMPLES / "object/fence.py")
+    fence = example["Fence"]("http://" + store.url.split("/")[2], bucket.name)
+    for token, value in enumerate([bytes(range(256)), "é\n", b"text", b""], 1):
+        fence.write("own", token, "a", str(token), value)
+        fence.raise_token("own", token + 1, "a")
+        assert fence.read("own")[2] == value
+    for body in (b"\x1f\x8b", b"1\n2", b'{"token": 1}', b""):
+        bucket().put_object(Bucket=bucket.name, Key="foreign", Body=body)
+        with pytest.raises(ValueError, match="has no fence"):
+            fence.raise_token("foreign", 9, "a")
+    fence.close()

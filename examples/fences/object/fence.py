@@ -77,15 +77,25 @@ class Fence:
             found = self._client.get_object(Bucket=self._bucket, Key=name)
         except self._client.exceptions.NoSuchKey:
             return dict(NEW), "", {"IfNoneMatch": "*"}
-        first, _, content = found["Body"].read().decode().partition("\n")
-        return json.loads(first), content, {"IfMatch": found["ETag"]}
+        first, _, content = found["Body"].read().partition(b"\n")
+        try:
+            fence = json.loads(first)
+        except ValueError:
+            fence = None
+        if not isinstance(fence, dict) or not fence.keys() >= NEW.keys():
+            raise ValueError(f"the object {name!r} has no fence in its first line: "
+                             "write its content to a new name with Fence.write")
+        value = content if fence.get("binary") else content.decode()
+        return fence, value, {"IfMatch": found["ETag"]}
 
     def _put(self, name, fence, content, condition):
         """Whether it was still as we had read it."""
+        binary = isinstance(content, (bytes, bytearray, memoryview))
+        first = json.dumps(fence | {"binary": binary}).encode()
         try:
             self._client.put_object(
                 Bucket=self._bucket, Key=name,
-                Body=f"{json.dumps(fence)}\n{content}".encode(),
+                Body=first + b"\n" + (bytes(content) if binary else str(content).encode()),
                 Metadata={"fencing-token": str(fence["token"])}, **condition)
         except ClientError as error:
             # 412: it changed. 409: another conditional put was under way. 404:
