@@ -27,12 +27,11 @@ def test_on_postgresql_the_job_writes_only_under_exec(terminal):
         terminal.environment |= {"PGUSER": "postgres", "PGDATABASE": "postgres"}
         assert "warning" not in terminal.follow(GUIDE, "PostgreSQL").lower()
         assert "denied" in terminal.run("psql -U billing_job -c 'DELETE FROM invoice'", code=1)
-        assert '"tenure_' in terminal.follow(GUIDE, "See a stale write fail", code=2)
         terminal.run("psql -c 'ALTER DATABASE postgres OWNER TO billing_job'")
         terminal.run("psql -c 'REVOKE CONNECT ON DATABASE postgres FROM PUBLIC'")
         terminal.follow(GUIDE, "Revoke on PostgreSQL")
         said = terminal.follow(GUIDE, "Test the fence")
-        assert set(shown(GUIDE, "Test the fence")) <= set(said.splitlines())
+        assert set(shown(GUIDE, "Test the fence")) <= {"...", *said.splitlines()}
         terminal.create_files(GUIDE, "Test it in the cluster")
         assert terminal.run("tenure inject --image t:1 test-fence.yaml").count("--test-fence") > 1
         terminal.follow(GUIDE, "Remove the fence")

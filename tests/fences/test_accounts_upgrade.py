@@ -11,7 +11,7 @@ from released_exec import begin_as_released, problems_as_released  # noqa: E402
 from released_fences import released  # noqa: E402
 from tests.harness import releases  # noqa: E402
 from tests.harness.account_database import ERRORS, PRINT_ENVIRONMENT, fails, printed  # noqa: E402
-from tests.harness.fence_test import objections  # noqa: E402
+from tests.harness.fence_test import command, objections  # noqa: E402
 
 SLOW_TO_START = [pytest.param(name, marks=pytest.mark.thorough) for name in ("postgres18", "mysql")]
 SERVERS = "postgres15", "mariadb", *SLOW_TO_START
@@ -102,8 +102,9 @@ def test_the_released_fence_passes_the_test_and_keeps_its_limit(db, dev):
     assert db.begin(2**62)()(limit) == [(20,)]
 
 
-def test_todays_fence_reports_a_problem_to_the_released_test(fenced_accounts):
-    db = fenced_accounts
+@pytest.mark.parametrize("release", releases.WITH_FENCE_TEST)
+def test_an_upgraded_fence_reports_a_problem_to_the_released_test(db):
+    db.install()
     assert {check for check, _, _ in problems_as_released(db)} <= {"note"}
     if db.STORE == "postgres":
         db.admin(f"ALTER ROLE {db.login} CREATEDB")
@@ -130,9 +131,9 @@ def test_both_builds_share_a_term_and_replace_each_other_after_an_upgrade(db, re
 
     def begin_with_release(generation):
         (_, *words), variables = db.step(generation)
-        command = [program, *words, *PRINT_ENVIRONMENT]
+        line = [program, *words, *PRINT_ENVIRONMENT]
         given = printed(
-            subprocess.run(command, env=variables, capture_output=True, text=True, timeout=90)
+            subprocess.run(line, env=variables, capture_output=True, text=True, timeout=90)
         )
         return given["TENURE_DB_USER"], given["TENURE_DB_PASSWORD"]
 
@@ -146,3 +147,13 @@ def test_both_builds_share_a_term_and_replace_each_other_after_an_upgrade(db, re
     assert fails(first, INSERT, 0)
     db.connect(*begin_with_release(9))(INSERT, 9)
     assert fails(second, INSERT, 0) and db.rows() == [7, 9]
+
+
+@pytest.mark.thorough
+@releases.skipped_without_history()
+@pytest.mark.parametrize("release", releases.WITH_FENCE_TEST)
+def test_the_released_test_passes_on_a_new_fence(fenced_accounts, dev, release):
+    db, program = fenced_accounts, releases.build(release) / releases.PROGRAM
+    words = [program, *command(db, dev)[1:], "--test-fence"]
+    report = subprocess.check_output(words, env=db.environment, text=True)
+    assert ("only some checks" in report) == (db.STORE == "postgres")

@@ -110,6 +110,22 @@ def test_without_psql_a_command_with_its_own_connection_still_runs(db, fenced, t
     assert (done.returncode, db.rows()) == (0, [1]) and "warning" in done.stderr
 
 
+@pytest.mark.parametrize("psql", [False, True])
+@pytest.mark.parametrize("problem", [{}, {"PGUSER": "nobody"}], ids=["no fence", "no login"])
+def test_a_command_runs_unfenced_only_with_a_warning(fenced, psql, problem):
+    variables = problem | ({} if psql else {"PATH": "/nowhere"})
+    done = fenced(["/bin/echo", "ran"], "--on-acquire=true", **variables)
+    assert done.stdout == "ran\n" and "--require-fence" in done.stderr
+    done = fenced(["/bin/echo", "ran"], "--on-acquire=true", "--require-fence", **variables)
+    assert (done.returncode, done.stdout) == (125, "")
+
+
+def test_a_command_without_the_variables_gets_a_warning(db, fenced):
+    done = fenced(["/bin/true"], PATH="/nowhere", **dict.fromkeys(db.environment, ""))
+    assert done.returncode == 0 and "--require-fence" in done.stderr
+    assert fenced(["/bin/true"], "--require-fence", TENURE_DISABLED="1").returncode == 64
+
+
 def test_without_psql_exec_waits_for_a_pooler_that_is_starting(db, fenced, started):
     db.fence()
     folder = db.server.log.parent / f"bouncer-{db.name}"
@@ -124,11 +140,12 @@ def test_without_psql_exec_waits_for_a_pooler_that_is_starting(db, fenced, start
     assert db.admin(STORED) != [(None,)]
 
 
-def test_the_images_psql_connects_where_exec_cannot(db, fenced, tmp_path):
+@pytest.mark.parametrize("flags", [[], ["--require-fence"]])
+def test_the_images_psql_connects_where_exec_cannot(db, fenced, tmp_path, flags):
     db.fence()
     (tmp_path / "psql").write_text(f'#!/bin/sh\nexec {shutil.which("psql")} -U app "$@"\n')
     (tmp_path / "psql").chmod(0o755)
-    done = fenced(["/bin/true"], PATH=f"{tmp_path}:/usr/bin", PGUSER="nobody")
+    done = fenced(["/bin/true"], *flags, PATH=f"{tmp_path}:/usr/bin", PGUSER="nobody")
     assert (done.returncode, done.stderr) == (0, "") and db.admin(STORED) != [(None,)]
 
 

@@ -54,7 +54,6 @@ def test_a_fenced_table_accepts_the_holder_and_rejects_its_predecessor(terminal)
 def test_the_readmes_fence_admits_only_the_command_under_the_lease(terminal):
     terminal.run("psql -c 'CREATE DATABASE readme'")
     terminal.environment["PGDATABASE"] = "readme"
-    del terminal.environment["DATABASE_URL"]  # --test-fence would object to its administrator
     setup = commands("docs/guides/fence-a-database.md", "PostgreSQL")[0]
     terminal.run(setup.partition("tenure fence")[0])
     (terminal.folder / "manage.py").write_text("#!/bin/sh\npsql -c 'DELETE FROM invoice'\n")

@@ -1,5 +1,7 @@
 """A term does not begin while a table that was guarded admits stale writers."""
 
+import re
+
 from tests.harness import store_server
 
 store_server.need("postgresql", ["initdb", "postgres", "psql"], ["psycopg2"])
@@ -108,3 +110,30 @@ def test_exec_names_the_table_and_runs_nothing(db, dev):
         environment=db.environment, seconds=60,
     )  # fmt: skip
     assert (done.returncode, done.stdout) == (125, "") and "public.invoice" in done.stderr
+
+
+@pytest.mark.parametrize("release", [None, "34f421ad", "295eebd6"])
+def test_the_advised_repair_keeps_each_tables_mode(db, release):
+    if release:
+        db.owner(released(release, "install.sql").replace("E'exclusive'", "E'shared'"))
+    else:
+        db.fence("--mode=shared")
+    db.owner("CREATE TABLE payment (n int); CREATE TABLE report (n int)")
+    db.fence(table="payment")
+    db.owner(f"{REBUILD}; ALTER TABLE payment DISABLE TRIGGER USER")
+    db.fence(table="report")  # must not forget the modes
+    hint = db.writer(8).error(BEGIN).diag.message_hint
+    for flags in re.findall(r"--table \S+ --mode \w+", hint):
+        assert "WARNING" not in db.psql(fence_sql("--lease=billing", *flags.split())).stderr
+    db.begin(8)
+    web = [db.connect().outcome(f"DELETE FROM {table}") for table in ("invoice", "payment")]
+    assert web == ["ok", "FE002"]
+
+
+@pytest.mark.parametrize("change", ["SELECT", REBUILD])
+def test_a_change_of_the_mode_gets_a_warning(db, change):
+    db.fence("--mode=shared")
+    db.owner(change)
+    said = db.psql(fence_sql("--lease=billing", "--table=invoice")).stderr
+    assert "mode of invoice changes to exclusive" in said and "--mode shared" in said
+    assert db.connect().outcome("DELETE FROM invoice") == "FE002"

@@ -92,27 +92,28 @@ def test_a_role_that_can_lock_mariadbs_routines_is_named(accounts, dev, place):
     db.admin(f"CREATE ROLE {inner}")
     db.admin(f"GRANT SELECT, LOCK TABLES ON {place} TO {inner}")
     db.admin(f"GRANT {inner} TO {db.role}")
-    assert BLOCKS in db.install() and BLOCKS in objections(db, dev)["privileges"]
+    db.install()
+    assert BLOCKS in objections(db, dev)["privileges"]
     old, standing = db.begin(1000)(), db.connect(db.login, STANDING, database=None)
     old("LOCK TABLES mysql.proc WRITE")
     with concurrent.futures.ThreadPoolExecutor(1) as pool, old.connection:
         pool.submit(standing, "CALL tenure_account.has_fence('billing')")
         eventually(lambda: "Waiting for table" in str(db.admin("SHOW PROCESSLIST")))
     db.admin(f"REVOKE LOCK TABLES ON {place} FROM {inner}")
-    assert BLOCKS not in db.install() and fails(db.begin(1001)(), "LOCK TABLES mysql.proc WRITE")
+    assert fails(db.begin(1001)(), "LOCK TABLES mysql.proc WRITE")
 
 
 @on_postgres
 def test_a_role_is_named_if_it_can_lock_the_catalogs(accounts, dev):
     db = accounts
     db.admin(f"ALTER DATABASE {db.name} OWNER TO {db.role}")
-    db.install(user="postgres")
+    db.install(user="postgres", lease="billing,reports")
     old = db.begin(1)()
     broad = db.admin("SELECT rolname FROM pg_roles WHERE rolname ~ '^pg_.*(all_data|maintain)'")
     for (name,) in broad:
         db.admin(f"GRANT {name} TO {db.role}")
         can_lock = not fails(old, "DO 'BEGIN LOCK pg_roles; END'")
-        assert (BLOCKS in db.install(user="postgres")) == can_lock == ("read" not in name), name
+        assert (BLOCKS in str(objections(db, dev, "-lreports"))) == can_lock == ("read" not in name), name
         db.admin(f"REVOKE {name} FROM {db.role}")
     old("BEGIN; ANALYZE pg_class, tenure_account.lease; LOCK pg_settings")
     assert objections(db, dev) == {}

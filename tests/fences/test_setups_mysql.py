@@ -7,7 +7,7 @@ store_server.need("postgresql", ["mariadbd"], ["psycopg2", "pymysql"])
 import pytest  # noqa: E402
 from test_accounts_upgrade import run_released  # noqa: E402
 from tests.harness.account_database import ALL_STORES, SOME_MYSQL, STANDING, fails  # noqa: E402
-from tests.harness.fence_test import notes, objections  # noqa: E402
+from tests.harness.fence_test import notes, objections, warnings  # noqa: E402
 
 INSERT = "INSERT INTO invoice VALUES (1)"
 
@@ -50,7 +50,7 @@ class TestOnEveryServer:
         found = objections(db, dev)
         assert "invoice.n" in found["privileges"] and found["standing-account"].startswith("fail")
 
-    def test_routines_and_other_users_are_untested(self, fenced_accounts, dev):
+    def test_routines_and_other_users_get_a_warning(self, fenced_accounts, dev):
         db, caller = fenced_accounts, f"{fenced_accounts.name}_c"
         db.admin(f"CREATE PROCEDURE bill() {INSERT}")
         assert objections(db, dev, URL="mysql://TENURE_DB_USER:TENURE_DB_PASSWORD@db/a") == {}
@@ -60,8 +60,8 @@ class TestOnEveryServer:
         db.admin(f"GRANT {caller} TO {db.login}")
         for grantee in (caller, db.login):
             db.admin(f"GRANT EXECUTE ON PROCEDURE bill TO {grantee}")
-            (found,) = objections(db, dev, URL=f"mysql://{db.other}:x@db/a").values()
-            assert found.startswith("untested") and ".bill" in found and "URL" in found
+            (found,) = warnings(db, dev, URL=f"mysql://{db.other}:x@db/a").values()
+            assert ".bill" in found and "URL" in found
 
     def test_a_providers_procedure_replaces_the_privilege_to_kill(self, fenced_accounts, dev):
         db = fenced_accounts

@@ -11,7 +11,7 @@ store_server.need("postgresql", ["initdb", "psql", "pgbouncer"], ["psycopg2", "p
 import pytest  # noqa: E402
 from test_accounts_upgrade import run_released  # noqa: E402
 from tests.harness.account_database import SOME_POSTGRES, STANDING, fails  # noqa: E402
-from tests.harness.fence_test import command, objections  # noqa: E402
+from tests.harness.fence_test import command, objections, warnings  # noqa: E402
 from tests.harness.guarded_database import PgBouncer, fence_sql  # noqa: E402
 from tests.harness.manual import Terminal  # noqa: E402
 from tests.harness.waiting import eventually  # noqa: E402
@@ -134,7 +134,7 @@ def test_a_missing_or_old_fence_is_no_pass(accounts, dev):
     assert "has no fence" in objections(accounts, dev)["fence"]
     run_released(accounts, "34f421ad")
     found = objections(accounts, dev)
-    assert found["row-security"].startswith("untested") and "old-connections" not in found
+    assert "0.2.0" in found.pop("server") and not found
     accounts.install()
     assert objections(accounts, dev) == {}
     wrong = objections(accounts, dev, PGUSER=accounts.other, PGPASSWORD="x")["fence"]
@@ -151,24 +151,25 @@ def test_surviving_connections_and_logins_are_caught(fenced_accounts, dev):
 
 def test_what_exec_only_warns_of_fails_the_test(fenced_accounts, dev):
     db = fenced_accounts
+    assert "PGREQUIREAUTH" in warnings(db, dev, PGREQUIREAUTH="scram-sha-256")["settings"]
     db.admin(f"""
         GRANT INSERT ON invoice TO {db.login}; ALTER ROLE {db.login} SET app.tenant = 'a';
         CREATE TABLE rate (); GRANT SELECT ON rate TO {db.login};
         CREATE ROLE tenure_0123456789ab_1 LOGIN IN ROLE {db.role}""")
-    found = objections(db, dev, URL=f"db://a:{STANDING}@b", PGREQUIREAUTH="scram-sha-256")
-    assert "PGREQUIREAUTH" in found["settings"]
-    assert "invoice" in found["standing-account"] and "URL" in found["standing-account"]
+    found = objections(db, dev)
+    assert "invoice" in found["standing-account"]
     assert "app.tenant" in found["settings"] and "rate" in found["privileges"]
     assert "DROP ROLE tenure_0123456789ab_1" in found["server"]
 
 
 @pytest.mark.thorough
 @pytest.mark.parametrize("check, setup, remedy", TIED.values(), ids=TIED)
-def test_what_is_tied_to_the_login_stops_a_new_fence(fenced_accounts, dev, check, setup, remedy):
+def test_what_is_tied_to_the_login_fails_the_test(fenced_accounts, dev, check, setup, remedy):
     db = fenced_accounts
     db.admin(setup.format(**vars(db)))
-    assert "was not installed" in db.client(db.sql(lease="new"), db.installer).stderr
-    assert "WARNING" in db.install()
+    if check in ("row-security", "search-path"):  # the job would lose rows
+        assert "was not installed" in db.client(db.sql(lease="new"), db.installer).stderr
+        assert "WARNING" in db.install()
     assert objections(db, dev)[check].startswith("fail")
     db.admin(remedy.format(**vars(db)))
     assert objections(db, dev) == {}
@@ -339,11 +340,12 @@ def test_a_removal_says_what_went_and_what_remains(fenced_accounts):
     assert "from invoice" in said and "database: none" in said
 
 
-def test_an_upgrade_activates_no_limit(accounts):
+def test_an_upgrade_activates_no_limit(accounts, dev):
     run_released(accounts, "34f421ad")
     accounts.admin(f"ALTER ROLE {accounts.role} CONNECTION LIMIT 1")
-    assert "COMMENT ON COLUMN" in accounts.install()
-    connect = accounts.begin(1)
+    accounts.install()
+    assert "COMMENT ON COLUMN" in objections(accounts, dev)["limits"]
+    connect = accounts.begin(1000)
     assert not fails(connect) and not fails(connect)
 
 

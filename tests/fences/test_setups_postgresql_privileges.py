@@ -7,7 +7,7 @@ store_server.need("postgresql", ["initdb", "psql", "pgbouncer"], ["psycopg2", "p
 import pytest  # noqa: E402
 from test_setups_postgresql import INSERT, SECURED  # noqa: E402
 from tests.harness.account_database import SOME_POSTGRES, fails  # noqa: E402
-from tests.harness.fence_test import objections  # noqa: E402
+from tests.harness.fence_test import objections, warnings  # noqa: E402
 
 pytestmark = [
     pytest.mark.parametrize("account_server", SOME_POSTGRES, indirect=True),
@@ -40,7 +40,7 @@ def test_finer_differences_fail_the_test_but_stop_no_installation(accounts, dev)
     assert objections(db, dev) == {}
 
 
-def test_routines_and_other_users_are_untested_but_extensions_pass(accounts, dev):
+def test_routines_and_other_users_get_a_warning_but_extensions_pass(accounts, dev):
     db = accounts
     for extension in ("pgcrypto", "citext", "dblink", "pg_stat_statements", "postgres_fdw"):
         db.admin(f"CREATE EXTENSION {extension}")
@@ -54,15 +54,14 @@ def test_routines_and_other_users_are_untested_but_extensions_pass(accounts, dev
         "JDBC": "jdbc:postgresql://db/a?user={}",
         "DSN": "dbname=a user={}",
     }
-    found = objections(db, dev, **{name: url.format(db.other) for name, url in urls.items()})
-    assert all(one.startswith("untested") for one in found.values())
+    found = warnings(db, dev, **{name: url.format(db.other) for name, url in urls.items()})
     assert all(word in found["standing-account"] for word in ("bill()", *urls))
-    assert "me()" in found["row-security"]
+    assert "public.t" in found["row-security"]
     db.admin(
         f"REVOKE ALL ON ROUTINE bill FROM PUBLIC; CREATE POLICY q ON t TO {db.role} USING (true)"
     )
     own = {name: url.format("TENURE_DB_USER") for name, url in urls.items()}
-    assert objections(db, dev, **own, QUEUE="amqp://a:b@postgres") == {}
+    assert warnings(db, dev, **own, QUEUE="amqp://a:b@postgres") == {}
 
 
 def test_attributes_memberships_and_creating_are_compared(accounts, dev):
@@ -71,14 +70,15 @@ def test_attributes_memberships_and_creating_are_compared(accounts, dev):
         ALTER ROLE {db.login} CREATEDB; GRANT pg_monitor TO {db.login};
         GRANT CREATE ON DATABASE {db.name} TO {db.login};
         CREATE SCHEMA s AUTHORIZATION {db.login}; GRANT USAGE ON SCHEMA s TO {db.role}""")
-    said, found = db.install(), objections(db, dev)
+    db.install()
+    found = objections(db, dev)
     for remedy in (
         f"ALTER ROLE {db.role} CREATEDB",
         f"GRANT pg_monitor TO {db.role}",
         f"GRANT CREATE ON DATABASE {db.name} TO {db.role}",
         f"GRANT CREATE ON SCHEMA s TO {db.role}",
     ):
-        assert remedy in said and remedy in found["privileges"]
+        assert remedy in found["privileges"]
         db.admin(remedy)
     assert objections(db, dev) == {}
 
@@ -95,11 +95,12 @@ def test_a_long_list_of_remedies_cuts_none_short(accounts, dev):
     assert set(remedies) < {f"GRANT USAGE ON SCHEMA {one} TO {db.role}" for one in schemas}
 
 
-def test_a_term_gets_replication_or_the_installation_says_why_not(accounts):
+def test_a_term_gets_replication_or_the_test_says_why_not(accounts, dev):
     db = accounts
     db.admin(f"ALTER ROLE {db.login} REPLICATION; ALTER ROLE {db.role} REPLICATION")
-    assert "cannot give REPLICATION" in db.install()
+    db.install()
     db.begin(1)()(INSERT)
+    assert "cannot give REPLICATION" in objections(db, dev)["privileges"]
     db.install("--remove")
     assert db.install(user="postgres") == ""
     stream = db.begin(2)(replication="database")
@@ -115,8 +116,9 @@ def test_what_the_standing_account_still_owns_is_named(accounts, dev):
         GRANT ALL ON totals TO {db.role}; REVOKE ALL ON totals FROM {db.login};
         SELECT lo_create(4242); ALTER LARGE OBJECT 4242 OWNER TO {db.login}""")
     remedy = f"REASSIGN OWNED BY {db.login} TO {db.role}"
-    for text in (db.install(), objections(db, dev)["standing-account"]):
-        assert "totals" in text and "4242" in text and remedy in text
+    db.install()
+    text = objections(db, dev)["standing-account"]
+    assert "totals" in text and "4242" in text and remedy in text
     db.admin(remedy)
     assert objections(db, dev) == {}
 
@@ -132,10 +134,11 @@ def test_privileges_on_rarer_objects_are_compared(accounts, dev):
         missing += ["SET ON PARAMETER session_replication_role"]
     for privilege in missing:
         db.admin(f"GRANT {privilege} TO {db.login}")
-    said, found = db.install(), objections(db, dev)["privileges"]
+    db.install()
+    found = objections(db, dev)["privileges"]
     for privilege in missing:
         remedy = f"GRANT {privilege} TO {db.role}"
-        assert remedy in said and remedy in found
+        assert remedy in found
         db.admin(remedy)
     assert objections(db, dev) == {}
 
@@ -148,13 +151,14 @@ def test_privileges_on_future_tables_are_compared(accounts, dev, place):
         {alter} GRANT INSERT, SELECT ON TABLES TO {db.login};
         {alter} GRANT USAGE ON SEQUENCES TO {db.login};
         ALTER DEFAULT PRIVILEGES FOR ROLE {db.other} GRANT SELECT ON TABLES TO {db.role}""")
-    said, found = db.install(), objections(db, dev)
+    db.install()
+    found = objections(db, dev)
     for check, remedy in (
         ("privileges", f"{alter} GRANT INSERT ON TABLES TO {db.role}"),
         ("privileges", f"{alter} GRANT USAGE ON SEQUENCES TO {db.role}"),
         ("standing-account", f"{alter} REVOKE INSERT ON TABLES FROM {db.login}"),
     ):
-        assert found[check].startswith("fail") and remedy in found[check] and remedy in said
+        assert found[check].startswith("fail") and remedy in found[check]
         db.admin(remedy)
     assert objections(db, dev) == {}
 

@@ -74,7 +74,8 @@ def test_a_database_limit_that_a_frozen_holder_can_use_up_is_named(accounts, dev
     db = accounts
     db.admin(f"ALTER DATABASE {db.name} CONNECTION LIMIT 8")
     remedy = f"ALTER ROLE {db.role} CONNECTION LIMIT"
-    assert remedy in db.install() and remedy in objections(db, dev)["limits"]
+    db.install()
+    assert remedy in objections(db, dev)["limits"]
     db.admin(f"{remedy} 3")
     assert objections(db, dev) == {}
 

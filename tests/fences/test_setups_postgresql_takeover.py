@@ -12,7 +12,7 @@ import pytest  # noqa: E402
 from test_accounts_upgrade import run_released  # noqa: E402
 from test_setups_postgresql import INSERT, pooler  # noqa: E402
 from tests.harness.account_database import SOME_POSTGRES, STANDING, fails  # noqa: E402
-from tests.harness.fence_test import command, objections  # noqa: E402
+from tests.harness.fence_test import command, objections, warnings  # noqa: E402
 from tests.harness.waiting import eventually  # noqa: E402
 
 pytestmark = [
@@ -115,15 +115,14 @@ def test_accounts_that_cannot_be_dropped_fail_the_test(fenced_accounts, dev):
     assert objections(db, dev) == {}
 
 
-def test_a_poolers_rules_for_a_user_are_no_pass(fenced_accounts, dev, started):
+def test_a_poolers_rules_for_a_user_get_a_warning(fenced_accounts, dev, started):
     db = fenced_accounts
     users = db.server.log.parent / f"users-{db.name}"  # [users] hides a user from auth_query
     users.write_text(f'"{db.login}" "{STANDING}"\n')
     limit = f"[users]\n{db.login} = max_user_connections=2"
     port = pooler(db, started, f"query_wait_timeout = 5\nauth_file = {users}\n{limit}")
-    found = objections(db, dev, PGPORT=port)
+    found = warnings(db, dev, PGPORT=port)
     assert "max_db_connections" in found["pooler"] and "pool_idle_timeout" in found["pooler"]
-    assert found.pop("pooler").startswith("untested") and not found
 
 
 def test_a_past_term_leaves_at_most_an_empty_pool(fenced_accounts, started):
@@ -140,23 +139,23 @@ def test_a_past_term_leaves_at_most_an_empty_pool(fenced_accounts, started):
     assert present in pools and all(pools.count(one) <= 1 and one not in servers for one in past)
 
 
-def test_a_fence_that_stops_the_jobs_dump_is_no_pass(fenced_accounts, dev):
+def test_a_fence_that_stops_the_jobs_dump_gets_a_warning(fenced_accounts, dev):
     db = fenced_accounts
 
     def dumps(*flags):
         dump = [db.server.program("pg_dump"), "--schema-only", *flags]
         return db.attempt(1, dump, PATH=os.environ["PATH"]).returncode == 0
 
-    assert "pg_dump" in db.install(lease="reports", login=db.other)
+    db.install(lease="reports", login=db.other)
     assert not dumps() and dumps("--exclude-schema=tenure_account")
     remedy = f"GRANT SELECT ON tenure_account.lease TO {db.role}"
-    assert remedy in objections(db, dev)["dumps"]
+    assert remedy in warnings(db, dev)["dumps"]
     test = [*command(db, dev), "--test-fence", "--skip-check=dumps,pooler"]
     report = subprocess.check_output(test, env=db.environment, text=True)
     results = dict(line.split()[:2] for line in report.splitlines())
     assert (results["dumps"], results["pooler"]) == ("skipped", "pass")
     db.admin(remedy)
-    assert objections(db, dev) == {}
+    assert warnings(db, dev) == {}
 
 
 def test_a_replication_connection_is_not_taken_for_a_replica(fenced_accounts, dev):

@@ -100,7 +100,9 @@ def test_a_replicas_gap_and_the_privilege_for_a_promotion_are_named(accounts, re
     db.admin(remedy)
     found = objections(db, dev)
     assert "from its promotion" in found.pop("replicas") and not found
-    assert objections(db, dev, skip="replicas") == {}
+    db.admin(f"GRANT SELECT ON invoice TO {db.login}")
+    as_advised = f"postgres://{db.login}:{STANDING}@127.0.0.1:{replica.port}/{db.name}"
+    assert objections(db, dev, skip="replicas", REPLICA_URL=as_advised) == {}
 
 
 @pytest.mark.parametrize("account_server", ["mariadb"], indirect=True)

@@ -15,7 +15,11 @@ ACCOUNTS = ["--lease=billing", "--role=writer", "--login=job"]
         (FLAGS, "expected the store postgres or mysql, found none"),
         (["oracle", *FLAGS], 'found "oracle"'),
         (["mysql", *FLAGS], "--table is for PostgreSQL's triggers"),
-        (["postgres", *ACCOUNTS, "--group=shop"], "--group is for PostgreSQL's triggers"),
+        (["postgres", *ACCOUNTS, "--group=shop"], "--group needs --lock"),
+        (["mysql", *ACCOUNTS, "--lock=k"], "--lock needs one --group"),
+        (["mysql", *ACCOUNTS, "--lock=k", "--group=Shop"], "--group: expected"),
+        (["mysql", *ACCOUNTS, "--lock=" + "é" * 50, "--group=shop"], "at most 253 bytes"),
+        (["postgres", *FLAGS, "--lock=k"], "--table is for PostgreSQL's triggers"),
         (["mysql", "--lease=a", "--login=job"], "--role is missing"),
         (["postgres", "--lease=a", "--role=writer"], "--login is missing"),
         (["mysql", "--role=writer", "--login=job"], "--lease is missing"),
@@ -46,6 +50,7 @@ def test_wrong_usage_prints_no_sql(words, message):
         [*FLAGS, "--remove", "--table"],
         ["--lease=a", "--login=job", "--role"],
         ["--lease=a", "--remove", "--role"],
+        ["--group=a", "--login=job", "--role=writer", "--lock"],
     ],
 )
 def test_the_sql_has_nothing_that_a_driver_takes_for_a_parameter(flags):
@@ -63,3 +68,16 @@ def test_a_name_that_no_lease_can_have_gets_a_warning():
 def test_the_store_is_completed():
     assert run("complete-line", "fence", "p").stdout.split() == ["postgres"]
     assert run("complete-line", "exec", "--fence", "m").stdout.startswith("mysql\t")
+
+
+@pytest.mark.parametrize(
+    "words", [["postgres", *FLAGS], ["postgres", *ACCOUNTS], ["mysql", *ACCOUNTS]]
+)
+def test_the_header_names_what_runs_as_the_installer_and_a_removal_installs_nothing(words):
+    sql = run("fence", *words).stdout
+    listed = re.search(r"(?s)Creates:.*?installer's rights:([^.]*).*?Grants:", sql)[1]
+    definers = re.findall(r"(?:FUNCTION|PROCEDURE) tenure\w*\.(\w+)\([^$;/]*SECURITY DEFINER", sql)
+    assert set(re.findall(r"\w+", listed)) == set(definers) - {"check_installer"}
+    removal = run("fence", *words, "--remove").stdout
+    created = re.findall(r"CREATE.*(?:FUNCTION|PROCEDURE|TABLE) ([\w.]+)", removal)
+    assert all(f"DROP PROCEDURE {name};" in removal for name in created)

@@ -1,0 +1,3 @@
+require('dotenv').config();
+
+module.exports = { client: 'pg', connection: process.env.DATABASE_URL };
