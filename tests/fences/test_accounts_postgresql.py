@@ -104,7 +104,7 @@ def test_only_the_login_begins_a_term_and_nobody_else_changes_the_fence(accounts
 def test_a_wrong_login_is_named(fenced_accounts, path):
     db = fenced_accounts
     said = db.refusal(1, PGUSER=db.other, PGPASSWORD="x", PATH=path)
-    assert f"No fence gives this lease and {db.other} an account" in said
+    assert f"No fence gives this lease or key and {db.other} an account" in said
 
 
 def test_a_role_with_the_installers_privileges_is_refused(accounts):

@@ -113,7 +113,8 @@ def test_a_role_is_named_if_it_can_lock_the_catalogs(accounts, dev):
     for (name,) in broad:
         db.admin(f"GRANT {name} TO {db.role}")
         can_lock = not fails(old, "DO 'BEGIN LOCK pg_roles; END'")
-        assert (BLOCKS in str(objections(db, dev, "-lreports"))) == can_lock == ("read" not in name), name
+        named = BLOCKS in str(objections(db, dev, "-lreports"))
+        assert named == can_lock == ("read" not in name), name
         db.admin(f"REVOKE {name} FROM {db.role}")
     old("BEGIN; ANALYZE pg_class, tenure_account.lease; LOCK pg_settings")
     assert objections(db, dev) == {}
