@@ -5,7 +5,7 @@ add_library(tenure_group_sim STATIC)
 tenure_sources(tenure_group_sim ${_group}
   "${PROJECT_SOURCE_DIR}/sidecar/coordinator/member_store.cc")
 tenure_sources(tenure_group_sim applications.cc checker.cc conditions.cc link.cc random_run.cc
-  scheduled_replica.cc server.cc sidecar.cc world.cc ../sim/node_clock.cc)
+  output_digest.cc scheduled_replica.cc server.cc sidecar.cc world.cc ../sim/node_clock.cc)
 target_link_libraries(tenure_group_sim PUBLIC tenure_sim_model tenure_sim_core tenure::cron)
 target_compile_definitions(tenure_group_sim PUBLIC TENURE_CANARIES)
 target_compile_options(tenure_group_sim PRIVATE -O1)
@@ -14,6 +14,8 @@ tenure_test(group_sim_test SOURCES calm_test.cc checker_test.cc conditions_test.
   outcomes_test.cc random_test.cc schedule_faults_test.cc schedules_test.cc
   scripted_test.cc shard_faults_test.cc
   DEPS tenure_group_sim LABELS sim)
+target_compile_definitions(group_sim_test PRIVATE
+  TENURE_GROUP_SIM_DIR="${CMAKE_CURRENT_SOURCE_DIR}")
 set_tests_properties(group_sim_test PROPERTIES TIMEOUT 86400)
 tenure_link_first(group_sim_test tenure_group_sim tenure_sim_core tenure_sim_model)
 tenure_relabel_tests(group_sim_test "*/GroupCanary.*:*.EachSeededBugIsCaught" canaries)

@@ -51,11 +51,14 @@ void Checker::OnReply(const Reliance& reliance) {
       std::exchange(highest, std::max(highest, facts.generation))) {
     Fail("generation", reliance.member + " let that of " + name + " fall");
   }
-  if (queue_->now() < excused_until_) return;
-  if (erased_.contains(facts.holder) &&
-      (listing_.contains(reliance.member) || MayStillList(reliance.member))) {
-    return Count("erasedGrantExcused");  // a known violation of O1
+  const bool erased = erased_.contains(facts.holder);
+  if (queue_->now() < members_[reliance.member].excused_until ||
+      (erased &&
+       (listing_.contains(reliance.member) || MayStillList(reliance.member)))) {
+    if (erased) Count("erasedGrantExcused");
+    return Count("replyExcused");
   }
+  Count("replyJudged");
   const auto record = server_->objects().find(name);
   if (record == server_->objects().end() ||
       record->second.mark != facts.holder) {
@@ -120,8 +123,7 @@ void Checker::OnOutcome(const group::Call& call, const group::Reply& reply) {
   if (reply.outcome == Outcome::kRepeated) Count("runRepeated");
   if (reply.outcome == Outcome::kDone) {
     Count("runSkipped");
-    if (!done_.contains({call.key, call.run}) &&
-        excused_until_ == TrueTime{0}) {
+    if (!ever_done_.contains({call.key, call.run})) {
       Fail("truth", "run " + call.run + " is skipped, and was never done");
     }
   }
@@ -135,6 +137,9 @@ void Checker::OnRestore(const Server::Backup& backup) {
     }
   }
   excused_until_ = queue_->now() + kLongestLease;
+  for (auto& [identity, member] : members_) {
+    member.excused_until = queue_->now() + member.duration;
+  }
   list_due_.clear();
   for (const auto& [member, until] : paused_until_) {
     list_due_[member] = std::max(until, queue_->now()) + kLongestLease;
@@ -201,6 +206,7 @@ void Checker::OnRunsWritten(const group::Object& lease) {
     if (overtaken_.erase(run.holder) != 0) {
       Fail("proof", "run " + run.id + " is recorded, but had lost " + run.key);
     }
+    ever_done_.insert({run.key, run.id});
     done_.try_emplace({run.key, run.id}, lease.version);
     evicted_.erase({run.key, run.id});
   }

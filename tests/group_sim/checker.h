@@ -48,13 +48,17 @@ class Checker {
     Count(sim::kConditionNames.at(static_cast<std::size_t>(condition)));
   }
 
+  // `duration`: its lease duration, with the allowance for drift.
+  void OnJoined(const std::string& member, Duration duration) {
+    members_[member].duration = duration;
+  }
   void OnReply(const Reliance& reliance);
   // The application has stopped the work of this grant, for good.
   void OnStopped(const std::string& grant);
   // O2: what a caller is told is true.
   void OnOutcome(const group::Call& call, const group::Reply& reply);
-  // Called before the server is restored. Grants may then overlap for one lease
-  // duration, and runs be repeated.
+  // Called before the server is restored. Each member's replies are then
+  // excused for its own lease duration, and runs may be repeated.
   void OnRestore(const Server::Backup& backup);
   // S21: only a list may tell a member that a restore has erased its record. If
   // it begins one in that time, its grants of erased records are excused until
@@ -85,6 +89,11 @@ class Checker {
   void OnGranted(const std::string& name, const Reliance& reliance,
                  const group::Object& record);
 
+  struct Member {
+    Duration duration{0};
+    TrueTime excused_until{0};
+  };
+
   struct Hold {
     std::string grant;
     WallTime at_least;
@@ -99,6 +108,8 @@ class Checker {
   std::set<std::string> stopped_;
   // By the key and the id: the version at which a success was first stored.
   std::map<std::pair<std::string, std::string>, std::uint64_t> done_;
+  // The same runs, and those that a restore has erased.
+  std::set<std::pair<std::string, std::string>> ever_done_;
   // Those that left their Lease while months-old runs stayed.
   std::set<std::pair<std::string, std::string>> evicted_;
   std::set<std::pair<std::string, std::string>> stored_;
@@ -108,6 +119,7 @@ class Checker {
   std::map<std::pair<std::string, std::string>, std::int64_t> generations_;
   TrueTime excused_until_{0};
   // By member.
+  std::map<std::string, Member> members_;
   std::map<std::string, TrueTime> paused_until_;
   std::map<std::string, TrueTime> list_due_;
   std::set<std::string> listing_;  // members whose excuse lasts longer

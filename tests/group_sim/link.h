@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "tests/group_sim/checker.h"
+#include "tests/group_sim/output_digest.h"
 #include "tests/group_sim/server.h"
 #include "tests/group_sim/thread.h"
 #include "tests/sim/chance.h"
@@ -32,6 +33,7 @@ struct Cluster {
   sim::Chance chance;
   Server server;
   Checker checker{&queue, &server};
+  OutputDigest digest;
   std::vector<Link*> links;
   std::int64_t mishap_permille = 0;  // of all requests
   TrueTime forbidden_until{0};

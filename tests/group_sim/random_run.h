@@ -18,6 +18,7 @@ inline constexpr std::uint64_t kDefaultSeeds = 30;
 struct RunResult {
   std::vector<std::string> violations;
   std::map<std::string, std::int64_t> counts;
+  std::uint64_t digest = 0;  // see output_digest.h
 };
 
 // `faults_only` leaves out the recovery. TENURE_SIM_TRACE=1 prints the faults

@@ -13,6 +13,7 @@
 #include <string>
 
 #include "sidecar/group/canary.h"
+#include "tests/group_sim/golden_digests.h"
 #include "tests/group_sim/random_run.h"
 #include "tests/sim/conditions.h"
 
@@ -57,7 +58,12 @@ TEST(GroupSim, EveryGuaranteeHoldsUnderFaults) {
   for (const auto& [what, count] : totals)
     std::cout << " " << what << "=" << count;
   std::cout << "\n";
+  std::cout << "replies judged: " << totals["replyJudged"]
+            << "; excused after a restore: " << totals["replyExcused"]
+            << ", of which for an erased record: "
+            << totals["erasedGrantExcused"] << "\n";
   if (runs < 100 || failed > 0) return;
+  EXPECT_LT(totals["replyExcused"], totals["replyJudged"] / 10);
   for (const char* const what :
        {"lockGranted", "lockKept", "lockBusy", "lockLost", "shardGranted",
         "termLost", "watchExpired", "replayedLater", "countChanged",
@@ -70,8 +76,9 @@ TEST(GroupSim, EveryGuaranteeHoldsUnderFaults) {
   }
 }
 
-TEST(GroupSim, ASeedGivesOneHistory) {
-  EXPECT_EQ(RandomRun(7).counts, RandomRun(7).counts);
+TEST(GroupSim, SeedsGiveTheirRecordedOutput) {
+  ExpectGoldenDigests("lock_digests.txt",
+                      [](std::uint64_t seed) { return RandomRun(seed); });
 }
 
 struct SeededBug {

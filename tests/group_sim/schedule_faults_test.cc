@@ -18,6 +18,7 @@
 
 #include "sidecar/group/canary.h"
 #include "tests/group_sim/conditions.h"
+#include "tests/group_sim/golden_digests.h"
 #include "tests/group_sim/random_run.h"
 #include "tests/group_sim/scheduled_replica.h"
 #include "tests/sim/conditions.h"
@@ -42,7 +43,8 @@ class ScheduleRun {
     InjectFaults();
     Recover();
     if (std::getenv("TENURE_SIM_TRACE") != nullptr) world_.PrintWrites();
-    return {world_.checker.violations(), world_.checker.counts()};
+    return {world_.checker.violations(), world_.checker.counts(),
+            world_.digest.value()};
   }
 
  private:
@@ -186,7 +188,8 @@ class ScheduleRun {
       world_.Run(chance.Between(0s, 20s));
       const auto& [name, inject] = kinds.at(chance.Next() % kinds.size());
       world_.checker.Count(name);
-      inject(&pods_.at(chance.Next() % pods_.size()), chance.LongTail(8s, 35s));
+      const Duration length = chance.LongTail(8s, 35s);
+      inject(&pods_.at(chance.Next() % pods_.size()), length);
     }
   }
 
@@ -246,6 +249,12 @@ TEST(ScheduleSim, EveryRuleHoldsUnderFaults) {
         "olderMember"}) {
     EXPECT_GE(totals[what], 10) << what;
   }
+}
+
+TEST(ScheduleSim, SeedsGiveTheirRecordedOutput) {
+  ExpectGoldenDigests("schedule_digests.txt", [](std::uint64_t seed) {
+    return ScheduleRun(seed).Play();
+  });
 }
 
 TEST(ScheduleSim, EachSeededBugIsCaught) {

@@ -49,7 +49,8 @@ class Script {
       CleanUp();
     }
     if (trace_) world_.PrintWrites();
-    return {world_.checker.violations(), world_.checker.counts()};
+    return {world_.checker.violations(), world_.checker.counts(),
+            world_.digest.value()};
   }
 
  private:

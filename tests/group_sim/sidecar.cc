@@ -84,6 +84,7 @@ Sidecar::Sidecar(Cluster* cluster, const SidecarSettings& settings)
                },
                [this] { PumpIn(0s); }}),
       member_(GroupOptions(cluster, identity_, settings)) {
+  cluster->checker.OnJoined(identity_, take_over_);
   if (released_) cluster->server.AddOlderMember(lease());
   board_.SetListener([this](std::size_t) { TickIn(0s); });
   PumpIn(0s);
@@ -142,6 +143,7 @@ void Sidecar::OnTransition(const std::string& /*lease*/,
 void Sidecar::Step(group::Input input) {
   if (released_) AsReleased(&input);
   const group::Output output = member_.Step(Now(), store_.Read(), input);
+  cluster_->digest.AddStep(member_, output);
   store_.SetHighestVersion(member_.highest_version());
   for (const group::Request& request : output.requests) {
     Send(request, [this, id = request.id](const Answer& answer) {

@@ -1,0 +1,40 @@
+// Compares the digests of a few seeds with a file beside this one.
+#ifndef TENURE_TESTS_GROUP_SIM_GOLDEN_DIGESTS_H_
+#define TENURE_TESTS_GROUP_SIM_GOLDEN_DIGESTS_H_
+
+#include <gtest/gtest.h>
+
+#include <cstdint>
+#include <cstdlib>
+#include <fstream>
+#include <functional>
+#include <sstream>
+#include <string>
+
+#include "tests/group_sim/random_run.h"
+#include "tests/sim/conditions.h"
+
+namespace tenure::group_sim {
+
+inline void ExpectGoldenDigests(
+    const std::string& file,
+    const std::function<RunResult(std::uint64_t)>& run) {
+  std::ostringstream found;
+  for (std::uint64_t i = 1; i <= 6; ++i) {
+    const std::uint64_t seed = sim::SearchSeed(i);
+    found << seed << " " << run(seed).digest << "\n";
+  }
+  const std::string path = TENURE_GROUP_SIM_DIR "/" + file;
+  if (std::getenv("TENURE_REWRITE_GOLDEN") != nullptr) {
+    std::ofstream(path) << found.str();
+  }
+  std::ostringstream kept;
+  kept << std::ifstream(path).rdbuf();
+  EXPECT_EQ(found.str(), kept.str())
+      << "behaviour has changed; if that is intended, run this test with "
+         "TENURE_REWRITE_GOLDEN=1";
+}
+
+}  // namespace tenure::group_sim
+
+#endif  // TENURE_TESTS_GROUP_SIM_GOLDEN_DIGESTS_H_
