@@ -36,7 +36,7 @@ PARTS = {
         # The second for what only a sequence of moves reaches.
         ("tests/unit/authority/authority_test", "tests/exhaustive/exhaustive_test"),
     ),
-    "group": Part("sidecar/group/*", ("tests/unit/group/group_test",)),
+    "group": Part("sidecar/group/**/*.*", ("tests/unit/group/group_test",)),
     "grants": Part("sidecar/server/*grant*", ("tests/unit/server/grants_test",)),
     "work": Part("sidecar/work/*", ("tests/unit/work/work_test", "tests/unit/server/grants_test")),
 }
@@ -104,7 +104,7 @@ def left_out(text):
         line = bisect.bisect_right(starts, offset)
         return line, offset - starts[line - 1] + 1
 
-    for match in re.finditer(r"\bCHECK\(", text):
+    for match in re.finditer(r"\bCHECK(?:_RULE)?\(", text):
         depth, end = 1, match.end()
         while depth:
             depth += {"(": 1, ")": -1}.get(text[end], 0)

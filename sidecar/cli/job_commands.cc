@@ -10,9 +10,9 @@
 #include "sidecar/cli/lock_list.h"
 #include "sidecar/config/verb_flags.h"
 #include "sidecar/cron/schedule.h"
-#include "sidecar/group/job_edits.h"
 #include "sidecar/group/job_record.h"
-#include "sidecar/group/job_rules.h"
+#include "sidecar/group/jobs/job_edits.h"
+#include "sidecar/group/jobs/job_rules.h"
 
 namespace tenure::cli {
 namespace {

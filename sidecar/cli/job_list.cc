@@ -15,7 +15,7 @@
 #include "sidecar/cli/output_format.h"
 #include "sidecar/cron/schedule.h"
 #include "sidecar/group/api.h"
-#include "sidecar/group/job_rules.h"
+#include "sidecar/group/jobs/job_rules.h"
 #include "sidecar/group/names.h"
 #include "sidecar/kube/group_codec.h"
 

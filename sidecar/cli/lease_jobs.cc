@@ -21,7 +21,7 @@
 #include "sidecar/cli/run_list.h"
 #include "sidecar/group/earlier_runs.h"
 #include "sidecar/group/job_record.h"
-#include "sidecar/group/job_rules.h"
+#include "sidecar/group/jobs/job_rules.h"
 #include "sidecar/group/names.h"
 #include "sidecar/http/json.h"
 #include "sidecar/kube/attempts_codec.h"

@@ -101,6 +101,12 @@ inline bool IsFullQuota(const std::string& message) {
          message.contains("status unknown for quota");
 }
 
+// Whether the API server was away or overloaded, and has not judged the
+// request.
+inline bool IsOutage(const StoreError& error) {
+  return !Answered(error.code) || error.code == ErrorCode::kThrottled;
+}
+
 // Whether a person has to change something before a retry can succeed.
 inline bool IsRefusal(const StoreError& error) {
   // Kubernetes reports a full quota as 403, too.

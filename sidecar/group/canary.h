@@ -5,6 +5,8 @@
 #ifndef TENURE_GROUP_CANARY_H_
 #define TENURE_GROUP_CANARY_H_
 
+#include "sidecar/base/check.h"
+
 #ifdef TENURE_CANARIES
 
 namespace tenure::group {
@@ -39,9 +41,13 @@ inline Canary released_canary = Canary::kNone;
 #define GROUP_CANARY(name) \
   (::tenure::group::released_canary == ::tenure::group::Canary::name)
 
+// A seeded bug passes these checks, so that the simulation has to find it.
+#define CHECK_RULE(condition) CHECK(!GROUP_CANARY(kNone) || (condition))
+
 #else
 
 #define GROUP_CANARY(name) false
+#define CHECK_RULE(condition) CHECK(condition)
 
 #endif
 

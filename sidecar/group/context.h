@@ -43,6 +43,19 @@ struct Context {
   void Wake(Topic topic, const std::string& key = "") {
     agenda.Add({topic, key}, now);
   }
+  // Adds a reply that gives no time. Ownership::Promise makes those that do.
+  Reply& Respond(std::uint64_t call, Reply::Outcome outcome,
+                 std::string error = "") {
+    Reply& reply = out.replies.emplace_back();
+    reply.call = call;
+    reply.outcome = outcome;
+    reply.error = std::move(error);
+    return reply;
+  }
+  void Warn(const char* message, std::string name, std::string detail) {
+    out.notices.push_back({true, message, std::move(name), std::move(detail)});
+  }
+  bool MemberIsHeld() const { return certainty.certainty == Certainty::kHeld; }
   Duration Jitter(Duration most) {
     return Duration(static_cast<Duration::rep>(
         random.Below(static_cast<std::uint64_t>(most.count()))));
@@ -73,16 +86,13 @@ struct Context {
 
   Moment moment;
   Time now{0};
+  // Only Ownership sets these four.
   Membership membership;
   CertaintyAnswer certainty;  // of the member's Lease
   std::int64_t term = 0;      // its generation, also while uncertain; 0: none
+  std::int64_t rollbacks = 0;
   bool draining = false;
   std::uint64_t highest_version = 0;  // shown since the last rollback
-  bool rolled_back = false;           // as this step's response shows
-  std::int64_t rollbacks = 0;
-  // At the last rollback: the highest version ever shown, and the member's own.
-  std::uint64_t version_floor = 0;
-  std::uint64_t version_at_rollback = 0;
 };
 
 }  // namespace tenure::group

@@ -5,13 +5,14 @@
 #include <tuple>
 #include <utility>
 
-#include "sidecar/group/canary.h"
-#include "sidecar/group/expiry.h"
-#include "sidecar/group/grants.h"
-#include "sidecar/group/jobs.h"
+#include "sidecar/group/grants/grants.h"
+#include "sidecar/group/jobs/jobs.h"
+#include "sidecar/group/locks/locks.h"
+#include "sidecar/group/ownership/expiry.h"
+#include "sidecar/group/ownership/ownership.h"
 #include "sidecar/group/records.h"
-#include "sidecar/group/runs.h"
-#include "sidecar/group/shards.h"
+#include "sidecar/group/runs/runs.h"
+#include "sidecar/group/shards/shards.h"
 #include "sidecar/group/view.h"
 #include "sidecar/group/view_feed.h"
 
@@ -36,7 +37,7 @@ class Member::State {
     context_.moment = now;
     Follow(membership);
     std::visit([this](const auto& one) { On(one); }, input);
-    if (std::exchange(context_.rolled_back, false)) OnRollback();
+    if (ownership_.TakeRollback()) OnRollback();
     RunDueTasks();
     context_.stats.longest_wait = grants_.LongestWait();
     context_.stats.awaited_run_leases = view_.AwaitedRunLeases();
@@ -79,17 +80,9 @@ class Member::State {
     const auto before = summary();
     if (membership.version != context_.membership.version) {
       context_.Wake(Topic::kFeed);
-      context_.SawVersion(membership.version);
     }
-    const bool rolled_back =
-        membership.rollbacks != context_.membership.rollbacks &&
-        !GROUP_CANARY(kIgnoresRollback);
-    context_.membership = membership;
-    if (rolled_back) OnRollback();
-    context_.certainty = CertaintyAt(membership.grounds, context_.moment);
-    context_.term = context_.certainty.until_valid_until > Duration{0}
-                        ? membership.grounds.term->generation
-                        : 0;
+    ownership_.OnMembership(membership);
+    if (ownership_.TakeRollback()) OnRollback();
     context_.stats.in_term = context_.term != 0;
     // Removing dead members may be the only way to get room in a full quota.
     expiry_.SetCutOff(context_.certainty.certainty != Certainty::kHeld &&
@@ -99,16 +92,12 @@ class Member::State {
 
   // S21. The watch stays silent after a rollback.
   void OnRollback() {
-    ++context_.rollbacks;
-    context_.version_floor = std::max(
-        context_.version_floor, std::exchange(context_.highest_version, 0));
-    context_.version_at_rollback = context_.membership.version;
     context_.out.notices.push_back(
         {true, "The datastore was rolled back", "",
          "the API server has shown an older resource version than before"});
     view_.SetFresh(false);
     feed_.ListAgain();
-    grants_.LoseAll("the datastore was rolled back");
+    grants_.LoseRecords("the datastore was rolled back");
   }
 
   void On(const Tick&) {}
@@ -117,15 +106,16 @@ class Member::State {
   void On(const Drain&) {
     context_.draining = true;
     expiry_.Drain();
-    grants_.DrainAll();
+    grants_.OnShutdown();
     view_.jobs().WakeAll();
   }
 
   void On(const Call& call) {
     switch (call.verb) {
       case Call::Verb::kLock:
+        return call.run.empty() ? locks_.Acquire(call) : runs_.Acquire(call);
       case Call::Verb::kJoin:
-        return grants_.Acquire(call);
+        return shards_.Join(call);
       case Call::Verb::kSchedule:
         return jobs_.Declare(call);
       case Call::Verb::kQuery:
@@ -133,10 +123,10 @@ class Member::State {
         return grants_.Query(call);
       case Call::Verb::kUnlock:
         jobs_.Cancel(call);
-        records_.OnUnlock(call);
+        locks_.holds().OnUnlock(call);
         return grants_.Unlock(call);
       case Call::Verb::kHold:
-        return records_.ChangeHold(call);
+        return locks_.ChangeHold(call);
       case Call::Verb::kResult:
         return shards_.OnResult(call);
       case Call::Verb::kList:
@@ -215,10 +205,13 @@ class Member::State {
   View view_{&context_};
   ViewFeed feed_{&context_, &view_};
   Expiry expiry_{&context_, &view_};
-  Grants grants_{&context_, &view_, &feed_};
-  Records records_{&context_, &view_, &grants_, &expiry_};
-  Runs runs_{&context_, &view_, &grants_};
-  Jobs jobs_{&context_, &view_, &grants_};
+  Ownership ownership_{&context_, &view_};
+  Grants grants_{&context_, &view_, &feed_, &ownership_};
+  Locks locks_{&grants_};
+  Records records_{&view_, &grants_, &locks_, &expiry_};
+  WarningLimit write_limit_warnings_;
+  Runs runs_{&grants_, &locks_, &write_limit_warnings_};
+  Jobs jobs_{&view_, &grants_, &locks_, &write_limit_warnings_};
   Shards shards_{&context_, &view_, &feed_, &grants_, &records_};
   bool started_ = false;
   bool fresh_ = false;  // the view, as the grants last saw it

@@ -2,6 +2,10 @@
 // machine (docs/reference/protocol.md, S14 to S22). A LeaseAuthority renews the
 // member's own Lease, and each step is told how that stands.
 //
+// Read ownership/ownership.h first: it has the safety rules. grants/ follows
+// each caller, and records.h chooses the requests. locks/, runs/, jobs/ and
+// shards/ add the policies of each kind.
+//
 // Thread safety: one thread at a time.
 #ifndef TENURE_GROUP_MEMBER_H_
 #define TENURE_GROUP_MEMBER_H_

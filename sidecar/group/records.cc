@@ -1,12 +1,12 @@
-// The requests for a name, and their responses. record_creation.cc decides on
-// creates, and record_upkeep.cc on updates and deletes.
 #include "sidecar/group/records.h"
 
 #include <algorithm>
 #include <chrono>
 #include <utility>
 
+#include "sidecar/base/backoff.h"
 #include "sidecar/group/canary.h"
+#include "sidecar/group/grants/blocker.h"
 
 namespace tenure::group {
 namespace {
@@ -16,19 +16,29 @@ using Verb = Request::Verb;
 
 // A waiter that the watch does not serve asks this often.
 constexpr Duration kTryAgain = milliseconds(1500);
-constexpr Duration kAfterError = milliseconds(250);
-constexpr Duration kAfterRefusal = milliseconds(2000);
-constexpr int kRefusalDoublings = 4;
-constexpr Duration kBetweenWarnings = std::chrono::seconds(60);
+constexpr Duration kCheckVersions = milliseconds(250);
+// The watch may show a record of ours after we have deleted it.
+constexpr Duration kWatchLag = milliseconds(1000);
+// The wall clock may be set meanwhile.
+constexpr Duration kLookAtWall = std::chrono::seconds(10);
+// After so many failed updates, a sidecar that is ending leaves the record.
+constexpr int kUpdatesBeforeLeaving = 3;
 
-bool IsPassing(const StoreError& error) {
-  return !Answered(error.code) || error.code == ErrorCode::kThrottled;
+Duration Until(WallTime time, const Moment& now) {
+  return std::clamp<std::chrono::microseconds>(
+      time.since_epoch - now.wall.since_epoch, -std::chrono::hours(1),
+      std::chrono::floor<std::chrono::microseconds>(kLookAtWall));
 }
+
+constexpr char kRecordDeleted[] = "somebody deleted its record";
+constexpr char kDenseVersions[] =
+    "the API server's resource versions are above 2^52 and rise by less than "
+    "4096 with each write, so generations would repeat; locks cannot be used "
+    "on this cluster";
 
 }  // namespace
 
 void Records::Advance(const std::string& name) {
-  const Task task{Topic::kRecord, name};
   Slot& slot = slots_[name];
   const Entry* const entry = view_->Find(name);
   const std::uint64_t seen = entry == nullptr ? 0 : entry->serial;
@@ -36,34 +46,27 @@ void Records::Advance(const std::string& name) {
     slot.view_changed = true;
     slot.create_at = Time{0};
   }
-  if (slot.own && !slot.own->changes.empty()) {
-    const Time until = slot.own->changes.front().until;
-    if (context_->now < until) {
-      context_->agenda.Add(task, until);
-    } else {
-      AnswerChanges(Reply::Outcome::kUncertain,
-                    "the API server has not stored the new limits in time",
-                    &*slot.own);
-    }
+  holds_->Advance(name);
+  if (!ownership_->InFlight(name)) {
+    slot.view_changed = false;
+    context_->agenda.Add({Topic::kRecord, name}, Act(name, &slot));
   }
-  const Time next = slot.in_flight ? kNever : Act(name, &slot);
-  if (context_->names.KindOf(name) == Kind::kLock) TendTicket(name, &slot);
-  context_->agenda.Add(task, next);
-  if (!slot.in_flight && !slot.own && !slot.read_due &&
-      RetryAt(name, slot) <= context_->now &&
+  if (context_->names.KindOf(name) == Kind::kLock) tickets_->Update(name);
+  if (!ownership_->InFlight(name) && !ownership_->Owns(name) &&
+      !slot.read_due && RetryAt(name, slot) <= context_->now &&
       grants_->FirstWaiter(name) == nullptr) {
     slots_.erase(name);
   }
 }
 
 // A refused request that no caller waits for is repeated ever more rarely.
-Time Records::RetryAt(const std::string& name, const Slot& slot) {
-  if (!slot.error || IsPassing(*slot.error) ||
+Time Records::RetryAt(const std::string& name, const Slot& slot) const {
+  if (!slot.error || IsOutage(*slot.error) ||
       grants_->FirstWaiter(name) != nullptr) {
     return slot.retry_at;
   }
-  const int doublings = std::min(slot.failures - 1, kRefusalDoublings);
-  return slot.retry_at + kAfterRefusal * ((1 << doublings) - 1);
+  return slot.retry_at + backoff::kRecordRefused.Pause(slot.failures - 1) -
+         backoff::kRecordRefused.first;
 }
 
 Time Records::Act(const std::string& name, Slot* slot) {
@@ -72,110 +75,255 @@ Time Records::Act(const std::string& name, Slot* slot) {
     if (first != nullptr && !first->error) first->error = slot->error;
     return at;
   }
-  if (slot->own) return TendOwn(name, slot);
-  // A holder that has lost its record may still be at work.
-  if (grants_->Holder(name) != nullptr) return kNever;
-  if (slot->read_due) {
-    Read(name, slot);
+  if (Grant* const holder = grants_->Holder(name)) {
+    if (ownership_->Owns(name)) MaintainHeld(holder, slot);
     return kNever;
   }
-  const std::optional<Time> garbage_at = CollectGarbage(name, slot);
+  if (ownership_->Owns(name)) return Retire(name, slot);
+  if (slot->read_due) {
+    Read(name);
+    return kNever;
+  }
+  const std::optional<Time> garbage_at = CollectGarbage(name);
   if (!garbage_at) return kNever;
   if (first == nullptr) return *garbage_at;
   return std::min(*garbage_at, Contend(first, slot));
 }
 
-void Records::Send(Verb verb, Object object, Slot* slot) {
-  const Task task{Topic::kRecord, object.name};
-  if (!context_->outbox.Admit(task, Outbox::Queue::kCleanup, context_->now)) {
-    return;
-  }
-  slot->in_flight = true;
-  slot->view_changed = false;
-  slot->asked_about = object.uid;
-  Request request;
-  request.verb = verb;
-  request.object = std::move(object);
-  if (verb == Verb::kDelete && GROUP_CANARY(kDeletesByName)) {
-    request.object.uid.clear();
-  }
-  context_->outbox.Send(task, std::move(request));
+bool Records::Admit(const std::string& name) {
+  return context_->outbox.Admit({Topic::kRecord, name}, Outbox::Queue::kCleanup,
+                                context_->now);
 }
 
-void Records::Read(const std::string& name, Slot* slot) {
-  Object object;
-  object.name = name;
-  if (const Entry* const entry = view_->Find(name)) object.uid = entry->uid;
-  Send(Verb::kRead, std::move(object), slot);
+void Records::Read(const std::string& name) {
+  if (Admit(name)) ownership_->Read(name);
 }
 
-// S22: only a read that was sent after the run's report counts.
-void Records::Prove(Grant* run, Slot* slot) {
-  Read(run->name, slot);
-  if (slot->in_flight) run->proof = Grant::Proof::kSent;
+Time Records::Contend(Grant* grant, Slot* slot) {
+  const Ownership::Barrier barrier = ownership_->barrier();
+  if (barrier == Ownership::Barrier::kMemberNotHeld ||
+      view_->last_complete_list() == 0) {
+    grant->busy.reset();
+    return kNever;  // Grants::Review wakes us
+  }
+  if (barrier != Ownership::Barrier::kNone) return AwaitBarrier(barrier, grant);
+  if (context_->now < slot->create_at && grant->busy) return slot->create_at;
+  const Entry* const entry = view_->Find(grant->name());
+  if (entry != nullptr && view_->Blocks(*entry)) {
+    // A try asks the API server, and so does a waiter that the watch does not
+    // serve. It reads, because a create that fails is still charged to a quota.
+    if (view_->fresh() && !entry->unwatched &&
+        (!grant->one_try() || grant->busy)) {
+      grant->Block(BlockerOf(*entry, *view_, *context_));
+    } else {
+      Read(grant->name());
+    }
+    return kNever;
+  }
+  if (const std::optional<Grant::Delay> delay = grant->DelayCreation()) {
+    if (delay->is_pause) slot->create_at = delay->until;
+    grant->Block(delay->blocker);
+    return delay->until;
+  }
+  grant->busy.reset();
+  if (grant->AdmitCreation()) {
+    Object record;
+    record.name = grant->name();
+    grant->Describe(&record);
+    ownership_->Create(grant->id(), std::move(record));
+  }
+  return kNever;
+}
+
+Time Records::AwaitBarrier(Ownership::Barrier barrier, Grant* grant) {
+  if (barrier == Ownership::Barrier::kVersionsTooDense) {
+    grant->SetError({ErrorCode::kRefused, kDenseVersions});
+    return kNever;
+  }
+  grant->busy.reset();
+  if (barrier == Ownership::Barrier::kVersionsFell) {
+    if (!grant->error) ++context_->stats.generations_refused;
+    grant->SetError(VersionsFell());
+  }
+  return context_->now + kCheckVersions;
+}
+
+void Records::MaintainHeld(Grant* holder, Slot* slot) {
+  const std::string& name = holder->name();
+  if (ownership_->CheckRemoved(name)) {
+    holds_->Cancel(name);
+    holder->Lose(kRecordDeleted);
+  } else if (holder->award()->AwaitsProof()) {
+    Read(name);
+  } else if (GetsUpdates(name)) {
+    Update(name,
+           GROUP_CANARY(kEndsWhileHeld)
+               ? std::optional(holds_->Of(name).at_least)
+               : std::nullopt,
+           slot);
+  }
+}
+
+// Deletes a record of ours that has no grant, once its hold is over (S17, S20).
+Time Records::Retire(const std::string& name, Slot* slot) {
+  if (ownership_->CheckRemoved(name)) holds_->Cancel(name);
+  const Entry* const entry = ownership_->EntryOfOwn(name);
+  if (entry != nullptr && entry->terminating) {
+    ownership_->Abandon(name);
+    OnGone(name, slot);
+    return context_->now;
+  }
+  const Hold& hold = holds_->Of(name);
+  const Duration kept = Until(hold.End(), context_->moment);
+  if (kept <= Duration{0}) {
+    // Other members must not take a record that we cannot delete for work.
+    if ((!slot->updates.undeletable || Update(name, WallTime{}, slot)) &&
+        Admit(name)) {
+      ownership_->DeleteOwn(name);
+    }
+    return kNever;
+  }
+  const bool may_work = hold.at_most > context_->moment.wall;
+  if (Update(name, may_work ? std::nullopt : std::optional(hold.at_least),
+             slot)) {
+    grants_->OnFreed(name);
+  }
+  if (Grant* const first = grants_->FirstWaiter(name)) {
+    Blocker blocker;
+    blocker.holder = context_->options.identity;
+    blocker.kept_until = hold.End();
+    first->Block(blocker);
+  }
+  return context_->now +
+         (may_work ? Until(hold.at_most, context_->moment) : kept);
+}
+
+bool Records::GetsUpdates(const std::string& name) const {
+  return holds_->Has(name) || context_->names.KindOf(name) == Kind::kWorker;
+}
+
+// Brings the stored record up to date. True if it is.
+bool Records::Update(const std::string& name, std::optional<WallTime> ended,
+                     Slot* slot) {
+  const Updates& updates = slot->updates;
+  if (updates.stored == nullptr) {
+    Read(name);
+    return false;
+  }
+  const Object& stored = *updates.stored;
+  const Hold& hold = holds_->Of(name);
+  const std::optional<WallTime> keep_until =
+      hold.changes.empty() ? stored.keep_until
+                           : std::max(hold.at_least, hold.at_most);
+  // An end is final.
+  if (stored.ended) ended = stored.ended;
+  if (stored.keep_until == keep_until && stored.ended == ended &&
+      stored.failing == updates.failing) {
+    holds_->AnswerChanges(name, Reply::Outcome::kOk, "");
+    return true;
+  }
+  if (!Admit(name)) return false;
+  Object wanted = stored;
+  wanted.keep_until = keep_until;
+  wanted.ended = ended;
+  wanted.failing = updates.failing;
+  ownership_->Update(stored, std::move(wanted));
+  return false;
+}
+
+void Records::SetFailing(const std::string& worker,
+                         std::vector<std::int32_t> shards) {
+  Updates& updates = slots_.at(worker).updates;
+  if (updates.failing == shards) return;
+  updates.failing = std::move(shards);
+  context_->Wake(Topic::kRecord, worker);
+}
+
+// Deletes the record that the view shows, if that is allowed and due. Otherwise
+// returns when it may be.
+std::optional<Time> Records::CollectGarbage(const std::string& name) {
+  using Garbage = Ownership::Garbage;
+  const Entry* const entry = view_->Find(name);
+  if (entry == nullptr || entry->terminating) return kNever;
+  const Garbage garbage = ownership_->Classify(*entry);
+  if (garbage == Garbage::kNo) {
+    // A record of ours becomes garbage when the member has a term again.
+    return view_->IsOwn(*entry) ? context_->now + kWatchLag : kNever;
+  }
+  // Unless a caller waits, an owner that is still there judges its own hold.
+  if (garbage == Garbage::kEnded && !entry->owner->uid.empty() &&
+      grants_->FirstWaiter(name) == nullptr) {
+    return kNever;
+  }
+  const Time at =
+      garbage == Garbage::kOwn
+          ? entry->since + kWatchLag
+          : context_->now + std::min(view_->HoldLeft(*entry), kLookAtWall);
+  if (context_->now < at) return at;
+  if (Admit(name)) ownership_->DeleteGarbage(name);
+  return std::nullopt;
 }
 
 void Records::On(const Request& request, const Response& response) {
+  using Shown = Ownership::Finding::Kind;
   const std::string& name = request.object.name;
   Slot& slot = slots_[name];
-  slot.in_flight = false;
   context_->Wake(Topic::kRecord, name);
-  const auto answered = [&response](ErrorCode code) {
-    return !response.result && response.result.error().code == code;
-  };
-  const bool absent =
-      request.verb == Verb::kDelete
-          ? response.result || answered(ErrorCode::kNotFound) ||
-                answered(ErrorCode::kConflict)
-          : request.verb == Verb::kRead && answered(ErrorCode::kNotFound);
-  if (!response.result && !absent) {
-    return OnError(request, response.result.error(), &slot);
-  }
-  slot.error.reset();
-  if (absent) {
-    view_->NoteDeleted(name, slot.asked_about, request.object.version);
+  Grant* const first = grants_->FirstWaiter(name);
+  const auto [shown, error] =
+      ownership_->On(request, response, first == nullptr ? "" : first->id());
+  if (response.result || !error) {
+    slot.error.reset();
     slot.read_due = false;
-    slot.create_at = Time{0};
-    slot.failures = 0;
-    Forget(name, &slot);
-  } else if (request.verb == Verb::kCreate) {
-    OnCreated(request, response.result->objects.front(), &slot);
-  } else if (request.verb == Verb::kRead) {
-    OnRead(response.result->objects.front(), &slot);
-  } else if (const Object& record = response.result->objects.front();
-             record.keep_until == request.object.keep_until &&
-             record.ended == request.object.ended &&
-             record.failing == request.object.failing) {
-    slot.own->stored = std::make_unique<Object>(record);
-  } else {
-    OnError(request, ChangedByAdmission(name), &slot);
+  }
+  switch (shown) {
+    case Shown::kFailed:
+      return OnError(request, *error, &slot);
+    case Shown::kAwarded:
+      first->Accept(request.object, response.result->objects.front());
+      if (GetsUpdates(name)) {
+        OnStored(request, response.result->objects.front(), &slot);
+      }
+      [[fallthrough]];
+    case Shown::kNotAwarded:
+      slot.failures = 0;
+      return;
+    case Shown::kOwn:
+      return OnStored(request, response.result->objects.front(), &slot);
+    case Shown::kAbsent:
+      view_->NoteDeleted(name, request.object.uid, request.object.version);
+      slot.create_at = Time{0};
+      slot.failures = 0;
+      [[fallthrough]];
+    case Shown::kOrphan:
+      return OnGone(name, &slot);
+    case Shown::kForeign:
+      OnGone(name, &slot);
+      return OnForeign(response.result->objects.front(), &slot);
   }
 }
 
-void Records::OnRead(const Object& record, Slot* slot) {
-  slot->read_due = false;
-  if (slot->own && slot->own->uid == record.uid) {
-    slot->own->stored = std::make_unique<Object>(record);
-    Grant* const run = grants_->Holder(record.name);
-    if (run != nullptr && run->proof == Grant::Proof::kSent) {
-      run->proof = Grant::Proof::kIntact;
-      context_->Wake(Topic::kRun, run->facts.grant);
-    }
-    return;
+// Our record of that name, if we had one, is gone or beyond our reach.
+void Records::OnGone(const std::string& name, Slot* slot) {
+  if (Grant* const holder = grants_->Holder(name)) holder->Lose(kRecordDeleted);
+  holds_->Forget(name);
+  slot->updates = {};
+  grants_->OnFreed(name);
+}
+
+void Records::OnStored(const Request& request, const Object& record,
+                       Slot* slot) {
+  const Object& sent = request.object;
+  if (request.verb == Verb::kUpdate &&
+      (record.keep_until != sent.keep_until || record.ended != sent.ended ||
+       record.failing != sent.failing)) {
+    return OnError(request, ChangedByAdmission(sent.name), slot);
   }
-  Forget(record.name, slot);
+  slot->updates.stored = std::make_unique<Object>(record);
+}
+
+void Records::OnForeign(const Object& record, Slot* slot) {
   Grant* const first = grants_->FirstWaiter(record.name);
-  if (record.holder == context_->options.identity && context_->term != 0 &&
-      !record.terminating) {
-    Own& own = slot->own.emplace(Own{});
-    own.uid = record.uid;
-    own.version = record.version;
-    own.after_list = view_->lists_begun();
-    if (GROUP_CANARY(kAdoptsRecord) && first != nullptr) {
-      grants_->Award(first, record);
-    }
-    return;
-  }
   // The watch shows the end of a shard, but a waiter for a lock has to ask.
   if (context_->names.KindOf(record.name) == Kind::kLock || !record.labelled) {
     view_->NoteRecord(record);
@@ -190,56 +338,72 @@ void Records::OnRead(const Object& record, Slot* slot) {
   }
   Blocker blocker;
   blocker.holder = record.holder;
-  Block(first, known ? grants_->BlockerOf(*entry) : blocker);
+  first->Block(known ? BlockerOf(*entry, *view_, *context_) : blocker);
+}
+
+void Records::OnConflict(const std::string& name, Slot* slot) {
+  const Entry* const entry = view_->Find(name);
+  // A proxy may have replayed our create, so an unexplained record is read.
+  slot->read_due = entry == nullptr || view_->IsOwn(*entry) || !view_->fresh();
+  Grant* const first = grants_->FirstWaiter(name);
+  if (!slot->read_due && first != nullptr) {
+    first->Block(BlockerOf(*entry, *view_, *context_));
+  }
 }
 
 void Records::OnError(const Request& request, const StoreError& error,
                       Slot* slot) {
   const std::string& name = request.object.name;
   const bool create = request.verb == Verb::kCreate;
-  Grant* const first = grants_->FirstWaiter(name);
   if (create && error.code == ErrorCode::kConflict) {
-    const Entry* const entry = view_->Find(name);
-    // A proxy may have replayed our create, so an unexplained record is read.
-    slot->read_due =
-        entry == nullptr || view_->IsOwn(*entry) || !view_->fresh();
-    if (!slot->read_due && first != nullptr) {
-      Block(first, grants_->BlockerOf(*entry));
-    }
-    return;
+    return OnConflict(name, slot);
   }
   if (request.verb == Verb::kUpdate) {
-    slot->own->stored.reset();
+    slot->updates.stored.reset();
     if (error.code == ErrorCode::kConflict) return;
     if (IsRefusal(error)) {
-      AnswerChanges(Reply::Outcome::kForbidden, error.message, &*slot->own);
+      holds_->AnswerChanges(name, Reply::Outcome::kForbidden, error.message);
     }
   }
   // Deleting and marking take turns, so that neither blocks the other.
-  if (slot->own && error.code != ErrorCode::kThrottled) {
-    slot->own->undeletable = request.verb == Verb::kDelete &&
-                             (IsRefusal(error) || slot->failures > 0);
+  if (ownership_->Owns(name) && error.code != ErrorCode::kThrottled) {
+    slot->updates.undeletable = request.verb == Verb::kDelete &&
+                                (IsRefusal(error) || slot->failures > 0);
   }
   ++context_->stats.request_failures;
   if (create && error.code == ErrorCode::kOutcomeUnknown) slot->read_due = true;
-  const Duration pause = IsPassing(error) ? kAfterError : kAfterRefusal;
   // An API server that has just started refuses all requests for a moment, so
   // the outage before must not count as refusals.
-  if (!IsPassing(error) && slot->error && IsPassing(*slot->error)) {
+  if (!IsOutage(error) && slot->error && IsOutage(*slot->error)) {
     slot->failures = 0;
   }
   slot->error = error;
-  slot->failures = std::min(slot->failures, kRefusalDoublings) + 1;
-  slot->retry_at = context_->now + context_->Jitter(pause) + pause;
-  if (context_->now >= next_warning_) {
-    next_warning_ = context_->now + kBetweenWarnings;
-    context_->out.notices.push_back(
-        {true, "Request for a record failed", name, error.message});
+  slot->failures =
+      std::min(slot->failures, backoff::kRecordRefused.Doublings()) + 1;
+  const Backoff& pause =
+      IsOutage(error) ? backoff::kRecord : backoff::kRecordRefused;
+  slot->retry_at = context_->now + pause.WithJitter(0, &context_->random);
+  if (warnings_.Allows(context_->now)) {
+    context_->Warn("Request for a record failed", name, error.message);
   }
-  if (first == nullptr) return;
-  first->error = error;
-  first->busy.reset();
-  context_->Wake(Topic::kGrant, first->facts.grant);
+  if (Grant* const first = grants_->FirstWaiter(name)) {
+    first->busy.reset();
+    first->SetError(error);
+  }
+}
+
+bool Records::Settled() const {
+  return std::ranges::all_of(slots_, [this](const auto& named) {
+    const auto& [name, slot] = named;
+    if (ownership_->InFlight(name) || slot.read_due) return false;
+    if (!ownership_->Owns(name)) return true;
+    const Hold& hold = holds_->Of(name);
+    const WallTime now = context_->moment.wall;
+    const auto& stored = slot.updates.stored;
+    return hold.End() > now &&
+           (hold.at_most > now || (stored && stored->ended) ||
+            slot.failures >= kUpdatesBeforeLeaving);
+  });
 }
 
 }  // namespace tenure::group

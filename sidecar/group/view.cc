@@ -349,12 +349,11 @@ Duration View::WaitFor(const Peer& peer) const {
 }
 
 std::vector<const Entry*> View::TicketsAhead(const std::string& lock,
-                                             const Grant* own) const {
-  const bool queued = own != nullptr && own->has_record();
+                                             std::uint64_t own) const {
   std::vector<const Entry*> tickets;
   for (const auto& [name, entry] : Under(context_->names.Tickets(lock))) {
     if (IsLiveTicket(entry) && !IsOwn(entry) &&
-        (!queued || entry.version <= own->version)) {
+        (own == 0 || entry.version <= own)) {
       tickets.push_back(&entry);
     }
   }

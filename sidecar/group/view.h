@@ -17,7 +17,6 @@
 #include <vector>
 
 #include "sidecar/group/context.h"
-#include "sidecar/group/grant.h"
 #include "sidecar/group/job_view.h"
 #include "sidecar/group/view_entries.h"
 
@@ -93,10 +92,10 @@ class View {
   auto NotesAbout(const std::string& member) const {
     return WithPrefix(notes_, context_->names.Notes(member));
   }
-  // The tickets of live members for `lock` that are older than `own`, which may
-  // be null.
+  // The tickets of live members for `lock` that are older than the version
+  // `own`, or all of them if that is 0.
   std::vector<const Entry*> TicketsAhead(const std::string& lock,
-                                         const Grant* own) const;
+                                         std::uint64_t own) const;
   // The Leases of runs for which a live member, perhaps this one, has a ticket.
   std::vector<std::string> AwaitedRunLeases() const;
   // Whether a member is present that reads only the rows of a Lease of runs.

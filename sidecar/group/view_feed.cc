@@ -4,12 +4,12 @@
 #include <chrono>
 #include <utility>
 
+#include "sidecar/base/backoff.h"
+
 namespace tenure::group {
 namespace {
 
 constexpr Duration kOverdue = std::chrono::seconds(2);
-constexpr Duration kFirstBackOff = std::chrono::milliseconds(250);
-constexpr int kMaxDoublings = 5;  // 8 to 16 s
 
 }  // namespace
 
@@ -65,9 +65,8 @@ void ViewFeed::ListAgain() {
 }
 
 void ViewFeed::ListAfterBackOff() {
-  const Duration wait =
-      kFirstBackOff * (1 << std::min(failures_++, kMaxDoublings));
-  list_at_ = context_->now + wait + context_->Jitter(wait);
+  list_at_ = context_->now +
+             backoff::kGroupList.WithJitter(failures_++, &context_->random);
   overdue_at_ = kNever;
   view_->SetFresh(false);
   context_->Wake(Topic::kFeed);

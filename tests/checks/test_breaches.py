@@ -5,6 +5,7 @@ import subprocess
 
 import collisions
 import documents
+import group_layers
 import imports
 import includes
 import purity
@@ -62,6 +63,12 @@ BREACHES = [
         "sidecar/base/a.h",
         "namespace tenure {\nnamespace {\n",
         "namespace tenure::base {\n",
+    ),
+    (
+        group_layers.upward_includes,
+        "sidecar/group/ownership/a.cc",
+        '#include "sidecar/group/view.h"\n',
+        '#include "sidecar/group/locks/holds.h"\n',
     ),
     (
         sources.not_built,

@@ -7,6 +7,7 @@ import subprocess
 
 import collisions
 import documents
+import group_layers
 import imports
 import includes
 import purity
@@ -27,6 +28,7 @@ RULES = [
     includes.external_headers,
     collisions.namespaces,
     collisions.names_that_meet,
+    group_layers.upward_includes,
     sources.not_built,
     sources.too_long,
     sources.stale_exceptions,

@@ -3,7 +3,7 @@
 
 #include "sidecar/group/earlier_runs.h"
 #include "sidecar/group/options.h"
-#include "sidecar/group/run_eviction.h"
+#include "sidecar/group/runs/run_eviction.h"
 #include "sidecar/kube/group_codec.h"
 #include "sidecar/server/grant_parameters.h"
 #include "tests/fuzz/expect.h"

@@ -6,7 +6,7 @@
 
 #include "sidecar/base/check.h"
 #include "sidecar/group/earlier_runs.h"
-#include "sidecar/group/run_eviction.h"
+#include "sidecar/group/runs/run_eviction.h"
 
 namespace tenure::group_sim {
 namespace {

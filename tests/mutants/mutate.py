@@ -145,8 +145,8 @@ SUBJECTS = {
         CORE, HEADERS, PROGRAMS, ("sidecar/work/*.cc",), by_rule=SOURCES, optimization="-O1"
     ),
     "group": Subject(
-        paths("sidecar/group/*.cc"),
-        paths("sidecar/group/*.h"),
+        paths("sidecar/group/**/*.cc"),
+        paths("sidecar/group/**/*.h"),
         (Program("group", glob("tests/unit/group/*.cc")),),
         support=("sidecar/base/*.cc", "sidecar/authority/*.cc"),
     ),

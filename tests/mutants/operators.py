@@ -25,7 +25,7 @@ class Mutant:
 
 # Never changed: what explains, includes, prints for people, or checks itself.
 LEFT_ALONE = re.compile(
-    r'^\s*(//|#|using |namespace |static_assert|CHECK\(|const char\*|")|^\s*$'
+    r'^\s*(//|#|using |namespace |static_assert|CHECK(_RULE)?\(|const char\*|")|^\s*$'
     r"|CANARY\(|\bText\("
 )
 STRING = re.compile(r'"(?:[^"\\]|\\.)*"')

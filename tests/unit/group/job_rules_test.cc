@@ -1,5 +1,5 @@
 // The rules of a scheduled job, on its record alone.
-#include "sidecar/group/job_rules.h"
+#include "sidecar/group/jobs/job_rules.h"
 
 #include <gtest/gtest.h>
 
@@ -8,7 +8,7 @@
 #include <optional>
 
 #include "sidecar/base/prng.h"
-#include "sidecar/group/job_edits.h"
+#include "sidecar/group/jobs/job_edits.h"
 #include "tests/unit/group/job_rules_scene.h"
 
 namespace tenure::group {

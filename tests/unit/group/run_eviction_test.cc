@@ -1,4 +1,4 @@
-#include "sidecar/group/run_eviction.h"
+#include "sidecar/group/runs/run_eviction.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

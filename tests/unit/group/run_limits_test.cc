@@ -8,7 +8,7 @@
 
 #include "sidecar/group/earlier_runs.h"
 #include "sidecar/group/outbox.h"
-#include "sidecar/group/run_eviction.h"
+#include "sidecar/group/runs/run_eviction.h"
 #include "tests/unit/group/run_scene.h"
 
 namespace tenure::group {

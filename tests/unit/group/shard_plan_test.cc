@@ -1,4 +1,4 @@
-#include "sidecar/group/shard_plan.h"
+#include "sidecar/group/shards/shard_plan.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

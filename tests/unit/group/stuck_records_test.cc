@@ -181,7 +181,7 @@ TEST_F(StuckRecord, ACreateThatLosesItsLabelOrComesBackEndedGrantsNothing) {
 TEST_F(StuckRecord, AFullQuotaIsNoRefusal) {
   for (const char* cause : {"exceeded quota", "status unknown for quota"}) {
     Withhold("create");
-    const auto& reply = Lock("1", cause);
+    const auto& reply = Lock(cause, cause);
     Give(Response{TakeWithheld().id,
                   std::unexpected(StoreError{ErrorCode::kForbidden, cause})});
     Pass(4s);

@@ -1,0 +1,80 @@
+// RunGrant: the lock of work that is done once. Its first promise waits until
+// the run is known not to be done, and its release until the result is stored
+// (S22).
+//
+// Thread safety: one thread at a time.
+#ifndef TENURE_GROUP_RUNS_RUN_GRANT_H_
+#define TENURE_GROUP_RUNS_RUN_GRANT_H_
+
+#include <cstdint>
+#include <string>
+
+#include "sidecar/group/locks/locks.h"
+#include "sidecar/group/warning_limit.h"
+
+namespace tenure::group {
+
+class RunGrant : public LockGrant {
+ public:
+  // `warnings` limits those about the write limit, for all runs.
+  RunGrant(Grants* grants, Locks* locks, WarningLimit* warnings,
+           const Call& call)
+      : LockGrant(grants, locks, call),
+        run_(call.run),
+        warnings_(warnings),
+        keep_(call.keep) {}
+
+  const std::string& run() const { return run_; }
+  // These two require the state kRecording, and that no proof is awaited.
+  int code() const { return code_; }
+  // Whether another caller may have had its key while it worked.
+  bool IsLostAttempt() const {
+    return KeepsKey() && lost() != nullptr &&
+           award()->proof != Award::Proof::kIntact;
+  }
+
+  // Ends the wait for a run that is recorded as done.
+  void Skip(WallTime ended);
+  // Ends the recording, and releases the lock.
+  void Finish(Reply::Outcome outcome, std::string text = "");
+
+  bool AdmitCreation() override;
+  void Lose(const char* why) override;
+  void Unlock(const Call& call) override;
+  void Advance() override;
+  const char* SlowText() const override;
+  bool MayChangeHold() const override { return false; }
+
+ protected:
+  void OnLocked() override { SetState(State::kVerifying); }
+  void Changed() override;
+  bool Lapses() const override { return !KeepsKey() && LockGrant::Lapses(); }
+  void OnLapsed() override;
+  // Whether it keeps its lock, without a limit, until its result is stored.
+  virtual bool AwaitsStorage() const { return KeepsKey(); }
+  // Its work has succeeded after the grant was lost.
+  virtual void OnLateSuccess();
+
+  std::string run_;  // its id
+
+ private:
+  // S17: its record stays after a loss, until its work has ended.
+  bool KeepsKey() const { return keep_ && lapse_ == Lapse::kNo; }
+  void BeginRecording(std::uint64_t call, int code);
+  void AwaitRecording();
+  void WarnIfKept();
+
+  WarningLimit* const warnings_;
+  const bool keep_;
+  bool paced_ = false;     // the limit on the bytes of runs has admitted it
+  Time warn_at_ = kNever;  // if it still keeps its key then
+  // Once its work has ended.
+  int code_ = 0;
+  std::uint64_t unlock_ = 0;  // the call; 0: no reply is owed
+  Time reply_at_{0};
+  Time give_up_at_{0};
+};
+
+}  // namespace tenure::group
+
+#endif  // TENURE_GROUP_RUNS_RUN_GRANT_H_

@@ -1,0 +1,215 @@
+#include "sidecar/group/shards/shard_grants.h"
+
+#include <algorithm>
+#include <chrono>
+#include <utility>
+
+#include "sidecar/group/canary.h"
+
+namespace tenure::group {
+namespace {
+
+// Between the tries of a worker that waits for another shard count.
+constexpr Duration kShortestRetry = std::chrono::milliseconds(250);
+constexpr Duration kRetryJitter = std::chrono::milliseconds(1500);
+constexpr Duration kLongDrain = std::chrono::minutes(1);
+
+}  // namespace
+
+WorkerGrant::WorkerGrant(Grants* grants, bool* had_worker, const Call& call)
+    : Grant(
+          grants,
+          grants->context()->names.Worker(grants->context()->options.identity),
+          call),
+      had_worker_(had_worker) {}
+
+std::optional<Grant::Delay> WorkerGrant::DelayCreation() {
+  const std::int32_t other = grants_->view().OtherShardCount(facts_.shards);
+  if (other == 0) return std::nullopt;
+  if (!busy) {
+    context_->Warn("Waiting for workers with another shard count", name(),
+                   "this pod wants " + std::to_string(facts_.shards) +
+                       " shards, and the group still runs " +
+                       std::to_string(other));
+  }
+  // Two workers that withdrew for each other must not retry in step.
+  return Delay{{},
+               context_->now + kShortestRetry + context_->Jitter(kRetryJitter),
+               true};
+}
+
+void WorkerGrant::Describe(Object* record) const {
+  Grant::Describe(record);
+  record->key = "worker";
+}
+
+void WorkerGrant::OnAwarded(const Object& /*sent*/, const Object& /*record*/) {
+  after_list_ = grants_->view().lists_begun();
+  if (GROUP_CANARY(kSkipsShardCheck)) return Confirm();
+  SetState(State::kVerifying);
+}
+
+void WorkerGrant::Confirm() {
+  *had_worker_ = true;
+  Grant::Confirm();
+}
+
+void WorkerGrant::Take(std::int32_t number) {
+  CHECK_RULE(state() == State::kHeld && lost() == nullptr);  // S19
+  shards_[number] = grants_->Add<ShardGrant>(this, number);
+}
+
+void WorkerGrant::GiveTime(std::uint64_t call, Call::Verb verb) {
+  Grant::GiveTime(call, verb);
+  if (verb != Call::Verb::kShards) return;
+  Reply& reply = context_->out.replies.back();
+  for (const auto& [number, shard] : shards_) {
+    if (!shard->MayGetTime()) continue;
+    grants_->ownership()->Promise(shard->id(), &reply);
+    reply.shards.push_back(shard->facts());
+  }
+}
+
+void WorkerGrant::Changed() {
+  Grant::Changed();
+  context_->Wake(Topic::kShards);
+}
+
+void WorkerGrant::OnShardChanged() {
+  news_ = true;
+  WakeAt(context_->now);
+}
+
+void WorkerGrant::Lose(const char* why) {
+  const auto shards = shards_;
+  Grant::Lose(why);
+  for (const auto& [number, shard] : shards) shard->Lose(why);  // S19
+}
+
+void WorkerGrant::End() {
+  // The caller may still rely on a shard, so each lapses by itself.
+  for (const auto& [number, shard] : std::exchange(shards_, {})) {
+    shard->worker_ = nullptr;
+    shard->Lose("its worker has ended");
+  }
+  Grant::End();
+}
+
+void WorkerGrant::Unlock(const Call& call) {
+  if (call.caller_gone && !shards_.empty()) {
+    context_->stats.shard_failures += std::ssize(shards_);
+    context_->Warn("A worker died while it held shards", name(),
+                   "its shards were released");
+    for (const auto& [number, shard] : std::map(shards_)) {
+      if (shard->has_record()) grants_->ownership()->Stopped(shard->id());
+      shard->End();
+    }
+  }
+  if (shards_.empty()) return Grant::Unlock(call);
+  Leave();
+  context_->Respond(call.id, Reply::Outcome::kOk);
+}
+
+void WorkerGrant::OnShutdown() {
+  if (state() == State::kHeld) return Leave();
+  Grant::OnShutdown();
+}
+
+// Without its record, other workers take the shards as they become free.
+void WorkerGrant::Leave() {
+  if (std::exchange(facts_.draining, true)) return;
+  news_ = true;
+  grants_->ownership()->Detach(id());
+  SetState(State::kLeaving);
+  for (const auto& [number, shard] : std::map(shards_)) shard->Drain();
+}
+
+void WorkerGrant::Advance() {
+  if (state() == State::kLeaving && shards_.empty()) return End();
+  Grant::Advance();
+}
+
+std::string WorkerGrant::BusyText(const Blocker& /*blocker*/) const {
+  const std::int32_t other = grants_->view().OtherShardCount(facts_.shards);
+  if (other == 0) return "this pod already has a worker";
+  return "the group still runs " + std::to_string(other) +
+         " shards; a new count starts when all its workers have stopped";
+}
+
+// The setup has worked before, so a 403 is likely to pass.
+bool WorkerGrant::OutlastsRefusal(const StoreError& refusal) const {
+  return refusal.code == ErrorCode::kForbidden && *had_worker_;
+}
+
+ShardGrant::ShardGrant(Grants* grants, WorkerGrant* worker, std::int32_t number)
+    : Grant(grants, grants->context()->names.Shard(number)), worker_(worker) {
+  facts_.shard = number;
+  facts_.shards = worker->facts().shards;
+}
+
+void ShardGrant::Describe(Object* record) const {
+  Grant::Describe(record);
+  record->key = std::to_string(facts_.shard);
+}
+
+void ShardGrant::Confirm() {
+  CHECK(worker_ != nullptr);  // its end ends the shards that still wait
+  silent_since_ = worker_->last_reply();
+  Grant::Confirm();
+}
+
+void ShardGrant::Drain() {
+  if (state() == State::kWaiting) return End();
+  drain_until_ = std::min(
+      drain_until_, After(context_->now, context_->options.drain_timeout));
+  WakeAt(context_->now);
+  Move();
+}
+
+void ShardGrant::Move() {
+  if (std::exchange(facts_.draining, true)) return;
+  news_ = true;
+  warn_at_ = context_->now + kLongDrain;
+  Changed();
+}
+
+bool ShardGrant::MayGetTime() const {
+  return state() == State::kHeld && lost() == nullptr &&
+         context_->now < drain_until_;
+}
+
+void ShardGrant::Changed() {
+  Grant::Changed();
+  context_->Wake(Topic::kShards);
+  if (worker_ != nullptr) worker_->OnShardChanged();
+}
+
+void ShardGrant::Lose(const char* why) {
+  if (lost() == nullptr) warn_at_ = kNever;
+  Grant::Lose(why);
+}
+
+void ShardGrant::End() {
+  if (worker_ != nullptr) worker_->shards_.erase(facts_.shard);
+  Grant::End();
+}
+
+void ShardGrant::Advance() {
+  if (context_->now >= drain_until_) {
+    Lose("it did not drain within --drain-timeout");
+  }
+  if (lost() == nullptr) WakeAt(drain_until_);
+  if (context_->now >= warn_at_) {
+    warn_at_ = kNever;
+    context_->Warn("A shard has been draining for a minute", name(),
+                   "it moves when its work returns");
+  }
+  WakeAt(warn_at_);
+  Grant::Advance();
+}
+
+std::int64_t* ShardGrant::Gauge() const {
+  return state() == State::kHeld ? &context_->stats.shards_held : nullptr;
+}
+
+}  // namespace tenure::group

@@ -1,0 +1,88 @@
+// The grants of a pod's worker and of its shards. The application queries the
+// worker, and each reply also gives time to the shards that it lists.
+//
+// Thread safety: one thread at a time.
+#ifndef TENURE_GROUP_SHARDS_SHARD_GRANTS_H_
+#define TENURE_GROUP_SHARDS_SHARD_GRANTS_H_
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+
+#include "sidecar/group/grants/grants.h"
+
+namespace tenure::group {
+
+class ShardGrant;
+
+class WorkerGrant final : public Grant {
+ public:
+  // `had_worker`: whether this sidecar has ever admitted a worker.
+  WorkerGrant(Grants* grants, bool* had_worker, const Call& call);
+
+  // Requested, held, draining or lost; by number.
+  const std::map<std::int32_t, ShardGrant*>& shards() const { return shards_; }
+  // S19: a list that began after this one has to complete.
+  std::uint64_t after_list() const { return after_list_; }
+  void Take(std::int32_t number);
+
+  std::optional<Delay> DelayCreation() override;
+  void Describe(Object* record) const override;
+  void Confirm() override;
+  void Lose(const char* why) override;
+  void End() override;
+  void Unlock(const Call& call) override;
+  void Advance() override;
+  void OnShutdown() override;
+  std::string BusyText(const Blocker& blocker) const override;
+  bool OutlastsRefusal(const StoreError& refusal) const override;
+
+ private:
+  friend class ShardGrant;
+
+  void OnAwarded(const Object& sent, const Object& record) override;
+  void Changed() override;
+  Call::Verb NewsVerb() const override { return Call::Verb::kShards; }
+  void GiveTime(std::uint64_t call, Call::Verb verb) override;
+  void OnShardChanged();
+  void Leave();
+
+  bool* const had_worker_;
+  std::uint64_t after_list_ = 0;
+  std::map<std::int32_t, ShardGrant*> shards_;
+};
+
+class ShardGrant final : public Grant {
+ public:
+  ShardGrant(Grants* grants, WorkerGrant* worker, std::int32_t number);
+
+  // Asks its work to stop. It is lost unless it is unlocked within
+  // --drain-timeout.
+  void Drain();
+  // The same without a deadline. REQUIRES: it is held.
+  void Move();
+
+  void Describe(Object* record) const override;
+  void Confirm() override;
+  // The next plan decides anew who takes it.
+  void Block(Blocker /*blocker*/) override { End(); }
+  void Lose(const char* why) override;
+  void End() override;
+  void Advance() override;
+  std::int64_t* Gauge() const override;
+
+ private:
+  friend class WorkerGrant;
+
+  void Changed() override;
+  bool MayGetTime() const;
+
+  WorkerGrant* worker_;  // null once that has ended
+  Time drain_until_ = kNever;
+  Time warn_at_ = kNever;  // if it still drains then
+};
+
+}  // namespace tenure::group
+
+#endif  // TENURE_GROUP_SHARDS_SHARD_GRANTS_H_

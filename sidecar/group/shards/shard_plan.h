@@ -1,0 +1,65 @@
+// The plan: which worker takes which free shard, and how many each may keep.
+// Every member computes it from its own view. Views that differ cost a conflict
+// or an extra move, never a second holder.
+//
+// A free shard goes to the worker with the fewest that has not marked it and
+// does not rest. If there is none, a failing shard visits the workers in turn.
+// From its second move on, the turn also decides between such workers.
+//
+// A worker rests while shards fail only there and it runs no other. It then
+// gets no shard for balance. Resting never keeps a failing shard from moving.
+//
+// Thread safety: pure functions.
+#ifndef TENURE_GROUP_SHARDS_SHARD_PLAN_H_
+#define TENURE_GROUP_SHARDS_SHARD_PLAN_H_
+
+#include <algorithm>
+#include <cstdint>
+#include <optional>
+#include <span>
+#include <vector>
+
+namespace tenure::group {
+
+inline constexpr int kFreeShard = -1;
+inline constexpr int kHeldByNoWorker = -2;  // its worker has left
+
+using ShardNumbers = std::vector<std::int32_t>;  // ascending
+
+// Workers are numbered from 0 in the order of their names.
+struct PlannedShard {
+  int owner = kFreeShard;  // a worker, or a constant above
+  // Of a free shard that failed in its last holder: the worker that has gone
+  // longest without it.
+  std::optional<int> next_turn = std::nullopt;
+  bool moved_before = false;  // it was marked when it came to that holder
+};
+
+struct PlannedWorker {
+  ShardNumbers marked;  // as failing
+  // Up to 0.2.0, a worker with marks may decline its share, and none donates.
+  bool older = false;
+
+  bool Marks(std::int32_t shard) const {
+    return std::ranges::binary_search(marked, shard);
+  }
+};
+
+struct ShardPlan {
+  ShardNumbers take;
+  std::int32_t quota = 0;
+  // Held, and a worker below its quota has not marked it.
+  ShardNumbers movable;
+  // Failing shards have left a worker without any, and this worker runs the
+  // most. It gives up one of them, whatever its quota.
+  bool donates = false;
+};
+
+// The plan for the worker `self`.
+// REQUIRES: `self` is a worker, and workers mark only shards of `shards`.
+ShardPlan PlanShards(std::span<const PlannedShard> shards,
+                     std::span<const PlannedWorker> workers, int self);
+
+}  // namespace tenure::group
+
+#endif  // TENURE_GROUP_SHARDS_SHARD_PLAN_H_
