@@ -14,8 +14,8 @@
 namespace tenure {
 
 struct Backoff {
-  std::chrono::milliseconds first;
-  std::chrono::milliseconds longest;
+  Duration first;
+  Duration longest;
 
   // The pause doubles with each of the `earlier` failures in a row.
   constexpr Duration Pause(int earlier) const {
@@ -51,6 +51,10 @@ inline constexpr Backoff kRuns{milliseconds(250), milliseconds(250)};
 inline constexpr Backoff kRunsRefused{seconds(1), seconds(1)};
 inline constexpr Backoff kJob{milliseconds(250), seconds(2)};
 inline constexpr Backoff kJobRefused{milliseconds(250), seconds(16)};
+
+inline constexpr Backoff kReport{milliseconds(500), seconds(30)};
+inline constexpr Backoff kReportRefused{milliseconds(500), seconds(300)};
+inline constexpr Backoff kReportAtExit{milliseconds(500), seconds(1)};
 
 }  // namespace backoff
 

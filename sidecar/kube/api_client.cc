@@ -11,6 +11,7 @@
 
 #include "sidecar/base/text.h"
 #include "sidecar/http/json.h"
+#include "sidecar/http/status_codes.h"
 #include "sidecar/kube/api_connection.h"
 #include "sidecar/kube/api_session.h"
 #include "sidecar/kube/lease_answer.h"
@@ -34,15 +35,6 @@ bool IsListOf(const std::string& kind, const json& page) {
          (items.is_null() && http::TextMember(page, "kind") == kind + "List");
 }
 
-ErrorCode CodeForStatus(unsigned status) {
-  if (status == 403) return ErrorCode::kForbidden;
-  if (status == 404) return ErrorCode::kNotFound;
-  if (status == 409) return ErrorCode::kConflict;
-  // 410: a list's continue token has expired.
-  const bool temporary = status == 410 || status == 429 || status >= 500;
-  return temporary ? ErrorCode::kUnavailable : ErrorCode::kRefused;
-}
-
 }  // namespace
 
 Result<std::string> ResponseBody(const std::string& what, HttpOutcome outcome) {
@@ -51,7 +43,7 @@ Result<std::string> ResponseBody(const std::string& what, HttpOutcome outcome) {
                 "cannot " + what + ": " + outcome.error().message);
   }
   if (outcome->status / 100 == 2) return std::move(outcome->body);
-  return Fail(CodeForStatus(outcome->status),
+  return Fail(http::CodeForStatus(outcome->status),
               "cannot " + what + ": " + DescribeAnswer(*outcome));
 }
 

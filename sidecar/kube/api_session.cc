@@ -6,6 +6,7 @@
 
 #include "sidecar/access/request_policy.h"
 #include "sidecar/access/tls_context.h"
+#include "sidecar/http/status_codes.h"
 #include "sidecar/kube/api_channel.h"
 #include "sidecar/kube/lease_request.h"
 #include "sidecar/os/clock.h"
@@ -17,7 +18,7 @@ constexpr int kMostRetries = 10;  // as in kubectl
 
 bool AsksForRetry(const HttpOutcome& outcome) {
   return outcome && outcome->has_retry_after &&
-         (outcome->status == 429 || outcome->status >= 500);
+         http::IsServerBusy(outcome->status);
 }
 
 }  // namespace

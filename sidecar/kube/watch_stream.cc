@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "sidecar/access/status_message.h"
+#include "sidecar/base/backoff.h"
 #include "sidecar/base/prng.h"
 #include "sidecar/kube/api_connection.h"
 #include "sidecar/kube/group_codec.h"
@@ -20,7 +21,6 @@ namespace {
 using Kind = WatchEvent::Kind;
 
 // Beyond this many doublings every delay is at its limit.
-constexpr unsigned kMaxDoublings = 20;
 // While a holder renews at the default interval, events arrive often enough
 // that TCP sends no keepalive probes.
 constexpr Patience kPatience{std::chrono::seconds(6), std::chrono::seconds(3)};
@@ -322,11 +322,8 @@ Duration Watching::NextDelay(bool answered) {
   const WatchTiming& timing = setup_.timing;
   const Duration limit =
       answered ? timing.longest_delay : timing.longest_unanswered_delay;
-  const Duration full = std::min(
-      timing.first_delay * (1U << std::min(failures_, kMaxDoublings)), limit);
-  ++failures_;
-  const auto half = static_cast<std::uint64_t>(full.count() / 2);
-  return full / 2 + Duration(jitter_.Below(half + 1));
+  return Backoff{timing.first_delay / 2, limit / 2}.WithJitter(
+      static_cast<int>(failures_++), &jitter_);
 }
 
 void Watching::Report(Kind kind, std::string message) {

@@ -5,12 +5,11 @@
 #include <utility>
 
 #include "sidecar/base/check.h"
+#include "sidecar/http/status_codes.h"
 #include "sidecar/status/attempts.h"
 
 namespace tenure::report {
 namespace {
-
-constexpr int kMaxDoublings = 10;
 
 bool IsEvent(const Report& report) { return report.topic() == Topic::kEvents; }
 
@@ -38,12 +37,6 @@ void Merge(Report newer, Report* older) {
   if (all.size() > status::kMaxAttempts) {
     all.erase(all.begin(), all.end() - status::kMaxAttempts);
   }
-}
-
-// For an Event, 409 means that an earlier try has created it.
-bool IsTemporary(int status, const Report& report) {
-  return status < 200 || status >= 500 || status == 401 || status == 408 ||
-         status == 429 || (status == 409 && !IsEvent(report));
 }
 
 }  // namespace
@@ -114,8 +107,11 @@ ReportQueue::Verdict ReportQueue::OnResponse(Report report, int status,
   Lane& lane = lanes_[IndexOf(report.topic())];
   CHECK(lane.busy);
   lane.busy = false;
-  if (IsTemporary(status, report)) {
-    lane.pause = {now, std::max(Backoff(lane.failures++), retry_after)};
+  // For an Event, 409 means that an earlier try has created it.
+  if (http::MayPass(status) || (status == 409 && !IsEvent(report))) {
+    lane.pause = {
+        now, std::max(backoff::kReport.WithJitter(lane.failures++, &jitter_),
+                      retry_after)};
     PutBack(std::move(report));
     return Verdict::kAgain;
   }
@@ -153,7 +149,8 @@ void ReportQueue::OnWritten(Report report, const Result<void>& result,
   const bool temporary = retry_soon || code == ErrorCode::kThrottled;
   report.not_before = {now, temporary ? kRunRetryDelay : kLongestRefusal};
   if (retry_soon && exiting_ && report.topic() == Topic::kRunTimes) {
-    report.not_before = {now, Backoff(lane.failures++, kLongestExitDelay)};
+    report.not_before = {
+        now, backoff::kReportAtExit.WithJitter(lane.failures++, &jitter_)};
   }
   // Without the permission, a last try for each key would only delay the exit.
   if (!temporary && exiting_) {
@@ -217,7 +214,8 @@ ReportQueue::Verdict ReportQueue::OnRefusal(Report report, bool not_found,
   if (not_found && report.kind == Report::Kind::kStatus && !report.prepare) {
     report.prepare = true;
   } else {
-    lane.pause = {now, Backoff(refusals - 1, kLongestRefusal)};
+    lane.pause = {now,
+                  backoff::kReportRefused.WithJitter(refusals - 1, &jitter_)};
   }
   PutBack(std::move(report));
   return refusals == kFewRefusals ? Verdict::kRefused : Verdict::kAgain;
@@ -229,15 +227,6 @@ void ReportQueue::PutBack(Report report) {
     return;
   }
   reports_.push_front(std::move(report));
-}
-
-// The delay doubles with each failure in a row. Its second half is random, so
-// that sidecars that failed together do not return together.
-Duration ReportQueue::Backoff(int failures, Duration longest) {
-  const Duration full =
-      std::min(kFirstDelay * (1 << std::min(failures, kMaxDoublings)), longest);
-  const auto half = static_cast<std::uint64_t>(full.count() / 2);
-  return full / 2 + Duration(jitter_.Below(half + 1));
 }
 
 }  // namespace tenure::report

@@ -28,6 +28,7 @@
 #include <set>
 #include <string>
 
+#include "sidecar/base/backoff.h"
 #include "sidecar/base/deadline.h"
 #include "sidecar/base/error.h"
 #include "sidecar/base/instant.h"
@@ -42,15 +43,13 @@ class ReportQueue {
   // A server that has just started refuses what it will allow once its roles
   // are loaded, and a Role may be bound after the pod was started.
   static constexpr int kFewRefusals = 4;
-  static constexpr Duration kFirstDelay = std::chrono::seconds(1);
-  static constexpr Duration kLongestDelay = std::chrono::minutes(1);
-  static constexpr Duration kLongestRefusal = std::chrono::minutes(10);
+  static constexpr Duration kLongestRefusal =
+      2 * backoff::kReportRefused.longest;
   // A busy worker must not double its load on the API server. After a burst,
   // reports about runs are spaced out, and those that wait are merged.
   static constexpr int kRunBurst = 8;
   static constexpr Duration kRunInterval = std::chrono::seconds(5);
   static constexpr Duration kRunRetryDelay = std::chrono::seconds(15);
-  static constexpr Duration kLongestExitDelay = std::chrono::seconds(2);
 
   enum class Verdict {
     kDelivered,
@@ -101,7 +100,6 @@ class ReportQueue {
   Report* FindSameSubject(const Report& report);
   Verdict OnRefusal(Report report, bool not_found, const Instant& now);
   void PutBack(Report report);
-  Duration Backoff(int failures, Duration longest = kLongestDelay);
 
   std::list<Report> reports_;
   std::array<Lane, kTopics> lanes_;

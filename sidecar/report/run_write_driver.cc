@@ -4,6 +4,7 @@
 #include <optional>
 #include <utility>
 
+#include "sidecar/http/status_codes.h"
 #include "sidecar/kube/api_client.h"
 #include "sidecar/kube/api_session.h"
 #include "sidecar/kube/http_outcome.h"
@@ -79,9 +80,7 @@ class RunWriteDriver : public std::enable_shared_from_this<RunWriteDriver> {
 std::optional<ErrorCode> TemporaryCode(const kube::HttpOutcome& outcome) {
   if (!outcome || outcome->status < 400) return std::nullopt;
   if (outcome->has_retry_after) return ErrorCode::kThrottled;
-  if (outcome->status == 401 || outcome->status == 408) {
-    return ErrorCode::kUnavailable;
-  }
+  if (http::MayPass(outcome->status)) return ErrorCode::kUnavailable;
   return std::nullopt;
 }
 

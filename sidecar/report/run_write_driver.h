@@ -25,7 +25,7 @@ namespace tenure::report {
 
 using RunWriteDone = std::function<void(const Result<void>&)>;
 
-// Returns the code of a failure that its HTTP status alone would misjudge. The
+// Returns the code of a failure that may pass. The
 // session has already retried as often as Retry-After allows.
 std::optional<ErrorCode> TemporaryCode(const kube::HttpOutcome& outcome);
 

@@ -103,14 +103,14 @@ TEST(ReportQueue, BacksOffWhileTheServerDoesNotAnswerAndGoesOnAfter) {
     EXPECT_EQ(queue.Answered(i % 2 == 0 ? 0 : 503, {}, Later(now)),
               Verdict::kAgain);
     const Duration wait = queue.DueIn(Later(now));
-    EXPECT_GE(wait, ReportQueue::kFirstDelay / 2);
-    EXPECT_LE(wait, ReportQueue::kLongestDelay);
+    EXPECT_GE(wait, backoff::kReport.first);
+    EXPECT_LE(wait, 2 * backoff::kReport.longest);
     EXPECT_TRUE(queue.Idle(Topic::kTenure,
                            Later(now)));  // nothing to wait for at an exit
     longest = std::max(longest, wait);
     now += wait;
   }
-  EXPECT_GE(longest, ReportQueue::kLongestDelay / 2);
+  EXPECT_GE(longest, backoff::kReport.longest);
   ASSERT_TRUE(queue.Take(Later(now)));
   EXPECT_EQ(queue.Answered(200, {}, Later(now)), Verdict::kDelivered);
 }
