@@ -46,7 +46,8 @@ class Member::State {
   }
 
   Duration NextDeadline() const {
-    const Time next = std::min(context_.agenda.Next(), context_.outbox.Next());
+    const Time next = std::min({context_.agenda.Next(), context_.outbox.Next(),
+                                ownership_.next_deadline()});
     const CertaintyAnswer& certainty = context_.certainty;
     Duration wait = next == kNever ? next : AtLeastZero(next - context_.now);
     // Time alone makes the member uncertain, and then ends its term.
@@ -81,13 +82,13 @@ class Member::State {
     if (membership.version != context_.membership.version) {
       context_.Wake(Topic::kFeed);
     }
-    ownership_.OnMembership(membership);
+    const bool overdue = ownership_.OnMembership(membership);
     if (ownership_.TakeRollback()) OnRollback();
     context_.stats.in_term = context_.term != 0;
     // Removing dead members may be the only way to get room in a full quota.
     expiry_.SetCutOff(context_.certainty.certainty != Certainty::kHeld &&
                       !IsFullQuota(membership.problem));
-    if (summary() != before) grants_.Review();
+    if (overdue || summary() != before) grants_.Review();
   }
 
   // S21. The watch stays silent after a rollback.
@@ -208,7 +209,7 @@ class Member::State {
   Ownership ownership_{&context_, &view_};
   Grants grants_{&context_, &view_, &feed_, &ownership_};
   Locks locks_{&grants_};
-  Records records_{&view_, &grants_, &locks_, &expiry_};
+  Records records_{&view_, &feed_, &grants_, &locks_, &expiry_};
   WarningLimit write_limit_warnings_;
   Runs runs_{&grants_, &locks_, &write_limit_warnings_};
   Jobs jobs_{&view_, &grants_, &locks_, &write_limit_warnings_};

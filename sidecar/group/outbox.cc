@@ -19,8 +19,9 @@ constexpr Duration kBurstOfBytes = std::chrono::minutes(2);
 // The run's lock, and the metadata of its Lease of runs.
 constexpr std::size_t kBytesBesideRuns = 1500;
 
-constexpr std::array kQueues{Outbox::Queue::kCleanup, Outbox::Queue::kCreate,
-                             Outbox::Queue::kNewLock, Outbox::Queue::kNewRun};
+constexpr std::array kQueues{Outbox::Queue::kRecheck, Outbox::Queue::kCleanup,
+                             Outbox::Queue::kCreate, Outbox::Queue::kNewLock,
+                             Outbox::Queue::kNewRun};
 
 }  // namespace
 
@@ -28,6 +29,7 @@ Outbox::Outbox(std::int64_t lock_rate)
     : spacing_(lock_rate > 0 ? kBurst / lock_rate : Duration{0}) {}
 
 Time Outbox::OpensAt(Queue queue) const {
+  if (queue == Queue::kRecheck) return Time{0};
   if (queue == Queue::kNewLock) {
     return std::max(paused_until_, rate_used_until_ + spacing_ - kBurst);
   }

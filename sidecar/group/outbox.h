@@ -32,7 +32,8 @@ class Outbox {
  public:
   // In order of priority: what frees a lock goes before what takes one.
   // A run passes kNewRun, and then kNewLock.
-  enum class Queue { kCleanup, kCreate, kNewLock, kNewRun };
+  // A grant is lost without its recheck, so no pause applies to that.
+  enum class Queue { kRecheck, kCleanup, kCreate, kNewLock, kNewRun };
 
   explicit Outbox(std::int64_t lock_rate);
 
@@ -71,8 +72,8 @@ class Outbox {
   std::uint64_t last_id_ = 0;
   std::map<std::uint64_t, std::pair<Task, Request>> in_flight_;
   std::vector<Request> unsent_;
-  std::array<std::deque<Task>, 4> waiting_;
-  std::array<std::set<Task>, 4> queued_;
+  std::array<std::deque<Task>, 5> waiting_;
+  std::array<std::set<Task>, 5> queued_;
 };
 
 }  // namespace tenure::group

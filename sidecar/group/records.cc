@@ -61,7 +61,7 @@ void Records::Advance(const std::string& name) {
 
 // A refused request that no caller waits for is repeated ever more rarely.
 Time Records::RetryAt(const std::string& name, const Slot& slot) const {
-  if (!slot.error || IsOutage(*slot.error) ||
+  if (!slot.error || IsOutage(*slot.error) || AwaitsRecheck(name) ||
       grants_->FirstWaiter(name) != nullptr) {
     return slot.retry_at;
   }
@@ -90,9 +90,16 @@ Time Records::Act(const std::string& name, Slot* slot) {
   return std::min(*garbage_at, Contend(first, slot));
 }
 
+bool Records::AwaitsRecheck(const std::string& name) const {
+  const Grant* const holder = grants_->Holder(name);
+  return holder != nullptr && holder->award()->AwaitsRecheck();
+}
+
 bool Records::Admit(const std::string& name) {
-  return context_->outbox.Admit({Topic::kRecord, name}, Outbox::Queue::kCleanup,
-                                context_->now);
+  return context_->outbox.Admit(
+      {Topic::kRecord, name},
+      AwaitsRecheck(name) ? Outbox::Queue::kRecheck : Outbox::Queue::kCleanup,
+      context_->now);
 }
 
 void Records::Read(const std::string& name) {
@@ -153,7 +160,7 @@ void Records::MaintainHeld(Grant* holder, Slot* slot) {
   if (ownership_->CheckRemoved(name)) {
     holds_->Cancel(name);
     holder->Lose(kRecordDeleted);
-  } else if (holder->award()->AwaitsProof()) {
+  } else if (holder->award()->AwaitsProof() || AwaitsRecheck(name)) {
     Read(name);
   } else if (GetsUpdates(name)) {
     Update(name,
@@ -281,9 +288,7 @@ void Records::On(const Request& request, const Response& response) {
       return OnError(request, *error, &slot);
     case Shown::kAwarded:
       first->Accept(request.object, response.result->objects.front());
-      if (GetsUpdates(name)) {
-        OnStored(request, response.result->objects.front(), &slot);
-      }
+      OnStored(request, response.result->objects.front(), &slot);
       [[fallthrough]];
     case Shown::kNotAwarded:
       slot.failures = 0;
@@ -305,7 +310,11 @@ void Records::On(const Request& request, const Response& response) {
 
 // Our record of that name, if we had one, is gone or beyond our reach.
 void Records::OnGone(const std::string& name, Slot* slot) {
-  if (Grant* const holder = grants_->Holder(name)) holder->Lose(kRecordDeleted);
+  if (Grant* const holder = grants_->Holder(name)) {
+    // The watch has not shown this, so it may have missed a restore.
+    if (holder->lost() == nullptr) feed_->ListAgain();
+    holder->Lose(kRecordDeleted);
+  }
   holds_->Forget(name);
   slot->updates = {};
   grants_->OnFreed(name);
@@ -319,7 +328,9 @@ void Records::OnStored(const Request& request, const Object& record,
        record.failing != sent.failing)) {
     return OnError(request, ChangedByAdmission(sent.name), slot);
   }
-  slot->updates.stored = std::make_unique<Object>(record);
+  if (GetsUpdates(sent.name) || slot->updates.undeletable) {
+    slot->updates.stored = std::make_unique<Object>(record);
+  }
 }
 
 void Records::OnForeign(const Object& record, Slot* slot) {
@@ -383,6 +394,11 @@ void Records::OnError(const Request& request, const StoreError& error,
   const Backoff& pause =
       IsOutage(error) ? backoff::kRecord : backoff::kRecordRefused;
   slot->retry_at = context_->now + pause.WithJitter(0, &context_->random);
+  if (AwaitsRecheck(name)) {
+    // Retry-After must leave time for another try.
+    slot->retry_at +=
+        std::min(error.retry_after, ownership_->LongestPromise() / 2);
+  }
   if (warnings_.Allows(context_->now)) {
     context_->Warn("Request for a record failed", name, error.message);
   }

@@ -25,9 +25,11 @@ namespace tenure::group {
 
 class Records {
  public:
-  Records(View* view, Grants* grants, Locks* locks, Expiry* expiry)
+  Records(View* view, ViewFeed* feed, Grants* grants, Locks* locks,
+          Expiry* expiry)
       : context_(grants->context()),
         view_(view),
+        feed_(feed),
         ownership_(grants->ownership()),
         grants_(grants),
         tickets_(&locks->tickets()),
@@ -66,6 +68,7 @@ class Records {
   // Functions that return a Time are due again then.
   Time Act(const std::string& name, Slot* slot);
   Time RetryAt(const std::string& name, const Slot& slot) const;
+  bool AwaitsRecheck(const std::string& name) const;
   bool Admit(const std::string& name);
   void Read(const std::string& name);
   Time Contend(Grant* grant, Slot* slot);
@@ -85,6 +88,7 @@ class Records {
 
   Context* const context_;
   View* const view_;
+  ViewFeed* const feed_;
   Ownership* const ownership_;
   Grants* const grants_;
   Tickets* const tickets_;

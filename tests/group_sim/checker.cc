@@ -8,8 +8,6 @@
 namespace tenure::group_sim {
 namespace {
 
-constexpr Duration kLongestLease = std::chrono::seconds(31);
-
 WallTime Plus(WallTime time, Duration length) {
   if (length == Duration{0}) return {};
   return {time.since_epoch +
@@ -51,13 +49,7 @@ void Checker::OnReply(const Reliance& reliance) {
       std::exchange(highest, std::max(highest, facts.generation))) {
     Fail("generation", reliance.member + " let that of " + name + " fall");
   }
-  const bool erased = erased_.contains(facts.holder);
-  if (queue_->now() < members_[reliance.member].excused_until ||
-      (erased &&
-       (listing_.contains(reliance.member) || MayStillList(reliance.member)))) {
-    if (erased) Count("erasedGrantExcused");
-    return Count("replyExcused");
-  }
+  if (IsExcused(reliance)) return Count("replyExcused");
   Count("replyJudged");
   const auto record = server_->objects().find(name);
   if (record == server_->objects().end() ||
@@ -133,16 +125,11 @@ void Checker::OnRestore(const Server::Backup& backup) {
   for (const auto& [name, record] : server_->objects()) {
     const auto saved = backup.objects.find(name);
     if (saved == backup.objects.end() || saved->second.mark != record.mark) {
-      erased_.insert(record.mark);
+      erased_.try_emplace(record.mark);
     }
   }
-  excused_until_ = queue_->now() + kLongestLease;
   for (auto& [identity, member] : members_) {
     member.excused_until = queue_->now() + member.duration;
-  }
-  list_due_.clear();
-  for (const auto& [member, until] : paused_until_) {
-    list_due_[member] = std::max(until, queue_->now()) + kLongestLease;
   }
   latest_.clear();
   kept_.clear();
@@ -151,26 +138,25 @@ void Checker::OnRestore(const Server::Backup& backup) {
   overtaken_.clear();
 }
 
-void Checker::OnListSent(const std::string& member) {
-  if (MayStillList(member)) listing_.insert(member);
-}
-
-void Checker::OnListed(const std::string& member) {
-  listing_.erase(member);
-  list_due_[member] = TrueTime{0};
-}
-
-void Checker::OnPaused(const std::string& member, TrueTime until) {
-  const TrueTime from =
-      std::max(std::exchange(paused_until_[member], until), queue_->now());
-  TrueTime& due = list_due_.try_emplace(member, excused_until_).first->second;
-  if (queue_->now() < due) due += until - from;
-}
-
-bool Checker::MayStillList(const std::string& member) const {
-  const auto due = list_due_.find(member);
-  return queue_->now() < excused_until_ ||
-         (due != list_due_.end() && queue_->now() < due->second);
+// S21. A member may learn of an erased record only from the read that follows
+// its next renewal, and has one lease duration for that.
+bool Checker::IsExcused(const Reliance& reliance) {
+  const Member& member = members_[reliance.member];
+  const TrueTime now = queue_->now();
+  const auto erased = erased_.find(reliance.facts.holder);
+  if (erased == erased_.end()) return now < member.excused_until;
+  Erased& grant = erased->second;
+  const Instant& renewed = reliance.grounds.term->sent.instant;
+  if (!grant.renewed) grant.renewed = renewed;
+  // The first new renewal can have been stored before the record.
+  if (LongestElapsed(*grant.renewed, renewed) > Duration{0} &&
+      ++grant.renewals == 2) {
+    grant.excused_until = now + member.duration;
+  }
+  grant.renewed = renewed;
+  if (now >= grant.excused_until) return false;
+  Count("erasedGrantExcused");
+  return true;
 }
 
 void Checker::OnHoldEnded(const std::string& grant) {

@@ -9,6 +9,7 @@
 #include <cstdint>
 #include <map>
 #include <memory>
+#include <optional>
 #include <set>
 #include <string>
 #include <utility>
@@ -60,12 +61,6 @@ class Checker {
   // Called before the server is restored. Each member's replies are then
   // excused for its own lease duration, and runs may be repeated.
   void OnRestore(const Server::Backup& backup);
-  // S21: only a list may tell a member that a restore has erased its record. If
-  // it begins one in that time, its grants of erased records are excused until
-  // it has completed one. Time in which it is paused does not count.
-  void OnListSent(const std::string& member);
-  void OnPaused(const std::string& member, TrueTime until);
-  void OnListed(const std::string& member);
   void OnHoldEnded(const std::string& grant);
   void OnDeleteSent(const group::Object& object, WallTime wall);
   // S20: the owner's clock judges a mark, which then bounds the hold for all.
@@ -83,7 +78,7 @@ class Checker {
   const std::vector<std::string>& violations() const { return violations_; }
 
  private:
-  bool MayStillList(const std::string& member) const;
+  bool IsExcused(const Reliance& reliance);
   bool Relies(const Reliance& reliance) const;
   void OnRunsWritten(const group::Object& lease);
   void OnGranted(const std::string& name, const Reliance& reliance,
@@ -92,6 +87,13 @@ class Checker {
   struct Member {
     Duration duration{0};
     TrueTime excused_until{0};
+  };
+
+  // A grant whose record a restore has erased.
+  struct Erased {
+    std::optional<Instant> renewed;  // as its last reply showed
+    int renewals = 0;
+    TrueTime excused_until = TrueTime::max();
   };
 
   struct Hold {
@@ -117,13 +119,8 @@ class Checker {
   std::set<std::string> overtaken_;
   // By the member and the record's name.
   std::map<std::pair<std::string, std::string>, std::int64_t> generations_;
-  TrueTime excused_until_{0};
-  // By member.
   std::map<std::string, Member> members_;
-  std::map<std::string, TrueTime> paused_until_;
-  std::map<std::string, TrueTime> list_due_;
-  std::set<std::string> listing_;  // members whose excuse lasts longer
-  std::set<std::string> erased_;   // the marks of records that a restore erased
+  std::map<std::string, Erased> erased_;  // by the mark of the record
   std::map<std::string, std::int64_t> counts_;
   std::vector<std::string> violations_;
 };

@@ -45,14 +45,9 @@ class GroupChecker : public testing::Test {
   void Erase() {
     const Server::Backup backup = server_.Save();
     Create("a");
+    checker_.OnJoined("member", 15s);
     checker_.OnRestore(backup);
     server_.Restore(backup, true);
-  }
-  // A minute later, the member is still listing.
-  void EraseAndKeepListing() {
-    Erase();
-    checker_.OnListSent("member");
-    queue_.RunUntil(60s);
   }
 
   sim::EventQueue queue_;
@@ -62,47 +57,37 @@ class GroupChecker : public testing::Test {
   Thread application_{&queue_};
 };
 
-TEST_F(GroupChecker, ExcusesAnErasedRecordUntilAListIsComplete) {
-  EraseAndKeepListing();
-  Grant("a");
-  EXPECT_THAT(checker_.violations(), IsEmpty());
-  checker_.OnListed("member");
-  Grant("a");
-  EXPECT_THAT(checker_.violations(),
-              ElementsAre(HasSubstr("without its record")));
-}
-
-TEST_F(GroupChecker, ExtendsTheTimeToListByExactlyThePauses) {
-  checker_.OnPaused("member", 10s);
+TEST_F(GroupChecker, ExcusesAnErasedRecordForALeaseDurationAfterRenewals) {
   Erase();
-  queue_.RunUntil(20s);
-  checker_.OnPaused("member", 30s);
-  checker_.OnPaused("member", 40s);
-  queue_.RunUntil(60s);
-  Grant("a");
+  for (const Duration at : {0s, 2s, 4s, 18s}) {
+    queue_.RunUntil(at);
+    Grant("a");
+  }
   EXPECT_THAT(checker_.violations(), IsEmpty());
-  EXPECT_EQ(checker_.counts().at("erasedGrantExcused"), 1);
-  queue_.RunUntil(61s);
+  EXPECT_EQ(checker_.count("erasedGrantExcused"), 4);
+  queue_.RunUntil(19s);
   Grant("a");
   EXPECT_THAT(checker_.violations(),
               ElementsAre(HasSubstr("without its record")));
 }
 
-TEST_F(GroupChecker, ExcusesNoPausedMemberThatHasListed) {
+TEST_F(GroupChecker, ExcusesOtherGrantsForTheMembersOwnDuration) {
   Erase();
-  checker_.OnListed("member");
-  checker_.OnPaused("member", 40s);
-  queue_.RunUntil(40s);
-  Grant("a");
+  for (const Duration at : {14s, 15s}) {
+    queue_.RunUntil(at);
+    Grant("b");
+  }
+  EXPECT_EQ(checker_.count("replyExcused"), 1);
   EXPECT_THAT(checker_.violations(),
               ElementsAre(HasSubstr("without its record")));
 }
 
-TEST_F(GroupChecker, ExcusesNoOtherGrantOfAListingMember) {
-  EraseAndKeepListing();
-  Grant("b");
-  EXPECT_THAT(checker_.violations(),
-              ElementsAre(HasSubstr("without its record")));
+TEST_F(GroupChecker, FindsAFalseSkipAfterARestore) {
+  Erase();
+  group::Reply skipped;
+  skipped.outcome = group::Reply::Outcome::kDone;
+  checker_.OnOutcome({}, skipped);
+  EXPECT_THAT(checker_.violations(), ElementsAre(HasSubstr("never done")));
 }
 
 TEST_F(GroupChecker, RefusesAMarkThatShortensAHold) {

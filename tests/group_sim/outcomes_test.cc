@@ -170,21 +170,31 @@ TEST(Rollback, WithRaisedVersionsEndsGrantsAndRefusesNothing) {
   EXPECT_EQ(scene.Call(pod, Verb::kLock, "b").outcome, Outcome::kOk);
 }
 
-TEST(Rollback, ThatNoRenewalShowsEndsAGrantOnceAListSucceeds) {
+TEST(Rollback, ThatNoRenewalShowsEndsAGrantWithinALeaseDuration) {
   Scene scene;
   Sidecar* const pod = scene.Joined();
   const Server::Backup backup = scene.world().server.Save();
   scene.Call(pod, Verb::kLock, "a");
   scene.world().Restore(backup, true);
-  const TrueTime lists_fail_until = scene.world().queue.now() + 40s;
-  pod->link().faults().only_renewals = lists_fail_until;
+  const TrueTime restored = scene.world().queue.now();
+  pod->link().faults().only_renewals = restored + 1min;
   Outcome outcome = Outcome::kOk;
+  // The next renewal is up to 2 s away.
   while (outcome == Outcome::kOk &&
-         scene.world().queue.now() < lists_fail_until + 35s) {
+         scene.world().queue.now() < restored + 17s) {
     outcome = scene.Call(pod, Verb::kQuery, "a", 1s).outcome;
   }
   EXPECT_EQ(outcome, Outcome::kLost);
-  EXPECT_GT(scene.world().queue.now(), lists_fail_until);
+}
+
+TEST(Rollback, TheReadsAgainstItCostASlowPodNoneOfManyShards) {
+  Scene scene;
+  Sidecar* const pod = scene.Joined();
+  pod->link().faults().delay = 500ms;
+  scene.world().AddWorker(pod, 400, 1s);
+  scene.world().Run(80s);
+  EXPECT_EQ(pod->stats().shards_held, 400);
+  EXPECT_EQ(pod->stats().lost, 0);
 }
 
 TEST(SlowPod, GetsALockThatTwoOthersTakeInTurn) {

@@ -57,9 +57,13 @@ std::int64_t RequestsOfSixtyFirings(int replicas) {
 }
 
 TEST(Schedules, FiftyReplicasSendNoMoreRequestsThanThree) {
-  // Create the lock, read, begin, store the result, delete the lock.
-  EXPECT_EQ(RequestsOfSixtyFirings(3), 60 * 5);
-  EXPECT_EQ(RequestsOfSixtyFirings(50), 60 * 5);
+  // Create the lock, read, begin, store the result, delete the lock. One firing
+  // in twenty outlives a renewal, and so reads its lock (S21).
+  for (const int replicas : {3, 50}) {
+    const std::int64_t requests = RequestsOfSixtyFirings(replicas);
+    EXPECT_GE(requests, 60 * 5);
+    EXPECT_LE(requests, 60 * 5 + 10);
+  }
 }
 
 TEST(Schedules, FewOfFiftyReplicasCollideWhenTheLastWorkerIsGone) {

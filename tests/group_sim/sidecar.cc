@@ -179,8 +179,6 @@ void Sidecar::Send(const group::Request& request,
     cluster_->checker.OnDeleteSent(request.object, Now().wall);
   } else if (request.verb == Verb::kUpdate) {
     cluster_->checker.OnUpdateSent(request.object, Now().wall);
-  } else if (request.verb == Verb::kList) {
-    cluster_->checker.OnListSent(identity_);
   }
   const auto result = std::make_shared<Answer>();
   link_.Exchange(
@@ -189,11 +187,8 @@ void Sidecar::Send(const group::Request& request,
         Answer answer = cluster_->server.Apply(request);
         if (answers) *result = std::move(answer);
       },
-      [this, verb = request.verb, result, done](const StoreError* error) {
+      [result, done](const StoreError* error) {
         if (error != nullptr) return done(std::unexpected(*error));
-        if (verb == Verb::kList && *result && (*result)->next_page.empty()) {
-          cluster_->checker.OnListed(identity_);
-        }
         done(*result);
       });
   if (request.verb == Verb::kCreate && after_create_) {
@@ -261,9 +256,6 @@ void Sidecar::Freeze(Duration length, Duration later) {
   StallGroup(length + later);
 }
 
-void Sidecar::StallGroup(Duration length) {
-  group_thread_.Pause(length);
-  cluster_->checker.OnPaused(identity_, group_thread_.paused_until());
-}
+void Sidecar::StallGroup(Duration length) { group_thread_.Pause(length); }
 
 }  // namespace tenure::group_sim

@@ -18,7 +18,7 @@ MUTANTS: dict[str, tuple[str, str, str]] = {
     ),
     "s14-a-reply-outlasts-the-renew-deadline": (
         OWNERSHIP,
-        "std::min(kLongestValidity, context_->certainty.until_renew_by)",
+        "CertaintyAt(reply->grounds, context_->moment).until_renew_by",
         "kLongestValidity",
     ),
     "s14-an-uncertain-member-extends-a-grant": (GRANT, "!context_->MemberIsHeld()", "false"),
@@ -153,5 +153,20 @@ MUTANTS: dict[str, tuple[str, str, str]] = {
         OWNERSHIP,
         "for (const auto& [name, grant] : holders_) MarkRemoved(name);",
         "",
+    ),
+    "s21-an-earlier-renewal-starts-the-recheck": (
+        OWNERSHIP,
+        "context_->membership.version > award.version &&",
+        "",
+    ),
+    "s21-an-earlier-read-passes-the-recheck": (
+        OWNERSHIP,
+        "&& award->recheck == Award::Recheck::kSent",
+        "",
+    ),
+    "s21-a-promise-outlasts-the-recheck": (
+        OWNERSHIP,
+        "if (award.AwaitsRecheck())",
+        "if (false)",
     ),
 }

@@ -129,6 +129,8 @@ void Grant::Review() {
   if (award_ != nullptr ? award_->term_ended
                         : !has_caller_ && asked_in_term_ != context_->term) {
     Lose("the sidecar could not renew its membership");
+  } else if (award_ != nullptr && award_->recheck == Award::Recheck::kOverdue) {
+    Lose("the sidecar could not read its record for a lease duration");
   }
 }
 

@@ -17,6 +17,9 @@ struct Award {
   // S22: a read that shows whether the record has outlasted a lost run.
   enum class Proof { kNotAsked, kDue, kSent, kIntact };
 
+  // S21: a read that shows the record after a later renewal of the member.
+  enum class Recheck { kAwaitsRenewal, kDue, kSent, kPassed, kOverdue };
+
   std::string name;           // of the record
   std::uint64_t version = 0;  // of its creation
   std::int64_t generation = 0;
@@ -29,6 +32,13 @@ struct Award {
   bool term_ended = false;
   bool removed = false;  // the record may be gone
   Proof proof = Proof::kNotAsked;
+  Recheck recheck = Recheck::kAwaitsRenewal;
+  Time recheck_by{0};  // once it is due
+
+  bool AwaitsRecheck() const {
+    return !removed && !term_ended && !stopped &&
+           (recheck == Recheck::kDue || recheck == Recheck::kSent);
+  }
 
   bool AwaitsProof() const {
     return !removed && (proof == Proof::kDue || proof == Proof::kSent);

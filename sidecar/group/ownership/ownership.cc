@@ -40,10 +40,9 @@ StoreError VersionsFell() {
           "offset` computes"};
 }
 
-void Ownership::OnMembership(const Membership& membership) {
-  if (membership.version != context_->membership.version) {
-    context_->SawVersion(membership.version);
-  }
+bool Ownership::OnMembership(const Membership& membership) {
+  const bool renewed = membership.version != context_->membership.version;
+  if (renewed) context_->SawVersion(membership.version);
   const bool rolled_back =
       membership.rollbacks != context_->membership.rollbacks;
   context_->membership = membership;
@@ -56,6 +55,33 @@ void Ownership::OnMembership(const Membership& membership) {
       !GROUP_CANARY(kGrantOutlivesTerm)) {
     for (auto& [grant, award] : awards_) award.term_ended = true;  // S14
   }
+  return (renewed || context_->now >= next_deadline_) && ReviewRechecks();
+}
+
+// S21. Only the versions show that a renewal was stored after a record.
+bool Ownership::ReviewRechecks() {
+  bool overdue = false;
+  next_deadline_ = kNever;
+  for (const auto& [name, grant] : holders_) {
+    Award& award = awards_.at(grant);
+    if (award.recheck == Award::Recheck::kAwaitsRenewal &&
+        context_->membership.version > award.version &&
+        context_->names.KindOf(name) != Kind::kTicket) {
+      award.recheck = Award::Recheck::kDue;
+      award.recheck_by =
+          context_->now +
+          std::chrono::seconds(context_->options.lease_duration_seconds);
+      context_->Wake(Topic::kRecord, name);
+    }
+    if (!award.AwaitsRecheck()) continue;
+    if (context_->now >= award.recheck_by) {
+      award.recheck = Award::Recheck::kOverdue;
+      overdue = true;
+    } else {
+      next_deadline_ = std::min(next_deadline_, award.recheck_by);
+    }
+  }
+  return overdue;
 }
 
 // S21. Any record may be gone, and generations would repeat up to the floor.
@@ -91,10 +117,13 @@ void Ownership::Create(const std::string& grant, Object record) {
 }
 
 void Ownership::Read(const std::string& name) {
-  // S22: only a read that is sent after the request for a proof counts.
+  // S21, S22: only a read that is sent after it became due counts.
   Award* const award = AwardOn(name);
   if (award != nullptr && award->AwaitsProof()) {
     award->proof = Award::Proof::kSent;
+  }
+  if (award != nullptr && award->AwaitsRecheck()) {
+    award->recheck = Award::Recheck::kSent;
   }
   Object object;
   object.name = name;
@@ -229,6 +258,9 @@ Ownership::Finding Ownership::OnRead(const std::string& name,
                                      const std::string& waiter) {
   Award* const award = AwardOn(name);
   if (Owns(name) && records_.at(name).uid == record.uid) {
+    if (award != nullptr && award->recheck == Award::Recheck::kSent) {
+      award->recheck = Award::Recheck::kPassed;
+    }
     if (award != nullptr && !award->removed &&
         award->proof == Award::Proof::kSent) {
       award->proof = Award::Proof::kIntact;
@@ -276,13 +308,24 @@ void Ownership::Promise(const std::string& grant, Reply* reply) {
   Award& award = awards_.at(grant);
   CHECK_RULE(context_->MemberIsHeld());                           // S1
   CHECK_RULE(!award.term_ended && award.term == context_->term);  // S14
+  CHECK_RULE(award.recheck != Award::Recheck::kOverdue);          // S21
   CHECK_RULE(!award.removed);                                     // S21
   CHECK_RULE(!award.stopped || AwardOn(award.name) != &award);    // S17
   award.promised_at = context_->now;
-  reply->grounds = context_->membership.grounds;
+  // A reply that lists shards has one deadline, the earliest of their own.
+  if (!reply->grounds.term) reply->grounds = context_->membership.grounds;
+  if (award.AwaitsRecheck()) {
+    TermSnapshot& term = *reply->grounds.term;
+    term.valid_for =
+        std::min(term.valid_for,
+                 LongestElapsed(term.sent.instant, context_->moment.instant) +
+                     award.recheck_by - context_->now);
+    term.renew_by = std::min(term.renew_by, term.valid_for);
+  }
   reply->validity = {
       context_->moment.instant,
-      std::min(kLongestValidity, context_->certainty.until_renew_by)};
+      std::min(kLongestValidity,
+               CertaintyAt(reply->grounds, context_->moment).until_renew_by)};
 }
 
 Duration Ownership::LongestPromise() const {
@@ -300,10 +343,11 @@ void Ownership::RequestProof(const std::string& grant) {
 }
 
 void Ownership::Detach(const std::string& grant) {
-  const std::string& name = awards_.at(grant).name;
-  CHECK_RULE(context_->names.KindOf(name) == Kind::kWorker);
-  CHECK_RULE(HolderOf(name) == grant);
-  holders_.erase(name);
+  Award& award = awards_.at(grant);
+  CHECK_RULE(context_->names.KindOf(award.name) == Kind::kWorker);
+  CHECK_RULE(HolderOf(award.name) == grant);
+  holders_.erase(award.name);
+  award.recheck = Award::Recheck::kPassed;  // there is no record to read
 }
 
 void Ownership::Free(const std::string& grant) {

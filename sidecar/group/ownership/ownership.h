@@ -23,6 +23,11 @@
 //
 // A restore of the datastore, or a deletion by hand, removes a record against
 // these rules. An award gets no promise once this member has seen that (S21).
+// It sees a restore that erases one of its renewals at the next renewal. To see
+// one that erases only a record, it reads each record once, after a renewal
+// that the datastore has ordered after the creation. A later restore cannot
+// erase the record without that renewal. Until that read, no promise reaches
+// further than one lease duration beyond the renewal.
 //
 // Thread safety: one thread at a time.
 // Invariants: a name has at most one holder, and one request in flight.
@@ -72,9 +77,10 @@ class Ownership {
   Ownership(Context* context, const View* view)
       : context_(context), view_(view) {}
 
-  // Sets the context's term, and ends the awards of other terms.
+  // Sets the context's term, and ends the awards of other terms. Returns
+  // whether a recheck has become overdue.
   // REQUIRES: each step begins with this.
-  void OnMembership(const Membership& membership);
+  bool OnMembership(const Membership& membership);
   // Applies the response to a request of this class. A create is awarded only
   // if `waiter` is the grant for which it was sent.
   Finding On(const Request& request, const Response& response,
@@ -107,7 +113,7 @@ class Ownership {
 
   // Lets the caller of `grant` rely on the member's present deadlines.
   // REQUIRES: the member is held, in the award's term. The record is not
-  // removed, and the work has not stopped.
+  // removed, its recheck is not overdue, and the work has not stopped.
   void Promise(const std::string& grant, Reply* reply);
   // The caller has reported the end of its work, or has died.
   void Stopped(const std::string& grant);
@@ -120,6 +126,8 @@ class Ownership {
   // REQUIRES: it is detached, or no caller relies on it (3).
   void Free(const std::string& grant);
 
+  // A step is due then.
+  Time next_deadline() const { return next_deadline_; }
   Barrier barrier() const;
   Garbage Classify(const Entry& entry) const;
   // W: no promise is valid for longer.
@@ -158,6 +166,7 @@ class Ownership {
   Finding OnRead(const std::string& name, const Object& record,
                  const std::string& waiter);
   Finding MakeAward(const std::string& grant, const Object& record);
+  bool ReviewRechecks();
   void OnRollback();
   void MarkRemoved(const std::string& name);
   Award* AwardOn(const std::string& name);
@@ -170,6 +179,7 @@ class Ownership {
   std::map<std::string, std::string> holders_;
   std::map<std::string, Sent> sent_;
 
+  Time next_deadline_ = kNever;  // of the rechecks, or earlier
   bool rollback_unreported_ = false;
   // At the last rollback: the highest version ever seen, and the member's own.
   std::uint64_t version_floor_ = 0;

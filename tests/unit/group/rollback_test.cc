@@ -114,5 +114,76 @@ TEST_F(S21Rollback, AListFromBeforeADeletionIsNone) {
   EXPECT_EQ(RunUntilSent("delete g.lock.a"), kForever);
 }
 
+TEST_F(S21Rollback, ThatOnlyAReadShowsEndsTheGrantAtTheNextRenewal) {
+  RollBack(1000);
+  server.Store(LeaseOf("g.lock.a", "x"));
+  server.events.clear();
+  TakeSent();
+  Renew();
+  EXPECT_EQ(Query("1").value().outcome, Outcome::kLost);
+  EXPECT_THAT(TakeSent(), Contains("list"));
+}
+
+TEST_F(S21Rollback, CostsOneReadForAGrantThatOutlivesARenewal) {
+  Lock("2", "b");
+  Unlock("2");
+  TakeSent();
+  Pass(14s);
+  EXPECT_THAT(TakeSent(), testing::ElementsAre("read g.lock.a"));
+}
+
+TEST_F(S21Rollback, ARenewalThatWasStoredBeforeTheRecordStartsNoRead) {
+  const std::uint64_t earlier = ++server.version;
+  Lock("2", "b");
+  TakeSent();
+  membership.version = earlier;
+  Give(Tick{});
+  EXPECT_THAT(TakeSent(), testing::ElementsAre("read g.lock.a"));
+}
+
+TEST_F(S21Rollback, AReadFromBeforeTheRenewalDoesNotCount) {
+  Withhold("read");
+  Call hold;
+  hold.verb = Call::Verb::kHold;
+  hold.grant = "1";
+  Submit(hold);
+  Renew();
+  TakeSent();
+  Serve();
+  EXPECT_THAT(TakeSent(), Contains("read g.lock.a"));
+}
+
+TEST_F(S21Rollback, AnUnreadRecordIsPromisedForOneLeaseDurationAtMost) {
+  Withhold("read");
+  Renew();
+  Pass(14s);
+  EXPECT_EQ(CertaintyAt(Query("1").value().grounds, now).until_valid_until, 1s);
+  const auto& waiting = Query("1", 5s);
+  Pass(1s);
+  EXPECT_THAT(waiting.value().error, HasSubstr("could not read its record"));
+  Serve();
+  EXPECT_EQ(Query("1").value().outcome, Outcome::kLost);
+}
+
+TEST_F(S21Rollback, ALongRetryAfterDoesNotEndAGrant) {
+  Withhold("read");
+  Renew();
+  Fail(ErrorCode::kThrottled, 32s);
+  EXPECT_GT(RunUntilSent("read g.lock.a"), 7s);
+  Query("1");
+  Pass(14s);
+  EXPECT_EQ(Query("1").value().outcome, Outcome::kOk);
+}
+
+TEST_F(S21Rollback, RefusalsDoNotLengthenThePauseBeforeTheRead) {
+  Withhold("read");
+  Renew();
+  for (int i = 0; i < 3; ++i) {
+    Fail(ErrorCode::kForbidden);
+    Withhold("read");
+    EXPECT_LE(RunUntilSent("read g.lock.a"), 4s);
+  }
+}
+
 }  // namespace
 }  // namespace tenure::group
