@@ -191,10 +191,7 @@ Time Records::Retire(const std::string& name, Slot* slot) {
     return kNever;
   }
   const bool may_work = hold.at_most > context_->moment.wall;
-  if (Update(name, may_work ? std::nullopt : std::optional(hold.at_least),
-             slot)) {
-    grants_->OnFreed(name);
-  }
+  if (StoreHold(name, may_work, slot)) grants_->OnFreed(name);
   if (Grant* const first = grants_->FirstWaiter(name)) {
     Blocker blocker;
     blocker.holder = context_->options.identity;
@@ -203,6 +200,22 @@ Time Records::Retire(const std::string& name, Slot* slot) {
   }
   return context_->now +
          (may_work ? Until(hold.at_most, context_->moment) : kept);
+}
+
+// Brings a record that only its hold keeps up to date. True if it is.
+bool Records::StoreHold(const std::string& name, bool may_work, Slot* slot) {
+  Updates& updates = slot->updates;
+  const Hold& hold = holds_->Of(name);
+  if (updates.dropped_as_ended == !may_work && hold.changes.empty()) {
+    return true;
+  }
+  if (!Update(name, may_work ? std::nullopt : std::optional(hold.at_least),
+              slot)) {
+    return false;
+  }
+  updates.dropped_as_ended = !may_work;
+  updates.stored.reset();
+  return true;
 }
 
 bool Records::GetsUpdates(const std::string& name) const {
@@ -415,10 +428,9 @@ bool Records::Settled() const {
     if (!ownership_->Owns(name)) return true;
     const Hold& hold = holds_->Of(name);
     const WallTime now = context_->moment.wall;
-    const auto& stored = slot.updates.stored;
-    return hold.End() > now &&
-           (hold.at_most > now || (stored && stored->ended) ||
-            slot.failures >= kUpdatesBeforeLeaving);
+    return hold.End() > now && (hold.at_most > now ||
+                                slot.updates.dropped_as_ended.value_or(false) ||
+                                slot.failures >= kUpdatesBeforeLeaving);
   });
 }
 

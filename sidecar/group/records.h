@@ -50,6 +50,9 @@ class Records {
   struct Updates {
     std::unique_ptr<Object> stored;  // null: it has to be read first
     std::vector<std::int32_t> failing;
+    // `stored` is dropped once only a hold keeps the record, because a group
+    // can have 10,000 of those. This remembers whether it was marked as ended.
+    std::optional<bool> dropped_as_ended;
     bool undeletable = false;  // so it is marked as ended
   };
 
@@ -75,6 +78,7 @@ class Records {
   Time AwaitBarrier(Ownership::Barrier barrier, Grant* grant);
   void MaintainHeld(Grant* holder, Slot* slot);
   Time Retire(const std::string& name, Slot* slot);
+  bool StoreHold(const std::string& name, bool may_work, Slot* slot);
   bool GetsUpdates(const std::string& name) const;
   bool Update(const std::string& name, std::optional<WallTime> ended,
               Slot* slot);

@@ -313,6 +313,21 @@ def memory(stage, options):
         row(f"{records:,}", f"{grants:,}", *(f"{size:.1f}" for size in sizes))
 
 
+def holds(stage, options):
+    """One sidecar fills the group with holds. Its default memory limit is 32 MiB."""
+    member = stage.member("--lock-rate=0", "--lease-duration=10m")
+
+    def hold(index):
+        taken = post(member, f"/v1/lock?key=kept-{index}&wait=50s&holdAtLeast=1h").json()
+        assert post(member, f"/v1/unlock?grant={taken['grant']}").status == 200
+
+    with concurrent.futures.ThreadPoolExecutor(16) as pool:
+        list(pool.map(hold, range(10_000)))
+    used = process_cost.memory(member.pid)["privateDirtyMb"]
+    table("Holds of one sidecar", "Private memory, MB", "Of the default limit")
+    row("10,000", f"{used:.1f}", f"{used * 1e6 / (32 << 20):.0%}")
+
+
 def schedules(stage, options):
     table("Replicas", "Due time to grant, median ms", "Uncontended lock", "Writes for a firing")
     for replicas in 3, options.members:
@@ -325,7 +340,7 @@ PARTS = {
     part.__name__: part
     for part in (
         speed, hot_key, once, ended_holds, expired_hold, dead_pod, skip, roll_out, shards, memory,
-        schedules,
+        holds, schedules,
     )
 }  # fmt: skip
 
