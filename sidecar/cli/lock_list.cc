@@ -37,6 +37,7 @@ struct MemberLine {
   std::string identity;
   const group::Object* lease = nullptr;  // null: only its records are left
   std::int32_t shard_count = 0;  // that its worker asks for; 0: no worker
+  std::int32_t max_shards = 0;   // 0: no limit
   int locks = 0;
   int shards = 0;
   std::vector<std::int32_t> failing;              // shards
@@ -101,6 +102,7 @@ Summary SummaryOf(const ListedGroup& listed) {
     } else if (kind == Kind::kWorker) {
       member.shard_count = object.shards;
       member.failing = object.failing;
+      member.max_shards = object.max_shards;
     } else if (kind == Kind::kTicket) {
       RecordLine& line = locks[names.LockOfTicket(object.name)];
       line.tickets.push_back(&object);
@@ -164,6 +166,24 @@ std::int64_t FailingShards(const Summary& summary) {
   });
 }
 
+std::int64_t StalledShards(const Summary& summary) {
+  return std::ranges::count_if(summary.shards, [](const auto& entry) {
+    return entry.second.record != nullptr && entry.second.record->stalled;
+  });
+}
+
+std::string FullWorkersText(const Summary& summary) {
+  bool any = false;
+  for (const auto& [identity, member] : summary.members) {
+    if (member.shard_count == 0) continue;
+    if (member.max_shards == 0 || member.shards < member.max_shards) return "";
+    any = true;
+  }
+  return !any ? ""
+              : "; every worker has reached --max-shards, so add pods or raise "
+                "it";
+}
+
 // The identities that use each offset. The records of a member that has left
 // say nothing about the members that replaced it.
 std::map<std::int64_t, std::vector<std::string>> Offsets(const Summary& summary,
@@ -209,6 +229,7 @@ std::string StateText(const RecordLine& line, const Summary& summary,
     } else if (record->ended) {
       state = kept ? "ended" : "expired";
     }
+    if (record->stalled) state += ", stalled";
     if (kept) state += ", kept for " + AgeText(now, until);
   }
   if (line.failing_on.empty()) return state;
@@ -253,7 +274,13 @@ std::vector<std::string> Findings(const Summary& summary, WallTime now) {
     found.emplace_back("no shard workers");
   }
   if (const std::int64_t free = FreeShards(summary); free > 0) {
-    found.push_back("free shards: " + std::to_string(free) + of_count);
+    found.push_back("free shards: " + std::to_string(free) + of_count +
+                    FullWorkersText(summary));
+  }
+  if (const std::int64_t stalled = StalledShards(summary); stalled > 0) {
+    found.push_back("stalled shards: " + std::to_string(stalled) + of_count +
+                    "; their work was told to stop over a minute ago. If it "
+                    "hangs, restart its pod, and set --move-timeout");
   }
   if (const std::int64_t failing = FailingShards(summary); failing > 0) {
     found.push_back("failing shards: " + std::to_string(failing) + of_count +
@@ -286,6 +313,7 @@ Json MemberJson(const MemberLine& member, WallTime now) {
           {"renewed", TimeJson(lease.renewed)},
           {"state", MemberState(member, now)},
           {"lease", lease.name},
+          {"maxShards", member.max_shards},
           {"failingShards", member.failing},
           {"generationOffset", member.generation_offset
                                    ? std::to_string(*member.generation_offset)
@@ -302,6 +330,7 @@ Json RecordJson(Json entry, const RecordLine& line, const Summary& summary,
   entry["lease"] = line.lease;
   entry["terminating"] = record.terminating;
   if (!entry.contains("key")) {
+    entry["stalled"] = record.stalled;
     entry["failingOn"] = line.failing_on;
     return entry;
   }
@@ -383,6 +412,7 @@ std::string LocksJson(const std::vector<ListedGroup>& groups, WallTime now) {
     entry["workers"] = LiveWorkers(summary, now);
     entry["shardsFree"] = FreeShards(summary);
     entry["shardsFailing"] = FailingShards(summary);
+    entry["shardsStalled"] = StalledShards(summary);
     entry["offsetsDiffer"] = Offsets(summary, now).size() > 1;
     for (const auto& [identity, member] : summary.members) {
       entry["members"].push_back(MemberJson(member, now));

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "sidecar/config/settings.h"
+#include "sidecar/group/options.h"
 
 namespace tenure::config {
 namespace {
@@ -55,6 +56,13 @@ const auto kTable = std::to_array<SettingSpec>({
      "Move shards between running workers once the workers have not changed "
      "for this long. A worker also waits this long after it took a shard that "
      "stayed free. Free shards are taken without this delay."},
+    {kGroup, "move-timeout", 0, &Settings::move_timeout, "DURATION", "",
+     "A shard that moves for balance is lost unless its work stops within this "
+     "time. `tenure exec` then kills its command. 0: wait for the work."},
+    {kGroup, "max-shards", 0, &Settings::max_shards, "N", "",
+     "Hold at most this many shards in this pod. Shards for which no pod has "
+     "room stay unassigned. 0: no limit.",
+     group::kMaxShards},
     {kGroup, "generation-offset", 0, &Settings::generation_offset, "N", "",
      "Add this to the generation of every lock and shard. After a restore "
      "or a move to a new datastore, give all members the value that `tenure "

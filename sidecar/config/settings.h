@@ -35,6 +35,8 @@ struct Settings {
   std::string group;  // "": none
   std::int64_t lock_rate = 100;
   Duration rebalance_delay = std::chrono::seconds(30);
+  Duration move_timeout{0};     // 0: none
+  std::int64_t max_shards = 0;  // 0: no limit
   std::int64_t generation_offset = 0;
   bool busy_until_proof = false;
 

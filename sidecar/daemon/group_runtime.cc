@@ -41,6 +41,10 @@ group::Options GroupOptions(const config::SidecarSetup& setup,
   options.generation_offset = settings.generation_offset;
   options.lock_rate = settings.lock_rate;
   options.rebalance_delay = settings.rebalance_delay;
+  options.max_shards = static_cast<std::int32_t>(settings.max_shards);
+  if (settings.move_timeout != Duration{0}) {
+    options.move_timeout = settings.move_timeout;
+  }
   options.drain_timeout = settings.drain_timeout == Duration{0}
                               ? Duration::max()
                               : settings.drain_timeout;

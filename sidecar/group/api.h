@@ -25,8 +25,9 @@ struct Object {
   std::string holder;         // the identity of a member
   std::string mark;           // tenure.dev/write
   std::string key;
-  std::int32_t seconds = 0;  // the member's lease duration
-  std::int32_t shards = 0;   // of a worker or shard: the count
+  std::int32_t seconds = 0;     // the member's lease duration
+  std::int32_t shards = 0;      // of a worker or shard: the count
+  std::int32_t max_shards = 0;  // of a worker: its --max-shards
   std::optional<WallTime> acquired;
   std::optional<WallTime> renewed;
   std::optional<WallTime> keep_until;
@@ -35,6 +36,7 @@ struct Object {
   std::vector<std::int32_t> failing;  // of a worker: shards, ascending
   std::optional<std::int64_t> generation_offset;
   bool watched = false;      // its owner sees its caller's death
+  bool stalled = false;      // of a shard: it has been draining for a minute
   bool labelled = true;      // so lists and watches of the group show it
   bool terminating = false;  // deleted, and kept by a finalizer
   bool older = false;        // of a member: it is of 0.2.0 or earlier

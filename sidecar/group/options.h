@@ -35,6 +35,8 @@ struct Options {
   std::int64_t lock_rate = 100;  // creates a second; 0: no limit
   Duration rebalance_delay = std::chrono::seconds(30);
   Duration drain_timeout = std::chrono::seconds(20);  // of a shard
+  Duration move_timeout = Duration::max();  // of one that moves for balance
+  std::int32_t max_shards = 0;              // in this pod; 0: no limit
 };
 
 }  // namespace tenure::group

@@ -218,8 +218,14 @@ bool Records::StoreHold(const std::string& name, bool may_work, Slot* slot) {
   return true;
 }
 
+bool Records::IsStalled(const std::string& name) const {
+  const Grant* const holder = grants_->Holder(name);
+  return holder != nullptr && holder->IsStalled();
+}
+
 bool Records::GetsUpdates(const std::string& name) const {
-  return holds_->Has(name) || context_->names.KindOf(name) == Kind::kWorker;
+  return holds_->Has(name) || IsStalled(name) ||
+         context_->names.KindOf(name) == Kind::kWorker;
 }
 
 // Brings the stored record up to date. True if it is.
@@ -237,8 +243,9 @@ bool Records::Update(const std::string& name, std::optional<WallTime> ended,
                            : std::max(hold.at_least, hold.at_most);
   // An end is final.
   if (stored.ended) ended = stored.ended;
-  if (stored.keep_until == keep_until && stored.ended == ended &&
-      stored.failing == updates.failing) {
+  const bool stalled = stored.stalled || IsStalled(name);
+  if (stored.keep_until == keep_until && stored.stalled == stalled &&
+      stored.ended == ended && stored.failing == updates.failing) {
     holds_->AnswerChanges(name, Reply::Outcome::kOk, "");
     return true;
   }
@@ -246,6 +253,7 @@ bool Records::Update(const std::string& name, std::optional<WallTime> ended,
   Object wanted = stored;
   wanted.keep_until = keep_until;
   wanted.ended = ended;
+  wanted.stalled = stalled;
   wanted.failing = updates.failing;
   ownership_->Update(stored, std::move(wanted));
   return false;
@@ -338,7 +346,7 @@ void Records::OnStored(const Request& request, const Object& record,
   const Object& sent = request.object;
   if (request.verb == Verb::kUpdate &&
       (record.keep_until != sent.keep_until || record.ended != sent.ended ||
-       record.failing != sent.failing)) {
+       record.stalled != sent.stalled || record.failing != sent.failing)) {
     return OnError(request, ChangedByAdmission(sent.name), slot);
   }
   if (GetsUpdates(sent.name) || slot->updates.undeletable) {

@@ -79,6 +79,7 @@ class Records {
   void MaintainHeld(Grant* holder, Slot* slot);
   Time Retire(const std::string& name, Slot* slot);
   bool StoreHold(const std::string& name, bool may_work, Slot* slot);
+  bool IsStalled(const std::string& name) const;
   bool GetsUpdates(const std::string& name) const;
   bool Update(const std::string& name, std::optional<WallTime> ended,
               Slot* slot);

@@ -21,6 +21,7 @@ struct Stats {
   std::int64_t shards_held = 0;
   std::int64_t shards_free = 0;
   std::int64_t shards_failing = 0;  // held by this member
+  std::int64_t shards_stalled = 0;  // draining here for over a minute
   std::int64_t workers = 0;
   std::int64_t offset_disagrees = 0;  // members with another generation offset
   Duration longest_wait{0};           // of the callers that wait now

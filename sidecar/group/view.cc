@@ -70,6 +70,7 @@ void View::PutRecord(const Object& object) {
   entry.list = list_;
   entry.since = context_->now;
   entry.shards = object.shards;
+  entry.max_shards = object.max_shards;
   entry.failing = object.failing;
   entry.acquired = object.acquired.value_or(WallTime{});
   const WallTime wall = context_->moment.wall;

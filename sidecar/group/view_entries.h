@@ -52,6 +52,7 @@ struct Entry {
   WallTime keep_until;  // the end of its hold
   std::vector<std::int32_t> failing;
   std::int32_t shards = 0;
+  std::int32_t max_shards = 0;
   std::uint64_t deleted_in = 0;  // the last list that may still show it
   bool watched = false;
   bool ended = false;

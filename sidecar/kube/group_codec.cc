@@ -36,6 +36,8 @@ constexpr char kKeepUntilAnnotation[] = "tenure.dev/keep-until";
 constexpr char kEndedAnnotation[] = "tenure.dev/ended";
 constexpr char kWatchedAnnotation[] = "tenure.dev/watched";
 constexpr char kFailingAnnotation[] = "tenure.dev/failing";
+constexpr char kStalledAnnotation[] = "tenure.dev/stalled";
+constexpr char kMaxShardsAnnotation[] = "tenure.dev/max-shards";
 constexpr char kOffsetAnnotation[] = "tenure.dev/generation-offset";
 constexpr char kKeyRunsAnnotation[] = "tenure.dev/key-runs";
 constexpr char kEarlierRunsAnnotation[] = "tenure.dev/earlier-runs";
@@ -99,6 +101,8 @@ void SetChangeable(const group::Object& object, nlohmann::json* annotations) {
   if (object.ended) {
     (*annotations)[kEndedAnnotation] = FormatMicroTime(*object.ended);
   }
+  // It is only ever added, which the chart's guard policy allows.
+  if (object.stalled) (*annotations)[kStalledAnnotation] = "true";
   if (object.job) (*annotations)[kJobAnnotation] = EncodeJob(*object.job);
   std::vector<std::string> failing;
   failing.reserve(object.failing.size());
@@ -159,6 +163,10 @@ group::Object ObjectOf(const nlohmann::json& lease) {
   object.renewed = TimeIn(spec, "renewTime");
   object.ended = TimeIn(annotations, kEndedAnnotation);
   object.watched = TextMember(annotations, kWatchedAnnotation) == "true";
+  object.stalled = TextMember(annotations, kStalledAnnotation) == "true";
+  object.max_shards = std::max(
+      0, ReadNumber<std::int32_t>(TextMember(annotations, kMaxShardsAnnotation))
+             .value_or(0));
   object.failing = ShardsIn(TextMember(annotations, kFailingAnnotation));
   object.generation_offset =
       ReadNumber<std::int64_t>(TextMember(annotations, kOffsetAnnotation));
@@ -251,6 +259,9 @@ std::string EncodeRecord(const std::string& name_space,
   if (record.watched) annotations[kWatchedAnnotation] = "true";
   if (record.shards > 0) {
     annotations[kShardsAnnotation] = std::to_string(record.shards);
+  }
+  if (record.max_shards > 0) {
+    annotations[kMaxShardsAnnotation] = std::to_string(record.max_shards);
   }
   if (record.generation_offset) {
     annotations[kOffsetAnnotation] = std::to_string(*record.generation_offset);

@@ -199,6 +199,9 @@ std::vector<MetricFamily> GroupMetrics(const std::string& group,
       stats.workers);
   add("tenure_shards_failing", "Shards held in this pod that keep failing.",
       stats.shards_failing);
+  add("tenure_shards_stalled",
+      "Shards in this pod that have been draining for over a minute.",
+      stats.shards_stalled);
   add("tenure_shard_failures_total", "Failures of a shard's work in this pod.",
       stats.shard_failures);
   add("tenure_locks_longest_wait_seconds",

@@ -155,6 +155,15 @@ tests:
   - expr: count by (alertname) (ALERTS{alertstate="firing"})
     eval_time: 10m
     exp_samples: [{labels: '{alertname="TenureShardsFailing"}', value: 1}]
+- name: a shard hangs while it drains
+  interval: 1m
+  input_series:
+  - {series: 'tenure_shards_stalled{namespace="shop",group="orders",pod="a"}', values: '0 1'}
+  promql_expr_test:
+  - {expr: 'ALERTS{alertstate="firing"}', eval_time: 0m}
+  - expr: count by (alertname) (ALERTS{alertstate="firing"})
+    eval_time: 1m
+    exp_samples: [{labels: '{alertname="TenureShardsStalled"}', value: 1}]
 - name: two pods take turns at a failing shard
   interval: 30s
   input_series:

@@ -66,8 +66,8 @@ class Hasher {
   void One(const group::Object& x) {
     Add(x.name, x.uid, x.version, x.holder, x.mark, x.key, x.seconds, x.shards,
         x.acquired, x.renewed, x.keep_until, x.ended, x.failing,
-        x.generation_offset, x.watched, x.labelled, x.runs.rows, x.runs.earlier,
-        x.runs.lost, x.results, x.document);
+        x.generation_offset, x.max_shards, x.stalled, x.watched, x.labelled,
+        x.runs.rows, x.runs.earlier, x.runs.lost, x.results, x.document);
     if (x.job) One(*x.job);
   }
   void One(const group::Request& x) { Add(x.id, x.verb, x.object, x.page); }
@@ -95,11 +95,11 @@ class Hasher {
   void One(const group::Stats& x) {
     Add(x.in_term, x.view_fresh, x.members, x.records, x.locks_held,
         x.locks_waiting, x.shards_held, x.shards_free, x.shards_failing,
-        x.workers, x.offset_disagrees, x.longest_wait, x.awaited_run_leases,
-        x.granted, x.lost, x.busy, x.expired_members, x.request_failures,
-        x.shard_failures, x.generations_refused, x.runs_repeated,
-        x.recent_runs_evicted, x.attempts_succeeded, x.attempts_failed,
-        x.attempts_interrupted, x.firings_missed);
+        x.shards_stalled, x.workers, x.offset_disagrees, x.longest_wait,
+        x.awaited_run_leases, x.granted, x.lost, x.busy, x.expired_members,
+        x.request_failures, x.shard_failures, x.generations_refused,
+        x.runs_repeated, x.recent_runs_evicted, x.attempts_succeeded,
+        x.attempts_failed, x.attempts_interrupted, x.firings_missed);
   }
 
   std::uint64_t* const value_;

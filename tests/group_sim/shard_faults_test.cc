@@ -2,6 +2,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <chrono>
 #include <cstdint>
 #include <cstdlib>
@@ -40,9 +41,11 @@ class Workers {
     if (std::getenv("TENURE_SIM_TRACE") != nullptr) world_.PrintWrites();
   }
 
-  void Join() {
+  void Join(std::int32_t max_shards = 0) {
+    SidecarSettings settings;
+    settings.max_shards = max_shards;
     Worker* const worker =
-        world_.AddWorker(world_.AddSidecar(), shards_, 100ms);
+        world_.AddWorker(world_.AddSidecar(settings), shards_, 100ms);
     worker->Break([this, pod = pods() - 1](std::int32_t shard) {
       return fault_(pod, shard);
     });
@@ -271,6 +274,49 @@ TEST(AnyHistoryOfFaults, RunsEachShardThatAPodCanRunWithinFiveMinutes) {
     }
     group.Set(DrawFault(&chance));
     EXPECT_THAT(group.StalledFor(5min), IsEmpty()) << group.Faults();
+  }
+}
+
+TEST(MaxShards, SmallPodsThatStartInTurnEndWithEqualShares) {
+  Workers workers(0, 32);
+  for (int i = 0; i < 4; ++i) {
+    workers.Join(12);
+    workers.world().Run(4s);
+    EXPECT_THAT(workers.Working(), testing::Each(SizeIs(testing::Le(12))));
+  }
+  workers.world().Run(1min);
+  workers.ExpectEvenShares();
+}
+
+TEST(MaxShards, AFailingShardStaysWhileNoOtherPodHasRoom) {
+  Workers workers(0, 4);
+  workers.Join(2);
+  workers.Join(2);
+  workers.Set([](int pod, std::int32_t /*shard*/) { return pod == 0; });
+  EXPECT_EQ(workers.MovesIn(6min), 0);
+  workers.Join(2);
+  EXPECT_THAT(workers.StalledFor(5min), IsEmpty());
+}
+
+TEST(MaxShards, AnyLimitsSettleWithAllTheShardsThatFit) {
+  for (const std::uint64_t seed : Seeds()) {
+    SCOPED_TRACE("TENURE_GROUP_SEED=" + std::to_string(seed));
+    sim::Chance chance(seed);
+    const auto shards = static_cast<std::int32_t>(chance.Between(1, 24));
+    Workers workers(0, shards, seed);
+    std::int32_t room = 0;
+    for (auto i = chance.Between(1, 5); i > 0; --i) {
+      const auto limit = static_cast<std::int32_t>(chance.Between(0, 8));
+      room += limit == 0 ? shards : limit;
+      workers.Join(limit);
+      workers.world().Run(chance.Between(0s, 20s));
+    }
+    workers.Set(&Everything);
+    workers.world().Run(chance.Between(0s, 4min));
+    workers.Set(&Nothing);
+    workers.world().Run(4min);
+    EXPECT_EQ(workers.MovesIn(2min), 0);
+    EXPECT_THAT(workers.StalledFor(1s), SizeIs(std::max(0, shards - room)));
   }
 }
 

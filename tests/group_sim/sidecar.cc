@@ -31,6 +31,7 @@ group::Options GroupOptions(Cluster* cluster, const std::string& identity,
   options.lease_duration_seconds = settings.times.lease_duration_seconds;
   options.rebalance_delay = settings.rebalance_delay;
   options.drain_timeout = settings.drain_timeout;
+  options.max_shards = settings.max_shards;
   options.lock_rate = settings.lock_rate;
   return options;
 }

@@ -27,6 +27,7 @@ struct SidecarSettings {
   // As release 20951ecf, it updates no record and ignores what updates add.
   bool released = false;
   Duration drain_timeout = std::chrono::seconds(20);
+  std::int32_t max_shards = 0;
 };
 
 class Sidecar : private LeaseStore, private Recorder {

@@ -101,6 +101,16 @@ groups:
       description: >-
         Their work is not done. See the holders with `tenure locks -n {{ $labels.namespace }} --group
         {{ $labels.group }}`, and the logs of the workers' sidecars.
+  - alert: TenureShardsStalled
+    # The sidecar has already waited for a minute.
+    expr: sum by (namespace, group) (tenure_shards_stalled) > 0
+    labels: {severity: warning}
+    annotations:
+      summary: '{{ $value }} shards of the group {{ $labels.group }} in {{ $labels.namespace }} do not finish draining'
+      description: >-
+        Their work was told to stop over a minute ago, and they cannot move until it returns.
+        `tenure locks -n {{ $labels.namespace }} --group {{ $labels.group }}` names the pods. If the
+        work hangs, restart them, and give the sidecars --move-timeout.
   - alert: TenureShardsFailing
     # The pods take turns at such a shard, and a scrape can fall between two turns.
     expr: max by (namespace, group) (max_over_time(tenure_shards_failing[1m])) > 0

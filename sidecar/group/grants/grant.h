@@ -96,6 +96,8 @@ class Grant {
   virtual void Review();
   virtual void OnShutdown();
 
+  // Whether its record has to show that its work does not stop.
+  virtual bool IsStalled() const { return false; }
   // The metric that counts it in its present state, or null.
   virtual std::int64_t* Gauge() const { return nullptr; }
   // For WaitingCall.

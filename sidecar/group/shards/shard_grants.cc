@@ -41,6 +41,7 @@ std::optional<Grant::Delay> WorkerGrant::DelayCreation() {
 void WorkerGrant::Describe(Object* record) const {
   Grant::Describe(record);
   record->key = "worker";
+  record->max_shards = context_->options.max_shards;
 }
 
 void WorkerGrant::OnAwarded(const Object& /*sent*/, const Object& /*record*/) {
@@ -54,7 +55,13 @@ void WorkerGrant::Confirm() {
   Grant::Confirm();
 }
 
+bool WorkerGrant::IsFull() const {
+  const std::int32_t most = context_->options.max_shards;
+  return most != 0 && std::ssize(shards_) >= most;
+}
+
 void WorkerGrant::Take(std::int32_t number) {
+  CHECK(!IsFull());
   CHECK_RULE(state() == State::kHeld && lost() == nullptr);  // S19
   shards_[number] = grants_->Add<ShardGrant>(this, number);
 }
@@ -98,7 +105,7 @@ void WorkerGrant::End() {
 void WorkerGrant::Unlock(const Call& call) {
   if (call.caller_gone && !shards_.empty()) {
     context_->stats.shard_failures += std::ssize(shards_);
-    context_->Warn("A worker died while it held shards", name(),
+    context_->Warn("A worker disconnected while it held shards", name(),
                    "its shards were released");
     for (const auto& [number, shard] : std::map(shards_)) {
       if (shard->has_record()) grants_->ownership()->Stopped(shard->id());
@@ -160,16 +167,24 @@ void ShardGrant::Confirm() {
 
 void ShardGrant::Drain() {
   if (state() == State::kWaiting) return End();
-  drain_until_ = std::min(
-      drain_until_, After(context_->now, context_->options.drain_timeout));
-  WakeAt(context_->now);
-  Move();
+  Stop(context_->options.drain_timeout,
+       "it did not drain within --drain-timeout");
 }
 
 void ShardGrant::Move() {
+  Stop(context_->options.move_timeout,
+       "it did not drain within --move-timeout");
+}
+
+void ShardGrant::Stop(Duration timeout, const char* why_lost) {
+  if (const Time until = After(context_->now, timeout); until < drain_until_) {
+    drain_until_ = until;
+    timeout_text_ = why_lost;
+    WakeAt(context_->now);
+  }
   if (std::exchange(facts_.draining, true)) return;
   news_ = true;
-  warn_at_ = context_->now + kLongDrain;
+  stalls_at_ = context_->now + kLongDrain;
   Changed();
 }
 
@@ -185,26 +200,29 @@ void ShardGrant::Changed() {
 }
 
 void ShardGrant::Lose(const char* why) {
-  if (lost() == nullptr) warn_at_ = kNever;
+  stalls_at_ = kNever;
   Grant::Lose(why);
 }
 
 void ShardGrant::End() {
+  if (stalled_) --context_->stats.shards_stalled;
   if (worker_ != nullptr) worker_->shards_.erase(facts_.shard);
   Grant::End();
 }
 
 void ShardGrant::Advance() {
-  if (context_->now >= drain_until_) {
-    Lose("it did not drain within --drain-timeout");
-  }
+  if (context_->now >= drain_until_) Lose(timeout_text_);
   if (lost() == nullptr) WakeAt(drain_until_);
-  if (context_->now >= warn_at_) {
-    warn_at_ = kNever;
-    context_->Warn("A shard has been draining for a minute", name(),
-                   "it moves when its work returns");
+  if (context_->now >= stalls_at_) {
+    stalls_at_ = kNever;
+    stalled_ = true;
+    ++context_->stats.shards_stalled;
+    context_->Wake(Topic::kRecord, name());
+    context_->Warn(
+        "A shard has been draining for a minute", name(),
+        "it moves when its work returns; --move-timeout sets a limit");
   }
-  WakeAt(warn_at_);
+  WakeAt(stalls_at_);
   Grant::Advance();
 }
 

@@ -25,6 +25,8 @@ class WorkerGrant final : public Grant {
   const std::map<std::int32_t, ShardGrant*>& shards() const { return shards_; }
   // S19: a list that began after this one has to complete.
   std::uint64_t after_list() const { return after_list_; }
+  bool IsFull() const;
+  // REQUIRES: it is held, and not full.
   void Take(std::int32_t number);
 
   std::optional<Delay> DelayCreation() override;
@@ -60,7 +62,7 @@ class ShardGrant final : public Grant {
   // Asks its work to stop. It is lost unless it is unlocked within
   // --drain-timeout.
   void Drain();
-  // The same without a deadline. REQUIRES: it is held.
+  // The same for balance, within --move-timeout. REQUIRES: it is held.
   void Move();
 
   void Describe(Object* record) const override;
@@ -70,17 +72,21 @@ class ShardGrant final : public Grant {
   void Lose(const char* why) override;
   void End() override;
   void Advance() override;
+  bool IsStalled() const override { return stalled_; }
   std::int64_t* Gauge() const override;
 
  private:
   friend class WorkerGrant;
 
   void Changed() override;
+  void Stop(Duration timeout, const char* why_lost);
   bool MayGetTime() const;
 
   WorkerGrant* worker_;  // null once that has ended
   Time drain_until_ = kNever;
-  Time warn_at_ = kNever;  // if it still drains then
+  const char* timeout_text_ = "";
+  Time stalls_at_ = kNever;  // if it still drains then
+  bool stalled_ = false;
 };
 
 }  // namespace tenure::group

@@ -55,17 +55,22 @@ bool ShardMoves::Leaves(const ShardHealth::Relapse& relapse,
                         std::span<const PlannedWorker> workers, int self,
                         int next, int kept, Time now) {
   const int count = static_cast<int>(workers.size());
-  if (count == 1) return false;
+  bool any_room = false;
   bool any_runs = false;
   for (std::size_t index = 0; index < workers.size(); ++index) {
     const PlannedWorker& worker = workers[index];
     const bool works = work_[index].works_since <= now - relapse.onset;
     any_runs |= work_[index].runs_since <= now - relapse.onset;
-    if (std::cmp_equal(index, self) || worker.Marks(relapse.shard)) continue;
+    if (std::cmp_equal(index, self) || worker.IsFullWith(work_[index].held)) {
+      continue;
+    }
+    any_room = true;
+    if (worker.Marks(relapse.shard)) continue;
     const bool lacks_share = worker.marked.empty() && kept > shards_ / count &&
                              work_[index].held < std::max(shards_ / count, 1);
     if (works || lacks_share) return true;
   }
+  if (!any_room) return false;
   // Otherwise a pod that has just joined would get the turn of every shard.
   const int equal = (shards_ + count - 1) / count;
   if (!any_runs &&

@@ -15,6 +15,7 @@ struct Share {
   bool rests = false;
   int quota = 0;
 
+  bool IsFull() const { return worker->IsFullWith(held); }
   bool Accepts(std::int32_t shard) const {
     return !rests && !worker->Marks(shard);
   }
@@ -67,6 +68,19 @@ void SetQuotas(int shards, std::vector<Share>* shares) {
       sharers.push_back(&share);
     }
   }
+  // A worker that cannot hold more than an equal part gets its limit, which may
+  // raise the part of the others.
+  while (!sharers.empty()) {
+    const int part = shards / static_cast<int>(sharers.size());
+    const auto small = std::ranges::find_if(
+        sharers,
+        [part](const Share* share) { return share->worker->IsFullWith(part); });
+    if (small == sharers.end()) break;
+    (*small)->quota = (*small)->worker->max_shards;
+    shards -= (*small)->quota;
+    sharers.erase(small);
+  }
+  if (sharers.empty()) return;
   const int count = static_cast<int>(sharers.size());
   // An excess does not count, or the order would change while it drains. But
   // older workers count it, and all must agree.
@@ -105,11 +119,12 @@ Share& TakerOf(std::int32_t number, const PlannedShard& shard,
                std::vector<Share>* shares) {
   // The last key keeps a donated shard from returning to its donor.
   Share& best = *std::ranges::min_element(*shares, {}, [&](const Share& share) {
-    return std::tuple(share.worker->Marks(number), share.rests, share.held,
-                      !shard.next_turn && share.running > 0);
+    return std::tuple(share.IsFull(), share.worker->Marks(number), share.rests,
+                      share.held, !shard.next_turn && share.running > 0);
   });
   if (!shard.next_turn) return best;
   Share& next = (*shares)[static_cast<std::size_t>(*shard.next_turn)];
+  if (next.IsFull()) return best;
   // The recovery of another shard clears marks, so they alone would let this
   // one go back and forth between two workers.
   return !best.Accepts(number) || (shard.moved_before && next.Accepts(number))
@@ -133,9 +148,11 @@ ShardPlan PlanShards(std::span<const PlannedShard> shards,
     };
     if (shard.owner == kFreeShard) {
       Share& taker = TakerOf(number, shard, &shares);
-      ++taker.held;
-      ++taker.running;
-      if (&taker == &own) plan.take.push_back(number);
+      if (!taker.IsFull()) {
+        ++taker.held;
+        ++taker.running;
+        if (&taker == &own) plan.take.push_back(number);
+      }
     } else if (shard.owner == self && std::ranges::any_of(shares, wants)) {
       plan.movable.push_back(number);
     }

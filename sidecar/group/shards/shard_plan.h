@@ -6,6 +6,8 @@
 // does not rest. If there is none, a failing shard visits the workers in turn.
 // From its second move on, the turn also decides between such workers.
 //
+// No worker gets more than its limit. If all are full, the shard stays free.
+//
 // A worker rests while shards fail only there and it runs no other. It then
 // gets no shard for balance. Resting never keeps a failing shard from moving.
 //
@@ -39,6 +41,11 @@ struct PlannedWorker {
   ShardNumbers marked;  // as failing
   // Up to 0.2.0, a worker with marks may decline its share, and none donates.
   bool older = false;
+  std::int32_t max_shards = 0;  // 0: no limit
+
+  bool IsFullWith(int held) const {
+    return max_shards != 0 && held >= max_shards;
+  }
 
   bool Marks(std::int32_t shard) const {
     return std::ranges::binary_search(marked, shard);

@@ -93,11 +93,13 @@ void Shards::ReadWorkers(std::int32_t count) {
     }
     found[entry.owner->identity] = {
         {entry.failing.begin(), std::ranges::lower_bound(entry.failing, count)},
-        entry.owner->older};
+        entry.owner->older,
+        entry.max_shards};
     if (view_->IsOwn(entry)) continue;
     live_until_ = std::min(live_until_, entry.owner->live_until);
     renewed_since_ = std::min(renewed_since_, entry.owner->unchanged_since);
   }
+  found[self].max_shards = context_->options.max_shards;
   std::vector<std::string> identities;
   workers_.clear();
   for (auto& [identity, worker] : found) {
@@ -125,16 +127,24 @@ bool Shards::IsMarked(std::int32_t number) const {
 }
 
 // Of the workers that have never had it, the one after its last holder goes
-// first. Shares then stay as they are if all shards take turns together.
-int Shards::NextTurn(const Shard& shard) const {
+// first. Shares then stay as they are if all shards take turns together. Full
+// workers come last.
+int Shards::NextTurn(const Shard& shard,
+                     const std::vector<PlannedShard>& owners) const {
   const std::size_t count = identities_.size();
   const auto last = static_cast<std::size_t>(
       std::ranges::find(identities_, shard.holders.back(), &HashOf) -
       identities_.begin());
+  std::vector<int> held(count);
+  for (const PlannedShard& one : owners) {
+    if (one.owner >= 0) ++held[static_cast<std::size_t>(one.owner)];
+  }
   const auto last_turn = [&](std::size_t place) {
     const auto found =
         std::ranges::find(shard.holders, HashOf(identities_[place % count]));
-    return found == shard.holders.end() ? -1 : found - shard.holders.begin();
+    return std::pair(
+        workers_[place % count].IsFullWith(held[place % count]),
+        found == shard.holders.end() ? -1 : found - shard.holders.begin());
   };
   return static_cast<int>(
       std::ranges::min(std::views::iota(last + 1, last + 1 + count), {},
@@ -160,7 +170,7 @@ std::vector<PlannedShard> Shards::ReadOwners(const WorkerGrant& worker) const {
   }
   for (std::size_t i = 0; i < owners.size(); ++i) {
     if (owners[i].owner != kFreeShard || !shards_[i].failed_there) continue;
-    owners[i].next_turn = NextTurn(shards_[i]);
+    owners[i].next_turn = NextTurn(shards_[i], owners);
     owners[i].moved_before = shards_[i].holders.size() > 1;
   }
   return owners;
@@ -176,7 +186,7 @@ Time Shards::Balance(WorkerGrant* worker) {
   const std::vector<PlannedShard> owners = ReadOwners(*worker);
   const Time health_due = PublishFailing(owners);
   moves_.Observe(owners, workers_, identities_, context_->now);
-  DrainFailing(*worker);
+  DrainFailing(*worker, owners);
   const ShardPlan plan = PlanShards(owners, workers_, self_);
   const bool spare = plan.quota == 0 && workers_.size() > owners.size();
   if (!std::exchange(spare_, spare) && spare) {
@@ -261,7 +271,8 @@ std::vector<ShardGrant*> Shards::KeptShards(const WorkerGrant& worker) {
   return kept;
 }
 
-void Shards::DrainFailing(const WorkerGrant& worker) {
+void Shards::DrainFailing(const WorkerGrant& worker,
+                          const std::vector<PlannedShard>& owners) {
   for (const ShardHealth::Relapse& relapse : health_.TakeRelapses()) {
     const std::vector<ShardGrant*> kept = KeptShards(worker);
     const auto shard = std::ranges::find(
@@ -271,7 +282,7 @@ void Shards::DrainFailing(const WorkerGrant& worker) {
     if (shard != kept.end() && own().Marks(relapse.shard) &&
         moves_.Leaves(
             relapse, workers_, self_,
-            NextTurn(shards_[static_cast<std::size_t>(relapse.shard)]),
+            NextTurn(shards_[static_cast<std::size_t>(relapse.shard)], owners),
             static_cast<int>(kept.size()), context_->now)) {
       (*shard)->Drain();
     }
@@ -308,7 +319,8 @@ Time Shards::TakeFree(WorkerGrant* worker,
   const auto requested = [](const auto& shard) {
     return shard.second->state() == State::kWaiting;
   };
-  if (!overdue.empty() && std::ranges::none_of(worker->shards(), requested)) {
+  if (!overdue.empty() && !worker->IsFull() &&
+      std::ranges::none_of(worker->shards(), requested)) {
     Take(worker, overdue[context_->random.Below(overdue.size())]);
     took_overdue_ = now;
   }

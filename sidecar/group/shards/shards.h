@@ -48,13 +48,15 @@ class Shards {
   Time TakeFree(WorkerGrant* worker, const std::vector<PlannedShard>& owners,
                 const ShardPlan& plan);
   Time DrainExcess(WorkerGrant* worker, const ShardPlan& plan);
-  void DrainFailing(const WorkerGrant& worker);
+  void DrainFailing(const WorkerGrant& worker,
+                    const std::vector<PlannedShard>& owners);
 
   // Updates `identities_`, `workers_`, `self_` and `live_until_`.
   void ReadWorkers(std::int32_t count);
   std::vector<PlannedShard> ReadOwners(const WorkerGrant& worker) const;
   bool IsMarked(std::int32_t number) const;  // by any worker
-  int NextTurn(const Shard& shard) const;
+  int NextTurn(const Shard& shard,
+               const std::vector<PlannedShard>& owners) const;
   int WorkerNamed(const std::string& identity) const;
   const PlannedWorker& own() const {
     return workers_[static_cast<std::size_t>(self_)];

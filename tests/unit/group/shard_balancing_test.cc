@@ -228,5 +228,47 @@ TEST(Balancing, ARequestedShardDelaysDrainingAndALostOneCountsAsDrained) {
   EXPECT_THAT(Numbers(&scene), ElementsAre(1));
 }
 
+TEST(Balancing, AShardThatDrainsForAMinuteIsShownAsStalled) {
+  MemberScene scene;
+  scene.Join("w", 2);
+  AddWorker(&scene, "x", 2);
+  Work(&scene, 89s);
+  EXPECT_EQ(scene.stats().shards_stalled, 0);
+  Work(&scene, 2s);
+  EXPECT_EQ(scene.stats().shards_stalled, 1);
+  EXPECT_TRUE(scene.server.objects.at("g.shard.1").stalled);
+  EXPECT_FALSE(scene.server.objects.at("g.shard.0").stalled);
+  scene.Unlock(ShardsOf(&scene).at(1).grant);
+  EXPECT_EQ(scene.stats().shards_stalled, 0);
+  EXPECT_FALSE(scene.Has("g.shard.1"));
+}
+
+TEST(Balancing, AMoveTimeoutEndsTheGrantAndLetsItsPromiseRunOut) {
+  Options options = TestOptions();
+  options.move_timeout = 5s;
+  MemberScene scene(options);
+  scene.Join("w", 2);
+  AddWorker(&scene, "x", 2);
+  Work(&scene, 34s);
+  const std::string moving = ShardsOf(&scene).at(1).grant;
+  Work(&scene, 2s);
+  EXPECT_THAT(scene.Query(moving).value().error,
+              testing::HasSubstr("--move-timeout"));
+  EXPECT_TRUE(scene.Has("g.shard.1"));
+  Work(&scene, kW);
+  EXPECT_FALSE(scene.Has("g.shard.1"));
+}
+
+TEST(Balancing, AFullWorkerLeavesTheOtherShardsFree) {
+  Options options = TestOptions();
+  options.max_shards = 2;
+  MemberScene scene(options);
+  scene.Join("w", 5);
+  Work(&scene, 1min);
+  EXPECT_THAT(Numbers(&scene), ElementsAre(0, 1));
+  EXPECT_EQ(scene.stats().shards_free, 3);
+  EXPECT_EQ(scene.server.objects.at("g.worker.me").max_shards, 2);
+}
+
 }  // namespace
 }  // namespace tenure::group

@@ -227,8 +227,9 @@ TEST_F(FailingShard, IsForgottenWithTheShardCount) {
   gone.caller_gone = true;
   Submit(gone);
   EXPECT_EQ(stats().shard_failures, 3 + 4);
-  EXPECT_THAT(TakeNotices(),
-              testing::Contains("warning: A worker died while it held shards"));
+  EXPECT_THAT(
+      TakeNotices(),
+      testing::Contains("warning: A worker disconnected while it held shards"));
   gone.grant = "lock";
   Lock("lock", "a");
   Submit(gone);

@@ -241,5 +241,13 @@ TEST(ShardPlan, NoWorkerDonatesToOneThatRestsOrHasNoMarks) {
   EXPECT_FALSE(Plan({0, 0, 0}, {{2}, {}}, 0).donates);
 }
 
+TEST(ShardLimits, AFullWorkerMissesItsTurnAndTheOthersDivideTheRest) {
+  const std::vector<PlannedWorker> workers{{{}, false, 1}, {{1}}};
+  const std::vector<PlannedShard> shards{{0}, {kFreeShard, 0}, {1}, {1}};
+  EXPECT_EQ(PlanShards(shards, workers, 0).quota, 1);
+  EXPECT_EQ(PlanShards(shards, workers, 1).quota, 3);
+  EXPECT_THAT(PlanShards(shards, workers, 1).take, ElementsAre(1));
+}
+
 }  // namespace
 }  // namespace tenure::group
