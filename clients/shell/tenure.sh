@@ -707,11 +707,15 @@ _tenure_follow_grant() {
 _tenure_unlock() {
   [ -n "$_tenure_grant" ] || return 1
   _tenure_patience=1 _tenure_route="/v1/unlock?grant=$_tenure_grant${1:+&code=$1}"
-  [ "${1:-}" != 0 ] || _tenure_patience=31
+  _tenure_tries=1
+  [ "${1:-}" != 0 ] || _tenure_patience=31 _tenure_tries=3
   _tenure_grant=''
   while :; do
     _tenure_unlocked=$(_tenure_curl "$_tenure_grantor" "$_tenure_patience" "$_tenure_route" \
-      -X POST -H 'Content-Length: 0') || :
+      -X POST -H 'Content-Length: 0') || {
+      # A success is reported again if the connection broke. 28 is a timeout.
+      [ $? = 28 ] || [ $((_tenure_tries -= 1)) = 0 ] || continue
+    }
     case $_tenure_unlocked in
       *'"recorded":true'*) return 0 ;;
       *'"recording":true'*) ;;

@@ -121,7 +121,8 @@ struct Reply {
   Outcome outcome = Outcome::kOk;
   std::string error;
   Blocker blocker;
-  Duration ended_ago{0};  // kDone, by the wall clocks
+  bool recording = false;  // kUnrecorded: a repeated unlock waits further
+  Duration ended_ago{0};   // kDone, by the wall clocks
 
   // S1, S14: valid while `grounds` say "held" and `validity` lasts.
   GrantFacts facts;

@@ -42,6 +42,12 @@ GrantReply Skipped(const group::Reply& said) {
   return reply;
 }
 
+GrantReply NotRecorded(const group::Reply& said) {
+  GrantReply reply = GrantError(503, "unrecorded", said.error);
+  if (said.recording) reply.more = MembersOf({{"recording", true}});
+  return reply;
+}
+
 GrantReply ErrorOf(const group::Reply& said, bool busy_until_proof) {
   switch (said.outcome) {
     case Outcome::kLost:
@@ -57,7 +63,7 @@ GrantReply ErrorOf(const group::Reply& said, bool busy_until_proof) {
     case Outcome::kRepeated:
       return GrantError(409, "repeated", said.error);
     case Outcome::kUnrecorded:
-      return GrantError(503, "unrecorded", said.error);
+      return NotRecorded(said);
     case Outcome::kOk:
       return {};
     case Outcome::kRecorded:

@@ -1,12 +1,12 @@
 #include "sidecar/work/run_rules.h"
 
 #include <algorithm>
-#include <chrono>
 #include <vector>
 
 #include "sidecar/authority/canary.h"
 #include "sidecar/authority/input.h"
 #include "sidecar/authority/last_run.h"
+#include "sidecar/group/runs/record_limit.h"
 
 namespace tenure::work {
 
@@ -51,11 +51,9 @@ std::string RenewalsFailText(const LeaseView& lease) {
 
 bool IsUrgent(Duration time_left) { return time_left <= kUrgentWithin; }
 
-// One lease duration is for the rest of the term, and four are for an outage
-// and the next acquisition. A short lease does not make outages shorter.
 Duration RecordLimit(const LeaseView& lease) {
   if (CANARY(kStopsRecordingWithTheTerm)) return lease.valid_for;
-  return std::max<Duration>(5 * lease.lease_duration, std::chrono::seconds(30));
+  return group::RecordLimit(lease.lease_duration);
 }
 
 std::optional<FinishedRun> RecordedSuccess(const Run& run,

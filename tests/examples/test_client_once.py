@@ -205,9 +205,9 @@ def test_a_run_is_retried_at_the_limit_and_fails_without_its_record(false, worke
     assert one.say("return").startswith("not held")
 
 
-def test_a_run_waits_for_as_long_as_the_sidecar_is_recording_it(false, worker):
+def test_a_success_is_reported_again_after_a_broken_connection_and_while_recording(false, worker):
     recording = says.answer(503, b'{"error":"not yet","reason":"unrecorded","recording":true}')
-    replies = [recording, recording, says.answer(200, b'{"unlocked":true,"recorded":true}')]
+    replies = [b"", recording, recording, says.answer(200, b'{"unlocked":true,"recorded":true}')]
     false.routes[b"/v1/term"] = says.bound(says.granted())
     false.routes[b"/v1/grant"] = says.late(0.05, says.granted())
     false.routes[b"/v1/unlock"] = lambda connection: connection.sendall(replies.pop(0))

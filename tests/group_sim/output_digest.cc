@@ -86,8 +86,9 @@ class Hasher {
     Add(x.generation, x.sent.instant, x.renew_by, x.valid_for, x.clock_doubt);
   }
   void One(const group::Reply& x) {
-    Add(x.call, x.outcome, x.error, x.blocker, x.ended_ago, x.facts,
-        x.grounds.term, x.validity.from, x.validity.after, x.shards, x.records);
+    Add(x.call, x.outcome, x.error, x.blocker, x.recording, x.ended_ago,
+        x.facts, x.grounds.term, x.validity.from, x.validity.after, x.shards,
+        x.records);
   }
   void One(const group::Notice& x) {
     Add(x.warning, x.message, x.name, x.detail, x.field);

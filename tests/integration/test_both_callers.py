@@ -1,9 +1,14 @@
-"""One table of outcomes for a run under a lease, through `exec --once` and Python's once()."""
+"""One table of outcomes for runs by lease or key, through `exec --once` and Python's once()."""
 
+import contextlib
 import pathlib
+import select
 import signal
+import socket
 import sys
+import threading
 import time
+import types
 
 import pytest
 
@@ -30,13 +35,13 @@ if len(sys.argv) == 2:
     work()
 else:
     import tenure
-    tenure.once("bill", work, timeout=float(sys.argv[2]), stop=stop)
+    tenure.once("bill", work, timeout=float(sys.argv[2]), stop=stop, key=sys.argv[3] or None)
 """
 
 
 class Job:
-    def __init__(self, caller, folder, process):
-        self.caller, self.folder, self.process = caller, folder, process
+    def __init__(self, caller, key, folder, process):
+        self.caller, self.key, self.folder, self.process = caller, key, folder, process
         self.tries = 0
         (folder / "starts").touch()
 
@@ -53,8 +58,10 @@ class Job:
             "PYTHONPATH": str(CLIENT),
         }
         if self.caller == "client":
-            return self.process(name, *work, timeout, program=sys.executable, environment=variables)
+            work += [timeout, self.key]
+            return self.process(name, *work, program=sys.executable, environment=variables)
         flags = ["--once", "--run-id=bill", f"--timeout={timeout}s"]
+        flags += [f"--lock={self.key}"] if self.key else []
         return self.process(
             name, "exec", *flags, "--", sys.executable, *work, environment=variables
         )
@@ -76,25 +83,36 @@ class Job:
         return self.starts
 
 
+@pytest.fixture
+def key():
+    return ""
+
+
+also_by_key = pytest.mark.parametrize("key", ["", "billing"], ids=["lease", "key"])
+
+
 @pytest.fixture(params=["exec", "client"])
-def job(request, tmp_path, process):
-    return Job(request.param, tmp_path, process)
+def job(request, key, tmp_path, process):
+    return Job(request.param, key, tmp_path, process)
 
 
 @pytest.fixture
-def one(sidecar):
-    made = sidecar("one", "--absent-lease=take", times=DEFAULT_TIMES)
+def one(sidecar, key):
+    group = ["--group=shop"] if key else []
+    made = sidecar("one", "--absent-lease=take", *group, times=DEFAULT_TIMES)
     made.wait_for("held")
     return made
 
 
 @pytest.mark.parametrize(("code", "starts"), [(0, 1), (1, 2)])
+@also_by_key
 def test_only_a_success_is_skipped_by_the_retry(job, one, code, starts):
     job.end(code)
     assert job.call(one).wait() == code
     assert job.starts_after_a_retry(one) == starts
 
 
+@also_by_key
 def test_a_run_that_was_told_to_stop_is_repeated(job, one):
     running = job.start(one)
     running.signal(signal.SIGTERM)
@@ -120,6 +138,7 @@ def test_no_run_starts_while_renewals_fail(job, dev, sidecar, status):
     assert job.starts_after_a_retry(one) == 1
 
 
+@also_by_key
 def test_a_short_outage_during_the_work_changes_nothing(job, dev, one):
     running = job.start(one)
     dev.fault("close")
@@ -132,6 +151,7 @@ def test_a_short_outage_during_the_work_changes_nothing(job, dev, one):
 
 @pytest.mark.thorough
 @pytest.mark.parametrize("outage", [18, 38])
+@also_by_key
 def test_a_run_that_ends_as_an_outage_begins_is_not_repeated(job, dev, one, outage):
     running = job.start(one)
     dev.fault("close")
@@ -139,6 +159,43 @@ def test_a_run_that_ends_as_an_outage_begins_is_not_repeated(job, dev, one, outa
     time.sleep(outage)
     dev.heal()
     assert running.wait(60) == 0
+    assert job.starts_after_a_retry(one) == 1
+
+
+@contextlib.contextmanager
+def breaking_relay(path, target, marker):
+    """Closes the first connection that carries `marker`. Yields an event for that."""
+    broken = threading.Event()
+
+    def relay(caller):
+        with caller, socket.socket(socket.AF_UNIX) as far, contextlib.suppress(OSError):
+            far.connect(str(target))
+            while data := (source := select.select([caller, far], [], [])[0][0]).recv(65536):
+                if marker in data and not broken.is_set():
+                    broken.set()
+                    return
+                (far if source is caller else caller).sendall(data)
+
+    def accept():
+        with contextlib.suppress(OSError):
+            while True:
+                threading.Thread(target=relay, args=[listener.accept()[0]], daemon=True).start()
+
+    with socket.create_server(path, family=socket.AF_UNIX) as listener:
+        threading.Thread(target=accept, daemon=True).start()
+        yield broken
+        listener.shutdown(socket.SHUT_RDWR)
+
+
+@pytest.mark.parametrize("key", ["billing"])
+@pytest.mark.parametrize("marker", [b"&code=0", b'"recorded":true'], ids=["request", "response"])
+def test_a_success_outlasts_a_broken_connection(job, one, marker):
+    path = str(pathlib.Path(one.control_socket).with_name("relay"))
+    job.end()
+    with breaking_relay(path, one.control_socket, marker) as broken:
+        call = job.call(types.SimpleNamespace(control_socket=path, status_socket=one.status_socket))
+        assert call.wait(70) == 0, call.stderr
+    assert broken.is_set()
     assert job.starts_after_a_retry(one) == 1
 
 

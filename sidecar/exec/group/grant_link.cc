@@ -18,6 +18,9 @@ using std::chrono::seconds;
 constexpr Duration kResponseLimit = seconds(5);
 // Even for a try, the sidecar waits this long for the API server.
 constexpr Duration kLongestTry = seconds(5);
+// The sidecar responds to the unlock of a completed run within this time.
+constexpr Duration kRecordWithin = seconds(30);
+constexpr int kMostBrokenReports = 3;
 constexpr Duration kShortestQuery = std::chrono::milliseconds(20);
 constexpr Duration kLongestQuery = seconds(1);
 constexpr std::size_t kLongestError = 1000;
@@ -64,13 +67,19 @@ void GrantLink::Query(const std::string& route, const std::string& grant,
        wait + kResponseLimit, now);
 }
 
-void GrantLink::Unlock(const std::string& grant, int code, const Instant& now,
-                       Duration wait) {
-  Send(WithCode("/v1/unlock", grant, code), wait + kResponseLimit, now);
+void GrantLink::Unlock(const std::string& grant, int code, const Instant& now) {
+  Send(WithCode("/v1/unlock", grant, code), kResponseLimit, now);
+}
+
+void GrantLink::ReportSuccess(const std::string& grant, const Instant& now) {
+  success_ = WithCode("/v1/unlock", grant, 0);
+  broken_reports_ = 0;
+  Send(*success_, kRecordWithin + kResponseLimit, now);
 }
 
 void GrantLink::EndAttempt(const std::string& grant, const AttemptEnd& end,
                            const Instant& now) {
+  if (end.code == 0 && !end.withdrawn) return ReportSuccess(grant, now);
   http::Question unlock = WithCode("/v1/unlock", grant, end.code);
   if (!end.error.empty()) {
     unlock.target +=
@@ -95,6 +104,20 @@ void GrantLink::Send(const http::Question& question, Duration limit,
 
 std::optional<GrantResponse> GrantLink::Receive(const Instant& now) {
   if (!busy()) return std::nullopt;
+  const bool timed_out = send_error_.empty() && limit_->Passed(now);
+  std::optional<GrantResponse> response = ReceiveOne(now);
+  if (!response || !success_) return response;
+  const bool broken = !response->responded && !timed_out;
+  if (response->recording ||
+      (broken && ++broken_reports_ < kMostBrokenReports)) {
+    Send(*success_, kRecordWithin + kResponseLimit, now);
+    return std::nullopt;
+  }
+  success_.reset();
+  return response;
+}
+
+std::optional<GrantResponse> GrantLink::ReceiveOne(const Instant& now) {
   GrantResponse failure;
   failure.asked = limit_->from;
   if (!send_error_.empty()) {
@@ -114,11 +137,13 @@ std::optional<GrantResponse> GrantLink::Receive(const Instant& now) {
   } else {
     return std::nullopt;
   }
-  Cancel();
+  client_.Close();
+  limit_.reset();
   return failure;
 }
 
 void GrantLink::Cancel() {
+  success_.reset();
   client_.Close();
   limit_.reset();
 }

@@ -17,8 +17,6 @@
 
 namespace tenure::exec {
 
-// The sidecar responds to the unlock of a completed run within this time.
-inline constexpr Duration kRecordWithin = std::chrono::seconds(30);
 inline constexpr Duration kRecordAfterSignal = std::chrono::seconds(2);
 
 class GrantLink {
@@ -34,10 +32,11 @@ class GrantLink {
   // its response for a part of `certain`, the time that the caller has left.
   void Query(const std::string& route, const std::string& grant,
              Duration certain, const Instant& now);
-  // `code` is the work's exit code: 0 keeps a lock's hold-at-least, and records
-  // a run. The sidecar may take `wait` for that.
-  void Unlock(const std::string& grant, int code, const Instant& now,
-              Duration wait = Duration{0});
+  // `code` is the work's exit code: 0 keeps a lock's hold-at-least.
+  void Unlock(const std::string& grant, int code, const Instant& now);
+  // The unlock of a run that has succeeded. It is repeated while the sidecar is
+  // still recording, and if the connection breaks.
+  void ReportSuccess(const std::string& grant, const Instant& now);
   // The unlock of a scheduled job's attempt.
   void EndAttempt(const std::string& grant, const AttemptEnd& end,
                   const Instant& now);
@@ -57,9 +56,13 @@ class GrantLink {
   void Send(const http::Question& question, Duration limit, const Instant& now,
             int descriptor = -1);
 
+  std::optional<GrantResponse> ReceiveOne(const Instant& now);
+
   http::Client client_;
   std::optional<Deadline> limit_;  // of the request, from before it was sent
   std::string send_error_;
+  std::optional<http::Question> success_;  // the request, if it reports one
+  int broken_reports_ = 0;
 };
 
 }  // namespace tenure::exec

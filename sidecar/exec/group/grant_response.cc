@@ -106,6 +106,7 @@ GrantResponse ReadGrantResponse(int status, std::string_view body,
   }
   response.error = OneLine(status::ReadError(body), kLongestText);
   response.reason = http::TextMember(document, "reason");
+  response.recording = FlagMember(document, "recording");
   response.proof = MsMember(document, "proofMs");
   response.holder = OneLine(http::TextMember(document, "holder"), kLongestText);
   response.holder_silent = MsMember(document, "holderSilentMs");

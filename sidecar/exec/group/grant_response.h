@@ -43,7 +43,8 @@ struct GrantResponse {
   std::string last_success;  // "": none
   std::uint64_t attempt = 0;
 
-  bool recorded = false;  // the run that an unlock has ended
+  bool recorded = false;   // the run that an unlock has ended
+  bool recording = false;  // not yet, and the sidecar is still trying
 
   // With any other status.
   std::string error;  // one line

@@ -177,7 +177,7 @@ class LockClaim : public Claim {
     }
     command_.reset();
     recording_ = true;
-    link_.Unlock(grant_, kExitOk, now, kRecordWithin);
+    link_.ReportSuccess(grant_, now);
   }
 
   void Finish(const RunOutcome& outcome) {

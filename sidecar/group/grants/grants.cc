@@ -4,6 +4,12 @@
 
 namespace tenure::group {
 
+namespace {
+
+constexpr std::size_t kMaxVerdicts = 128;
+
+}  // namespace
+
 bool Grants::Admit(const Call& call) {
   if (context_->draining) {
     context_->Respond(call.id, Reply::Outcome::kDraining, kDrainingText);
@@ -65,17 +71,26 @@ void Grants::Query(const Call& call) {
 void Grants::Unlock(const Call& call) {
   Grant* const grant = Find(call.grant);
   if (grant == nullptr) {
-    context_->Respond(call.id, Reply::Outcome::kOk);
+    Reply& reply = context_->Respond(call.id, Reply::Outcome::kOk);
+    for (const auto& [id, verdict] : verdicts_) {
+      if (id != call.grant || call.code != 0) continue;
+      reply.outcome = verdict.outcome;
+      reply.error = verdict.text;
+    }
     return;
   }
   if (grant->award() != nullptr) ownership_->Stopped(call.grant);
   grant->Unlock(call);
 }
 
-void Grants::Release(Grant* grant, PendingUnlock unlock) {
+void Grants::Release(Grant* grant, UnlockReply unlock) {
   const Task task{Topic::kGrant, grant->id()};
   const bool had_record = grant->has_record();
   grant->End();
+  if (unlock.outcome != Reply::Outcome::kOk) {
+    if (verdicts_.size() == kMaxVerdicts) verdicts_.pop_front();
+    verdicts_.emplace_back(task.key, unlock);
+  }
   if (unlock.call == 0) return;
   if (!had_record) {
     context_->Respond(unlock.call, unlock.outcome);
@@ -93,7 +108,7 @@ void Grants::OnFreed(const std::string& name) {
 }
 
 void Grants::AnswerUnlock(const std::string& id) {
-  const PendingUnlock unlock = std::move(unlocks_.extract(id).mapped());
+  const UnlockReply unlock = std::move(unlocks_.extract(id).mapped());
   auto entry = unlocked_ids_.lower_bound(unlock.name);
   while (entry->second != id) ++entry;
   unlocked_ids_.erase(entry);

@@ -8,6 +8,7 @@
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
+#include <deque>
 #include <functional>
 #include <map>
 #include <memory>
@@ -83,8 +84,8 @@ class Grants {
  private:
   friend class Grant;
 
-  // An unlock whose reply waits for the deletion of the record.
-  struct PendingUnlock {
+  // It waits for the deletion of the record.
+  struct UnlockReply {
     std::string name;
     std::uint64_t call = 0;
     Reply::Outcome outcome = Reply::Outcome::kOk;
@@ -97,7 +98,7 @@ class Grants {
   void Uncount(Grant* grant);
   void Count(Grant* grant, bool first_in_line);
   void Destroy(Grant* grant);
-  void Release(Grant* grant, PendingUnlock unlock);
+  void Release(Grant* grant, UnlockReply unlock);
   void AnswerUnlock(const std::string& id);
   // `visit` may end any grant.
   void ForEach(const std::function<void(Grant*)>& visit);
@@ -107,7 +108,9 @@ class Grants {
   const ViewFeed* const feed_;
   Ownership* const ownership_;
   std::map<std::string, std::unique_ptr<Grant>> grants_;  // by id
-  std::map<std::string, PendingUnlock> unlocks_;          // by id
+  std::map<std::string, UnlockReply> unlocks_;            // by id
+  // The last verdicts on runs, by id, for callers that repeat their unlock.
+  std::deque<std::pair<std::string, UnlockReply>> verdicts_;
   // By the record's name.
   std::map<std::string, std::vector<Grant*>> lines_;
   std::multimap<std::string, std::string> unlocked_ids_;

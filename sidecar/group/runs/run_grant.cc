@@ -5,12 +5,13 @@
 #include <utility>
 
 #include "sidecar/base/duration_text.h"
+#include "sidecar/group/runs/record_limit.h"
 
 namespace tenure::group {
 namespace {
 
-// For how long a run keeps its lock while its result is stored.
-constexpr Duration kRecordWithin = std::chrono::seconds(30);
+// Released clients wait this long for the reply to a success.
+constexpr Duration kReplyWithin = std::chrono::seconds(30);
 constexpr Duration kWarnIfKeptFor = std::chrono::minutes(1);
 constexpr int kKilled = 137;
 
@@ -59,6 +60,7 @@ void RunGrant::Lose(const char* why) {
 
 void RunGrant::Unlock(const Call& call) {
   if (state() == State::kRecording) {
+    if (call.code == 0 && code_ == 0) return RepeatUnlock(call.id);
     context_->Respond(call.id, Reply::Outcome::kOk);
   } else if (state() == State::kHeld &&
              (lost() == nullptr || call.code != 0 || AwaitsStorage())) {
@@ -77,8 +79,8 @@ void RunGrant::BeginRecording(std::uint64_t call, int code) {
   FailQueries();
   code_ = code;
   unlock_ = call;
-  reply_at_ = now + (code == 0 ? kRecordWithin : kUnlockWithin);
-  give_up_at_ = AwaitsStorage() ? kNever : now + kRecordWithin;
+  reply_at_ = now + (code == 0 ? kReplyWithin : kUnlockWithin);
+  record_by_ = now + TimeToRecord();
   warn_at_ = now + kWarnIfKeptFor;
   if (code == 0 && lost() != nullptr) OnLateSuccess();
   SetState(State::kRecording);
@@ -94,23 +96,51 @@ void RunGrant::Advance() {
   LockGrant::Advance();
 }
 
+Duration RunGrant::TimeToRecord() const {
+  if (code_ != 0) return kReplyWithin;
+  return RecordLimit(
+      std::chrono::seconds(context_->options.lease_duration_seconds));
+}
+
+void RunGrant::RepeatUnlock(std::uint64_t call) {
+  AnswerUnlock();
+  unlock_ = call;
+  reply_at_ = std::min(context_->now + kReplyWithin, record_by_);
+  WakeAt(context_->now);
+}
+
 void RunGrant::AwaitRecording() {
   if (context_->now < reply_at_) return WakeAt(reply_at_);
-  // A failure is not worth delaying the retry while requests fail.
-  const bool gives_up =
-      context_->now >= give_up_at_ || (code_ != 0 && error && !AwaitsStorage());
-  const auto outcome =
-      code_ == 0 ? Reply::Outcome::kUnrecorded : Reply::Outcome::kOk;
-  std::string text;
-  if (code_ == 0 && (gives_up || unlock_ != 0)) {
-    text = "run " + run_ + " succeeded, but was not recorded within " +
-           TimeText(kRecordWithin) + "; it may run again";
-    if (error) text += ": " + error->message;
-    context_->Warn("Could not record a run", name(), text);
+  const bool overdue = context_->now >= record_by_;
+  if (overdue && code_ == 0 && !std::exchange(warned_, true)) {
+    context_->Warn("Could not record a run", name(), UnrecordedText());
   }
-  if (gives_up) return Finish(outcome, text);
-  if (unlock_ != 0) context_->Respond(std::exchange(unlock_, 0), outcome, text);
-  WakeAt(give_up_at_);
+  // A failure is not worth delaying the retry while requests fail.
+  if (!AwaitsStorage() && (overdue || (code_ != 0 && error))) {
+    return Finish(UnrecordedOutcome(), UnrecordedText());
+  }
+  AnswerUnlock();
+  if (!overdue) WakeAt(record_by_);
+}
+
+void RunGrant::AnswerUnlock() {
+  if (unlock_ == 0) return;
+  Reply& reply = context_->Respond(std::exchange(unlock_, 0),
+                                   UnrecordedOutcome(), UnrecordedText());
+  reply.recording = code_ == 0 && context_->now < record_by_;
+}
+
+// Only the caller of a success depends on the record.
+Reply::Outcome RunGrant::UnrecordedOutcome() const {
+  return code_ == 0 ? Reply::Outcome::kUnrecorded : Reply::Outcome::kOk;
+}
+
+std::string RunGrant::UnrecordedText() const {
+  if (code_ != 0) return "";
+  return "run " + run_ + " succeeded, but was not recorded " +
+         (context_->now < record_by_ ? "yet"
+                                     : "within " + TimeText(TimeToRecord())) +
+         "; it may run again" + (error ? ": " + error->message : "");
 }
 
 // O6: these waits have no limit, so they must not be silent.

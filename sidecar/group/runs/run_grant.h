@@ -62,6 +62,11 @@ class RunGrant : public LockGrant {
   bool KeepsKey() const { return keep_ && lapse_ == Lapse::kNo; }
   void BeginRecording(std::uint64_t call, int code);
   void AwaitRecording();
+  void RepeatUnlock(std::uint64_t call);
+  void AnswerUnlock();
+  Reply::Outcome UnrecordedOutcome() const;
+  std::string UnrecordedText() const;
+  Duration TimeToRecord() const;
   void WarnIfKept();
 
   WarningLimit* const warnings_;
@@ -72,7 +77,8 @@ class RunGrant : public LockGrant {
   int code_ = 0;
   std::uint64_t unlock_ = 0;  // the call; 0: no reply is owed
   Time reply_at_{0};
-  Time give_up_at_{0};
+  Time record_by_{0};
+  bool warned_ = false;  // that it was not recorded by then
 };
 
 }  // namespace tenure::group

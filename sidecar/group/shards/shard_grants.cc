@@ -1,6 +1,5 @@
 #include "sidecar/group/shards/shard_grants.h"
 
-#include <algorithm>
 #include <chrono>
 #include <utility>
 

@@ -93,8 +93,8 @@ TEST_F(S22LostRun, KeepsKeyAndResultAfterItsReply) {
   Pass(2min);
   EXPECT_EQ(reply.value().outcome, Outcome::kUnrecorded);
   EXPECT_THAT(TakeNotices(),
-              ElementsAre("warning: Could not record a run",
-                          "warning: A run has kept its key for a minute"));
+              ElementsAre("warning: A run has kept its key for a minute",
+                          "warning: Could not record a run"));
   EXPECT_TRUE(Has("g.lock.a"));
   Fail(ErrorCode::kOutcomeUnknown);
   Pass(1s);

@@ -299,5 +299,37 @@ TEST(RunRecords, AreEmptyOnlyWithoutRowsDigestsAndLostAttempts) {
   EXPECT_FALSE((RunRecords{{}, "", rows}.empty()));
 }
 
+TEST_F(S22Run, ARepeatedUnlockWaitsForFiveLeaseDurationsInAll) {
+  Once("1", "r1");
+  Withhold("update");
+  for (const Duration wait : {30s, 30s, 15s}) {
+    const auto& reply = Unlock("1");
+    Pass(wait - 1ms);
+    EXPECT_FALSE(reply);
+    Pass(1ms);
+    EXPECT_EQ(reply.value().outcome, Outcome::kUnrecorded);
+    EXPECT_EQ(reply.value().recording, wait == 30s);
+    EXPECT_EQ(Has("g.lock.a"), wait == 30s);
+  }
+}
+
+TEST_F(S22Run, ARepeatedUnlockGetsTheVerdictOnOneOfTheLastRuns) {
+  Once("1", "r1");
+  Withhold("update");
+  const auto& broken = Unlock("1");
+  const auto& repeated = Unlock("1");
+  EXPECT_TRUE(broken.value().recording);
+  EXPECT_EQ(Unlock("1", 137).value().outcome, Outcome::kOk);
+  Serve();
+  EXPECT_EQ(repeated.value().outcome, Outcome::kRecorded);
+  EXPECT_EQ(Unlock("1", 137).value().outcome, Outcome::kOk);
+  for (int i = 0; i < 128; ++i) {
+    ASSERT_EQ(Unlock("1").value().outcome, Outcome::kRecorded);
+    Once("2", std::to_string(i));
+    Unlock("2");
+  }
+  EXPECT_EQ(Unlock("1").value().outcome, Outcome::kOk);
+}
+
 }  // namespace
 }  // namespace tenure::group

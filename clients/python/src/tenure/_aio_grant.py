@@ -199,5 +199,5 @@ async def record(grant: Grant, code: int = 0) -> tuple[Response, asyncio.Cancell
                 cancellation = error
         if unlocking.cancelled():  # a program that shuts down may cancel all tasks
             continue
-        if cancellation or not unlocking.result().field("recording"):
+        if cancellation or not grant.repeats_unlock(code, unlocking.result()):
             return unlocking.result(), cancellation

@@ -45,6 +45,7 @@ LONGEST_WAIT = 3600.0  # seconds in one request, unless the wait has no limit
 LONGEST_POLL = 2.0  # seconds
 MIN_POLL_INTERVAL = 0.02  # seconds
 RECORDED_WITHIN = 31.0  # seconds; the sidecar responds after 30
+MOST_BROKEN_REPORTS = 3
 FAILED = 1  # the code of a run that failed, or of a lock whose block never began
 
 _ID = re.compile(r"[a-z0-9-]{1,64}")
@@ -107,6 +108,7 @@ class Grant(_Source):
     poll_path = _path
     longest_poll = LONGEST_POLL
     largest_response = LARGEST_ANSWER
+    _broken_reports = 0
     ends_on_drain = True
 
     def __init__(self, address: str) -> None:
@@ -188,6 +190,13 @@ class Grant(_Source):
             return unlock_message(self._query)
         seconds = ANSWER_WITHIN if code else RECORDED_WITHIN
         return _message("POST", f"/v1/unlock{self._query}&code={code}"), _now() + seconds
+
+    def repeats_unlock(self, code: int | None, response: Response) -> bool:
+        """A success is reported again while it is being recorded, or if the connection broke."""
+        if code == 0 and not response.status and not isinstance(response.error, TimeoutError):
+            self._broken_reports += 1
+            return self._broken_reports < MOST_BROKEN_REPORTS
+        return bool(response.field("recording"))
 
     def is_over(self, claim: Claim) -> bool:
         """Whether queries can no longer keep it alive."""

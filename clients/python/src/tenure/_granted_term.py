@@ -210,7 +210,7 @@ class GrantedTerm(Term):
                 return Response(409, b'{"error":"only the parent process can record it"}')
             while True:
                 response = send(self._grant, *self._grant.unlock_message(code))
-                if not response.field("recording"):
+                if not self._grant.repeats_unlock(code, response):
                     return response
         finally:
             self._grant.close()
