@@ -4,10 +4,9 @@ import functools
 import random
 
 from dimensions import DIMENSIONS, IMPOSSIBLE, Scenario, pairs_of, parse, possible_pairs
-from known_failures import WITNESSES, expected_in
 
 # Every value but `mixed`, which needs a build of the last release.
-SAMPLE = [*WITNESSES, *map(parse, """
+SAMPLE = [*map(parse, """
     exec-shard-replicas-fails-none
     python-lock-replicas-succeeds-finalizer
     go-lock-replicas-succeeds-quota
@@ -56,13 +55,12 @@ _DIMENSION = {value: name for name, values in DIMENSIONS.items() for value in va
 
 
 def _extend(pair: tuple[str, str], missing: set[tuple[str, str]], rng: random.Random) -> Scenario:
-    """A scenario with this pair that avoids known failures, and then adds most missing pairs."""
+    """A scenario with this pair that adds most missing pairs."""
     chosen = {_DIMENSION[value]: value for value in pair}
 
-    def merit(value: str) -> tuple[bool, bool, int, float]:
+    def merit(value: str) -> tuple[bool, int, float]:
         pairs = {two for other in chosen.values() for two in ((value, other), (other, value))}
-        known = expected_in([*chosen.values(), value])
-        return pairs.isdisjoint(IMPOSSIBLE), not known, len(pairs & missing), rng.random()
+        return pairs.isdisjoint(IMPOSSIBLE), len(pairs & missing), rng.random()
 
     for name, values in DIMENSIONS.items():
         if name not in chosen:
@@ -72,17 +70,16 @@ def _extend(pair: tuple[str, str], missing: set[tuple[str, str]], rng: random.Ra
 
 @functools.cache
 def all_pairs() -> list[Scenario]:
-    """The sample, and then a scenario for each missing pair. A known failure ends a scenario
-    early, so such a scenario counts only for the pair for which it was chosen."""
+    """The sample, and then a scenario for each missing pair."""
 
     def largest_dimensions_first(pair: tuple[str, str]) -> tuple[int, tuple[str, str]]:
         one, other = (len(DIMENSIONS[_DIMENSION[value]]) for value in pair)
         return -one * other, pair
 
     chosen, rng = list(SAMPLE), random.Random(0)
-    missing = set(possible_pairs()) - pairs_of(one for one in chosen if not expected_in(one))
+    missing = set(possible_pairs()) - pairs_of(chosen)
     for pair in sorted(missing, key=largest_dimensions_first):
         if pair in missing:
             chosen.append(scenario := _extend(pair, missing, rng))
-            missing -= {pair} if expected_in(scenario) else scenario.pairs
+            missing -= scenario.pairs
     return list(dict.fromkeys(chosen))

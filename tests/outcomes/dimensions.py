@@ -73,7 +73,7 @@ NOT_COVERED = (
     "O5 within the allowances of checker.LIMITS: races and thread pools cause as much",
     "O4's turns over several calls that time out: each wait is judged by itself",
     "how long a call takes to return after its work, unless another call waits meanwhile",
-    "the rest of a scenario after its first violation, also after a known failure",
+    "the rest of a scenario after its first violation",
 )
 
 

@@ -9,7 +9,6 @@ import tempfile
 import threading
 
 import checker
-import known_failures
 import programs
 from dimensions import DIMENSIONS, Scenario
 from play import Play
@@ -19,7 +18,6 @@ from stalls import KILLS
 from tests.harness import binaries, releases
 
 AT_ONCE = int(os.environ.get("TENURE_OUTCOMES_AT_ONCE", "16"))
-WITNESS_PLAYS = 3
 
 
 @dataclasses.dataclass
@@ -57,17 +55,7 @@ class Runner:
 
     def start(self, scenarios: list[Scenario]) -> dict[Scenario, concurrent.futures.Future]:
         ordered = sorted(scenarios, key=_start_order)
-        return {scenario: self._pool.submit(self._decide, scenario) for scenario in ordered}
-
-    def _decide(self, scenario: Scenario) -> Outcome:
-        """On a loaded machine a starved pod can win a race, so a witness that breaks no rule is
-        played again. A play that breaks a rule is never repeated."""
-        outcome = self.play(scenario)
-        for _ in range(WITNESS_PLAYS - 1):
-            if scenario in known_failures.WITNESSES and not (outcome.violations or outcome.unmet):
-                outcome.discard()
-                outcome = self.play(scenario)
-        return outcome
+        return {scenario: self._pool.submit(self.play, scenario) for scenario in ordered}
 
     def play(
         self, scenario: Scenario, program: programs.Program | None = None,

@@ -6,7 +6,6 @@ import os
 
 import cover
 import dimensions
-import known_failures
 import programs
 import pytest
 from dimensions import Scenario
@@ -51,12 +50,10 @@ def test_the_ledger_keeps_the_contract(scenario: Scenario, outcomes: Futures) ->
         outcome = outcomes[scenario].result()
     except (binaries.Missing, releases.Unavailable) as reason:
         pytest.skip(str(reason))
-    causes, problems = known_failures.triage(scenario, outcome.violations)
-    problems = problems[:8] + [f"waited in vain for {what}" for what in outcome.unmet]
+    problems = [str(one) for one in outcome.violations[:8]]
+    problems += [f"waited in vain for {what}" for what in outcome.unmet]
     if problems:
         problems.append(f"ledger and logs: {outcome.folder}")
         problems.append(f"to repeat it: TENURE_OUTCOMES={scenario} make outcomes")
         pytest.fail("\n".join(problems), pytrace=False)
     outcome.discard()
-    if causes:
-        pytest.xfail(" ".join(causes))
