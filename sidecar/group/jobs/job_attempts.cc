@@ -73,10 +73,31 @@ Time Jobs::FollowAttempt(JobGrant* grant, Job* job) {
     }
   } else if (grant->state() == Grant::State::kHeld && !attempt.overran) {
     const Time limit = After(attempt.began, attempt.spec->max_runtime);
+    if (limit == kNever) return WarnIfLong(job);
     if (context_->now < limit) return limit;
     attempt.overran = true;
     grant->Lose("it ran longer than its maximum runtime");
   }
+  return kNever;
+}
+
+// For an attempt without a maximum runtime. Returns when it is due again.
+Time Jobs::WarnIfLong(Job* job) {
+  Attempt& attempt = *job->attempt;
+  if (attempt.warned) return kNever;
+  const WallTime started = attempt.result.started;
+  const WallTime next =
+      attempt.spec->schedule.Next(started).value_or(kEndOfTime);
+  const Time due = After(
+      attempt.began, std::clamp<std::chrono::microseconds>(
+                         next.since_epoch - started.since_epoch,
+                         std::chrono::seconds(10), std::chrono::years(100)));
+  if (context_->now < due) return due;
+  attempt.warned = true;
+  Warn("An attempt is still running at the job's next firing",
+       "no firing runs until it ends; if it can hang, give exec --max-runtime, "
+       "or give a client both a maximum runtime and the option lapse",
+       job);
   return kNever;
 }
 

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "sidecar/base/rfc3339.h"
+#include "sidecar/cron/warnings.h"
 #include "sidecar/group/jobs/job_log.h"
 
 namespace tenure::group {
@@ -60,6 +61,11 @@ void Jobs::Declare(const Call& call) {
         false, "Declared a schedule", call.key,
         cron::NextFiringsText(call.job->schedule, context_->moment.wall),
         context_);
+    for (const cron::Warning& one :
+         cron::ExpressionWarnings(call.job->schedule)) {
+      LogAboutJob(true, "Declared a schedule that may fire at unintended times",
+                  call.key, one.Text(), context_);
+    }
   }
   declared->second.needed_until = kNever;
   job.callers.push_back(call);

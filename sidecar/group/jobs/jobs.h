@@ -69,6 +69,7 @@ class Jobs {
     std::shared_ptr<const cron::JobSpec> spec;
     Time began{0};
     bool overran = false;
+    bool warned = false;  // that it delays the next firing
   };
 
   struct Job {
@@ -111,6 +112,7 @@ class Jobs {
 
   // job_attempts.cc
   Time FollowAttempt(JobGrant* grant, Job* job);
+  Time WarnIfLong(Job* job);
   WallTime CheckClocks(const JobGrant& grant, Job* job);
   void CheckStall(const JobGrant& grant, JobRecord* record, Job* job);
   void UseTurn(JobGrant* grant, Job* job);

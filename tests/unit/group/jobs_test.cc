@@ -293,5 +293,18 @@ TEST_F(ScheduledJob, DeclarationsAreLimitedUntilTheyExpire) {
   EXPECT_FALSE(Declare("1"));
 }
 
+TEST_F(ScheduledJob, AnAttemptThatDelaysTheNextFiringIsLoggedOnce) {
+  Begin();
+  TakeNotices();
+  for (int i = 0; i < 30; ++i) {
+    Query("1");
+    Pass(10s);
+  }
+  EXPECT_THAT(
+      TakeNotices(),
+      testing::ElementsAre(
+          "warning: An attempt is still running at the job's next firing"));
+}
+
 }  // namespace
 }  // namespace tenure::group
