@@ -193,7 +193,9 @@ group::Object ObjectOf(const nlohmann::json& lease) {
 }  // namespace
 
 std::optional<WallTime> TimeIn(const nlohmann::json& object, const char* key) {
-  const Result<WallTime> time = ParseMicroTime(TextMember(object, key));
+  const std::string text = TextMember(object, key);
+  if (text.empty()) return std::nullopt;
+  const Result<WallTime> time = ParseMicroTime(text);
   return time ? std::optional(*time) : std::nullopt;
 }
 

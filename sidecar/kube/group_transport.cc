@@ -2,10 +2,13 @@
 
 #include <algorithm>
 #include <chrono>
+#include <nlohmann/json.hpp>
+#include <string_view>
 #include <utility>
 #include <vector>
 
 #include "sidecar/base/text.h"
+#include "sidecar/http/json.h"
 #include "sidecar/kube/api_channel.h"
 #include "sidecar/kube/group_answer.h"
 #include "sidecar/kube/group_codec.h"
@@ -21,6 +24,20 @@ constexpr Duration kRecordLimit = std::chrono::seconds(5);
 constexpr Duration kPageLimit = std::chrono::seconds(15);
 // With the longest keys, escaped, a page stays below the limit for JSON.
 constexpr int kRecordsPerPage = 200;
+
+// Half of all events are deletions, of which a member needs no more than this.
+group::Object NameAndUidOf(std::string_view lease) {
+  const std::string_view metadata = http::RawMember(lease, "metadata");
+  const auto text = [metadata](std::string_view key) {
+    const nlohmann::json value =
+        http::JsonOrNull(http::RawMember(metadata, key));
+    return value.is_string() ? value.get<std::string>() : "";
+  };
+  group::Object object;
+  object.name = text("name");
+  object.uid = text("uid");
+  return object;
+}
 
 class GroupTransport : public GroupStore {
  public:
@@ -63,7 +80,9 @@ class GroupTransport : public GroupStore {
     watch_->Start(std::to_string(version), [this, sink = std::move(sink)](
                                                WatchEvent event) {
       if (event.kind == WatchEvent::Kind::kClosed) CloseIdleConnections();
-      group::Object object = DecodeGroupObject(event.record.document);
+      group::Object object = event.kind == WatchEvent::Kind::kDeleted
+                                 ? NameAndUidOf(event.record.document)
+                                 : DecodeGroupObject(event.record.document);
       object.version =
           ReadNumber<std::uint64_t>(event.record.resource_version).value_or(0);
       sink({event.kind, std::move(object), std::move(event.message)});
