@@ -242,7 +242,7 @@ spec:
   - expression: variables.exec + variables.control
     name: controllers
   - expression: |-
-      string(variables.pod.?metadata.annotations[?'tenure.dev/flags'].orValue('')).findAll(r'(--(lease|slots|namespace|group|lock-rate|rebalance-delay|generation-offset|preset|ride-out|stop-budget|lease-duration|renew-deadline|renew-interval|min-renew-interval|drift-allowance|absent-lease|min-generation|max-foreign-duration|step-aside-after|pod-name|pod-uid|kubeconfig|context|embedded-port|embedded-versions|instance|status-socket|control-socket|control-socket-mode|control-socket-group|status-port|probe-port|readiness-policy|host-network|drain-timeout|hand-over-timeout|reader-grace|log-format|log-level|color|config|timeout|timeout-code|on-uncertain|kill-margin|run-id|hold-at-least|probe-state|socket|lock|shards|fence|test-command|skip-check|output|on-acquire|signal-scope|stop-signal|reload-signal|leftover-timeout|schedule|time-zone|start-deadline|retries|resumes|retry-pause|max-runtime|overdue-after)|-[Elnot])\s+-?[^-\s]\S*|\S+').map(f,
+      string(variables.pod.?metadata.annotations[?'tenure.dev/flags'].orValue('')).findAll(r'(--(lease|slots|namespace|group|lock-rate|rebalance-delay|move-timeout|max-shards|generation-offset|preset|ride-out|stop-budget|lease-duration|renew-deadline|renew-interval|min-renew-interval|drift-allowance|absent-lease|min-generation|max-foreign-duration|step-aside-after|pod-name|pod-uid|kubeconfig|context|embedded-port|embedded-versions|instance|status-socket|control-socket|control-socket-mode|control-socket-group|status-port|probe-port|readiness-policy|host-network|drain-timeout|hand-over-timeout|reader-grace|log-format|log-level|color|config|timeout|timeout-code|on-uncertain|kill-margin|run-id|hold-at-least|probe-state|socket|lock|shards|fence|test-command|skip-check|output|on-acquire|signal-scope|stop-signal|reload-signal|leftover-timeout|schedule|time-zone|start-deadline|retries|resumes|retry-pause|max-runtime|overdue-after)|-[Elnot])\s+-?[^-\s]\S*|\S+').map(f,
         f.matches(r'^-[Elnot]') ? '--' + {"E":"timeout-code","l":"lease","n":"namespace","o":"output","t":"timeout"}[f.substring(1, 2)] + '=' + f.substring(2).trim() :
         f.matches(r'^--(no-)?(busy-until-proof|foreign-contenders|take-turns|await-decision|watch|embedded|status-tcp|probe|allow-host-network-tcp|events|tenure-resource|label-pod|client-go-metric-alias|direct|skip-if-held|once|rerun|require-fence|test-fence)(=(|true|True|TRUE|false|False|FALSE))?$') ?
           f.split('=')[0].replace('--no-', '--') + '=' + string(f.startsWith('--no-') == f.matches('=[fF]')) : f.findAll(r'\S+').join('='))
@@ -753,7 +753,7 @@ spec:
   - expression: variables.guarded.filter(c, c.?lifecycle.postStart.hasValue() && !c.?lifecycle.postStart.sleep.hasValue())
     name: hooked
   - expression: |-
-      string(variables.pod.?metadata.annotations[?'tenure.dev/flags'].orValue('')).findAll(r'(--(lease|slots|namespace|group|lock-rate|rebalance-delay|generation-offset|preset|ride-out|stop-budget|lease-duration|renew-deadline|renew-interval|min-renew-interval|drift-allowance|absent-lease|min-generation|max-foreign-duration|step-aside-after|pod-name|pod-uid|kubeconfig|context|embedded-port|embedded-versions|instance|status-socket|control-socket|control-socket-mode|control-socket-group|status-port|probe-port|readiness-policy|host-network|drain-timeout|hand-over-timeout|reader-grace|log-format|log-level|color|config|timeout|timeout-code|on-uncertain|kill-margin|run-id|hold-at-least|probe-state|socket|lock|shards|fence|test-command|skip-check|output|on-acquire|signal-scope|stop-signal|reload-signal|leftover-timeout|schedule|time-zone|start-deadline|retries|resumes|retry-pause|max-runtime|overdue-after)|-[Elnot])\s+-?[^-\s]\S*|\S+').map(f,
+      string(variables.pod.?metadata.annotations[?'tenure.dev/flags'].orValue('')).findAll(r'(--(lease|slots|namespace|group|lock-rate|rebalance-delay|move-timeout|max-shards|generation-offset|preset|ride-out|stop-budget|lease-duration|renew-deadline|renew-interval|min-renew-interval|drift-allowance|absent-lease|min-generation|max-foreign-duration|step-aside-after|pod-name|pod-uid|kubeconfig|context|embedded-port|embedded-versions|instance|status-socket|control-socket|control-socket-mode|control-socket-group|status-port|probe-port|readiness-policy|host-network|drain-timeout|hand-over-timeout|reader-grace|log-format|log-level|color|config|timeout|timeout-code|on-uncertain|kill-margin|run-id|hold-at-least|probe-state|socket|lock|shards|fence|test-command|skip-check|output|on-acquire|signal-scope|stop-signal|reload-signal|leftover-timeout|schedule|time-zone|start-deadline|retries|resumes|retry-pause|max-runtime|overdue-after)|-[Elnot])\s+-?[^-\s]\S*|\S+').map(f,
         f.matches(r'^-[Elnot]') ? '--' + {"E":"timeout-code","l":"lease","n":"namespace","o":"output","t":"timeout"}[f.substring(1, 2)] + '=' + f.substring(2).trim() :
         f.matches(r'^--(no-)?(busy-until-proof|foreign-contenders|take-turns|await-decision|watch|embedded|status-tcp|probe|allow-host-network-tcp|events|tenure-resource|label-pod|client-go-metric-alias|direct|skip-if-held|once|rerun|require-fence|test-fence)(=(|true|True|TRUE|false|False|FALSE))?$') ?
           f.split('=')[0].replace('--no-', '--') + '=' + string(f.startsWith('--no-') == f.matches('=[fF]')) : f.findAll(r'\S+').join('='))
@@ -768,7 +768,7 @@ spec:
     name: clashing
   - expression: |-
       variables.guarded.filter(c, c.?envFrom.orValue([]).size() == 0).map(c, {'name': string(c.name), 'line': ' ' + (
-        string(((variables.lease.contains(',') && !variables.notes[?('tenure.dev/exec-flags.' + c.name)].orValue(variables.notes[?'tenure.dev/exec-flags'].orValue('')).findAll(r'\S+').join(' ').matches(r'(^|\s)(--lease([=\s]|$)|-l)|(^| )--(lock|shards)[= ]') ? ['--lease', string(variables.lease)] : []) + variables.notes[?('tenure.dev/exec-flags.' + c.name)].orValue(variables.notes[?'tenure.dev/exec-flags'].orValue('')).findAll(r'\S+')).join(' ')).findAll(r'(--(lease|slots|namespace|group|lock-rate|rebalance-delay|generation-offset|preset|ride-out|stop-budget|lease-duration|renew-deadline|renew-interval|min-renew-interval|drift-allowance|absent-lease|min-generation|max-foreign-duration|step-aside-after|pod-name|pod-uid|kubeconfig|context|embedded-port|embedded-versions|instance|status-socket|control-socket|control-socket-mode|control-socket-group|status-port|probe-port|readiness-policy|host-network|drain-timeout|hand-over-timeout|reader-grace|log-format|log-level|color|config|timeout|timeout-code|on-uncertain|kill-margin|run-id|hold-at-least|probe-state|socket|lock|shards|fence|test-command|skip-check|output|on-acquire|signal-scope|stop-signal|reload-signal|leftover-timeout|schedule|time-zone|start-deadline|retries|resumes|retry-pause|max-runtime|overdue-after)|-[Elnot])\s+-?[^-\s]\S*|\S+').map(f,
+        string(((variables.lease.contains(',') && !variables.notes[?('tenure.dev/exec-flags.' + c.name)].orValue(variables.notes[?'tenure.dev/exec-flags'].orValue('')).findAll(r'\S+').join(' ').matches(r'(^|\s)(--lease([=\s]|$)|-l)|(^| )--(lock|shards)[= ]') ? ['--lease', string(variables.lease)] : []) + variables.notes[?('tenure.dev/exec-flags.' + c.name)].orValue(variables.notes[?'tenure.dev/exec-flags'].orValue('')).findAll(r'\S+')).join(' ')).findAll(r'(--(lease|slots|namespace|group|lock-rate|rebalance-delay|move-timeout|max-shards|generation-offset|preset|ride-out|stop-budget|lease-duration|renew-deadline|renew-interval|min-renew-interval|drift-allowance|absent-lease|min-generation|max-foreign-duration|step-aside-after|pod-name|pod-uid|kubeconfig|context|embedded-port|embedded-versions|instance|status-socket|control-socket|control-socket-mode|control-socket-group|status-port|probe-port|readiness-policy|host-network|drain-timeout|hand-over-timeout|reader-grace|log-format|log-level|color|config|timeout|timeout-code|on-uncertain|kill-margin|run-id|hold-at-least|probe-state|socket|lock|shards|fence|test-command|skip-check|output|on-acquire|signal-scope|stop-signal|reload-signal|leftover-timeout|schedule|time-zone|start-deadline|retries|resumes|retry-pause|max-runtime|overdue-after)|-[Elnot])\s+-?[^-\s]\S*|\S+').map(f,
           f.matches(r'^-[Elnot]') ? '--' + {"E":"timeout-code","l":"lease","n":"namespace","o":"output","t":"timeout"}[f.substring(1, 2)] + '=' + f.substring(2).trim() :
           f.matches(r'^--(no-)?(busy-until-proof|foreign-contenders|take-turns|await-decision|watch|embedded|status-tcp|probe|allow-host-network-tcp|events|tenure-resource|label-pod|client-go-metric-alias|direct|skip-if-held|once|rerun|require-fence|test-fence)(=(|true|True|TRUE|false|False|FALSE))?$') ?
             f.split('=')[0].replace('--no-', '--') + '=' + string(f.startsWith('--no-') == f.matches('=[fF]')) : f.findAll(r'\S+').join('=')) +
@@ -783,7 +783,7 @@ spec:
         !c.line.matches(c.line.matches(' --(lock|shards)=') ? ' (--group=|TENURE_GROUP )' : ' (--lease=|--embedded=true |TENURE_LEASE )'))
     name: withoutLease
   - expression: |-
-      variables.guarded.map(c, [' ' + string(variables.notes[?('tenure.dev/exec-flags.' + c.name)].orValue(variables.notes[?'tenure.dev/exec-flags'].orValue('')).findAll(r'\S+').join(' ')).findAll(r'(--(lease|slots|namespace|group|lock-rate|rebalance-delay|generation-offset|preset|ride-out|stop-budget|lease-duration|renew-deadline|renew-interval|min-renew-interval|drift-allowance|absent-lease|min-generation|max-foreign-duration|step-aside-after|pod-name|pod-uid|kubeconfig|context|embedded-port|embedded-versions|instance|status-socket|control-socket|control-socket-mode|control-socket-group|status-port|probe-port|readiness-policy|host-network|drain-timeout|hand-over-timeout|reader-grace|log-format|log-level|color|config|timeout|timeout-code|on-uncertain|kill-margin|run-id|hold-at-least|probe-state|socket|lock|shards|fence|test-command|skip-check|output|on-acquire|signal-scope|stop-signal|reload-signal|leftover-timeout|schedule|time-zone|start-deadline|retries|resumes|retry-pause|max-runtime|overdue-after)|-[Elnot])\s+-?[^-\s]\S*|\S+').map(f,
+      variables.guarded.map(c, [' ' + string(variables.notes[?('tenure.dev/exec-flags.' + c.name)].orValue(variables.notes[?'tenure.dev/exec-flags'].orValue('')).findAll(r'\S+').join(' ')).findAll(r'(--(lease|slots|namespace|group|lock-rate|rebalance-delay|move-timeout|max-shards|generation-offset|preset|ride-out|stop-budget|lease-duration|renew-deadline|renew-interval|min-renew-interval|drift-allowance|absent-lease|min-generation|max-foreign-duration|step-aside-after|pod-name|pod-uid|kubeconfig|context|embedded-port|embedded-versions|instance|status-socket|control-socket|control-socket-mode|control-socket-group|status-port|probe-port|readiness-policy|host-network|drain-timeout|hand-over-timeout|reader-grace|log-format|log-level|color|config|timeout|timeout-code|on-uncertain|kill-margin|run-id|hold-at-least|probe-state|socket|lock|shards|fence|test-command|skip-check|output|on-acquire|signal-scope|stop-signal|reload-signal|leftover-timeout|schedule|time-zone|start-deadline|retries|resumes|retry-pause|max-runtime|overdue-after)|-[Elnot])\s+-?[^-\s]\S*|\S+').map(f,
           f.matches(r'^-[Elnot]') ? '--' + {"E":"timeout-code","l":"lease","n":"namespace","o":"output","t":"timeout"}[f.substring(1, 2)] + '=' + f.substring(2).trim() :
           f.matches(r'^--(no-)?(busy-until-proof|foreign-contenders|take-turns|await-decision|watch|embedded|status-tcp|probe|allow-host-network-tcp|events|tenure-resource|label-pod|client-go-metric-alias|direct|skip-if-held|once|rerun|require-fence|test-fence)(=(|true|True|TRUE|false|False|FALSE))?$') ?
             f.split('=')[0].replace('--no-', '--') + '=' + string(f.startsWith('--no-') == f.matches('=[fF]')) : f.findAll(r'\S+').join('=')).map(f, string(f)).join(' ') + ' '].map(line, {
@@ -1068,7 +1068,7 @@ spec:
       ')).filter(f, !f.matches('(^| )--direct(=true)?( |$)'))
     name: execFlags
   - expression: |-
-      string(variables.pod.?metadata.annotations[?'tenure.dev/flags'].orValue('')).findAll(r'(--(lease|slots|namespace|group|lock-rate|rebalance-delay|generation-offset|preset|ride-out|stop-budget|lease-duration|renew-deadline|renew-interval|min-renew-interval|drift-allowance|absent-lease|min-generation|max-foreign-duration|step-aside-after|pod-name|pod-uid|kubeconfig|context|embedded-port|embedded-versions|instance|status-socket|control-socket|control-socket-mode|control-socket-group|status-port|probe-port|readiness-policy|host-network|drain-timeout|hand-over-timeout|reader-grace|log-format|log-level|color|config|timeout|timeout-code|on-uncertain|kill-margin|run-id|hold-at-least|probe-state|socket|lock|shards|fence|test-command|skip-check|output|on-acquire|signal-scope|stop-signal|reload-signal|leftover-timeout|schedule|time-zone|start-deadline|retries|resumes|retry-pause|max-runtime|overdue-after)|-[Elnot])\s+-?[^-\s]\S*|\S+').map(f,
+      string(variables.pod.?metadata.annotations[?'tenure.dev/flags'].orValue('')).findAll(r'(--(lease|slots|namespace|group|lock-rate|rebalance-delay|move-timeout|max-shards|generation-offset|preset|ride-out|stop-budget|lease-duration|renew-deadline|renew-interval|min-renew-interval|drift-allowance|absent-lease|min-generation|max-foreign-duration|step-aside-after|pod-name|pod-uid|kubeconfig|context|embedded-port|embedded-versions|instance|status-socket|control-socket|control-socket-mode|control-socket-group|status-port|probe-port|readiness-policy|host-network|drain-timeout|hand-over-timeout|reader-grace|log-format|log-level|color|config|timeout|timeout-code|on-uncertain|kill-margin|run-id|hold-at-least|probe-state|socket|lock|shards|fence|test-command|skip-check|output|on-acquire|signal-scope|stop-signal|reload-signal|leftover-timeout|schedule|time-zone|start-deadline|retries|resumes|retry-pause|max-runtime|overdue-after)|-[Elnot])\s+-?[^-\s]\S*|\S+').map(f,
         f.matches(r'^-[Elnot]') ? '--' + {"E":"timeout-code","l":"lease","n":"namespace","o":"output","t":"timeout"}[f.substring(1, 2)] + '=' + f.substring(2).trim() :
         f.matches(r'^--(no-)?(busy-until-proof|foreign-contenders|take-turns|await-decision|watch|embedded|status-tcp|probe|allow-host-network-tcp|events|tenure-resource|label-pod|client-go-metric-alias|direct|skip-if-held|once|rerun|require-fence|test-fence)(=(|true|True|TRUE|false|False|FALSE))?$') ?
           f.split('=')[0].replace('--no-', '--') + '=' + string(f.startsWith('--no-') == f.matches('=[fF]')) : f.findAll(r'\S+').join('='))
@@ -1084,7 +1084,7 @@ spec:
       variables.guarded.map(c, {
         'where': dyn('tenure.dev/exec-flags of container "' + c.name + '"'),
         'given': dyn(
-          string(((variables.lease.contains(',') && !variables.notes[?('tenure.dev/exec-flags.' + c.name)].orValue(variables.notes[?'tenure.dev/exec-flags'].orValue('')).findAll(r'\S+').join(' ').matches(r'(^|\s)(--lease([=\s]|$)|-l)|(^| )--(lock|shards)[= ]') ? ['--lease', string(variables.lease)] : []) + variables.notes[?('tenure.dev/exec-flags.' + c.name)].orValue(variables.notes[?'tenure.dev/exec-flags'].orValue('')).findAll(r'\S+') + ["schedule","time-zone","start-deadline","retries","resumes","retry-pause","max-runtime","overdue-after"].filter(k, ('tenure.dev/' + k) in variables.notes || ('tenure.dev/' + k + '.' + c.name) in variables.notes).map(k, '--' + k + '=' + string(variables.notes[?('tenure.dev/' + k + '.' + c.name)].orValue(variables.notes[?('tenure.dev/' + k)].orValue('')))).map(w, w.findAll(r'\S+').join('\u00a0'))).join(' ')).findAll(r'(--(lease|slots|namespace|group|lock-rate|rebalance-delay|generation-offset|preset|ride-out|stop-budget|lease-duration|renew-deadline|renew-interval|min-renew-interval|drift-allowance|absent-lease|min-generation|max-foreign-duration|step-aside-after|pod-name|pod-uid|kubeconfig|context|embedded-port|embedded-versions|instance|status-socket|control-socket|control-socket-mode|control-socket-group|status-port|probe-port|readiness-policy|host-network|drain-timeout|hand-over-timeout|reader-grace|log-format|log-level|color|config|timeout|timeout-code|on-uncertain|kill-margin|run-id|hold-at-least|probe-state|socket|lock|shards|fence|test-command|skip-check|output|on-acquire|signal-scope|stop-signal|reload-signal|leftover-timeout|schedule|time-zone|start-deadline|retries|resumes|retry-pause|max-runtime|overdue-after)|-[Elnot])\s+-?[^-\s]\S*|\S+').map(f,
+          string(((variables.lease.contains(',') && !variables.notes[?('tenure.dev/exec-flags.' + c.name)].orValue(variables.notes[?'tenure.dev/exec-flags'].orValue('')).findAll(r'\S+').join(' ').matches(r'(^|\s)(--lease([=\s]|$)|-l)|(^| )--(lock|shards)[= ]') ? ['--lease', string(variables.lease)] : []) + variables.notes[?('tenure.dev/exec-flags.' + c.name)].orValue(variables.notes[?'tenure.dev/exec-flags'].orValue('')).findAll(r'\S+') + ["schedule","time-zone","start-deadline","retries","resumes","retry-pause","max-runtime","overdue-after"].filter(k, ('tenure.dev/' + k) in variables.notes || ('tenure.dev/' + k + '.' + c.name) in variables.notes).map(k, '--' + k + '=' + string(variables.notes[?('tenure.dev/' + k + '.' + c.name)].orValue(variables.notes[?('tenure.dev/' + k)].orValue('')))).map(w, w.findAll(r'\S+').join('\u00a0'))).join(' ')).findAll(r'(--(lease|slots|namespace|group|lock-rate|rebalance-delay|move-timeout|max-shards|generation-offset|preset|ride-out|stop-budget|lease-duration|renew-deadline|renew-interval|min-renew-interval|drift-allowance|absent-lease|min-generation|max-foreign-duration|step-aside-after|pod-name|pod-uid|kubeconfig|context|embedded-port|embedded-versions|instance|status-socket|control-socket|control-socket-mode|control-socket-group|status-port|probe-port|readiness-policy|host-network|drain-timeout|hand-over-timeout|reader-grace|log-format|log-level|color|config|timeout|timeout-code|on-uncertain|kill-margin|run-id|hold-at-least|probe-state|socket|lock|shards|fence|test-command|skip-check|output|on-acquire|signal-scope|stop-signal|reload-signal|leftover-timeout|schedule|time-zone|start-deadline|retries|resumes|retry-pause|max-runtime|overdue-after)|-[Elnot])\s+-?[^-\s]\S*|\S+').map(f,
             f.matches(r'^-[Elnot]') ? '--' + {"E":"timeout-code","l":"lease","n":"namespace","o":"output","t":"timeout"}[f.substring(1, 2)] + '=' + f.substring(2).trim() :
             f.matches(r'^--(no-)?(busy-until-proof|foreign-contenders|take-turns|await-decision|watch|embedded|status-tcp|probe|allow-host-network-tcp|events|tenure-resource|label-pod|client-go-metric-alias|direct|skip-if-held|once|rerun|require-fence|test-fence)(=(|true|True|TRUE|false|False|FALSE))?$') ?
               f.split('=')[0].replace('--no-', '--') + '=' + string(f.startsWith('--no-') == f.matches('=[fF]')) : f.findAll(r'\S+').join('='))),
@@ -1108,90 +1108,92 @@ spec:
                 stop.replace('SIG', '') == reload.replace('SIG', ''))) ? ['signal-twice'] : [])).join(' ') + ' ')})[0])
     name: described
   - expression: "[\n  {\"flags\": dyn([\"--lease\",\"--slots\",\"--namespace\",\"--group\",\"--lock-rate\"\
-      ,\"--rebalance-delay\",\"--generation-offset\",\"--busy-until-proof\",\"--preset\",\"--ride-out\"\
-      ,\"--stop-budget\",\"--lease-duration\",\"--renew-deadline\",\"--renew-interval\",\"--min-renew-interval\"\
-      ,\"--drift-allowance\",\"--foreign-contenders\",\"--absent-lease\",\"--min-generation\",\"--max-foreign-duration\"\
-      ,\"--step-aside-after\",\"--take-turns\",\"--await-decision\",\"--pod-name\",\"--pod-uid\",\"--kubeconfig\"\
-      ,\"--context\",\"--watch\",\"--embedded\",\"--embedded-port\",\"--embedded-versions\",\"--instance\"\
-      ,\"--status-socket\",\"--control-socket\",\"--control-socket-mode\",\"--control-socket-group\",\"\
-      --status-tcp\",\"--status-port\",\"--probe\",\"--probe-port\",\"--readiness-policy\",\"--host-network\"\
-      ,\"--allow-host-network-tcp\",\"--drain-timeout\",\"--hand-over-timeout\",\"--reader-grace\",\"\
-      --events\",\"--tenure-resource\",\"--label-pod\",\"--log-format\",\"--log-level\",\"--color\",\"\
-      --client-go-metric-alias\",\"--config\"]), \"message\": dyn(\"unknown flag. `tenure help run` lists\
-      \ the flags; those of `tenure exec` belong in the exec flags\"), \"others\": dyn(true), \"with\"\
-      : dyn([\"^run \"])},\n  {\"flags\": dyn([\"--lease\",\"--direct\",\"--timeout\",\"--skip-if-held\"\
+      ,\"--rebalance-delay\",\"--move-timeout\",\"--max-shards\",\"--generation-offset\",\"--busy-until-proof\"\
+      ,\"--preset\",\"--ride-out\",\"--stop-budget\",\"--lease-duration\",\"--renew-deadline\",\"--renew-interval\"\
+      ,\"--min-renew-interval\",\"--drift-allowance\",\"--foreign-contenders\",\"--absent-lease\",\"--min-generation\"\
+      ,\"--max-foreign-duration\",\"--step-aside-after\",\"--take-turns\",\"--await-decision\",\"--pod-name\"\
+      ,\"--pod-uid\",\"--kubeconfig\",\"--context\",\"--watch\",\"--embedded\",\"--embedded-port\",\"\
+      --embedded-versions\",\"--instance\",\"--status-socket\",\"--control-socket\",\"--control-socket-mode\"\
+      ,\"--control-socket-group\",\"--status-tcp\",\"--status-port\",\"--probe\",\"--probe-port\",\"--readiness-policy\"\
+      ,\"--host-network\",\"--allow-host-network-tcp\",\"--drain-timeout\",\"--hand-over-timeout\",\"\
+      --reader-grace\",\"--events\",\"--tenure-resource\",\"--label-pod\",\"--log-format\",\"--log-level\"\
+      ,\"--color\",\"--client-go-metric-alias\",\"--config\"]), \"message\": dyn(\"unknown flag. `tenure\
+      \ help run` lists the flags; those of `tenure exec` belong in the exec flags\"), \"others\": dyn(true),\
+      \ \"with\": dyn([\"^run \"])},\n  {\"flags\": dyn([\"--lease\",\"--direct\",\"--timeout\",\"--skip-if-held\"\
       ,\"--timeout-code\",\"--on-uncertain\",\"--kill-margin\",\"--run-id\",\"--once\",\"--rerun\",\"\
       --hold-at-least\",\"--probe-state\",\"--control-socket\",\"--status-socket\",\"--socket\",\"--instance\"\
       ,\"--lock\",\"--shards\",\"--fence\",\"--require-fence\",\"--test-fence\",\"--test-command\",\"\
       --skip-check\",\"--output\",\"--on-acquire\",\"--signal-scope\",\"--stop-signal\",\"--reload-signal\"\
       ,\"--leftover-timeout\",\"--schedule\",\"--time-zone\",\"--start-deadline\",\"--retries\",\"--resumes\"\
       ,\"--retry-pause\",\"--max-runtime\",\"--overdue-after\",\"--slots\",\"--namespace\",\"--group\"\
-      ,\"--lock-rate\",\"--rebalance-delay\",\"--generation-offset\",\"--busy-until-proof\",\"--preset\"\
-      ,\"--ride-out\",\"--stop-budget\",\"--lease-duration\",\"--renew-deadline\",\"--renew-interval\"\
-      ,\"--min-renew-interval\",\"--drift-allowance\",\"--foreign-contenders\",\"--absent-lease\",\"--min-generation\"\
-      ,\"--max-foreign-duration\",\"--step-aside-after\",\"--take-turns\",\"--await-decision\",\"--pod-name\"\
-      ,\"--pod-uid\",\"--kubeconfig\",\"--context\",\"--watch\",\"--embedded\",\"--embedded-port\",\"\
-      --embedded-versions\",\"--control-socket-mode\",\"--control-socket-group\",\"--status-tcp\",\"--status-port\"\
-      ,\"--probe\",\"--probe-port\",\"--readiness-policy\",\"--host-network\",\"--allow-host-network-tcp\"\
-      ,\"--drain-timeout\",\"--hand-over-timeout\",\"--reader-grace\",\"--events\",\"--tenure-resource\"\
-      ,\"--label-pod\",\"--log-format\",\"--log-level\",\"--color\",\"--client-go-metric-alias\",\"--config\"\
-      ]), \"message\": dyn(\"unknown flag. `tenure help exec` lists the flags\"), \"others\": dyn(true)},\n\
-      \  {\"flags\": dyn([\"--lease\",\"--direct\",\"--timeout\",\"--skip-if-held\",\"--timeout-code\"\
-      ,\"--on-uncertain\",\"--kill-margin\",\"--run-id\",\"--once\",\"--rerun\",\"--hold-at-least\",\"\
-      --probe-state\",\"--control-socket\",\"--status-socket\",\"--socket\",\"--instance\",\"--lock\"\
-      ,\"--shards\",\"--fence\",\"--require-fence\",\"--test-fence\",\"--test-command\",\"--skip-check\"\
-      ,\"--output\",\"--on-acquire\",\"--signal-scope\",\"--stop-signal\",\"--reload-signal\",\"--leftover-timeout\"\
-      ,\"--schedule\",\"--time-zone\",\"--start-deadline\",\"--retries\",\"--resumes\",\"--retry-pause\"\
-      ,\"--max-runtime\",\"--overdue-after\"]), \"message\": dyn(\"only --direct takes a flag of the sidecar.\
-      \ Move it to the sidecar's flags\"), \"others\": dyn(true), \"unless\": dyn(\" --direct=[^f]\"),\
-      \ \"with\": dyn([\"^exec \"])},\n  {\"flags\": dyn([\"--lease\",\"--namespace\",\"--group\",\"--pod-name\"\
-      ,\"--pod-uid\",\"--kubeconfig\",\"--context\",\"--embedded-versions\",\"--instance\",\"--status-socket\"\
-      ,\"--control-socket\",\"--control-socket-group\",\"--config\",\"--run-id\",\"--probe-state\",\"\
-      --socket\",\"--lock\",\"--test-command\",\"--skip-check\",\"--on-acquire\",\"--schedule\",\"--time-zone\"\
-      ]), \"message\": dyn(\"expected a value\"), \"valid\": dyn(\"^(.+)$\")},\n  {\"flags\": dyn([\"\
-      --slots\"]), \"message\": dyn(\"expected 0 to 64\"), \"valid\": dyn(\"^(0*([0-9]|[1-5]\\\\d|6[0-4]))$\"\
-      )},\n  {\"flags\": dyn([\"--lock-rate\",\"--generation-offset\",\"--min-generation\"]), \"message\"\
-      : dyn(\"expected a whole number\"), \"valid\": dyn(\"^([0-9]+)$\")},\n  {\"flags\": dyn([\"--rebalance-delay\"\
-      ,\"--ride-out\",\"--stop-budget\",\"--lease-duration\",\"--renew-deadline\",\"--renew-interval\"\
-      ,\"--min-renew-interval\",\"--max-foreign-duration\",\"--drain-timeout\",\"--hand-over-timeout\"\
-      ,\"--timeout\",\"--kill-margin\",\"--hold-at-least\",\"--leftover-timeout\",\"--retry-pause\",\"\
-      --overdue-after\"]), \"message\": dyn(\"expected a duration such as 15s or 1m30s\"), \"valid\":\
-      \ dyn(\"^(0|([0-9]+(\\\\.[0-9]+)?(d|h|m|s|ms|us|\xB5s|ns))+)$\")},\n  {\"flags\": dyn([\"--busy-until-proof\"\
-      ,\"--foreign-contenders\",\"--take-turns\",\"--await-decision\",\"--watch\",\"--embedded\",\"--status-tcp\"\
-      ,\"--probe\",\"--allow-host-network-tcp\",\"--events\",\"--tenure-resource\",\"--label-pod\",\"\
-      --client-go-metric-alias\",\"--direct\",\"--skip-if-held\",\"--once\",\"--rerun\",\"--require-fence\"\
-      ,\"--test-fence\"]), \"message\": dyn(\"expected true or false\"), \"valid\": dyn(\"^(true|false)$\"\
-      )},\n  {\"flags\": dyn([\"--preset\"]), \"message\": dyn(\"expected fast or default or patient\"\
-      ), \"valid\": dyn(\"^(fast|default|patient)$\")},\n  {\"flags\": dyn([\"--drift-allowance\"]), \"\
-      message\": dyn(\"expected a percentage such as 1%\"), \"valid\": dyn(\"^([0-9.]+%)$\")},\n  {\"\
-      flags\": dyn([\"--absent-lease\"]), \"message\": dyn(\"expected wait or take\"), \"valid\": dyn(\"\
-      ^(wait|take)$\")},\n  {\"flags\": dyn([\"--step-aside-after\"]), \"message\": dyn(\"expected a duration\
-      \ such as 15s or 1m30s, or never\"), \"valid\": dyn(\"^(0|([0-9]+(\\\\.[0-9]+)?(d|h|m|s|ms|us|\xB5\
-      s|ns))+|never)$\")},\n  {\"flags\": dyn([\"--embedded-port\",\"--status-port\",\"--probe-port\"\
-      ]), \"message\": dyn(\"expected a port up to 65535\"), \"valid\": dyn(\"^(0*([0-9]|[1-9]\\\\d|[1-9]\\\
-      \\d\\\\d|[1-9]\\\\d\\\\d\\\\d|[1-5]\\\\d\\\\d\\\\d\\\\d|6[0-4]\\\\d\\\\d\\\\d|65[0-4]\\\\d\\\\d|655[0-2]\\\
-      \\d|6553[0-5]))$\")},\n  {\"flags\": dyn([\"--control-socket-mode\"]), \"message\": dyn(\"expected\
-      \ an octal file mode such as 0660\"), \"valid\": dyn(\"^(0*[0-7]{1,3})$\")},\n  {\"flags\": dyn([\"\
-      --readiness-policy\"]), \"message\": dyn(\"expected certain or connected or holder\"), \"valid\"\
-      : dyn(\"^(certain|connected|holder)$\")},\n  {\"flags\": dyn([\"--host-network\"]), \"message\"\
-      : dyn(\"expected auto or true or false\"), \"valid\": dyn(\"^(auto|true|false)$\")},\n  {\"flags\"\
-      : dyn([\"--reader-grace\"]), \"message\": dyn(\"expected a duration such as 15s or 1m30s, or told\"\
-      ), \"valid\": dyn(\"^(0|([0-9]+(\\\\.[0-9]+)?(d|h|m|s|ms|us|\xB5s|ns))+|told)$\")},\n  {\"flags\"\
-      : dyn([\"--log-format\"]), \"message\": dyn(\"expected auto or json or text\"), \"valid\": dyn(\"\
-      ^(auto|json|text)$\")},\n  {\"flags\": dyn([\"--log-level\"]), \"message\": dyn(\"expected debug\
-      \ or info or warn or error\"), \"valid\": dyn(\"^(debug|info|warn|error)$\")},\n  {\"flags\": dyn([\"\
-      --color\"]), \"message\": dyn(\"expected auto or always or never\"), \"valid\": dyn(\"^(auto|always|never)$\"\
-      )},\n  {\"flags\": dyn([\"--timeout-code\"]), \"message\": dyn(\"expected 0 to 255\"), \"valid\"\
-      : dyn(\"^(0*([0-9]|[1-9]\\\\d|[1-1]\\\\d\\\\d|2[0-4]\\\\d|25[0-5]))$\")},\n  {\"flags\": dyn([\"\
-      --on-uncertain\"]), \"message\": dyn(\"expected stop or pause or ignore\"), \"valid\": dyn(\"^(stop|pause|ignore)$\"\
-      )},\n  {\"flags\": dyn([\"--shards\"]), \"message\": dyn(\"expected 1 to 1024\"), \"valid\": dyn(\"\
-      ^(0*([1-9]|[1-9]\\\\d|[1-9]\\\\d\\\\d|10[0-1]\\\\d|102[0-4]))$\")},\n  {\"flags\": dyn([\"--fence\"\
-      ]), \"message\": dyn(\"expected postgres or mysql\"), \"valid\": dyn(\"^(postgres|mysql)$\")},\n\
-      \  {\"flags\": dyn([\"--output\"]), \"message\": dyn(\"expected text or json or yaml\"), \"valid\"\
-      : dyn(\"^(text|json|yaml)$\")},\n  {\"flags\": dyn([\"--signal-scope\"]), \"message\": dyn(\"expected\
-      \ group or command\"), \"valid\": dyn(\"^(group|command)$\")},\n  {\"flags\": dyn([\"--stop-signal\"\
-      ,\"--reload-signal\"]), \"message\": dyn(\"expected signals such as HUP,USR1\"), \"valid\": dyn(\"\
-      ^((((SIG)?(HUP|INT|QUIT|TERM|USR1|USR2|WINCH|ALRM|PWR|RTM(IN|AX)([-+][0-9]+)?)|[0-9]+)(,|$))+)$\"\
+      ,\"--lock-rate\",\"--rebalance-delay\",\"--move-timeout\",\"--max-shards\",\"--generation-offset\"\
+      ,\"--busy-until-proof\",\"--preset\",\"--ride-out\",\"--stop-budget\",\"--lease-duration\",\"--renew-deadline\"\
+      ,\"--renew-interval\",\"--min-renew-interval\",\"--drift-allowance\",\"--foreign-contenders\",\"\
+      --absent-lease\",\"--min-generation\",\"--max-foreign-duration\",\"--step-aside-after\",\"--take-turns\"\
+      ,\"--await-decision\",\"--pod-name\",\"--pod-uid\",\"--kubeconfig\",\"--context\",\"--watch\",\"\
+      --embedded\",\"--embedded-port\",\"--embedded-versions\",\"--control-socket-mode\",\"--control-socket-group\"\
+      ,\"--status-tcp\",\"--status-port\",\"--probe\",\"--probe-port\",\"--readiness-policy\",\"--host-network\"\
+      ,\"--allow-host-network-tcp\",\"--drain-timeout\",\"--hand-over-timeout\",\"--reader-grace\",\"\
+      --events\",\"--tenure-resource\",\"--label-pod\",\"--log-format\",\"--log-level\",\"--color\",\"\
+      --client-go-metric-alias\",\"--config\"]), \"message\": dyn(\"unknown flag. `tenure help exec` lists\
+      \ the flags\"), \"others\": dyn(true)},\n  {\"flags\": dyn([\"--lease\",\"--direct\",\"--timeout\"\
+      ,\"--skip-if-held\",\"--timeout-code\",\"--on-uncertain\",\"--kill-margin\",\"--run-id\",\"--once\"\
+      ,\"--rerun\",\"--hold-at-least\",\"--probe-state\",\"--control-socket\",\"--status-socket\",\"--socket\"\
+      ,\"--instance\",\"--lock\",\"--shards\",\"--fence\",\"--require-fence\",\"--test-fence\",\"--test-command\"\
+      ,\"--skip-check\",\"--output\",\"--on-acquire\",\"--signal-scope\",\"--stop-signal\",\"--reload-signal\"\
+      ,\"--leftover-timeout\",\"--schedule\",\"--time-zone\",\"--start-deadline\",\"--retries\",\"--resumes\"\
+      ,\"--retry-pause\",\"--max-runtime\",\"--overdue-after\"]), \"message\": dyn(\"only --direct takes\
+      \ a flag of the sidecar. Move it to the sidecar's flags\"), \"others\": dyn(true), \"unless\": dyn(\"\
+      \ --direct=[^f]\"), \"with\": dyn([\"^exec \"])},\n  {\"flags\": dyn([\"--lease\",\"--namespace\"\
+      ,\"--group\",\"--pod-name\",\"--pod-uid\",\"--kubeconfig\",\"--context\",\"--embedded-versions\"\
+      ,\"--instance\",\"--status-socket\",\"--control-socket\",\"--control-socket-group\",\"--config\"\
+      ,\"--run-id\",\"--probe-state\",\"--socket\",\"--lock\",\"--test-command\",\"--skip-check\",\"--on-acquire\"\
+      ,\"--schedule\",\"--time-zone\"]), \"message\": dyn(\"expected a value\"), \"valid\": dyn(\"^(.+)$\"\
+      )},\n  {\"flags\": dyn([\"--slots\"]), \"message\": dyn(\"expected 0 to 64\"), \"valid\": dyn(\"\
+      ^(0*([0-9]|[1-5]\\\\d|6[0-4]))$\")},\n  {\"flags\": dyn([\"--lock-rate\",\"--generation-offset\"\
+      ,\"--min-generation\"]), \"message\": dyn(\"expected a whole number\"), \"valid\": dyn(\"^([0-9]+)$\"\
+      )},\n  {\"flags\": dyn([\"--rebalance-delay\",\"--move-timeout\",\"--ride-out\",\"--stop-budget\"\
+      ,\"--lease-duration\",\"--renew-deadline\",\"--renew-interval\",\"--min-renew-interval\",\"--max-foreign-duration\"\
+      ,\"--drain-timeout\",\"--hand-over-timeout\",\"--timeout\",\"--kill-margin\",\"--hold-at-least\"\
+      ,\"--leftover-timeout\",\"--retry-pause\",\"--overdue-after\"]), \"message\": dyn(\"expected a duration\
+      \ such as 15s or 1m30s\"), \"valid\": dyn(\"^(0|([0-9]+(\\\\.[0-9]+)?(d|h|m|s|ms|us|\xB5s|ns))+)$\"\
+      )},\n  {\"flags\": dyn([\"--max-shards\"]), \"message\": dyn(\"expected 0 to 1024\"), \"valid\"\
+      : dyn(\"^(0*([0-9]|[1-9]\\\\d|[1-9]\\\\d\\\\d|10[0-1]\\\\d|102[0-4]))$\")},\n  {\"flags\": dyn([\"\
+      --busy-until-proof\",\"--foreign-contenders\",\"--take-turns\",\"--await-decision\",\"--watch\"\
+      ,\"--embedded\",\"--status-tcp\",\"--probe\",\"--allow-host-network-tcp\",\"--events\",\"--tenure-resource\"\
+      ,\"--label-pod\",\"--client-go-metric-alias\",\"--direct\",\"--skip-if-held\",\"--once\",\"--rerun\"\
+      ,\"--require-fence\",\"--test-fence\"]), \"message\": dyn(\"expected true or false\"), \"valid\"\
+      : dyn(\"^(true|false)$\")},\n  {\"flags\": dyn([\"--preset\"]), \"message\": dyn(\"expected fast\
+      \ or default or patient\"), \"valid\": dyn(\"^(fast|default|patient)$\")},\n  {\"flags\": dyn([\"\
+      --drift-allowance\"]), \"message\": dyn(\"expected a percentage such as 1%\"), \"valid\": dyn(\"\
+      ^([0-9.]+%)$\")},\n  {\"flags\": dyn([\"--absent-lease\"]), \"message\": dyn(\"expected wait or\
+      \ take\"), \"valid\": dyn(\"^(wait|take)$\")},\n  {\"flags\": dyn([\"--step-aside-after\"]), \"\
+      message\": dyn(\"expected a duration such as 15s or 1m30s, or never\"), \"valid\": dyn(\"^(0|([0-9]+(\\\
+      \\.[0-9]+)?(d|h|m|s|ms|us|\xB5s|ns))+|never)$\")},\n  {\"flags\": dyn([\"--embedded-port\",\"--status-port\"\
+      ,\"--probe-port\"]), \"message\": dyn(\"expected a port up to 65535\"), \"valid\": dyn(\"^(0*([0-9]|[1-9]\\\
+      \\d|[1-9]\\\\d\\\\d|[1-9]\\\\d\\\\d\\\\d|[1-5]\\\\d\\\\d\\\\d\\\\d|6[0-4]\\\\d\\\\d\\\\d|65[0-4]\\\
+      \\d\\\\d|655[0-2]\\\\d|6553[0-5]))$\")},\n  {\"flags\": dyn([\"--control-socket-mode\"]), \"message\"\
+      : dyn(\"expected an octal file mode such as 0660\"), \"valid\": dyn(\"^(0*[0-7]{1,3})$\")},\n  {\"\
+      flags\": dyn([\"--readiness-policy\"]), \"message\": dyn(\"expected certain or connected or holder\"\
+      ), \"valid\": dyn(\"^(certain|connected|holder)$\")},\n  {\"flags\": dyn([\"--host-network\"]),\
+      \ \"message\": dyn(\"expected auto or true or false\"), \"valid\": dyn(\"^(auto|true|false)$\")},\n\
+      \  {\"flags\": dyn([\"--reader-grace\"]), \"message\": dyn(\"expected a duration such as 15s or\
+      \ 1m30s, or told\"), \"valid\": dyn(\"^(0|([0-9]+(\\\\.[0-9]+)?(d|h|m|s|ms|us|\xB5s|ns))+|told)$\"\
+      )},\n  {\"flags\": dyn([\"--log-format\"]), \"message\": dyn(\"expected auto or json or text\"),\
+      \ \"valid\": dyn(\"^(auto|json|text)$\")},\n  {\"flags\": dyn([\"--log-level\"]), \"message\": dyn(\"\
+      expected debug or info or warn or error\"), \"valid\": dyn(\"^(debug|info|warn|error)$\")},\n  {\"\
+      flags\": dyn([\"--color\"]), \"message\": dyn(\"expected auto or always or never\"), \"valid\":\
+      \ dyn(\"^(auto|always|never)$\")},\n  {\"flags\": dyn([\"--timeout-code\"]), \"message\": dyn(\"\
+      expected 0 to 255\"), \"valid\": dyn(\"^(0*([0-9]|[1-9]\\\\d|[1-1]\\\\d\\\\d|2[0-4]\\\\d|25[0-5]))$\"\
+      )},\n  {\"flags\": dyn([\"--on-uncertain\"]), \"message\": dyn(\"expected stop or pause or ignore\"\
+      ), \"valid\": dyn(\"^(stop|pause|ignore)$\")},\n  {\"flags\": dyn([\"--shards\"]), \"message\":\
+      \ dyn(\"expected 1 to 1024\"), \"valid\": dyn(\"^(0*([1-9]|[1-9]\\\\d|[1-9]\\\\d\\\\d|10[0-1]\\\\\
+      d|102[0-4]))$\")},\n  {\"flags\": dyn([\"--fence\"]), \"message\": dyn(\"expected postgres or mysql\"\
+      ), \"valid\": dyn(\"^(postgres|mysql)$\")},\n  {\"flags\": dyn([\"--output\"]), \"message\": dyn(\"\
+      expected text or json or yaml\"), \"valid\": dyn(\"^(text|json|yaml)$\")},\n  {\"flags\": dyn([\"\
+      --signal-scope\"]), \"message\": dyn(\"expected group or command\"), \"valid\": dyn(\"^(group|command)$\"\
+      )},\n  {\"flags\": dyn([\"--stop-signal\",\"--reload-signal\"]), \"message\": dyn(\"expected signals\
+      \ such as HUP,USR1\"), \"valid\": dyn(\"^((((SIG)?(HUP|INT|QUIT|TERM|USR1|USR2|WINCH|ALRM|PWR|RTM(IN|AX)([-+][0-9]+)?)|[0-9]+)(,|$))+)$\"\
       )},\n  {\"flags\": dyn([\"--start-deadline\",\"--max-runtime\"]), \"message\": dyn(\"expected a\
       \ duration such as 15s or 1m30s, or none\"), \"valid\": dyn(\"^(0|([0-9]+(\\\\.[0-9]+)?(d|h|m|s|ms|us|\xB5\
       s|ns))+|none)$\")},\n  {\"flags\": dyn([\"--retries\",\"--resumes\"]), \"message\": dyn(\"expected\
@@ -1502,7 +1504,7 @@ spec:
   - expression: variables.pod.spec.?serviceAccountName.orValue('default')
     name: account
   - expression: |-
-      string(variables.pod.?metadata.annotations[?'tenure.dev/flags'].orValue('')).findAll(r'(--(lease|slots|namespace|group|lock-rate|rebalance-delay|generation-offset|preset|ride-out|stop-budget|lease-duration|renew-deadline|renew-interval|min-renew-interval|drift-allowance|absent-lease|min-generation|max-foreign-duration|step-aside-after|pod-name|pod-uid|kubeconfig|context|embedded-port|embedded-versions|instance|status-socket|control-socket|control-socket-mode|control-socket-group|status-port|probe-port|readiness-policy|host-network|drain-timeout|hand-over-timeout|reader-grace|log-format|log-level|color|config|timeout|timeout-code|on-uncertain|kill-margin|run-id|hold-at-least|probe-state|socket|lock|shards|fence|test-command|skip-check|output|on-acquire|signal-scope|stop-signal|reload-signal|leftover-timeout|schedule|time-zone|start-deadline|retries|resumes|retry-pause|max-runtime|overdue-after)|-[Elnot])\s+-?[^-\s]\S*|\S+').map(f,
+      string(variables.pod.?metadata.annotations[?'tenure.dev/flags'].orValue('')).findAll(r'(--(lease|slots|namespace|group|lock-rate|rebalance-delay|move-timeout|max-shards|generation-offset|preset|ride-out|stop-budget|lease-duration|renew-deadline|renew-interval|min-renew-interval|drift-allowance|absent-lease|min-generation|max-foreign-duration|step-aside-after|pod-name|pod-uid|kubeconfig|context|embedded-port|embedded-versions|instance|status-socket|control-socket|control-socket-mode|control-socket-group|status-port|probe-port|readiness-policy|host-network|drain-timeout|hand-over-timeout|reader-grace|log-format|log-level|color|config|timeout|timeout-code|on-uncertain|kill-margin|run-id|hold-at-least|probe-state|socket|lock|shards|fence|test-command|skip-check|output|on-acquire|signal-scope|stop-signal|reload-signal|leftover-timeout|schedule|time-zone|start-deadline|retries|resumes|retry-pause|max-runtime|overdue-after)|-[Elnot])\s+-?[^-\s]\S*|\S+').map(f,
         f.matches(r'^-[Elnot]') ? '--' + {"E":"timeout-code","l":"lease","n":"namespace","o":"output","t":"timeout"}[f.substring(1, 2)] + '=' + f.substring(2).trim() :
         f.matches(r'^--(no-)?(busy-until-proof|foreign-contenders|take-turns|await-decision|watch|embedded|status-tcp|probe|allow-host-network-tcp|events|tenure-resource|label-pod|client-go-metric-alias|direct|skip-if-held|once|rerun|require-fence|test-fence)(=(|true|True|TRUE|false|False|FALSE))?$') ?
           f.split('=')[0].replace('--no-', '--') + '=' + string(f.startsWith('--no-') == f.matches('=[fF]')) : f.findAll(r'\S+').join('='))
@@ -1813,7 +1815,7 @@ spec:
   - expression: variables.pod.spec.?serviceAccountName.orValue('default')
     name: account
   - expression: |-
-      string(variables.pod.?metadata.annotations[?'tenure.dev/flags'].orValue('')).findAll(r'(--(lease|slots|namespace|group|lock-rate|rebalance-delay|generation-offset|preset|ride-out|stop-budget|lease-duration|renew-deadline|renew-interval|min-renew-interval|drift-allowance|absent-lease|min-generation|max-foreign-duration|step-aside-after|pod-name|pod-uid|kubeconfig|context|embedded-port|embedded-versions|instance|status-socket|control-socket|control-socket-mode|control-socket-group|status-port|probe-port|readiness-policy|host-network|drain-timeout|hand-over-timeout|reader-grace|log-format|log-level|color|config|timeout|timeout-code|on-uncertain|kill-margin|run-id|hold-at-least|probe-state|socket|lock|shards|fence|test-command|skip-check|output|on-acquire|signal-scope|stop-signal|reload-signal|leftover-timeout|schedule|time-zone|start-deadline|retries|resumes|retry-pause|max-runtime|overdue-after)|-[Elnot])\s+-?[^-\s]\S*|\S+').map(f,
+      string(variables.pod.?metadata.annotations[?'tenure.dev/flags'].orValue('')).findAll(r'(--(lease|slots|namespace|group|lock-rate|rebalance-delay|move-timeout|max-shards|generation-offset|preset|ride-out|stop-budget|lease-duration|renew-deadline|renew-interval|min-renew-interval|drift-allowance|absent-lease|min-generation|max-foreign-duration|step-aside-after|pod-name|pod-uid|kubeconfig|context|embedded-port|embedded-versions|instance|status-socket|control-socket|control-socket-mode|control-socket-group|status-port|probe-port|readiness-policy|host-network|drain-timeout|hand-over-timeout|reader-grace|log-format|log-level|color|config|timeout|timeout-code|on-uncertain|kill-margin|run-id|hold-at-least|probe-state|socket|lock|shards|fence|test-command|skip-check|output|on-acquire|signal-scope|stop-signal|reload-signal|leftover-timeout|schedule|time-zone|start-deadline|retries|resumes|retry-pause|max-runtime|overdue-after)|-[Elnot])\s+-?[^-\s]\S*|\S+').map(f,
         f.matches(r'^-[Elnot]') ? '--' + {"E":"timeout-code","l":"lease","n":"namespace","o":"output","t":"timeout"}[f.substring(1, 2)] + '=' + f.substring(2).trim() :
         f.matches(r'^--(no-)?(busy-until-proof|foreign-contenders|take-turns|await-decision|watch|embedded|status-tcp|probe|allow-host-network-tcp|events|tenure-resource|label-pod|client-go-metric-alias|direct|skip-if-held|once|rerun|require-fence|test-fence)(=(|true|True|TRUE|false|False|FALSE))?$') ?
           f.split('=')[0].replace('--no-', '--') + '=' + string(f.startsWith('--no-') == f.matches('=[fF]')) : f.findAll(r'\S+').join('='))
