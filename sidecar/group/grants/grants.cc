@@ -97,21 +97,18 @@ void Grants::Release(Grant* grant, UnlockReply unlock) {
     return;
   }
   context_->agenda.Add(task, context_->now + kUnlockWithin);
-  unlocked_ids_.emplace(unlock.name, task.key);
   unlocks_[task.key] = std::move(unlock);
 }
 
 void Grants::OnFreed(const std::string& name) {
-  while (unlocked_ids_.contains(name)) {
-    AnswerUnlock(std::string(unlocked_ids_.lower_bound(name)->second));
+  for (auto next = unlocks_.begin(); next != unlocks_.end();) {
+    const auto& [id, unlock] = *next++;
+    if (unlock.name == name) AnswerUnlock(std::string(id));
   }
 }
 
 void Grants::AnswerUnlock(const std::string& id) {
   const UnlockReply unlock = std::move(unlocks_.extract(id).mapped());
-  auto entry = unlocked_ids_.lower_bound(unlock.name);
-  while (entry->second != id) ++entry;
-  unlocked_ids_.erase(entry);
   context_->Respond(unlock.call, unlock.outcome, unlock.text);
   context_->agenda.Cancel({Topic::kGrant, id});
   context_->Wake(Topic::kRecord, unlock.name);

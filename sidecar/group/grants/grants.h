@@ -113,7 +113,6 @@ class Grants {
   std::deque<std::pair<std::string, UnlockReply>> verdicts_;
   // By the record's name.
   std::map<std::string, std::vector<Grant*>> lines_;
-  std::multimap<std::string, std::string> unlocked_ids_;
   std::multiset<Time> waiting_since_;  // of the callers that wait
   std::size_t callers_ = 0;
   std::uint64_t last_id_ = 0;

@@ -372,11 +372,8 @@ Award* Ownership::AwardOn(const std::string& name) {
 
 const Entry* Ownership::EntryOfOwn(const std::string& name) const {
   const Entry* const entry = view_->Find(name);
-  const auto own = records_.find(name);
-  return entry != nullptr && own != records_.end() &&
-                 entry->uid == own->second.uid
-             ? entry
-             : nullptr;
+  return entry != nullptr && entry->uid == records_.at(name).uid ? entry
+                                                                 : nullptr;
 }
 
 }  // namespace tenure::group

@@ -141,6 +141,7 @@ class Ownership {
   // Whether a response has shown a record of ours, and none its removal.
   bool Owns(const std::string& name) const { return records_.contains(name); }
   // The view's entry, if that is the record which we own; or null.
+  // REQUIRES: Owns(name).
   const Entry* EntryOfOwn(const std::string& name) const;
   bool InFlight(const std::string& name) const { return sent_.contains(name); }
 

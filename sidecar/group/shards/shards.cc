@@ -207,7 +207,7 @@ Time Shards::Balance(WorkerGrant* worker) {
 
 void Shards::OnResult(const Call& call) {
   const ShardGrant* const shard = grants_->Find<ShardGrant>(call.grant);
-  if (shard == nullptr || shard->state() != State::kHeld) {
+  if (shard == nullptr) {
     context_->Respond(call.id, Reply::Outcome::kLost,
                       "the shard's grant has ended, or is unknown");
     return;

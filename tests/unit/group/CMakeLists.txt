@@ -6,5 +6,5 @@ tenure_test(group_test
           refusals_test.cc run_limits_test.cc member_scene.cc
           member_test.cc records_test.cc rollback_test.cc runs_test.cc shard_health_test.cc
           shard_plan_test.cc shards_test.cc silence_notes_test.cc stuck_records_test.cc
-          shard_moves_test.cc view_test.cc shard_balancing_test.cc
+          shard_moves_test.cc view_test.cc shard_balancing_test.cc shard_grants_test.cc
   DEPS tenure::group LABELS unit)

@@ -297,13 +297,35 @@ TEST_F(ScheduledJob, AnAttemptThatDelaysTheNextFiringIsLoggedOnce) {
   Begin();
   TakeNotices();
   for (int i = 0; i < 30; ++i) {
-    Query("1");
+    Edit(Record());
     Pass(10s);
   }
   EXPECT_THAT(
       TakeNotices(),
       testing::ElementsAre(
           "warning: An attempt is still running at the job's next firing"));
+}
+
+TEST_F(ScheduledJob, ADoubtfulScheduleIsLogged) {
+  SetSchedule("*/90 * * * *");
+  Declare("1");
+  EXPECT_THAT(TakeNotices(),
+              testing::Contains(testing::HasSubstr("unintended times")));
+}
+
+TEST_F(ScheduledJob, OnlyAQueryAboutARunningAttemptGetsTime) {
+  Begin();
+  EXPECT_EQ(QueryShards("1").value().outcome, Outcome::kLost);
+  Withhold("update");
+  Unlock("1");
+  EXPECT_EQ(Query("1").value().outcome, Outcome::kLost);
+}
+
+TEST_F(ScheduledJob, ItsTurnCountsTowardsTheLimitOfCallers) {
+  for (std::size_t i = 0; i < kMaxCallers; ++i) {
+    Lock("waiter" + std::to_string(i), "b", kForever);
+  }
+  EXPECT_EQ(Declare("1").value().outcome, Outcome::kLimit);
 }
 
 }  // namespace

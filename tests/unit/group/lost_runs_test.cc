@@ -225,5 +225,34 @@ TEST_F(S18Outage, DoesNotRestartTheWaitForAMemberWithoutALease) {
   EXPECT_EQ(RunUntilSent("delete g.lock.a"), rest);
 }
 
+TEST_F(S22LostRun, IsNotProvedByAReadThatARollbackOvertook) {
+  Withhold("read g.lock");
+  const auto& reply = Unlock("1");
+  Withhold("update");
+  ++membership.rollbacks;
+  Give(Tick{});
+  Serve();
+  Serve();
+  ExpectLostAttempt(reply);
+}
+
+TEST_F(S22LostRun, IsNoLongerReportedAsRecordingAfterTheLimit) {
+  Withhold("update");
+  Unlock("1");
+  Pass(75s);
+  const Reply reply = Unlock("1").value();
+  EXPECT_EQ(reply.outcome, Outcome::kUnrecorded);
+  EXPECT_FALSE(reply.recording);
+}
+
+TEST_F(S22LostRun, ThatFailedDoesNotSucceedByASecondUnlock) {
+  Withhold("update");
+  Unlock("1", 3);
+  EXPECT_EQ(Unlock("1").value().outcome, Outcome::kOk);
+  Pass(1min);
+  Serve();
+  EXPECT_EQ(Stored().at(0).code, 3);
+}
+
 }  // namespace
 }  // namespace tenure::group

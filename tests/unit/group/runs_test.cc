@@ -331,5 +331,10 @@ TEST_F(S22Run, ARepeatedUnlockGetsTheVerdictOnOneOfTheLastRuns) {
   EXPECT_EQ(Unlock("1").value().outcome, Outcome::kOk);
 }
 
+TEST_F(S22Run, IsRefusedByASidecarThatIsEnding) {
+  Give(Drain{});
+  EXPECT_EQ(Once("1", "r1").value().outcome, Outcome::kDraining);
+}
+
 }  // namespace
 }  // namespace tenure::group

@@ -213,5 +213,22 @@ TEST_F(StuckRecord, APauseEndsAlsoIfOnlyACreateWaits) {
               ElementsAre("warning: Request for a record failed"));
 }
 
+TEST_F(StuckRecord, RetryAfterAlsoDelaysTheDeletionOfGarbage) {
+  Withhold("create");
+  Lock("1", "b");
+  Fail(ErrorCode::kThrottled, 30s);
+  Put(LeaseOf("g.lock.a", "me"));
+  EXPECT_EQ(RunUntilSent("delete g.lock.a"), 30s);
+}
+
+TEST_F(StuckRecord, DelaysOnlyItsOwnUnlock) {
+  Lock("1", "a");
+  Lock("2", "b");
+  Withhold("delete g.lock.a");
+  const auto& stuck = Unlock("1");
+  EXPECT_TRUE(Unlock("2"));
+  EXPECT_FALSE(stuck);
+}
+
 }  // namespace
 }  // namespace tenure::group
