@@ -436,9 +436,10 @@ bool Records::Settled() const {
     if (!ownership_->Owns(name)) return true;
     const Hold& hold = holds_->Of(name);
     const WallTime now = context_->moment.wall;
-    return hold.End() > now && (hold.at_most > now ||
-                                slot.updates.dropped_as_ended.value_or(false) ||
-                                slot.failures >= kUpdatesBeforeLeaving);
+    return hold.End() > now && hold.changes.empty() &&
+           (hold.at_most > now ||
+            slot.updates.dropped_as_ended.value_or(false) ||
+            slot.failures >= kUpdatesBeforeLeaving);
   });
 }
 

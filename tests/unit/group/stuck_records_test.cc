@@ -230,5 +230,23 @@ TEST_F(StuckRecord, DelaysOnlyItsOwnUnlock) {
   EXPECT_FALSE(stuck);
 }
 
+TEST_F(StuckRecord, AChangeOfItsHoldGetsAReplyBeforeTheSidecarEnds) {
+  Lock("1", "a");
+  Call hold;
+  hold.verb = Call::Verb::kHold;
+  hold.grant = "1";
+  hold.hold.at_most = 1h;
+  Submit(hold);
+  Pass(20s);
+  Withhold("read");
+  const auto& reply = Submit(hold);
+  Fail(ErrorCode::kOutcomeUnknown);
+  Give(Drain{});
+  EXPECT_FALSE(member.Drained());
+  Pass(1s);
+  EXPECT_EQ(reply.value().outcome, Outcome::kOk);
+  EXPECT_TRUE(member.Drained());
+}
+
 }  // namespace
 }  // namespace tenure::group
