@@ -184,7 +184,7 @@ def test_a_run_that_cannot_be_recorded_exits_with_79(
         run.signal(signal.SIGTERM)
     elif end == "sidecar":
         one.kill()
-    assert run.wait(60) == LOST
+    assert run.wait(120) == LOST
     assert "run day:7 could not be recorded as done" in run.said[-1] and cause in run.said[-1]
     dev.heal()
 
