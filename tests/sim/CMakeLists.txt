@@ -20,7 +20,7 @@ add_library(tenure_sim STATIC)
 tenure_sources(tenure_sim
   api_service.cc api_watches.cc checkers_liveness.cc checkers_rate.cc checkers_time.cc
   checkers_work.cc checkers_writes.cc child.cc digest.cc fault_plan.cc foreign_elector.cc node.cc
-  node_clock.cc odd_application.cc ports.cc sweep.cc worker.cc world.cc
+  node_clock.cc odd_application.cc output_digest.cc ports.cc sweep.cc worker.cc world.cc
   world_cluster.cc world_conditions.cc world_people.cc world_traits.cc caller.cc run_ledger.cc)
 # A fault kind that a switch does not name is another switch's.
 get_target_property(_world tenure_sim SOURCES)

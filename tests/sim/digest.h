@@ -1,19 +1,20 @@
-// Digest: one number for a whole history. Equal on every compiler and machine
-// for one seed, or the seed is not what reproduces it.
+// A seed gives the same output on every compiler and machine. Otherwise the
+// seed would not reproduce a failure.
 #ifndef TENURE_TESTS_SIM_DIGEST_H_
 #define TENURE_TESTS_SIM_DIGEST_H_
 
+#include <chrono>
+#include <cstdint>
 #include <string>
 
-#include "tests/sim/history.h"
+#include "sidecar/base/instant.h"
 
 namespace tenure::sim {
 
-// FNV-1a over everything the history recorded but its clocks.
-std::uint64_t Digest(const History& history);
-
-// "seed digest" for the first seeds, two simulated minutes each, one a line.
-std::string Digests();
+// One line "SEED DIGEST" for each of the first runs. The defaults are those of
+// digests.txt.
+std::string Digests(std::uint64_t runs = 32,
+                    Duration length = std::chrono::minutes(5));
 
 }  // namespace tenure::sim
 

@@ -25,6 +25,7 @@ class HistoryRecorder : public Recorder {
 
   void OnTransition(const std::string& lease, const Transition& transition,
                     const AuthoritySnapshot&, const Moment&) override {
+    scene_->AddToDigest(node_, lease, transition);
     int index = 0;
     while (board_->leases()[static_cast<std::size_t>(index)] != lease) ++index;
     scene_->history.transitions.push_back(
@@ -154,6 +155,7 @@ int SimNode::IdentityNumber() {
 }
 
 void SimNode::Note(int lease, const AuthoritySnapshot& snapshot) {
+  scene_->AddToDigest(index_, lease, snapshot);
   scene_->history.published.push_back(Published{
       scene_->now(), index_, lease, true, identity_number_, snapshot,
       snapshot.renew_interval, snapshot.try_limit, snapshot.round_trip_p99});
@@ -177,6 +179,7 @@ void SimNode::Pump() {
   ++pump_epoch_;
   pump_at_ = TrueTime{-1};
   const Duration due = process_->driver->Pump();
+  scene_->AddToDigest(index_, due);
   if (process_->driver->Finished()) {
     // Exits; the pod's next process comes after a while.
     Crash(scene_->chance.Between(seconds(1), seconds(20)));
@@ -369,7 +372,11 @@ void SimNode::Control(ControlRequest request, ControlPort::Done done) {
       std::make_shared<std::pair<ControlRequest, ControlPort::Done>>(
           std::move(request), std::move(done));
   Deliver(process_number_, [this, call] {
-    process_->driver->Control(std::move(call->first), call->second);
+    process_->driver->Control(call->first,
+                              [this, call](const ControlReply& reply) {
+                                scene_->AddToDigest(index_, reply);
+                                call->second(reply);
+                              });
   });
 }
 

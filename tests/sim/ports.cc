@@ -18,6 +18,7 @@ Answer NoAnswer() {
 }  // namespace
 
 void SimStore::Record(const Request& request) {
+  scene_->AddToDigest(origin_.node, origin_.lease, request);
   Sent sent;
   sent.at = scene_->now();
   sent.node = origin_.node;
@@ -98,6 +99,7 @@ void SimWatch::Start(std::string resource_version, Sink sink) {
   Stop();
   scene_->history.watch_starts.push_back(
       Beside{scene_->now(), origin_.node, origin_.lease, origin_.process});
+  scene_->AddToDigest(origin_.node, origin_.lease, resource_version);
   from_ = std::move(resource_version);
   sink_ = std::move(sink);
   if (!allowed_) {

@@ -3,10 +3,12 @@
 #define TENURE_TESTS_SIM_SCENE_H_
 
 #include <cstdint>
+#include <optional>
 
 #include "tests/sim/chance.h"
 #include "tests/sim/event_queue.h"
 #include "tests/sim/history.h"
+#include "tests/sim/output_digest.h"
 
 namespace tenure::sim {
 
@@ -16,7 +18,12 @@ struct Scene {
   EventQueue queue;
   Chance chance;
   History history;
+  std::optional<OutputDigest> digest;  // only on request, because it is slow
 
+  template <typename... Values>
+  void AddToDigest(const Values&... values) {
+    if (digest) digest->Add(now(), values...);
+  }
   TrueTime now() const { return queue.now(); }
   void Count(Fault fault) { ++history.faults[static_cast<std::size_t>(fault)]; }
   void Count(Condition condition) {
