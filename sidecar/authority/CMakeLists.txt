@@ -1,8 +1,10 @@
 tenure_library(authority
-  SOURCES authority_control.cc authority_demand.cc authority_observe.cc
-          authority_report.cc authority_requests.cc authority_snapshot.cc generation.cc
-          lease_authority.cc lease_record.cc lease_set.cc observation.cc output.cc
-          renewal_schedule.cc run_id.cc run_id_checks.cc watch_health.cc
-          demand.cc last_run.cc promised_validity.cc regular_use.cc
-          authority_exit.cc lease_queue.cc silence.cc work_registry.cc
+  SOURCES kernel/certainty.cc generation.cc kernel/lease_kernel.cc lease_record.cc
+          kernel/observation.cc kernel/own_writes.cc kernel/promised_validity.cc
+          silence.cc kernel/timing.cc kernel/work_registry.cc
+          policy/demand.cc policy/diagnostics.cc policy/lease_queue.cc policy/notes.cc
+          policy/pacer.cc policy/policies.cc policy/regular_use.cc policy/run_recorder.cc
+          policy/turns.cc policy/warnings.cc policy/watch_health.cc policy/watch_policy.cc
+          application_inputs.cc last_run.cc lease_authority.cc lease_set.cc output.cc
+          renewal_schedule.cc run_id.cc run_id_checks.cc server_inputs.cc
   DEPS tenure::base)

@@ -1,8 +1,5 @@
 // AuthoritySnapshot: what the core publishes for readers: deadlines, not flags.
 //
-// CertaintyAt() computes the answer from it at the moment of asking (S1), so a
-// driver that hangs or was frozen cannot leave a stale "held" behind.
-//
 // Thread safety: immutable once published.
 #ifndef TENURE_AUTHORITY_AUTHORITY_SNAPSHOT_H_
 #define TENURE_AUTHORITY_AUTHORITY_SNAPSHOT_H_
@@ -12,41 +9,11 @@
 #include <string>
 #include <vector>
 
+#include "sidecar/authority/kernel/certainty.h"  // IWYU pragma: export
 #include "sidecar/authority/run_id.h"
 #include "sidecar/base/instant.h"
 
 namespace tenure {
-
-enum class Certainty { kHeld, kStandby, kUncertain };
-
-// "held", "standby", "uncertain".
-const char* CertaintyName(Certainty certainty);
-
-// A wall clock this far ahead of the boot clock since `sent` means a hidden
-// pause; a leap second must not count (docs/reference/protocol.md, "States").
-inline constexpr Duration kWallDoubt = std::chrono::seconds(2);
-
-// Whether such a pause happened since `sent`.
-bool PauseWasHidden(const Moment& sent, const Moment& now);
-
-struct TermSnapshot {
-  std::int64_t generation = 0;
-  Moment sent;            // just before the last acknowledged write
-  Duration renew_by{0};   // after sent: doubt begins
-  Duration valid_for{0};  // after sent: the claim ends
-  // A hidden pause was noticed and no later renewal is acknowledged yet.
-  bool clock_doubt = false;
-};
-
-// The part of a snapshot that CertaintyAt needs.
-struct CertaintyGrounds {
-  std::optional<TermSnapshot> term;
-  // The first read was answered, and no acquisition's outcome is unknown.
-  bool settled = false;
-  // The last sign of life from the API server, and how long it counts.
-  Instant server_seen;
-  Duration silence_limit{0};
-};
 
 // A condition that is not an error but needs an operator's attention.
 struct Warning {
@@ -104,19 +71,6 @@ struct AuthoritySnapshot : CertaintyGrounds {
   std::int64_t highest_generation = 0;  // witnessed by this process
   WallTime last_renewal;                // wall stamp of `sent`; 0: never
 };
-
-struct CertaintyAnswer {
-  Certainty certainty = Certainty::kUncertain;
-  // Why, as a machine word: "renewBy", "clock", "unsettled"; of a standby that
-  // has not heard from the API server for a lease duration "silence"; else "".
-  const char* reason = "";
-  std::int64_t generation = 0;    // only while held
-  Duration until_renew_by{0};     // 0 unless held
-  Duration until_valid_until{0};  // 0 unless in a term that has not ended
-};
-
-// The only place that turns a snapshot into an answer.
-CertaintyAnswer CertaintyAt(const CertaintyGrounds& grounds, const Moment& now);
 
 }  // namespace tenure
 

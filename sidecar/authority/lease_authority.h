@@ -1,19 +1,13 @@
-// LeaseAuthority: decides who holds one lease, as far as this process can know.
+// LeaseAuthority: the core for one lease. It joins the kernel, which decides
+// what is safe (kernel/lease_kernel.h), with the policies, which decide what is
+// useful (policy/policies.h). An action happens at the later of their two
+// times.
 //
 // Pure: time and entropy are arguments; no I/O, no threads, no logging. Feed it
 // inputs with Step(), send the one request it may return, call Step(Tick) at
-// NextDeadline(), and publish Snapshot(). Its rules are the safety rules S1-S13
-// of docs/reference/protocol.md; lease_authority.cc cites them where they
-// branch. authority_state.h says which file does what.
+// NextDeadline(), and publish Snapshot().
 //
 // Thread safety: one thread at a time.
-//
-// Invariants:
-//   - at most one request in flight (S13);
-//   - authority only grows by an acknowledged write of our own (S3), counted
-//     from before it was sent (S2);
-//   - a term that ended never comes back (S6);
-//   - the generation of each term is above that of every term before (S7).
 #ifndef TENURE_AUTHORITY_LEASE_AUTHORITY_H_
 #define TENURE_AUTHORITY_LEASE_AUTHORITY_H_
 
@@ -32,9 +26,7 @@ class LeaseAuthority {
   // REQUIRES: options.times came from EffectiveTimes; identity is not empty.
   explicit LeaseAuthority(const AuthorityOptions& options);
   ~LeaseAuthority();
-  // Tests copy it to try different inputs from the same state. Only one copy
-  // may send requests, because all have the same identity.
-  LeaseAuthority(const LeaseAuthority& other);
+  LeaseAuthority(const LeaseAuthority&) = delete;
   LeaseAuthority& operator=(const LeaseAuthority&) = delete;
 
   // Takes one input at `now`. `entropy` must be new for every call: it marks
@@ -64,8 +56,7 @@ class LeaseAuthority {
   bool Engaged() const;
 
  private:
-  friend class AuthorityDigest;  // tests/exhaustive
-  class State;
+  struct State;
   std::unique_ptr<State> state_;
 };
 

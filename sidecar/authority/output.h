@@ -24,6 +24,12 @@ enum class RequestKind {
   kCheck,  // the same write, as a dry run: would a write of ours be accepted?
 };
 
+// Whether it is a standby's write, which changes no field that names the
+// holder.
+constexpr bool IsNote(RequestKind kind) {
+  return kind == RequestKind::kWant || kind == RequestKind::kCheck;
+}
+
 // "read", "create", "acquire", "renew", "release", "want", "check".
 const char* RequestKindName(RequestKind kind);
 

@@ -4,7 +4,6 @@
 #include <cstdio>
 #include <utility>
 
-#include "sidecar/authority/canary.h"
 #include "sidecar/base/check.h"
 #include "sidecar/base/duration_text.h"
 
@@ -14,7 +13,6 @@ namespace {
 using std::chrono::milliseconds;
 using std::chrono::seconds;
 
-constexpr std::int64_t kMillion = 1'000'000;
 constexpr std::int32_t kMaxDurationSeconds = 7 * 24 * 3600;
 constexpr std::int32_t kMaxDriftPpm = 200'000;  // 20 %
 constexpr Duration kShortestInterval = milliseconds(50);
@@ -23,11 +21,6 @@ constexpr Duration kLongestTry = seconds(10);
 constexpr Duration kLongestSpacing = seconds(1);
 constexpr int kTries = 3;     // that must fit before renew_by
 constexpr int kPatience = 4;  // a try may take this many p99 round trips
-
-// Exact, and without overflow for any number of seconds in a record.
-Duration Stretched(seconds value, std::int64_t ppm) {
-  return std::chrono::microseconds(value.count() * (kMillion + ppm));
-}
 
 Duration SpacingFor(Duration interval) {
   return std::clamp(interval / 4, Duration(milliseconds(10)),
@@ -118,18 +111,6 @@ Result<void> CheckTries(const LeaseTimes& t, Duration interval, Duration limit,
 }
 
 }  // namespace
-
-Duration ValidFor(const LeaseTimes& times) {
-  const seconds full(times.lease_duration_seconds);
-  if (!times.foreign_contenders) return Stretched(full, -times.drift_ppm);
-  const Duration cut = Stretched(full - seconds(1), -times.drift_ppm);
-  return Duration(cut.count() / (kMillion + times.drift_ppm) * kMillion);
-}
-
-Duration TakeOverWait(std::int32_t seconds_good, std::int32_t drift_ppm) {
-  if (CANARY(kIgnoresDrift)) return seconds(seconds_good);
-  return Stretched(seconds(seconds_good), drift_ppm);
-}
 
 Result<LeaseTimes> EffectiveTimes(LeaseTimes t) {
   if (Result<void> ok = CheckRanges(t); !ok) {

@@ -1,6 +1,5 @@
 // RenewalSchedule: the arithmetic of one lease's times, tuned to what was
-// measured, and able to explain itself. No decisions: lease_authority.cc has
-// those.
+// measured, and able to explain itself. policy/pacer.h makes the decisions.
 //
 // The renew interval and the per-try limit follow the measured p99 round trip
 // inside their bounds: slower answers get more patience for each try, and an
@@ -20,6 +19,7 @@
 #include <string>
 
 #include "sidecar/authority/authority_options.h"
+#include "sidecar/authority/kernel/timing.h"  // IWYU pragma: export
 #include "sidecar/base/error.h"
 #include "sidecar/base/instant.h"
 #include "sidecar/base/prng.h"
@@ -40,14 +40,6 @@ Result<LeaseTimes> TimesForRideOut(Duration ride_out, Duration stop_budget,
 
 // "fast" 3/2/0.5, "default" 15/10/2, "patient" 137/107/26.
 Result<LeaseTimes> TimesForPreset(const std::string& name);
-
-// valid_until - sent: D(1-rho), or (D-1s)(1-rho)/(1+rho) beside foreign
-// contenders.
-Duration ValidFor(const LeaseTimes& times);
-
-// How long a record with a duration of `seconds` must stay unchanged before a
-// contender may take the lease: seconds x (1+rho) (S9).
-Duration TakeOverWait(std::int32_t seconds, std::int32_t drift_ppm);
 
 class RenewalSchedule {
  public:
@@ -82,8 +74,6 @@ class RenewalSchedule {
   const LeaseTimes& times() const { return times_; }
 
  private:
-  friend class AuthorityDigest;  // tests/exhaustive
-
   static constexpr std::size_t kWindow = 128;  // samples remembered
 
   // The last kWindow samples and their nearest-rank p99: of so few that is the

@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "sidecar/authority/canary.h"
 #include "tests/exhaustive/search.h"
 
 namespace tenure::exhaustive {
@@ -21,32 +22,31 @@ int Deepest() {
   return setting != nullptr ? std::atoi(setting) : kAllRules;
 }
 
-constexpr Move kWait{Choice::kWait, 0};
-constexpr Move kOversleep{Choice::kOversleep, 0};
-constexpr Move Deliver(std::uint8_t node) { return {Choice::kDeliver, node}; }
+constexpr int kA = 0, kB = 1, kC = 2;
 
-struct Opening {
-  Path moves;
-  int holder;  // when it is over; -1: nobody
-};
+constexpr Move Does(int node, Choice request) {
+  return By(node, request, true);
+}
 
 // Later moments than the beginning, for searches that go less deep.
-std::vector<Opening> Openings() {
-  // A reads, acquires; B reads and stands by.
-  const Path held{Deliver(0), Deliver(0), Deliver(1)};
-  const auto after = [&held](std::initializer_list<Move> moves) {
-    Path path = held;
+std::vector<Path> Openings(int nodes) {
+  const auto after = [](std::initializer_list<Move> moves) {
+    Path path{Does(kA, Choice::kRead), Does(kA, Choice::kAcquire),
+              Does(kB, Choice::kRead)};
     path.insert(path.end(), moves);
     return path;
   };
+  if (nodes == 3) {
+    return {after({Wait(1), Does(kC, Choice::kRead)}),
+            after({Wait(2), Does(kB, Choice::kNoteSilence)})};
+  }
   return {
-      {held, 0},
-      {after({{Choice::kWork, 0}}), 0},
-      {after({{Choice::kEnter, 0}}), 0},
-      // A's claim runs out and nobody knows.
-      {after({kWait, kWait, {Choice::kBreak, 0}, kOversleep}), -1},
-      // B has taken over. Silence first: it reads before it acquires.
-      {after({kOversleep, kWait, Deliver(1), Deliver(1)}), 1},
+      after({}),
+      after({By(kA, Choice::kWork)}),
+      after({By(kA, Choice::kEnter)}),
+      after({By(kA, Choice::kAsk), By(kA, Choice::kStepDown)}),
+      after({Wait(1), By(kA, Choice::kRenew), By(kA, Choice::kBreak)}),
+      after({Wait(4), Does(kB, Choice::kAcquire)}),
   };
 }
 
@@ -58,6 +58,23 @@ struct Scope {
   bool from_openings;
   bool large_versions;
 };
+
+constexpr Scope kScopes[] = {
+    {"TwoNodesWithMoreEvents", 2, 3, 3, true, false},
+    {"ThreeNodesWithAHolder", 3, 0, 2, true, false},
+    {"TwoNodes", 2, 1, 0, false, false},
+    {"TwoNodesOfLargeVersions", 2, 1, 1, false, true},
+    {"ThreeNodes", 3, 1, 1, false, false},
+};
+
+SearchResult SearchIn(const Scope& scope, int depth) {
+  return Search(
+      {.nodes = scope.nodes,
+       .most_events = scope.events,
+       .depth = std::max(depth - scope.less_deep, 1),
+       .large_versions = scope.large_versions},
+      scope.from_openings ? Openings(scope.nodes) : std::vector<Path>(1));
+}
 
 void Report(const Scope& scope, const SearchResult& result) {
   std::printf(
@@ -90,35 +107,31 @@ class Exhaustive : public testing::TestWithParam<Scope> {
 
 TEST_P(Exhaustive, NoSequenceOfMovesBreaksARule) {
   const Scope& scope = GetParam();
-  SearchOptions options;
-  options.nodes = scope.nodes;
-  options.most_events = scope.events;
-  options.depth = std::max(Deepest() - scope.less_deep, 1);
-  options.large_versions = scope.large_versions;
-  std::vector<Path> paths{{}};
-  if (scope.from_openings) {
-    paths.clear();
-    for (const Opening& opening : Openings()) {
-      RuleCounts counts;
-      const SmallWorld world = Replay(options, opening.moves, &counts);
-      ASSERT_EQ(world.Holder(), opening.holder) << Describe(opening.moves);
-      paths.push_back(opening.moves);
-    }
-  }
-  const SearchResult result = Search(options, paths);
+  const SearchResult result = SearchIn(scope, Deepest());
   Report(scope, result);
   counts_.Add(result.counts);
   ASSERT_FALSE(result.broken) << *result.broken;
-  ASSERT_EQ(result.depth, options.depth);
+  ASSERT_GE(result.depth, Deepest() - scope.less_deep);
 }
 
-INSTANTIATE_TEST_SUITE_P(
-    Of, Exhaustive,
-    testing::Values(Scope{"TwoNodes", 2, 1, 0, false, false},
-                    Scope{"TwoNodesWithMoreEvents", 2, 3, 5, true, false},
-                    Scope{"TwoNodesOfLargeVersions", 2, 1, 2, false, true},
-                    Scope{"ThreeNodes", 3, 1, 3, false, false}),
-    [](const auto& scope) { return std::string(scope.param.name); });
+INSTANTIATE_TEST_SUITE_P(Of, Exhaustive, testing::ValuesIn(kScopes),
+                         [](const auto& scope) {
+                           return std::string(scope.param.name);
+                         });
+
+#ifdef TENURE_CANARIES
+TEST(ExhaustiveSearch, FindsBothSeededBugsOfSilenceNotes) {
+  for (const Canary bug :
+       {Canary::kTrustsAnySilence, Canary::kAddsUpSilences}) {
+    released_canary = bug;
+    const std::string found =
+        SearchIn(kScopes[1], kAllRules).broken.value_or("");
+    released_canary = Canary::kNone;
+    std::puts(found.c_str());
+    EXPECT_TRUE(found.starts_with("S9: acquired under another's claim"));
+  }
+}
+#endif
 
 }  // namespace
 }  // namespace tenure::exhaustive

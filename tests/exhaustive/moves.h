@@ -2,19 +2,29 @@
 #ifndef TENURE_TESTS_EXHAUSTIVE_MOVES_H_
 #define TENURE_TESTS_EXHAUSTIVE_MOVES_H_
 
+#include <array>
 #include <cstdint>
 #include <string>
+
+#include "sidecar/authority/output.h"
 
 namespace tenure::exhaustive {
 
 inline constexpr int kMostNodes = 3;
 
 enum class Choice : std::uint8_t {
-  // Time. Nothing happens in between; the moves below take none.
-  kWait,       // until the next deadline of anybody; each is kept in time
-  kOversleep,  // all stand still for longer than a lease lasts
-  // For one node:
-  kNap,      // the others wait; it stands still meanwhile
+  // The actions of a node, which a policy may choose whenever the kernel allows
+  // them. Each request is either left on its way, or answered in the same move.
+  kRead,
+  kCreate,
+  kAcquire,
+  kRenew,
+  kRelease,
+  kNote,
+  kNoteSilence,
+  kDryRun,
+  kStepDown,
+  // What happens to its messages and its work.
   kDeliver,  // its request is applied and answered
   kApply,    // applied; the answer is on its way
   kAnswer,   // that answer arrives
@@ -23,53 +33,71 @@ enum class Choice : std::uint8_t {
   kTell,     // the watch shows it the Lease as it is now
   kDone,     // its work is over
   kLeave,    // its client leaves the term
-  // Events:
-  kDoze,  // all stand still until just before a claim ends
-  // Of one node:
-  kHangUp,   // the watch breaks
+  // The events of a node. Their number is limited.
   kFresh,    // a read outside the renew path is answered
   kRestart,  // the process is killed and started again
-  kRelease,
+  kAsk,      // its application is told "held", and relies on that
+  kStopped,  // its application declares that it has stopped
   kWork,
   kEnter,  // a client enters the term
-  kDrain,
   kFloor,  // the store reports its generation
   kStep,   // its wall clock is stepped ahead, as after a hidden pause
-  // By people and other programs:
+  // Events that people and other programs cause.
   kDelete,
   kEmpty,
   kRelabel,
   kShorten,
   kForeign,  // an elector that knows nothing of us takes it
   kBlind,    // one that lost it long ago releases it, whoever holds now
-  kHandOver,
+  // One to four quarters of a lease duration pass. No other move takes time.
+  kWait,
 };
-inline constexpr int kChoices = static_cast<int>(Choice::kHandOver) + 1;
+inline constexpr int kChoices = static_cast<int>(Choice::kWait) + 1;
 
 struct Move {
   Choice choice = Choice::kWait;
-  std::uint8_t node = 0;
+  std::uint8_t node : 3 = 0;
+  bool answered : 1 = false;      // with a request
+  std::uint8_t quarters : 3 = 0;  // with kWait
   friend bool operator==(const Move&, const Move&) = default;
 };
 
-// All but time and the fates of messages.
-constexpr bool IsEvent(Choice choice) { return choice >= Choice::kDoze; }
+constexpr Move By(int node, Choice choice, bool answered = false) {
+  Move move{.choice = choice, .answered = answered};
+  move.node = static_cast<unsigned>(node) & 7U;
+  return move;
+}
+
+constexpr Move Wait(unsigned quarters) {
+  Move move;
+  move.quarters = quarters & 7U;
+  return move;
+}
+
+// The request of each choice up to kDryRun.
+inline constexpr std::array kRequestKinds{
+    RequestKind::kRead,  RequestKind::kCreate,  RequestKind::kAcquire,
+    RequestKind::kRenew, RequestKind::kRelease, RequestKind::kWant,
+    RequestKind::kWant,  RequestKind::kCheck};
+
+constexpr bool IsEvent(Choice choice) {
+  return choice >= Choice::kFresh && choice != Choice::kWait;
+}
 
 inline std::string MoveName(const Move& move) {
   static constexpr const char* kNames[kChoices] = {
-      "wait",    "oversleep", "nap",     "deliver", "apply", "answer",
-      "break",   "land",      "tell",    "done",    "leave", "doze",
-      "hangUp",  "fresh",     "restart", "release", "work",  "enter",
-      "drain",   "floor",     "step",    "delete",  "empty", "relabel",
-      "shorten", "foreign",   "blind",   "handOver"};
+      "read",        "create", "acquire",  "renew",   "release", "note",
+      "noteSilence", "dryRun", "stepDown", "deliver", "apply",   "answer",
+      "break",       "land",   "tell",     "done",    "leave",   "fresh",
+      "restart",     "ask",    "stopped",  "work",    "enter",   "floor",
+      "step",        "delete", "empty",    "relabel", "shorten", "foreign",
+      "blind",       "wait"};
   std::string name = kNames[static_cast<int>(move.choice)];
-  const bool of_node = move.choice >= Choice::kNap &&
-                       move.choice <= Choice::kStep &&
-                       move.choice != Choice::kDoze;
-  if (of_node) {
-    name += ' ';
-    name += static_cast<char>('A' + move.node);
-  }
+  if (move.choice <= Choice::kStep)
+    name += {' ', static_cast<char>('A' + move.node)};
+  if (move.choice <= Choice::kDryRun && !move.answered) name += " (sent)";
+  if (move.choice == Choice::kWait)
+    name += {' ', static_cast<char>('0' + move.quarters)};
   return name;
 }
 

@@ -25,14 +25,15 @@ enum class Rule : std::uint8_t {
   kNamesAreComparedWhole,
   kTakenWhenTheClaimIsOver,
   kReleaseEndsTheTerm,
+  kResponsesAreHonored,
   kNothingFollowsARelease,
   kOthersFieldsAreKept,
-  kTheLiveContend,
   kSomebodyHoldsInTheEnd,
   kOneRequestInFlight,
+  kTakenAfterANote,
 };
 inline constexpr std::size_t kRules =
-    static_cast<std::size_t>(Rule::kOneRequestInFlight) + 1;
+    static_cast<std::size_t>(Rule::kTakenAfterANote) + 1;
 
 inline constexpr std::array<const char*, kRules> kRuleNames = {
     "S1  never two are told held",
@@ -50,11 +51,12 @@ inline constexpr std::array<const char*, kRules> kRuleNames = {
     "S8  names are compared whole",
     "S9  taken only when the last claim is over",
     "S10 a release ends the term, after the work",
+    "S10 taken only when no application relies on held",
     "S10 nothing of a term follows its release",
     "S11 others' fields are kept",
-    "S12 the live have something to do",
-    "S12 somebody holds in the end",
+    "S12 the kernel always leaves a way to hold",
     "S13 one request in flight",
+    "S23 also if the Lease has a silence note",
 };
 
 class RuleCounts {

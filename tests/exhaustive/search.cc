@@ -13,29 +13,21 @@
 namespace tenure::exhaustive {
 namespace {
 
-constexpr std::uint64_t kLivenessShare = 512;
+constexpr std::uint64_t kLivenessShare = 64;
 constexpr std::uint64_t kLateAnswerShare = 8;
-constexpr std::size_t kLongestPath = 14;
+constexpr std::size_t kLongestPath = 11;
 
-// The moves after an opening, packed.
+// The moves after an opening.
 struct Trail {
   std::uint8_t opening = 0;
   std::uint8_t length = 0;
-  std::array<std::uint8_t, kLongestPath> moves{};
+  std::array<Move, kLongestPath> moves{};
 
-  static std::uint8_t Pack(const Move& move) {
-    return static_cast<std::uint8_t>(static_cast<int>(move.choice) * 4 +
-                                     move.node);
-  }
-  static Move Unpack(std::uint8_t packed) {
-    return {static_cast<Choice>(packed / 4),
-            static_cast<std::uint8_t>(packed % 4)};
-  }
-  Move At(std::size_t i) const { return Unpack(moves[i]); }
+  Move At(std::size_t i) const { return moves[i]; }
   Trail With(const Move& move) const {
     CHECK(length < kLongestPath);
     Trail longer = *this;
-    longer.moves[longer.length++] = Pack(move);
+    longer.moves[longer.length++] = move;
     return longer;
   }
 };

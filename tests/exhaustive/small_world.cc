@@ -1,23 +1,19 @@
 #include "tests/exhaustive/small_world.h"
 
-#include <algorithm>
 #include <memory>
 #include <utility>
 
 #include "sidecar/authority/renewal_schedule.h"
 #include "sidecar/base/check.h"
-#include "tests/exhaustive/authority_digest.h"
 
 namespace tenure::exhaustive {
 namespace {
 
 using std::chrono::milliseconds;
-using std::chrono::seconds;
 
 constexpr std::int64_t kDriftPpm = 200'000;
 constexpr std::int64_t kSlewPpm = 250'000;
 constexpr Duration kTick = milliseconds(500);
-constexpr Duration kLongestWait = seconds(20);
 
 // What matters falls on whole ticks of true time: a claim and the wait for its
 // end both last exactly D = 2 s, on the slowest and on the fastest clock.
@@ -33,10 +29,6 @@ LeaseTimes Times() {
   const Result<LeaseTimes> effective = EffectiveTimes(times);
   CHECK(effective.has_value());
   return *effective;
-}
-
-Duration ToTick(Duration in) {
-  return (in + kTick - Duration{1}) / kTick * kTick;
 }
 
 // Beyond 2^52 generations rise more slowly than versions: by one for each of
@@ -75,10 +67,6 @@ SmallWorld::SmallWorld(int nodes, int most_events, RuleCounts* counts,
   server_.CreateByHand(free);
   server_.Compact();
   for (int node = 0; node < count_; ++node) Start(node);
-  for (int node = 0; node < count_; ++node) {
-    const Broken broken = Step(node, Tick{});
-    CHECK(!broken);
-  }
 }
 
 void SmallWorld::Start(int index) {
@@ -88,16 +76,18 @@ void SmallWorld::Start(int index) {
   if (node.flight && !node.flight->answer) lost = std::move(node.flight);
   if (lost && lost->request.kind == RequestKind::kRead) lost.reset();
   const Duration wall_ahead = node.wall_ahead;
+  const Deadline relies = node.relies;
   std::destroy_at(&node);
   std::construct_at(&node);
   node.lost = std::move(lost);
   node.wall_ahead = wall_ahead;
+  node.relies = relies;
   node.identity = Identity(index, restarts_);
   AuthorityOptions options;
   options.identity = node.identity;
   options.times = Times();
-  node.core.emplace(options);
-  node.snapshot = node.core->Snapshot();
+  node.kernel.emplace(options);
+  node.kernel->PassTime(Now(index), false);
 }
 
 Moment SmallWorld::At(int node, Duration true_time) const {
@@ -114,12 +104,9 @@ Moment SmallWorld::At(int node, Duration true_time) const {
 }
 
 std::vector<Move> SmallWorld::Moves() const {
-  std::vector<Move> moves{{Choice::kWait, 0}, {Choice::kOversleep, 0}};
-  for (int i = 0; i < count_; ++i) {
-    AddMovesOf(static_cast<std::uint8_t>(i), &moves);
-  }
+  std::vector<Move> moves{Wait(1), Wait(2), Wait(3), Wait(4)};
+  for (int i = 0; i < count_; ++i) AddMovesOf(i, &moves);
   if (events_ == most_events_) return moves;
-  if (ClaimRunsFor() > Duration{0}) moves.push_back({Choice::kDoze, 0});
   if (server_.lease()) {
     const LeaseRecord& lease = *server_.lease();
     moves.push_back({Choice::kDelete, 0});
@@ -131,18 +118,24 @@ std::vector<Move> SmallWorld::Moves() const {
     if (!lease.holder.empty()) moves.push_back({Choice::kShorten, 0});
     // An elector's own release is another matter.
     if (WrittenByHolder(lease)) moves.push_back({Choice::kBlind, 0});
-    if (WrittenByHolder(lease) && !HandedTo(lease)) {
-      moves.push_back({Choice::kHandOver, 0});
-    }
     if (!lease.holder.empty() && !one) moves.push_back({Choice::kEmpty, 0});
   }
   return moves;
 }
 
-void SmallWorld::AddMovesOf(std::uint8_t i, std::vector<Move>* moves) const {
+void SmallWorld::AddMovesOf(int i, std::vector<Move>* moves) const {
   const Node& node = At(i);
-  const auto can = [moves, i](Choice choice) { moves->push_back({choice, i}); };
-  can(Choice::kNap);
+  const LeaseKernel& kernel = *node.kernel;
+  const auto can = [moves, i](Choice choice) {
+    moves->push_back(By(i, choice));
+  };
+  for (std::size_t request = 0; request < kRequestKinds.size(); ++request) {
+    if (kernel.SafeIn(kRequestKinds[request], Now(i).instant) > Duration{0})
+      continue;
+    can(static_cast<Choice>(request));
+    moves->push_back(By(i, static_cast<Choice>(request), true));
+  }
+  if (kernel.MayStepDown()) can(Choice::kStepDown);
   if (node.flight) {
     if (node.flight->answer) {
       can(Choice::kAnswer);
@@ -153,118 +146,49 @@ void SmallWorld::AddMovesOf(std::uint8_t i, std::vector<Move>* moves) const {
     can(Choice::kBreak);
   }
   if (node.lost) can(Choice::kLand);
-  if (node.core->WantsWatch() && node.told != server_.revision()) {
+  if (!server_.lease() || !kernel.observation().IsOld(*server_.lease()))
     can(Choice::kTell);
-  }
   if (node.work) can(Choice::kDone);
   if (node.client_term != 0) can(Choice::kLeave);
   if (events_ == most_events_) return;
-  if (node.streaming) can(Choice::kHangUp);
   can(Choice::kRestart);
-  if (!node.snapshot.draining) can(Choice::kDrain);
-  if (!node.snapshot.term) return;
-  can(Choice::kRelease);
-  can(Choice::kFresh);
+  if (!kernel.holding()) return;
+  if (server_.lease()) can(Choice::kFresh);
   can(Choice::kFloor);
   can(Choice::kStep);
-  if (!node.work) can(Choice::kWork);
+  if (!node.work) can(Choice::kStopped);
   if (node.client_term == 0) can(Choice::kEnter);
+  if (!kernel.Holds(kernel.term().generation)) return;
+  if (!node.work) can(Choice::kWork);
+  if (!kernel.term().stopped) can(Choice::kAsk);
 }
 
-// In ticks of true time: until the core is due. Approached from below, because
-// a deadline that was passed without a step is named no more.
-Duration SmallWorld::DueIn(int node) const {
-  const LeaseAuthority& core = *At(node).core;
-  Duration in{0};
-  while (in < kLongestWait) {
-    const Duration due = core.NextDeadline(At(node, now_ + in));
-    if (due <= Duration{0}) return ToTick(in);
-    // No reading runs faster than this.
-    const Duration least = std::chrono::floor<milliseconds>(
-        std::min(due, kLongestWait) * 100 / 126);
-    if (least == Duration{0}) return ToTick(in + milliseconds(1));
-    in += least;
-  }
-  return kLongestWait;
-}
-
-// Until the next deadline of a core or of a request, the sleeper's left out.
-Duration SmallWorld::NextEdge(int sleeper) const {
-  Duration next = kLongestWait;
+SmallWorld::Broken SmallWorld::Pass(unsigned quarters) {
+  now_ += quarters * kTick;
+  // S1: applications may ask before a frozen kernel has learned the time.
+  if (Broken broken = CheckAnswers()) return broken;
   for (int i = 0; i < count_; ++i) {
-    if (i == sleeper) continue;
-    next = std::min(next, DueIn(i));
-    if (const auto& flight = At(i).flight) {
-      next = std::min(next,
-                      ToTick(flight->sent_at + flight->request.limit - now_));
-    }
+    At(i).kernel->PassTime(Now(i), false);
+    if (Broken broken = Publish(i)) return broken;
   }
-  return std::max(next, Duration{0});
-}
-
-// How many ticks every running claim still lasts; 0 if there is none.
-Duration SmallWorld::ClaimRunsFor() const {
-  Duration least = kLongestWait;
-  for (int i = 0; i < count_; ++i) {
-    const auto left = [&](Duration in) {
-      return CertaintyAt(At(i).snapshot, At(i, now_ + in)).until_valid_until;
-    };
-    if (left(Duration{0}) == Duration{0}) continue;
-    Duration in{0};
-    while (left(in + kTick) > Duration{0}) in += kTick;
-    least = std::min(least, in);
-  }
-  return least < kLongestWait ? least : Duration{0};
-}
-
-SmallWorld::Broken SmallWorld::Pass(Duration by) {
-  now_ += by;
-  return CheckAnswers();
-}
-
-SmallWorld::Broken SmallWorld::Wait(int sleeper) {
-  const Duration next = NextEdge(sleeper);
-  std::array<bool, kMostNodes> due{};
-  for (int i = 0; i < count_; ++i) {
-    due[static_cast<std::size_t>(i)] = i != sleeper && DueIn(i) <= next;
-  }
-  now_ += next;
-  for (int i = 0; i < count_; ++i) {
-    if (i == sleeper) continue;
-    const auto& flight = At(i).flight;
-    Broken broken;
-    if (flight && now_ >= flight->sent_at + flight->request.limit) {
-      broken = Break(i);
-    } else if (due[static_cast<std::size_t>(i)]) {
-      broken = Step(i, Tick{});
-    }
-    if (broken) return broken;
-  }
-  return CheckAnswers();
+  return std::nullopt;
 }
 
 SmallWorld::Broken SmallWorld::CheckLiveness() {
-  constexpr int kEnough = 60;
-  for (int i = 0; i < count_; ++i) {
-    if (At(i).snapshot.draining) return std::nullopt;
-  }
+  constexpr int kRounds = 6;
   Count(Rule::kSomebodyHoldsInTheEnd);
-  for (int i = 0; i < count_; ++i) At(i).lost.reset();
-  for (int moves = 0; moves < kEnough && Holder() < 0; ++moves) {
-    int talking = 0;
-    while (talking < count_ && !At(talking).flight) ++talking;
-    Broken broken;
-    if (talking == count_) {
-      broken = Wait(-1);
-    } else {
-      const Choice choice =
-          At(talking).flight->answer ? Choice::kAnswer : Choice::kDeliver;
-      broken = MakeForNode({choice, static_cast<std::uint8_t>(talking)});
+  if (Broken broken = At(0).flight ? Deliver(0) : Broken()) return broken;
+  for (int round = 0; round < kRounds; ++round) {
+    for (const Choice choice :
+         {Choice::kRead, Choice::kCreate, Choice::kAcquire}) {
+      const RequestKind kind = kRequestKinds[static_cast<std::size_t>(choice)];
+      if (At(0).kernel->SafeIn(kind, Now(0).instant) > Duration{0}) continue;
+      if (Broken broken = Make(By(0, choice, true))) return broken;
     }
-    if (broken) return broken;
+    if (Holder() == 0) return std::nullopt;
+    if (Broken broken = Pass(4)) return broken;
   }
-  if (Holder() < 0) return "S12: nobody holds though nothing is in the way";
-  return std::nullopt;
+  return "S12: the kernel does not let A hold, though nothing is in the way";
 }
 
 }  // namespace tenure::exhaustive

@@ -1,6 +1,7 @@
-// SmallWorld: two or three real cores and one Lease on a compare-and-swap
-// server, moved one move at a time. It can be copied, so that every move can be
-// tried from every state.
+// SmallWorld: two or three real kernels and one Lease on a compare-and-swap
+// server. There are no policies: each action that a kernel allows is a move, at
+// any time, so the search covers every policy to its depth. RequireRead and
+// StepDown's `wait_for_all` are left out, because they only forbid moves.
 //
 // Clocks: node A is as slow, the others are as fast as the drift allowance
 // permits, and each boot clock is slewed beyond it: the holder must believe the
@@ -17,7 +18,7 @@
 #include <string>
 #include <vector>
 
-#include "sidecar/authority/lease_authority.h"
+#include "sidecar/authority/kernel/lease_kernel.h"
 #include "tests/exhaustive/moves.h"
 #include "tests/exhaustive/rules.h"
 #include "tests/exhaustive/state_hash.h"
@@ -29,8 +30,8 @@ class SmallWorld {
  public:
   using Broken = std::optional<std::string>;
 
-  // At most so many events: moves that are neither time nor the fate of a
-  // message. `large_versions`: of 19 digits, and further apart.
+  // At most so many events: see moves.h. `large_versions`: of 19 digits, and
+  // further apart.
   SmallWorld(int nodes, int most_events, RuleCounts* counts,
              bool large_versions = false);
 
@@ -44,7 +45,7 @@ class SmallWorld {
   Broken CheckLateAnswer();
 
   // With no more trouble, somebody is told held within a bounded number of
-  // deliveries and waits. Changes the world: ask a copy.
+  // requests and waits. Changes the world: ask a copy.
   Broken CheckLiveness();
 
   // Who is told "held" now; -1: nobody.
@@ -59,8 +60,7 @@ class SmallWorld {
   // A request on its way, and what the server answered.
   struct Flight {
     Request request;
-    Moment sent;       // on the node's clocks
-    Duration sent_at;  // in true time
+    Moment sent;  // on the node's clocks
     std::optional<sim::Answer> answer;
   };
   struct Late {
@@ -74,8 +74,8 @@ class SmallWorld {
   };
   struct Node {
     std::string identity;
-    std::optional<LeaseAuthority> core;
-    AuthoritySnapshot snapshot;  // as of its last step
+    std::optional<LeaseKernel> kernel;
+    CertaintyGrounds grounds;  // as of the last call
     std::optional<Flight> flight;
     std::optional<Flight> lost;  // given up, may still land
     bool work = false;
@@ -90,33 +90,29 @@ class SmallWorld {
     std::optional<RequestKind> unknown;
     Moment unknown_sent;
     Duration wall_ahead{0};
-    bool streaming = false;
-    std::int64_t told = 0;  // newest revision its watch showed
+    Deadline relies;  // of its application, on "held"
   };
 
   Moment Now(int node) const { return At(node, now_); }
   // An acquisition of unknown outcome that could still give it a claim.
   bool MayHold(int node) const;
   Moment At(int node, Duration true_time) const;
-  bool ByPeople(const Move& move) const;
-  void AddMovesOf(std::uint8_t node, std::vector<Move>* moves) const;
+  void AddMovesOf(int node, std::vector<Move>* moves) const;
 
-  Broken Step(int node, const Input& input);
-  Broken Pass(Duration by);
-  Broken Wait(int sleeper);
+  Broken Pass(unsigned quarters);
+  Broken Send(int node, Choice choice);
+  Broken Deliver(int node);
+  Broken Publish(int node);
+  void MakeByApplication(int node, Choice choice);
   Broken MakeForNode(const Move& move);
   Broken MakeByPeople(Choice choice);
-  Broken Break(int node);
-  Broken Tell(int node);
+  void Break(int node);
+  void Tell(int node);
   Broken Land(int node);
   Broken Apply(int node, Flight* flight);
   void Start(int node);
-  Duration DueIn(int node) const;
-  Duration NextEdge(int sleeper) const;
-  Duration ClaimRunsFor() const;
   void DropDeadLetters();
   void SettleByRead(int node, const sim::Answer& answer);
-  void SettleByEvent(int node, const WatchEvent& event);
   void DropOldGrant(Node* node) const;
 
   Broken CheckRequest(int node, const Request& request, const Entropy& entropy);

@@ -2,16 +2,13 @@
 #include <utility>
 
 #include "sidecar/base/check.h"
-#include "tests/exhaustive/authority_digest.h"
 #include "tests/exhaustive/small_world.h"
 
 namespace tenure::exhaustive {
 namespace {
 
-using std::chrono::milliseconds;
 using std::chrono::seconds;
 
-constexpr Duration kLongSleep = milliseconds(3'500);
 constexpr Duration kStep = seconds(3);  // more than a leap second
 
 RequestDone Failed(const Request& request) {
@@ -32,28 +29,11 @@ LeaseWrite WithoutStamp(LeaseWrite write) {
 SmallWorld::Broken SmallWorld::Make(const Move& move) {
   if (IsEvent(move.choice)) ++events_;
   late_.reset();
-  switch (move.choice) {
-    case Choice::kWait:
-      return Wait(-1);
-    case Choice::kDoze:
-      return Pass(ClaimRunsFor());
-    case Choice::kOversleep:
-      // Nobody is asked for a step in between; the first question after it is
-      // answered from the clock (S1).
-      return Pass(kLongSleep);
-    case Choice::kNap:
-      return Wait(move.node);
-    case Choice::kDelete:
-    case Choice::kEmpty:
-    case Choice::kRelabel:
-    case Choice::kShorten:
-    case Choice::kForeign:
-    case Choice::kBlind:
-    case Choice::kHandOver:
-      return MakeByPeople(move.choice);
-    default:
-      return MakeForNode(move);
-  }
+  if (move.choice == Choice::kWait) return Pass(move.quarters);
+  if (move.choice >= Choice::kDelete) return MakeByPeople(move.choice);
+  if (move.choice > Choice::kDryRun) return MakeForNode(move);
+  if (Broken broken = Send(move.node, move.choice)) return broken;
+  return move.answered ? Deliver(move.node) : Broken();
 }
 
 SmallWorld::Broken SmallWorld::MakeForNode(const Move& move) {
@@ -63,142 +43,131 @@ SmallWorld::Broken SmallWorld::MakeForNode(const Move& move) {
     case Choice::kApply:
       return Apply(i, &*node.flight);
     case Choice::kDeliver:
-      if (Broken broken = Apply(i, &*node.flight)) return broken;
-      [[fallthrough]];
-    case Choice::kAnswer: {
-      RequestDone done{node.flight->request.id, *node.flight->answer};
-      if (node.flight->request.kind == RequestKind::kRead) {
-        SettleByRead(i, done.result);
-      }
-      node.flight.reset();
-      Broken broken = Step(i, done);
-      late_ = Late{i, std::move(done)};
-      return broken;
-    }
-    case Choice::kBreak:
-      return Break(i);
+    case Choice::kAnswer:
+      return Deliver(i);
     case Choice::kLand:
       return Land(i);
+    case Choice::kStepDown:
+      node.kernel->StepDown(EndReason::kReleased, false);
+      break;
+    case Choice::kBreak:
+      Break(i);
+      break;
     case Choice::kTell:
-      return Tell(i);
-    case Choice::kHangUp:
-      node.streaming = false;
-      node.told = 0;
-      return Step(i, WatchEvent{WatchEvent::Kind::kClosed, {}, {}});
+      Tell(i);
+      break;
     case Choice::kFresh:
-      if (!server_.lease()) node.unknown.reset();
-      return Step(i, FreshRead{server_.Get(), Now(i).instant});
+      node.kernel->OnOtherRead(*server_.lease());
+      break;
     case Choice::kRestart:
       ++restarts_;
       Start(i);
-      return Step(i, Tick{});
-    case Choice::kRelease:
-      return Step(i, GiveUp{node.snapshot.term->generation});
+      break;
+    case Choice::kStep:
+      node.wall_ahead += kStep;
+      node.kernel->PassTime(Now(i), false);
+      break;
+    default:
+      MakeByApplication(i, move.choice);
+  }
+  return Publish(i);
+}
+
+void SmallWorld::MakeByApplication(int index, Choice choice) {
+  Node& node = At(index);
+  LeaseKernel& kernel = *node.kernel;
+  const std::int64_t generation = kernel.term().generation;
+  const Moment now = Now(index);
+  switch (choice) {
+    case Choice::kAsk:
+      node.relies = {now.instant,
+                     CertaintyAt(node.grounds, now).until_renew_by};
+      kernel.OnAsked({now.instant, true});
+      break;
+    case Choice::kStopped:
+      node.relies = {};
+      node.client_term = 0;
+      kernel.ConfirmStopped(generation);
+      break;
     case Choice::kWork:
-      return Step(i, StartWork{node.snapshot.term->generation});
+      node.work = true;
+      node.work_generation = generation;
+      kernel.RegisterWork(generation, {});
+      break;
     case Choice::kDone:
       node.work = false;
-      return Step(i, FinishWork{node.work_generation});
+      kernel.UnregisterWork(std::exchange(node.work_generation, 0), {});
+      break;
     case Choice::kEnter:
-      return Step(i,
-                  ClientTerm{node.snapshot.term->generation, "client", true});
+      node.client_term = generation;
+      kernel.OpenClientTerm(generation, "client");
+      break;
     case Choice::kLeave:
-      return Step(i, ClientTerm{std::exchange(node.client_term, 0), "client"});
-    case Choice::kDrain:
-      return Step(i, Drain{});
-    case Choice::kFloor:
-      return Step(i, RaiseFloor{node.snapshot.term->generation});
-    default:  // kStep
-      CHECK(move.choice == Choice::kStep);
-      node.wall_ahead += kStep;
-      return Step(i, Tick{});
+      kernel.CloseClientTerm(std::exchange(node.client_term, 0), "client");
+      break;
+    default:
+      CHECK(choice == Choice::kFloor);
+      kernel.RaiseFloor(generation);
   }
 }
 
-SmallWorld::Broken SmallWorld::Step(int index, const Input& input) {
+SmallWorld::Broken SmallWorld::Send(int index, Choice choice) {
   Node& node = At(index);
-  ++entropy_;
-  const Entropy entropy{static_cast<std::uint64_t>(index), entropy_};
-  const Moment now = Now(index);
-  AuthorityDigest::RewindJitter(&*node.core);
-  Output output = node.core->Step(now, entropy, input);
-  node.snapshot = node.core->Snapshot();
-  if (!node.core->WantsWatch()) {
-    node.streaming = false;
-    node.told = 0;
+  const Entropy entropy{static_cast<std::uint64_t>(index), ++entropy_};
+  Annotations annotations;
+  annotations.note_silence = choice == Choice::kNoteSilence;
+  auto request =
+      node.kernel->Send(kRequestKinds[static_cast<std::size_t>(choice)],
+                        entropy, Duration::max(), annotations);
+  if (!request) return "S12: " + request.error().message;
+  if (Broken broken = CheckRequest(index, *request, entropy)) return broken;
+  node.flight = Flight{std::move(*request), Now(index), std::nullopt};
+  return std::nullopt;
+}
+
+SmallWorld::Broken SmallWorld::Deliver(int index) {
+  Node& node = At(index);
+  if (!node.flight->answer) {
+    if (Broken broken = Apply(index, &*node.flight)) return broken;
   }
-  if (const auto* start = std::get_if<StartWork>(&input)) {
-    if (output.reply && !output.reply->error) {
-      node.work = true;
-      node.work_generation = start->generation;
-    }
-  }
-  if (output.reply && !output.reply->error) {
-    const auto* term = std::get_if<ClientTerm>(&input);
-    if (term != nullptr && term->open) node.client_term = term->generation;
-    // An explicit release declares that the client has stopped.
-    if (std::holds_alternative<GiveUp>(input)) node.client_term = 0;
-  }
+  RequestDone done{node.flight->request.id, *node.flight->answer};
+  if (node.flight->request.kind == RequestKind::kRead)
+    SettleByRead(index, done.result);
+  node.flight.reset();
+  node.kernel->OnResponse(done);
+  late_ = Late{index, std::move(done)};
+  return Publish(index);
+}
+
+SmallWorld::Broken SmallWorld::Publish(int index) {
+  Node& node = At(index);
+  node.grounds = node.kernel->Grounds();
   DropOldGrant(&node);
   if (node.unknown) Count(Rule::kTheUnknownIsReadFirst);
-  if (output.request) {
-    if (auto broken = CheckRequest(index, *output.request, entropy)) {
-      return broken;
-    }
-    node.flight = Flight{std::move(*output.request), now, now_, std::nullopt};
-  }
-  Count(Rule::kTheLiveContend);
-  if (!node.snapshot.draining && !node.flight &&
-      node.core->NextDeadline(now) > seconds(10)) {
-    return "S12: nothing to do, and nothing to wait for";
-  }
   return CheckAnswers();
 }
 
-SmallWorld::Broken SmallWorld::Break(int index) {
+void SmallWorld::Break(int index) {
   Node& node = At(index);
   const Flight flight = *std::exchange(node.flight, std::nullopt);
   if (!flight.answer && flight.request.kind != RequestKind::kRead) {
     node.lost = flight;
   }
-  // A create claims nothing.
-  if (flight.request.kind != RequestKind::kRead &&
-      flight.request.kind != RequestKind::kCreate) {
+  if (flight.request.write.generation) {
     node.unknown = flight.request.kind;
     node.unknown_sent = flight.sent;
   }
-  Broken broken = Step(index, Failed(flight.request));
+  node.kernel->OnResponse(Failed(flight.request));
   if (flight.answer) {
     late_ = Late{index, {flight.request.id, *flight.answer}};
   }
   DropDeadLetters();
-  return broken;
 }
 
 SmallWorld::Broken SmallWorld::Land(int index) {
   Flight flight = *std::exchange(At(index).lost, std::nullopt);
   Broken broken = Apply(index, &flight);
   return broken ? broken : CheckAnswers();
-}
-
-// The watch opens by itself; what it shows first is the state as it is.
-SmallWorld::Broken SmallWorld::Tell(int index) {
-  Node& node = At(index);
-  if (!node.streaming) {
-    node.streaming = true;
-    if (Broken broken =
-            Step(index, WatchEvent{WatchEvent::Kind::kOpened, {}, {}})) {
-      return broken;
-    }
-  }
-  node.told = server_.revision();
-  WatchEvent event;
-  event.kind =
-      server_.lease() ? WatchEvent::Kind::kChanged : WatchEvent::Kind::kDeleted;
-  event.record = server_.lease().value_or(LeaseRecord{});
-  event.record.resource_version = std::to_string(server_.revision());
-  SettleByEvent(index, event);
-  return Step(index, event);
 }
 
 // S5: only a Lease that can be read, or its absence, settles what is unknown.
@@ -211,14 +180,18 @@ void SmallWorld::SettleByRead(int index, const sim::Answer& answer) {
 // An event settles no acquisition that could still give a claim, except by
 // showing that there is no Lease; of other writes it settles that another's
 // came first, and what nothing is claimed from, their term being over.
-void SmallWorld::SettleByEvent(int index, const WatchEvent& event) {
+void SmallWorld::Tell(int index) {
   Node& node = At(index);
-  const bool gone = event.kind == WatchEvent::Kind::kDeleted;
-  const bool anothers = !event.record.write.starts_with(node.identity + ":");
-  const bool over = !node.snapshot.term;
-  if (gone || ((anothers || over) && !MayHold(index))) {
+  if (!server_.lease()) {
     node.unknown.reset();
+    node.kernel->OnAbsent();
+    return;
   }
+  const bool anothers =
+      !server_.lease()->write.starts_with(node.identity + ":");
+  node.kernel->OnWatchEvent(*server_.lease());
+  if ((anothers || !node.kernel->holding()) && !MayHold(index))
+    node.unknown.reset();
 }
 
 SmallWorld::Broken SmallWorld::MakeByPeople(Choice choice) {
@@ -228,7 +201,6 @@ SmallWorld::Broken SmallWorld::MakeByPeople(Choice choice) {
     server_.EditByHand([choice](LeaseRecord* record) {
       if (choice == Choice::kRelabel) record->document += "label ";
       if (choice == Choice::kEmpty) record->holder.clear();
-      if (choice == Choice::kHandOver) record->hand_over = *record->generation;
       if (choice == Choice::kShorten) record->duration_seconds = 1;
       if (choice == Choice::kForeign) {
         record->holder = "foreign";
@@ -252,7 +224,7 @@ SmallWorld::Broken SmallWorld::Apply(int index, Flight* flight) {
   const std::string document =
       server_.lease() ? server_.lease()->document : std::string();
   flight->answer = server_.Put(WithoutStamp(flight->request.write));
-  if (!*flight->answer) return std::nullopt;
+  if (!*flight->answer || flight->request.write.dry_run) return std::nullopt;
   Broken broken = CheckApplied(index, *flight, document);
   DropDeadLetters();
   return broken;
@@ -261,10 +233,10 @@ SmallWorld::Broken SmallWorld::Apply(int index, Flight* flight) {
 // No term can come any more of a write that nothing shows.
 void SmallWorld::DropOldGrant(Node* node) const {
   const bool answered = node->flight && node->flight->answer;
-  if (!node->snapshot.term && !answered) node->overtaken = Grant{};
+  if (!node->grounds.term && !answered) node->overtaken = Grant{};
   const bool shown = answered || (server_.lease() &&
                                   server_.lease()->write == node->granted.mark);
-  if (!node->snapshot.term && !shown) node->granted = Grant{};
+  if (!node->grounds.term && !shown) node->granted = Grant{};
 }
 
 // A given-up write that was overtaken can land no more. The history of the
@@ -282,7 +254,7 @@ void SmallWorld::DropDeadLetters() {
             ? true
             : server_.lease() && server_.lease()->uid == write.uid &&
                   server_.lease()->resource_version == write.resource_version;
-    if (!can_land) lost.reset();
+    if (!can_land || write.dry_run) lost.reset();
   }
 }
 

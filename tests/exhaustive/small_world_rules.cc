@@ -1,7 +1,7 @@
 // The rules that are checked at every state; see docs/concepts/guarantees.md.
 #include <algorithm>
 
-#include "tests/exhaustive/authority_digest.h"
+#include "tests/exhaustive/kernel_digest.h"
 #include "tests/exhaustive/small_world.h"
 
 namespace tenure::exhaustive {
@@ -39,23 +39,23 @@ SmallWorld::Broken SmallWorld::CheckRequest(int index, const Request& request,
   } else if (!identified) {
     return "S4: a write without uid or resource version";
   }
+  if (IsNote(request.kind)) {
+    return write.note_only ? Broken() : "S9: a note that changes the holder";
+  }
   // No entropy comes twice, so neither does a mark made of it.
   Count(Rule::kMarksAreFresh);
   if (write.write != WriteMark(node.identity, entropy)) {
     return "S5: a mark that is not of this step's entropy";
   }
-  // The first release of a term does not wait: it can only land if what is
-  // unknown did not.
-  const bool gives_up = request.kind == RequestKind::kRelease &&
-                        *write.generation > node.released;
-  if (node.unknown && !gives_up) {
+  // A release can only land if the unknown write did not.
+  if (node.unknown && request.kind != RequestKind::kRelease) {
     return "S5: a write while the outcome of another is unknown";
   }
-  const std::optional<TermSnapshot>& term = node.snapshot.term;
+  const std::optional<TermSnapshot>& term = node.grounds.term;
   if (request.kind == RequestKind::kRelease) {
     Count(Rule::kReleaseEndsTheTerm);
     if (term) return "S10: in a term while its release is sent";
-    if (node.work && node.work_generation == *write.generation) {
+    if (node.work) {
       return "S10: released under running work";
     }
     if (node.client_term == *write.generation) {
@@ -79,7 +79,7 @@ SmallWorld::Broken SmallWorld::CheckRequest(int index, const Request& request,
       return "S6: a renewal outside its term";
     }
     // What it knows as the holder's name is what it renews under.
-    if (Alike(node.snapshot.holder, node.identity)) {
+    if (Alike(node.kernel->record().holder, node.identity)) {
       return "S8: a renewal of a lease that another name holds";
     }
   }
@@ -101,9 +101,9 @@ SmallWorld::Broken SmallWorld::CheckApplied(int index, const Flight& flight,
   if (Grants(request.kind) && request.write.holder == At(index).identity) {
     Node& node = At(index);
     const bool begins = node.flight && node.flight->answer;
-    const bool runs = node.snapshot.term &&
-                      node.snapshot.term->generation == node.granted.generation;
-    if ((runs || (begins && !node.snapshot.term)) &&
+    const bool runs = node.grounds.term &&
+                      node.grounds.term->generation == node.granted.generation;
+    if ((runs || (begins && !node.grounds.term)) &&
         *request.write.generation != node.granted.generation) {
       node.overtaken = node.granted;
     }
@@ -118,12 +118,16 @@ SmallWorld::Broken SmallWorld::CheckApplied(int index, const Flight& flight,
   }
   acquired_ = *request.write.generation;
   Count(Rule::kTakenWhenTheClaimIsOver);
+  if (request.write.silence) Count(Rule::kTakenAfterANote);
   for (int i = 0; i < count_; ++i) {
     if (i == index) continue;
-    const CertaintyAnswer other = CertaintyAt(At(i).snapshot, Now(i));
+    const CertaintyAnswer other = CertaintyAt(At(i).grounds, Now(i));
     if (other.until_valid_until > Duration{0}) {
       return "S9: acquired under another's claim";
     }
+    if (At(i).relies.after > Duration{0}) Count(Rule::kResponsesAreHonored);
+    if (!At(i).relies.Passed(Now(i).instant))
+      return "S10: acquired while another's application relies on held";
   }
   return std::nullopt;
 }
@@ -136,11 +140,11 @@ SmallWorld::Broken SmallWorld::CheckLateAnswer() {
   const Moment now = Now(index);
   Fingerprint after[2];
   for (int told = 0; told < 2; ++told) {
-    LeaseAuthority core(*At(index).core);
-    core.Step(now, Entropy{7, 7}, told == 0 ? Input{Tick{}} : Input{late});
+    LeaseKernel core(*At(index).kernel);
+    if (told == 1) core.OnResponse(late);
     StateHash hash(static_cast<const NumberScale*>(nullptr));
-    AuthorityDigest::Add(core, now, &hash);
-    AuthorityDigest::AddOwnMarks(core, &hash);
+    KernelDigest::Add(core, now, &hash);
+    KernelDigest::AddOwnNonces(core, &hash);
     after[told] = hash.Get();
   }
   if (after[0] == after[1]) return std::nullopt;
@@ -149,7 +153,7 @@ SmallWorld::Broken SmallWorld::CheckLateAnswer() {
 
 int SmallWorld::Holder() const {
   for (int i = 0; i < count_; ++i) {
-    if (CertaintyAt(At(i).snapshot, Now(i)).certainty == Certainty::kHeld) {
+    if (CertaintyAt(At(i).grounds, Now(i)).certainty == Certainty::kHeld) {
       return i;
     }
   }
@@ -166,7 +170,7 @@ SmallWorld::Broken SmallWorld::CheckAnswers() {
   int held = 0;
   for (int i = 0; i < count_; ++i) {
     const Node& node = At(i);
-    const CertaintyAnswer answer = CertaintyAt(node.snapshot, Now(i));
+    const CertaintyAnswer answer = CertaintyAt(node.grounds, Now(i));
     if (answer.certainty == Certainty::kHeld) ++held;
     if (auto broken = CheckTerm(i)) return broken;
     if (MayHold(i)) {
@@ -175,7 +179,7 @@ SmallWorld::Broken SmallWorld::CheckAnswers() {
         return "S5: certain while an acquisition is unknown";
       }
     }
-    if (Alike(node.snapshot.holder, node.identity)) {
+    if (Alike(node.kernel->record().holder, node.identity)) {
       Count(Rule::kNamesAreComparedWhole);
       if (answer.certainty == Certainty::kHeld) {
         return "S8: held under a name that is only alike";
@@ -189,7 +193,7 @@ SmallWorld::Broken SmallWorld::CheckAnswers() {
 
 SmallWorld::Broken SmallWorld::CheckTerm(int index) {
   const Node& node = At(index);
-  const std::optional<TermSnapshot>& term = node.snapshot.term;
+  const std::optional<TermSnapshot>& term = node.grounds.term;
   if (!term) return std::nullopt;
   Count(Rule::kGrantedByAnAppliedWrite);
   const Grant& grant = term->generation == node.overtaken.generation

@@ -1,16 +1,16 @@
 // What distinguishes two states.
 #include <algorithm>
 
-#include "tests/exhaustive/authority_digest.h"
+#include "tests/exhaustive/kernel_digest.h"
 #include "tests/exhaustive/small_world.h"
 
 namespace tenure::exhaustive {
 namespace {
 
 // Its id is the one that the core waits for, or nobody does.
-void AddRequest(const Request& request, StateHash* hash) {
+void AddRequest(const Request& request, const std::optional<LeaseRecord>& lease,
+                StateHash* hash) {
   hash->Add(static_cast<std::int64_t>(request.kind));
-  hash->Add(request.limit);
   const LeaseWrite& write = request.write;
   hash->AddName(write.uid);
   hash->AddDecimal(write.resource_version);
@@ -19,11 +19,14 @@ void AddRequest(const Request& request, StateHash* hash) {
   hash->Add(write.duration_seconds);
   hash->AddNumber(write.generation.value_or(0));
   hash->AddName(write.write);
+  if (lease && lease->resource_version == write.resource_version) {
+    KernelDigest::AddSilence(write.silence.value_or(""), *lease, hash);
+  }
 }
 
 // A write so old gives nobody a claim, whoever counts.
 void AddAge(const Moment& sent, const Moment& now, StateHash* hash) {
-  constexpr Duration kOld = std::chrono::milliseconds(2'400);
+  constexpr Duration kOld = std::chrono::milliseconds(1'600);
   hash->Add(std::min(LongestElapsed(sent.instant, now.instant), kOld));
 }
 
@@ -52,34 +55,33 @@ void SmallWorld::AddState(const std::array<int, kMostNodes>& order,
   hash->Add(events_);
   hash->AddNumber(acquired_);
   hash->Add(server_.lease().has_value());
-  if (server_.lease()) AuthorityDigest::AddRecord(*server_.lease(), hash);
+  if (server_.lease()) KernelDigest::AddRecord(*server_.lease(), hash);
   for (int i = 0; i < count_; ++i) {
     AddNode(order[static_cast<std::size_t>(i)], hash);
   }
   // Now every name in use is known.
   for (int i = 0; i < count_; ++i) {
-    AuthorityDigest::AddOwnMarks(*At(order[static_cast<std::size_t>(i)]).core,
-                                 hash);
+    KernelDigest::AddOwnNonces(*At(order[static_cast<std::size_t>(i)]).kernel,
+                               hash);
   }
 }
 
 void SmallWorld::AddNode(int index, StateHash* hash) const {
   const Node& node = At(index);
-  hash->BeginNode();
-  AuthorityDigest::Add(*node.core, Now(index), hash);
+  KernelDigest::Add(*node.kernel, Now(index), hash);
   const auto add_flight = [&](const std::optional<Flight>& flight) {
     hash->Add(flight.has_value());
     if (!flight) return;
-    AddRequest(flight->request, hash);
-    hash->Add(std::min(now_ - flight->sent_at, flight->request.limit));
-    AddAge(flight->sent, Now(index), hash);
+    AddRequest(flight->request, server_.lease(), hash);
+    if (!flight->request.write.holder.empty())
+      AddAge(flight->sent, Now(index), hash);
     hash->Add(flight->answer.has_value());
     if (!flight->answer) return;
     const sim::Answer& answer = *flight->answer;
     hash->Add(answer.has_value());
     if (answer) {
       hash->Add(answer->created);
-      AuthorityDigest::AddRecord(answer->record, hash);
+      KernelDigest::AddRecord(answer->record, hash);
     } else {
       hash->Add(static_cast<std::int64_t>(answer.error().code));
     }
@@ -97,8 +99,7 @@ void SmallWorld::AddNode(int index, StateHash* hash) const {
   hash->Add(node.unknown ? static_cast<std::int64_t>(*node.unknown) : -1);
   hash->Add(MayHold(index));
   if (MayHold(index)) AddAge(node.unknown_sent, Now(index), hash);
-  hash->Add(node.streaming);
-  hash->Add(node.told == server_.revision());
+  hash->Add(node.relies.Remaining(Now(index).instant));
 }
 
 }  // namespace tenure::exhaustive

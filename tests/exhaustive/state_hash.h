@@ -2,7 +2,7 @@
 // two states behave differently: when it is, which names and random bits are in
 // use, and how far the revisions have run.
 //
-// Texts and serials that are only ever compared for equality are replaced by
+// Texts that are only ever compared for equality are replaced by
 // the order in which they are first met; instants are told relative to now, and
 // numbers (generations and resource versions) on a scale of their own.
 //
@@ -68,12 +68,6 @@ class StateHash {
   void AddName(std::string_view name) {
     if (numbers_ == nullptr) Add(Order(name, &names_));
   }
-  // Serial numbers are each node's own: those of the next one begin.
-  void BeginNode() { serials_.clear(); }
-  // A serial number; 0 is itself.
-  void AddSerial(std::uint64_t serial) {
-    Add(serial == 0 ? 0 : Order(serial, &serials_) + 1);
-  }
   // A generation or a resource version; 0 means none. One that is too large for
   // a generation is a version, and stands for the one that it brings.
   void AddNumber(std::int64_t number);
@@ -105,7 +99,6 @@ class StateHash {
   std::uint64_t high_ = 0x243F6A8885A308D3ULL;
   std::uint64_t low_ = 0x13198A2E03707344ULL;
   std::vector<std::string_view> names_{std::string_view()};
-  std::vector<std::uint64_t> serials_;
 };
 
 }  // namespace tenure::exhaustive

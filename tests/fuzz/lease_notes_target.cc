@@ -2,7 +2,7 @@
 #include <string_view>
 #include <vector>
 
-#include "sidecar/authority/lease_queue.h"
+#include "sidecar/authority/policy/lease_queue.h"
 #include "sidecar/authority/silence.h"
 #include "tests/fuzz/expect.h"
 #include "tests/fuzz/targets.h"

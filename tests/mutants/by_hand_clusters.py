@@ -4,9 +4,9 @@ programs' releases, slow writes, mute watches, large resource versions."""
 AUTHORITY = "sidecar/authority/lease_authority.cc"
 GENERATION = "sidecar/authority/generation.cc"
 LEASE_RECORD = "sidecar/authority/lease_record.cc"
-OBSERVATION = "sidecar/authority/observation.cc"
+OBSERVATION = "sidecar/authority/kernel/observation.cc"
 REQUESTS = "sidecar/authority/authority_requests.cc"
-WATCH_HEALTH = "sidecar/authority/watch_health.cc"
+WATCH_HEALTH = "sidecar/authority/policy/watch_health.cc"
 
 MUTANTS = {
     "any-release-form-is-believed": (

@@ -1,8 +1,8 @@
 """Mutants by hand (by_hand.py): who needs the lease, and who still relies on
 having been told that it is held."""
 
-NEED = "sidecar/authority/promised_validity.cc"
-DEMAND = "sidecar/authority/demand.cc"
+NEED = "sidecar/authority/kernel/promised_validity.cc"
+DEMAND = "sidecar/authority/policy/demand.cc"
 AUTHORITY_NEED = "sidecar/authority/authority_demand.cc"
 REQUESTS = "sidecar/authority/authority_requests.cc"
 BOARD = "sidecar/coordinator/snapshot_board.cc"

@@ -74,11 +74,6 @@ bool Grants(RequestKind kind) {
   return kind == RequestKind::kAcquire || kind == RequestKind::kRenew;
 }
 
-// A standby's, which changes nothing of what the Lease says of its holder.
-bool IsNote(RequestKind kind) {
-  return kind == RequestKind::kWant || kind == RequestKind::kCheck;
-}
-
 }  // namespace
 
 Verdict AuthorityComesFromAnAppliedWrite(const History& history) {

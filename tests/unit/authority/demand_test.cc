@@ -1,11 +1,11 @@
-#include "sidecar/authority/demand.h"
+#include "sidecar/authority/policy/demand.h"
 
 #include <gtest/gtest.h>
 
 #include <string>
 #include <utility>
 
-#include "sidecar/authority/job_streak.h"
+#include "sidecar/authority/policy/job_streak.h"
 #include "sidecar/base/prng.h"
 #include "tests/unit/authority/authority_bench.h"
 

@@ -3,7 +3,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "sidecar/authority/term.h"
+#include "sidecar/authority/kernel/own_writes.h"
 #include "tests/unit/authority/authority_bench.h"
 
 namespace tenure {
@@ -94,7 +94,7 @@ TEST(S3Marks, OfAWriteThatMayStillLandOutlastsLaterOnes) {
   late.write = bench.request->write.write;
   bench.FailWith(ErrorCode::kOutcomeUnknown);
   bench.server.SetWebhook([](LeaseRecord* r) { r->duration_seconds = 99; });
-  for (std::size_t writes = 0; writes < kMaxOwnMarks + 2;) {
+  for (std::size_t writes = 0; writes < kMaxOwnNonces + 2;) {
     bench.Run(seconds(30));
     ASSERT_TRUE(bench.request);
     if (bench.InFlight() == RequestKind::kRenew) ++writes;

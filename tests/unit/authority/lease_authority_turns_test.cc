@@ -6,7 +6,7 @@
 #include <optional>
 #include <string>
 
-#include "sidecar/authority/lease_queue.h"
+#include "sidecar/authority/policy/lease_queue.h"
 #include "sidecar/authority/renewal_schedule.h"
 #include "tests/unit/authority/authority_bench.h"
 

@@ -3,7 +3,7 @@
 
 #include <string>
 
-#include "sidecar/authority/lease_queue.h"
+#include "sidecar/authority/policy/lease_queue.h"
 #include "tests/unit/authority/authority_bench.h"
 
 namespace tenure {

@@ -5,8 +5,8 @@
 #include <string>
 #include <vector>
 
-#include "sidecar/authority/demand.h"
-#include "sidecar/authority/lease_queue.h"
+#include "sidecar/authority/policy/demand.h"
+#include "sidecar/authority/policy/lease_queue.h"
 #include "sidecar/base/prng.h"
 #include "tests/unit/authority/authority_bench.h"
 

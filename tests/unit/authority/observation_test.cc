@@ -1,4 +1,4 @@
-#include "sidecar/authority/observation.h"
+#include "sidecar/authority/kernel/observation.h"
 
 #include <gtest/gtest.h>
 

@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "sidecar/authority/lease_queue.h"
+#include "sidecar/authority/policy/lease_queue.h"
 #include "sidecar/authority/run_id.h"
 #include "sidecar/base/prng.h"
 

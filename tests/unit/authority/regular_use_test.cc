@@ -1,4 +1,4 @@
-#include "sidecar/authority/regular_use.h"
+#include "sidecar/authority/policy/regular_use.h"
 
 #include <gtest/gtest.h>
 

@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "sidecar/authority/observation.h"
+#include "sidecar/authority/kernel/observation.h"
 #include "sidecar/base/prng.h"
 #include "tests/unit/authority/authority_bench.h"
 

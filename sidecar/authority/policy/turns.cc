@@ -1,0 +1,269 @@
+#include "sidecar/authority/policy/turns.h"
+
+#include <algorithm>
+#include <chrono>
+
+namespace tenure {
+namespace {
+
+// After a release, others go first for this long, even those without a watch.
+constexpr Duration kOthersFirst = std::chrono::seconds(4);
+// A working holder removes the request this often. A live standby repeats it,
+// which costs the holder a conflict, so this is only for pods that were killed.
+constexpr Duration kRequestLifetime = std::chrono::hours(1);
+
+}  // namespace
+
+bool IsSlowWrite(Duration write, const LeaseTimes& times) {
+  const Duration half = std::chrono::seconds(times.lease_duration_seconds) / 2;
+  return write > half / 8;
+}
+
+Turns::Turns(const LeaseKernel& kernel, const Pacer& pacer)
+    : kernel_(kernel),
+      pacer_(pacer),
+      demand_(kernel.options()),
+      queue_(kernel.options()) {}
+
+void Turns::OnRecord(const LeaseRecord& before) {
+  const Moment& now = kernel_.now();
+  demand_.OnRecord(before, kernel_.record(), now.instant);
+  const bool between_requests = demand_.WithdrawsIn(now.instant) > Duration{0};
+  queue_.OnRecord(before, kernel_.record(),
+                  Waits(now.instant) || between_requests, now);
+}
+
+void Turns::OnEffects(const Effects& effects) {
+  const Instant& now = kernel_.now().instant;
+  switch (effects.change) {
+    case Effects::Change::kNone:
+      break;
+    case Effects::Change::kAcquired:
+      demand_.OnAcquired(now);
+      streak_ = {};
+      least_period_ = Duration{0};
+      break;
+    case Effects::Change::kRenewed:
+      least_period_ = PeriodWithGap();
+      break;
+    case Effects::Change::kLost:
+    case Effects::Change::kSteppedDown:
+      ends_now_ = false;
+      break;
+    case Effects::Change::kReleased:
+    case Effects::Change::kReleaseAbandoned:
+      demand_.OnReleased(
+          now, std::max(pacer_.schedule().Interval(),
+                        demand_.Yields() ? kOthersFirst : Duration{0}));
+      break;
+  }
+}
+
+void Turns::OnResponse(const Response& response) {
+  if (!response.Is(RequestKind::kRead) && response.WasPermitted() &&
+      (response.error == nullptr || response.took > queue_.write_time())) {
+    queue_.OnWriteAnswered(response.took);
+  }
+  const bool processed =
+      response.WasAnswered() && !response.FailedWith(ErrorCode::kThrottled);
+  if (response.Is(RequestKind::kCheck) && processed) demand_.OnWritesWork();
+  if (!response.Is(RequestKind::kAcquire) || response.error == nullptr) return;
+  // A slow write may succeed with the longer timeout of the next try.
+  if (response.timed_out ? response.timeout >= pacer_.LongestWrite()
+                         : !processed) {
+    demand_.OnWriteOutage(response.request.based_on);
+  }
+}
+
+void Turns::OnWatched(bool open) {
+  const Instant& now = kernel_.now().instant;
+  // A due release may be waiting for a request in flight. A slow pod always has
+  // one, and would keep the lease for as long as its terms follow each other.
+  if (kernel_.holding() && kernel_.in_flight() && !kernel_.InUse() &&
+      GivesWayIn(now) == Duration{0})
+    ends_now_ = true;
+  demand_.OnWatch(open, now);
+}
+
+void Turns::OnJobStarted(bool is_run) {
+  if (kernel_.work().running() == 1)
+    streak_.OnStarted(kernel_.now().instant, is_run);
+}
+
+void Turns::OnJobEnded(bool failed) {
+  demand_.OnWorkEnded(kernel_.now().instant);
+  streak_.OnEnded(kernel_.now().instant);
+  demand_.OnJobEnded(IsRequested());
+  if (!failed) return;
+  demand_.OnGivenUp();
+  if (kernel_.holding() && !kernel_.WorkRuns() && !draining_ && IsRequested())
+    ends_now_ = true;
+}
+
+void Turns::OnClientLeft(bool keep_lease) {
+  const Moment& now = kernel_.now();
+  demand_.OnWorkEnded(now.instant);
+  if (keep_lease) {
+    demand_.OnTermLeft(now.instant,
+                       CertaintyAt(kernel_.Grounds(), now).until_renew_by);
+  } else {
+    demand_.OnGivenUp();
+  }
+}
+
+void Turns::OnShutdown() {
+  draining_ = true;
+  ends_now_ = false;
+}
+
+Duration Turns::StepDownIn(const Instant& now) const {
+  if (kernel_.InUse()) return Duration::max();
+  if (ends_now_) return Duration{0};
+  if (draining_) return kernel_.promises().EndsIn(now);
+  return EndedByHand() ? Duration{0} : GivesWayIn(now);
+}
+
+// A holder gives way only if a standby has asked, or could not have asked.
+Duration Turns::GivesWayIn(const Instant& now) const {
+  const bool owes_turn = OwesTurn(now);
+  if (!owes_turn && !IsRequested()) return Duration::max();
+  return std::max(demand_.GivesWayIn(kernel_.record(), now, owes_turn),
+                  kernel_.promises().OutlastsWorkBy(now));
+}
+
+bool Turns::EndedByHand() const {
+  return !kernel_.record().paused.empty() || HandedTo(kernel_.record());
+}
+
+bool Turns::ClientsMustStop() const {
+  // After SIGTERM, a reader grace says that the application has to be gone.
+  const bool gone =
+      draining_ && kernel_.options().reader_grace != Duration::max();
+  return kernel_.holding() && !kernel_.WorkRuns() &&
+         (ends_now_ || gone || EndedByHand());
+}
+
+std::string Turns::WhyNoNewWork(const StartWork& work) const {
+  const LeaseRecord& record = kernel_.record();
+  // Everything below waits for the outer work, which waits for this one.
+  if (kernel_.work().IsNested(work.generation, work.run.by)) return "";
+  if (draining_ || ends_now_)
+    return "this sidecar is shutting down and accepts no new work";
+  if (!record.paused.empty()) return "the lease is paused: " + record.paused;
+  if (HandedTo(record)) return "the lease is being handed over to another pod";
+  if (work.alone && kernel_.work().AnyBut(work.run.by))
+    return "another command of this pod is registered under the lease";
+  return "";
+}
+
+bool Turns::IsRequested() const {
+  return queue_.HasOtherPods() ||
+         demand_.IsRequested(kernel_.record(),
+                             pacer_.schedule().RoundTripLast());
+}
+
+// Whether this holder's writes justify an open turn. Under a short lease, the
+// writes of an ordinary server are slow too, but cost far less than that turn.
+bool Turns::BlocksOthers() const {
+  const Duration write = pacer_.write_time();
+  return TooSlowForRequests(write, pacer_.times().renew_deadline) ||
+         (IsSlowWrite(write, pacer_.times()) &&
+          write > std::chrono::milliseconds(900));
+}
+
+bool Turns::OwesTurn(const Instant& now) const {
+  const Duration deadline = pacer_.times().renew_deadline;
+  // The writes that record runs fill the gaps between slow renewals.
+  return (TooSlowForRequests(pacer_.write_time(), deadline) ||
+          (streak_.records_runs() && BlocksOthers())) &&
+         streak_.Lasted(deadline, now);
+}
+
+// Slow renewals run back to back, so no standby's note fits between them. A
+// holder that does not need the lease therefore leaves a gap: it renews 1.25
+// round trips after it sent the last renewal. Where a retry would not fit, it
+// does so only after it has been idle for a renew deadline, and for longer.
+Duration Turns::PeriodWithGap() const {
+  const Instant& now = kernel_.now().instant;
+  const Duration write = pacer_.schedule().RoundTripLast();
+  const Duration deadline = pacer_.times().renew_deadline;
+  if (demand_.Needed(now)) return Duration{0};
+  if (!TooSlowForRequests(write, deadline)) return write / 4 * 5;
+  if (demand_.HolderIdleFor(kernel_.record(), now) < deadline)
+    return Duration{0};
+  return std::min(LongestPeriod(write), deadline - write / 4 * 5);
+}
+
+// One slow response shortens the tuned interval for minutes, and a slow request
+// would not fit into it. An idle holder has no work for that interval to
+// protect.
+Duration Turns::RenewAfter(const Instant& now) const {
+  const LeaseTimes& times = pacer_.times();
+  const Duration period = std::max(pacer_.renew_after(), least_period_);
+  if (demand_.Needed(now) || kernel_.WorkRuns() ||
+      kernel_.promises().EndsIn(now) > Duration{0} ||
+      TooSlowForRequests(pacer_.write_time(), times.renew_deadline)) {
+    return period;
+  }
+  return std::max(period, times.renew_interval / 10 * 9);
+}
+
+Duration Turns::AcquireIn(const Instant& now) const {
+  const LeaseRecord& record = kernel_.record();
+  const Duration delay =
+      demand_.AcquireDelay(record, pacer_.schedule().RoundTripLast(), now);
+  // An operator's choice goes before the queue.
+  const bool chosen = !HandedTo(record).value_or("").empty();
+  return std::max({kernel_.FreeIn(now, delay),
+                   chosen ? Duration{0} : queue_.TurnIn(now, delay),
+                   demand_.OthersTurnEndsIn(now), pacer_.AcquireIn(now)});
+}
+
+bool Turns::WaitsForHolder(const Instant& now) const {
+  return demand_.WaitsForHolder(kernel_.record(), pacer_.Silent(now));
+}
+
+bool Turns::MayRequest() const {
+  return !draining_ && (contention_.allowed || contention_.needs_slot);
+}
+
+bool Turns::Waits(const Instant& now) const {
+  return MayRequest() && demand_.Declared(now);
+}
+
+std::string Turns::OwnRequest(const Instant& now) const {
+  return MayRequest() ? demand_.RequestFor(kernel_.record(), now) : "";
+}
+
+Annotations Turns::Annotate(RequestKind kind) {
+  const Instant& now = kernel_.now().instant;
+  Annotations annotations;
+  annotations.activity = OwnActivity();
+  annotations.activity_count = demand_.activity();
+  if (kind == RequestKind::kAcquire) {
+    // A request is made to one holder. Pods that still wait make a new one.
+    if (!kernel_.record().wanted.empty()) annotations.wanted = "";
+    if (!kernel_.record().queue.empty())
+      annotations.queue = queue_.ForAcquisition(now);
+  } else if (kind == RequestKind::kRenew) {
+    const std::int64_t every =
+        2 + kRequestLifetime / pacer_.times().renew_interval;
+    if (pacer_.renewals() % every == every - 1 && demand_.Needed(now))
+      annotations.wanted = "";
+  } else if (kind == RequestKind::kRelease) {
+    // A renewal, a conflict and a read can come between the work and its
+    // release.
+    if (demand_.WasBusy(now, pacer_.write_time() * 3) &&
+        (IsRequested() || OwesTurn(now))) {
+      annotations.queue = queue_.StartRelease(BlocksOthers(), draining_, now);
+    }
+  }
+  return annotations;
+}
+
+Activity Turns::OwnActivity() const {
+  if (kernel_.work().AnyConnected()) return Activity::kCommand;
+  return demand_.watched() ? Activity::kWatch : Activity::kIdle;
+}
+
+}  // namespace tenure
