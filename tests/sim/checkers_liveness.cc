@@ -105,9 +105,10 @@ Duration HiddenLateness(const History& history, const Incident& killed,
 
 }  // namespace
 
-Verdict SomeoneHoldsAfterFaultsStop(const History& history) {
+Verdict SomeoneHoldsAfterFaultsStop(const History& history, Excuses* excuses) {
   const TrueTime quiet = QuietFrom(history);
-  if (quiet >= history.length) return std::nullopt;
+  if (Excuse(excuses, quiet >= history.length, "the faults never stop"))
+    return std::nullopt;
   // The longest recorded duration by a clock at the slow end, then round trips,
   // back-offs, tries: one whose answer is lost may take half the renew
   // deadline.
@@ -154,8 +155,10 @@ Verdict SomeoneHoldsAfterFaultsStop(const History& history) {
     };
     const bool released = std::ranges::any_of(history.applied, late_release) ||
                           std::ranges::any_of(history.sent, late_release);
-    if (holders == 0 && released) continue;
-    if (holders != 1 && !waits && !history.clones_share_entropy) {
+    if (Excuse(excuses, holders == 0 && released, "a handover at the end"))
+      continue;
+    if (holders != 1 && !Excuse(excuses, waits, "a failover at the end") &&
+        !Excuse(excuses, history.clones_share_entropy, "an identical copy")) {
       return std::to_string(holders) + " nodes hold lease " +
              std::to_string(lease) + " in the end";
     }
@@ -163,15 +166,19 @@ Verdict SomeoneHoldsAfterFaultsStop(const History& history) {
   return std::nullopt;
 }
 
-Verdict AKilledHolderIsFollowedInTime(const History& history) {
+Verdict AKilledHolderIsFollowedInTime(const History& history,
+                                      Excuses* excuses) {
   const Incident* const killed = KilledHolder(history);
-  if (killed == nullptr || !history.clocks_within_allowance ||
-      history.clones_share_entropy) {
+  if (Excuse(excuses, killed == nullptr, "no holder was killed") ||
+      Excuse(excuses, !history.clocks_within_allowance,
+             "clocks beyond the allowance") ||
+      Excuse(excuses, history.clones_share_entropy, "an identical copy")) {
     return std::nullopt;
   }
   const std::vector<bool> able =
       RunningSince(history, killed->at - CalmAfter(history.times) / 2);
-  if (std::find(able.begin(), able.end(), true) == able.end()) {
+  if (Excuse(excuses, std::find(able.begin(), able.end(), true) == able.end(),
+             "no standby")) {
     return std::nullopt;
   }
   TrueTime changed{0};
@@ -199,15 +206,19 @@ Verdict AKilledHolderIsFollowedInTime(const History& history) {
       kLookedAtLeast + kRoundTrips + 2 * history.traits.admission +
       (needed ? Duration{0} : kCourtesy) +
       HiddenLateness(history, *killed, able);
-  if (followed <= bound || bound >= history.length) return std::nullopt;
+  if (followed <= bound ||
+      Excuse(excuses, bound >= history.length, "a failover at the end"))
+    return std::nullopt;
   return "node " + std::to_string(killed->node) + " changed the lease last" +
          At(changed) + ", and " +
          (followed == TrueTime::max() ? "nobody followed"
                                       : "was followed" + At(followed));
 }
 
-Verdict NoTermIsLostToSlowness(const History& history) {
-  if (!history.clocks_within_allowance || MayLoseTerms(history))
+Verdict NoTermIsLostToSlowness(const History& history, Excuses* excuses) {
+  if (Excuse(excuses, !history.clocks_within_allowance,
+             "clocks beyond the allowance") ||
+      Excuse(excuses, MayLoseTerms(history), "writes above 0.35 R"))
     return std::nullopt;
   const TrueTime calm = QuietFrom(history) + CalmAfter(history.times);
   for (const Transitioned& one : history.transitions) {
@@ -222,11 +233,15 @@ Verdict NoTermIsLostToSlowness(const History& history) {
   return std::nullopt;
 }
 
-Verdict WhoNeedsTheLeaseGetsIt(const History& history) {
+Verdict WhoNeedsTheLeaseGetsIt(const History& history, Excuses* excuses) {
   const std::vector<Application>& applications = history.traits.applications;
   // Slow writes take longer, and have a scene of their own in demand_test.cc.
-  if (applications.empty() || history.leases > 1 ||
-      !history.traits.steps_aside || history.traits.admission > Duration{0}) {
+  if (Excuse(excuses,
+             applications.empty() || history.leases > 1 ||
+                 !history.traits.steps_aside,
+             "no idle application to give way") ||
+      Excuse(excuses, history.traits.admission > Duration{0},
+             "slow admission")) {
     return std::nullopt;
   }
   const TrueTime from = QuietFrom(history) +
@@ -238,7 +253,7 @@ Verdict WhoNeedsTheLeaseGetsIt(const History& history) {
   for (std::size_t node = 0; node < running.size(); ++node) {
     needed = needed || (running[node] && IsNeedy(applications[node]));
   }
-  if (!needed) return std::nullopt;
+  if (Excuse(excuses, !needed, "no demand")) return std::nullopt;
   TrueTime had = from;
   // It is 5 s until the holder's application is not thought to need it any
   // more, and until then it relies on what it was told. Each that reads once
@@ -261,7 +276,7 @@ Verdict WhoNeedsTheLeaseGetsIt(const History& history) {
   return "no application that needs the lease had it" + At(had);
 }
 
-Verdict NoWorkIsImagined(const History& history) {
+Verdict NoWorkIsImagined(const History& history, Excuses*) {
   for (const DrainGivenUp& one : history.drains_given_up) {
     if (one.work_running > 0 && one.work_until + seconds(1) < one.at) {
       return "node " + std::to_string(one.node) + " after SIGTERM" + At(one.at);

@@ -72,7 +72,7 @@ int BusiestMinute(const History& history) {
   return most;
 }
 
-Verdict RequestsAreBounded(const History& history) {
+Verdict RequestsAreBounded(const History& history, Excuses*) {
   // The worst that is not a storm: every answer is an error, and each write is
   // followed by the read that settles it; pairs come one retry spacing apart: a
   // quarter of the renew interval, or a second.

@@ -15,41 +15,53 @@ std::string Nodes(int a, int b, int lease) {
          " on lease " + std::to_string(lease);
 }
 
+// Call it only for an overlap that was found, so that each count is of real
+// ones.
+bool OverlapIsExcused(Excuses* excuses, bool bad_clock, bool copy,
+                      bool restore) {
+  return Excuse(excuses, bad_clock, "an overlap on a faulty clock") ||
+         Excuse(excuses, copy, "an overlap with an identical copy") ||
+         Excuse(excuses, restore,
+                "an overlap after a restore or a copy's takeover");
+}
+
 }  // namespace
 
-Verdict NoTwoHeldAtOnce(const History& history) {
-  if (!OverlapIsJudged(history)) return std::nullopt;
+Verdict NoTwoHeldAtOnce(const History& history, Excuses* excuses) {
+  if (!OverlapIsJudged(history, excuses)) return std::nullopt;
   Readers readers(history);
   const auto look = [&](TrueTime at, int lease) -> Verdict {
-    int holder = -1;
-    for (int node = 0; node < readers.nodes(); ++node) {
-      if (readers.Unreliable(node) || readers.Excused(lease, at) ||
-          !readers.Held(node, lease, at)) {
-        continue;
+    for (int a = 0; a < readers.nodes(); ++a) {
+      if (!readers.Held(a, lease, at)) continue;
+      for (int b = a + 1; b < readers.nodes(); ++b) {
+        if (readers.Held(b, lease, at) &&
+            !OverlapIsExcused(excuses,
+                              readers.Unreliable(a) || readers.Unreliable(b),
+                              readers.OverlapByCopy(a, b, lease, at),
+                              readers.Excused(lease, at))) {
+          return Nodes(a, b, lease) + At(at);
+        }
       }
-      if (holder >= 0 && !readers.OverlapByCopy(holder, node, lease, at)) {
-        return Nodes(holder, node, lease) + At(at);
-      }
-      holder = node;
     }
     return std::nullopt;
   };
   return readers.Replay(look, nullptr);
 }
 
-Verdict NoClaimOutlivesATakeOver(const History& history) {
-  if (!OverlapIsJudged(history)) return std::nullopt;
+Verdict NoClaimOutlivesATakeOver(const History& history, Excuses* excuses) {
+  if (!OverlapIsJudged(history, excuses)) return std::nullopt;
   Readers readers(history);
   const auto look = [&](TrueTime at, int lease) -> Verdict {
     for (int holder = 0; holder < readers.nodes(); ++holder) {
-      if (readers.Excused(lease, at) || readers.EverUnreliable(holder) ||
-          !readers.Held(holder, lease, at)) {
-        continue;
-      }
+      if (!readers.Held(holder, lease, at)) continue;
       for (int other = 0; other < readers.nodes(); ++other) {
-        if (other != holder && !readers.EverUnreliable(other) &&
+        if (other != holder &&
             readers.Ask(other, lease, at).until_valid_until > Duration{0} &&
-            !readers.OverlapByCopy(holder, other, lease, at)) {
+            !OverlapIsExcused(
+                excuses,
+                readers.EverUnreliable(holder) || readers.EverUnreliable(other),
+                readers.OverlapByCopy(holder, other, lease, at),
+                readers.Excused(lease, at))) {
           return Nodes(holder, other, lease) + At(at);
         }
       }
@@ -59,16 +71,17 @@ Verdict NoClaimOutlivesATakeOver(const History& history) {
   return readers.Replay(look, nullptr);
 }
 
-Verdict NoneHeldWhenAForeignElectorAcquires(const History& history) {
-  if (!OverlapIsJudged(history)) return std::nullopt;
+Verdict NoneHeldWhenAForeignElectorAcquires(const History& history,
+                                            Excuses* excuses) {
+  if (!OverlapIsJudged(history, excuses)) return std::nullopt;
   Readers readers(history);
   const auto on_incident = [&](const Incident& incident) -> Verdict {
     if (incident.kind != Incident::Kind::kForeignAcquired) {
       return std::nullopt;
     }
     for (int node = 0; node < readers.nodes(); ++node) {
-      if (!readers.Unreliable(node) &&
-          readers.Held(node, incident.lease, incident.at)) {
+      if (readers.Held(node, incident.lease, incident.at) &&
+          !OverlapIsExcused(excuses, readers.Unreliable(node), false, false)) {
         return "node " + std::to_string(node) + At(incident.at);
       }
     }
@@ -78,7 +91,7 @@ Verdict NoneHeldWhenAForeignElectorAcquires(const History& history) {
                         on_incident);
 }
 
-Verdict EndedTermsStayEnded(const History& history) {
+Verdict EndedTermsStayEnded(const History& history, Excuses*) {
   struct Lane {
     const Published* last = nullptr;
     std::int64_t ended = 0;  // the highest generation whose term is over
@@ -118,8 +131,9 @@ Verdict EndedTermsStayEnded(const History& history) {
   return std::nullopt;
 }
 
-Verdict NobodyHoldsWhileAReaderRelies(const History& history) {
-  if (!OverlapIsJudged(history)) return std::nullopt;
+Verdict NobodyHoldsWhileAReaderRelies(const History& history,
+                                      Excuses* excuses) {
+  if (!OverlapIsJudged(history, excuses)) return std::nullopt;
   Readers readers(history);
   std::size_t next = 0;
   std::vector<const Told*> last(history.clocks.size() *
@@ -135,16 +149,18 @@ Verdict NobodyHoldsWhileAReaderRelies(const History& history) {
     for (int reader = 0; reader < readers.nodes(); ++reader) {
       const Told* const told = last[slot(reader, lease)];
       const auto now = history.clocks[static_cast<std::size_t>(reader)].At(at);
-      if (told == nullptr || readers.EverUnreliable(reader) ||
-          readers.Excused(lease, at) ||
+      if (told == nullptr ||
           LongestElapsed(told->asked, now.instant) >= told->remaining) {
         continue;
       }
       for (int other = 0; other < readers.nodes(); ++other) {
-        if (other != reader && !readers.EverUnreliable(other) &&
-            !readers.IsCopyOf(told->identity, other, lease) &&
-            readers.Held(other, lease, at) &&
-            !readers.ReleasedByCopy(*told, at)) {
+        if (other != reader && readers.Held(other, lease, at) &&
+            !OverlapIsExcused(
+                excuses,
+                readers.EverUnreliable(reader) || readers.EverUnreliable(other),
+                readers.IsCopyOf(told->identity, other, lease) ||
+                    readers.ReleasedByCopy(*told, at),
+                readers.Excused(lease, at))) {
           return Nodes(reader, other, lease) + At(at);
         }
       }

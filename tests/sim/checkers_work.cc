@@ -35,7 +35,8 @@ bool StoodStill(const History& history, const ChildRun& child, TrueTime at) {
 
 }  // namespace
 
-Verdict ChildrenDieBeforeTheClaimEnds(const History& history) {
+Verdict ChildrenDieBeforeTheClaimEnds(const History& history,
+                                      Excuses* excuses) {
   std::map<std::tuple<int, int, std::int64_t>, std::vector<const Published*>>
       terms;
   for (const Published& one : history.published) {
@@ -53,14 +54,15 @@ Verdict ChildrenDieBeforeTheClaimEnds(const History& history) {
           return one->at <= end &&
                  LongestElapsed(term.sent.instant, at.instant) < term.valid_for;
         });
-    if (!claimed && !StoodStill(history, child, end)) {
+    if (!claimed && !Excuse(excuses, StoodStill(history, child, end),
+                            "the machine was frozen")) {
       return Describe(child, end);
     }
   }
   return std::nullopt;
 }
 
-Verdict AcquiresAboveTheFloor(const History& history) {
+Verdict AcquiresAboveTheFloor(const History& history, Excuses*) {
   for (const FloorTaken& taken : history.floors) {
     for (std::size_t i = taken.sent_before; i < history.sent.size(); ++i) {
       const Sent& sent = history.sent[i];

@@ -76,7 +76,7 @@ bool Grants(RequestKind kind) {
 
 }  // namespace
 
-Verdict AuthorityComesFromAnAppliedWrite(const History& history) {
+Verdict AuthorityComesFromAnAppliedWrite(const History& history, Excuses*) {
   std::unordered_map<std::string, TrueTime> applied;  // by mark, first time
   for (const Applied& one : history.applied) applied.emplace(one.mark, one.at);
   std::map<std::pair<int, int>, std::vector<const Sent*>> writes;
@@ -114,7 +114,7 @@ Verdict AuthorityComesFromAnAppliedWrite(const History& history) {
   return std::nullopt;
 }
 
-Verdict WritesAreIdentified(const History& history) {
+Verdict WritesAreIdentified(const History& history, Excuses*) {
   for (const Applied& applied : history.applied) {
     if (applied.created && applied.kind != RequestKind::kCreate) {
       return "created by a " + std::string(RequestKindName(applied.kind));
@@ -129,8 +129,9 @@ Verdict WritesAreIdentified(const History& history) {
   });
 }
 
-Verdict MarksAreFresh(const History& history) {
-  if (history.clones_share_entropy) return std::nullopt;
+Verdict MarksAreFresh(const History& history, Excuses* excuses) {
+  if (Excuse(excuses, history.clones_share_entropy, "an identical copy"))
+    return std::nullopt;
   std::unordered_set<std::string> marks;
   return FirstSent(history, [&](const Sent& sent) {
     return sent.kind != RequestKind::kRead && !IsNote(sent.kind) &&
@@ -138,9 +139,10 @@ Verdict MarksAreFresh(const History& history) {
   });
 }
 
-Verdict OwnReturnWaitsForTheWork(const History& history) {
+Verdict OwnReturnWaitsForTheWork(const History& history, Excuses* excuses) {
   // Who relies on the fence alone takes an emptied lease at once.
-  if (history.absent_is_taken || history.clones_share_entropy) {
+  if (Excuse(excuses, history.absent_is_taken, "--absent-lease=take") ||
+      Excuse(excuses, history.clones_share_entropy, "an identical copy")) {
     return std::nullopt;
   }
   std::unordered_map<std::string, const Sent*> under_work;  // by mark
@@ -166,14 +168,15 @@ Verdict OwnReturnWaitsForTheWork(const History& history) {
         before->node == applied.node && before->process == applied.process &&
         applied.at - before->at <
             std::chrono::seconds(history.times.lease_duration_seconds) / 2 &&
-        !restored(applied.lease, before->at, applied.at)) {
+        !Excuse(excuses, restored(applied.lease, before->at, applied.at),
+                "a restore")) {
       return Describe(*sent->second);
     }
   }
   return std::nullopt;
 }
 
-Verdict GenerationsRise(const History& history) {
+Verdict GenerationsRise(const History& history, Excuses* excuses) {
   std::vector<std::int64_t> highest(static_cast<std::size_t>(history.leases));
   std::size_t next = 0;
   for (const Applied& applied : history.applied) {
@@ -186,12 +189,14 @@ Verdict GenerationsRise(const History& history) {
       std::int64_t& last = highest[static_cast<std::size_t>(incident.lease)];
       const bool bumped = incident.number == 1;
       // Though revisions jump ahead, the restored record keeps its old one.
-      if (incident.kind == Incident::Kind::kRestored) last = bumped ? 0 : -1;
+      if (Excuse(excuses, incident.kind == Incident::Kind::kRestored,
+                 "a restore"))
+        last = bumped ? 0 : -1;
       if (incident.kind == Incident::Kind::kRevisionsNew) last = 0;
     }
     if (applied.kind != RequestKind::kAcquire) continue;
     std::int64_t& last = highest[static_cast<std::size_t>(applied.lease)];
-    if (last < 0) continue;  // revisions recur
+    if (Excuse(excuses, last < 0, "revisions that recur")) continue;
     if (applied.generation <= last) {
       return "node " + std::to_string(applied.node) + " acquired " +
              std::to_string(applied.generation) + " after " +
@@ -203,7 +208,7 @@ Verdict GenerationsRise(const History& history) {
   return std::nullopt;
 }
 
-Verdict ReleaseEndsItsTerm(const History& history) {
+Verdict ReleaseEndsItsTerm(const History& history, Excuses*) {
   for (const auto& [lane, all] : ByLane(history)) {
     std::int64_t released = 0;
     for (const Sent* sent : all) {
@@ -219,20 +224,21 @@ Verdict ReleaseEndsItsTerm(const History& history) {
   return std::nullopt;
 }
 
-Verdict OthersFieldsAreKept(const History& history) {
-  if (!NeverRestored(history, true)) return std::nullopt;
+Verdict OthersFieldsAreKept(const History& history, Excuses* excuses) {
+  if (Excuse(excuses, !NeverRestored(history, true), "a plain restore"))
+    return std::nullopt;
   for (const Applied& applied : history.applied) {
     if (!applied.document_kept) return "lost by " + applied.mark;
   }
   return std::nullopt;
 }
 
-Verdict OneRequestInFlight(const History& history) {
+Verdict OneRequestInFlight(const History& history, Excuses*) {
   return FirstSent(history,
                    [](const Sent& sent) { return sent.other_in_flight; });
 }
 
-Verdict FreshReadsAndWatchesAreSpaced(const History& history) {
+Verdict FreshReadsAndWatchesAreSpaced(const History& history, Excuses*) {
   const auto never = [](const Lane&, TrueTime, TrueTime) { return false; };
   if (const Beside* bad = FirstTooSoon(history, history.fresh_reads, never)) {
     return Describe(*bad, "fresh read");
@@ -264,13 +270,14 @@ Verdict FreshReadsAndWatchesAreSpaced(const History& history) {
   return std::nullopt;
 }
 
-Verdict NoStaleWriteIsAccepted(const History& history) {
+Verdict NoStaleWriteIsAccepted(const History& history, Excuses* excuses) {
   const bool unique = NeverRestored(history, false);
   for (const StoreWrite& write : history.store_writes) {
     // After a restore two terms may bear one number: no fence can tell them
     // apart, and docs/concepts/guarantees.md says so.
-    if (!unique && write.generation == write.fence_before) continue;
-    if (write.accepted && write.term < write.newest_raised_term) {
+    if (write.accepted && write.term < write.newest_raised_term &&
+        !Excuse(excuses, !unique && write.generation == write.fence_before,
+                "a stale write with a generation that a restore repeated")) {
       return "generation " + std::to_string(write.generation) + " of term " +
              std::to_string(write.term) + " after term " +
              std::to_string(write.newest_raised_term) + " at " +
@@ -315,12 +322,17 @@ const std::vector<Checker>& AllCheckers() {
   return kCheckers;
 }
 
-std::vector<std::string> Violations(const History& history) {
+std::vector<std::string> Violations(const History& history, Judged* judged) {
   std::vector<std::string> found;
   for (const Checker& checker : AllCheckers()) {
-    if (const Verdict bad = checker.check(history)) {
+    Excuses excuses;
+    if (const Verdict bad = checker.check(history, &excuses)) {
       found.push_back(std::string(checker.name) + ": " + *bad);
     }
+    if (judged == nullptr) continue;
+    if (excuses.empty()) excuses.insert("");
+    for (const std::string_view reason : excuses)
+      ++(*judged)[{checker.name, reason}];
   }
   return found;
 }

@@ -224,5 +224,31 @@ INSTANTIATE_TEST_SUITE_P(
                             &Link::writes_lost}}),
     [](const auto& outage) { return std::string(outage.param.name); });
 
+// Ends the holder's term shortly before the run ends, while writes are slow.
+void ExpectExcusedAtTheEnd(Duration write, Duration before_end, bool released) {
+  WorldPlan plan = CalmPlan(2, minutes(5));
+  plan.quiet_from = minutes(1);
+  plan.traits.admission = write;
+  plan.traits.applications.assign(2, Application::kNeverAsks);
+  World world(plan);
+  world.RunUntil(plan.length - before_end);
+  ASSERT_GE(HolderOf(world, 2), 0);
+  SimNode& holder = world.node(HolderOf(world, 2));
+  released ? holder.Drain()
+           : holder.RaiseFloor(0, holder.AnswerNow(0).generation);
+  world.Run();
+  Excuses excuses;
+  EXPECT_EQ(SomeoneHoldsAfterFaultsStop(world.history(), &excuses),
+            std::nullopt);
+  EXPECT_THAT(excuses, testing::ElementsAre("a handover at the end"));
+}
+
+TEST(LivenessChecker, ExcusesAHandoverThatTheEndOfTheRunCutsShort) {
+  ExpectExcusedAtTheEnd(seconds(2), seconds(4), /*released=*/true);
+  ExpectExcusedAtTheEnd(seconds(2), seconds(2), /*released=*/true);
+  ExpectExcusedAtTheEnd(milliseconds(3600), milliseconds(3590),
+                        /*released=*/false);
+}
+
 }  // namespace
 }  // namespace tenure::sim

@@ -35,8 +35,10 @@ inline TrueTime QuietFrom(const History& history) {
 
 // --absent-lease=take relies on the fence alone, and beyond the allowance
 // nothing else is left.
-inline bool OverlapIsJudged(const History& history) {
-  return history.clocks_within_allowance && !history.absent_is_taken;
+inline bool OverlapIsJudged(const History& history, Excuses* excuses) {
+  return !Excuse(excuses, !history.clocks_within_allowance,
+                 "clocks beyond the allowance") &&
+         !Excuse(excuses, history.absent_is_taken, "--absent-lease=take");
 }
 
 // Replays what readers of every node could be told.

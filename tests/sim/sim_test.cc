@@ -124,6 +124,13 @@ void Report(const Totals& totals) {
       static_cast<long long>(totals.events),
       static_cast<long long>(totals.acquisitions), totals.busiest_minute,
       static_cast<long long>(totals.corrupted));
+  for (const auto& [key, worlds] : totals.judged) {
+    const std::string how = key.second.empty()
+                                ? "judged in full"
+                                : "excused: " + std::string(key.second);
+    std::printf("  %-40s %9lld %s\n", std::string(key.first).c_str(),
+                static_cast<long long>(worlds), how.c_str());
+  }
   for (std::size_t i = 0; i < kFaultKinds; ++i) {
     std::printf("  %-20s %9lld\n", FaultName(static_cast<Fault>(i)),
                 static_cast<long long>(totals.faults[i]));

@@ -18,6 +18,7 @@ void Totals::Add(const Totals& other) {
   for (std::size_t i = 0; i < conditions.size(); ++i) {
     conditions[i] += other.conditions[i];
   }
+  for (const auto& [key, count] : other.judged) judged[key] += count;
   worlds += other.worlds;
   corrupted += other.corrupted;
   acquisitions += other.acquisitions;
@@ -41,7 +42,7 @@ SeedResult RunSeed(std::uint64_t seed, Duration length, Totals* totals) {
   World world(plan);
   world.Run();
   const History& history = world.history();
-  SeedResult result{seed, Violations(history)};
+  SeedResult result{seed, Violations(history, &totals->judged)};
   Totals one;
   one.faults = history.faults;
   one.conditions = history.conditions;

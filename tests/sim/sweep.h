@@ -10,6 +10,7 @@
 #include <string>
 #include <vector>
 
+#include "tests/sim/checkers.h"
 #include "tests/sim/conditions.h"
 #include "tests/sim/fault_plan.h"
 
@@ -22,6 +23,7 @@ struct SeedResult {
 
 // Sums over worlds.
 struct Totals {
+  Judged judged;
   FaultCounts faults{};
   ConditionCounts conditions{};
   std::int64_t worlds = 0;
