@@ -109,8 +109,8 @@ void KernelDigest::Add(const LeaseKernel& kernel, const Moment& now,
                        StateHash* hash) {
   // Every query here states its origin, and all work is registered by hand.
   const auto& [options, valid_for, wait, kernel_now, role, term, observation,
-               must_read, in_flight, last_id, own_writes, barred, highest,
-               floor, work, promises, asked_outside_work] = kernel;
+               must_read, in_flight, last_id, own_writes, highest, floor, work,
+               promises, asked_outside_work] = kernel;
   const auto& [uid, generation, sent, doubt, clients, stopped] = term;
   CHECK(last_id < kMaxUnsettled);  // No write has been forgotten.
   hash->AddName(options.identity);
@@ -125,7 +125,6 @@ void KernelDigest::Add(const LeaseKernel& kernel, const Moment& now,
   hash->Add(std::ssize(own_writes.unsettled()));
   for (const SentRequest& write : own_writes.unsettled())
     AddSent(write, now, valid_for, hash);
-  hash->Add(barred.Remaining(now.instant));
   hash->AddNumber(highest);
   hash->AddNumber(floor);
   hash->Add(work.running());

@@ -19,6 +19,7 @@
 #include <vector>
 
 #include "sidecar/authority/kernel/lease_kernel.h"
+#include "sidecar/base/deadline.h"
 #include "tests/exhaustive/moves.h"
 #include "tests/exhaustive/rules.h"
 #include "tests/exhaustive/state_hash.h"

@@ -39,7 +39,8 @@ struct TermSnapshot {
 // The part of a snapshot that CertaintyAt needs.
 struct CertaintyGrounds {
   std::optional<TermSnapshot> term;
-  // The first read was answered, and no acquisition's outcome is unknown.
+  // The first read was answered, and no unanswered acquisition can begin a
+  // term.
   bool settled = false;
   // The last sign of life from the API server, and how long it counts.
   Instant server_seen;

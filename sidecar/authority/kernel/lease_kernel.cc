@@ -111,9 +111,9 @@ Effects LeaseKernel::OnWritten(const SentRequest& write,
     if (role_ == Role::kReleasing) effects.write = Effects::Write::kAltered;
   } else if (reply.created) {
     // S4: the server ignored the uid, so this write replaced nothing. The Lease
-    // that was deleted may have had another holder.
+    // that was deleted may have had another holder, so we wait it out (S9).
     End(EndReason::kRecreated, &effects);
-    barred_ = Deadline{now_.instant, valid_for_};
+    own_writes_.Forget(write.nonce);
   } else if (Shows(reply.record, write)) {
     own_writes_.DropAllUnsettled();
     BeginOrExtend(write, &effects);
@@ -188,8 +188,9 @@ Effects LeaseKernel::OnAbsent() {
   return effects;
 }
 
-// Makes `record` the known state, as received now (S2). A holder ignores an
-// unreadable one: its next write will show whether it still holds.
+// Makes `record` the known state, as received now (S2). Its version may be
+// lower, as after a restore. A holder ignores an unreadable one: its next write
+// will show whether it still holds.
 Effects LeaseKernel::Observe(const LeaseRecord& record) {
   Effects effects(role_);
   if (holding_or_releasing() && !record.unreadable.empty()) {
@@ -275,6 +276,10 @@ void LeaseKernel::End(EndReason reason, Effects* effects) {
   if (holding()) {
     effects->change = Effects::Change::kLost;
     effects->reason = reason;
+    // S10: we may reacquire and release at once, before a client has heard of
+    // this.
+    if (!term_.clients.empty())
+      promises_.Add(now_.instant, term_.sent.instant, Duration::max(), false);
     own_writes_.DropUnsettledOf(term_.generation);
   } else if (role_ == Role::kReleasing) {
     effects->change = reason == EndReason::kReleased
@@ -296,6 +301,7 @@ bool LeaseKernel::OnAsked(const Asked& asked) {
   const bool from_work = work_.running() > 0 && asked.from_work >= least;
   if (!from_work) asked_outside_work_ = true;
   // Another thread answers queries, so we may hear of one after stepping down.
+  // The driver looks for such a query once more before a release leaves.
   if (asked.told_held && holding_or_releasing()) {
     promises_.Add(asked.last, term_.sent.instant, asked.validity, from_work);
   }
@@ -379,9 +385,7 @@ Duration LeaseKernel::FreeIn(const Instant& now, Duration courtesy) const {
   const bool still_ours = record().holder == options_.identity &&
                           own_writes_.Has(record().write) &&
                           work_.running() == 0;
-  return std::max(BarredFor(now), still_ours
-                                      ? Duration{0}
-                                      : observation_.FreeIn(now, courtesy));
+  return still_ours ? Duration{0} : observation_.FreeIn(now, courtesy);
 }
 
 bool LeaseKernel::MayStepDown() const {

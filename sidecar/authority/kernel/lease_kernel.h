@@ -13,8 +13,9 @@
 //    process, which we recognize by its random nonce (S3, S5). Anything else
 //    that we see can only end a term, and an ended term stays ended (S6).
 // 2. The term lasts D(1-rho) on our clock from just before that write was sent,
-//    which is at most D of true time (S2). Each "held" is computed from that
-//    deadline when an application asks (S1, certainty.h).
+//    which is at most D of true time (S2). Each "held" is computed when an
+//    application asks, and is valid until the renew deadline. The rest of the
+//    term is for supervised work to be killed (S1, certainty.h).
 // 3. A contender takes the lease only after the Lease has stayed unchanged for
 //    D(1+rho) on its own clock, which is at least D of true time. It counts
 //    from when it received that state (S9, observation.h). The holder had sent
@@ -24,17 +25,22 @@
 // 4. Three things shorten that wait.
 //    - The holder has released. It ends its term first, and releases only when
 //      its work has stopped and its "held" responses have expired (S10).
-//    - The Lease still shows our own write, so nobody else has acquired since,
-//      and none of our work runs (S6).
+//    - The Lease still names us and shows our own write, so nobody else has
+//      acquired since, and none of our work runs (S6).
 //    - An earlier pod has noted for how long this very state had lasted. That
-//      time lies before we received the note, so we may add it (S23,
-//      silence.h).
+//      time lies before we received the note, so we may add it (S23).
 // 5. Each acquisition raises the generation (S7, generation.h). So a store that
 //    compares generations refuses a process that was frozen past its deadline.
 //
-// Points 1 to 4 do not cover a restore of the datastore, a release that an
-// operator forces, --absent-lease=take, a clock beyond rho, or a copy of a
-// running holder. docs/concepts/guarantees.md says what holds then.
+// What is assumed
+//
+// A release takes the application's word that it no longer relies on a
+// response: when it confirms a stop, when the work that asked has ended, and
+// after --reader-grace. Points 1 to 4 also do not cover a restored datastore, a
+// forced release, --absent-lease=take, a copy of a running holder, a client-go
+// elector's mistakes, or a holder whose longer D has vanished from the Lease.
+// docs/concepts/guarantees.md says what holds then, and protocol.md numbers the
+// rules.
 //
 // CANARY(...) is false in the product. It marks a bug that tests must find.
 //
@@ -59,7 +65,6 @@
 #include "sidecar/authority/kernel/promised_validity.h"
 #include "sidecar/authority/kernel/work_registry.h"
 #include "sidecar/authority/output.h"
-#include "sidecar/base/deadline.h"
 
 namespace tenure {
 
@@ -157,10 +162,6 @@ class LeaseKernel {
   // How long until no other pod can be holding (S9). `courtesy` prolongs the
   // wait for another pod's lease.
   Duration FreeIn(const Instant& now, Duration courtesy = Duration{0}) const;
-  // How long a 201 still forbids an acquisition.
-  Duration BarredFor(const Instant& now) const {
-    return barred_.Remaining(now);
-  }
   // How long until time alone changes the role, the certainty or the work.
   Duration NextDeadline(const Instant& now) const;
   // The highest generation or floor that this process knows of.
@@ -209,7 +210,6 @@ class LeaseKernel {
   std::optional<SentRequest> in_flight_;
   std::uint64_t last_request_id_ = 0;
   OwnWrites own_writes_;
-  Deadline barred_;
 
   std::int64_t highest_acquired_ = 0;
   std::int64_t floor_ = 0;

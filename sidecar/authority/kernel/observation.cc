@@ -26,8 +26,8 @@ Observation::Observation(const AuthorityOptions& options)
 // writes the release form if it lost the lease without noticing. It keeps our
 // annotations, so they show who wrote the release:
 // - a Tenure holder signs its release;
-// - after a client-go holder that we saw, its own release leaves our mark and
-//   the count of transitions as they were;
+// - after a client-go holder that we saw, its own release leaves our mark as it
+//   was, and does not lower the count of transitions;
 // - without any mark a person wrote it, or no Tenure process was ever here.
 bool Observation::BelievesRelease(const LeaseRecord& next) const {
   if (!IsReleased(next)) return false;

@@ -1,7 +1,7 @@
 // OwnWrites: the writes of this process that the Lease may show, now or later.
 //
-// Each write has a random nonce. A record with one of these nonces was written
-// by this process. A record with our identity and any other nonce was written
+// Each write has a random nonce. Other programs keep it when they edit the
+// Lease. A record with our identity and a nonce that we do not know was written
 // by a copy of it, as after the cloning of a virtual machine (S5).
 //
 // Thread safety: one thread at a time.

@@ -160,8 +160,7 @@ void Pacer::OnWatchNews() {
 
 void Pacer::OnRefusal() {
   const Instant& now = kernel_.now().instant;
-  if (!kernel_.holding() && acquire_after_.Passed(now) &&
-      kernel_.BarredFor(now) == Duration{0}) {
+  if (!kernel_.holding() && acquire_after_.Passed(now)) {
     acquire_after_ = Deadline{now, schedule_.Interval()};
   }
 }
