@@ -32,7 +32,7 @@ class Part(typing.NamedTuple):
 
 PARTS = {
     "authority": Part(
-        "sidecar/authority/*",
+        "sidecar/authority/**/*.*",
         # The second for what only a sequence of moves reaches.
         ("tests/unit/authority/authority_test", "tests/exhaustive/exhaustive_test"),
     ),

@@ -83,6 +83,19 @@ def direction(root):
     return problems
 
 
+def kernel_independence(root):
+    """The kernel, and the value types that it shares, include nothing else of the core."""
+    values = "authority_options canary control_input input output reasons run_id".split()
+    kernel = ("sidecar/authority/kernel/", *(f"sidecar/authority/{name}.h" for name in values))
+    return [
+        f"{path}:{number}: the kernel must not depend on {name}"
+        for path in tree.files(root, ".h", ".cc", under=PRODUCT)
+        if str(path).startswith(kernel)
+        for number, quote, name in included(root, path)
+        if quote == '"' and not name.startswith(("sidecar/base/", *kernel))
+    ]
+
+
 def external_headers(root):
     """A header with another library in it that another folder can see.
 

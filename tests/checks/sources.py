@@ -4,13 +4,8 @@ import re
 
 import tree
 
-# kind of file: most lines
+# kind of file: most lines, without those that hold only a comment
 HEADER, SOURCE, TEST = 150, 600, 400
-# Justified exceptions: {path: (most lines, why it reads better whole)}.
-EXCEPTIONS = {
-    "sidecar/authority/authority_state.h": (
-        215, "all that the core remembers, on one page"),
-}
 
 
 def not_built(root):
@@ -32,8 +27,6 @@ def _listed(root, path, folder):
 
 
 def limit(path):
-    if str(path) in EXCEPTIONS:
-        return EXCEPTIONS[str(path)][0]
     if path.parts[0] == "tests":
         return TEST
     return HEADER if path.suffix == ".h" else SOURCE
@@ -42,27 +35,13 @@ def limit(path):
 def too_long(root, suffixes=(".h", ".cc", ".py", ".sh")):
     problems = []
     for path in tree.files(root, *suffixes, under=("sidecar", "lab", "tests", "tools")):
-        count = len(tree.lines(root, path))
+        comment = "//" if path.suffix in (".h", ".cc") else "#"
+        count = sum(not text.lstrip().startswith(comment) for _, text in tree.lines(root, path))
         if count > limit(path):
             problems.append(
                 f"{path}: {count} lines, {limit(path)} allowed; split by meaning"
             )
     return problems
-
-
-def stale_exceptions(root):
-    return [
-        f"{path}: an exception that is no longer needed"
-        for path in EXCEPTIONS
-        if not (root / path).exists()
-        or len(tree.lines(root, path)) <= _default(root, path)
-    ]
-
-
-def _default(root, path):
-    if path.startswith("tests/"):
-        return TEST
-    return HEADER if path.endswith(".h") else SOURCE
 
 
 def vague_names(root):

@@ -83,6 +83,13 @@ BREACHES = [
         "namespace {\nint One(int a) {\n}\n}  // namespace\n",
     ),
     (sources.too_long, "sidecar/base/a.h", "\n" * 150, "\n" * 151),
+    (sources.too_long, "sidecar/base/a.h", "  // why\n" * 151, "int a;  // why\n" * 151),
+    (
+        includes.kernel_independence,
+        "sidecar/authority/kernel/a.cc",
+        '#include "sidecar/authority/output.h"\n',
+        '#include "sidecar/authority/policy/demand.h"\n',
+    ),
     (sources.too_long, "sidecar/base/a.cc", "\n" * 600, "\n" * 601),
     (sources.too_long, "tests/unit/a_test.cc", "\n" * 400, "\n" * 401),
     (
@@ -170,15 +177,6 @@ def test_a_circular_import_is_reported(tmp_path, back):
 def test_a_vague_name_is_reported(tmp_path):
     write(tmp_path, "sidecar/base/time_utils.cc", "")
     assert len(sources.vague_names(tmp_path)) == 1
-
-
-def test_an_exception_no_longer_needed_is_reported(tmp_path, monkeypatch):
-    monkeypatch.setattr(sources, "EXCEPTIONS", {"sidecar/a.cc": (700, "why")})
-    write(tmp_path, "sidecar/a.cc", "\n" * 650)
-    assert sources.stale_exceptions(tmp_path) == []
-    assert sources.too_long(tmp_path) == []
-    write(tmp_path, "sidecar/a.cc", "\n" * 600)
-    assert len(sources.stale_exceptions(tmp_path)) == 1
 
 
 def test_another_librarys_header_stays_in_its_folder(tmp_path):

@@ -31,7 +31,7 @@ RULES = [
     group_layers.upward_includes,
     sources.not_built,
     sources.too_long,
-    sources.stale_exceptions,
+    includes.kernel_independence,
     sources.vague_names,
     words.machine_paths,
     words.registry_hosts,
