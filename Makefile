@@ -277,6 +277,10 @@ bench-accounts:  ## the fence with an account for each term: throughput and take
 	@TENURE_TARGET=tenure tools/build.sh dev
 	@$(PYTHON) tests/bench/account_fence.py $(ARGS)
 
+.PHONY: bench-turns
+bench-turns: build  ## rollouts and busy leases, beside the two earlier releases
+	@$(PYTHON) tests/bench/turns.py $(ARGS)
+
 .PHONY: bench-locks
 bench-locks: build-release-$(MACHINE)  ## locks and shards on a real kube-apiserver, beside raw calls and etcd
 	@tools/install_packages.sh test kubernetes

@@ -83,7 +83,7 @@ Result<void> ApplicationInputs::On(const FinishWork& input) {
       !policies_.runs.IsDone(id)) {
     policies_.runs.Record(id, input.code);
   }
-  policies_.turns.OnJobEnded(input.failed);
+  policies_.turns.OnJobEnded(input);
   return {};
 }
 
@@ -96,7 +96,7 @@ Result<void> ApplicationInputs::On(const KeepRun& input) {
 Result<void> ApplicationInputs::On(const ClientTerm& input) {
   if (!input.open) {
     kernel_.CloseClientTerm(input.generation, input.id);
-    policies_.turns.OnClientLeft(input.keep_lease);
+    policies_.turns.OnClientLeft(input);
     return {};
   }
   // A term can arrive before its demand, so a release may be due.

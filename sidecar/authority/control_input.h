@@ -35,7 +35,9 @@ struct ClientTerm {
   std::int64_t generation = 0;
   std::string id;
   bool open = false;
-  bool keep_lease = false;  // it was left normally, not given up
+  bool keep_lease = false;   // it was left normally, not given up
+  int code = 0;              // the exit code with which it was left
+  bool had_timeout = false;  // the client would not have waited for ever
 };
 struct GiveUp {  // POST /v1/release
   std::int64_t generation = 0;

@@ -37,12 +37,13 @@ struct ControlRequest {
   std::int64_t generation = 0;
   // kRun: the run id alone. kWork, kDone, kKeep: who guards the work, and the
   // run id if it must run only once. The `{}` lets callers leave this out.
-  WorkRun run{};            // NOLINT(readability-redundant-member-init)
-  bool failed = false;      // for kDone
-  int code = 0;             // exit code, for kDone that failed
-  bool again = false;       // for kRun
-  bool alone = false;       // for kWork
-  bool keep_lease = false;  // for kCloseTerm
+  WorkRun run{};             // NOLINT(readability-redundant-member-init)
+  bool failed = false;       // for kDone
+  int code = 0;              // exit code, for kDone and kCloseTerm
+  bool again = false;        // for kRun
+  bool alone = false;        // for kWork
+  bool keep_lease = false;   // for kCloseTerm
+  bool had_timeout = false;  // for kCloseTerm
 };
 
 class ControlPort {

@@ -392,9 +392,12 @@ void Driver::Control(const ControlRequest& request, ControlPort::Done done) {
       break;
     case ControlRequest::Kind::kOpenTerm:
     case ControlRequest::Kind::kCloseTerm: {
-      const ClientTerm term{request.generation, request.run.by,
+      const ClientTerm term{request.generation,
+                            request.run.by,
                             request.kind == ControlRequest::Kind::kOpenTerm,
-                            request.keep_lease};
+                            request.keep_lease,
+                            request.code,
+                            request.had_timeout};
       if (!term.open) SpreadDemand(request.lease, term);
       Step(request.lease, term, done);
       break;

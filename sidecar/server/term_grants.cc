@@ -56,9 +56,11 @@ struct TermGrants::Grant {
   };
 
   Grant(const work::ClientOptions& options, const Instant& now)
-      : state(options, now) {}
+      : state(options, now),
+        has_timeout(options.wait != Duration::max() && !options.repeats) {}
 
   work::ClientGrant state;
+  bool has_timeout;
   WorkRun run;  // `by` is the grant's id.
   Surface surface = Surface::kStatusUnix;
   std::size_t lease = 0;
@@ -80,7 +82,8 @@ struct TermGrants::Grant {
             .run = run,
             .failed = state.exit_code() != 0,
             .code = state.exit_code(),
-            .keep_lease = keep_lease};
+            .keep_lease = keep_lease,
+            .had_timeout = has_timeout};
   }
 };
 

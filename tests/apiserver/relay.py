@@ -5,13 +5,16 @@ work."""
 
 import socket
 import threading
+import time
 
 
 class Relay:
     """With `with`. Bytes pass as they are, TLS included."""
 
-    def __init__(self, target):
+    def __init__(self, target, delay=0):
+        """`delay`: seconds that are added in each direction."""
         self._target = target
+        self._delay = delay
         self._listener = socket.create_server(("127.0.0.1", 0))
         self.port = self._listener.getsockname()[1]
         self._lock = threading.Lock()
@@ -51,6 +54,7 @@ class Relay:
     def _pass(self, source, sink, generation):
         try:
             while data := source.recv(65536):
+                time.sleep(self._delay)
                 with self._lock:
                     through = generation == self._generation
                 if through:

@@ -13,7 +13,7 @@ from three_pods import PATIENCE
 def queue_of(lease: Any) -> list[tuple[str, int]]:
     """The hash of each pod's identity, and its turn in milliseconds."""
     lines = lease["metadata"]["annotations"].get("tenure.dev/queue", "").splitlines()
-    entries = (line.split() for line in lines if not line.startswith("short-terms="))
+    entries = (line.split() for line in lines if line.partition(" ")[2].isdigit())
     return [(pod, int(turn)) for pod, turn in entries]
 
 

@@ -1,6 +1,5 @@
 // The input is a Lease's queue, and also a note about a holder's silence.
 #include <string_view>
-#include <vector>
 
 #include "sidecar/authority/policy/lease_queue.h"
 #include "sidecar/authority/silence.h"
@@ -10,9 +9,10 @@
 namespace tenure::fuzz {
 
 void LeaseNotes(std::string_view bytes) {
-  const std::vector<QueueEntry> queue = ReadQueue(bytes);
-  Expect(queue.size() <= kMaxQueuedPods + 1, "the queue is bounded", bytes);
-  for (const QueueEntry& entry : queue) {
+  const StoredQueue queue = ReadQueue(bytes);
+  Expect(queue.entries.size() <= kMaxQueuedPods + 1, "the queue is bounded",
+         bytes);
+  for (const QueueEntry& entry : queue.entries) {
     Expect(entry.turn >= Duration{0} && entry.turn <= kMaxQueueTurn,
            "a turn is bounded", bytes);
   }
@@ -22,9 +22,8 @@ void LeaseNotes(std::string_view bytes) {
   record.queue = bytes;
   LeaseQueue holder{AuthorityOptions{}};
   holder.OnRecord({}, record, /*waiting=*/false, {});
-  Expect(
-      ReadQueue(holder.StartRelease(false, false, {})).size() >= queue.size(),
-      "a release keeps the queue", bytes);
+  Expect(ReadQueue(holder.StartRelease({})) == queue,
+         "a release keeps the queue", bytes);
 
   constexpr int kDriftPpm = 10'000;
   const auto silence = ReadSilence(bytes, kDriftPpm);

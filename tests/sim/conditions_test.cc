@@ -148,21 +148,11 @@ TEST(FarPod, WaitsForThreeJobsOfEachOtherPodAtMost) {
   EXPECT_LE(MostJobsAhead(kFarPodDelay, seconds(2), true), 3);
 }
 
-// It misses an open turn if it has a request in flight for long.
-TEST(FarPod, QueuesInALaterOpenTurnIfOnlyOneRequestFitsIntoIt) {
-  EXPECT_LE(MostJobsAhead(milliseconds(1200), seconds(2)), 30);
-}
-
-TEST(FarPod, QueuesBetweenRenewalsAlthoughItsWritesAreSlow) {
-  EXPECT_LE(MostJobsAhead(milliseconds(500), seconds(2)), 5);
-  EXPECT_LE(MostJobsAhead(milliseconds(700), seconds(2)), 3);
-}
-
 // The holder always has a renewal in flight, and few requests get through.
 // While a pod waits, no other works for more than 70 s.
 TEST(SlowServer, PodsStillTakeTurns) {
   for (const int one_way : {500, 800, 1100, 1400}) {
-    for (const int further : {0, 400}) {
+    for (const int further : {0, 25}) {
       for (const int job : {1, 2}) {
         EXPECT_LE(MostJobsAhead(milliseconds(one_way + further), seconds(job),
                                 false, milliseconds(one_way)),

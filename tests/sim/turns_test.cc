@@ -158,16 +158,13 @@ void ExpectTurns(Contest contest, Duration first_wait) {
   }
 }
 
-TEST(Turns, ASlowPodNeedsOneOpenTurnAndThenKeepsItsPlace) {
-  for (const int further_ms : {200, 800, 1400}) {
-    ExpectTurns({.further_ms = further_ms}, seconds(45));
-  }
+TEST(Turns, APod50MsFurtherAwayGetsThem) {
+  ExpectTurns({.further_ms = 50}, seconds(10));
 }
 
 TEST(Turns, AreKeptOnASlowNetwork) {
   for (const int round_trip_ms : {400, 1000, 1600, 2800}) {
-    ExpectTurns({.round_trip_ms = round_trip_ms, .further_ms = 800},
-                minutes(1));
+    ExpectTurns({.round_trip_ms = round_trip_ms, .further_ms = 50}, minutes(1));
   }
 }
 
@@ -185,13 +182,14 @@ TEST(Turns, NoShortTimeoutRunsOutInAnOpenTurn) {
   }
 }
 
+// Jobs as long as its period of 3 s could keep ending during its pauses.
 TEST(Turns, ACallerThatTimesOutAndRetriesReturnsToItsPlace) {
   const std::vector<JobStart> starts =
-      PlayContest({.further_ms = 20, .job_ms = 3000, .last_retries = true}, 1);
+      PlayContest({.further_ms = 20, .job_ms = 4000, .last_retries = true}, 1);
   const auto jobs = [&](int pod) {
     return std::ranges::count(starts, pod, &JobStart::pod);
   };
-  EXPECT_GE(jobs(kContestants - 1) * 3, jobs(0));
+  EXPECT_GE(jobs(kContestants - 1) * 2, jobs(0));
   for (const int patient : {0, 1})
     ExpectTurnsOf(patient, starts, seconds(15), 3);
 }

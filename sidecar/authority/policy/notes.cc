@@ -22,6 +22,9 @@ void Notes::OnEffects(const Effects& effects) {
     const std::chrono::milliseconds apart(200 +
                                           kernel_.options().jitter_seed % 300);
     request_after_ = Deadline{kernel_.now().instant, apart};
+    conflicted_for_ = Duration{0};
+  } else if (effects.before->queue != record.queue) {
+    conflicted_for_ = Duration{0};
   }
 }
 
@@ -50,18 +53,14 @@ bool Notes::OnResponse(const Response& response) {
 void Notes::OnConflict(const SentRequest& note) {
   const Duration took =
       LongestElapsed(note.sent.instant, kernel_.now().instant);
-  turns_.queue().OnConflict(took);
-  const Deadline pause = turns_.queue().KeepsConflicting() && !turns_.draining()
+  conflicted_for_ += took;
+  // The holder's writes may leave no gap for this pod.
+  const Deadline pause = conflicted_for_ >= kCheckAgain && !turns_.draining()
                              ? Deadline{kernel_.now().instant, took * 2}
                              : Deadline{};
   if (!AreSlow()) request_after_ = pause;
-  // A term's first edit usually loses to the note of a nearer pod. A slower
-  // second one would lose to the next renewal too.
-  const bool second_fits = dry_run_took_ < pacer_.times().renew_interval / 2;
-  if (!AreSlow() || second_fits || IsReleased(kernel_.record())) {
+  if (!AreSlow() || IsReleased(kernel_.record()))
     turns_.queue().RetryAfter(pause);
-  }
-  turns_.queue().RetryInNextTerm();
   exit_note_due_ = exit_tries_left_ > 0;
   // A lagging replica may return the refused version again: do not retry on it.
   conflicted_on_ = note.based_on;
@@ -100,9 +99,8 @@ NextRequest Notes::Next(const Instant& now, bool writes_in_doubt) const {
   }
   if (want_in == Duration::max()) return {};
   if (!known) return {RequestKind::kCheck, std::max(check_in, want_in)};
-  if (Fits(now)) return {RequestKind::kWant, want_in};
-  if (!HolderCanAfford(now) || !MayKeepTryingToQueue(dry_run_took_)) return {};
-  return {RequestKind::kWant, edit_in};
+  if (!HolderCanAfford(now)) return {};
+  return {RequestKind::kWant, Fits(now) ? want_in : edit_in};
 }
 
 NextRequest Notes::NextBeforeExit(const Instant& now) const {
@@ -214,7 +212,8 @@ Annotations Notes::Start(RequestKind kind, bool polls) {
     request_after_ = Deadline{now, kCheckAgain};
   }
   if (QueueEditIn(now) != Duration::max())
-    annotations.queue = turns_.queue().StartEdit(polls, now);
+    annotations.queue =
+        turns_.queue().StartEdit(pacer_.write_time(), polls, now);
   annotations.note_silence = SilenceIsDue(now);
   if (turns_.draining()) {
     exit_note_due_ = false;

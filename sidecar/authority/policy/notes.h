@@ -63,7 +63,8 @@ class Notes {
   Deadline dry_run_after_;
   Instant dry_run_answered_;
   Duration dry_run_took_ = Duration::max();
-  std::string conflicted_on_;  // a resource version
+  std::string conflicted_on_;   // a resource version
+  Duration conflicted_for_{0};  // since the holder or a note changed
   // Only a conflict repeats the note before the exit.
   bool exit_note_due_ = true;
   int exit_tries_left_ = 3;

@@ -2,12 +2,15 @@
 
 #include <algorithm>
 #include <chrono>
+#include <utility>
 
 namespace tenure {
 namespace {
 
 // After a release, others go first for this long, even those without a watch.
 constexpr Duration kOthersFirst = std::chrono::seconds(4);
+constexpr int kExitBySigkill = 137;
+constexpr int kExitBySigterm = 143;
 // A working holder removes the request this often. A live standby repeats it,
 // which costs the holder a conflict, so this is only for pods that were killed.
 constexpr Duration kRequestLifetime = std::chrono::hours(1);
@@ -41,6 +44,7 @@ void Turns::OnEffects(const Effects& effects) {
     case Effects::Change::kAcquired:
       demand_.OnAcquired(now);
       streak_ = {};
+      last_work_ = Work::kNone;
       least_period_ = Duration{0};
       break;
     case Effects::Change::kRenewed:
@@ -60,10 +64,6 @@ void Turns::OnEffects(const Effects& effects) {
 }
 
 void Turns::OnResponse(const Response& response) {
-  if (!response.Is(RequestKind::kRead) && response.WasPermitted() &&
-      (response.error == nullptr || response.took > queue_.write_time())) {
-    queue_.OnWriteAnswered(response.took);
-  }
   const bool processed =
       response.WasAnswered() && !response.FailedWith(ErrorCode::kThrottled);
   if (response.Is(RequestKind::kCheck) && processed) demand_.OnWritesWork();
@@ -90,25 +90,35 @@ void Turns::OnJobStarted(bool is_run) {
     streak_.OnStarted(kernel_.now().instant, is_run);
 }
 
-void Turns::OnJobEnded(bool failed) {
-  demand_.OnWorkEnded(kernel_.now().instant);
+void Turns::OnJobEnded(const FinishWork& job) {
+  OnWorkEnded(Work::kJob, job.code);
   streak_.OnEnded(kernel_.now().instant);
   demand_.OnJobEnded(IsRequested());
-  if (!failed) return;
+  if (!job.failed) return;
   demand_.OnGivenUp();
   if (kernel_.holding() && !kernel_.WorkRuns() && !draining_ && IsRequested())
     ends_now_ = true;
 }
 
-void Turns::OnClientLeft(bool keep_lease) {
+void Turns::OnClientLeft(const ClientTerm& term) {
+  OnWorkEnded(term.had_timeout ? Work::kJob : Work::kTerm, term.code);
   const Moment& now = kernel_.now();
-  demand_.OnWorkEnded(now.instant);
-  if (keep_lease) {
+  if (term.keep_lease) {
     demand_.OnTermLeft(now.instant,
                        CertaintyAt(kernel_.Grounds(), now).until_renew_by);
   } else {
     demand_.OnGivenUp();
   }
+}
+
+void Turns::OnWorkEnded(Work kind, int code) {
+  demand_.OnWorkEnded(kernel_.now().instant);
+  if (kernel_.InUse()) return;
+  // A pod that goes on after a stop is not being replaced: its jobs end that
+  // way.
+  const bool stopped = (code == kExitBySigterm || code == kExitBySigkill) &&
+                       !std::exchange(was_stopped_, true);
+  last_work_ = stopped ? Work::kStopped : kind;
 }
 
 void Turns::OnShutdown() {
@@ -251,14 +261,30 @@ Annotations Turns::Annotate(RequestKind kind) {
     if (pacer_.renewals() % every == every - 1 && demand_.Needed(now))
       annotations.wanted = "";
   } else if (kind == RequestKind::kRelease) {
-    // A renewal, a conflict and a read can come between the work and its
-    // release.
-    if (demand_.WasBusy(now, pacer_.write_time() * 3) &&
-        (IsRequested() || OwesTurn(now))) {
-      annotations.queue = queue_.StartRelease(BlocksOthers(), draining_, now);
-    }
+    std::string queue = queue_.StartRelease(DescribeRelease());
+    if (queue != kernel_.record().queue) annotations.queue = std::move(queue);
   }
   return annotations;
+}
+
+LeaseQueue::Release Turns::DescribeRelease() const {
+  const Instant& now = kernel_.now().instant;
+  LeaseQueue::Release release;
+  // A client's term may be a job or a leader's life. A leader waits without a
+  // timeout, and keeps the lease until its pod stops.
+  if (last_work_ == Work::kStopped || (draining_ && last_work_ != Work::kJob)) {
+    if (IsRequested()) release.closes = true;
+  } else if (last_work_ != Work::kNone) {
+    release.closes = false;
+  }
+  // A renewal, a conflict and a read can come between the work and its release.
+  release.contended = demand_.WasBusy(now, pacer_.write_time() * 3) &&
+                      (IsRequested() || OwesTurn(now));
+  release.blocked_others = BlocksOthers();
+  release.exits = draining_;
+  release.transitions = kernel_.record().transitions.value_or(0);
+  release.write_time = pacer_.write_time();
+  return release;
 }
 
 Activity Turns::OwnActivity() const {

@@ -31,8 +31,8 @@ class Turns {
   }
   void OnWatched(bool open);
   void OnJobStarted(bool is_run);
-  void OnJobEnded(bool failed);
-  void OnClientLeft(bool keep_lease);
+  void OnJobEnded(const FinishWork& job);
+  void OnClientLeft(const ClientTerm& term);
   void OnGiveUp() { ends_now_ = true; }
   void OnShutdown();
 
@@ -68,6 +68,12 @@ class Turns {
   const LeaseQueue& queue() const { return queue_; }
 
  private:
+  // A job has ended by itself, a client has left its term, or either was
+  // stopped.
+  enum class Work { kNone, kJob, kTerm, kStopped };
+
+  void OnWorkEnded(Work kind, int code);
+  LeaseQueue::Release DescribeRelease() const;
   bool MayRequest() const;
   bool EndedByHand() const;
   bool IsRequested() const;
@@ -82,8 +88,10 @@ class Turns {
   JobStreak streak_;
   LeaseQueue queue_;
   SetContention contention_;
-  Duration least_period_{0};  // until the next renewal
-  bool ends_now_ = false;     // The term ends as soon as the kernel allows it.
+  Work last_work_ = Work::kNone;  // in this term
+  Duration least_period_{0};      // until the next renewal
+  bool ends_now_ = false;  // The term ends as soon as the kernel allows it.
+  bool was_stopped_ = false;
   bool draining_ = false;
 };
 

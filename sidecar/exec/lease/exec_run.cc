@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <csignal>
 #include <optional>
 #include <string>
 #include <utility>
@@ -134,6 +135,10 @@ class LeaseClaim : public Claim {
     const work::End end =
         reported_code_ == 0 ? work::End::kSucceeded : work::End::kFailed;
     attempt_.Finish(Lease(), lost ? work::End::kLost : end);
+    // The queue must tell a stopped server from a finished job, whatever it
+    // returned.
+    if (supervisor_.told_to_stop() != 0 && self_.id.empty())
+      reported_code_ = kExitSignal + SIGTERM;
   }
 
   void OnSidecarEnd(int code) override {

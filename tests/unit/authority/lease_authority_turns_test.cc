@@ -6,7 +6,6 @@
 #include <optional>
 #include <string>
 
-#include "sidecar/authority/policy/lease_queue.h"
 #include "sidecar/authority/renewal_schedule.h"
 #include "tests/unit/authority/authority_bench.h"
 
@@ -132,7 +131,7 @@ TEST(HolderTurns, AHolderThatIsTooSlowForRequestsLeavesAnOpenTurn) {
   holder.Deliver(500ms);
   ASSERT_EQ(holder.InFlight(), RequestKind::kRelease);
   EXPECT_EQ(holder.request->write.queue,
-            QueueText({{"*", 3s}, {ShortHash(fast.identity), 2s}}));
+            "* 1200\n" + ShortHash(fast.identity) + " 2000");
 }
 
 TEST(HolderTurns, AnIdleHolderRenewsEarlyOnlyIfItIsTooSlowForRequests) {
@@ -149,12 +148,10 @@ TEST(HolderTurns, AnIdleHolderRenewsEarlyOnlyIfItIsTooSlowForRequests) {
 // A standby whose application waits. Its dry run is in flight.
 class DistantStandby : public AuthorityBench {
  public:
-  explicit DistantStandby(const std::string& queue = "")
-      : AuthorityBench(Yielding()) {
+  DistantStandby() : AuthorityBench(Yielding()) {
     LeaseRecord held = HeldBy("pod_uid_2");
     held.write = "pod_uid_2:00";
     held.generation = "1";
-    held.queue = queue;
     server.CreateByHand(held);
     Step(Tick{});
     Deliver();
@@ -225,28 +222,6 @@ TEST(StandbyTurns, APodThatShutsDownWithdrawsItsRequestWithoutThatPause) {
   standby.LoseToRenewal(500ms);
   ASSERT_EQ(standby.InFlight(), RequestKind::kWant);
   EXPECT_EQ(standby.request->write.wanted, "");
-}
-
-TEST(StandbyTurns, ASlowJoinIsRepeatedAtOnceIfItTakesUnderHalfAnInterval) {
-  for (const Duration write : {999ms, 1000ms}) {
-    DistantStandby standby("a 500");
-    standby.LoseToRenewal(write);
-    ASSERT_EQ(standby.InFlight(), RequestKind::kWant);
-    standby.LoseToRenewal(write);
-    EXPECT_EQ(standby.InFlight() == RequestKind::kWant, write < 1s);
-  }
-}
-
-TEST(StandbyTurns, ASlowerJoinIsRepeatedInTheNextTerm) {
-  DistantStandby standby("a 500");
-  standby.LoseToRenewal(1s);
-  standby.LoseToRenewal(1s);
-  ASSERT_EQ(standby.InFlight(), std::nullopt);
-  standby.server.EditByHand(
-      [](LeaseRecord* record) { record->generation = "2"; });
-  standby.SeeHolderWrite();
-  ASSERT_EQ(standby.InFlight(), RequestKind::kWant);
-  EXPECT_EQ(ReadQueue(standby.request->write.queue.value_or("")).size(), 2U);
 }
 
 }  // namespace

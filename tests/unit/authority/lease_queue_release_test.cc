@@ -1,13 +1,11 @@
-// How a pod keeps its turn after it has released the lease.
+// What a release does to the queue.
 #include <gtest/gtest.h>
 
-#include <cstddef>
+#include <cstdint>
 #include <string>
-#include <vector>
 
 #include "sidecar/authority/policy/demand.h"
 #include "sidecar/authority/policy/lease_queue.h"
-#include "sidecar/base/prng.h"
 #include "tests/unit/authority/authority_bench.h"
 
 namespace tenure {
@@ -15,103 +13,114 @@ namespace {
 
 using namespace std::chrono_literals;  // NOLINT(google-build-using-namespace)
 
-// The queue of a pod that has just acquired the lease.
 class Releasing : public testing::Test, public AuthorityBench {
  protected:
-  static std::string Own(int turn) {
-    return QueueText({{ShortHash(Options().identity), turn * 1ms}});
-  }
-  LeaseQueue Holding(const std::string& entries, Duration write = 0s,
-                     int terms = 2) {
+  static std::string After(const std::string& entries,
+                           const LeaseQueue::Release& release) {
     LeaseQueue queue(Options());
     LeaseRecord record = HeldBy(Options().identity);
-    record.generation = "7";
     record.queue = entries;
-    record.renew_time = now.wall;
-    for (; terms > 0; --terms) queue.OnRecord({}, record, false, now);
-    queue.OnWriteAnswered(write);
-    return queue;
-  }
-  std::string AfterTerm(const std::string& entries, Duration term) {
-    LeaseQueue queue = Holding(entries);
-    Pass(term);
-    return queue.StartRelease(false, false, now.instant);
+    queue.OnRecord({}, record, false, {});
+    return queue.StartRelease(release);
   }
 };
 
-TEST_F(Releasing, HalfAMinuteOfShortTermsEndsWithAnOpenTurn) {
-  EXPECT_EQ(AfterTerm("", 1s), "short-terms=1000");
-  EXPECT_EQ(AfterTerm("short-terms=x", 1s), "short-terms=1000");
-  EXPECT_EQ(AfterTerm("a 1\nshort-terms=28999", 1s), "a 1\nshort-terms=29999");
-  EXPECT_EQ(AfterTerm("a 1\nshort-terms=29000", 1s), "* 3000\na 1");
-  EXPECT_EQ(AfterTerm("a 1\nshort-terms=29000", 8s), "a 1");
-}
-
-TEST_F(Releasing, TheSumOfShortTermsIsReadBackAmongAnyEntries) {
-  Prng random(2);
-  std::string entries;
-  for (std::size_t pods = 0; pods <= kMaxQueuedPods; ++pods) {
-    const std::string text =
-        entries + "short-terms=" + std::to_string(1 + random.Below(29'999));
-    EXPECT_EQ(AfterTerm(text, 0s), text);
-    entries += ShortHash(std::to_string(random.Next())) + " 500\n";
+// A holder whose lease another pod has requested.
+class RequestedHolder : public AuthorityBench {
+ public:
+  explicit RequestedHolder(const std::string& queue)
+      : AuthorityBench(Yielding()) {
+    Step(Watched{true});
+    Acquire();
+    server.EditByHand([&](LeaseRecord* record) {
+      record->wanted = "other";
+      record->queue = queue;
+    });
+    Step(WatchEvent{WatchEvent::Kind::kChanged, *server.lease(), ""});
   }
-}
 
-TEST_F(Releasing, ASlowPodThatStaysGoesToTheEndOfTheQueue) {
-  const auto release = [this](const std::string& entries, Duration write,
-                              bool exits = false) {
-    return Holding(entries, write).StartRelease(write > 1s, exits, now.instant);
-  };
-  EXPECT_EQ(release("a 1", 99ms), "a 1");
-  EXPECT_EQ(release("a 1", 100ms), "a 1\n" + Own(800));
-  EXPECT_EQ(release("", 100ms), "");
-  EXPECT_EQ(release("", 2s), "* 4000\n" + Own(6500));
-  EXPECT_EQ(release("a 800", 2s), "* 4000\na 800\n" + Own(6500));
-  EXPECT_EQ(release("a 799", 2s), "a 799\n" + Own(6500));
-  EXPECT_EQ(release("a 800", 2s, /*exits=*/true), "a 800");
-  const std::string full =
-      QueueText(std::vector<QueueEntry>(kMaxQueuedPods, {"a", 1s}));
-  EXPECT_EQ(release(full, 100ms), full);
-}
-
-TEST_F(Releasing, APodThatHasRunOneJobQueuesAgainOnlyIfItIsVerySlow) {
-  EXPECT_EQ(Holding("a 1", 500ms, 1).StartRelease(false, false, now.instant),
-            "a 1\n" + Own(2000));
-  EXPECT_EQ(Holding("a 1", 300ms, 1).StartRelease(false, false, now.instant),
-            "a 1");
-}
-
-TEST_F(Releasing, AHandoverAndItsTwoWritesCountTowardTheOpenTurn) {
-  const LeaseQueue queue = Holding("short-terms=5", 100ms);
-  const LeaseQueue first = Holding("", 100ms);
-  Pass(1s);
-  EXPECT_EQ(queue.ForAcquisition(now.instant), "short-terms=1205");
-  EXPECT_EQ(first.ForAcquisition(now.instant), "");
-}
-
-TEST_F(Releasing, AnUrgentCallerWaitsOnlyForTheShortestTurn) {
-  for (const char* entries : {"* 3000\na 600\nb 700", "a 600\nb 700"}) {
-    LeaseQueue queue(Options());
-    LeaseRecord record = Free();
-    record.queue = entries;
-    record.renew_time = now.wall;
-    queue.OnRecord({}, record, true, now);
-    EXPECT_GE(queue.TurnIn(now.instant, 0s), 1300ms);
-    queue.OnUrgentCaller(now.instant);
-    EXPECT_EQ(queue.TurnIn(now.instant, 0s), 500ms);
+  RequestedHolder& Job(int code) {
+    const std::int64_t generation = Ask().generation;
+    Step(StartWork{generation});
+    Step(FinishWork{generation, {}, false, code});
+    return *this;
   }
+  RequestedHolder& Term(int code, bool had_timeout) {
+    const std::int64_t generation = Ask().generation;
+    Step(ClientTerm{generation, "client", true});
+    Step(ClientTerm{generation, "client", false, false, code, had_timeout});
+    return *this;
+  }
+  std::string GivesWay() { return QueueAfter(Watched{false}); }
+  std::string Exits() { return QueueAfter(Drain{}); }
+
+ private:
+  std::string QueueAfter(const Input& input) {
+    Step(input);
+    RunAnswering(1s);
+    EXPECT_TRUE(IsReleased(*server.lease()));
+    return server.lease()->queue;
+  }
+};
+
+TEST_F(Releasing, AStoppedLeaderClosesTheQueueAndASecondOneEmptiesIt) {
+  EXPECT_EQ(RequestedHolder("a 1").Job(143).GivesWay(), "closed\na 1");
+  EXPECT_EQ(RequestedHolder("closed\na 1").Job(143).GivesWay(), "closed");
+  EXPECT_EQ(RequestedHolder("").Term(137, true).GivesWay(), "closed");
+  EXPECT_EQ(RequestedHolder("").Term(0, false).Exits(), "closed");
+  EXPECT_EQ(RequestedHolder("").Exits(), "closed");
 }
 
-TEST_F(Releasing, ConflictsCountUntilTheHolderChanges) {
-  LeaseQueue queue(Options());
-  queue.OnConflict(4s);
-  EXPECT_FALSE(queue.KeepsConflicting());
-  queue.OnConflict(1s);
-  queue.OnRecord(HeldBy("a"), HeldBy("a"), true, now);
-  EXPECT_TRUE(queue.KeepsConflicting());
-  queue.OnRecord(HeldBy("a"), Free(), true, now);
-  EXPECT_FALSE(queue.KeepsConflicting());
+TEST_F(Releasing, AFinishedJobOpensTheQueueEvenIfItsPodExits) {
+  for (const int code : {0, 1, 255})
+    EXPECT_EQ(RequestedHolder("closed\na 1").Job(code).Exits(), "a 1");
+  EXPECT_EQ(RequestedHolder("closed").Term(0, true).Exits(), "");
+  EXPECT_EQ(RequestedHolder("closed").Term(0, false).GivesWay(), "");
+  EXPECT_EQ(RequestedHolder("closed").Job(143).Job(143).GivesWay(), "");
+}
+
+TEST_F(Releasing, ATermWithoutWorkLeavesTheQueueAsItIs) {
+  for (const std::string queue : {"a 1", "closed\na 1"})
+    EXPECT_EQ(RequestedHolder(queue).GivesWay(), queue);
+}
+
+TEST_F(Releasing, EverySeventeenthContendedReleaseHasAnOpenTurn) {
+  LeaseQueue::Release release;
+  release.transitions = 33;
+  release.write_time = 10ms;
+  EXPECT_EQ(After("a 1", release), "a 1");
+  release.contended = true;
+  EXPECT_EQ(After("a 1", release), "* 220\na 1");
+  ++release.transitions;
+  EXPECT_EQ(After("a 1", release), "a 1");
+}
+
+TEST_F(Releasing, APodWithSlowWritesJoinsAgainBehindTheOthers) {
+  const std::string own = ShortHash(Options().identity) + " 800";
+  const std::string full = QueueText({{kMaxQueuedPods, {"a", 1s}}});
+  LeaseQueue::Release release;
+  release.contended = true;
+  release.write_time = 100ms;
+  EXPECT_EQ(After("a 1", release), "a 1\n" + own);
+  EXPECT_EQ(After("a -", release), "a -");
+  EXPECT_EQ(After(full, release), full);
+  release.blocked_others = true;
+  EXPECT_EQ(After("", release), "* 400\n" + own);
+  release.exits = true;
+  EXPECT_EQ(After("a 1", release), "a 1");
+}
+
+TEST_F(Releasing, ItWaitsForTheClientOfATermThatWasJustLost) {
+  Acquire();
+  Step(ClientTerm{Ask().generation, "client", true});
+  Step(RaiseFloor{Ask().generation});
+  RunAnswering(1s);
+  ASSERT_EQ(Told(), Certainty::kHeld);
+  Step(GiveUp{Ask().generation, /*readers_may_rely=*/true});
+  RunAnswering(8s);
+  EXPECT_FALSE(IsReleased(*server.lease()));
+  RunAnswering(1s);
+  EXPECT_TRUE(IsReleased(*server.lease()));
 }
 
 TEST_F(Releasing, OthersHaveHadTheirTurnEvenIfTheirTermWasNotSeen) {

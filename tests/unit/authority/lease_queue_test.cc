@@ -7,7 +7,6 @@
 #include <cstdint>
 #include <optional>
 #include <string>
-#include <vector>
 
 #include "tests/unit/authority/authority_bench.h"
 
@@ -64,6 +63,7 @@ class Queueing : public testing::Test, public AuthorityBench {
     RunAnswering(0s);
   }
   std::string Queue() const { return server.lease()->queue; }
+  static std::string Place() { return ShortHash("pod_uid") + " -"; }
   static std::string Own(int turn = 500) {
     return ShortHash(Options().identity) + " " + std::to_string(turn);
   }
@@ -87,35 +87,57 @@ TEST_F(Queueing, DeadPodsCostTheirTurnsOnce) {
   EXPECT_EQ(Queue(), "a 600\nb 700\n" + Own());
   Release(Queue());
   EXPECT_EQ(TimeToHold(), 1300ms);
-  EXPECT_EQ(Queue(), "");
+  EXPECT_EQ(Queue(), "a -\nb -");
 }
 
-TEST_F(Queueing, AFullQueueIsNotJoinedAndCostsLittleMoreThanItsLongestTurn) {
-  const std::string full =
-      QueueText(std::vector<QueueEntry>(kMaxQueuedPods, {"a", 10s}));
+TEST_F(Queueing, AFullQueueIsNotJoinedAndCostsLittleMoreThanALeaseDuration) {
+  const std::string full = QueueText({{kMaxQueuedPods, {"a", 10s}}});
   Begin(full);
   EXPECT_EQ(Queue(), full);
   Release(full);
-  EXPECT_EQ(TimeToHold(), 13500ms);
-  EXPECT_EQ(Queue(), "");
+  EXPECT_EQ(TimeToHold(), 15500ms);
 }
 
-TEST_F(Queueing, APodThatPollsOrHasMissedItsTurnAsksForALongerOne) {
-  Begin("a 1");
-  Hold("");
-  RunAnswering(100ms);
-  EXPECT_EQ(Queue(), Own(2500));
-  Step(WatchEvent{WatchEvent::Kind::kDenied, {}, "403"});
-  Hold("");
-  RunAnswering(100ms);
-  EXPECT_EQ(Queue(), Own(6500));
+TEST_F(Queueing, TheOldestKeptPlaceMakesRoom) {
+  const std::string rest = QueueText({{kMaxQueuedPods - 1, {"a", 1s}}});
+  Begin("old -\n" + rest);
+  EXPECT_EQ(Queue(), rest + "\n" + Own());
 }
 
-TEST_F(Queueing, APodLeavesWhenItsDemandEnds) {
-  Begin("a 1");
+TEST_F(Queueing, AClosedQueueIsNotJoinedAndStaysClosed) {
+  Begin("closed");
+  Hold(Queue());
+  RunAnswering(1s);
+  Release(Queue());
+  EXPECT_EQ(TimeToHold(), 0s);
+  EXPECT_EQ(Queue(), "closed");
+}
+
+TEST_F(Queueing, APodThatHasMissedItsTurnReturnsWithALongerOne) {
+  Begin(Place());
+  ASSERT_EQ(Queue(), Own());
+  Hold(ShortHash(Options().identity) + " -\nb 1");
+  RunAnswering(100ms);
+  EXPECT_EQ(Queue(), Own(2500) + "\nb 1");
+}
+
+TEST_F(Queueing, AProcessTakesItsPodsPlaceAndLeavesItWhenItsDemandEnds) {
+  Begin(Place() + "\na 1");
+  EXPECT_EQ(Queue(), Own() + "\na 1");
   Step(Watched{false});
   RunAnswering(1s);
-  EXPECT_EQ(Queue(), "a 1");
+  EXPECT_EQ(Queue(), Place() + "\na 1");
+}
+
+TEST_F(Queueing, AnUrgentCallerPassesDeadPodsWhichThenRequestNothing) {
+  Begin("a 500\nb 500\nc 500");
+  Step(Urgent{});
+  Release(Queue());
+  EXPECT_EQ(TimeToHold(), 500ms);
+  Step(Watched{false});
+  RunJob();
+  RunAnswering(1s);
+  EXPECT_EQ(Told(), Certainty::kHeld);
 }
 
 TEST_F(Queueing, APodWithoutDemandKeepsItsTurnForHalfASecond) {
@@ -125,14 +147,14 @@ TEST_F(Queueing, APodWithoutDemandKeepsItsTurnForHalfASecond) {
   RunAnswering(499ms);
   EXPECT_EQ(Queue(), "b 500\n" + Own());
   RunAnswering(2ms);
-  EXPECT_EQ(Queue(), "b 500");
+  EXPECT_EQ(Queue(), "b 500\n" + Place());
 }
 
 TEST_F(Queueing, ManyDeadPodsCostTwoTurns) {
   Begin("a 600\nb 500\nc 500\nd 500\ne 500");
   Release(Queue());
   EXPECT_EQ(TimeToHold(), 1200ms);
-  EXPECT_EQ(Queue(), "");
+  EXPECT_EQ(Queue(), "a -\nb -\nc -\nd -\ne -");
 }
 
 TEST_F(Queueing, APodLeavesBeforeItExitsAlsoAfterAConflict) {
@@ -140,7 +162,7 @@ TEST_F(Queueing, APodLeavesBeforeItExitsAlsoAfterAConflict) {
   server.EditByHand([](LeaseRecord* record) { record->queue += "\nb 1"; });
   Step(Drain{});
   RunAnswering(0s);
-  EXPECT_EQ(Queue(), "a 1\nb 1");
+  EXPECT_EQ(Queue(), "a 1\n" + Place() + "\nb 1");
   EXPECT_TRUE(core.Snapshot().finished);
 }
 
@@ -203,7 +225,7 @@ TEST(LeaseQueue, APodThatLeavesAndJoinsAgainDoesNotProlongAnOpenTurn) {
   EXPECT_EQ(see("* 3200\na 500"), 0s);
 }
 
-TEST_F(Queueing, ASlowEditThatFitsTwiceIntoAnOpenTurnIsSentAtOnce) {
+TEST_F(Queueing, ASlowEditIsSentAtOnce) {
   server.CreateByHand(Free());
   Edit([](LeaseRecord* record) { record->holder = record->wanted = "other"; });
   Step(Watched{true});
@@ -211,28 +233,6 @@ TEST_F(Queueing, ASlowEditThatFitsTwiceIntoAnOpenTurnIsSentAtOnce) {
   ASSERT_EQ(InFlight(), RequestKind::kCheck);
   Deliver(1s);
   RunAnswering(1s);
-  EXPECT_EQ(Queue(), "a 1\n" + Own(3500));
-}
-
-TEST_F(Queueing, ASlowEditWaitsForARenewalAndNeverDelaysTheExit) {
-  server.CreateByHand(Free());
-  Edit([](LeaseRecord* record) { record->holder = record->wanted = "other"; });
-  Step(Watched{true});
-  Hold("a 1");
-  ASSERT_EQ(InFlight(), RequestKind::kCheck);
-  Deliver(1600ms);
-  RunAnswering(100ms);
-  EXPECT_EQ(Queue(), "a 1");
-  Hold("a 1");
-  Release("* 3000\na 1");
-  Deliver(1s);  // the conflict
-  Deliver(0s);  // the read
-  ASSERT_EQ(InFlight(), RequestKind::kWant);
-  Deliver(1s);
-  Hold("a 1\n" + Own(3500));
-  Pass(1s);
-  Step(Drain{});
-  EXPECT_TRUE(core.Snapshot().finished);
   EXPECT_EQ(Queue(), "a 1\n" + Own(3500));
 }
 
@@ -266,8 +266,6 @@ TEST_F(Queueing, AnEditHonoursRetryAfter) {
 
 TEST_F(Queueing, AReleasedLeaseIsJoinedOnlyInAnOpenTurn) {
   Begin();
-  Release("* 3000\na 900");
-  EXPECT_EQ(InFlight(), std::nullopt) << "it was not passed over";
   Step(WatchEvent{WatchEvent::Kind::kOpened, {}, ""});
   Hold("");
   Release("* 0\na 900");
@@ -319,7 +317,7 @@ TEST_F(Queueing, AQueueThatTwoHoldersHaveIgnoredDelaysNoPod) {
   Hold(Queue());
   Release(Queue());
   EXPECT_EQ(TimeToHold(), 0s);
-  EXPECT_EQ(Queue(), "");
+  EXPECT_EQ(Queue(), "dead -");
 }
 
 TEST_F(Queueing, TheTurnsAfterAnOldReleaseAreOver) {
@@ -347,21 +345,6 @@ TEST_F(Queueing, WaitingJobsKeepARequestedLeaseForTwoJobs) {
   Hold("");
   RunAnswering(1s);
   EXPECT_EQ(Queue(), "") << "the pod that released was not passed over";
-}
-
-TEST_F(Queueing, ABreakEndsASeriesOfShortTerms) {
-  Begin();
-  Release("a 4000\nshort-terms=5");
-  EXPECT_EQ(TimeToHold(), 4s);
-  EXPECT_EQ(Queue(), "");
-}
-
-TEST_F(Queueing, EditsAndAcquisitionsPassOnTheSumOfShortTerms) {
-  Begin("a 1\nshort-terms=5");
-  EXPECT_EQ(Queue(), "a 1\n" + Own() + "\nshort-terms=5");
-  Release(Queue());
-  TimeToHold();
-  EXPECT_EQ(Queue(), "short-terms=6");
 }
 
 TEST_F(Queueing, TheOrderOutlastsAnOpenTurnThatIsAsLongAsTheLease) {

@@ -1,11 +1,11 @@
 // The format of the annotation tenure.dev/queue.
+#include "sidecar/authority/policy/queue_text.h"
+
 #include <gtest/gtest.h>
 
 #include <chrono>
 #include <string>
-#include <vector>
 
-#include "sidecar/authority/policy/lease_queue.h"
 #include "sidecar/authority/run_id.h"
 #include "sidecar/base/prng.h"
 
@@ -14,17 +14,19 @@ namespace {
 
 TEST(QueueText, IsReadBackUpToItsLimit) {
   Prng random(1);
-  std::vector<QueueEntry> entries;
-  while (entries.size() <= kMaxQueuedPods) {
-    entries.push_back({ShortHash(std::to_string(random.Next())),
-                       std::chrono::milliseconds(random.Below(10'001))});
-    EXPECT_EQ(ReadQueue(QueueText(entries)), entries);
+  StoredQueue queue;
+  while (queue.entries.size() <= kMaxQueuedPods) {
+    queue.closed = random.Below(2) == 0;
+    queue.entries.push_back(
+        {ShortHash(std::to_string(random.Next())),
+         std::chrono::milliseconds(2500 * random.Below(5))});
+    EXPECT_EQ(ReadQueue(QueueText(queue)), queue);
   }
-  EXPECT_EQ(ReadQueue(QueueText(entries) + "\nmore 1"), entries);
+  EXPECT_EQ(ReadQueue(QueueText(queue) + "\nmore 1"), queue);
 }
 
 TEST(QueueText, MalformedLinesAreSkippedAndTurnsAreLimited) {
-  EXPECT_EQ(QueueText(ReadQueue("a\n 5\nb -1\nc 99999\r\n" +
+  EXPECT_EQ(QueueText(ReadQueue("short-terms=5\na\n 5\nb -1\nc 99999\r\n" +
                                 std::string(33, 'x') + " 1")),
             "c 10000");
 }
