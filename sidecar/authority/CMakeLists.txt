@@ -1,7 +1,7 @@
 tenure_library(authority
-  SOURCES kernel/certainty.cc generation.cc kernel/lease_kernel.cc lease_record.cc
+  SOURCES kernel/certainty.cc kernel/generation.cc kernel/lease_kernel.cc kernel/lease_record.cc
           kernel/observation.cc kernel/own_writes.cc kernel/promised_validity.cc
-          silence.cc kernel/timing.cc kernel/work_registry.cc
+          kernel/silence.cc kernel/timing.cc kernel/work_registry.cc
           policy/demand.cc policy/diagnostics.cc policy/lease_queue.cc policy/notes.cc
           policy/pacer.cc policy/policies.cc policy/queue_text.cc
           policy/regular_use.cc policy/run_recorder.cc

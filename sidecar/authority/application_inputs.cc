@@ -1,6 +1,6 @@
 #include "sidecar/authority/application_inputs.h"
 
-#include "sidecar/authority/generation.h"
+#include "sidecar/authority/kernel/generation.h"
 
 namespace tenure {
 

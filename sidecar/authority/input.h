@@ -9,7 +9,7 @@
 #include <variant>
 
 #include "sidecar/authority/control_input.h"  // IWYU pragma: export
-#include "sidecar/authority/lease_record.h"
+#include "sidecar/authority/kernel/lease_record.h"
 #include "sidecar/base/error.h"
 #include "sidecar/base/instant.h"
 

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <nlohmann/json.hpp>
 
-#include "sidecar/authority/lease_record.h"
+#include "sidecar/authority/kernel/lease_record.h"
 #include "sidecar/base/text.h"
 #include "sidecar/check/json_path.h"
 #include "sidecar/http/json.h"

@@ -9,8 +9,8 @@
 #include <vector>
 
 #include "sidecar/authority/authority_options.h"
+#include "sidecar/authority/kernel/lease_record.h"
 #include "sidecar/authority/kernel/observation.h"
-#include "sidecar/authority/lease_record.h"
 #include "sidecar/base/deadline.h"
 #include "sidecar/base/duration_text.h"
 #include "sidecar/base/error.h"

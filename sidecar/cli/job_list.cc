@@ -5,7 +5,7 @@
 #include <nlohmann/json.hpp>
 #include <ranges>
 
-#include "sidecar/authority/lease_record.h"
+#include "sidecar/authority/kernel/lease_record.h"
 #include "sidecar/base/duration_text.h"
 #include "sidecar/base/error.h"
 #include "sidecar/base/rfc3339.h"

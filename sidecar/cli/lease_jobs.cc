@@ -10,7 +10,7 @@
 #include <utility>
 #include <vector>
 
-#include "sidecar/authority/lease_record.h"
+#include "sidecar/authority/kernel/lease_record.h"
 #include "sidecar/base/instant.h"
 #include "sidecar/base/rfc3339.h"
 #include "sidecar/cli/group_listing.h"

@@ -8,7 +8,7 @@
 #include <utility>
 #include <vector>
 
-#include "sidecar/authority/generation.h"
+#include "sidecar/authority/kernel/generation.h"
 #include "sidecar/base/deadline.h"
 #include "sidecar/base/error.h"
 #include "sidecar/base/exit_code.h"

@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "sidecar/authority/lease_record.h"
+#include "sidecar/authority/kernel/lease_record.h"
 #include "sidecar/authority/run_id.h"
 #include "sidecar/base/instant.h"
 #include "sidecar/cli/job_list.h"

@@ -11,8 +11,8 @@
 #include <vector>
 
 #include "sidecar/authority/authority_options.h"
+#include "sidecar/authority/kernel/silence.h"
 #include "sidecar/authority/lease_set.h"
-#include "sidecar/authority/silence.h"
 #include "sidecar/base/duration_text.h"
 #include "sidecar/base/error.h"
 #include "sidecar/base/hex.h"

@@ -5,7 +5,7 @@
 #include <string>
 #include <string_view>
 
-#include "sidecar/authority/generation.h"
+#include "sidecar/authority/kernel/generation.h"
 #include "sidecar/base/text.h"
 
 namespace tenure {

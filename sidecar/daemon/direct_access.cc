@@ -7,7 +7,7 @@
 #include <utility>
 #include <vector>
 
-#include "sidecar/authority/lease_record.h"
+#include "sidecar/authority/kernel/lease_record.h"
 #include "sidecar/authority/run_id.h"
 #include "sidecar/base/deadline.h"
 #include "sidecar/base/error.h"

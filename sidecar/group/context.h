@@ -12,7 +12,7 @@
 #include <vector>
 
 #include "sidecar/authority/authority_snapshot.h"
-#include "sidecar/authority/generation.h"
+#include "sidecar/authority/kernel/generation.h"
 #include "sidecar/authority/renewal_schedule.h"
 #include "sidecar/base/prng.h"
 #include "sidecar/group/agenda.h"

@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "sidecar/authority/silence.h"
+#include "sidecar/authority/kernel/silence.h"
 #include "sidecar/base/instant.h"
 #include "sidecar/group/agenda.h"
 

@@ -2,7 +2,7 @@
 
 #include <nlohmann/json.hpp>
 
-#include "sidecar/authority/lease_record.h"
+#include "sidecar/authority/kernel/lease_record.h"
 #include "sidecar/http/json.h"
 
 namespace tenure::kube {

@@ -12,7 +12,7 @@
 #include <utility>
 #include <vector>
 
-#include "sidecar/authority/lease_record.h"
+#include "sidecar/authority/kernel/lease_record.h"
 #include "sidecar/base/check.h"
 #include "sidecar/base/hex.h"
 #include "sidecar/base/rfc3339.h"

@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "sidecar/access/api_access.h"
-#include "sidecar/authority/lease_record.h"
+#include "sidecar/authority/kernel/lease_record.h"
 #include "sidecar/base/error.h"
 #include "sidecar/base/instant.h"
 #include "sidecar/kube/api_client.h"

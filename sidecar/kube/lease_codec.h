@@ -7,7 +7,7 @@
 #include <string>
 #include <string_view>
 
-#include "sidecar/authority/lease_record.h"
+#include "sidecar/authority/kernel/lease_record.h"
 #include "sidecar/authority/output.h"
 #include "sidecar/base/error.h"
 

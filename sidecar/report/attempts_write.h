@@ -21,7 +21,7 @@
 #include <string>
 #include <utility>
 
-#include "sidecar/authority/lease_record.h"
+#include "sidecar/authority/kernel/lease_record.h"
 #include "sidecar/base/instant.h"
 #include "sidecar/report/run_write.h"
 #include "sidecar/status/attempts.h"

@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "sidecar/authority/lease_record.h"
+#include "sidecar/authority/kernel/lease_record.h"
 #include "sidecar/status/reason_text.h"
 
 namespace tenure::report {

@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "sidecar/access/status_message.h"
-#include "sidecar/authority/lease_record.h"
+#include "sidecar/authority/kernel/lease_record.h"
 #include "sidecar/group/names.h"
 #include "sidecar/kube/group_codec.h"
 #include "sidecar/os/clock.h"

@@ -4,7 +4,7 @@
 #include <string_view>
 #include <utility>
 
-#include "sidecar/authority/lease_record.h"
+#include "sidecar/authority/kernel/lease_record.h"
 
 namespace tenure::server {
 namespace {

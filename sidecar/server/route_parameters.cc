@@ -5,7 +5,7 @@
 #include <cstdint>
 #include <utility>
 
-#include "sidecar/authority/generation.h"
+#include "sidecar/authority/kernel/generation.h"
 #include "sidecar/authority/run_id.h"
 #include "sidecar/base/text.h"
 #include "sidecar/http/query.h"

@@ -4,7 +4,7 @@
 #include <string_view>
 #include <vector>
 
-#include "sidecar/authority/lease_record.h"
+#include "sidecar/authority/kernel/lease_record.h"
 #include "sidecar/base/duration_text.h"
 #include "sidecar/base/text.h"
 

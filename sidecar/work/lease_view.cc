@@ -2,7 +2,7 @@
 
 #include <chrono>
 
-#include "sidecar/authority/lease_record.h"
+#include "sidecar/authority/kernel/lease_record.h"
 #include "sidecar/base/deadline.h"
 
 namespace tenure::work {

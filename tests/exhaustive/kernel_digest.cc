@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
+#include "sidecar/authority/kernel/silence.h"
 #include "sidecar/authority/kernel/timing.h"
-#include "sidecar/authority/silence.h"
 #include "sidecar/base/check.h"
 
 namespace tenure {

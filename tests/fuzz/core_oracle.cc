@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "sidecar/authority/generation.h"
+#include "sidecar/authority/kernel/generation.h"
 #include "sidecar/authority/renewal_schedule.h"
 #include "tests/fuzz/expect.h"
 #include "tests/passing_time.h"

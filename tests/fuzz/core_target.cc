@@ -6,7 +6,7 @@
 #include <string>
 #include <utility>
 
-#include "sidecar/authority/generation.h"
+#include "sidecar/authority/kernel/generation.h"
 #include "sidecar/authority/renewal_schedule.h"
 #include "tests/fuzz/bytes.h"
 #include "tests/fuzz/core_oracle.h"

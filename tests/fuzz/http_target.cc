@@ -2,7 +2,7 @@
 #include <string>
 #include <vector>
 
-#include "sidecar/authority/generation.h"
+#include "sidecar/authority/kernel/generation.h"
 #include "sidecar/http/message.h"
 #include "sidecar/http/request_parser.h"
 #include "sidecar/server/routes.h"

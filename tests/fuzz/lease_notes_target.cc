@@ -1,8 +1,8 @@
 // The input is a Lease's queue, and also a note about a holder's silence.
 #include <string_view>
 
+#include "sidecar/authority/kernel/silence.h"
 #include "sidecar/authority/policy/lease_queue.h"
-#include "sidecar/authority/silence.h"
 #include "tests/fuzz/expect.h"
 #include "tests/fuzz/targets.h"
 

@@ -4,7 +4,7 @@
 #include <chrono>
 #include <variant>
 
-#include "sidecar/authority/generation.h"
+#include "sidecar/authority/kernel/generation.h"
 #include "tests/fuzz/expect.h"
 
 namespace tenure::fuzz {

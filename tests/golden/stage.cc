@@ -5,7 +5,7 @@
 #include <stdexcept>
 #include <utility>
 
-#include "sidecar/authority/generation.h"
+#include "sidecar/authority/kernel/generation.h"
 
 namespace tenure::golden {
 namespace {

@@ -2,8 +2,8 @@
 programs' releases, slow writes, mute watches, large resource versions."""
 
 AUTHORITY = "sidecar/authority/lease_authority.cc"
-GENERATION = "sidecar/authority/generation.cc"
-LEASE_RECORD = "sidecar/authority/lease_record.cc"
+GENERATION = "sidecar/authority/kernel/generation.cc"
+LEASE_RECORD = "sidecar/authority/kernel/lease_record.cc"
 OBSERVATION = "sidecar/authority/kernel/observation.cc"
 REQUESTS = "sidecar/authority/authority_requests.cc"
 WATCH_HEALTH = "sidecar/authority/policy/watch_health.cc"

@@ -3,7 +3,7 @@ and what readers are told."""
 
 OBSERVE = "sidecar/authority/authority_observe.cc"
 OBSERVATION = "sidecar/authority/kernel/observation.cc"
-LEASE_RECORD = "sidecar/authority/lease_record.cc"
+LEASE_RECORD = "sidecar/authority/kernel/lease_record.cc"
 CONTROL = "sidecar/authority/authority_control.cc"
 WORK_REGISTRY = "sidecar/authority/kernel/work_registry.cc"
 REPORT = "sidecar/authority/authority_report.cc"

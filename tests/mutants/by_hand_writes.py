@@ -1,7 +1,7 @@
 """Mutants by hand (by_hand.py): what is written, and when."""
 
 REQUESTS = "sidecar/authority/authority_requests.cc"
-GENERATION = "sidecar/authority/generation.cc"
+GENERATION = "sidecar/authority/kernel/generation.cc"
 RENEWAL_SCHEDULE = "sidecar/authority/renewal_schedule.cc"
 
 MUTANTS = {

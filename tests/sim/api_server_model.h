@@ -21,7 +21,7 @@
 #include <string>
 
 #include "sidecar/authority/input.h"
-#include "sidecar/authority/lease_record.h"
+#include "sidecar/authority/kernel/lease_record.h"
 #include "sidecar/authority/output.h"
 
 namespace tenure::sim {

@@ -4,8 +4,8 @@
 #include <string>
 #include <utility>
 
+#include "sidecar/authority/kernel/silence.h"
 #include "sidecar/authority/renewal_schedule.h"
-#include "sidecar/authority/silence.h"
 #include "sidecar/base/check.h"
 
 namespace tenure::sim {

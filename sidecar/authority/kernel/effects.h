@@ -8,7 +8,7 @@
 #include <optional>
 #include <string>
 
-#include "sidecar/authority/lease_record.h"
+#include "sidecar/authority/kernel/lease_record.h"
 #include "sidecar/authority/reasons.h"
 #include "sidecar/authority/run_id.h"
 

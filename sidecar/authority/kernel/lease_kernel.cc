@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "sidecar/authority/canary.h"
-#include "sidecar/authority/generation.h"
+#include "sidecar/authority/kernel/generation.h"
 #include "sidecar/authority/kernel/timing.h"
 #include "sidecar/base/check.h"
 

@@ -4,9 +4,9 @@
 #include <chrono>
 
 #include "sidecar/authority/canary.h"
-#include "sidecar/authority/generation.h"
+#include "sidecar/authority/kernel/generation.h"
+#include "sidecar/authority/kernel/silence.h"
 #include "sidecar/authority/kernel/timing.h"
-#include "sidecar/authority/silence.h"
 
 namespace tenure {
 

@@ -10,7 +10,7 @@
 #include <string>
 
 #include "sidecar/authority/authority_options.h"
-#include "sidecar/authority/lease_record.h"
+#include "sidecar/authority/kernel/lease_record.h"
 #include "sidecar/base/instant.h"
 
 namespace tenure {

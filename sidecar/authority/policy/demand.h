@@ -13,7 +13,7 @@
 #include <string>
 
 #include "sidecar/authority/authority_options.h"
-#include "sidecar/authority/lease_record.h"
+#include "sidecar/authority/kernel/lease_record.h"
 #include "sidecar/authority/policy/regular_use.h"
 #include "sidecar/base/deadline.h"
 #include "sidecar/base/instant.h"

@@ -4,7 +4,7 @@
 #include <chrono>
 #include <cstdint>
 
-#include "sidecar/authority/generation.h"
+#include "sidecar/authority/kernel/generation.h"
 
 namespace tenure {
 

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <chrono>
 
-#include "sidecar/authority/generation.h"
+#include "sidecar/authority/kernel/generation.h"
 
 namespace tenure {
 namespace {

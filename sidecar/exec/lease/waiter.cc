@@ -5,7 +5,7 @@
 #include <optional>
 #include <string>
 
-#include "sidecar/authority/lease_record.h"
+#include "sidecar/authority/kernel/lease_record.h"
 #include "sidecar/base/duration_text.h"
 #include "sidecar/base/text.h"
 #include "sidecar/exec/lease/outcome_text.h"

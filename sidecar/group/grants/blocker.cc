@@ -3,7 +3,7 @@
 #include <chrono>
 #include <string>
 
-#include "sidecar/authority/lease_record.h"
+#include "sidecar/authority/kernel/lease_record.h"
 
 namespace tenure::group {
 

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "sidecar/authority/lease_record.h"
+#include "sidecar/authority/kernel/lease_record.h"
 #include "sidecar/base/rfc3339.h"
 #include "sidecar/group/canary.h"
 #include "sidecar/group/grants/grants.h"

@@ -4,7 +4,7 @@
 #include <chrono>
 #include <optional>
 
-#include "sidecar/authority/lease_record.h"
+#include "sidecar/authority/kernel/lease_record.h"
 #include "sidecar/base/duration_text.h"
 #include "sidecar/base/rfc3339.h"
 

@@ -4,7 +4,7 @@
 #include <chrono>
 #include <utility>
 
-#include "sidecar/authority/silence.h"
+#include "sidecar/authority/kernel/silence.h"
 #include "sidecar/base/backoff.h"
 #include "sidecar/group/canary.h"
 

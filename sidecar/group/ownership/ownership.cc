@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <chrono>
 
-#include "sidecar/authority/lease_record.h"
+#include "sidecar/authority/kernel/lease_record.h"
 #include "sidecar/group/canary.h"
 
 namespace tenure::group {

@@ -4,8 +4,8 @@
 #include <chrono>
 #include <utility>
 
-#include "sidecar/authority/lease_record.h"
-#include "sidecar/authority/silence.h"
+#include "sidecar/authority/kernel/lease_record.h"
+#include "sidecar/authority/kernel/silence.h"
 #include "sidecar/group/canary.h"
 
 namespace tenure::group {

@@ -1,5 +1,5 @@
 // SilenceNotes: the Leases in which members that have left say for how long
-// they saw another member silent (S23; see authority/silence.h).
+// they saw another member silent (S23; see authority/kernel/silence.h).
 //
 // A note is a Lease of its own, because a write to the silent member's Lease
 // would look like a renewal. Notes are never updated. Every member deletes

@@ -5,7 +5,7 @@
 #include <ranges>
 #include <utility>
 
-#include "sidecar/authority/lease_record.h"
+#include "sidecar/authority/kernel/lease_record.h"
 #include "sidecar/group/canary.h"
 #include "sidecar/group/runs/run_eviction.h"
 

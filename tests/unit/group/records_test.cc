@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "sidecar/authority/generation.h"
+#include "sidecar/authority/kernel/generation.h"
 #include "sidecar/base/rfc3339.h"
 #include "tests/unit/group/member_scene.h"
 

@@ -7,7 +7,7 @@
 #include <nlohmann/json.hpp>
 #include <string>
 
-#include "sidecar/authority/generation.h"
+#include "sidecar/authority/kernel/generation.h"
 
 namespace tenure::report {
 namespace {

@@ -1,14 +1,14 @@
 // The generation: the fencing token, and its lower bounds, the witnesses (S7).
 //
 // Thread safety: values and pure functions.
-#ifndef TENURE_AUTHORITY_GENERATION_H_
-#define TENURE_AUTHORITY_GENERATION_H_
+#ifndef TENURE_AUTHORITY_KERNEL_GENERATION_H_
+#define TENURE_AUTHORITY_KERNEL_GENERATION_H_
 
 #include <cstdint>
 #include <string>
 #include <string_view>
 
-#include "sidecar/authority/lease_record.h"
+#include "sidecar/authority/kernel/lease_record.h"
 #include "sidecar/base/error.h"
 
 namespace tenure {
@@ -60,4 +60,4 @@ int CompareResourceVersions(std::string_view a, std::string_view b);
 
 }  // namespace tenure
 
-#endif  // TENURE_AUTHORITY_GENERATION_H_
+#endif  // TENURE_AUTHORITY_KERNEL_GENERATION_H_

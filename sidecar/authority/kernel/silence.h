@@ -9,8 +9,8 @@
 // drift, and the reader adds its own.
 //
 // Thread safety: values and pure functions.
-#ifndef TENURE_AUTHORITY_SILENCE_H_
-#define TENURE_AUTHORITY_SILENCE_H_
+#ifndef TENURE_AUTHORITY_KERNEL_SILENCE_H_
+#define TENURE_AUTHORITY_KERNEL_SILENCE_H_
 
 #include <cstdint>
 #include <optional>
@@ -38,4 +38,4 @@ Duration LeastObservation(Duration drain_timeout);
 
 }  // namespace tenure
 
-#endif  // TENURE_AUTHORITY_SILENCE_H_
+#endif  // TENURE_AUTHORITY_KERNEL_SILENCE_H_

@@ -6,8 +6,8 @@
 // understand is preserved (S11).
 //
 // Thread safety: values.
-#ifndef TENURE_AUTHORITY_LEASE_RECORD_H_
-#define TENURE_AUTHORITY_LEASE_RECORD_H_
+#ifndef TENURE_AUTHORITY_KERNEL_LEASE_RECORD_H_
+#define TENURE_AUTHORITY_KERNEL_LEASE_RECORD_H_
 
 #include <cstdint>
 #include <optional>
@@ -56,7 +56,7 @@ struct LeaseRecord {
   std::string unreadable;
   LastRun last_run;      // a summary of `runs`
   std::string attempts;  // the annotation, for people; see status/attempts.h
-  std::string queue;     // the annotation; see lease_queue.h
+  std::string queue;     // the annotation; see queue_text.h
   std::string silence;   // the annotation; see silence.h
 };
 
@@ -112,4 +112,4 @@ bool WrittenByHolder(const LeaseRecord& record);
 
 }  // namespace tenure
 
-#endif  // TENURE_AUTHORITY_LEASE_RECORD_H_
+#endif  // TENURE_AUTHORITY_KERNEL_LEASE_RECORD_H_

@@ -1,4 +1,4 @@
-#include "sidecar/authority/generation.h"
+#include "sidecar/authority/kernel/generation.h"
 
 #include <algorithm>
 #include <charconv>

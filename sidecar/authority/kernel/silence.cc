@@ -1,4 +1,4 @@
-#include "sidecar/authority/silence.h"
+#include "sidecar/authority/kernel/silence.h"
 
 #include <algorithm>
 #include <chrono>
