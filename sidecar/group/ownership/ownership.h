@@ -7,9 +7,8 @@
 // the same name at once, for these reasons:
 //
 // 1. The API server stores at most one record under a name. Only the response
-// to
-//    this member's own create awards that record, and to one grant (S15). So it
-//    is enough that the record exists for as long as the caller relies on it.
+//    to this member's own create awards that record, and to one grant (S15).
+//    So it is enough that the record exists while the caller relies on it.
 // 2. A caller relies only on promises. A promise ends no later than the term of
 //    the member's own Lease in which the record was created (S14), and so
 //    within W: the lease duration, with an allowance for clock drift.
