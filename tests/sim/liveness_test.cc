@@ -224,30 +224,37 @@ INSTANTIATE_TEST_SUITE_P(
                             &Link::writes_lost}}),
     [](const auto& outage) { return std::string(outage.param.name); });
 
-// Ends the holder's term shortly before the run ends, while writes are slow.
-void ExpectExcusedAtTheEnd(Duration write, Duration before_end, bool released) {
-  WorldPlan plan = CalmPlan(2, minutes(5));
+// Ends the holder's term, and then the run as soon as `last` has been sent.
+void ExpectExcusedAtTheEnd(Duration write, RequestKind last, Duration later) {
+  WorldPlan plan = CalmPlan(2, minutes(9));
   plan.quiet_from = minutes(1);
   plan.traits.admission = write;
   plan.traits.applications.assign(2, Application::kNeverAsks);
   World world(plan);
-  world.RunUntil(plan.length - before_end);
+  world.RunUntil(minutes(5));
   ASSERT_GE(HolderOf(world, 2), 0);
   SimNode& holder = world.node(HolderOf(world, 2));
-  released ? holder.Drain()
-           : holder.RaiseFloor(0, holder.AnswerNow(0).generation);
-  world.Run();
+  last == RequestKind::kRelease
+      ? holder.Drain()
+      : holder.RaiseFloor(0, holder.AnswerNow(0).generation);
+  while (world.history().sent.back().kind != last) {
+    ASSERT_LT(world.scene().now(), minutes(6));
+    world.RunUntil(world.scene().now() + std::chrono::microseconds(100));
+  }
+  world.RunUntil(world.scene().now() + later);
+  History history = world.history();
+  history.length = world.scene().now();
   Excuses excuses;
-  EXPECT_EQ(SomeoneHoldsAfterFaultsStop(world.history(), &excuses),
-            std::nullopt);
+  EXPECT_EQ(SomeoneHoldsAfterFaultsStop(history, &excuses), std::nullopt);
   EXPECT_THAT(excuses, testing::ElementsAre("a handover at the end"));
+  history.length += minutes(1);
+  EXPECT_NE(SomeoneHoldsAfterFaultsStop(history), std::nullopt);
 }
 
-TEST(LivenessChecker, ExcusesAHandoverThatTheEndOfTheRunCutsShort) {
-  ExpectExcusedAtTheEnd(seconds(2), seconds(4), /*released=*/true);
-  ExpectExcusedAtTheEnd(seconds(2), seconds(2), /*released=*/true);
-  ExpectExcusedAtTheEnd(milliseconds(3600), milliseconds(3590),
-                        /*released=*/false);
+TEST(LivenessChecker, ExcusesOnlyAHandoverThatTheEndOfTheRunCutsShort) {
+  ExpectExcusedAtTheEnd(seconds(2), RequestKind::kRelease, seconds(0));
+  ExpectExcusedAtTheEnd(seconds(2), RequestKind::kRelease, milliseconds(2100));
+  ExpectExcusedAtTheEnd(milliseconds(3600), RequestKind::kAcquire, seconds(0));
 }
 
 }  // namespace
