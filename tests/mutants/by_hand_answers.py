@@ -1,161 +1,137 @@
 """Mutants by hand (by_hand.py): what becomes of answers and terms."""
 
 AUTHORITY = "sidecar/authority/lease_authority.cc"
+KERNEL = "sidecar/authority/kernel/lease_kernel.cc"
+PACER = "sidecar/authority/policy/pacer.cc"
+TURNS = "sidecar/authority/policy/turns.cc"
 
 MUTANTS = {
     "a-term-counts-from-the-answer": (
-        AUTHORITY,
-        "  term.sent = CANARY(kCountsFromTheAnswer) ? now_ : write.sent;\n",
-        "  term.sent = now_;\n",
+        KERNEL,
+        "CANARY(kCountsFromTheAnswer)",
+        "write.kind == RequestKind::kAcquire",
     ),
     "a-renewal-counts-from-the-answer": (
-        AUTHORITY,
-        "  term_->sent = CANARY(kCountsFromTheAnswer) ? now_ : write.sent;\n",
-        "  term_->sent = now_;\n",
+        KERNEL,
+        "CANARY(kCountsFromTheAnswer)",
+        "write.kind == RequestKind::kRenew",
     ),
     "a-term-begins-without-doubt": (
-        AUTHORITY,
-        "  term.clock_doubt = PauseWasHidden(write.sent, now_);\n",
-        "",
+        KERNEL,
+        "PauseWasHidden(write.sent, now_)",
+        "(write.kind == RequestKind::kRenew && PauseWasHidden(write.sent, now_))",
     ),
     "a-draining-term-outlives-a-suspension": (
         AUTHORITY,
-        "    const Duration elapsed = LongestElapsed(term_->sent.instant, "
-        "now_.instant);\n"
-        "    const Duration over",
-        "    const Duration elapsed =\n"
-        "        draining_ ? ShortestElapsed(term_->sent.instant, now_.instant)\n"
-        "                  : LongestElapsed(term_->sent.instant, now_.instant);\n"
-        "    const Duration over",
+        "policies.OnEffects(kernel.PassTime(now, late > kStall));",
+        "Moment at = now;\n"
+        "const Instant sent = kernel.term().sent.instant;\n"
+        "if (policies.turns.draining() && kernel.holding())\n"
+        "  at.instant.boot = sent.boot + ShortestElapsed(sent, now.instant);\n"
+        "policies.OnEffects(kernel.PassTime(at, late > kStall));",
     ),
     "a-late-answer-is-taken-for-the-newest": (
-        AUTHORITY,
-        "  if (!pending_ || pending_->id != input.id) return;",
-        "  if (!pending_) return;",
+        KERNEL,
+        "!in_flight_ || in_flight_->id != response.id",
+        "!in_flight_",
     ),
     "a-renewal-of-any-term-extends": (
-        AUTHORITY,
-        "  if (!term_ || term_->serial != landed->term) return false;\n",
-        "  if (!term_) return false;\n",
+        KERNEL,
+        "InTerm(write.generation)",
+        "holding()",
     ),
     "an-unknown-acquisition-is-a-failure": (
-        AUTHORITY,
-        "  if (error.code != ErrorCode::kOutcomeUnknown &&\n"
-        "      error.code != ErrorCode::kConflict) {\n",
-        "  if (error.code != ErrorCode::kConflict) {\n",
+        KERNEL,
+        "|| !maybe_applied) return effects;",
+        "|| !conflict) return effects;",
     ),
     "a-settled-acquisition-counts-from-the-read": (
-        AUTHORITY,
-        "    BeginTerm(*landed);\n",
-        "    landed->sent = now_;\n"
-        "    BeginTerm(*landed);\n",
+        KERNEL,
+        "if (applied) effects.write",
+        "if (applied && applied->kind == RequestKind::kAcquire) applied->sent = now_;\n"
+        "if (applied) effects.write",
     ),
     "a-settled-renewal-counts-from-the-read": (
-        AUTHORITY,
-        "  Extend(*landed);\n",
-        "  landed->sent = now_;\n"
-        "  Extend(*landed);\n",
+        KERNEL,
+        "if (applied) effects.write",
+        "if (applied && applied->kind == RequestKind::kRenew) applied->sent = now_;\n"
+        "if (applied) effects.write",
     ),
     "any-renewal-clears-the-doubt": (
-        AUTHORITY,
-        "(term_->clock_doubt && !write.after_doubt) ||\n"
-        "                       PauseWasHidden",
-        "PauseWasHidden",
+        KERNEL,
+        "(term_.clock_doubt && !write.after_doubt) ||",
+        "",
     ),
     "a-term-begins-under-the-floor": (
-        AUTHORITY,
-        "  if (floor_ >= write.generation) return;\n",
-        "",
+        KERNEL,
+        "write.generation <= floor_",
+        "false",
     ),
     "a-term-begins-though-its-claim-is-over": (
-        AUTHORITY,
-        "  if (LongestElapsed(write.sent.instant, now_.instant) >= valid_for_) "
-        "return;\n",
-        "",
-    ),
-    "a-term-that-begins-draining-does-not-wait-for-the-work": (
-        AUTHORITY,
-        "  release_wish_ = draining_ && work_.running() == 0\n",
-        "  release_wish_ = draining_\n",
+        KERNEL,
+        "LongestElapsed(write.sent.instant, now_.instant) >= valid_for_",
+        "false",
     ),
     "a-release-is-over-whatever-is-read": (
-        AUTHORITY,
-        "  if (!still_ours) EndRelease(",
-        "  EndRelease(",
+        KERNEL,
+        "if (!reason) return;",
+        "if (!reason && role_ == Role::kReleasing) End(EndReason::kOther, effects);\n"
+        "if (!reason) return;",
     ),
     "any-release-form-acknowledges-ours": (
-        AUTHORITY,
-        "EndRelease(IsReleased(record) && IsOwnMark(record.write))",
-        "EndRelease(IsReleased(record))",
+        KERNEL,
+        "IsReleased(record) && own_writes_.Has(record.write)",
+        "IsReleased(record)",
     ),
     "a-renewal-answered-201-ends-nothing": (
-        AUTHORITY,
-        '    if (term_) EndTerm(EndReason::kRecreated);\n',
+        KERNEL,
+        "End(EndReason::kRecreated, &effects);",
         "",
     ),
     "retry-after-is-believed-without-a-limit": (
-        AUTHORITY,
-        "retry_after = std::min(error.retry_after, most);",
-        "retry_after = std::min(error.retry_after, std::max(error.retry_after, most));",
+        PACER,
+        "RetryAfter(const StoreError& error) const {",
+        "RetryAfter(const StoreError& error) const { return error.retry_after;",
     ),
     "a-409-to-a-renewal-is-not-read": (
-        AUTHORITY,
-        "  if (error.code == ErrorCode::kConflict &&\n"
-        "      write.kind == RequestKind::kAcquire &&\n"
-        "      write.based_on",
-        "  if (error.code == ErrorCode::kConflict &&\n"
-        "      write.based_on",
+        KERNEL,
+        "if (acquisition && conflict &&",
+        "if (conflict &&",
     ),
     "a-409-to-an-acquisition-is-not-settled": (
-        AUTHORITY,
-        "  const bool first = unsettled_.empty();",
-        "  if (error.code == ErrorCode::kConflict && write.kind == "
-        "RequestKind::kAcquire) { read_due_ = true; return; }\n"
-        "  const bool first = unsettled_.empty();",
+        KERNEL,
+        "} own_writes_.AddUnsettled(request);",
+        "} if (!acquisition || !conflict) own_writes_.AddUnsettled(request);",
     ),
     "an-unknown-acquisition-is-standby": (
-        AUTHORITY,
-        "      acquire_unknown_ = true;\n",
+        KERNEL,
+        "role_ = Role::kUnsettled;",
         "",
     ),
     "an-unreadable-record-settles-what-is-unknown": (
-        AUTHORITY,
-        "    if (!acquire_unknown_) return;\n"
-        "    read_due_ = true;\n",
-        "    acquire_unknown_ = false;\n"
-        "    return;\n"
-        "    read_due_ = true;\n",
+        KERNEL,
+        "must_read_ = role_ == Role::kUnsettled;",
+        "must_read_ = false;\n"
+        "if (role_ == Role::kUnsettled) End(EndReason::kOther, &effects);",
     ),
     "a-contested-mark-is-forgotten": (
-        AUTHORITY,
-        "  if (kind != RequestKind::kRead && error.code != "
-        "ErrorCode::kOutcomeUnknown &&\n"
-        "      error.code != ErrorCode::kConflict) {\n"
-        "    std::erase",
-        "  if (kind != RequestKind::kRead && error.code != "
-        "ErrorCode::kOutcomeUnknown) {\n"
-        "    std::erase",
+        KERNEL,
+        "if (!maybe_applied) own_writes_",
+        "if (code != ErrorCode::kOutcomeUnknown) own_writes_",
     ),
     "a-mark-of-unknown-outcome-is-forgotten": (
-        AUTHORITY,
-        "  if (kind != RequestKind::kRead && error.code != "
-        "ErrorCode::kOutcomeUnknown &&\n"
-        "      error.code != ErrorCode::kConflict) {\n"
-        "    std::erase",
-        "  if (kind != RequestKind::kRead && error.code != ErrorCode::kConflict) {\n"
-        "    std::erase",
+        KERNEL,
+        "if (!maybe_applied) own_writes_",
+        "if (!conflict) own_writes_",
     ),
     "a-release-is-given-up-while-others-still-wait": (
-        AUTHORITY,
-        "                      TakeOverWait(options_.times.lease_duration_seconds,\n"
-        "                                   options_.times.drift_ppm)) {\n"
-        "    EndRelease(false);",
-        "                      valid_for_) {\n"
-        "    EndRelease(false);",
+        KERNEL,
+        "age >= take_over_wait_",
+        "age >= valid_for_",
     ),
     "who-released-does-not-stand-back": (
-        AUTHORITY,
-        "  demand_.OnReleased(now_.instant, std::max(schedule_.Interval(), turn));\n",
-        "",
+        TURNS,
+        "demand_.OnReleased(",
+        "if (false) demand_.OnReleased(",
     ),
 }

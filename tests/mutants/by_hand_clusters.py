@@ -1,12 +1,12 @@
 """Mutants by hand (by_hand.py): what differs from cluster to cluster: other
 programs' releases, slow writes, mute watches, large resource versions."""
 
-AUTHORITY = "sidecar/authority/lease_authority.cc"
 GENERATION = "sidecar/authority/kernel/generation.cc"
 LEASE_RECORD = "sidecar/authority/kernel/lease_record.cc"
 OBSERVATION = "sidecar/authority/kernel/observation.cc"
-REQUESTS = "sidecar/authority/authority_requests.cc"
 WATCH_HEALTH = "sidecar/authority/policy/watch_health.cc"
+KERNEL = "sidecar/authority/kernel/lease_kernel.cc"
+PACER = "sidecar/authority/policy/pacer.cc"
 
 MUTANTS = {
     "any-release-form-is-believed": (
@@ -53,53 +53,47 @@ MUTANTS = {
         "record.released.has_value();",
     ),
     "an-answer-that-was-overtaken-counts": (
-        AUTHORITY,
-        "  if (!read && Overtaken(input.result->record)) {\n",
-        "  if (false) {\n",
+        KERNEL,
+        "IsOlder(record, observation_.record())",
+        "false",
     ),
     "an-answer-that-was-overtaken-is-not-looked-up": (
-        AUTHORITY,
-        "  read_due_ = true;\n"
-        "  read_after_ = Deadline{};\n"
-        "}\n"
-        "\n"
-        "void LeaseAuthority::State::ReadAnswered",
-        "}\n"
-        "\n"
-        "void LeaseAuthority::State::ReadAnswered",
+        KERNEL,
+        "must_read_ = true; effects.write = Effects::Write::kOvertaken;",
+        "",
     ),
     "an-unknown-acquisition-is-forgotten-with-its-claim": (
-        AUTHORITY,
-        "  if (demand_.WaitsForHolder(seen_.record(), Silent(now_.instant))) {",
-        "  acquire_unknown_ = MayHold(now_.instant);\n"
-        "  if (demand_.WaitsForHolder(seen_.record(), Silent(now_.instant))) {",
+        KERNEL,
+        "work_.ForgetSilent(now.instant);",
+        "if (role_ == Role::kUnsettled && !MayHold(now.instant)) role_ = Role::kStandby;\n"
+        "work_.ForgetSilent(now.instant);",
     ),
     "a-read-without-an-answer-settles-an-acquisition": (
-        AUTHORITY,
-        "    settling_failed_ = acquire_unknown_;\n",
-        "    acquire_unknown_ = false;\n",
+        KERNEL,
+        "if (IsNote(request.kind)) return effects;",
+        "if (request.kind == RequestKind::kRead && role_ == Role::kUnsettled)\n"
+        "  End(EndReason::kOther, &effects);\n"
+        "if (IsNote(request.kind)) return effects;",
     ),
     "an-unknown-acquisition-may-hold-until-renew-by-only": (
-        AUTHORITY,
-        "LongestElapsed(acquire_sent_, now) < valid_for_;",
-        "LongestElapsed(acquire_sent_, now) < options_.times.renew_deadline;",
+        KERNEL,
+        "now) < valid_for_;",
+        "now) < options_.times.renew_deadline;",
     ),
     "a-slow-write-gets-no-more-time": (
-        REQUESTS,
+        PACER,
         "    return slow ? std::max(usual, LongestWrite()) : usual;\n",
         "    return usual;\n",
     ),
     "a-slow-acquisition-gets-more-time-than-a-renewal": (
-        REQUESTS,
-        "  return options_.times.renew_deadline / 2;\n",
-        "  return options_.times.renew_deadline;\n",
+        PACER,
+        "std::max(usual, LongestWrite())",
+        "std::max(usual, times().renew_deadline)",
     ),
     "a-slow-renewal-outlasts-renew-by": (
-        REQUESTS,
-        "  const Duration end = age < options_.times.renew_deadline\n"
-        "                           ? options_.times.renew_deadline\n"
-        "                           : valid_for_;\n",
-        "  const Duration end = valid_for_;\n",
+        PACER,
+        "age < times().renew_deadline ? times().renew_deadline : ValidFor(times());",
+        "ValidFor(times());",
     ),
     "an-open-watch-is-believed": (
         WATCH_HEALTH,

@@ -3,10 +3,11 @@ having been told that it is held."""
 
 NEED = "sidecar/authority/kernel/promised_validity.cc"
 DEMAND = "sidecar/authority/policy/demand.cc"
-AUTHORITY_NEED = "sidecar/authority/authority_demand.cc"
-REQUESTS = "sidecar/authority/authority_requests.cc"
 BOARD = "sidecar/coordinator/snapshot_board.cc"
 DRIVER = "sidecar/coordinator/driver.cc"
+KERNEL = "sidecar/authority/kernel/lease_kernel.cc"
+AUTHORITY = "sidecar/authority/lease_authority.cc"
+TURNS = "sidecar/authority/policy/turns.cc"
 
 MUTANTS = {
     "nobody-relies-on-an-answer": (
@@ -25,13 +26,13 @@ MUTANTS = {
         "lasts",
     ),
     "a-drain-does-not-wait-for-readers": (
-        AUTHORITY_NEED,
-        "return promised_.EndsIn(now);",
+        TURNS,
+        "return kernel_.promises().EndsIn(now);",
         "return Duration{0};",
     ),
     "who-steps-aside-does-not-wait-for-readers": (
-        AUTHORITY_NEED,
-        "promised_.OutlastsWorkBy(now)",
+        TURNS,
+        "kernel_.promises().OutlastsWorkBy(now)",
         "Duration{0}",
     ),
     "a-seldom-wish-is-like-any-other": (
@@ -50,29 +51,29 @@ MUTANTS = {
         "std::max({",
     ),
     "who-steps-aside-does-not-wait-for-the-work": (
-        AUTHORITY_NEED,
-        "if (work_.running() > 0 || !(owes_turn || IsRequested()))",
-        "if (!(owes_turn || IsRequested()))",
+        KERNEL,
+        "return WorkRuns() ||",
+        "return (WorkRuns() && record().wanted.empty()) ||",
     ),
     "who-was-told-in-a-term-is-forgotten": (
-        AUTHORITY_NEED,
-        "if (term_) promise(term_->sent.instant);",
-        "",
+        KERNEL,
+        "asked.told_held && holding_or_releasing()",
+        "asked.told_held && role_ == Role::kReleasing",
     ),
     "who-was-told-as-the-term-ended-is-forgotten": (
-        AUTHORITY_NEED,
-        "if (release_) promise(release_->sent_before);",
-        "",
+        KERNEL,
+        "asked.told_held && holding_or_releasing()",
+        "asked.told_held && holding()",
     ),
     "a-term-that-ended-is-released-under-readers": (
-        REQUESTS,
-        "release_->readers_may_rely ? promised_.EndsIn(now) : Duration{0};",
+        KERNEL,
+        "term_.stopped ? Duration{0} : promises_.EndsIn(now);",
         "Duration{0};",
     ),
     "a-release-leaves-with-the-end-of-its-term": (
-        REQUESTS,
-        "promised_.EndsIn(now_.instant) > Duration{0}) {",
-        "false) {",
+        AUTHORITY,
+        "kernel.SafeIn(RequestKind::kRelease, now)",
+        "Duration{0}",
     ),
     "the-next-question-hides-who-was-told": (
         BOARD,

@@ -1,55 +1,50 @@
 """Mutants by hand (by_hand.py): what is seen of the Lease and asked by people,
 and what readers are told."""
 
-OBSERVE = "sidecar/authority/authority_observe.cc"
 OBSERVATION = "sidecar/authority/kernel/observation.cc"
 LEASE_RECORD = "sidecar/authority/kernel/lease_record.cc"
-CONTROL = "sidecar/authority/authority_control.cc"
 WORK_REGISTRY = "sidecar/authority/kernel/work_registry.cc"
-REPORT = "sidecar/authority/authority_report.cc"
-SNAPSHOT = "sidecar/authority/authority_snapshot.cc"
+KERNEL = "sidecar/authority/kernel/lease_kernel.cc"
+TURNS = "sidecar/authority/policy/turns.cc"
+SERVER_INPUTS = "sidecar/authority/server_inputs.cc"
+APPLICATION_INPUTS = "sidecar/authority/application_inputs.cc"
+CERTAINTY = "sidecar/authority/kernel/certainty.cc"
 
 MUTANTS = {
     "an-event-settles-an-acquisition": (
-        OBSERVE,
-        "  const bool ours = IsOwnMark(input.record.write);",
-        "  if (!acquire_unknown_ || Settle(input.record)) acquire_unknown_ = false;\n"
-        "  const bool ours = IsOwnMark(input.record.write);",
+        KERNEL,
+        "CHECK(!observation_.IsOld(record));",
+        "if (role_ == Role::kUnsettled && own_writes_.Has(record.write)) return OnRead(record);\n"
+        "CHECK(!observation_.IsOld(record));",
     ),
     "any-event-replaces-the-read-that-is-due": (
-        OBSERVE,
-        "  if (unsettled_.empty() && !acquire_unknown_ && !release_) read_due_ = false;",
-        "  read_due_ = false;",
+        KERNEL,
+        "if (own_writes_.unsettled().empty() && (role_ == Role::kStandby || holding()))",
+        "",
     ),
     "a-lease-created-anew-leaves-the-term": (
-        OBSERVE,
-        "  if (record.uid != term_->uid) {\n"
-        '    EndTerm(EndReason::kDeleted);\n'
-        "  } else if",
-        "  if",
+        KERNEL,
+        "record.uid != term_.uid",
+        "false",
     ),
     "a-higher-generation-leaves-the-term": (
-        OBSERVE,
-        "ParseGeneration(*record.generation).value_or(0) >\n"
-        "                 term_->generation",
-        "ParseGeneration(*record.generation).value_or(0) <\n"
-        "                 0",
+        KERNEL,
+        "return EndReason::kGeneration;",
+        "",
     ),
     "a-copys-write-leaves-the-term": (
-        OBSERVE,
-        "  } else if (WrittenByHolder(record) && !IsOwnMark(record.write)) {\n"
-        '    EndTerm(EndReason::kCopied);\n'
-        "  }",
-        "  }",
+        KERNEL,
+        "return EndReason::kCopied;",
+        "return std::nullopt;",
     ),
     "no-fresh-read-is-overtaken": (
-        OBSERVE,
-        "  if (input.asked.boot > record_heard_.boot) return false;",
-        "  return false;",
+        SERVER_INPUTS,
+        "input.asked.boot > policies_.pacer.record_heard().boot",
+        "true",
     ),
     "old-events-are-believed": (
-        OBSERVE,
-        "  if (seen_.IsOld(input.record)) return;\n",
+        SERVER_INPUTS,
+        "if (kernel_.observation().IsOld(input.record)) return;",
         "",
     ),
     "only-the-last-duration-counts": (
@@ -111,45 +106,34 @@ MUTANTS = {
         "record.write.starts_with(record.holder)",
     ),
     "a-release-does-not-wait-for-the-work": (
-        CONTROL,
-        "  if (work_.running() > 0 && !CANARY(kReleasesUnderWork)) {\n",
-        "  if (false) {\n",
+        APPLICATION_INPUTS,
+        "if (kernel_.WorkRuns()) {",
+        "if (false) {",
     ),
     "a-drain-does-not-wait-for-the-work": (
-        CONTROL,
-        "  if (term_ && work_.running() == 0) {\n"
-        "    release_wish_ = ReleaseWish::kWhenReadersLeft;\n",
-        "  if (term_) {\n"
-        "    release_wish_ = ReleaseWish::kWhenReadersLeft;\n",
+        KERNEL,
+        "return WorkRuns() ||",
+        "return",
     ),
     "work-starts-while-a-release-waits": (
-        CONTROL,
-        "  if (draining_ || release_wish_ != ReleaseWish::kNo) {",
-        "  if (draining_) {",
-    ),
-    "one-done-is-enough-to-release-when-draining": (
-        CONTROL,
-        "  if (term_ && work_.running() == 0) {\n"
-        "    if (draining_) {\n",
-        "  if (term_) {\n"
-        "    if (draining_) {\n",
+        TURNS,
+        "if (draining_ || ends_now_)",
+        "if (draining_)",
     ),
     "any-generation-may-be-given-up": (
-        CONTROL,
-        "void LeaseAuthority::State::On(const GiveUp& input) {\n"
-        "  if (!term_ || term_->generation != input.generation) {",
-        "void LeaseAuthority::State::On(const GiveUp& input) {\n"
-        "  if (!term_) {",
+        APPLICATION_INPUTS,
+        "const GiveUp& input) { if (!kernel_.InTerm(input.generation))",
+        "const GiveUp& input) { if (!kernel_.holding())",
     ),
     "a-floor-ends-no-term": (
-        CONTROL,
-        '  if (term_ && floor_ >= term_->generation) EndTerm(EndReason::kFloor);\n',
-        "",
+        KERNEL,
+        "holding() && floor_ >= term_.generation",
+        "false",
     ),
     "a-floor-can-be-lowered": (
-        CONTROL,
-        "  floor_ = std::max(floor_, input.floor);",
-        "  floor_ = input.floor;",
+        KERNEL,
+        "floor_ = std::max(floor_, floor);",
+        "floor_ = floor;",
     ),
     "one-done-ends-all-work-of-its-generation": (
         WORK_REGISTRY,
@@ -162,28 +146,28 @@ MUTANTS = {
         "    return LongestElapsed(one.heard, now) >= forget_after_;",
     ),
     "a-drain-waits-for-the-work-of-a-dead-wrapper": (
-        CONTROL,
-        "  if (draining_ && term_ && work_.running() == 0) {\n",
-        "  if (false) {\n",
+        KERNEL,
+        "work_.ForgetSilent(now.instant);",
+        "",
     ),
     "the-wall-clock-is-looked-at-only-to-renew": (
-        REPORT,
-        "    next = std::min(next, kClockLook);\n",
+        KERNEL,
+        "next = std::min(next, kCompareClocksEvery);",
         "",
     ),
     "a-reader-sees-no-hidden-pause": (
-        SNAPSHOT,
+        CERTAINTY,
         "  if (term.clock_doubt || PauseWasHidden(term.sent, now)) {",
         "  if (term.clock_doubt) {",
     ),
     "a-reader-sees-no-silence": (
-        SNAPSHOT,
+        CERTAINTY,
         "  if (LongestElapsed(grounds.server_seen, now.instant) >=\n"
         "      grounds.silence_limit) {",
         "  if (false) {",
     ),
     "a-reader-sees-no-end-of-the-claim": (
-        SNAPSHOT,
+        CERTAINTY,
         "    if (elapsed < term.valid_for) return",
         "    return",
     ),

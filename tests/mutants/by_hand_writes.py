@@ -1,138 +1,136 @@
 """Mutants by hand (by_hand.py): what is written, and when."""
 
-REQUESTS = "sidecar/authority/authority_requests.cc"
 GENERATION = "sidecar/authority/kernel/generation.cc"
 RENEWAL_SCHEDULE = "sidecar/authority/renewal_schedule.cc"
+KERNEL = "sidecar/authority/kernel/lease_kernel.cc"
+PACER = "sidecar/authority/policy/pacer.cc"
+POLICIES = "sidecar/authority/policy/policies.cc"
+TIMING = "sidecar/authority/kernel/timing.cc"
 
 MUTANTS = {
     "any-mark-acknowledges": (
-        REQUESTS,
-        "(CANARY(kTrustsAnyMark) || record.write == write.mark)",
+        KERNEL,
+        "record.write == write.nonce",
         "true",
     ),
     "no-write-carries-a-uid": (
-        REQUESTS,
-        "    write.uid = sent.uid = record.uid;\n",
-        "    sent.uid = record.uid;\n",
+        KERNEL,
+        "CANARY(kSendsNoUid)",
+        "true",
     ),
     "no-write-carries-a-resource-version": (
-        REQUESTS,
-        "    write.resource_version = sent.based_on = record.resource_version;\n",
-        "    sent.based_on = record.resource_version;\n",
+        KERNEL,
+        "return Request{",
+        "write.resource_version.clear();\n"
+        "return Request{",
     ),
     "the-document-is-not-handed-back": (
-        REQUESTS,
-        "    write.document = record.document;\n",
+        KERNEL,
+        "write.document = record().document;",
         "",
     ),
     "the-generation-is-kept-on-return": (
-        REQUESTS,
-        "CANARY(kReturnsWithItsGeneration) && record.holder",
-        "record.holder",
+        KERNEL,
+        "CANARY(kReturnsWithItsGeneration) && returns",
+        "returns",
     ),
     "the-term-outlives-its-release": (
-        REQUESTS,
-        '    EndTerm(aside ? EndReason::kWanted : EndReason::kReleased);\n',
-        "",
+        KERNEL,
+        "if (holding()) { grounds.term",
+        "if (holding_or_releasing()) { grounds.term",
     ),
     "a-create-names-its-holder": (
-        REQUESTS,
-        "    write.duration_seconds = options_.times.lease_duration_seconds;\n"
-        "  } else",
-        "    write.duration_seconds = options_.times.lease_duration_seconds;\n"
-        "    write.holder = options_.identity;\n"
-        "  } else",
+        KERNEL,
+        "write.duration_seconds = options_.times.lease_duration_seconds; break;",
+        "write.holder = options_.identity;\n"
+        "write.duration_seconds = options_.times.lease_duration_seconds; break;",
     ),
     "a-create-is-the-release-form": (
-        REQUESTS,
-        "    write.duration_seconds = options_.times.lease_duration_seconds;\n"
-        "  } else",
-        "    write.duration_seconds = 1;\n"
-        "  } else",
+        KERNEL,
+        "write.duration_seconds = options_.times.lease_duration_seconds; break;",
+        "write.duration_seconds = 1; break;",
     ),
     "the-own-name-is-enough-to-return": (
-        REQUESTS,
-        "IsOwnMark(seen_.record().write) && work_.running() == 0;\n",
-        "work_.running() == 0;\n",
+        KERNEL,
+        "own_writes_.Has(record().write) &&",
+        "",
     ),
     "returning-does-not-wait-for-the-work": (
-        REQUESTS,
-        "IsOwnMark(seen_.record().write) && work_.running() == 0;\n",
-        "IsOwnMark(seen_.record().write);\n",
+        KERNEL,
+        "&& work_.running() == 0;",
+        ";",
     ),
     "another-uid-acknowledges": (
-        REQUESTS,
+        KERNEL,
         "record.unreadable.empty() && record.uid == write.uid &&",
         "record.unreadable.empty() &&",
     ),
     "another-generation-acknowledges": (
-        REQUESTS,
+        KERNEL,
         "         record.generation == std::to_string(write.generation) &&\n",
         "",
     ),
     "another-duration-acknowledges": (
-        REQUESTS,
+        KERNEL,
         " &&\n"
         "         record.duration_seconds == options_.times.lease_duration_seconds;",
         ";",
     ),
     "another-holder-acknowledges": (
-        REQUESTS,
+        KERNEL,
         "         record.holder == options_.identity &&\n"
         "         (CANARY",
         "         (CANARY",
     ),
     "any-mark-of-ours-acknowledges": (
-        REQUESTS,
-        "record.write == write.mark)",
-        "IsOwnMark(record.write))",
+        KERNEL,
+        "record.write == write.nonce",
+        "own_writes_.Has(record.write)",
     ),
     "every-renewal-counts-as-sent-after-the-doubt": (
-        REQUESTS,
-        "sent->after_doubt = term_->clock_doubt;",
-        "sent->after_doubt = true;",
+        KERNEL,
+        ".after_doubt = term_.clock_doubt",
+        ".after_doubt = true",
     ),
     "the-floor-is-no-witness": (
-        REQUESTS,
-        "  witnesses.floor = floor_;\n",
-        "",
+        KERNEL,
+        ".floor = floor_",
+        ".floor = 0",
     ),
     "the-configured-minimum-is-no-witness": (
-        REQUESTS,
-        "  witnesses.min_generation = options_.min_generation;\n",
+        KERNEL,
+        ".min_generation = options_.min_generation,",
         "",
     ),
     "only-our-own-generations-are-witnesses": (
-        REQUESTS,
-        "      std::max(highest_generation_, seen_.highest_generation());",
-        "      highest_generation_;",
+        KERNEL,
+        "std::max(highest_acquired_, observation_.highest_generation())",
+        "highest_acquired_",
     ),
     "only-the-generations-seen-are-witnesses": (
-        REQUESTS,
-        "      std::max(highest_generation_, seen_.highest_generation());",
-        "      seen_.highest_generation();",
+        KERNEL,
+        "std::max(highest_acquired_, observation_.highest_generation())",
+        "observation_.highest_generation()",
     ),
     "a-silence-is-no-reason-to-read": (
-        REQUESTS,
-        "  if (read_due_ || Silent(now)) return",
-        "  if (read_due_) return",
-    ),
-    "a-doubt-does-not-hurry-the-renewal": (
-        REQUESTS,
-        "      term_->clock_doubt || term_->runs_due\n",
-        "      term_->runs_due\n",
-    ),
-    "what-is-deleted-is-created-at-once": (
-        REQUESTS,
-        "    create_after_ = Deadline{now_.instant, schedule_.Interval()};\n",
+        POLICIES,
+        "if (pacer.Silent(now)) return read;",
         "",
     ),
+    "a-doubt-does-not-hurry-the-renewal": (
+        POLICIES,
+        "term.clock_doubt || runs.renewal_due()",
+        "runs.renewal_due()",
+    ),
+    "what-is-deleted-is-created-at-once": (
+        PACER,
+        "create_after_ = Deadline{kernel_.now().instant, schedule_.Interval()};",
+        ";",
+    ),
     "a-renewal-restates-the-records-duration": (
-        REQUESTS,
-        "  write->duration_seconds = release ? 1 : "
-        "options_.times.lease_duration_seconds;",
-        "  write->duration_seconds = release ? 1 : "
-        "seen_.record().duration_seconds.value_or(2);",
+        KERNEL,
+        "release ? 1 : options_.times.lease_duration_seconds;",
+        "release ? 1 : record().duration_seconds.value_or(2);",
     ),
     "the-resource-version-is-no-witness": (
         GENERATION,
@@ -151,22 +149,22 @@ MUTANTS = {
         "  return interval - 0 * most;\n",
     ),
     "the-claim-has-no-drift": (
-        RENEWAL_SCHEDULE,
+        TIMING,
         "  if (!times.foreign_contenders) return Stretched(full, -times.drift_ppm);\n",
         "  if (!times.foreign_contenders) return full;\n",
     ),
     "the-wait-has-no-drift": (
-        RENEWAL_SCHEDULE,
+        TIMING,
         "  return Stretched(seconds(seconds_good), drift_ppm);\n",
         "  return seconds(seconds_good);\n",
     ),
     "a-foreign-contenders-drift-is-not-allowed-for": (
-        RENEWAL_SCHEDULE,
+        TIMING,
         "  return Duration(cut.count() / (kMillion + times.drift_ppm) * kMillion);",
         "  return cut;",
     ),
     "a-foreign-contenders-second-is-not-allowed-for": (
-        RENEWAL_SCHEDULE,
+        TIMING,
         "Stretched(full - seconds(1), -times.drift_ppm)",
         "Stretched(full, -times.drift_ppm)",
     ),

@@ -37,7 +37,7 @@ import operators
 
 ROOT = pathlib.Path(__file__).resolve().parent.parent.parent
 SOURCES = (
-    *sorted((ROOT / "sidecar/authority").glob("*.cc")),
+    *sorted((ROOT / "sidecar/authority").rglob("*.cc")),
     ROOT / "sidecar/coordinator/driver.cc",
 )
 CORE = (
@@ -61,7 +61,7 @@ CACHED = ["ccache"] * bool(shutil.which("ccache"))
 # Read once instead of by every mutant, whose compilation costs more than its
 # tests.
 HEADERS = (
-    *sorted((ROOT / "sidecar/authority").glob("*.h")),
+    *sorted((ROOT / "sidecar/authority").rglob("*.h")),
     ROOT / "sidecar/base/check.h",
     ROOT / "sidecar/coordinator/driver.h",
 )
@@ -148,14 +148,14 @@ SUBJECTS = {
         paths("sidecar/group/**/*.cc"),
         paths("sidecar/group/**/*.h"),
         (Program("group", glob("tests/unit/group/*.cc")),),
-        support=("sidecar/base/*.cc", "sidecar/authority/*.cc"),
+        support=("sidecar/base/*.cc", "sidecar/authority/**/*.cc"),
     ),
     "grants": Subject(
         paths("sidecar/server/*grant*.cc", "sidecar/work/*.cc"),
         (*paths("sidecar/server/*grant*.h"), "nlohmann/json.hpp"),
         (Program("grants", GRANT_TESTS, timeout=LOOP_TIMEOUT),),
         support=(
-            "sidecar/base/*.cc", "sidecar/authority/*.cc", "sidecar/os/[!n]*.cc",
+            "sidecar/base/*.cc", "sidecar/authority/**/*.cc", "sidecar/os/[!n]*.cc",
             "sidecar/group/names.cc", "sidecar/http/*.cc", "sidecar/status/*.cc",
             "sidecar/coordinator/snapshot_board.cc", "sidecar/server/*.cc",
         ),
