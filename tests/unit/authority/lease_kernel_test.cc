@@ -171,5 +171,28 @@ TEST_F(LeaseKernelTest, IgnoresTheResponseToAnEarlierRequest) {
   EXPECT_EQ(Deliver(read).change, Effects::Change::kAcquired);
 }
 
+TEST_F(LeaseKernelTest, DoesNotCountARenewalOfAnEarlierTerm) {
+  Acquire();
+  const auto backup = server_.Save();
+  const Request renewal = Send(kRenew);
+  Pass(kTakeOverWait);
+  TimeOut(renewal);
+  Deliver(Send(kRead));
+
+  // A restored datastore can reuse a version, so the renewal stays unsettled.
+  const Request acquisition = Send(kAcquire);
+  TimeOut(acquisition);
+  LeaseReply reply = Apply(acquisition).value();
+  reply.record.resource_version = renewal.write.resource_version;
+  kernel_.OnResponse({Send(kRead).id, reply});
+  ASSERT_TRUE(kernel_.holding());
+
+  server_.Restore(backup);
+  ASSERT_TRUE(Apply(renewal));
+  const Effects effects = Deliver(Send(kRead));
+  EXPECT_EQ(effects.write, Effects::Write::kApplied);
+  EXPECT_NE(effects.change, Effects::Change::kRenewed);
+}
+
 }  // namespace
 }  // namespace tenure
