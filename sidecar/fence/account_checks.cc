@@ -94,7 +94,8 @@ void CheckStandingAccount(const Result<std::string>& target,
     report->Add({name, Verdict::kFail,
                  "it can write " + *target + " without a term",
                  "Revoke the standing account's write privileges, or a stale "
-                 "holder can use them"});
+                 "holder can use them. If another program shares it, give the "
+                 "job a user of its own first"});
   }
 }
 

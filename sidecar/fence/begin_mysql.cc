@@ -36,7 +36,9 @@ Result<std::vector<std::string>> CallProcedure(
   if (rows) return Fail(ErrorCode::kRefused, name + " returned no result");
   Error error = rows.error();
   if (error.code == ErrorCode::kNotFound) {
-    error.message += "; run the SQL of `tenure fence mysql` with this --login";
+    error.message +=
+        "; check TENURE_MYSQL_USER, or run the SQL of `tenure fence mysql` "
+        "with this --login";
   } else if (error.code == ErrorCode::kConflict) {
     error.message +=
         ". Another holder has taken over. If every holder is stale, the "

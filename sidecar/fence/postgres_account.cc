@@ -107,11 +107,12 @@ Result<void> LogInAs(const TermAccount& account, int timeout_seconds,
   for (int login = 0; login < kLogins; ++login) {
     auto own = PostgresConnection::Open(account, timeout_seconds, address);
     if (!own) {
-      return Fail(own.error().code,
-                  own.error().message +
-                      "\nThe term's account could not log in. pg_hba.conf must "
-                      "accept the members of its role with a password, and a "
-                      "pooler must look users up, as by auth_query.");
+      return Fail(
+          own.error().code,
+          own.error().message +
+              "\nThe term's account could not log in. pg_hba.conf must "
+              "accept the members of its role with a password, and a "
+              "pooler must look users up, as PgBouncer does with auth_user.");
     }
     *server = *std::move(own);
     if (!server->IsPooled() || !MayEndOwnSessions(server)) {

@@ -296,7 +296,7 @@ def test_a_rotated_user_name_is_refused_until_the_fence_is_installed_for_it(fenc
     old = db.begin(1)()
     said = db.refusal(2, **rotated)
     assert new in said and "--login" in said and f"run the SQL of `tenure fence {db.STORE}`" in said
-    db.install(login=new)
+    assert f"{new} replaces {db.login} as the --login" in db.install(login=new)
     old("SELECT 1")
     db.begin(2, **rotated)()("INSERT INTO invoice VALUES (2)")
     assert fails(old, "SELECT 1") and db.refusal(3)

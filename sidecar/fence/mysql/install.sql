@@ -85,6 +85,10 @@ BEGIN
   IF earlier_login NOT IN (SELECT login FROM tenure_account.lease) THEN
     CALL tenure_account.set_login_privileges(earlier_login, FALSE);
   END IF;
+  IF earlier_login <> of_login THEN
+    SELECT CONVERT(CONCAT(of_login, ' replaces ', earlier_login, ' as the --login. Only the new one can begin terms. ',
+                          'No other program should use it.') USING utf8mb4) AS warning;
+  END IF;
   CALL tenure_account.restore_definers(own, of_role);
   CALL tenure_account.list_problems(own);
 END//

@@ -34,6 +34,10 @@ IF FOUND THEN
     HINT = 'Remove that fence first, with --remove.';
 END IF;
 earlier_logins := ARRAY(SELECT login FROM tenure_account.lease WHERE name = ANY (given_leases) AND role = given_role);
+IF given_login <> ANY (earlier_logins::text[]) THEN
+  RAISE WARNING USING MESSAGE = concat(given_login, ' replaces ', array_to_string(earlier_logins, ', '), ' as the --login'),
+    HINT = 'Only the new one can begin terms. No other program should use it.';
+END IF;
 INSERT INTO tenure_account.lease (name, role, login)
   SELECT DISTINCT unnest(given_leases), given_role, given_login
   ON CONFLICT (name, role) DO UPDATE SET login = excluded.login, namespace = NULL;
