@@ -44,6 +44,25 @@ std::int32_t CountMember(const nlohmann::json& object, const char* key) {
       .value_or(0);
 }
 
+// GROUP/KEY, if the annotations put the whole command under a lock.
+std::optional<std::string> LockOfCronJob(const nlohmann::json& spec) {
+  const nlohmann::json* at = &spec;
+  for (const char* key :
+       {"jobTemplate", "spec", "template", "metadata", "annotations"}) {
+    at = &http::Member(*at, key);
+  }
+  const std::string prefix = http::TextMember(*at, "tenure.dev/group") + "/";
+  bool follows = false;
+  for (const std::string& word :
+       Split(http::TextMember(*at, "tenure.dev/exec-flags"), ' ')) {
+    if (follows) return prefix + word;
+    if (word.starts_with("--lock="))
+      return prefix + word.substr(word.find('=') + 1);
+    follows = word == "--lock";
+  }
+  return std::nullopt;
+}
+
 }  // namespace
 
 void GuardedCronJobs::AddCronJob(const nlohmann::json& object) {
@@ -54,11 +73,12 @@ void GuardedCronJobs::AddCronJob(const nlohmann::json& object) {
   for (const check::Permission& needed : read->permissions) {
     if (needed.resource == "leases" &&
         needed.object.name_space == read->object.name_space) {
-      users_of_lease_[needed.object.name].insert(name);
+      users_[needed.object.name].insert(name);
     }
   }
   const nlohmann::json& spec = http::Member(object, "spec");
   const nlohmann::json& status = http::Member(object, "status");
+  if (const auto lock = LockOfCronJob(spec)) users_[*lock].insert(name);
   CronJob& cronjob = cronjobs_[name];
   cronjob.summary.kind = JobSummary::Kind::kCronJob;
   cronjob.summary.name = name;
@@ -115,10 +135,12 @@ bool GuardedCronJobs::ClaimByPod(const PastRun& run,
 }
 
 void GuardedCronJobs::Claim(JobSummary* recorded) {
-  // Keys keep their own rows, because a Job can succeed although one has
-  // failed.
-  if (recorded->kind != JobSummary::Kind::kLease) return;
-  std::set<std::string> owners = users_of_lease_[recorded->name];
+  const bool by_key = recorded->kind == JobSummary::Kind::kKey;
+  std::set<std::string> owners =
+      users_[(by_key ? recorded->group + "/" : "") + recorded->name];
+  // A key that the command locks itself keeps its row, because the Job can
+  // succeed although that key has failed.
+  if (by_key && owners.empty()) return;
   std::erase_if(recorded->runs,
                 [&](const PastRun& run) { return ClaimByPod(run, &owners); });
   for (const std::string& name : owners) {

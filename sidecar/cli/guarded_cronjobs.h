@@ -55,7 +55,8 @@ class GuardedCronJobs {
 
   std::map<std::string, CronJob> cronjobs_;
   std::map<std::string, std::string> owner_of_job_;
-  std::map<std::string, std::set<std::string>> users_of_lease_;
+  // By the name of a lease, or by GROUP/KEY.
+  std::map<std::string, std::set<std::string>> users_;
 };
 
 }  // namespace tenure::cli

@@ -141,7 +141,8 @@ Result<std::optional<JobCommand>> ReadJobCommand(
   return config::Usage(
       "expected nothing or `forget ID`, or for a scheduled job `start [TIME]`, "
       "`pause`, `resume` or `forget`, found \"" +
-      OneLine(Joined(words, " "), 80) + "\"");
+      OneLine(Joined(words, " "), 80) +
+      "\"; name a job with --group GROUP --lock KEY, or with --lease NAME");
 }
 
 int RunJobCommand(const JobCommand& command, const std::string& key,

@@ -3,14 +3,16 @@
 #include <algorithm>
 #include <array>
 #include <chrono>
+#include <compare>
 #include <cstddef>
 #include <functional>
 #include <optional>
 #include <ranges>
-#include <set>
 #include <string>
 #include <string_view>
+#include <vector>
 
+#include "sidecar/authority/last_run.h"
 #include "sidecar/base/instant.h"
 #include "sidecar/base/text.h"
 #include "sidecar/cli/lease_list.h"
@@ -21,6 +23,21 @@ namespace {
 // A key may never run again, so its failure stops counting once others have
 // succeeded and a weekend has passed.
 constexpr std::chrono::days kFailureCountsFor{3};
+
+bool ContainsDate(std::string id) {
+  std::ranges::replace_if(id, IsDigit, '0');
+  return id.contains("0000-00-00");
+}
+
+// A backfill does not supersede the run of a later period. Outside a CronJob,
+// only a date shows that the numbers in an id are periods.
+bool Supersedes(const PastRun& later, const PastRun& run,
+                JobSummary::Kind kind) {
+  if (later.series != run.series) return false;
+  if (kind != JobSummary::Kind::kCronJob && !ContainsDate(run.id)) return true;
+  return std::is_gteq(
+      CompareRunIds(later.id, run.id).value_or(std::strong_ordering::equal));
+}
 
 }  // namespace
 
@@ -54,17 +71,22 @@ void JobSummary::SortRuns() {
 void JobSummary::JudgeRuns(WallTime now) {
   SortRuns();
   if (health == JobHealth::kPaused) return;
-  std::set<std::string> seen;
+  std::vector<const PastRun*> successes;
   for (const PastRun& run : runs) {
-    if (!seen.empty() &&
+    if (run.outcome == PastRun::Outcome::kSucceeded) {
+      successes.push_back(&run);
+      continue;
+    }
+    if (!successes.empty() && successes.front()->series != run.series &&
         now.since_epoch - run.time.since_epoch > kFailureCountsFor) {
-      return;
+      continue;
     }
     const bool missed = run.outcome == PastRun::Outcome::kMissed;
     // It may have given up waiting for the run that is under way.
     if (missed && health == JobHealth::kRunning) continue;
-    if (seen.insert(run.series).second &&
-        run.outcome != PastRun::Outcome::kSucceeded) {
+    if (std::ranges::none_of(successes, [&](const PastRun* later) {
+          return Supersedes(*later, run, kind);
+        })) {
       last_error = run;
       return Raise(missed ? JobHealth::kMissed : JobHealth::kFailing);
     }

@@ -48,6 +48,7 @@ struct PastRun {
   std::string pod;
   // A success makes up only for the earlier failures of its own series.
   std::string series;
+  std::string id;  // empty: unknown
 };
 
 struct JobSummary {

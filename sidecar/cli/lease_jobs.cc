@@ -38,8 +38,11 @@ std::string ExitText(int code) {
 
 void AddResults(const group::JobRecord& record, JobSummary* job) {
   for (const group::JobResult& result : record.results) {
-    PastRun run{result.outcome, result.ended,
-                result.error.empty() ? ExitText(result.code) : result.error, "",
+    PastRun run{result.outcome,
+                result.ended,
+                result.error.empty() ? ExitText(result.code) : result.error,
+                "",
+                "",
                 ""};
     std::size_t count = 1;
     if (result.outcome == PastRun::Outcome::kMissed) {
@@ -53,14 +56,19 @@ void AddResults(const group::JobRecord& record, JobSummary* job) {
   job->SortRuns();
 }
 
-// Whether the newest firing that has had all its attempts did not succeed.
+// Whether a firing has had all its attempts, and neither it nor a later firing
+// has succeeded since.
 bool LastFiringFailed(const ListedJob& listed) {
   const group::JobRecord& record = *listed.record;
   const auto& open = record.current ? record.current : record.unfinished;
   const bool goes_on = listed.state == ListedJob::State::kRunning ||
                        listed.state == ListedJob::State::kRetrying;
+  WallTime served;
   for (const group::JobResult& result : record.results) {
-    if (result.outcome == PastRun::Outcome::kSucceeded) return false;
+    if (result.outcome == PastRun::Outcome::kSucceeded) {
+      served = std::max(served, result.scheduled);
+    }
+    if (result.scheduled <= served) continue;
     if (result.outcome == PastRun::Outcome::kMissed) continue;
     if (!goes_on || !open || open->scheduled != result.scheduled) return true;
   }
@@ -91,7 +99,9 @@ void JudgeSchedule(const ListedJob& listed, WallTime now, JobSummary* job) {
   } else if (listed.state == ListedJob::State::kRetrying) {
     job->Raise(JobHealth::kRetrying);
   } else if (!record.results.empty() && record.owed <= record.mark &&
-             record.results.front().outcome == PastRun::Outcome::kMissed) {
+             std::ranges::max_element(record.results, {},
+                                      &group::JobResult::scheduled)
+                     ->outcome == PastRun::Outcome::kMissed) {
     // After a pause, the missed firings are not owed.
     obstacle = ", and no pod began it in time";
     job->Raise(JobHealth::kMissed, late + obstacle);
@@ -130,21 +140,20 @@ JobSummary SummarizeRuns(const RunHistory& history) {
   if (keys.empty()) return job;
   job.keys = keys.size();
   job.name = job.keys == 1 ? *keys.begin() : KindOfKey(*keys.begin()) + "*";
-  const auto add = [&job](const std::string& key, const std::string& id,
-                          PastRun run) {
-    run.series = KindOfKey(id) + " " + key;
+  const auto add = [&job](const std::string& key, PastRun run) {
+    run.series = KindOfKey(run.id) + " " + key;
     if (!run.error.empty()) {
       run.error.insert(
-          0, "run " + id + (job.keys > 1 ? " of " + KeyText(key) : "") + " ");
+          0,
+          "run " + run.id + (job.keys > 1 ? " of " + KeyText(key) : "") + " ");
     }
     job.runs.push_back(std::move(run));
   };
   using enum PastRun::Outcome;
   for (const auto& [run, key] : history.runs) {
-    add(key, run.id,
-        {run.code == 0 ? kSucceeded : kFailed,
-         ParseMicroTime(run.ended).value_or(WallTime{}), ExitText(run.code),
-         run.pod, ""});
+    add(key, {run.code == 0 ? kSucceeded : kFailed,
+              ParseMicroTime(run.ended).value_or(WallTime{}),
+              ExitText(run.code), run.pod, "", run.id});
   }
   for (const RunHistory::Attempt& one : history.attempts) {
     const status::Attempt& attempt = one.attempt;
@@ -153,9 +162,8 @@ JobSummary SummarizeRuns(const RunHistory& history) {
       continue;
     }
     const bool gave_up = attempt.state == status::Attempt::State::kGaveUp;
-    add(attempt.key, attempt.id,
-        {gave_up ? kMissed : kInterrupted, attempt.time, AttemptText(one),
-         attempt.pod, ""});
+    add(attempt.key, {gave_up ? kMissed : kInterrupted, attempt.time,
+                      AttemptText(one), attempt.pod, "", attempt.id});
   }
   return job;
 }

@@ -272,7 +272,7 @@ std::vector<std::string> ForbiddenNotes(const JobOverview& overview) {
       notes.push_back(
           "other namespaces were not checked: you may list neither their names "
           "nor their " +
-          what + " at once; name each one with -n");
+          what + " at once; repeat the command with -n for each one");
     } else {
       namespaces[what].push_back(OneLine(name, 63));
     }

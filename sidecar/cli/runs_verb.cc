@@ -292,8 +292,13 @@ int ListByKey(const KeyChoice& choice, const Request& request,
   }
   list->jobs = *std::move(jobs);
   const bool nothing = list->runs.empty() && list->jobs.empty();
-  const int code =
-      Print(*list, request, nothing ? GroupText(choice.group, client) : "");
+  std::string source = nothing ? GroupText(choice.group, client) : "";
+  if (choice.key.ends_with('*')) {
+    source +=
+        " for that exact key; --lock takes no pattern, so omit it to list all "
+        "keys";
+  }
+  const int code = Print(*list, request, source);
   if (!request.check || !list->jobs.empty()) return code;
   return config::Refuse(NoJobText(name_space, choice.group, choice.key),
                         kExitOverdue);
@@ -321,8 +326,15 @@ std::size_t OutputColumns(const config::Environment& environment) {
       .value_or(size.ws_col);
 }
 
-int ListEveryJob(bool all, const Request& request,
+int ListEveryJob(const config::ParsedFlags& flags, const Request& request,
                  const config::Environment& environment, AdminClient* client) {
+  const bool all = config::FlagIsOn(flags, "all-namespaces");
+  if (flags.given.contains("namespace") &&
+      flags.given.at("namespace").size() > 1) {
+    return config::Refuse(
+        "--namespace: expected one; use -A, or one command for each namespace",
+        kExitUsage);
+  }
   const Result<JobOverview> overview =
       ReadOverview(client->name_space(), all, &client->api());
   if (!overview)
@@ -392,7 +404,7 @@ int RunRuns(const config::VerbCall& call) {
   const bool all = config::FlagIsOn(*flags, "all-namespaces");
   if (NamesNoJob(*flags) &&
       (all || request->check || client->lease().empty())) {
-    return ListEveryJob(all, *request, call.environment, &*client);
+    return ListEveryJob(*flags, *request, call.environment, &*client);
   }
   if (!choice->group.empty())
     return RunByKey(*choice, words, *command, *request, &*client);

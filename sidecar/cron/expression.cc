@@ -232,16 +232,32 @@ std::vector<std::string> FieldTexts(std::string_view text) {
   return texts;
 }
 
+const char* FieldCountAdvice(const std::vector<std::string>& texts) {
+  if (texts.size() < 5)
+    return "write for example '0 2 * * *', in quotes, or @daily";
+  const std::string& sixth = texts[5];
+  const std::string start =
+      Joined(std::vector(texts.begin(), texts.begin() + 6), " ") + " ";
+  for (const char* gap : {", ", " ,", "- ", " -", "/ "}) {
+    if (start.contains(gap)) {
+      return "remove the spaces within a field, as in 9,17 or MON-FRI";
+    }
+  }
+  if (!IsDigit(sixth[0]) && sixth != "L" &&
+      !ParseField(sixth.substr(0, sixth.find('-')), kDayOfWeek)) {
+    return "give only the schedule, without a user, command or time zone";
+  }
+  return "remove the seconds or the year, and write weekdays as names, "
+         "because 1 is MON here but SUN in Quartz and EventBridge; for "
+         "seconds, use '@every 10s'";
+}
+
 Result<Expression> ParseFields(std::string_view text) {
   const std::vector<std::string> texts = FieldTexts(text);
   if (texts.size() != 5) {
     return Expected(
         "five fields (minute, hour, day of month, month, day of week)", text,
-        texts.size() > 5
-            ? "remove the seconds or the year, and write weekdays as names, "
-              "because 1 is MON here but SUN in Quartz and EventBridge; for "
-              "seconds, use '@every 10s'"
-            : "write for example '0 2 * * *', in quotes, or @daily");
+        FieldCountAdvice(texts));
   }
   const Result<Field> minute = ParseField(texts[0], {"minute", 0, 59, "", "m"});
   const Result<Field> hour = ParseField(texts[1], {"hour", 0, 23, "", "h"});

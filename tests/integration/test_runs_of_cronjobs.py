@@ -9,6 +9,7 @@ from collections.abc import Iterator
 from typing import Any
 
 import pytest
+from tests.harness.full_runs import departed_nonce, full_runs
 from tests.harness.job_pods import overview
 from tests.harness.job_records import stamp
 from tests.harness.manifests import pod_template, workload
@@ -121,3 +122,34 @@ def test_the_only_cronjob_of_a_lease_has_its_manual_runs_and_its_pause(cluster: 
     cluster.lease(("trial", 3, 0), paused="audit")
     shown = cluster.shown("state", "cause", "lastSuccess")
     assert shown == {"bill": f"paused its lease is paused: audit {at(3)}"}
+
+
+@pytest.mark.parametrize(
+    ("cronjob", "failed", "then", "state"),
+    [
+        (True, "bill:2027-01-02", "bill:2027-01-01", "failing"),
+        (True, "bill:2027-01-02", "bill:2027-01-03", "ok"),
+        (True, "bill-29980920", "bill-29979480", "failing"),
+        (True, "bill-29980920", "again:6bd55461", "ok"),
+        (False, "bill:2027-01-02", "bill:2027-01-01", "failing"),
+        (False, "order-17", "order-12", "succeeded"),
+    ],
+)
+def test_a_backfill_hides_no_failure(
+    cluster: Cluster, cronjob: bool, failed: str, then: str, state: str
+) -> None:
+    if cronjob:
+        cluster.cronjob("bill", 2, 3)
+    cluster.lease((then, 3, 0), (failed, 2.1, 3))
+    assert list(cluster.shown("state").values()) == [state]
+
+
+def test_a_cronjob_under_a_lock_has_one_row(cluster: Cluster) -> None:
+    pod = pod_template({"group": "shop", "exec": "app", "exec-flags": "--lock=report --once"})
+    cluster.cronjob("keyed", 2, -21, jobTemplate={"spec": {"template": pod}})
+    lease = full_runs("report")
+    rows = [[key, key, at(2.1), departed_nonce(0), 3] for key in ("report", "other")]
+    lease["metadata"]["annotations"]["tenure.dev/key-runs"] = json.dumps(rows)
+    cluster.add("leases", lease, **lease["metadata"])
+    shown = cluster.shown("lastError")
+    assert shown == {"keyed": "run report exited with 3", "other": "run other exited with 3"}

@@ -101,3 +101,18 @@ def test_a_failed_list_is_not_an_empty_one(dev: Any, status: int) -> None:
 def test_all_namespaces_takes_no_name(dev: Any) -> None:
     for words in ("--lease=a", "--group=shop", "--expect-within=1h", "forget a"):
         assert "use --namespace" in runs(dev.kubeconfig, "-A", *words.split(), code=64).stderr
+
+
+def test_a_backfill_does_not_hide_a_later_firing(dev: Any) -> None:
+    failed, again = result("failed", 60), result("succeeded", 9)
+    store(dev, "backfilled", results=[again | {"scheduled": PAST}, failed])
+    store(dev, "repeated", results=[again | {"scheduled": failed["scheduled"]}, failed])
+    jobs = overview(dev.kubeconfig, "-A")
+    assert (jobs["backfilled"]["state"], jobs["repeated"]["state"]) == ("failing", "ok")
+
+
+def test_several_namespaces_and_pasted_names_get_advice(dev: Any) -> None:
+    store(dev)
+    assert "use -A" in runs(dev.kubeconfig, "-na", "-ndefault", "--check", code=64).stderr
+    assert "--group GROUP --lock KEY" in runs(dev.kubeconfig, "shop/bill", code=64).stderr
+    assert "no pattern" in runs(dev.kubeconfig, "--group=shop", "--lock=export:*").stderr
