@@ -85,8 +85,11 @@ work::Command Caller::StepExec(const work::LeaseView& lease) {
     exec_.Withdraw();
     command = exec_.Step(lease);
   }
-  if (exec_.phase() == work::Phase::kFinished)
+  if (exec_.phase() == work::Phase::kFinished) {
+    if (exec_.registered() && !node_->DriverRuns())
+      node_->ForgetWork(options_.lease);
     Tell(ControlRequest::Kind::kLeft);
+  }
   return command;
 }
 

@@ -243,6 +243,8 @@ void SimNode::Stop(bool work_too) {
 void SimNode::Resume() {
   driver_stops_ = 0;
   work_stops_ = 0;
+  // The driver gets the wrapper's last heartbeats only now.
+  if (std::exchange(killed_in_stall_, false)) killed_ = Now().instant;
   for (Standstill& one : scene_->history.standstills) {
     if (one.node == index_) one.to = std::min(one.to, scene_->now());
   }
@@ -343,6 +345,7 @@ void SimNode::RelyNoMore(int lease, std::int64_t generation) {
 void SimNode::ForgetWork(int lease) {
   SetWorkRegistered(lease, false);
   killed_ = Now().instant;
+  killed_in_stall_ = !DriverRuns();
 }
 
 TrueTime SimNode::WorkUntil() {

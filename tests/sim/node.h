@@ -110,7 +110,7 @@ class SimNode {
         registered ? process_number_ : 0;
     work_until_ = std::max(work_until_, scene_->now());
   }
-  // It was killed, and with it who would have reported it done.
+  // Its wrapper was killed, or gave up, before it had reported the work done.
   void ForgetWork(int lease);
   const std::string& identity() const { return identity_; }
   int process() const { return process_number_; }
@@ -153,6 +153,7 @@ class SimNode {
   std::vector<std::int64_t> stopped_;  // by lease: generations up to this
   TrueTime work_until_{0};             // see DrainGivenUp
   std::optional<Instant> killed_;      // work that nobody reports done
+  bool killed_in_stall_ = false;
 };
 
 }  // namespace tenure::sim

@@ -138,6 +138,25 @@ TEST_F(AKilledWrapper, DelaysNoHandOver) {
             seconds(3));
 }
 
+TEST(AStalledSidecar, RightlyKeepsARunWhoseWrapperCouldNotReportItsEnd) {
+  World world(CalmPlan(1, minutes(3)));
+  SimNode& pod = world.node(0);
+  world.worker(0, 0).RecordRuns();
+  world.RunUntil(minutes(1));
+  while (!pod.WorkRegistered(0)) {
+    ASSERT_LT(world.scene().now(), minutes(2));
+    world.RunUntil(world.scene().now() + milliseconds(50));
+  }
+  pod.Drain();
+  pod.Stop(/*work_too=*/false);
+  world.RunUntil(world.scene().now() + seconds(9));
+  pod.Resume();
+  world.Run();
+  ASSERT_EQ(world.history().drains_given_up.size(), 1U);
+  EXPECT_EQ(world.history().drains_given_up[0].work_running, 1);
+  EXPECT_EQ(NoWorkIsImagined(world.history()), std::nullopt);
+}
+
 // Which gives up the second lease to contend for the first: only without work.
 TEST_F(AKilledWrapper, KeepsNoProcessFromAnotherLease) {
   WorldPlan plan = CalmPlan(1, minutes(10));
