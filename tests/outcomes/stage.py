@@ -27,6 +27,7 @@ ROUNDS = 3
 # Longer than any scenario, so that waiting for it to pass breaks O4 on a machine of any speed.
 ENDLESS = 600
 DELAYS = {"slow": 0.8, "distant": 0.02}  # of each response, by the pod's role
+SLOWEST_AT_A_LEASE = 0.05  # a more distant pod is promised no turns there
 SLOW_API = 2.8
 SHORT_TIMEOUT = 2
 CONTEST_STEPS = 5  # long enough for the previous holder to be waiting again
@@ -107,6 +108,8 @@ class Stage(contextlib.ExitStack):
         name = f"{role}{len(self.pods)}"
         gateway = Gateway(self.servers)
         vars(gateway).update(self.network, delay=DELAYS.get(role, 0.0))
+        if self.subject in ("lease", "run"):
+            gateway.delay = min(gateway.delay, SLOWEST_AT_A_LEASE)
         kubeconfig = write_kubeconfig(
             self._folder / f"{name}.kubeconfig", gateway.url, self.servers.ca_bundle,
             {"token": self._token}, self.namespace.name,
