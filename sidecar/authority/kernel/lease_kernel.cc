@@ -199,6 +199,12 @@ Effects LeaseKernel::Observe(const LeaseRecord& record) {
     return effects;
   }
   effects.seen = Effects::Seen::kRecord;
+  // S4: a write that names us on a Lease that we have never seen has recreated
+  // it. As after a 201, it does not show that nobody else holds.
+  if (record.holder == options_.identity &&
+      record.uid != observation_.record().uid) {
+    own_writes_.Forget(record.write);
+  }
   if (observation_.presence() == Presence::kPresent)
     effects.before = observation_.record();
   effects.restarted_wait = observation_.See(record, now_.instant);

@@ -101,10 +101,12 @@ class Observation {
   std::int32_t longest_under_name_ = 0;
   std::int64_t highest_generation_ = 0;
   std::int64_t holder_generation_ = 0;
-  // S23: the record had been unchanged for `noted_` before `noted_at_`.
+  // S23: the record had been unchanged for `noted_` before `noted_at_`. That
+  // holds for one state only, so every change sets it to zero.
   Duration noted_{0};
   Instant noted_at_;
-  // After a change, a note adds nothing unless a restore has brought it back.
+  // Notes count only for the first state that we see. We have watched each
+  // later one from its start, so a longer note could only predate a restore.
   bool first_state_ = false;
 };
 

@@ -100,6 +100,17 @@ TEST_F(LeaseKernelTest, WaitsOutALeaseThatItsRenewalRecreated) {
   ExpectRefusedFor(kAcquire, kTakeOverWait);
 }
 
+TEST_F(LeaseKernelTest, WaitsOutARecreatedLeaseIfTheResponseWasLost) {
+  Acquire();
+  const Request renewal = Send(kRenew);
+  LeaseRecord recreated = Apply(renewal)->record;
+  recreated.uid = "another";
+  TimeOut(renewal);
+  kernel_.OnResponse({Send(kRead).id, LeaseReply{.record = recreated}});
+  EXPECT_FALSE(kernel_.holding());
+  ExpectRefusedFor(kAcquire, kTakeOverWait);
+}
+
 TEST_F(LeaseKernelTest, RefusesToStepDownUnderWork) {
   const std::int64_t generation = Acquire();
   kernel_.RegisterWork(generation, {});
