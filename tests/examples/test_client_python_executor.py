@@ -93,8 +93,8 @@ def test_a_thread_keeps_the_key_and_a_coroutine_is_cancelled(is_taken, blocked, 
         assert asyncio.run(main())
 
 
-@pytest.mark.parametrize("completes", [True, False])
-def test_a_thread_sees_the_end_and_can_complete_a_cancelled_run(is_taken, completes):
+@pytest.mark.parametrize(("completes", "fails"), [(True, False), (False, False), (True, True)])
+def test_a_thread_sees_the_end_and_can_complete_a_cancelled_run(is_taken, completes, fails):
     began = threading.Event()
 
     def work(run):
@@ -103,6 +103,8 @@ def test_a_thread_sees_the_end_and_can_complete_a_cancelled_run(is_taken, comple
         time.sleep(0.3)
         if completes:
             run.complete()
+        if fails:
+            raise OSError("the commit failed")
 
     async def main():
         task = asyncio.create_task(ENTRIES["once"](lambda run: asyncio.to_thread(work, run)))
@@ -111,7 +113,7 @@ def test_a_thread_sees_the_end_and_can_complete_a_cancelled_run(is_taken, comple
         await until(task.cancelled)
 
     asyncio.run(main())
-    assert tenure.once("1", id, key="a") != completes
+    assert tenure.once("1", id, key="a") == (fails or not completes)
 
 
 def test_neither_a_background_task_nor_a_queued_call_keeps_a_lock(is_taken, blocked):
@@ -192,14 +194,20 @@ def test_with_lapse_the_loop_goes_on_beside_a_hung_thread(is_taken, blocked):
     assert runs[1].scheduled_time > runs[0].scheduled_time
 
 
-def test_a_fake_run_also_waits_for_the_thread(blocked):
+@pytest.mark.parametrize(("fails", "status"), [(False, "succeeded"), (True, "interrupted")])
+def test_a_fake_run_also_waits_for_the_thread(blocked, fails, status):
+    def work(run):
+        blocked(run)
+        if fails:
+            raise OSError("the commit failed")
+
     async def main():
         run = AsyncFakeRun(datetime.datetime.now(datetime.UTC))
-        firing = asyncio.create_task(run.fire(lambda run: asyncio.to_thread(blocked, run)))
+        firing = asyncio.create_task(run.fire(lambda run: asyncio.to_thread(work, run)))
         await until(blocked.began.is_set)
         run.lose()
         await asyncio.sleep(0.1)
         blocked.finish.set()
         return await firing
 
-    assert asyncio.run(main()).status == "succeeded"
+    assert asyncio.run(main()).status == status

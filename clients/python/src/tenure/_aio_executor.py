@@ -22,6 +22,7 @@ class ExecutorCalls:
         self._is_closed = False
         # Each unfinished call, and the future through which the work awaits it.
         self._calls: dict[concurrent.futures.Future[Any], asyncio.Future[Any]] = {}
+        self._last_failure: tuple[asyncio.Future[Any], BaseException] | None = None
 
     def track(self) -> None:
         """Covers this task, and the tasks that it creates from now on."""
@@ -44,6 +45,11 @@ class ExecutorCalls:
     def running(self) -> bool:
         return bool(self._calls)
 
+    def unseen_error(self) -> BaseException | None:
+        """The exception of the last call that failed, if its `await` was cancelled."""
+        failure = self._last_failure
+        return failure[1] if failure and failure[0].cancelled() else None
+
     async def wait(
         self, subject: str, give_up: Callable[[], bool] = lambda: False
     ) -> asyncio.CancelledError | None:
@@ -60,7 +66,12 @@ class ExecutorCalls:
 
     def _add(self, call: concurrent.futures.Future[Any], awaited: asyncio.Future[Any]) -> None:
         self._calls[call] = awaited
-        call.add_done_callback(self._forget)
+        call.add_done_callback(functools.partial(self._on_done, awaited))
+
+    def _on_done(self, awaited: asyncio.Future[Any], call: concurrent.futures.Future[Any]) -> None:
+        if not call.cancelled() and (error := call.exception()) is not None:
+            self._last_failure = awaited, error
+        self._forget(call)
 
     def _forget(self, call: concurrent.futures.Future[Any]) -> None:
         self._calls.pop(call, None)
@@ -106,6 +117,9 @@ def _mirrored(call: concurrent.futures.Future[None], func: Callable[..., Any], *
     if not call.set_running_or_notify_cancel():
         return None
     try:
-        return func(*args)
-    finally:
-        call.set_result(None)
+        result = func(*args)
+    except BaseException as error:
+        call.set_exception(error)
+        raise
+    call.set_result(None)
+    return result

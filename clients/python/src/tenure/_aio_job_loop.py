@@ -34,11 +34,14 @@ async def error_of(call: Callable[[], object], calls: ExecutorCalls) -> BaseExce
     return None
 
 
-def judge_task(task: asyncio.Task[BaseException | None], why: str, is_complete: bool) -> Outcome:
-    """judge() for a task of error_of(). Cancelled work is judged as if it had returned."""
+def judge_task(
+    task: asyncio.Task[BaseException | None], calls: ExecutorCalls, why: str, is_complete: bool
+) -> Outcome:
+    """judge() for a task of error_of(). Cancelled work is judged as if it had returned, unless
+    the executor call that it awaited has failed."""
     error = asyncio.CancelledError() if task.cancelled() else task.result()
     if isinstance(error, asyncio.CancelledError) and (why or is_complete):
-        error = None
+        error = calls.unseen_error()
     return judge(error, why, is_complete)
 
 
@@ -77,7 +80,7 @@ async def _attempt(
     why = run._why
     cancellation = await run._wait_for_calls() or cancellation
     warning.cancel()
-    outcome = judge_task(task, why, run._is_complete)
+    outcome = judge_task(task, run._calls, why, run._is_complete)
     request.log_outcome(grant, outcome)
     grant.error_text = outcome.text
     try:

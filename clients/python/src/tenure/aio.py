@@ -280,6 +280,9 @@ async def _perform_run(
             if _has_returned(result) and not term.ended.is_set():
                 term.complete()
             await term._wait_for_calls()
+            if error := term._calls.unseen_error():
+                term._is_complete = False
+                tenure._log.error("A cancelled call of %s failed", term._name, exc_info=error)
             if not (term._is_complete and interruption.withdraw()):
                 raise
         except Exception:

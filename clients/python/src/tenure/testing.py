@@ -131,4 +131,4 @@ class AsyncFakeRun(_Fake):
             self.ended.set()
         if cancellation := await calls.wait(f"the job {self.key!r}"):
             raise cancellation
-        return judge_task(task, self._why, self._is_complete)
+        return judge_task(task, calls, self._why, self._is_complete)
