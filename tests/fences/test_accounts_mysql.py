@@ -151,6 +151,16 @@ def test_an_installer_that_could_not_see_or_end_sessions_is_refused(accounts):
         assert done.returncode != 0 and privilege in done.stderr.splitlines()[-1]
 
 
+def test_a_failed_removal_lends_the_standing_account_no_rights(fenced_accounts):
+    db = fenced_accounts
+    db.admin(f"REVOKE TRIGGER ON *.* FROM {db.installer}")
+    assert "the removal needs TRIGGER" in db.client(db.sql("--remove"), db.installer).stderr
+    db.admin(f"GRANT TRIGGER ON *.* TO {db.installer}")
+    standing = db.connect(db.login, STANDING, database=None)
+    assert fails(standing, "CALL tenure_account.remove_fence('billing', %s)", db.role)
+    db.begin(1)()(INSERT)
+
+
 def test_neither_another_account_nor_a_term_can_begin_a_term(fenced_accounts):
     db = fenced_accounts
     db.admin(f"GRANT EXECUTE ON tenure_account.* TO {db.other}")

@@ -189,7 +189,9 @@ class TestOnMysql:
         assert "needs CONNECTION_ADMIN" in db.client(db.sql(), db.installer).stderr
         run_released(db, "34f421ad")
         assert "lacks CONNECTION_ADMIN" in db.install()
+        db.admin(f"REVOKE TRIGGER ON *.* FROM {db.installer}")
         db.install("--remove")
+        db.admin(f"GRANT TRIGGER ON *.* TO {db.installer}")
         db.admin(f"GRANT CONNECTION_ADMIN ON *.* TO {inner}")
         assert problems(db.install()) == [] and objections(db, dev) == {}
 

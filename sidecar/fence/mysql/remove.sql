@@ -17,8 +17,9 @@ WHERE routine_schema = 'tenure_account' AND (routine_type <> 'PROCEDURE' OR CAST
   'has_other_writers', 'can_lock_routines', 'list_problems', 'problems',
   'set_login_privileges', 'remove_fence', 'restore_definers', 'install_fence'))//
 
+-- A removal that fails leaves this behind, where standing accounts can call it, so it lends no rights.
 DROP PROCEDURE IF EXISTS tenure_account.remove_fence//
-CREATE PROCEDURE tenure_account.remove_fence(of_lease BLOB, of_role BLOB) SQL SECURITY DEFINER
+CREATE PROCEDURE tenure_account.remove_fence(of_lease BLOB, of_role BLOB) SQL SECURITY INVOKER
 removal: BEGIN
   DECLARE own, of_login, missing BLOB;
   DECLARE counted BIGINT;
@@ -34,7 +35,11 @@ removal: BEGIN
     DECLARE EXIT HANDLER FOR 1305 BEGIN END;  -- here and below: version 0.2.0 lacks the procedure
     CALL tenure_account.missing_privileges(missing);
   END;
-  IF CONVERT(missing USING utf8mb4) REGEXP 'SELECT|TRIGGER|EVENT' THEN
+  -- Version 0.2.0 did not check an installer with roles. It may remove its own fences.
+  IF CONVERT(missing USING utf8mb4) REGEXP 'SELECT|TRIGGER|EVENT' AND NOT (COALESCE(CURRENT_ROLE(), 'NONE') <> 'NONE' AND EXISTS (
+    SELECT 1 FROM information_schema.routines WHERE routine_schema = 'tenure_account'
+      AND routine_name = 'begin_term' AND CAST(definer AS BINARY) = CAST(CURRENT_USER() AS BINARY)))
+  THEN
     CALL tenure_account.fail(31008, CONCAT('the removal needs ', missing, ' ON *.*'));
   END IF;
   SELECT MAX(prefix), MAX(login) INTO own, of_login FROM tenure_account.lease
