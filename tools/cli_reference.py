@@ -2,6 +2,7 @@
 """Writes docs/reference/cli.md from the help of a built `tenure`."""
 
 import argparse
+import collections
 import pathlib
 import re
 import subprocess
@@ -9,6 +10,9 @@ import sys
 
 ROOT = pathlib.Path(__file__).resolve().parents[1]
 PAGE = ROOT / "docs/reference/cli.md"
+FLAG = re.compile(r"^  -.*\n(?:      .*\n)+", re.MULTILINE)  # with its description
+NAME = r"--(?:\[no-\])?([a-z-]+)"
+SHARED_FROM = 4  # A flag that so many subcommands describe alike stands once.
 INTRODUCTION = """\
 # CLI reference
 
@@ -26,8 +30,7 @@ def help_text(program: pathlib.Path, *subcommand: str) -> str:
     return subprocess.check_output([program.resolve(), "help", *subcommand], text=True)
 
 
-def section(program: pathlib.Path, name: str) -> str:
-    text = help_text(program, name)
+def section(name: str, text: str, shared: list[str]) -> str:
     footer = ""
     if name == "run":
         # Its settings have a generated page of their own.
@@ -36,6 +39,11 @@ def section(program: pathlib.Path, name: str) -> str:
             one for one in paragraphs if not re.match(r".*:\n  -", one) or "print-config" in one
         )
         footer = "\n[Configuration](configuration.md) lists the other flags.\n"
+    elif taken := [flag for flag in FLAG.findall(text) if flag in shared]:
+        text = FLAG.sub(lambda flag: "" if flag[0] in shared else flag[0], text)
+        text = re.sub(r"\n.*:\n(?=\n|\Z)", "", text)  # a heading that has no flag left
+        names = ", ".join(f"`--{re.findall(NAME, flag)[0]}`" for flag in taken)
+        footer = f"\n[Shared flags](#shared-flags): {names}.\n"
     return f"\n## tenure {name}\n\n```text\n{text.rstrip()}\n```\n{footer}"
 
 
@@ -45,7 +53,13 @@ def render(program: pathlib.Path) -> str:
     if not subcommands:
         sys.exit(f"`{program} help` lists no subcommands")
     rows = [f"| [`{name}`](#tenure-{name}) | {purpose} |\n" for name, purpose in subcommands]
-    return "".join([INTRODUCTION, *rows, *(section(program, name) for name, _ in subcommands)])
+    texts = {name: help_text(program, name) for name, _ in subcommands}
+    uses = collections.Counter(flag for text in texts.values() for flag in FLAG.findall(text))
+    shared = [flag for flag, count in uses.items() if count >= SHARED_FROM]
+    sections = [section(name, text, shared) for name, text in texts.items()]
+    return "".join(
+        [INTRODUCTION, *rows, "\n## Shared flags\n\n```text\n", *shared, "```\n", *sections]
+    )
 
 
 def main() -> None:

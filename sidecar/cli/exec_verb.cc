@@ -273,8 +273,13 @@ config::VerbHelp ExecHelp() {
       "shell). If the lease cannot be renewed, COMMAND is told to stop. If it\n"
       "is lost, COMMAND and all that it started are killed before another pod\n"
       "can take the lease. A lease excludes other pods: two commands in one\n"
-      "pod can run at once. --lock excludes those too.\n"
-      "\n"
+      "pod can run at once. --lock excludes those too.\n",
+      config::ExecFlags(),
+      "  tenure exec --timeout 10m -- /app/bill --date 2026-11-29\n"
+      "  tenure exec --lock export:123 -- ./export\n"
+      "  tenure exec --lock billing --schedule '0 2 * * *' -- ./bill\n"
+      "  tenure exec --shards 64 -- ./worker\n");
+  help.details =
       "COMMAND gets TENURE_LEASE, TENURE_GENERATION, TENURE_HOLDER,\n"
       "TENURE_RUN_ID and TENURE_SOCKET. With several leases it gets a\n"
       "generation for each, such as TENURE_GENERATION_ORDERS_EU for\n"
@@ -308,11 +313,26 @@ config::VerbHelp ExecHelp() {
       "\n"
       "A pod that is paused as a whole and resumed can still send one late\n"
       "write. Attach TENURE_GENERATION to every write, and let the store\n"
-      "refuse a lower one. For PostgreSQL and MySQL, use --fence.\n",
-      config::ExecFlags(),
-      "  tenure exec --timeout 10m -- /app/bill --date 2026-11-29\n");
-  help.groups.front().heading = "Other flags";
-  config::ShowFirst({"lease", "lock", "schedule", "shards", "direct", "once",
+      "refuse a lower one. For PostgreSQL and MySQL, use --fence.\n";
+  // The groups, from the last to the first.
+  help.groups.front().heading = "Reaching the sidecar";
+  config::ShowFirst(
+      "Signals and probes",
+      {"on-uncertain", "kill-margin", "signal-scope", "stop-signal",
+       "reload-signal", "leftover-timeout", "probe-state"},
+      &help);
+  config::ShowFirst("Fences",
+                    {"require-fence", "test-fence", "test-command",
+                     "skip-check", "output", "on-acquire"},
+                    &help);
+  config::ShowFirst("Schedules",
+                    {"time-zone", "start-deadline", "retries", "resumes",
+                     "retry-pause", "max-runtime", "overdue-after"},
+                    &help);
+  config::ShowFirst("Single runs", {"timeout-code", "rerun", "hold-at-least"},
+                    &help);
+  config::ShowFirst("Common flags",
+                    {"lease", "lock", "schedule", "shards", "direct", "once",
                      "run-id", "timeout", "skip-if-held", "fence"},
                     &help);
   return help;

@@ -56,15 +56,16 @@ config::VerbHelp RunSidecarHelp() {
       "Holds a Lease, or waits for it, and tells applications whether they\n"
       "may work, and under which generation. On SIGTERM it waits for running\n"
       "work, releases the lease and exits with 0; with 1 if the work did not\n"
-      "end in time. A second SIGTERM ends it at once, without a release.\n"
-      "\n"
+      "end in time. A second SIGTERM ends it at once, without a release.\n";
+  help.details =
       "Each flag is also a variable (--lease-duration is\n"
       "TENURE_LEASE_DURATION) and a key of the file (leaseDuration). A flag\n"
       "wins over a variable, a variable over the file.\n";
   help.groups = config::SettingGroups();
   help.groups.push_back(
       {"Configuration", {config::SettingFlags().back(), PrintConfigFlag()}});
-  config::ShowFirst({"lease", "namespace", "group", "preset", "embedded"},
+  config::ShowFirst("Common flags",
+                    {"lease", "namespace", "group", "preset", "embedded"},
                     &help);
   help.example =
       "  tenure run --embedded\n"

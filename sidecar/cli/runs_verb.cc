@@ -424,7 +424,7 @@ int RunRuns(const config::VerbCall& call) {
 }
 
 config::VerbHelp RunsHelp() {
-  return config::HelpText(
+  config::VerbHelp help = config::HelpText(
       "runs [FLAGS] [forget [ID] | start [TIME] | pause | resume]",
       "With -A, or with -n and no name, lists every job, with problems first:\n"
       "schedules, runs by key or under a lease, and guarded CronJobs.\n"
@@ -469,6 +469,12 @@ config::VerbHelp RunsHelp() {
       "  tenure runs -n billing --group shop --check\n"
       "  tenure runs -n billing --group shop --lock bill start "
       "2026-11-29T02:00:00Z\n");
+  help.groups.front().heading = "Other flags";
+  config::ShowFirst("Common flags",
+                    {"all-namespaces", "namespace", "group", "lock", "lease",
+                     "check", "expect-within", "output"},
+                    &help);
+  return help;
 }
 
 }  // namespace tenure::cli

@@ -56,29 +56,32 @@ std::string WrongSwitch(const std::vector<FlagSpec>& flags,
 VerbHelp HelpText(const std::string& usage, const std::string& about,
                   const std::vector<FlagSpec>& flags,
                   const std::string& example) {
-  VerbHelp help{usage, about, {}, example};
+  VerbHelp help{usage, about, {}, example, ""};
   if (!flags.empty()) help.groups.push_back({"Flags", flags});
   return help;
 }
 
-void ShowFirst(const std::vector<std::string>& names, VerbHelp* help) {
-  FlagGroup common{"Common flags", {}};
+void ShowFirst(const std::string& heading,
+               const std::vector<std::string>& names, VerbHelp* help) {
+  FlagGroup first{heading, {}};
   for (const std::string& name : names) {
     for (FlagGroup& group : help->groups) {
       const auto flag = std::ranges::find(group.flags, name, &FlagSpec::name);
       if (flag == group.flags.end()) continue;
-      common.flags.push_back(std::move(*flag));
+      first.flags.push_back(std::move(*flag));
       group.flags.erase(flag);
     }
   }
-  CHECK(common.flags.size() == names.size());
-  help->groups.insert(help->groups.begin(), std::move(common));
+  CHECK(first.flags.size() == names.size());
+  help->groups.insert(help->groups.begin(), std::move(first));
 }
 
 std::string RenderHelp(const VerbHelp& help) {
-  std::string text = "usage: tenure " + help.usage + "\n\n" + help.about;
+  std::string text = "usage: tenure " + help.usage + "\n\n" + help.about +
+                     "\nExample:\n" + help.example;
   if (!help.groups.empty()) text += "\n" + GroupsHelp(help.groups);
-  return text + "\nExample:\n" + help.example;
+  if (!help.details.empty()) text += "\n" + help.details;
+  return text;
 }
 
 int Refuse(const std::string& text, int code) {

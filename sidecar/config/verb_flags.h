@@ -23,6 +23,7 @@ struct VerbHelp {
   std::string about;  // lines, paragraphs parted by an empty one
   std::vector<FlagGroup> groups;
   std::string example;  // lines, indented
+  std::string details;  // paragraphs that follow the flags
 };
 
 // With one group of flags, or none.
@@ -30,9 +31,11 @@ VerbHelp HelpText(const std::string& usage, const std::string& about,
                   const std::vector<FlagSpec>& flags,
                   const std::string& example);
 
-// Moves the named flags, in that order, to a first group of their own.
+// Moves the named flags, in that order, to a group of their own, which it
+// inserts before all others.
 // REQUIRES: `help` has each of them.
-void ShowFirst(const std::vector<std::string>& names, VerbHelp* help);
+void ShowFirst(const std::string& heading,
+               const std::vector<std::string>& names, VerbHelp* help);
 
 // What --help prints.
 std::string RenderHelp(const VerbHelp& help);

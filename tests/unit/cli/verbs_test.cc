@@ -15,6 +15,7 @@ namespace tenure::cli {
 namespace {
 
 using testing::AllOf;
+using testing::EndsWith;
 using testing::HasSubstr;
 using testing::IsEmpty;
 using testing::StartsWith;
@@ -34,6 +35,16 @@ Ran RunTenure(const std::vector<std::string>& arguments,
   ran.out = testing::internal::GetCapturedStdout();
   ran.err = testing::internal::GetCapturedStderr();
   return ran;
+}
+
+TEST(Verbs, LongHelpOpensWithAnExampleAndTheCommonFlags) {
+  for (const char* verb : {"run", "exec"}) {
+    const std::string help = RunTenure({verb, "--help"}).out;
+    const std::string opening = help.substr(0, help.find("\n  -"));
+    EXPECT_THAT(opening,
+                AllOf(HasSubstr("\nExample:\n"), EndsWith("\nCommon flags:")));
+    EXPECT_LT(std::ranges::count(opening, '\n'), 20) << opening;
+  }
 }
 
 TEST(Verbs, HelpOfEachIsCompleteAndHasAnExample) {
