@@ -263,6 +263,12 @@ bench: build-release-$(MACHINE)  ## figures beside a client-go sidecar, on a kub
 	@cmake --build --preset release --target http_load
 	@$(PYTHON) tests/bench/run.py $(ARGS)
 
+.PHONY: figures
+figures: build-release-$(MACHINE)  ## measure and rewrite docs/benchmarks.md, on a quiet machine
+	@tools/install_packages.sh test kubernetes stores
+	@cmake --build --preset release --target http_load
+	@TENURE_BINARY=$(CURDIR)/build/release/tenure $(PYTHON) tests/bench/publish.py
+
 # make bench-postgres ARGS='--rounds 9'
 .PHONY: bench-postgres
 bench-postgres:  ## the PostgreSQL fence: throughput with pgbench, and takeover times

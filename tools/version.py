@@ -44,7 +44,7 @@ PAGES = (
 # These pages also name earlier releases.
 HISTORY = (
     "docs/guides/upgrade.md", "docs/reference/compatibility.md", "docs/development/adr/",
-    "docs/benchmarks",
+    "docs/benchmarks.md", "docs/development/benchmarks.md",
 )  # fmt: skip
 
 

@@ -4,7 +4,7 @@
     tests/bench/run.py [--quick] [--rows NAME,...] [--earlier TENURE] [--json FILE]
 
 Both run at 15 s / 10 s / 2 s in one run on one machine. Prints a table and
-writes every figure as JSON. It judges nothing: docs/benchmarks.md says what the
+writes every figure as JSON. It judges nothing: docs/development/benchmarks.md says what the
 figures mean. Takes about 20 minutes; --quick takes a few minutes, for
 trying only.
 """

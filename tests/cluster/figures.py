@@ -1,6 +1,6 @@
 #!/usr/bin/python3
 """What the ring measured: a file for each row in build/dev/reports/cluster, and from
-there into the tables of docs/benchmarks.md:
+there into the tables of docs/development/benchmarks.md:
 
     tests/cluster/figures.py [measured] [rounds] [firings]    without a name, all tables
 """
@@ -13,7 +13,7 @@ import shutil
 import sys
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
-PAGE = ROOT / "docs/benchmarks.md"
+PAGE = ROOT / "docs/development/benchmarks.md"
 REPORTS = pathlib.Path(os.environ.get("TENURE_BUILD", ROOT / "build/dev"), "reports/cluster")
 COLUMNS = {"tenure": ("Tenure", "no result"), "client_go": ("client-go elector", "–")}
 

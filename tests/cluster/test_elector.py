@@ -1,4 +1,4 @@
-"""The same pods and faults with a client-go elector, for docs/benchmarks.md.
+"""The same pods and faults with a client-go elector, for docs/development/benchmarks.md.
 Nothing is demanded of it."""
 
 import time

@@ -3,7 +3,7 @@ another takes the lock and writes, the first is resumed and writes. No fence.
 
 What happened is measured, not assumed: each way of writing is read back from
 the store. Rows go to build/reports/fences, from where table.py puts them into
-docs/benchmarks-stores.md."""
+docs/development/store-benchmarks.md."""
 
 import concurrent.futures
 import dataclasses
@@ -136,7 +136,7 @@ def keep(name, row):
 
 
 def check(store, kind, url):
-    """The trials, held against what docs/benchmarks-stores.md says of this lock:
+    """The trials, held against what docs/development/store-benchmarks.md says of this lock:
     `kind.lands`, {way: whether a stale write lands}."""
     for number, each in enumerate(compare(store, kind, url)):
         assert each.landed == kind.lands, f"trial {number}: {each}"

@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Writes the measured tables of docs/benchmarks-stores.md from build/reports/fences:
+"""Writes the measured tables of docs/development/store-benchmarks.md from build/reports/fences:
 each between `<!-- measured STORE -->` and `<!-- end -->`, and what `tenure drill`
 said with each store at `<!-- measured drills -->`.
 
@@ -12,7 +12,7 @@ import re
 import sys
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
-PAGE = ROOT / "docs/benchmarks-stores.md"
+PAGE = ROOT / "docs/development/store-benchmarks.md"
 REPORTS = ROOT / "build/dev/reports/fences"
 HEAD = (
     "| lock | stale write accepted | the next holder had it after "
