@@ -10,7 +10,7 @@
 
 namespace tenure {
 
-// The times of one lease, as in client-go; docs/reference/protocol.md, "Time".
+// The times of one lease, as in client-go (docs/development/protocol.md).
 struct LeaseTimes {
   std::int32_t lease_duration_seconds = 15;            // D
   Duration renew_deadline = std::chrono::seconds(10);  // R

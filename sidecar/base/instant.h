@@ -4,9 +4,9 @@
 // CLOCK_BOOTTIME (runs through suspension, is slewed by NTP) and
 // CLOCK_MONOTONIC_RAW (is not slewed, stops in suspension); it has no order and
 // no subtraction, because who asks decides which reading counts
-// (docs/reference/protocol.md, S2): a holder must not believe less time passed
-// than did, a contender must not believe more. WallTime only stamps records and
-// logs.
+// (docs/development/protocol.md, S2): a holder must not believe less time
+// passed than did, a contender must not believe more. WallTime only stamps
+// records and logs.
 //
 // Thread safety: values.
 #ifndef TENURE_BASE_INSTANT_H_

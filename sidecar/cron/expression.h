@@ -1,4 +1,4 @@
-// The syntax of cron expressions, as docs/reference/cron-expressions.md has it.
+// The syntax of cron expressions, as docs/guides/schedule-a-job.md has it.
 //
 // Thread safety: pure functions.
 #ifndef TENURE_CRON_EXPRESSION_H_

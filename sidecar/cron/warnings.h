@@ -17,7 +17,7 @@ namespace tenure::cron {
 struct Warning {
   std::string Text() const { return problem + "; " + remedy; }
 
-  const char* hazard;  // its name in docs/reference/hazards.md
+  const char* hazard;  // its name in docs/operations/check.md
   std::string problem;
   std::string remedy;
 };

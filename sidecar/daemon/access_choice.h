@@ -40,7 +40,7 @@ struct OpenedAccess {
   std::string pod_namespace;
 };
 
-// docs/reference/cluster-access.md gives the order of the sources. `origins`
+// docs/reference/rbac.md gives the order of the sources. `origins`
 // tells where each setting came from; `mount` holds the service account.
 Result<OpenedAccess> OpenAccess(
     const config::Settings& settings,

@@ -1,6 +1,6 @@
 // Member: one sidecar's part in a group of locks and shards, as a pure state
-// machine (docs/reference/protocol.md, S14 to S22). A LeaseAuthority renews the
-// member's own Lease, and each step is told how that stands.
+// machine (docs/development/protocol.md, S14 to S22). A LeaseAuthority renews
+// the member's own Lease, and each step is told how that stands.
 //
 // Read ownership/ownership.h first: it has the safety rules. grants/ follows
 // each caller, and records.h chooses the requests. locks/, runs/, jobs/ and

@@ -1,5 +1,5 @@
 // The limits of `tenure inject`. Below them, time and memory grow linearly with
-// the input. docs/reference/inject.md lists them.
+// the input. docs/reference/annotations.md lists them.
 #ifndef TENURE_INJECT_LIMITS_H_
 #define TENURE_INJECT_LIMITS_H_
 

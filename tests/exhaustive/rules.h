@@ -1,5 +1,5 @@
 // The safety rules that the exhaustive ring puts to the test, and how often it
-// did; see docs/concepts/guarantees.md.
+// did; see docs/development/protocol.md.
 #ifndef TENURE_TESTS_EXHAUSTIVE_RULES_H_
 #define TENURE_TESTS_EXHAUSTIVE_RULES_H_
 

@@ -1,4 +1,4 @@
-// The rules that are checked at every state; see docs/concepts/guarantees.md.
+// The rules that are checked at every state; see docs/development/protocol.md.
 #include <algorithm>
 
 #include "tests/exhaustive/kernel_digest.h"

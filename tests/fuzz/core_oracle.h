@@ -1,5 +1,5 @@
 // CoreOracle: one LeaseAuthority, and what must hold of it whatever a server, a
-// clock or a person does. Numbers as in docs/concepts/guarantees.md.
+// clock or a person does. Numbers as in docs/development/protocol.md.
 //
 // Thread safety: one thread.
 #ifndef TENURE_TESTS_FUZZ_CORE_ORACLE_H_

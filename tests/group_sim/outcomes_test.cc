@@ -1,4 +1,4 @@
-// The outcome contract (docs/concepts/outcomes.md) with short-lived and slow
+// The outcome contract (docs/development/protocol.md) with short-lived and slow
 // pods, quotas and rollbacks.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

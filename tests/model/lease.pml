@@ -1,7 +1,7 @@
 /*
  * The protocol of one Lease, for Spin: nodes that acquire, renew, release and
  * take over through a server that compares and swaps, and a store that is
- * fenced by the generation. Rules are numbered as in docs/concepts/guarantees.md.
+ * fenced by the generation. Rules are numbered as in docs/development/protocol.md.
  *
  * What can happen, at any moment and in any order:
  *   - any process stands still for any time (Spin lets the others go on);

@@ -1,4 +1,4 @@
-"""The Leases that months of use leave behind, in the formats of docs/reference/protocol.md."""
+"""The Leases that months of use leave behind, in the formats of docs/development/protocol.md."""
 
 from collections.abc import Iterator
 

@@ -1,4 +1,4 @@
-"""Rules O1 to O6 of docs/concepts/outcomes.md, as a pure function of a ledger.
+"""Rules O1 to O6 of docs/development/protocol.md, as a pure function of a ledger.
 
     checker.py LEDGER
 """

@@ -1,5 +1,5 @@
 // Checkers: the safety and liveness claims as functions over a History. Each
-// is named for the claim and cites its rule; docs/concepts/guarantees.md lists
+// is named for the claim and cites its rule; docs/development/protocol.md lists
 // them.
 //
 // Thread safety: pure functions.

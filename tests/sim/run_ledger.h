@@ -1,6 +1,6 @@
 // A scheduled job in the simulation. Several callers in each pod try the same
 // run at each tick, and a ledger notes what really happened to each of them.
-// The checkers judge the ledger by O2 and O3 of docs/concepts/outcomes.md.
+// The checkers judge the ledger by O2 and O3 of docs/development/protocol.md.
 //
 // Thread safety: pure functions; the simulations share nothing.
 #ifndef TENURE_TESTS_SIM_RUN_LEDGER_H_

@@ -21,7 +21,7 @@ enum class Certainty { kHeld, kStandby, kUncertain };
 const char* CertaintyName(Certainty certainty);
 
 // A wall clock this far ahead of the boot clock since `sent` means a hidden
-// pause; a leap second must not count (docs/reference/protocol.md, "States").
+// pause; a leap second must not count (docs/development/protocol.md, "States").
 inline constexpr Duration kWallDoubt = std::chrono::seconds(2);
 
 // Whether such a pause happened since `sent`.

@@ -1,5 +1,5 @@
 // Demand: whether this pod keeps the lease, requests it, or lets others go
-// first. Comments cite the rules 1 to 9 of docs/reference/protocol.md,
+// first. Comments cite the rules 1 to 9 of docs/development/protocol.md,
 // "Demand". lease_queue.h decides which waiting pod is next.
 //
 // Thread safety: one thread at a time.

@@ -1,5 +1,5 @@
 // JobStreak: the jobs that have followed each other without a break in this
-// term. Rule 9 of "Demand" in docs/reference/protocol.md uses it to make a
+// term. Rule 9 of "Demand" in docs/development/protocol.md uses it to make a
 // holder give way while no request can reach it.
 //
 // Thread safety: one thread at a time.

@@ -1,4 +1,4 @@
-// The rules of a scheduled job (docs/reference/protocol.md, S24 to S26), as
+// The rules of a scheduled job (docs/development/protocol.md, S24 to S26), as
 // functions of its record.
 //
 // A member that holds the job's key takes a *turn*: it stores its schedule,

@@ -1,7 +1,7 @@
 // Ownership: the safety kernel of a group. It alone creates, updates and
 // deletes records, awards them to grants, and promises time to callers. The
 // other parts decide when to ask for these actions, and a request that breaks a
-// rule fails a CHECK. The numbers are those of docs/reference/protocol.md.
+// rule fails a CHECK. The numbers are those of docs/development/protocol.md.
 //
 // A lock or a shard is a Lease, called its record. Two callers never rely on
 // the same name at once, for these reasons:

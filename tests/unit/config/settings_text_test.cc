@@ -120,7 +120,8 @@ std::string ConfigurationReference() {
       "`false`;\n"
       "variables also accept `1` and `0`, and flags a `--no-` prefix.\n"
       "\n"
-      "[Cluster access](cluster-access.md) explains how the cluster, identity\n"
+      "[Cluster access](rbac.md#cluster-access) explains how the cluster, "
+      "identity\n"
       "and namespace are chosen.\n"
       "\n"
       "This page is generated from `sidecar/config/setting_table.cc`.\n";
