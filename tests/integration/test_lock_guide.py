@@ -20,13 +20,13 @@ from tests.harness.sidecar import Sidecar
 from tests.harness.waiting import eventually
 
 GUIDE = "docs/guides/locks.md"
-REFERENCE = "docs/reference/locks.md"
+EXEC = "docs/reference/exec.md"
 SHARDS = "docs/guides/shards.md"
 Member = Callable[..., Sidecar]
 
 
-def file_of(heading: str) -> str:
-    (text,) = (text for name, _, text in blocks(REFERENCE, heading) if name)
+def file_of(page: str, heading: str) -> str:
+    (text,) = (text for name, _, text in blocks(page, heading) if name)
     return text
 
 
@@ -55,7 +55,7 @@ def wait_for_end_of_hold(dev: DevServer) -> None:
 def test_each_tick_refreshes_after_the_hold_and_skips_within_it(
     member: Member, dev: DevServer
 ) -> None:
-    program = file_of("Skip work that is under way")
+    program = file_of(GUIDE, "Skip work that is under way")
     short = program.replace("hold_at_least=300", "hold_at_least=2")
     assert short != program
     for tick in range(3):
@@ -69,7 +69,7 @@ def test_each_tick_refreshes_after_the_hold_and_skips_within_it(
 def test_the_cronjob_runs_each_scheduled_minute_once(
     member: Member, tmp_path: pathlib.Path, dev: DevServer
 ) -> None:
-    (tmp_path / "job.yaml").write_text(file_of("Run a CronJob under a key"))
+    (tmp_path / "job.yaml").write_text(file_of(EXEC, "Run a CronJob under a key"))
     injected = run("inject", "--image=tenure", tmp_path / "job.yaml")
     assert injected.returncode == 0, injected.stderr
     (job,) = (one for one in yaml.safe_load_all(injected.stdout) if one["kind"] == "CronJob")
@@ -88,7 +88,7 @@ def test_the_second_run_of_an_id_does_nothing(tmp_path: pathlib.Path, started: l
     terminal = Terminal(tmp_path, started)
     terminal.start(*commands(GUIDE, "Start a sidecar"))
     eventually((tmp_path / "tenure/control.sock").exists)
-    output = terminal.follow(REFERENCE, "Run work once")
+    output = terminal.follow(GUIDE, "Run work once")
     assert output.count("sending") == 1 and "is recorded as done" in output
 
 
