@@ -2,34 +2,29 @@
 # them all.
 sidecar:
   image:
-    # sidecar.image.repository -- The repository that you pushed the image to, such as
-    # `registry.example.com/tenure`. The injection and `helm test` need it.
+    # sidecar.image.repository -- The repository that you pushed the image to. The
+    # admission policy needs it to add the sidecar, and so does `helm test`.
     repository: ""
 
 injection:
-  # injection.enabled -- Inject the sidecar into new pods that have the `tenure.dev/lease`
-  # or `tenure.dev/group` annotation. Needs an image and Kubernetes 1.36, or 1.34 with the
-  # MutatingAdmissionPolicy beta API. `auto` injects where that is possible; `true` fails
-  # the installation where it is not.
+  # injection.enabled -- Let the admission policy add the sidecar to annotated pods.
+  # `auto` does so where possible; `true` fails the installation elsewhere.
   enabled: auto
 
 validation:
-  # validation.enabled -- Install validating admission policies, which refuse an annotated
-  # pod that has no sidecar. Needs Kubernetes 1.30; `auto` follows the cluster, and
-  # leaves that refusal to the first of several releases. The injection, the guard and
+  # validation.enabled -- Refuse an annotated pod that has no sidecar. `auto` follows the
+  # cluster, and leaves that to the first of several releases. `injection`, `guard` and
   # `sidecar.labelPod` cannot work with `false`.
   enabled: auto
 
 # leases -- Leases and the service accounts that may hold them: `[{name: billing,
-# namespace: shop, serviceAccount: billing}]`. Each entry creates a Role for one Lease.
-# `serviceAccount` defaults to `default`. For pods with `--slots=3`, add `slots: 3` to
-# cover `billing-0` to `billing-2`.
+# namespace: shop, serviceAccount: billing}]`. `serviceAccount` defaults to `default`. For
+# pods with `--slots=3`, add `slots: 3`.
 leases: []
 
-# groups -- Groups for locks and shards, and the service accounts of their pods: `[{name:
-# shop, namespace: shop, serviceAccount: shop}]`. RBAC has no prefixes, so the Role covers
-# every Lease of the namespace. With `validation`, a policy limits the account's writes to
-# its groups and its entries under `leases`.
+# groups -- [Groups](../../docs/reference/rbac.md#groups) and the service accounts of
+# their pods: `[{name: shop, namespace: shop, serviceAccount: shop}]`. Without
+# `validation`, such an account can write every Lease of its namespace.
 groups: []
 
 # namespaces -- Namespaces in which every pod may use every Lease, including those of
@@ -37,10 +32,8 @@ groups: []
 namespaces: []
 
 guard:
-  # guard.enabled -- Install the validating policy that denies deleting a Lease that
-  # Tenure created, lowering its generation, releasing it on the holder's behalf,
-  # changing or deleting a lock by hand, and deleting the record of a group's runs or jobs. Needs
-  # Kubernetes 1.30; `auto` follows the cluster.
+  # guard.enabled -- Deny accidental changes to the Leases that Tenure created. `auto`
+  # follows the cluster.
   enabled: auto
 
 customResource:

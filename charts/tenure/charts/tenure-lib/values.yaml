@@ -23,14 +23,12 @@ resources:
 # platforms that assign them, such as OpenShift.
 user: 65532
 
-# probes -- `wrap` makes the probes of an `exec` container pass while its command waits for
-# the lease. `keep` leaves them unchanged, for an image without `exec --probe-state`. `auto`
-# wraps unless the image appears to be such a one.
+# probes -- `wrap` makes the probes of an `exec` container pass while its command waits.
+# `keep` leaves them unchanged. `auto` wraps unless the image appears too old for that.
 probes: auto
 
 # settings -- Sidecar settings for all pods, such as `{rideOut: 2m}` or `{preset: fast}`.
-# Accepts only the configuration keys in the `values.schema.json` of `tenure-lib`, mainly
-# timings, shutdown and logging. Pass other settings as flags.
+# The `values.schema.json` of `tenure-lib` lists the keys. Pass other settings as flags.
 settings: {}
 
 # extraArgs -- Additional sidecar flags, such as `[--events=false]`. Flags override
@@ -43,6 +41,5 @@ readinessProbe:
   enabled: true
 
 # labelPod -- Label pods `tenure.dev/role: holder` or `standby`, as a routing hint for
-# Services. The label can be outdated. The `tenure` chart also installs a policy that
-# limits each sidecar to this label on its own pod.
+# Services. This grants `patch` on pods, which the `tenure` chart limits to that label.
 labelPod: false
