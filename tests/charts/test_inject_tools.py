@@ -20,7 +20,8 @@ pytestmark = pytest.mark.thorough
 
 GUIDE = "docs/guides/gitops.md"
 HELM = "docs/guides/helm.md"
-REFERENCE = "docs/reference/inject.md"
+INSTALL = "docs/guides/install.md"
+REFERENCE = "docs/reference/annotations.md"
 PLUGIN = ROOT / "sidecar/inject/helm-plugin"
 EXEC = "--exec=shop --command=/server"
 # What YAML libraries disagree on, as people and programs write it.
@@ -308,7 +309,7 @@ def test_the_guide_installs_the_policy_before_the_workloads(kubernetes, tmp_path
     with ControlPlane() as server:
         terminal = Administrator(tmp_path, started, server, helm)
         terminal.add_account("default")
-        (script,) = commands(GUIDE, "Ordering with the admission policy")
+        (script,) = commands(INSTALL, "Ordering with the admission policy")
         version = f"1.{binaries.minor()}"
         if binaries.minor() < 36:
             beta = "admissionregistration.k8s.io/v1beta1/MutatingAdmissionPolicy"
