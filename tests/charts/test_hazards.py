@@ -166,6 +166,7 @@ def test_a_misspelt_name_accepts_nothing(tmp_path):
 
 
 def test_the_manual_lists_every_hazard():
-    page = (ROOT / "docs/reference/hazards.md").read_text(encoding="utf-8")
-    listed = re.findall(r"^\| `([a-z-]+)` \|", page, re.MULTILINE)
+    page = (ROOT / "docs/operations/check.md").read_text(encoding="utf-8")
+    _, hazards = page.split("\n## Hazards\n")
+    listed = re.findall(r"^\| `([a-z-]+)` \|", hazards, re.MULTILINE)
     assert sorted(listed) == sorted(json.loads(run("export-tables").stdout)["hazards"])

@@ -24,7 +24,7 @@ def quoted_messages(page):
     """In tables; those of the chart begin with its name."""
     for cell in re.findall(r"^\| \d+ \| `([^`]+)`", page, re.MULTILINE):
         yield cell
-    for quoted in re.findall(r"`([A-Z][a-z]+ [a-z][^`]*)`", page):
+    for quoted in re.findall(r"`((?:[A-Z][a-z]*|the|no) [A-Za-z][^`]*)`", page):
         if quoted not in ERRORS_OF_THE_SYSTEM:
             yield quoted
 
