@@ -21,7 +21,7 @@ FIELDS = {
     "charts/tenure/Chart.yaml": CHART,
     "charts/tenure/README.md": r'image\.tag` \| `"',
     "charts/tenure/charts/tenure-lib/Chart.yaml": CHART,
-    "charts/tenure/charts/tenure-lib/README.md": r'image\.tag` \| `"|^  version: ">=',
+    "charts/tenure/charts/tenure-lib/README.md": r'image\.tag` \| `"|name: tenure-lib, version: ">=',
     "charts/tenure/charts/tenure-lib/values.yaml": r'^  tag: "',
     "clients/cpp/CMakeLists.txt": r"^project\(tenure_client VERSION ",
     "clients/java/README.md": r"^  <version>",
@@ -31,7 +31,6 @@ FIELDS = {
     "clients/python/src/tenure/__init__.py": r'^__version__ = "',
     "clients/shedlock/README.md": r"^  <version>",
     "clients/shedlock/pom.xml": r"^  <version>",
-    "docs/reference/installation.md": r'name: tenure-lib, version: ">=',
     "examples/spring-scheduled/pom.xml": r"<tenure\.version>",
     "sidecar/inject/helm-plugin/plugin.yaml": r"^version: ",
 }
@@ -43,7 +42,7 @@ PAGES = (
 )  # fmt: skip
 # These pages also name earlier releases.
 HISTORY = (
-    "docs/guides/upgrade.md", "docs/reference/compatibility.md", "docs/development/adr/",
+    "docs/guides/upgrade.md", "docs/development/adr/",
     "docs/benchmarks.md", "docs/development/benchmarks.md",
 )  # fmt: skip
 

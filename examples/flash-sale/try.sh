@@ -1,5 +1,5 @@
 #!/bin/sh
-# Two pods sell three of ten pairs each, in the three ways of README.md.
+# Two pods sell three of ten pairs each, in the three ways of ../README.md.
 set -eu
 
 cd "$(dirname "$0")"

@@ -34,7 +34,7 @@ constexpr Duration kBetweenWrites = milliseconds(150);
 // An adapter may have a runtime to start, on a machine that is busy.
 constexpr Duration kWriteLimit = seconds(30);
 constexpr Duration kNewsLimit = seconds(5);
-// Silence of a sidecar is a no (clients/README.md, rule 2).
+// Silence of a sidecar is a no (client-protocol.md, rule 2).
 constexpr Duration kCheckLimit = seconds(1);
 constexpr int kMostRaises = 5;
 

@@ -183,7 +183,7 @@ def test_the_guide_ends_a_hold(admin: Administrator) -> None:
     pod = member(admin, "a")
     grant = post(pod, "/v1/lock?key=refresh&wait=30s&holdAtLeast=1h")["grant"]
     post(pod, f"/v1/unlock?grant={grant}")
-    (script,) = commands("docs/reference/locks.md", "End a hold early")
+    (script,) = commands("docs/guides/locks.md", "End a hold early")
     admin.run(script.replace("shop.", "orders."))
     post(pod, "/v1/lock?key=refresh&wait=30s")
 

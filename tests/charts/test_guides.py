@@ -17,7 +17,7 @@ from tests.harness.workload import write_kubeconfig
 
 INSTALL = "docs/guides/install.md"
 UPGRADE = "docs/guides/upgrade.md"
-METHODS = "docs/reference/installation.md"
+LIBRARY = "charts/tenure/charts/tenure-lib/README.md"
 CRONJOBS = "docs/guides/cronjobs.md"
 DEPLOYMENTS = "docs/guides/deployments.md"
 
@@ -130,7 +130,7 @@ def test_a_deployment_gets_its_lease_by_tenure_inject(operator):
 
 
 def test_a_cronjob_is_guarded_by_the_library_chart(operator):
-    operator.follow(METHODS, "Use the library chart")
+    operator.follow(LIBRARY, "Use the library chart")
     assert_the_job_runs_once(operator)
 
 
@@ -142,7 +142,7 @@ def test_an_upgrade_keeps_the_pull_secret_and_an_uninstall_removes_the_leases(op
     holder.stop()
     operator.follow(INSTALL, "Use a private registry")
     operator.follow(INSTALL, "Upgrade")
-    operator.follow(METHODS, "Render the chart without a cluster")
+    operator.follow(INSTALL, "Render the chart without a cluster")
     assert "# Rendered for Kubernetes v1.34" in (operator.folder / "tenure.yaml").read_text()
     assert "registry-login" in operator.run("helm get values tenure -n tenure-system")
 

@@ -22,8 +22,7 @@ MAINTENANCE = "docs/operations/maintenance.md"
 MONITORING = "docs/operations/monitoring.md"
 RESTORE = "docs/operations/restore-and-migration.md"
 TROUBLESHOOTING = "docs/operations/troubleshooting.md"
-NETWORK = "docs/guides/network-policy.md"
-MESH = "docs/guides/service-mesh.md"
+NETWORK = "docs/guides/network.md"
 
 # Far longer than a test waits, so that expiry cannot pass for a release.
 LEDGER = ("--lease=ledger", "--ride-out=10m", "--renew-interval=1s")
@@ -104,7 +103,7 @@ def test_every_block_of_commands_has_a_test():
     jobs = here.with_name("test_overdue_jobs.py").read_text()
     tested |= set(re.findall(r'follow\("(docs/.+?)", "(.+?)"', jobs))
     pages = [path.relative_to(ROOT) for path in (ROOT / "docs/operations").glob("*.md")]
-    for page in (*map(str, pages), NETWORK, MESH):
+    for page in (*map(str, pages), NETWORK):
         parts = re.split(r"^#+ (.*)\n(?=\n)", (ROOT / page).read_text(), flags=re.MULTILINE)
         for title, text in zip(parts[1::2], parts[2::2], strict=True):
             if re.search(r"^(```sh|kubectl |tenure |helm )", text, re.MULTILINE):
@@ -336,8 +335,8 @@ def test_the_network_policy_names_every_api_server(admin, family, prefix, bits):
 @pytest.mark.injection
 def test_a_mesh_is_bypassed_and_its_proxy_outlives_the_sidecar(admin):
     deploy(admin)
-    admin.follow(MESH, "Istio")
-    admin.follow(MESH, "Linkerd")
+    admin.follow(NETWORK, "Istio")
+    admin.follow(NETWORK, "Linkerd")
     template = json.loads(admin.run("kubectl get deployment ledger -o json"))["spec"]["template"]
     annotations = template["metadata"]["annotations"]
     assert annotations["traffic.sidecar.istio.io/excludeOutboundIPRanges"] == "10.96.0.1/32"

@@ -13,7 +13,7 @@ from tests.harness.project import IMAGE
 pytestmark = pytest.mark.thorough
 
 SAY = ["sh", "-c", "echo under $TENURE_GENERATION"]
-GUIDE = "docs/guides/without-linux.md"
+GUIDE = "docs/guides/install.md"
 
 
 def linked():

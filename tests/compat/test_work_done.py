@@ -98,7 +98,7 @@ def test_every_program_of_a_release_has_a_row(release):
     rows = [program for program in PROGRAMS if program.release == release]
     earlier = map(code_blocks, releases.RELEASES[: releases.RELEASES.index(release)])
     published = {source for source, _ in code_blocks(release).difference(*earlier)}
-    published |= {str(page.parent.relative_to(tree)) for page in tree.glob("examples/*/README.md")}
+    published |= {str(path.relative_to(tree)) for path in tree.glob("examples/*") if path.is_dir()}
     published -= {
         f"{program.source.partition('#')[0]}#{name}" for program in rows for name in program.imports
     }

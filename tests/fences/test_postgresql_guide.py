@@ -42,7 +42,7 @@ def test_a_fenced_table_accepts_the_holder_and_rejects_its_predecessor(terminal)
 
     lease = "tenure fence postgres --lease billing --table invoice"
     terminal.run(f"{lease} | psql -v ON_ERROR_STOP=1")
-    terminal.follow("docs/reference/postgres-fence.md", "Jobs without the PG variables")
+    terminal.follow(GUIDE, "Jobs without the PG variables")
     terminal.run(f"{lease} --remove | psql -v ON_ERROR_STOP=1")
 
     terminal.follow(GUIDE, "Share a table with other writers")

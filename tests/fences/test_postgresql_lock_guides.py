@@ -50,7 +50,7 @@ def create(terminal, page, heading):
 def test_the_guides_callers_take_turns_and_skip(terminal):
     terminal.follow(LOCKS, "Fence the table")
     assert terminal.follow(LOCKS, "Write under the lock") == "123\n456\n"
-    said = terminal.follow("docs/reference/locks.md", "Skip work that is under way")
+    said = terminal.follow("docs/guides/locks.md", "Skip work that is under way")
     assert said == "refreshing\nskipped\n"
 
 

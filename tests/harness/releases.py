@@ -11,7 +11,7 @@ import pytest
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 COMPAT = ROOT / "tests/compat"
-# The oldest first. docs/reference/compatibility.md has their version numbers.
+# The oldest first: three builds of 0.1.0, then 0.2.0 and 0.3.0.
 RELEASES = ("dd7b0af", "0f8e0ab", "20951ecf", "34f421ad", "295eebd6")
 WITHOUT_GRANTS = RELEASES[:2]  # these have no terms, runs, locks or shards for clients
 WITH_RUNS_BY_KEY = RELEASES[3:]  # these also record attempts

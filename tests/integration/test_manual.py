@@ -8,7 +8,6 @@ from tests.harness.manual import BLOCK, ROOT, Terminal, blocks, commands, shown
 from tests.harness.waiting import eventually
 
 TUTORIAL = "docs/getting-started.md"
-LOCAL = "docs/guides/local-development.md"
 TIMINGS = "docs/guides/lease-timings.md"
 
 
@@ -77,22 +76,22 @@ def test_the_readmes_schedule_lock_and_shards_run(terminal):
 
 
 def test_a_lease_moves_between_two_local_contenders(terminal):
-    server, first, second = commands(LOCAL, "Run two contenders")[0].splitlines()
+    server, first, second = commands(TUTORIAL, "Run two contenders")[0].splitlines()
     terminal.start(server)
     eventually((terminal.folder / "dev.kubeconfig").exists)
     terminal.start(first)
     eventually(lambda: "held, generation" in terminal.run("tenure status --instance a || :"))
     terminal.start(second)
     eventually(lambda: "held by a" in terminal.run("tenure status --instance b || :"))
-    assert "b holds lease demo" in terminal.follow(LOCAL, "Move the lease")
+    assert "b holds lease demo" in terminal.follow(TUTORIAL, "Move the lease")
 
 
 @pytest.mark.thorough
 def test_each_firing_of_two_local_replicas_runs_once(terminal):
     heading = "Run a scheduled function in two replicas"
-    terminal.create_files(LOCAL, heading)
+    terminal.create_files(TUTORIAL, heading)
     terminal.environment["PYTHONPATH"] = str(ROOT / "clients/python/src")
-    sidecar, *programs = commands(LOCAL, heading)[0].splitlines()
+    sidecar, *programs = commands(TUTORIAL, heading)[0].splitlines()
     terminal.start(sidecar)
     eventually((terminal.folder / "tenure/control.sock").exists)
     replicas = [terminal.start(program) for program in programs]
@@ -107,7 +106,7 @@ def test_each_firing_of_two_local_replicas_runs_once(terminal):
 
 
 def test_a_command_runs_without_a_lease(terminal):
-    assert "no lease needed" in terminal.follow(LOCAL, "Run without a lease").splitlines()
+    assert "no lease needed" in terminal.follow(TUTORIAL, "Run without a lease").splitlines()
 
 
 def test_a_quoted_command_line_gets_a_hint(terminal):
@@ -132,7 +131,7 @@ def test_each_guide_has_its_own_service_account():
 @pytest.mark.parametrize(
     ("page", "heading"),
     [
-        ("docs/reference/workloads.md", "Poll without a client library"),
+        ("docs/guides/deployments.md", "Poll without a client library"),
         ("docs/guides/read-the-generation.md", "Ask before each write"),
     ],
 )
