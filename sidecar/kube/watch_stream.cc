@@ -20,7 +20,6 @@ namespace {
 
 using Kind = WatchEvent::Kind;
 
-// Beyond this many doublings every delay is at its limit.
 // While a holder renews at the default interval, events arrive often enough
 // that TCP sends no keepalive probes.
 constexpr Patience kPatience{std::chrono::seconds(6), std::chrono::seconds(3)};
