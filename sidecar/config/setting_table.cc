@@ -113,8 +113,10 @@ const auto kTable = std::to_array<SettingSpec>({
      "moment, and only the fence protects.",
      0, "wait|take"},
     {kTaking, "min-generation", 0, &Settings::min_generation, "N", "0",
-     "Every generation is above this. Set it after a cluster was moved, or if "
-     "the Lease's generation cannot be read. 0: off.",
+     "Every generation of the lease is above this. Set it after a cluster was "
+     "moved, or if "
+     "the Lease's generation cannot be read. Locks and shards need "
+     "--generation-offset instead. 0: off.",
      kMaxMinGeneration},
     {kTaking, "max-foreign-duration", 0, &Settings::max_foreign_duration,
      "DURATION", "",

@@ -7,6 +7,14 @@
 #include "sidecar/fence/postgres_sql.h"
 
 namespace tenure::fence {
+namespace {
+
+constexpr char kRemovalHeader[] =
+    "-- Removes the fence: ends the current term's sessions, drops its "
+    "account, and\n"
+    "-- forgets the generation. The last removal also drops tenure_account.\n";
+
+}  // namespace
 
 // Defined by embedded_sql.cc.in.
 extern const char kPostgresAccountsSql[];
@@ -28,7 +36,8 @@ std::string MysqlLiteral(std::string_view text) {
 std::string PostgresAccountSql(const AccountFence& fence) {
   return "-- Printed by tenure fence postgres. One statement, safe to "
          "repeat.\n" +
-         std::string(fence.remove ? "" : kPostgresAccountsHeaderSql) +
+         std::string(fence.remove ? kRemovalHeader
+                                  : kPostgresAccountsHeaderSql) +
          "DO $tenure$\nDECLARE\n"
          "  given_leases text[] := " +
          PostgresArray(fence.leases) +
@@ -47,14 +56,14 @@ std::string PostgresAccountSql(const AccountFence& fence) {
 
 std::string MysqlAccountSql(const AccountFence& fence) {
   // A procedure keeps the SQL mode under which it was created.
-  std::string sql = "-- Printed by tenure fence mysql. Safe to repeat.\n" +
-                    std::string(fence.remove ? "" : kMysqlHeaderSql) +
-                    "SET NAMES utf8mb4;\n"
-                    "SET @tenure_sql_mode = @@sql_mode;\n"
-                    "SET sql_mode = 'STRICT_ALL_TABLES';\n"
-                    "DELIMITER //\n\n" +
-                    (fence.remove ? kMysqlRemoveSql : kMysqlSql) +
-                    "\nDELIMITER ;\n";
+  std::string sql =
+      "-- Printed by tenure fence mysql. Safe to repeat.\n" +
+      std::string(fence.remove ? kRemovalHeader : kMysqlHeaderSql) +
+      "SET NAMES utf8mb4;\n"
+      "SET @tenure_sql_mode = @@sql_mode;\n"
+      "SET sql_mode = 'STRICT_ALL_TABLES';\n"
+      "DELIMITER //\n\n" +
+      (fence.remove ? kMysqlRemoveSql : kMysqlSql) + "\nDELIMITER ;\n";
   for (const std::string& lease : fence.leases) {
     const std::string names =
         MysqlLiteral(lease) + ", " + MysqlLiteral(fence.role);

@@ -42,8 +42,9 @@ Result<std::vector<std::string>> CallProcedure(
   } else if (error.code == ErrorCode::kConflict) {
     error.message +=
         ". Another holder has taken over. If every holder is stale, the "
-        "cluster was restored or moved: set --min-generation. An --embedded "
-        "sidecar also needs that after a restart";
+        "cluster was restored or moved: set --min-generation, or for a key "
+        "--generation-offset. An --embedded sidecar also needs that after a "
+        "restart";
   } else if (error.code == ErrorCode::kForbidden) {
     error.message +=
         ". Give each namespace its own --role and --login. If the job has "

@@ -90,7 +90,9 @@ std::string PostgresShardName(std::string_view group, int shard, int shards) {
 std::string PostgresFenceSql(const PostgresFence& fence) {
   std::string sql =
       "-- Printed by tenure fence postgres. One statement, safe to repeat.\n";
-  if (!fence.remove) sql += kPostgresHeaderSql;
+  sql += fence.remove
+             ? "-- Removes the fence: the tables accept stale writers again.\n"
+             : kPostgresHeaderSql;
   sql += "DO $tenure$\nDECLARE\n";
   const auto declare = [&](const std::string& name, const std::string& value) {
     sql += "  given_" + name + " := " + value + ";\n";

@@ -79,5 +79,6 @@ def test_the_header_names_what_runs_as_the_installer_and_a_removal_installs_noth
     definers = re.findall(r"(?:FUNCTION|PROCEDURE) tenure\w*\.(\w+)\([^$;/]*SECURITY DEFINER", sql)
     assert set(re.findall(r"\w+", listed)) == set(definers) - {"check_installer"}
     removal = run("fence", *words, "--remove").stdout
+    assert removal.splitlines()[1].startswith("-- Removes the fence")
     created = re.findall(r"CREATE.*(?:FUNCTION|PROCEDURE|TABLE) ([\w.]+)", removal)
     assert all(f"DROP PROCEDURE {name};" in removal for name in created)

@@ -136,8 +136,8 @@ BEGIN
       MESSAGE = concat('stale generation ', generation, ' of ', lease,
                        '; the store has ', stored.generation),
       HINT = 'Another holder has taken over. Stop working; do not retry. '
-             'If every holder is stale, the cluster was restored or moved: set --min-generation. '
-             'An --embedded sidecar also needs that after a restart.';
+             'If every holder is stale, the cluster was restored or moved: set --min-generation, '
+             'or for a key or shard --generation-offset. An --embedded sidecar also needs that after a restart.';
   END IF;
   -- Raising here would be too late, because the writer may have read already.
   RAISE USING ERRCODE = 'FE003', DETAIL = details,

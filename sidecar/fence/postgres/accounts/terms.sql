@@ -33,8 +33,8 @@ BEGIN
     RAISE USING ERRCODE = 'FE001',
       MESSAGE = concat('stale generation ', generation, ' of ', lease, '; the store has ', newest),
       HINT = 'Another holder has taken over. Stop working; do not retry. '
-             'If every holder is stale, the cluster was restored or moved: set --min-generation. '
-             'An --embedded sidecar also needs that after a restart.';
+             'If every holder is stale, the cluster was restored or moved: set --min-generation, '
+             'or for a key or shard --generation-offset. An --embedded sidecar also needs that after a restart.';
   END IF;
   RETURN stored;
 END $$;
@@ -85,7 +85,7 @@ BEGIN
   IF generation = stored.generation AND holder IS DISTINCT FROM stored.holder THEN
     RAISE USING ERRCODE = 'FE001',
       MESSAGE = concat('generation ', generation, ' of ', lease, ' belongs to ', stored.holder),
-      HINT = 'Stop working. If the cluster was restored or moved, set --min-generation.';
+      HINT = 'Stop working. If the cluster was restored or moved, set --min-generation, or for a key --generation-offset.';
   END IF;
   IF current_setting('synchronous_commit') = 'off' THEN
     PERFORM set_config('synchronous_commit', 'on', true);
