@@ -125,11 +125,19 @@ bool GuardedCronJobs::ClaimByPod(const PastRun& run,
     name.resize(dash);
     if (cronjobs_.contains(name)) break;
   }
-  if (const auto job = owner_of_job_.find(name); job != owner_of_job_.end()) {
-    name = job->second;
-    cronjobs_[name].jobs[job->first].recorded.insert(run.outcome);
+  PastRun claimed = run;
+  if (const auto owner = owner_of_job_.find(name);
+      owner != owner_of_job_.end()) {
+    name = owner->second;
+    auto& job = cronjobs_[name].jobs[owner->first];
+    job.recorded.insert(run.outcome);
+    // The Lease shows only the signal that ended such a run.
+    if (!run.error.empty() && job.result &&
+        job.result->error.ends_with("DeadlineExceeded")) {
+      claimed.error += "; " + job.result->error;
+    }
   }
-  cronjobs_[name].summary.runs.push_back(run);
+  cronjobs_[name].summary.runs.push_back(claimed);
   owners->insert(name);
   return true;
 }

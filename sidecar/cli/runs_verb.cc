@@ -293,9 +293,10 @@ int ListByKey(const KeyChoice& choice, const Request& request,
   list->jobs = *std::move(jobs);
   const bool nothing = list->runs.empty() && list->jobs.empty();
   std::string source = nothing ? GroupText(choice.group, client) : "";
-  if (choice.key.ends_with('*')) {
+  if (!choice.key.empty() && !source.contains("no such group")) {
     source +=
-        " for that exact key; --lock takes no pattern, so omit it to list all "
+        " for that exact key; --lock takes no pattern or GROUP/ prefix, so "
+        "omit it to list all "
         "keys";
   }
   const int code = Print(*list, request, source);
@@ -378,6 +379,12 @@ int RunRuns(const config::VerbCall& call) {
              ? "expected nothing or `forget ID`, found \"forget\" without an id"
              : words.front() + " needs a scheduled job") +
             "; name a job with --group and --lock",
+        kExitUsage);
+  }
+  if (config::FlagValue(*flags, "lease", "").contains('/')) {
+    return config::Refuse(
+        "--lease: expected the name of a Lease, without cronjob/ or lease/; "
+        "`tenure list` shows the names",
         kExitUsage);
   }
   const Result<Request> request = ReadRequest(*flags);

@@ -55,8 +55,8 @@ class Cluster(http.server.HTTPServer):
         made["status"] = {"lastScheduleTime": at(fired), "lastSuccessfulTime": at(succeeded)}
         self.add("cronjobs", made, name=name, creationTimestamp=at(-1000))
 
-    def job(self, owner: str, end: str = "", ready: int = 0) -> None:
-        condition = {"type": end, "status": "True", "lastTransitionTime": at(2.1), "reason": "Why"}
+    def job(self, owner: str, end: str = "", ready: int = 0, reason: str = "Why") -> None:
+        condition = {"type": end, "status": "True", "lastTransitionTime": at(2.1), "reason": reason}
         made = {"status": {"conditions": [condition] if end else None, "ready": ready}}
         owners = [{"kind": "CronJob", "name": owner}]
         self.add("jobs", made, name=f"{owner}-29980920", ownerReferences=owners)
@@ -153,3 +153,11 @@ def test_a_cronjob_under_a_lock_has_one_row(cluster: Cluster) -> None:
     cluster.add("leases", lease, **lease["metadata"])
     shown = cluster.shown("lastError")
     assert shown == {"keyed": "run report exited with 3", "other": "run other exited with 3"}
+
+
+def test_a_run_that_its_deadline_ended_names_that_cause(cluster: Cluster) -> None:
+    cluster.cronjob("bill", 2, -21)
+    cluster.job("bill", "Failed", reason="DeadlineExceeded")
+    cluster.lease(("bill-29980920", 2.1, 143))
+    error = cluster.shown("lastError")["bill"]
+    assert error.endswith("exited with 143; Job bill-29980920 failed: DeadlineExceeded")

@@ -116,3 +116,5 @@ def test_several_namespaces_and_pasted_names_get_advice(dev: Any) -> None:
     assert "use -A" in runs(dev.kubeconfig, "-na", "-ndefault", "--check", code=64).stderr
     assert "--group GROUP --lock KEY" in runs(dev.kubeconfig, "shop/bill", code=64).stderr
     assert "no pattern" in runs(dev.kubeconfig, "--group=shop", "--lock=export:*").stderr
+    assert "that exact key" in runs(dev.kubeconfig, "--group=shop", "--lock=shop/bill").stderr
+    assert "`tenure list`" in runs(dev.kubeconfig, "--lease=cronjob/bill", code=64).stderr
