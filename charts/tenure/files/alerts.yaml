@@ -33,7 +33,7 @@ groups:
     annotations:
       summary: The pod {{ $labels.pod }} could not take the lease {{ $labels.lease }}
       description: >-
-        It would stay without work if the holder ended. Mostly a right is missing. The reason:
+        It cannot take over if the holder stops. Usually a permission is missing. See the cause with
         `kubectl -n {{ $labels.namespace }} exec {{ $labels.pod }} -c tenure -- /tenure status`.
   - alert: TenureUncertain
     expr: max by (namespace, lease, pod) (tenure_authority_state{state="uncertain"}) == 1
@@ -42,7 +42,7 @@ groups:
     annotations:
       summary: The pod {{ $labels.pod }} does not know who holds the lease {{ $labels.lease }}
       description: >-
-        It does no work until it knows. Mostly it cannot reach the API server:
+        It does no work until it knows. Usually it cannot reach the API server:
         `kubectl -n {{ $labels.namespace }} logs {{ $labels.pod }} -c tenure`.
   - alert: TenureLeaseChangesHands
     # Counts lost terms and sidecar restarts. Releases are normal: each Job ends with one.
@@ -80,7 +80,7 @@ groups:
       summary: The generation of the lease {{ $labels.lease }} in {{ $labels.namespace }} is lower than before
       description: >-
         Stores that remember a higher one refuse the real holder. It happens when the cluster was
-        restored or moved. The way out is in docs/operations/restore-and-migration.md.
+        restored or moved. Follow docs/operations/restore-and-migration.md.
   - alert: TenureGroupUnavailable
     expr: min by (namespace, group, pod) (tenure_group_member * tenure_group_view_fresh) == 0
     for: 2m

@@ -1070,8 +1070,8 @@ spec:
         severity: critical
     - alert: TenureCannotTakeLease
       annotations:
-        description: 'It would stay without work if the holder ended. Mostly a right is missing. The reason:
-          `kubectl -n {{ $labels.namespace }} exec {{ $labels.pod }} -c tenure -- /tenure status`.'
+        description: It cannot take over if the holder stops. Usually a permission is missing. See the
+          cause with `kubectl -n {{ $labels.namespace }} exec {{ $labels.pod }} -c tenure -- /tenure status`.
         summary: The pod {{ $labels.pod }} could not take the lease {{ $labels.lease }}
       expr: max by (namespace, lease, pod) (tenure_acquisition_refused unless tenure_lease_paused == 1)
         == 1
@@ -1080,7 +1080,7 @@ spec:
         severity: warning
     - alert: TenureUncertain
       annotations:
-        description: 'It does no work until it knows. Mostly it cannot reach the API server: `kubectl
+        description: 'It does no work until it knows. Usually it cannot reach the API server: `kubectl
           -n {{ $labels.namespace }} logs {{ $labels.pod }} -c tenure`.'
         summary: The pod {{ $labels.pod }} does not know who holds the lease {{ $labels.lease }}
       expr: max by (namespace, lease, pod) (tenure_authority_state{state="uncertain"}) == 1
@@ -1111,7 +1111,7 @@ spec:
     - alert: TenureGenerationWentBack
       annotations:
         description: Stores that remember a higher one refuse the real holder. It happens when the cluster
-          was restored or moved. The way out is in docs/operations/restore-and-migration.md.
+          was restored or moved. Follow docs/operations/restore-and-migration.md.
         summary: The generation of the lease {{ $labels.lease }} in {{ $labels.namespace }} is lower than
           before
       expr: max by (namespace, lease) (tenure_lease_generation and tenure_lease_held == 1) < on (namespace,
