@@ -261,12 +261,16 @@ Result<KeyChoice> ReadKeyChoice(const config::ParsedFlags& flags) {
 }
 
 // Follows "no run is recorded in".
-std::string GroupText(const std::string& group, AdminClient* client) {
-  std::string text = "group " + client->name_space() + "/" + group;
+std::string GroupText(const KeyChoice& choice, AdminClient* client) {
+  const std::string text = "group " + client->name_space() + "/" + choice.group;
   for (const char* label : {kube::kGroupLabel, kube::kRunsLabel}) {
     const auto found =
-        ListGroups(label, client->name_space(), group, &client->api());
-    if (!found || !found->empty()) return text;
+        ListGroups(label, client->name_space(), choice.group, &client->api());
+    if (found && found->empty()) continue;
+    if (choice.key.empty()) return text;
+    return text +
+           " for that exact key; --lock takes no pattern or GROUP/ prefix, so "
+           "omit it to list all keys";
   }
   return text +
          ", and there is no such group; `tenure locks -A` lists the groups of "
@@ -292,14 +296,8 @@ int ListByKey(const KeyChoice& choice, const Request& request,
   }
   list->jobs = *std::move(jobs);
   const bool nothing = list->runs.empty() && list->jobs.empty();
-  std::string source = nothing ? GroupText(choice.group, client) : "";
-  if (!choice.key.empty() && !source.contains("no such group")) {
-    source +=
-        " for that exact key; --lock takes no pattern or GROUP/ prefix, so "
-        "omit it to list all "
-        "keys";
-  }
-  const int code = Print(*list, request, source);
+  const int code =
+      Print(*list, request, nothing ? GroupText(choice, client) : "");
   if (!request.check || !list->jobs.empty()) return code;
   return config::Refuse(NoJobText(name_space, choice.group, choice.key),
                         kExitOverdue);

@@ -114,9 +114,8 @@ const auto kTable = std::to_array<SettingSpec>({
      0, "wait|take"},
     {kTaking, "min-generation", 0, &Settings::min_generation, "N", "0",
      "Every generation of the lease is above this. Set it after a cluster was "
-     "moved, or if "
-     "the Lease's generation cannot be read. Locks and shards need "
-     "--generation-offset instead. 0: off.",
+     "moved, or if the Lease's generation cannot be read. Locks and shards "
+     "need --generation-offset instead. 0: off.",
      kMaxMinGeneration},
     {kTaking, "max-foreign-duration", 0, &Settings::max_foreign_duration,
      "DURATION", "",
