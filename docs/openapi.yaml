@@ -177,7 +177,7 @@ paths:
         schema: {type: integer, minimum: 0, maximum: 255}
       - name: release
         in: query
-        description: After a term, a waiting pod gets the lease at once instead of after --step-aside-after.
+        description: After a term, a waiting pod gets the lease at once instead of after some seconds.
         schema: {type: boolean}
       - {name: error, in: query, description: The error text of a scheduled job., schema: {type: string}}
       - {name: withdraw, in: query, description: The work of a scheduled job never began., schema: {type: boolean}}
