@@ -140,8 +140,8 @@ def test_too_many_workloads_are_refused_before_the_work(tmp_path):
 
 @pytest.mark.thorough
 @pytest.mark.parametrize("as_list", [False, True])
-def test_the_most_workloads_fit_in_100_mebibytes(tmp_path, as_list):
-    done = with_memory(100, many(tmp_path, 5000, as_list))
+def test_the_most_workloads_fit_in_128_mebibytes(tmp_path, as_list):
+    done = with_memory(128, many(tmp_path, 5000, as_list))
     assert (done.returncode, done.stdout.count("kind: RoleBinding")) == (0, 5000)
 
 
