@@ -64,16 +64,22 @@ target_link_libraries(tenure_dep_prometheus INTERFACE
   tenure_archive_prometheus)
 
 find_library(TENURE_ARCHIVE_z libz.a REQUIRED)
-add_library(tenure_archive_databases INTERFACE IMPORTED GLOBAL)
 foreach(_library pq pgcommon_shlib pgport_shlib mariadbclient)
-  target_link_libraries(tenure_archive_databases INTERFACE
-    "${TENURE_DEPS_PREFIX}/lib/lib${_library}.a")
+  add_library(tenure_archive_${_library} STATIC IMPORTED GLOBAL)
+  set_target_properties(tenure_archive_${_library} PROPERTIES
+    IMPORTED_LOCATION "${TENURE_DEPS_PREFIX}/lib/lib${_library}.a"
+    INTERFACE_INCLUDE_DIRECTORIES "${TENURE_DEPS_PREFIX}/include")
 endforeach()
-target_link_libraries(tenure_archive_databases INTERFACE
+target_link_libraries(tenure_archive_pq INTERFACE tenure_archive_pgcommon_shlib OpenSSL::SSL)
+target_link_libraries(tenure_archive_pgcommon_shlib INTERFACE
+  tenure_archive_pgport_shlib OpenSSL::Crypto)
+target_link_libraries(tenure_archive_pgport_shlib INTERFACE OpenSSL::Crypto)
+target_link_libraries(tenure_archive_mariadbclient INTERFACE
   OpenSSL::SSL OpenSSL::Crypto "${TENURE_ARCHIVE_z}")
-target_include_directories(tenure_archive_databases INTERFACE
-  "${TENURE_DEPS_PREFIX}/include" "${TENURE_DEPS_PREFIX}/include/mariadb")
-target_link_libraries(tenure_dep_database_clients INTERFACE tenure_archive_databases)
+target_include_directories(tenure_archive_mariadbclient INTERFACE
+  "${TENURE_DEPS_PREFIX}/include/mariadb")
+target_link_libraries(tenure_dep_database_clients INTERFACE
+  tenure_archive_pq tenure_archive_mariadbclient)
 
 # The program must start in any image, so it needs no loader and no library there.
 # The sanitizers' run-times need the shared ones.
