@@ -106,7 +106,9 @@ def exclusive(history: History) -> Findings:
 def _explains_busy(history: History, owner: Call, call: Call) -> bool:
     setup = history.setup
     spans = [hold for attempt in owner.attempts for hold in hold_of(history, attempt)]
-    queued = owner.timeout > 0 and not history.faults_of("*", ["finalizer"], call.asked, call.asked)
+    # Once the finalizer is gone, a waiting caller may have the record before it is told so.
+    blocked = all(history.faults_of("*", ["finalizer"], at, at) for at in (call.asked, call.told))
+    queued = owner.timeout > 0 and not blocked
     if owner.attempts or queued or owner.answer in ("killed", ""):
         lost = history.faults_of(owner.pod, GRANT_ENDING, owner.asked, owner.told) or any(
             attempt.result != "failed" for attempt in owner.attempts

@@ -137,6 +137,11 @@ CASES = {
         )
         for who, kind in (("*", "throttled"), ("*", "rollback"), ("a", "outage"))
     },
+    "O2 busy behind a finalizer": (
+        "1 a.1 ask k lock k 5 0\n2 b.1 ask k lock k 2 0\n5 b.1 told busy\n6 a.1 told error",
+        fault("*", "finalizer", 0, 9),
+        fault("*", "finalizer", 0, 4),
+    ),
     "O2 busy after a failure": (
         "1 a.1 ask k lock k 0 0" + work("a.1", "k", 5, 1, 2, "SUBJECT") + "2 a.1 told error"
         + busy(9),
