@@ -262,7 +262,7 @@ Result<KeyChoice> ReadKeyChoice(const config::ParsedFlags& flags) {
 
 // Follows "no run is recorded in".
 std::string GroupText(const KeyChoice& choice, AdminClient* client) {
-  const std::string text = "group " + client->name_space() + "/" + choice.group;
+  std::string text = "group " + client->name_space() + "/" + choice.group;
   for (const char* label : {kube::kGroupLabel, kube::kRunsLabel}) {
     const auto found =
         ListGroups(label, client->name_space(), choice.group, &client->api());
