@@ -242,11 +242,18 @@ auto Seeds() {
                    : std::views::iota(std::uint64_t{1}, count + 1);
 }
 
+void ExpectFewExcused(std::uint64_t excused, const char* reason) {
+  std::cout << "runs judged: " << Seeds().size() << "; " << reason << ": "
+            << excused << "\n";
+  EXPECT_LE(excused, 1 + Seeds().size() / 100);
+}
+
 int Draw(sim::Chance* chance, int least, int most) {
   return static_cast<int>(chance->Between(least, most));
 }
 
 TEST(AFaultOfAllPods, LeavesEvenSharesAMinuteAfterItEnds) {
+  std::uint64_t excused = 0;
   for (const std::uint64_t seed : Seeds()) {
     SCOPED_TRACE("TENURE_GROUP_SEED=" + std::to_string(seed));
     sim::Chance chance(seed);
@@ -260,12 +267,14 @@ TEST(AFaultOfAllPods, LeavesEvenSharesAMinuteAfterItEnds) {
     if (joins) group.Join();
     group.world().Run(chance.Between(0s, 40s));
     group.Set(&Nothing);
+    group.world().Run(1min);
     // A new pod has not seen the earlier turns, so it may deal a shard to
     // another pod than the others do. Taking that shard late restarts the
     // rebalance delay.
-    group.world().Run(joins ? 90s : 1min);
+    if (joins && group.MovesIn(30s) > 0) ++excused;
     group.ExpectEvenShares();
   }
+  ExpectFewExcused(excused, "given 90 s, since a pod had joined");
 }
 
 Fault DrawFault(sim::Chance* chance) {
@@ -306,10 +315,7 @@ TEST(AnyHistoryOfFaults, RunsEachShardThatAPodCanRunWithinFiveMinutes) {
           << group.Faults();
     }
   }
-  std::cout << "runs judged: " << Seeds().size()
-            << "; given ten minutes, since most work failed: " << excused
-            << "\n";
-  EXPECT_LE(excused, 1 + Seeds().size() / 100);
+  ExpectFewExcused(excused, "given ten minutes, since most work failed");
 }
 
 TEST(MaxShards, SmallPodsThatStartInTurnEndWithEqualShares) {
