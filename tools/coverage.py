@@ -110,7 +110,7 @@ def left_out(text):
             depth += {"(": 1, ")": -1}.get(text[end], 0)
             end += 1
         yield place(match.start()), place(end)
-    for match in re.finditer(r"!?\b(?:GROUP_)?CANARY\(", text):
+    for match in re.finditer(r"(?:!\(?)?\b(?:GROUP_)?CANARY\(", text):
         end = text.find(";", match.end())
         yield place(match.start()), place(end if end >= 0 else len(text))
     for match in re.finditer(r"\bswitch \(.*{|\boperator==.*= default;", text):

@@ -52,6 +52,10 @@ def test_checks_canaries_defaults_and_full_switches_do_not_count():
         assert missed(text, [(1, column, 1, column, 0, 0)]) == ([], 0), text
 
 
+def test_a_negated_canary_is_left_out_from_its_negation():
+    assert missed("x = a && !(CANARY(kOne) && b);", [(1, 10, 1, 30, 0, 0)]) == ([], 0)
+
+
 def test_the_coverage_preset_builds_the_programs_of_every_part():
     presets = json.loads((tree.ROOT / "CMakePresets.json").read_text())["buildPresets"]
     (built,) = [preset["targets"] for preset in presets if preset["name"] == "coverage"]
