@@ -162,11 +162,11 @@ class Play:
                 self._end(*stage.live)
             elif self.scenario.fault == "none":
                 count_growth(stage, self.first)
-        left: list[str] = []
         deadline = time.monotonic() + stage.setup.patience
-        while time.monotonic() < deadline:
+        while True:
             members = sum(bool(pod.sidecar or pod.application) for pod in stage.live)
-            if not (left := stage.namespace.leftovers(members, shards)):
+            left = stage.namespace.leftovers(members, shards)
+            if not left or time.monotonic() >= deadline:
                 break
             stage.wait(1)
             if not members:  # only a later pod can remove them
