@@ -129,9 +129,9 @@ bool LeaseQueue::HasOtherPods() const {
 
 bool LeaseQueue::IsNext() const { return FirstWaiting(queue_) == process_; }
 
+// REQUIRES: released_.
 bool LeaseQueue::InOpenTurn(const Instant& now) const {
-  return released_ && !queue_.entries.empty() &&
-         queue_.entries.front().pod == kAnyPod &&
+  return !queue_.entries.empty() && queue_.entries.front().pod == kAnyPod &&
          TurnsElapsed(now) < queue_.entries.front().turn;
 }
 

@@ -164,6 +164,16 @@ TEST(S3FreshRead, OfBeforeOurLastWriteIsReadAgainIfItNamesAnotherHolder) {
   EXPECT_EQ(bench.InFlight(), RequestKind::kRead);
 }
 
+TEST(S3FreshRead, OfBeforeOurLastWriteIsReadAgainIfItFoundNoLease) {
+  Bench bench;
+  bench.Acquire();
+  bench.Step(
+      FreshRead{std::unexpected(StoreError{ErrorCode::kNotFound, "gone", {}}),
+                Instant{}});
+  EXPECT_EQ(bench.Told(), Certainty::kHeld);
+  EXPECT_EQ(bench.InFlight(), RequestKind::kRead);
+}
+
 TEST(S10Release, IsOverWhenTheLeaseIsGone) {
   Bench bench;
   LoseARelease(bench, false);

@@ -90,5 +90,22 @@ TEST(S6Terms, AReadThatShowsARenewalOfAnEndedTermBeginsNothing) {
   EXPECT_EQ(bench.Count(Transition::Kind::kAcquired), 2);
 }
 
+// The conflict may come from our own first try, which only a read confirms.
+TEST(S5Unknown, AConflictAfterAnUnknownAcquisitionIsReadAtOnce) {
+  AuthorityBench bench;
+  StartAcquiring(bench);
+  bench.Step(WatchEvent{WatchEvent::Kind::kOpened, {}, ""});
+  const Request first = bench.request.value();
+  bench.FailWith(ErrorCode::kOutcomeUnknown);
+  bench.Deliver();  // The read does not show it yet.
+  bench.RunReading(seconds(5));
+  ASSERT_EQ(bench.InFlight(), RequestKind::kAcquire);
+  ASSERT_TRUE(bench.server.Put(first.write));
+  bench.Deliver();
+  ASSERT_EQ(bench.InFlight(), RequestKind::kRead);
+  bench.Deliver();
+  EXPECT_EQ(bench.Told(), Certainty::kHeld);
+}
+
 }  // namespace
 }  // namespace tenure

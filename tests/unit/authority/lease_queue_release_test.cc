@@ -110,6 +110,28 @@ TEST_F(Releasing, APodWithSlowWritesJoinsAgainBehindTheOthers) {
   EXPECT_EQ(After("a 1", release), "a 1");
 }
 
+TEST_F(Releasing, AnOpenTurnTakesNoPodsPlace) {
+  const std::string others = QueueText({{kMaxQueuedPods - 1, {"a", 1s}}});
+  LeaseQueue::Release release;
+  release.contended = release.blocked_others = true;
+  release.write_time = 100ms;
+  EXPECT_EQ(After(others, release),
+            "* 400\n" + others + "\n" + ShortHash(Options().identity) + " 800");
+}
+
+TEST_F(Releasing, AJobThatFailsDuringTheDrainDoesNotCutAReadersTime) {
+  RequestedHolder holder("");
+  const std::int64_t generation = holder.Ask().generation;
+  holder.Step(StartWork{generation});
+  holder.Step(Asked{holder.now.instant, /*told_held=*/true, 3s});
+  holder.Step(Drain{});
+  holder.Step(FinishWork{generation, {}, /*failed=*/true, 1});
+  holder.RunAnswering(2s);
+  EXPECT_EQ(holder.Told(), Certainty::kHeld);
+  holder.RunAnswering(2s);
+  EXPECT_TRUE(IsReleased(*holder.server.lease()));
+}
+
 TEST_F(Releasing, ItWaitsForTheClientOfATermThatWasJustLost) {
   Acquire();
   Step(ClientTerm{Ask().generation, "client", true});

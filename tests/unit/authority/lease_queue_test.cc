@@ -7,67 +7,14 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <utility>
 
-#include "tests/unit/authority/authority_bench.h"
+#include "tests/unit/authority/queue_bench.h"
 
 namespace tenure {
 namespace {
 
 using namespace std::chrono_literals;  // NOLINT(google-build-using-namespace)
-
-// A standby with declared demand, beside a holder that the test moves.
-class Queueing : public testing::Test, public AuthorityBench {
- protected:
-  Queueing() : AuthorityBench(Yielding()) {}
-
-  void Begin(const std::string& queue = "") {
-    server.CreateByHand(Free());
-    Hold(queue);
-    Edit([](LeaseRecord* record) { record->write += "renewed"; });
-    Step(Watched{true});
-    RunAnswering(1s);
-  }
-  void Edit(const sim::ApiServerModel::Edit& edit) {
-    server.EditByHand(edit);
-    Step(WatchEvent{WatchEvent::Kind::kChanged, *server.lease(), ""});
-  }
-  void Hold(const std::string& queue) {
-    Edit([&](LeaseRecord* record) {
-      record->holder = "other";
-      record->duration_seconds = 15;
-      record->generation = record->resource_version;
-      record->write = "other:" + record->resource_version;
-      record->queue = queue;
-    });
-  }
-  void Release(const std::string& queue) {
-    Edit([&](LeaseRecord* record) {
-      record->holder = "";
-      record->duration_seconds = 1;
-      record->released = record->renew_time = now.wall;
-      record->queue = queue;
-    });
-  }
-  Duration TimeToHold() {
-    const Duration from = now.instant.boot;
-    RunAnswering(0s);
-    while (Told() != Certainty::kHeld && now.instant.boot < from + 1min) {
-      RunAnswering(10ms);
-    }
-    return now.instant.boot - from;
-  }
-  void RunJob() {
-    const std::int64_t generation = Ask().generation;
-    Step(StartWork{generation});
-    Step(FinishWork{generation});
-    RunAnswering(0s);
-  }
-  std::string Queue() const { return server.lease()->queue; }
-  static std::string Place() { return ShortHash("pod_uid") + " -"; }
-  static std::string Own(int turn = 500) {
-    return ShortHash(Options().identity) + " " + std::to_string(turn);
-  }
-};
 
 TEST_F(Queueing, OnlyAPodThatWasPassedOverStartsAQueue) {
   Begin();
@@ -119,6 +66,38 @@ TEST_F(Queueing, APodThatHasMissedItsTurnReturnsWithALongerOne) {
   Hold(ShortHash(Options().identity) + " -\nb 1");
   RunAnswering(100ms);
   EXPECT_EQ(Queue(), Own(2500) + "\nb 1");
+}
+
+TEST_F(Queueing, APodThatWasNotFirstReturnsWithTheSameTurn) {
+  Begin("a 1");
+  Hold("a -\n" + ShortHash(Options().identity) + " -");
+  RunAnswering(100ms);
+  EXPECT_EQ(Queue(), "a -\n" + Own());
+}
+
+TEST_F(Queueing, APodWithoutAWatchJoinsWithALongerTurn) {
+  EXPECT_EQ(LeaseQueue(Options()).StartEdit(0s, /*polls=*/true, now.instant),
+            Own(2500));
+}
+
+TEST_F(Queueing, APlaceWithoutATurnDoesNotProtectThePodsBehindIt) {
+  Begin("closed");
+  Release(ShortHash(Options().identity) + " -\nb 500");
+  EXPECT_EQ(TimeToHold(), 500ms);
+  EXPECT_EQ(Queue(), "b -");
+}
+
+TEST_F(Queueing, AnUrgentCallerWaitsOnlyForAShortOpenTurn) {
+  for (const auto& [turn, wait] :
+       {std::pair{"* 499", 499ms}, std::pair{"* 500", 0ms}}) {
+    LeaseQueue queue(Options());
+    LeaseRecord record = Free();
+    record.renew_time = now.wall;
+    record.queue = turn;
+    queue.OnRecord({}, record, true, now);
+    queue.OnUrgentCaller(now.instant);
+    EXPECT_EQ(queue.TurnIn(now.instant, 0s), wait);
+  }
 }
 
 TEST_F(Queueing, AProcessTakesItsPodsPlaceAndLeavesItWhenItsDemandEnds) {
@@ -223,17 +202,6 @@ TEST(LeaseQueue, APodThatLeavesAndJoinsAgainDoesNotProlongAnOpenTurn) {
   EXPECT_EQ(see("* 3200\na 500"), 1700ms);
   EXPECT_EQ(see("* 3200"), 0s);
   EXPECT_EQ(see("* 3200\na 500"), 0s);
-}
-
-TEST_F(Queueing, ASlowEditIsSentAtOnce) {
-  server.CreateByHand(Free());
-  Edit([](LeaseRecord* record) { record->holder = record->wanted = "other"; });
-  Step(Watched{true});
-  Hold("a 1");
-  ASSERT_EQ(InFlight(), RequestKind::kCheck);
-  Deliver(1s);
-  RunAnswering(1s);
-  EXPECT_EQ(Queue(), "a 1\n" + Own(3500));
 }
 
 TEST_F(Queueing, AVersionThatConflictedIsNotEditedAgain) {

@@ -39,6 +39,10 @@ TEST(Observation, AnAbsenceRestartsTheWait) {
   EXPECT_EQ(seen.FreeIn(At(136)), Duration{0});
 }
 
+TEST(Observation, ALeaseThatWasNeverReadIsNeverFree) {
+  EXPECT_EQ(Observation(Options()).FreeIn(At(100)), Duration::max());
+}
+
 TEST(Observation, ARenewalOrASecondAcquisitionShowsALiveHolder) {
   for (const char* next : {"second", "third"}) {
     Observation seen(Options());

@@ -221,5 +221,14 @@ TEST(WatchHealth, WritesThatTakeLongNowAndThenCostFewReads) {
   EXPECT_LT(reads, 200);
 }
 
+TEST(WatchHealth, AReadOfAnOlderVersionEndsTheWatchAtOnce) {
+  for (const bool older : {true, false}) {
+    WatchHealth watch;
+    watch.Open();
+    watch.Read(/*news=*/true, older, Instant{}, kInterval);
+    EXPECT_EQ(watch.watching(), !older);
+  }
+}
+
 }  // namespace
 }  // namespace tenure

@@ -46,7 +46,7 @@ GrantScene::GrantScene(const LocalServerOptions& options,
       calls_(server_.get(), this, std::chrono::hours(1)),
       terms_(server_.get(), &board_, &composer_, &calls_),
       group_(options.group.empty() ? nullptr : static_cast<GroupPort*>(this),
-             options.group, server_->poster()) {
+             options.group, server_->poster(), options.name_space) {
   context_.composer = &composer_;
   context_.terms = &terms_;
   context_.group = &group_;
@@ -163,6 +163,12 @@ std::string GrantScene::LastGrantOfLoop() {
   return grant;
 }
 
+bool GrantScene::LastTermHadTimeout() {
+  bool had_timeout = false;
+  OnServer([&] { had_timeout = had_timeout_; });
+  return had_timeout;
+}
+
 void GrantScene::Submit(const ControlRequest& request, ControlPort::Done done) {
   using Kind = ControlRequest::Kind;
   const std::map<Kind, std::string> names{{Kind::kOpenTerm, "open"},
@@ -178,6 +184,7 @@ void GrantScene::Submit(const ControlRequest& request, ControlPort::Done done) {
                                                                 : ""));
   }
   if (request.kind == Kind::kKeep) ++keep_alives_;
+  if (request.kind == Kind::kCloseTerm) had_timeout_ = request.had_timeout;
   last_grant_ = request.run.by;
   if (loop_stalls_) return stalled_.push_back(std::move(done));
   ControlReply reply;

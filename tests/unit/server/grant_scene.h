@@ -74,6 +74,7 @@ class GrantScene final : ControlPort, GroupPort {
   std::vector<std::string> TakeLoopRequests();
   int TakeKeepAlives();
   std::string LastGrantOfLoop();
+  bool LastTermHadTimeout();
   bool HasDemand(std::size_t lease = 0) const { return board_.Followed(lease); }
   bool WasPolled() { return board_.TakeAsked(0).has_value(); }
 
@@ -110,6 +111,7 @@ class GrantScene final : ControlPort, GroupPort {
   std::vector<std::string> loop_requests_;
   int keep_alives_ = 0;
   std::string last_grant_;
+  bool had_timeout_ = false;
   std::deque<std::pair<group::Call, GroupPort::Done>> group_calls_;
 };
 

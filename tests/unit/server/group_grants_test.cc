@@ -127,6 +127,25 @@ TEST(GroupRoutes, EachRefusalHasItsStatusAndReason) {
   EXPECT_EQ(GrantScene().Ask("lock?key=a").Result(), "404 group");
 }
 
+TEST(GroupRoutes, AnUnlockSaysThatItsRunIsStillBeingRecorded) {
+  GrantScene scene(InGroup());
+  const GrantCaller& caller = scene.Ask("unlock?grant=lock-1&code=0");
+  group::Reply reply = Refused(GroupOutcome::kUnrecorded);
+  reply.recording = true;
+  scene.GroupReplies(reply);
+  EXPECT_EQ(caller.Result(), "503 unrecorded");
+  EXPECT_EQ(caller.body["recording"], true);
+}
+
+TEST(GroupRoutes, AGrantNamesItsNamespace) {
+  LocalServerOptions options = InGroup();
+  options.name_space = "team";
+  GrantScene scene(options);
+  const GrantCaller& caller = scene.Ask("lock?key=a");
+  scene.GroupReplies(Granted());
+  EXPECT_EQ(caller.body["namespace"], "team");
+}
+
 TEST(GroupRoutes, AnUncertainTrySaysWhenThereIsAVerdict) {
   GrantScene scene(InGroup());
   const GrantCaller& caller = scene.Ask("lock?key=a");

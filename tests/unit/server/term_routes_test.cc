@@ -60,6 +60,14 @@ TEST_F(TermRoutes, FailuresCountAnewAfterAnotherPodHasStoppedWaiting) {
   }
 }
 
+TEST_F(TermRoutes, ARepeatedWaitIsNoTimeout) {
+  scene_.Ask("unlock?" + Begin("term?wait=5s"));
+  EXPECT_TRUE(scene_.LastTermHadTimeout());
+  scene_.headers.AddCustomField("Tenure-Wait", "repeated");
+  scene_.Ask("unlock?" + Begin("term?wait=5s"));
+  EXPECT_FALSE(scene_.LastTermHadTimeout());
+}
+
 TEST_F(TermRoutes, AReleaseIsNoFailure) {
   for (int i = 0; i < 3; ++i)
     scene_.Ask("unlock?release=true&" + Begin("term"));
