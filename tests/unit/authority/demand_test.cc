@@ -375,5 +375,17 @@ TEST_F(DemandRule, OnlyTheHoldersOwnWellFormedReportCounts) {
   EXPECT_EQ(ActivityOf(record_), Activity::kUnknown);
 }
 
+TEST_F(DemandRule, AHolderWasBusyUntilItHasIdledForAsLongAsItWorked) {
+  demand_.OnAcquired(Now());
+  Pass(seconds(2));
+  now_.instant.boot += hours(1);  // A suspension is neither work nor idling.
+  demand_.OnWorkEnded(Now());
+  now_.instant.boot += hours(1);
+  Pass(seconds(3));
+  EXPECT_TRUE(demand_.WasBusy(Now(), /*delay=*/seconds(1)));
+  Pass(Duration{1});
+  EXPECT_FALSE(demand_.WasBusy(Now(), /*delay=*/seconds(1)));
+}
+
 }  // namespace
 }  // namespace tenure
