@@ -129,6 +129,25 @@ TEST_F(LeaseKernelTest, RefusesToStepDownUnderAClient) {
   EXPECT_TRUE(kernel_.MayStepDown());
 }
 
+TEST_F(LeaseKernelTest, NewWorkVoidsTheConfirmationThatClientsHaveStopped) {
+  const std::int64_t generation = Acquire();
+  kernel_.OpenClientTerm(generation, "client");
+  kernel_.ConfirmStopped(generation);
+  EXPECT_TRUE(kernel_.MayStepDown());
+  kernel_.RegisterWork(generation, {});
+  kernel_.UnregisterWork(generation, {});
+  EXPECT_FALSE(kernel_.MayStepDown());
+}
+
+TEST_F(LeaseKernelTest, GivesUpAReleaseOnceOthersMayTakeOver) {
+  Acquire();
+  StepDown();
+  Pass(kTakeOverWait - Duration{1});
+  EXPECT_EQ(kernel_.role(), Role::kReleasing);
+  Pass(Duration{1});
+  EXPECT_EQ(kernel_.role(), Role::kStandby);
+}
+
 TEST_F(LeaseKernelTest, RefusesAReleaseInATermAndARenewalAfterIt) {
   Acquire();
   ExpectRefused(kRelease);
@@ -161,6 +180,15 @@ TEST_F(LeaseKernelTest, RefusesAWriteBeforeAnUnknownOutcomeIsRead) {
     Deliver(Send(kind));
     EXPECT_TRUE(kernel_.holding());
   }
+}
+
+TEST_F(LeaseKernelTest, OnlyAReadSettlesAnAcquisitionHoweverOld) {
+  Find(AuthorityBench::Free());
+  TimeOut(Send(kAcquire));
+  Pass(kTakeOverWait);
+  EXPECT_EQ(kernel_.role(), Role::kUnsettled);
+  Deliver(Send(kRead));
+  EXPECT_EQ(kernel_.role(), Role::kStandby);
 }
 
 TEST_F(LeaseKernelTest, RefusesASecondRequestInFlight) {

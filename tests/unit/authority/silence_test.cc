@@ -66,6 +66,36 @@ TEST(S23Reader, NeverCountsATimeTwice) {
   EXPECT_EQ(seen.FreeIn({8s, 8s}), 4050ms);
 }
 
+TEST(S23Reader, CountsOnByTheSlowerClock) {
+  Observation seen(AuthorityBench::Options());
+  seen.See(WithSilence(OfDeadHolder(), 10s), {});
+  EXPECT_EQ(seen.FreeIn({1h, 1s}), 4050ms);
+  EXPECT_EQ(seen.FreeIn({1s, 1h}), 4050ms);
+}
+
+TEST(S23Reader, ANoteOfOneLeaseDurationCoversTheWait) {
+  for (const Duration length : {14'999ms, 15'000ms}) {
+    Observation seen(AuthorityBench::Options());
+    seen.See(WithSilence(OfDeadHolder(), length), {});
+    EXPECT_EQ(seen.ProvedByNote(), length == 15s);
+  }
+}
+
+TEST(S23Reader, AHolderIsOverdueByEitherClockOrByALongerNote) {
+  Observation seen(AuthorityBench::Options());
+  seen.See(OfDeadHolder(), {});
+  const auto overdue = [&](Duration observed, std::chrono::microseconds age) {
+    return seen.Overdue({{observed, observed}, WallTime{1h + age}}, 5s);
+  };
+  EXPECT_FALSE(overdue(5s - 1ns, 5s - 1us));
+  EXPECT_TRUE(overdue(5s, 0s));
+  EXPECT_TRUE(overdue(0s, 5s));
+  seen.See(WithSilence(OfDeadHolder(), 1s), {1010ms, 1010ms});
+  EXPECT_FALSE(overdue(1010ms, 0s));
+  seen.See(WithSilence(OfDeadHolder(), 1001ms), {1010ms, 1010ms});
+  EXPECT_TRUE(overdue(1010ms, 0s));
+}
+
 TEST(S23Reader, AnyChangeVoidsANote) {
   std::vector<LeaseRecord> changed(7, WithSilence(OfDeadHolder(), 1min));
   changed[0].uid = "new";
