@@ -190,6 +190,8 @@ def test_privileges_on_future_tables_are_compared(accounts, dev, place):
 @pytest.mark.ci
 def test_default_privileges_count_by_their_effect(accounts, dev, setup, remedy):
     db = accounts
+    if "pg_read_all_data" in setup and db.admin.connection.server_version < 140000:
+        pytest.skip("pg_read_all_data exists from PostgreSQL 14")
     alter = f"ALTER DEFAULT PRIVILEGES FOR ROLE {db.other}"
     names = {"alter": alter, "login": db.login, "role": db.role}
     db.admin(setup.format(**names))
