@@ -50,12 +50,12 @@ def die_with_parent(files=None):
         resource.setrlimit(resource.RLIMIT_NOFILE, files)
 
 
-def favour_session(pid: int) -> None:
+def favour_session(pid: int, nice: int = -10) -> None:
     """Gives the session that this process leads more CPU time, where the kernel shares it by
     session. Does nothing for another process, whose session is its caller's."""
     with contextlib.suppress(OSError):
         if os.getsid(pid) == pid:
-            pathlib.Path(f"/proc/{pid}/autogroup").write_text("-10")
+            pathlib.Path(f"/proc/{pid}/autogroup").write_text(str(nice))
 
 
 def require_binary():

@@ -16,7 +16,7 @@ from tests.harness.process import favour_session, require_binary
 def pytest_configure(config: pytest.Config) -> None:
     # So that fixtures end what they started when the run is told to end.
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(143))
-    # Every request of every pod passes through this process.
+    # Every call of every pod is started by this process.
     favour_session(os.getpid())
 
 

@@ -1,18 +1,23 @@
 """An HTTP relay between one pod and the API server, which can fail, delay or throttle it.
 
-It ends TLS itself, because a 429 needs to see requests. All gateways share one thread.
+It ends TLS itself, because a 429 needs to see requests. All gateways share one thread, in the
+process of `Gateways`.
 """
 
 import asyncio
 import contextlib
 import functools
 import json
+import multiprocessing.managers
+import os
+import pathlib
 import re
 import ssl
 import threading
 import time
+from collections.abc import Callable
 
-from tests.harness.control_plane import ControlPlane
+from tests.harness.process import die_with_parent, favour_session
 
 RETRY_AFTER = 6  # seconds
 IN_FLIGHT = 1.5  # seconds in which a request may have left before the 429 was read
@@ -33,38 +38,52 @@ def _loop() -> asyncio.AbstractEventLoop:
 
 
 @functools.cache
-def _client_tls(plane: ControlPlane) -> ssl.SSLContext:
-    return ssl.create_default_context(cafile=plane.ca_bundle)
+def _client_tls(ca_bundle: pathlib.Path) -> ssl.SSLContext:
+    return ssl.create_default_context(cafile=ca_bundle)
 
 
 class _ServerTls(ssl.SSLContext):
-    silent = False  # a handshake that begins now never sees the client's bytes
+    silent = False
 
     def wrap_bio(self, incoming: ssl.MemoryBIO, *others, **options) -> ssl.SSLObject:
         return super().wrap_bio(ssl.MemoryBIO() if self.silent else incoming, *others, **options)
 
 
 class Gateway:
-    """Thread safety: one thread may set the attributes and call the methods."""
+    """Thread safety: one thread may call the methods."""
 
-    def __init__(self, plane: ControlPlane) -> None:
-        self.target = plane.port
+    def __init__(self, target: int, pki: pathlib.Path, ca_bundle: pathlib.Path) -> None:
+        self.target = target  # the API server's port
         self.down = False
         self.delay = 0.0  # of each response and watch event
         self.request_delay = 0.0  # of each request but a watch
         self.throttled = False  # 429 for everything but renewals
-        self.early: list[str] = []  # requests that were repeated before their Retry-After
+        self._early: list[str] = []
         self._refused: dict[str, float] = {}
         self._wrote_lease = float("-inf")
         self._open: set[asyncio.StreamWriter] = set()
-        self._tasks: set[asyncio.Task] = set()
         self._silenced: set[asyncio.StreamWriter] = set()
-        self._client = _client_tls(plane)
-        self.tls = _ServerTls(ssl.PROTOCOL_TLS_SERVER)
-        self.tls.load_cert_chain(plane.pki / "apiserver.crt", plane.pki / "apiserver.key")
-        starting = asyncio.start_server(self._serve, "127.0.0.1", 0, ssl=self.tls)
+        self._client = _client_tls(ca_bundle)
+        self._tls = _ServerTls(ssl.PROTOCOL_TLS_SERVER)
+        self._tls.load_cert_chain(pki / "apiserver.crt", pki / "apiserver.key")
+        starting = asyncio.start_server(self._serve, "127.0.0.1", 0, ssl=self._tls)
         self._server = asyncio.run_coroutine_threadsafe(starting, _loop()).result()
-        self.url = f"https://127.0.0.1:{self._server.sockets[0].getsockname()[1]}"
+
+    def url(self) -> str:
+        return f"https://127.0.0.1:{self._server.sockets[0].getsockname()[1]}"
+
+    def configure(self, **settings: object) -> None:
+        """Sets public attributes, which a proxy cannot reach."""
+        assert settings.keys() <= vars(self).keys(), settings
+        vars(self).update(settings)
+
+    def early_requests(self) -> list[str]:
+        """Those that were repeated before their Retry-After."""
+        return self._early
+
+    def silence_handshakes(self, silent: bool) -> None:
+        """A handshake that begins while this is set never sees the client's bytes."""
+        self._tls.silent = silent
 
     def disconnect(self) -> None:
         _loop().call_soon_threadsafe(lambda: [one.transport.abort() for one in list(self._open)])
@@ -91,9 +110,10 @@ class Gateway:
                 )
                 ends.append(far)
                 passing = asyncio.create_task(self._pass_responses(responses, near))
-                self._tasks.add(passing)  # the loop keeps only a weak reference
-                passing.add_done_callback(self._tasks.discard)
-                await self._pass_requests(reader, near, far)
+                try:
+                    await self._pass_requests(reader, near, far)
+                finally:
+                    passing.cancel()
         finally:
             self._open.discard(near)
             for end in ends:
@@ -129,7 +149,7 @@ class Gateway:
         if since > RETRY_AFTER - 0.5:
             self._refused[request] = now
         elif since > IN_FLIGHT and now - self._wrote_lease > SETTLING:
-            self.early.append(request)
+            self._early.append(request)
 
     async def _pass_responses(
         self, responses: asyncio.StreamReader, near: asyncio.StreamWriter
@@ -147,3 +167,28 @@ class Gateway:
                     deliver(data)
         await asyncio.sleep(self.delay)
         near.close()
+
+
+def _prepare_process() -> None:
+    die_with_parent()
+    os.setsid()
+    favour_session(os.getpid(), nice=-20)
+    _loop()  # before several threads can each create one
+
+
+class Gateways(multiprocessing.managers.BaseManager):
+    """A process with the highest priority, whose `open` returns the proxy of a new `Gateway`.
+
+    Once the relay lags by a few seconds, all sidecars reconnect, and their handshakes keep it
+    behind. It therefore must not wait for the CPU, or for the scenarios' interpreter lock.
+    The process dies with the thread that creates this object.
+    """
+
+    open: Callable[[int, pathlib.Path, pathlib.Path], Gateway]
+
+    def __init__(self) -> None:
+        super().__init__(ctx=multiprocessing.get_context("spawn"))
+        self.start(_prepare_process)
+
+
+Gateways.register("open", Gateway)

@@ -176,7 +176,7 @@ class Play:
         stage.ledger.add("*", "count", "records", f"{len(left)} {' '.join(left)}")
 
     def _early_requests(self) -> str:
-        early = max((pod.gateway.early for pod in self.stage.pods), key=len)
+        early = max((pod.gateway.early_requests() for pod in self.stage.pods), key=len)
         return f"{len(early)} {', '.join(sorted(set(early)))}"
 
     def _expect_work(self, what: str, times: int = 1) -> None:
@@ -296,10 +296,10 @@ class Play:
                     self.first.pin.unlink(missing_ok=True)  # the work ends, and cannot be recorded
                 stage.wait(self.duration)
             stage.set_network(down=False)
-            self.first.gateway.down = True
+            self.first.gateway.configure(down=True)
             since = time.time()
             stage.wait(self.duration + 3, lambda: stage.worked_since(since))
-        self.first.gateway.down = False
+        self.first.gateway.configure(down=False)
 
     def outage_in_work(self) -> None:
         """It ends for all pods at once, and the first pod's work lasts longer."""
@@ -318,10 +318,10 @@ class Play:
         gateway = self.first.gateway
         with self._during(self.first):
             for cut in (gateway.disconnect, gateway.silence_connections):
-                gateway.tls.silent = True
+                gateway.silence_handshakes(silent=True)
                 cut()
                 self.stage.wait(SILENCE)
-                gateway.tls.silent = False
+                gateway.silence_handshakes(silent=False)
                 self.stage.wait(self.duration - SILENCE)
 
     def forbidden(self) -> None:

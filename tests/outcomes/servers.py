@@ -7,6 +7,7 @@ import threading
 import time
 from collections.abc import Iterator
 
+from gateway import Gateway, Gateways
 from tests.harness.control_plane import ControlPlane
 from tests.harness.favoured_plane import Favoured
 from tests.harness.free_port import free_port
@@ -43,6 +44,7 @@ class Servers(Favoured):
     def __init__(self) -> None:
         super().__init__(audit_level="None")
         self._controllers: subprocess.Popen | None = None
+        self._gateways = Gateways()
         self._backup = threading.Condition()
         self._next: Replica | None = None
         self._started: dict[Replica, Exception | None] = {}
@@ -61,7 +63,11 @@ class Servers(Favoured):
         if self._controllers:
             self._controllers.kill()
             self._controllers.wait()
+        self._gateways.shutdown()
         super().stop()
+
+    def gateway(self) -> Gateway:
+        return self._gateways.open(self.port, self.pki, self.ca_bundle)
 
     @contextlib.contextmanager
     def replica(self) -> Iterator[Replica]:

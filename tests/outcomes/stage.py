@@ -10,7 +10,6 @@ from collections.abc import Callable
 import probes
 from checker import MINUTE, VISIBLE_WITHIN, Violation, violations_of
 from dimensions import SUPERVISORS, Scenario
-from gateway import Gateway
 from history import RUNS, SHARDS, UNDER_A_LEASE, History, Setup
 from pod import DOWN, Pod, PodSpec, Request
 from programs import Program
@@ -106,12 +105,13 @@ class Stage(contextlib.ExitStack):
 
     def add_pod(self, role: str, paused: bool = False) -> Pod:
         name = f"{role}{len(self.pods)}"
-        gateway = Gateway(self.servers)
-        vars(gateway).update(self.network, delay=DELAYS.get(role, 0.0))
+        delay = DELAYS.get(role, 0.0)
         if self.subject in ("lease", "run"):
-            gateway.delay = min(gateway.delay, SLOWEST_AT_A_LEASE)
+            delay = min(delay, SLOWEST_AT_A_LEASE)
+        gateway = self.servers.gateway()
+        gateway.configure(**self.network, delay=delay)
         kubeconfig = write_kubeconfig(
-            self._folder / f"{name}.kubeconfig", gateway.url, self.servers.ca_bundle,
+            self._folder / f"{name}.kubeconfig", gateway.url(), self.servers.ca_bundle,
             {"token": self._token}, self.namespace.name,
         )  # fmt: skip
         duration = int(self.setup.duration)
@@ -140,7 +140,7 @@ class Stage(contextlib.ExitStack):
     def set_network(self, **settings: object) -> None:
         self.network |= settings
         for pod in self.pods:
-            vars(pod.gateway).update(settings)
+            pod.gateway.configure(**settings)
 
     def disconnect(self) -> None:
         for pod in self.pods:
