@@ -180,12 +180,12 @@ def test_privileges_on_future_tables_are_compared(accounts, dev, place):
         ),
         (
             """CREATE SCHEMA s; {alter} IN SCHEMA s GRANT ALL ON TABLES TO PUBLIC;
-            {alter} IN SCHEMA public GRANT ALL ON FUNCTIONS TO {login};
-            GRANT pg_read_all_data TO {role}; {alter} GRANT SELECT ON TABLES TO {login}""",
+            {alter} IN SCHEMA public GRANT ALL ON FUNCTIONS TO {login}""",
             None,
         ),
+        ("GRANT pg_read_all_data TO {role}; {alter} GRANT SELECT ON TABLES TO {login}", None),
     ],
-    ids=["a group", "PUBLIC", "functions", "harmless"],
+    ids=["a group", "PUBLIC", "functions", "harmless", "a predefined role"],
 )
 @pytest.mark.ci
 def test_default_privileges_count_by_their_effect(accounts, dev, setup, remedy):
