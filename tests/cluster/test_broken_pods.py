@@ -16,6 +16,13 @@ POLLED_TAKEOVER = 15.0
 TOOK = []  # seconds, for each kind of broken pod
 
 
+@pytest.fixture(scope="module", autouse=True)
+def pulled(shop, stores, fence):
+    """Three pods spread over both nodes, so that no measured time includes an image pull."""
+    with shop.running(deployment("ledger", worker(stores))):
+        pass
+
+
 def broken(kind, stores):
     template = worker(stores)
     app = template["spec"]["containers"][0]
