@@ -13,6 +13,8 @@ from tests.harness.process import BINARY, run
 from tests.harness.waiting import GENEROUS
 
 USAGE = 64
+# zsh's compinit reads a thousand files, which is slow beside suites with a higher CPU priority.
+SHELL_SECONDS = 180
 
 
 def complete(*words):
@@ -117,6 +119,8 @@ def test_a_line_typed_in_a_shell_is_completed(tmp_path, shell):
         for typed, got in TYPED:
             os.write(master, f"tenure {typed}\n".encode())
             read_until(master, f"got: {re.escape(got)}[/ ]?\\.")
+        os.write(master, b"exit\n")  # the last command may still run
+        popen.wait(SHELL_SECONDS)
     finally:
         popen.kill()
         popen.wait()
@@ -125,7 +129,7 @@ def test_a_line_typed_in_a_shell_is_completed(tmp_path, shell):
 
 def read_until(master, wanted):
     text = ""
-    deadline = time.monotonic() + GENEROUS
+    deadline = time.monotonic() + SHELL_SECONDS
     while not re.search(wanted, re.sub(r"\x1b\[[0-9;?]*[A-Za-z]", "", text)):
         assert time.monotonic() < deadline, text
         if select.select([master], [], [], 0.1)[0]:
