@@ -90,7 +90,7 @@ def test_each_stage_shows_its_output_and_its_own_cpu_time(ci):
 
 def test_a_lane_that_dies_is_a_failure(ci):
     # The recipe's ancestors are make, timeout and the lane.
-    done = ci(outcomes="@kill -KILL $$(ps -o ppid= -p $$(ps -o ppid= -p $$PPID))")
+    done = ci(core_tests="@kill -KILL $$(ps -o ppid= -p $$(ps -o ppid= -p $$PPID))")
     assert re.search(r"FAILED: lane \w+ did not finish", done.stdout)
     assert done.returncode == 1
 
