@@ -40,7 +40,7 @@ class JobPod:
 
 def runs(kubeconfig: pathlib.Path, *words: str, code: int = 0, **environment: str) -> Any:
     flags = f"--kubeconfig={kubeconfig}", "--timeout=60s"
-    done = run("runs", *flags, *words, environment={"COLUMNS": "", **environment})
+    done = run("runs", *flags, *words, environment={"COLUMNS": "", **environment}, seconds=90)
     assert done.returncode == code, done.stdout + done.stderr
     return done
 
