@@ -55,6 +55,30 @@ def test_a_trigger_outlives_its_term_and_its_callers_are_spared(fenced_accounts,
     assert db.rows("audit") == [0, 2] and fails(old) and len(db.accounts()) == 2
 
 
+def test_a_trigger_keeps_its_account_while_another_program_changes_its_table(fenced_accounts, pool):
+    """MariaDB's information_schema skips a table that has an exclusive lock."""
+    db = fenced_accounts
+    old = db.begin(1)
+    old()("CREATE TRIGGER doubled BEFORE INSERT ON invoice FOR EACH ROW SET NEW.n = 2 * NEW.n")
+    reader, migrator = db.connect(db.other), db.connect(db.other)
+    reader("CREATE TABLE last (n int)")
+    reader("BEGIN")
+    reader("SELECT * FROM last")
+    # It locks invoice, and then waits for the reader.
+    migration = pool.submit(migrator, "RENAME TABLE invoice TO x, x TO invoice, last TO y")
+    try:
+        waits = "SELECT 1 FROM information_schema.processlist WHERE state LIKE '%metadata lock'"
+        eventually(lambda: db.admin(waits))
+        second = db.begin(2)
+        db.begin(3)
+        assert fails(old) and fails(second)
+    finally:
+        reader("COMMIT")
+    migration.result()
+    db.begin(4)()(INSERT)
+    assert db.rows() == [2] and len(db.accounts()) == 2
+
+
 def test_a_definer_has_the_roles_columns_routines_and_roles(accounts):
     db, more = accounts, f"{accounts.name}more"
     for sql in (

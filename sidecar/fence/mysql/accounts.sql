@@ -1,12 +1,18 @@
--- Whether a view, routine, trigger or event needs this account.
+-- Whether a view, routine, trigger or event needs this account. NULL if that is unknown, because
+-- MariaDB skipped a table that another session was changing. It says so in a warning or an error.
 DROP PROCEDURE IF EXISTS tenure_account.is_definer//
 CREATE PROCEDURE tenure_account.is_definer(account BLOB, OUT answer BOOLEAN) SQL SECURITY INVOKER
 BEGIN
   DECLARE pattern TEXT DEFAULT CONCAT(CONVERT(account USING utf8mb4), '@%');
-  SET answer = EXISTS (SELECT 1 FROM information_schema.routines WHERE definer LIKE pattern)
-    OR EXISTS (SELECT 1 FROM information_schema.events WHERE definer LIKE pattern)
-    OR EXISTS (SELECT 1 FROM information_schema.triggers WHERE definer LIKE pattern)
-    OR EXISTS (SELECT 1 FROM information_schema.views WHERE definer LIKE pattern);
+  DECLARE seen, skipped BOOLEAN DEFAULT FALSE;
+  DECLARE CONTINUE HANDLER FOR 1684 SET skipped = TRUE;
+  -- EXISTS would hide the warning.
+  SELECT COUNT(*) > 0 INTO seen FROM (
+    SELECT 1 FROM information_schema.routines WHERE definer LIKE pattern
+    UNION ALL SELECT 1 FROM information_schema.events WHERE definer LIKE pattern
+    UNION ALL SELECT 1 FROM information_schema.triggers WHERE definer LIKE pattern
+    UNION ALL SELECT 1 FROM information_schema.views WHERE definer LIKE pattern) AS objects;
+  SET answer = IF(skipped AND NOT seen, NULL, seen);
 END//
 
 -- MariaDB ignores a definer's roles, so a view or trigger that the account creates would fail.
@@ -160,7 +166,7 @@ BEGIN
     IF spared THEN
       CALL tenure_account.is_definer(account, spared);
     END IF;
-    IF NOT spared THEN
+    IF spared IS NOT TRUE THEN
       CALL tenure_account.kill_session(session_id);
     END IF;
   END LOOP;
@@ -212,7 +218,7 @@ BEGIN
         IF is_older AND is_masked THEN
           CALL tenure_account.is_definer(account, spared);
         END IF;
-        IF is_older AND NOT spared THEN
+        IF is_older AND spared IS NOT TRUE THEN
           CALL tenure_account.kill_session(session_id);
           SET is_unknown = TRUE;
         ELSEIF session_id NOT BETWEEN first_unknown AND last_unknown THEN
@@ -264,6 +270,7 @@ BEGIN
     LOOP
       FETCH older INTO account, account_name, recent;
       CALL tenure_account.is_definer(account_name, needed);
+      SET needed = needed IS NOT FALSE;  -- if unknown, a later term asks again
       IF NOT needed THEN
         CALL tenure_account.run(CONCAT('DROP USER ', account));
       END IF;
