@@ -197,7 +197,7 @@ class FrozenJob(abc.ABC):
         return eventually(condition, PATIENCE, self._story, pause)
 
     def _story(self) -> str:
-        words = "logs", "-l", "app=x", "-c", "app", "--prefix", "--tail=8"
+        words = "logs", "-l", "app=x", "-c", "app", "--prefix", "--tail=8", "--ignore-errors"
         return str(self.shop.story() + self.shop.kubectl(*words, check=False).stdout)
 
 
