@@ -111,7 +111,7 @@ def read_report(path):
         elif skipped is not None or case.get("status") == "notrun":
             said = why_skipped(skipped) if skipped is not None else "disabled"
             count.skips.append(f"{name}: {first_line(said)}")
-        else:
+        elif case.get("name"):  # pytest leaves an interrupted test without one
             count.passed += 1
     return count
 

@@ -32,6 +32,12 @@ def test_passed_failed_skipped_and_disabled_are_told_apart(tmp_path):
     assert count.skips[0] == "S.Skips: no IPv6 here"
 
 
+def test_a_test_that_was_interrupted_has_not_passed(tmp_path):
+    report = tmp_path / "r.xml"
+    report.write_text('<a><testcase classname="t" name="x"/><testcase time="0.020"/></a>')
+    assert run.read_report(report).line() == "1 passed, 0 failed, 0 skipped"
+
+
 def test_a_file_that_was_skipped_as_a_whole_has_its_reason(tmp_path):
     report = tmp_path / "r.xml"
     report.write_text(
