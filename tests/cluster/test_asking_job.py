@@ -22,13 +22,13 @@ def jobs(cluster, pushed, shell):
     return Reader(cluster, shell, "asking")
 
 
-def ask(jobs, name, work=0, lease="nightly", flags=f"--image={IMAGE}"):
+def ask(jobs, name, work=0, lease="nightly", flags=f"--image={IMAGE}", edit=""):
     """Starts a Job, and returns its pod and the status of its query."""
     app = container(image="curlimages/curl", command=["sh", "-c", ASK, str(work)])
     job = workload("Job", pod_template({"lease": lease}, app), name)
     job["spec"]["backoffLimit"] = 0
     (jobs.folder("README.md") / "job.json").write_text(json.dumps(job))
-    jobs.run(f"tenure inject {flags} job.json | kubectl apply -f -")
+    jobs.run(f"tenure inject {flags} job.json | sed '{edit}' | kubectl apply -f -")
     (pod,) = jobs.until(lambda: jobs.labelled("pod", "job-name", name))
     pod = Pod(jobs, pod["metadata"]["name"])
     log = jobs.until(lambda: jobs.kubectl("logs", pod.name, "-c", "app", check=False).stdout)
@@ -56,7 +56,9 @@ def test_only_a_live_holder_makes_a_job_skip(jobs):
 
 
 def test_a_job_without_permission_gets_503(jobs):
-    assert ask(jobs, "denied", lease="denied", flags=f"--image={IMAGE} --rbac=none")[1] == 503
+    # Other tests install the chart, which refuses this pod if it has the annotation.
+    how = {"flags": f"--image={IMAGE} --rbac=none", "edit": "s|tenure.dev/lease|lease|"}
+    assert ask(jobs, "denied", lease="denied", **how)[1] == 503
 
 
 def test_a_pinned_image_of_the_last_release_starts(jobs, last_release):

@@ -269,7 +269,8 @@ def test_the_fence_test_passes_on_a_fence_and_fails_on_a_broken_one(journey):
     journey.run(secret.replace("db.shop.svc", "$PGHOST --from-literal=PGPORT=$PGPORT"))
     journey.follow(FENCE, "Test it in the cluster")
     program = 'python3 -c "import psycopg2; psycopg2.connect(str())"'
-    journey.run(f"sed -i 's/billing:1/counter:1/; s/value: .*/value: {program}/' test-fence.yaml")
+    edits = f"s/billing:1/counter:1/; s/value: .*/value: {program}/"
+    journey.run(f"sed -i '{edits}' test-fence.yaml", FENCE)
     report = journey.follow(FENCE, "Run the test Job")
     assert "8 of 8" in report and "worked in both terms" in report, report
     journey.until(lambda: journey.get("job", "test-fence")["status"].get("succeeded"))
