@@ -28,7 +28,7 @@ set(_more
   http/accept_header.cc server/documents.cc http/message.cc
   http/query.cc http/request_parser.cc http/request_target.cc
   exec/group/grant_response.cc exec/process/run_outcome.cc
-  check/json_path.cc check/obstacle.cc check/pod_trial.cc
+  check/json_path.cc check/obstacle.cc check/pod_trial.cc check/shared_settings.cc
   kube/attempts_codec.cc kube/group_codec.cc kube/job_codec.cc server/grant_parameters.cc
   server/route_parameters.cc server/route_table.cc server/routes.cc fence/postgres_options.cc)
 list(TRANSFORM _more PREPEND "${PROJECT_SOURCE_DIR}/sidecar/")
