@@ -10,6 +10,7 @@ import maven_installer
 import pytest
 import version
 from java_programs import BUILDING, QUICK_START, maven_environment
+from tests.harness import manual
 from tests.harness.client_readme import Page
 from tests.harness.guarded_writers import CLIENTS, Writer, call
 from tests.harness.waiting import eventually
@@ -70,15 +71,17 @@ def test_the_spring_example_bills_each_tick_once_through_a_killed_replica(
     member: Any, tmp_path: Path, started: list[Any]
 ) -> None:
     check_out(tmp_path)
-    page, folder = Page(f"../{EXAMPLE}"), tmp_path / EXAMPLE
-    assert run_maven(page.block_under("Build it")[1], folder, tmp_path) == files(".jar", ".pom")
+    folder, page, run = tmp_path / EXAMPLE, "examples/README.md", "java -jar target/billing.jar"
+    (build,) = manual.commands(page, "Scheduled job in Spring Boot")
+    assert run_maven(build, folder, tmp_path) == files(".jar", ".pom")
+    assert f"`{run}`" in (manual.ROOT / page).read_text(encoding="utf-8")
 
     def start(name: str) -> Writer:
         environment = {
             "TENURE_CONTROL_SOCKET": member(name).control_socket,
             "JAVA_TOOL_OPTIONS": " ".join(QUICK_START),
         }
-        script = f"exec >{name}.log; exec {page.block_under('Try it')[1]}"
+        script = f"exec >{name}.log; exec {run}"
         started.append(made := Writer(["sh", "-c", script], folder, environment))
         return made
 
