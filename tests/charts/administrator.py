@@ -5,6 +5,7 @@ import pathlib
 from typing import Any
 
 from cluster import PATHS
+from policy_reload import wait_for_reload
 from tests.harness import binaries
 from tests.harness.control_plane import ApiError
 from tests.harness.manual import Terminal
@@ -77,6 +78,11 @@ class Administrator(Terminal):
             "helm upgrade --install tenure charts/tenure -n tenure-system --create-namespace"
             " --set sidecar.image.repository=registry.example.com/tenure " + " ".join(flags)
         )
+
+    def uninstall_chart(self) -> None:
+        """Returns once the API server has stopped applying the chart's policies."""
+        self.run("helm uninstall tenure -n tenure-system")
+        wait_for_reload(self.server)
 
     def wait_for_crd(self) -> None:
         """The API server delays creations by 2 s while a CRD is new."""

@@ -278,4 +278,4 @@ def test_wait_returns_once_the_policies_are_in_force_and_a_lost_binding_fails(ad
         admin.run("helm upgrade tenure charts/tenure -n tenure-system --reuse-values")
         assert check(admin, "--wait --strict")["guard"]["status"] == "passed"
     finally:
-        admin.run("helm uninstall tenure -n tenure-system")
+        admin.uninstall_chart()

@@ -110,7 +110,7 @@ def test_the_scope_policy_is_tried_as_the_account(team):
         check(team, "--wait --strict")
         assert team.run("kubectl get leases -o name") == ""
     finally:
-        team.run("helm uninstall tenure -n tenure-system")
+        team.uninstall_chart()
 
 
 def test_an_init_container_before_the_program_cannot_start(team):

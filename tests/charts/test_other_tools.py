@@ -126,7 +126,7 @@ def test_the_chart_installs_with_a_digest_in_its_version(admin):  # noqa: F811
         )
         assert check(admin, "--wait --strict")["validation"]["status"] == "passed"
     finally:
-        admin.run("helm uninstall tenure -n tenure-system")
+        admin.uninstall_chart()
 
 
 @pytest.mark.thorough
