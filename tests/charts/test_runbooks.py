@@ -280,7 +280,9 @@ def test_a_pod_is_inspected_and_recovers_without_the_crd_or_a_restart(admin):
 
     find_holder = commands(RESTORE, "Without a restart")[0].splitlines()[0]
     assert admin.run(find_holder + '\necho "${holder%%_*}"') == "ledger-0\n"
-    assert '"certainty":"standby"' in follow(RESTORE, "Without a restart", "token=9000000\n")
+    answer = json.loads(follow(RESTORE, "Without a restart", "token=9000000\n"))
+    # The sidecar may have acquired the lease again before it answers.
+    assert answer["certainty"] == "standby" or int(answer["generation"]) > 9000000
     eventually(lambda: process.generation() > 9000000)
     assert "held, generation" in follow(TROUBLESHOOTING, "Troubleshooting")
 
