@@ -14,8 +14,6 @@ tenure_test(group_sim_test SOURCES calm_test.cc checker_test.cc conditions_test.
   outcomes_test.cc random_test.cc schedule_faults_test.cc schedules_test.cc
   scripted_test.cc shard_faults_test.cc
   DEPS tenure_group_sim LABELS sim)
-target_compile_definitions(group_sim_test PRIVATE
-  TENURE_GROUP_SIM_DIR="${CMAKE_CURRENT_SOURCE_DIR}")
 set_tests_properties(group_sim_test PROPERTIES TIMEOUT 86400)
 tenure_link_first(group_sim_test tenure_group_sim tenure_sim_core tenure_sim_model)
 tenure_relabel_tests(group_sim_test "*/GroupCanary.*:*.EachSeededBugIsCaught" canaries)

@@ -1,4 +1,4 @@
-// Compares the digests of a few seeds with a file beside this one.
+// Compares the digests of a few seeds with those in a file.
 #ifndef TENURE_TESTS_GROUP_SIM_GOLDEN_DIGESTS_H_
 #define TENURE_TESTS_GROUP_SIM_GOLDEN_DIGESTS_H_
 
@@ -17,14 +17,13 @@
 namespace tenure::group_sim {
 
 inline void ExpectGoldenDigests(
-    const std::string& file,
+    const std::string& path,
     const std::function<RunResult(std::uint64_t)>& run) {
   std::ostringstream found;
   for (std::uint64_t i = 1; i <= 6; ++i) {
     const std::uint64_t seed = sim::SearchSeed(i);
     found << seed << " " << run(seed).digest << "\n";
   }
-  const std::string path = TENURE_GROUP_SIM_DIR "/" + file;
   if (std::getenv("TENURE_REWRITE_GOLDEN") != nullptr) {
     std::ofstream(path) << found.str();
   }

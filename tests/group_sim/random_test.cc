@@ -77,7 +77,7 @@ TEST(GroupSim, EveryGuaranteeHoldsUnderFaults) {
 }
 
 TEST(GroupSim, SeedsGiveTheirRecordedOutput) {
-  ExpectGoldenDigests("lock_digests.txt",
+  ExpectGoldenDigests(TENURE_SOURCE_DIR "/tests/group_sim/lock_digests.txt",
                       [](std::uint64_t seed) { return RandomRun(seed); });
 }
 

@@ -252,9 +252,9 @@ TEST(ScheduleSim, EveryRuleHoldsUnderFaults) {
 }
 
 TEST(ScheduleSim, SeedsGiveTheirRecordedOutput) {
-  ExpectGoldenDigests("schedule_digests.txt", [](std::uint64_t seed) {
-    return ScheduleRun(seed).Play();
-  });
+  ExpectGoldenDigests(
+      TENURE_SOURCE_DIR "/tests/group_sim/schedule_digests.txt",
+      [](std::uint64_t seed) { return ScheduleRun(seed).Play(); });
 }
 
 TEST(ScheduleSim, EachSeededBugIsCaught) {
