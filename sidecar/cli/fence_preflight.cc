@@ -8,7 +8,6 @@
 #include <chrono>
 #include <csignal>
 #include <nlohmann/json.hpp>
-#include <variant>
 #include <vector>
 
 #include "sidecar/base/exit_code.h"

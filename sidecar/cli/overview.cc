@@ -1,7 +1,6 @@
 #include "sidecar/cli/overview.h"
 
 #include <algorithm>
-#include <expected>
 #include <functional>
 #include <map>
 #include <nlohmann/json.hpp>

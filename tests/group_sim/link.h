@@ -5,11 +5,9 @@
 #ifndef TENURE_TESTS_GROUP_SIM_LINK_H_
 #define TENURE_TESTS_GROUP_SIM_LINK_H_
 
-#include <chrono>
 #include <cstddef>
 #include <cstdint>
 #include <functional>
-#include <utility>
 #include <vector>
 
 #include "tests/group_sim/checker.h"

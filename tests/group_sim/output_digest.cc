@@ -4,7 +4,6 @@
 #include <cstdlib>
 #include <fstream>
 #include <optional>
-#include <string>
 #include <string_view>
 #include <type_traits>
 #include <vector>

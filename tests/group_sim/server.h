@@ -13,7 +13,6 @@
 #include <map>
 #include <set>
 #include <string>
-#include <vector>
 
 #include "sidecar/group/api.h"
 #include "tests/group_sim/thread.h"

@@ -7,9 +7,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <deque>
-#include <string>
 #include <utility>
-#include <vector>
 
 #include "tests/group_sim/applications.h"
 

@@ -8,7 +8,6 @@
 
 #include <array>
 #include <chrono>
-#include <cstddef>
 #include <cstdint>
 
 #include "tests/sim/chance.h"

@@ -1,7 +1,6 @@
 // When a pod with slow writes edits the queue.
 #include <gtest/gtest.h>
 
-#include <chrono>
 #include <string>
 
 #include "tests/unit/authority/queue_bench.h"

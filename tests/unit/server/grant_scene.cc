@@ -8,6 +8,7 @@
 #include <thread>
 
 #include "sidecar/base/check.h"
+#include "tests/unit/server/snapshots.h"
 
 namespace tenure::server {
 namespace {

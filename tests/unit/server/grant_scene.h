@@ -19,7 +19,6 @@
 #include "sidecar/coordinator/group_port.h"
 #include "sidecar/server/grant_exchange.h"
 #include "sidecar/server/term_grants.h"
-#include "tests/unit/server/snapshots.h"
 
 namespace tenure::server {
 

@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "tests/unit/server/grant_scene.h"
+#include "tests/unit/server/snapshots.h"
 
 namespace tenure::server {
 namespace {

@@ -8,6 +8,7 @@
 
 #include "tests/unit/server/asked_routes.h"
 #include "tests/unit/server/grant_scene.h"
+#include "tests/unit/server/snapshots.h"
 
 namespace tenure::server {
 namespace {

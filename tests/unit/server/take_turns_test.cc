@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "tests/unit/server/grant_scene.h"
+#include "tests/unit/server/snapshots.h"
 
 namespace tenure::server {
 namespace {
