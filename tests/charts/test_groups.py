@@ -216,7 +216,7 @@ def test_removing_the_entry_revokes_it_and_uninstalling_does_not(admin: Administ
     assert write(admin, "PUT", "billing-0") == ""
 
     admin.install_chart(GROUP.format(admin.namespace))
-    admin.run("helm uninstall tenure -n tenure-system")
+    admin.uninstall_chart()
     admin.run("kubectl get validatingadmissionpolicybinding tenure-group-scope")
     eventually(lambda: write(admin, "POST", "orders.lock.1") == "")
     eventually(lambda: "only the Leases of its groups" in write(admin, "POST", "foreign"))

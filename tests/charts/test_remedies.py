@@ -196,8 +196,8 @@ def chart(team: Any, *flags: str) -> Iterator[None]:
         wait_for_reload(team.server)
         yield
     finally:
-        team.run("helm uninstall tenure -n tenure-system && kubectl delete -f crds/")
-        wait_for_reload(team.server)
+        team.uninstall_chart()
+        team.run("kubectl delete -f crds/")
 
 
 def tenure(**spec: str) -> Object:
