@@ -196,6 +196,25 @@ def test_only_helm_4_injects_hooks(admin, each_helm):
     assert ("tenure-inject:job:migrate" in text) == (each_helm.major == "4")
 
 
+def test_the_guides_pipeline_injects(admin):
+    write(admin, "app.yaml", cronjob("billing"))
+    write(admin, "kustomization.yaml", {"resources": ["app.yaml"]})
+    (pipeline,) = re.findall(r"`(kubectl kustomize \. \|.*?)`", (ROOT / GUIDE).read_text())
+    admin.run(f"unset TENURE_IMAGE; {pipeline}")
+    assert IMAGE in admin.run("kubectl get cronjob/billing -o yaml")
+
+
+def test_the_guides_kustomization_does_not_build_after_an_error(admin):
+    admin.run("helm create shop")
+    admin.follow(GUIDE, "Kustomize")
+    (script,) = commands(GUIDE, "Kustomize")
+    mistyped = script.replace("--lease shop", "--lease shop --flags=--rideout=2m")
+    assert "--ride-out" in admin.run(f"set +e\n{mistyped}", code=1)  # a terminal goes on
+    admin.run("kubectl kustomize .", code=1)
+    assert IMAGE in admin.run("kubectl get deployment/shop -o yaml")
+    admin.run(script)
+
+
 def test_the_guides_kustomization_fails_when_it_is_stale(admin):
     admin.run("helm create shop")
     admin.follow(GUIDE, "Kustomize")
