@@ -95,8 +95,11 @@ def check_rollout(replicas, old, command, key):
     assert replicas.events() == ["old began", "old ended", "new began", "new ended"]
 
 
-def test_a_script_finishes_during_a_rollout(replicas):
-    replicas.write("bill", SCRIPT)
+@pytest.mark.parametrize("shell", ["dash", "bash"])
+def test_a_script_finishes_during_a_rollout(replicas, shell):
+    """Bash replaces itself with its last command. Like Node, this one resets SIGTERM."""
+    (replicas.folder / "bin/sh").symlink_to(shutil.which(shell))
+    replicas.write("bill", SCRIPT.replace("/bin/sh", "/usr/bin/env -S --default-signal=TERM sh"))
     command = injected(replicas, "Let a script finish during a rollout")
     check_rollout(replicas, replicas.add("old", command), command, "billing")
 
