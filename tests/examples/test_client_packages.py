@@ -158,6 +158,9 @@ def test_the_readme_installs_and_its_program_sees_a_term_begin_and_end(
     if language == "python":
         assert list(tmp_path.glob("venv/**/tenure-*.dist-info/**/LICENSE"))
         call("python3", "-c", "import tenure.aio", folder=folder, environment=environment)
+    if language == "node":  # as in the build of an image, which has no checkout
+        shutil.rmtree(folder / "clients", ignore_errors=True)
+        install(language, "npm ci", folder, environment)
     if language == "cpp":
         with open(folder / "CMakeLists.txt", "a", encoding="utf-8") as lists:
             lists.write(SHARED_LIBRARY)

@@ -100,8 +100,9 @@ def build(variant, folder, database, heading="Write behind a fence"):
     if variant == "node":
         need("npm", what="the program for node")
         (folder / "package.json").write_text("{}")
-        call("npm", "install", "--no-audit", "--install-links", "pg@8.13.1", CLIENTS / "node",
-             folder=folder)  # fmt: skip
+        orm = ["sequelize@6.37.8"] if "from 'sequelize'" in code else []
+        call("npm", "install", "--no-audit", "--install-links", "pg@8.13.1", *orm,
+             CLIENTS / "node", folder=folder)  # fmt: skip
         return ["node", name]
     if variant == "go":
         (folder / "go.mod").write_text(
@@ -197,14 +198,20 @@ def settled(database):
     return [int(count) for count in psql(database, "SELECT settled FROM account ORDER BY id")]
 
 
-@pytest.mark.parametrize("variant", ["node", "go", "java", "cpp", "shedlock"])
+@pytest.mark.parametrize(
+    ("variant", "heading"),
+    [
+        *((variant, "Lock a key") for variant in ("node", "go", "java", "cpp", "shedlock")),
+        ("node", "With an ORM"),
+    ],
+)
 def test_the_lock_program_loses_no_update_and_a_stale_one_is_refused(
-    variant, database, group_environment, tmp_path
+    variant, heading, database, group_environment, tmp_path
 ):
     need_driver(variant)
     folder = tmp_path / "application"
     folder.mkdir()
-    command = build(variant, folder, database, "Lock a key")
+    command = build(variant, folder, database, heading)
     options = {"cwd": folder, "env": group_environment, "text": True}
     count = 1 if variant == "shedlock" else 3  # ShedLock skips a busy key
     workers = [subprocess.Popen(command, **options) for _ in range(count)]
