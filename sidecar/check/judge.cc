@@ -253,7 +253,14 @@ std::string InjectWorkload(const Workload& workload) {
     return InjectCommand(workload, "--pod-template " + workload.kind + "=" +
                                        std::string(kind->template_path) + " ");
   }
-  if (workload.kind != "Job") return InjectCommand(workload);
+  if (workload.kind != "Job") {
+    if (workload.helm_release.empty()) return InjectCommand(workload);
+    // After a failed upgrade, Helm 3 cannot wrap the probes in another one.
+    return "Upgrade its Helm release with `tenure inject` as the "
+           "post-renderer. If the last upgrade dropped that, first run: "
+           "helm -n " +
+           workload.object.name_space + " rollback " + workload.helm_release;
+  }
   const std::string command = Kubectl(workload.object.name_space) +
                               "delete job " + workload.object.name +
                               " --cascade=foreground";

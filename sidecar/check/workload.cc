@@ -333,6 +333,12 @@ std::optional<Workload> ReadWorkload(const std::string& kind,
   workload.has_controller = std::ranges::any_of(
       Items(metadata, {"ownerReferences"}),
       [](const json& one) { return At(one, {"controller"}) == true; });
+  // The name goes into a command, and anybody can write the annotation.
+  if (const std::string release = TextMember(At(metadata, {"annotations"}),
+                                             "meta.helm.sh/release-name");
+      config::CheckLeaseName(release)) {
+    workload.helm_release = release;
+  }
   const json& annotations = At(pod, {"metadata", "annotations"});
   workload.annotated =
       annotations.contains(kLeaseKey) || annotations.contains(kGroupKey);

@@ -49,6 +49,7 @@ struct Workload {
   ObjectName object;
   ObjectName account;
   bool has_controller = false;
+  std::string helm_release;  // empty unless Helm manages the object
 
   bool annotated = false;  // the pod has tenure.dev/lease or tenure.dev/group
   // It has a sidecar, or holds its lease with `tenure exec --direct`.

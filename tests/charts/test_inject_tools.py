@@ -184,6 +184,29 @@ def test_another_release_can_follow_one_whose_workload_has_a_fixed_name(admin, e
     assert_shop_is_guarded(admin)
 
 
+def test_an_upgrade_without_the_post_renderer_can_be_repaired(admin, each_helm):
+    *plugin, variables = commands(HELM, f"Helm {each_helm.major}")
+    admin.run("".join(plugin).replace("./sidecar", f"{ROOT}/sidecar") + "helm create shop")
+    notes = {"lease": "shop", "exec": "shop", "command": "/server"}
+    write(admin, "values.yaml", {"podAnnotations": {f"tenure.dev/{k}": notes[k] for k in notes}})
+    plain = "helm upgrade --install shop ./shop --values values.yaml"
+    injected, failing = f'{variables}{plain} "${{inject[@]}}"', f"{plain} --wait --timeout=2s"
+    admin.run(injected)
+
+    admin.run(failing, code=1)  # no pod starts here
+    eventually(lambda: not can_update(admin, "shop", "shop"))
+    (remedy,) = re.findall("post-renderer.*: (helm .*)", admin.run("tenure check", code=1))
+    admin.run(remedy)
+    assert_shop_is_guarded(admin)
+
+    admin.run(failing, code=1)
+    if each_helm.major == "3":
+        assert "more than 1 handler type" in admin.run(injected, code=1)
+        injected += " --force"
+    admin.run(injected)
+    assert_shop_is_guarded(admin)
+
+
 def test_only_helm_4_injects_hooks(admin, each_helm):
     admin.run("helm create shop")
     hook = workload("Job", pod_template({"lease": "schema", "exec": "app"}), "migrate")
