@@ -2,12 +2,17 @@
 
 import contextlib
 import http.client
+import itertools
 import json
 import threading
 from collections.abc import Iterator
 
 import network
 from pods import Shop
+
+# For two minutes after a request to a deleted pod, conntrack sends every connection from its port
+# to that pod. The kernel may reuse a port at once, so take them in turn, below those of free_port.
+SOURCE_PORTS = itertools.cycle(range(11000, 20000))
 
 
 class Traffic:
@@ -18,7 +23,9 @@ class Traffic:
 
     def request(self) -> str | None:
         """The pod that served it, or None."""
-        with contextlib.closing(http.client.HTTPConnection(*self._address, timeout=5)) as server:
+        source = network.ADDRESS, next(SOURCE_PORTS)
+        server = http.client.HTTPConnection(*self._address, timeout=5, source_address=source)
+        with contextlib.closing(server):
             try:
                 server.request("GET", "/")
                 response = server.getresponse()
