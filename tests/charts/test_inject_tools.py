@@ -154,10 +154,16 @@ def test_the_full_role_has_the_rules_of_the_library_chart(admin, shop):
     assert rules(yaml.safe_load_all(printed)) == rules(shop.values())
 
 
-def helm_upgrade(admin, major):
-    """Creates the chart, and returns a command that annotates it by the guide's flags."""
+def set_up_helm(admin, major):
+    """Creates the chart, and returns the guide's commands that name the post-renderer."""
     *plugin, variables = commands(HELM, f"Helm {major}")
     admin.run("".join(plugin).replace("./sidecar", f"{ROOT}/sidecar") + "helm create shop")
+    return variables
+
+
+def helm_upgrade(admin, major):
+    """Creates the chart, and returns a command that annotates it by the guide's flags."""
+    variables = set_up_helm(admin, major)
     (flags,) = re.findall("`(--post-renderer-args=.*?)`", (ROOT / HELM).read_text())
     flags += "".join(f" --post-renderer-args={flag}" for flag in EXEC.split())
     return f'{variables}helm upgrade --install shop ./shop "${{inject[@]}}" {flags}'
@@ -185,8 +191,7 @@ def test_another_release_can_follow_one_whose_workload_has_a_fixed_name(admin, e
 
 
 def test_an_upgrade_without_the_post_renderer_can_be_repaired(admin, each_helm):
-    *plugin, variables = commands(HELM, f"Helm {each_helm.major}")
-    admin.run("".join(plugin).replace("./sidecar", f"{ROOT}/sidecar") + "helm create shop")
+    variables = set_up_helm(admin, each_helm.major)
     notes = {"lease": "shop", "exec": "shop", "command": "/server"}
     write(admin, "values.yaml", {"podAnnotations": {f"tenure.dev/{k}": notes[k] for k in notes}})
     plain = "helm upgrade --install shop ./shop --values values.yaml"
