@@ -4,7 +4,7 @@ tenure_library(authority
           kernel/silence.cc kernel/timing.cc kernel/work_registry.cc
           policy/demand.cc policy/diagnostics.cc policy/lease_queue.cc policy/notes.cc
           policy/pacer.cc policy/policies.cc policy/queue_text.cc
-          policy/regular_use.cc policy/run_recorder.cc
+          policy/regular_use.cc policy/revisions_text.cc policy/run_recorder.cc policy/trials.cc
           policy/turns.cc policy/warnings.cc policy/watch_health.cc policy/watch_policy.cc
           application_inputs.cc last_run.cc lease_authority.cc lease_set.cc output.cc
           renewal_schedule.cc run_id.cc run_id_checks.cc server_inputs.cc

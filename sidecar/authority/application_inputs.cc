@@ -14,6 +14,7 @@ void ApplicationInputs::On(const Urgent&) {
 
 void ApplicationInputs::On(const ExecLeft& input) {
   policies_.turns.demand().OnExecLeft(input.by, kernel_.now().instant);
+  policies_.trials.OnLeft(input.by);
   kernel_.OnSupervisorLeft(input.by);
 }
 
@@ -22,6 +23,7 @@ void ApplicationInputs::On(const Drain&) {
   kernel_.OnShutdown();
   policies_.turns.OnShutdown();
   policies_.notes.OnShutdown();
+  policies_.trials.OnShutdown();
   policies_.diagnostics.Emit(Transition::Kind::kDraining);
 }
 
@@ -66,6 +68,7 @@ Result<void> ApplicationInputs::On(const StartWork& input) {
                   "run " + id + " is already under way; wait until it is over");
   }
   policies_.turns.OnJobStarted(!id.empty());
+  policies_.trials.OnStarted(input.run.by);
   return {};
 }
 
@@ -84,11 +87,13 @@ Result<void> ApplicationInputs::On(const FinishWork& input) {
     policies_.runs.Record(id, input.code);
   }
   policies_.turns.OnJobEnded(input);
+  policies_.trials.OnEnded(input.run.by);
   return {};
 }
 
 Result<void> ApplicationInputs::On(const KeepRun& input) {
   policies_.turns.demand().OnExec(input.run.by, kernel_.now().instant);
+  if (input.healthy) policies_.trials.OnHealth(input.run.by, *input.healthy);
   kernel_.OnSupervisorAlive(input.run);
   return {};
 }

@@ -31,6 +31,13 @@ enum class AbsentLease {
   kTake,  // take it at once; only the fence protects. For `run --embedded`
 };
 
+// See policy/trials.h.
+struct TrialOptions {
+  std::string revision;  // of this pod; empty: there are no trials
+  Duration timeout{0};
+  bool has_service = false;  // which selects the holder by its label
+};
+
 struct AuthorityOptions {
   // <pod>_<pod uid>_<random per process>, compared whole. REQUIRES: not empty.
   std::string identity;
@@ -55,6 +62,7 @@ struct AuthorityOptions {
   bool check_writes = false;
   // See LeastObservation in silence.h.
   Duration least_observation{0};
+  TrialOptions trial;
 };
 
 }  // namespace tenure

@@ -21,6 +21,17 @@ struct Warning {
   std::string message;
 };
 
+// This pod's revision, with --trial-timeout. Otherwise `name` is empty.
+struct RevisionSnapshot {
+  std::string name;
+  std::string state;   // RevisionStateName
+  bool ready = false;  // without a readiness check that passes
+  std::string stop;    // why the commands must stop; empty: they need not
+
+  friend bool operator==(const RevisionSnapshot&,
+                         const RevisionSnapshot&) = default;
+};
+
 struct AuthoritySnapshot : CertaintyGrounds {
   std::string identity;
 
@@ -30,6 +41,7 @@ struct AuthoritySnapshot : CertaintyGrounds {
   bool clients_must_stop = false;  // the release waits only for open terms
   // Ids of runs that are to happen once; at most WorkRegistry::kMaxRuns.
   std::vector<std::string> runs_under_way;
+  RevisionSnapshot revision;
 
   // What was observed of the record; holder empty: nobody. holder_generation 0:
   // none, or not the holder's own.

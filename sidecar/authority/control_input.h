@@ -4,6 +4,7 @@
 #define TENURE_AUTHORITY_CONTROL_INPUT_H_
 
 #include <cstdint>
+#include <optional>
 #include <string>
 
 #include "sidecar/authority/run_id.h"
@@ -25,6 +26,7 @@ struct FinishWork {  // POST /v1/done
 // be waiting for the lease.
 struct KeepRun {
   WorkRun run;
+  std::optional<bool> healthy = std::nullopt;  // see Trials::OnHealth
 };
 // The guard `by` closed its connection. Its work, if any, stays registered.
 struct ExecLeft {

@@ -108,6 +108,10 @@ std::optional<Request> LeaseAuthority::State::Send(RequestKind kind,
     policies.diagnostics.OnObstacle(request.error());
     return std::nullopt;
   }
+  LeaseWrite& write = request->write;
+  write.revisions = IsNote(kind) ? policies.notes.Revisions(kind)
+                                 : policies.trials.ForWrite(
+                                       kind, write.generation.value_or(0));
   policies.pacer.OnSent(*request);
   policies.runs.OnSent(*request);
   return std::move(*request);
@@ -132,6 +136,7 @@ Output LeaseAuthority::Step(const Moment& now, const Entropy& entropy,
   Output output;
   state_->PassTime(now, std::holds_alternative<Tick>(input));
   output.reply = state_->Take(input);
+  policies.trials.Judge();
   output.request = state_->Act(entropy);
   if (!WantsWatch()) policies.watch.OnClosed();  // The driver closes it.
   state_->FinishIfDrained();
@@ -173,6 +178,7 @@ AuthoritySnapshot LeaseAuthority::Snapshot() const {
   snapshot.work_running = kernel.work().running();
   snapshot.clients_must_stop = policies.turns.ClientsMustStop();
   snapshot.runs_under_way = kernel.work().Runs();
+  snapshot.revision = policies.trials.Describe();
   // A caller that only tries must not give up for a holder that is proved dead.
   if (!seen.ProvedByNote()) {
     snapshot.holder = record.holder;
@@ -201,7 +207,8 @@ bool LeaseAuthority::WantsWatch() const {
   const Turns& turns = state_->policies.turns;
   return !turns.draining() &&
          state_->policies.watch.WantsWatch(
-             turns.demand().Needed(state_->kernel.now().instant));
+             turns.demand().Needed(state_->kernel.now().instant) &&
+             !state_->policies.trials.ExpectsRequest());
 }
 
 const std::string& LeaseAuthority::WatchFrom() const {

@@ -49,10 +49,11 @@ struct LeaseWrite {
   bool released = false;  // this is the holder's own release
   // The new tenure.dev/wanted; "" removes it, nullopt leaves it unchanged.
   std::optional<std::string> wanted;
-  std::optional<std::string> queue;    // the same for tenure.dev/queue
-  std::optional<std::string> silence;  // and for tenure.dev/silence
+  std::optional<std::string> queue;      // the same for tenure.dev/queue
+  std::optional<std::string> silence;    // and for tenure.dev/silence
+  std::optional<std::string> revisions;  // and for tenure.dev/revisions
   std::string activity;  // ActivityReport; "" removes the annotation
-  // kWant and kCheck: only `wanted`, `queue` and `silence` are written.
+  // kWant and kCheck: only `wanted`, `queue`, `silence` and `revisions`.
   bool note_only = false;
   bool dry_run = false;        // the API server stores nothing
   std::optional<RunLog> runs;  // empty: they stay as they are

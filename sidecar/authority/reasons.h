@@ -33,13 +33,14 @@ enum class WarningReason {
   kForeignElector,
   kGenerationAboveVersion,
   kLongDuration,
-  kRunsNotKept,  // the last one
+  kRunsNotKept,
+  kTrialFailed,  // the last one
 };
-inline constexpr std::array kWarningReasons{"endsAfterWork", "foreignElector",
-                                            "generationAboveVersion",
-                                            "longDuration", "runsNotKept"};
+inline constexpr std::array kWarningReasons{
+    "endsAfterWork", "foreignElector", "generationAboveVersion",
+    "longDuration",  "runsNotKept",    "trialFailed"};
 static_assert(kWarningReasons.size() ==
-              static_cast<std::size_t>(WarningReason::kRunsNotKept) + 1);
+              static_cast<std::size_t>(WarningReason::kTrialFailed) + 1);
 
 constexpr const char* ReasonName(EndReason reason) {
   return kEndReasons[static_cast<std::size_t>(reason)];

@@ -15,6 +15,7 @@
 #include <utility>
 #include <vector>
 
+#include "sidecar/authority/kernel/lease_record.h"
 #include "sidecar/base/error.h"
 #include "sidecar/base/instant.h"
 #include "sidecar/check/pod_trial.h"
@@ -83,6 +84,9 @@ struct Facts {
   std::map<std::string, Result<bool>> injects;
   Result<bool> validates = false;
   Result<GuardFacts> guard;
+
+  // The Leases that have tenure.dev/revisions.
+  std::map<ObjectName, LeaseRecord> trials;
 
   Listing controllers;
   Listing pods;

@@ -4,7 +4,9 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <utility>
 
+#include "sidecar/authority/policy/revisions_text.h"
 #include "sidecar/base/text.h"
 #include "sidecar/check/obstacle.h"
 #include "sidecar/workload/neighbors.h"
@@ -121,6 +123,29 @@ void AddStuckPods(const Facts& facts, std::vector<Finding>* findings) {
     const Hazard hazard = MakeHazard("stuck-pod", "", {obstacle.cause, remedy})
                               .NoteUnless(stopped);
     findings->push_back(FindingOf(pod, pod.outline.Own(hazard)));
+  }
+}
+
+// Only for a revision that still has pods, and once for each.
+void AddFailedTrials(const Facts& facts, std::vector<Finding>* findings) {
+  std::set<std::pair<ObjectName, std::string>> reported;
+  for (const Workload& pod : facts.pods.items) {
+    const workload::Labels& labels = pod.outline.labels;
+    auto revision = labels.find("pod-template-hash");
+    if (revision == labels.end())
+      revision = labels.find("controller-revision-hash");
+    if (revision == labels.end() || pod.terminating) continue;
+    for (const auto& [lease, minimum] : pod.min_generations) {
+      const auto record = facts.trials.find(lease);
+      if (record == facts.trials.end()) continue;
+      const std::string failed = FailedPod(record->second, revision->second);
+      if (failed.empty() || !reported.emplace(lease, revision->second).second)
+        continue;
+      const Hazard hazard =
+          MakeHazard("failed-trial", "",
+                     {revision->second, pod.object.name_space, failed});
+      findings->push_back(FindingOf(pod, pod.outline.Own(hazard)));
+    }
   }
 }
 
@@ -250,6 +275,7 @@ std::vector<Finding> FindSymptoms(const Facts& facts) {
       findings.push_back(FindingOf(one, one.outline.Own(stalled)));
     }
   }
+  AddFailedTrials(facts, &findings);
   AddStuckPods(facts, &findings);
   AddNeighborHazards(facts, &findings);
   AddEmptyServices(facts, &findings);

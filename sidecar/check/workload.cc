@@ -81,7 +81,7 @@ void AddPermissions(const workload::Needs& needs, Workload* workload) {
 bool TryInjection(yaml::Node* pod, std::vector<workload::Process>* processes,
                   Workload* workload) {
   const bool job = workload::MakesJobPods(workload->kind, *pod);
-  const auto read = workload::ReadRequest(*pod, job);
+  const auto read = workload::ReadRequest(*pod, workload->kind);
   if (!read) workload->cannot_start = read.error().message;
   const std::optional<workload::PodRequest> request =
       read.value_or(std::nullopt);

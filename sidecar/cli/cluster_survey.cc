@@ -14,7 +14,9 @@
 #include "sidecar/check/pod_trial.h"
 #include "sidecar/check/workload.h"
 #include "sidecar/config/lease_name.h"
+#include "sidecar/http/json.h"
 #include "sidecar/kube/http_outcome.h"
+#include "sidecar/kube/lease_codec.h"
 #include "sidecar/workload/kinds.h"
 
 namespace tenure::cli {
@@ -167,6 +169,9 @@ class ClusterSurvey {
              ResourcePath(kApi, scope_,
                           "leases?labelSelector=tenure.dev/guarded%3Dtrue"),
              [&](const nlohmann::json& lease) {
+               LeaseRecord record = kube::DecodeLease(http::JsonText(lease));
+               if (!record.revisions.empty())
+                 facts_->trials[check::NameOf(lease)] = std::move(record);
                if (check::IsExemptFromGuard(lease)) {
                  guard.exempt.push_back(check::NameOf(lease));
                } else if (!sample) {

@@ -2,7 +2,9 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <chrono>
 #include <csignal>
+#include <cstdint>
 #include <expected>
 #include <iterator>
 #include <optional>
@@ -40,6 +42,7 @@
 #include "sidecar/exec/process/options.h"
 #include "sidecar/exec/process/probe_state.h"
 #include "sidecar/exec/process/terminal.h"
+#include "sidecar/exec/process/trial_files.h"
 #include "sidecar/os/clock.h"
 #include "sidecar/os/program.h"
 #include "sidecar/os/signals.h"
@@ -82,6 +85,33 @@ Result<void> OpenProbeState(const ExecSettings& settings,
   auto state = exec::ProbeStateWriter::Open(*settings.probe_state);
   if (!state) return std::unexpected(state.error());
   options->probe_state = *std::move(state);
+  return {};
+}
+
+// Only a command that keeps running under the sidecar's lease or shards takes
+// part in trials. Any other one is ready as without them.
+Result<void> SetUpTrial(const ExecSettings& settings,
+                        const Environment& environment, ExecOptions* options) {
+  const std::string text = config::Variable(environment, exec::kTrialVariable);
+  if (text.empty() || !options->probe_state) return {};
+  const auto grace = ReadNumber<std::uint32_t>(text);
+  if (!grace) {
+    return config::Usage(
+        std::string(exec::kTrialVariable) +
+        ": expected the pod's grace period in seconds, found \"" +
+        OneLine(text, 40) + "\"");
+  }
+  const bool locks = std::holds_alternative<config::Locks>(settings.subject);
+  if (!settings.disabled && !settings.direct && !settings.once && !locks) {
+    options->trial_grace = std::chrono::seconds(*grace);
+    return {};
+  }
+  if (locks && !settings.job) {
+    options->warnings.emplace_back(
+        "warning: --trial-timeout does not apply to a command under --lock; "
+        "run a daemon under a lease instead");
+  }
+  exec::TrialFiles(*settings.probe_state).SetGate(exec::ReadinessGate::kOpen);
   return {};
 }
 
@@ -141,7 +171,8 @@ std::vector<std::string> Warnings(const Environment& environment) {
 }
 
 int RunWithoutLease(const ExecSettings& settings,
-                    const std::vector<std::string>& command) {
+                    const std::vector<std::string>& command,
+                    const Environment& environment) {
   std::vector<std::pair<std::string, std::string>> told;
   if (!settings.run.id.empty()) {
     told.emplace_back("TENURE_RUN_ID", settings.run.id);
@@ -160,7 +191,8 @@ int RunWithoutLease(const ExecSettings& settings,
   }
   ExecOptions probed;
   Result<void> marked = OpenProbeState(settings, &probed);
-  if (probed.probe_state) {
+  if (marked) marked = SetUpTrial(settings, environment, &probed);
+  if (marked && probed.probe_state) {
     probed.probe_state->KeepAcrossExec();
     marked = probed.probe_state->MarkStarted(os::ReadClocks().instant);
   }
@@ -367,12 +399,14 @@ int RunExec(const config::VerbCall& call) {
   Result<ExecSettings> settings =
       config::ReadExecSettings(*flags, call.environment, os::ReadClocks().wall);
   if (!settings) return config::Refuse(settings.error().message, kExitUsage);
-  if (settings->disabled) return RunWithoutLease(*settings, command);
+  if (settings->disabled)
+    return RunWithoutLease(*settings, command, call.environment);
   const int code = CheckExecutable(*settings, command[0], call.environment);
   if (code != 0) return code;
   if (settings->test_fence) settings = SettingsOfFenceTest(*settings);
   ExecOptions options = exec::OptionsFor(*settings, call.environment);
   Result<void> ok = SetCommand(*settings, *flags, std::move(command), &options);
+  if (ok) ok = SetUpTrial(*settings, call.environment, &options);
   if (ok && !settings->direct) {
     ok = ReadSockets(*flags, call.environment, &options);
   }

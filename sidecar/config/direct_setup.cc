@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include "sidecar/config/flag_rules.h"
+
 namespace tenure::config {
 
 std::expected<SidecarSetup, DirectProblems> MakeDirectSetup(
@@ -13,6 +15,10 @@ std::expected<SidecarSetup, DirectProblems> MakeDirectSetup(
         DirectProblems{{"--direct with --lock or --shards needs a group: add "
                         "--group NAME, or set TENURE_GROUP"},
                        true});
+  }
+  if (settings.trial_timeout) {
+    return std::unexpected(DirectProblems{
+        {std::string("--trial-timeout: ") + kTrialNeedsSidecar}, true});
   }
   // The variables of a pod or of an enclosing exec may name the other one.
   if (for_group) {

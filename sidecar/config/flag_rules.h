@@ -30,6 +30,18 @@ inline constexpr char kShardsHaveNoAccounts[] =
 inline constexpr char kScheduleNeverEnds[] =
     "it runs until it is stopped, so a Job, CronJob or init container would "
     "never finish. Use a Deployment, or --once without a schedule";
+inline constexpr char kTrialNeedsTime[] =
+    "expected the longest time that the command may take to become ready, such "
+    "as 2m";
+inline constexpr char kTrialNeedsOneLease[] =
+    "it does not work with --slots or several leases. Remove the flag";
+inline constexpr char kTrialNeedsRevision[] =
+    "it works only in the pods of a Deployment, StatefulSet or DaemonSet";
+inline constexpr char kTrialNeedsSidecar[] =
+    "it does not work with --direct. Use a sidecar";
+inline constexpr char kTrialNeedsWrapper[] =
+    "it needs tenure.dev/exec, and sets the readiness of the guarded "
+    "containers. Remove probes: keep and standby: unready";
 
 // NOLINTBEGIN(readability-redundant-member-init)
 struct FlagRule {

@@ -42,6 +42,10 @@ HostFacts ReadHostFacts(const Environment& environment) {
   if (pod && node) {
     facts.host_network = *pod == *node ? HostNetwork::kYes : HostNetwork::kNo;
   }
+  facts.revision = Variable(environment, "POD_TEMPLATE_HASH");
+  if (facts.revision.empty()) {
+    facts.revision = Variable(environment, "CONTROLLER_REVISION_HASH");
+  }
   facts.runtime_directory = Variable(environment, "XDG_RUNTIME_DIR");
   facts.state_directory = Variable(environment, "XDG_STATE_HOME");
   const std::string home = Variable(environment, "HOME");

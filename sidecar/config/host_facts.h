@@ -19,6 +19,8 @@ struct HostFacts {
   bool in_pod = false;  // KUBERNETES_SERVICE_HOST is set
   // Whether POD_IP is HOST_IP; unknown where either is missing or no address.
   HostNetwork host_network = HostNetwork::kUnknown;
+  // POD_TEMPLATE_HASH or CONTROLLER_REVISION_HASH, from the pod's labels.
+  std::string revision;
   std::string runtime_directory;  // XDG_RUNTIME_DIR
   // XDG_STATE_HOME, or what it is by default: only its owner writes there.
   std::string state_directory;

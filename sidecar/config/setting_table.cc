@@ -134,6 +134,12 @@ const auto kTable = std::to_array<SettingSpec>({
      "For a Job that asks once: start its containers when this pod or a live "
      "rival holds the lease, and answer 503 instead of 409 until then. "
      "Injection sets it in a Job that has only tenure.dev/lease."},
+    {kTaking, "trial-timeout", 0, &Settings::trial_timeout, "DURATION",
+     "not set",
+     "Keep the old pods of a rollout until a new one has led and stayed "
+     "healthy. The value is the longest time that the command may take to "
+     "become ready. For shards, keep them until a new pod runs one. Set it in "
+     "tenure.dev/flags, with tenure.dev/exec."},
 
     {kIdentity, "pod-name", 0, &Settings::pod_name, "NAME", "the host name",
      "First part of this sidecar's name on the Lease.", 0, "", "POD_NAME"},

@@ -58,6 +58,7 @@ struct Settings {
   std::string step_aside_after = "5s";  // or "never"
   bool take_turns = false;
   bool await_decision = false;
+  std::optional<Duration> trial_timeout;
 
   // Who we are.
   std::string pod_name;

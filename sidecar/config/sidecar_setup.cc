@@ -13,11 +13,13 @@
 #include "sidecar/authority/authority_options.h"
 #include "sidecar/authority/kernel/silence.h"
 #include "sidecar/authority/lease_set.h"
+#include "sidecar/authority/policy/revisions_text.h"
 #include "sidecar/base/duration_text.h"
 #include "sidecar/base/error.h"
 #include "sidecar/base/hex.h"
 #include "sidecar/base/instant.h"
 #include "sidecar/base/text.h"
+#include "sidecar/config/flag_rules.h"
 #include "sidecar/config/host_facts.h"
 #include "sidecar/config/lease_name.h"
 #include "sidecar/config/lease_times.h"
@@ -58,6 +60,7 @@ class SetupBuilder {
     SetUpNamespace();
     SetUpServer();
     SetUpTaking();
+    SetUpTrials();
     SetUpIdentity();
     SetUpReports();
     SetUpLocal();
@@ -223,6 +226,23 @@ class SetupBuilder {
     Derived("renew-deadline", from.c_str());
     Derived("renew-interval", from.c_str());
     Derived("min-renew-interval", "half the renew interval");
+  }
+
+  void SetUpTrials() {
+    const Settings& s = settings();
+    if (!s.trial_timeout) return;
+    if (*s.trial_timeout == Duration{0}) {
+      Refuse("trial-timeout", kTrialNeedsTime);
+    } else if (s.slots > 0 || s.lease.size() > 1) {
+      Refuse("trial-timeout", kTrialNeedsOneLease);
+    } else if (!IsRevision(host_.revision)) {
+      Refuse("trial-timeout",
+             std::string(kTrialNeedsRevision) +
+                 ". With one of these, set the flag in tenure.dev/flags, so "
+                 "that injection adds POD_TEMPLATE_HASH and "
+                 "CONTROLLER_REVISION_HASH");
+    }
+    setup_.authority.trial = {host_.revision, *s.trial_timeout, s.label_pod};
   }
 
   // Reads a duration, or the word for no limit that the flag's row gives.

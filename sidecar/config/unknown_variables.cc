@@ -16,13 +16,25 @@ namespace {
 
 constexpr std::string_view kPrefix = "TENURE_";
 // Known variables that are in no table, without the prefix.
-constexpr std::string_view kOthers[] = {
-    "CONFIG",         "SOCKET",         "ADDRESS",
-    "GENERATION",     "HOLDER",         "RUN_ID",
-    "DISABLED",       "ENCLOSING",      "IMAGE",
-    "POD_IP",         "DB_USER",        "DB_PASSWORD",
-    "MYSQL_USER",     "MYSQL_PASSWORD", "MYSQL_SSL_CA",
-    "MYSQL_SSL_CERT", "MYSQL_SSL_KEY",  "REQUIRE_EXECUTABLE"};
+constexpr std::string_view kOthers[] = {"CONFIG",
+                                        "SOCKET",
+                                        "ADDRESS",
+                                        "GENERATION",
+                                        "HOLDER",
+                                        "RUN_ID",
+                                        "DISABLED",
+                                        "ENCLOSING",
+                                        "IMAGE",
+                                        "POD_IP",
+                                        "DB_USER",
+                                        "DB_PASSWORD",
+                                        "MYSQL_USER",
+                                        "MYSQL_PASSWORD",
+                                        "MYSQL_SSL_CA",
+                                        "MYSQL_SSL_CERT",
+                                        "MYSQL_SSL_KEY",
+                                        "REQUIRE_EXECUTABLE",
+                                        "TRIAL_GRACE_SECONDS"};
 // The client libraries read these.
 constexpr std::string_view kOfClients[] = {"FAST_FAILOVER", "FORK_KEEPS_GRANT",
                                            "RECORD_INTERRUPTED"};

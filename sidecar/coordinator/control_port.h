@@ -9,6 +9,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <optional>
 
 #include "sidecar/authority/input.h"
 #include "sidecar/authority/output.h"
@@ -44,6 +45,7 @@ struct ControlRequest {
   bool alone = false;        // for kWork
   bool keep_lease = false;   // for kCloseTerm
   bool had_timeout = false;  // for kCloseTerm
+  std::optional<bool> healthy = std::nullopt;  // for kKeep
 };
 
 class ControlPort {

@@ -387,7 +387,7 @@ void Driver::Control(const ControlRequest& request, ControlPort::Done done) {
       EndDemand(request.run.by);
       break;
     case ControlRequest::Kind::kKeep:
-      Step(request.lease, KeepRun{request.run}, done);
+      Step(request.lease, KeepRun{request.run, request.healthy}, done);
       SpreadDemand(request.lease, KeepRun{request.run});
       break;
     case ControlRequest::Kind::kOpenTerm:

@@ -128,7 +128,9 @@ struct Reply {
   GrantFacts facts;
   CertaintyGrounds grounds;
   Deadline validity;
-  std::vector<GrantFacts> shards;     // kShards
+  std::vector<GrantFacts> shards;  // kShards
+  bool spare = false;  // kShards: the group has too few shards for this worker
+  Duration lease_duration{0};         // kShards
   std::vector<ListedRecord> records;  // kList
 };
 

@@ -168,7 +168,7 @@ Result<void> Injector::InjectWorkload(const Object& object, Node* pod) {
     if (const auto ok = Annotate(options_, pod); !ok) return refuse(ok.error());
   }
   const bool job = workload::MakesJobPods(workload.kind, *pod);
-  const auto read = workload::ReadRequest(*pod, job);
+  const auto read = workload::ReadRequest(*pod, workload.kind);
   if (!read) return refuse(read.error());
   if (!read->has_value()) {
     advice_.AddPlainWorkload(object);

@@ -130,6 +130,12 @@ Result<void> WrapCommand(const PodInjection& injection,
   if (exec.needs_token) AddToken(container);
   if (!probed) return {};
   AddVariable("TENURE_POD_IP", container);
+  if (IsOnTrial(*container, injection.request)) {
+    Node grace = workload::InjectedVariable(kGraceVariable);
+    grace.Set("value",
+              Node::String(std::to_string(injection.request.grace_seconds)));
+    AddIfMissing(grace, "env", container);
+  }
   const auto ok = AddMount(workload::InjectedMount("tenure-probe"), container);
   return ok ? WrapProbes(injection.request, container) : ok;
 }
@@ -240,9 +246,12 @@ Result<void> AddSidecar(const PodInjection& injection, Node* pod,
         "the sidecar needs an image; pass --image "
         "REGISTRY/tenure:TAG, or set TENURE_IMAGE");
   }
-  const Node* grace = spec->Find("terminationGracePeriodSeconds");
-  std::vector<Node> ours = {workload::SidecarContainer(
-      request, image, grace != nullptr ? grace->Integer().value_or(30) : 30)};
+  std::vector<Node> ours = {
+      workload::SidecarContainer(request, image, request.grace_seconds)};
+  if (request.trial) {
+    AddVariable("POD_TEMPLATE_HASH", &ours.front());
+    AddVariable("CONTROLLER_REVISION_HASH", &ours.front());
+  }
   if (workload::RunsToCompletion(*pod) && request.controllers.empty()) {
     AddVariable("TENURE_AWAIT_DECISION", &ours.front());
   }

@@ -1,5 +1,6 @@
 #include "sidecar/inject/probes.h"
 
+#include <algorithm>
 #include <cstdint>
 #include <string_view>
 #include <utility>
@@ -114,27 +115,31 @@ Result<void> AppendCheck(const Node& container, const std::string& kind,
   return ok;
 }
 
-Result<void> WrapProbe(const std::string& kind, Node* container) {
+Result<void> WrapProbe(const std::string& kind, bool trial, Node* container) {
   const Node* own = ProbeOf(*container, kind);
   const Node* startup = ProbeOf(*container, "startup");
-  if (own == nullptr && startup == nullptr) return {};
+  if (own == nullptr && startup == nullptr && !trial) return {};
   Node command =
       Node::Strings({workload::kProgram, "probe",
                      "--state=" + ProbeStatePath(*container), "--for=" + kind});
   Result<void> ok = AppendCheck(*container, "startup", &command);
   if (ok) ok = AppendCheck(*container, kind, &command);
   if (!ok) return ok;
-  std::int64_t timeout = 1;
+  // A probe without a check of its own still needs time to start.
+  std::int64_t timeout = own == nullptr && startup == nullptr ? 5 : 1;
   for (const Node* probe : {own, startup}) {
     if (probe != nullptr) timeout += Setting(probe, "timeoutSeconds", 1);
   }
   const bool liveness = kind == "liveness";
   const std::int64_t failures =
       liveness && own != nullptr ? Setting(own, "failureThreshold", 3) : 1;
+  std::int64_t period = Setting(own, "periodSeconds", 10);
+  // See WrappedProbe::trial.
+  if (trial) period = std::min<std::int64_t>(period, 2);
   Node wrapped = Node::Map(
       {{"exec", Node::Map({{"command", command}})},
        {"timeoutSeconds", Node::Number(timeout)},
-       {"periodSeconds", Node::Number(Setting(own, "periodSeconds", 10))},
+       {"periodSeconds", Node::Number(period)},
        {"successThreshold", Node::Number(Setting(own, "successThreshold", 1))},
        {"failureThreshold", Node::Number(failures)}});
   constexpr char kGrace[] = "terminationGracePeriodSeconds";
@@ -146,6 +151,10 @@ Result<void> WrapProbe(const std::string& kind, Node* container) {
 
 }  // namespace
 
+bool IsOnTrial(const Node& container, const workload::PodRequest& request) {
+  return request.on_trial.contains(std::string(container.TextAt("name")));
+}
+
 bool HasProbeToWrap(const Node& container,
                     const workload::PodRequest& request) {
   const auto unwrapped = [&](const char* kind) {
@@ -153,6 +162,11 @@ bool HasProbeToWrap(const Node& container,
     return probe != nullptr && !(workload::RunsTenure(container, "command") &&
                                  workload::RunsTenure(*probe, "exec.command"));
   };
+  if (IsOnTrial(container, request) &&
+      (!workload::RunsTenure(container, "command") ||
+       Named(Items(container, "env"), kGraceVariable) == nullptr)) {
+    return true;
+  }
   return request.wrap_probes &&
          (unwrapped("liveness") || unwrapped("startup") ||
           (request.standby_ready && unwrapped("readiness")));
@@ -163,8 +177,9 @@ std::string ProbeStatePath(const Node& container) {
 }
 
 Result<void> WrapProbes(const workload::PodRequest& request, Node* container) {
-  Result<void> ok = WrapProbe("liveness", container);
-  if (ok && request.standby_ready) ok = WrapProbe("readiness", container);
+  Result<void> ok = WrapProbe("liveness", /*trial=*/false, container);
+  if (ok && request.standby_ready)
+    ok = WrapProbe("readiness", IsOnTrial(*container, request), container);
   // The kubelet would not run it again after it passed on a standby.
   container->Erase("startupProbe");
   return ok;

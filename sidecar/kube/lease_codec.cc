@@ -163,6 +163,7 @@ void DecodeObject(const json& object, LeaseRecord* record) {
   record->activity = annotations.Text(kActivityAnnotation).value_or("");
   record->wanted = annotations.Text(kWantedAnnotation).value_or("");
   record->queue = annotations.Text(kQueueAnnotation).value_or("");
+  record->revisions = annotations.Text(kRevisionsAnnotation).value_or("");
   record->silence = annotations.Text(kSilenceAnnotation).value_or("");
   if (const auto text = annotations.Text(kReleasedAnnotation)) {
     // A value that is no time does not mark a release.
@@ -282,6 +283,9 @@ std::string EncodeLease(const std::string& name_space, const std::string& name,
   if (write.queue) SetOrErase(annotations, kQueueAnnotation, *write.queue);
   if (write.silence) {
     SetOrErase(annotations, kSilenceAnnotation, *write.silence);
+  }
+  if (write.revisions) {
+    SetOrErase(annotations, kRevisionsAnnotation, *write.revisions);
   }
   if (write.note_only) return http::JsonText(lease);
   annotations[kWriteAnnotation] = write.write;

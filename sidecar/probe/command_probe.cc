@@ -12,7 +12,6 @@
 #include <expected>
 #include <optional>
 #include <string>
-#include <string_view>
 #include <system_error>
 #include <utility>
 #include <vector>
@@ -26,9 +25,9 @@
 #include "sidecar/exec/process/command.h"
 #include "sidecar/exec/process/executable.h"
 #include "sidecar/exec/process/probe_state.h"
+#include "sidecar/exec/process/trial_files.h"
 #include "sidecar/os/clock.h"
 #include "sidecar/os/program.h"
-#include "sidecar/os/whole_file.h"
 #include "sidecar/probe/network_check.h"
 #include "sidecar/probe/probe_check.h"
 
@@ -50,6 +49,8 @@ Result<WrappedProbe> ReadWrappedProbe(const config::ParsedFlags& flags,
   }
   WrappedProbe probe;
   probe.readiness = kind == "readiness";
+  probe.trial = probe.readiness &&
+                !config::Variable(environment, exec::kTrialVariable).empty();
   const std::string pod = config::Variable(environment, "TENURE_POD_IP");
   for (const auto& [name, words] : flags.given) {
     if (name == "state" || name == "for") continue;
@@ -116,31 +117,39 @@ bool RunCheckInTime(const ProbeCheck& check) {
   return status == 0;
 }
 
-// A number that is kept between probes, for one start of the command.
-class StoredCount {
- public:
-  StoredCount(std::string path, const exec::CommandState& state)
-      : path_(std::move(path)),
-        start_(std::to_string(state.started_at.count())) {}
+// A full disk does not fail a check that passed.
+void Store(const exec::StoredCount& file, std::optional<std::int32_t> before,
+           std::optional<std::int32_t> after) {
+  if (!after || after == before) return;
+  const Result<void> written = file.Write(*after);
+  if (!written) config::PrintProblem(written.error().message);
+}
 
-  std::optional<std::int32_t> Read() const {
-    const std::string text = os::ReadWholeFile(path_).value_or("");
-    std::string_view rest = text;
-    if (TakeUntil(&rest, " ") != start_) return std::nullopt;
-    return ReadNumber<std::int32_t>(rest);
+// Runs the checks of a command that began at `started_at`.
+Result<void> CheckCommand(const WrappedProbe& probe, const std::string& path,
+                          Duration started_at) {
+  const exec::StoredCount startup(path + ".startup", started_at);
+  const exec::StoredCount failures(path + ".readiness", started_at);
+  const exec::StoredCount checked(path + ".checked", started_at);
+  const ProbeHistory before{startup.Read().has_value(), failures.Read(),
+                            checked.Read()};
+  ProbeHistory after = before;
+  const bool passes =
+      ProbePasses(probe, os::ReadClocks().instant.boot - started_at,
+                  &RunCheckInTime, &after);
+  if (after.started_up != before.started_up) Store(startup, std::nullopt, 1);
+  Store(failures, before.failures, after.failures);
+  Store(checked, before.checked_at, after.checked_at);
+  if (probe.trial) {
+    const exec::StoredCount health = exec::TrialFiles(path).Health(started_at);
+    Store(health, health.Read(), passes ? 1 : 0);
   }
-
-  // A full disk does not fail a check that passed.
-  void Write(std::int32_t count) const {
-    const auto written =
-        os::WriteWholeFile(path_, start_ + " " + std::to_string(count));
-    if (!written) config::PrintProblem(written.error().message);
-  }
-
- private:
-  const std::string path_;
-  const std::string start_;
-};
+  if (passes) return {};
+  const char* check = probe.readiness ? "readiness" : "liveness";
+  if (probe.startup && !after.started_up) check = "startup";
+  return Fail(ErrorCode::kUnavailable,
+              std::string("the ") + check + " check has not passed");
+}
 
 }  // namespace
 
@@ -169,33 +178,28 @@ int RunCommandProbe(const config::ParsedFlags& flags,
   const std::string path = config::FlagValue(flags, "state", "");
   const Result<exec::CommandState> state = exec::ReadCommandState(path);
   if (!state) return config::Refuse(state.error().message, 1);
-  if (state->phase == exec::CommandState::Phase::kWaiting) {
+  const bool waits = state->phase == exec::CommandState::Phase::kWaiting;
+  if (waits) {
     const std::string problem =
         probe->readiness ? exec::RecordedExecutableProblem(path) : "";
-    return problem.empty() ? kExitOk : config::Refuse(problem, 1);
-  }
-  if (state->phase == exec::CommandState::Phase::kEnded) {
+    if (!problem.empty()) return config::Refuse(problem, 1);
+  } else if (state->phase == exec::CommandState::Phase::kEnded) {
     // `tenure exec` may still be recording the run, and must not be killed.
     return probe->readiness ? config::Refuse("the command has ended", 1)
                             : kExitOk;
+  } else if (const auto ok = CheckCommand(*probe, path, state->started_at);
+             !ok) {
+    return config::Refuse(ok.error().message, 1);
   }
-  const StoredCount startup(path + ".startup", *state);
-  const StoredCount failures(path + ".readiness", *state);
-  const ProbeHistory before{startup.Read().has_value(), failures.Read()};
-  ProbeHistory after = before;
-  const bool passes =
-      ProbePasses(*probe, os::ReadClocks().instant.boot - state->started_at,
-                  &RunCheckInTime, &after);
-  if (after.started_up != before.started_up) startup.Write(1);
-  if (after.failures && after.failures != before.failures) {
-    failures.Write(*after.failures);
+  if (!probe->trial) return kExitOk;
+  const exec::ReadinessGate gate = exec::TrialFiles(path).Gate();
+  const bool checked = !waits && (probe->own || probe->startup);
+  if (gate == exec::ReadinessGate::kOpen ||
+      (gate == exec::ReadinessGate::kOwnCheck && checked)) {
+    return kExitOk;
   }
-  if (passes) return kExitOk;
-  return config::Refuse(probe->startup && !after.started_up
-                            ? "the startup check has not passed"
-                            : "the " + config::FlagValue(flags, "for", "") +
-                                  " check has not passed",
-                        1);
+  return config::Refuse(
+      "this pod has not passed the trial of --trial-timeout; see its log", 1);
 }
 
 }  // namespace tenure::probe

@@ -107,22 +107,33 @@ bool ProbePasses(const WrappedProbe& probe, Duration running,
   const auto elapsed = std::chrono::floor<seconds>(running);
   if (probe.startup && !history->started_up) {
     const ProbeCheck& startup = *probe.startup;
-    history->started_up = elapsed >= startup.delay && run(startup);
-    if (!history->started_up) {
+    const bool due = elapsed >= startup.delay;
+    const bool passed = (due || probe.trial) && run(startup);
+    // The delay still postpones the liveness check.
+    history->started_up = passed && due;
+    if (!passed) {
       return !probe.readiness &&
              elapsed < startup.delay + startup.period * startup.failures;
     }
   }
   if (!probe.own) return true;
-  if (elapsed < probe.own->delay) return !probe.readiness;
-  const bool passed = run(*probe.own);
-  if (!probe.readiness) return passed;
-  if (passed) {
+  if (elapsed < probe.own->delay && !probe.trial) return !probe.readiness;
+  if (!probe.readiness) return run(*probe.own);
+  const auto ready = [&] {
+    return history->failures && *history->failures < probe.own->failures;
+  };
+  if (ready() && history->checked_at &&
+      elapsed < seconds(*history->checked_at) + probe.own->period) {
+    return true;
+  }
+  if (run(*probe.own)) {
     history->failures = 0;
-  } else if (history->failures && *history->failures < probe.own->failures) {
+  } else if (ready()) {
     ++*history->failures;
   }
-  return history->failures && *history->failures < probe.own->failures;
+  if (probe.trial && probe.own->period > kTrialProbePeriod)
+    history->checked_at = static_cast<std::int32_t>(elapsed.count());
+  return ready();
 }
 
 }  // namespace tenure::probe

@@ -36,8 +36,15 @@ struct ProbeCheck {
 // Each word is KEY=VALUE. Errors: kInvalidArgument.
 Result<ProbeCheck> ParseProbeCheck(const std::vector<std::string>& words);
 
+// The longest period that injection gives a readiness probe under a trial.
+inline constexpr std::chrono::seconds kTrialProbePeriod{2};
+
 struct WrappedProbe {
   bool readiness = false;  // otherwise liveness
+  // A readiness probe with --trial-timeout. The kubelet runs it often, so that
+  // a new leader serves soon. It ignores initial delays, and keeps to the
+  // check's own period only while the command is ready.
+  bool trial = false;
   std::optional<ProbeCheck> startup;
   std::optional<ProbeCheck> own;
 };
@@ -47,6 +54,8 @@ struct ProbeHistory {
   bool started_up = false;
   // Consecutive failures of the readiness check; none until it first passes.
   std::optional<std::int32_t> failures;
+  // With `trial`: the second of the last readiness check.
+  std::optional<std::int32_t> checked_at = std::nullopt;
 };
 
 // Whether the probe passes for a command that has run for `running`.

@@ -33,7 +33,8 @@ inline auto NewsOf(const AuthoritySnapshot& snapshot, const Moment& now) {
                     answer.generation, snapshot.renewals, snapshot.draining,
                     snapshot.finished, snapshot.work_running, snapshot.holder,
                     snapshot.holder_generation, snapshot.runs, snapshot.refusal,
-                    snapshot.server_error, snapshot.lease_duration_seconds);
+                    snapshot.server_error, snapshot.lease_duration_seconds,
+                    snapshot.revision);
 }
 using EventNews = decltype(NewsOf(AuthoritySnapshot(), Moment()));
 

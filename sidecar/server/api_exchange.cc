@@ -16,10 +16,15 @@ namespace tenure::server {
 namespace {
 
 ControlRequest LoopRequest(const Call& call) {
-  return ControlRequest{call.loop_request, call.lease.value_or(0),
-                        call.generation,   call.run,
-                        call.failed,       call.code,
-                        call.again,        call.alone};
+  return {.kind = call.loop_request,
+          .lease = call.lease.value_or(0),
+          .generation = call.generation,
+          .run = call.run,
+          .failed = call.failed,
+          .code = call.code,
+          .again = call.again,
+          .alone = call.alone,
+          .healthy = call.healthy};
 }
 
 class ApiExchange : public http::Exchange {

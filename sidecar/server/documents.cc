@@ -71,6 +71,7 @@ status::LeaseStatus LeaseStatusOf(const BoardView& view,
   status.draining = snapshot.draining;
   status.work_running = snapshot.work_running;
   status.runs_under_way = snapshot.runs_under_way;
+  status.revision = snapshot.revision;
   status.runs = snapshot.runs;
   status.last_run = LastRunOf(snapshot);
   status.attempts = Split(snapshot.attempts, '\n');

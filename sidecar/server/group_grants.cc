@@ -110,6 +110,8 @@ void AddGrant(Verb verb, const group::Reply& said, Json* more) {
     }
   }
   if (verb != Verb::kShards) return;
+  (*more)["spare"] = said.spare;
+  (*more)["leaseDurationMs"] = WholeMs(said.lease_duration);
   Json& shards = (*more)["shards"] = Json::array();
   for (const group::GrantFacts& shard : said.shards) {
     shards.push_back({{"shard", shard.shard},

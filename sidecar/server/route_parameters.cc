@@ -200,6 +200,15 @@ Reading ReadUrgent(const ParameterSource& source, Call* call) {
   return Store(http::QueryFlag(source.query, "urgent"), source, &call->urgent);
 }
 
+Reading ReadHealthy(const ParameterSource& source, Call* call) {
+  std::optional<std::string> text;
+  Reading read =
+      Store(http::QueryValue(source.query, "healthy"), source, &text);
+  if (!text) return read;
+  return Store(http::QueryFlag(source.query, "healthy"), source,
+               &call->healthy.emplace());
+}
+
 template <GrantReader kRead>
 Reading OfGrant(const ParameterSource& source, Call* call) {
   return Checked(kRead(source.query, &call->grant), source);
@@ -295,6 +304,7 @@ const Parameter Parameters::kRunOfWork{"run", ReadRunId<false>, true};
 const Parameter Parameters::kBy{"by", ReadBy, true};
 const Parameter Parameters::kWaitsFor{"waitsFor", ReadWaitsFor, true};
 const Parameter Parameters::kUrgent{"urgent", ReadUrgent, true};
+const Parameter Parameters::kHealthy{"healthy", ReadHealthy, true};
 
 const Parameter Parameters::kGrant{"grant", OfGrant<ReadRequiredGrant>};
 const Parameter Parameters::kKey{"key", OfGrant<ReadRequiredKey>};

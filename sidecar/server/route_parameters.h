@@ -42,7 +42,7 @@ struct Parameter {
 struct Parameters {
   static const Parameter kLease, kGeneration, kFloor, kFresh, kAlone, kFailed,
       kExitCode, kRunToRecord, kAgain, kForget, kRunOfWork, kBy, kWaitsFor,
-      kUrgent;
+      kUrgent, kHealthy;
   // Of the grant routes.
   static const Parameter kGrant, kKey, kShards, kRunByKey, kRunInTerm, kCode,
       kRequiredCode, kAcquireWait, kQueryWait, kHoldAtLeast, kHoldAtMost, kBind,

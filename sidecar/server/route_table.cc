@@ -12,9 +12,10 @@ constexpr bool kPost = true;
 // clang-format off
 constexpr auto kRoutes = std::to_array<RouteEntry>({
     {"/v1/generation", Route::kGeneration, Where::kStatus, kGet, Answerer::kSnapshot,
-     {&P::kLease, &P::kRunOfWork, &P::kBy, &P::kWaitsFor, &P::kUrgent, &P::kApplicationHeaders}},
+     {&P::kLease, &P::kRunOfWork, &P::kBy, &P::kWaitsFor, &P::kUrgent, &P::kHealthy,
+      &P::kApplicationHeaders}},
     {"/v1/status", Route::kStatus, Where::kStatus, kGet, Answerer::kSnapshot,
-     {&P::kLease, &P::kRunOfWork, &P::kBy, &P::kWaitsFor, &P::kUrgent}},
+     {&P::kLease, &P::kRunOfWork, &P::kBy, &P::kWaitsFor, &P::kUrgent, &P::kHealthy}},
     {"/v1/check", Route::kCheck, Where::kStatus, kGet, Answerer::kSnapshot,
      {&P::kLease, &P::kGeneration, &P::kFresh, &P::kApplicationHeaders},
      LoopRequestKind::kFreshRead},

@@ -76,15 +76,16 @@ struct Call {
   // run: the id alone; work, done, and questions for the state on the control
   // socket: who guards the work, and the run that it carries out.
   WorkRun run;
-  std::string waits_for;  // the id of the run that an exec wants to start
-  bool fresh = false;     // check: ask the API server first
-  bool failed = false;    // done: the work failed by itself
-  int code = 0;           // done: its exit code
-  bool again = false;     // run
-  bool alone = false;     // work
-  bool urgent = false;    // the exec is about to time out
-  bool repeats = false;   // term: `wait` is only a part of the timeout
-  bool json = false;      // the client prefers JSON
+  std::string waits_for;        // the id of the run that an exec wants to start
+  bool fresh = false;           // check: ask the API server first
+  bool failed = false;          // done: the work failed by itself
+  int code = 0;                 // done: its exit code
+  bool again = false;           // run
+  bool alone = false;           // work
+  bool urgent = false;          // the exec is about to time out
+  std::optional<bool> healthy;  // the exec takes part in trials
+  bool repeats = false;         // term: `wait` is only a part of the timeout
+  bool json = false;            // the client prefers JSON
   bool open_metrics = false;
   // The caller is an application: it needs the lease, and may rely on "held".
   bool application = false;

@@ -212,6 +212,15 @@ void VisitAll(Fields& fields, Status& status) {
   fields.Text("identity", status.identity);
   VisitAuthority(fields, status);
   fields.TextsIfAny("attempts", status.attempts);
+  fields.Part(
+      "revision",
+      [&](auto& part) {
+        part.Text("name", status.revision.name);
+        part.Text("state", status.revision.state);
+        part.Flag("ready", status.revision.ready);
+        part.TextIfAny("stop", status.revision.stop);
+      },
+      !status.revision.name.empty());
   VisitObserved(fields, status);
   VisitTimes(fields, status);
 }

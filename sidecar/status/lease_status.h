@@ -45,6 +45,7 @@ struct LeaseStatus {
   RunLog runs;                              // what the Lease records
   LastRun last_run;                         // a summary of `runs`
   std::vector<std::string> attempts;        // lines of AttemptsText
+  RevisionSnapshot revision;
 
   std::string holder;
   std::int64_t holder_generation = 0;  // 0: none known

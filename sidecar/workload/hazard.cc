@@ -143,6 +143,10 @@ constexpr auto kHazards = std::to_array<HazardSpec>({
      "its rollout is stalled, because its new pods did not become ready in "
      "time",
      "find the cause with: {0}"},
+    {"failed-trial", kWarning,
+     "its revision {0} has failed its trial, so the rollout is stalled",
+     "read the log of pod {2}, and roll back. To try the revision again, run "
+     "kubectl -n {1} delete pod {2}, or rollout restart if that pod is gone"},
     {"stuck-pod", kWarning, "it is stuck, because {0}", "{1}"},
     {"failed-job", kNote, "{0}",
      "find the cause with: kubectl -n {1} describe job {2}"},

@@ -67,6 +67,12 @@ variables:
 - {name: TENURE_AWAIT_DECISION, value: "true"}
 # For a guarded container that keeps running, and has no readiness probe that could fail.
 - {name: TENURE_REQUIRE_EXECUTABLE, value: "true"}
+# With --trial-timeout: the first two for the sidecar, and the third for each guarded container.
+- name: POD_TEMPLATE_HASH
+  valueFrom: {fieldRef: {fieldPath: "metadata.labels['pod-template-hash']"}}
+- name: CONTROLLER_REVISION_HASH
+  valueFrom: {fieldRef: {fieldPath: "metadata.labels['controller-revision-hash']"}}
+- {name: TENURE_TRIAL_GRACE_SECONDS, value: "30"}
 - name: JOB_NAME
   valueFrom: {fieldRef: {fieldPath: "metadata.labels['batch.kubernetes.io/job-name']"}}
 - name: JOB_UID

@@ -11,6 +11,7 @@
 #include "sidecar/base/text.h"
 #include "sidecar/config/closest_name.h"
 #include "sidecar/config/exec_settings.h"
+#include "sidecar/config/flag_rules.h"
 #include "sidecar/config/lease_name.h"
 #include "sidecar/config/load_settings.h"
 #include "sidecar/config/setting_table.h"
@@ -18,6 +19,7 @@
 #include "sidecar/config/verb_flags.h"
 #include "sidecar/cron/job_spec.h"
 #include "sidecar/workload/annotations.h"
+#include "sidecar/workload/kinds.h"
 #include "sidecar/workload/pod_fields.h"
 #include "sidecar/workload/pod_parts.h"
 #include "sidecar/workload/start_check.h"
@@ -226,6 +228,7 @@ Result<void> ReadSidecar(PodRequest* request) {
     return AnnotationError("flags", "--group belongs in tenure.dev/group");
   }
   arguments.insert(arguments.end(), words->begin(), words->end());
+  request->trial = flags->given.contains("trial-timeout");
   // FindStartProblem refuses the flags if this is not the port that they open.
   const std::uint16_t port =
       ReadNumber<std::uint16_t>(config::FlagValue(*flags, "probe-port", ""))
@@ -323,6 +326,29 @@ Result<void> ReadControllers(const Node& pod, PodRequest* request) {
   // Every replica of a scheduled job is idle between firings.
   request->standby_ready |= request->OnlySchedules() && request->wrap_probes &&
                             !request->annotations.contains("standby");
+  return {};
+}
+
+Result<void> ReadTrial(const Node& pod, std::string_view kind,
+                       PodRequest* request) {
+  if (!request->trial) return {};
+  const auto refuse = [](const char* why) {
+    return AnnotationError("flags", std::string("--trial-timeout: ") + why);
+  };
+  if (kind == "Rollout" || RunsToCompletion(pod) ||
+      Has(pod, "metadata.labels.rollouts-pod-template-hash")) {
+    return refuse(config::kTrialNeedsRevision);
+  }
+  if (request->exec.empty() || !request->wrap_probes ||
+      ValueOf(*request, "standby") == "unready") {
+    return refuse(config::kTrialNeedsWrapper);
+  }
+  request->standby_ready = true;
+  for (const auto& [name, exec] : request->exec) {
+    const Node* init = Named(Items(pod, "spec.initContainers"), name);
+    if (init == nullptr || IsNativeSidecar(*init))
+      request->on_trial.insert(name);
+  }
   return {};
 }
 
@@ -428,9 +454,7 @@ Result<void> ReadRequestedProcesses(const Node& pod, bool job,
                                     PodRequest* request) {
   const std::vector<std::string>& arguments = request->sidecar_arguments;
   // Only a short grace period changes a verdict.
-  const Node* grace = pod.At("spec.terminationGracePeriodSeconds");
-  const auto seconds = std::clamp<std::int64_t>(
-      grace != nullptr ? grace->Integer().value_or(30) : 30, 0, 30);
+  const auto seconds = std::clamp<std::int64_t>(request->grace_seconds, 0, 30);
   request->processes = {MakeProcess(false,
                                     {arguments.begin() + 1, arguments.end()},
                                     SidecarContainer(*request, {}, seconds))};
@@ -462,7 +486,9 @@ std::string PodRequest::FlagsAnnotation(const Process& process) const {
                       : "flags";
 }
 
-Result<std::optional<PodRequest>> ReadRequest(const Node& pod, bool job) {
+Result<std::optional<PodRequest>> ReadRequest(const Node& pod,
+                                              std::string_view kind) {
+  const bool job = MakesJobPods(kind, pod);
   Result<Values> values = ReadValues(pod);
   if (!values) return std::unexpected(values.error());
   if (!values->contains("lease") && !values->contains("group")) {
@@ -480,10 +506,14 @@ Result<std::optional<PodRequest>> ReadRequest(const Node& pod, bool job) {
   request.annotations = *std::move(values);
   request.wrap_probes = ValueOf(request, "probes") != "keep";
   request.standby_ready = ValueOf(request, "standby") == "ready";
+  if (const Node* grace = pod.At("spec.terminationGracePeriodSeconds")) {
+    request.grace_seconds = grace->Integer().value_or(request.grace_seconds);
+  }
   Result<void> ok = CheckPodFields(pod);
   if (ok) ok = ReadSidecar(&request);
   if (ok) ok = ReadResourcesAndUser(pod, &request);
   if (ok) ok = ReadControllers(pod, &request);
+  if (ok) ok = ReadTrial(pod, kind, &request);
   if (ok) ok = CheckMountPoints(pod, request.controllers);
   if (ok) ok = CheckScopes(request);
   if (ok) ok = ReadRequestedProcesses(pod, job, &request);

@@ -9,6 +9,7 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "sidecar/base/error.h"
@@ -38,8 +39,12 @@ struct PodRequest {
   std::map<std::string, ExecRequest> exec;  // by container
   std::set<std::string> controllers;        // named by `exec` or `control`
   std::int64_t probe_port = 0;              // of the sidecar
+  std::int64_t grace_seconds = 30;          // of the pod
   bool wrap_probes = true;
   bool standby_ready = false;
+  bool trial = false;  // the sidecar has --trial-timeout
+  // With it, the guarded containers that keep running.
+  std::set<std::string> on_trial;
   std::string user = "65532";  // or "auto"
   Node resources;
 
@@ -52,11 +57,12 @@ struct PodRequest {
   std::string FlagsAnnotation(const Process& process) const;
 };
 
-// `pod` is a pod or pod template; `job` tells whether it belongs to a Job.
+// `pod` is a pod or pod template; `kind` is that of the object that has it.
 // Returns nothing if it asks for neither a lease nor a group. An error begins
 // with the path of the field within `pod`. A request that could never start is
 // an error.
-Result<std::optional<PodRequest>> ReadRequest(const Node& pod, bool job);
+Result<std::optional<PodRequest>> ReadRequest(const Node& pod,
+                                              std::string_view kind);
 
 }  // namespace tenure::workload
 

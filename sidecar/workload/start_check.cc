@@ -22,6 +22,7 @@ namespace {
 config::HostFacts HostOf(const yaml::Node& pod) {
   config::HostFacts host;
   host.in_pod = true;
+  host.revision = "unknown";
   const yaml::Node* shared = pod.At("spec.hostNetwork");
   host.host_network = shared != nullptr && shared->Boolean().value_or(false)
                           ? config::HostNetwork::kYes

@@ -33,6 +33,7 @@ void MergeNotes(const LeaseWrite& write, const LeaseRecord& stored,
   record->wanted = write.wanted.value_or(stored.wanted);
   record->queue = write.queue.value_or(stored.queue);
   record->silence = write.silence.value_or(stored.silence);
+  record->revisions = write.revisions.value_or(stored.revisions);
 }
 
 }  // namespace

@@ -17,7 +17,8 @@ void OutputDigest::One(const Request& request) {
   const auto& [id, kind, limit, write] = request;
   const auto& [uid, version, document, holder, duration, acquired, renewed,
                transitions, generation, nonce, released, wanted, queue, silence,
-               activity, note_only, dry_run, runs] = write;
+               revisions, activity, note_only, dry_run, runs] = write;
+  if (revisions) Add(revisions);
   Add(id, kind, limit, uid, version, document, holder, duration, acquired,
       renewed, transitions, generation, nonce, released, wanted, queue, silence,
       activity, note_only, dry_run, runs);

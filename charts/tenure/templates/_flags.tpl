@@ -61,7 +61,10 @@ string({{ . }}).findAll(r'{{ $patterns.flag }}').map(f,
 - name: commands
   expression: |-
     [{'where': dyn('tenure.dev/flags'), 'given': dyn(variables.flags),
-      'facts': dyn(['run'{{ range $extra }}{{ if hasPrefix "--probe-port=" . }}, {{ toJson . }}{{ end }}{{ end }}] + (variables.leases.size() == 1 ? ['one-lease'] : []))}] +
+      'facts': dyn(['run'{{ range $extra }}{{ if hasPrefix "--probe-port=" . }}, {{ toJson . }}{{ end }}{{ end }}] + (variables.leases.size() == 1 ? ['one-lease'] : []) +
+        (variables.leases.size() > 1 ? ['many-leases'] : []) +
+        (variables.pod.spec.?restartPolicy.orValue('') in ['Never', 'OnFailure'] || 'rollouts-pod-template-hash' in variables.pod.?metadata.labels.orValue({}) ? ['no-revision'] : []) +
+        (variables.exec.size() == 0 || !variables.wrapsProbes || variables.standby == 'unready' ? ['no-wrapper'] : []))}] +
     variables.guarded.map(c, {
       'where': dyn('tenure.dev/exec-flags of container "' + c.name + '"'),
       'given': dyn({{ include "tenure.cel.longFlags" (printf "(%s + %s + %s.map(w, w.findAll(r'\\S+').join('\\u00a0'))).join(' ')" (include "tenure.cel.leaseArguments" .) (include "tenure.cel.words" "exec-flags") (include "tenure.cel.jobFlags" .)) | nindent 8 }}),

@@ -70,11 +70,14 @@ lifts that. A text "cel:EXPR" stands for the expression itself. */ -}}
       {{ include "tenure.cel.words" "exec-flags" }}.exists(f, f.startsWith('--schedule')))
 - name: standby
   expression: variables.notes[?'tenure.dev/standby'].orValue('')
+- name: trial
+  expression: |-
+    variables.notes[?'tenure.dev/flags'].orValue('').matches(r'{{ (include "tenure.flagPatterns" . | fromYaml).trial }}')
 - name: wrapsProbes
   expression: |-
     variables.notes[?'tenure.dev/probes'].orValue({{ include "tenure.cel.probeMode" . }}) == 'wrap'
 - name: readyStandby  # every replica of a scheduled job is idle between firings
-  expression: variables.standby == 'ready' || (variables.standby == '' && variables.onlySchedules && variables.wrapsProbes)
+  expression: variables.standby == 'ready' || (variables.trial && variables.wrapsProbes) || (variables.standby == '' && variables.onlySchedules && variables.wrapsProbes)
 {{- end -}}
 
 {{- /* Whether the container `c` has /tenure/tenure and then these words in `command` or `args`. */ -}}
@@ -109,7 +112,7 @@ reports this hazard of sidecar/workload/hazard.cc, unless `variables.notes` acce
 {{- $_ := set $found "keeps" (regexMatch (print (regexQuoteMeta $image) "[^\\w.-]") (toJson $policy.spec)) -}}
 {{- end -}}
 {{- if and (not $mode) (include "tenure.wrapsForUnknownImage" $found) }}{{ $mode = "wrap" }}{{ end -}}
-{{- with $mode }}{{ squote . }}{{ else }}variables.standby == 'ready' || variables.onlySchedules || 'tenure.dev/group' in variables.notes ? 'wrap' : 'keep'{{ end -}}
+{{- with $mode }}{{ squote . }}{{ else }}variables.standby == 'ready' || variables.trial || variables.onlySchedules || 'tenure.dev/group' in variables.notes ? 'wrap' : 'keep'{{ end -}}
 {{- end -}}
 
 {{- /* The words of the annotation tenure.dev/KEY for the container `c`. */ -}}

@@ -59,10 +59,14 @@ spec:
     expression: |-
       variables.unwrapped.filter(c, has(c.command) == ({{ include "tenure.cel.words" "command" }}.size() == 0) &&
         !{{ include "tenure.cel.unknownPort" . }}).map(c, c.name)
+  - name: onTrial  # with --trial-timeout, the wrapped containers that keep running
+    expression: |-
+      variables.wrapped.filter(name, variables.trial && variables.wrapsProbes &&
+        !variables.init.exists(c, c.name == name && c.?restartPolicy.orValue('') != 'Always'))
   - name: probed
     expression: |-
       variables.unwrapped.filter(c, c.name in variables.wrapped && variables.wrapsProbes &&
-        (has(c.livenessProbe) || has(c.startupProbe) || (variables.readyStandby && has(c.readinessProbe)))).map(c, c.name)
+        (c.name in variables.onTrial || has(c.livenessProbe) || has(c.startupProbe) || (variables.readyStandby && has(c.readinessProbe)))).map(c, c.name)
   {{- $token := include "tenure.part" (list "mounts" "tenure-token") | fromJson }}
   - name: tokenless  # `exec --direct` where the pod or its account turned the token off
     expression: |-
@@ -97,7 +101,7 @@ spec:
   - name: withoutReadiness  # guarded containers that keep running, and get no readiness probe
     expression: |-
       object.spec.containers.filter(c, !variables.ends && c.name in variables.exec && !has(c.readinessProbe) &&
-        !(c.name in variables.probed && variables.readyStandby && has(c.startupProbe))).map(c, c.name)
+        !(c.name in variables.onTrial) && !(c.name in variables.probed && variables.readyStandby && has(c.startupProbe))).map(c, c.name)
   - name: user
     expression: variables.notes[?'tenure.dev/user'].orValue({{ $user := .Values.sidecar.user | default 65532 }}'{{ kindIs "string" $user | ternary $user (int64 $user) }}')
   - name: resources
@@ -165,6 +169,7 @@ spec:
           (list (print "variables.job && " $controls) (include "tenure.jobUid" . | fromYaml))
           (list "variables.job && t.container.name in variables.wrapped" (include "tenure.jobName" . | fromYaml))
           (list $probed $probing.env)
+          (list "t.container.name in variables.onTrial" (set $probing.grace "value" "cel:string(variables.grace)"))
           (list "t.container.name in variables.withoutReadiness" (include "tenure.part" (list "variables" "TENURE_REQUIRE_EXECUTABLE") | fromJson)) }} +
         variables.targets.filter(t, {{ first . }} && !t.container.?env.orValue([]).exists(e, e.name == {{ toJson (last .).name }})).map(t,
           JSONPatch{op: "add", path: t.path + (t.container.?env.orValue([]).exists(e, e.?value.orValue('').contains('$({{ (last .).name }})')) ? "/env/0" : "/env/-"),
@@ -195,13 +200,13 @@ spec:
             ["--"] + c.?command.orValue({{ include "tenure.cel.words" "command" }})})[0]) +
         {{- range $kind := list "liveness" "readiness" }}
         variables.targets.filter(t, {{ $probed }}{{ if eq $kind "readiness" }} && variables.readyStandby{{ end }} &&
-            (has(t.container.{{ $kind }}Probe) || has(t.container.startupProbe))).map(t, [t.container].map(c,
+            ({{ if eq $kind "readiness" }}t.container.name in variables.onTrial || {{ end }}has(t.container.{{ $kind }}Probe) || has(t.container.startupProbe))).map(t, [t.container].map(c,
           JSONPatch{op: "add", path: t.path + "/{{ $kind }}Probe", value: {
             "exec": dyn({"command": ["/tenure/tenure", "probe", "--state={{ $probing.mount.mountPath }}/" + c.name, "--for={{ $kind }}"] +
               {{- include "tenure.cel.probeArguments" "startup" | nindent 14 }} +
               {{- include "tenure.cel.probeArguments" $kind | nindent 14 }}}),
-            "timeoutSeconds": dyn(1 + (has(c.startupProbe) ? c.startupProbe.?timeoutSeconds.orValue(1) : 0) + (has(c.{{ $kind }}Probe) ? c.{{ $kind }}Probe.?timeoutSeconds.orValue(1) : 0)),
-            "periodSeconds": dyn(c.?{{ $kind }}Probe.periodSeconds.orValue(10)),
+            "timeoutSeconds": dyn(!has(c.startupProbe) && !has(c.{{ $kind }}Probe) ? 5 : 1 + (has(c.startupProbe) ? c.startupProbe.?timeoutSeconds.orValue(1) : 0) + (has(c.{{ $kind }}Probe) ? c.{{ $kind }}Probe.?timeoutSeconds.orValue(1) : 0)),
+            "periodSeconds": dyn({{ if eq $kind "readiness" }}c.name in variables.onTrial && c.?readinessProbe.periodSeconds.orValue(10) > 2 ? 2 : {{ end }}c.?{{ $kind }}Probe.periodSeconds.orValue(10)),
             "successThreshold": dyn(c.?{{ $kind }}Probe.successThreshold.orValue(1)),
             {{- if eq $kind "liveness" }}
             ?"terminationGracePeriodSeconds": (has(c.livenessProbe) ? c.livenessProbe : c.startupProbe).?terminationGracePeriodSeconds,
@@ -216,8 +221,8 @@ spec:
           JSONPatch{op: "add", path: t.path + "/startupProbe", value: {{ include "tenure.cel" (include "tenure.data.parts" . | fromYaml).runningProbe }}})
   # 4. The sidecar, and then the container that copies the program.
   {{- range list
-    (list "variables.sidecarAt.size() > 0" "variables.behindProxies" "variables.controllers.size() > 0 ? variables.controlled : variables.alone" (not (hasKey (.Values.sidecar.settings | default dict) "awaitDecision")))
-    (list "variables.installAt.size() > 0 || variables.controllers.size() == 0" "variables.sidecarAt[0] + 1" "variables.install" false) }}
+    (list "variables.sidecarAt.size() > 0" "variables.behindProxies" "variables.controllers.size() > 0 ? variables.controlled : variables.alone" (not (hasKey (.Values.sidecar.settings | default dict) "awaitDecision")) true)
+    (list "variables.installAt.size() > 0 || variables.controllers.size() == 0" "variables.sidecarAt[0] + 1" "variables.install" false false) }}
   - patchType: JSONPatch
     jsonPatch:
       expression: |-
@@ -227,6 +232,9 @@ spec:
           {{- if index . 3 }}
           (variables.ends && variables.controllers.size() == 0 ?
             [JSONPatch{op: "add", path: path + "/env/-", value: {{ include "tenure.cel" (include "tenure.part" (list "variables" "TENURE_AWAIT_DECISION") | fromJson) }}}] : []) +
+          {{- end }}
+          {{- if index . 4 }}
+          (variables.trial ? {{ include "tenure.cel" (include "tenure.revision" . | fromJsonArray) }} : []).map(e, JSONPatch{op: "add", path: path + "/env/-", value: e}) +
           {{- end }}
           {{- range $side := list "requests" "limits" }}
           variables.podLevel.filter(name, name in {{ get $open.values.resources $side | keys | sortAlpha | toJson }}).map(name, JSONPatch{op: "remove", path: path + "/resources/{{ $side }}/" + name}) +

@@ -26,6 +26,7 @@ inline constexpr char kReleasedAnnotation[] = "tenure.dev/released";
 inline constexpr char kWantedAnnotation[] = "tenure.dev/wanted";
 inline constexpr char kQueueAnnotation[] = "tenure.dev/queue";
 inline constexpr char kSilenceAnnotation[] = "tenure.dev/silence";
+inline constexpr char kRevisionsAnnotation[] = "tenure.dev/revisions";
 inline constexpr char kActivityAnnotation[] = "tenure.dev/activity";
 inline constexpr char kRunsAnnotation[] = "tenure.dev/runs";
 inline constexpr char kPausedAnnotation[] = "tenure.dev/paused";
@@ -54,10 +55,11 @@ struct LeaseRecord {
   // Why the object could not be decoded; empty if it was. A record that could
   // not is treated as held by an unknown holder (S9).
   std::string unreadable;
-  LastRun last_run;      // a summary of `runs`
-  std::string attempts;  // the annotation, for people; see status/attempts.h
-  std::string queue;     // the annotation; see queue_text.h
-  std::string silence;   // the annotation; see silence.h
+  LastRun last_run;       // a summary of `runs`
+  std::string attempts;   // the annotation, for people; see status/attempts.h
+  std::string queue;      // the annotation; see queue_text.h
+  std::string silence;    // the annotation; see silence.h
+  std::string revisions;  // the annotation; see revisions_text.h
 };
 
 // What counts as a change of the record for a waiting contender (S9): a

@@ -191,7 +191,6 @@ void Diagnostics::EndRefusal(Cause cause) {
   if (refusal_.cause == cause) refusal_ = Refusal{};
 }
 
-// An empty message ends the warning. Only a new message is reported.
 void Diagnostics::SetWarning(WarningReason reason, const std::string& message) {
   const char* const name = ReasonName(reason);
   const auto known =

@@ -36,6 +36,8 @@ class Diagnostics {
   }
   void OnWatchOpened() { watch_denial_.reset(); }
   void OnWatchDenied(const std::string& message);
+  // An empty message ends the warning. Only a new message is reported.
+  void SetWarning(WarningReason reason, const std::string& message);
   // Reports a change between certain and uncertain. Call it after each step.
   void ReportCertainty();
   void Emit(Transition::Kind kind, const char* reason = "",
@@ -65,7 +67,6 @@ class Diagnostics {
   void SuspectWrites(const Response& response);
   void Refuse(const Obstacle& obstacle, Cause cause);
   void EndRefusal(Cause cause);
-  void SetWarning(WarningReason reason, const std::string& message);
 
   const LeaseKernel& kernel_;
   Pacer& pacer_;

@@ -17,7 +17,8 @@ void Notes::OnEffects(const Effects& effects) {
   if (effects.seen != Effects::Seen::kRecord) return;
   const LeaseRecord& record = kernel_.record();
   if (!effects.before || effects.before->wanted != record.wanted ||
-      effects.before->holder != record.holder) {
+      effects.before->holder != record.holder ||
+      effects.before->revisions != record.revisions) {
     // The jitter keeps the standbys from all writing their requests at once.
     const std::chrono::milliseconds apart(200 +
                                           kernel_.options().jitter_seed % 300);
@@ -89,7 +90,9 @@ NextRequest Notes::Next(const Instant& now, bool writes_in_doubt) const {
       std::max(request_after_.Remaining(now),
                turns_.OwnRequest(now).empty() ? turns_.demand().WithdrawsIn(now)
                                               : Duration{0});
-  const Duration want_in = wants ? std::min(request_in, edit_in) : edit_in;
+  const Duration want_in =
+      std::min({wants ? request_in : Duration::max(), edit_in,
+                std::max(RevisionsEditIn(now), request_after_.Remaining(now))});
   // A note makes the holder's next renewal conflict, which is risky if writes
   // are slow. So measure them first, unless a recent dry run did.
   const bool known = LongestElapsed(dry_run_answered_, now) < kCheckAgain * 2;
@@ -110,7 +113,8 @@ NextRequest Notes::NextBeforeExit(const Instant& now) const {
   const bool works =
       pacer_.server_error().empty() && pacer_.ReadIn(now) == Duration{0};
   if (!exit_note_due_ || !works ||
-      (!silence && QueueEditIn(now) == Duration::max())) {
+      (!silence &&
+       std::min(QueueEditIn(now), RevisionsEditIn(now)) == Duration::max())) {
     return Next(now, /*writes_in_doubt=*/false);
   }
   if (kernel_.must_read()) return {RequestKind::kRead, Duration{0}};
@@ -148,6 +152,16 @@ Duration Notes::QueueEditIn(const Instant& now) const {
   }
   // A client that waits in a series of requests keeps its place between them.
   return waits ? edit_in : std::max(edit_in, turns_.demand().WithdrawsIn(now));
+}
+
+Duration Notes::RevisionsEditIn(const Instant& now) const {
+  const LeaseRecord& record = kernel_.record();
+  const bool refused =
+      !kernel_.must_read() && record.resource_version == conflicted_on_;
+  // Only a holder can be asked.
+  return refused || (record.holder.empty() && !turns_.draining())
+             ? Duration::max()
+             : trials_.EditIn(now);
 }
 
 bool Notes::SilenceIsDue(const Instant& now) const {
@@ -189,7 +203,7 @@ Duration Notes::AwaitsRenewalFor(const Instant& now) const {
   if (!AreSlow() || !HolderCanAfford(now) ||
       !WrittenByHolder(kernel_.record()) ||
       (!turns_.demand().Replaces(turns_.OwnRequest(now), kernel_.record()) &&
-       QueueEditIn(now) == Duration::max())) {
+       std::min(QueueEditIn(now), RevisionsEditIn(now)) == Duration::max())) {
     return Duration{0};
   }
   const Duration period =
@@ -211,6 +225,7 @@ Annotations Notes::Start(RequestKind kind, bool polls) {
     turns_.demand().OnRequestSent(*annotations.wanted);
     request_after_ = Deadline{now, kCheckAgain};
   }
+  if (Revisions(kind)) request_after_ = Deadline{now, kCheckAgain};
   if (QueueEditIn(now) != Duration::max())
     annotations.queue =
         turns_.queue().StartEdit(pacer_.write_time(), polls, now);
@@ -220,6 +235,14 @@ Annotations Notes::Start(RequestKind kind, bool polls) {
     --exit_tries_left_;
   }
   return annotations;
+}
+
+std::optional<std::string> Notes::Revisions(RequestKind kind) const {
+  if (kind != RequestKind::kWant ||
+      RevisionsEditIn(kernel_.now().instant) > Duration{0}) {
+    return std::nullopt;
+  }
+  return trials_.ForNote();
 }
 
 Duration Notes::TimeoutFor(RequestKind kind) const {

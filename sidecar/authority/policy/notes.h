@@ -1,6 +1,7 @@
 // Notes: what a standby writes on a Lease that it does not hold. A note makes
-// or withdraws a request, edits the queue, or says how long the holder has been
-// silent. A dry run of a note tests the permissions and measures writes.
+// or withdraws a request, edits the queue or the revisions, or says how long
+// the holder has been silent. A dry run of a note tests the permissions and
+// measures writes.
 //
 // Each note makes the holder's next renewal conflict, so notes are paced to
 // cost no holder its term.
@@ -9,11 +10,13 @@
 #ifndef TENURE_AUTHORITY_POLICY_NOTES_H_
 #define TENURE_AUTHORITY_POLICY_NOTES_H_
 
+#include <optional>
 #include <string>
 
 #include "sidecar/authority/kernel/lease_kernel.h"
 #include "sidecar/authority/policy/pacer.h"
 #include "sidecar/authority/policy/response.h"
+#include "sidecar/authority/policy/trials.h"
 #include "sidecar/authority/policy/turns.h"
 #include "sidecar/base/deadline.h"
 
@@ -21,8 +24,9 @@ namespace tenure {
 
 class Notes {
  public:
-  Notes(const LeaseKernel& kernel, const Pacer& pacer, Turns* turns)
-      : kernel_(kernel), pacer_(pacer), turns_(*turns) {}
+  Notes(const LeaseKernel& kernel, const Pacer& pacer, const Trials& trials,
+        Turns* turns)
+      : kernel_(kernel), pacer_(pacer), trials_(trials), turns_(*turns) {}
 
   void OnEffects(const Effects& effects);
   // Returns whether a note has conflicted, and so needs a newer record.
@@ -45,11 +49,14 @@ class Notes {
   // The annotations of a note or dry run that is sent now. `polls`: this pod
   // has no watch.
   Annotations Start(RequestKind kind, bool polls);
+  // The same for tenure.dev/revisions.
+  std::optional<std::string> Revisions(RequestKind kind) const;
   Duration TimeoutFor(RequestKind kind) const;
 
  private:
   bool RequestIsDue(const Instant& now) const;
   Duration QueueEditIn(const Instant& now) const;
+  Duration RevisionsEditIn(const Instant& now) const;
   bool SilenceIsDue(const Instant& now) const;
   bool AreSlow() const { return IsSlowWrite(dry_run_took_, pacer_.times()); }
   bool HolderCanAfford(const Instant& now) const;
@@ -58,6 +65,7 @@ class Notes {
 
   const LeaseKernel& kernel_;
   const Pacer& pacer_;
+  const Trials& trials_;
   Turns& turns_;
   Deadline request_after_;
   Deadline dry_run_after_;

@@ -19,9 +19,13 @@ void Policies::OnEffects(const Effects& effects, bool watched) {
     watch.OnRecord(before, effects.restarted_wait, watched);
   }
   pacer.OnEffects(effects);
+  trials.OnEffects(effects);
   turns.OnEffects(effects);
   notes.OnEffects(effects);
   diagnostics.OnEffects(effects, runs.OnEffects(effects));
+  if (effects.seen != Effects::Seen::kNothing)
+    diagnostics.SetWarning(WarningReason::kTrialFailed,
+                           trials.FailureWarning());
 }
 
 NextRequest Policies::Next(const Instant& now) const {
@@ -36,7 +40,7 @@ NextRequest Policies::Next(const Instant& now) const {
   if (kernel.holding()) {
     const LeaseKernel::Term& term = kernel.term();
     const Duration due =
-        term.clock_doubt || runs.renewal_due()
+        term.clock_doubt || runs.renewal_due() || trials.renewal_due()
             ? Duration{0}
             : turns.RenewAfter(now) - LongestElapsed(term.sent.instant, now);
     return {RequestKind::kRenew, std::max(due, write_in)};

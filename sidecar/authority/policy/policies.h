@@ -11,6 +11,7 @@
 #include "sidecar/authority/policy/notes.h"
 #include "sidecar/authority/policy/pacer.h"
 #include "sidecar/authority/policy/run_recorder.h"
+#include "sidecar/authority/policy/trials.h"
 #include "sidecar/authority/policy/turns.h"
 #include "sidecar/authority/policy/watch_policy.h"
 
@@ -29,8 +30,9 @@ struct Policies {
   const LeaseKernel& kernel;
   Pacer pacer{kernel};
   WatchPolicy watch{kernel};
-  Turns turns{kernel, pacer};
-  Notes notes{kernel, pacer, &turns};
+  Trials trials{kernel};
+  Turns turns{kernel, pacer, trials};
+  Notes notes{kernel, pacer, trials, &turns};
   RunRecorder runs{kernel};
   Diagnostics diagnostics{kernel, &pacer};
 

@@ -22,9 +22,11 @@ bool IsSlowWrite(Duration write, const LeaseTimes& times) {
   return write > half / 8;
 }
 
-Turns::Turns(const LeaseKernel& kernel, const Pacer& pacer)
+Turns::Turns(const LeaseKernel& kernel, const Pacer& pacer,
+             const Trials& trials)
     : kernel_(kernel),
       pacer_(pacer),
+      trials_(trials),
       demand_(kernel.options()),
       queue_(kernel.options()) {}
 
@@ -128,7 +130,7 @@ void Turns::OnShutdown() {
 
 Duration Turns::StepDownIn(const Instant& now) const {
   if (kernel_.InUse()) return Duration::max();
-  if (ends_now_) return Duration{0};
+  if (EndsNow()) return Duration{0};
   if (draining_) return kernel_.promises().EndsIn(now);
   return EndedByHand() ? Duration{0} : GivesWayIn(now);
 }
@@ -150,7 +152,7 @@ bool Turns::ClientsMustStop() const {
   const bool gone =
       draining_ && kernel_.options().reader_grace != Duration::max();
   return kernel_.holding() && !kernel_.WorkRuns() &&
-         (ends_now_ || gone || EndedByHand());
+         (EndsNow() || gone || EndedByHand());
 }
 
 std::string Turns::WhyNoNewWork(const StartWork& work) const {
@@ -160,7 +162,8 @@ std::string Turns::WhyNoNewWork(const StartWork& work) const {
   if (draining_ || ends_now_)
     return "this sidecar is shutting down and accepts no new work";
   if (!record.paused.empty()) return "the lease is paused: " + record.paused;
-  if (HandedTo(record)) return "the lease is being handed over to another pod";
+  if (HandedTo(record) || trials_.stopping())
+    return "the lease is being handed over to another pod";
   if (work.alone && kernel_.work().AnyBut(work.run.by))
     return "another command of this pod is registered under the lease";
   return "";
@@ -220,10 +223,12 @@ Duration Turns::RenewAfter(const Instant& now) const {
 
 Duration Turns::AcquireIn(const Instant& now) const {
   const LeaseRecord& record = kernel_.record();
-  const Duration delay =
-      demand_.AcquireDelay(record, pacer_.schedule().RoundTripLast(), now);
-  // An operator's choice goes before the queue.
-  const bool chosen = !HandedTo(record).value_or("").empty();
+  const Duration delay = std::max(
+      demand_.AcquireDelay(record, pacer_.schedule().RoundTripLast(), now),
+      trials_.AcquireDelay());
+  // An operator's choice and a revision's request go before the queue.
+  const bool chosen =
+      !HandedTo(record).value_or("").empty() || trials_.IsChosen();
   return std::max({kernel_.FreeIn(now, delay),
                    chosen ? Duration{0} : queue_.TurnIn(now, delay),
                    demand_.OthersTurnEndsIn(now), pacer_.AcquireIn(now)});

@@ -13,12 +13,13 @@
 #include "sidecar/authority/policy/job_streak.h"
 #include "sidecar/authority/policy/lease_queue.h"
 #include "sidecar/authority/policy/pacer.h"
+#include "sidecar/authority/policy/trials.h"
 
 namespace tenure {
 
 class Turns {
  public:
-  Turns(const LeaseKernel& kernel, const Pacer& pacer);
+  Turns(const LeaseKernel& kernel, const Pacer& pacer, const Trials& trials);
 
   // Events on the Lease. The kernel has replaced `before`.
   void OnRecord(const LeaseRecord& before);
@@ -39,7 +40,7 @@ class Turns {
   // For a holder: how long until it steps down, whether that serves a request,
   // and whether an operator or the shutdown is behind it.
   Duration StepDownIn(const Instant& now) const;
-  bool GivesWay() const { return !ends_now_ && !EndsOnOrder(); }
+  bool GivesWay() const { return !EndsNow() && !EndsOnOrder(); }
   bool EndsOnOrder() const { return draining_ || EndedByHand(); }
   // Whether the release waits only for the open terms of clients.
   bool ClientsMustStop() const;
@@ -74,6 +75,7 @@ class Turns {
 
   void OnWorkEnded(Work kind, int code);
   LeaseQueue::Release DescribeRelease() const;
+  bool EndsNow() const { return ends_now_ || trials_.stopping(); }
   bool MayRequest() const;
   bool EndedByHand() const;
   bool IsRequested() const;
@@ -84,6 +86,7 @@ class Turns {
 
   const LeaseKernel& kernel_;
   const Pacer& pacer_;
+  const Trials& trials_;
   Demand demand_;
   JobStreak streak_;
   LeaseQueue queue_;

@@ -72,6 +72,9 @@ bool ReadSuccess(const Json& document, Duration elapsed,
   response->name_space = http::TextMember(document, "namespace");
   response->to_renew_by = waited + std::min(*renew_by, *valid_until);
   response->to_valid_until = waited + *valid_until;
+  response->spare = FlagMember(document, "spare");
+  response->lease_duration =
+      MsMember(document, "leaseDurationMs").value_or(Duration{0});
   response->scheduled_time = http::TextMember(document, "scheduledTime");
   response->last_success = http::TextMember(document, "lastSuccess");
   const Json& attempt = http::Member(document, "attempt");

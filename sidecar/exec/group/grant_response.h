@@ -38,6 +38,8 @@ struct GrantResponse {
   Duration to_renew_by{0};
   Duration to_valid_until{0};
   std::vector<Grant> shards;
+  bool spare = false;  // the group has too few shards for this worker
+  Duration lease_duration{0};
   // For an attempt of a scheduled job. The times are in RFC 3339.
   std::string scheduled_time;
   std::string last_success;  // "": none

@@ -111,6 +111,7 @@ void AdaptToShard(int shard, ExecOptions* options) {
   options->terminal_group = 0;
   options->warnings.clear();
   options->probe_state.reset();
+  options->trial_grace.reset();
   options->as_line = [plain = options->as_line,
                       shard](const std::string& text) {
     return plain("shard " + std::to_string(shard) + ": " + text);

@@ -18,9 +18,11 @@
 #include "sidecar/exec/group/shard_processes.h"
 #include "sidecar/exec/group/shard_results.h"
 #include "sidecar/exec/group/shard_table.h"
+#include "sidecar/exec/group/shard_trial.h"
 #include "sidecar/exec/group/unlocker.h"
 #include "sidecar/exec/process/claim.h"
 #include "sidecar/exec/process/supervisor.h"
+#include "sidecar/exec/process/trial_files.h"
 
 namespace tenure::exec {
 namespace {
@@ -43,6 +45,8 @@ class WorkerClaim : public Claim {
         unlocker_(options->control_socket),
         results_(options->control_socket),
         processes_(options) {
+    if (options->trial_grace)
+      trial_files_.emplace(options->probe_state->path());
     Join(options->waiting);
   }
 
@@ -69,6 +73,7 @@ class WorkerClaim : public Claim {
     Duration next =
         std::min({link_.NextDeadline(now), unlocker_.NextDeadline(now),
                   results_.NextDeadline(now), table_.NextDeadline(now)});
+    if (trial_files_) next = std::min(next, trial_.NextDeadline(now));
     if (waiter_) next = std::min(next, waiter_->NextDeadline(now));
     if (worker_ && !link_.busy()) {
       next = std::min(next, next_list_.Remaining(now));
@@ -100,6 +105,10 @@ class WorkerClaim : public Claim {
     }
     CarryOut(table_.Decide(now), now);
     UpdateProbeState(now);
+    if (trial_files_) {
+      trial_files_->SetGate(trial_.IsReady(now) ? ReadinessGate::kOpen
+                                                : ReadinessGate::kClosed);
+    }
     if (waiter_) ActJoining(now);
     if (waiter_ || worker_ || !unlocker_.idle()) return;
     if (!exit_code_) {
@@ -156,6 +165,7 @@ class WorkerClaim : public Claim {
   }
 
   void OnJoinResponse(const GrantResponse& response, const Instant& now) {
+    trial_.OnJoinResponse(response);
     if (response.status != 200) return waiter_->OnRefusal(response, now);
     waiter_.reset();
     worker_ = Worker{response.grant.id, response.group, shards_};
@@ -170,6 +180,7 @@ class WorkerClaim : public Claim {
       renew_by_ = response.renew_by();
       valid_until_ = response.valid_until();
       draining_ = response.grant.draining;
+      trial_.OnList(response);
       if (exit_code_ && response.shards.empty()) return LeaveGroup();
       return table_.OnList(response.shards, renew_by_);
     }
@@ -226,6 +237,7 @@ class WorkerClaim : public Claim {
         unlocker_.Cancel();
         results_.Cancel();
       });
+      trial_.OnStarted(shard.shard, now);
       if (!pid) NotStarted(shard, pid.error().message);
       table_.OnStarted(shard.id, pid.value_or(0), now);
     }
@@ -233,6 +245,7 @@ class WorkerClaim : public Claim {
 
   void NotStarted(const Grant& shard, const std::string& why) {
     Say(shard.shard, why);
+    trial_.OnFailed(shard.shard);
     results_.Add(shard.id, kExitOwnFailure);
   }
 
@@ -253,6 +266,7 @@ class WorkerClaim : public Claim {
     const ShardEnd end = *table_.OnEnded(pid, killed, Supervisor::Now());
     const ShardOutcome outcome = processes_.TakeOutcome(pid);
     const int shard = end.grant.shard;
+    if (code != kExitOk && !end.told_to_stop) trial_.OnFailed(shard);
     const std::string ended = "the command ended with " + std::to_string(code);
     if (killed) {
       Say(shard, "its supervisor was killed, and the command with it");
@@ -285,6 +299,8 @@ class WorkerClaim : public Claim {
   ShardResults results_;
   ShardProcesses processes_;
   ShardTable table_;
+  ShardTrial trial_;
+  std::optional<TrialFiles> trial_files_;  // with --trial-timeout
   std::optional<GrantWaiter> waiter_;
   std::optional<Worker> worker_;
   Deadline next_list_;

@@ -10,6 +10,7 @@
 
 #include "sidecar/authority/run_id.h"
 #include "sidecar/base/exit_code.h"
+#include "sidecar/exec/lease/lease_trial.h"
 #include "sidecar/exec/lease/outcome_text.h"
 #include "sidecar/exec/lease/sidecar_talk.h"
 #include "sidecar/exec/lease/waiter.h"
@@ -85,12 +86,23 @@ class LeaseClaim : public Claim {
         sidecar_(options.control_socket, options.lease, self_,
                  options.waiting.rerun) {
     if (options.waiting.skip_if_held) sidecar_.WorkAlone();
+    if (options.trial_grace) trial_.emplace(options, supervisor);
+  }
+
+  // A displaced command waits for the lease again, because the kubelet's
+  // back-off would delay its return. One that had to be killed may have left
+  // files behind, so its container restarts.
+  bool WaitsAgain() const {
+    return trial_ && trial_->displaced() && !hurried_ &&
+           supervisor_.told_to_stop() == 0 &&
+           result_.exit_code != kExitSignal + SIGKILL;
   }
 
   void Send() override {
     const bool tries = options_.waiting.timeout == Duration{0};
     sidecar_.SetUrgent(IsWaiting() &&
                        (tries || work::IsUrgent(waiter_.TimeLeft(Now()))));
+    if (trial_) sidecar_.SetHealth(trial_->Health());
     if (const auto reply = sidecar_.Send(Now())) OnReply(*reply);
   }
 
@@ -118,10 +130,12 @@ class LeaseClaim : public Claim {
 
   void OnSignal(int signal, bool stops) override {
     if (!stops) return;
+    hurried_ = true;
     return IsWaiting() ? waiter_.OnSignal(signal) : attempt_.Hurry(Now());
   }
 
   void OnCommandGone() override {
+    if (trial_) trial_->OnCommandGone();
     const Guard& guard = supervisor_.guard();
     const bool lost = !guard.loss().empty();
     int code = supervisor_.CommandExitCode("lease");
@@ -137,7 +151,8 @@ class LeaseClaim : public Claim {
     attempt_.Finish(Lease(), lost ? work::End::kLost : end);
     // The queue must tell a stopped server from a finished job, whatever it
     // returned.
-    if (supervisor_.told_to_stop() != 0 && self_.id.empty())
+    if ((supervisor_.told_to_stop() != 0 && self_.id.empty()) ||
+        (trial_ && trial_->displaced()))
       reported_code_ = kExitSignal + SIGTERM;
   }
 
@@ -237,6 +252,7 @@ class LeaseClaim : public Claim {
     status_ = *std::move(read);
     if (IsWaiting()) waiter_.OnReport(status_);
     if (supervisor_.running()) supervisor_.OnReport(status_, Now());
+    if (trial_) trial_->OnStatus(status_.revision);
     SchedulePoll();
   }
 
@@ -264,6 +280,8 @@ class LeaseClaim : public Claim {
       if (notified) interval = kPollIntervalWithEvents;
     } else if (supervisor_.running()) {
       interval = supervisor_.guard().Certain(Now()) / 2;
+      if (trial_ && trial_->undecided())
+        interval = std::min(interval, kPollInterval);
     } else if (const work::LeaseView lease = Lease(); lease.term != 0) {
       interval = lease.valid_for / 2;
     }
@@ -333,6 +351,7 @@ class LeaseClaim : public Claim {
   work::Attempt attempt_;
   const WorkRun self_;
   SidecarTalk sidecar_;
+  std::optional<LeaseTrial> trial_;
   status::LeaseStatus status_;
   // With slots, a later status can be that of another lease.
   std::string registered_lease_;
@@ -340,14 +359,19 @@ class LeaseClaim : public Claim {
   RunOutcome result_{kExitOwnFailure, ""};
   int reported_code_ = 0;  // The sidecar gets 0 if the command never ran.
   bool stopped_ = false;   // The command did not fail by itself.
+  bool hurried_ = false;   // A stop signal came while no command ran.
 };
 
 }  // namespace
 
 int RunExec(const ExecOptions& options) {
-  Supervisor supervisor(options);
-  LeaseClaim claim(options, &supervisor);
-  return supervisor.Run(&claim);
+  while (true) {
+    Supervisor supervisor(options);
+    LeaseClaim claim(options, &supervisor);
+    const int code = supervisor.Run(&claim);
+    if (!claim.WaitsAgain()) return code;
+    options.probe_state->MarkWaiting();
+  }
 }
 
 }  // namespace tenure::exec

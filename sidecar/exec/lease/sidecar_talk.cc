@@ -52,12 +52,14 @@ std::string SidecarTalk::StateTarget() {
   // The sidecar records the attempt if we leave without starting the run.
   const std::string waits =
       self_.id.empty() ? "" : "&waitsFor=" + PercentEncoded(self_.id);
+  const char* health = "";
+  if (healthy_) health = *healthy_ ? "&healthy=true" : "&healthy=false";
   // Identify this guard in each request. The answer extends the command's
   // deadline, so the sidecar must also count the guard as alive for longer.
   const std::string who =
       keeps_run_ && !self_.id.empty()
           ? "&run=" + PercentEncoded(self_.id) + "&by=" + self_.by
-          : Optional("by=" + self_.by + waits +
+          : Optional("by=" + self_.by + waits + health +
                      (urgent_ ? "&urgent=true" : ""));
   if (!lease_.empty()) return "/v1/status?lease=" + lease_ + who;
   return "/v1/generation" + (who.empty() ? "" : "?" + who.substr(1));

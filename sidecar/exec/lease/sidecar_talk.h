@@ -52,6 +52,8 @@ class SidecarTalk {
   void WorkAlone() { alone_ = true; }
   // Queries of the status say whether the wait is about to time out.
   void SetUrgent(bool urgent) { urgent_ = urgent; }
+  // They also say whether the command is healthy, if that is set.
+  void SetHealth(std::optional<bool> healthy) { healthy_ = healthy; }
   // From now on the state of this lease: of several slots, the one that was
   // granted.
   void Follow(const std::string& lease);
@@ -97,6 +99,7 @@ class SidecarTalk {
   bool keeps_run_ = false;
   bool alone_ = false;
   bool urgent_ = false;
+  std::optional<bool> healthy_;
   bool asking_ = true;
 };
 

@@ -176,6 +176,12 @@ void Guard::OnSignal(int signal) {
   if (signals_.size() < kMaxSignals) signals_.push_back(signal);
 }
 
+void Guard::Stop(int signal, Duration grace, const Instant& now) {
+  OnSignal(signal);
+  OnStopRequest();
+  if (!sweep_at_) sweep_at_ = Deadline{now, grace};
+}
+
 void Guard::OnPossibleStop(int signal, const Instant& now) {
   // Only the first counts: a command that survives it does not stop on it.
   if (exit_code_ || !possible_stops_.insert(signal).second) return;

@@ -37,6 +37,8 @@ struct ExecOptions {
   bool in_recorded_run = false;  // this exec or an enclosing one has --once
   StopSignals stop_signals;
   std::optional<ProbeStateWriter> probe_state;
+  // Set if the command takes part in trials: how long it may take to stop.
+  std::optional<Duration> trial_grace;
   os::SignalState signals;   // as they stood before TakeSignals
   pid_t terminal_group = 0;  // see terminal.h; 0: the command gets no terminal
   // The sidecar of --direct; 0: none. If it ends before the command starts,

@@ -41,7 +41,7 @@ Result<ProbeStateWriter> ProbeStateWriter::Open(const std::string& path) {
                 "--probe-state: cannot write " + path + ": " + LastError() +
                     "; name a file in a writable volume");
   }
-  return ProbeStateWriter(std::move(file));
+  return ProbeStateWriter(path, std::move(file));
 }
 
 Result<void> ProbeStateWriter::MarkStarted(const Instant& now) const {
@@ -92,6 +92,17 @@ Result<CommandState> ReadCommandState(const std::string& path) {
   using Phase = CommandState::Phase;
   return CommandState{rest.empty() ? Phase::kRunning : Phase::kEnded,
                       Duration{*started}};
+}
+
+std::optional<std::int32_t> StoredCount::Read() const {
+  const std::string text = os::ReadWholeFile(path_).value_or("");
+  std::string_view rest = text;
+  if (TakeUntil(&rest, " ") != start_) return std::nullopt;
+  return ReadNumber<std::int32_t>(rest);
+}
+
+Result<void> StoredCount::Write(std::int32_t count) const {
+  return os::WriteWholeFile(path_, start_ + " " + std::to_string(count));
 }
 
 }  // namespace tenure::exec

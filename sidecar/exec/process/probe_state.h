@@ -7,6 +7,8 @@
 #ifndef TENURE_EXEC_PROCESS_PROBE_STATE_H_
 #define TENURE_EXEC_PROCESS_PROBE_STATE_H_
 
+#include <cstdint>
+#include <optional>
 #include <string>
 #include <utility>
 
@@ -29,10 +31,13 @@ class ProbeStateWriter {
   void MarkWaiting() const;
   // For a process that is about to replace itself with the command.
   void KeepAcrossExec() const;
+  const std::string& path() const { return path_; }
 
  private:
-  explicit ProbeStateWriter(os::Descriptor file) : file_(std::move(file)) {}
+  ProbeStateWriter(std::string path, os::Descriptor file)
+      : path_(std::move(path)), file_(std::move(file)) {}
 
+  std::string path_;
   os::Descriptor file_;
 };
 
@@ -44,6 +49,20 @@ struct CommandState {
 
 // Errors: kUnavailable.
 Result<CommandState> ReadCommandState(const std::string& path);
+
+// A number that is kept between probes, for one start of the command.
+class StoredCount {
+ public:
+  StoredCount(std::string path, Duration started_at)
+      : path_(std::move(path)), start_(std::to_string(started_at.count())) {}
+
+  std::optional<std::int32_t> Read() const;
+  Result<void> Write(std::int32_t count) const;
+
+ private:
+  std::string path_;
+  std::string start_;
+};
 
 }  // namespace tenure::exec
 

@@ -91,8 +91,9 @@ Result<void> Supervisor::Start(Command command,
                                const status::LeaseStatus& grant,
                                std::function<void()> say_done) {
   CHECK(!guard_);
+  started_ = Now();
   if (options_.probe_state) {
-    if (auto ok = options_.probe_state->MarkStarted(Now()); !ok) return ok;
+    if (auto ok = options_.probe_state->MarkStarted(started_); !ok) return ok;
   }
   guard_.emplace(options_.guarding, grant);
   run_.emplace(std::move(command), std::move(say_done));
@@ -116,6 +117,13 @@ void Supervisor::OnReport(const status::LeaseStatus& report,
                           const Instant& now) {
   guard_->OnReport(report, now);
   run_->SetDeadline(guard_->kill_at());
+}
+
+void Supervisor::StopCommand(int signal, Duration grace) {
+  // A liveness check must not kill a command that is shutting down.
+  if (options_.probe_state) options_.probe_state->MarkEnded();
+  passed_on_.insert(signal);
+  guard_->Stop(signal, grace, Now());
 }
 
 int Supervisor::CommandExitCode(const std::string& noun) {

@@ -59,6 +59,9 @@ class Supervisor {
   // REQUIRES for the following: Start has succeeded.
   // Passes the report to the guard, and its deadline to the watchdog.
   void OnReport(const status::LeaseStatus& report, const Instant& now);
+  // Stops the command as the kubelet would, but this process goes on.
+  void StopCommand(int signal, Duration grace);
+  const Instant& started() const { return started_; }
   Guard& guard() { return *guard_; }
   // Of a command that is gone. Explains a code that is not the command's own;
   // `noun` is "lease", "lock" or "shard".
@@ -86,6 +89,7 @@ class Supervisor {
   BootTimer timer_;
   std::optional<Guard> guard_;
   std::optional<CommandRun> run_;
+  Instant started_;
   bool running_ = false;
   bool more_dead_ = false;    // children that were not reaped yet
   bool interrupted_ = false;  // by Ctrl-C

@@ -69,6 +69,9 @@ void WorkerGrant::GiveTime(std::uint64_t call, Call::Verb verb) {
   Grant::GiveTime(call, verb);
   if (verb != Call::Verb::kShards) return;
   Reply& reply = context_->out.replies.back();
+  reply.spare = spare_;
+  reply.lease_duration =
+      std::chrono::seconds(context_->options.lease_duration_seconds);
   for (const auto& [number, shard] : shards_) {
     if (!shard->MayGetTime()) continue;
     grants_->ownership()->Promise(shard->id(), &reply);

@@ -26,6 +26,7 @@ class WorkerGrant final : public Grant {
   // S19: a list that began after this one has to complete.
   std::uint64_t after_list() const { return after_list_; }
   bool IsFull() const;
+  void set_spare(bool spare) { spare_ = spare; }
   // REQUIRES: it is held, and not full.
   void Take(std::int32_t number);
 
@@ -51,6 +52,7 @@ class WorkerGrant final : public Grant {
   void Leave();
 
   bool* const had_worker_;
+  bool spare_ = false;
   std::uint64_t after_list_ = 0;
   std::map<std::int32_t, ShardGrant*> shards_;
 };

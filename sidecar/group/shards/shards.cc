@@ -189,6 +189,7 @@ Time Shards::Balance(WorkerGrant* worker) {
   DrainFailing(*worker, owners);
   const ShardPlan plan = PlanShards(owners, workers_, self_);
   const bool spare = plan.quota == 0 && workers_.size() > owners.size();
+  worker->set_spare(spare);
   if (!std::exchange(spare_, spare) && spare) {
     context_->out.notices.push_back({false, "Standing by without a shard",
                                      worker->name(),

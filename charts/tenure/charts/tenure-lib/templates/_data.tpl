@@ -62,6 +62,11 @@ variables:
 - {name: TENURE_POD_IP, valueFrom: {fieldRef: {fieldPath: status.podIP}}}
 - {name: TENURE_AWAIT_DECISION, value: "true"}
 - {name: TENURE_REQUIRE_EXECUTABLE, value: "true"}
+- name: POD_TEMPLATE_HASH
+  valueFrom: {fieldRef: {fieldPath: "metadata.labels['pod-template-hash']"}}
+- name: CONTROLLER_REVISION_HASH
+  valueFrom: {fieldRef: {fieldPath: "metadata.labels['controller-revision-hash']"}}
+- {name: TENURE_TRIAL_GRACE_SECONDS, value: "30"}
 - name: JOB_NAME
   valueFrom: {fieldRef: {fieldPath: "metadata.labels['batch.kubernetes.io/job-name']"}}
 - name: JOB_UID
@@ -96,6 +101,7 @@ constant-run-id: {"problem": "the run id of {0} never changes, so --once runs th
 disabled: {"problem": "with TENURE_DISABLED, the command of {0} {1} without the lease", "remedy": "remove the variable"}
 empty-service: {"problem": "the Service {0} has no endpoints, because {1}", "remedy": "find the cause with: {2}"}
 failed-job: {"problem": "{0}", "remedy": "find the cause with: kubectl -n {1} describe job {2}"}
+failed-trial: {"problem": "its revision {0} has failed its trial, so the rollout is stalled", "remedy": "read the log of pod {2}, and roll back. To try the revision again, run kubectl -n {1} delete pod {2}, or rollout restart if that pod is gone"}
 group-role: {"problem": "for a group, the Role lets all pods of the default service account write every Lease in the namespace", "remedy": "create a service account for this workload, and set serviceAccountName while none of its pods runs"}
 guessed-container: {"problem": "\"true\" guards the container {0}, and {1} runs without the lease", "remedy": "write the name of the container that must wait in tenure.dev/exec"}
 hidden-sockets: {"problem": "the volume at /var/run can hide Tenure's sockets from {0}", "remedy": "inject the manifest again, or render it with the current library chart"}
@@ -136,7 +142,7 @@ check.tenure.dev/accept
 {{- end -}}
 
 {{- define "tenure.data.flags" -}}
-run: ["lease", "slots", "namespace", "group", "lock-rate", "rebalance-delay", "move-timeout", "max-shards", "generation-offset", "busy-until-proof", "preset", "ride-out", "stop-budget", "lease-duration", "renew-deadline", "renew-interval", "min-renew-interval", "drift-allowance", "foreign-contenders", "absent-lease", "min-generation", "max-foreign-duration", "step-aside-after", "take-turns", "await-decision", "pod-name", "pod-uid", "kubeconfig", "context", "watch", "embedded", "embedded-port", "embedded-versions", "instance", "status-socket", "control-socket", "control-socket-mode", "control-socket-group", "status-tcp", "status-port", "probe", "probe-port", "readiness-policy", "host-network", "allow-host-network-tcp", "drain-timeout", "hand-over-timeout", "reader-grace", "events", "tenure-resource", "label-pod", "log-format", "log-level", "color", "client-go-metric-alias", "config"]
+run: ["lease", "slots", "namespace", "group", "lock-rate", "rebalance-delay", "move-timeout", "max-shards", "generation-offset", "busy-until-proof", "preset", "ride-out", "stop-budget", "lease-duration", "renew-deadline", "renew-interval", "min-renew-interval", "drift-allowance", "foreign-contenders", "absent-lease", "min-generation", "max-foreign-duration", "step-aside-after", "take-turns", "await-decision", "trial-timeout", "pod-name", "pod-uid", "kubeconfig", "context", "watch", "embedded", "embedded-port", "embedded-versions", "instance", "status-socket", "control-socket", "control-socket-mode", "control-socket-group", "status-tcp", "status-port", "probe", "probe-port", "readiness-policy", "host-network", "allow-host-network-tcp", "drain-timeout", "hand-over-timeout", "reader-grace", "events", "tenure-resource", "label-pod", "log-format", "log-level", "color", "client-go-metric-alias", "config"]
 exec: ["lease", "direct", "timeout", "skip-if-held", "timeout-code", "on-uncertain", "kill-margin", "run-id", "once", "rerun", "hold-at-least", "probe-state", "control-socket", "status-socket", "socket", "instance", "lock", "shards", "fence", "require-fence", "test-fence", "test-command", "skip-check", "output", "on-acquire", "signal-scope", "stop-signal", "reload-signal", "leftover-timeout", "schedule", "time-zone", "start-deadline", "retries", "resumes", "retry-pause", "max-runtime", "overdue-after"]
 switches: ["busy-until-proof", "foreign-contenders", "take-turns", "await-decision", "watch", "embedded", "status-tcp", "probe", "allow-host-network-tcp", "events", "tenure-resource", "label-pod", "client-go-metric-alias", "direct", "skip-if-held", "once", "rerun", "require-fence", "test-fence"]
 repeatable: ["lease", "lock", "fence", "skip-check", "on-acquire", "stop-signal", "reload-signal"]
@@ -148,7 +154,7 @@ probePort: "0*([0-9]|[1-9]\\d|[1-9]\\d\\d|[1-9]\\d\\d\\d|[1-5]\\d\\d\\d\\d|6[0-4
 - {"flags": ["lease", "namespace", "group", "pod-name", "pod-uid", "kubeconfig", "context", "embedded-versions", "instance", "status-socket", "control-socket", "control-socket-group", "config", "run-id", "probe-state", "socket", "lock", "test-command", "skip-check", "on-acquire", "schedule", "time-zone"], "valid": "^(.+)$", "message": "expected a value"}
 - {"flags": ["slots"], "valid": "^(0*([0-9]|[1-5]\\d|6[0-4]))$", "message": "expected 0 to 64"}
 - {"flags": ["lock-rate", "generation-offset", "min-generation"], "valid": "^([0-9]+)$", "message": "expected a whole number"}
-- {"flags": ["rebalance-delay", "move-timeout", "ride-out", "stop-budget", "lease-duration", "renew-deadline", "renew-interval", "min-renew-interval", "max-foreign-duration", "drain-timeout", "hand-over-timeout", "timeout", "kill-margin", "hold-at-least", "leftover-timeout", "retry-pause", "overdue-after"], "valid": "^(0|([0-9]+(\\.[0-9]+)?(d|h|m|s|ms|us|µs|ns))+)$", "message": "expected a duration such as 15s or 1m30s"}
+- {"flags": ["rebalance-delay", "move-timeout", "ride-out", "stop-budget", "lease-duration", "renew-deadline", "renew-interval", "min-renew-interval", "max-foreign-duration", "trial-timeout", "drain-timeout", "hand-over-timeout", "timeout", "kill-margin", "hold-at-least", "leftover-timeout", "retry-pause", "overdue-after"], "valid": "^(0|([0-9]+(\\.[0-9]+)?(d|h|m|s|ms|us|µs|ns))+)$", "message": "expected a duration such as 15s or 1m30s"}
 - {"flags": ["max-shards"], "valid": "^(0*([0-9]|[1-9]\\d|[1-9]\\d\\d|10[0-1]\\d|102[0-4]))$", "message": "expected 0 to 1024"}
 - {"flags": ["busy-until-proof", "foreign-contenders", "take-turns", "await-decision", "watch", "embedded", "status-tcp", "probe", "allow-host-network-tcp", "events", "tenure-resource", "label-pod", "client-go-metric-alias", "direct", "skip-if-held", "once", "rerun", "require-fence", "test-fence"], "valid": "^(true|false)$", "message": "expected true or false"}
 - {"flags": ["preset"], "valid": "^(fast|default|patient)$", "message": "expected fast or default or patient"}
@@ -212,6 +218,12 @@ probePort: "0*([0-9]|[1-9]\\d|[1-9]\\d\\d|[1-9]\\d\\d\\d|[1-5]\\d\\d\\d\\d|6[0-4
 - {"flags": ["probe-port"], "valid": "[1-9]", "with": ["^run "], "message": "the kubelet cannot probe a random port. Name a port"}
 - {"flags": ["instance"], "with": ["^run "], "unless": " --probe-port=", "message": "an instance takes a random port, which the kubelet cannot probe. Add --probe-port"}
 - {"flags": ["slots"], "valid": "^0+$", "with": ["^run "], "unless": " one-lease ", "message": "needs exactly one lease"}
+- {"flags": ["trial-timeout"], "valid": "[1-9]", "message": "expected the longest time that the command may take to become ready, such as 2m"}
+- {"flags": ["trial-timeout"], "with": [" --slots="], "message": "it does not work with --slots or several leases. Remove the flag"}
+- {"flags": ["trial-timeout"], "with": [" many-leases "], "message": "it does not work with --slots or several leases. Remove the flag"}
+- {"flags": ["trial-timeout"], "with": [" no-revision "], "message": "it works only in the pods of a Deployment, StatefulSet or DaemonSet"}
+- {"flags": ["trial-timeout"], "with": [" --direct=true "], "message": "it does not work with --direct. Use a sidecar"}
+- {"flags": ["trial-timeout"], "with": [" no-wrapper "], "message": "it needs tenure.dev/exec, and sets the readiness of the guarded containers. Remove probes: keep and standby: unready"}
 - {"flags": ["schedule"], "with": [" must-finish "], "message": "it runs until it is stopped, so a Job, CronJob or init container would never finish. Use a Deployment, or --once without a schedule"}
 - {"flags": ["schedule"], "valid": "^\\pZ?(@.+|\\PZ+(\\pZ\\PZ+){4})$", "message": "expected five fields, or a macro such as @daily"}
 - {"flags": ["reload-signal"], "with": [" signal-twice "], "message": "a signal is also a --stop-signal. Remove one"}

@@ -10,6 +10,9 @@ description, and `unless` does not. The description is one line of words:
   run or exec
   the flags, as `tenure.flags` writes them
   one-lease           the sidecar has exactly one lease
+  many-leases         it has more than one
+  no-revision         the pod ends, or belongs to an Argo Rollout
+  no-wrapper          it has no guarded container, keeps its probes, or has unready standbys
   foreign-lease       --lease names a lease that the sidecar does not have
   several-locks       --lock names different keys
   late-deadline       --renew-deadline is not below --lease-duration
@@ -53,6 +56,7 @@ opaque: '^(--$|[^=]*\$\()'
 lease: '(^|\s)(--lease([=\s]|$){{ range $letter, $name := $data.short }}{{ if eq $name "lease" }}|-{{ $letter }}{{ end }}{{ end }})'
 # Short enough that parsing it cannot overflow. Helm and CEL cannot parse days, so only the program compares those.
 duration: '^([0-9]{1,5}(\.[0-9]{1,9})?(h|m|s|ms)){1,4}$'
+trial: '(^|\s)--trial-timeout[=\s]'
 probePort: '^--probe-port=({{ $data.probePort }})$'
 {{- end -}}
 
@@ -117,6 +121,7 @@ at commas, as JSON. */ -}}
   leases     the sidecar's leases, as a list
   sidecar    the sidecar's flags, as a list
   finishes   the fact must-finish
+  facts      more facts, as a list
 */ -}}
 {{- define "tenure.checkFlags" -}}
 {{- $flags := include "tenure.flags" .words | fromJsonArray -}}
@@ -127,7 +132,8 @@ at commas, as JSON. */ -}}
 {{- range list "lease" "renew-deadline" "lease-duration" "stop-signal" "reload-signal" -}}
 {{- $_ := set $values . (include "tenure.flagValues" (list $flags .) | replace "SIG" "" | fromJsonArray) -}}
 {{- end -}}
-{{- $facts := prepend $flags .command -}}
+{{- $facts := concat (prepend $flags .command) (.facts | default list) -}}
+{{- if lt 1 (len .leases) }}{{ $facts = append $facts "many-leases" }}{{ end -}}
 {{- if .finishes }}{{ $facts = append $facts "must-finish" }}{{ end -}}
 {{- if eq 1 (len .leases) }}{{ $facts = append $facts "one-lease" }}{{ end -}}
 {{- $slots := include "tenure.flagValues" (list (include "tenure.flags" .sidecar | fromJsonArray) "slots") | fromJsonArray | join "" | atoi -}}

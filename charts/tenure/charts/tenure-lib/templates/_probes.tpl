@@ -49,6 +49,7 @@ probes unchanged, with the same image. */ -}}
 volume: {{ include "tenure.part" (list "volumes" "tenure-probe") }}
 mount: {{ include "tenure.part" (list "mounts" "tenure-probe") }}
 env: {{ include "tenure.part" (list "variables" "TENURE_POD_IP") }}
+grace: {{ include "tenure.part" (list "variables" "TENURE_TRIAL_GRACE_SECONDS") }}
 {{- end -}}
 
 {{- /* The probe of `kind` in `container`, as arguments of `tenure probe`. The kubelet expands
@@ -85,19 +86,22 @@ $(NAME) in exec probes only, so `$` is escaped in the text of the other kinds. *
 {{- end -}}
 
 {{- /* Rewrites the probes of `container` in place; the readinessProbe only if `ready`. The kubelet
-never repeats a startupProbe that passed on a standby, so the other probes take over its check. */ -}}
+never repeats a startupProbe that passed on a standby, so the other probes take over its check.
+With `trial`, there is always a readinessProbe, and it runs at least every 2 s. */ -}}
 {{- define "tenure.wrapProbes" -}}
 {{- $container := .container -}}
 {{- $startup := $container.startupProbe | default dict -}}
 {{- $state := printf "--state=%s/%s" (include "tenure.probing" . | fromYaml).mount.mountPath $container.name -}}
 {{- range $kind := .ready | ternary (list "liveness" "readiness") (list "liveness") -}}
 {{- $own := get $container (print $kind "Probe") | default dict -}}
-{{- if or $own $startup -}}
+{{- $trial := and $.trial (eq $kind "readiness") -}}
+{{- if or $own $startup $trial -}}
 {{- $command := list "/tenure/tenure" "probe" $state (print "--for=" $kind) -}}
 {{- range list "startup" $kind }}{{ $command = concat $command (include "tenure.probeArguments" (dict "container" $container "kind" .) | fromJsonArray) }}{{ end -}}
-{{- $timeout := 1 -}}
+{{- $timeout := empty (or $own $startup) | ternary 5 1 -}}
 {{- range compact (list $startup $own) }}{{ $timeout = add $timeout (int .timeoutSeconds | default 1) }}{{ end -}}
 {{- $probe := dict "exec" (dict "command" $command) "timeoutSeconds" $timeout "periodSeconds" (int $own.periodSeconds | default 10) "successThreshold" (int $own.successThreshold | default 1) "failureThreshold" 1 -}}
+{{- if $trial }}{{ $_ := set $probe "periodSeconds" (min $probe.periodSeconds 2) }}{{ end -}}
 {{- if eq $kind "liveness" -}}
 {{- if $own }}{{ $_ := set $probe "failureThreshold" (int $own.failureThreshold | default 3) }}{{ end -}}
 {{- with ($own | default $startup).terminationGracePeriodSeconds }}{{ $_ := set $probe "terminationGracePeriodSeconds" (int .) }}{{ end -}}

@@ -58,6 +58,11 @@ securityContext: {{ toJson $security }}
 {{- (include "tenure.part" (list "containers" "tenure") | fromJson).env | toJson -}}
 {{- end -}}
 
+{{- /* The sidecar's variables for --trial-timeout. */ -}}
+{{- define "tenure.revision" -}}
+{{- include "tenure.parts" (list "variables" "POD_TEMPLATE_HASH" "CONTROLLER_REVISION_HASH") -}}
+{{- end -}}
+
 {{- /* Settings are variables, so that a flag of the pod's own wins over them. */ -}}
 {{- define "tenure.settings" -}}
 {{- /* Readers have the Unix socket. On a port, whoever takes it while the sidecar

@@ -1,0 +1,91 @@
+#include "sidecar/authority/policy/revisions_text.h"
+
+#include <algorithm>
+
+#include "sidecar/base/text.h"
+
+namespace tenure {
+namespace {
+
+constexpr std::size_t kLongestRevision = 63;
+constexpr std::size_t kLongestPodName = 253;
+
+bool IsNameOfAtMost(std::size_t longest, std::string_view text) {
+  return !text.empty() && text.size() <= longest &&
+         std::ranges::all_of(text, IsNameCharacter);
+}
+
+std::optional<StoredRevisions::Leader> ReadLeader(std::string_view generation,
+                                                  std::string_view rest) {
+  const std::string_view revision = TakeUntil(&rest, " ");
+  for (const RevisionState state :
+       {RevisionState::kUntried, RevisionState::kTrial, RevisionState::kFailed,
+        RevisionState::kProven}) {
+    if (rest == RevisionStateName(state) && IsRevision(revision))
+      return {{std::string(generation), std::string(revision), state}};
+  }
+  return std::nullopt;
+}
+
+}  // namespace
+
+const char* RevisionStateName(RevisionState state) {
+  static constexpr const char* kNames[] = {"untried", "trial", "failed",
+                                           "proven"};
+  return kNames[static_cast<int>(state)];
+}
+
+bool IsRevision(std::string_view text) {
+  return IsNameOfAtMost(kLongestRevision, text);
+}
+
+std::string RevisionsText(const StoredRevisions& revisions) {
+  std::vector<std::string> lines;
+  if (const auto& leader = revisions.leader) {
+    lines.push_back("leader " + leader->generation + " " + leader->revision +
+                    " " + RevisionStateName(leader->state));
+  }
+  if (!revisions.request.empty())
+    lines.push_back("request " + revisions.request);
+  for (const std::string& revision : revisions.proven)
+    lines.push_back("proven " + revision);
+  for (const auto& [revision, pod] : revisions.tried)
+    lines.push_back(Joined({"tried", revision, pod}, " "));
+  return Joined(lines, "\n");
+}
+
+StoredRevisions ReadRevisions(const LeaseRecord& record) {
+  StoredRevisions read;
+  for (std::string_view text = record.revisions; !text.empty();) {
+    std::string_view rest = Trimmed(TakeUntil(&text, "\n"));
+    const std::string_view fact = TakeUntil(&rest, " ");
+    const std::string_view word = TakeUntil(&rest, " ");
+    if (!IsRevision(word)) continue;
+    if (fact == "leader" && word == record.generation) {
+      read.leader = ReadLeader(word, rest);
+    } else if (fact == "request") {
+      read.request = word;
+    } else if (fact == "proven" && read.proven.size() < kMaxRevisions) {
+      read.proven.emplace_back(word);
+    } else if (fact == "tried" && read.tried.size() < kMaxRevisions &&
+               IsNameOfAtMost(kLongestPodName, rest)) {
+      read.tried.push_back({std::string(word), std::string(rest)});
+    }
+  }
+  // Another program's elector does not raise the generation.
+  if (!record.holder.empty() && !WrittenByHolder(record)) read.leader.reset();
+  if (!read.leader) read.request.clear();
+  return read;
+}
+
+std::string FailedPod(const LeaseRecord& record, std::string_view revision) {
+  const StoredRevisions read = ReadRevisions(record);
+  const bool on_trial = !record.holder.empty() && read.leader &&
+                        read.leader->revision == revision &&
+                        read.leader->state == RevisionState::kTrial;
+  const auto tried = std::ranges::find(read.tried, revision,
+                                       &StoredRevisions::Tried::revision);
+  return on_trial || tried == read.tried.end() ? "" : tried->pod;
+}
+
+}  // namespace tenure

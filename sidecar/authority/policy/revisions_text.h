@@ -1,0 +1,60 @@
+// The annotation tenure.dev/revisions, with one fact on each line:
+//
+//   leader GENERATION REVISION untried|trial|failed|proven
+//   request REVISION
+//   proven REVISION
+//   tried REVISION POD
+//
+// Thread safety: values and pure functions.
+#ifndef TENURE_AUTHORITY_POLICY_REVISIONS_TEXT_H_
+#define TENURE_AUTHORITY_POLICY_REVISIONS_TEXT_H_
+
+#include <cstddef>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "sidecar/authority/kernel/lease_record.h"
+
+namespace tenure {
+
+inline constexpr std::size_t kMaxRevisions = 8;  // in each list
+
+enum class RevisionState { kUntried, kTrial, kFailed, kProven };
+const char* RevisionStateName(RevisionState state);
+
+struct StoredRevisions {
+  // The last holder, if it has --trial-timeout.
+  struct Leader {
+    std::string generation;
+    std::string revision;
+    RevisionState state = RevisionState::kTrial;
+  };
+  // A revision that has led without proving itself, and its first pod to do so.
+  struct Tried {
+    std::string revision;
+    std::string pod;
+  };
+
+  std::optional<Leader> leader;
+  std::string request;  // the revision that has asked `leader` for the lease
+  std::vector<std::string> proven;  // the newest first
+  std::vector<Tried> tried;         // the same
+};
+
+// Whether `text` could be the value of a pod's label, and is not empty.
+bool IsRevision(std::string_view text);
+
+std::string RevisionsText(const StoredRevisions& revisions);
+// Skips the lines that it cannot read. Other holders keep the annotation, so a
+// leader of another generation is left out, with the request to it.
+StoredRevisions ReadRevisions(const LeaseRecord& record);
+
+// The pod in which `revision` has failed; "" if there is none, or if the
+// revision is on trial.
+std::string FailedPod(const LeaseRecord& record, std::string_view revision);
+
+}  // namespace tenure
+
+#endif  // TENURE_AUTHORITY_POLICY_REVISIONS_TEXT_H_

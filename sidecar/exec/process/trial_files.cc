@@ -1,0 +1,37 @@
+#include "sidecar/exec/process/trial_files.h"
+
+#include "sidecar/os/whole_file.h"
+
+namespace tenure::exec {
+namespace {
+
+constexpr char kGateSuffix[] = ".gate";
+
+std::string GateText(ReadinessGate gate) {
+  return std::to_string(static_cast<int>(gate));
+}
+
+}  // namespace
+
+// After a failure, such as a full disk, the next call writes again.
+void TrialFiles::SetGate(ReadinessGate gate) {
+  if (written_ != gate &&
+      os::WriteWholeFile(path_ + kGateSuffix, GateText(gate))) {
+    written_ = gate;
+  }
+}
+
+bool TrialFiles::IsHealthy(const Instant& started) const {
+  return Health(started.boot).Read() == 1;
+}
+
+ReadinessGate TrialFiles::Gate() const {
+  const std::optional<std::string> text =
+      os::ReadWholeFile(path_ + kGateSuffix);
+  for (const auto gate : {ReadinessGate::kOwnCheck, ReadinessGate::kOpen}) {
+    if (text == GateText(gate)) return gate;
+  }
+  return ReadinessGate::kClosed;
+}
+
+}  // namespace tenure::exec
