@@ -26,6 +26,7 @@ paths:
       - {$ref: '#/components/parameters/keptBy'}
       - {$ref: '#/components/parameters/waitsFor'}
       - {$ref: '#/components/parameters/urgent'}
+      - {$ref: '#/components/parameters/healthy'}
       - {$ref: '#/components/parameters/validity'}
       - {$ref: '#/components/parameters/work'}
       - {$ref: '#/components/parameters/look'}
@@ -47,6 +48,7 @@ paths:
       - {$ref: '#/components/parameters/keptBy'}
       - {$ref: '#/components/parameters/waitsFor'}
       - {$ref: '#/components/parameters/urgent'}
+      - {$ref: '#/components/parameters/healthy'}
       responses:
         '200':
           description: |
@@ -617,6 +619,13 @@ components:
         On the control socket only. The wrapper `by` has at most 5 s of its timeout left, so
         the sidecar leaves a free lease to other pods for only 0.5 s.
       schema: {type: boolean, default: false}
+    healthy:
+      name: healthy
+      in: query
+      description: |
+        On the control socket only. The wrapper `by` takes part in the trials of
+        --trial-timeout, and says whether its command runs and is ready.
+      schema: {type: boolean}
     grant:
       name: grant
       in: query
@@ -761,6 +770,8 @@ components:
       type: object
       required: [grant, remainingMs, waitedMs, draining, shards]
       properties:
+        spare: {type: boolean, description: The group has too few shards for this worker.}
+        leaseDurationMs: {type: integer}
         grant: {type: string}
         generation: {$ref: '#/components/schemas/Decimal'}
         holder: {type: string}
@@ -982,6 +993,15 @@ components:
         serverError:
           type: string
           description: Why the last request to the API server got no answer.
+        revision:
+          type: object
+          description: The pod's revision, with --trial-timeout.
+          required: [name, state, ready]
+          properties:
+            name: {type: string}
+            state: {type: string, enum: [untried, trial, failed, proven]}
+            ready: {type: boolean, description: The pod may be ready without passing a check.}
+            stop: {type: string, description: Why its commands must stop.}
         renewalError:
           type: string
           description: The holder's last error, if two requests have failed since its last renewal.

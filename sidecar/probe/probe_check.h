@@ -41,12 +41,12 @@ inline constexpr std::chrono::seconds kTrialProbePeriod{2};
 
 struct WrappedProbe {
   bool readiness = false;  // otherwise liveness
+  std::optional<ProbeCheck> startup;
+  std::optional<ProbeCheck> own;
   // A readiness probe with --trial-timeout. The kubelet runs it often, so that
   // a new leader serves soon. It ignores initial delays, and keeps to the
   // check's own period only while the command is ready.
   bool trial = false;
-  std::optional<ProbeCheck> startup;
-  std::optional<ProbeCheck> own;
 };
 
 // The results of earlier probes since the command started.

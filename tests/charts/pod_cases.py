@@ -25,6 +25,7 @@ STARTUP = {
 SCRIPT = {"exec": {"command": ["sh", "-c", 'test "$(A)"\n', ""]}, "periodSeconds": 0}
 APP = {"exec": "app"}
 GROUP = {"group": "orders"}
+TRIAL = {**APP, "flags": "--trial-timeout=2m"}
 TWO = {"lease": "a,b"}
 TOKEN = "/var/run/secrets/kubernetes.io/serviceaccount"
 VAR_RUN = {"name": "run", "mountPath": "/var/run"}
@@ -99,6 +100,18 @@ CASES = {
     "a lone lock": ending("--lock=a --skip-if-held", GROUP, {"restartPolicy": "OnFailure"}),
     "two commands": ending("", {"exec": "a,app"}, {"initContainers": inits("a")}),
     "a job that asks": template_of({"flags": "--probe-port=9000"}, restartPolicy="Never"),
+    "a trial without probes": template_of(TRIAL, container(), container("other")),
+    "a trial with probes": template_of(
+        {**TRIAL, "flags": "--trial-timeout 2m"},
+        container(ports=PORTS, startupProbe=STARTUP, readinessProbe=HTTPS, livenessProbe=TCP),
+        terminationGracePeriodSeconds=90,
+    ),
+    "a trial with init containers": template_of(
+        {**TRIAL, "exec": "proxy,migrate,app"},
+        container(readinessProbe={**TCP, "periodSeconds": 1}),
+        initContainers=inits("proxy", "migrate"),
+    ),
+    "a trial of shards": member({**TRIAL, "exec-flags": "--shards=8"}),
     "sidecar alone": template_of({}, container(), container("other")),
     "exec": template_of(APP, container(args=["0123", "no"]), container("other")),
     "control": template_of({"control": "migrate app"}, initContainers=inits("migrate")),
@@ -290,6 +303,17 @@ CAUSES = {
     "missing value": (executing("--run-id --once"), "--run-id: expected a value"),
     "bad duration": (executing("-t 10"), "--timeout=10: expected a duration"),
     "bad choice": (template_of({"flags": "--preset=quick"}), "expected fast or"),
+    "a trial with slots": (
+        template_of({**APP, "flags": "--trial-timeout=2m --slots=2"}),
+        "--slots or several leases",
+    ),
+    "a trial with two leases": (template_of({**TRIAL, **TWO}), "--slots or several leases"),
+    "a trial of no time": (template_of({**APP, "flags": "--trial-timeout=0s"}), "such as"),
+    "a trial in a Job": (ending("", TRIAL), "Deployment, StatefulSet or DaemonSet"),
+    "a trial without exec": (template_of({"flags": TRIAL["flags"]}), "needs tenure.dev/exec"),
+    "a trial with kept probes": (template_of({**TRIAL, "probes": "keep"}), "Remove probes"),
+    "a trial of unready pods": (template_of({**TRIAL, "standby": "unready"}), "Remove probes"),
+    "a direct trial": (executing("--direct --lease=a --trial-timeout=2m"), "Use a sidecar"),
     "no probe": (template_of({"flags": "--no-probe"}), "would never pass"),
     "random probe port": (template_of({"flags": "--probe-port=0"}), "Name a port"),
     "instance": (template_of({"flags": "--instance=a"}), "Add --probe-port"),

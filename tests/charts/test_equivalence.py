@@ -5,7 +5,7 @@ import re
 
 import pytest
 import yaml
-from pod_cases import CASES, CAUSES, REFUSED
+from pod_cases import CASES, CAUSES, REFUSED, TRIAL
 from test_pod_shape import library, template_of  # noqa: F401
 from tests.harness import binaries
 from tests.harness.manifests import container, workload
@@ -125,6 +125,19 @@ def test_all_three_refuse_the_same_pod(cluster, library, tmp_path_factory, case)
         assert case not in CAUSES or CAUSES[case][1] in said
     done = inject(template, tmp_path_factory.mktemp("inject"))
     assert (done.returncode, done.stdout) == (65, "")
+
+
+@pytest.mark.validation
+def test_a_trial_is_refused_in_an_argo_rollout(cluster, tmp_path):
+    template = template_of(TRIAL)
+    rollout = workload("Deployment", template)
+    rollout |= {"apiVersion": "argoproj.io/v1alpha1", "kind": "Rollout"}
+    (tmp_path / "rollout.json").write_text(json.dumps(rollout))
+    done = run("inject", *FLAGS, "--pod-template=Rollout=spec.template", tmp_path / "rollout.json")
+    assert done.returncode == 65
+    template["metadata"]["labels"]["rollouts-pod-template-hash"] = "6c7"
+    for said in done.stderr, cluster.refused(workload("Pod", template)):
+        assert "only in the pods of a Deployment" in said
 
 
 @pytest.mark.validation

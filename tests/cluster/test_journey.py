@@ -185,13 +185,19 @@ def test_a_deleted_leader_and_a_hung_one_are_replaced(journey):
         journey.until(lambda: journey.leader("ledger") not in (None, hung.name))
 
 
-@pytest.mark.thorough
-def test_the_guides_check_undoes_a_release_that_crashes_and_keeps_a_good_one(journey):
-    (check,) = manual.commands(LEADER, "Catch a bad release")
+def test_a_release_that_crashes_stalls_and_an_old_pod_serves(journey):
+    (check,) = manual.commands(LEADER, "Survive a bad release")
+    good = journey.names("app=ledger")
     with journey.step(interrupts=True):
         release_ledger(journey, "[sh, -c, exit 1]")
-        assert "rolled back" in journey.run(f"! {{ {check} }}")
-        assert "rolled back" not in journey.run(check)
+        try:
+            journey.until(lambda: "failed its trial" in journey.run("tenure check"))
+            journey.until(lambda: journey.traffic["ledger"].servers() <= good)
+            assert "timed out" in journey.run("! " + check.replace("5m", "5s"))
+            assert journey.names("app=ledger") - journey.unready() == good
+        finally:
+            journey.kubectl("rollout", "undo", "deployment/ledger")
+    assert journey.names("app=ledger") >= good
 
 
 @pytest.mark.thorough

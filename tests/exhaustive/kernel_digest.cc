@@ -65,7 +65,7 @@ void KernelDigest::AddRecord(const LeaseRecord& record, StateHash* hash) {
   const auto& [uid, version, holder, seconds, acquired, renewed, transitions,
                generation, write, released, wanted, activity, runs, paused,
                hand_over, document, unreadable, last_run, attempts, queue,
-               silence] = record;
+               silence, revisions] = record;
   hash->AddName(uid);
   hash->AddDecimal(version);
   hash->AddName(holder);

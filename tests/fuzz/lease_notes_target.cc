@@ -1,8 +1,10 @@
-// The input is a Lease's queue, and also a note about a holder's silence.
+// The input is a Lease's queue, its revisions, and also a note about a holder's
+// silence.
 #include <string_view>
 
 #include "sidecar/authority/kernel/silence.h"
 #include "sidecar/authority/policy/lease_queue.h"
+#include "sidecar/authority/policy/revisions_text.h"
 #include "tests/fuzz/expect.h"
 #include "tests/fuzz/targets.h"
 
@@ -24,6 +26,16 @@ void LeaseNotes(std::string_view bytes) {
   holder.OnRecord({}, record, /*waiting=*/false, {});
   Expect(ReadQueue(holder.StartRelease({})) == queue,
          "a release keeps the queue", bytes);
+
+  record.generation = "7";
+  record.revisions = bytes;
+  const StoredRevisions revisions = ReadRevisions(record);
+  Expect(revisions.proven.size() <= kMaxRevisions &&
+             revisions.tried.size() <= kMaxRevisions,
+         "the revisions are bounded", bytes);
+  record.revisions = RevisionsText(revisions);
+  Expect(RevisionsText(ReadRevisions(record)) == record.revisions,
+         "the revisions are read back", bytes);
 
   constexpr int kDriftPpm = 10'000;
   const auto silence = ReadSilence(bytes, kDriftPpm);

@@ -58,6 +58,25 @@ TEST(Symptoms, AServiceWithoutAHolderIsEmptyOnceItsPodsHaveSettled) {
       IsEmpty());
 }
 
+TEST(Symptoms, AFailedRevisionIsNamedOnceAndOnlyWhileItHasPods) {
+  const auto findings = [](const char* label, const char* revision) {
+    json pod = ReadyPod("standby");
+    pod["metadata"]["labels"][label] = revision;
+    Facts facts;
+    facts.trials[{"shop", "a"}].revisions = "proven old\ntried new web-1";
+    facts.pods.items.assign(2, ReadWorkload("Pod", pod).value_or(Workload{}));
+    return FindSymptoms(facts);
+  };
+  for (const char* label : {"pod-template-hash", "controller-revision-hash"}) {
+    EXPECT_THAT(
+        findings(label, "new"),
+        ElementsAre(testing::AllOf(
+            Field(&Finding::message, HasSubstr("revision new")),
+            Field(&Finding::remedy, HasSubstr("-n shop delete pod web-1")))));
+    EXPECT_THAT(findings(label, "old"), IsEmpty());
+  }
+}
+
 TEST(Symptoms, AServiceOfUnreadyPodsIsEmpty) {
   json pod = ReadyPod("holder");
   pod["status"]["conditions"][0]["status"] = "False";

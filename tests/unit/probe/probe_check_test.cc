@@ -67,6 +67,26 @@ TEST(ProbePasses, ReadinessToleratesFailuresOnlyAfterASuccess) {
   EXPECT_TRUE(trial.At(25, true));
 }
 
+TEST(ProbePasses, InATrialReadinessIgnoresDelaysButLivenessKeepsThem) {
+  ProbeTrial trial = SlowStarter(true);
+  trial.probe.trial = true;
+  EXPECT_FALSE(trial.At(0, false));
+  EXPECT_TRUE(trial.At(2, true));
+  EXPECT_FALSE(trial.history.started_up);
+}
+
+TEST(ProbePasses, InATrialTheChecksOwnPeriodAppliesOnlyWhileItIsReady) {
+  ProbeTrial trial = SlowStarter(true);
+  trial.probe.trial = trial.history.started_up = true;
+  EXPECT_FALSE(trial.At(0, false));
+  EXPECT_TRUE(trial.At(2, true));
+  for (int second = 4; second < 22; second += 2)
+    EXPECT_TRUE(trial.At(second, false)) << second;
+  EXPECT_FALSE(trial.At(22, false));
+  EXPECT_TRUE(trial.At(24, true));
+  EXPECT_EQ(trial.ran, "PPPPP");
+}
+
 TEST(ProbePasses, TheLongestAllowanceDoesNotOverflow) {
   ProbeTrial trial;
   trial.probe.startup =

@@ -1,0 +1,154 @@
+// RolloutBench: pods of several revisions on one Lease. Each has a real core,
+// and a model of `tenure exec` with its command. Requests take no time.
+#ifndef TENURE_TESTS_UNIT_AUTHORITY_ROLLOUT_BENCH_H_
+#define TENURE_TESTS_UNIT_AUTHORITY_ROLLOUT_BENCH_H_
+
+#include <gtest/gtest.h>
+
+#include <chrono>
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "tests/unit/authority/authority_bench.h"
+
+namespace tenure {
+
+struct Program {
+  Duration ready_after{0};
+  Duration exits_after = Duration::max();
+  Duration stops_in{0};
+};
+
+class RolloutBench {
+ public:
+  static constexpr Duration kTick = std::chrono::milliseconds(100);
+  static constexpr Duration kTimeout = std::chrono::seconds(30);
+  static constexpr Duration kRestart = std::chrono::seconds(2);
+
+  struct Pod {
+    explicit Pod(const AuthorityOptions& options) : core(options) {}
+
+    LeaseAuthority core;
+    Program program;
+    Duration exec_from{0};  // its container is down until then
+    std::optional<Duration> started;
+    std::optional<Duration> told_to_stop;
+    std::int64_t generation = 0;
+    bool deleted = false;
+    bool cut_off = false;
+  };
+
+  RolloutBench() { server.CreateByHand(AuthorityBench::Free()); }
+
+  // The revision is the name's first letter. A capital one has no trials.
+  Pod& Add(const std::string& name, Program program = {},
+           bool has_service = false) {
+    AuthorityOptions options = Yielding();
+    options.identity = name + "_uid_1";
+    options.jitter_seed = ++entropy_ * 97;
+    options.check_writes = true;
+    if (name[0] >= 'a')
+      options.trial = {name.substr(0, 1), kTimeout, has_service};
+    Pod& pod = pods.try_emplace(name, options).first->second;
+    pod.program = program;
+    return pod;
+  }
+
+  void Pass(Duration time) {
+    for (const Duration end = Now() + time; Now() < end;) {
+      PassTime(&now_, kTick);
+      int running = 0;
+      for (auto& [name, pod] : pods) {
+        Step(&pod, Tick{});
+        RunExec(name, &pod);
+        running += pod.started && !pod.cut_off ? 1 : 0;
+      }
+      EXPECT_LE(running, 1);
+      if (running == 0) leaderless += kTick;
+      std::erase_if(pods, [](const auto& one) {
+        return one.second.core.Snapshot().finished;
+      });
+    }
+  }
+
+  void Step(Pod* pod, const Input& input) {
+    Output output = pod->core.Step(now_, Entropy{7, ++entropy_}, input);
+    while (output.request) {
+      const Request request = *output.request;
+      sim::Answer answer = std::unexpected(
+          StoreError{ErrorCode::kNotSent, "cut off", Duration{0}});
+      if (!pod->cut_off) {
+        answer = request.kind == RequestKind::kRead ? server.Get()
+                                                    : server.Put(request.write);
+      }
+      notes += request.kind == RequestKind::kWant ? 1 : 0;
+      output = pod->core.Step(now_, Entropy{7, ++entropy_},
+                              RequestDone{request.id, answer});
+    }
+    if (!server.lease() || server.lease()->resource_version == watched_) return;
+    watched_ = server.lease()->resource_version;
+    for (auto& [name, other] : pods) {
+      if (other.cut_off || !other.core.WantsWatch()) continue;
+      Step(&other, WatchEvent{WatchEvent::Kind::kChanged, *server.lease(), ""});
+    }
+  }
+
+  // The pod whose command runs; "" if there is none.
+  std::string Leader() const {
+    for (const auto& [name, pod] : pods) {
+      if (pod.started && !pod.cut_off) return name;
+    }
+    return "";
+  }
+  RevisionSnapshot Of(const std::string& name) const {
+    return pods.at(name).core.Snapshot().revision;
+  }
+  Duration Now() const { return now_.instant.boot; }
+
+  sim::ApiServerModel server{99};
+  std::map<std::string, Pod> pods;
+  std::string starts;  // the revision of each command that has started
+  Duration leaderless{0};
+  int notes = 0;
+
+ private:
+  void RunExec(const std::string& name, Pod* pod) {
+    const WorkRun run{"", "exec"};
+    if (pod->deleted && !pod->started) return Step(pod, Drain{});
+    if (Now() < pod->exec_from) return;
+    const Duration age = Now() - pod->started.value_or(Now());
+    Step(pod, KeepRun{run, pod->started && age >= pod->program.ready_after});
+    const AuthoritySnapshot snapshot = pod->core.Snapshot();
+    const CertaintyAnswer answer = CertaintyAt(snapshot, now_);
+    const bool held = answer.certainty == Certainty::kHeld;
+    if (!pod->started) {
+      if (!held) return;
+      Step(pod, StartWork{answer.generation, run});
+      if (pod->core.Snapshot().work_running == 0) return;
+      pod->generation = answer.generation;
+      pod->started = Now();
+      starts += name[0];
+      return;
+    }
+    if (!pod->told_to_stop && (pod->deleted || !snapshot.revision.stop.empty()))
+      pod->told_to_stop = Now();
+    const bool stopped = pod->told_to_stop &&
+                         Now() - *pod->told_to_stop >= pod->program.stops_in;
+    if (held && !stopped && age < pod->program.exits_after) return;
+    pod->started = pod->told_to_stop = std::nullopt;
+    if (!stopped) pod->exec_from = Now() + kRestart;
+    Step(pod, FinishWork{pod->generation, run, !stopped, stopped ? 143 : 1});
+    Step(pod, ExecLeft{run.by});
+  }
+
+  Moment now_{Instant{std::chrono::hours(5), std::chrono::hours(4)},
+              WallTime{std::chrono::hours(24 * 365 * 56)}};
+  std::string watched_;
+  std::uint64_t entropy_ = 0;
+};
+
+}  // namespace tenure
+
+#endif  // TENURE_TESTS_UNIT_AUTHORITY_ROLLOUT_BENCH_H_
