@@ -5,7 +5,7 @@
 #   tools/find_tool.sh kubernetes1.29|kubernetes1.30|kubernetes1.34   (its kube-apiserver)
 #   tools/find_tool.sh shedlock   (shedlock-core.jar, with slf4j-api.jar beside it)
 #   tools/find_tool.sh hikari     (HikariCP.jar, with the MySQL and MariaDB drivers beside it)
-#   tools/find_tool.sh postgres13|...|postgres17|mysql8|flyway|knex|supercronic
+#   tools/find_tool.sh postgres13|...|postgres17|mysql8|mysql84|flyway|knex|supercronic
 #   tools/find_tool.sh kube-state-metrics   (built with Go, which takes several minutes)
 # Helm and actionlint are taken from PATH if they are there. The other linters
 # are always the pinned versions, because their rules change between releases.
@@ -30,6 +30,7 @@ case $tool in
     ;;
   postgres1[3-7]) installer=micromamba program=bin/postgres packages=("postgresql=${tool#postgres}") ;;
   mysql8) installer=micromamba program=bin/mysqld packages=(mysql-server=8.0) ;;
+  mysql84) installer=micromamba program=bin/mysqld packages=(mysql-{server,client}"=8.4.2") ;;
   postgres18) installer=micromamba program=bin/postgres packages=(postgresql=18.6) ;;
   kubernetes1.29) installer=micromamba program=bin/kube-apiserver packages=(kubernetes-{server,client}"=1.29.4") ;;
   kubernetes1.30) installer=micromamba program=bin/kube-apiserver packages=(kubernetes-{server,client}"=1.30.3") ;;
@@ -63,7 +64,7 @@ case $tool in
     ;;
   *)
     echo "find_tool.sh: expected helm3, helm4, actionlint, ruff, mypy, eslint, tsc," \
-      "postgres13 to 18, mysql8, flyway, knex, shedlock, hikari, node-pg, node-mysql2," \
+      "postgres13 to 18, mysql8, mysql84, flyway, knex, shedlock, hikari, node-pg, node-mysql2," \
       "supercronic, kube-state-metrics or kubernetes1.29, 1.30 or 1.34, found '$tool'" >&2
     exit 64
     ;;

@@ -109,6 +109,13 @@ std::unexpected<Error> MysqlConnection::LastError() const {
     case kLockedOnMysql:
     case kLockedOnMariadb:
       return Fail(ErrorCode::kUnauthenticated, message);
+    // To hide that a user is unknown, MySQL picks a password plugin at random.
+    // Version 8.4 may pick one that it has disabled.
+    case ER_PLUGIN_IS_NOT_LOADED:
+      return Fail(ErrorCode::kUnauthenticated,
+                  message +
+                      "; MySQL 8.4 also reports this for a user that does not "
+                      "exist, so check the user's name first");
     case ER_CON_COUNT_ERROR:
     case ER_TOO_MANY_USER_CONNECTIONS:
     case ER_USER_LIMIT_REACHED:

@@ -195,6 +195,33 @@ class TestOnMysql:
         db.admin(f"GRANT CONNECTION_ADMIN ON *.* TO {inner}")
         assert problems(db.install()) == [] and objections(db, dev) == {}
 
+    def test_a_sound_fence_passes_whichever_plugin_answers_for_a_dropped_account(
+        self, fenced_accounts, dev
+    ):
+        """The server draws one of three for each unknown user, and 8.4 has disabled one."""
+        assert [objections(fenced_accounts, dev) for _ in range(24)] == [{}] * 24
+
+    @pytest.mark.parametrize("release", [None, "295eebd6"])
+    def test_an_installer_with_a_partial_revoke_replaces_the_login_and_removes_the_fence(
+        self, accounts, release
+    ):
+        db = accounts
+        db.admin("SET GLOBAL partial_revokes = ON")
+        try:
+            db.admin(f"GRANT INSERT ON *.* TO {db.installer}")
+            db.admin(f"REVOKE INSERT ON mysql.* FROM {db.installer}")
+            if release:
+                run_released(db, release)
+            else:
+                db.install(login=db.other)
+                assert "replaces" in db.install()
+            old = db.begin(1)()
+            assert "removed the fence" in db.install("--remove")
+            assert fails(old, INSERT) and not db.admin("SHOW DATABASES LIKE 'tenure_account'")
+        finally:
+            db.admin(f"DROP USER {db.installer}")
+            db.admin("SET GLOBAL partial_revokes = OFF")
+
     def test_the_plugin_and_the_certificate_rule_carry_over(self, fenced_accounts, dev):
         db, data = fenced_accounts, fenced_accounts.server.log.parent / "data"
         old = db.admin.connection.server_version.startswith("8.0")

@@ -13,6 +13,7 @@ import hmac
 import itertools
 import os
 import pathlib
+import re
 import shutil
 import subprocess
 import sys
@@ -33,7 +34,7 @@ POSTGRES, MYSQL = ["postgres15", "postgres18"], ["mariadb", "mysql"]
 ALL_STORES = "all" in os.environ.get("TENURE_STORES", "").split()
 if ALL_STORES:
     POSTGRES += ["postgres13", "postgres14", "postgres16", "postgres17"]
-    MYSQL += ["mysql8"]
+    MYSQL += ["mysql8", "mysql84"]
 # For tests that CI runs on Debian's servers only.
 SOME_POSTGRES, SOME_MYSQL = (names if ALL_STORES else names[:1] for names in (POSTGRES, MYSQL))
 ERRORS = psycopg2.Error, pymysql.Error
@@ -90,9 +91,10 @@ class Accounts:
         return done.stdout
 
     def install(self, *flags, user=None, **names):
+        """Returns the output, except for the rule on backups that each installation prints."""
         done = self.client(self.sql(*flags, **names), user or self.installer)
         assert done.returncode == 0, done.stderr
-        return done.stdout + done.stderr
+        return re.sub(r"(?m)^(note\n|NOTICE: +)Backups: .*\n", "", done.stdout + done.stderr)
 
     def step(self, generation, lease="billing", holder=None, **variables):
         """The words and variables of exec's begin, at a generation that the test chooses."""
@@ -347,7 +349,8 @@ def serving(name, folder, logged=True, address=None):
             settings = {**PREPARED, "listen_addresses": f"127.0.0.1,{address}"}
             postgres = [PostgresqlServer, "127.0.0.1", settings]
     if name.startswith("mysql"):
-        install_mysql()
+        if name == "mysql":
+            install_mysql()
         program = mysql_server.PROGRAM if name == "mysql" else find_tool(name)
         server = mysql_server.MysqlServer(folder, options, program)
         try:

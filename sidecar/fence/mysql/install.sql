@@ -8,6 +8,8 @@ BEGIN
     SELECT CONCAT(IF(granted, ' TO ', ' FROM '), quoted) FROM tenure_account.account WHERE name = of_login;
   DECLARE EXIT HANDLER FOR NOT FOUND BEGIN END;
   DECLARE CONTINUE HANDLER FOR 1141 BEGIN END;  -- revoked already
+  -- An installer with a partial revoke cannot revoke a global privilege, so XA_RECOVER_ADMIN stays.
+  DECLARE CONTINUE HANDLER FOR 3879 IF granted THEN RESIGNAL; END IF;
   OPEN hosts;
   LOOP
     FETCH hosts INTO account;

@@ -50,7 +50,7 @@ BEGIN
   FROM tenure_account.defined_object s
   WHERE s.runs_as_definer AND s.account = CONCAT(of_login, '@', SUBSTRING_INDEX(s.account, '@', -1))
   UNION SELECT 'privileges', CONCAT('the definer ', d.name, ' of a view, trigger, routine or event is missing'),
-    'Run the SQL of `tenure fence mysql` again, as an administrator who may set any definer'
+    'Run the SQL of `tenure fence mysql` again, as an administrator with ALLOW_NONEXISTENT_DEFINER (before MySQL 8.2, SET_USER_ID)'
   FROM tenure_account.missing_definer d WHERE LEFT(d.name, 12) = own;
 END//
 
