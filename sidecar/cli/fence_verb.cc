@@ -270,7 +270,7 @@ config::VerbHelp FenceHelp() {
       "and keys that vary, use --table: PostgreSQL triggers check each "
       "write.\n",
       FenceFlags(),
-      "  tenure fence postgres --lease billing --role billing_writer \\\n"
+      "  tenure fence postgres --lease billing --role shop \\\n"
       "    --login billing_job | psql -v ON_ERROR_STOP=1\n"
       "  tenure fence mysql --group shop --lock billing \\\n"
       "    --role billing_writer --login billing_job | mysql\n"

@@ -14,6 +14,11 @@ constexpr char kRemovalHeader[] =
     "account, and\n"
     "-- forgets the generation. The last removal also drops tenure_account.\n";
 
+constexpr char kMysqlBackupRule[] =
+    "SELECT 'Backups: leave out the database tenure_account. Restore without "
+    "the DEFINER clauses that name the account of a term, and install the "
+    "fence again.' AS note;\n";
+
 }  // namespace
 
 // Defined by embedded_sql.cc.in.
@@ -83,6 +88,7 @@ std::string MysqlAccountSql(const AccountFence& fence) {
     sql +=
         "DROP PROCEDURE tenure_account.install_fence;\n"
         "DROP PROCEDURE tenure_account.restore_definers;\n";
+    sql += kMysqlBackupRule;
   }
   return sql + "SET sql_mode = @tenure_sql_mode;\n";
 }

@@ -29,7 +29,7 @@ DEPLOYMENTS = {
 FIRST_STEPS = {
     ASKING: ("Annotate the CronJob", "Start two runs at once"),
     HELM: ("Install a release",),
-    GENERATION: ("Send it with each write", "Deploy the application"),
+    GENERATION: ("Send it with each write", "Fence a transaction", "Deploy the application"),
     INSTALL: ("Run a first job",),
     LEADER: ("Add the sidecar", "Find the leader"),
     LOCKS: ("Fence the table", "Deploy the program"),

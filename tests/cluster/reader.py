@@ -39,7 +39,7 @@ class Reader(Shop):
         folder = self._home / pathlib.Path(page).stem
         if not folder.exists():
             folder.mkdir()
-            for name in ("charts", "sidecar"):
+            for name in ("charts", "examples", "sidecar"):
                 (folder / name).symlink_to(manual.ROOT / name)
         return folder
 

@@ -112,7 +112,8 @@ def test_a_rollout_replaces_the_holders_and_fences_out_the_old_one(journey):
     with journey.step(interrupts=True):
         journey.kubectl("rollout", "restart", "deployment/ledger")
         journey.follow(HELM, "Upgrade")
-        assert journey.follow(GENERATION, "See a stale write fail").endswith("UPDATE 0\n")
+        said = journey.follow(GENERATION, "See a stale write fail")
+        assert "UPDATE 0\nERROR:  stale generation" in said and said.endswith("refused\n")
     assert not holders & journey.names()
 
 
@@ -271,7 +272,9 @@ def test_a_cronjob_bills_each_business_date_once(journey):
 @pytest.mark.thorough
 def test_the_fence_test_passes_on_a_fence_and_fails_on_a_broken_one(journey):
     secret = manual.commands(FENCE, "Pass the account to your program")[0]
-    journey.run(manual.commands(FENCE, "PostgreSQL")[0])
+    table = "CREATE TABLE invoice (customer text); ALTER TABLE invoice OWNER TO shop"
+    journey.run(f"psql -c 'CREATE ROLE shop; {table}'")  # the database exists already
+    journey.run(manual.commands(FENCE, "PostgreSQL")[1])
     journey.run(secret.replace("db.shop.svc", "$PGHOST --from-literal=PGPORT=$PGPORT"))
     journey.follow(FENCE, "Test it in the cluster")
     program = 'python3 -c "import psycopg2; psycopg2.connect(str())"'

@@ -80,11 +80,13 @@ def urls(db, user, password):
 class Job:
     """A program under `tenure exec --fence`, which answers each line with "ok" or "failed ..."."""
 
-    def __init__(self, db, dev, folder, name, command):
+    def __init__(self, db, dev, folder, name, command, fence=None):
+        """`fence` replaces the flag --fence."""
         self.dev, self.frozen = dev, []
         flags = ["--direct", f"--kubeconfig={dev.kubeconfig}", "--lease=billing"]
-        flags += ["--absent-lease=take", f"--pod-name={name}", f"--fence={db.STORE}"]
-        variables = {**db.environment, **urls(db, "TENURE_DB_USER", "TENURE_DB_PASSWORD")}
+        flags += ["--absent-lease=take", f"--pod-name={name}"]
+        flags += [f"--fence={db.STORE}"] if fence is None else fence
+        variables = {**urls(db, "TENURE_DB_USER", "TENURE_DB_PASSWORD"), **db.environment}
         self.process = Process(
             folder, name, ["exec", *flags, "--", *command],
             {**variables, "PATH": "/nowhere", "RUN": name},

@@ -7,11 +7,13 @@ from tests.harness import store_server
 store_server.need("postgresql", ["initdb", "psql", "mariadbd"], ["psycopg2", "pymysql"])
 
 import pytest  # noqa: E402
-from tests.harness.account_database import SOME_POSTGRES, serving  # noqa: E402
+from tests.harness.account_database import SOME_POSTGRES  # noqa: E402
+from tests.harness.guarded_database import Session  # noqa: E402
 from tests.harness.manual import Terminal, commands, shown  # noqa: E402
-from tests.harness.postgresql_server import PostgresqlServer  # noqa: E402
 
 GUIDE = "docs/guides/fence-a-database.md"
+BACKUPS = "Back up and restore"
+JOB = "PGUSER=billing_job PGPASSWORD=change-me"
 
 
 @pytest.fixture
@@ -21,50 +23,66 @@ def terminal(tmp_path, started):
     return made
 
 
-def test_on_postgresql_the_job_writes_only_under_exec(terminal):
-    with store_server.running(PostgresqlServer) as server:
-        terminal.environment |= {"PGHOST": "127.0.0.1", "PGPORT": str(server.port)}
-        terminal.environment |= {"PGUSER": "postgres", "PGDATABASE": "postgres"}
-        assert "warning" not in terminal.follow(GUIDE, "PostgreSQL").lower()
-        assert "denied" in terminal.run("psql -U billing_job -c 'DELETE FROM invoice'", code=1)
-        terminal.run("psql -c 'ALTER DATABASE postgres OWNER TO billing_job'")
-        terminal.run("psql -c 'REVOKE CONNECT ON DATABASE postgres FROM PUBLIC'")
-        terminal.follow(GUIDE, "Revoke on PostgreSQL")
+@pytest.fixture
+def administrator(terminal, account_server):
+    """Points the terminal at PostgreSQL, as an administrator who is no superuser."""
+    port = account_server.args[0].port
+    root = Session(user="postgres", port=port)
+    root("CREATE ROLE admin LOGIN CREATEROLE CREATEDB PASSWORD 'a'")
+    terminal.environment |= {"PGHOST": "127.0.0.1", "PGPORT": str(port), "PGDATABASE": "shop"}
+    terminal.environment |= {"PGUSER": "admin", "PGPASSWORD": "a"}
+    yield root
+    root("DROP DATABASE shop WITH (FORCE)")
+    roles = "SELECT rolname FROM pg_roles WHERE rolname !~ '^(pg_|postgres$)' ORDER BY oid DESC"
+    for (role,) in root(roles):
+        root(f"DROP ROLE {role}")
+    root.connection.close()
+
+
+@pytest.mark.parametrize("account_server", SOME_POSTGRES, indirect=True)
+@pytest.mark.usefixtures("administrator")
+class TestOnPostgresql:
+    def test_the_job_writes_only_under_exec(self, terminal):
+        said = terminal.follow(GUIDE, "PostgreSQL")
+        assert "warning" not in said.lower()
+        assert re.search(r"--exclude-schema=\w+", said)[0] in commands(GUIDE, BACKUPS)[0]
+        assert "denied" in terminal.run(f"{JOB} psql -c 'DELETE FROM invoice'", code=1)
         said = terminal.follow(GUIDE, "Test the fence")
         assert set(shown(GUIDE, "Test the fence")) <= {"...", *said.splitlines()}
         terminal.create_files(GUIDE, "Test it in the cluster")
         assert terminal.run("tenure inject --image t:1 test-fence.yaml").count("--test-fence") > 1
-        terminal.follow(GUIDE, "Remove the fence")
+        terminal.run(commands(GUIDE, "Remove the fence")[0])
         assert terminal.run("psql -Atc 'SELECT * FROM invoice'") == "anna\n"
         assert "tenure" not in terminal.run(r"psql -c '\du' -c '\dn'")
 
-
-def test_with_the_secret_the_job_never_starts_as_the_standing_account(terminal):
-    secret = commands(GUIDE, "Pass the account to your program")[0]
-    variables = dict(re.findall(r"--from-literal=(\w+)=(\S+)", secret))
-    without_psql = 'env PATH=/nowhere "$(command -v tenure)" exec --fence postgres'
-    with store_server.running(PostgresqlServer) as server:
-        local = {"PGHOST": "127.0.0.1", "PGPORT": str(server.port), "PGDATABASE": "postgres"}
-        terminal.environment |= local | {"PGUSER": "postgres"}
+    def test_with_the_secret_the_job_never_starts_as_the_standing_account(
+        self, terminal, administrator
+    ):
+        secret = commands(GUIDE, "Pass the account to your program")[0]
+        variables = dict(re.findall(r"--from-literal=(\w+)=(\S+)", secret))
+        without_psql = 'env PATH=/nowhere "$(command -v tenure)" exec --fence postgres'
         terminal.follow(GUIDE, "PostgreSQL")
-        terminal.environment |= variables | local
+        terminal.environment |= variables | {"PGHOST": "127.0.0.1"}
         assert "8 of 8" in terminal.run(f"{without_psql} --test-fence")
         job = f"{without_psql} -- /usr/bin/printenv PGUSER"
         assert terminal.run(job).startswith("tenure_")
-        terminal.run("psql -U postgres -c 'ALTER ROLE billing_job NOLOGIN'")
+        administrator("ALTER ROLE billing_job NOLOGIN")
         assert "not permitted to log in" in terminal.run(job, code=125)
 
-
-@pytest.mark.parametrize("account_server", SOME_POSTGRES, indirect=True)
-def test_an_administrator_who_is_no_superuser_converts_a_job(terminal, accounts):
-    db = accounts
-    db.admin(f"DROP TABLE invoice; ALTER DATABASE {db.name} OWNER TO {db.installer}")
-    db.admin(f"ALTER SCHEMA public OWNER TO {db.installer}")
-    terminal.environment |= db.environment | {"PGUSER": db.installer, "PGPASSWORD": "x"}
-    terminal.follow(GUIDE, "PostgreSQL")
-    db.admin("CREATE TABLE rate (); ALTER TABLE rate OWNER TO billing_job")
-    terminal.follow(GUIDE, "Revoke on PostgreSQL")
-    assert "8 of 8" in terminal.follow(GUIDE, "Test the fence")
+    @pytest.mark.parametrize("owner", ["shop", "admin"])
+    def test_with_a_separate_role_each_side_uses_the_others_tables(self, terminal, owner):
+        application, setup, _ = commands(GUIDE, "PostgreSQL")
+        (role,) = commands("docs/reference/account-fence.md", "A separate role")
+        web, job = "PGUSER=shop PGPASSWORD=web-secret", f"{JOB} tenure exec --fence postgres --"
+        if owner == "admin":
+            application, web = "psql -d postgres -c 'CREATE DATABASE shop'\n", ""
+            role = re.sub(r".*omit this.*\n", "", role).replace("shop", "admin")
+        terminal.run(application + role + setup.replace("shop", "billing_writer"))
+        for creator, user, table in (web, job, "refund"), (job, web, "receipt"):
+            terminal.run(f"{creator} psql -c 'CREATE TABLE {table} (id serial)'")
+            terminal.run(f"{user} psql -c 'INSERT INTO {table} DEFAULT VALUES'")
+        terminal.run(f"{web} psql -c 'ALTER TABLE receipt ADD note text'")
+        assert "8 of 8" in terminal.run(f"{JOB} tenure exec --fence postgres --test-fence")
 
 
 @pytest.mark.parametrize("account_server", ["mariadb"], indirect=True)
@@ -73,30 +91,3 @@ def test_on_mariadb_the_job_writes_under_exec(terminal, accounts):
     terminal.environment |= {"MYSQL_HOST": "127.0.0.1", "MYSQL_TCP_PORT": str(accounts.port)}
     assert "warning" not in terminal.follow(GUIDE, "MySQL and MariaDB").lower()
     assert accounts.admin("SELECT * FROM shop.invoice") == [("1",)]
-
-
-@pytest.mark.parametrize("kind", ["mariadb", pytest.param("mysql", marks=pytest.mark.thorough)])
-def test_a_converted_job_keeps_its_view(tmp_path, started, dev, kind):
-    terminal = Terminal(tmp_path, started)
-    (tmp_path / ".my.cnf").write_text("[client]\nuser=root\nprotocol=tcp\n")
-    view = "VIEW billed AS SELECT * FROM invoice"
-    with serving(kind, tmp_path) as make:
-        terminal.environment |= {
-            "MYSQL_HOST": "127.0.0.1",
-            "MYSQL_TCP_PORT": str(make.args[0].port),
-            "KUBECONFIG": str(dev.kubeconfig),
-        }
-        setup, install = commands(GUIDE, "MySQL and MariaDB")[0].rstrip().rsplit("\n", 1)
-        terminal.run(setup)
-        terminal.run("mysql -e 'GRANT ALL ON shop.* TO billing_job'")
-        terminal.run(f"mysql shop -e 'CREATE DEFINER=billing_job {view}'")
-        assert "billed" in terminal.run(install)
-
-        (tmp_path / "objects.sql").write_text(f"DROP VIEW billed; CREATE {view}")
-        listed = terminal.follow(GUIDE, "Revoke on MySQL and MariaDB")
-        assert "`shop`.*" in listed and "`tenure_account`" in listed
-        terminal.run("mysql -e 'REVOKE ALL ON shop.* FROM billing_job'")
-
-        (tmp_path / "objects.sql").write_text("INSERT INTO billed VALUES ('anna')")
-        assert "warning" not in terminal.follow(GUIDE, "Revoke on MySQL and MariaDB").lower()
-        assert terminal.run("mysql shop -Ne 'SELECT * FROM billed'") == "anna\n"

@@ -65,18 +65,20 @@ class Shop:
         steps = steps.replace("./manage.py showmigrations", row[2]).replace("./manage.py bill", job)
         if not postgres:
             steps = re.sub("postgres|psql.*", "mysql", steps)
+        steps = steps.replace("--role shop", f"--role {db.other if postgres else 'billing_writer'}")
         install, self.test, self.schedule = steps.splitlines()
 
-        setup = commands(GUIDE, "PostgreSQL" if postgres else "MySQL and MariaDB")[0]
-        setup = setup.partition("tenure fence")[0] + install
+        sample, setup, _ = commands(GUIDE, "PostgreSQL" if postgres else "MySQL and MariaDB")
+        setup = setup.partition("tenure fence")[0]
         if postgres:
             db.admin(f"DROP TABLE invoice; GRANT CREATE ON SCHEMA public TO {db.other}")
-            terminal.run(f"{migrate}; export PGUSER=postgres; {setup}")
+            db.connect(db.other)("CREATE TABLE invoice (customer text)")
+            setup = setup.replace("shop", db.other)
+            terminal.run(f"{migrate}; export PGUSER=postgres; {setup}{install}")
         else:
             db.admin(f"GRANT ALL ON shop.* TO {db.other}")
-            terminal.run(f"{setup}; {migrate}")
+            terminal.run(f"{sample}{setup}{install}; {migrate}")
             db.admin("USE shop")
-        db.admin(f"GRANT ALL ON invoice TO {db.other}")
         user = "PGUSER" if postgres else "TENURE_MYSQL_USER"
         terminal.environment |= {user: "billing_job", db.PASSWORD: "change-me", db.PORT: port}
 

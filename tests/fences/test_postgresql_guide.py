@@ -31,7 +31,7 @@ def terminal(tmp_path, started, url):
 
 
 def test_a_fenced_table_accepts_the_holder_and_rejects_its_predecessor(terminal):
-    terminal.start("tenure run --embedded --group shop --lease billing")
+    terminal.start("tenure run --embedded --group shop")
     terminal.follow(GUIDE, "Install the fence")
     terminal.follow(GUIDE, "Run the program")
     said = terminal.follow(GUIDE, "Try a stale write", code=1)
@@ -40,21 +40,15 @@ def test_a_fenced_table_accepts_the_holder_and_rejects_its_predecessor(terminal)
     said = terminal.follow(GUIDE, "Test the fence")
     assert set(shown(GUIDE, "Test the fence")) <= set(said.splitlines())
 
-    lease = "tenure fence postgres --lease billing --table invoice"
-    terminal.run(f"{lease} | psql -v ON_ERROR_STOP=1")
-    terminal.follow(GUIDE, "Jobs without the PG variables")
-    terminal.run(f"{lease} --remove | psql -v ON_ERROR_STOP=1")
-
     terminal.follow(GUIDE, "Share a table with other writers")
     terminal.follow(GUIDE, "Remove the fence")
-    assert terminal.run("psql -Atc 'SELECT * FROM invoice'") == "anna\nbert\ncarl\n"
+    assert terminal.run("psql -Atc 'SELECT * FROM invoice'") == "anna\ncarl\n"
     assert terminal.run("psql -Atc \"SELECT to_regnamespace('tenure')\"") == "\n"
 
 
 def test_the_readmes_fence_admits_only_the_command_under_the_lease(terminal):
-    terminal.run("psql -c 'CREATE DATABASE readme'")
-    terminal.environment["PGDATABASE"] = "readme"
-    setup = commands("docs/guides/fence-a-database.md", "PostgreSQL")[0]
+    terminal.environment["PGDATABASE"] = "shop"
+    setup = "".join(commands("docs/guides/fence-a-database.md", "PostgreSQL"))
     terminal.run(setup.partition("tenure fence")[0])
     (terminal.folder / "manage.py").write_text("#!/bin/sh\npsql -c 'DELETE FROM invoice'\n")
     (terminal.folder / "manage.py").chmod(0o755)

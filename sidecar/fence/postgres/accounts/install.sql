@@ -1,7 +1,7 @@
 FOREACH other IN ARRAY ARRAY[given_role, given_login] LOOP
   IF NOT EXISTS (SELECT FROM pg_roles WHERE rolname::text = other) THEN
     RAISE undefined_object USING MESSAGE = 'there is no role ' || quote_ident(other),
-      HINT = 'Create the --role with the write privileges, and the --login without them.';
+      HINT = 'Name the owner of your tables as the --role, and create the --login without write privileges.';
   END IF;
 END LOOP;
 
@@ -61,3 +61,6 @@ IF other IS NOT NULL THEN
   RAISE object_not_in_prerequisite_state USING DETAIL = other,
     MESSAGE = 'the fence was not installed, because a term would not work like ' || given_login;
 END IF;
+
+RAISE NOTICE USING MESSAGE =
+  'Backups: run pg_dump with --exclude-schema=tenure_account, and install the fence again after a restore.';
