@@ -10,7 +10,7 @@ import java.util.IdentityHashMap;
 import java.util.Objects;
 import java.util.Set;
 
-/** One call of {@link Handle#fencedResult}. See docs/guides/fence-a-table.md for the SQL. */
+/** One call of {@link Handle#fencedResult}. See docs/reference/trigger-fence.md for the SQL. */
 final class FencedTransaction {
   // SQLSTATEs, as regular expressions.
   private static final String STALE = "FE001";
