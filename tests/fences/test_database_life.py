@@ -55,10 +55,9 @@ class Life:
     def frozen_holder(self, meanwhile=lambda: None):
         """The web application's transaction spans the takeover."""
         old = self.db.start_job()
-        try:
-            assert old(insert("job")) == "ok"
-        finally:
-            old.lose_lease()
+        answer = old(insert("job"))
+        old.lose_lease()
+        assert answer == "ok"
         meanwhile()
         web, before = self.db.connect(), self.count("stale")
         web("BEGIN")
