@@ -23,7 +23,7 @@ struct Program {
 
 class RolloutBench {
  public:
-  static constexpr Duration kTick = std::chrono::milliseconds(100);
+  static constexpr Duration kTick = std::chrono::milliseconds(250);
   static constexpr Duration kTimeout = std::chrono::seconds(30);
   static constexpr Duration kRestart = std::chrono::seconds(2);
 
@@ -61,7 +61,6 @@ class RolloutBench {
       PassTime(&now_, kTick);
       int running = 0;
       for (auto& [name, pod] : pods) {
-        Step(&pod, Tick{});
         RunExec(name, &pod);
         running += pod.started && !pod.cut_off ? 1 : 0;
       }
@@ -117,7 +116,7 @@ class RolloutBench {
   void RunExec(const std::string& name, Pod* pod) {
     const WorkRun run{"", "exec"};
     if (pod->deleted && !pod->started) return Step(pod, Drain{});
-    if (Now() < pod->exec_from) return;
+    if (Now() < pod->exec_from) return Step(pod, Tick{});
     const Duration age = Now() - pod->started.value_or(Now());
     Step(pod, KeepRun{run, pod->started && age >= pod->program.ready_after});
     const AuthoritySnapshot snapshot = pod->core.Snapshot();

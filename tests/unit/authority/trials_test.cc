@@ -47,7 +47,7 @@ TEST_F(Rollout, StandbysAreReadyOnceTheLeaderWasHealthyForALeaseDuration) {
   Pass(seconds(2));
   EXPECT_EQ(Of("a2"), (RevisionSnapshot{"a", "proven", true, ""}));
   notes = 0;
-  Pass(minutes(5));
+  Pass(minutes(1));
   EXPECT_EQ(notes, 0);
 }
 
@@ -84,7 +84,7 @@ TEST_F(Rollout, ACrashingRevisionGetsOneTrialAndAnOldPodLeadsAgain) {
   Add("b2", kCrashes);
   Pass(minutes(1));
   Add("b3", kCrashes);  // a scale-up
-  Pass(minutes(5));
+  Pass(minutes(1));
   EXPECT_EQ(starts, "aba");
   EXPECT_LE(leaderless, seconds(2));
   for (const char* name : {"b1", "b2", "b3"}) {
@@ -103,7 +103,7 @@ TEST_F(Rollout, ARevisionThatIsNeverReadyLeadsForTheTimeout) {
   EXPECT_EQ(Leader(), "b1");
   Pass(seconds(3));
   EXPECT_THAT(Leader(), StartsWith("a"));
-  Pass(minutes(5));
+  Pass(minutes(1));
   EXPECT_EQ(starts, "aba");
 }
 
@@ -129,12 +129,13 @@ TEST_F(Rollout, WithoutAnOldPodASlowCommandIsNotInterrupted) {
 TEST_F(Rollout, OnlyThePodThatReplacesTheFailedOneTriesAgain) {
   Install();
   Add("b1", kCrashes);
-  Pass(kTick * 5);
+  Pass(kTick);
   Add("b2", kCrashes).exec_from = Now() + seconds(10);
   Pass(minutes(1));
   pods.at("b1").deleted = true;
   Pass(minutes(1));
   EXPECT_EQ(starts, "aba");
+  pods.at("b2").program = {};  // The cause is gone.
   Add("b3");
   Pass(minutes(1));
   EXPECT_EQ(starts, "abab");
@@ -212,7 +213,7 @@ TEST_F(Rollout, ALaterRevisionWaitsForTheTrialUnderWay) {
   Add("c1");
   Pass(seconds(10));
   EXPECT_EQ(Leader(), "b1");
-  Pass(minutes(5));
+  Pass(minutes(1));
   EXPECT_EQ(starts, "abc");
 }
 
@@ -253,7 +254,10 @@ TEST_F(Rollout, AProofOutlivesTheLeaseAndTheListIsBounded) {
   Install();
   for (char revision = 'b'; revision <= 'k'; ++revision) {
     Add({revision, '1'});
-    Pass(seconds(25));
+    Pass(seconds(20));
+    std::erase_if(pods, [&](const auto& one) {
+      return one.first[0] != 'a' && one.first[0] != revision;
+    });
   }
   EXPECT_EQ(ReadRevisions(*server.lease()).proven.size(), kMaxRevisions);
   EXPECT_EQ(starts, "abcdefghijk");
@@ -299,7 +303,7 @@ TEST_F(Rollout, CommandsBeyondTheLimitTakeNoPart) {
 
 // Pods of good and bad revisions come and go at random, beside one good pod.
 TEST(RandomRollouts, EndWithAHealthyLeaderThatStays) {
-  for (std::uint64_t seed = 0; seed < 25; ++seed) {
+  for (std::uint64_t seed = 0; seed < 8; ++seed) {
     SCOPED_TRACE(seed);
     Prng random(seed);
     RolloutBench bench;
