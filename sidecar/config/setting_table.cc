@@ -248,8 +248,8 @@ const auto kTable = std::to_array<SettingSpec>({
      "sidecar says so once and goes on."},
     {kReports, "label-pod", 0, &Settings::label_pod, "", "",
      "Keep the label tenure.dev/role on this pod: holder or standby. A Service "
-     "can select by it. It is a hint: a pod that was cut off keeps its label. "
-     "Needs RBAC permission to patch this pod."},
+     "can select by it. It is a hint: a pod that was cut off keeps its label "
+     "until a successor resets it. Needs RBAC permission to patch pods."},
 
     {kLogs, "log-format", 0, &Settings::log_format, "FORMAT", "",
      "auto: text on a terminal, JSON lines otherwise.", 0, "auto|json|text"},

@@ -4,7 +4,7 @@ if("undefined" IN_LIST TENURE_SANITIZE)
 endif()
 tenure_library(report
   SOURCES attempts_write.cc documents.cc holder_requests.cc holder_tracker.cc
-          job_observer.cc job_times_write.cc
+          job_observer.cc job_times_write.cc label_tracker.cc
           pending_attempts.cc report_queue.cc report_thread.cc reporter.cc run_observers.cc
           run_times_write.cc run_write_driver.cc
   ${_placement} rest_call.cc

@@ -157,10 +157,30 @@ std::string EventJson(const Source& source, const std::string& lease,
                          {"related", of_lease ? pod : on_lease}});
 }
 
-std::string LabelJson(bool holds) {
+std::string LabelJson(bool holds, const std::string& version) {
+  json metadata = {
+      {"labels", {{"tenure.dev/role", holds ? "holder" : "standby"}}}};
+  if (!version.empty()) metadata["resourceVersion"] = version;
+  return http::JsonText({{"metadata", metadata}});
+}
+
+std::string PredecessorJson(const std::string& uid) {
+  const char* const role = "/metadata/labels/tenure.dev~1role";
   return http::JsonText(
-      {{"metadata",
-        {{"labels", {{"tenure.dev/role", holds ? "holder" : "standby"}}}}}});
+      json::array({{{"op", "test"}, {"path", "/metadata/uid"}, {"value", uid}},
+                   {{"op", "test"}, {"path", role}, {"value", "holder"}},
+                   {{"op", "replace"}, {"path", role}, {"value", "standby"}}}));
+}
+
+std::string VersionOf(std::string_view body) {
+  constexpr std::string_view kKey = R"("resourceVersion":)";
+  const std::size_t key = body.find(kKey);
+  if (key == std::string_view::npos) return "";
+  const std::size_t open = body.find('"', key + kKey.size());
+  if (open == std::string_view::npos) return "";
+  const std::size_t close = body.find('"', open + 1);
+  if (close == std::string_view::npos) return "";
+  return std::string(body.substr(open + 1, close - open - 1));
 }
 
 std::string UidOf(std::string_view body) {

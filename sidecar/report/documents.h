@@ -41,7 +41,15 @@ std::string EventJson(const Source& source, const std::string& lease,
                       const std::string& name);
 
 // For a merge patch of the pod.
-std::string LabelJson(bool holds);
+// Unless `version` is empty, the pod must have that resourceVersion.
+std::string LabelJson(bool holds, const std::string& version);
+// A JSON patch to "standby", which fails unless the pod has this uid and is
+// labelled "holder".
+std::string PredecessorJson(const std::string& uid);
+
+// Returns the first resourceVersion in a response, or "". The response may be
+// cut off, as that of a large pod is.
+std::string VersionOf(std::string_view body);
 
 // Returns metadata.uid, or "" if there is none.
 std::string UidOf(std::string_view body);

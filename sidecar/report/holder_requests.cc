@@ -41,6 +41,18 @@ kube::ApiRequest TenureRequest(const Report& report, const Source& source) {
           StatusJson(source, report.lease, *report.status), kube::kApplyBody};
 }
 
+kube::ApiRequest LabelRequest(const LabelPatch& patch, const Source& source) {
+  const std::string target =
+      "/api/v1/namespaces/" + PercentEncoded(source.pod_namespace) + "/pods/" +
+      PercentEncoded(patch.pod) + (patch.dry_run ? "?dryRun=All" : "");
+  if (patch.dry_run && !patch.predecessor_uid.empty()) {
+    return {"PATCH", target, PredecessorJson(patch.predecessor_uid),
+            "application/json-patch+json"};
+  }
+  return {"PATCH", target, LabelJson(patch.holder, patch.version),
+          kube::kMergePatchBody};
+}
+
 // Returns the permission that the report needs, as a Role would list it.
 std::string RbacRule(const Report& report, const std::string& pod) {
   if (report.topic() == Topic::kTenure) {
@@ -61,11 +73,8 @@ kube::ApiRequest HolderRequest(const Report& report, const Source& source,
                                const std::string& lease_uid) {
   CHECK(!report.IsAboutRuns());
   if (report.topic() == Topic::kTenure) return TenureRequest(report, source);
-  if (report.topic() == Topic::kLabel) {
-    return {"PATCH",
-            "/api/v1/namespaces/" + PercentEncoded(source.pod_namespace) +
-                "/pods/" + PercentEncoded(source.pod),
-            LabelJson(report.holds), kube::kMergePatchBody};
+  if (report.kind == Report::Kind::kLabel) {
+    return LabelRequest(report.label, source);
   }
   if (report.prepare) {
     return {"GET",
@@ -80,7 +89,9 @@ kube::ApiRequest HolderRequest(const Report& report, const Source& source,
 
 const char* LogName(const Report& report) {
   if (report.topic() == Topic::kTenure) return "Tenure resource";
-  return report.topic() == Topic::kLabel ? "label on the pod" : "Events";
+  if (report.topic() != Topic::kLabel) return "Events";
+  return report.label.predecessor_uid.empty() ? "label on the pod"
+                                              : "label on the predecessor";
 }
 
 std::string ExplainRefusal(const Report& report, const Source& source,

@@ -20,7 +20,7 @@ namespace tenure::report {
 kube::ApiRequest HolderRequest(const Report& report, const Source& source,
                                const std::string& lease_uid);
 
-// Returns "Events", "Tenure resource" or "label on the pod".
+// Returns "Events", "Tenure resource", "label on the pod" or the like.
 const char* LogName(const Report& report);
 
 // Explains a lasting 403 or 404, for which the API server gave `message`.

@@ -11,6 +11,7 @@
 #include "sidecar/base/deadline.h"
 #include "sidecar/report/holder_tracker.h"
 #include "sidecar/report/job_hints.h"
+#include "sidecar/report/label_tracker.h"
 #include "sidecar/status/attempts.h"
 
 namespace tenure::report {
@@ -63,7 +64,7 @@ struct Report {
   // The kind decides which of these is the content.
   std::optional<TenureStatus> status{};
   std::optional<Event> event{};
-  bool holds = false;
+  LabelPatch label{};
   tenure::status::Attempts attempts{};  // the oldest first
   tenure::status::RecordedRuns runs{};
   JobHints jobs{};

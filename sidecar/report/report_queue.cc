@@ -79,6 +79,20 @@ void ReportQueue::CancelStatus(const std::string& lease) {
   });
 }
 
+void ReportQueue::SetLabel(const std::optional<LabelPatch>& patch) {
+  reports_.remove_if(
+      [](const Report& report) { return report.kind == Report::Kind::kLabel; });
+  if (!patch) return;
+  Put({.kind = Report::Kind::kLabel,
+       .label = *patch,
+       .not_before = patch->not_before});
+}
+
+void ReportQueue::Resume(Topic topic) {
+  Lane& lane = lanes_[IndexOf(topic)];
+  if (lane.refusals == 0) lane.pause = {};
+}
+
 std::optional<Report> ReportQueue::Take(const Instant& now) {
   const auto next =
       std::ranges::min_element(reports_, {}, [&](const Report& one) {
@@ -176,9 +190,12 @@ Duration ReportQueue::DueIn(const Instant& now) const {
 bool ReportQueue::Idle(Topic topic, const Instant& now) const {
   const Duration soon =
       exiting_ && topic == Topic::kRunTimes ? kRunRetryDelay : Duration{0};
-  return !lanes_[IndexOf(topic)].busy &&
+  const Lane& lane = lanes_[IndexOf(topic)];
+  return !lane.busy &&
          std::ranges::none_of(reports_, [&](const Report& report) {
-           return report.topic() == topic && DueIn(report, now) <= soon;
+           return report.topic() == topic &&
+                  (topic == Topic::kLabel ? lane.pause.Passed(now)
+                                          : DueIn(report, now) <= soon);
          });
 }
 

@@ -70,6 +70,10 @@ class ReportQueue {
   void Put(Report report);
   // Removes the status of `lease` that has not been taken.
   void CancelStatus(const std::string& lease);
+  // Replaces the patch of the label that has not been taken, or removes it.
+  void SetLabel(const std::optional<LabelPatch>& patch);
+  // Ends the pause after a failure, but not that after a refusal.
+  void Resume(Topic topic);
   // Removes the attempts that `results` settle, unless they have been taken.
   void CancelAttempts(const status::RecordedRuns& results);
 
@@ -84,7 +88,8 @@ class ReportQueue {
   // Returns Duration::max() if no report waits in a free lane.
   Duration DueIn(const Instant& now) const;
   // Returns whether nothing is in flight or due in the lane of `topic`. At the
-  // exit, a result that has failed temporarily counts as due.
+  // exit, a result that has failed temporarily counts as due. So does a label
+  // that only waits for the successor's.
   bool Idle(Topic topic, const Instant& now) const;
 
  private:

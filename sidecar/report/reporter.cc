@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "sidecar/access/status_message.h"
+#include "sidecar/authority/kernel/certainty.h"
 #include "sidecar/authority/kernel/lease_record.h"
 #include "sidecar/group/names.h"
 #include "sidecar/kube/group_codec.h"
@@ -39,6 +40,7 @@ Reporter::Reporter(ReporterOptions options, access::AccessSource* access,
       snapshots_(snapshots),
       callbacks_(std::move(callbacks)),
       pending_(std::string(PodOf(options_.source.identity))),
+      label_(options_.source.pod, options_.single_holder),
       queue_(options_.jitter_seed) {
   if (!options_.events) queue_.Disable(Topic::kEvents);
   if (!options_.tenure_resource) queue_.Disable(Topic::kTenure);
@@ -57,8 +59,7 @@ void Reporter::Start() {
   for (const std::string& lease : snapshots_->leases()) {
     queue_.Put({.kind = Kind::kReadTenure, .lease = lease});
   }
-  queue_.Put({.kind = Kind::kLabel, .holds = false});
-  WakeWithin(Duration{0});
+  EnqueueLabel();
 }
 
 void Reporter::OnTransition(const std::string& lease,
@@ -66,9 +67,11 @@ void Reporter::OnTransition(const std::string& lease,
                             const AuthoritySnapshot& snapshot,
                             const Moment& now) {
   if (leases_.empty()) return;
-  Enqueue(lease,
-          leases_.at(lease).tracker.OnTransition(transition, snapshot, now),
-          now.instant);
+  TrackedLease& tracked = leases_.at(lease);
+  HolderUpdate update = tracked.tracker.OnTransition(transition, snapshot, now);
+  tracked.holds = update.holds.value_or(tracked.holds);
+  if (options_.label_pod) TrackLabel(transition, now.instant);
+  Enqueue(lease, std::move(update), now.instant);
 }
 
 void Reporter::OnRequest(const std::string& lease, RequestKind kind,
@@ -76,8 +79,15 @@ void Reporter::OnRequest(const std::string& lease, RequestKind kind,
                          Duration /*round_trip*/) {
   if (leases_.empty() || kind != RequestKind::kRenew || error) return;
   TrackedLease& tracked = leases_.at(lease);
-  Enqueue(lease, tracked.tracker.OnRenewal(*snapshots_->Read(tracked.index)),
-          Instant{});
+  const auto snapshot = snapshots_->Read(tracked.index);
+  Enqueue(lease, tracked.tracker.OnRenewal(*snapshot), Instant{});
+  if (!options_.label_pod) return;
+  const std::lock_guard<std::mutex> lock(mutex_);
+  if (label_.OnRenewal(
+          Now(), std::chrono::seconds(snapshot->lease_duration_seconds))) {
+    queue_.Resume(Topic::kLabel);
+    EnqueueLabel();
+  }
 }
 
 void Reporter::OnRunEvent(const status::RunEvent& event) {
@@ -141,19 +151,9 @@ bool Reporter::Flush(Duration limit, Duration extra_for_results) {
 
 void Reporter::Enqueue(const std::string& lease, HolderUpdate update,
                        const Instant& now) {
-  if (!update.cancels_status && !update.status && !update.event &&
-      !update.holds) {
-    return;
-  }
+  if (!update.cancels_status && !update.status && !update.event) return;
   const std::lock_guard<std::mutex> lock(mutex_);
   if (update.cancels_status) queue_.CancelStatus(lease);
-  if (update.holds) {
-    leases_.at(lease).holds = *update.holds;
-    const bool any = std::ranges::any_of(
-        leases_, [](const auto& one) { return one.second.holds; });
-    queue_.Put({.kind = Kind::kLabel, .holds = any});
-    if (any) stale_label_ = false;
-  }
   if (update.status) {
     queue_.Put({.kind = Kind::kStatus,
                 .lease = lease,
@@ -170,6 +170,26 @@ void Reporter::Enqueue(const std::string& lease, HolderUpdate update,
                   .prepare = kind == Kind::kLeaseEvent});
     }
   }
+  WakeWithin(Duration{0});
+}
+
+void Reporter::TrackLabel(const Transition& transition, const Instant& now) {
+  const std::lock_guard<std::mutex> lock(mutex_);
+  // A holder that finds its lease taken has no kHolderObserved for that.
+  label_.OnHolderSeen(transition.holder);
+  if (transition.kind == Transition::Kind::kAcquired) {
+    label_.OnAcquired(now);
+    queue_.Resume(Topic::kLabel);
+  } else if (std::ranges::none_of(
+                 leases_, [](const auto& one) { return one.second.holds; })) {
+    label_.OnEnded(transition.kind == Transition::Kind::kReleasing, now);
+  }
+  EnqueueLabel();
+}
+
+void Reporter::EnqueueLabel() {
+  stale_label_ = label_.stale();
+  queue_.SetLabel(label_.Next());
   WakeWithin(Duration{0});
 }
 
@@ -243,7 +263,9 @@ void Reporter::OnResponse(const Report& report, const RestResponse& response) {
     lease_uids_[report.lease] =
         response.status == 200 ? UidOf(response.message) : "";
   }
-  const Verdict verdict = HandBack(report, response);
+  const Verdict verdict = report.kind == Kind::kLabel
+                              ? HandBackLabel(report, response)
+                              : HandBack(report, response);
   HolderOutcome outcome;
   outcome.report = LogName(report);
   outcome.topic = report.topic();
@@ -274,11 +296,21 @@ Verdict Reporter::HandBack(const Report& report, const RestResponse& response) {
     // The CRD refuses a lower generation, so the Tenure may have a new floor.
     queue_.Put({.kind = Kind::kReadTenure, .lease = report.lease});
   }
-  if (report.kind == Kind::kLabel) {
-    if (verdict == Verdict::kDelivered) labelled_holder_ = report.holds;
-    stale_label_ = labelled_holder_ && !report.holds;
-  }
   WakeWithin(Duration{0});
+  return verdict;
+}
+
+Verdict Reporter::HandBackLabel(const Report& report,
+                                const RestResponse& response) {
+  const auto snapshot = snapshots_->Read(0);
+  const Moment now = os::ReadClocks();
+  const bool held = CertaintyAt(*snapshot, now).certainty == Certainty::kHeld;
+  const std::lock_guard<std::mutex> lock(mutex_);
+  const int status = label_.OnResponse(report.label, response.status,
+                                       VersionOf(response.message), held);
+  const Verdict verdict =
+      queue_.OnResponse(report, status, response.retry_after, now.instant);
+  EnqueueLabel();
   return verdict;
 }
 

@@ -10,8 +10,8 @@
 //
 // A report takes this path:
 //
-// 1. The loops and the local API say what happened. HolderTracker and
-//    PendingAttempts decide whether that is worth a report.
+// 1. The loops and the local API say what happened. HolderTracker,
+//    LabelTracker and PendingAttempts decide whether that is worth a report.
 // 2. ReportQueue keeps the report until it is due.
 // 3. The report thread sends it, as a RestCall or as a RunWrite, and gives the
 //    result to the queue, which may keep the report for another try.
@@ -40,6 +40,7 @@
 #include "sidecar/coordinator/snapshot_board.h"
 #include "sidecar/report/holder_tracker.h"
 #include "sidecar/report/job_hints.h"
+#include "sidecar/report/label_tracker.h"
 #include "sidecar/report/pending_attempts.h"
 #include "sidecar/report/report.h"
 #include "sidecar/report/report_queue.h"
@@ -95,8 +96,10 @@ class Reporter : public Recorder {
 
   void Enqueue(const std::string& lease, HolderUpdate update,
                const Instant& now);
+  void TrackLabel(const Transition& transition, const Instant& now);
 
   // These need the mutex.
+  void EnqueueLabel();
   void EnqueueAttempts(const Instant& now);
   void WakeWithin(Duration delay);
 
@@ -107,6 +110,8 @@ class Reporter : public Recorder {
   void OnResponse(const Report& report, const RestResponse& response);
   ReportQueue::Verdict HandBack(const Report& report,
                                 const RestResponse& response);
+  ReportQueue::Verdict HandBackLabel(const Report& report,
+                                     const RestResponse& response);
   bool StaysUnreadable(int status, ReportQueue::Verdict verdict);
   void RaiseFloor(const std::string& lease, const std::string& tenure);
   void SendAboutRuns(Report report);
@@ -127,6 +132,7 @@ class Reporter : public Recorder {
   std::mutex mutex_;  // guards this block
   std::condition_variable idle_;
   PendingAttempts pending_;
+  LabelTracker label_;
   ReportQueue queue_;
   std::optional<Timer> timer_;  // exists once the thread runs
   // It is on the raw clock, which stops during a suspend as the timer does.
@@ -138,7 +144,6 @@ class Reporter : public Recorder {
   std::map<Topic, std::size_t> address_turns_;
   std::int64_t failed_reads_ = 0;  // of a Tenure, in a row
   bool logged_unreadable_ = false;
-  bool labelled_holder_ = false;  // by the last patch that succeeded
 };
 
 }  // namespace tenure::report

@@ -20,6 +20,7 @@ struct ReporterOptions {
   bool events = false;
   bool tenure_resource = false;
   bool label_pod = false;
+  bool single_holder = false;  // one lease, and no slots
   Source source;
   std::string group;  // may be empty
   std::string user_agent;

@@ -189,6 +189,51 @@ def test_a_sidecar_changes_nothing_else(cluster, pods, name, change):
         patch_pod(cluster, pods, name, change)
 
 
+def other_pod(cluster, role, account="default"):
+    labels = {"tenure.dev/role": role} if role else {}
+    template = pod_template({}, labels=labels, serviceAccountName=account)
+    made = cluster.create(workload("Pod", template, f"other-{next(serial)}"), keep=True)
+    return made["metadata"]["name"]
+
+
+def as_role(role, **labels):
+    return {"metadata": {"labels": {"tenure.dev/role": role, **labels}}}
+
+
+def test_a_sidecar_marks_a_holder_of_its_account_as_a_standby(cluster, pods):
+    name = other_pod(cluster, "holder")
+    version = patch_pod(cluster, pods, f"{name}?dryRun=All", as_role("standby"))["metadata"]
+    change = as_role("standby")
+    change["metadata"]["resourceVersion"] = version["resourceVersion"]
+    marked = patch_pod(cluster, pods, name, change)
+    assert marked["metadata"]["labels"]["tenure.dev/role"] == "standby"
+
+
+@pytest.mark.parametrize(
+    "role,change",
+    [
+        (None, as_role("standby")),
+        ("standby", as_role("holder")),
+        ("holder", as_role("holder")),
+        ("holder", as_role(None)),
+        ("holder", as_role("standby", app="other")),
+        ("holder", {**as_role("standby"), "spec": {"activeDeadlineSeconds": 5}}),
+    ],
+)
+def test_a_sidecar_changes_nothing_else_of_another_pod(cluster, pods, role, change):
+    with pytest.raises(ApiError, match="tenure: this service account may"):
+        patch_pod(cluster, pods, other_pod(cluster, role), change)
+
+
+def test_a_mark_needs_the_same_account_and_the_token_of_a_pod(cluster, pods):
+    accounts = f"/api/v1/namespaces/{SHOP}/serviceaccounts"
+    cluster.post(accounts, {"metadata": {"name": "neighbour"}})
+    unbound = cluster.post(f"{accounts}/default/token", {"spec": {}})["status"]["token"]
+    for token, account in (pods, "neighbour"), (unbound, "default"):
+        with pytest.raises(ApiError, match="tenure: this service account may"):
+            patch_pod(cluster, token, other_pod(cluster, "holder", account), as_role("standby"))
+
+
 def test_the_labels_policy_is_not_about_others(cluster, pods):
     change = {"metadata": {"labels": {"x": "y"}}}
     patch_pod(cluster, None, "b-0", change)  # an administrator

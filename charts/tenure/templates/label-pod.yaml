@@ -1,7 +1,7 @@
 {{- if .Values.sidecar.labelPod }}
-# Lets a sidecar set the label tenure.dev/role on its own pod. RBAC can say "may patch pods",
-# but neither "its own" nor "this label". The token says which pod it was made for, and the
-# policy compares.
+# Lets a sidecar set the label tenure.dev/role on its own pod, and change it from holder to
+# standby on another pod of its service account. RBAC can say "may patch pods", but neither
+# "its own" nor "this label". The token says which pod it was made for, and the policy compares.
 #
 # Delete the RoleBindings before the policy: without it, whoever has this role may change the
 # image of every pod in the namespace.
@@ -65,10 +65,16 @@ spec:
     expression: object.metadata.?labels.orValue({})
   - name: oldLabels
     expression: oldObject.metadata.?labels.orValue({})
+  - name: marksPredecessor
+    expression: |-
+      variables.who.size() == 1 &&
+      request.userInfo.username == 'system:serviceaccount:' + request.namespace + ':' + oldObject.spec.?serviceAccountName.orValue('') &&
+      variables.oldLabels[?'tenure.dev/role'].orValue('') == 'holder' &&
+      variables.labels[?'tenure.dev/role'].orValue('') == 'standby'
   validations:
-  - expression: "variables.who == [object.metadata.name] && variables.uid == [string(object.metadata.uid)]"
+  - expression: "variables.who == [object.metadata.name] && variables.uid == [string(object.metadata.uid)] || variables.marksPredecessor"
     reason: Forbidden
-    message: "tenure: this service account may patch the pod that its token was made for, and no other pod. To exempt it, allow it to update pods"
+    message: "tenure: this service account may patch the pod that its token was made for. On its other pods, it may only change the label tenure.dev/role from holder to standby. To exempt it, allow it to update pods"
   - expression: |-
       object.spec == oldObject.spec &&
       object.metadata.?annotations.orValue({}) == oldObject.metadata.?annotations.orValue({}) &&

@@ -2920,8 +2920,10 @@ spec:
       - pods
   validations:
   - expression: variables.who == [object.metadata.name] && variables.uid == [string(object.metadata.uid)]
-    message: 'tenure: this service account may patch the pod that its token was made for, and no other
-      pod. To exempt it, allow it to update pods'
+      || variables.marksPredecessor
+    message: 'tenure: this service account may patch the pod that its token was made for. On its other
+      pods, it may only change the label tenure.dev/role from holder to standby. To exempt it, allow it
+      to update pods'
     reason: Forbidden
   - expression: |-
       object.spec == oldObject.spec &&
@@ -2943,6 +2945,12 @@ spec:
     name: labels
   - expression: oldObject.metadata.?labels.orValue({})
     name: oldLabels
+  - expression: |-
+      variables.who.size() == 1 &&
+      request.userInfo.username == 'system:serviceaccount:' + request.namespace + ':' + oldObject.spec.?serviceAccountName.orValue('') &&
+      variables.oldLabels[?'tenure.dev/role'].orValue('') == 'holder' &&
+      variables.labels[?'tenure.dev/role'].orValue('') == 'standby'
+    name: marksPredecessor
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy

@@ -87,10 +87,19 @@ TEST(EventName, IsCutWhereTheApiServerWouldRefuseIt) {
 }
 
 TEST(LabelJson, ChangesOneLabelAlone) {
-  EXPECT_EQ(LabelJson(true),
+  EXPECT_EQ(LabelJson(true, ""),
             R"({"metadata":{"labels":{"tenure.dev/role":"holder"}}})");
-  EXPECT_EQ(LabelJson(false),
+  EXPECT_EQ(LabelJson(false, ""),
             R"({"metadata":{"labels":{"tenure.dev/role":"standby"}}})");
+}
+
+TEST(VersionOf, ReadsAResponseThatWasCutOff) {
+  EXPECT_EQ(VersionOf(R"({"metadata":{"resourceVersion": "41","labels":{"a)"),
+            "41");
+  for (const char* body :
+       {"", "{}", R"({"resourceVersion":)", R"({"resourceVersion":"4)"}) {
+    EXPECT_EQ(VersionOf(body), "") << body;
+  }
 }
 
 TEST(FloorOf, IsTheHighestThatSomebodyElseReported) {

@@ -263,6 +263,31 @@ TEST(ReportQueue, AReportInFlightHoldsUpNoOtherTopic) {
   }
 }
 
+TEST(ReportQueue, TheExitWaitsForADelayedLabelButNotForAFailedOne) {
+  TestQueue queue;
+  queue.SetLabel(LabelPatch{.not_before = {Later(seconds(1)), seconds(1)}});
+  EXPECT_FALSE(queue.Take(Later(seconds(1))));
+  EXPECT_FALSE(queue.Idle(Topic::kLabel, Later(seconds(1))));
+  const Instant now = Later(seconds(2));
+  ASSERT_TRUE(queue.Take(now));
+  queue.Answered(0, seconds(0), now);
+  EXPECT_TRUE(queue.Idle(Topic::kLabel, now));
+  queue.SetLabel(std::nullopt);
+  EXPECT_EQ(queue.DueIn(now), kNever);
+}
+
+TEST(ReportQueue, ResumeEndsThePauseOfAFailureButNotOfARefusal) {
+  for (const int status : {0, 403}) {
+    TestQueue queue;
+    const Instant now = Later(seconds(1));
+    queue.SetLabel(LabelPatch{});
+    ASSERT_TRUE(queue.Take(now));
+    queue.Answered(status, seconds(0), now);
+    queue.Resume(Topic::kLabel);
+    EXPECT_EQ(queue.Take(now).has_value(), status == 0);
+  }
+}
+
 TEST(ReportQueue, AFailedStatusPausesNeitherTheLabelNorAttempts) {
   for (const int status : {0, 403, 429, 503}) {
     TestQueue queue;
