@@ -263,11 +263,18 @@ bench: build-release-$(MACHINE)  ## figures beside a client-go sidecar, on a kub
 	@cmake --build --preset release --target http_load
 	@$(PYTHON) tests/bench/run.py $(ARGS)
 
+# make figures ARGS='--only-leaders --rounds 5' for the section on real pods alone.
 .PHONY: figures
 figures: build-release-$(MACHINE)  ## measure and rewrite docs/benchmarks.md, on a quiet machine
-	@tools/install_packages.sh test kubernetes stores
+	@tools/install_packages.sh test kubernetes stores cluster
 	@cmake --build --preset release --target http_load
-	@TENURE_BINARY=$(CURDIR)/build/release/tenure $(PYTHON) tests/bench/publish.py
+	@TENURE_BINARY=$(CURDIR)/build/release/tenure $(PYTHON) tests/bench/publish.py $(ARGS)
+
+# make bench-leaders ARGS='--rounds 9 --events delete drain'
+.PHONY: bench-leaders
+bench-leaders: build-release-$(MACHINE)  ## failed requests to a leader on real pods, beside a plain Deployment
+	@tools/install_packages.sh test cluster
+	@TENURE_POD_BINARY=build/release/tenure $(PYTHON) tests/cluster/availability.py $(ARGS)
 
 # make bench-postgres ARGS='--rounds 9'
 .PHONY: bench-postgres
