@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <boost/asio/io_context.hpp>
-#include <boost/asio/post.hpp>
 #include <boost/asio/steady_timer.hpp>
 #include <chrono>
 #include <cstdint>
@@ -60,8 +59,6 @@ using telemetry::Telemetry;
 
 // After a new connection: by then its handshake and first answer are over.
 constexpr Duration kSettled = std::chrono::seconds(10);
-// After a report's response: by then its connection is closed.
-constexpr Duration kReportClosed = std::chrono::milliseconds(100);
 constexpr Duration kLastWords = std::chrono::seconds(1);
 // For reports to Kubernetes after the release. The kubelet leaves 2 s to a
 // sidecar whose application used up the pod's time.
@@ -347,12 +344,9 @@ class Sidecar {
 
  private:
   // A handshake leaves free heap pages behind.
-  void ReleaseMemoryLater() { ReleaseMemoryAfter(kSettled, &settled_); }
-
-  static void ReleaseMemoryAfter(Duration delay,
-                                 boost::asio::steady_timer* timer) {
-    timer->expires_after(delay);
-    timer->async_wait([](const boost::system::error_code& error) {
+  void ReleaseMemoryLater() {
+    settled_.expires_after(kSettled);
+    settled_.async_wait([](const boost::system::error_code& error) {
       if (!error) ReleaseStartupMemory();
     });
   }
@@ -384,15 +378,6 @@ class Sidecar {
 
   report::ReporterCallbacks ReportCallbacks() {
     report::ReporterCallbacks callbacks = ReportLines(setup_, telemetry_.get());
-    // A holder repeats its label, each time on a new connection.
-    callbacks.on_holder_outcome = [this, log = callbacks.on_holder_outcome](
-                                      const report::HolderOutcome& outcome) {
-      log(outcome);
-      if (outcome.topic != report::Topic::kLabel) return;
-      boost::asio::post(loop_.context(), [this] {
-        ReleaseMemoryAfter(kReportClosed, &labelled_);
-      });
-    };
     callbacks.is_awaited = [this](const std::string& lease) {
       return group_ &&
              std::ranges::count(group_->Stats().awaited_run_leases, lease) > 0;
@@ -445,7 +430,6 @@ class Sidecar {
   const std::unique_ptr<Telemetry> telemetry_;
   Loop loop_;
   boost::asio::steady_timer settled_{loop_.context()};
-  boost::asio::steady_timer labelled_{loop_.context()};
   std::vector<std::unique_ptr<LeaseStore>> stores_;
   std::vector<std::unique_ptr<LeaseWatch>> watches_;
   report::Reporter reporter_;

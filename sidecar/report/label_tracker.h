@@ -67,6 +67,7 @@ class LabelTracker {
   int OnResponse(const LabelPatch& patch, int status, std::string version,
                  bool held);
 
+  bool holds() const { return holds_; }
   // Returns whether the pod is still labelled "holder" because a patch failed.
   bool stale() const { return stale_; }
 

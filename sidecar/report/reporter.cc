@@ -222,6 +222,8 @@ void Reporter::SendAllDue() {
   while (std::optional<Report> report = TakeOrSleep()) {
     if (report->IsAboutRuns()) {
       SendAboutRuns(*std::move(report));
+    } else if (report->kind == Kind::kLabel) {
+      SendLabel(*report);
     } else {
       SendAboutHolder(*report);
     }
@@ -254,6 +256,18 @@ void Reporter::SendAboutHolder(const Report& report) {
   SendRestRequest(call, access_, [this, report](const RestResponse& response) {
     OnResponse(report, response);
   });
+}
+
+void Reporter::SendLabel(const Report& report) {
+  if (!label_session_) {
+    label_session_.emplace(ReportContext(), access_, kRequestTimeout);
+  }
+  label_session_->Send(
+      kube::ApiRequestText(HolderRequest(report, options_.source, ""),
+                           *access_->Current(), options_.user_agent),
+      [this, report](const kube::HttpOutcome& outcome) {
+        OnResponse(report, RestResponseOf(outcome));
+      });
 }
 
 void Reporter::OnResponse(const Report& report, const RestResponse& response) {
@@ -311,6 +325,7 @@ Verdict Reporter::HandBackLabel(const Report& report,
   const Verdict verdict =
       queue_.OnResponse(report, status, response.retry_after, now.instant);
   EnqueueLabel();
+  if (!label_.holds() && !label_.Next()) label_session_.reset();
   return verdict;
 }
 

@@ -13,8 +13,8 @@
 // 1. The loops and the local API say what happened. HolderTracker,
 //    LabelTracker and PendingAttempts decide whether that is worth a report.
 // 2. ReportQueue keeps the report until it is due.
-// 3. The report thread sends it, as a RestCall or as a RunWrite, and gives the
-//    result to the queue, which may keep the report for another try.
+// 3. The report thread sends it, and gives the result to the queue, which may
+//    keep the report for another try.
 //
 // Thread safety: the main loop calls the methods of Recorder, and any thread
 // may call the others. Only Flush blocks. The mutex is never held during a
@@ -38,6 +38,7 @@
 #include "sidecar/base/instant.h"
 #include "sidecar/coordinator/recorder.h"
 #include "sidecar/coordinator/snapshot_board.h"
+#include "sidecar/kube/api_session.h"
 #include "sidecar/report/holder_tracker.h"
 #include "sidecar/report/job_hints.h"
 #include "sidecar/report/label_tracker.h"
@@ -107,6 +108,7 @@ class Reporter : public Recorder {
   void SendAllDue();
   std::optional<Report> TakeOrSleep();
   void SendAboutHolder(const Report& report);
+  void SendLabel(const Report& report);
   void OnResponse(const Report& report, const RestResponse& response);
   ReportQueue::Verdict HandBack(const Report& report,
                                 const RestResponse& response);
@@ -142,6 +144,9 @@ class Reporter : public Recorder {
   std::map<std::string, std::string> lease_uids_;
   std::map<std::string, std::int64_t> floors_;
   std::map<Topic, std::size_t> address_turns_;
+  // A holder keeps it: a handshake for each repeated label would double its
+  // CPU time, and add 0.2 MB of memory.
+  std::optional<kube::ApiSession> label_session_;
   std::int64_t failed_reads_ = 0;  // of a Tenure, in a row
   bool logged_unreadable_ = false;
 };

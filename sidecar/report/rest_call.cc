@@ -225,15 +225,19 @@ void SendOnOwnConnection(const RestRequest& call, access::AccessSource* source,
       ReportContext(), source, call.access,
       kube::ApiRequestText(call.request, *call.access, call.user_agent),
       call.timeout, [done = std::move(done)](const kube::HttpOutcome& outcome) {
-        if (!outcome) return done({.message = outcome.error().message});
-        done({static_cast<int>(outcome->status),
-              std::min<Duration>(outcome->retry_after,
-                                 std::chrono::seconds(kMaxRetryAfterSeconds)),
-              outcome->body.substr(0, kMaxBody)});
+        done(RestResponseOf(outcome));
       });
 }
 
 }  // namespace
+
+RestResponse RestResponseOf(const kube::HttpOutcome& outcome) {
+  if (!outcome) return {.message = outcome.error().message};
+  return {static_cast<int>(outcome->status),
+          std::min<Duration>(outcome->retry_after,
+                             std::chrono::seconds(kMaxRetryAfterSeconds)),
+          outcome->body.substr(0, kMaxBody)};
+}
 
 std::shared_ptr<RestCall> RestCall::Create(Done done) {
   return std::make_shared<CpprestCall>(std::move(done));

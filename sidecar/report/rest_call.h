@@ -1,5 +1,5 @@
 // RestCall sends one request to the API server with cpprestsdk. It carries the
-// Events, the holder's status and the pod label.
+// Events and the holder's status.
 //
 // Each call has a connection of its own, because cpprestsdk replays requests on
 // a reused one. It follows no redirect, which would pass the token on, and it
@@ -19,6 +19,7 @@
 #include "sidecar/access/api_access.h"
 #include "sidecar/base/instant.h"
 #include "sidecar/kube/api_session.h"
+#include "sidecar/kube/http_outcome.h"
 
 namespace tenure::report {
 
@@ -37,6 +38,8 @@ struct RestResponse {
 };
 
 inline constexpr std::size_t kMaxBody = std::size_t{64} << 10;
+
+RestResponse RestResponseOf(const kube::HttpOutcome& outcome);
 
 class RestCall {
  public:
