@@ -22,10 +22,11 @@ import images
 import leader_service
 from leader_service import NAME, Json, LeaderService
 from tests.harness.project import VERSION
+from tests.harness.waiting import eventually
 
 INTERVAL = 0.05  # between requests; at this rate, no source port is reused within two minutes
 SLOW = 1.0  # a later response counts as a failure
-BAD_RELEASE = 20  # seconds until it is undone, beyond a trial's time
+BAD_RELEASE = 30  # seconds until the undo; above the guide's minReadySeconds, or all would stall
 TRIAL = 10
 OUTAGE = 60
 
@@ -87,11 +88,11 @@ def never_ready(template: Json) -> None:
         notes["tenure.dev/flags"] = re.sub(r"(--trial-timeout=)\S+", rf"\g<1>{TRIAL}s", flags)
 
 
-def bad_release(damage: Callable[[Json], None], seconds: int, *services: LeaderService) -> Results:
+def bad_release(damage: Callable[[Json], None], *services: LeaderService) -> Results:
     with metered(*services) as results:
         for service in services:
             service.release_broken(damage)
-        time.sleep(seconds)
+        time.sleep(BAD_RELEASE)
         for service in services:
             replaced = 1 if service.kind == "StatefulSet" else 0  # it has no surge
             good = service.good_pods()
@@ -106,22 +107,22 @@ def bad_release(damage: Callable[[Json], None], seconds: int, *services: LeaderS
     return results
 
 
-def in_turn(event: Callable[[LeaderService, Result], None], *services: LeaderService) -> Results:
+def in_turn(event: Callable[[LeaderService], None], *services: LeaderService) -> Results:
     """One at a time, because all Services share kube-proxy's one change a second."""
     results: Results = {}
     for service in services:
         with metered(service) as own:
-            event(service, own[service])
+            event(service)
             service.settle()
         results |= own
     return results
 
 
-def delete(service: LeaderService, _: Result) -> None:
+def delete(service: LeaderService) -> None:
     service.kubectl("delete", "pod", service.leader().name)
 
 
-def drain(service: LeaderService, _: Result) -> None:
+def drain(service: LeaderService) -> None:
     node = service.leader().node.name
     service.kubectl(
         "drain", node, "--delete-emptydir-data", f"--pod-selector=subject={service.name}"
@@ -129,15 +130,19 @@ def drain(service: LeaderService, _: Result) -> None:
     service.kubectl("uncordon", node)
 
 
-def roll_out(service: LeaderService, result: Result) -> None:
+def roll_out(plain: LeaderService, guarded: LeaderService) -> Results:
     def transitions() -> int:
-        return int(service.get("lease", NAME)["spec"]["leaseTransitions"])
+        return int(guarded.get("lease", NAME)["spec"]["leaseTransitions"])
 
-    before = transitions() if service.guarded else 0
-    service.release()
-    service.settle()
-    if service.guarded:
-        result.leader_changes = transitions() - before
+    before = transitions()
+    with metered(guarded) as results:
+        guarded.release()
+        eventually(lambda: guarded.traffic.request() in guarded.good_pods(), 240, guarded.story, 1)
+        # Replacing the standbys takes a minute, and changes no endpoint.
+        others = in_turn(LeaderService.release, plain)
+        guarded.settle()
+    results[guarded].leader_changes = transitions() - before
+    return results | others
 
 
 def kill_node(plain: LeaderService, guarded: LeaderService) -> Results:
@@ -164,17 +169,15 @@ def cut_off(*services: LeaderService) -> Results:
     return results
 
 
-CRASH = functools.partial(bad_release, crash, BAD_RELEASE)
 EVENTS: dict[str, tuple[str, Callable[..., Results]]] = {
-    "crash": ("A release crashes at once", CRASH),
+    "crash": ("A release crashes at once", functools.partial(bad_release, crash)),
     "unready": (
         f"A release is never ready, with `--trial-timeout={TRIAL}s`",
-        functools.partial(bad_release, never_ready, BAD_RELEASE + TRIAL),
+        functools.partial(bad_release, never_ready),
     ),
-    "statefulset": ("A release crashes, with Tenure in a StatefulSet", CRASH),
     "delete": ("The leader's pod is deleted", functools.partial(in_turn, delete)),
     "drain": ("The leader's node is drained", functools.partial(in_turn, drain)),
-    "rollout": ("A good rollout", functools.partial(in_turn, roll_out)),
+    "rollout": ("A good rollout", roll_out),
     "node": (f"The leader's node loses power: the first {OUTAGE} s", kill_node),
     "outage": (f"No pod reaches the API server for {OUTAGE} s", cut_off),
 }
@@ -195,8 +198,8 @@ def cell(rounds: list[Result]) -> str:
     return "; ".join(parts)
 
 
-def measure(event: str, rounds: int, *services: LeaderService) -> str:
-    """Returns the event's row."""
+def measure(event: str, rounds: int, *services: LeaderService) -> Iterator[str]:
+    """Yields a row for each service after the first, which is the plain one."""
     title, happen = EVENTS[event]
     results: list[Results] = []
     for _ in range(rounds):
@@ -207,23 +210,22 @@ def measure(event: str, rounds: int, *services: LeaderService) -> str:
         results.append(happen(*services))
         figures = ", ".join(f"{one.name} {results[-1][one].failed:.2f} s" for one in services)
         print(f"{event}: {figures}; took {time.monotonic() - began:.0f} s", file=sys.stderr)
-    cells = [cell([one[service] for one in results]) for service in services]
-    return f"| {' | '.join([title, *cells])} |"
+    plain, *cells = (cell([one[service] for one in results]) for service in services)
+    for service, guarded in zip(services[1:], cells, strict=True):
+        kind = ", with Tenure in a StatefulSet" if service.kind == "StatefulSet" else ""
+        yield f"| {title}{kind} | {plain} | {guarded} |"
 
 
 def measure_all(cluster: Any, events: list[str], rounds: int) -> Iterator[str]:
     plain = LeaderService(cluster, "plain", leader_service.plain())
     guarded = LeaderService(cluster, "guarded", leader_service.from_guide())
-    if "statefulset" in events:
-        stateful = LeaderService(cluster, "stateful", leader_service.stateful())
-        stateful.settle()
-    guarded.settle()
     for event in events:
-        if event == "statefulset":
-            yield measure(event, rounds, plain, stateful)
+        if event == "crash":
+            stateful = LeaderService(cluster, "stateful", leader_service.stateful())
+            yield from measure(event, rounds, plain, guarded, stateful)
             stateful.delete("statefulset", NAME)
         else:
-            yield measure(event, rounds, plain, guarded)
+            yield from measure(event, rounds, plain, guarded)
 
 
 def main() -> None:
