@@ -96,10 +96,12 @@ def _shell(main, code, clients):
 
 
 def _node(main, code, clients):
-    if "'pg'" in code:
+    orm = ["sequelize@6.37.8"] if "'sequelize'" in code else []
+    if "'pg'" in code or orm:
         need("npm", what=main.name)
         main.with_name("package.json").write_text("{}")
-        call("npm", "install", "--no-audit", "--prefer-offline", "pg@8.13.1", folder=main.parent)
+        packages = "pg@8.13.1", *orm
+        call("npm", "install", "--no-audit", "--prefer-offline", *packages, folder=main.parent)
     if clients:
         shutil.copytree(clients / "node", main.parent / "node_modules/tenure")
     if "node-cron" in code:

@@ -22,12 +22,14 @@ _ON_REQUEST = {
     "resumes": "1", "retryPause": "1s", "maxRuntime": "2h", "overdueAfter": "2d",
 }  # fmt: skip
 OPTIONS = {TICKING: _EACH_SECOND, PAUSED: _EACH_SECOND, RETRIED: _ON_REQUEST, RESUMED: _ON_REQUEST}
+MONTHLY = {"last": "0 2 L * *", "second": "0 2 * * TUE#2", "friday": "0 2 * * FRIL"}
 FIRST, SECOND, THIRD = (f"{year}-02-29T01:00:00Z" for year in (2012, 2016, 2020))
 FAILURE, INTERRUPTION = "code=3&error=no%20%22paper%22", "code=143"
 
 
 def _declaration(key: str) -> str:
-    query = urllib.parse.urlencode({"key": key, **OPTIONS[key]}, quote_via=urllib.parse.quote)
+    options = {"schedule": MONTHLY[key]} if key in MONTHLY else OPTIONS[key]
+    query = urllib.parse.urlencode({"key": key, **options}, quote_via=urllib.parse.quote)
     return f"schedule?{query}"
 
 
@@ -99,6 +101,15 @@ class Jobs:
             if lease not in jobs:
                 self.rig.dev.delete(lease["metadata"]["name"])
         return {"leases": jobs, "listed": {key: self.listed(key) for key in OPTIONS}}
+
+    def write_monthly(self) -> list[Any]:
+        """The Leases of jobs with L and #, each after one run."""
+        member = self.rig.member(program=self.program)
+        for key in MONTHLY:
+            waiting = self.declare(member, key)
+            self.change(key, "start", FIRST)
+            assert _end(member, waiting.read().json(), "code=0").status == 200
+        return self.leases()
 
 
 class JobObserver(Jobs):

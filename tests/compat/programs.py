@@ -3,11 +3,12 @@
 import dataclasses
 import functools
 import pathlib
+import shlex
 from collections.abc import Callable, Iterator
 from typing import Any
 
 import scenarios
-from tests.harness.releases import RELEASES
+from tests.harness.releases import RELEASES, ROOT
 from three_pods import ThreePods
 
 LEASE = "--lease", "billing"
@@ -292,28 +293,31 @@ def _schedules(release: str) -> Iterator[Program]:
     )  # fmt: skip
 
 
-def _account_fence(release: str) -> Iterator[Program]:
-    roles = (
-        "CREATE ROLE billing_writer; CREATE USER billing_job PASSWORD 'change-me';"
-        " GRANT ALL ON invoice, write, write_id_seq TO billing_writer"
-    )
+CREATE_ROLES = (
+    "psql -c \"CREATE ROLE billing_writer; CREATE USER billing_job PASSWORD 'change-me';"
+    ' GRANT ALL ON invoice, write, write_id_seq TO billing_writer"'
+)
+LOGIN = "PGUSER=billing_job PGPASSWORD=change-me"
+
+
+def _account_fence(release: str, run_flags: str = "", test_flags: str = "") -> Iterator[Program]:
     install = (
         "tenure fence postgres --lease billing --role billing_writer --login billing_job"
         " | psql -v ON_ERROR_STOP=1"
     )
-    login = "PGUSER=billing_job PGPASSWORD=change-me"
     passed = (  # a later build may add checks
         "(?P<work>fence|takeover|old-connections|old-login|standing-account|settings|search-path"
-        "|row-security|privileges|limits|server|replicas|pooler|dumps) +pass.*"
+        "|row-security|privileges|limits|server|replicas|pooler|dumps|program) +pass.*"
     )
     checks = {"scenario": scenarios.in_turn, "formats": (passed, r"(?!exit \d).*")}
     for label, words, row in (
-        ("exec-account", "-- ./manage.py bill", {}), ("test-fence", "--test-fence", checks),
+        ("exec-account", f"{run_flags}-- ./manage.py bill", {}),
+        ("test-fence", f"--test-fence{test_flags}", checks),
     ):  # fmt: skip
         command = f"tenure exec --fence postgres {words}"
         yield Program(
-            release, "README.md", f"env {login} {command}", database=True, label=label,
-            before=f'psql -c "{roles}"; {install}', quoted=(install, login, command), **row,
+            release, "README.md", f"env {LOGIN} {command}", database=True, label=label,
+            before=f"{CREATE_ROLES}; {install}", quoted=(install, LOGIN, command), **row,
         )  # fmt: skip
 
 
@@ -333,12 +337,37 @@ def _of_295eebd6(release: str = "295eebd6") -> Iterator[Program]:
     )  # fmt: skip
 
 
+def _of_72c7159f(release: str = "72c7159f") -> Iterator[Program]:
+    """A code block that has not changed keeps only its earlier row."""
+    repeated = "exec-schedule", "exec-lock", "exec-shards", "export-worker", "shards"
+    yield from (program for program in _of_295eebd6(release) if program.name in repeated)
+    yield from _account_fence(
+        release, "--require-fence ", " --test-command './manage.py showmigrations'"
+    )
+    # Every build gets the fence as this release installed it.
+    fence = ROOT / f"tests/fences/released/{release}/key_accounts_postgres.sql"
+    yield Program(
+        release, "manage.py",
+        f"env {LOGIN} tenure exec --lock billing --fence postgres --require-fence -- ./manage.py",
+        sidecar=GROUP, database=True, label="key-account",
+        before=f"{CREATE_ROLES}; psql -v ON_ERROR_STOP=1 -f {shlex.quote(str(fence))}",
+    )  # fmt: skip
+    without_log = (r"(?!exit \d).*",)  # Sequelize prints each statement
+    yield from _readmes(release, "node/settle-orm.mjs", formats=without_log, **SETTLED)
+    yield Program(
+        release, "examples/permits",
+        "/usr/bin/python3 -c 'import permits\nwith permits.permit(\"api\", 2): print(\"called\")'",
+        sidecar=GROUP,
+    )  # fmt: skip
+
+
 PROGRAMS = [
     *_of_0f8e0ab(),  # the longest first
     *_of_dd7b0af(),
     *_since_groups("20951ecf", INVOICES),
     *_of_34f421ad(),
     *_of_295eebd6(),
+    *_of_72c7159f(),
     *(program for release in RELEASES for program in _examples_of_every_release(release)),
 ]
 NOT_RUN = {
@@ -346,6 +375,9 @@ NOT_RUN = {
     "examples/flash-sale/try.sh": "its result is a race by design; its fenced command has a row",
     "examples/shards/throughput.py of dd7b0af and 0f8e0ab": "it measures speed",
     "examples/spring-scheduled of 295eebd6": "it only adds complete() to that of 34f421ad",
+    "examples/spring-scheduled of 72c7159f": "only its version differs from that of 295eebd6",
+    "clients/python/README.md#report_asyncio.py": "it imports a module that the page does not show",
+    "clients/python/README.md#shop/management/commands/jobs.py": "it needs a Django project",
     "the manifests of the READMEs and examples": "they need a cluster; see tests/cluster",
     "the unnamed code blocks of 0f8e0ab's clients": "all but one are fragments of a program",
     **dict.fromkeys(

@@ -65,6 +65,8 @@ def record_interface(release: str) -> None:
     with new_rig() as rig:
         stored["jobs"] = Jobs(rig, program).write()
     with new_rig() as rig:
+        stored["monthly"] = Jobs(rig, program).write_monthly()
+    with new_rig() as rig:
         interface |= JobObserver(rig, program).observe()
     text = json.dumps({"interface": interface, "stored": stored}, indent=1, sort_keys=True)
     releases.record_path(release).write_text(text.replace(folder, "/run") + "\n", encoding="utf-8")

@@ -1,11 +1,14 @@
-"""L and # beside members of 0.3.0, which cannot read them."""
+"""L and #, as releases stored them, and beside members of 0.3.0, which cannot read them."""
 
+import datetime
 import json
 import pathlib
 import time
 from typing import Any
 
 import pytest
+from job_history import FIRST, MONTHLY, SECOND, Jobs, attempt
+from rig import Rig
 from tests.harness import releases
 from tests.harness.dev_server import LEASES
 from tests.harness.fixtures import dev, started  # noqa: F401
@@ -13,6 +16,23 @@ from tests.harness.job_pods import JobPod, overview
 from tests.harness.job_records import job_lease, stamp
 from tests.harness.process import Process
 from tests.harness.waiting import eventually
+
+
+@pytest.mark.parametrize("release", releases.WITH_MONTHLY_SCHEDULES)
+def test_a_stored_monthly_job_keeps_its_day_and_its_last_success(rig: Rig, release: str) -> None:
+    for lease in releases.record(release)["stored"]["monthly"]:
+        rig.restore(lease)
+    jobs, member, day = Jobs(rig), rig.member(), datetime.timedelta(days=1)
+    assert {key: jobs.listed(key)["schedule"] for key in MONTHLY} == MONTHLY
+    last, second, friday = (
+        datetime.datetime.fromisoformat(jobs.listed(key)["nextFiring"]) for key in MONTHLY
+    )
+    assert (last + day).day == 1
+    assert second.isoweekday() == 2 and 8 <= second.day <= 14
+    assert friday.isoweekday() == 5 and (friday + 7 * day).month != friday.month
+    for key in MONTHLY:
+        jobs.change(key, "start", SECOND)
+        assert attempt(member, key)["lastSuccess"] == FIRST
 
 
 @pytest.mark.thorough

@@ -17,7 +17,10 @@ def begin_as_released(db: Accounts, release: str, generation: int) -> tuple[str,
 
 
 def problems_as_released(db: Accounts) -> list[tuple[str, str, str]]:
-    """The check, the detail and the remedy of each, for `--test-fence` of 295eebd6."""
+    """The check, the detail and the remedy of each, for `--test-fence` of 295eebd6.
+
+    72c7159f makes the same call on MySQL. On PostgreSQL it has its own queries, and reads only
+    the name, role and login of tenure_account.lease."""
     if db.STORE == "postgres":
         sql = "SELECT * FROM tenure_account.problems(%s, session_user)"
         rows = db.connect(db.login, STANDING)(sql, LEASE)

@@ -102,7 +102,7 @@ def test_the_released_fence_passes_the_test_and_keeps_its_limit(db, dev):
     assert db.begin(2**62)()(limit) == [(20,)]
 
 
-@pytest.mark.parametrize("release", releases.WITH_FENCE_TEST)
+@pytest.mark.parametrize("release", ["295eebd6"])
 def test_an_upgraded_fence_reports_a_problem_to_the_released_test(db):
     db.install()
     assert {check for check, _, _ in problems_as_released(db)} <= {"note"}
@@ -156,4 +156,4 @@ def test_the_released_test_passes_on_a_new_fence(fenced_accounts, dev, release):
     db, program = fenced_accounts, releases.build(release) / releases.PROGRAM
     words = [program, *command(db, dev)[1:], "--test-fence"]
     report = subprocess.check_output(words, env=db.environment, text=True)
-    assert ("only some checks" in report) == (db.STORE == "postgres")
+    assert ("only some checks" in report) == (db.STORE == "postgres" and release == "295eebd6")

@@ -26,7 +26,7 @@ UNION SELECT concat_ws(' ', table_schema, table_name, ordinal_position, column_n
 FROM information_schema.columns WHERE table_schema IN ('public', 'tenure')"""
 
 
-@pytest.fixture(params=["20951ecf", "34f421ad", "295eebd6"])
+@pytest.fixture(params=["20951ecf", "34f421ad", "295eebd6", "72c7159f"])
 def release(request):
     """Each release that has the trigger fence."""
     return request.param

@@ -11,13 +11,14 @@ import pytest
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 COMPAT = ROOT / "tests/compat"
-# The oldest first: three builds of 0.1.0, then 0.2.0 and 0.3.0.
-RELEASES = ("dd7b0af", "0f8e0ab", "20951ecf", "34f421ad", "295eebd6")
+# The oldest first: three builds of 0.1.0, then 0.2.0, 0.3.0 and 0.4.0.
+RELEASES = ("dd7b0af", "0f8e0ab", "20951ecf", "34f421ad", "295eebd6", "72c7159f")
 WITHOUT_GRANTS = RELEASES[:2]  # these have no terms, runs, locks or shards for clients
 WITH_RUNS_BY_KEY = RELEASES[3:]  # these also record attempts
 WITH_ACCOUNT_FENCE = RELEASES[3:]
 WITHOUT_SCHEDULES = RELEASES[:4]
 WITH_SCHEDULES = WITH_QUEUE = WITH_DIGESTS = WITH_FENCE_TEST = RELEASES[4:]
+WITH_MONTHLY_SCHEDULES = RELEASES[5:]
 PROGRAM = "build/dev/sidecar/cli/tenure"
 NO_HISTORY = 69
 
