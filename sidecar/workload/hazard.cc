@@ -92,6 +92,11 @@ constexpr auto kHazards = std::to_array<HazardSpec>({
     {"shared-lease", kWarning,
      "it waits for the lease {0}, which the command of {1} never releases",
      "if both may run at once, give it a lease of its own"},
+    {"competing-commands", kNote,
+     "{1} runs another command under the lease {0}, so only one of the two "
+     "works",
+     "if both must run, give it a lease of its own, or annotate only one of "
+     "them with `tenure inject --workload`"},
     // Schedules. These are notes, because 0.3.0 passes `check --strict` with
     // them. cron/warnings.cc has the texts of the first three.
     {"oversized-step", kNote, "{0}", "{1}"},

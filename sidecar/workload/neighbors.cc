@@ -39,15 +39,30 @@ void AddSharedLeases(std::span<const Outline* const> workloads, Found* found) {
   std::map<std::pair<std::string, std::string>, const Outline*> keepers;
   for (const Outline* one : workloads) {
     if (one->makes_jobs) continue;
-    for (const auto& lease : one->leases) keepers.emplace(lease, one);
+    for (const auto& [lease, words] : one->leases) keepers.emplace(lease, one);
   }
   for (std::size_t i = 0; i < workloads.size(); ++i) {
-    if (!workloads[i]->makes_jobs) continue;
-    for (const auto& lease : workloads[i]->leases) {
+    const bool job = workloads[i]->makes_jobs;
+    for (const auto& [lease, words] : workloads[i]->leases) {
       const auto keeper = keepers.find(lease);
       if (keeper == keepers.end()) continue;
-      found->emplace_back(i, MakeHazard("shared-lease", "metadata.annotations",
-                                        {lease.second, keeper->second->title}));
+      // Two workloads with one command are each other's standbys on purpose.
+      if (!job && keeper->second->leases.at(lease) == words) continue;
+      found->emplace_back(
+          i, MakeHazard(job ? "shared-lease" : "competing-commands",
+                        "metadata.annotations",
+                        {lease.second, keeper->second->title}));
+    }
+  }
+}
+
+// Appends the words after the flags of `tenure exec`.
+void AppendCommand(const Node& container, std::vector<std::string>* words) {
+  bool begun = false;
+  for (const char* field : {"command", "args"}) {
+    for (const Node& word : Items(container, field)) {
+      if (begun) words->push_back(word.text);
+      begun |= word.text == "--";
     }
   }
 }
@@ -159,6 +174,11 @@ std::map<std::int64_t, std::string> TargetsOf(const Node& service) {
   return targets;
 }
 
+bool IsMetricsPort(const Node& port) {
+  return port.TextAt("name").contains("metrics") ||
+         port.TextAt("targetPort").contains("metrics");
+}
+
 // Reports the first selected workload whose standbys get requests.
 void AddReadyStandbys(const Neighbor& service,
                       std::span<const Outline* const> workloads,
@@ -178,9 +198,11 @@ void AddReadyStandbys(const Neighbor& service,
     if (!closed.follow_role_label) {
       first += "guard the command with tenure.dev/lease instead, ";
     }
-    found->emplace_back(
-        i, MakeHazard("ready-standbys", "metadata.annotations",
-                      {service.name, std::to_string(port->first)}));
+    // Prometheus scrapes each pod, so it still gets the leader's metrics.
+    found->emplace_back(i,
+                        MakeHazard("ready-standbys", "metadata.annotations",
+                                   {service.name, std::to_string(port->first)})
+                            .NoteUnless(!service.only_metrics));
     found->back().second.remedy.insert(0, first);
     return;
   }
@@ -223,9 +245,9 @@ Outline OutlineOf(const Subject& subject, const std::string& name_space) {
     if (guarded.init && !outline.makes_jobs) continue;
     const Claim claim = ClaimOf(subject, *guarded.exec);
     for (const std::string& lease : claim.leases) {
-      outline.leases.emplace(
-          claim.name_space.empty() ? outline.name_space : claim.name_space,
-          lease);
+      const std::string& where =
+          claim.name_space.empty() ? outline.name_space : claim.name_space;
+      AppendCommand(*guarded.container, &outline.leases[{where, lease}]);
     }
   }
   return outline;
@@ -244,6 +266,8 @@ std::optional<Neighbor> ReadNeighbor(const std::string& kind,
       return std::nullopt;
     }
     neighbor.targets = TargetsOf(object);
+    neighbor.only_metrics =
+        std::ranges::all_of(Items(object, "spec.ports"), IsMetricsPort);
     return neighbor;
   }
   // A budget that covers other pods too may allow evictions after all.

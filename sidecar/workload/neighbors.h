@@ -44,8 +44,9 @@ struct Outline {
   std::optional<bool> labels_pods;
   bool makes_jobs = false;
   // By namespace and name: those that a Job waits for, or that another
-  // workload's command keeps.
-  std::set<std::pair<std::string, std::string>> leases;
+  // workload's command keeps. Each has the words of the commands under it.
+  std::map<std::pair<std::string, std::string>, std::vector<std::string>>
+      leases;
   std::int64_t replicas = 0;
   std::optional<std::int64_t> most_ready;  // see MostReadyPods
   ClosedPorts closed_ports;
@@ -61,6 +62,7 @@ struct Neighbor {
   Labels selector;
   // The targetPort of each port that a Service balances over its pods.
   std::map<std::int64_t, std::string> targets;
+  bool only_metrics = false;  // as far as the names of its ports show
   bool is_budget = false;
   yaml::Node spec;  // of a budget
 };

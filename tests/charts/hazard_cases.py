@@ -141,6 +141,12 @@ HAZARDS = {
     "hook of Argo CD": Case(
         "shared-lease", [guarded("Deployment"), hook("PreSync", key=ARGO)], admission=False
     ),
+    "one annotation for two workers": Case(
+        "competing-commands",
+        [guarded("Deployment", args=["mail"]), guarded("StatefulSet", name="y", args=["bill"])],
+        strict=False,
+        admission=False,
+    ),
     "budget": Case("blocked-drain", [probed(UNREADY), budget(maxUnavailable=1)], admission=False),
     "budget by expression": Case(
         "blocked-drain",
@@ -151,6 +157,12 @@ HAZARDS = {
     "ready standbys": Case("ready-standbys", [serving(), service_to("http")], admission=False),
     "label that is not selected": Case(
         "ready-standbys", [serving({"flags": "--label-pod"}), service_to(8080)], admission=False
+    ),
+    "metrics of standbys": Case(
+        "ready-standbys",
+        [serving(), service({"app": "x"}, ports=[{"name": "metrics", "port": 8080}])],
+        strict=False,
+        admission=False,
     ),
     "undeclared port": Case("ready-standbys", [probed(READY), service_to(8080)], admission=False),
     "read-only": Case("read-only-run", [mounting("/var/run", readOnly=True)]),
@@ -184,6 +196,10 @@ SOUND = {
     "budget with ready standbys": [probed(READY), budget(maxUnavailable=1)],
     "budget that allows all": [probed(UNREADY), budget(maxUnavailable="100%")],
     "budget of other pods": [probed(UNREADY), budget(term("NotIn", "x"), maxUnavailable=1)],
+    "one command in two versions": [
+        guarded("Deployment"),
+        guarded("Deployment", {"exec-flags": "--timeout=1h"}, name="y", image="example.com/app:2"),
+    ],
     "hook with its own lease": [guarded("Deployment"), hook("pre-upgrade", "schema")],
     "hook before the installation": [guarded("Deployment"), hook("pre-install")],
     "hook after Argo CD's deletion": [guarded("Deployment"), hook("PostDelete", key=ARGO)],

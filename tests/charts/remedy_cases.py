@@ -149,6 +149,8 @@ REMEDIES = [
            RAISE_TIMEOUT),
     Remedy("shared-lease", "hook",
            ("a lease of its own", lambda m: m.annotate("tenure.dev/lease", "schema"))),
+    Remedy("competing-commands", "one annotation for two workers",
+           ("a lease of its own", lambda m: m.annotate("tenure.dev/lease", "bill"))),
     Remedy("unready-standbys", [probed()], ANNOTATE),
     Remedy("unready-standbys", [probed(), WEB], ANNOTATE, ADD_FLAG, SELECT),
     Remedy("unready-shards", [probed({"group": "g", "exec-flags": "--shards=8"})], ANNOTATE),

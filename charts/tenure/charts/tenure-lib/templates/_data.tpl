@@ -97,6 +97,7 @@ permissions:
 {{- define "tenure.data.hazards" -}}
 blocked-drain: {"problem": "standbys are unready, so the PodDisruptionBudget {0} allows no eviction, and `kubectl drain` never finishes", "remedy": "add the annotation tenure.dev/standby: ready; if a Service must reach only the lease's holder, also add --label-pod to tenure.dev/flags and tenure.dev/role: holder to the Service's selector"}
 burstable: {"problem": "the sidecar's requests differ from its limits, so the pod's QoS class falls from Guaranteed to Burstable", "remedy": "set equal ones in tenure.dev/resources"}
+competing-commands: {"problem": "{1} runs another command under the lease {0}, so only one of the two works", "remedy": "if both must run, give it a lease of its own, or annotate only one of them with `tenure inject --workload`"}
 constant-run-id: {"problem": "the run id of {0} never changes, so --once runs the first Job and skips all later ones", "remedy": "remove the id to get one for each scheduled time"}
 disabled: {"problem": "with TENURE_DISABLED, the command of {0} {1} without the lease", "remedy": "remove the variable"}
 empty-service: {"problem": "the Service {0} has no endpoints, because {1}", "remedy": "find the cause with: {2}"}
