@@ -55,9 +55,15 @@ std::vector<config::FlagSpec> InjectFlags() {
        "RoleBindings.",
        "manifests", "manifests|transformer|kustomize|rbac"},
       {"workload", 'w', "KIND/NAME",
-       "The workload that gets the annotations below. It must be in the input. "
+       "The workload that gets --replicas and the annotations below. It must "
+       "be in the input. "
        "NAMESPACE/KIND/NAME also works. May be repeated.",
        "the only workload"},
+      {"replicas", 0, "N",
+       "Run the workload as a leader with standbys: set its count, spread it "
+       "over nodes, add --trial-timeout, and point its Services to the leader. "
+       "If it is installed without Tenure, deploy it with 1 first.",
+       ""},
       {"skip", 0, "KIND/NAME",
        "Pass this object on unchanged and unchecked. May be repeated.", ""},
       {"pod-template", 0, "KIND=PATH",
@@ -96,6 +102,10 @@ std::string ExpectedOfValue(const config::FlagSpec& flag,
   const std::vector<std::string> choices = Split(flag.choices, '|');
   if (!choices.empty() && std::ranges::count(choices, value) == 0) {
     return config::OrList(flag.choices);
+  }
+  if (flag.name == "replicas") {
+    const std::int64_t count = ReadNumber<std::int64_t>(value).value_or(0);
+    return count < 1 || count > 100 ? "a number from 1 to 100" : "";
   }
   const auto slashes = std::ranges::count(value, '/');
   const bool wrong =
@@ -169,6 +179,9 @@ Result<inject::Options> ReadInjectOptions(
   if (output == "rbac") options.output = inject::OutputKind::kRbac;
   options.name_space = config::FlagValue(flags, "namespace", "");
   options.selected = AllGiven(flags, "workload");
+  options.replicas =
+      ReadNumber<std::int64_t>(config::FlagValue(flags, "replicas", ""))
+          .value_or(0);
   options.skipped = AllGiven(flags, "skip");
   for (const std::string& pair : AllGiven(flags, "pod-template")) {
     std::string_view path = pair;
@@ -235,6 +248,7 @@ int InjectFiles(const config::VerbCall& call) {
   }
   const Result<inject::Injected> result = inject::Inject(files, *options);
   if (!result) return config::Refuse(result.error().message, kExitBadManifest);
+  for (const std::string& note : result->notes) config::PrintProblem(note);
   for (const std::string& warning : result->warnings) {
     config::PrintProblem("warning: " + warning);
   }
@@ -259,9 +273,10 @@ config::VerbHelp InjectHelp() {
       "inject [FLAGS] [FILE...]",
       "Reads Kubernetes manifests in YAML or JSON, and prints them with the\n"
       "sidecar, `tenure exec` and a Role for each workload whose pod template\n"
-      "has the annotation tenure.dev/lease or tenure.dev/group. Other\n"
-      "documents pass unchanged. It does not contact a cluster. Without FILE,\n"
-      "or with -, it reads stdin. The input may have up to 16 MiB.\n\n"
+      "has the annotation tenure.dev/lease or tenure.dev/group. It\n"
+      "drops documents of the kind NeedsTenureInject, and passes the others\n"
+      "unchanged. It does not contact a cluster. Without FILE, or with -, it\n"
+      "reads stdin. The input may have up to 16 MiB.\n\n"
       "Exit codes: 0 printed; 64 wrong usage; 65 the input cannot be "
       "injected;\n"
       "66 a file cannot be read; 71 out of memory; 74 the output cannot be\n"

@@ -1,6 +1,5 @@
 #include "sidecar/inject/advice.h"
 
-#include <set>
 #include <string_view>
 #include <utility>
 
@@ -13,24 +12,16 @@ namespace tenure::inject {
 
 Advice::Advice(const Options& options, std::span<const Object> input,
                std::vector<std::string>* warnings)
-    : options_(options), warnings_(warnings), name_space_(options.name_space) {
-  // Many charts name the release's namespace in only some of their objects.
-  std::set<std::string> named;
-  for (const Object& one : input) named.insert(one.workload.name_space);
-  named.erase("");
-  if (name_space_.empty() && named.size() == 1) name_space_ = *named.begin();
+    : options_(options),
+      warnings_(warnings),
+      name_space_(DefaultNamespace(input, options)) {
   for (const Object& one : input) {
     if (one.workload.kind != "HorizontalPodAutoscaler") continue;
-    const Target target(NamespaceOf(one),
+    const Target target(one.NamespaceOr(name_space_),
                         one.node->TextAt("spec.scaleTargetRef.kind"),
                         one.node->TextAt("spec.scaleTargetRef.name"));
     scaled_to_[target] = workload::CountAt(*one.node, "spec.maxReplicas", 1);
   }
-}
-
-std::string Advice::NamespaceOf(const Object& object) const {
-  const std::string& own = object.workload.name_space;
-  return own.empty() ? name_space_ : own;
 }
 
 workload::Subject Advice::SubjectOf(const Object& object) const {
@@ -39,7 +30,7 @@ workload::Subject Advice::SubjectOf(const Object& object) const {
   workload::Subject subject{
       own.kind, *object.node, path, *object.node->At(path), {}};
   const auto scaled =
-      scaled_to_.find({NamespaceOf(object), own.kind, own.name});
+      scaled_to_.find({object.NamespaceOr(name_space_), own.kind, own.name});
   // An autoscaler leaves a workload with no replicas alone.
   if (scaled != scaled_to_.end() && subject.Replicas() > 0) {
     subject.scaled_to = scaled->second;
@@ -78,19 +69,21 @@ void Advice::AddPlainWorkload(const Object& object) {
   outlines_.back().labels_pods.reset();
 }
 
-void Advice::AddOther(const Object& object) {
-  if (auto neighbor = workload::ReadNeighbor(object.workload.kind, *object.node,
-                                             name_space_)) {
-    neighbors_.push_back(*std::move(neighbor));
-  }
-}
+void Advice::AddOther(const Object& object) { others_.push_back(&object); }
 
 void Advice::Finish() {
+  // Only now, because --replicas may have changed a Service since.
+  std::vector<workload::Neighbor> neighbors;
+  for (const Object* one : others_) {
+    auto read =
+        workload::ReadNeighbor(one->workload.kind, *one->node, name_space_);
+    if (read) neighbors.push_back(*std::move(read));
+  }
   std::vector<const workload::Outline*> outlines;
   outlines.reserve(outlines_.size());
   for (const workload::Outline& one : outlines_) outlines.push_back(&one);
   for (const auto& [index, hazard] :
-       workload::FindNeighborHazards(outlines, neighbors_)) {
+       workload::FindNeighborHazards(outlines, neighbors)) {
     Report(*objects_[index], hazard);
   }
 }

@@ -38,7 +38,6 @@ class Advice {
   // Namespace, kind and name.
   using Target = std::tuple<std::string, std::string, std::string>;
 
-  std::string NamespaceOf(const Object& object) const;
   workload::Subject SubjectOf(const Object& object) const;
   void Report(const Object& object, const workload::Hazard& hazard);
 
@@ -48,7 +47,7 @@ class Advice {
   std::map<Target, std::int64_t> scaled_to_;
   std::vector<const Object*> objects_;
   std::vector<workload::Outline> outlines_;  // of `objects_`
-  std::vector<workload::Neighbor> neighbors_;
+  std::vector<const Object*> others_;
 };
 
 }  // namespace tenure::inject

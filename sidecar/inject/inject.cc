@@ -12,10 +12,12 @@
 #include "sidecar/inject/advice.h"
 #include "sidecar/inject/kustomize.h"
 #include "sidecar/inject/limits.h"
+#include "sidecar/inject/marker.h"
 #include "sidecar/inject/objects.h"
 #include "sidecar/inject/pod.h"
 #include "sidecar/inject/rbac.h"
 #include "sidecar/inject/removed_fields.h"
+#include "sidecar/inject/replicas.h"
 #include "sidecar/inject/stray_annotations.h"
 #include "sidecar/workload/annotations.h"
 #include "sidecar/workload/kinds.h"
@@ -53,21 +55,6 @@ Result<void> Annotate(const Options& options, Node* pod) {
   return {};
 }
 
-// Null if the object has no pod, or is skipped.
-const Node* PodAnnotationsOf(const Object& object) {
-  const auto& path = object.workload.template_path;
-  const Node* pod = path && !object.skipped ? object.node->At(*path) : nullptr;
-  return pod != nullptr ? pod->At("metadata.annotations") : nullptr;
-}
-
-bool AsksForInjection(const Object& object) {
-  const Node* annotations = PodAnnotationsOf(object);
-  return object.selected ||
-         (annotations != nullptr &&
-          (annotations->Find("tenure.dev/lease") != nullptr ||
-           annotations->Find("tenure.dev/group") != nullptr));
-}
-
 // An injected workload takes about 70 KiB as a tree, and 4 KiB as text.
 Node WrittenFor(const Document& document, const Node& object) {
   return yaml::Written(document.json ? WriteJson(object) : WriteYaml(object));
@@ -78,6 +65,7 @@ class Injector {
  public:
   Injector(const Options& options, std::vector<Object>* objects)
       : options_(options), advice_(options, *objects, &warnings_) {
+    if (options.replicas > 0) replicator_.emplace(options, *objects);
     for (Object& object : *objects) {
       if (object.workload.name.starts_with(kRbacNamePrefix)) {
         existing_rbac_[KeyOf(*object.node)] = &object;
@@ -86,7 +74,7 @@ class Injector {
         accounts_[{object.workload.name_space, object.workload.name}] =
             &object.workload;
       }
-      const Node* own = PodAnnotationsOf(object);
+      const Node* own = object.PodAnnotations();
       for (std::size_t i = 0; own != nullptr && i < own->keys.size(); ++i) {
         if (!own->keys[i].text.starts_with(workload::kAnnotationPrefix))
           continue;
@@ -100,6 +88,11 @@ class Injector {
                           std::vector<Document>* documents);
 
  private:
+  bool PrintsPatches() const {
+    return options_.output == OutputKind::kKustomize ||
+           options_.output == OutputKind::kTransformer;
+  }
+  Result<void> Replicate(const Object& object);
   Result<void> InjectWorkload(const Object& object, Node* pod);
   Result<void> AddRbac(const Object& object,
                        const workload::PodRequest& request,
@@ -114,7 +107,10 @@ class Injector {
   std::map<std::pair<std::string, std::string>, const Workload*> accounts_;
   std::size_t workloads_ = 0;
   std::vector<std::string> warnings_;
+  std::vector<std::string> notes_;
   Advice advice_;
+  std::optional<Replicator> replicator_;
+  std::vector<const Object*> markers_;
   std::vector<Node> patches_;
   std::set<const Document*> changed_;
   std::map<ObjectKey, Object*> existing_rbac_;  // from an earlier pass
@@ -126,6 +122,7 @@ Result<void> Injector::Visit(const Object& object) {
   const Workload& workload = object.workload;
   if (!object.skipped && workload.kind == "Lease")
     lease_objects_.push_back(&object);
+  if (!object.skipped && IsMarker(workload)) markers_.push_back(&object);
   // A Lease has annotations of its own, such as tenure.dev/paused.
   if (object.skipped || workload.Group() == "coordination.k8s.io" ||
       workload.Group() == "tenure.dev") {
@@ -142,7 +139,7 @@ Result<void> Injector::Visit(const Object& object) {
   } else if (object.selected) {
     return workload::FieldError(path, "expected a pod template, found none");
   }
-  auto ok = CheckNoStrayAnnotation(*object.node, pod,
+  auto ok = CheckNoStrayAnnotation(*object.node, object.node->At(path),
                                    "it has no effect here; move it to " + path +
                                        (path.empty() ? "" : ".") +
                                        "metadata.annotations");
@@ -156,6 +153,28 @@ Result<void> Injector::Visit(const Object& object) {
   return ok;
 }
 
+Result<void> Injector::Replicate(const Object& object) {
+  if (!replicator_ || !object.selected) return {};
+  const Result<Replicated> done = replicator_->Replicate(object);
+  if (!done) return std::unexpected(done.error());
+  for (const std::string& note : done->notes) {
+    notes_.push_back(object.Place() + note);
+  }
+  for (const std::string& warning : done->warnings) {
+    warnings_.push_back(object.Place() + warning);
+  }
+  for (const Object* service : done->services) {
+    const Node before = *service->node;
+    SelectHolder(service->node);
+    changed_.insert(service->document);
+    if (PrintsPatches()) {
+      AppendPatches(service->workload, nullptr, before, *service->node,
+                    &patches_);
+    }
+  }
+  return {};
+}
+
 Result<void> Injector::InjectWorkload(const Object& object, Node* pod) {
   const Workload& workload = object.workload;
   std::string prefix = workload.template_path.value_or("");
@@ -167,6 +186,9 @@ Result<void> Injector::InjectWorkload(const Object& object, Node* pod) {
   if (object.selected && !options_.annotations.empty()) {
     if (const auto ok = Annotate(options_, pod); !ok) return refuse(ok.error());
   }
+  if (auto ok = Replicate(object); !ok) return ok;
+  // A new field beside the pod template may have moved it.
+  pod = object.node->At(workload.template_path.value_or(""));
   const bool job = workload::MakesJobPods(workload.kind, *pod);
   const auto read = workload::ReadRequest(*pod, workload.kind);
   if (!read) return refuse(read.error());
@@ -179,8 +201,7 @@ Result<void> Injector::InjectWorkload(const Object& object, Node* pod) {
             .error());
   }
   const workload::PodRequest& request = **read;
-  const bool patches = options_.output == OutputKind::kKustomize ||
-                       options_.output == OutputKind::kTransformer;
+  const bool patches = PrintsPatches();
   if (workload.name.empty() || (patches && !Has(before, "metadata.name"))) {
     return workload::FieldError("metadata.name", "expected a name, found none");
   }
@@ -261,16 +282,24 @@ Result<Injected> Injector::Finish(const std::vector<InputFile>& files,
                                   std::vector<Document>* documents) {
   advice_.Finish();
   WarnOfLeases();
-  Injected result{"", std::move(warnings_)};
+  Injected result{"", std::move(warnings_), std::move(notes_)};
   if (workloads_ == 0) {
     constexpr char kNothing[] =
         "no workload was injected; add the annotation tenure.dev/lease or "
         "tenure.dev/group to a pod template, or pass --lease or --group";
+    // Such as a post-renderer without the flags that annotate the chart.
+    if (!markers_.empty()) {
+      return Fail(ErrorCode::kInvalidArgument,
+                  markers_.front()->Place() + kNothing +
+                      ". To deploy without Tenure, remove this document");
+    }
     if (options_.output != OutputKind::kManifests) {
       return Fail(ErrorCode::kInvalidArgument, kNothing);
     }
     result.warnings.emplace_back(kNothing);
   }
+  if (!markers_.empty())
+    patches_.push_back(DeletionPatch(markers_.front()->workload));
   if (options_.output == OutputKind::kKustomize) {
     result.text = KustomizeComponent(std::move(patches_), !all_rbac_.empty());
     result.warnings.emplace_back(
@@ -288,10 +317,15 @@ Result<Injected> Injector::Finish(const std::vector<InputFile>& files,
     }
     return result;
   }
-  if (files.size() == 1 && changed_.empty() && new_rbac_.empty()) {
+  if (files.size() == 1 && changed_.empty() && new_rbac_.empty() &&
+      markers_.empty()) {
     result.text = files.front().bytes;
     return result;
   }
+  for (const Object* marker : markers_) {
+    if (!marker->item.empty()) changed_.insert(marker->document);
+  }
+  RemoveMarkers(markers_);
   for (Document& document : *documents) {
     if (!changed_.contains(&document) && !new_rbac_.contains(&document)) {
       continue;
@@ -322,8 +356,9 @@ Result<Injected> Inject(const std::vector<InputFile>& files,
   if (!documents) return std::unexpected(documents.error());
   Result<std::vector<Object>> objects = FindObjects(&*documents, options);
   if (!objects) return std::unexpected(objects.error());
-  if (std::cmp_greater(std::ranges::count_if(*objects, AsksForInjection),
-                       kMaxWorkloads)) {
+  if (std::cmp_greater(
+          std::ranges::count_if(*objects, &Object::AsksForInjection),
+          kMaxWorkloads)) {
     return Fail(ErrorCode::kInvalidArgument,
                 "expected at most 5000 annotated workloads, found more; split "
                 "the input");

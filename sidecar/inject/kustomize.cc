@@ -227,7 +227,9 @@ void AppendPatches(const Workload& workload, const Workload* account,
   // A name prefix or suffix reaches the pod's reference to its account only
   // after all patches, so no test of that field could pass.
   if (account != nullptr) patches->push_back(PresencePatch(*account));
-  RequireInputs(workload, before, after, account == nullptr, &patch);
+  if (workload.template_path) {
+    RequireInputs(workload, before, after, account == nullptr, &patch);
+  }
   patch.Diff(before, after, "");
   Node target =
       Node::Map({{"kind", Node::String(workload.kind)},
@@ -242,6 +244,19 @@ void AppendPatches(const Workload& workload, const Workload* account,
   patches->push_back(
       Node::Map({{"target", target},
                  {"patch", Node::String(WriteYaml(patch.operations()))}}));
+}
+
+Node DeletionPatch(const Workload& object) {
+  // With a target, Kustomize ignores the patch's own name.
+  const Node patch =
+      Node::Map({{"apiVersion", Node::String(object.api_version)},
+                 {"kind", Node::String(object.kind)},
+                 {"metadata", Node::Map({{"name", Node::String("any")}})},
+                 {"$patch", Node::String("delete")}});
+  const Node target = Node::Map({{"group", Node::String(object.Group())},
+                                 {"kind", Node::String(object.kind)}});
+  return Node::Map(
+      {{"target", target}, {"patch", Node::String(WriteYaml(patch))}});
 }
 
 std::string KustomizeComponent(std::vector<Node> patches, bool rbac) {

@@ -22,6 +22,9 @@ using yaml::Node;
 void AppendPatches(const Workload& workload, const Workload* account,
                    Node before, const Node& after, std::vector<Node>* patches);
 
+// The entry of `patches` that deletes every object of this one's kind.
+Node DeletionPatch(const Workload& object);
+
 // A kustomization.yaml of kind Component. With `rbac` it refers to rbac.yaml.
 std::string KustomizeComponent(std::vector<Node> patches, bool rbac);
 

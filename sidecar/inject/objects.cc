@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cstddef>
+#include <set>
 #include <utility>
 
 #include "sidecar/base/text.h"
@@ -65,7 +66,8 @@ std::string WorkloadTitles(const std::vector<Object>& objects) {
                         : "the input has " + Joined(titles);
 }
 
-// Annotations without a selector go to the only workload.
+// Without a selector, annotations go to the only workload, and --replicas to
+// the only annotated one.
 Result<void> Select(const Options& options, std::vector<Object>* objects) {
   const auto select = [&](const std::string& selector) {
     std::size_t count = 0;
@@ -86,6 +88,15 @@ Result<void> Select(const Options& options, std::vector<Object>* objects) {
                 "annotations; " +
                     WorkloadTitles(*objects));
   }
+  if (options.selected.empty() && options.replicas > 0) {
+    if (std::ranges::count_if(*objects, &Object::AsksForInjection) != 1) {
+      return Fail(ErrorCode::kInvalidArgument,
+                  "pass --workload KIND/NAME to say which workload gets "
+                  "--replicas; " +
+                      WorkloadTitles(*objects));
+    }
+    std::ranges::find_if(*objects, &Object::AsksForInjection)->selected = true;
+  }
   for (const std::string& selector : options.selected) {
     const std::size_t count = select(selector);
     if (count == 1) continue;
@@ -102,6 +113,33 @@ Result<void> Select(const Options& options, std::vector<Object>* objects) {
 std::string Object::Place() const {
   return document->place + (item.empty() ? "" : ", " + item) +
          (workload.kind.empty() ? "" : " (" + workload.Title() + ")") + ": ";
+}
+
+std::string Object::NamespaceOr(const std::string& fallback) const {
+  return workload.name_space.empty() ? fallback : workload.name_space;
+}
+
+const Node* Object::PodAnnotations() const {
+  const auto& path = workload.template_path;
+  const Node* pod = path && !skipped ? node->At(*path) : nullptr;
+  return pod != nullptr ? pod->At("metadata.annotations") : nullptr;
+}
+
+bool Object::AsksForInjection() const {
+  const Node* annotations = PodAnnotations();
+  return selected || (annotations != nullptr &&
+                      (annotations->Find("tenure.dev/lease") != nullptr ||
+                       annotations->Find("tenure.dev/group") != nullptr));
+}
+
+std::string DefaultNamespace(std::span<const Object> objects,
+                             const Options& options) {
+  // Many charts name the release's namespace in only some of their objects.
+  std::set<std::string> named;
+  for (const Object& one : objects) named.insert(one.workload.name_space);
+  named.erase("");
+  return options.name_space.empty() && named.size() == 1 ? *named.begin()
+                                                         : options.name_space;
 }
 
 Result<std::vector<Object>> FindObjects(std::vector<Document>* documents,

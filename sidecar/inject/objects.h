@@ -5,6 +5,7 @@
 #ifndef TENURE_INJECT_OBJECTS_H_
 #define TENURE_INJECT_OBJECTS_H_
 
+#include <span>
 #include <string>
 #include <vector>
 
@@ -28,7 +29,15 @@ struct Object {
 
   // "app.yaml:12: document 2 (Deployment/web): "
   std::string Place() const;
+  std::string NamespaceOr(const std::string& fallback) const;
+  // Null if the object has no pod, or is skipped.
+  const Node* PodAnnotations() const;
+  bool AsksForInjection() const;
 };
+
+// The namespace of the objects that name none; "" if it is not known.
+std::string DefaultNamespace(std::span<const Object> objects,
+                             const Options& options);
 
 // The result points into `documents`. Errors: a document that is no object, and
 // a selector that matches nothing or is ambiguous.

@@ -36,6 +36,8 @@ struct Options {
   std::map<std::string, std::string> annotations;
   std::vector<std::string> selected;
   std::vector<std::string> skipped;
+  // Of the selected workloads. With 0, they are only injected.
+  std::int64_t replicas = 0;
   // The path of the pod template in custom resources, by kind.
   std::map<std::string, std::string> template_paths;
 };

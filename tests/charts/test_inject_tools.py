@@ -162,10 +162,10 @@ def set_up_helm(admin, major):
 
 
 def helm_upgrade(admin, major):
-    """Creates the chart, and returns a command that annotates it by the guide's flags."""
+    """Creates the chart, and returns a command that annotates it by flags."""
     variables = set_up_helm(admin, major)
-    (flags,) = re.findall("`(--post-renderer-args=.*?)`", (ROOT / HELM).read_text())
-    flags += "".join(f" --post-renderer-args={flag}" for flag in EXEC.split())
+    words = f"--workload=deployment/shop --lease=shop {EXEC}".split()
+    flags = " ".join(f"--post-renderer-args={word}" for word in words)
     return f'{variables}helm upgrade --install shop ./shop "${{inject[@]}}" {flags}'
 
 

@@ -50,7 +50,7 @@ class Plane(ControlPlane):
     def start_controllers(self):
         self._controllers = self._spawn(CONTROLLERS, [
             f"--kubeconfig={self.admin}", "--leader-elect=false",
-            "--controllers=cronjob,job,deployment,replicaset,garbagecollector",
+            "--controllers=cronjob,job,deployment,replicaset,statefulset,garbagecollector",
             "--bind-address=127.0.0.1", f"--secure-port={free_port()}",
         ])  # fmt: skip
 
