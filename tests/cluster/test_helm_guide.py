@@ -59,5 +59,13 @@ def test_a_new_chart_is_installed_upgraded_and_rolled_back(reader):
     assert_serves(reader, "1.16.0", only_the_leader=True)
     reader.follow(HELM, "Upgrade")
     assert_serves(reader, "1.28", only_the_leader=True)
+
+    before, deployment = reader.names(), reader.folder(HELM) / "shop/templates/deployment.yaml"
+    deployment.write_text(deployment.read_text().replace("daemon off;", "exit at once"))
+    (upgrade,) = manual.commands(HELM, ONLY_THE_LEADER)
+    reader.run(f"if {upgrade.strip()} --timeout=40s; then exit 1; fi", HELM)
+    assert reader.leader("shop") in before <= reader.names()
+    assert Traffic(reader, "shop").servers() == {reader.leader("shop")}
+
     reader.run("helm rollback shop 1 --wait")
     assert_serves(reader, "1.16.0")
