@@ -93,6 +93,9 @@ struct Watched {
 struct Urgent {};
 inline constexpr Duration kUrgentWithin = std::chrono::seconds(5);
 
+// The containers of this pod that wait for no lease are ready.
+struct ContainersReady {};
+
 // Whether this lease may be contended for now; decided by LeaseSet. Without
 // permission a standby only observes, unless it `needs_slot`: then it requests
 // the lease, because it will contend for whichever slot is released.
@@ -103,10 +106,10 @@ struct SetContention {
   friend bool operator==(const SetContention&, const SetContention&) = default;
 };
 
-using Input =
-    std::variant<Tick, RequestDone, WatchEvent, FreshRead, Asked, Watched,
-                 ExecLeft, SetContention, StartWork, FinishWork, KeepRun,
-                 ClientTerm, GiveUp, RecordRun, RaiseFloor, Drain, Urgent>;
+using Input = std::variant<Tick, RequestDone, WatchEvent, FreshRead, Asked,
+                           Watched, ExecLeft, SetContention, StartWork,
+                           FinishWork, KeepRun, ClientTerm, GiveUp, RecordRun,
+                           RaiseFloor, Drain, Urgent, ContainersReady>;
 
 }  // namespace tenure
 

@@ -13,6 +13,7 @@
 #include <variant>
 #include <vector>
 
+#include "sidecar/authority/authority_options.h"
 #include "sidecar/base/error.h"
 #include "sidecar/base/exit_code.h"
 #include "sidecar/base/instant.h"
@@ -92,12 +93,12 @@ Result<void> OpenProbeState(const ExecSettings& settings,
 // part in trials. Any other one is ready as without them.
 Result<void> SetUpTrial(const ExecSettings& settings,
                         const Environment& environment, ExecOptions* options) {
-  const std::string text = config::Variable(environment, exec::kTrialVariable);
+  const std::string text = config::Variable(environment, kTrialVariable);
   if (text.empty() || !options->probe_state) return {};
   const auto grace = ReadNumber<std::uint32_t>(text);
   if (!grace) {
     return config::Usage(
-        std::string(exec::kTrialVariable) +
+        std::string(kTrialVariable) +
         ": expected the pod's grace period in seconds, found \"" +
         OneLine(text, 40) + "\"");
   }

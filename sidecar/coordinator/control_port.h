@@ -31,6 +31,7 @@ struct ControlRequest {
     kLeft,    // an exec closed its connection
     kAsked,   // an application asked; see SnapshotBoard::TakeAsked
     kUrgent,  // a waiting caller is about to time out
+    kContainersReady,
   };
   Kind kind = Kind::kWork;
   std::size_t lease = 0;  // index on the board

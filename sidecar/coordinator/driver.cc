@@ -367,6 +367,10 @@ void Driver::Control(const ControlRequest& request, ControlPort::Done done) {
       SpreadDemand(request.lease, Urgent{});
       done(ControlReply{});
       break;
+    case ControlRequest::Kind::kContainersReady:
+      Step(request.lease, ContainersReady{});
+      done(ControlReply{});
+      break;
     case ControlRequest::Kind::kLeft:
       EndDemand(request.run.by);
       done(ControlReply{});

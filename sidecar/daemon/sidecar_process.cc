@@ -382,6 +382,12 @@ class Sidecar {
       return group_ &&
              std::ranges::count(group_->Stats().awaited_run_leases, lease) > 0;
     };
+    if (setup_.settings.trial_timeout) {
+      callbacks.on_containers_ready = [this] {
+        loop_.Submit({.kind = ControlRequest::Kind::kContainersReady},
+                     [](const ControlReply&) {});
+      };
+    }
     callbacks.on_floor = [this](std::size_t lease, std::int64_t floor) {
       loop_.Submit({.kind = ControlRequest::Kind::kFloor,
                     .lease = lease,

@@ -6,6 +6,7 @@
 #include <string_view>
 #include <utility>
 
+#include "sidecar/authority/authority_options.h"
 #include "sidecar/base/text.h"
 #include "sidecar/inject/probes.h"
 #include "sidecar/workload/annotations.h"
@@ -131,7 +132,7 @@ Result<void> WrapCommand(const PodInjection& injection,
   if (!probed) return {};
   AddVariable("TENURE_POD_IP", container);
   if (IsOnTrial(*container, injection.request)) {
-    Node grace = workload::InjectedVariable(kGraceVariable);
+    Node grace = workload::InjectedVariable(kTrialVariable);
     grace.Set("value",
               Node::String(std::to_string(injection.request.grace_seconds)));
     AddIfMissing(grace, "env", container);

@@ -6,6 +6,7 @@
 #include <utility>
 #include <vector>
 
+#include "sidecar/authority/authority_options.h"
 #include "sidecar/workload/annotations.h"
 #include "sidecar/workload/pod_fields.h"
 
@@ -164,7 +165,7 @@ bool HasProbeToWrap(const Node& container,
   };
   if (IsOnTrial(container, request) &&
       (!workload::RunsTenure(container, "command") ||
-       Named(Items(container, "env"), kGraceVariable) == nullptr)) {
+       Named(Items(container, "env"), kTrialVariable) == nullptr)) {
     return true;
   }
   return request.wrap_probes &&

@@ -15,10 +15,8 @@ namespace tenure::inject {
 
 using yaml::Node;
 
-inline constexpr char kGraceVariable[] = "TENURE_TRIAL_GRACE_SECONDS";
-
 // Whether the container takes part in the trials of --trial-timeout. It then
-// gets that variable and a readiness probe.
+// gets kTrialVariable and a readiness probe.
 bool IsOnTrial(const Node& container, const workload::PodRequest& request);
 
 // Whether the container has a probe that is to be wrapped and is not yet.

@@ -16,6 +16,7 @@
 #include <utility>
 #include <vector>
 
+#include "sidecar/authority/authority_options.h"
 #include "sidecar/base/error.h"
 #include "sidecar/base/exit_code.h"
 #include "sidecar/base/text.h"
@@ -49,8 +50,8 @@ Result<WrappedProbe> ReadWrappedProbe(const config::ParsedFlags& flags,
   }
   WrappedProbe probe;
   probe.readiness = kind == "readiness";
-  probe.trial = probe.readiness &&
-                !config::Variable(environment, exec::kTrialVariable).empty();
+  probe.trial =
+      probe.readiness && !config::Variable(environment, kTrialVariable).empty();
   const std::string pod = config::Variable(environment, "TENURE_POD_IP");
   for (const auto& [name, words] : flags.given) {
     if (name == "state" || name == "for") continue;

@@ -7,6 +7,7 @@
 #include <cstring>
 #include <nlohmann/json.hpp>
 
+#include "sidecar/authority/authority_options.h"
 #include "sidecar/authority/kernel/generation.h"
 #include "sidecar/base/rfc3339.h"
 #include "sidecar/base/text.h"
@@ -181,6 +182,37 @@ std::string VersionOf(std::string_view body) {
   const std::size_t close = body.find('"', open + 1);
   if (close == std::string_view::npos) return "";
   return std::string(body.substr(open + 1, close - open - 1));
+}
+
+bool OtherContainersReady(std::string_view pod) {
+  const json document = http::JsonOrNull(pod);
+  const auto find = [](const json& list,
+                       const std::string& name) -> const json* {
+    for (const json& item : list) {
+      if (http::TextMember(item, "name") == name) return &item;
+    }
+    return nullptr;
+  };
+  for (const auto& [containers, statuses] :
+       {std::pair{"containers", "containerStatuses"},
+        std::pair{"initContainers", "initContainerStatuses"}}) {
+    for (const json& container :
+         http::Member(http::Member(document, "spec"), containers)) {
+      const std::string name = http::TextMember(container, "name");
+      const bool ends =
+          std::string_view(containers) == "initContainers" &&
+          http::TextMember(container, "restartPolicy") != "Always";
+      if (ends || name == "tenure" ||
+          find(http::Member(container, "env"), kTrialVariable) != nullptr) {
+        continue;
+      }
+      const json* status =
+          find(http::Member(http::Member(document, "status"), statuses), name);
+      if (status == nullptr || http::Member(*status, "ready") != true)
+        return false;
+    }
+  }
+  return true;
 }
 
 std::string UidOf(std::string_view body) {

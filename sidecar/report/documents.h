@@ -51,6 +51,10 @@ std::string PredecessorJson(const std::string& uid);
 // cut off, as that of a large pod is.
 std::string VersionOf(std::string_view body);
 
+// Whether each container of the pod is ready, unless it takes part in trials or
+// is the sidecar. A response that is cut off counts as ready.
+bool OtherContainersReady(std::string_view pod);
+
 // Returns metadata.uid, or "" if there is none.
 std::string UidOf(std::string_view body);
 

@@ -56,6 +56,8 @@ class LabelTracker {
   void OnAcquired(const Instant& now);
   // This sidecar holds no lease any more.
   void OnEnded(bool released, const Instant& now);
+  // A standby wants another response, to see its pod.
+  void RepeatStandby(const Deadline& at) { standby_due_ = at; }
   // Returns whether the label is due again, in case somebody has removed it.
   bool OnRenewal(const Instant& now, Duration lease_duration);
 

@@ -9,6 +9,7 @@
 #include "sidecar/authority/kernel/certainty.h"
 #include "sidecar/authority/kernel/lease_record.h"
 #include "sidecar/group/names.h"
+#include "sidecar/http/status_codes.h"
 #include "sidecar/kube/group_codec.h"
 #include "sidecar/os/clock.h"
 #include "sidecar/report/attempts_write.h"
@@ -26,6 +27,7 @@ using Verdict = ReportQueue::Verdict;
 
 // It counts from dialling to the end of the response.
 constexpr Duration kRequestTimeout = std::chrono::seconds(10);
+constexpr Duration kCheckContainers = std::chrono::seconds(5);
 // After so many failures in a row, their cause counts as lasting.
 constexpr int kLastingFailures = 3;
 
@@ -324,9 +326,26 @@ Verdict Reporter::HandBackLabel(const Report& report,
                                        VersionOf(response.message), held);
   const Verdict verdict =
       queue_.OnResponse(report, status, response.retry_after, now.instant);
+  AwaitContainers(report.label, response);
   EnqueueLabel();
   if (!label_.holds() && !label_.Next()) label_session_.reset();
   return verdict;
+}
+
+// REQUIRES: the mutex is held.
+void Reporter::AwaitContainers(const LabelPatch& patch,
+                               const RestResponse& response) {
+  const bool accepted = response.status / 100 == 2;
+  if (!callbacks_.on_containers_ready || containers_ready_ ||
+      (accepted ? patch.dry_run
+                : http::MayPass(response.status) || response.status == 409)) {
+    return;
+  }
+  if (accepted && !label_.holds() && !OtherContainersReady(response.message)) {
+    return label_.RepeatStandby({Now(), kCheckContainers});
+  }
+  containers_ready_ = true;
+  callbacks_.on_containers_ready();
 }
 
 // A Tenure that does not exist has no minGeneration to miss.

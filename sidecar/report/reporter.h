@@ -114,6 +114,7 @@ class Reporter : public Recorder {
                                 const RestResponse& response);
   ReportQueue::Verdict HandBackLabel(const Report& report,
                                      const RestResponse& response);
+  void AwaitContainers(const LabelPatch& patch, const RestResponse& response);
   bool StaysUnreadable(int status, ReportQueue::Verdict verdict);
   void RaiseFloor(const std::string& lease, const std::string& tenure);
   void SendAboutRuns(Report report);
@@ -149,6 +150,7 @@ class Reporter : public Recorder {
   std::optional<kube::ApiSession> label_session_;
   std::int64_t failed_reads_ = 0;  // of a Tenure, in a row
   bool logged_unreadable_ = false;
+  bool containers_ready_ = false;
 };
 
 }  // namespace tenure::report

@@ -43,6 +43,9 @@ struct HolderOutcome {
 struct ReporterCallbacks {
   // The generations of the lease with this index must exceed `floor`.
   std::function<void(std::size_t lease, std::int64_t floor)> on_floor;
+  // If it is set, a standby repeats its label until the response shows
+  // OtherContainersReady, or never will. It is called once.
+  std::function<void()> on_containers_ready;
   std::function<void(const HolderOutcome&)> on_holder_outcome;
   // A report about runs failed for the first time in a row, or Flush could
   // not wait for an attempt.

@@ -1,4 +1,4 @@
-"""Workers without a Service or probes get good and bad releases under --trial-timeout. Each
+"""Workers without probes get good and bad releases under --trial-timeout. Each
 history has a namespace of its own, and they run side by side."""
 
 import concurrent.futures
@@ -17,7 +17,7 @@ LONG_ENOUGH = 25  # seconds: a lease duration, and a restart after the kubelet's
 
 
 class Worker(Reader):
-    def release(self, script, kind="Deployment", replicas=1, notes=None, **spec):
+    def release(self, script, kind="Deployment", replicas=1, notes=None, more=(), **spec):
         annotations = notes or {"tenure.dev/lease": "worker"}
         annotations = {"tenure.dev/exec": "app", "tenure.dev/flags": "--trial-timeout=1m",
                        **annotations}  # fmt: skip
@@ -25,7 +25,7 @@ class Worker(Reader):
         labels = {"app": "worker"}
         template = {
             "metadata": {"labels": labels, "annotations": annotations},
-            "spec": {"containers": [app]},
+            "spec": {"containers": [app, *more]},
         }
         spec |= {"replicas": replicas, "selector": {"matchLabels": labels}, "template": template}
         workload = {"apiVersion": "apps/v1", "kind": kind, "metadata": {"name": "worker"}}
@@ -118,7 +118,25 @@ def shards(worker):
     worker.settle()
 
 
-HISTORIES = one_replica, no_surge, stateful_set, shards
+def another_container(worker):
+    def release(image):
+        notes = {"tenure.dev/lease": "worker", "tenure.dev/flags": "--trial-timeout=1m --label-pod"}
+        other = {"name": "other", "image": image, "command": ["sh", "-c", GOOD]}
+        worker.release(GOOD, notes=notes, more=[other])
+
+    release("busybox")
+    worker.settle()
+    good = worker.names()
+    release("busybox:missing")
+    worker.until(worker.unready)
+    time.sleep(LONG_ENOUGH)
+    assert (worker.ready(), worker.terms()) == (good, 0)
+    release("busybox:latest")
+    worker.settle()
+    assert worker.terms() == 1
+
+
+HISTORIES = another_container, one_replica, no_surge, stateful_set, shards
 
 
 @pytest.fixture(scope="module")

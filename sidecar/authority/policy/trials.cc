@@ -125,9 +125,9 @@ Duration Trials::EditIn(const Instant& now) const {
     return Duration::max();
   }
   const RevisionState holder = stored_.leader->state;
-  const bool requests = proven_
-                            ? holder == RevisionState::kFailed
-                            : holder != RevisionState::kTrial && !WasTried();
+  const bool requests = proven_ ? holder == RevisionState::kFailed
+                                : holder != RevisionState::kTrial &&
+                                      !WasTried() && containers_ready_;
   return requests ? request_after_.Remaining(now) : Duration::max();
 }
 

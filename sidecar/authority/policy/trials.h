@@ -49,6 +49,7 @@ class Trials {
   void OnStarted(const std::string& by);
   void OnEnded(const std::string& by);
   void OnLeft(const std::string& by);
+  void OnContainersReady() { containers_ready_ = true; }
   void OnShutdown() { draining_ = true; }
 
   // For a holder: whether the term ends as soon as its commands have, and
@@ -102,6 +103,8 @@ class Trials {
   bool saw_trial_ = false;
   bool holder_has_trials_ = true;  // the last one that we saw
   Deadline request_after_;
+  // Until then, a Service could not reach this pod as the leader.
+  bool containers_ready_ = !options_.has_service;
 
   // Of our last term.
   RevisionState state_ = RevisionState::kUntried;

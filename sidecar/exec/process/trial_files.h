@@ -14,9 +14,6 @@
 
 namespace tenure::exec {
 
-// Injection sets it to the pod's grace period. It also turns trials on.
-inline constexpr char kTrialVariable[] = "TENURE_TRIAL_GRACE_SECONDS";
-
 // What the readiness probe may report.
 enum class ReadinessGate {
   kClosed,

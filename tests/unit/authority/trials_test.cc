@@ -69,18 +69,19 @@ TEST_F(Rollout, AGoodRevisionChangesTheLeaderOnceAndWaitsForTheOldCommand) {
   EXPECT_LE(leaderless, kTick * 2);
 }
 
-TEST_F(Rollout, AHolderBehindAServiceIsReadyFromItsCommandsStart) {
+TEST_F(Rollout, BehindAServiceATrialAwaitsTheOtherContainersAndThenServes) {
   Install();
-  Add("b1", {}, /*has_service=*/true);
-  Pass(kTick);
-  EXPECT_FALSE(Of("b1").ready);
+  Pod& pod = Add("b1", {}, /*has_service=*/true);
+  Pass(seconds(30));
+  EXPECT_EQ(Of("b1"), (RevisionSnapshot{"b", "untried", false, ""}));
+  Step(&pod, ContainersReady{});
   Pass(seconds(4));
   EXPECT_EQ(Of("b1"), (RevisionSnapshot{"b", "trial", true, ""}));
 }
 
 TEST_F(Rollout, ACrashingRevisionGetsOneTrialAndAnOldPodLeadsAgain) {
   Install(1);
-  Add("b1", kCrashes, /*has_service=*/true);
+  Step(&Add("b1", kCrashes, /*has_service=*/true), ContainersReady{});
   Add("b2", kCrashes);
   Pass(minutes(1));
   Add("b3", kCrashes);  // a scale-up

@@ -133,5 +133,25 @@ TEST(UidOf, IsEmptyWhereThereIsNone) {
   EXPECT_EQ(UidOf("nothing"), "");
 }
 
+TEST(OtherContainersReady, LeavesOutGuardedAndFinishedOnesAndTheSidecar) {
+  nlohmann::json pod = nlohmann::json::parse(R"({"spec": {
+      "initContainers": [{"name": "tenure", "restartPolicy": "Always"},
+                         {"name": "migrate"},
+                         {"name": "proxy", "restartPolicy": "Always"}],
+      "containers": [{"name": "exporter"},
+          {"name": "app", "env": [{"name": "TENURE_TRIAL_GRACE_SECONDS"}]}]}})");
+  EXPECT_FALSE(OtherContainersReady(pod.dump()));
+  for (const bool proxy : {false, true}) {
+    for (const bool exporter : {false, true}) {
+      pod["status"]["initContainerStatuses"][0] = {{"name", "proxy"},
+                                                   {"ready", proxy}};
+      pod["status"]["containerStatuses"][0] = {{"name", "exporter"},
+                                               {"ready", exporter}};
+      EXPECT_EQ(OtherContainersReady(pod.dump()), proxy && exporter);
+    }
+  }
+  EXPECT_TRUE(OtherContainersReady(R"({"spec": {"containers": [{"na)"));
+}
+
 }  // namespace
 }  // namespace tenure::report
