@@ -96,6 +96,18 @@ def kernel_independence(root):
     ]
 
 
+def runs_stay_private(root):
+    """The other subcommands share nothing with `tenure runs` but what is in sidecar/cli itself."""
+    folder = "sidecar/cli/runs/"
+    return [
+        f"{path}:{number}: only {folder} may include {name}"
+        for path in tree.files(root, ".h", ".cc", under=PRODUCT)
+        if not str(path).startswith(folder)
+        for number, _, name in included(root, path)
+        if name.startswith(folder)
+    ]
+
+
 def external_headers(root):
     """A header with another library in it that another folder can see.
 

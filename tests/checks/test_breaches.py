@@ -85,6 +85,12 @@ BREACHES = [
     (sources.too_long, "sidecar/base/a.h", "\n" * 150, "\n" * 151),
     (sources.too_long, "sidecar/base/a.h", "  // why\n" * 151, "int a;  // why\n" * 151),
     (
+        includes.runs_stay_private,
+        "sidecar/cli/a.cc",
+        '#include "sidecar/cli/lease_list.h"\n',
+        '#include "sidecar/cli/runs/job_list.h"\n',
+    ),
+    (
         includes.kernel_independence,
         "sidecar/authority/kernel/a.cc",
         '#include "sidecar/authority/output.h"\n',

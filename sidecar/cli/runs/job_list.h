@@ -1,8 +1,8 @@
 // Scheduled jobs as `tenure runs` shows and checks them.
 //
 // Thread safety: pure functions, except that ListJobs may read zone files.
-#ifndef TENURE_CLI_JOB_LIST_H_
-#define TENURE_CLI_JOB_LIST_H_
+#ifndef TENURE_CLI_RUNS_JOB_LIST_H_
+#define TENURE_CLI_RUNS_JOB_LIST_H_
 
 #include <cstddef>
 #include <memory>
@@ -58,4 +58,4 @@ std::string NoJobText(const std::string& name_space, const std::string& group,
 
 }  // namespace tenure::cli
 
-#endif  // TENURE_CLI_JOB_LIST_H_
+#endif  // TENURE_CLI_RUNS_JOB_LIST_H_

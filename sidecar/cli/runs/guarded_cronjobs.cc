@@ -1,4 +1,4 @@
-#include "sidecar/cli/guarded_cronjobs.h"
+#include "sidecar/cli/runs/guarded_cronjobs.h"
 
 #include <algorithm>
 #include <chrono>
@@ -14,7 +14,7 @@
 #include "sidecar/base/instant.h"
 #include "sidecar/base/text.h"
 #include "sidecar/check/workload.h"
-#include "sidecar/cli/job_summary.h"
+#include "sidecar/cli/runs/job_summary.h"
 #include "sidecar/cron/job_spec.h"
 #include "sidecar/cron/schedule.h"
 #include "sidecar/http/json.h"

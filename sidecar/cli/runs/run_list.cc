@@ -1,4 +1,4 @@
-#include "sidecar/cli/run_list.h"
+#include "sidecar/cli/runs/run_list.h"
 
 #include <algorithm>
 #include <chrono>

@@ -1,4 +1,4 @@
-#include "sidecar/cli/job_commands.h"
+#include "sidecar/cli/runs/job_commands.h"
 
 #include <cstdio>
 #include <expected>

@@ -2,8 +2,8 @@
 // nothing of their schedules, or of a pod that never started.
 //
 // Thread safety: one thread. AddCronJob may read zone files.
-#ifndef TENURE_CLI_GUARDED_CRONJOBS_H_
-#define TENURE_CLI_GUARDED_CRONJOBS_H_
+#ifndef TENURE_CLI_RUNS_GUARDED_CRONJOBS_H_
+#define TENURE_CLI_RUNS_GUARDED_CRONJOBS_H_
 
 #include <chrono>
 #include <map>
@@ -14,7 +14,7 @@
 #include <vector>
 
 #include "sidecar/base/instant.h"
-#include "sidecar/cli/job_summary.h"
+#include "sidecar/cli/runs/job_summary.h"
 #include "sidecar/cron/schedule.h"
 
 namespace tenure::cli {
@@ -61,4 +61,4 @@ class GuardedCronJobs {
 
 }  // namespace tenure::cli
 
-#endif  // TENURE_CLI_GUARDED_CRONJOBS_H_
+#endif  // TENURE_CLI_RUNS_GUARDED_CRONJOBS_H_

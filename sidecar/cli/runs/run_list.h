@@ -1,8 +1,8 @@
 // Runs and attempts as `tenure runs` shows them.
 //
 // Thread safety: pure functions.
-#ifndef TENURE_CLI_RUN_LIST_H_
-#define TENURE_CLI_RUN_LIST_H_
+#ifndef TENURE_CLI_RUNS_RUN_LIST_H_
+#define TENURE_CLI_RUNS_RUN_LIST_H_
 
 #include <optional>
 #include <string>
@@ -11,7 +11,7 @@
 #include "sidecar/authority/kernel/lease_record.h"
 #include "sidecar/authority/run_id.h"
 #include "sidecar/base/instant.h"
-#include "sidecar/cli/job_list.h"
+#include "sidecar/cli/runs/job_list.h"
 #include "sidecar/group/api.h"
 #include "sidecar/group/names.h"
 #include "sidecar/status/attempts.h"
@@ -61,4 +61,4 @@ std::string WhyOverdue(const RunHistory& list, Duration within, WallTime now);
 
 }  // namespace tenure::cli
 
-#endif  // TENURE_CLI_RUN_LIST_H_
+#endif  // TENURE_CLI_RUNS_RUN_LIST_H_

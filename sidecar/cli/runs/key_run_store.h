@@ -1,14 +1,14 @@
 // Reads and edits a group's runs by key on the API server, for `tenure runs`.
 //
 // Thread safety: the thread that owns the client.
-#ifndef TENURE_CLI_KEY_RUN_STORE_H_
-#define TENURE_CLI_KEY_RUN_STORE_H_
+#ifndef TENURE_CLI_RUNS_KEY_RUN_STORE_H_
+#define TENURE_CLI_RUNS_KEY_RUN_STORE_H_
 
 #include <string>
 #include <utility>
 
 #include "sidecar/base/error.h"
-#include "sidecar/cli/run_list.h"
+#include "sidecar/cli/runs/run_list.h"
 #include "sidecar/group/key_runs.h"
 #include "sidecar/kube/api_client.h"
 
@@ -49,4 +49,4 @@ class KeyRunStore {
 
 }  // namespace tenure::cli
 
-#endif  // TENURE_CLI_KEY_RUN_STORE_H_
+#endif  // TENURE_CLI_RUNS_KEY_RUN_STORE_H_

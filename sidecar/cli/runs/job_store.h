@@ -2,8 +2,8 @@
 // runs`.
 //
 // Thread safety: the thread that owns the client.
-#ifndef TENURE_CLI_JOB_STORE_H_
-#define TENURE_CLI_JOB_STORE_H_
+#ifndef TENURE_CLI_RUNS_JOB_STORE_H_
+#define TENURE_CLI_RUNS_JOB_STORE_H_
 
 #include <functional>
 #include <string>
@@ -12,7 +12,7 @@
 
 #include "sidecar/base/error.h"
 #include "sidecar/base/instant.h"
-#include "sidecar/cli/job_list.h"
+#include "sidecar/cli/runs/job_list.h"
 #include "sidecar/group/api.h"
 #include "sidecar/group/job_record.h"
 #include "sidecar/kube/api_client.h"
@@ -56,4 +56,4 @@ class JobStore {
 
 }  // namespace tenure::cli
 
-#endif  // TENURE_CLI_JOB_STORE_H_
+#endif  // TENURE_CLI_RUNS_JOB_STORE_H_

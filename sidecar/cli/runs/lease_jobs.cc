@@ -1,4 +1,4 @@
-#include "sidecar/cli/lease_jobs.h"
+#include "sidecar/cli/runs/lease_jobs.h"
 
 #include <algorithm>
 #include <cstddef>
@@ -14,11 +14,11 @@
 #include "sidecar/base/instant.h"
 #include "sidecar/base/rfc3339.h"
 #include "sidecar/cli/group_listing.h"
-#include "sidecar/cli/job_list.h"
-#include "sidecar/cli/job_summary.h"
 #include "sidecar/cli/lease_list.h"
 #include "sidecar/cli/lock_list.h"
-#include "sidecar/cli/run_list.h"
+#include "sidecar/cli/runs/job_list.h"
+#include "sidecar/cli/runs/job_summary.h"
+#include "sidecar/cli/runs/run_list.h"
 #include "sidecar/group/earlier_runs.h"
 #include "sidecar/group/job_record.h"
 #include "sidecar/group/jobs/job_rules.h"

@@ -2,8 +2,8 @@
 // schedule, a CronJob, or the runs under a lease or a kind of key.
 //
 // Thread safety: values and pure functions.
-#ifndef TENURE_CLI_JOB_SUMMARY_H_
-#define TENURE_CLI_JOB_SUMMARY_H_
+#ifndef TENURE_CLI_RUNS_JOB_SUMMARY_H_
+#define TENURE_CLI_RUNS_JOB_SUMMARY_H_
 
 #include <cstddef>
 #include <optional>
@@ -84,4 +84,4 @@ std::string OverdueCause(WallTime owed, WallTime now);
 
 }  // namespace tenure::cli
 
-#endif  // TENURE_CLI_JOB_SUMMARY_H_
+#endif  // TENURE_CLI_RUNS_JOB_SUMMARY_H_

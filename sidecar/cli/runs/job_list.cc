@@ -1,4 +1,4 @@
-#include "sidecar/cli/job_list.h"
+#include "sidecar/cli/runs/job_list.h"
 
 #include <algorithm>
 #include <chrono>
@@ -43,7 +43,7 @@ bool AttemptLives(const JobRecord& record, const ListedGroup& listed,
   }
   const auto member = find(names.Member(lock->holder));
   return member != listed.leases.end() &&
-         Renews(member->renewed, member->seconds, now);
+         cli::Renews(member->renewed, member->seconds, now);
 }
 
 std::optional<WallTime> NextFiring(const JobRecord& record, WallTime now) {

@@ -1,4 +1,4 @@
-#include "sidecar/cli/overview_text.h"
+#include "sidecar/cli/runs/overview_text.h"
 
 #include <algorithm>
 #include <array>
@@ -15,11 +15,11 @@
 #include "sidecar/base/instant.h"
 #include "sidecar/base/rfc3339.h"
 #include "sidecar/base/text.h"
-#include "sidecar/cli/job_summary.h"
 #include "sidecar/cli/lease_list.h"
 #include "sidecar/cli/lock_list.h"
 #include "sidecar/cli/output_format.h"
-#include "sidecar/cli/overview.h"
+#include "sidecar/cli/runs/job_summary.h"
+#include "sidecar/cli/runs/overview.h"
 #include "sidecar/group/job_record.h"
 
 namespace tenure::cli {

@@ -1,4 +1,4 @@
-#include "sidecar/cli/overview.h"
+#include "sidecar/cli/runs/overview.h"
 
 #include <algorithm>
 #include <functional>
@@ -13,9 +13,9 @@
 #include "sidecar/base/error.h"
 #include "sidecar/base/instant.h"
 #include "sidecar/base/text.h"
-#include "sidecar/cli/guarded_cronjobs.h"
-#include "sidecar/cli/job_summary.h"
-#include "sidecar/cli/lease_jobs.h"
+#include "sidecar/cli/runs/guarded_cronjobs.h"
+#include "sidecar/cli/runs/job_summary.h"
+#include "sidecar/cli/runs/lease_jobs.h"
 #include "sidecar/http/json.h"
 #include "sidecar/kube/api_client.h"
 #include "sidecar/os/clock.h"

@@ -1,8 +1,8 @@
 // LeaseJobs: the jobs that the Leases of one namespace record.
 //
 // Thread safety: one thread. Summarize may read zone files.
-#ifndef TENURE_CLI_LEASE_JOBS_H_
-#define TENURE_CLI_LEASE_JOBS_H_
+#ifndef TENURE_CLI_RUNS_LEASE_JOBS_H_
+#define TENURE_CLI_RUNS_LEASE_JOBS_H_
 
 #include <map>
 #include <nlohmann/json_fwd.hpp>
@@ -11,7 +11,7 @@
 
 #include "sidecar/base/instant.h"
 #include "sidecar/cli/group_listing.h"
-#include "sidecar/cli/job_summary.h"
+#include "sidecar/cli/runs/job_summary.h"
 #include "sidecar/group/key_runs.h"
 #include "sidecar/status/attempts.h"
 
@@ -39,4 +39,4 @@ class LeaseJobs {
 
 }  // namespace tenure::cli
 
-#endif  // TENURE_CLI_LEASE_JOBS_H_
+#endif  // TENURE_CLI_RUNS_LEASE_JOBS_H_

@@ -2,8 +2,8 @@
 // Leases, CronJobs and Jobs.
 //
 // Thread safety: the thread that owns the client.
-#ifndef TENURE_CLI_OVERVIEW_H_
-#define TENURE_CLI_OVERVIEW_H_
+#ifndef TENURE_CLI_RUNS_OVERVIEW_H_
+#define TENURE_CLI_RUNS_OVERVIEW_H_
 
 #include <map>
 #include <string>
@@ -11,7 +11,7 @@
 
 #include "sidecar/base/error.h"
 #include "sidecar/base/instant.h"
-#include "sidecar/cli/job_summary.h"
+#include "sidecar/cli/runs/job_summary.h"
 #include "sidecar/kube/api_client.h"
 
 namespace tenure::cli {
@@ -33,4 +33,4 @@ Result<JobOverview> ReadOverview(const std::string& name_space, bool all,
 
 }  // namespace tenure::cli
 
-#endif  // TENURE_CLI_OVERVIEW_H_
+#endif  // TENURE_CLI_RUNS_OVERVIEW_H_

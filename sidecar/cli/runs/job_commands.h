@@ -1,8 +1,8 @@
 // The commands of `tenure runs` that change a scheduled job.
 //
 // Thread safety: only the main thread uses it.
-#ifndef TENURE_CLI_JOB_COMMANDS_H_
-#define TENURE_CLI_JOB_COMMANDS_H_
+#ifndef TENURE_CLI_RUNS_JOB_COMMANDS_H_
+#define TENURE_CLI_RUNS_JOB_COMMANDS_H_
 
 #include <optional>
 #include <string>
@@ -10,7 +10,7 @@
 
 #include "sidecar/base/error.h"
 #include "sidecar/base/instant.h"
-#include "sidecar/cli/job_store.h"
+#include "sidecar/cli/runs/job_store.h"
 
 namespace tenure::cli {
 
@@ -31,4 +31,4 @@ int RunJobCommand(const JobCommand& command, const std::string& key,
 
 }  // namespace tenure::cli
 
-#endif  // TENURE_CLI_JOB_COMMANDS_H_
+#endif  // TENURE_CLI_RUNS_JOB_COMMANDS_H_

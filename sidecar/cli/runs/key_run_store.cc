@@ -1,4 +1,4 @@
-#include "sidecar/cli/key_run_store.h"
+#include "sidecar/cli/runs/key_run_store.h"
 
 #include <algorithm>
 #include <expected>

@@ -1,4 +1,4 @@
-#include "sidecar/cli/job_summary.h"
+#include "sidecar/cli/runs/job_summary.h"
 
 #include <algorithm>
 #include <array>

@@ -1,14 +1,14 @@
 // The overview of jobs as `tenure runs` prints it.
 //
 // Thread safety: pure functions.
-#ifndef TENURE_CLI_OVERVIEW_TEXT_H_
-#define TENURE_CLI_OVERVIEW_TEXT_H_
+#ifndef TENURE_CLI_RUNS_OVERVIEW_TEXT_H_
+#define TENURE_CLI_RUNS_OVERVIEW_TEXT_H_
 
 #include <cstddef>
 #include <string>
 #include <vector>
 
-#include "sidecar/cli/overview.h"
+#include "sidecar/cli/runs/overview.h"
 
 namespace tenure::cli {
 
@@ -25,4 +25,4 @@ std::vector<std::string> ForbiddenNotes(const JobOverview& overview);
 
 }  // namespace tenure::cli
 
-#endif  // TENURE_CLI_OVERVIEW_TEXT_H_
+#endif  // TENURE_CLI_RUNS_OVERVIEW_TEXT_H_

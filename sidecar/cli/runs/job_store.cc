@@ -1,4 +1,4 @@
-#include "sidecar/cli/job_store.h"
+#include "sidecar/cli/runs/job_store.h"
 
 #include <expected>
 #include <memory>
