@@ -7,6 +7,7 @@ tenure_library(cli
           status_verbs.cc status_watch.cc table_export.cc test_fence.cc verbs.cc wait_verb.cc
           schedule_warnings.cc
           fence_preflight.cc
+          runs/cronjob_verdict.cc runs/managed_fields.cc
           runs/guarded_cronjobs.cc runs/job_commands.cc runs/job_list.cc runs/job_store.cc
           runs/job_summary.cc runs/key_run_store.cc runs/lease_jobs.cc runs/overview.cc
           runs/overview_text.cc runs/run_list.cc runs/runs_verb.cc

@@ -7,7 +7,7 @@ tenure_library(group
           runs/run_eviction.cc runs/run_grant.cc runs/runs.cc runs/shared_lease.cc
           runs/write_turns.cc
           jobs/job_attempts.cc jobs/job_edits.cc jobs/job_grant.cc jobs/job_log.cc
-          jobs/job_rules.cc jobs/jobs.cc
+          jobs/job_rules.cc jobs/job_verdict.cc jobs/jobs.cc
           shards/shard_grants.cc shards/shard_health.cc shards/shard_moves.cc shards/shard_plan.cc
           shards/shards.cc
   DEPS tenure::authority tenure::cron)

@@ -3,10 +3,12 @@
 #define TENURE_GROUP_STATS_H_
 
 #include <cstdint>
+#include <memory>
 #include <string>
 #include <vector>
 
 #include "sidecar/base/instant.h"
+#include "sidecar/group/job_record.h"
 
 namespace tenure::group {
 
@@ -27,6 +29,9 @@ struct Stats {
   Duration longest_wait{0};           // of the callers that wait now
   // The Leases of runs for which a live member has a ticket.
   std::vector<std::string> awaited_run_leases;
+  // The last known records of the jobs that this pod has declared, or null.
+  // They are shared, because each step copies the Stats.
+  std::shared_ptr<const std::vector<std::shared_ptr<const JobRecord>>> jobs;
   // Totals.
   std::int64_t granted = 0;
   std::int64_t lost = 0;

@@ -13,6 +13,8 @@
 #include "sidecar/base/duration_text.h"
 #include "sidecar/base/instant.h"
 #include "sidecar/coordinator/snapshot_board.h"
+#include "sidecar/group/job_record.h"
+#include "sidecar/group/jobs/job_verdict.h"
 #include "sidecar/telemetry/process_stats.h"
 
 namespace tenure::telemetry {
@@ -242,6 +244,42 @@ std::vector<MetricFamily> GroupMetrics(const std::string& group,
   add("tenure_group_request_failures_total",
       "Requests for records and lists that failed.", stats.request_failures);
   return families;
+}
+
+std::vector<MetricFamily> JobGauges(const std::string& group,
+                                    const group::Stats& stats, WallTime now) {
+  if (stats.jobs == nullptr) return {};
+  MetricFamily undone = Family(
+      "tenure_job_undone_firing_timestamp_seconds",
+      "The job's newest firing that has failed, was missed or is overdue; 0 if "
+      "it has succeeded since, or is paused.");
+  MetricFamily done =
+      Family("tenure_job_done_firing_timestamp_seconds",
+             "The job's newest firing that has succeeded; 0 before the first.");
+  MetricFamily duration =
+      Family("tenure_job_last_duration_seconds",
+             "How long the job's last attempt that succeeded or failed took.");
+  for (const auto& record : *stats.jobs) {
+    const auto add = [&](std::chrono::microseconds value, MetricFamily* to) {
+      to->metric.push_back(
+          Sample({{"group", group}, {"key", record->key}},
+                 std::chrono::duration<double>(value).count()));
+    };
+    add(group::UndoneFiring(*record, now).value_or(WallTime{}).since_epoch,
+        &undone);
+    add(record->last_success.value_or(group::JobSuccess{})
+            .scheduled.since_epoch,
+        &done);
+    // An interrupted attempt may have been found much later.
+    const auto last =
+        std::ranges::find_if(record->results, [](const group::JobResult& one) {
+          return one.outcome == group::JobResult::Outcome::kSucceeded ||
+                 one.outcome == group::JobResult::Outcome::kFailed;
+        });
+    if (last == record->results.end()) continue;
+    add(last->ended.since_epoch - last->started.since_epoch, &duration);
+  }
+  return {std::move(undone), std::move(done), std::move(duration)};
 }
 
 MetricFamily HolderMissing(const SnapshotBoard& board, const Moment& now,

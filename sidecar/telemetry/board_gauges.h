@@ -32,6 +32,11 @@ std::vector<prometheus::MetricFamily> ProcessGauges();
 std::vector<prometheus::MetricFamily> GroupMetrics(const std::string& group,
                                                    const group::Stats& stats);
 
+// At most three series for each job that this pod has declared.
+std::vector<prometheus::MetricFamily> JobGauges(const std::string& group,
+                                                const group::Stats& stats,
+                                                WallTime now);
+
 }  // namespace tenure::telemetry
 
 #endif  // TENURE_TELEMETRY_BOARD_GAUGES_H_

@@ -148,6 +148,7 @@ class Metrics::State {
     append(BoardGauges(board_, now, client_go_alias_));
     if (!surface.group.empty()) {
       append(GroupMetrics(surface.group, surface.group_stats));
+      append(JobGauges(surface.group, surface.group_stats, now.wall));
     }
     families.push_back(HolderMissing(board_, now, slots_));
     append(ProcessGauges());

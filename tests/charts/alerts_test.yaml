@@ -261,6 +261,34 @@ tests:
     eval_time: 75m
     exp_samples: [{labels: '{alertname="TenureJobFailed",namespace="shop"}', value: 1}]
   - {expr: 'ALERTS', eval_time: 142m}
+- name: a firing fails, and then its job succeeds beside a cut-off pod, is paused, or loses its pods
+  interval: 1m
+  input_series:
+  - {series: 'tenure_job_undone_firing_timestamp_seconds{namespace="mended",group="orders",key="bill",pod="a"}', values: '0x4 300x14 0x100'}
+  - {series: 'tenure_job_done_firing_timestamp_seconds{namespace="mended",group="orders",key="bill",pod="a"}', values: '60x19 1200x100'}
+  - {series: 'tenure_job_undone_firing_timestamp_seconds{namespace="mended",group="orders",key="bill",pod="cut-off"}', values: '0x4 300x115'}
+  - {series: 'tenure_job_done_firing_timestamp_seconds{namespace="mended",group="orders",key="bill",pod="cut-off"}', values: '60x120'}
+  - {series: 'tenure_job_undone_firing_timestamp_seconds{namespace="paused",group="orders",key="bill",pod="a"}', values: '0x4 300x14 0x100'}
+  - {series: 'tenure_job_done_firing_timestamp_seconds{namespace="paused",group="orders",key="bill",pod="a"}', values: '60x120'}
+  - {series: 'tenure_job_undone_firing_timestamp_seconds{namespace="gone",group="orders",key="bill",pod="a"}', values: '0x4 300x14 stale'}
+  - {series: 'tenure_job_done_firing_timestamp_seconds{namespace="gone",group="orders",key="bill",pod="a"}', values: '0x19 stale'}
+  promql_expr_test:
+  - {expr: 'ALERTS', eval_time: 4m}
+  - expr: count by (alertname, namespace, key) (ALERTS{alertstate="firing"})
+    eval_time: 6m
+    exp_samples:
+    - {labels: '{alertname="TenureJobNotDone",namespace="mended",key="bill"}', value: 1}
+    - {labels: '{alertname="TenureJobNotDone",namespace="paused",key="bill"}', value: 1}
+    - {labels: '{alertname="TenureJobNotDone",namespace="gone",key="bill"}', value: 1}
+  - expr: count by (alertname, namespace, key) (ALERTS{alertstate="firing"})
+    eval_time: 21m
+    exp_samples:
+    - {labels: '{alertname="TenureJobNotDone",namespace="gone",key="bill"}', value: 1}
+  - expr: count by (alertname, namespace, key) (ALERTS{alertstate="firing"})
+    eval_time: 75m
+    exp_samples:
+    - {labels: '{alertname="TenureJobNotDone",namespace="gone",key="bill"}', value: 1}
+  - {expr: 'ALERTS', eval_time: 85m}
 - name: a job is overdue from 10m, kube-state-metrics restarts, and the job succeeds
   interval: 1m
   input_series:

@@ -16,6 +16,7 @@ from tests.harness.helm import CHART
 from tests.harness.process import Process
 from tests.harness.run_monitor import program
 from tests.harness.sidecar import Sidecar
+from tests.harness.waiting import eventually
 
 HERE = pathlib.Path(__file__).resolve().parent
 ALERTS = CHART / "files/alerts.yaml"
@@ -55,6 +56,9 @@ def prometheus(tmp_path_factory):
     (folder / "c.yaml").write_text(yaml.safe_dump({"scrape_configs": [job]}))
     flags = ["--embedded", "--lease=billing", "--group=orders"]
     sidecar = Sidecar(folder, "a", flags, probe_port=probe)
+    eventually(pathlib.Path(sidecar.control_socket).exists)
+    words = [f"--control-socket={sidecar.control_socket}", "--lock=bill", "--schedule=@every 1s"]
+    scheduled = Process(folder, "bill", ["exec", *words, "--", "true"])
     asked = Process(
         folder, "prometheus",
         [f"--config.file={folder / 'c.yaml'}", f"--storage.tsdb.path={folder / 'db'}",
@@ -73,7 +77,7 @@ def prometheus(tmp_path_factory):
         while True:
             try:
                 # Enough scrapes for a rate.
-                if ask("count_over_time(tenure_lease_held[1m]) > 4"):
+                if ask("count_over_time(tenure_job_last_duration_seconds[1m]) > 4"):
                     break
             except OSError:
                 pass
@@ -81,7 +85,7 @@ def prometheus(tmp_path_factory):
             time.sleep(0.2)
         yield ask
     finally:
-        for process in (asked, sidecar):
+        for process in (asked, scheduled, sidecar):
             process.terminate()
             process.wait(30)
 

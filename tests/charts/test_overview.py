@@ -92,14 +92,14 @@ def test_among_twenty_jobs_the_three_that_need_attention_come_first(
         r"data +etl/backup +overdue .* and no pod runs it.*\n"
         r"billing +ledger/invoices +failing .*FFF .*exited with 3\n"
         r"(.* due .*\n)*"  # on a starved machine
-        r"shop +store/newsletter +paused .* `tenure runs pause`\n"
+        r"shop +store/newsletter +paused .* `tenure runs pause`.*\n"
     )
 
     def table() -> str:
         return runs(server.admin, "-A").stdout
 
     eventually(lambda: expected.match(table()), what=table, pause=1)
-    shown = on_terminal(116, "runs", "-A", f"--kubeconfig={server.admin}", "--timeout=60s")
+    shown = on_terminal(116, "runs", "-A", "--timeout=60s", KUBECONFIG=str(server.admin))
     assert "\x1b[31mfailing" in shown and "20 jobs: 1 overdue, 1 failing" in shown
     print(runs(server.admin, "-A", "--check", code=1, COLUMNS="80").stdout)
     if os.environ.get("TENURE_REWRITE"):

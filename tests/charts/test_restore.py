@@ -47,10 +47,11 @@ class Plane(ControlPlane):
     def etcd_url(self):
         return f"http://127.0.0.1:{self._etcd_port}"
 
-    def start_controllers(self):
+    def start_controllers(self, *more):
+        names = "cronjob", "job", "deployment", "replicaset", "statefulset", "garbagecollector"
         self._controllers = self._spawn(CONTROLLERS, [
             f"--kubeconfig={self.admin}", "--leader-elect=false",
-            "--controllers=cronjob,job,deployment,replicaset,statefulset,garbagecollector",
+            f"--controllers={','.join((*names, *more))}",
             "--bind-address=127.0.0.1", f"--secure-port={free_port()}",
         ])  # fmt: skip
 

@@ -14,11 +14,11 @@ COLORS = {"0": "#e6edf3", "31": "#ff7b72", "32": "#7ee787", "33": "#e3b341"}
 CELL, LINE, MARGIN = 8.4, 20, 16
 
 
-def on_terminal(columns: int, *words: str) -> str:
+def on_terminal(columns: int, *words: str, **environment: str) -> str:
     reader, writer = pty.openpty()
     termios.tcsetwinsize(writer, (50, columns))
     output = b""
-    with subprocess.Popen([BINARY, *words], stdout=writer, env={"TERM": "xterm"}):
+    with subprocess.Popen([BINARY, *words], stdout=writer, env={"TERM": "xterm", **environment}):
         os.close(writer)
         with contextlib.suppress(OSError):  # EIO is the end of a terminal's output
             while more := os.read(reader, 4096):

@@ -6,6 +6,8 @@ import re
 import pytest
 import yaml
 from open_api import ROOT
+from tests.harness.process import Process
+from tests.harness.waiting import eventually
 
 SAMPLE = re.compile(r"^(\w+?)(?:\{(.*)\})? \S+$", re.MULTILINE)
 LABEL = re.compile(r'(\w+)="')
@@ -13,10 +15,13 @@ ALERTS = ROOT / "charts/tenure/files/alerts.yaml"
 
 
 @pytest.fixture
-def served(sidecar):
+def served(sidecar, tmp_path, started):
     """{family: its labels}"""
     one = sidecar("one", "--absent-lease", "take", "--client-go-metric-alias", "--group=shop")
     one.wait_for("held")
+    words = [f"--control-socket={one.control_socket}", "--lock=bill", "--schedule=@every 1s"]
+    started.append(Process(tmp_path, "bill", ["exec", *words, "--", "true"]))
+    eventually(lambda: "tenure_job_last_duration_seconds{" in one.probe("/metrics").text)
     text = one.probe("/metrics").text
     histograms = re.findall(r"^# TYPE (\w+) histogram$", text, re.MULTILINE)
     found = {}

@@ -10,6 +10,7 @@ from tests.harness.dev_server import LEASES
 from tests.harness.full_runs import departed_nonce, full_runs
 from tests.harness.job_pods import overview, runs
 from tests.harness.job_records import job_name, stamp
+from tests.harness.process import run
 
 
 def result(outcome: str, ago: int, error: str = "") -> dict[str, Any]:
@@ -52,6 +53,18 @@ def test_each_state_of_a_schedule_has_its_place_and_its_verdict(dev: Any) -> Non
     assert " ".join(jobs) == "stalled overdue failing missed retrying due paused new ok"
     assert [job["state"] for job in jobs.values()] == list(jobs)
     assert jobs["overdue"]["cause"].endswith("its pod died")
+    assert jobs["paused"]["cause"].endswith(", for at least 24h")
+    assert not any(job["removeCommand"] for job in jobs.values())
+
+
+def test_the_printed_command_removes_a_retired_schedule(dev: Any) -> None:
+    for key in ("old", "$(reboot)"):
+        store(dev, key, owed_in=-DAY)
+    jobs = overview(dev.kubeconfig, "-A")
+    assert jobs["$(reboot)"]["removeCommand"] == ""
+    program, *words = jobs["old"]["removeCommand"].split()
+    assert program == "tenure" and run(*words).returncode == 0
+    assert list(overview(dev.kubeconfig, "-A")) == ["$(reboot)"]
 
 
 def test_keys_of_one_kind_make_one_row_that_hides_no_failure(dev: Any) -> None:

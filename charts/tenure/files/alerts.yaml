@@ -192,6 +192,20 @@ groups:
       description: >-
         A firing was due, and none has succeeded since. `tenure runs -n {{ $labels.namespace }} --group
         {{ $labels.group }}` shows whether it failed, still runs or never began.
+  - alert: TenureJobNotDone
+    # Each pod that declares a job reports it. While none does, as in a crash loop, the last hour counts.
+    # A pod with an outdated view cannot raise this, because another one has seen the success.
+    expr: >-
+      (
+      max by (namespace, group, key) (tenure_job_undone_firing_timestamp_seconds)
+      or max by (namespace, group, key) (last_over_time(tenure_job_undone_firing_timestamp_seconds[1h]))
+      ) > max by (namespace, group, key) (max_over_time(tenure_job_done_firing_timestamp_seconds[1h]))
+    labels: {severity: critical}
+    annotations:
+      summary: The job {{ $labels.key }} of the group {{ $labels.group }} in {{ $labels.namespace }} has not done its work
+      description: >-
+        A firing ended without success or is overdue, and none has succeeded since.
+        `tenure runs -n {{ $labels.namespace }}` shows the cause.
   - alert: TenureJobFailed
     # The first operand covers a pod that counted before its first scrape, and may have exited since.
     expr: >-

@@ -14,8 +14,9 @@
 #include "sidecar/base/instant.h"
 #include "sidecar/base/text.h"
 #include "sidecar/check/workload.h"
+#include "sidecar/cli/runs/cronjob_verdict.h"
 #include "sidecar/cli/runs/job_summary.h"
-#include "sidecar/cron/job_spec.h"
+#include "sidecar/cli/runs/managed_fields.h"
 #include "sidecar/cron/schedule.h"
 #include "sidecar/http/json.h"
 #include "sidecar/kube/group_codec.h"
@@ -23,25 +24,54 @@
 namespace tenure::cli {
 namespace {
 
-std::optional<PastRun> ResultOfJob(const std::string& name,
-                                   const nlohmann::json& status) {
-  for (const nlohmann::json& one : http::Member(status, "conditions")) {
-    if (http::TextMember(one, "status") != "True") continue;
-    const std::string type = http::TextMember(one, "type");
-    PastRun run;
-    run.time = kube::TimeIn(one, "lastTransitionTime").value_or(WallTime{});
-    if (type == "Complete") return run;
-    if (type != "Failed") continue;
-    run.outcome = PastRun::Outcome::kFailed;
-    run.error = "Job " + name + " failed: " + http::TextMember(one, "reason");
-    return run;
-  }
-  return std::nullopt;
-}
-
 std::int32_t CountMember(const nlohmann::json& object, const char* key) {
   return ReadNumber<std::int32_t>(http::JsonText(http::Member(object, key)))
       .value_or(0);
+}
+
+BatchJob::Pods PodsOfJob(const nlohmann::json& object) {
+  const nlohmann::json& status = http::Member(object, "status");
+  if (CountMember(status, "ready") > 0) return BatchJob::Pods::kReady;
+  if (CountMember(status, "terminating") > 0) return BatchJob::Pods::kStopping;
+  const bool queued =
+      http::Member(http::Member(object, "spec"), "suspend") == true;
+  return queued || CountMember(status, "active") > 0 ? BatchJob::Pods::kWaiting
+                                                     : BatchJob::Pods::kNone;
+}
+
+BatchJob ReadBatchJob(const nlohmann::json& object) {
+  const nlohmann::json& metadata = http::Member(object, "metadata");
+  const nlohmann::json& status = http::Member(object, "status");
+  BatchJob job;
+  job.name = http::TextMember(metadata, "name");
+  job.created =
+      kube::TimeIn(metadata, "creationTimestamp").value_or(WallTime{});
+  job.started = kube::TimeIn(status, "startTime").value_or(job.created);
+  job.changed = UnchangedSince(object, {"f:status"}).value_or(job.created);
+  job.pods = PodsOfJob(object);
+  job.has_failed_pod = CountMember(status, "failed") > 0;
+  const auto fail = [&job](WallTime time, const std::string& reason) {
+    PastRun& run = job.result.emplace(PastRun{});
+    run.outcome = PastRun::Outcome::kFailed;
+    run.time = time;
+    run.error = "Job " + job.name + " failed: " + reason;
+  };
+  if (const std::string failed = http::TextMember(status, "failedIndexes");
+      !failed.empty()) {
+    fail(job.changed, "index " + failed);
+  }
+  for (const nlohmann::json& one : http::Member(status, "conditions")) {
+    if (job.ended || http::TextMember(one, "status") != "True") continue;
+    const std::string type = http::TextMember(one, "type");
+    const WallTime time =
+        kube::TimeIn(one, "lastTransitionTime").value_or(WallTime{});
+    if (type == "Complete") job.result.emplace(PastRun{}).time = time;
+    if (type == "Failed" || type == "FailureTarget") {
+      fail(time, http::TextMember(one, "reason"));
+    }
+    if (type == "Complete" || type == "Failed") job.ended = time;
+  }
+  return job;
 }
 
 // GROUP/KEY, if the annotations put the whole command under a lock.
@@ -65,7 +95,7 @@ std::optional<std::string> LockOfCronJob(const nlohmann::json& spec) {
 
 }  // namespace
 
-void GuardedCronJobs::AddCronJob(const nlohmann::json& object) {
+void GuardedCronJobs::AddCronJob(const nlohmann::json& object, WallTime now) {
   const std::optional<check::Workload> read =
       check::ReadWorkload("CronJob", object);
   if (!read) return;
@@ -79,11 +109,14 @@ void GuardedCronJobs::AddCronJob(const nlohmann::json& object) {
   const nlohmann::json& spec = http::Member(object, "spec");
   const nlohmann::json& status = http::Member(object, "status");
   if (const auto lock = LockOfCronJob(spec)) users_[*lock].insert(name);
-  CronJob& cronjob = cronjobs_[name];
+  CronJobHistory& cronjob = cronjobs_[name];
   cronjob.summary.kind = JobSummary::Kind::kCronJob;
   cronjob.summary.name = name;
   if (http::Member(spec, "suspend") == true) {
-    cronjob.summary.Raise(JobHealth::kPaused, "the CronJob is suspended");
+    cronjob.summary.Raise(
+        JobHealth::kPaused,
+        "the CronJob is suspended" +
+            PauseAgeText(UnchangedSince(object, {"f:spec", "f:suspend"}), now));
   }
   cronjob.schedule = cron::Schedule::Parse(http::TextMember(spec, "schedule"),
                                            http::TextMember(spec, "timeZone"))
@@ -91,14 +124,15 @@ void GuardedCronJobs::AddCronJob(const nlohmann::json& object) {
   cronjob.created = read->created.value_or(WallTime{});
   cronjob.last_scheduled = kube::TimeIn(status, "lastScheduleTime");
   cronjob.last_completed = kube::TimeIn(status, "lastSuccessfulTime");
-  cronjob.active_deadline = std::chrono::seconds(
-      CountMember(http::Member(http::Member(spec, "jobTemplate"), "spec"),
-                  "activeDeadlineSeconds"));
+  const nlohmann::json& job =
+      http::Member(http::Member(spec, "jobTemplate"), "spec");
+  cronjob.active_deadline =
+      std::chrono::seconds(CountMember(job, "activeDeadlineSeconds"));
+  cronjob.indexed = http::TextMember(job, "completionMode") == "Indexed";
 }
 
 void GuardedCronJobs::AddJob(const nlohmann::json& object) {
   const nlohmann::json& metadata = http::Member(object, "metadata");
-  const nlohmann::json& status = http::Member(object, "status");
   const std::string name = http::TextMember(metadata, "name");
   for (const nlohmann::json& one : http::Member(metadata, "ownerReferences")) {
     const auto owner = cronjobs_.find(http::TextMember(one, "name"));
@@ -107,8 +141,7 @@ void GuardedCronJobs::AddJob(const nlohmann::json& object) {
       continue;
     }
     owner_of_job_[name] = owner->first;
-    owner->second.jobs[name] = {
-        ResultOfJob(name, status), CountMember(status, "ready") > 0, {}};
+    owner->second.jobs[name] = ReadBatchJob(object);
   }
 }
 
@@ -125,30 +158,30 @@ bool GuardedCronJobs::ClaimByPod(const PastRun& run,
     name.resize(dash);
     if (cronjobs_.contains(name)) break;
   }
-  PastRun claimed = run;
   if (const auto owner = owner_of_job_.find(name);
       owner != owner_of_job_.end()) {
     name = owner->second;
     auto& job = cronjobs_[name].jobs[owner->first];
-    job.recorded.insert(run.outcome);
+    PastRun& claimed = job.recorded.emplace_back(run);
     // The Lease shows only the signal that ended such a run.
     if (!run.error.empty() && job.result &&
         job.result->error.ends_with("DeadlineExceeded")) {
       claimed.error += "; " + job.result->error;
     }
+  } else {
+    cronjobs_[name].summary.runs.push_back(run);
   }
-  cronjobs_[name].summary.runs.push_back(claimed);
   owners->insert(name);
   return true;
 }
 
-void GuardedCronJobs::Claim(JobSummary* recorded) {
+bool GuardedCronJobs::Claim(JobSummary* recorded) {
   const bool by_key = recorded->kind == JobSummary::Kind::kKey;
   std::set<std::string> owners =
       users_[(by_key ? recorded->group + "/" : "") + recorded->name];
   // A key that the command locks itself keeps its row, because the Job can
   // succeed although that key has failed.
-  if (by_key && owners.empty()) return;
+  if (by_key && owners.empty()) return false;
   std::erase_if(recorded->runs,
                 [&](const PastRun& run) { return ClaimByPod(run, &owners); });
   for (const std::string& name : owners) {
@@ -162,83 +195,15 @@ void GuardedCronJobs::Claim(JobSummary* recorded) {
     recorded->runs.clear();
   }
   if (!owners.empty() && recorded->runs.empty()) *recorded = {};
-}
-
-void GuardedCronJobs::CronJob::JudgeTimes(WallTime now, JobSummary* job) const {
-  // A Job that skips a finished run records nothing, but is on time.
-  const WallTime served = std::max({created, last_completed.value_or(created),
-                                    job->last_success.value_or(created)});
-  std::optional<WallTime> owed = schedule.Next(served);
-  if (!last_scheduled || schedule.Latest(*last_scheduled) == last_scheduled) {
-    job->next = schedule.Next(now);
-  } else if (last_scheduled > served) {
-    owed = last_scheduled;
-  } else if (owed) {
-    // The schedule has changed, or the controller has another time zone.
-    owed = schedule.Next(*owed);
-  }
-  if (!owed) return;
-  job->Raise(JobHealth::kOk);
-  std::string obstacle =
-      last_scheduled < owed ? ", and no Job was created" : "";
-  WallTime from = *owed;
-  for (const auto& [name, one] : jobs) {
-    if (one.result) continue;
-    obstacle =
-        ", and Job " + name + (one.ready ? " still runs" : " has no ready pod");
-    if (one.ready) {
-      // Nothing says how long it may take, except the next firing.
-      from = schedule.Next(*owed).value_or(*owed);
-      break;
-    }
-  }
-  if (*owed > now) return;
-  const std::string cause = OverdueCause(*owed, now) + obstacle;
-  const auto allowed =
-      active_deadline +
-      std::chrono::floor<std::chrono::seconds>(cron::JobSpec().overdue_after);
-  if (now.since_epoch - from.since_epoch > allowed) {
-    job->Raise(JobHealth::kOverdue, cause);
-  } else if (job->health != JobHealth::kRunning) {
-    job->Raise(JobHealth::kDue, cause);
-  }
-}
-
-JobSummary GuardedCronJobs::CronJob::Summarize(WallTime now) const {
-  JobSummary job = summary;
-  bool has_complete_job = false;
-  for (const auto& [name, one] : jobs) {
-    if (one.ready) job.Raise(JobHealth::kRunning);
-    if (!one.result) continue;
-    const bool complete = one.result->outcome == PastRun::Outcome::kSucceeded;
-    has_complete_job |= complete;
-    // The Lease says more, unless it does not show why the Job has failed.
-    if (one.recorded.empty() ||
-        (!complete && one.recorded.contains(PastRun::Outcome::kSucceeded))) {
-      job.runs.push_back(*one.result);
-    }
-  }
-  // Its Job may have been deleted.
-  const auto same_run = [this](const PastRun& run) {
-    return last_completed &&
-           std::chrono::abs(last_completed->since_epoch -
-                            run.time.since_epoch) < std::chrono::minutes(1);
-  };
-  if (last_completed && !has_complete_job &&
-      std::ranges::none_of(job.runs, same_run)) {
-    job.runs.emplace_back().time = *last_completed;
-  }
-  for (PastRun& run : job.runs) run.series.clear();
-  job.JudgeRuns(now);
-  if (job.health != JobHealth::kPaused) JudgeTimes(now, &job);
-  if (job.runs.empty()) job.Raise(JobHealth::kNew);
-  return job;
+  return !owners.empty();
 }
 
 std::vector<JobSummary> GuardedCronJobs::Summarize(WallTime now) const {
   std::vector<JobSummary> jobs;
   jobs.reserve(cronjobs_.size());
-  for (const auto& [name, one] : cronjobs_) jobs.push_back(one.Summarize(now));
+  for (const auto& [name, one] : cronjobs_) {
+    jobs.push_back(JudgeCronJob(one, now));
+  }
   return jobs;
 }
 

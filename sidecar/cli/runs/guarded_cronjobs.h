@@ -5,55 +5,36 @@
 #ifndef TENURE_CLI_RUNS_GUARDED_CRONJOBS_H_
 #define TENURE_CLI_RUNS_GUARDED_CRONJOBS_H_
 
-#include <chrono>
 #include <map>
 #include <nlohmann/json_fwd.hpp>
-#include <optional>
 #include <set>
 #include <string>
 #include <vector>
 
 #include "sidecar/base/instant.h"
+#include "sidecar/cli/runs/cronjob_verdict.h"
 #include "sidecar/cli/runs/job_summary.h"
-#include "sidecar/cron/schedule.h"
 
 namespace tenure::cli {
 
 class GuardedCronJobs {
  public:
   // These accept any such object. REQUIRES: a Job comes after its CronJob.
-  void AddCronJob(const nlohmann::json& object);
+  void AddCronJob(const nlohmann::json& object, WallTime now);
   void AddJob(const nlohmann::json& object);
   bool empty() const { return cronjobs_.empty(); }
 
-  // Takes the runs that belong to a CronJob out of `recorded`.
-  void Claim(JobSummary* recorded);
+  // Takes the runs that belong to a CronJob out of `recorded`. Returns whether
+  // a CronJob uses its lease or key.
+  bool Claim(JobSummary* recorded);
 
   std::vector<JobSummary> Summarize(WallTime now) const;
 
  private:
-  struct Job {
-    std::optional<PastRun> result;
-    bool ready = false;
-    std::set<PastRun::Outcome> recorded;  // by its pods, on a Lease
-  };
-  struct CronJob {
-    JobSummary Summarize(WallTime now) const;
-    void JudgeTimes(WallTime now, JobSummary* job) const;
-
-    JobSummary summary;
-    cron::Schedule schedule;
-    WallTime created;
-    std::optional<WallTime> last_scheduled;
-    std::optional<WallTime> last_completed;
-    std::chrono::seconds active_deadline{0};
-    std::map<std::string, Job> jobs;
-  };
-
   // Returns whether a CronJob's pod did the run, and adds that to `owners`.
   bool ClaimByPod(const PastRun& run, std::set<std::string>* owners);
 
-  std::map<std::string, CronJob> cronjobs_;
+  std::map<std::string, CronJobHistory> cronjobs_;
   std::map<std::string, std::string> owner_of_job_;
   // By the name of a lease, or by GROUP/KEY.
   std::map<std::string, std::set<std::string>> users_;

@@ -76,6 +76,7 @@ void JobSummary::JudgeRuns(WallTime now) {
       successes.push_back(&run);
       continue;
     }
+    if (run.retried) continue;
     if (!successes.empty() && successes.front()->series != run.series &&
         now.since_epoch - run.time.since_epoch > kFailureCountsFor) {
       continue;
@@ -112,6 +113,10 @@ std::string KindOfKey(std::string_view key) {
 
 std::string OverdueCause(WallTime owed, WallTime now) {
   return "was due " + AgeText(owed, now) + " ago";
+}
+
+std::string PauseAgeText(std::optional<WallTime> since, WallTime now) {
+  return since && *since <= now ? ", for at least " + AgeText(since, now) : "";
 }
 
 }  // namespace tenure::cli

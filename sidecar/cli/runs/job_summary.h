@@ -48,7 +48,8 @@ struct PastRun {
   std::string pod;
   // A success makes up only for the earlier failures of its own series.
   std::string series;
-  std::string id;  // empty: unknown
+  std::string id;        // empty: unknown
+  bool retried = false;  // its Job will try again
 };
 
 struct JobSummary {
@@ -69,6 +70,10 @@ struct JobSummary {
   std::size_t keys = 1;
   JobHealth health = JobHealth::kSucceeded;
   std::string cause;  // of its state, beyond `last_error`
+  // Nothing seems to use its record any more, so removing that is safe if the
+  // job is retired.
+  bool abandoned = false;
+  std::string remove_command;  // only if it is abandoned
   std::optional<WallTime> last_success;
   std::optional<WallTime> next;
   std::optional<PastRun> last_error;
@@ -81,6 +86,9 @@ std::string KindOfKey(std::string_view key);
 
 // The cause of an overdue job, whose first firing without a success is `owed`.
 std::string OverdueCause(WallTime owed, WallTime now);
+
+// Follows the cause of a pause that began at `since` or earlier.
+std::string PauseAgeText(std::optional<WallTime> since, WallTime now);
 
 }  // namespace tenure::cli
 

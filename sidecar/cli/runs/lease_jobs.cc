@@ -13,15 +13,18 @@
 #include "sidecar/authority/kernel/lease_record.h"
 #include "sidecar/base/instant.h"
 #include "sidecar/base/rfc3339.h"
+#include "sidecar/base/text.h"
 #include "sidecar/cli/group_listing.h"
 #include "sidecar/cli/lease_list.h"
 #include "sidecar/cli/lock_list.h"
 #include "sidecar/cli/runs/job_list.h"
 #include "sidecar/cli/runs/job_summary.h"
+#include "sidecar/cli/runs/managed_fields.h"
 #include "sidecar/cli/runs/run_list.h"
 #include "sidecar/group/earlier_runs.h"
 #include "sidecar/group/job_record.h"
 #include "sidecar/group/jobs/job_rules.h"
+#include "sidecar/group/jobs/job_verdict.h"
 #include "sidecar/group/names.h"
 #include "sidecar/http/json.h"
 #include "sidecar/kube/attempts_codec.h"
@@ -56,25 +59,6 @@ void AddResults(const group::JobRecord& record, JobSummary* job) {
   job->SortRuns();
 }
 
-// Whether a firing has had all its attempts, and neither it nor a later firing
-// has succeeded since.
-bool LastFiringFailed(const ListedJob& listed) {
-  const group::JobRecord& record = *listed.record;
-  const auto& open = record.current ? record.current : record.unfinished;
-  const bool goes_on = listed.state == ListedJob::State::kRunning ||
-                       listed.state == ListedJob::State::kRetrying;
-  WallTime served;
-  for (const group::JobResult& result : record.results) {
-    if (result.outcome == PastRun::Outcome::kSucceeded) {
-      served = std::max(served, result.scheduled);
-    }
-    if (result.scheduled <= served) continue;
-    if (result.outcome == PastRun::Outcome::kMissed) continue;
-    if (!goes_on || !open || open->scheduled != result.scheduled) return true;
-  }
-  return false;
-}
-
 void JudgeSchedule(const ListedJob& listed, WallTime now, JobSummary* job) {
   const group::JobRecord& record = *listed.record;
   if (listed.stalled_until) {
@@ -83,8 +67,11 @@ void JudgeSchedule(const ListedJob& listed, WallTime now, JobSummary* job) {
                    FormatSecondsTime(*listed.stalled_until) +
                    "; correct the clocks, then forget the job");
   }
-  if (record.paused)
-    return job->Raise(JobHealth::kPaused, "paused with `tenure runs pause`");
+  if (record.paused) {
+    // The pause has kept `next` from beginning.
+    return job->Raise(JobHealth::kPaused, "paused with `tenure runs pause`" +
+                                              PauseAgeText(record.next, now));
+  }
   const std::string late = OverdueCause(record.owed, now);
   std::string obstacle;
   if (listed.state == ListedJob::State::kRunning) {
@@ -95,19 +82,18 @@ void JudgeSchedule(const ListedJob& listed, WallTime now, JobSummary* job) {
     job->Raise(JobHealth::kDue, late + obstacle);
   } else if (listed.due_since) {
     obstacle = ", and no pod runs it";
+    job->abandoned = listed.overdue;
     job->Raise(JobHealth::kDue, late + obstacle);
   } else if (listed.state == ListedJob::State::kRetrying) {
     job->Raise(JobHealth::kRetrying);
-  } else if (!record.results.empty() && record.owed <= record.mark &&
-             std::ranges::max_element(record.results, {},
-                                      &group::JobResult::scheduled)
-                     ->outcome == PastRun::Outcome::kMissed) {
-    // After a pause, the missed firings are not owed.
+  } else if (group::MissedFiring(record)) {
     obstacle = ", and no pod began it in time";
     job->Raise(JobHealth::kMissed, late + obstacle);
   }
   if (listed.overdue) job->Raise(JobHealth::kOverdue, late + obstacle);
-  if (LastFiringFailed(listed)) job->Raise(JobHealth::kFailing, job->cause);
+  if (group::FailedFiring(record, now)) {
+    job->Raise(JobHealth::kFailing, job->cause);
+  }
   job->Raise(job->last_success ? JobHealth::kOk : JobHealth::kNew);
 }
 
@@ -168,6 +154,15 @@ JobSummary SummarizeRuns(const RunHistory& history) {
   return job;
 }
 
+// Whether the last run was that of a scheduled Job, whose pods are named
+// CRONJOB-MINUTES[-INDEX]-RANDOM.
+bool IsLeftByCronJob(const std::vector<PastRun>& runs) {
+  if (runs.empty()) return false;
+  std::string pod = std::ranges::max_element(runs, {}, &PastRun::time)->pod;
+  std::ranges::replace_if(pod, IsDigit, '0');
+  return pod.contains("-00000000-");
+}
+
 std::map<std::string, RunHistory> ByKindOfKey(const RunHistory& history) {
   std::map<std::string, RunHistory> kinds;
   for (const RunHistory::Run& one : history.runs) {
@@ -208,8 +203,15 @@ void LeaseJobs::Add(const nlohmann::json& lease, WallTime now) {
     job.kind = JobSummary::Kind::kLease;
     job.name = name;
     if (!record.paused.empty()) {
-      job.Raise(JobHealth::kPaused, "its lease is paused: " + record.paused);
+      const auto since = UnchangedSince(
+          lease, {"f:metadata", "f:annotations", "f:tenure.dev/paused"});
+      job.Raise(JobHealth::kPaused, "its lease is paused: " + record.paused +
+                                        PauseAgeText(since, now));
     }
+    job.abandoned =
+        record.paused.empty() && IsLeftByCronJob(job.runs) &&
+        (record.holder.empty() ||
+         !Renews(record.renew_time, record.duration_seconds.value_or(0), now));
   }
 }
 

@@ -46,7 +46,7 @@ constexpr ListedResource kLeaseResource{
 constexpr ListedResource kCronJobResource{
     "/apis/batch/v1", "CronJob", "cronjobs",
     [](const nlohmann::json& item, NamespaceJobs* to) {
-      to->cronjobs.AddCronJob(item);
+      to->cronjobs.AddCronJob(item, to->now);
     }};
 constexpr ListedResource kJobResource{
     "/apis/batch/v1", "Job", "jobs",
@@ -59,7 +59,7 @@ std::vector<JobSummary> SummarizeNamespace(bool complete,
   std::vector<JobSummary> jobs;
   for (JobSummary& job : found->leases.Summarize(found->now)) {
     if (job.kind != JobSummary::Kind::kSchedule && !IsProblem(job.health)) {
-      found->cronjobs.Claim(&job);
+      if (found->cronjobs.Claim(&job) || !complete) job.abandoned = false;
       if (job.runs.empty() && job.health != JobHealth::kRunning) continue;
       job.JudgeRuns(found->now);
     }

@@ -9,6 +9,7 @@
 #include <optional>
 #include <ranges>
 #include <string>
+#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -113,6 +114,17 @@ std::string ErrorOfJob(const JobSummary& job, WallTime now) {
             " ago: " + run->error;
   }
   return OneLine(text, 1024);
+}
+
+// Empty unless a shell would leave every word as it is.
+std::string PlainCommand(const std::vector<std::string>& words) {
+  const auto plain = [](char c) {
+    return IsDigit(c) || (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') ||
+           std::string_view("-_.,:/@+=").contains(c);
+  };
+  return std::ranges::all_of(words | std::views::join, plain)
+             ? Joined(words, " ")
+             : "";
 }
 
 const char* HealthColor(JobHealth health) {
@@ -222,10 +234,30 @@ nlohmann::ordered_json SummaryJson(const JobSummary& job) {
           {"nextFiring", time(job.next)},
           {"lastError", job.last_error ? job.last_error->error : ""},
           {"lastErrorTime", job.last_error ? time(job.last_error->time) : ""},
-          {"recent", std::move(recent)}};
+          {"recent", std::move(recent)},
+          {"removeCommand", job.remove_command}};
 }
 
 }  // namespace
+
+void AddRemoveCommands(const std::vector<std::string>& cluster_flags,
+                       JobOverview* overview) {
+  for (JobSummary& job : overview->jobs) {
+    if (!job.abandoned) continue;
+    const bool schedule = job.kind == JobSummary::Kind::kSchedule;
+    std::vector<std::string> words =
+        Split(schedule ? "tenure runs" : "kubectl", ' ');
+    words.insert(words.end(), cluster_flags.begin(), cluster_flags.end());
+    words.insert(words.end(), {"-n", job.name_space});
+    if (schedule) {
+      words.insert(words.end(),
+                   {"--group=" + job.group, "--lock=" + job.name, "forget"});
+    } else {
+      words.insert(words.end(), {"delete", "lease", job.name});
+    }
+    job.remove_command = PlainCommand(words);
+  }
+}
 
 std::string OverviewTable(const JobOverview& overview, std::size_t columns,
                           bool color) {
@@ -241,6 +273,10 @@ std::string OverviewTable(const JobOverview& overview, std::size_t columns,
   for (std::size_t i = 0; i < jobs.size(); ++i) {
     text += layout.Lines(rows[i + 1], ErrorOfJob(jobs[i], overview.now),
                          color ? HealthColor(jobs[i].health) : nullptr);
+    if (jobs[i].remove_command.empty()) continue;
+    // It is never wrapped, so that it can be copied.
+    if (columns == 0) text.pop_back();
+    text += "  if it is retired: " + jobs[i].remove_command + "\n";
   }
   return text + "\n" + OverviewTotals(overview) +
          "RECENT, newest last:  . succeeded  F failed  I interrupted  M "

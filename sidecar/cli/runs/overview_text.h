@@ -12,6 +12,11 @@
 
 namespace tenure::cli {
 
+// Sets the commands that remove abandoned jobs. `cluster_flags` are those by
+// which the user has chosen the cluster, such as "--context=prod".
+void AddRemoveCommands(const std::vector<std::string>& cluster_flags,
+                       JobOverview* overview);
+
 // A table and its totals. With 0 `columns`, each row is one line.
 // REQUIRES: there is a job.
 std::string OverviewTable(const JobOverview& overview, std::size_t columns,

@@ -334,10 +334,16 @@ int ListEveryJob(const config::ParsedFlags& flags, const Request& request,
         "--namespace: expected one; use -A, or one command for each namespace",
         kExitUsage);
   }
-  const Result<JobOverview> overview =
+  Result<JobOverview> overview =
       ReadOverview(client->name_space(), all, &client->api());
   if (!overview)
     return config::Refuse(overview.error().message, kExitUnreachable);
+  std::vector<std::string> cluster_flags;
+  for (const std::string name : {"kubeconfig", "context"}) {
+    if (!flags.given.contains(name)) continue;
+    cluster_flags.push_back("--" + name + "=" + flags.given.at(name).back());
+  }
+  AddRemoveCommands(cluster_flags, &*overview);
   std::string text;
   if (request.format != OutputFormat::kText) {
     text = DocumentText(OverviewJson(*overview), request.format);

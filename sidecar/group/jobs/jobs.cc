@@ -4,7 +4,9 @@
 #include <algorithm>
 #include <chrono>
 #include <cstddef>
+#include <memory>
 #include <utility>
+#include <vector>
 
 #include "sidecar/base/rfc3339.h"
 #include "sidecar/cron/warnings.h"
@@ -97,6 +99,7 @@ void Jobs::Advance(const std::string& lock) {
   }
   view_->jobs().Drop(lock);
   jobs_.erase(found);
+  PublishRecords();
 }
 
 Time Jobs::Act(Job* job) {
@@ -153,6 +156,7 @@ void Jobs::FollowRecord(Job* job) {
   std::ranges::for_each(job->callers, compare);
   if (job->turn) compare(*job->turn);
   if (!changed) return;
+  PublishRecords();
   job->delay = DelayAfter(record);
   if (record == nullptr) return;
   if (const auto until = StalledUntil(*record, context_->moment.wall)) {
@@ -162,6 +166,17 @@ void Jobs::FollowRecord(Job* job) {
              "right, use `tenure runs forget`",
          job);
   }
+}
+
+void Jobs::PublishRecords() {
+  std::vector<std::shared_ptr<const JobRecord>> records;
+  for (const auto& [lock, job] : jobs_) {
+    // An edited key could repeat a series, which fails the whole scrape.
+    const auto& record = job.known->record;
+    if (record != nullptr && record->key == job.key) records.push_back(record);
+  }
+  context_->stats.jobs =
+      std::make_shared<const decltype(records)>(std::move(records));
 }
 
 // After a failure, another pod goes first.

@@ -103,6 +103,7 @@ class Jobs {
   static std::string NameOfSchedule(const Call& call);
   Time Act(Job* job);
   void FollowRecord(Job* job);
+  void PublishRecords();
   Duration DelayAfter(const JobRecord* record);
   Declaration DeclarationOf(const Job& job, const Call& call) const;
   Duration UntilDue(const Job& job, const Call& call) const;

@@ -145,6 +145,76 @@ data:
      },
      "panels": [
       {
+       "id": 9,
+       "type": "timeseries",
+       "title": "Which scheduled job has not done its work?",
+       "description": "1 from a firing that ended without success or is overdue, until the job succeeds. `tenure runs -A` shows the cause.",
+       "datasource": {
+        "type": "prometheus",
+        "uid": "${datasource}"
+       },
+       "gridPos": {
+        "h": 8,
+        "w": 12,
+        "x": 0,
+        "y": 0
+       },
+       "fieldConfig": {
+        "defaults": {
+         "unit": "short",
+         "min": 0,
+         "decimals": 0,
+         "custom": {
+          "axisLabel": "1: not done",
+          "axisSoftMax": 1,
+          "lineInterpolation": "stepAfter"
+         }
+        },
+        "overrides": []
+       },
+       "targets": [
+        {
+         "refId": "A",
+         "expr": "(max by (namespace, group, key) (tenure_job_undone_firing_timestamp_seconds{namespace=~\"$namespace\",group=~\"$group\"}) or max by (namespace, group, key) (last_over_time(tenure_job_undone_firing_timestamp_seconds{namespace=~\"$namespace\",group=~\"$group\"}[1h]))) > bool max by (namespace, group, key) (max_over_time(tenure_job_done_firing_timestamp_seconds{namespace=~\"$namespace\",group=~\"$group\"}[1h]))",
+         "legendFormat": "{{namespace}}/{{group}}/{{key}}"
+        }
+       ]
+      },
+      {
+       "id": 10,
+       "type": "timeseries",
+       "title": "How long does each scheduled job take?",
+       "description": "The duration of its last attempt that succeeded or failed.",
+       "datasource": {
+        "type": "prometheus",
+        "uid": "${datasource}"
+       },
+       "gridPos": {
+        "h": 8,
+        "w": 12,
+        "x": 12,
+        "y": 0
+       },
+       "fieldConfig": {
+        "defaults": {
+         "unit": "s",
+         "min": 0,
+         "custom": {
+          "axisLabel": "last attempt",
+          "lineInterpolation": "stepAfter"
+         }
+        },
+        "overrides": []
+       },
+       "targets": [
+        {
+         "refId": "A",
+         "expr": "max by (namespace, group, key) (tenure_job_last_duration_seconds{namespace=~\"$namespace\",group=~\"$group\"})",
+         "legendFormat": "{{namespace}}/{{group}}/{{key}}"
+        }
+       ]
+      },
+      {
        "id": 1,
        "type": "timeseries",
        "title": "Did a scheduled job fail?",
@@ -157,7 +227,7 @@ data:
         "h": 8,
         "w": 12,
         "x": 0,
-        "y": 0
+        "y": 8
        },
        "fieldConfig": {
         "defaults": {
@@ -198,7 +268,7 @@ data:
         "h": 8,
         "w": 12,
         "x": 12,
-        "y": 0
+        "y": 8
        },
        "fieldConfig": {
         "defaults": {
@@ -234,7 +304,7 @@ data:
         "h": 8,
         "w": 12,
         "x": 0,
-        "y": 8
+        "y": 16
        },
        "fieldConfig": {
         "defaults": {
@@ -270,7 +340,7 @@ data:
         "h": 8,
         "w": 12,
         "x": 12,
-        "y": 8
+        "y": 16
        },
        "fieldConfig": {
         "defaults": {
@@ -316,7 +386,7 @@ data:
         "h": 8,
         "w": 12,
         "x": 0,
-        "y": 16
+        "y": 24
        },
        "fieldConfig": {
         "defaults": {
@@ -352,7 +422,7 @@ data:
         "h": 8,
         "w": 12,
         "x": 12,
-        "y": 16
+        "y": 24
        },
        "fieldConfig": {
         "defaults": {
@@ -382,7 +452,7 @@ data:
         "h": 8,
         "w": 12,
         "x": 0,
-        "y": 24
+        "y": 32
        },
        "fieldConfig": {
         "defaults": {
@@ -412,7 +482,7 @@ data:
         "h": 8,
         "w": 12,
         "x": 12,
-        "y": 24
+        "y": 32
        },
        "fieldConfig": {
         "defaults": {
@@ -1216,6 +1286,17 @@ spec:
       expr: time() - max by (namespace, group, key) ( label_replace(label_replace(last_over_time(tenure_job_overdue_timestamp_seconds[3m]),
         "namespace", "$1", "exported_namespace", "(.*)"), "group", "$1", "name", "(.*)[.]runs") ) > 0
       for: 5m
+      labels:
+        severity: critical
+    - alert: TenureJobNotDone
+      annotations:
+        description: A firing ended without success or is overdue, and none has succeeded since. `tenure
+          runs -n {{ $labels.namespace }}` shows the cause.
+        summary: The job {{ $labels.key }} of the group {{ $labels.group }} in {{ $labels.namespace }}
+          has not done its work
+      expr: ( max by (namespace, group, key) (tenure_job_undone_firing_timestamp_seconds) or max by (namespace,
+        group, key) (last_over_time(tenure_job_undone_firing_timestamp_seconds[1h])) ) > max by (namespace,
+        group, key) (max_over_time(tenure_job_done_firing_timestamp_seconds[1h]))
       labels:
         severity: critical
     - alert: TenureJobFailed

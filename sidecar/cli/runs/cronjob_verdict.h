@@ -1,0 +1,60 @@
+// CronJobHistory: what the API server shows of one CronJob, and the verdict on
+// it. docs/operations/monitoring.md states the rules.
+//
+// Kubernetes deletes finished Jobs, and then keeps only the time of the last
+// completion. A missing Job therefore proves neither success nor failure.
+//
+// Thread safety: values and pure functions.
+#ifndef TENURE_CLI_RUNS_CRONJOB_VERDICT_H_
+#define TENURE_CLI_RUNS_CRONJOB_VERDICT_H_
+
+#include <chrono>
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "sidecar/base/instant.h"
+#include "sidecar/cli/runs/job_summary.h"
+#include "sidecar/cron/schedule.h"
+
+namespace tenure::cli {
+
+// A Kubernetes Job.
+struct BatchJob {
+  enum class Pods {
+    kNone,     // they have ended, or cannot be created
+    kWaiting,  // none is ready, or the Job is suspended in a queue
+    kStopping,
+    kReady,
+  };
+
+  std::string name;
+  WallTime created;
+  WallTime started;
+  WallTime changed;  // its status
+  Pods pods = Pods::kNone;
+  bool has_failed_pod = false;
+  // A failure is certain before the Job has ended.
+  std::optional<PastRun> result;
+  std::optional<WallTime> ended;
+  std::vector<PastRun> recorded;  // by its pods, on a Lease
+};
+
+struct CronJobHistory {
+  // Its `runs` are those whose Job is not listed.
+  JobSummary summary;
+  cron::Schedule schedule;
+  WallTime created;
+  std::optional<WallTime> last_scheduled;
+  std::optional<WallTime> last_completed;
+  std::chrono::seconds active_deadline{0};
+  bool indexed = false;
+  std::map<std::string, BatchJob> jobs;  // by name
+};
+
+JobSummary JudgeCronJob(const CronJobHistory& history, WallTime now);
+
+}  // namespace tenure::cli
+
+#endif  // TENURE_CLI_RUNS_CRONJOB_VERDICT_H_

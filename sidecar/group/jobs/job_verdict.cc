@@ -1,0 +1,58 @@
+#include "sidecar/group/jobs/job_verdict.h"
+
+#include <algorithm>
+#include <optional>
+
+#include "sidecar/base/instant.h"
+#include "sidecar/group/job_record.h"
+#include "sidecar/group/jobs/job_rules.h"
+
+namespace tenure::group {
+namespace {
+
+bool HasAttemptsLeft(const JobRecord& record, WallTime scheduled,
+                     WallTime now) {
+  if (record.unfinished && record.unfinished->scheduled == scheduled) {
+    return true;
+  }
+  return record.current && record.current->scheduled == scheduled &&
+         (IsRunning(record) || now < record.current->until);
+}
+
+}  // namespace
+
+std::optional<WallTime> FailedFiring(const JobRecord& record, WallTime now) {
+  WallTime served;
+  std::optional<WallTime> failed;
+  for (const JobResult& result : record.results) {
+    if (result.outcome == JobResult::Outcome::kSucceeded) {
+      served = std::max(served, result.scheduled);
+    } else if (result.outcome != JobResult::Outcome::kMissed &&
+               result.scheduled > served &&
+               !HasAttemptsLeft(record, result.scheduled, now)) {
+      failed = std::max(failed, std::optional(result.scheduled));
+    }
+  }
+  return failed;
+}
+
+std::optional<WallTime> MissedFiring(const JobRecord& record) {
+  // After a pause, the missed firings are not owed.
+  if (record.current || record.results.empty() || record.owed > record.mark) {
+    return std::nullopt;
+  }
+  const JobResult& last =
+      *std::ranges::max_element(record.results, {}, &JobResult::scheduled);
+  if (last.outcome != JobResult::Outcome::kMissed) return std::nullopt;
+  return last.scheduled;
+}
+
+std::optional<WallTime> UndoneFiring(const JobRecord& record, WallTime now) {
+  const std::optional<WallTime> overdue_at = OverdueAt(record);
+  if (!overdue_at) return std::nullopt;
+  std::optional<WallTime> overdue;
+  if (*overdue_at <= now) overdue = std::max(record.owed, record.mark);
+  return std::max({FailedFiring(record, now), MissedFiring(record), overdue});
+}
+
+}  // namespace tenure::group

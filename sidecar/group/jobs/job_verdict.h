@@ -1,0 +1,29 @@
+// Whether a scheduled job's work is missing, as functions of its record.
+// `tenure runs` and the metrics share them, so that the alert agrees with the
+// overview.
+//
+// Thread safety: pure functions.
+#ifndef TENURE_GROUP_JOBS_JOB_VERDICT_H_
+#define TENURE_GROUP_JOBS_JOB_VERDICT_H_
+
+#include <optional>
+
+#include "sidecar/base/instant.h"
+#include "sidecar/group/job_record.h"
+
+namespace tenure::group {
+
+// Each returns a scheduled time, unless that firing or a later one has
+// succeeded.
+
+// The newest firing that has had all its attempts.
+std::optional<WallTime> FailedFiring(const JobRecord& record, WallTime now);
+// The last firing, if no pod began it in time.
+std::optional<WallTime> MissedFiring(const JobRecord& record);
+// The newest one that has failed, was missed or is overdue. Nothing while the
+// job is paused.
+std::optional<WallTime> UndoneFiring(const JobRecord& record, WallTime now);
+
+}  // namespace tenure::group
+
+#endif  // TENURE_GROUP_JOBS_JOB_VERDICT_H_

@@ -1,0 +1,99 @@
+// Which firing of a job counts as undone, and the records that a member
+// exports.
+#include "sidecar/group/jobs/job_verdict.h"
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <optional>
+
+#include "sidecar/base/instant.h"
+#include "sidecar/group/job_record.h"
+#include "tests/unit/group/job_scene.h"
+
+namespace tenure::group {
+namespace {
+
+class JobVerdict : public ScheduledJob {
+ protected:
+  std::optional<WallTime> Undone() {
+    return UndoneFiring(*stats().jobs->at(0), now.wall);
+  }
+};
+
+TEST_F(JobVerdict, AFailureLastsUntilALaterSuccess) {
+  const WallTime first = Begin().value().facts.firing.scheduled;
+  EXPECT_EQ(Undone(), std::nullopt);
+  Report(3, "");
+  EXPECT_EQ(Undone(), first);
+  Declare("2");
+  Pass(1min);
+  EXPECT_EQ(Undone(), first);
+  Unlock("2");
+  EXPECT_EQ(Undone(), std::nullopt);
+}
+
+TEST_F(JobVerdict, AKilledFiringIsUndoneOnlyWithoutAttemptsLeft) {
+  spec_.resumes = 1;
+  const WallTime first = Begin().value().facts.firing.scheduled;
+  Report(137, "");
+  EXPECT_EQ(Undone(), std::nullopt);
+  EXPECT_EQ(FailedFiring(Record(), WallIn(1min)), first);
+  Declare("2");
+  Pass(31s);
+  EXPECT_EQ(FailedFiring(Record(), WallIn(1min)), std::nullopt);
+  Unlock("2", 137);
+  EXPECT_EQ(Undone(), first);
+}
+
+TEST_F(JobVerdict, ARequestedRunHasAttemptsLeftOnlyForItsOwnTime) {
+  Begin();
+  Report(3, "");
+  JobRecord record = Record();
+  record.unfinished.emplace(Firing{});
+  EXPECT_EQ(FailedFiring(record, now.wall), Newest().scheduled);
+  record.unfinished->scheduled = Newest().scheduled;
+  EXPECT_EQ(FailedFiring(record, now.wall), std::nullopt);
+}
+
+TEST_F(JobVerdict, AHungFiringIsUndoneOnceItIsOverdueUnlessItIsPaused) {
+  const WallTime first = Begin().value().facts.firing.scheduled;
+  Pass(1h - 1s);
+  EXPECT_EQ(Undone(), std::nullopt);
+  Pass(1s);
+  EXPECT_EQ(Undone(), first);
+  JobRecord record = Record();
+  record.paused = true;
+  Edit(record);
+  EXPECT_EQ(Undone(), std::nullopt);
+}
+
+TEST_F(JobVerdict, AMissedFiringIsUndoneUnlessAPauseHasCausedIt) {
+  Declare("1");
+  JobRecord record = Record();
+  EXPECT_EQ(Undone(), std::nullopt);
+  JobResult& missed = record.results.emplace_back();
+  missed.outcome = JobResult::Outcome::kMissed;
+  missed.scheduled = record.mark = now.wall;
+  EXPECT_EQ(UndoneFiring(record, now.wall), std::nullopt);
+  record.owed = now.wall;
+  EXPECT_EQ(UndoneFiring(record, now.wall), now.wall);
+}
+
+TEST_F(JobVerdict, OnlyDeclaredJobsWithTheirOwnKeyAreExported) {
+  Begin();
+  Report(0, "");
+  EXPECT_EQ(stats().jobs->size(), 1U);
+  const JobRecord intact = Record();
+  JobRecord edited = intact;
+  edited.key = "b";
+  Edit(edited);
+  EXPECT_THAT(*stats().jobs, testing::IsEmpty());
+  Edit(intact);
+  EXPECT_EQ(stats().jobs->size(), 1U);
+  Pass(61s);
+  EXPECT_THAT(*stats().jobs, testing::IsEmpty());
+}
+
+}  // namespace
+}  // namespace tenure::group
