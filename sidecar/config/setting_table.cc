@@ -72,6 +72,9 @@ const auto kTable = std::to_array<SettingSpec>({
      "Report a lock as busy while its holder has stopped renewing and is not "
      "proved dead yet. A try then skips its work, although nobody may be doing "
      "it."},
+    {kGroup, "keep-lost-locks", 0, &Settings::keep_lost_locks, "", "",
+     "After a lock is lost, as in an API server outage, keep its key busy "
+     "until its caller unlocks or disconnects."},
 
     {kTimes, "preset", 0, &Settings::preset, "NAME", "",
      "Lease duration, renew deadline and renew interval together: fast is "

@@ -39,6 +39,7 @@ struct Settings {
   std::int64_t max_shards = 0;  // 0: no limit
   std::int64_t generation_offset = 0;
   bool busy_until_proof = false;
+  bool keep_lost_locks = false;
 
   // Times; unset: from the preset, or derived.
   std::string preset = "default";

@@ -150,12 +150,12 @@ void GroupGrants::Acquire(const std::string& grant, const Call& call,
   asked.run = call.grant.run;
   asked.watched = call.route != Route::kJoin && call.grant.watched;
   asked.job = call.grant.job;
+  asked.keep = call.grant.keep;
   if (asked.run.empty() && asked.job == nullptr) {
     return Submit(std::move(asked), std::move(done),
                   call.grant.busy_until_proof);
   }
   if (call.grant.bind) asked.lapse = call.grant.lapse;
-  asked.keep = call.grant.keep;
   if (asked.job != nullptr) {
     asked.verb = Verb::kSchedule;
     asked.confirms = call.grant.lapse != group::Lapse::kNo;

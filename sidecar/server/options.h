@@ -70,6 +70,7 @@ struct LocalServerOptions {
   Duration hand_over_timeout = std::chrono::seconds(45);
   bool take_turns = false;        // leaving a term releases it
   bool busy_until_proof = false;  // for every lock; see GrantParameters
+  bool keep_lost_locks = false;   // the bound ones
   // For --await-decision: how long /decidedz can fail. 0 without that flag.
   Duration decision_timeout{0};
   std::string group;

@@ -168,6 +168,31 @@ def test_a_frozen_process_loses_its_lock(member, caller, language):
 
 
 @pytest.mark.thorough
+@pytest.mark.parametrize("end", ["leaves", "dies"])
+def test_with_the_setting_a_lost_lock_is_kept_until_its_block_ends(
+    member, caller, dev, language, end
+):
+    if language == "shell":
+        pytest.skip("a shell's lock is not bound to a connection")
+    times = "--lease-duration=6s", "--renew-deadline=4s", "--renew-interval=1s"
+    pods = [member(name, "--keep-lost-locks", times=times) for name in ("one", "two")]
+    first, second = map(caller, pods)
+    generation, _ = take(first, "a")
+    second.tell("lock a forever 0")
+    dev.fault("fail", status=500)
+    time.sleep(8)
+    dev.heal()
+    assert second.is_silent(12)
+    assert first.hear() == "ended"
+    assert first.say("call a").startswith("a not held")
+    if end == "leaves":
+        assert first.say("leave").startswith("not held")
+    else:
+        first.signal(signal.SIGKILL)
+    assert locked(second.hear(), "a")[0] > generation
+
+
+@pytest.mark.thorough
 def test_one_process_holds_a_thousand_locks(member, caller, dev, language):
     if language == "shell":
         pytest.skip("a shell holds one lock")

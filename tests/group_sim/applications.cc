@@ -82,8 +82,9 @@ void Locker::Lock(const Job& job) {
   call.hold = job.hold;
   call.run = job.run;
   call.keep = bound_ = job.keeps_key;
-  if (job.keeps_key) call.lapse = group::Lapse::kNo;
+  if (job.keeps_key && !job.run.empty()) call.lapse = group::Lapse::kNo;
   fails_ = job.fails;
+  ignores_loss_ = job.ignores_loss;
   lost_ = false;
   if (habits_.on_asked) habits_.on_asked();
   sidecar_->Submit(call, &thread_, [this, job](const group::Reply& reply) {
@@ -129,6 +130,11 @@ void Locker::Work(TrueTime until) {
         if (reply.outcome == Outcome::kOk) return Work(until);
         cluster_->checker.Count("lockLost");
         lost_ = true;
+        if (ignores_loss_) {
+          return thread_.In(
+              std::max<Duration>(until - cluster_->queue.now(), 0s),
+              [this] { Work(0s); });
+        }
         // A slow application uses the time that it was given before.
         thread_.In(cluster_->chance.LongTail(1s, 16s), [this] { Work(0s); });
       });

@@ -62,8 +62,9 @@ struct Job {
   std::string run{};  // its id, if it is to be done once
   // NOLINTEND(readability-redundant-member-init)
   Duration work{0};
-  bool fails = false;      // so its unlock ends the hold
-  bool keeps_key = false;  // a bound run, which reports even after a loss
+  bool fails = false;         // so its unlock ends the hold
+  bool keeps_key = false;     // it is bound, and reports even after a loss
+  bool ignores_loss = false;  // it works to its end
 };
 
 class Locker : public Application {
@@ -84,6 +85,7 @@ class Locker : public Application {
   }
 
   std::int64_t granted() const { return granted_; }
+  bool working() const { return working_ && !thread_.dead(); }
   bool in_run() const { return working_ && grant_.starts_with("once"); }
 
  private:
@@ -94,6 +96,7 @@ class Locker : public Application {
   const Habits habits_;
   std::int64_t granted_ = 0;
   bool fails_ = false;
+  bool ignores_loss_ = false;
   bool working_ = false;
   bool lost_ = false;
   TrueTime prolonged_until_{0};

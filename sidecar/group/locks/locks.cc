@@ -1,10 +1,16 @@
 #include "sidecar/group/locks/locks.h"
 
 #include <algorithm>
+#include <chrono>
 #include <string>
 #include <utility>
 
 namespace tenure::group {
+namespace {
+
+constexpr Duration kWarnIfKeptFor = std::chrono::minutes(1);
+
+}  // namespace
 
 bool Locks::Admit(const Call& call) {
   if (!grants_->Admit(call)) return false;
@@ -29,6 +35,7 @@ void Locks::ChangeHold(const Call& call) {
 
 LockGrant::LockGrant(Grants* grants, Locks* locks, const Call& call)
     : Grant(grants, grants->context()->names.Lock(call.key), call),
+      keep_(call.keep),
       locks_(locks),
       hold_(call.hold) {}
 
@@ -62,6 +69,38 @@ void LockGrant::OnAwarded(const Object& sent, const Object& /*record*/) {
   // The next caller of this pod queues behind the other pods.
   locks_->tickets().End(name());
   OnLocked();
+}
+
+void LockGrant::Lose(const char* why) {
+  // Otherwise the grant may be destroyed.
+  const bool worked = state() == State::kHeld && lost() == nullptr;
+  Grant::Lose(why);
+  if (worked && KeepsKey()) BeginKeepingKey();
+}
+
+// While the member is not held, even a caller that asks gets no promise, so the
+// lapse does not show that it is silent.
+void LockGrant::OnLapsed() {
+  if (!KeepsKey() || context_->MemberIsHeld()) End();
+}
+
+void LockGrant::Advance() {
+  FollowKeptKey();
+  Grant::Advance();
+}
+
+void LockGrant::BeginKeepingKey() { warn_at_ = context_->now + kWarnIfKeptFor; }
+
+void LockGrant::FollowKeptKey() {
+  if (context_->now < warn_at_) return WakeAt(warn_at_);
+  warn_at_ = kNever;
+  WarnOfKeptKey();
+}
+
+void LockGrant::WarnOfKeptKey() {
+  context_->Warn("A lost lock has kept its key for a minute", name(),
+                 "the caller of " + facts_.key +
+                     " was told to stop, and has not unlocked it");
 }
 
 std::int64_t* LockGrant::Gauge() const {

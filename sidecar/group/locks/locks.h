@@ -41,6 +41,8 @@ class LockGrant : public Grant {
   bool AdmitCreation() override;
   void Describe(Object* record) const override;
   std::int64_t* Gauge() const override;
+  void Lose(const char* why) override;
+  void Advance() override;
   virtual bool MayChangeHold() const {
     return state() == State::kHeld && lost() == nullptr;
   }
@@ -48,10 +50,23 @@ class LockGrant : public Grant {
  protected:
   void OnAwarded(const Object& sent, const Object& record) override;
   virtual void OnLocked() { Confirm(); }
+  // S17: its record stays after a loss, until its work has ended. Until it is
+  // lost, a plain lock lapses as any other.
+  virtual bool KeepsKey() const { return keep_ && lost() != nullptr; }
+  bool Lapses() const override { return !KeepsKey() && Grant::Lapses(); }
+  void OnLapsed() override;
+
+  // O6: these waits have no limit, so they must not be silent.
+  void BeginKeepingKey();
+  void FollowKeptKey();
+  virtual void WarnOfKeptKey();
+
+  const bool keep_;
 
  private:
   Locks* const locks_;
   const HoldLimits hold_;
+  Time warn_at_ = kNever;  // if it still keeps its key then
 };
 
 }  // namespace tenure::group

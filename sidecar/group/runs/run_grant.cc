@@ -12,7 +12,6 @@ namespace {
 
 // Released clients wait this long for the reply to a success.
 constexpr Duration kReplyWithin = std::chrono::seconds(30);
-constexpr Duration kWarnIfKeptFor = std::chrono::minutes(1);
 constexpr int kKilled = 137;
 
 }  // namespace
@@ -52,9 +51,6 @@ void RunGrant::Skip(WallTime ended) {
 void RunGrant::Lose(const char* why) {
   // A run that has ended under its grant is still recorded.
   if (state() == State::kRecording) return;
-  if (state() == State::kHeld && lost() == nullptr && KeepsKey()) {
-    warn_at_ = context_->now + kWarnIfKeptFor;
-  }
   LockGrant::Lose(why);
 }
 
@@ -81,7 +77,7 @@ void RunGrant::BeginRecording(std::uint64_t call, int code) {
   unlock_ = call;
   reply_at_ = now + (code == 0 ? kReplyWithin : kUnlockWithin);
   record_by_ = now + TimeToRecord();
-  warn_at_ = now + kWarnIfKeptFor;
+  BeginKeepingKey();
   if (code == 0 && lost() != nullptr) OnLateSuccess();
   SetState(State::kRecording);
 }
@@ -91,9 +87,9 @@ void RunGrant::Finish(Reply::Outcome outcome, std::string text) {
 }
 
 void RunGrant::Advance() {
-  WarnIfKept();
-  if (state() == State::kRecording) return AwaitRecording();
-  LockGrant::Advance();
+  if (state() != State::kRecording) return LockGrant::Advance();
+  FollowKeptKey();
+  AwaitRecording();
 }
 
 Duration RunGrant::TimeToRecord() const {
@@ -143,10 +139,7 @@ std::string RunGrant::UnrecordedText() const {
          "; it may run again" + (error ? ": " + error->message : "");
 }
 
-// O6: these waits have no limit, so they must not be silent.
-void RunGrant::WarnIfKept() {
-  if (context_->now < warn_at_) return WakeAt(warn_at_);
-  warn_at_ = kNever;
+void RunGrant::WarnOfKeptKey() {
   context_->Warn("A run has kept its key for a minute", name(),
                  "run " + run_ + " of " + facts_.key +
                      (state() == State::kRecording

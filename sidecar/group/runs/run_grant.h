@@ -19,10 +19,7 @@ class RunGrant : public LockGrant {
   // `warnings` limits those about the write limit, for all runs.
   RunGrant(Grants* grants, Locks* locks, WarningLimit* warnings,
            const Call& call)
-      : LockGrant(grants, locks, call),
-        run_(call.run),
-        warnings_(warnings),
-        keep_(call.keep) {}
+      : LockGrant(grants, locks, call), run_(call.run), warnings_(warnings) {}
 
   const std::string& run() const { return run_; }
   // These two require the state kRecording, and that no proof is awaited.
@@ -48,7 +45,6 @@ class RunGrant : public LockGrant {
  protected:
   void OnLocked() override { SetState(State::kVerifying); }
   void Changed() override;
-  bool Lapses() const override { return !KeepsKey() && LockGrant::Lapses(); }
   void OnLapsed() override;
   // Whether it keeps its lock, without a limit, until its result is stored.
   virtual bool AwaitsStorage() const { return KeepsKey(); }
@@ -58,8 +54,7 @@ class RunGrant : public LockGrant {
   std::string run_;  // its id
 
  private:
-  // S17: its record stays after a loss, until its work has ended.
-  bool KeepsKey() const { return keep_ && lapse_ == Lapse::kNo; }
+  bool KeepsKey() const override { return keep_ && lapse_ == Lapse::kNo; }
   void BeginRecording(std::uint64_t call, int code);
   void AwaitRecording();
   void RepeatUnlock(std::uint64_t call);
@@ -67,12 +62,10 @@ class RunGrant : public LockGrant {
   Reply::Outcome UnrecordedOutcome() const;
   std::string UnrecordedText() const;
   Duration TimeToRecord() const;
-  void WarnIfKept();
+  void WarnOfKeptKey() override;
 
   WarningLimit* const warnings_;
-  const bool keep_;
-  bool paced_ = false;     // the limit on the bytes of runs has admitted it
-  Time warn_at_ = kNever;  // if it still keeps its key then
+  bool paced_ = false;  // the limit on the bytes of runs has admitted it
   // Once its work has ended.
   int code_ = 0;
   std::uint64_t unlock_ = 0;  // the call; 0: no reply is owed

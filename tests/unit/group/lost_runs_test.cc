@@ -151,16 +151,6 @@ TEST_F(S22LostRun, ARunThatWasNotLostIsRecordedWithoutARead) {
   EXPECT_THAT(TakeSent(), ElementsAre("update g.runs.10", "delete g.lock.a2"));
 }
 
-TEST_F(S22LostRun, ALockWithoutARunCannotKeepItsKey) {
-  Call call = RunCall("2", "", "b");
-  call.lapse = Lapse::kNo;
-  call.keep = true;
-  EXPECT_EQ(Submit(call).value().outcome, Outcome::kOk);
-  BeginNewTerm();
-  Pass(kW);
-  EXPECT_FALSE(Has("g.lock.b"));
-}
-
 using FiringInAnOutage = ScheduledJob;
 
 TEST_F(FiringInAnOutage, ReachesItsCallerAsSoonAsTheMemberRenews) {
