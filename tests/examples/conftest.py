@@ -71,8 +71,8 @@ def sockets(sidecar):  # noqa: F811
 def member(sidecar):  # noqa: F811
     """Starts a sidecar of the group `shop`. By default, a busy machine costs it no lock."""
 
-    def start(name, *flags, times=("--preset", "default")):
-        made = sidecar(name, "--group", "shop", *flags, times=times)
+    def start(name, *flags, times=("--preset", "default"), **options):
+        made = sidecar(name, "--group", "shop", *flags, times=times, **options)
         eventually(lambda: made.certainty() != "unreachable")
         eventually(lambda: made.get("/v1/locks").json()["fresh"])
         return made

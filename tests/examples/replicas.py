@@ -44,8 +44,9 @@ class Replicas(Terminal):
         (self.folder / name).write_text(text)
         (self.folder / name).chmod(0o755)
 
-    def add(self, name, command):
-        sidecar = self._member(name)
+    def add(self, name, command, *flags, **options):
+        """`flags`, `options`: those of its sidecar."""
+        sidecar = self._member(name, *flags, **options)
         program = self._shell(
             f"exec {command}", POD=name,
             TENURE_SOCKET=sidecar.status_socket, TENURE_CONTROL_SOCKET=sidecar.control_socket,

@@ -59,13 +59,14 @@ def create(replicas, heading):
     replicas.write(name, on_request(text))
 
 
-def injected(replicas, heading, index=0, without=()):
+def injected(replicas, heading, without=(), command=None):
     """The command that `tenure inject` makes of the guide's manifest with a recipe's changes."""
     manifest = manual.blocks(GUIDE, "Run a script in three replicas")[0][2]
     account, deployment = yaml.safe_load_all(on_request(manifest))
-    changes = yaml.safe_load(manual.blocks(GUIDE, heading)[index][2])
+    changes = yaml.safe_load(manual.blocks(GUIDE, heading)[0][2])
     pod = deployment["spec"]["template"]
-    pod["spec"]["containers"][0]["command"] = changes.pop("command")
+    pod["spec"]["containers"][0]["command"] = command or changes["command"]
+    del changes["command"]
     pod["metadata"]["annotations"] |= changes
     for name in without:
         del pod["metadata"]["annotations"][f"tenure.dev/{name}"]
@@ -76,6 +77,19 @@ def injected(replicas, heading, index=0, without=()):
     (container,) = deployment["spec"]["template"]["spec"]["containers"]
     variables = [f"{v['name']}={v['value']}" for v in container["env"] if "SOCKET" not in v["name"]]
     return shlex.join(["env", *variables, "tenure", *container["command"][1:]])
+
+
+def daemon_pods(replicas, command=None):
+    """Returns a function that adds a pod of the recipe for daemons, by its name."""
+    line = injected(replicas, DAEMONS, ["group", "exec-flags", "schedule", "time-zone"], command)
+    notes = yaml.safe_load(manual.blocks(GUIDE, DAEMONS)[0][2])
+    flags = "--lease", notes["tenure.dev/lease"], notes["tenure.dev/flags"], "--absent-lease=take"
+
+    def add(name):
+        own = line.replace("/run/tenure-probe", str(replicas.folder / name))
+        return replicas.add(name, own, *flags, environment={"POD_TEMPLATE_HASH": "6d5f7c9b8"})
+
+    return add
 
 
 def finish_later(replicas):
@@ -193,10 +207,11 @@ def test_a_crontab_runs_in_one_pod_at_a_time(replicas):
     replicas.write("bill", SCRIPT)
     each_second = "* * * * * * *"
     replicas.write("crontab", f"{each_second} ./bill\n{each_second} echo $POD tick >> events\n")
-    command = injected(replicas, DAEMONS, 1, without=["schedule", "time-zone"])
-    old = replicas.add("old", command)
+    assert "`command: [supercronic, ./crontab]`" in (manual.ROOT / GUIDE).read_text()
+    add = daemon_pods(replicas, ["supercronic", "./crontab"])
+    old = add("old")
     replicas.wait_for_event("old began")
-    replicas.add("new", command)
+    add("new")
     replicas.wait_for_event("old tick", replicas.events().count("old tick") + 3)
     old.delete(lambda: finish_later(replicas))
     replicas.wait_for_event("new ended")
@@ -210,10 +225,10 @@ def test_laravel_runs_each_minute_beside_a_slow_task_and_after_a_rollout(replica
     need("php", what="the recipe for Laravel")
     shutil.copytree(pathlib.Path(__file__).parent / "laravel", replicas.folder, dirs_exist_ok=True)
     replicas.run("mkdir -p bootstrap/cache; php artisan schedule:list")
-    command = injected(replicas, DAEMONS, 0, without=["schedule", "time-zone"])
-    old = replicas.add("old", command)
+    add = daemon_pods(replicas)
+    old = add("old")
     replicas.wait_for_event("old done")
-    replicas.add("new", command)
+    add("new")
     replicas.wait_for_event("old done", 2)
     mutexes = replicas.folder / "storage"
     replicas.wait_for(lambda: not any(mutexes.glob("??/??/*")))
