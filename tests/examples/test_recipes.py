@@ -75,7 +75,8 @@ def injected(replicas, heading, without=(), command=None):
     objects = yaml.safe_load_all((replicas.folder / "out.yaml").read_text())
     (deployment,) = [each for each in objects if each["kind"] == "Deployment"]
     (container,) = deployment["spec"]["template"]["spec"]["containers"]
-    variables = [f"{v['name']}={v['value']}" for v in container["env"] if "SOCKET" not in v["name"]]
+    given = [v for v in container["env"] if "value" in v and "SOCKET" not in v["name"]]
+    variables = [f"{v['name']}={v['value']}" for v in given]
     return shlex.join(["env", *variables, "tenure", *container["command"][1:]])
 
 
