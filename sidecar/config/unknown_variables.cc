@@ -36,7 +36,8 @@ constexpr std::string_view kOthers[] = {"CONFIG",
                                         "REQUIRE_EXECUTABLE",
                                         "TRIAL_GRACE_SECONDS"};
 // The client libraries read these.
-constexpr std::string_view kOfClients[] = {"FAST_FAILOVER", "FORK_KEEPS_GRANT",
+constexpr std::string_view kOfClients[] = {"ABANDON_THREADS", "FAST_FAILOVER",
+                                           "FORK_KEEPS_GRANT",
                                            "RECORD_INTERRUPTED"};
 // `tenure exec` sets these for a lock, a shard or a schedule.
 constexpr std::string_view kOfGrants[] = {"LOCK",

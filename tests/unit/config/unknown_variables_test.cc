@@ -37,7 +37,7 @@ TEST(UnknownVariables, AreNoneThatMeanSomething) {
         "TENURE_ADDRESS", "TENURE_GENERATION", "TENURE_GENERATION_A_B",
         "TENURE_HOLDER", "TENURE_RUN_ID", "TENURE_LEASE",
         "TENURE_FAST_FAILOVER", "TENURE_FORK_KEEPS_GRANT",
-        "TENURE_RECORD_INTERRUPTED"}) {
+        "TENURE_RECORD_INTERRUPTED", "TENURE_ABANDON_THREADS"}) {
     environment[name] = "x";
   }
   EXPECT_THAT(UnknownVariables(environment), IsEmpty());
