@@ -39,8 +39,8 @@ FIRST_STEPS = {
 
 
 class Journey(Reader):
-    def __init__(self, cluster: Any, shell: Any, database: Any) -> None:
-        super().__init__(cluster, shell, "journey")
+    def __init__(self, cluster: Any, shell: Any, database: Any, name: str = "journey") -> None:
+        super().__init__(cluster, shell, name)
         self._database = database
         self._serial = itertools.count(1)
         self.traffic: dict[str, Traffic] = {}
@@ -71,6 +71,17 @@ class Journey(Reader):
         self.until(lambda: self.get("job", name)["status"].get("succeeded"))
         assert not self.get("job", name)["status"].get("failed"), self.story()
         assert self.logs(f"job-name={name}").count("ing under generation") == 1
+
+    def assert_one_report_at_a_time(self) -> None:
+        """After a slow image pull, the second Job finds the lease free again."""
+        output = self.output[ASKING]
+        worked = output.count("reporting under generation")
+        skipped = output.count(manual.shown(ASKING, "Start two runs at once")[1])
+        assert (worked, skipped) in ((1, 1), (2, 0)), output
+        pods = [pod for job in "ab" for pod in self.labelled("pod", "job-name", f"report-{job}")]
+        runs = [pod["status"]["containerStatuses"][0]["state"]["terminated"] for pod in pods]
+        first_end = min(run["finishedAt"] for run in runs)
+        assert skipped or first_end <= max(run["startedAt"] for run in runs), runs
 
     def logs(self, label: str, container: str = "app") -> str:
         return self.kubectl("logs", "-l", label, "-c", container, "--tail=-1", check=False).stdout
