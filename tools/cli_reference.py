@@ -11,6 +11,7 @@ import sys
 ROOT = pathlib.Path(__file__).resolve().parents[1]
 PAGE = ROOT / "docs/reference/cli.md"
 FLAG = re.compile(r"^  -.*\n(?:      .*\n)+", re.MULTILINE)  # with its description
+FLAG_LIST = re.compile(rf"^\n\S.*:\n(?:{FLAG.pattern})+", re.MULTILINE)  # with its heading
 NAME = r"--(?:\[no-\])?([a-z-]+)"
 SHARED_FROM = 4  # A flag that so many subcommands describe alike stands once.
 INTRODUCTION = """\
@@ -40,8 +41,10 @@ def section(name: str, text: str, shared: list[str]) -> str:
         )
         footer = "\n[Configuration](configuration.md) lists the other flags.\n"
     elif taken := [flag for flag in FLAG.findall(text) if flag in shared]:
+        text = FLAG_LIST.sub(
+            lambda found: "" if set(FLAG.findall(found[0])) <= set(shared) else found[0], text
+        )
         text = FLAG.sub(lambda flag: "" if flag[0] in shared else flag[0], text)
-        text = re.sub(r"\n.*:\n(?=\n|\Z)", "", text)  # a heading that has no flag left
         names = ", ".join(f"`--{re.findall(NAME, flag)[0]}`" for flag in taken)
         footer = f"\n[Shared flags](#shared-flags): {names}.\n"
     return f"\n## tenure {name}\n\n```text\n{text.rstrip()}\n```\n{footer}"
@@ -74,7 +77,7 @@ def main() -> None:
     if not options.check:
         PAGE.write_text(text, encoding="utf-8")
     elif text != PAGE.read_text(encoding="utf-8"):
-        sys.exit("docs/reference/cli.md differs from the help: run tools/cli_reference.py")
+        sys.exit("docs/reference/cli.md differs from the help: run `make generate`")
 
 
 if __name__ == "__main__":
