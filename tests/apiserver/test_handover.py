@@ -52,6 +52,7 @@ def test_a_standby_does_not_poll_while_its_watch_lives(plane):
 
         # A standby also reads when a busy machine delays a renewal. One that polls never stops.
         eventually(renews_without_reads, 30)
+        assert holder.certainty() == "held" and standby.certainty() == "standby"
 
 
 @pytest.mark.trial
