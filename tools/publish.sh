@@ -33,7 +33,9 @@ if [ -n "$registry" ]; then
     skopeo "${login[@]}" <<<"$REGISTRY_PASSWORD"
     "$helm" registry "${login[@]}" <<<"$REGISTRY_PASSWORD"
   fi
-  skopeo copy --all oci-archive:build/dist/tenure.oci.tar "docker://$registry/tenure:$version"
+  # The release workflow attests this digest.
+  skopeo copy --all --digestfile build/pushed-digest oci-archive:build/dist/tenure.oci.tar \
+    "docker://$registry/tenure:$version"
   for chart in build/dist/*.tgz; do
     "$helm" push "$chart" "oci://$registry/charts"
   done

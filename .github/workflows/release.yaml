@@ -15,25 +15,39 @@ jobs:
     runs-on: ubuntu-24.04
     timeout-minutes: 120
     container:
-      image: debian:12
+      image: debian:13 # as in the Dockerfile; upstream no longer supports the OpenSSL of Debian 12
       options: --privileged --init
     permissions:
       contents: write
+      id-token: write
+      attestations: write
     steps:
       # The programs link libc and OpenSSL statically, so upgrade those first.
       - run: |
           apt-get update && apt-get upgrade -y
           apt-get install -y --no-install-recommends ca-certificates git make default-jdk-headless maven
           git config --global --add safe.directory "$GITHUB_WORKSPACE"
-      - uses: actions/checkout@v5
-      - uses: actions/setup-go@v6
+      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
+      - uses: actions/setup-go@b7ad1dad31e06c5925ef5d2fc7ad053ef454303e # v7.0.0
         with: {go-version-file: tests/apiserver/go/go.mod, cache: false}
-      - uses: mamba-org/setup-micromamba@v2
+      - uses: mamba-org/setup-micromamba@d7c9bd84e824b79d2af72a2d4196c7f4300d3476 # v3.0.0
         with: {init-shell: none}
       - run: make test-tools release dist
+      # GitHub offers attestations to private repositories only with Enterprise Cloud.
+      - if: ${{ !github.event.repository.private }}
+        uses: actions/attest@1e69f48acb82d1966a394da916b4c1698aa569d6 # v4.2.2
+        with: {subject-checksums: build/dist/SHA256SUMS}
       - run: make publish TAG="$GITHUB_REF_NAME"
         env:
           GH_TOKEN: ${{ github.token }}
           REGISTRY: ${{ vars.REGISTRY }}
           REGISTRY_USER: ${{ vars.REGISTRY_USER }}
           REGISTRY_PASSWORD: ${{ secrets.REGISTRY_PASSWORD }}
+      - id: image
+        if: ${{ vars.REGISTRY && !github.event.repository.private }}
+        run: echo "digest=$(cat build/pushed-digest)" >>"$GITHUB_OUTPUT"
+      - if: steps.image.outcome == 'success'
+        uses: actions/attest@1e69f48acb82d1966a394da916b4c1698aa569d6 # v4.2.2
+        with:
+          subject-name: ${{ vars.REGISTRY }}/tenure
+          subject-digest: ${{ steps.image.outputs.digest }}
