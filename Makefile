@@ -41,11 +41,20 @@ space := $(subst x, ,x)
 FORMAT = git ls-files -co --exclude-standard '*.h' '*.cc' | \
   xargs -r clang-format-19
 
+# `make help` lists these first, and the others under the headings that begin with ##@.
+EVERYDAY := run test lint format generate install
+HELP_LINE := s/^([a-z-]+):.*\#\# (.*)/  make \1\t\2/p
+
+##@ Build
 .PHONY: help
 help:  ## this list
-	@sed -nE 's/^([a-z-]+):.*## (.*)/  make \1\t\2/p' $(MAKEFILE_LIST) | \
+	@echo Everyday
+	@for target in $(EVERYDAY); do grep "^$$target:" $(MAKEFILE_LIST); done | \
+	  sed -nE '$(HELP_LINE)' | expand -t 25
+	@sed -nE '/^($(subst $(space),|,$(EVERYDAY))):/d; s/^##@ /\n/p; $(HELP_LINE)' $(MAKEFILE_LIST) | \
 	  expand -t 25
-	@echo "  one suite of tests: make $(subst $(space),$(comma)$(space),$(sort $(foreach suite,$(RINGS) $(MORE_RINGS),$(firstword $(subst :, ,$(suite))))))"
+	@echo
+	@echo "One suite of tests: make $(subst $(space),$(comma)$(space),$(sort $(foreach suite,$(RINGS) $(MORE_RINGS),$(firstword $(subst :, ,$(suite))))))"
 
 # make run ARGS='--status-port 7500'
 .PHONY: run
@@ -59,6 +68,16 @@ build:  ## the development build
 	@tools/install_packages.sh build
 	@tools/build.sh dev
 
+.PHONY: clean
+clean:  ## remove the build folders; the cache outside the tree stays
+	@rm -rf build
+
+.PHONY: generate
+generate:  ## rewrite all generated files: reference pages, chart data, recorded output
+	@tools/install_packages.sh build test
+	@PYTHON=$(PYTHON) tools/generate.sh
+
+##@ Tests
 # There is a folder of this name, and "nothing to be done" would look like success.
 .PHONY: tests
 tests: test
@@ -181,6 +200,11 @@ cluster-sample:  ## CI's part of cluster-test: the guides' journey, and frozen h
 	@tools/install_packages.sh build release test stores cluster
 	@$(RUN) cluster:ci
 
+# make journey IMAGE=registry.example/team/tenure:1. It installs nothing on this machine.
+.PHONY: journey
+journey:  ## the README and four guides with IMAGE, in a new namespace of kubectl's cluster
+	@$(PYTHON) tests/cluster/short_journey.py "$(IMAGE)"
+
 # The other suites run on 1.34-beta, and 1.37 has to be compiled. For all real-pod tests
 # on one of these: TENURE_KUBERNETES=1.34 make cluster-test
 KUBERNETES ?= 1.29 1.30 1.34 1.34-beta
@@ -197,6 +221,7 @@ older-charts older-pods: build
 	  TENURE_KUBERNETES=$$version $(RUN) $(OLDER_RING) || failed=1; \
 	done; exit $$failed
 
+##@ Sanitizers, fuzzers and proofs
 model:  ## Spin visits every state of a model of the protocol
 	@tools/install_packages.sh test model
 	@$(RUN) $@
@@ -241,13 +266,15 @@ digests: build  ## the simulation again, built by clang: the same histories?
 	@tools/install_packages.sh build clang
 	@tools/build_digests.sh
 
-.PHONY: fuzz-smoke fuzz
+.PHONY: fuzz-build fuzz-smoke fuzz
+fuzz-build:  ## build the fuzz targets with clang, and run none
+	@tools/install_packages.sh build test clang
+	@tools/build.sh fuzz
+
 fuzz: export TENURE_FUZZ_SECONDS ?= 120
 fuzz:  ## two minutes for each fuzz target, under ASan and UBSan
 fuzz-smoke:  ## ten seconds for each fuzz target
-fuzz fuzz-smoke:
-	@tools/install_packages.sh build test clang
-	@tools/build.sh fuzz
+fuzz fuzz-smoke: fuzz-build
 	@$(RUN) --build build/fuzz fuzz
 
 .PHONY: coverage
@@ -256,6 +283,7 @@ coverage:  ## do unit and exhaustive reach every branch of the cores and the gra
 	@tools/build.sh coverage
 	@$(PYTHON) tools/coverage.py build/coverage
 
+##@ Benchmarks
 # make bench ARGS='--rows steady,work'
 .PHONY: bench
 bench: build-release-$(MACHINE)  ## figures beside a client-go sidecar, on a kube-apiserver
@@ -311,6 +339,7 @@ bench-jobs: build-release-$(MACHINE)  ## the start of a guarded Job on real pods
 	@tools/install_packages.sh test cluster
 	@TENURE_POD_BINARY=build/release/tenure $(PYTHON) tests/cluster/job_start.py $(ARGS)
 
+##@ Releases
 .PHONY: deps
 deps:  ## once: the static libraries that Debian does not ship, into the cache
 	@tools/install_packages.sh build release
@@ -364,6 +393,7 @@ endif
 	  "$(or $(PROGRAMS),$(if $(MACHINE),build/release,build/dev/sidecar/cli))" \
 	  "$(PREFIX)" "$(DESTDIR)"
 
+##@ Linters
 .PHONY: lint
 lint:  ## all linters
 	@$(MAKE) --keep-going lint-scripts tidy
@@ -394,7 +424,3 @@ format:  ## rewrite the C++ sources in the project's format
 format-check:  ## fail if `make format` would change anything
 	@tools/install_packages.sh lint
 	@$(FORMAT) --dry-run -Werror
-
-.PHONY: clean
-clean:  ## remove the build folders; the cache outside the tree stays
-	@rm -rf build

@@ -174,7 +174,7 @@ def main() -> None:
     if not options.check:
         TEMPLATE.write_text(text, encoding="utf-8")
     elif text != TEMPLATE.read_text(encoding="utf-8"):
-        sys.exit(f"{TEMPLATE.relative_to(ROOT)} is out of date: run tools/chart_data.py")
+        sys.exit(f"{TEMPLATE.relative_to(ROOT)} is out of date: run `make generate`")
 
 
 if __name__ == "__main__":

@@ -95,7 +95,7 @@ def main(arguments):
                 path.write_text(wanted, encoding="utf-8")
     if outdated and "--check" in arguments:
         names = ", ".join(map(str, outdated))
-        print(f"{names}: out of date; run tools/chart_readme.py", file=sys.stderr)
+        print(f"{names}: out of date: run `make generate`", file=sys.stderr)
         return 1
     return 0
 

@@ -67,7 +67,7 @@ def test_each_set_of_values_renders_as_recorded(each_helm, template, values):
     if os.environ.get("TENURE_REWRITE_GOLDEN"):
         path.write_text(text, encoding="utf-8")
     same = text == path.read_text(encoding="utf-8")
-    assert same, "run TENURE_REWRITE_GOLDEN=1 make charts, and read what git diff shows"
+    assert same, "run `make generate`, and read what git diff shows"
 
 
 def test_no_template_makes_a_lease(template, helm, shop):
@@ -286,18 +286,6 @@ def test_several_leases_and_flags_on_several_lines(include):
     assert made["initContainers"][0]["args"] == given
     command = ["/tenure/tenure", "exec", "--lease", "x,y", "--", "a"]
     assert made["containers"][0]["command"] == command
-
-
-def test_the_pages_of_the_charts_are_those_of_their_values():
-    tool = [sys.executable, str(ROOT / "tools/chart_readme.py"), "--check"]
-    done = subprocess.run(tool, capture_output=True, text=True, check=False)
-    assert done.returncode == 0, done.stderr
-
-
-def test_the_generated_data_is_that_of_the_program():
-    tool = [sys.executable, str(ROOT / "tools/chart_data.py"), "--check", str(BINARY)]
-    done = subprocess.run(tool, capture_output=True, text=True, check=False)
-    assert done.returncode == 0, done.stderr
 
 
 def test_the_program_knows_every_setting_of_the_schema():

@@ -17,11 +17,6 @@ def terminal(tmp_path, started):
 
 
 @pytest.mark.quick
-def test_the_cli_reference_is_the_programs_help(terminal):
-    terminal.run(f"'{ROOT}/tools/cli_reference.py' --check bin/tenure")
-
-
-@pytest.mark.quick
 def test_the_tutorial_holds_a_lease_and_runs_a_job_once(terminal):
     terminal.start(*commands(TUTORIAL, "Hold a lease"))
     status = terminal.follow(TUTORIAL, "Read the fencing token")

@@ -1,7 +1,7 @@
 """Messages and manifests, compared with the transcripts in tests/golden/cli.
 
 A transcript has commands after "$ ", each followed by its output and a failing exit code.
-TENURE_REWRITE_GOLDEN=1 records them again.
+`make generate` records them again.
 """
 
 import os
@@ -11,6 +11,7 @@ import subprocess
 import pytest
 from tests.harness.process import BINARY, SANITIZERS, TESTS
 
+pytestmark = pytest.mark.quick
 FOLDER = TESTS / "golden/cli"
 
 
