@@ -56,11 +56,27 @@ def speed(stage, options):
 
 
 def hot_key(stage, options):
-    got = compare(stage, 8, options.rounds)
-    table("8 pods, one key, held 5 ms", "Locks a second", "Turns of a pod", "Longest wait, ms")
-    for title, one in ("Tenure", got["tenure 8"]), ("etcd's mutex", got["etcd 8"]):
-        turns = f"{one['FewestTurns']} to {one['MostTurns']}"
-        row(title, f"{one['PerSecond']:.0f}", turns, f"{one['WorstMs']:.0f}")
+    """The result varies between runs, so each run has a new group and new sidecars."""
+
+    def spread(values: list[float], digits: int = 0) -> str:
+        figures = statistics.median(values), min(values), max(values)
+        median, least, most = (f"{figure:.{digits}f}" for figure in figures)
+        return f"{median} ({least} to {most})"
+
+    runs = []
+    for _ in range(options.runs):
+        with GroupStage(stage.plane, Tenure.program) as fresh:
+            runs.append(compare(fresh, 8, options.rounds))
+    ours, etcd = ([run[name] for run in runs] for name in ("tenure 8", "etcd 8"))
+    ratios = [one["PerSecond"] / other["PerSecond"] for one, other in zip(ours, etcd, strict=True)]
+    table(f"8 pods, one key, held 5 ms: median (range) of {len(runs)} runs",
+          "Tenure", "etcd's mutex", "Ratio")  # fmt: skip
+    for title, figure, digits, ratio in (
+        ("Locks a second", lambda one: one["PerSecond"], 0, spread(ratios, 2)),
+        ("Fewest turns of a pod / most", lambda one: one["FewestTurns"] / one["MostTurns"], 2, ""),
+        ("Longest wait, ms", lambda one: one["WorstMs"], 0, ""),
+    ):
+        row(title, *(spread(list(map(figure, each)), digits) for each in (ours, etcd)), ratio)
 
 
 def once(stage, options):
@@ -349,6 +365,7 @@ def main():
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--parts", nargs="+", choices=PARTS, default=list(PARTS))
     parser.add_argument("--rounds", type=int, default=9)
+    parser.add_argument("--runs", type=int, default=7, help="of hot_key, each with all rounds")
     # The renewals of 100 members and their watch events saturate two cores.
     parser.add_argument("--members", type=int, default=50)
     options = parser.parse_args()
