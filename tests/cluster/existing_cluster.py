@@ -1,21 +1,25 @@
 """A cluster that the tests did not start, reached only through kubectl and its kubeconfig."""
 
+import contextlib
 import json
 import os
 import pathlib
+import signal
 import subprocess
 from typing import Any
 
 from tests.harness.waiting import eventually
+
+LIMIT = 600  # seconds for one command or script
 
 
 class Failed(Exception):
     """A command has failed. The text has the command and its output."""
 
 
-def _run(words: list[str], stdin: str = "", **more: Any) -> subprocess.CompletedProcess[str]:
+def _run(words: list[str], stdin: str = "") -> subprocess.CompletedProcess[str]:
     return subprocess.run(
-        words, input=stdin, capture_output=True, text=True, timeout=600, check=False, **more
+        words, input=stdin, capture_output=True, text=True, timeout=LIMIT, check=False
     )
 
 
@@ -26,6 +30,8 @@ class ExistingCluster:
         """Copies the current context into `folder`, so that a later change of context
         cannot redirect the commands."""
         self.folder = folder
+        self._scripts: list[subprocess.Popen[str]] = []
+        self._is_stopped = False
         self.admin = folder / "kubeconfig"
         done = _run(["kubectl", "config", "view", "--minify", "--flatten", "--output=json"])
         if done.returncode != 0:
@@ -53,8 +59,24 @@ class ExistingCluster:
         )  # fmt: skip
 
     def shell(self, script: str) -> str:
-        environment = {**os.environ, "KUBECONFIG": str(self.admin)}
-        done = _run(["bash", "-euo", "pipefail", "-c", script], env=environment)
-        if done.returncode != 0:
-            raise Failed(f"{script}\n{done.stdout}{done.stderr}")
-        return done.stdout
+        """Several threads may call it."""
+        process = subprocess.Popen(
+            ["bash", "-euo", "pipefail", "-c", script], start_new_session=True, text=True,
+            env={**os.environ, "KUBECONFIG": str(self.admin)},
+            stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
+        )  # fmt: skip
+        self._scripts.append(process)
+        if self._is_stopped:
+            self.stop_scripts()
+        output = process.communicate(timeout=LIMIT)[0]
+        if process.returncode != 0:
+            raise Failed(f"{script}\n{output}")
+        return output
+
+    def stop_scripts(self) -> None:
+        """Kills those that are running, and any that a thread starts later."""
+        self._is_stopped = True
+        for process in self._scripts:
+            if process.returncode is None:
+                with contextlib.suppress(ProcessLookupError):
+                    os.killpg(process.pid, signal.SIGKILL)

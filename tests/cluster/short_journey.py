@@ -90,7 +90,7 @@ class ShortJourney(Journey):
             SCHEDULE: ("Run a script in three replicas",),
             SHARDS: ("Run a command for each shard",),
         }
-        # Side by side, since each waits for a new Lease. After Ctrl-C, nothing waits for them.
+        # Side by side, since each waits for a new Lease. A failure does not wait for the rest.
         pool = concurrent.futures.ThreadPoolExecutor(len(steps) + 1)
         pages = {page: pool.submit(self.follow, page, *to) for page, to in steps.items()}
         pages["README.md"] = pool.submit(self.run, front_page.INJECT + front_page.RUN_JOB)
@@ -178,6 +178,7 @@ def travel(cluster: ExistingCluster, image: str) -> int:
     try:
         return run_steps(ShortJourney(cluster, name, image))
     finally:
+        cluster.stop_scripts()
         print(f"deleting the namespace {name}", flush=True)
         cluster.kubectl("delete", "namespace", name, "--ignore-not-found", "--timeout=300s")
 
@@ -193,7 +194,7 @@ def main() -> int:
     for number in signal.SIGTERM, signal.SIGHUP:
         signal.signal(number, signal.default_int_handler)
     try:
-        with tempfile.TemporaryDirectory(ignore_cleanup_errors=True) as folder:
+        with tempfile.TemporaryDirectory() as folder:
             passed = travel(ExistingCluster(pathlib.Path(folder)), image)
     except ERRORS as error:
         print(f"FAILED: {error}", file=sys.stderr)

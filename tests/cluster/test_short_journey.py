@@ -58,5 +58,5 @@ def test_an_interrupted_journey_deletes_its_namespace(start, cluster):
     ledger = f"/apis/apps/v1/namespaces/{name}/deployments/ledger"
     eventually(lambda: cluster.find(ledger), 180, pause=0.5)
     journey.send_signal(signal.SIGTERM)
-    journey.communicate(timeout=600)
+    journey.communicate(timeout=150)  # less than a guide waits for its Job
     assert journey.returncode == 130
