@@ -4,13 +4,10 @@ import json
 import os
 import pathlib
 import re
-import subprocess
-import sys
 
 import pytest
 import yaml
 from tests.harness.helm import CHART, LIBRARY, ROOT
-from tests.harness.process import BINARY
 from tests.harness.project import VERSION
 
 GOLDEN = pathlib.Path(__file__).resolve().parent / "golden"

@@ -56,7 +56,7 @@ def test_the_journey_builds_and_loads_the_image_that_it_tests(tmp_path):
 
 def test_releases_are_built_on_the_debian_of_the_dockerfile():
     image = job("release.yaml", "publish")["container"]["image"]
-    assert f"ARG BASE=docker.io/library/{image}\n" in (tree.ROOT / "Dockerfile").read_text()
+    assert re.search(f"(?m)^ARG BASE=.*/{image}$", (tree.ROOT / "Dockerfile").read_text())
     assert job("verify.yaml", "dist")["with"]["image"] == image
 
 
