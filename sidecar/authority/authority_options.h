@@ -31,10 +31,6 @@ enum class AbsentLease {
   kTake,  // take it at once; only the fence protects. For `run --embedded`
 };
 
-// Injection sets it to the pod's grace period, in each container that takes
-// part in trials.
-inline constexpr char kTrialVariable[] = "TENURE_TRIAL_GRACE_SECONDS";
-
 // See policy/trials.h.
 struct TrialOptions {
   std::string revision;  // of this pod; empty: there are no trials

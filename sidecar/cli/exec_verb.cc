@@ -13,11 +13,11 @@
 #include <variant>
 #include <vector>
 
-#include "sidecar/authority/authority_options.h"
 #include "sidecar/base/error.h"
 #include "sidecar/base/exit_code.h"
 #include "sidecar/base/instant.h"
 #include "sidecar/base/text.h"
+#include "sidecar/base/trial_variable.h"
 #include "sidecar/cli/acquire_steps.h"
 #include "sidecar/cli/fence_preflight.h"
 #include "sidecar/cli/nested_exec.h"

@@ -6,8 +6,8 @@
 #include <string_view>
 #include <utility>
 
-#include "sidecar/authority/authority_options.h"
 #include "sidecar/base/text.h"
+#include "sidecar/base/trial_variable.h"
 #include "sidecar/inject/probes.h"
 #include "sidecar/workload/annotations.h"
 #include "sidecar/workload/kinds.h"

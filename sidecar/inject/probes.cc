@@ -6,7 +6,7 @@
 #include <utility>
 #include <vector>
 
-#include "sidecar/authority/authority_options.h"
+#include "sidecar/base/trial_variable.h"
 #include "sidecar/workload/annotations.h"
 #include "sidecar/workload/pod_fields.h"
 

@@ -16,10 +16,10 @@
 #include <utility>
 #include <vector>
 
-#include "sidecar/authority/authority_options.h"
 #include "sidecar/base/error.h"
 #include "sidecar/base/exit_code.h"
 #include "sidecar/base/text.h"
+#include "sidecar/base/trial_variable.h"
 #include "sidecar/config/flag_parser.h"
 #include "sidecar/config/load_settings.h"
 #include "sidecar/config/verb_flags.h"

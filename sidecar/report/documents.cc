@@ -7,10 +7,10 @@
 #include <cstring>
 #include <nlohmann/json.hpp>
 
-#include "sidecar/authority/authority_options.h"
 #include "sidecar/authority/kernel/generation.h"
 #include "sidecar/base/rfc3339.h"
 #include "sidecar/base/text.h"
+#include "sidecar/base/trial_variable.h"
 #include "sidecar/http/json.h"
 
 namespace tenure::report {

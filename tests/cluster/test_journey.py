@@ -64,23 +64,12 @@ def chart(journey, installed):
     journey.run(f"helm upgrade {CHART} charts/tenure --values before.yaml")
 
 
-def assert_one_report_at_a_time(journey):
-    """After a slow image pull, the second Job finds the lease free again."""
-    output = journey.output[ASKING]
-    worked = output.count("reporting under generation")
-    skipped = output.count(manual.shown(ASKING, "Start two runs at once")[1])
-    assert (worked, skipped) in ((1, 1), (2, 0)), output
-    pods = [pod for job in "ab" for pod in journey.labelled("pod", "job-name", f"report-{job}")]
-    runs = [pod["status"]["containerStatuses"][0]["state"]["terminated"] for pod in pods]
-    assert skipped or min(run["finishedAt"] for run in runs) <= max(r["startedAt"] for r in runs)
-
-
 def test_each_guide_works_at_the_first_try_without_the_chart(journey):
     assert journey.run("helm list --all-namespaces --short").split() == ["shop"]
     for page, verb in ("README.md", "billing"), (INSTALL, "hello"):
         output = journey.output[page]
         assert len(re.findall(rf"(?m)^{verb} under generation \d+$", output)) == 1, output
-    assert_one_report_at_a_time(journey)
+    journey.assert_one_report_at_a_time()
     hazards = re.findall(r"(?m)^.* \[[a-z-]+\]$", "".join(journey.output.values()))
     assert not hazards, "a guide's manifest must need no remedy"
     journey.assert_all_work()

@@ -37,8 +37,9 @@
 // A release takes the application's word that it no longer relies on a
 // response: when it confirms a stop, when the work that asked has ended, and
 // after --reader-grace. Points 1 to 4 also do not cover a restored datastore, a
-// forced release, --absent-lease=take, a copy of a running holder, a client-go
-// elector's mistakes, or a holder whose longer D has vanished from the Lease.
+// forced release, an old copy of the Lease that is written back,
+// --absent-lease=take, a copy of a running holder, a client-go elector's
+// mistakes, or a holder whose longer D has vanished from the Lease.
 // docs/concepts/guarantees.md says what holds then, and protocol.md numbers the
 // rules.
 //
