@@ -48,6 +48,7 @@ def metered(*services: LeaderService) -> Iterator[Results]:
     results = {service: Result() for service in services}
     sent: dict[LeaderService, list[concurrent.futures.Future[bool]]] = {s: [] for s in services}
     stop = threading.Event()
+    changes = {service: service.leader_changes() for service in services if service.guarded}
 
     def served(service: LeaderService) -> bool:
         began = time.monotonic()
@@ -71,6 +72,8 @@ def metered(*services: LeaderService) -> Iterator[Results]:
     for service, result in results.items():
         outcomes = [request.result() for request in sent[service]]
         result.failed, result.recovered = outcomes.count(False) * INTERVAL, outcomes[-1]
+        if service.guarded:
+            result.leader_changes = service.leader_changes() - changes[service]
 
 
 def crash(template: Json) -> None:
@@ -90,7 +93,7 @@ def never_ready(template: Json) -> None:
 
 def bad_release(damage: Callable[[Json], None], *services: LeaderService) -> Results:
     with metered(*services) as results:
-        for service in services:
+        for service in reversed(services):  # a StatefulSet first, because it may wait
             service.release_broken(damage)
         time.sleep(BAD_RELEASE)
         for service in services:
@@ -131,17 +134,12 @@ def drain(service: LeaderService) -> None:
 
 
 def roll_out(plain: LeaderService, guarded: LeaderService) -> Results:
-    def transitions() -> int:
-        return int(guarded.get("lease", NAME)["spec"]["leaseTransitions"])
-
-    before = transitions()
     with metered(guarded) as results:
         guarded.release()
         eventually(lambda: guarded.traffic.request() in guarded.good_pods(), 240, guarded.story, 1)
         # Replacing the standbys takes a minute, and changes no endpoint.
         others = in_turn(LeaderService.release, plain)
         guarded.settle()
-    results[guarded].leader_changes = transitions() - before
     return results | others
 
 
@@ -170,11 +168,11 @@ def cut_off(*services: LeaderService) -> Results:
 
 
 EVENTS: dict[str, tuple[str, Callable[..., Results]]] = {
-    "crash": ("A release crashes at once", functools.partial(bad_release, crash)),
     "unready": (
         f"A release is never ready, with `--trial-timeout={TRIAL}s`",
         functools.partial(bad_release, never_ready),
     ),
+    "crash": ("A release crashes at once", functools.partial(bad_release, crash)),
     "delete": ("The leader's pod is deleted", functools.partial(in_turn, delete)),
     "drain": ("The leader's node is drained", functools.partial(in_turn, drain)),
     "rollout": ("A good rollout", roll_out),
@@ -219,9 +217,10 @@ def measure(event: str, rounds: int, *services: LeaderService) -> Iterator[str]:
 def measure_all(cluster: Any, events: list[str], rounds: int) -> Iterator[str]:
     plain = LeaderService(cluster, "plain", leader_service.plain())
     guarded = LeaderService(cluster, "guarded", leader_service.from_guide())
+    if "crash" in events:  # its pods start one by one, during the first event
+        stateful = LeaderService(cluster, "stateful", leader_service.stateful())
     for event in events:
         if event == "crash":
-            stateful = LeaderService(cluster, "stateful", leader_service.stateful())
             yield from measure(event, rounds, plain, guarded, stateful)
             stateful.delete("statefulset", NAME)
         else:

@@ -71,8 +71,14 @@ class LeaderService(Shop):
         self.undo()
 
     def release_broken(self, damage: Callable[[Json], None]) -> None:
-        """`damage` edits the pod template."""
-        self._apply(next(self._releases), damage)
+        """`damage` edits the pod template. Returns once the release has a pod, which a
+        StatefulSet delays until the others have been ready for minReadySeconds."""
+        release = next(self._releases)
+        self._apply(release, damage)
+        eventually(lambda: self.labelled("pod", "release", release), 120, self.story, pause=0.5)
+
+    def leader_changes(self) -> int:
+        return int(self.get("lease", NAME)["spec"]["leaseTransitions"])
 
     def undo(self) -> None:
         self._apply(self._good, lambda _: None)
