@@ -139,7 +139,8 @@ def test_the_deployment_runs_every_shard_with_the_stated_role(
 
     (app,) = objects["Deployment"]["spec"]["template"]["spec"]["containers"]
     terminal.environment["TENURE_CONTROL_SOCKET"] = member("pod").control_socket
-    workers = terminal.start(shlex.join(["tenure", *app["command"][1:]]))
+    command = shlex.join(["tenure", *app["command"][1:]])
+    workers = terminal.start(command.replace("/run/tenure-probe", str(tmp_path)))
     eventually(lambda: all(f"shard {number} of 8\n" in workers.stdout for number in range(8)))
     workers.terminate()
     assert workers.wait() == 0, workers.stderr

@@ -611,6 +611,9 @@ spec:
         variables.targets.filter(t, t.container.name in variables.probed && !t.container.?env.orValue([]).exists(e, e.name == "TENURE_POD_IP")).map(t,
           JSONPatch{op: "add", path: t.path + (t.container.?env.orValue([]).exists(e, e.?value.orValue('').contains('$(TENURE_POD_IP)')) ? "/env/0" : "/env/-"),
             value: {"name": dyn("TENURE_POD_IP"), "valueFrom": dyn({"fieldRef": dyn({"fieldPath": dyn("status.podIP")})})}}) +
+        variables.targets.filter(t, t.container.name in variables.onTrial && !t.container.?env.orValue([]).exists(e, e.name == "TENURE_TRIAL_GRACE_SECONDS")).map(t,
+          JSONPatch{op: "add", path: t.path + (t.container.?env.orValue([]).exists(e, e.?value.orValue('').contains('$(TENURE_TRIAL_GRACE_SECONDS)')) ? "/env/0" : "/env/-"),
+            value: {"name": dyn("TENURE_TRIAL_GRACE_SECONDS"), "value": dyn(string(variables.grace))}}) +
         variables.targets.filter(t, t.container.name in variables.withoutReadiness && !t.container.?env.orValue([]).exists(e, e.name == "TENURE_REQUIRE_EXECUTABLE")).map(t,
           JSONPatch{op: "add", path: t.path + (t.container.?env.orValue([]).exists(e, e.?value.orValue('').contains('$(TENURE_REQUIRE_EXECUTABLE)')) ? "/env/0" : "/env/-"),
             value: {"name": dyn("TENURE_REQUIRE_EXECUTABLE"), "value": dyn("true")}}) +
@@ -668,14 +671,14 @@ spec:
                 [p.?httpGet.host, p.?tcpSocket.host].filter(host, host.orValue('') != '').map(host, 'host=' + host.value()) +
                 p.?httpGet.httpHeaders.orValue([]).map(h, 'header=' + h.name + ':' + h.value.replace('$', '$$'))
               )[0].map(w, '--liveness=' + w))}),
-            "timeoutSeconds": dyn(1 + (has(c.startupProbe) ? c.startupProbe.?timeoutSeconds.orValue(1) : 0) + (has(c.livenessProbe) ? c.livenessProbe.?timeoutSeconds.orValue(1) : 0)),
+            "timeoutSeconds": dyn(!has(c.startupProbe) && !has(c.livenessProbe) ? 5 : 1 + (has(c.startupProbe) ? c.startupProbe.?timeoutSeconds.orValue(1) : 0) + (has(c.livenessProbe) ? c.livenessProbe.?timeoutSeconds.orValue(1) : 0)),
             "periodSeconds": dyn(c.?livenessProbe.periodSeconds.orValue(10)),
             "successThreshold": dyn(c.?livenessProbe.successThreshold.orValue(1)),
             ?"terminationGracePeriodSeconds": (has(c.livenessProbe) ? c.livenessProbe : c.startupProbe).?terminationGracePeriodSeconds,
             "failureThreshold": dyn(has(c.livenessProbe) ? c.livenessProbe.?failureThreshold.orValue(3) : 1)
           }})[0]) +
         variables.targets.filter(t, t.container.name in variables.probed && variables.readyStandby &&
-            (has(t.container.readinessProbe) || has(t.container.startupProbe))).map(t, [t.container].map(c,
+            (t.container.name in variables.onTrial || has(t.container.readinessProbe) || has(t.container.startupProbe))).map(t, [t.container].map(c,
           JSONPatch{op: "add", path: t.path + "/readinessProbe", value: {
             "exec": dyn({"command": ["/tenure/tenure", "probe", "--state=/run/tenure-probe/" + c.name, "--for=readiness"] +
               (!has(c.startupProbe) ? [] : [c.startupProbe].map(p,
@@ -702,8 +705,8 @@ spec:
                 [p.?httpGet.host, p.?tcpSocket.host].filter(host, host.orValue('') != '').map(host, 'host=' + host.value()) +
                 p.?httpGet.httpHeaders.orValue([]).map(h, 'header=' + h.name + ':' + h.value.replace('$', '$$'))
               )[0].map(w, '--readiness=' + w))}),
-            "timeoutSeconds": dyn(1 + (has(c.startupProbe) ? c.startupProbe.?timeoutSeconds.orValue(1) : 0) + (has(c.readinessProbe) ? c.readinessProbe.?timeoutSeconds.orValue(1) : 0)),
-            "periodSeconds": dyn(c.?readinessProbe.periodSeconds.orValue(10)),
+            "timeoutSeconds": dyn(!has(c.startupProbe) && !has(c.readinessProbe) ? 5 : 1 + (has(c.startupProbe) ? c.startupProbe.?timeoutSeconds.orValue(1) : 0) + (has(c.readinessProbe) ? c.readinessProbe.?timeoutSeconds.orValue(1) : 0)),
+            "periodSeconds": dyn(c.name in variables.onTrial && c.?readinessProbe.periodSeconds.orValue(10) > 2 ? 2 : c.?readinessProbe.periodSeconds.orValue(10)),
             "successThreshold": dyn(c.?readinessProbe.successThreshold.orValue(1)),
             "failureThreshold": dyn(1)
           }})[0]) +
@@ -718,6 +721,7 @@ spec:
           [JSONPatch{op: "add", path: path, value: variables.controllers.size() > 0 ? variables.controlled : variables.alone}] +
           (variables.ends && variables.controllers.size() == 0 ?
             [JSONPatch{op: "add", path: path + "/env/-", value: {"name": dyn("TENURE_AWAIT_DECISION"), "value": dyn("true")}}] : []) +
+          (variables.trial ? [dyn({"name": dyn("POD_TEMPLATE_HASH"), "valueFrom": dyn({"fieldRef": dyn({"fieldPath": dyn("metadata.labels['pod-template-hash']")})})}), dyn({"name": dyn("CONTROLLER_REVISION_HASH"), "valueFrom": dyn({"fieldRef": dyn({"fieldPath": dyn("metadata.labels['controller-revision-hash']")})})})] : []).map(e, JSONPatch{op: "add", path: path + "/env/-", value: e}) +
           variables.podLevel.filter(name, name in ["cpu","memory"]).map(name, JSONPatch{op: "remove", path: path + "/resources/requests/" + name}) +
           variables.podLevel.filter(name, name in ["cpu","memory"]).map(name, JSONPatch{op: "remove", path: path + "/resources/limits/" + name}) +
           variables.resources.map(r, JSONPatch{op: "add", path: path + "/resources/" + r.split('=')[0].replace('.', '/'), value: r.split('=')[1]}) +
@@ -787,17 +791,19 @@ spec:
     name: onlySchedules
   - expression: variables.notes[?'tenure.dev/standby'].orValue('')
     name: standby
+  - expression: variables.notes[?'tenure.dev/flags'].orValue('').matches(r'(^|\s)--trial-timeout[=\s]')
+    name: trial
   - expression: variables.notes[?'tenure.dev/probes'].orValue('wrap') == 'wrap'
     name: wrapsProbes
-  - expression: variables.standby == 'ready' || (variables.standby == '' && variables.onlySchedules &&
-      variables.wrapsProbes)
+  - expression: variables.standby == 'ready' || (variables.trial && variables.wrapsProbes) || (variables.standby
+      == '' && variables.onlySchedules && variables.wrapsProbes)
     name: readyStandby
   - expression: variables.exec + variables.control
     name: controllers
   - expression: |-
-      string(variables.pod.?metadata.annotations[?'tenure.dev/flags'].orValue('')).findAll(r'(--(lease|slots|namespace|group|lock-rate|rebalance-delay|move-timeout|max-shards|generation-offset|preset|ride-out|stop-budget|lease-duration|renew-deadline|renew-interval|min-renew-interval|drift-allowance|absent-lease|min-generation|max-foreign-duration|step-aside-after|pod-name|pod-uid|kubeconfig|context|embedded-port|embedded-versions|instance|status-socket|control-socket|control-socket-mode|control-socket-group|status-port|probe-port|readiness-policy|host-network|drain-timeout|hand-over-timeout|reader-grace|log-format|log-level|color|config|timeout|timeout-code|on-uncertain|kill-margin|run-id|hold-at-least|probe-state|socket|lock|shards|fence|test-command|skip-check|output|on-acquire|signal-scope|stop-signal|reload-signal|leftover-timeout|schedule|time-zone|start-deadline|retries|resumes|retry-pause|max-runtime|overdue-after)|-[Elnot])\s+-?[^-\s]\S*|\S+').map(f,
+      string(variables.pod.?metadata.annotations[?'tenure.dev/flags'].orValue('')).findAll(r'(--(lease|slots|namespace|group|lock-rate|rebalance-delay|move-timeout|max-shards|generation-offset|preset|ride-out|stop-budget|lease-duration|renew-deadline|renew-interval|min-renew-interval|drift-allowance|absent-lease|min-generation|max-foreign-duration|step-aside-after|trial-timeout|pod-name|pod-uid|kubeconfig|context|embedded-port|embedded-versions|instance|status-socket|control-socket|control-socket-mode|control-socket-group|status-port|probe-port|readiness-policy|host-network|drain-timeout|hand-over-timeout|reader-grace|log-format|log-level|color|config|timeout|timeout-code|on-uncertain|kill-margin|run-id|hold-at-least|probe-state|socket|lock|shards|fence|test-command|skip-check|output|on-acquire|signal-scope|stop-signal|reload-signal|leftover-timeout|schedule|time-zone|start-deadline|retries|resumes|retry-pause|max-runtime|overdue-after)|-[Elnot])\s+-?[^-\s]\S*|\S+').map(f,
         f.matches(r'^-[Elnot]') ? '--' + {"E":"timeout-code","l":"lease","n":"namespace","o":"output","t":"timeout"}[f.substring(1, 2)] + '=' + f.substring(2).trim() :
-        f.matches(r'^--(no-)?(busy-until-proof|foreign-contenders|take-turns|await-decision|watch|embedded|status-tcp|probe|allow-host-network-tcp|events|tenure-resource|label-pod|client-go-metric-alias|direct|skip-if-held|once|rerun|require-fence|test-fence)(=(|true|True|TRUE|false|False|FALSE))?$') ?
+        f.matches(r'^--(no-)?(busy-until-proof|keep-lost-locks|foreign-contenders|take-turns|await-decision|watch|embedded|status-tcp|probe|allow-host-network-tcp|events|tenure-resource|label-pod|client-go-metric-alias|direct|skip-if-held|once|rerun|require-fence|test-fence)(=(|true|True|TRUE|false|False|FALSE))?$') ?
           f.split('=')[0].replace('--no-', '--') + '=' + string(f.startsWith('--no-') == f.matches('=[fF]')) : f.findAll(r'\S+').join('='))
     name: flags
   - expression: '[[7422] + variables.flags.filter(f, f.matches(r''^--probe-port=(0*([0-9]|[1-9]\d|[1-9]\d\d|[1-9]\d\d\d|[1-5]\d\d\d\d|6[0-4]\d\d\d|65[0-4]\d\d|655[0-2]\d|6553[0-5]))$'')).map(f,
@@ -820,8 +826,12 @@ spec:
         !(variables.wrapsProbes && ([c.?startupProbe, c.?livenessProbe] + (variables.readyStandby ? [c.?readinessProbe] : [])).exists(p, [p.?httpGet.port, p.?tcpSocket.port].exists(port, type(port.orValue(0)) == string && !c.?ports.orValue([]).exists(own, own.?name == port))))).map(c, c.name)
     name: wrapped
   - expression: |-
+      variables.wrapped.filter(name, variables.trial && variables.wrapsProbes &&
+        !variables.init.exists(c, c.name == name && c.?restartPolicy.orValue('') != 'Always'))
+    name: onTrial
+  - expression: |-
       variables.unwrapped.filter(c, c.name in variables.wrapped && variables.wrapsProbes &&
-        (has(c.livenessProbe) || has(c.startupProbe) || (variables.readyStandby && has(c.readinessProbe)))).map(c, c.name)
+        (c.name in variables.onTrial || has(c.livenessProbe) || has(c.startupProbe) || (variables.readyStandby && has(c.readinessProbe)))).map(c, c.name)
     name: probed
   - expression: |-
       variables.unwrapped.filter(c, c.name in variables.wrapped && !c.?volumeMounts.orValue([]).exists(m, m.mountPath.startsWith("/var/run/secrets/kubernetes.io/serviceaccount")) &&
@@ -853,7 +863,7 @@ spec:
     name: ends
   - expression: |-
       object.spec.containers.filter(c, !variables.ends && c.name in variables.exec && !has(c.readinessProbe) &&
-        !(c.name in variables.probed && variables.readyStandby && has(c.startupProbe))).map(c, c.name)
+        !(c.name in variables.onTrial) && !(c.name in variables.probed && variables.readyStandby && has(c.startupProbe))).map(c, c.name)
     name: withoutReadiness
   - expression: variables.notes[?'tenure.dev/user'].orValue('65532')
     name: user
@@ -1962,10 +1972,12 @@ spec:
     name: onlySchedules
   - expression: variables.notes[?'tenure.dev/standby'].orValue('')
     name: standby
+  - expression: variables.notes[?'tenure.dev/flags'].orValue('').matches(r'(^|\s)--trial-timeout[=\s]')
+    name: trial
   - expression: variables.notes[?'tenure.dev/probes'].orValue('wrap') == 'wrap'
     name: wrapsProbes
-  - expression: variables.standby == 'ready' || (variables.standby == '' && variables.onlySchedules &&
-      variables.wrapsProbes)
+  - expression: variables.standby == 'ready' || (variables.trial && variables.wrapsProbes) || (variables.standby
+      == '' && variables.onlySchedules && variables.wrapsProbes)
     name: readyStandby
   - expression: variables.guarded.all(c, variables.notes[?('tenure.dev/exec-flags.' + c.name)].orValue(variables.notes[?'tenure.dev/exec-flags'].orValue('')).findAll(r'\S+').exists(f,
       f.startsWith('--shards')))
@@ -1985,9 +1997,9 @@ spec:
   - expression: variables.guarded.filter(c, c.?lifecycle.postStart.hasValue() && !c.?lifecycle.postStart.sleep.hasValue())
     name: hooked
   - expression: |-
-      string(variables.pod.?metadata.annotations[?'tenure.dev/flags'].orValue('')).findAll(r'(--(lease|slots|namespace|group|lock-rate|rebalance-delay|move-timeout|max-shards|generation-offset|preset|ride-out|stop-budget|lease-duration|renew-deadline|renew-interval|min-renew-interval|drift-allowance|absent-lease|min-generation|max-foreign-duration|step-aside-after|pod-name|pod-uid|kubeconfig|context|embedded-port|embedded-versions|instance|status-socket|control-socket|control-socket-mode|control-socket-group|status-port|probe-port|readiness-policy|host-network|drain-timeout|hand-over-timeout|reader-grace|log-format|log-level|color|config|timeout|timeout-code|on-uncertain|kill-margin|run-id|hold-at-least|probe-state|socket|lock|shards|fence|test-command|skip-check|output|on-acquire|signal-scope|stop-signal|reload-signal|leftover-timeout|schedule|time-zone|start-deadline|retries|resumes|retry-pause|max-runtime|overdue-after)|-[Elnot])\s+-?[^-\s]\S*|\S+').map(f,
+      string(variables.pod.?metadata.annotations[?'tenure.dev/flags'].orValue('')).findAll(r'(--(lease|slots|namespace|group|lock-rate|rebalance-delay|move-timeout|max-shards|generation-offset|preset|ride-out|stop-budget|lease-duration|renew-deadline|renew-interval|min-renew-interval|drift-allowance|absent-lease|min-generation|max-foreign-duration|step-aside-after|trial-timeout|pod-name|pod-uid|kubeconfig|context|embedded-port|embedded-versions|instance|status-socket|control-socket|control-socket-mode|control-socket-group|status-port|probe-port|readiness-policy|host-network|drain-timeout|hand-over-timeout|reader-grace|log-format|log-level|color|config|timeout|timeout-code|on-uncertain|kill-margin|run-id|hold-at-least|probe-state|socket|lock|shards|fence|test-command|skip-check|output|on-acquire|signal-scope|stop-signal|reload-signal|leftover-timeout|schedule|time-zone|start-deadline|retries|resumes|retry-pause|max-runtime|overdue-after)|-[Elnot])\s+-?[^-\s]\S*|\S+').map(f,
         f.matches(r'^-[Elnot]') ? '--' + {"E":"timeout-code","l":"lease","n":"namespace","o":"output","t":"timeout"}[f.substring(1, 2)] + '=' + f.substring(2).trim() :
-        f.matches(r'^--(no-)?(busy-until-proof|foreign-contenders|take-turns|await-decision|watch|embedded|status-tcp|probe|allow-host-network-tcp|events|tenure-resource|label-pod|client-go-metric-alias|direct|skip-if-held|once|rerun|require-fence|test-fence)(=(|true|True|TRUE|false|False|FALSE))?$') ?
+        f.matches(r'^--(no-)?(busy-until-proof|keep-lost-locks|foreign-contenders|take-turns|await-decision|watch|embedded|status-tcp|probe|allow-host-network-tcp|events|tenure-resource|label-pod|client-go-metric-alias|direct|skip-if-held|once|rerun|require-fence|test-fence)(=(|true|True|TRUE|false|False|FALSE))?$') ?
           f.split('=')[0].replace('--no-', '--') + '=' + string(f.startsWith('--no-') == f.matches('=[fF]')) : f.findAll(r'\S+').join('='))
     name: flags
   - expression: |-
@@ -2000,9 +2012,9 @@ spec:
     name: clashing
   - expression: |-
       variables.guarded.filter(c, c.?envFrom.orValue([]).size() == 0).map(c, {'name': string(c.name), 'line': ' ' + (
-        string(((variables.lease.contains(',') && !variables.notes[?('tenure.dev/exec-flags.' + c.name)].orValue(variables.notes[?'tenure.dev/exec-flags'].orValue('')).findAll(r'\S+').join(' ').matches(r'(^|\s)(--lease([=\s]|$)|-l)|(^| )--(lock|shards)[= ]') ? ['--lease', string(variables.lease)] : []) + variables.notes[?('tenure.dev/exec-flags.' + c.name)].orValue(variables.notes[?'tenure.dev/exec-flags'].orValue('')).findAll(r'\S+')).join(' ')).findAll(r'(--(lease|slots|namespace|group|lock-rate|rebalance-delay|move-timeout|max-shards|generation-offset|preset|ride-out|stop-budget|lease-duration|renew-deadline|renew-interval|min-renew-interval|drift-allowance|absent-lease|min-generation|max-foreign-duration|step-aside-after|pod-name|pod-uid|kubeconfig|context|embedded-port|embedded-versions|instance|status-socket|control-socket|control-socket-mode|control-socket-group|status-port|probe-port|readiness-policy|host-network|drain-timeout|hand-over-timeout|reader-grace|log-format|log-level|color|config|timeout|timeout-code|on-uncertain|kill-margin|run-id|hold-at-least|probe-state|socket|lock|shards|fence|test-command|skip-check|output|on-acquire|signal-scope|stop-signal|reload-signal|leftover-timeout|schedule|time-zone|start-deadline|retries|resumes|retry-pause|max-runtime|overdue-after)|-[Elnot])\s+-?[^-\s]\S*|\S+').map(f,
+        string(((variables.lease.contains(',') && !variables.notes[?('tenure.dev/exec-flags.' + c.name)].orValue(variables.notes[?'tenure.dev/exec-flags'].orValue('')).findAll(r'\S+').join(' ').matches(r'(^|\s)(--lease([=\s]|$)|-l)|(^| )--(lock|shards)[= ]') ? ['--lease', string(variables.lease)] : []) + variables.notes[?('tenure.dev/exec-flags.' + c.name)].orValue(variables.notes[?'tenure.dev/exec-flags'].orValue('')).findAll(r'\S+')).join(' ')).findAll(r'(--(lease|slots|namespace|group|lock-rate|rebalance-delay|move-timeout|max-shards|generation-offset|preset|ride-out|stop-budget|lease-duration|renew-deadline|renew-interval|min-renew-interval|drift-allowance|absent-lease|min-generation|max-foreign-duration|step-aside-after|trial-timeout|pod-name|pod-uid|kubeconfig|context|embedded-port|embedded-versions|instance|status-socket|control-socket|control-socket-mode|control-socket-group|status-port|probe-port|readiness-policy|host-network|drain-timeout|hand-over-timeout|reader-grace|log-format|log-level|color|config|timeout|timeout-code|on-uncertain|kill-margin|run-id|hold-at-least|probe-state|socket|lock|shards|fence|test-command|skip-check|output|on-acquire|signal-scope|stop-signal|reload-signal|leftover-timeout|schedule|time-zone|start-deadline|retries|resumes|retry-pause|max-runtime|overdue-after)|-[Elnot])\s+-?[^-\s]\S*|\S+').map(f,
           f.matches(r'^-[Elnot]') ? '--' + {"E":"timeout-code","l":"lease","n":"namespace","o":"output","t":"timeout"}[f.substring(1, 2)] + '=' + f.substring(2).trim() :
-          f.matches(r'^--(no-)?(busy-until-proof|foreign-contenders|take-turns|await-decision|watch|embedded|status-tcp|probe|allow-host-network-tcp|events|tenure-resource|label-pod|client-go-metric-alias|direct|skip-if-held|once|rerun|require-fence|test-fence)(=(|true|True|TRUE|false|False|FALSE))?$') ?
+          f.matches(r'^--(no-)?(busy-until-proof|keep-lost-locks|foreign-contenders|take-turns|await-decision|watch|embedded|status-tcp|probe|allow-host-network-tcp|events|tenure-resource|label-pod|client-go-metric-alias|direct|skip-if-held|once|rerun|require-fence|test-fence)(=(|true|True|TRUE|false|False|FALSE))?$') ?
             f.split('=')[0].replace('--no-', '--') + '=' + string(f.startsWith('--no-') == f.matches('=[fF]')) : f.findAll(r'\S+').join('=')) +
         c.?env.orValue([]).map(e, string(e.name))).join(' ') + ' '}).filter(c, !c.line.matches(r' \$\('))
     name: commands
@@ -2015,9 +2027,9 @@ spec:
         !c.line.matches(c.line.matches(' --(lock|shards)=') ? ' (--group=|TENURE_GROUP )' : ' (--lease=|--embedded=true |TENURE_LEASE )'))
     name: withoutLease
   - expression: |-
-      variables.guarded.map(c, [' ' + string(variables.notes[?('tenure.dev/exec-flags.' + c.name)].orValue(variables.notes[?'tenure.dev/exec-flags'].orValue('')).findAll(r'\S+').join(' ')).findAll(r'(--(lease|slots|namespace|group|lock-rate|rebalance-delay|move-timeout|max-shards|generation-offset|preset|ride-out|stop-budget|lease-duration|renew-deadline|renew-interval|min-renew-interval|drift-allowance|absent-lease|min-generation|max-foreign-duration|step-aside-after|pod-name|pod-uid|kubeconfig|context|embedded-port|embedded-versions|instance|status-socket|control-socket|control-socket-mode|control-socket-group|status-port|probe-port|readiness-policy|host-network|drain-timeout|hand-over-timeout|reader-grace|log-format|log-level|color|config|timeout|timeout-code|on-uncertain|kill-margin|run-id|hold-at-least|probe-state|socket|lock|shards|fence|test-command|skip-check|output|on-acquire|signal-scope|stop-signal|reload-signal|leftover-timeout|schedule|time-zone|start-deadline|retries|resumes|retry-pause|max-runtime|overdue-after)|-[Elnot])\s+-?[^-\s]\S*|\S+').map(f,
+      variables.guarded.map(c, [' ' + string(variables.notes[?('tenure.dev/exec-flags.' + c.name)].orValue(variables.notes[?'tenure.dev/exec-flags'].orValue('')).findAll(r'\S+').join(' ')).findAll(r'(--(lease|slots|namespace|group|lock-rate|rebalance-delay|move-timeout|max-shards|generation-offset|preset|ride-out|stop-budget|lease-duration|renew-deadline|renew-interval|min-renew-interval|drift-allowance|absent-lease|min-generation|max-foreign-duration|step-aside-after|trial-timeout|pod-name|pod-uid|kubeconfig|context|embedded-port|embedded-versions|instance|status-socket|control-socket|control-socket-mode|control-socket-group|status-port|probe-port|readiness-policy|host-network|drain-timeout|hand-over-timeout|reader-grace|log-format|log-level|color|config|timeout|timeout-code|on-uncertain|kill-margin|run-id|hold-at-least|probe-state|socket|lock|shards|fence|test-command|skip-check|output|on-acquire|signal-scope|stop-signal|reload-signal|leftover-timeout|schedule|time-zone|start-deadline|retries|resumes|retry-pause|max-runtime|overdue-after)|-[Elnot])\s+-?[^-\s]\S*|\S+').map(f,
           f.matches(r'^-[Elnot]') ? '--' + {"E":"timeout-code","l":"lease","n":"namespace","o":"output","t":"timeout"}[f.substring(1, 2)] + '=' + f.substring(2).trim() :
-          f.matches(r'^--(no-)?(busy-until-proof|foreign-contenders|take-turns|await-decision|watch|embedded|status-tcp|probe|allow-host-network-tcp|events|tenure-resource|label-pod|client-go-metric-alias|direct|skip-if-held|once|rerun|require-fence|test-fence)(=(|true|True|TRUE|false|False|FALSE))?$') ?
+          f.matches(r'^--(no-)?(busy-until-proof|keep-lost-locks|foreign-contenders|take-turns|await-decision|watch|embedded|status-tcp|probe|allow-host-network-tcp|events|tenure-resource|label-pod|client-go-metric-alias|direct|skip-if-held|once|rerun|require-fence|test-fence)(=(|true|True|TRUE|false|False|FALSE))?$') ?
             f.split('=')[0].replace('--no-', '--') + '=' + string(f.startsWith('--no-') == f.matches('=[fF]')) : f.findAll(r'\S+').join('=')).map(f, string(f)).join(' ') + ' '].map(line, {
         'name': dyn(c.name), 'line': dyn(line), 'env': dyn(c.?env.orValue([])), 'hasEnvFrom': dyn(c.?envFrom.orValue([]).size() > 0),
         'once': dyn(line.contains(' --once=true ') && !line.contains(' --once=false ')),
@@ -2263,10 +2275,12 @@ spec:
     name: onlySchedules
   - expression: variables.notes[?'tenure.dev/standby'].orValue('')
     name: standby
+  - expression: variables.notes[?'tenure.dev/flags'].orValue('').matches(r'(^|\s)--trial-timeout[=\s]')
+    name: trial
   - expression: variables.notes[?'tenure.dev/probes'].orValue('wrap') == 'wrap'
     name: wrapsProbes
-  - expression: variables.standby == 'ready' || (variables.standby == '' && variables.onlySchedules &&
-      variables.wrapsProbes)
+  - expression: variables.standby == 'ready' || (variables.trial && variables.wrapsProbes) || (variables.standby
+      == '' && variables.onlySchedules && variables.wrapsProbes)
     name: readyStandby
   - expression: variables.containers.map(c, c.name)
     name: names
@@ -2300,9 +2314,9 @@ spec:
       ')).filter(f, !f.matches('(^| )--direct(=true)?( |$)'))
     name: execFlags
   - expression: |-
-      string(variables.pod.?metadata.annotations[?'tenure.dev/flags'].orValue('')).findAll(r'(--(lease|slots|namespace|group|lock-rate|rebalance-delay|move-timeout|max-shards|generation-offset|preset|ride-out|stop-budget|lease-duration|renew-deadline|renew-interval|min-renew-interval|drift-allowance|absent-lease|min-generation|max-foreign-duration|step-aside-after|pod-name|pod-uid|kubeconfig|context|embedded-port|embedded-versions|instance|status-socket|control-socket|control-socket-mode|control-socket-group|status-port|probe-port|readiness-policy|host-network|drain-timeout|hand-over-timeout|reader-grace|log-format|log-level|color|config|timeout|timeout-code|on-uncertain|kill-margin|run-id|hold-at-least|probe-state|socket|lock|shards|fence|test-command|skip-check|output|on-acquire|signal-scope|stop-signal|reload-signal|leftover-timeout|schedule|time-zone|start-deadline|retries|resumes|retry-pause|max-runtime|overdue-after)|-[Elnot])\s+-?[^-\s]\S*|\S+').map(f,
+      string(variables.pod.?metadata.annotations[?'tenure.dev/flags'].orValue('')).findAll(r'(--(lease|slots|namespace|group|lock-rate|rebalance-delay|move-timeout|max-shards|generation-offset|preset|ride-out|stop-budget|lease-duration|renew-deadline|renew-interval|min-renew-interval|drift-allowance|absent-lease|min-generation|max-foreign-duration|step-aside-after|trial-timeout|pod-name|pod-uid|kubeconfig|context|embedded-port|embedded-versions|instance|status-socket|control-socket|control-socket-mode|control-socket-group|status-port|probe-port|readiness-policy|host-network|drain-timeout|hand-over-timeout|reader-grace|log-format|log-level|color|config|timeout|timeout-code|on-uncertain|kill-margin|run-id|hold-at-least|probe-state|socket|lock|shards|fence|test-command|skip-check|output|on-acquire|signal-scope|stop-signal|reload-signal|leftover-timeout|schedule|time-zone|start-deadline|retries|resumes|retry-pause|max-runtime|overdue-after)|-[Elnot])\s+-?[^-\s]\S*|\S+').map(f,
         f.matches(r'^-[Elnot]') ? '--' + {"E":"timeout-code","l":"lease","n":"namespace","o":"output","t":"timeout"}[f.substring(1, 2)] + '=' + f.substring(2).trim() :
-        f.matches(r'^--(no-)?(busy-until-proof|foreign-contenders|take-turns|await-decision|watch|embedded|status-tcp|probe|allow-host-network-tcp|events|tenure-resource|label-pod|client-go-metric-alias|direct|skip-if-held|once|rerun|require-fence|test-fence)(=(|true|True|TRUE|false|False|FALSE))?$') ?
+        f.matches(r'^--(no-)?(busy-until-proof|keep-lost-locks|foreign-contenders|take-turns|await-decision|watch|embedded|status-tcp|probe|allow-host-network-tcp|events|tenure-resource|label-pod|client-go-metric-alias|direct|skip-if-held|once|rerun|require-fence|test-fence)(=(|true|True|TRUE|false|False|FALSE))?$') ?
           f.split('=')[0].replace('--no-', '--') + '=' + string(f.startsWith('--no-') == f.matches('=[fF]')) : f.findAll(r'\S+').join('='))
     name: flags
   - expression: string(variables.lease).findAll('[^,]+')
@@ -2312,13 +2326,16 @@ spec:
     name: slots
   - expression: |-
       [{'where': dyn('tenure.dev/flags'), 'given': dyn(variables.flags),
-        'facts': dyn(['run'] + (variables.leases.size() == 1 ? ['one-lease'] : []))}] +
+        'facts': dyn(['run'] + (variables.leases.size() == 1 ? ['one-lease'] : []) +
+          (variables.leases.size() > 1 ? ['many-leases'] : []) +
+          (variables.pod.spec.?restartPolicy.orValue('') in ['Never', 'OnFailure'] || 'rollouts-pod-template-hash' in variables.pod.?metadata.labels.orValue({}) ? ['no-revision'] : []) +
+          (variables.exec.size() == 0 || !variables.wrapsProbes || variables.standby == 'unready' ? ['no-wrapper'] : []))}] +
       variables.guarded.map(c, {
         'where': dyn('tenure.dev/exec-flags of container "' + c.name + '"'),
         'given': dyn(
-          string(((variables.lease.contains(',') && !variables.notes[?('tenure.dev/exec-flags.' + c.name)].orValue(variables.notes[?'tenure.dev/exec-flags'].orValue('')).findAll(r'\S+').join(' ').matches(r'(^|\s)(--lease([=\s]|$)|-l)|(^| )--(lock|shards)[= ]') ? ['--lease', string(variables.lease)] : []) + variables.notes[?('tenure.dev/exec-flags.' + c.name)].orValue(variables.notes[?'tenure.dev/exec-flags'].orValue('')).findAll(r'\S+') + ["schedule","time-zone","start-deadline","retries","resumes","retry-pause","max-runtime","overdue-after"].filter(k, ('tenure.dev/' + k) in variables.notes || ('tenure.dev/' + k + '.' + c.name) in variables.notes).map(k, '--' + k + '=' + string(variables.notes[?('tenure.dev/' + k + '.' + c.name)].orValue(variables.notes[?('tenure.dev/' + k)].orValue('')))).map(w, w.findAll(r'\S+').join('\u00a0'))).join(' ')).findAll(r'(--(lease|slots|namespace|group|lock-rate|rebalance-delay|move-timeout|max-shards|generation-offset|preset|ride-out|stop-budget|lease-duration|renew-deadline|renew-interval|min-renew-interval|drift-allowance|absent-lease|min-generation|max-foreign-duration|step-aside-after|pod-name|pod-uid|kubeconfig|context|embedded-port|embedded-versions|instance|status-socket|control-socket|control-socket-mode|control-socket-group|status-port|probe-port|readiness-policy|host-network|drain-timeout|hand-over-timeout|reader-grace|log-format|log-level|color|config|timeout|timeout-code|on-uncertain|kill-margin|run-id|hold-at-least|probe-state|socket|lock|shards|fence|test-command|skip-check|output|on-acquire|signal-scope|stop-signal|reload-signal|leftover-timeout|schedule|time-zone|start-deadline|retries|resumes|retry-pause|max-runtime|overdue-after)|-[Elnot])\s+-?[^-\s]\S*|\S+').map(f,
+          string(((variables.lease.contains(',') && !variables.notes[?('tenure.dev/exec-flags.' + c.name)].orValue(variables.notes[?'tenure.dev/exec-flags'].orValue('')).findAll(r'\S+').join(' ').matches(r'(^|\s)(--lease([=\s]|$)|-l)|(^| )--(lock|shards)[= ]') ? ['--lease', string(variables.lease)] : []) + variables.notes[?('tenure.dev/exec-flags.' + c.name)].orValue(variables.notes[?'tenure.dev/exec-flags'].orValue('')).findAll(r'\S+') + ["schedule","time-zone","start-deadline","retries","resumes","retry-pause","max-runtime","overdue-after"].filter(k, ('tenure.dev/' + k) in variables.notes || ('tenure.dev/' + k + '.' + c.name) in variables.notes).map(k, '--' + k + '=' + string(variables.notes[?('tenure.dev/' + k + '.' + c.name)].orValue(variables.notes[?('tenure.dev/' + k)].orValue('')))).map(w, w.findAll(r'\S+').join('\u00a0'))).join(' ')).findAll(r'(--(lease|slots|namespace|group|lock-rate|rebalance-delay|move-timeout|max-shards|generation-offset|preset|ride-out|stop-budget|lease-duration|renew-deadline|renew-interval|min-renew-interval|drift-allowance|absent-lease|min-generation|max-foreign-duration|step-aside-after|trial-timeout|pod-name|pod-uid|kubeconfig|context|embedded-port|embedded-versions|instance|status-socket|control-socket|control-socket-mode|control-socket-group|status-port|probe-port|readiness-policy|host-network|drain-timeout|hand-over-timeout|reader-grace|log-format|log-level|color|config|timeout|timeout-code|on-uncertain|kill-margin|run-id|hold-at-least|probe-state|socket|lock|shards|fence|test-command|skip-check|output|on-acquire|signal-scope|stop-signal|reload-signal|leftover-timeout|schedule|time-zone|start-deadline|retries|resumes|retry-pause|max-runtime|overdue-after)|-[Elnot])\s+-?[^-\s]\S*|\S+').map(f,
             f.matches(r'^-[Elnot]') ? '--' + {"E":"timeout-code","l":"lease","n":"namespace","o":"output","t":"timeout"}[f.substring(1, 2)] + '=' + f.substring(2).trim() :
-            f.matches(r'^--(no-)?(busy-until-proof|foreign-contenders|take-turns|await-decision|watch|embedded|status-tcp|probe|allow-host-network-tcp|events|tenure-resource|label-pod|client-go-metric-alias|direct|skip-if-held|once|rerun|require-fence|test-fence)(=(|true|True|TRUE|false|False|FALSE))?$') ?
+            f.matches(r'^--(no-)?(busy-until-proof|keep-lost-locks|foreign-contenders|take-turns|await-decision|watch|embedded|status-tcp|probe|allow-host-network-tcp|events|tenure-resource|label-pod|client-go-metric-alias|direct|skip-if-held|once|rerun|require-fence|test-fence)(=(|true|True|TRUE|false|False|FALSE))?$') ?
               f.split('=')[0].replace('--no-', '--') + '=' + string(f.startsWith('--no-') == f.matches('=[fF]')) : f.findAll(r'\S+').join('='))),
         'facts': dyn(['exec'] + ((variables.init.exists(own, own.name == c.name) ? c.?restartPolicy.orValue('') != 'Always' :
           variables.pod.spec.?restartPolicy.orValue('') in ['Never', 'OnFailure']) ? ['must-finish'] : []))})
@@ -2341,58 +2358,59 @@ spec:
     name: described
   - expression: "[\n  {\"flags\": dyn([\"--lease\",\"--slots\",\"--namespace\",\"--group\",\"--lock-rate\"\
       ,\"--rebalance-delay\",\"--move-timeout\",\"--max-shards\",\"--generation-offset\",\"--busy-until-proof\"\
-      ,\"--preset\",\"--ride-out\",\"--stop-budget\",\"--lease-duration\",\"--renew-deadline\",\"--renew-interval\"\
-      ,\"--min-renew-interval\",\"--drift-allowance\",\"--foreign-contenders\",\"--absent-lease\",\"--min-generation\"\
-      ,\"--max-foreign-duration\",\"--step-aside-after\",\"--take-turns\",\"--await-decision\",\"--pod-name\"\
-      ,\"--pod-uid\",\"--kubeconfig\",\"--context\",\"--watch\",\"--embedded\",\"--embedded-port\",\"\
-      --embedded-versions\",\"--instance\",\"--status-socket\",\"--control-socket\",\"--control-socket-mode\"\
-      ,\"--control-socket-group\",\"--status-tcp\",\"--status-port\",\"--probe\",\"--probe-port\",\"--readiness-policy\"\
-      ,\"--host-network\",\"--allow-host-network-tcp\",\"--drain-timeout\",\"--hand-over-timeout\",\"\
-      --reader-grace\",\"--events\",\"--tenure-resource\",\"--label-pod\",\"--log-format\",\"--log-level\"\
-      ,\"--color\",\"--client-go-metric-alias\",\"--config\"]), \"message\": dyn(\"unknown flag. `tenure\
-      \ help run` lists the flags; those of `tenure exec` belong in the exec flags\"), \"others\": dyn(true),\
-      \ \"with\": dyn([\"^run \"])},\n  {\"flags\": dyn([\"--lease\",\"--direct\",\"--timeout\",\"--skip-if-held\"\
-      ,\"--timeout-code\",\"--on-uncertain\",\"--kill-margin\",\"--run-id\",\"--once\",\"--rerun\",\"\
-      --hold-at-least\",\"--probe-state\",\"--control-socket\",\"--status-socket\",\"--socket\",\"--instance\"\
-      ,\"--lock\",\"--shards\",\"--fence\",\"--require-fence\",\"--test-fence\",\"--test-command\",\"\
-      --skip-check\",\"--output\",\"--on-acquire\",\"--signal-scope\",\"--stop-signal\",\"--reload-signal\"\
-      ,\"--leftover-timeout\",\"--schedule\",\"--time-zone\",\"--start-deadline\",\"--retries\",\"--resumes\"\
-      ,\"--retry-pause\",\"--max-runtime\",\"--overdue-after\",\"--slots\",\"--namespace\",\"--group\"\
-      ,\"--lock-rate\",\"--rebalance-delay\",\"--move-timeout\",\"--max-shards\",\"--generation-offset\"\
-      ,\"--busy-until-proof\",\"--preset\",\"--ride-out\",\"--stop-budget\",\"--lease-duration\",\"--renew-deadline\"\
+      ,\"--keep-lost-locks\",\"--preset\",\"--ride-out\",\"--stop-budget\",\"--lease-duration\",\"--renew-deadline\"\
       ,\"--renew-interval\",\"--min-renew-interval\",\"--drift-allowance\",\"--foreign-contenders\",\"\
       --absent-lease\",\"--min-generation\",\"--max-foreign-duration\",\"--step-aside-after\",\"--take-turns\"\
-      ,\"--await-decision\",\"--pod-name\",\"--pod-uid\",\"--kubeconfig\",\"--context\",\"--watch\",\"\
-      --embedded\",\"--embedded-port\",\"--embedded-versions\",\"--control-socket-mode\",\"--control-socket-group\"\
-      ,\"--status-tcp\",\"--status-port\",\"--probe\",\"--probe-port\",\"--readiness-policy\",\"--host-network\"\
-      ,\"--allow-host-network-tcp\",\"--drain-timeout\",\"--hand-over-timeout\",\"--reader-grace\",\"\
-      --events\",\"--tenure-resource\",\"--label-pod\",\"--log-format\",\"--log-level\",\"--color\",\"\
-      --client-go-metric-alias\",\"--config\"]), \"message\": dyn(\"unknown flag. `tenure help exec` lists\
-      \ the flags\"), \"others\": dyn(true)},\n  {\"flags\": dyn([\"--lease\",\"--direct\",\"--timeout\"\
-      ,\"--skip-if-held\",\"--timeout-code\",\"--on-uncertain\",\"--kill-margin\",\"--run-id\",\"--once\"\
-      ,\"--rerun\",\"--hold-at-least\",\"--probe-state\",\"--control-socket\",\"--status-socket\",\"--socket\"\
-      ,\"--instance\",\"--lock\",\"--shards\",\"--fence\",\"--require-fence\",\"--test-fence\",\"--test-command\"\
-      ,\"--skip-check\",\"--output\",\"--on-acquire\",\"--signal-scope\",\"--stop-signal\",\"--reload-signal\"\
-      ,\"--leftover-timeout\",\"--schedule\",\"--time-zone\",\"--start-deadline\",\"--retries\",\"--resumes\"\
-      ,\"--retry-pause\",\"--max-runtime\",\"--overdue-after\"]), \"message\": dyn(\"only --direct takes\
-      \ a flag of the sidecar. Move it to the sidecar's flags\"), \"others\": dyn(true), \"unless\": dyn(\"\
-      \ --direct=[^f]\"), \"with\": dyn([\"^exec \"])},\n  {\"flags\": dyn([\"--lease\",\"--namespace\"\
-      ,\"--group\",\"--pod-name\",\"--pod-uid\",\"--kubeconfig\",\"--context\",\"--embedded-versions\"\
-      ,\"--instance\",\"--status-socket\",\"--control-socket\",\"--control-socket-group\",\"--config\"\
-      ,\"--run-id\",\"--probe-state\",\"--socket\",\"--lock\",\"--test-command\",\"--skip-check\",\"--on-acquire\"\
-      ,\"--schedule\",\"--time-zone\"]), \"message\": dyn(\"expected a value\"), \"valid\": dyn(\"^(.+)$\"\
-      )},\n  {\"flags\": dyn([\"--slots\"]), \"message\": dyn(\"expected 0 to 64\"), \"valid\": dyn(\"\
-      ^(0*([0-9]|[1-5]\\\\d|6[0-4]))$\")},\n  {\"flags\": dyn([\"--lock-rate\",\"--generation-offset\"\
-      ,\"--min-generation\"]), \"message\": dyn(\"expected a whole number\"), \"valid\": dyn(\"^([0-9]+)$\"\
-      )},\n  {\"flags\": dyn([\"--rebalance-delay\",\"--move-timeout\",\"--ride-out\",\"--stop-budget\"\
-      ,\"--lease-duration\",\"--renew-deadline\",\"--renew-interval\",\"--min-renew-interval\",\"--max-foreign-duration\"\
-      ,\"--drain-timeout\",\"--hand-over-timeout\",\"--timeout\",\"--kill-margin\",\"--hold-at-least\"\
-      ,\"--leftover-timeout\",\"--retry-pause\",\"--overdue-after\"]), \"message\": dyn(\"expected a duration\
-      \ such as 15s or 1m30s\"), \"valid\": dyn(\"^(0|([0-9]+(\\\\.[0-9]+)?(d|h|m|s|ms|us|\xB5s|ns))+)$\"\
-      )},\n  {\"flags\": dyn([\"--max-shards\"]), \"message\": dyn(\"expected 0 to 1024\"), \"valid\"\
-      : dyn(\"^(0*([0-9]|[1-9]\\\\d|[1-9]\\\\d\\\\d|10[0-1]\\\\d|102[0-4]))$\")},\n  {\"flags\": dyn([\"\
-      --busy-until-proof\",\"--foreign-contenders\",\"--take-turns\",\"--await-decision\",\"--watch\"\
-      ,\"--embedded\",\"--status-tcp\",\"--probe\",\"--allow-host-network-tcp\",\"--events\",\"--tenure-resource\"\
+      ,\"--await-decision\",\"--trial-timeout\",\"--pod-name\",\"--pod-uid\",\"--kubeconfig\",\"--context\"\
+      ,\"--watch\",\"--embedded\",\"--embedded-port\",\"--embedded-versions\",\"--instance\",\"--status-socket\"\
+      ,\"--control-socket\",\"--control-socket-mode\",\"--control-socket-group\",\"--status-tcp\",\"--status-port\"\
+      ,\"--probe\",\"--probe-port\",\"--readiness-policy\",\"--host-network\",\"--allow-host-network-tcp\"\
+      ,\"--drain-timeout\",\"--hand-over-timeout\",\"--reader-grace\",\"--events\",\"--tenure-resource\"\
+      ,\"--label-pod\",\"--log-format\",\"--log-level\",\"--color\",\"--client-go-metric-alias\",\"--config\"\
+      ]), \"message\": dyn(\"unknown flag. `tenure help run` lists the flags; those of `tenure exec` belong\
+      \ in the exec flags\"), \"others\": dyn(true), \"with\": dyn([\"^run \"])},\n  {\"flags\": dyn([\"\
+      --lease\",\"--direct\",\"--timeout\",\"--skip-if-held\",\"--timeout-code\",\"--on-uncertain\",\"\
+      --kill-margin\",\"--run-id\",\"--once\",\"--rerun\",\"--hold-at-least\",\"--probe-state\",\"--control-socket\"\
+      ,\"--status-socket\",\"--socket\",\"--instance\",\"--lock\",\"--shards\",\"--fence\",\"--require-fence\"\
+      ,\"--test-fence\",\"--test-command\",\"--skip-check\",\"--output\",\"--on-acquire\",\"--signal-scope\"\
+      ,\"--stop-signal\",\"--reload-signal\",\"--leftover-timeout\",\"--schedule\",\"--time-zone\",\"\
+      --start-deadline\",\"--retries\",\"--resumes\",\"--retry-pause\",\"--max-runtime\",\"--overdue-after\"\
+      ,\"--slots\",\"--namespace\",\"--group\",\"--lock-rate\",\"--rebalance-delay\",\"--move-timeout\"\
+      ,\"--max-shards\",\"--generation-offset\",\"--busy-until-proof\",\"--keep-lost-locks\",\"--preset\"\
+      ,\"--ride-out\",\"--stop-budget\",\"--lease-duration\",\"--renew-deadline\",\"--renew-interval\"\
+      ,\"--min-renew-interval\",\"--drift-allowance\",\"--foreign-contenders\",\"--absent-lease\",\"--min-generation\"\
+      ,\"--max-foreign-duration\",\"--step-aside-after\",\"--take-turns\",\"--await-decision\",\"--trial-timeout\"\
+      ,\"--pod-name\",\"--pod-uid\",\"--kubeconfig\",\"--context\",\"--watch\",\"--embedded\",\"--embedded-port\"\
+      ,\"--embedded-versions\",\"--control-socket-mode\",\"--control-socket-group\",\"--status-tcp\",\"\
+      --status-port\",\"--probe\",\"--probe-port\",\"--readiness-policy\",\"--host-network\",\"--allow-host-network-tcp\"\
+      ,\"--drain-timeout\",\"--hand-over-timeout\",\"--reader-grace\",\"--events\",\"--tenure-resource\"\
+      ,\"--label-pod\",\"--log-format\",\"--log-level\",\"--color\",\"--client-go-metric-alias\",\"--config\"\
+      ]), \"message\": dyn(\"unknown flag. `tenure help exec` lists the flags\"), \"others\": dyn(true)},\n\
+      \  {\"flags\": dyn([\"--lease\",\"--direct\",\"--timeout\",\"--skip-if-held\",\"--timeout-code\"\
+      ,\"--on-uncertain\",\"--kill-margin\",\"--run-id\",\"--once\",\"--rerun\",\"--hold-at-least\",\"\
+      --probe-state\",\"--control-socket\",\"--status-socket\",\"--socket\",\"--instance\",\"--lock\"\
+      ,\"--shards\",\"--fence\",\"--require-fence\",\"--test-fence\",\"--test-command\",\"--skip-check\"\
+      ,\"--output\",\"--on-acquire\",\"--signal-scope\",\"--stop-signal\",\"--reload-signal\",\"--leftover-timeout\"\
+      ,\"--schedule\",\"--time-zone\",\"--start-deadline\",\"--retries\",\"--resumes\",\"--retry-pause\"\
+      ,\"--max-runtime\",\"--overdue-after\"]), \"message\": dyn(\"only --direct takes a flag of the sidecar.\
+      \ Move it to the sidecar's flags\"), \"others\": dyn(true), \"unless\": dyn(\" --direct=[^f]\"),\
+      \ \"with\": dyn([\"^exec \"])},\n  {\"flags\": dyn([\"--lease\",\"--namespace\",\"--group\",\"--pod-name\"\
+      ,\"--pod-uid\",\"--kubeconfig\",\"--context\",\"--embedded-versions\",\"--instance\",\"--status-socket\"\
+      ,\"--control-socket\",\"--control-socket-group\",\"--config\",\"--run-id\",\"--probe-state\",\"\
+      --socket\",\"--lock\",\"--test-command\",\"--skip-check\",\"--on-acquire\",\"--schedule\",\"--time-zone\"\
+      ]), \"message\": dyn(\"expected a value\"), \"valid\": dyn(\"^(.+)$\")},\n  {\"flags\": dyn([\"\
+      --slots\"]), \"message\": dyn(\"expected 0 to 64\"), \"valid\": dyn(\"^(0*([0-9]|[1-5]\\\\d|6[0-4]))$\"\
+      )},\n  {\"flags\": dyn([\"--lock-rate\",\"--generation-offset\",\"--min-generation\"]), \"message\"\
+      : dyn(\"expected a whole number\"), \"valid\": dyn(\"^([0-9]+)$\")},\n  {\"flags\": dyn([\"--rebalance-delay\"\
+      ,\"--move-timeout\",\"--ride-out\",\"--stop-budget\",\"--lease-duration\",\"--renew-deadline\",\"\
+      --renew-interval\",\"--min-renew-interval\",\"--max-foreign-duration\",\"--trial-timeout\",\"--drain-timeout\"\
+      ,\"--hand-over-timeout\",\"--timeout\",\"--kill-margin\",\"--hold-at-least\",\"--leftover-timeout\"\
+      ,\"--retry-pause\",\"--overdue-after\"]), \"message\": dyn(\"expected a duration such as 15s or\
+      \ 1m30s\"), \"valid\": dyn(\"^(0|([0-9]+(\\\\.[0-9]+)?(d|h|m|s|ms|us|\xB5s|ns))+)$\")},\n  {\"flags\"\
+      : dyn([\"--max-shards\"]), \"message\": dyn(\"expected 0 to 1024\"), \"valid\": dyn(\"^(0*([0-9]|[1-9]\\\
+      \\d|[1-9]\\\\d\\\\d|10[0-1]\\\\d|102[0-4]))$\")},\n  {\"flags\": dyn([\"--busy-until-proof\",\"\
+      --keep-lost-locks\",\"--foreign-contenders\",\"--take-turns\",\"--await-decision\",\"--watch\",\"\
+      --embedded\",\"--status-tcp\",\"--probe\",\"--allow-host-network-tcp\",\"--events\",\"--tenure-resource\"\
       ,\"--label-pod\",\"--client-go-metric-alias\",\"--direct\",\"--skip-if-held\",\"--once\",\"--rerun\"\
       ,\"--require-fence\",\"--test-fence\"]), \"message\": dyn(\"expected true or false\"), \"valid\"\
       : dyn(\"^(true|false)$\")},\n  {\"flags\": dyn([\"--preset\"]), \"message\": dyn(\"expected fast\
@@ -2508,17 +2526,28 @@ spec:
       \ a random port, which the kubelet cannot probe. Add --probe-port\"), \"unless\": dyn(\" --probe-port=\"\
       ), \"with\": dyn([\"^run \"])},\n  {\"flags\": dyn([\"--slots\"]), \"message\": dyn(\"needs exactly\
       \ one lease\"), \"unless\": dyn(\" one-lease \"), \"valid\": dyn(\"^0+$\"), \"with\": dyn([\"^run\
-      \ \"])},\n  {\"flags\": dyn([\"--schedule\"]), \"message\": dyn(\"it runs until it is stopped, so\
-      \ a Job, CronJob or init container would never finish. Use a Deployment, or --once without a schedule\"\
-      ), \"with\": dyn([\" must-finish \"])},\n  {\"flags\": dyn([\"--schedule\"]), \"message\": dyn(\"\
-      expected five fields, or a macro such as @daily\"), \"valid\": dyn(\"^\\\\pZ?(@.+|\\\\PZ+(\\\\pZ\\\
-      \\PZ+){4})$\")},\n  {\"flags\": dyn([\"--reload-signal\"]), \"message\": dyn(\"a signal is also\
-      \ a --stop-signal. Remove one\"), \"with\": dyn([\" signal-twice \"])},\n  {\"flags\": dyn([\"--lease\"\
-      ]), \"message\": dyn(\"the sidecar does not have every lease named here. Add it to the pod's leases,\
-      \ or add --direct\"), \"unless\": dyn(\" --direct=[^f]| --control-socket=| --instance=\"), \"with\"\
-      : dyn([\" foreign-lease \"])},\n  {\"flags\": dyn([\"--control-socket\",\"--status-socket\",\"--socket\"\
-      ]), \"message\": dyn(\"with --direct there is no sidecar to reach. Remove the flag\"), \"with\"\
-      : dyn([\" --direct=true \"])}\n]"
+      \ \"])},\n  {\"flags\": dyn([\"--trial-timeout\"]), \"message\": dyn(\"expected the longest time\
+      \ that the command may take to become ready, such as 2m\"), \"valid\": dyn(\"[1-9]\")},\n  {\"flags\"\
+      : dyn([\"--trial-timeout\"]), \"message\": dyn(\"it does not work with --slots or several leases.\
+      \ Remove the flag\"), \"with\": dyn([\" --slots=\"])},\n  {\"flags\": dyn([\"--trial-timeout\"]),\
+      \ \"message\": dyn(\"it does not work with --slots or several leases. Remove the flag\"), \"with\"\
+      : dyn([\" many-leases \"])},\n  {\"flags\": dyn([\"--trial-timeout\"]), \"message\": dyn(\"it works\
+      \ only in the pods of a Deployment, StatefulSet or DaemonSet\"), \"with\": dyn([\" no-revision \"\
+      ])},\n  {\"flags\": dyn([\"--trial-timeout\"]), \"message\": dyn(\"it does not work with --direct.\
+      \ Use a sidecar\"), \"with\": dyn([\" --direct=true \"])},\n  {\"flags\": dyn([\"--trial-timeout\"\
+      ]), \"message\": dyn(\"it needs tenure.dev/exec, and sets the readiness of the guarded containers.\
+      \ Remove probes: keep and standby: unready\"), \"with\": dyn([\" no-wrapper \"])},\n  {\"flags\"\
+      : dyn([\"--schedule\"]), \"message\": dyn(\"it runs until it is stopped, so a Job, CronJob or init\
+      \ container would never finish. Use a Deployment, or --once without a schedule\"), \"with\": dyn([\"\
+      \ must-finish \"])},\n  {\"flags\": dyn([\"--schedule\"]), \"message\": dyn(\"expected five fields,\
+      \ or a macro such as @daily\"), \"valid\": dyn(\"^\\\\pZ?(@.+|\\\\PZ+(\\\\pZ\\\\PZ+){4})$\")},\n\
+      \  {\"flags\": dyn([\"--reload-signal\"]), \"message\": dyn(\"a signal is also a --stop-signal.\
+      \ Remove one\"), \"with\": dyn([\" signal-twice \"])},\n  {\"flags\": dyn([\"--lease\"]), \"message\"\
+      : dyn(\"the sidecar does not have every lease named here. Add it to the pod's leases, or add --direct\"\
+      ), \"unless\": dyn(\" --direct=[^f]| --control-socket=| --instance=\"), \"with\": dyn([\" foreign-lease\
+      \ \"])},\n  {\"flags\": dyn([\"--control-socket\",\"--status-socket\",\"--socket\"]), \"message\"\
+      : dyn(\"with --direct there is no sidecar to reach. Remove the flag\"), \"with\": dyn([\" --direct=true\
+      \ \"])}\n]"
     name: flagRules
   - expression: |-
       variables.described.map(command, variables.flagRules.map(rule, command.flags.filter(f,
@@ -2743,9 +2772,9 @@ spec:
   - expression: variables.pod.spec.?serviceAccountName.orValue('default')
     name: account
   - expression: |-
-      string(variables.pod.?metadata.annotations[?'tenure.dev/flags'].orValue('')).findAll(r'(--(lease|slots|namespace|group|lock-rate|rebalance-delay|move-timeout|max-shards|generation-offset|preset|ride-out|stop-budget|lease-duration|renew-deadline|renew-interval|min-renew-interval|drift-allowance|absent-lease|min-generation|max-foreign-duration|step-aside-after|pod-name|pod-uid|kubeconfig|context|embedded-port|embedded-versions|instance|status-socket|control-socket|control-socket-mode|control-socket-group|status-port|probe-port|readiness-policy|host-network|drain-timeout|hand-over-timeout|reader-grace|log-format|log-level|color|config|timeout|timeout-code|on-uncertain|kill-margin|run-id|hold-at-least|probe-state|socket|lock|shards|fence|test-command|skip-check|output|on-acquire|signal-scope|stop-signal|reload-signal|leftover-timeout|schedule|time-zone|start-deadline|retries|resumes|retry-pause|max-runtime|overdue-after)|-[Elnot])\s+-?[^-\s]\S*|\S+').map(f,
+      string(variables.pod.?metadata.annotations[?'tenure.dev/flags'].orValue('')).findAll(r'(--(lease|slots|namespace|group|lock-rate|rebalance-delay|move-timeout|max-shards|generation-offset|preset|ride-out|stop-budget|lease-duration|renew-deadline|renew-interval|min-renew-interval|drift-allowance|absent-lease|min-generation|max-foreign-duration|step-aside-after|trial-timeout|pod-name|pod-uid|kubeconfig|context|embedded-port|embedded-versions|instance|status-socket|control-socket|control-socket-mode|control-socket-group|status-port|probe-port|readiness-policy|host-network|drain-timeout|hand-over-timeout|reader-grace|log-format|log-level|color|config|timeout|timeout-code|on-uncertain|kill-margin|run-id|hold-at-least|probe-state|socket|lock|shards|fence|test-command|skip-check|output|on-acquire|signal-scope|stop-signal|reload-signal|leftover-timeout|schedule|time-zone|start-deadline|retries|resumes|retry-pause|max-runtime|overdue-after)|-[Elnot])\s+-?[^-\s]\S*|\S+').map(f,
         f.matches(r'^-[Elnot]') ? '--' + {"E":"timeout-code","l":"lease","n":"namespace","o":"output","t":"timeout"}[f.substring(1, 2)] + '=' + f.substring(2).trim() :
-        f.matches(r'^--(no-)?(busy-until-proof|foreign-contenders|take-turns|await-decision|watch|embedded|status-tcp|probe|allow-host-network-tcp|events|tenure-resource|label-pod|client-go-metric-alias|direct|skip-if-held|once|rerun|require-fence|test-fence)(=(|true|True|TRUE|false|False|FALSE))?$') ?
+        f.matches(r'^--(no-)?(busy-until-proof|keep-lost-locks|foreign-contenders|take-turns|await-decision|watch|embedded|status-tcp|probe|allow-host-network-tcp|events|tenure-resource|label-pod|client-go-metric-alias|direct|skip-if-held|once|rerun|require-fence|test-fence)(=(|true|True|TRUE|false|False|FALSE))?$') ?
           f.split('=')[0].replace('--no-', '--') + '=' + string(f.startsWith('--no-') == f.matches('=[fF]')) : f.findAll(r'\S+').join('='))
     name: flags
   - expression: '[[string(request.namespace)] + variables.flags.filter(f, f.matches(''^--namespace=[a-z0-9][-a-z0-9]*$'')).map(f,
@@ -3218,9 +3247,9 @@ spec:
   - expression: variables.pod.spec.?serviceAccountName.orValue('default')
     name: account
   - expression: |-
-      string(variables.pod.?metadata.annotations[?'tenure.dev/flags'].orValue('')).findAll(r'(--(lease|slots|namespace|group|lock-rate|rebalance-delay|move-timeout|max-shards|generation-offset|preset|ride-out|stop-budget|lease-duration|renew-deadline|renew-interval|min-renew-interval|drift-allowance|absent-lease|min-generation|max-foreign-duration|step-aside-after|pod-name|pod-uid|kubeconfig|context|embedded-port|embedded-versions|instance|status-socket|control-socket|control-socket-mode|control-socket-group|status-port|probe-port|readiness-policy|host-network|drain-timeout|hand-over-timeout|reader-grace|log-format|log-level|color|config|timeout|timeout-code|on-uncertain|kill-margin|run-id|hold-at-least|probe-state|socket|lock|shards|fence|test-command|skip-check|output|on-acquire|signal-scope|stop-signal|reload-signal|leftover-timeout|schedule|time-zone|start-deadline|retries|resumes|retry-pause|max-runtime|overdue-after)|-[Elnot])\s+-?[^-\s]\S*|\S+').map(f,
+      string(variables.pod.?metadata.annotations[?'tenure.dev/flags'].orValue('')).findAll(r'(--(lease|slots|namespace|group|lock-rate|rebalance-delay|move-timeout|max-shards|generation-offset|preset|ride-out|stop-budget|lease-duration|renew-deadline|renew-interval|min-renew-interval|drift-allowance|absent-lease|min-generation|max-foreign-duration|step-aside-after|trial-timeout|pod-name|pod-uid|kubeconfig|context|embedded-port|embedded-versions|instance|status-socket|control-socket|control-socket-mode|control-socket-group|status-port|probe-port|readiness-policy|host-network|drain-timeout|hand-over-timeout|reader-grace|log-format|log-level|color|config|timeout|timeout-code|on-uncertain|kill-margin|run-id|hold-at-least|probe-state|socket|lock|shards|fence|test-command|skip-check|output|on-acquire|signal-scope|stop-signal|reload-signal|leftover-timeout|schedule|time-zone|start-deadline|retries|resumes|retry-pause|max-runtime|overdue-after)|-[Elnot])\s+-?[^-\s]\S*|\S+').map(f,
         f.matches(r'^-[Elnot]') ? '--' + {"E":"timeout-code","l":"lease","n":"namespace","o":"output","t":"timeout"}[f.substring(1, 2)] + '=' + f.substring(2).trim() :
-        f.matches(r'^--(no-)?(busy-until-proof|foreign-contenders|take-turns|await-decision|watch|embedded|status-tcp|probe|allow-host-network-tcp|events|tenure-resource|label-pod|client-go-metric-alias|direct|skip-if-held|once|rerun|require-fence|test-fence)(=(|true|True|TRUE|false|False|FALSE))?$') ?
+        f.matches(r'^--(no-)?(busy-until-proof|keep-lost-locks|foreign-contenders|take-turns|await-decision|watch|embedded|status-tcp|probe|allow-host-network-tcp|events|tenure-resource|label-pod|client-go-metric-alias|direct|skip-if-held|once|rerun|require-fence|test-fence)(=(|true|True|TRUE|false|False|FALSE))?$') ?
           f.split('=')[0].replace('--no-', '--') + '=' + string(f.startsWith('--no-') == f.matches('=[fF]')) : f.findAll(r'\S+').join('='))
     name: flags
   - expression: '[[string(request.namespace)] + variables.flags.filter(f, f.matches(''^--namespace=[a-z0-9][-a-z0-9]*$'')).map(f,
