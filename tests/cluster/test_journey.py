@@ -207,12 +207,15 @@ def test_in_a_long_silence_the_holder_is_briefly_unready_and_stops_writing(journ
 
 @pytest.mark.thorough
 def test_all_work_with_the_last_release_and_after_the_upgrade_from_it(journey, last_release):
-    def deploy_all(image):
+    def deploy_all(image, flags):
         generation = journey.number("SELECT generation FROM counter")
         with journey.step(interrupts=True):
             for name, page in (*DEPLOYMENTS.items(), ("billing", "README.md"), ("report", ASKING)):
-                journey.deploy(page, name)
-            journey.follow(HELM, "Upgrade")
+                journey.deploy(page, name, flags.get(name, ""))
+            journey.create_files(HELM, "Upgrade")
+            if image != IMAGE:
+                (journey.folder(HELM) / "shop/templates/needs-inject.yaml").unlink()
+            journey.run("".join(manual.commands(HELM, "Upgrade")), HELM)
             journey.assert_job_worked(journey.start_job("billing"))
         assert {pod["spec"]["initContainers"][0]["image"] for pod in journey.documents()} == {image}
         assert journey.number("SELECT generation FROM counter") > generation
@@ -220,10 +223,12 @@ def test_all_work_with_the_last_release_and_after_the_upgrade_from_it(journey, l
     current, old = journey.profile, "registry.example.com/tenure:last"
     journey.profile += f"PATH={last_release}/build/release:$PATH TENURE_IMAGE={old}\n"
     try:
-        deploy_all(old)
+        # Without the flags that the upgrade guide says to remove.
+        flags = dict.fromkeys(("exports", "workers"), "--flags=--log-level=info")
+        deploy_all(old, {**flags, "ledger": "--flags=--label-pod --standby=ready"})
     finally:
         journey.profile = current
-    deploy_all(IMAGE)
+    deploy_all(IMAGE, {})
     journey.assert_job_worked(journey.start_job("report"))
     assert "trial:" in journey.follow(CRONJOBS, "Check that it ran")
     journey.run("tenure check --strict")
@@ -233,7 +238,7 @@ def test_all_work_with_the_last_release_and_after_the_upgrade_from_it(journey, l
 def test_with_ride_out_a_long_silence_costs_no_work(journey):
     with journey.step(interrupts=True):
         for name, page in DEPLOYMENTS.items():
-            label = " --label-pod" if name == "ledger" else ""
+            label = " --label-pod --trial-timeout=2m" if name == "ledger" else ""
             journey.deploy(page, name, f"--flags='--ride-out=2m{label}'")
         with (journey.folder(HELM) / "shop-values.yaml").open("a") as values:
             values.write("  tenure.dev/flags: --ride-out=2m\n")
