@@ -81,6 +81,10 @@ variables:
 # that has already exited as ready, and the rollout goes on.
 runningProbe:
   {exec: {command: [/tenure/tenure, version]}, periodSeconds: 1, timeoutSeconds: 5, failureThreshold: 60}
+# For a sidecar with TENURE_AWAIT_DECISION, unless its image is known to be 0.4 or later. An earlier
+# one takes a free lease after a second. The hook's --probe-port is appended to the command.
+decisionProbe:
+  {exec: {command: [/tenure, probe, live]}, initialDelaySeconds: 1, periodSeconds: 1, timeoutSeconds: 5, failureThreshold: 60}
 # Pod annotations with a list, to which these items are added. Without this one, the cluster
 # autoscaler may keep a node because of the volumes above.
 annotations:

@@ -83,3 +83,35 @@ def test_an_earlier_image_keeps_the_startup_probe(library, tmp_path, tag, case, 
     image = {"repository": "tenure", "tag": tag}
     for spec in (json.loads(pod)["spec"], library(template, image=image)):
         assert ("startupProbe" in spec["initContainers"][0]) == kept
+
+
+IMAGES = {
+    ":stable": True,
+    ":0.3-corp": True,
+    ":git-295eebd6": True,
+    ":1.4.0": True,
+    ":0.5.0@sha256:" + "a" * 64: True,
+    ":0.4.0": False,
+    ":v0.10-corp": False,
+}
+DELAY = ["/tenure", "probe", "live", "--probe-port=9000"]
+ASKS = template_of({"flags": "--probe-port=9000"}, restartPolicy="Never")
+
+
+def image_values(suffix):
+    tag, _, digest = suffix[1:].partition("@")
+    return {"repository": "tenure", "tag": tag, "digest": digest}
+
+
+def delay(spec):
+    probe = spec["initContainers"][0].get("startupProbe")
+    return probe and (probe["exec"]["command"], probe["initialDelaySeconds"])
+
+
+@pytest.mark.parametrize("suffix", IMAGES)
+def test_a_job_that_asks_waits_a_second_for_an_unknown_image(library, tmp_path, suffix):  # noqa: F811
+    for template, waits in (ASKS, IMAGES[suffix]), (ending(), False), (template_of({}), False):
+        (tmp_path / "pod.json").write_text(json.dumps(workload("Pod", template)))
+        pod = run("inject", f"--image=tenure{suffix}", "--rbac=none", tmp_path / "pod.json").stdout
+        for spec in json.loads(pod)["spec"], library(template, image=image_values(suffix)):
+            assert delay(spec) == ((DELAY, 1) if waits else None)

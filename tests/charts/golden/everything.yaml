@@ -721,6 +721,8 @@ spec:
           [JSONPatch{op: "add", path: path, value: variables.controllers.size() > 0 ? variables.controlled : variables.alone}] +
           (variables.ends && variables.controllers.size() == 0 ?
             [JSONPatch{op: "add", path: path + "/env/-", value: {"name": dyn("TENURE_AWAIT_DECISION"), "value": dyn("true")}}] : []) +
+          (variables.ends && variables.controllers.size() == 0 ?
+            [JSONPatch{op: "add", path: path + "/startupProbe", value: {"exec": dyn({"command": dyn([dyn("/tenure"), dyn("probe"), dyn("live"), dyn('--probe-port=' + string(variables.probePort))])}), "failureThreshold": dyn(60), "initialDelaySeconds": dyn(1), "periodSeconds": dyn(1), "timeoutSeconds": dyn(5)}}] : []) +
           (variables.trial ? [dyn({"name": dyn("POD_TEMPLATE_HASH"), "valueFrom": dyn({"fieldRef": dyn({"fieldPath": dyn("metadata.labels['pod-template-hash']")})})}), dyn({"name": dyn("CONTROLLER_REVISION_HASH"), "valueFrom": dyn({"fieldRef": dyn({"fieldPath": dyn("metadata.labels['controller-revision-hash']")})})})] : []).map(e, JSONPatch{op: "add", path: path + "/env/-", value: e}) +
           variables.podLevel.filter(name, name in ["cpu","memory"]).map(name, JSONPatch{op: "remove", path: path + "/resources/requests/" + name}) +
           variables.podLevel.filter(name, name in ["cpu","memory"]).map(name, JSONPatch{op: "remove", path: path + "/resources/limits/" + name}) +

@@ -73,6 +73,8 @@ variables:
   valueFrom: {fieldRef: {fieldPath: "metadata.labels['batch.kubernetes.io/controller-uid']"}}
 runningProbe:
   {exec: {command: [/tenure/tenure, version]}, periodSeconds: 1, timeoutSeconds: 5, failureThreshold: 60}
+decisionProbe:
+  {exec: {command: [/tenure, probe, live]}, initialDelaySeconds: 1, periodSeconds: 1, timeoutSeconds: 5, failureThreshold: 60}
 annotations:
   cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes:
     [tenure-status, tenure-control, tenure-bin, tenure-probe]

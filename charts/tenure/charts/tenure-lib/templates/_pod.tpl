@@ -130,6 +130,9 @@ A pod's spec with the sidecar in it:
 {{- if and $job (not $control) (not (hasKey ($values.settings | default dict) "awaitDecision")) -}}
 {{- $_ := set (first $ours) "env" (append (first $ours).env (include "tenure.part" (list "variables" "TENURE_AWAIT_DECISION") | fromJson)) -}}
 {{- end -}}
+{{- if and $job (not $control) (not .direct) -}}
+{{- with include "tenure.decisionProbe" (list $values.image (first $ours)) }}{{ $_ := set (first $ours) "startupProbe" (fromJson .) }}{{ end -}}
+{{- end -}}
 {{- $at := include "tenure.position" $init | int -}}
 {{- $_ := set $pod "initContainers" (concat (slice $init 0 $at | default list) $ours (slice $init $at | default list)) -}}
 {{- $_ := set $pod "volumes" (concat ($pod.volumes | default list) $volumes) -}}

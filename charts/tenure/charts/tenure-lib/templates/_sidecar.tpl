@@ -117,6 +117,16 @@ lease can be released soon after the app's last question. */ -}}
 {{- toYaml $sidecar -}}
 {{- end -}}
 
+{{- /* Takes (list IMAGE SIDECAR). The startup probe for a Job that asks once, as JSON, or nothing. */ -}}
+{{- define "tenure.decisionProbe" -}}
+{{- $image := first . -}}
+{{- if or $image.digest (not (regexMatch "^v?0\\.([4-9]|[1-9][0-9])" (toString $image.tag))) -}}
+{{- $probe := (include "tenure.data.parts" . | fromYaml).decisionProbe -}}
+{{- $_ := set $probe.exec "command" (append $probe.exec.command (index (last .).lifecycle.postStart.exec.command 3)) -}}
+{{- toJson $probe -}}
+{{- end -}}
+{{- end -}}
+
 {{- /* Copies the binary to where the app's containers find it. */ -}}
 {{- define "tenure.install" -}}
 {{- $install := include "tenure.part" (list "containers" "tenure-install") | fromJson -}}
