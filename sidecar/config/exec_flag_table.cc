@@ -395,11 +395,12 @@ std::vector<ExecFlag> GeneralRows() {
                 "as the replaced holder, and succeed in the next term.",
                 "none"},
        .read = ReadTestCommand},
-      {.spec = {"skip-check", 0, "CHECKS",
-                "With --test-fence: accept that these stay untested, after you "
-                "have applied their remedies: replicas, pooler or dumps, "
-                "separated by commas.",
-                "none"},
+      {.spec =
+           {"skip-check", 0, "CHECKS",
+            "With --test-fence: accept that replicas stay untested, after you "
+            "have applied the remedy. Takes replicas, pooler or dumps, "
+            "separated by commas; the last two only warn anyway.",
+            "none"},
        .read = ReadSkippedChecks,
        .repeatable = true},
       {.spec = {"output", 'o', "FORMAT",
