@@ -102,7 +102,7 @@ class Workers {
     }
     return text;
   }
-  // The limit that docs/concepts/guarantees.md states.
+  // The limit that docs/reference/limits.md states.
   bool MayStall(std::int32_t shard) const {
     int failing_pairs = 0;
     int able_pods = 0;
@@ -228,6 +228,7 @@ TEST(AFaultOfAllPods, PilesNoShardsUpWhileThePodsTakeTurns) {
       group.world().Run(1s);
       peak = std::max(peak, group.world().sidecars.back().stats().shards_held);
     }
+    EXPECT_LT(peak, 12) << "seed " << seed;
     sum_of_peaks += peak;
   }
   // On average, less than twice its share. One run in five reaches that.
@@ -245,7 +246,7 @@ auto Seeds() {
 void ExpectFewExcused(std::uint64_t excused, const char* reason) {
   std::cout << "runs judged: " << Seeds().size() << "; " << reason << ": "
             << excused << "\n";
-  EXPECT_LE(excused, 1 + Seeds().size() / 100);
+  EXPECT_LE(excused, Seeds().size() / 100);
 }
 
 int Draw(sim::Chance* chance, int least, int most) {
