@@ -99,6 +99,7 @@ def programs(request):
     for name, prepare in {
         "earlier_release": lambda: releases.build(releases.WITHOUT_GRANTS[-1], "image"),
         "last_release": lambda: releases.build(releases.RELEASES[-1], "image"),
+        "hookless_image": lambda: releases.build(releases.LAST_WITHOUT_START_HOOK, "image"),
         "account_server": account_database.install_mysql,
         "test_dockerfile.py": dockerfile.build_images,
         "test_elector.py": lambda: binaries.find("peer"),
@@ -199,6 +200,15 @@ def last_release(cluster):
         tree = releases.build(releases.RELEASES[-1], "image")
     cluster.push(tree / "build/image/tenure.oci.tar", "tenure:last")
     return tree
+
+
+@pytest.fixture(scope="session")
+def hookless_image(cluster):
+    """The image of 0.3.0, under a tag that does not show its version."""
+    with releases.skipped_without_history():
+        tree = releases.build(releases.LAST_WITHOUT_START_HOOK, "image")
+    cluster.push(tree / "build/image/tenure.oci.tar", "tenure:stable")
+    return "registry.example.com/tenure:stable"
 
 
 @pytest.fixture(scope="session")

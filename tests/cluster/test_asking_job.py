@@ -61,6 +61,8 @@ def test_a_job_without_permission_gets_503(jobs):
     assert ask(jobs, "denied", lease="denied", **how)[1] == 503
 
 
-def test_a_pinned_image_of_the_last_release_starts(jobs, last_release):
-    flags = "--image=registry.example.com/tenure:last"
-    assert ask(jobs, "pinned", lease="pinned", flags=flags)[1] in (409, 503)  # it does not wait
+def test_a_job_gets_a_released_lease_beside_an_image_without_the_hook(jobs, hookless_image):
+    assert ask(jobs, "first", lease="pinned")[1] == 200
+    for night in range(5):
+        _, status = ask(jobs, f"pinned-{night}", lease="pinned", flags=f"--image={hookless_image}")
+        assert status == 200, night
