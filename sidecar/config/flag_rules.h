@@ -7,8 +7,7 @@
 //
 // A rule refuses its flag if the flag is used, every condition in `with` holds,
 // and none in `unless` does. A switch that is off is not used. A condition is
-// either
-// "--NAME", which holds if that flag is used, or one of the facts below.
+// either "--NAME", which holds if that flag is used, or one of the facts below.
 //
 // Thread safety: the functions are pure.
 #ifndef TENURE_CONFIG_FLAG_RULES_H_

@@ -55,7 +55,13 @@ struct Context {
   void Warn(const char* message, std::string name, std::string detail) {
     out.notices.push_back({true, message, std::move(name), std::move(detail)});
   }
-  bool MemberIsHeld() const { return certainty.certainty == Certainty::kHeld; }
+  const Membership& membership() const { return membership_; }
+  // Of the member's Lease.
+  const CertaintyAnswer& certainty() const { return certainty_; }
+  // That Lease's generation, also while uncertain; 0: none.
+  std::int64_t term() const { return term_; }
+  std::int64_t rollbacks() const { return rollbacks_; }
+  bool MemberIsHeld() const { return certainty_.certainty == Certainty::kHeld; }
   Duration Jitter(Duration most) {
     return Duration(static_cast<Duration::rep>(
         random.Below(static_cast<std::uint64_t>(most.count()))));
@@ -86,13 +92,16 @@ struct Context {
 
   Moment moment;
   Time now{0};
-  // Only Ownership sets these four.
-  Membership membership;
-  CertaintyAnswer certainty;  // of the member's Lease
-  std::int64_t term = 0;      // its generation, also while uncertain; 0: none
-  std::int64_t rollbacks = 0;
   bool draining = false;
   std::uint64_t highest_version = 0;  // shown since the last rollback
+
+ private:
+  friend class Ownership;
+
+  Membership membership_;
+  CertaintyAnswer certainty_;
+  std::int64_t term_ = 0;
+  std::int64_t rollbacks_ = 0;
 };
 
 }  // namespace tenure::group

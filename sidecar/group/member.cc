@@ -48,7 +48,7 @@ class Member::State {
   Duration NextDeadline() const {
     const Time next = std::min({context_.agenda.Next(), context_.outbox.Next(),
                                 ownership_.next_deadline()});
-    const CertaintyAnswer& certainty = context_.certainty;
+    const CertaintyAnswer& certainty = context_.certainty();
     Duration wait = next == kNever ? next : AtLeastZero(next - context_.now);
     // Time alone makes the member uncertain, and then ends its term.
     for (const Duration left :
@@ -75,18 +75,18 @@ class Member::State {
  private:
   void Follow(const Membership& membership) {
     const auto summary = [this] {
-      return std::tuple(context_.term, context_.certainty.certainty,
-                        context_.membership.refused);
+      return std::tuple(context_.term(), context_.certainty().certainty,
+                        context_.membership().refused);
     };
     const auto before = summary();
-    if (membership.version != context_.membership.version) {
+    if (membership.version != context_.membership().version) {
       context_.Wake(Topic::kFeed);
     }
     const bool overdue = ownership_.OnMembership(membership);
     if (ownership_.TakeRollback()) OnRollback();
-    context_.stats.in_term = context_.term != 0;
+    context_.stats.in_term = context_.term() != 0;
     // Removing dead members may be the only way to get room in a full quota.
-    expiry_.SetCutOff(context_.certainty.certainty != Certainty::kHeld &&
+    expiry_.SetCutOff(context_.certainty().certainty != Certainty::kHeld &&
                       !IsFullQuota(membership.problem));
     if (overdue || summary() != before) grants_.Review();
   }

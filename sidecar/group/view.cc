@@ -4,7 +4,6 @@
 #include <chrono>
 #include <vector>
 
-#include "sidecar/group/canary.h"
 #include "sidecar/group/end_of_hold.h"
 
 namespace tenure::group {
@@ -341,12 +340,6 @@ Duration View::HoldLeft(const Entry& entry) const {
       entry.keep_until.since_epoch - context_->moment.wall.since_epoch,
       -std::chrono::days(1), std::chrono::floor<microseconds>(kMaxHold));
   return entry.owner == nullptr ? left : left + entry.owner->behind;
-}
-
-Duration View::WaitFor(const Peer& peer) const {
-  const std::int32_t own = context_->options.lease_duration_seconds;
-  if (GROUP_CANARY(kWaitsOwnDuration)) return context_->TakeOver(own);
-  return context_->TakeOver(std::max({own, peer.seconds, peer.lease_seconds}));
 }
 
 std::vector<const Entry*> View::TicketsAhead(const std::string& lock,

@@ -54,8 +54,6 @@ class View {
   void NoteLease(const Object& lease);
   // Ignored if the watch has shown another Lease than `uid` meanwhile.
   void NoteNoLease(const std::string& name, const std::string& uid);
-  // Lets the records of a peer be deleted, up to `serial`.
-  void Expire(const std::string& name, std::uint64_t serial);
   // Begins each silent peer's wait anew, once for each silence. After that, an
   // outage only does not count, so that repeated ones cannot keep a dead peer.
   void RestartWaits(Duration outage);
@@ -82,8 +80,6 @@ class View {
   }
   // The rest of its hold, by its owner's clock if that is known to be slower.
   Duration HoldLeft(const Entry& entry) const;
-  // S18: W for this peer.
-  Duration WaitFor(const Peer& peer) const;
   const std::map<std::string, Peer>& peers() const { return peers_; }
   // The entries whose names begin with `prefix`, which ends with a dot.
   auto Under(std::string prefix) const {
@@ -104,6 +100,10 @@ class View {
   std::int32_t OtherShardCount(std::int32_t shards) const;
 
  private:
+  friend class Expiry;
+
+  // Lets the records of a peer be deleted, up to `serial`.
+  void Expire(const std::string& name, std::uint64_t serial);
   bool IsLiveTicket(const Entry& ticket) const;
   Peer& PeerNamed(const std::string& name);
   void PutRecord(const Object& object);

@@ -39,7 +39,7 @@ void ViewFeed::Advance() {
 }
 
 void ViewFeed::CheckWatch() {
-  const std::uint64_t own = context_->membership.version;
+  const std::uint64_t own = context_->membership().version;
   if (list_at_ != kNever) return;
   if (overdue_at_ == kNever && own > view_->version()) {
     awaited_ = own;
@@ -89,7 +89,7 @@ void ViewFeed::On(const Event& event) {
   if (event.kind == Kind::kChanged) view_->Put(event.object);
   if (event.kind == Kind::kDeleted) view_->Remove(event.object);
   view_->Reach(event.object.version);
-  if (event.object.version >= context_->membership.version ||
+  if (event.object.version >= context_->membership().version ||
       (overdue_at_ != kNever && event.object.version >= awaited_)) {
     overdue_at_ = kNever;
     failures_ = 0;

@@ -5,14 +5,11 @@
 // cost it the lease:
 //
 // 1. A dry run measures how long a write takes. If that is more than a
-// sixteenth
-//    of the lease duration, the result is kUnavailable.
+//    sixteenth of the lease duration, the result is kUnavailable.
 // 2. After three times as long, the Lease is read again. If another pod has
-// added
-//    an attempt meanwhile, the result is kConflict.
+//    added an attempt meanwhile, the result is kConflict.
 // 3. Only then is the Lease written. So the holder has time to repeat its
-// renewal
-//    between any two such writes, however many pods report.
+//    renewal between any two such writes, however many pods report.
 //
 // Thread safety: one thread at a time. It does no I/O.
 #ifndef TENURE_REPORT_ATTEMPTS_WRITE_H_

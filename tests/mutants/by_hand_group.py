@@ -76,13 +76,13 @@ MUTANTS: dict[str, tuple[str, str, str]] = {
     "s17-any-unlock-of-a-worker-frees-its-shards": (WORKER, "call.caller_gone &&", ""),
     "s17-a-copy-without-a-term-deletes-records": (
         OWNERSHIP,
-        "context_->term != 0 ? Garbage::kOwn : Garbage::kNo",
+        "context_->term() != 0 ? Garbage::kOwn : Garbage::kNo",
         "Garbage::kOwn",
     ),
     "s18-the-watch-is-trusted": (EXPIRY, "!GROUP_CANARY(kTrustsTheWatch)", "false"),
-    "s18-the-own-duration-does-not-count": (VIEW, "{own, peer.seconds,", "{peer.seconds,"),
-    "s18-the-records-duration-does-not-count": (VIEW, "{own, peer.seconds,", "{own,"),
-    "s18-the-leases-duration-does-not-count": (VIEW, ", peer.lease_seconds}", "}"),
+    "s18-the-own-duration-does-not-count": (EXPIRY, "{own, peer.seconds,", "{peer.seconds,"),
+    "s18-the-records-duration-does-not-count": (EXPIRY, "{own, peer.seconds,", "{own,"),
+    "s18-the-leases-duration-does-not-count": (EXPIRY, ", peer.lease_seconds}", "}"),
     "s18-an-absent-member-is-dead-at-once": (EXPIRY, "GROUP_CANARY(kAbsentIsDead)", "true"),
     "s18-an-absence-covers-later-records": (
         EXPIRY,
@@ -144,7 +144,7 @@ MUTANTS: dict[str, tuple[str, str, str]] = {
         "view_->last_complete_list() > record.after_list",
         "false",
     ),
-    "s21-an-earlier-create-grants": (OWNERSHIP, "sent.rollbacks != context_->rollbacks ||", ""),
+    "s21-an-earlier-create-grants": (OWNERSHIP, "sent.rollbacks != context_->rollbacks() ||", ""),
     "s22-an-earlier-read-counts": (RUNS, "run.read != Run::Read::kDone &&", "false &&"),
     "s22-a-run-starts-without-a-write": (RUNS, "else if (!lease.writable)", "else if (false)"),
     "s22-any-success-is-ours": (RUNS, "run.write == Run::Write::kStored ||", "done ||"),
@@ -156,7 +156,7 @@ MUTANTS: dict[str, tuple[str, str, str]] = {
     ),
     "s21-an-earlier-renewal-starts-the-recheck": (
         OWNERSHIP,
-        "context_->membership.version > award.version &&",
+        "context_->membership().version > award.version &&",
         "",
     ),
     "s21-an-earlier-read-passes-the-recheck": (

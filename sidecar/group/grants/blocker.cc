@@ -4,6 +4,7 @@
 #include <string>
 
 #include "sidecar/authority/kernel/lease_record.h"
+#include "sidecar/group/ownership/expiry.h"
 
 namespace tenure::group {
 
@@ -34,9 +35,10 @@ Blocker BlockerOf(const Entry& entry, const View& view,
   } else if (!view.IsLive(owner)) {
     blocker.doubt = "its holder " + std::string(PodOf(owner.identity)) +
                     " has stopped renewing, and is not proved dead yet";
-    blocker.proof = AtLeastZero(
-        After(owner.unchanged_since, view.WaitFor(owner) + kProofMargin) -
-        context.now);
+    blocker.proof =
+        AtLeastZero(After(owner.unchanged_since,
+                          Expiry::WaitFor(context, owner) + kProofMargin) -
+                    context.now);
   }
   return blocker;
 }

@@ -127,7 +127,7 @@ void Grant::Review() {
   context_->Wake(Topic::kRecord, name_);
   // A caller goes on waiting in the next term. Our own requests do not.
   if (award_ != nullptr ? award_->term_ended
-                        : !has_caller_ && asked_in_term_ != context_->term) {
+                        : !has_caller_ && asked_in_term_ != context_->term()) {
     Lose("the sidecar could not renew its membership");
   } else if (award_ != nullptr && award_->recheck == Award::Recheck::kOverdue) {
     Lose("the sidecar could not read its record for a lease duration");

@@ -159,7 +159,7 @@ class Grant {
 
   const std::string name_;
   const Time asked_ = context_->now;
-  const std::int64_t asked_in_term_ = context_->term;
+  const std::int64_t asked_in_term_ = context_->term();
   const bool has_caller_ = false;
   const bool watched_ = false;
   State state_ = State::kWaiting;

@@ -22,8 +22,8 @@ constexpr Duration kLongWait = std::chrono::minutes(1);
 
 // The last failure that may keep `grant` from its record.
 std::optional<StoreError> LastError(const Grant& grant, const Grants& grants) {
-  const Membership& membership = grants.context()->membership;
-  if (grants.context()->term == 0 && !membership.problem.empty()) {
+  const Membership& membership = grants.context()->membership();
+  if (grants.context()->term() == 0 && !membership.problem.empty()) {
     return StoreError{
         membership.refused ? ErrorCode::kForbidden : ErrorCode::kOutcomeUnknown,
         membership.problem};

@@ -44,7 +44,7 @@ void Tickets::Update(const std::string& lock) {
   const View& view = grants_->view();
   const Grant* const first = grants_->FirstWaiter(lock);
   if (first == nullptr) return End(lock);
-  if (first->one_try() || Own(lock) != nullptr || context.term == 0) return;
+  if (first->one_try() || Own(lock) != nullptr || context.term() == 0) return;
   const auto foreign = [&view](const auto& named) {
     return !named.second.deleted && !view.IsOwn(named.second);
   };

@@ -22,6 +22,12 @@ Expiry::Expiry(Context* context, View* view)
       view_(view),
       own_name_(context->names.Member(context->options.identity)) {}
 
+Duration Expiry::WaitFor(const Context& context, const Peer& peer) {
+  const std::int32_t own = context.options.lease_duration_seconds;
+  if (GROUP_CANARY(kWaitsOwnDuration)) return context.TakeOver(own);
+  return context.TakeOver(std::max({own, peer.seconds, peer.lease_seconds}));
+}
+
 void Expiry::Refresh(const std::string& name) {
   suspects_[name].read_due = true;
   context_->Wake(Topic::kPeer, name);
@@ -68,7 +74,7 @@ bool Expiry::Obstructs(const Peer& peer) const {
 
 // When the state of `peer` will have lasted for W.
 Time Expiry::ProofDue(const Peer& peer) const {
-  const Duration wait = view_->WaitFor(peer);
+  const Duration wait = WaitFor(*context_, peer);
   const Time own = After(peer.unchanged_since, wait);
   return peer.renewed ? own : std::min(own, notes_.Reaches(peer, wait));
 }
@@ -94,10 +100,10 @@ void Expiry::LeaveNote(const Peer& peer, const Suspect& suspect) {
   const Time due =
       peer.uid.empty() ? AbsenceOverAt(peer, suspect) : ProofDue(peer);
   if ((peer.uid.empty() && !covered) ||
-      context_->certainty.certainty != Certainty::kHeld) {
+      context_->certainty().certainty != Certainty::kHeld) {
     return;
   }
-  notes_.Store(peer, view_->WaitFor(peer) - AtLeastZero(due - now));
+  notes_.Store(peer, WaitFor(*context_, peer) - AtLeastZero(due - now));
 }
 
 void Expiry::Advance(const std::string& name) {
@@ -133,7 +139,7 @@ void Expiry::Advance(const std::string& name) {
 // S18b. A note covers all of the peer's records, and so all that our 404 does.
 Time Expiry::AbsenceOverAt(const Peer& peer, const Suspect& suspect) const {
   const Duration wait =
-      GROUP_CANARY(kAbsentIsDead) ? Duration{0} : view_->WaitFor(peer);
+      GROUP_CANARY(kAbsentIsDead) ? Duration{0} : WaitFor(*context_, peer);
   const Time own = After(suspect.absent_since, wait);
   if (own == kNever || !peer.uid.empty()) return own;
   return std::min(own, notes_.Reaches(peer, wait));

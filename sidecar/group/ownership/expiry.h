@@ -4,9 +4,8 @@
 // a. The member's Lease had one resource version for W, and the API server then
 //    deletes it with that version as a precondition. So nobody renewed it.
 // b. A read of that Lease returned 404, and W has passed since. A term ends
-// when
-//    its Lease is gone, so the last renewal of any earlier term is older than
-//    W.
+//    when its Lease is gone, so the last renewal of any earlier term is older
+//    than W.
 //
 // The member may have begun a new term since. A proof therefore covers only the
 // records that the view had shown before that request was sent.
@@ -28,6 +27,10 @@ namespace tenure::group {
 class Expiry {
  public:
   Expiry(Context* context, View* view);
+
+  // W: the longest lease duration that this member, the peer's Lease or its
+  // records have, with the allowance for clock drift.
+  static Duration WaitFor(const Context& context, const Peer& peer);
 
   // `name`: that of a member's Lease.
   void Advance(const std::string& name);

@@ -41,17 +41,18 @@ StoreError VersionsFell() {
 }
 
 bool Ownership::OnMembership(const Membership& membership) {
-  const bool renewed = membership.version != context_->membership.version;
+  const bool renewed = membership.version != context_->membership().version;
   if (renewed) context_->SawVersion(membership.version);
   const bool rolled_back =
-      membership.rollbacks != context_->membership.rollbacks;
-  context_->membership = membership;
+      membership.rollbacks != context_->membership().rollbacks;
+  context_->membership_ = membership;
   if (rolled_back && !GROUP_CANARY(kIgnoresRollback)) OnRollback();
-  context_->certainty = CertaintyAt(membership.grounds, context_->moment);
-  const std::int64_t term = context_->certainty.until_valid_until > Duration{0}
-                                ? membership.grounds.term->generation
-                                : 0;
-  if (std::exchange(context_->term, term) != term &&
+  context_->certainty_ = CertaintyAt(membership.grounds, context_->moment);
+  const std::int64_t term =
+      context_->certainty().until_valid_until > Duration{0}
+          ? membership.grounds.term->generation
+          : 0;
+  if (std::exchange(context_->term_, term) != term &&
       !GROUP_CANARY(kGrantOutlivesTerm)) {
     for (auto& [grant, award] : awards_) award.term_ended = true;  // S14
   }
@@ -65,7 +66,7 @@ bool Ownership::ReviewRechecks() {
   for (const auto& [name, grant] : holders_) {
     Award& award = awards_.at(grant);
     if (award.recheck == Award::Recheck::kAwaitsRenewal &&
-        context_->membership.version > award.version &&
+        context_->membership().version > award.version &&
         context_->names.KindOf(name) != Kind::kTicket) {
       award.recheck = Award::Recheck::kDue;
       award.recheck_by =
@@ -86,16 +87,16 @@ bool Ownership::ReviewRechecks() {
 
 // S21. Any record may be gone, and generations would repeat up to the floor.
 void Ownership::OnRollback() {
-  ++context_->rollbacks;
+  ++context_->rollbacks_;
   rollback_unreported_ = true;
   version_floor_ =
       std::max(version_floor_, std::exchange(context_->highest_version, 0));
-  version_at_rollback_ = context_->membership.version;
+  version_at_rollback_ = context_->membership().version;
   for (const auto& [name, grant] : holders_) MarkRemoved(name);
 }
 
 Ownership::Barrier Ownership::barrier() const {
-  const Membership& membership = context_->membership;
+  const Membership& membership = context_->membership();
   if (!context_->MemberIsHeld()) return Barrier::kMemberNotHeld;
   if (membership.versions_too_dense) return Barrier::kVersionsTooDense;
   if (membership.version > version_floor_) return Barrier::kNone;
@@ -147,7 +148,7 @@ Ownership::Garbage Ownership::Classify(const Entry& entry) const {
   if (entry.owner == nullptr) return Garbage::kNo;
   if (view_->IsOwn(entry)) {
     // Without a term, a copy of this process may be the one that holds it.
-    return context_->term != 0 ? Garbage::kOwn : Garbage::kNo;
+    return context_->term() != 0 ? Garbage::kOwn : Garbage::kNo;
   }
   if (entry.serial <= entry.owner->expired) return Garbage::kOwnerDead;
   return entry.ended ? Garbage::kEnded : Garbage::kNo;
@@ -175,7 +176,7 @@ void Ownership::Delete(const std::string& name, const std::string& uid,
 void Ownership::Send(Request::Verb verb, Object object,
                      const std::string& grant) {
   CHECK_RULE(!InFlight(object.name));  // S15
-  sent_[object.name] = {grant, context_->term, context_->rollbacks,
+  sent_[object.name] = {grant, context_->term(), context_->rollbacks(),
                         std::max(context_->highest_version, version_floor_)};
   const Task task{Topic::kRecord, object.name};
   Request request;
@@ -229,9 +230,9 @@ Ownership::Finding Ownership::OnCreated(const Object& wanted,
   }
   // S15: between two terms, another member may have deleted the record.
   const bool same_term =
-      sent.term == context_->term || GROUP_CANARY(kAnswerInLaterTerm);
+      sent.term == context_->term() || GROUP_CANARY(kAnswerInLaterTerm);
   if (waiter != sent.grant || !same_term ||
-      sent.rollbacks != context_->rollbacks || !context_->MemberIsHeld()) {
+      sent.rollbacks != context_->rollbacks() || !context_->MemberIsHeld()) {
     return {Finding::Kind::kNotAwarded};
   }
   return MakeAward(waiter, record);
@@ -246,9 +247,9 @@ Ownership::Finding Ownership::MakeAward(const std::string& grant,
   award.version = record.version;
   // S16: each record of a name is created after the previous one.
   award.generation = GROUP_CANARY(kGenerationOfMember)
-                         ? context_->term
+                         ? context_->term()
                          : context_->GenerationOf(record.version);
-  award.term = context_->term;
+  award.term = context_->term();
   award.awarded_at = context_->now;
   return {Finding::Kind::kAwarded};
 }
@@ -269,7 +270,7 @@ Ownership::Finding Ownership::OnRead(const std::string& name,
     return {Finding::Kind::kOwn};
   }
   Abandon(name);
-  if (record.holder != context_->options.identity || context_->term == 0 ||
+  if (record.holder != context_->options.identity || context_->term() == 0 ||
       record.terminating) {
     return {Finding::Kind::kForeign};
   }
@@ -306,14 +307,14 @@ void Ownership::MarkRemoved(const std::string& name) {
 
 void Ownership::Promise(const std::string& grant, Reply* reply) {
   Award& award = awards_.at(grant);
-  CHECK_RULE(context_->MemberIsHeld());                           // S1
-  CHECK_RULE(!award.term_ended && award.term == context_->term);  // S14
-  CHECK_RULE(award.recheck != Award::Recheck::kOverdue);          // S21
-  CHECK_RULE(!award.removed);                                     // S21
-  CHECK_RULE(!award.stopped || AwardOn(award.name) != &award);    // S17
+  CHECK_RULE(context_->MemberIsHeld());                             // S1
+  CHECK_RULE(!award.term_ended && award.term == context_->term());  // S14
+  CHECK_RULE(award.recheck != Award::Recheck::kOverdue);            // S21
+  CHECK_RULE(!award.removed);                                       // S21
+  CHECK_RULE(!award.stopped || AwardOn(award.name) != &award);      // S17
   award.promised_at = context_->now;
   // A reply that lists shards has one deadline, the earliest of their own.
-  if (!reply->grounds.term) reply->grounds = context_->membership.grounds;
+  if (!reply->grounds.term) reply->grounds = context_->membership().grounds;
   if (award.AwaitsRecheck()) {
     TermSnapshot& term = *reply->grounds.term;
     term.valid_for =

@@ -28,6 +28,15 @@
 // erase the record without that renewal. Until that read, no promise reaches
 // further than one lease duration beyond the renewal.
 //
+// What is assumed
+//
+// The member's own Lease obeys authority/kernel/lease_kernel.h, with its
+// assumptions. The API server applies preconditions atomically, and never
+// reuses a uid. Clocks run within the drift allowance. A caller that reports
+// that its work has stopped, or whose connection closes, no longer relies on a
+// promise. View reports when a peer's Lease last changed, and its durations.
+// Only Expiry can declare a peer dead, and only this class sets the term.
+//
 // Thread safety: one thread at a time.
 // Invariants: a name has at most one holder, and one request in flight.
 #ifndef TENURE_GROUP_OWNERSHIP_OWNERSHIP_H_

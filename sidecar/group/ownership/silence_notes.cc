@@ -34,7 +34,7 @@ std::string SilenceNotes::StateOf(const Peer& peer) const {
 
 Time SilenceNotes::Reaches(const Peer& peer, Duration length) const {
   const auto notes = view_->NotesAbout(peer.name);
-  if (notes.empty() || context_->rollbacks > 0) return kNever;
+  if (notes.empty() || context_->rollbacks() > 0) return kNever;
   const std::string state = StateOf(peer);
   Time earliest = kNever;
   for (const auto& [name, note] : notes) {

@@ -32,7 +32,7 @@ bool WriteTurns::MayWrite(const std::string& name) {
   const bool waits = view_->fresh() && now < newest + turns;
   turn.contended = turn.contended || waits;
   if (own == nullptr && turn.contended && now >= turn.since + kTicketAfter &&
-      context_->term != 0) {
+      context_->term() != 0) {
     turn.ticket = grants_->Add<TicketGrant>(queue, name)->id();
     turn.ticket_since = now;
   }

@@ -4,8 +4,7 @@
 // mark ends when the failures stop. After it has moved, the mark ends when:
 //
 // - any shard that this pod marks recovers in a pod where it had failed, for
-// the
-//   cause may then be gone; or
+//   the cause may then be gone; or
 // - it has run elsewhere for half a minute. That time grows each time, so a pod
 //   that stays broken is tried ever more rarely.
 //
