@@ -51,7 +51,7 @@ bool HasNumber(std::string id, const std::string& number) {
 }
 
 RunIdentity GivenId(const std::string& id, const std::string& source,
-                    const Environment& environment) {
+                    const Environment& environment, WallTime now) {
   RunIdentity run{id, RunIdError(id, source), "", {}};
   if (MayLackAValue(id)) {
     run.doubt = kLacksAValue;
@@ -61,6 +61,13 @@ RunIdentity GivenId(const std::string& id, const std::string& source,
     run.doubt =
         "another part of this Indexed Job may have the same id. Put "
         "$(JOB_COMPLETION_INDEX) into it";
+    const std::string job = id.substr(0, id.rfind(':'));
+    if (run.error.empty() && job != id && IsScheduled(job, now) &&
+        std::ranges::all_of(id.substr(job.size() + 1), IsDigit)) {
+      run.error = source + " is the id of another index than this pod's, " +
+                  index + ". To repeat an Indexed Job, set JOB_NAME=" + job +
+                  " instead";
+    }
   }
   return run;
 }
@@ -96,7 +103,8 @@ RunIdentity OfJob(const Environment& environment, WallTime now) {
 RunIdentity IdentifyRun(const ParsedFlags& flags,
                         const Environment& environment, WallTime now) {
   if (flags.given.contains("run-id")) {
-    return GivenId(FlagValue(flags, "run-id", ""), "--run-id", environment);
+    return GivenId(FlagValue(flags, "run-id", ""), "--run-id", environment,
+                   now);
   }
   RunIdentity job = OfJob(environment, now);
   const auto given = environment.find("TENURE_RUN_ID");
@@ -105,7 +113,7 @@ RunIdentity IdentifyRun(const ParsedFlags& flags,
   if (given->second == job.id && environment.contains("TENURE_GENERATION")) {
     return job;
   }
-  RunIdentity named = GivenId(given->second, "TENURE_RUN_ID", environment);
+  RunIdentity named = GivenId(given->second, "TENURE_RUN_ID", environment, now);
   // Without --once an empty variable is harmless, and counts as unset.
   if (named.id.empty()) named.id = job.id;
   return named;

@@ -82,8 +82,8 @@ def assert_the_job_runs_once(operator):
     assert "tonight" in operator.follow(CRONJOBS, "Check that it ran")
     operator.follow(CRONJOBS, "Repeat a run")
     again = operator.admitted("job/again")["containers"][0]
-    (run_id,) = (one["value"] for one in again["env"] if one["name"] == "TENURE_RUN_ID")
-    command = command.replace("env ", f"env TENURE_RUN_ID={run_id} ", 1)
+    (run_id,) = (one["value"] for one in again["env"] if one["name"] == "JOB_NAME")
+    command = command.replace("JOB_NAME=tonight", f"JOB_NAME={run_id}")
     assert "billing under generation" in operator.run(command)
     assert run_id in operator.run("tenure runs -n default --lease billing")
     assert "billing under generation" in operator.run(command.replace("--once", "--rerun"))

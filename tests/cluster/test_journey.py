@@ -259,7 +259,7 @@ def test_a_cronjob_bills_each_business_date_once(journey):
     (day,) = re.findall(r"(?m)^billing for (\d{4}-\d\d-\d\d)$", output)
     assert f"run billing:{day} is recorded as done" in output
     (repeat,) = manual.commands(CRONJOBS, "Repeat a run")
-    journey.run(re.sub(r"TENURE_RUN_ID=\S+", "DAY=2020-01-31", repeat))
+    journey.run(re.sub(r"JOB_NAME=\S+", "DAY=2020-01-31", repeat))
     journey.until(lambda: "billing for 2020-01-31" in journey.logs("job-name=again"))
 
 

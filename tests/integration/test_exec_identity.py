@@ -79,6 +79,12 @@ def test_each_part_of_an_indexed_job_runs_once(attempt):
         assert ran == [f"{stem}:0", f"{stem}:1", "skipped", "skipped"]
 
 
+def test_an_index_does_not_work_under_the_id_of_another(attempt):
+    repeated = {"JOB_NAME": "again", "JOB_UID": "u2", "TENURE_RUN_ID": f"{SCHEDULED}:1"}
+    assert f"set JOB_NAME={SCHEDULED} instead" in attempt(**repeated, JOB_COMPLETION_INDEX="0")
+    assert attempt(**repeated, JOB_COMPLETION_INDEX="1") == f"{SCHEDULED}:1"
+
+
 def test_a_job_that_is_recreated_under_its_name_runs_again(attempt):
     for name in ("migrate", "migrate-7", "migrate-20261129", "migrate-99999999"):
         ran = [attempt(JOB_NAME=name, JOB_UID=uid) for uid in ("u1", "u2", "u2")]

@@ -111,7 +111,8 @@ def test_a_cronjob_is_judged_without_any_lease(cluster: Cluster) -> None:
         "suspended": "paused the CronJob is suspended",
         "skipped": "overdue was due 6h ago, and no Job was created",
         "failed": "overdue was due 6h ago Job failed-29980920 failed: Why",
-        "stuck": "overdue was due 6h ago, and Job stuck-29980920 has no ready pod",
+        "stuck": "overdue was due 6h ago, and Job stuck-29980920 has no pod; "
+        "kubectl describe job shows why",
         "hung": "overdue was due 30h ago, and Job hung-29980920 has run for 6h",
     }  # fmt: skip
     firings = cluster.shown("nextFiring")

@@ -179,6 +179,9 @@ class CronJobJudge {
   }
 
   std::string Doing(const BatchJob& job) const {
+    if (job.pods == BatchJob::Pods::kNone) {
+      return "Job " + job.name + " has no pod; kubectl describe job shows why";
+    }
     return "Job " + job.name +
            (job.pods == BatchJob::Pods::kReady
                 ? " has run for " + AgeText(job.started, now_)
