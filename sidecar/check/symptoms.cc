@@ -166,6 +166,16 @@ Hazard EmptyService(const Neighbor& service, const Workload& pod,
          CommandOn(pod, "describe")});
   }
   const bool lacks_label = service.selector.contains(workload::kRoleLabel);
+  for (const Workload& other : facts.pods.items) {
+    if (lacks_label && !other.terminating &&
+        other.object.name_space == pod.object.name_space &&
+        std::ranges::includes(other.outline.labels, service.selector)) {
+      return MakeHazard(
+          "empty-service", "",
+          {service.name, "the leader " + other.object.name + " is not ready",
+           CommandOn(other, "describe")});
+    }
+  }
   return MakeHazard(
       "empty-service", "",
       {service.name,

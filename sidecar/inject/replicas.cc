@@ -80,7 +80,8 @@ void AddTrialTimeout(const PodRequest& request, Node* pod,
       ->Set(kFlags, Node::String(own.empty() ? flag : own + " " + flag));
   changes->push_back("added " + flag + " to " + kFlags +
                      ": standbys count as ready, and a new release has that "
-                     "long to become ready as the leader");
+                     "long to become ready as the leader. Nothing serves "
+                     "meanwhile, so set a shorter time in --flags if you can");
 }
 
 void AddSpread(const Object& object, Replicated* result) {

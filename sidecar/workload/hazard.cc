@@ -150,7 +150,8 @@ constexpr auto kHazards = std::to_array<HazardSpec>({
      "find the cause with: {0}"},
     {"failed-trial", kWarning,
      "its revision {0} has failed its trial, so the rollout is stalled",
-     "find the cause in the log of pod {2}, and roll back. To try again, run "
+     "find the cause with kubectl -n {1} logs {2}, with --previous after a "
+     "crash, and roll back. To try again, run "
      "kubectl -n {1} delete pod {2}, or rollout restart if that pod is gone"},
     {"stuck-pod", kWarning, "it is stuck, because {0}", "{1}"},
     {"failed-job", kNote, "{0}",

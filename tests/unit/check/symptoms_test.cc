@@ -58,6 +58,27 @@ TEST(Symptoms, AServiceWithoutAHolderIsEmptyOnceItsPodsHaveSettled) {
       IsEmpty());
 }
 
+TEST(Symptoms, AnEmptyServiceNamesItsUnreadyLeaderHoweverYoung) {
+  json leader = ReadyPod("holder");
+  leader["metadata"]["name"] = "new";
+  leader["metadata"]["creationTimestamp"] = "1970-01-01T00:02:30Z";
+  leader["status"]["conditions"][0]["status"] = "False";
+  Facts facts;
+  facts.now = WallTime{kOld};
+  facts.surroundings.AddNeighbor(
+      "Service", {{"metadata", {{"namespace", "shop"}, {"name", "web"}}},
+                  {"spec", {{"selector", leader["metadata"]["labels"]}}}});
+  for (const json& pod : {ReadyPod("standby"), leader}) {
+    facts.surroundings.AddPod(pod);
+    facts.pods.items.push_back(ReadWorkload("Pod", pod).value_or(Workload{}));
+  }
+  EXPECT_THAT(
+      FindSymptoms(facts),
+      ElementsAre(testing::AllOf(
+          Field(&Finding::message, HasSubstr("the leader new is not ready")),
+          Field(&Finding::remedy, HasSubstr("describe pod new")))));
+}
+
 TEST(Symptoms, AFailedRevisionIsNamedOnceAndOnlyWhileItHasPods) {
   const auto findings = [](const char* label, const char* revision) {
     json pod = ReadyPod("standby");

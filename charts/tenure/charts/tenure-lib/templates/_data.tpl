@@ -104,7 +104,7 @@ constant-run-id: {"problem": "the run id of {0} never changes, so --once runs th
 disabled: {"problem": "with TENURE_DISABLED, the command of {0} {1} without the lease", "remedy": "remove the variable"}
 empty-service: {"problem": "the Service {0} has no endpoints, because {1}", "remedy": "find the cause with: {2}"}
 failed-job: {"problem": "{0}", "remedy": "find the cause with: kubectl -n {1} describe job {2}"}
-failed-trial: {"problem": "its revision {0} has failed its trial, so the rollout is stalled", "remedy": "find the cause in the log of pod {2}, and roll back. To try again, run kubectl -n {1} delete pod {2}, or rollout restart if that pod is gone"}
+failed-trial: {"problem": "its revision {0} has failed its trial, so the rollout is stalled", "remedy": "find the cause with kubectl -n {1} logs {2}, with --previous after a crash, and roll back. To try again, run kubectl -n {1} delete pod {2}, or rollout restart if that pod is gone"}
 group-role: {"problem": "for a group, the Role lets all pods of the default service account write every Lease in the namespace", "remedy": "create a service account for this workload, and set serviceAccountName while none of its pods runs"}
 guessed-container: {"problem": "\"true\" guards the container {0}, and {1} runs without the lease", "remedy": "write the name of the container that must wait in tenure.dev/exec"}
 hidden-sockets: {"problem": "the volume at /var/run can hide Tenure's sockets from {0}", "remedy": "inject the manifest again, or render it with the current library chart"}
