@@ -109,7 +109,7 @@ def test_a_rollout_replaces_the_holders_and_fences_out_the_old_one(journey):
 def release_ledger(journey, command):
     manifest = (journey.folder(LEADER) / "ledger.yaml").read_text()
     (journey.folder(LEADER) / "bad.yaml").write_text(
-        re.sub(r"command: \[.*", f"command: {command}", manifest)
+        re.sub(r"command: \[.*", f"command: {command}", manifest, count=1)
     )
     journey.deploy(LEADER, "bad", "--rbac=full")
 
