@@ -5,6 +5,7 @@ import ctypes
 import os
 import pathlib
 import signal
+import time
 
 import pytest
 from tests.harness.dev_server import DevServer
@@ -22,12 +23,7 @@ def _was_killed(pid: str) -> bool:
     return bool(int(pending, 16) >> (signal.SIGKILL - 1) & 1)
 
 
-@pytest.fixture(scope="session", autouse=True)
-def nothing_is_left_behind():
-    """Orphans of the tests come to this process, where they can be seen."""
-    require_binary()
-    ctypes.CDLL(None).prctl(PR_SET_CHILD_SUBREAPER, 1)
-    yield
+def _live_children() -> list[str]:
     path = f"/proc/{os.getpid()}/task/{os.getpid()}/children"
     left = pathlib.Path(path).read_text(encoding="ascii").split()
     alive = []
@@ -40,6 +36,19 @@ def nothing_is_left_behind():
             continue
         if command:  # else it has ended, and is only not reaped
             alive.append(command)
+    return alive
+
+
+@pytest.fixture(scope="session", autouse=True)
+def nothing_is_left_behind():
+    """Orphans of the tests come to this process, where they can be seen."""
+    require_binary()
+    ctypes.CDLL(None).prctl(PR_SET_CHILD_SUBREAPER, 1)
+    yield
+    # The embedded server of a killed sidecar exits by itself, a moment later.
+    deadline = time.monotonic() + 5
+    while (alive := _live_children()) and time.monotonic() < deadline:
+        time.sleep(0.05)
     assert not alive, f"processes left behind: {alive}"
 
 
