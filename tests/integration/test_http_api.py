@@ -260,6 +260,9 @@ def test_every_answer_is_documented_and_every_documented_one_is_given(
     slots.wait_for("standby", lease="room-1")
     assert len(asking.get(slots, "/v1/status").json()["leases"]) == 2
 
+    flags = "--lease", "tried", "--trial-timeout=1m"
+    asking.until(sidecar("tried", *flags, environment={"POD_TEMPLATE_HASH": "a"}), "revision")
+
     # Held by somebody else's elector, for an hour.
     meta = {"name": "old", "namespace": "default"}
     spec = {"holderIdentity": "elector", "leaseDurationSeconds": 3600}
@@ -296,7 +299,9 @@ def test_every_answer_is_documented_and_every_documented_one_is_given(
     outage.add(("POST", "/v1/hold", 503))
     assert api.answered == api.documented_answers() - outage
     # Its fields are parts of Status, which has a name of its own.
-    assert api.fields == api.documented_fields() - {"GrantError.recording"}
+    rare = {"GrantError.recording"}
+    rare.add("Details.revision.stop")  # needs a displaced command, as in test_exec_revisions.py
+    assert api.fields == api.documented_fields() - rare
 
 
 def test_a_request_that_is_none_gets_a_documented_code(api, holder):
