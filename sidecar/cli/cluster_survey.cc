@@ -9,6 +9,7 @@
 #include <string_view>
 #include <utility>
 
+#include "sidecar/authority/kernel/lease_record.h"
 #include "sidecar/base/text.h"
 #include "sidecar/check/api_documents.h"
 #include "sidecar/check/pod_trial.h"
@@ -160,6 +161,14 @@ class ClusterSurvey {
     return policies;
   }
 
+  void KeepTrial(const nlohmann::json& lease) {
+    const nlohmann::json& annotations =
+        http::Member(http::Member(lease, "metadata"), "annotations");
+    if (http::TextMember(annotations, kRevisionsAnnotation).empty()) return;
+    facts_->trials[check::NameOf(lease)] =
+        kube::DecodeLease(http::JsonText(lease));
+  }
+
   Result<check::GuardFacts> Guard() {
     constexpr char kApi[] = "/apis/coordination.k8s.io/v1";
     check::GuardFacts guard;
@@ -169,9 +178,7 @@ class ClusterSurvey {
              ResourcePath(kApi, scope_,
                           "leases?labelSelector=tenure.dev/guarded%3Dtrue"),
              [&](const nlohmann::json& lease) {
-               LeaseRecord record = kube::DecodeLease(http::JsonText(lease));
-               if (!record.revisions.empty())
-                 facts_->trials[check::NameOf(lease)] = std::move(record);
+               KeepTrial(lease);
                if (check::IsExemptFromGuard(lease)) {
                  guard.exempt.push_back(check::NameOf(lease));
                } else if (!sample) {

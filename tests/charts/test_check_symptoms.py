@@ -233,6 +233,20 @@ def test_a_pod_that_a_queue_holds_back_is_not_stuck(team: Any) -> None:
     assert verdict(team) == ""
 
 
+def test_a_failed_trial_is_read_from_the_lease(team: Any) -> None:
+    pod = guarded("Pod", {"lease": "shop"})
+    pod["metadata"]["labels"]["pod-template-hash"] = "new"
+    deploy(team, pod)
+    for revisions in ("", "proven old\ntried new x", "proven new"):
+        metadata = {
+            "name": "shop",
+            "labels": {"tenure.dev/guarded": "true"},
+            "annotations": {"tenure.dev/revisions": revisions},
+        }
+        team.apply({"apiVersion": "coordination.k8s.io/v1", "kind": "Lease", "metadata": metadata})
+        assert ("warning failed-trial" in verdict(team)) == ("tried" in revisions), revisions
+
+
 def test_a_crash_loop_is_a_warning_if_it_stops_the_work(team: Any) -> None:
     deploy(team, guarded("Job"), job_pod())
     ended = {"state": {"terminated": {"exitCode": 1}}, "restartCount": 3}
