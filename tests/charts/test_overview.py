@@ -1,9 +1,5 @@
-"""`tenure runs -A` on a real API server, without the CRD. No kubelet runs here.
+"""`tenure runs -A` on a real API server, without the CRD. No kubelet runs here."""
 
-TENURE_REWRITE=1 redraws docs/images/runs.svg from the twenty jobs.
-"""
-
-import os
 import pathlib
 import re
 import time
@@ -17,10 +13,9 @@ from test_restore import Plane
 from tests.harness.control_plane import ControlPlane
 from tests.harness.dev_server import LEASES
 from tests.harness.fixtures import started  # noqa: F401
-from tests.harness.helm import ROOT
 from tests.harness.job_pods import JobPod, overview, runs
 from tests.harness.job_records import job_lease
-from tests.harness.terminal_picture import as_svg, on_terminal
+from tests.harness.terminal_picture import on_terminal
 from tests.harness.waiting import eventually
 from tests.harness.workload import ACCOUNT, Workload, allowed
 
@@ -102,8 +97,6 @@ def test_among_twenty_jobs_the_three_that_need_attention_come_first(
     shown = on_terminal(116, "runs", "-A", "--timeout=60s", KUBECONFIG=str(server.admin))
     assert "\x1b[31mfailing" in shown and "20 jobs: 1 overdue, 1 failing" in shown
     print(runs(server.admin, "-A", "--check", code=1, COLUMNS="80").stdout)
-    if os.environ.get("TENURE_REWRITE"):
-        (ROOT / "docs/images/runs.svg").write_text(as_svg(116, f"$ tenure runs -A\n{shown}"))
     while started:
         started.pop().stop()
     jobs = overview(server.admin, "-A", "--check", code=1)

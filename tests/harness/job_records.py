@@ -11,12 +11,12 @@ def stamp(seconds: float) -> str:
     return datetime.datetime.fromtimestamp(seconds, datetime.UTC).strftime("%Y-%m-%dT%H:%M:%SZ")
 
 
-def job_name(key: str) -> str:
-    return f"shop.job.{digest(key)}"
+def job_name(key: str, group: str = "shop") -> str:
+    return f"{group}.job.{digest(key)}"
 
 
-def job_lease(key: str, owed: float, **fields: Any) -> dict[str, Any]:
-    """A job of the group "shop" whose first firing after its last success is at `owed`."""
+def job_lease(key: str, owed: float, group: str = "shop", **fields: Any) -> dict[str, Any]:
+    """A job whose first firing after its last success is at `owed`."""
     record = {
         "key": key,
         "schedule": "0 2 * * *",
@@ -31,8 +31,8 @@ def job_lease(key: str, owed: float, **fields: Any) -> dict[str, Any]:
     }
     return {
         "metadata": {
-            "name": job_name(key),
-            "labels": {"tenure.dev/group": "shop"},
+            "name": job_name(key, group),
+            "labels": {"tenure.dev/group": group},
             "annotations": {"tenure.dev/job": json.dumps(record)},
         }
     }
