@@ -15,6 +15,7 @@ namespace {
 
 using std::chrono::minutes;
 using std::chrono::seconds;
+using testing::FieldsAre;
 using testing::HasSubstr;
 using testing::StartsWith;
 
@@ -42,10 +43,10 @@ TEST_F(Rollout, StandbysAreReadyOnceTheLeaderWasHealthyForALeaseDuration) {
   Add("a1", {.ready_after = seconds(3)});
   Add("a2");
   Pass(seconds(17));
-  EXPECT_EQ(Of("a2"), (RevisionSnapshot{"a", "trial", false, ""}));
+  EXPECT_THAT(Of("a2"), FieldsAre("a", "trial", false, ""));
   EXPECT_FALSE(Of("a1").ready);
   Pass(seconds(2));
-  EXPECT_EQ(Of("a2"), (RevisionSnapshot{"a", "proven", true, ""}));
+  EXPECT_THAT(Of("a2"), FieldsAre("a", "proven", true, ""));
   notes = 0;
   Pass(minutes(1));
   EXPECT_EQ(notes, 0);
@@ -58,6 +59,9 @@ TEST_F(Rollout, AGoodRevisionChangesTheLeaderOnceAndWaitsForTheOldCommand) {
   Add("b2");
   Pass(seconds(20));
   EXPECT_EQ(Of("a1").stop, "revision b has requested the lease");
+  Pod& old = pods.at("a1");
+  Step(&old, StartWork{old.generation, {"", "late"}});
+  EXPECT_EQ(old.core.Snapshot().work_running, 1);
   EXPECT_EQ(starts, "a");
   Pass(seconds(30));
   EXPECT_TRUE(Of("b1").ready && Of("b2").ready && Of("a1").ready);
@@ -73,10 +77,10 @@ TEST_F(Rollout, BehindAServiceATrialAwaitsTheOtherContainersAndThenServes) {
   Install();
   Pod& pod = Add("b1", {}, /*has_service=*/true);
   Pass(seconds(30));
-  EXPECT_EQ(Of("b1"), (RevisionSnapshot{"b", "untried", false, ""}));
+  EXPECT_THAT(Of("b1"), FieldsAre("b", "untried", false, ""));
   Step(&pod, ContainersReady{});
   Pass(seconds(4));
-  EXPECT_EQ(Of("b1"), (RevisionSnapshot{"b", "trial", true, ""}));
+  EXPECT_THAT(Of("b1"), FieldsAre("b", "trial", true, ""));
 }
 
 TEST_F(Rollout, ACrashingRevisionGetsOneTrialAndAnOldPodLeadsAgain) {
@@ -89,7 +93,7 @@ TEST_F(Rollout, ACrashingRevisionGetsOneTrialAndAnOldPodLeadsAgain) {
   EXPECT_EQ(starts, "aba");
   EXPECT_LE(leaderless, seconds(2));
   for (const char* name : {"b1", "b2", "b3"}) {
-    EXPECT_EQ(Of(name), (RevisionSnapshot{"b", "failed", false, ""}));
+    EXPECT_THAT(Of(name), FieldsAre("b", "failed", false, ""));
     EXPECT_THAT(Warnings(name),
                 HasSubstr("Revision b has failed its trial in pod b"));
   }
@@ -98,11 +102,15 @@ TEST_F(Rollout, ACrashingRevisionGetsOneTrialAndAnOldPodLeadsAgain) {
 
 TEST_F(Rollout, ARevisionThatIsNeverReadyLeadsForTheTimeout) {
   Install();
-  Add("b1", kNeverReady);
+  Pod& pod = Add("b1", kNeverReady, /*has_service=*/true);
+  pod.program.stops_in = seconds(1);
+  Step(&pod, ContainersReady{});
   while (Leader() != "b1") Pass(kTick);
   Pass(kTimeout - seconds(1));
   EXPECT_EQ(Leader(), "b1");
-  Pass(seconds(3));
+  Pass(seconds(1) + kTick * 2);
+  EXPECT_THAT(Of("b1"), FieldsAre("b", "failed", false, HasSubstr("request")));
+  Pass(seconds(2));
   EXPECT_THAT(Leader(), StartsWith("a"));
   Pass(minutes(1));
   EXPECT_EQ(starts, "aba");
@@ -240,7 +248,7 @@ TEST_F(Rollout, BesideAHolderWithoutTrialsStandbysAreReadyUnlessTheyFailed) {
   Pass(minutes(1));
   EXPECT_EQ(starts, "AbA");
   EXPECT_FALSE(Of("b1").ready);
-  EXPECT_EQ(Of("A2"), RevisionSnapshot{});
+  EXPECT_THAT(Of("A2"), FieldsAre("", "", false, ""));
 }
 
 TEST_F(Rollout, AnOperatorsHandoverInterruptsNoCommand) {
@@ -292,14 +300,70 @@ TEST_F(Rollout, EveryCommandOfThePodMustBeHealthyAndOneEndStopsTheOthers) {
 }
 
 TEST_F(Rollout, CommandsBeyondTheLimitTakeNoPart) {
-  Pod& pod = Add("a1");
+  Pod& pod = Add("a1", {.ready_after = seconds(2)});
   Pass(seconds(1));
   for (std::size_t i = 1; i <= Trials::kMaxCommands; ++i)
     Step(&pod, KeepRun{{"", std::to_string(i)}, false});
+  Pass(seconds(10));  // The first command still reports its health.
   for (std::size_t i = 1; i < Trials::kMaxCommands; ++i)
     Step(&pod, ExecLeft{std::to_string(i)});
-  Pass(seconds(20));
+  Pass(seconds(8));
   EXPECT_EQ(Of("a1").state, "proven");
+}
+
+TEST_F(Rollout, ACommandThatHasNotStartedIsNotHealthy) {
+  Pod& pod = Add("a1");
+  for (int i = 0; i < 4; ++i) {
+    Step(&pod, KeepRun{{"", "waiting"}, true});
+    Pass(seconds(5));
+  }
+  EXPECT_EQ(Of("a1").state, "trial");
+}
+
+TEST_F(Rollout, AFailedRevisionWhoseContainerIsDownGivesTheLeaseBack) {
+  Install(1);
+  Pod& pod = Add("b1", kCrashes, /*has_service=*/true);
+  Step(&pod, ContainersReady{});
+  Pass(minutes(1));
+  pod.exec_from = Duration::max();
+  Step(&pod, ExecLeft{"exec"});
+  pods.at("a1").deleted = true;
+  Pass(seconds(10));
+  EXPECT_THAT(server.lease()->holder, StartsWith("b1"));
+  EXPECT_THAT(Of("b1"), FieldsAre("b", "failed", false, ""));
+  Add("a2");
+  Pass(seconds(5));
+  EXPECT_EQ(Leader(), "a2");
+}
+
+TEST_F(Rollout, APodThatShutsDownInItsTrialRemovesOnlyItsOwnEntry) {
+  Install();
+  Add("b1", kCrashes);
+  Pass(minutes(1));
+  Pod& pod = Add("c1");
+  while (Leader() != "c1") Pass(kTick);
+  Step(&pod, Drain{});
+  Pass(seconds(3));
+  EXPECT_THAT(server.lease()->revisions,
+              testing::EndsWith(" c trial\nproven a\ntried b b1"));
+}
+
+TEST_F(Rollout, ALeaseThatIsTakenInATrialFailsIt) {
+  Add("a1");
+  Pass(seconds(5));
+  server.EditByHand([](LeaseRecord* lease) { lease->holder = "other"; });
+  Pass(seconds(3));
+  EXPECT_THAT(Of("a1"), FieldsAre("a", "failed", false, ""));
+}
+
+// A watch reports a revision only if it differs from the last one.
+TEST(RevisionSnapshot, DiffersInEachField) {
+  const RevisionSnapshot last{"a", "trial", false, ""};
+  EXPECT_EQ(last, (RevisionSnapshot{"a", "trial", false, ""}));
+  EXPECT_NE(last, (RevisionSnapshot{"b", "trial", false, ""}));
+  EXPECT_NE(last, (RevisionSnapshot{"a", "proven", false, ""}));
+  EXPECT_NE(last, (RevisionSnapshot{"a", "trial", true, ""}));
+  EXPECT_NE(last, (RevisionSnapshot{"a", "trial", false, "requested"}));
 }
 
 // Pods of good and bad revisions come and go at random, beside one good pod.
