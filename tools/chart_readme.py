@@ -1,9 +1,9 @@
 #!/usr/bin/env python3
-"""Writes the table of values in each chart's README.md from the comments of its
-values.yaml.
+"""Writes the table of values in the chart's README.md from the comments of its
+values.yaml, and of its library's.
 
-    tools/chart_readme.py            write them
-    tools/chart_readme.py --check    say which is out of date, and exit with 1
+    tools/chart_readme.py            write it
+    tools/chart_readme.py --check    say if it is out of date, and exit with 1
 
 A comment `# some.key -- Text` describes a value; the lines of comment after it belong
 to it. Each value needs one.
@@ -16,8 +16,8 @@ import sys
 
 import yaml
 
-CHARTS = pathlib.Path(__file__).resolve().parent.parent / "charts"
-LIBRARY = CHARTS / "tenure/charts/tenure-lib"
+CHART = pathlib.Path(__file__).resolve().parent.parent / "charts/tenure"
+LIBRARY = CHART / "charts/tenure-lib"
 HEADING = "## Values\n"
 BEGINS = re.compile(r"^\s*# ([A-Za-z.]+) -- (.*)$")
 
@@ -71,32 +71,22 @@ def rows(chart, prefix=""):
         yield f"{prefix}{key}", f"| `{prefix}{key}` | `{value}` | {said} |"
 
 
-def table(chart):
-    lines = dict(rows(chart))
-    if chart != LIBRARY:
-        # Its values are this chart's `sidecar`.
-        lines = {**dict(rows(LIBRARY, "sidecar.")), **lines}
+def table():
+    # The library's values are the chart's `sidecar`.
+    lines = {**dict(rows(LIBRARY, "sidecar.")), **dict(rows(CHART))}
     return "\n".join(["| value | default | |", "|---|---|---|", *lines.values()]) + "\n"
 
 
-def readme(chart):
-    before = (chart / "README.md").read_text(encoding="utf-8").partition(HEADING)[0]
-    return f"{before}{HEADING}\n{table(chart)}"
-
-
 def main(arguments):
-    outdated = []
-    for chart in (CHARTS / "tenure", LIBRARY):
-        path = chart / "README.md"
-        wanted = readme(chart)
-        if path.read_text(encoding="utf-8") != wanted:
-            outdated.append(path.relative_to(CHARTS.parent))
-            if "--check" not in arguments:
-                path.write_text(wanted, encoding="utf-8")
-    if outdated and "--check" in arguments:
-        names = ", ".join(map(str, outdated))
-        print(f"{names}: out of date: run `make generate`", file=sys.stderr)
+    path = CHART / "README.md"
+    text = path.read_text(encoding="utf-8")
+    wanted = f"{text.partition(HEADING)[0]}{HEADING}\n{table()}"
+    if text == wanted:
+        return 0
+    if "--check" in arguments:
+        print("charts/tenure/README.md: out of date: run `make generate`", file=sys.stderr)
         return 1
+    path.write_text(wanted, encoding="utf-8")
     return 0
 
 

@@ -21,7 +21,7 @@ FIELDS = {
     "charts/tenure/Chart.yaml": CHART,
     "charts/tenure/README.md": r'image\.tag` \| `"',
     "charts/tenure/charts/tenure-lib/Chart.yaml": CHART,
-    "charts/tenure/charts/tenure-lib/README.md": r'image\.tag` \| `"|tenure-lib, version: ">=',
+    "charts/tenure/charts/tenure-lib/README.md": r'tenure-lib, version: ">=',
     "charts/tenure/charts/tenure-lib/values.yaml": r'^  tag: "',
     "clients/cpp/CMakeLists.txt": r"^project\(tenure_client VERSION ",
     "clients/java/README.md": r"^  <version>",
