@@ -10,6 +10,7 @@ from pathlib import Path
 import pytest
 from tests.harness.client_readme import Page
 from tests.harness.guarded_writers import CLIENTS, OFFLINE_GO, call, need, path
+from tests.harness.manual import commands
 
 ROOT = CLIENTS.parent
 REPOSITORY = "git.example.com/team/tenure.git"
@@ -116,7 +117,8 @@ def test_go_get_needs_no_replace_even_in_a_dependent_module(workspace: Workspace
     workspace.environment["GOPRIVATE"] = "git.example.com"
     # The release's own tag must not hide that of the module.
     workspace.run("git tag v0.2.0; git push origin v0.2.0", workspace.clone)
-    workspace.run(readme("Tag the module"), workspace.clone)
+    (tag,) = commands("docs/development/releasing.md", "Tag the Go module")
+    workspace.run(tag, workspace.clone)
     library = workspace.module("library", LIBRARY)
     refusal = workspace.refusal("go", "get", f"{MODULE}@main", folder=library)
     assert "module declares its path as" in refusal
