@@ -78,7 +78,7 @@ def test_each_guide_works_at_the_first_try_without_the_chart(journey):
 
 @pytest.mark.thorough
 def test_the_guides_advice_on_permissions_stops_no_work(journey, chart):
-    ((_, _, text),) = manual.blocks(LOCKS, "Limit the group's Role")
+    _, (_, _, text) = manual.blocks("docs/reference/rbac.md", "Groups")
     (entry,) = yaml.safe_load(journey.in_namespace(text))["groups"]
     groups = [entry, *({**entry, "serviceAccount": name} for name in ("shop-billing", "workers"))]
     with journey.step(interrupts=False):
