@@ -21,7 +21,6 @@ from journey import (
     GENERATION,
     INSTALL,
     LEADER,
-    LOCKS,
     SCHEDULE,
     Journey,
 )
