@@ -7,10 +7,11 @@ import re
 import shlex
 
 import pytest
+import yaml
 from team import released_chart
 from tests.harness import binaries
 from tests.harness.fixtures import started  # noqa: F401
-from tests.harness.manual import ROOT, Terminal, commands
+from tests.harness.manual import ROOT, Terminal, commands, tuned_cronjob
 from tests.harness.sidecar import Sidecar
 from tests.harness.waiting import eventually
 from tests.harness.workload import write_kubeconfig
@@ -103,11 +104,11 @@ def test_the_first_job_gets_its_lease(operator):
     assert "hello under generation" in operator.run(command)
 
 
-@pytest.mark.parametrize(
-    "heading", ["Annotate the CronJob", "Tune the job"], ids=["smallest", "tuned"]
-)
-def test_a_cronjob_is_guarded_by_tenure_inject(operator, heading):
-    operator.create_files(CRONJOBS, heading)
+@pytest.mark.parametrize("tuned", [False, True], ids=["smallest", "tuned"])
+def test_a_cronjob_is_guarded_by_tenure_inject(operator, tuned):
+    operator.create_files(CRONJOBS, "Annotate the CronJob")
+    if tuned:
+        (operator.folder / "billing.yaml").write_text(yaml.safe_dump_all(tuned_cronjob()))
     operator.follow(CRONJOBS, "Apply it")
     assert_the_job_runs_once(operator)
 

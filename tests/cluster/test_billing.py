@@ -1,13 +1,10 @@
 """A nightly job that was triggered twice, with a fault in the middle: each customer gets
 one invoice."""
 
-import re
-
 import figures
 import pytest
-import yaml
-from conftest import ROOT
 from nights import BEGUN, CUSTOMERS, HIT, NIGHTS, SCENES, WithSidecar, title
+from tests.harness.manual import tuned_cronjob
 from tests.harness.waiting import eventually
 from told import told
 
@@ -33,10 +30,7 @@ def test_a_second_run_of_the_same_id_runs_nothing(shop, stores, invoices):
 
 def documented_job():
     """Of the tuned CronJob in docs/guides/cronjobs.md."""
-    page = (ROOT / "docs/guides/cronjobs.md").read_text(encoding="utf-8")
-    section = page.partition("\n## Tune the job\n")[2]
-    manifest = re.search(r"^```yaml\n(.*?)^```", section, re.MULTILINE | re.DOTALL)[1]
-    _, cronjob = yaml.safe_load_all(manifest)
+    _, cronjob = tuned_cronjob()
     return cronjob["spec"]["jobTemplate"]["spec"]
 
 
