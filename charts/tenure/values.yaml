@@ -57,8 +57,6 @@ prometheusRule:
   labels: {}
   # prometheusRule.jobs -- Jobs that [raise an alert](../../docs/operations/monitoring.md#alert-on-a-missed-run)
   # unless a run succeeds in time: `[{namespace: shop, lease: billing, expectWithin: 25h}]`.
-  # For runs by key, give `group` and `key` instead of `lease`. The optional `for` delays the
-  # alert, by default for `5m`. Needs kube-state-metrics.
   jobs: []
 
 dashboard:
