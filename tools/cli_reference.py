@@ -20,6 +20,11 @@ DESCRIBED_IN = {
     "exec": {
         "[Options of a schedule](../guides/schedule-a-job.md#options)": SCHEDULE,
         "[Before the command](exec.md#before-the-command)": "require-fence on-acquire",
+        "[Once](exec.md#once)": "rerun",
+        "[Exit codes](exec.md#exit-codes)": "timeout-code",
+        "[If the lease cannot be renewed](exec.md#if-the-lease-cannot-be-renewed)": (
+            "on-uncertain kill-margin"
+        ),
         "[Test a fence](account-fence.md#test-a-fence)": "test-fence test-command skip-check",
         "[Signals](exec.md#signals)": "signal-scope stop-signal reload-signal",
         "[Background processes](exec.md#background-processes)": "leftover-timeout",
@@ -30,6 +35,16 @@ DESCRIBED_IN = {
             "schedule"
         ),
         "[Options of a schedule](../guides/schedule-a-job.md#options)": SCHEDULE,
+        "[Replicas](annotations.md#replicas)": "replicas",
+        "[Permissions](annotations.md#permissions)": "rbac",
+    },
+    "fence": {
+        "[Shared tables](../guides/fence-a-table.md#share-a-table-with-other-writers)": "mode",
+        "[SQL functions](trigger-fence.md#sql-functions)": "login-trigger",
+        "[With `fence_pass`](../guides/upgrade.md#add-triggers-to-fence_pass)": "resource",
+    },
+    "drill": {
+        "[Scenarios](../guides/test-your-store.md#scenarios)": "drill all",
     },
     "plan": {
         "[As for the sidecar](configuration.md#times)": (
