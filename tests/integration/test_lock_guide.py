@@ -69,7 +69,14 @@ def test_each_tick_refreshes_after_the_hold_and_skips_within_it(
 def test_the_cronjob_runs_each_scheduled_minute_once(
     member: Member, tmp_path: pathlib.Path, dev: DevServer
 ) -> None:
-    (tmp_path / "job.yaml").write_text(file_of(EXEC, "Run a CronJob under a key"))
+    account, cronjob = yaml.safe_load_all(
+        file_of("docs/guides/cronjobs.md", "Annotate the CronJob")
+    )
+    ((_, _, annotations),) = blocks(EXEC, "Run a CronJob under a key")
+    pod = cronjob["spec"]["jobTemplate"]["spec"]["template"]
+    pod["metadata"]["annotations"] = yaml.safe_load(annotations)
+    pod["spec"]["containers"][0]["command"] = ["sh", "-c", 'echo "run $TENURE_RUN_ID"']
+    (tmp_path / "job.yaml").write_text(yaml.safe_dump_all([account, cronjob]))
     injected = run("inject", "--image=tenure", tmp_path / "job.yaml")
     assert injected.returncode == 0, injected.stderr
     (job,) = (one for one in yaml.safe_load_all(injected.stdout) if one["kind"] == "CronJob")
