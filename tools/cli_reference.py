@@ -38,14 +38,6 @@ DESCRIBED_IN = {
         "[Replicas](annotations.md#replicas)": "replicas",
         "[Permissions](annotations.md#permissions)": "rbac",
     },
-    "fence": {
-        "[Shared tables](../guides/fence-a-table.md#share-a-table-with-other-writers)": "mode",
-        "[SQL functions](trigger-fence.md#sql-functions)": "login-trigger",
-        "[With `fence_pass`](../guides/upgrade.md#add-triggers-to-fence_pass)": "resource",
-    },
-    "drill": {
-        "[Scenarios](../guides/test-your-store.md#scenarios)": "drill all",
-    },
     "plan": {
         "[As for the sidecar](configuration.md#times)": (
             "preset ride-out stop-budget renew-deadline renew-interval min-renew-interval "

@@ -57,6 +57,7 @@ prometheusRule:
   labels: {}
   # prometheusRule.jobs -- Jobs that [raise an alert](../../docs/operations/monitoring.md#alert-on-a-missed-run)
   # unless a run succeeds in time: `[{namespace: shop, lease: billing, expectWithin: 25h}]`.
+  # Needs kube-state-metrics.
   jobs: []
 
 dashboard:
