@@ -123,6 +123,9 @@ unpack_foreign_packages() {
       *) dpkg-deb -x "$package" "$work/prefix/debian" ;;
     esac
   done
+  # From Debian 13 on, libm.a is a linker script that names installed files.
+  local libm="$work/prefix/debian/usr/lib/aarch64-linux-gnu/libm.a"
+  ! grep -qI '^GROUP' "$libm" || sed -i 's|/usr/lib/aarch64-linux-gnu/||g' "$libm"
   local include="$work/prefix/debian/usr/include"
   cp -r "$include/aarch64-linux-gnu/." "$include"
   (cd "$work/debs" && for package in *.deb; do
@@ -211,7 +214,8 @@ CMAKE
 # With OpenSSL, and without Kerberos and LDAP.
 build_libpq() {
   local host=() part
-  [[ -z "${cross:-}" ]] || host=(--host=aarch64-linux-gnu
+  # From Debian 13 on, libcrypto.a needs the compression libraries.
+  [[ -z "${cross:-}" ]] || host=(--host=aarch64-linux-gnu LIBS="-lz -lzstd"
     LDFLAGS="-static -L$work/prefix/debian/usr/lib/aarch64-linux-gnu")
   cd "$1"
   # ccache would only slow down its hundreds of tiny programs.
