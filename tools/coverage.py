@@ -113,7 +113,7 @@ def left_out(text):
     for match in re.finditer(r"(?:!\(?)?\b(?:GROUP_)?CANARY\(", text):
         end = text.find(";", match.end())
         yield place(match.start()), place(end if end >= 0 else len(text))
-    for match in re.finditer(r"\bswitch \(.*{|\boperator==.*= default;", text):
+    for match in re.finditer(r"\bswitch \(.*{|\boperator==[^;{]*= default;", text):
         yield place(match.start()), place(match.end() + 1)
 
 

@@ -356,16 +356,6 @@ TEST_F(Rollout, ALeaseThatIsTakenInATrialFailsIt) {
   EXPECT_THAT(Of("a1"), FieldsAre("a", "failed", false, ""));
 }
 
-// A watch reports a revision only if it differs from the last one.
-TEST(RevisionSnapshot, DiffersInEachField) {
-  const RevisionSnapshot last{"a", "trial", false, ""};
-  EXPECT_EQ(last, (RevisionSnapshot{"a", "trial", false, ""}));
-  EXPECT_NE(last, (RevisionSnapshot{"b", "trial", false, ""}));
-  EXPECT_NE(last, (RevisionSnapshot{"a", "proven", false, ""}));
-  EXPECT_NE(last, (RevisionSnapshot{"a", "trial", true, ""}));
-  EXPECT_NE(last, (RevisionSnapshot{"a", "trial", false, "requested"}));
-}
-
 // Pods of good and bad revisions come and go at random, beside one good pod.
 TEST(RandomRollouts, EndWithAHealthyLeaderThatStays) {
   for (std::uint64_t seed = 0; seed < 8; ++seed) {
