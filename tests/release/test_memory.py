@@ -1,4 +1,4 @@
-"""Private memory stays within 1.5 MB, on a real kube-apiserver over TLS."""
+"""Private memory stays below 2 MB, on a real kube-apiserver over TLS."""
 
 import os
 import pathlib
@@ -22,6 +22,8 @@ def test_a_standby_is_small_again_after_the_api_server_restarted(
         binaries.find("kube-apiserver")
     except binaries.Missing as missing:
         pytest.skip(str(missing))
+    # Later versions have more algorithms, whose tables every process fills.
+    limit = 1.5 if b"OpenSSL 3.0." in pathlib.Path(program).read_bytes() else 1.9
     os.sync()  # pages of a file that was just written count as dirty
     monkeypatch.setattr(Tenure, "program", program)
     with ControlPlane() as plane, Stage(plane, ["small"]) as stage:
@@ -37,8 +39,8 @@ def test_a_standby_is_small_again_after_the_api_server_restarted(
         def renewed():
             return plane.request("GET", f"{LEASES.format(stage.namespace)}/small")["spec"]
 
-        eventually(lambda: largest() <= 1.5, 90, largest, pause=1)
+        eventually(lambda: largest() <= limit, 90, largest, pause=1)
         plane.restart_apiserver()
         before = renewed()
         eventually(lambda: renewed() != before, 60, "a renewal after the restart", pause=1)
-        eventually(lambda: largest() <= 1.5, 90, largest, pause=1)
+        eventually(lambda: largest() <= limit, 90, largest, pause=1)
