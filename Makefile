@@ -296,7 +296,7 @@ bench: build-release-$(MACHINE)  ## figures beside a client-go sidecar, on a kub
 figures: build-release-$(MACHINE)  ## measure and rewrite docs/benchmarks.md, on a quiet machine
 	@tools/install_packages.sh test kubernetes stores cluster
 	@cmake --build --preset release --target http_load
-	@TENURE_BINARY=$(CURDIR)/build/release/tenure $(PYTHON) tests/bench/publish.py $(ARGS)
+	@TENURE_BINARY=$${TENURE_BINARY:-$(CURDIR)/build/release/tenure} $(PYTHON) tests/bench/publish.py $(ARGS)
 
 # make bench-leaders ARGS='--rounds 9 --events delete drain'
 .PHONY: bench-leaders
