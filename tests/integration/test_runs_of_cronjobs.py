@@ -119,6 +119,15 @@ def test_a_cronjob_is_judged_without_any_lease(cluster: Cluster) -> None:
     assert [firings[one] for one in ("fine", "zoned", "other-zone")] == [at(26), at(25), ""]
 
 
+def test_a_retry_pause_does_not_read_like_a_refused_pod(cluster: Cluster) -> None:
+    for name, failed_at in (("retries", 7.99), ("refused", 7.6)):
+        cluster.cronjob(name, 7.5, -16, schedule="30 7 * * *")
+        cluster.job(name, hours=(failed_at, failed_at), failed=1)
+    causes = cluster.shown("cause")
+    assert causes["retries"].endswith(" waits to retry")
+    assert causes["refused"].endswith(" has no pod; kubectl describe job shows why")
+
+
 def test_cronjobs_that_share_a_lease_keep_their_own_results(cluster: Cluster) -> None:
     cluster.cronjob("bill", 2, -21)
     cluster.cronjob("bill-2", 2, 2.1)

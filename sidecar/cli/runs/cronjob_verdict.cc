@@ -180,7 +180,12 @@ class CronJobJudge {
 
   std::string Doing(const BatchJob& job) const {
     if (job.pods == BatchJob::Pods::kNone) {
-      return "Job " + job.name + " has no pod; kubectl describe job shows why";
+      const bool retries =
+          job.has_failed_pod &&
+          now_.since_epoch - job.changed.since_epoch < kLongestJobBackOff;
+      return "Job " + job.name +
+             (retries ? " waits to retry"
+                      : " has no pod; kubectl describe job shows why");
     }
     return "Job " + job.name +
            (job.pods == BatchJob::Pods::kReady
