@@ -8,7 +8,6 @@ import functools
 import gzip
 import os
 import re
-import shlex
 import shutil
 import subprocess
 import sys
@@ -28,12 +27,7 @@ COMPLETIONS = {
 }
 NOTICES = "third-party-licences.txt"  # a release build has it beside its programs
 SUMMARY = "hold a Kubernetes Lease and serve its fencing token"
-# Prints the help under the headings that help2man expects.
-HELP_SCRIPT = """\
-#!/bin/sh
-case $1 in dev | drill | plan) lab=-lab ;; *) lab= ;; esac
-{command}$lab "$@" | sed 's/^usage:/Usage:/; s/^Flags:/Options:/'
-"""
+EXAMPLES = re.compile(r"^Example(?:, (.*))?:\n((?:  .*\n)+)", re.M)
 CONTROL = """\
 Package: tenure
 Version: {version}
@@ -63,22 +57,34 @@ def output(*command: str | Path) -> bytes:
     return subprocess.check_output(command, env=environment)
 
 
+def man_page(name: str, summary: str, help_text: str) -> bytes:
+    """help2man would fill the examples into one paragraph, so they bypass it."""
+    number = version.current()
+    flags = ["--no-info", f"--version-string={number}", f"--source=tenure {number}"]
+    text = re.sub("(?m)^usage:", "Usage:", EXAMPLES.sub("", help_text))
+    with tempfile.TemporaryDirectory() as scratch:
+        script = Path(scratch, name)  # the title of the page
+        script.write_text('#!/bin/sh\ncat "$0.txt"\n')
+        script.chmod(0o755)
+        Path(f"{script}.txt").write_text(re.sub("(?m)^Flags:", "Options:", text))
+        if found := EXAMPLES.search(help_text):
+            lines = f"{found[1].capitalize()}:\n{found[2]}" if found[1] else found[2]
+            escaped = lines.translate(str.maketrans({"\\": r"\e", "-": r"\-", "'": r"\(aq"}))
+            Path(scratch, "examples").write_text(f"[EXAMPLES]\n.nf\n{escaped}.fi\n")
+            flags.append(f"--include={scratch}/examples")
+        return output("help2man", *flags, f"--name={summary}", script)
+
+
 @functools.cache
 def man_pages(*command: str | Path) -> dict[str, bytes]:
     """An overview and a page for each subcommand, by file name."""
     listed = output(*command, "help", "--all").decode()
-    verbs = re.findall(r"^  ([a-z][a-z-]*)  +(\S.*)$", listed, re.M)
-    pages = {"tenure.1": ("help", SUMMARY)}
-    pages |= {f"tenure-{verb}.1": (f"{verb} --help", summary) for verb, summary in verbs}
-    number = version.current()
-    help2man = "help2man", "--no-info", f"--version-string={number}", f"--source=tenure {number}"
-    made = {}
-    with tempfile.TemporaryDirectory() as scratch:
-        for name, (option, summary) in pages.items():
-            script = Path(scratch, name.removesuffix(".1"))  # the title of the page
-            script.write_text(HELP_SCRIPT.format(command=shlex.join(map(str, command))))
-            script.chmod(0o755)
-            made[name] = output(*help2man, f"--name={summary}", f"--help-option={option}", script)
+    made = {"tenure.1": man_page("tenure", SUMMARY, output(*command, "help").decode())}
+    for verb, summary in re.findall(r"^  ([a-z][a-z-]*)  +(\S.*)$", listed, re.M):
+        # An emulated tenure cannot start tenure-lab.
+        program = f"{command[-1]}-lab" if verb in ("dev", "drill", "plan") else command[-1]
+        text = output(*command[:-1], program, verb, "--help").decode()
+        made[f"tenure-{verb}.1"] = man_page(f"tenure-{verb}", summary, text)
     return made
 
 

@@ -157,6 +157,9 @@ def test_each_verb_has_a_manual_page(tmp_path, program, architecture, emulator):
         assert ".SH SYNOPSIS" in page, name
         assert name.removeprefix("tenure-") in page, name
     assert ".SH OPTIONS" in pages["tenure-drill"]
+    for name, page in pages.items():
+        assert '.SS "Example' not in page and ".SH EXAMPLES\n.nf\n" in page, name
+    assert "\n  tenure runs \\-A\n  tenure runs " in pages["tenure-runs"]
 
 
 def test_containerd_runs_the_image(tmp_path, program, programs, emulator):
