@@ -372,6 +372,10 @@ image: $(addprefix build-release-,$(BUILT))  ## an OCI archive, for amd64 and ar
 dist: image  ## the release folder: packages, binaries, image, charts, clients, SBOM, checksums
 	@$(PYTHON) tools/dist.py --image build/image/tenure.oci.tar $(RELEASED)
 
+.PHONY: lgpl-sources
+lgpl-sources: dist  ## add the source of the LGPL libraries to the release folder
+	@tools/lgpl_sources.sh
+
 # make publish TAG=vVERSION REGISTRY=registry.example/team
 .PHONY: publish
 publish:  ## upload the result of `make dist` to a GitHub release and a registry

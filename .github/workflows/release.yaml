@@ -32,7 +32,7 @@ jobs:
         with: {go-version-file: tests/apiserver/go/go.mod, cache: false}
       - uses: mamba-org/setup-micromamba@d7c9bd84e824b79d2af72a2d4196c7f4300d3476 # v3.0.0
         with: {init-shell: none}
-      - run: make test-tools release dist
+      - run: make test-tools release dist lgpl-sources
       # GitHub offers attestations to private repositories only with Enterprise Cloud.
       - if: ${{ !github.event.repository.private }}
         uses: actions/attest@1e69f48acb82d1966a394da916b4c1698aa569d6 # v4.2.2

@@ -44,7 +44,7 @@ jobs:
     uses: ./.github/workflows/make.yaml
     with:
       image: debian:13
-      targets: test-tools release dist
+      targets: test-tools release dist lgpl-sources
   # The runner comes with Docker, kind and kubectl.
   journey:
     runs-on: ubuntu-24.04

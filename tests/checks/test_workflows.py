@@ -57,7 +57,9 @@ def test_the_journey_builds_and_loads_the_image_that_it_tests(tmp_path):
 def test_releases_are_built_on_the_debian_of_the_dockerfile():
     image = job("release.yaml", "publish")["container"]["image"]
     assert re.search(f"(?m)^ARG BASE=.*/{image}$", (tree.ROOT / "Dockerfile").read_text())
-    assert job("verify.yaml", "dist")["with"]["image"] == image
+    nightly = job("verify.yaml", "dist")["with"]
+    assert nightly["image"] == image and "lgpl-sources" in nightly["targets"]
+    assert {"run": f"make {nightly['targets']}"} in job("release.yaml", "publish")["steps"]
 
 
 def test_every_action_is_pinned_by_its_commit():
