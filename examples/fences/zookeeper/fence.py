@@ -104,7 +104,9 @@ class Fence:
                 return True, token
             if any(isinstance(each, NodeExistsError) for each in results):
                 return True, stored  # applied before: the answer was lost
-            if not any(isinstance(each, BadVersionError) for each in results):
+            if any(isinstance(each, NoNodeError) for each in results):
+                self._make(path)  # another writer has not finished that, or has crashed in it
+            elif not any(isinstance(each, BadVersionError) for each in results):
                 raise next(each for each in results if isinstance(each, Exception))
         raise TimeoutError(f"lost {ATTEMPTS} races for {path}")
 
