@@ -162,7 +162,8 @@ class TestAfterATakeover:
             answer = old("INSERT INTO invoice VALUES (3)")
             assert answer.startswith("failed")
             answers.append(answer)
-            return account in answer
+            # MySQL 8.4 answers some unknown user names with the second message.
+            return account in answer or "'mysql_native_password' is not loaded" in answer
 
         answers = []
         eventually(is_denied_a_new_connection, what=lambda: answers[-1])
