@@ -14,5 +14,6 @@ pytestmark = pytest.mark.thorough
 def test_the_start_hook_succeeds(release):
     with releases.skipped_without_history():
         program = releases.build(release) / releases.PROGRAM
-    hook = subprocess.run([program, *hook_arguments(free_port())], capture_output=True, timeout=20)
+    # From 0.4.0 it waits 30 s for the sidecar, which is absent here.
+    hook = subprocess.run([program, *hook_arguments(free_port())], capture_output=True, timeout=60)
     assert (hook.returncode, hook.stderr) == (0, b"")
