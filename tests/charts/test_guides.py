@@ -10,8 +10,9 @@ import pytest
 import yaml
 from team import released_chart
 from tests.harness import binaries
+from tests.harness.cronjob_guide import tuned_cronjob
 from tests.harness.fixtures import started  # noqa: F401
-from tests.harness.manual import ROOT, Terminal, commands, tuned_cronjob
+from tests.harness.manual import ROOT, Terminal, commands
 from tests.harness.sidecar import Sidecar
 from tests.harness.waiting import eventually
 from tests.harness.workload import write_kubeconfig

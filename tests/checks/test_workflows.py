@@ -4,6 +4,7 @@ import json
 import os
 import re
 import subprocess
+import sys
 
 import pytest
 import tree
@@ -52,6 +53,11 @@ def test_the_journey_builds_and_loads_the_image_that_it_tests(tmp_path):
     )
     commands = r"docker build -t (\S+) \.\nkind load docker-image \1\nmake journey IMAGE=\1\n"
     assert re.fullmatch(f"kind create cluster.*\n{commands}", output)
+
+
+def test_the_journey_needs_only_pythons_standard_library():
+    journey = tree.ROOT / "tests/cluster/short_journey.py"
+    subprocess.run([sys.executable, "-S", journey, "--help"], check=True)
 
 
 def test_releases_are_built_on_the_debian_of_the_dockerfile():

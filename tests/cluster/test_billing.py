@@ -4,7 +4,7 @@ one invoice."""
 import figures
 import pytest
 from nights import BEGUN, CUSTOMERS, HIT, NIGHTS, SCENES, WithSidecar, title
-from tests.harness.manual import tuned_cronjob
+from tests.harness.cronjob_guide import tuned_cronjob
 from tests.harness.waiting import eventually
 from told import told
 

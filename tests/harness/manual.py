@@ -6,9 +6,7 @@ file that the reader creates."""
 import os
 import pathlib
 import re
-from typing import Any
 
-import yaml
 from tests.harness.process import BINARY, Process
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
@@ -32,21 +30,6 @@ def commands(page, heading):
 def shown(page: str, heading: str) -> list[str]:
     """The lines of output that a section shows."""
     return "".join(text for _, kind, text in blocks(page, heading) if kind == "text").splitlines()
-
-
-def merged(base: Any, changes: Any) -> Any:
-    if not (isinstance(base, dict) and isinstance(changes, dict)):
-        return changes
-    return base | {key: merged(base.get(key), value) for key, value in changes.items()}
-
-
-def tuned_cronjob() -> list[Any]:
-    """The first manifest of the CronJob guide, with the settings of "Tune the job"."""
-    page = "docs/guides/cronjobs.md"
-    ((_, _, manifest),) = blocks(page, "Annotate the CronJob")
-    ((_, _, settings),) = blocks(page, "Tune the job")
-    account, cronjob = yaml.safe_load_all(manifest)
-    return [account, merged(cronjob, yaml.safe_load(settings))]
 
 
 class Terminal:
