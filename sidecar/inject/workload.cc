@@ -5,6 +5,7 @@
 
 #include "sidecar/base/text.h"
 #include "sidecar/workload/kinds.h"
+#include "sidecar/yaml/unicode.h"
 
 namespace tenure::inject {
 namespace {
@@ -17,7 +18,7 @@ std::string GroupOf(std::string_view api_version) {
 
 // Longer than any valid name, and short enough to copy for each item of a list.
 std::string BoundedText(const Node& object, std::string_view path) {
-  return std::string(object.TextAt(path).substr(0, 512));
+  return yaml::ValidUtf8(object.TextAt(path).substr(0, 512));
 }
 
 }  // namespace
