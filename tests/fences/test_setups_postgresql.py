@@ -11,7 +11,7 @@ store_server.need("postgresql", ["initdb", "psql", "pgbouncer"], ["psycopg2", "p
 import pytest  # noqa: E402
 from test_accounts_upgrade import run_released  # noqa: E402
 from tests.harness.account_database import SOME_POSTGRES, STANDING, fails  # noqa: E402
-from tests.harness.fence_test import command, objections, run_test  # noqa: E402
+from tests.harness.fence_test import command, objections, run_test, warnings  # noqa: E402
 from tests.harness.guarded_database import PgBouncer, fence_sql  # noqa: E402
 from tests.harness.manual import Terminal  # noqa: E402
 from tests.harness.waiting import eventually  # noqa: E402
@@ -152,8 +152,10 @@ def test_surviving_connections_and_logins_are_caught(fenced_accounts, dev):
 def test_a_required_login_method_is_enforced_or_warned_of(fenced_accounts, dev):
     """libpq knows the variable from version 16, so it depends on the build."""
     done = run_test(fenced_accounts, dev, PGREQUIREAUTH="none")
-    expected = "ignores PGREQUIREAUTH" if done.returncode == 0 else "method requirement"
-    assert expected in done.stdout + done.stderr
+    if done.returncode == 0:
+        assert "PGREQUIREAUTH" in warnings(fenced_accounts, dev, PGREQUIREAUTH="none")["settings"]
+    else:
+        assert "method requirement" in done.stdout + done.stderr
 
 
 def test_what_exec_only_warns_of_fails_the_test(fenced_accounts, dev):
