@@ -184,9 +184,12 @@ def test_a_lost_run_by_key_stays_connected_and_succeeds_only_by_complete(
         one.tell("stop")
     assert re.match("ran a" if completes else "not held: .*[cC]omplete", one.hear())
     assert "Tenure-Keep: yes" in requests_to(false, "/v1/once")[0]
-    assert ["&code=0 " in each for each in requests_to(false, "/v1/unlock")] == [completes]
-    assert was_closed == [False]
     eventually(lambda: bound[0].fileno() < 0)
+    report, *later = requests_to(false, "/v1/unlock")
+    assert ("&code=0 " in report) == completes
+    assert not was_closed[0]
+    # After a loss, the shell's background process also unlocks when the run's subshell has exited.
+    assert [each for each in later if language != "shell" or "&code=" in each] == []
 
 
 @RUN_ROUTES
