@@ -1,6 +1,5 @@
 """A person with a kubeconfig moves the lease of running pods, and pauses it."""
 
-import pathlib
 import subprocess
 
 import pytest
@@ -8,14 +7,12 @@ from tests.harness.waiting import eventually
 
 pytestmark = pytest.mark.thorough
 
-TENURE = pathlib.Path(__file__).resolve().parents[2] / "build/release/tenure"
-
 
 def test_a_lease_is_handed_over_and_paused(cluster, shop, ledger, sight):
     def desk(*words):
         where = ["--namespace", shop.name, "--kubeconfig", str(cluster.admin)]
         done = subprocess.run(
-            [TENURE, *words, *where], capture_output=True, text=True, check=False
+            [cluster.tenure, *words, *where], capture_output=True, text=True, check=False
         )
         assert done.returncode == 0, done.stderr
         return done.stdout
