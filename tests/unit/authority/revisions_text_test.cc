@@ -51,6 +51,12 @@ TEST(RevisionsText, SkipsWhatItCannotRead) {
   }
 }
 
+TEST(RevisionsText, KeepsTheLongestLabelValueAndPodName) {
+  const std::string line =
+      "tried " + std::string(63, 'a') + " " + std::string(253, 'p');
+  EXPECT_EQ(RevisionsAgain(WithRevisions(line)), line);
+}
+
 TEST(RevisionsText, ARevisionHasFailedUnlessItsTrialIsUnderWay) {
   LeaseRecord record = WithRevisions("leader 7 b trial\ntried b p\ntried c q");
   EXPECT_EQ(FailedPod(record, "a"), "");

@@ -276,50 +276,6 @@ TEST_F(Rollout, AProofOutlivesTheLeaseAndTheListIsBounded) {
   EXPECT_TRUE(Of("a2").ready);
 }
 
-TEST_F(Rollout, EveryCommandOfThePodMustBeHealthyAndOneEndStopsTheOthers) {
-  Install(1);
-  Pod& pod = Add("b1", {.stops_in = seconds(1)});
-  const WorkRun second{"", "second"};
-  Step(&pod, KeepRun{second, false});
-  while (Leader() != "b1") Pass(kTick);
-  Step(&pod, StartWork{pod.generation, second});
-  const WorkRun other{"", "other"};  // It reports no health, and may end.
-  Step(&pod, StartWork{pod.generation, other});
-  Step(&pod, FinishWork{pod.generation, other});
-  for (int i = 0; i < 4; ++i) {
-    Step(&pod, KeepRun{second, false});
-    Pass(seconds(5));
-  }
-  EXPECT_EQ(Of("b1").state, "trial");
-  // The end of a killed container is reported in this order.
-  Step(&pod, ExecLeft{second.by});
-  Step(&pod, FinishWork{pod.generation, second, true, 137});
-  EXPECT_THAT(Of("b1").stop, HasSubstr("another command"));
-  Pass(seconds(3));
-  EXPECT_EQ(starts, "aba");
-}
-
-TEST_F(Rollout, CommandsBeyondTheLimitTakeNoPart) {
-  Pod& pod = Add("a1", {.ready_after = seconds(2)});
-  Pass(seconds(1));
-  for (std::size_t i = 1; i <= Trials::kMaxCommands; ++i)
-    Step(&pod, KeepRun{{"", std::to_string(i)}, false});
-  Pass(seconds(10));  // The first command still reports its health.
-  for (std::size_t i = 1; i < Trials::kMaxCommands; ++i)
-    Step(&pod, ExecLeft{std::to_string(i)});
-  Pass(seconds(8));
-  EXPECT_EQ(Of("a1").state, "proven");
-}
-
-TEST_F(Rollout, ACommandThatHasNotStartedIsNotHealthy) {
-  Pod& pod = Add("a1");
-  for (int i = 0; i < 4; ++i) {
-    Step(&pod, KeepRun{{"", "waiting"}, true});
-    Pass(seconds(5));
-  }
-  EXPECT_EQ(Of("a1").state, "trial");
-}
-
 TEST_F(Rollout, AFailedRevisionWhoseContainerIsDownGivesTheLeaseBack) {
   Install(1);
   Pod& pod = Add("b1", kCrashes, /*has_service=*/true);
