@@ -58,7 +58,8 @@ for name in dockerfile billing work outages workloads postgres mariadb mysql sch
   {ticks,runs,shards}-{1,2}; do
   part "pods-$name" "$pods POD_TESTS=cluster:soak-${name%-?}"
 done
-part mutants "make mutants COUNT=${COUNT:-60}"
+# A release waits for this part, so its result must not depend on the hash of the commit.
+part mutants "make mutants COUNT=${COUNT:-60} SEED=${SEED:-verify}"
 for name in asan tsan coverage digests fuzz; do part "$name" "make $name"; done
 
 programs=(${TENURE_BINARY:+"$TENURE_BINARY"} ${TENURE_POD_BINARY:+"$TENURE_POD_BINARY"})
