@@ -108,6 +108,23 @@ TEST(SlowNotes, DelayAReadOnlyUntilTheNextRenewalIsDue) {
             milliseconds(3500));
 }
 
+TEST(SlowNotes, DelayAReadToJoinTheQueueBehindAnotherRequest) {
+  SlowStandby standby(seconds(2), Activity::kIdle);
+  standby.StartDryRun();
+  standby.Pass(milliseconds(1'500));
+  standby.server.EditByHand([](LeaseRecord* record) {
+    record->wanted = "pod_uid_3";
+    record->queue = "a 1";
+  });
+  standby.SeeRenewal();
+  standby.Deliver(milliseconds(500));
+  standby.Run(seconds(1));
+  ASSERT_EQ(standby.InFlight(), RequestKind::kWant);
+  standby.Deliver(seconds(2));
+  EXPECT_EQ(standby.server.lease()->wanted, "pod_uid_3");
+  EXPECT_TRUE(standby.server.lease()->queue.starts_with("a 1\n"));
+}
+
 TEST(SlowNotes, DelayNoReadIfTheyCannotBeSent) {
   EXPECT_EQ(ReadsAfter(seconds(3), Activity::kCommand), milliseconds(500));
 }
