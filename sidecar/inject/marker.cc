@@ -1,10 +1,8 @@
 #include "sidecar/inject/marker.h"
 
 #include <set>
-#include <vector>
 
 #include "sidecar/inject/documents.h"
-#include "sidecar/yaml/node.h"
 
 namespace tenure::inject {
 namespace {

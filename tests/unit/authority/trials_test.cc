@@ -1,9 +1,6 @@
-#include "sidecar/authority/policy/trials.h"
-
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include <algorithm>
 #include <chrono>
 #include <string>
 
