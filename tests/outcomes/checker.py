@@ -75,7 +75,9 @@ def _unstoppable(history: History, stale: Attempt, newer: Attempt, write: float)
 def _within_hold(history: History, owner: Call, moment: float) -> bool:
     """A hold counts from the grant, which is never before the call."""
     erased = history.faults_of("*", ["rollback"], owner.asked, moment)
-    return owner.answer == "ok" and moment < owner.asked + owner.hold and not erased
+    # A command that is stopped leaves no hold, even if it exits with 0.
+    stopped = history.setup.supervised and history.told_to_stop(owner)
+    return owner.answer == "ok" and moment < owner.asked + owner.hold and not (erased or stopped)
 
 
 def exclusive(history: History) -> Findings:

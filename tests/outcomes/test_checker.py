@@ -87,6 +87,12 @@ CASES = {
     "O1 a grant within a hold": (
         lock("a.1", 5, 1, 3, hold=20), lock("b.1", 6, 5, 7), lock("b.1", 6, 22, 24),
     ),
+    "O1 a grant within the hold of a command": (
+        EXEC + lock("a.1", 5, 1, 3, hold=20) + lock("b.1", 6, 5, 7), "4 a stop", "2 a stop",
+    ),
+    "O1 a grant within the hold of a stopped client": (
+        lock("a.1", 5, 1, 3, hold=20) + lock("b.1", 6, 5, 7) + "2 a stop", "", EXEC,
+    ),
     "O3 a repeat before the rollback": (
         run("a.1", 5, 1) + job("b.1", "keyed_run", "k:1", 6, 5, 30),
         fault("*", "rollback", 25, 40), fault("*", "rollback", 4, 40),
