@@ -124,6 +124,10 @@ def judge(history: History, lives: list[PodLife], row: Any, origin: float, now: 
     if any(not life.ended for life in lives) and stretched(now - origin) <= limit:
         if failed or owed < night:
             return "either: it runs within its limit, after a night without success"
+        overlapped = any(not life.ended and life.began < origin + 60 * night for life in lives)
+        unrecorded = history.style in ("asks", "indexed") and history.cleans_up
+        if overlapped and unrecorded and row["problem"]:
+            return "stated limit: a deleted Job has ended beside one that outlasts a firing"
         return "false alarm" if row["problem"] else "right: runs within its limit"
     if row["problem"]:
         return "right: missing"

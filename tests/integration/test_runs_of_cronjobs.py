@@ -263,6 +263,18 @@ def test_one_index_is_no_success_of_its_job(cluster: Cluster) -> None:
     }  # fmt: skip
 
 
+def test_a_deleted_job_that_ended_beside_its_successor_counts_until_the_next_firing(
+    cluster: Cluster,
+) -> None:
+    for name, fired in (("today", 2), ("yesterday", -22)):
+        cluster.cronjob(name, 2, fired + 0.5, {"completionMode": "Indexed"})
+        cluster.job(name, ready=1, hours=(fired, fired + 0.6))
+    # It could then also be a later Job that has skipped.
+    assert cluster.shown("state", "lastSuccess") == {
+        "today": f"running {at(2.5)}", "yesterday": "overdue",
+    }  # fmt: skip
+
+
 def test_a_retry_is_under_way_but_hides_no_earlier_failure(cluster: Cluster) -> None:
     for name in ("evicted", "unrecorded", "twice"):
         cluster.cronjob(name, 2, -21)
