@@ -203,6 +203,18 @@ TEST(LeaseQueue, APodThatLeavesAndJoinsAgainDoesNotProlongAnOpenTurn) {
   EXPECT_EQ(see("* 3200\na 500"), 0s);
 }
 
+TEST(LeaseQueue, TurnsAreNotUsedUpWhileTheMachineIsSuspended) {
+  LeaseQueue queue(AuthorityBench::Options());
+  LeaseRecord released = AuthorityBench::Free();
+  released.released = released.renew_time = WallTime{};
+  released.queue = "a 3000";
+  Moment now;
+  queue.OnRecord(AuthorityBench::HeldBy("other"), released, false, now);
+  now.instant.boot += 5s;
+  now.instant.raw += 1s;
+  EXPECT_EQ(queue.TurnIn(now.instant, 0s), 2s);
+}
+
 TEST_F(Queueing, AVersionThatConflictedIsNotEditedAgain) {
   Begin();
   Step(WatchEvent{WatchEvent::Kind::kOpened, {}, ""});
