@@ -6,6 +6,7 @@
 #include <gtest/gtest.h>
 
 #include <chrono>
+#include <functional>
 #include <map>
 #include <optional>
 #include <string>
@@ -69,6 +70,12 @@ class RolloutBench {
         return one.second.core.Snapshot().finished;
       });
     }
+  }
+
+  void PassUntil(const std::function<bool()>& done) {
+    const Duration end = Now() + std::chrono::minutes(10);
+    while (!done() && Now() < end) Pass(kTick);
+    EXPECT_TRUE(done());
   }
 
   void Step(Pod* pod, const Input& input) {

@@ -22,7 +22,7 @@ class TrialCommands : public testing::Test, public RolloutBench {
   WorkRun StartSecond(Pod* pod) {
     const WorkRun run{"", "second"};
     Step(pod, KeepRun{run, false});
-    while (Leader().empty()) Pass(kTick);
+    PassUntil([&] { return !Leader().empty(); });
     Step(pod, StartWork{pod->generation, run});
     Step(pod, KeepRun{run, true});
     return run;
@@ -36,7 +36,7 @@ TEST_F(TrialCommands,
   Pod& pod = Add("b1", {.stops_in = seconds(1)});
   const WorkRun second{"", "second"};
   Step(&pod, KeepRun{second, false});
-  while (Leader() != "b1") Pass(kTick);
+  PassUntil([&] { return Leader() == "b1"; });
   Step(&pod, StartWork{pod.generation, second});
   const WorkRun other{"", "other"};  // It reports no health, and may end.
   Step(&pod, StartWork{pod.generation, other});

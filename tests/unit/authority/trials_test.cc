@@ -4,6 +4,7 @@
 #include <chrono>
 #include <string>
 
+#include "sidecar/authority/policy/revisions_text.h"
 #include "sidecar/base/prng.h"
 #include "tests/unit/authority/rollout_bench.h"
 
@@ -102,7 +103,7 @@ TEST_F(Rollout, ARevisionThatIsNeverReadyLeadsForTheTimeout) {
   Pod& pod = Add("b1", kNeverReady, /*has_service=*/true);
   pod.program.stops_in = seconds(1);
   Step(&pod, ContainersReady{});
-  while (Leader() != "b1") Pass(kTick);
+  PassUntil([&] { return Leader() == "b1"; });
   Pass(kTimeout - seconds(1));
   EXPECT_EQ(Leader(), "b1");
   Pass(seconds(1) + kTick * 2);
@@ -206,7 +207,7 @@ TEST_F(Rollout, ARequestIsGrantedOnlyOnce) {
   Install();
   pods.at("a1").program.stops_in = seconds(5);
   Pod& pod = Add("b1");
-  while (Of("a1").stop.empty()) Pass(kTick);
+  PassUntil([&] { return !Of("a1").stop.empty(); });
   Step(&pod, SetContention{false});  // as if its acquisitions were refused
   Pass(minutes(2));
   EXPECT_EQ(starts, "aa");
@@ -294,7 +295,7 @@ TEST_F(Rollout, APodThatShutsDownInItsTrialRemovesOnlyItsOwnEntry) {
   Add("b1", kCrashes);
   Pass(minutes(1));
   Pod& pod = Add("c1");
-  while (Leader() != "c1") Pass(kTick);
+  PassUntil([&] { return Leader() == "c1"; });
   Step(&pod, Drain{});
   Pass(seconds(3));
   EXPECT_THAT(server.lease()->revisions,
