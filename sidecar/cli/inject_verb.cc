@@ -127,7 +127,7 @@ Result<void> CheckImage(const std::string& image) {
     return {};
   }
   return config::Usage(
-      "--image: expected a reference such as registry.example.com/tenure:0.5.0"
+      "--image: expected a reference such as registry.example.com/tenure:0.6.0"
       ", found " +
       workload::Quoted(image));
 }
@@ -282,7 +282,7 @@ config::VerbHelp InjectHelp() {
       "66 a file cannot be read; 71 out of memory; 74 the output cannot be\n"
       "written. After another error, nothing is printed on stdout.\n",
       InjectFlags(),
-      "  tenure inject --image registry.example.com/tenure:0.5.0 app.yaml |\n"
+      "  tenure inject --image registry.example.com/tenure:0.6.0 app.yaml |\n"
       "    kubectl apply -f -\n"
       "  helm template shop ./shop | tenure inject -w cronjob/billing \\\n"
       "    --lease billing --exec app --exec-flags=--once\n");

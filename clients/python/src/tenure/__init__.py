@@ -30,7 +30,7 @@ import weakref
 from collections.abc import Callable, Generator, Iterator
 from typing import Any, Generic, ParamSpec, TypeVar
 
-__version__ = "0.5.0"
+__version__ = "0.6.0"
 __all__ = [
     "Claim", "NotHeld", "Reader", "SetupError", "Term", "ask", "each_term", "held", "once", "watch",
 ]  # fmt: skip
