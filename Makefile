@@ -319,7 +319,7 @@ bench-accounts:  ## the fence with an account for each term: throughput and take
 	@$(PYTHON) tests/bench/account_fence.py $(ARGS)
 
 .PHONY: bench-turns
-bench-turns: build  ## rollouts and busy leases, beside the two earlier releases
+bench-turns: build  ## rollouts and busy leases, beside the last release
 	@$(PYTHON) tests/bench/turns.py $(ARGS)
 
 .PHONY: bench-locks

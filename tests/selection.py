@@ -61,7 +61,7 @@ LONG = {
     "charts": ("upgrade", "equivalence", "earlier_releases", "guides"),
     "fences": ("postgresql_drivers", "accounts", "accounts_dri*", "setups_postgresql"),
     "checks": ("workers", "fuzz_link"),
-    "compat": ("breaking_changes::without_take_turns_*", "interface", "work_done"),
+    "compat": ("earlier_behaviours::without_take_turns_*", "interface", "work_done"),
 }  # fmt: skip
 
 

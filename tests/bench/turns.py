@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Measures rollouts and busy leases beside earlier releases, and prints a Markdown table.
+"""Measures rollouts and busy leases beside the last release, and prints a Markdown table.
 
 Pods are processes at the default timings. Each cell has its own `tenure dev`, and all cells
 run at the same time.
@@ -165,11 +165,7 @@ def main():
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--seconds", type=int, default=400)
     seconds = parser.parse_args().seconds
-    builds = {
-        "0.2.0": releases.build("34f421ad") / releases.PROGRAM,
-        "0.3.0": releases.build("295eebd6") / releases.PROGRAM,
-        "This version": BINARY,
-    }
+    builds = {releases.LAST_VERSION: releases.program(), "This version": BINARY}
     print(f"| | {' | '.join(builds)} |\n|---{'|---' * len(builds)}|")
     with concurrent.futures.ThreadPoolExecutor(len(ROWS) * len(builds)) as pool:
         cells = {r: [pool.submit(measure, r, b, seconds) for b in builds.values()] for r in ROWS}

@@ -18,9 +18,9 @@ RIGHTS = """
 """
 
 
-def released_chart(release):
+def released_chart():
     try:
-        return releases.build(release, "source") / "charts/tenure"
+        return releases.build("source") / "charts/tenure"
     except releases.Unavailable as why:
         pytest.skip(str(why))
 

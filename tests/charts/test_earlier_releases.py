@@ -1,25 +1,21 @@
-"""Upgrades from the released charts with unchanged values: what accounts may do afterwards,
+"""Upgrades from the last release's charts with unchanged values: what accounts may do afterwards,
 and which pods the API server stores."""
 
 import json
-import re
 
 import pytest
 import yaml
 from conftest import get_helm
-from policy_reload import wait_for_reload
 from team import Team, released_chart
 from tests.harness import binaries
 from tests.harness.control_plane import ApiError
 from tests.harness.helm import CHART, LIBRARY
 from tests.harness.manifests import container, pod_template, workload
-from tests.harness.releases import RELEASES
+from tests.harness.releases import LAST_VERSION
 from tests.harness.waiting import eventually
 from tests.harness.workload import write_kubeconfig
 
 pytestmark = pytest.mark.validation
-FIRST, SECOND, THIRD = "0f8e0ab", "20951ecf", "34f421ad"
-NEWEST = RELEASES[-1]
 REPOSITORY = "registry.example.com/tenure"
 OFF = {"enabled": False}
 NOTHING_CLUSTER_WIDE = {"injection": OFF, "guard": OFF, "customResource": OFF}
@@ -63,7 +59,6 @@ def team(empty_plane, tmp_path, major):
 
 
 def values_for(team, **sidecar):
-    """Valid for every release: 0f8e0ab has to be told that the cluster cannot inject."""
     return {
         "sidecar": {"image": {"repository": REPOSITORY}, **sidecar},
         "namespaces": [team.name],
@@ -97,16 +92,12 @@ def bind(team, role, account):
     team.kubectl("create", "rolebinding", f"own-{account}", f"--role={role}", subject)
 
 
-@cases(
-    ("release", "how"),
-    *((release, how) for release in (NEWEST, FIRST, SECOND, THIRD) for how in ("sync", "deploy")),
-)
-def test_accounts_keep_their_permissions_with_and_without_pods(team, release, how):
+@pytest.mark.parametrize("how", ["sync", pytest.param("deploy", marks=pytest.mark.thorough)])
+def test_accounts_keep_their_permissions_with_and_without_pods(team, how):
     deploy, values = getattr(team, how), values_for(team, labelPod=True)
-    # 20951ecf covers this account only while its pod has the label, and only under Helm.
     pod = pod_template({}, labels={"tenure.dev/role": "holder"}, serviceAccountName="api")
     team.kubectl("create", "-f-", stdin=json.dumps(workload("Pod", pod)))
-    deploy("tenure", released_chart(release), values)
+    deploy("tenure", released_chart(), values)
     eventually(lambda: labels_pods(team, "default"))
     before = permissions(team, "default")
     for _ in range(2):
@@ -117,60 +108,18 @@ def test_accounts_keep_their_permissions_with_and_without_pods(team, release, ho
     eventually(lambda: not labels_pods(team, "api"))
 
 
-@pytest.mark.thorough
-def test_an_upgrade_names_the_accounts_that_the_label_policy_would_begin_to_limit(team):
-    values = values_for(team, labelPod=True)
-    team.deploy("tenure", released_chart(SECOND), values)
-    for role, verbs in (("annotate", "get,patch"), ("read", "get"), ("replace", "update")):
-        team.kubectl("create", "role", role, f"--verb={verbs}", "--resource=pods")
-    for role, account in (("annotate", "tool"), ("annotate", "default"), ("read", "reader")):
-        bind(team, role, account)
-    told = team.deploy("tenure", CHART, values, fails=True)
-    assert f"namespace {team.name}: tool\n" in told and "update pods" in told
-    subject = f"--serviceaccount={team.name}:tool"
-    team.kubectl("create", "rolebinding", "remedy", "--role=replace", subject)
-    team.deploy("tenure", CHART, values)
-
-
-@pytest.mark.thorough
-def test_listing_leases_in_place_of_the_namespace_leaves_other_accounts_alone(team):
-    values = values_for(team, labelPod=True)
-    team.deploy("tenure", released_chart(SECOND), values)
-    team.kubectl("create", "role", "annotate", "--verb=get,patch", "--resource=pods")
-    bind(team, "annotate", "tool")
-    team.kubectl("create", "-f-", stdin=json.dumps(workload("Pod", pod_template({}))))
-    told = team.deploy("tenure", CHART, values, fails=True)
-    old, new = re.search(r"remove the namespace from `(\w+)`.*? under `(\w+)`", told).groups()
-    values[old].remove(team.name)
-    values[new] = [
-        {"name": "a", "namespace": team.name},
-        {"name": "b", "namespace": team.name, "serviceAccount": "api"},
-    ]
-    team.deploy("tenure", CHART, values)
-    wait_for_reload(team.plane)
-    for lease, account in ("a", "default"), ("b", "api"):
-        team.expect(lease, account)
-        assert labels_pods(team, account)
-    team.kubectl("annotate", "pod/x", "a=b", f"--as=system:serviceaccount:{team.name}:tool")
-
-
 @cases(
-    ("major", "how", "releases"),
-    ("4", "deploy", [NEWEST]),
-    ("4", "deploy", [FIRST]),
-    ("4", "sync", [FIRST]),
-    ("3", "deploy", [FIRST]),
-    ("4", "deploy", [FIRST, SECOND]),
-    ("3", "deploy", [FIRST, SECOND, SECOND]),
-    ("4", "deploy", [THIRD]),
-    ("3", "deploy", [FIRST, SECOND, THIRD, NEWEST]),
-    ("4", "deploy", []),
+    ("major", "how", "upgraded"),
+    ("4", "deploy", True),
+    ("4", "sync", True),
+    ("3", "deploy", True),
+    ("4", "deploy", False),
 )
-def test_a_users_binding_to_the_role_of_the_library_keeps_working(team, how, releases):
+def test_a_users_binding_to_the_role_of_the_library_keeps_working(team, how, upgraded):
     deploy, values = getattr(team, how), {"lease": "a"}
     bind(team, "tenure-a", "api")
-    for release in releases:
-        deploy("blue", team.chart(released_chart(release) / "charts/tenure-lib"), values)
+    if upgraded:
+        deploy("blue", team.chart(released_chart() / "charts/tenure-lib"), values)
     chart = team.chart()
     for _ in range(2):
         deploy("blue", chart, values)
@@ -186,9 +135,9 @@ def test_a_second_release_is_installed_and_upgraded(team, how):
     deploy = getattr(team, how)
     values = {**NOTHING_CLUSTER_WIDE, "sidecar": {"image": {"repository": REPOSITORY}}}
     first = {**values_for(team), "namespaces": []}
-    deploy("tenure", released_chart(FIRST), first)
+    deploy("tenure", released_chart(), first)
     second = {**values, "leases": [{"name": "a", "namespace": team.name}]}
-    deploy("second", released_chart(FIRST), second)
+    deploy("second", released_chart(), second)
     for release, given in (("second", second), ("tenure", first), ("second", second)):
         deploy(release, CHART, given)
     deploy("third", CHART, {**values, "leases": [{"name": "b", "namespace": team.name}]})
@@ -200,7 +149,7 @@ def test_a_second_release_is_installed_and_upgraded(team, how):
 def test_two_releases_divide_the_cluster_wide_parts(team):
     first = {**values_for(team), "guard": OFF}
     second = {"sidecar": first["sidecar"], "injection": OFF, "customResource": OFF}
-    for chart in (released_chart(FIRST), CHART):
+    for chart in (released_chart(), CHART):
         team.deploy("tenure", chart, first)
         team.deploy("second", chart, second)
     assert [policies(team)[name] for name in ("tenure-check", "tenure-guard")] == [
@@ -219,7 +168,7 @@ def test_an_installer_that_is_confined_to_its_namespace_can_upgrade(team, tmp_pa
     config = tmp_path / "confined"
     write_kubeconfig(config, team.plane.url, cluster["certificate-authority"], user)
     team.helm = get_helm("4", tmp_path, config)
-    team.deploy_tenure("a", released_chart(FIRST))
+    team.deploy_tenure("a", released_chart())
     for leases in ("a", "ab", "b"):
         team.deploy_tenure(leases)
         team.expect(leases)
@@ -227,7 +176,7 @@ def test_an_installer_that_is_confined_to_its_namespace_can_upgrade(team, tmp_pa
 
 @pytest.mark.thorough
 def test_a_release_that_only_validates_keeps_its_policies(team):
-    team.deploy_tenure("a", released_chart(SECOND))
+    team.deploy_tenure("a", released_chart())
     before = policies(team)
     for _ in range(2):
         team.deploy_tenure("a")
@@ -263,35 +212,14 @@ def requesting(generation):
     return {"resources": {"requests": {"cpu": f"{generation}m"}}}
 
 
-@cases(
-    ("major", "how", "pin"),
-    ("4", "deploy", {"tag": "0.1.0"}),
-    ("3", "deploy", {"digest": "sha256:" + "0" * 64}),
-    ("4", "deploy", {"tag": "mine"}),
-    ("4", "sync", {"tag": "0.1.0"}),
-    in_ci=0,
-)
-def test_a_pinned_image_of_0f8e0ab_gets_the_same_pods(team, how, pin):
-    if binaries.minor() < 36:
-        pytest.skip("the chart of 0f8e0ab injects only from Kubernetes 1.36")
-    pods = []
-    for generation, chart in enumerate((released_chart(FIRST), CHART, CHART), 1):
-        values = values_for(team, image={"repository": REPOSITORY, **pin}, **requesting(generation))
-        getattr(team, how)("tenure", chart, values)
-        pods.append(admitted(team, generation))
-    assert pods[0] == pods[1] == pods[2]
-
-
 @pytest.mark.injection
 @pytest.mark.thorough
-@pytest.mark.parametrize(
-    ("release", "tag"), [(SECOND, "mine"), (THIRD, "mine"), (THIRD, "0.2.0"), (NEWEST, "0.3.0")]
-)
-def test_a_pinned_image_keeps_its_wrapped_probes(team, release, tag):
+@pytest.mark.parametrize("tag", ["mine", LAST_VERSION])
+def test_a_pinned_image_keeps_its_wrapped_probes(team, tag):
     template = pod_template({"lease": "a", "exec": "app"}, PROBED)
     path = f"/api/v1/namespaces/{team.name}/pods?dryRun=All"
     pods = []
-    for generation, chart in enumerate((released_chart(release), CHART, CHART), 1):
+    for generation, chart in enumerate((released_chart(), CHART, CHART), 1):
         image = {"repository": REPOSITORY, "tag": tag}
         values = values_for(team, image=image, **requesting(generation))
         team.deploy("tenure", chart, {**values, "injection": {"enabled": True}})
@@ -300,46 +228,25 @@ def test_a_pinned_image_keeps_its_wrapped_probes(team, release, tag):
     assert "exec" in pods[0][-1]["livenessProbe"] and pods[0] == pods[1] == pods[2]
 
 
-@cases(
-    ("release", "how", "words"),
-    (NEWEST, "deploy", []),
-    (NEWEST, "sync", []),
-    (NEWEST, "deploy", ["--reuse-values"]),
-    (FIRST, "deploy", []),
-    (SECOND, "sync", []),
-    (SECOND, "deploy", []),
-    (FIRST, "deploy", ["--reuse-values"]),
-    (SECOND, "deploy", ["--reuse-values"]),
-    (THIRD, "sync", []),
-    (THIRD, "deploy", []),
-    (THIRD, "deploy", ["--reuse-values"]),
-)
-def test_the_library_gives_a_pinned_image_the_same_pods(team, release, how, words):
+@cases(("how", "words"), ("deploy", []), ("sync", []), ("deploy", ["--reuse-values"]))
+def test_the_library_gives_a_pinned_image_the_same_pods(team, how, words):
     values = {"tenure-lib": {"image": {"repository": REPOSITORY, "tag": "mine"}}}
     pods = []
-    for library in (released_chart(release) / "charts/tenure-lib", LIBRARY, LIBRARY):
+    for library in (released_chart() / "charts/tenure-lib", LIBRARY, LIBRARY):
         getattr(team, how)("app", team.chart(library, APP), values, *words)
         deployment = json.loads(team.kubectl("get", "deployment/app", "-o=json"))
         pods.append(work_of(deployment["spec"]["template"]["spec"]))
     assert pods[0] == pods[1] == pods[2]
-    assert ("exec" in pods[0][-1]["livenessProbe"]) == (release != FIRST)
+    assert "exec" in pods[0][-1]["livenessProbe"]
 
 
 @cases(
-    ("major", "release", "flag"),
-    ("4", NEWEST, "--reuse-values"),
-    ("4", FIRST, "--reuse-values"),
-    ("4", THIRD, "--reuse-values"),
-    ("3", FIRST, "--reuse-values"),
-    ("4", SECOND, "--reuse-values"),
-    ("3", SECOND, "--reuse-values"),
-    ("4", FIRST, "--reset-then-reuse-values"),
-    ("3", SECOND, "--reset-then-reuse-values"),
-    ("3", THIRD, "--reset-then-reuse-values"),
+    ("major", "flag"),
+    *((major, flag) for major in "43" for flag in ("--reuse-values", "--reset-then-reuse-values")),
 )
-def test_the_values_of_an_earlier_release_can_be_reused(team, release, flag):
+def test_the_values_of_the_release_can_be_reused(team, flag):
     values = {**values_for(team, labelPod=True), "dashboard": {"enabled": True}}
-    team.deploy("tenure", released_chart(release), values)
+    team.deploy("tenure", released_chart(), values)
     eventually(lambda: labels_pods(team, "default"))
     before = permissions(team, "default"), policies(team).keys()
     team.run("upgrade", "tenure", CHART, flag)
@@ -349,9 +256,8 @@ def test_the_values_of_an_earlier_release_can_be_reused(team, release, flag):
 
 
 @pytest.mark.thorough
-@pytest.mark.parametrize("release", [THIRD, NEWEST])
-def test_a_rollback_restores_the_policies_and_permissions(team, release):
-    team.deploy("tenure", released_chart(release), values_for(team, labelPod=True))
+def test_a_rollback_restores_the_policies_and_permissions(team):
+    team.deploy("tenure", released_chart(), values_for(team, labelPod=True))
     eventually(lambda: labels_pods(team, "default"))
     before = permissions(team, "default"), policies(team)
     team.run("upgrade", "tenure", CHART, "--reset-then-reuse-values")

@@ -9,6 +9,7 @@ import shlex
 import pytest
 import yaml
 from team import released_chart
+from tests.harness.releases import LAST_VERSION
 from tests.harness import binaries
 from tests.harness.cronjob_guide import tuned_cronjob
 from tests.harness.fixtures import started  # noqa: F401
@@ -167,7 +168,7 @@ def test_a_pinned_release_is_upgraded_edited_and_rolled_back(operator: Operator)
     digest = f"sha256:{'0' * 64}"
     operator.create_files(INSTALL, "Install the chart")
     (install,) = commands(INSTALL, "Install the chart")
-    old = f"{released_chart('295eebd6')} --set sidecar.image.digest={digest}"
+    old = f"{released_chart()} --set sidecar.image.digest={digest}"
     operator.run(install.replace("charts/tenure", old))
     (upgrade,) = commands(UPGRADE, "2. Upgrade the chart")
     operator.run(upgrade.replace("NEW-TAG", "20270101"))
@@ -176,6 +177,6 @@ def test_a_pinned_release_is_upgraded_edited_and_rolled_back(operator: Operator)
     assert "/tenure:20270101" in operator.run("helm get hooks tenure -n tenure-system")
 
     history = operator.run(inline_command(UPGRADE, "helm history"))
-    (revision,) = re.findall(r"^(\d+).*tenure-0\.3\.0", history, re.MULTILINE)
+    (revision,) = re.findall(rf"^(\d+).*tenure-{LAST_VERSION}", history, re.MULTILINE)
     operator.run(inline_command(UPGRADE, "helm rollback").replace("REVISION", revision))
     assert f"/tenure@{digest}" in operator.run("helm get hooks tenure -n tenure-system")

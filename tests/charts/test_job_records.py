@@ -3,7 +3,6 @@
 import pytest
 from administrator import Administrator
 from cluster import PATHS
-from team import released_chart
 from test_groups import GROUP, admin, token, write  # noqa: F401
 from tests.harness.control_plane import ApiError
 from tests.harness.fixtures import started  # noqa: F401
@@ -45,16 +44,3 @@ def test_members_write_the_record_and_kubectl_does_not(admin: Administrator) -> 
         assert f"Add {name} under `leases`" in write(admin, "POST", name)
 
     admin.run(f"{annotate} tenure.dev/unguard=yes && {annotate} tenure.dev/job=3 && {delete}")
-
-
-def test_the_chart_before_schedules_refuses_the_record(admin: Administrator) -> None:  # noqa: F811
-    chart = released_chart("34f421ad")
-    admin.run(
-        f"helm upgrade tenure {chart} -n tenure-system {GROUP.format(admin.namespace)}"
-        " --set sidecar.image.repository=registry.example.com/tenure"
-    )
-    eventually(lambda: write(admin, "POST", NAME))
-    leases = PATHS["Lease"].format(admin.namespace)
-    with pytest.raises(ApiError, match="only the Leases of its groups") as refusal:
-        admin.server.request("POST", leases, {"metadata": {"name": NAME}}, token=token(admin))
-    assert refusal.value.body["code"] == 403

@@ -16,13 +16,10 @@ import yaml
 from hazard_cases import guarded, mounting
 from policy_reload import wait_for_reload
 from remedy_cases import ADD_FLAG, REMEDIES, Object, Remedy
-from team import released_chart
 from test_check import FAILED, FORBIDDEN, GATE, admin, check, started  # noqa: F401
 from test_check_symptoms import LIMITS, deploy
 from test_hazards import RBAC, accepting, inject, names
-from test_overdue_jobs import published
 from tests.harness.process import Process, run
-from tests.harness.releases import WITHOUT_SCHEDULES
 from tests.harness.sidecar import Sidecar
 from tests.harness.waiting import eventually
 from tests.harness.workload import allowed
@@ -330,56 +327,3 @@ def test_the_logged_flag_of_inject_allows_the_reports(team: Any) -> None:
         with pod("new", command):
             for kind in ("tenures", "events"):
                 eventually(lambda kind=kind: "new" in team.run(f"kubectl get {kind}"), 60, pause=1)
-
-
-def schedule(team: Any) -> Process:
-    """A replica of a scheduled job, with the service account `own`."""
-    access = f"--kubeconfig={team.kubeconfig_of('own')} --namespace={team.namespace}"
-    job = "--group=g --lock=a --schedule='@every 5s' -- echo fired"
-    return team.start(f"tenure exec --direct --tenure-resource --log-level=info {access} {job}")
-
-
-def expect_a_reported_firing(team: Any) -> None:
-    job = schedule(team)
-    eventually(lambda: "fired" in job.stdout, 90, lambda: job.stderr)
-    eventually(lambda: "a" in published(team), 90, lambda: job.stderr, pause=0.3)
-    job.stop()
-
-
-def group_values(team: Any) -> str:
-    fields = "name=g", f"namespace={team.namespace}", "serviceAccount=own"
-    return "--set " + ",".join(f"groups[0].{field}" for field in fields)
-
-
-@pytest.mark.thorough
-@pytest.mark.validation
-def test_upgrading_the_chart_lets_a_refused_schedule_fire(team: Any) -> None:
-    team.add_account("own")
-    team.run(
-        f"helm install tenure {released_chart(WITHOUT_SCHEDULES[-1])} -n tenure-system"
-        f" --create-namespace --set sidecar.image.repository=example.com/a {group_values(team)}"
-    )
-    wait_for_reload(team.server)
-    refused = schedule(team)
-    assert refused.wait(90) == FORBIDDEN and "upgrade the chart" in refused.stderr
-    with chart(team, group_values(team)):
-        expect_a_reported_firing(team)
-
-
-@pytest.mark.thorough
-def test_applying_the_crd_lets_a_schedule_be_reported(team: Any) -> None:
-    team.add_account("own")
-    team.run(f"kubectl apply -f {released_chart(WITHOUT_SCHEDULES[-1])}/../../crds/")
-    member = guarded("Deployment", {"group": "g"}, pod={"serviceAccountName": "own"})
-    (team.folder / "FILE").write_text(json.dumps(member))
-    try:
-        team.wait_for_crd()
-        team.run("tenure inject --image=a:1 --rbac=full FILE | kubectl apply -f -")
-        team.run("tenure check --wait")
-        job = schedule(team)
-        eventually(lambda: "lacks status.jobs" in job.stderr, 90, lambda: job.stderr)
-        job.stop()  # it would retry the report only after ten minutes
-        team.run("kubectl apply -f " + logged(job, r"apply (?:-f )?(\w+/)"))
-        expect_a_reported_firing(team)
-    finally:
-        team.run("kubectl delete -f crds/")

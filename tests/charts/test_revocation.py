@@ -3,7 +3,7 @@ rollbacks and uninstalls, with Helm 3 and 4."""
 
 import pytest
 from conftest import HELM_MAJORS, get_helm
-from team import Team, released_chart
+from team import Team
 from tests.harness.control_plane import ApiError
 from tests.harness.helm import CHART
 from tests.harness.waiting import eventually
@@ -30,11 +30,6 @@ def test_the_library_grants_and_revokes_a_group(team, lease):
     assert not team.allowed("app", name="other.runs", verb="patch", **report)
     team.deploy("app", chart, {"lease": "b"})
     team.expect("b", "app")
-
-
-@pytest.fixture(scope="module")
-def released():
-    return released_chart("0f8e0ab")
 
 
 def test_an_upgrade_or_rollback_revokes_and_an_uninstall_does_not(team):
@@ -120,30 +115,3 @@ def test_a_missing_namespace_is_named_before_anything_is_installed(team):
     assert team.run("list", "--short") == ""
     team.kubectl(*told.partition("kubectl ")[2].splitlines()[0].split())
     team.deploy("tenure", CHART, values, "--dry-run=server")
-
-
-@pytest.mark.thorough
-def test_an_upgrade_from_0f8e0ab_revokes_what_that_release_left(team, released):
-    team.deploy_tenure("abc", released, whole=True)
-    team.deploy_tenure("ab", released)
-    team.expect("abc")
-    team.deploy_tenure("a")
-    team.expect("a")
-    team.deploy_tenure("a")
-    assert team.bindings() == ["tenure-a:default"]
-    team.deploy_tenure("")
-    team.expect("")
-
-
-@pytest.mark.thorough
-def test_the_library_revokes_what_0f8e0ab_granted(team, released):
-    team.deploy("blue", team.chart(released / "charts/tenure-lib"), {"lease": "a,b"})
-    chart = team.chart()
-    team.deploy("blue", chart, {"lease": "a"})
-    team.expect("a", "blue")
-    team.run("rollback", "blue", "1")
-    team.expect("ab", "blue")
-    for _ in range(2):
-        team.deploy("blue", chart, {"lease": "c"})
-        team.expect("c", "blue")
-    assert team.bindings() == ["blue:tenure-c:blue", "tenure-c:blue"]

@@ -97,9 +97,7 @@ def programs(request):
     if not images.OWN_BINARY:
         subprocess.run(["make", "image"], cwd=ROOT, env=_this_machine(), check=True)
     for name, prepare in {
-        "earlier_release": lambda: releases.build(releases.WITHOUT_GRANTS[-1], "image"),
-        "last_release": lambda: releases.build(releases.RELEASES[-1], "image"),
-        "hookless_image": lambda: releases.build(releases.LAST_WITHOUT_START_HOOK, "image"),
+        "last_release": lambda: releases.build("image"),
         "account_server": account_database.install_mysql,
         "test_dockerfile.py": dockerfile.build_images,
         "test_elector.py": lambda: binaries.find("peer"),
@@ -183,32 +181,12 @@ def installed(pushed, shell):
 
 
 @pytest.fixture(scope="session")
-def earlier_release(cluster):
-    """The tree of a release 0.1.0. Its image is registry.example.com/earlier:0.1.0."""
-    try:
-        tree = releases.build(releases.WITHOUT_GRANTS[-1], "image")
-    except releases.Unavailable as why:
-        pytest.skip(str(why))
-    cluster.push(tree / "build/image/tenure.oci.tar", "earlier:0.1.0")
-    return tree
-
-
-@pytest.fixture(scope="session")
 def last_release(cluster):
-    """The last release's tree. Its image is registry.example.com/tenure:last."""
+    """The last release's tree. Its image is registry.example.com/earlier:VERSION."""
     with releases.skipped_without_history():
-        tree = releases.build(releases.RELEASES[-1], "image")
-    cluster.push(tree / "build/image/tenure.oci.tar", "tenure:last")
+        tree = releases.build("image")
+    cluster.push(tree / "build/image/tenure.oci.tar", f"earlier:{releases.LAST_VERSION}")
     return tree
-
-
-@pytest.fixture(scope="session")
-def hookless_image(cluster):
-    """The image of 0.3.0, under a tag that does not show its version."""
-    with releases.skipped_without_history():
-        tree = releases.build(releases.LAST_WITHOUT_START_HOOK, "image")
-    cluster.push(tree / "build/image/tenure.oci.tar", "tenure:stable")
-    return "registry.example.com/tenure:stable"
 
 
 @pytest.fixture(scope="session")

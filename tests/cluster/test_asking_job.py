@@ -59,10 +59,3 @@ def test_a_job_without_permission_gets_503(jobs):
     # Other tests install the chart, which refuses this pod if it has the annotation.
     how = {"flags": f"--image={IMAGE} --rbac=none", "edit": "s|tenure.dev/lease|lease|"}
     assert ask(jobs, "denied", lease="denied", **how)[1] == 503
-
-
-def test_a_job_gets_a_released_lease_beside_an_image_without_the_hook(jobs, hookless_image):
-    assert ask(jobs, "first", lease="pinned")[1] == 200
-    for night in range(5):
-        _, status = ask(jobs, f"pinned-{night}", lease="pinned", flags=f"--image={hookless_image}")
-        assert status == 200, night

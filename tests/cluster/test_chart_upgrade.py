@@ -1,5 +1,5 @@
-"""The upgrade guide's command, from the charts and the image of 0f8e0ab: running pods and stored
-objects are kept. Pods get their sidecar from tenure-lib, and from 1.36 also by injection."""
+"""The upgrade guide's command, from the charts and the image of the last release: running pods and
+stored objects are kept. Pods get their sidecar from tenure-lib, and from 1.36 by injection."""
 
 import json
 import re
@@ -11,6 +11,7 @@ from tests.harness import binaries
 from tests.harness.helm import LIBRARY
 from tests.harness.manifests import container, pod_template
 from tests.harness.project import VERSION
+from tests.harness.releases import LAST_VERSION
 from tests.harness.waiting import eventually
 
 pytestmark = pytest.mark.thorough
@@ -60,10 +61,8 @@ def deploy_library(shell, folder, library, repository):
 
 def install_earlier(shell, team, chart):
     """Returns the names of the Deployments, which are those of their leases."""
-    old = [("injection", 36), ("guard", 30)]
-    flags = " ".join(f"--set {key}.enabled=false" for key, at in old if binaries.minor() < at)
     lease = f"leases[0].name=injected,leases[0].namespace={team.name}"
-    shell(f"helm install {TENURE} {chart} {flags} --set 'sidecar.image.repository={OLD},{lease}'")
+    shell(f"helm install {TENURE} {chart} --set 'sidecar.image.repository={OLD},{lease}'")
     if binaries.minor() < 36:
         return ["library"]
     shell(f"tenure check --wait --namespace {team.name}")
@@ -99,11 +98,11 @@ def wait_for_renewal(team, name):
     eventually(lambda: renewed() != before, PATIENCE, team.story, pause=0.5)
 
 
-def test_pods_and_stored_objects_survive_the_upgrade(earlier_release, team, shell, tmp_path):
-    chart = earlier_release / "charts/tenure"
+def test_pods_and_stored_objects_survive_the_upgrade(last_release, team, shell, tmp_path):
+    chart = last_release / "charts/tenure"
     names = install_earlier(shell, team, chart)
     once = f"exec --direct -n {team.name} --lease nightly --absent-lease=take --once --run-id n:1"
-    assert "BILLED" in shell(f"{earlier_release}/build/release/tenure {once} -- echo BILLED")
+    assert "BILLED" in shell(f"{last_release}/build/release/tenure {once} -- echo BILLED")
     shell("kubectl wait --for=condition=Established crd/tenures.tenure.dev")
     deploy_library(shell, tmp_path / "old", chart / "charts/tenure-lib", OLD)
     for name in names:
@@ -113,7 +112,8 @@ def test_pods_and_stored_objects_survive_the_upgrade(earlier_release, team, shel
         resource |= {"metadata": {"name": name}, "spec": {"minGeneration": 1}}
         team.kubectl("apply", "--server-side", "-f-", stdin=json.dumps(resource))
     before = {name: stored(team, name) for name in names}
-    assert all(one["holder"] and one["images"] == {f"{OLD}:0.1.0"} for one in before.values())
+    image = f"{OLD}:{LAST_VERSION}"
+    assert all(one["holder"] and one["images"] == {image} for one in before.values())
 
     guide = (ROOT / "docs/guides/upgrade.md").read_text(encoding="utf-8")
     command = re.search(r"helm upgrade tenure (?:.*\\\n)*.*", guide)[0].replace("NEW-TAG", VERSION)

@@ -28,6 +28,7 @@ from reader import HELM
 from tests.harness import binaries, manual
 from tests.harness.process_tree import send_nowait
 from tests.harness.project import IMAGE
+from tests.harness.releases import LAST_VERSION
 
 FENCE = "docs/guides/fence-a-database.md"
 CHART = "tenure --namespace tenure-system"
@@ -206,28 +207,24 @@ def test_in_a_long_silence_the_holder_is_briefly_unready_and_stops_writing(journ
 
 @pytest.mark.thorough
 def test_all_work_with_the_last_release_and_after_the_upgrade_from_it(journey, last_release):
-    def deploy_all(image, flags):
+    def deploy_all(image):
         generation = journey.number("SELECT generation FROM counter")
         with journey.step(interrupts=True):
             for name, page in (*DEPLOYMENTS.items(), ("billing", "README.md"), ("report", ASKING)):
-                journey.deploy(page, name, flags.get(name, ""))
+                journey.deploy(page, name)
             journey.create_files(HELM, "Upgrade")
-            if image != IMAGE:
-                (journey.folder(HELM) / "shop/templates/needs-inject.yaml").unlink()
             journey.run("".join(manual.commands(HELM, "Upgrade")), HELM)
             journey.assert_job_worked(journey.start_job("billing"))
         assert {pod["spec"]["initContainers"][0]["image"] for pod in journey.documents()} == {image}
         assert journey.number("SELECT generation FROM counter") > generation
 
-    current, old = journey.profile, "registry.example.com/tenure:last"
+    current, old = journey.profile, f"registry.example.com/earlier:{LAST_VERSION}"
     journey.profile += f"PATH={last_release}/build/release:$PATH TENURE_IMAGE={old}\n"
     try:
-        # Without the flags that the upgrade guide says to remove.
-        flags = dict.fromkeys(("exports", "workers"), "--flags=--log-level=info")
-        deploy_all(old, {**flags, "ledger": "--flags=--label-pod --standby=ready"})
+        deploy_all(old)
     finally:
         journey.profile = current
-    deploy_all(IMAGE, {})
+    deploy_all(IMAGE)
     journey.assert_job_worked(journey.start_job("report"))
     assert "trial:" in journey.follow(CRONJOBS, "Check that it ran")
     journey.run("tenure check --strict")

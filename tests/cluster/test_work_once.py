@@ -7,7 +7,6 @@ import time
 
 import pytest
 from pods import Shop
-from tests.harness import binaries
 from tests.harness.manifests import pod_template, workload
 from workloads import INDEXES, Workloads, current_tick
 
@@ -81,18 +80,11 @@ def test_each_workload_works_exactly_once_through_a_roll_out(app):
     roll_out_and_count(app, start(app))
 
 
-def test_each_workload_works_exactly_once_through_an_upgrade(earlier_release, app):
-    if binaries.minor() < 36:
-        pytest.skip("0f8e0ab injects only from Kubernetes 1.36")
+def test_each_workload_works_exactly_once_through_an_upgrade(last_release, app):
     app.shell(f"helm uninstall {TENURE}")
-    old = install_tenure(app, earlier_release / "charts/tenure", "registry.example.com/earlier")
-    start(app)
-    # Release 0f8e0ab can miss the first ticks of new pods, so the count begins after them.
-    app.until(lambda: len(app.counts("tick")) >= 3)
+    old = install_tenure(app, last_release / "charts/tenure", "registry.example.com/earlier")
+    first_tick = start(app)
     assert app.sidecar_images() == {old}
-    first_tick = current_tick() + 1
     new = install_tenure(app, "charts/tenure", "registry.example.com/tenure")
-    # As the upgrade guide says: the next hook could be a retry of the one that 0f8e0ab recorded.
-    app.shell(f"tenure runs --namespace {app.shop.name} --lease hook forget hook")
     roll_out_and_count(app, first_tick)
     assert app.sidecar_images() == {new}

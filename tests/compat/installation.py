@@ -1,4 +1,4 @@
-"""Takes a program from its release, unchanged, and builds it with the libraries of any tree."""
+"""Takes a program from the last release, and builds it with the libraries of any tree."""
 
 import os
 import pathlib
@@ -7,6 +7,7 @@ import shlex
 import shutil
 
 import pytest
+from breaks import upgraded
 from instant_schedulers import GO_MODULE, add_scheduler
 from programs import Program
 from tests.harness import binaries, releases
@@ -32,6 +33,9 @@ JAVA = "java", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-XX:-UsePerfData"
 def install(program: Program, libraries: pathlib.Path, folder: pathlib.Path) -> str:
     """Fills the new `folder`. Returns the command that starts a client's program in it, or ""."""
     main = _copy_source(program, libraries, folder)
+    for file in folder.iterdir():
+        if file.suffix in LANGUAGES:
+            file.write_text(upgraded(program.name, file.read_text("utf-8")), encoding="utf-8")
     if (folder / "pom.xml").exists():
         return shlex.join(_spring_boot(folder, libraries / "clients"))
     if not main:
@@ -44,7 +48,7 @@ def install(program: Program, libraries: pathlib.Path, folder: pathlib.Path) -> 
     builder = {
         "python": _python, "node": _node, "go": _go, "java": _java, "cpp": _cpp, "shell": _shell,
     }[language]  # fmt: skip
-    # The readers of dd7b0af have their library beside them.
+    # The readers have their library beside them.
     clients = None if program.source.startswith("examples/") else libraries / "clients"
     return shlex.join(map(str, builder(main, code, clients)))
 
@@ -61,26 +65,18 @@ def _copy_source(
         source = APPLICATIONS / program.source  # .txt: `go vet` refuses C++ beside Go
         return pathlib.Path(shutil.copy(source, folder / source.name.removesuffix(".txt")))
     page, _, block = program.source.partition("#")
-    source = releases.build(program.release, "source") / page
+    source = releases.build("source") / page
     if block:
         folder.mkdir()
+        blocks = {name: code for name, _, code in BLOCK.findall(source.read_text(encoding="utf-8"))}
         for title in (*program.imports, block):
-            name, code = _code_block(source.read_text(encoding="utf-8"), title)
-            (folder / name).write_text(code, encoding="utf-8")
-        return folder / name
+            (folder / title).write_text(blocks[title], encoding="utf-8")
+        return folder / block
     if source.parent.name == "readers":
         shutil.copytree(libraries / page, folder)
         return pathlib.Path(shutil.copy(next(source.glob("[gG]uarded*")), folder))
     shutil.copytree(source, folder)
     return None
-
-
-def _code_block(page: str, title: str) -> tuple[str, str]:
-    """The file of that name, or else the Python program under that heading."""
-    for name, _, code in BLOCK.findall(page):
-        if name == title:
-            return name, code
-    return "main.py", BLOCK.search(page, page.index(f"## {title}\n"))[3]
 
 
 def _python(main, code, clients):

@@ -85,8 +85,7 @@ class Observer:
         return done.wait(), done.stdout
 
     def subcommands(self) -> list[str]:
-        # Releases without `--all` list every subcommand.
-        listed = self.run("help --all")[1] or self.run("help")[1]
+        listed = self.run("help --all")[1]
         return re.findall(r"^  ([a-z-]+)  ", listed, re.MULTILINE)
 
     def flags(self) -> Facts:

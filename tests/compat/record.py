@@ -1,8 +1,9 @@
 #!/usr/bin/python3
-"""Writes the frozen records of a release from a real build of it: record.py COMMIT
+"""Writes the frozen records of the last release from a real build of it.
 
 It adds what is missing, such as the work of a new row of programs.py, and changes nothing else."""
 
+import concurrent.futures
 import contextlib
 import json
 import pathlib
@@ -19,7 +20,7 @@ from group_interface import BusyGroup, GroupObserver
 from job_history import JobObserver, Jobs
 from lease_queue import write_queue
 from program_interface import RUNS, Observer
-from programs import PROGRAMS
+from programs import PROGRAMS, Program
 from rig import LEASE, RAN, Rig
 from run_history import write_digests, write_history
 from tests.harness import releases
@@ -44,8 +45,8 @@ def new_rig() -> Iterator[Rig]:
         yield rig
 
 
-def record_interface(release: str) -> None:
-    tree = releases.build(release)
+def record_interface(path: pathlib.Path) -> None:
+    tree = releases.build()
     program = tree / releases.PROGRAM
     with new_rig() as rig:
         interface = Observer(rig, program).observe() | source_interface.observe(tree)
@@ -69,28 +70,36 @@ def record_interface(release: str) -> None:
     with new_rig() as rig:
         interface |= JobObserver(rig, program).observe()
     text = json.dumps({"interface": interface, "stored": stored}, indent=1, sort_keys=True)
-    releases.record_path(release).write_text(text.replace(folder, "/run") + "\n", encoding="utf-8")
+    path.write_text(text.replace(folder, "/run") + "\n", encoding="utf-8")
 
 
-def record_work(release: str) -> None:
-    path, build = releases.work_path(release), work_done.own_build(release)
-    work = releases.work(release) if path.exists() else {}
-    for program in PROGRAMS:
-        if program.release == release and program.name not in work:
-            with tempfile.TemporaryDirectory() as folder:
-                done = work_done.run(program, [build], pathlib.Path(folder))[build]
-            print(program, done.outcome, flush=True)
-            work[program.name] = done.outcome
-            path.write_text(json.dumps(work, indent=1, sort_keys=True) + "\n", encoding="utf-8")
+def work_of(program: Program) -> dict[str, int]:
+    build = work_done.released_build()
+    with tempfile.TemporaryDirectory() as folder:
+        return work_done.run(program, [build], pathlib.Path(folder))[build].outcome
 
 
-def main(release: str) -> None:
-    if not releases.record_path(release).exists():
-        record_interface(release)
-    record_work(release)
+def record_work() -> None:
+    work = releases.work() if releases.WORK.exists() else {}
+    with concurrent.futures.ThreadPoolExecutor(4) as threads:
+        runs = {threads.submit(work_of, one): one for one in PROGRAMS if one.name not in work}
+        for run in concurrent.futures.as_completed(runs):
+            print(runs[run], run.exception() or run.result(), flush=True)
+            if not run.exception():
+                work[runs[run].name] = run.result()
+                text = json.dumps(work, indent=1, sort_keys=True)
+                releases.WORK.write_text(text + "\n", encoding="utf-8")
+    if len(work) < len(PROGRAMS):
+        sys.exit("some programs have no record; mend the errors above, and run this again")
+
+
+def main() -> None:
+    if not (path := releases.record_path(releases.LAST)).exists():
+        record_interface(path)
+    record_work()
 
 
 if __name__ == "__main__":
-    if len(sys.argv) != 2:
+    if len(sys.argv) != 1:
         sys.exit(__doc__)
-    main(sys.argv[1])
+    main()

@@ -1,4 +1,4 @@
-"""Sidecars and subcommands of any release, on one `tenure dev`."""
+"""Sidecars and subcommands of any build, on one `tenure dev`."""
 
 import contextlib
 import itertools

@@ -5,7 +5,6 @@ A step ends when an amount of work is done, so that its counts do not depend on 
 import collections
 import datetime
 import re
-import signal
 import sys
 import time
 
@@ -15,13 +14,8 @@ from three_pods import NAMES, PATIENCE, ThreePods
 
 # Longer than --step-aside-after, so that a lease which moves without a reason shows.
 QUIET = 7
-TICK_PERIOD, TICK_TIMEOUT, TICKS = 6, 3, 3
+TICKS = 3
 TICK_ID = r"\d{4}-\d\d-\d\d[T ]\d\d:\d\d:\d\d(?:Z|\+00:00)"
-ROUNDS = 6
-# Release 0f8e0ab takes about 10 s, and 20951ecf about 60 s.
-UNCLOSED_TERM_LIMIT = 30
-# Release 0f8e0ab takes about 45 s, and 20951ecf never replaces it.
-FROZEN_LEADER_LIMIT = 75
 
 
 def together(pods: ThreePods) -> None:
@@ -29,20 +23,6 @@ def together(pods: ThreePods) -> None:
     pods.ledger.begin("run")
     pods.start_programs()
     pods.wait_for_programs()
-
-
-def as_jobs(pods: ThreePods) -> None:
-    """Each pod ends with its program. A sidecar of dd7b0af keeps the lease until then."""
-
-    def all_have_ended() -> bool:
-        for pod, program in pods.programs.items():
-            if pod in pods.sidecars and not program.running:
-                pods.sidecars.pop(pod).terminate()
-        return not pods.sidecars
-
-    pods.ledger.begin("run")
-    pods.start_programs()
-    pods.ledger.wait(PATIENCE, all_have_ended)
 
 
 def in_turn(pods: ThreePods) -> None:
@@ -77,11 +57,11 @@ def until_booked(pods: ThreePods) -> None:
     pods.wait_for_programs()
 
 
-def _next_leader(ledger: Ledger, *earlier: str, limit: float = PATIENCE) -> str | None:
+def _next_leader(ledger: Ledger, *earlier: str) -> str | None:
     def leader() -> str | None:
         return next((entry.pod for entry in ledger.work() if entry.pod not in earlier), None)
 
-    ledger.wait(limit, leader)
+    ledger.wait(PATIENCE, leader)
     return leader()
 
 
@@ -102,22 +82,6 @@ def takeovers(pods: ThreePods) -> None:
     pods.sidecars[second].kill()
     _next_leader(ledger, first, second)
     ledger.wait(4)  # the shell client reports a loss up to 3 s late
-
-
-def ticks(pods: ThreePods) -> None:
-    """Counts the invoices of consecutive ticks, from the first that was billed."""
-    ledger = pods.ledger
-    ledger.begin("run")
-    pods.start_programs()
-    if not ledger.wait(PATIENCE, ledger.work):
-        return
-    ledger.wait((TICKS - 1) * TICK_PERIOD + TICK_TIMEOUT + 1)
-    # A program that wakes late prints a later second.
-    first = min(int(entry.work) for entry in ledger.work()) // TICK_PERIOD
-    for entry in ledger.work():
-        tick = int(entry.work) // TICK_PERIOD - first + 1
-        entry.work = f"invoice for tick {tick}"
-        entry.step = entry.step if tick <= TICKS else None
 
 
 def within_one_tick(pods: ThreePods) -> None:
@@ -165,50 +129,6 @@ def requested_runs(pods: ThreePods) -> None:
     for program in pods.programs.values():
         program.terminate()
     pods.wait_for_programs()
-
-
-def rounds(pods: ThreePods) -> None:
-    """Counts the rounds of all pods until one pod has done ROUNDS."""
-    ledger = pods.ledger
-
-    def most() -> int:
-        return max(collections.Counter(entry.pod for entry in ledger.work()).values(), default=0)
-
-    ledger.begin("run")
-    pods.start_programs()
-    ledger.wait(PATIENCE, lambda: most() >= ROUNDS)
-    while most() > ROUNDS:  # this test was slower than the pod
-        ledger.work()[-1].step = None
-
-
-def _frozen_leader(pods: ThreePods, signal_number: int) -> None:
-    ledger = pods.ledger
-    ledger.begin("start")
-    pods.start_programs()
-    if not (first := _next_leader(ledger)):
-        return
-    ledger.wait(QUIET)
-    pods.programs[first].signal(signal_number)
-    ledger.begin("freeze")
-    _next_leader(ledger, first, limit=FROZEN_LEADER_LIMIT)
-
-
-def hung_leader(pods: ThreePods) -> None:
-    _frozen_leader(pods, signal.SIGUSR2)
-
-
-def stopped_leader(pods: ThreePods) -> None:
-    _frozen_leader(pods, signal.SIGSTOP)
-
-
-def unclosed_terms(pods: ThreePods) -> None:
-    """Each pod gets its turn soon after the one before."""
-    ledger = pods.ledger
-    ledger.begin("run")
-    pods.start_programs()
-    for turn, limit in enumerate((PATIENCE, UNCLOSED_TERM_LIMIT, UNCLOSED_TERM_LIMIT)):
-        if not ledger.wait(limit, lambda turn=turn: len(ledger.entries) > turn):
-            return
 
 
 def shards(pods: ThreePods, count: int, subjects: int) -> None:

@@ -1,13 +1,14 @@
-"""Everything in the frozen records of the releases is still there, and unchanged."""
+"""The last release's interface is unchanged, except for the intended breaks."""
 
 import pytest
 import source_interface
+from breaks import BREAKS, covers
 from group_interface import GroupObserver
 from job_history import JobObserver
 from program_interface import Observer
 from rig import Rig
 from tests.harness.process import BINARY
-from tests.harness.releases import RELEASES, ROOT, record
+from tests.harness.releases import LAST, ROOT, record
 
 
 @pytest.fixture(scope="module")
@@ -23,19 +24,23 @@ def interface(tmp_path_factory):
 @pytest.mark.quick
 def test_the_released_interface_is_kept(interface):
     """One test for all sections, because each xdist worker would observe the interface again."""
-    promised = {  # where two releases contradict each other, the later one stands
-        (section, name): value
-        for release in RELEASES
-        for section, facts in record(release)["interface"].items()
+    broken = {
+        f"{section}: {name}": f"was {value!r}, is {interface[section].get(name, 'missing')!r}"
+        for section, facts in record(LAST)["interface"].items()
         for name, value in facts.items()
-    }
-    assert {section for section, _ in promised} == record(RELEASES[-1])["interface"].keys()
-    broken = [
-        f"{section}: {name}: was {value!r}, is {interface[section].get(name, 'missing')!r}"
-        for (section, name), value in promised.items()
         if interface[section].get(name) != value
+    }
+    intended = [pattern for one in BREAKS for pattern in one.facts]
+    problems = [
+        f"{fact}: {change}"
+        for fact, change in broken.items()
+        if not any(covers(pattern, fact) for pattern in intended)
+    ] + [
+        f"breaks.py names {pattern!r}, which has not changed"
+        for pattern in intended
+        if not any(covers(pattern, fact) for fact in broken)
     ]
-    assert not broken, "\n".join(broken)
+    assert not problems, "\n".join(problems)
 
 
 def test_socket_and_port_reach_the_sidecar(rig):

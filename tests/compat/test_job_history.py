@@ -97,9 +97,7 @@ def test_the_run_of_a_dead_pod_is_resumed(rig: Rig, jobs: Jobs) -> None:
 
 
 @pytest.mark.thorough
-@releases.skipped_without_history()
-def test_both_builds_take_turns_at_a_job(rig: Rig, jobs: Jobs, release: str, listed: Any) -> None:
-    old = releases.build(release) / releases.PROGRAM
+def test_both_builds_take_turns_at_a_job(rig: Rig, jobs: Jobs, old: Any, listed: Any) -> None:
     last = listed[TICKING]["lastSuccess"]
     for member in [rig.member(), rig.member(program=old)] * 2:
         scheduled, *rest = firing(attempt(member, TICKING))

@@ -1,4 +1,4 @@
-"""This build shares a group with each release that has groups: with its records, and live."""
+"""This build shares a group with the records of each release, and with the last one live."""
 
 import collections
 import datetime
@@ -10,12 +10,10 @@ import pytest
 from group_interface import KEPT_KEY, KEY, SHARDS, ask, kind_of
 from rig import LEASE
 from tests.harness import releases
-from tests.harness.process import BINARY
 from tests.harness.waiting import eventually
 from three_pods import TIMINGS
 
-WITH_GROUPS = [one for one in releases.RELEASES if one not in releases.WITHOUT_GRANTS]
-pytestmark = pytest.mark.parametrize("release", WITH_GROUPS)
+each_release = pytest.mark.parametrize("release", releases.WITH_GROUPS)
 
 
 def restore(rig, release):
@@ -38,6 +36,7 @@ def holder_of(lease):
 
 
 @pytest.mark.quick
+@each_release
 def test_the_recorded_group_is_listed_and_its_locks_are_not_granted(rig, release):
     stored = restore(rig, release)
     owner = holder_of(stored["lock"][0])
@@ -59,6 +58,7 @@ def test_the_recorded_group_is_listed_and_its_locks_are_not_granted(rig, release
 
 
 @pytest.mark.thorough
+@each_release
 def test_the_records_of_dead_members_are_removed_except_for_a_hold(rig, release):
     stored = restore(rig, release)
     member = rig.member(*TIMINGS)
@@ -71,13 +71,6 @@ def test_the_records_of_dead_members_are_removed_except_for_a_hold(rig, release)
 
     eventually(lambda: remaining() == ["kept lock"], 60, remaining, pause=0.2)
     assert ask(member, "POST", f"lock?key={KEPT_KEY}").json()["kept"]
-
-
-@pytest.fixture(params=["old-new", "new-old"])
-def pair(request, release):
-    with releases.skipped_without_history():
-        old = releases.build(release) / releases.PROGRAM
-    return (old, BINARY) if request.param == "old-new" else (BINARY, old)
 
 
 def start_exec(rig, member, program, *words):

@@ -1,27 +1,15 @@
-"""Real builds of each release as wrapper, sidecar and contender beside this build."""
+"""A real build of the last release as wrapper, sidecar and contender beside this build."""
 
 import os
 
 import pytest
 from rig import LEASE, RAN, REFUSED, SKIPPED
-from tests.harness import releases
 from tests.harness.dev_server import LEASES
 from tests.harness.process import BINARY
 from tests.harness.waiting import eventually
 
 pytestmark = pytest.mark.thorough
 VERBS = "get", "list", "watch", "create", "update", "patch", "delete"
-
-
-@pytest.fixture(scope="session", params=releases.RELEASES)
-def old(request):
-    with releases.skipped_without_history():
-        return releases.build(request.param) / releases.PROGRAM
-
-
-@pytest.fixture(params=["old-new", "new-old"])
-def pair(request, old):
-    return (old, BINARY) if request.param == "old-new" else (BINARY, old)
 
 
 def start_command(rig, sidecar, program, script, *flags):

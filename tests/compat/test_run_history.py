@@ -48,9 +48,7 @@ def test_only_the_runs_without_a_success_run_again(rig, history, ticks):
 
 
 @pytest.mark.thorough
-@releases.skipped_without_history()
-def test_each_build_skips_the_runs_by_key_of_the_other(rig, history, release):
-    old = releases.build(release) / releases.PROGRAM
+def test_each_build_skips_the_runs_by_key_of_the_other(rig, history, old):
     pods = [rig.member(program=program) for program in (old, BINARY)]
     eventually(lambda: all(ask(pod, "GET", "locks").json()["members"] == 2 for pod in pods))
     runs = [(key, f"new:{number}") for key in ("bill", "tick", "new") for number in range(4)]

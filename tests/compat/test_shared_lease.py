@@ -1,21 +1,14 @@
-"""The queue and the notes about a silent holder, beside real sidecars of version 0.2.0."""
+"""The queue and the notes about a silent holder, beside real sidecars of the last release."""
 
 import concurrent.futures
 import threading
 
 import pytest
 from rig import GROUP, RAN
-from tests.harness import releases
 from tests.harness.waiting import eventually
 
 pytestmark = pytest.mark.thorough
 NOT_OBTAINED = 75
-
-
-@pytest.fixture(scope="module")
-def old():
-    with releases.skipped_without_history():
-        return releases.build("34f421ad") / releases.PROGRAM
 
 
 def test_every_pod_gets_turns_and_no_jobs_overlap(rig, old):
@@ -58,7 +51,7 @@ def test_tries_get_the_lease_of_a_dead_holder_and_the_release_takes_it_back(rig,
     assert rig.once(rig.holder(program=old), "next", program=old) == RAN
 
 
-def test_brief_pods_get_the_lock_of_a_dead_member_and_the_release_ignores_their_notes(rig, old):
+def test_brief_pods_get_the_lock_of_a_dead_member_and_the_release_lists_their_notes(rig, old):
     member = rig.member(program=old)
     script = ("sh", "-c", "echo ran; exec sleep 600")
     work = rig.start("exec", "--control-socket", member.control_socket, "--lock=a", "--", *script)

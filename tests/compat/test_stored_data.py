@@ -8,6 +8,7 @@ import threading
 import types
 
 import pytest
+from breaks import BREAKS
 from program_interface import RUNS
 from rig import LEASE, RAN, REFUSED, SKIPPED
 from tests.harness import http_socket
@@ -101,10 +102,12 @@ def test_exec_finds_the_runs_in_the_status_of_the_release(rig, release):
 @each_release
 def test_a_configuration_file_keeps_all_its_values(rig, release):
     def values(lines):
-        return {line.partition("#")[0].strip() for line in lines}
+        retired = tuple(f"{key}:" for one in BREAKS for key in one.settings)
+        return {line.partition("#")[0].strip() for line in lines if not line.startswith(retired)}
 
     written = record(release)["stored"]["config"]
     path = rig.folder / f"{LEASE}.yaml"
     path.write_text("\n".join(written))
     done = rig.run("run", "--config", path, "--print-config")
-    assert values(written) <= values(done.stdout.splitlines()), done.stderr
+    assert done.wait() == 0, done.stderr
+    assert values(written) <= values(done.stdout.splitlines())

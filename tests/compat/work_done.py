@@ -7,6 +7,7 @@ import shutil
 from collections.abc import Sequence
 
 from billing_database import need_postgresql
+from breaks import upgraded
 from installation import install
 from programs import Program
 from tests.harness import releases
@@ -22,15 +23,15 @@ class WorkDone:
     details: str  # the ledger, and the processes' stderr
 
 
-def own_build(release: str) -> Build:
-    tree = releases.build(release)
-    return Build(f"{release} alone", tree / releases.PROGRAM, tree / releases.PROGRAM, tree)
+def released_build() -> Build:
+    program = releases.program()
+    return Build("the release alone", program, program, releases.build())
 
 
-def clients_of(release: str) -> Build:
+def released_clients() -> Build:
     """Only the sidecars were upgraded, and not the libraries, `exec` or the database."""
-    name = f"clients of {release} with this sidecar"
-    return dataclasses.replace(own_build(release), name=name, sidecar=BINARY)
+    name = "the release's clients with this sidecar"
+    return dataclasses.replace(released_build(), name=name, sidecar=BINARY)
 
 
 def run(program: Program, builds: Sequence[Build], folder: pathlib.Path) -> dict[Build, WorkDone]:
@@ -53,7 +54,8 @@ def _run(
     program: Program, build: Build, folder: pathlib.Path, files: pathlib.Path, start: str
 ) -> WorkDone:
     folder.mkdir()
-    with ThreePods(folder, build, program.command.replace("$RUN", start), program.formats) as pods:
+    command = upgraded(program.name, program.command).replace("$RUN", start)
+    with ThreePods(folder, build, command, program.formats) as pods:
         shutil.copytree(files, pods.files, symlinks=True)
         if program.database:
             pods.start_database()

@@ -5,7 +5,6 @@
 import pytest
 from false_sidecar import FalseSidecar
 from pod import Pod
-from tests.harness import releases
 from tests.harness.fixtures import (  # noqa: F401
     dev,
     nothing_is_left_behind,
@@ -78,15 +77,3 @@ def member(sidecar):  # noqa: F811
         return made
 
     return start
-
-
-@pytest.fixture(params=releases.WITHOUT_GRANTS)
-def earlier_sidecar(request, sidecar):  # noqa: F811
-    """A real build of a release without grants, which holds the lease."""
-    try:
-        program = releases.build(request.param) / releases.PROGRAM
-    except releases.Unavailable as reason:
-        pytest.skip(f"RELEASE {request.param} DID NOT RUN: {reason}")
-    made = sidecar("earlier", "--absent-lease", "take", program=program)
-    made.wait_for("held")
-    return made

@@ -156,15 +156,6 @@ def test_a_term_ends_with_its_sidecar(sidecar, scenario, number):
     assert one.say("leave") == "left"
 
 
-@pytest.mark.thorough
-def test_a_term_works_with_an_earlier_sidecar(earlier_sidecar, scenario):
-    one = scenario(earlier_sidecar.status_socket, "block")
-    assert one.hear() == f"began job {earlier_sidecar.generation()}"
-    earlier_sidecar.kill()
-    assert one.hear() == "ended"
-    assert one.say("leave") == "left"
-
-
 @pytest.fixture
 def granting(false):
     """A false sidecar that has grants."""

@@ -267,11 +267,6 @@ def test_a_missing_permission_ends_an_unlimited_wait(member, caller, dev):
     assert re.match("error: .*not allowed to create", program.say("lock a forever 0"))
 
 
-@pytest.mark.thorough
-def test_an_earlier_sidecar_is_an_error_with_the_remedy(earlier_sidecar, caller):
-    assert re.match("error: .*upgrade", caller(earlier_sidecar).say("lock a forever 0"))
-
-
 def test_a_limit_ends_an_unlimited_wait_but_uncertainty_does_not(false, caller):
     false.routes[b"/v1/lock"] = says.whole(says.denied(503, "uncertain"))
     program = caller(false.address)

@@ -183,11 +183,6 @@ def test_a_sidecar_that_is_still_starting_is_waited_for(worker, sidecar, tmp_pat
     assert one.hear().startswith("running a")
 
 
-@pytest.mark.thorough
-def test_an_earlier_sidecar_is_an_error_with_the_remedy(earlier_sidecar, worker):
-    assert re.match("error: .*upgrade", worker(earlier_sidecar.control_socket).say("run a"))
-
-
 @pytest.mark.parametrize(
     "reply",
     [says.denied(503, "unrecorded"), says.answer(200, b'{"unlocked":true}')],

@@ -7,7 +7,6 @@ import signal
 import pytest
 from pod import FAST
 from scheduled_program import WITH_SCHEDULE, scheduled  # noqa: F401
-from tests.harness import releases
 from tests.harness.dev_server import LEASES
 from tests.harness.guarded_writers import variants
 from tests.harness.waiting import eventually
@@ -181,12 +180,3 @@ def test_a_bad_option_is_a_setup_error(member, scheduled, expression, options, c
 def test_a_sidecar_without_a_group_is_a_setup_error(sockets, scheduled):
     said = scheduled(sockets["TENURE_CONTROL_SOCKET"]).hear()
     assert re.match("setup: .*tenure.dev/group", said)
-
-
-@pytest.mark.thorough
-@releases.skipped_without_history()
-def test_a_release_without_schedules_is_too_old(sidecar, scheduled):
-    program = releases.build(releases.WITHOUT_SCHEDULES[-1]) / releases.PROGRAM
-    earlier = sidecar("earlier", "--group", "shop", program=program)
-    eventually(lambda: earlier.certainty() != "unreachable")
-    assert re.match("setup: .*too old for .chedule.*upgrade", scheduled(earlier).hear())

@@ -152,8 +152,3 @@ def test_a_pod_that_cannot_join_is_told_the_remedy(member, sidecar, worker, tmp_
     assert re.match("error: .*tenure.dev/group", worker(plain, 2).hear())
     assert re.match("error: .*1024", worker(member("one"), 1025).hear())
     assert re.match("error: .*tenure.dev/control", worker(tmp_path / "no/control.sock", 2).hear())
-
-
-@pytest.mark.thorough
-def test_an_earlier_sidecar_is_an_error_with_the_remedy(earlier_sidecar, worker):
-    assert re.match("error: .*upgrade", worker(earlier_sidecar, 2).hear())

@@ -8,7 +8,6 @@ import time
 import false_sidecar as says
 import pytest
 from pod import FAST
-from tests.harness import releases
 from tests.harness.guarded_writers import JAVAC, WRITERS, Writer, build_once, call
 from tests.harness.shedlock_jars import shedlock_jars
 from tests.harness.waiting import eventually
@@ -317,19 +316,6 @@ def assert_extensions_work_in_the_process(program):
         assert program.say(f"extend {HOUR} 0") == "extended"
     assert program.is_silent(SHORT / 1000 + 0.5)
     assert generation(program, "b") > 0
-
-
-@releases.skipped_without_history()
-def test_with_a_released_sidecar_the_provider_works_and_warns_once(sidecar, scheduler):
-    released = releases.build("20951ecf") / releases.PROGRAM
-    pod = sidecar("one", "--group", "shop", program=released, times=("--preset", "default"))
-    eventually(lambda: pod.certainty() != "unreachable" and pod.get("/v1/locks").json()["fresh"])
-    first, second = scheduler(pod), scheduler(pod)
-    assert_extensions_work_in_the_process(first)
-    assert run(second, "a") == "skipped"
-    assert [first.say("return"), first.say("return")] == ["ran", "ran"]
-    assert run(second, "a") == "running"
-    assert re.fullmatch(r"[^|]*can overlap[^|]*upgrade it", first.say("warnings"))
 
 
 def test_with_an_older_guard_policy_an_extension_works_and_warns_once(false, scheduler):

@@ -7,7 +7,7 @@ from tests.harness import store_server
 store_server.need("postgresql", ["initdb", "psql", "mariadbd"], ["psycopg2", "pymysql"])
 
 import pytest  # noqa: E402
-from released_exec import begin_as_released, problems_as_released  # noqa: E402
+from released_exec import begin_as_released  # noqa: E402
 from released_fences import released  # noqa: E402
 from tests.harness import releases  # noqa: E402
 from tests.harness.account_database import ERRORS, PRINT_ENVIRONMENT, fails, printed  # noqa: E402
@@ -49,7 +49,7 @@ def test_this_build_uses_and_removes_the_released_fence(db):
 
 
 def test_an_upgrade_keeps_the_term_and_its_open_transaction(db, release):
-    account = begin_as_released(db, release, 7)
+    account = db.begin(7).args
     session = db.connect(*account)
     session("BEGIN")
     session(INSERT, 1)
@@ -67,21 +67,21 @@ def test_an_upgrade_keeps_the_term_and_its_open_transaction(db, release):
     assert db.rows() == [1, 2, 3] and len(db.accounts()) == 1
 
 
-@pytest.mark.parametrize("upgraded", [False, True], ids=["new", "upgraded"])
-def test_the_calls_of_the_release_work_with_todays_fence(accounts, release, upgraded):
+@pytest.mark.parametrize("release", [None, *releases.WITH_ACCOUNT_FENCE])
+def test_the_calls_of_the_last_release_work_with_todays_fence(accounts, release):
     """A new fence has no routine that an upgrade would merely leave behind."""
     db = accounts
-    if upgraded:
+    if release:
         run_released(db, release)
     db.install()
     connect = db.begin(7)
     old = connect()
-    assert begin_as_released(db, release, 7) == connect.args
+    assert begin_as_released(db, 7) == connect.args
     old(INSERT, 7)
-    db.connect(*begin_as_released(db, release, 8))(INSERT, 8)
+    db.connect(*begin_as_released(db, 8))(INSERT, 8)
     assert fails(old, INSERT, 0) and db.rows() == [7, 8]
     with pytest.raises(ERRORS) as stale:
-        begin_as_released(db, release, 7)
+        begin_as_released(db, 7)
     assert getattr(stale.value, "pgcode", stale.value.args[0]) in ("FE001", 31001)
     role = "role" if db.STORE == "postgres" else "role_name"
     fence = f"SELECT generation FROM tenure_account.lease WHERE (name, {role}, login) = %s"
@@ -102,17 +102,6 @@ def test_the_released_fence_passes_the_test_and_keeps_its_limit(db, dev):
     assert db.begin(2**62)()(limit) == [(20,)]
 
 
-@pytest.mark.parametrize("release", ["295eebd6"])
-def test_an_upgraded_fence_reports_a_problem_to_the_released_test(db):
-    db.install()
-    assert {check for check, _, _ in problems_as_released(db)} <= {"note"}
-    if db.STORE == "postgres":
-        db.admin(f"ALTER ROLE {db.login} CREATEDB")
-    else:
-        db.admin(f"CREATE DEFINER = {db.login} VIEW total AS SELECT 1")
-    assert "privileges" in {check for check, _, _ in problems_as_released(db)}
-
-
 def test_saved_migrations_of_the_release_still_run(db, release):
     db.install()
     old = db.begin(7)()
@@ -120,14 +109,14 @@ def test_saved_migrations_of_the_release_still_run(db, release):
     db.begin(8)()(INSERT, 8)
     assert fails(old, INSERT, 0)
     db.install()
-    run_released(db, release, "_remove")
+    run_released(db, releases.LAST, "_remove")
     assert (db.rows(), db.accounts()) == ([8], [])
 
 
 @pytest.mark.thorough
 @releases.skipped_without_history()
-def test_both_builds_share_a_term_and_replace_each_other_after_an_upgrade(db, release):
-    program = releases.build(release) / releases.PROGRAM
+def test_both_builds_share_a_term_and_replace_each_other_after_an_upgrade(db):
+    program = releases.program()
 
     def begin_with_release(generation):
         (_, *words), variables = db.step(generation)
@@ -138,9 +127,9 @@ def test_both_builds_share_a_term_and_replace_each_other_after_an_upgrade(db, re
         return given["TENURE_DB_USER"], given["TENURE_DB_PASSWORD"]
 
     account = begin_with_release(7)
-    assert begin_as_released(db, release, 7) == account
     first = db.connect(*account)
     db.install()
+    assert begin_as_released(db, 7) == account
     assert db.begin(7).args == account
     first(INSERT, 7)
     second = db.begin(8)()
@@ -151,9 +140,8 @@ def test_both_builds_share_a_term_and_replace_each_other_after_an_upgrade(db, re
 
 @pytest.mark.thorough
 @releases.skipped_without_history()
-@pytest.mark.parametrize("release", releases.WITH_FENCE_TEST)
-def test_the_released_test_passes_on_a_new_fence(fenced_accounts, dev, release):
-    db, program = fenced_accounts, releases.build(release) / releases.PROGRAM
+def test_the_released_test_passes_on_a_new_fence(fenced_accounts, dev):
+    db, program = fenced_accounts, releases.program()
     words = [program, *command(db, dev)[1:], "--test-fence"]
     report = subprocess.check_output(words, env=db.environment, text=True)
-    assert ("only some checks" in report) == (db.STORE == "postgres" and release == "295eebd6")
+    assert "only some checks" not in report

@@ -112,7 +112,7 @@ def test_exec_names_the_table_and_runs_nothing(db, dev):
     assert (done.returncode, done.stdout) == (125, "") and "public.invoice" in done.stderr
 
 
-@pytest.mark.parametrize("release", [None, "34f421ad", "295eebd6", "72c7159f"])
+@pytest.mark.parametrize("release", [None, "34f421ad", "295eebd6", "72c7159f", "4d6c6380"])
 def test_the_advised_repair_keeps_each_tables_mode(db, release):
     if release:
         db.owner(released(release, "install.sql").replace("E'exclusive'", "E'shared'"))

@@ -7,13 +7,14 @@ store_server.need("postgresql", ["initdb", "postgres", "psql"], ["psycopg2"])
 import pytest  # noqa: E402
 from guarded_group import Holder  # noqa: E402
 from released_fences import released  # noqa: E402
+from tests.harness import releases  # noqa: E402
 from tests.harness.guarded_database import FENCE_PASS, Database, fence_sql  # noqa: E402
 from tests.harness.process import run  # noqa: E402
 
 FLAGS = "--lease", "billing", "--group", "shop", "--table", "invoice"
 INSERT = "INSERT INTO invoice VALUES (1)"
 STORED = "fence", "fence_operation", "tenure.lease", "tenure.lock", "tenure.resource"
-# What `tenure exec --fence postgres` of 20951ecf sends through psql.
+# What `tenure exec --fence postgres` of a release sends through psql.
 EXEC_BEGINS = """BEGIN ISOLATION LEVEL READ COMMITTED READ WRITE;
 SET LOCAL statement_timeout = '1min'; DO $$BEGIN PERFORM tenure.begin_terms(E'{}');
 EXCEPTION WHEN invalid_schema_name OR undefined_function OR SQLSTATE 'FE005' THEN
@@ -26,7 +27,7 @@ UNION SELECT concat_ws(' ', table_schema, table_name, ordinal_position, column_n
 FROM information_schema.columns WHERE table_schema IN ('public', 'tenure')"""
 
 
-@pytest.fixture(params=["20951ecf", "34f421ad", "295eebd6", "72c7159f"])
+@pytest.fixture(params=releases.WITH_GROUPS)
 def release(request):
     """Each release that has the trigger fence."""
     return request.param
@@ -133,6 +134,6 @@ def test_saved_migrations_of_an_earlier_release_still_run(db, release, installer
     install_release(db, release, session)
     assert [db.begin(8).outcome(INSERT), db.writer(7).outcome(INSERT)] == ["ok", "FE001"]
     upgrade(db, session)
-    session(released(release, "remove.sql"))
+    session(released(releases.LAST, "remove.sql"))
     left = db.admin("SELECT to_regnamespace('tenure'), count(*) FROM pg_event_trigger")
     assert left == [(None, 0)]

@@ -1,4 +1,4 @@
-"""The released commits: their frozen records, and real builds of them."""
+"""The released commits: the frozen records of all, and a real build of the last."""
 
 import contextlib
 import json
@@ -11,15 +11,16 @@ import pytest
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 COMPAT = ROOT / "tests/compat"
-# The oldest first: three builds of 0.1.0, then 0.2.0, 0.3.0 and 0.4.0.
-RELEASES = ("dd7b0af", "0f8e0ab", "20951ecf", "34f421ad", "295eebd6", "72c7159f")
-WITHOUT_GRANTS = RELEASES[:2]  # these have no terms, runs, locks or shards for clients
+# The oldest first: three builds of 0.1.0, then 0.2.0, 0.3.0, 0.4.0 and 0.5.0.
+RELEASES = ("dd7b0af", "0f8e0ab", "20951ecf", "34f421ad", "295eebd6", "72c7159f", "4d6c6380")
+LAST, LAST_VERSION = RELEASES[-1], "0.5.0"
+# The releases that stored each kind of data.
+WITH_GROUPS = RELEASES[2:]
 WITH_RUNS_BY_KEY = RELEASES[3:]  # these also record attempts
 WITH_ACCOUNT_FENCE = RELEASES[3:]
-WITHOUT_SCHEDULES = RELEASES[:4]
 WITH_SCHEDULES = WITH_QUEUE = WITH_DIGESTS = WITH_FENCE_TEST = RELEASES[4:]
 WITH_MONTHLY_SCHEDULES = RELEASES[5:]
-LAST_WITHOUT_START_HOOK = RELEASES[4]
+WORK = COMPAT / "records" / f"{LAST}.work.json"
 PROGRAM = "build/dev/sidecar/cli/tenure"
 NO_HISTORY = 69
 
@@ -45,20 +46,21 @@ def record(release: str) -> Any:
     return json.loads(record_path(release).read_text(encoding="utf-8"))
 
 
-def work_path(release: str) -> pathlib.Path:
-    return COMPAT / "records" / f"{release}.work.json"
+def work() -> dict[str, dict[str, int]]:
+    """What each program of the last release did with the release's own build."""
+    return json.loads(WORK.read_text(encoding="utf-8"))
 
 
-def work(release: str) -> dict[str, dict[str, int]]:
-    """What each program of the release did with the release's own build."""
-    return json.loads(work_path(release).read_text(encoding="utf-8"))
-
-
-def build(release: str, what: str = "program") -> pathlib.Path:
-    """The release's tree in the cache. The first build takes minutes."""
-    command = [str(COMPAT / "build_earlier_release.sh"), release, what]
+def build(what: str = "program") -> pathlib.Path:
+    """The last release's tree in the cache. The first build takes minutes."""
+    command = [str(COMPAT / "build_earlier_release.sh"), LAST, what]
     done = subprocess.run(command, capture_output=True, text=True, check=False)
     if done.returncode == NO_HISTORY:
         raise Unavailable(done.stderr.strip())
     assert done.returncode == 0, done.stderr[-4000:]
     return pathlib.Path(done.stdout.strip())
+
+
+def program() -> pathlib.Path:
+    """The last release's `tenure`."""
+    return build() / PROGRAM

@@ -66,7 +66,7 @@ class Runner:
         with self._building[scenario.entry]:
             program = program or programs.program(scenario.entry)
         if scenario.pods == "mixed":
-            released = releases.build(releases.RELEASES[-1]) / releases.PROGRAM
+            released = releases.program()
         if scenario.fault == "container_killed" and os.geteuid():
             raise binaries.Missing("a PID namespace needs root")
         folder = pathlib.Path(tempfile.mkdtemp(prefix="outcome-"))

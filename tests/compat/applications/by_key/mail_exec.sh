@@ -1,5 +1,5 @@
 #!/bin/sh
-# Written for 34f421ad. Start it in three pods: each key runs the same id once.
+# Start it in three pods: each key runs the same id once.
 for key in mail:anna mail:bert; do
   tenure exec --lock "$key" --once --run-id welcome -- \
     sh -c "echo sent $key, generation \$TENURE_GENERATION" || exit

@@ -2,7 +2,7 @@ import dev.tenure.RunOptions;
 import dev.tenure.Tenure;
 import java.util.List;
 
-/** Written for 34f421ad. Start it in three pods: each key runs the same id once. */
+/** Start it in three pods: each key runs the same id once. */
 public class Mail {
   public static void main(String[] arguments) throws Exception {
     for (String key : List.of("mail:anna", "mail:bert")) {

@@ -1,14 +1,12 @@
-"""Programs of 20951ecf get their result back, at most with a setting outside the program."""
+"""The settings that give a program a behaviour of version 0.1.0."""
 
 import json
 
 import pytest
-from tests.harness import releases
-from tests.harness.guarded_writers import JAVAC, Writer, call, need
+from tests.harness.guarded_writers import CLIENTS, JAVAC, Writer, call, need
 from tests.harness.sidecar import Sidecar
 from tests.harness.waiting import eventually
 
-OLD, PREVIOUS, CURRENT = "20951ecf", "34f421ad", "current"
 PATIENCE = 90
 SHORT = "--lease-duration=8s", "--renew-deadline=6s", "--renew-interval=1s"
 LAPSE = 9  # seconds after which a grant has lapsed with these timings
@@ -59,24 +57,17 @@ public class Job {
 """
 
 
-def clients_of(release):
-    with releases.skipped_without_history():
-        tree = releases.ROOT if release == CURRENT else releases.build(release, "source")
-    return tree / "clients"
-
-
 def sockets_of(pod):
     return {"TENURE_SOCKET": pod.status_socket, "TENURE_CONTROL_SOCKET": pod.control_socket}
 
 
 @pytest.fixture
 def program(rig):
-    def start(pod, text, release=CURRENT, language="python", **variables):
-        clients = clients_of(release)
+    def start(pod, text, language="python", **variables):
         command = ["/usr/bin/python3", "-uc", f"import os, sys, time, tenure\n{text}"]
         if language == "shell":
-            command = ["sh", "-c", f". {clients}/shell/tenure.sh; {text}"]
-        variables |= {"PYTHONPATH": str(clients / "python/src"), **sockets_of(pod)}
+            command = ["sh", "-c", f". {CLIENTS}/shell/tenure.sh; {text}"]
+        variables |= {"PYTHONPATH": str(CLIENTS / "python/src"), **sockets_of(pod)}
         made = Writer(command, rig.folder, variables)
         rig.callback(made.stop)
         return made
@@ -84,9 +75,8 @@ def program(rig):
     return start
 
 
-@pytest.mark.parametrize("release", [OLD, CURRENT])
 @pytest.mark.parametrize("name", TURNS)
-def test_with_take_turns_every_pod_gets_the_lease(rig, program, name, release):
+def test_with_take_turns_every_pod_gets_the_lease(rig, program, name):
     config = rig.folder / "config.yaml"
     config.write_text("apiVersion: tenure.dev/v1alpha1\nkind: SidecarConfig\ntakeTurns: true\n")
     # With this delay, only a release can move the lease within the test.
@@ -101,7 +91,7 @@ def test_with_take_turns_every_pod_gets_the_lease(rig, program, name, release):
         pod = Sidecar(rig.folder, way, [*common, *flags], variables, times=())
         rig.callback(pod.stop)
         pod.wait_for("standby" if programs else "held")
-        programs.append(program(pod, text, release, language))
+        programs.append(program(pod, text, language))
         assert "not a setting" not in pod.stderr
     for one in programs:
         assert [one.hear(PATIENCE) for _ in range(turns)] == ["turn"] * turns
@@ -119,7 +109,7 @@ def test_without_take_turns_the_pod_that_waits_names_it(rig, program):
     assert "--take-turns" not in holder.stderr
 
 
-def test_a_try_at_a_dead_holders_lock_has_the_result_of_its_release(rig, program):
+def test_with_busy_until_proof_a_try_skips_a_dead_holders_lock(rig, program):
     # A proof takes the longer of two durations, so these members cannot finish one.
     plain = rig.member("--lease-duration=600s")
     restored = rig.member("--lease-duration=600s", "--busy-until-proof")
@@ -130,23 +120,20 @@ def test_a_try_at_a_dead_holders_lock_has_the_result_of_its_release(rig, program
     def bound_http_try():
         target = "http://localhost/v1/lock?key=refresh&bind=true"
         words = "curl", "-s", "-XPOST", "--unix-socket", plain.control_socket, target
-        words += "-HConnection: close", "-HAccept: application/json"  # as the old libraries send
+        words += "-HConnection: close", "-HAccept: application/json"
         return json.loads(call(*words, folder=rig.folder))
 
     eventually(lambda: "proofMs" in bound_http_try(), PATIENCE, pause=0.5)
-    later = [program(plain, TRY, release) for release in (PREVIOUS, CURRENT)]
-    skipping = [program(plain, TRY, OLD), program(restored, TRY)]
-    script = program(restored, "tenure_lock -t 0 refresh; echo $?", OLD, "shell")
-    assert [one.hear() for one in skipping] == [f"skipped for {dead.name}"] * 2
-    assert script.hear() == "1"
-    assert all(one.is_silent(0.5) for one in later)
+    waiting = program(plain, TRY)
+    assert program(restored, TRY).hear() == f"skipped for {dead.name}"
+    assert waiting.is_silent(0.5)
 
 
 def test_tries_that_skip_do_not_keep_a_dead_holders_lock_busy(rig, program):
-    live, dead = rig.member(*SHORT), rig.member(*SHORT)
+    live, dead = rig.member(*SHORT, "--busy-until-proof"), rig.member(*SHORT)
     assert program(dead, "with tenure.lock('refresh'): input('began\\n')").hear() == "began"
     dead.kill()
-    eventually(lambda: program(live, TRY, OLD).hear() == "refreshing", PATIENCE, pause=2)
+    eventually(lambda: program(live, TRY).hear() == "refreshing", PATIENCE, pause=2)
 
 
 @pytest.mark.parametrize("block", ["lock('import')", "held()"])
@@ -185,7 +172,7 @@ def test_a_bad_value_of_fork_keeps_grant_fails_the_call(rig, program):
 def test_with_record_interrupted_java_work_is_done_once(rig):
     need("javac", "java", what="the client for java")
     (rig.folder / "Job.java").write_text(INTERRUPTED)
-    sources = clients_of(CURRENT) / "java/src/main/java"
+    sources = CLIENTS / "java/src/main/java"
     call(*JAVAC, "-sourcepath", sources, "-d", ".", "Job.java", folder=rig.folder)
     sockets = sockets_of(rig.holder())
     for value, expected in (

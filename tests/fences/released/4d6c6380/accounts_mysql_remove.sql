@@ -66,7 +66,10 @@ removal: BEGIN
       CALL tenure_account.record_callers();
     END;
     IF NOT EXISTS (SELECT 1 FROM tenure_account.lease WHERE login = of_login) THEN
-      CALL tenure_account.set_login_privileges(of_login, FALSE);
+      BEGIN
+        DECLARE EXIT HANDLER FOR 3879 BEGIN END;  -- up to version 0.4.0, the procedure lacks this handler
+        CALL tenure_account.set_login_privileges(of_login, FALSE);
+      END;
     END IF;
     DO RELEASE_LOCK(CONVERT(own USING utf8mb4));
   END IF;

@@ -1,4 +1,13 @@
 -- Printed by tenure fence mysql. Safe to repeat.
+--
+-- Creates: the database tenure_account, with the table lease, views and procedures. Each term creates
+--   a user tHASH_GENERATION, ends the sessions of the previous one, and drops or locks it. Every 100
+--   terms it may reset performance_schema.accounts and users. None of your tables is changed.
+-- Runs with the installer's rights: unlock_table, has_fence, begin_term, open_account, problems,
+--   list_problems. The first four act only on the caller's fence, and the others only read.
+-- Grants: to the standing account, EXECUTE on tenure_account.*, and on MySQL XA_RECOVER_ADMIN.
+--   To a term's user, the role, and on MariaDB also that role's privileges except global ones.
+-- The calls of install_fence at the end name the lease or key, the role and the standing account.
 SET NAMES utf8mb4;
 SET @tenure_sql_mode = @@sql_mode;
 SET sql_mode = 'STRICT_ALL_TABLES';
@@ -70,7 +79,7 @@ BEGIN
   SELECT COUNT(*) INTO counted FROM information_schema.innodb_trx;
   SELECT COUNT(*) INTO counted FROM mysql.user;
   CALL tenure_account.missing_privileges(missing);
-  -- Version 0.2.0 did not check an installer with roles. It may update and remove its own fences.
+  -- Version 0.2.0 did not check an installer with roles. It may update its own fences.
   IF missing IS NOT NULL AND NOT (COALESCE(CURRENT_ROLE(), 'NONE') <> 'NONE' AND EXISTS (
     SELECT 1 FROM information_schema.routines WHERE routine_schema = 'tenure_account'
       AND routine_name = 'begin_term' AND CAST(definer AS BINARY) = CAST(CURRENT_USER() AS BINARY)))
@@ -80,6 +89,7 @@ BEGIN
   END IF;
 END//
 CALL tenure_account.check_installer()//
+DROP PROCEDURE tenure_account.check_installer//
 
 -- Names are bytes, so that no collation makes two of them equal.
 CREATE TABLE IF NOT EXISTS tenure_account.lease (
@@ -186,15 +196,21 @@ SET @tenure_upgrade = IF(EXISTS (
   'DO 0', 'ALTER TABLE tenure_account.lease ADD inherits BOOLEAN NOT NULL DEFAULT FALSE')//
 CALL tenure_account.run(@tenure_upgrade)//
 
--- Whether a view, routine, trigger or event needs this account.
+-- Whether a view, routine, trigger or event needs this account. NULL if that is unknown, because
+-- MariaDB skipped a table that another session was changing. It says so in a warning or an error.
 DROP PROCEDURE IF EXISTS tenure_account.is_definer//
 CREATE PROCEDURE tenure_account.is_definer(account BLOB, OUT answer BOOLEAN) SQL SECURITY INVOKER
 BEGIN
   DECLARE pattern TEXT DEFAULT CONCAT(CONVERT(account USING utf8mb4), '@%');
-  SET answer = EXISTS (SELECT 1 FROM information_schema.routines WHERE definer LIKE pattern)
-    OR EXISTS (SELECT 1 FROM information_schema.events WHERE definer LIKE pattern)
-    OR EXISTS (SELECT 1 FROM information_schema.triggers WHERE definer LIKE pattern)
-    OR EXISTS (SELECT 1 FROM information_schema.views WHERE definer LIKE pattern);
+  DECLARE seen, skipped BOOLEAN DEFAULT FALSE;
+  DECLARE CONTINUE HANDLER FOR 1684 SET skipped = TRUE;
+  -- EXISTS would hide the warning.
+  SELECT COUNT(*) > 0 INTO seen FROM (
+    SELECT 1 FROM information_schema.routines WHERE definer LIKE pattern
+    UNION ALL SELECT 1 FROM information_schema.events WHERE definer LIKE pattern
+    UNION ALL SELECT 1 FROM information_schema.triggers WHERE definer LIKE pattern
+    UNION ALL SELECT 1 FROM information_schema.views WHERE definer LIKE pattern) AS objects;
+  SET answer = IF(skipped AND NOT seen, NULL, seen);
 END//
 
 -- MariaDB ignores a definer's roles, so a view or trigger that the account creates would fail.
@@ -348,7 +364,7 @@ BEGIN
     IF spared THEN
       CALL tenure_account.is_definer(account, spared);
     END IF;
-    IF NOT spared THEN
+    IF spared IS NOT TRUE THEN
       CALL tenure_account.kill_session(session_id);
     END IF;
   END LOOP;
@@ -400,7 +416,7 @@ BEGIN
         IF is_older AND is_masked THEN
           CALL tenure_account.is_definer(account, spared);
         END IF;
-        IF is_older AND NOT spared THEN
+        IF is_older AND spared IS NOT TRUE THEN
           CALL tenure_account.kill_session(session_id);
           SET is_unknown = TRUE;
         ELSEIF session_id NOT BETWEEN first_unknown AND last_unknown THEN
@@ -452,6 +468,7 @@ BEGIN
     LOOP
       FETCH older INTO account, account_name, recent;
       CALL tenure_account.is_definer(account_name, needed);
+      SET needed = needed IS NOT FALSE;  -- if unknown, a later term asks again
       IF NOT needed THEN
         CALL tenure_account.run(CONCAT('DROP USER ', account));
       END IF;
@@ -624,9 +641,8 @@ BEGIN
   SELECT CONCAT(own, given), secret;
 END//
 
--- What makes a term differ from its standing account, or lets an older one write. The installation
--- and `tenure exec --test-fence` both report these. A kind is the name of a check of that test, or
--- `note` for a limit of this setup that fails no check.
+-- The problems that only the installer can see. The installation and `tenure exec --test-fence` report
+-- them. A kind is the name of a check of that test, or `note` for a limit that fails no check.
 
 -- Whether other servers accept writes too. Their sessions cannot be seen or ended from here.
 DROP PROCEDURE IF EXISTS tenure_account.has_other_writers//
@@ -639,32 +655,14 @@ BEGIN
   SET answer = (@tenure_galera OR @tenure_group) IS TRUE;
 END//
 
--- MariaDB loads a procedure from mysql.proc, so no procedure can end a session that locks that table.
-DROP PROCEDURE IF EXISTS tenure_account.can_lock_routines//
-CREATE PROCEDURE tenure_account.can_lock_routines(of_role BLOB, OUT answer BOOLEAN) SQL SECURITY INVOKER
-BEGIN
-  IF VERSION() LIKE '%MariaDB%' THEN
-    SET answer = (
-      WITH RECURSIVE roles (name) AS (
-        SELECT of_role UNION SELECT 'PUBLIC'
-        UNION SELECT CAST(m.role AS BINARY) FROM mysql.roles_mapping m JOIN roles r
-          ON CAST(m.user AS BINARY) = r.name AND m.host = '')
-      SELECT COUNT(*) > 0 FROM roles JOIN (
-        SELECT CAST(user AS BINARY) AS name FROM mysql.user WHERE host = '' AND CAST(lock_tables_priv AS BINARY) = 'Y'
-        UNION SELECT CAST(user AS BINARY) FROM mysql.db WHERE host = '' AND lock_tables_priv = 'Y' AND 'mysql' LIKE db
-      ) AS lockers USING (name));
-  END IF;
-END//
-
 DROP PROCEDURE IF EXISTS tenure_account.list_problems//
 CREATE PROCEDURE tenure_account.list_problems(own BLOB) SQL SECURITY DEFINER
 BEGIN
-  DECLARE clustered, may_drop, may_lock BOOLEAN;
-  DECLARE missing, of_login, of_role BLOB;
+  DECLARE clustered, may_drop BOOLEAN;
+  DECLARE missing, of_login BLOB;
   DECLARE inheriting BOOLEAN;
   DECLARE opt_in BLOB DEFAULT CONCAT('UPDATE tenure_account.lease SET inherits = TRUE WHERE prefix = ''', own, '''');
-  SELECT login, role_name, inherits INTO of_login, of_role, inheriting FROM tenure_account.lease WHERE prefix = own;
-  CALL tenure_account.can_lock_routines(of_role, may_lock);
+  SELECT login, inherits INTO of_login, inheriting FROM tenure_account.lease WHERE prefix = own;
   CALL tenure_account.has_other_writers(clustered);
   CALL tenure_account.missing_privileges(missing);
   CALL tenure_account.installer_has('DROP', 'performance_schema', may_drop);
@@ -674,9 +672,6 @@ BEGIN
   FROM DUAL WHERE clustered
   UNION SELECT 'privileges', CONCAT('the installer lacks ', missing), 'Grant the installer its missing privileges ON *.*'
   FROM DUAL WHERE missing IS NOT NULL
-  UNION SELECT 'privileges', 'a frozen holder can lock mysql.proc, and so block its successor',
-    CONCAT('Give ', of_role, ' LOCK TABLES only on the job''s databases, not on *.* or mysql.*')
-  FROM DUAL WHERE may_lock
   UNION SELECT 'server', 'performance_schema keeps the statistics of every past term in memory',
     CONCAT('Set performance_schema_accounts_size and performance_schema_users_size, or ',
            IF(may_drop, opt_in, 'GRANT DROP ON performance_schema.* to the installer'))
@@ -690,9 +685,6 @@ BEGIN
     CONCAT('Make sure that the job connects to replicas only as the standing account, and that they still replicate: ',
            'a replication filter must pass tenure_account')
   FROM information_schema.processlist WHERE command LIKE 'Binlog Dump%'
-  /*M! UNION SELECT 'server', 'the slow query log can record the passwords of terms',
-    'Add sp to log_slow_disabled_statements'
-  FROM DUAL WHERE @@GLOBAL.slow_query_log AND NOT FIND_IN_SET('sp', @@GLOBAL.log_slow_disabled_statements) */
   UNION SELECT 'limits', CONCAT('terms do not get the limits, certificate rules or password plugin of ', of_login), opt_in
   FROM tenure_account.account_options o WHERE o.name = of_login AND o.customized AND NOT inheriting
   UNION SELECT 'privileges', CONCAT(s.name, ' runs as ', of_login, ', and fails for everybody without that account''s privileges'),
@@ -701,7 +693,7 @@ BEGIN
   FROM tenure_account.defined_object s
   WHERE s.runs_as_definer AND s.account = CONCAT(of_login, '@', SUBSTRING_INDEX(s.account, '@', -1))
   UNION SELECT 'privileges', CONCAT('the definer ', d.name, ' of a view, trigger, routine or event is missing'),
-    'Run the SQL of `tenure fence mysql` again, as an administrator who may set any definer'
+    'Run the SQL of `tenure fence mysql` again, as an administrator with ALLOW_NONEXISTENT_DEFINER (before MySQL 8.2, SET_USER_ID)'
   FROM tenure_account.missing_definer d WHERE LEFT(d.name, 12) = own;
 END//
 
@@ -723,6 +715,8 @@ BEGIN
     SELECT CONCAT(IF(granted, ' TO ', ' FROM '), quoted) FROM tenure_account.account WHERE name = of_login;
   DECLARE EXIT HANDLER FOR NOT FOUND BEGIN END;
   DECLARE CONTINUE HANDLER FOR 1141 BEGIN END;  -- revoked already
+  -- An installer with a partial revoke cannot revoke a global privilege, so XA_RECOVER_ADMIN stays.
+  DECLARE CONTINUE HANDLER FOR 3879 IF granted THEN RESIGNAL; END IF;
   OPEN hosts;
   LOOP
     FETCH hosts INTO account;
@@ -735,51 +729,6 @@ BEGIN
       END;
     END IF;
   END LOOP;
-END//
-
--- What the user keeps in this database. It stops the removal of the last fence from dropping it.
-CREATE OR REPLACE SQL SECURITY INVOKER VIEW tenure_account.foreign_object AS
-SELECT CAST(table_name AS BINARY) AS name FROM information_schema.tables
-WHERE table_schema = 'tenure_account' AND CAST(table_name AS BINARY) NOT IN (
-  'lease', 'account', 'account_options', 'caller', 'defined_object', 'foreign_object', 'kill_procedure',
-  'missing_definer', 'session')
-UNION SELECT CAST(event_name AS BINARY) FROM information_schema.events WHERE event_schema = 'tenure_account'
-UNION SELECT CAST(routine_name AS BINARY) FROM information_schema.routines
-WHERE routine_schema = 'tenure_account' AND (routine_type <> 'PROCEDURE' OR CAST(routine_name AS BINARY) NOT IN (
-  'installer_has', 'missing_privileges', 'check_installer', 'run', 'fail',
-  'is_definer', 'copy_privileges', 'give_role', 'derive_prefix', 'derive_password', 'create_account', 'kill_session',
-  'signal_sessions', 'signal_listed_sessions', 'forget_statistics', 'end_sessions', 'end_terms',
-  'record_callers', 'unlock_table', 'find_fence', 'has_fence', 'lock_current', 'begin_term', 'open_account',
-  'has_other_writers', 'can_lock_routines', 'list_problems', 'problems',
-  'set_login_privileges', 'remove_fence', 'restore_definers', 'install_fence'))//
-
-DROP PROCEDURE IF EXISTS tenure_account.remove_fence//
-CREATE PROCEDURE tenure_account.remove_fence(of_lease BLOB, of_role BLOB) SQL SECURITY INVOKER
-BEGIN
-  DECLARE own, of_login BLOB;
-  SELECT MAX(prefix), MAX(login) INTO own, of_login FROM tenure_account.lease
-    WHERE name = of_lease AND role_name = of_role;
-  IF own IS NOT NULL THEN
-    DO GET_LOCK(CONVERT(own USING utf8mb4), 40);
-    CALL tenure_account.signal_sessions(own, ~0);
-    CALL tenure_account.end_terms(own, 0, ~0);
-    DELETE FROM tenure_account.lease WHERE prefix = own;
-    COMMIT;
-    CALL tenure_account.record_callers();
-    IF NOT EXISTS (SELECT 1 FROM tenure_account.lease WHERE login = of_login) THEN
-      CALL tenure_account.set_login_privileges(of_login, FALSE);
-    END IF;
-    DO RELEASE_LOCK(CONVERT(own USING utf8mb4));
-  END IF;
-  SELECT CONVERT(CONCAT(IF(own IS NULL, 'nothing was removed: there is no', 'removed the'),
-                        ' fence of --lease ', of_lease, ' --role ', of_role) USING utf8mb4) AS removal
-  UNION ALL SELECT CONVERT(CONCAT('the account ', name, ' remains, locked, as a definer') USING utf8mb4)
-  FROM tenure_account.account WHERE prefix = own
-  UNION ALL SELECT CONVERT(CONCAT('the database tenure_account remains, because it has ', name) USING utf8mb4)
-  FROM tenure_account.foreign_object WHERE NOT EXISTS (SELECT 1 FROM tenure_account.lease)
-  UNION ALL SELECT CONVERT(CONCAT('fences that remain on this server: ', COALESCE(
-    GROUP_CONCAT('--lease ', name, ' --role ', role_name SEPARATOR ', '), 'none')) USING utf8mb4)
-  FROM tenure_account.lease;
 END//
 
 -- After a restore, creates the locked accounts that the objects of earlier terms run as.
@@ -845,13 +794,17 @@ BEGIN
   IF earlier_login NOT IN (SELECT login FROM tenure_account.lease) THEN
     CALL tenure_account.set_login_privileges(earlier_login, FALSE);
   END IF;
+  IF earlier_login <> of_login THEN
+    SELECT CONVERT(CONCAT(of_login, ' replaces ', earlier_login, ' as the --login. Only the new one can begin terms. ',
+                          'No other program should use it.') USING utf8mb4) AS warning;
+  END IF;
   CALL tenure_account.restore_definers(own, of_role);
   CALL tenure_account.list_problems(own);
 END//
 
 DELIMITER ;
-CALL tenure_account.remove_fence('billing', 'billing_writer');
-SET @tenure_statement = IF(EXISTS (SELECT 1 FROM tenure_account.lease) OR EXISTS (SELECT 1 FROM tenure_account.foreign_object), 'DO 0', 'DROP DATABASE tenure_account');
-PREPARE tenure_statement FROM @tenure_statement;
-EXECUTE tenure_statement;
+CALL tenure_account.install_fence('billing', 'billing_writer', 'billing_job');
+DROP PROCEDURE tenure_account.install_fence;
+DROP PROCEDURE tenure_account.restore_definers;
+SELECT 'Backups: leave out the database tenure_account. Restore without the DEFINER clauses that name the account of a term, and install the fence again.' AS note;
 SET sql_mode = @tenure_sql_mode;

@@ -1,4 +1,4 @@
-// Written for 34f421ad. Start it in three pods: each key runs the same id once.
+// Start it in three pods: each key runs the same id once.
 package main
 
 import (

@@ -1,4 +1,4 @@
-"""Written for 295eebd6. A job with every option, whose first attempt at each firing fails."""
+"""A job with every option, whose first attempt at each firing fails."""
 
 import signal
 import threading

@@ -1,5 +1,5 @@
 #!/bin/sh
-# Written for 34f421ad. Start it in three pods: each key runs the same id once.
+# Start it in three pods: each key runs the same id once.
 # shellcheck source=clients/shell/tenure.sh
 . ./tenure.sh
 
