@@ -12,7 +12,7 @@ info:
 servers:
 - url: http://127.0.0.1:7421
   description: |
-    The status port. The status socket, /run/tenure/tenure.sock, has the same routes
+    The status port. The status socket, /run/tenure/tenure.sock, also serves /v1/locks
     and is the better choice.
 paths:
   /v1/generation:
@@ -368,7 +368,7 @@ paths:
       operationId: locks
       tags: [grants, groups]
       x-tenure-listeners: [status, control]
-      summary: The records of the group, for inspection.
+      summary: The records of the group, for inspection. The status port does not serve it.
       responses:
         '200':
           description: What this sidecar sees of its group.

@@ -44,7 +44,7 @@ constexpr auto kRoutes = std::to_array<RouteEntry>({
      {&P::kShards, &P::kAcquireWait, &P::kBind, &P::kLapseHeader}},
     {"/v1/shards", Route::kShards, Where::kControl, kGet, Answerer::kGrants,
      {&P::kGrant, &P::kQueryWait}},
-    {"/v1/locks", Route::kLocks, Where::kStatus, kGet, Answerer::kGrants},
+    {"/v1/locks", Route::kLocks, Where::kSockets, kGet, Answerer::kGrants},
     {"/v1/work", Route::kWork, Where::kControl, kPost, Answerer::kLoop,
      {&P::kLease, &P::kGeneration, &P::kRunOfWork, &P::kBy, &P::kAlone},
      LoopRequestKind::kWork},

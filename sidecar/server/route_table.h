@@ -15,7 +15,8 @@
 
 namespace tenure::server {
 
-enum class Where { kStatus, kControl, kProbe };
+// kSockets is kStatus without the status port, which every local user can read.
+enum class Where { kStatus, kSockets, kControl, kProbe };
 
 struct RouteEntry {
   std::string_view path;

@@ -18,6 +18,7 @@ using Refusal = std::unexpected<http::Reply>;
 bool Serves(Surface surface, Where where) {
   switch (surface) {
     case Surface::kStatusUnix:
+      return where == Where::kStatus || where == Where::kSockets;
     case Surface::kStatusTcp:
       return where == Where::kStatus;
     case Surface::kControl:
@@ -32,6 +33,8 @@ const char* ListenerName(Where where) {
   switch (where) {
     case Where::kStatus:
       return "the status socket and port";
+    case Where::kSockets:
+      return "the status socket and the control socket";
     case Where::kControl:
       return "the control socket";
     case Where::kProbe:
