@@ -13,6 +13,7 @@
 #include "sidecar/config/lease_name.h"
 #include "sidecar/config/verb_flags.h"
 #include "sidecar/daemon/build_info.h"
+#include "sidecar/daemon/embedded_mark.h"
 #include "sidecar/http/json.h"
 #include "sidecar/kube/group_codec.h"
 
@@ -48,6 +49,18 @@ std::expected<AdminClient, int> AdminClient::Open(
     config::PrintProblem(line);
   }
   return AdminClient(*std::move(access), loaded.settings, limit);
+}
+
+std::expected<AdminClient, int> AdminClient::OpenToChange(
+    const config::ParsedFlags& flags, const config::Environment& environment,
+    Duration limit) {
+  config::Settings settings = config::LoadSettings(flags, environment).settings;
+  settings.status_socket =
+      config::FlagValue(flags, "socket", settings.status_socket);
+  const Result<void> meant = daemon::CheckClusterIsMeant(settings, environment);
+  if (meant) return Open(flags, environment, limit);
+  return std::unexpected(
+      config::Refuse(meant.error().message, kExitConfiguration));
 }
 
 AdminClient::AdminClient(daemon::OpenedAccess access,

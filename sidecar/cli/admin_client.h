@@ -43,6 +43,11 @@ class AdminClient {
   static std::expected<AdminClient, int> Open(
       const config::ParsedFlags& flags, const config::Environment& environment,
       Duration limit);
+  // The same for a subcommand that writes. Beside an embedded sidecar, the
+  // settings must name the cluster.
+  static std::expected<AdminClient, int> OpenToChange(
+      const config::ParsedFlags& flags, const config::Environment& environment,
+      Duration limit);
 
   // Reads the Lease that --lease or TENURE_LEASE names. It refuses a Lease that
   // belongs to a group.

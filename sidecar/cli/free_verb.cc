@@ -167,8 +167,8 @@ int RunFree(const config::VerbCall& call) {
           ? config::DurationFlag(*flags, "timeout", "0")
           : config::kNoLimit;
   if (!limit) return config::Refuse(limit.error().message, kExitUsage);
-  auto client =
-      AdminClient::Open(*flags, call.environment, std::chrono::seconds(15));
+  auto client = AdminClient::OpenToChange(*flags, call.environment,
+                                          std::chrono::seconds(15));
   if (!client) return client.error();
   return DeadHolderRelease(&*client, *limit).Run();
 }

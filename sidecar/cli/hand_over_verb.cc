@@ -172,9 +172,9 @@ int RunHandOver(const config::VerbCall& call) {
   if (!flags) return flags.error();
   const Result<Duration> limit = config::Timeout(*flags, "1m");
   if (!limit) return config::Refuse(limit.error().message, kExitUsage);
-  auto client =
-      AdminClient::Open(*flags, call.environment,
-                        std::min<Duration>(*limit, std::chrono::seconds(5)));
+  auto client = AdminClient::OpenToChange(
+      *flags, call.environment,
+      std::min<Duration>(*limit, std::chrono::seconds(5)));
   if (!client) return client.error();
   os::TakeSignals();
   return HandOverCommand(&*client, config::FlagValue(*flags, "to", ""), *limit)

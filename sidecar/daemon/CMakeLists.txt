@@ -1,5 +1,6 @@
 tenure_library(daemon
   SOURCES access_choice.cc direct_access.cc direct_sidecar.cc embedded_server.cc
+          embedded_mark.cc
           group_runtime.cc new_lease_wait.cc open_files.cc report_lines.cc run_lines.cc
           sidecar_process.cc
           start_report.cc startup_memory.cc terminal.cc termination.cc

@@ -31,6 +31,7 @@
 #include "sidecar/daemon/access_choice.h"
 #include "sidecar/daemon/build_info.h"
 #include "sidecar/daemon/direct_access.h"
+#include "sidecar/daemon/embedded_mark.h"
 #include "sidecar/daemon/group_runtime.h"
 #include "sidecar/daemon/new_lease_wait.h"
 #include "sidecar/daemon/open_files.h"
@@ -278,6 +279,10 @@ class Sidecar {
         });
     if (!server) return std::unexpected(server.error());
     server_ = *std::move(server);
+    if (setup_.settings.embedded) {
+      status_mark_ = MarkAsEmbedded(server_->status_socket());
+      control_mark_ = MarkAsEmbedded(server_->control_socket());
+    }
     return {};
   }
 
@@ -447,6 +452,8 @@ class Sidecar {
   Driver driver_;
   const std::unique_ptr<GroupRuntime> group_;  // null without --group
   std::unique_ptr<server::LocalServer> server_;
+  os::Descriptor status_mark_;
+  os::Descriptor control_mark_;
 };
 
 }  // namespace
@@ -466,6 +473,8 @@ int RunSidecar(const SidecarSetup& setup, const Environment& environment,
           : ShareOpenFiles(setup.leases.size() + kLeasesLikeAGroup,
                            kGroupConnections);
   if (!files) return refuse(files.error());
+  const Result<void> meant = CheckClusterIsMeant(setup.settings, environment);
+  if (!meant) return refuse(meant.error());
   Result<OpenedAccess> access =
       caller == Caller::kDirectExec
           ? OpenDirectAccess(setup, environment, once)

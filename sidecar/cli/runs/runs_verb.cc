@@ -409,7 +409,10 @@ int RunRuns(const config::VerbCall& call) {
       return config::Refuse(runs.error().message, code);
     }
   }
-  auto client = AdminClient::Open(*flags, call.environment, *limit);
+  auto client =
+      words.empty()
+          ? AdminClient::Open(*flags, call.environment, *limit)
+          : AdminClient::OpenToChange(*flags, call.environment, *limit);
   if (!client) return client.error();
   // With -n alone, TENURE_LEASE names a lease.
   const bool all = config::FlagIsOn(*flags, "all-namespaces");
