@@ -121,15 +121,15 @@ void ChangeEnvironment(const config::Environment& after) {
   // NOLINTEND(concurrency-mt-unsafe)
 }
 
-int BeginTerms(const std::vector<std::string>& stores, bool has_hook,
-               bool required, StepRunner* runner) {
+int BeginTerms(const std::vector<std::string>& stores, bool required,
+               StepRunner* runner) {
   config::Environment environment = config::ReadEnvironment();
   const std::string name_space =
       config::Variable(environment, exec::kLeaseNamespaceVariable);
   environment.erase(exec::kLeaseNamespaceVariable);
-  const fence::PostgresStep postgres{
-      name_space, has_hook, std::ranges::count(stores, "mysql") > 0,
-      std::bind_front(&StepRunner::Run, runner), required};
+  const fence::PostgresStep postgres{name_space,
+                                     std::ranges::count(stores, "mysql") > 0,
+                                     std::bind_front(&StepRunner::Run, runner)};
   for (const std::string store : {"mysql", "postgres"}) {
     if (std::ranges::count(stores, store) == 0) continue;
     const Result<void> begun = runner->RunHere([&] {
@@ -139,11 +139,14 @@ int BeginTerms(const std::vector<std::string>& stores, bool has_hook,
                  : fence::BeginPostgresTerms(postgres, &environment);
     });
     if (begun) continue;
-    return config::Refuse("--fence " + store +
-                              ": the term could not begin, so the command was "
-                              "not run: " +
-                              begun.error().message,
-                          kExitOwnFailure);
+    const std::string failed =
+        "--fence " + store + ": the term could not begin, so the command ";
+    if (required || runner->stopped()) {
+      return config::Refuse(failed + "was not run: " + begun.error().message,
+                            kExitOwnFailure);
+    }
+    config::PrintProblem("warning: " + failed +
+                         "runs without it: " + begun.error().message);
   }
   ChangeEnvironment(environment);
   return kExitOk;
@@ -152,12 +155,11 @@ int BeginTerms(const std::vector<std::string>& stores, bool has_hook,
 int RunSteps(const config::ParsedFlags& flags) {
   StepRunner runner(
       Split(config::FlagValue(flags, "harmless-signals", ""), ','));
-  const std::vector<std::string> hooks = AllValues(flags, "on-acquire");
-  const int begun =
-      BeginTerms(AllValues(flags, "fence"), !hooks.empty(),
-                 config::FlagIsOn(flags, "require-fence"), &runner);
+  const bool required = !flags.given.contains("require-fence") ||
+                        config::FlagIsOn(flags, "require-fence");
+  const int begun = BeginTerms(AllValues(flags, "fence"), required, &runner);
   if (begun != kExitOk) return begun;
-  for (const std::string& hook : hooks) {
+  for (const std::string& hook : AllValues(flags, "on-acquire")) {
     const Result<std::vector<std::string>> words =
         StepWords("--on-acquire", hook);
     if (!words) return config::Refuse(words.error().message, kExitCannotRun);
@@ -215,7 +217,7 @@ std::vector<std::string> AcquireLauncher(const config::ExecSettings& settings,
     words.push_back("--on-acquire=" + hook);
   }
   if (words.empty()) return words;
-  if (settings.require_fence) words.emplace_back("--require-fence");
+  if (!settings.require_fence) words.emplace_back("--no-require-fence");
   // The sender of a forwarded signal is unknown, so USR1 and USR2 count as the
   // image's STOPSIGNAL.
   std::vector<std::string> harmless;

@@ -72,13 +72,8 @@ bool ScheduleMayStart(const config::ExecSettings& settings,
                       const std::string& control_socket) {
   std::vector<std::string> stores = settings.fences;
   std::ranges::sort(stores);
-  // On PostgreSQL, something else may begin a term that is not required.
-  if (!settings.require_fence && (std::ranges::count(stores, "mysql") > 0 ||
-                                  !fence::RefersToAccount(environment))) {
-    std::erase(stores, "postgres");
-  }
   // The fence may be that of an enclosing exec.
-  if (!settings.job || stores.empty() ||
+  if (!settings.job || stores.empty() || !settings.require_fence ||
       environment.contains("TENURE_HOLDER")) {
     return true;
   }

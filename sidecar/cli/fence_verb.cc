@@ -58,8 +58,8 @@ std::vector<config::FlagSpec> FenceFlags() {
        "exclusive", "exclusive|shared"},
       {"login-trigger", 0, "",
        "Also begin a term when its holder connects, for a job without the PG* "
-       "variables. Needs PostgreSQL 17 and a role that can create event "
-       "triggers.",
+       "variables, under `exec --no-require-fence`. Needs PostgreSQL 17 and a "
+       "role that can create event triggers.",
        "false"},
       {"resource", 0, "NAME",
        "A resource of fence_pass that is to share the lease's generation, so "

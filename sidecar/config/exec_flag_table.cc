@@ -376,9 +376,10 @@ std::vector<ExecFlag> GeneralRows() {
        .read = ReadFences,
        .repeatable = true},
       {.spec = {"require-fence", 0, "",
-                "With --fence: start COMMAND only if its term has begun in the "
-                "database, and otherwise exit with 125.",
-                "false"},
+                "With --fence: exit with 125 if the term cannot begin in the "
+                "database. --no-require-fence warns and runs COMMAND, for a "
+                "program that begins its own term.",
+                "true"},
        .read = ReadOn<&ExecSettings::require_fence>},
       {.spec = {"test-fence", 0, "",
                 "With --fence: test the installed fence in place of running "

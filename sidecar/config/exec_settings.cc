@@ -145,7 +145,7 @@ class ExecReader {
   }
 
   Result<void> CheckFence() const {
-    if (settings_.require_fence && settings_.disabled) {
+    if (Uses("require-fence") && settings_.disabled) {
       return Usage(
           "--require-fence does not work with TENURE_DISABLED, because no term "
           "begins; remove one of the two");

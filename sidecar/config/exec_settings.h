@@ -72,7 +72,7 @@ struct ExecSettings {
 
   std::optional<std::string> probe_state;
   std::vector<std::string> fences;
-  bool require_fence = false;
+  bool require_fence = true;
   bool test_fence = false;
   std::string test_command;
   std::vector<std::string> skipped_checks;

@@ -24,12 +24,7 @@ constexpr char kCheckVariables[] =
     "; check PGHOST, PGDATABASE, PGUSER and PGPASSWORD";
 constexpr char kCheckFence[] =
     "Check the lease or key, PGDATABASE and PGUSER, or run the SQL of `tenure "
-    "fence "
-    "postgres` in this database.";
-constexpr char kRefusedUnlessBegun[] =
-    "No term has begun. Writes are refused only where a fence is installed, "
-    "until --on-acquire or the login trigger begins the term. To run the "
-    "command only in a term, add --require-fence.";
+    "fence postgres` in this database.";
 
 bool NamesADatabase(const config::Environment& environment) {
   return std::ranges::any_of(
@@ -61,8 +56,6 @@ std::string BeginTermsBlock(const std::string& terms,
          "END$$";
 }
 
-// Without --require-fence, this stops the command only where nothing else can
-// begin the term. Guarded tables refuse a term that has not begun.
 class PostgresBegin {
  public:
   PostgresBegin(const PostgresStep& step, config::Environment* environment)
@@ -78,10 +71,13 @@ class PostgresBegin {
   }
 
   Result<void> Run() {
-    if (psql_.empty() && !NamesADatabase(environment_) && !needs_account_ &&
-        !step_.must_begin) {
-      return GoOn("no PG* variable names a database");
-    }
+    Result<void> begun = Begin();
+    if (!begun || names_terms_) environment_["PGOPTIONS"] = triggers_.options;
+    return begun;
+  }
+
+ private:
+  Result<void> Begin() {
     const std::string ignored = IgnoredLoginRule(environment_);
     if (!ignored.empty()) config::PrintProblem("warning: " + ignored);
     Result<PostgresConnection> server = Connect();
@@ -100,10 +96,12 @@ class PostgresBegin {
     // Tables may have triggers too. If not, PGOPTIONS would only upset a
     // pooler.
     const auto schema = server->Run("SELECT to_regnamespace('tenure')");
+    names_terms_ = false;
     if (schema && schema->empty()) return {};
     const auto begun =
         server->Run(BeginTermsBlock(triggers_.terms, step_.name_space));
-    if (begun) return GoOn();
+    names_terms_ = begun.has_value();
+    if (begun) return {};
     // The role of a key need not write the tables that its group guards.
     const ErrorCode code = begun.error().code;
     if (code == ErrorCode::kNotFound ||
@@ -113,30 +111,13 @@ class PostgresBegin {
     return std::unexpected(begun.error());
   }
 
- private:
   std::string Value(const char* name) const {
     return config::Variable(environment_, name);
   }
 
-  bool ReliesOnVariables() const {
-    return !step_.has_hook && NamesADatabase(environment_);
-  }
-
-  Result<void> GoOn(const std::string& warning = "") {
-    if (!warning.empty()) {
-      config::PrintProblem("warning: --fence postgres: " + warning +
-                           (warning.ends_with('.') ? " " : ". ") +
-                           kRefusedUnlessBegun);
-    }
-    environment_["PGOPTIONS"] = triggers_.options;
-    return {};
-  }
-
   // A proxy in the same pod may still be starting.
   Result<PostgresConnection> Connect() const {
-    const bool has_login = ReliesOnVariables() && !Value("PGPASSWORD").empty();
-    const bool patient = (step_.must_begin && NamesADatabase(environment_)) ||
-                         (psql_.empty() && (needs_account_ || has_login));
+    const bool patient = NamesADatabase(environment_) || needs_account_;
     const Instant start = os::ReadClocks().instant;
     while (true) {
       auto server = PostgresConnection::Open(std::nullopt, timeout_);
@@ -150,14 +131,9 @@ class PostgresBegin {
     }
   }
 
-  // Without psql the command may retry, or have its own credentials, and begin
-  // the term itself.
   Result<void> WithoutConnection(const Error& error) {
-    const std::string problem = error.message + kCheckVariables;
-    if (needs_account_ || (step_.must_begin && psql_.empty())) {
-      return Fail(error.code, problem);
-    }
-    return psql_.empty() ? GoOn(problem) : BeginWithPsql(kCheckFence);
+    if (!needs_account_ && !psql_.empty()) return BeginWithPsql();
+    return Fail(error.code, error.message + kCheckVariables);
   }
 
   Result<void> BeginTriggerTerms(PostgresConnection* server) {
@@ -170,54 +146,41 @@ class PostgresBegin {
     }
     const auto begun =
         server->Run(BeginTermsBlock(triggers_.terms, step_.name_space));
-    if (begun) return GoOn();
+    if (begun) return {};
     const Error& error = begun.error();
     if (error.code == ErrorCode::kConflict) return std::unexpected(error);
-    const bool has_accounts = HasAccountFences(server);
     const bool missing = error.code == ErrorCode::kNotFound;
     const std::string advice =
-        (has_accounts
+        (HasAccountFences(server)
              ? NoAccountFor(server->user()) + InstalledAccountFences(server)
          : missing ? "This database has no fence for this lease or group. "
                    : "") +
         kCheckFence;
-    if (!psql_.empty() && !step_.must_begin) return BeginWithPsql(advice);
-    const std::string problem =
-        missing ? advice : error.message + "\n" + advice;
-    if (step_.must_begin) return Fail(error.code, problem);
-    // The fence may be in a database that only the hook or the command reaches.
-    if (step_.has_hook || !has_accounts) return GoOn(problem);
-    return Fail(error.code, problem);
+    return Fail(error.code, missing ? advice : error.message + "\n" + advice);
   }
 
   // The image's psql may connect where the linked libpq cannot, as by Kerberos,
   // or be a script that connects elsewhere.
-  Result<void> BeginWithPsql(const std::string& advice) {
-    const bool may_go_on = step_.has_hook && !step_.must_begin;
+  Result<void> BeginWithPsql() {
     const std::string sql = BeginTermsBlock(
         triggers_.terms, step_.name_space,
-        std::string(
-            "EXCEPTION WHEN invalid_schema_name OR undefined_function OR "
-            "SQLSTATE 'FE005' THEN RAISE ") +
-            (may_go_on ? "WARNING" : "EXCEPTION") +
-            " USING MESSAGE = CASE SQLSTATE WHEN '3F000' THEN 'found no fence "
-            "for this job' ELSE SQLERRM END, HINT = " +
-            PostgresLiteral(may_go_on ? advice + " " + kRefusedUnlessBegun
-                                      : advice) +
-            "; ");
+        "EXCEPTION WHEN invalid_schema_name OR undefined_function OR "
+        "SQLSTATE 'FE005' THEN RAISE EXCEPTION USING MESSAGE = CASE SQLSTATE "
+        "WHEN '3F000' THEN 'found no fence for this job' ELSE SQLERRM END, "
+        "HINT = " +
+            PostgresLiteral(kCheckFence) + "; ");
     const int code = step_.run(
         {psql_, "--no-psqlrc", "--no-password", "--quiet", "--output=/dev/null",
          "--set=SHOW_CONTEXT=never",
          "--command=" +
              OwnTransaction("SET LOCAL client_min_messages = notice; " + sql)},
         {{"PGCONNECT_TIMEOUT", std::to_string(timeout_)}});
-    if (code == 0) return GoOn();
+    if (code == 0) return {};
     if (code != kPsqlCannotConnect) {
       return Fail(ErrorCode::kRefused, "psql failed");
     }
-    const std::string problem = "psql could not connect";
-    if (!ReliesOnVariables() && !step_.must_begin) return GoOn(problem);
-    return Fail(ErrorCode::kUnavailable, problem + kCheckVariables);
+    return Fail(ErrorCode::kUnavailable,
+                std::string("psql could not connect") + kCheckVariables);
   }
 
   const PostgresStep& step_;
@@ -227,6 +190,7 @@ class PostgresBegin {
   const bool needs_account_;
   const int timeout_;
   PostgresOptions triggers_;
+  bool names_terms_ = true;  // false if only an account fences the command
 };
 
 }  // namespace

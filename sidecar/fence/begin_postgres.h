@@ -19,18 +19,16 @@ using Variables = std::vector<std::pair<std::string, std::string>>;
 
 struct PostgresStep {
   std::string name_space;    // of the lease; may be empty
-  bool has_hook = false;     // --on-acquire may begin the term
   bool after_mysql = false;  // TENURE_DB_USER is MySQL's account
   // Runs a program with additional variables, and returns its exit code.
   std::function<int(const std::vector<std::string>& words,
                     const Variables& variables)>
       run;
-  bool must_begin = false;  // fails where it would go on with a warning
-  bool in_test = false;     // uses no psql, and leaves the URLs to the test
+  bool in_test = false;  // uses no psql, and leaves the URLs to the test
 };
 
-// Changes `environment` into the command's, which must not start after an
-// error. Warnings go to stderr.
+// Changes `environment` into the command's. After an error, its PGOPTIONS names
+// the terms, so that a command can begin them itself. Warnings go to stderr.
 Result<void> BeginPostgresTerms(const PostgresStep& step,
                                 config::Environment* environment);
 

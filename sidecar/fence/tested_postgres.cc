@@ -171,7 +171,7 @@ class PostgresStore final : public TestedStore {
                      config::Environment* term) override {
     PostgresStep step;
     step.name_space = name_space;
-    step.must_begin = step.in_test = true;
+    step.in_test = true;
     term->erase(kUserVariable);
     return BeginPostgresTerms(step, term);
   }

@@ -26,7 +26,7 @@ def install(db, *flags):
 
 
 def attempt(db, dev, *flags):
-    words = command(db, dev, "--require-fence", *flags)[1:]
+    words = command(db, dev, *flags)[1:]
     return run(*words, "--", *PRINT_ENVIRONMENT, environment=db.environment)
 
 
@@ -64,7 +64,7 @@ def test_a_nested_lease_keeps_its_accounts_when_the_key_gets_some(accounts, dev,
     of_the_key = term(db, dev)
     old(INSERT)
     outer = [word for word in command(db, dev, *KEY)[1:] if not word.startswith("--fence")]
-    inner = [*command(db, dev), "--require-fence", "--", *PRINT_ENVIRONMENT]
+    inner = [*command(db, dev), "--", *PRINT_ENVIRONMENT]
     printed(run(*outer, "--", *inner, environment=db.environment))
     assert fails(old, INSERT) and not fails(of_the_key, INSERT)
 
@@ -74,7 +74,7 @@ def test_a_schedule_exits_without_its_fence_but_not_without_its_server(
     accounts, dev, sidecar, tmp_path, started
 ):
     db, socket = accounts, sidecar("a", "--group", "shop").control_socket
-    words = ["exec", f"--control-socket={socket}", KEY[1], f"--fence={db.STORE}", "--require-fence"]
+    words = ["exec", f"--control-socket={socket}", KEY[1], f"--fence={db.STORE}"]
     words += ["--schedule=@yearly", "--", "/bin/true"]
     refused = [run(*words, environment=db.environment)]
     install(db)

@@ -12,10 +12,11 @@ import psycopg2  # noqa: E402
 import pytest  # noqa: E402
 from tests.harness.free_port import free_port  # noqa: E402
 from tests.harness.guarded_database import PgBouncer, fence_sql  # noqa: E402
-from tests.harness.process import BINARY, run  # noqa: E402
+from tests.harness.process import BINARY, Process, run  # noqa: E402
 from tests.harness.waiting import eventually  # noqa: E402
 
 INSERT = "INSERT INTO invoice VALUES (1)"
+OWN_TERM = "--no-require-fence"
 STORED = "SELECT generation FROM tenure.lease"
 # Runs its arguments as SQL, and prints the first value of each result.
 PROGRAM = """
@@ -72,15 +73,50 @@ def test_a_stale_holder_runs_nothing(db, fenced):
     assert (done.returncode, done.stdout) == (125, "")
 
 
-def test_a_missing_fence_or_lease_or_server_runs_nothing(db, fenced):
-    results = [(fenced(["echo", "ran"]), "run the SQL of `tenure fence postgres`")]
-    db.fence()
-    results += [
-        (fenced(["echo", "ran"], lease="biling"), "is guarded by lease biling"),
-        (fenced(["echo", "ran"], PGPORT=str(free_port())), "check PGHOST"),
-    ]
-    for done, message in results:
-        assert (done.returncode, done.stdout) == (125, "") and message in done.stderr
+@pytest.mark.parametrize("image", [{}, {"PATH": "/nowhere"}], ids=["psql", "no psql"])
+@pytest.mark.parametrize(
+    "flags",
+    [[], ["--on-acquire=true"], ["--require-fence"], [OWN_TERM]],
+    ids=["default", "hook", "required", "not required"],
+)
+def test_a_command_without_its_term_runs_only_on_request(db, fenced, image, flags):
+    def check(cause, **problem):
+        done = fenced(["/usr/bin/printenv", "PGOPTIONS"], *flags, **image, **problem)
+        assert cause in done.stderr
+        if flags == [OWN_TERM]:
+            assert done.returncode == 0 and "tenure.term=" in done.stdout
+            assert "warning: --fence postgres: the term could not begin" in done.stderr
+        else:
+            assert (done.returncode, done.stdout) == (125, "")
+
+    check("run the SQL of `tenure fence postgres`")
+    db.fence("--mode=shared")
+    check("no fence for this lease", lease="biling")
+    check("check PGHOST", PGPORT=str(free_port()), PGCONNECT_TIMEOUT="1")
+    check("check PGHOST", PGUSER="nobody")
+    check("role reader cannot write", PGUSER="reader")
+    db.begin(2**52)
+    check(f"the store has {2**52}")
+
+
+def test_a_key_of_a_group_without_a_fence_runs_nothing(db, direct):
+    db.fence("--mode=shared")
+    words = *direct, "--group=shop", "--lock=a", "--fence=postgres"
+    for flags in [], ["--schedule=@yearly"]:
+        done = run(*words, *flags, "--", "/bin/echo", "ran", environment=db.environment)
+        assert (done.returncode, done.stdout) == (125, "") and "no fence" in done.stderr
+
+
+def test_a_schedule_that_begins_its_own_terms_starts_without_a_fence(db, direct, tmp_path, started):
+    flags = "--group=shop", "--lock=a", "--fence=postgres", OWN_TERM, "--schedule=@every 1s"
+    job = Process(tmp_path, "job", [*direct, *flags, "--", "/bin/echo", "ran"], db.environment)
+    started.append(job)
+    eventually(lambda: "ran" in job.stdout, what=lambda: job.stderr)
+
+
+def test_tenure_disabled_is_refused_only_with_the_flag(fenced):
+    for flags, code in ([], 0), ([OWN_TERM], 0), (["--require-fence"], 64):
+        assert fenced(["/bin/true"], *flags, TENURE_DISABLED="1").returncode == code
 
 
 def test_an_image_without_psql_begins_the_term(db, fenced, tmp_path):
@@ -102,28 +138,12 @@ def test_an_image_without_psql_begins_the_term(db, fenced, tmp_path):
         {"PGSSLMODE": "no-verify", "PGPASSWORD": "x"},
     ],
 )
-def test_without_psql_a_command_with_its_own_connection_still_runs(db, fenced, tmp_path, variables):
+def test_a_command_can_begin_its_term_on_its_own_connection(db, fenced, tmp_path, variables):
     db.fence()
     own = [f"{name}={value}" for name, value in {**db.environment, "PGSSLMODE": "prefer"}.items()]
     command = [shutil.which("env"), *own, *program("SELECT tenure.begin_terms()", INSERT)]
-    done = fenced(command, PATH=str(tmp_path), **variables)
+    done = fenced(command, OWN_TERM, PATH=str(tmp_path), **variables)
     assert (done.returncode, db.rows()) == (0, [1]) and "warning" in done.stderr
-
-
-@pytest.mark.parametrize("psql", [False, True])
-@pytest.mark.parametrize("problem", [{}, {"PGUSER": "nobody"}], ids=["no fence", "no login"])
-def test_a_command_runs_unfenced_only_with_a_warning(fenced, psql, problem):
-    variables = problem | ({} if psql else {"PATH": "/nowhere"})
-    done = fenced(["/bin/echo", "ran"], "--on-acquire=true", **variables)
-    assert done.stdout == "ran\n" and "--require-fence" in done.stderr
-    done = fenced(["/bin/echo", "ran"], "--on-acquire=true", "--require-fence", **variables)
-    assert (done.returncode, done.stdout) == (125, "")
-
-
-def test_a_command_without_the_variables_gets_a_warning(db, fenced):
-    done = fenced(["/bin/true"], PATH="/nowhere", **dict.fromkeys(db.environment, ""))
-    assert done.returncode == 0 and "--require-fence" in done.stderr
-    assert fenced(["/bin/true"], "--require-fence", TENURE_DISABLED="1").returncode == 64
 
 
 def test_without_psql_exec_waits_for_a_pooler_that_is_starting(db, fenced, started):
@@ -140,7 +160,7 @@ def test_without_psql_exec_waits_for_a_pooler_that_is_starting(db, fenced, start
     assert db.admin(STORED) != [(None,)]
 
 
-@pytest.mark.parametrize("flags", [[], ["--require-fence"]])
+@pytest.mark.parametrize("flags", [[], [OWN_TERM]])
 def test_the_images_psql_connects_where_exec_cannot(db, fenced, tmp_path, flags):
     db.fence()
     (tmp_path / "psql").write_text(f'#!/bin/sh\nexec {shutil.which("psql")} -U app "$@"\n')
@@ -151,9 +171,9 @@ def test_the_images_psql_connects_where_exec_cannot(db, fenced, tmp_path, flags)
 
 def test_a_hook_can_connect_where_psql_alone_cannot(db, fenced):
     db.fence()
-    hook = f"psql -p {db.port} -c 'SELECT tenure.begin_terms()'"
-    command = ["env", f"PGPORT={db.port}", *program(INSERT)]
-    done = fenced(command, "--on-acquire", hook, PGPORT=str(free_port()))
+    hook = f"psql -U app -c 'SELECT tenure.begin_terms()'"
+    command = ["env", "PGUSER=app", *program(INSERT)]
+    done = fenced(command, OWN_TERM, "--on-acquire", hook, PGUSER="nobody")
     assert done.returncode == 0, done.stderr
     assert db.rows() == [1]
 
@@ -162,9 +182,9 @@ def test_a_hook_runs_if_psql_reaches_a_database_without_the_lease(db, fenced):
     db.fence()
     hook = f"psql -d {db.name} -c 'SELECT tenure.begin_terms()'"
     command = ["env", f"PGDATABASE={db.name}", *program(INSERT)]
-    done = fenced(command, "--on-acquire", hook, PGDATABASE="postgres")
+    done = fenced(command, OWN_TERM, "--on-acquire", hook, PGDATABASE="postgres")
     assert done.returncode == 0, done.stderr
-    done = fenced(program(INSERT), "--on-acquire", "true", lease="reports")
+    done = fenced(program(INSERT), OWN_TERM, lease="reports")
     assert done.returncode == 1 and "this writer has no generation" in done.stderr
     assert db.rows() == [1]
 
@@ -207,7 +227,7 @@ def test_a_disabled_lease_does_not_open_the_table(db, fenced):
 
 
 @on_18
-def test_the_login_trigger_begins_the_term_without_the_variables(db, fenced, tmp_path):
+def test_the_login_trigger_begins_the_term_that_exec_cannot(db, fenced, tmp_path):
     db.fence()
     db.fence("--login-trigger", session=db.admin)
     db.fence()  # the owner can still repeat it
@@ -215,7 +235,8 @@ def test_the_login_trigger_begins_the_term_without_the_variables(db, fenced, tmp
     old(f"BEGIN; {INSERT}")
     own = [shutil.which("env"), *(f"{name}={value}" for name, value in db.environment.items())]
     command = [*own, *program(STORED, "SHOW tenure.term", INSERT)]
-    done = fenced(command, PATH=str(tmp_path), **dict.fromkeys(db.environment, ""))
+    nowhere = {"PGHOST": str(tmp_path), "PGCONNECT_TIMEOUT": "1"}
+    done = fenced(command, OWN_TERM, PATH=str(tmp_path), **nowhere)
     assert done.returncode == 0, done.stderr
     stored, term = done.stdout.splitlines()
     assert term.startswith(f"billing/{stored}/")

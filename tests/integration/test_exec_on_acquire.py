@@ -116,12 +116,38 @@ def test_the_command_inherits_no_blocked_or_ignored_signal_from_the_hook(holder,
     assert plain[0] == 0 and ended(gated(holder, *command, flags=["--on-acquire", ":"])) == plain
 
 
+def no_server(folder):
+    return {"PGHOST": str(folder), "PGCONNECT_TIMEOUT": "1"}
+
+
+@pytest.mark.parametrize("store", ["postgres", "mysql"])
+def test_only_no_require_fence_runs_a_command_without_its_term(holder, tmp_path, store):
+    words = "exec", "--control-socket", holder.control_socket, f"--fence={store}"
+    for flags, expected in ([], (125, "")), (["--no-require-fence"], (0, "ran\n")):
+        variables = {"PATH": str(tmp_path), **no_server(tmp_path)}
+        done = run(*words, *flags, "--", "/bin/echo", "ran", environment=variables)
+        assert (done.returncode, done.stdout) == expected and "could not begin" in done.stderr
+
+
+def test_a_stop_signal_during_psql_starts_no_command(holder, tmp_path):
+    (tmp_path / "psql").write_text("#!/bin/sh\nkill -TERM $PPID; exec /bin/sleep 600\n")
+    (tmp_path / "psql").chmod(0o755)
+    done = run(
+        "exec", "--control-socket", holder.control_socket, "--fence=postgres", "--no-require-fence",
+        "--leftover-timeout=1s", "--", "/bin/echo", "ran",
+        environment={"PATH": str(tmp_path), **no_server(tmp_path)},
+    )  # fmt: skip
+    assert done.returncode != 0 and done.stdout == ""
+
+
 def test_with_several_leases_the_steps_run_once_under_all(dev, tmp_path):
     done = run(
         "exec", "--direct", "--kubeconfig", str(dev.kubeconfig), "--absent-lease=take",
+        "--no-require-fence",
         "--lease=b,a", "--fence=postgres", "--on-acquire", 'echo "hook $TENURE_GENERATION_B"', "--",
         "/bin/sh", "-c", 'echo "$TENURE_GENERATION_A $TENURE_GENERATION_B $PGOPTIONS"',
-        environment={"PATH": str(tmp_path), "PGOPTIONS": "-c work_mem=8MB"}, folder=tmp_path,
+        environment={"PATH": str(tmp_path), "PGOPTIONS": "-c work_mem=8MB", **no_server(tmp_path)},
+        folder=tmp_path,
     )  # fmt: skip
     a, b, options = done.stdout.split(" ", 2)
     assert [line for line in done.stderr.splitlines() if line.startswith("hook")] == [f"hook {b}"]
