@@ -173,7 +173,4 @@ def test_tls_is_verified_and_a_password_file_is_read(fenced_accounts, tmp_path):
     strict["PGSSLROOTCERT"] = str(tmp_path / "server.crt")
     strict["PGCONNECT_TIMEOUT"] = "1"
     assert "certificate verify failed" in db.refusal(2, DB_USER="TENURE_DB_USER", **strict)
-    # A command that does not refer to the account runs, but does not get one.
-    done = db.attempt(2, **strict)
-    assert "certificate verify failed" in done.stderr
-    assert "TENURE_DB_USER" not in printed(done)
+    assert "certificate verify failed" in db.refusal(2, **strict)

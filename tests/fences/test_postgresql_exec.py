@@ -171,7 +171,7 @@ def test_the_images_psql_connects_where_exec_cannot(db, fenced, tmp_path, flags)
 
 def test_a_hook_can_connect_where_psql_alone_cannot(db, fenced):
     db.fence()
-    hook = f"psql -U app -c 'SELECT tenure.begin_terms()'"
+    hook = "psql -U app -c 'SELECT tenure.begin_terms()'"
     command = ["env", "PGUSER=app", *program(INSERT)]
     done = fenced(command, OWN_TERM, "--on-acquire", hook, PGUSER="nobody")
     assert done.returncode == 0, done.stderr
