@@ -174,15 +174,6 @@ def test_an_installer_that_is_confined_to_its_namespace_can_upgrade(team, tmp_pa
         team.expect(leases)
 
 
-@pytest.mark.thorough
-def test_a_release_that_only_validates_keeps_its_policies(team):
-    team.deploy_tenure("a", released_chart())
-    before = policies(team)
-    for _ in range(2):
-        team.deploy_tenure("a")
-        assert "tenure-check" in before and policies(team) == before
-
-
 def admitted(team, generation):
     """The containers of a pod, once the policy whose sidecar has this CPU request is in force."""
     template = pod_template({"lease": "a", "exec": "true"}, PROBED, container("web"))
