@@ -237,11 +237,6 @@ paths:
       parameters:
       - *key
       - {name: run, in: query, required: true, description: The run id., schema: {type: string}}
-      - &keep
-        name: Tenure-Keep
-        in: header
-        description: A bound run that does not lapse keeps its key after a loss, until it has ended.
-        schema: {type: string, enum: ['yes']}
       - name: Tenure-Key
         in: header
         description: No variable is part of the key, so it may have any name.
@@ -272,7 +267,6 @@ paths:
       - {name: retryPause, in: query, description: It doubles for each attempt., schema: {type: string, default: 30s}}
       - {name: maxRuntime, in: query, description: 'A duration, or none.', schema: {type: string, default: none}}
       - {name: overdueAfter, in: query, description: By default 1h plus maxRuntime., schema: {type: string}}
-      - *keep
       - *lapse
       - {$ref: '#/components/parameters/bind'}
       responses:

@@ -229,7 +229,9 @@ std::string StateText(const RecordLine& line, const Summary& summary,
     } else if (record->ended) {
       state = kept ? "ended" : "expired";
     }
-    if (record->stalled) state += ", stalled";
+    if (record->stalled && !record->ended) {
+      state += record->shards > 0 ? ", stalled" : ", kept after a loss";
+    }
     if (kept) state += ", kept for " + AgeText(now, until);
   }
   if (line.failing_on.empty()) return state;
@@ -334,6 +336,7 @@ Json RecordJson(Json entry, const RecordLine& line, const Summary& summary,
     entry["failingOn"] = line.failing_on;
     return entry;
   }
+  entry["keptAfterLoss"] = record.stalled && !record.ended;
   entry["ended"] = TimeJson(record.ended);
   entry["keepUntil"] = TimeJson(record.keep_until);
   entry["waiters"] = Json::array();

@@ -73,8 +73,8 @@ const auto kTable = std::to_array<SettingSpec>({
      "proved dead yet. A try then skips its work, although nobody may be doing "
      "it."},
     {kGroup, "keep-lost-locks", 0, &Settings::keep_lost_locks, "", "",
-     "After a lock is lost, as in an API server outage, keep its key busy "
-     "until its caller unlocks or disconnects."},
+     "Has no effect: a lost lock always keeps its key until its caller "
+     "leaves."},
 
     {kTimes, "preset", 0, &Settings::preset, "NAME", "",
      "Lease duration, renew deadline and renew interval together: fast is "
@@ -135,7 +135,8 @@ const auto kTable = std::to_array<SettingSpec>({
      "same work then repeat it."},
     {kTaking, "await-decision", 0, &Settings::await_decision, "", "",
      "For a Job that asks once: start its containers when this pod or a live "
-     "rival holds the lease, and answer 503 instead of 409 until then. "
+     "pod of another Job holds the lease, and answer 503 instead of 409 until "
+     "then. After a 200, keep the lease until the pod ends. "
      "Injection sets it in a Job that has only tenure.dev/lease."},
     {kTaking, "trial-timeout", 0, &Settings::trial_timeout, "DURATION",
      "not set",
@@ -227,9 +228,9 @@ const auto kTable = std::to_array<SettingSpec>({
      "the pod's termination "
      "grace period. 0: no limit."},
     {kEnd, "hand-over-timeout", 0, &Settings::hand_over_timeout, "DURATION", "",
-     "In a handover or pause, tell each open term of a client library to stop, "
-     "and wait this long for it to be left. Commands under tenure exec and "
-     "runs under once() are not interrupted, and have no limit."},
+     "How long a client library's term keeps other pods out after a handover, "
+     "a pause or an outage has told it to stop; also a shard after an outage. "
+     "Commands under tenure exec, locks and runs have no limit."},
     {kEnd, "reader-grace", 0, &Settings::reader_grace, "DURATION",
      "told; 100ms with --embedded",
      "After SIGTERM, keep the lease this long for applications that asked for "

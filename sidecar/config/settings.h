@@ -39,7 +39,7 @@ struct Settings {
   std::int64_t max_shards = 0;  // 0: no limit
   std::int64_t generation_offset = 0;
   bool busy_until_proof = false;
-  bool keep_lost_locks = false;
+  bool keep_lost_locks = true;
 
   // Times; unset: from the preset, or derived.
   std::string preset = "default";
@@ -89,7 +89,7 @@ struct Settings {
 
   // The end.
   Duration drain_timeout = std::chrono::seconds(20);
-  Duration hand_over_timeout = std::chrono::seconds(45);
+  Duration hand_over_timeout = std::chrono::minutes(10);
   std::string reader_grace;  // "": told, or short on an embedded server
 
   // What is reported to Kubernetes. Unset: in a pod, on a real API server.

@@ -133,7 +133,6 @@ server::LocalServerOptions Surface(const SidecarSetup& setup,
         std::chrono::seconds(setup.authority.times.lease_duration_seconds) * 2;
   }
   options.busy_until_proof = settings.busy_until_proof;
-  options.keep_lost_locks = settings.keep_lost_locks;
   options.max_all_connections =
       static_cast<int>(std::min(connections, kMostLocal));
   options.group_connections =

@@ -36,7 +36,7 @@ struct Object {
   std::vector<std::int32_t> failing;  // of a worker: shards, ascending
   std::optional<std::int64_t> generation_offset;
   bool watched = false;      // its owner sees its caller's death
-  bool stalled = false;      // of a shard: it has been draining for a minute
+  bool stalled = false;      // its work goes on, although it has to stop
   bool labelled = true;      // so lists and watches of the group show it
   bool terminating = false;  // deleted, and kept by a finalizer
   bool older = false;        // of a member: it is of 0.2.0 or earlier

@@ -49,7 +49,8 @@ struct Call {
   Duration wait{0};  // max(): forever
   HoldLimits hold;
   Lapse lapse = Lapse::kYes;
-  bool keep = false;         // kLock: it keeps its key after a loss
+  // Its connection shows the caller's death, so it is kept after a loss (S17).
+  bool bound = false;
   bool watched = false;      // kLock: the sidecar sees the caller's death
   int code = 0;              // kUnlock and kResult: the work's exit code
   bool caller_gone = false;  // kUnlock: so a worker's shards have stopped, too

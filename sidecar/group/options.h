@@ -36,7 +36,8 @@ struct Options {
   Duration rebalance_delay = std::chrono::seconds(30);
   Duration drain_timeout = std::chrono::seconds(20);  // of a shard
   Duration move_timeout = Duration::max();  // of one that moves for balance
-  std::int32_t max_shards = 0;              // in this pod; 0: no limit
+  Duration keep_timeout = std::chrono::minutes(10);  // of lost shards
+  std::int32_t max_shards = 0;                       // in this pod; 0: no limit
 };
 
 }  // namespace tenure::group

@@ -103,10 +103,6 @@ void GrantExchange::Acquire(Call call) {
       channel_->TakeDescriptor(), grant_, Source());
   call.grant.watched = contained || bind_;
   call.grant.busy_until_proof |= context_->composer->options().busy_until_proof;
-  if (route_ == Route::kLock) {
-    // Only a connection shows that a caller which never unlocks has died.
-    call.grant.keep = bind_ && context_->composer->options().keep_lost_locks;
-  }
   if (IsRun()) {
     const std::string lease =
         route_ == Route::kOnce

@@ -28,7 +28,6 @@ struct GrantParameters {
   group::HoldLimits hold;
   Duration wait{0};  // max(): forever
   bool bind = false;
-  bool keep = false;          // a bound run keeps its key after a loss
   bool constant_key = false;  // no variable is part of the key
   bool watched = false;       // it is bound, or its container is watched
   // Of a bound term or run, by the header Tenure-Lapse.

@@ -150,7 +150,7 @@ void GroupGrants::Acquire(const std::string& grant, const Call& call,
   asked.run = call.grant.run;
   asked.watched = call.route != Route::kJoin && call.grant.watched;
   asked.job = call.grant.job;
-  asked.keep = call.grant.keep;
+  asked.bound = call.grant.bind;
   if (asked.run.empty() && asked.job == nullptr) {
     return Submit(std::move(asked), std::move(done),
                   call.grant.busy_until_proof);

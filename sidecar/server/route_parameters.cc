@@ -271,7 +271,6 @@ Reading ReadLapseHeader(const ParameterSource& source, Call* call) {
 }
 
 Reading ReadRunHeaders(const ParameterSource& source, Call* call) {
-  call->grant.keep = HeaderIs(source, "tenure-keep", "yes");
   call->grant.constant_key = HeaderIs(source, "tenure-key", "constant");
   return {};
 }

@@ -177,8 +177,8 @@ class MemberRun {
       if ((choice & 8U) != 0) call.key = call.grant;
       if ((choice & 128U) != 0) {
         call.run = (choice & 16U) != 0 ? "r1" : "r2";
-        call.keep = (choice & 32U) != 0;
-        if (call.keep) {
+        call.bound = (choice & 32U) != 0;
+        if (call.bound) {
           call.lapse = group::Lapse::kNo;
           keepers_.push_back(call.grant);
         }

@@ -81,7 +81,7 @@ void Locker::Lock(const Job& job) {
   call.wait = job.wait;
   call.hold = job.hold;
   call.run = job.run;
-  call.keep = bound_ = job.keeps_key;
+  call.bound = bound_ = job.keeps_key;
   if (job.keeps_key && !job.run.empty()) call.lapse = group::Lapse::kNo;
   fails_ = job.fails;
   ignores_loss_ = job.ignores_loss;
@@ -128,12 +128,9 @@ void Locker::Work(TrueTime until) {
           return thread_.In(kAskAgain, [this, until] { Work(until); });
         }
         if (reply.outcome == Outcome::kOk) return Work(until);
-        cluster_->checker.Count("lockLost");
-        lost_ = true;
+        if (!std::exchange(lost_, true)) cluster_->checker.Count("lockLost");
         if (ignores_loss_) {
-          return thread_.In(
-              std::max<Duration>(until - cluster_->queue.now(), 0s),
-              [this] { Work(0s); });
+          return thread_.In(1s, [this, until] { Work(until); });
         }
         // A slow application uses the time that it was given before.
         thread_.In(cluster_->chance.LongTail(1s, 16s), [this] { Work(0s); });

@@ -55,7 +55,7 @@ class Scene {
     call.grant = "once-" + key + sidecar->identity();
     call.wait = wait;
     call.lapse = group::Lapse::kNo;
-    call.keep = call.watched = true;
+    call.bound = call.watched = true;
     return Submit(sidecar, call);
   }
   group::Reply CompleteRun(Sidecar* sidecar, const group::Reply& started) {

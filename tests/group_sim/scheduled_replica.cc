@@ -134,7 +134,7 @@ void ScheduledReplica::Ask() {
   call.job = habits_.spec;
   call.wait = Duration::max();
   call.lapse = habits_.bound ? group::Lapse::kNo : group::Lapse::kYes;
-  call.keep = call.watched = habits_.bound;
+  call.bound = call.watched = habits_.bound;
   sidecar_->Submit(call, &thread_, [this](const group::Reply& reply) {
     if (stopping_) return;
     if (reply.outcome == group::Reply::Outcome::kOk) return Begin(reply);

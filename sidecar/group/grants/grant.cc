@@ -15,6 +15,7 @@ Grant::Grant(Grants* grants, std::string name, const Call& call)
       context_(grants->context()),
       call_(WaitingCall(call, context_->now)),
       lapse_(call.lapse),
+      bound_(call.bound),
       name_(std::move(name)),
       has_caller_(true),
       watched_(call.watched) {
@@ -145,13 +146,15 @@ void Grant::Advance() {
   }
   if (state_ == State::kWaiting) return;
   AnswerQueries();
-  if (!Lapses()) return;
-  const Duration silence = grants_->ownership()->LongestPromise();
-  const Time lapses_at =
-      last_reply() + (GROUP_CANARY(kLapsesEarly) ? silence / 4 : silence);
-  if (context_->now < lapses_at) return WakeAt(lapses_at);
-  Lose("its application has not asked about it for a lease duration");
+  if (const Time at = LapsesAt(); context_->now < at) return WakeAt(at);
+  Lose("its application has stopped asking about it");
   OnLapsed();
+}
+
+Time Grant::LapsesAt() const {
+  if (lapse_ == Lapse::kNo && (bound_ || lost_ == nullptr)) return kNever;
+  const Duration silence = grants_->ownership()->LongestPromise();
+  return LastHeard() + (GROUP_CANARY(kLapsesEarly) ? silence / 4 : silence);
 }
 
 void Grant::Query(const Call& call) {
@@ -172,6 +175,10 @@ void Grant::AnswerQueries() {
   const bool news = news_;
   std::erase_if(queries_, [&](const PendingQuery& query) {
     const bool early = news && query.verb == NewsVerb();
+    if (bound_ && !timed_out_ &&
+        (lost_ != nullptr || !context_->MemberIsHeld())) {
+      refused_at_ = context_->now;
+    }
     if (lost_ != nullptr) {
       context_->Respond(query.call, Reply::Outcome::kLost,
                         std::string("the grant has ended: ") + lost_);

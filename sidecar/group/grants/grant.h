@@ -10,6 +10,7 @@
 #ifndef TENURE_GROUP_GRANTS_GRANT_H_
 #define TENURE_GROUP_GRANTS_GRANT_H_
 
+#include <algorithm>
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -85,6 +86,11 @@ class Grant {
   void SetError(StoreError failure);
   // Makes no further promise. The record stays while the caller may work.
   virtual void Lose(const char* why);
+  // The same for work that may hang, whose queries must not keep the record.
+  void TimeOut(const char* why) {
+    timed_out_ = true;
+    Lose(why);
+  }
   // REQUIRES: no caller relies on it; see Ownership::Free.
   virtual void End();
 
@@ -122,10 +128,10 @@ class Grant {
   }
   // Wakes the parts that follow this grant.
   virtual void Changed();
-  // Whether it ends after its caller has been silent for W (S17).
-  virtual bool Lapses() const {
-    return lapse_ != Lapse::kNo || lost_ != nullptr;
-  }
+  // When it ends, unless its caller is heard of again (S17).
+  virtual Time LapsesAt() const;
+  // A bound caller also shows that it is alive by a query that gets no time.
+  Time LastHeard() const { return std::max(last_reply(), refused_at_); }
   virtual void OnLapsed() { End(); }
   // The verb of the queries that `news_` answers early.
   virtual Call::Verb NewsVerb() const { return Call::Verb::kQuery; }
@@ -146,7 +152,9 @@ class Grant {
   std::optional<WaitingCall> call_;  // until it has its reply
   Time silent_since_{0};             // counts until the first promise
   Lapse lapse_ = Lapse::kYes;
-  bool news_ = false;  // its facts have changed since the last reply
+  const bool bound_ = false;
+  Time refused_at_{0};  // its last query that got no time, if it is bound
+  bool news_ = false;   // its facts have changed since the last reply
 
  private:
   struct PendingQuery {
@@ -165,6 +173,7 @@ class Grant {
   State state_ = State::kWaiting;
   const Award* award_ = nullptr;
   const char* lost_ = nullptr;
+  bool timed_out_ = false;
   std::vector<PendingQuery> queries_;
 };
 

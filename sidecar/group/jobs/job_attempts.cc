@@ -76,7 +76,7 @@ Time Jobs::FollowAttempt(JobGrant* grant, Job* job) {
     if (limit == kNever) return WarnIfLong(job);
     if (context_->now < limit) return limit;
     attempt.overran = true;
-    grant->Lose("it ran longer than its maximum runtime");
+    grant->TimeOut("it ran longer than its maximum runtime");
   }
   return kNever;
 }

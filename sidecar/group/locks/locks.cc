@@ -9,6 +9,8 @@ namespace tenure::group {
 namespace {
 
 constexpr Duration kWarnIfKeptFor = std::chrono::minutes(1);
+// A silent caller that is still connected may only have a busy event loop.
+constexpr Duration kLongestBusy = std::chrono::minutes(10);
 
 }  // namespace
 
@@ -35,7 +37,6 @@ void Locks::ChangeHold(const Call& call) {
 
 LockGrant::LockGrant(Grants* grants, Locks* locks, const Call& call)
     : Grant(grants, grants->context()->names.Lock(call.key), call),
-      keep_(call.keep),
       locks_(locks),
       hold_(call.hold) {}
 
@@ -75,13 +76,20 @@ void LockGrant::Lose(const char* why) {
   // Otherwise the grant may be destroyed.
   const bool worked = state() == State::kHeld && lost() == nullptr;
   Grant::Lose(why);
-  if (worked && KeepsKey()) BeginKeepingKey();
+  if (worked && bound_) BeginKeepingKey();
 }
 
-// While the member is not held, even a caller that asks gets no promise, so the
-// lapse does not show that it is silent.
-void LockGrant::OnLapsed() {
-  if (!KeepsKey() || context_->MemberIsHeld()) End();
+// A lock with `holdAtMost` has its own limit, which its hold enforces.
+Time LockGrant::LapsesAt() const {
+  const Time usual = Grant::LapsesAt();
+  if (!bound_ || locks_->holds().Of(name()).at_most != WallTime{}) return usual;
+  return std::max(usual, LastHeard() + kLongestBusy);
+}
+
+// Most callers have left when the member can write again.
+bool LockGrant::IsStalled() const {
+  return bound_ && lost() != nullptr && state() == State::kHeld &&
+         context_->MemberIsHeld();
 }
 
 void LockGrant::Advance() {

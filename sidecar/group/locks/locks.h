@@ -43,6 +43,7 @@ class LockGrant : public Grant {
   std::int64_t* Gauge() const override;
   void Lose(const char* why) override;
   void Advance() override;
+  bool IsStalled() const override;
   virtual bool MayChangeHold() const {
     return state() == State::kHeld && lost() == nullptr;
   }
@@ -50,18 +51,12 @@ class LockGrant : public Grant {
  protected:
   void OnAwarded(const Object& sent, const Object& record) override;
   virtual void OnLocked() { Confirm(); }
-  // S17: its record stays after a loss, until its work has ended. Until it is
-  // lost, a plain lock lapses as any other.
-  virtual bool KeepsKey() const { return keep_ && lost() != nullptr; }
-  bool Lapses() const override { return !KeepsKey() && Grant::Lapses(); }
-  void OnLapsed() override;
+  Time LapsesAt() const override;
 
   // O6: these waits have no limit, so they must not be silent.
   void BeginKeepingKey();
   void FollowKeptKey();
   virtual void WarnOfKeptKey();
-
-  const bool keep_;
 
  private:
   Locks* const locks_;

@@ -45,6 +45,8 @@ class RunGrant : public LockGrant {
  protected:
   void OnLocked() override { SetState(State::kVerifying); }
   void Changed() override;
+  // A run chooses by itself whether it lapses.
+  Time LapsesAt() const override { return Grant::LapsesAt(); }
   void OnLapsed() override;
   // Whether it keeps its lock, without a limit, until its result is stored.
   virtual bool AwaitsStorage() const { return KeepsKey(); }
@@ -54,7 +56,7 @@ class RunGrant : public LockGrant {
   std::string run_;  // its id
 
  private:
-  bool KeepsKey() const override { return keep_ && lapse_ == Lapse::kNo; }
+  bool KeepsKey() const { return bound_ && lapse_ == Lapse::kNo; }
   void BeginRecording(std::uint64_t call, int code);
   void AwaitRecording();
   void RepeatUnlock(std::uint64_t call);

@@ -91,14 +91,24 @@ void WorkerGrant::OnShardChanged() {
 
 void WorkerGrant::Lose(const char* why) {
   const auto shards = shards_;
+  if (bound_ && award() != nullptr && state() != State::kVerifying &&
+      lost() == nullptr) {
+    keep_until_ = After(context_->now, context_->options.keep_timeout);
+    if (state() == State::kHeld) GiveUpRecord();
+  }
   Grant::Lose(why);
   for (const auto& [number, shard] : shards) shard->Lose(why);  // S19
+}
+
+Time WorkerGrant::LapsesAt() const {
+  return std::min(Grant::LapsesAt(), keep_until_);
 }
 
 void WorkerGrant::End() {
   // The caller may still rely on a shard, so each lapses by itself.
   for (const auto& [number, shard] : std::exchange(shards_, {})) {
     shard->worker_ = nullptr;
+    shard->Changed();
     shard->Lose("its worker has ended");
   }
   Grant::End();
@@ -124,13 +134,18 @@ void WorkerGrant::OnShutdown() {
   Grant::OnShutdown();
 }
 
-// Without its record, other workers take the shards as they become free.
 void WorkerGrant::Leave() {
-  if (std::exchange(facts_.draining, true)) return;
-  news_ = true;
+  if (state() == State::kLeaving) return;
+  facts_.draining = news_ = true;
+  GiveUpRecord();
+  for (const auto& [number, shard] : std::map(shards_)) shard->Drain();
+}
+
+// Without its record, other workers take the shards as they become free, and
+// this pod can join again.
+void WorkerGrant::GiveUpRecord() {
   grants_->ownership()->Detach(id());
   SetState(State::kLeaving);
-  for (const auto& [number, shard] : std::map(shards_)) shard->Drain();
 }
 
 void WorkerGrant::Advance() {
@@ -202,8 +217,19 @@ void ShardGrant::Changed() {
 }
 
 void ShardGrant::Lose(const char* why) {
-  stalls_at_ = kNever;
+  if (lost() == nullptr) {
+    const bool kept = worker_ != nullptr && worker_->bound_;
+    stalls_at_ = kept && !stalled_ ? context_->now + kLongDrain : kNever;
+  }
   Grant::Lose(why);
+}
+
+// S17: the work of a lost worker may go on for as long as that worker asks.
+Time ShardGrant::LapsesAt() const {
+  const Time own = Grant::LapsesAt();
+  if (worker_ == nullptr || !award()->promised_at) return own;
+  return std::max(
+      own, worker_->refused_at_ + grants_->ownership()->LongestPromise());
 }
 
 void ShardGrant::End() {
@@ -222,7 +248,9 @@ void ShardGrant::Advance() {
     context_->Wake(Topic::kRecord, name());
     context_->Warn(
         "A shard has been draining for a minute", name(),
-        "it moves when its work returns; --move-timeout sets a limit");
+        std::string("it moves when its work returns; ") +
+            (lost() == nullptr ? "--move-timeout" : "--hand-over-timeout") +
+            " sets a limit");
   }
   WakeAt(stalls_at_);
   Grant::Advance();

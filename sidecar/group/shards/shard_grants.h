@@ -46,14 +46,17 @@ class WorkerGrant final : public Grant {
 
   void OnAwarded(const Object& sent, const Object& record) override;
   void Changed() override;
+  Time LapsesAt() const override;
   Call::Verb NewsVerb() const override { return Call::Verb::kShards; }
   void GiveTime(std::uint64_t call, Call::Verb verb) override;
   void OnShardChanged();
   void Leave();
+  void GiveUpRecord();
 
   bool* const had_worker_;
   bool spare_ = false;
   std::uint64_t after_list_ = 0;
+  Time keep_until_ = kNever;  // its shards, after a loss
   std::map<std::int32_t, ShardGrant*> shards_;
 };
 
@@ -81,6 +84,7 @@ class ShardGrant final : public Grant {
   friend class WorkerGrant;
 
   void Changed() override;
+  Time LapsesAt() const override;
   void Stop(Duration timeout, const char* why_lost);
   bool MayGetTime() const;
 

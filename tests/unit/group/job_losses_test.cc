@@ -96,5 +96,21 @@ TEST_F(ScheduledJob, AQueuedReadIsDroppedWithItsDeclaration) {
   EXPECT_THAT(TakeSent(), IsEmpty());
 }
 
+TEST_F(ScheduledJob, ThatLapsesIsKeptAfterALossUntilItsMaximumRuntime) {
+  lapse_ = Lapse::kYes;
+  bound_ = true;
+  spec_.max_runtime = 5min;
+  Begin();
+  BeginNewTerm();
+  for (Duration ran = 0s; ran < 5min + 30s; ran += 5s) {
+    if (ran <= 5min) {
+      ASSERT_TRUE(Has("g.lock.a"));
+    }
+    EXPECT_EQ(Query("1").value().outcome, Outcome::kLost);
+    Pass(5s);
+  }
+  EXPECT_FALSE(Has("g.lock.a"));
+}
+
 }  // namespace
 }  // namespace tenure::group

@@ -34,6 +34,7 @@ class ScheduledJob : public testing::Test, public MemberScene {
     call.wait = kForever;
     call.lapse = lapse_;
     call.confirms = confirms_;
+    call.bound = bound_;
     return Submit(call);
   }
   const Pending& Begin() {
@@ -63,6 +64,7 @@ class ScheduledJob : public testing::Test, public MemberScene {
   cron::JobSpec spec_;
   Lapse lapse_ = Lapse::kNo;
   bool confirms_ = false;
+  bool bound_ = false;
 };
 
 }  // namespace tenure::group

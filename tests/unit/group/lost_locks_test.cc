@@ -1,4 +1,4 @@
-// Locks that keep their key after a loss: S17.
+// Locks and shards that stay taken after a loss: S17.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
@@ -15,7 +15,7 @@ class S17KeptLock : public testing::Test, public MemberScene {
     call.verb = Call::Verb::kLock;
     call.grant = "1";
     call.key = "a";
-    call.keep = true;
+    call.bound = true;
     Submit(call);
   }
 };
@@ -23,11 +23,13 @@ class S17KeptLock : public testing::Test, public MemberScene {
 TEST_F(S17KeptLock, SignalsItsLossAndStaysUntilItIsUnlocked) {
   BeginNewTerm();
   const Pending& next = Lock("2", "a", kForever);
-  EXPECT_EQ(Query("1").value().outcome, Outcome::kLost);
   TakeNotices();
-  Pass(1h);
+  for (int i = 0; i < 12; ++i) {
+    Pass(5min);
+    EXPECT_EQ(Query("1").value().outcome, Outcome::kLost);
+  }
   EXPECT_FALSE(next.has_value());
-  EXPECT_EQ(Query("1").value().outcome, Outcome::kLost);
+  EXPECT_TRUE(server.objects.at("g.lock.a").stalled);
   EXPECT_THAT(
       TakeNotices(),
       testing::Contains("warning: A lost lock has kept its key for a minute"));
@@ -35,21 +37,58 @@ TEST_F(S17KeptLock, SignalsItsLossAndStaysUntilItIsUnlocked) {
   EXPECT_EQ(next.value().outcome, Outcome::kOk);
 }
 
-TEST_F(S17KeptLock, LapsesIfItsCallerIsSilentWhileItIsIntact) {
-  Pass(kW);
+TEST_F(S17KeptLock, SurvivesABusyCallerAndLapsesAfterTenSilentMinutes) {
+  Pass(9min);
+  EXPECT_EQ(Query("1").value().outcome, Outcome::kOk);
+  EXPECT_FALSE(server.objects.at("g.lock.a").stalled);
+  Pass(10min - 1s);
+  EXPECT_TRUE(Has("g.lock.a"));
+  Pass(1s);
   EXPECT_FALSE(Has("g.lock.a"));
 }
 
-TEST_F(S17KeptLock, StaysIfItLapsesWhileTheMemberIsUncertain) {
-  Pass(3s);
-  renews = false;
-  Pass(kW - 3s);
-  ASSERT_TRUE(stats().in_term);
-  EXPECT_EQ(Query("1").value().outcome, Outcome::kLost);
-  renews = true;
-  Renew();
-  Pass(1min);
-  EXPECT_TRUE(Has("g.lock.a"));
+TEST_F(S17KeptLock, AlsoLapsesAfterItsLoss) {
+  BeginNewTerm();
+  Pass(10min);
+  EXPECT_FALSE(Has("g.lock.a"));
+}
+
+TEST_F(S17KeptLock, OfASilentCallerEndsWithItsHoldAtMost) {
+  Call call;
+  call.verb = Call::Verb::kLock;
+  call.grant = "2";
+  call.key = "b";
+  call.bound = true;
+  call.hold.at_most = 1min;
+  Submit(call);
+  Pass(59s);
+  EXPECT_TRUE(Has("g.lock.b"));
+  Pass(2s);
+  EXPECT_FALSE(Has("g.lock.b"));
+}
+
+TEST(S17KeptShard, StaysWhileItsLostWorkerAsksAndAtMostTenMinutes) {
+  MemberScene scene;
+  Call join;
+  join.verb = Call::Verb::kJoin;
+  join.grant = "w";
+  join.shards = 2;
+  join.bound = true;
+  scene.Submit(join);
+  const auto shards = scene.QueryShards("w").value().shards;
+  scene.BeginNewTerm();
+  EXPECT_FALSE(scene.Has("g.worker.me"));
+  scene.Unlock(shards.at(1).grant);
+  EXPECT_FALSE(scene.Has("g.shard.1"));
+  for (int i = 0; i < 59; ++i) {
+    scene.Pass(10s);
+    EXPECT_EQ(scene.QueryShards("w").value().outcome, Outcome::kLost);
+  }
+  EXPECT_TRUE(scene.server.objects.at("g.shard.0").stalled);
+  scene.Join("next", 2);
+  EXPECT_EQ(scene.QueryShards("next").value().shards.size(), 1U);
+  scene.Pass(11s);
+  EXPECT_EQ(scene.QueryShards("next").value().shards.size(), 2U);
 }
 
 }  // namespace

@@ -25,7 +25,7 @@ class S22LostRun : public RunScene {
   void Start(const std::string& grant, const std::string& key, Lapse lapse) {
     Call call = RunCall(grant, "r1", key);
     call.lapse = lapse;
-    call.keep = true;
+    call.bound = true;
     Submit(call);
   }
   void ExpectLostAttempt(const Pending& reply) {

@@ -196,16 +196,14 @@ TEST(GroupRoutes, BusyUntilProofAppliesToEveryLockButToNoRun) {
   EXPECT_EQ(TryDuringProof(&scene, "once?key=a&run=r"), "503 uncertain;");
 }
 
-TEST(GroupRoutes, OnlyABoundLockIsKeptAndOnlyWithTheSetting) {
-  for (const bool setting : {false, true}) {
-    LocalServerOptions options = InGroup();
-    options.keep_lost_locks = setting;
-    GrantScene scene(options);
-    scene.headers.AddCustomField("Tenure-Keep", "yes");  // only for runs
-    scene.Ask("lock?key=a&bind=true");
-    EXPECT_EQ(scene.GroupReplies(Granted()).keep, setting);
-    scene.Ask("lock?key=b");
-    EXPECT_FALSE(scene.GroupReplies(Granted()).keep);
+TEST(GroupRoutes, OnlyABoundGrantIsKept) {
+  for (const std::string route :
+       {"lock?key=a", "once?key=a&run=r", "join?shards=2"}) {
+    GrantScene scene(InGroup());
+    scene.Ask(route + "&bind=true");
+    EXPECT_TRUE(scene.GroupReplies(Granted()).bound) << route;
+    scene.Ask(route);
+    EXPECT_FALSE(scene.GroupReplies(Granted()).bound) << route;
   }
 }
 

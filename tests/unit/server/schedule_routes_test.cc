@@ -57,12 +57,11 @@ TEST_F(ScheduleRoutes, ACallerDeclaresItsJobAndWaitsWithoutLimit) {
 
 TEST_F(ScheduleRoutes, TheHeadersOfARunByKeyApply) {
   scene_.headers.AddCustomField("Tenure-Lapse", "yes");
-  scene_.headers.AddCustomField("Tenure-Keep", "yes");
   scene_.Ask(hourly_ + "&bind=true");
   const group::Call call = scene_.GroupReplies(Firing());
   EXPECT_EQ(call.lapse, group::Lapse::kYes);
   EXPECT_TRUE(call.confirms);
-  EXPECT_TRUE(call.keep);
+  EXPECT_TRUE(call.bound);
 }
 
 TEST_F(ScheduleRoutes, AGrantNamesItsFiringAndTheLastSuccessIfThereIsOne) {
