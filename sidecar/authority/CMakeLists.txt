@@ -2,7 +2,8 @@ tenure_library(authority
   SOURCES kernel/certainty.cc kernel/generation.cc kernel/lease_kernel.cc kernel/lease_record.cc
           kernel/observation.cc kernel/own_writes.cc kernel/promised_validity.cc
           kernel/silence.cc kernel/timing.cc kernel/work_registry.cc
-          policy/demand.cc policy/diagnostics.cc policy/lease_queue.cc policy/notes.cc
+          policy/demand.cc policy/diagnostics.cc policy/holder_return.cc
+          policy/lease_queue.cc policy/notes.cc
           policy/pacer.cc policy/policies.cc policy/queue_text.cc
           policy/regular_use.cc policy/revisions_text.cc policy/run_recorder.cc policy/trials.cc
           policy/turns.cc policy/warnings.cc policy/watch_health.cc policy/watch_policy.cc

@@ -5,7 +5,10 @@
 namespace tenure {
 
 void ApplicationInputs::On(const Asked& input) {
-  if (!kernel_.OnAsked(input)) policies_.turns.demand().OnPoll(input.last);
+  if (kernel_.OnAsked(input)) return;
+  Demand& demand = policies_.turns.demand();
+  demand.OnPoll(input.last);
+  if (kernel_.holding() && input.validity > Duration{0}) demand.OnToldHeld();
 }
 
 void ApplicationInputs::On(const Urgent&) {
@@ -112,6 +115,7 @@ Result<void> ApplicationInputs::On(const ClientTerm& input) {
                                           " has ended or is being given up");
   }
   kernel_.OpenClientTerm(input.generation, input.id);
+  policies_.turns.OnClientEntered(input);
   return {};
 }
 

@@ -54,6 +54,8 @@ struct AuthorityOptions {
   // The application starts only once the lease is decided, so it cannot have
   // polled yet. It gets a free lease as soon as one that has.
   bool await_decision = false;
+  // The Job of such a pod, whose other pods must not skip for it; or "".
+  std::string job;
   // Before SIGTERM's release: how long after its last question an application
   // may still rely on the answer. max(): as long as the answer itself said.
   Duration reader_grace = Duration::max();

@@ -41,6 +41,9 @@ struct AuthoritySnapshot : CertaintyGrounds {
   bool clients_must_stop = false;  // the release waits only for open terms
   // Ids of runs that are to happen once; at most WorkRegistry::kMaxRuns.
   std::vector<std::string> runs_under_way;
+  // No other pod is known to have held the lease since this sidecar's term with
+  // this generation began; 0: there is no such term.
+  std::int64_t ours_since = 0;
   RevisionSnapshot revision;
 
   // What was observed of the record; holder empty: nobody. holder_generation 0:
@@ -48,7 +51,9 @@ struct AuthoritySnapshot : CertaintyGrounds {
   std::string holder;
   std::int64_t holder_generation = 0;
   Instant holder_alive_at;  // when it was last seen to renew; Instant{}: never
-  bool saw_holder_write = false;         // see Observation::SawHolderWrite
+  bool saw_holder_write = false;   // see Observation::SawHolderWrite
+  bool holder_of_own_job = false;  // see policy/job_mark.h
+  bool holder_stuck = false;
   std::optional<WallTime> holder_since;  // by its own clock; for people only
   std::string paused;  // the operator's reason; "": not paused
   RunLog runs;

@@ -9,6 +9,7 @@
 
 #include "sidecar/authority/application_inputs.h"
 #include "sidecar/authority/kernel/lease_kernel.h"
+#include "sidecar/authority/policy/job_mark.h"
 #include "sidecar/authority/policy/policies.h"
 #include "sidecar/authority/server_inputs.h"
 
@@ -41,8 +42,7 @@ void LeaseAuthority::State::PassTime(const Moment& now, bool tick) {
   const Duration late = LongestElapsed(due.from, now.instant) - due.after;
   policies.OnEffects(kernel.PassTime(now, late > kStall));
   if (tick && late >= Duration{0}) policies.pacer.OnLateTick(late);
-  if (policies.turns.WaitsForHolder(now.instant))
-    policies.pacer.LetHolderRetry();
+  policies.holder_return.PassTime();
   policies.watch.PassTime();
 }
 
@@ -109,6 +109,11 @@ std::optional<Request> LeaseAuthority::State::Send(RequestKind kind,
     return std::nullopt;
   }
   LeaseWrite& write = request->write;
+  if (!write.holder.empty()) {
+    write.activity +=
+        JobMark(kernel.options().job,
+                policies.turns.demand().IsStuck(kernel.now().instant));
+  }
   write.revisions = IsNote(kind) ? policies.notes.Revisions(kind)
                                  : policies.trials.ForWrite(
                                        kind, write.generation.value_or(0));
@@ -178,6 +183,7 @@ AuthoritySnapshot LeaseAuthority::Snapshot() const {
   snapshot.work_running = kernel.work().running();
   snapshot.clients_must_stop = policies.turns.ClientsMustStop();
   snapshot.runs_under_way = kernel.work().Runs();
+  snapshot.ours_since = policies.holder_return.ours_since();
   snapshot.revision = policies.trials.Describe();
   // A caller that only tries must not give up for a holder that is proved dead.
   if (!seen.ProvedByNote()) {
@@ -186,6 +192,8 @@ AuthoritySnapshot LeaseAuthority::Snapshot() const {
   }
   snapshot.holder_alive_at = seen.holder_alive_at();
   snapshot.saw_holder_write = seen.SawHolderWrite();
+  snapshot.holder_of_own_job = HolderIsOfJob(record, kernel.options().job);
+  snapshot.holder_stuck = HolderIsStuck(record);
   snapshot.holder_since = record.acquire_time;
   snapshot.paused = record.paused;
   snapshot.runs = policies.runs.Recorded();

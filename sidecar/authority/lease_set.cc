@@ -33,6 +33,10 @@ void DecideAny(const std::vector<LeaseSetMember>& members, std::size_t start,
   for (std::size_t i = 0; i < count && chosen == count; ++i) {
     if (members[i].engaged) chosen = i;
   }
+  // Work may still run in a slot that an outage has taken.
+  for (std::size_t i = 0; i < count && chosen == count; ++i) {
+    if (members[i].still_ours) chosen = i;
+  }
   for (std::size_t i = 0; i < count && chosen == count; ++i) {
     const std::size_t slot = (start + i) % count;
     if (members[slot].takeable) chosen = slot;

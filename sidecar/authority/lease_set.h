@@ -19,9 +19,10 @@ namespace tenure {
 enum class LeaseSetPolicy { kAll, kAny };
 
 struct LeaseSetMember {
-  bool held = false;      // in a term that has not ended
-  bool engaged = false;   // held, or an acquisition is in flight or unknown
-  bool takeable = false;  // could be acquired now
+  bool held = false;        // in a term that has not ended
+  bool engaged = false;     // held, or an acquisition is in flight or unknown
+  bool takeable = false;    // could be acquired now
+  bool still_ours = false;  // no other pod has held it since our term
 };
 
 struct LeaseSetDecision {

@@ -6,7 +6,7 @@ void ServerInputs::On(const RequestDone& input) {
   if (!kernel_.in_flight() || kernel_.in_flight()->id != input.id) return;
   Pacer& pacer = policies_.pacer;
   const Response response = pacer.OnResponse(input);
-  policies_.turns.OnResponse(response);
+  policies_.holder_return.OnResponse(response);
   policies_.diagnostics.OnResponse(
       response, policies_.turns.WaitsForHolder(kernel_.now().instant));
   if (response.Is(RequestKind::kRead) && input.result)

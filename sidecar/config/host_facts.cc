@@ -46,6 +46,7 @@ HostFacts ReadHostFacts(const Environment& environment) {
   if (facts.revision.empty()) {
     facts.revision = Variable(environment, "CONTROLLER_REVISION_HASH");
   }
+  if (environment.contains("JOB_NAME")) facts.job = environment.at("JOB_NAME");
   facts.runtime_directory = Variable(environment, "XDG_RUNTIME_DIR");
   facts.state_directory = Variable(environment, "XDG_STATE_HOME");
   const std::string home = Variable(environment, "HOME");

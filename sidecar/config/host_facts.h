@@ -4,6 +4,7 @@
 #ifndef TENURE_CONFIG_HOST_FACTS_H_
 #define TENURE_CONFIG_HOST_FACTS_H_
 
+#include <optional>
 #include <string>
 
 #include "sidecar/config/load_settings.h"
@@ -21,6 +22,8 @@ struct HostFacts {
   HostNetwork host_network = HostNetwork::kUnknown;
   // POD_TEMPLATE_HASH or CONTROLLER_REVISION_HASH, from the pod's labels.
   std::string revision;
+  // JOB_NAME, which injection sets. It is empty in a pod without a Job.
+  std::optional<std::string> job;
   std::string runtime_directory;  // XDG_RUNTIME_DIR
   // XDG_STATE_HOME, or what it is by default: only its owner writes there.
   std::string state_directory;

@@ -30,6 +30,15 @@
 namespace tenure::config {
 namespace {
 
+// For a sidecar without JOB_NAME. Kubernetes names a Job's pod after the Job,
+// and appends five of these characters.
+std::string JobOfPod(const std::string& pod) {
+  const std::size_t dash = pod.find_last_not_of("bcdfghjklmnpqrstvwxz2456789");
+  const bool generated =
+      dash != std::string::npos && pod[dash] == '-' && pod.size() - dash == 6;
+  return generated ? pod.substr(0, dash) : "";
+}
+
 constexpr char kEmbeddedLease[] = "demo";
 constexpr std::size_t kMaxSocketPath = 107;  // sun_path less its ending zero
 constexpr std::size_t kMaxIdentityPart = 253;
@@ -273,6 +282,9 @@ class SetupBuilder {
     }
     CheckIdentityPart("pod-name", s.pod_name);
     CheckIdentityPart("pod-uid", s.pod_uid);
+    if (s.await_decision) {
+      setup_.authority.job = host_.job.value_or(JobOfPod(s.pod_name));
+    }
   }
 
   void CheckIdentityPart(const char* flag, const std::string& text) {

@@ -288,6 +288,8 @@ void Driver::Arrange() {
     member.held = lane->snapshot->term.has_value();
     member.engaged = lane->authority.Engaged();
     member.takeable = lane->authority.Takeable(now);
+    member.still_ours =
+        lane->snapshot->ours_since != 0 && lane->snapshot->paused.empty();
     members.push_back(member);
   }
   const LeaseSetDecision decision = Decide(policy_, members, slot_start_);

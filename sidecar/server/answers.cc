@@ -80,6 +80,13 @@ void AnswerGeneration(const Call& call, const BoardView& view,
   }
 }
 
+std::string WhyUndecided(const BoardView& view) {
+  const AuthoritySnapshot& seen = *view.leases.front().snapshot;
+  return seen.holder_of_own_job && seen.holder != seen.identity
+             ? "another pod of this Job holds the lease"
+             : "no live holder has been seen";
+}
+
 // A Job skips its run after a 409, so an undecided standby says "uncertain".
 void AnswerUndecided(const Call& call, const BoardView& view,
                      http::Reply* reply) {
@@ -91,8 +98,7 @@ void AnswerUndecided(const Call& call, const BoardView& view,
   lease.certainty = Certainty::kUncertain;
   lease.reason = "unsettled";
   SetError(503, false,
-           "uncertain (unsettled): no live holder has been seen; " + why,
-           reply);
+           "uncertain (unsettled): " + WhyUndecided(view) + "; " + why, reply);
   if (call.json) SetJson(status::StatusJson(lease), reply);
 }
 
@@ -223,8 +229,8 @@ void Answer(const Call& call, const BoardView& view, http::Reply* reply) {
       return AnswerStartup(call, view, reply);
     case Route::kDecided:
       if (!view.undecided) return SetYes(call, "decided", reply);
-      return SetError(503, call.json,
-                      "not decided: no live holder has been seen", reply);
+      return SetError(503, call.json, "not decided: " + WhyUndecided(view),
+                      reply);
     case Route::kLive:
       return AnswerLive(call, view, reply);
     case Route::kReady:

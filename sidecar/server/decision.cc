@@ -13,7 +13,8 @@ bool IsDecided(const BoardView& view) {
   const auto taken = [&](const LeaseView& lease) {
     const AuthoritySnapshot& seen = *lease.snapshot;
     const CertaintyAnswer answer = CertaintyAt(seen, view.now);
-    const bool rival = seen.saw_holder_write && seen.holder != seen.identity;
+    const bool rival = seen.saw_holder_write && seen.holder != seen.identity &&
+                       !seen.holder_of_own_job && !seen.holder_stuck;
     return answer.certainty == Certainty::kStandby &&
            std::string_view(answer.reason) != "silence" &&
            (rival || !seen.paused.empty());

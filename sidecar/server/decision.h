@@ -1,5 +1,6 @@
 // Whether a Job that asks only once can act on the answer. A standby's "no" is
-// not enough: the Lease may be new, or its holder dead.
+// not enough: the Lease may be new, or its holder dead. The holder may also be
+// an evicted pod of the same Job, or a pod whose containers never start.
 //
 // Thread safety: pure functions.
 #ifndef TENURE_SERVER_DECISION_H_

@@ -98,14 +98,11 @@ std::optional<std::size_t> ReplyComposer::Slot() {
 }
 
 bool ReplyComposer::AwaitsDecision(const Call& call) {
-  if (options_.decision_timeout == Duration{0} || told_decision_) return false;
+  if (options_.decision_timeout == Duration{0}) return false;
   const bool query = call.route == Route::kGeneration && call.application;
   if (!query && call.route != Route::kDecided) return false;
   FillView(std::nullopt);
-  if (IsDecided(view_)) {
-    told_decision_ = query;
-    return false;
-  }
+  if (IsDecided(view_)) return false;
   return query || LongestElapsed(started_, view_.now.instant) <
                       DecisionWait(view_, options_.decision_timeout);
 }

@@ -85,7 +85,6 @@ class ReplyComposer {
   std::function<std::string()> displaced_;
   Instant started_;
   bool need_is_news_ = false;
-  bool told_decision_ = false;  // to the application
   std::vector<std::shared_ptr<const AuthoritySnapshot>> snapshots_;
   std::vector<LeaseView> leases_seen_;
   BoardView view_;

@@ -94,6 +94,9 @@ class Attempt {
   void Withdraw();
   // REQUIRES: the phase is kRunning, and nothing of the work is left.
   void Finish(const LeaseView& lease, End end);
+  // A success that came after its term turns out not to count.
+  // REQUIRES: the phase is kRecording.
+  void Revoke() { Conclude({Outcome::Kind::kLost, ""}, Phase::kFinishing); }
   // The caller was told to exit after Finish. This ends the hold, and leaves
   // only a short time for the record.
   void Hurry(const Instant& now);

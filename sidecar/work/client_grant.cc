@@ -17,6 +17,8 @@ constexpr Duration kLongestPromise = std::chrono::seconds(10);
 constexpr Duration kUnlockLimit = std::chrono::seconds(30);
 // This is well below the shortest silence after which the core forgets work.
 constexpr Duration kKeepAliveInterval = std::chrono::milliseconds(500);
+// A term's cleanup may block its queries for this long after a handover began.
+constexpr Duration kTimeToStop = std::chrono::seconds(45);
 constexpr int kFailuresToRelease = 3;
 
 }  // namespace
@@ -29,6 +31,10 @@ ClientGrant::ClientGrant(const ClientOptions& options, const Instant& now)
 Command ClientGrant::Step(const LeaseView& lease) {
   supervise_at_.reset();
   if (attempt_.phase() == Phase::kRunning) Supervise(lease);
+  if (attempt_.phase() == Phase::kRecording && succeeded_late_ &&
+      !IsKept(lease)) {
+    attempt_.Revoke();
+  }
   Command command = attempt_.Step(lease);
   if (command.kind == Command::Kind::kStart) {
     Promise(lease);
@@ -48,38 +54,49 @@ Command ClientGrant::Step(const LeaseView& lease) {
   return command;
 }
 
-// Applies the rules for draining and lapsing to running work.
+// Applies the rules for draining, keeping and lapsing to running work.
 void ClientGrant::Supervise(const LeaseView& lease) {
-  const bool in_term = InTerm(lease);
-  if (!in_term || !lease.closing || is_run()) {
+  const bool kept = IsKept(lease);
+  const bool lost = !InTerm(lease) && !kept;
+  if (is_run() || (!kept && !lease.closing)) {
     stop_by_.reset();
     told_to_stop_ = false;
   } else if (!stop_by_) {
     stop_by_ = Deadline{lease.now, options_.hand_over_timeout};
   }
-  // S2: the client may use either clock, so count the shorter time.
-  const Duration silent = ShortestElapsed(promised_.from, lease.now);
-  const Duration lapses_in = AtLeastZero(lease.take_over_wait - silent);
+  const Duration lapses_in = LapsesIn(lease);
   // A silent term that is bound may only be busy, so it stays until the lease
   // is wanted. It withdraws its demand, or polling pods would never request it.
-  // A term that was told to stop has the whole handover timeout.
   const bool lapses = options_.lapse != group::Lapse::kNo;
-  const bool yields = lapses && !is_run() && !told_to_stop_;
-  if (yields) has_demand_ = lapses_in > Duration{0};
+  if (lapses && !is_run()) has_demand_ = lapses_in > Duration{0};
   Duration ends_in = Duration::max();
-  if (!options_.bound || !in_term || (yields && lease.wanted) ||
-      (lapses && is_run())) {
+  if (!options_.bound || lost ||
+      (lapses && (is_run() || kept || lease.wanted))) {
     ends_in = lapses_in;
   }
   if (stop_by_) ends_in = std::min(ends_in, stop_by_->Remaining(lease.now));
-  ends_in = std::max(ends_in, AtLeastZero(promised_.after - silent));
+  ends_in = std::max(ends_in,
+                     AtLeastZero(promised_.after -
+                                 ShortestElapsed(promised_.from, lease.now)));
   // A run stays registered after its term, so that no retry starts beside it.
-  if (ends_in == Duration{0} || (!in_term && !is_run())) {
+  if (ends_in == Duration{0} || (lost && !is_run())) {
     exit_code_ = kCallerGone;
     attempt_.Finish(lease, End::kLost);
   } else if (ends_in != Duration::max()) {
     supervise_at_ = Deadline{lease.now, ends_in};
   }
+}
+
+// S2: the client may use either clock, so this counts the shorter time.
+Duration ClientGrant::LapsesIn(const LeaseView& lease) const {
+  Duration silent = ShortestElapsed(promised_.from, lease.now);
+  if (IsKept(lease)) {
+    silent = std::min(silent, ShortestElapsed(queried_, lease.now));
+  }
+  const Duration left = AtLeastZero(lease.take_over_wait - silent);
+  if (!options_.bound || !told_to_stop_) return left;
+  return std::max(left,
+                  kTimeToStop - ShortestElapsed(stop_by_->from, lease.now));
 }
 
 Duration ClientGrant::NextDeadline(const Instant& now) const {
@@ -112,6 +129,7 @@ bool ClientGrant::TakeUrgency(const LeaseView& lease) {
 }
 
 bool ClientGrant::OnQuery(const LeaseView& lease) {
+  queried_ = lease.now;
   if (options_.lapse == group::Lapse::kUntilQueried) {
     options_.lapse = group::Lapse::kNo;
   }
@@ -120,6 +138,12 @@ bool ClientGrant::OnQuery(const LeaseView& lease) {
 
 bool ClientGrant::InTerm(const LeaseView& lease) const {
   return lease.term == attempt_.generation();
+}
+
+// Only a connection shows that a client which never unlocks has died.
+bool ClientGrant::IsKept(const LeaseView& lease) const {
+  return options_.bound && !InTerm(lease) && lease.ours_since != 0 &&
+         lease.ours_since <= attempt_.generation();
 }
 
 bool ClientGrant::Lasts(const LeaseView& lease) const {
@@ -141,7 +165,8 @@ void ClientGrant::Unlock(const LeaseView& lease, int code) {
   respond_by_ = {lease.now, kUnlockLimit};
   if (attempt_.phase() == Phase::kWaiting) return attempt_.Withdraw();
   exit_code_ = code;
-  End end = InTerm(lease) ? End::kSucceeded : End::kLost;
+  succeeded_late_ = is_run() && IsKept(lease);
+  End end = InTerm(lease) || succeeded_late_ ? End::kSucceeded : End::kLost;
   if (CANARY(kSucceedsAfterItsTerm)) end = End::kSucceeded;
   attempt_.Finish(lease, code == 0 ? end : End::kFailed);
 }

@@ -2,13 +2,17 @@
 //
 // `tenure exec` can kill its command, but the sidecar cannot stop a client. It
 // can only promise the client some time, and stop extending that promise. So
-// this class adds three rules to an Attempt:
+// this class adds four rules to an Attempt:
 //
 // Promise: each response is valid for a limited time, and the work stays
 // registered until the client unlocks or that time has passed (S10).
 //
 // Drain: when the sidecar gives the lease up, a term is told to stop, and ends
 // after the handover timeout. A run is not interrupted.
+//
+// Keep: a bound grant whose term has ended stays registered while no other pod
+// has held the lease. Its sidecar reacquires, and does not release. The client
+// gets no promise, and a term again has the handover timeout to stop.
 //
 // Lapse: a client that stops querying loses its grant after a lease duration.
 // A bound connection shows that the client's process lives, so such a grant
@@ -82,6 +86,8 @@ class ClientGrant {
  private:
   void Supervise(const LeaseView& lease);
   bool InTerm(const LeaseView& lease) const;
+  bool IsKept(const LeaseView& lease) const;
+  Duration LapsesIn(const LeaseView& lease) const;
   bool NeedsKeepAlive() const;
 
   ClientOptions options_;
@@ -89,10 +95,12 @@ class ClientGrant {
   bool has_demand_ = false;
   bool urgent_ = false;
   bool told_to_stop_ = false;
+  bool succeeded_late_ = false;
   int exit_code_ = 0;
 
   Deadline respond_by_;  // It applies to the request, and later to the unlock.
   Deadline promised_;
+  Instant queried_;
   Deadline keep_alive_at_;
   std::optional<Deadline> stop_by_;
   std::optional<Deadline> supervise_at_;

@@ -30,6 +30,7 @@ LeaseView ViewOf(const AuthoritySnapshot& snapshot, const Moment& now) {
   view.held_for = answer.until_renew_by;
   view.valid_for = answer.until_valid_until;
   if (view.valid_for > Duration{0}) view.term = snapshot.term->generation;
+  view.ours_since = snapshot.ours_since;
   view.closing = snapshot.clients_must_stop;
   view.wanted |= view.closing;
   view.lease_duration = std::chrono::seconds(snapshot.lease_duration_seconds);

@@ -29,6 +29,9 @@ struct LeaseView {
   std::int64_t term = 0;
   Duration held_for{0};
   Duration valid_for{0};
+  // No other pod has held the lease since the term with this generation began.
+  // It is 0 if that is not known of any term.
+  std::int64_t ours_since = 0;
   // The sidecar is giving the lease up, and accepts no new work.
   bool closing = false;
   // Another pod, an operator or the sidecar's shutdown waits for the lease.

@@ -110,7 +110,7 @@ void KernelDigest::Add(const LeaseKernel& kernel, const Moment& now,
   // Every query here states its origin, and all work is registered by hand.
   const auto& [options, valid_for, wait, kernel_now, role, term, observation,
                must_read, in_flight, last_id, own_writes, highest, floor, work,
-               promises, asked_outside_work] = kernel;
+               promises, asked_outside_work, expired] = kernel;
   const auto& [uid, generation, sent, doubt, clients, stopped] = term;
   CHECK(last_id < kMaxUnsettled);  // No write has been forgotten.
   hash->AddName(options.identity);
@@ -119,7 +119,7 @@ void KernelDigest::Add(const LeaseKernel& kernel, const Moment& now,
   hash->AddNumber(generation);
   AddElapsed(sent, now, role == Role::kReleasing ? wait : valid_for, hash);
   hash->Add(doubt + 2 * stopped + 4 * must_read + 8 * clients.empty() +
-            16 * in_flight.has_value());
+            16 * in_flight.has_value() + 32 * (expired && work.running() > 0));
   AddObservation(observation, now, hash);
   if (in_flight) AddSent(*in_flight, now, valid_for, hash);
   hash->Add(std::ssize(own_writes.unsettled()));

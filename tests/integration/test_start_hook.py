@@ -1,6 +1,9 @@
 """The first query of a Job, after the sidecar's postStart hook has returned."""
 
+import concurrent.futures
+
 import pytest
+from tests.harness import http_socket
 from tests.harness.free_port import free_port
 from tests.harness.lease_times import steady
 from tests.harness.process import run
@@ -16,9 +19,10 @@ pytestmark = pytest.mark.lease_times(
 def job(sidecar):
     """Starts a sidecar and its hook, as the kubelet does. Returns it and its first response."""
 
-    def start(name, *flags):
+    def start(name, *flags, **variables):
         port = free_port()
-        pod = sidecar(name, *flags, probe_port=port, environment={"TENURE_AWAIT_DECISION": "true"})
+        environment = {"TENURE_AWAIT_DECISION": "true", **variables}
+        pod = sidecar(name, *flags, probe_port=port, environment=environment)
         hook = run(*hook_arguments(port), seconds=60)
         assert (hook.returncode, hook.stdout, hook.stderr) == (0, "", "")
         return pod, pod.get("/v1/generation")
@@ -48,6 +52,54 @@ def test_a_second_job_is_refused_and_never_requests_the_lease(job, dev):
     eventually(lambda: first.status()["renewals"] > renewals + 8)
     assert not dev.lease("job")["metadata"]["annotations"].get("tenure.dev/wanted")
     assert first.generation() == generation
+
+
+@steady
+@pytest.mark.quick
+@pytest.mark.parametrize("variables", [{"JOB_NAME": "report"}, {}], ids=["injected", "by hand"])
+def test_a_replacement_waits_for_the_evicted_pod_of_its_job(job, variables):
+    flags = "--absent-lease=take", "--reader-grace=250ms"
+    evicted, _ = job("report-b2c4d", *flags, **variables)
+    with concurrent.futures.ThreadPoolExecutor() as pool:
+        renewals = evicted.status()["renewals"]
+        pool.submit(stop_after_renewals, evicted, renewals + 6)
+        assert job("report-x9z7w", *flags, **variables)[1].status == 200
+
+
+def stop_after_renewals(pod, renewals):
+    eventually(lambda: pod.status()["renewals"] > renewals)
+    pod.terminate()
+
+
+def test_a_pod_gets_503_for_its_own_job_and_409_for_another(job):
+    job("a", "--absent-lease=take", JOB_NAME="report-1")
+    assert job("b", JOB_NAME="report-2")[1].status == 409
+    _, reply = job("c", JOB_NAME="report-1")
+    assert reply.status == 503
+    assert "another pod of this Job holds the lease" in reply.text
+
+
+@steady
+def test_no_waiting_pod_takes_the_lease_from_a_job_that_got_200(job, sidecar, dev):
+    first, reply = job("a", "--absent-lease=take", "--step-aside-after=1s", "--reader-grace=250ms")
+    waiting = sidecar("b")
+    waiting.wait_for("standby")
+    term = http_socket.Connection(waiting.status_socket)
+    term.send("POST", "/v1/term?bind=true&wait=forever")
+    eventually(lambda: dev.lease("job")["metadata"]["annotations"].get("tenure.dev/wanted"))
+    renewals = first.status()["renewals"]
+    eventually(lambda: first.status()["renewals"] > renewals + 16)
+    assert first.generation() == int(reply.text)
+    first.terminate()
+    assert term.read().status == 200
+    term.socket.close()
+
+
+@pytest.mark.thorough
+def test_a_job_does_not_skip_for_a_pod_whose_containers_never_start(job, sidecar, dev):
+    sidecar("stuck", "--absent-lease=take", "--await-decision").wait_for("held")
+    eventually(lambda: " stuck" in str(dev.lease("job")["metadata"]["annotations"]), 90)
+    assert job("next")[1].status == 200
 
 
 @pytest.mark.parametrize("verb", ["", "update"], ids=["no request", "no write"])

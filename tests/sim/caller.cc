@@ -21,8 +21,7 @@ Caller::Caller(Scene* scene, SimNode* node, CallerOptions options)
       process_(node->process()) {
   if (!options_.client) return;
   grant_.emplace(work::ClientOptions{options_.run.id, options_.wait, true,
-                                     group::Lapse::kUntilQueried,
-                                     std::chrono::seconds(45)},
+                                     options_.lapse, std::chrono::minutes(10)},
                  give_up_.from);
 }
 
@@ -95,10 +94,8 @@ work::Command Caller::StepExec(const work::LeaseView& lease) {
 
 work::Command Caller::StepClient(const work::LeaseView& lease) {
   const work::Command command = grant_->Step(lease);
-  if (grant_->Lasts(lease)) {
-    grant_->OnQuery(lease);
-    grant_->Promise(lease);
-  }
+  if (attempt().phase() == work::Phase::kRunning) grant_->OnQuery(lease);
+  if (grant_->Lasts(lease)) grant_->Promise(lease);
   if (grant_->TakeKeepAlive(lease.now)) Tell(ControlRequest::Kind::kKeep);
   if (grant_->TakeUrgency(lease)) Tell(ControlRequest::Kind::kUrgent);
   if (has_demand_ == grant_->has_demand()) return command;

@@ -24,6 +24,7 @@ struct CallerOptions {
   int lease = 0;
   WorkRun run;
   bool client = false;
+  group::Lapse lapse = group::Lapse::kUntilQueried;
   Duration wait{0};
   Duration longest_delay{0};  // of a request to the sidecar
   std::function<void()> on_start;

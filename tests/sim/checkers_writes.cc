@@ -158,6 +158,18 @@ Verdict OwnReturnWaitsForTheWork(const History& history, Excuses* excuses) {
              one.at >= from && one.at <= to;
     });
   };
+  // The deadline that the work was given may be older than the last write.
+  const auto after_deadline = [&history](const Sent& sent) {
+    std::optional<TermSnapshot> term;
+    for (const Published& one : history.published) {
+      if (one.at <= sent.at && one.node == sent.node &&
+          one.lease == sent.lease && one.grounds.term) {
+        term = one.grounds.term;
+      }
+    }
+    return term && LongestElapsed(term->sent.instant, sent.moment.instant) >=
+                       term->valid_for;
+  };
   std::vector<const Applied*> last(static_cast<std::size_t>(history.leases));
   for (const Applied& applied : history.applied) {
     if (IsNote(applied.kind)) continue;
@@ -168,6 +180,7 @@ Verdict OwnReturnWaitsForTheWork(const History& history, Excuses* excuses) {
         before->node == applied.node && before->process == applied.process &&
         applied.at - before->at <
             std::chrono::seconds(history.times.lease_duration_seconds) / 2 &&
+        !after_deadline(*sent->second) &&
         !Excuse(excuses, restored(applied.lease, before->at, applied.at),
                 "a restore")) {
       return Describe(*sent->second);

@@ -90,8 +90,11 @@ class ScheduledJob {
     }
     entry_->superseded_at_completion = std::ranges::any_of(
         world_.history().applied, [this](const Applied& write) {
+          // A client's run outlasts its term until another pod comes between.
+          const bool kept = entry_->client && !entry_->run_id.empty() &&
+                            write.node == node_.index();
           return write.kind == RequestKind::kAcquire &&
-                 write.generation > entry_->generation;
+                 write.generation > entry_->generation && !kept;
         });
     const int code = stopped || chance().Permille(100) ? 1 : 0;
     if (caller_->Finish(code)) entry_->completed = now();
@@ -133,7 +136,11 @@ std::vector<const LedgerEntry*> OtherCompletions(const RunLedger& ledger,
 }
 
 Verdict OutcomeIsTruthful(const RunLedger& ledger, const LedgerEntry& entry) {
-  if (entry.completed && entry.superseded_at_completion) {
+  // A client that is cut off cannot know that yet, and gets no success.
+  const bool open = entry.client && !entry.run_id.empty() &&
+                    entry.outcome != OutcomeKind::kSucceeded &&
+                    entry.outcome != OutcomeKind::kRepeated;
+  if (entry.completed && entry.superseded_at_completion && !open) {
     return "O2 work counts as completed after a later term began";
   }
   if (entry.outcome == OutcomeKind::kSucceeded &&

@@ -44,7 +44,7 @@ Effects LeaseKernel::PassTime(const Moment& now, bool stalled) {
   if (holding() && age >= valid_for_ &&
       !(CANARY(kLateAnswerRevivesATerm) && in_flight_)) {
     End(term_.clock_doubt ? EndReason::kClock : EndReason::kExpired, &effects);
-    must_read_ = true;
+    must_read_ = expired_ = true;
   } else if (holding() && PauseWasHidden(term_.sent, now)) {
     term_.clock_doubt = true;
   } else if (role_ == Role::kReleasing && age >= take_over_wait_) {
@@ -237,6 +237,7 @@ bool LeaseKernel::BeginOrExtend(const SentRequest& write, Effects* effects) {
       return false;
     effects->change = Effects::Change::kAcquired;
     role_ = Role::kHolding;
+    expired_ = false;
     term_.uid = write.uid;
     term_.generation = write.generation;
   } else {
@@ -385,13 +386,18 @@ Duration LeaseKernel::SafeIn(RequestKind kind, const Instant& now) const {
   return Duration{0};
 }
 
+// The name is not enough, because a copy of this process shares it.
+bool LeaseKernel::StillOurs() const {
+  return record().holder == options_.identity &&
+         own_writes_.Has(record().write);
+}
+
 Duration LeaseKernel::FreeIn(const Instant& now, Duration courtesy) const {
   if (observation_.presence() != Presence::kPresent) return Duration::max();
-  // S6: the name is not enough, because a copy of this process shares it.
-  const bool still_ours = record().holder == options_.identity &&
-                          own_writes_.Has(record().write) &&
-                          work_.running() == 0;
-  return still_ours ? Duration{0} : observation_.FreeIn(now, courtesy);
+  // S6: work that outlives its deadline cannot be killed, so waiting for it
+  // would only let another pod start beside it.
+  const bool returns = StillOurs() && (work_.running() == 0 || expired_);
+  return returns ? Duration{0} : observation_.FreeIn(now, courtesy);
 }
 
 bool LeaseKernel::MayStepDown() const {

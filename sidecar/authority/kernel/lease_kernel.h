@@ -26,7 +26,7 @@
 //    - The holder has released. It ends its term first, and releases only when
 //      its work has stopped and its "held" responses have expired (S10).
 //    - The Lease still names us and shows our own write, so nobody else has
-//      acquired since, and none of our work runs (S6).
+//      acquired since. None of our work runs, or its deadline has passed (S6).
 //    - An earlier pod has noted for how long this very state had lasted. That
 //      time lies before we received the note, so we may add it (S23).
 // 5. Each acquisition raises the generation (S7, generation.h). So a store that
@@ -160,6 +160,8 @@ class LeaseKernel {
   // release.
   bool WorkRuns() const;
   bool InUse() const;
+  // Whether the known Lease names us, in a write of this process (S6).
+  bool StillOurs() const;
   // How long until no other pod can be holding (S9). `courtesy` prolongs the
   // wait for another pod's lease.
   Duration FreeIn(const Instant& now, Duration courtesy = Duration{0}) const;
@@ -218,6 +220,7 @@ class LeaseKernel {
   WorkRegistry work_;
   PromisedValidity promises_;
   bool asked_outside_work_ = false;
+  bool expired_ = false;  // The last term has lasted until its deadline.
 };
 
 }  // namespace tenure

@@ -5,6 +5,8 @@
 #include <string_view>
 #include <utility>
 
+#include "sidecar/authority/policy/job_mark.h"
+
 namespace tenure {
 namespace {
 
@@ -22,6 +24,8 @@ constexpr Duration kReopenWithin = std::chrono::milliseconds(500);
 constexpr Duration kSeldomRequestWait = std::chrono::seconds(90);
 // The threshold for "seldom" that such holders use by default.
 constexpr Duration kSeldomPolls = std::chrono::seconds(5);
+// Until then, a Job's pod that has not asked is taken to be starting.
+constexpr Duration kStuckAfter = std::chrono::minutes(1);
 constexpr int kJobsUnderRequest = 2;
 constexpr Duration kCourtesy = std::chrono::seconds(1);
 // After `tenure hand-over` to one pod, all other pods wait this long.
@@ -60,10 +64,11 @@ void Demand::OnWatch(bool open, const Instant& now) {
 void Demand::OnTermLeft(const Instant& now, Duration validity) {
   term_left_ = now;
   validity_when_left_ = validity;
-  given_up_ = false;
+  given_up_ = job_works_ = false;
 }
 
 void Demand::OnGivenUp() {
+  job_works_ = false;
   term_left_.reset();
   regular_use_.Forget();
   given_up_ = true;
@@ -103,10 +108,13 @@ void Demand::OnRecord(const LeaseRecord& before, const LeaseRecord& after,
     if (WhoWishes(after.wanted) != identity_) requested_ = false;
   }
   if (after.activity != before.activity) activity_seen_ = now;
+  if (after.holder != identity_) job_works_ = false;
+  if (!first_record_) first_record_ = now;
   // Another pod's whole term can fall between two reads.
   if (after.generation != before.generation) others_turn_ = Deadline{};
   // The polls still count after a release, so that the requester goes first.
   if (after.holder.empty()) return;
+  holder_stuck_ = HolderIsStuck(after);
   if (after.holder != identity_) others_turn_ = Deadline{};
   if (after.holder != before.holder) {
     handed_over_ = HandedTo(before).has_value();
@@ -151,15 +159,22 @@ Duration Demand::JobDeclaredFor(const Instant& now) const {
 }
 
 Duration Demand::DeclaredFor(const Instant& now) const {
-  return watched_ ? Duration::max() : JobDeclaredFor(now);
+  return Ongoing() ? Duration::max() : JobDeclaredFor(now);
 }
 
 bool Demand::Declared(const Instant& now) const {
   return DeclaredFor(now) > Duration{0};
 }
 
+bool Demand::IsStuck(const Instant& now) const {
+  return await_decision_ && activity_ == 0 &&
+         Left(kStuckAfter, first_record_, now) == Duration{0};
+}
+
 bool Demand::Requests(const Instant& now) const {
-  return Declared(now) || unmatched_polls_ == kPollsToRequest;
+  // A Job's containers wait for the decision, so they cannot ask yet.
+  const bool overtakes = await_decision_ && holder_stuck_ && !IsStuck(now);
+  return Declared(now) || overtakes || unmatched_polls_ == kPollsToRequest;
 }
 
 std::string Demand::RequestFor(const LeaseRecord& record,
@@ -212,7 +227,7 @@ Duration Demand::GivesWayIn(const LeaseRecord& record, const Instant& now,
           : std::max(Left(validity_when_left_, term_left_, now),
                      regular_use_.ExpectedFor(now));
   const bool had_turn =
-      (owes_turn || jobs_under_request_ == kJobsUnderRequest) && !watched_;
+      (owes_turn || jobs_under_request_ == kJobsUnderRequest) && !Ongoing();
   // The lease may have arrived between two requests of a waiting client.
   const Duration returns_in = WithdrawsIn(now);
   const bool in_gap = returns_in < Left(kReopenWithin, acquired_, now);
@@ -222,11 +237,6 @@ Duration Demand::GivesWayIn(const LeaseRecord& record, const Instant& now,
                    Left(step_aside_after_, term_left_, now), expected_back,
                    Left(std::max(step_aside_after_, wait), polled_, now),
                    Left(step_aside_after_, grace_from_, now)});
-}
-
-bool Demand::WaitsForHolder(const LeaseRecord& record, bool silent) const {
-  return (silent || outage_on_ == record.resource_version) && Yields() &&
-         record.holder != identity_ && ActivityOf(record) == Activity::kCommand;
 }
 
 Duration Demand::HolderIdleFor(const LeaseRecord& record,

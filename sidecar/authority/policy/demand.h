@@ -43,6 +43,8 @@ class Demand {
   void OnExecLeft(const std::string& id, const Instant& now);
   void OnWatch(bool open, const Instant& now);
   void OnPoll(const Instant& now);
+  // A Job that asks once then works until its pod ends.
+  void OnToldHeld() { job_works_ = await_decision_; }
   // A client left its term normally. A response now would last for `validity`.
   void OnTermLeft(const Instant& now, Duration validity);
   // A job failed; or a client died, fell silent, is stopping or released.
@@ -59,18 +61,18 @@ class Demand {
   // Other pods go first for `turn`, or until one of them has held the lease.
   void OnReleased(const Instant& now, Duration turn);
 
-  // The server failed to process an acquisition of this resource version.
-  void OnWriteOutage(const std::string& version) { outage_on_ = version; }
-  void OnWritesWork() { outage_on_.reset(); }
-
   // Whether this sidecar ever gives way.
   bool Yields() const { return step_aside_after_ != Duration::max(); }
-  bool watched() const { return watched_; }
+  // Whether there is demand that time alone does not end.
+  bool Ongoing() const { return watched_ || job_works_; }
   // Rises whenever the application is heard of. The holder publishes it.
   std::uint64_t activity() const { return activity_; }
 
   // Whether work went on for half of this term, without its last `delay`.
   bool WasBusy(const Instant& now, Duration delay) const;
+  // Whether this is a Job's pod whose application has not asked for long, as
+  // with an image that cannot be pulled.
+  bool IsStuck(const Instant& now) const;
   // Rule 1.
   bool Declared(const Instant& now) const;
   // Rules 2 and 3: whether a standby requests the lease.
@@ -95,9 +97,6 @@ class Demand {
   // Rule 6: how long this pod leaves a free lease to others.
   Duration AcquireDelay(const LeaseRecord& record, Duration round_trip,
                         const Instant& now) const;
-  // After an outage of the API server (`silent`) or of its writes, a holder
-  // that ran a command goes first: it may have a completed run to record.
-  bool WaitsForHolder(const LeaseRecord& record, bool silent) const;
   Duration OthersTurnEndsIn(const Instant& now) const {
     return others_turn_.Remaining(now);
   }
@@ -115,6 +114,9 @@ class Demand {
 
   std::map<std::string, Instant> execs_;  // when each was last heard of
   bool watched_ = false;
+  bool job_works_ = false;
+  std::optional<Instant> first_record_;
+  bool holder_stuck_ = false;  // or the last one was
   std::optional<Instant> declaration_ended_;
   std::optional<Instant> polled_;
   bool polls_seldom_ = true;  // only for holders that report no activity
@@ -139,7 +141,6 @@ class Demand {
   Instant request_seen_;
   Instant activity_seen_;  // when the holder's report last changed
   Deadline others_turn_;
-  std::optional<std::string> outage_on_;  // a resource version
 };
 
 }  // namespace tenure

@@ -165,12 +165,6 @@ void Pacer::OnRefusal() {
   }
 }
 
-void Pacer::LetHolderRetry() {
-  const Instant& now = kernel_.now().instant;
-  acquire_after_ = Later(acquire_after_,
-                         {now, LongestWrite() + times().renew_interval}, now);
-}
-
 Duration Pacer::PollIn(const Instant& now) const {
   return std::max(ReadIn(now), poll_after_.Remaining(now));
 }

@@ -32,8 +32,6 @@ class Pacer {
   void OnLateTick(Duration late) { schedule_.AddPause(late); }
   // Waits for one interval, because the cause may be fixed by then.
   void OnRefusal();
-  // Leaves the lease to its holder for as long as that pod's next try can take.
-  void LetHolderRetry();
   void AllowRead() { read_after_ = Deadline{}; }
   void AllowWrite() { write_after_ = Deadline{}; }
   void AllowPoll() { poll_after_ = Deadline{}; }

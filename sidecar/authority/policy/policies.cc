@@ -19,6 +19,7 @@ void Policies::OnEffects(const Effects& effects, bool watched) {
     watch.OnRecord(before, effects.restarted_wait, watched);
   }
   pacer.OnEffects(effects);
+  holder_return.OnEffects(effects);
   trials.OnEffects(effects);
   turns.OnEffects(effects);
   notes.OnEffects(effects);

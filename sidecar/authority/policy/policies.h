@@ -8,6 +8,7 @@
 
 #include "sidecar/authority/kernel/lease_kernel.h"
 #include "sidecar/authority/policy/diagnostics.h"
+#include "sidecar/authority/policy/holder_return.h"
 #include "sidecar/authority/policy/notes.h"
 #include "sidecar/authority/policy/pacer.h"
 #include "sidecar/authority/policy/run_recorder.h"
@@ -31,7 +32,8 @@ struct Policies {
   Pacer pacer{kernel};
   WatchPolicy watch{kernel};
   Trials trials{kernel};
-  Turns turns{kernel, pacer, trials};
+  HolderReturn holder_return{kernel, pacer};
+  Turns turns{kernel, pacer, trials, holder_return};
   Notes notes{kernel, pacer, trials, &turns};
   RunRecorder runs{kernel};
   Diagnostics diagnostics{kernel, &pacer};

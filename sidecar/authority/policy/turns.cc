@@ -23,10 +23,11 @@ bool IsSlowWrite(Duration write, const LeaseTimes& times) {
 }
 
 Turns::Turns(const LeaseKernel& kernel, const Pacer& pacer,
-             const Trials& trials)
+             const Trials& trials, const HolderReturn& holder_return)
     : kernel_(kernel),
       pacer_(pacer),
       trials_(trials),
+      holder_return_(holder_return),
       demand_(kernel.options()),
       queue_(kernel.options()) {}
 
@@ -65,23 +66,11 @@ void Turns::OnEffects(const Effects& effects) {
   }
 }
 
-void Turns::OnResponse(const Response& response) {
-  const bool processed =
-      response.WasAnswered() && !response.FailedWith(ErrorCode::kThrottled);
-  if (response.Is(RequestKind::kCheck) && processed) demand_.OnWritesWork();
-  if (!response.Is(RequestKind::kAcquire) || response.error == nullptr) return;
-  // A slow write may succeed with the longer timeout of the next try.
-  if (response.timed_out ? response.timeout >= pacer_.LongestWrite()
-                         : !processed) {
-    demand_.OnWriteOutage(response.request.based_on);
-  }
-}
-
 void Turns::OnWatched(bool open) {
   const Instant& now = kernel_.now().instant;
   // A due release may be waiting for a request in flight. A slow pod always has
   // one, and would keep the lease for as long as its terms follow each other.
-  if (kernel_.holding() && kernel_.in_flight() && !kernel_.InUse() &&
+  if (kernel_.holding() && kernel_.in_flight() && !InUse() &&
       GivesWayIn(now) == Duration{0})
     ends_now_ = true;
   demand_.OnWatch(open, now);
@@ -103,6 +92,7 @@ void Turns::OnJobEnded(const FinishWork& job) {
 }
 
 void Turns::OnClientLeft(const ClientTerm& term) {
+  client_terms_.erase({term.generation, term.id});
   OnWorkEnded(term.had_timeout ? Work::kJob : Work::kTerm, term.code);
   const Moment& now = kernel_.now();
   if (term.keep_lease) {
@@ -115,7 +105,7 @@ void Turns::OnClientLeft(const ClientTerm& term) {
 
 void Turns::OnWorkEnded(Work kind, int code) {
   demand_.OnWorkEnded(kernel_.now().instant);
-  if (kernel_.InUse()) return;
+  if (InUse()) return;
   // A pod that goes on after a stop is not being replaced: its jobs end that
   // way.
   const bool stopped = (code == kExitBySigterm || code == kExitBySigkill) &&
@@ -128,8 +118,13 @@ void Turns::OnShutdown() {
   ends_now_ = false;
 }
 
+// A client may still work in a term that an outage has ended.
+bool Turns::InUse() const {
+  return kernel_.InUse() || (!client_terms_.empty() && !kernel_.term().stopped);
+}
+
 Duration Turns::StepDownIn(const Instant& now) const {
-  if (kernel_.InUse()) return Duration::max();
+  if (InUse()) return Duration::max();
   if (EndsNow()) return Duration{0};
   if (draining_) return kernel_.promises().EndsIn(now);
   return EndedByHand() ? Duration{0} : GivesWayIn(now);
@@ -231,11 +226,8 @@ Duration Turns::AcquireIn(const Instant& now) const {
       !HandedTo(record).value_or("").empty() || trials_.IsChosen();
   return std::max({kernel_.FreeIn(now, delay),
                    chosen ? Duration{0} : queue_.TurnIn(now, delay),
-                   demand_.OthersTurnEndsIn(now), pacer_.AcquireIn(now)});
-}
-
-bool Turns::WaitsForHolder(const Instant& now) const {
-  return demand_.WaitsForHolder(kernel_.record(), pacer_.Silent(now));
+                   demand_.OthersTurnEndsIn(now), pacer_.AcquireIn(now),
+                   holder_return_.EndsIn(now)});
 }
 
 bool Turns::MayRequest() const {
@@ -294,7 +286,7 @@ LeaseQueue::Release Turns::DescribeRelease() const {
 
 Activity Turns::OwnActivity() const {
   if (kernel_.work().AnyConnected()) return Activity::kCommand;
-  return demand_.watched() ? Activity::kWatch : Activity::kIdle;
+  return demand_.Ongoing() ? Activity::kWatch : Activity::kIdle;
 }
 
 }  // namespace tenure

@@ -6,10 +6,14 @@
 #ifndef TENURE_AUTHORITY_POLICY_TURNS_H_
 #define TENURE_AUTHORITY_POLICY_TURNS_H_
 
+#include <cstdint>
+#include <set>
 #include <string>
+#include <utility>
 
 #include "sidecar/authority/kernel/lease_kernel.h"
 #include "sidecar/authority/policy/demand.h"
+#include "sidecar/authority/policy/holder_return.h"
 #include "sidecar/authority/policy/job_streak.h"
 #include "sidecar/authority/policy/lease_queue.h"
 #include "sidecar/authority/policy/pacer.h"
@@ -19,12 +23,12 @@ namespace tenure {
 
 class Turns {
  public:
-  Turns(const LeaseKernel& kernel, const Pacer& pacer, const Trials& trials);
+  Turns(const LeaseKernel& kernel, const Pacer& pacer, const Trials& trials,
+        const HolderReturn& holder_return);
 
   // Events on the Lease. The kernel has replaced `before`.
   void OnRecord(const LeaseRecord& before);
   void OnEffects(const Effects& effects);
-  void OnResponse(const Response& response);
 
   // Events in this pod.
   void OnContention(const SetContention& contention) {
@@ -33,6 +37,9 @@ class Turns {
   void OnWatched(bool open);
   void OnJobStarted(bool is_run);
   void OnJobEnded(const FinishWork& job);
+  void OnClientEntered(const ClientTerm& term) {
+    client_terms_.emplace(term.generation, term.id);
+  }
   void OnClientLeft(const ClientTerm& term);
   void OnGiveUp() { ends_now_ = true; }
   void OnShutdown();
@@ -51,7 +58,9 @@ class Turns {
 
   // For a standby: how long until it would acquire, if it contends.
   Duration AcquireIn(const Instant& now) const;
-  bool WaitsForHolder(const Instant& now) const;
+  bool WaitsForHolder(const Instant& now) const {
+    return holder_return_.AwaitsWrites(now);
+  }
   // Whether its application waits for the lease.
   bool Waits(const Instant& now) const;
   // The value that it wants tenure.dev/wanted to have.
@@ -76,6 +85,7 @@ class Turns {
   void OnWorkEnded(Work kind, int code);
   LeaseQueue::Release DescribeRelease() const;
   bool EndsNow() const { return ends_now_ || trials_.stopping(); }
+  bool InUse() const;
   bool MayRequest() const;
   bool EndedByHand() const;
   bool IsRequested() const;
@@ -87,10 +97,14 @@ class Turns {
   const LeaseKernel& kernel_;
   const Pacer& pacer_;
   const Trials& trials_;
+  const HolderReturn& holder_return_;
   Demand demand_;
   JobStreak streak_;
   LeaseQueue queue_;
   SetContention contention_;
+  // The generations and ids of open client terms, also of terms that have
+  // ended.
+  std::set<std::pair<std::int64_t, std::string>> client_terms_;
   Work last_work_ = Work::kNone;  // in this term
   Duration least_period_{0};      // until the next renewal
   bool ends_now_ = false;  // The term ends as soon as the kernel allows it.

@@ -146,7 +146,7 @@ TEST_F(RunningCommand, GoesFirstAfterAnOutage) {
     EXPECT_EQ(standby.InFlight(), RequestKind::kAcquire);
     return standby.now.instant.boot - back;
   };
-  EXPECT_EQ(standby_waits(), seconds(0)) << "no command was reported";
+  EXPECT_EQ(standby_waits(), seconds(7)) << "no command is reported yet";
   EXPECT_EQ(Reported(), Activity::kCommand);
   EXPECT_EQ(standby_waits(), seconds(7));
 }
@@ -186,13 +186,18 @@ class WriteOutage : public RunningCommand {
 };
 
 TEST_F(WriteOutage, IsProbedWithDryRunsAndThenTheHolderGoesFirst) {
-  for (const ErrorCode code : {ErrorCode::kOutcomeUnknown, ErrorCode::kNotSent,
-                               ErrorCode::kThrottled}) {
+  for (const ErrorCode code :
+       {ErrorCode::kOutcomeUnknown, ErrorCode::kNotSent, ErrorCode::kThrottled,
+        ErrorCode::kForbidden, ErrorCode::kUnauthenticated}) {
     standby_.FailWith(code);
     ASSERT_EQ(NextWrite(), RequestKind::kCheck);
   }
   standby_.Deliver();
-  ExpectTheHolderToGoFirst();
+  const Duration back = standby_.now.instant.boot;
+  EXPECT_EQ(NextWrite(), RequestKind::kAcquire);
+  // One lease duration counts from the last failure, which was 5 s earlier.
+  EXPECT_EQ(std::chrono::round<seconds>(standby_.now.instant.boot - back),
+            seconds(10));
 }
 
 TEST_F(WriteOutage, IsReportedInTheStatus) {

@@ -134,15 +134,35 @@ TEST_F(Releasing, AJobThatFailsDuringTheDrainDoesNotCutAReadersTime) {
 
 TEST_F(Releasing, ItWaitsForTheClientOfATermThatWasJustLost) {
   Acquire();
-  Step(ClientTerm{Ask().generation, "client", true});
-  Step(RaiseFloor{Ask().generation});
+  const std::int64_t lost = Ask().generation;
+  Step(ClientTerm{lost, "client", true});
+  Step(RaiseFloor{lost});
+  Step(ClientTerm{lost, "client", false});
   RunAnswering(1s);
   ASSERT_EQ(Told(), Certainty::kHeld);
+  EXPECT_EQ(core.Snapshot().ours_since, Ask().generation);
   Step(GiveUp{Ask().generation, /*readers_may_rely=*/true});
   RunAnswering(8s);
   EXPECT_FALSE(IsReleased(*server.lease()));
   RunAnswering(1s);
   EXPECT_TRUE(IsReleased(*server.lease()));
+}
+
+TEST_F(Releasing, ItWaitsUntilTheClientOfALostTermHasLeft) {
+  Acquire();
+  const std::int64_t lost = Ask().generation;
+  Step(ClientTerm{lost, "client", true});
+  Pass(16s);
+  Step(Tick{});
+  RunAnswering(1s);
+  EXPECT_EQ(core.Snapshot().ours_since, lost);
+  Step(GiveUp{Ask().generation, /*readers_may_rely=*/true});
+  RunAnswering(60s);
+  EXPECT_FALSE(IsReleased(*server.lease()));
+  Step(ClientTerm{lost, "client", false});
+  RunAnswering(1s);
+  EXPECT_TRUE(IsReleased(*server.lease()));
+  EXPECT_EQ(core.Snapshot().ours_since, 0);
 }
 
 TEST_F(Releasing, OthersHaveHadTheirTurnEvenIfTheirTermWasNotSeen) {

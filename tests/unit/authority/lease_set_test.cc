@@ -42,6 +42,11 @@ TEST(LeaseSet, ALostOneIsContendedForOnlyWhenTheLaterOnesAreGivenUp) {
   EXPECT_TRUE(All({kTakeable, kIdle}).contend[0]);
 }
 
+TEST(LeaseSet, AnyReturnsToItsOwnSlotAfterAnOutage) {
+  EXPECT_THAT(Any({kTakeable, {.still_ours = true}}).contend,
+              ElementsAre(false, true));
+}
+
 TEST(LeaseSet, AnyTakesExactlyOneSlot) {
   EXPECT_THAT(Any({kTakeable, kTakeable, kTakeable}).contend,
               ElementsAre(true, false, false));

@@ -90,7 +90,7 @@ TEST(JobDecision, ALongWaitEndsEarlyIfTheLeaseIsOutOfReach) {
   EXPECT_EQ(StatusOf(scene.Probe().Get("/decidedz")), 200);
 }
 
-TEST(JobDecision, AfterOneDecidedAnswerAStandbySays409) {
+TEST(JobDecision, ALaterQueryGets409OnlyForALiveRival) {
   Scene scene;
   scene.options().decision_timeout = seconds(6);
   scene.Start();
@@ -101,7 +101,16 @@ TEST(JobDecision, AfterOneDecidedAnswerAStandbySays409) {
   scene.Publish(BehindLiveHolder());
   EXPECT_EQ(StatusOf(scene.Status().Get("/v1/generation")), 409);
   scene.Publish(Standby("", 0));
-  EXPECT_EQ(StatusOf(scene.Status().Get("/v1/generation")), 409);
+  EXPECT_EQ(StatusOf(scene.Status().Get("/v1/generation")), 503);
+}
+
+TEST(JobDecision, APodOfTheSameJobOrOneThatNeverStartedIsNoRival) {
+  AuthoritySnapshot evicted = BehindLiveHolder();
+  evicted.holder_of_own_job = true;
+  AuthoritySnapshot stuck = BehindLiveHolder();
+  stuck.holder_stuck = true;
+  EXPECT_FALSE(DecidedWith({evicted}));
+  EXPECT_FALSE(DecidedWith({stuck}));
 }
 
 TEST(JobDecision, OtherPodsNeitherWaitNorGetAnotherAnswer) {

@@ -253,14 +253,14 @@ TEST_F(TermRoutes, ATermThatMustStopHasTheHandOverTimeout) {
   scene_.Publish(MustStopSince(seconds(0)));
   EXPECT_EQ(scene_.Ask("grant?wait=2s&" + grant).body["draining"], true);
   EXPECT_EQ(scene_.Ask("grant?wait=2s&" + grant).Result(), "");
-  for (int now = 4; now <= 44; now += 4) {
+  for (int now = 4; now <= 596; now += 4) {
     scene_.Publish(MustStopSince(seconds(now)));
     scene_.SetNow(seconds(now));
     EXPECT_EQ(scene_.Ask("grant?" + grant).body["remainingMs"]["toRenewBy"],
-              now < 36 ? 10'000 : (45 - now) * 1000);
+              now < 590 ? 10'000 : (600 - now) * 1000);
   }
   EXPECT_THAT(scene_.TakeLoopRequests(), IsEmpty());
-  scene_.SetNow(seconds(45));
+  scene_.SetNow(seconds(600));
   EXPECT_THAT(scene_.TakeLoopRequests(), ElementsAre(HasSubstr("close 41")));
 }
 
