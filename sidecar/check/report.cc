@@ -56,6 +56,9 @@ std::string FindingsText(const std::vector<Finding>& findings) {
             finding.message +
             (finding.hazard.empty() ? "" : " [" + finding.hazard + "]"));
     text += ReportLine("", "  " + finding.remedy);
+    if (finding.accept.empty()) continue;
+    text += ReportLine("", "  If it is intended, annotate the pod template: " +
+                               finding.accept);
   }
   if (shown < findings.size()) {
     text += ReportLine("", "- and " + std::to_string(findings.size() - shown) +
@@ -67,7 +70,7 @@ std::string FindingsText(const std::vector<Finding>& findings) {
 std::string HowToAccept(const Report& report) {
   for (const CheckResult& check : report.checks) {
     for (const Finding& finding : check.findings) {
-      if (finding.hazard.empty()) continue;
+      if (finding.hazard.empty() || !finding.accept.empty()) continue;
       return std::string(
                  "\nTo accept a hazard, list its name in the pod annotation ") +
              workload::kAcceptAnnotation + ".\n";
@@ -84,6 +87,7 @@ nlohmann::ordered_json FindingsJson(const std::vector<Finding>& findings) {
                    {"message", finding.message},
                    {"remedy", finding.remedy}});
     if (!finding.hazard.empty()) all.back()["hazard"] = finding.hazard;
+    if (!finding.accept.empty()) all.back()["accept"] = finding.accept;
   }
   return all;
 }

@@ -27,6 +27,8 @@ struct Finding {
   std::string remedy;
   // NOLINTNEXTLINE(readability-redundant-member-init)
   std::string hazard{};  // its name, if it is one
+  // NOLINTNEXTLINE(readability-redundant-member-init)
+  std::string accept{};  // the pod annotation that would let a failed one pass
 
   friend bool operator==(const Finding&, const Finding&) = default;
 };

@@ -262,10 +262,13 @@ Finding FindingOf(const Workload& workload, const Hazard& hazard) {
   if (hazard.field.empty()) finding.remedy = "To repair it, " + hazard.remedy;
   if (hazard.accepted) {
     finding.message = "accepted: " + finding.message;
-  } else if (hazard.severity != workload::Severity::kNote) {
-    finding.status = hazard.severity == workload::Severity::kFailure
-                         ? Status::kFailed
-                         : Status::kWarning;
+  } else if (hazard.severity == workload::Severity::kWarning) {
+    finding.status = Status::kWarning;
+  } else if (hazard.severity == workload::Severity::kRefusal) {
+    finding.status = Status::kFailed;
+    std::set<std::string> names = workload.outline.accepted;
+    names.insert(hazard.name);
+    finding.accept = workload::AcceptLine(names);
   }
   return finding;
 }

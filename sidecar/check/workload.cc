@@ -134,13 +134,6 @@ Workload::Rollout RolloutOf(const workload::Subject& subject,
                            : Workload::Rollout::kFine;
 }
 
-// Only a container that uses the control socket needs the installer.
-bool IsUnguardedJob(const workload::Subject& subject) {
-  return workload::MakesJobPods(subject.kind, subject.pod) &&
-         subject.Sidecar() != nullptr && !workload::HasInstaller(subject.pod) &&
-         subject.GuardedContainers().empty();
-}
-
 void ReadHazards(const json& object_json, const yaml::Node& pod,
                  std::span<const workload::Process> processes,
                  Workload* workload) {
@@ -150,8 +143,8 @@ void ReadHazards(const json& object_json, const yaml::Node& pod,
       pod, processes};
   workload->hazards = workload::FindHazards(subject);
   workload->outline = workload::OutlineOf(subject);
-  // A Job may ask by itself, so the injectors, which can only warn, are silent.
-  if (IsUnguardedJob(subject)) {
+  // A Job may ask by itself, so the injectors are silent.
+  if (subject.IsAskingJob()) {
     workload->hazards.push_back(workload->outline.Own(
         workload::MakeHazard("unguarded-job", "metadata.annotations")));
   }

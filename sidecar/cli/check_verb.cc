@@ -90,7 +90,7 @@ int RunCheck(const config::VerbCall& call) {
     return config::Refuse(
         "unexpected argument \"" + OneLine(flags->positionals.front(), 200) +
             "\"; `tenure check` examines a cluster. To check a file, run "
-            "`tenure inject --image IMAGE FILE`, which warns of the same "
+            "`tenure inject --image IMAGE FILE`, which reports the same "
             "hazards",
         kExitUsage);
   }

@@ -25,6 +25,7 @@
 #include "sidecar/inject/limits.h"
 #include "sidecar/inject/options.h"
 #include "sidecar/workload/annotations.h"
+#include "sidecar/workload/hazard.h"
 
 namespace tenure::cli {
 namespace {
@@ -63,6 +64,10 @@ std::vector<config::FlagSpec> InjectFlags() {
        "Run the workload as a leader with standbys: set its count, spread it "
        "over nodes, add --trial-timeout, and point its Services to the leader. "
        "If it is installed without Tenure, deploy it with 1 first.",
+       ""},
+      {"accept", 0, "HAZARD",
+       "Add this hazard to check.tenure.dev/accept, in --workload or else in "
+       "every injected workload. For several: a,b. May be repeated.",
        ""},
       {"skip", 0, "KIND/NAME",
        "Pass this object on unchanged and unchecked. May be repeated.", ""},
@@ -106,6 +111,15 @@ std::string ExpectedOfValue(const config::FlagSpec& flag,
   if (flag.name == "replicas") {
     const std::int64_t count = ReadNumber<std::int64_t>(value).value_or(0);
     return count < 1 || count > 100 ? "a number from 1 to 100" : "";
+  }
+  if (flag.name == "accept") {
+    const auto is_known = [](const std::string& name) {
+      return std::ranges::count(workload::HazardTable(), name,
+                                &workload::HazardSpec::name) > 0;
+    };
+    return std::ranges::all_of(Split(value + ",", ','), is_known)
+               ? ""
+               : "the name that a hazard's message shows in brackets";
   }
   const auto slashes = std::ranges::count(value, '/');
   const bool wrong =
@@ -182,6 +196,11 @@ Result<inject::Options> ReadInjectOptions(
   options.replicas =
       ReadNumber<std::int64_t>(config::FlagValue(flags, "replicas", ""))
           .value_or(0);
+  for (const std::string& list : AllGiven(flags, "accept")) {
+    for (const std::string& name : Split(list, ',')) {
+      options.accepted.insert(name);
+    }
+  }
   options.skipped = AllGiven(flags, "skip");
   for (const std::string& pair : AllGiven(flags, "pod-template")) {
     std::string_view path = pair;
@@ -247,7 +266,12 @@ int InjectFiles(const config::VerbCall& call) {
     files.push_back(*std::move(file));
   }
   const Result<inject::Injected> result = inject::Inject(files, *options);
-  if (!result) return config::Refuse(result.error().message, kExitBadManifest);
+  if (!result) {
+    for (const std::string& line : Split(result.error().message, '\n')) {
+      config::PrintProblem(line);
+    }
+    return kExitBadManifest;
+  }
   for (const std::string& note : result->notes) config::PrintProblem(note);
   for (const std::string& warning : result->warnings) {
     config::PrintProblem("warning: " + warning);
@@ -277,8 +301,9 @@ config::VerbHelp InjectHelp() {
       "drops documents of the kind NeedsTenureInject, and passes the others\n"
       "unchanged. It does not contact a cluster. Without FILE, or with -, it\n"
       "reads stdin. The input may have up to 16 MiB.\n\n"
-      "Exit codes: 0 printed; 64 wrong usage; 65 the input cannot be "
-      "injected;\n"
+      "It refuses a workload that would skip, repeat, unguard or misroute\n"
+      "work, or leak a wide Role, unless that hazard is accepted.\n\n"
+      "Exit codes: 0 printed; 64 wrong usage; 65 the input is refused;\n"
       "66 a file cannot be read; 71 out of memory; 74 the output cannot be\n"
       "written. After another error, nothing is printed on stdout.\n",
       InjectFlags(),

@@ -87,8 +87,10 @@ int RunExportTables() {
                                     spec.name);
   }
   for (const workload::HazardSpec& spec : workload::HazardTable()) {
-    tables["hazards"][spec.name] = {{"problem", spec.problem},
-                                    {"remedy", spec.remedy}};
+    tables["hazards"][spec.name] = {
+        {"problem", spec.problem},
+        {"remedy", spec.remedy},
+        {"refused", spec.severity == workload::Severity::kRefusal}};
   }
   tables["acceptAnnotation"] = workload::kAcceptAnnotation;
   for (const cron::JobOption& option : cron::kJobOptions) {

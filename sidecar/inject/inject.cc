@@ -9,7 +9,8 @@
 #include <tuple>
 #include <utility>
 
-#include "sidecar/inject/advice.h"
+#include "sidecar/base/text.h"
+#include "sidecar/inject/hazard_review.h"
 #include "sidecar/inject/kustomize.h"
 #include "sidecar/inject/limits.h"
 #include "sidecar/inject/marker.h"
@@ -20,6 +21,7 @@
 #include "sidecar/inject/replicas.h"
 #include "sidecar/inject/stray_annotations.h"
 #include "sidecar/workload/annotations.h"
+#include "sidecar/workload/hazard.h"
 #include "sidecar/workload/kinds.h"
 #include "sidecar/workload/request.h"
 #include "sidecar/workload/unguarded_work.h"
@@ -55,6 +57,17 @@ Result<void> Annotate(const Options& options, Node* pod) {
   return {};
 }
 
+// In the pod, `tenure check` and the chart's policy see them too.
+// REQUIRES: the pod has annotations.
+void Accept(const std::set<std::string>& hazards, Node* pod) {
+  std::set<std::string> all = workload::AcceptedHazards(*pod);
+  if (std::ranges::includes(all, hazards)) return;
+  all.insert(hazards.begin(), hazards.end());
+  const std::vector<std::string> names(all.begin(), all.end());
+  pod->At("metadata.annotations")
+      ->Set(workload::kAcceptAnnotation, Node::String(Joined(names, ",")));
+}
+
 // An injected workload takes about 70 KiB as a tree, and 4 KiB as text.
 Node WrittenFor(const Document& document, const Node& object) {
   return yaml::Written(document.json ? WriteJson(object) : WriteYaml(object));
@@ -64,7 +77,7 @@ Node WrittenFor(const Document& document, const Node& object) {
 class Injector {
  public:
   Injector(const Options& options, std::vector<Object>* objects)
-      : options_(options), advice_(options, *objects, &warnings_) {
+      : options_(options), review_(options, *objects, &warnings_) {
     if (options.replicas > 0) replicator_.emplace(options, *objects);
     for (Object& object : *objects) {
       if (object.workload.name.starts_with(kRbacNamePrefix)) {
@@ -108,7 +121,7 @@ class Injector {
   std::size_t workloads_ = 0;
   std::vector<std::string> warnings_;
   std::vector<std::string> notes_;
-  Advice advice_;
+  HazardReview review_;
   std::optional<Replicator> replicator_;
   std::vector<const Object*> markers_;
   std::vector<Node> patches_;
@@ -129,7 +142,7 @@ Result<void> Injector::Visit(const Object& object) {
     return {};
   }
   if (!workload.template_path) {
-    advice_.AddOther(object);
+    review_.AddOther(object);
     return CheckOtherKind(workload, *object.node, on_pods_);
   }
   const std::string& path = *workload.template_path;
@@ -193,7 +206,7 @@ Result<void> Injector::InjectWorkload(const Object& object, Node* pod) {
   const auto read = workload::ReadRequest(*pod, workload.kind);
   if (!read) return refuse(read.error());
   if (!read->has_value()) {
-    advice_.AddPlainWorkload(object);
+    review_.AddPlainWorkload(object);
     if (!object.selected) return {};
     return refuse(
         workload::AnnotationError(
@@ -211,13 +224,14 @@ Result<void> Injector::InjectWorkload(const Object& object, Node* pod) {
   for (const auto& [name_space, names] : permissions->leases) {
     leases_.insert(names.begin(), names.end());
   }
+  if (object.takes_accept_flag) Accept(options_.accepted, pod);
   std::vector<std::string> warnings;
   const auto ok = InjectPod({request, options_, job}, pod, &warnings);
   if (!ok) return refuse(ok.error());
   for (const std::string& warning : warnings) {
     warnings_.push_back(object.Place().append(prefix).append(warning));
   }
-  advice_.AddWorkload(object, *permissions);
+  review_.AddWorkload(object, before, *permissions);
   if (before != *object.node) changed_.insert(object.document);
   if (patches) {
     const auto account =
@@ -280,7 +294,9 @@ void Injector::WarnOfLeases() {
 
 Result<Injected> Injector::Finish(const std::vector<InputFile>& files,
                                   std::vector<Document>* documents) {
-  advice_.Finish();
+  if (const auto ok = review_.Finish(); !ok) {
+    return std::unexpected(ok.error());
+  }
   WarnOfLeases();
   Injected result{"", std::move(warnings_), std::move(notes_)};
   if (workloads_ == 0) {

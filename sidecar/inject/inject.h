@@ -22,7 +22,8 @@ struct Injected {
   std::vector<std::string> notes;  // what --replicas changed
 };
 
-// Errors: kInvalidArgument, naming the file, the document and the field.
+// Errors: kInvalidArgument, naming the file, the document and the field. The
+// message has one line, or several for hazards that are refused.
 Result<Injected> Inject(const std::vector<InputFile>& files,
                         const Options& options);
 

@@ -12,6 +12,10 @@
 
 namespace tenure::inject {
 
+inline constexpr char kMarkerDocument[] =
+    "{apiVersion: tenure.dev/v1, kind: NeedsTenureInject, metadata: {name: "
+    "pass-the-post-renderer}}";
+
 bool IsMarker(const Workload& object);
 
 // Takes the markers out of their documents, which invalidates every Object

@@ -162,6 +162,10 @@ Result<std::vector<Object>> FindObjects(std::vector<Document>* documents,
   if (const auto ok = Select(options, &objects); !ok) {
     return std::unexpected(ok.error());
   }
+  for (Object& object : objects) {
+    object.takes_accept_flag =
+        options.selected.empty() ? object.AsksForInjection() : object.selected;
+  }
   return objects;
 }
 

@@ -26,6 +26,7 @@ struct Object {
   Workload workload;
   bool selected = false;
   bool skipped = false;
+  bool takes_accept_flag = false;
 
   // "app.yaml:12: document 2 (Deployment/web): "
   std::string Place() const;

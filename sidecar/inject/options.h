@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <map>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -36,6 +37,9 @@ struct Options {
   std::map<std::string, std::string> annotations;
   std::vector<std::string> selected;
   std::vector<std::string> skipped;
+  // Hazards, for the selected workloads; without any, for all that are
+  // injected.
+  std::set<std::string> accepted;
   // Of the selected workloads. With 0, they are only injected.
   std::int64_t replicas = 0;
   // The path of the pod template in custom resources, by kind.

@@ -82,11 +82,8 @@ Node LifecycleAnnotations(const Node& object, const Permissions& permissions) {
 }
 
 Node Subject(const Node& pod, const std::string& name_space) {
-  std::string account(pod.TextAt("spec.serviceAccountName"));
-  if (account.empty()) account = pod.TextAt("spec.serviceAccount");
-  Node subject = Node::Map(
-      {{"kind", Node::String("ServiceAccount")},
-       {"name", Node::String(account.empty() ? "default" : account)}});
+  Node subject = Node::Map({{"kind", Node::String("ServiceAccount")},
+                            {"name", Node::String(AccountOf(pod))}});
   // Without a namespace it means the RoleBinding's, as `kubectl -n` sets it.
   if (!name_space.empty()) subject.Set("namespace", Node::String(name_space));
   return subject;
@@ -139,6 +136,12 @@ void KeepCopiesForRelease(const std::string& release,
 }
 
 }  // namespace
+
+std::string AccountOf(const Node& pod) {
+  std::string account(pod.TextAt("spec.serviceAccountName"));
+  if (account.empty()) account = pod.TextAt("spec.serviceAccount");
+  return account.empty() ? "default" : account;
+}
 
 Result<Permissions> RequiredPermissions(const workload::PodRequest& request,
                                         Rbac rbac) {

@@ -31,6 +31,9 @@ struct Permissions {
   bool label_pod = false;
 };
 
+// The name of the pod's service account.
+std::string AccountOf(const Node& pod);
+
 // Errors: a flag that the Role depends on has $(NAME), unless there is to be no
 // Role. An error begins with the path of a field within the pod.
 Result<Permissions> RequiredPermissions(const workload::PodRequest& request,

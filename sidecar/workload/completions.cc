@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "sidecar/config/verb_flags.h"
+#include "sidecar/workload/needs.h"
 #include "sidecar/workload/pod_fields.h"
 
 namespace tenure::workload {
@@ -73,6 +74,18 @@ std::optional<Hazard> FindSharedRunId(const Node& object,
     return std::nullopt;
   }
   return MakeHazard("shared-run-id", job + ".completions");
+}
+
+std::optional<Hazard> FindParallelAskingJob(const Subject& subject) {
+  if (!subject.IsAskingJob() || !subject.IsJobWithSeveralPods() ||
+      NeedsOf(*subject.Sidecar()).uses_group) {
+    return std::nullopt;
+  }
+  const std::string_view path = subject.template_path;
+  const bool completions = CountAt(subject.Spec(), "completions", 1) > 1;
+  return MakeHazard("parallel-job",
+                    std::string(path.substr(0, path.rfind('.') + 1)) +
+                        (completions ? "completions" : "parallelism"));
 }
 
 }  // namespace tenure::workload

@@ -1,5 +1,4 @@
-// Jobs in which `exec --once` would run one completion and skip the others.
-// The chart's policy tenure-once makes the same check at admission.
+// Jobs with several pods, which would skip or repeat their work.
 //
 // Thread safety: pure functions.
 #ifndef TENURE_WORKLOAD_COMPLETIONS_H_
@@ -11,16 +10,21 @@
 
 #include "sidecar/workload/hazard.h"
 #include "sidecar/workload/process.h"
+#include "sidecar/workload/subject.h"
 #include "sidecar/yaml/node.h"
 
 namespace tenure::workload {
 
-// `object` has the pod template at `template_path`, and the hazard's field is a
-// path within `object`. It is only a warning, because one step for all
-// completions may be intended.
+// `exec --once` would run one completion and skip the others. The chart's
+// policy tenure-once makes the same check. `object` has the pod template at
+// `template_path`, and the hazard's field is a path within `object`.
 std::optional<Hazard> FindSharedRunId(const yaml::Node& object,
                                       std::string_view template_path,
                                       std::span<const Process> processes);
+
+// Each pod of an asking Job would repeat the work. The field is a path within
+// the object.
+std::optional<Hazard> FindParallelAskingJob(const Subject& subject);
 
 }  // namespace tenure::workload
 

@@ -8,6 +8,7 @@
 #include "sidecar/workload/annotations.h"
 #include "sidecar/workload/completions.h"
 #include "sidecar/workload/pod_fields.h"
+#include "sidecar/workload/programs.h"
 #include "sidecar/workload/run_ids.h"
 #include "sidecar/workload/schedules.h"
 #include "sidecar/workload/short_timeouts.h"
@@ -25,8 +26,8 @@ std::vector<Hazard> FindHazards(const Subject& subject) {
        {FindUnguardedWork(pod, subject.processes),
         FindStartHazards(subject.processes, pod),
         FindShortTimeouts(subject.processes, pod), FindRunIdHazards(subject),
-        FindScheduleHazards(subject), FindStandbyHazards(subject),
-        FindSideEffects(subject)}) {
+        FindScheduleHazards(subject), FindSharedGroupWork(subject),
+        FindStandbyHazards(subject), FindSideEffects(subject)}) {
     found.insert(found.end(), more.begin(), more.end());
   }
   const std::set<std::string> accepted = AcceptedHazards(pod);
@@ -43,6 +44,9 @@ std::vector<Hazard> FindHazards(const Subject& subject) {
   if (auto shared = FindSharedRunId(subject.object, subject.template_path,
                                     subject.processes)) {
     found.push_back(*std::move(shared));
+  }
+  if (auto parallel = FindParallelAskingJob(subject)) {
+    found.push_back(*std::move(parallel));
   }
   for (Hazard& one : found) one.accepted = accepted.contains(one.name);
   return found;

@@ -4,6 +4,7 @@
 #include <array>
 #include <cstddef>
 #include <utility>
+#include <vector>
 
 #include "sidecar/base/check.h"
 #include "sidecar/base/text.h"
@@ -20,21 +21,20 @@ constexpr char kMakeStandbysReady[] =
     "only the lease's holder, also add --label-pod to tenure.dev/flags and "
     "tenure.dev/role: holder to the Service's selector";
 
-// The RoleBinding moves to the new account, which stops the pods of the old
-// one.
-constexpr char kUseOwnAccount[] =
-    "create a service account for this workload, and set serviceAccountName "
-    "while none of its pods runs";
-
 // tests/charts/test_remedies.py applies each remedy.
 constexpr auto kHazards = std::to_array<HazardSpec>({
     // Work outside the lease.
-    {"disabled", kFailure,
+    {"disabled", kRefusal,
      "with TENURE_DISABLED, the command of {0} {1} without the lease",
      "remove the variable"},
-    {"guessed-container", kWarning,
+    {"guessed-container", kRefusal,
      "\"true\" guards the container {0}, and {1} runs without the lease",
      "write the name of the container that must wait in tenure.dev/exec"},
+    {"missing-gate", kRefusal,
+     "if this manifest is ever applied without injection, every pod runs its "
+     "command unguarded",
+     "add schedulingGates: [{0}] to the pod's spec, or to a Helm chart the "
+     "document {1}"},
     {"post-start-hook", kWarning,
      "the postStart hook of {0} runs without the lease, also on standbys, "
      "where the command has not started",
@@ -66,45 +66,53 @@ constexpr auto kHazards = std::to_array<HazardSpec>({
      "set tenure.dev/resources: limits.cpu=200m if the policy requires a CPU "
      "limit, or tenure.dev/user: auto if it restricts user ids"},
     // Runs that are skipped or repeated.
-    {"shared-run-id", kWarning,
+    {"shared-run-id", kRefusal,
      "all completions of this Job would have the same run id, so --once would "
      "run one and skip the others",
      "set completionMode: Indexed, and if you give a --run-id, put "
      "$(JOB_COMPLETION_INDEX) into it"},
-    {"constant-run-id", kWarning,
+    {"parallel-job", kRefusal,
+     "the pods of this Job only ask for the lease, so each gets it in turn and "
+     "repeats the work",
+     "set parallelism and completions to 1, or name the container in "
+     "tenure.dev/exec, which --once can limit to one run"},
+    {"constant-run-id", kRefusal,
      "the run id of {0} never changes, so --once runs the first Job and skips "
      "all later ones",
      "remove the id to get one for each scheduled time"},
-    {"undefined-variable", kWarning,
+    {"undefined-variable", kRefusal,
      "the run id of {0} refers to {1}, which is not defined before it in env, "
      "so the container exits with 64",
      "define the variable, or remove the id to get the Job's"},
     {"run-id-without-once", kWarning,
      "{0} has --run-id without --once, so another pod repeats a finished run",
      "add --once, or --no-once if the id is only a name"},
-    {"no-recovery", kWarning,
+    {"no-recovery", kRefusal,
      "after a holder dies, {0} times out in every later pod, because no "
      "sidecar lives long enough to prove the death",
      "raise --timeout above {1}"},
     {"slow-recovery", kNote,
      "after a holder dies, {0} times out in about {2} pods before one runs",
      "raise --timeout above {1}"},
-    {"shared-lease", kWarning,
+    {"shared-lease", kRefusal,
      "it waits for the lease {0}, which the command of {1} never releases",
      "if both may run at once, give it a lease of its own"},
-    {"competing-commands", kNote,
+    {"competing-commands", kRefusal,
      "{1} runs another command under the lease {0}, so only one of the two "
      "works",
      "if both must run, give it a lease of its own, or annotate only one of "
      "them with `tenure inject --workload`"},
-    // Schedules. These are notes, because 0.3.0 passes `check --strict` with
-    // them. cron/warnings.cc has the texts of the first three.
-    {"oversized-step", kNote, "{0}", "{1}"},
+    {"shared-shards", kRefusal,
+     "the container {1} and {0} run different programs on the shards of the "
+     "group {2}, so each shard runs only one of them",
+     "give each program its own workload and its own tenure.dev/group"},
+    // Schedules. cron/warnings.cc has the texts of the first three.
+    {"oversized-step", kRefusal, "{0}", "{1}"},
     {"two-day-fields", kNote, "{0}", "{1}"},
     {"ignored-tz", kNote, "{0}", "{1}"},
-    {"shared-key", kNote,
-     "{0} and {1} schedule different commands on the key {2}, so each firing "
-     "runs only one of them",
+    {"shared-key", kRefusal,
+     "the container {1} and {0} schedule different commands on the key {2}, "
+     "so each firing runs only one of them",
      "put all flags of {1} into tenure.dev/exec-flags.{1}, with a --lock=KEY "
      "of its own"},
 
@@ -130,25 +138,25 @@ constexpr auto kHazards = std::to_array<HazardSpec>({
      "an unwrapped livenessProbe or startupProbe restarts a command that waits "
      "for the lease, again and again",
      "set tenure.dev/probes: wrap, with a current image"},
-    {"ready-standbys", kWarning,
+    {"ready-standbys", kRefusal,
      "port {1} of the Service {0} also reaches standbys, where the command "
      "has not started",
-     "add --label-pod to tenure.dev/flags, and after that rollout add "
-     "tenure.dev/role: holder to the Service's selector"},
+     "add --label-pod to tenure.dev/flags, and tenure.dev/role: holder to the "
+     "Service's selector"},
     {"blocked-drain", kWarning,
      "standbys are unready, so the PodDisruptionBudget {0} allows no eviction, "
      "and `kubectl drain` never finishes",
      kMakeStandbysReady},
-    {"unset-label", kWarning,
+    {"unset-label", kRefusal,
      "the Service {0} selects the label tenure.dev/role, which no sidecar "
      "sets, so it has no endpoints",
      "add --label-pod to tenure.dev/flags"},
     // What only a cluster's state shows.
-    {"stalled-rollout", kWarning,
+    {"stalled-rollout", kRefusal,
      "its rollout is stalled, because its new pods did not become ready in "
      "time",
      "find the cause with: {0}"},
-    {"failed-trial", kWarning,
+    {"failed-trial", kRefusal,
      "its revision {0} has failed its trial, so the rollout is stalled",
      "find the cause with kubectl -n {1} logs {2}, with --previous after a "
      "crash, and roll back. To try again, run "
@@ -169,16 +177,22 @@ constexpr auto kHazards = std::to_array<HazardSpec>({
      "with hostNetwork the sidecar takes a port of the node, so a rollout's "
      "new pod stays Pending unless another node is free",
      "use the strategy Recreate, or maxSurge: 0"},
-    {"label-role", kNote,
-     "for --label-pod, the Role lets all pods of the default service account "
-     "patch every pod in the namespace",
-     kUseOwnAccount},
-    {"group-role", kNote,
-     "for a group, the Role lets all pods of the default service account "
-     "write every Lease in the namespace",
-     kUseOwnAccount},
+    // Wide Roles.
+    {"application-token", kRefusal,
+     "the Role lets the service account {0}, and Kubernetes gives its token to "
+     "every container",
+     "set automountServiceAccountToken: false, so that only the sidecar has a "
+     "token, or true if your program needs it, as for the Kubernetes API or a "
+     "login to Vault. A ServiceAccount in this input may state it instead"},
+    // The RoleBinding moves to the new account, which stops the pods of the old
+    // one.
+    {"default-account", kRefusal,
+     "the Role lets all pods of the default service account {0}",
+     "create a service account for this workload, and set serviceAccountName "
+     "while none of its pods runs"},
+
     {"unknown-hazard", kNote, "there is no hazard {0} to accept",
-     "use the name that the warning shows"},
+     "use the name that its message shows"},
 });
 
 std::string Filled(std::string_view text,
@@ -225,6 +239,15 @@ std::set<std::string> AcceptedHazards(const yaml::Node& pod) {
     if (!name.empty()) names.insert(std::move(name));
   }
   return names;
+}
+
+std::string AcceptLine(const std::set<std::string>& names) {
+  // Any other name accepts nothing, and might need quotes.
+  std::vector<std::string> known;
+  for (const HazardSpec& spec : kHazards) {
+    if (names.contains(spec.name)) known.emplace_back(spec.name);
+  }
+  return std::string(kAcceptAnnotation) + ": " + Joined(known, ",");
 }
 
 }  // namespace tenure::workload

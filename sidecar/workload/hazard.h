@@ -1,5 +1,6 @@
-// The hazards: what injection accepts in a workload, and warns of. `tenure
-// inject`, `tenure check` and the chart take their names and texts from here.
+// The hazards: what can go wrong in a workload that can be injected. Each is a
+// refusal or advice, unless the workload accepts it. `tenure inject`, `tenure
+// check` and the chart take their names and texts from here.
 //
 // Thread safety: values and pure functions.
 #ifndef TENURE_WORKLOAD_HAZARD_H_
@@ -18,8 +19,8 @@ namespace tenure::workload {
 
 enum class Severity : std::uint8_t {
   kNote,     // advice; the workload may well work
-  kWarning,  // work stops, is skipped or repeats: `check --strict` fails
-  kFailure,  // the guarded command runs without the lease: `check` fails
+  kWarning,  // advice on which `check --strict` fails
+  kRefusal,  // `inject` prints no manifest, and `check` fails
 };
 
 struct HazardSpec {
@@ -56,6 +57,9 @@ inline constexpr char kAcceptAnnotation[] = "check.tenure.dev/accept";
 
 // `pod` may have any shape.
 std::set<std::string> AcceptedHazards(const yaml::Node& pod);
+
+// The annotation that accepts exactly these hazards, as a line of YAML.
+std::string AcceptLine(const std::set<std::string>& names);
 
 }  // namespace tenure::workload
 

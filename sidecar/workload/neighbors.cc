@@ -19,7 +19,7 @@ std::string NamespaceOf(const Node& object, const std::string& fallback) {
   return own.empty() ? fallback : OneLine(own, 253);
 }
 
-// Whether it wants its leases while the release's other workloads run.
+// Whether it wants its work while the release's other workloads run.
 bool RunsBesideOthers(const Subject& subject) {
   // Argo CD ignores Helm's hooks beside its own.
   std::string events(AnnotationOf(subject.object, "argocd.argoproj.io/hook"));
@@ -35,19 +35,30 @@ bool RunsBesideOthers(const Subject& subject) {
          (hooks.empty() || !std::ranges::all_of(hooks, is_alone));
 }
 
+// Whether `one` should replace `chosen`, which may be null, as the workload
+// that stands for several. One that does not accept the hazard is preferred, so
+// that the verdict does not depend on their order.
+bool Replaces(const Outline& one, const Outline* chosen, const char* hazard) {
+  return chosen == nullptr ||
+         (chosen->accepted.contains(hazard) && !one.accepted.contains(hazard));
+}
+
 void AddSharedLeases(std::span<const Outline* const> workloads, Found* found) {
   std::map<std::pair<std::string, std::string>, const Outline*> keepers;
   for (const Outline* one : workloads) {
     if (one->makes_jobs) continue;
-    for (const auto& [lease, words] : one->leases) keepers.emplace(lease, one);
+    for (const auto& [lease, programs] : one->leases) {
+      const Outline*& keeper = keepers[lease];
+      if (Replaces(*one, keeper, "competing-commands")) keeper = one;
+    }
   }
   for (std::size_t i = 0; i < workloads.size(); ++i) {
     const bool job = workloads[i]->makes_jobs;
-    for (const auto& [lease, words] : workloads[i]->leases) {
+    for (const auto& [lease, programs] : workloads[i]->leases) {
       const auto keeper = keepers.find(lease);
       if (keeper == keepers.end()) continue;
-      // Two workloads with one command are each other's standbys on purpose.
-      if (!job && keeper->second->leases.at(lease) == words) continue;
+      // Two workloads with one program are each other's standbys on purpose.
+      if (!job && keeper->second->leases.at(lease) == programs) continue;
       found->emplace_back(
           i, MakeHazard(job ? "shared-lease" : "competing-commands",
                         "metadata.annotations",
@@ -56,13 +67,22 @@ void AddSharedLeases(std::span<const Outline* const> workloads, Found* found) {
   }
 }
 
-// Appends the words after the flags of `tenure exec`.
-void AppendCommand(const Node& container, std::vector<std::string>* words) {
-  bool begun = false;
-  for (const char* field : {"command", "args"}) {
-    for (const Node& word : Items(container, field)) {
-      if (begun) words->push_back(word.text);
-      begun |= word.text == "--";
+void AddSharedGroupWork(std::span<const Outline* const> workloads,
+                        Found* found) {
+  std::map<GroupWork, std::pair<const Outline*, const Program*>> owners;
+  for (const Outline* one : workloads) {
+    for (const GroupWorker& worker : one->group_workers) {
+      auto& owner = owners[worker.work];
+      if (Replaces(*one, owner.first, worker.work.HazardName())) {
+        owner = {one, &worker.program};
+      }
+    }
+  }
+  for (std::size_t i = 0; i < workloads.size(); ++i) {
+    for (const GroupWorker& worker : workloads[i]->group_workers) {
+      const auto& [owner, program] = owners.at(worker.work);
+      if (owner == workloads[i] || *program == worker.program) continue;
+      found->emplace_back(i, worker.SharesWith(owner->title));
     }
   }
 }
@@ -157,7 +177,11 @@ std::optional<std::size_t> FindUnlabelled(
   std::optional<std::size_t> first;
   for (const std::size_t i : selected) {
     if (workloads[i]->labels_pods.value_or(false)) return std::nullopt;
-    if (!first && workloads[i]->labels_pods.has_value()) first = i;
+    if (workloads[i]->labels_pods.has_value() &&
+        Replaces(*workloads[i], first ? workloads[*first] : nullptr,
+                 "unset-label")) {
+      first = i;
+    }
   }
   return first;
 }
@@ -179,7 +203,8 @@ bool IsMetricsPort(const Node& port) {
          port.TextAt("targetPort").contains("metrics");
 }
 
-// Reports the first selected workload whose standbys get requests.
+// Reports the selected workloads whose standbys get requests, up to the first
+// that does not accept it.
 void AddReadyStandbys(const Neighbor& service,
                       std::span<const Outline* const> workloads,
                       std::span<const std::size_t> selected, Found* found) {
@@ -204,7 +229,7 @@ void AddReadyStandbys(const Neighbor& service,
                                    {service.name, std::to_string(port->first)})
                             .NoteUnless(!service.only_metrics));
     found->back().second.remedy.insert(0, first);
-    return;
+    if (!workloads[i]->accepted.contains("ready-standbys")) return;
   }
 }
 
@@ -247,8 +272,12 @@ Outline OutlineOf(const Subject& subject, const std::string& name_space) {
     for (const std::string& lease : claim.leases) {
       const std::string& where =
           claim.name_space.empty() ? outline.name_space : claim.name_space;
-      AppendCommand(*guarded.container, &outline.leases[{where, lease}]);
+      outline.leases[{where, lease}].insert(ProgramOf(*guarded.container));
     }
+  }
+  outline.group_workers = GroupWorkersOf(subject);
+  for (GroupWorker& one : outline.group_workers) {
+    if (one.work.name_space.empty()) one.work.name_space = outline.name_space;
   }
   return outline;
 }
@@ -294,6 +323,7 @@ Found FindNeighborHazards(std::span<const Outline* const> workloads,
                           std::span<const Neighbor> neighbors) {
   Found found;
   AddSharedLeases(workloads, &found);
+  AddSharedGroupWork(workloads, &found);
   const LabelIndex index(workloads);
   for (const Neighbor& neighbor : neighbors) {
     const std::vector<std::size_t> selected = index.SelectedBy(neighbor);

@@ -16,6 +16,7 @@
 #include <vector>
 
 #include "sidecar/workload/hazard.h"
+#include "sidecar/workload/programs.h"
 #include "sidecar/workload/standbys.h"
 #include "sidecar/workload/subject.h"
 #include "sidecar/yaml/node.h"
@@ -44,9 +45,9 @@ struct Outline {
   std::optional<bool> labels_pods;
   bool makes_jobs = false;
   // By namespace and name: those that a Job waits for, or that another
-  // workload's command keeps. Each has the words of the commands under it.
-  std::map<std::pair<std::string, std::string>, std::vector<std::string>>
-      leases;
+  // workload's command keeps. Each has the programs under it.
+  std::map<std::pair<std::string, std::string>, std::set<Program>> leases;
+  std::vector<GroupWorker> group_workers;
   std::int64_t replicas = 0;
   std::optional<std::int64_t> most_ready;  // see MostReadyPods
   ClosedPorts closed_ports;

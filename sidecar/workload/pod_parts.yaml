@@ -63,7 +63,8 @@ variables:
 - {name: TENURE_SOCKET, value: /run/tenure/tenure.sock}
 - {name: TENURE_SIGNAL_SCOPE, value: command}
 - {name: TENURE_POD_IP, valueFrom: {fieldRef: {fieldPath: status.podIP}}}
-# For the sidecar of a pod that ends, if no container has the program to wait with.
+# For the sidecar of a pod that ends, if no container has the program to wait with. It gets JOB_NAME
+# too, by which it knows the other pods of its Job.
 - {name: TENURE_AWAIT_DECISION, value: "true"}
 # For a guarded container that keeps running, and has no readiness probe that could fail.
 - {name: TENURE_REQUIRE_EXECUTABLE, value: "true"}

@@ -1,6 +1,5 @@
 #include "sidecar/workload/run_ids.h"
 
-#include <algorithm>
 #include <cstddef>
 #include <map>
 #include <string>
@@ -71,12 +70,6 @@ std::string RunIdOf(const Process& exec) {
   return config::FlagValue(exec.flags, "run-id", fallback);
 }
 
-// Replicas may run a daemon, whose id is only a name.
-bool IsJobWithSeveralPods(const Subject& subject) {
-  return std::max(CountAt(subject.Spec(), "parallelism", 1),
-                  CountAt(subject.Spec(), "completions", 1)) > 1;
-}
-
 }  // namespace
 
 std::vector<Hazard> FindRunIdHazards(const Subject& subject) {
@@ -96,9 +89,10 @@ std::vector<Hazard> FindRunIdHazards(const Subject& subject) {
     const bool rerun = config::FlagIsOn(exec.flags, "rerun");
     if (!rerun && !exec.flags.given.contains("once")) {
       if (!exec.flags.given.contains("run-id")) continue;
+      // Replicas may run a daemon, whose id is only a name.
       found.push_back(
           MakeHazard("run-id-without-once", guarded.path, {exec.container})
-              .NoteUnless(constant && IsJobWithSeveralPods(subject)));
+              .NoteUnless(constant && subject.IsJobWithSeveralPods()));
     } else if (!rerun && !config::FlagIsOn(exec.flags, "once")) {
       continue;
     } else if (!expanded.undefined.empty()) {

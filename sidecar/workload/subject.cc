@@ -4,6 +4,7 @@
 #include <cstddef>
 #include <limits>
 
+#include "sidecar/workload/kinds.h"
 #include "sidecar/workload/pod_fields.h"
 
 namespace tenure::workload {
@@ -42,6 +43,17 @@ const Node& Subject::Spec() const {
                          ? nullptr
                          : object.At(template_path.substr(0, dot));
   return spec != nullptr ? *spec : object;
+}
+
+// Only a container that uses the control socket needs the installer.
+bool Subject::IsAskingJob() const {
+  return MakesJobPods(kind, pod) && Sidecar() != nullptr &&
+         !HasInstaller(pod) && GuardedContainers().empty();
+}
+
+bool Subject::IsJobWithSeveralPods() const {
+  return std::max(CountAt(Spec(), "parallelism", 1),
+                  CountAt(Spec(), "completions", 1)) > 1;
 }
 
 std::int64_t Subject::Replicas() const {

@@ -33,6 +33,9 @@ struct Subject {
   std::string FieldPrefix() const;
   // The spec around the pod template; for a CronJob, that of its Jobs.
   const yaml::Node& Spec() const;
+  // Whether it makes Jobs whose containers can only ask the sidecar.
+  bool IsAskingJob() const;
+  bool IsJobWithSeveralPods() const;
   // How many pods it wants. A new DaemonSet is assumed to want two.
   std::int64_t Replicas() const;
   // How many of its pods are ready, if its status shows that.

@@ -16,6 +16,7 @@ class Case:
     hazard: str
     objects: list
     strict: bool = True  # `check --strict` fails; otherwise it is a note
+    refused: bool = False  # by `inject`, and `check` fails without --strict
     admission: bool = True  # the chart's policy sees it
 
 
@@ -30,12 +31,26 @@ def cronjob(flags, **fields):
     return guarded("CronJob", {"exec-flags": flags}, **fields)
 
 
-def scheduled(expression, notes=None, second=None, **fields):
+def scheduled(expression, notes=None, second=None, name="x", **fields):
     """`second`: the fields of another container with the same flags."""
     notes = {"group": "g", "exec-flags": "--lock=bill", "schedule": expression, **(notes or {})}
     containers = [container(**fields)] + ([container("mail", **second)] if second else [])
     notes["exec"] = ",".join(one["name"] for one in containers)
-    return workload("Deployment", pod_template(notes, *containers))
+    return workload("Deployment", pod_template(notes, *containers), name)
+
+
+def sharded(name, group="g", **fields):
+    return guarded("Deployment", {"group": group, "exec-flags": "--shards=8"}, name=name, **fields)
+
+
+def asking(**spec):
+    made = workload("Job", pod_template({"lease": "x"}))
+    made["spec"] |= spec
+    return made
+
+
+def disabled(**source):
+    return guarded("Deployment", env=[{"name": "TENURE_DISABLED", **source}])
 
 
 def probed(notes=None, replicas=3, **spec):
@@ -85,24 +100,36 @@ ARGO = "argocd.argoproj.io/hook"
 STOCKHOLM = [{"name": "TZ", "value": "Europe/Stockholm"}]
 MAIL = {"image": container()["image"], "args": ["mail"]}
 NOTE = {"strict": False, "admission": False}
+REFUSED = {"refused": True, "admission": False}
 HAZARDS = {
-    "step": Case("oversized-step", [scheduled("*/90 * * * *")], **NOTE),
+    "step": Case("oversized-step", [scheduled("*/90 * * * *")], **REFUSED),
     "first Monday": Case("two-day-fields", [scheduled("0 9 1-7 * 1")], **NOTE),
     "TZ": Case("ignored-tz", [scheduled("0 2 * * *", env=STOCKHOLM)], **NOTE),
-    "two commands": Case("shared-key", [scheduled("@daily", second=MAIL)], **NOTE),
-    "constant variable": Case("constant-run-id", [cronjob(ONCE, env=DAY)]),
-    "constant id": Case("constant-run-id", [cronjob("--once --run-id invoices")]),
+    "two commands": Case("shared-key", [scheduled("@daily", second=MAIL)], **REFUSED),
+    "one key in two workloads": Case(
+        "shared-key", [scheduled("@daily"), scheduled("@daily", name="y", args=["a"])], **REFUSED
+    ),
+    "shards of two programs": Case(
+        "shared-shards", [sharded("z"), sharded("y", image="mailer")], **REFUSED
+    ),
+    "asking pods": Case("parallel-job", [asking(parallelism=2)], **REFUSED),
+    "disabled": Case("disabled", [disabled(value="1")], refused=True),
+    "perhaps disabled": Case("disabled", [disabled(valueFrom=FROM_MAP[0]["valueFrom"])]),
+    "constant variable": Case("constant-run-id", [cronjob(ONCE, env=DAY)], refused=True),
+    "constant id": Case("constant-run-id", [cronjob("--once --run-id invoices")], refused=True),
     "constant id in env": Case(
-        "constant-run-id", [cronjob("--once", env=[{"name": "TENURE_RUN_ID", "value": "a"}])]
+        "constant-run-id",
+        [cronjob("--once", env=[{"name": "TENURE_RUN_ID", "value": "a"}])],
+        refused=True,
     ),
     "suspended": Case(
         "constant-run-id", [cronjob(ONCE, env=DAY, spec={"suspend": True})], strict=False
     ),
-    "undefined": Case("undefined-variable", [cronjob(ONCE)]),
+    "undefined": Case("undefined-variable", [cronjob(ONCE)], refused=True),
     "defined too late": Case(
         "undefined-variable",
         [cronjob("--once", env=[{"name": "TENURE_RUN_ID", "value": "$(DAY)"}, *FROM_MAP])],
-        admission=False,
+        **REFUSED,
     ),
     "id in each replica": Case(
         "run-id-without-once",
@@ -137,15 +164,14 @@ HAZARDS = {
     "migration": Case(
         "waiting-init-container", [guarded("Deployment", {"exec": "migrate,app"}, pod=MIGRATE)]
     ),
-    "hook": Case("shared-lease", [guarded("Deployment"), hook("pre-upgrade")], admission=False),
+    "hook": Case("shared-lease", [guarded("Deployment"), hook("pre-upgrade")], **REFUSED),
     "hook of Argo CD": Case(
-        "shared-lease", [guarded("Deployment"), hook("PreSync", key=ARGO)], admission=False
+        "shared-lease", [guarded("Deployment"), hook("PreSync", key=ARGO)], **REFUSED
     ),
     "one annotation for two workers": Case(
         "competing-commands",
         [guarded("Deployment", args=["mail"]), guarded("StatefulSet", name="y", args=["bill"])],
-        strict=False,
-        admission=False,
+        **REFUSED,
     ),
     "budget": Case("blocked-drain", [probed(UNREADY), budget(maxUnavailable=1)], admission=False),
     "budget by expression": Case(
@@ -153,10 +179,10 @@ HAZARDS = {
         [probed(UNREADY), budget(term("In", "x"), minAvailable="50%")],
         admission=False,
     ),
-    "label": Case("unset-label", [probed(READY), service(HOLDER)], admission=False),
-    "ready standbys": Case("ready-standbys", [serving(), service_to("http")], admission=False),
+    "label": Case("unset-label", [probed(READY), service(HOLDER)], **REFUSED),
+    "ready standbys": Case("ready-standbys", [serving(), service_to("http")], **REFUSED),
     "label that is not selected": Case(
-        "ready-standbys", [serving({"flags": "--label-pod"}), service_to(8080)], admission=False
+        "ready-standbys", [serving({"flags": "--label-pod"}), service_to(8080)], **REFUSED
     ),
     "metrics of standbys": Case(
         "ready-standbys",
@@ -164,7 +190,7 @@ HAZARDS = {
         strict=False,
         admission=False,
     ),
-    "undeclared port": Case("ready-standbys", [probed(READY), service_to(8080)], admission=False),
+    "undeclared port": Case("ready-standbys", [probed(READY), service_to(8080)], **REFUSED),
     "read-only": Case("read-only-run", [mounting("/var/run", readOnly=True)]),
     "root": Case(
         "root-sidecar",
@@ -185,6 +211,12 @@ SOUND = {
     "TZ is UTC": [scheduled("0 2 * * FRIL", env=[{"name": "TZ", "value": "Etc/UTC"}])],
     "TZ and an interval": [scheduled("@every 5m", env=STOCKHOLM)],
     "one command twice": [scheduled("@daily", second={"image": container()["image"]})],
+    "two keys": [
+        scheduled("@daily"),
+        scheduled("@daily", {"exec-flags": "--lock=mail"}, name="y", args=["mail"]),
+    ],
+    "shards of two groups": [sharded("x"), sharded("y", "h", image="mailer")],
+    "shards of two versions": [sharded("x"), sharded("y", image="example.com/app:2")],
     "default id": [cronjob("--once")],
     "id of the Job": [cronjob("--once --run-id=bill:$(JOB_NAME)")],
     "id from a ConfigMap": [cronjob(ONCE, env=FROM_MAP)],

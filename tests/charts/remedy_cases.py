@@ -8,7 +8,18 @@ import re
 from collections.abc import Callable
 from typing import Any
 
-from hazard_cases import HAZARDS, PORTS, READY, TCP, UNREADY, budget, guarded, probed, service
+from hazard_cases import (
+    HAZARDS,
+    PORTS,
+    READY,
+    TCP,
+    UNREADY,
+    budget,
+    guarded,
+    probed,
+    service,
+    sharded,
+)
 from tests.harness.manifests import container
 
 Object = dict[str, Any]
@@ -177,6 +188,13 @@ REMEDIES = [
     Remedy("ignored-tz", "TZ", (r"set (\S+): .* or (UTC)", Manifest.annotate)),
     Remedy("shared-key", "two commands",
            (r"into (\S+), with a (--\S+)", Manifest.annotate)),
+    Remedy("shared-key", "one key in two workloads",
+           (r"into (\S+), with a (--\S+)", Manifest.annotate)),
+    Remedy("shared-shards", [sharded("x"), sharded("y", image="mailer")],
+           (r"its own (tenure\.dev/group)", Manifest.annotate)),
+    Remedy("parallel-job", "asking pods", NAME_CONTAINER),
+    Remedy("parallel-job", "asking pods",
+           (r"set (\w+) and completions to 1", lambda m, key: m.spec.update({key: 1}))),
     Remedy("unset-label", "label", ADD_FLAG),
     Remedy("burstable", "guaranteed",
            (r"set equal ones in (tenure\.dev/\w+)", lambda m, key: m.annotate(key, EQUAL))),
@@ -184,8 +202,10 @@ REMEDIES = [
            (r"the strategy (\w+)", lambda m, it: m.spec.update(strategy={"type": it}))),
     Remedy("host-port", "host network",
            (r"or (\w+): 0", lambda m, it: m.spec.update(strategy={"rollingUpdate": {it: 0}}))),
-    Remedy("label-role", [guarded("Deployment", {"flags": "--label-pod"})], OWN_ACCOUNT),
-    Remedy("group-role", [guarded("Deployment", {"group": "g"})], OWN_ACCOUNT),
+    Remedy("default-account", [guarded("Deployment", {"flags": "--label-pod"})], OWN_ACCOUNT),
+    Remedy("default-account", [guarded("Deployment", {"group": "g"})], OWN_ACCOUNT),
+    Remedy("application-token", [guarded("Deployment", {"group": "g"})],
+           (r"set (\w+): false", lambda m, key: m.pod.update({key: False}))),
     Remedy("unknown-hazard", with_notes(guarded("Deployment"), {**LEASE, ACCEPT: "hostport"}),
            ("use the name", lambda m: m.annotate(ACCEPT, "host-port"))),
 ]  # fmt: skip

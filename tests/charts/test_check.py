@@ -10,12 +10,11 @@ from tests.harness import binaries
 from tests.harness.control_plane import ControlPlane
 from tests.harness.fixtures import started  # noqa: F401
 from tests.harness.free_port import free_port
-from tests.harness.manifests import container, pod_template, workload
+from tests.harness.manifests import GATE, MARKER, container, pod_template, workload
 from tests.harness.waiting import eventually
 
 FAILED, UNREACHABLE, FORBIDDEN = 1, 69, 77
 SERIAL = itertools.count()
-GATE = [{"name": "tenure.dev/inject"}]
 POLICY_CHECKS = ("injection", "validation", "guard", "policy-bindings")
 
 
@@ -90,7 +89,7 @@ def test_the_owner_of_a_namespace_repairs_a_workload_with_the_filter(admin):
         admin.run(f"kubectl create rolebinding {role} --clusterrole={role} {account}")
     cronjob = workload("CronJob", pod_template({"lease": "billing", "exec": "app"}))
     admin.apply(cronjob)
-    (admin.folder / "FILE").write_text(json.dumps(cronjob))
+    (admin.folder / "FILE").write_text(json.dumps(cronjob) + json.dumps(MARKER))
     admin.environment["KUBECONFIG"] = str(admin.kubeconfig_of("owner"))
     admin.run(f"kubectl config set-context --current --namespace={admin.namespace}")
     (finding,) = check(admin, code=FAILED)["workloads"]["findings"]
@@ -105,7 +104,7 @@ def test_the_owner_of_a_namespace_repairs_a_workload_with_the_filter(admin):
 def test_the_remedy_for_an_uninjected_job_replaces_it(admin):
     job = workload("Job", pod_template({"lease": "billing", "exec": "app"}))
     admin.apply(job)
-    (admin.folder / "FILE").write_text(json.dumps(job))
+    (admin.folder / "FILE").write_text(json.dumps(job) + json.dumps(MARKER))
     (finding,) = check(admin, code=FAILED)["workloads"]["findings"]
     admin.run_remedy(finding["remedy"])
     check(admin, "--wait")
@@ -115,7 +114,7 @@ def test_the_remedy_for_an_uninjected_job_replaces_it(admin):
 def test_the_remedy_applies_to_the_namespace_of_the_workload(admin, kind):
     broken = workload(kind, pod_template({"lease": "billing", "exec": "app"}))
     admin.apply(broken)
-    (admin.folder / "FILE").write_text(json.dumps(broken))
+    (admin.folder / "FILE").write_text(json.dumps(broken) + json.dumps(MARKER))
     admin.run("kubectl config set-context --current --namespace=kube-public")
     where = f"--namespace={admin.namespace}"
     (finding,) = check(admin, where, code=FAILED)["workloads"]["findings"]

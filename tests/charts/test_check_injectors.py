@@ -9,7 +9,7 @@ from cluster import PATHS
 from hazard_cases import HAZARDS, budget, guarded, mounting, probed
 from test_check import FAILED, admin, check, started  # noqa: F401
 from test_check_symptoms import LIMITS, add_quota
-from test_hazards import inject
+from test_hazards import accepting, inject
 from test_pod_shape import library  # noqa: F401
 from tests.harness.manifests import workload
 
@@ -60,19 +60,21 @@ def create_pod(team: Any, template: Object, query: str = "") -> Object:
     return team.server.request("POST", path, workload("Pod", template))
 
 
-def hazards(team: Any, strict: bool) -> set[str]:
-    workloads = check(team, "--wait")["workloads"]
+def hazards(team: Any, strict: bool, refused: bool = False) -> set[str]:
+    workloads = (check(team, code=FAILED) if refused else check(team, "--wait"))["workloads"]
     check(team, "--strict", FAILED if strict else 0)
     return {one.get("hazard") for one in workloads["findings"] + workloads["notes"]}
 
 
 @pytest.mark.parametrize("case", CHOSEN)
-def test_a_hazard_is_named(team: Any, deploy: Deploy, case: str) -> None:
+def test_a_hazard_is_named(team: Any, deploy: Deploy, case: str, request: Any) -> None:
     one = HAZARDS[case]
-    templates = deploy(*one.objects)
+    # The chart would deny it, unless the library has left no annotation to see.
+    accepted = one.refused and one.admission and request.node.callspec.params["deploy"] != "library"
+    templates = deploy(*(accepting(one.objects, one.hazard) if accepted else one.objects))
     if case == "label":  # only a pod shows whether the chart adds --label-pod
         create_pod(team, templates[0])
-    assert hazards(team, one.strict) == {one.hazard}
+    assert hazards(team, one.strict and not accepted, one.refused and not accepted) == {one.hazard}
 
 
 def test_a_budget_blocks_a_drain(team: Any, deploy: Deploy) -> None:

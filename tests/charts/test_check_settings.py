@@ -4,7 +4,8 @@ import json
 
 import pytest
 from test_check import FAILED, admin, as_user, check, started, with_sidecar  # noqa: F401
-from tests.harness.manifests import container, pod_template, workload
+from test_check_symptoms import deploy
+from tests.harness.manifests import MARKER, container, pod_template, workload
 from tests.harness.waiting import eventually
 
 pytestmark = pytest.mark.thorough
@@ -33,26 +34,25 @@ def team(admin):  # noqa: F811
 
 
 def inject(team, name, template):
-    (team.folder / "FILE").write_text(json.dumps(workload("Deployment", template, name)))
-    team.run("tenure inject --image=tenure:1 FILE | kubectl apply -f -")
+    deploy(team, workload("Deployment", template, name))
 
 
 def findings(checks, name):
     return sorted(f"{one['status']}: {one['message']}" for one in checks[name]["findings"])
 
 
-def test_work_outside_the_lease_fails_the_strict_check(team):
+def test_work_outside_the_lease_fails_the_check(team):
     notes = {"lease": "a", "exec": "app"}
     hook = {"postStart": {"exec": {"command": ["/migrate"]}}}
     inject(team, "hook", pod_template(notes, container(lifecycle=hook)))
-    inject(team, "guess", pod_template({**notes, "exec": "true"}, container("first"), container()))
-    guess, post_start = findings(check(team, "--wait"), "workloads")
-    assert guess.startswith('warning: "true" guards the container first, and app runs')
+    (post_start,) = findings(check(team, "--wait"), "workloads")
     assert post_start.startswith("warning: the postStart hook of app")
     check(team, "--strict", FAILED)
-    disabled = container(env=[{"name": "TENURE_DISABLED", "value": "1"}])
-    inject(team, "disabled", pod_template(notes, disabled))
-    assert "failed: with TENURE_DISABLED" in findings(check(team, code=FAILED), "workloads")[0]
+    guess = pod_template({"lease": "b", "exec": "true"}, container("first"), container())
+    inject(team, "guess", guess)
+    said = findings(check(team, code=FAILED), "workloads")[0]
+    assert said.startswith('failed: "true" guards the container first, and app runs')
+    assert "check.tenure.dev/accept: guessed-container\n" in team.run("tenure check", FAILED)
 
 
 def test_settings_that_never_start_fail_unless_another_release_reads_them(team):
@@ -74,7 +74,7 @@ def test_a_rollout_without_pods_is_checked(team):
         rollout = workload("Rollout", pod_template({"lease": "ledger", "exec": "app"}))
         rollout["apiVersion"] = "argoproj.io/v1alpha1"
         team.apply(rollout)
-        (team.folder / "FILE").write_text(json.dumps(rollout))
+        (team.folder / "FILE").write_text(json.dumps(rollout) + json.dumps(MARKER))
         (finding,) = check(team, code=FAILED)["workloads"]["findings"]
         team.run(finding["remedy"].replace("IMAGE", "example.com/tenure:1"))
         check(team, "--wait --strict")

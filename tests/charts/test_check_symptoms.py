@@ -94,7 +94,7 @@ def test_a_rollout_is_stalled_only_after_its_deadline(team):
     check(team, "--wait --strict")
     late = {"type": "Progressing", "status": "False", "reason": "ProgressDeadlineExceeded"}
     set_status(team, "deployment/x", conditions=[late])
-    (finding,) = check(team, "--strict", FAILED)["workloads"]["findings"]
+    (finding,) = check(team, code=FAILED)["workloads"]["findings"]
     assert "ProgressDeadlineExceeded" in team.run(finding["remedy"].partition("with: ")[2])
 
 
@@ -110,7 +110,7 @@ def test_a_service_reaches_standbys_only_if_they_are_seen_to_be_ready(team):
     set_status(team, "deployment/x", replicas=3, updatedReplicas=3, readyReplicas=1)
     check(team, "--wait --strict")
     set_status(team, "deployment/x", readyReplicas=2)
-    (finding,) = check(team, "--strict", FAILED)["workloads"]["findings"]
+    (finding,) = check(team, code=FAILED)["workloads"]["findings"]
     assert finding["hazard"] == "ready-standbys"
 
 
@@ -177,7 +177,7 @@ def test_the_rollout_of_a_statefulset_is_stalled_by_a_pod_that_stays_unready(tea
     unready_for(team, 180)
     check(team, "--wait --strict")
     unready_for(team, 660)
-    (finding,) = check(team, "--strict", FAILED)["workloads"]["findings"]
+    (finding,) = check(team, code=FAILED)["workloads"]["findings"]
     assert finding["hazard"] == "stalled-rollout"
 
 
@@ -186,9 +186,9 @@ RUNNING: Object = {"state": {"running": {}}}
 STARTING = {"state": {"waiting": {"reason": "PodInitializing"}}}
 
 
-def verdict(team: Any) -> str:
+def verdict(team: Any, code: int = 0) -> str:
     """The level, hazard and message of each finding and note."""
-    workloads = check(team, "--wait")["workloads"]
+    workloads = check(team, "" if code else "--wait", code)["workloads"]
     said = workloads["findings"] + workloads["notes"]
     return "\n".join(f"{one['status']} {one['hazard']}: {one['message']}" for one in said)
 
@@ -244,7 +244,8 @@ def test_a_failed_trial_is_read_from_the_lease(team: Any) -> None:
             "annotations": {"tenure.dev/revisions": revisions},
         }
         team.apply({"apiVersion": "coordination.k8s.io/v1", "kind": "Lease", "metadata": metadata})
-        assert ("warning failed-trial" in verdict(team)) == ("tried" in revisions), revisions
+        failed = "tried" in revisions
+        assert ("failed failed-trial" in verdict(team, FAILED * failed)) == failed, revisions
 
 
 def test_a_crash_loop_is_a_warning_if_it_stops_the_work(team: Any) -> None:
@@ -298,7 +299,7 @@ def test_a_first_rollout_is_stalled_until_a_pod_is_ready_or_it_is_changed(team: 
     late = {"type": "Progressing", "status": "False", "reason": "ProgressDeadlineExceeded"}
     counts = {"replicas": 3, "updatedReplicas": 3, "observedGeneration": 1}
     set_status(team, "deployment/x", conditions=[late], **counts)
-    assert verdict(team).startswith("warning stalled-rollout")
+    assert verdict(team, FAILED).startswith("failed stalled-rollout")
     set_status(team, "deployment/x", readyReplicas=1)
     assert verdict(team) == ""
     set_status(team, "deployment/x", updatedReplicas=1)

@@ -8,15 +8,16 @@ import yaml
 from pod_cases import CASES, CAUSES, REFUSED, TRIAL
 from test_pod_shape import library, template_of  # noqa: F401
 from tests.harness import binaries
-from tests.harness.manifests import container, workload
+from tests.harness.manifests import MARKER, container, workload
 from tests.harness.process import run
 from tests.harness.project import IMAGE
 
 FLAGS = [f"--image={IMAGE}", "--image-pull-secret=registry-login"]
+ACCEPTS_GUESS = {"check.tenure.dev/accept": "guessed-container"}
 
 
 def inject(template, folder):
-    (folder / "pod.json").write_text(json.dumps(workload("Pod", template)))
+    (folder / "pod.json").write_text(json.dumps(workload("Pod", template)) + json.dumps(MARKER))
     return run("inject", *FLAGS, "--rbac=none", folder / "pod.json")
 
 
@@ -83,8 +84,14 @@ def test_filter_and_policy_agree_on_what_true_means(
 ):
     template = template_of(notes, container("first", **first), container("main"))
     template["metadata"]["annotations"]["kubectl.kubernetes.io/default-container"] = default
-    done = inject(template, tmp_path)
-    filtered = yaml.safe_load(done.stdout)
+    said = inject(template, tmp_path).stderr
+    if warning:
+        for refusal in said, cluster.refused(workload("Deployment", template)):
+            assert f"guards the container {warning}" in refusal
+        template["metadata"]["annotations"] |= ACCEPTS_GUESS
+    else:
+        assert "guards" not in said + cluster.warnings(workload("Deployment", template))
+    filtered = yaml.safe_load(inject(template, tmp_path).stdout)
     admitted = cluster.create(workload("Pod", template))
     written = admitted["metadata"]["annotations"]
     assert {key: written[f"tenure.dev/{key}"] for key in meant} == meant
@@ -92,8 +99,6 @@ def test_filter_and_policy_agree_on_what_true_means(
     assert guessed == (meant["exec"] if warning else None)
     assert filtered["metadata"]["annotations"] == written
     assert stored(cluster, {}, filtered["spec"]) == comparable(admitted["spec"])
-    for said in (done.stderr, cluster.warnings(workload("Deployment", template))):
-        assert f"guards the container {warning}" in said if warning else "guards" not in said
 
 
 @pytest.mark.injection
@@ -104,16 +109,17 @@ def test_where_releases_disagree_on_true_each_injector_keeps_its_first_meaning(
     """The policy of 0f8e0ab chose the first container. The filter never did."""
     template = template_of({key: "true"}, container("first"), container("main"))
     template["metadata"]["annotations"]["kubectl.kubernetes.io/default-container"] = "main"
+    if key == "exec":
+        assert "guards the container main, and first runs" in inject(template, tmp_path).stderr
+        refusal = cluster.refused(workload("Deployment", template))
+        assert "guards the container first, and main runs" in refusal
+        template["metadata"]["annotations"] |= ACCEPTS_GUESS
     done = inject(template, tmp_path)
     pods = yaml.safe_load(done.stdout), cluster.create(workload("Pod", template))
     assert [pod["metadata"]["annotations"][f"tenure.dev/{key}"] for pod in pods] == [
         "main",
         by_policy,
     ]
-    if key == "exec":
-        assert "guards the container main, and first runs" in done.stderr
-        warnings = cluster.warnings(workload("Deployment", template))
-        assert "guards the container first, and main runs" in warnings
 
 
 @pytest.mark.injection

@@ -229,6 +229,7 @@ def test_remedy(admin: Administrator, source: str) -> None:
     check(admin, "--wait")  # the fixture waits only for a policy that survives an uninstall
     admin.add_account("worker")
     template = pod_template({"group": "orders"}, serviceAccountName="worker")
+    template["spec"]["automountServiceAccountToken"] = False
     admin.apply(workload("Deployment", template))
     (admin.folder / "pod.json").write_text(json.dumps(workload("Pod", template)))
     create = f"kubectl create --dry-run=server -f {admin.folder}/pod.json"

@@ -11,36 +11,58 @@ from hazard_cases import HAZARDS, SOUND, TCP, UNREADY, budget, guarded, probed
 from test_check import FAILED, admin, check, started  # noqa: F401
 from test_pod_shape import library  # noqa: F401
 from tests.harness.helm import ROOT
-from tests.harness.manifests import pod_template, workload
+from tests.harness.manifests import MARKER, pod_template, workload
 from tests.harness.process import run
 
 ACCEPT = "check.tenure.dev/accept"
-RBAC = {"label-role", "group-role"}
+RBAC = {"application-token", "default-account"}
+TABLE = json.loads(run("export-tables").stdout)["hazards"]
 
 
 def names(text):
-    return set(re.findall(r"\[([a-z-]+)\]$", text, re.MULTILINE)) - RBAC
+    return set(re.findall(r"\[([a-z-]+)\](?:$|\. If)", text, re.MULTILINE)) - RBAC
+
+
+def run_inject(objects, folder, *flags):
+    path = folder / "objects.json"
+    path.write_text(json.dumps({"apiVersion": "v1", "kind": "List", "items": [*objects, MARKER]}))
+    return run("inject", "--image=registry.example.com/tenure:1", *flags, path)
+
+
+def annotations(objects):
+    """Of each pod and pod template."""
+    for one in objects:
+        spec = one.get("spec", {})
+        pod = one if one["kind"] == "Pod" else spec.get("jobTemplate", one).get("spec", {})
+        if "metadata" in (pod := pod.get("template", pod)):
+            yield pod["metadata"].setdefault("annotations", {})
 
 
 def inject(objects, folder):
-    path = folder / "objects.json"
-    path.write_text(json.dumps({"apiVersion": "v1", "kind": "List", "items": objects}))
-    done = run("inject", "--image=registry.example.com/tenure:1", path)
-    assert done.returncode == 0, done.stderr
-    return json.loads(done.stdout)["items"], done.stderr
+    """What inject says, and the objects, which keep a hazard that it has refused."""
+    done = run_inject(objects, folder)
+    if done.returncode == 0:
+        return json.loads(done.stdout)["items"], done.stderr
+    flags = re.findall(r"pass (--accept=\S+),", done.stderr)
+    assert (done.returncode, done.stdout) == (65, "") and flags, done.stderr
+    forced = run_inject(objects, folder, *flags)
+    assert forced.returncode == 0, forced.stderr
+    injected = json.loads(forced.stdout)["items"]
+    for before, after in zip(annotations(objects), annotations(injected), strict=True):
+        after.pop(ACCEPT, None)
+        after.update({ACCEPT: before[ACCEPT]} if ACCEPT in before else {})
+    return injected, done.stderr + forced.stderr
 
 
 def accepting(objects, hazards):
     objects = copy.deepcopy(objects)
-    for one in objects:
-        spec = one["spec"].get("jobTemplate", one)["spec"]
-        if "template" in spec:
-            spec["template"]["metadata"]["annotations"][ACCEPT] = hazards
+    for one in annotations(objects):
+        one[ACCEPT] = hazards
     return objects
 
 
 def reported(checks, part):
-    return {one.get("hazard") for one in checks["workloads"][part]}
+    return {one.get("hazard") for one in checks["workloads"][part]} - {"unguarded-job"}
 
 
 def sampled(cases, *quick):
@@ -53,7 +75,9 @@ def test_inject_and_check_name_the_hazard_until_it_is_accepted(admin, tmp_path, 
     injected, said = inject(one.objects, tmp_path)
     assert names(said) == {one.hazard}
     admin.apply(*injected)
-    checks = check(admin, "--wait")
+    checks = check(admin, code=FAILED) if one.refused else check(admin, "--wait")
+    for finding in checks["workloads"]["findings"]:
+        assert finding.get("accept") == (f"{ACCEPT}: {one.hazard}" if one.refused else None)
     assert reported(checks, "findings") == ({one.hazard} if one.strict else set())
     assert reported(checks, "notes") == (set() if one.strict else {one.hazard})
     check(admin, "--strict", FAILED if one.strict else 0)
@@ -62,8 +86,9 @@ def test_inject_and_check_name_the_hazard_until_it_is_accepted(admin, tmp_path, 
     assert said == ""
     admin.enter(f"{admin.namespace}-accepted")
     admin.apply(*injected)
-    (note,) = check(admin, "--wait --strict")["workloads"]["notes"]
-    assert note["hazard"] == one.hazard and note["message"].startswith("accepted: ")
+    checks = check(admin, "--wait --strict")
+    assert reported(checks, "notes") == {one.hazard}
+    assert checks["workloads"]["notes"][0]["message"].startswith("accepted: ")
 
 
 @pytest.mark.parametrize("case", sampled(SOUND, "labelled"))
@@ -77,13 +102,25 @@ def test_a_workload_that_works_has_no_hazard(admin, tmp_path, case):  # noqa: F8
 def test_inject_names_each_hazard_and_no_other(tmp_path):
     for case, one in HAZARDS.items():
         assert names(inject(one.objects, tmp_path)[1]) == {one.hazard}, case
+        done = run_inject(one.objects, tmp_path, f"--accept={','.join(RBAC)}")
+        assert (done.returncode, not done.stdout) == ((65, True) if one.refused else (0, False))
     for case, objects in SOUND.items():
         assert names(inject(objects, tmp_path)[1]) == set(), case
 
 
+def test_check_passes_if_only_the_workload_that_inject_names_accepts(admin, tmp_path):  # noqa: F811
+    """`check` lists the two in the other order."""
+    first, second = HAZARDS["shards of two programs"].objects
+    assert "(Deployment/z)" not in run_inject(
+        accepting([first, second], ",".join(RBAC)), tmp_path
+    ).stderr
+    admin.apply(*inject([first, *accepting([second], "shared-shards")], tmp_path)[0])
+    check(admin, "--wait --strict")
+
+
 @pytest.mark.thorough
 @pytest.mark.validation
-def test_the_policy_warns_in_the_words_of_inject(cluster, tmp_path):
+def test_the_policy_reports_in_the_words_of_inject(cluster, tmp_path):
     def warnings(objects):
         said = "".join(cluster.warnings(one) for one in objects)
         assert "resulted in error" not in said
@@ -97,26 +134,21 @@ def test_the_policy_warns_in_the_words_of_inject(cluster, tmp_path):
             continue
         injected, said = inject(one.objects, tmp_path)
         text = re.search(r"\): \S+: (.*)", said)[1]
-        assert f"tenure: {text}" in warnings(workloads(injected)), case
+        (made,) = workloads(injected)
+        assert f"tenure: {text}" in (cluster.refused(made) if one.refused else warnings([made]))
         assert names(warnings(accepting(workloads(injected), one.hazard))) == set(), case
     for case, objects in SOUND.items():
         assert names(warnings(workloads(inject(objects, tmp_path)[0]))) == set(), case
 
 
 @pytest.mark.injection
-def test_the_policy_warns_before_injection_too(cluster):
+def test_the_policy_reports_before_injection_too(cluster):
     for case, one in HAZARDS.items():
         if one.admission:
-            assert names(cluster.warnings(one.objects[0])) == {one.hazard}, case
+            said = (cluster.refused if one.refused else cluster.warnings)(one.objects[0])
+            assert names(said) == {one.hazard}, case
     for case, objects in SOUND.items():
         assert names(cluster.warnings(objects[0])) == set(), case
-
-
-@pytest.mark.validation
-def test_completions_may_share_a_run_id_if_that_is_accepted(cluster, tmp_path):
-    job = guarded("Job", {"exec-flags": "--once"}, spec={"completions": 3})
-    assert "[shared-run-id]" in cluster.refused(inject([job], tmp_path)[0][-1])
-    cluster.create(inject(accepting([job], "shared-run-id"), tmp_path)[0][-1])
 
 
 def test_a_budget_counts_the_pods_of_all_its_workloads(tmp_path):
@@ -169,4 +201,8 @@ def test_the_manual_lists_every_hazard():
     page = (ROOT / "docs/operations/check.md").read_text(encoding="utf-8")
     _, hazards = page.split("\n## Hazards\n")
     listed = re.findall(r"^\| `([a-z-]+)` \|", hazards, re.MULTILINE)
-    assert sorted(listed) == sorted(json.loads(run("export-tables").stdout)["hazards"])
+    assert sorted(listed) == sorted(TABLE)
+    refusals = hazards.partition("\n### Advice\n")[0]
+    assert set(re.findall(r"^\| `([a-z-]+)` \|", refusals, re.MULTILINE)) == {
+        name for name in TABLE if TABLE[name]["refused"]
+    }

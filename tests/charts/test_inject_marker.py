@@ -22,7 +22,7 @@ STATE = "helm history shop; kubectl get deployments,services,roles,rolebindings 
 
 def test_an_upgrade_without_the_post_renderer_changes_nothing(admin, each_helm):  # noqa: F811
     variables = set_up_helm(admin, each_helm.major)
-    admin.create_files(HELM, "Upgrade")
+    admin.create_files(HELM, "Install a release")
     notes = {"lease": "shop", "exec": "shop", "command": "/server"}
     write(admin, "values.yaml", {"podAnnotations": {f"tenure.dev/{k}": notes[k] for k in notes}})
     plain = "helm upgrade --install shop ./shop --values values.yaml"
@@ -42,7 +42,7 @@ def test_an_upgrade_without_the_post_renderer_changes_nothing(admin, each_helm):
 
 def test_an_upgrade_without_the_flags_changes_nothing(admin, each_helm):  # noqa: F811
     upgrade = helm_upgrade(admin, each_helm.major)
-    admin.create_files(HELM, "Upgrade")
+    admin.create_files(HELM, "Install a release")
     admin.run(upgrade)
     before = admin.run(STATE)
     assert UNKNOWN in admin.run("helm upgrade shop ./shop", code=1)
@@ -59,7 +59,7 @@ def test_the_kustomize_outputs_delete_it_and_add_the_replicas(admin):  # noqa: F
         return {(one["kind"], one["metadata"]["name"]): one for one in found}
 
     admin.run("helm create shop")
-    admin.create_files(HELM, "Upgrade")
+    admin.create_files(HELM, "Install a release")
     admin.create_files(GUIDE, "Kustomize")
     (script,) = commands(GUIDE, "Kustomize")
     flags = f"--lease shop {EXEC} --flags=--label-pod --replicas 2"

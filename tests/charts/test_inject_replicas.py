@@ -9,12 +9,12 @@ from test_check_symptoms import set_status
 from test_inject_tools import HELM, admin, set_up_helm, started, write  # noqa: F401
 from test_remedies_with_controllers import own_plane, wait_for_pods  # noqa: F401
 from test_restore import SLOW
-from tests.harness.manifests import pod_template, workload
+from tests.harness.manifests import ACCEPT_BARE, pod_template, workload
 from tests.harness.manual import commands
 from tests.harness.process import run
 from tests.harness.waiting import eventually
 
-INJECT = "tenure inject --lease x --exec app --flags=--label-pod app.yaml --replicas"
+INJECT = f"tenure inject {ACCEPT_BARE} --lease x --exec app --flags=--label-pod app.yaml --replicas"
 thorough = pytest.mark.thorough
 
 

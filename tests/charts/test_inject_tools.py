@@ -10,7 +10,7 @@ from administrator import Administrator
 from tests.harness import binaries
 from tests.harness.control_plane import ControlPlane
 from tests.harness.fixtures import started  # noqa: F401
-from tests.harness.manifests import container, pod_template, workload
+from tests.harness.manifests import ACCEPT_BARE, GATE, container, pod_template, workload
 from tests.harness.manual import ROOT, commands
 from tests.harness.project import IMAGE
 from tests.harness.waiting import eventually
@@ -75,7 +75,8 @@ def write(admin, name, *objects):
 
 
 def cronjob(name, **notes):
-    return workload("CronJob", pod_template({"lease": "billing", "exec": "app", **notes}), name)
+    notes = {"lease": "billing", "exec": "app", **notes}
+    return workload("CronJob", pod_template(notes, schedulingGates=GATE), name)
 
 
 def can_update(admin, lease, account="default"):
@@ -126,7 +127,7 @@ def test_a_namespace_administrator_can_guard_a_workload(admin):
         admin.run(f"kubectl create rolebinding {part} {role} --user=team")
     write(admin, "app.yaml", cronjob("billing", flags="--slots=2 --label-pod"))
     eventually(lambda: "yes" in admin.run("kubectl auth can-i get pods --as team || :"))
-    admin.run("tenure inject app.yaml | kubectl apply --as team -f -")
+    admin.run(f"tenure inject {ACCEPT_BARE} app.yaml | kubectl apply --as team -f -")
     eventually(lambda: can_update(admin, "billing-1"))
     assert not can_update(admin, "billing-2") and not can_update(admin, "billing")
     access = f"--kubeconfig={admin.kubeconfig_of('default')} --namespace={admin.namespace}"
@@ -150,7 +151,7 @@ def test_the_full_role_has_the_rules_of_the_library_chart(admin, shop):
                 for role in roles for rule in role["rules"]}  # fmt: skip
 
     write(admin, "app.yaml", cronjob("billing", flags="--label-pod"))
-    printed = admin.run("tenure inject --rbac=full -o rbac app.yaml")
+    printed = admin.run(f"tenure inject {ACCEPT_BARE} --rbac=full -o rbac app.yaml")
     assert rules(yaml.safe_load_all(printed)) == rules(shop.values())
 
 
@@ -193,7 +194,9 @@ def test_another_release_can_follow_one_whose_workload_has_a_fixed_name(admin, e
 def test_an_upgrade_without_the_post_renderer_can_be_repaired(admin, each_helm):
     variables = set_up_helm(admin, each_helm.major)
     notes = {"lease": "shop", "exec": "shop", "command": "/server"}
-    write(admin, "values.yaml", {"podAnnotations": {f"tenure.dev/{k}": notes[k] for k in notes}})
+    notes = {f"tenure.dev/{k}": notes[k] for k in notes}
+    notes["check.tenure.dev/accept"] = "missing-gate"
+    write(admin, "values.yaml", {"podAnnotations": notes})
     plain = "helm upgrade --install shop ./shop --values values.yaml"
     injected, failing = f'{variables}{plain} "${{inject[@]}}"', f"{plain} --wait --timeout=2s"
     admin.run(injected)
@@ -215,6 +218,7 @@ def test_an_upgrade_without_the_post_renderer_can_be_repaired(admin, each_helm):
 def test_only_helm_4_injects_hooks(admin, each_helm):
     admin.run("helm create shop")
     hook = workload("Job", pod_template({"lease": "schema", "exec": "app"}), "migrate")
+    hook["spec"]["template"]["spec"]["schedulingGates"] = GATE
     hook["metadata"]["annotations"] = {"helm.sh/hook": "pre-install"}
     write(admin, "shop/templates/hook.yaml", hook)
     if each_helm.major == "4":
@@ -298,6 +302,7 @@ def test_kustomize_may_rename_the_service_account(admin, rename):
     def manifests(name):
         account = {"apiVersion": "v1", "kind": "ServiceAccount", "metadata": {"name": name}}
         template = pod_template({"lease": "a", "exec": "app"}, serviceAccountName=name)
+        template["spec"]["schedulingGates"] = GATE
         write(admin, "app.yaml", account, workload("Deployment", template, "web"))
 
     manifests("web")
@@ -324,6 +329,7 @@ def test_kustomize_builds_what_the_filter_prints(admin):
         initContainers=[proxy, container("migrate")],
         schedulingGates=[{"name": "tenure.dev/inject"}],
     )
+    template["metadata"]["annotations"]["check.tenure.dev/accept"] = "guessed-container"
     placed = workload("StatefulSet", template, "a.b")
     placed["metadata"]["namespace"] = "shop"
     write(admin, "app.yaml", cronjob("billing"), placed)

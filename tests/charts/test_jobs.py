@@ -52,6 +52,7 @@ def test_the_library_gives_a_job_the_same_variables(shop):
         ("--once --run-id=bill:$(DAY)", 3, "Indexed", [DAY], False),
         ("--once --run-id=bill:$(DAY):$(JOB_COMPLETION_INDEX)", 3, "Indexed", [DAY], True),
         ("--run-id=$(POD) --once", 3, "NonIndexed", [POD_NAME], True),
+        ("--once --direct --lease=$(POD)", 3, "NonIndexed", [POD_NAME], True),
         ("--once", 3, "Indexed", [{**DAY, "name": "TENURE_RUN_ID"}], False),
         ("--once", 3, "NonIndexed", [{**POD_NAME, "name": "TENURE_RUN_ID"}], True),
     ],
@@ -65,6 +66,7 @@ def test_completions_that_would_share_a_run_id_are_refused(
     else:
         command = ["/tenure/tenure", "exec", *flags.split(), "--", "/app", "--once"]
         template = pod_template({}, container(command=command, env=env))
+    template["metadata"]["annotations"]["check.tenure.dev/accept"] = "constant-run-id"
     made = workload(kind, template)
     job = made["spec"].get("jobTemplate", made)["spec"]
     job.update(completions=completions, completionMode=mode)

@@ -7,7 +7,7 @@ import pytest
 from pod_cases import APP, GROUP, TCP, ending, inits, template_of
 from test_equivalence import inject
 from test_pod_shape import library  # noqa: F401
-from tests.harness.manifests import container, workload
+from tests.harness.manifests import MARKER, container, workload
 from tests.harness.process import run
 from tests.harness.start_hook import hook_arguments
 
@@ -42,6 +42,7 @@ def check(spec, case):
         if variable["name"] in (AWAITS[1], EXITS[1])
     ]
     assert variables == CASES[case][1], case
+    assert ("JOB_NAME" in [one["name"] for one in sidecar["env"]]) == (AWAITS in variables), case
     running = {"command": ["/tenure/tenure", "version"]} if EXITS in variables else None
     assert spec["containers"][0].get("startupProbe", {}).get("exec") == running, case
 
@@ -78,7 +79,7 @@ def test_a_second_injection_replaces_the_startup_probe_of_an_earlier_release(tmp
 )
 def test_an_earlier_image_keeps_the_startup_probe(library, tmp_path, tag, case, kept):  # noqa: F811
     template, _ = CASES[case]
-    (tmp_path / "pod.json").write_text(json.dumps(workload("Pod", template)))
+    (tmp_path / "pod.json").write_text(json.dumps(workload("Pod", template)) + json.dumps(MARKER))
     pod = run("inject", f"--image=tenure:{tag}", "--rbac=none", tmp_path / "pod.json").stdout
     image = {"repository": "tenure", "tag": tag}
     for spec in (json.loads(pod)["spec"], library(template, image=image)):
@@ -111,7 +112,8 @@ def delay(spec):
 @pytest.mark.parametrize("suffix", IMAGES)
 def test_a_job_that_asks_waits_a_second_for_an_unknown_image(library, tmp_path, suffix):  # noqa: F811
     for template, waits in (ASKS, IMAGES[suffix]), (ending(), False), (template_of({}), False):
-        (tmp_path / "pod.json").write_text(json.dumps(workload("Pod", template)))
+        text = json.dumps(workload("Pod", template)) + json.dumps(MARKER)
+        (tmp_path / "pod.json").write_text(text)
         pod = run("inject", f"--image=tenure{suffix}", "--rbac=none", tmp_path / "pod.json").stdout
         for spec in json.loads(pod)["spec"], library(template, image=image_values(suffix)):
             assert delay(spec) == ((DELAY, 1) if waits else None)

@@ -18,8 +18,9 @@ from policy_reload import wait_for_reload
 from remedy_cases import ADD_FLAG, REMEDIES, Object, Remedy
 from test_check import FAILED, FORBIDDEN, GATE, admin, check, started  # noqa: F401
 from test_check_symptoms import LIMITS, deploy
-from test_hazards import RBAC, accepting, inject, names
-from tests.harness.process import Process, run
+from test_hazards import RBAC, TABLE, accepting, inject, names
+from tests.harness.manifests import MARKER
+from tests.harness.process import Process
 from tests.harness.sidecar import Sidecar
 from tests.harness.waiting import eventually
 from tests.harness.workload import allowed
@@ -47,7 +48,7 @@ def advice(team: Any, code: int = 0) -> list[Object]:
 
 def warning(remedy: Remedy, folder: pathlib.Path) -> str:
     lines = inject(remedy.objects, folder)[1].splitlines()
-    (line,) = (one for one in lines if one.endswith(f"[{remedy.hazard}]"))
+    (line,) = {one for one in lines if one.endswith(f"[{remedy.hazard}]")}
     return line
 
 
@@ -57,10 +58,19 @@ def test_every_hazard_has_a_test_of_its_remedy() -> None:
         "refused-sidecar": test_a_policy_admits_the_sidecar_with_the_printed_setting,
         "ignored-setting": test_a_setting_of_the_tenure_is_noted_until_the_pods_have_it,
         "stuck-pod": symptoms.test_a_job_whose_container_cannot_be_created_is_stuck,
+        "missing-gate": test_the_printed_gate_keeps_an_uninjected_pod_waiting,
     }
-    hazards = json.loads(run("export-tables").stdout)["hazards"]
-    only_read = {name for name in hazards if hazards[name]["remedy"].startswith("find the cause")}
-    assert {one.hazard for one in REMEDIES} | set(need_a_cluster) == set(hazards) - only_read
+    only_read = {name for name in TABLE if TABLE[name]["remedy"].startswith("find the cause")}
+    assert {one.hazard for one in REMEDIES} | set(need_a_cluster) == set(TABLE) - only_read
+
+
+def test_the_printed_gate_keeps_an_uninjected_pod_waiting(admin: Any) -> None:  # noqa: F811
+    pod, command = guarded("Pod"), "tenure inject --image=a:1 FILE"
+    (admin.folder / "FILE").write_text(json.dumps(pod))
+    pod["spec"] |= yaml.safe_load(re.search(r"add (.*) to the pod's", admin.run(command, 65))[1])
+    (admin.folder / "FILE").write_text(json.dumps(pod))
+    assert "schedulingGates" not in admin.run(command)
+    assert "SchedulingGated" in admin.run("kubectl apply -f FILE && kubectl get pods")
 
 
 def test_inject_is_silent_once_its_remedy_is_followed(tmp_path: pathlib.Path) -> None:
@@ -78,30 +88,31 @@ def test_inject_is_silent_once_its_remedy_is_followed(tmp_path: pathlib.Path) ->
 )
 def test_check_is_silent_once_its_remedy_is_followed(team: Any, remedy: Remedy) -> None:
     deploy(team, *remedy.objects)
-    (finding,) = advice(team, FAILED if remedy.hazard == "disabled" else 0)
+    finding, *more = advice(team, FAILED if TABLE[remedy.hazard]["refused"] else 0)
     assert finding["hazard"] == remedy.hazard
+    assert [one["hazard"] for one in more] == ["unguarded-job"] * (remedy.hazard == "parallel-job")
     if {"Job", "StatefulSet"} & {one["kind"] for one in remedy.objects}:
         team.run("kubectl delete jobs,statefulsets --all")  # the fields are immutable
     deploy(team, *remedy.follow(finding["remedy"]))
-    assert check(team, "--wait --strict")["workloads"]["notes"] == []
+    notes = check(team, "--wait --strict")["workloads"]["notes"]
+    assert notes in ([], more)
 
 
 @pytest.mark.parametrize(
-    ("hazard", "permission"),
+    ("index", "permission"),
     [
-        ("group-role", {**LEASES, "verb": "delete"}),
-        pytest.param("label-role", {"resource": "pods", "verb": "patch"},
-                     marks=pytest.mark.thorough),
+        (1, {**LEASES, "verb": "delete"}),
+        pytest.param(0, {"resource": "pods", "verb": "patch"}, marks=pytest.mark.thorough),
     ],
 )  # fmt: skip
 def test_an_own_account_takes_the_role_from_the_neighbors(
-    team: Any, hazard: str, permission: dict[str, str]
+    team: Any, index: int, permission: dict[str, str]
 ) -> None:
     def accounts() -> list[str]:
         both = "default", "own"
         return [one for one in both if allowed(team.server, team.namespace, one, **permission)]
 
-    (remedy,) = (one for one in REMEDIES if one.hazard == hazard)
+    remedy = [one for one in REMEDIES if one.hazard == "default-account"][index]
     deploy(team, *remedy.objects)
     eventually(lambda: accounts() == ["default"])
     deploy(team, *remedy.follow(warning(remedy, team.folder)))
@@ -252,7 +263,7 @@ def test_the_charts_refusals_end_with_their_remedies(team: Any) -> None:
 @pytest.mark.thorough
 @pytest.mark.validation
 def test_a_chart_without_injection_admits_what_its_command_prints(team: Any) -> None:
-    (team.folder / "FILE").write_text(json.dumps(guarded("CronJob")))
+    (team.folder / "FILE").write_text(json.dumps(guarded("CronJob", pod={"schedulingGates": GATE})))
     with chart(team, "--set injection.enabled=false"):
         command = team.run("kubectl apply -f FILE", 1).partition("into the manifest: ")[2]
         team.run(command.replace("NAMESPACE", team.namespace))
@@ -303,7 +314,7 @@ def test_the_logged_rule_lets_the_sidecar_work(
 
 @pytest.mark.thorough
 def test_the_logged_flag_of_inject_allows_the_reports(team: Any) -> None:
-    (team.folder / "FILE").write_text(json.dumps(guarded("Deployment")))
+    (team.folder / "FILE").write_text(json.dumps(guarded("Deployment")) + json.dumps(MARKER))
     flags = [f"--kubeconfig={team.kubeconfig_of('default')}", "--lease=x", "--absent-lease=take"]
     in_pod = {
         "KUBERNETES_SERVICE_HOST": "127.0.0.1",

@@ -139,7 +139,7 @@ def test_the_policy_admits_flags_that_cannot_be_read(cluster: Any) -> None:
 @pytest.mark.parametrize(
     ("fields", "warning"),
     [
-        ({"env": [{"name": "TENURE_DISABLED", "value": "1"}]}, DISABLED),
+        ({"env": [{"name": "TENURE_DISABLED", "value": "$(OFF)"}]}, DISABLED),
         ({"env": [{"name": "TENURE_DISABLED", "valueFrom": FROM_MAP}]}, DISABLED),
         ({"env": [{"name": "TENURE_DISABLED", "value": "false"}]}, None),
         ({"lifecycle": {"postStart": {"exec": {"command": ["/a"]}}}}, "postStart hook"),

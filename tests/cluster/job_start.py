@@ -17,7 +17,7 @@ import guide_images
 import images
 from pods import Shop
 from tests.harness import binaries
-from tests.harness.manifests import container, pod_template, workload
+from tests.harness.manifests import ACCEPT_BARE, container, pod_template, workload
 from tests.harness.project import IMAGE, VERSION
 from tests.harness.waiting import boot_now_ns, eventually
 
@@ -38,7 +38,7 @@ def prepare(shop: Shop, notes: dict[str, str], script: str) -> dict[str, Any]:
     job["spec"]["backoffLimit"] = 0
     if notes:
         items = {"apiVersion": "v1", "kind": "List", "items": [job]}
-        command = [shop.cluster.tenure, "inject", f"--image={IMAGE}", "-"]
+        command = [shop.cluster.tenure, "inject", f"--image={IMAGE}", ACCEPT_BARE, "-"]
         items = json.loads(subprocess.check_output(command, input=json.dumps(items), text=True))
         job = items["items"].pop()
         shop.kubectl("apply", "-f", "-", stdin=json.dumps(items))

@@ -13,7 +13,7 @@ import urllib.parse
 import network
 from sight import SIDECAR
 from tests.harness import binaries
-from tests.harness.manifests import container, pod_template, workload
+from tests.harness.manifests import MARKER, container, pod_template, workload
 from tests.harness.process_tree import send_nowait
 from tests.harness.project import IMAGE
 from tests.harness.waiting import boot_now_ns, eventually
@@ -101,7 +101,9 @@ class Shop:
         if not binaries.injects():
             image = f"--image={IMAGE}"
             command = [self.cluster.tenure, "inject", image, "--rbac=none", "-"]
-            text = subprocess.check_output(command, input=text, text=True)
+            # The marker stands in for the gate, and is refused if nothing is injected.
+            marker = json.dumps(MARKER) if '"tenure.dev/exec"' in text else ""
+            text = subprocess.check_output(command, input=text + marker, text=True)
         return self.kubectl("apply", "-f", "-", stdin=text)
 
     @contextlib.contextmanager

@@ -54,6 +54,7 @@ class Reader(Shop):
     def create_files(self, page: str, heading: str) -> None:
         for name, _, text in manual.blocks(page, heading):
             if name:
+                (self.folder(page) / name).parent.mkdir(parents=True, exist_ok=True)
                 (self.folder(page) / name).write_text(self.in_namespace(text), encoding="utf-8")
 
     def follow(self, page: str, *headings: str) -> str:

@@ -181,7 +181,7 @@ def test_a_release_that_crashes_stalls_and_an_old_pod_serves(journey):
     with journey.step(interrupts=True):
         release_ledger(journey, "[sh, -c, exit 1]")
         try:
-            journey.until(lambda: "failed its trial" in journey.run("tenure check"))
+            journey.until(lambda: "failed its trial" in journey.run("tenure check || :"))
             journey.until(lambda: journey.traffic["ledger"].servers() <= good)
             assert "timed out" in journey.run("! " + check.replace("5m", "5s"))
             assert journey.names("app=ledger") - journey.unready() == good
@@ -212,8 +212,7 @@ def test_all_work_with_the_last_release_and_after_the_upgrade_from_it(journey, l
         with journey.step(interrupts=True):
             for name, page in (*DEPLOYMENTS.items(), ("billing", "README.md"), ("report", ASKING)):
                 journey.deploy(page, name)
-            journey.create_files(HELM, "Upgrade")
-            journey.run("".join(manual.commands(HELM, "Upgrade")), HELM)
+            journey.follow(HELM, "Upgrade")
             journey.assert_job_worked(journey.start_job("billing"))
         assert {pod["spec"]["initContainers"][0]["image"] for pod in journey.documents()} == {image}
         assert journey.number("SELECT generation FROM counter") > generation

@@ -7,7 +7,7 @@ import images
 import pytest
 from tests.harness import manual
 from tests.harness.front_page import INJECT, RUN_JOB
-from tests.harness.manifests import container, pod_template, workload
+from tests.harness.manifests import GATE, MARKER, container, pod_template, workload
 from tests.harness.project import IMAGE
 
 pytestmark = pytest.mark.thorough
@@ -26,7 +26,7 @@ def linked():
 
 
 def injected(shell, folder, made):
-    (folder / "made.json").write_text(json.dumps(made))
+    (folder / "made.json").write_text(json.dumps(made) + json.dumps(MARKER))
     return json.loads(shell(f"tenure inject --image={IMAGE} --rbac=none {folder}/made.json"))
 
 
@@ -65,6 +65,7 @@ def test_an_injected_job_has_a_calm_log_and_is_checked_from_a_pod(shell, pushed,
     app = container(image="busybox", command=["sh", "-c", "echo billed"])
     # The chart's Role for the README's lease would allow the reports.
     template = pod_template({"lease": "calm", "exec": "app", "exec-flags": "--once"}, app)
+    template["spec"]["schedulingGates"] = GATE
     (tmp_path / "billing.yaml").write_text(json.dumps(workload("CronJob", template, "billing")))
     try:
         shell(f"cd {tmp_path}\n{INJECT}\n{RUN_JOB}")

@@ -7,6 +7,7 @@ import time
 
 import pytest
 from reader import Reader
+from tests.harness.manifests import ACCEPT_BARE
 from tests.harness.project import IMAGE
 
 pytestmark = pytest.mark.thorough
@@ -30,7 +31,7 @@ class Worker(Reader):
         spec |= {"replicas": replicas, "selector": {"matchLabels": labels}, "template": template}
         workload = {"apiVersion": "apps/v1", "kind": kind, "metadata": {"name": "worker"}}
         (self.folder("README.md") / "worker.json").write_text(json.dumps(workload | {"spec": spec}))
-        self.run(f"tenure inject --image={IMAGE} worker.json | kubectl apply -f -")
+        self.run(f"tenure inject --image={IMAGE} {ACCEPT_BARE} worker.json | kubectl apply -f -")
         self.workload = f"{kind}/worker"
 
     def documents(self, label=""):
@@ -48,12 +49,12 @@ class Worker(Reader):
 
     def assert_stalls(self, terms):
         """Returns the failed pod, once an old one leads after this many terms in all."""
-        self.until(lambda: "failed its trial" in self.run("tenure check"))
+        self.until(lambda: "failed its trial" in self.run("tenure check || :"))
         time.sleep(LONG_ENOUGH)
         (failed,) = self.unready()
         assert self.leader("worker") in self.ready(), self.story()
         assert self.terms() in terms, self.story()
-        assert f"delete pod {failed}" in " ".join(self.run("tenure check").split())
+        assert f"delete pod {failed}" in " ".join(self.run("! tenure check").split())
         self.run(f"! kubectl rollout status {self.workload} --timeout=1s")
         return failed
 

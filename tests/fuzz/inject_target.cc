@@ -2,6 +2,7 @@
 #include <string>
 #include <string_view>
 
+#include "sidecar/base/text.h"
 #include "sidecar/inject/inject.h"
 #include "sidecar/yaml/parse.h"
 #include "sidecar/yaml/unicode.h"
@@ -10,6 +11,16 @@
 #include "tests/fuzz/targets.h"
 
 namespace tenure::fuzz {
+namespace {
+
+// Only refused hazards take several lines.
+void ExpectLines(const std::string& message) {
+  if (!message.contains("check.tenure.dev/accept: "))
+    return ExpectOneLine(message);
+  for (const std::string& line : Split(message, '\n')) ExpectOneLine(line);
+}
+
+}  // namespace
 
 void Manifests(std::string_view bytes) {
   yaml::ParseOptions small;
@@ -24,9 +35,11 @@ void Manifests(std::string_view bytes) {
 
   inject::Options options;
   options.image = "tenure:1";
+  // Otherwise few inputs would get as far as the output.
+  options.accepted = {"missing-gate", "application-token", "default-account"};
   const auto first = inject::Inject({{"input", std::string(bytes)}}, options);
   if (!first) {
-    ExpectOneLine(first.error().message);
+    ExpectLines(first.error().message);
     return;
   }
   const auto second = inject::Inject({{"output", first->text}}, options);
@@ -36,7 +49,7 @@ void Manifests(std::string_view bytes) {
          second->text);
   options.output = inject::OutputKind::kKustomize;
   const auto patch = inject::Inject({{"input", std::string(bytes)}}, options);
-  if (!patch) ExpectOneLine(patch.error().message);
+  if (!patch) ExpectLines(patch.error().message);
 }
 
 }  // namespace tenure::fuzz

@@ -6,6 +6,10 @@ RESTRICTED = {
     "runAsNonRoot": True, "runAsUser": 10001, "allowPrivilegeEscalation": False,
     "capabilities": {"drop": ["ALL"]}, "seccompProfile": {"type": "RuntimeDefault"},
 }  # fmt: skip
+GATE = [{"name": "tenure.dev/inject"}]
+MARKER = {"apiVersion": "tenure.dev/v1", "kind": "NeedsTenureInject", "metadata": {"name": "m"}}
+# The flag of `tenure inject` for manifests that have neither the gate nor their own account.
+ACCEPT_BARE = "--accept=missing-gate,application-token,default-account"
 
 
 def container(name="app", **more):

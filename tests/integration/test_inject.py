@@ -1,10 +1,12 @@
 """The command line of `tenure inject`."""
 
 import json
+import re
 import resource
 import subprocess
 
 import pytest
+from tests.harness.manifests import ACCEPT_BARE
 from tests.harness.process import BINARY, run
 
 USAGE, BAD_INPUT, NO_INPUT = 64, 65, 66
@@ -64,7 +66,7 @@ def test_a_job_that_asks_or_waits_for_its_lease_gets_no_warning(tmp_path, kind, 
 def test_flags_that_exec_would_refuse_are_refused(manifest, flags, said):
     done = run(
         "inject", manifest, "--image=t", "--lease=a", "--group=g", "--exec=true",
-        "--annotation=command=/work", f"--exec-flags={flags}",
+        "--annotation=command=/work", f"--exec-flags={flags}", ACCEPT_BARE,
     )  # fmt: skip
     assert done.returncode == (BAD_INPUT if said else 0), done.stderr
     assert (said or "") in done.stderr
@@ -109,10 +111,23 @@ def test_shards_behind_a_readiness_probe_get_a_warning(tmp_path, flags):
     (tmp_path / "d.json").write_text(json.dumps(made))
     done = run(
         "inject", tmp_path / "d.json", "--image=t", "--group=g", "--exec=true",
-        "--exec-flags=--shards=8", *flags,
+        "--exec-flags=--shards=8", ACCEPT_BARE, *flags,
     )  # fmt: skip
     assert done.returncode == 0
     assert ("changes the count" in done.stderr) == (not flags)
+
+
+def test_a_refusal_prints_no_manifest_and_its_flag_accepts_it(manifest):
+    words = "inject", manifest, "--image=t", "--group=g"
+    done = run(*words)
+    assert (done.returncode, done.stdout) == (BAD_INPUT, "")
+    token, account, how = done.stderr.splitlines()
+    assert token.endswith("[application-token]") and account.endswith("[default-account]")
+    assert "automountServiceAccountToken: false" in token and "or true if" in token
+    key, value = how.split(": ")[-2:]
+    done = run(*words, re.search(r"(--accept=\S+),", how)[1])
+    assert (done.returncode, done.stderr) == (0, "")
+    assert json.loads(done.stdout)["items"][-1]["metadata"]["annotations"][key] == value
 
 
 def many(folder, count, as_list=False):
@@ -127,7 +142,8 @@ def with_memory(mebibytes, path):
     if b"san_init" in BINARY.read_bytes():
         pytest.skip("a sanitizer needs more address space")
     return subprocess.run(
-        [BINARY, "inject", "--image=t", path], capture_output=True, text=True, check=False,
+        [BINARY, "inject", "--image=t", ACCEPT_BARE, path], capture_output=True, text=True,
+        check=False,
         preexec_fn=lambda: resource.setrlimit(resource.RLIMIT_DATA, (mebibytes << 20,) * 2),
     )  # fmt: skip
 
@@ -157,6 +173,7 @@ def test_running_out_of_memory_is_a_message_and_an_exit_code(tmp_path):
     [
         (["--image=https://example.com/tenure"], USAGE, "--image: expected"),
         (["--rbac=all"], USAGE, "minimal, full or none"),
+        (["--accept=missing-gate,typo"], USAGE, "--accept: expected the name"),
         (["--workload=p"], USAGE, "KIND/NAME"),
         (["--annotation=lease"], USAGE, "NAME=VALUE"),
         (["missing.yaml"], NO_INPUT, "cannot read missing.yaml"),

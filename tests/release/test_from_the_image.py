@@ -6,12 +6,13 @@ import subprocess
 
 import pytest
 from test_static import APART, GENEROUS
+from tests.harness.manifests import GATE
 
 MANIFEST = {
     "apiVersion": "v1",
     "kind": "Pod",
     "metadata": {"name": "a", "annotations": {"tenure.dev/lease": "a", "tenure.dev/exec": "app"}},
-    "spec": {"containers": [{"name": "app", "command": ["/bill"]}]},
+    "spec": {"containers": [{"name": "app", "command": ["/bill"]}], "schedulingGates": GATE},
 }
 
 

@@ -85,22 +85,6 @@ lifts that. A text "cel:EXPR" stands for the expression itself. */ -}}
 ([''] + (c.?command.orValue([]) + c.?args.orValue([])).map(w, string(w)) + ['']).join('\n').contains('\n/tenure/tenure\n{{ replace " " "\\n" . }}\n')
 {{- end -}}
 
-{{- /* Takes (list NAME CONDITION DETAIL...), all but the first in CEL. The validation that
-reports this hazard of sidecar/workload/hazard.cc, unless `variables.notes` accepts it. */ -}}
-{{- define "tenure.hazard" -}}
-{{- $name := first . -}}
-{{- $hazard := get (include "tenure.data.hazards" . | fromYaml) $name | required (print "there is no hazard " $name) -}}
-{{- $message := printf "tenure: %s; %s [%s]" $hazard.problem $hazard.remedy $name | toJson -}}
-{{- range $i, $detail := rest (rest .) -}}
-{{- $message = replace (printf "{%d}" $i) (printf "\" + string(%s) + \"" $detail) $message -}}
-{{- end -}}
-- expression: |-
-    !({{ index . 1 }}) ||
-    '{{ $name }}' in variables.notes[?'{{ include "tenure.data.acceptAnnotation" . }}'].orValue('').findAll(r'[^,\s]+')
-  messageExpression: |-
-    {{ $message }}
-{{- end -}}
-
 {{- /* The default of tenure.dev/probes, by the same rules as in `tenure.pod`. */ -}}
 {{- define "tenure.cel.probeMode" -}}
 {{- $mode := include "tenure.probeMode" .Values.sidecar -}}

@@ -1,6 +1,6 @@
 {{- if include "tenure.checksPods" . }}
-# Warnings alone, for the hazards that one object shows. Their names and texts are those of
-# `tenure inject` and `tenure check`.
+# Warnings, for the hazards that one object shows. Their names and texts are those of
+# `tenure inject` and `tenure check`. The policy tenure-hazards denies some of them.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
@@ -9,17 +9,10 @@ metadata:
     {{- include "tenure.labels" . | nindent 4 }}
 spec:
   failurePolicy: Ignore
-  matchConstraints:
-    resourceRules:
-    - {apiGroups: [apps], apiVersions: [v1], operations: [CREATE, UPDATE], resources: [deployments, statefulsets, daemonsets]}
-    - {apiGroups: [batch], apiVersions: [v1], operations: [CREATE, UPDATE], resources: [jobs, cronjobs]}
-  matchConditions:
-  - name: asked
-    expression: |-
-      [object.?spec.template.metadata, object.?spec.jobTemplate.spec.template.metadata].exists(m,
-        {{ include "tenure.cel.asks" "m.?annotations.orValue({})" }})
+  {{- include "tenure.annotatedWorkloads" . | nindent 2 }}
   variables:
   {{- include "tenure.cel.annotations" . | nindent 2 }}
+  {{- include "tenure.cel.refusable" . | nindent 2 }}
   - name: shards
     expression: |-
       variables.guarded.all(c, {{ include "tenure.cel.words" "exec-flags" }}.exists(f, f.startsWith('--shards')))
@@ -31,10 +24,6 @@ spec:
     expression: "!variables.readyStandby && variables.guarded.exists(c, has(c.readinessProbe))"
   - name: hasStandbys
     expression: "variables.overlaps && !variables.shards && (variables.unready || !variables.onlySchedules)"
-  - name: disabled
-    expression: |-
-      variables.guarded.filter(c, c.?env.orValue([]).exists(e, e.name == 'TENURE_DISABLED' &&
-        (has(e.valueFrom) || !(e.?value.orValue('') in ['', '0', 'false', 'False', 'FALSE']))))
   - name: hooked
     expression: variables.guarded.filter(c, c.?lifecycle.postStart.hasValue() && !c.?lifecycle.postStart.sleep.hasValue())
   {{- include "tenure.cel.sidecarFlags" . | nindent 2 }}
@@ -60,23 +49,6 @@ spec:
     expression: |-
       variables.commands.filter(c, c.line.contains(' --direct=true ') && !c.line.matches(' (--config=|TENURE_CONFIG )') &&
         !c.line.matches(c.line.matches(' --(lock|shards)=') ? ' (--group=|TENURE_GROUP )' : ' (--lease=|--embedded=true |TENURE_LEASE )'))
-  - name: runs  # each `tenure exec`, with its run id before the kubelet expands it
-    expression: |-
-      variables.guarded.map(c, [' ' + {{ include "tenure.cel.longFlags" (printf "%s.join(' ')" (include "tenure.cel.words" "exec-flags")) | indent 8 | trim }}.map(f, string(f)).join(' ') + ' '].map(line, {
-        'name': dyn(c.name), 'line': dyn(line), 'env': dyn(c.?env.orValue([])), 'hasEnvFrom': dyn(c.?envFrom.orValue([]).size() > 0),
-        'once': dyn(line.contains(' --once=true ') && !line.contains(' --once=false ')),
-        'id': dyn(line.contains(' --run-id=') ? line.find(r' --run-id=\S+') : c.?env.orValue([]).filter(e, e.name == 'TENURE_RUN_ID').map(e,
-          has(e.valueFrom) ? '$(TENURE_RUN_ID)' : string(e.?value.orValue(''))).join(''))})[0])
-  - name: undefined  # pairs of a container and a reference
-    expression: |-
-      variables.runs.filter(run, run.once && !run.hasEnvFrom).map(run, [string(run.name)] + string(run.id).findAll(r'\$\([^)]*\)').filter(ref,
-        !ref.matches(r'\((JOB_NAME|JOB_UID|JOB_COMPLETION_INDEX)\)|_SERVICE_HOST\)|_PORT') &&
-        !run.env.exists(e, '$(' + e.name + ')' == ref))).filter(pair, pair.size() > 1)
-  - name: constant
-    expression: |-
-      variables.runs.filter(run, object.kind == 'CronJob' && run.once && run.id != '' && !run.line.contains(' --rerun=true ') &&
-        (string(run.id) + string(run.line).findAll(r' --(lock|lease)=\S+').join('')).findAll(r'\$\([^)]*\)').all(ref,
-          run.env.exists(e, '$(' + e.name + ')' == ref && !has(e.valueFrom) && !e.?value.orValue('').contains('$('))))
   - name: withoutOnce
     expression: variables.runs.filter(run, run.line.contains(' --run-id=') && !run.line.matches(' (--once=|--rerun=true )'))
   - name: readOnlyRun  # pairs of a container and a mount point
@@ -101,23 +73,19 @@ spec:
       object.kind == 'Deployment' && variables.pod.spec.?hostNetwork.orValue(false) && !variables.pod.spec.containers.exists(c, has(c.ports)) &&
       dyn(object).spec.?strategy.type.orValue('') != 'Recreate' && !string(dyn(object).spec.?strategy.rollingUpdate.maxSurge.orValue(1)).startsWith('0')
   validations:
-  {{- range list
-    (list "disabled" "variables.disabled.size() > 0" "variables.disabled[0].name" "variables.disabled[0].env.exists(e, e.name == 'TENURE_DISABLED' && has(e.valueFrom)) ? 'may run' : 'runs'")
-    (list "guessed-container" "variables.guessed" "variables.main" "([variables.preferred] + variables.pod.spec.containers.map(c, string(c.name))).filter(name, name != variables.main)[0]")
+  {{- range concat (include "tenure.refusable" . | fromJsonArray) (list
     (list "post-start-hook" "variables.hooked.size() > 0" "variables.hooked[0].name")
     (list "port-conflict" "variables.clashing.size() > 0" "variables.clashing[0].name" "variables.probePort")
     (list "image-variable" "variables.withoutRunId.size() > 0" "variables.withoutRunId[0].name" "'TENURE_RUN_ID, because outside a Job --once has no run id without --run-id'")
     (list "image-variable" "variables.withoutLease.size() > 0" "variables.withoutLease[0].name" "'TENURE_LEASE or TENURE_GROUP, because --direct needs its own --lease or --group'")
     (list "root-sidecar" "variables.inheritsUser && variables.pod.spec.?securityContext.runAsUser.orValue(1) == 0")
     (list "read-only-run" "variables.readOnlyRun.size() > 0" "variables.readOnlyRun[0][0]" "variables.readOnlyRun[0][1]")
-    (list "constant-run-id" "variables.constant.size() > 0" "variables.constant[0].name")
-    (list "undefined-variable" "variables.undefined.size() > 0" "variables.undefined[0][0]" "variables.undefined[0][1]")
     (list "run-id-without-once" "variables.withoutOnce.size() > 0" "variables.withoutOnce[0].name")
     (list "unready-standbys" "variables.hasStandbys && variables.unready && variables.standby != 'unready'")
     (list "unready-shards" "variables.overlaps && variables.shards && variables.unready && variables.standby != 'unready'")
     (list "waiting-init-container" "variables.initWaits")
     (list "unwrapped-probe" "variables.unwrappedProbe")
-    (list "host-port" "variables.takesHostPort") }}
+    (list "host-port" "variables.takesHostPort")) }}
   {{- include "tenure.hazard" . | nindent 2 }}
   {{- end }}
 {{ include "tenure.binds" (dict "chart" . "name" "tenure-advice" "action" "Warn") }}

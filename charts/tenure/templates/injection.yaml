@@ -234,6 +234,8 @@ spec:
             [JSONPatch{op: "add", path: path + "/env/-", value: {{ include "tenure.cel" (include "tenure.part" (list "variables" "TENURE_AWAIT_DECISION") | fromJson) }}}] : []) +
           {{- end }}
           {{- if index . 4 }}
+          (variables.ends && variables.controllers.size() == 0 ?
+            [JSONPatch{op: "add", path: path + "/env/-", value: {{ include "tenure.cel" (include "tenure.part" (list "variables" "JOB_NAME") | fromJson) }}}] : []) +
           {{- with include "tenure.decisionProbe" (list $.Values.sidecar.image (include "tenure.sidecar" $without | fromYaml)) }}
           (variables.ends && variables.controllers.size() == 0 ?
             [JSONPatch{op: "add", path: path + "/startupProbe", value: {{ include "tenure.cel" (fromJson .) }}}] : []) +

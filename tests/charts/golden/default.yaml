@@ -168,6 +168,8 @@ spec:
           [JSONPatch{op: "add", path: path, value: variables.controllers.size() > 0 ? variables.controlled : variables.alone}] +
           (variables.ends && variables.controllers.size() == 0 ?
             [JSONPatch{op: "add", path: path + "/env/-", value: {"name": dyn("TENURE_AWAIT_DECISION"), "value": dyn("true")}}] : []) +
+          (variables.ends && variables.controllers.size() == 0 ?
+            [JSONPatch{op: "add", path: path + "/env/-", value: {"name": dyn("JOB_NAME"), "valueFrom": dyn({"fieldRef": dyn({"fieldPath": dyn("metadata.labels['batch.kubernetes.io/job-name']")})})}}] : []) +
           (variables.trial ? [dyn({"name": dyn("POD_TEMPLATE_HASH"), "valueFrom": dyn({"fieldRef": dyn({"fieldPath": dyn("metadata.labels['pod-template-hash']")})})}), dyn({"name": dyn("CONTROLLER_REVISION_HASH"), "valueFrom": dyn({"fieldRef": dyn({"fieldPath": dyn("metadata.labels['controller-revision-hash']")})})})] : []).map(e, JSONPatch{op: "add", path: path + "/env/-", value: e}) +
           variables.podLevel.filter(name, name in ["cpu","memory"]).map(name, JSONPatch{op: "remove", path: path + "/resources/requests/" + name}) +
           variables.podLevel.filter(name, name in ["memory"]).map(name, JSONPatch{op: "remove", path: path + "/resources/limits/" + name}) +
@@ -605,8 +607,9 @@ spec:
       !(variables.disabled.size() > 0) ||
       'disabled' in variables.notes[?'check.tenure.dev/accept'].orValue('').findAll(r'[^,\s]+')
     messageExpression: '"tenure: with TENURE_DISABLED, the command of " + string(variables.disabled[0].name)
-      + " " + string(variables.disabled[0].env.exists(e, e.name == ''TENURE_DISABLED'' && has(e.valueFrom))
-      ? ''may run'' : ''runs'') + " without the lease; remove the variable [disabled]"'
+      + " " + string(variables.disabled[0].env.exists(e, e.name == ''TENURE_DISABLED'' && (has(e.valueFrom)
+      || e.?value.orValue('''').contains(''$(''))) ? ''may run'' : ''runs'') + " without the lease; remove
+      the variable [disabled]"'
   - expression: |-
       !(variables.guessed) ||
       'guessed-container' in variables.notes[?'check.tenure.dev/accept'].orValue('').findAll(r'[^,\s]+')
@@ -614,6 +617,18 @@ spec:
       string(([variables.preferred] + variables.pod.spec.containers.map(c, string(c.name))).filter(name,
       name != variables.main)[0]) + " runs without the lease; write the name of the container that must
       wait in tenure.dev/exec [guessed-container]"'
+  - expression: |-
+      !(variables.constant.size() > 0) ||
+      'constant-run-id' in variables.notes[?'check.tenure.dev/accept'].orValue('').findAll(r'[^,\s]+')
+    messageExpression: '"tenure: the run id of " + string(variables.constant[0].name) + " never changes,
+      so --once runs the first Job and skips all later ones; remove the id to get one for each scheduled
+      time [constant-run-id]"'
+  - expression: |-
+      !(variables.undefined.size() > 0) ||
+      'undefined-variable' in variables.notes[?'check.tenure.dev/accept'].orValue('').findAll(r'[^,\s]+')
+    messageExpression: '"tenure: the run id of " + string(variables.undefined[0][0]) + " refers to " +
+      string(variables.undefined[0][1]) + ", which is not defined before it in env, so the container exits
+      with 64; define the variable, or remove the id to get the Job''s [undefined-variable]"'
   - expression: |-
       !(variables.hooked.size() > 0) ||
       'post-start-hook' in variables.notes[?'check.tenure.dev/accept'].orValue('').findAll(r'[^,\s]+')
@@ -649,18 +664,6 @@ spec:
     messageExpression: '"tenure: " + string(variables.readOnlyRun[0][0]) + " mounts " + string(variables.readOnlyRun[0][1])
       + " read-only, so Tenure''s sockets cannot be mounted below /run, to which /var/run links in most
       images; make that mount writable, or mount only the files that it needs [read-only-run]"'
-  - expression: |-
-      !(variables.constant.size() > 0) ||
-      'constant-run-id' in variables.notes[?'check.tenure.dev/accept'].orValue('').findAll(r'[^,\s]+')
-    messageExpression: '"tenure: the run id of " + string(variables.constant[0].name) + " never changes,
-      so --once runs the first Job and skips all later ones; remove the id to get one for each scheduled
-      time [constant-run-id]"'
-  - expression: |-
-      !(variables.undefined.size() > 0) ||
-      'undefined-variable' in variables.notes[?'check.tenure.dev/accept'].orValue('').findAll(r'[^,\s]+')
-    messageExpression: '"tenure: the run id of " + string(variables.undefined[0][0]) + " refers to " +
-      string(variables.undefined[0][1]) + ", which is not defined before it in env, so the container exits
-      with 64; define the variable, or remove the id to get the Job''s [undefined-variable]"'
   - expression: |-
       !(variables.withoutOnce.size() > 0) ||
       'run-id-without-once' in variables.notes[?'check.tenure.dev/accept'].orValue('').findAll(r'[^,\s]+')
@@ -747,6 +750,30 @@ spec:
   - expression: variables.standby == 'ready' || (variables.trial && variables.wrapsProbes) || (variables.standby
       == '' && variables.onlySchedules && variables.wrapsProbes)
     name: readyStandby
+  - expression: |-
+      variables.guarded.filter(c, c.?env.orValue([]).exists(e, e.name == 'TENURE_DISABLED' &&
+        (has(e.valueFrom) || !(e.?value.orValue('') in ['', '0', 'false', 'False', 'FALSE']))))
+    name: disabled
+  - expression: |-
+      variables.guarded.map(c, [' ' + string(variables.notes[?('tenure.dev/exec-flags.' + c.name)].orValue(variables.notes[?'tenure.dev/exec-flags'].orValue('')).findAll(r'\S+').join(' ')).findAll(r'(--(lease|slots|namespace|group|lock-rate|rebalance-delay|move-timeout|max-shards|generation-offset|preset|ride-out|stop-budget|lease-duration|renew-deadline|renew-interval|min-renew-interval|drift-allowance|absent-lease|min-generation|max-foreign-duration|step-aside-after|trial-timeout|pod-name|pod-uid|kubeconfig|context|embedded-port|embedded-versions|instance|status-socket|control-socket|control-socket-mode|control-socket-group|status-port|probe-port|readiness-policy|host-network|drain-timeout|hand-over-timeout|reader-grace|log-format|log-level|color|config|timeout|timeout-code|on-uncertain|kill-margin|run-id|hold-at-least|probe-state|socket|lock|shards|fence|test-command|skip-check|output|on-acquire|signal-scope|stop-signal|reload-signal|leftover-timeout|schedule|time-zone|start-deadline|retries|resumes|retry-pause|max-runtime|overdue-after)|-[Elnot])\s+-?[^-\s]\S*|\S+').map(f,
+          f.matches(r'^-[Elnot]') ? '--' + {"E":"timeout-code","l":"lease","n":"namespace","o":"output","t":"timeout"}[f.substring(1, 2)] + '=' + f.substring(2).trim() :
+          f.matches(r'^--(no-)?(busy-until-proof|keep-lost-locks|foreign-contenders|take-turns|await-decision|watch|embedded|status-tcp|probe|allow-host-network-tcp|events|tenure-resource|label-pod|client-go-metric-alias|direct|skip-if-held|once|rerun|require-fence|test-fence)(=(|true|True|TRUE|false|False|FALSE))?$') ?
+            f.split('=')[0].replace('--no-', '--') + '=' + string(f.startsWith('--no-') == f.matches('=[fF]')) : f.findAll(r'\S+').join('=')).map(f, string(f)).join(' ') + ' '].map(line, {
+        'name': dyn(c.name), 'line': dyn(line), 'env': dyn(c.?env.orValue([])), 'hasEnvFrom': dyn(c.?envFrom.orValue([]).size() > 0),
+        'once': dyn(line.contains(' --once=true ') && !line.contains(' --once=false ')),
+        'id': dyn(line.contains(' --run-id=') ? line.find(r' --run-id=\S+') : c.?env.orValue([]).filter(e, e.name == 'TENURE_RUN_ID').map(e,
+          has(e.valueFrom) ? '$(TENURE_RUN_ID)' : string(e.?value.orValue(''))).join(''))})[0])
+    name: runs
+  - expression: |-
+      variables.runs.filter(run, run.once && !run.hasEnvFrom).map(run, [string(run.name)] + string(run.id).findAll(r'\$\([^)]*\)').filter(ref,
+        !ref.matches(r'\((JOB_NAME|JOB_UID|JOB_COMPLETION_INDEX)\)|_SERVICE_HOST\)|_PORT') &&
+        !run.env.exists(e, '$(' + e.name + ')' == ref))).filter(pair, pair.size() > 1)
+    name: undefined
+  - expression: |-
+      variables.runs.filter(run, object.kind == 'CronJob' && run.once && run.id != '' && !run.line.contains(' --rerun=true ') &&
+        (string(run.id) + string(run.line).findAll(r' --(lock|lease)=\S+').join('')).findAll(r'\$\([^)]*\)').all(ref,
+          run.env.exists(e, '$(' + e.name + ')' == ref && !has(e.valueFrom) && !e.?value.orValue('').contains('$('))))
+    name: constant
   - expression: variables.guarded.all(c, variables.notes[?('tenure.dev/exec-flags.' + c.name)].orValue(variables.notes[?'tenure.dev/exec-flags'].orValue('')).findAll(r'\S+').exists(f,
       f.startsWith('--shards')))
     name: shards
@@ -758,10 +785,6 @@ spec:
     name: unready
   - expression: variables.overlaps && !variables.shards && (variables.unready || !variables.onlySchedules)
     name: hasStandbys
-  - expression: |-
-      variables.guarded.filter(c, c.?env.orValue([]).exists(e, e.name == 'TENURE_DISABLED' &&
-        (has(e.valueFrom) || !(e.?value.orValue('') in ['', '0', 'false', 'False', 'FALSE']))))
-    name: disabled
   - expression: variables.guarded.filter(c, c.?lifecycle.postStart.hasValue() && !c.?lifecycle.postStart.sleep.hasValue())
     name: hooked
   - expression: |-
@@ -794,26 +817,6 @@ spec:
       variables.commands.filter(c, c.line.contains(' --direct=true ') && !c.line.matches(' (--config=|TENURE_CONFIG )') &&
         !c.line.matches(c.line.matches(' --(lock|shards)=') ? ' (--group=|TENURE_GROUP )' : ' (--lease=|--embedded=true |TENURE_LEASE )'))
     name: withoutLease
-  - expression: |-
-      variables.guarded.map(c, [' ' + string(variables.notes[?('tenure.dev/exec-flags.' + c.name)].orValue(variables.notes[?'tenure.dev/exec-flags'].orValue('')).findAll(r'\S+').join(' ')).findAll(r'(--(lease|slots|namespace|group|lock-rate|rebalance-delay|move-timeout|max-shards|generation-offset|preset|ride-out|stop-budget|lease-duration|renew-deadline|renew-interval|min-renew-interval|drift-allowance|absent-lease|min-generation|max-foreign-duration|step-aside-after|trial-timeout|pod-name|pod-uid|kubeconfig|context|embedded-port|embedded-versions|instance|status-socket|control-socket|control-socket-mode|control-socket-group|status-port|probe-port|readiness-policy|host-network|drain-timeout|hand-over-timeout|reader-grace|log-format|log-level|color|config|timeout|timeout-code|on-uncertain|kill-margin|run-id|hold-at-least|probe-state|socket|lock|shards|fence|test-command|skip-check|output|on-acquire|signal-scope|stop-signal|reload-signal|leftover-timeout|schedule|time-zone|start-deadline|retries|resumes|retry-pause|max-runtime|overdue-after)|-[Elnot])\s+-?[^-\s]\S*|\S+').map(f,
-          f.matches(r'^-[Elnot]') ? '--' + {"E":"timeout-code","l":"lease","n":"namespace","o":"output","t":"timeout"}[f.substring(1, 2)] + '=' + f.substring(2).trim() :
-          f.matches(r'^--(no-)?(busy-until-proof|keep-lost-locks|foreign-contenders|take-turns|await-decision|watch|embedded|status-tcp|probe|allow-host-network-tcp|events|tenure-resource|label-pod|client-go-metric-alias|direct|skip-if-held|once|rerun|require-fence|test-fence)(=(|true|True|TRUE|false|False|FALSE))?$') ?
-            f.split('=')[0].replace('--no-', '--') + '=' + string(f.startsWith('--no-') == f.matches('=[fF]')) : f.findAll(r'\S+').join('=')).map(f, string(f)).join(' ') + ' '].map(line, {
-        'name': dyn(c.name), 'line': dyn(line), 'env': dyn(c.?env.orValue([])), 'hasEnvFrom': dyn(c.?envFrom.orValue([]).size() > 0),
-        'once': dyn(line.contains(' --once=true ') && !line.contains(' --once=false ')),
-        'id': dyn(line.contains(' --run-id=') ? line.find(r' --run-id=\S+') : c.?env.orValue([]).filter(e, e.name == 'TENURE_RUN_ID').map(e,
-          has(e.valueFrom) ? '$(TENURE_RUN_ID)' : string(e.?value.orValue(''))).join(''))})[0])
-    name: runs
-  - expression: |-
-      variables.runs.filter(run, run.once && !run.hasEnvFrom).map(run, [string(run.name)] + string(run.id).findAll(r'\$\([^)]*\)').filter(ref,
-        !ref.matches(r'\((JOB_NAME|JOB_UID|JOB_COMPLETION_INDEX)\)|_SERVICE_HOST\)|_PORT') &&
-        !run.env.exists(e, '$(' + e.name + ')' == ref))).filter(pair, pair.size() > 1)
-    name: undefined
-  - expression: |-
-      variables.runs.filter(run, object.kind == 'CronJob' && run.once && run.id != '' && !run.line.contains(' --rerun=true ') &&
-        (string(run.id) + string(run.line).findAll(r' --(lock|lease)=\S+').join('')).findAll(r'\$\([^)]*\)').all(ref,
-          run.env.exists(e, '$(' + e.name + ')' == ref && !has(e.valueFrom) && !e.?value.orValue('').contains('$('))))
-    name: constant
   - expression: variables.runs.filter(run, run.line.contains(' --run-id=') && !run.line.matches(' (--once=|--rerun=true
       )'))
     name: withoutOnce
@@ -1710,6 +1713,237 @@ metadata:
     app.kubernetes.io/name: tenure
     app.kubernetes.io/version: X.Y.Z
     helm.sh/chart: tenure-X.Y.Z
+  name: tenure-hazards
+spec:
+  failurePolicy: Ignore
+  matchConditions:
+  - expression: |-
+      [object.?spec.template.metadata, object.?spec.jobTemplate.spec.template.metadata].exists(m,
+        ['tenure.dev/lease', 'tenure.dev/group'].exists(k, k in m.?annotations.orValue({})))
+    name: asked
+  - expression: object.kind != 'Job' || !object.metadata.?ownerReferences.orValue([]).exists(owner, owner.kind
+      == 'CronJob')
+    name: not-of-cronjob
+  matchConstraints:
+    resourceRules:
+    - apiGroups:
+      - apps
+      apiVersions:
+      - v1
+      operations:
+      - CREATE
+      - UPDATE
+      resources:
+      - deployments
+      - statefulsets
+      - daemonsets
+    - apiGroups:
+      - batch
+      apiVersions:
+      - v1
+      operations:
+      - CREATE
+      - UPDATE
+      resources:
+      - jobs
+      - cronjobs
+  validations:
+  - expression: |-
+      !(variables.disabled.exists(c, c.env.exists(e, e.name == 'TENURE_DISABLED' && e.?value.orValue('') in ['1', 'true', 'True', 'TRUE']))) ||
+      'disabled' in variables.notes[?'check.tenure.dev/accept'].orValue('').findAll(r'[^,\s]+') ||
+      (oldObject != null && (variables.old_disabled.exists(c, c.env.exists(e, e.name == 'TENURE_DISABLED' && e.?value.orValue('') in ['1', 'true', 'True', 'TRUE']))))
+    messageExpression: |-
+      "tenure: with TENURE_DISABLED, the command of " + string(variables.disabled[0].name) + " " + string(variables.disabled[0].env.exists(e, e.name == 'TENURE_DISABLED' && (has(e.valueFrom) || e.?value.orValue('').contains('$('))) ? 'may run' : 'runs') + " without the lease; remove the variable [disabled]" +
+      ". If that is intended, annotate the pod template: check.tenure.dev/accept: " +
+      (variables.notes[?'check.tenure.dev/accept'].orValue('').findAll(r'[^,\s]+') + ['disabled']).join(',')
+  - expression: |-
+      !(variables.guessed) ||
+      'guessed-container' in variables.notes[?'check.tenure.dev/accept'].orValue('').findAll(r'[^,\s]+') ||
+      (oldObject != null && (variables.old_guessed))
+    messageExpression: |-
+      "tenure: \"true\" guards the container " + string(variables.main) + ", and " + string(([variables.preferred] + variables.pod.spec.containers.map(c, string(c.name))).filter(name, name != variables.main)[0]) + " runs without the lease; write the name of the container that must wait in tenure.dev/exec [guessed-container]" +
+      ". If that is intended, annotate the pod template: check.tenure.dev/accept: " +
+      (variables.notes[?'check.tenure.dev/accept'].orValue('').findAll(r'[^,\s]+') + ['guessed-container']).join(',')
+  - expression: |-
+      !(variables.constant.size() > 0 && !dyn(object).spec.?suspend.orValue(false)) ||
+      'constant-run-id' in variables.notes[?'check.tenure.dev/accept'].orValue('').findAll(r'[^,\s]+') ||
+      (oldObject != null && (variables.old_constant.size() > 0 && !dyn(object).spec.?suspend.orValue(false)))
+    messageExpression: |-
+      "tenure: the run id of " + string(variables.constant[0].name) + " never changes, so --once runs the first Job and skips all later ones; remove the id to get one for each scheduled time [constant-run-id]" +
+      ". If that is intended, annotate the pod template: check.tenure.dev/accept: " +
+      (variables.notes[?'check.tenure.dev/accept'].orValue('').findAll(r'[^,\s]+') + ['constant-run-id']).join(',')
+  - expression: |-
+      !(variables.undefined.size() > 0) ||
+      'undefined-variable' in variables.notes[?'check.tenure.dev/accept'].orValue('').findAll(r'[^,\s]+') ||
+      (oldObject != null && (variables.old_undefined.size() > 0))
+    messageExpression: |-
+      "tenure: the run id of " + string(variables.undefined[0][0]) + " refers to " + string(variables.undefined[0][1]) + ", which is not defined before it in env, so the container exits with 64; define the variable, or remove the id to get the Job's [undefined-variable]" +
+      ". If that is intended, annotate the pod template: check.tenure.dev/accept: " +
+      (variables.notes[?'check.tenure.dev/accept'].orValue('').findAll(r'[^,\s]+') + ['undefined-variable']).join(',')
+  variables:
+  - expression: 'object.kind == ''Pod'' ? dyn(object) : object.kind == ''CronJob'' ? dyn(object).spec.jobTemplate.spec.template
+      : dyn(object).spec.template'
+    name: pod
+  - expression: variables.pod.?metadata.annotations.orValue({})
+    name: notes
+  - expression: variables.notes[?'tenure.dev/lease'].orValue('')
+    name: lease
+  - expression: variables.pod.spec.?initContainers.orValue([])
+    name: init
+  - expression: variables.pod.spec.containers + variables.init.filter(c, !(c.name in ['tenure', 'tenure-install']))
+    name: containers
+  - expression: variables.pod.spec.containers[0]
+    name: first
+  - expression: string((variables.pod.spec.containers.filter(c, c.name == variables.notes[?'kubectl.kubernetes.io/default-container'].orValue(''))
+      + variables.pod.spec.containers)[0].name)
+    name: preferred
+  - expression: |-
+      variables.notes.exists(k, k.startsWith('tenure.dev/') && !k.matches('^tenure[.]dev/(lease|exec|exec-flags|control|flags)$')) ||
+      (variables.notes[?'tenure.dev/exec'].orValue('') == 'true' && !has(variables.first.command)) ? variables.preferred : string(variables.first.name)
+    name: main
+  - expression: |-
+      ['tenure.dev/exec', 'tenure.dev/control'].filter(k, variables.notes[?k].orValue('') == 'true' ||
+        (k == 'tenure.dev/control' && 'tenure.dev/group' in variables.notes && !variables.notes[?k].orValue('').matches(r'[^,\s]')))
+    name: defaulted
+  - expression: |-
+      'tenure.dev/exec' in variables.defaulted && variables.pod.spec.containers.size() > 1 &&
+      variables.notes[?'kubectl.kubernetes.io/default-container'].orValue('') != variables.first.name
+    name: guessed
+  - expression: '''tenure.dev/exec'' in variables.defaulted ? [variables.main] : variables.notes[?''tenure.dev/exec''].orValue('''').findAll(r''[^,\s]+'')'
+    name: exec
+  - expression: '''tenure.dev/control'' in variables.defaulted ? [variables.main] + [variables.preferred].filter(name,
+      name != variables.main) : variables.notes[?''tenure.dev/control''].orValue('''').findAll(r''[^,\s]+'')'
+    name: control
+  - expression: variables.containers.filter(c, c.name in variables.exec)
+    name: guarded
+  - expression: |-
+      variables.guarded.filter(c, c.?command[?0].orValue('') != '/tenure/tenure' &&
+        !(variables.init.exists(own, own.name == 'tenure-install') && ([''] + (c.?command.orValue([]) + c.?args.orValue([])).map(w, string(w)) + ['']).join('\n').contains('\n/tenure/tenure\nexec\n')))
+    name: unwrapped
+  - expression: |-
+      variables.guarded.size() > 0 && variables.guarded.all(c, ['', '.' + c.name].exists(own, ('tenure.dev/schedule' + own) in variables.notes) ||
+        variables.notes[?('tenure.dev/exec-flags.' + c.name)].orValue(variables.notes[?'tenure.dev/exec-flags'].orValue('')).findAll(r'\S+').exists(f, f.startsWith('--schedule')))
+    name: onlySchedules
+  - expression: variables.notes[?'tenure.dev/standby'].orValue('')
+    name: standby
+  - expression: variables.notes[?'tenure.dev/flags'].orValue('').matches(r'(^|\s)--trial-timeout[=\s]')
+    name: trial
+  - expression: variables.notes[?'tenure.dev/probes'].orValue('wrap') == 'wrap'
+    name: wrapsProbes
+  - expression: variables.standby == 'ready' || (variables.trial && variables.wrapsProbes) || (variables.standby
+      == '' && variables.onlySchedules && variables.wrapsProbes)
+    name: readyStandby
+  - expression: |-
+      variables.guarded.filter(c, c.?env.orValue([]).exists(e, e.name == 'TENURE_DISABLED' &&
+        (has(e.valueFrom) || !(e.?value.orValue('') in ['', '0', 'false', 'False', 'FALSE']))))
+    name: disabled
+  - expression: |-
+      variables.guarded.map(c, [' ' + string(variables.notes[?('tenure.dev/exec-flags.' + c.name)].orValue(variables.notes[?'tenure.dev/exec-flags'].orValue('')).findAll(r'\S+').join(' ')).findAll(r'(--(lease|slots|namespace|group|lock-rate|rebalance-delay|move-timeout|max-shards|generation-offset|preset|ride-out|stop-budget|lease-duration|renew-deadline|renew-interval|min-renew-interval|drift-allowance|absent-lease|min-generation|max-foreign-duration|step-aside-after|trial-timeout|pod-name|pod-uid|kubeconfig|context|embedded-port|embedded-versions|instance|status-socket|control-socket|control-socket-mode|control-socket-group|status-port|probe-port|readiness-policy|host-network|drain-timeout|hand-over-timeout|reader-grace|log-format|log-level|color|config|timeout|timeout-code|on-uncertain|kill-margin|run-id|hold-at-least|probe-state|socket|lock|shards|fence|test-command|skip-check|output|on-acquire|signal-scope|stop-signal|reload-signal|leftover-timeout|schedule|time-zone|start-deadline|retries|resumes|retry-pause|max-runtime|overdue-after)|-[Elnot])\s+-?[^-\s]\S*|\S+').map(f,
+          f.matches(r'^-[Elnot]') ? '--' + {"E":"timeout-code","l":"lease","n":"namespace","o":"output","t":"timeout"}[f.substring(1, 2)] + '=' + f.substring(2).trim() :
+          f.matches(r'^--(no-)?(busy-until-proof|keep-lost-locks|foreign-contenders|take-turns|await-decision|watch|embedded|status-tcp|probe|allow-host-network-tcp|events|tenure-resource|label-pod|client-go-metric-alias|direct|skip-if-held|once|rerun|require-fence|test-fence)(=(|true|True|TRUE|false|False|FALSE))?$') ?
+            f.split('=')[0].replace('--no-', '--') + '=' + string(f.startsWith('--no-') == f.matches('=[fF]')) : f.findAll(r'\S+').join('=')).map(f, string(f)).join(' ') + ' '].map(line, {
+        'name': dyn(c.name), 'line': dyn(line), 'env': dyn(c.?env.orValue([])), 'hasEnvFrom': dyn(c.?envFrom.orValue([]).size() > 0),
+        'once': dyn(line.contains(' --once=true ') && !line.contains(' --once=false ')),
+        'id': dyn(line.contains(' --run-id=') ? line.find(r' --run-id=\S+') : c.?env.orValue([]).filter(e, e.name == 'TENURE_RUN_ID').map(e,
+          has(e.valueFrom) ? '$(TENURE_RUN_ID)' : string(e.?value.orValue(''))).join(''))})[0])
+    name: runs
+  - expression: |-
+      variables.runs.filter(run, run.once && !run.hasEnvFrom).map(run, [string(run.name)] + string(run.id).findAll(r'\$\([^)]*\)').filter(ref,
+        !ref.matches(r'\((JOB_NAME|JOB_UID|JOB_COMPLETION_INDEX)\)|_SERVICE_HOST\)|_PORT') &&
+        !run.env.exists(e, '$(' + e.name + ')' == ref))).filter(pair, pair.size() > 1)
+    name: undefined
+  - expression: |-
+      variables.runs.filter(run, object.kind == 'CronJob' && run.once && run.id != '' && !run.line.contains(' --rerun=true ') &&
+        (string(run.id) + string(run.line).findAll(r' --(lock|lease)=\S+').join('')).findAll(r'\$\([^)]*\)').all(ref,
+          run.env.exists(e, '$(' + e.name + ')' == ref && !has(e.valueFrom) && !e.?value.orValue('').contains('$('))))
+    name: constant
+  - expression: 'oldObject.kind == ''Pod'' ? dyn(oldObject) : oldObject.kind == ''CronJob'' ? dyn(oldObject).spec.jobTemplate.spec.template
+      : dyn(oldObject).spec.template'
+    name: old_pod
+  - expression: variables.old_pod.?metadata.annotations.orValue({})
+    name: old_notes
+  - expression: variables.old_notes[?'tenure.dev/lease'].orValue('')
+    name: old_lease
+  - expression: variables.old_pod.spec.?initContainers.orValue([])
+    name: old_init
+  - expression: variables.old_pod.spec.containers + variables.old_init.filter(c, !(c.name in ['tenure',
+      'tenure-install']))
+    name: old_containers
+  - expression: variables.old_pod.spec.containers[0]
+    name: old_first
+  - expression: string((variables.old_pod.spec.containers.filter(c, c.name == variables.old_notes[?'kubectl.kubernetes.io/default-container'].orValue(''))
+      + variables.old_pod.spec.containers)[0].name)
+    name: old_preferred
+  - expression: |-
+      variables.old_notes.exists(k, k.startsWith('tenure.dev/') && !k.matches('^tenure[.]dev/(lease|exec|exec-flags|control|flags)$')) ||
+      (variables.old_notes[?'tenure.dev/exec'].orValue('') == 'true' && !has(variables.old_first.command)) ? variables.old_preferred : string(variables.old_first.name)
+    name: old_main
+  - expression: |-
+      ['tenure.dev/exec', 'tenure.dev/control'].filter(k, variables.old_notes[?k].orValue('') == 'true' ||
+        (k == 'tenure.dev/control' && 'tenure.dev/group' in variables.old_notes && !variables.old_notes[?k].orValue('').matches(r'[^,\s]')))
+    name: old_defaulted
+  - expression: |-
+      'tenure.dev/exec' in variables.old_defaulted && variables.old_pod.spec.containers.size() > 1 &&
+      variables.old_notes[?'kubectl.kubernetes.io/default-container'].orValue('') != variables.old_first.name
+    name: old_guessed
+  - expression: '''tenure.dev/exec'' in variables.old_defaulted ? [variables.old_main] : variables.old_notes[?''tenure.dev/exec''].orValue('''').findAll(r''[^,\s]+'')'
+    name: old_exec
+  - expression: '''tenure.dev/control'' in variables.old_defaulted ? [variables.old_main] + [variables.old_preferred].filter(name,
+      name != variables.old_main) : variables.old_notes[?''tenure.dev/control''].orValue('''').findAll(r''[^,\s]+'')'
+    name: old_control
+  - expression: variables.old_containers.filter(c, c.name in variables.old_exec)
+    name: old_guarded
+  - expression: |-
+      variables.old_guarded.filter(c, c.?command[?0].orValue('') != '/tenure/tenure' &&
+        !(variables.old_init.exists(own, own.name == 'tenure-install') && ([''] + (c.?command.orValue([]) + c.?args.orValue([])).map(w, string(w)) + ['']).join('\n').contains('\n/tenure/tenure\nexec\n')))
+    name: old_unwrapped
+  - expression: |-
+      variables.old_guarded.size() > 0 && variables.old_guarded.all(c, ['', '.' + c.name].exists(own, ('tenure.dev/schedule' + own) in variables.old_notes) ||
+        variables.old_notes[?('tenure.dev/exec-flags.' + c.name)].orValue(variables.old_notes[?'tenure.dev/exec-flags'].orValue('')).findAll(r'\S+').exists(f, f.startsWith('--schedule')))
+    name: old_onlySchedules
+  - expression: variables.old_notes[?'tenure.dev/standby'].orValue('')
+    name: old_standby
+  - expression: variables.old_notes[?'tenure.dev/flags'].orValue('').matches(r'(^|\s)--trial-timeout[=\s]')
+    name: old_trial
+  - expression: variables.old_notes[?'tenure.dev/probes'].orValue('wrap') == 'wrap'
+    name: old_wrapsProbes
+  - expression: variables.old_standby == 'ready' || (variables.old_trial && variables.old_wrapsProbes)
+      || (variables.old_standby == '' && variables.old_onlySchedules && variables.old_wrapsProbes)
+    name: old_readyStandby
+  - expression: |-
+      variables.old_guarded.filter(c, c.?env.orValue([]).exists(e, e.name == 'TENURE_DISABLED' &&
+        (has(e.valueFrom) || !(e.?value.orValue('') in ['', '0', 'false', 'False', 'FALSE']))))
+    name: old_disabled
+  - expression: |-
+      variables.old_guarded.map(c, [' ' + string(variables.old_notes[?('tenure.dev/exec-flags.' + c.name)].orValue(variables.old_notes[?'tenure.dev/exec-flags'].orValue('')).findAll(r'\S+').join(' ')).findAll(r'(--(lease|slots|namespace|group|lock-rate|rebalance-delay|move-timeout|max-shards|generation-offset|preset|ride-out|stop-budget|lease-duration|renew-deadline|renew-interval|min-renew-interval|drift-allowance|absent-lease|min-generation|max-foreign-duration|step-aside-after|trial-timeout|pod-name|pod-uid|kubeconfig|context|embedded-port|embedded-versions|instance|status-socket|control-socket|control-socket-mode|control-socket-group|status-port|probe-port|readiness-policy|host-network|drain-timeout|hand-over-timeout|reader-grace|log-format|log-level|color|config|timeout|timeout-code|on-uncertain|kill-margin|run-id|hold-at-least|probe-state|socket|lock|shards|fence|test-command|skip-check|output|on-acquire|signal-scope|stop-signal|reload-signal|leftover-timeout|schedule|time-zone|start-deadline|retries|resumes|retry-pause|max-runtime|overdue-after)|-[Elnot])\s+-?[^-\s]\S*|\S+').map(f,
+          f.matches(r'^-[Elnot]') ? '--' + {"E":"timeout-code","l":"lease","n":"namespace","o":"output","t":"timeout"}[f.substring(1, 2)] + '=' + f.substring(2).trim() :
+          f.matches(r'^--(no-)?(busy-until-proof|keep-lost-locks|foreign-contenders|take-turns|await-decision|watch|embedded|status-tcp|probe|allow-host-network-tcp|events|tenure-resource|label-pod|client-go-metric-alias|direct|skip-if-held|once|rerun|require-fence|test-fence)(=(|true|True|TRUE|false|False|FALSE))?$') ?
+            f.split('=')[0].replace('--no-', '--') + '=' + string(f.startsWith('--no-') == f.matches('=[fF]')) : f.findAll(r'\S+').join('=')).map(f, string(f)).join(' ') + ' '].map(line, {
+        'name': dyn(c.name), 'line': dyn(line), 'env': dyn(c.?env.orValue([])), 'hasEnvFrom': dyn(c.?envFrom.orValue([]).size() > 0),
+        'once': dyn(line.contains(' --once=true ') && !line.contains(' --once=false ')),
+        'id': dyn(line.contains(' --run-id=') ? line.find(r' --run-id=\S+') : c.?env.orValue([]).filter(e, e.name == 'TENURE_RUN_ID').map(e,
+          has(e.valueFrom) ? '$(TENURE_RUN_ID)' : string(e.?value.orValue(''))).join(''))})[0])
+    name: old_runs
+  - expression: |-
+      variables.old_runs.filter(run, run.once && !run.hasEnvFrom).map(run, [string(run.name)] + string(run.id).findAll(r'\$\([^)]*\)').filter(ref,
+        !ref.matches(r'\((JOB_NAME|JOB_UID|JOB_COMPLETION_INDEX)\)|_SERVICE_HOST\)|_PORT') &&
+        !run.env.exists(e, '$(' + e.name + ')' == ref))).filter(pair, pair.size() > 1)
+    name: old_undefined
+  - expression: |-
+      variables.old_runs.filter(run, oldObject.kind == 'CronJob' && run.once && run.id != '' && !run.line.contains(' --rerun=true ') &&
+        (string(run.id) + string(run.line).findAll(r' --(lock|lease)=\S+').join('')).findAll(r'\$\([^)]*\)').all(ref,
+          run.env.exists(e, '$(' + e.name + ')' == ref && !has(e.valueFrom) && !e.?value.orValue('').contains('$('))))
+    name: old_constant
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  labels:
+    app.kubernetes.io/instance: tenure
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/name: tenure
+    app.kubernetes.io/version: X.Y.Z
+    helm.sh/chart: tenure-X.Y.Z
   name: tenure-once
 spec:
   failurePolicy: Ignore
@@ -1717,8 +1951,9 @@ spec:
   - expression: '[object.?spec.completions, object.?spec.jobTemplate.spec.completions].exists(n, n.orValue(1)
       > 1)'
     name: several
-  - expression: oldObject == null || oldObject.spec.jobTemplate != object.spec.jobTemplate
-    name: changed
+  - expression: object.kind != 'Job' || !object.metadata.?ownerReferences.orValue([]).exists(owner, owner.kind
+      == 'CronJob')
+    name: not-of-cronjob
   matchConstraints:
     resourceRules:
     - apiGroups:
@@ -1740,11 +1975,13 @@ spec:
       - cronjobs
   validations:
   - expression: |-
-      !(!variables.differ) ||
-      'shared-run-id' in variables.notes[?'check.tenure.dev/accept'].orValue('').findAll(r'[^,\s]+')
-    messageExpression: '"tenure: all completions of this Job would have the same run id, so --once would
-      run one and skip the others; set completionMode: Indexed, and if you give a --run-id, put $(JOB_COMPLETION_INDEX)
-      into it [shared-run-id]"'
+      !(variables.job.?completions.orValue(1) > 1 && !variables.differ) ||
+      'shared-run-id' in variables.notes[?'check.tenure.dev/accept'].orValue('').findAll(r'[^,\s]+') ||
+      (oldObject != null && (variables.old_job.?completions.orValue(1) > 1 && !variables.old_differ))
+    messageExpression: |-
+      "tenure: all completions of this Job would have the same run id, so --once would run one and skip the others; set completionMode: Indexed, and if you give a --run-id, put $(JOB_COMPLETION_INDEX) into it [shared-run-id]" +
+      ". If that is intended, annotate the pod template: check.tenure.dev/accept: " +
+      (variables.notes[?'check.tenure.dev/accept'].orValue('').findAll(r'[^,\s]+') + ['shared-run-id']).join(',')
   variables:
   - expression: 'object.kind == ''Job'' ? dyn(object).spec : dyn(object).spec.jobTemplate.spec'
     name: job
@@ -1758,7 +1995,7 @@ spec:
         line, line.matches(r'^(\S*/)?tenure exec ')).map(line, line.split(' -- ')[0])
     name: flags
   - expression: variables.flags.filter(f, f.matches(r'(^|\s)--once(=true|=True|=TRUE)?(\s|$)') && !f.contains('--rerun')).map(f,
-      f.find(r'--run-id[=\s]+\S+'))
+      f.findAll(r'--(run-id|lock|lease)[=\s]+\S+').join(' '))
     name: ids
   - expression: variables.job.?completionMode.orValue('') == 'Indexed'
     name: indexed
@@ -1771,10 +2008,39 @@ spec:
         variables.varying.exists(names, 'TENURE_RUN_ID' in names) : variables.indexed
     name: defaultVaries
   - expression: |-
-      variables.ids.all(id, id == '' ? variables.defaultVaries :
+      variables.ids.all(id, (!id.contains('--run-id') && variables.defaultVaries) ||
         (variables.indexed && id.contains('$(JOB_COMPLETION_INDEX)')) ||
         variables.varying.exists(names, names.exists(name, id.contains('$(' + name + ')'))))
     name: differ
+  - expression: 'oldObject.kind == ''Job'' ? dyn(oldObject).spec : dyn(oldObject).spec.jobTemplate.spec'
+    name: old_job
+  - expression: variables.old_job.template.?metadata.annotations.orValue({})
+    name: old_notes
+  - expression: variables.old_job.template.spec.containers + variables.old_job.template.spec.?initContainers.orValue([])
+    name: old_containers
+  - expression: |-
+      variables.old_notes.filter(k, k.startsWith('tenure.dev/exec-flags')).map(k, string(variables.old_notes[k])) +
+      variables.old_containers.map(c, (c.?command.orValue([]) + c.?args.orValue([])).map(w, string(w)).join(' ')).filter(
+        line, line.matches(r'^(\S*/)?tenure exec ')).map(line, line.split(' -- ')[0])
+    name: old_flags
+  - expression: variables.old_flags.filter(f, f.matches(r'(^|\s)--once(=true|=True|=TRUE)?(\s|$)') &&
+      !f.contains('--rerun')).map(f, f.findAll(r'--(run-id|lock|lease)[=\s]+\S+').join(' '))
+    name: old_ids
+  - expression: variables.old_job.?completionMode.orValue('') == 'Indexed'
+    name: old_indexed
+  - expression: |-
+      variables.old_containers.map(c, c.?env.orValue([]).filter(e, !(e.name in ['JOB_NAME', 'JOB_UID']) &&
+        (e.?valueFrom.fieldRef.hasValue() || e.?value.orValue('').contains('$('))).map(e, string(e.name)))
+    name: old_varying
+  - expression: |-
+      variables.old_containers.exists(c, c.?env.orValue([]).exists(e, e.name == 'TENURE_RUN_ID')) ?
+        variables.old_varying.exists(names, 'TENURE_RUN_ID' in names) : variables.old_indexed
+    name: old_defaultVaries
+  - expression: |-
+      variables.old_ids.all(id, (!id.contains('--run-id') && variables.old_defaultVaries) ||
+        (variables.old_indexed && id.contains('$(JOB_COMPLETION_INDEX)')) ||
+        variables.old_varying.exists(names, names.exists(name, id.contains('$(' + name + ')'))))
+    name: old_differ
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
@@ -2051,6 +2317,21 @@ metadata:
   name: tenure-guard
 spec:
   policyName: tenure-guard
+  validationActions:
+  - Deny
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  labels:
+    app.kubernetes.io/instance: tenure
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/name: tenure
+    app.kubernetes.io/version: X.Y.Z
+    helm.sh/chart: tenure-X.Y.Z
+  name: tenure-hazards
+spec:
+  policyName: tenure-hazards
   validationActions:
   - Deny
 ---

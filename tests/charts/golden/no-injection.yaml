@@ -77,6 +77,10 @@ spec:
       value: 'false'
     - name: TENURE_AWAIT_DECISION
       value: 'true'
+    - name: JOB_NAME
+      valueFrom:
+        fieldRef:
+          fieldPath: metadata.labels['batch.kubernetes.io/job-name']
     image: registry.example.com/tenure:X.Y.Z
     imagePullPolicy: IfNotPresent
     lifecycle:

@@ -62,27 +62,27 @@ TEST(Workload, IgnoresUnrelatedAndFinishedObjects) {
   EXPECT_FALSE(ReadWorkload("Job", job));
 }
 
-TEST(Workload, WarnsOfCompletionsThatShareARunId) {
+TEST(Workload, RefusesCompletionsThatShareARunId) {
   json annotated = AnnotatedPod();
   annotated["metadata"]["annotations"].update(
       {{"tenure.dev/exec", "app"}, {"tenure.dev/exec-flags", "--once"}});
   json injected = WithSidecar(PlainPod(), {"--lease=billing"});
   injected["spec"]["containers"][0]["command"] = {"/tenure/tenure", "exec",
                                                   "--once", "--", "/app"};
-  const auto warning_at = [](const std::string& field) {
+  const auto refusal_at = [](const std::string& field) {
     return testing::Contains(
         testing::AllOf(testing::Field(&workload::Hazard::field, field),
                        testing::Field(&workload::Hazard::severity,
-                                      workload::Severity::kWarning)));
+                                      workload::Severity::kRefusal)));
   };
   for (const json& pod : {annotated, injected}) {
     json job = {{"spec", {{"completions", 3}, {"template", pod}}}};
-    EXPECT_THAT(Read(job, "Job").hazards, warning_at("spec.completions"));
+    EXPECT_THAT(Read(job, "Job").hazards, refusal_at("spec.completions"));
     EXPECT_THAT(Read({{"spec", {{"jobTemplate", job}}}}, "CronJob").hazards,
-                warning_at("spec.jobTemplate.spec.completions"));
+                refusal_at("spec.jobTemplate.spec.completions"));
     job["spec"]["completionMode"] = "Indexed";
     EXPECT_THAT(Read(job, "Job").hazards,
-                testing::Not(warning_at("spec.completions")));
+                testing::Not(refusal_at("spec.completions")));
   }
 }
 
@@ -99,7 +99,7 @@ TEST(Workload, AShortTimeoutIsAWarningOnlyIfNoLaterPodCanRun) {
                                            workload::Severity::kNote)));
   EXPECT_THAT(hazards("--drain-timeout=2s"),
               testing::ElementsAre(testing::Field(
-                  &workload::Hazard::severity, workload::Severity::kWarning)));
+                  &workload::Hazard::severity, workload::Severity::kRefusal)));
 }
 
 TEST(Workload, ReadsEverySpellingOfTheLeaseFlags) {

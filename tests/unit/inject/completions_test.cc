@@ -1,4 +1,4 @@
-// Injection warns of a Job in which `--once` would skip completions.
+// Injection refuses a Job whose pods would skip or repeat its work.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
@@ -9,9 +9,7 @@
 namespace tenure::inject {
 namespace {
 
-using ::testing::Contains;
 using ::testing::HasSubstr;
-using ::testing::Not;
 
 constexpr char kThree[] = "completions: 3";
 constexpr char kIndexed[] = "completions: 3, completionMode: Indexed";
@@ -40,7 +38,7 @@ std::string CronJob(const std::string& spec) {
          spec + "}}";
 }
 
-TEST(Completions, ThatShareARunIdGetAWarning) {
+TEST(Completions, ThatShareARunIdAreRefused) {
   for (const std::string& spec :
        {JobSpec(kThree, "--once"), JobSpec(kThree, "--once --lock=export"),
         JobSpec(kIndexed, "--once --run-id fixed"),
@@ -48,15 +46,14 @@ TEST(Completions, ThatShareARunIdGetAWarning) {
         JobSpec(kIndexed, "--once --run-id=bill:$(DAY)", Env("DAY", kFixed)),
         JobSpec(kIndexed, "--once", Env("TENURE_RUN_ID", kFixed))}) {
     SCOPED_TRACE(spec);
-    EXPECT_THAT(
-        WarningsOf(Job(spec)),
-        Contains(HasSubstr(" spec.completions: all completions of this Job")));
-    EXPECT_THAT(WarningsOf(CronJob(spec)),
-                Contains(HasSubstr(" spec.jobTemplate.spec.completions: all")));
+    EXPECT_THAT(Refusal(Job(spec)),
+                HasSubstr(" spec.completions: all completions of this Job"));
+    EXPECT_THAT(Refusal(CronJob(spec)),
+                HasSubstr(" spec.jobTemplate.spec.completions: all"));
   }
 }
 
-TEST(Completions, ThatAllRunGetNone) {
+TEST(Completions, ThatAllRunPass) {
   for (const std::string& spec :
        {JobSpec("completions: 1", "--once"), JobSpec(kIndexed, "--once"),
         JobSpec(kThree, "--timeout=1m"), JobSpec(kThree, "--rerun"),
@@ -65,10 +62,32 @@ TEST(Completions, ThatAllRunGetNone) {
         JobSpec(kThree, "--lock=$(POD) --once", Env("POD", kPodName)),
         JobSpec(kThree, "--once", Env("TENURE_RUN_ID", kPodName))}) {
     SCOPED_TRACE(spec);
-    EXPECT_THAT(WarningsOf(Job(spec)), Not(Contains(HasSubstr("completions"))));
-    EXPECT_THAT(WarningsOf(CronJob(spec)),
-                Not(Contains(HasSubstr("completions"))));
+    EXPECT_EQ(Refusal(Job(spec)), "accepted");
+    EXPECT_EQ(Refusal(CronJob(spec)), "accepted");
   }
+}
+
+TEST(Completions, AnAskingJobHasOnePod) {
+  const auto spec = [](const std::string& fields, const std::string& notes) {
+    return "{" + fields + ", template: {metadata: {annotations: {" + notes +
+           "}}, spec: {containers: [{name: app, command: [/app]}]}}}";
+  };
+  for (const char* fields : {kThree, kIndexed, "parallelism: 2"}) {
+    SCOPED_TRACE(fields);
+    for (const auto kind : {Job, CronJob}) {
+      EXPECT_THAT(Refusal(kind(spec(fields, kLease))),
+                  HasSubstr("[parallel-job]"));
+      for (const char* more :
+           {"tenure.dev/exec: app", "tenure.dev/control: app",
+            "check.tenure.dev/accept: parallel-job"}) {
+        EXPECT_EQ(
+            Refusal(kind(spec(fields, kLease + std::string(", ") + more))),
+            "accepted");
+      }
+    }
+  }
+  EXPECT_EQ(Refusal(Job(spec("completions: 1, parallelism: 1", kLease))),
+            "accepted");
 }
 
 }  // namespace

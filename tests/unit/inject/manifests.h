@@ -15,9 +15,16 @@ namespace tenure::inject {
 
 using yaml::Literal;
 
-inline Options TestOptions() {
+inline Options DefaultOptions() {
   Options options;
   options.image = "tenure:1";
+  return options;
+}
+
+// For manifests that leave out the gate and the service account.
+inline Options TestOptions() {
+  Options options = DefaultOptions();
+  options.accepted = {"missing-gate", "application-token", "default-account"};
   return options;
 }
 

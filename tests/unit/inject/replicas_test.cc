@@ -165,8 +165,10 @@ TEST(Replicas, HeadlessMetricsAndSharedServicesStay) {
            {Service({{"spec.ports", "[{port: 7422}]"}}), "", "only metrics"},
            {Service(), other, "also selects Deployment/other"},
        }) {
-    const Injected result =
-        Replicate(std::string(more).append(Deployment()).append(service));
+    Options options = Replicas();
+    if (!more.empty()) options.accepted.insert("ready-standbys");
+    const Injected result = Replicate(
+        std::string(more).append(Deployment()).append(service), options);
     EXPECT_THAT(result.text, HasSubstr(service));
     EXPECT_THAT(result.warnings, Contains(HasSubstr(cost)));
   }
@@ -265,8 +267,9 @@ TEST(Replicas, WhatCannotHaveStandbysIsRefused) {
 }
 
 TEST(Replicas, OfSeveralAnnotatedWorkloadsOneMustBeChosen) {
-  const std::string text =
-      Deployment({{"metadata.name", "other"}}) + Deployment();
+  const std::string text = Deployment({{"metadata.name", "other"},
+                                       {kNotes, "{tenure.dev/lease: b}"}}) +
+                           Deployment();
   EXPECT_THAT(Refusal(text, Replicas()), HasSubstr("pass --workload"));
   Options options = Replicas();
   options.selected = {"deployment/w"};

@@ -73,7 +73,8 @@ TEST(Start, WhatTheManifestDoesNotShowIsAssumedToBeRight) {
         {"exec-flags: --direct", "env: [{name: TENURE_LEASE, valueFrom: {}}]"},
         {"exec-flags: --direct", "envFrom: [{prefix: A}]"},
         {"exec-flags: --once", "envFrom: [{prefix: A}]"},
-        {"exec-flags: --once", "env: [{name: TENURE_RUN_ID, value: a$(B)}]"}}) {
+        {"exec-flags: --once",
+         "env: [{name: B}, {name: TENURE_RUN_ID, value: a$(B)}]"}}) {
     ASSERT_EQ(Refusal(Guarded(note, more)), "accepted") << note << more;
     EXPECT_THAT(WarningsOf(Guarded(note, more)),
                 ::testing::Each(::testing::Not(HasSubstr("its image"))));
@@ -146,8 +147,12 @@ spec:
 
 TEST(Unguarded, WorkOutsideTheLeaseIsReported) {
   EXPECT_THAT(
-      WarningsOf(Guarded("", "env: [{name: TENURE_DISABLED, value: '1'}]")),
-      ElementsAre(HasSubstr("command of app runs without the lease")));
+      Refusal(Guarded("", "env: [{name: TENURE_DISABLED, value: '1'}]")),
+      HasSubstr("command of app runs without the lease"));
+  EXPECT_THAT(
+      WarningsOf(
+          Guarded("", "env: [{name: TENURE_DISABLED, valueFrom: {a: b}}]")),
+      ElementsAre(HasSubstr("command of app may run without the lease")));
   EXPECT_THAT(
       WarningsOf(Guarded("", "env: [{name: TENURE_DISABLED, value: '0'}]")),
       IsEmpty());
@@ -155,20 +160,24 @@ TEST(Unguarded, WorkOutsideTheLeaseIsReported) {
               ElementsAre(HasSubstr("containers[0].lifecycle.postStart")));
 }
 
-TEST(Unguarded, AGuessIsReportedUntilTheContainerIsNamed) {
+TEST(Unguarded, AGuessIsRefusedUntilTheContainerIsNamed) {
   const auto pod = [](const std::string& note) {
     return PodText("tenure.dev/lease: a, tenure.dev/exec: 'true', " + note,
                    "containers: [{name: reloader, command: [a]}, {name: app}]");
   };
-  const auto guess = ElementsAre(HasSubstr("container reloader, and app runs"));
-  EXPECT_THAT(WarningsOf(pod("")), guess);
-  EXPECT_THAT(WarningsOf(Output(pod(""))), guess);
+  const auto guess = HasSubstr("container reloader, and app runs");
+  EXPECT_THAT(Refusal(pod("")), guess);
+  std::string injected =
+      Output(pod("check.tenure.dev/accept: guessed-container"));
+  injected.erase(injected.find("guessed-container,"),
+                 sizeof "guessed-container");
+  EXPECT_THAT(Refusal(injected), guess);
   const std::string key = "kubectl.kubernetes.io/default-container: ";
-  EXPECT_THAT(WarningsOf(pod(key + "misspelt")), guess);
+  EXPECT_THAT(Refusal(pod(key + "misspelt")), guess);
   EXPECT_THAT(WarningsOf(pod(key + "reloader")), IsEmpty());
   Options named = TestOptions();
   named.annotations["exec"] = "reloader";
-  EXPECT_THAT(WarningsOf(Output(Output(pod("")), named)), IsEmpty());
+  EXPECT_THAT(WarningsOf(Output(injected, named)), IsEmpty());
 }
 
 TEST(Unguarded, ALeaseAmongTheManifestsIsReported) {
@@ -202,10 +211,10 @@ TEST(ShortTimeout, IsReportedIfManyPodsWouldFailAfterADeath) {
   EXPECT_THAT(warnings("--ride-out=2m", "30s", "restartPolicy: Always"),
               IsEmpty());
   EXPECT_THAT(warnings("--preset=default", "0"), IsEmpty());
-  EXPECT_THAT(
-      warnings("--preset=default", "0",
-               "restartPolicy: Never, terminationGracePeriodSeconds: 2"),
-      ElementsAre(HasSubstr("every later pod")));
+  EXPECT_THAT(Refusal(Guarded(
+                  "exec-flags: --timeout=0", "",
+                  "restartPolicy: Never, terminationGracePeriodSeconds: 2")),
+              HasSubstr("every later pod"));
 }
 
 }  // namespace

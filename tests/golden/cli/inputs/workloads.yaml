@@ -15,6 +15,8 @@ spec:
         tenure.dev/resources: limits.memory=64Mi
     spec:
       serviceAccountName: ledger
+      automountServiceAccountToken: false
+      schedulingGates: [{name: tenure.dev/inject}]
       terminationGracePeriodSeconds: 60
       initContainers:
       - {name: migrate, image: ledger, command: [migrate]}
@@ -44,6 +46,7 @@ spec:
             tenure.dev/exec: "true"
             tenure.dev/exec-flags: --lock=export --once
             tenure.dev/user: auto
+            check.tenure.dev/accept: missing-gate,application-token,default-account
         spec:
           restartPolicy: Never
           containers:

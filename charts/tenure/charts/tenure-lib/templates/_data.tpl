@@ -97,47 +97,50 @@ permissions:
 {{- end -}}
 
 {{- define "tenure.data.hazards" -}}
-blocked-drain: {"problem": "standbys are unready, so the PodDisruptionBudget {0} allows no eviction, and `kubectl drain` never finishes", "remedy": "add the annotation tenure.dev/standby: ready; if a Service must reach only the lease's holder, also add --label-pod to tenure.dev/flags and tenure.dev/role: holder to the Service's selector"}
-burstable: {"problem": "the sidecar's requests differ from its limits, so the pod's QoS class falls from Guaranteed to Burstable", "remedy": "set equal ones in tenure.dev/resources"}
-competing-commands: {"problem": "{1} runs another command under the lease {0}, so only one of the two works", "remedy": "if both must run, give it a lease of its own, or annotate only one of them with `tenure inject --workload`"}
-constant-run-id: {"problem": "the run id of {0} never changes, so --once runs the first Job and skips all later ones", "remedy": "remove the id to get one for each scheduled time"}
-disabled: {"problem": "with TENURE_DISABLED, the command of {0} {1} without the lease", "remedy": "remove the variable"}
-empty-service: {"problem": "the Service {0} has no endpoints, because {1}", "remedy": "find the cause with: {2}"}
-failed-job: {"problem": "{0}", "remedy": "find the cause with: kubectl -n {1} describe job {2}"}
-failed-trial: {"problem": "its revision {0} has failed its trial, so the rollout is stalled", "remedy": "find the cause with kubectl -n {1} logs {2}, with --previous after a crash, and roll back. To try again, run kubectl -n {1} delete pod {2}, or rollout restart if that pod is gone"}
-group-role: {"problem": "for a group, the Role lets all pods of the default service account write every Lease in the namespace", "remedy": "create a service account for this workload, and set serviceAccountName while none of its pods runs"}
-guessed-container: {"problem": "\"true\" guards the container {0}, and {1} runs without the lease", "remedy": "write the name of the container that must wait in tenure.dev/exec"}
-hidden-sockets: {"problem": "the volume at /var/run can hide Tenure's sockets from {0}", "remedy": "inject the manifest again, or render it with the current library chart"}
-host-port: {"problem": "with hostNetwork the sidecar takes a port of the node, so a rollout's new pod stays Pending unless another node is free", "remedy": "use the strategy Recreate, or maxSurge: 0"}
-ignored-setting: {"problem": "its sidecar does not use {0} of the Tenure {1}", "remedy": "add {2} to tenure.dev/flags, in place of any conflicting flag"}
-ignored-tz: {"problem": "{0}", "remedy": "{1}"}
-image-variable: {"problem": "{0} starts only if its image sets a variable ({1})", "remedy": "set the variable in env"}
-label-role: {"problem": "for --label-pod, the Role lets all pods of the default service account patch every pod in the namespace", "remedy": "create a service account for this workload, and set serviceAccountName while none of its pods runs"}
-missing-replicas: {"problem": "a StatefulSet creates no pod after an unready standby, so it never gets all its replicas", "remedy": "create it again with podManagementPolicy: Parallel"}
-no-recovery: {"problem": "after a holder dies, {0} times out in every later pod, because no sidecar lives long enough to prove the death", "remedy": "raise --timeout above {1}"}
-oversized-step: {"problem": "{0}", "remedy": "{1}"}
-port-conflict: {"problem": "{0} cannot listen on port {1}, which is the sidecar's", "remedy": "put tenure into the port's name if you mean the sidecar, or else add --probe-port=PORT to the sidecar's flags"}
-post-start-hook: {"problem": "the postStart hook of {0} runs without the lease, also on standbys, where the command has not started", "remedy": "move its work into the command or into --on-acquire"}
-read-only-run: {"problem": "{0} mounts {1} read-only, so Tenure's sockets cannot be mounted below /run, to which /var/run links in most images", "remedy": "make that mount writable, or mount only the files that it needs"}
-ready-standbys: {"problem": "port {1} of the Service {0} also reaches standbys, where the command has not started", "remedy": "add --label-pod to tenure.dev/flags, and after that rollout add tenure.dev/role: holder to the Service's selector"}
-refused-sidecar: {"problem": "a policy admits its pods only without the sidecar: {0}", "remedy": "set tenure.dev/resources: limits.cpu=200m if the policy requires a CPU limit, or tenure.dev/user: auto if it restricts user ids"}
-root-sidecar: {"problem": "the sidecar inherits runAsUser: 0 from the pod, and refuses to start as root", "remedy": "set tenure.dev/user to a user id such as 65532"}
-run-id-without-once: {"problem": "{0} has --run-id without --once, so another pod repeats a finished run", "remedy": "add --once, or --no-once if the id is only a name"}
-shared-key: {"problem": "{0} and {1} schedule different commands on the key {2}, so each firing runs only one of them", "remedy": "put all flags of {1} into tenure.dev/exec-flags.{1}, with a --lock=KEY of its own"}
-shared-lease: {"problem": "it waits for the lease {0}, which the command of {1} never releases", "remedy": "if both may run at once, give it a lease of its own"}
-shared-run-id: {"problem": "all completions of this Job would have the same run id, so --once would run one and skip the others", "remedy": "set completionMode: Indexed, and if you give a --run-id, put $(JOB_COMPLETION_INDEX) into it"}
-slow-recovery: {"problem": "after a holder dies, {0} times out in about {2} pods before one runs", "remedy": "raise --timeout above {1}"}
-stalled-rollout: {"problem": "its rollout is stalled, because its new pods did not become ready in time", "remedy": "find the cause with: {0}"}
-stuck-pod: {"problem": "it is stuck, because {0}", "remedy": "{1}"}
-two-day-fields: {"problem": "{0}", "remedy": "{1}"}
-undefined-variable: {"problem": "the run id of {0} refers to {1}, which is not defined before it in env, so the container exits with 64", "remedy": "define the variable, or remove the id to get the Job's"}
-unguarded-job: {"problem": "its command has to ask the sidecar whether the pod holds the lease", "remedy": "if the command does not ask, name its container in tenure.dev/exec"}
-unknown-hazard: {"problem": "there is no hazard {0} to accept", "remedy": "use the name that the warning shows"}
-unready-shards: {"problem": "the readinessProbe fails without a shard, so a rollout that changes the count never finishes", "remedy": "unless a Service relies on the probe, add the annotation tenure.dev/standby: ready"}
-unready-standbys: {"problem": "the readinessProbe fails on a standby, so a rollout never finishes", "remedy": "add the annotation tenure.dev/standby: ready; if a Service must reach only the lease's holder, also add --label-pod to tenure.dev/flags and tenure.dev/role: holder to the Service's selector"}
-unset-label: {"problem": "the Service {0} selects the label tenure.dev/role, which no sidecar sets, so it has no endpoints", "remedy": "add --label-pod to tenure.dev/flags"}
-unwrapped-probe: {"problem": "an unwrapped livenessProbe or startupProbe restarts a command that waits for the lease, again and again", "remedy": "set tenure.dev/probes: wrap, with a current image"}
-waiting-init-container: {"problem": "the init container waits for the lease that another pod's command holds, so a rollout never finishes", "remedy": "if both may run at once, give it a lease of its own with tenure.dev/exec-flags.CONTAINER: --direct --lease=OTHER"}
+application-token: {"problem": "the Role lets the service account {0}, and Kubernetes gives its token to every container", "refused": true, "remedy": "set automountServiceAccountToken: false, so that only the sidecar has a token, or true if your program needs it, as for the Kubernetes API or a login to Vault. A ServiceAccount in this input may state it instead"}
+blocked-drain: {"problem": "standbys are unready, so the PodDisruptionBudget {0} allows no eviction, and `kubectl drain` never finishes", "refused": false, "remedy": "add the annotation tenure.dev/standby: ready; if a Service must reach only the lease's holder, also add --label-pod to tenure.dev/flags and tenure.dev/role: holder to the Service's selector"}
+burstable: {"problem": "the sidecar's requests differ from its limits, so the pod's QoS class falls from Guaranteed to Burstable", "refused": false, "remedy": "set equal ones in tenure.dev/resources"}
+competing-commands: {"problem": "{1} runs another command under the lease {0}, so only one of the two works", "refused": true, "remedy": "if both must run, give it a lease of its own, or annotate only one of them with `tenure inject --workload`"}
+constant-run-id: {"problem": "the run id of {0} never changes, so --once runs the first Job and skips all later ones", "refused": true, "remedy": "remove the id to get one for each scheduled time"}
+default-account: {"problem": "the Role lets all pods of the default service account {0}", "refused": true, "remedy": "create a service account for this workload, and set serviceAccountName while none of its pods runs"}
+disabled: {"problem": "with TENURE_DISABLED, the command of {0} {1} without the lease", "refused": true, "remedy": "remove the variable"}
+empty-service: {"problem": "the Service {0} has no endpoints, because {1}", "refused": false, "remedy": "find the cause with: {2}"}
+failed-job: {"problem": "{0}", "refused": false, "remedy": "find the cause with: kubectl -n {1} describe job {2}"}
+failed-trial: {"problem": "its revision {0} has failed its trial, so the rollout is stalled", "refused": true, "remedy": "find the cause with kubectl -n {1} logs {2}, with --previous after a crash, and roll back. To try again, run kubectl -n {1} delete pod {2}, or rollout restart if that pod is gone"}
+guessed-container: {"problem": "\"true\" guards the container {0}, and {1} runs without the lease", "refused": true, "remedy": "write the name of the container that must wait in tenure.dev/exec"}
+hidden-sockets: {"problem": "the volume at /var/run can hide Tenure's sockets from {0}", "refused": false, "remedy": "inject the manifest again, or render it with the current library chart"}
+host-port: {"problem": "with hostNetwork the sidecar takes a port of the node, so a rollout's new pod stays Pending unless another node is free", "refused": false, "remedy": "use the strategy Recreate, or maxSurge: 0"}
+ignored-setting: {"problem": "its sidecar does not use {0} of the Tenure {1}", "refused": false, "remedy": "add {2} to tenure.dev/flags, in place of any conflicting flag"}
+ignored-tz: {"problem": "{0}", "refused": false, "remedy": "{1}"}
+image-variable: {"problem": "{0} starts only if its image sets a variable ({1})", "refused": false, "remedy": "set the variable in env"}
+missing-gate: {"problem": "if this manifest is ever applied without injection, every pod runs its command unguarded", "refused": true, "remedy": "add schedulingGates: [{0}] to the pod's spec, or to a Helm chart the document {1}"}
+missing-replicas: {"problem": "a StatefulSet creates no pod after an unready standby, so it never gets all its replicas", "refused": false, "remedy": "create it again with podManagementPolicy: Parallel"}
+no-recovery: {"problem": "after a holder dies, {0} times out in every later pod, because no sidecar lives long enough to prove the death", "refused": true, "remedy": "raise --timeout above {1}"}
+oversized-step: {"problem": "{0}", "refused": true, "remedy": "{1}"}
+parallel-job: {"problem": "the pods of this Job only ask for the lease, so each gets it in turn and repeats the work", "refused": true, "remedy": "set parallelism and completions to 1, or name the container in tenure.dev/exec, which --once can limit to one run"}
+port-conflict: {"problem": "{0} cannot listen on port {1}, which is the sidecar's", "refused": false, "remedy": "put tenure into the port's name if you mean the sidecar, or else add --probe-port=PORT to the sidecar's flags"}
+post-start-hook: {"problem": "the postStart hook of {0} runs without the lease, also on standbys, where the command has not started", "refused": false, "remedy": "move its work into the command or into --on-acquire"}
+read-only-run: {"problem": "{0} mounts {1} read-only, so Tenure's sockets cannot be mounted below /run, to which /var/run links in most images", "refused": false, "remedy": "make that mount writable, or mount only the files that it needs"}
+ready-standbys: {"problem": "port {1} of the Service {0} also reaches standbys, where the command has not started", "refused": true, "remedy": "add --label-pod to tenure.dev/flags, and tenure.dev/role: holder to the Service's selector"}
+refused-sidecar: {"problem": "a policy admits its pods only without the sidecar: {0}", "refused": false, "remedy": "set tenure.dev/resources: limits.cpu=200m if the policy requires a CPU limit, or tenure.dev/user: auto if it restricts user ids"}
+root-sidecar: {"problem": "the sidecar inherits runAsUser: 0 from the pod, and refuses to start as root", "refused": false, "remedy": "set tenure.dev/user to a user id such as 65532"}
+run-id-without-once: {"problem": "{0} has --run-id without --once, so another pod repeats a finished run", "refused": false, "remedy": "add --once, or --no-once if the id is only a name"}
+shared-key: {"problem": "the container {1} and {0} schedule different commands on the key {2}, so each firing runs only one of them", "refused": true, "remedy": "put all flags of {1} into tenure.dev/exec-flags.{1}, with a --lock=KEY of its own"}
+shared-lease: {"problem": "it waits for the lease {0}, which the command of {1} never releases", "refused": true, "remedy": "if both may run at once, give it a lease of its own"}
+shared-run-id: {"problem": "all completions of this Job would have the same run id, so --once would run one and skip the others", "refused": true, "remedy": "set completionMode: Indexed, and if you give a --run-id, put $(JOB_COMPLETION_INDEX) into it"}
+shared-shards: {"problem": "the container {1} and {0} run different programs on the shards of the group {2}, so each shard runs only one of them", "refused": true, "remedy": "give each program its own workload and its own tenure.dev/group"}
+slow-recovery: {"problem": "after a holder dies, {0} times out in about {2} pods before one runs", "refused": false, "remedy": "raise --timeout above {1}"}
+stalled-rollout: {"problem": "its rollout is stalled, because its new pods did not become ready in time", "refused": true, "remedy": "find the cause with: {0}"}
+stuck-pod: {"problem": "it is stuck, because {0}", "refused": false, "remedy": "{1}"}
+two-day-fields: {"problem": "{0}", "refused": false, "remedy": "{1}"}
+undefined-variable: {"problem": "the run id of {0} refers to {1}, which is not defined before it in env, so the container exits with 64", "refused": true, "remedy": "define the variable, or remove the id to get the Job's"}
+unguarded-job: {"problem": "its command has to ask the sidecar whether the pod holds the lease", "refused": false, "remedy": "if the command does not ask, name its container in tenure.dev/exec"}
+unknown-hazard: {"problem": "there is no hazard {0} to accept", "refused": false, "remedy": "use the name that its message shows"}
+unready-shards: {"problem": "the readinessProbe fails without a shard, so a rollout that changes the count never finishes", "refused": false, "remedy": "unless a Service relies on the probe, add the annotation tenure.dev/standby: ready"}
+unready-standbys: {"problem": "the readinessProbe fails on a standby, so a rollout never finishes", "refused": false, "remedy": "add the annotation tenure.dev/standby: ready; if a Service must reach only the lease's holder, also add --label-pod to tenure.dev/flags and tenure.dev/role: holder to the Service's selector"}
+unset-label: {"problem": "the Service {0} selects the label tenure.dev/role, which no sidecar sets, so it has no endpoints", "refused": true, "remedy": "add --label-pod to tenure.dev/flags"}
+unwrapped-probe: {"problem": "an unwrapped livenessProbe or startupProbe restarts a command that waits for the lease, again and again", "refused": false, "remedy": "set tenure.dev/probes: wrap, with a current image"}
+waiting-init-container: {"problem": "the init container waits for the lease that another pod's command holds, so a rollout never finishes", "refused": false, "remedy": "if both may run at once, give it a lease of its own with tenure.dev/exec-flags.CONTAINER: --direct --lease=OTHER"}
 {{- end -}}
 
 {{- define "tenure.data.acceptAnnotation" -}}

@@ -131,6 +131,7 @@ A pod's spec with the sidecar in it:
 {{- $_ := set (first $ours) "env" (append (first $ours).env (include "tenure.part" (list "variables" "TENURE_AWAIT_DECISION") | fromJson)) -}}
 {{- end -}}
 {{- if and $job (not $control) (not .direct) -}}
+{{- $_ := set (first $ours) "env" (append (first $ours).env (include "tenure.part" (list "variables" "JOB_NAME") | fromJson)) -}}
 {{- with include "tenure.decisionProbe" (list $values.image (first $ours)) }}{{ $_ := set (first $ours) "startupProbe" (fromJson .) }}{{ end -}}
 {{- end -}}
 {{- $at := include "tenure.position" $init | int -}}
