@@ -28,6 +28,11 @@ void HolderReturn::OnResponse(const Response& response) {
     if (response.Is(RequestKind::kCheck)) outage_on_.reset();
     return;
   }
+  // A slow write may succeed with the longer timeout of the next try.
+  if (!response.Is(RequestKind::kRead) && response.timed_out &&
+      response.timeout < pacer_.LongestWrite()) {
+    return;
+  }
   // Pods come back one by one after a long outage. A single failed request
   // must not delay a failover as much.
   if (!failing_since_) failing_since_ = response.request.sent.instant;
@@ -36,11 +41,8 @@ void HolderReturn::OnResponse(const Response& response) {
         ShortestElapsed(*failing_since_, kernel_.now().instant),
         std::chrono::seconds(pacer_.times().lease_duration_seconds)));
   }
-  // A slow write may succeed with the longer timeout of the next try.
-  if (response.Is(RequestKind::kAcquire) &&
-      (!response.timed_out || response.timeout >= pacer_.LongestWrite())) {
+  if (response.Is(RequestKind::kAcquire))
     outage_on_ = response.request.based_on;
-  }
 }
 
 void HolderReturn::OnEffects(const Effects& effects) {
