@@ -22,11 +22,11 @@ def jobs(cluster, pushed, shell):
     return Reader(cluster, shell, "asking")
 
 
-def ask(jobs, name, work=0, lease="nightly", flags=f"--image={IMAGE}", edit=""):
+def ask(jobs, name, work=0, lease="nightly", flags=f"--image={IMAGE}", edit="", retries=0):
     """Starts a Job, and returns its pod and the status of its query."""
     app = container(image="curlimages/curl", command=["sh", "-c", ASK, str(work)])
     job = workload("Job", pod_template({"lease": lease}, app), name)
-    job["spec"]["backoffLimit"] = 0
+    job["spec"]["backoffLimit"] = retries
     (jobs.folder("README.md") / "job.json").write_text(json.dumps(job))
     jobs.run(f"tenure inject {flags} job.json | sed '{edit}' | kubectl apply -f -")
     (pod,) = jobs.until(lambda: jobs.labelled("pod", "job-name", name))
@@ -53,6 +53,22 @@ def test_only_a_live_holder_makes_a_job_skip(jobs):
     finally:
         holder.thaw()
         jobs.kubectl("delete", "job", "released")
+
+
+def test_an_evicted_pods_replacement_does_the_work(jobs):
+    evicted, status = ask(jobs, "evicted", work=600, lease="evicted", retries=1)
+    assert status == 200
+    jobs.kubectl("delete", "pod", evicted.name, "--wait=false")
+
+    def replacement_log():
+        names = {pod["metadata"]["name"] for pod in jobs.labelled("pod", "job-name", "evicted")}
+        return "".join(
+            jobs.kubectl("logs", name, "-c", "app", check=False).stdout
+            for name in names - {evicted.name}
+        )
+
+    assert int(jobs.until(replacement_log)) == 200
+    jobs.kubectl("delete", "job", "evicted", "--wait=false")
 
 
 def test_a_job_without_permission_gets_503(jobs):
