@@ -128,7 +128,7 @@ export interface Outcome {
   status: 'succeeded' | 'failed' | 'interrupted';
   /** What the work threw. */
   error?: unknown;
-  /** As reported to the sidecar; '' after a success. */
+  /** For the log; '' after a success. The sidecar gets only the type of the error. */
   text: string;
 }
 
@@ -203,13 +203,13 @@ export interface OnceOptions extends HeldOptions, ControlOptions {
   key?: string | undefined;
   /** Needed only where the sidecar has several. Not together with `key`. */
   lease?: string | undefined;
-  /** A freeze, a blocked event loop or an outage of a lease duration frees the run for another caller. */
+  /** A freeze or a blocked event loop of a lease duration frees the run for another caller. */
   lapse?: boolean;
 }
 
 export interface OncePerOptions extends ControlOptions {
-  /** Default: the name of the function. */
-  key?: string | undefined;
+  /** Names the job. Jobs of a group that share a key skip each other's ticks. */
+  key: string;
   /** An IANA name. It places the ticks of periods longer than an hour. Default: UTC. */
   timeZone?: string | undefined;
   /** How long a call waits for another caller. Default: the period, and at least a minute. */
@@ -309,7 +309,7 @@ export function once(
 export function oncePer(
   period: string,
   work: (run: RunHandle) => unknown,
-  options?: OncePerOptions,
+  options: OncePerOptions,
 ): () => Promise<boolean>;
 /**
  * Calls `work` in one replica for each firing of the cron `expression`. Once `signal` is aborted,

@@ -7,12 +7,12 @@ from tests.harness.guarded_writers import CLIENTS, call, need, variants
 PROGRAMS = {
     "python": lambda period, zone: [
         "/usr/bin/python3", "-B", "-c",
-        f"import tenure; tenure.once_per({period!r}, time_zone={zone!r})",
+        f"import tenure; tenure.once_per({period!r}, key='job', time_zone={zone!r})",
     ],
     "node": lambda period, zone: [
         "node", "-e",
         f"require({str(CLIENTS / 'node')!r}).oncePer({period!r}, function job() {{}}, "
-        f"{{timeZone: {repr(zone) if zone else 'undefined'}}})",
+        f"{{key: 'job', timeZone: {repr(zone) if zone else 'undefined'}}})",
     ],
 }  # fmt: skip
 
@@ -37,39 +37,18 @@ def test_a_daily_job_without_a_zone_warns_of_clock_changes(
     assert ("counts in UTC" in logged) == ("a new key" in logged) == warns
 
 
-FACTORIES = {
-    "python": """import tenure
-def make(customer):
-    @tenure.once_per("1h")
-    def bill(): return customer
-make("a"), print("first", flush=True), make("b")""",
-    "node": f"""const {{ oncePer }} = require({str(CLIENTS / "node")!r});
-const make = (customer) => oncePer('1h', function bill() {{ return customer; }});
-make('a'); console.error('first'); make('b');""",
-}
-
-
-@pytest.mark.parametrize("language", FACTORIES)
-def test_a_second_job_of_one_factory_warns_of_its_key(language, tmp_path):
-    command = *PROGRAMS[language]("", None)[:-1], FACTORIES[language]
-    need(command[0], what="this client")
-    variables = {"PYTHONPATH": str(CLIENTS / "python/src")}
-    first, warning = call(*command, folder=tmp_path, environment=variables).splitlines()
-    assert first == "first" and "has the key 'bill'" in warning
-
-
 # Each calls a job twice, and then one whose runs lapse.
 CALLS = {
     "python": """import tenure
 def bill(): pass
-job = tenure.once_per("366d", time_zone="UTC")(bill)
+job = tenure.once_per("366d", key="bill", time_zone="UTC")(bill)
 job(), job(), tenure.once_per("1s", key="mail", lapse=True)(bill)()""",
     "asyncio": """import asyncio; from tenure import aio
 async def bill(): pass
-job = aio.once_per("366d", time_zone="UTC")(bill)
+job = aio.once_per("366d", key="bill", time_zone="UTC")(bill)
 for each in job, job, aio.once_per("1s", key="mail", lapse=True)(bill): asyncio.run(each())""",
     "node": f"""const {{ oncePer }} = require({str(CLIENTS / "node")!r});
-const job = oncePer('366d', function bill() {{}}, {{ timeZone: 'UTC' }});
+const job = oncePer('366d', function bill() {{}}, {{ key: 'bill', timeZone: 'UTC' }});
 job().then(job).then(oncePer('1s', () => {{}}, {{ key: 'mail', lapse: true }}));""",
 }
 

@@ -40,8 +40,7 @@ def test_a_random_period_is_parsed_exactly_or_refused(project):
 
 
 def test_a_wrong_job_is_refused_when_it_is_declared(project):
-    repeated, last = check(project, NO_SIDECAR, "declarations").splitlines()
-    assert "another job has the key 'report'" in repeated and last == "passed"
+    assert check(project, NO_SIDECAR, "declarations") == "passed\n"
 
 
 def test_an_application_can_construct_the_errors(project):

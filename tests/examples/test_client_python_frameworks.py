@@ -142,15 +142,15 @@ from tenure import aio
 app = celery.Celery(broker="memory://")
 
 @app.task
-@tenure.once_per("366d")
+@tenure.once_per("366d", key="task")
 def task(run):
     print(run.key)
 
-@tenure.once_per("366d")
+@tenure.once_per("366d", key="plain")
 def plain(run):
     print(run.key)
 
-@aio.once_per("366d")
+@aio.once_per("366d", key="coroutine")
 async def coroutine(run):
     print(run.key)
 

@@ -2,7 +2,6 @@
 
 import asyncio
 import datetime
-import functools
 import inspect
 import json
 import pathlib
@@ -28,8 +27,7 @@ TWO_O_CLOCK = 1_798_336_800  # 2026-12-27T02:00:00Z
 
 
 @pytest.fixture(autouse=True)
-def no_earlier_jobs_and_no_sidecar(monkeypatch: pytest.MonkeyPatch, tmp_path: pathlib.Path) -> None:
-    monkeypatch.setattr(_schedule, "_origins", {})
+def no_sidecar(monkeypatch: pytest.MonkeyPatch, tmp_path: pathlib.Path) -> None:
     monkeypatch.setenv("TENURE_CONTROL_SOCKET", f"{tmp_path}/none/control.sock")
 
 
@@ -90,6 +88,7 @@ def test_a_period_is_accepted_only_in_its_grammar_and_range() -> None:
         ("1d", {"time_zone": "localtime"}, ValueError, "differ between pods"),
         ("1d", {"time_zone": 1}, TypeError, '"Europe/Berlin"'),
         ("1h", {"key": ""}, ValueError, "1 to 512 bytes"),
+        ("1h", {"key": None}, TypeError, "must be a str"),
         ("1h", {"key": 7}, TypeError, "must be a str"),
         ("1h", {"timeout": "1h"}, TypeError, "number of seconds"),
         ("1h", {"control_socket": 7}, TypeError, "a path"),
@@ -100,7 +99,7 @@ def test_a_wrong_option_fails_at_the_declaration(
     api: Any, period: Any, options: dict[str, Any], error: type[Exception], words: str
 ) -> None:
     with pytest.raises(error, match=re.escape(words)):
-        api.once_per(period, **options)
+        api.once_per(period, **{"key": "bill", **options})
 
 
 def test_wrong_work_fails_at_the_declaration() -> None:
@@ -110,8 +109,6 @@ def test_wrong_work_fails_at_the_declaration() -> None:
     async def coroutine() -> None: ...
 
     for api, work, words in (
-        (tenure, lambda run: None, "pass key="),
-        (tenure, functools.partial(for_customer, customer="anna"), "pass key="),
         (tenure, for_customer, "also needs customer.*its own key"),
         (tenure, keyword, "also needs customer"),
         (tenure, method, "cannot decorate a method"),
@@ -120,39 +117,16 @@ def test_wrong_work_fails_at_the_declaration() -> None:
         (aio, for_customer, "plain function"),
     ):
         with pytest.raises((TypeError, ValueError), match=words):
-            api.once_per("1h")(work)
+            api.once_per("1h", key="bill")(work)
 
 
-def test_only_different_functions_cannot_share_a_derived_key() -> None:
-    def declare() -> None:
-        @tenure.once_per("1h")
-        def bill() -> None: ...
-
-    def bill() -> None: ...
-
-    declare()
-    declare()
-    tenure.once_per("1h", key="bill")(bill)
-    with pytest.raises(ValueError, match="two jobs have the key 'bill'.*pass key="):
-        tenure.once_per("1d")(bill)
+@pytest.mark.parametrize("api", [tenure, aio])
+def test_a_job_needs_a_key(api: Any) -> None:
+    with pytest.raises(TypeError, match="key"):
+        api.once_per("1h")
 
 
-def test_a_decorator_that_hides_the_names_cannot_merge_two_jobs() -> None:
-    def logged(work: Callable[..., object]) -> Callable[..., object]:
-        def wrapper(*arguments: object) -> object:
-            return work(*arguments)
-
-        return wrapper
-
-    def bill(run: object) -> None: ...
-    def mail(run: object) -> None: ...
-
-    tenure.once_per("1h")(logged(bill))
-    with pytest.raises(ValueError, match="two jobs have the key 'wrapper'"):
-        tenure.once_per("1h")(logged(mail))
-
-
-@tenure.once_per("1h")
+@tenure.once_per("1h", key="bill")
 def nightly(run: object) -> object:
     """Its text."""
     return run
@@ -169,7 +143,7 @@ def test_a_job_has_the_name_of_its_work_but_no_parameters() -> None:
 
 def test_the_default_timeout_is_the_period_and_at_least_a_minute() -> None:
     timeouts = [
-        _schedule.Schedule(period, None, "UTC", timeout, False, "").request("k")._timeout
+        _schedule.Schedule(period, "k", "UTC", timeout, False, "").request(print)._timeout
         for period, timeout in (("1s", None), ("1h", None), ("1h", 0))
     ]
     assert timeouts == [60, 3600, 0]
@@ -180,7 +154,7 @@ def test_calls_around_the_edge_of_a_period_share_a_tick(set_clock, caplog) -> No
     caplog.set_level("DEBUG", "tenure")
     runs = []
 
-    @tenure.once_per("1h")
+    @tenure.once_per("1h", key="bill")
     def bill(run: tenure.RunHandle) -> None:
         runs.append((run.key, run.id))
 
@@ -226,7 +200,7 @@ def test_a_waiting_caller_takes_over_a_failed_tick(set_clock: Callable[[int], No
     set_clock(TWO_O_CLOCK)
     attempts = []
 
-    @tenure.once_per("1h")
+    @tenure.once_per("1h", key="bill")
     def bill() -> None:
         attempts.append(None)
         if len(attempts) == 1:

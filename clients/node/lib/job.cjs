@@ -17,34 +17,10 @@ const SHORTEST_TIMEOUT_MS = 60_000;
 // The replicas' calls for one firing may differ by half the period, within these limits.
 const LEAST_SPREAD_MS = 5000;
 const MOST_SPREAD_MS = 60_000;
-// JavaScript gives these names to functions that were not named, or whose source is hidden.
-const NO_NAME = /^(|anonymous|default|bound .*)$/;
-
-/** @type {Map<string, string>} the source of the function behind each derived key */
-const sources = new Map();
 
 function localClockChanges() {
   const year = new Date().getFullYear();
   return new Set(Array.from({ length: 12 }, (_, month) => new Date(year, month).getTimezoneOffset())).size > 1;
-}
-
-/** @param {Work} work */
-function deriveKey(work) {
-  const { name } = work;
-  if (NO_NAME.test(name)) {
-    throw new TypeError('the work of oncePer() is anonymous or bound: name the function, or pass the option key');
-  }
-  const source = String(work);
-  if ((sources.get(name) ?? source) !== source) {
-    throw new RangeError(`two different functions are named '${name}', and would skip each other's ticks: ` +
-      'rename one, or pass the option key');
-  }
-  // A reload or a test may repeat a factory too, so this is no error.
-  if (sources.has(name)) {
-    log(`another job has the key '${name}', and only one of them runs in each tick: if they differ, pass the option key`);
-  }
-  sources.set(name, source);
-  return name;
 }
 
 /**
@@ -66,14 +42,18 @@ function oncePer(period, work, options = {}) {
     log("oncePer() counts in UTC, and this process's time zone has clock changes, so a tick can be skipped: " +
       "pass the scheduler's timeZone, and a new key if the job has run before");
   }
-  const key = options.key ?? deriveKey(work);
+  const { key } = options;
+  if (key === undefined) {
+    throw new TypeError('oncePer() needs the option key, which names the job in the whole group; ' +
+      'for a job that has run without one, pass the name of its function');
+  }
   checkKeyBytes(key);
   const spreadMs = Math.min(Math.max(seconds * 500, LEAST_SPREAD_MS), MOST_SPREAD_MS);
   let warnedId = '';
   return warnIfUncalled(key, () => {
     const id = tickId(seconds, toWall, Date.now());
     const ran = runOnce(id, work, { key, timeoutMs, signal, lapse, controlSocket }, {
-      constantKey: key !== options.key, // a function's name has no variable part
+      constantKey: key === work.name, // a function's name has no variable part
       skipped(endedBeforeMs) {
         if (endedBeforeMs <= spreadMs || warnedId === id) return;
         warnedId = id;

@@ -54,17 +54,10 @@ const CHECKS = {
       [['1h', bill, { key: '' }], 'RangeError', /512 bytes/],
       [['1h', bill, { key: 'ü'.repeat(257) }], 'RangeError', /512 bytes/],
       [['1h'], 'TypeError', /function/],
-      [['1h', () => {}], 'TypeError', /option key/],
-      [['1h', bill.bind(null)], 'TypeError', /option key/],
+      [['1h', bill], 'TypeError', /option key/],
       [['1h', function* lazy() {}], 'TypeError', /generator/],
       [['1h', function mail(run, customer) { return customer; }], 'TypeError', /its own key/],
     ]) assert.throws(() => oncePer(...declaration), { name, message });
-
-    const factory = () => oncePer('1h', function report() { return 1; });
-    factory();
-    factory();
-    assert.throws(() => oncePer('1h', function report() { return 2; }), /skip each other's ticks/);
-    oncePer('1h', function report() { return 2; }, { key: 'report' });
   },
 
   errors() {
@@ -77,7 +70,7 @@ const CHECKS = {
     const runs = [];
     const job = oncePer('1d', function bill(...given) {
       runs.push(given.map(({ key, id }) => `${key} ${id}`).join());
-    }, { timeZone: 'Europe/Berlin' });
+    }, { key: 'bill', timeZone: 'Europe/Berlin' });
     setClock('2026-12-26T22:59:58Z');
     assert.deepEqual((await Promise.all([job(new Date()), job(), job()])).sort(), [false, false, true]);
     setClock('2026-12-26T23:00:03Z');
@@ -97,7 +90,7 @@ const CHECKS = {
     let attempts = 0;
     const job = oncePer('1h', function flaky() {
       if (++attempts === 1) throw own;
-    });
+    }, { key: 'flaky' });
     setClock('2026-12-27T02:00:00Z');
     await assert.rejects(job(), (error) => error === own);
     assert.equal(await job(), true);

@@ -16,7 +16,7 @@ _Work = TypeVar("_Work", bound=Callable[[Run], object] | Callable[[], object])
 def once_per(
     period: str | datetime.timedelta,
     *,
-    key: str | None = None,
+    key: str,
     time_zone: str | datetime.tzinfo | None = None,
     timeout: float | None = None,
     stop: threading.Event | None = None,
@@ -26,18 +26,18 @@ def once_per(
     """Decorates work that a scheduler calls in every replica, so that it runs once in each
     `period`, such as "15m" or "1d". The work takes the run, or no argument.
 
-    A call is once() with the current tick as its id, and by default the function's name as its
-    key. It waits for another replica's attempt, by default for the period and at least a minute.
+    A call is once() with the current tick as its id, and `key` names the job in the whole
+    group. It waits for another replica's attempt, by default for the period and at least a minute.
     Periods above an hour follow the wall clock of `time_zone`, by default UTC."""
     schedule = Schedule(period, key, time_zone, timeout, lapse, control_socket)
     _check_stop(stop)
 
     def decorate(work: _Work) -> Job[_Work, bool]:
         _check_work(work)
-        perform, job_key = taking_run(work), schedule.key_of(work)
+        perform = taking_run(work)
 
         def job() -> bool:
-            request = schedule.request(job_key)
+            request = schedule.request(work)
             close_broken_connections()
             if not (ran := run(request, perform, stop)):
                 schedule.warn_if_used_up(request)

@@ -1,12 +1,10 @@
 """What once_per() checks and derives when a job is declared, for threads and asyncio."""
 
-import contextlib
 import datetime
 import functools
 import inspect
 import os
 import time
-import types
 from collections.abc import Callable
 from typing import Any, Protocol, TypeVar
 
@@ -21,7 +19,6 @@ LEAST_SPREAD, MOST_SPREAD = 5, 60
 
 _Work = TypeVar("_Work", covariant=True)
 _Result = TypeVar("_Result", covariant=True)
-_origins: dict[str, str] = {}  # for each derived key, the function that has it
 
 
 class Job(Protocol[_Work, _Result]):
@@ -42,7 +39,7 @@ class Schedule:
     def __init__(
         self,
         period: str | datetime.timedelta,
-        key: str | None,
+        key: str,
         time_zone: str | datetime.tzinfo | None,
         timeout: float | None,
         lapse: bool,
@@ -56,8 +53,7 @@ class Schedule:
                 "tick can be skipped: pass the scheduler's time_zone, "
                 "and a new key if the job has run before"
             )
-        if key is not None:
-            _check_key(key)
+        _check_key(key)
         self._key = key
         self._timeout = max(self._period, SHORTEST_TIMEOUT) if timeout is None else timeout
         _check_seconds("timeout", self._timeout)
@@ -65,74 +61,31 @@ class Schedule:
         _check_type("control_socket", control_socket or "", (str, os.PathLike), "a path")
         self._lapse = lapse
         self._control_socket = control_socket
-        self._warned: dict[str | None, str] = {}  # for each key, the last tick
+        self._warned = ""  # the last tick that was found used up
 
-    def request(self, key: str) -> Request:
+    def request(self, work: Callable[..., object]) -> Request:
         """For the current tick."""
         tick = tick_id(self._period, self._zone, time.time_ns() // 1_000_000)
-        is_derived = self._key is None  # a function's name has no variable part
+        is_name = self._key == getattr(work, "__name__", None)  # which has no variable part
         return run_request(
-            tick, key, "", self._timeout, self._lapse, self._control_socket, is_derived
+            tick, self._key, "", self._timeout, self._lapse, self._control_socket, is_name
         )
 
     def warn_if_used_up(self, skipped: Request) -> None:
         key, tick = skipped.run_key, skipped.run_id
         spread = min(max(self._period / 2, LEAST_SPREAD), MOST_SPREAD)
-        if skipped.done_before > spread and self._warned.get(key) != tick:
-            self._warned[key] = tick
+        if skipped.done_before > spread and self._warned != tick:
+            self._warned = tick
             _log.warning(
                 "Skipped the job %r for %s, whose run ended %.0f s before this call: "
                 "a late, manual or second call in the period used up this tick",
                 key, tick, skipped.done_before,
             )  # fmt: skip
 
-    def key_of(self, work: Callable[..., object]) -> str:
-        return self._key or _derive_key(work)
-
 
 def _local_clock_changes() -> bool:
     months = (time.time() + month * 30 * UNITS["d"] for month in range(12))
     return len({time.localtime(at).tm_gmtoff for at in months}) > 1
-
-
-def _file_of(code: types.CodeType) -> str:
-    return os.path.realpath(code.co_filename)
-
-
-def _origin(work: Callable[..., object]) -> str:
-    """Equal for a function that is defined again, also under another module name."""
-    work = inspect.unwrap(work)
-    name = getattr(work, "__qualname__", type(work).__qualname__)
-    if not (code := getattr(work, "__code__", None)):
-        return name
-    if code.co_flags & inspect.CO_VARARGS:
-        # A decorator without functools.wraps gives all its functions the name of its wrapper.
-        for cell in getattr(work, "__closure__", None) or ():
-            with contextlib.suppress(ValueError):  # the cell is empty
-                if inspect.isfunction(inner := cell.cell_contents):
-                    name += f" around {inner.__qualname__} in {_file_of(inner.__code__)}"
-    return f"{name} in {_file_of(code)}"
-
-
-def _derive_key(work: Callable[..., object]) -> str:
-    key = getattr(work, "__name__", "<lambda>")
-    if key == "<lambda>":
-        raise ValueError('the work has no name to serve as its key: pass key="..." to once_per()')
-    _check_key(key)
-    origin = _origin(work)
-    # A reload or a test may repeat a factory too, so this is no error.
-    has_state = inspect.ismethod(work) or getattr(work, "__closure__", None)
-    if has_state and _origins.get(key) == origin:
-        _log.warning(
-            "Another job of this factory or class has the key %r, and only one of them runs in "
-            'each tick: if they differ, pass key="..." to once_per()', key,
-        )  # fmt: skip
-    if (first := _origins.setdefault(key, origin)) != origin:
-        raise ValueError(
-            f"two jobs have the key {key!r}, and would skip each other's ticks: {first}, "
-            f'and {origin}; pass key="..." to once_per() for one of them'
-        )
-    return key
 
 
 def _parameters(work: Callable[..., object]) -> list[inspect.Parameter]:

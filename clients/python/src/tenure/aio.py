@@ -296,7 +296,7 @@ async def _perform_run(
 def once_per(
     period: str | datetime.timedelta,
     *,
-    key: str | None = None,
+    key: str,
     time_zone: str | datetime.tzinfo | None = None,
     timeout: float | None = None,
     cancel: bool = True,
@@ -309,10 +309,9 @@ def once_per(
     def decorate(work: _Work) -> Job[_Work, Coroutine[Any, Any, bool]]:
         _check_coroutine_function(work)
         perform: Callable[[Run], Awaitable[object]] = taking_run(work)
-        job_key = schedule.key_of(work)
 
         async def job() -> bool:
-            request = schedule.request(job_key)
+            request = schedule.request(work)
             if not (ran := await _run(request, perform, cancel)):
                 schedule.warn_if_used_up(request)
             return ran
@@ -331,8 +330,7 @@ def lock(
     control_socket: str = "",
 ) -> _Block[Lock]:
     """tenure.lock() for tasks. If the lock is lost, the block is cancelled, unless `cancel`
-    is False, and `async with` raises NotHeld. A loop that is blocked for a lease duration
-    loses its locks."""
+    is False, and `async with` raises NotHeld."""
     check_lock(key, timeout, hold_at_least)
     return _Block(lambda: _hold(key, timeout, hold_at_least, cancel, control_socket))
 

@@ -16,6 +16,6 @@ const task = cron.schedule(`*/${PERIOD} * * * * *`, oncePer(`${PERIOD}s`, async 
   while (existsSync(PIN)) await sleep(50);
   note('end', run.id);
   run.complete();
-}));
+}, { key: 'bill' }));
 process.on('SIGTERM', () => task.stop());
 note('up');

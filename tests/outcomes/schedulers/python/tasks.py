@@ -19,7 +19,7 @@ class EverySeconds(schedules.schedule):
 
 
 @app.task
-@tenure.once_per(f"{invoices.PERIOD}s")
+@tenure.once_per(f"{invoices.PERIOD}s", key="bill")
 def bill(run: tenure.RunHandle) -> None:
     invoices.send(run.id)
     run.complete()

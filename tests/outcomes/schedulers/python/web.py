@@ -7,7 +7,7 @@ import tenure
 from apscheduler.schedulers.background import BackgroundScheduler
 
 
-@tenure.once_per(f"{invoices.PERIOD}s")
+@tenure.once_per(f"{invoices.PERIOD}s", key="bill")
 def bill(run: tenure.RunHandle) -> None:
     invoices.send(run.id)
     run.complete()
