@@ -47,6 +47,11 @@ type Control struct {
 	Timeout time.Duration // how long Once and Lock wait; 0: until the context ends; negative: one try
 }
 
+// waitEnded says that the deadline of the caller's context has ended a wait.
+type waitEnded struct{ error }
+
+func (e waitEnded) Unwrap() error { return e.error }
+
 // acquire returns a grant, or the last refusal and an error. That is ErrNotHeld
 // unless the setup is wrong.
 func (c Control) acquire(ctx context.Context, wanted demand) (*grant, Claim, error) {
@@ -75,8 +80,8 @@ func (c Control) acquire(ctx context.Context, wanted demand) (*grant, Claim, err
 	case granted != nil || hopeless != nil:
 		return granted, claim, hopeless
 	case errors.Is(ctx.Err(), context.DeadlineExceeded):
-		return nil, claim, fmt.Errorf("%w: %w: %s; %s",
-			wanted.failure, context.Cause(ctx), waiting.cause(explainWithin), wanted.remedy)
+		return nil, claim, waitEnded{fmt.Errorf("%w: %w: %s; %s",
+			wanted.failure, context.Cause(ctx), waiting.cause(explainWithin), wanted.remedy)}
 	case ctx.Err() != nil:
 		return nil, claim, fmt.Errorf("%w: %w", wanted.failure, context.Cause(ctx))
 	case claim.status == 0:

@@ -10,9 +10,11 @@ const (
 	unconfirmed = tooLate + ": the sidecar did not confirm the run"
 )
 
-// grace gives the sidecar a second to confirm a run after this process has stalled.
-// It is nil for other grants.
+// grace gives the sidecar a second to confirm a run or a lock after this process has
+// stalled. It is nil for other grants.
 type grace struct {
+	tooLate notHeld // why the term ends without that
+
 	lock  sync.Mutex
 	due   time.Duration // when the follower's wait ends, at the latest
 	until time.Duration

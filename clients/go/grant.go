@@ -22,13 +22,12 @@ const (
 	longestWait    = 24 * time.Hour // for one request
 	betweenPolls   = 50 * time.Millisecond
 	recordedWithin = 30 * time.Second
-	abandonedAfter = time.Minute           // a term that has ended, is not draining and is not closed
+	abandonedAfter = 10 * time.Minute      // a term that has ended, is not draining and is not closed
 	verdictWithin  = 5 * time.Second       // a group's wait for the API server
 	firstJoinWait  = 5 * time.Second       // ends before the first reminder
 	unlockWithin   = time.Second           // a group's wait for the deletion of a record
 	pollPerLock    = 10 * time.Millisecond // so that many locks send about 100 queries a second
 	largestGrant   = 1024 * 1024           // a list of 1,024 shards fits
-	longestError   = 1000                  // bytes
 	never          = 100 * 365 * 24 * time.Hour
 )
 
@@ -152,7 +151,9 @@ func newGrant(address string, wanted demand, got reply, release func()) *grant {
 		bound: got.connection, dropPermit: sync.OnceFunc(release),
 	}
 	if wanted.isRun() {
-		g.grace = &grace{due: never}
+		g.grace = &grace{due: never, tooLate: unconfirmed}
+	} else if wanted.kind == lockKind {
+		g.grace = &grace{due: never, tooLate: tooLate}
 	}
 	g.following, g.unfollow = context.WithCancel(context.Background())
 	g.close = sync.OnceFunc(func() {
@@ -190,10 +191,9 @@ const (
 	keptUntilUnlocked                 // the caller, after the term has ended
 )
 
-// follow keeps the grant alive and reports every answer, until it is unlocked or
-// lost. This goes on after the term has ended, because the sidecar must wait while
-// the work stops. valid tells how long the term is still valid, or 0 once it has
-// ended.
+// follow keeps the grant alive and reports every answer, until it is unlocked. This
+// goes on after a loss, because the sidecar keeps other callers out while the work shows
+// that it lives. valid tells how long the term is still valid, or 0 once it has ended.
 func (g *grant) follow(hear func(Claim), valid func() time.Duration, kept keeping) {
 	needed := sinceBoot()
 	if g.kind == lockKind {
@@ -209,12 +209,8 @@ func (g *grant) follow(hear func(Claim), valid func() time.Duration, kept keepin
 			needed = sinceBoot()
 		}
 		hear(claim)
-		lost := claim.reason == "lost"
-		if kept == keptUntilAbandoned && (lost || sinceBoot()-needed > abandonedAfter) {
+		if kept == keptUntilAbandoned && sinceBoot()-needed > abandonedAfter {
 			g.close()
-		}
-		if lost {
-			return
 		}
 		g.pause(asked + g.gap(valid()) - sinceBoot())
 	}
@@ -289,11 +285,10 @@ func (g *grant) unlock(succeeded bool) error {
 }
 
 // fail unlocks an attempt of a scheduled job that has not succeeded.
-func (g *grant) fail(code int, text string) {
+func (g *grant) fail(code int, errorType string) {
 	g.unfollow()
 	defer g.close()
-	text = strings.ToValidUTF8(text[:min(len(text), longestError)], "")
-	request := fmt.Sprintf("POST /v1/unlock?grant=%s&code=%d&error=%s", g.id, code, escape(text))
+	request := fmt.Sprintf("POST /v1/unlock?grant=%s&code=%d&error=%s", g.id, code, escape(errorType))
 	g.send(context.Background(), request, unlockWithin+answerWithin)
 }
 

@@ -24,8 +24,7 @@ func ByKey(key string) OnceOption {
 	return func(options *onceOptions) { options.byKey, options.key = true, key }
 }
 
-// Lapse lets another caller take the run if this process is frozen for a lease duration,
-// or after an outage.
+// Lapse lets another caller take the run if this process is frozen for a lease duration.
 func Lapse() OnceOption {
 	return func(options *onceOptions) { options.lapse = true }
 }
@@ -121,8 +120,8 @@ func (t *Term) ID() string { return t.run }
 func (t *Term) Key() string { return t.key }
 
 // Complete states that the work of a run is done. The run is then recorded if the work
-// returns nil, even if it was told to stop. After a loss, only a run by key is recorded,
-// and only if nobody else has had the key. It panics on a term that is not from Once.
+// returns nil, even if it was told to stop. After a loss, it is recorded only if nobody
+// else has had its key or lease. It panics on a term that is not from Once.
 func (t *Term) Complete() {
 	if t.run == "" {
 		panic("tenure: Complete needs the term of a run; call it only in the work of Once")

@@ -108,7 +108,7 @@ type Reader struct {
 func (r Reader) Held(ctx context.Context) (*Term, error) {
 	term, err := r.held(ctx, keptUntilAbandoned)
 	if term != nil && term.granted != nil {
-		term = closeWhenDropped(term)
+		term = closeWhenDropped(ctx, term)
 	}
 	return term, err
 }

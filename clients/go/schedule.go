@@ -7,7 +7,6 @@ import (
 	"log"
 	"net/http"
 	"os"
-	"strings"
 	"time"
 )
 
@@ -155,7 +154,6 @@ func runAttempt(ctx context.Context, wanted demand, next awaited, work func(Sche
 	outcome := performAttempt(scheduledRun{term, next.firing}, work, &term.completed)
 	returned()
 	term.Close()
-	text, _, _ := strings.Cut(fmt.Sprint(outcome.Err), "\ngoroutine ") // without a panic's stack
 	switch outcome.Status {
 	case Succeeded:
 		if err := granted.unlock(true); err != nil {
@@ -163,9 +161,9 @@ func runAttempt(ctx context.Context, wanted demand, next awaited, work func(Sche
 		}
 	case Failed:
 		log.Printf("tenure: %s failed: %v", name, outcome.Err)
-		granted.fail(failedCode, text)
+		granted.fail(failedCode, errorType(outcome.Err))
 	case Interrupted:
 		log.Printf("tenure: %s did not complete: %v", name, outcome.Err)
-		granted.fail(interruptedCode, text)
+		granted.fail(interruptedCode, errorType(outcome.Err))
 	}
 }

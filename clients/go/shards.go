@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"log"
 	"net/http"
-	"runtime/debug"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -114,26 +113,6 @@ func (s *Shard) repeat(work func(*Shard) error) {
 		}
 		pause(s.ctx, backoff)
 	}
-}
-
-// survive turns a panic or runtime.Goexit into an error with the stack. Nothing can stop
-// Goexit, so the work has a goroutine of its own.
-func survive(work func() error) error {
-	result := make(chan error, 1)
-	go func() {
-		returned := false
-		defer func() {
-			if value := recover(); value != nil {
-				result <- fmt.Errorf("panic: %v\n%s", value, debug.Stack())
-			} else if !returned {
-				result <- fmt.Errorf("its goroutine exited\n%s", debug.Stack())
-			}
-		}()
-		err := work()
-		returned = true
-		result <- err
-	}()
-	return <-result
 }
 
 // report ignores the response, because an earlier sidecar lacks the route.

@@ -103,7 +103,7 @@ func (t *Term) leave(unlock func(*grant)) {
 // good until its time.
 func (t *Term) hear(claim Claim) { t.hearWith(claim, nil) }
 
-// hearPoll lets a run outlast a stall. A failed Generation does not, because the work
+// hearPoll lets a run or a lock outlast a stall. A failed Generation does not, because the work
 // may give up on it.
 func (t *Term) hearPoll(claim Claim) { t.hearWith(claim, t.grace) }
 
@@ -129,7 +129,7 @@ func (t *Term) hearWith(claim Claim, allowed *grace) {
 		return
 	}
 	if t.grace != nil {
-		t.lose(unconfirmed)
+		t.lose(t.grace.tooLate)
 	} else {
 		t.lose(tooLate)
 	}

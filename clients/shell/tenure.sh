@@ -8,8 +8,8 @@
 #
 # When the lease is lost, the shell or subshell that called tenure_held gets a SIGTERM,
 # which ends it unless it has a trap. A command that it runs just then goes on:
-# `tenure exec` ends that, too. A handover or a pause sends the same signal, and waits
-# until that shell exits or calls tenure_leave.
+# `tenure exec` ends that, too. A handover or a pause sends the same signal. Other pods wait
+# until that shell calls tenure_leave, or it and that command have exited.
 #
 # TENURE_SOCKET: the path of a Unix socket, or 127.0.0.1:7421. Without it, the
 # socket is where `tenure run` puts it, also with TENURE_INSTANCE.
@@ -22,10 +22,12 @@ tenure_held_lease='' _tenure_owner='' _tenure_loop=''
 _tenure_claimed='' _tenure_until=0 _tenure_term='' _tenure_follower=''
 tenure_ran=false _tenure_grant='' _tenure_grantor=''
 tenure_key='' tenure_held_by='' _tenure_exec='' _tenure_runner='' _tenure_binding=''
+_tenure_term_binding=''
 
 # tenure_held [LEASE [SECONDS]]: waits until this pod holds the lease, for that long
 # at most. The lease needs a name only where the sidecar has several. 0: held; 1: not
-# in that time; 64: the sidecar does not have this lease, which is told on stderr.
+# in that time; 64: the sidecar does not have this lease, which is told on stderr; 69: no
+# temporary file.
 # $tenure_held_lease is then the name of the Lease; with slots, that of the slot.
 tenure_held() { _tenure_wait "$@" && _tenure_begin; }
 
@@ -45,21 +47,21 @@ tenure_each_term() {
   done
 }
 
-# tenure_once [-k KEY [-K] | -l LEASE] [-t SECONDS] [-s CONTROL_SOCKET] RUN_ID FUNCTION [ARGUMENT...]:
+# tenure_once [-k KEY | -l LEASE] [-t SECONDS] [-s CONTROL_SOCKET] RUN_ID FUNCTION [ARGUMENT...]:
 # runs the function in a subshell unless this run is done, in whichever pod or process. With
-# -k it holds that lock of the group, and needs no lease. With -K it keeps the key through an
-# outage or a freeze until the function returns.
+# -k it holds that lock of the group, and needs no lease. The run stays taken through an outage
+# or a freeze, until the function returns.
 # Returns 0 and sets $tenure_ran to true if it ran and was recorded, or to false if it was
 # done before. Else it returns the function's status, or one of `tenure exec`: 64 wrong
 # usage, 69 no usable sidecar, 75 not in that time, 79 lost, not recorded or repeated.
 tenure_once() {
   tenure_ran=false _tenure_run_lease='' _tenure_run_key='' _tenure_limit=''
-  _tenure_keep='' _tenure_binding=''
+  _tenure_binding=''
   _tenure_control=${TENURE_CONTROL_SOCKET:-}
   while [ $# -ge 2 ]; do
     case $1 in
       -k) _tenure_run_key=$2 && _tenure_set_key "$2" || return $? ;;
-      -K) _tenure_keep=true && shift && continue ;;
+      -K) shift && continue ;;
       -l) _tenure_run_lease=$2 ;;
       -t) _tenure_limit=$2 ;;
       -s) _tenure_control=${2:-$_tenure_control} ;;
@@ -69,7 +71,7 @@ tenure_once() {
   done
   case $#:$_tenure_limit in
     [01]:* | *:*[!0-9]* | *:0?*)
-      _tenure_fail 64 'usage: tenure_once [-k KEY [-K] | -l LEASE] [-t SECONDS] [-s SOCKET] RUN_ID FUNCTION'
+      _tenure_fail 64 'usage: tenure_once [-k KEY | -l LEASE] [-t SECONDS] [-s SOCKET] RUN_ID FUNCTION'
       return $?
       ;;
   esac
@@ -104,8 +106,8 @@ tenure_once() {
 _tenure_repeated=199
 
 # In the function of tenure_once: declares that the work is done, so that a status of 0 is
-# recorded even though the function was told to stop. After a loss, only a run by key is
-# recorded, and only if nobody else has had the key.
+# recorded even though the function was told to stop. After a loss, the run is recorded only if
+# nobody else has had its key or lease.
 tenure_complete() {
   [ -n "$_tenure_runner" ] ||
     _tenure_fail 64 'tenure_complete belongs in the function of tenure_once' || return $?
@@ -132,15 +134,16 @@ _tenure_wait_for_run() {
     '' | *' '*) _tenure_fail 64 'a run id must not be empty or contain a space' || return $? ;;
   esac
   _tenure_find_control_socket || return $?
+  _tenure_check_files || return $?
   _tenure_begin_wait "the run $1" "$_tenure_limit"
   if [ -n "$_tenure_run_key" ]; then
     _tenure_wait_for_key 'tenure_once -k' _tenure_confirm_run \
-      "/v1/once?key=$_tenure_encoded&run=$(_tenure_encode "$1")" "$_tenure_keep" && return 0
+      "/v1/once?key=$_tenure_encoded&run=$(_tenure_encode "$1")" unconfirmed && return 0
     _tenure_result=$?
     [ "$_tenure_result" -gt 2 ] || return 75
     return "$_tenure_result"
   fi
-  until _tenure_acquire "$_tenure_control" /v1/term "$_tenure_run_lease" \
+  until _tenure_acquire "$_tenure_control" /v1/term "$_tenure_run_lease" unconfirmed \
     --data-urlencode "run=$1" && _tenure_confirm_run; do
     case $_tenure_status:$_tenure_reason in
       409:done) return 0 ;;
@@ -220,10 +223,11 @@ tenure_lock() {
   ! { _tenure_is_owner && _tenure_is_followed; } ||
     _tenure_fail 64 'this shell has a term or a lock: leave it, or lock in a subshell' || return $?
   _tenure_find_control_socket || return $?
+  _tenure_check_files || return $?
   _tenure_forget
   _tenure_begin_wait "the lock $1" "$_tenure_limit"
   _tenure_wait_for_key tenure_lock _tenure_accept_lock \
-    "/v1/lock?key=$_tenure_encoded&holdAtLeast=${_tenure_hold}s" || return $?
+    "/v1/lock?key=$_tenure_encoded&holdAtLeast=${_tenure_hold}s" yes || _tenure_give_up $? || return $?
   tenure_key=$1
   _tenure_begin
 }
@@ -240,12 +244,12 @@ _tenure_set_key() {
     _tenure_fail 64 "a lock's key must have 1 to 512 bytes"
 }
 
-# _tenure_wait_for_key CALLER ACCEPT TARGET [KEEP]: requests a grant until the function ACCEPT
+# _tenure_wait_for_key CALLER ACCEPT TARGET LAPSE: requests a grant until the function ACCEPT
 # takes one, or the run is done. Returns as tenure_lock does.
 _tenure_wait_for_key() {
   while :; do
     _tenure_reason='' _tenure_interrupted=''
-    _tenure_request_key "$3" "${4:-}" && "$2" && return 0
+    _tenure_request_key "$3" "$4" && "$2" && return 0
     [ -n "$_tenure_status" ] || _tenure_abandon "$_tenure_answer"
     [ -z "$_tenure_interrupted" ] || return "$_tenure_interrupted"
     _tenure_reason=$(_tenure_text reason "$_tenure_answer")
@@ -277,39 +281,27 @@ _tenure_abandon() (
   _tenure_unlock 1 || :
 )
 
-# _tenure_request_key TARGET KEEP: one attempt.
-# A single long request keeps its place in the queue, but must run in the
-# background, because a trap interrupts only `wait`. Its response needs a temporary file;
-# without one, each attempt waits for a second, and a run cannot keep its key.
+# _tenure_request_key TARGET LAPSE: one attempt.
+# A single long request keeps its place in the queue, but must run in the background, because
+# a trap interrupts only `wait`. Sets $_tenure_interrupted after a trapped signal.
 _tenure_request_key() {
-  _tenure_patience=3600 _tenure_file=''
+  _tenure_patience=3600
   [ -z "$_tenure_deadline" ] || _tenure_patience=$(((_tenure_deadline - $(_tenure_now) + 99) / 100))
   [ "$_tenure_patience" -le 3600 ] || _tenure_patience=3600
   [ "$_tenure_patience" -gt 0 ] || _tenure_patience=0
-  _tenure_fetch=_tenure_fetch_unbound
-  if [ -n "$2" ] && _tenure_bind && _tenure_file=$(mktemp 2>/dev/null); then
-    _tenure_fetch=_tenure_fetch_bound
-    set -- "$1&bind=true"
-  elif [ "$_tenure_patience" -gt 1 ]; then
-    _tenure_file=$(mktemp 2>/dev/null) || _tenure_patience=1
-  fi
+  _tenure_bind && _tenure_file=$(_tenure_new_file) || return 2
+  _tenure_result=0
   # The sidecar waits 5 s for the API server, however short the wait.
-  set -- "$_tenure_control" $((_tenure_patience > 5 ? _tenure_patience + 2 : 7)) \
-    "$1&wait=${_tenure_patience}s" -X POST -H 'Content-Length: 0'
-  if [ -n "$_tenure_file" ]; then _tenure_await "$@"; else _tenure_request "$@"; fi
-}
-
-# As _tenure_request, through $_tenure_file. Sets $_tenure_interrupted after a trapped signal.
-_tenure_await() {
-  _tenure_asked=$(_tenure_now) _tenure_result=0
-  _tenure_identify self
-  "$_tenure_fetch" "$@" >"$_tenure_file" &
+  _tenure_fetch_bound "$_tenure_control" $((_tenure_patience > 5 ? _tenure_patience + 2 : 7)) \
+    "$1&wait=${_tenure_patience}s&bind=true" -H "Tenure-Lapse: $2" -H 'Tenure-Keep: yes' \
+    >"$_tenure_file" &
   _tenure_waiter=$!
   (_tenure_watch_waiter "$_tenure_process" </dev/null >/dev/null &)
   wait "$_tenure_waiter" || _tenure_result=$?
   if [ "$_tenure_result" -gt 128 ]; then
     _tenure_interrupted=$_tenure_result
-    kill "$_tenure_waiter" 2>/dev/null && wait "$_tenure_waiter" 2>/dev/null || :
+    _tenure_unbind
+    wait "$_tenure_waiter" 2>/dev/null || :
   fi
   _tenure_answer=$(head -c 65536 "$_tenure_file")
   rm -f "$_tenure_file"
@@ -317,71 +309,111 @@ _tenure_await() {
     0) _tenure_answer="$_tenure_answer whole" ;;
     *) _tenure_answer="$_tenure_answer failed $_tenure_result" ;;
   esac
-  _tenure_read_status "$1"
+  _tenure_read_status "$_tenure_control"
 }
 
-_tenure_fetch_unbound() { _tenure_exec='exec' && _tenure_curl "$@" -w ' %{http_code}'; }
-
-# Prints the same, and fails with curl's codes, but leaves the connection open.
+# _tenure_fetch_bound ADDRESS SECONDS TARGET [CURL OPTION...]: prints the body and the status of a
+# request for a grant, and fails with curl's codes. It leaves the connection open.
 _tenure_fetch_bound() {
   _tenure_by=$((_tenure_asked + $2 * 100)) _tenure_length=''
-  (_tenure_keep_connection "$@" </dev/null 2>/dev/null &) | {
-    read -r _ _tenure_code _ || { [ "$(_tenure_now)" -lt "$_tenure_by" ] && exit 7 || exit 28; }
-    while read -r _tenure_header _tenure_value && [ -n "$_tenure_value" ]; do
-      [ "$_tenure_header" != Content-Length: ] || _tenure_length=${_tenure_value%?} # less the CR
-    done
-    case $_tenure_length in '' | *[!0-9]*) exit 8 ;; esac
-    printf '%s %s' "$(head -c "$_tenure_length")" "$_tenure_code"
-  }
+  _tenure_connect "$@" </dev/null 2>/dev/null | (
+    read -r _tenure_connector _
+    _tenure_read_response && _tenure_result=0 || _tenure_result=$?
+    if [ "$_tenure_result:$_tenure_code" = 0:200 ]; then
+      _tenure_add_to "$_tenure_binding" answered
+      kill -USR1 "$_tenure_connector" 2>/dev/null || :
+    else
+      _tenure_unbind
+    fi
+    exit "$_tenure_result"
+  )
 }
 
-# A bound connection stays open while a process that the file $_tenure_binding lists is alive.
+_tenure_read_response() {
+  read -r _ _tenure_code _ || { [ "$(_tenure_now)" -lt "$_tenure_by" ] && return 7 || return 28; }
+  while read -r _tenure_header _tenure_value && [ -n "$_tenure_value" ]; do
+    [ "$_tenure_header" != Content-Length: ] || _tenure_length=${_tenure_value%?} # less the CR
+  done
+  case $_tenure_length in '' | *[!0-9]* | ??????*) return 8 ;; esac
+  printf '%s %s' "$(head -c "$_tenure_length")" "$_tenure_code"
+}
+
+# Prints its own process, and then the response. It waits for the end of a refused request, because
+# a container may never reap orphans.
+_tenure_connect() {
+  trap 'exit 0' USR1
+  _tenure_identify self && echo "$_tenure_process"
+  _tenure_keep_connection "$@" &
+  exec >/dev/null
+  wait
+}
+
+# A pod has /dev/shm even if its root file system is read-only.
+_tenure_new_file() { mktemp 2>/dev/null || mktemp /dev/shm/tenure.XXXXXX 2>/dev/null; }
+
+_tenure_check_files() {
+  _tenure_file=$(_tenure_new_file) && rm -f "$_tenure_file" ||
+    _tenure_fail 69 'cannot create a temporary file: set TMPDIR to a writable directory'
+}
+
+# Begins a request. Its connection stays open while a process that the file $_tenure_binding lists
+# is alive. Once that file is a term's, its name is in $_tenure_term_binding instead.
 _tenure_bind() {
   _tenure_unbind
-  _tenure_binding=$(mktemp 2>/dev/null) && _tenure_identify self &&
-    echo "$_tenure_process" >>"$_tenure_binding"
+  _tenure_status='' _tenure_answer='' tenure_why='cannot create a temporary file'
+  _tenure_asked=$(_tenure_now) && _tenure_binding=$(_tenure_new_file) && _tenure_identify self &&
+    _tenure_add_to "$_tenure_binding" "$_tenure_process"
 }
+
+# _tenure_add_to BINDING LINE
+_tenure_add_to() { [ ! -e "$1" ] || echo "$2" >>"$1"; }
 
 _tenure_unbind() {
   [ -z "$_tenure_binding" ] || rm -f "$_tenure_binding" || :
   _tenure_binding=''
 }
 
-_tenure_is_bound() {
-  while read -r _tenure_user; do ! _tenure_is_alive "$_tenure_user" || return 0; done
-  return 1
+# _tenure_give_up STATUS: after a wait without a grant.
+_tenure_give_up() {
+  _tenure_unbind
+  return "$1"
 }
 
-# In the background. A disconnect frees the key, so a signal to the process group must not end curl.
+# Reads a binding. A request that is overdue binds nothing.
+_tenure_is_bound() {
+  _tenure_in_time='' _tenure_used=''
+  while read -r _tenure_user; do
+    [ "$_tenure_user" != answered ] || _tenure_in_time=1
+    [ -n "$_tenure_used" ] || ! _tenure_is_alive "$_tenure_user" || _tenure_used=1
+  done
+  [ -n "$_tenure_used" ] && { [ -n "$_tenure_in_time" ] || [ "$(_tenure_now)" -lt "$_tenure_by" ]; }
+}
+
+# In the background. A disconnect ends the grant, so a signal to the process group must not end curl.
 _tenure_keep_connection() {
   trap '' TERM HUP INT
   set +eu
   {
     _tenure_exec='exec' && _tenure_curl "$@" -i --ignore-content-length --max-time 0 \
-      -H 'Connection: close' -H 'Tenure-Lapse: unconfirmed' -H 'Tenure-Keep: yes'
+      -X POST -H 'Content-Length: 0' -H 'Connection: close'
   } &
   exec >/dev/null
   _tenure_identify $! && set -- "$_tenure_process" || set -- none
-  while _tenure_is_alive "$1" && _tenure_is_bound <"$_tenure_binding"; do
-    # The response's file is empty until the response has come.
-    [ -s "$_tenure_file" ] || [ ! -e "$_tenure_file" ] || [ "$(_tenure_now)" -lt "$_tenure_by" ] || break
-    sleep 0.2
-  done
+  while _tenure_is_alive "$1" && _tenure_is_bound <"$_tenure_binding"; do sleep 0.2; done
   _tenure_is_alive "$1" && kill -KILL "${1% *}"
   rm -f "$_tenure_binding"
+  wait
 }
 
-# _tenure_watch_waiter CALLER: in the background, logs a long wait, and cancels it if the
+# _tenure_watch_waiter CALLER: in the background, logs a long wait, and cleans up if the
 # caller exits.
 _tenure_watch_waiter() {
   _tenure_detach
-  _tenure_identify "$_tenure_waiter"
-  set -- "$1" "$_tenure_process"
-  while [ -e "$_tenure_file" ] && _tenure_is_alive "$1"; do
+  _tenure_identify "$_tenure_waiter" && set -- "$1" "$_tenure_process" || set -- "$1" none
+  while [ -e "$_tenure_file" ] && { _tenure_is_alive "$1" || _tenure_is_alive "$2"; }; do
     ! _tenure_is_log_due || _tenure_log_wait "$(_tenure_key_obstacle)" 2>&7
     sleep 0.2
   done
-  [ "${2% *}" = "$_tenure_waiter" ] && _tenure_is_alive "$2" && kill "$_tenure_waiter"
   _tenure_abandon "$(head -c 65536 "$_tenure_file")" # a caller that read it has removed it
   rm -f "$_tenure_file"
 }
@@ -411,7 +443,6 @@ _tenure_run_once() {
   _tenure_accept "$_tenure_control" || exit 79
   _tenure_begin
   _tenure_runner=$_tenure_owner
-  [ -z "$_tenure_binding" ] || echo "$_tenure_runner" >>"$_tenure_binding"
   _tenure_spawn _tenure_work "$@"
   [ -z "$_tenure_stopped" ] || kill "$_tenure_worker" 2>/dev/null || :
   while :; do
@@ -518,7 +549,7 @@ _tenure_exit_term() {
 
 # A subshell forgets the term that it inherited, but does not end it.
 _tenure_forget() {
-  _tenure_is_owner || _tenure_follower='' _tenure_grant=''
+  _tenure_is_owner || _tenure_follower='' _tenure_grant='' _tenure_term_binding=''
   tenure_leave || :
 }
 
@@ -528,12 +559,14 @@ _tenure_wait() {
   case ${2:-} in
     ?*[!0-9]* | [!0-9-]* | -) _tenure_fail 64 "the timeout '$2' is not whole seconds" || return $? ;;
   esac
+  _tenure_check_files || return $?
   _tenure_forget
   tenure_lease=${1:-}
   _tenure_begin_wait "the lease${1:+ $1}" "${2:-}"
   _tenure_sidecar=${TENURE_SOCKET:-$(_tenure_usual_socket)}
-  until _tenure_acquire "$_tenure_sidecar" /v1/term "$tenure_lease" &&
+  until _tenure_acquire "$_tenure_sidecar" /v1/term "$tenure_lease" yes &&
     _tenure_accept "$_tenure_sidecar"; do
+    _tenure_unbind
     case $_tenure_status:$_tenure_reason in
       400:* | 404:lease) _tenure_fail 64 "$tenure_why" || return $? ;;
       :* | *:standby | *:uncertain | *:granted) ;;
@@ -592,21 +625,24 @@ _tenure_pause() {
   [ "$(_tenure_now)" -ge $((_tenure_asked + 50)) ] || sleep 0.5
 }
 
-# Grants of any kind: acquire, accept, query, follow and unlock. Only a run that keeps its
-# key is bound to a connection, so the follower unlocks a grant whose owner has exited.
+# Grants of any kind: acquire, accept, query, follow and unlock. A disconnect counts as a
+# death, so the follower unlocks a grant whose owner has exited.
 
-# _tenure_acquire ADDRESS PATH LEASE [CURL OPTION...]: one attempt, which waits for a
+# _tenure_acquire ADDRESS PATH LEASE LAPSE [CURL OPTION...]: one attempt, which waits for a
 # second at most, because the caller's traps wait for it. Sets $_tenure_reason.
 _tenure_acquire() {
   _tenure_to=$1 _tenure_route=$2 _tenure_named=$3 _tenure_patience=1s _tenure_reason=''
-  shift 3
+  _tenure_header="Tenure-Lapse: $4"
+  shift 4
   [ -z "$_tenure_named" ] || set -- "$@" --data-urlencode "lease=$_tenure_named"
   _tenure_has_time || _tenure_patience=0
   # In the last 5 s of the timeout, the sidecar may treat the request as urgent.
   [ -n "$_tenure_deadline" ] && [ $(($(_tenure_now) + 500)) -ge "$_tenure_deadline" ] ||
     set -- "$@" -H 'Tenure-Wait: repeated'
-  _tenure_request "$_tenure_to" 2 "$_tenure_route" -X POST -H 'Content-Length: 0' -G \
-    -d "wait=$_tenure_patience" "$@" && return 0
+  _tenure_bind || return 1
+  _tenure_answer=$(_tenure_fetch_bound "$_tenure_to" 2 "$_tenure_route" -H "$_tenure_header" -G \
+    -d "wait=$_tenure_patience&bind=true" "$@" && echo ' whole' || echo " failed $?")
+  _tenure_read_status "$_tenure_to" && return 0
   _tenure_reason=$(_tenure_text reason "$_tenure_answer")
   case $_tenure_reason in
     busy | limit | standby | uncertain) tenure_why=$(_tenure_text error "$_tenure_answer") ;;
@@ -624,6 +660,7 @@ _tenure_accept() {
     _tenure_reason=granted
     return 1
   }
+  _tenure_term_binding=$_tenure_binding _tenure_binding=''
   return 0
 }
 
@@ -674,25 +711,23 @@ _tenure_follow_grant() {
     if _tenure_ask_for_term "$_tenure_patience"; then
       _tenure_good=$_tenure_until
     elif [ "$(_tenure_now)" -ge "$_tenure_good" ]; then
-      break
+      # A query outlasts its timeout only if this process has stalled. It then asks again.
+      [ "$(_tenure_now)" -gt $((_tenure_polled + ${_tenure_patience:-0} * 100 + 150)) ] || break
     fi
     [ -z "$_tenure_term" ] || [ "$(_tenure_now)" -ge $((_tenure_polled + 20)) ] || sleep 0.2
   done
   exec 9<&-
+  # The signal may end the owner and leave its current command running.
+  _tenure_list_commands
   _tenure_is_alive "$_tenure_owner" && kill "-$_tenure_signal" "${_tenure_owner% *}" &&
     [ "$_tenure_signal" = TERM ] && _tenure_log_loss
-  # The grant must not lapse while the owner is still stopping its work.
-  _tenure_tick=0 _tenure_silences=0
-  while _tenure_is_alive "$_tenure_owner"; do
+  # Even a lost grant keeps other callers out, while queries show that its work lives.
+  _tenure_tick=0
+  while _tenure_is_alive "$_tenure_owner" || _tenure_has_commands; do
+    [ -e "$_tenure_term_binding" ] || return 0 # it was left, or the sidecar has ended
     sleep 0.05
     _tenure_tick=$(((_tenure_tick + 1) % 10))
-    [ "$_tenure_tick" -eq 0 ] || continue
-    _tenure_ask_grant
-    case $_tenure_status in
-      200 | 503 | draining) _tenure_silences=0 ;;
-      '') [ $((_tenure_silences += 1)) -lt 3 ] || return 0 ;;
-      *) return 0 ;;
-    esac
+    [ "$_tenure_tick" -ne 0 ] || _tenure_ask_grant
   done
   # A code would end the hold of a lock whose work has begun. A script that ends without
   # tenure_leave looks like one that was killed, and a waiting pod must not repeat its work.
@@ -700,6 +735,24 @@ _tenure_follow_grant() {
     :?*:* | ::0) _tenure_unlock 137 ;;
     *) _tenure_unlock ;;
   esac
+}
+
+# Sets $_tenure_commands to the children that the owner has started since this follower.
+_tenure_list_commands() {
+  _tenure_identify self && set -- "$_tenure_process"
+  _tenure_commands=''
+  for _tenure_path in /proc/[0-9]*; do
+    _tenure_identify "${_tenure_path#/proc/}" && [ "$_tenure_parent" = "${_tenure_owner% *}" ] &&
+      [ "$_tenure_process" != "$1" ] && [ "${_tenure_process#* }" -ge "${1#* }" ] &&
+      _tenure_commands="$_tenure_commands$_tenure_process,"
+  done
+}
+
+_tenure_has_commands() {
+  until [ -z "$_tenure_commands" ] || _tenure_is_alive "${_tenure_commands%%,*}"; do
+    _tenure_commands=${_tenure_commands#*,}
+  done
+  [ -n "$_tenure_commands" ]
 }
 
 # _tenure_unlock [CODE]: with the code of a run, it succeeds if that is recorded as done.
@@ -740,6 +793,8 @@ _tenure_begin() {
     fi
     echo $!
   )
+  _tenure_add_to "$_tenure_term_binding" "$_tenure_owner"
+  ! _tenure_identify "$_tenure_follower" || _tenure_add_to "$_tenure_term_binding" "$_tenure_process"
 }
 
 # Just before each write: asks, and sets $tenure_generation, or empties it and
@@ -797,8 +852,9 @@ _tenure_leave() {
   [ -z "$tenure_key" ] || [ -z "$_tenure_grant" ] || _tenure_has_lasted || _tenure_lost=79
   _tenure_stop_follower
   _tenure_unlock "$1" || :
+  [ -z "$_tenure_term_binding" ] || rm -f "$_tenure_term_binding" || :
   [ -z "$_tenure_term" ] || [ "$_tenure_lost" -ne 0 ] || tenure_why='this term was left'
-  _tenure_term='' _tenure_follower='' tenure_generation='' tenure_key=''
+  _tenure_term='' _tenure_term_binding='' _tenure_follower='' tenure_generation='' tenure_key=''
   return "$_tenure_lost"
 }
 
@@ -944,12 +1000,13 @@ _tenure_is_followed() {
 }
 
 # _tenure_identify PID|self: sets $_tenure_process to "PID START_TIME", which no later
-# process shares. Fails if it has exited. $$ will not do: a subshell inherits it.
+# process shares, and $_tenure_parent. Fails if it has exited. $$ will not do: a subshell inherits it.
 _tenure_identify() {
   # "1234 (sh) S 1200 ...": the state is field 3, and the start time field 22.
   { IFS= read -r _tenure_stat <"/proc/$1/stat"; } 2>/dev/null || return 1
   _tenure_process=${_tenure_stat%% *} _tenure_stat=${_tenure_stat##*) }
   [ "${_tenure_stat%% *}" != Z ] || return 1
+  _tenure_parent=${_tenure_stat#* } && _tenure_parent=${_tenure_parent%% *}
   for _ in 3 4 5 6 7 8 9 10 11 12 13 14 15 16 17 18 19 20 21; do
     _tenure_stat=${_tenure_stat#* }
   done

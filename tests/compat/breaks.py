@@ -17,7 +17,15 @@ class Break:
     edits: Mapping[str, tuple[str, str]] = dataclasses.field(default_factory=dict)
 
 
-BREAKS: list[Break] = []
+BREAKS: list[Break] = [
+    Break(
+        "`once_per` requires its key",
+        edits={
+            "python/jobs.py": ('once_per("1d",', 'once_per("1d", key="report",'),
+            "node/scheduler.mjs": ("}));", "}, { key: 'settle' }));"),
+        },
+    ),
+]
 
 
 def covers(pattern: str, fact: str) -> bool:

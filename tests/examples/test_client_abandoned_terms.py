@@ -1,10 +1,9 @@
-"""clients/: a program that never closes its ended terms does not leak connections.
+"""clients/: a program that never closes its ended terms keeps a limited number of them.
 
 Only Go and Java allow that: the other clients leave a term at the end of its scope.
 """
 
-import os
-import time
+import threading
 
 import false_sidecar as says
 import pytest
@@ -17,21 +16,18 @@ MOST_GRANTS = 64
 
 
 def end_terms(program, count):
-    """The folder of the program's open files."""
     for _ in range(count):
-        said = program.say("next")
-    return f"/proc/{said.removeprefix('ended in ')}/fd"
+        assert program.say("next").startswith("ended")
 
 
 @pytest.mark.ci
-def test_a_lost_grant_is_closed(false, scenario):
-    false.routes[b"/v1/term"] = says.bound(says.granted())
+def test_a_lost_term_is_kept_and_queried_until_it_is_left(false, scenario):
+    closed = threading.Event()
+    false.routes[b"/v1/term"] = lambda peer: (says.bound(says.granted())(peer), closed.set())
     false.routes[b"/v1/grant"] = says.whole(says.denied(409, "lost"))
-    one = scenario(false.address, "abandon")
-    files = end_terms(one, 1)
-    before = len(os.listdir(files))
-    end_terms(one, 2 * MOST_GRANTS)
-    eventually(lambda: len(os.listdir(files)) < before + 10)
+    end_terms(scenario(false.address, "abandon"), 1)
+    eventually(lambda: sum(each.startswith("/v1/grant") for each in false.targets) > 8)
+    assert not closed.is_set()
 
 
 def test_grants_that_the_sidecar_never_ends_are_limited(false, scenario):
@@ -39,7 +35,6 @@ def test_grants_that_the_sidecar_never_ends_are_limited(false, scenario):
     false.routes[b"/v1/grant"] = says.whole(says.granted(draining=True))
     one = scenario(false.address, "abandon")
     end_terms(one, MOST_GRANTS)
-    time.sleep(1.5)  # the Go client collects garbage a second after a term ends
     one.tell("next")
     eventually(false.streams)  # this term follows the status instead
     assert sum(target.startswith("/v1/term") for target in false.targets) == MOST_GRANTS

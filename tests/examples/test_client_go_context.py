@@ -26,7 +26,7 @@ def cancelled(sidecar, scenario):
 @pytest.mark.ci
 def test_a_term_that_the_program_has_dropped_frees_the_lease(cancelled):
     _, waiting = cancelled("cancel")
-    assert waiting.hear(30).startswith("began job")  # the client gives up any term after 60 s
+    assert waiting.hear(30).startswith("began job")
 
 
 def test_a_term_keeps_the_lease_during_a_slow_cleanup(cancelled):

@@ -165,10 +165,10 @@ def granting(false):
     return false
 
 
-def test_a_term_asks_to_lapse_when_its_program_is_silent(granting, scenario, language):
+def test_a_term_asks_to_lapse_when_its_program_is_silent(granting, scenario):
     assert scenario(granting.address, "block").hear() == "began job 42"
     request = next(each for each in granting.requests if b"/v1/term" in each)
-    assert (b"bind=true" in request) == (b"Tenure-Lapse: yes" in request) == (language != "shell")
+    assert b"bind=true" in request and b"Tenure-Lapse: yes" in request
 
 
 def test_a_failed_term_is_reported(granting, scenario, language):

@@ -219,22 +219,6 @@ def test_a_failing_shard_moves_to_another_pod(member: Any, program: Start) -> No
     assert starts(healthy, 1) == {0}
 
 
-# In asyncio and the shell, the end of the term ends the function.
-@pytest.mark.thorough
-@pytest.mark.parametrize("language", ["python", "node", "go", "java", "cpp"])
-def test_the_loop_keeps_an_ended_term_while_its_function_runs(false: Any, program: Start) -> None:
-    closed = threading.Event()
-    false.routes[b"/v1/term"] = until_closed(closed, says.granted())
-    false.routes[b"/v1/grant"] = says.late(0.05, says.granted())
-    false.routes[b"/v1/unlock"] = says.whole(says.answer(200, b'{"unlocked":true}'))
-    one = program(false.address, "loop")
-    assert one.hear() == "began job 42"
-    false.routes[b"/v1/grant"] = says.whole(says.denied(503, "uncertain"))
-    assert one.is_silent(65)  # a term of held() in Go, Java or C++ is left after 60 s
-    assert not closed.is_set()
-    assert not [each for each in false.targets if "unlock" in each]
-
-
 @ALL
 def test_a_negative_hold_fails_before_any_request(false: Any, program: Start) -> None:
     assert program(false.address, "lock").say("lock a 0 -1").startswith("error:")

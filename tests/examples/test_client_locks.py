@@ -153,29 +153,9 @@ def test_the_lock_ends_with_its_sidecar(member, caller, fault):
 
 
 @pytest.mark.thorough
-def test_a_frozen_process_loses_its_lock(member, caller, language):
-    if language == "shell":
-        pytest.skip("a background process keeps a shell's lock")
-    pod = member("one", times=FAST)
-    first = caller(pod)
-    take(first, "a")
-    first.signal(signal.SIGSTOP)
-    take(caller(pod), "a")
-    first.signal(signal.SIGCONT)
-    assert first.hear() == "ended"
-    assert first.say("call a").startswith("a not held")
-    assert first.say("leave").startswith("not held")
-
-
-@pytest.mark.thorough
-@pytest.mark.parametrize("end", ["leaves", "dies"])
-def test_with_the_setting_a_lost_lock_is_kept_until_its_block_ends(
-    member, caller, dev, language, end
-):
-    if language == "shell":
-        pytest.skip("a shell's lock is not bound to a connection")
+def test_a_lost_lock_is_kept_until_its_process_dies(member, caller, dev):
     times = "--lease-duration=6s", "--renew-deadline=4s", "--renew-interval=1s"
-    pods = [member(name, "--keep-lost-locks", times=times) for name in ("one", "two")]
+    pods = [member(name, times=times) for name in ("one", "two")]
     first, second = map(caller, pods)
     generation, _ = take(first, "a")
     second.tell("lock a forever 0")
@@ -185,10 +165,7 @@ def test_with_the_setting_a_lost_lock_is_kept_until_its_block_ends(
     assert second.is_silent(12)
     assert first.hear() == "ended"
     assert first.say("call a").startswith("a not held")
-    if end == "leaves":
-        assert first.say("leave").startswith("not held")
-    else:
-        first.signal(signal.SIGKILL)
+    first.signal(signal.SIGKILL)
     assert locked(second.hear(), "a")[0] > generation
 
 

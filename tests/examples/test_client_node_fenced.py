@@ -91,16 +91,19 @@ def test_a_frozen_holder_overwrites_its_successor_only_without_the_fence(
 ):
     if mode == "unfenced":
         database.sql("ALTER TABLE account DISABLE TRIGGER USER")
-    environment = beside(member("one"), database)
+    pod = member("one")
 
-    def read(amount):
+    def read(amount, sidecar):
+        environment = beside(sidecar, database)
         started.append(made := Writer(["node", "paused.mjs", mode, amount], project, environment))
         assert made.hear(120) == "read"
         return made
 
-    stale = read("1")
+    stale = read("1", pod)
     stale.signal(signal.SIGSTOP)
-    assert read("100").say("write") == "done"
+    pod.freeze()
+    assert read("100", member("two")).say("write") == "done"
+    pod.thaw()
     stale.signal(signal.SIGCONT)
     assert [stale.say("write"), stale.wait()] == ["NotHeld", 0]
     assert database.sql("SELECT settled FROM account") == settled

@@ -19,7 +19,6 @@ pytestmark = pytest.mark.parametrize("language", variants(*WITH_GRANTS, quick=["
 Start = Callable[..., Writer]
 Act = Callable[[socket.socket], None]
 RUN_ROUTES = pytest.mark.parametrize("route", ["/v1/term", "/v1/once"])
-UNBOUND = "this run of the shell is not bound to a connection, so it always lapses"
 RECORDED = says.answer(200, b'{"unlocked":true,"recorded":true}')
 
 
@@ -207,8 +206,8 @@ def test_a_repeat_is_reported(false: Any, worker: Start, language: str, route: s
 def test_a_run_lapses_only_if_the_program_asks(
     false: Any, worker: Start, language: str, route: str, options: dict[str, str], header: str
 ) -> None:
-    if language == "shell" and (options or route == "/v1/term"):
-        pytest.skip(UNBOUND)
+    if language == "shell" and options:
+        pytest.skip("the shell has no option lapse")
     one = worker(false.address, **grant_runs(false, route), **options)
     begin(one, "a")
     assert one.say("return") == "ran a"
@@ -229,7 +228,9 @@ def test_work_does_not_start_under_a_grant_that_its_first_query_finds_lost(
 
 
 @pytest.mark.thorough
-def test_a_frozen_run_stays_unless_it_may_lapse(member: Any, worker: Start) -> None:
+def test_a_frozen_run_stays_unless_it_may_lapse(member: Any, worker: Start, language: str) -> None:
+    if language == "shell":
+        pytest.skip("the shell has no option lapse")
     pod = member("one", times=FAST)
     stays, lapses = worker(pod, key="stays"), worker(pod, key="lapses", lapse="yes")
     for each in (stays, lapses):

@@ -66,10 +66,10 @@ def test_three_replicas_do_each_firing_once(dev, member, scheduled):
 
 
 @pytest.mark.ci
-def test_a_failure_is_retried_and_its_text_is_stored(dev, member, scheduled):
-    text = 'no "ledger" &code=0 +100%\n€' + "x" * 2000
+def test_a_failure_is_retried_and_only_its_type_is_stored(dev, member, scheduled):
+    pod, text = member("one"), "no ledger for password=secret"
     one = scheduled(
-        member("one"), "fail,crash,ok", RARE, environment={"ERROR": text},
+        pod, "fail,crash,ok", RARE, environment={"ERROR": text},
         retries=2, retryPause=100, timeZone="Europe/Berlin",
     )  # fmt: skip
     request_run(dev)
@@ -77,8 +77,8 @@ def test_a_failure_is_retried_and_its_text_is_stored(dev, member, scheduled):
     assert [(each.id, each.attempt) for each in runs] == [(REQUESTED, n) for n in (1, 2, 3)]
     assert outcomes(dev, 3) == [("failed", 1), ("failed", 2), ("succeeded", 3)]
     failed, crashed, _ = results(dev, 3)
-    assert re.search(r'no "ledger" &code=0 \+100%\s€xxx', failed["error"])
-    assert "crashed" in crashed["error"]
+    assert all(re.fullmatch(r"[\w.*]+", each["error"]) for each in (failed, crashed))
+    assert "secret" not in json.dumps(stored(dev)) + pod.stdout + pod.stderr
     assert re.search(f"(?is)attempt 1 of .*bill.* for {REQUESTED} failed.*ledger", one.log)
     assert stored(dev)[1]["timeZone"] == "Europe/Berlin"
 

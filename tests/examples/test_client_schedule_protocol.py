@@ -63,15 +63,31 @@ def test_the_work_gets_its_firing_after_a_wait_of_months(false, scheduled):
     assert one.log == ""
 
 
-def test_failures_are_reported_with_their_text_and_the_loop_goes_on(false, scheduled):
+TYPES = {
+    "python": ["RuntimeError", "SystemExit"],
+    "asyncio": ["RuntimeError", "SystemExit"],
+    "node": ["Error", "object"],
+    "go": ["*errors.errorString", "panic"],
+    "java": ["java.lang.Exception", "java.lang.AssertionError"],
+}
+
+
+@pytest.mark.ci
+def test_only_the_type_of_a_failure_is_reported_and_the_loop_goes_on(false, scheduled, language):
     serve(false, firing(), firing(), firing())
-    text = "a&code=0 +%\r\nb" + "€" * 1000
-    scheduled(false.address, "fail,crash,ok", environment={"ERROR": text})
-    failed, crashed, succeeded = reports(false, 3)
-    assert [each["code"] for each in (failed, crashed, succeeded)] == ["1", "1", "0"]
-    assert text[:100] in failed["error"] and failed["error"].endswith("€")
-    assert 997 < len(failed["error"].encode()) <= 1000
-    assert "crashed" in crashed["error"]
+    one = scheduled(false.address, "fail,crash,ok", environment={"ERROR": "password=secret"})
+    *failures, succeeded = reports(false, 3)
+    assert failures == [{"grant": "job-1", "code": "1", "error": each} for each in TYPES[language]]
+    assert succeeded["code"] == "0"
+    assert "password=secret" in one.log and "crashed" in one.log
+
+
+@pytest.mark.parametrize("status,reason,code", [(503, "uncertain", "143"), (409, "busy", "1")])
+def test_an_inner_lock_interrupts_unless_it_is_only_busy(false, scheduled, status, reason, code):
+    serve(false, firing())
+    false.routes[b"/v1/lock"] = says.whole(says.denied(status, reason))
+    scheduled(false.address, "lock")
+    assert [each["code"] for each in reports(false)] == [code]
 
 
 @pytest.mark.parametrize("act,code", [("wait", "143"), ("write", "143"), ("complete", "0")])

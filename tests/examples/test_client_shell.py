@@ -232,12 +232,12 @@ def test_a_shell_keeps_its_one_lock_and_a_subshell_takes_another(script, member)
         tenure_generation && echo "$tenure_key"
         tenure_lock -t soon a || echo "usage $?"
         tenure_leave
-        TMPDIR=/missing tenure_lock 'a b' && echo "without a file"
+        TMPDIR=/missing tenure_lock 'a b' && echo "without TMPDIR"
         tenure_leave
         """,
         {"TENURE_CONTROL_SOCKET": member("one").control_socket},
     )
-    expected = ["again 64", "lease 64", "same 1", "a+b", "a b", "usage 64", "without a file"]
+    expected = ["again 64", "lease 64", "same 1", "a+b", "a b", "usage 64", "without TMPDIR"]
     assert [one.hear() for _ in expected] == expected
 
 
@@ -256,7 +256,7 @@ def test_a_trapped_signal_ends_the_wait_for_a_lock(script, member, tmp_path):
     waiter.signal(signal.SIGTERM)
     assert int(waiter.hear()) > 128
     eventually(lambda: waiting() == "0")
-    assert not list(files.iterdir())
+    assert len(list(files.iterdir())) == 1  # the holder's
 
 
 @pytest.mark.thorough

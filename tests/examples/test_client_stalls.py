@@ -1,4 +1,4 @@
-"""clients/: a run outlasts a stall of its process, but not a sidecar that is silent or refuses."""
+"""clients/: a run or a lock outlasts a stall, but not a sidecar that is silent or refuses."""
 
 import signal
 import textwrap
@@ -10,11 +10,19 @@ from typing import Any
 import false_sidecar as says
 import pytest
 from pod import FAST
-from tests.harness.guarded_writers import CLIENTS, PYTHON, WITH_SHARDS, Writer, need, variants
+from tests.harness.guarded_writers import (
+    CLIENTS,
+    PYTHON,
+    WITH_GRANTS,
+    WITH_SHARDS,
+    Writer,
+    need,
+    variants,
+)
 
 Start = Callable[..., Writer]
-# The shell's runs are not bound to a connection, so they always lapse.
-BOUND = pytest.mark.parametrize("language", variants(*WITH_SHARDS, quick=["python"]))
+# The shell does not tell why a run has ended.
+EXPLAINING = pytest.mark.parametrize("language", variants(*WITH_SHARDS, quick=["python"]))
 STALL = 4  # seconds; longer than the lease duration of FAST
 SHORT = says.granted(left=1500)
 UNCONFIRMED = "the sidecar did not confirm the run"
@@ -48,7 +56,7 @@ def is_recorded(false: Any) -> bool:
 
 
 @pytest.mark.ci
-@BOUND
+@pytest.mark.parametrize("language", WITH_GRANTS)
 def test_a_run_that_was_frozen_is_recorded(member: Any, scenario: Start) -> None:
     pod = member("one", "--absent-lease", "take", times=FAST)
     runs = [begin(scenario, pod.control_socket, "a", key) for key in ("", "k")]
@@ -59,7 +67,7 @@ def test_a_run_that_was_frozen_is_recorded(member: Any, scenario: Start) -> None
         assert each.say("run a") == "skipped a"
 
 
-@BOUND
+@EXPLAINING
 @pytest.mark.parametrize("fault", ["silent", "lost"])
 def test_a_frozen_run_ends_unless_the_sidecar_confirms_it(
     false: Any, scenario: Start, fault: str
@@ -79,7 +87,7 @@ def test_a_frozen_run_ends_unless_the_sidecar_confirms_it(
     assert not is_recorded(false)
 
 
-@BOUND
+@EXPLAINING
 def test_a_stall_in_every_request_does_not_hide_a_silent_sidecar(
     false: Any, scenario: Start
 ) -> None:
@@ -179,6 +187,45 @@ def test_a_run_that_blocks_repeatedly_is_recorded(member: Any, program: Start, c
         for key, pause_ms in (("", 1), ("k0", 0), ("k1", 1))
     ]
     assert [(each.hear(), each.hear(60)) for each in runs] == [("running", "True")] * 3
+
+
+# Each blocks twice for MS milliseconds: during a query, and just before it leaves the lock.
+LOCK_BLOCKERS = {
+    "python": """
+        with tenure.lock("k") as lock:
+            hold_gil(MS)
+            lock.generation()
+            hold_gil(MS)
+        print("left")
+    """,
+    "asyncio": """
+        async def main():
+            async with aio.lock("k") as lock:
+                query = asyncio.create_task(lock.generation())
+                await asyncio.sleep(0)
+                time.sleep(MS / 1000)
+                await query
+                await asyncio.sleep(1.5)
+                time.sleep(MS / 1000)
+            print("left")
+        asyncio.run(main())
+    """,
+    "node": """
+        const block = () => Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, MS);
+        require(process.env.CLIENT).lock('k', async (lock) => {
+          await Promise.all([lock.generation(), block()]);
+          await require('timers/promises').setTimeout(1500);
+          block();
+        }).then(() => console.log('left'));
+    """,
+}
+
+
+@pytest.mark.ci
+@pytest.mark.parametrize("client", LOCK_BLOCKERS)
+def test_a_lock_outlasts_a_blocked_program(member: Any, program: Start, client: str) -> None:
+    text = LOCK_BLOCKERS[client].replace("MS", str(STALL * 1000))
+    assert program(member("one", times=FAST).control_socket, text, client).hear() == "left"
 
 
 @BLOCKING

@@ -13,7 +13,7 @@ from collections.abc import Callable, Iterable, Iterator
 from fairness import unfair
 from history import RUNS, UNDER_A_LEASE, Attempt, Call, History
 from rows import Row, parse
-from stalls import CUT_OFF, GRANT_ENDING, SILENCING, hold_of, stalls, subtract
+from stalls import CUT_OFF, GRANT_ENDING, SILENCING, hold_of, is_outlasted, stalls, subtract
 
 Findings = Iterator[tuple[float, str]]  # when, and what
 
@@ -80,6 +80,14 @@ def _within_hold(history: History, owner: Call, moment: float) -> bool:
     return owner.answer == "ok" and moment < owner.asked + owner.hold and not (erased or stopped)
 
 
+def _is_kept(history: History, attempt: Attempt, moment: float) -> bool:
+    """Whether this attempt is still inside its work, after faults that it must outlast."""
+    call = attempt.call
+    faults = history.faults_of(call.pod, GRANT_ENDING, attempt.start, moment)
+    inside = moment < min(attempt.end, call.told) and not history.told_to_stop(call)
+    return bool(faults) and inside and all(is_outlasted(history, call, one) for one in faults)
+
+
 def exclusive(history: History) -> Findings:
     # Without a write, an attempt may have lost its grant before it noted its start.
     for first, second in _pairs((a for a in history.attempts if a.writes), lambda a: a.key):
@@ -89,6 +97,8 @@ def exclusive(history: History) -> Findings:
         ]  # fmt: skip
         if late and _exclude_each_other(first, second):
             yield late[0], f"{first} worked {late[-1] - second.start:.1f} s into {second}"
+        elif _is_kept(history, first, second.start) and _exclude_each_other(first, second):
+            yield second.start, f"{second} started while {first} was still inside"
         if _within_hold(history, first.call, second.start):
             yield second.start, f"{second} started within the hold of {first}"
         if second.generation > first.generation:
@@ -173,11 +183,13 @@ def _may_be_unrecorded(history: History, attempt: Attempt) -> bool:
     call = attempt.call
     if call.answer == "killed" or (attempt.result != "completed" and history.told_to_stop(call)):
         return True
-    keeps_key = (call.subject, attempt.result) == ("keyed_run", "completed")
+    keeps_run = attempt.result == "completed" and (
+        call.subject == "keyed_run" or not history.setup.supervised
+    )
     for fault in history.faults_of(call.pod, GRANT_ENDING, attempt.start, call.told):
         outlasted = (fault.kind, fault.pod) == ("outage", "*") and fault.end < attempt.end
         stays = fault.kind == "frozen" and not history.setup.supervised
-        if not (stays or (outlasted and keeps_key)):
+        if not (stays or (outlasted and keeps_run)):
             return True
     # A standby's request makes a renewal conflict. The holder must then read, or lose the lease.
     return call.subject == "run" and any(

@@ -48,6 +48,9 @@ SAMPLE = [*map(parse, """
     go-keyed_run-replicas-succeeds-none-aged
     go-keyed_run-crowded-succeeds-none
     python-keyed_run-replicas-finishes-outage_in_work
+    node-lock-replicas-hangs-outage_in_work
+    java-run-replicas-finishes-outage_in_work
+    go-shard-replicas-hangs-outage_in_work
     exec-lock-replicas-succeeds-silence
     """.split())]  # fmt: skip
 

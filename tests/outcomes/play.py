@@ -13,7 +13,7 @@ from growth import count_growth
 from history import RUNS, SHARDS, UNDER_A_LEASE, Attempt
 from pod import GRACE, SIDECAR_GRACE, Pod
 from stage import DELAYS, ENDLESS, FINISHED, HOLD, Decided, Stage
-from stalls import GRANT_ENDING
+from stalls import GRANT_ENDING, outlasts_a_freeze
 from tests.harness.process import favour_session
 
 # The pods beside the first one.
@@ -80,7 +80,8 @@ class Play:
 
     def _recover(self) -> None:
         stage, scenario = self.stage, self.scenario
-        kept = scenario.fault == "frozen" and stage.subject in RUNS
+        kept = scenario.fault == "frozen" and self._outlasts_a_freeze()
+        kept |= scenario.fault == "forbidden" and not stage.setup.supervised  # for all pods
         if scenario.work == "hangs" and scenario.fault in GRANT_ENDING and not kept:
             self._expect_work("work beside the hung one")
             if stage.subject == "shard" and scenario.fault != "rollback":  # its pod is gone
@@ -266,13 +267,16 @@ class Play:
             if not self.first.terminating:
                 self.first.start_sidecar()
 
+    def _outlasts_a_freeze(self) -> bool:
+        return outlasts_a_freeze(self.stage.subject, self.stage.setup.supervised)
+
     def frozen(self, with_sidecar: bool = False) -> None:
         pod = self.first
         with self._during(pod):
             pod.signal_container(signal.SIGSTOP)
             if with_sidecar:
                 pod.sidecar.freeze()
-            if self.stage.subject in RUNS and not with_sidecar:
+            if self._outlasts_a_freeze() and not with_sidecar:
                 self.stage.wait(2 * self.duration)
             else:
                 self._expect_work("work beside the frozen pod")
@@ -298,7 +302,7 @@ class Play:
             stage.set_network(down=False)
             self.first.gateway.configure(down=True)
             since = time.time()
-            stage.wait(self.duration + 3, lambda: stage.worked_since(since))
+            stage.wait(2 * self.duration + 3, lambda: stage.worked_since(since))
         self.first.gateway.configure(down=False)
 
     def outage_in_work(self) -> None:

@@ -4,7 +4,7 @@ import dataclasses
 import math
 from collections.abc import Iterable, Iterator
 
-from history import RUNS, Attempt, Call, History
+from history import RUNS, Attempt, Call, Fault, History
 
 Interval = tuple[float, float]
 
@@ -53,16 +53,28 @@ def hold_of(history: History, attempt: Attempt) -> list[Interval]:
     return [] if ends_early else [(attempt.start, attempt.start + call.hold)]
 
 
+def outlasts_a_freeze(subject: str, supervised: float) -> bool:
+    """Whether the work of a frozen application stays taken."""
+    return subject in RUNS or (subject == "lock" and not supervised)
+
+
+def is_outlasted(history: History, call: Call, fault: Fault) -> bool:
+    """Whether the work stays taken through this fault, until its caller leaves."""
+    if fault.kind == "frozen":
+        return outlasts_a_freeze(call.subject, history.setup.supervised)
+    return (fault.kind, fault.pod) == ("outage", "*") and not history.setup.supervised
+
+
 def occupied(history: History, attempt: Attempt) -> list[Interval]:
     """When this attempt was doing its work, or rightly kept others from it."""
     call = attempt.call
     if attempt.result == "failed":
         return hold_of(history, attempt)
     faults = history.faults_of(call.pod, GRANT_ENDING, attempt.start, min(attempt.end, call.told))
-    silent = [f for f in faults if f.kind == "frozen" and call.subject in RUNS]  # a run stays
+    silent = [f for f in faults if is_outlasted(history, call, f)]
     lost = min((f.start for f in faults if f not in silent), default=math.inf)
     moments = [attempt.start, *attempt.writes, *(t for t in attempt.hangs if t < lost)]
-    kept = [(fault.start, fault.end) for fault in silent]
+    kept = [(fault.start, fault.end) for fault in silent if fault.kind == "frozen"]
     return [(t, t) for t in moments] + kept + hold_of(history, attempt)
 
 

@@ -97,6 +97,15 @@ CASES = {
         run("a.1", 5, 1) + job("b.1", "keyed_run", "k:1", 6, 5, 30),
         fault("*", "rollback", 25, 40), fault("*", "rollback", 4, 40),
     ),
+    **{
+        f"O1 a second pod enters a {subject} after an outage for all": (
+            f"1 a.1 ask k {subject} k 0 0" + work("a.1", "k", 5, 1, 3, "") + "30 a.1 end k 5 ok\n"
+            + "30 a.1 told error" + job("b.1", subject, "k", 6, 25, 27),
+            fault("*", "outage", 3, 20),
+            fault("a", "outage", 3, 20),
+        )
+        for subject in ("lock", "lease")
+    },
     "O1 two holders": (LONG, lock("b.1", 6, 9, 11), lock("b.1", 6, 30, 32)),
     "O1 a falling generation": (LONG, lock("b.1", 4, 31, 33), lock("b.1", 6, 31, 33)),
     "O1 one generation in two pods": (LONG, lock("b.1", 5, 31, 33), lock("b.1", 6, 31, 33)),
@@ -222,7 +231,7 @@ CASES = {
     ),
     "O3 a run that outlasts an outage": (
         "1 a.1 ask k:1 keyed_run k 60 0" + work("a.1", "k:1", 5, 1, 3, "") + run("b.1", 6, 20)
-        + "30 a.1 end k:1 5 completed\n30 a.1 told error",
+        + "19 a.1 end k:1 5 completed\n19 a.1 told error",
         fault("*", "outage", 3, 18),
         fault("a", "outage", 3, 18),
     ),
@@ -290,8 +299,8 @@ CASES = {
     ),
     "O4 a lost shard stays with its hung work": (
         OTHER_SHARDS.replace("a.1", "b.1") + "1 a.1 ask - shard - 0 0" + HUNG,
+        fault("a", "outage", 3, 15),
         fault("*", "outage", 3, 15),
-        "",
     ),
     "O4 other shards wait for a hung one": (
         "1 a.1 ask - shard - 0 0" + HUNG + fault("*", "outage", 3, 10),

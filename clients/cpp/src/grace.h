@@ -1,4 +1,5 @@
-// Gives the sidecar a second to confirm a run after this process has stalled.
+// Gives the sidecar a second to confirm a run or a lock after this process has
+// stalled.
 //
 // Thread safety: only the thread that follows the grant uses it.
 #ifndef TENURE_GRACE_H_
@@ -19,7 +20,7 @@ class Grace {
   // Notes a response that has the grant, however old it is.
   void Answered() { used_ = 0; }
 
-  // How long the run's term lasts if its last response expires at `expiry`.
+  // How long the term lasts if its last response expires at `expiry`.
   BootTime Left(BootTime expiry) {
     const BootTime now = SinceBoot();
     BootTime end = std::max(expiry, until_);

@@ -46,7 +46,7 @@ constexpr std::chrono::seconds kPoll(1);
 constexpr std::chrono::milliseconds kBetweenPolls(50);
 constexpr std::chrono::seconds kRecordedWithin(30);
 // A term that has ended, is not draining and is not left.
-constexpr std::chrono::seconds kAbandonedAfter(60);
+constexpr std::chrono::minutes kAbandonedAfter(10);
 constexpr std::size_t kLongestWord = 64;
 constexpr std::string_view kLowercaseWord =
     "abcdefghijklmnopqrstuvwxyz0123456789-";
@@ -272,12 +272,10 @@ void Grant::Follow(const std::function<void(const Claim&)>& hear,
     if (wake.IsSet()) return;
     if (valid() > none || claim.reason_ == "draining") needed = SinceBoot();
     hear(claim);
-    const bool lost = claim.reason_ == "lost";
     if (keeping == Keeping::kUntilAbandoned &&
-        (lost || SinceBoot() - needed > kAbandonedAfter)) {
+        SinceBoot() - needed > kAbandonedAfter) {
       return Close();
     }
-    if (lost) return;
     pause(asked + Gap(valid()));
   }
 }

@@ -87,9 +87,9 @@ class Grant {
   // it.
   Claim Query();
 
-  // Keeps the grant alive and reports every answer, until it is lost or `wake`
-  // is set. This goes on after the term has ended, because the sidecar must
-  // wait while the work stops. `valid` tells how long the term is still valid,
+  // Keeps the grant alive and reports every answer, until `wake` is set. This
+  // goes on after a loss, because the sidecar keeps other callers out while the
+  // work shows that it lives. `valid` tells how long the term is still valid,
   // or 0 once it has ended. `stop`, if not null, causes a report.
   void Follow(const std::function<void(const Claim&)>& hear,
               const std::function<BootTime()>& valid, Keeping keeping,

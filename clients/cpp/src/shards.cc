@@ -236,7 +236,7 @@ class Worker {
   // stop.
   void Serve(const std::atomic<bool>& stop) {
     follower_ = std::thread([this] {
-      Grace unused;  // only a run outlasts a stall
+      Grace unused;  // a worker does not outlast a stall
       grant_->Follow([this](const Claim& claim) { Hear(claim); },
                      [this] { return Valid(); }, Keeping::kUntilUnlocked, done_,
                      nullptr, unused);

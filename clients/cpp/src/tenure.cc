@@ -156,8 +156,8 @@ class Term::Course {
 
  private:
   // What an answer means for this term. Without one, what was told last is good
-  // until its time. A poll passes `grace`, which lets a run outlast a stall. A
-  // failed Generation does not, because the work may give up on it.
+  // until its time. A poll passes `grace`, which lets a run or a lock outlast a
+  // stall. A failed Generation does not, because the work may give up on it.
   void Hear(const Claim& claim, Grace* grace = nullptr) {
     const std::lock_guard lock(mutex_);
     HearStop();
@@ -179,8 +179,9 @@ class Term::Course {
 
   // REQUIRES: mutex_ is held.
   BootTime LeftWith(Grace* grace) const {
-    return of_run_ && grace != nullptr ? grace->Left(claim_.until_)
-                                       : claim_.Left();
+    const bool of_run_or_lock = keeping_ == Keeping::kUntilUnlocked;
+    return of_run_or_lock && grace != nullptr ? grace->Left(claim_.until_)
+                                              : claim_.Left();
   }
 
   void HearStop() {

@@ -128,4 +128,7 @@ class Fence {
   }
 }
 
-module.exports = { Fence };
+/** @param {NotHeld} error */
+const isRefusal = (error) => stateOf(error.cause) === STALE;
+
+module.exports = { Fence, isRefusal };

@@ -35,7 +35,6 @@ const LONGEST_WAIT_MS = 86_400_000; // for one request
 const POLL_MS = 1000;
 const BETWEEN_POLLS_MS = 50;
 const RECORDED_WITHIN_MS = 30_000;
-const LONGEST_ERROR = 1000; // bytes
 
 /** @type {Map<string, number>} waiting and open grants, by kind and address */
 const grants = new Map();
@@ -196,13 +195,12 @@ class Grant {
   }
 
   /**
-   * Keeps the grant alive and reports every answer, until it is unlocked or lost. This goes on
-   * after the term has ended, because the sidecar must wait while the work stops.
+   * Keeps the grant alive and reports every answer, until it is unlocked. This goes on after
+   * a loss, because the sidecar keeps other callers out while the work shows that it lives.
    * @param {(answer: Answer) => void} hear
    * @param {() => number} validMs how long the term is still valid; 0 once it has ended
-   * @param {boolean} callerUnlocks if false, a lost grant is closed here
    */
-  async follow(hear, validMs, callerUnlocks) {
+  async follow(hear, validMs) {
     const { signal } = this.#unlocking;
     // A waiting query for each lock would double their connections.
     const longestWaitMs = this.#kind === 'lock' ? 0 : POLL_MS;
@@ -212,9 +210,6 @@ class Grant {
       const answer = await this.#poll(Math.floor(Math.min(longestWaitMs, validMs() / 2)), validMs());
       if (signal.aborted) return;
       hear(answer);
-      const lost = answer.reason === 'lost';
-      if (!callerUnlocks && lost) this.close();
-      if (lost) return;
       await pause(askedMs + this.#gapMs(validMs()) - nowMs(), signal);
     }
   }
@@ -275,12 +270,11 @@ class Grant {
   /**
    * Unlocks an attempt of a scheduled job that has not succeeded.
    * @param {number} code
-   * @param {string} text
+   * @param {string} errorType
    */
-  async fail(code, text) {
+  async fail(code, errorType) {
     this.#unlocking.abort();
-    const bytes = Buffer.alloc(LONGEST_ERROR); // write() leaves out a character that does not fit
-    const error = encodeURIComponent(bytes.toString('utf8', 0, bytes.write(text)));
+    const error = encodeURIComponent(errorType);
     await this.#send(`POST /v1/unlock?grant=${this.#id}&code=${code}&error=${error}`, UNLOCK_WITHIN_MS);
     this.close();
   }

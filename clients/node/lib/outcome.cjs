@@ -3,6 +3,9 @@
 
 const { refuseGenerator } = require('./arguments.cjs');
 const builtins = require('./builtins.cjs');
+const { NotHeld } = require('./claim.cjs');
+const { isRefusal } = require('./fence.cjs');
+const { Busy } = require('./lock.cjs');
 
 /** @typedef {{status: 'succeeded' | 'failed' | 'interrupted', error?: unknown, text: string}} Outcome */
 
@@ -12,6 +15,28 @@ const CODES = { failed: 1, interrupted: 143 }; // 143: as for a command that SIG
 function textOf(error) {
   if (error instanceof Error) return `${error.name}: ${error.message}`;
   return typeof error === 'string' ? error : builtins.util.inspect(error);
+}
+
+/**
+ * All that the sidecar learns of an error, because its text may have secrets.
+ * @param {unknown} error
+ */
+const typeOf = (error) => (error instanceof Error ? error.constructor.name || 'Error' : typeof error);
+
+/**
+ * Whether a NotHeld has caused it. A busy key and the fence's refusal need not pass.
+ * @param {unknown} error
+ */
+function isFromLoss(error) {
+  const causes = new Set([error]);
+  for (const each of causes) {
+    if (each instanceof NotHeld) {
+      if (!(each instanceof Busy || isRefusal(each))) return true;
+    } else if (each instanceof Error) {
+      for (const cause of [each.cause, ...(each instanceof AggregateError ? each.errors : [])]) causes.add(cause);
+    }
+  }
+  return false;
 }
 
 /**
@@ -25,10 +50,10 @@ async function perform(run, work, isComplete) {
   try {
     refuseGenerator(await work(run));
   } catch (error) {
-    return { status: run.signal.aborted ? 'interrupted' : 'failed', error, text: textOf(error) };
+    return { status: run.signal.aborted || isFromLoss(error) ? 'interrupted' : 'failed', error, text: textOf(error) };
   }
   if (!run.signal.aborted || isComplete()) return { status: 'succeeded', text: '' };
   return { status: 'interrupted', text: `${run.signal.reason.message}; the work did not call complete()` };
 }
 
-module.exports = { CODES, perform };
+module.exports = { CODES, perform, typeOf };

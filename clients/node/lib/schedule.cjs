@@ -7,7 +7,7 @@ const { controlPath, retryPolicy } = require('./control.cjs');
 const { Grant, targetOf } = require('./grant.cjs');
 const { FIRST_LOG_MS, NEXT_LOG_MS, log } = require('./log.cjs');
 const { Run, isComplete } = require('./once.cjs');
-const { CODES, perform } = require('./outcome.cjs');
+const { CODES, perform, typeOf } = require('./outcome.cjs');
 const { nowMs, pause } = require('./time.cjs');
 
 /**
@@ -116,7 +116,7 @@ async function runAttempt(key, run, grant, work, lapse) {
   }
   if (status === 'failed') console.error('tenure: %s failed:', name, error);
   else log(`${name} did not complete: ${text}`);
-  await grant.fail(CODES[status], text);
+  await grant.fail(CODES[status], error === undefined ? '' : typeOf(error));
 }
 
 /**

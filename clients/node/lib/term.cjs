@@ -29,7 +29,8 @@ class Term {
   #source;
   #subject;
   #expectsEnd;
-  #isRun;
+  #isPatient; // a run or a lock outlasts a blocked loop
+  #tooLate;
   #answer;
   #fence;
   /** @type {Answer | undefined} the last response whose expiry was put off */
@@ -57,8 +58,9 @@ class Term {
     this.#fence = 'grant' in source && source.key
       ? new Fence(this, 'lock', [answer.document.group, source.key])
       : new Fence(this, 'lease', [answer.lease]);
-    this.#isRun = 'grant' in source && source.isRun;
-    if (this.#isRun) this.#checkRunExpiry();
+    this.#isPatient = 'grant' in source && Boolean(source.isRun || source.key);
+    this.#tooLate = 'grant' in source && source.isRun ? UNCONFIRMED : TOO_LATE;
+    if (this.#isPatient) this.#checkExpiryPatiently();
     else this.#checkExpiry();
     this.#forgetSignal = onAbort(signal, () => this.#end('this term was aborted'));
     if ('grant' in source) this.#followGrant(source);
@@ -139,7 +141,7 @@ class Term {
     } else if (answer.status) {
       this.#lose(answer.why, answer.reason === 'draining');
     }
-    if (expires && msLeft(this.#answer) === 0) this.#lose(this.#isRun ? UNCONFIRMED : TOO_LATE);
+    if (expires && msLeft(this.#answer) === 0) this.#lose(this.#tooLate);
   }
 
   /**
@@ -178,18 +180,17 @@ class Term {
     else this.#lose(TOO_LATE);
   }
 
-  // A run stays while its loop is blocked, however often. After each block, the sidecar gets
-  // a second of ticks to confirm it.
-  #checkRunExpiry(dueMs = nowMs(), ticks = 0) {
+  // After each block of the loop, however often, the sidecar gets a second of ticks to confirm it.
+  #checkExpiryPatiently(dueMs = nowMs(), ticks = 0) {
     const now = nowMs();
     const left = this.#answer.untilMs - now;
     const tickMs = ANSWER_WITHIN_MS / TICKS;
     const owed = now - dueMs > STALLED_MS ? TICKS : ticks - 1;
     let delayMs = owed > 0 ? tickMs : Math.min(tickMs, left);
     if (left > ANSWER_WITHIN_MS + tickMs) delayMs = left - ANSWER_WITHIN_MS;
-    const next = () => this.#checkRunExpiry(now + delayMs, delayMs > tickMs ? 0 : owed);
+    const next = () => this.#checkExpiryPatiently(now + delayMs, delayMs > tickMs ? 0 : owed);
     if (delayMs > 0) this.#expiry = setTimeout(next, delayMs);
-    else this.#lose(UNCONFIRMED);
+    else this.#lose(this.#tooLate);
   }
 
   /** @param {GrantSource} source */
@@ -198,12 +199,11 @@ class Term {
     grant.follow(
       (answer) => {
         // A blocked loop can make a response old or break a request, but causes no timeout.
-        this.#hear(answer, !this.#isRun || answer.why === NO_ANSWER);
+        this.#hear(answer, !this.#isPatient || answer.why === NO_ANSWER);
         observe?.(answer);
       },
       // Never 0 before the end: after a blocked loop, the next poll must not be put off.
       () => (this.signal.aborted ? 0 : Math.max(1, msLeft(this.#answer))),
-      callerUnlocks,
     );
   }
 

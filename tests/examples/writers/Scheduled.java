@@ -1,3 +1,4 @@
+import dev.tenure.NotHeld;
 import dev.tenure.ScheduleOptions;
 import dev.tenure.ScheduledJob;
 import dev.tenure.ScheduledRunHandle;
@@ -67,6 +68,13 @@ public class Scheduled {
         throw new AssertionError("crashed");
       }
       case "ok" -> {}
+      case "lock" -> {
+        try {
+          Tenure.lock("inner", Duration.ZERO).close();
+        } catch (NotHeld error) {
+          throw new IllegalStateException("cannot bill", error);
+        }
+      }
       default -> {
         run.ended().join();
         System.out.println("told");

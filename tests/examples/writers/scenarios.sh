@@ -1,6 +1,6 @@
 #!/bin/sh
 # Uses the client as applications do: scenarios.py lists the commands. `term` has only `call`,
-# and `lock` only `lock`.
+# and `lock` only `lock`. A run also obeys `hang`: it ignores SIGTERM, and fails at the next line.
 TENURE_SOCKET=$1
 # shellcheck source=clients/shell/tenure.sh
 . "$(dirname "$0")/../../../clients/shell/tenure.sh"
@@ -32,6 +32,7 @@ obey_once() {
   read -r command
   case $command in
     fail) return 3 ;;
+    hang) trap '' TERM && echo hung && read -r _ && return 3 ;;
     wait)
       trap 'exit 0' TERM
       while :; do sleep 0.1; done
@@ -52,7 +53,7 @@ stoppable() {
   run '' outlast "$1"
 }
 
-once() { tenure_once -s "$control" ${key:+-k "$key"} ${keep:+-K} -l "$lease" "$@"; }
+once() { tenure_once -s "$control" ${key:+-k "$key"} -l "$lease" "$@"; }
 
 # run SECONDS FUNCTION [ARGUMENT]
 run() {
@@ -110,7 +111,7 @@ elif [ "$2" = block ] || [ "$2" = release ]; then
     esac
   done
 elif [ "$2" = once ]; then
-  control=$1 key='' lease='' keep=yes
+  control=$1 key='' lease=''
   echo ready
   while read -r command id value; do
     case $command:$id in
@@ -119,7 +120,6 @@ elif [ "$2" = once ]; then
       stoppable:*) stoppable "$value" ;;
       set:key) key=$value ;;
       set:lease) lease=$value ;;
-      set:lapse) keep='' ;;
     esac
   done
 elif [ "$2" = term ]; then

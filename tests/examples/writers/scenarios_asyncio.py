@@ -72,7 +72,7 @@ async def block(lines):
 
 
 async def set_option(_, name, value):
-    options[name] = value == "yes" if name == "lapse" else value
+    options[name] = value == "yes" if name in ("lapse", "cancel") else value
 
 
 async def report_once(run_id, work, **more):

@@ -1,6 +1,6 @@
 // scheduled.py for Node.
 import { once } from 'node:events';
-import { SetupError, schedule } from '../../../clients/node/index.mjs';
+import { SetupError, lock, schedule } from '../../../clients/node/index.mjs';
 
 const [key, expression, actList, ...given] = process.argv.slice(2);
 const acts = actList.split(',');
@@ -21,6 +21,11 @@ async function work(run) {
   if (act === 'fail') throw new Error(process.env.ERROR ?? 'broken');
   if (act === 'crash') throw Object.assign(Object.create(null), { crashed: true });
   if (act === 'ok') return;
+  if (act === 'lock') {
+    return lock('inner', () => {}, { timeoutMs: 0 }).catch((error) => {
+      throw new Error('cannot bill', { cause: new AggregateError([error]) });
+    });
+  }
   if (!run.signal.aborted) await once(run.signal, 'abort');
   console.log('told');
   if (act === 'complete') run.complete();

@@ -11,6 +11,7 @@ wait      waits until it is told to stop, prints "told", and returns
 complete  as wait, but calls complete()
 write     as wait, but then asks for the generation, which fails
 hang      never returns
+lock      takes the lock "inner" without waiting, and fails with that error as its cause
 
 With $SECOND_KEY, another function is scheduled too, under that key.
 
@@ -51,7 +52,13 @@ def begin(run, generation):
 
 
 def work(run):
-    if (act := begin(run, run.generation())) != "ok":
+    if (act := begin(run, run.generation())) == "lock":
+        try:
+            with tenure.lock("inner", 0):
+                pass
+        except tenure.NotHeld as error:
+            raise RuntimeError("cannot bill") from error
+    elif act != "ok":
         run.ended.wait()
         print("told", flush=True)
         if act == "complete":

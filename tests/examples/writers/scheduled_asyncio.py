@@ -9,7 +9,13 @@ from tenure import aio
 
 
 async def work(run):
-    if (act := begin(run, await run.generation())) != "ok":
+    if (act := begin(run, await run.generation())) == "lock":
+        try:
+            async with aio.lock("inner", 0):
+                pass
+        except aio.NotHeld:
+            raise RuntimeError("cannot bill") from None
+    elif act != "ok":
         try:
             await asyncio.Event().wait()
         finally:

@@ -27,7 +27,7 @@ def requested(target: str, timeout: float, lapse: str) -> Iterator[dict]:
     """The response to a request for a grant, whose connection stays open."""
     while True:
         with http_socket.Connection(SOCKET, 0.5) as bound:
-            headers = {"Tenure-Lapse": lapse, "Tenure-Keep": "yes"}  # only a run by key keeps
+            headers = {"Tenure-Lapse": lapse}
             bound.send("POST", f"{target}&bind=true&wait={timeout}s", headers)
             reply = None
             while not reply:
@@ -39,6 +39,22 @@ def requested(target: str, timeout: float, lapse: str) -> Iterator[dict]:
             if timeout or "proofMs" not in fields:
                 yield fields
                 return
+
+
+@contextlib.contextmanager
+def queried(grant: str) -> Iterator[None]:
+    """Shows that this process lives, even if its work hangs or the grant is lost."""
+    left = threading.Event()
+
+    def query() -> None:
+        while not left.wait(1):
+            ask("GET", f"/v1/grant?grant={grant}", 5)
+
+    threading.Thread(target=query, daemon=True).start()
+    try:
+        yield
+    finally:
+        left.set()
 
 
 class Grant:
@@ -76,7 +92,8 @@ def run_job(call: Call) -> str:
             return reason if answered else f"error {fields}"
         grant = Grant(fields)
         try:
-            result = call.do(grant.generation, grant.stopping, (lambda: None) if run else None)
+            with queried(grant.id):
+                result = call.do(grant.generation, grant.stopping, (lambda: None) if run else None)
         except WorkFailed:
             grant.unlock(1)
             raise
@@ -121,15 +138,23 @@ def follow_shards(call: Call, worker: str, running: dict[int, threading.Thread])
             running[number].start()
 
 
+def leave(worker: str, threads: list[threading.Thread], bound: contextlib.ExitStack) -> None:
+    with bound, queried(worker):
+        ask("POST", f"/v1/unlock?grant={worker}")
+        for thread in threads:
+            thread.join()
+
+
 def run_shards(call: Call) -> str:
     running: dict[int, threading.Thread] = {}
     while not stop.is_set():
-        with (
-            contextlib.suppress(OSError),
-            requested(f"/v1/join?shards={SHARDS}", call.timeout, "yes") as fields,
-        ):
+        with contextlib.suppress(OSError), contextlib.ExitStack() as bound:
+            join = requested(f"/v1/join?shards={SHARDS}", call.timeout, "yes")
+            fields = bound.enter_context(join)
             if fields["status"] == 200:
                 follow_shards(call, fields["grant"], running)
+                arguments = fields["grant"], list(running.values()), bound.pop_all()
+                threading.Thread(target=leave, args=arguments, daemon=True).start()
         stop.wait(1)
     return "ok"
 

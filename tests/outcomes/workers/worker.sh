@@ -57,7 +57,7 @@ make_call() {
   answer=ok
   case $subject in
     run) tenure_once -t "$timeout" "$work" work || return ;;
-    keyed_run) tenure_once -k "$key" -K -t "$timeout" "$work" work || return ;;
+    keyed_run) tenure_once -k "$key" -t "$timeout" "$work" work || return ;;
     lease)
       tenure_held job "$timeout" || return
       work || { tenure_release; return 1; }

@@ -51,7 +51,7 @@ struct OnceOptions {
   // may set it.
   const std::atomic<bool>* stop = nullptr;
   // Lets another caller take the run if this process is frozen for a lease
-  // duration, or after an outage.
+  // duration.
   bool lapse = false;
 };
 

@@ -80,8 +80,8 @@ class Term {
   // The same, but frees the lease for a waiting pod at once.
   void Release();
   // States that the work of a run is done. The run is then recorded if the work
-  // returns true, even if it was told to stop. After a loss, only a run by key
-  // is recorded, and only if nobody else has had the key. False on any other
+  // returns true, even if it was told to stop. After a loss, it is recorded
+  // only if nobody else has had its key or lease. False on any other
   // term.
   bool Complete();
 

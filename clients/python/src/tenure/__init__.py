@@ -819,8 +819,8 @@ def once(
     True if it ran and was recorded, and False if it was done before.
 
     With `key` the run holds that lock of the group, in any pod; else it needs the pod's lease.
-    It keeps the key through an outage until `work` returns, so end `work` with complete().
-    With `lapse`, an outage or a freeze of a lease duration frees the run for another caller.
+    It stays taken through an outage until `work` returns, so end `work` with complete().
+    With `lapse`, a freeze of a lease duration frees the run for another caller.
 
     An exception from `work` is recorded as a failure and passed on. Raises NotHeld after a
     wait of `timeout` seconds, if `stop` ends the wait, if the term ends before `work` returns

@@ -82,7 +82,7 @@ async def _attempt(
     warning.cancel()
     outcome = judge_task(task, run._calls, why, run._is_complete)
     request.log_outcome(grant, outcome)
-    grant.error_text = outcome.text
+    grant.error = outcome.error
     try:
         await run._leave()
     except asyncio.CancelledError as error:

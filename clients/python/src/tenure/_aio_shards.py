@@ -5,7 +5,15 @@ import contextlib
 from collections.abc import Awaitable, Callable
 from typing import TypeVar
 
-from tenure import BETWEEN_TERMS, CHECK_STOP_EVERY, Claim, _check_work, _now, _raise_if_from_signal
+from tenure import (
+    BETWEEN_TERMS,
+    CHECK_STOP_EVERY,
+    REOPEN_AFTER,
+    Claim,
+    _check_work,
+    _now,
+    _raise_if_from_signal,
+)
 from tenure._aio_executor import ExecutorCalls
 from tenure._aio_fenced import fenced
 from tenure._aio_grant import acquire, send, turns_for, unlock
@@ -83,7 +91,7 @@ class _Worker:
         self._cancel = cancel
         self._running = running
         self._assignment = Assignment(grant, count, Shard)
-        self._has_ended = False
+        self._keeper: asyncio.Task[None] | None = None  # once it has ended
         self.tasks: set[asyncio.Task[None]] = set()
 
     async def run(self) -> None:
@@ -105,12 +113,19 @@ class _Worker:
             raise
         finally:
             self._assignment.lose("shards() has ended")
-            self._has_ended = True
+            self._keeper = asyncio.create_task(self._keep())
             self._close_if_idle()
+
+    async def _keep(self) -> None:
+        """Other pods stay out of lost shards for as long as their worker is queried."""
+        while True:
+            await asyncio.sleep(REOPEN_AFTER)
+            await query(self._grant)
 
     def _close_if_idle(self) -> None:
         """A disconnect tells the sidecar that all work has stopped."""
-        if self._has_ended and not self.tasks:
+        if self._keeper and not self.tasks:
+            self._keeper.cancel()
             self._grant.close()
 
     async def _follow(self) -> None:
@@ -146,7 +161,8 @@ class _Worker:
         finally:
             shard._lose("the shard was unlocked")
             async with turns_for(self._grant._address, "unlocks"):
-                if not self._assignment.is_lost:  # else closing the worker's grant unlocks all
+                # Else the worker's grant is about to be closed, which unlocks all.
+                if not self._assignment.is_lost or self._running.has_any_of(self._grant):
                     await send(self._grant, *unlock_message(shard._source._query))
 
     async def _perform(self, shard: Shard) -> int:

@@ -141,6 +141,7 @@ class _GrantedTerm(Term):
 
     def __init__(self, grant: Grant, interruption: _Interruption | None) -> None:
         self._grant = grant
+        self._refusals: set[int] = set()  # the statuses of its queries since its end
         super().__init__(grant, grant.claim, interruption)
 
     def _stop_following(self) -> None:
@@ -167,11 +168,38 @@ class _GrantedTerm(Term):
                 claim = await query(self._grant)
             self._hear_poll(claim)
             await asyncio.sleep(began + MIN_POLL_INTERVAL - _now())
-        while not self._grant.is_over(await self._query_in_turn()):
+        # Even a lost grant keeps other callers out, while queries show that its block lives.
+        while not self._grant.is_disconnected():
+            self._refusals.add((await self._query_in_turn())._status)
             await asyncio.sleep(self._grant.pause_after_end)
 
 
-class Run(_GrantedTerm):
+class _PatientTerm(_GrantedTerm):
+    """The term of a run or a lock. It outlasts a blocked loop, as its grant does."""
+
+    def _hear_poll(self, claim: Claim) -> None:
+        """A blocked loop can make a response old or break a request, but causes no timeout."""
+        self._hear(claim, expires=claim._why == tenure._NO_ANSWER)
+
+    def _expire_in(self, seconds: float, grace: bool = True) -> asyncio.TimerHandle:
+        return self._tick_in(max(0.0, seconds - tenure.ANSWER_WITHIN), 0)
+
+    def _tick_in(self, seconds: float, owed: int) -> asyncio.TimerHandle:
+        return asyncio.get_running_loop().call_later(seconds, self._tick, _now() + seconds, owed)
+
+    def _tick(self, due: float, owed: int) -> None:
+        """After each block, however often, the sidecar gets a second of ticks to confirm it."""
+        left, tick = self._claim.seconds_left(), tenure.ANSWER_WITHIN / TICKS
+        owed = TICKS if _now() > due + tenure.STALLED else owed - 1
+        if left > tenure.ANSWER_WITHIN + tick:
+            self._expiry = self._expire_in(left)
+        elif left or owed > 0:
+            self._expiry = self._tick_in(tick if owed > 0 else min(tick, left), owed)
+        else:
+            self._end(tenure._TOO_LATE)
+
+
+class Run(_PatientTerm):
     """The term of a run."""
 
     def __init__(self, grant: Grant, request: Request, interruption: _Interruption | None) -> None:
@@ -184,8 +212,8 @@ class Run(_GrantedTerm):
 
     def complete(self) -> None:
         """Declares that the work is done, so that it is recorded even though it was told to stop
-        or is cancelled. An exception still fails the run. After a loss, only a run by key is
-        recorded, and only if nobody else has had the key."""
+        or is cancelled. An exception still fails the run. After a loss, it is recorded only if
+        nobody else has had its key or lease."""
         self._is_complete = True
 
     def _subject(self) -> str:
@@ -200,7 +228,9 @@ class Run(_GrantedTerm):
         return await self._calls.wait(self._name, self._has_lapsed)
 
     def _has_lapsed(self) -> bool:
-        return self._may_lapse and self._follower.done() and not self._follower.cancelled()
+        """As after the maximum runtime. A run that an outage has ended is still kept."""
+        is_lost = 409 in self._refusals and 503 not in self._refusals
+        return self._may_lapse and (is_lost or self._grant.is_disconnected())
 
     async def _leave(self) -> None:
         cancellation = await self._wait_for_calls()
@@ -211,30 +241,8 @@ class Run(_GrantedTerm):
     def _end(self, why: str) -> None:
         super()._end(tenure._UNCONFIRMED if why == tenure._TOO_LATE else why)
 
-    def _hear_poll(self, claim: Claim) -> None:
-        """A blocked loop can make a response old or break a request, but causes no timeout."""
-        self._hear(claim, expires=claim._why == tenure._NO_ANSWER)
 
-    def _expire_in(self, seconds: float, grace: bool = True) -> asyncio.TimerHandle:
-        return self._tick_in(max(0.0, seconds - tenure.ANSWER_WITHIN), 0)
-
-    def _tick_in(self, seconds: float, owed: int) -> asyncio.TimerHandle:
-        return asyncio.get_running_loop().call_later(seconds, self._tick, _now() + seconds, owed)
-
-    def _tick(self, due: float, owed: int) -> None:
-        """A run stays while its loop is blocked, however often. After each block, the sidecar
-        gets a second of ticks to confirm it."""
-        left, tick = self._claim.seconds_left(), tenure.ANSWER_WITHIN / TICKS
-        owed = TICKS if _now() > due + tenure.STALLED else owed - 1
-        if left > tenure.ANSWER_WITHIN + tick:
-            self._expiry = self._expire_in(left)
-        elif left or owed > 0:
-            self._expiry = self._tick_in(tick if owed > 0 else min(tick, left), owed)
-        else:
-            self._end(tenure._TOO_LATE)
-
-
-class Lock(_GrantedTerm):
+class Lock(_PatientTerm):
     """A lock that this caller holds. It is a term of its own, without a lease."""
 
     def __init__(self, grant: Grant, key: str, interruption: _Interruption | None) -> None:

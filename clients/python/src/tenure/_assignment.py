@@ -95,6 +95,7 @@ class BaseShard:
         self._fence_name: tuple[str | int, ...] = grant.group, number, count
         self._has_begun = False  # in the database of fenced()
         self._listed = listed
+        self._worker = grant
         self._source = _ShardSource(grant._address, listed.grant)
         self._why = ""  # once it is lost
         self._active = False  # until its work has returned and its unlock was sent
@@ -157,6 +158,9 @@ class Running:
 
     def leave(self, shard: BaseShard) -> None:
         del self._shards[shard.number]
+
+    def has_any_of(self, worker: Grant) -> bool:
+        return any(shard._worker is worker for shard in self._shards.copy().values())
 
     def log_overdue(self) -> None:
         for shard in self._shards.copy().values():

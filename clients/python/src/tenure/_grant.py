@@ -198,10 +198,6 @@ class Grant(_Source):
             return self._broken_reports < MOST_BROKEN_REPORTS
         return bool(response.field("recording"))
 
-    def is_over(self, claim: Claim) -> bool:
-        """Whether queries can no longer keep it alive."""
-        return claim._status not in (0, 200, 503) or self.is_disconnected()
-
     def is_disconnected(self) -> bool:
         try:
             return not self.connection.recv(1, socket.MSG_PEEK | socket.MSG_DONTWAIT)

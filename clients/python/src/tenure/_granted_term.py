@@ -167,25 +167,24 @@ class GrantedTerm(Term):
         with turns_for(grant._address, "locks").take(self._claim.seconds_left()) as admitted:
             return grant._ask(limit=self._claim._until) if admitted else Claim()
 
-    def _renew(self) -> Claim:
+    def _renew(self) -> None:
         claim = self._poll()
         if not claim._status and not claim.seconds_left():
             self._hear(Claim())  # notices `stop` and the expiry
             if not self.ended.is_set():
                 claim = self._grant._ask(limit=self._claim._until)
         self._hear(claim)
-        return claim
 
     def _follow(self) -> None:
-        grant, claim = self._grant, Claim()
+        grant = self._grant
         while not self.ended.is_set():
             asked = _now()
-            claim = self._renew()
+            self._renew()
             time.sleep(max(0.0, asked + MIN_POLL_INTERVAL - _now()))
-        # A grant must not lapse while the block is still stopping its work.
-        while self._why != _LEFT and not grant.is_over(claim):
+        # Even a lost grant keeps other callers out, while queries show that its block lives.
+        while self._why != _LEFT and not grant.is_disconnected():
             with turns_for(grant._address, "locks").take():
-                claim = grant._ask()
+                grant._ask()
             time.sleep(grant.pause_after_end)
 
     def _follow_creator(self, is_parent: bool) -> None:

@@ -26,11 +26,11 @@ from . import (
     _raise_if_from_signal,
     _Reminder,
 )
+from ._fence import STALE, sqlstate
 from ._grant import FAILED, Response, _is_switched_on, unlock_message
-from ._grant_kinds import LockGrant, _check_key, _ControlRequest, check_recorded
+from ._grant_kinds import Busy, LockGrant, _check_key, _ControlRequest, check_recorded
 
 INTERRUPTED = 143  # the code of a command that SIGTERM has ended
-LONGEST_ERROR = 1000  # bytes
 ASK_AGAIN_AFTER = 1.0  # seconds
 
 Duration = str | float | datetime.timedelta
@@ -45,7 +45,7 @@ class Outcome:
 
     status: Status
     error: BaseException | None = None  # what the work raised
-    text: str = ""  # as reported to the sidecar
+    text: str = ""  # for the log; the sidecar gets only the type of `error`
 
     @property
     def code(self) -> int:
@@ -73,6 +73,23 @@ def ends_program(error: BaseException | None) -> bool:
     return isinstance(error, KeyboardInterrupt | GeneratorExit)
 
 
+def _is_from_loss(error: BaseException) -> bool:
+    """Whether a NotHeld has caused it. A busy key and the fence's refusal need not pass."""
+    pending: list[BaseException | None] = [error]
+    seen = set()
+    while pending:
+        if (each := pending.pop()) is None or id(each) in seen:
+            continue
+        seen.add(id(each))
+        if not isinstance(each, NotHeld):
+            pending += each.__cause__, each.__context__
+            if isinstance(members := getattr(each, "exceptions", None), tuple):  # a group
+                pending += (one for one in members if isinstance(one, BaseException))
+        elif not isinstance(each, Busy) and sqlstate(each.__cause__) != STALE:
+            return True
+    return False
+
+
 def judge(error: BaseException | None, why: str, is_complete: bool) -> Outcome:
     """`why` is the reason for which the work was told to stop, or ""."""
     if isinstance(error, SystemExit) and not _is_failure(error) and not ends_program(error):
@@ -82,7 +99,8 @@ def judge(error: BaseException | None, why: str, is_complete: bool) -> Outcome:
     if error is None:
         return Outcome("interrupted", None, f"{why}; the work did not call complete()")
     text = "".join(traceback.format_exception_only(error)).strip()
-    return Outcome("interrupted" if why or ends_program(error) else "failed", error, text)
+    is_interrupted = why or ends_program(error) or _is_from_loss(error)
+    return Outcome("interrupted" if is_interrupted else "failed", error, text)
 
 
 def _parse_time(text: Any) -> datetime.datetime:
@@ -97,7 +115,7 @@ class JobGrant(LockGrant):
     scheduled_time: datetime.datetime
     last_success: datetime.datetime | None
     attempt: int
-    error_text = ""  # for the unlock
+    error: BaseException | None = None  # of the work; its text may have secrets
 
     def accept(self, response: Response, asked: float) -> bool:
         try:
@@ -121,8 +139,8 @@ class JobGrant(LockGrant):
     def unlock_message(self, code: int | None) -> tuple[bytes, float]:
         if not code:
             return super().unlock_message(code)
-        text = self.error_text.encode(errors="replace")[:LONGEST_ERROR].decode(errors="ignore")
-        target = f"/v1/unlock{self._query}&code={code}&error={urllib.parse.quote(text, safe='')}"
+        kind = "" if self.error is None else type(self.error).__name__
+        target = f"/v1/unlock{self._query}&code={code}&error={urllib.parse.quote(kind, safe='')}"
         return _message("POST", target), _now() + 2 * ANSWER_WITHIN
 
 

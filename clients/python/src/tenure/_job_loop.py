@@ -48,7 +48,7 @@ def _attempt(
         raise error or NotHeld("the work returned in a forked child: end the child with os._exit()")
     returned.set()
     outcome = judge(error, run._why_unfinished(), run._is_complete)
-    grant.error_text = outcome.text
+    grant.error = outcome.error
     response = run._unlock(outcome.code)
     request.log_outcome(grant, outcome)
     if outcome.status == "succeeded":

@@ -6,10 +6,11 @@ from collections.abc import Iterator
 
 from . import _STOPPED, NotHeld, Term, _Block, _check_stop, _continued
 from ._grant_kinds import LockGrant, LockRequest, check_lock
-from ._granted_term import GrantedTerm, acquire, send
+from ._granted_term import acquire, send
+from ._patient_term import PatientTerm
 
 
-class Lock(GrantedTerm):
+class Lock(PatientTerm):
     """A lock that this caller holds. It is a term of its own, without a lease."""
 
     _grant: LockGrant

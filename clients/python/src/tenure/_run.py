@@ -4,24 +4,11 @@ import mmap
 import threading
 from collections.abc import Callable
 
-from . import (
-    _LEFT,
-    _STOPPED,
-    _TOO_LATE,
-    _UNCONFIRMED,
-    ANSWER_WITHIN,
-    STALLED,
-    Claim,
-    _check_ran,
-    _is_failure,
-    _now,
-)
-from ._grant import FAILED, MIN_POLL_INTERVAL, Grant, Request
+from . import _LEFT, _STOPPED, _TOO_LATE, _UNCONFIRMED, _check_ran, _is_failure
+from ._grant import FAILED, Grant, Request
 from ._grant_kinds import check_recorded, log_skipped, unfinished
-from ._granted_term import GrantedTerm, acquire, send
-from ._turns import turns_for
-
-MOST_TIMEOUTS = 3  # in a row, so that constant stalls do not hide a silent sidecar
+from ._granted_term import acquire
+from ._patient_term import PatientTerm
 
 
 class _Ended(threading.Event):
@@ -46,7 +33,7 @@ class _Ended(threading.Event):
         return is_set
 
 
-class Run(GrantedTerm):
+class Run(PatientTerm):
     """The term of a run."""
 
     _event_type = _Ended
@@ -57,15 +44,12 @@ class Run(GrantedTerm):
         self.key = request.run_key  # None under a lease
         self._name = request.subject
         self._is_complete = False
-        self._due = _now()  # when the follower's wait ends; waking late is a stall
-        self._grace_until = 0.0
-        self._timeouts = 0
         super().__init__(grant, stop)
 
     def complete(self) -> None:
         """Declares that the work is done, so that its return is recorded even though it was told
-        to stop, and so is sys.exit(0). Any other exception still fails the run. After a loss, only
-        a run by key is recorded, and only if nobody else has had the key."""
+        to stop, and so is sys.exit(0). Any other exception still fails the run. After a loss, it is
+        recorded only if nobody else has had its key or lease."""
         self._is_complete = True
 
     def _subject(self) -> str:
@@ -90,34 +74,6 @@ class Run(GrantedTerm):
         if not self._why and self.ended.seen_in_child[0]:
             return "the term ended in a forked child, which could not confirm the run"
         return self._why
-
-    def _wake(self) -> float:
-        """Returns the time. After a stall, the sidecar gets a second to confirm the run."""
-        now = _now()
-        if now > self._due + STALLED and self._timeouts < MOST_TIMEOUTS:
-            self._grace_until = now + ANSWER_WITHIN
-        return now
-
-    def _renew(self) -> Claim:
-        grant, asked, until = self._grant, self._wake(), self._claim._until
-        if (end := self._grace_until) > max(asked, until):
-            wait, claim = 0.0, Claim()
-            with turns_for(grant._address, "locks").take(end - asked) as admitted:
-                if admitted:
-                    response = send(grant, grant._message(grant._path), None, self._stop)
-                    self._timeouts += isinstance(response.error, TimeoutError)
-                    claim = grant.claim_of(response, asked)
-        else:
-            send_by = asked + grant.pause(self._claim.seconds_left()) + STALLED
-            wait, claim = grant.poll_wait(self._claim), self._poll()
-            end = asked if grant.asked_at > send_by else until  # a late query is a stall too
-        if claim._generation:
-            self._timeouts = 0
-        self._due = asked + wait if claim._generation else end
-        now = self._wake()
-        self._due = now + MIN_POLL_INTERVAL
-        self._hear(claim, expires=now >= max(until, claim._until, self._grace_until))
-        return claim
 
 
 def run(request: Request, work: Callable[[Run], object], stop: threading.Event | None) -> bool:

@@ -9,6 +9,7 @@ from typing import TypeVar
 from . import (
     BETWEEN_TERMS,
     CHECK_STOP_EVERY,
+    REOPEN_AFTER,
     Claim,
     NotHeld,
     _check_ran,
@@ -95,8 +96,14 @@ class _Worker:
                 self._close()
 
     def _close(self) -> None:
+        """Other pods stay out of lost shards for as long as their worker is queried."""
+        ask_at = _now() + REOPEN_AFTER
         for thread in self._threads:
-            thread.join()
+            while thread.is_alive():
+                thread.join(ask_at - _now())
+                if _now() >= ask_at:
+                    self._grant._ask()
+                    ask_at = _now() + REOPEN_AFTER
         self._grant.close()
 
     def _follow(self, stop: threading.Event | None) -> None:
@@ -133,7 +140,8 @@ class _Worker:
                 self._wait_for_earlier_work(shard)
         shard._lose("the shard was unlocked")
         with turns_for(self._grant._address, "unlocks").take():
-            if not self._assignment.is_lost:  # else closing the worker's grant unlocks all
+            # Else the worker's grant is about to be closed, which unlocks all.
+            if not self._assignment.is_lost or self._running.has_any_of(self._grant):
                 send(self._grant, *unlock_message(shard._source._query))
         shard._active = False
 

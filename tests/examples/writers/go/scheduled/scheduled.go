@@ -52,6 +52,12 @@ func work(run tenure.ScheduledRun) error {
 			return errors.New(text)
 		}
 		return errors.New("broken")
+	case "lock":
+		lock, err := tenure.TryLock(run.Context(), "inner")
+		if err != nil {
+			return fmt.Errorf("cannot bill: %w", err)
+		}
+		return lock.Close()
 	case "crash":
 		panic("crashed")
 	}

@@ -84,10 +84,10 @@ final class Attempt implements ScheduledRunHandle {
     String name = name();
     if (outcome.status() == Outcome.Status.FAILED) {
       Log.warn(name + " failed", outcome.error());
-      grant.recordFailure(FAILED, outcome.text());
+      grant.recordFailure(FAILED, outcome.error());
     } else if (outcome.status() == Outcome.Status.INTERRUPTED) {
       Log.warn(name + " did not complete: " + outcome.text());
-      grant.recordFailure(INTERRUPTED, outcome.text());
+      grant.recordFailure(INTERRUPTED, outcome.error());
     } else {
       try {
         grant.recordSuccess();

@@ -163,7 +163,9 @@ final class FencedTransaction {
     if (stale != null) {
       String why = "the fence refused the transaction: " + stale.getMessage();
       Log.warn(why); // eachTerm ignores NotHeld, and the sidecar may see no loss
-      throw new NotHeld(why, failure);
+      NotHeld refusal = new NotHeld(why, failure);
+      refusal.isRefusalOfFence = true;
+      throw refusal;
     }
   }
 

@@ -1,6 +1,6 @@
 package dev.tenure;
 
-/** Gives the sidecar a second to confirm a run after this process has stalled. */
+/** Gives the sidecar a second to confirm a run or a lock after this process has stalled. */
 final class Grace {
   static final String UNCONFIRMED = Claim.TOO_LATE + ": the sidecar did not confirm the run";
 
@@ -21,7 +21,7 @@ final class Grace {
     used = 0;
   }
 
-  /** How long the run's term lasts without a newer response than {@code last}. */
+  /** How long the term lasts without a newer response than {@code last}. */
   synchronized long msLeft(Claim last) {
     long now = Sidecar.msSinceBoot();
     long end = Math.max(last.untilMs, untilMs);

@@ -1,9 +1,5 @@
 package dev.tenure;
 
-import java.nio.ByteBuffer;
-import java.nio.CharBuffer;
-import java.nio.charset.CodingErrorAction;
-import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
@@ -42,10 +38,9 @@ final class Grant {
   private static final long RECORDED_WITHIN_MS = 30_000;
   private static final long UNLOCK_WITHIN_MS = 1000; // a group's wait for a record's deletion
   private static final long POLL_MS_PER_LOCK = 10; // many locks send about 100 queries a second
-  private static final int LONGEST_ERROR = 1000; // bytes
 
   /** A term that has ended, is not draining and is not closed. */
-  private static final long ABANDONED_AFTER_MS = 60_000;
+  private static final long ABANDONED_AFTER_MS = 600_000;
 
   final String description;
   final Sidecar sidecar;
@@ -105,11 +100,11 @@ final class Grant {
   }
 
   /**
-   * Starts a thread that keeps the grant alive and reports every answer, until it is unlocked or
-   * lost. This goes on after the term has ended: the sidecar must wait while the work stops.
+   * Starts a thread that keeps the grant alive and reports every answer, until it is unlocked. This
+   * goes on after a loss: the sidecar keeps other callers out while the work shows that it lives.
    *
    * @param validMs how long the term is still valid; 0 once it has ended.
-   * @param mayBeAbandoned nobody may ever close it, so it is closed here if lost or long unused.
+   * @param mayBeAbandoned nobody may ever close it, so it is closed here long after its end.
    */
   void follow(Consumer<Claim> hear, LongSupplier validMs, boolean mayBeAbandoned) {
     follower = SharedQuery.daemon(() -> keepAlive(hear, validMs, mayBeAbandoned));
@@ -131,12 +126,8 @@ final class Grant {
         needed = Sidecar.msSinceBoot();
       }
       hear.accept(claim);
-      boolean lost = claim.reason.equals("lost");
-      if (mayBeAbandoned && (lost || Sidecar.msSinceBoot() - needed > ABANDONED_AFTER_MS)) {
+      if (mayBeAbandoned && Sidecar.msSinceBoot() - needed > ABANDONED_AFTER_MS) {
         close();
-      }
-      if (lost) {
-        return;
       }
       awaitPoll(asked + gapMs(validMs.getAsLong()) - Sidecar.msSinceBoot());
     }
@@ -193,15 +184,14 @@ final class Grant {
     unlock(1, 0);
   }
 
-  /** Unlocks an attempt of a scheduled job that has not succeeded. */
-  void recordFailure(int code, String text) {
+  /**
+   * Unlocks an attempt of a scheduled job that has not succeeded.
+   *
+   * @param failure may be null. Only its type is sent, because its text may have secrets.
+   */
+  void recordFailure(int code, Throwable failure) {
     unfollow();
-    ByteBuffer bytes = ByteBuffer.allocate(LONGEST_ERROR); // it gets whole characters only
-    StandardCharsets.UTF_8
-        .newEncoder()
-        .onMalformedInput(CodingErrorAction.REPLACE)
-        .encode(CharBuffer.wrap(text), bytes, true);
-    String error = GrantRequest.encoded(StandardCharsets.UTF_8.decode(bytes.flip()).toString());
+    String error = failure == null ? "" : GrantRequest.encoded(failure.getClass().getName());
     tell("POST /v1/unlock?grant=" + id + "&code=" + code + "&error=" + error, UNLOCK_WITHIN_MS);
     close();
   }

@@ -5,6 +5,7 @@ public class NotHeld extends Exception {
   private static final long serialVersionUID = 1;
 
   private final String reason;
+  boolean isRefusalOfFence;
 
   /** A loss without a keyword. */
   public NotHeld(String why) {

@@ -41,10 +41,7 @@ public final class RunOptions {
     return timeout == null ? fallback : timeout;
   }
 
-  /**
-   * Whether another caller may take over when this process is frozen for a lease duration, or after
-   * an outage.
-   */
+  /** Whether another caller may take over when this process is frozen for a lease duration. */
   public RunOptions lapse(boolean lapse) {
     return new RunOptions(key, timeout, lapse);
   }

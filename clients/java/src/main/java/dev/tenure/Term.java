@@ -41,7 +41,7 @@ public final class Term implements AutoCloseable, TermHandle, RunHandle {
   private final FencedResource resource;
   private final String description;
   private final Use use;
-  private final Grace grace; // null unless it is a run
+  private final Grace grace; // null unless it is a run or a lock
   private Claim claim;
   private boolean endHeard;
   private volatile boolean completed;
@@ -85,7 +85,7 @@ public final class Term implements AutoCloseable, TermHandle, RunHandle {
     boolean callerUnlocks = use != Use.HELD && use != Use.LOOP;
     this.description = grant.description;
     this.use = use;
-    this.grace = use == Use.RUN ? grant.grace : null;
+    this.grace = use == Use.RUN || use == Use.LOCK ? grant.grace : null;
     this.query = grant::query;
     this.leave = callerUnlocks ? () -> {} : grant::leave;
     this.release = callerUnlocks ? () -> {} : grant::close;
@@ -154,8 +154,8 @@ public final class Term implements AutoCloseable, TermHandle, RunHandle {
 
   /**
    * Declares that the work of this run is finished, so that it is recorded when the work returns,
-   * even after an interrupt or the end of the term. After a loss, only a run by key is recorded,
-   * and only if nobody else has had the key.
+   * even after an interrupt or the end of the term. After a loss, it is recorded only if nobody
+   * else has had its key or lease.
    *
    * @throws IllegalStateException if this is not the term of a run.
    */
@@ -226,7 +226,7 @@ public final class Term implements AutoCloseable, TermHandle, RunHandle {
     hear(heard, callbacks, false);
   }
 
-  /** A poll lets a run outlast a stall. A failed query does not: the work may give up on it. */
+  /** Only a poll gets the grace after a stall: the work may give up on a failed query. */
   private void hear(Claim heard, Executor callbacks, boolean polled) {
     if (grace != null && heard.generation != 0) {
       grace.answered();
@@ -245,7 +245,7 @@ public final class Term implements AutoCloseable, TermHandle, RunHandle {
         why = heard.why;
       }
       if (why == null && (polled ? msLeft() : claim.msLeft()) == 0) {
-        why = grace == null ? Claim.TOO_LATE : Grace.UNCONFIRMED;
+        why = use == Use.RUN ? Grace.UNCONFIRMED : Claim.TOO_LATE;
       }
       first = why != null && !endHeard;
       endHeard |= first;

@@ -49,8 +49,8 @@ public final class TenureLockProvider implements ExtensibleLockProvider {
   }
 
   /**
-   * A provider whose locks stay busy for only one lease duration after a freeze, an outage or the
-   * death of a pod. Tasks can then overlap within lockAtMostFor, so they should use a fence.
+   * A provider whose locks stay busy for only one lease duration after a freeze or the death of a
+   * pod. Tasks can then overlap within lockAtMostFor, so they should use a fence.
    * TENURE_FAST_FAILOVER=true selects this for every provider.
    */
   public TenureLockProvider fastFailover() {
@@ -90,18 +90,17 @@ public final class TenureLockProvider implements ExtensibleLockProvider {
 
   private SimpleLock take(String name, Limits limits) throws NotHeld, InterruptedException {
     Limits stored = limits.storable(name, warnings);
-    if (!fastFailover) {
-      try {
-        HeldLock lock = control.lock(name, Duration.ZERO, stored.atLeast(), stored.atMost());
-        return new TaskLock(lock, holdWhileRunning, true, warnings).begin(limits, stored);
-      } catch (SetupException error) {
-        if (!error.isSidecarTooOld()) {
-          throw error;
-        }
-        warnings.once(
-            "tasks can overlap within lockAtMostFor after a freeze or an outage",
-            error.getMessage());
+    // Any holdAtMost makes the lock of a frozen process lapse after one lease duration.
+    Duration atMost = fastFailover ? Duration.ofMillis(1) : stored.atMost();
+    try {
+      HeldLock lock = control.lock(name, Duration.ZERO, stored.atLeast(), atMost);
+      return new TaskLock(lock, holdWhileRunning, !fastFailover, warnings).begin(limits, stored);
+    } catch (SetupException error) {
+      if (!error.isSidecarTooOld()) {
+        throw error;
       }
+      warnings.once(
+          "tasks can overlap within lockAtMostFor after a freeze or an outage", error.getMessage());
     }
     HeldLock lock = control.lock(name, Duration.ZERO, stored.atLeast());
     return new TaskLock(lock, holdWhileRunning, false, warnings).begin(limits, stored);
