@@ -181,7 +181,7 @@ paths:
         in: query
         description: After a term, a waiting pod gets the lease at once instead of after some seconds.
         schema: {type: boolean}
-      - {name: error, in: query, description: The error text of a scheduled job., schema: {type: string}}
+      - {name: error, in: query, description: The type of a scheduled job's error., schema: {type: string}}
       - {name: withdraw, in: query, description: The work of a scheduled job never began., schema: {type: boolean}}
       responses:
         '200':

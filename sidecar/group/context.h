@@ -94,6 +94,8 @@ struct Context {
   Time now{0};
   bool draining = false;
   std::uint64_t highest_version = 0;  // shown since the last rollback
+  // How many waits have ended with neither a grant nor a known holder.
+  std::uint64_t undecided_waits = 0;
 
  private:
   friend class Ownership;

@@ -275,6 +275,20 @@ Reading ReadRunHeaders(const ParameterSource& source, Call* call) {
   return {};
 }
 
+// An error's text may have secrets, so only the type before it is kept.
+Reading ReadErrorOfWork(const ParameterSource& source, Call* call) {
+  Reading read = OfGrant<ReadErrorText>(source, call);
+  if (HeaderIs(source, "tenure-error", "text")) return read;
+  std::string& error = call->grant.error;
+  error = error.substr(0, error.find(':'));
+  const auto is_of_name = [](char one) {
+    return IsDigit(one) || IsLowerCase(LowerCase(one)) ||
+           std::string_view("_.$*").contains(one);
+  };
+  if (!std::ranges::all_of(error, is_of_name)) error.clear();
+  return read;
+}
+
 Reading ReadWaitHeader(const ParameterSource& source, Call* call) {
   call->repeats = HeaderIs(source, "tenure-wait", "repeated");
   return {};
@@ -323,7 +337,7 @@ const Parameter Parameters::kJobOptions{
     "schedule, timeZone, startDeadline, retries, resumes, retryPause, "
     "maxRuntime, overdueAfter",
     OfGrant<ReadJobOptions>};
-const Parameter Parameters::kErrorText{"error", OfGrant<ReadErrorText>};
+const Parameter Parameters::kErrorText{"error", ReadErrorOfWork};
 const Parameter Parameters::kWithdraw{"withdraw", OfGrant<ReadWithdraw>};
 
 const Parameter Parameters::kApplicationHeaders{"", ReadApplicationHeaders};

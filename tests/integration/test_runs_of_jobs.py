@@ -247,9 +247,9 @@ def test_a_member_follows_the_commands(dev, group):  # noqa: F811
     assert caller.read() == (200, None) and caller.body["scheduledTime"] == PAST
     job = shown(dev)
     assert (job["state"], job["current"]["pod"]) == ("running", "pod-a")
-    unlock = f"/v1/unlock?grant={caller.body['grant']}&code=3&error=no%20rows"
+    unlock = f"/v1/unlock?grant={caller.body['grant']}&code=3&error=NoRows:%20for%20anna"
     assert http_socket.ask(pod.control_socket, "POST", unlock).status == 200
-    assert re.search(r"\(manual\) +1 +failed with 3 +pod-a .* no rows", runs(dev).stdout)
+    assert re.search(r"\(manual\) +1 +failed with 3 +pod-a .* NoRows\n", runs(dev).stdout)
     counted = 'tenure_job_attempts_failed_total{group="shop"} 1'
     eventually(lambda: counted in pod.probe("/metrics").text)
 

@@ -84,6 +84,7 @@ void GrantLink::EndAttempt(const std::string& grant, const AttemptEnd& end,
   if (!end.error.empty()) {
     unlock.target +=
         "&error=" + PercentEncoded(OneLine(end.error, kLongestError));
+    unlock.field = "Tenure-Error: text";
   }
   if (end.withdrawn) unlock.target += "&withdraw=1";
   Send(unlock, kRecordWithin + kResponseLimit, now);

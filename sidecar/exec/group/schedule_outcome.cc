@@ -41,6 +41,10 @@ AttemptEnd EndOfCommand(const Guard& guard, int stop_signal,
     return {*code, name + " was ended by signal " +
                        std::to_string(*code - kExitSignal)};
   }
+  // An inner `tenure exec` can see an outage just before this one does.
+  if (*code == kExitLost) {
+    return {kExitSignal + SIGTERM, name + " has lost a lock or lease"};
+  }
   if (*code != 0) {
     return {*code, name + " exited with " + std::to_string(*code)};
   }

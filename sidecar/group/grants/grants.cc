@@ -1,6 +1,7 @@
 #include "sidecar/group/grants/grants.h"
 
 #include "sidecar/base/check.h"
+#include "sidecar/group/grants/blocker.h"
 
 namespace tenure::group {
 
@@ -86,6 +87,9 @@ void Grants::Unlock(const Call& call) {
 void Grants::Release(Grant* grant, UnlockReply unlock) {
   const Task task{Topic::kGrant, grant->id()};
   const bool had_record = grant->has_record();
+  if (grant->state() == Grant::State::kWaiting && !BlockerOf(*grant, *this)) {
+    ++context_->undecided_waits;
+  }
   grant->End();
   if (unlock.outcome != Reply::Outcome::kOk) {
     if (verdicts_.size() == kMaxVerdicts) verdicts_.pop_front();

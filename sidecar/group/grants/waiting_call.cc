@@ -97,6 +97,7 @@ std::optional<Reply> WaitingCall::Judge(Grant* grant, const Grants* grants) {
     return Refusal(Reply::Outcome::kForbidden, error->message);
   }
   if (now >= uncertain_at_) {
+    ++context.undecided_waits;
     return Refusal(Reply::Outcome::kUncertain, why(),
                    blocker.value_or(Blocker{}));
   }

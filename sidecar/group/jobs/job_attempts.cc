@@ -39,8 +39,8 @@ std::size_t EstimatedSize(const JobRecord& record) {
 void SetOutcome(const JobGrant& grant, JobResult* result) {
   result->code = grant.code();
   if (grant.code() == 0) return;
-  const bool interrupted =
-      cron::IsInterruption(grant.code()) || grant.lost() != nullptr;
+  const bool interrupted = cron::IsInterruption(grant.code()) ||
+                           grant.lost() != nullptr || grant.cut_off();
   result->outcome = interrupted ? JobResult::Outcome::kInterrupted
                                 : JobResult::Outcome::kFailed;
   result->error =

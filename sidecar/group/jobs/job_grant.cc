@@ -13,6 +13,7 @@ void JobGrant::Begin(const FiringFacts& firing) {
   facts_.firing = firing;
   run_ = FormatSecondsTime(firing.scheduled);
   error.reset();
+  undecided_before_ = context_->undecided_waits;
   Confirm();
 }
 
@@ -31,6 +32,8 @@ void JobGrant::Query(const Call& call) {
 void JobGrant::Unlock(const Call& call) {
   if (state() == State::kHeld) {
     work_error_ = call.error;
+    cut_off_ = !context_->MemberIsHeld() ||
+               context_->undecided_waits != undecided_before_;
     withdrawn_ = call.withdrawn || (call.caller_gone && unconfirmed_);
   }
   RunGrant::Unlock(call);

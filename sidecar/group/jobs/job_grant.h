@@ -5,6 +5,7 @@
 #ifndef TENURE_GROUP_JOBS_JOB_GRANT_H_
 #define TENURE_GROUP_JOBS_JOB_GRANT_H_
 
+#include <cstdint>
 #include <optional>
 #include <string>
 
@@ -29,6 +30,9 @@ class JobGrant final : public RunGrant {
   const std::optional<WallTime>& created() const { return created_; }
   // Whether it has ended before its work began.
   bool withdrawn() const { return withdrawn_; }
+  // Whether an outage may have kept a lock from its work. A script cannot tell
+  // that from its own errors.
+  bool cut_off() const { return cut_off_; }
   const std::string& work_error() const { return work_error_; }
 
   void Query(const Call& call) override;
@@ -50,6 +54,8 @@ class JobGrant final : public RunGrant {
   bool unconfirmed_;
   bool accepted_ = false;
   bool withdrawn_ = false;
+  bool cut_off_ = false;
+  std::uint64_t undecided_before_ = 0;
   std::optional<WallTime> created_;
   std::string work_error_;
 };

@@ -51,6 +51,11 @@ TEST_F(EndOfAttempt, ACrashIsAnInterruption) {
             "did not complete: bill was ended by signal 9");
 }
 
+TEST_F(EndOfAttempt, TheLossOfAnInnerLockIsAnInterruption) {
+  EXPECT_EQ(EndText(AfterExit(79)),
+            "did not complete: bill has lost a lock or lease");
+}
+
 TEST_F(EndOfAttempt, ZeroAfterAStopSignalIsAnInterruption) {
   EXPECT_EQ(AfterExit(0, SIGTERM).code, 143);
 }

@@ -23,6 +23,48 @@ TEST_F(ScheduledJob, AnErrorAfterTheLossOfTheGrantIsAnInterruption) {
   EXPECT_THAT(Newest().error, HasSubstr("deleted its record"));
 }
 
+TEST_F(ScheduledJob, AnErrorAfterAnUndecidedLockIsAnInterruption) {
+  Begin();
+  Withhold("create g.lock.b");
+  const auto& inner = Lock("2", "b", 0s);
+  Pass(5s);
+  EXPECT_EQ(inner.value().outcome, Outcome::kUncertain);
+  Serve();
+  Report(1, "");
+  EXPECT_EQ(Newest().outcome, JobResult::Outcome::kInterrupted);
+}
+
+TEST_F(ScheduledJob, AnErrorAfterGivingUpOnASilentServerIsAnInterruption) {
+  Begin();
+  Withhold("create g.lock.b");
+  Lock("2", "b", 1min);
+  Unlock("2");
+  Serve();
+  Report(1, "");
+  EXPECT_EQ(Newest().outcome, JobResult::Outcome::kInterrupted);
+}
+
+TEST_F(ScheduledJob, AnErrorWhileTheMemberIsUncertainIsAnInterruption) {
+  Begin();
+  renews = false;
+  Pass(11s);
+  Report(1, "");
+  renews = true;
+  Renew();
+  Pass(2s);
+  EXPECT_EQ(Newest().outcome, JobResult::Outcome::kInterrupted);
+}
+
+TEST_F(ScheduledJob, AnErrorAfterABusyLockIsAFailure) {
+  Begin();
+  Lock("2", "b", 0s);
+  EXPECT_EQ(Lock("3", "b", 0s).value().outcome, Outcome::kBusy);
+  Lock("4", "b", 1min);
+  Unlock("4");
+  Report(1, "");
+  EXPECT_EQ(Newest().outcome, JobResult::Outcome::kFailed);
+}
+
 TEST_F(ScheduledJob, ASuccessAfterAnotherPodsResumeIsReportedAsARepeat) {
   spec_.retry_pause = 1s;
   Begin();

@@ -88,7 +88,14 @@ TEST_F(ScheduleRoutes, AnInvalidOrUndecodableOptionIsRefused) {
   }
 }
 
-TEST_F(ScheduleRoutes, AnUnlockPassesOnItsCodeAndErrorText) {
+TEST_F(ScheduleRoutes, AnUnlockPassesOnOnlyTheTypeOfItsError) {
+  EXPECT_EQ(Unlock("&error=*pq.Error").error, "*pq.Error");
+  EXPECT_EQ(Unlock("&error=a.B_2$C:%20password%3Dx").error, "a.B_2$C");
+  EXPECT_EQ(Unlock("&error=no%20login%20with%20x:%20denied").error, "");
+}
+
+TEST_F(ScheduleRoutes, AnUnlockOfExecPassesOnItsCodeAndErrorText) {
+  scene_.headers.AddCustomField("Tenure-Error", "text");
   const group::Call call = Unlock("&code=3&error=disk%20full");
   EXPECT_EQ(call.code, 3);
   EXPECT_EQ(call.error, "disk full");
