@@ -1,5 +1,7 @@
 #include "sidecar/group/grants/grants.h"
 
+#include <chrono>
+
 #include "sidecar/base/check.h"
 #include "sidecar/group/grants/blocker.h"
 
@@ -8,6 +10,8 @@ namespace tenure::group {
 namespace {
 
 constexpr std::size_t kMaxVerdicts = 128;
+// A caller that gives up sooner has not met an outage, unless a request failed.
+constexpr Duration kUsualWait = std::chrono::seconds(1);
 
 }  // namespace
 
@@ -87,7 +91,8 @@ void Grants::Unlock(const Call& call) {
 void Grants::Release(Grant* grant, UnlockReply unlock) {
   const Task task{Topic::kGrant, grant->id()};
   const bool had_record = grant->has_record();
-  if (grant->state() == Grant::State::kWaiting && !BlockerOf(*grant, *this)) {
+  if (grant->state() == Grant::State::kWaiting && !BlockerOf(*grant, *this) &&
+      (grant->error || context_->now >= grant->asked() + kUsualWait)) {
     ++context_->undecided_waits;
   }
   grant->End();

@@ -34,10 +34,31 @@ TEST_F(ScheduledJob, AnErrorAfterAnUndecidedLockIsAnInterruption) {
   EXPECT_EQ(Newest().outcome, JobResult::Outcome::kInterrupted);
 }
 
+TEST_F(ScheduledJob, AnErrorAfterALockThatWasCancelledAtOnceIsAFailure) {
+  Begin();
+  Withhold("create g.lock.b");
+  Lock("2", "b", 1min);
+  Unlock("2");
+  Serve();
+  Report(1, "");
+  EXPECT_EQ(Newest().outcome, JobResult::Outcome::kFailed);
+}
+
+TEST_F(ScheduledJob, AnErrorAfterGivingUpOnAFailingServerIsAnInterruption) {
+  Begin();
+  Withhold("create g.lock.b");
+  Lock("2", "b", 1min);
+  Fail(ErrorCode::kNotSent);
+  Unlock("2");
+  Report(1, "");
+  EXPECT_EQ(Newest().outcome, JobResult::Outcome::kInterrupted);
+}
+
 TEST_F(ScheduledJob, AnErrorAfterGivingUpOnASilentServerIsAnInterruption) {
   Begin();
   Withhold("create g.lock.b");
   Lock("2", "b", 1min);
+  Pass(1s);
   Unlock("2");
   Serve();
   Report(1, "");
