@@ -25,6 +25,8 @@ BREAKS: list[Break] = [
             "node/scheduler.mjs": ("}));", "}, { key: 'settle' }));"),
         },
     ),
+    Break("`--keep-lost-locks` and the shell's `-K`", facts=("settings: keepLostLocks",)),
+    Break("`--hand-over-timeout` defaults to ten minutes", facts=("settings: handOverTimeout",)),
 ]
 
 

@@ -21,10 +21,10 @@ MUTANTS: dict[str, tuple[str, str, str]] = {
     "a-later-term-continues-a-grant": (CLIENT, "== attempt_.generation()", "!= 0"),
     "a-term-ends-before-its-promised-time": (
         CLIENT,
-        "AtLeastZero(promised_.after - silent)",
+        "AtLeastZero(promised_.after - ShortestElapsed(promised_.from, lease.now))",
         "Duration{0}",
     ),
     "a-short-validity-cuts-a-terms-promise": (CLIENT, "std::max(validity, earlier)", "validity"),
-    "a-run-that-outlived-its-term-is-recorded": (CLIENT, "InTerm(lease) ?", "true ?"),
+    "a-run-that-outlived-its-term-is-recorded": (CLIENT, "InTerm(lease) || succeeded_late_ ?", "true ?"),
     "a-run-that-is-under-way-starts-again": (RULES, "if (IsUnderWay(run, lease))", "if (false)"),
 }

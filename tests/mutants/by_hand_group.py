@@ -65,8 +65,8 @@ MUTANTS: dict[str, tuple[str, str, str]] = {
     ),
     "s17-a-lost-grant-is-freed-at-once": (
         GRANT,
-        "context_->now < lapses_at",
-        "context_->now < lapses_at && lost_ == nullptr",
+        "context_->now < at",
+        "context_->now < at && lost_ == nullptr",
     ),
     "s17-shards-end-with-their-worker": (
         WORKER,

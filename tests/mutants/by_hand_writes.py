@@ -52,12 +52,12 @@ MUTANTS = {
     ),
     "the-own-name-is-enough-to-return": (
         KERNEL,
-        "own_writes_.Has(record().write) &&",
-        "",
+        "&& own_writes_.Has(record().write);",
+        ";",
     ),
     "returning-does-not-wait-for-the-work": (
         KERNEL,
-        "&& work_.running() == 0;",
+        "&& (work_.running() == 0 || expired_);",
         ";",
     ),
     "another-uid-acknowledges": (

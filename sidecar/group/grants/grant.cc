@@ -175,14 +175,14 @@ void Grant::AnswerQueries() {
   const bool news = news_;
   std::erase_if(queries_, [&](const PendingQuery& query) {
     const bool early = news && query.verb == NewsVerb();
-    if (bound_ && !timed_out_ &&
-        (lost_ != nullptr || !context_->MemberIsHeld())) {
+    const bool uncertain = !context_->MemberIsHeld();
+    if (bound_ && !timed_out_ && (lost_ != nullptr || uncertain)) {
       refused_at_ = context_->now;
     }
     if (lost_ != nullptr) {
       context_->Respond(query.call, Reply::Outcome::kLost,
                         std::string("the grant has ended: ") + lost_);
-    } else if (!context_->MemberIsHeld()) {
+    } else if (uncertain) {
       context_->Respond(query.call, Reply::Outcome::kUncertain,
                         "uncertain: the sidecar could not renew in time");
     } else if (early || context_->now >= query.until) {

@@ -1,5 +1,5 @@
 tenure_test(authority_test
-  SOURCES authority_snapshot_test.cc demand_test.cc generation_test.cc
+  SOURCES authority_snapshot_test.cc demand_of_jobs_test.cc demand_test.cc generation_test.cc
           lease_authority_activity_test.cc
           lease_authority_answers_test.cc lease_authority_test.cc
           lease_authority_clusters_test.cc

@@ -3,11 +3,11 @@
 #include <gtest/gtest.h>
 
 #include <string>
-#include <utility>
 
 #include "sidecar/authority/policy/job_streak.h"
 #include "sidecar/base/prng.h"
 #include "tests/unit/authority/authority_bench.h"
+#include "tests/unit/authority/demand_rule.h"
 
 namespace tenure {
 namespace {
@@ -15,45 +15,6 @@ namespace {
 using std::chrono::hours;
 using std::chrono::milliseconds;
 using std::chrono::seconds;
-
-// A standby beside an idle holder.
-class DemandRule : public testing::Test {
- protected:
-  DemandRule() {
-    record_.holder = "other";
-    record_.generation = "7";
-    record_.activity = "7 idle 0";
-    Renew();
-  }
-
-  const Instant& Now() const { return now_.instant; }
-  void Pass(Duration by) { PassTime(&now_, by); }
-  void See() {
-    demand_.OnRecord(std::exchange(seen_, record_), record_, Now());
-  }
-  void Renew() {
-    record_.write = record_.holder + ":" + std::to_string(++writes_);
-    See();
-  }
-  void Poll(int times, Duration apart = hours(1)) {
-    for (int i = 0; i < times; ++i) {
-      Pass(apart);
-      demand_.OnPoll(Now());
-      Renew();
-    }
-  }
-  std::string Requested() const { return demand_.RequestFor(record_, Now()); }
-  Duration GivesWayIn() const { return demand_.GivesWayIn(record_, Now()); }
-  Duration AcquireDelay() const {
-    return demand_.AcquireDelay(record_, Duration{0}, Now());
-  }
-
-  Demand demand_{Yielding()};
-  Moment now_;
-  LeaseRecord record_;
-  LeaseRecord seen_;
-  int writes_ = 0;
-};
 
 TEST_F(DemandRule, AnExecDeclaresDemandUntilItLeavesOrFallsSilent) {
   demand_.OnExec("a", Now());
@@ -310,56 +271,6 @@ TEST_F(DemandRule, TheTargetOfAHandOverGetsTimeToStart) {
   Renew();
   demand_.OnAcquired(Now());
   EXPECT_EQ(GivesWayIn(), seconds(5));
-}
-
-TEST_F(DemandRule, AJobThatAwaitsTheDecisionTakesOnlyAFreeLease) {
-  AuthorityOptions options = Yielding();
-  options.await_decision = true;
-  demand_ = Demand(options);
-  EXPECT_EQ(AcquireDelay(), seconds(0));
-  Poll(2);
-  Pass(hours(1));
-  EXPECT_EQ(Requested(), "");
-  record_.wanted = "standby";
-  EXPECT_EQ(AcquireDelay(), seconds(1));
-}
-
-TEST_F(DemandRule, AJobThatWasToldHeldKeepsTheLeaseUntilItLeaves) {
-  AuthorityOptions options = Yielding();
-  record_.holder = options.identity;
-  record_.wanted = "standby job";
-  for (const bool job : {false, true}) {
-    options.await_decision = job;
-    demand_ = Demand(options);
-    Renew();
-    demand_.OnToldHeld();
-    Pass(hours(1));
-    EXPECT_EQ(demand_.GivesWayIn(record_, Now(), /*owes_turn=*/true),
-              job ? Duration::max() : seconds(0));
-  }
-  demand_.OnGivenUp();
-  EXPECT_EQ(GivesWayIn(), seconds(0));
-  demand_.OnToldHeld();
-  record_.holder = "other";
-  Renew();
-  EXPECT_EQ(Requested(), "");
-}
-
-TEST_F(DemandRule, AJobThatStartsOvertakesOneThatIsStuck) {
-  record_.activity = "7 idle 0 stuck job=last-night";
-  Renew();
-  EXPECT_EQ(Requested(), "");
-  EXPECT_FALSE(demand_.IsStuck(Now()));
-  AuthorityOptions options = Yielding();
-  options.await_decision = true;
-  demand_ = Demand(options);
-  Renew();
-  EXPECT_EQ(Requested(), options.identity);
-  Pass(seconds(60));
-  EXPECT_TRUE(demand_.IsStuck(Now()));
-  EXPECT_EQ(Requested(), "");
-  Poll(1);
-  EXPECT_FALSE(demand_.IsStuck(Now()));
 }
 
 TEST_F(DemandRule, AFreeLeaseGoesToTheRequesterThenToPodsThatPoll) {

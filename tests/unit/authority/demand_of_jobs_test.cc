@@ -1,0 +1,65 @@
+// The demand of a Job that asks once.
+#include <gtest/gtest.h>
+
+#include <chrono>
+
+#include "tests/unit/authority/demand_rule.h"
+
+namespace tenure {
+namespace {
+
+using std::chrono::hours;
+using std::chrono::seconds;
+
+TEST_F(DemandRule, AJobThatAwaitsTheDecisionTakesOnlyAFreeLease) {
+  AuthorityOptions options = Yielding();
+  options.await_decision = true;
+  demand_ = Demand(options);
+  EXPECT_EQ(AcquireDelay(), seconds(0));
+  Poll(2);
+  Pass(hours(1));
+  EXPECT_EQ(Requested(), "");
+  record_.wanted = "standby";
+  EXPECT_EQ(AcquireDelay(), seconds(1));
+}
+
+TEST_F(DemandRule, AJobThatWasToldHeldKeepsTheLeaseUntilItLeaves) {
+  AuthorityOptions options = Yielding();
+  record_.holder = options.identity;
+  record_.wanted = "standby job";
+  for (const bool job : {false, true}) {
+    options.await_decision = job;
+    demand_ = Demand(options);
+    Renew();
+    demand_.OnToldHeld();
+    Pass(hours(1));
+    EXPECT_EQ(demand_.GivesWayIn(record_, Now(), /*owes_turn=*/true),
+              job ? Duration::max() : seconds(0));
+  }
+  demand_.OnGivenUp();
+  EXPECT_EQ(GivesWayIn(), seconds(0));
+  demand_.OnToldHeld();
+  record_.holder = "other";
+  Renew();
+  EXPECT_EQ(Requested(), "");
+}
+
+TEST_F(DemandRule, AJobThatStartsOvertakesOneThatIsStuck) {
+  record_.activity = "7 idle 0 stuck job=last-night";
+  Renew();
+  EXPECT_EQ(Requested(), "");
+  EXPECT_FALSE(demand_.IsStuck(Now()));
+  AuthorityOptions options = Yielding();
+  options.await_decision = true;
+  demand_ = Demand(options);
+  Renew();
+  EXPECT_EQ(Requested(), options.identity);
+  Pass(seconds(60));
+  EXPECT_TRUE(demand_.IsStuck(Now()));
+  EXPECT_EQ(Requested(), "");
+  Poll(1);
+  EXPECT_FALSE(demand_.IsStuck(Now()));
+}
+
+}  // namespace
+}  // namespace tenure
