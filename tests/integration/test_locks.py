@@ -191,11 +191,13 @@ def test_the_locks_of_a_dead_pod_are_freed(group, fault):
         group.held(one, "b")
 
 
-def test_a_frozen_application_loses_its_lock(group):
+def test_a_silent_application_keeps_its_lock_unless_that_has_a_limit(group):
     one = group.member("one", **FAST)
-    frozen = group.held(one, "a")
-    group.held(one, "a")
+    busy = group.held(one, "a")
+    frozen = group.held(one, "b", "holdAtMost=1s")
+    group.held(one, "b")
     assert frozen.ask().json()["reason"] == "lost"
+    assert busy.ask().status == 200
 
 
 def test_hold_at_least_outlasts_the_unlock_and_the_pod(group):

@@ -25,6 +25,10 @@ MUTANTS: dict[str, tuple[str, str, str]] = {
         "Duration{0}",
     ),
     "a-short-validity-cuts-a-terms-promise": (CLIENT, "std::max(validity, earlier)", "validity"),
-    "a-run-that-outlived-its-term-is-recorded": (CLIENT, "InTerm(lease) || succeeded_late_ ?", "true ?"),
+    "a-run-that-outlived-its-term-is-recorded": (
+        CLIENT,
+        "InTerm(lease) || succeeded_late_ ?",
+        "true ?",
+    ),
     "a-run-that-is-under-way-starts-again": (RULES, "if (IsUnderWay(run, lease))", "if (false)"),
 }

@@ -80,10 +80,13 @@ void LockGrant::Lose(const char* why) {
 }
 
 // A lock with `holdAtMost` has its own limit, which its hold enforces.
+bool LockGrant::MayBeBusy() const {
+  return bound_ && locks_->holds().Of(name()).at_most == WallTime{};
+}
+
 Time LockGrant::LapsesAt() const {
   const Time usual = Grant::LapsesAt();
-  if (!bound_ || locks_->holds().Of(name()).at_most != WallTime{}) return usual;
-  return std::max(usual, LastHeard() + kLongestBusy);
+  return MayBeBusy() ? std::max(usual, LastHeard() + kLongestBusy) : usual;
 }
 
 // Most callers have left when the member can write again.

@@ -52,6 +52,8 @@ class LockGrant : public Grant {
   void OnAwarded(const Object& sent, const Object& record) override;
   virtual void OnLocked() { Confirm(); }
   Time LapsesAt() const override;
+  // Whether its caller gets far more than W of silence.
+  virtual bool MayBeBusy() const;
 
   // O6: these waits have no limit, so they must not be silent.
   void BeginKeepingKey();

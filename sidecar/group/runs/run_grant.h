@@ -46,7 +46,7 @@ class RunGrant : public LockGrant {
   void OnLocked() override { SetState(State::kVerifying); }
   void Changed() override;
   // A run chooses by itself whether it lapses.
-  Time LapsesAt() const override { return Grant::LapsesAt(); }
+  bool MayBeBusy() const override { return false; }
   void OnLapsed() override;
   // Whether it keeps its lock, without a limit, until its result is stored.
   virtual bool AwaitsStorage() const { return KeepsKey(); }
