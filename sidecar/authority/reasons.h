@@ -33,12 +33,14 @@ enum class WarningReason {
   kForeignElector,
   kGenerationAboveVersion,
   kLongDuration,
+  kLostTermOpen,
   kRunsNotKept,
   kTrialFailed,  // the last one
 };
 inline constexpr std::array kWarningReasons{
     "endsAfterWork", "foreignElector", "generationAboveVersion",
-    "longDuration",  "runsNotKept",    "trialFailed"};
+    "longDuration",  "lostTermOpen",   "runsNotKept",
+    "trialFailed"};
 static_assert(kWarningReasons.size() ==
               static_cast<std::size_t>(WarningReason::kTrialFailed) + 1);
 

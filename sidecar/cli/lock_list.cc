@@ -282,7 +282,8 @@ std::vector<std::string> Findings(const Summary& summary, WallTime now) {
   if (const std::int64_t stalled = StalledShards(summary); stalled > 0) {
     found.push_back("stalled shards: " + std::to_string(stalled) + of_count +
                     "; their work was told to stop over a minute ago. If it "
-                    "hangs, restart its pod, and set --move-timeout");
+                    "hangs, restart its pod. --move-timeout limits a move, and "
+                    "--hand-over-timeout a shard that an outage has ended");
   }
   if (const std::int64_t failing = FailingShards(summary); failing > 0) {
     found.push_back("failing shards: " + std::to_string(failing) + of_count +

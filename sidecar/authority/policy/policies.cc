@@ -24,9 +24,9 @@ void Policies::OnEffects(const Effects& effects, bool watched) {
   turns.OnEffects(effects);
   notes.OnEffects(effects);
   diagnostics.OnEffects(effects, runs.OnEffects(effects));
-  if (effects.seen != Effects::Seen::kNothing)
-    diagnostics.SetWarning(WarningReason::kTrialFailed,
-                           trials.FailureWarning());
+  if (effects.seen == Effects::Seen::kNothing) return;
+  diagnostics.SetWarning(WarningReason::kTrialFailed, trials.FailureWarning());
+  diagnostics.SetWarning(WarningReason::kLostTermOpen, turns.LostTermWarning());
 }
 
 NextRequest Policies::Next(const Instant& now) const {

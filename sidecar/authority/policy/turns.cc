@@ -150,6 +150,16 @@ bool Turns::ClientsMustStop() const {
          (EndsNow() || gone || EndedByHand());
 }
 
+std::string Turns::LostTermWarning() const {
+  if (client_terms_.empty() ||
+      client_terms_.begin()->first >= kernel_.term().generation) {
+    return "";
+  }
+  return "A client has not left the term that it lost, so this pod keeps the "
+         "lease for it, up to --hand-over-timeout; make the program obey its "
+         "stop signal, or restart it";
+}
+
 std::string Turns::WhyNoNewWork(const StartWork& work) const {
   const LeaseRecord& record = kernel_.record();
   // Everything below waits for the outer work, which waits for this one.

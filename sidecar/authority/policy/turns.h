@@ -51,6 +51,8 @@ class Turns {
   bool EndsOnOrder() const { return draining_ || EndedByHand(); }
   // Whether the release waits only for the open terms of clients.
   bool ClientsMustStop() const;
+  // Returns "" unless we hold, and a client is still in an earlier term.
+  std::string LostTermWarning() const;
   // Returns "" if new work may start.
   std::string WhyNoNewWork(const StartWork& work) const;
   // The time from the last write of the term to the next renewal.

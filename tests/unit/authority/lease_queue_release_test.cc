@@ -159,8 +159,10 @@ TEST_F(Releasing, ItWaitsUntilTheClientOfALostTermHasLeft) {
   Step(GiveUp{Ask().generation, /*readers_may_rely=*/true});
   RunAnswering(60s);
   EXPECT_FALSE(IsReleased(*server.lease()));
+  EXPECT_STREQ(core.Snapshot().warnings.at(0).reason, "lostTermOpen");
   Step(ClientTerm{lost, "client", false});
   RunAnswering(1s);
+  EXPECT_TRUE(core.Snapshot().warnings.empty());
   EXPECT_TRUE(IsReleased(*server.lease()));
   EXPECT_EQ(core.Snapshot().ours_since, 0);
 }
