@@ -29,7 +29,8 @@ void AddScheduleRules(const std::vector<ExecFlag>& table,
   rules->push_back({.flag = "schedule",
                     .unless = {"--lock"},
                     .conflict = "needs --lock KEY in place of a lease",
-                    .reason = "the key names the job"});
+                    .reason = "the key names the job; in a pod, put it into "
+                              "tenure.dev/exec-flags"});
   rules->push_back({.flag = "schedule",
                     .with = {kSeveralLocks},
                     .conflict = "works with one --lock only",

@@ -74,8 +74,8 @@ constexpr auto kHazards = std::to_array<HazardSpec>({
     {"parallel-job", kRefusal,
      "the pods of this Job only ask for the lease, so each gets it in turn and "
      "repeats the work",
-     "set parallelism and completions to 1, or name the container in "
-     "tenure.dev/exec, which --once can limit to one run"},
+     "set parallelism and completions to 1; if each pod has work of its own, "
+     "name the container in tenure.dev/exec"},
     {"constant-run-id", kRefusal,
      "the run id of {0} never changes, so --once runs the first Job and skips "
      "all later ones",
@@ -103,7 +103,8 @@ constexpr auto kHazards = std::to_array<HazardSpec>({
      "if both must run, give it a lease of its own, or annotate only one of "
      "them with `tenure inject --workload`"},
     {"shared-shards", kRefusal,
-     "the container {1} and {0} run different programs on the shards of the "
+     "the container {1} and {0} run different programs or variables on the "
+     "shards of the "
      "group {2}, so each shard runs only one of them",
      "give each program its own workload and its own tenure.dev/group"},
     // Schedules. cron/warnings.cc has the texts of the first three.
@@ -111,7 +112,8 @@ constexpr auto kHazards = std::to_array<HazardSpec>({
     {"two-day-fields", kNote, "{0}", "{1}"},
     {"ignored-tz", kNote, "{0}", "{1}"},
     {"shared-key", kRefusal,
-     "the container {1} and {0} schedule different commands on the key {2}, "
+     "the container {1} and {0} schedule different commands or variables on "
+     "the key {2}, "
      "so each firing runs only one of them",
      "put all flags of {1} into tenure.dev/exec-flags.{1}, with a --lock=KEY "
      "of its own"},

@@ -1,6 +1,7 @@
 #include "sidecar/workload/programs.h"
 
 #include <map>
+#include <set>
 
 #include "sidecar/base/text.h"
 #include "sidecar/config/verb_flags.h"
@@ -17,6 +18,21 @@ std::string ImageName(std::string_view image) {
   }
   if (image.starts_with("library/")) TakeUntil(&image, "/");
   return std::string(image.substr(0, image.find_first_of(":@")));
+}
+
+// One program often learns its queue or tenant from a variable.
+Program ConfiguredProgramOf(const yaml::Node& container) {
+  std::set<std::string> variables;
+  for (const yaml::Node& entry : Items(container, "env")) {
+    const std::string name(entry.TextAt("name"));
+    const std::string value(entry.TextAt("value"));
+    if (!name.starts_with("TENURE_") && !value.empty()) {
+      variables.insert(name + "=" + value);
+    }
+  }
+  Program program = ProgramOf(container);
+  program.insert(program.end(), variables.begin(), variables.end());
+  return program;
 }
 
 }  // namespace
@@ -58,7 +74,7 @@ std::vector<GroupWorker> GroupWorkersOf(const Subject& subject) {
     workers.push_back({.work = {needs.name_space, needs.group, key},
                        .container = exec.container,
                        .path = one.path,
-                       .program = ProgramOf(*one.container)});
+                       .program = ConfiguredProgramOf(*one.container)});
   }
   return workers;
 }

@@ -2470,89 +2470,89 @@ spec:
       \ not work with --shards: a schedule belongs to the key of a --lock\"), \"with\": dyn([\" --shards=\"\
       ])},\n  {\"flags\": dyn([\"--slots\"]), \"message\": dyn(\"does not work with --shards: it numbers\
       \ a lease\"), \"with\": dyn([\" --shards=\"])},\n  {\"flags\": dyn([\"--schedule\"]), \"message\"\
-      : dyn(\"needs --lock KEY in place of a lease: the key names the job\"), \"unless\": dyn(\" --lock=\"\
-      )},\n  {\"flags\": dyn([\"--schedule\"]), \"message\": dyn(\"works with one --lock only: the key\
-      \ names the job; take the others with a `tenure exec --lock` inside this one\"), \"with\": dyn([\"\
-      \ several-locks \"])},\n  {\"flags\": dyn([\"--time-zone\",\"--start-deadline\",\"--retries\",\"\
-      --resumes\",\"--retry-pause\",\"--max-runtime\",\"--overdue-after\"]), \"message\": dyn(\"works\
-      \ only with --schedule: add a schedule, or remove it\"), \"unless\": dyn(\" --schedule=\")},\n \
-      \ {\"flags\": dyn([\"--timeout\",\"--timeout-code\"]), \"message\": dyn(\"does not work with --schedule:\
-      \ it waits for every firing; --start-deadline limits how late one may begin\"), \"with\": dyn([\"\
-      \ --schedule=\"])},\n  {\"flags\": dyn([\"--skip-if-held\"]), \"message\": dyn(\"does not work with\
-      \ --schedule: it waits for every firing; --start-deadline limits how late one may begin\"), \"valid\"\
-      : dyn(\"^false$\"), \"with\": dyn([\" --schedule=\"])},\n  {\"flags\": dyn([\"--run-id\",\"--hold-at-least\"\
-      ]), \"message\": dyn(\"does not work with --schedule: each firing is a run, whose id is its scheduled\
-      \ time\"), \"with\": dyn([\" --schedule=\"])},\n  {\"flags\": dyn([\"--once\",\"--rerun\"]), \"\
-      message\": dyn(\"does not work with --schedule: each firing is a run, whose id is its scheduled\
-      \ time\"), \"valid\": dyn(\"^false$\"), \"with\": dyn([\" --schedule=\"])},\n  {\"flags\": dyn([\"\
-      --lease\"]), \"message\": dyn(\"does not work with --lock: to hold both, run one `tenure exec` inside\
-      \ the other\"), \"with\": dyn([\" --lock=\"])},\n  {\"flags\": dyn([\"--rerun\"]), \"message\":\
-      \ dyn(\"does not work with --lock: remove the record with `tenure runs --group GROUP --lock KEY\
-      \ forget ID`, and use --once\"), \"valid\": dyn(\"^false$\"), \"with\": dyn([\" --lock=\"])},\n\
-      \  {\"flags\": dyn([\"--slots\"]), \"message\": dyn(\"does not work with --lock: it numbers a lease\"\
-      ), \"with\": dyn([\" --lock=\"])},\n  {\"flags\": dyn([\"--on-uncertain\"]), \"message\": dyn(\"\
-      works with one lock only: it would stop the supervisors of the others, too\"), \"valid\": dyn(\"\
-      ^(stop|ignore)$\"), \"with\": dyn([\" several-locks \"])},\n  {\"flags\": dyn([\"--once\"]), \"\
-      message\": dyn(\"works with one --lock only: a run is recorded under one key; take the others with\
-      \ a `tenure exec --lock` inside this one\"), \"valid\": dyn(\"^false$\"), \"with\": dyn([\" several-locks\
-      \ \"])},\n  {\"flags\": dyn([\"--hold-at-least\"]), \"message\": dyn(\"does not work with --once\
-      \ under --lock: the record already skips a late duplicate; remove one of the two\"), \"with\": dyn([\"\
-      \ --lock=\",\" --once=true \"])},\n  {\"flags\": dyn([\"--group\"]), \"message\": dyn(\"name what\
-      \ to hold in it, with --lock or --shards\"), \"unless\": dyn(\" --lock=| --shards=\"), \"with\"\
-      : dyn([\" --direct=true \"])},\n  {\"flags\": dyn([\"--once\",\"--rerun\"]), \"message\": dyn(\"\
-      works with one lease only: a run is recorded on one Lease. Name one with --lease\"), \"valid\":\
-      \ dyn(\"^false$\"), \"with\": dyn([\" --lease=(\\\\S+,\\\\S|.* --lease=)\"])},\n  {\"flags\": dyn([\"\
-      --test-fence\"]), \"message\": dyn(\"works with one lease only: test each lease by itself. Name\
-      \ one with --lease\"), \"valid\": dyn(\"^false$\"), \"with\": dyn([\" --lease=(\\\\S+,\\\\S|.* --lease=)\"\
-      ])},\n  {\"flags\": dyn([\"--slots\"]), \"message\": dyn(\"works with one lease only: it numbers\
-      \ one lease. Name one with --lease\"), \"with\": dyn([\" --lease=(\\\\S+,\\\\S|.* --lease=)\"])},\n\
-      \  {\"flags\": dyn([\"--on-uncertain\"]), \"message\": dyn(\"works with one lease only: it would\
-      \ stop the supervisors of the others, too. Name one with --lease\"), \"valid\": dyn(\"^(stop|ignore)$\"\
-      ), \"with\": dyn([\" --lease=(\\\\S+,\\\\S|.* --lease=)\"])},\n  {\"flags\": dyn([\"--output\",\"\
-      --skip-check\",\"--test-command\"]), \"message\": dyn(\"works only with --test-fence: remove it\"\
-      ), \"unless\": dyn(\" --test-fence=[^f]\")},\n  {\"flags\": dyn([\"--require-fence\"]), \"message\"\
-      : dyn(\"needs --fence: postgres or mysql\"), \"unless\": dyn(\" --fence=\"), \"valid\": dyn(\"^false$\"\
-      )},\n  {\"flags\": dyn([\"--test-fence\"]), \"message\": dyn(\"needs one --fence: postgres or mysql\"\
-      ), \"unless\": dyn(\" --fence=\"), \"valid\": dyn(\"^false$\")},\n  {\"flags\": dyn([\"--test-fence\"\
-      ]), \"message\": dyn(\"works with one --lock only: test each key by itself\"), \"valid\": dyn(\"\
-      ^false$\"), \"with\": dyn([\" several-locks \"])},\n  {\"flags\": dyn([\"--lease\"]), \"message\"\
-      : dyn(\"expected Lease names of lower-case letters, digits, - and .\"), \"valid\": dyn(\"^[-a-z0-9.,]+$\"\
-      )},\n  {\"flags\": dyn([\"--namespace\",\"--group\",\"--instance\"]), \"message\": dyn(\"expected\
-      \ lower-case letters, digits and dashes\"), \"valid\": dyn(\"^[-a-z0-9]+$\")},\n  {\"flags\": dyn([\"\
-      --fence\"]), \"message\": dyn(\"shards have no accounts. On MySQL, fence them as in examples/fences/mariadb\"\
-      ), \"valid\": dyn(\"^(postgres)$\"), \"with\": dyn([\" --shards=\"])},\n  {\"flags\": dyn([\"--preset\"\
-      ]), \"message\": dyn(\"does not work with --ride-out. Remove one of the two\"), \"with\": dyn([\"\
-      \ --ride-out=\"])},\n  {\"flags\": dyn([\"--renew-deadline\"]), \"message\": dyn(\"must be shorter\
-      \ than --lease-duration\"), \"with\": dyn([\" late-deadline \"])},\n  {\"flags\": dyn([\"--probe\"\
-      ]), \"message\": dyn(\"the sidecar's liveness probe would never pass. Remove the flag\"), \"valid\"\
-      : dyn(\"^true$\"), \"with\": dyn([\"^run \"])},\n  {\"flags\": dyn([\"--probe-port\"]), \"message\"\
-      : dyn(\"the kubelet cannot probe a random port. Name a port\"), \"valid\": dyn(\"[1-9]\"), \"with\"\
-      : dyn([\"^run \"])},\n  {\"flags\": dyn([\"--instance\"]), \"message\": dyn(\"an instance takes\
-      \ a random port, which the kubelet cannot probe. Add --probe-port\"), \"unless\": dyn(\" --probe-port=\"\
-      ), \"with\": dyn([\"^run \"])},\n  {\"flags\": dyn([\"--slots\"]), \"message\": dyn(\"needs exactly\
-      \ one lease\"), \"unless\": dyn(\" one-lease \"), \"valid\": dyn(\"^0+$\"), \"with\": dyn([\"^run\
-      \ \"])},\n  {\"flags\": dyn([\"--trial-timeout\"]), \"message\": dyn(\"expected the longest time\
-      \ that the command may take to become ready, such as 2m\"), \"valid\": dyn(\"[1-9]\")},\n  {\"flags\"\
-      : dyn([\"--trial-timeout\"]), \"message\": dyn(\"it does not work with --slots or several leases.\
-      \ Remove the flag\"), \"with\": dyn([\" --slots=\"])},\n  {\"flags\": dyn([\"--trial-timeout\"]),\
-      \ \"message\": dyn(\"it does not work with --slots or several leases. Remove the flag\"), \"with\"\
-      : dyn([\" many-leases \"])},\n  {\"flags\": dyn([\"--trial-timeout\"]), \"message\": dyn(\"it works\
-      \ only in the pods of a Deployment, StatefulSet or DaemonSet\"), \"with\": dyn([\" no-revision \"\
-      ])},\n  {\"flags\": dyn([\"--trial-timeout\"]), \"message\": dyn(\"it does not work with --direct.\
-      \ Use a sidecar\"), \"with\": dyn([\" --direct=true \"])},\n  {\"flags\": dyn([\"--trial-timeout\"\
-      ]), \"message\": dyn(\"it needs tenure.dev/exec, and sets the readiness of the guarded containers.\
-      \ Remove probes: keep and standby: unready\"), \"with\": dyn([\" no-wrapper \"])},\n  {\"flags\"\
-      : dyn([\"--schedule\"]), \"message\": dyn(\"it runs until it is stopped, so a Job, CronJob or init\
-      \ container would never finish. Use a Deployment, or --once without a schedule\"), \"with\": dyn([\"\
-      \ must-finish \"])},\n  {\"flags\": dyn([\"--schedule\"]), \"message\": dyn(\"expected five fields,\
-      \ or a macro such as @daily\"), \"valid\": dyn(\"^\\\\pZ?(@.+|\\\\PZ+(\\\\pZ\\\\PZ+){4})$\")},\n\
-      \  {\"flags\": dyn([\"--reload-signal\"]), \"message\": dyn(\"a signal is also a --stop-signal.\
-      \ Remove one\"), \"with\": dyn([\" signal-twice \"])},\n  {\"flags\": dyn([\"--lease\"]), \"message\"\
-      : dyn(\"the sidecar does not have every lease named here. Add it to the pod's leases, or add --direct\"\
-      ), \"unless\": dyn(\" --direct=[^f]| --control-socket=| --instance=\"), \"with\": dyn([\" foreign-lease\
-      \ \"])},\n  {\"flags\": dyn([\"--control-socket\",\"--status-socket\",\"--socket\"]), \"message\"\
-      : dyn(\"with --direct there is no sidecar to reach. Remove the flag\"), \"with\": dyn([\" --direct=true\
-      \ \"])}\n]"
+      : dyn(\"needs --lock KEY in place of a lease: the key names the job; in a pod, put it into tenure.dev/exec-flags\"\
+      ), \"unless\": dyn(\" --lock=\")},\n  {\"flags\": dyn([\"--schedule\"]), \"message\": dyn(\"works\
+      \ with one --lock only: the key names the job; take the others with a `tenure exec --lock` inside\
+      \ this one\"), \"with\": dyn([\" several-locks \"])},\n  {\"flags\": dyn([\"--time-zone\",\"--start-deadline\"\
+      ,\"--retries\",\"--resumes\",\"--retry-pause\",\"--max-runtime\",\"--overdue-after\"]), \"message\"\
+      : dyn(\"works only with --schedule: add a schedule, or remove it\"), \"unless\": dyn(\" --schedule=\"\
+      )},\n  {\"flags\": dyn([\"--timeout\",\"--timeout-code\"]), \"message\": dyn(\"does not work with\
+      \ --schedule: it waits for every firing; --start-deadline limits how late one may begin\"), \"with\"\
+      : dyn([\" --schedule=\"])},\n  {\"flags\": dyn([\"--skip-if-held\"]), \"message\": dyn(\"does not\
+      \ work with --schedule: it waits for every firing; --start-deadline limits how late one may begin\"\
+      ), \"valid\": dyn(\"^false$\"), \"with\": dyn([\" --schedule=\"])},\n  {\"flags\": dyn([\"--run-id\"\
+      ,\"--hold-at-least\"]), \"message\": dyn(\"does not work with --schedule: each firing is a run,\
+      \ whose id is its scheduled time\"), \"with\": dyn([\" --schedule=\"])},\n  {\"flags\": dyn([\"\
+      --once\",\"--rerun\"]), \"message\": dyn(\"does not work with --schedule: each firing is a run,\
+      \ whose id is its scheduled time\"), \"valid\": dyn(\"^false$\"), \"with\": dyn([\" --schedule=\"\
+      ])},\n  {\"flags\": dyn([\"--lease\"]), \"message\": dyn(\"does not work with --lock: to hold both,\
+      \ run one `tenure exec` inside the other\"), \"with\": dyn([\" --lock=\"])},\n  {\"flags\": dyn([\"\
+      --rerun\"]), \"message\": dyn(\"does not work with --lock: remove the record with `tenure runs --group\
+      \ GROUP --lock KEY forget ID`, and use --once\"), \"valid\": dyn(\"^false$\"), \"with\": dyn([\"\
+      \ --lock=\"])},\n  {\"flags\": dyn([\"--slots\"]), \"message\": dyn(\"does not work with --lock:\
+      \ it numbers a lease\"), \"with\": dyn([\" --lock=\"])},\n  {\"flags\": dyn([\"--on-uncertain\"\
+      ]), \"message\": dyn(\"works with one lock only: it would stop the supervisors of the others, too\"\
+      ), \"valid\": dyn(\"^(stop|ignore)$\"), \"with\": dyn([\" several-locks \"])},\n  {\"flags\": dyn([\"\
+      --once\"]), \"message\": dyn(\"works with one --lock only: a run is recorded under one key; take\
+      \ the others with a `tenure exec --lock` inside this one\"), \"valid\": dyn(\"^false$\"), \"with\"\
+      : dyn([\" several-locks \"])},\n  {\"flags\": dyn([\"--hold-at-least\"]), \"message\": dyn(\"does\
+      \ not work with --once under --lock: the record already skips a late duplicate; remove one of the\
+      \ two\"), \"with\": dyn([\" --lock=\",\" --once=true \"])},\n  {\"flags\": dyn([\"--group\"]), \"\
+      message\": dyn(\"name what to hold in it, with --lock or --shards\"), \"unless\": dyn(\" --lock=|\
+      \ --shards=\"), \"with\": dyn([\" --direct=true \"])},\n  {\"flags\": dyn([\"--once\",\"--rerun\"\
+      ]), \"message\": dyn(\"works with one lease only: a run is recorded on one Lease. Name one with\
+      \ --lease\"), \"valid\": dyn(\"^false$\"), \"with\": dyn([\" --lease=(\\\\S+,\\\\S|.* --lease=)\"\
+      ])},\n  {\"flags\": dyn([\"--test-fence\"]), \"message\": dyn(\"works with one lease only: test\
+      \ each lease by itself. Name one with --lease\"), \"valid\": dyn(\"^false$\"), \"with\": dyn([\"\
+      \ --lease=(\\\\S+,\\\\S|.* --lease=)\"])},\n  {\"flags\": dyn([\"--slots\"]), \"message\": dyn(\"\
+      works with one lease only: it numbers one lease. Name one with --lease\"), \"with\": dyn([\" --lease=(\\\
+      \\S+,\\\\S|.* --lease=)\"])},\n  {\"flags\": dyn([\"--on-uncertain\"]), \"message\": dyn(\"works\
+      \ with one lease only: it would stop the supervisors of the others, too. Name one with --lease\"\
+      ), \"valid\": dyn(\"^(stop|ignore)$\"), \"with\": dyn([\" --lease=(\\\\S+,\\\\S|.* --lease=)\"])},\n\
+      \  {\"flags\": dyn([\"--output\",\"--skip-check\",\"--test-command\"]), \"message\": dyn(\"works\
+      \ only with --test-fence: remove it\"), \"unless\": dyn(\" --test-fence=[^f]\")},\n  {\"flags\"\
+      : dyn([\"--require-fence\"]), \"message\": dyn(\"needs --fence: postgres or mysql\"), \"unless\"\
+      : dyn(\" --fence=\"), \"valid\": dyn(\"^false$\")},\n  {\"flags\": dyn([\"--test-fence\"]), \"message\"\
+      : dyn(\"needs one --fence: postgres or mysql\"), \"unless\": dyn(\" --fence=\"), \"valid\": dyn(\"\
+      ^false$\")},\n  {\"flags\": dyn([\"--test-fence\"]), \"message\": dyn(\"works with one --lock only:\
+      \ test each key by itself\"), \"valid\": dyn(\"^false$\"), \"with\": dyn([\" several-locks \"])},\n\
+      \  {\"flags\": dyn([\"--lease\"]), \"message\": dyn(\"expected Lease names of lower-case letters,\
+      \ digits, - and .\"), \"valid\": dyn(\"^[-a-z0-9.,]+$\")},\n  {\"flags\": dyn([\"--namespace\",\"\
+      --group\",\"--instance\"]), \"message\": dyn(\"expected lower-case letters, digits and dashes\"\
+      ), \"valid\": dyn(\"^[-a-z0-9]+$\")},\n  {\"flags\": dyn([\"--fence\"]), \"message\": dyn(\"shards\
+      \ have no accounts. On MySQL, fence them as in examples/fences/mariadb\"), \"valid\": dyn(\"^(postgres)$\"\
+      ), \"with\": dyn([\" --shards=\"])},\n  {\"flags\": dyn([\"--preset\"]), \"message\": dyn(\"does\
+      \ not work with --ride-out. Remove one of the two\"), \"with\": dyn([\" --ride-out=\"])},\n  {\"\
+      flags\": dyn([\"--renew-deadline\"]), \"message\": dyn(\"must be shorter than --lease-duration\"\
+      ), \"with\": dyn([\" late-deadline \"])},\n  {\"flags\": dyn([\"--probe\"]), \"message\": dyn(\"\
+      the sidecar's liveness probe would never pass. Remove the flag\"), \"valid\": dyn(\"^true$\"), \"\
+      with\": dyn([\"^run \"])},\n  {\"flags\": dyn([\"--probe-port\"]), \"message\": dyn(\"the kubelet\
+      \ cannot probe a random port. Name a port\"), \"valid\": dyn(\"[1-9]\"), \"with\": dyn([\"^run \"\
+      ])},\n  {\"flags\": dyn([\"--instance\"]), \"message\": dyn(\"an instance takes a random port, which\
+      \ the kubelet cannot probe. Add --probe-port\"), \"unless\": dyn(\" --probe-port=\"), \"with\":\
+      \ dyn([\"^run \"])},\n  {\"flags\": dyn([\"--slots\"]), \"message\": dyn(\"needs exactly one lease\"\
+      ), \"unless\": dyn(\" one-lease \"), \"valid\": dyn(\"^0+$\"), \"with\": dyn([\"^run \"])},\n  {\"\
+      flags\": dyn([\"--trial-timeout\"]), \"message\": dyn(\"expected the longest time that the command\
+      \ may take to become ready, such as 2m\"), \"valid\": dyn(\"[1-9]\")},\n  {\"flags\": dyn([\"--trial-timeout\"\
+      ]), \"message\": dyn(\"it does not work with --slots or several leases. Remove the flag\"), \"with\"\
+      : dyn([\" --slots=\"])},\n  {\"flags\": dyn([\"--trial-timeout\"]), \"message\": dyn(\"it does not\
+      \ work with --slots or several leases. Remove the flag\"), \"with\": dyn([\" many-leases \"])},\n\
+      \  {\"flags\": dyn([\"--trial-timeout\"]), \"message\": dyn(\"it works only in the pods of a Deployment,\
+      \ StatefulSet or DaemonSet\"), \"with\": dyn([\" no-revision \"])},\n  {\"flags\": dyn([\"--trial-timeout\"\
+      ]), \"message\": dyn(\"it does not work with --direct. Use a sidecar\"), \"with\": dyn([\" --direct=true\
+      \ \"])},\n  {\"flags\": dyn([\"--trial-timeout\"]), \"message\": dyn(\"it needs tenure.dev/exec,\
+      \ and sets the readiness of the guarded containers. Remove probes: keep and standby: unready\"),\
+      \ \"with\": dyn([\" no-wrapper \"])},\n  {\"flags\": dyn([\"--schedule\"]), \"message\": dyn(\"\
+      it runs until it is stopped, so a Job, CronJob or init container would never finish. Use a Deployment,\
+      \ or --once without a schedule\"), \"with\": dyn([\" must-finish \"])},\n  {\"flags\": dyn([\"--schedule\"\
+      ]), \"message\": dyn(\"expected five fields, or a macro such as @daily\"), \"valid\": dyn(\"^\\\\\
+      pZ?(@.+|\\\\PZ+(\\\\pZ\\\\PZ+){4})$\")},\n  {\"flags\": dyn([\"--reload-signal\"]), \"message\"\
+      : dyn(\"a signal is also a --stop-signal. Remove one\"), \"with\": dyn([\" signal-twice \"])},\n\
+      \  {\"flags\": dyn([\"--lease\"]), \"message\": dyn(\"the sidecar does not have every lease named\
+      \ here. Add it to the pod's leases, or add --direct\"), \"unless\": dyn(\" --direct=[^f]| --control-socket=|\
+      \ --instance=\"), \"with\": dyn([\" foreign-lease \"])},\n  {\"flags\": dyn([\"--control-socket\"\
+      ,\"--status-socket\",\"--socket\"]), \"message\": dyn(\"with --direct there is no sidecar to reach.\
+      \ Remove the flag\"), \"with\": dyn([\" --direct=true \"])}\n]"
     name: flagRules
   - expression: |-
       variables.described.map(command, variables.flagRules.map(rule, command.flags.filter(f,

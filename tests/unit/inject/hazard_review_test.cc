@@ -146,6 +146,24 @@ std::string Worker(const std::string& name, const std::string& notes,
          "', command: [" + command + "]}]}}}}\n";
 }
 
+TEST(SharedWork, OneProgramWithOtherVariablesIsRefusedForShards) {
+  const auto worker = [](const char* name, const std::string& variables) {
+    std::string text = Worker(
+        name, "tenure.dev/group: g, tenure.dev/exec-flags: --shards=8", "w:1");
+    return text.insert(text.find("image:"), "env: [" + variables + "], ");
+  };
+  const std::string mail = "{name: QUEUE, value: mail}";
+  EXPECT_THAT(
+      Refused(worker("a", mail) + worker("b", "{name: QUEUE, value: sms}"),
+              TestOptions()),
+      ElementsAre("[shared-shards]"));
+  EXPECT_THAT(
+      Refused(worker("a", mail) +
+                  worker("b", "{name: TENURE_KILL_MARGIN, value: 1s}, " + mail),
+              TestOptions()),
+      IsEmpty());
+}
+
 TEST(SharedWork, DifferentProgramsAreRefusedInAnyOrderUntilOneAccepts) {
   for (const auto& [notes, name] :
        {std::pair{"tenure.dev/group: g, tenure.dev/exec-flags: --shards=8",

@@ -117,7 +117,7 @@ missing-gate: {"problem": "if this manifest is ever applied without injection, e
 missing-replicas: {"problem": "a StatefulSet creates no pod after an unready standby, so it never gets all its replicas", "refused": false, "remedy": "create it again with podManagementPolicy: Parallel"}
 no-recovery: {"problem": "after a holder dies, {0} times out in every later pod, because no sidecar lives long enough to prove the death", "refused": true, "remedy": "raise --timeout above {1}"}
 oversized-step: {"problem": "{0}", "refused": true, "remedy": "{1}"}
-parallel-job: {"problem": "the pods of this Job only ask for the lease, so each gets it in turn and repeats the work", "refused": true, "remedy": "set parallelism and completions to 1, or name the container in tenure.dev/exec, which --once can limit to one run"}
+parallel-job: {"problem": "the pods of this Job only ask for the lease, so each gets it in turn and repeats the work", "refused": true, "remedy": "set parallelism and completions to 1; if each pod has work of its own, name the container in tenure.dev/exec"}
 port-conflict: {"problem": "{0} cannot listen on port {1}, which is the sidecar's", "refused": false, "remedy": "put tenure into the port's name if you mean the sidecar, or else add --probe-port=PORT to the sidecar's flags"}
 post-start-hook: {"problem": "the postStart hook of {0} runs without the lease, also on standbys, where the command has not started", "refused": false, "remedy": "move its work into the command or into --on-acquire"}
 read-only-run: {"problem": "{0} mounts {1} read-only, so Tenure's sockets cannot be mounted below /run, to which /var/run links in most images", "refused": false, "remedy": "make that mount writable, or mount only the files that it needs"}
@@ -125,10 +125,10 @@ ready-standbys: {"problem": "port {1} of the Service {0} also reaches standbys, 
 refused-sidecar: {"problem": "a policy admits its pods only without the sidecar: {0}", "refused": false, "remedy": "set tenure.dev/resources: limits.cpu=200m if the policy requires a CPU limit, or tenure.dev/user: auto if it restricts user ids"}
 root-sidecar: {"problem": "the sidecar inherits runAsUser: 0 from the pod, and refuses to start as root", "refused": false, "remedy": "set tenure.dev/user to a user id such as 65532"}
 run-id-without-once: {"problem": "{0} has --run-id without --once, so another pod repeats a finished run", "refused": false, "remedy": "add --once, or --no-once if the id is only a name"}
-shared-key: {"problem": "the container {1} and {0} schedule different commands on the key {2}, so each firing runs only one of them", "refused": true, "remedy": "put all flags of {1} into tenure.dev/exec-flags.{1}, with a --lock=KEY of its own"}
+shared-key: {"problem": "the container {1} and {0} schedule different commands or variables on the key {2}, so each firing runs only one of them", "refused": true, "remedy": "put all flags of {1} into tenure.dev/exec-flags.{1}, with a --lock=KEY of its own"}
 shared-lease: {"problem": "it waits for the lease {0}, which the command of {1} never releases", "refused": true, "remedy": "if both may run at once, give it a lease of its own"}
 shared-run-id: {"problem": "all completions of this Job would have the same run id, so --once would run one and skip the others", "refused": true, "remedy": "set completionMode: Indexed, and if you give a --run-id, put $(JOB_COMPLETION_INDEX) into it"}
-shared-shards: {"problem": "the container {1} and {0} run different programs on the shards of the group {2}, so each shard runs only one of them", "refused": true, "remedy": "give each program its own workload and its own tenure.dev/group"}
+shared-shards: {"problem": "the container {1} and {0} run different programs or variables on the shards of the group {2}, so each shard runs only one of them", "refused": true, "remedy": "give each program its own workload and its own tenure.dev/group"}
 slow-recovery: {"problem": "after a holder dies, {0} times out in about {2} pods before one runs", "refused": false, "remedy": "raise --timeout above {1}"}
 stalled-rollout: {"problem": "its rollout is stalled, because its new pods did not become ready in time", "refused": true, "remedy": "find the cause with: {0}"}
 stuck-pod: {"problem": "it is stuck, because {0}", "refused": false, "remedy": "{1}"}
@@ -193,7 +193,7 @@ probePort: "0*([0-9]|[1-9]\\d|[1-9]\\d\\d|[1-9]\\d\\d\\d|[1-5]\\d\\d\\d\\d|6[0-4
 - {"flags": ["test-fence"], "valid": "^false$", "with": [" --shards="], "message": "does not work with --shards: test the group's tables with --lock and any key"}
 - {"flags": ["schedule"], "with": [" --shards="], "message": "does not work with --shards: a schedule belongs to the key of a --lock"}
 - {"flags": ["slots"], "with": [" --shards="], "message": "does not work with --shards: it numbers a lease"}
-- {"flags": ["schedule"], "unless": " --lock=", "message": "needs --lock KEY in place of a lease: the key names the job"}
+- {"flags": ["schedule"], "unless": " --lock=", "message": "needs --lock KEY in place of a lease: the key names the job; in a pod, put it into tenure.dev/exec-flags"}
 - {"flags": ["schedule"], "with": [" several-locks "], "message": "works with one --lock only: the key names the job; take the others with a `tenure exec --lock` inside this one"}
 - {"flags": ["time-zone", "start-deadline", "retries", "resumes", "retry-pause", "max-runtime", "overdue-after"], "unless": " --schedule=", "message": "works only with --schedule: add a schedule, or remove it"}
 - {"flags": ["timeout", "timeout-code"], "with": [" --schedule="], "message": "does not work with --schedule: it waits for every firing; --start-deadline limits how late one may begin"}
