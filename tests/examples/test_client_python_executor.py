@@ -10,6 +10,7 @@ import time
 import pytest
 import tenure
 from lease_pause import pause
+from pod import FAST
 from tenure import aio
 from tenure.testing import AsyncFakeRun
 from tests.harness.lease_times import STEADY_DURATION
@@ -174,6 +175,118 @@ def test_a_thread_keeps_the_lease_of_a_cancelled_term(sockets, dev, blocked):
     eventually(lambda: not dev.lease("job")["spec"].get("holderIdentity"))
 
 
+async def retrying(call):
+    while True:
+        with contextlib.suppress(aio.NotHeld, asyncio.TimeoutError):
+            await call()
+        await asyncio.sleep(0.1)
+
+
+def reader(pod):
+    return aio.Reader(address=str(pod.status_socket))
+
+
+LOOPS = {
+    "each_term": lambda pod, work: reader(pod).each_term(work),
+    "held": lambda pod, work: inside(reader(pod).held(), work),
+    "lock": lambda pod, work: inside(aio.lock("a", control_socket=pod.control_socket), work),
+    "once": lambda pod, work: aio.once("1", work, key="a", control_socket=pod.control_socket),
+    "schedule": lambda pod, work: aio.schedule(
+        "a", "@every 1s", work, control_socket=pod.control_socket
+    ),
+    "shards": lambda pod, work: aio.shards(1, work, control_socket=pod.control_socket),
+}
+
+
+def assert_one_thread_at_a_time(entry, pods, blocked, disturb, timeout=None):
+    """The first pod enters, and all keep trying to."""
+    entered = []
+
+    async def work(handle):
+        entered.append(handle)
+        await asyncio.wait_for(asyncio.to_thread(blocked), timeout)
+
+    def start(pod):
+        return asyncio.create_task(retrying(lambda: LOOPS[entry](pod, work)))
+
+    async def main():
+        tasks = [start(pods[0])]
+        try:
+            await until(blocked.began.is_set)
+            tasks += map(start, pods[1:])
+            await asyncio.to_thread(disturb)
+            assert len(entered) == 1
+            blocked.finish.set()
+            await until(lambda: len(entered) > 1)
+        finally:
+            blocked.finish.set()
+            await asyncio.gather(*map(cancel_twice, tasks))
+
+    asyncio.run(main())
+
+
+@pytest.mark.parametrize(
+    "entry",
+    [pytest.param(each, marks=pytest.mark.thorough) for each in LOOPS if each != "each_term"]
+    + ["each_term"],
+)
+def test_no_pod_enters_beside_a_thread_after_an_outage(dev, member, blocked, entry):
+    def outage():
+        dev.fault("fail", status=503)
+        time.sleep(5)
+        dev.heal()
+        time.sleep(8)
+
+    first = member("one", "--absent-lease", "take", times=FAST)
+    first.wait_for("held")
+    assert_one_thread_at_a_time(entry, [first, member("two", times=FAST)], blocked, outage)
+
+
+@pytest.mark.thorough
+@pytest.mark.parametrize("entry", LOOPS)
+def test_a_new_sidecar_admits_no_second_thread(member, blocked, entry):
+    def restart():
+        pod.kill()
+        member("one", "--absent-lease", "take", times=FAST).wait_for("held")
+        time.sleep(8)
+
+    pod = member("one", "--absent-lease", "take", times=FAST)
+    assert_one_thread_at_a_time(entry, [pod], blocked, restart)
+
+
+@pytest.mark.parametrize("entry", ["each_term", "held"])
+def test_the_next_term_waits_for_a_call_that_timed_out(member, blocked, entry):
+    pod = member("one", "--absent-lease", "take")
+    assert_one_thread_at_a_time(entry, [pod], blocked, lambda: time.sleep(2.5), timeout=0.2)
+
+
+def test_a_thread_keeps_out_only_its_own_task_or_key_until_the_timeout(member, blocked):
+    pod = member("one", "--absent-lease", "take")
+
+    def lock(key, timeout):
+        return aio.lock(key, timeout, control_socket=pod.control_socket)
+
+    async def enter(block):
+        async with block:
+            pass
+
+    async def main():
+        with contextlib.suppress(asyncio.TimeoutError):
+            async with reader(pod).held(), lock("a", GENEROUS):
+                await asyncio.wait_for(asyncio.to_thread(blocked), 0.2)
+        try:
+            with pytest.raises(aio.NotHeld, match="still running"):
+                await enter(reader(pod).held(0.2))
+            with pytest.raises(aio.Busy, match="still running"):
+                await asyncio.create_task(enter(lock("a", 0)))
+            await asyncio.create_task(enter(reader(pod).held(GENEROUS)))
+            await enter(lock("b", GENEROUS))
+        finally:
+            blocked.finish.set()
+
+    asyncio.run(main())
+
+
 @pytest.mark.thorough
 def test_with_lapse_the_loop_goes_on_beside_a_hung_thread(is_taken, blocked):
     runs = []
@@ -221,6 +334,20 @@ def test_with_abandon_threads_a_hung_call_keeps_no_key(is_taken, blocked, monkey
 
     asyncio.run(main())
     assert blocked.began.is_set()
+
+
+def test_with_abandon_threads_the_next_term_begins(member, blocked, monkeypatch):
+    monkeypatch.setenv("TENURE_ABANDON_THREADS", "true")
+    term = reader(member("one", "--absent-lease", "take")).held
+
+    async def main():
+        for _ in range(2):
+            with pytest.raises(asyncio.TimeoutError):
+                async with term(GENEROUS):
+                    await asyncio.wait_for(asyncio.to_thread(blocked), 0.2)
+        blocked.finish.set()
+
+    asyncio.run(main())
 
 
 @pytest.mark.parametrize("entry", [*ENTRIES.values(), lambda work: inside(aio.held(), work)])

@@ -9,11 +9,15 @@ import asyncio
 import concurrent.futures
 import contextvars
 import functools
-from collections.abc import Callable
+import os
+import weakref
+from collections.abc import Callable, Hashable
 from typing import Any
 
 from tenure import CHECK_STOP_EVERY, _log, _now, _Reminder
 from tenure._grant import _is_switched_on
+
+STILL_RUNNING = "a cancelled call of to_thread() or run_in_executor() is still running"
 
 
 def abandons_threads() -> bool:
@@ -49,6 +53,11 @@ class ExecutorCalls:
                 call.cancel()  # if it is still queued
             else:
                 self._forget(call)
+
+    def keep_out(self, entrance: Hashable) -> None:
+        """Makes is_free(entrance) wait for the calls that outlast their block."""
+        if self.running():
+            _left[entrance] = self
 
     def running(self) -> bool:
         return bool(self._calls)
@@ -88,6 +97,21 @@ class ExecutorCalls:
 _tracked = contextvars.ContextVar[tuple[ExecutorCalls, ...]]("tenure_executor_calls", default=())
 
 
+# The calls of blocks that were left. A running call keeps its entry alive.
+_left = weakref.WeakValueDictionary[Hashable, ExecutorCalls]()
+os.register_at_fork(after_in_child=_left.clear)
+
+
+async def is_free(entrance: Hashable, deadline: float) -> bool:
+    """Waits for the calls of the previous block. The sidecar cannot keep the next one out,
+    because a pod's terms are shared, and a lost lock can be granted again."""
+    while (calls := _left.get(entrance)) and calls.running():
+        if _now() >= deadline:
+            return False
+        await asyncio.sleep(min(CHECK_STOP_EVERY, deadline - _now()))
+    return True
+
+
 def _open_trackers() -> list[ExecutorCalls]:
     return [tracker for tracker in _tracked.get() if not tracker._is_closed]
 
@@ -95,8 +119,8 @@ def _open_trackers() -> list[ExecutorCalls]:
 def log_running(subject: str, reminder: _Reminder) -> None:
     if reminder.take():
         _log.warning(
-            "Tenure has not released %s after %.0f s: a cancelled call of to_thread() or "
-            "run_in_executor() is still running", subject, _now() - reminder.began,
+            "Tenure has not released %s after %.0f s: %s",
+            subject, _now() - reminder.began, STILL_RUNNING,
         )  # fmt: skip
 
 

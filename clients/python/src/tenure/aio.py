@@ -12,11 +12,13 @@ import datetime
 import functools
 import inspect
 import math
+import weakref
 from collections.abc import AsyncGenerator, AsyncIterator, Awaitable, Callable, Coroutine
 from typing import Any, ParamSpec, TypeVar
 
 import tenure
 from tenure import Claim, NotHeld, SetupError, _aio_grant, _now
+from tenure._aio_executor import STILL_RUNNING, is_free
 from tenure._aio_handles import (
     Handle,
     LockHandle,
@@ -133,7 +135,12 @@ class Reader:
     async def _held(self, limit: float, cancel: bool, release: bool) -> AsyncIterator[Term]:
         interruption, began = _Interruption(), _now()
         cancels = interruption if cancel else None
-        if grant := await _aio_grant.acquire(TermRequest(self._sidecar, limit)):
+        request = TermRequest(self._sidecar, limit)
+        # A term is no mutex, so a thread keeps out only the task that started it.
+        entrance = request.address, self._sidecar._query, weakref.ref(interruption.task)
+        if not await is_free(entrance, request._deadline):
+            raise NotHeld(f"not held within {limit:g} s: {STILL_RUNNING}")
+        if grant := await _aio_grant.acquire(request):
             term: Term = _GrantedTerm(grant, cancels)
         else:
             term = Term(self._sidecar, await self._wait(limit, began), cancels)
@@ -148,6 +155,7 @@ class Reader:
             code = FAILED if tenure._is_failure(error) else None
             raise
         finally:
+            term._calls.keep_out(entrance)
             if grant:
                 await _aio_grant.leave(grant, term._calls, term._subject(), not release, code)
 
@@ -340,7 +348,11 @@ async def _hold(
     key: str, timeout: float | None, hold_at_least: float, cancel: bool, control_socket: str
 ) -> AsyncIterator[Lock]:
     interruption = _Interruption()
-    grant = await _aio_grant.acquire(LockRequest(key, timeout, hold_at_least, control_socket))
+    request = LockRequest(key, timeout, hold_at_least, control_socket)
+    entrance = request.address, key
+    if not await is_free(entrance, request._deadline):
+        raise Busy(f"{key!r} is busy in this process: {STILL_RUNNING}")
+    grant = await _aio_grant.acquire(request)
     assert grant
     locked = Lock(grant, key, interruption if cancel else None)
     try:
@@ -348,6 +360,7 @@ async def _hold(
             yield locked
             await locked._confirm()
     finally:  # with an unlock, so that the next try finds it free
+        locked._calls.keep_out(entrance)
         await _aio_grant.leave(grant, locked._calls, locked._subject(), unlocks=True)
 
 
