@@ -24,10 +24,10 @@ std::string ImageName(std::string_view image) {
 Program ConfiguredProgramOf(const yaml::Node& container) {
   std::set<std::string> variables;
   for (const yaml::Node& entry : Items(container, "env")) {
-    const std::string name(entry.TextAt("name"));
-    const std::string value(entry.TextAt("value"));
+    const std::string_view name = entry.TextAt("name");
+    const std::string_view value = entry.TextAt("value");
     if (!name.starts_with("TENURE_") && !value.empty()) {
-      variables.insert(name + "=" + value);
+      variables.insert(std::string(name).append("=").append(value));
     }
   }
   Program program = ProgramOf(container);

@@ -93,13 +93,15 @@ def test_a_worker_paused_in_a_part_may_not_publish(exports, member, render, tmp_
     pod, gate = member("one", times=FAST), Gate(tmp_path)
     paused = render(pod, part=gate.command)
     gate.wait()
-    paused.signal(signal.SIGSTOP)
+    for process in (paused, pod):  # beside a live sidecar, its lock would last ten minutes
+        process.signal(signal.SIGSTOP)
     (half,) = files(exports)
     assert render(member("two")).wait() == 0
     fresh = published(exports)
     assert fresh != half and is_whole(fresh)
     gate.open()
-    paused.signal(signal.SIGCONT)
+    for process in (pod, paused):
+        process.signal(signal.SIGCONT)
     assert paused.wait() == REFUSED
     assert published(exports) == fresh and is_whole(fresh)
 
