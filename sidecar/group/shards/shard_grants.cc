@@ -91,8 +91,7 @@ void WorkerGrant::OnShardChanged() {
 
 void WorkerGrant::Lose(const char* why) {
   const auto shards = shards_;
-  if (bound_ && award() != nullptr && state() != State::kVerifying &&
-      lost() == nullptr) {
+  if (bound_ && state() >= State::kHeld && lost() == nullptr) {
     keep_until_ = After(context_->now, context_->options.keep_timeout);
     if (state() == State::kHeld) GiveUpRecord();
   }
@@ -217,10 +216,8 @@ void ShardGrant::Changed() {
 }
 
 void ShardGrant::Lose(const char* why) {
-  if (lost() == nullptr) {
-    const bool kept = worker_ != nullptr && worker_->bound_;
-    stalls_at_ = kept && !stalled_ ? context_->now + kLongDrain : kNever;
-  }
+  // Only a shard that is kept lasts until then.
+  if (lost() == nullptr && !stalled_) stalls_at_ = context_->now + kLongDrain;
   Grant::Lose(why);
 }
 

@@ -3,6 +3,7 @@
 
 #include <chrono>
 
+#include "sidecar/authority/policy/job_mark.h"
 #include "tests/unit/authority/demand_rule.h"
 
 namespace tenure {
@@ -59,6 +60,25 @@ TEST_F(DemandRule, AJobThatStartsOvertakesOneThatIsStuck) {
   EXPECT_EQ(Requested(), "");
   Poll(1);
   EXPECT_FALSE(demand_.IsStuck(Now()));
+}
+
+TEST(JobMark, TellsOtherPodsTheHoldersJobAndWhetherItIsStuck) {
+  AuthorityOptions options = Yielding();
+  options.await_decision = true;
+  options.job = "report";
+  AuthorityBench holder(options);
+  holder.Acquire();
+  EXPECT_TRUE(holder.core.Snapshot().holder_of_own_job);
+  EXPECT_FALSE(holder.core.Snapshot().holder_stuck);
+  holder.RunAnswering(seconds(65));
+  EXPECT_TRUE(holder.core.Snapshot().holder_stuck);
+  EXPECT_FALSE(HolderIsOfJob(*holder.server.lease(), "port"));
+
+  // A refused try is no answer to work on.
+  holder.Step(Asked{holder.now.instant, true, Duration{0}});
+  EXPECT_STREQ(holder.core.Snapshot().holder_activity, "idle");
+  holder.Step(Asked{holder.now.instant, true});
+  EXPECT_STREQ(holder.core.Snapshot().holder_activity, "watch");
 }
 
 }  // namespace

@@ -67,14 +67,50 @@ TEST_F(S17KeptLock, OfASilentCallerEndsWithItsHoldAtMost) {
   EXPECT_FALSE(Has("g.lock.b"));
 }
 
-TEST(S17KeptShard, StaysWhileItsLostWorkerAsksAndAtMostTenMinutes) {
-  MemberScene scene;
+TEST_F(S17KeptLock, IsMarkedOnlyOnceTheMemberCanWrite) {
+  renews = false;
+  Pass(11s);
+  EXPECT_EQ(Query("1").value().outcome, Outcome::kUncertain);
+  Pass(10s);
+  EXPECT_FALSE(server.objects.at("g.lock.a").stalled);
+}
+
+void JoinBound(MemberScene* scene) {
   Call join;
   join.verb = Call::Verb::kJoin;
   join.grant = "w";
   join.shards = 2;
+  join.wait = kForever;
   join.bound = true;
-  scene.Submit(join);
+  scene->Submit(join);
+}
+
+TEST(S17KeptShard, AWorkerThatHasNotBegunJoinsAgainAfterALoss) {
+  MemberScene scene;
+  scene.Withhold("list");
+  JoinBound(&scene);
+  scene.BeginNewTerm();
+  scene.Serve();
+  scene.Pass(5s);
+  EXPECT_EQ(scene.QueryShards("w").value().shards.size(), 2U);
+}
+
+TEST(S17KeptShard, StaysIfItsWorkerWasLeaving) {
+  MemberScene scene;
+  JoinBound(&scene);
+  scene.QueryShards("w");
+  scene.Unlock("w");
+  scene.BeginNewTerm();
+  for (int i = 0; i < 6; ++i) {
+    scene.Pass(10s);
+    scene.QueryShards("w");
+  }
+  EXPECT_TRUE(scene.Has("g.shard.0"));
+}
+
+TEST(S17KeptShard, StaysWhileItsLostWorkerAsksAndAtMostTenMinutes) {
+  MemberScene scene;
+  JoinBound(&scene);
   const auto shards = scene.QueryShards("w").value().shards;
   scene.BeginNewTerm();
   EXPECT_FALSE(scene.Has("g.worker.me"));
