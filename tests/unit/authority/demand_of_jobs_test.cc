@@ -73,6 +73,9 @@ TEST(JobMark, TellsOtherPodsTheHoldersJobAndWhetherItIsStuck) {
   holder.RunAnswering(seconds(65));
   EXPECT_TRUE(holder.core.Snapshot().holder_stuck);
   EXPECT_FALSE(HolderIsOfJob(*holder.server.lease(), "port"));
+  LeaseRecord taken = *holder.server.lease();
+  taken.holder = "an elector that keeps our annotations";
+  EXPECT_FALSE(HolderIsOfJob(taken, "report"));
 
   // A refused try is no answer to work on.
   holder.Step(Asked{holder.now.instant, true, Duration{0}});
