@@ -21,12 +21,13 @@ struct Warning {
   std::string message;
 };
 
-// This pod's revision, with --trial-timeout. Otherwise `name` is empty.
+// This pod's revision. Without trials, `name` is empty.
 struct RevisionSnapshot {
   std::string name;
-  std::string state;   // RevisionStateName
-  bool ready = false;  // without a readiness check that passes
-  std::string stop;    // why the commands must stop; empty: they need not
+  std::string state;     // RevisionStateName
+  bool ready = false;    // without a readiness check that passes
+  std::string stop;      // why the commands must stop; empty: they need not
+  bool unready = false;  // it holds the lease, and has run out of its timeout
 
   friend bool operator==(const RevisionSnapshot&,
                          const RevisionSnapshot&) = default;

@@ -9,6 +9,7 @@ namespace {
 
 constexpr std::size_t kLongestRevision = 63;
 constexpr std::size_t kLongestPodName = 253;
+constexpr int kLargestNumber = 1'000'000'000;
 
 bool IsNameOfAtMost(std::size_t longest, std::string_view text) {
   return !text.empty() && text.size() <= longest &&
@@ -25,6 +26,21 @@ std::optional<StoredRevisions::Leader> ReadLeader(std::string_view generation,
       return {{std::string(generation), std::string(revision), state}};
   }
   return std::nullopt;
+}
+
+std::optional<StoredRevisions::Term> ReadTerm(std::string_view generation,
+                                              std::string_view rest) {
+  const int number = ReadNumber<int>(rest).value_or(-1);
+  if (number < 0 || number > kLargestNumber) return std::nullopt;
+  return {{std::string(generation), number}};
+}
+
+void AddTerm(const std::string& fact,
+             const std::optional<StoredRevisions::Term>& term,
+             std::vector<std::string>* lines) {
+  if (!term) return;
+  lines->push_back(
+      Joined({fact, term->generation, std::to_string(term->number)}, " "));
 }
 
 }  // namespace
@@ -51,6 +67,8 @@ std::string RevisionsText(const StoredRevisions& revisions) {
     lines.push_back("proven " + revision);
   for (const auto& [revision, pod] : revisions.tried)
     lines.push_back(Joined({"tried", revision, pod}, " "));
+  AddTerm("unready", revisions.unready, &lines);
+  AddTerm("healthy", revisions.healthy, &lines);
   return Joined(lines, "\n");
 }
 
@@ -70,12 +88,22 @@ StoredRevisions ReadRevisions(const LeaseRecord& record) {
     } else if (fact == "tried" && read.tried.size() < kMaxRevisions &&
                IsNameOfAtMost(kLongestPodName, rest)) {
       read.tried.push_back({std::string(word), std::string(rest)});
+    } else if (fact == "unready") {
+      read.unready = ReadTerm(word, rest);
+    } else if (fact == "healthy") {
+      read.healthy = ReadTerm(word, rest);
     }
   }
   // Another program's elector does not raise the generation.
   if (!record.holder.empty() && !WrittenByHolder(record)) read.leader.reset();
   if (!read.leader) read.request.clear();
   return read;
+}
+
+bool HolderIsUnready(const LeaseRecord& record) {
+  const StoredRevisions read = ReadRevisions(record);
+  return !record.holder.empty() && read.leader && read.unready &&
+         read.unready->generation == read.leader->generation;
 }
 
 std::string FailedPod(const LeaseRecord& record, std::string_view revision) {

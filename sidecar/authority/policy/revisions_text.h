@@ -4,6 +4,8 @@
 //   request REVISION
 //   proven REVISION
 //   tried REVISION POD
+//   unready GENERATION COUNT
+//   healthy GENERATION SECONDS
 //
 // Thread safety: values and pure functions.
 #ifndef TENURE_AUTHORITY_POLICY_REVISIONS_TEXT_H_
@@ -25,22 +27,34 @@ enum class RevisionState { kUntried, kTrial, kFailed, kProven };
 const char* RevisionStateName(RevisionState state);
 
 struct StoredRevisions {
-  // The last holder, if it has --trial-timeout.
+  // The last holder, if it has trials.
   struct Leader {
     std::string generation;
     std::string revision;
     RevisionState state = RevisionState::kTrial;
   };
-  // A revision that has led without proving itself, and its first pod to do so.
+  // A revision that has led without proving itself, and the last pod to try it.
   struct Tried {
     std::string revision;
     std::string pod;
   };
 
+  // A term, and a number that describes it.
+  struct Term {
+    std::string generation;
+    int number = 0;
+
+    friend bool operator==(const Term&, const Term&) = default;
+  };
+
   std::optional<Leader> leader;
   std::string request;  // the revision that has asked `leader` for the lease
-  std::vector<std::string> proven;  // the newest first
-  std::vector<Tried> tried;         // the same
+  std::vector<std::string> proven;  // several only if 0.5.0 wrote them
+  std::vector<Tried> tried;         // the newest first
+  // The last term that ran out of its timeout, and how many did in a row.
+  std::optional<Term> unready;
+  // The last term that passed a proof, and the seconds of its start.
+  std::optional<Term> healthy;
 };
 
 // Whether `text` could be the value of a pod's label, and is not empty.
@@ -50,6 +64,9 @@ std::string RevisionsText(const StoredRevisions& revisions);
 // Skips the lines that it cannot read. Other holders keep the annotation, so a
 // leader of another generation is left out, with the request to it.
 StoredRevisions ReadRevisions(const LeaseRecord& record);
+
+// Whether the holder has run out of its timeout, and is still not ready.
+bool HolderIsUnready(const LeaseRecord& record);
 
 // The pod in which `revision` has failed; "" if there is none, or if the
 // revision is on trial.

@@ -1,0 +1,29 @@
+// The times of a trial, for leaders, shard workers and injection.
+#ifndef TENURE_AUTHORITY_POLICY_TRIAL_TIMES_H_
+#define TENURE_AUTHORITY_POLICY_TRIAL_TIMES_H_
+
+#include <algorithm>
+#include <chrono>
+
+#include "sidecar/base/instant.h"
+
+namespace tenure {
+
+// The timeout without --trial-timeout and without a startup probe.
+inline constexpr std::chrono::seconds kDefaultTrialTimeout{120};
+inline constexpr int kMaxTimeoutDoublings = 6;
+
+// How long a command must stay ready to prove its revision.
+constexpr Duration ProofTime(Duration lease_duration) {
+  return std::min<Duration>(lease_duration, std::chrono::seconds(15));
+}
+
+// The timeout after `unready` holders in a row have run out of theirs.
+constexpr Duration DoubledTimeout(Duration timeout, int unready) {
+  return std::min(timeout, Duration::max() / (1 << kMaxTimeoutDoublings)) *
+         (1 << std::min(unready, kMaxTimeoutDoublings));
+}
+
+}  // namespace tenure
+
+#endif  // TENURE_AUTHORITY_POLICY_TRIAL_TIMES_H_
