@@ -60,6 +60,14 @@ FlagRule NoPauseWith(const char* condition, const char* conflict) {
           .reason = "it would stop the supervisors of the others, too"};
 }
 
+// A timeout of 0 turns trials off, which every pod may do.
+FlagRule NoTrialWith(const char* condition, const char* reason) {
+  return {.flag = "trial-timeout",
+          .with = {condition},
+          .reason = reason,
+          .valid = "^[^1-9]*$"};
+}
+
 FlagRule LabelLike(const char* flag) {
   return {.flag = flag,
           .reason = "expected lower-case letters, digits and dashes",
@@ -154,22 +162,10 @@ std::vector<FlagRule> AdmissionRules() {
        .unless = {"one-lease"},
        .reason = "needs exactly one lease",
        .valid = "^0+$"},
-      {.flag = "trial-timeout", .reason = kTrialNeedsTime, .valid = "[1-9]"},
-      {.flag = "trial-timeout",
-       .with = {"--slots"},
-       .reason = kTrialNeedsOneLease},
-      {.flag = "trial-timeout",
-       .with = {"many-leases"},
-       .reason = kTrialNeedsOneLease},
-      {.flag = "trial-timeout",
-       .with = {"no-revision"},
-       .reason = kTrialNeedsRevision},
-      {.flag = "trial-timeout",
-       .with = {"--direct"},
-       .reason = kTrialNeedsSidecar},
-      {.flag = "trial-timeout",
-       .with = {"no-wrapper"},
-       .reason = kTrialNeedsWrapper},
+      NoTrialWith("many-leases", kTrialNeedsOneLease),
+      NoTrialWith("no-revision", kTrialNeedsRevision),
+      NoTrialWith("--direct", kTrialNeedsSidecar),
+      NoTrialWith("no-wrapper", kTrialNeedsWrapper),
       {.flag = "schedule",
        .with = {"must-finish"},
        .reason = kScheduleNeverEnds},

@@ -139,11 +139,10 @@ const auto kTable = std::to_array<SettingSpec>({
      "then. After a 200, keep the lease until the pod ends. "
      "Injection sets it in a Job that has only tenure.dev/lease."},
     {kTaking, "trial-timeout", 0, &Settings::trial_timeout, "DURATION",
-     "not set",
-     "Keep the old pods of a rollout until a new one has led and stayed "
-     "healthy. The value is the longest time that the command may take to "
-     "become ready. For shards, keep them until a new pod runs one. Set it in "
-     "tenure.dev/flags, with tenure.dev/exec."},
+     "what the startup probe allows, or 2m",
+     "How long a guarded command may take to become ready before it gives way "
+     "to another pod. 0: no trials, so a rollout replaces the old pods before "
+     "a new one has led. Set it in tenure.dev/flags."},
 
     {kIdentity, "pod-name", 0, &Settings::pod_name, "NAME", "the host name",
      "First part of this sidecar's name on the Lease.", 0, "", "POD_NAME"},
@@ -253,7 +252,9 @@ const auto kTable = std::to_array<SettingSpec>({
     {kReports, "label-pod", 0, &Settings::label_pod, "", "",
      "Keep the label tenure.dev/role on this pod: holder or standby. A Service "
      "can select by it. It is a hint: a pod that was cut off keeps its label "
-     "until a successor resets it. Needs RBAC permission to patch pods."},
+     "until a successor resets it. In tenure.dev/flags, it makes standbys "
+     "ready. "
+     "Needs RBAC permission to patch pods."},
 
     {kLogs, "log-format", 0, &Settings::log_format, "FORMAT", "",
      "auto: text on a terminal, JSON lines otherwise.", 0, "auto|json|text"},

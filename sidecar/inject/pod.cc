@@ -39,15 +39,31 @@ void AddIfMissing(const Node& item, const char* list, Node* parent) {
 
 // The kubelet expands $(NAME) only from earlier variables. Otherwise ours goes
 // last, so that patches which address variables by index keep working.
-void AddVariable(const std::string& name, Node* container) {
+void AddVariable(const Node& ours, Node* container) {
+  const std::string name(ours.TextAt("name"));
   const std::span<const Node> own = Items(*container, "env");
   if (Named(own, name) != nullptr) return;
   const bool referenced = std::ranges::any_of(own, [&](const Node& one) {
     return one.TextAt("value").contains("$(" + name + ")");
   });
   Node& env = container->Ensure("env");
-  env.Append(workload::InjectedVariable(name));
+  env.Append(ours);
   if (referenced) std::ranges::rotate(env.items, env.items.end() - 1);
+}
+
+void AddVariable(std::string_view name, Node* container) {
+  AddVariable(workload::InjectedVariable(name), container);
+}
+
+// The variable follows the hook, also when a manifest is injected again.
+void CopyPreStopHook(Node* container) {
+  const std::string text = PreStopText(*container);
+  const Node ours = workload::Variable(kPreStopVariable, text);
+  std::vector<Node>& env = container->Ensure("env").items;
+  std::erase_if(env, [&](const Node& one) {
+    return one.TextAt("name") == kPreStopVariable && one != ours;
+  });
+  if (!text.empty()) AddVariable(ours, container);
 }
 
 Result<void> AddMount(const Node& ours, Node* container) {
@@ -132,10 +148,9 @@ Result<void> WrapCommand(const PodInjection& injection,
   if (!probed) return {};
   AddVariable("TENURE_POD_IP", container);
   if (IsOnTrial(*container, injection.request)) {
-    Node grace = workload::InjectedVariable(kTrialVariable);
-    grace.Set("value",
-              Node::String(std::to_string(injection.request.grace_seconds)));
-    AddIfMissing(grace, "env", container);
+    const std::string grace = std::to_string(injection.request.grace_seconds);
+    AddVariable(workload::Variable(kTrialVariable, grace), container);
+    AddVariable(TrialStartVariable(*container), container);
   }
   const auto ok = AddMount(workload::InjectedMount("tenure-probe"), container);
   return ok ? WrapProbes(injection.request, container) : ok;
@@ -193,6 +208,8 @@ Result<void> InjectContainers(const PodInjection& injection,
         !ok) {
       return Fail(ok.error().code, path + ok.error().message);
     }
+    if (IsOnTrial(container, injection.request)) CopyPreStopHook(&container);
+    // A container on trial has a readiness probe by now.
     if (!init && !workload::RunsToCompletion(*pod) &&
         injection.request.exec.contains(name) &&
         !Has(container, "readinessProbe")) {

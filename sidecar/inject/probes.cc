@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <limits>
 #include <string_view>
 #include <utility>
 #include <vector>
@@ -9,6 +10,7 @@
 #include "sidecar/base/trial_variable.h"
 #include "sidecar/workload/annotations.h"
 #include "sidecar/workload/pod_fields.h"
+#include "sidecar/workload/pod_parts.h"
 
 namespace tenure::inject {
 namespace {
@@ -28,7 +30,7 @@ const Node* ProbeOf(const Node& container, const std::string& kind) {
   return Has(container, field) ? container.Find(field) : nullptr;
 }
 
-// The kubelet expands $(NAME) in exec probes, but not in the others.
+// For a command or a variable, in which the kubelet expands $(NAME).
 std::string WithoutExpansion(std::string_view text) {
   std::string escaped;
   for (const char c : text) escaped.append(c == '$' ? 2 : 1, c);
@@ -74,7 +76,7 @@ Result<void> AppendAction(const Node& container, const Node& probe,
                          path + ".tcpSocket", check);
   }
   if (Has(probe, "grpc")) {
-    check->push_back("grpc=" + WithoutExpansion(probe.TextAt("grpc.service")));
+    check->push_back("grpc=" + std::string(probe.TextAt("grpc.service")));
     return AppendAddress(container, *probe.Find("grpc"), path + ".grpc", check);
   }
   if (!Has(probe, "httpGet")) {
@@ -82,7 +84,7 @@ Result<void> AppendAction(const Node& container, const Node& probe,
         path, "expected exec, httpGet, tcpSocket or grpc, found none");
   }
   const Node& http = *probe.Find("httpGet");
-  const std::string target = WithoutExpansion(http.TextAt("path"));
+  const std::string target(http.TextAt("path"));
   check->push_back((http.TextAt("scheme") == "HTTPS" ? "https=" : "http=") +
                    (target.empty() ? "/" : target));
   auto ok = AppendAddress(container, http, path + ".httpGet", check);
@@ -93,7 +95,7 @@ Result<void> AppendAction(const Node& container, const Node& probe,
           "expected a string as the value; put it in quotes");
     }
     check->push_back("header=" + std::string(header.TextAt("name")) + ":" +
-                     WithoutExpansion(header.TextAt("value")));
+                     std::string(header.TextAt("value")));
   }
   return ok;
 }
@@ -111,7 +113,9 @@ Result<void> AppendCheck(const Node& container, const std::string& kind,
   auto ok = AppendAction(container, *probe, kind + "Probe", &check);
   const std::string flag = "--" + kind + "=";
   for (const std::string& item : check) {
-    command->Append(Node::String(flag + item));
+    // The kubelet expands $(NAME) in exec probes, but not in the others.
+    command->Append(Node::String(
+        flag + (item.starts_with("exec=") ? item : WithoutExpansion(item))));
   }
   return ok;
 }
@@ -171,6 +175,46 @@ bool HasProbeToWrap(const Node& container,
   return request.wrap_probes &&
          (unwrapped("liveness") || unwrapped("startup") ||
           (request.standby_ready && unwrapped("readiness")));
+}
+
+Node TrialStartVariable(const Node& container) {
+  const Node* startup = ProbeOf(container, "startup");
+  if (startup == nullptr) {
+    return Has(container, "readinessProbe")
+               ? workload::InjectedVariable(kTrialStartVariable)
+               : workload::Variable(kTrialStartVariable, "0");
+  }
+  // Kubernetes refuses other values, and these cannot overflow.
+  const auto setting = [&](const char* field, std::int64_t fallback) {
+    return std::clamp<std::int64_t>(Setting(startup, field, fallback), 0,
+                                    std::numeric_limits<std::int32_t>::max());
+  };
+  const std::int64_t seconds =
+      setting("initialDelaySeconds", 0) +
+      (setting("periodSeconds", 10) * setting("failureThreshold", 3));
+  return workload::Variable(kTrialStartVariable, std::to_string(seconds));
+}
+
+std::string PreStopText(const Node& container) {
+  const Node* hook = container.At("lifecycle.preStop");
+  if (hook == nullptr) return "";
+  if (Has(*hook, "sleep")) {
+    return "sleep=" +
+           std::to_string(Setting(hook->Find("sleep"), "seconds", 0));
+  }
+  Check words;
+  if (Has(*hook, "tcpSocket") || !AppendAction(container, *hook, "", &words)) {
+    return "";
+  }
+  std::string text;
+  for (const std::string& word : words) {
+    if (!text.empty()) text += '\n';
+    for (const char c : WithoutExpansion(word)) {
+      text += c;
+      if (c == '\n') text += ' ';
+    }
+  }
+  return text;
 }
 
 std::string ProbeStatePath(const Node& container) {

@@ -15,12 +15,18 @@ namespace tenure::inject {
 
 using yaml::Node;
 
-// Whether the container takes part in the trials of --trial-timeout. It then
-// gets kTrialVariable and a readiness probe.
+// Whether the container takes part in trials. It then gets the variables of
+// base/trial_variable.h and a readiness probe.
 bool IsOnTrial(const Node& container, const workload::PodRequest& request);
 
 // Whether the container has a probe that is to be wrapped and is not yet.
 bool HasProbeToWrap(const Node& container, const workload::PodRequest& request);
+
+// REQUIRES: the probes are not wrapped yet.
+Node TrialStartVariable(const Node& container);
+
+// The value of kPreStopVariable; "" without a hook that the kubelet can run.
+std::string PreStopText(const Node& container);
 
 // The file in which `tenure exec` tells the probes whether the command runs.
 std::string ProbeStatePath(const Node& container);

@@ -34,7 +34,8 @@ constexpr auto kAnnotations = std::to_array<AnnotationSpec>({
      "lease. keep: leave them unchanged.",
      "wrap|keep"},
     {"standby", Scope::kExec, "STATE",
-     "Whether the readiness probe passes while the command waits.",
+     "Whether the readiness probe passes while the command waits. Trials need "
+     "ready standbys.",
      "unready|ready"},
     {"resources", Scope::kPod, "LIST",
      "The sidecar's resources, such as requests.cpu=50m,limits.cpu=1."},

@@ -82,8 +82,7 @@ Node SidecarContainer(const PodRequest& request, const SidecarImage& image,
   sidecar.Set("args", Node::Strings(request.sidecar_arguments));
   // Settings are variables, so that the pod's own flags override them.
   const auto setting = [&](const char* name, const std::string& value) {
-    sidecar.Ensure("env").Append(Node::Map(
-        {{"name", Node::String(name)}, {"value", Node::String(value)}}));
+    sidecar.Ensure("env").Append(Variable(name, value));
   };
   if (request.controllers.empty()) {
     setting("TENURE_CONTROL_SOCKET", "none");
@@ -117,6 +116,11 @@ const Node& InjectedMount(std::string_view name) {
 
 const Node& InjectedVariable(std::string_view name) {
   return Part("variables", name);
+}
+
+Node Variable(const std::string& name, const std::string& value) {
+  return Node::Map(
+      {{"name", Node::String(name)}, {"value", Node::String(value)}});
 }
 
 const Node& RunningProbe() { return *Parts().Find("runningProbe"); }

@@ -30,6 +30,9 @@ const Node& InjectedVolume(std::string_view name);
 const Node& InjectedMount(std::string_view name);
 const Node& InjectedVariable(std::string_view name);
 
+// An item of a container's `env`.
+Node Variable(const std::string& name, const std::string& value);
+
 // A startup probe that passes in any guarded container that is still running.
 const Node& RunningProbe();
 

@@ -66,14 +66,15 @@ variables:
 # For the sidecar of a pod that ends, if no container has the program to wait with. It gets JOB_NAME
 # too, by which it knows the other pods of its Job.
 - {name: TENURE_AWAIT_DECISION, value: "true"}
-# For a guarded container that keeps running, and has no readiness probe that could fail.
+# For a guarded container that keeps running, and has neither a trial nor a readiness probe.
 - {name: TENURE_REQUIRE_EXECUTABLE, value: "true"}
-# With --trial-timeout: the first two for the sidecar, and the third for each guarded container.
+# For the sidecar of a pod with trials.
 - name: POD_TEMPLATE_HASH
   valueFrom: {fieldRef: {fieldPath: "metadata.labels['pod-template-hash']"}}
 - name: CONTROLLER_REVISION_HASH
   valueFrom: {fieldRef: {fieldPath: "metadata.labels['controller-revision-hash']"}}
-- {name: TENURE_TRIAL_GRACE_SECONDS, value: "30"}
+# For a container on trial with only a readiness probe: kDefaultTrialTimeout.
+- {name: TENURE_TRIAL_START_SECONDS, value: "120"}
 - name: JOB_NAME
   valueFrom: {fieldRef: {fieldPath: "metadata.labels['batch.kubernetes.io/job-name']"}}
 - name: JOB_UID

@@ -41,11 +41,10 @@ struct PodRequest {
   std::int64_t probe_port = 0;              // of the sidecar
   std::int64_t grace_seconds = 30;          // of the pod
   bool wrap_probes = true;
-  bool standby_ready = false;
-  bool trial = false;  // the sidecar has --trial-timeout
-  // With it, the guarded containers that keep running.
-  std::set<std::string> on_trial;
-  std::string user = "65532";  // or "auto"
+  bool standby_ready = false;      // readiness probes are wrapped too
+  bool trial = false;              // the sidecar is told the pod's revision
+  std::set<std::string> on_trial;  // the containers that take part in trials
+  std::string user = "65532";      // or "auto"
   Node resources;
 
   // The sidecar first, then each `tenure exec`, as they will run.

@@ -308,7 +308,6 @@ CAUSES = {
         "--slots or several leases",
     ),
     "a trial with two leases": (template_of({**TRIAL, **TWO}), "--slots or several leases"),
-    "a trial of no time": (template_of({**APP, "flags": "--trial-timeout=0s"}), "such as"),
     "a trial in a Job": (ending("", TRIAL), "Deployment, StatefulSet or DaemonSet"),
     "a trial without exec": (template_of({"flags": TRIAL["flags"]}), "needs tenure.dev/exec"),
     "a trial with kept probes": (template_of({**TRIAL, "probes": "keep"}), "Remove probes"),

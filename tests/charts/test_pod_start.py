@@ -14,6 +14,8 @@ from tests.harness.start_hook import hook_arguments
 AWAITS = ("tenure", "TENURE_AWAIT_DECISION")
 EXITS = ("app", "TENURE_REQUIRE_EXECUTABLE")
 READY = {**APP, "standby": "ready"}
+UNREADY = {**APP, "standby": "unready"}
+SLOT = {**APP, "flags": "--slots=2"}
 CASES = {
     "a job that asks": (template_of({}, restartPolicy="Never"), [AWAITS]),
     "a retried job that asks": (template_of({}, restartPolicy="OnFailure"), [AWAITS]),
@@ -21,9 +23,11 @@ CASES = {
     "a guarded job": (ending(), []),
     "a job with a client": (template_of({"control": "app"}, restartPolicy="Never"), []),
     "a job in a group": (template_of(GROUP, restartPolicy="Never"), []),
-    "a worker": (template_of(APP), [EXITS]),
-    "a worker with liveness": (template_of(READY, container(livenessProbe=TCP)), [EXITS]),
-    "a slow worker": (template_of(APP, container(startupProbe=TCP)), [EXITS]),
+    "a worker on trial": (template_of(APP), []),
+    "a worker in a slot": (template_of(SLOT), [EXITS]),
+    "a worker with liveness": (template_of(SLOT, container(livenessProbe=TCP)), [EXITS]),
+    "a slow worker": (template_of(SLOT, container(startupProbe=TCP)), []),
+    "a slow, unready worker": (template_of(UNREADY, container(startupProbe=TCP)), [EXITS]),
     "a server": (template_of(READY, container(readinessProbe=TCP)), []),
     "a slow server": (template_of(READY, container(startupProbe=TCP)), []),
     "a migration": (template_of({"exec": "a"}, initContainers=inits("a")), []),

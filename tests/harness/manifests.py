@@ -50,11 +50,13 @@ def without_tenure(spec):
     """A pod's spec less what the injection or the library adds to it."""
     added = {
         "initContainers": ("tenure", "tenure-install"),
-        "volumes": ("tenure-status", "tenure-control", "tenure-bin", "tenure-token"),
+        "volumes": ("tenure-status", "tenure-control", "tenure-bin", "tenure-token",
+                    "tenure-probe"),
         "imagePullSecrets": ("registry-login",),
-        "volumeMounts": ("tenure-status", "tenure-control", "tenure-bin"),
+        "volumeMounts": ("tenure-status", "tenure-control", "tenure-bin", "tenure-probe"),
         "env": ("TENURE_SOCKET", "TENURE_SIGNAL_SCOPE", "TENURE_REQUIRE_EXECUTABLE", "JOB_NAME",
-                "JOB_UID"),
+                "JOB_UID", "TENURE_POD_IP", "TENURE_TRIAL_GRACE_SECONDS",
+                "TENURE_TRIAL_START_SECONDS"),
     }  # fmt: skip
 
     def less(thing):
@@ -68,8 +70,9 @@ def without_tenure(spec):
     spec = less(spec)
     spec["containers"] = [less(app) for app in spec["containers"]]
     for app in spec["containers"]:
-        if "/tenure/tenure" in str(app.get("startupProbe")):
-            del app["startupProbe"]
+        for probe in "startupProbe", "readinessProbe":
+            if "/tenure/tenure" in str(app.get(probe)):
+                del app[probe]
         if app.get("command", [""])[0] == "/tenure/tenure":
             app["command"] = app["command"][app["command"].index("--") + 1 :]
     return spec

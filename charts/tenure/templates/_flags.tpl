@@ -32,6 +32,11 @@ string({{ . }}).findAll(r'{{ $patterns.flag }}').map(f,
     {{- include "tenure.cel.longFlags" "variables.pod.?metadata.annotations[?'tenure.dev/flags'].orValue('')" | nindent 4 }}
 {{- end -}}
 
+{{- /* The last --NAME=VALUE with this name, or ''. Needs the variable `flags`. */ -}}
+{{- define "tenure.cel.lastFlag" -}}
+{{ include "tenure.cel.last" (printf "[''] + variables.flags.filter(f, f.startsWith('--%s='))" .) }}
+{{- end -}}
+
 {{- /* The namespace of the pod's Leases. Needs the variable `flags`. */ -}}
 {{- define "tenure.cel.leaseNamespace" -}}
 {{ include "tenure.cel.last" "[string(request.namespace)] + variables.flags.filter(f, f.matches('^--namespace=[a-z0-9][-a-z0-9]*$')).map(f, f.split('=')[1])" }}
@@ -61,15 +66,11 @@ string({{ . }}).findAll(r'{{ $patterns.flag }}').map(f,
 - name: commands
   expression: |-
     [{'where': dyn('tenure.dev/flags'), 'given': dyn(variables.flags),
-      'facts': dyn(['run'{{ range $extra }}{{ if hasPrefix "--probe-port=" . }}, {{ toJson . }}{{ end }}{{ end }}] + (variables.leases.size() == 1 ? ['one-lease'] : []) +
-        (variables.leases.size() > 1 ? ['many-leases'] : []) +
-        (variables.pod.spec.?restartPolicy.orValue('') in ['Never', 'OnFailure'] || 'rollouts-pod-template-hash' in variables.pod.?metadata.labels.orValue({}) ? ['no-revision'] : []) +
-        (variables.exec.size() == 0 || !variables.wrapsProbes || variables.standby == 'unready' ? ['no-wrapper'] : []))}] +
+      'facts': dyn(['run'{{ range $extra }}{{ if hasPrefix "--probe-port=" . }}, {{ toJson . }}{{ end }}{{ end }}] + (variables.leases.size() == 1 ? ['one-lease'] : []) + variables.obstacles)}] +
     variables.guarded.map(c, {
       'where': dyn('tenure.dev/exec-flags of container "' + c.name + '"'),
       'given': dyn({{ include "tenure.cel.longFlags" (printf "(%s + %s + %s.map(w, w.findAll(r'\\S+').join('\\u00a0'))).join(' ')" (include "tenure.cel.leaseArguments" .) (include "tenure.cel.words" "exec-flags") (include "tenure.cel.jobFlags" .)) | nindent 8 }}),
-      'facts': dyn(['exec'] + ((variables.init.exists(own, own.name == c.name) ? c.?restartPolicy.orValue('') != 'Always' :
-        variables.pod.spec.?restartPolicy.orValue('') in ['Never', 'OnFailure']) ? ['must-finish'] : []))})
+      'facts': dyn(['exec'] + ((variables.init.exists(own, own.name == c.name) ? c.?restartPolicy.orValue('') != 'Always' : variables.ends) ? ['must-finish'] : []))})
 - name: described
   expression: |-
     variables.commands.filter(command, command.given.size() > 0 && !command.given.exists(f, f.matches(r'{{ $patterns.opaque }}'))).map(command,

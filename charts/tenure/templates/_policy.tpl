@@ -64,20 +64,43 @@ lifts that. A text "cel:EXPR" stands for the expression itself. */ -}}
   expression: |-
     variables.guarded.filter(c, c.?command[?0].orValue('') != '/tenure/tenure' &&
       !(variables.init.exists(own, own.name == 'tenure-install') && {{ include "tenure.cel.runs" "exec" }}))
+{{- end -}}
+
+{{- /* The variables of `tenure.cel.sidecarFlags`, and whether standbys are ready, as in
+`tenure.rollout` of tenure-lib. They follow those of `tenure.cel.annotations`. */ -}}
+{{- define "tenure.cel.rollout" -}}
+{{ include "tenure.cel.sidecarFlags" . }}
+{{- $patterns := include "tenure.flagPatterns" . | fromYaml }}
+- name: ends
+  expression: variables.pod.spec.?restartPolicy.orValue('') in ['Never', 'OnFailure']
+- name: running  # the guarded containers that keep running
+  expression: |-
+    variables.guarded.filter(c, !variables.ends && !variables.init.exists(own, own.name == c.name && own.?restartPolicy.orValue('') != 'Always'))
 - name: onlySchedules
   expression: |-
     variables.guarded.size() > 0 && variables.guarded.all(c, ['', '.' + c.name].exists(own, ('tenure.dev/schedule' + own) in variables.notes) ||
       {{ include "tenure.cel.words" "exec-flags" }}.exists(f, f.startsWith('--schedule')))
 - name: standby
   expression: variables.notes[?'tenure.dev/standby'].orValue('')
-- name: trial
+- name: timeout  # the whole flag, or ''
   expression: |-
-    variables.notes[?'tenure.dev/flags'].orValue('').matches(r'{{ (include "tenure.flagPatterns" . | fromYaml).trial }}')
+    {{ include "tenure.cel.lastFlag" "trial-timeout" }}
+- name: asksTrial
+  expression: variables.timeout.matches(r'{{ $patterns.nonZero }}')
 - name: wrapsProbes
   expression: |-
     variables.notes[?'tenure.dev/probes'].orValue({{ include "tenure.cel.probeMode" . }}) == 'wrap'
-- name: readyStandby  # every replica of a scheduled job is idle between firings
-  expression: variables.standby == 'ready' || (variables.trial && variables.wrapsProbes) || (variables.standby == '' && variables.onlySchedules && variables.wrapsProbes)
+- name: obstacles  # why the pod can have no trials, as facts of the flag rules
+  expression: |-
+    (variables.ends || 'rollouts-pod-template-hash' in variables.pod.?metadata.labels.orValue({}) ? ['no-revision'] : []) +
+    (variables.exec.size() == 0 || !variables.wrapsProbes || variables.standby == 'unready' ? ['no-wrapper'] : []) +
+    (variables.lease.contains(',') || {{ include "tenure.cel.lastFlag" "slots" }}.matches(r'{{ $patterns.nonZero }}') ? ['many-leases'] : [])
+# Every replica of a scheduled job is idle between firings. A wrapped probe passes on a standby.
+- name: readyStandby
+  expression: |-
+    variables.standby == 'ready' || (variables.standby == '' && variables.wrapsProbes && (variables.asksTrial || variables.onlySchedules ||
+      {{ include "tenure.cel.lastFlag" "label-pod" }} == '--label-pod=true' ||
+      (variables.running.size() > 0 && variables.running.all(c, !has(c.readinessProbe) || '--for=readiness' in c.?readinessProbe.exec.command.orValue([])))))
 {{- end -}}
 
 {{- /* Whether the container `c` has /tenure/tenure and then these words in `command` or `args`. */ -}}
@@ -96,7 +119,7 @@ lifts that. A text "cel:EXPR" stands for the expression itself. */ -}}
 {{- $_ := set $found "keeps" (regexMatch (print (regexQuoteMeta $image) "[^\\w.-]") (toJson $policy.spec)) -}}
 {{- end -}}
 {{- if and (not $mode) (include "tenure.wrapsForUnknownImage" $found) }}{{ $mode = "wrap" }}{{ end -}}
-{{- with $mode }}{{ squote . }}{{ else }}variables.standby == 'ready' || variables.trial || variables.onlySchedules || 'tenure.dev/group' in variables.notes ? 'wrap' : 'keep'{{ end -}}
+{{- with $mode }}{{ squote . }}{{ else }}variables.standby == 'ready' || variables.asksTrial || variables.onlySchedules || 'tenure.dev/group' in variables.notes ? 'wrap' : 'keep'{{ end -}}
 {{- end -}}
 
 {{- /* The words of the annotation tenure.dev/KEY for the container `c`. */ -}}
@@ -121,7 +144,27 @@ variables.notes[?('tenure.dev/{{ . }}.' + c.name)].orValue(variables.notes[?'ten
 
 {{- /* Whether a probe of `c` that is to be wrapped names a port that `c` does not declare. */ -}}
 {{- define "tenure.cel.unknownPort" -}}
-(variables.wrapsProbes && ([c.?startupProbe, c.?livenessProbe] + (variables.readyStandby ? [c.?readinessProbe] : [])).exists(p, [p.?httpGet.port, p.?tcpSocket.port].exists(port, type(port.orValue(0)) == string && !c.?ports.orValue([]).exists(own, own.?name == port))))
+(variables.wrapsProbes && ([c.?startupProbe, c.?livenessProbe] + (variables.readyStandby ? [c.?readinessProbe] : [])).exists(p, [p.?httpGet.port, p.?tcpSocket.port].exists(port, {{ include "tenure.cel.undeclared" . }})))
+{{- end -}}
+
+{{- /* Whether the optional `port` is a name that `c` does not declare. */ -}}
+{{- define "tenure.cel.undeclared" -}}
+type(port.orValue(0)) == string && !c.?ports.orValue([]).exists(own, own.?name == port)
+{{- end -}}
+
+{{- /* `tenure.actionWords` of tenure-lib, for `p` in the container `c`. Takes "probe" or "hook". */ -}}
+{{- define "tenure.cel.actionWords" -}}
+{{- $probe := eq . "probe" -}}
+(p.?exec.command.orValue([]).map(w, 'exec=' + w) +
+  (has(p.httpGet) ? [p.httpGet.?scheme.orValue('HTTP').lowerAscii() + '=' + p.httpGet.?path.orValue('/')] : []) +
+  {{- if $probe }}
+  (has(p.tcpSocket) ? ['tcp='] : []) +
+  (has(p.grpc) ? ['grpc=' + [p.grpc.?service.orValue('')].map(s, s == null ? '' : s)[0]] : []) +
+  {{- end }}
+  [p.?httpGet.port{{ if $probe }}, p.?tcpSocket.port, p.?grpc.port{{ end }}].filter(port, port.hasValue()).map(port,
+    'port=' + string(type(port.value()) == string ? c.ports.filter(own, own.?name == port)[0].containerPort : port.value())) +
+  [p.?httpGet.host{{ if $probe }}, p.?tcpSocket.host{{ end }}].filter(host, host.orValue('') != '').map(host, 'host=' + host.value()) +
+  p.?httpGet.httpHeaders.orValue([]).map(h, 'header=' + h.name + ':' + h.value))
 {{- end -}}
 
 {{- /* `tenure.probeArguments` of tenure-lib, for the probe of this kind in the container `c`. */ -}}
@@ -129,14 +172,7 @@ variables.notes[?('tenure.dev/{{ . }}.' + c.name)].orValue(variables.notes[?'ten
 (!has(c.{{ . }}Probe) ? [] : [c.{{ . }}Probe].map(p,
   ['delay=' + string(p.?initialDelaySeconds.orValue(0)), 'period=' + string(p.?periodSeconds.orValue(10)),
    'timeout=' + string(p.?timeoutSeconds.orValue(1)), 'failures=' + string(p.?failureThreshold.orValue(3))] +
-  p.?exec.command.orValue([]).map(w, 'exec=' + w) +
-  (has(p.httpGet) ? [p.httpGet.?scheme.orValue('HTTP').lowerAscii() + '=' + p.httpGet.?path.orValue('/').replace('$', '$$')] : []) +
-  (has(p.tcpSocket) ? ['tcp='] : []) +
-  (has(p.grpc) ? ['grpc=' + [p.grpc.?service.orValue('')].map(s, s == null ? '' : s.replace('$', '$$'))[0]] : []) +
-  [p.?httpGet.port, p.?tcpSocket.port, p.?grpc.port].filter(port, port.hasValue()).map(port,
-    'port=' + string(type(port.value()) == string ? c.ports.filter(own, own.?name == port)[0].containerPort : port.value())) +
-  [p.?httpGet.host, p.?tcpSocket.host].filter(host, host.orValue('') != '').map(host, 'host=' + host.value()) +
-  p.?httpGet.httpHeaders.orValue([]).map(h, 'header=' + h.name + ':' + h.value.replace('$', '$$'))
+  {{ include "tenure.cel.actionWords" "probe" }}.map(w, has(p.exec) ? w : w.replace('$', '$$'))
 )[0].map(w, '--{{ . }}=' + w))
 {{- end -}}
 

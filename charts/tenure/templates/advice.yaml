@@ -12,6 +12,7 @@ spec:
   {{- include "tenure.annotatedWorkloads" . | nindent 2 }}
   variables:
   {{- include "tenure.cel.annotations" . | nindent 2 }}
+  {{- include "tenure.cel.rollout" . | nindent 2 }}
   {{- include "tenure.cel.refusable" . | nindent 2 }}
   - name: shards
     expression: |-
@@ -26,7 +27,6 @@ spec:
     expression: "variables.overlaps && !variables.shards && (variables.unready || !variables.onlySchedules)"
   - name: hooked
     expression: variables.guarded.filter(c, c.?lifecycle.postStart.hasValue() && !c.?lifecycle.postStart.sleep.hasValue())
-  {{- include "tenure.cel.sidecarFlags" . | nindent 2 }}
   - name: probePort  # of the sidecar that the pod has, or will get
     expression: |-
       variables.init.exists(c, c.name == 'tenure') ? variables.init.filter(c, c.name == 'tenure')[0].?ports[?0].containerPort.orValue(0) :

@@ -37,6 +37,7 @@ spec:
       [object.metadata.?annotations, object.metadata.?labels].exists(m, m.orValue({}).exists(k, k.startsWith('tenure.dev/')))
   variables:
   {{- include "tenure.cel.annotations" . | nindent 2 }}
+  {{- include "tenure.cel.rollout" . | nindent 2 }}
   - name: names
     expression: variables.containers.map(c, c.name)
   {{- $job := include "tenure.jobAnnotations" . | fromJsonArray }}
@@ -64,7 +65,6 @@ spec:
   - name: execFlags  # of each `tenure exec` that uses the sidecar
     expression: |-
       variables.guarded.map(c, {{ include "tenure.cel.words" "exec-flags" }}.join(' ')).filter(f, !f.matches('{{ include "tenure.directFlag" . }}'))
-  {{- include "tenure.cel.sidecarFlags" . | nindent 2 }}
   {{- include "tenure.cel.flagProblems" . | nindent 2 }}
   - name: nesting  # containers with a mount point inside a read-only volume of Tenure's
     expression: |-
@@ -207,7 +207,7 @@ spec:
       {{ include "tenure.cel.leaseNamespace" . }}
   - name: slots  # with the flag --slots=3 it holds one of NAME-0, NAME-1 and NAME-2
     expression: |-
-      {{ include "tenure.cel.last" "[''] + variables.flags.filter(f, f.startsWith('--slots='))" }}.find('[1-9][0-9]{0,2}$')
+      {{ include "tenure.cel.lastFlag" "slots" }}.find('[1-9][0-9]{0,2}$')
   - name: leases
     expression: "variables.slots == '' ? variables.lease.split(',') : {{ until 64 | toJson }}.filter(i, i < int(variables.slots)).map(i, variables.lease + '-' + string(i))"
   # One check costs a third of what one expression may cost: hence a variable for each. Of

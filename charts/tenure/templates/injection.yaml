@@ -37,9 +37,9 @@ spec:
     expression: "object.spec.?os.name.orValue('') != 'windows'"
   variables:
   {{- include "tenure.cel.annotations" . | nindent 2 }}
+  {{- include "tenure.cel.rollout" . | nindent 2 }}
   - name: controllers  # containers that get the program and the control socket
     expression: variables.exec + variables.control
-  {{- include "tenure.cel.sidecarFlags" . | nindent 2 }}
   - name: probePort
     expression: |-
       {{ include "tenure.cel.probePort" . }}
@@ -59,10 +59,30 @@ spec:
     expression: |-
       variables.unwrapped.filter(c, has(c.command) == ({{ include "tenure.cel.words" "command" }}.size() == 0) &&
         !{{ include "tenure.cel.unknownPort" . }}).map(c, c.name)
-  - name: onTrial  # with --trial-timeout, the wrapped containers that keep running
+  - name: triable
     expression: |-
-      variables.wrapped.filter(name, variables.trial && variables.wrapsProbes &&
-        !variables.init.exists(c, c.name == name && c.?restartPolicy.orValue('') != 'Always'))
+      variables.running.filter(c, variables.readyStandby && variables.obstacles.size() == 0 && (variables.asksTrial || (variables.timeout == '' &&
+        [{{ include "tenure.cel.longFlags" (printf "%s.join(' ')" (include "tenure.cel.words" "exec-flags")) | indent 8 | trim }}].all(given,
+          !{{ include "tenure.cel.effectiveFlags" "given" | indent 10 | trim }}.exists(f, f.matches(r'{{ (include "tenure.flagPatterns" . | fromYaml).untried }}'))))))
+  # A wrapper stays as it is, so one without trials would not give way to a new revision.
+  - name: tried
+    expression: |-
+      variables.triable.filter(each, variables.asksTrial || variables.triable.all(c,
+        c.name in variables.wrapped || c.?env.orValue([]).exists(e, e.name == 'TENURE_TRIAL_GRACE_SECONDS')))
+  - name: onTrial  # those of them that this pass wraps
+    expression: variables.tried.map(c, c.name).filter(name, name in variables.wrapped)
+  {{- $start := include "tenure.part" (list "variables" "TENURE_TRIAL_START_SECONDS") | fromJson }}
+  # By container, the values of `tenure.trialVariables` in tenure-lib.
+  - name: starts
+    expression: |-
+      variables.tried.transformMapEntry(i, c, {string(c.name): !has(c.startupProbe) ? (has(c.readinessProbe) ? {{ squote $start.value }} : '0') :
+        string(c.startupProbe.?initialDelaySeconds.orValue(0) + c.startupProbe.?periodSeconds.orValue(10) * c.startupProbe.?failureThreshold.orValue(3))})
+  - name: hooks
+    expression: |-
+      variables.tried.filter(c, c.name in variables.onTrial && c.?lifecycle.preStop.hasValue() && !has(c.lifecycle.preStop.tcpSocket) &&
+          ![c.lifecycle.preStop.?httpGet.port].exists(port, {{ include "tenure.cel.undeclared" . }})).transformMapEntry(i, c,
+        {string(c.name): [c.lifecycle.preStop].map(p, has(p.sleep) ? 'sleep=' + string(p.sleep.?seconds.orValue(0)) :
+          {{- include "tenure.cel.actionWords" "hook" | nindent 10 }}.map(w, w.replace('$', '$$').replace('\n', '\n ')).join('\n'))[0]})
   - name: probed
     expression: |-
       variables.unwrapped.filter(c, c.name in variables.wrapped && variables.wrapsProbes &&
@@ -96,8 +116,6 @@ spec:
     expression: variables.init.transformList(i, c, c.name == 'tenure', i)
   - name: installAt
     expression: variables.init.transformList(i, c, c.name == 'tenure-install', i)
-  - name: ends
-    expression: object.spec.?restartPolicy.orValue('') in ['Never', 'OnFailure']
   - name: withoutReadiness  # guarded containers that keep running, and get no readiness probe
     expression: |-
       object.spec.containers.filter(c, !variables.ends && c.name in variables.exec && !has(c.readinessProbe) &&
@@ -157,6 +175,7 @@ spec:
   #    the containers that asked. A variable comes first if one of the container's own refers
   #    to it, because Kubernetes expands only those that come earlier.
   {{- $controls := "t.container.name in variables.controllers" }}
+  {{- $onTrial := "t.container.name in variables.onTrial" }}
   {{- $probed := "t.container.name in variables.probed" }}
   - patchType: JSONPatch
     jsonPatch:
@@ -169,7 +188,9 @@ spec:
           (list (print "variables.job && " $controls) (include "tenure.jobUid" . | fromYaml))
           (list "variables.job && t.container.name in variables.wrapped" (include "tenure.jobName" . | fromYaml))
           (list $probed $probing.env)
-          (list "t.container.name in variables.onTrial" (set $probing.grace "value" "cel:string(variables.grace)"))
+          (list $onTrial (dict "name" "TENURE_TRIAL_GRACE_SECONDS" "value" "cel:string(variables.grace)"))
+          (list $onTrial (dict "name" $start.name "value" "cel:variables.starts[t.container.name]"))
+          (list "t.container.name in variables.hooks" (dict "name" "TENURE_TRIAL_PRE_STOP" "value" "cel:variables.hooks[t.container.name]"))
           (list "t.container.name in variables.withoutReadiness" (include "tenure.part" (list "variables" "TENURE_REQUIRE_EXECUTABLE") | fromJson)) }} +
         variables.targets.filter(t, {{ first . }} && !t.container.?env.orValue([]).exists(e, e.name == {{ toJson (last .).name }})).map(t,
           JSONPatch{op: "add", path: t.path + (t.container.?env.orValue([]).exists(e, e.?value.orValue('').contains('$({{ (last .).name }})')) ? "/env/0" : "/env/-"),
@@ -240,7 +261,7 @@ spec:
           (variables.ends && variables.controllers.size() == 0 ?
             [JSONPatch{op: "add", path: path + "/startupProbe", value: {{ include "tenure.cel" (fromJson .) }}}] : []) +
           {{- end }}
-          (variables.trial ? {{ include "tenure.cel" (include "tenure.revision" . | fromJsonArray) }} : []).map(e, JSONPatch{op: "add", path: path + "/env/-", value: e}) +
+          (variables.asksTrial || variables.tried.size() > 0 ? {{ include "tenure.cel" (include "tenure.revision" . | fromJsonArray) }} : []).map(e, JSONPatch{op: "add", path: path + "/env/-", value: e}) +
           {{- end }}
           {{- range $side := list "requests" "limits" }}
           variables.podLevel.filter(name, name in {{ get $open.values.resources $side | keys | sortAlpha | toJson }}).map(name, JSONPatch{op: "remove", path: path + "/resources/{{ $side }}/" + name}) +

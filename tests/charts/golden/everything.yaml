@@ -614,6 +614,12 @@ spec:
         variables.targets.filter(t, t.container.name in variables.onTrial && !t.container.?env.orValue([]).exists(e, e.name == "TENURE_TRIAL_GRACE_SECONDS")).map(t,
           JSONPatch{op: "add", path: t.path + (t.container.?env.orValue([]).exists(e, e.?value.orValue('').contains('$(TENURE_TRIAL_GRACE_SECONDS)')) ? "/env/0" : "/env/-"),
             value: {"name": dyn("TENURE_TRIAL_GRACE_SECONDS"), "value": dyn(string(variables.grace))}}) +
+        variables.targets.filter(t, t.container.name in variables.onTrial && !t.container.?env.orValue([]).exists(e, e.name == "TENURE_TRIAL_START_SECONDS")).map(t,
+          JSONPatch{op: "add", path: t.path + (t.container.?env.orValue([]).exists(e, e.?value.orValue('').contains('$(TENURE_TRIAL_START_SECONDS)')) ? "/env/0" : "/env/-"),
+            value: {"name": dyn("TENURE_TRIAL_START_SECONDS"), "value": dyn(variables.starts[t.container.name])}}) +
+        variables.targets.filter(t, t.container.name in variables.hooks && !t.container.?env.orValue([]).exists(e, e.name == "TENURE_TRIAL_PRE_STOP")).map(t,
+          JSONPatch{op: "add", path: t.path + (t.container.?env.orValue([]).exists(e, e.?value.orValue('').contains('$(TENURE_TRIAL_PRE_STOP)')) ? "/env/0" : "/env/-"),
+            value: {"name": dyn("TENURE_TRIAL_PRE_STOP"), "value": dyn(variables.hooks[t.container.name])}}) +
         variables.targets.filter(t, t.container.name in variables.withoutReadiness && !t.container.?env.orValue([]).exists(e, e.name == "TENURE_REQUIRE_EXECUTABLE")).map(t,
           JSONPatch{op: "add", path: t.path + (t.container.?env.orValue([]).exists(e, e.?value.orValue('').contains('$(TENURE_REQUIRE_EXECUTABLE)')) ? "/env/0" : "/env/-"),
             value: {"name": dyn("TENURE_REQUIRE_EXECUTABLE"), "value": dyn("true")}}) +
@@ -650,26 +656,26 @@ spec:
               (!has(c.startupProbe) ? [] : [c.startupProbe].map(p,
                 ['delay=' + string(p.?initialDelaySeconds.orValue(0)), 'period=' + string(p.?periodSeconds.orValue(10)),
                  'timeout=' + string(p.?timeoutSeconds.orValue(1)), 'failures=' + string(p.?failureThreshold.orValue(3))] +
-                p.?exec.command.orValue([]).map(w, 'exec=' + w) +
-                (has(p.httpGet) ? [p.httpGet.?scheme.orValue('HTTP').lowerAscii() + '=' + p.httpGet.?path.orValue('/').replace('$', '$$')] : []) +
+                (p.?exec.command.orValue([]).map(w, 'exec=' + w) +
+                (has(p.httpGet) ? [p.httpGet.?scheme.orValue('HTTP').lowerAscii() + '=' + p.httpGet.?path.orValue('/')] : []) +
                 (has(p.tcpSocket) ? ['tcp='] : []) +
-                (has(p.grpc) ? ['grpc=' + [p.grpc.?service.orValue('')].map(s, s == null ? '' : s.replace('$', '$$'))[0]] : []) +
+                (has(p.grpc) ? ['grpc=' + [p.grpc.?service.orValue('')].map(s, s == null ? '' : s)[0]] : []) +
                 [p.?httpGet.port, p.?tcpSocket.port, p.?grpc.port].filter(port, port.hasValue()).map(port,
                   'port=' + string(type(port.value()) == string ? c.ports.filter(own, own.?name == port)[0].containerPort : port.value())) +
                 [p.?httpGet.host, p.?tcpSocket.host].filter(host, host.orValue('') != '').map(host, 'host=' + host.value()) +
-                p.?httpGet.httpHeaders.orValue([]).map(h, 'header=' + h.name + ':' + h.value.replace('$', '$$'))
+                p.?httpGet.httpHeaders.orValue([]).map(h, 'header=' + h.name + ':' + h.value)).map(w, has(p.exec) ? w : w.replace('$', '$$'))
               )[0].map(w, '--startup=' + w)) +
               (!has(c.livenessProbe) ? [] : [c.livenessProbe].map(p,
                 ['delay=' + string(p.?initialDelaySeconds.orValue(0)), 'period=' + string(p.?periodSeconds.orValue(10)),
                  'timeout=' + string(p.?timeoutSeconds.orValue(1)), 'failures=' + string(p.?failureThreshold.orValue(3))] +
-                p.?exec.command.orValue([]).map(w, 'exec=' + w) +
-                (has(p.httpGet) ? [p.httpGet.?scheme.orValue('HTTP').lowerAscii() + '=' + p.httpGet.?path.orValue('/').replace('$', '$$')] : []) +
+                (p.?exec.command.orValue([]).map(w, 'exec=' + w) +
+                (has(p.httpGet) ? [p.httpGet.?scheme.orValue('HTTP').lowerAscii() + '=' + p.httpGet.?path.orValue('/')] : []) +
                 (has(p.tcpSocket) ? ['tcp='] : []) +
-                (has(p.grpc) ? ['grpc=' + [p.grpc.?service.orValue('')].map(s, s == null ? '' : s.replace('$', '$$'))[0]] : []) +
+                (has(p.grpc) ? ['grpc=' + [p.grpc.?service.orValue('')].map(s, s == null ? '' : s)[0]] : []) +
                 [p.?httpGet.port, p.?tcpSocket.port, p.?grpc.port].filter(port, port.hasValue()).map(port,
                   'port=' + string(type(port.value()) == string ? c.ports.filter(own, own.?name == port)[0].containerPort : port.value())) +
                 [p.?httpGet.host, p.?tcpSocket.host].filter(host, host.orValue('') != '').map(host, 'host=' + host.value()) +
-                p.?httpGet.httpHeaders.orValue([]).map(h, 'header=' + h.name + ':' + h.value.replace('$', '$$'))
+                p.?httpGet.httpHeaders.orValue([]).map(h, 'header=' + h.name + ':' + h.value)).map(w, has(p.exec) ? w : w.replace('$', '$$'))
               )[0].map(w, '--liveness=' + w))}),
             "timeoutSeconds": dyn(!has(c.startupProbe) && !has(c.livenessProbe) ? 5 : 1 + (has(c.startupProbe) ? c.startupProbe.?timeoutSeconds.orValue(1) : 0) + (has(c.livenessProbe) ? c.livenessProbe.?timeoutSeconds.orValue(1) : 0)),
             "periodSeconds": dyn(c.?livenessProbe.periodSeconds.orValue(10)),
@@ -684,26 +690,26 @@ spec:
               (!has(c.startupProbe) ? [] : [c.startupProbe].map(p,
                 ['delay=' + string(p.?initialDelaySeconds.orValue(0)), 'period=' + string(p.?periodSeconds.orValue(10)),
                  'timeout=' + string(p.?timeoutSeconds.orValue(1)), 'failures=' + string(p.?failureThreshold.orValue(3))] +
-                p.?exec.command.orValue([]).map(w, 'exec=' + w) +
-                (has(p.httpGet) ? [p.httpGet.?scheme.orValue('HTTP').lowerAscii() + '=' + p.httpGet.?path.orValue('/').replace('$', '$$')] : []) +
+                (p.?exec.command.orValue([]).map(w, 'exec=' + w) +
+                (has(p.httpGet) ? [p.httpGet.?scheme.orValue('HTTP').lowerAscii() + '=' + p.httpGet.?path.orValue('/')] : []) +
                 (has(p.tcpSocket) ? ['tcp='] : []) +
-                (has(p.grpc) ? ['grpc=' + [p.grpc.?service.orValue('')].map(s, s == null ? '' : s.replace('$', '$$'))[0]] : []) +
+                (has(p.grpc) ? ['grpc=' + [p.grpc.?service.orValue('')].map(s, s == null ? '' : s)[0]] : []) +
                 [p.?httpGet.port, p.?tcpSocket.port, p.?grpc.port].filter(port, port.hasValue()).map(port,
                   'port=' + string(type(port.value()) == string ? c.ports.filter(own, own.?name == port)[0].containerPort : port.value())) +
                 [p.?httpGet.host, p.?tcpSocket.host].filter(host, host.orValue('') != '').map(host, 'host=' + host.value()) +
-                p.?httpGet.httpHeaders.orValue([]).map(h, 'header=' + h.name + ':' + h.value.replace('$', '$$'))
+                p.?httpGet.httpHeaders.orValue([]).map(h, 'header=' + h.name + ':' + h.value)).map(w, has(p.exec) ? w : w.replace('$', '$$'))
               )[0].map(w, '--startup=' + w)) +
               (!has(c.readinessProbe) ? [] : [c.readinessProbe].map(p,
                 ['delay=' + string(p.?initialDelaySeconds.orValue(0)), 'period=' + string(p.?periodSeconds.orValue(10)),
                  'timeout=' + string(p.?timeoutSeconds.orValue(1)), 'failures=' + string(p.?failureThreshold.orValue(3))] +
-                p.?exec.command.orValue([]).map(w, 'exec=' + w) +
-                (has(p.httpGet) ? [p.httpGet.?scheme.orValue('HTTP').lowerAscii() + '=' + p.httpGet.?path.orValue('/').replace('$', '$$')] : []) +
+                (p.?exec.command.orValue([]).map(w, 'exec=' + w) +
+                (has(p.httpGet) ? [p.httpGet.?scheme.orValue('HTTP').lowerAscii() + '=' + p.httpGet.?path.orValue('/')] : []) +
                 (has(p.tcpSocket) ? ['tcp='] : []) +
-                (has(p.grpc) ? ['grpc=' + [p.grpc.?service.orValue('')].map(s, s == null ? '' : s.replace('$', '$$'))[0]] : []) +
+                (has(p.grpc) ? ['grpc=' + [p.grpc.?service.orValue('')].map(s, s == null ? '' : s)[0]] : []) +
                 [p.?httpGet.port, p.?tcpSocket.port, p.?grpc.port].filter(port, port.hasValue()).map(port,
                   'port=' + string(type(port.value()) == string ? c.ports.filter(own, own.?name == port)[0].containerPort : port.value())) +
                 [p.?httpGet.host, p.?tcpSocket.host].filter(host, host.orValue('') != '').map(host, 'host=' + host.value()) +
-                p.?httpGet.httpHeaders.orValue([]).map(h, 'header=' + h.name + ':' + h.value.replace('$', '$$'))
+                p.?httpGet.httpHeaders.orValue([]).map(h, 'header=' + h.name + ':' + h.value)).map(w, has(p.exec) ? w : w.replace('$', '$$'))
               )[0].map(w, '--readiness=' + w))}),
             "timeoutSeconds": dyn(!has(c.startupProbe) && !has(c.readinessProbe) ? 5 : 1 + (has(c.startupProbe) ? c.startupProbe.?timeoutSeconds.orValue(1) : 0) + (has(c.readinessProbe) ? c.readinessProbe.?timeoutSeconds.orValue(1) : 0)),
             "periodSeconds": dyn(c.name in variables.onTrial && c.?readinessProbe.periodSeconds.orValue(10) > 2 ? 2 : c.?readinessProbe.periodSeconds.orValue(10)),
@@ -725,7 +731,7 @@ spec:
             [JSONPatch{op: "add", path: path + "/env/-", value: {"name": dyn("JOB_NAME"), "valueFrom": dyn({"fieldRef": dyn({"fieldPath": dyn("metadata.labels['batch.kubernetes.io/job-name']")})})}}] : []) +
           (variables.ends && variables.controllers.size() == 0 ?
             [JSONPatch{op: "add", path: path + "/startupProbe", value: {"exec": dyn({"command": dyn([dyn("/tenure"), dyn("probe"), dyn("live"), dyn('--probe-port=' + string(variables.probePort))])}), "failureThreshold": dyn(60), "initialDelaySeconds": dyn(1), "periodSeconds": dyn(1), "timeoutSeconds": dyn(5)}}] : []) +
-          (variables.trial ? [dyn({"name": dyn("POD_TEMPLATE_HASH"), "valueFrom": dyn({"fieldRef": dyn({"fieldPath": dyn("metadata.labels['pod-template-hash']")})})}), dyn({"name": dyn("CONTROLLER_REVISION_HASH"), "valueFrom": dyn({"fieldRef": dyn({"fieldPath": dyn("metadata.labels['controller-revision-hash']")})})})] : []).map(e, JSONPatch{op: "add", path: path + "/env/-", value: e}) +
+          (variables.asksTrial || variables.tried.size() > 0 ? [dyn({"name": dyn("POD_TEMPLATE_HASH"), "valueFrom": dyn({"fieldRef": dyn({"fieldPath": dyn("metadata.labels['pod-template-hash']")})})}), dyn({"name": dyn("CONTROLLER_REVISION_HASH"), "valueFrom": dyn({"fieldRef": dyn({"fieldPath": dyn("metadata.labels['controller-revision-hash']")})})})] : []).map(e, JSONPatch{op: "add", path: path + "/env/-", value: e}) +
           variables.podLevel.filter(name, name in ["cpu","memory"]).map(name, JSONPatch{op: "remove", path: path + "/resources/requests/" + name}) +
           variables.podLevel.filter(name, name in ["cpu","memory"]).map(name, JSONPatch{op: "remove", path: path + "/resources/limits/" + name}) +
           variables.resources.map(r, JSONPatch{op: "add", path: path + "/resources/" + r.split('=')[0].replace('.', '/'), value: r.split('=')[1]}) +
@@ -790,26 +796,41 @@ spec:
         !(variables.init.exists(own, own.name == 'tenure-install') && ([''] + (c.?command.orValue([]) + c.?args.orValue([])).map(w, string(w)) + ['']).join('\n').contains('\n/tenure/tenure\nexec\n')))
     name: unwrapped
   - expression: |-
-      variables.guarded.size() > 0 && variables.guarded.all(c, ['', '.' + c.name].exists(own, ('tenure.dev/schedule' + own) in variables.notes) ||
-        variables.notes[?('tenure.dev/exec-flags.' + c.name)].orValue(variables.notes[?'tenure.dev/exec-flags'].orValue('')).findAll(r'\S+').exists(f, f.startsWith('--schedule')))
-    name: onlySchedules
-  - expression: variables.notes[?'tenure.dev/standby'].orValue('')
-    name: standby
-  - expression: variables.notes[?'tenure.dev/flags'].orValue('').matches(r'(^|\s)--trial-timeout[=\s]')
-    name: trial
-  - expression: variables.notes[?'tenure.dev/probes'].orValue('wrap') == 'wrap'
-    name: wrapsProbes
-  - expression: variables.standby == 'ready' || (variables.trial && variables.wrapsProbes) || (variables.standby
-      == '' && variables.onlySchedules && variables.wrapsProbes)
-    name: readyStandby
-  - expression: variables.exec + variables.control
-    name: controllers
-  - expression: |-
       string(variables.pod.?metadata.annotations[?'tenure.dev/flags'].orValue('')).findAll(r'(--(lease|slots|namespace|group|lock-rate|rebalance-delay|move-timeout|max-shards|generation-offset|preset|ride-out|stop-budget|lease-duration|renew-deadline|renew-interval|min-renew-interval|drift-allowance|absent-lease|min-generation|max-foreign-duration|step-aside-after|trial-timeout|pod-name|pod-uid|kubeconfig|context|embedded-port|embedded-versions|instance|status-socket|control-socket|control-socket-mode|control-socket-group|status-port|probe-port|readiness-policy|host-network|drain-timeout|hand-over-timeout|reader-grace|log-format|log-level|color|config|timeout|timeout-code|on-uncertain|kill-margin|run-id|hold-at-least|probe-state|socket|lock|shards|fence|test-command|skip-check|output|on-acquire|signal-scope|stop-signal|reload-signal|leftover-timeout|schedule|time-zone|start-deadline|retries|resumes|retry-pause|max-runtime|overdue-after)|-[Elnot])\s+-?[^-\s]\S*|\S+').map(f,
         f.matches(r'^-[Elnot]') ? '--' + {"E":"timeout-code","l":"lease","n":"namespace","o":"output","t":"timeout"}[f.substring(1, 2)] + '=' + f.substring(2).trim() :
         f.matches(r'^--(no-)?(busy-until-proof|keep-lost-locks|foreign-contenders|take-turns|await-decision|watch|embedded|status-tcp|probe|allow-host-network-tcp|events|tenure-resource|label-pod|client-go-metric-alias|direct|skip-if-held|once|rerun|require-fence|test-fence)(=(|true|True|TRUE|false|False|FALSE))?$') ?
           f.split('=')[0].replace('--no-', '--') + '=' + string(f.startsWith('--no-') == f.matches('=[fF]')) : f.findAll(r'\S+').join('='))
     name: flags
+  - expression: variables.pod.spec.?restartPolicy.orValue('') in ['Never', 'OnFailure']
+    name: ends
+  - expression: variables.guarded.filter(c, !variables.ends && !variables.init.exists(own, own.name ==
+      c.name && own.?restartPolicy.orValue('') != 'Always'))
+    name: running
+  - expression: |-
+      variables.guarded.size() > 0 && variables.guarded.all(c, ['', '.' + c.name].exists(own, ('tenure.dev/schedule' + own) in variables.notes) ||
+        variables.notes[?('tenure.dev/exec-flags.' + c.name)].orValue(variables.notes[?'tenure.dev/exec-flags'].orValue('')).findAll(r'\S+').exists(f, f.startsWith('--schedule')))
+    name: onlySchedules
+  - expression: variables.notes[?'tenure.dev/standby'].orValue('')
+    name: standby
+  - expression: '[[''''] + variables.flags.filter(f, f.startsWith(''--trial-timeout=''))].map(items, items[items.size()
+      - 1])[0]'
+    name: timeout
+  - expression: variables.timeout.matches(r'=.*[1-9$]')
+    name: asksTrial
+  - expression: variables.notes[?'tenure.dev/probes'].orValue('wrap') == 'wrap'
+    name: wrapsProbes
+  - expression: |-
+      (variables.ends || 'rollouts-pod-template-hash' in variables.pod.?metadata.labels.orValue({}) ? ['no-revision'] : []) +
+      (variables.exec.size() == 0 || !variables.wrapsProbes || variables.standby == 'unready' ? ['no-wrapper'] : []) +
+      (variables.lease.contains(',') || [[''] + variables.flags.filter(f, f.startsWith('--slots='))].map(items, items[items.size() - 1])[0].matches(r'=.*[1-9$]') ? ['many-leases'] : [])
+    name: obstacles
+  - expression: |-
+      variables.standby == 'ready' || (variables.standby == '' && variables.wrapsProbes && (variables.asksTrial || variables.onlySchedules ||
+        [[''] + variables.flags.filter(f, f.startsWith('--label-pod='))].map(items, items[items.size() - 1])[0] == '--label-pod=true' ||
+        (variables.running.size() > 0 && variables.running.all(c, !has(c.readinessProbe) || '--for=readiness' in c.?readinessProbe.exec.command.orValue([])))))
+    name: readyStandby
+  - expression: variables.exec + variables.control
+    name: controllers
   - expression: '[[7422] + variables.flags.filter(f, f.matches(r''^--probe-port=(0*([0-9]|[1-9]\d|[1-9]\d\d|[1-9]\d\d\d|[1-5]\d\d\d\d|6[0-4]\d\d\d|65[0-4]\d\d|655[0-2]\d|6553[0-5]))$'')).map(f,
       int(f.split(''='')[1])).filter(port, port > 0)].map(items, items[items.size() - 1])[0]'
     name: probePort
@@ -830,9 +851,35 @@ spec:
         !(variables.wrapsProbes && ([c.?startupProbe, c.?livenessProbe] + (variables.readyStandby ? [c.?readinessProbe] : [])).exists(p, [p.?httpGet.port, p.?tcpSocket.port].exists(port, type(port.orValue(0)) == string && !c.?ports.orValue([]).exists(own, own.?name == port))))).map(c, c.name)
     name: wrapped
   - expression: |-
-      variables.wrapped.filter(name, variables.trial && variables.wrapsProbes &&
-        !variables.init.exists(c, c.name == name && c.?restartPolicy.orValue('') != 'Always'))
+      variables.running.filter(c, variables.readyStandby && variables.obstacles.size() == 0 && (variables.asksTrial || (variables.timeout == '' &&
+        [string(variables.notes[?('tenure.dev/exec-flags.' + c.name)].orValue(variables.notes[?'tenure.dev/exec-flags'].orValue('')).findAll(r'\S+').join(' ')).findAll(r'(--(lease|slots|namespace|group|lock-rate|rebalance-delay|move-timeout|max-shards|generation-offset|preset|ride-out|stop-budget|lease-duration|renew-deadline|renew-interval|min-renew-interval|drift-allowance|absent-lease|min-generation|max-foreign-duration|step-aside-after|trial-timeout|pod-name|pod-uid|kubeconfig|context|embedded-port|embedded-versions|instance|status-socket|control-socket|control-socket-mode|control-socket-group|status-port|probe-port|readiness-policy|host-network|drain-timeout|hand-over-timeout|reader-grace|log-format|log-level|color|config|timeout|timeout-code|on-uncertain|kill-margin|run-id|hold-at-least|probe-state|socket|lock|shards|fence|test-command|skip-check|output|on-acquire|signal-scope|stop-signal|reload-signal|leftover-timeout|schedule|time-zone|start-deadline|retries|resumes|retry-pause|max-runtime|overdue-after)|-[Elnot])\s+-?[^-\s]\S*|\S+').map(f,
+          f.matches(r'^-[Elnot]') ? '--' + {"E":"timeout-code","l":"lease","n":"namespace","o":"output","t":"timeout"}[f.substring(1, 2)] + '=' + f.substring(2).trim() :
+          f.matches(r'^--(no-)?(busy-until-proof|keep-lost-locks|foreign-contenders|take-turns|await-decision|watch|embedded|status-tcp|probe|allow-host-network-tcp|events|tenure-resource|label-pod|client-go-metric-alias|direct|skip-if-held|once|rerun|require-fence|test-fence)(=(|true|True|TRUE|false|False|FALSE))?$') ?
+            f.split('=')[0].replace('--no-', '--') + '=' + string(f.startsWith('--no-') == f.matches('=[fF]')) : f.findAll(r'\S+').join('='))].all(given,
+          !given.filter(f, f.matches(r'^--(lease|lock|fence|skip-check|on-acquire|stop-signal|reload-signal)=') ||
+            f == [given.filter(other, other.split('=')[0] == f.split('=')[0])].map(items, items[items.size() - 1])[0]).exists(f, f.matches(r'^--(lock=|(once|direct)=true$)'))))))
+    name: triable
+  - expression: |-
+      variables.triable.filter(each, variables.asksTrial || variables.triable.all(c,
+        c.name in variables.wrapped || c.?env.orValue([]).exists(e, e.name == 'TENURE_TRIAL_GRACE_SECONDS')))
+    name: tried
+  - expression: variables.tried.map(c, c.name).filter(name, name in variables.wrapped)
     name: onTrial
+  - expression: |-
+      variables.tried.transformMapEntry(i, c, {string(c.name): !has(c.startupProbe) ? (has(c.readinessProbe) ? '120' : '0') :
+        string(c.startupProbe.?initialDelaySeconds.orValue(0) + c.startupProbe.?periodSeconds.orValue(10) * c.startupProbe.?failureThreshold.orValue(3))})
+    name: starts
+  - expression: |-
+      variables.tried.filter(c, c.name in variables.onTrial && c.?lifecycle.preStop.hasValue() && !has(c.lifecycle.preStop.tcpSocket) &&
+          ![c.lifecycle.preStop.?httpGet.port].exists(port, type(port.orValue(0)) == string && !c.?ports.orValue([]).exists(own, own.?name == port))).transformMapEntry(i, c,
+        {string(c.name): [c.lifecycle.preStop].map(p, has(p.sleep) ? 'sleep=' + string(p.sleep.?seconds.orValue(0)) :
+          (p.?exec.command.orValue([]).map(w, 'exec=' + w) +
+            (has(p.httpGet) ? [p.httpGet.?scheme.orValue('HTTP').lowerAscii() + '=' + p.httpGet.?path.orValue('/')] : []) +
+            [p.?httpGet.port].filter(port, port.hasValue()).map(port,
+              'port=' + string(type(port.value()) == string ? c.ports.filter(own, own.?name == port)[0].containerPort : port.value())) +
+            [p.?httpGet.host].filter(host, host.orValue('') != '').map(host, 'host=' + host.value()) +
+            p.?httpGet.httpHeaders.orValue([]).map(h, 'header=' + h.name + ':' + h.value)).map(w, w.replace('$', '$$').replace('\n', '\n ')).join('\n'))[0]})
+    name: hooks
   - expression: |-
       variables.unwrapped.filter(c, c.name in variables.wrapped && variables.wrapsProbes &&
         (c.name in variables.onTrial || has(c.livenessProbe) || has(c.startupProbe) || (variables.readyStandby && has(c.readinessProbe)))).map(c, c.name)
@@ -863,8 +910,6 @@ spec:
     name: sidecarAt
   - expression: variables.init.transformList(i, c, c.name == 'tenure-install', i)
     name: installAt
-  - expression: object.spec.?restartPolicy.orValue('') in ['Never', 'OnFailure']
-    name: ends
   - expression: |-
       object.spec.containers.filter(c, !variables.ends && c.name in variables.exec && !has(c.readinessProbe) &&
         !(c.name in variables.onTrial) && !(c.name in variables.probed && variables.readyStandby && has(c.startupProbe))).map(c, c.name)
@@ -1972,17 +2017,38 @@ spec:
         !(variables.init.exists(own, own.name == 'tenure-install') && ([''] + (c.?command.orValue([]) + c.?args.orValue([])).map(w, string(w)) + ['']).join('\n').contains('\n/tenure/tenure\nexec\n')))
     name: unwrapped
   - expression: |-
+      string(variables.pod.?metadata.annotations[?'tenure.dev/flags'].orValue('')).findAll(r'(--(lease|slots|namespace|group|lock-rate|rebalance-delay|move-timeout|max-shards|generation-offset|preset|ride-out|stop-budget|lease-duration|renew-deadline|renew-interval|min-renew-interval|drift-allowance|absent-lease|min-generation|max-foreign-duration|step-aside-after|trial-timeout|pod-name|pod-uid|kubeconfig|context|embedded-port|embedded-versions|instance|status-socket|control-socket|control-socket-mode|control-socket-group|status-port|probe-port|readiness-policy|host-network|drain-timeout|hand-over-timeout|reader-grace|log-format|log-level|color|config|timeout|timeout-code|on-uncertain|kill-margin|run-id|hold-at-least|probe-state|socket|lock|shards|fence|test-command|skip-check|output|on-acquire|signal-scope|stop-signal|reload-signal|leftover-timeout|schedule|time-zone|start-deadline|retries|resumes|retry-pause|max-runtime|overdue-after)|-[Elnot])\s+-?[^-\s]\S*|\S+').map(f,
+        f.matches(r'^-[Elnot]') ? '--' + {"E":"timeout-code","l":"lease","n":"namespace","o":"output","t":"timeout"}[f.substring(1, 2)] + '=' + f.substring(2).trim() :
+        f.matches(r'^--(no-)?(busy-until-proof|keep-lost-locks|foreign-contenders|take-turns|await-decision|watch|embedded|status-tcp|probe|allow-host-network-tcp|events|tenure-resource|label-pod|client-go-metric-alias|direct|skip-if-held|once|rerun|require-fence|test-fence)(=(|true|True|TRUE|false|False|FALSE))?$') ?
+          f.split('=')[0].replace('--no-', '--') + '=' + string(f.startsWith('--no-') == f.matches('=[fF]')) : f.findAll(r'\S+').join('='))
+    name: flags
+  - expression: variables.pod.spec.?restartPolicy.orValue('') in ['Never', 'OnFailure']
+    name: ends
+  - expression: variables.guarded.filter(c, !variables.ends && !variables.init.exists(own, own.name ==
+      c.name && own.?restartPolicy.orValue('') != 'Always'))
+    name: running
+  - expression: |-
       variables.guarded.size() > 0 && variables.guarded.all(c, ['', '.' + c.name].exists(own, ('tenure.dev/schedule' + own) in variables.notes) ||
         variables.notes[?('tenure.dev/exec-flags.' + c.name)].orValue(variables.notes[?'tenure.dev/exec-flags'].orValue('')).findAll(r'\S+').exists(f, f.startsWith('--schedule')))
     name: onlySchedules
   - expression: variables.notes[?'tenure.dev/standby'].orValue('')
     name: standby
-  - expression: variables.notes[?'tenure.dev/flags'].orValue('').matches(r'(^|\s)--trial-timeout[=\s]')
-    name: trial
+  - expression: '[[''''] + variables.flags.filter(f, f.startsWith(''--trial-timeout=''))].map(items, items[items.size()
+      - 1])[0]'
+    name: timeout
+  - expression: variables.timeout.matches(r'=.*[1-9$]')
+    name: asksTrial
   - expression: variables.notes[?'tenure.dev/probes'].orValue('wrap') == 'wrap'
     name: wrapsProbes
-  - expression: variables.standby == 'ready' || (variables.trial && variables.wrapsProbes) || (variables.standby
-      == '' && variables.onlySchedules && variables.wrapsProbes)
+  - expression: |-
+      (variables.ends || 'rollouts-pod-template-hash' in variables.pod.?metadata.labels.orValue({}) ? ['no-revision'] : []) +
+      (variables.exec.size() == 0 || !variables.wrapsProbes || variables.standby == 'unready' ? ['no-wrapper'] : []) +
+      (variables.lease.contains(',') || [[''] + variables.flags.filter(f, f.startsWith('--slots='))].map(items, items[items.size() - 1])[0].matches(r'=.*[1-9$]') ? ['many-leases'] : [])
+    name: obstacles
+  - expression: |-
+      variables.standby == 'ready' || (variables.standby == '' && variables.wrapsProbes && (variables.asksTrial || variables.onlySchedules ||
+        [[''] + variables.flags.filter(f, f.startsWith('--label-pod='))].map(items, items[items.size() - 1])[0] == '--label-pod=true' ||
+        (variables.running.size() > 0 && variables.running.all(c, !has(c.readinessProbe) || '--for=readiness' in c.?readinessProbe.exec.command.orValue([])))))
     name: readyStandby
   - expression: |-
       variables.guarded.filter(c, c.?env.orValue([]).exists(e, e.name == 'TENURE_DISABLED' &&
@@ -2021,12 +2087,6 @@ spec:
     name: hasStandbys
   - expression: variables.guarded.filter(c, c.?lifecycle.postStart.hasValue() && !c.?lifecycle.postStart.sleep.hasValue())
     name: hooked
-  - expression: |-
-      string(variables.pod.?metadata.annotations[?'tenure.dev/flags'].orValue('')).findAll(r'(--(lease|slots|namespace|group|lock-rate|rebalance-delay|move-timeout|max-shards|generation-offset|preset|ride-out|stop-budget|lease-duration|renew-deadline|renew-interval|min-renew-interval|drift-allowance|absent-lease|min-generation|max-foreign-duration|step-aside-after|trial-timeout|pod-name|pod-uid|kubeconfig|context|embedded-port|embedded-versions|instance|status-socket|control-socket|control-socket-mode|control-socket-group|status-port|probe-port|readiness-policy|host-network|drain-timeout|hand-over-timeout|reader-grace|log-format|log-level|color|config|timeout|timeout-code|on-uncertain|kill-margin|run-id|hold-at-least|probe-state|socket|lock|shards|fence|test-command|skip-check|output|on-acquire|signal-scope|stop-signal|reload-signal|leftover-timeout|schedule|time-zone|start-deadline|retries|resumes|retry-pause|max-runtime|overdue-after)|-[Elnot])\s+-?[^-\s]\S*|\S+').map(f,
-        f.matches(r'^-[Elnot]') ? '--' + {"E":"timeout-code","l":"lease","n":"namespace","o":"output","t":"timeout"}[f.substring(1, 2)] + '=' + f.substring(2).trim() :
-        f.matches(r'^--(no-)?(busy-until-proof|keep-lost-locks|foreign-contenders|take-turns|await-decision|watch|embedded|status-tcp|probe|allow-host-network-tcp|events|tenure-resource|label-pod|client-go-metric-alias|direct|skip-if-held|once|rerun|require-fence|test-fence)(=(|true|True|TRUE|false|False|FALSE))?$') ?
-          f.split('=')[0].replace('--no-', '--') + '=' + string(f.startsWith('--no-') == f.matches('=[fF]')) : f.findAll(r'\S+').join('='))
-    name: flags
   - expression: |-
       variables.init.exists(c, c.name == 'tenure') ? variables.init.filter(c, c.name == 'tenure')[0].?ports[?0].containerPort.orValue(0) :
       [[7422] + variables.flags.filter(f, f.matches(r'^--probe-port=(0*([0-9]|[1-9]\d|[1-9]\d\d|[1-9]\d\d\d|[1-5]\d\d\d\d|6[0-4]\d\d\d|65[0-4]\d\d|655[0-2]\d|6553[0-5]))$')).map(f, int(f.split('=')[1])).filter(port, port > 0)].map(items, items[items.size() - 1])[0]
@@ -2275,17 +2335,38 @@ spec:
         !(variables.init.exists(own, own.name == 'tenure-install') && ([''] + (c.?command.orValue([]) + c.?args.orValue([])).map(w, string(w)) + ['']).join('\n').contains('\n/tenure/tenure\nexec\n')))
     name: unwrapped
   - expression: |-
+      string(variables.pod.?metadata.annotations[?'tenure.dev/flags'].orValue('')).findAll(r'(--(lease|slots|namespace|group|lock-rate|rebalance-delay|move-timeout|max-shards|generation-offset|preset|ride-out|stop-budget|lease-duration|renew-deadline|renew-interval|min-renew-interval|drift-allowance|absent-lease|min-generation|max-foreign-duration|step-aside-after|trial-timeout|pod-name|pod-uid|kubeconfig|context|embedded-port|embedded-versions|instance|status-socket|control-socket|control-socket-mode|control-socket-group|status-port|probe-port|readiness-policy|host-network|drain-timeout|hand-over-timeout|reader-grace|log-format|log-level|color|config|timeout|timeout-code|on-uncertain|kill-margin|run-id|hold-at-least|probe-state|socket|lock|shards|fence|test-command|skip-check|output|on-acquire|signal-scope|stop-signal|reload-signal|leftover-timeout|schedule|time-zone|start-deadline|retries|resumes|retry-pause|max-runtime|overdue-after)|-[Elnot])\s+-?[^-\s]\S*|\S+').map(f,
+        f.matches(r'^-[Elnot]') ? '--' + {"E":"timeout-code","l":"lease","n":"namespace","o":"output","t":"timeout"}[f.substring(1, 2)] + '=' + f.substring(2).trim() :
+        f.matches(r'^--(no-)?(busy-until-proof|keep-lost-locks|foreign-contenders|take-turns|await-decision|watch|embedded|status-tcp|probe|allow-host-network-tcp|events|tenure-resource|label-pod|client-go-metric-alias|direct|skip-if-held|once|rerun|require-fence|test-fence)(=(|true|True|TRUE|false|False|FALSE))?$') ?
+          f.split('=')[0].replace('--no-', '--') + '=' + string(f.startsWith('--no-') == f.matches('=[fF]')) : f.findAll(r'\S+').join('='))
+    name: flags
+  - expression: variables.pod.spec.?restartPolicy.orValue('') in ['Never', 'OnFailure']
+    name: ends
+  - expression: variables.guarded.filter(c, !variables.ends && !variables.init.exists(own, own.name ==
+      c.name && own.?restartPolicy.orValue('') != 'Always'))
+    name: running
+  - expression: |-
       variables.guarded.size() > 0 && variables.guarded.all(c, ['', '.' + c.name].exists(own, ('tenure.dev/schedule' + own) in variables.notes) ||
         variables.notes[?('tenure.dev/exec-flags.' + c.name)].orValue(variables.notes[?'tenure.dev/exec-flags'].orValue('')).findAll(r'\S+').exists(f, f.startsWith('--schedule')))
     name: onlySchedules
   - expression: variables.notes[?'tenure.dev/standby'].orValue('')
     name: standby
-  - expression: variables.notes[?'tenure.dev/flags'].orValue('').matches(r'(^|\s)--trial-timeout[=\s]')
-    name: trial
+  - expression: '[[''''] + variables.flags.filter(f, f.startsWith(''--trial-timeout=''))].map(items, items[items.size()
+      - 1])[0]'
+    name: timeout
+  - expression: variables.timeout.matches(r'=.*[1-9$]')
+    name: asksTrial
   - expression: variables.notes[?'tenure.dev/probes'].orValue('wrap') == 'wrap'
     name: wrapsProbes
-  - expression: variables.standby == 'ready' || (variables.trial && variables.wrapsProbes) || (variables.standby
-      == '' && variables.onlySchedules && variables.wrapsProbes)
+  - expression: |-
+      (variables.ends || 'rollouts-pod-template-hash' in variables.pod.?metadata.labels.orValue({}) ? ['no-revision'] : []) +
+      (variables.exec.size() == 0 || !variables.wrapsProbes || variables.standby == 'unready' ? ['no-wrapper'] : []) +
+      (variables.lease.contains(',') || [[''] + variables.flags.filter(f, f.startsWith('--slots='))].map(items, items[items.size() - 1])[0].matches(r'=.*[1-9$]') ? ['many-leases'] : [])
+    name: obstacles
+  - expression: |-
+      variables.standby == 'ready' || (variables.standby == '' && variables.wrapsProbes && (variables.asksTrial || variables.onlySchedules ||
+        [[''] + variables.flags.filter(f, f.startsWith('--label-pod='))].map(items, items[items.size() - 1])[0] == '--label-pod=true' ||
+        (variables.running.size() > 0 && variables.running.all(c, !has(c.readinessProbe) || '--for=readiness' in c.?readinessProbe.exec.command.orValue([])))))
     name: readyStandby
   - expression: variables.containers.map(c, c.name)
     name: names
@@ -2318,12 +2399,6 @@ spec:
   - expression: variables.guarded.map(c, variables.notes[?('tenure.dev/exec-flags.' + c.name)].orValue(variables.notes[?'tenure.dev/exec-flags'].orValue('')).findAll(r'\S+').join('
       ')).filter(f, !f.matches('(^| )--direct(=true)?( |$)'))
     name: execFlags
-  - expression: |-
-      string(variables.pod.?metadata.annotations[?'tenure.dev/flags'].orValue('')).findAll(r'(--(lease|slots|namespace|group|lock-rate|rebalance-delay|move-timeout|max-shards|generation-offset|preset|ride-out|stop-budget|lease-duration|renew-deadline|renew-interval|min-renew-interval|drift-allowance|absent-lease|min-generation|max-foreign-duration|step-aside-after|trial-timeout|pod-name|pod-uid|kubeconfig|context|embedded-port|embedded-versions|instance|status-socket|control-socket|control-socket-mode|control-socket-group|status-port|probe-port|readiness-policy|host-network|drain-timeout|hand-over-timeout|reader-grace|log-format|log-level|color|config|timeout|timeout-code|on-uncertain|kill-margin|run-id|hold-at-least|probe-state|socket|lock|shards|fence|test-command|skip-check|output|on-acquire|signal-scope|stop-signal|reload-signal|leftover-timeout|schedule|time-zone|start-deadline|retries|resumes|retry-pause|max-runtime|overdue-after)|-[Elnot])\s+-?[^-\s]\S*|\S+').map(f,
-        f.matches(r'^-[Elnot]') ? '--' + {"E":"timeout-code","l":"lease","n":"namespace","o":"output","t":"timeout"}[f.substring(1, 2)] + '=' + f.substring(2).trim() :
-        f.matches(r'^--(no-)?(busy-until-proof|keep-lost-locks|foreign-contenders|take-turns|await-decision|watch|embedded|status-tcp|probe|allow-host-network-tcp|events|tenure-resource|label-pod|client-go-metric-alias|direct|skip-if-held|once|rerun|require-fence|test-fence)(=(|true|True|TRUE|false|False|FALSE))?$') ?
-          f.split('=')[0].replace('--no-', '--') + '=' + string(f.startsWith('--no-') == f.matches('=[fF]')) : f.findAll(r'\S+').join('='))
-    name: flags
   - expression: string(variables.lease).findAll('[^,]+')
     name: leases
   - expression: (variables.flags + [dyn("--status-tcp=true")]).filter(f, f.startsWith('--slots=')).map(f,
@@ -2331,10 +2406,7 @@ spec:
     name: slots
   - expression: |-
       [{'where': dyn('tenure.dev/flags'), 'given': dyn(variables.flags),
-        'facts': dyn(['run'] + (variables.leases.size() == 1 ? ['one-lease'] : []) +
-          (variables.leases.size() > 1 ? ['many-leases'] : []) +
-          (variables.pod.spec.?restartPolicy.orValue('') in ['Never', 'OnFailure'] || 'rollouts-pod-template-hash' in variables.pod.?metadata.labels.orValue({}) ? ['no-revision'] : []) +
-          (variables.exec.size() == 0 || !variables.wrapsProbes || variables.standby == 'unready' ? ['no-wrapper'] : []))}] +
+        'facts': dyn(['run'] + (variables.leases.size() == 1 ? ['one-lease'] : []) + variables.obstacles)}] +
       variables.guarded.map(c, {
         'where': dyn('tenure.dev/exec-flags of container "' + c.name + '"'),
         'given': dyn(
@@ -2342,8 +2414,7 @@ spec:
             f.matches(r'^-[Elnot]') ? '--' + {"E":"timeout-code","l":"lease","n":"namespace","o":"output","t":"timeout"}[f.substring(1, 2)] + '=' + f.substring(2).trim() :
             f.matches(r'^--(no-)?(busy-until-proof|keep-lost-locks|foreign-contenders|take-turns|await-decision|watch|embedded|status-tcp|probe|allow-host-network-tcp|events|tenure-resource|label-pod|client-go-metric-alias|direct|skip-if-held|once|rerun|require-fence|test-fence)(=(|true|True|TRUE|false|False|FALSE))?$') ?
               f.split('=')[0].replace('--no-', '--') + '=' + string(f.startsWith('--no-') == f.matches('=[fF]')) : f.findAll(r'\S+').join('='))),
-        'facts': dyn(['exec'] + ((variables.init.exists(own, own.name == c.name) ? c.?restartPolicy.orValue('') != 'Always' :
-          variables.pod.spec.?restartPolicy.orValue('') in ['Never', 'OnFailure']) ? ['must-finish'] : []))})
+        'facts': dyn(['exec'] + ((variables.init.exists(own, own.name == c.name) ? c.?restartPolicy.orValue('') != 'Always' : variables.ends) ? ['must-finish'] : []))})
     name: commands
   - expression: |-
       variables.commands.filter(command, command.given.size() > 0 && !command.given.exists(f, f.matches(r'^(--$|[^=]*\$\()'))).map(command,
@@ -2532,17 +2603,15 @@ spec:
       \ the kubelet cannot probe. Add --probe-port\"), \"unless\": dyn(\" --probe-port=\"), \"with\":\
       \ dyn([\"^run \"])},\n  {\"flags\": dyn([\"--slots\"]), \"message\": dyn(\"needs exactly one lease\"\
       ), \"unless\": dyn(\" one-lease \"), \"valid\": dyn(\"^0+$\"), \"with\": dyn([\"^run \"])},\n  {\"\
-      flags\": dyn([\"--trial-timeout\"]), \"message\": dyn(\"expected the longest time that the command\
-      \ may take to become ready, such as 2m\"), \"valid\": dyn(\"[1-9]\")},\n  {\"flags\": dyn([\"--trial-timeout\"\
-      ]), \"message\": dyn(\"it does not work with --slots or several leases. Remove the flag\"), \"with\"\
-      : dyn([\" --slots=\"])},\n  {\"flags\": dyn([\"--trial-timeout\"]), \"message\": dyn(\"it does not\
-      \ work with --slots or several leases. Remove the flag\"), \"with\": dyn([\" many-leases \"])},\n\
+      flags\": dyn([\"--trial-timeout\"]), \"message\": dyn(\"it does not work with --slots or several\
+      \ leases. Remove the flag\"), \"valid\": dyn(\"^[^1-9]*$\"), \"with\": dyn([\" many-leases \"])},\n\
       \  {\"flags\": dyn([\"--trial-timeout\"]), \"message\": dyn(\"it works only in the pods of a Deployment,\
-      \ StatefulSet or DaemonSet\"), \"with\": dyn([\" no-revision \"])},\n  {\"flags\": dyn([\"--trial-timeout\"\
-      ]), \"message\": dyn(\"it does not work with --direct. Use a sidecar\"), \"with\": dyn([\" --direct=true\
-      \ \"])},\n  {\"flags\": dyn([\"--trial-timeout\"]), \"message\": dyn(\"it needs tenure.dev/exec,\
-      \ and sets the readiness of the guarded containers. Remove probes: keep and standby: unready\"),\
-      \ \"with\": dyn([\" no-wrapper \"])},\n  {\"flags\": dyn([\"--schedule\"]), \"message\": dyn(\"\
+      \ StatefulSet or DaemonSet\"), \"valid\": dyn(\"^[^1-9]*$\"), \"with\": dyn([\" no-revision \"])},\n\
+      \  {\"flags\": dyn([\"--trial-timeout\"]), \"message\": dyn(\"it does not work with --direct. Use\
+      \ a sidecar\"), \"valid\": dyn(\"^[^1-9]*$\"), \"with\": dyn([\" --direct=true \"])},\n  {\"flags\"\
+      : dyn([\"--trial-timeout\"]), \"message\": dyn(\"it needs tenure.dev/exec, and sets the readiness\
+      \ of the guarded containers. Remove probes: keep and standby: unready\"), \"valid\": dyn(\"^[^1-9]*$\"\
+      ), \"with\": dyn([\" no-wrapper \"])},\n  {\"flags\": dyn([\"--schedule\"]), \"message\": dyn(\"\
       it runs until it is stopped, so a Job, CronJob or init container would never finish. Use a Deployment,\
       \ or --once without a schedule\"), \"with\": dyn([\" must-finish \"])},\n  {\"flags\": dyn([\"--schedule\"\
       ]), \"message\": dyn(\"expected five fields, or a macro such as @daily\"), \"valid\": dyn(\"^\\\\\
@@ -3121,19 +3190,6 @@ spec:
         !(variables.init.exists(own, own.name == 'tenure-install') && ([''] + (c.?command.orValue([]) + c.?args.orValue([])).map(w, string(w)) + ['']).join('\n').contains('\n/tenure/tenure\nexec\n')))
     name: unwrapped
   - expression: |-
-      variables.guarded.size() > 0 && variables.guarded.all(c, ['', '.' + c.name].exists(own, ('tenure.dev/schedule' + own) in variables.notes) ||
-        variables.notes[?('tenure.dev/exec-flags.' + c.name)].orValue(variables.notes[?'tenure.dev/exec-flags'].orValue('')).findAll(r'\S+').exists(f, f.startsWith('--schedule')))
-    name: onlySchedules
-  - expression: variables.notes[?'tenure.dev/standby'].orValue('')
-    name: standby
-  - expression: variables.notes[?'tenure.dev/flags'].orValue('').matches(r'(^|\s)--trial-timeout[=\s]')
-    name: trial
-  - expression: variables.notes[?'tenure.dev/probes'].orValue('wrap') == 'wrap'
-    name: wrapsProbes
-  - expression: variables.standby == 'ready' || (variables.trial && variables.wrapsProbes) || (variables.standby
-      == '' && variables.onlySchedules && variables.wrapsProbes)
-    name: readyStandby
-  - expression: |-
       variables.guarded.filter(c, c.?env.orValue([]).exists(e, e.name == 'TENURE_DISABLED' &&
         (has(e.valueFrom) || !(e.?value.orValue('') in ['', '0', 'false', 'False', 'FALSE']))))
     name: disabled
@@ -3197,19 +3253,6 @@ spec:
       variables.old_guarded.filter(c, c.?command[?0].orValue('') != '/tenure/tenure' &&
         !(variables.old_init.exists(own, own.name == 'tenure-install') && ([''] + (c.?command.orValue([]) + c.?args.orValue([])).map(w, string(w)) + ['']).join('\n').contains('\n/tenure/tenure\nexec\n')))
     name: old_unwrapped
-  - expression: |-
-      variables.old_guarded.size() > 0 && variables.old_guarded.all(c, ['', '.' + c.name].exists(own, ('tenure.dev/schedule' + own) in variables.old_notes) ||
-        variables.old_notes[?('tenure.dev/exec-flags.' + c.name)].orValue(variables.old_notes[?'tenure.dev/exec-flags'].orValue('')).findAll(r'\S+').exists(f, f.startsWith('--schedule')))
-    name: old_onlySchedules
-  - expression: variables.old_notes[?'tenure.dev/standby'].orValue('')
-    name: old_standby
-  - expression: variables.old_notes[?'tenure.dev/flags'].orValue('').matches(r'(^|\s)--trial-timeout[=\s]')
-    name: old_trial
-  - expression: variables.old_notes[?'tenure.dev/probes'].orValue('wrap') == 'wrap'
-    name: old_wrapsProbes
-  - expression: variables.old_standby == 'ready' || (variables.old_trial && variables.old_wrapsProbes)
-      || (variables.old_standby == '' && variables.old_onlySchedules && variables.old_wrapsProbes)
-    name: old_readyStandby
   - expression: |-
       variables.old_guarded.filter(c, c.?env.orValue([]).exists(e, e.name == 'TENURE_DISABLED' &&
         (has(e.valueFrom) || !(e.?value.orValue('') in ['', '0', 'false', 'False', 'FALSE']))))

@@ -47,8 +47,11 @@ TEST(Inject, EveryKindWithAPodTemplateIsInjected) {
         Roots(Output(WriteYaml(ObjectOfKind(version, kind, path)), options));
     ASSERT_EQ(roots.size(), 3U) << kind;
     const Node& app = Items(*roots[2].At(path), "spec.containers").front();
+    const bool trial = std::string(kind) != "Rollout";
     EXPECT_EQ(*app.Find("command"),
-              Literal("[/tenure/tenure, exec, --, /app]"));
+              Literal(trial ? "[/tenure/tenure, exec, "
+                              "--probe-state=/run/tenure-probe/app, --, /app]"
+                            : "[/tenure/tenure, exec, --, /app]"));
     EXPECT_EQ(Named(Items(app, "env"), "JOB_NAME") != nullptr,
               std::string(version) == "batch/v1");
   }

@@ -66,7 +66,7 @@ variables:
   valueFrom: {fieldRef: {fieldPath: "metadata.labels['pod-template-hash']"}}
 - name: CONTROLLER_REVISION_HASH
   valueFrom: {fieldRef: {fieldPath: "metadata.labels['controller-revision-hash']"}}
-- {name: TENURE_TRIAL_GRACE_SECONDS, value: "30"}
+- {name: TENURE_TRIAL_START_SECONDS, value: "120"}
 - name: JOB_NAME
   valueFrom: {fieldRef: {fieldPath: "metadata.labels['batch.kubernetes.io/job-name']"}}
 - name: JOB_UID
@@ -224,12 +224,10 @@ probePort: "0*([0-9]|[1-9]\\d|[1-9]\\d\\d|[1-9]\\d\\d\\d|[1-5]\\d\\d\\d\\d|6[0-4
 - {"flags": ["probe-port"], "valid": "[1-9]", "with": ["^run "], "message": "the kubelet cannot probe a random port. Name a port"}
 - {"flags": ["instance"], "with": ["^run "], "unless": " --probe-port=", "message": "an instance takes a random port, which the kubelet cannot probe. Add --probe-port"}
 - {"flags": ["slots"], "valid": "^0+$", "with": ["^run "], "unless": " one-lease ", "message": "needs exactly one lease"}
-- {"flags": ["trial-timeout"], "valid": "[1-9]", "message": "expected the longest time that the command may take to become ready, such as 2m"}
-- {"flags": ["trial-timeout"], "with": [" --slots="], "message": "it does not work with --slots or several leases. Remove the flag"}
-- {"flags": ["trial-timeout"], "with": [" many-leases "], "message": "it does not work with --slots or several leases. Remove the flag"}
-- {"flags": ["trial-timeout"], "with": [" no-revision "], "message": "it works only in the pods of a Deployment, StatefulSet or DaemonSet"}
-- {"flags": ["trial-timeout"], "with": [" --direct=true "], "message": "it does not work with --direct. Use a sidecar"}
-- {"flags": ["trial-timeout"], "with": [" no-wrapper "], "message": "it needs tenure.dev/exec, and sets the readiness of the guarded containers. Remove probes: keep and standby: unready"}
+- {"flags": ["trial-timeout"], "valid": "^[^1-9]*$", "with": [" many-leases "], "message": "it does not work with --slots or several leases. Remove the flag"}
+- {"flags": ["trial-timeout"], "valid": "^[^1-9]*$", "with": [" no-revision "], "message": "it works only in the pods of a Deployment, StatefulSet or DaemonSet"}
+- {"flags": ["trial-timeout"], "valid": "^[^1-9]*$", "with": [" --direct=true "], "message": "it does not work with --direct. Use a sidecar"}
+- {"flags": ["trial-timeout"], "valid": "^[^1-9]*$", "with": [" no-wrapper "], "message": "it needs tenure.dev/exec, and sets the readiness of the guarded containers. Remove probes: keep and standby: unready"}
 - {"flags": ["schedule"], "with": [" must-finish "], "message": "it runs until it is stopped, so a Job, CronJob or init container would never finish. Use a Deployment, or --once without a schedule"}
 - {"flags": ["schedule"], "valid": "^\\pZ?(@.+|\\PZ+(\\pZ\\PZ+){4})$", "message": "expected five fields, or a macro such as @daily"}
 - {"flags": ["reload-signal"], "with": [" signal-twice "], "message": "a signal is also a --stop-signal. Remove one"}

@@ -10,7 +10,7 @@ description, and `unless` does not. The description is one line of words:
   run or exec
   the flags, as `tenure.flags` writes them
   one-lease           the sidecar has exactly one lease
-  many-leases         it has more than one
+  many-leases         it has more than one, or slots
   no-revision         the pod ends, or belongs to an Argo Rollout
   no-wrapper          it has no guarded container, keeps its probes, or has unready standbys
   foreign-lease       --lease names a lease that the sidecar does not have
@@ -56,7 +56,10 @@ opaque: '^(--$|[^=]*\$\()'
 lease: '(^|\s)(--lease([=\s]|$){{ range $letter, $name := $data.short }}{{ if eq $name "lease" }}|-{{ $letter }}{{ end }}{{ end }})'
 # Short enough that parsing it cannot overflow. Helm and CEL cannot parse days, so only the program compares those.
 duration: '^([0-9]{1,5}(\.[0-9]{1,9})?(h|m|s|ms)){1,4}$'
-trial: '(^|\s)--trial-timeout[=\s]'
+# A number or duration that is not 0, or that the kubelet expands.
+nonZero: '=.*[1-9$]'
+# A command with such a flag does not run for good under the sidecar's lease or shards.
+untried: '^--(lock=|(once|direct)=true$)'
 probePort: '^--probe-port=({{ $data.probePort }})$'
 {{- end -}}
 
@@ -114,6 +117,12 @@ at commas, as JSON. */ -}}
 {{- include "tenure.list" (join "," $values) -}}
 {{- end -}}
 
+{{- /* Takes the same. "on" or "off" as that flag's value is not 0 or is 0; empty without the flag. */ -}}
+{{- define "tenure.flagState" -}}
+{{- $pattern := (include "tenure.flagPatterns" . | fromYaml).nonZero -}}
+{{- range first . }}{{ if hasPrefix (printf "--%s=" (last $)) . }}{{ regexMatch $pattern . | ternary "on" "off" }}{{ end }}{{ end -}}
+{{- end -}}
+
 {{- /* Fails at the first rule that refuses a flag. Takes a dict:
   where      the start of the message
   words      the flags, as a list
@@ -133,7 +142,6 @@ at commas, as JSON. */ -}}
 {{- $_ := set $values . (include "tenure.flagValues" (list $flags .) | replace "SIG" "" | fromJsonArray) -}}
 {{- end -}}
 {{- $facts := concat (prepend $flags .command) (.facts | default list) -}}
-{{- if lt 1 (len .leases) }}{{ $facts = append $facts "many-leases" }}{{ end -}}
 {{- if .finishes }}{{ $facts = append $facts "must-finish" }}{{ end -}}
 {{- if eq 1 (len .leases) }}{{ $facts = append $facts "one-lease" }}{{ end -}}
 {{- $slots := include "tenure.flagValues" (list (include "tenure.flags" .sidecar | fromJsonArray) "slots") | fromJsonArray | join "" | atoi -}}

@@ -37,9 +37,7 @@ A pod's spec with the sidecar in it:
 {{- $job := has $pod.restartPolicy (list "Never" "OnFailure") -}}
 {{- $sidecarFlags := concat ($values.extraArgs | default list) $words -}}
 {{- $checked := dict "leases" (include "tenure.list" .lease | fromJsonArray) "sidecar" $sidecarFlags -}}
-{{- $trial := regexMatch (include "tenure.flagPatterns" . | fromYaml).trial (join " " $words) -}}
-{{- $facts := $job | ternary (list "no-revision") list -}}
-{{- if or (not $exec) (eq $values.probes "keep") (eq (.standby | default "") "unready") }}{{ $facts = append $facts "no-wrapper" }}{{ end -}}
+{{- $rollout := include "tenure.rollout" (dict "arguments" . "pod" $pod "job" $job "probes" $values.probes) | fromJson -}}
 {{- $ours := list -}}
 {{- $volumes := list -}}
 {{- if .direct -}}
@@ -47,8 +45,8 @@ A pod's spec with the sidecar in it:
 {{- $volumes = include "tenure.parts" (list "volumes" "tenure-bin" "tenure-token") | fromJsonArray | reverse -}}
 {{- else -}}
 {{- $ours = list (include "tenure.sidecar" $with | fromYaml) -}}
-{{- include "tenure.checkFlags" (merge (dict "where" "flags" "words" $sidecarFlags "command" "run" "facts" $facts) $checked) -}}
-{{- if $trial }}{{ $_ := set (first $ours) "env" (concat (first $ours).env (include "tenure.revision" . | fromJsonArray)) }}{{ end -}}
+{{- include "tenure.checkFlags" (merge (dict "where" "flags" "words" $sidecarFlags "command" "run" "facts" $rollout.obstacles) $checked) -}}
+{{- if $rollout.trial }}{{ $_ := set (first $ours) "env" (concat (first $ours).env (include "tenure.revision" . | fromJsonArray)) }}{{ end -}}
 {{- if $control }}{{ $ours = append $ours (include "tenure.install" $with | fromYaml) }}{{ end -}}
 {{- $volumes = include "tenure.volumes" $with | fromYamlArray -}}
 {{- end -}}
@@ -58,10 +56,7 @@ A pod's spec with the sidecar in it:
 {{- $targets := $pod.containers -}}
 {{- range $init }}{{ if has .name $controllers }}{{ $targets = append $targets . }}{{ end }}{{ end -}}
 {{- $probing := include "tenure.probing" . | fromYaml -}}
-{{- /* Every replica of a scheduled job is idle between firings. */ -}}
-{{- $ready := and (not .standby) (ne $values.probes "keep") -}}
-{{- range $exec }}{{ $ready = and $ready (contains "\"--schedule" (include "tenure.execWords" (list $ .))) }}{{ end -}}
-{{- $ready = or $ready $trial (eq (.standby | default "") "ready") -}}
+{{- $ready := $rollout.ready -}}
 {{- range $container := $targets -}}
 {{- $env := list -}}
 {{- $mounts := list -}}
@@ -95,15 +90,15 @@ A pod's spec with the sidecar in it:
 {{- if $job }}{{ $env = append $env (include "tenure.jobName" $with | fromYaml) }}{{ end -}}
 {{- $finishes := has .name (include "tenure.names" $init | fromJsonArray) | ternary (ne (.restartPolicy | default "") "Always") $job -}}
 {{- include "tenure.checkFlags" (merge (dict "where" (printf "execFlags of container %q" .name) "words" (concat (slice $wrapper 2) $flags) "command" "exec" "finishes" $finishes) $checked) -}}
-{{- $onTrial := and $trial (not $finishes) -}}
+{{- $onTrial := has .name $rollout.onTrial -}}
 {{- $wraps := and (ne $values.probes "keep") (or $onTrial .livenessProbe .startupProbe (and $ready .readinessProbe)) -}}
 {{- /* Groups and ready standbys need a newer image anyway. */ -}}
 {{- if and $wraps (not (or $values.probes $ready $.group)) }}{{ $wraps = include "tenure.releaseWrapsProbes" (dict "release" $.chart.Release "values" $values) }}{{ end -}}
 {{- if $wraps -}}
-{{- include "tenure.wrapProbes" (dict "container" $container "ready" $ready "trial" $onTrial) -}}
 {{- $wrapper = append $wrapper (printf "--probe-state=%s/%s" $probing.mount.mountPath .name) -}}
 {{- $env = append $env $probing.env -}}
-{{- if $onTrial }}{{ $env = append $env (set $probing.grace "value" (toString $grace)) }}{{ end -}}
+{{- if $onTrial }}{{ $env = concat $env (include "tenure.trialVariables" (list $container $grace) | fromJsonArray) }}{{ end -}}
+{{- include "tenure.wrapProbes" (dict "container" $container "ready" $ready "trial" $onTrial) -}}
 {{- $mounts = append $mounts $probing.mount -}}
 {{- $volumes = append $volumes $probing.volume | uniq -}}
 {{- end -}}

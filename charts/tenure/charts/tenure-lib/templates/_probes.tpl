@@ -49,7 +49,31 @@ probes unchanged, with the same image. */ -}}
 volume: {{ include "tenure.part" (list "volumes" "tenure-probe") }}
 mount: {{ include "tenure.part" (list "mounts" "tenure-probe") }}
 env: {{ include "tenure.part" (list "variables" "TENURE_POD_IP") }}
-grace: {{ include "tenure.part" (list "variables" "TENURE_TRIAL_GRACE_SECONDS") }}
+{{- end -}}
+
+{{- /* Takes (list CONTAINER HANDLER). The action of a probe or hook as KEY=VALUE words, in JSON;
+none if it names a port that the container does not declare. */ -}}
+{{- define "tenure.actionWords" -}}
+{{- $words := list -}}
+{{- with last . -}}
+{{- if .exec -}}
+{{- range .exec.command }}{{ $words = append $words (print "exec=" .) }}{{ end -}}
+{{- else -}}
+{{- $target := .httpGet | default .tcpSocket | default .grpc -}}
+{{- if .httpGet -}}
+{{- $words = list (printf "%s=%s" ($target.scheme | default "HTTP" | lower) ($target.path | default "/")) -}}
+{{- else -}}
+{{- $words = list (empty .tcpSocket | ternary (print "grpc=" ($target.service | default "")) "tcp=") -}}
+{{- end -}}
+{{- $port := $target.port -}}
+{{- range (first $).ports }}{{ if eq (toString .name) (toString $target.port) }}{{ $port = .containerPort }}{{ end }}{{ end -}}
+{{- $words = append $words (printf "port=%d" (int $port)) -}}
+{{- with $target.host }}{{ $words = append $words (print "host=" .) }}{{ end -}}
+{{- range $target.httpHeaders }}{{ $words = append $words (printf "header=%s:%s" .name (.value | default "" | toString)) }}{{ end -}}
+{{- if or (kindIs "string" $port) (not $port) }}{{ $words = list }}{{ end -}}
+{{- end -}}
+{{- end -}}
+{{- toJson $words -}}
 {{- end -}}
 
 {{- /* The probe of `kind` in `container`, as arguments of `tenure probe`. The kubelet expands
@@ -57,30 +81,16 @@ $(NAME) in exec probes only, so `$` is escaped in the text of the other kinds. *
 {{- define "tenure.probeArguments" -}}
 {{- $arguments := list -}}
 {{- with $probe := get .container (print .kind "Probe") -}}
-{{- $words := list (printf "delay=%d" (int .initialDelaySeconds)) (printf "period=%d" (int .periodSeconds | default 10)) (printf "timeout=%d" (int .timeoutSeconds | default 1)) (printf "failures=%d" (int .failureThreshold | default 3)) -}}
-{{- if .exec -}}
-{{- range .exec.command }}{{ $words = append $words (print "exec=" .) }}{{ end -}}
-{{- else -}}
-{{- $target := .httpGet | default .tcpSocket | default .grpc -}}
+{{- $target := .exec | default .httpGet | default .tcpSocket | default .grpc -}}
 {{- if not $target -}}
 {{- fail (printf "\n\ntenure.pod: the %sProbe of container %q has no exec, httpGet, tcpSocket or grpc\n" $.kind $.container.name) -}}
-{{- else if .httpGet -}}
-{{- $words = append $words (printf "%s=%s" ($target.scheme | default "HTTP" | lower) ($target.path | default "/" | replace "$" "$$")) -}}
-{{- else if .tcpSocket -}}
-{{- $words = append $words "tcp=" -}}
-{{- else -}}
-{{- $words = append $words (print "grpc=" ($target.service | default "" | replace "$" "$$")) -}}
 {{- end -}}
-{{- $port := $target.port -}}
-{{- range $.container.ports }}{{ if eq (toString .name) (toString $target.port) }}{{ $port = .containerPort }}{{ end }}{{ end -}}
-{{- if or (kindIs "string" $port) (not $port) -}}
-{{- fail (printf "\n\ntenure.pod: the %sProbe of container %q uses the port %s, which is not among the container's `ports`. Declare it, or use its number\n" $.kind $.container.name (toJson $port)) -}}
+{{- $action := include "tenure.actionWords" (list $.container .) | fromJsonArray -}}
+{{- if not (or $action .exec) -}}
+{{- fail (printf "\n\ntenure.pod: the %sProbe of container %q uses the port %s, which is not among the container's `ports`. Declare it, or use its number\n" $.kind $.container.name (toJson $target.port)) -}}
 {{- end -}}
-{{- $words = append $words (printf "port=%d" (int $port)) -}}
-{{- with $target.host }}{{ $words = append $words (print "host=" .) }}{{ end -}}
-{{- range $target.httpHeaders }}{{ $words = append $words (printf "header=%s:%s" .name (.value | default "" | toString | replace "$" "$$")) }}{{ end -}}
-{{- end -}}
-{{- range $words }}{{ $arguments = append $arguments (printf "--%s=%s" $.kind .) }}{{ end -}}
+{{- $words := list (printf "delay=%d" (int .initialDelaySeconds)) (printf "period=%d" (int .periodSeconds | default 10)) (printf "timeout=%d" (int .timeoutSeconds | default 1)) (printf "failures=%d" (int .failureThreshold | default 3)) -}}
+{{- range concat $words $action }}{{ $arguments = append $arguments (printf "--%s=%s" $.kind (empty $probe.exec | ternary (replace "$" "$$" .) .)) }}{{ end -}}
 {{- end -}}
 {{- toJson $arguments -}}
 {{- end -}}

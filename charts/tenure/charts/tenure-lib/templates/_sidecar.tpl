@@ -58,7 +58,7 @@ securityContext: {{ toJson $security }}
 {{- (include "tenure.part" (list "containers" "tenure") | fromJson).env | toJson -}}
 {{- end -}}
 
-{{- /* The sidecar's variables for --trial-timeout. */ -}}
+{{- /* The variables of a sidecar with trials. */ -}}
 {{- define "tenure.revision" -}}
 {{- include "tenure.parts" (list "variables" "POD_TEMPLATE_HASH" "CONTROLLER_REVISION_HASH") -}}
 {{- end -}}
