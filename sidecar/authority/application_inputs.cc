@@ -17,7 +17,7 @@ void ApplicationInputs::On(const Urgent&) {
 
 void ApplicationInputs::On(const ExecLeft& input) {
   policies_.turns.demand().OnExecLeft(input.by, kernel_.now().instant);
-  policies_.trials.OnLeft(input.by);
+  policies_.trials.term().OnLeft(input.by);
   kernel_.OnSupervisorLeft(input.by);
 }
 
@@ -71,7 +71,7 @@ Result<void> ApplicationInputs::On(const StartWork& input) {
                   "run " + id + " is already under way; wait until it is over");
   }
   policies_.turns.OnJobStarted(!id.empty());
-  policies_.trials.OnStarted(input.run.by);
+  policies_.trials.term().OnStarted(input.run.by, kernel_.now().instant);
   return {};
 }
 
@@ -90,13 +90,13 @@ Result<void> ApplicationInputs::On(const FinishWork& input) {
     policies_.runs.Record(id, input.code);
   }
   policies_.turns.OnJobEnded(input);
-  policies_.trials.OnEnded(input.run.by);
+  policies_.trials.OnEnded(input);
   return {};
 }
 
 Result<void> ApplicationInputs::On(const KeepRun& input) {
   policies_.turns.demand().OnExec(input.run.by, kernel_.now().instant);
-  if (input.healthy) policies_.trials.OnHealth(input.run.by, *input.healthy);
+  policies_.trials.term().OnHealth(input, kernel_.now().instant);
   kernel_.OnSupervisorAlive(input.run);
   return {};
 }

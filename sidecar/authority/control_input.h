@@ -26,7 +26,7 @@ struct FinishWork {  // POST /v1/done
 // be waiting for the lease.
 struct KeepRun {
   WorkRun run;
-  std::optional<bool> healthy = std::nullopt;  // see Trials::OnHealth
+  std::optional<bool> healthy = std::nullopt;  // see TermVerdict::OnHealth
   Duration start_limit{0};  // what its startup probe allows; 0: it has none
 };
 // The guard `by` closed its connection. Its work, if any, stays registered.

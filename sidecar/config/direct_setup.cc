@@ -16,10 +16,11 @@ std::expected<SidecarSetup, DirectProblems> MakeDirectSetup(
                         "--group NAME, or set TENURE_GROUP"},
                        true});
   }
-  if (settings.trial_timeout) {
+  if (settings.trial_timeout > Duration{0}) {
     return std::unexpected(DirectProblems{
         {std::string("--trial-timeout: ") + kTrialNeedsSidecar}, true});
   }
+  settings.trial_timeout = Duration{0};
   // The variables of a pod or of an enclosing exec may name the other one.
   if (for_group) {
     settings.lease.clear();

@@ -239,19 +239,20 @@ class SetupBuilder {
 
   void SetUpTrials() {
     const Settings& s = settings();
-    if (!s.trial_timeout) return;
-    if (*s.trial_timeout == Duration{0}) {
-      Refuse("trial-timeout", kTrialNeedsTime);
-    } else if (s.slots > 0 || s.lease.size() > 1) {
+    if (s.trial_timeout == Duration{0}) return;
+    const bool one_lease = s.slots == 0 && s.lease.size() <= 1;
+    if (one_lease && IsRevision(host_.revision)) {
+      setup_.authority.trial = {
+          host_.revision, s.trial_timeout.value_or(Duration{0}), s.label_pod};
+    } else if (s.trial_timeout && !one_lease) {
       Refuse("trial-timeout", kTrialNeedsOneLease);
-    } else if (!IsRevision(host_.revision)) {
+    } else if (s.trial_timeout) {
       Refuse("trial-timeout",
              std::string(kTrialNeedsRevision) +
                  ". With one of these, set the flag in tenure.dev/flags, so "
                  "that injection adds POD_TEMPLATE_HASH and "
                  "CONTROLLER_REVISION_HASH");
     }
-    setup_.authority.trial = {host_.revision, *s.trial_timeout, s.label_pod};
   }
 
   // Reads a duration, or the word for no limit that the flag's row gives.

@@ -205,9 +205,8 @@ Duration Demand::WithdrawsIn(const Instant& now) const {
   return Left(kReopenWithin, declaration_ended_, now);
 }
 
-bool Demand::Needed(const Instant& now) const {
-  return !Yields() || Requests(now) ||
-         Left(step_aside_after_, polled_, now) > Duration{0} ||
+bool Demand::HasWork(const Instant& now) const {
+  return Requests(now) || Left(step_aside_after_, polled_, now) > Duration{0} ||
          Left(step_aside_after_, term_left_, now) > Duration{0};
 }
 

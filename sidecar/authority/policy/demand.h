@@ -84,7 +84,8 @@ class Demand {
   // How long until a request without demand is withdrawn.
   Duration WithdrawsIn(const Instant& now) const;
   // Whether the application uses the lease at present, or waits for it.
-  bool Needed(const Instant& now) const;
+  bool HasWork(const Instant& now) const;
+  bool Needed(const Instant& now) const { return !Yields() || HasWork(now); }
   // Whether the holder has a request: on `record`, or by rule 7. `write` is how
   // long its last write took.
   bool IsRequested(const LeaseRecord& record, Duration write) const;

@@ -51,6 +51,11 @@ const char* RevisionStateName(RevisionState state) {
   return kNames[static_cast<int>(state)];
 }
 
+std::string_view StoredRevisions::TriedIn(std::string_view revision) const {
+  const auto entry = std::ranges::find(tried, revision, &Tried::revision);
+  return entry == tried.end() ? std::string_view() : entry->pod;
+}
+
 bool IsRevision(std::string_view text) {
   return IsNameOfAtMost(kLongestRevision, text);
 }
@@ -108,12 +113,9 @@ bool HolderIsUnready(const LeaseRecord& record) {
 
 std::string FailedPod(const LeaseRecord& record, std::string_view revision) {
   const StoredRevisions read = ReadRevisions(record);
-  const bool on_trial = !record.holder.empty() && read.leader &&
-                        read.leader->revision == revision &&
-                        read.leader->state == RevisionState::kTrial;
-  const auto tried = std::ranges::find(read.tried, revision,
-                                       &StoredRevisions::Tried::revision);
-  return on_trial || tried == read.tried.end() ? "" : tried->pod;
+  const bool on_trial =
+      !record.holder.empty() && read.Leads(revision, RevisionState::kTrial);
+  return std::string(on_trial ? "" : read.TriedIn(revision));
 }
 
 }  // namespace tenure

@@ -32,6 +32,8 @@ struct StoredRevisions {
     std::string generation;
     std::string revision;
     RevisionState state = RevisionState::kTrial;
+
+    friend bool operator==(const Leader&, const Leader&) = default;
   };
   // A revision that has led without proving itself, and the last pod to try it.
   struct Tried {
@@ -47,10 +49,17 @@ struct StoredRevisions {
     friend bool operator==(const Term&, const Term&) = default;
   };
 
+  bool Leads(std::string_view revision, RevisionState state) const {
+    return leader && leader->revision == revision && leader->state == state;
+  }
+  // The pod in the entry for `revision`, or "".
+  std::string_view TriedIn(std::string_view revision) const;
+
   std::optional<Leader> leader;
   std::string request;  // the revision that has asked `leader` for the lease
-  std::vector<std::string> proven;  // several only if 0.5.0 wrote them
-  std::vector<Tried> tried;         // the newest first
+  // Only 0.5.0 writes more than one of each.
+  std::vector<std::string> proven;
+  std::vector<Tried> tried;
   // The last term that ran out of its timeout, and how many did in a row.
   std::optional<Term> unready;
   // The last term that passed a proof, and the seconds of its start.

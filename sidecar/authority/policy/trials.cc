@@ -2,8 +2,9 @@
 
 #include <algorithm>
 #include <chrono>
-#include <utility>
 #include <vector>
+
+#include "sidecar/authority/policy/trial_times.h"
 
 namespace tenure {
 namespace {
@@ -11,223 +12,216 @@ namespace {
 // Other pods go first for this long. It also covers the time in which the pods
 // of a revision that is being removed get their SIGTERM.
 constexpr Duration kLowerPriority = std::chrono::seconds(5);
-
-template <typename Item>
-void PutFirst(Item item, std::vector<Item>* list) {
-  list->insert(list->begin(), std::move(item));
-  list->resize(std::min(list->size(), kMaxRevisions));
-}
+// The default progress deadline of a Deployment, which bounds minReadySeconds.
+constexpr Duration kProofIsRevocable = std::chrono::minutes(10);
 
 }  // namespace
+
+Trials::Trials(const LeaseKernel& kernel)
+    : kernel_(kernel),
+      options_(kernel.options().trial),
+      pod_(PodOf(kernel.options().identity)),
+      memory_(options_.revision, pod_),
+      term_(ProofTime(std::chrono::seconds(
+                kernel.options().times.lease_duration_seconds)),
+            options_.timeout) {}
 
 void Trials::OnEffects(const Effects& effects) {
   if (!enabled()) return;
   if (effects.seen != Effects::Seen::kNothing) OnRecord();
-  if (effects.change == Effects::Change::kAcquired) BeginTerm();
-  if (!kernel_.holding()) {
-    ended_ = false;
-    stop_.clear();
-  } else if (!stored_.request.empty()) {
-    stop_ = "revision " + stored_.request + " has requested the lease";
-  }
+  if (effects.change == Effects::Change::kAcquired) term_.Reset();
 }
 
 void Trials::OnRecord() {
-  const bool was_listed = IsListedAsTried();
-  stored_ = ReadRevisions(kernel_.record());
-  if (was_listed && !IsListedAsTried())
-    request_after_ = Deadline{kernel_.now().instant, kLowerPriority};
-  proven_ |= std::ranges::count(stored_.proven, options_.revision) > 0;
-  // A request is granted only once, even if the acquisition then fails.
-  saw_trial_ |= IsChosen();
-  if (kernel_.record().holder.empty()) return;
+  const Instant& now = kernel_.now().instant;
+  const LeaseRecord& record = kernel_.record();
+  stored_ = ReadRevisions(record);
+  memory_.OnRecord(stored_);
+  if (!HolderIsUnready(record)) {
+    others_ask_first_.reset();
+  } else if (!others_ask_first_) {
+    others_ask_first_ = Deadline{now, kLowerPriority};
+  }
+  if (record.holder.empty()) return;
+  holder_pod_ = PodOf(record.holder);
   holder_has_trials_ = stored_.leader.has_value();
-  saw_trial_ |= LeadingState() != RevisionState::kUntried;
-}
-
-void Trials::BeginTerm() {
-  began_ = kernel_.now().instant;
-  std::erase_if(commands_,
-                [](const auto& one) { return !one.second.connected; });
-  for (auto& [by, command] : commands_) command = {};
+  if (stored_.leader && stored_.leader->state == RevisionState::kTrial) {
+    last_on_trial_ = stored_.leader->revision;
+    revocable_ = Deadline{now, kProofIsRevocable};
+  }
 }
 
 void Trials::Judge() {
   if (!enabled() || !kernel_.holding()) return;
   const Instant& now = kernel_.now().instant;
-  const auto healthy_for = [&](Duration time) {
-    return !ended_ && !commands_.empty() &&
-           std::ranges::all_of(commands_, [&](const auto& one) {
-             const std::optional<Instant>& since = one.second.healthy_since;
-             return since && ShortestElapsed(*since, now) >= time;
-           });
-  };
-  proven_ |= healthy_for(
-      std::chrono::seconds(kernel_.options().times.lease_duration_seconds));
-  const bool in_time = ShortestElapsed(began_, now) < options_.timeout;
-  state_ = StateOfTerm(ended_ || !(in_time || healthy_for(Duration{0})));
+  if (term_.state() == RevisionState::kUntried) {
+    const RevisionState first = FirstState();
+    if (first == RevisionState::kUntried) return;
+    // A revision that may be bad must not keep a proven one waiting for long.
+    const bool doubles = memory_.proven() || stored_.proven.empty();
+    term_.Begin(first, doubles && first != RevisionState::kTrial, stored_, now);
+  }
+  if (!stopping()) term_.Judge(now);
+  if (term_.state() == RevisionState::kProven) memory_.OnProof();
 }
 
-// A sidecar can take a free lease long before its pod's containers start.
-RevisionState Trials::StateOfTerm(bool failed) const {
-  if (proven_) return RevisionState::kProven;
-  if (commands_.empty() && !ended_)
-    return WasTried() ? RevisionState::kFailed : RevisionState::kUntried;
-  return failed ? RevisionState::kFailed : RevisionState::kTrial;
-}
-
-void Trials::OnHealth(const std::string& by, bool healthy) {
-  if (!enabled() ||
-      (commands_.size() == kMaxCommands && !commands_.contains(by)))
-    return;
-  Command& command = commands_[by];
-  command.connected = true;
-  if (!healthy || !command.started) {
-    command.healthy_since.reset();
-  } else if (!command.healthy_since) {
-    command.healthy_since = kernel_.now().instant;
+// The end of a command that was stopped for a lost term says nothing.
+void Trials::OnEnded(const FinishWork& job) {
+  if (kernel_.InTerm(job.generation)) {
+    term_.OnEnded(job, kernel_.now().instant);
+  } else {
+    term_.Forget(job.run.by);
   }
 }
 
-void Trials::OnStarted(const std::string& by) {
-  const auto command = commands_.find(by);
-  if (command == commands_.end()) return;
-  if (!AnyStarted()) began_ = kernel_.now().instant;
-  command->second.started = true;
+// The pod may hold the lease for an init container, long before its commands.
+RevisionState Trials::FirstState() const {
+  if (memory_.proven()) {
+    return memory_.failed_last() ? RevisionState::kFailed
+                                 : RevisionState::kProven;
+  }
+  // Any pod of the revision may take the lease that one has requested, and a
+  // trial goes on after an outage or an eviction.
+  if (IsChosen() || stored_.Leads(options_.revision, RevisionState::kTrial))
+    return RevisionState::kTrial;
+  if (!memory_.untried()) return RevisionState::kFailed;
+  return term_.AnyWaitsOrRuns() ? RevisionState::kTrial
+                                : RevisionState::kUntried;
 }
 
-void Trials::OnEnded(const std::string& by) {
-  if (commands_.erase(by) == 0 || proven_ || !kernel_.holding()) return;
-  ended_ = true;
-  stop_ = "another command of this pod has ended in its trial";
+bool Trials::renewal_due() const {
+  return term_.state() != published_ || term_.overdue() != published_overdue_;
 }
 
-// The end of a killed container's command is reported after its connection has
-// closed, and still counts.
-void Trials::OnLeft(const std::string& by) {
-  const auto command = commands_.find(by);
-  if (command == commands_.end()) return;
-  command->second.connected = false;
-  command->second.healthy_since.reset();
-  if (!command->second.started) commands_.erase(command);
+std::string Trials::StopReason() const {
+  if (!kernel_.holding()) return "";
+  if (term_.broken()) return "another command of this pod has failed";
+  if (stored_.request.empty()) return "";
+  return stored_.request == options_.revision
+             ? "it has stayed unready, and a standby has requested the lease"
+             : "revision " + stored_.request + " has requested the lease";
 }
 
 Duration Trials::EditIn(const Instant& now) const {
   if (draining_) {
-    const auto own = [this](const auto& entry) { return IsOwnEntry(entry); };
-    return std::ranges::any_of(stored_.tried, own) ? Duration{0}
-                                                   : Duration::max();
+    return stored_.TriedIn(options_.revision) == pod_ ? Duration{0}
+                                                      : Duration::max();
   }
-  const auto waits = [](const auto& one) { return one.second.connected; };
-  if (std::ranges::none_of(commands_, waits) || !stored_.leader ||
-      !stored_.request.empty() ||
-      stored_.leader->revision == options_.revision) {
+  if (!term_.AnyWaitsOrRuns() || !stored_.leader || !stored_.request.empty())
     return Duration::max();
-  }
   const RevisionState holder = stored_.leader->state;
-  const bool requests = proven_ ? holder == RevisionState::kFailed
-                                : holder != RevisionState::kTrial &&
-                                      !WasTried() && containers_ready_;
-  return requests ? request_after_.Remaining(now) : Duration::max();
+  const bool same = stored_.leader->revision == options_.revision;
+  if (memory_.untried()) {
+    return !same && holder != RevisionState::kTrial && containers_ready_
+               ? Duration{0}
+               : Duration::max();
+  }
+  if (!same && holder == RevisionState::kFailed && !memory_.failed_last())
+    return Duration{0};
+  // A slow first installation is not interrupted.
+  if (!others_ask_first_ || (same && !memory_.proven())) return Duration::max();
+  // The fault may lie in the holder's pod, or else in its revision.
+  const bool last = stored_.unready->number == 1 ? !memory_.proven() : same;
+  return last ? others_ask_first_->Remaining(now) : Duration{0};
+}
+
+bool Trials::GoesLast() const {
+  return !memory_.proven() && memory_.failed_last() && !stored_.proven.empty();
 }
 
 Duration Trials::AcquireDelay() const {
-  const bool failed = !proven_ && WasTried();
-  return (IsRequestedRelease() ? !IsChosen() : failed) ? kLowerPriority
-                                                       : Duration{0};
+  const bool waits =
+      IsRequestedRelease() ? stored_.request != options_.revision : GoesLast();
+  return waits ? kLowerPriority : Duration{0};
 }
 
 bool Trials::IsChosen() const {
-  return IsRequestedRelease() && stored_.request == options_.revision;
+  return IsRequestedRelease() && stored_.request == options_.revision &&
+         stored_.leader->revision != options_.revision;
 }
 
 std::optional<std::string> Trials::ForWrite(RequestKind kind,
                                             std::int64_t generation) {
   if (!enabled() || generation == 0) return std::nullopt;
-  StoredRevisions next = stored_;
+  const bool acquires = kind == RequestKind::kAcquire;
   const std::string& revision = options_.revision;
-  if (kind == RequestKind::kAcquire) {
+  const std::string term = std::to_string(generation);
+  StoredRevisions next = stored_;
+  published_ = acquires ? FirstState() : term_.state();
+  published_overdue_ = !acquires && term_.overdue();
+  next.leader = {term, revision, published_};
+  if (acquires) {
     next.request.clear();
-    state_ = StateOfTerm(/*failed=*/false);
+    if (RevokesProof()) next.tried = {{stored_.leader->revision, holder_pod_}};
+  } else if (published_ != RevisionState::kUntried) {
+    term_.Describe(term, &next);
   }
-  published_ = state_;
-  next.leader = {std::to_string(generation), revision, state_};
-  if (proven_) {
-    std::erase(next.proven, revision);
-    PutFirst(revision, &next.proven);
-  } else if (state_ != RevisionState::kUntried && !IsListedAsTried()) {
-    PutFirst({revision, std::string(PodOf(kernel_.options().identity))},
-             &next.tried);
+  if (memory_.proven()) {
+    next.proven = {revision};
+  } else if (published_ != RevisionState::kUntried) {
+    next.tried = {{revision, pod_}};
   }
-  std::erase_if(next.tried, [&](const StoredRevisions::Tried& entry) {
-    return proven_ ? entry.revision == revision
-                   : draining_ && IsOwnEntry(entry);
-  });
+  if (memory_.proven() || draining_) RemoveEntry(&next);
   return RevisionsText(next);
+}
+
+bool Trials::RevokesProof() const {
+  return memory_.proven() && last_on_trial_ != options_.revision &&
+         stored_.Leads(last_on_trial_, RevisionState::kFailed) &&
+         std::ranges::count(stored_.proven, last_on_trial_) > 0 &&
+         !revocable_.Passed(kernel_.now().instant);
 }
 
 std::string Trials::ForNote() const {
   StoredRevisions next = stored_;
   if (draining_) {
-    std::erase_if(next.tried,
-                  [this](const auto& entry) { return IsOwnEntry(entry); });
+    RemoveEntry(&next);
   } else {
     next.request = options_.revision;
   }
   return RevisionsText(next);
 }
 
+void Trials::RemoveEntry(StoredRevisions* revisions) const {
+  std::erase_if(revisions->tried, [this](const auto& entry) {
+    return entry.revision == options_.revision;
+  });
+}
+
+RevisionState Trials::State() const {
+  if (memory_.proven()) return RevisionState::kProven;
+  if (kernel_.holding()) return term_.state();
+  if (!kernel_.record().holder.empty() &&
+      stored_.Leads(options_.revision, RevisionState::kTrial)) {
+    return RevisionState::kTrial;
+  }
+  return memory_.untried() ? RevisionState::kUntried : RevisionState::kFailed;
+}
+
 RevisionSnapshot Trials::Describe() const {
   if (!enabled()) return {};
-  RevisionState state = kernel_.holding() ? state_ : LeadingState();
-  if (proven_) {
-    state = RevisionState::kProven;
-  } else if (state == RevisionState::kUntried && WasTried()) {
-    state = RevisionState::kFailed;
-  }
   // A Service cannot wait for the proof.
-  const bool serves =
-      options_.has_service && kernel_.holding() && !stopping() && AnyStarted();
+  const bool serves = options_.has_service && kernel_.holding() &&
+                      !stopping() && term_.AnyStarted();
   return {.name = options_.revision,
-          .state = RevisionStateName(state),
-          .ready = proven_ || serves ||
-                   (state == RevisionState::kUntried && !holder_has_trials_),
-          .stop = stop_};
+          .state = RevisionStateName(State()),
+          .ready = memory_.proven() || serves ||
+                   (memory_.untried() && !holder_has_trials_),
+          .stop = StopReason(),
+          .unready = kernel_.holding() && term_.overdue()};
 }
 
 std::string Trials::FailureWarning() const {
-  const std::string pod =
-      enabled() ? FailedPod(kernel_.record(), options_.revision) : "";
-  if (pod.empty()) return "";
-  return "Revision " + options_.revision + " has failed its trial in pod " +
-         pod +
-         ": its command ended, or was not ready within --trial-timeout. Its "
-         "standbys stay unready. Roll back, or delete that pod to try again";
-}
-
-// What the Lease says of our revision, if a pod of it holds the lease.
-RevisionState Trials::LeadingState() const {
-  const bool leads = !kernel_.record().holder.empty() && stored_.leader &&
-                     stored_.leader->revision == options_.revision;
-  return leads ? stored_.leader->state : RevisionState::kUntried;
-}
-
-bool Trials::IsListedAsTried() const {
-  return std::ranges::count(stored_.tried, options_.revision,
-                            &StoredRevisions::Tried::revision) > 0;
-}
-
-bool Trials::IsOwnEntry(const StoredRevisions::Tried& entry) const {
-  return entry.pod == PodOf(kernel_.options().identity);
+  if (!enabled() || State() != RevisionState::kFailed) return "";
+  return "Revision " + options_.revision +
+         " has failed its trial: its command ended, or was not ready in the "
+         "time that its startup probe or --trial-timeout allows. Roll back or "
+         "deploy a fix, then delete the pods of that revision that remain. To "
+         "try it again, only delete them";
 }
 
 bool Trials::IsRequestedRelease() const {
   return kernel_.record().holder.empty() && !stored_.request.empty();
-}
-
-bool Trials::AnyStarted() const {
-  return std::ranges::any_of(
-      commands_, [](const auto& one) { return one.second.started; });
 }
 
 }  // namespace tenure

@@ -227,6 +227,7 @@ Duration Turns::RenewAfter(const Instant& now) const {
 }
 
 Duration Turns::AcquireIn(const Instant& now) const {
+  if (trials_.enabled() && !demand_.HasWork(now)) return Duration::max();
   const LeaseRecord& record = kernel_.record();
   const Duration delay = std::max(
       demand_.AcquireDelay(record, pacer_.schedule().RoundTripLast(), now),
@@ -245,7 +246,7 @@ bool Turns::MayRequest() const {
 }
 
 bool Turns::Waits(const Instant& now) const {
-  return MayRequest() && demand_.Declared(now);
+  return MayRequest() && demand_.Declared(now) && !trials_.GoesLast();
 }
 
 std::string Turns::OwnRequest(const Instant& now) const {

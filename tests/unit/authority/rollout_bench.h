@@ -19,6 +19,8 @@ struct Program {
   Duration ready_after{0};
   Duration exits_after = Duration::max();
   Duration stops_in{0};
+  int exit_code = 1;
+  Duration start_limit{0};
 };
 
 class RolloutBench {
@@ -44,13 +46,13 @@ class RolloutBench {
 
   // The revision is the name's first letter. A capital one has no trials.
   Pod& Add(const std::string& name, Program program = {},
-           bool has_service = false) {
+           bool has_service = false, Duration timeout = kTimeout) {
     AuthorityOptions options = Yielding();
     options.identity = name + "_uid_1";
     options.jitter_seed = ++entropy_ * 97;
     options.check_writes = true;
     if (name[0] >= 'a')
-      options.trial = {name.substr(0, 1), kTimeout, has_service};
+      options.trial = {name.substr(0, 1), timeout, has_service};
     Pod& pod = pods.try_emplace(name, options).first->second;
     pod.program = program;
     return pod;
@@ -124,7 +126,8 @@ class RolloutBench {
     if (pod->deleted && !pod->started) return Step(pod, Drain{});
     if (Now() < pod->exec_from) return Step(pod, Tick{});
     const Duration age = Now() - pod->started.value_or(Now());
-    Step(pod, KeepRun{run, pod->started && age >= pod->program.ready_after});
+    Step(pod, KeepRun{run, pod->started && age >= pod->program.ready_after,
+                      pod->program.start_limit});
     const AuthoritySnapshot snapshot = pod->core.Snapshot();
     const CertaintyAnswer answer = CertaintyAt(snapshot, now_);
     const bool held = answer.certainty == Certainty::kHeld;
@@ -144,7 +147,8 @@ class RolloutBench {
     if (held && !stopped && age < pod->program.exits_after) return;
     pod->started = pod->told_to_stop = std::nullopt;
     if (!stopped) pod->exec_from = Now() + kRestart;
-    Step(pod, FinishWork{pod->generation, run, !stopped, stopped ? 143 : 1});
+    const int code = stopped ? 143 : pod->program.exit_code;
+    Step(pod, FinishWork{pod->generation, run, !stopped && code != 0, code});
     Step(pod, ExecLeft{run.by});
   }
 
@@ -152,6 +156,31 @@ class RolloutBench {
               WallTime{std::chrono::hours(24 * 365 * 56)}};
   std::string watched_;
   std::uint64_t entropy_ = 0;
+};
+
+inline constexpr Program kCrashes{.ready_after = Duration::max(),
+                                  .exits_after = Duration{0}};
+inline constexpr Program kNeverReady{.ready_after = Duration::max()};
+
+class Rollout : public testing::Test, public RolloutBench {
+ protected:
+  void Install(int replicas = 2) {
+    for (int i = 1; i <= replicas; ++i) Add("a" + std::to_string(i));
+    Pass(std::chrono::seconds(20));
+    ASSERT_EQ(starts, "a");
+    leaderless = Duration{0};
+  }
+  void SetProgram(char revision, const Program& program) {
+    for (auto& [name, pod] : pods) {
+      if (name[0] == revision) pod.program = program;
+    }
+  }
+  std::string Warnings(const std::string& name) const {
+    std::string text;
+    for (const Warning& one : pods.at(name).core.Snapshot().warnings)
+      text += one.message;
+    return text;
+  }
 };
 
 }  // namespace tenure

@@ -6,7 +6,7 @@
 #include <cstddef>
 #include <string>
 
-#include "sidecar/authority/policy/trials.h"
+#include "sidecar/authority/policy/term_verdict.h"
 #include "tests/unit/authority/rollout_bench.h"
 
 namespace tenure {
@@ -57,10 +57,10 @@ TEST_F(TrialCommands,
 TEST_F(TrialCommands, CommandsBeyondTheLimitTakeNoPart) {
   Pod& pod = Add("a1", {.ready_after = seconds(2)});
   Pass(seconds(1));
-  for (std::size_t i = 1; i <= Trials::kMaxCommands; ++i)
+  for (std::size_t i = 1; i <= TermVerdict::kMaxCommands; ++i)
     Step(&pod, KeepRun{{"", std::to_string(i)}, false});
   Pass(seconds(10));  // The first command still reports its health.
-  for (std::size_t i = 1; i < Trials::kMaxCommands; ++i)
+  for (std::size_t i = 1; i < TermVerdict::kMaxCommands; ++i)
     Step(&pod, ExecLeft{std::to_string(i)});
   Pass(seconds(8));
   EXPECT_EQ(Of("a1").state, "proven");

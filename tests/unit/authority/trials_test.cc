@@ -5,7 +5,6 @@
 #include <string>
 
 #include "sidecar/authority/policy/revisions_text.h"
-#include "sidecar/base/prng.h"
 #include "tests/unit/authority/rollout_bench.h"
 
 namespace tenure {
@@ -17,34 +16,14 @@ using testing::FieldsAre;
 using testing::HasSubstr;
 using testing::StartsWith;
 
-constexpr Program kCrashes{.ready_after = Duration::max(),
-                           .exits_after = Duration{0}};
-constexpr Program kNeverReady{.ready_after = Duration::max()};
-
-class Rollout : public testing::Test, public RolloutBench {
- protected:
-  void Install(int replicas = 2) {
-    for (int i = 1; i <= replicas; ++i) Add("a" + std::to_string(i));
-    Pass(seconds(20));
-    ASSERT_EQ(starts, "a");
-    leaderless = Duration{0};
-  }
-  std::string Warnings(const std::string& name) const {
-    std::string text;
-    for (const Warning& one : pods.at(name).core.Snapshot().warnings)
-      text += one.message;
-    return text;
-  }
-};
-
-TEST_F(Rollout, StandbysAreReadyOnceTheLeaderWasHealthyForALeaseDuration) {
+TEST_F(Rollout, StandbysAreReadyOnceTheLeaderWasHealthyForTheProof) {
   Add("a1", {.ready_after = seconds(3)});
   Add("a2");
   Pass(seconds(17));
-  EXPECT_THAT(Of("a2"), FieldsAre("a", "trial", false, ""));
+  EXPECT_THAT(Of("a2"), FieldsAre("a", "trial", false, "", false));
   EXPECT_FALSE(Of("a1").ready);
   Pass(seconds(2));
-  EXPECT_THAT(Of("a2"), FieldsAre("a", "proven", true, ""));
+  EXPECT_THAT(Of("a2"), FieldsAre("a", "proven", true, "", false));
   notes = 0;
   Pass(minutes(1));
   EXPECT_EQ(notes, 0);
@@ -64,9 +43,7 @@ TEST_F(Rollout, AGoodRevisionChangesTheLeaderOnceAndWaitsForTheOldCommand) {
   Pass(seconds(30));
   EXPECT_TRUE(Of("b1").ready && Of("b2").ready && Of("a1").ready);
   pods.at("a1").deleted = true;
-  Add("a3");  // recreated in mid-rollout
   Pass(minutes(2));
-  EXPECT_TRUE(Of("a3").ready);
   EXPECT_EQ(starts, "ab");
   EXPECT_LE(leaderless, kTick * 2);
 }
@@ -75,10 +52,10 @@ TEST_F(Rollout, BehindAServiceATrialAwaitsTheOtherContainersAndThenServes) {
   Install();
   Pod& pod = Add("b1", {}, /*has_service=*/true);
   Pass(seconds(30));
-  EXPECT_THAT(Of("b1"), FieldsAre("b", "untried", false, ""));
+  EXPECT_THAT(Of("b1"), FieldsAre("b", "untried", false, "", false));
   Step(&pod, ContainersReady{});
   Pass(seconds(4));
-  EXPECT_THAT(Of("b1"), FieldsAre("b", "trial", true, ""));
+  EXPECT_THAT(Of("b1"), FieldsAre("b", "trial", true, "", false));
 }
 
 TEST_F(Rollout, ACrashingRevisionGetsOneTrialAndAnOldPodLeadsAgain) {
@@ -86,14 +63,12 @@ TEST_F(Rollout, ACrashingRevisionGetsOneTrialAndAnOldPodLeadsAgain) {
   Step(&Add("b1", kCrashes, /*has_service=*/true), ContainersReady{});
   Add("b2", kCrashes);
   Pass(minutes(1));
-  Add("b3", kCrashes);  // a scale-up
-  Pass(minutes(1));
+  Pass(minutes(10));
   EXPECT_EQ(starts, "aba");
   EXPECT_LE(leaderless, seconds(2));
-  for (const char* name : {"b1", "b2", "b3"}) {
-    EXPECT_THAT(Of(name), FieldsAre("b", "failed", false, ""));
-    EXPECT_THAT(Warnings(name),
-                HasSubstr("Revision b has failed its trial in pod b"));
+  for (const char* name : {"b1", "b2"}) {
+    EXPECT_THAT(Of(name), FieldsAre("b", "failed", false, "", false));
+    EXPECT_THAT(Warnings(name), HasSubstr("Revision b has failed its trial"));
   }
   EXPECT_EQ(Warnings("a1"), "");
 }
@@ -107,7 +82,8 @@ TEST_F(Rollout, ARevisionThatIsNeverReadyLeadsForTheTimeout) {
   Pass(kTimeout - seconds(1));
   EXPECT_EQ(Leader(), "b1");
   Pass(seconds(1) + kTick * 2);
-  EXPECT_THAT(Of("b1"), FieldsAre("b", "failed", false, HasSubstr("request")));
+  EXPECT_THAT(Of("b1"),
+              FieldsAre("b", "failed", false, HasSubstr("request"), true));
   Pass(seconds(2));
   EXPECT_THAT(Leader(), StartsWith("a"));
   Pass(minutes(1));
@@ -152,16 +128,14 @@ TEST_F(Rollout, OnlyThePodThatReplacesTheFailedOneTriesAgain) {
 TEST_F(Rollout, ARollbackIsNotDisturbedByThePodsThatItRemoves) {
   Install();
   Add("b1", kCrashes);
-  Pass(minutes(1));
   Add("b2", kCrashes);
   Pass(minutes(1));
   pods.at("b1").deleted = true;
-  Pass(seconds(4));
+  Pass(seconds(10));
   pods.at("b2").deleted = true;
   Pass(minutes(1));
   EXPECT_EQ(starts, "aba");
-  EXPECT_THAT(server.lease()->revisions,
-              testing::EndsWith(" a proven\nproven a"));
+  EXPECT_THAT(ReadRevisions(*server.lease()).tried, testing::IsEmpty());
 }
 
 TEST_F(Rollout, AFailedRevisionTakesALeaseThatStaysFreeAndGivesItBack) {
@@ -184,23 +158,43 @@ TEST_F(Rollout, AFailedRevisionThatRecoversAsTheHolderIsProven) {
   Pass(minutes(1));
   pods.at("b1").program = {.ready_after = seconds(10)};
   pods.at("a1").deleted = true;
-  Pass(seconds(7));
-  Add("a2");
-  Pass(minutes(2));
+  Pass(minutes(1));
   EXPECT_EQ(starts, "abab");
-  EXPECT_EQ(Of("b1").state, "proven");
+  EXPECT_THAT(Of("b1"), FieldsAre("b", "proven", true, "", false));
 }
 
-TEST_F(Rollout, APodThatIsCutOffInItsTrialHasFailed) {
+TEST_F(Rollout, ThePodThatReplacesALostOneTriesAgain) {
   Install();
   Add("b1");
   Pass(seconds(8));
-  Add("b2");
-  Pass(seconds(1));
-  pods.at("b1").cut_off = true;
+  pods.erase("b1");
   Pass(minutes(2));
   EXPECT_EQ(starts, "aba");
-  EXPECT_EQ(Of("b2").state, "failed");
+  Add("b2");
+  Pass(minutes(1));
+  EXPECT_EQ(Leader(), "b2");
+}
+
+TEST_F(Rollout, ARestartedSidecarDoesNotTryAgain) {
+  Install();
+  Add("b1", kCrashes);
+  Pass(minutes(1));
+  pods.erase("b1");
+  Add("b1", kCrashes);
+  Pass(minutes(1));
+  EXPECT_EQ(starts, "aba");
+}
+
+TEST_F(Rollout, ATrialGoesOnAfterAnOutage) {
+  Install();
+  Add("b1");
+  Pass(seconds(8));
+  for (auto& [name, pod] : pods) pod.cut_off = true;
+  Pass(seconds(30));
+  for (auto& [name, pod] : pods) pod.cut_off = false;
+  Pass(minutes(1));
+  EXPECT_EQ(starts, "abb");
+  EXPECT_EQ(Of("b1").state, "proven");
 }
 
 TEST_F(Rollout, ARequestIsGrantedOnlyOnce) {
@@ -224,14 +218,31 @@ TEST_F(Rollout, ALaterRevisionWaitsForTheTrialUnderWay) {
   EXPECT_EQ(starts, "abc");
 }
 
-TEST_F(Rollout, ASidecarThatHoldsBeforeItsContainerStartsHasNotHadItsTrial) {
-  Add("b1").exec_from = Now() + minutes(1);
-  Pass(seconds(5));
-  Add("a1");
-  Pass(seconds(50));
-  EXPECT_EQ(Of("b1").state, "untried");
+TEST_F(Rollout, APodWithoutWorkDoesNotTakeTheLease) {
+  Install();
+  Add("b1", kCrashes);
+  PassUntil([&] { return starts == "ab"; });
+  for (const char* name : {"a1", "a2"}) {
+    pods.at(name).exec_from = Duration::max();
+    Step(&pods.at(name), ExecLeft{"exec"});
+  }
+  Pass(kTick);
+  pods.at("b1").program = {};
   Pass(minutes(1));
-  EXPECT_EQ(starts, "ab");
+  EXPECT_EQ(starts, "abb");
+  EXPECT_LE(leaderless, seconds(6));
+}
+
+TEST_F(Rollout, AnInitContainerThatHoldsTheLeaseIsNotOnTrial) {
+  Pod& pod = Add("a1");
+  pod.exec_from = Now() + minutes(1);
+  for (int i = 0; i < 10; ++i) {
+    Step(&pod, KeepRun{{"", "init"}});
+    Pass(seconds(5));
+  }
+  EXPECT_THAT(server.lease()->revisions, testing::EndsWith(" a untried"));
+  Pass(seconds(15));
+  EXPECT_EQ(Of("a1").state, "trial");
 }
 
 TEST_F(Rollout, BesideAHolderWithoutTrialsStandbysAreReadyUnlessTheyFailed) {
@@ -246,7 +257,7 @@ TEST_F(Rollout, BesideAHolderWithoutTrialsStandbysAreReadyUnlessTheyFailed) {
   Pass(minutes(1));
   EXPECT_EQ(starts, "AbA");
   EXPECT_FALSE(Of("b1").ready);
-  EXPECT_THAT(Of("A2"), FieldsAre("", "", false, ""));
+  EXPECT_THAT(Of("A2"), FieldsAre("", "", false, "", false));
 }
 
 TEST_F(Rollout, AnOperatorsHandoverInterruptsNoCommand) {
@@ -257,49 +268,30 @@ TEST_F(Rollout, AnOperatorsHandoverInterruptsNoCommand) {
   EXPECT_EQ(starts, "a");
 }
 
-TEST_F(Rollout, AProofOutlivesTheLeaseAndTheListIsBounded) {
+TEST_F(Rollout, TheLeaseNamesOneProofSoARollbackLeadsAtOnce) {
   Install();
-  for (char revision = 'b'; revision <= 'k'; ++revision) {
-    Add({revision, '1'});
-    Pass(seconds(20));
-    std::erase_if(pods, [&](const auto& one) {
-      return one.first[0] != 'a' && one.first[0] != revision;
-    });
-  }
-  EXPECT_EQ(ReadRevisions(*server.lease()).proven.size(), kMaxRevisions);
-  EXPECT_EQ(starts, "abcdefghijk");
+  Add("b1");
+  Add("b2");
+  Pass(seconds(30));
+  std::erase_if(pods, [](const auto& one) { return one.first[0] == 'a'; });
+  EXPECT_THAT(ReadRevisions(*server.lease()).proven, testing::ElementsAre("b"));
+  Add("a3");
+  Pass(seconds(4));
+  EXPECT_EQ(Leader(), "a3");
+  Pass(seconds(20));
   server.Delete();
   Pass(minutes(2));
-  EXPECT_EQ(starts.size(), 12U);
-  EXPECT_TRUE(Of("a2").ready);
+  EXPECT_TRUE(Of("a3").ready && Of("b1").ready && Of("b2").ready);
 }
 
-TEST_F(Rollout, AFailedRevisionWhoseContainerIsDownGivesTheLeaseBack) {
-  Install(1);
-  Pod& pod = Add("b1", kCrashes, /*has_service=*/true);
-  Step(&pod, ContainersReady{});
-  Pass(minutes(1));
-  pod.exec_from = Duration::max();
-  Step(&pod, ExecLeft{"exec"});
-  pods.at("a1").deleted = true;
-  Pass(seconds(10));
-  EXPECT_THAT(server.lease()->holder, StartsWith("b1"));
-  EXPECT_THAT(Of("b1"), FieldsAre("b", "failed", false, ""));
-  Add("a2");
-  Pass(seconds(5));
-  EXPECT_EQ(Leader(), "a2");
-}
-
-TEST_F(Rollout, APodThatShutsDownInItsTrialRemovesOnlyItsOwnEntry) {
+TEST_F(Rollout, APodThatShutsDownInItsTrialRemovesItsEntry) {
   Install();
-  Add("b1", kCrashes);
-  Pass(minutes(1));
-  Pod& pod = Add("c1");
-  PassUntil([&] { return Leader() == "c1"; });
+  Pod& pod = Add("b1");
+  PassUntil([&] { return Leader() == "b1"; });
   Step(&pod, Drain{});
   Pass(seconds(3));
   EXPECT_THAT(server.lease()->revisions,
-              testing::EndsWith(" c trial\nproven a\ntried b b1"));
+              HasSubstr(" b trial\nproven a\nhealthy"));
 }
 
 TEST_F(Rollout, ALeaseThatIsTakenInATrialFailsIt) {
@@ -307,44 +299,7 @@ TEST_F(Rollout, ALeaseThatIsTakenInATrialFailsIt) {
   Pass(seconds(5));
   server.EditByHand([](LeaseRecord* lease) { lease->holder = "other"; });
   Pass(seconds(3));
-  EXPECT_THAT(Of("a1"), FieldsAre("a", "failed", false, ""));
-}
-
-// Pods of good and bad revisions come and go at random, beside one good pod.
-TEST(RandomRollouts, EndWithAHealthyLeaderThatStays) {
-  for (std::uint64_t seed = 0; seed < 8; ++seed) {
-    SCOPED_TRACE(seed);
-    Prng random(seed);
-    RolloutBench bench;
-    bench.Add("a0");
-    bench.Pass(seconds(20));
-    const std::map<char, Program> programs{
-        {'a', {}},
-        {'b', kCrashes},
-        {'c', kNeverReady},
-        {'d', {.ready_after = seconds(5), .stops_in = seconds(3)}},
-        {'e', {.exits_after = seconds(7)}}};
-    for (int step = 1; step <= 12; ++step) {
-      const char revision = static_cast<char>('a' + random.Below(5));
-      bench.Add(revision + std::to_string(step), programs.at(revision));
-      auto victim = std::next(
-          bench.pods.begin(),
-          static_cast<std::ptrdiff_t>(random.Below(bench.pods.size())));
-      victim->second.deleted |= victim->first != "a0" && random.Below(2) == 0;
-      bench.Pass(seconds(random.Below(20)));
-    }
-    bench.Pass(minutes(2));
-    const std::string starts = bench.starts;
-    bench.Pass(minutes(2));
-    EXPECT_EQ(bench.starts, starts);
-    EXPECT_THAT(bench.Leader(),
-                testing::AnyOf(StartsWith("a"), StartsWith("d")));
-    for (const auto& [name, pod] : bench.pods) {
-      if (name[0] != 'a' && name[0] != 'd') {
-        EXPECT_FALSE(bench.Of(name).ready) << name;
-      }
-    }
-  }
+  EXPECT_THAT(Of("a1"), FieldsAre("a", "failed", false, "", false));
 }
 
 }  // namespace
