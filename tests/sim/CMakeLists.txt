@@ -52,6 +52,17 @@ tenure_test(sim_test
 set_tests_properties(sim_test PROPERTIES TIMEOUT 86400)
 tenure_link_first(sim_test tenure_sim tenure_sim_core tenure_sim_model)
 
+add_library(tenure_rollout_sim STATIC)
+tenure_sources(tenure_rollout_sim
+  rollout/cluster.cc rollout/controller.cc rollout/history.cc rollout/pod.cc rollout/properties.cc
+  rollout/sidecar.cc rollout/stage.cc)
+target_link_libraries(tenure_rollout_sim PUBLIC tenure_sim tenure_sim_core)
+tenure_sim_optimized(tenure_rollout_sim)
+tenure_test(rollout_test SOURCES rollout/events_test.cc rollout/histories_test.cc
+  DEPS tenure_rollout_sim LABELS sim)
+set_tests_properties(rollout_test PROPERTIES TIMEOUT 86400)
+tenure_link_first(rollout_test tenure_rollout_sim tenure_sim tenure_sim_core tenure_sim_model)
+
 add_executable(sim_digests print_digests.cc)
 target_link_libraries(sim_digests PRIVATE tenure_sim tenure_sim_core)
 tenure_sim_optimized(sim_digests)

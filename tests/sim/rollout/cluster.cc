@@ -1,0 +1,109 @@
+#include "tests/sim/rollout/cluster.h"
+
+#include <algorithm>
+
+#include "sidecar/authority/policy/revisions_text.h"
+
+namespace tenure::sim::rollout {
+namespace {
+
+constexpr Duration kTick = 250ms;
+
+}  // namespace
+
+Cluster::Cluster(std::uint64_t seed, const Manifest& manifest)
+    : stage(seed, manifest) {
+  stage.Log("manifest", manifest.Text());
+}
+
+int Cluster::Deploy(const Release& release) {
+  const int revision = static_cast<int>(stage.releases.size());
+  stage.releases.push_back(release);
+  stage.Log("OPERATOR",
+            "deploys " + RevisionName(revision) + ": " + release.Text());
+  controller.SetTarget(revision);
+  return revision;
+}
+
+void Cluster::RollBack(int revision) {
+  stage.Log("OPERATOR", "rolls back to " + RevisionName(revision));
+  stage.oldest_unbroken = 0;
+  for (Release& release : stage.releases) release.breaks_old_code = false;
+  controller.SetTarget(revision);
+}
+
+void Cluster::TakeDependencyDown(Duration time) {
+  stage.Log("FAULT", "the dependency is down for " + Seconds(time));
+  stage.dependency_down = true;
+  dependency_returns_ = std::max(dependency_returns_, stage.now() + time);
+}
+
+bool Cluster::FollowAdvice() {
+  const std::optional<LeaseRecord>& lease = stage.api.lease(0).lease();
+  bool named = false;
+  for (Pod* pod : controller.pods()) {
+    if (!lease || FailedPod(*lease, RevisionName(pod->revision())).empty())
+      continue;
+    stage.Log("OPERATOR", "follows the advice to delete " + pod->name());
+    pod->Delete();
+    named = true;
+  }
+  return named;
+}
+
+void Cluster::Run(Duration time) {
+  RunUntil([] { return false; }, time);
+}
+
+bool Cluster::RunUntil(const std::function<bool()>& done, Duration limit) {
+  for (const TrueTime end = stage.now() + limit; stage.now() < end;) {
+    Tick();
+    if (done()) return true;
+  }
+  return false;
+}
+
+bool Cluster::Finishes(Duration limit) {
+  if (!RunUntil([this] { return controller.Complete(); }, limit)) return false;
+  stage.Log("rollout", "is complete");
+  return true;
+}
+
+Pod* Cluster::Leader() const {
+  const auto leader = std::ranges::find_if(controller.pods(), &Pod::runs);
+  return leader == controller.pods().end() ? nullptr : *leader;
+}
+
+int Cluster::Working() const {
+  const Pod* leader = Leader();
+  return leader != nullptr && leader->Works() ? leader->revision() : -1;
+}
+
+void Cluster::Tick() {
+  stage.scene.queue.RunUntil(stage.now() + kTick);
+  LogLease();
+  if (stage.dependency_down && stage.now() >= dependency_returns_) {
+    stage.dependency_down = false;
+    stage.Log("FAULT", "the dependency is back");
+  }
+  // Before the pods, so that no displaced command has ended unseen.
+  controller.Reconcile();
+  properties.Judge();
+  for (Pod* pod : controller.pods()) pod->Tick();
+  if (Working() < 0) without_work += kTick;
+}
+
+void Cluster::LogLease() {
+  const std::optional<LeaseRecord>& lease = stage.api.lease(0).lease();
+  if (!lease || (lease->holder == logged_holder_ &&
+                 lease->revisions == logged_revisions_)) {
+    return;
+  }
+  logged_holder_ = lease->holder;
+  std::string facts = logged_revisions_ = lease->revisions;
+  std::ranges::replace(facts, '\n', '|');
+  const std::string holder(PodOf(lease->holder));
+  stage.Log("Lease", (holder.empty() ? "free" : holder) + ": " + facts);
+}
+
+}  // namespace tenure::sim::rollout

@@ -1,0 +1,155 @@
+#include "tests/sim/rollout/history.h"
+
+#include <algorithm>
+#include <utility>
+#include <vector>
+
+#include "tests/sim/rollout/cluster.h"
+
+namespace tenure::sim::rollout {
+namespace {
+
+// The kubelet's longest back-off, twice, and a rollout of five slow pods.
+constexpr Duration kPatience = 20min;
+
+Manifest DrawManifest(std::uint64_t seed) {
+  Chance chance(~seed);
+  return {.stateful_set = chance.Permille(400),
+          .replicas =
+              static_cast<int>(chance.Permille(400) ? 2 : chance.Between(1, 5)),
+          .probes = static_cast<Probes>(chance.Between(0, 2)),
+          .label_pod = chance.Permille(400),
+          .ride_out = chance.Permille(250),
+          .stated_min_ready = chance.Permille(250) ? 45s : 0s,
+          .stated_timeout = chance.Permille(200) ? 30s : 0s,
+          .waits_for_dependency = chance.Permille(500),
+          .keeps_dependency = chance.Permille(500)};
+}
+
+class History {
+ public:
+  explicit History(std::uint64_t seed) : cluster_(seed, DrawManifest(seed)) {}
+
+  Outcome Run() {
+    cluster_.Deploy(DrawRelease(chance_.Permille(850)));
+    if (chance_.Permille(850)) cluster_.Finishes(3min);
+    for (auto events = chance_.Between(1, 6); events > 0; --events) {
+      cluster_.Run(chance_.LongTail(16s, 4min) - 8s);
+      if (chance_.Permille(500)) {
+        Redeploy(/*good=*/chance_.Permille(350));
+        if (chance_.Permille(300)) cluster_.Finishes(6min);
+      } else {
+        Fail();
+      }
+    }
+    if (!CanSucceed(cluster_.controller.target())) {
+      cluster_.Run(chance_.LongTail(1min, 8min) - 30s);
+      Redeploy(/*good=*/true);
+    }
+    cluster_.Run(faults_end_ - cluster_.stage.now());
+    const bool aided = !Finishes();
+    // A first start that is still to come would be one more fault.
+    for (Release& release : cluster_.stage.releases) {
+      if (release.code == Code::kCrashesOnce) release.code = Code::kGood;
+    }
+    if (aided && !(cluster_.FollowAdvice() && Finishes()))
+      cluster_.properties.Violate("stalled",
+                                  "the good release has not finished");
+    cluster_.Run(1min);
+    return {cluster_.properties.violations(), aided,
+            std::move(cluster_.stage.timeline)};
+  }
+
+ private:
+  bool CanSucceed(int revision) {
+    return !cluster_.stage.release(revision).bad() &&
+           revision >= cluster_.stage.oldest_unbroken;
+  }
+
+  // Without Tenure too, a StatefulSet waits for ever for a pod of bad code.
+  bool Finishes() {
+    if (cluster_.Finishes(1min)) return true;
+    for (Pod* pod : cluster_.controller.pods()) {
+      if (manifest_.stateful_set && !CanSucceed(pod->revision())) pod->Delete();
+    }
+    return cluster_.Finishes(kPatience);
+  }
+
+  // Only what this manifest lets Kubernetes tell from a good release is bad.
+  Release DrawRelease(bool good) {
+    Release release;
+    release.ready_after = chance_.Between(250ms, 2s);
+    release.breaks_old_code = chance_.Permille(100);
+    release.code =
+        static_cast<Code>(good ? chance_.Between(0, 2) : chance_.Between(3, 7));
+    if (release.code == Code::kLoops && manifest_.MinReady() > 0s)
+      release.code = Code::kGood;
+    if (release.code == Code::kCrashesLate && manifest_.MinReady() < 45s)
+      release.code = Code::kCrashesInProof;
+    if (release.code == Code::kNeverReady && !manifest_.checked())
+      release.code = Code::kCrashes;
+    if (release.code == Code::kGood && chance_.Permille(300)) {
+      const Duration limit =
+          std::min(manifest_.Timeout(), manifest_.StartLimit());
+      release.ready_after =
+          chance_.Between(5s, std::max<Duration>(limit, 30s) - 5s);
+    }
+    if (release.code == Code::kLoops) release.lives = chance_.Between(3s, 40s);
+    if (release.code == Code::kCrashesInProof)
+      release.lives = chance_.Between(3s, 14s);
+    if (release.code == Code::kCrashesLate)
+      release.lives = chance_.Between(22s, 40s);
+    return release;
+  }
+
+  void Redeploy(bool good) {
+    std::vector<int> earlier;
+    const int count = static_cast<int>(cluster_.stage.releases.size());
+    for (int revision = 0; revision < count; ++revision) {
+      if (revision != cluster_.controller.target() &&
+          cluster_.stage.release(revision).bad() != good) {
+        earlier.push_back(revision);
+      }
+    }
+    if (!earlier.empty() && chance_.Permille(good ? 500 : 200)) {
+      cluster_.RollBack(Pick(earlier));
+    } else {
+      cluster_.Deploy(DrawRelease(good));
+    }
+  }
+
+  void Fail() {
+    const Duration length = chance_.LongTail(20s, 6min);
+    faults_end_ = std::max(faults_end_, cluster_.stage.now() + length + 1min);
+    const std::int64_t kind = chance_.Between(0, 6);
+    if (kind <= 1 || cluster_.controller.pods().empty())
+      return cluster_.TakeDependencyDown(length);
+    Pod* pod = cluster_.Leader();
+    if (kind == 2 && pod != nullptr && manifest_.checked())
+      return pod->Hang(length);
+    if (pod == nullptr || chance_.Permille(400))
+      pod = Pick(cluster_.controller.pods());
+    if (pod->unreachable()) return;
+    if (kind == 3) return pod->Lose(length + 1min);
+    if (kind == 4) return pod->BlockContainer(length);
+    if (kind == 5) return pod->Reboot(length - 9s);
+    cluster_.stage.Log("FAULT", "a drain evicts " + pod->name());
+    pod->Delete();
+  }
+
+  template <typename Item>
+  Item Pick(const std::vector<Item>& items) {
+    return items[chance_.Next() % items.size()];
+  }
+
+  Cluster cluster_;
+  const Manifest& manifest_ = cluster_.stage.manifest;
+  Chance chance_{cluster_.stage.scene.chance.Next()};
+  TrueTime faults_end_{0};
+};
+
+}  // namespace
+
+Outcome RunHistory(std::uint64_t seed) { return History(seed).Run(); }
+
+}  // namespace tenure::sim::rollout

@@ -1,0 +1,133 @@
+#include "tests/sim/rollout/properties.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "sidecar/authority/kernel/timing.h"
+#include "sidecar/authority/policy/revisions_text.h"
+#include "sidecar/authority/policy/trial_times.h"
+
+namespace tenure::sim::rollout {
+
+void Properties::Violate(const std::string& property, const std::string& how) {
+  if (violations_.try_emplace(property, how).second)
+    stage_.Log("VIOLATED", property + ": " + how);
+}
+
+void Properties::Judge() {
+  TrueTime able_since = kNever;
+  const Pod* running = nullptr;
+  for (const Pod* pod : controller_.pods()) {
+    Follow(*pod);
+    able_since = std::min(able_since, seen_[pod].able_since);
+    if (pod->runs() && std::exchange(running, pod) != nullptr)
+      Violate("overlap", pod->name() + " runs beside another command");
+  }
+  if (able_since == kNever) in_vain_.clear();
+  if (running != nullptr) {
+    JudgeCommand(*running, able_since);
+  } else {
+    JudgeIdleness(able_since);
+  }
+  JudgeBadRelease();
+}
+
+void Properties::Follow(const Pod& pod) {
+  Seen& seen = seen_[&pod];
+  seen.able_since =
+      pod.CanWork() ? std::min(seen.able_since, stage_.now()) : kNever;
+  const bool displaced = std::exchange(seen.displaced, pod.displaced());
+  const bool worked = std::exchange(seen.worked, pod.Works() && pod.CanWork());
+  if (displaced || !pod.displaced() || !worked) return;
+  const std::string request =
+      ReadRevisions(*stage_.api.lease(0).lease()).request;
+  if (request.empty()) return;
+  const int revision = request[0] - 'a';
+  const Release& release = stage_.release(revision);
+  if (++interruptions_[revision] > 2 * release.pods && release.bad())
+    Violate("interrupts", "revision " + request + " stops " + pod.name());
+}
+
+void Properties::JudgeIdleness(TrueTime able_since) {
+  const TrueTime now = stage_.now();
+  const std::optional<LeaseRecord>& lease = stage_.api.lease(0).lease();
+  if (able_since == kNever || !lease) return;
+  TrueTime since = std::max(able_since, last_ran_);
+  if (now - since <= 10s) return;
+  const bool holder_is_dead =
+      !lease->holder.empty() &&
+      std::ranges::none_of(controller_.pods(), [&](const Pod* pod) {
+        return pod->HasSidecar(lease->holder);
+      });
+  const LeaseTimes times = stage_.manifest.Times();
+  if (holder_is_dead)
+    since += TakeOverWait(times.lease_duration_seconds, times.drift_ppm);
+  if (now - since > 10s)
+    Violate("idle", "no command has run for " + Seconds(now - last_ran_));
+}
+
+void Properties::JudgeCommand(const Pod& pod, TrueTime able_since) {
+  const TrueTime now = last_ran_ = stage_.now();
+  if (std::exchange(seen_[&pod].starts, pod.starts()) != pod.starts())
+    OnStart(pod, able_since != kNever);
+  if (pod.Works()) {
+    if (pod.CanWork()) in_vain_.clear();
+    unready_since_ = kNever;
+    works_since_ = std::min(works_since_, now);
+    if (now - works_since_ > 20s) {
+      unready_before_ = 0;
+      timed_out_ = false;
+    }
+    return;
+  }
+  works_since_ = kNever;
+  unready_since_ = std::min(unready_since_, now);
+  const Duration timeout = stage_.manifest.Timeout();
+  timed_out_ |= now - unready_since_ >= timeout - 2s;
+  if (able_since == kNever || pod.CanWork()) return;
+  const TrueTime due = std::max(
+      able_since, unready_since_ + DoubledTimeout(timeout, unready_before_));
+  if (now > due + 15s) {
+    Violate("unready", pod.name() + " has led unready for " +
+                           Seconds(now - unready_since_));
+  }
+}
+
+void Properties::OnStart(const Pod& pod, bool another_can_work) {
+  unready_since_ = works_since_ = kNever;
+  if (std::exchange(timed_out_, false)) ++unready_before_;
+  if (!another_can_work || pod.CanWork()) return;
+  const int pods = stage_.release(pod.revision()).pods;
+  Attempts& attempts =
+      in_vain_.try_emplace(pod.revision(), Attempts{0, pods}).first->second;
+  if (++attempts.starts > 2 + pods - attempts.pods_before) {
+    Violate("vain", "revision " + RevisionName(pod.revision()) +
+                        " has started " + std::to_string(attempts.starts) +
+                        " times, while another could work");
+  }
+}
+
+void Properties::JudgeBadRelease() {
+  const int target = controller_.target();
+  const auto is_late = [this](int revision) {
+    return stage_.release(revision).code == Code::kCrashesLate;
+  };
+  bool has_fallback = false;
+  for (const Pod* pod : controller_.pods()) {
+    if (!pod->Available()) continue;
+    has_fallback |= pod->revision() != target && pod->CanWork();
+    if (stage_.release(pod->revision()).bad() && !is_late(pod->revision()) &&
+        !pod->unreachable()) {
+      Violate("bad", pod->name() + " is available");
+    }
+  }
+  // A StatefulSet of one deletes its pod before it knows anything.
+  const Manifest& manifest = stage_.manifest;
+  if (std::exchange(had_fallback_, has_fallback) && !has_fallback &&
+      is_late(target) && controller_.retired_old_pod() &&
+      !(manifest.stateful_set && manifest.replicas == 1)) {
+    Violate("bad", "a release that crashes late has replaced every old pod");
+  }
+}
+
+}  // namespace tenure::sim::rollout
