@@ -387,7 +387,7 @@ class Sidecar {
       return group_ &&
              std::ranges::count(group_->Stats().awaited_run_leases, lease) > 0;
     };
-    if (setup_.settings.trial_timeout) {
+    if (!setup_.authority.trial.revision.empty()) {
       callbacks.on_containers_ready = [this] {
         loop_.Submit({.kind = ControlRequest::Kind::kContainersReady},
                      [](const ControlReply&) {});

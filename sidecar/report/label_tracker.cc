@@ -44,11 +44,9 @@ void LabelTracker::OnEnded(bool released, const Instant& now) {
   holder_due_ = false;
 }
 
-// The first renewal after half a lease duration comes before its end.
-bool LabelTracker::OnRenewal(const Instant& now, Duration lease_duration) {
-  if (!holds_ || LongestElapsed(holder_due_at_, now) < lease_duration / 2) {
-    return false;
-  }
+bool LabelTracker::OnRenewal(const Instant& now) {
+  const Duration interval = accepted_ && !Next() ? kRepeat : kRetry;
+  if (!holds_ || LongestElapsed(holder_due_at_, now) < interval) return false;
   holder_due_ = true;
   holder_due_at_ = now;
   return true;
@@ -89,6 +87,7 @@ int LabelTracker::OnOwnResponse(const LabelPatch& patch, int status,
     Prepare(patch, accepted ? std::move(version) : "");
     return status;
   }
+  accepted_ = accepted;
   if (accepted) labelled_holder_ = patch.holder;
   stale_ = labelled_holder_ && !holds_ && !patch.holder;
   if (again) return status;

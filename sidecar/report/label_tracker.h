@@ -42,6 +42,10 @@ class LabelTracker {
   // kube-proxy applies one change a second. After a release, a pod keeps its
   // label this long, so that the successor's label is that change.
   static constexpr Duration kSuccessorFirst = std::chrono::milliseconds(500);
+  // A holder repeats its label, in case somebody has removed it.
+  static constexpr Duration kRepeat = std::chrono::minutes(1);
+  // It does so sooner while a patch has failed or is pending.
+  static constexpr Duration kRetry = std::chrono::seconds(8);
   // The kubelet's status updates cause conflicts. This many in a row are
   // retried without a pause.
   static constexpr int kQuickRetries = 3;
@@ -58,8 +62,8 @@ class LabelTracker {
   void OnEnded(bool released, const Instant& now);
   // A standby wants another response, to see its pod.
   void RepeatStandby(const Deadline& at) { standby_due_ = at; }
-  // Returns whether the label is due again, in case somebody has removed it.
-  bool OnRenewal(const Instant& now, Duration lease_duration);
+  // Returns whether the label is due again.
+  bool OnRenewal(const Instant& now);
 
   std::optional<LabelPatch> Next() const;
 
@@ -93,6 +97,7 @@ class LabelTracker {
   Instant holder_due_at_;
   int conflicts_ = 0;             // since a patch was last applied
   bool labelled_holder_ = false;  // by the last patch that was applied
+  bool accepted_ = false;         // the last patch of this pod
   bool stale_ = false;
 };
 

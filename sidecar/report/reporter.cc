@@ -85,8 +85,7 @@ void Reporter::OnRequest(const std::string& lease, RequestKind kind,
   Enqueue(lease, tracked.tracker.OnRenewal(*snapshot), Instant{});
   if (!options_.label_pod) return;
   const std::lock_guard<std::mutex> lock(mutex_);
-  if (label_.OnRenewal(
-          Now(), std::chrono::seconds(snapshot->lease_duration_seconds))) {
+  if (label_.OnRenewal(Now())) {
     queue_.Resume(Topic::kLabel);
     EnqueueLabel();
   }

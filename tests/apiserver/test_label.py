@@ -3,6 +3,7 @@
 import http.server
 import json
 import threading
+import time
 import types
 
 import pytest
@@ -54,11 +55,12 @@ def statuses(sidecar, report):
     return [int(line["status"]) for line in lines if line.get("report") == report]
 
 
-def marks(sidecar):
-    """The responses to its patches of other pods, once it has repeated its own label twice."""
-    sidecar.wait_for("held", 60)
-    before = len(statuses(sidecar, "label on the pod"))
-    eventually(lambda: len(statuses(sidecar, "label on the pod")) > before + 2, 60)
+def marks(sidecar, lease=""):
+    """The responses to its patches of other pods, once it has been the holder for a while."""
+    sidecar.wait_for("held", 60, lease=lease)
+    eventually(lambda: statuses(sidecar, "label on the pod")[-3:] == [200] * 3, 60)
+    before = sidecar.status(lease)["renewals"]
+    eventually(lambda: sidecar.status(lease)["renewals"] > before + 5, 60)
     return statuses(sidecar, "label on the predecessor")
 
 
@@ -110,7 +112,7 @@ def delayer(plane):
         server.shutdown()
 
 
-def test_a_successor_marks_a_dead_holder_and_restores_its_own_label(plane):
+def test_a_successor_marks_a_dead_holder(plane):
     with Pods(plane) as scene:
         # The response is longer than the sidecar reads.
         a = scene.start("a", "holder", metadata={"annotations": {"large": "x" * 100_000}})
@@ -119,11 +121,22 @@ def test_a_successor_marks_a_dead_holder_and_restores_its_own_label(plane):
         a.kill()
         scene.wait_for_role("a", "standby")
         assert scene.role("b") == "holder"
-        plane.request("PATCH", f"{scene.path}/b", {"metadata": {"labels": None}}, patch=MERGE)
-        scene.wait_for_role("b", "holder")
         assert marks(b) == [200, 200]
         b.terminate()
         assert b.wait(10) == 0 and scene.role("b") == "standby"
+
+
+@pytest.mark.thorough
+def test_a_holder_restores_its_label_with_one_patch_a_minute(plane):
+    with Pods(plane) as scene:
+        a = scene.start("a", "holder")
+        marks(a)
+        before = len(statuses(a, "label on the pod"))
+        plane.request("PATCH", f"{scene.path}/a", {"metadata": {"labels": None}}, patch=MERGE)
+        time.sleep(30)
+        assert scene.role("a") is None
+        scene.wait_for_role("a", "holder")
+        eventually(lambda: statuses(a, "label on the pod")[before:] == [200])
 
 
 def test_a_new_pod_with_the_predecessors_name_is_left_alone(plane):
@@ -144,7 +157,11 @@ def test_a_refused_mark_is_neither_repeated_nor_logged(plane):
         own = {"rules": [{**PATCH_PODS, "resourceNames": ["b"]}]}
         roles = f"/apis/rbac.authorization.k8s.io/v1/namespaces/{scene.namespace}/roles"
         plane.request("PATCH", f"{roles}/label", own, patch=MERGE)
-        eventually(lambda: 403 in statuses(a, "label on the pod"))
+        review = "/apis/authorization.k8s.io/v1/subjectaccessreviews"
+        patch = {"namespace": scene.namespace, "verb": "patch", "resource": "pods", "name": "a"}
+        user = f"system:serviceaccount:{scene.namespace}:{ACCOUNT}"
+        question = {"spec": {"user": user, "resourceAttributes": patch}}
+        eventually(lambda: not plane.request("POST", review, question)["status"]["allowed"])
         a.kill()
         assert marks(b) == [403]
         assert (scene.role("a"), scene.role("b")) == ("holder", "holder")
@@ -164,9 +181,7 @@ def test_with_slots_or_several_leases_nobody_is_marked(plane, leases, flags, mor
         b.wait_for("standby", lease=leases[0])
         a.kill()
         scene.wait_for_role("b", "holder")
-        before = len(statuses(b, "label on the pod"))
-        eventually(lambda: len(statuses(b, "label on the pod")) > before + 1)
-        assert not statuses(b, "label on the predecessor") and scene.role("a") == "holder"
+        assert not marks(b, leases[0]) and scene.role("a") == "holder"
 
 
 def test_a_late_mark_misses_a_pod_that_holds_again(plane, delayer):
@@ -193,5 +208,5 @@ def test_a_pods_own_late_standby_misses_its_next_term(plane, delayer):
         a.wait_for("held", 60)
         assert scene.role("a") == "holder"
         delayer.pod = None
-        eventually(lambda: statuses(a, "label on the pod")[-4:] == [200] * 4, 60)
+        eventually(lambda: statuses(a, "label on the pod")[-3:] == [200] * 3, 60)
         delayer.assert_late_write_fails()

@@ -56,7 +56,7 @@ TEST_F(LabelTrackerTest, AStandbyResetsItsLabelAndThenSendsNothing) {
   EXPECT_THAT(AcceptAll(), ElementsAre("read b", "b standby if 7"));
   tracker_->OnHolderSeen("c_3_x");
   tracker_->OnEnded(false, At(1));
-  EXPECT_FALSE(tracker_->OnRenewal(At(100), std::chrono::seconds(15)));
+  EXPECT_FALSE(tracker_->OnRenewal(At(100)));
   EXPECT_THAT(AcceptAll(), IsEmpty());
 }
 
@@ -141,12 +141,12 @@ TEST_F(LabelTrackerTest, OnlyTheFirstConflictsAreRetriedAtOnce) {
 
 TEST_F(LabelTrackerTest, EachTermChangesThePodEvenIfItsLabelNeverLeft) {
   Succeed("");
-  tracker_->OnRenewal(At(8), std::chrono::seconds(15));
+  tracker_->OnRenewal(At(60));
   const LabelPatch in_flight = tracker_->Next().value();
-  tracker_->OnEnded(true, At(9));
-  tracker_->OnAcquired(At(9));
+  tracker_->OnEnded(true, At(61));
+  tracker_->OnAcquired(At(61));
   tracker_->OnResponse(in_flight, 200, "5", true);
-  EXPECT_TRUE(tracker_->Next().value().not_before.Passed(At(9)));
+  EXPECT_TRUE(tracker_->Next().value().not_before.Passed(At(61)));
   EXPECT_THAT(AcceptAll(), ElementsAre("read b", "b standby if 7", "b holder"));
 }
 
@@ -160,15 +160,34 @@ TEST_F(LabelTrackerTest, OnlyAReleaseLetsTheSuccessorGoFirst) {
   }
 }
 
-TEST_F(LabelTrackerTest, AHolderRepeatsItsLabelWithinALeaseDuration) {
+TEST_F(LabelTrackerTest, AHolderRepeatsItsLabelOnceAMinute) {
   Succeed("");
   std::vector<int> times;
-  for (int second = 2; second <= 30; second += 2) {
-    if (!tracker_->OnRenewal(At(second), std::chrono::seconds(15))) continue;
+  for (int second = 2; second <= 200; second += 2) {
+    if (!tracker_->OnRenewal(At(second))) continue;
     times.push_back(second);
     EXPECT_THAT(AcceptAll(), ElementsAre("b holder"));
   }
-  EXPECT_THAT(times, ElementsAre(8, 16, 24));
+  EXPECT_THAT(times, ElementsAre(60, 120, 180));
+}
+
+TEST_F(LabelTrackerTest, AFailedPatchIsRepeatedSoon) {
+  for (const int status : {0, 400, 403, 409, 422, 503}) {
+    AcceptAll();
+    tracker_->OnAcquired(At(0));
+    Respond(status);
+    EXPECT_FALSE(tracker_->OnRenewal(At(7))) << status;
+    EXPECT_TRUE(tracker_->OnRenewal(At(8))) << status;
+    EXPECT_THAT(AcceptAll(), ElementsAre("b holder")) << status;
+    EXPECT_FALSE(tracker_->OnRenewal(At(67))) << status;
+    tracker_->OnEnded(false, At(67));
+  }
+}
+
+TEST_F(LabelTrackerTest, AFailedMarkOfThePredecessorIsRepeatedSoon) {
+  Succeed("a_1_x");
+  Respond(503);
+  EXPECT_TRUE(tracker_->OnRenewal(At(8)));
 }
 
 TEST_F(LabelTrackerTest, WithoutDryRunsThePodIsStillLabelled) {
