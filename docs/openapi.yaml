@@ -921,6 +921,12 @@ components:
       allOf:
       - {$ref: '#/components/schemas/Authority'}
       - {$ref: '#/components/schemas/Details'}
+    FailedRevision:
+      type: object
+      required: [revision, pod]
+      properties:
+        revision: {type: string}
+        pod: {type: string}
     Details:
       type: object
       required: [namespace, identity, holder, durationsMs, renewals, roundTripMs, marginMs]
@@ -989,13 +995,25 @@ components:
           description: Why the last request to the API server got no answer.
         revision:
           type: object
-          description: The pod's revision, with --trial-timeout.
+          description: The pod's revision, with trials.
           required: [name, state, ready]
           properties:
             name: {type: string}
             state: {type: string, enum: [untried, trial, failed, proven]}
             ready: {type: boolean, description: The pod may be ready without passing a check.}
             stop: {type: string, description: Why its commands must stop.}
+            unready: {type: boolean, description: It holds the lease and has run out of its timeout.}
+        rollout:
+          type: object
+          description: What the Lease records of trials.
+          required: [revision, state, failed]
+          properties:
+            revision: {type: string, description: "The holder's; empty without a holder that has trials."}
+            state: {type: string, enum: ['', untried, trial, failed, proven, unready, recovering]}
+            failed:
+              type: array
+              description: The revisions whose rollout has stalled.
+              items: {$ref: '#/components/schemas/FailedRevision'}
         renewalError:
           type: string
           description: The holder's last error, if two requests have failed since its last renewal.

@@ -9,5 +9,5 @@ tenure_library(authority
           policy/revision_memory.cc policy/term_verdict.cc
           policy/turns.cc policy/warnings.cc policy/watch_health.cc policy/watch_policy.cc
           application_inputs.cc last_run.cc lease_authority.cc lease_set.cc output.cc
-          renewal_schedule.cc run_id.cc run_id_checks.cc server_inputs.cc
+          renewal_schedule.cc rollout.cc run_id.cc run_id_checks.cc server_inputs.cc
   DEPS tenure::base)

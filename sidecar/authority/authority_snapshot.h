@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "sidecar/authority/kernel/certainty.h"  // IWYU pragma: export
+#include "sidecar/authority/rollout.h"
 #include "sidecar/authority/run_id.h"
 #include "sidecar/base/instant.h"
 
@@ -46,6 +47,7 @@ struct AuthoritySnapshot : CertaintyGrounds {
   // this generation began; 0: there is no such term.
   std::int64_t ours_since = 0;
   RevisionSnapshot revision;
+  Rollout rollout;
 
   // What was observed of the record; holder empty: nobody. holder_generation 0:
   // none, or not the holder's own.

@@ -9,12 +9,15 @@
 #include <string_view>
 #include <vector>
 
+#include "sidecar/authority/rollout.h"
 #include "sidecar/authority/run_id.h"
 #include "sidecar/base/rfc3339.h"
 #include "sidecar/base/text.h"
 #include "sidecar/cli/output_format.h"
 #include "sidecar/http/json.h"
 #include "sidecar/kube/group_codec.h"
+#include "sidecar/status/lease_status.h"
+#include "sidecar/status/rollout_text.h"
 
 namespace tenure::cli {
 namespace {
@@ -50,6 +53,17 @@ std::string State(const LeaseRecord& record, WallTime now) {
   }
   if (Renews(record, now)) return "held";
   return "not renewed for " + AgeText(record.renew_time, now);
+}
+
+std::string StateAndRollout(const LeaseRecord& record, WallTime now) {
+  const Rollout rollout = RolloutOf(record);
+  std::vector<std::string> parts{
+      State(record, now),
+      Renews(record, now) ? status::LeaderText(rollout) : ""};
+  for (const Rollout::Failure& failure : rollout.failed)
+    parts.push_back(status::FailureText(failure));
+  std::erase(parts, "");
+  return Joined(parts, "; ");
 }
 
 // Text in JSON, too, because many languages would round the number.
@@ -116,7 +130,7 @@ std::string LeaseTable(const std::vector<NamedLease>& leases,
     rows.push_back({lease.name, std::string(PodOf(record.holder)), Held(record),
                     held ? AgeText(record.acquire_time, now) : "",
                     std::string(PodOf(WantedBy(record))), LastRun(record, now),
-                    State(record, now)});
+                    StateAndRollout(record, now)});
   }
   if (with_namespace) {
     rows.front().insert(rows.front().begin(), "NAMESPACE");
@@ -130,6 +144,18 @@ std::string LeaseTable(const std::vector<NamedLease>& leases,
     for (std::string& cell : row) cell = OneLine(cell, cell.size());
   }
   return TableText(rows);
+}
+
+std::vector<std::string> RolloutAdvice(const std::vector<NamedLease>& leases) {
+  std::vector<std::string> lines;
+  for (const NamedLease& lease : leases) {
+    const std::string name = lease.name_space + "/" + lease.name;
+    const Rollout rollout = RolloutOf(lease.record);
+    for (const Rollout::Failure& failure : rollout.failed)
+      lines.push_back(Joined(
+          {name, status::FailureAdvice(failure, lease.name_space)}, ": "));
+  }
+  return lines;
 }
 
 std::string LeasesJson(const std::vector<NamedLease>& leases, WallTime now) {
@@ -147,6 +173,9 @@ std::string LeasesJson(const std::vector<NamedLease>& leases, WallTime now) {
                     {"paused", record.paused},
                     {"lastRun", runs.empty() ? "" : runs.front().id},
                     {"state", State(record, now)}});
+    if (const Rollout rollout = RolloutOf(record); rollout != Rollout{}) {
+      list.back()["rollout"] = http::JsonOrNull(status::RolloutJson(rollout));
+    }
   }
   return http::OrderedJsonText({{"leases", list}}) + "\n";
 }

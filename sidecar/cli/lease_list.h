@@ -32,6 +32,9 @@ bool IsTenures(const LeaseRecord& record);
 // A table with a line for each. `now` tells how long ago a holder renewed.
 std::string LeaseTable(const std::vector<kube::NamedLease>& leases,
                        bool with_namespace, WallTime now);
+// What to do, in a line for each failed revision.
+std::vector<std::string> RolloutAdvice(
+    const std::vector<kube::NamedLease>& leases);
 // {"leases": [...]}
 std::string LeasesJson(const std::vector<kube::NamedLease>& leases,
                        WallTime now);

@@ -12,6 +12,7 @@
 #include "sidecar/cli/lease_list.h"
 #include "sidecar/cli/output_format.h"
 #include "sidecar/cli/verbs.h"
+#include "sidecar/config/standard_output.h"
 #include "sidecar/config/verb_flags.h"
 #include "sidecar/kube/lease_client.h"
 #include "sidecar/os/clock.h"
@@ -61,6 +62,10 @@ int RunList(const config::VerbCall& call) {
                          "; `tenure locks` lists groups");
   } else {
     std::fputs(LeaseTable(*leases, all, now).c_str(), stdout);
+    // Standard output stays a table, and comes first.
+    config::FlushOutput();
+    for (const std::string& line : RolloutAdvice(*leases))
+      config::PrintProblem(line);
   }
   return kExitOk;
 }
@@ -69,8 +74,9 @@ config::VerbHelp ListHelp() {
   return config::HelpText(
       "list [FLAGS]",
       "Lists the leases of Tenure, as the API server stores them: who holds\n"
-      "each, since when, who else wants it, and the last run of --once. It\n"
-      "needs a kubeconfig, and no sidecar.\n"
+      "each, since when, who else wants it, the last run of --once, and a\n"
+      "trial, an unready leader or a failed revision. It needs a kubeconfig,\n"
+      "and no sidecar.\n"
       "\n"
       "Exits with 0; 69 if the API server does not answer, 77 if it forbids\n"
       "it, 78 if there is no way to reach one, 64 for wrong usage.\n",

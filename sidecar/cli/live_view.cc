@@ -14,6 +14,7 @@
 #include "sidecar/base/text.h"
 #include "sidecar/status/holder_text.h"
 #include "sidecar/status/lease_status.h"
+#include "sidecar/status/rollout_text.h"
 
 namespace tenure::cli {
 namespace {
@@ -208,6 +209,8 @@ void LiveView::AddHolder(Duration age, std::string* lines) const {
   AddLine("holder",
           Named("held by ") + holder + (silent ? ", when last seen" : ""), "",
           lines);
+  for (const std::string& text : status::RolloutTexts(lease_))
+    AddLine("", text, "", lines);
   if (!lease_.refusal.empty()) AddLine("", lease_.refusal, "", lines);
   if (!lease_.warning.empty()) {
     AddLine("", "warning: " + lease_.warning, "", lines);

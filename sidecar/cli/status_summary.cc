@@ -8,6 +8,7 @@
 #include "sidecar/base/exit_code.h"
 #include "sidecar/base/text.h"
 #include "sidecar/status/holder_text.h"
+#include "sidecar/status/rollout_text.h"
 
 namespace tenure::cli {
 namespace {
@@ -44,6 +45,8 @@ std::string Line(const LeaseStatus& status) {
   }
   if (status.draining) line += ", draining";
   if (status.work_running > 0) line += ", work is running";
+  for (const std::string& text : status::RolloutTexts(status))
+    line.append("; ").append(text);
   if (!status.refusal.empty()) line += "; " + status.refusal;
   if (!status.warning.empty()) line += "; warning: " + status.warning;
   if (!silence.empty()) line += "; " + silence;

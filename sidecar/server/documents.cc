@@ -72,6 +72,7 @@ status::LeaseStatus LeaseStatusOf(const BoardView& view,
   status.work_running = snapshot.work_running;
   status.runs_under_way = snapshot.runs_under_way;
   status.revision = snapshot.revision;
+  status.rollout = snapshot.rollout;
   status.runs = snapshot.runs;
   status.last_run = LastRunOf(snapshot);
   status.attempts = Split(snapshot.attempts, '\n');

@@ -61,6 +61,15 @@ class Writer {
     visit(inner);
     object_[key] = std::move(part);
   }
+  template <typename Item, typename Visit>
+  void Parts(const char* key, const std::vector<Item>& items,
+             const Visit& visit) {
+    Json& list = object_[key] = Json::array();
+    for (const Item& item : items) {
+      Writer inner(&list.emplace_back(Json::object()));
+      visit(inner, item);
+    }
+  }
 
  private:
   Json& object_;
@@ -135,6 +144,15 @@ class Reader {
     Reader inner(*found);
     visit(inner);
   }
+  template <typename Item, typename Visit>
+  void Parts(const char* key, std::vector<Item>& items, const Visit& visit) {
+    const Parsed* const found = Find(key);
+    if (found == nullptr || !found->is_array()) return;
+    for (const Parsed& one : *found) {
+      Reader inner(one);
+      if (one.is_object()) visit(inner, items.emplace_back());
+    }
+  }
 
  private:
   const Parsed* Find(const char* key) const {
@@ -204,6 +222,16 @@ void VisitTimes(Fields& fields, Status& status) {
   fields.SignedMs("marginMs", status.margin);
 }
 
+template <typename Fields, typename Facts>
+void VisitRollout(Fields& fields, Facts& rollout) {
+  fields.Text("revision", rollout.revision);
+  fields.Text("state", rollout.state);
+  fields.Parts("failed", rollout.failed, [](auto& part, auto& failure) {
+    part.Text("revision", failure.revision);
+    part.Text("pod", failure.pod);
+  });
+}
+
 template <typename Fields, typename Status>
 void VisitAll(Fields& fields, Status& status) {
   fields.Text("lease", status.lease);
@@ -219,8 +247,12 @@ void VisitAll(Fields& fields, Status& status) {
         part.Text("state", status.revision.state);
         part.Flag("ready", status.revision.ready);
         part.TextIfAny("stop", status.revision.stop);
+        part.FlagIfSet("unready", status.revision.unready);
       },
       !status.revision.name.empty());
+  fields.Part(
+      "rollout", [&](auto& part) { VisitRollout(part, status.rollout); },
+      status.rollout != Rollout{});
   VisitObserved(fields, status);
   VisitTimes(fields, status);
 }
@@ -269,6 +301,13 @@ std::string AuthorityJson(const LeaseStatus& status) {
   Writer fields(&document);
   fields.Text("lease", status.lease);
   VisitAuthority(fields, status);
+  return http::OrderedJsonText(document);
+}
+
+std::string RolloutJson(const Rollout& rollout) {
+  Json document;
+  Writer fields(&document);
+  VisitRollout(fields, rollout);
   return http::OrderedJsonText(document);
 }
 

@@ -46,6 +46,7 @@ struct LeaseStatus {
   LastRun last_run;                         // a summary of `runs`
   std::vector<std::string> attempts;        // lines of AttemptsText
   RevisionSnapshot revision;
+  Rollout rollout;
 
   std::string holder;
   std::int64_t holder_generation = 0;  // 0: none known
@@ -84,6 +85,8 @@ std::string StatusListJson(std::span<const LeaseStatus> leases);
 // The answer to a control request: the lease, who has authority over it and for
 // how long, and the work that runs.
 std::string AuthorityJson(const LeaseStatus& status);
+// The member "rollout", which `tenure list` prints too.
+std::string RolloutJson(const Rollout& rollout);
 
 // Reads any of these; what is missing stays as it is in a new LeaseStatus.
 // Errors: kInvalidArgument, also for {"leases": [...]}.

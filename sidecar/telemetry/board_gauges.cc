@@ -9,7 +9,9 @@
 #include <vector>
 
 #include "sidecar/authority/authority_snapshot.h"
+#include "sidecar/authority/kernel/lease_record.h"
 #include "sidecar/authority/reasons.h"
+#include "sidecar/authority/rollout.h"
 #include "sidecar/base/duration_text.h"
 #include "sidecar/base/instant.h"
 #include "sidecar/coordinator/snapshot_board.h"
@@ -41,6 +43,13 @@ struct Gauge {
   const char* help;
   double (*value)(const Reading&);
 };
+
+// A StatefulSet gives the failed pod's name to its replacement.
+bool FailedInThisPod(const AuthoritySnapshot& snapshot) {
+  const Rollout::Failure own{snapshot.revision.name,
+                             std::string(PodOf(snapshot.identity))};
+  return std::ranges::count(snapshot.rollout.failed, own) > 0;
+}
 
 // One series for each lease.
 constexpr Gauge kGauges[] = {
@@ -89,6 +98,8 @@ constexpr Gauge kGauges[] = {
      [](const Reading& r) { return r.snapshot.refusal.empty() ? 0.0 : 1.0; }},
     {"tenure_lease_paused", "1 while a person has paused the lease.",
      [](const Reading& r) { return r.snapshot.paused.empty() ? 0.0 : 1.0; }},
+    {"tenure_rollout_stalled", "1 in the pod in which its revision has failed.",
+     [](const Reading& r) { return FailedInThisPod(r.snapshot) ? 1.0 : 0.0; }},
     {"tenure_work_running", "Work registered and not done.",
      [](const Reading& r) {
        return static_cast<double>(r.snapshot.work_running);

@@ -19,6 +19,25 @@ tests:
   - {eval_time: 10m, alertname: TenureCannotTakeLease}
   - {eval_time: 10m, alertname: TenureLeaseChangesHands}
   - {eval_time: 10m, alertname: TenureGenerationWentBack}
+- name: a release fails, and is rolled back at 10m
+  interval: 1m
+  input_series:
+  - {series: 'tenure_rollout_stalled{namespace="shop",lease="billing",pod="old"}', values: '0x15'}
+  - {series: 'tenure_rollout_stalled{namespace="shop",lease="billing",pod="new"}', values: '0 1x8 stale'}
+  promql_expr_test:
+  - {expr: 'ALERTS{alertstate="firing"}', eval_time: 5m}
+  - expr: ALERTS{alertstate="firing"}
+    eval_time: 7m
+    exp_samples:
+    - {labels: 'ALERTS{alertname="TenureRolloutStalled",alertstate="firing",lease="billing",namespace="shop",pod="new",severity="warning"}', value: 1}
+  - {expr: 'ALERTS', eval_time: 10m}
+- name: one release passes its second trial, and the failed pod of another vanishes without a stale marker
+  interval: 1m
+  input_series:
+  - {series: 'tenure_rollout_stalled{namespace="shop",lease="billing",pod="good"}', values: '0 1x3 0x10'}
+  - {series: 'tenure_rollout_stalled{namespace="shop",lease="ledger",pod="gone"}', values: '0 1x2'}
+  promql_expr_test:
+  - {expr: 'count_over_time(ALERTS{alertstate="firing"}[15m])', eval_time: 15m}
 - name: nobody holds
   interval: 15s
   input_series:

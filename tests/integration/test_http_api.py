@@ -261,7 +261,9 @@ def test_every_answer_is_documented_and_every_documented_one_is_given(
     assert len(asking.get(slots, "/v1/status").json()["leases"]) == 2
 
     flags = "--lease", "tried", "--trial-timeout=1m"
-    asking.until(sidecar("tried", *flags, environment={"POD_TEMPLATE_HASH": "a"}), "revision")
+    notes = {"tenure.dev/revisions": "tried b pod-b"}
+    dev.put({"metadata": {"name": "tried", "namespace": "default", "annotations": notes}})
+    asking.until(sidecar("tried", *flags, environment={"POD_TEMPLATE_HASH": "a"}), "rollout")
 
     # Held by somebody else's elector, for an hour.
     meta = {"name": "old", "namespace": "default"}
@@ -300,7 +302,8 @@ def test_every_answer_is_documented_and_every_documented_one_is_given(
     assert api.answered == api.documented_answers() - outage
     # Its fields are parts of Status, which has a name of its own.
     rare = {"GrantError.recording"}
-    rare.add("Details.revision.stop")  # needs a displaced command, as in test_exec_revisions.py
+    # These need a displaced and an unready command, as in test_exec_revisions.py.
+    rare |= {"Details.revision.stop", "Details.revision.unready"}
     assert api.fields == api.documented_fields() - rare
 
 

@@ -44,6 +44,20 @@ groups:
       description: >-
         It does no work until it knows. Usually it cannot reach the API server:
         `kubectl -n {{ $labels.namespace }} logs {{ $labels.pod }} -c tenure`.
+  - alert: TenureRolloutStalled
+    # Prometheus can repeat the last sample of a vanished pod for five minutes.
+    expr: >-
+      max by (namespace, lease, pod) (
+      tenure_rollout_stalled == 1 and time() - timestamp(tenure_rollout_stalled) < 120
+      )
+    for: 5m
+    labels: {severity: warning}
+    annotations:
+      summary: The release in the pod {{ $labels.pod }} has failed under the lease {{ $labels.lease }}, and its rollout has stalled
+      description: >-
+        Its command crashed or was not ready in time: `kubectl -n {{ $labels.namespace }} describe pod {{ $labels.pod }}`.
+        Roll back or deploy a fix, then delete the pods of that revision that remain. To try it again, only
+        delete them. `tenure list -n {{ $labels.namespace }}` prints the command.
   - alert: TenureLeaseChangesHands
     # Counts lost terms and sidecar restarts. Releases are normal: each Job ends with one.
     expr: >-

@@ -1216,6 +1216,19 @@ spec:
       for: 1m
       labels:
         severity: warning
+    - alert: TenureRolloutStalled
+      annotations:
+        description: 'Its command crashed or was not ready in time: `kubectl -n {{ $labels.namespace }}
+          describe pod {{ $labels.pod }}`. Roll back or deploy a fix, then delete the pods of that revision
+          that remain. To try it again, only delete them. `tenure list -n {{ $labels.namespace }}` prints
+          the command.'
+        summary: The release in the pod {{ $labels.pod }} has failed under the lease {{ $labels.lease
+          }}, and its rollout has stalled
+      expr: max by (namespace, lease, pod) ( tenure_rollout_stalled == 1 and time() - timestamp(tenure_rollout_stalled)
+        < 120 )
+      for: 5m
+      labels:
+        severity: warning
     - alert: TenureLeaseChangesHands
       annotations:
         description: 'Look for pods that restart, and for why terms end: `sum by (reason) (increase(tenure_authority_lost_total[15m]))`.'

@@ -12,7 +12,7 @@ tenure_test(authority_test
           lease_authority_run_test.cc lease_authority_slow_notes_test.cc
           lease_authority_spacing_test.cc lease_authority_suspension_test.cc
           lease_record_test.cc lease_set_test.cc observation_test.cc output_test.cc
-          renewal_schedule_test.cc run_id_test.cc watch_health_test.cc
+          renewal_schedule_test.cc rollout_test.cc run_id_test.cc watch_health_test.cc
           last_run_test.cc regular_use_test.cc run_id_checks_test.cc
           lease_queue_test.cc lease_queue_release_test.cc lease_queue_slow_test.cc
           silence_test.cc work_registry_test.cc

@@ -43,6 +43,16 @@ status::LeaseStatus Held() {
   return figures;
 }
 
+TEST(LiveView, ShowsATrialAndAFailedRevision) {
+  status::LeaseStatus lease = Held();
+  lease.rollout = {"b", "trial", {{"c", "pod-c"}}};
+  LiveView view(ViewStyle{});
+  view.OnAnswer(lease, kThen);
+  EXPECT_THAT(view.Draw(kThen),
+              AllOf(HasSubstr("revision b is on trial\n"),
+                    HasSubstr("revision c has failed in pod pod-c. Roll")));
+}
+
 std::size_t Widest(const std::string& text) {
   std::istringstream lines(text);
   std::size_t widest = 0;

@@ -31,6 +31,27 @@ TEST(StatusSummary, HeldShowsGenerationAndTimeLeft) {
   EXPECT_EQ(held.exit_code, 0);
 }
 
+TEST(StatusSummary, AStandbyShowsItsLeaderAndAFailedRevision) {
+  EXPECT_EQ(
+      Read(R"({"lease":"a","namespace":"n","certainty":"standby",
+                     "holder":"p","rollout":{"revision":"r","state":"unready",
+                     "failed":[{"revision":"s","pod":"q"},3]}})")
+          .text,
+      "n/a: standby, held by p; the leader is unready; revision s has "
+      "failed in pod q. Roll back or deploy a fix, then delete the "
+      "pods of that revision that remain. To try it again, only delete them\n");
+}
+
+TEST(StatusSummary, AdviceThatAWarningGivesIsNotRepeated) {
+  EXPECT_EQ(Read(R"({"lease":"a","namespace":"n","certainty":"standby",
+                     "holder":"p","revision":{"name":"s"},"warning":"s failed",
+                     "warningReasons":["trialFailed"],
+                     "rollout":{"failed":[{"revision":"s","pod":"q"}]}})")
+                .text,
+            "n/a: standby, held by p; revision s has failed in pod q; "
+            "warning: s failed\n");
+}
+
 constexpr char kHeldForThreeSeconds[] =
     R"({"lease":"a","namespace":"n","certainty":"held","generation":"7",)"
     R"("remainingMs":{"toRenewBy":3000,"toValidUntil":4000}})";

@@ -35,7 +35,8 @@ LeaseStatus EveryField() {
   status.runs_under_way = {"bill-21", "bill-22"};
   status.runs = {"bill-20 now pod-a 0", "bill-4"};
   status.attempts = {"bill-21 started now pod-a key="};
-  status.revision = {"6c7", "trial", true, "it has to"};
+  status.revision = {"6c7", "trial", true, "it has to", true};
+  status.rollout = {"6c7", "trial", {{"5b6", "pod-d"}}};
   status.holder = "pod-b";
   status.holder_generation = 40;
   status.holder_since = "2026-12-23T02:00:00.000000Z";
@@ -67,8 +68,8 @@ TEST(LeaseStatus, EveryFieldGoesThereAndBack) {
   // One that is new is missing here, and in EveryField().
   const auto& [asked, lease, slot, name_space, identity, certainty, reason,
                generation, to_renew_by, to_valid_until, draining, work_running,
-               runs_under_way, runs, last_run, attempts, revision, holder,
-               holder_generation, holder_since, holder_silent, refusal,
+               runs_under_way, runs, last_run, attempts, revision, rollout,
+               holder, holder_generation, holder_since, holder_silent, refusal,
                refusal_reason, warning_reasons, warning, wanted_by,
                holder_activity, server_error, server_silent, renewal_error,
                lease_duration, renew_deadline, renew_interval, try_limit,
@@ -79,7 +80,7 @@ TEST(LeaseStatus, EveryFieldGoesThereAndBack) {
   EXPECT_EQ(ReadStatusAnswer(StatusListJson(std::array{status, status}))
                 ->leases.back(),
             status);
-  EXPECT_EQ(json::parse(StatusJson(status)).flatten().size(), 45U);
+  EXPECT_EQ(json::parse(StatusJson(status)).flatten().size(), 50U);
 }
 
 TEST(LeaseStatus, TheAnswerToAControlRequestHasLess) {
