@@ -1,8 +1,9 @@
 #!/usr/bin/python3
 """Runs the benchmarks that users decide by, and writes docs/benchmarks.md from that one run.
 
-The section on real pods needs cgroup v1 and takes longest. --only-leaders rewrites only that one,
-and --keep-leaders only the others. If a benchmark fails, the page stays as it is."""
+The section on real pods needs cgroup v1 and takes longest. --only-leaders rewrites only that one
+and its table in the README, and --keep-leaders only the others. If a benchmark fails, both pages
+stay as they are."""
 
 import argparse
 import json
@@ -16,6 +17,9 @@ import time
 
 HERE = pathlib.Path(__file__).resolve().parent
 PAGE = HERE.parents[1] / "docs/benchmarks.md"
+README = HERE.parents[1] / "README.md"
+# The table that follows the README's link to that section.
+SUMMARY = re.compile(r"(?s:(benchmarks\.md#a-leader-behind-a-service.*?\n))(?:\|.*\n)+")
 TEXT = """\
 # Benchmarks
 
@@ -60,7 +64,9 @@ LEADERS = """\
 ## A leader behind a Service
 
 The manifest of the [leader guide](guides/deployments.md) runs on real pods, beside the same program
-in a plain Deployment with one replica. Kubernetes replaces a pod on a dead node after five minutes.
+in a plain Deployment with one replica, which runs two copies in a rollout unless its strategy is
+`Recreate`. A bad release is rolled back after 30 s.
+Kubernetes replaces a pod on a dead node after five minutes.
 These figures are from one run with {version} on {cpus} cores, which took {minutes:.0f} minutes.
 
 {table}
@@ -109,12 +115,25 @@ def lease_table(results):
     return "\n".join(["| | Tenure | client-go |", "|---|---|---|", *rows])
 
 
-def leader_section(version: str, rounds: int) -> str:
+def leader_section(version: str, rounds: int) -> tuple[str, str]:
+    """The section, and the README's table."""
     began = time.monotonic()
     os.environ["TENURE_POD_BINARY"] = os.environ["TENURE_BINARY"]
-    (table,) = measure("../cluster/availability.py", f"--rounds={rounds}")
+    table, summary = measure("../cluster/availability.py", f"--rounds={rounds}")
     minutes = (time.monotonic() - began) / 60
-    return LEADERS.format(version=version, cpus=os.cpu_count(), minutes=minutes, table=table)
+    section = LEADERS.format(version=version, cpus=os.cpu_count(), minutes=minutes, table=table)
+    return section, summary
+
+
+def write_pages(page: str, summary: str) -> None:
+    """Without a `summary`, the README stays as it is."""
+    PAGE.write_text(page, encoding="utf-8")
+    if summary:
+        readme = README.read_text(encoding="utf-8")
+        readme, found = SUMMARY.subn(lambda old: f"{old[1]}{summary}\n", readme, count=1)
+        if not found:
+            sys.exit("README.md has no table after its link to the leader's figures")
+        README.write_text(readme, encoding="utf-8")
 
 
 def main():
@@ -128,10 +147,11 @@ def main():
     version = subprocess.check_output([os.environ["TENURE_BINARY"], "version"], text=True)
     version = " ".join(version.split()[:2])
     introduction, leaders, *others = re.split(r"(?m)^(?=## )", PAGE.read_text(encoding="utf-8"))
+    summary = ""
     if not given.keep_leaders:
-        leaders = leader_section(version, given.rounds)
+        leaders, summary = leader_section(version, given.rounds)
     if given.only_leaders:
-        PAGE.write_text("".join([introduction, leaders, *others]), encoding="utf-8")
+        write_pages("".join([introduction, leaders, *others]), summary)
         return
     with tempfile.NamedTemporaryFile() as report:
         rows = "steady,work,handover2,takeover,frozen,load"
@@ -150,7 +170,7 @@ def main():
         "openssl": re.findall(rb"OpenSSL \d+\.\d+(?=\.\d)", program)[0].decode(),
         "minutes": (time.monotonic() - began) / 60,
     }
-    PAGE.write_text(TEXT.format(**facts, **results["machine"], **tables), encoding="utf-8")
+    write_pages(TEXT.format(**facts, **results["machine"], **tables), summary)
 
 
 if __name__ == "__main__":

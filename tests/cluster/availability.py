@@ -1,34 +1,52 @@
 #!/usr/bin/python3
 """Measures on real pods for how long requests to the leader guide's Service fail in each event,
-beside a plain Deployment with one replica, and prints a Markdown table. TENURE_POD_BINARY names
-the program. A workload that does not recover after an event ends the run."""
+beside plain Deployments with one replica. It prints a Markdown table, and a short one for the
+README. TENURE_POD_BINARY names the program. A workload that does not recover ends the run."""
 
 import argparse
 import concurrent.futures
 import contextlib
 import dataclasses
 import functools
+import itertools
+import multiprocessing
 import random
-import re
 import statistics
 import sys
 import threading
 import time
 from collections.abc import Callable, Iterator
-from typing import Any
 
 import cluster as whole
 import images
 import leader_service
-from leader_service import NAME, Json, LeaderService
+from leader_service import NAME, Edit, Json, LeaderService
 from tests.harness.project import VERSION
 from tests.harness.waiting import eventually
 
 INTERVAL = 0.05  # between requests; at this rate, no source port is reused within two minutes
 SLOW = 1.0  # a later response counts as a failure
-BAD_RELEASE = 30  # seconds until the undo; above the guide's minReadySeconds, or all would stall
-TRIAL = 10
+BAD_RELEASE = 30  # seconds until the undo; above the injected minReadySeconds, or all would stall
+STAGGER = 5  # seconds between the bad releases of two workloads
+STARTUP = 10  # seconds that a startup probe allows
 OUTAGE = 60
+POWER_CUT = 90  # longer than the lease of RIDE_OUT
+RIDE_OUT = "--ride-out=1m"
+
+# The heading of each workload's column. The StatefulSet gets a row instead.
+COLUMNS = {
+    "plain": "Plain Deployment",
+    "recreate": "`Recreate`",
+    "guarded": "Tenure",
+    "patient": f"Tenure with `{RIDE_OUT}`",
+}
+MANIFESTS: dict[str, Callable[[], dict[str, Json]]] = {
+    "plain": leader_service.plain,
+    "recreate": leader_service.recreate,
+    "guarded": leader_service.from_guide,
+    "patient": functools.partial(leader_service.with_flag, RIDE_OUT),
+    "stateful": leader_service.stateful,
+}
 
 
 @dataclasses.dataclass
@@ -81,33 +99,35 @@ def crash(template: Json) -> None:
 
 
 def never_ready(template: Json) -> None:
+    """It responds with 404, to clients and to probes."""
     app = template["spec"]["containers"][0]
-    app["readinessProbe"]["httpGet"]["path"] = "/missing"
-    # It passes its liveness probe, but gives no answer that counts as served.
-    app["livenessProbe"] = {"tcpSocket": {"port": app["livenessProbe"]["httpGet"]["port"]}}
     app["command"] = ["sh", "-c", app["command"][-1].replace("index.html", "other.html")]
-    if notes := template["metadata"].get("annotations"):
-        flags = notes["tenure.dev/flags"]
-        notes["tenure.dev/flags"] = re.sub(r"(--trial-timeout=)\S+", rf"\g<1>{TRIAL}s", flags)
+    app["startupProbe"] = app["readinessProbe"] | {
+        "periodSeconds": 2,
+        "failureThreshold": STARTUP // 2,
+    }
 
 
-def bad_release(damage: Callable[[Json], None], *services: LeaderService) -> Results:
-    with metered(*services) as results:
-        for service in reversed(services):  # a StatefulSet first, because it may wait
-            service.release_broken(damage)
-        time.sleep(BAD_RELEASE)
-        for service in services:
+def bad_release(damage: Edit, *services: LeaderService) -> Results:
+    """Side by side, but shifted, so that no two wait for the same change of kube-proxy."""
+
+    def play(position: int, service: LeaderService) -> Result:
+        time.sleep(position * STAGGER)
+        with metered(service) as results:
+            release = service.release_broken(damage)
+            time.sleep(BAD_RELEASE)
             replaced = 1 if service.kind == "StatefulSet" else 0  # it has no surge
             good = service.good_pods()
             kept = len(good) == service.replicas - replaced
             results[service].stalled = kept and service.traffic.request() in good
             service.undo()
             if replaced:  # nor does it replace an unready pod
-                unready = {pod.name for pod in service.pods(NAME)} - good
-                service.kubectl("delete", "pod", *unready, "--wait=false", check=False)
-        for service in services:
+                service.kubectl("delete", "pod", f"--selector=release={release}", "--wait=false")
             service.settle()
-    return results
+        return results[service]
+
+    with concurrent.futures.ThreadPoolExecutor(len(services)) as pool:
+        return dict(zip(services, pool.map(play, itertools.count(), services), strict=True))
 
 
 def in_turn(event: Callable[[LeaderService], None], *services: LeaderService) -> Results:
@@ -133,23 +153,24 @@ def drain(service: LeaderService) -> None:
     service.kubectl("uncordon", node)
 
 
-def roll_out(plain: LeaderService, guarded: LeaderService) -> Results:
+def roll_out(plain: LeaderService, recreate: LeaderService, guarded: LeaderService) -> Results:
     with metered(guarded) as results:
         guarded.release()
         eventually(lambda: guarded.traffic.request() in guarded.good_pods(), 240, guarded.story, 1)
         # Replacing the standbys takes a minute, and changes no endpoint.
-        others = in_turn(LeaderService.release, plain)
+        others = in_turn(LeaderService.release, plain, recreate)
         guarded.settle()
     return results | others
 
 
-def kill_node(plain: LeaderService, guarded: LeaderService) -> Results:
-    node = guarded.leader().node
-    if plain.leader().node is not node:
-        plain.move(plain.leader(), node)
-    with contextlib.ExitStack() as power, metered(plain, guarded) as results:
-        end = time.monotonic() + OUTAGE
-        power.enter_context(leader_service.without_power(guarded.cluster, node))
+def kill_node(*services: LeaderService) -> Results:
+    last = services[-1]
+    node = last.leader().node
+    for service in services:
+        service.lead_from(node)
+    with contextlib.ExitStack() as power, metered(*services) as results:
+        end = time.monotonic() + POWER_CUT
+        power.enter_context(leader_service.without_power(last.cluster, node))
         time.sleep(end - time.monotonic())
     return results
 
@@ -167,18 +188,32 @@ def cut_off(*services: LeaderService) -> Results:
     return results
 
 
-EVENTS: dict[str, tuple[str, Callable[..., Results]]] = {
-    "unready": (
-        f"A release is never ready, with `--trial-timeout={TRIAL}s`",
+@dataclasses.dataclass
+class Event:
+    title: str
+    happen: Callable[..., Results]
+    workloads: tuple[str, ...] = "plain", "recreate", "guarded"
+
+
+EVENTS = {
+    "unready": Event(
+        f"A release is never ready, and its startup probe allows {STARTUP} s",
         functools.partial(bad_release, never_ready),
     ),
-    "crash": ("A release crashes at once", functools.partial(bad_release, crash)),
-    "delete": ("The leader's pod is deleted", functools.partial(in_turn, delete)),
-    "drain": ("The leader's node is drained", functools.partial(in_turn, drain)),
-    "rollout": ("A good rollout", roll_out),
-    "node": (f"The leader's node loses power: the first {OUTAGE} s", kill_node),
-    "outage": (f"No pod reaches the API server for {OUTAGE} s", cut_off),
+    "crash": Event(
+        "A release crashes at once",
+        functools.partial(bad_release, crash),
+        ("plain", "recreate", "guarded", "stateful"),
+    ),
+    "delete": Event("The leader's pod is deleted", functools.partial(in_turn, delete)),
+    "drain": Event("The leader's node is drained", functools.partial(in_turn, drain)),
+    "rollout": Event("A good rollout", roll_out),
+    "node": Event(f"The leader's node loses power for {POWER_CUT} s", kill_node, tuple(COLUMNS)),
+    "outage": Event(f"No pod reaches the API server for {OUTAGE} s", cut_off, tuple(COLUMNS)),
 }
+# These mostly wait, so they run beside the others, in a cluster with its own kube-proxy.
+WAITING = "node", "outage"
+Rounds = dict[str, list[Result]]  # by workload
 
 
 def median_and_range(values: list[float], form: str) -> str:
@@ -196,35 +231,64 @@ def cell(rounds: list[Result]) -> str:
     return "; ".join(parts)
 
 
-def measure(event: str, rounds: int, *services: LeaderService) -> Iterator[str]:
-    """Yields a row for each service after the first, which is the plain one."""
-    title, happen = EVENTS[event]
+def short_cell(rounds: list[Result]) -> str:
+    if all(one.stalled is False for one in rounds):
+        return "Until the rollback"
+    if not any(one.recovered for one in rounds):
+        return f"Over {POWER_CUT}"
+    median = statistics.median(one.failed for one in rounds)
+    return f"{median:.0f}" if median >= 10 else f"{round(median, 2):g}"
+
+
+def row(title: str, rounds: Rounds, text: Callable[[list[Result]], str]) -> str:
+    cells = [text(rounds[name]) if name in rounds else "\N{EN DASH}" for name in COLUMNS]
+    return f"| {' | '.join([title, *cells])} |"
+
+
+def tables(measured: dict[str, Rounds], rounds: int) -> str:
+    columns = f"| {' | '.join(COLUMNS.values())} |\n" + "|---" * (len(COLUMNS) + 1) + "|"
+    full = [f"| Seconds of failed requests, median (range) of {rounds} {columns}"]
+    short = [f"| {columns}"]
+    for name, results in measured.items():
+        title = EVENTS[name].title
+        full.append(row(title, results, cell))
+        short.append(row(title, results, short_cell))
+        if "stateful" in results:
+            in_set = {"guarded": results["stateful"]}
+            full.append(row(f"{title}, in a StatefulSet", in_set, cell))
+    return "\n".join([*full, "", *short])
+
+
+def measure(name: str, rounds: int, services: list[LeaderService]) -> Rounds:
     results: list[Results] = []
     for _ in range(rounds):
         began = time.monotonic()
         for service in services:
             service.settle()
             service.spread()
-        results.append(happen(*services))
+        results.append(EVENTS[name].happen(*services))
         figures = ", ".join(f"{one.name} {results[-1][one].failed:.2f} s" for one in services)
-        print(f"{event}: {figures}; took {time.monotonic() - began:.0f} s", file=sys.stderr)
-    plain, *cells = (cell([one[service] for one in results]) for service in services)
-    for service, guarded in zip(services[1:], cells, strict=True):
-        kind = ", with Tenure in a StatefulSet" if service.kind == "StatefulSet" else ""
-        yield f"| {title}{kind} | {plain} | {guarded} |"
+        print(f"{name}: {figures}; took {time.monotonic() - began:.0f} s", file=sys.stderr)
+    return {service.name: [one[service] for one in results] for service in services}
 
 
-def measure_all(cluster: Any, events: list[str], rounds: int) -> Iterator[str]:
-    plain = LeaderService(cluster, "plain", leader_service.plain())
-    guarded = LeaderService(cluster, "guarded", leader_service.from_guide())
-    if "crash" in events:  # its pods start one by one, during the first event
-        stateful = LeaderService(cluster, "stateful", leader_service.stateful())
-    for event in events:
-        if event == "crash":
-            yield from measure(event, rounds, plain, guarded, stateful)
-            stateful.delete("statefulset", NAME)
-        else:
-            yield from measure(event, rounds, plain, guarded)
+def measure_in_cluster(events: list[str], rounds: int) -> dict[str, Rounds]:
+    measured = {}
+    with whole.Cluster(nodes=2) as cluster:
+        for name in ("empty:1", "library/busybox:latest"):
+            images.build_and_push(cluster, name, images.IMAGES[name])
+        images.build_and_push(cluster, f"tenure:{VERSION}", images.own_tenure)
+        services = {
+            name: LeaderService(cluster, name, manifest())
+            for name, manifest in MANIFESTS.items()
+            if any(name in EVENTS[event].workloads for event in events)
+        }
+        for event in events:
+            chosen = [services[name] for name in EVENTS[event].workloads]
+            measured[event] = measure(event, rounds, chosen)
+            if "stateful" in EVENTS[event].workloads:
+                services["stateful"].delete("statefulset", NAME)
+    return measured
 
 
 def main() -> None:
@@ -236,14 +300,13 @@ def main() -> None:
         parser.error("set TENURE_POD_BINARY, and give at least one round")
     if reason := whole.unavailable():
         sys.exit(reason)
-    with whole.Cluster(nodes=2) as cluster:
-        for name in ("empty:1", "library/busybox:latest"):
-            images.build_and_push(cluster, name, images.IMAGES[name])
-        images.build_and_push(cluster, f"tenure:{VERSION}", images.own_tenure)
-        events = [event for event in EVENTS if event in given.events]
-        rows = list(measure_all(cluster, events, given.rounds))
-    heading = f"Seconds of failed requests, median (range) of {given.rounds}"
-    print(f"| {heading} | Plain Deployment | With Tenure |", "|---|---|---|", *rows, sep="\n")
+    events = [event for event in EVENTS if event in given.events]
+    lanes = [list(lane) for _, lane in itertools.groupby(events, lambda one: one in WAITING)]
+    # A cluster's cgroups are named after its process.
+    fresh = multiprocessing.get_context("spawn")
+    with concurrent.futures.ProcessPoolExecutor(len(lanes), fresh, max_tasks_per_child=1) as pool:
+        parts = list(pool.map(measure_in_cluster, lanes, itertools.repeat(given.rounds)))
+    print(tables({name: part[name] for part in parts for name in part}, given.rounds))
 
 
 if __name__ == "__main__":

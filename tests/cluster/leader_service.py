@@ -19,6 +19,7 @@ from traffic import Traffic
 NAME = "ledger"
 ROLE = "tenure.dev/role"
 Json = dict[str, Any]
+Edit = Callable[[Json], None]  # of a pod template
 
 
 def from_guide() -> dict[str, Json]:
@@ -30,11 +31,24 @@ def from_guide() -> dict[str, Json]:
 
 def plain() -> dict[str, Json]:
     objects = from_guide()
-    del objects["Service"]["spec"]["selector"][ROLE]
     objects["Deployment"]["spec"]["replicas"] = 1
     template = objects["Deployment"]["spec"]["template"]
     del template["metadata"]["annotations"], template["spec"]["schedulingGates"]
     template["spec"]["shareProcessNamespace"] = True  # as PID 1, httpd would ignore SIGTERM
+    objects["Service"]["spec"]["selector"].pop(ROLE, None)
+    return objects
+
+
+def recreate() -> dict[str, Json]:
+    objects = plain()
+    objects["Deployment"]["spec"]["strategy"] = {"type": "Recreate"}
+    return objects
+
+
+def with_flag(flag: str) -> dict[str, Json]:
+    objects = from_guide()
+    notes = objects["Deployment"]["spec"]["template"]["metadata"]["annotations"]
+    notes["tenure.dev/flags"] += f" {flag}"
     return objects
 
 
@@ -46,6 +60,10 @@ def stateful() -> dict[str, Json]:
     return objects
 
 
+def unchanged(_: Json) -> None:
+    pass
+
+
 def is_ready(pod: Json) -> bool:
     conditions = {one["type"]: one["status"] for one in pod["status"].get("conditions", [])}
     return conditions.get("Ready") == "True" and "deletionTimestamp" not in pod["metadata"]
@@ -54,37 +72,46 @@ def is_ready(pod: Json) -> bool:
 class LeaderService(Shop):
     """Applies `objects` in a new namespace. Each pod has the labels `subject` and `release`."""
 
-    def __init__(self, cluster: Any, name: str, objects: dict[str, Json]) -> None:
+    def __init__(
+        self, cluster: Any, name: str, objects: dict[str, Json], edit: Edit = unchanged
+    ) -> None:
         super().__init__(cluster, name)
         self.kind = "StatefulSet" if "StatefulSet" in objects else "Deployment"
         self.replicas: int = objects[self.kind]["spec"]["replicas"]
-        self.guarded = ROLE in objects["Service"]["spec"]["selector"]
+        self.guarded = "annotations" in objects[self.kind]["spec"]["template"]["metadata"]
         self._objects = objects
         self._releases = map(str, itertools.count())
-        self._good = next(self._releases)
+        self.good_releases: list[tuple[str, Edit]] = []
         cluster.kubectl("create", "namespace", name)
-        self.undo()
+        self.release(edit)
         self.traffic = Traffic(self, NAME)
 
-    def release(self) -> None:
-        self._good = next(self._releases)
+    @property
+    def good(self) -> str:
+        """The label of the last good release."""
+        return self.good_releases[-1][0]
+
+    def release(self, edit: Edit = unchanged) -> None:
+        self.good_releases.append((next(self._releases), edit))
         self.undo()
 
-    def release_broken(self, damage: Callable[[Json], None]) -> None:
-        """`damage` edits the pod template. Returns once the release has a pod, which a
-        StatefulSet delays until the others have been ready for minReadySeconds."""
+    def release_broken(self, damage: Edit, **spec: Any) -> str:
+        """Returns the release's label once it has a pod, which a StatefulSet delays until the
+        others have been ready for minReadySeconds."""
         release = next(self._releases)
-        self._apply(release, damage)
+        self._apply(release, damage, **spec)
         eventually(lambda: self.labelled("pod", "release", release), 120, self.story, pause=0.5)
+        return release
 
     def leader_changes(self) -> int:
         return int(self.get("lease", NAME)["spec"]["leaseTransitions"])
 
     def undo(self) -> None:
-        self._apply(self._good, lambda _: None)
+        self._apply(*self.good_releases[-1])
 
-    def _apply(self, release: str, edit: Callable[[Json], None]) -> None:
+    def _apply(self, release: str, edit: Edit, **spec: Any) -> None:
         objects = copy.deepcopy(self._objects)
+        objects[self.kind]["spec"] |= spec
         template = objects[self.kind]["spec"]["template"]
         template["metadata"]["labels"] |= {"subject": self.name, "release": release}
         edit(template)
@@ -99,7 +126,7 @@ class LeaderService(Shop):
 
     def good_pods(self) -> set[str]:
         """The ready pods of the last good release."""
-        pods = self.labelled("pod", "release", self._good)
+        pods = self.labelled("pod", "release", self.good)
         return {pod["metadata"]["name"] for pod in pods if is_ready(pod)}
 
     def leader(self) -> Pod:
@@ -126,6 +153,13 @@ class LeaderService(Shop):
             self.settle()
         finally:
             self.kubectl("uncordon", *others)
+
+    def lead_from(self, node: Any) -> None:
+        """Replaces leaders until one is on that node."""
+        while (leader := self.leader()).node is not node:
+            self.spread()
+            self.move(leader, node if self.replicas == 1 else leader.node)
+        self.spread()
 
     def spread(self) -> None:
         """Ensures a standby on another node than the leader's, which a drain may have undone."""

@@ -12,7 +12,9 @@ from pods import Shop
 
 # For two minutes after a request to a deleted pod, conntrack sends every connection from its port
 # to that pod. The kernel may reuse a port at once, so take them in turn, below those of free_port.
-SOURCE_PORTS = itertools.cycle(range(11000, 20000))
+# Each Service is asked from an address of its own, and so has all of these ports.
+SOURCE_PORTS = range(11000, 20000)
+SOURCE_HOSTS = itertools.cycle(range(100, 250))
 
 
 class Traffic:
@@ -20,14 +22,20 @@ class Traffic:
         spec = json.loads(shop.kubectl("get", "service", service, "-o=json").stdout)["spec"]
         self._address = spec["clusterIP"], spec["ports"][0]["port"]
         network.ip("route", "replace", network.SERVICES, "via", network.host(1))
+        self._host = f"{network.PREFIX}.{next(SOURCE_HOSTS)}"
+        self._ports = itertools.cycle(SOURCE_PORTS)
+        network.ip("address", "replace", f"{self._host}/24", "dev", network.BRIDGE)
 
     def request(self) -> str | None:
         """The pod that served it, or None."""
-        source = network.ADDRESS, next(SOURCE_PORTS)
+        return self.get("/", {})
+
+    def get(self, path: str, headers: dict[str, str]) -> str | None:
+        source = self._host, next(self._ports)
         server = http.client.HTTPConnection(*self._address, timeout=5, source_address=source)
         with contextlib.closing(server):
             try:
-                server.request("GET", "/")
+                server.request("GET", path, headers=headers)
                 response = server.getresponse()
                 return response.read().decode().strip() if response.status == 200 else None
             except (OSError, http.client.HTTPException):
