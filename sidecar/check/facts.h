@@ -18,6 +18,7 @@
 #include "sidecar/authority/kernel/lease_record.h"
 #include "sidecar/base/error.h"
 #include "sidecar/base/instant.h"
+#include "sidecar/check/plain_workloads.h"
 #include "sidecar/check/pod_trial.h"
 #include "sidecar/check/surroundings.h"
 #include "sidecar/check/workload.h"
@@ -90,6 +91,7 @@ struct Facts {
 
   Listing controllers;
   Listing pods;
+  PlainWorkloads plain;
   Surroundings surroundings;
   std::map<std::pair<std::string, ObjectName>, PodTrial> pod_trials;  // by kind
   // Why some of `surroundings` or `pod_trials` is missing.

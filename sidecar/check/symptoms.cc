@@ -126,6 +126,12 @@ void AddStuckPods(const Facts& facts, std::vector<Finding>* findings) {
   }
 }
 
+std::string DeleteCommand(const Workload& pod,
+                          const workload::Labels::value_type& label) {
+  return "kubectl -n " + pod.object.name_space + " delete pod -l " +
+         label.first + "=" + label.second;
+}
+
 // Only for a revision that still has pods, and once for each.
 void AddFailedTrials(const Facts& facts, std::vector<Finding>* findings) {
   std::set<std::pair<ObjectName, std::string>> reported;
@@ -143,8 +149,57 @@ void AddFailedTrials(const Facts& facts, std::vector<Finding>* findings) {
         continue;
       const Hazard hazard =
           MakeHazard("failed-trial", "",
-                     {revision->second, pod.object.name_space, failed});
+                     {revision->second, failed, DeleteCommand(pod, *revision),
+                      ReadRevisions(record->second).unready
+                          ? ". If it only starts slowly, give it a startupProbe"
+                          : ""});
       findings->push_back(FindingOf(pod, pod.outline.Own(hazard)));
+    }
+  }
+}
+
+void AddUnreadyLeaders(const Facts& facts, std::vector<Finding>* findings) {
+  for (const Workload& pod : facts.pods.items) {
+    for (const auto& [lease, minimum] : pod.min_generations) {
+      const auto record = facts.trials.find(lease);
+      if (record == facts.trials.end() || pod.terminating ||
+          PodOf(record->second.holder) != pod.object.name ||
+          !HolderIsUnready(record->second)) {
+        continue;
+      }
+      const Hazard hazard = MakeHazard(
+          "unready-leader", "", {lease.name, CommandOn(pod, "describe")});
+      findings->push_back(FindingOf(pod, pod.outline.Own(hazard)));
+    }
+  }
+}
+
+// The check `sidecars` reports the pods that ask for Tenure and lack it.
+void AddUnguardedCopies(const Facts& facts, std::vector<Finding>* findings) {
+  std::set<std::string> guarded;  // workloads, by their pods
+  for (const Workload& pod : facts.pods.items) {
+    if (pod.has_sidecar) guarded.insert(pod.owner);
+  }
+  const auto add = [&](const Workload& one, const char* evidence) {
+    const auto [count, example] = facts.plain.PodsOf(one.Title());
+    if (count == 0) return;
+    const std::string pods = count == 1 ? "its pod " + example + " runs"
+                                        : std::to_string(count) +
+                                              " of its pods, such as " +
+                                              example + ", run";
+    const Hazard hazard = MakeHazard(
+        "unguarded-copies", "",
+        {pods, evidence, CommandOn(one, "delete") + " --cascade=foreground"});
+    findings->push_back(FindingOf(one, one.outline.Own(hazard)));
+  };
+  for (const Workload& one : facts.controllers.items) {
+    if (!one.Misplaced()) add(one, "its template has it");
+  }
+  for (const Workload& one : facts.plain.workloads()) {
+    if (guarded.contains(one.Title())) {
+      add(one, "other pods have it");
+    } else if (facts.plain.HadTenure(one.Title())) {
+      add(one, "an earlier revision had it");
     }
   }
 }
@@ -211,18 +266,38 @@ void AddEmptyServices(const Facts& facts, std::vector<Finding>* findings) {
   }
 }
 
+Finding OrphanedService(const Neighbor& service) {
+  return {
+      .object = "Service " + service.name_space + "/" + service.name,
+      .message = "it selects tenure.dev/role=" +
+                 service.selector.at(workload::kRoleLabel) +
+                 ", which none of its pods can get, so it has no endpoints",
+      .remedy = "Correct its selector, or if Tenure was removed: kubectl -n " +
+                service.name_space + " patch service " + service.name +
+                R"( -p '{"spec":{"selector":{"tenure.dev/role":null}}}')"};
+}
+
 void AddNeighborHazards(const Facts& facts, std::vector<Finding>* findings) {
   std::vector<const Workload*> all;
   std::vector<const workload::Outline*> outlines;
-  for (const Listing* listing : {&facts.controllers, &facts.pods}) {
-    for (const Workload& one : listing->items) {
+  for (const std::vector<Workload>* some :
+       {&facts.controllers.items, &facts.pods.items,
+        &facts.plain.workloads()}) {
+    for (const Workload& one : *some) {
       all.push_back(&one);
       outlines.push_back(&one.outline);
     }
   }
-  for (const auto& [index, hazard] : workload::FindNeighborHazards(
-           outlines, facts.surroundings.neighbors())) {
+  const auto neighbors = facts.surroundings.neighbors();
+  for (const auto& [index, hazard] :
+       workload::FindNeighborHazards(outlines, neighbors)) {
     findings->push_back(FindingOf(*all[index], hazard));
+  }
+  // A missing workload may be the one that it selects.
+  if (!facts.controllers.errors.empty() || !facts.pods.errors.empty()) return;
+  for (const Neighbor* service :
+       workload::FindOrphanedServices(outlines, neighbors)) {
+    findings->push_back(OrphanedService(*service));
   }
 }
 
@@ -288,7 +363,9 @@ std::vector<Finding> FindSymptoms(const Facts& facts) {
       findings.push_back(FindingOf(one, one.outline.Own(stalled)));
     }
   }
+  AddUnguardedCopies(facts, &findings);
   AddFailedTrials(facts, &findings);
+  AddUnreadyLeaders(facts, &findings);
   AddStuckPods(facts, &findings);
   AddNeighborHazards(facts, &findings);
   AddEmptyServices(facts, &findings);

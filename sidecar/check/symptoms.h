@@ -1,5 +1,6 @@
 // The findings about hazards, and about what the cluster's state shows: refused
-// or stuck pods, stalled rollouts and Services without endpoints.
+// or stuck pods, unguarded copies, stalled rollouts and
+// Services without endpoints.
 //
 // Thread safety: pure functions.
 #ifndef TENURE_CHECK_SYMPTOMS_H_

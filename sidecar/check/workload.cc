@@ -5,6 +5,7 @@
 #include <nlohmann/json.hpp>
 #include <span>
 #include <string_view>
+#include <utility>
 
 #include "sidecar/base/check.h"
 #include "sidecar/base/rfc3339.h"
@@ -222,14 +223,20 @@ std::string CreationFailure(const json& object) {
   return "";
 }
 
+std::string ControllerOf(const json& object) {
+  const json& metadata = At(object, {"metadata"});
+  for (const json& owner : Items(metadata, {"ownerReferences"})) {
+    if (At(owner, {"controller"}) != true) continue;
+    return TextMember(owner, "kind") + " " + TextMember(metadata, "namespace") +
+           "/" + TextMember(owner, "name");
+  }
+  return "";
+}
+
 void ReadPodState(const json& pod, Workload* workload) {
   workload->terminating = !At(pod, {"metadata", "deletionTimestamp"}).is_null();
-  for (const json& owner : Items(pod, {"metadata", "ownerReferences"})) {
-    if (At(owner, {"controller"}) != true) continue;
-    workload->controller = TextMember(owner, "kind") + " " +
-                           workload->object.name_space + "/" +
-                           TextMember(owner, "name");
-  }
+  workload->controller = ControllerOf(pod);
+  workload->owner = WorkloadOf(pod);
   workload->unready_since = workload->created;
   // A pod without a node has only the first.
   for (const char* type : {"PodScheduled", "Ready"}) {
@@ -349,6 +356,36 @@ std::optional<Workload> ReadWorkload(const std::string& kind,
     return workload;
   }
   return std::nullopt;
+}
+
+Workload ReadPlainWorkload(const std::string& kind, const json& object) {
+  const yaml::Node node = NodeOf(object);
+  const yaml::Node pod = NodeOf(PodOf(kind, object));
+  Workload workload;
+  workload.kind = kind;
+  workload.object = {std::string(node.TextAt("metadata.namespace")),
+                     std::string(node.TextAt("metadata.name"))};
+  workload.outline = workload::OutlineOf(
+      {kind, node, workload::FindKind(kind)->template_path, pod, {}});
+  workload.outline.labels_pods.reset();
+  return workload;
+}
+
+std::string WorkloadOf(const json& object) {
+  std::string controller = ControllerOf(object);
+  std::string_view name = controller;
+  if (TakeUntil(&name, " ") != "ReplicaSet") return controller;
+  // Both name a ReplicaSet after themselves and its hash.
+  for (const auto& [kind, label] :
+       {std::pair{"Deployment ", "pod-template-hash"},
+        std::pair{"Rollout ", "rollouts-pod-template-hash"}}) {
+    const std::string hash =
+        TextMember(At(object, {"metadata", "labels"}), label);
+    if (hash.empty() || !name.ends_with("-" + hash)) continue;
+    name.remove_suffix(hash.size() + 1);
+    return std::string(kind).append(name);
+  }
+  return controller;
 }
 
 }  // namespace tenure::check

@@ -69,6 +69,7 @@ struct Workload {
   std::optional<WallTime> created;
   // Of a pod.
   std::string controller;  // as its Title
+  std::string owner;       // see WorkloadOf
   bool terminating = false;
   std::optional<WallTime> unready_since;
   std::optional<Obstacle> obstacle;
@@ -107,6 +108,14 @@ struct Workload {
 // Jobs. Accepts any JSON value. REQUIRES: workload::FindKind knows `kind`.
 std::optional<Workload> ReadWorkload(const std::string& kind,
                                      const nlohmann::json& object);
+
+// Only the name and the outline, for an object that ReadWorkload leaves out.
+Workload ReadPlainWorkload(const std::string& kind,
+                           const nlohmann::json& object);
+
+// The Title of the object's controller, or for a pod of a Deployment or Rollout
+// of that workload; "" if there is none.
+std::string WorkloadOf(const nlohmann::json& object);
 
 }  // namespace tenure::check
 

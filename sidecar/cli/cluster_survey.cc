@@ -209,6 +209,8 @@ class ClusterSurvey {
                  if (kind == "Pod") facts_->surroundings.AddPod(object);
                  if (auto workload = check::ReadWorkload(kind, object)) {
                    listing->items.push_back(*std::move(workload));
+                 } else {
+                   facts_->plain.Add(kind, object);
                  }
                });
       if (!listed) listing->errors.push_back(listed.error());
@@ -223,14 +225,31 @@ class ClusterSurvey {
       if (!served.value_or(false)) continue;
       add(std::string(kind.name), api, resource, &facts_->controllers);
     }
+    // A Service may still select the holder after Tenure was removed.
+    ListNeighbors("Service", "/api/v1", "services");
     if (!facts_->controllers.items.empty()) {
-      ListNeighbors("Service", "/api/v1", "services");
       ListNeighbors("PodDisruptionBudget", "/apis/policy/v1",
                     "poddisruptionbudgets");
     }
     add("Pod", "/api/v1",
         "pods?fieldSelector=status.phase!%3DSucceeded,status.phase!%3DFailed",
         &facts_->pods);
+    const check::PlainWorkloads& plain = facts_->plain;
+    if (plain.HasCopies("Deployment") || plain.HasCopies("Rollout")) {
+      ListRevisions("ReplicaSet", "replicasets");
+    }
+    if (plain.HasCopies("StatefulSet") || plain.HasCopies("DaemonSet")) {
+      ListRevisions("ControllerRevision", "controllerrevisions");
+    }
+  }
+
+  void ListRevisions(const std::string& kind, const std::string& resource) {
+    const Result<void> listed =
+        List(kind, ResourcePath("/apis/apps/v1", scope_, resource),
+             [&](const nlohmann::json& revision) {
+               facts_->plain.AddRevision(revision);
+             });
+    if (!listed) facts_->unobserved.push_back(listed.error());
   }
 
   void ListNeighbors(const std::string& kind, const std::string& api,

@@ -61,9 +61,9 @@ std::vector<config::FlagSpec> InjectFlags() {
        "NAMESPACE/KIND/NAME also works. May be repeated.",
        "the only workload"},
       {"replicas", 0, "N",
-       "Run the workload as a leader with standbys: set its count, spread it "
-       "over nodes, add --trial-timeout, and point its Services to the leader. "
-       "If it is installed without Tenure, deploy it with 1 first.",
+       "Run the workload as a leader with standbys: raise its count, unless "
+       "its "
+       "volumes or an autoscaler forbid that.",
        ""},
       {"accept", 0, "HAZARD",
        "Add this hazard to check.tenure.dev/accept, in --workload or else in "
@@ -160,7 +160,11 @@ void ReadAnnotationFlags(const config::ParsedFlags& flags,
     std::string_view value = pair;
     std::string_view name = TakeUntil(&value, "=");
     if (name.starts_with(workload::kAnnotationPrefix)) TakeUntil(&name, "/");
-    options->annotations[std::string(name)] = value;
+    const workload::AnnotationSpec* spec = workload::FindAnnotation(name);
+    std::string& all = options->annotations[std::string(name)];
+    if (spec == nullptr || std::string_view(spec->value) != "FLAGS")
+      all.clear();
+    all.append(all.empty() ? "" : " ").append(value);
   }
 }
 
@@ -297,8 +301,9 @@ config::VerbHelp InjectHelp() {
       "inject [FLAGS] [FILE...]",
       "Reads Kubernetes manifests in YAML or JSON, and prints them with the\n"
       "sidecar, `tenure exec` and a Role for each workload whose pod template\n"
-      "has the annotation tenure.dev/lease or tenure.dev/group. It\n"
-      "drops documents of the kind NeedsTenureInject, and passes the others\n"
+      "has the annotation tenure.dev/lease or tenure.dev/group. With\n"
+      "--label-pod, it points a leader's Services at the holder. It drops\n"
+      "documents of the kind NeedsTenureInject, and passes the others\n"
       "unchanged. It does not contact a cluster. Without FILE, or with -, it\n"
       "reads stdin. The input may have up to 16 MiB.\n\n"
       "It refuses a workload that would skip, repeat, unguard or misroute\n"

@@ -6,6 +6,7 @@
 
 #include "sidecar/base/text.h"
 #include "sidecar/inject/marker.h"
+#include "sidecar/inject/replicas.h"
 #include "sidecar/workload/find_hazards.h"
 #include "sidecar/workload/hazard.h"
 #include "sidecar/workload/pod_fields.h"
@@ -34,6 +35,11 @@ HazardReview::HazardReview(const Options& options,
     if (one.workload.kind == "ServiceAccount" && StatesToken(*one.node)) {
       stated_tokens_.emplace(one.NamespaceOr(name_space_), one.workload.kind,
                              one.workload.name);
+    }
+    if (one.workload.kind == "PersistentVolumeClaim" &&
+        !SuitsSeveralNodes(*one.node)) {
+      single_node_claims_.emplace(one.NamespaceOr(name_space_),
+                                  one.workload.kind, one.workload.name);
     }
     if (one.workload.kind != "HorizontalPodAutoscaler") continue;
     const Target target(one.NamespaceOr(name_space_),
@@ -95,6 +101,28 @@ std::vector<workload::Hazard> HazardReview::FindRoleHazards(
   return found;
 }
 
+std::vector<workload::Hazard> HazardReview::FindClaimHazards(
+    const Object& object, const workload::Subject& subject) const {
+  if (subject.Replicas() <= 1 || subject.GuardedContainers().empty()) return {};
+  std::vector<workload::Hazard> found;
+  for (const Node& volume : Items(subject.pod, "spec.volumes")) {
+    const std::string name(volume.TextAt("persistentVolumeClaim.claimName"));
+    if (single_node_claims_.contains(
+            {object.NamespaceOr(name_space_), "PersistentVolumeClaim", name})) {
+      found.push_back(
+          workload::MakeHazard("single-node-claim", "spec.volumes", {name}));
+    }
+  }
+  return found;
+}
+
+std::vector<const workload::Outline*> HazardReview::Outlines() const {
+  std::vector<const workload::Outline*> all;
+  all.reserve(outlines_.size());
+  for (const workload::Outline& one : outlines_) all.push_back(&one);
+  return all;
+}
+
 void HazardReview::AddWorkload(const Object& object, const Node& input,
                                const Permissions& permissions) {
   workload::Subject subject = SubjectOf(object);
@@ -103,8 +131,9 @@ void HazardReview::AddWorkload(const Object& object, const Node& input,
   subject.processes = processes;
   const std::size_t index = objects_.size();
   objects_.push_back(&object);
-  const workload::Outline& outline =
+  workload::Outline& outline =
       outlines_.emplace_back(workload::OutlineOf(subject, name_space_));
+  outline.injected_now = true;
   for (workload::Hazard& one : workload::FindHazards(subject)) {
     Report(index, std::move(one));
   }
@@ -120,6 +149,9 @@ void HazardReview::AddWorkload(const Object& object, const Node& input,
        FindRoleHazards(object, subject.pod, permissions)) {
     Report(index, outline.Own(std::move(one)));
   }
+  for (workload::Hazard& one : FindClaimHazards(object, subject)) {
+    Report(index, outline.Own(std::move(one)));
+  }
 }
 
 void HazardReview::AddPlainWorkload(const Object& object) {
@@ -133,18 +165,15 @@ void HazardReview::AddOther(const Object& object) {
 }
 
 Result<void> HazardReview::Finish() {
-  // Only now, because --replicas may have changed a Service since.
+  // Only now, because a Service may have got the holder's label since.
   std::vector<workload::Neighbor> neighbors;
   for (const Object* one : others_) {
     auto read =
         workload::ReadNeighbor(one->workload.kind, *one->node, name_space_);
     if (read) neighbors.push_back(*std::move(read));
   }
-  std::vector<const workload::Outline*> outlines;
-  outlines.reserve(outlines_.size());
-  for (const workload::Outline& one : outlines_) outlines.push_back(&one);
   for (auto& [index, hazard] :
-       workload::FindNeighborHazards(outlines, neighbors)) {
+       workload::FindNeighborHazards(Outlines(), neighbors)) {
     Report(index, std::move(hazard));
   }
   if (refusals_.empty()) return {};

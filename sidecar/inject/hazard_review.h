@@ -29,10 +29,15 @@ class HazardReview {
   HazardReview(const Options& options, std::span<const Object> input,
                std::vector<std::string>* warnings);
 
+  // Without its processes. REQUIRES: the object has a pod template.
+  workload::Subject SubjectOf(const Object& object) const;
+  // Of the workloads that were added.
+  std::vector<const workload::Outline*> Outlines() const;
+
   // REQUIRES: the workload has just been injected, and was `input` before.
   void AddWorkload(const Object& object, const Node& input,
                    const Permissions& permissions);
-  // For a workload without Tenure, which may share a disruption budget.
+  // For a workload without Tenure, which may share a Service or a budget.
   void AddPlainWorkload(const Object& object);
   // For an object without pods.
   void AddOther(const Object& object);
@@ -44,12 +49,13 @@ class HazardReview {
   // Namespace, kind and name.
   using Target = std::tuple<std::string, std::string, std::string>;
 
-  workload::Subject SubjectOf(const Object& object) const;
   bool LacksGate(const Object& object, const Node& input,
                  const workload::Subject& subject) const;
   std::vector<workload::Hazard> FindRoleHazards(
       const Object& object, const Node& pod,
       const Permissions& permissions) const;
+  std::vector<workload::Hazard> FindClaimHazards(
+      const Object& object, const workload::Subject& subject) const;
   // `index` is that of the workload in `objects_`.
   void Report(std::size_t index, workload::Hazard hazard);
   std::string HowToAccept(std::size_t index) const;
@@ -60,6 +66,7 @@ class HazardReview {
   std::map<Target, std::int64_t> scaled_to_;
   std::set<Target>
       stated_tokens_;  // accounts with automountServiceAccountToken
+  std::set<Target> single_node_claims_;
   bool has_marker_ = false;
   std::vector<const Object*> objects_;
   std::vector<workload::Outline> outlines_;  // of `objects_`

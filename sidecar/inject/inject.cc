@@ -10,8 +10,10 @@
 #include <utility>
 
 #include "sidecar/base/text.h"
+#include "sidecar/inject/annotate.h"
 #include "sidecar/inject/hazard_review.h"
 #include "sidecar/inject/kustomize.h"
+#include "sidecar/inject/leader.h"
 #include "sidecar/inject/limits.h"
 #include "sidecar/inject/marker.h"
 #include "sidecar/inject/objects.h"
@@ -19,12 +21,13 @@
 #include "sidecar/inject/rbac.h"
 #include "sidecar/inject/removed_fields.h"
 #include "sidecar/inject/replicas.h"
+#include "sidecar/inject/services.h"
 #include "sidecar/inject/stray_annotations.h"
 #include "sidecar/workload/annotations.h"
 #include "sidecar/workload/hazard.h"
 #include "sidecar/workload/kinds.h"
+#include "sidecar/workload/neighbors.h"
 #include "sidecar/workload/request.h"
-#include "sidecar/workload/unguarded_work.h"
 #include "sidecar/yaml/write.h"
 
 namespace tenure::inject {
@@ -37,24 +40,6 @@ ObjectKey KeyOf(const Node& object) {
   return {std::string(object.TextAt("kind")),
           std::string(object.TextAt("metadata.namespace")),
           std::string(object.TextAt("metadata.name"))};
-}
-
-// Puts the annotations of the command line on a pod or pod template.
-Result<void> Annotate(const Options& options, Node* pod) {
-  Node* parent = pod;
-  for (const char* field : {"metadata", "annotations"}) {
-    parent = &parent->Ensure(field);
-    if (parent->IsNull() || parent->IsMap()) continue;
-    return workload::FieldError(
-        parent == pod->Find("metadata") ? "metadata" : "metadata.annotations",
-        "expected a mapping, found " + parent->Description());
-  }
-  if (options.annotations.contains("exec"))
-    parent->Erase(workload::kGuessAnnotation);
-  for (const auto& [name, value] : options.annotations) {
-    parent->Set(workload::kAnnotationPrefix + name, Node::String(value));
-  }
-  return {};
 }
 
 // In the pod, `tenure check` and the chart's policy see them too.
@@ -77,7 +62,9 @@ Node WrittenFor(const Document& document, const Node& object) {
 class Injector {
  public:
   Injector(const Options& options, std::vector<Object>* objects)
-      : options_(options), review_(options, *objects, &warnings_) {
+      : options_(options),
+        review_(options, *objects, &warnings_),
+        services_(options, *objects) {
     if (options.replicas > 0) replicator_.emplace(options, *objects);
     for (Object& object : *objects) {
       if (object.workload.name.starts_with(kRbacNamePrefix)) {
@@ -110,6 +97,7 @@ class Injector {
   Result<void> AddRbac(const Object& object,
                        const workload::PodRequest& request,
                        const Permissions& permissions);
+  void SelectHolders();
   void WarnOfLeases();
 
   const Options& options_;
@@ -122,6 +110,7 @@ class Injector {
   std::vector<std::string> warnings_;
   std::vector<std::string> notes_;
   HazardReview review_;
+  const Services services_;
   std::optional<Replicator> replicator_;
   std::vector<const Object*> markers_;
   std::vector<Node> patches_;
@@ -136,6 +125,11 @@ Result<void> Injector::Visit(const Object& object) {
   if (!object.skipped && workload.kind == "Lease")
     lease_objects_.push_back(&object);
   if (!object.skipped && IsMarker(workload)) markers_.push_back(&object);
+  // It may share a Service.
+  if (object.skipped && workload.template_path &&
+      Has(*object.node, *workload.template_path)) {
+    review_.AddPlainWorkload(object);
+  }
   // A Lease has annotations of its own, such as tenure.dev/paused.
   if (object.skipped || workload.Group() == "coordination.k8s.io" ||
       workload.Group() == "tenure.dev") {
@@ -175,15 +169,6 @@ Result<void> Injector::Replicate(const Object& object) {
   }
   for (const std::string& warning : done->warnings) {
     warnings_.push_back(object.Place() + warning);
-  }
-  for (const Object* service : done->services) {
-    const Node before = *service->node;
-    SelectHolder(service->node);
-    changed_.insert(service->document);
-    if (PrintsPatches()) {
-      AppendPatches(service->workload, nullptr, before, *service->node,
-                    &patches_);
-    }
   }
   return {};
 }
@@ -231,6 +216,11 @@ Result<void> Injector::InjectWorkload(const Object& object, Node* pod) {
   for (const std::string& warning : warnings) {
     warnings_.push_back(object.Place().append(prefix).append(warning));
   }
+  for (const std::string& note :
+       PrepareForTrials(object, review_.SubjectOf(object), services_)) {
+    notes_.push_back(object.Place() + note);
+  }
+  pod = object.node->At(workload.template_path.value_or(""));
   review_.AddWorkload(object, before, *permissions);
   if (before != *object.node) changed_.insert(object.document);
   if (patches) {
@@ -281,6 +271,28 @@ Result<void> Injector::AddRbac(const Object& object,
   return {};
 }
 
+void Injector::SelectHolders() {
+  for (const auto& [service, reason] :
+       services_.OfLeaders(review_.Outlines())) {
+    if (!reason.empty()) {
+      notes_.push_back(service->Place()
+                           .append("kept its selector, because ")
+                           .append(reason));
+      continue;
+    }
+    const Node before = *service->node;
+    service->node->At("spec.selector")
+        ->Set(workload::kRoleLabel, Node::String("holder"));
+    notes_.push_back(service->Place() +
+                     "added tenure.dev/role: holder to its selector");
+    changed_.insert(service->document);
+    if (PrintsPatches()) {
+      AppendPatches(service->workload, nullptr, before, *service->node,
+                    &patches_);
+    }
+  }
+}
+
 void Injector::WarnOfLeases() {
   for (const Object* lease : lease_objects_) {
     if (!leases_.contains(lease->workload.name)) continue;
@@ -294,6 +306,7 @@ void Injector::WarnOfLeases() {
 
 Result<Injected> Injector::Finish(const std::vector<InputFile>& files,
                                   std::vector<Document>* documents) {
+  SelectHolders();
   if (const auto ok = review_.Finish(); !ok) {
     return std::unexpected(ok.error());
   }

@@ -3,7 +3,7 @@
 // Thread safety: pure functions.
 // Invariants: an object with a Tenure pod annotation is injected, skipped on
 // request, or an error. Nothing else in the input changes, except that markers
-// are removed, and that --replicas changes the Services of its workloads.
+// are removed, and that the Services of a leader may get its label.
 #ifndef TENURE_INJECT_INJECT_H_
 #define TENURE_INJECT_INJECT_H_
 
@@ -19,7 +19,7 @@ namespace tenure::inject {
 struct Injected {
   std::string text;
   std::vector<std::string> warnings;
-  std::vector<std::string> notes;  // what --replicas changed
+  std::vector<std::string> notes;  // what changed beside the pods
 };
 
 // Errors: kInvalidArgument, naming the file, the document and the field. The

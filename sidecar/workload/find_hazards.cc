@@ -15,6 +15,7 @@
 #include "sidecar/workload/side_effects.h"
 #include "sidecar/workload/standbys.h"
 #include "sidecar/workload/start_check.h"
+#include "sidecar/workload/trial_needs.h"
 #include "sidecar/workload/unguarded_work.h"
 
 namespace tenure::workload {
@@ -48,6 +49,7 @@ std::vector<Hazard> FindHazards(const Subject& subject) {
   if (auto parallel = FindParallelAskingJob(subject)) {
     found.push_back(*std::move(parallel));
   }
+  for (Hazard& one : FindTrialHazards(subject)) found.push_back(std::move(one));
   for (Hazard& one : found) one.accepted = accepted.contains(one.name);
   return found;
 }

@@ -17,9 +17,9 @@ using enum Severity;
 
 // The annotation alone would make a Service send requests to the standbys.
 constexpr char kMakeStandbysReady[] =
-    "add the annotation tenure.dev/standby: ready; if a Service must reach "
-    "only the lease's holder, also add --label-pod to tenure.dev/flags and "
-    "tenure.dev/role: holder to the Service's selector";
+    "add the annotation tenure.dev/standby: ready; if a Service reaches the "
+    "command, also add --label-pod to tenure.dev/flags and tenure.dev/role: "
+    "holder to the Service's selector";
 
 // tests/charts/test_remedies.py applies each remedy.
 constexpr auto kHazards = std::to_array<HazardSpec>({
@@ -119,7 +119,7 @@ constexpr auto kHazards = std::to_array<HazardSpec>({
      "of its own"},
 
     // Standbys.
-    {"unready-standbys", kWarning,
+    {"unready-standbys", kRefusal,
      "the readinessProbe fails on a standby, so a rollout never finishes",
      kMakeStandbysReady},
     {"unready-shards", kNote,
@@ -143,8 +143,7 @@ constexpr auto kHazards = std::to_array<HazardSpec>({
     {"ready-standbys", kRefusal,
      "port {1} of the Service {0} also reaches standbys, where the command "
      "has not started",
-     "add --label-pod to tenure.dev/flags, and tenure.dev/role: holder to the "
-     "Service's selector"},
+     "{2}"},
     {"blocked-drain", kWarning,
      "standbys are unready, so the PodDisruptionBudget {0} allows no eviction, "
      "and `kubectl drain` never finishes",
@@ -153,16 +152,38 @@ constexpr auto kHazards = std::to_array<HazardSpec>({
      "the Service {0} selects the label tenure.dev/role, which no sidecar "
      "sets, so it has no endpoints",
      "add --label-pod to tenure.dev/flags"},
+    {"single-node-claim", kWarning,
+     "only one node can mount the claim {0}, so a replica on another node "
+     "cannot start",
+     "keep the data in a database or on a ReadWriteMany claim, or run one "
+     "replica"},
+    // What `tenure inject` supplies, and the other two injectors cannot.
+    {"short-min-ready", kWarning,
+     "a new leader is ready before its trial ends, so a bad release can "
+     "replace the last good pod",
+     "set minReadySeconds: {0}"},
+    {"short-deadline", kNote,
+     "a rollout can pass its progress deadline during a trial",
+     "set progressDeadlineSeconds: {0}"},
+    {"no-spread", kNote, "its leader and standbys may all run on one node",
+     "add topologySpreadConstraints for kubernetes.io/hostname"},
     // What only a cluster's state shows.
+    {"unguarded-copies", kRefusal, "{0} without Tenure, although {1}",
+     "delete it, and then apply the injected manifest, or one without Tenure "
+     "that has one replica: {2}"},
     {"stalled-rollout", kRefusal,
      "its rollout is stalled, because its new pods did not become ready in "
      "time",
      "find the cause with: {0}"},
     {"failed-trial", kRefusal,
-     "its revision {0} has failed its trial, so the rollout is stalled",
-     "find the cause with kubectl -n {1} logs {2}, with --previous after a "
-     "crash, and roll back. To try again, run "
-     "kubectl -n {1} delete pod {2}, or rollout restart if that pod is gone"},
+     "its revision {0} has failed its trial in the pod {1}, so the rollout is "
+     "stalled{3}",
+     "roll back or deploy a fix, then delete the pods of that revision that "
+     "remain. To try it again, only delete them: {2}"},
+    {"unready-leader", kRefusal,
+     "it holds the lease {0}, but its command has not become ready in time. If "
+     "it only starts slowly, give it a startupProbe",
+     "find the cause with: {1}"},
     {"stuck-pod", kWarning, "it is stuck, because {0}", "{1}"},
     {"failed-job", kNote, "{0}",
      "find the cause with: kubectl -n {1} describe job {2}"},

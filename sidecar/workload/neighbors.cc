@@ -7,6 +7,7 @@
 #include "sidecar/base/text.h"
 #include "sidecar/workload/kinds.h"
 #include "sidecar/workload/pod_fields.h"
+#include "sidecar/workload/services.h"
 #include "sidecar/workload/standbys.h"
 
 namespace tenure::workload {
@@ -186,50 +187,54 @@ std::optional<std::size_t> FindUnlabelled(
   return first;
 }
 
-std::map<std::int64_t, std::string> TargetsOf(const Node& service) {
-  // The clients of a headless Service choose a pod themselves.
-  if (service.TextAt("spec.clusterIP") == "None") return {};
-  std::map<std::int64_t, std::string> targets;
+std::vector<ServicePort> PortsOfService(const Node& service) {
+  std::vector<ServicePort> ports;
   for (const Node& port : Items(service, "spec.ports")) {
     const std::int64_t number = CountAt(port, "port", 0);
-    targets[number] = Has(port, "targetPort") ? port.Find("targetPort")->text
-                                              : std::to_string(number);
+    const std::string target = Has(port, "targetPort")
+                                   ? port.Find("targetPort")->text
+                                   : std::to_string(number);
+    ports.push_back({number, target,
+                     port.TextAt("name").contains("metrics") ||
+                         target.contains("metrics")});
   }
-  return targets;
+  return ports;
 }
 
-bool IsMetricsPort(const Node& port) {
-  return port.TextAt("name").contains("metrics") ||
-         port.TextAt("targetPort").contains("metrics");
+// The route to each selected workload, with that workload's index.
+std::vector<std::pair<std::size_t, Route>> RoutesOf(
+    const Neighbor& service, std::span<const Outline* const> workloads,
+    std::span<const std::size_t> selected) {
+  std::vector<const Outline*> servers;
+  for (const std::size_t i : selected) {
+    if (workloads[i]->serves && servers.size() < 2) {
+      servers.push_back(workloads[i]);
+    }
+  }
+  std::vector<std::pair<std::size_t, Route>> routes;
+  for (const std::size_t i : selected) {
+    if (!workloads[i]->serves) continue;
+    const Outline* other =
+        servers.size() < 2 ? nullptr
+                           : servers[servers.front() == workloads[i] ? 1 : 0];
+    routes.emplace_back(i, Route{service, *workloads[i], other});
+  }
+  return routes;
 }
 
 // Reports the selected workloads whose standbys get requests, up to the first
-// that does not accept it.
-void AddReadyStandbys(const Neighbor& service,
-                      std::span<const Outline* const> workloads,
-                      std::span<const std::size_t> selected, Found* found) {
-  for (const std::size_t i : selected) {
-    const ClosedPorts& closed = workloads[i]->closed_ports;
-    const auto is_closed = [&](const auto& port) {
-      return closed.Contains(port.second);
-    };
-    const auto port = std::ranges::find_if(service.targets, is_closed);
-    if (port == service.targets.end()) continue;
-    // Without these steps, the new selector would cut off what works today.
-    std::string first;
-    if (!std::ranges::all_of(service.targets, is_closed)) {
-      first += "move the other ports to a second Service, ";
+// that does not accept it. Collects the remedies for unready standbys.
+void JudgeRoutes(const std::vector<std::pair<std::size_t, Route>>& routes,
+                 Found* found, std::map<std::size_t, std::string>* remedies) {
+  bool reported = false;
+  for (const auto& [i, route] : routes) {
+    if (route.workload.unready_standbys && (*remedies)[i].empty()) {
+      (*remedies)[i] = route.HowToMakeStandbysReady();
     }
-    if (!closed.follow_role_label) {
-      first += "guard the command with tenure.dev/lease instead, ";
-    }
-    // Prometheus scrapes each pod, so it still gets the leader's metrics.
-    found->emplace_back(i,
-                        MakeHazard("ready-standbys", "metadata.annotations",
-                                   {service.name, std::to_string(port->first)})
-                            .NoteUnless(!service.only_metrics));
-    found->back().second.remedy.insert(0, first);
-    if (!workloads[i]->accepted.contains("ready-standbys")) return;
+    auto hazard = reported ? std::nullopt : route.FindReadyStandbys();
+    if (!hazard) continue;
+    reported = !route.workload.accepted.contains(hazard->name);
+    found->emplace_back(i, *std::move(hazard));
   }
 }
 
@@ -260,11 +265,26 @@ Outline OutlineOf(const Subject& subject, const std::string& name_space) {
   outline.accepted = AcceptedHazards(subject.pod);
   outline.labels_pods =
       outline.labels.contains(kRoleLabel) || MayLabelPod(subject);
+  outline.has_tenure = !subject.processes.empty();
   outline.makes_jobs = MakesJobPods(subject.kind, subject.pod);
   // A pod is counted with its controller.
   outline.replicas = subject.kind == "Pod" ? 0 : subject.Replicas();
   outline.most_ready = MostReadyPods(subject);
-  outline.closed_ports = ClosedPortsOfStandbys(subject);
+  // The pods of a chart's tests and hooks often have its labels too.
+  outline.serves = !outline.makes_jobs && !RunsToCompletion(subject.pod) &&
+                   (subject.kind != "Pod" ||
+                    Items(subject.object, "metadata.ownerReferences").empty());
+  if (const Process* sidecar = subject.Sidecar()) {
+    outline.has_label_flag =
+        ReadVisibleSettings(*sidecar).loaded.settings.label_pod;
+  }
+  if (HasReadyStandbys(subject)) {
+    outline.standbys = Outline::Standbys::kReady;
+  } else if (HasReadyStandbyInTrials(subject)) {
+    outline.standbys = Outline::Standbys::kReadyInTrials;
+  }
+  outline.unready_standbys = FindUnreadyStandbys(subject);
+  outline.ports = PortsOf(subject);
   if (!RunsBesideOthers(subject)) return outline;
   for (const Guarded& guarded : subject.GuardedContainers()) {
     if (guarded.init && !outline.makes_jobs) continue;
@@ -294,9 +314,8 @@ std::optional<Neighbor> ReadNeighbor(const std::string& kind,
         object.TextAt("spec.type") == "ExternalName") {
       return std::nullopt;
     }
-    neighbor.targets = TargetsOf(object);
-    neighbor.only_metrics =
-        std::ranges::all_of(Items(object, "spec.ports"), IsMetricsPort);
+    neighbor.ports = PortsOfService(object);
+    neighbor.headless = object.TextAt("spec.clusterIP") == "None";
     return neighbor;
   }
   // A budget that covers other pods too may allow evictions after all.
@@ -319,16 +338,53 @@ bool SelectsAnyRole(const Labels& selector, const Labels& labels) {
   });
 }
 
+std::vector<std::pair<std::size_t, std::string>> FindServicesOfLeaders(
+    std::span<const Outline* const> workloads,
+    std::span<const Neighbor> services) {
+  std::vector<std::pair<std::size_t, std::string>> found;
+  const LabelIndex index(workloads);
+  for (std::size_t i = 0; i < services.size(); ++i) {
+    for (const auto& [unused, route] :
+         RoutesOf(services[i], workloads, index.SelectedBy(services[i]))) {
+      if (!route.CouldSelectHolder()) continue;
+      found.emplace_back(i, route.ReasonToKeep());
+      break;
+    }
+  }
+  return found;
+}
+
+std::vector<const Neighbor*> FindOrphanedServices(
+    std::span<const Outline* const> workloads,
+    std::span<const Neighbor> neighbors) {
+  std::vector<const Neighbor*> found;
+  const LabelIndex index(workloads);
+  for (const Neighbor& one : neighbors) {
+    const auto role = one.selector.find(kRoleLabel);
+    if (role == one.selector.end()) continue;
+    const bool is_role = role->second == "holder" || role->second == "standby";
+    if (std::ranges::none_of(index.SelectedBy(one), [&](std::size_t i) {
+          const Outline& workload = *workloads[i];
+          return (is_role && workload.has_tenure) ||
+                 std::ranges::includes(workload.labels, one.selector);
+        })) {
+      found.push_back(&one);
+    }
+  }
+  return found;
+}
+
 Found FindNeighborHazards(std::span<const Outline* const> workloads,
                           std::span<const Neighbor> neighbors) {
   Found found;
   AddSharedLeases(workloads, &found);
   AddSharedGroupWork(workloads, &found);
   const LabelIndex index(workloads);
+  std::map<std::size_t, std::string> remedies;
   for (const Neighbor& neighbor : neighbors) {
     const std::vector<std::size_t> selected = index.SelectedBy(neighbor);
     if (!neighbor.is_budget && !neighbor.selector.contains(kRoleLabel)) {
-      AddReadyStandbys(neighbor, workloads, selected, &found);
+      JudgeRoutes(RoutesOf(neighbor, workloads, selected), &found, &remedies);
       continue;
     }
     const std::optional<std::size_t> victim =
@@ -339,6 +395,12 @@ Found FindNeighborHazards(std::span<const Outline* const> workloads,
         *victim,
         MakeHazard(neighbor.is_budget ? "blocked-drain" : "unset-label",
                    "metadata.annotations", {neighbor.name}));
+  }
+  for (std::size_t i = 0; i < workloads.size(); ++i) {
+    std::optional<Hazard> hazard = workloads[i]->unready_standbys;
+    if (!hazard) continue;
+    if (!remedies[i].empty()) hazard->remedy = remedies[i];
+    found.emplace_back(i, *std::move(hazard));
   }
   for (auto& [i, hazard] : found) hazard = workloads[i]->Own(std::move(hazard));
   return found;

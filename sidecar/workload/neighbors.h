@@ -16,8 +16,8 @@
 #include <vector>
 
 #include "sidecar/workload/hazard.h"
+#include "sidecar/workload/ports.h"
 #include "sidecar/workload/programs.h"
-#include "sidecar/workload/standbys.h"
 #include "sidecar/workload/subject.h"
 #include "sidecar/yaml/node.h"
 
@@ -32,6 +32,12 @@ Labels LabelsAt(const yaml::Node& node, const char* path);
 
 // What these rules need to know of a workload.
 struct Outline {
+  enum class Standbys : std::uint8_t {
+    kNotReady,       // or there are none
+    kReadyInTrials,  // see HasReadyStandbyInTrials
+    kReady,
+  };
+
   // Marks the hazard if it is accepted, and makes its field a path within the
   // object.
   Hazard Own(Hazard hazard) const;
@@ -41,29 +47,41 @@ struct Outline {
   std::string field_prefix;
   Labels labels;  // of its pods
   std::set<std::string> accepted;
+  bool has_tenure = false;
   // Whether its pods may get kRoleLabel; nullopt if the chart decides that.
   std::optional<bool> labels_pods;
+  bool has_label_flag = false;  // its sidecar is seen to have --label-pod
+  bool injected_now = false;  // so `tenure inject` sets its Services' selectors
   bool makes_jobs = false;
+  // Whether it has pods that keep running. A pod leaves that to its controller.
+  bool serves = false;
   // By namespace and name: those that a Job waits for, or that another
   // workload's command keeps. Each has the programs under it.
   std::map<std::pair<std::string, std::string>, std::set<Program>> leases;
   std::vector<GroupWorker> group_workers;
   std::int64_t replicas = 0;
   std::optional<std::int64_t> most_ready;  // see MostReadyPods
-  ClosedPorts closed_ports;
+  Standbys standbys = Standbys::kNotReady;
+  std::optional<Hazard> unready_standbys;
+  PodPorts ports;
 };
 
 // `name_space` is used for an object that names none.
 Outline OutlineOf(const Subject& subject, const std::string& name_space = "");
+
+struct ServicePort {
+  std::int64_t number = 0;
+  std::string target;        // a number or a name
+  bool for_metrics = false;  // as far as its names show
+};
 
 // A Service or a PodDisruptionBudget.
 struct Neighbor {
   std::string name_space;
   std::string name;
   Labels selector;
-  // The targetPort of each port that a Service balances over its pods.
-  std::map<std::int64_t, std::string> targets;
-  bool only_metrics = false;  // as far as the names of its ports show
+  std::vector<ServicePort> ports;
+  bool headless = false;
   bool is_budget = false;
   yaml::Node spec;  // of a budget
 };
@@ -75,6 +93,18 @@ std::optional<Neighbor> ReadNeighbor(const std::string& kind,
 
 // Whether `labels` has all of `selector`, except perhaps kRoleLabel.
 bool SelectsAnyRole(const Labels& selector, const Labels& labels);
+
+// The Services that could select the holder of a workload with --label-pod, by
+// index. Each comes with the reason to keep its selector, or "".
+std::vector<std::pair<std::size_t, std::string>> FindServicesOfLeaders(
+    std::span<const Outline* const> workloads,
+    std::span<const Neighbor> services);
+
+// The Services that select a role, and no workload that could have it.
+// FindNeighborHazards reports those whose workload only lacks --label-pod.
+std::vector<const Neighbor*> FindOrphanedServices(
+    std::span<const Outline* const> workloads,
+    std::span<const Neighbor> neighbors);
 
 // Each hazard comes with the index of its workload.
 std::vector<std::pair<std::size_t, Hazard>> FindNeighborHazards(

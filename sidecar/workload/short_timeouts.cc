@@ -31,17 +31,6 @@ std::optional<Duration> TimeoutOf(const Process& exec) {
   return settings->timeout;
 }
 
-// Returns nullopt if the manifest does not show them.
-std::optional<AuthorityOptions> TimingsOf(const Process& sidecar) {
-  const VisibleSettings visible = ReadVisibleSettings(sidecar);
-  if (visible.from_file || sidecar.has_env_from) return std::nullopt;
-  config::HostFacts host;
-  host.in_pod = true;
-  const auto setup = config::MakeSetup(visible.loaded, host);
-  if (!setup) return std::nullopt;
-  return setup->authority;
-}
-
 std::optional<Hazard> JudgeTimeout(const Process& exec, const Process& sidecar,
                                    const std::string& path) {
   const std::optional<Duration> timeout = TimeoutOf(exec);
@@ -62,6 +51,17 @@ std::optional<Hazard> JudgeTimeout(const Process& exec, const Process& sidecar,
 }
 
 }  // namespace
+
+std::optional<AuthorityOptions> TimingsOf(const Process& sidecar) {
+  const VisibleSettings visible = ReadVisibleSettings(sidecar);
+  if (visible.from_file || sidecar.has_env_from) return std::nullopt;
+  config::HostFacts host;
+  host.in_pod = true;
+  host.revision = "any";
+  const auto setup = config::MakeSetup(visible.loaded, host);
+  if (!setup) return std::nullopt;
+  return setup->authority;
+}
 
 std::vector<Hazard> FindShortTimeouts(std::span<const Process> processes,
                                       const yaml::Node& pod) {

@@ -6,14 +6,19 @@
 #ifndef TENURE_WORKLOAD_SHORT_TIMEOUTS_H_
 #define TENURE_WORKLOAD_SHORT_TIMEOUTS_H_
 
+#include <optional>
 #include <span>
 #include <vector>
 
+#include "sidecar/config/sidecar_setup.h"
 #include "sidecar/workload/hazard.h"
 #include "sidecar/workload/process.h"
 #include "sidecar/yaml/node.h"
 
 namespace tenure::workload {
+
+// Returns nullopt if the manifest does not show them.
+std::optional<AuthorityOptions> TimingsOf(const Process& sidecar);
 
 // `pod` may have any shape.
 std::vector<Hazard> FindShortTimeouts(std::span<const Process> processes,

@@ -7,6 +7,8 @@
 #include "sidecar/config/load_settings.h"
 #include "sidecar/config/verb_flags.h"
 #include "sidecar/workload/pod_fields.h"
+#include "sidecar/workload/ports.h"
+#include "sidecar/workload/trial_needs.h"
 
 namespace tenure::workload {
 namespace {
@@ -41,31 +43,64 @@ bool IsUnreadyOnPurpose(const Node& pod) {
               : AnnotationOf(pod, "tenure.dev/standby")) == "unready";
 }
 
-bool HasOneApplicationContainer(const Node& pod) {
-  return Items(pod, "spec.containers").size() == 1 &&
-         std::ranges::none_of(
-             Items(pod, "spec.initContainers"), [](const Node& one) {
-               return IsNativeSidecar(one) && !HasReservedName(one);
-             });
+// Whether its readiness probe fails without the command. A script is taken to
+// ask the command, unless it asks Tenure or nothing.
+bool ProbeNeedsCommand(const Subject& subject, const Node& container) {
+  const auto script = Items(container, "readinessProbe.exec.command");
+  if (!script.empty()) {
+    return script.back().text != "true" && script.back().text != "/bin/true" &&
+           std::ranges::none_of(script, [](const Node& word) {
+             return word.text.contains("tenure") ||
+                    word.text.contains("TENURE_");
+           });
+  }
+  const std::string port = PortOfProbe(container, "readinessProbe");
+  return !port.empty() && PortsOf(subject).OwnerOf(port) != PortOwner::kOther;
 }
 
-// Whether only the guarded command can answer its readiness probe.
-bool ProbeNeedsCommand(const Subject& subject, const Node& container) {
-  const Node* port = nullptr;
-  for (const std::string action : {"httpGet", "tcpSocket", "grpc"}) {
-    const Node* one = container.At("readinessProbe." + action);
-    if (one != nullptr && !Has(*one, "host")) port = one->Find("port");
-  }
-  if (port == nullptr) return false;
-  const std::optional<std::int64_t> number = port->Integer();
+// `tenure inject` gave it the readiness of one replica, and it has more now.
+bool WasScaledUp(const Subject& subject) {
+  return subject.Replicas() > 1 &&
+         std::ranges::any_of(subject.Leaders(), IsUnreadyOnStandby);
+}
+
+bool HasUnwrappedReadiness(const Subject& subject) {
+  return std::ranges::any_of(
+      subject.GuardedContainers(),
+      [](const Guarded& one) { return HasUnwrapped(one, "readinessProbe"); });
+}
+
+// Kubernetes ends a rollout once all replicas are new and ready. With OnDelete
+// there is no rollout.
+bool RolloutNeverFinishes(const Subject& subject, std::int64_t most_ready) {
+  return RolloutStalls(subject, most_ready) ||
+         (subject.HasRevisions() && most_ready < subject.Replicas() &&
+          subject.object.TextAt("spec.updateStrategy.type") != "OnDelete");
+}
+
+// Whether ready standbys would come with trials.
+bool CanHaveTrials(const Subject& subject) {
   const Process* sidecar = subject.Sidecar();
-  if (number && sidecar != nullptr && sidecar->probed_port == number) {
+  if (sidecar == nullptr || !subject.HasRevisions() ||
+      !PortsOf(subject).follow_role_label) {
     return false;
   }
-  return HasOneApplicationContainer(subject.pod) || !number ||
-         std::ranges::any_of(Items(container, "ports"), [&](const Node& one) {
-           return CountAt(one, "containerPort", 0) == *number;
-         });
+  const config::Settings settings =
+      ReadVisibleSettings(*sidecar).loaded.settings;
+  return settings.slots == 0 && settings.lease.size() <= 1 &&
+         settings.trial_timeout != Duration{0};
+}
+
+bool RunsOnlyShards(const Subject& subject) {
+  return std::ranges::all_of(subject.GuardedContainers(),
+                             [](const Guarded& one) {
+                               return one.exec->flags.given.contains("shards");
+                             });
+}
+
+bool HasUnreadyStandbys(const Subject& subject) {
+  return HasStandbys(subject) && HasUnwrappedReadiness(subject) &&
+         !IsUnreadyOnPurpose(subject.pod);
 }
 
 // Whether an init container waits for a lease that a command keeps.
@@ -103,22 +138,6 @@ bool LacksReplicas(const Subject& subject) {
   return most && *most < subject.Replicas() - 1;
 }
 
-// Whether more pods are ready, or certainly will be, than can run the command.
-bool HasReadyStandbys(const Subject& subject, std::int64_t holders) {
-  if (subject.Replicas() <= holders) return false;
-  if (const Process* sidecar = subject.Sidecar()) {
-    const VisibleSettings visible = ReadVisibleSettings(*sidecar);
-    if (visible.loaded.settings.readiness_policy == "holder") return false;
-  }
-  if (subject.IsSeenRunning()) return subject.ReadyPods() > holders;
-  // The probe of any container may depend on the command.
-  return std::ranges::none_of(
-      ContainersOf(subject.pod), [](const ContainerAt& one) {
-        return !HasReservedName(*one.container) &&
-               HasUnwrapped(*one.container, "readinessProbe");
-      });
-}
-
 }  // namespace
 
 Claim ClaimOf(const Subject& subject, const Process& exec) {
@@ -151,6 +170,7 @@ Claim ClaimOf(const Subject& subject, const Process& exec) {
 }
 
 std::optional<std::int64_t> MostReadyPods(const Subject& subject) {
+  if (WasScaledUp(subject)) return 1;
   for (const Guarded& one : subject.GuardedContainers()) {
     if (!HasUnwrapped(one, "readinessProbe") ||
         !ProbeNeedsCommand(subject, *one.container)) {
@@ -162,35 +182,27 @@ std::optional<std::int64_t> MostReadyPods(const Subject& subject) {
   return std::nullopt;
 }
 
-bool ClosedPorts::Contains(const std::string& target) const {
-  const auto number = ReadNumber<std::int64_t>(target);
-  return declared.contains(target) || (all_but && number && number != all_but);
+bool HasReadyStandbys(const Subject& subject) {
+  const std::vector<Guarded> leaders = subject.Leaders();
+  if (leaders.empty() || subject.Replicas() <= 1) return false;
+  const auto holders = ClaimOf(subject, *leaders.front().exec).holders;
+  if (!holders || subject.Replicas() <= *holders) return false;
+  if (const Process* sidecar = subject.Sidecar()) {
+    const VisibleSettings visible = ReadVisibleSettings(*sidecar);
+    if (visible.loaded.settings.readiness_policy == "holder") return false;
+  }
+  if (subject.IsSeenRunning()) return subject.ReadyPods() > *holders;
+  return !WasScaledUp(subject) &&
+         std::ranges::none_of(leaders, [](const Guarded& one) {
+           return HasUnwrapped(*one.container, "readinessProbe");
+         });
 }
 
-ClosedPorts ClosedPortsOfStandbys(const Subject& subject) {
-  ClosedPorts closed;
-  const Process* sidecar = subject.Sidecar();
-  for (const Guarded& one : subject.GuardedContainers()) {
-    const auto holders = ClaimOf(subject, *one.exec).holders;
-    if (one.init || !holders || !HasReadyStandbys(subject, *holders)) continue;
-    const std::int64_t open =
-        ReadVisibleSettings(sidecar != nullptr ? *sidecar : *one.exec)
-            .loaded.settings.probe_port;
-    const auto ports = Items(*one.container, "ports");
-    for (const Node& port : ports) {
-      const std::int64_t number = CountAt(port, "containerPort", 0);
-      if (number == open) continue;
-      closed.declared.insert(std::to_string(number));
-      if (Has(port, "name")) closed.declared.emplace(port.TextAt("name"));
-    }
-    if (ports.empty() && HasOneApplicationContainer(subject.pod)) {
-      closed.all_but = open;
-    }
-    if (one.exec->IsDirect() || one.exec->ExecUsesGroup()) {
-      closed.follow_role_label = false;
-    }
-  }
-  return closed;
+bool HasReadyStandbyInTrials(const Subject& subject) {
+  const std::vector<Guarded> leaders = LeadersOnTrial(subject);
+  return subject.kind == "Deployment" && subject.Replicas() == 1 &&
+         HasStandbys(subject) && !leaders.empty() &&
+         std::ranges::none_of(leaders, IsUnreadyOnStandby);
 }
 
 std::optional<std::int64_t> ScaledCount(const Node* value, std::int64_t total,
@@ -207,10 +219,7 @@ std::optional<std::int64_t> ScaledCount(const Node* value, std::int64_t total,
 bool RolloutStalls(const Subject& subject, std::int64_t most_ready) {
   const std::int64_t replicas = subject.Replicas();
   const bool deployment = subject.kind == "Deployment";
-  if (!deployment && subject.kind != "StatefulSet" &&
-      subject.kind != "DaemonSet") {
-    return false;
-  }
+  if (!subject.HasRevisions()) return false;
   const std::string strategy =
       deployment ? "spec.strategy." : "spec.updateStrategy.";
   const std::string_view type = subject.object.TextAt(strategy + "type");
@@ -237,29 +246,40 @@ bool MayLabelPod(const Subject& subject) {
   });
 }
 
+std::optional<Hazard> FindUnreadyStandbys(const Subject& subject) {
+  if (!HasUnreadyStandbys(subject) || RunsOnlyShards(subject)) {
+    return std::nullopt;
+  }
+  const auto most = MostReadyPods(subject);
+  if (most && !RolloutNeverFinishes(subject, *most)) return std::nullopt;
+  Hazard hazard = MakeHazard("unready-standbys", "spec.containers")
+                      .NoteUnless(most.has_value());
+  if (most && !CanHaveTrials(subject)) {
+    hazard.problem +=
+        ", but this pod has no trials, so with ready standbys a bad release "
+        "can replace every pod";
+  }
+  return hazard;
+}
+
 std::vector<Hazard> FindStandbyHazards(const Subject& subject) {
   const std::vector<Guarded> all = subject.GuardedContainers();
   const auto unwrapped = [&](const char* probe) {
     return std::ranges::any_of(
         all, [&](const Guarded& one) { return HasUnwrapped(one, probe); });
   };
-  const auto each_has = [&](const char* flag) {
-    return std::ranges::all_of(all, [&](const Guarded& one) {
-      return one.exec->flags.given.contains(flag);
-    });
-  };
   std::vector<Hazard> found;
   if (unwrapped("livenessProbe") || unwrapped("startupProbe")) {
     found.push_back(MakeHazard("unwrapped-probe", "spec.containers"));
   }
   if (all.empty() || !HasStandbys(subject)) return found;
-  if (unwrapped("readinessProbe") && !IsUnreadyOnPurpose(subject.pod)) {
-    const auto most = MostReadyPods(subject);
-    found.push_back(
-        MakeHazard(each_has("shards") ? "unready-shards" : "unready-standbys",
-                   "spec.containers")
-            .NoteUnless(most && RolloutStalls(subject, *most)));
-  } else if (LacksReplicas(subject)) {
+  if (WasScaledUp(subject)) {
+    found.push_back(MakeHazard("unready-standbys", "spec.containers"));
+    found.back().remedy =
+        "inject the manifest again, with this number of replicas";
+  } else if (HasUnreadyStandbys(subject) && RunsOnlyShards(subject)) {
+    found.push_back(MakeHazard("unready-shards", "spec.containers"));
+  } else if (LacksReplicas(subject) && !FindUnreadyStandbys(subject)) {
     found.push_back(MakeHazard("missing-replicas", "spec.containers"));
   }
   AddWaitingInitContainer(subject, all, &found);

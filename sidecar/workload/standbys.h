@@ -7,7 +7,6 @@
 
 #include <cstdint>
 #include <optional>
-#include <set>
 #include <string>
 #include <vector>
 
@@ -28,19 +27,11 @@ Claim ClaimOf(const Subject& subject, const Process& exec);
 // How many pods can be ready at once; nullopt if standbys may be ready too.
 std::optional<std::int64_t> MostReadyPods(const Subject& subject);
 
-// The ports on which a ready standby does not listen, because its command
-// waits.
-struct ClosedPorts {
-  // `target` is a Service's targetPort: a number or a name.
-  bool Contains(const std::string& target) const;
+// Whether more pods are ready, or certainly will be, than can run the command.
+bool HasReadyStandbys(const Subject& subject);
 
-  std::set<std::string> declared;
-  // The sidecar's port, if nothing else could listen on an undeclared one.
-  std::optional<std::int64_t> all_but;
-  // Whether they are open where the sidecar sets tenure.dev/role: holder.
-  bool follow_role_label = true;
-};
-ClosedPorts ClosedPortsOfStandbys(const Subject& subject);
+// Whether the old pod of a single replica stays ready while a new one is tried.
+bool HasReadyStandbyInTrials(const Subject& subject);
 
 // Whether the controller never replaces the last old pod, if no more than
 // `most_ready` pods become ready.
@@ -55,7 +46,9 @@ std::optional<std::int64_t> ScaledCount(const yaml::Node* value,
 // Whether a sidecar sets the label tenure.dev/role, or may do so.
 bool MayLabelPod(const Subject& subject);
 
-// The fields are paths within the pod.
+// The fields are paths within the pod. A Service can change the remedy of the
+// first, so neighbors.h reports it.
+std::optional<Hazard> FindUnreadyStandbys(const Subject& subject);
 std::vector<Hazard> FindStandbyHazards(const Subject& subject);
 
 }  // namespace tenure::workload

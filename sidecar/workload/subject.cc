@@ -4,6 +4,7 @@
 #include <cstddef>
 #include <limits>
 
+#include "sidecar/config/verb_flags.h"
 #include "sidecar/workload/kinds.h"
 #include "sidecar/workload/pod_fields.h"
 
@@ -25,6 +26,17 @@ std::vector<Guarded> Subject::GuardedContainers() const {
     if (exec == processes.end() || !exec->exec) continue;
     all.push_back({container, &*exec, path, path.starts_with("spec.init")});
   }
+  return all;
+}
+
+std::vector<Guarded> Subject::Leaders() const {
+  std::vector<Guarded> all = GuardedContainers();
+  std::erase_if(all, [](const Guarded& one) {
+    const config::ParsedFlags& flags = one.exec->flags;
+    return (one.init && !IsNativeSidecar(*one.container)) ||
+           flags.given.contains("shards") || flags.given.contains("schedule") ||
+           config::FlagValue(flags, "lock", "").contains("$(");
+  });
   return all;
 }
 
@@ -54,6 +66,10 @@ bool Subject::IsAskingJob() const {
 bool Subject::IsJobWithSeveralPods() const {
   return std::max(CountAt(Spec(), "parallelism", 1),
                   CountAt(Spec(), "completions", 1)) > 1;
+}
+
+bool Subject::HasRevisions() const {
+  return kind == "Deployment" || kind == "StatefulSet" || kind == "DaemonSet";
 }
 
 std::int64_t Subject::Replicas() const {

@@ -27,6 +27,9 @@ struct Guarded {
 // Both nodes may have any shape.
 struct Subject {
   std::vector<Guarded> GuardedContainers() const;
+  // Those that keep running, but only in some pods. The commands of shards,
+  // schedules and locks of a pod's own run in all.
+  std::vector<Guarded> Leaders() const;
   // The pod's first sidecar, or null.
   const Process* Sidecar() const;
   // What comes before the path of a pod's field: "spec.template.".
@@ -36,6 +39,8 @@ struct Subject {
   // Whether it makes Jobs whose containers can only ask the sidecar.
   bool IsAskingJob() const;
   bool IsJobWithSeveralPods() const;
+  // Whether it is a Deployment, a StatefulSet or a DaemonSet.
+  bool HasRevisions() const;
   // How many pods it wants. A new DaemonSet is assumed to want two.
   std::int64_t Replicas() const;
   // How many of its pods are ready, if its status shows that.

@@ -18,6 +18,7 @@ class Case:
     strict: bool = True  # `check --strict` fails; otherwise it is a note
     refused: bool = False  # by `inject`, and `check` fails without --strict
     admission: bool = True  # the chart's policy sees it
+    denied: bool = True  # by that policy, if it is refused
 
 
 def guarded(kind, notes=None, *, name="x", spec=None, pod=None, **fields):
@@ -93,14 +94,18 @@ def term(operator, *values):
 
 
 READY, UNREADY = {"standby": "ready"}, {"standby": "unready"}
+LABEL = {"flags": "--label-pod"}
+TWO_PORTS = [{"name": "web", "port": 8080}, {"name": "metrics", "port": 7422}]
 FROM_MAP = [{"name": "DAY", "valueFrom": {"configMapKeyRef": {"name": "a", "key": "day"}}}]
 MIGRATE = {"initContainers": [container("migrate")]}
 PROXY = {"initContainers": [container("proxy", restartPolicy="Always")]}
+WEB_PROXY = {"initContainers": [container("proxy", restartPolicy="Always", ports=PORTS)]}
 ARGO = "argocd.argoproj.io/hook"
 STOCKHOLM = [{"name": "TZ", "value": "Europe/Stockholm"}]
 MAIL = {"image": container()["image"], "args": ["mail"]}
 NOTE = {"strict": False, "admission": False}
 REFUSED = {"refused": True, "admission": False}
+STALLED = {"refused": True, "denied": False}
 HAZARDS = {
     "step": Case("oversized-step", [scheduled("*/90 * * * *")], **REFUSED),
     "first Monday": Case("two-day-fields", [scheduled("0 9 1-7 * 1")], **NOTE),
@@ -141,18 +146,22 @@ HAZARDS = {
         [guarded("Job", {"exec-flags": "--run-id=a"}, spec={"parallelism": 3})],
     ),
     "id as a name": Case("run-id-without-once", [cronjob("--run-id=$(JOB_NAME)")], strict=False),
-    "unready standbys": Case("unready-standbys", [probed()]),
-    "unready successor": Case("unready-standbys", [probed(replicas=1)]),
-    "recreated": Case("unready-standbys", [probed(strategy={"type": "Recreate"})], strict=False),
+    "unready standbys": Case("unready-standbys", [probed()], **STALLED),
+    "unready successor": Case("unready-standbys", [probed(replicas=1)], **STALLED),
+    "recreated": Case("unready-standbys", [probed(strategy={"type": "Recreate"})], **STALLED),
     "all at once": Case(
         "unready-standbys",
         [probed(strategy={"rollingUpdate": {"maxUnavailable": "100%"}})],
-        strict=False,
+        **STALLED,
     ),
-    "a spare slot": Case("unready-standbys", [probed({"flags": "--slots=4"})], strict=False),
     "a script as the probe": Case(
         "unready-standbys",
         [guarded("Deployment", readinessProbe={"exec": {"command": ["/up"]}})],
+        **STALLED,
+    ),
+    "a probe of another host": Case(
+        "unready-standbys",
+        [guarded("Deployment", readinessProbe={"tcpSocket": {"host": "db", "port": 5432}})],
         strict=False,
     ),
     "pods in order": Case(
@@ -181,8 +190,20 @@ HAZARDS = {
     ),
     "label": Case("unset-label", [probed(READY), service(HOLDER)], **REFUSED),
     "ready standbys": Case("ready-standbys", [serving(), service_to("http")], **REFUSED),
-    "label that is not selected": Case(
-        "ready-standbys", [serving({"flags": "--label-pod"}), service_to(8080)], **REFUSED
+    "ports of the leader and of the sidecar": Case(
+        "ready-standbys",
+        [serving(LABEL), service({"app": "x"}, ports=TWO_PORTS)],
+        **REFUSED,
+    ),
+    "shared Service": Case(
+        "ready-standbys",
+        [workload("Deployment", pod_template({}), "plain"), serving(LABEL), service_to(8080)],
+        admission=False,
+    ),
+    "port of an unknown container": Case(
+        "ready-standbys",
+        [guarded("Deployment", spec={"replicas": 2}, pod=PROXY), service_to(8080)],
+        **NOTE,
     ),
     "metrics of standbys": Case(
         "ready-standbys",
@@ -237,7 +258,7 @@ SOUND = {
     "hook after Argo CD's deletion": [guarded("Deployment"), hook("PostDelete", key=ARGO)],
     "selector of an alias": [probed(READY), service(HOLDER, type="ExternalName", externalName="a")],
     "labelled": [probed({**READY, "flags": "--label-pod"}), service(HOLDER)],
-    "label of other pods": [probed(READY), service({**HOLDER, "app": "y"})],
+    "label that inject selects": [serving(LABEL, readinessProbe=TCP), service_to(8080)],
     "ports without a Service": [serving()],
     "Service of one replica": [serving(replicas=1), service_to("http")],
     "Service with a slot for each pod": [serving({"flags": "--slots=2"}), service_to("http")],
@@ -250,7 +271,7 @@ SOUND = {
     "Service of the sidecar": [probed(READY), service_to(7422)],
     "Service of the sidecar by name": [probed(READY), service_to("tenure-probe")],
     "Service of another container": [
-        guarded("Deployment", spec={"replicas": 2}, pod=PROXY),
+        guarded("Deployment", spec={"replicas": 2}, pod=WEB_PROXY),
         service_to(8080),
     ],
     "headless Service": [serving(), service_to("http", clusterIP="None")],

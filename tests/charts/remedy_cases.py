@@ -13,6 +13,7 @@ from hazard_cases import (
     PORTS,
     READY,
     TCP,
+    TWO_PORTS,
     UNREADY,
     budget,
     guarded,
@@ -112,7 +113,6 @@ RAISE_TIMEOUT: Step = (
 )
 
 WEB = service({"app": "x"})
-TWO_PORTS = [{"name": "web", "port": 8080}, {"name": "metrics", "port": 7422}]
 THREE = {"replicas": 3}
 HOOKED = [guarded("Deployment", lifecycle={"postStart": {"exec": {"command": ["/migrate"]}}})]
 CLASHING = [guarded("Deployment", ports=[{"containerPort": 7422}])]
@@ -163,7 +163,7 @@ REMEDIES = [
     Remedy("competing-commands", "one annotation for two workers",
            ("a lease of its own", lambda m: m.annotate("tenure.dev/lease", "bill"))),
     Remedy("unready-standbys", [probed()], ANNOTATE),
-    Remedy("unready-standbys", [probed(), WEB], ANNOTATE, ADD_FLAG, SELECT),
+    Remedy("unready-standbys", [probed(), WEB], ADD_FLAG),
     Remedy("unready-shards", [probed({"group": "g", "exec-flags": "--shards=8"})], ANNOTATE),
     Remedy("missing-replicas", "pods in order", SET_FIELD),
     Remedy("waiting-init-container", "migration",
@@ -171,13 +171,16 @@ REMEDIES = [
             lambda m, key, flags: m.annotate(f"{key}migrate", f"{flags}schema"))),
     Remedy("unwrapped-probe", [guarded("CronJob", {"probes": "keep"}, livenessProbe=TCP)],
            ANNOTATE),
-    Remedy("ready-standbys", "ready standbys", ADD_FLAG, SELECT),
+    Remedy("ready-standbys", "ready standbys", ADD_FLAG),
     Remedy("ready-standbys", [probed(READY), service({"app": "x"}, ports=TWO_PORTS)],
-           ("move the other ports to a second Service", Manifest.split_service), ADD_FLAG, SELECT),
+           ("move the other ports to a second Service", Manifest.split_service), ADD_FLAG),
     Remedy("ready-standbys",
            [guarded("Deployment", {"group": "g", "exec-flags": "--lock=a"}, spec=THREE,
                     ports=PORTS), WEB],
-           (r"guard the command with (\S+) instead", Manifest.use_lease), ADD_FLAG, SELECT),
+           (r"guard the command with (\S+) instead", Manifest.use_lease), ADD_FLAG),
+    Remedy("ready-standbys", "port of an unknown container",
+           (r"declare port (\d+)", lambda m, it: m.app.update(ports=[{"containerPort": int(it)}])),
+           ADD_FLAG),
     Remedy("blocked-drain", [probed(UNREADY), budget(maxUnavailable=1), WEB],
            ANNOTATE, ADD_FLAG, SELECT),
     Remedy("oversized-step", "step",

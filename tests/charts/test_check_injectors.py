@@ -70,7 +70,8 @@ def hazards(team: Any, strict: bool, refused: bool = False) -> set[str]:
 def test_a_hazard_is_named(team: Any, deploy: Deploy, case: str, request: Any) -> None:
     one = HAZARDS[case]
     # The chart would deny it, unless the library has left no annotation to see.
-    accepted = one.refused and one.admission and request.node.callspec.params["deploy"] != "library"
+    denied = one.refused and one.admission and one.denied
+    accepted = denied and request.node.callspec.params["deploy"] != "library"
     templates = deploy(*(accepting(one.objects, one.hazard) if accepted else one.objects))
     if case == "label":  # only a pod shows whether the chart adds --label-pod
         create_pod(team, templates[0])
@@ -79,7 +80,7 @@ def test_a_hazard_is_named(team: Any, deploy: Deploy, case: str, request: Any) -
 
 def test_a_budget_blocks_a_drain(team: Any, deploy: Deploy) -> None:
     deploy(probed(), budget(maxUnavailable=1))
-    assert hazards(team, True) == {"blocked-drain", "unready-standbys"}
+    assert hazards(team, True, refused=True) == {"blocked-drain", "unready-standbys"}
 
 
 def test_a_quota_refuses_the_pods_of_a_cronjob(team: Any, deploy: Deploy) -> None:

@@ -100,7 +100,7 @@ def test_a_rollout_is_stalled_only_after_its_deadline(team):
 
 def test_a_probe_that_is_seen_to_pass_on_standbys_is_no_failure(team):
     deploy(team, probed())
-    check(team, "--strict", FAILED)
+    check(team, code=FAILED)
     set_status(team, "deployment/x", replicas=3, updatedReplicas=3, readyReplicas=3)
     check(team, "--wait --strict")
 
@@ -246,6 +246,11 @@ def test_a_failed_trial_is_read_from_the_lease(team: Any) -> None:
         team.apply({"apiVersion": "coordination.k8s.io/v1", "kind": "Lease", "metadata": metadata})
         failed = "tried" in revisions
         assert ("failed failed-trial" in verdict(team, FAILED * failed)) == failed, revisions
+    team.run("kubectl annotate --overwrite lease shop tenure.dev/revisions='tried new x'")
+    (finding,) = check(team, code=FAILED)["workloads"]["findings"]
+    assert "roll back or deploy a fix, then delete" in finding["remedy"]
+    team.run(finding["remedy"].rpartition(": ")[2])
+    assert verdict(team) == ""
 
 
 def test_a_crash_loop_is_a_warning_if_it_stops_the_work(team: Any) -> None:

@@ -83,7 +83,7 @@ def test_inject_and_check_name_the_hazard_until_it_is_accepted(admin, tmp_path, 
     check(admin, "--strict", FAILED if one.strict else 0)
 
     injected, said = inject(accepting(one.objects, ", ".join([*RBAC, one.hazard])), tmp_path)
-    assert said == ""
+    assert names(said) == set() and "warning" not in said
     admin.enter(f"{admin.namespace}-accepted")
     admin.apply(*injected)
     checks = check(admin, "--wait --strict")
@@ -135,7 +135,8 @@ def test_the_policy_reports_in_the_words_of_inject(cluster, tmp_path):
         injected, said = inject(one.objects, tmp_path)
         text = re.search(r"\): \S+: (.*)", said)[1]
         (made,) = workloads(injected)
-        assert f"tenure: {text}" in (cluster.refused(made) if one.refused else warnings([made]))
+        denied = one.refused and one.denied
+        assert f"tenure: {text}" in (cluster.refused(made) if denied else warnings([made]))
         assert names(warnings(accepting(workloads(injected), one.hazard))) == set(), case
     for case, objects in SOUND.items():
         assert names(warnings(workloads(inject(objects, tmp_path)[0]))) == set(), case
@@ -145,8 +146,8 @@ def test_the_policy_reports_in_the_words_of_inject(cluster, tmp_path):
 def test_the_policy_reports_before_injection_too(cluster):
     for case, one in HAZARDS.items():
         if one.admission:
-            said = (cluster.refused if one.refused else cluster.warnings)(one.objects[0])
-            assert names(said) == {one.hazard}, case
+            ask = cluster.refused if one.refused and one.denied else cluster.warnings
+            assert names(ask(one.objects[0])) == {one.hazard}, case
     for case, objects in SOUND.items():
         assert names(cluster.warnings(objects[0])) == set(), case
 
@@ -189,7 +190,18 @@ def test_check_sees_the_librarys_unready_standby(admin: Any, library: Any) -> No
         template["spec"] = library(template, labelPod=False) | {"serviceAccountName": "default"}
         del template["metadata"]["annotations"]
         admin.apply(*rbac, made)
-        assert reported(check(admin, "--wait"), "findings") == hazards
+        checks = check(admin, code=FAILED) if hazards else check(admin, "--wait")
+        assert reported(checks, "findings") == hazards
+
+
+def test_a_claim_for_one_node_is_named_until_it_is_shared(tmp_path: pathlib.Path) -> None:
+    volumes = [{"name": "data", "persistentVolumeClaim": {"claimName": "data"}}]
+    made = guarded("Deployment", spec={"replicas": 2}, pod={"volumes": volumes})
+    claim = {"apiVersion": "v1", "kind": "PersistentVolumeClaim", "metadata": {"name": "data"}}
+    said = inject([made, {**claim, "spec": {"accessModes": ["ReadWriteOnce"]}}], tmp_path)[1]
+    assert names(said) == {"single-node-claim"}
+    modes = re.findall(r"on a (\w+) claim", said)
+    assert inject([made, {**claim, "spec": {"accessModes": modes}}], tmp_path)[1] == ""
 
 
 def test_a_misspelt_name_accepts_nothing(tmp_path):

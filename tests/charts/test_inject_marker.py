@@ -23,7 +23,7 @@ STATE = "helm history shop; kubectl get deployments,services,roles,rolebindings 
 def test_an_upgrade_without_the_post_renderer_changes_nothing(admin, each_helm):  # noqa: F811
     variables = set_up_helm(admin, each_helm.major)
     admin.create_files(HELM, "Install a release")
-    notes = {"lease": "shop", "exec": "shop", "command": "/server"}
+    notes = {"lease": "shop", "exec": "shop", "command": "/server", "standby": "ready"}
     write(admin, "values.yaml", {"podAnnotations": {f"tenure.dev/{k}": notes[k] for k in notes}})
     plain = "helm upgrade --install shop ./shop --values values.yaml"
     injected = f'{variables}{plain} "${{inject[@]}}"'

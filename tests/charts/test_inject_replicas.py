@@ -1,14 +1,19 @@
-"""`tenure inject --replicas` on an installed workload, with the real controllers.
+"""Adding Tenure to an installed workload and undoing that, with the real controllers.
 
 No kubelet runs here, so a pod is ready when the test says so."""
+
+import contextlib
+import re
 
 import pytest
 from cluster import PATHS
 from hazard_cases import service
+from test_check import FAILED, check
 from test_check_symptoms import set_status
 from test_inject_tools import HELM, admin, set_up_helm, started, write  # noqa: F401
 from test_remedies_with_controllers import own_plane, wait_for_pods  # noqa: F401
 from test_restore import SLOW
+from tests.harness.control_plane import ApiError
 from tests.harness.manifests import ACCEPT_BARE, pod_template, workload
 from tests.harness.manual import commands
 from tests.harness.process import run
@@ -23,7 +28,8 @@ def pods(terminal):
 
 
 def make_ready(terminal, name):
-    ready = [{"type": "Ready", "status": "True"}]
+    """Long enough for any minReadySeconds."""
+    ready = [{"type": "Ready", "status": "True", "lastTransitionTime": "2020-01-01T00:00:00Z"}]
     set_status(terminal, f"pod/{name}", phase="Running", conditions=ready)
 
 
@@ -46,12 +52,21 @@ def selects_the_holder(terminal, name="web"):
     return "holder" in terminal.run(f"kubectl get service {name} -o jsonpath={{.spec.selector}}")
 
 
-def finish_rollout(terminal, kind):
-    """Returns the pod that has replaced the unguarded one."""
-    (new,) = wait_for_pods(terminal, plain=int(kind == "Deployment"), injected=1)
-    make_ready(terminal, new)
-    wait_for_pods(terminal, plain=0, injected=1)
-    return new
+def become_ready(terminal, *, plain, injected):
+    def has_rolled_out():
+        now = pods(terminal)
+        for one in now:
+            with contextlib.suppress(ApiError):  # it is gone
+                make_ready(terminal, one["metadata"]["name"])
+        found = sorted("initContainers" in one["spec"] for one in now)
+        return found == [False] * plain + [True] * injected
+
+    eventually(has_rolled_out, **SLOW)
+
+
+def hazards(terminal):
+    findings = check(terminal, code=FAILED)["workloads"]["findings"]
+    return {one.get("hazard", one["object"].split()[0]) for one in findings}
 
 
 @pytest.mark.parametrize("count", ["0", "-1", "101", "two"])
@@ -62,62 +77,44 @@ def test_a_wrong_count_is_a_usage_error(count):
 
 @thorough
 @pytest.mark.parametrize(("kind", "plain"), [("Deployment", 2), ("StatefulSet", 1)])
-def test_in_one_deployment_a_second_pod_runs_beside_the_unguarded_one(admin, kind, plain):  # noqa: F811
+def test_a_rollout_runs_unguarded_copies_until_the_printed_command_is_used(admin, kind, plain):  # noqa: F811
     install(admin, kind)
-    assert "first deploy it with --replicas 1" in deploy(admin, 2)
+    (delete,) = re.findall("kubectl delete .*", deploy(admin, 2))
     wait_for_pods(admin, plain=plain, injected=1)
-
-
-@thorough
-@pytest.mark.parametrize("kind", ["Deployment", "StatefulSet"])
-def test_in_two_deployments_only_guarded_pods_are_added(admin, kind):  # noqa: F811
-    install(admin, kind)
-    assert "deploy again with --replicas 2" in deploy(admin, 1)
-    assert not selects_the_holder(admin), "the unguarded pod still serves"
-    first = finish_rollout(admin, kind)
+    assert hazards(admin) == {"unguarded-copies"}
+    admin.run(delete)
+    assert pods(admin) == []
     deploy(admin, 2)
-    assert first in wait_for_pods(admin, plain=0, injected=2)
-    hashes = "pod-template-hash", "controller-revision-hash"
-    assert len({tuple(map(one["metadata"]["labels"].get, hashes)) for one in pods(admin)}) == 1
+    become_ready(admin, plain=0, injected=2)
     assert selects_the_holder(admin)
     admin.run("tenure check --wait --strict")
 
 
 @thorough
-@pytest.mark.parametrize("count", [1, 2])
-def test_an_undo_starts_as_many_unguarded_pods_as_the_last_count(admin, count):  # noqa: F811
-    install(admin, "Deployment")
-    deploy(admin, 1)
-    finish_rollout(admin, "Deployment")
-    assert "rollout undo" in deploy(admin, 2)
-    wait_for_pods(admin, plain=0, injected=2)
-    deploy(admin, count)
-    wait_for_pods(admin, plain=0, injected=count)
-    admin.run("kubectl rollout undo deployment/x")
-
-    def has_gone_back():
-        for one in pods(admin):
-            if "initContainers" not in one["spec"]:
-                make_ready(admin, one["metadata"]["name"])
-        return ["initContainers" in one["spec"] for one in pods(admin)] == [False] * count
-
-    eventually(has_gone_back, **SLOW)
-    assert selects_the_holder(admin) == (count == 2)
+@pytest.mark.parametrize("kind", ["Deployment", "StatefulSet"])
+def test_check_fails_on_what_an_undo_leaves(admin, kind):  # noqa: F811
+    install(admin, kind)
+    deploy(admin, 2)
+    become_ready(admin, plain=0, injected=2)
+    admin.run(f"kubectl rollout undo {kind}/x")
+    become_ready(admin, plain=2, injected=0)
+    assert hazards(admin) == {"unguarded-copies", "Service"}
 
 
 @thorough
-def test_the_helm_guide_raises_the_count_only_after_the_first_rollout(admin, each_helm):  # noqa: F811
+def test_the_helm_guide_adds_and_removes_tenure_without_a_second_copy(admin, each_helm):  # noqa: F811
     variables = set_up_helm(admin, each_helm.major)
     admin.run("helm create exporter; helm install exporter ./exporter")
     wait_for_first_pod(admin)
     (script,) = commands(HELM, "Add a standby to somebody else's chart")
-    (admin.folder / "upgrade.sh").write_text(variables + script)
-    upgrade = admin.start("bash upgrade.sh")
-    (first,) = wait_for_pods(admin, plain=1, injected=1)
-    eventually(lambda: "Waiting for deployment" in upgrade.stdout, **SLOW)
-    make_ready(admin, first)
-    (second,) = set(wait_for_pods(admin, plain=0, injected=2)) - {first}
-    make_ready(admin, second)
-    assert upgrade.wait(60) == 0, upgrade.stderr
+    admin.run(variables + script)
+    assert all("initContainers" in one["spec"] for one in pods(admin))
+    become_ready(admin, plain=0, injected=2)
     assert selects_the_holder(admin, "exporter")
+    admin.run("tenure check --wait --strict")
+
+    admin.run(f"{script.splitlines()[0]}; helm rollback exporter 1")
+    assert len(pods(admin)) <= 1
+    become_ready(admin, plain=1, injected=0)
+    assert not selects_the_holder(admin, "exporter")
     admin.run("tenure check --wait --strict")

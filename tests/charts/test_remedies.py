@@ -11,7 +11,9 @@ from collections.abc import Iterator
 from typing import Any
 
 import pytest
+import test_check_leaders as leaders
 import test_check_symptoms as symptoms
+import test_hazards
 import yaml
 from hazard_cases import guarded, mounting
 from policy_reload import wait_for_reload
@@ -59,6 +61,13 @@ def test_every_hazard_has_a_test_of_its_remedy() -> None:
         "ignored-setting": test_a_setting_of_the_tenure_is_noted_until_the_pods_have_it,
         "stuck-pod": symptoms.test_a_job_whose_container_cannot_be_created_is_stuck,
         "missing-gate": test_the_printed_gate_keeps_an_uninjected_pod_waiting,
+        "single-node-claim": test_hazards.test_a_claim_for_one_node_is_named_until_it_is_shared,
+        "failed-trial": symptoms.test_a_failed_trial_is_read_from_the_lease,
+        "unguarded-copies": leaders.test_a_pod_without_tenure_is_a_copy_of_its_guarded_workload,
+        **dict.fromkeys(
+            ("short-min-ready", "short-deadline", "no-spread"),
+            leaders.test_what_the_other_injectors_cannot_add_is_named,
+        ),
     }
     only_read = {name for name in TABLE if TABLE[name]["remedy"].startswith("find the cause")}
     assert {one.hazard for one in REMEDIES} | set(need_a_cluster) == set(TABLE) - only_read

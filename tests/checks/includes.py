@@ -32,7 +32,7 @@ ALLOWED = {
     "sidecar/telemetry": _ADAPTER | {"status"},
     "sidecar/config": {"base", "cron", "os", "yaml", "authority", "group", "http"},
     "sidecar/workload": {"base", "cron", "yaml", "authority", "config"},
-    "sidecar/inject": {"base", "yaml", "workload"},
+    "sidecar/inject": {"base", "yaml", "config", "workload"},
     "sidecar/exec": {"base", "cron", "authority", "os", "http", "status", "work", "config"},
     "sidecar/check": {"base", "yaml", "authority", "http", "config", "workload", "inject"},
     "sidecar/fence": {"base", "os", "config", "exec"},

@@ -27,11 +27,9 @@ def reader(cluster, shell, pushed, request):
 
 
 def edit_the_chart(reader):
-    (_, _, command), (_, _, label), *_ = manual.blocks(HELM, ONLY_THE_LEADER)
-    templates = reader.folder(HELM) / "shop/templates"
-    deployment, service = templates / "deployment.yaml", templates / "service.yaml"
+    (_, _, command), *_ = manual.blocks(HELM, ONLY_THE_LEADER)
+    deployment = reader.folder(HELM) / "shop/templates/deployment.yaml"
     deployment.write_text(re.sub("(imagePullPolicy.*\n)", rf"\1{command}", deployment.read_text()))
-    service.write_text(service.read_text() + label)
 
 
 def assert_serves(reader, tag, only_the_leader=False):
@@ -62,7 +60,7 @@ def test_a_new_chart_is_installed_upgraded_and_rolled_back(reader):
 
     before, deployment = reader.names(), reader.folder(HELM) / "shop/templates/deployment.yaml"
     deployment.write_text(deployment.read_text().replace("daemon off;", "exit at once"))
-    (upgrade,) = manual.commands(HELM, ONLY_THE_LEADER)
+    _, upgrade = manual.commands(HELM, ONLY_THE_LEADER)
     reader.run(f"if {upgrade.strip()} --timeout=40s; then exit 1; fi", HELM)
     assert reader.leader("shop") in before <= reader.names()
     assert Traffic(reader, "shop").servers() == {reader.leader("shop")}

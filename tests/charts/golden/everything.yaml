@@ -1965,8 +1965,8 @@ spec:
       !(variables.hasStandbys && variables.unready && variables.standby != 'unready') ||
       'unready-standbys' in variables.notes[?'check.tenure.dev/accept'].orValue('').findAll(r'[^,\s]+')
     messageExpression: '"tenure: the readinessProbe fails on a standby, so a rollout never finishes; add
-      the annotation tenure.dev/standby: ready; if a Service must reach only the lease''s holder, also
-      add --label-pod to tenure.dev/flags and tenure.dev/role: holder to the Service''s selector [unready-standbys]"'
+      the annotation tenure.dev/standby: ready; if a Service reaches the command, also add --label-pod
+      to tenure.dev/flags and tenure.dev/role: holder to the Service''s selector [unready-standbys]"'
   - expression: |-
       !(variables.overlaps && variables.shards && variables.unready && variables.standby != 'unready') ||
       'unready-shards' in variables.notes[?'check.tenure.dev/accept'].orValue('').findAll(r'[^,\s]+')

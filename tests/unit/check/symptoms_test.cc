@@ -93,7 +93,8 @@ TEST(Symptoms, AFailedRevisionIsNamedOnceAndOnlyWhileItHasPods) {
         findings(label, "new"),
         ElementsAre(testing::AllOf(
             Field(&Finding::message, HasSubstr("revision new")),
-            Field(&Finding::remedy, HasSubstr("-n shop delete pod web-1")))));
+            Field(&Finding::remedy,
+                  HasSubstr("delete pod -l " + std::string(label) + "=new")))));
     EXPECT_THAT(findings(label, "old"), IsEmpty());
   }
 }

@@ -175,15 +175,14 @@ TEST(Inject, FlagsAnnotateOnlyTheSelectedWorkload) {
   EXPECT_THAT(Refusal(input, options), HasSubstr("pass --lease"));
 }
 
-TEST(Inject, ItWarnsIfNothingIsInjectedOrARolloutWouldHang) {
+TEST(Inject, ItWarnsIfNothingIsInjectedAndRefusesARolloutThatWouldHang) {
   EXPECT_THAT(Inject({{"in", PodText("")}}, TestOptions())->warnings,
               ElementsAre(HasSubstr("no workload was injected")));
   Node deployment = ObjectOfKind("apps/v1", "Deployment", "spec.template");
   deployment.At("spec.template.spec.containers")
       ->items[0]
       .Set("readinessProbe", Literal("{tcpSocket: {port: 80}}"));
-  EXPECT_THAT(Inject({{"in", WriteYaml(deployment)}}, TestOptions())->warnings,
-              ElementsAre(HasSubstr("tenure.dev/standby")));
+  EXPECT_THAT(Refusal(WriteYaml(deployment)), HasSubstr("tenure.dev/standby"));
 }
 
 }  // namespace

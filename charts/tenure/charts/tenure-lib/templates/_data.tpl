@@ -98,7 +98,7 @@ permissions:
 
 {{- define "tenure.data.hazards" -}}
 application-token: {"problem": "the Role lets the service account {0}, and Kubernetes gives its token to every container", "refused": true, "remedy": "set automountServiceAccountToken: false, so that only the sidecar has a token, or true if your program needs it, as for the Kubernetes API or a login to Vault. A ServiceAccount in this input may state it instead"}
-blocked-drain: {"problem": "standbys are unready, so the PodDisruptionBudget {0} allows no eviction, and `kubectl drain` never finishes", "refused": false, "remedy": "add the annotation tenure.dev/standby: ready; if a Service must reach only the lease's holder, also add --label-pod to tenure.dev/flags and tenure.dev/role: holder to the Service's selector"}
+blocked-drain: {"problem": "standbys are unready, so the PodDisruptionBudget {0} allows no eviction, and `kubectl drain` never finishes", "refused": false, "remedy": "add the annotation tenure.dev/standby: ready; if a Service reaches the command, also add --label-pod to tenure.dev/flags and tenure.dev/role: holder to the Service's selector"}
 burstable: {"problem": "the sidecar's requests differ from its limits, so the pod's QoS class falls from Guaranteed to Burstable", "refused": false, "remedy": "set equal ones in tenure.dev/resources"}
 competing-commands: {"problem": "{1} runs another command under the lease {0}, so only one of the two works", "refused": true, "remedy": "if both must run, give it a lease of its own, or annotate only one of them with `tenure inject --workload`"}
 constant-run-id: {"problem": "the run id of {0} never changes, so --once runs the first Job and skips all later ones", "refused": true, "remedy": "remove the id to get one for each scheduled time"}
@@ -106,7 +106,7 @@ default-account: {"problem": "the Role lets all pods of the default service acco
 disabled: {"problem": "with TENURE_DISABLED, the command of {0} {1} without the lease", "refused": true, "remedy": "remove the variable"}
 empty-service: {"problem": "the Service {0} has no endpoints, because {1}", "refused": false, "remedy": "find the cause with: {2}"}
 failed-job: {"problem": "{0}", "refused": false, "remedy": "find the cause with: kubectl -n {1} describe job {2}"}
-failed-trial: {"problem": "its revision {0} has failed its trial, so the rollout is stalled", "refused": true, "remedy": "find the cause with kubectl -n {1} logs {2}, with --previous after a crash, and roll back. To try again, run kubectl -n {1} delete pod {2}, or rollout restart if that pod is gone"}
+failed-trial: {"problem": "its revision {0} has failed its trial in the pod {1}, so the rollout is stalled{3}", "refused": true, "remedy": "roll back or deploy a fix, then delete the pods of that revision that remain. To try it again, only delete them: {2}"}
 guessed-container: {"problem": "\"true\" guards the container {0}, and {1} runs without the lease", "refused": true, "remedy": "write the name of the container that must wait in tenure.dev/exec"}
 hidden-sockets: {"problem": "the volume at /var/run can hide Tenure's sockets from {0}", "refused": false, "remedy": "inject the manifest again, or render it with the current library chart"}
 host-port: {"problem": "with hostNetwork the sidecar takes a port of the node, so a rollout's new pod stays Pending unless another node is free", "refused": false, "remedy": "use the strategy Recreate, or maxSurge: 0"}
@@ -116,12 +116,13 @@ image-variable: {"problem": "{0} starts only if its image sets a variable ({1})"
 missing-gate: {"problem": "if this manifest is ever applied without injection, every pod runs its command unguarded", "refused": true, "remedy": "add schedulingGates: [{0}] to the pod's spec, or to a Helm chart the document {1}"}
 missing-replicas: {"problem": "a StatefulSet creates no pod after an unready standby, so it never gets all its replicas", "refused": false, "remedy": "create it again with podManagementPolicy: Parallel"}
 no-recovery: {"problem": "after a holder dies, {0} times out in every later pod, because no sidecar lives long enough to prove the death", "refused": true, "remedy": "raise --timeout above {1}"}
+no-spread: {"problem": "its leader and standbys may all run on one node", "refused": false, "remedy": "add topologySpreadConstraints for kubernetes.io/hostname"}
 oversized-step: {"problem": "{0}", "refused": true, "remedy": "{1}"}
 parallel-job: {"problem": "the pods of this Job only ask for the lease, so each gets it in turn and repeats the work", "refused": true, "remedy": "set parallelism and completions to 1; if each pod has work of its own, name the container in tenure.dev/exec"}
 port-conflict: {"problem": "{0} cannot listen on port {1}, which is the sidecar's", "refused": false, "remedy": "put tenure into the port's name if you mean the sidecar, or else add --probe-port=PORT to the sidecar's flags"}
 post-start-hook: {"problem": "the postStart hook of {0} runs without the lease, also on standbys, where the command has not started", "refused": false, "remedy": "move its work into the command or into --on-acquire"}
 read-only-run: {"problem": "{0} mounts {1} read-only, so Tenure's sockets cannot be mounted below /run, to which /var/run links in most images", "refused": false, "remedy": "make that mount writable, or mount only the files that it needs"}
-ready-standbys: {"problem": "port {1} of the Service {0} also reaches standbys, where the command has not started", "refused": true, "remedy": "add --label-pod to tenure.dev/flags, and tenure.dev/role: holder to the Service's selector"}
+ready-standbys: {"problem": "port {1} of the Service {0} also reaches standbys, where the command has not started", "refused": true, "remedy": "{2}"}
 refused-sidecar: {"problem": "a policy admits its pods only without the sidecar: {0}", "refused": false, "remedy": "set tenure.dev/resources: limits.cpu=200m if the policy requires a CPU limit, or tenure.dev/user: auto if it restricts user ids"}
 root-sidecar: {"problem": "the sidecar inherits runAsUser: 0 from the pod, and refuses to start as root", "refused": false, "remedy": "set tenure.dev/user to a user id such as 65532"}
 run-id-without-once: {"problem": "{0} has --run-id without --once, so another pod repeats a finished run", "refused": false, "remedy": "add --once, or --no-once if the id is only a name"}
@@ -129,15 +130,20 @@ shared-key: {"problem": "the container {1} and {0} schedule different commands o
 shared-lease: {"problem": "it waits for the lease {0}, which the command of {1} never releases", "refused": true, "remedy": "if both may run at once, give it a lease of its own"}
 shared-run-id: {"problem": "all completions of this Job would have the same run id, so --once would run one and skip the others", "refused": true, "remedy": "set completionMode: Indexed, and if you give a --run-id, put $(JOB_COMPLETION_INDEX) into it"}
 shared-shards: {"problem": "the container {1} and {0} run different programs or variables on the shards of the group {2}, so each shard runs only one of them", "refused": true, "remedy": "give each program its own workload and its own tenure.dev/group"}
+short-deadline: {"problem": "a rollout can pass its progress deadline during a trial", "refused": false, "remedy": "set progressDeadlineSeconds: {0}"}
+short-min-ready: {"problem": "a new leader is ready before its trial ends, so a bad release can replace the last good pod", "refused": false, "remedy": "set minReadySeconds: {0}"}
+single-node-claim: {"problem": "only one node can mount the claim {0}, so a replica on another node cannot start", "refused": false, "remedy": "keep the data in a database or on a ReadWriteMany claim, or run one replica"}
 slow-recovery: {"problem": "after a holder dies, {0} times out in about {2} pods before one runs", "refused": false, "remedy": "raise --timeout above {1}"}
 stalled-rollout: {"problem": "its rollout is stalled, because its new pods did not become ready in time", "refused": true, "remedy": "find the cause with: {0}"}
 stuck-pod: {"problem": "it is stuck, because {0}", "refused": false, "remedy": "{1}"}
 two-day-fields: {"problem": "{0}", "refused": false, "remedy": "{1}"}
 undefined-variable: {"problem": "the run id of {0} refers to {1}, which is not defined before it in env, so the container exits with 64", "refused": true, "remedy": "define the variable, or remove the id to get the Job's"}
+unguarded-copies: {"problem": "{0} without Tenure, although {1}", "refused": true, "remedy": "delete it, and then apply the injected manifest, or one without Tenure that has one replica: {2}"}
 unguarded-job: {"problem": "its command has to ask the sidecar whether the pod holds the lease", "refused": false, "remedy": "if the command does not ask, name its container in tenure.dev/exec"}
 unknown-hazard: {"problem": "there is no hazard {0} to accept", "refused": false, "remedy": "use the name that its message shows"}
+unready-leader: {"problem": "it holds the lease {0}, but its command has not become ready in time. If it only starts slowly, give it a startupProbe", "refused": true, "remedy": "find the cause with: {1}"}
 unready-shards: {"problem": "the readinessProbe fails without a shard, so a rollout that changes the count never finishes", "refused": false, "remedy": "unless a Service relies on the probe, add the annotation tenure.dev/standby: ready"}
-unready-standbys: {"problem": "the readinessProbe fails on a standby, so a rollout never finishes", "refused": false, "remedy": "add the annotation tenure.dev/standby: ready; if a Service must reach only the lease's holder, also add --label-pod to tenure.dev/flags and tenure.dev/role: holder to the Service's selector"}
+unready-standbys: {"problem": "the readinessProbe fails on a standby, so a rollout never finishes", "refused": true, "remedy": "add the annotation tenure.dev/standby: ready; if a Service reaches the command, also add --label-pod to tenure.dev/flags and tenure.dev/role: holder to the Service's selector"}
 unset-label: {"problem": "the Service {0} selects the label tenure.dev/role, which no sidecar sets, so it has no endpoints", "refused": true, "remedy": "add --label-pod to tenure.dev/flags"}
 unwrapped-probe: {"problem": "an unwrapped livenessProbe or startupProbe restarts a command that waits for the lease, again and again", "refused": false, "remedy": "set tenure.dev/probes: wrap, with a current image"}
 waiting-init-container: {"problem": "the init container waits for the lease that another pod's command holds, so a rollout never finishes", "refused": false, "remedy": "if both may run at once, give it a lease of its own with tenure.dev/exec-flags.CONTAINER: --direct --lease=OTHER"}

@@ -1,0 +1,92 @@
+#include "sidecar/inject/leader.h"
+
+#include <algorithm>
+#include <cstdint>
+#include <set>
+#include <utility>
+
+#include "sidecar/base/trial_variable.h"
+#include "sidecar/workload/process.h"
+#include "sidecar/workload/trial_needs.h"
+#include "sidecar/yaml/parse.h"
+
+namespace tenure::inject {
+namespace {
+
+void SetUnreadyOnStandby(bool unready, Node* container) {
+  std::vector<Node>& env = container->Find("env")->items;
+  if (!unready) {
+    std::erase_if(env, [](const Node& one) {
+      return one.TextAt("name") == kUnreadyStandbyVariable;
+    });
+  } else if (Named(env, kUnreadyStandbyVariable) == nullptr) {
+    env.push_back(Node::Map({{"name", Node::String(kUnreadyStandbyVariable)},
+                             {"value", Node::String("true")}}));
+  }
+}
+
+// The Service of one replica keeps its selector. During a trial it has two
+// pods, so their readiness must tell it which one runs the command.
+void SetReadiness(const Object& object, const workload::Subject& subject,
+                  const Services& services) {
+  std::set<const Node*> leaders;
+  for (const workload::Guarded& one : workload::LeadersOnTrial(subject)) {
+    leaders.insert(one.container);
+  }
+  const bool single = subject.Replicas() <= 1;
+  // A Service that an earlier pass saw may be missing from this input.
+  if (leaders.empty() || (single && !services.ReachAnyPod(object, subject))) {
+    return;
+  }
+  for (const char* list :
+       {"spec.template.spec.initContainers", "spec.template.spec.containers"}) {
+    Node* containers = object.node->At(list);
+    if (containers == nullptr) continue;
+    for (Node& one : containers->items) {
+      if (leaders.contains(&one)) SetUnreadyOnStandby(single, &one);
+    }
+  }
+}
+
+void AddSpread(const Object& object) {
+  if (!Has(*object.node, "spec.selector")) return;
+  Node spread = yaml::Literal(
+      "{maxSkew: 1, topologyKey: kubernetes.io/hostname, "
+      "whenUnsatisfiable: ScheduleAnyway}");
+  spread.Set("labelSelector", *object.node->At("spec.selector"));
+  // Otherwise the pods that a rollout is about to delete would count too.
+  if (object.workload.kind == "Deployment") {
+    spread.Set("matchLabelKeys", Node::Strings({"pod-template-hash"}));
+  }
+  object.node->At("spec.template.spec")
+      ->Set("topologySpreadConstraints", Node::List({std::move(spread)}));
+}
+
+}  // namespace
+
+std::vector<std::string> PrepareForTrials(const Object& object,
+                                          workload::Subject subject,
+                                          const Services& services) {
+  // A custom resource may have the name of one of these kinds.
+  if (object.workload.Group() != "apps") return {};
+  std::vector<workload::Process> processes =
+      workload::ReadProcesses(subject.pod);
+  subject.processes = processes;
+  SetReadiness(object, subject, services);
+  processes = workload::ReadProcesses(subject.pod);
+  subject.processes = processes;
+  const workload::TrialNeeds needs = workload::UnmetTrialNeeds(subject);
+  if (needs.spread) AddSpread(object);
+  std::vector<std::string> notes;
+  const auto raise = [&](const std::string& field, std::int64_t seconds) {
+    if (seconds == 0) return;
+    object.node->Find("spec")->Set(field, Node::Number(seconds));
+    notes.push_back("set spec." + field + " to " + std::to_string(seconds) +
+                    ", to outlast a trial");
+  };
+  raise("minReadySeconds", needs.min_ready_seconds);
+  raise("progressDeadlineSeconds", needs.progress_deadline_seconds);
+  return notes;
+}
+
+}  // namespace tenure::inject

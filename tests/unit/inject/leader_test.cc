@@ -1,0 +1,294 @@
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <string>
+#include <tuple>
+#include <utility>
+
+#include "sidecar/base/trial_variable.h"
+#include "sidecar/workload/pod_fields.h"
+#include "tests/unit/inject/manifests.h"
+#include "tests/unit/inject/workloads.h"
+
+namespace tenure::inject {
+namespace {
+
+using ::testing::AllOf;
+using ::testing::Contains;
+using ::testing::ElementsAre;
+using ::testing::HasSubstr;
+using ::testing::IsEmpty;
+using ::testing::Not;
+
+constexpr char kReadiness[] = "readinessProbe: {tcpSocket: {port: 80}}";
+constexpr char kLabel[] = "tenure.dev/flags: --label-pod";
+constexpr char kReady[] = "tenure.dev/standby: ready";
+constexpr char kShards[] =
+    "tenure.dev/group: g, tenure.dev/exec-flags: --shards=4";
+
+// Two replicas. The texts are the insides of flow collections.
+std::string Leader(const std::string& annotations, const std::string& app = "",
+                   Edits edits = {}, const std::string& others = "") {
+  edits.insert(
+      edits.begin(),
+      {{"spec.replicas", "2"},
+       {kNotes, std::string("{") + kExec + ", " + annotations + "}"},
+       {"spec.template.spec.containers",
+        "[{name: app, command: [/app], " + app + "}, " + others + "]"}});
+  return Deployment(edits);
+}
+
+std::string ServiceTo(const std::string& ports) {
+  return Service({{"spec.ports", "[" + ports + "]"}});
+}
+
+std::string Stated(const std::string& text, const char* path,
+                   const char* kind = "Deployment") {
+  return Field(Injection(text), kind, path).text;
+}
+
+bool SelectsHolder(const Injected& result) {
+  return Field(result, "Service", "spec.selector").Find("tenure.dev/role") !=
+         nullptr;
+}
+
+TEST(Leader, TheShortestManifestGetsAllThatATrialNeeds) {
+  for (const char* kind : {"Deployment", "StatefulSet", "DaemonSet"}) {
+    const Injected result =
+        Injection(Service() + Leader(kLabel, kReadiness, {{"kind", kind}}));
+    EXPECT_EQ(Field(result, kind, "spec.minReadySeconds"), Node::Number(20));
+    EXPECT_EQ(Field(result, kind, kSpread).IsNull(),
+              kind == std::string("DaemonSet"));
+    EXPECT_TRUE(SelectsHolder(result));
+    EXPECT_THAT(result.warnings, IsEmpty());
+    const Injected again = Injection(result.text);
+    EXPECT_EQ(again.text, result.text);
+    EXPECT_THAT(again.notes, IsEmpty());
+  }
+}
+
+TEST(Leader, OnlyALeaderThatIsReadyBeforeItsProofGetsMinReadySeconds) {
+  const std::string flags = "tenure.dev/flags: --label-pod ";
+  for (const auto& [text, seconds] : {
+           std::pair{Leader(""), ""},
+           {Leader("", "livenessProbe: {tcpSocket: {port: 80}}"), ""},
+           {Leader("", "startupProbe: {tcpSocket: {port: 80}}"), "20"},
+           {Leader(kReady, kReadiness), "20"},
+           {Leader(kLabel, "", {{"spec.minReadySeconds", "5"}}), "20"},
+           {Leader(kLabel, "", {{"spec.minReadySeconds", "45"}}), "45"},
+           {Leader(flags + "--ride-out=5m"), "20"},
+           {Leader(flags + "--lease-duration=8s"), "13"},
+           {Leader(flags + "--slots=2"), ""},
+           {Leader("tenure.dev/standby: unready", kReadiness), ""},
+           {Leader(std::string(kShards) + ", " + kReady, kReadiness), ""},
+       }) {
+    EXPECT_EQ(Stated(text, "spec.minReadySeconds"), seconds) << text;
+  }
+}
+
+TEST(Leader, TheProgressDeadlineOutlastsTheTrial) {
+  constexpr char kDeadline[] = "spec.progressDeadlineSeconds";
+  for (const auto& [text, seconds] : {
+           std::pair{Leader(kLabel, kReadiness), ""},
+           {Leader(kLabel, "", {{kDeadline, "10"}}), "25"},
+           {Leader(kLabel, kReadiness, {{kDeadline, "60"}}), "145"},
+           {Leader(kLabel, kReadiness, {{kDeadline, "900"}}), "900"},
+           {Leader("", "startupProbe: {grpc: {port: 1}, failureThreshold: 90}"),
+            "925"},
+           {Leader("tenure.dev/flags: --trial-timeout=1h", kReadiness), "3625"},
+       }) {
+    EXPECT_EQ(Stated(text, kDeadline), seconds) << text;
+  }
+}
+
+TEST(Leader, ItsOwnPlacementStays) {
+  const auto spread = [](const Edits& edits) {
+    return Field(Injection(Leader("", "", edits)), "Deployment", kSpread);
+  };
+  EXPECT_EQ(spread({}).items.size(), 1U);
+  EXPECT_EQ(spread({{kSpread, "[{topologyKey: zone}]"}}),
+            Literal("[{topologyKey: zone}]"));
+  EXPECT_EQ(
+      spread({{"spec.template.spec.affinity.podAntiAffinity",
+               "{requiredDuringSchedulingIgnoredDuringExecution: [{}]}"}}),
+      Node());
+}
+
+TEST(Leader, UnreadyStandbysAreRefusedExactlyIfNoRolloutFinishes) {
+  const std::pair<std::string, std::string> one = {"spec.replicas", "1"};
+  const std::pair<std::string, std::string> set = {"kind", "StatefulSet"};
+  constexpr char kRolling[] = "spec.strategy.rollingUpdate";
+  for (const auto& [edits, refused] : {
+           std::pair{Edits{}, true},
+           {{one}, true},
+           {{{"spec.replicas", "0"}}, false},
+           {{{"spec.strategy.type", "Recreate"}}, true},
+           {{one, {"spec.strategy.type", "Recreate"}}, false},
+           {{{kRolling, "{maxUnavailable: 100%}"}}, true},
+           {{one, {kRolling, "{maxUnavailable: 1}"}}, false},
+           {{one, {kRolling, "{maxSurge: 0}"}}, false},
+           {{set}, true},
+           {{set, one}, false},
+           {{set, {"spec.updateStrategy.type", "OnDelete"}}, false},
+           {{{"kind", "DaemonSet"}}, true},
+       }) {
+    const std::string text = Leader("", kReadiness, edits);
+    if (refused) {
+      EXPECT_THAT(Refusal(text), HasSubstr("[unready-standbys]")) << text;
+    } else {
+      EXPECT_THAT(Injection(text).warnings, IsEmpty()) << text;
+    }
+  }
+  EXPECT_THAT(Refusal(Leader("", "readinessProbe: {exec: {command: [/up]}}")),
+              HasSubstr("[unready-standbys]"));
+  EXPECT_THAT(WarningsOf(Leader("tenure.dev/flags: --slots=3", kReadiness)),
+              IsEmpty());
+}
+
+TEST(Leader, TheRefusalNamesTheLineToAdd) {
+  const std::string text = Leader("", kReadiness);
+  EXPECT_THAT(Refusal(text),
+              HasSubstr("; add the annotation " + std::string(kReady)));
+  EXPECT_THAT(Refusal(text + Service()),
+              HasSubstr("finishes; add --label-pod to tenure.dev/flags ["));
+  EXPECT_THAT(Refusal(text + ServiceTo("{port: 7422}")), HasSubstr(kReady));
+  EXPECT_THAT(Refusal(Leader("tenure.dev/flags: --slots=2", kReadiness)),
+              HasSubstr("a bad release can replace every pod"));
+}
+
+TEST(Leader, AServiceSelectsTheHolderIfAllItsPortsAreTheLeaders) {
+  constexpr char kWeb[] = "ports: [{name: web, containerPort: 80}]";
+  constexpr char kProxy[] = "{name: b, ports: [{name: b, containerPort: 81}]}";
+  for (const auto& [app, others, ports, selects] : {
+           std::tuple{"", "", "{name: metrics, port: 9}", true},
+           {kWeb, "", "{port: 1, targetPort: web}, {port: 90}", true},
+           {kWeb, kProxy, "{port: 80}", true},
+           {kReadiness, "{name: b}", "{port: 80}", true},
+           {"", kProxy, "{port: 80}", true},
+           {kWeb, kProxy, "{port: 81}", false},
+           {"", kProxy, "{port: 80, targetPort: b}", false},
+           {"", "{name: b, livenessProbe: {grpc: {port: 80}}}", "{port: 80}",
+            false},
+           {kWeb, "", "{port: 7422}", false},
+           {kWeb, "", "{port: 80, targetPort: tenure-probe}", false},
+       }) {
+    const std::string text = Leader(kLabel, app, {}, others) + ServiceTo(ports);
+    const Injected result = Injection(text);
+    EXPECT_EQ(SelectsHolder(result), selects) << text;
+    EXPECT_THAT(result.warnings, IsEmpty()) << text;
+  }
+  EXPECT_THAT(Refusal(Leader(kLabel, kWeb, {}, kProxy) +
+                      ServiceTo("{port: 80}, {port: 81}")),
+              HasSubstr("; move the other ports to a second Service ["));
+  EXPECT_THAT(Refusal(Leader(kLabel, "", {}, "{name: b}") + Service()),
+              HasSubstr("; declare port 80 in the container"));
+}
+
+TEST(Leader, HeadlessSharedAndForeignServicesStay) {
+  const std::string other =
+      Deployment({{"metadata.name", "other"}, {kNotes, "{}"}});
+  const std::string leader = Leader(kLabel, "", {{"metadata.namespace", "a"}});
+  Options options = TestOptions();
+  options.name_space = "a";
+  for (const std::string& more :
+       {Service({{"spec.clusterIP", "None"}}), Service() + other,
+        Service({{"spec.selector", "{app: x}"}}),
+        Service({{"metadata.namespace", "b"}})}) {
+    EXPECT_THAT(Injection(leader + more, options).text, HasSubstr(more));
+  }
+  options.skipped = {"deployment/other"};
+  const Injected shared = Injection(other + Service() + leader, options);
+  EXPECT_FALSE(SelectsHolder(shared));
+  EXPECT_THAT(shared.notes, Contains(HasSubstr("selects Deployment/other")));
+  const std::string test = Edited(
+      PodText(""),
+      {{"metadata.labels", "{app: w}"}, {"spec.restartPolicy", "Never"}});
+  EXPECT_TRUE(SelectsHolder(Injection(leader + test + Service())));
+}
+
+TEST(Leader, WithoutTheLabelOnlyRequestsToStandbysAreRefused) {
+  constexpr char kProbed[] =
+      "{name: b, readinessProbe: {tcpSocket: {port: 81}}}";
+  const std::string text = Leader(kReady, kReadiness, {}, kProbed);
+  EXPECT_THAT(
+      Refusal(text + Service()),
+      HasSubstr("add --label-pod to tenure.dev/flags [ready-standbys]"));
+  EXPECT_THAT(
+      WarningsOf(text + ServiceTo("{name: metrics, port: 80}, {port: 81}")),
+      ElementsAre(HasSubstr("[ready-standbys]")));
+}
+
+TEST(Leader, TheServicesOfShardsAndSchedulesStay) {
+  for (const char* work :
+       {kShards,
+        "tenure.dev/group: g, tenure.dev/exec-flags: --lock=k, "
+        "tenure.dev/schedule: '@daily'"}) {
+    const Injected result =
+        Injection(Leader(std::string(work) + ", " + kLabel) + Service());
+    EXPECT_FALSE(SelectsHolder(result));
+    EXPECT_THAT(result.warnings, IsEmpty());
+  }
+}
+
+TEST(Leader, OneReplicaKeepsItsSelectorAndIsReadyWhileItsCommandRuns) {
+  for (const char* annotations : {"", kLabel}) {
+    const std::string text = Leader(annotations, "", {{"spec.replicas", "1"}});
+    const Injected result = Injection(text + Service());
+    EXPECT_THAT(result.text,
+                AllOf(HasSubstr(Service()), HasSubstr(kUnreadyStandbyVariable),
+                      HasSubstr("minReadySeconds: 20")));
+    EXPECT_THAT(result.warnings, IsEmpty());
+    EXPECT_EQ(Injection(result.text).text, result.text);
+    EXPECT_THAT(Output(text + ServiceTo("{name: metrics, port: 9}")),
+                Not(HasSubstr(kUnreadyStandbyVariable)));
+  }
+  Options two = TestOptions();
+  two.replicas = 2;
+  const Injected raised =
+      Injection(Output(WithFlags("--label-pod") + Service()), two);
+  EXPECT_THAT(raised.text, Not(HasSubstr(kUnreadyStandbyVariable)));
+  EXPECT_TRUE(SelectsHolder(raised));
+}
+
+TEST(Leader, StandbysOnASingleNodeClaimAreNamed) {
+  const auto warnings = [](const char* replicas, const char* modes) {
+    return WarningsOf(
+        Leader("", "",
+               {{"spec.replicas", replicas},
+                {kVolumes,
+                 "[{name: v, persistentVolumeClaim: {claimName: c}}]"}}) +
+        Edited("{apiVersion: v1, kind: PersistentVolumeClaim}",
+               {{"metadata.name", "c"}, {"spec.accessModes", modes}}));
+  };
+  EXPECT_THAT(warnings("2", "[ReadWriteOnce]"),
+              ElementsAre(HasSubstr("[single-node-claim]")));
+  EXPECT_THAT(warnings("1", "[ReadWriteOnce]"), IsEmpty());
+  EXPECT_THAT(warnings("2", "[ReadWriteMany]"), IsEmpty());
+}
+
+TEST(Annotate, FlagsJoinThoseOfTheManifest) {
+  for (const auto& [name, own, more, all] : {
+           std::tuple{"flags", "--ride-out=1m", "--label-pod",
+                      "--ride-out=1m --label-pod"},
+           {"flags", "--ride-out 1m --label-pod", "--ride-out=2m",
+            "--label-pod --ride-out=2m"},
+           {"flags", "--label-pod", "--no-label-pod", "--no-label-pod"},
+           {"exec-flags", "-t 1h --stop-signal=INT", "--timeout=2h",
+            "--stop-signal=INT --timeout=2h"},
+           {"exec-flags.app", "-t1h", "--stop-signal=INT",
+            "-t1h --stop-signal=INT"},
+       }) {
+    const std::string key = std::string("tenure.dev/") + name;
+    Options options = TestOptions();
+    options.annotations[name] = more;
+    const Injected result =
+        Injection(Leader(std::string(key).append(": ").append(own)), options);
+    EXPECT_EQ(workload::AnnotationOf(
+                  Field(result, "Deployment", "spec.template"), key),
+              all);
+    EXPECT_EQ(Output(result.text, options), result.text);
+  }
+}
+
+}  // namespace
+}  // namespace tenure::inject
