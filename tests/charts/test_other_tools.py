@@ -54,7 +54,8 @@ def test_the_applications_own_exec_behind_a_launcher_is_still_wrapped(cluster, t
     own = ["tini", "--", "/tenure/tenure", "exec", "--lock=a", "--", "/app"]
     pod = workload("Pod", template_of({"exec": "app", "group": "orders"}, container(command=own)))
     for made in (cluster.create(pod), inject([pod], tmp_path)[0][-1]):
-        assert made["spec"]["containers"][0]["command"] == ["/tenure/tenure", "exec", "--", *own]
+        wrapper = ["/tenure/tenure", "exec", "--probe-state=/run/tenure-probe/app", "--"]
+        assert made["spec"]["containers"][0]["command"] == [*wrapper, *own]
 
 
 def test_check_passes_a_pod_whose_probes_a_mesh_and_a_launcher_rewrote(admin, tmp_path):  # noqa: F811

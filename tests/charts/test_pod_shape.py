@@ -11,6 +11,7 @@ from tests.harness.project import VERSION
 
 pytestmark = pytest.mark.injection
 EXEC = ["/tenure/tenure", "exec"]
+STATE = "--probe-state=/run/tenure-probe/app"
 PROXY = container("proxy", restartPolicy="Always")
 TCP = {"tcpSocket": {"port": 8080}}
 DEFAULTS = ["delay=0", "period=10", "timeout=1", "failures=3"]
@@ -105,7 +106,7 @@ def test_an_annotation_supplies_the_command(injected, key):
     spec = injected(
         {"exec": "app", key: "tini --\n\trenovate"}, container(command=None, args=["x"])
     )
-    assert spec["containers"][0]["command"] == [*EXEC, "--", "tini", "--", "renovate"]
+    assert spec["containers"][0]["command"] == [*EXEC, STATE, "--", "tini", "--", "renovate"]
     assert spec["containers"][0]["args"] == ["x"]
 
 
@@ -163,7 +164,7 @@ def test_each_kind_of_liveness_probe_is_wrapped(injected, handler, words):
         "exec": probe("liveness", *arguments("liveness", *DEFAULTS, *words)),
         "timeoutSeconds": 2, "periodSeconds": 10, "successThreshold": 1, "failureThreshold": 3,
     }  # fmt: skip
-    assert app["command"] == [*EXEC, "--probe-state=/run/tenure-probe/app", "--", "/app"]
+    assert app["command"] == [*EXEC, STATE, "--", "/app"]
     assert "tcpSocket" in app["readinessProbe"] and "tcpSocket" in other["livenessProbe"]
 
 
@@ -183,7 +184,7 @@ def test_the_other_probes_take_over_the_startup_probe(injected):
         "successThreshold": 1, "failureThreshold": 1, "terminationGracePeriodSeconds": 7,
     }  # fmt: skip
     assert app["readinessProbe"] == {
-        "exec": probe("readiness", *first, *then), "timeoutSeconds": 6, "periodSeconds": 3,
+        "exec": probe("readiness", *first, *then), "timeoutSeconds": 6, "periodSeconds": 2,
         "successThreshold": 2, "failureThreshold": 1,
     }  # fmt: skip
 
@@ -209,7 +210,7 @@ def test_kept_probes_need_nothing_that_an_older_image_lacks(injected):
     ],
 )
 def test_probes_are_wrapped_if_the_image_supports_it(library, image, values, notes, wrapped):
-    template = template_of({"exec": "app", **notes}, container(livenessProbe=TCP))
+    template = template_of({"exec": "app", **notes}, container(livenessProbe=TCP, readinessProbe=TCP))
     spec = library(template, image={"repository": "tenure", **image}, **values)
     assert ("exec" in spec["containers"][0]["livenessProbe"]) == wrapped
 

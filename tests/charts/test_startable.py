@@ -105,7 +105,8 @@ def test_the_user_may_be_a_number_from_the_values(library: Any) -> None:  # noqa
 @pytest.mark.parametrize("flags", ["$(MODE) --once", "--timeout=1m -- tini -s"])
 def test_flags_that_cannot_be_read_are_passed_on(library: Any, flags: str) -> None:  # noqa: F811
     (app,) = library(executing(flags))["containers"]
-    assert app["command"][2:] == [*flags.split(), "--", "/app"]
+    words = [word for word in app["command"][2:] if not word.startswith("--probe-state=")]
+    assert words == [*flags.split(), "--", "/app"]
 
 
 @pytest.mark.validation
