@@ -11,6 +11,7 @@ from tests.harness import binaries
 from tests.harness.manifests import MARKER, container, workload
 from tests.harness.process import run
 from tests.harness.project import IMAGE
+from trial_cases import TRIAL_CASES
 
 FLAGS = [f"--image={IMAGE}", "--image-pull-secret=registry-login"]
 ACCEPTS_GUESS = {"check.tenure.dev/accept": "guessed-container"}
@@ -52,9 +53,9 @@ def stored(cluster, metadata, spec):
 
 
 @pytest.mark.injection
-@pytest.mark.parametrize("case", CASES)
+@pytest.mark.parametrize("case", CASES | TRIAL_CASES)
 def test_all_three_give_the_same_pod(cluster, library, tmp_path_factory, case):  # noqa: F811
-    template = CASES[case]
+    template = (CASES | TRIAL_CASES)[case]
     labels = {"labels": template["metadata"]["labels"]}  # the policy ignores such a pod
     expected = stored(cluster, template["metadata"], template["spec"])
     assert "tenure" in [one["name"] for one in expected["initContainers"]]

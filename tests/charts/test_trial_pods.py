@@ -1,0 +1,96 @@
+"""Which pods get trials and ready standbys from `tenure inject`, and with which variables.
+test_equivalence.py shows that the charts give the same pods."""
+
+import json
+
+import pytest
+from test_equivalence import FLAGS, inject
+from test_pod_shape import TCP, library  # noqa: F401
+from tests.harness.manifests import MARKER, workload
+from tests.harness.process import run
+from trial_cases import HOOKED, HOOKS, ROLLOUTS, STARTING, STARTS, TRIED, UNCHANGED, server, worker
+
+HOOK = "TENURE_TRIAL_PRE_STOP"
+
+
+@pytest.fixture
+def injected(tmp_path):
+    def make(template):
+        done = inject(template, tmp_path)
+        assert done.returncode == 0, done.stderr
+        return json.loads(done.stdout)
+
+    return make
+
+
+def variables(container):
+    return {one["name"]: one.get("value") for one in container.get("env", [])}
+
+
+def rollout(spec):
+    every = spec["initContainers"] + spec["containers"]
+    tried = [one["name"] for one in every if "TENURE_TRIAL_GRACE_SECONDS" in variables(one)]
+    ready = [one["name"] for one in every if "--for=readiness" in str(one.get("readinessProbe"))]
+    (sidecar,) = (variables(one) for one in every if one["name"] == "tenure")
+    assert ("POD_TEMPLATE_HASH" in sidecar) == ("CONTROLLER_REVISION_HASH" in sidecar) == any(tried)
+    return " ".join(tried), " ".join(ready)
+
+
+@pytest.mark.parametrize("case", ROLLOUTS)
+def test_trials_are_on_where_they_are_possible_and_standbys_are_ready(injected, case):
+    template, expected = ROLLOUTS[case]
+    assert rollout(injected(template)["spec"]) == expected
+
+
+def test_a_command_may_take_as_long_as_its_startup_probe_allows(injected):
+    for template, (_, seconds) in zip(STARTING, STARTS, strict=True):
+        (app,) = injected(template)["spec"]["containers"]
+        assert variables(app)["TENURE_TRIAL_START_SECONDS"] == seconds
+
+
+def test_a_pre_stop_hook_is_described_and_stays(injected):
+    for template, (hook, text) in zip(HOOKED, HOOKS, strict=True):
+        (app,) = injected(template)["spec"]["containers"]
+        assert (variables(app).get(HOOK), app["lifecycle"]) == (text, {"preStop": hook})
+
+
+def test_a_second_injection_follows_a_changed_hook(injected):
+    pod = injected(HOOKED[0])
+    for lifecycle, text in ({"preStop": {"sleep": {"seconds": 0}}}, "sleep=0"), ({}, None):
+        pod["spec"]["containers"][0]["lifecycle"] = lifecycle
+        pod = injected(pod)
+        assert variables(pod["spec"]["containers"][0]).get(HOOK) == text
+
+
+@pytest.mark.injection
+def test_a_command_that_is_wrapped_without_trials_gets_none(cluster, injected, tmp_path):
+    pod = injected(worker("--trial-timeout=0", livenessProbe=TCP))
+    del pod["metadata"]["annotations"]["tenure.dev/flags"]
+    done = inject(pod, tmp_path)
+    assert "probes are not wrapped" not in done.stderr
+    assert json.loads(done.stdout)["spec"]["containers"] == pod["spec"]["containers"]
+    by_hand = worker(command=["/tenure/tenure", "exec", "--", "/app"])
+    for one in json.loads(done.stdout), injected(by_hand), cluster.create(workload("Pod", by_hand)):
+        assert rollout(one["spec"]) == UNCHANGED
+
+
+@pytest.mark.injection
+def test_an_argo_rollout_gets_no_trial(cluster, tmp_path):
+    template = worker()
+    argo = workload("Deployment", template)
+    argo |= {"apiVersion": "argoproj.io/v1alpha1", "kind": "Rollout"}
+    (tmp_path / "rollout.json").write_text(json.dumps(argo) + json.dumps(MARKER))
+    done = run("inject", *FLAGS, "--pod-template=Rollout=spec.template", "--rbac=none", tmp_path / "rollout.json")
+    assert rollout(json.loads(done.stdout)["spec"]["template"]["spec"]) == UNCHANGED
+    template["metadata"]["labels"]["rollouts-pod-template-hash"] = "6c7"
+    assert rollout(cluster.create(workload("Pod", template))["spec"]) == UNCHANGED
+
+
+def test_the_label_of_a_chart_implies_nothing(library):  # noqa: F811
+    for values in {"labelPod": True}, {"extraArgs": ["--label-pod"]}:
+        assert rollout(library(server(), **values)) == UNCHANGED
+        assert rollout(library(worker(), **values)) == TRIED
+
+
+def test_a_direct_command_of_the_library_gets_no_trial(library):  # noqa: F811
+    assert "TENURE_TRIAL" not in json.dumps(library(worker("", {"direct": True})))
