@@ -186,8 +186,8 @@ config::VerbHelp GenerationHelp() {
 }
 
 int RunProbe(const config::VerbCall& call) {
-  // The injected hook is `probe post-start --probe-port=N --help`, so that an
-  // image before 0.4 prints its help and exits with 0 instead of failing.
+  // Pods that 0.5.0 injected have `probe post-start --probe-port=N --help` as
+  // their hook, which must still wait when only their image changes.
   config::VerbCall own = call;
   if (own.arguments.size() > 2 && own.arguments.front() == "post-start") {
     std::erase(own.arguments, "--help");

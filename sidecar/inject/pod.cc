@@ -273,7 +273,6 @@ Result<void> AddSidecar(const PodInjection& injection, Node* pod,
   if (workload::RunsToCompletion(*pod) && request.controllers.empty()) {
     AddVariable("TENURE_AWAIT_DECISION", &ours.front());
     AddVariable("JOB_NAME", &ours.front());
-    workload::AddDecisionProbe(request, image, &ours.front());
   }
   if (old != nullptr && *old != ours.front()) {
     warnings->emplace_back(

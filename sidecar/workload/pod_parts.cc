@@ -1,9 +1,5 @@
 #include "sidecar/workload/pod_parts.h"
 
-#include <algorithm>
-#include <array>
-#include <charconv>
-
 #include "sidecar/base/check.h"
 #include "sidecar/workload/pod_fields.h"
 #include "sidecar/yaml/parse.h"
@@ -42,25 +38,6 @@ Node Container(std::string_view name, const PodRequest& request,
   return container;
 }
 
-bool PredatesStartHook(const SidecarImage& image) {
-  return std::ranges::any_of(
-      std::array{":0.1.", ":0.2.", ":0.3.", ":v0.1.", ":v0.2.", ":v0.3."},
-      [&](const char* tag) { return (image.reference + ".").contains(tag); });
-}
-
-// Whether the tag starts with a version from 0.4 on. A digest overrides the
-// tag.
-bool AwaitsDecision(const SidecarImage& image) {
-  std::string_view tag = image.reference;
-  if (tag.contains('@') || !tag.contains(':')) return false;
-  tag.remove_prefix(tag.rfind(':') + 1);
-  if (tag.starts_with('v')) tag.remove_prefix(1);
-  if (tag.contains('/') || !tag.starts_with("0.")) return false;
-  int minor = 0;
-  std::from_chars(tag.data() + 2, tag.data() + tag.size(), minor);
-  return minor >= 4;
-}
-
 }  // namespace
 
 Node SidecarContainer(const PodRequest& request, const SidecarImage& image,
@@ -68,12 +45,8 @@ Node SidecarContainer(const PodRequest& request, const SidecarImage& image,
   Node sidecar = Container("tenure", request, image);
   const Node port = Node::Number(request.probe_port);
   sidecar.Ensure("ports").items.front().Set("containerPort", port);
-  for (const char* probe :
-       {"startupProbe", "livenessProbe", "readinessProbe"}) {
+  for (const char* probe : {"livenessProbe", "readinessProbe"}) {
     sidecar.Ensure(probe).Ensure("httpGet").Set("port", port);
-  }
-  if (!PredatesStartHook(image) || !request.controllers.empty()) {
-    sidecar.Erase("startupProbe");
   }
   for (Node& word : sidecar.At("lifecycle.postStart.exec.command")->items) {
     if (!word.text.starts_with("--probe-port=")) continue;
@@ -124,15 +97,6 @@ Node Variable(const std::string& name, const std::string& value) {
 }
 
 const Node& RunningProbe() { return *Parts().Find("runningProbe"); }
-
-void AddDecisionProbe(const PodRequest& request, const SidecarImage& image,
-                      Node* sidecar) {
-  if (AwaitsDecision(image)) return;
-  Node& probe = sidecar->Set("startupProbe", *Parts().Find("decisionProbe"));
-  probe.At("exec.command")
-      ->items.push_back(
-          Node::String("--probe-port=" + std::to_string(request.probe_port)));
-}
 
 const Node& InjectedAnnotations() { return *Parts().Find("annotations"); }
 

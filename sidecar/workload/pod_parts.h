@@ -36,11 +36,6 @@ Node Variable(const std::string& name, const std::string& value);
 // A startup probe that passes in any guarded container that is still running.
 const Node& RunningProbe();
 
-// Delays the containers of a Job that asks once, in case the sidecar's image is
-// too old to await the decision.
-void AddDecisionProbe(const PodRequest& request, const SidecarImage& image,
-                      Node* sidecar);
-
 // Maps the name of a pod annotation to the items that its list needs.
 const Node& InjectedAnnotations();
 

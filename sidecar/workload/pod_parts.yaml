@@ -14,13 +14,9 @@ containers:
   - {name: HOST_IP, valueFrom: {fieldRef: {fieldPath: status.hostIP}}}
   ports:
   - {name: tenure-probe, containerPort: 7422}
-  # The next container starts when this hook has returned. An image before 0.4 does not know
-  # it, and exits with 0 because of --help.
+  # The next container starts when this hook has returned.
   lifecycle:
-    postStart: {exec: {command: [/tenure, probe, post-start, --probe-port=7422, --help]}}
-  # Only if the image's tag is a version 0.1 to 0.3, and the pod has no tenure-install. Such a
-  # sidecar takes a free lease after a second, and the probe's delay covers that.
-  startupProbe: {httpGet: {path: /livez, port: 7422}, periodSeconds: 1, failureThreshold: 60}
+    postStart: {exec: {command: [/tenure, probe, post-start, --probe-port=7422]}}
   livenessProbe: {httpGet: {path: /livez, port: 7422}, periodSeconds: 10, timeoutSeconds: 5}
   readinessProbe:
     {httpGet: {path: /readyz, port: 7422}, periodSeconds: 2, timeoutSeconds: 1, failureThreshold: 2}
@@ -83,10 +79,6 @@ variables:
 # that has already exited as ready, and the rollout goes on.
 runningProbe:
   {exec: {command: [/tenure/tenure, version]}, periodSeconds: 1, timeoutSeconds: 5, failureThreshold: 60}
-# For a sidecar with TENURE_AWAIT_DECISION, unless its image is known to be 0.4 or later. An earlier
-# one takes a free lease after a second. The hook's --probe-port is appended to the command.
-decisionProbe:
-  {exec: {command: [/tenure, probe, live]}, initialDelaySeconds: 1, periodSeconds: 1, timeoutSeconds: 5, failureThreshold: 60}
 # Pod annotations with a list, to which these items are added. Without this one, the cluster
 # autoscaler may keep a node because of the volumes above.
 annotations:

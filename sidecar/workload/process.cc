@@ -126,12 +126,8 @@ std::vector<Process> ReadProcesses(const Node& pod) {
       const bool keeps_running =
           !init || container.TextAt("restartPolicy") == "Always";
       if (!exec && (words.front() != "run" || !keeps_running)) continue;
-      Process& process = processes.emplace_back(
+      processes.push_back(
           MakeProcess(exec, {words.begin() + 1, words.end()}, container));
-      // A Job that 0.3.0 injected may have neither hook nor startup probe.
-      if (injected && !process.probed_port) {
-        process.probed_port = ProbedPort(container, "livenessProbe");
-      }
     }
   }
   return processes;

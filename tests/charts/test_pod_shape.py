@@ -189,7 +189,7 @@ def test_the_other_probes_take_over_the_startup_probe(injected):
     }  # fmt: skip
 
 
-def test_kept_probes_need_nothing_that_an_older_image_lacks(injected):
+def test_kept_probes_need_no_state(injected):
     spec = injected({"exec": "app", "probes": "keep"}, container(livenessProbe=TCP))
     assert spec["containers"][0]["command"] == [*EXEC, "--", "/app"]
     assert "tcpSocket" in spec["containers"][0]["livenessProbe"]
@@ -197,22 +197,13 @@ def test_kept_probes_need_nothing_that_an_older_image_lacks(injected):
 
 
 @pytest.mark.parametrize(
-    ("image", "values", "notes", "wrapped"),
-    [
-        ({"tag": "0.1.0"}, {}, {}, False),
-        ({"tag": "1.4.0"}, {}, {}, True),
-        ({"tag": "0.1.0", "digest": "sha256:" + "0" * 64}, {}, {}, True),
-        ({"tag": "v0.10.1-arm64"}, {}, {}, True),
-        ({"tag": "0.1.0"}, {"probes": "wrap"}, {}, True),
-        ({"tag": "0.1.0"}, {}, {"probes": "wrap"}, True),
-        ({"tag": "0.1.0"}, {}, {"standby": "ready"}, True),
-        ({"tag": "0.1.0"}, {}, {"group": "orders"}, True),
-    ],
-)
-def test_probes_are_wrapped_if_the_image_supports_it(library, image, values, notes, wrapped):
-    template = template_of({"exec": "app", **notes}, container(livenessProbe=TCP, readinessProbe=TCP))
-    spec = library(template, image={"repository": "tenure", **image}, **values)
-    assert ("exec" in spec["containers"][0]["livenessProbe"]) == wrapped
+    ("value", "notes", "wrapped"),
+    [("wrap", {}, True), ("auto", {}, True), ("keep", {}, False),
+     ("keep", {"probes": "wrap"}, True)],
+)  # fmt: skip
+def test_the_values_give_the_default_for_probes(library, value, notes, wrapped):
+    template = template_of({"exec": "app", **notes}, container(livenessProbe=TCP))
+    assert ("exec" in library(template, probes=value)["containers"][0]["livenessProbe"]) == wrapped
 
 
 @pytest.mark.parametrize(

@@ -64,60 +64,14 @@ def test_the_policy(cluster):
         check(cluster.create(workload("Pod", template))["spec"], case)
 
 
-def test_a_second_injection_replaces_the_startup_probe_of_an_earlier_release(tmp_path):
-    pod = json.loads(inject(CASES["a job that asks"][0], tmp_path).stdout)
-    sidecar = pod["spec"]["initContainers"][0]
-    del sidecar["lifecycle"], sidecar["env"][-1]
-    sidecar["startupProbe"] = sidecar["livenessProbe"]
-    check(json.loads(inject(pod, tmp_path).stdout)["spec"], "a job that asks")
-
-
-@pytest.mark.parametrize(
-    ("tag", "case", "kept"),
-    [
-        ("0.3.0", "a job that asks", True),
-        ("v0.2", "a server that asks", True),
-        ("0.30.0", "a job that asks", False),
-        ("0.3.0", "a guarded job", False),
-    ],
-)
-def test_an_earlier_image_keeps_the_startup_probe(library, tmp_path, tag, case, kept):  # noqa: F811
+@pytest.mark.parametrize(("tag", "digest"), [("latest", ""), ("1.0.0", "sha256:" + "a" * 64)])
+def test_no_name_of_the_image_delays_a_job_that_asks(library, tmp_path, tag, digest):  # noqa: F811
+    case = "a job that asks"
     template, _ = CASES[case]
     (tmp_path / "pod.json").write_text(json.dumps(workload("Pod", template)) + json.dumps(MARKER))
-    pod = run("inject", f"--image=tenure:{tag}", "--rbac=none", tmp_path / "pod.json").stdout
-    image = {"repository": "tenure", "tag": tag}
-    for spec in (json.loads(pod)["spec"], library(template, image=image)):
-        assert ("startupProbe" in spec["initContainers"][0]) == kept
-
-
-IMAGES = {
-    ":stable": True,
-    ":0.3-corp": True,
-    ":git-295eebd6": True,
-    ":1.4.0": True,
-    ":0.5.0@sha256:" + "a" * 64: True,
-    ":0.4.0": False,
-    ":v0.10-corp": False,
-}
-DELAY = ["/tenure", "probe", "live", "--probe-port=9000"]
-ASKS = template_of({"flags": "--probe-port=9000"}, restartPolicy="Never")
-
-
-def image_values(suffix):
-    tag, _, digest = suffix[1:].partition("@")
-    return {"repository": "tenure", "tag": tag, "digest": digest}
-
-
-def delay(spec):
-    probe = spec["initContainers"][0].get("startupProbe")
-    return probe and (probe["exec"]["command"], probe["initialDelaySeconds"])
-
-
-@pytest.mark.parametrize("suffix", IMAGES)
-def test_a_job_that_asks_waits_a_second_for_an_unknown_image(library, tmp_path, suffix):  # noqa: F811
-    for template, waits in (ASKS, IMAGES[suffix]), (ending(), False), (template_of({}), False):
-        text = json.dumps(workload("Pod", template)) + json.dumps(MARKER)
-        (tmp_path / "pod.json").write_text(text)
-        pod = run("inject", f"--image=tenure{suffix}", "--rbac=none", tmp_path / "pod.json").stdout
-        for spec in json.loads(pod)["spec"], library(template, image=image_values(suffix)):
-            assert delay(spec) == ((DELAY, 1) if waits else None)
+    image = f"--image=tenure:{tag}@{digest}".rstrip("@")
+    pod = json.loads(run("inject", image, "--rbac=none", tmp_path / "pod.json").stdout)
+    check(pod["spec"], case)
+    check(library(template, image={"repository": "tenure", "tag": tag, "digest": digest}), case)
+    pod["spec"]["initContainers"][0]["startupProbe"] = {"exec": {"command": ["/tenure", "probe"]}}
+    check(json.loads(inject(pod, tmp_path).stdout)["spec"], case)

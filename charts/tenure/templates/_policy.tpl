@@ -89,7 +89,7 @@ lifts that. A text "cel:EXPR" stands for the expression itself. */ -}}
   expression: variables.timeout.matches(r'{{ $patterns.nonZero }}')
 - name: wrapsProbes
   expression: |-
-    variables.notes[?'tenure.dev/probes'].orValue({{ include "tenure.cel.probeMode" . }}) == 'wrap'
+    variables.notes[?'tenure.dev/probes'].orValue({{ .Values.sidecar.probes | default "wrap" | squote }}) != 'keep'
 - name: obstacles  # why the pod can have no trials, as facts of the flag rules
   expression: |-
     (variables.ends || 'rollouts-pod-template-hash' in variables.pod.?metadata.labels.orValue({}) ? ['no-revision'] : []) +
@@ -106,20 +106,6 @@ lifts that. A text "cel:EXPR" stands for the expression itself. */ -}}
 {{- /* Whether the container `c` has /tenure/tenure and then these words in `command` or `args`. */ -}}
 {{- define "tenure.cel.runs" -}}
 ([''] + (c.?command.orValue([]) + c.?args.orValue([])).map(w, string(w)) + ['']).join('\n').contains('\n/tenure/tenure\n{{ replace " " "\\n" . }}\n')
-{{- end -}}
-
-{{- /* The default of tenure.dev/probes, by the same rules as in `tenure.pod`. */ -}}
-{{- define "tenure.cel.probeMode" -}}
-{{- $mode := include "tenure.probeMode" .Values.sidecar -}}
-{{- $found := dict "image" .Values.sidecar.image -}}
-{{- if and (not $mode) .Release.IsUpgrade (include "tenure.canInject" .) -}}
-{{- $policy := lookup (print "admissionregistration.k8s.io/" (include "tenure.mutatingApiVersion" .)) "MutatingAdmissionPolicy" "" "tenure-inject" -}}
-{{- $_ := set $found "wraps" (contains "'tenure.dev/probes'].orValue('wrap')" (toJson $policy.spec)) -}}
-{{- $image := include "tenure.image" (dict "values" .Values.sidecar "key" "sidecar") -}}
-{{- $_ := set $found "keeps" (regexMatch (print (regexQuoteMeta $image) "[^\\w.-]") (toJson $policy.spec)) -}}
-{{- end -}}
-{{- if and (not $mode) (include "tenure.wrapsForUnknownImage" $found) }}{{ $mode = "wrap" }}{{ end -}}
-{{- with $mode }}{{ squote . }}{{ else }}variables.standby == 'ready' || variables.asksTrial || variables.onlySchedules || 'tenure.dev/group' in variables.notes ? 'wrap' : 'keep'{{ end -}}
 {{- end -}}
 
 {{- /* The words of the annotation tenure.dev/KEY for the container `c`. */ -}}

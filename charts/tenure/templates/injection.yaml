@@ -257,10 +257,6 @@ spec:
           {{- if index . 4 }}
           (variables.ends && variables.controllers.size() == 0 ?
             [JSONPatch{op: "add", path: path + "/env/-", value: {{ include "tenure.cel" (include "tenure.part" (list "variables" "JOB_NAME") | fromJson) }}}] : []) +
-          {{- with include "tenure.decisionProbe" (list $.Values.sidecar.image (include "tenure.sidecar" $without | fromYaml)) }}
-          (variables.ends && variables.controllers.size() == 0 ?
-            [JSONPatch{op: "add", path: path + "/startupProbe", value: {{ include "tenure.cel" (fromJson .) }}}] : []) +
-          {{- end }}
           (variables.asksTrial || variables.tried.size() > 0 ? {{ include "tenure.cel" (include "tenure.revision" . | fromJsonArray) }} : []).map(e, JSONPatch{op: "add", path: path + "/env/-", value: e}) +
           {{- end }}
           {{- range $side := list "requests" "limits" }}

@@ -262,7 +262,7 @@ spec:
     name: timeout
   - expression: variables.timeout.matches(r'=.*[1-9$]')
     name: asksTrial
-  - expression: variables.notes[?'tenure.dev/probes'].orValue('wrap') == 'wrap'
+  - expression: variables.notes[?'tenure.dev/probes'].orValue('wrap') != 'keep'
     name: wrapsProbes
   - expression: |-
       (variables.ends || 'rollouts-pod-template-hash' in variables.pod.?metadata.labels.orValue({}) ? ['no-revision'] : []) +
@@ -381,8 +381,8 @@ spec:
       "value": dyn(variables.drain)}), dyn({"name": dyn("TENURE_READER_GRACE"), "value": dyn("250ms")}),
       dyn({"name": dyn("TENURE_STATUS_TCP"), "value": dyn("false")})]), "image": dyn("registry.example.com/tenure:X.Y.Z"),
       "imagePullPolicy": dyn("IfNotPresent"), "lifecycle": dyn({"postStart": dyn({"exec": dyn({"command":
-      dyn([dyn("/tenure"), dyn("probe"), dyn("post-start"), dyn(''--probe-port='' + string(variables.probePort)),
-      dyn("--help")])})})}), "livenessProbe": dyn({"httpGet": dyn({"path": dyn("/livez"), "port": dyn(variables.probePort)}),
+      dyn([dyn("/tenure"), dyn("probe"), dyn("post-start"), dyn(''--probe-port='' + string(variables.probePort))])})})}),
+      "livenessProbe": dyn({"httpGet": dyn({"path": dyn("/livez"), "port": dyn(variables.probePort)}),
       "periodSeconds": dyn(10), "timeoutSeconds": dyn(5)}), "name": dyn("tenure"), "ports": dyn([dyn({"containerPort":
       dyn(variables.probePort), "name": dyn("tenure-probe")})]), "readinessProbe": dyn({"failureThreshold":
       dyn(2), "httpGet": dyn({"path": dyn("/readyz"), "port": dyn(variables.probePort)}), "periodSeconds":
@@ -405,8 +405,8 @@ spec:
       "value": dyn(variables.drain)}), dyn({"name": dyn("TENURE_READER_GRACE"), "value": dyn("250ms")}),
       dyn({"name": dyn("TENURE_STATUS_TCP"), "value": dyn("false")})]), "image": dyn("registry.example.com/tenure:X.Y.Z"),
       "imagePullPolicy": dyn("IfNotPresent"), "lifecycle": dyn({"postStart": dyn({"exec": dyn({"command":
-      dyn([dyn("/tenure"), dyn("probe"), dyn("post-start"), dyn(''--probe-port='' + string(variables.probePort)),
-      dyn("--help")])})})}), "livenessProbe": dyn({"httpGet": dyn({"path": dyn("/livez"), "port": dyn(variables.probePort)}),
+      dyn([dyn("/tenure"), dyn("probe"), dyn("post-start"), dyn(''--probe-port='' + string(variables.probePort))])})})}),
+      "livenessProbe": dyn({"httpGet": dyn({"path": dyn("/livez"), "port": dyn(variables.probePort)}),
       "periodSeconds": dyn(10), "timeoutSeconds": dyn(5)}), "name": dyn("tenure"), "ports": dyn([dyn({"containerPort":
       dyn(variables.probePort), "name": dyn("tenure-probe")})]), "readinessProbe": dyn({"failureThreshold":
       dyn(2), "httpGet": dyn({"path": dyn("/readyz"), "port": dyn(variables.probePort)}), "periodSeconds":
@@ -804,7 +804,7 @@ spec:
     name: timeout
   - expression: variables.timeout.matches(r'=.*[1-9$]')
     name: asksTrial
-  - expression: variables.notes[?'tenure.dev/probes'].orValue('wrap') == 'wrap'
+  - expression: variables.notes[?'tenure.dev/probes'].orValue('wrap') != 'keep'
     name: wrapsProbes
   - expression: |-
       (variables.ends || 'rollouts-pod-template-hash' in variables.pod.?metadata.labels.orValue({}) ? ['no-revision'] : []) +
@@ -1122,7 +1122,7 @@ spec:
     name: timeout
   - expression: variables.timeout.matches(r'=.*[1-9$]')
     name: asksTrial
-  - expression: variables.notes[?'tenure.dev/probes'].orValue('wrap') == 'wrap'
+  - expression: variables.notes[?'tenure.dev/probes'].orValue('wrap') != 'keep'
     name: wrapsProbes
   - expression: |-
       (variables.ends || 'rollouts-pod-template-hash' in variables.pod.?metadata.labels.orValue({}) ? ['no-revision'] : []) +

@@ -729,8 +729,6 @@ spec:
             [JSONPatch{op: "add", path: path + "/env/-", value: {"name": dyn("TENURE_AWAIT_DECISION"), "value": dyn("true")}}] : []) +
           (variables.ends && variables.controllers.size() == 0 ?
             [JSONPatch{op: "add", path: path + "/env/-", value: {"name": dyn("JOB_NAME"), "valueFrom": dyn({"fieldRef": dyn({"fieldPath": dyn("metadata.labels['batch.kubernetes.io/job-name']")})})}}] : []) +
-          (variables.ends && variables.controllers.size() == 0 ?
-            [JSONPatch{op: "add", path: path + "/startupProbe", value: {"exec": dyn({"command": dyn([dyn("/tenure"), dyn("probe"), dyn("live"), dyn('--probe-port=' + string(variables.probePort))])}), "failureThreshold": dyn(60), "initialDelaySeconds": dyn(1), "periodSeconds": dyn(1), "timeoutSeconds": dyn(5)}}] : []) +
           (variables.asksTrial || variables.tried.size() > 0 ? [dyn({"name": dyn("POD_TEMPLATE_HASH"), "valueFrom": dyn({"fieldRef": dyn({"fieldPath": dyn("metadata.labels['pod-template-hash']")})})}), dyn({"name": dyn("CONTROLLER_REVISION_HASH"), "valueFrom": dyn({"fieldRef": dyn({"fieldPath": dyn("metadata.labels['controller-revision-hash']")})})})] : []).map(e, JSONPatch{op: "add", path: path + "/env/-", value: e}) +
           variables.podLevel.filter(name, name in ["cpu","memory"]).map(name, JSONPatch{op: "remove", path: path + "/resources/requests/" + name}) +
           variables.podLevel.filter(name, name in ["cpu","memory"]).map(name, JSONPatch{op: "remove", path: path + "/resources/limits/" + name}) +
@@ -817,7 +815,7 @@ spec:
     name: timeout
   - expression: variables.timeout.matches(r'=.*[1-9$]')
     name: asksTrial
-  - expression: variables.notes[?'tenure.dev/probes'].orValue('wrap') == 'wrap'
+  - expression: variables.notes[?'tenure.dev/probes'].orValue('wrap') != 'keep'
     name: wrapsProbes
   - expression: |-
       (variables.ends || 'rollouts-pod-template-hash' in variables.pod.?metadata.labels.orValue({}) ? ['no-revision'] : []) +
@@ -938,8 +936,8 @@ spec:
       dyn("TENURE_READER_GRACE"), "value": dyn("250ms")}), dyn({"name": dyn("TENURE_RIDE_OUT"), "value":
       dyn("1m")}), dyn({"name": dyn("TENURE_STATUS_TCP"), "value": dyn("false")})]), "image": dyn("registry.example.com/tenure@sha256:0000000000000000000000000000000000000000000000000000000000000000"),
       "imagePullPolicy": dyn("IfNotPresent"), "lifecycle": dyn({"postStart": dyn({"exec": dyn({"command":
-      dyn([dyn("/tenure"), dyn("probe"), dyn("post-start"), dyn(''--probe-port='' + string(variables.probePort)),
-      dyn("--help")])})})}), "livenessProbe": dyn({"httpGet": dyn({"path": dyn("/livez"), "port": dyn(variables.probePort)}),
+      dyn([dyn("/tenure"), dyn("probe"), dyn("post-start"), dyn(''--probe-port='' + string(variables.probePort))])})})}),
+      "livenessProbe": dyn({"httpGet": dyn({"path": dyn("/livez"), "port": dyn(variables.probePort)}),
       "periodSeconds": dyn(10), "timeoutSeconds": dyn(5)}), "name": dyn("tenure"), "ports": dyn([dyn({"containerPort":
       dyn(variables.probePort), "name": dyn("tenure-probe")})]), "readinessProbe": dyn({"failureThreshold":
       dyn(2), "httpGet": dyn({"path": dyn("/readyz"), "port": dyn(variables.probePort)}), "periodSeconds":
@@ -964,8 +962,8 @@ spec:
       dyn("250ms")}), dyn({"name": dyn("TENURE_RIDE_OUT"), "value": dyn("1m")}), dyn({"name": dyn("TENURE_STATUS_TCP"),
       "value": dyn("false")})]), "image": dyn("registry.example.com/tenure@sha256:0000000000000000000000000000000000000000000000000000000000000000"),
       "imagePullPolicy": dyn("IfNotPresent"), "lifecycle": dyn({"postStart": dyn({"exec": dyn({"command":
-      dyn([dyn("/tenure"), dyn("probe"), dyn("post-start"), dyn(''--probe-port='' + string(variables.probePort)),
-      dyn("--help")])})})}), "livenessProbe": dyn({"httpGet": dyn({"path": dyn("/livez"), "port": dyn(variables.probePort)}),
+      dyn([dyn("/tenure"), dyn("probe"), dyn("post-start"), dyn(''--probe-port='' + string(variables.probePort))])})})}),
+      "livenessProbe": dyn({"httpGet": dyn({"path": dyn("/livez"), "port": dyn(variables.probePort)}),
       "periodSeconds": dyn(10), "timeoutSeconds": dyn(5)}), "name": dyn("tenure"), "ports": dyn([dyn({"containerPort":
       dyn(variables.probePort), "name": dyn("tenure-probe")})]), "readinessProbe": dyn({"failureThreshold":
       dyn(2), "httpGet": dyn({"path": dyn("/readyz"), "port": dyn(variables.probePort)}), "periodSeconds":
@@ -2051,7 +2049,7 @@ spec:
     name: timeout
   - expression: variables.timeout.matches(r'=.*[1-9$]')
     name: asksTrial
-  - expression: variables.notes[?'tenure.dev/probes'].orValue('wrap') == 'wrap'
+  - expression: variables.notes[?'tenure.dev/probes'].orValue('wrap') != 'keep'
     name: wrapsProbes
   - expression: |-
       (variables.ends || 'rollouts-pod-template-hash' in variables.pod.?metadata.labels.orValue({}) ? ['no-revision'] : []) +
@@ -2369,7 +2367,7 @@ spec:
     name: timeout
   - expression: variables.timeout.matches(r'=.*[1-9$]')
     name: asksTrial
-  - expression: variables.notes[?'tenure.dev/probes'].orValue('wrap') == 'wrap'
+  - expression: variables.notes[?'tenure.dev/probes'].orValue('wrap') != 'keep'
     name: wrapsProbes
   - expression: |-
       (variables.ends || 'rollouts-pod-template-hash' in variables.pod.?metadata.labels.orValue({}) ? ['no-revision'] : []) +

@@ -91,7 +91,6 @@ spec:
           - probe
           - post-start
           - --probe-port=7422
-          - --help
     livenessProbe:
       httpGet:
         path: /livez

@@ -24,8 +24,8 @@ resources:
 user: 65532
 
 # probes -- `wrap` makes the probes of an `exec` container pass while its command waits.
-# `keep` leaves them unchanged. `auto` wraps unless the image appears too old for that.
-probes: auto
+# `keep` leaves them unchanged.
+probes: wrap
 
 # settings -- Sidecar settings for all pods, such as `{rideOut: 2m}` or `{preset: fast}`.
 # The `values.schema.json` of `tenure-lib` lists the keys. Pass other settings as flags.

@@ -16,8 +16,7 @@ containers:
   ports:
   - {name: tenure-probe, containerPort: 7422}
   lifecycle:
-    postStart: {exec: {command: [/tenure, probe, post-start, --probe-port=7422, --help]}}
-  startupProbe: {httpGet: {path: /livez, port: 7422}, periodSeconds: 1, failureThreshold: 60}
+    postStart: {exec: {command: [/tenure, probe, post-start, --probe-port=7422]}}
   livenessProbe: {httpGet: {path: /livez, port: 7422}, periodSeconds: 10, timeoutSeconds: 5}
   readinessProbe:
     {httpGet: {path: /readyz, port: 7422}, periodSeconds: 2, timeoutSeconds: 1, failureThreshold: 2}
@@ -73,8 +72,6 @@ variables:
   valueFrom: {fieldRef: {fieldPath: "metadata.labels['batch.kubernetes.io/controller-uid']"}}
 runningProbe:
   {exec: {command: [/tenure/tenure, version]}, periodSeconds: 1, timeoutSeconds: 5, failureThreshold: 60}
-decisionProbe:
-  {exec: {command: [/tenure, probe, live]}, initialDelaySeconds: 1, periodSeconds: 1, timeoutSeconds: 5, failureThreshold: 60}
 annotations:
   cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes:
     [tenure-status, tenure-control, tenure-bin, tenure-probe]

@@ -56,7 +56,6 @@ A pod's spec with the sidecar in it:
 {{- $targets := $pod.containers -}}
 {{- range $init }}{{ if has .name $controllers }}{{ $targets = append $targets . }}{{ end }}{{ end -}}
 {{- $probing := include "tenure.probing" . | fromYaml -}}
-{{- $ready := $rollout.ready -}}
 {{- range $container := $targets -}}
 {{- $env := list -}}
 {{- $mounts := list -}}
@@ -91,14 +90,11 @@ A pod's spec with the sidecar in it:
 {{- $finishes := has .name (include "tenure.names" $init | fromJsonArray) | ternary (ne (.restartPolicy | default "") "Always") $job -}}
 {{- include "tenure.checkFlags" (merge (dict "where" (printf "execFlags of container %q" .name) "words" (concat (slice $wrapper 2) $flags) "command" "exec" "finishes" $finishes) $checked) -}}
 {{- $onTrial := has .name $rollout.onTrial -}}
-{{- $wraps := and (ne $values.probes "keep") (or $onTrial .livenessProbe .startupProbe (and $ready .readinessProbe)) -}}
-{{- /* Groups and ready standbys need a newer image anyway. */ -}}
-{{- if and $wraps (not (or $values.probes $ready $.group)) }}{{ $wraps = include "tenure.releaseWrapsProbes" (dict "release" $.chart.Release "values" $values) }}{{ end -}}
-{{- if $wraps -}}
+{{- if and (ne $values.probes "keep") (or $onTrial .livenessProbe .startupProbe (and $rollout.ready .readinessProbe)) -}}
 {{- $wrapper = append $wrapper (printf "--probe-state=%s/%s" $probing.mount.mountPath .name) -}}
 {{- $env = append $env $probing.env -}}
 {{- if $onTrial }}{{ $env = concat $env (include "tenure.trialVariables" (list $container $grace) | fromJsonArray) }}{{ end -}}
-{{- include "tenure.wrapProbes" (dict "container" $container "ready" $ready "trial" $onTrial) -}}
+{{- include "tenure.wrapProbes" (dict "container" $container "ready" $rollout.ready "trial" $onTrial) -}}
 {{- $mounts = append $mounts $probing.mount -}}
 {{- $volumes = append $volumes $probing.volume | uniq -}}
 {{- end -}}
@@ -127,7 +123,6 @@ A pod's spec with the sidecar in it:
 {{- end -}}
 {{- if and $job (not $control) (not .direct) -}}
 {{- $_ := set (first $ours) "env" (append (first $ours).env (include "tenure.part" (list "variables" "JOB_NAME") | fromJson)) -}}
-{{- with include "tenure.decisionProbe" (list $values.image (first $ours)) }}{{ $_ := set (first $ours) "startupProbe" (fromJson .) }}{{ end -}}
 {{- end -}}
 {{- $at := include "tenure.position" $init | int -}}
 {{- $_ := set $pod "initContainers" (concat (slice $init 0 $at | default list) $ours (slice $init $at | default list)) -}}
@@ -151,7 +146,7 @@ A pod's spec with the sidecar in it:
 {{- $podLevel := (last .).resources | default dict -}}
 {{- with first . -}}
 {{- $values := include "tenure.values" .chart | fromJson -}}
-{{- $_ := set $values "probes" (.probes | default (include "tenure.probeMode" $values)) -}}
+{{- $_ := set $values "probes" (.probes | default $values.probes) -}}
 {{- if and (eq $values.probes "keep") (eq (.standby | default "") "ready") -}}
 {{- fail "\n\ntenure.pod: \"standby\" \"ready\" has to wrap the readinessProbe, but probes is \"keep\". Add \"probes\" \"wrap\"\n" -}}
 {{- end -}}

@@ -3,47 +3,6 @@ Probes of a container whose command waits for the lease. Each becomes `tenure pr
 which passes until the command starts and then runs the original check.
 */ -}}
 
-{{- /* "wrap" or "keep" for these values, or empty if the image may be that of release 0f8e0ab,
-which refuses --probe-state, so that the command never starts. A tag from 1.0 on is the user's own
-numbering. */ -}}
-{{- define "tenure.probeMode" -}}
-{{- if ne (.probes | default "auto") "auto" -}}
-{{ .probes }}
-{{- else if and (not .image.digest) (regexMatch "^v?0\\.([2-9]|[1-9][0-9]+)(\\.|$)" .image.tag) -}}
-wrap
-{{- end -}}
-{{- end -}}
-
-{{- /* Whether to wrap for such an image. `wraps`: the installed release does. `keeps`: it leaves
-probes unchanged, with the same image. */ -}}
-{{- define "tenure.wrapsForUnknownImage" -}}
-{{- $old := and (not .image.digest) (regexMatch "^v?0\\.1(\\.|$)" .image.tag) -}}
-{{- if or .wraps (not (or .keeps $old)) }}true{{ end -}}
-{{- end -}}
-
-{{- /* The same, judged by the workloads of this release. */ -}}
-{{- define "tenure.releaseWrapsProbes" -}}
-{{- $found := dict "image" .values.image -}}
-{{- $image := include "tenure.image" (dict "values" .values) | toJson -}}
-{{- if .release.IsUpgrade -}}
-{{- range $kind, $version := dict "Deployment" "apps/v1" "StatefulSet" "apps/v1" "DaemonSet" "apps/v1" "CronJob" "batch/v1" -}}
-{{- range (lookup $version $kind $.release.Namespace "").items -}}
-{{- if include "tenure.owns" (list $.release .) -}}
-{{- $pod := (dig "jobTemplate" "spec" .spec .spec).template.spec -}}
-{{- if contains "\"--probe-state=" (toJson $pod) }}{{ $_ := set $found "wraps" true }}{{ end -}}
-{{- range $pod.containers -}}
-{{- $ownStartup := and .startupProbe (not (contains "/tenure/tenure" (toJson .startupProbe))) -}}
-{{- if and (has "/tenure/tenure" (.command | default list)) (or .livenessProbe $ownStartup) (contains $image (toJson $pod)) -}}
-{{- $_ := set $found "keeps" true -}}
-{{- end -}}
-{{- end -}}
-{{- end -}}
-{{- end -}}
-{{- end -}}
-{{- end -}}
-{{- include "tenure.wrapsForUnknownImage" $found -}}
-{{- end -}}
-
 {{- /* What such a container needs. `tenure exec` and `tenure probe` share a file in the volume. */ -}}
 {{- define "tenure.probing" -}}
 volume: {{ include "tenure.part" (list "volumes" "tenure-probe") }}

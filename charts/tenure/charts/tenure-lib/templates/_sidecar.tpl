@@ -108,23 +108,12 @@ lease can be released soon after the app's last question. */ -}}
 {{- $hook := list -}}
 {{- range $sidecar.lifecycle.postStart.exec.command }}{{ $hook = append $hook (hasPrefix "--probe-port=" . | ternary $portFlag .) }}{{ end -}}
 {{- $_ := set $sidecar.lifecycle.postStart.exec "command" $hook -}}
-{{- range list $sidecar.startupProbe $sidecar.livenessProbe $sidecar.readinessProbe }}{{ $_ := set .httpGet "port" $port }}{{ end -}}
-{{- if or .control (not (regexMatch "^v?0\\.[1-3](\\.|$)" .values.image.tag)) }}{{ $_ := unset $sidecar "startupProbe" }}{{ end -}}
+{{- range list $sidecar.livenessProbe $sidecar.readinessProbe }}{{ $_ := set .httpGet "port" $port }}{{ end -}}
 {{- if not .values.readinessProbe.enabled }}{{ $_ := unset $sidecar "readinessProbe" }}{{ end -}}
 {{- range $sidecar.volumeMounts -}}
 {{- if and (eq .name "tenure-control") (not $.control) }}{{ $_ := set $sidecar "volumeMounts" (without $sidecar.volumeMounts .) }}{{ end -}}
 {{- end -}}
 {{- toYaml $sidecar -}}
-{{- end -}}
-
-{{- /* Takes (list IMAGE SIDECAR). The startup probe for a Job that asks once, as JSON, or nothing. */ -}}
-{{- define "tenure.decisionProbe" -}}
-{{- $image := first . -}}
-{{- if or $image.digest (not (regexMatch "^v?0\\.([4-9]|[1-9][0-9])" (toString $image.tag))) -}}
-{{- $probe := (include "tenure.data.parts" . | fromYaml).decisionProbe -}}
-{{- $_ := set $probe.exec "command" (append $probe.exec.command (index (last .).lifecycle.postStart.exec.command 3)) -}}
-{{- toJson $probe -}}
-{{- end -}}
 {{- end -}}
 
 {{- /* Copies the binary to where the app's containers find it. */ -}}
@@ -159,8 +148,7 @@ volumeMounts: {{ include "tenure.parts" (list "mounts" "tenure-bin" "tenure-cont
 {{- include "tenure.part" (list "variables" "JOB_UID") -}}
 {{- end -}}
 
-{{- /* `exec` signals the command alone, as the kubelet does. This is a variable because an
-older image would refuse an unknown flag. */ -}}
+{{- /* `exec` signals the command alone, as the kubelet does. */ -}}
 {{- define "tenure.signalScope" -}}
 {{- include "tenure.part" (list "variables" "TENURE_SIGNAL_SCOPE") -}}
 {{- end -}}
