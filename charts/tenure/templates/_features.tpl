@@ -32,13 +32,8 @@ v1beta1
 {{- if not (include "tenure.whyNoInjection" .) }}true{{ end -}}
 {{- end -}}
 
-{{- /* `helm upgrade --reuse-values` brings values without the key `validation`. */ -}}
-{{- define "tenure.validationSwitch" -}}
-{{- dig "enabled" "auto" (.Values.validation | default dict) -}}
-{{- end -}}
-
 {{- define "tenure.whyNoValidation" -}}
-{{- if eq (include "tenure.validationSwitch" .) "false" -}}
+{{- if eq (toString .Values.validation.enabled) "false" -}}
 validation.enabled is false
 {{- else if semverCompare "<1.30.0-0" .Capabilities.KubeVersion.Version -}}
 it needs Kubernetes 1.30
@@ -51,7 +46,7 @@ Its values have to show that too, because `helm template` cannot see the other r
 {{- with include "tenure.whyNoValidation" . -}}
 {{ . }}
 {{- else -}}
-{{- if or (include "tenure.canInject" .) (ne (include "tenure.validationSwitch" .) "auto") -}}
+{{- if or (include "tenure.canInject" .) (ne (toString .Values.validation.enabled) "auto") -}}
 {{- else if include "tenure.asksNothingClusterWide" . -}}
 {{- if not (and (include "tenure.mayHaveChecks" .) (eq (include "tenure.releaseWithChecks" .) (print .Release.Namespace "/" .Release.Name))) -}}
 injection, guard and customResource are all disabled; to have it, set validation.enabled=true
@@ -77,15 +72,13 @@ the Helm release {{ $owner }} provides it
 {{- end -}}
 
 {{- /* A `lookup` that is forbidden fails the upgrade, and the installer may be confined to the
-release's namespace. So the RoleBindings there tell first whether the last revision had no checks:
-by the label from rights.yaml, or by the "keep" of release 0f8e0ab. */ -}}
+release's namespace. So the RoleBindings there tell first whether the last revision had no checks,
+by the label from rights.yaml. */ -}}
 {{- define "tenure.mayHaveChecks" -}}
 {{- if .Release.IsUpgrade -}}
 {{- $may := true -}}
 {{- range (lookup "rbac.authorization.k8s.io/v1" "RoleBinding" .Release.Namespace "").items -}}
-{{- if and (include "tenure.owns" (list $.Release .)) (or
-      (eq (dig "metadata" "labels" "app.kubernetes.io/component" "" .) "permissions-only")
-      (eq (dig "metadata" "annotations" "helm.sh/resource-policy" "" .) "keep")) -}}
+{{- if and (include "tenure.owns" (list $.Release .)) (eq (dig "metadata" "labels" "app.kubernetes.io/component" "" .) "permissions-only") -}}
 {{- $may = false -}}
 {{- end -}}
 {{- end -}}
@@ -139,7 +132,7 @@ Lease guard policy: {{ with $guard }}off ({{ . }}){{ else }}on{{ end }}
 {{- end -}}
 {{- end -}}
 {{- with $why := include "tenure.whyNoValidation" . -}}
-{{- $asked := dict "validation.enabled" (include "tenure.validationSwitch" $) "guard.enabled" $.Values.guard.enabled "sidecar.labelPod" $.Values.sidecar.labelPod -}}
+{{- $asked := dict "validation.enabled" (toString $.Values.validation.enabled) "guard.enabled" $.Values.guard.enabled "sidecar.labelPod" $.Values.sidecar.labelPod -}}
 {{- range $key, $value := $asked -}}
 {{- if eq (toString $value) "true" }}{{ $cannot = append $cannot (list $key $key $why) }}{{ end -}}
 {{- end -}}

@@ -19,7 +19,6 @@ rules:
 {{- $bindings = append $bindings (dict "name" (print "tenure-label-pod:" $account) "namespace" .namespace "subject" (dict "kind" "ServiceAccount" "name" $account "namespace" .namespace)) }}
 {{- end }}
 {{- range .Values.namespaces }}
-{{- include "tenure.refuseToLimitAccounts" (dict "release" $.Release "namespace" .) }}
 {{- $bindings = append $bindings (dict "name" "tenure-label-pod" "namespace" . "subject" (dict "apiGroup" "rbac.authorization.k8s.io" "kind" "Group" "name" (print "system:serviceaccounts:" .))) }}
 {{- end }}
 {{- range uniq $bindings }}

@@ -1,6 +1,5 @@
 {{- $permissionsOnly := and (include "tenure.asksNothingClusterWide" .) (not (include "tenure.checksPods" .)) }}
 {{- $seen := dict }}
-{{- $wanted := list }}
 {{- $namespaces := .Values.namespaces | default list }}
 {{- range .Values.leases }}
 {{- $namespaces = append $namespaces .namespace }}
@@ -19,7 +18,6 @@
 {{- $text := include (printf "tenure.%s" $kind) $with }}
 {{- if not (hasKey $seen $text) }}
 {{- $_ := set $seen $text true }}
-{{- $wanted = append $wanted (include "tenure.objectKey" $text) }}
 ---
 {{ $text }}
 {{- end }}
@@ -48,7 +46,6 @@ rules:
 {{- end }}
 {{- end }}
 {{- range .Values.namespaces }}
-{{- $wanted = append $wanted (printf "RoleBinding/%s/tenure-lease" .) }}
 ---
 # Only ever by a RoleBinding: for the whole cluster it would cover the nodes' heartbeats and
 # the control plane's own election.
@@ -65,7 +62,6 @@ subjects:
 {{- end }}
 {{- /* Without cluster-wide objects, the installer may be confined to the release's namespace. */ -}}
 {{- $admin := or (and (include "tenure.canValidate" .) (not $permissionsOnly)) .Values.customResource.enabled }}
-{{- include "tenure.revoked" (dict "release" .Release "namespace" (empty $admin | ternary .Release.Namespace "") "wanted" $wanted) }}
 {{- /* Fail before Helm has applied half of the release. A parent chart may create the namespace. */ -}}
 {{- if and $admin .Chart.IsRoot (lookup "v1" "Namespace" "" "kube-system") }}
 {{- range without (uniq $namespaces) .Release.Namespace }}

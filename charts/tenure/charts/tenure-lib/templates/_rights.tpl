@@ -40,7 +40,6 @@ automountServiceAccountToken: false
 ---
 {{ end -}}
 {{- end -}}
-{{- $wanted := list -}}
 {{- if .lease -}}
 {{- /* Users bind other accounts to the Role `tenure-LEASE`. Only one release can own that name. */ -}}
 {{- $plain := merge (dict "component" "tenure-lib") $with -}}
@@ -49,7 +48,6 @@ automountServiceAccountToken: false
 {{- if not (include "tenure.foreignObject" (list $release $role)) -}}
 {{- range list $role $binding -}}
 {{- if and (not (include "tenure.foreignObject" (list $release .))) (include "tenure.rendersFirst" (list $release . $account)) -}}
-{{- $wanted = append $wanted (include "tenure.objectKey" .) -}}
 {{ . }}
 ---
 {{ end -}}
@@ -69,7 +67,6 @@ automountServiceAccountToken: false
 {{ include "tenure.labelRole" $with }}
 {{- end -}}
 {{- end -}}
-{{- include "tenure.revoked" (dict "release" $release "namespace" $release.Namespace "serviceAccount" $account "wanted" $wanted) -}}
 {{- end -}}
 
 {{- /* Unless `asked` says otherwise: every account but one that exists and belongs to
@@ -124,51 +121,6 @@ The capital K makes the difference: Helm ignores the case when it uninstalls, an
 Argo CD needs its own annotation. */ -}}
 {{- define "tenure.keptOnUninstall" -}}
 {helm.sh/resource-policy: Keep, argocd.argoproj.io/sync-options: Delete=false}
-{{- end -}}
-
-{{- /* Release 0f8e0ab wrote "keep", so Helm never deletes its RoleBindings. This empties those
-that are not `wanted` ("KIND/NAMESPACE/NAME"), and the next upgrade deletes them and their Roles.
-`namespace` is empty for all namespaces; `serviceAccount` optionally selects the subject. */ -}}
-{{- define "tenure.revoked" -}}
-{{- if .release.IsUpgrade -}}
-{{- $rendered := .wanted -}}
-{{- range (lookup "rbac.authorization.k8s.io/v1" "RoleBinding" .namespace "").items -}}
-{{- if and .subjects (hasPrefix "tenure-" .roleRef.name)
-      (eq (dig "metadata" "annotations" "helm.sh/resource-policy" "" .) "keep")
-      (eq (dig "metadata" "labels" "app.kubernetes.io/part-of" "" .) "tenure") -}}
-{{- if and (include "tenure.owns" (list $.release .))
-      (not (has (printf "RoleBinding/%s/%s" .metadata.namespace .metadata.name) $.wanted))
-      (has ($.serviceAccount | default "") (list "" (first .subjects).name)) }}
----
-apiVersion: rbac.authorization.k8s.io/v1
-kind: RoleBinding
-metadata:
-  name: {{ .metadata.name | quote }}
-  namespace: {{ .metadata.namespace | quote }}
-  labels: {app.kubernetes.io/part-of: tenure}
-  annotations: {{ include "tenure.keptOnUninstall" . }}
-roleRef: {{ toJson .roleRef }}
-subjects: []
-{{- $key := printf "Role/%s/%s" .metadata.namespace .roleRef.name -}}
-{{- if and (eq .roleRef.kind "Role") (not (has $key $rendered)) -}}
-{{- $rendered = append $rendered $key -}}
-{{- $role := lookup "rbac.authorization.k8s.io/v1" "Role" .metadata.namespace .roleRef.name -}}
-{{- if and $role (include "tenure.owns" (list $.release $role)) }}
----
-apiVersion: rbac.authorization.k8s.io/v1
-kind: Role
-metadata:
-  name: {{ .roleRef.name | quote }}
-  namespace: {{ .metadata.namespace | quote }}
-  labels: {app.kubernetes.io/part-of: tenure}
-  annotations: {{ include "tenure.keptOnUninstall" . }}
-rules: {{ toJson $role.rules }}
-{{- end -}}
-{{- end -}}
-{{- end -}}
-{{- end -}}
-{{- end -}}
-{{- end -}}
 {{- end -}}
 
 {{- /* No account, lease or number of slots can have a colon in it. So no two of them give
