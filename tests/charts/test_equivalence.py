@@ -75,7 +75,8 @@ def test_all_three_give_the_same_pod(cluster, library, tmp_path_factory, case): 
         ("missing", {"exec": "true"}, {}, {"exec": "first"}, "first, and main runs"),
         ("first", {"exec": "true", "control": "true"}, {}, {"control": "first"}, None),
         ("main", {"exec": "true"}, {"command": None}, {"exec": "main"}, "main, and first runs"),
-        ("main", {"exec": "true", "user": "auto"}, {}, {"exec": "main"}, "main, and first runs"),
+        ("main", {"exec": "true"}, {}, {"exec": "main"}, "main, and first runs"),
+        ("main", {"control": "true"}, {}, {"control": "main"}, None),
         ("main", {"group": "orders"}, {}, {"control": "main"}, None),
         ("missing", {"group": "orders"}, {}, {"control": "first"}, None),
     ],
@@ -100,27 +101,6 @@ def test_filter_and_policy_agree_on_what_true_means(
     assert guessed == (meant["exec"] if warning else None)
     assert filtered["metadata"]["annotations"] == written
     assert stored(cluster, {}, filtered["spec"]) == comparable(admitted["spec"])
-
-
-@pytest.mark.injection
-@pytest.mark.parametrize(("key", "by_policy"), [("exec", "first"), ("control", "first,main")])
-def test_where_releases_disagree_on_true_each_injector_keeps_its_first_meaning(
-    cluster, tmp_path, key, by_policy
-):
-    """The policy of 0f8e0ab chose the first container. The filter never did."""
-    template = template_of({key: "true"}, container("first"), container("main"))
-    template["metadata"]["annotations"]["kubectl.kubernetes.io/default-container"] = "main"
-    if key == "exec":
-        assert "guards the container main, and first runs" in inject(template, tmp_path).stderr
-        refusal = cluster.refused(workload("Deployment", template))
-        assert "guards the container first, and main runs" in refusal
-        template["metadata"]["annotations"] |= ACCEPTS_GUESS
-    done = inject(template, tmp_path)
-    pods = yaml.safe_load(done.stdout), cluster.create(workload("Pod", template))
-    assert [pod["metadata"]["annotations"][f"tenure.dev/{key}"] for pod in pods] == [
-        "main",
-        by_policy,
-    ]
 
 
 @pytest.mark.injection

@@ -66,7 +66,7 @@ matchConditions:
 {{- define "tenure.refusable" -}}
 {{- toJson (list
   (list "disabled" "variables.disabled.size() > 0" "variables.disabled[0].name" "variables.disabled[0].env.exists(e, e.name == 'TENURE_DISABLED' && (has(e.valueFrom) || e.?value.orValue('').contains('$('))) ? 'may run' : 'runs'")
-  (list "guessed-container" "variables.guessed" "variables.main" "([variables.preferred] + variables.pod.spec.containers.map(c, string(c.name))).filter(name, name != variables.main)[0]")
+  (list "guessed-container" "variables.guessed" "variables.main" "variables.pod.spec.containers.map(c, string(c.name)).filter(name, name != variables.main)[0]")
   (list "constant-run-id" "variables.constant.size() > 0" "variables.constant[0].name")
   (list "undefined-variable" "variables.undefined.size() > 0" "variables.undefined[0][0]" "variables.undefined[0][1]")) -}}
 {{- end -}}

@@ -32,17 +32,9 @@ lifts that. A text "cel:EXPR" stands for the expression itself. */ -}}
   expression: variables.pod.spec.?initContainers.orValue([])
 - name: containers
   expression: variables.pod.spec.containers + variables.init.filter(c, !(c.name in ['tenure', 'tenure-install']))
-- name: first
-  expression: variables.pod.spec.containers[0]
-- name: preferred  # the default container, as for `kubectl logs`
+- name: main  # the default container, as for `kubectl logs`
   expression: |-
     string((variables.pod.spec.containers.filter(c, c.name == variables.notes[?'kubectl.kubernetes.io/default-container'].orValue('')) + variables.pod.spec.containers)[0].name)
-# "true" meant the first container in release 0f8e0ab. It means the default container only in a
-# pod that 0f8e0ab would have refused.
-- name: main
-  expression: |-
-    variables.notes.exists(k, k.startsWith('tenure.dev/') && !k.matches('^tenure[.]dev/(lease|exec|exec-flags|control|flags)$')) ||
-    (variables.notes[?'tenure.dev/exec'].orValue('') == 'true' && !has(variables.first.command)) ? variables.preferred : string(variables.first.name)
 - name: defaulted  # the annotations that mean this container
   expression: |-
     ['tenure.dev/exec', 'tenure.dev/control'].filter(k, variables.notes[?k].orValue('') == 'true' ||
@@ -50,11 +42,11 @@ lifts that. A text "cel:EXPR" stands for the expression itself. */ -}}
 - name: guessed  # tenure.dev/exec: "true" could mean another container
   expression: |-
     'tenure.dev/exec' in variables.defaulted && variables.pod.spec.containers.size() > 1 &&
-    variables.notes[?'kubectl.kubernetes.io/default-container'].orValue('') != variables.first.name
+    variables.notes[?'kubectl.kubernetes.io/default-container'].orValue('') != variables.pod.spec.containers[0].name
 {{- range list "exec" "control" }}
 - name: {{ . }}
   expression: |-
-    'tenure.dev/{{ . }}' in variables.defaulted ? [variables.main]{{ if eq . "control" }} + [variables.preferred].filter(name, name != variables.main){{ end }} : variables.notes[?'tenure.dev/{{ . }}'].orValue('').findAll(r'[^,\s]+')
+    'tenure.dev/{{ . }}' in variables.defaulted ? [variables.main] : variables.notes[?'tenure.dev/{{ . }}'].orValue('').findAll(r'[^,\s]+')
 {{- end }}
 - name: guarded
   expression: variables.containers.filter(c, c.name in variables.exec)

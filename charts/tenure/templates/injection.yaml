@@ -154,7 +154,7 @@ spec:
     jsonPatch:
       expression: |-
         variables.defaulted.map(k,
-          JSONPatch{op: "add", path: "/metadata/annotations/" + jsonpatch.escapeKey(k), value: (k == 'tenure.dev/exec' ? variables.exec : variables.control).join(',')}) +
+          JSONPatch{op: "add", path: "/metadata/annotations/" + jsonpatch.escapeKey(k), value: variables.main}) +
         (variables.guessed ? [JSONPatch{op: "add", path: "/metadata/annotations/inject.tenure.dev~1guessed-container", value: variables.main}] : []) +
         {{- range $key, $items := (include "tenure.data.parts" . | fromYaml).annotations }}
         [variables.notes[?{{ toJson $key }}].orValue('')].map(own, JSONPatch{op: "add", path: "/metadata/annotations/" + jsonpatch.escapeKey({{ toJson $key }}),

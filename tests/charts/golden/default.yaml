@@ -29,7 +29,7 @@ spec:
   - jsonPatch:
       expression: |-
         variables.defaulted.map(k,
-          JSONPatch{op: "add", path: "/metadata/annotations/" + jsonpatch.escapeKey(k), value: (k == 'tenure.dev/exec' ? variables.exec : variables.control).join(',')}) +
+          JSONPatch{op: "add", path: "/metadata/annotations/" + jsonpatch.escapeKey(k), value: variables.main}) +
         (variables.guessed ? [JSONPatch{op: "add", path: "/metadata/annotations/inject.tenure.dev~1guessed-container", value: variables.main}] : []) +
         [variables.notes[?"cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes"].orValue('')].map(own, JSONPatch{op: "add", path: "/metadata/annotations/" + jsonpatch.escapeKey("cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes"),
           value: ((own == '' ? [] : [string(own)]) + ["tenure-status","tenure-control","tenure-bin","tenure-probe"].filter(item, !(item in own.split(',')))).join(',')}) +
@@ -212,14 +212,8 @@ spec:
     name: init
   - expression: variables.pod.spec.containers + variables.init.filter(c, !(c.name in ['tenure', 'tenure-install']))
     name: containers
-  - expression: variables.pod.spec.containers[0]
-    name: first
   - expression: string((variables.pod.spec.containers.filter(c, c.name == variables.notes[?'kubectl.kubernetes.io/default-container'].orValue(''))
       + variables.pod.spec.containers)[0].name)
-    name: preferred
-  - expression: |-
-      variables.notes.exists(k, k.startsWith('tenure.dev/') && !k.matches('^tenure[.]dev/(lease|exec|exec-flags|control|flags)$')) ||
-      (variables.notes[?'tenure.dev/exec'].orValue('') == 'true' && !has(variables.first.command)) ? variables.preferred : string(variables.first.name)
     name: main
   - expression: |-
       ['tenure.dev/exec', 'tenure.dev/control'].filter(k, variables.notes[?k].orValue('') == 'true' ||
@@ -227,12 +221,11 @@ spec:
     name: defaulted
   - expression: |-
       'tenure.dev/exec' in variables.defaulted && variables.pod.spec.containers.size() > 1 &&
-      variables.notes[?'kubectl.kubernetes.io/default-container'].orValue('') != variables.first.name
+      variables.notes[?'kubectl.kubernetes.io/default-container'].orValue('') != variables.pod.spec.containers[0].name
     name: guessed
   - expression: '''tenure.dev/exec'' in variables.defaulted ? [variables.main] : variables.notes[?''tenure.dev/exec''].orValue('''').findAll(r''[^,\s]+'')'
     name: exec
-  - expression: '''tenure.dev/control'' in variables.defaulted ? [variables.main] + [variables.preferred].filter(name,
-      name != variables.main) : variables.notes[?''tenure.dev/control''].orValue('''').findAll(r''[^,\s]+'')'
+  - expression: '''tenure.dev/control'' in variables.defaulted ? [variables.main] : variables.notes[?''tenure.dev/control''].orValue('''').findAll(r''[^,\s]+'')'
     name: control
   - expression: variables.containers.filter(c, c.name in variables.exec)
     name: guarded
@@ -659,9 +652,8 @@ spec:
       !(variables.guessed) ||
       'guessed-container' in variables.notes[?'check.tenure.dev/accept'].orValue('').findAll(r'[^,\s]+')
     messageExpression: '"tenure: \"true\" guards the container " + string(variables.main) + ", and " +
-      string(([variables.preferred] + variables.pod.spec.containers.map(c, string(c.name))).filter(name,
-      name != variables.main)[0]) + " runs without the lease; write the name of the container that must
-      wait in tenure.dev/exec [guessed-container]"'
+      string(variables.pod.spec.containers.map(c, string(c.name)).filter(name, name != variables.main)[0])
+      + " runs without the lease; write the name of the container that must wait in tenure.dev/exec [guessed-container]"'
   - expression: |-
       !(variables.constant.size() > 0) ||
       'constant-run-id' in variables.notes[?'check.tenure.dev/accept'].orValue('').findAll(r'[^,\s]+')
@@ -754,14 +746,8 @@ spec:
     name: init
   - expression: variables.pod.spec.containers + variables.init.filter(c, !(c.name in ['tenure', 'tenure-install']))
     name: containers
-  - expression: variables.pod.spec.containers[0]
-    name: first
   - expression: string((variables.pod.spec.containers.filter(c, c.name == variables.notes[?'kubectl.kubernetes.io/default-container'].orValue(''))
       + variables.pod.spec.containers)[0].name)
-    name: preferred
-  - expression: |-
-      variables.notes.exists(k, k.startsWith('tenure.dev/') && !k.matches('^tenure[.]dev/(lease|exec|exec-flags|control|flags)$')) ||
-      (variables.notes[?'tenure.dev/exec'].orValue('') == 'true' && !has(variables.first.command)) ? variables.preferred : string(variables.first.name)
     name: main
   - expression: |-
       ['tenure.dev/exec', 'tenure.dev/control'].filter(k, variables.notes[?k].orValue('') == 'true' ||
@@ -769,12 +755,11 @@ spec:
     name: defaulted
   - expression: |-
       'tenure.dev/exec' in variables.defaulted && variables.pod.spec.containers.size() > 1 &&
-      variables.notes[?'kubectl.kubernetes.io/default-container'].orValue('') != variables.first.name
+      variables.notes[?'kubectl.kubernetes.io/default-container'].orValue('') != variables.pod.spec.containers[0].name
     name: guessed
   - expression: '''tenure.dev/exec'' in variables.defaulted ? [variables.main] : variables.notes[?''tenure.dev/exec''].orValue('''').findAll(r''[^,\s]+'')'
     name: exec
-  - expression: '''tenure.dev/control'' in variables.defaulted ? [variables.main] + [variables.preferred].filter(name,
-      name != variables.main) : variables.notes[?''tenure.dev/control''].orValue('''').findAll(r''[^,\s]+'')'
+  - expression: '''tenure.dev/control'' in variables.defaulted ? [variables.main] : variables.notes[?''tenure.dev/control''].orValue('''').findAll(r''[^,\s]+'')'
     name: control
   - expression: variables.containers.filter(c, c.name in variables.exec)
     name: guarded
@@ -1072,14 +1057,8 @@ spec:
     name: init
   - expression: variables.pod.spec.containers + variables.init.filter(c, !(c.name in ['tenure', 'tenure-install']))
     name: containers
-  - expression: variables.pod.spec.containers[0]
-    name: first
   - expression: string((variables.pod.spec.containers.filter(c, c.name == variables.notes[?'kubectl.kubernetes.io/default-container'].orValue(''))
       + variables.pod.spec.containers)[0].name)
-    name: preferred
-  - expression: |-
-      variables.notes.exists(k, k.startsWith('tenure.dev/') && !k.matches('^tenure[.]dev/(lease|exec|exec-flags|control|flags)$')) ||
-      (variables.notes[?'tenure.dev/exec'].orValue('') == 'true' && !has(variables.first.command)) ? variables.preferred : string(variables.first.name)
     name: main
   - expression: |-
       ['tenure.dev/exec', 'tenure.dev/control'].filter(k, variables.notes[?k].orValue('') == 'true' ||
@@ -1087,12 +1066,11 @@ spec:
     name: defaulted
   - expression: |-
       'tenure.dev/exec' in variables.defaulted && variables.pod.spec.containers.size() > 1 &&
-      variables.notes[?'kubectl.kubernetes.io/default-container'].orValue('') != variables.first.name
+      variables.notes[?'kubectl.kubernetes.io/default-container'].orValue('') != variables.pod.spec.containers[0].name
     name: guessed
   - expression: '''tenure.dev/exec'' in variables.defaulted ? [variables.main] : variables.notes[?''tenure.dev/exec''].orValue('''').findAll(r''[^,\s]+'')'
     name: exec
-  - expression: '''tenure.dev/control'' in variables.defaulted ? [variables.main] + [variables.preferred].filter(name,
-      name != variables.main) : variables.notes[?''tenure.dev/control''].orValue('''').findAll(r''[^,\s]+'')'
+  - expression: '''tenure.dev/control'' in variables.defaulted ? [variables.main] : variables.notes[?''tenure.dev/control''].orValue('''').findAll(r''[^,\s]+'')'
     name: control
   - expression: variables.containers.filter(c, c.name in variables.exec)
     name: guarded
@@ -1830,7 +1808,7 @@ spec:
       'guessed-container' in variables.notes[?'check.tenure.dev/accept'].orValue('').findAll(r'[^,\s]+') ||
       (oldObject != null && (variables.old_guessed))
     messageExpression: |-
-      "tenure: \"true\" guards the container " + string(variables.main) + ", and " + string(([variables.preferred] + variables.pod.spec.containers.map(c, string(c.name))).filter(name, name != variables.main)[0]) + " runs without the lease; write the name of the container that must wait in tenure.dev/exec [guessed-container]" +
+      "tenure: \"true\" guards the container " + string(variables.main) + ", and " + string(variables.pod.spec.containers.map(c, string(c.name)).filter(name, name != variables.main)[0]) + " runs without the lease; write the name of the container that must wait in tenure.dev/exec [guessed-container]" +
       ". If that is intended, annotate the pod template: check.tenure.dev/accept: " +
       (variables.notes[?'check.tenure.dev/accept'].orValue('').findAll(r'[^,\s]+') + ['guessed-container']).join(',')
   - expression: |-
@@ -1861,14 +1839,8 @@ spec:
     name: init
   - expression: variables.pod.spec.containers + variables.init.filter(c, !(c.name in ['tenure', 'tenure-install']))
     name: containers
-  - expression: variables.pod.spec.containers[0]
-    name: first
   - expression: string((variables.pod.spec.containers.filter(c, c.name == variables.notes[?'kubectl.kubernetes.io/default-container'].orValue(''))
       + variables.pod.spec.containers)[0].name)
-    name: preferred
-  - expression: |-
-      variables.notes.exists(k, k.startsWith('tenure.dev/') && !k.matches('^tenure[.]dev/(lease|exec|exec-flags|control|flags)$')) ||
-      (variables.notes[?'tenure.dev/exec'].orValue('') == 'true' && !has(variables.first.command)) ? variables.preferred : string(variables.first.name)
     name: main
   - expression: |-
       ['tenure.dev/exec', 'tenure.dev/control'].filter(k, variables.notes[?k].orValue('') == 'true' ||
@@ -1876,12 +1848,11 @@ spec:
     name: defaulted
   - expression: |-
       'tenure.dev/exec' in variables.defaulted && variables.pod.spec.containers.size() > 1 &&
-      variables.notes[?'kubectl.kubernetes.io/default-container'].orValue('') != variables.first.name
+      variables.notes[?'kubectl.kubernetes.io/default-container'].orValue('') != variables.pod.spec.containers[0].name
     name: guessed
   - expression: '''tenure.dev/exec'' in variables.defaulted ? [variables.main] : variables.notes[?''tenure.dev/exec''].orValue('''').findAll(r''[^,\s]+'')'
     name: exec
-  - expression: '''tenure.dev/control'' in variables.defaulted ? [variables.main] + [variables.preferred].filter(name,
-      name != variables.main) : variables.notes[?''tenure.dev/control''].orValue('''').findAll(r''[^,\s]+'')'
+  - expression: '''tenure.dev/control'' in variables.defaulted ? [variables.main] : variables.notes[?''tenure.dev/control''].orValue('''').findAll(r''[^,\s]+'')'
     name: control
   - expression: variables.containers.filter(c, c.name in variables.exec)
     name: guarded
@@ -1925,14 +1896,8 @@ spec:
   - expression: variables.old_pod.spec.containers + variables.old_init.filter(c, !(c.name in ['tenure',
       'tenure-install']))
     name: old_containers
-  - expression: variables.old_pod.spec.containers[0]
-    name: old_first
   - expression: string((variables.old_pod.spec.containers.filter(c, c.name == variables.old_notes[?'kubectl.kubernetes.io/default-container'].orValue(''))
       + variables.old_pod.spec.containers)[0].name)
-    name: old_preferred
-  - expression: |-
-      variables.old_notes.exists(k, k.startsWith('tenure.dev/') && !k.matches('^tenure[.]dev/(lease|exec|exec-flags|control|flags)$')) ||
-      (variables.old_notes[?'tenure.dev/exec'].orValue('') == 'true' && !has(variables.old_first.command)) ? variables.old_preferred : string(variables.old_first.name)
     name: old_main
   - expression: |-
       ['tenure.dev/exec', 'tenure.dev/control'].filter(k, variables.old_notes[?k].orValue('') == 'true' ||
@@ -1940,12 +1905,11 @@ spec:
     name: old_defaulted
   - expression: |-
       'tenure.dev/exec' in variables.old_defaulted && variables.old_pod.spec.containers.size() > 1 &&
-      variables.old_notes[?'kubectl.kubernetes.io/default-container'].orValue('') != variables.old_first.name
+      variables.old_notes[?'kubectl.kubernetes.io/default-container'].orValue('') != variables.old_pod.spec.containers[0].name
     name: old_guessed
   - expression: '''tenure.dev/exec'' in variables.old_defaulted ? [variables.old_main] : variables.old_notes[?''tenure.dev/exec''].orValue('''').findAll(r''[^,\s]+'')'
     name: old_exec
-  - expression: '''tenure.dev/control'' in variables.old_defaulted ? [variables.old_main] + [variables.old_preferred].filter(name,
-      name != variables.old_main) : variables.old_notes[?''tenure.dev/control''].orValue('''').findAll(r''[^,\s]+'')'
+  - expression: '''tenure.dev/control'' in variables.old_defaulted ? [variables.old_main] : variables.old_notes[?''tenure.dev/control''].orValue('''').findAll(r''[^,\s]+'')'
     name: old_control
   - expression: variables.old_containers.filter(c, c.name in variables.old_exec)
     name: old_guarded
