@@ -8,6 +8,7 @@
 #include <string_view>
 #include <utility>
 
+#include "sidecar/base/trial_variable.h"
 #include "sidecar/workload/annotations.h"
 #include "sidecar/workload/pod_fields.h"
 #include "sidecar/yaml/write.h"
@@ -140,7 +141,7 @@ class JsonPatch {
 };
 
 // A wrapped probe has a copy of its port's number, and a probe that is added
-// later would not be wrapped.
+// later would not be wrapped. A container on trial has a copy of its hook.
 void RequireWrapperInputs(const Node& pod, const Node& injected,
                           const std::string& path, JsonPatch* patch) {
   for (const char* list : {"initContainers", "containers"}) {
@@ -154,6 +155,9 @@ void RequireWrapperInputs(const Node& pod, const Node& injected,
       for (const char* probe : {"livenessProbe", "startupProbe"}) {
         if (!Has(containers[i], probe))
           patch->Require(containers[i], at, probe);
+      }
+      if (Named(Items(*after, "env"), kTrialVariable) != nullptr) {
+        patch->Require(containers[i], at, "lifecycle");
       }
       if (workload::RunsTenure(*after, "livenessProbe.exec.command") ||
           workload::RunsTenure(*after, "readinessProbe.exec.command")) {

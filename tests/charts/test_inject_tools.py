@@ -117,7 +117,7 @@ def test_a_workload_that_was_never_applied_loses_its_unwrapped_probes(admin):
         spec = json.loads(admin.run(read))["spec"]["template"]["spec"]
         (app,) = spec["containers"]
         assert app["livenessProbe"]["exec"]["command"][:2] == ["/tenure/tenure", "probe"]
-        assert "httpGet" not in app["startupProbe"] and "schedulingGates" not in spec
+        assert "startupProbe" not in app and "schedulingGates" not in spec
 
 
 def test_a_namespace_administrator_can_guard_a_workload(admin):

@@ -4,6 +4,7 @@ test_equivalence.py shows that the charts give the same pods."""
 import json
 
 import pytest
+import yaml
 from test_equivalence import FLAGS, inject
 from test_pod_shape import TCP, library  # noqa: F401
 from tests.harness.manifests import MARKER, workload
@@ -80,7 +81,8 @@ def test_an_argo_rollout_gets_no_trial(cluster, tmp_path):
     argo = workload("Deployment", template)
     argo |= {"apiVersion": "argoproj.io/v1alpha1", "kind": "Rollout"}
     (tmp_path / "rollout.json").write_text(json.dumps(argo) + json.dumps(MARKER))
-    done = run("inject", *FLAGS, "--pod-template=Rollout=spec.template", "--rbac=none", tmp_path / "rollout.json")
+    flags = "--pod-template=Rollout=spec.template", "--rbac=none"
+    done = run("inject", *FLAGS, *flags, tmp_path / "rollout.json")
     assert rollout(json.loads(done.stdout)["spec"]["template"]["spec"]) == UNCHANGED
     template["metadata"]["labels"]["rollouts-pod-template-hash"] = "6c7"
     assert rollout(cluster.create(workload("Pod", template))["spec"]) == UNCHANGED
@@ -94,3 +96,14 @@ def test_the_label_of_a_chart_implies_nothing(library):  # noqa: F811
 
 def test_a_direct_command_of_the_library_gets_no_trial(library):  # noqa: F811
     assert "TENURE_TRIAL" not in json.dumps(library(worker("", {"direct": True})))
+
+
+def test_a_kustomize_patch_is_stale_once_the_hook_changes(tmp_path):
+    for template in worker(), HOOKED[0]:
+        text = json.dumps(workload("Pod", template)) + json.dumps(MARKER)
+        (tmp_path / "pod.json").write_text(text)
+        done = run("inject", *FLAGS, "--rbac=none", "--output=transformer", tmp_path / "pod.json")
+        patches = [yaml.safe_load(one["patch"]) for one in yaml.safe_load_all(done.stdout)]
+        hooks = template["spec"]["containers"][0].get("lifecycle")
+        test = {"op": "test", "path": "/spec/containers/0/lifecycle", "value": hooks}
+        assert any(test in list(patch) for patch in patches)
