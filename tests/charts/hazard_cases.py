@@ -188,7 +188,7 @@ HAZARDS = {
         [probed(UNREADY), budget(term("In", "x"), minAvailable="50%")],
         admission=False,
     ),
-    "label": Case("unset-label", [probed(READY), service(HOLDER)], **REFUSED),
+    "label": Case("unset-label", [guarded("Deployment"), service(HOLDER)], **REFUSED),
     "ready standbys": Case("ready-standbys", [serving(), service_to("http")], **REFUSED),
     "ports of the leader and of the sidecar": Case(
         "ready-standbys",

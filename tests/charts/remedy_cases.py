@@ -10,7 +10,9 @@ from typing import Any
 
 from hazard_cases import (
     HAZARDS,
+    LABEL,
     PORTS,
+    PROXY,
     READY,
     TCP,
     TWO_PORTS,
@@ -178,9 +180,8 @@ REMEDIES = [
            [guarded("Deployment", {"group": "g", "exec-flags": "--lock=a"}, spec=THREE,
                     ports=PORTS), WEB],
            (r"guard the command with (\S+) instead", Manifest.use_lease), ADD_FLAG),
-    Remedy("ready-standbys", "port of an unknown container",
-           (r"declare port (\d+)", lambda m, it: m.app.update(ports=[{"containerPort": int(it)}])),
-           ADD_FLAG),
+    Remedy("ready-standbys", [guarded("Deployment", LABEL, spec=THREE, pod=PROXY), WEB],
+           (r"declare port (\d+)", lambda m, it: m.app.update(ports=[{"containerPort": int(it)}]))),
     Remedy("blocked-drain", [probed(UNREADY), budget(maxUnavailable=1), WEB],
            ANNOTATE, ADD_FLAG, SELECT),
     Remedy("oversized-step", "step",
