@@ -23,7 +23,7 @@ HELM = "docs/guides/helm.md"
 INSTALL = "docs/guides/install.md"
 REFERENCE = "docs/reference/annotations.md"
 PLUGIN = ROOT / "sidecar/inject/helm-plugin"
-EXEC = "--exec=shop --command=/server"
+EXEC = "--exec=shop --command=/server --standby=ready"
 # What YAML libraries disagree on, as people and programs write it.
 AWKWARD = r"""
 apiVersion: v1
@@ -193,7 +193,7 @@ def test_another_release_can_follow_one_whose_workload_has_a_fixed_name(admin, e
 
 def test_an_upgrade_without_the_post_renderer_can_be_repaired(admin, each_helm):
     variables = set_up_helm(admin, each_helm.major)
-    notes = {"lease": "shop", "exec": "shop", "command": "/server"}
+    notes = {"lease": "shop", "exec": "shop", "command": "/server", "standby": "ready"}
     notes = {f"tenure.dev/{k}": notes[k] for k in notes}
     notes["check.tenure.dev/accept"] = "missing-gate"
     write(admin, "values.yaml", {"podAnnotations": notes})
