@@ -27,6 +27,7 @@ paths:
       - {$ref: '#/components/parameters/waitsFor'}
       - {$ref: '#/components/parameters/urgent'}
       - {$ref: '#/components/parameters/healthy'}
+      - {$ref: '#/components/parameters/startLimit'}
       - {$ref: '#/components/parameters/validity'}
       - {$ref: '#/components/parameters/work'}
       - {$ref: '#/components/parameters/look'}
@@ -49,6 +50,7 @@ paths:
       - {$ref: '#/components/parameters/waitsFor'}
       - {$ref: '#/components/parameters/urgent'}
       - {$ref: '#/components/parameters/healthy'}
+      - {$ref: '#/components/parameters/startLimit'}
       responses:
         '200':
           description: |
@@ -300,14 +302,22 @@ paths:
       operationId: result
       tags: [grants, groups]
       x-tenure-listeners: [control]
-      summary: Report that a shard's work has ended without being told to stop.
+      summary: Report that a shard's work has ended without being told to stop, or is unready.
       parameters:
       - {$ref: '#/components/parameters/grant'}
       - name: code
         in: query
         required: true
-        description: The exit code of the work.
+        description: The exit code of the work. Ignored with `unready`.
         schema: {type: integer, minimum: 0, maximum: 255}
+      - name: unready
+        in: query
+        description: The work runs, but has been unready for this long. Repeat it at least every 30 s.
+        schema: {type: string}
+      - name: timeout
+        in: query
+        description: Required with `unready`, which counts as a failure after this time.
+        schema: {type: string}
       responses:
         '200':
           description: The result is counted.
@@ -407,6 +417,8 @@ paths:
       - {$ref: '#/components/parameters/generation'}
       - {$ref: '#/components/parameters/run'}
       - {$ref: '#/components/parameters/by'}
+      - {$ref: '#/components/parameters/healthy'}
+      - {$ref: '#/components/parameters/startLimit'}
       - name: failed
         in: query
         description: |
@@ -617,9 +629,14 @@ components:
       name: healthy
       in: query
       description: |
-        On the control socket only. The wrapper `by` takes part in the trials of
-        --trial-timeout, and says whether its command runs and is ready.
+        On the control socket only. The wrapper `by` takes part in trials, and says whether its
+        command runs and is ready, or was ready when it ended.
       schema: {type: boolean}
+    startLimit:
+      name: startLimit
+      in: query
+      description: With `healthy`. The time that the command may take to become ready, such as `2m`.
+      schema: {type: string}
     grant:
       name: grant
       in: query
@@ -766,6 +783,7 @@ components:
       properties:
         spare: {type: boolean, description: The group has too few shards for this worker.}
         leaseDurationMs: {type: integer}
+        trialTimeoutMs: {type: integer, description: '--trial-timeout, if it is given; 0 without trials.'}
         grant: {type: string}
         generation: {$ref: '#/components/schemas/Decimal'}
         holder: {type: string}

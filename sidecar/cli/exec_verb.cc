@@ -13,6 +13,7 @@
 #include <variant>
 #include <vector>
 
+#include "sidecar/authority/policy/trial_times.h"
 #include "sidecar/base/error.h"
 #include "sidecar/base/exit_code.h"
 #include "sidecar/base/instant.h"
@@ -47,6 +48,7 @@
 #include "sidecar/os/clock.h"
 #include "sidecar/os/program.h"
 #include "sidecar/os/signals.h"
+#include "sidecar/probe/command_probe.h"
 
 namespace tenure::cli {
 namespace {
@@ -89,30 +91,41 @@ Result<void> OpenProbeState(const ExecSettings& settings,
   return {};
 }
 
-// Only a command that keeps running under the sidecar's lease or shards takes
-// part in trials. Any other one is ready as without them.
+Result<Duration> ReadSeconds(const Environment& environment, const char* name,
+                             Duration unset) {
+  const std::string text = config::Variable(environment, name);
+  if (text.empty()) return unset;
+  // Kubernetes allows times that the sidecar would refuse.
+  constexpr std::uint64_t kMost = std::uint64_t{90} * 24 * 3600;
+  if (const auto number = ReadNumber<std::uint64_t>(text))
+    return std::chrono::seconds(std::min(*number, kMost));
+  return config::Usage(std::string(name) +
+                       ": expected a number of seconds, found \"" +
+                       OneLine(text, 40) + "\"");
+}
+
+// Only a command that waits for the sidecar's one lease, or for shards, and
+// then keeps running takes part in trials. Any other is ready as without them.
 Result<void> SetUpTrial(const ExecSettings& settings,
                         const Environment& environment, ExecOptions* options) {
-  const std::string text = config::Variable(environment, kTrialVariable);
-  if (text.empty() || !options->probe_state) return {};
-  const auto grace = ReadNumber<std::uint32_t>(text);
-  if (!grace) {
-    return config::Usage(
-        std::string(kTrialVariable) +
-        ": expected the pod's grace period in seconds, found \"" +
-        OneLine(text, 40) + "\"");
-  }
-  const bool locks = std::holds_alternative<config::Locks>(settings.subject);
-  if (!settings.disabled && !settings.direct && !settings.once && !locks) {
-    options->trial_grace = std::chrono::seconds(*grace);
+  if (config::Variable(environment, kTrialVariable).empty() ||
+      !settings.probe_state) {
     return {};
   }
-  if (locks && !settings.job) {
-    options->warnings.emplace_back(
-        "warning: --trial-timeout does not apply to a command under --lock; "
-        "run a daemon under a lease instead");
+  const auto grace = ReadSeconds(environment, kTrialVariable, Duration{0});
+  if (!grace) return std::unexpected(grace.error());
+  const auto start_limit =
+      ReadSeconds(environment, kTrialStartVariable, kDefaultTrialTimeout);
+  if (!start_limit) return std::unexpected(start_limit.error());
+  const bool waits = !settings.skip_if_held && settings.timeout != Duration{0};
+  // With several leases, only the innermost exec has the probe state.
+  if (settings.disabled || settings.direct || settings.once ||
+      std::holds_alternative<config::Locks>(settings.subject) ||
+      (!waits && !settings.UsesGroup()) || !options->probe_state) {
+    exec::TrialFiles(*settings.probe_state).SetGate(exec::ReadinessGate::kOpen);
+    return {};
   }
-  exec::TrialFiles(*settings.probe_state).SetGate(exec::ReadinessGate::kOpen);
+  options->trial = {*grace, *start_limit, probe::PreStopHook(environment)};
   return {};
 }
 

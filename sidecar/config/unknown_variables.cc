@@ -34,7 +34,10 @@ constexpr std::string_view kOthers[] = {"CONFIG",
                                         "MYSQL_SSL_CERT",
                                         "MYSQL_SSL_KEY",
                                         "REQUIRE_EXECUTABLE",
-                                        "TRIAL_GRACE_SECONDS"};
+                                        "TRIAL_GRACE_SECONDS",
+                                        "TRIAL_START_SECONDS",
+                                        "TRIAL_PRE_STOP",
+                                        "TRIAL_UNREADY_STANDBY"};
 // The client libraries read these.
 constexpr std::string_view kOfClients[] = {"ABANDON_THREADS", "FAST_FAILOVER",
                                            "FORK_KEEPS_GRANT",

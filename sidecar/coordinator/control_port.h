@@ -47,6 +47,7 @@ struct ControlRequest {
   bool keep_lease = false;   // for kCloseTerm
   bool had_timeout = false;  // for kCloseTerm
   std::optional<bool> healthy = std::nullopt;  // for kKeep
+  Duration start_limit{0};                     // with `healthy`
 };
 
 class ControlPort {

@@ -393,7 +393,8 @@ void Driver::Control(const ControlRequest& request, ControlPort::Done done) {
       EndDemand(request.run.by);
       break;
     case ControlRequest::Kind::kKeep:
-      Step(request.lease, KeepRun{request.run, request.healthy}, done);
+      Step(request.lease,
+           KeepRun{request.run, request.healthy, request.start_limit}, done);
       SpreadDemand(request.lease, KeepRun{request.run});
       break;
     case ControlRequest::Kind::kOpenTerm:

@@ -42,6 +42,12 @@ group::Options GroupOptions(const config::SidecarSetup& setup,
   options.lock_rate = settings.lock_rate;
   options.rebalance_delay = settings.rebalance_delay;
   options.max_shards = static_cast<std::int32_t>(settings.max_shards);
+  const TrialOptions& trial = setup.authority.trial;
+  if (trial.revision.empty()) {
+    options.trial_timeout = Duration{0};
+  } else if (trial.timeout != Duration{0}) {
+    options.trial_timeout = trial.timeout;
+  }
   options.keep_timeout = settings.hand_over_timeout;
   if (settings.move_timeout != Duration{0}) {
     options.move_timeout = settings.move_timeout;

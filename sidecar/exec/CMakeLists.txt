@@ -2,7 +2,7 @@ tenure_library(exec
   SOURCES process/boot_timer.cc process/command.cc process/command_cgroup.cc
           process/command_run.cc process/descendants.cc process/error_output.cc process/guard.cc
           process/options.cc process/own_children.cc process/own_sidecar.cc
-          process/executable.cc
+          process/executable.cc process/hook_process.cc
           process/probe_state.cc process/proc_folder.cc process/process_entry.cc
           process/run_outcome.cc process/shared_deadline.cc process/supervisor.cc
           process/terminal.cc process/urgency.cc process/wait_clock.cc process/watchdog.cc

@@ -6,6 +6,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -38,6 +39,9 @@ struct Options {
   Duration move_timeout = Duration::max();  // of one that moves for balance
   Duration keep_timeout = std::chrono::minutes(10);  // of lost shards
   std::int32_t max_shards = 0;                       // in this pod; 0: no limit
+  // For the worker's exec. 0: it has no trials; none: its startup probe
+  // decides.
+  std::optional<Duration> trial_timeout;
 };
 
 }  // namespace tenure::group

@@ -6,14 +6,17 @@
 
 #include <algorithm>
 #include <cerrno>
+#include <chrono>
 #include <csignal>
 #include <cstdint>
 #include <ctime>
 #include <expected>
+#include <functional>
 #include <optional>
 #include <string>
 #include <system_error>
 #include <utility>
+#include <variant>
 #include <vector>
 
 #include "sidecar/base/error.h"
@@ -28,12 +31,23 @@
 #include "sidecar/exec/process/probe_state.h"
 #include "sidecar/exec/process/trial_files.h"
 #include "sidecar/os/clock.h"
+#include "sidecar/os/pause.h"
 #include "sidecar/os/program.h"
 #include "sidecar/probe/network_check.h"
 #include "sidecar/probe/probe_check.h"
 
 namespace tenure::probe {
 namespace {
+
+void SetDefaultHost(const config::Environment& environment, ProbeCheck* check) {
+  if (check->host.empty())
+    check->host = config::Variable(environment, "TENURE_POD_IP");
+  if (check->host.empty()) check->host = "127.0.0.1";
+}
+
+bool HasTrials(const config::Environment& environment) {
+  return !config::Variable(environment, kTrialVariable).empty();
+}
 
 Result<WrappedProbe> ReadWrappedProbe(const config::ParsedFlags& flags,
                                       const config::Environment& environment) {
@@ -50,9 +64,7 @@ Result<WrappedProbe> ReadWrappedProbe(const config::ParsedFlags& flags,
   }
   WrappedProbe probe;
   probe.readiness = kind == "readiness";
-  probe.trial =
-      probe.readiness && !config::Variable(environment, kTrialVariable).empty();
-  const std::string pod = config::Variable(environment, "TENURE_POD_IP");
+  probe.trial = probe.readiness && HasTrials(environment);
   for (const auto& [name, words] : flags.given) {
     if (name == "state" || name == "for") continue;
     if (name != "startup" && name != kind) {
@@ -64,7 +76,7 @@ Result<WrappedProbe> ReadWrappedProbe(const config::ParsedFlags& flags,
     if (!check) {
       return config::Usage("--" + name + ": " + check.error().message);
     }
-    if (check->host.empty()) check->host = pod.empty() ? "127.0.0.1" : pod;
+    SetDefaultHost(environment, &*check);
     (name == kind ? probe.own : probe.startup) = *std::move(check);
   }
   return probe;
@@ -126,9 +138,19 @@ void Store(const exec::StoredCount& file, std::optional<std::int32_t> before,
   if (!written) config::PrintProblem(written.error().message);
 }
 
+// Counts as the kubelet does, so that exec can tell the stop that follows from
+// the deletion of the pod.
+void CountLiveness(const WrappedProbe& probe, bool passes,
+                   const exec::StoredCount& left) {
+  const std::int32_t allowed = probe.own ? probe.own->failures : 1;
+  const std::optional<std::int32_t> before = left.Read();
+  Store(left, before,
+        passes ? allowed : std::max(before.value_or(allowed) - 1, 0));
+}
+
 // Runs the checks of a command that began at `started_at`.
 Result<void> CheckCommand(const WrappedProbe& probe, const std::string& path,
-                          Duration started_at) {
+                          Duration started_at, bool has_trials) {
   const exec::StoredCount startup(path + ".startup", started_at);
   const exec::StoredCount failures(path + ".readiness", started_at);
   const exec::StoredCount checked(path + ".checked", started_at);
@@ -141,9 +163,12 @@ Result<void> CheckCommand(const WrappedProbe& probe, const std::string& path,
   if (after.started_up != before.started_up) Store(startup, std::nullopt, 1);
   Store(failures, before.failures, after.failures);
   Store(checked, before.checked_at, after.checked_at);
+  const exec::TrialFiles files(path);
   if (probe.trial) {
-    const exec::StoredCount health = exec::TrialFiles(path).Health(started_at);
+    const exec::StoredCount health = files.Health(started_at);
     Store(health, health.Read(), passes ? 1 : 0);
+  } else if (has_trials) {
+    CountLiveness(probe, passes, files.FailuresLeft(started_at));
   }
   if (passes) return {};
   const char* check = probe.readiness ? "readiness" : "liveness";
@@ -179,20 +204,25 @@ int RunCommandProbe(const config::ParsedFlags& flags,
   const std::string path = config::FlagValue(flags, "state", "");
   const Result<exec::CommandState> state = exec::ReadCommandState(path);
   if (!state) return config::Refuse(state.error().message, 1);
-  const bool waits = state->phase == exec::CommandState::Phase::kWaiting;
+  using Phase = exec::CommandState::Phase;
+  const bool waits = state->phase == Phase::kWaiting;
   if (waits) {
     const std::string problem =
         probe->readiness ? exec::RecordedExecutableProblem(path) : "";
     if (!problem.empty()) return config::Refuse(problem, 1);
-  } else if (state->phase == exec::CommandState::Phase::kEnded) {
-    // `tenure exec` may still be recording the run, and must not be killed.
-    return probe->readiness ? config::Refuse("the command has ended", 1)
-                            : kExitOk;
-  } else if (const auto ok = CheckCommand(*probe, path, state->started_at);
+  } else if (state->phase != Phase::kRunning && !probe->readiness) {
+    // The command is stopping, or `tenure exec` is still recording the run.
+    return kExitOk;
+  } else if (state->phase == Phase::kEnded) {
+    return config::Refuse("the command has ended", 1);
+  } else if (const auto ok = CheckCommand(*probe, path, state->started_at,
+                                          HasTrials(environment));
              !ok) {
     return config::Refuse(ok.error().message, 1);
   }
   if (!probe->trial) return kExitOk;
+  if (config::Variable(environment, kUnreadyStandbyVariable) == "true")
+    return waits ? config::Refuse("this pod is a standby", 1) : kExitOk;
   const exec::ReadinessGate gate = exec::TrialFiles(path).Gate();
   const bool checked = !waits && (probe->own || probe->startup);
   if (gate == exec::ReadinessGate::kOpen ||
@@ -200,7 +230,25 @@ int RunCommandProbe(const config::ParsedFlags& flags,
     return kExitOk;
   }
   return config::Refuse(
-      "this pod has not passed the trial of --trial-timeout; see its log", 1);
+      "this pod's revision has not passed its trial; see its log", 1);
+}
+
+std::function<int()> PreStopHook(const config::Environment& environment) {
+  if (config::Variable(environment, kPreStopVariable).empty()) return nullptr;
+  return [environment] {
+    Result<PreStop> hook =
+        ParsePreStop(config::Variable(environment, kPreStopVariable));
+    if (!hook) {
+      return config::Refuse(
+          std::string(kPreStopVariable) + ": " + hook.error().message, 1);
+    }
+    if (auto* const action = std::get_if<ProbeCheck>(&*hook)) {
+      SetDefaultHost(environment, action);
+      return BecomeCheck(*action);
+    }
+    os::Pause(std::get<std::chrono::seconds>(*hook));
+    return 0;
+  };
 }
 
 }  // namespace tenure::probe

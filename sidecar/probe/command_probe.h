@@ -5,6 +5,7 @@
 #ifndef TENURE_PROBE_COMMAND_PROBE_H_
 #define TENURE_PROBE_COMMAND_PROBE_H_
 
+#include <functional>
 #include <vector>
 
 #include "sidecar/config/flag_parser.h"
@@ -20,6 +21,10 @@ bool AsksForCommandProbe(const config::ParsedFlags& flags);
 // The exit code.
 int RunCommandProbe(const config::ParsedFlags& flags,
                     const config::Environment& environment);
+
+// For exec::CommandTrial: the container's preStop hook, which runs as a check
+// does. Empty if it has none.
+std::function<int()> PreStopHook(const config::Environment& environment);
 
 }  // namespace tenure::probe
 

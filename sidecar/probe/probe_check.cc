@@ -4,6 +4,7 @@
 #include <array>
 #include <chrono>
 #include <cstdint>
+#include <expected>
 #include <functional>
 #include <optional>
 #include <set>
@@ -98,6 +99,26 @@ Result<ProbeCheck> ParseProbeCheck(const std::vector<std::string>& words) {
     return Fail(ErrorCode::kInvalidArgument, "expected port=NUMBER");
   }
   return check;
+}
+
+Result<PreStop> ParsePreStop(const std::string& text) {
+  constexpr std::string_view kSleep = "sleep=";
+  if (text.starts_with(kSleep)) {
+    if (const auto time = ReadNumber<std::uint32_t>(text.substr(kSleep.size())))
+      return seconds(*time);
+  }
+  std::vector<std::string> words;
+  for (std::string_view rest = text; !rest.empty();) {
+    const std::string_view line = TakeUntil(&rest, "\n");
+    if (line.starts_with(' ') && !words.empty()) {
+      words.back().append("\n").append(line.substr(1));
+    } else {
+      words.emplace_back(line);
+    }
+  }
+  Result<ProbeCheck> action = ParseProbeCheck(words);
+  if (!action) return std::unexpected(action.error());
+  return *std::move(action);
 }
 
 bool ProbePasses(const WrappedProbe& probe, Duration running,

@@ -11,6 +11,7 @@
 #include <optional>
 #include <string>
 #include <utility>
+#include <variant>
 #include <vector>
 
 #include "sidecar/base/error.h"
@@ -36,6 +37,11 @@ struct ProbeCheck {
 // Each word is KEY=VALUE. Errors: kInvalidArgument.
 Result<ProbeCheck> ParseProbeCheck(const std::vector<std::string>& words);
 
+// The value of kPreStopVariable: a check's action, or a time to sleep.
+// Errors: kInvalidArgument.
+using PreStop = std::variant<ProbeCheck, std::chrono::seconds>;
+Result<PreStop> ParsePreStop(const std::string& text);
+
 // The longest period that injection gives a readiness probe under a trial.
 inline constexpr std::chrono::seconds kTrialProbePeriod{2};
 
@@ -43,7 +49,7 @@ struct WrappedProbe {
   bool readiness = false;  // otherwise liveness
   std::optional<ProbeCheck> startup;
   std::optional<ProbeCheck> own;
-  // A readiness probe with --trial-timeout. The kubelet runs it often, so that
+  // A readiness probe under trials. The kubelet runs it often, so that
   // a new leader serves soon. It ignores initial delays, and keeps to the
   // check's own period only while the command is ready.
   bool trial = false;

@@ -24,7 +24,8 @@ ControlRequest LoopRequest(const Call& call) {
           .code = call.code,
           .again = call.again,
           .alone = call.alone,
-          .healthy = call.healthy};
+          .healthy = call.healthy,
+          .start_limit = call.start_limit};
 }
 
 class ApiExchange : public http::Exchange {
@@ -167,6 +168,10 @@ class ApiExchange : public http::Exchange {
       context_->containers->WatchWork(channel_->TakeDescriptor(), request);
     } else if (call_->route == Route::kDone) {
       context_->containers->ForgetWork(request);
+      // The loop judges the end by the health that it has last heard of.
+      ControlRequest last_health = request;
+      last_health.kind = ControlRequest::Kind::kKeep;
+      if (request.healthy) context_->calls->Tell(last_health);
     }
     // The connection stays until it has its reply, or the server stops.
     context_->calls->Start(request, [this](const ControlReply& said) {

@@ -79,7 +79,7 @@ void GrantExchange::Start(const Call& call) {
   } else if (route_ == Route::kHold) {
     context_->group->ChangeHold(grant_, call.grant.hold, ReplyLater());
   } else if (route_ == Route::kResult) {
-    context_->group->ReportResult(grant_, *call.grant.code, ReplyLater());
+    context_->group->ReportResult(call.grant, ReplyLater());
   } else if (route_ == Route::kLocks) {
     context_->group->List(ReplyLater());
   } else {

@@ -80,13 +80,6 @@ Result<void> ReadShards(const std::string& text, std::int32_t* shards) {
                  OneLine(text, 40));
 }
 
-Result<void> ReadHold(const std::string& text, Duration* hold) {
-  const Result<Duration> read = ParseDuration(text);
-  if (!read) return std::unexpected(read.error());
-  *hold = *read;
-  return {};
-}
-
 Result<void> ReadSwitch(std::string_view query, const char* name, bool* flag) {
   const Result<bool> value = http::QueryFlag(query, name);
   if (!value) return std::unexpected(value.error());
@@ -103,6 +96,16 @@ Result<void> Required(Result<void> done, bool given, const char* expected) {
 using Text = const std::string&;
 
 }  // namespace
+
+Result<void> ReadDuration(std::string_view query, const char* name,
+                          Duration* duration) {
+  return IfGiven(query, name, [&](Text text) -> Result<void> {
+    const Result<Duration> read = ParseDuration(text);
+    if (!read) return std::unexpected(read.error());
+    *duration = *read;
+    return {};
+  });
+}
 
 Result<void> ReadRequiredGrant(std::string_view query, GrantParameters* read) {
   const auto done = IfGiven(query, "grant", [&](Text text) -> Result<void> {
@@ -159,15 +162,11 @@ Result<void> ReadQueryWait(std::string_view query, GrantParameters* read) {
 }
 
 Result<void> ReadHoldAtLeast(std::string_view query, GrantParameters* read) {
-  return IfGiven(query, "holdAtLeast", [&](Text text) {
-    return ReadHold(text, &read->hold.at_least);
-  });
+  return ReadDuration(query, "holdAtLeast", &read->hold.at_least);
 }
 
 Result<void> ReadHoldAtMost(std::string_view query, GrantParameters* read) {
-  return IfGiven(query, "holdAtMost", [&](Text text) {
-    return ReadHold(text, &read->hold.at_most);
-  });
+  return ReadDuration(query, "holdAtMost", &read->hold.at_most);
 }
 
 Result<void> ReadBind(std::string_view query, GrantParameters* read) {
@@ -201,6 +200,16 @@ Result<void> ReadErrorText(std::string_view query, GrantParameters* read) {
 
 Result<void> ReadWithdraw(std::string_view query, GrantParameters* read) {
   return ReadSwitch(query, "withdraw", &read->withdraw);
+}
+
+Result<void> ReadUnready(std::string_view query, GrantParameters* read) {
+  group::Unready unready;
+  Result<void> done = ReadDuration(query, "unready", &unready.length);
+  if (done) done = ReadDuration(query, "timeout", &unready.timeout);
+  const bool given = unready.length > Duration{0};
+  if (given) read->unready = unready;
+  return Required(done, given == (unready.timeout > Duration{0}),
+                  "expected unready=DURATION together with timeout=DURATION");
 }
 
 }  // namespace tenure::server

@@ -36,6 +36,7 @@ struct GrantParameters {
   bool busy_until_proof = false;
   bool release = false;
   std::optional<int> code;
+  std::optional<group::Unready> unready;  // of a shard's result
   // Of a scheduled job.
   std::shared_ptr<const cron::JobSpec> job;
   std::string error;
@@ -50,7 +51,11 @@ GrantReader ReadRequiredGrant, ReadRequiredKey, ReadRequiredShards;
 GrantReader ReadRun, ReadRequiredRun, ReadCode, ReadRequiredCode;
 GrantReader ReadAcquireWait, ReadQueryWait, ReadHoldAtLeast, ReadHoldAtMost;
 GrantReader ReadBind, ReadRelease;
-GrantReader ReadJobOptions, ReadErrorText, ReadWithdraw;
+GrantReader ReadJobOptions, ReadErrorText, ReadWithdraw, ReadUnready;
+
+// The same for any parameter that is a duration.
+Result<void> ReadDuration(std::string_view query, const char* name,
+                          Duration* duration);
 
 }  // namespace tenure::server
 

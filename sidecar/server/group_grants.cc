@@ -112,6 +112,8 @@ void AddGrant(Verb verb, const group::Reply& said, Json* more) {
   if (verb != Verb::kShards) return;
   (*more)["spare"] = said.spare;
   (*more)["leaseDurationMs"] = WholeMs(said.lease_duration);
+  if (said.trial_timeout)
+    (*more)["trialTimeoutMs"] = WholeMs(*said.trial_timeout);
   Json& shards = (*more)["shards"] = Json::array();
   for (const group::GrantFacts& shard : said.shards) {
     shards.push_back({{"shard", shard.shard},
@@ -212,9 +214,10 @@ void GroupGrants::ChangeHold(const std::string& grant,
   Submit(std::move(call), std::move(done));
 }
 
-void GroupGrants::ReportResult(const std::string& grant, int code, Done done) {
-  group::Call call = CallOf(Verb::kResult, grant);
-  call.code = code;
+void GroupGrants::ReportResult(const GrantParameters& result, Done done) {
+  group::Call call = CallOf(Verb::kResult, result.grant);
+  call.code = result.code.value_or(0);
+  call.unready = result.unready;
   Submit(std::move(call), std::move(done));
 }
 

@@ -37,7 +37,7 @@ class GroupGrants : public GrantSource {
   // The view, for people.
   void ChangeHold(const std::string& grant, const group::HoldLimits& hold,
                   Done done);
-  void ReportResult(const std::string& grant, int code, Done done);
+  void ReportResult(const GrantParameters& result, Done done);
   void List(Done done);
 
  private:

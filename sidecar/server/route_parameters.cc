@@ -209,6 +209,11 @@ Reading ReadHealthy(const ParameterSource& source, Call* call) {
                &call->healthy.emplace());
 }
 
+Reading ReadStartLimit(const ParameterSource& source, Call* call) {
+  return Checked(ReadDuration(source.query, "startLimit", &call->start_limit),
+                 source);
+}
+
 template <GrantReader kRead>
 Reading OfGrant(const ParameterSource& source, Call* call) {
   return Checked(kRead(source.query, &call->grant), source);
@@ -318,6 +323,7 @@ const Parameter Parameters::kBy{"by", ReadBy, true};
 const Parameter Parameters::kWaitsFor{"waitsFor", ReadWaitsFor, true};
 const Parameter Parameters::kUrgent{"urgent", ReadUrgent, true};
 const Parameter Parameters::kHealthy{"healthy", ReadHealthy, true};
+const Parameter Parameters::kStartLimit{"startLimit", ReadStartLimit, true};
 
 const Parameter Parameters::kGrant{"grant", OfGrant<ReadRequiredGrant>};
 const Parameter Parameters::kKey{"key", OfGrant<ReadRequiredKey>};
@@ -339,6 +345,7 @@ const Parameter Parameters::kJobOptions{
     OfGrant<ReadJobOptions>};
 const Parameter Parameters::kErrorText{"error", ReadErrorOfWork};
 const Parameter Parameters::kWithdraw{"withdraw", OfGrant<ReadWithdraw>};
+const Parameter Parameters::kUnready{"unready, timeout", OfGrant<ReadUnready>};
 
 const Parameter Parameters::kApplicationHeaders{"", ReadApplicationHeaders};
 const Parameter Parameters::kLapseHeader{"", ReadLapseHeader};

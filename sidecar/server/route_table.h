@@ -26,7 +26,7 @@ struct RouteEntry {
   Answerer answerer;
   // Read in this order; the rest are null. Probes accept anything: users often
   // cannot change what asks them, and a refusal would restart pods.
-  std::array<const Parameter*, 7> parameters{};
+  std::array<const Parameter*, 8> parameters{};
   ControlRequest::Kind loop_request = ControlRequest::Kind::kKeep;
 };
 

@@ -84,6 +84,7 @@ struct Call {
   bool alone = false;           // work
   bool urgent = false;          // the exec is about to time out
   std::optional<bool> healthy;  // the exec takes part in trials
+  Duration start_limit{0};      // of its command
   bool repeats = false;         // term: `wait` is only a part of the timeout
   bool json = false;            // the client prefers JSON
   bool open_metrics = false;

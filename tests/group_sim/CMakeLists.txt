@@ -12,7 +12,7 @@ target_compile_options(tenure_group_sim PRIVATE -O1)
 
 tenure_test(group_sim_test SOURCES calm_test.cc checker_test.cc conditions_test.cc
   kept_locks_test.cc outcomes_test.cc random_test.cc schedule_faults_test.cc schedules_test.cc
-  scripted_test.cc shard_faults_test.cc
+  scripted_test.cc shard_faults_test.cc unready_shards_test.cc
   DEPS tenure_group_sim LABELS sim)
 set_tests_properties(group_sim_test PROPERTIES TIMEOUT 86400)
 tenure_link_first(group_sim_test tenure_group_sim tenure_sim_core tenure_sim_model)

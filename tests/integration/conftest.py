@@ -6,6 +6,7 @@ import pytest
 from tests.harness.fixtures import dev, nothing_is_left_behind, sidecar, started  # noqa: F401
 from tests.harness.guarded import Wrapper
 from tests.harness.process import Process
+from trial_pods import log, pod  # noqa: F401
 
 # Under nohup it is ignored from the start, in all that is started here, too.
 signal.signal(signal.SIGHUP, signal.SIG_DFL)

@@ -1,74 +1,20 @@
-"""--trial-timeout with the real sidecar, `tenure exec` and `tenure probe`. A thread plays the
-kubelet's readiness probe."""
+"""Trials of leaders with the real sidecar, `tenure exec` and `tenure probe`."""
 
 import signal
-import subprocess
-import threading
 
 import pytest
-from tests.harness.process import BINARY, run
-from tests.harness.waiting import eventually
+from tests.harness.process import run
+from tests.harness.waiting import boot_now, eventually
+from trial_pods import CRASHES, NEVER, SERVES, while_exists
 
-GRACE = "TENURE_TRIAL_GRACE_SECONDS"
-SERVES = "trap 'echo stop $POD >> $LOG; exit' TERM; echo start $POD >> $LOG; sleep 600 & wait"
-CRASHES = "echo start $POD >> $LOG; exit 1"
-
-
-class Pod:
-    def __init__(self, sidecar, wrapper, state, check):
-        self.sidecar, self.wrapper = sidecar, wrapper
-        self.results = []
-        self._probe = [BINARY, "probe", f"--state={state}", "--for=readiness"]
-        self._probe += [f"--readiness={word}" for word in check]
-        self._done = threading.Event()
-        self._thread = threading.Thread(target=self._run_probes)
-        self._thread.start()
-
-    def _run_probes(self):
-        while not self._done.wait(0.2):
-            done = subprocess.run(self._probe, env={GRACE: "30"}, capture_output=True, check=False)
-            self.results.append(done.returncode == 0)
-
-    def wait_until_ready(self):
-        eventually(lambda: self.results[-1:] == [True], 60, lambda: self.wrapper.stderr)
-
-    def wait_for_probes(self):
-        count = len(self.results)
-        eventually(lambda: len(self.results) > count + 3)
-
-    def state(self):
-        return self.sidecar.status()["revision"]["state"]
-
-    def stop(self):
-        self._done.set()
-        self._thread.join()
+HANDOVER = ["start a1", "stop a1", "start b1"]
+DIES_LATE = "echo start $POD >> $LOG; until [ -e $LOG.$POD ]; do sleep 0.1; done; exit 1"
 
 
-@pytest.fixture
-def log(tmp_path):
-    (tmp_path / "log").touch()
-    return lambda: (tmp_path / "log").read_text().splitlines()
-
-
-@pytest.fixture
-def pod(sidecar, gated, started, tmp_path):
-    """The revision is the first letter of the name."""
-
-    def start(name, script=SERVES, check=(), flags=(), timeout="1m", grace="30", program="sh"):
-        own = sidecar(
-            name, f"--trial-timeout={timeout}", "--absent-lease=take", "--group=shop",
-            "--rebalance-delay=1s", "--lease-duration=5s", times=(),
-            environment={"POD_TEMPLATE_HASH": name[0]},
-        )  # fmt: skip
-        eventually(lambda: own.certainty() in ("held", "standby"))
-        state = tmp_path / f"{name}.state"
-        variables = {GRACE: grace, "POD": name, "LOG": str(tmp_path / "log")}
-        words = [f"--probe-state={state}", *flags]
-        wrapper = gated(own, program, "-c", script, flags=words, environment=variables)
-        started.append(Pod(own, wrapper, state, check))
-        return started[-1]
-
-    return start
+def seconds_until(condition, what):
+    began = boot_now()
+    eventually(condition, 30, what)
+    return boot_now() - began
 
 
 @pytest.mark.quick
@@ -77,12 +23,14 @@ def test_a_crashing_revision_is_never_ready_and_the_old_command_returns(pod, log
     old.wait_until_ready()
     assert old.state() == "proven"
     new = pod("b1", CRASHES)
-    eventually(lambda: log() == ["start a1", "stop a1", "start b1", "start a1"], what=log)
+    eventually(lambda: log() == [*HANDOVER, "start a1"], what=log)
     assert new.wrapper.wait() == 1
+    new.start_container()
     new.wait_for_probes()
     assert not any(new.results)
-    assert "Revision b has failed its trial in pod b1" in new.sidecar.stderr
+    assert "Revision b has failed its trial" in new.sidecar.stderr
     assert "revision b has requested the lease" in old.wrapper.stderr
+    assert "is not a setting" not in old.wrapper.stderr
     old.wait_until_ready()
 
 
@@ -93,34 +41,120 @@ def test_a_good_revision_is_ready_at_its_first_check_and_its_standbys_after_the_
     standby = pod("b2")
     standby.wait_until_ready()
     assert standby.state() == "proven"
-    assert log() == ["start a1", "stop a1", "start b1"]
+    assert log() == HANDOVER
 
 
-def test_a_revision_that_is_never_ready_is_stopped_after_the_timeout(pod, log):
+@pytest.mark.parametrize("limit", [{"start_seconds": 2}, {"own_flags": ["--trial-timeout=2s"]}])
+def test_a_revision_that_is_never_ready_is_stopped_after_the_timeout(pod, log, limit):
     pod("a1").wait_until_ready()
-    new = pod("b1", check=["exec=/bin/false"], timeout="2s")
-    eventually(lambda: log()[2:] == ["start b1", "stop b1", "start a1"], what=log)
+    new = pod("b1", check=NEVER, **limit)
+    eventually(lambda: log() == [*HANDOVER, "stop b1", "start a1"], what=log)
     new.wait_for_probes()
     assert (new.state(), any(new.results)) == ("failed", False)
 
 
-def test_a_displaced_command_gets_its_stop_signal_and_is_killed_after_the_grace_period(pod, log):
-    script = "trap 'echo usr1 >> $LOG' USR1; while :; do sleep 0.1; done"
-    old = pod("a1", script, flags=["--stop-signal=USR1"], grace="2")
+def test_a_pod_whose_container_does_not_run_leaves_the_lease_to_a_failed_revision(pod, log):
+    old = pod("a1")
     old.wait_until_ready()
-    pod("b1")
-    assert old.wrapper.wait() == 128 + signal.SIGKILL
-    eventually(lambda: log() == ["usr1", "start b1"], what=log)
+    idle = pod("a2")
+    idle.wrapper.stop()
+    new = pod("b1", f"[ -e $LOG.again ] || {{ touch $LOG.again; sleep 2; exit 1; }}; {SERVES}")
+    eventually(lambda: "stop a1" in log(), what=log)
+    old.wrapper.stop()
+    assert new.wrapper.wait() == 1
+    new.start_container()
+    assert seconds_until(lambda: "start b1" in log(), log) < 10
+    new.wait_until_ready()
 
 
-def test_a_pod_that_is_deleted_while_it_is_displaced_exits(pod, log):
-    script = "trap 'echo stop >> $LOG; trap \"exit 0\" TERM' TERM; while :; do sleep 0.1; done"
-    old = pod("a1", script)
+def test_a_good_release_finishes_once_the_database_is_back(pod, log, tmp_path):
+    database = tmp_path / "database"
+    database.touch()
+    pod("a1", check=while_exists(database), start_seconds=3).wait_until("proven")
+    database.unlink()
+    new = pod("b1", check=while_exists(database), start_seconds=3)
+    eventually(lambda: log().count("start b1") == 2, 60, log)
+    database.touch()
+    new.wait_until("proven").wait_until_ready()
+
+
+def test_a_release_that_dies_after_its_proof_turns_unready_and_old_pods_stay_ready(
+    pod, log, tmp_path
+):
+    old = pod("a1")
     old.wait_until_ready()
-    pod("b1")
-    eventually(log)
-    old.wrapper.signal(signal.SIGTERM)
-    assert old.wrapper.wait() == 0
+    new = pod("b1", DIES_LATE)
+    new.wait_until_ready()
+    (tmp_path / "log.b1").touch()
+    eventually(lambda: log() == [*HANDOVER, "start a1"], what=log)
+    new.start_container()
+    new.wait_until("failed")
+    assert (new.wait_for_probes(), old.wait_for_probes()) == (False, True)
+
+
+def test_a_release_without_a_check_is_not_ready_before_it_crashes_in_its_trial(pod, log):
+    pod("a1").wait_until_ready()
+    new = pod("b1", "echo start $POD >> $LOG; sleep 3; exit 1")
+    eventually(lambda: log() == [*HANDOVER, "start a1"], what=log)
+    assert not any(new.results)
+
+
+def test_a_rollback_from_a_proven_release_takes_over_at_once(pod, log):
+    old = pod("a1")
+    old.wait_until_ready()
+    pod("b1").wait_until_ready()
+    old.wrapper.stop()
+    back = pod("a2")
+    assert seconds_until(lambda: "start a2" in log(), log) < 10
+    back.wait_until_ready()
+
+
+def test_an_unready_leader_gives_way_after_a_time_that_doubles(pod, log, tmp_path):
+    ready = tmp_path / "ready"
+    ready.touch()
+    first = pod("a1", check=while_exists(ready), start_seconds=4).wait_until("proven")
+    pod("a2", check=NEVER, start_seconds=4).wait_until_ready()
+    ready.unlink()
+    eventually(lambda: "start a2" in log(), what=log)
+    assert "it has stayed unready" in first.wrapper.stderr
+    assert seconds_until(lambda: "stop a2" in log(), log) > 7
+    ready.touch()
+    eventually(lambda: log().count("start a1") == 2, what=log)
+
+
+def test_a_loop_that_exits_with_0_at_once_proves_its_revision(pod, log):
+    pod("a1").wait_until_ready()
+    new = pod("b1", "echo start $POD >> $LOG")
+    assert new.wrapper.wait() == 0
+    eventually(lambda: log() == [*HANDOVER, "start a1"], what=log)
+    new.start_container()
+    new.wait_until_ready()
+    assert (new.state(), log()[4:]) == ("proven", [])
+
+
+def test_a_command_that_exits_with_0_before_its_check_passes_has_failed(pod):
+    pod("a1").wait_until_ready()
+    pod("b1", "true", check=NEVER).wait_until("failed")
+
+
+@pytest.mark.parametrize(("failures", "verdict"), [(1, "proven"), (2, "failed")])
+def test_a_stop_is_a_crash_only_after_the_liveness_probe_has_failed(pod, log, failures, verdict):
+    pod("a1").wait_until_ready()
+    new = pod("b1", "trap 'exit 1' TERM; sleep 600 & wait" if failures == 1 else SERVES)
+    new.wait_until_ready()
+    for _ in range(failures):
+        assert not new.probe("liveness", [*NEVER, "failures=2"])
+    new.wrapper.signal(signal.SIGTERM)
+    new.wrapper.wait()
+    eventually(lambda: log().count("start a1") == 2, 40, log)
+    new.wait_until(verdict)
+
+
+def test_one_replica_is_ready_exactly_while_its_command_runs(pod, log):
+    old = pod("a1", unready_standby="true").wait_until("proven")
+    new = pod("b1", unready_standby="true")
+    new.wait_until_ready()
+    assert (new.state(), old.wait_for_probes()) == ("trial", False)
 
 
 def test_a_command_that_cannot_be_run_displaces_nobody(pod, log):
@@ -131,21 +165,31 @@ def test_a_command_that_cannot_be_run_displaces_nobody(pod, log):
     assert (log(), new.state(), any(new.results)) == (["start a1"], "untried", False)
 
 
-def test_a_shard_worker_is_ready_once_a_shard_stays_healthy_or_if_none_is_due(pod, log):
-    pod("a1", flags=["--shards=2"]).wait_until_ready()
-    bad = pod("b1", CRASHES, flags=["--shards=2"])
-    eventually(lambda: log().count("start b1") >= 3, 60, log)
-    assert not any(bad.results)
-    bad.wrapper.signal(signal.SIGTERM)
-    pod("c1", flags=["--shards=2"]).wait_until_ready()
-    assert "start c1" in log()
-    for name, count in ("c2", 2), ("d1", 3):
-        pod(name, flags=[f"--shards={count}"]).wait_until_ready()
-    assert "start d1" not in log()
+@pytest.mark.parametrize("flag", ["--skip-if-held", "--timeout=0s"])
+def test_an_exec_that_does_not_wait_displaces_nobody(pod, log, flag):
+    old = pod("a1")
+    old.wait_until_ready()
+    pod("b1", flags=[flag]).wrapper.wait()
+    for _ in range(3):
+        old.wait_for_probes()
+    assert log() == ["start a1"]
 
 
-def test_a_schedule_is_ready_as_without_the_flag(pod):
-    pod("a1", flags=["--lock=job", "--schedule=0 0 1 1 *"]).wait_until_ready()
+@pytest.mark.parametrize(
+    "flags", [["--lock=job", "--schedule=0 0 1 1 *"], ["--lock=one", "--lock=two"]]
+)
+def test_schedules_and_locks_are_ready_as_without_trials(pod, flags):
+    for name in "a1", "b1":
+        one = pod(name, flags=flags)
+        one.wait_until_ready()
+        assert "trial" not in one.wrapper.stderr
+
+
+@pytest.mark.parametrize("flags", [[], ["--shards=2"]])
+@pytest.mark.parametrize("off", [{"revision": ""}, {"own_flags": ["--trial-timeout=0"]}])
+def test_without_trials_in_the_sidecar_a_pod_is_ready_at_once(pod, flags, off):
+    first = pod("a1", flags=flags, **off)
+    assert seconds_until(lambda: any(first.results), lambda: first.wrapper.stderr) < 4
 
 
 @pytest.mark.parametrize(
@@ -154,7 +198,6 @@ def test_a_schedule_is_ready_as_without_the_flag(pod):
         (["--lease=a", "--slots=2"], "a", "--slots or several leases"),
         (["--lease=a,b"], "a", "--slots or several leases"),
         (["--lease=a"], "", "Deployment, StatefulSet or DaemonSet"),
-        (["--lease=a", "--trial-timeout=0s"], "a", "such as 2m"),
     ],
 )
 def test_the_sidecar_refuses_a_trial_that_cannot_work(flags, revision, cause):

@@ -90,9 +90,14 @@ void GrantLink::EndAttempt(const std::string& grant, const AttemptEnd& end,
   Send(unlock, kRecordWithin + kResponseLimit, now);
 }
 
-void GrantLink::ReportResult(const std::string& grant, int code,
-                             const Instant& now) {
-  Send(WithCode("/v1/result", grant, code), kResponseLimit, now);
+void GrantLink::ReportResult(const ShardResult& result, const Instant& now) {
+  http::Question report = WithCode("/v1/result", result.grant, result.code);
+  if (result.unready > Duration{0}) {
+    report.target += "&unready=" + std::to_string(WholeMs(result.unready)) +
+                     "ms&timeout=" + std::to_string(WholeMs(result.timeout)) +
+                     "ms";
+  }
+  Send(report, kResponseLimit, now);
 }
 
 void GrantLink::Send(const http::Question& question, Duration limit,

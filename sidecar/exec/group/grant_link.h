@@ -41,7 +41,7 @@ class GrantLink {
   void EndAttempt(const std::string& grant, const AttemptEnd& end,
                   const Instant& now);
   // The work of a shard has ended by itself.
-  void ReportResult(const std::string& grant, int code, const Instant& now);
+  void ReportResult(const ShardResult& result, const Instant& now);
 
   // The outcome, once for each request. A failure has status 0.
   std::optional<GrantResponse> Receive(const Instant& now);

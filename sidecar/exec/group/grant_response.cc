@@ -75,6 +75,7 @@ bool ReadSuccess(const Json& document, Duration elapsed,
   response->spare = FlagMember(document, "spare");
   response->lease_duration =
       MsMember(document, "leaseDurationMs").value_or(Duration{0});
+  response->trial_timeout = MsMember(document, "trialTimeoutMs");
   response->scheduled_time = http::TextMember(document, "scheduledTime");
   response->last_success = http::TextMember(document, "lastSuccess");
   const Json& attempt = http::Member(document, "attempt");

@@ -26,6 +26,15 @@ struct Grant {
   int shard = 0;  // only in a list of shards
 };
 
+// What the sidecar is told about a shard's command: its exit code, or for how
+// long it has been unready, and may be.
+struct ShardResult {
+  std::string grant;
+  int code = 0;
+  Duration unready{0};
+  Duration timeout{0};
+};
+
 struct GrantResponse {
   Instant asked;           // before the request was sent (S1)
   int status = 0;          // 0: no usable response
@@ -40,6 +49,8 @@ struct GrantResponse {
   std::vector<Grant> shards;
   bool spare = false;  // the group has too few shards for this worker
   Duration lease_duration{0};
+  // 0: the sidecar has no trials; none: the startup probe decides.
+  std::optional<Duration> trial_timeout;
   // For an attempt of a scheduled job. The times are in RFC 3339.
   std::string scheduled_time;
   std::string last_success;  // "": none

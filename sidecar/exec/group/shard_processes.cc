@@ -53,7 +53,7 @@ class ShardClaim : public Claim {
     const Instant now = Supervisor::Now();
     if (supervisor_.running() && supervisor_.guard().Stuck(now) &&
         next_result_.Passed(now)) {
-      results_.Add(shard_.id, kExitOwnFailure);
+      results_.Add({shard_.id, kExitOwnFailure});
       next_result_ = Deadline{now, kBetweenHungResults};
     }
     results_.Send(now);
@@ -111,7 +111,7 @@ void AdaptToShard(int shard, ExecOptions* options) {
   options->terminal_group = 0;
   options->warnings.clear();
   options->probe_state.reset();
-  options->trial_grace.reset();
+  options->trial.reset();
   options->as_line = [plain = options->as_line,
                       shard](const std::string& text) {
     return plain("shard " + std::to_string(shard) + ": " + text);

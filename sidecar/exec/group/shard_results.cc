@@ -1,18 +1,18 @@
 #include "sidecar/exec/group/shard_results.h"
 
-#include "sidecar/exec/group/grant_response.h"
+#include <utility>
 
 namespace tenure::exec {
 
-void ShardResults::Add(const std::string& grant, int code) {
+void ShardResults::Add(ShardResult result) {
   if (std::cmp_less(queue_.size(), kMostShards)) {
-    queue_.emplace_back(grant, code);
+    queue_.push_back(std::move(result));
   }
 }
 
 void ShardResults::Send(const Instant& now) {
   if (link_.busy() || queue_.empty()) return;
-  link_.ReportResult(queue_.front().first, queue_.front().second, now);
+  link_.ReportResult(queue_.front(), now);
   queue_.pop_front();
 }
 

@@ -1,5 +1,6 @@
-// ShardResults: tells the sidecar how the commands of shards have ended, so
-// that it can move a shard that keeps failing in this pod.
+// ShardResults: tells the sidecar how the commands of shards have ended, or
+// that they are unready, so that it can move a shard that keeps failing in this
+// pod.
 //
 // Thread safety: one thread at a time.
 // Invariants: the sidecar counts failures in a row, so results are sent in
@@ -9,10 +10,10 @@
 
 #include <deque>
 #include <string>
-#include <utility>
 
 #include "sidecar/base/instant.h"
 #include "sidecar/exec/group/grant_link.h"
+#include "sidecar/exec/group/grant_response.h"
 
 namespace tenure::exec {
 
@@ -22,7 +23,7 @@ class ShardResults {
       : link_(control_socket) {}
 
   // While the sidecar does not answer, results beyond a limit are dropped.
-  void Add(const std::string& grant, int code);
+  void Add(ShardResult result);
 
   void Send(const Instant& now);
   int fd() const { return link_.fd(); }
@@ -35,7 +36,7 @@ class ShardResults {
 
  private:
   GrantLink link_;
-  std::deque<std::pair<std::string, int>> queue_;
+  std::deque<ShardResult> queue_;
 };
 
 }  // namespace tenure::exec

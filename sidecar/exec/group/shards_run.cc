@@ -44,9 +44,9 @@ class WorkerClaim : public Claim {
         link_(options->control_socket),
         unlocker_(options->control_socket),
         results_(options->control_socket),
-        processes_(options) {
-    if (options->trial_grace)
-      trial_files_.emplace(options->probe_state->path());
+        processes_(options),
+        trial_(options->trial ? options->trial->start_limit : Duration{0}) {
+    if (options->trial) trial_files_.emplace(options->probe_state->path());
     Join(options->waiting);
   }
 
@@ -105,10 +105,7 @@ class WorkerClaim : public Claim {
     }
     CarryOut(table_.Decide(now), now);
     UpdateProbeState(now);
-    if (trial_files_) {
-      trial_files_->SetGate(trial_.IsReady(now) ? ReadinessGate::kOpen
-                                                : ReadinessGate::kClosed);
-    }
+    if (trial_files_) FollowTrial(now);
     if (waiter_) ActJoining(now);
     if (waiter_ || worker_ || !unlocker_.idle()) return;
     if (!exit_code_) {
@@ -203,6 +200,7 @@ class WorkerClaim : public Claim {
     worker_.reset();
     draining_ = false;
     table_.OnList({}, Deadline{});
+    trial_.OnLeft();
   }
 
   // Drains all shards, and exits afterwards.
@@ -237,7 +235,7 @@ class WorkerClaim : public Claim {
         unlocker_.Cancel();
         results_.Cancel();
       });
-      trial_.OnStarted(shard.shard, now);
+      trial_.OnStarted(shard.id, now);
       if (!pid) NotStarted(shard, pid.error().message);
       table_.OnStarted(shard.id, pid.value_or(0), now);
     }
@@ -245,8 +243,26 @@ class WorkerClaim : public Claim {
 
   void NotStarted(const Grant& shard, const std::string& why) {
     Say(shard.shard, why);
-    trial_.OnFailed(shard.shard);
-    results_.Add(shard.id, kExitOwnFailure);
+    trial_.OnFailed(shard.id, Supervisor::Now());
+    results_.Add({shard.id, kExitOwnFailure});
+  }
+
+  void FollowTrial(const Instant& now) {
+    if (works_) {
+      if (const auto healthy = trial_files_->IsHealthy(works_since_))
+        trial_.OnHealth(*healthy, now);
+    }
+    const bool had_timed_out = trial_.timed_out();
+    for (ShardResult& unready : trial_.TakeUnready(now))
+      results_.Add(std::move(unready));
+    if (trial_.timed_out() && !had_timed_out) {
+      supervisor_.Say("this pod has been unready for " +
+                      TimeText(trial_.timeout()) +
+                      ", so its shards may move; a startupProbe allows a "
+                      "slower start");
+    }
+    trial_files_->SetGate(trial_.IsReady(now) ? ReadinessGate::kOpen
+                                              : ReadinessGate::kClosed);
   }
 
   // For probes, the work runs while any shard has a process.
@@ -256,6 +272,7 @@ class WorkerClaim : public Claim {
     if (std::exchange(works_, works) == works) return;
     if (!works && exit_code_) return options_.probe_state->MarkEnded();
     if (!works) return options_.probe_state->MarkWaiting();
+    works_since_ = now;
     if (const auto ok = options_.probe_state->MarkStarted(now); !ok) {
       supervisor_.Say(ok.error().message);
       Stop(kExitOwnFailure, SIGTERM);
@@ -266,7 +283,10 @@ class WorkerClaim : public Claim {
     const ShardEnd end = *table_.OnEnded(pid, killed, Supervisor::Now());
     const ShardOutcome outcome = processes_.TakeOutcome(pid);
     const int shard = end.grant.shard;
-    if (code != kExitOk && !end.told_to_stop) trial_.OnFailed(shard);
+    if (code != kExitOk && !end.told_to_stop &&
+        outcome != ShardOutcome::kInterrupted) {
+      trial_.OnFailed(end.grant.id, Supervisor::Now());
+    }
     const std::string ended = "the command ended with " + std::to_string(code);
     if (killed) {
       Say(shard, "its supervisor was killed, and the command with it");
@@ -276,7 +296,7 @@ class WorkerClaim : public Claim {
       Stop(code, SIGTERM);
     } else if (end.restart_in) {
       Say(shard, ended + "; restarting it in " + TimeText(*end.restart_in));
-      if (outcome == ShardOutcome::kRan) results_.Add(end.grant.id, code);
+      if (outcome == ShardOutcome::kRan) results_.Add({end.grant.id, code});
     }
     // kExitNotInTime: the shard was drained before its command could start.
     const bool clean = code == kExitOk || code == kExitNotInTime ||
@@ -300,14 +320,15 @@ class WorkerClaim : public Claim {
   ShardProcesses processes_;
   ShardTable table_;
   ShardTrial trial_;
-  std::optional<TrialFiles> trial_files_;  // with --trial-timeout
+  std::optional<TrialFiles> trial_files_;  // if it takes part in trials
   std::optional<GrantWaiter> waiter_;
   std::optional<Worker> worker_;
   Deadline next_list_;
   Deadline renew_by_;  // of the worker grant
   Deadline valid_until_;
   bool draining_ = false;
-  bool works_ = false;      // as the probe state says
+  bool works_ = false;  // as the probe state says
+  Instant works_since_;
   std::set<pid_t> killed_;  // supervisors whose descendants may still live
   std::set<int> stop_signals_;
   std::optional<int> exit_code_;  // once all shards are unlocked

@@ -86,7 +86,7 @@ class LeaseClaim : public Claim {
         sidecar_(options.control_socket, options.lease, self_,
                  options.waiting.rerun) {
     if (options.waiting.skip_if_held) sidecar_.WorkAlone();
-    if (options.trial_grace) trial_.emplace(options, supervisor);
+    if (options.trial) trial_.emplace(options, supervisor);
   }
 
   // A displaced command waits for the lease again, because the kubelet's
@@ -102,7 +102,8 @@ class LeaseClaim : public Claim {
     const bool tries = options_.waiting.timeout == Duration{0};
     sidecar_.SetUrgent(IsWaiting() &&
                        (tries || work::IsUrgent(waiter_.TimeLeft(Now()))));
-    if (trial_) sidecar_.SetHealth(trial_->Health());
+    if (trial_)
+      sidecar_.SetHealth(trial_->Health(), options_.trial->start_limit);
     if (const auto reply = sidecar_.Send(Now())) OnReply(*reply);
   }
 
@@ -135,12 +136,12 @@ class LeaseClaim : public Claim {
   }
 
   void OnCommandGone() override {
-    if (trial_) trial_->OnCommandGone();
     const Guard& guard = supervisor_.guard();
     const bool lost = !guard.loss().empty();
     int code = supervisor_.CommandExitCode("lease");
     if (options_.in_recorded_run) code = CodeInRun(code, guard);
     stopped_ = code == 0 || lost || supervisor_.Forwarded(code - kExitSignal);
+    if (trial_) stopped_ = !trial_->OnCommandGone(!stopped_);
     const int signal = InterruptingSignal(supervisor_.told_to_stop(), guard);
     result_ = code == 0 && signal != 0 && !self_.id.empty()
                   ? Interrupted(self_.id, signal)
@@ -150,9 +151,9 @@ class LeaseClaim : public Claim {
         reported_code_ == 0 ? work::End::kSucceeded : work::End::kFailed;
     attempt_.Finish(Lease(), lost ? work::End::kLost : end);
     // The queue must tell a stopped server from a finished job, whatever it
-    // returned.
+    // returned. A failed liveness check can also end it through a preStop hook.
     if ((supervisor_.told_to_stop() != 0 && self_.id.empty()) ||
-        (trial_ && trial_->displaced()))
+        (trial_ && (trial_->displaced() || (code == 0 && !stopped_))))
       reported_code_ = kExitSignal + SIGTERM;
   }
 
@@ -223,6 +224,8 @@ class LeaseClaim : public Claim {
           TellDone(options_.control_socket, registered_lease_, self_,
                    attempt_.generation());
         });
+    if (started && trial_ && trial_->IsUndecided())
+      sidecar_.AskAgain(Now(), Duration{0});
     if (started) return SchedulePoll();
     GiveUp({kExitOwnFailure, started.error().message});
     Step();
@@ -252,7 +255,7 @@ class LeaseClaim : public Claim {
     status_ = *std::move(read);
     if (IsWaiting()) waiter_.OnReport(status_);
     if (supervisor_.running()) supervisor_.OnReport(status_, Now());
-    if (trial_) trial_->OnStatus(status_.revision);
+    if (trial_) trial_->OnStatus(status_);
     SchedulePoll();
   }
 
@@ -280,7 +283,7 @@ class LeaseClaim : public Claim {
       if (notified) interval = kPollIntervalWithEvents;
     } else if (supervisor_.running()) {
       interval = supervisor_.guard().Certain(Now()) / 2;
-      if (trial_ && trial_->undecided())
+      if (trial_ && trial_->IsUndecided())
         interval = std::min(interval, kPollInterval);
     } else if (const work::LeaseView lease = Lease(); lease.term != 0) {
       interval = lease.valid_for / 2;

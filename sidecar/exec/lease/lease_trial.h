@@ -9,35 +9,40 @@
 #include <optional>
 #include <string>
 
-#include "sidecar/authority/authority_snapshot.h"
 #include "sidecar/exec/process/options.h"
 #include "sidecar/exec/process/supervisor.h"
 #include "sidecar/exec/process/trial_files.h"
+#include "sidecar/status/lease_status.h"
 
 namespace tenure::exec {
 
 class LeaseTrial {
  public:
-  // REQUIRES: options.trial_grace and options.probe_state are set.
+  // REQUIRES: options.trial is set.
   LeaseTrial(const ExecOptions& options, Supervisor* supervisor);
 
-  // For the next request for the status. nullopt: the command could not start,
-  // so it must not displace another one.
+  // For the next request, also the one that reports the command's end. nullopt:
+  // the command could not start, so it must not displace another one.
   std::optional<bool> Health() const;
-  void OnStatus(const RevisionSnapshot& revision);
-  void OnCommandGone();
+  void OnStatus(const status::LeaseStatus& status);
+  // `crashed`: by its exit code. Returns whether it counts as a crash: a stop
+  // does not, whatever the code, unless a failed liveness check has caused it.
+  bool OnCommandGone(bool crashed);
 
   // Whether the sidecar needs to hear of changes in health soon.
-  bool undecided() const { return !proven_; }
+  bool IsUndecided() const;
   // Whether the command was told to stop for another pod or container.
   bool displaced() const { return displaced_; }
 
  private:
+  bool IsHealthy() const;
+
   const ExecOptions& options_;
   Supervisor& supervisor_;
   TrialFiles files_;
-  std::string state_;  // the last one that was logged
-  bool proven_ = false;
+  std::string said_;        // the last line about the revision
+  bool proven_ = false;     // by the last status
+  bool has_trials_ = true;  // the sidecar
   bool displaced_ = false;
   bool gone_ = false;
 };

@@ -8,6 +8,7 @@
 #include <string>
 #include <utility>
 
+#include "sidecar/base/duration_text.h"
 #include "sidecar/base/exit_code.h"
 #include "sidecar/base/text.h"
 #include "sidecar/os/clock.h"
@@ -52,14 +53,12 @@ std::string SidecarTalk::StateTarget() {
   // The sidecar records the attempt if we leave without starting the run.
   const std::string waits =
       self_.id.empty() ? "" : "&waitsFor=" + PercentEncoded(self_.id);
-  const char* health = "";
-  if (healthy_) health = *healthy_ ? "&healthy=true" : "&healthy=false";
   // Identify this guard in each request. The answer extends the command's
   // deadline, so the sidecar must also count the guard as alive for longer.
   const std::string who =
       keeps_run_ && !self_.id.empty()
           ? "&run=" + PercentEncoded(self_.id) + "&by=" + self_.by
-          : Optional("by=" + self_.by + waits + health +
+          : Optional("by=" + self_.by + waits + health_ +
                      (urgent_ ? "&urgent=true" : ""));
   if (!lease_.empty()) return "/v1/status?lease=" + lease_ + who;
   return "/v1/generation" + (who.empty() ? "" : "?" + who.substr(1));
@@ -73,14 +72,25 @@ std::string SidecarTalk::ControlTarget(const Control& control) {
   if (control.kind == SidecarReply::Kind::kRun) {
     return "/v1/run" + about + run + (rerun_ ? "&again=true" : "");
   }
-  const std::string who =
-      self_.id.empty() ? Optional("by=" + self_.by) : run + "&by=" + self_.by;
+  // A short command ends before any query has told of its health.
+  const std::string health =
+      control.kind == SidecarReply::Kind::kDone ? health_ : "";
+  const std::string who = self_.id.empty() ? Optional("by=" + self_.by + health)
+                                           : run + "&by=" + self_.by;
   if (control.kind == SidecarReply::Kind::kWork)
     return "/v1/work" + about + who + (alone_ ? Optional("alone=true") : "");
   const std::string how = control.stopped ? "code=" : "failed=true&code=";
   return "/v1/done" + about + who +
          (control.code != 0 ? Optional(how + std::to_string(control.code))
                             : "");
+}
+
+void SidecarTalk::SetHealth(std::optional<bool> healthy, Duration start_limit) {
+  health_.clear();
+  if (!healthy) return;
+  health_ = *healthy ? "&healthy=true" : "&healthy=false";
+  if (start_limit > Duration{0})
+    health_ += "&startLimit=" + std::to_string(WholeMs(start_limit)) + "ms";
 }
 
 void SidecarTalk::Follow(const std::string& lease) {

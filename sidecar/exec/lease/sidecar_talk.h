@@ -52,8 +52,9 @@ class SidecarTalk {
   void WorkAlone() { alone_ = true; }
   // Queries of the status say whether the wait is about to time out.
   void SetUrgent(bool urgent) { urgent_ = urgent; }
-  // They also say whether the command is healthy, if that is set.
-  void SetHealth(std::optional<bool> healthy) { healthy_ = healthy; }
+  // They and the report of the end also say whether the command is healthy, if
+  // that is set, and how long it may take to become so.
+  void SetHealth(std::optional<bool> healthy, Duration start_limit);
   // From now on the state of this lease: of several slots, the one that was
   // granted.
   void Follow(const std::string& lease);
@@ -99,7 +100,7 @@ class SidecarTalk {
   bool keeps_run_ = false;
   bool alone_ = false;
   bool urgent_ = false;
-  std::optional<bool> healthy_;
+  std::string health_;  // parameters, each after a "&"
   bool asking_ = true;
 };
 

@@ -176,8 +176,7 @@ void Guard::OnSignal(int signal) {
   if (signals_.size() < kMaxSignals) signals_.push_back(signal);
 }
 
-void Guard::Stop(int signal, Duration grace, const Instant& now) {
-  OnSignal(signal);
+void Guard::Stop(Duration grace, const Instant& now) {
   OnStopRequest();
   if (!sweep_at_) sweep_at_ = Deadline{now, grace};
 }

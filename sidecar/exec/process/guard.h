@@ -72,8 +72,8 @@ class Guard {
   void OnSignal(int signal);  // one to be passed on
   // The command was asked to stop, so its leftovers are not waited for.
   void OnStopRequest() { stop_requested_ = true; }
-  // Sends `signal` to the command, and kills it after `grace`.
-  void Stop(int signal, Duration grace, const Instant& now);
+  // The command is to stop, and is killed after `grace`.
+  void Stop(Duration grace, const Instant& now);
   // A signal was passed on that may or may not ask the command to stop.
   void OnPossibleStop(int signal, const Instant& now);
   // The command itself ended; `code` as shells report it.

@@ -21,6 +21,15 @@
 
 namespace tenure::exec {
 
+// Of a command that takes part in trials. See base/trial_variable.h.
+struct CommandTrial {
+  Duration grace{0};        // how long it may take to stop
+  Duration start_limit{0};  // to pass its check; 0: it has none
+  // Runs the preStop hook in a forked process, and returns its exit code. Empty
+  // if there is none.
+  std::function<int()> pre_stop;
+};
+
 struct ExecOptions {
   std::vector<std::string> command;   // not empty
   std::vector<std::string> launcher;  // see Command
@@ -37,9 +46,8 @@ struct ExecOptions {
   bool in_recorded_run = false;  // this exec or an enclosing one has --once
   StopSignals stop_signals;
   std::optional<ProbeStateWriter> probe_state;
-  // Set if the command takes part in trials: how long it may take to stop.
-  std::optional<Duration> trial_grace;
-  os::SignalState signals;   // as they stood before TakeSignals
+  std::optional<CommandTrial> trial;  // only with `probe_state`
+  os::SignalState signals;            // as they stood before TakeSignals
   pid_t terminal_group = 0;  // see terminal.h; 0: the command gets no terminal
   // The sidecar of --direct; 0: none. If it ends before the command starts,
   // exec ends too. At the end it is told to release.

@@ -20,6 +20,8 @@
 namespace tenure::exec {
 namespace {
 
+constexpr std::string_view kStoppingLine = "stopping\n";
+
 // A POSIX lock belongs to one process. Children do not inherit it, and a reader
 // can test for it without taking it.
 struct flock WholeFileLock() {
@@ -57,6 +59,10 @@ Result<void> ProbeStateWriter::MarkStarted(const Instant& now) const {
   return {};
 }
 
+void ProbeStateWriter::MarkStopping() const {
+  os::WriteAll(file_.get(), kStoppingLine);
+}
+
 void ProbeStateWriter::MarkEnded() const {
   os::WriteAll(file_.get(), "ended\n");
 }
@@ -90,8 +96,9 @@ Result<CommandState> ReadCommandState(const std::string& path) {
         "--state: " + path + " is not from `tenure exec --probe-state`");
   }
   using Phase = CommandState::Phase;
-  return CommandState{rest.empty() ? Phase::kRunning : Phase::kEnded,
-                      Duration{*started}};
+  Phase phase = rest.empty() ? Phase::kRunning : Phase::kEnded;
+  if (rest == kStoppingLine) phase = Phase::kStopping;
+  return CommandState{phase, Duration{*started}};
 }
 
 std::optional<std::int32_t> StoredCount::Read() const {

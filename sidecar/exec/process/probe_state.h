@@ -26,6 +26,7 @@ class ProbeStateWriter {
   // Errors: kUnavailable. The command must not start then, because its probes
   // would pass without checking it.
   Result<void> MarkStarted(const Instant& now) const;
+  void MarkStopping() const;  // its preStop hook runs
   void MarkEnded() const;
   // Back to the state before MarkStarted.
   void MarkWaiting() const;
@@ -42,7 +43,7 @@ class ProbeStateWriter {
 };
 
 struct CommandState {
-  enum class Phase { kWaiting, kRunning, kEnded };
+  enum class Phase { kWaiting, kRunning, kStopping, kEnded };
   Phase phase = Phase::kWaiting;
   Duration started_at{0};  // on the boot clock
 };

@@ -21,6 +21,8 @@ namespace {
 
 // How long the last lines wait for somebody to read them.
 constexpr Duration kLastLines = std::chrono::seconds(1);
+// The kubelet leaves a command this long after a hook that used up its time.
+constexpr Duration kLeastGraceAfterHook = std::chrono::seconds(2);
 
 }  // namespace
 
@@ -119,11 +121,47 @@ void Supervisor::OnReport(const status::LeaseStatus& report,
   run_->SetDeadline(guard_->kill_at());
 }
 
-void Supervisor::StopCommand(int signal, Duration grace) {
+void Supervisor::StopCommand() {
+  const CommandTrial& trial = *options_.trial;
+  const Instant now = Now();
+  if (!trial.pre_stop || trial.grace == Duration{0} || WasSignalled())
+    return SendStopSignal(trial.grace, now);
+  options_.probe_state->MarkStopping();
+  guard_->OnStopRequest();
+  hook_until_ = Deadline{now, trial.grace};
+  if (!hook_.Start(trial.pre_stop, options_.signals))
+    Say("the preStop hook failed: cannot start a process");
+}
+
+// Whether the kubelet or the guard has already told the command to stop.
+bool Supervisor::WasSignalled() const {
+  return told_to_stop_ != 0 || !guard_->loss().empty();
+}
+
+void Supervisor::FollowHook(const Instant& now) {
+  if (!hook_until_) return;
+  if (WasSignalled()) {
+    hook_.Kill();
+  } else if (hook_.running()) {
+    if (!hook_until_->Passed(now)) return;
+    Say("the preStop hook has not ended within the grace period");
+    hook_.Kill();
+  }
+  SendStopSignal(std::max(hook_until_->Remaining(now), kLeastGraceAfterHook),
+                 now);
+  hook_until_.reset();
+}
+
+void Supervisor::SendStopSignal(Duration grace, const Instant& now) {
   // A liveness check must not kill a command that is shutting down.
-  if (options_.probe_state) options_.probe_state->MarkEnded();
+  options_.probe_state->MarkEnded();
+  guard_->Stop(grace, now);
+  // Many programs skip their cleanup at a second signal.
+  if (WasSignalled()) return;
+  const std::set<int>& signals = options_.stop_signals.stop;
+  const int signal = signals.empty() ? SIGTERM : *signals.begin();
   passed_on_.insert(signal);
-  guard_->Stop(signal, grace, Now());
+  guard_->OnSignal(signal);
 }
 
 int Supervisor::CommandExitCode(const std::string& noun) {
@@ -145,11 +183,14 @@ void Supervisor::Act() {
   if (exit_code_) return;
   if (!running_) return claim_->Act();
   const Instant now = Now();
+  FollowHook(now);
   const GuardOrders orders = guard_->Decide(now);
   if (orders.kill || run_->orphaned()) Reap(kReapsWhileKilling);
   run_->CarryOut(orders, now, &*guard_);
   if (guard_->gone()) {
     running_ = false;
+    hook_.Kill();
+    hook_until_.reset();
     if (options_.probe_state) options_.probe_state->MarkEnded();
     claim_->OnCommandGone();
     return claim_->Act();
@@ -166,6 +207,10 @@ void Supervisor::Wait() {
   // Once the command is gone, the watchdog's EOF would wake us for ever.
   if (running_) {
     next = std::min(next, guard_->NextDeadline(now));
+    if (hook_until_) {
+      const bool waits = hook_.running() && !WasSignalled();
+      next = std::min(next, waits ? hook_until_->Remaining(now) : Duration{0});
+    }
     readable.push_back(run_->fd());
   }
   Poll(readable, next);
@@ -209,6 +254,7 @@ void Supervisor::PassSignalsOn() {
 void Supervisor::Reap(int most) {
   const auto reaped = ReapChildren(most, [this](pid_t pid, int status) {
     if (run_) run_->NoteReaped(pid);
+    if (hook_.NoteReaped(pid) && status != 0) Say("the preStop hook failed");
     claim_->OnChildEnd(pid, status);
     const auto code = own_sidecar_.NoteEnd(pid, status);
     if (!code || exit_code_) return;

@@ -15,6 +15,7 @@
 #include <string>
 #include <vector>
 
+#include "sidecar/base/deadline.h"
 #include "sidecar/base/error.h"
 #include "sidecar/exec/process/boot_timer.h"
 #include "sidecar/exec/process/claim.h"
@@ -22,6 +23,7 @@
 #include "sidecar/exec/process/command_run.h"
 #include "sidecar/exec/process/error_output.h"
 #include "sidecar/exec/process/guard.h"
+#include "sidecar/exec/process/hook_process.h"
 #include "sidecar/exec/process/options.h"
 #include "sidecar/exec/process/own_sidecar.h"
 #include "sidecar/os/clock.h"
@@ -59,8 +61,10 @@ class Supervisor {
   // REQUIRES for the following: Start has succeeded.
   // Passes the report to the guard, and its deadline to the watchdog.
   void OnReport(const status::LeaseStatus& report, const Instant& now);
-  // Stops the command as the kubelet would, but this process goes on.
-  void StopCommand(int signal, Duration grace);
+  // Stops the command as the kubelet would: by its preStop hook and then its
+  // stop signal, within one grace period. This process goes on.
+  // REQUIRES: options.trial is set.
+  void StopCommand();
   const Instant& started() const { return started_; }
   Guard& guard() { return *guard_; }
   // Of a command that is gone. Explains a code that is not the command's own;
@@ -73,6 +77,9 @@ class Supervisor {
 
  private:
   void Act();
+  bool WasSignalled() const;
+  void FollowHook(const Instant& now);
+  void SendStopSignal(Duration grace, const Instant& now);
   void Wait();
   void Poll(const std::vector<int>& readable, Duration most);
   void PassSignalsOn();
@@ -89,6 +96,9 @@ class Supervisor {
   BootTimer timer_;
   std::optional<Guard> guard_;
   std::optional<CommandRun> run_;
+  HookProcess hook_;
+  // The end of the grace period, while the stop signal waits for the hook.
+  std::optional<Deadline> hook_until_;
   Instant started_;
   bool running_ = false;
   bool more_dead_ = false;    // children that were not reaped yet

@@ -21,8 +21,14 @@ void TrialFiles::SetGate(ReadinessGate gate) {
   }
 }
 
-bool TrialFiles::IsHealthy(const Instant& started) const {
-  return Health(started.boot).Read() == 1;
+std::optional<bool> TrialFiles::IsHealthy(const Instant& started) const {
+  const auto stored = Health(started.boot).Read();
+  if (!stored) return std::nullopt;
+  return stored == 1;
+}
+
+bool TrialFiles::FailedLiveness(const Instant& started) const {
+  return FailuresLeft(started.boot).Read() == 0;
 }
 
 ReadinessGate TrialFiles::Gate() const {

@@ -1,5 +1,5 @@
-// The files through which `tenure exec` and its container's readiness probe
-// take part in a trial (--trial-timeout). They lie beside the probe state.
+// The files through which `tenure exec` and its container's probes
+// take part in trials. They lie beside the probe state.
 //
 // Thread safety: each file has one writer, and is replaced whole.
 #ifndef TENURE_EXEC_PROCESS_TRIAL_FILES_H_
@@ -28,14 +28,21 @@ class TrialFiles {
 
   // For `tenure exec`.
   void SetGate(ReadinessGate gate);
-  // Whether the last probe has passed, for the command that began at `started`.
-  bool IsHealthy(const Instant& started) const;
+  // These two are about the command that began at `started`. Whether its last
+  // readiness probe has passed; nullopt before the first.
+  std::optional<bool> IsHealthy(const Instant& started) const;
+  // Whether so many liveness probes have failed that the kubelet stops it.
+  bool FailedLiveness(const Instant& started) const;
   const std::string& probe_state() const { return path_; }
 
   // For the probe. The gate is closed until exec has set it.
   ReadinessGate Gate() const;
   StoredCount Health(Duration started_at) const {
     return {path_ + ".healthy", started_at};
+  }
+  // How many more liveness probes may fail in a row.
+  StoredCount FailuresLeft(Duration started_at) const {
+    return {path_ + ".liveness", started_at};
   }
 
  private:

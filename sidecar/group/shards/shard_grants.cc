@@ -70,6 +70,7 @@ void WorkerGrant::GiveTime(std::uint64_t call, Call::Verb verb) {
   if (verb != Call::Verb::kShards) return;
   Reply& reply = context_->out.replies.back();
   reply.spare = spare_;
+  reply.trial_timeout = context_->options.trial_timeout;
   reply.lease_duration =
       std::chrono::seconds(context_->options.lease_duration_seconds);
   for (const auto& [number, shard] : shards_) {

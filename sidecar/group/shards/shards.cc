@@ -9,6 +9,8 @@
 #include <tuple>
 #include <utility>
 
+#include "sidecar/base/duration_text.h"
+
 namespace tenure::group {
 namespace {
 
@@ -214,11 +216,28 @@ void Shards::OnResult(const Call& call) {
     return;
   }
   context_->Respond(call.id, Reply::Outcome::kOk);
+  if (call.unready) return OnUnready(*shard, *call.unready);
   if (call.code != 0) ++context_->stats.shard_failures;
   if (health_.OnResult(shard->facts().shard, call.code != 0, context_->now)) {
     context_->out.notices.push_back(
         {true, "A shard keeps failing", shard->name(),
          "its last exit code was " + std::to_string(call.code) +
+             "; it moves if another pod may do better"});
+  }
+  context_->Wake(Topic::kShards);
+}
+
+void Shards::OnUnready(const ShardGrant& shard, const Unready& unready) {
+  const std::int32_t number = shard.facts().shard;
+  const auto index = static_cast<std::size_t>(number);
+  // There is no plan while the view is outdated.
+  const int failed = index < shards_.size() ? shards_[index].failed_holders : 0;
+  if (health_.OnUnready(number, unready, context_->now - shard.asked(), failed,
+                        context_->now)) {
+    ++context_->stats.shard_failures;
+    context_->out.notices.push_back(
+        {true, "A shard keeps failing", shard.name(),
+         "its readiness check has not passed for " + TimeText(unready.timeout) +
              "; it moves if another pod may do better"});
   }
   context_->Wake(Topic::kShards);
@@ -243,6 +262,7 @@ Time Shards::PublishFailing(const std::vector<PlannedShard>& owners) {
       places[i] = Place::kRecoveredElsewhere;
     }
     if (shard.holders.empty() || shard.holders.back() != holder) {
+      shard.failed_holders = shard.failed_there ? shard.failed_holders + 1 : 0;
       std::erase(shard.holders, holder);
       if (!IsMarked(number)) shard.holders.clear();
       if (shard.holders.size() > kMostHolders)

@@ -39,8 +39,10 @@ class Shards {
     // shard. The newest is last. They are hashes of identities.
     std::vector<std::size_t> holders;
     bool failed_there = false;  // in the last holder
+    int failed_holders = 0;     // in a row, just before that one
   };
 
+  void OnUnready(const ShardGrant& shard, const Unready& unready);
   void Verify(WorkerGrant* worker);
   // These return when they are due again.
   Time Balance(WorkerGrant* worker);

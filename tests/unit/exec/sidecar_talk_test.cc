@@ -59,6 +59,16 @@ TEST_F(SidecarTalkTest, EachQuestionSaysWhoAsks) {
             "POST /v1/done?generation=5&lease=job&by=7-8&failed=true&code=1");
 }
 
+TEST_F(SidecarTalkTest, QueriesAndTheEndCarryTheHealth) {
+  talk_.SetHealth(false, std::chrono::seconds(30));
+  EXPECT_EQ(Asked(&talk_, &peer_),
+            "GET /v1/status?lease=job&by=7-8&healthy=false&startLimit=30000ms");
+  Answer(200, "{}");
+  talk_.SetHealth(true, Duration{0});
+  talk_.AskControl(SidecarReply::Kind::kDone, 5, "job");
+  EXPECT_EQ(Next(), "POST /v1/done?generation=5&lease=job&by=7-8&healthy=true");
+}
+
 // The version before this one.
 TEST_F(SidecarTalkTest, AnOlderSidecarIsAskedAgainWithoutWhatItRefuses) {
   EXPECT_THAT(Asked(&talk_, &peer_), HasSubstr("by=7-8"));

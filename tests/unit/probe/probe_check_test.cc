@@ -7,6 +7,7 @@
 #include <optional>
 #include <random>
 #include <string>
+#include <variant>
 #include <vector>
 
 #include "sidecar/base/error.h"
@@ -132,6 +133,19 @@ TEST(GrpcHealthReader, ReadsAPaddedAndSplitMessageInPiecesOfAnySize) {
     EXPECT_TRUE(end && end->has_value() == (status == 1)) << round;
     EXPECT_EQ(reply, "\0\0\0\4\1\0\0\0\0"s);
   }
+}
+
+TEST(PreStopText, IsASleepOrAnActionWhoseWordsMayHaveSeveralLines) {
+  EXPECT_EQ(std::get<std::chrono::seconds>(ParsePreStop("sleep=0").value()),
+            std::chrono::seconds(0));
+  const PreStop script =
+      ParsePreStop("exec=sh\nexec=a\n exec=b\n   c\n \nexec=").value();
+  EXPECT_EQ(std::get<ProbeCheck>(script).command,
+            (std::vector<std::string>{"sh", "a\nexec=b\n  c\n", ""}));
+  EXPECT_EQ(std::get<ProbeCheck>(ParsePreStop("port=80\nhttp=/a").value()).port,
+            80);
+  for (const char* text : {"sleep=-1", " exec=a", "http=/", "\n"})
+    EXPECT_FALSE(ParsePreStop(text)) << text;
 }
 
 }  // namespace

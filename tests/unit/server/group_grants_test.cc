@@ -256,6 +256,11 @@ TEST(GroupRoutes, HoldsAndResultsReachTheGroup) {
   EXPECT_EQ(report.verb, GroupVerb::kResult);
   EXPECT_EQ(report.code, 127);
   EXPECT_EQ(result.Result(), "200");
+
+  scene.Ask("result?grant=shard-1&code=1&unready=3s&timeout=1m");
+  const group::Unready unready = scene.GroupReplies({}).unready.value();
+  EXPECT_EQ(unready.length, seconds(3));
+  EXPECT_EQ(unready.timeout, seconds(60));
 }
 
 TEST(GroupRoutes, ARunByKeyStaysOnlyIfItIsBound) {
