@@ -29,9 +29,6 @@ inline constexpr char kShardsHaveNoAccounts[] =
 inline constexpr char kScheduleNeverEnds[] =
     "it runs until it is stopped, so a Job, CronJob or init container would "
     "never finish. Use a Deployment, or --once without a schedule";
-inline constexpr char kTrialNeedsTime[] =
-    "expected the longest time that the command may take to become ready, such "
-    "as 2m";
 inline constexpr char kTrialNeedsOneLease[] =
     "it does not work with --slots or several leases. Remove the flag";
 inline constexpr char kTrialNeedsRevision[] =

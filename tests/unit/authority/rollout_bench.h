@@ -162,7 +162,7 @@ inline constexpr Program kCrashes{.ready_after = Duration::max(),
                                   .exits_after = Duration{0}};
 inline constexpr Program kNeverReady{.ready_after = Duration::max()};
 
-class Rollout : public testing::Test, public RolloutBench {
+class Rollouts : public testing::Test, public RolloutBench {
  protected:
   void Install(int replicas = 2) {
     for (int i = 1; i <= replicas; ++i) Add("a" + std::to_string(i));

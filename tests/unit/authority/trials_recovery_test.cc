@@ -15,7 +15,7 @@ using std::chrono::minutes;
 using std::chrono::seconds;
 using testing::HasSubstr;
 
-class Recovery : public Rollout {};
+class Recovery : public Rollouts {};
 
 TEST_F(Recovery, ARevisionTriesAgainIfTheOldOneCrashedToo) {
   Install();

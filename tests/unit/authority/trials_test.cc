@@ -16,7 +16,7 @@ using testing::FieldsAre;
 using testing::HasSubstr;
 using testing::StartsWith;
 
-TEST_F(Rollout, StandbysAreReadyOnceTheLeaderWasHealthyForTheProof) {
+TEST_F(Rollouts, StandbysAreReadyOnceTheLeaderWasHealthyForTheProof) {
   Add("a1", {.ready_after = seconds(3)});
   Add("a2");
   Pass(seconds(17));
@@ -29,7 +29,7 @@ TEST_F(Rollout, StandbysAreReadyOnceTheLeaderWasHealthyForTheProof) {
   EXPECT_EQ(notes, 0);
 }
 
-TEST_F(Rollout, AGoodRevisionChangesTheLeaderOnceAndWaitsForTheOldCommand) {
+TEST_F(Rollouts, AGoodRevisionChangesTheLeaderOnceAndWaitsForTheOldCommand) {
   Install();
   pods.at("a1").program.stops_in = seconds(25);
   Add("b1");
@@ -48,7 +48,7 @@ TEST_F(Rollout, AGoodRevisionChangesTheLeaderOnceAndWaitsForTheOldCommand) {
   EXPECT_LE(leaderless, kTick * 2);
 }
 
-TEST_F(Rollout, BehindAServiceATrialAwaitsTheOtherContainersAndThenServes) {
+TEST_F(Rollouts, BehindAServiceATrialAwaitsTheOtherContainersAndThenServes) {
   Install();
   Pod& pod = Add("b1", {}, /*has_service=*/true);
   Pass(seconds(30));
@@ -58,7 +58,7 @@ TEST_F(Rollout, BehindAServiceATrialAwaitsTheOtherContainersAndThenServes) {
   EXPECT_THAT(Of("b1"), FieldsAre("b", "trial", true, "", false));
 }
 
-TEST_F(Rollout, ACrashingRevisionGetsOneTrialAndAnOldPodLeadsAgain) {
+TEST_F(Rollouts, ACrashingRevisionGetsOneTrialAndAnOldPodLeadsAgain) {
   Install(1);
   Step(&Add("b1", kCrashes, /*has_service=*/true), ContainersReady{});
   Add("b2", kCrashes);
@@ -73,7 +73,7 @@ TEST_F(Rollout, ACrashingRevisionGetsOneTrialAndAnOldPodLeadsAgain) {
   EXPECT_EQ(Warnings("a1"), "");
 }
 
-TEST_F(Rollout, ARevisionThatIsNeverReadyLeadsForTheTimeout) {
+TEST_F(Rollouts, ARevisionThatIsNeverReadyLeadsForTheTimeout) {
   Install();
   Pod& pod = Add("b1", kNeverReady, /*has_service=*/true);
   pod.program.stops_in = seconds(1);
@@ -90,7 +90,7 @@ TEST_F(Rollout, ARevisionThatIsNeverReadyLeadsForTheTimeout) {
   EXPECT_EQ(starts, "aba");
 }
 
-TEST_F(Rollout, ACommandThatIsReadyJustInTimeMayFinishItsProof) {
+TEST_F(Rollouts, ACommandThatIsReadyJustInTimeMayFinishItsProof) {
   Install();
   Add("b1", {.ready_after = kTimeout - seconds(1)});
   Pass(minutes(2));
@@ -98,7 +98,7 @@ TEST_F(Rollout, ACommandThatIsReadyJustInTimeMayFinishItsProof) {
   EXPECT_EQ(Of("b1").state, "proven");
 }
 
-TEST_F(Rollout, WithoutAnOldPodASlowCommandIsNotInterrupted) {
+TEST_F(Rollouts, WithoutAnOldPodASlowCommandIsNotInterrupted) {
   Add("a1", {.ready_after = minutes(2)});
   Add("a2");
   Pass(minutes(1));
@@ -109,7 +109,7 @@ TEST_F(Rollout, WithoutAnOldPodASlowCommandIsNotInterrupted) {
   EXPECT_EQ(Warnings("a2"), "");
 }
 
-TEST_F(Rollout, OnlyThePodThatReplacesTheFailedOneTriesAgain) {
+TEST_F(Rollouts, OnlyThePodThatReplacesTheFailedOneTriesAgain) {
   Install();
   Add("b1", kCrashes);
   Pass(kTick);
@@ -125,7 +125,7 @@ TEST_F(Rollout, OnlyThePodThatReplacesTheFailedOneTriesAgain) {
   EXPECT_TRUE(Of("b2").ready);
 }
 
-TEST_F(Rollout, ARollbackIsNotDisturbedByThePodsThatItRemoves) {
+TEST_F(Rollouts, ARollbackIsNotDisturbedByThePodsThatItRemoves) {
   Install();
   Add("b1", kCrashes);
   Add("b2", kCrashes);
@@ -138,7 +138,7 @@ TEST_F(Rollout, ARollbackIsNotDisturbedByThePodsThatItRemoves) {
   EXPECT_THAT(ReadRevisions(*server.lease()).tried, testing::IsEmpty());
 }
 
-TEST_F(Rollout, AFailedRevisionTakesALeaseThatStaysFreeAndGivesItBack) {
+TEST_F(Rollouts, AFailedRevisionTakesALeaseThatStaysFreeAndGivesItBack) {
   Install(1);
   Add("b1", kNeverReady);
   Pass(minutes(1));
@@ -152,7 +152,7 @@ TEST_F(Rollout, AFailedRevisionTakesALeaseThatStaysFreeAndGivesItBack) {
   EXPECT_EQ(starts, "ababa");
 }
 
-TEST_F(Rollout, AFailedRevisionThatRecoversAsTheHolderIsProven) {
+TEST_F(Rollouts, AFailedRevisionThatRecoversAsTheHolderIsProven) {
   Install(1);
   Add("b1", kCrashes);
   Pass(minutes(1));
@@ -163,7 +163,7 @@ TEST_F(Rollout, AFailedRevisionThatRecoversAsTheHolderIsProven) {
   EXPECT_THAT(Of("b1"), FieldsAre("b", "proven", true, "", false));
 }
 
-TEST_F(Rollout, ThePodThatReplacesALostOneTriesAgain) {
+TEST_F(Rollouts, ThePodThatReplacesALostOneTriesAgain) {
   Install();
   Add("b1");
   Pass(seconds(8));
@@ -175,7 +175,7 @@ TEST_F(Rollout, ThePodThatReplacesALostOneTriesAgain) {
   EXPECT_EQ(Leader(), "b2");
 }
 
-TEST_F(Rollout, ARestartedSidecarDoesNotTryAgain) {
+TEST_F(Rollouts, ARestartedSidecarDoesNotTryAgain) {
   Install();
   Add("b1", kCrashes);
   Pass(minutes(1));
@@ -185,7 +185,7 @@ TEST_F(Rollout, ARestartedSidecarDoesNotTryAgain) {
   EXPECT_EQ(starts, "aba");
 }
 
-TEST_F(Rollout, ATrialGoesOnAfterAnOutage) {
+TEST_F(Rollouts, ATrialGoesOnAfterAnOutage) {
   Install();
   Add("b1");
   Pass(seconds(8));
@@ -197,7 +197,7 @@ TEST_F(Rollout, ATrialGoesOnAfterAnOutage) {
   EXPECT_EQ(Of("b1").state, "proven");
 }
 
-TEST_F(Rollout, ARequestIsGrantedOnlyOnce) {
+TEST_F(Rollouts, ARequestIsGrantedOnlyOnce) {
   Install();
   pods.at("a1").program.stops_in = seconds(5);
   Pod& pod = Add("b1");
@@ -207,7 +207,7 @@ TEST_F(Rollout, ARequestIsGrantedOnlyOnce) {
   EXPECT_EQ(starts, "aa");
 }
 
-TEST_F(Rollout, ALaterRevisionWaitsForTheTrialUnderWay) {
+TEST_F(Rollouts, ALaterRevisionWaitsForTheTrialUnderWay) {
   Install();
   Add("b1");
   Pass(seconds(5));
@@ -218,7 +218,7 @@ TEST_F(Rollout, ALaterRevisionWaitsForTheTrialUnderWay) {
   EXPECT_EQ(starts, "abc");
 }
 
-TEST_F(Rollout, APodWithoutWorkDoesNotTakeTheLease) {
+TEST_F(Rollouts, APodWithoutWorkDoesNotTakeTheLease) {
   Install();
   Add("b1", kCrashes);
   PassUntil([&] { return starts == "ab"; });
@@ -233,7 +233,7 @@ TEST_F(Rollout, APodWithoutWorkDoesNotTakeTheLease) {
   EXPECT_LE(leaderless, seconds(6));
 }
 
-TEST_F(Rollout, AnInitContainerThatHoldsTheLeaseIsNotOnTrial) {
+TEST_F(Rollouts, AnInitContainerThatHoldsTheLeaseIsNotOnTrial) {
   Pod& pod = Add("a1");
   pod.exec_from = Now() + minutes(1);
   for (int i = 0; i < 10; ++i) {
@@ -245,7 +245,7 @@ TEST_F(Rollout, AnInitContainerThatHoldsTheLeaseIsNotOnTrial) {
   EXPECT_EQ(Of("a1").state, "trial");
 }
 
-TEST_F(Rollout, BesideAHolderWithoutTrialsStandbysAreReadyUnlessTheyFailed) {
+TEST_F(Rollouts, BesideAHolderWithoutTrialsStandbysAreReadyUnlessTheyFailed) {
   Add("A1");
   Pass(seconds(5));
   Add("b1", kCrashes);
@@ -260,7 +260,7 @@ TEST_F(Rollout, BesideAHolderWithoutTrialsStandbysAreReadyUnlessTheyFailed) {
   EXPECT_THAT(Of("A2"), FieldsAre("", "", false, "", false));
 }
 
-TEST_F(Rollout, AnOperatorsHandoverInterruptsNoCommand) {
+TEST_F(Rollouts, AnOperatorsHandoverInterruptsNoCommand) {
   Install();
   server.EditByHand(
       [](LeaseRecord* lease) { lease->hand_over = *lease->generation; });
@@ -268,7 +268,7 @@ TEST_F(Rollout, AnOperatorsHandoverInterruptsNoCommand) {
   EXPECT_EQ(starts, "a");
 }
 
-TEST_F(Rollout, TheLeaseNamesOneProofSoARollbackLeadsAtOnce) {
+TEST_F(Rollouts, TheLeaseNamesOneProofSoARollbackLeadsAtOnce) {
   Install();
   Add("b1");
   Add("b2");
@@ -284,7 +284,7 @@ TEST_F(Rollout, TheLeaseNamesOneProofSoARollbackLeadsAtOnce) {
   EXPECT_TRUE(Of("a3").ready && Of("b1").ready && Of("b2").ready);
 }
 
-TEST_F(Rollout, APodThatShutsDownInItsTrialRemovesItsEntry) {
+TEST_F(Rollouts, APodThatShutsDownInItsTrialRemovesItsEntry) {
   Install();
   Pod& pod = Add("b1");
   PassUntil([&] { return Leader() == "b1"; });
@@ -294,7 +294,7 @@ TEST_F(Rollout, APodThatShutsDownInItsTrialRemovesItsEntry) {
               HasSubstr(" b trial\nproven a\nhealthy"));
 }
 
-TEST_F(Rollout, ALeaseThatIsTakenInATrialFailsIt) {
+TEST_F(Rollouts, ALeaseThatIsTakenInATrialFailsIt) {
   Add("a1");
   Pass(seconds(5));
   server.EditByHand([](LeaseRecord* lease) { lease->holder = "other"; });
