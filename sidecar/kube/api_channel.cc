@@ -7,6 +7,7 @@
 #include "sidecar/access/request_policy.h"
 #include "sidecar/base/check.h"
 #include "sidecar/base/duration_text.h"
+#include "sidecar/kube/read_repeat.h"
 
 namespace tenure::kube {
 namespace {
@@ -25,7 +26,8 @@ ApiChannel::ApiChannel(boost::asio::io_context& context,
       jitter_(jitter_seed),
       wears_at_(age),
       deadline_(context),
-      age_(context) {}
+      age_(context),
+      repeat_(context) {}
 
 void ApiChannel::Exchange(std::shared_ptr<const access::ApiAccess> access,
                           std::string text, Duration limit, Done done) {
@@ -47,6 +49,53 @@ void ApiChannel::Exchange(std::shared_ptr<const access::ApiAccess> access,
   reusing_ = connection_ != nullptr;
   if (reusing_) return Send();
   Connect();
+}
+
+void ApiChannel::Read(std::shared_ptr<const access::ApiAccess> access,
+                      std::string text, Duration limit, Done done) {
+  Exchange(std::move(access), std::move(text), limit, std::move(done));
+  // It may have failed already.
+  if (access_ != nullptr && ReadIsRepeated(limit)) RepeatAfter(Duration{0});
+}
+
+void ApiChannel::RepeatAfter(Duration waited) {
+  repeat_.expires_after(kRepeatReadEvery);
+  repeat_.async_wait([weak = weak_from_this(), exchange = exchange_,
+                      waited](boost::system::error_code error) {
+    const auto self = weak.lock();
+    if (self == nullptr || error || self->exchange_ != exchange) return;
+    self->Repeat(waited + kRepeatReadEvery);
+  });
+}
+
+void ApiChannel::Repeat(Duration waited) {
+  StopRepeating();
+  second_ =
+      std::make_shared<ApiChannel>(context_, source_, tls_, jitter_.Next());
+  second_->next_address_ =
+      next_address_ + static_cast<std::size_t>(waited / kRepeatReadEvery);
+  // StopRepeating ends it, and silences this callback.
+  second_->Exchange(access_, text_, limit_,
+                    [weak = weak_from_this(), waited](HttpOutcome outcome) {
+                      if (const auto self = weak.lock())
+                        self->OnRepeated(std::move(outcome), waited);
+                    });
+  RepeatAfter(waited);
+}
+
+void ApiChannel::OnRepeated(HttpOutcome outcome, Duration waited) {
+  if (!outcome || (outcome->status != 200 && outcome->status != 404)) return;
+  if (connection_ != nullptr) connection_->Abandon();
+  connection_ = std::move(second_->connection_);
+  next_address_ = second_->next_address_;
+  connect_delay_ = waited + second_->connect_delay_;
+  StartAging();
+  Finish(std::move(outcome));
+}
+
+void ApiChannel::StopRepeating() {
+  repeat_.cancel();
+  if (second_ != nullptr) std::exchange(second_, nullptr)->Close();
 }
 
 void ApiChannel::DropUnfitConnection() {
@@ -147,6 +196,7 @@ void ApiChannel::FailUnsent(const std::string& why) {
 void ApiChannel::Finish(HttpOutcome outcome) {
   ++exchange_;
   deadline_.cancel();
+  StopRepeating();
   dialer_.reset();
   access_.reset();
   text_.clear();
@@ -179,6 +229,7 @@ void ApiChannel::Close() {
   done_ = nullptr;
   ++exchange_;
   deadline_.cancel();
+  StopRepeating();
   dialer_.reset();
   age_.cancel();
   if (connection_ == nullptr) return;

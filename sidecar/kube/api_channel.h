@@ -3,7 +3,7 @@
 // it is stale, worn or of older TLS material. Private to sidecar/kube, because
 // it includes Asio.
 //
-// A request is sent once (S5). Before its first byte left, another address or
+// A write is sent once (S5). Before its first byte left, another address or
 // a fresh connection may be tried; after it never. A given-up exchange resets
 // its socket, so that its request is not sent later.
 //
@@ -50,8 +50,12 @@ class ApiChannel : public std::enable_shared_from_this<ApiChannel> {
   // REQUIRES: no exchange in progress.
   void Exchange(std::shared_ptr<const access::ApiAccess> access,
                 std::string text, Duration limit, Done done);
+  // The same for a GET, which may be repeated on a second connection
+  // (read_repeat.h). A repetition counts only if it succeeds.
+  void Read(std::shared_ptr<const access::ApiAccess> access, std::string text,
+            Duration limit, Done done);
   bool busy() const { return done_ != nullptr; }
-  // How long the last exchange waited for connection attempts that lost.
+  // How long the last exchange waited for connections that lost.
   Duration connect_delay() const { return connect_delay_; }
 
   // Makes the next exchange connect again. Call it when another connection has
@@ -68,6 +72,10 @@ class ApiChannel : public std::enable_shared_from_this<ApiChannel> {
   void Send();
   void OnAnswered(HttpOutcome outcome);
   void OnDeadline();
+  void RepeatAfter(Duration waited);
+  void Repeat(Duration waited);
+  void OnRepeated(HttpOutcome outcome, Duration waited);
+  void StopRepeating();
   void Finish(HttpOutcome outcome);
   void FailUnsent(const std::string& why);
   void StartAging();
@@ -79,6 +87,7 @@ class ApiChannel : public std::enable_shared_from_this<ApiChannel> {
   const ConnectionAge wears_at_;
   boost::asio::steady_timer deadline_;
   boost::asio::steady_timer age_;
+  boost::asio::steady_timer repeat_;
   std::shared_ptr<ApiConnection> connection_;
   bool worn_ = false;
   bool reusing_ = false;          // the connection is from before this exchange
@@ -92,6 +101,7 @@ class ApiChannel : public std::enable_shared_from_this<ApiChannel> {
   std::shared_ptr<Dialer> dialer_;  // null unless it is connecting
   std::uint64_t exchange_ = 0;      // which exchange the deadline was set for
   Done done_;
+  std::shared_ptr<ApiChannel> second_;  // null unless it is being repeated
 };
 
 }  // namespace tenure::kube

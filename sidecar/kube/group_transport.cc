@@ -61,9 +61,12 @@ class GroupTransport : public GroupStore {
   void Start(const group::Request& request,
              std::function<void(group::Response)> done) override {
     const auto access = access_->Current();
-    const Duration limit =
-        request.verb == group::Request::Verb::kList ? kPageLimit : kRecordLimit;
-    IdleChannel().Exchange(
+    const bool lists = request.verb == group::Request::Verb::kList;
+    const Duration limit = lists ? kPageLimit : kRecordLimit;
+    const auto send = lists || request.verb == group::Request::Verb::kRead
+                          ? &ApiChannel::Read
+                          : &ApiChannel::Exchange;
+    (IdleChannel().*send)(
         access, Text(request, access, limit), limit,
         [this, request, done = std::move(done)](const HttpOutcome& outcome) {
           if (!outcome) CloseIdleConnections();

@@ -37,22 +37,22 @@ class LeaseTransport : public LeaseStore {
 
   void Start(const Request& request, Done done) override {
     const auto access = access_->Current();
-    std::string text;
+    auto finish = [this, id = request.id, kind = request.kind,
+                   done = std::move(done)](HttpOutcome outcome) {
+      if (!outcome) fresh_->CloseIfIdle();
+      done(RequestDone{id, Interpret(kind, std::move(outcome)),
+                       main_->connect_delay()});
+    };
     if (request.kind == RequestKind::kRead) {
-      text = text_.Get(access, request.limit);
-    } else {
-      text = text_.Put(access, request.limit,
-                       EncodeLease(target_.name_space, target_.lease,
-                                   request.write, target_.group),
-                       request.write.dry_run);
+      return main_->Read(access, text_.Get(access, request.limit),
+                         request.limit, std::move(finish));
     }
-    main_->Exchange(access, std::move(text), request.limit,
-                    [this, id = request.id, kind = request.kind,
-                     done = std::move(done)](HttpOutcome outcome) {
-                      if (!outcome) fresh_->CloseIfIdle();
-                      done(RequestDone{id, Interpret(kind, std::move(outcome)),
-                                       main_->connect_delay()});
-                    });
+    main_->Exchange(access,
+                    text_.Put(access, request.limit,
+                              EncodeLease(target_.name_space, target_.lease,
+                                          request.write, target_.group),
+                              request.write.dry_run),
+                    request.limit, std::move(finish));
   }
 
   void ReadFresh(Duration limit, FreshDone done) override {

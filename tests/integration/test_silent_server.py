@@ -1,7 +1,10 @@
 """An API server whose connections stay open and never answer."""
 
+import time
+
 import pytest
 from group_members import answers
+from test_exec_shards import log, worker  # noqa: F401
 from test_reports import REPORTS, ended
 from test_tls import secured  # noqa: F401
 from tests.harness.group_stage import post
@@ -33,3 +36,30 @@ def test_reports_are_sent_again_after_silent_handshakes(tmp_path, started, secur
     eventually(lambda: "TLS handshake" in one.stderr)
     secured.front.silent = False
     eventually(lambda: len(ended(one)) == len(REPORTS), 90, "the server's 404 for each report")
+
+
+@pytest.mark.thorough
+@pytest.mark.parametrize("outage", [33, 37, 41])
+def test_a_holder_returns_within_5_s_behind_a_proxy_that_swallowed_requests(
+    tmp_path, started, secured, log, worker, outage  # noqa: F811
+):
+    """The lease lasts 31 s, and a read may then take 12 s."""
+    flags = ["--kubeconfig", secured.kubeconfig(), "--lease=job", "--absent-lease=take"]
+    one = Sidecar(tmp_path, "one", [*flags, "--group=shop"], times=["--ride-out=20s"])
+    started.append(one)
+    one.wait_for("held")
+    worker(one, 2)
+    log.wait_for(one=2)
+    secured.front.swallows = True
+    secured.front.cut()
+    time.sleep(outage)
+    assert one.certainty() != "held" and not log.running("one")
+    secured.front.swallows = False
+    back = time.monotonic()
+    one.wait_for("held")
+    held = time.monotonic() - back
+    log.wait_for(one=2)
+    shards = time.monotonic() - back
+    print(f"held after {held:.1f} s, and the shards ran after {shards:.1f} s")
+    assert held < 5
+    assert shards < 8, "a member also waits for its watch"

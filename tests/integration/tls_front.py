@@ -25,6 +25,7 @@ class TlsFront:
     def __init__(self, behind, certificate, key):
         self.tokens = set()
         self.silent = False  # accept connections and never say a word
+        self.swallows = False  # complete handshakes, and pass no request on
         self.refused = 0  # requests answered 401
         self.handshakes_failed = 0
         self._behind = behind
@@ -115,7 +116,8 @@ class TlsFront:
             length = int(fields.get(b"content-length", b"0"))
             while len(rest) < length:
                 rest += made.recv(65536)
-            back.sendall(head + b"\r\n\r\n" + rest[:length])
+            if not self.swallows:
+                back.sendall(head + b"\r\n\r\n" + rest[:length])
             data = rest[length:]
 
 

@@ -184,6 +184,9 @@ Duration Pacer::TimeoutFor(RequestKind kind) const {
   const Duration usual = schedule_.TryLimit();
   const bool read = kind == RequestKind::kRead;
   if (!kernel_.holding()) {
+    // A release may follow a failed request without a read between them. It
+    // must not wait for long on a connection that an outage has swallowed.
+    if (kind == RequestKind::kRelease && !server_error_.empty()) return usual;
     // A standby has time to wait for a read, too.
     const bool slow = read ? read_timed_out_ : write_timed_out_;
     return slow ? std::max(usual, LongestWrite()) : usual;

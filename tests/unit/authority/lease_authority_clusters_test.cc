@@ -98,6 +98,20 @@ TEST(SlowWrites, AreNotToBlameForAnOutage) {
   }
 }
 
+TEST(SlowWrites, LengthenAReleaseOnlyWhileReadsAreAnswered) {
+  Bench bench;
+  bench.StartRenewing();
+  bench.Step(GiveUp{bench.Ask().generation});
+  bench.FailWith(ErrorCode::kOutcomeUnknown, bench.request->limit);
+  ASSERT_EQ(bench.InFlight(), RequestKind::kRelease);
+  EXPECT_LT(bench.request->limit, seconds(3));
+  bench.FailWith(ErrorCode::kOutcomeUnknown, bench.request->limit);
+  bench.RunReading(seconds(1));
+  if (bench.InFlight() == RequestKind::kRead) bench.Deliver();
+  ASSERT_EQ(bench.InFlight(), RequestKind::kRelease);
+  EXPECT_EQ(bench.request->limit, seconds(5));
+}
+
 // A slow datastore: reads take as long, and a write that the API server has
 // given up lands all the same.
 TEST(SlowStorage, LosesNoTermWhileTheArithmeticAllowsIt) {

@@ -7,6 +7,7 @@
 #include <string>
 
 #include "sidecar/kube/group_transport.h"
+#include "sidecar/kube/read_repeat.h"
 #include "tests/unit/kube/transport_rig.h"
 
 namespace tenure::kube {
@@ -50,6 +51,38 @@ TEST(SilentConnections, AreLimitedInNumberAndDoNotDisplaceASlowHandshake) {
   const RequestDone done = rig.Renew();
   EXPECT_TRUE(done.result.has_value()) << MessageOf(done.result);
   EXPECT_TRUE(relay.WaitForEnded(3)) << "the other attempts are closed";
+}
+
+TEST(SilentConnections, DoNotKeepAReadFromALaterConnection) {
+  HostileServer server({}, [](Peer& peer) {
+    if (peer.index() > 0) return AnswerAll(peer);
+    peer.ReadRequest();
+    peer.Hang();
+  });
+  TransportRig rig(PlainAccess(server));
+  const RequestDone done = rig.Do(RequestKind::kRead);
+  EXPECT_TRUE(done.result.has_value()) << MessageOf(done.result);
+  EXPECT_GE(done.connect_delay, kRepeatReadEvery);
+  EXPECT_TRUE(server.WaitForEnded(1)) << "the first connection is closed";
+  const int connections = server.connections();
+  EXPECT_TRUE(rig.Renew().result);
+  EXPECT_EQ(server.connections(), connections);
+}
+
+TEST(ASlowRead, OutlastsARepetitionThatFails) {
+  HostileServer server({}, [&server](Peer& peer) {
+    peer.ReadRequest();
+    if (peer.index() > 0) {
+      peer.Answer(503, "{}", "Connection: close\r\n");
+      peer.ReadToEnd();
+    } else if (server.WaitForEnded(1)) {
+      peer.Answer(200, kLeaseBody);
+    }
+  });
+  TransportRig rig(PlainAccess(server));
+  const RequestDone done = rig.Do(RequestKind::kRead);
+  EXPECT_TRUE(done.result.has_value()) << MessageOf(done.result);
+  EXPECT_EQ(done.connect_delay, Duration{0});
 }
 
 // After KillConnections, a request on an earlier connection fails. The server
