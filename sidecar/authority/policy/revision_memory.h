@@ -31,6 +31,10 @@ class RevisionMemory {
   bool failed_last() const {
     return !untried() && standing_ != Standing::kProven;
   }
+  // Whether it has failed without a proof, and no other revision has too.
+  bool blamed() const {
+    return standing_ == Standing::kFailed || standing_ == Standing::kRejected;
+  }
 
  private:
   enum class Standing {

@@ -38,10 +38,13 @@ void Trials::OnRecord() {
   stored_ = ReadRevisions(record);
   memory_.OnRecord(stored_);
   if (!HolderIsUnready(record)) {
-    others_ask_first_.reset();
-  } else if (!others_ask_first_) {
-    others_ask_first_ = Deadline{now, kLowerPriority};
+    overdue_since_.reset();
+  } else if (!overdue_since_) {
+    overdue_since_ = now;
+    if (stored_.Leads(options_.revision, RevisionState::kFailed))
+      own_unready_ = stored_.unready->number;
   }
+  if (!stored_.unready) own_unready_ = 0;
   if (record.holder.empty()) return;
   holder_pod_ = PodOf(record.holder);
   holder_has_trials_ = stored_.leader.has_value();
@@ -119,14 +122,21 @@ Duration Trials::EditIn(const Instant& now) const {
   if (!same && holder == RevisionState::kFailed && !memory_.failed_last())
     return Duration{0};
   // A slow first installation is not interrupted.
-  if (!others_ask_first_ || (same && !memory_.proven())) return Duration::max();
-  // The fault may lie in the holder's pod, or else in its revision.
-  const bool last = stored_.unready->number == 1 ? !memory_.proven() : same;
-  return last ? others_ask_first_->Remaining(now) : Duration{0};
+  if (!overdue_since_ || (same && !memory_.proven())) return Duration::max();
+  return Deadline{*overdue_since_, UnreadyRequestDelay()}.Remaining(now);
+}
+
+// At first the fault may lie in the holder's pod. After that, revisions take
+// turns: the more recently one was unready, the later it asks. All of them ask
+// later than a revision that has not failed.
+Duration Trials::UnreadyRequestDelay() const {
+  const int unready = stored_.unready->number;
+  if (unready == 1) return memory_.proven() ? Duration{0} : kLowerPriority;
+  return kLowerPriority / (1 + std::clamp(unready - own_unready_, 0, 4));
 }
 
 bool Trials::GoesLast() const {
-  return !memory_.proven() && memory_.failed_last() && !stored_.proven.empty();
+  return memory_.blamed() && !stored_.proven.empty();
 }
 
 Duration Trials::AcquireDelay() const {

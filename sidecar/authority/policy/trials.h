@@ -79,6 +79,7 @@ class Trials {
   RevisionState FirstState() const;
   RevisionState State() const;
   std::string StopReason() const;
+  Duration UnreadyRequestDelay() const;
   bool RevokesProof() const;
   void RemoveEntry(StoredRevisions* revisions) const;
   bool IsRequestedRelease() const;
@@ -93,7 +94,9 @@ class Trials {
   // The last holder that we saw.
   std::string holder_pod_;
   bool holder_has_trials_ = true;
-  std::optional<Deadline> others_ask_first_;  // while it is overdue
+  std::optional<Instant> overdue_since_;
+  // Which of the unready holders in a row was our revision's last; 0: none.
+  int own_unready_ = 0;
   // Rule 5 applies to this revision, and until then.
   std::string last_on_trial_;
   Deadline revocable_;

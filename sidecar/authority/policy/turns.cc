@@ -227,7 +227,9 @@ Duration Turns::RenewAfter(const Instant& now) const {
 }
 
 Duration Turns::AcquireIn(const Instant& now) const {
-  if (trials_.enabled() && !demand_.HasWork(now)) return Duration::max();
+  // Standbys wait for the last holder, so it returns even if only to release.
+  if (trials_.enabled() && !demand_.HasWork(now) && !kernel_.StillOurs())
+    return Duration::max();
   const LeaseRecord& record = kernel_.record();
   const Duration delay = std::max(
       demand_.AcquireDelay(record, pacer_.schedule().RoundTripLast(), now),

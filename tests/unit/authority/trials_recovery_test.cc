@@ -42,6 +42,29 @@ TEST_F(Recovery, ARevisionTriesAgainIfTheOldOneStartedLateButOnlyOnce) {
   EXPECT_EQ(starts, "ababa");
 }
 
+TEST_F(Recovery, ARevisionDoesNotGoLastOnceTheOldOneHasCrashedToo) {
+  Install(3);
+  Add("b1", kCrashes);
+  PassUntil([&] { return starts == "ab"; });
+  SetProgram('a', kCrashes);
+  PassUntil([&] { return starts == "aba"; });
+  SetProgram('b', {});
+  Pass(seconds(12));
+  EXPECT_EQ(Leader(), "b1");
+}
+
+TEST_F(Recovery, AHolderWithoutWorkReturnsAfterAnOutageToRelease) {
+  Install();
+  Pod& holder = pods.at(Leader());
+  for (auto& [name, pod] : pods) pod.cut_off = true;
+  Pass(seconds(30));
+  holder.exec_from = Duration::max();
+  Pass(seconds(30));
+  for (auto& [name, pod] : pods) pod.cut_off = false;
+  Pass(seconds(5));
+  EXPECT_NE(Leader(), "");
+}
+
 TEST_F(Recovery, ALaterCrashOfTheOldRevisionExcusesNothing) {
   Install();
   Add("b1", kCrashes);
@@ -138,6 +161,18 @@ TEST_F(Recovery, AFailedRevisionGetsItsTurnIfNoOldPodBecomesReady) {
   Pass(kTimeout * 3 + seconds(30));
   EXPECT_EQ(starts, "abaab");
   EXPECT_TRUE(Of("a1").ready && Of("a2").ready && Of("b1").ready);
+}
+
+TEST_F(Recovery, TwoUnreadyRevisionsDoNotKeepAThirdOneWaiting) {
+  Add("a1", kNeverReady);
+  Pass(seconds(1));
+  Add("b1", kNeverReady);
+  Pass(kTimeout * 4);
+  Add("c1", kCrashes);
+  PassUntil([&] { return starts.ends_with('c'); });
+  SetProgram('c', {});
+  Pass(kTimeout * 8);
+  EXPECT_EQ(Leader(), "c1");
 }
 
 TEST_F(Recovery, TheTimeoutIsThatOfTheStartupProbeOrTwoMinutes) {
