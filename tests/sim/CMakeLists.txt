@@ -58,7 +58,8 @@ tenure_sources(tenure_rollout_sim
   rollout/sidecar.cc rollout/stage.cc)
 target_link_libraries(tenure_rollout_sim PUBLIC tenure_sim tenure_sim_core)
 tenure_sim_optimized(tenure_rollout_sim)
-tenure_test(rollout_test SOURCES rollout/events_test.cc rollout/histories_test.cc
+tenure_test(rollout_test
+  SOURCES rollout/events_test.cc rollout/histories_test.cc rollout/outages_test.cc
   DEPS tenure_rollout_sim LABELS sim)
 set_tests_properties(rollout_test PROPERTIES TIMEOUT 86400)
 tenure_link_first(rollout_test tenure_rollout_sim tenure_sim tenure_sim_core tenure_sim_model)

@@ -1,8 +1,7 @@
 #include "tests/sim/rollout/cluster.h"
 
 #include <algorithm>
-
-#include "sidecar/authority/policy/revisions_text.h"
+#include <utility>
 
 namespace tenure::sim::rollout {
 namespace {
@@ -38,12 +37,27 @@ void Cluster::TakeDependencyDown(Duration time) {
   dependency_returns_ = std::max(dependency_returns_, stage.now() + time);
 }
 
+void Cluster::TakeApiServerDown(Duration time, bool Link::* how) {
+  if (std::exchange(stage.api_down, true)) return;
+  stage.Log("FAULT", std::string("the API server ") +
+                         (how == &Link::refused ? "refuses" : "is silent") +
+                         " for " + Seconds(time));
+  if (how == &Link::refused) stage.api.BreakWatches(-1);
+  for (int node = 0; node < kMaxSidecars; ++node) {
+    stage.api.link(node).*how = true;
+    stage.api.SilenceWatches(node);
+  }
+  stage.scene.queue.In(time, [this] {
+    stage.Log("FAULT", "the API server is back");
+    stage.api_down = false;
+    for (int node = 0; node < kMaxSidecars; ++node) stage.api.MendLink(node);
+  });
+}
+
 bool Cluster::FollowAdvice() {
-  const std::optional<LeaseRecord>& lease = stage.api.lease(0).lease();
   bool named = false;
   for (Pod* pod : controller.pods()) {
-    if (!lease || FailedPod(*lease, RevisionName(pod->revision())).empty())
-      continue;
+    if (!pod->ReportsFailedTrial()) continue;
     stage.Log("OPERATOR", "follows the advice to delete " + pod->name());
     pod->Delete();
     named = true;
@@ -87,7 +101,7 @@ void Cluster::Tick() {
     stage.Log("FAULT", "the dependency is back");
   }
   // Before the pods, so that no displaced command has ended unseen.
-  controller.Reconcile();
+  if (!stage.api_down) controller.Reconcile();
   properties.Judge();
   for (Pod* pod : controller.pods()) pod->Tick();
   if (Working() < 0) without_work += kTick;

@@ -23,7 +23,10 @@ class Cluster {
   // It also reverts what later releases have broken.
   void RollBack(int revision);
   void TakeDependencyDown(Duration time);
-  // Deletes the pods of the revision that Tenure names as failed, if any.
+  // Connections are refused, or a proxy swallows the requests. The controllers
+  // stand still meanwhile.
+  void TakeApiServerDown(Duration time, bool Link::* how);
+  // Deletes the pods that report a failed trial. False: there are none.
   bool FollowAdvice();
 
   // REQUIRES: something was deployed.

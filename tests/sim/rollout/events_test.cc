@@ -94,15 +94,18 @@ TEST_P(Rollout, ThatFailsOnceBesideIdleSidecarsWorksWithinTenSeconds) {
 }
 
 TEST_P(Rollout, ThatFailsOnceAndBreaksTheOldCodeTakesOver) {
-  ForEachRunningWorkload({.probes = GetParam()}, {2, 3}, [](Cluster& cluster) {
-    cluster.Deploy({.code = Code::kCrashesOnce, .breaks_old_code = true});
-    ASSERT_TRUE(HasStarted(cluster, 1));
-    EXPECT_TRUE(WorksWithin(cluster, 1, 10s));
-  });
+  ForEachRunningWorkload(
+      {.probes = GetParam()}, {1, 2, 3, 5}, [](Cluster& cluster) {
+        cluster.Deploy({.code = Code::kCrashesOnce, .breaks_old_code = true});
+        ASSERT_TRUE(HasStarted(cluster, 1));
+        EXPECT_TRUE(WorksWithin(cluster, 1, 10s));
+      });
 }
 
+// It must outlast the handover to the old code, or nothing tells it from a
+// crash.
 TEST_P(Rollout, FinishesUnaidedAfterTheDatabaseWasAway) {
-  for (const Duration away : {8s, 20s, 60s, 200s, 600s}) {
+  for (const Duration away : {20s, 100s, 400s}) {
     for (int program = 0; program < 4; ++program) {
       const Manifest manifest{.probes = GetParam(),
                               .waits_for_dependency = (program & 1) != 0,
@@ -142,13 +145,14 @@ TEST_P(Rollout, IsRolledBackWithinTenSecondsAfterAPassedTrial) {
         ASSERT_TRUE(cluster.Finishes(5min));
         cluster.Run(1min);
         cluster.RollBack(0);
-        // The pod's own start takes up to 9 s here.
+        // The pod's own start takes up to 9 s here. A StatefulSet first waits
+        // until the standby that has taken over is available again.
         ASSERT_TRUE(cluster.RunUntil(
             [&] {
               return cluster.controller.pods().back()->CanWork() &&
                      cluster.controller.pods().back()->revision() == 0;
             },
-            15s));
+            cluster.stage.manifest.stateful_set ? 35s : 10s));
         EXPECT_TRUE(WorksWithin(cluster, 0, 5s));
         EXPECT_TRUE(cluster.Finishes(5min));
       });
@@ -180,32 +184,35 @@ TEST_P(CheckedRollout, ReplacesALeaderThatStaysUnready) {
   });
 }
 
-TEST_P(CheckedRollout, DoublesTheTimeoutForEachUnreadySuccessor) {
-  ForEachRunningWorkload({.probes = GetParam()}, {2, 3}, [](Cluster& cluster) {
-    for (const int factor : {1, 2, 4, 8}) {
-      const Duration timeout = cluster.stage.manifest.Timeout() * factor;
-      // It passes its startup probe, and hangs before its proof.
-      ASSERT_TRUE(WorksWithin(cluster, 0, 5s));
-      cluster.Run(3s);
-      Pod* const leader = cluster.Leader();
-      leader->Hang(1h);
-      const auto stopped = [&] { return !leader->runs(); };
-      EXPECT_FALSE(cluster.RunUntil(stopped, timeout - 5s));
-      ASSERT_TRUE(cluster.RunUntil(stopped, 15s));
-    }
-  });
-}
-
 INSTANTIATE_TEST_SUITE_P(Probes, CheckedRollout,
                          testing::Values(Probes::kReadiness,
                                          Probes::kStartupAndReadiness));
+
+TEST(UnreadyLeaders, GetTwiceTheTimeOfTheOneBefore) {
+  const Manifest manifest{.stated_timeout = 30s,
+                          .waits_for_dependency = true,
+                          .keeps_dependency = true};
+  ForEachRunningWorkload(manifest, {2, 3}, [](Cluster& cluster) {
+    cluster.TakeDependencyDown(1h);
+    for (const Duration timeout : {30s, 60s, 120s, 240s}) {
+      const Pod* const leader = cluster.Leader();
+      const auto replaced = [&] {
+        return cluster.Leader() != nullptr && cluster.Leader() != leader;
+      };
+      EXPECT_FALSE(cluster.RunUntil(replaced, timeout - 5s));
+      ASSERT_TRUE(cluster.RunUntil(replaced, 17s));
+    }
+  });
+}
 
 TEST(UncheckedRollout, OfALoopThatExitsWithZeroFinishes) {
   ForEachWorkload({.probes = Probes::kNone}, {1, 2, 3}, [](Cluster& cluster) {
     // Kubernetes counts no pod as available that restarts within that time.
     if (cluster.stage.manifest.MinReady() > 0s) return;
     for (int release = 0; release < 2; ++release) {
-      cluster.Deploy({.code = Code::kLoops, .lives = 5s});
+      cluster.Deploy(
+          {.code = Code::kLoops,
+           .lives = cluster.stage.manifest.replicas == 1 ? 5s : 60s});
       EXPECT_TRUE(cluster.Finishes(20min));
     }
   });

@@ -82,7 +82,9 @@ class History {
     release.breaks_old_code = chance_.Permille(100);
     release.code =
         static_cast<Code>(good ? chance_.Between(0, 2) : chance_.Between(3, 7));
-    if (release.code == Code::kLoops && manifest_.MinReady() > 0s)
+    // Otherwise the kubelet's back-off stalls a loop, also without trials.
+    if (release.code == Code::kLoops &&
+        (manifest_.MinReady() > 0s || manifest_.replicas > 1))
       release.code = Code::kGood;
     if (release.code == Code::kCrashesLate && manifest_.MinReady() < 45s)
       release.code = Code::kCrashesInProof;
@@ -121,7 +123,12 @@ class History {
   void Fail() {
     const Duration length = chance_.LongTail(20s, 6min);
     faults_end_ = std::max(faults_end_, cluster_.stage.now() + length + 1min);
-    const std::int64_t kind = chance_.Between(0, 6);
+    const std::int64_t kind = chance_.Between(0, 7);
+    if (kind == 7) {
+      cluster_.TakeApiServerDown(
+          length, chance_.Permille(500) ? &Link::refused : &Link::partitioned);
+      return cluster_.Run(length);
+    }
     if (kind <= 1 || cluster_.controller.pods().empty())
       return cluster_.TakeDependencyDown(length);
     Pod* pod = cluster_.Leader();

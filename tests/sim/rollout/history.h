@@ -2,7 +2,7 @@
 // adds one property to those of properties.h:
 //
 // stalled  After the faults, that rollout completes, either unaided or once the
-//          pods of the revision that Tenure names as failed are deleted.
+//          pods that report a failed trial are deleted.
 //
 // Thread safety: pure functions.
 #ifndef TENURE_TESTS_SIM_ROLLOUT_HISTORY_H_

@@ -32,6 +32,11 @@ bool Pod::HasSidecar(const std::string& identity) const {
          sidecars_.back().snapshot().identity == identity;
 }
 
+bool Pod::ReportsFailedTrial() const {
+  return !sidecars_.empty() && sidecars_.back().alive() &&
+         sidecars_.back().snapshot().revision.state == "failed";
+}
+
 bool Pod::Works() const {
   return runs() && now() >= command_->ready_at &&
          now() >= command_->hangs_until;
@@ -117,9 +122,11 @@ void Pod::RunKubelet() {
       gone_at_ = std::min(gone_at_, now() + 1s);
     } else if (!sidecar().snapshot().draining) {
       sidecar().Step(Drain{});
+      stage_.scene.queue.In(kDrainTimeout, [this] { sidecar().Kill(); });
     }
   } else if (now() >= sidecar_starts_at_) {
     sidecars_.emplace_back(&stage_, name_, revision_, [this] { Poll(); });
+    ++stage_.release(revision_).sidecars;
     sidecar_starts_at_ = kNever;
     container_starts_at_ = now() + stage_.scene.chance.Between(1s, 4s);
     SetReady(false);
@@ -178,6 +185,7 @@ void Pod::Poll() {
   const CertaintyAnswer answer = sidecar().Certainty();
   const bool held = answer.certainty == Certainty::kHeld;
   poll_at_ = now() + (!runs() ? 2s : proven_ && healthy ? 4s : 500ms);
+  if (held) poll_at_ = std::min(poll_at_, now() + answer.until_renew_by);
   if (!runs()) {
     if (held) StartCommand(answer.generation);
   } else if (!held || answer.generation != command_->generation) {

@@ -51,6 +51,7 @@ class Pod {
   bool runs() const { return command_.has_value(); }
   bool Works() const;
   bool CanWork() const;
+  bool ReportsFailedTrial() const;
   int starts() const { return starts_; }
   // Whether the sidecar has told the command to stop.
   bool displaced() const { return runs() && command_->stop == Stop::kSidecar; }

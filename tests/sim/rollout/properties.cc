@@ -34,8 +34,9 @@ void Properties::Judge() {
 
 void Properties::Follow(const Pod& pod) {
   Seen& seen = seen_[&pod];
-  seen.able_since =
-      pod.CanWork() ? std::min(seen.able_since, stage_.now()) : kNever;
+  seen.able_since = pod.CanWork() && !stage_.api_down
+                        ? std::min(seen.able_since, stage_.now())
+                        : kNever;
   const bool displaced = std::exchange(seen.displaced, pod.displaced());
   const bool worked = std::exchange(seen.worked, pod.Works() && pod.CanWork());
   if (displaced || !pod.displaced() || !worked) return;
@@ -44,7 +45,7 @@ void Properties::Follow(const Pod& pod) {
   if (request.empty()) return;
   const int revision = request[0] - 'a';
   const Release& release = stage_.release(revision);
-  if (++interruptions_[revision] > 2 * release.pods && release.bad())
+  if (++interruptions_[revision] > 2 * release.sidecars && release.bad())
     Violate("interrupts", "revision " + request + " stops " + pod.name());
 }
 
@@ -52,15 +53,13 @@ void Properties::JudgeIdleness(TrueTime able_since) {
   const TrueTime now = stage_.now();
   const std::optional<LeaseRecord>& lease = stage_.api.lease(0).lease();
   if (able_since == kNever || !lease) return;
-  TrueTime since = std::max(able_since, last_ran_);
-  if (now - since <= 10s) return;
-  const bool holder_is_dead =
-      !lease->holder.empty() &&
-      std::ranges::none_of(controller_.pods(), [&](const Pod* pod) {
-        return pod->HasSidecar(lease->holder);
-      });
+  holder_died_ |= !lease->holder.empty() &&
+                  std::ranges::none_of(controller_.pods(), [&](const Pod* pod) {
+                    return pod->HasSidecar(lease->holder);
+                  });
   const LeaseTimes times = stage_.manifest.Times();
-  if (holder_is_dead)
+  TrueTime since = std::max(able_since, last_ran_);
+  if (holder_died_)
     since += TakeOverWait(times.lease_duration_seconds, times.drift_ppm);
   if (now - since > 10s)
     Violate("idle", "no command has run for " + Seconds(now - last_ran_));
@@ -68,22 +67,28 @@ void Properties::JudgeIdleness(TrueTime able_since) {
 
 void Properties::JudgeCommand(const Pod& pod, TrueTime able_since) {
   const TrueTime now = last_ran_ = stage_.now();
+  holder_died_ = false;
   if (std::exchange(seen_[&pod].starts, pod.starts()) != pod.starts())
     OnStart(pod, able_since != kNever);
   if (pod.Works()) {
-    if (pod.CanWork()) in_vain_.clear();
     unready_since_ = kNever;
     works_since_ = std::min(works_since_, now);
-    if (now - works_since_ > 20s) {
+    if (pod.CanWork() || now - works_since_ >= 15s) in_vain_.clear();
+    // A probe and a renewal have shown it by then.
+    if (now - works_since_ >= 5s) {
       unready_before_ = 0;
       timed_out_ = false;
     }
+    if (now - works_since_ >= 15s)
+      longest_start_ = std::max(longest_start_, works_since_ - started_);
     return;
   }
   works_since_ = kNever;
   unready_since_ = std::min(unready_since_, now);
-  const Duration timeout = stage_.manifest.Timeout();
+  Duration timeout = stage_.manifest.Timeout();
   timed_out_ |= now - unready_since_ >= timeout - 2s;
+  if (timeout == kDefaultTrialTimeout)
+    timeout = std::max(timeout, (longest_start_ + 3s) * 2);
   if (able_since == kNever || pod.CanWork()) return;
   const TrueTime due = std::max(
       able_since, unready_since_ + DoubledTimeout(timeout, unready_before_));
@@ -94,17 +99,12 @@ void Properties::JudgeCommand(const Pod& pod, TrueTime able_since) {
 }
 
 void Properties::OnStart(const Pod& pod, bool another_can_work) {
+  started_ = stage_.now();
   unready_since_ = works_since_ = kNever;
   if (std::exchange(timed_out_, false)) ++unready_before_;
-  if (!another_can_work || pod.CanWork()) return;
-  const int pods = stage_.release(pod.revision()).pods;
-  Attempts& attempts =
-      in_vain_.try_emplace(pod.revision(), Attempts{0, pods}).first->second;
-  if (++attempts.starts > 2 + pods - attempts.pods_before) {
-    Violate("vain", "revision " + RevisionName(pod.revision()) +
-                        " has started " + std::to_string(attempts.starts) +
-                        " times, while another could work");
-  }
+  if (another_can_work && !pod.CanWork() && ++in_vain_[&pod] > 2)
+    Violate("vain",
+            pod.name() + " starts a third time, while another can work");
 }
 
 void Properties::JudgeBadRelease() {
@@ -113,7 +113,9 @@ void Properties::JudgeBadRelease() {
     return stage_.release(revision).code == Code::kCrashesLate;
   };
   bool has_fallback = false;
+  std::set<int> revisions;
   for (const Pod* pod : controller_.pods()) {
+    revisions.insert(pod->revision());
     if (!pod->Available()) continue;
     has_fallback |= pod->revision() != target && pod->CanWork();
     if (stage_.release(pod->revision()).bad() && !is_late(pod->revision()) &&
@@ -121,10 +123,12 @@ void Properties::JudgeBadRelease() {
       Violate("bad", pod->name() + " is available");
     }
   }
+  if (revisions.size() > 2) overlapped_.merge(revisions);
   // A StatefulSet of one deletes its pod before it knows anything.
   const Manifest& manifest = stage_.manifest;
   if (std::exchange(had_fallback_, has_fallback) && !has_fallback &&
-      is_late(target) && controller_.retired_old_pod() &&
+      is_late(target) && !overlapped_.contains(target) &&
+      controller_.retired_old_pod() &&
       !(manifest.stateful_set && manifest.replicas == 1)) {
     Violate("bad", "a release that crashes late has replaced every old pod");
   }

@@ -6,13 +6,13 @@
 //             take-over wait for a holder that died.
 // unready     While a pod can work, a command that is not ready stops within
 //             15 s of its timeout, doubled for each unready one before it.
-// vain        While a pod can work and none that can does, another revision
-//             starts at most twice, and once more for each pod that it gains.
+// vain        While a pod can work, no pod that cannot starts more than twice,
+//             unless a command works for its proof in between.
 // bad         No pod becomes available with a revision that cannot pass its
 //             proof. One that dies within minReadySeconds never replaces the
-//             last old pod that can work.
+//             last old pod that can work, unless it overlaps another rollout.
 // interrupts  A bad revision stops a working leader at most twice for each of
-//             its pods.
+//             its sidecars.
 //
 // `idle`, `unready` and `vain` together bound the time without work.
 //
@@ -21,6 +21,7 @@
 #define TENURE_TESTS_SIM_ROLLOUT_PROPERTIES_H_
 
 #include <map>
+#include <set>
 #include <string>
 
 #include "tests/sim/rollout/controller.h"
@@ -50,10 +51,6 @@ class Properties {
     bool displaced = false;
     bool worked = false;
   };
-  struct Attempts {
-    int starts = 0;
-    int pods_before = 0;
-  };
 
   void Follow(const Pod& pod);
   void JudgeIdleness(TrueTime able_since);
@@ -66,13 +63,17 @@ class Properties {
   std::map<std::string, std::string> violations_;
   std::map<const Pod*, Seen> seen_;
   std::map<int, int> interruptions_;  // by revision
-  std::map<int, Attempts> in_vain_;   // by revision
+  std::map<const Pod*, int> in_vain_;
   TrueTime last_ran_{0};
+  bool holder_died_ = false;  // since then
   // Of the last command.
+  TrueTime started_{0};
   TrueTime unready_since_ = kNever;
   TrueTime works_since_ = kNever;
   bool timed_out_ = false;
   int unready_before_ = 0;
+  Duration longest_start_{0};
+  std::set<int> overlapped_;   // revisions that ran beside two others
   bool had_fallback_ = false;  // an available old pod that can work
 };
 

@@ -4,6 +4,7 @@
 
 #include "sidecar/authority/kernel/silence.h"
 #include "sidecar/base/check.h"
+#include "sidecar/kube/read_repeat.h"
 
 namespace tenure::sim::rollout {
 namespace {
@@ -20,7 +21,7 @@ AuthorityOptions SidecarOptions(Stage* stage, const std::string& pod,
   options.step_aside_after = 5s;
   options.reader_grace = 250ms;
   options.check_writes = true;
-  options.least_observation = LeastObservation(20s);
+  options.least_observation = LeastObservation(kDrainTimeout);
   options.trial = {RevisionName(revision), manifest.stated_timeout,
                    manifest.label_pod};
   return options;
@@ -73,15 +74,40 @@ void Sidecar::Send(const Request& request) {
     Finish(id, std::unexpected(
                    StoreError{ErrorCode::kOutcomeUnknown, "no answer", 0s}));
   });
-  stage_.api.Send({node_, 1, 0}, request, [this](const auto& sent) {
-    Finish(sent->request.id, std::move(sent->answer));
-  });
+  Transmit(request, 0s);
 }
 
-void Sidecar::Finish(std::uint64_t id, Answer answer) {
+// As kube::ApiChannel does it. A repetition ends when the next one begins.
+void Sidecar::Transmit(const Request& request, Duration waited) {
+  const TrueTime ends =
+      waited > 0s ? stage_.now() + kube::kRepeatReadEvery : kNever;
+  stage_.api.Send({node_, 1, 0}, request,
+                  [this, waited, ends](const auto& sent) {
+                    if (waited == 0s || (sent->answer && stage_.now() < ends))
+                      Finish(sent->request.id, std::move(sent->answer), waited);
+                  });
+  if (request.kind != RequestKind::kRead ||
+      !kube::ReadIsRepeated(request.limit))
+    return;
+  stage_.scene.queue.In(kube::kRepeatReadEvery,
+                        [this, id = request.id, limit = request.limit, waited] {
+                          if (alive_ && id == in_flight_)
+                            Transmit({id, RequestKind::kRead, limit, {}},
+                                     waited + kube::kRepeatReadEvery);
+                        });
+}
+
+void Sidecar::Finish(std::uint64_t id, Answer answer, Duration waited) {
   if (id != in_flight_) return;
   in_flight_ = 0;
-  Step(RequestDone{id, std::move(answer)});
+  Step(RequestDone{id, std::move(answer), waited});
+}
+
+void Sidecar::OnWatchEvent(const WatchEvent& event) {
+  watch_expired_ = event.kind == WatchEvent::Kind::kExpired;
+  if (watch_expired_ || event.kind == WatchEvent::Kind::kClosed)
+    stage_.api.CloseWatch(std::exchange(watch_, 0));
+  Step(event);
 }
 
 void Sidecar::SteerWatch() {
@@ -89,12 +115,13 @@ void Sidecar::SteerWatch() {
       std::exchange(watch_round_, core_.WatchRound()) != core_.WatchRound();
   if (restarts || !core_.WantsWatch())
     stage_.api.CloseWatch(std::exchange(watch_, 0));
-  if (watch_ != 0 || !core_.WantsWatch()) return;
+  if (watch_ != 0 || !core_.WantsWatch() || stage_.api_down) return;
   // The step may close the watch, and with it the sink.
   watch_ = stage_.api.OpenWatch(
-      node_, 0, core_.WatchFrom(), [this](const ApiService::Event& event) {
+      node_, 0, watch_expired_ ? "" : core_.WatchFrom(),
+      [this](const ApiService::Event& event) {
         stage_.scene.queue.In(0s, [this, event, watch = watch_] {
-          if (watch == watch_) Step(*event);
+          if (watch == watch_) OnWatchEvent(*event);
         });
       });
 }

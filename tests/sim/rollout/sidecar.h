@@ -31,7 +31,9 @@ class Sidecar {
  private:
   Moment Now() const;
   void Send(const Request& request);
-  void Finish(std::uint64_t id, Answer answer);
+  void Transmit(const Request& request, Duration waited);
+  void Finish(std::uint64_t id, Answer answer, Duration waited = 0s);
+  void OnWatchEvent(const WatchEvent& event);
   void SteerWatch();
   void TickIn(Duration delay);
 
@@ -44,6 +46,7 @@ class Sidecar {
   std::uint64_t in_flight_ = 0;  // the request's id
   std::uint64_t watch_ = 0;      // the service's
   std::uint64_t watch_round_ = 0;
+  bool watch_expired_ = false;
   TrueTime tick_at_ = kNever;
 };
 

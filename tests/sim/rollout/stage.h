@@ -19,6 +19,7 @@ using namespace std::chrono_literals;  // NOLINT(google-build-using-namespace)
 
 inline constexpr TrueTime kNever = TrueTime::max();
 inline constexpr int kMaxSidecars = 256;
+inline constexpr Duration kDrainTimeout = 20s;
 
 // The probes that the container has before injection.
 enum class Probes { kNone, kReadiness, kStartupAndReadiness };
@@ -63,6 +64,7 @@ struct Release {
   bool breaks_old_code = false;  // from its first start, as a migration does
   int starts = 0;
   int pods = 0;
+  int sidecars = 0;
 
   bool bad() const { return code >= Code::kCrashes; }
   std::string Text() const;
@@ -89,6 +91,7 @@ struct Stage {
   std::vector<Release> releases;  // by revision
   int oldest_unbroken = 0;        // older revisions crash at their start
   bool dependency_down = false;
+  bool api_down = false;
   int sidecars = 0;
   std::string timeline;
 };
