@@ -26,7 +26,8 @@ std::string RevisionsAgain(const LeaseRecord& record) {
 
 TEST(RevisionsText, IsReadBack) {
   const std::string text =
-      "leader 7 b trial\nrequest c\nproven a\nproven z\ntried b pod-b";
+      "leader 7 b trial\nrequest c\nproven a\nproven z\ntried b pod-b\n"
+      "unready 6 2\nhealthy 5 0";
   EXPECT_EQ(RevisionsAgain(WithRevisions(text)), text);
 }
 
@@ -44,7 +45,8 @@ TEST(RevisionsText, SkipsWhatItCannotRead) {
        {std::string("leader 7 a resting"), std::string("leader 7 a/b trial"),
         std::string("proven"), "proven " + std::string(64, 'a'),
         std::string("tried a"), std::string("tried a $(pod)"),
-        std::string("later a")}) {
+        std::string("later a"), std::string("unready 7 -1"),
+        std::string("healthy 7"), std::string("healthy 7 2000000000")}) {
     EXPECT_EQ(RevisionsAgain(WithRevisions(line + "\r\nproven z\r\n")),
               "proven z")
         << line;
@@ -69,9 +71,18 @@ TEST(RevisionsText, ARevisionHasFailedUnlessItsTrialIsUnderWay) {
 }
 
 TEST(RevisionsText, AnyTextGivesBoundedListsThatAreReadBack) {
-  constexpr std::array kWords{"\nleader 7 ", "\nrequest ", "\nproven a",
-                              "\ntried b c", "trial",      "a",
-                              " ",           "\xff",       "\r"};
+  constexpr std::array kWords{"\nleader 7 ",
+                              "\nrequest ",
+                              "\nproven a",
+                              "\ntried b c",
+                              "trial",
+                              "a",
+                              " ",
+                              "\xff",
+                              "\r",
+                              "\nunready 7 ",
+                              "\nhealthy 7 ",
+                              "9"};
   for (std::uint64_t seed = 0; seed < 200; ++seed) {
     Prng random(seed);
     std::string text;
