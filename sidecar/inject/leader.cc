@@ -62,6 +62,26 @@ void AddSpread(const Object& object) {
       ->Set("topologySpreadConstraints", Node::List({std::move(spread)}));
 }
 
+std::vector<std::string> WhatIsLeftToDo(const workload::Subject& subject,
+                                        const Services& services) {
+  std::vector<std::string> notes;
+  if (workload::LeadersOnTrial(subject).empty()) return notes;
+  if (subject.object.TextAt("spec.strategy.type") == "Recreate") {
+    notes.emplace_back(
+        "with the strategy Recreate, no old pod takes over from a bad release. "
+        "The lease already prevents two copies, so remove it unless a volume "
+        "needs it");
+  }
+  if (services.none() && subject.Replicas() > 1 &&
+      workload::ReadVisibleSettings(*subject.Sidecar())
+          .loaded.settings.label_pod) {
+    notes.emplace_back(
+        "its standbys are ready, and the input has no Service. Inject its "
+        "Service with it, or add tenure.dev/role: holder to that selector");
+  }
+  return notes;
+}
+
 }  // namespace
 
 std::vector<std::string> PrepareForTrials(const Object& object,
@@ -76,8 +96,8 @@ std::vector<std::string> PrepareForTrials(const Object& object,
   processes = workload::ReadProcesses(subject.pod);
   subject.processes = processes;
   const workload::TrialNeeds needs = workload::UnmetTrialNeeds(subject);
+  std::vector<std::string> notes = WhatIsLeftToDo(subject, services);
   if (needs.spread) AddSpread(object);
-  std::vector<std::string> notes;
   const auto raise = [&](const std::string& field, std::int64_t seconds) {
     if (seconds == 0) return;
     object.node->Find("spec")->Set(field, Node::Number(seconds));

@@ -63,11 +63,6 @@ void SetCount(std::int64_t count, const Object& object, Replicated* result) {
 
 void WarnOfCosts(const Node& object, const PodRequest& request,
                  Replicated* result) {
-  if (object.TextAt("spec.strategy.type") == "Recreate") {
-    result->warnings.emplace_back(
-        "kept the strategy Recreate, so a rollout stops all pods first, and "
-        "no old pod takes over from a bad release");
-  }
   for (const Node& container : Items(object, "spec.template.spec.containers")) {
     const std::string name(container.TextAt("name"));
     if (request.exec.contains(name)) continue;

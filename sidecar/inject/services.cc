@@ -12,6 +12,7 @@ Services::Services(const Options& options, std::span<const Object> input)
     : name_space_(DefaultNamespace(input, options)) {
   for (const Object& one : input) {
     if (one.workload.kind != "Service") continue;
+    none_ = false;
     auto read = workload::ReadNeighbor("Service", *one.node, name_space_);
     if (!read || read->selector.contains(workload::kRoleLabel)) continue;
     const auto& [key, value] = *read->selector.begin();

@@ -29,6 +29,8 @@ class Services {
   // The objects must outlive it.
   Services(const Options& options, std::span<const Object> input);
 
+  // Whether the input has no Service at all.
+  bool none() const { return none_; }
   // Whether one sends the leader's requests to every ready pod of the workload.
   bool ReachAnyPod(const Object& object,
                    const workload::Subject& subject) const;
@@ -38,6 +40,7 @@ class Services {
 
  private:
   const std::string name_space_;  // of objects that name none
+  bool none_ = true;
   std::vector<const Object*> objects_;
   std::vector<workload::Neighbor> read_;  // of `objects_`
   // By namespace, and the first key and value of the selector.

@@ -177,7 +177,7 @@ constexpr auto kHazards = std::to_array<HazardSpec>({
      "find the cause with: {0}"},
     {"failed-trial", kRefusal,
      "its revision {0} has failed its trial in the pod {1}, so the rollout is "
-     "stalled{3}",
+     "stalled. `kubectl logs --previous` shows a crash{3}",
      "roll back or deploy a fix, then delete the pods of that revision that "
      "remain. To try it again, only delete them: {2}"},
     {"unready-leader", kRefusal,

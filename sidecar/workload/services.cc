@@ -94,9 +94,10 @@ std::optional<Hazard> Route::FindReadyStandbys() const {
   }
   // Prometheus scrapes each pod, so it still gets the leader's metrics. With
   // --label-pod, the author expects some port to reach only the holder.
+  const bool only_service = workload.has_label_flag && !workload.injected_now;
   Hazard hazard =
       MakeHazard(
-          "ready-standbys", "metadata.annotations",
+          "ready-standbys", only_service ? "" : "metadata.annotations",
           {service.name, std::to_string(port->number), StepsToHolder(*this)})
           .NoteUnless(certain ||
                       (TakesRequests(port) && workload.has_label_flag));

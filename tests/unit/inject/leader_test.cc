@@ -67,6 +67,15 @@ TEST(Leader, TheShortestManifestGetsAllThatATrialNeeds) {
   }
 }
 
+TEST(Leader, RecreateAndAMissingServiceAreNamed) {
+  const Injected result =
+      Injection(Leader(kLabel, "", {{"spec.strategy.type", "Recreate"}}));
+  EXPECT_EQ(Field(result, "Deployment", "spec.strategy.type").text, "Recreate");
+  EXPECT_THAT(result.notes, AllOf(Contains(HasSubstr("no old pod takes over")),
+                                  Contains(HasSubstr("input has no Service"))));
+  EXPECT_THAT(Injection(Leader("")).notes, IsEmpty());
+}
+
 TEST(Leader, OnlyALeaderThatIsReadyBeforeItsProofGetsMinReadySeconds) {
   const std::string flags = "tenure.dev/flags: --label-pod ";
   for (const auto& [text, seconds] : {

@@ -68,7 +68,6 @@ TEST(Replicas, WhatTheAuthorChoseStays) {
   for (const auto& [path, value, cost] : {
            std::tuple{"spec.replicas", "3", "kept spec.replicas at 3"},
            {"spec.replicas", "0", "no pod runs"},
-           {"spec.strategy", "{type: Recreate}", "no old pod takes over"},
        }) {
     const Injected result = Replicate(Deployment({{path, value}}));
     EXPECT_EQ(Field(result, "Deployment", path), Literal(value));

@@ -103,7 +103,7 @@ default-account: {"problem": "the Role lets all pods of the default service acco
 disabled: {"problem": "with TENURE_DISABLED, the command of {0} {1} without the lease", "refused": true, "remedy": "remove the variable"}
 empty-service: {"problem": "the Service {0} has no endpoints, because {1}", "refused": false, "remedy": "find the cause with: {2}"}
 failed-job: {"problem": "{0}", "refused": false, "remedy": "find the cause with: kubectl -n {1} describe job {2}"}
-failed-trial: {"problem": "its revision {0} has failed its trial in the pod {1}, so the rollout is stalled{3}", "refused": true, "remedy": "roll back or deploy a fix, then delete the pods of that revision that remain. To try it again, only delete them: {2}"}
+failed-trial: {"problem": "its revision {0} has failed its trial in the pod {1}, so the rollout is stalled. `kubectl logs --previous` shows a crash{3}", "refused": true, "remedy": "roll back or deploy a fix, then delete the pods of that revision that remain. To try it again, only delete them: {2}"}
 guessed-container: {"problem": "\"true\" guards the container {0}, and {1} runs without the lease", "refused": true, "remedy": "write the name of the container that must wait in tenure.dev/exec"}
 hidden-sockets: {"problem": "the volume at /var/run can hide Tenure's sockets from {0}", "refused": false, "remedy": "inject the manifest again, or render it with the current library chart"}
 host-port: {"problem": "with hostNetwork the sidecar takes a port of the node, so a rollout's new pod stays Pending unless another node is free", "refused": false, "remedy": "use the strategy Recreate, or maxSurge: 0"}
