@@ -8,6 +8,7 @@ import signal
 import subprocess
 
 import cluster as whole
+import daemons
 import debians
 import dockerfile
 import figures
@@ -102,6 +103,7 @@ def programs(request):
         "test_dockerfile.py": dockerfile.build_images,
         "test_elector.py": lambda: binaries.find("peer"),
         "test_helm_guide.py": lambda: helm.find("3"),
+        "test_leader_events.py": daemons.unpack_powerdns,
         "test_suspended_cronjob.py": run_monitor.find_exporter,
     }.items():
         if _selected(request, name):
