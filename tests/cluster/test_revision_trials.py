@@ -1,5 +1,5 @@
-"""Workers without probes get good and bad releases under --trial-timeout. Each
-history has a namespace of its own, and they run side by side."""
+"""Workers without probes get good and bad releases in the cases that test_leader_events.py
+lacks. Each history has a namespace of its own, and they run side by side."""
 
 import concurrent.futures
 import json
@@ -18,10 +18,10 @@ LONG_ENOUGH = 25  # seconds: a lease duration, and a restart after the kubelet's
 
 
 class Worker(Reader):
-    def release(self, script, kind="Deployment", replicas=1, notes=None, more=(), **spec):
-        annotations = notes or {"tenure.dev/lease": "worker"}
-        annotations = {"tenure.dev/exec": "app", "tenure.dev/flags": "--trial-timeout=1m",
-                       **annotations}  # fmt: skip
+    workload = "deployment/worker"
+
+    def release(self, script, replicas=1, notes=None, more=(), **spec):
+        annotations = {"tenure.dev/exec": "app", **(notes or {"tenure.dev/lease": "worker"})}
         app = {"name": "app", "image": "busybox", "command": ["sh", "-c", script]}
         labels = {"app": "worker"}
         template = {
@@ -29,10 +29,9 @@ class Worker(Reader):
             "spec": {"containers": [app, *more]},
         }
         spec |= {"replicas": replicas, "selector": {"matchLabels": labels}, "template": template}
-        workload = {"apiVersion": "apps/v1", "kind": kind, "metadata": {"name": "worker"}}
+        workload = {"apiVersion": "apps/v1", "kind": "Deployment", "metadata": {"name": "worker"}}
         (self.folder("README.md") / "worker.json").write_text(json.dumps(workload | {"spec": spec}))
         self.run(f"tenure inject --image={IMAGE} {ACCEPT_BARE} worker.json | kubectl apply -f -")
-        self.workload = f"{kind}/worker"
 
     def documents(self, label=""):
         return self.labelled("pod", "app", "worker")
@@ -49,12 +48,13 @@ class Worker(Reader):
 
     def assert_stalls(self, terms):
         """Returns the failed pod, once an old one leads after this many terms in all."""
-        self.until(lambda: "failed its trial" in self.run("tenure check || :"))
+        self.until(lambda: "has failed in pod" in self.run("tenure list"))
         time.sleep(LONG_ENOUGH)
         (failed,) = self.unready()
         assert self.leader("worker") in self.ready(), self.story()
         assert self.terms() in terms, self.story()
-        assert f"delete pod {failed}" in " ".join(self.run("! tenure check").split())
+        assert f"has failed in pod {failed}" in self.run("tenure list")
+        assert "failed-trial" in self.run("! tenure check --output=json")
         self.run(f"! kubectl rollout status {self.workload} --timeout=1s")
         return failed
 
@@ -90,20 +90,9 @@ def no_surge(worker):
     assert worker.terms() in (3, 4)
 
 
-def stateful_set(worker):
-    worker.release(GOOD, "StatefulSet", 2)
-    worker.settle()
-    worker.release(BAD, "StatefulSet", 2)
-    failed = worker.assert_stalls({2})
-    worker.kubectl("rollout", "undo", worker.workload)
-    worker.kubectl("delete", "pod", failed)  # as without Tenure
-    worker.settle()
-    assert worker.terms() == 2
-
-
 def shards(worker):
     def release(script, count):
-        flags = "--trial-timeout=1m --rebalance-delay=2s"
+        flags = "--rebalance-delay=2s"
         notes = {"group": "shop", "exec-flags": f"--shards={count}", "flags": flags}
         worker.release(script, notes={f"tenure.dev/{key}": notes[key] for key in notes})
 
@@ -121,7 +110,7 @@ def shards(worker):
 
 def another_container(worker):
     def release(image):
-        notes = {"tenure.dev/lease": "worker", "tenure.dev/flags": "--trial-timeout=1m --label-pod"}
+        notes = {"tenure.dev/lease": "worker", "tenure.dev/flags": "--label-pod"}
         other = {"name": "other", "image": image, "command": ["sh", "-c", GOOD]}
         worker.release(GOOD, notes=notes, more=[other])
 
@@ -137,7 +126,7 @@ def another_container(worker):
     assert worker.terms() == 1
 
 
-HISTORIES = another_container, one_replica, no_surge, stateful_set, shards
+HISTORIES = another_container, one_replica, no_surge, shards
 
 
 @pytest.fixture(scope="module")
@@ -147,7 +136,7 @@ def outcomes(cluster, pushed, shell):
         try:
             history(worker)
         finally:
-            worker.kubectl("delete", "deployment,statefulset", "--all", "--wait=false")
+            worker.kubectl("delete", "deployment", "--all", "--wait=false")
 
     with concurrent.futures.ThreadPoolExecutor(len(HISTORIES)) as pool:
         yield {history: pool.submit(play, history) for history in HISTORIES}
