@@ -126,12 +126,13 @@ Duration Trials::EditIn(const Instant& now) const {
   return Deadline{*overdue_since_, UnreadyRequestDelay()}.Remaining(now);
 }
 
-// At first the fault may lie in the holder's pod. After that, revisions take
-// turns: the more recently one was unready, the later it asks. All of them ask
-// later than a revision that has not failed.
+// At first the fault may lie in the holder's pod. After that, if a failed
+// revision is listed, they take turns: the more recently one was unready, the
+// later it asks. All of them ask later than a revision that has not failed.
 Duration Trials::UnreadyRequestDelay() const {
   const int unready = stored_.unready->number;
-  if (unready == 1) return memory_.proven() ? Duration{0} : kLowerPriority;
+  if (unready == 1 || stored_.tried.empty())
+    return memory_.proven() ? Duration{0} : kLowerPriority;
   return kLowerPriority / (1 + std::clamp(unready - own_unready_, 0, 4));
 }
 

@@ -130,7 +130,7 @@ TEST_F(Recovery, AnUnreadyLeaderGivesWayAndTheTimeoutDoubles) {
   PassUntil([&] { return !Of(first).stop.empty() || Leader() != first; });
   Pass(seconds(55));
   EXPECT_EQ(starts, "aa");
-  Pass(seconds(15));
+  Pass(seconds(8));
   EXPECT_EQ(starts, "aaa");
   Pass(seconds(110));
   EXPECT_EQ(starts, "aaa");
