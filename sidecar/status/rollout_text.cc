@@ -34,7 +34,7 @@ std::string FailureText(const Rollout::Failure& failure) {
 
 std::string FailureAdvice(const Rollout::Failure& failure,
                           const std::string& name_space) {
-  const std::string advice =
+  std::string advice =
       FailureText(failure) +
       ". Roll back or deploy a fix, then delete the pods of that revision that "
       "remain. To try it again, only delete them";
