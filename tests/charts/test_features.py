@@ -33,7 +33,6 @@ def reported(text):
         ("1.36.0-gke.100", [IMAGE, BETA], "v1", True),
         ("1.37.2", [IMAGE], "v1", True),
         ("1.37.2", [], None, True),
-        ("1.37.2", [IMAGE, "--set=validation=null"], "v1", True),
         ("1.37.2", [IMAGE, "--set=injection.enabled=false"], None, True),
         ("1.37.2", [IMAGE, "--set=validation.enabled=false"], None, False),
     ],

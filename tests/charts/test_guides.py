@@ -44,8 +44,7 @@ class Operator(Terminal):
         config = self.folder / f"{name}.kubeconfig"
         write_kubeconfig(config, self.server.url, self.server.ca_bundle, {"token": token})
         common = ["--kubeconfig", config, "--absent-lease=take", "--tenure-resource", "--events"]
-        revision = {"POD_TEMPLATE_HASH": "first"}
-        made = Sidecar(self.folder, name, [*common, *flags], times=(), environment=revision)
+        made = Sidecar(self.folder, name, [*common, *flags], times=())
         self._started.append(made)
         eventually(lambda: made.certainty() != "unreachable", what=lambda: made.stderr)
         return made

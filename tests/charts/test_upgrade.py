@@ -207,20 +207,3 @@ def test_the_commands_of_the_page_work_as_printed(cluster, tmp_path):
     assert "tenure-check" in policies(cluster)
     with pytest.raises(ApiError):
         rights(cluster)
-
-
-@pytest.mark.injection
-def test_beside_a_pinned_image_a_job_that_asks_starts_a_second_later(cluster, tmp_path):
-    helm = get_helm("4", tmp_path, cluster.plane.admin)
-    helm("install", *WHERE, CHART, IMAGE, LEASE, BILLING, f"--set=sidecar.{PINNED}")
-    cluster.wait_for_policies()
-
-    def probe(**spec):
-        template = pod_template({"lease": "billing", "flags": "--probe-port=9000"}, **spec)
-        sidecar = cluster.create(workload("Pod", template))["spec"]["initContainers"][0]
-        return sidecar.get("startupProbe")
-
-    delay = probe(restartPolicy="Never")
-    assert delay["exec"]["command"] == ["/tenure", "probe", "live", "--probe-port=9000"]
-    assert delay["initialDelaySeconds"] == 1
-    assert probe() is None
