@@ -68,18 +68,18 @@ def metered(*services: LeaderService) -> Iterator[Results]:
     stop = threading.Event()
     changes = {service: service.leader_changes() for service in services if service.guarded}
 
-    def served(service: LeaderService) -> bool:
-        began = time.monotonic()
-        return service.traffic.request() is not None and time.monotonic() - began < SLOW
+    def served(service: LeaderService, due: float) -> bool:
+        return service.traffic.request() is not None and time.monotonic() - due < SLOW
 
     def send() -> None:
         due = time.monotonic()
         while not stop.wait(max(0, due - time.monotonic())):
-            due += INTERVAL
             for service in services:
-                sent[service].append(pool.submit(served, service))
+                sent[service].append(pool.submit(served, service, due))
+            due += INTERVAL
 
-    with concurrent.futures.ThreadPoolExecutor(256) as pool:
+    # A request to a dead node hangs for 5 s, so each Service can occupy 100 threads.
+    with concurrent.futures.ThreadPoolExecutor(200 * len(services)) as pool:
         sender = pool.submit(send)
         try:
             time.sleep(1 + 2 * random.random())  # no fixed phase to probes and renewals
