@@ -18,7 +18,7 @@ CLIENT = pathlib.Path(__file__).resolve().parents[2] / "clients/python/src"
 DEFAULT_TIMES = ("--preset", "default")
 # The work notes its start, and waits for a file with its exit code. SIGTERM ends it with 0.
 PROGRAM = """
-import pathlib, signal, sys, threading
+import pathlib, signal, sys, threading, time
 folder, stop = pathlib.Path(sys.argv[1]), threading.Event()
 signal.signal(signal.SIGTERM, lambda *_: stop.set())
 
@@ -26,7 +26,8 @@ def work(run=None):
     with open(folder / "starts", "a") as starts:
         starts.write("x")
     while not (codes := list(folder.glob("exit.*"))):
-        if stop.wait(0.05):
+        time.sleep(0.05)  # stop.wait() takes a lock that the signal handler needs
+        if stop.is_set():
             return
     if codes[0].suffix != ".0":
         raise RuntimeError("the work failed")
