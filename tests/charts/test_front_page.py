@@ -7,7 +7,7 @@ import pytest
 from administrator import Administrator
 from tests.harness import binaries
 from tests.harness.fixtures import started  # noqa: F401
-from tests.harness.front_page import INJECT, INSTALL
+from tests.harness.front_page import INJECT, INSTALL, MANIFEST, MANIFEST_NAME
 from tests.harness.manifests import workload
 
 
@@ -15,7 +15,7 @@ from tests.harness.manifests import workload
 def reader(tmp_path, own_plane, started, helm):  # noqa: F811
     made = Administrator(tmp_path, started, own_plane, helm)
     made.run("kubectl create serviceaccount default || :")  # no controller runs here
-    made.create_files("README.md", "Install")
+    (made.folder / MANIFEST_NAME).write_text(MANIFEST)
     yield made
     made.run("kubectl delete cronjob billing")
 

@@ -49,7 +49,7 @@ class Journey(Reader):
     def begin(self) -> None:
         """Follows the pages side by side, since each waits for a new Lease."""
         self.set_up_helm("4")
-        self.create_files("README.md", "Install")
+        (self.folder("README.md") / front_page.MANIFEST_NAME).write_text(front_page.MANIFEST)
         with concurrent.futures.ThreadPoolExecutor(len(FIRST_STEPS) + 1) as pool:
             pages = {page: pool.submit(self.follow, page, *to) for page, to in FIRST_STEPS.items()}
             pages["README.md"] = pool.submit(self.run, front_page.INJECT + front_page.RUN_JOB)

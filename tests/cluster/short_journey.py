@@ -83,7 +83,7 @@ class ShortJourney(Journey):
         print(self.run("tenure version").splitlines()[0])
 
     def the_guides_apply(self) -> None:
-        self.create_files("README.md", "Install")
+        (self.folder("README.md") / front_page.MANIFEST_NAME).write_text(front_page.MANIFEST)
         steps = {
             ASKING: ("Annotate the CronJob", "Start two runs at once"),
             LEADER: ("Add the sidecar",),

@@ -66,8 +66,8 @@ def test_a_job_runs_with_the_loaded_image(cluster, shell, tmp_path):
     (image,) = arguments(front_page.LOAD, "kind load docker-image")
     dockerfile.load(image, LOADED, [node.pid for node in cluster.nodes])
     inject, name, apply = re.split(" [<|] ", front_page.DOCKER_INJECT.replace("\\\n", ""))
-    (manifest,) = (text for file, _, text in manual.blocks("README.md", "Install") if file == name)
-    injected = dockerfile.run(*arguments(inject, "docker run --rm -i"), stdin=manifest)
+    assert name == front_page.MANIFEST_NAME
+    injected = dockerfile.run(*arguments(inject, "docker run --rm -i"), stdin=front_page.MANIFEST)
     assert image in injected
     (tmp_path / name).write_text(injected.replace(image, LOADED))
     try:

@@ -4,8 +4,8 @@ an installed `tenure` and the chart. test_journey.py runs it without."""
 import re
 
 import pytest
-from tests.harness import binaries, manual
-from tests.harness.front_page import INJECT, RUN_JOB
+from tests.harness import binaries
+from tests.harness.front_page import INJECT, MANIFEST, MANIFEST_NAME, RUN_JOB
 from tests.harness.waiting import eventually
 
 pytestmark = pytest.mark.thorough
@@ -14,9 +14,7 @@ pytestmark = pytest.mark.thorough
 @pytest.fixture
 def reader(shell, pushed, tmp_path):
     """Runs commands in a folder that has the README's manifest."""
-    for name, _, text in manual.blocks("README.md", "Install"):
-        if name:
-            (tmp_path / name).write_text(text, encoding="utf-8")
+    (tmp_path / MANIFEST_NAME).write_text(MANIFEST, encoding="utf-8")
     yield lambda text: shell(f"cd {tmp_path}\n{text}")
     shell("kubectl delete cronjob/billing job/trial --ignore-not-found --cascade=foreground")
 
