@@ -1,6 +1,6 @@
 """What every tenure-store-* shares: one JSON object a line in, one out.
 
-See docs/reference/store-protocol.md. A store has `reset`, `raise_token`, `write`,
+See docs/guides/test-your-store.md. A store has `reset`, `raise_token`, `write`,
 `read` and `close`; raise_token and write answer (accepted, highest token).
 A store that calls `before_commit()` in `write` is served with `can_pause=True`.
 """

@@ -37,7 +37,7 @@ DrillResult PlayOnce(const Drill& drill, const DrillOptions& options,
       result.verdict.outcome = DrillOutcome::kSkipped;
       result.verdict.why =
           "the adapter cannot pause a write; implement \"pause\" as "
-          "docs/reference/store-protocol.md describes";
+          "docs/guides/test-your-store.md describes";
       return result;
     }
     result.stale_id = drill.run(&rig);

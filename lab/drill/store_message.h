@@ -1,5 +1,5 @@
 // The store protocol, version 1: what a writer asks a protected store, and what
-// it answers, each one JSON object a line (docs/reference/store-protocol.md).
+// it answers, each one JSON object a line (docs/guides/test-your-store.md).
 //
 // Thread safety: values and pure functions.
 #ifndef TENURE_LAB_DRILL_STORE_MESSAGE_H_

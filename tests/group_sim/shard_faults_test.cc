@@ -102,7 +102,7 @@ class Workers {
     }
     return text;
   }
-  // The limit that docs/reference/limits.md states.
+  // The limit that docs/concepts/guarantees.md states.
   bool MayStall(std::int32_t shard) const {
     int failing_pairs = 0;
     int able_pods = 0;
