@@ -15,26 +15,15 @@ FLAG_LIST = re.compile(rf"^\n\S.*:\n(?:{FLAG.pattern})+", re.MULTILINE)  # with 
 NAME = r"--(?:\[no-\])?([a-z-]+)"
 SHARED_FROM = 4  # A flag that so many subcommands describe alike stands once.
 # Flags that a section of the manual describes in full. This page names them, and links to it.
-SCHEDULE = "time-zone start-deadline retries resumes retry-pause max-runtime overdue-after"
 DESCRIBED_IN = {
-    "exec": {
-        "[Options of a schedule](../guides/schedule-a-job.md#options)": SCHEDULE,
-        "[Before the command](exec.md#before-the-command)": "require-fence on-acquire",
-        "[Once](exec.md#once)": "rerun",
-        "[Exit codes](exec.md#exit-codes)": "timeout-code",
-        "[If the lease cannot be renewed](exec.md#if-the-lease-cannot-be-renewed)": (
-            "on-uncertain kill-margin"
-        ),
-        "[Test a fence](account-fence.md#test-a-fence)": "test-fence test-command skip-check",
-        "[Signals](exec.md#signals)": "signal-scope stop-signal reload-signal",
-        "[Background processes](exec.md#background-processes)": "leftover-timeout",
-    },
     "inject": {
         "[Annotations](annotations.md#pod-annotations)": (
             "lease group exec exec-flags command flags control probes standby resources user "
             "schedule"
         ),
-        "[Options of a schedule](../guides/schedule-a-job.md#options)": SCHEDULE,
+        "[As for `exec`](cli.md#tenure-exec)": (
+            "time-zone start-deadline retries resumes retry-pause max-runtime overdue-after"
+        ),
         "[Replicas](annotations.md#replicas)": "replicas",
         "[Permissions](annotations.md#permissions)": "rbac",
     },
