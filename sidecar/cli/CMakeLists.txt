@@ -11,9 +11,11 @@ tenure_library(cli
           runs/guarded_cronjobs.cc runs/job_commands.cc runs/job_list.cc runs/job_store.cc
           runs/job_summary.cc runs/key_run_store.cc runs/lease_jobs.cc runs/overview.cc
           runs/overview_text.cc runs/run_list.cc runs/runs_verb.cc
+          runs/last_runs.cc runs/monitor_server.cc runs/monitor_verb.cc runs/overview_metrics.cc
   DEPS tenure::check tenure::config tenure::daemon tenure::exec tenure::http tenure::kube
        tenure::status
-  PRIVATE_DEPS tenure::fence tenure::inject tenure::probe tenure::report tenure::yaml tenure_dep_asio)
+  PRIVATE_DEPS tenure::fence tenure::inject tenure::probe tenure::report tenure::yaml tenure_dep_asio
+               tenure_dep_prometheus)
 
 add_executable(tenure main.cc)
 target_link_libraries(tenure PRIVATE tenure::cli tenure_no_plugins)

@@ -31,7 +31,7 @@ constexpr char kOther[] = "Other";
 constexpr char kInternal[] = "Called by injected pods";
 
 // In the order of the help.
-constexpr std::array<Verb, 23> kVerbs{{
+constexpr std::array<Verb, 24> kVerbs{{
     {kWork, "run", "start the sidecar: hold a lease and serve its generation",
      &RunSidecarVerb, &RunSidecarHelp},
     {kWork, "exec", "run a command under a lease, a lock, a schedule or shards",
@@ -53,6 +53,8 @@ constexpr std::array<Verb, 23> kVerbs{{
      &LocksHelp},
     {kInspect, "runs", "list recorded runs, and control scheduled jobs",
      &RunRuns, &RunsHelp},
+    {kInspect, "monitor", "serve the state of every job as metrics",
+     &RunMonitor, &MonitorHelp},
     {kOperate, "hand-over",
      "move a lease from a live holder, after its work has ended", &RunHandOver,
      &HandOverHelp},

@@ -52,6 +52,8 @@ int RunList(const config::VerbCall& call);
 int RunLocks(const config::VerbCall& call);
 config::VerbHelp ListHelp();
 config::VerbHelp LocksHelp();
+int RunMonitor(const config::VerbCall& call);
+config::VerbHelp MonitorHelp();
 int RunOffset(const config::VerbCall& call);
 config::VerbHelp OffsetHelp();
 int RunRelease(const config::VerbCall& call);

@@ -1,4 +1,4 @@
-"""docs/reference/metrics.md has every metric of a running sidecar, with its labels, and
+"""docs/reference/metrics.md has every metric of a sidecar and the monitor, with its labels, and
 no other. docs/operations/monitoring.md has every alert of the chart."""
 
 import re
@@ -6,6 +6,9 @@ import re
 import pytest
 import yaml
 from open_api import ROOT
+from test_runs_of_jobs import store
+from test_runs_overview import result
+from tests.harness.monitor import Monitor
 from tests.harness.process import Process
 from tests.harness.waiting import eventually
 
@@ -15,7 +18,7 @@ ALERTS = ROOT / "charts/tenure/files/alerts.yaml"
 
 
 @pytest.fixture
-def served(sidecar, tmp_path, started):
+def served(sidecar, dev, tmp_path, started):
     """{family: its labels}"""
     one = sidecar("one", "--absent-lease", "take", "--client-go-metric-alias", "--group=shop")
     one.wait_for("held")
@@ -30,6 +33,15 @@ def served(sidecar, tmp_path, started):
             if name.startswith(histogram):
                 name = histogram
         found.setdefault(name, set()).update(LABEL.findall(labels))
+    store(dev, "stored", results=[result("succeeded", 9), result("failed", 99)])
+    monitor = Monitor(tmp_path, dev.kubeconfig, "--namespace=default")
+    started.append(monitor)
+    eventually(monitor.states)
+    readings = monitor.scrape()
+    dev.fault("fail", "list", status=403)
+    eventually(lambda: "tenure_monitor_forbidden" in monitor.scrape())
+    for name, (series, *_) in (readings | monitor.scrape()).items():
+        found[name] = set(series) - {"source", "value"}
     return found
 
 

@@ -186,7 +186,9 @@ void LeaseJobs::Add(const nlohmann::json& lease, WallTime now) {
   if (!member_of.empty()) {
     ListedGroup& listed = groups_[member_of].listed;
     listed.name = member_of;
-    listed.leases.push_back(kube::DecodeGroupObject(text));
+    // Only an update needs the document, which is most of the memory.
+    std::string().swap(
+        listed.leases.emplace_back(kube::DecodeGroupObject(text)).document);
   } else if (!runs_of.empty()) {
     const group::Object object = kube::DecodeGroupObject(text);
     if (object.runs_unreadable) leases_.push_back(UndecodableLease(name));
@@ -231,6 +233,19 @@ std::vector<JobSummary> LeaseJobs::Summarize(WallTime now) const {
     }
   }
   return jobs;
+}
+
+std::vector<LastRuns> LeaseJobs::ListLastRuns() const {
+  std::vector<LastRuns> all;
+  for (const JobSummary& lease : leases_) {
+    LastRuns last = LastRunsOfLease(lease);
+    if (last.success || last.failure) all.push_back(std::move(last));
+  }
+  for (const auto& [name, stored] : groups_) {
+    std::ranges::move(LastRunsOfGroup(name, stored.listed, stored.runs),
+                      std::back_inserter(all));
+  }
+  return all;
 }
 
 }  // namespace tenure::cli

@@ -12,6 +12,7 @@
 #include "sidecar/base/instant.h"
 #include "sidecar/cli/group_listing.h"
 #include "sidecar/cli/runs/job_summary.h"
+#include "sidecar/cli/runs/last_runs.h"
 #include "sidecar/group/key_runs.h"
 #include "sidecar/status/attempts.h"
 
@@ -25,6 +26,7 @@ class LeaseJobs {
   // Schedules are judged. The other summaries still need JudgeRuns, because
   // their runs may belong to a CronJob, and those of leases may have no run.
   std::vector<JobSummary> Summarize(WallTime now) const;
+  std::vector<LastRuns> ListLastRuns() const;
 
  private:
   struct Group {

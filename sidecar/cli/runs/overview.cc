@@ -76,7 +76,7 @@ std::vector<JobSummary> SummarizeNamespace(bool complete,
 
 class OverviewReader {
  public:
-  OverviewReader(std::string own, bool all, kube::ApiClient* api)
+  OverviewReader(std::vector<std::string> own, bool all, kube::ApiClient* api)
       : own_(std::move(own)), all_(all), api_(api) {}
 
   Result<JobOverview> Read() {
@@ -87,7 +87,7 @@ class OverviewReader {
     for (const auto& [name, found] : found_) {
       if (!found.cronjobs.empty()) with_cronjobs.push_back(name);
     }
-    if (with_cronjobs.size() < 2 || !List(kJobResource, "")) {
+    if (!all_ || with_cronjobs.size() < 2 || !List(kJobResource, "")) {
       ListEach(kJobResource, with_cronjobs);
     }
     if (failure_) return Fail(ErrorCode::kUnavailable, failure_->message);
@@ -95,11 +95,13 @@ class OverviewReader {
     const auto& forbidden = overview_.forbidden;
     for (auto& [name, found] : found_) {
       const bool complete =
-          !forbidden.contains(name) &&
-          (name == own_ || !forbidden.contains(kOtherNamespaces));
+          !forbidden.contains(name) && (std::ranges::count(own_, name) > 0 ||
+                                        !forbidden.contains(kOtherNamespaces));
+      overview_.last_runs[name] = found.leases.ListLastRuns();
       for (JobSummary& job : SummarizeNamespace(complete, &found)) {
         overview_.jobs.emplace_back(std::move(job)).name_space = name;
       }
+      found = {};
     }
     std::ranges::stable_sort(overview_.jobs, {}, [](const JobSummary& job) {
       const JobHealth urgency = std::min(job.health, JobHealth::kRunning);
@@ -153,16 +155,18 @@ class OverviewReader {
   }
 
   std::vector<std::string> Namespaces() {
-    if (!all_) return {own_};
+    if (!all_) return own_;
     std::vector<std::string> names;
     const auto add = [&names](const nlohmann::json& item) {
       names.push_back(http::TextMember(http::Member(item, "metadata"), "name"));
     };
     if (Allowed("Namespace", "/api/v1/namespaces", add)) return names;
-    return {own_, kOtherNamespaces};
+    names = own_;
+    names.emplace_back(kOtherNamespaces);
+    return names;
   }
 
-  const std::string own_;
+  const std::vector<std::string> own_;
   const bool all_;
   kube::ApiClient* const api_;
   std::map<std::string, NamespaceJobs> found_;
@@ -172,9 +176,9 @@ class OverviewReader {
 
 }  // namespace
 
-Result<JobOverview> ReadOverview(const std::string& name_space, bool all,
+Result<JobOverview> ReadOverview(const std::vector<std::string>& own, bool all,
                                  kube::ApiClient* api) {
-  return OverviewReader(name_space, all, api).Read();
+  return OverviewReader(own, all, api).Read();
 }
 
 }  // namespace tenure::cli

@@ -12,6 +12,7 @@
 #include "sidecar/base/error.h"
 #include "sidecar/base/instant.h"
 #include "sidecar/cli/runs/job_summary.h"
+#include "sidecar/cli/runs/last_runs.h"
 #include "sidecar/kube/api_client.h"
 
 namespace tenure::cli {
@@ -22,13 +23,14 @@ inline constexpr char kOtherNamespaces[] = "*";
 struct JobOverview {
   WallTime now;                  // by the API server's clock
   std::vector<JobSummary> jobs;  // problems first
+  std::map<std::string, std::vector<LastRuns>> last_runs;  // by namespace
   // By namespace, the resources that the user may not list.
   std::map<std::string, std::vector<std::string>> forbidden;
 };
 
-// Reads the user's own `name_space`, or `all` that the user may read.
+// Reads the user's `own` namespaces, or `all` that the user may read.
 // Errors: kUnavailable.
-Result<JobOverview> ReadOverview(const std::string& name_space, bool all,
+Result<JobOverview> ReadOverview(const std::vector<std::string>& own, bool all,
                                  kube::ApiClient* api);
 
 }  // namespace tenure::cli

@@ -35,11 +35,6 @@ constexpr std::size_t kStateColumn = 2;
 
 using OverviewCells = std::array<std::string, 6>;
 
-const char* SummaryKindName(JobSummary::Kind kind) {
-  constexpr std::array kNames{"schedule", "key", "lease", "cronjob"};
-  return kNames.at(static_cast<std::size_t>(kind));
-}
-
 std::vector<JobSummary> FoldSchedules(const std::vector<JobSummary>& jobs) {
   const auto family = [](const JobSummary& job) {
     const std::string kind = KindOfKey(job.name);
@@ -87,11 +82,7 @@ char ResultMark(PastRun::Outcome outcome) {
 }
 
 OverviewCells CellsOfJob(const JobSummary& job, WallTime now) {
-  const bool by_key = job.kind == JobSummary::Kind::kSchedule ||
-                      job.kind == JobSummary::Kind::kKey;
-  std::string name =
-      by_key ? OneLine(job.group, 63) : SummaryKindName(job.kind);
-  name += "/" + KeyText(job.name);
+  std::string name = JobTitle(job);
   if (job.keys > 1) name += " (" + std::to_string(job.keys) + " keys)";
   std::string strip;
   for (const PastRun& run :
@@ -239,6 +230,18 @@ nlohmann::ordered_json SummaryJson(const JobSummary& job) {
 }
 
 }  // namespace
+
+const char* SummaryKindName(JobSummary::Kind kind) {
+  constexpr std::array kNames{"schedule", "key", "lease", "cronjob"};
+  return kNames.at(static_cast<std::size_t>(kind));
+}
+
+std::string JobTitle(const JobSummary& job) {
+  const bool by_key = job.kind == JobSummary::Kind::kSchedule ||
+                      job.kind == JobSummary::Kind::kKey;
+  return (by_key ? OneLine(job.group, 63) : SummaryKindName(job.kind)) + "/" +
+         KeyText(job.name);
+}
 
 void AddRemoveCommands(const std::vector<std::string>& cluster_flags,
                        JobOverview* overview) {

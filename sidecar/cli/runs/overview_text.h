@@ -12,6 +12,10 @@
 
 namespace tenure::cli {
 
+const char* SummaryKindName(JobSummary::Kind kind);
+// "GROUP/KEY", "cronjob/NAME" or "lease/NAME".
+std::string JobTitle(const JobSummary& job);
+
 // Sets the commands that remove abandoned jobs. `cluster_flags` are those by
 // which the user has chosen the cluster, such as "--context=prod".
 void AddRemoveCommands(const std::vector<std::string>& cluster_flags,

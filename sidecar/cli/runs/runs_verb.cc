@@ -335,7 +335,7 @@ int ListEveryJob(const config::ParsedFlags& flags, const Request& request,
         kExitUsage);
   }
   Result<JobOverview> overview =
-      ReadOverview(client->name_space(), all, &client->api());
+      ReadOverview({client->name_space()}, all, &client->api());
   if (!overview)
     return config::Refuse(overview.error().message, kExitUnreachable);
   std::vector<std::string> cluster_flags;

@@ -1,0 +1,42 @@
+// LastRuns: when a lease, a key or a schedule last succeeded and failed, for
+// the alerts that expect a success within some time.
+//
+// Thread safety: values and pure functions.
+#ifndef TENURE_CLI_RUNS_LAST_RUNS_H_
+#define TENURE_CLI_RUNS_LAST_RUNS_H_
+
+#include <cstddef>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "sidecar/base/instant.h"
+#include "sidecar/cli/group_listing.h"
+#include "sidecar/cli/runs/job_summary.h"
+#include "sidecar/group/key_runs.h"
+
+namespace tenure::cli {
+
+inline constexpr std::size_t kMostKeysOfGroup = 128;  // besides its schedules
+
+struct LastRuns {
+  std::string name;  // the lease, or GROUP.runs
+  std::string key;   // empty: of a lease
+  std::optional<WallTime> success;
+  std::optional<WallTime> failure;
+  std::optional<WallTime> overdue;  // of a schedule that is not paused
+};
+
+// REQUIRES: `lease` has its runs in the order of the Lease.
+LastRuns LastRunsOfLease(const JobSummary& lease);
+
+// Each key becomes a time series, so one such as "mail:123" beside "mail:124"
+// is left out until it has two runs. Beyond kMostKeysOfGroup, such keys go
+// first, and then those that have not run for longest.
+std::vector<LastRuns> LastRunsOfGroup(const std::string& name,
+                                      const ListedGroup& listed,
+                                      const group::RunRecords& runs);
+
+}  // namespace tenure::cli
+
+#endif  // TENURE_CLI_RUNS_LAST_RUNS_H_

@@ -1,0 +1,191 @@
+// `tenure monitor`: reads the overview of jobs again and again, and serves it
+// as metrics.
+#include <arpa/inet.h>
+#include <netinet/in.h>
+
+#include <algorithm>
+#include <chrono>
+#include <csignal>
+#include <cstdint>
+#include <cstdlib>
+#include <expected>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "sidecar/base/error.h"
+#include "sidecar/base/exit_code.h"
+#include "sidecar/base/instant.h"
+#include "sidecar/base/text.h"
+#include "sidecar/cli/admin_client.h"
+#include "sidecar/cli/runs/monitor_server.h"
+#include "sidecar/cli/runs/overview.h"
+#include "sidecar/cli/runs/overview_metrics.h"
+#include "sidecar/cli/runs/overview_text.h"
+#include "sidecar/cli/verbs.h"
+#include "sidecar/config/lease_name.h"
+#include "sidecar/config/verb_flags.h"
+#include "sidecar/daemon/startup_memory.h"
+#include "sidecar/http/listening_socket.h"
+#include "sidecar/os/clock.h"
+#include "sidecar/os/pause.h"
+
+namespace tenure::cli {
+namespace {
+
+constexpr char kUsualListen[] = "127.0.0.1:7423";
+constexpr char kUsualInterval[] = "30s";
+constexpr Duration kListTimeout = std::chrono::seconds(10);  // of one page
+constexpr Duration kPauseAfterFailure = std::chrono::seconds(5);
+constexpr Duration kShortestValidity = std::chrono::minutes(2);
+constexpr int kValidIntervals = 4;
+
+std::vector<config::FlagSpec> MonitorFlags() {
+  std::vector<config::FlagSpec> flags{
+      {"listen", 0, "ADDRESS:PORT",
+       "Where to serve /metrics. :7423 means every address.", kUsualListen},
+      {"interval", 0, "DURATION", "The pause between two readings.",
+       kUsualInterval}};
+  for (config::FlagSpec& flag : ClusterFlags()) {
+    if (flag.name == "namespace") {
+      flag.help = "Only this namespace. Repeat the flag for several.";
+      flag.fallback = "all";
+    }
+    flags.push_back(std::move(flag));
+  }
+  return flags;
+}
+
+struct MonitorSettings {
+  std::string host;  // empty: every address
+  std::uint16_t port = 0;
+  Duration interval{0};
+  std::vector<std::string> namespaces;  // empty: all
+};
+
+Result<MonitorSettings> ReadMonitorSettings(const config::ParsedFlags& flags) {
+  MonitorSettings settings;
+  const std::string listen = config::FlagValue(flags, "listen", kUsualListen);
+  const std::size_t colon = listen.rfind(':');
+  const auto port = ReadNumber<std::uint16_t>(listen.substr(colon + 1));
+  std::string host = listen.substr(0, colon);
+  const bool v6 = host.starts_with('[') && host.ends_with(']');
+  if (v6) host = host.substr(1, host.size() - 2);
+  in6_addr parsed{};
+  if (colon == std::string::npos || !port ||
+      (colon > 0 &&
+       ::inet_pton(v6 ? AF_INET6 : AF_INET, host.c_str(), &parsed) != 1)) {
+    return config::Usage(
+        "--listen: expected an IP address and a port, such as 127.0.0.1:7423, "
+        "[::1]:7423 or :7423, found \"" +
+        OneLine(listen, 80) + "\"");
+  }
+  settings.host = host;
+  settings.port = *port;
+  const Result<Duration> interval =
+      config::DurationFlag(flags, "interval", kUsualInterval);
+  if (!interval) return std::unexpected(interval.error());
+  if (*interval < std::chrono::seconds(1) ||
+      *interval > std::chrono::hours(1)) {
+    return config::Usage("--interval: expected 1s to 1h");
+  }
+  settings.interval = *interval;
+  if (!flags.given.contains("namespace")) return settings;
+  for (const std::string& name : flags.given.at("namespace")) {
+    if (const Result<void> ok = config::CheckNamespace(name); !ok) {
+      return config::Usage("--namespace: " + ok.error().message);
+    }
+    if (std::ranges::count(settings.namespaces, name) == 0) {
+      settings.namespaces.push_back(name);
+    }
+  }
+  return settings;
+}
+
+Result<http::ListeningSocket> ListenForScrapes(
+    const MonitorSettings& settings) {
+  const bool every = settings.host.empty();
+  auto socket = http::ListenOnTcp(every ? "::" : settings.host.c_str(),
+                                  settings.port, "--listen");
+  if (every && socket && !*socket) {
+    socket = http::ListenOnTcp("0.0.0.0", settings.port, "--listen");
+  }
+  if (!socket) return std::unexpected(socket.error());
+  if (!*socket) {
+    return Fail(ErrorCode::kUnavailable, "--listen: this machine has no IPv6");
+  }
+  return **std::move(socket);
+}
+
+// Returns the lines for the log, or the error of a failed reading.
+Result<std::vector<std::string>> ReadAndPublish(const MonitorSettings& settings,
+                                                AdminClient* client,
+                                                MonitorServer* server) {
+  const Moment began = os::ReadClocks();
+  const bool all = settings.namespaces.empty();
+  const Result<JobOverview> overview = ReadOverview(
+      all ? std::vector{client->name_space()} : settings.namespaces, all,
+      &client->api());
+  if (!overview) {
+    server->Withdraw();
+    return std::unexpected(overview.error());
+  }
+  server->Publish(
+      OverviewMetrics(*overview, began.wall), began,
+      std::max(kValidIntervals * settings.interval, kShortestValidity));
+  std::vector<std::string> lines = ForbiddenNotes(*overview);
+  lines.push_back("jobs found: " + std::to_string(overview->jobs.size()));
+  return lines;
+}
+
+}  // namespace
+
+int RunMonitor(const config::VerbCall& call) {
+  const auto flags = config::TakeFlags(call, MonitorFlags(), &MonitorHelp, 0);
+  if (!flags) return flags.error();
+  const Result<MonitorSettings> settings = ReadMonitorSettings(*flags);
+  if (!settings) return config::Refuse(settings.error().message, kExitUsage);
+  // It has nothing to save, and as a container's first process it would ignore
+  // these without a handler.
+  for (const int number : {SIGTERM, SIGINT}) {
+    std::signal(number, [](int) { std::_Exit(kExitOk); });
+  }
+  auto client = AdminClient::Open(*flags, call.environment, kListTimeout);
+  if (!client) return client.error();
+  Result<http::ListeningSocket> socket = ListenForScrapes(*settings);
+  if (!socket) {
+    return config::Refuse(socket.error().message, kExitConfiguration);
+  }
+  const std::string address = HostAndPort(settings->host, socket->port());
+  MonitorServer server;
+  if (const Result<void> started = server.Start(&*socket); !started) {
+    return config::Refuse(started.error().message, kExitConfiguration);
+  }
+  config::PrintProblem("serving /metrics on " + address);
+  std::vector<std::string> logged;
+  while (true) {
+    const auto read = ReadAndPublish(*settings, &*client, &server);
+    const std::vector<std::string> lines =
+        read ? *read : std::vector{read.error().message};
+    if (std::exchange(logged, lines) != lines) {
+      std::ranges::for_each(lines, &config::PrintProblem);
+    }
+    daemon::ReleaseStartupMemory();
+    os::Pause(read ? settings->interval
+                   : std::min(settings->interval, kPauseAfterFailure));
+  }
+}
+
+config::VerbHelp MonitorHelp() {
+  return config::HelpText(
+      "monitor [FLAGS]",
+      "Serves the verdict of `tenure runs -A` as Prometheus metrics, for the\n"
+      "alerts on jobs. It needs permission to list Leases, CronJobs and Jobs.\n"
+      "\n"
+      "It runs until it is stopped. Exits with 64 for wrong usage, and 78 if\n"
+      "it has no cluster or cannot listen.\n",
+      MonitorFlags(), "  tenure monitor -n shop -n billing --listen :7423\n");
+}
+
+}  // namespace tenure::cli
