@@ -144,7 +144,7 @@ def test_an_upgrade_keeps_the_pull_secret_and_an_uninstall_removes_the_leases(op
     holder.wait_for("held")
     holder.stop()
     operator.follow(INSTALL, "Use a private registry")
-    operator.follow(INSTALL, "Upgrade")
+    operator.follow(UPGRADE, "2. Upgrade the chart")
     operator.follow(INSTALL, "Render the chart without a cluster")
     assert "# Rendered for Kubernetes v1.34" in (operator.folder / "tenure.yaml").read_text()
     assert "registry-login" in operator.run("helm get values tenure -n tenure-system")
