@@ -12,6 +12,7 @@ ROOT = pathlib.Path(__file__).resolve().parents[1]
 PAGE = ROOT / "docs/reference/cli.md"
 FLAG = re.compile(r"^  -.*\n(?:      .*\n)+", re.MULTILINE)  # with its description
 FLAG_LIST = re.compile(rf"^\n\S.*:\n(?:{FLAG.pattern})+", re.MULTILINE)  # with its heading
+SUBCOMMAND_LIST = re.compile(r"^(\S.*:)\n((?:  [a-z][a-z-]*  +.+\n)+)", re.MULTILINE)
 NAME = r"--(?:\[no-\])?([a-z-]+)"
 SHARED_FROM = 4  # A flag that so many subcommands describe alike stands once.
 # Flags that a section of the manual describes in full. This page names them, and links to it.
@@ -43,8 +44,6 @@ This page contains the output of `tenure SUBCOMMAND --help`, with links for the 
 are described elsewhere. `plan`, `drill`, `dev` and `run --embedded` need
 `tenure-lab`, which is not in the container image.
 
-| Subcommand | Purpose |
-|---|---|
 """
 
 
@@ -96,11 +95,17 @@ def section(name: str, text: str, shared: list[str]) -> str:
 
 def render(program: pathlib.Path) -> str:
     listed = help_text(program, "--all")
-    subcommands = re.findall(r"^  ([a-z][a-z-]*)  +(.+)$", listed, re.MULTILINE)
-    if not subcommands:
+    groups = {
+        heading: re.findall(r"^  (\S+)", lines, re.MULTILINE)
+        for heading, lines in SUBCOMMAND_LIST.findall(listed)
+    }
+    if not groups:
         sys.exit(f"`{program} help` lists no subcommands")
-    rows = [f"| [`{name}`](#tenure-{name}) | {purpose} |\n" for name, purpose in subcommands]
-    texts = {name: help_text(program, name) for name, _ in subcommands}
+    rows = [
+        f"- {heading} {', '.join(f'[`{name}`](#tenure-{name})' for name in names)}\n"
+        for heading, names in groups.items()
+    ]
+    texts = {name: help_text(program, name) for names in groups.values() for name in names}
     uses = collections.Counter(flag for text in texts.values() for flag in FLAG.findall(text))
     shared = [flag for flag, count in uses.items() if count >= SHARED_FROM]
     sections = [section(name, text, shared) for name, text in texts.items()]

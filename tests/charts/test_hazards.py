@@ -213,7 +213,8 @@ def test_the_manual_lists_every_hazard():
     page = (ROOT / "docs/operations/check.md").read_text(encoding="utf-8")
     _, hazards = page.split("\n## Hazards\n")
     listed = re.findall(r"^\| `([a-z-]+)` \|", hazards, re.MULTILINE)
-    listed += re.findall(r"`([a-z-]+)`", re.search(r"of notes, (.*?)\n\n", hazards, re.DOTALL)[1])
+    advice = hazards.partition("\n### Advice\n")[2].partition("\n## ")[0]
+    listed += re.findall(r"`([a-z][a-z-]+)`", advice)
     assert sorted(listed) == sorted(TABLE)
     refusals = hazards.partition("\n### Advice\n")[0]
     assert set(re.findall(r"^\| `([a-z-]+)` \|", refusals, re.MULTILINE)) == {
