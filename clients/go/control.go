@@ -72,7 +72,7 @@ func (c Control) acquire(ctx context.Context, wanted demand) (*grant, Claim, err
 			reached = sinceBoot()
 		}
 		tried = sinceBoot()
-		hopeless = setupError(path, wanted.feature, refusal)
+		hopeless = setupError(path, refusal)
 		return hopeless == nil && !slices.Contains(wanted.final, refusal.reason) && tried-reached < noSidecar
 	}
 	granted, claim := waiting.acquire(ctx, c.Timeout, retry)
@@ -113,14 +113,12 @@ func silenceRemedy(path string, why notHeld) string {
 }
 
 // setupError is nil if waiting may help.
-func setupError(path, feature string, refusal Claim) error {
+func setupError(path string, refusal Claim) error {
 	switch {
 	case refusal.reason == "forbidden":
 		return &SetupError{string(refusal.why)}
 	case refusal.status == http.StatusConflict, refusal.status == http.StatusServiceUnavailable:
 		return nil
-	case refusal.status == http.StatusNotFound && refusal.reason == "":
-		return &SetupError{fmt.Sprintf("the sidecar at %s is too old for %s: upgrade it", path, feature)}
 	case refusal.status != 0:
 		return &SetupError{string(refusal.why)}
 	case refusal.reason == "denied":

@@ -20,7 +20,6 @@ type demand struct {
 	job map[string]string // the parameters of a schedule; nil for any other grant
 
 	// Only for the control socket:
-	feature    string   // what an earlier sidecar lacks
 	failure    notHeld  // the start of the error
 	remedy     notHeld  // for a timeout behind another holder
 	final      []string // the reasons that end the wait

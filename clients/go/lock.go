@@ -77,8 +77,8 @@ func checkKey(key string) error {
 //
 // After Timeout the error is a *BusyError, or another ErrNotHeld if the sidecar could
 // not find out. If ctx ends first, it matches ErrNotHeld and the cause of ctx. A
-// *SetupError means a bad argument, missing permissions, a missing group or control
-// socket, or a sidecar that is too old.
+// *SetupError means a bad argument, missing permissions, or a missing group or control
+// socket.
 func (c Control) Lock(ctx context.Context, key string, options ...LockOption) (*HeldLock, error) {
 	if err := checkKey(key); err != nil {
 		return nil, err
@@ -95,7 +95,7 @@ func (c Control) Lock(ctx context.Context, key string, options ...LockOption) (*
 	}
 	granted, claim, err := c.acquire(ctx, demand{
 		kind: lockKind, route: "/v1/lock", key: key, hold: chosen.holdAtLeast, remedy: keyRemedy,
-		feature: "Lock", failure: "the lock was not granted", final: []string{"busy", "limit"},
+		failure: "the lock was not granted", final: []string{"busy", "limit"},
 	})
 	if err != nil {
 		return nil, err

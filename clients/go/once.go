@@ -132,7 +132,7 @@ func (t *Term) Complete() {
 func (c Control) runDemand(runID string, chosen onceOptions) (demand, error) {
 	wanted := demand{
 		kind: termKind, route: "/v1/term", lease: c.Lease, run: runID, lapse: chosen.lapse,
-		feature: "Once", failure: "the run did not begin", final: []string{"done"},
+		failure: "the run did not begin", final: []string{"done"},
 		remedy: "allow a longer timeout, or use ByKey, which needs no lease",
 	}
 	switch {
@@ -144,6 +144,6 @@ func (c Control) runDemand(runID string, chosen onceOptions) (demand, error) {
 		return wanted, &SetupError{"a run by key needs no lease: leave out Control.Lease or ByKey"}
 	}
 	wanted.kind, wanted.route, wanted.key = lockKind, "/v1/once", chosen.key
-	wanted.feature, wanted.remedy = "ByKey", keyRemedy
+	wanted.remedy = keyRemedy
 	return wanted, checkKey(chosen.key)
 }

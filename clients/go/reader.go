@@ -136,7 +136,7 @@ func (r Reader) held(ctx context.Context, kept keeping) (*Term, error) {
 	case mayBeGranted(claim):
 		return nil, timedOut(claim.why)
 	}
-	// An earlier sidecar, or one at its limit, still reports its status.
+	// A sidecar at its limit still reports its status.
 	var term *Term
 	var err error
 	r.Watch(waiting, func(claim Claim) bool {

@@ -82,7 +82,7 @@ func (c Control) serveJob(ctx context.Context, wanted demand, work func(Schedule
 		}
 		// A sidecar that was there will be restarted.
 		if !next.offered && (next.claim.status != 0 || !hasConnected) {
-			if err := setupError(path, "Schedule", next.claim); err != nil {
+			if err := setupError(path, next.claim); err != nil {
 				return err
 			}
 		}

@@ -115,7 +115,6 @@ func (s *Shard) repeat(work func(*Shard) error) {
 	}
 }
 
-// report ignores the response, because an earlier sidecar lacks the route.
 func (s *Shard) report(succeeded bool) {
 	code := "1"
 	if succeeded {
@@ -139,7 +138,7 @@ func (c Control) Shards(ctx context.Context, count int, work func(*Shard) error)
 	c.Timeout = 0
 	join := demand{
 		kind: workerKind, route: "/v1/join", shards: count,
-		feature: "Shards", failure: "the group was not joined",
+		failure: "the group was not joined",
 	}
 	var leaving sync.WaitGroup
 	defer leaving.Wait()

@@ -293,7 +293,7 @@ export function eachTerm(
  * An error from `work` is recorded as a failure and passed on. Rejects with NotHeld after
  * `timeoutMs`, if the term ended before `work` returned and it has not called complete(), or if
  * the run could not be recorded or was repeated. Rejects with a SetupError for a bad id or lease,
- * a missing control socket or group, or a sidecar that is too old.
+ * or a missing control socket or group.
  */
 export function once(
   runId: string,
@@ -316,8 +316,8 @@ export function oncePer(
  * it ends the run, waits for `work`, and resolves. End `work` with complete().
  *
  * An error from `work` is logged and reported, and the loop goes on. It also outlasts a sidecar
- * that is absent. Rejects with a SetupError for a bad expression or option, a missing control
- * socket, group or permission, or a sidecar that is too old.
+ * that is absent. Rejects with a SetupError for a bad expression or option, or a missing control
+ * socket, group or permission.
  */
 export function schedule(
   key: string,
@@ -331,8 +331,7 @@ export function schedule(
  *
  * After `timeoutMs` it rejects with Busy, or with another NotHeld if it could not find out.
  * It also rejects with NotHeld if the lock was lost before `work` returned.
- * Rejects with a SetupError for missing permissions, a missing group or control
- * socket, or a sidecar that is too old.
+ * Rejects with a SetupError for missing permissions, or a missing group or control socket.
  */
 export function lock<T>(
   key: string,

@@ -137,7 +137,7 @@ _tenure_wait_for_run() {
   _tenure_check_files || return $?
   _tenure_begin_wait "the run $1" "$_tenure_limit"
   if [ -n "$_tenure_run_key" ]; then
-    _tenure_wait_for_key 'tenure_once -k' _tenure_confirm_run \
+    _tenure_wait_for_key _tenure_confirm_run \
       "/v1/once?key=$_tenure_encoded&run=$(_tenure_encode "$1")" unconfirmed && return 0
     _tenure_result=$?
     [ "$_tenure_result" -gt 2 ] || return 75
@@ -148,10 +148,6 @@ _tenure_wait_for_run() {
     case $_tenure_status:$_tenure_reason in
       409:done) return 0 ;;
       409:standby) tenure_why="$tenure_why; a run needs its pod's lease, unless it has a key (-k)" ;;
-      404:)
-        _tenure_fail 69 "the sidecar at $_tenure_control is too old for tenure_once: upgrade it"
-        return $?
-        ;;
       40[034]:*) _tenure_fail 64 "$tenure_why" || return $? ;;
     esac
     _tenure_may_retry || return 75
@@ -226,7 +222,7 @@ tenure_lock() {
   _tenure_check_files || return $?
   _tenure_forget
   _tenure_begin_wait "the lock $1" "$_tenure_limit"
-  _tenure_wait_for_key tenure_lock _tenure_accept_lock \
+  _tenure_wait_for_key _tenure_accept_lock \
     "/v1/lock?key=$_tenure_encoded&holdAtLeast=${_tenure_hold}s" yes || _tenure_give_up $? || return $?
   tenure_key=$1
   _tenure_begin
@@ -244,22 +240,18 @@ _tenure_set_key() {
     _tenure_fail 64 "a lock's key must have 1 to 512 bytes"
 }
 
-# _tenure_wait_for_key CALLER ACCEPT TARGET LAPSE: requests a grant until the function ACCEPT
+# _tenure_wait_for_key ACCEPT TARGET LAPSE: requests a grant until the function ACCEPT
 # takes one, or the run is done. Returns as tenure_lock does.
 _tenure_wait_for_key() {
   while :; do
     _tenure_reason='' _tenure_interrupted=''
-    _tenure_request_key "$3" "$4" && "$2" && return 0
+    _tenure_request_key "$2" "$3" && "$1" && return 0
     [ -n "$_tenure_status" ] || _tenure_abandon "$_tenure_answer"
     [ -z "$_tenure_interrupted" ] || return "$_tenure_interrupted"
     _tenure_reason=$(_tenure_text reason "$_tenure_answer")
     [ -z "$_tenure_reason" ] || tenure_why=$(_tenure_text error "$_tenure_answer")
     case $_tenure_status:$_tenure_reason in
       409:done) return 0 ;;
-      404:)
-        _tenure_fail 69 "the sidecar at $_tenure_control is too old for $1: upgrade it"
-        return $?
-        ;;
       400:*) _tenure_fail 64 "$tenure_why" || return $? ;;
       40[34]:* | *:forbidden) _tenure_fail 69 "$tenure_why" || return $? ;;
       *:limit) return 2 ;;
@@ -570,7 +562,7 @@ _tenure_wait() {
     case $_tenure_status:$_tenure_reason in
       400:* | 404:lease) _tenure_fail 64 "$tenure_why" || return $? ;;
       :* | *:standby | *:uncertain | *:granted) ;;
-      *) # an earlier release, or a sidecar at its limit
+      *) # a sidecar at its limit
         _tenure_poll_until_held
         return $?
         ;;
@@ -755,11 +747,12 @@ _tenure_has_commands() {
   [ -n "$_tenure_commands" ]
 }
 
-# _tenure_unlock [CODE]: with the code of a run, it succeeds if that is recorded as done.
+# _tenure_unlock [CODE | release]: with the code of a run, it succeeds if that is recorded as done.
 # $_tenure_unlocked is the response.
 _tenure_unlock() {
   [ -n "$_tenure_grant" ] || return 1
   _tenure_patience=1 _tenure_route="/v1/unlock?grant=$_tenure_grant${1:+&code=$1}"
+  [ "${1:-}" != release ] || _tenure_route="/v1/unlock?grant=$_tenure_grant&release=true"
   _tenure_tries=1
   [ "${1:-}" != 0 ] || _tenure_patience=31 _tenure_tries=3
   _tenure_grant=''
@@ -841,10 +834,9 @@ _tenure_stop_follower() {
 # waiting pod does not repeat the work. Returns 79 if it was a lock that had been lost.
 tenure_leave() { _tenure_leave ''; }
 
-# The same, but frees the lease for a waiting pod at once. It sends the code of a killed caller,
-# because a sidecar of 0.1.0 refuses release=true.
+# The same, but frees the lease for a waiting pod at once.
 tenure_release() {
-  if [ -n "$tenure_key" ]; then _tenure_leave ''; else _tenure_leave 137; fi
+  if [ -n "$tenure_key" ]; then _tenure_leave ''; else _tenure_leave release; fi
 }
 
 _tenure_leave() {

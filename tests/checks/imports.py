@@ -20,8 +20,8 @@ def _imported(path: Path) -> Iterator[str]:
 
 
 def circular_imports(root: Path) -> list[str]:
-    """Imports from __init__.py do not count. That file must work when it is copied alone, so it
-    both defines the base of the other modules and exports their API."""
+    """Imports from __init__.py do not count. That file both defines the base of the other
+    modules and exports their API."""
     graph = {f"tenure.{path.stem}": set(_imported(path)) for path in (root / PACKAGE).glob("*.py")}
     try:
         graphlib.TopologicalSorter(graph).prepare()

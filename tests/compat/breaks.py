@@ -27,6 +27,10 @@ BREAKS: list[Break] = [
     ),
     Break("`--keep-lost-locks` and the shell's `-K`", facts=("settings: keepLostLocks",)),
     Break("`--hand-over-timeout` defaults to ten minutes", facts=("settings: handOverTimeout",)),
+    Break(
+        "`TENURE_FAST_FAILOVER`",
+        facts=("*dev/tenure EnvironmentSwitch", "*dev/tenure isOn", "*dev/tenure isSidecarTooOld"),
+    ),
 ]
 
 

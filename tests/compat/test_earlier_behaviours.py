@@ -3,7 +3,7 @@
 import json
 
 import pytest
-from tests.harness.guarded_writers import CLIENTS, JAVAC, Writer, call, need
+from tests.harness.guarded_writers import CLIENTS, Writer, call
 from tests.harness.sidecar import Sidecar
 from tests.harness.waiting import eventually
 
@@ -42,18 +42,6 @@ with tenure.{block} as grant:
     input("began\\n")
     print(grant.generation() > 0)
 input()
-"""
-INTERRUPTED = """
-public class Job {
-  public static void main(String[] arguments) throws Exception {
-    try {
-      boolean ran = dev.tenure.Tenure.once("day:1", term -> Thread.currentThread().interrupt());
-      System.out.println("ran " + ran + ", interrupted " + Thread.interrupted());
-    } catch (dev.tenure.NotHeld | dev.tenure.SetupException error) {
-      System.out.println(error);
-    }
-  }
-}
 """
 
 
@@ -167,19 +155,3 @@ def test_a_bad_value_of_fork_keeps_grant_fails_the_call(rig, program):
     text = "try: tenure.held().__enter__()\nexcept tenure.SetupError as error: print(error)"
     said = program(rig.holder(), text, TENURE_FORK_KEEPS_GRANT="yes").hear()
     assert said == "TENURE_FORK_KEEPS_GRANT is 'yes': set it to true or false"
-
-
-def test_with_record_interrupted_java_work_is_done_once(rig):
-    need("javac", "java", what="the client for java")
-    (rig.folder / "Job.java").write_text(INTERRUPTED)
-    sources = CLIENTS / "java/src/main/java"
-    call(*JAVAC, "-sourcepath", sources, "-d", ".", "Job.java", folder=rig.folder)
-    sockets = sockets_of(rig.holder())
-    for value, expected in (
-        ("", "NotHeld: the thread was interrupted"),
-        ("yes", "SetupException: TENURE_RECORD_INTERRUPTED is 'yes'"),
-        ("true", "ran true, interrupted true"),
-        ("true", "ran false"),
-    ):
-        variables = {**sockets, "TENURE_RECORD_INTERRUPTED": value}
-        assert expected in call("java", "-cp", ".", "Job", folder=rig.folder, environment=variables)

@@ -56,17 +56,6 @@ def test_one_command_installs_both_release_packages(release: Path, tmp_path: Pat
     assert run_maven(command, release, tmp_path) == files(".jar", ".pom", "-sources.jar")
 
 
-def test_the_commands_of_earlier_releases_still_install(release: Path, tmp_path: Path) -> None:
-    check_out(tmp_path)
-    stem = STEMS[1]
-    script = (
-        f"mvn install -f '{tmp_path}/clients/java'\n"
-        f"mvn install:install-file -Dfile={stem}.jar -DpomFile={stem}.pom"
-        f" -Dsources={stem}-sources.jar"
-    )
-    assert run_maven(script, release, tmp_path) >= files(".jar", ".pom")
-
-
 def test_the_spring_example_bills_each_tick_once_through_a_killed_replica(
     member: Any, tmp_path: Path, started: list[Any]
 ) -> None:

@@ -116,7 +116,7 @@ def test_a_key_needs_a_group_and_a_sidecar_with_the_route(
     said = worker(sockets["TENURE_CONTROL_SOCKET"], key="k").say("run a")
     assert re.match("error: .*tenure.dev/group", said)
     false.routes[b"/v1/once"] = says.whole(says.answer(404, b'no route "/v1/once"\n'))
-    assert re.match("error: .*upgrade", worker(false.address, key="k").say("run a"))
+    assert re.match("error: .*404", worker(false.address, key="k").say("run a"))
 
 
 @pytest.mark.ci

@@ -1,13 +1,12 @@
 """clients/python across fork, in signal handlers, and under asyncio cancellation."""
 
-import shutil
 import signal
 import textwrap
 import threading
 
 import false_sidecar as says
 import pytest
-from tests.harness.guarded_writers import CLIENTS, PYTHON, Writer, call
+from tests.harness.guarded_writers import PYTHON, Writer
 from tests.harness.waiting import GENEROUS, eventually
 
 IMPORTS = "import asyncio, os, signal, sys, threading, tenure\n"
@@ -97,21 +96,6 @@ def test_a_signal_handler_can_ask_during_a_request_of_its_own_thread(program, fa
     assert arrived.wait(GENEROUS)
     one.signal(signal.SIGUSR1)
     assert one.hear() == "handler 42"
-
-
-@pytest.mark.quick
-def test_the_synchronous_client_works_as_one_copied_file(false, tmp_path):
-    shutil.copy(CLIENTS / "python/src/tenure/__init__.py", tmp_path / "tenure.py")
-    code = "import tenure\nwith tenure.held() as term: print(term.generation())"
-    said = call("/usr/bin/python3", "-c", code, folder=tmp_path,
-                environment={"TENURE_SOCKET": false.address})  # fmt: skip
-    assert said == "42\n"
-
-
-def test_once_in_the_copied_file_asks_for_the_package(tmp_path):
-    shutil.copy(CLIENTS / "python/src/tenure/__init__.py", tmp_path / "tenure.py")
-    code = "import tenure\ntry: tenure.once('a', print)\nexcept ImportError as e: print(e)"
-    assert "whole tenure package" in call("/usr/bin/python3", "-c", code, folder=tmp_path)
 
 
 @pytest.fixture

@@ -307,61 +307,6 @@ def test_with_lapse_the_loop_goes_on_beside_a_hung_thread(is_taken, blocked):
     assert runs[1].scheduled_time > runs[0].scheduled_time
 
 
-@pytest.mark.parametrize("entry", ENTRIES)
-def test_with_abandon_threads_a_hung_call_keeps_no_key(is_taken, blocked, monkeypatch, entry):
-    monkeypatch.setenv("TENURE_ABANDON_THREADS", "true")
-    runs = []
-
-    async def work(run):
-        runs.append(run)
-        if len(runs) == 1:
-            await asyncio.wait_for(asyncio.to_thread(blocked), 0.2)
-        elif entry == "shards":
-            await run.stopping.wait()
-
-    async def twice():
-        with contextlib.suppress(asyncio.TimeoutError):
-            await ENTRIES[entry](work)  # a schedule and a shard repeat by themselves
-        await ENTRIES[entry](work)
-
-    async def main():
-        task = asyncio.create_task(twice())
-        try:
-            await until(lambda: len(runs) > 1)
-        finally:
-            blocked.finish.set()
-            await cancel_twice(task)
-
-    asyncio.run(main())
-    assert blocked.began.is_set()
-
-
-def test_with_abandon_threads_the_next_term_begins(member, blocked, monkeypatch):
-    monkeypatch.setenv("TENURE_ABANDON_THREADS", "true")
-    term = reader(member("one", "--absent-lease", "take")).held
-
-    async def main():
-        for _ in range(2):
-            with pytest.raises(asyncio.TimeoutError):
-                async with term(GENEROUS):
-                    await asyncio.wait_for(asyncio.to_thread(blocked), 0.2)
-        blocked.finish.set()
-
-    asyncio.run(main())
-
-
-@pytest.mark.parametrize("entry", [*ENTRIES.values(), lambda work: inside(aio.held(), work)])
-def test_a_bad_value_of_abandon_threads_fails_the_call(is_taken, monkeypatch, entry):
-    monkeypatch.setenv("TENURE_ABANDON_THREADS", "yes")
-
-    async def work(_):
-        pytest.fail("the work began")
-
-    with pytest.raises(tenure.SetupError, match="THREADS is 'yes': set it to true or false"):
-        asyncio.run(asyncio.wait_for(entry(work), GENEROUS))
-    eventually(lambda: not is_taken())
-
-
 @pytest.mark.parametrize(("fails", "status"), [(False, "succeeded"), (True, "interrupted")])
 def test_a_fake_run_also_waits_for_the_thread(blocked, fails, status):
     def work(run):

@@ -8,7 +8,6 @@ import pathlib
 import pickle
 import random
 import re
-import shutil
 import threading
 import time
 import zoneinfo
@@ -18,9 +17,7 @@ from typing import Any
 
 import pytest
 import tenure
-import version
 from tenure import _schedule, _ticks, aio
-from tests.harness.guarded_writers import CLIENTS, call
 
 TICKS = json.loads(pathlib.Path(__file__).with_name("ticks.json").read_bytes())
 TWO_O_CLOCK = 1_798_336_800  # 2026-12-27T02:00:00Z
@@ -216,16 +213,3 @@ def test_a_run_under_a_lease_has_an_id_and_no_key(sockets: dict[str, str]) -> No
     runs: list[tenure.RunHandle] = []
     tenure.once("day:1", runs.append, control_socket=sockets["TENURE_CONTROL_SOCKET"])
     assert [(run.id, run.key) for run in runs] == [("day:1", None)]
-
-
-def test_the_copied_file_has_the_version_and_asks_for_the_package(
-    false: Any, tmp_path: pathlib.Path
-) -> None:
-    shutil.copy(CLIENTS / "python/src/tenure/__init__.py", tmp_path / "tenure.py")
-    code = """import tenure
-with tenure.held() as term:
-    try: term.fenced(None)
-    except ImportError as error: print(tenure.__version__, error)"""
-    said = call("/usr/bin/python3", "-c", code, folder=tmp_path,
-                environment={"TENURE_SOCKET": false.address})  # fmt: skip
-    assert said.startswith(f"{version.current()} fenced() needs the whole tenure package")

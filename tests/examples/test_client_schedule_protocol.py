@@ -163,7 +163,7 @@ def test_no_timeout_ends_the_wait(false, scheduled):
 @pytest.mark.parametrize(
     "reply,remedy",
     [
-        (says.answer(404, b'no route "/v1/schedule"\n'), "too old for .chedule.*upgrade"),
+        (says.answer(404, b'no route "/v1/schedule"\n'), "answered 404"),
         (says.denied(503, "forbidden"), "forbidden"),
         (says.answer(400, b'{"error":"schedule: six fields"}'), "schedule: six fields"),
     ],

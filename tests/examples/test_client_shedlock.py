@@ -277,10 +277,9 @@ def test_an_extension_can_shorten_lock_at_least_for(two):
     run_soon(second)
 
 
-@pytest.mark.parametrize("by_variable", [False, True])
-def test_with_fast_failover_a_dead_pod_does_not_keep_its_lock(member, scheduler, dev, by_variable):
+def test_with_fast_failover_a_dead_pod_does_not_keep_its_lock(member, scheduler, dev):
     pod = member("one", times=FAST)
-    first = scheduler(pod, TENURE_FAST_FAILOVER="true") if by_variable else scheduler(pod, "fast")
+    first = scheduler(pod, "fast")
     second = scheduler(member("two", times=FAST), "fast")
     run_despite_load(first)
     lose(first, pod, dev, "killed sidecar")
@@ -310,26 +309,10 @@ def test_long_limits_work_and_excessive_ones_warn_once(two):
     assert re.fullmatch(r"[^|]*366 days[^|]*rare", first.say("warnings"))
 
 
-def assert_extensions_work_in_the_process(program):
-    for name in ("a", "b"):
-        assert run(program, name, at_most=SHORT) == "running"
-        assert program.say(f"extend {HOUR} 0") == "extended"
-    assert program.is_silent(SHORT / 1000 + 0.5)
-    assert generation(program, "b") > 0
-
-
-def test_with_an_older_guard_policy_an_extension_works_and_warns_once(false, scheduler):
+@pytest.mark.parametrize("reason", ["uncertain", "forbidden"])
+def test_an_unconfirmed_extension_fails_and_keeps_the_lock(false, scheduler, reason):
     false.routes[b"/v1/lock"] = says.bound(says.granted())
-    false.routes[b"/v1/hold"] = says.whole(says.denied(503, "forbidden"))
-    false.act = says.whole(says.granted())
-    program = scheduler(false.address)
-    assert_extensions_work_in_the_process(program)
-    assert re.fullmatch(r"[^|]*extension[^|]*forbidden", program.say("warnings"))
-
-
-def test_an_unconfirmed_extension_fails_and_keeps_the_lock(false, scheduler):
-    false.routes[b"/v1/lock"] = says.bound(says.granted())
-    false.routes[b"/v1/hold"] = says.whole(says.denied(503, "uncertain"))
+    false.routes[b"/v1/hold"] = says.whole(says.denied(503, reason))
     false.act = says.whole(says.granted())
     program = scheduler(false.address)
     assert run(program) == "running"

@@ -56,13 +56,8 @@ std::string SilenceRemedy(const std::string& path, const std::string& why) {
 }
 
 // "" if waiting may help.
-std::string SetupError(const std::string& path, const std::string& feature,
-                       const Refusal& refusal) {
+std::string SetupError(const std::string& path, const Refusal& refusal) {
   if (refusal.Temporary() && refusal.reason != "forbidden") return "";
-  if (refusal.status == 404 && refusal.reason.empty()) {
-    return "the sidecar at " + path + " is too old for " + feature +
-           ": upgrade it";
-  }
   if (refusal.status != 0) return refusal.why;
   if (access(path.c_str(), W_OK) != 0 && errno == EACCES) {
     return "permission denied (set the pod's fsGroup); " + NoSocket(path);
@@ -94,7 +89,7 @@ ControlResult AcquireOnControl(const std::string& socket,
     const BootTime now = SinceBoot();
     if (refusal.status != 0 || now - tried > kConnected) connected = now;
     tried = now;
-    error = SetupError(path, request.feature, refusal);
+    error = SetupError(path, refusal);
     return request.final_reasons.count(refusal.reason) == 0 && error.empty() &&
            now - connected < kNoSidecar;
   };

@@ -20,7 +20,6 @@ std::string ControlSocket(std::string given);
 
 struct ControlRequest {
   Demand demand;
-  std::string feature;                  // what an earlier sidecar lacks
   std::string failure;                  // the start of ControlResult::why
   std::set<std::string> final_reasons;  // those that end the wait
   // The sidecar has answered before, so it and its permissions are awaited

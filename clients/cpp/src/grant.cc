@@ -333,7 +333,6 @@ void Grant::Release() const {
   Send("POST /v1/unlock?grant=" + id_, kUnlockWithin + kAnswerWithin);
 }
 
-// The response is ignored, because an earlier sidecar lacks the route.
 void Grant::Report(bool succeeded) const {
   Send("POST /v1/result?grant=" + id_ + (succeeded ? "&code=0" : "&code=1"),
        kAnswerWithin);

@@ -31,8 +31,7 @@ ControlResult Acquire(const std::string& key, const LockOptions& options) {
   demand.hold = options.hold_at_least;
   return AcquireOnControl(
       ControlSocket(options.control_socket),
-      {demand, "Lock()", "the lock was not granted", {"busy", "limit"}},
-      options.timeout);
+      {demand, "the lock was not granted", {"busy", "limit"}}, options.timeout);
 }
 
 }  // namespace

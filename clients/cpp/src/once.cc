@@ -49,10 +49,9 @@ RunResult Control::OnceWith(const std::string& run_id,
   demand.lapse = options.lapse;
   const std::string error = CallError(demand, static_cast<bool>(work));
   if (!error.empty()) return {RunOutcome::kError, error};
-  const char* const feature = options.key ? "OnceOptions::key" : "Once()";
-  const ControlResult result = AcquireOnControl(
-      socket_, {demand, feature, "the run did not begin", {"done"}},
-      options.timeout, options.stop);
+  const ControlResult result =
+      AcquireOnControl(socket_, {demand, "the run did not begin", {"done"}},
+                       options.timeout, options.stop);
   const Grant::Result& acquired = result.acquired;
   if (acquired.refusal.reason == "done") return {RunOutcome::kSkipped, ""};
   if (!acquired.grant) {

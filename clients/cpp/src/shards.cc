@@ -351,7 +351,7 @@ std::optional<std::string> Shards(int count, const std::atomic<bool>& stop,
   Demand demand;
   demand.kind = GrantKind::kWorker;
   demand.shards = count;
-  ControlRequest join{demand, "Shards()", "the group was not joined", {}};
+  ControlRequest join{demand, "the group was not joined", {}};
   // Hung work must not delay the next join. The destructor waits for it.
   std::list<std::future<void>> leaving;
   for (; !stop; join.restarting = true) {

@@ -304,7 +304,7 @@ Term Reader::Begin(std::chrono::milliseconds timeout,
     waiter.Remind();
     return true;
   };
-  // An earlier sidecar, or one at its limit, still reports its status.
+  // A sidecar at its limit still reports its status.
   if (!MayBeGranted(result.refusal)) sidecar_->Follow(deadline, waiting, stop);
   return Term(
       std::make_unique<Term::Course>(sidecar_, demand.Subject(), last, stop));

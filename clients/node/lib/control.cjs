@@ -54,12 +54,11 @@ function controlPath(given) {
 /**
  * The `retry` of Grant.acquire. It throws if waiting cannot help.
  * @param {string} path
- * @param {string} feature what an earlier sidecar lacks
  * @param {string[]} final the reasons that end the wait
  * @param {boolean} restarting the sidecar has answered before, so it and its permissions are awaited without end
  * @returns {(refusal: Answer) => boolean}
  */
-function retryPolicy(path, feature, final, restarting = false) {
+function retryPolicy(path, final, restarting = false) {
   let triedMs = nowMs();
   let connectedMs = triedMs;
   return ({ status, reason = '', why }) => {
@@ -67,9 +66,6 @@ function retryPolicy(path, feature, final, restarting = false) {
     triedMs = nowMs();
     if (restarting && reason === 'forbidden') return true;
     if ((status === 409 || status === 503) && reason !== 'forbidden') return !final.includes(reason);
-    if (status === 404 && !reason) {
-      throw new SetupError(`the sidecar at ${path} is too old for ${feature}: upgrade it`);
-    }
     if (status) throw new SetupError(why);
     if (restarting) return true;
     checkReachable(path);

@@ -280,7 +280,7 @@ class Grant {
   }
 
   /**
-   * Reports that a shard's work ended unasked or could not start. Earlier sidecars refuse it.
+   * Reports that a shard's work ended unasked or could not start.
    * @param {boolean} failed
    */
   async report(failed) {

@@ -63,7 +63,7 @@ async function lock(key, work, options = {}) {
     kind: 'lock',
     target: targetOf('/v1/lock', { key, holdAtLeast }),
     subject: `the lock '${key}'`,
-    retry: retryPolicy(path, 'lock()', ['busy', 'limit']),
+    retry: retryPolicy(path, ['busy', 'limit']),
     inspection: keyInspection(key),
     timeoutMs: Number(timeoutMs),
     signal,

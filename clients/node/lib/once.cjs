@@ -69,13 +69,13 @@ async function acquireRun(run, { key, lease, lapse = false, controlSocket, timeo
     kind: 'lock',
     target: targetOf('/v1/once', { key, run }),
     moreHeaders: { ...(!lapse && { 'Tenure-Keep': 'yes' }), ...(constantKey && { 'Tenure-Key': 'constant' }) },
-    retry: retryPolicy(address, 'once() with a key', ['done', 'limit']),
+    retry: retryPolicy(address, ['done', 'limit']),
     inspection: keyInspection(key),
   } : {
     ...common,
     kind: 'term',
     target: targetOf('/v1/term', { lease: lease ?? '', run }),
-    retry: retryPolicy(address, 'once()', ['done']),
+    retry: retryPolicy(address, ['done']),
     inspection: leaseInspection(lease ?? '', USE_KEY),
   });
   const { reason } = result.answer;

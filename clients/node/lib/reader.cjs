@@ -127,7 +127,7 @@ class Reader {
     let last = got.answer;
     const stopLog = logWait(subject, () => last.why);
     try {
-      // An earlier sidecar, or one at its limit, still reports its status.
+      // A sidecar at its limit still reports its status.
       for await (last of mayBeGranted(got.answer) ? [] : this.#answers(deadlineMs, signal)) {
         if (msLeft(last) > 0) return new Term({ sidecar }, last, signal);
         if (last.status === 400 || last.status === 404) throw new SetupError(last.why);

@@ -128,7 +128,7 @@ async function runAttempt(key, run, grant, work, lapse) {
 async function loop(key, expression, work, options) {
   const { signal, lapse = false } = options;
   const address = controlPath(options.controlSocket);
-  const checkSetup = retryPolicy(address, 'schedule()', []); // only its errors end the loop
+  const checkSetup = retryPolicy(address, []); // only its errors end the loop
   const target = targetOf('/v1/schedule', { key, schedule: expression }) + optionsQuery(options);
   let connected = false;
   let loggedMs = -Infinity;

@@ -223,7 +223,7 @@ async function shards(count, work, options = {}) {
   let allClosed = Promise.resolve();
   try {
     for (let rejoining = false; !signal?.aborted; rejoining = true) {
-      const retry = retryPolicy(path, 'shards()', [], rejoining);
+      const retry = retryPolicy(path, [], rejoining);
       const { grant, answer } = await Grant.acquire({
         address: path, kind: 'worker', target, subject: 'a share of the shards', timeoutMs: Infinity, retry, signal,
       });

@@ -22,8 +22,7 @@ enum class LockOutcome : std::uint8_t {
   kLocked,
   kBusy,     // somebody else has it
   kNotHeld,  // the sidecar could not find out, or is at its limit
-  // A bad argument, missing permissions, a missing group or control socket, or
-  // a sidecar that is too old.
+  // A bad argument, missing permissions, or a missing group or control socket.
   kError,
 };
 

@@ -25,8 +25,7 @@ enum class RunOutcome : std::uint8_t {
   // The wait timed out or was stopped, the term ended before the work returned,
   // the run could not be recorded, or another caller completed it too.
   kNotHeld,
-  // A bad argument, a missing group or control socket, or a sidecar that is too
-  // old.
+  // A bad argument, or a missing group or control socket.
   kError,
 };
 

@@ -54,8 +54,8 @@ class Shard {
 // is nullopt once all work has returned. A signal handler may set it.
 //
 // Returns an error for a bad argument, missing permissions, a missing group or
-// control socket, a sidecar that is too old, or if none answers in the first 30
-// seconds. `control_socket` is as in LockOptions.
+// control socket, or if no sidecar answers in the first 30 seconds.
+// `control_socket` is as in LockOptions.
 [[nodiscard]] std::optional<std::string> Shards(
     int count, const std::atomic<bool>& stop,
     const std::function<void(Shard&)>& work,

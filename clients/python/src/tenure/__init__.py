@@ -5,9 +5,6 @@
 
 README.md has a complete program. Standard library only. Everything here may be used from
 several threads and after a fork. tenure.aio is the same API for asyncio.
-
-This file may also be copied alone. It then has no once(), once_per(), schedule(), lock(),
-shards() or fenced(), and its terms poll the sidecar, so a handover does not wait for them.
 """
 
 import contextlib
@@ -32,7 +29,10 @@ from typing import Any, Generic, ParamSpec, TypeVar
 
 __version__ = "0.6.0"
 __all__ = [
-    "Claim", "NotHeld", "Reader", "SetupError", "Term", "ask", "each_term", "held", "once", "watch",
+    "Busy", "Claim", "Handle", "Lock", "LockHandle", "NotHeld", "Reader", "Run", "RunHandle",
+    "ScheduledRun", "ScheduledRunHandle", "SetupError", "Shard", "ShardHandle", "Term",
+    "TermHandle",
+    "ask", "each_term", "held", "lock", "once", "once_per", "schedule", "shards", "watch",
 ]  # fmt: skip
 
 ANSWER_WITHIN = 1.0  # seconds: a sidecar that says nothing for so long is lost
@@ -180,7 +180,6 @@ class Term:
         """One transaction behind the PostgreSQL trigger fence, on an idle connection of psycopg2
         or psycopg 3. It commits unless the block raises. Raises NotHeld for a stale holder, and
         SetupError if the database lacks the fence."""
-        _check_package("fenced()")
         return _fenced.fenced(self, self.generation, connection)
 
     def _hear(self, claim: Claim, expires: bool = True) -> None:
@@ -377,7 +376,7 @@ class Reader(_Source):
     @contextlib.contextmanager
     def _held(self, limit: float, stop: threading.Event | None, release: bool) -> Iterator[Term]:
         began = _now()
-        granted = _granted_term.begin(self, limit, stop) if _HAS_GRANTS else None
+        granted = _granted_term.begin(self, limit, stop)
         term = granted or Term(self, self._wait(limit, began, stop), stop)
         code = None
         try:
@@ -623,11 +622,6 @@ if hasattr(os, "register_at_fork"):
     os.register_at_fork(after_in_child=_after_fork)
 
 
-def _check_package(call: str) -> None:
-    if not _HAS_GRANTS:
-        raise ImportError(f"{call} needs the whole tenure package, not this file alone: install it")
-
-
 def _check_type(name: str, value: object, kind: Any, wanted: str = "a str") -> None:
     if not isinstance(value, kind):
         raise TypeError(f"{name} must be {wanted}, not {type(value).__name__}")
@@ -825,9 +819,7 @@ def once(
     An exception from `work` is recorded as a failure and passed on. Raises NotHeld after a
     wait of `timeout` seconds, if `stop` ends the wait, if the term ends before `work` returns
     and it has not called complete(), or if the run cannot be recorded or was repeated. Raises
-    SetupError for a bad id, an unknown lease, a pod without the control socket or the group,
-    or a sidecar that is too old."""
-    _check_package("once()")
+    SetupError for a bad id, an unknown lease, or a pod without the control socket or the group."""
     _check_work(work)
     _check_stop(stop)
     request = _grant_kinds.run_request(run_id, key, lease, timeout, lapse, control_socket)
@@ -844,21 +836,12 @@ def watch(lease: str = "") -> Iterator[Claim]:
     return Reader(lease).watch()
 
 
-try:  # last, because these modules build on this one
-    from . import _fenced, _grant_kinds, _granted_term, _run
-    from ._grant_kinds import Busy
-    from ._handles import Handle, LockHandle, RunHandle, ScheduledRunHandle, ShardHandle, TermHandle
-    from ._job_loop import ScheduledRun, schedule
-    from ._lock import Lock, lock
-    from ._once_per import once_per
-    from ._run import Run
-    from ._shards import Shard, shards
-
-    __all__ += [
-        "Busy", "Handle", "Lock", "LockHandle", "Run", "RunHandle", "ScheduledRun",
-        "ScheduledRunHandle", "Shard", "ShardHandle", "TermHandle",
-        "lock", "once_per", "schedule", "shards",
-    ]  # fmt: skip
-    _HAS_GRANTS = True
-except ImportError:  # this file was copied alone
-    _HAS_GRANTS = False
+# Last, because these modules build on this one.
+from . import _fenced, _grant_kinds, _granted_term, _run
+from ._grant_kinds import Busy
+from ._handles import Handle, LockHandle, RunHandle, ScheduledRunHandle, ShardHandle, TermHandle
+from ._job_loop import ScheduledRun, schedule
+from ._lock import Lock, lock
+from ._once_per import once_per
+from ._run import Run
+from ._shards import Shard, shards

@@ -15,14 +15,8 @@ from collections.abc import Callable, Hashable
 from typing import Any
 
 from tenure import CHECK_STOP_EVERY, _log, _now, _Reminder
-from tenure._grant import _is_switched_on
 
 STILL_RUNNING = "a cancelled call of to_thread() or run_in_executor() is still running"
-
-
-def abandons_threads() -> bool:
-    """Whether a key is released although a cancelled call is still running."""
-    return _is_switched_on("TENURE_ABANDON_THREADS")
 
 
 class ExecutorCalls:
@@ -36,8 +30,6 @@ class ExecutorCalls:
 
     def track(self) -> None:
         """Covers this task, and the tasks that it creates from now on."""
-        if abandons_threads():
-            return
         loop: Any = asyncio.get_running_loop()
         if hasattr(loop, "__dict__") and not hasattr(loop, "_tenure_tracks_calls"):
             loop._tenure_tracks_calls = True

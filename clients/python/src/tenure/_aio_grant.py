@@ -20,7 +20,7 @@ from tenure import (
     _Reminder,
     _socket_for,
 )
-from tenure._aio_executor import ExecutorCalls, abandons_threads, log_running
+from tenure._aio_executor import ExecutorCalls, log_running
 from tenure._aio_sidecar import TICKS, finish, query
 from tenure._grant import AT_LIMIT, FAILED, MOST_QUERIES, Grant, Request, Response, is_complete
 
@@ -130,7 +130,6 @@ async def _attempt(request: Request, grant: Grant) -> Response:
 
 async def acquire(request: Request) -> Grant | None:
     """Waits for a valid grant, which the caller must close. None after a final refusal."""
-    abandons_threads()  # a bad value fails the call, before anything is taken
     while True:
         async with contextlib.AsyncExitStack() as cleanup:
             grant = cleanup.enter_context(contextlib.closing(request.grant_type(request.address)))

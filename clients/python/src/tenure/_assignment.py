@@ -130,7 +130,7 @@ class BaseShard:
             _log.error("The work of shard %d failed", self.number, exc_info=error)
 
     def _result_message(self, code: int) -> tuple[bytes, float]:
-        """For work that ended unasked or could not start. Earlier sidecars refuse it."""
+        """For work that ended unasked or could not start."""
         target = f"/v1/result{self._source._query}&code={code}"
         return _message("POST", target), _now() + ANSWER_WITHIN
 

@@ -49,8 +49,6 @@ class Fence:
     def __init__(self, handle: Fenceable, numbered: bool = False) -> None:
         self._name, self._holder, self._numbered = handle._fence_name, handle.holder, numbered
         self._begin, self._pass = _FUNCTIONS[len(self._name)]
-        if not self._name[0]:
-            raise SetupError("the sidecar names no lease or group for fenced(): upgrade it")
 
     def _call(self, function: str, generation: int) -> Statement:
         arguments = (*self._name, generation, self._holder)

@@ -63,7 +63,7 @@ def _lease_obstacle(status: Response) -> str:
 
 
 class TermRequest(Request):
-    """It ends without a grant if the sidecar is too old or at its limit. The term then polls."""
+    """It ends without a grant if the sidecar is at its limit. The term then polls."""
 
     def __init__(self, reader: Reader, timeout: float) -> None:
         super().__init__(reader._address, f"/v1/term{reader._query}", timeout)
@@ -89,8 +89,6 @@ def _query(fields: dict[str, str]) -> str:
 class _ControlRequest(Request):
     """A request on the control socket, which a pod may lack."""
 
-    _function: str  # in messages
-
     def __init__(
         self, path: str, fields: dict[str, str], timeout: float | None, control_socket: str
     ) -> None:
@@ -105,11 +103,6 @@ class _ControlRequest(Request):
             return False
         self._absent_since = math.inf
         reason = response.field("reason")
-        wrong_socket = "is served on" in str(response.field("error"))
-        if response.status == 404 and not reason and not wrong_socket:
-            raise SetupError(
-                f"the sidecar at {self.address} is too old for {self._function}: upgrade it"
-            )
         if response.status in (400, 403, 404) or reason == "forbidden":
             raise SetupError(response.why(self.address))
         return self.needs_query and response.status == 409 and reason == "done"
@@ -135,8 +128,6 @@ class _ControlRequest(Request):
 
 class _LeaseRunRequest(_ControlRequest):
     """It ends without a grant if the run is done."""
-
-    _function = "once()"
 
     def __init__(self, run_id: str, lease: str, timeout: float | None, control_socket: str) -> None:
         named = {"lease": lease} if lease else {}
@@ -221,8 +212,6 @@ class _KeyRequest(_ControlRequest):
 class LockRequest(_KeyRequest):
     """It ends with a grant or raises. The arguments have passed check_lock()."""
 
-    _function = "lock()"
-
     def __init__(
         self, key: str, timeout: float | None, hold_at_least: float, control_socket: str
     ) -> None:
@@ -233,8 +222,6 @@ class LockRequest(_KeyRequest):
 
 class _KeyRunRequest(_KeyRequest):
     """It ends without a grant if the run is done."""
-
-    _function = "once() with a key"
 
     def is_final(self, response: Response) -> bool:
         if response.status == 409 and type(ago := response.field("endedAgoMs")) is int:
@@ -309,7 +296,6 @@ class JoinRequest(_ControlRequest):
     most_grants = math.inf
     verdict_within = VERDICT_WITHIN
     subject = "a share of the shards"
-    _function = "shards()"
 
     def __init__(self, count: int, control_socket: str, has_joined: bool) -> None:
         super().__init__("/v1/join", {"shards": str(count)}, None, control_socket)

@@ -163,7 +163,6 @@ class JobRequest(_ControlRequest):
     grant_type = JobGrant
     most_grants = math.inf  # the sidecar reports its limit
     needs_query = True  # until then it may lapse
-    _function = "schedule()"
 
     def __init__(
         self,

@@ -77,8 +77,8 @@ def schedule(
 
     End `work` with complete(). Its exceptions are logged and reported, and the loop goes on.
     A duration is a timedelta, a number of seconds or text such as "2h". Options that are None
-    have the sidecar's defaults. Raises SetupError for a bad expression or option, a pod without
-    the control socket, the group or the permission, or a sidecar that is too old."""
+    have the sidecar's defaults. Raises SetupError for a bad expression or option, or a pod
+    without the control socket, the group or the permission."""
     _check_work(work)
     _check_stop(stop)
     request = JobRequest(

@@ -54,7 +54,7 @@ def lock(
     Waits for `timeout` seconds: 0 tries once, and None has no limit. Then it raises Busy if
     another caller has the lock, or NotHeld if the sidecar could not find out. Setting `stop`
     ends the wait with NotHeld, or sets `ended`. Raises SetupError for a pod without a group,
-    control socket or permission, or a sidecar that is too old.
+    control socket or permission.
 
     Leaving the block without an exception raises NotHeld if the lock was lost meanwhile."""
     check_lock(key, timeout, hold_at_least)

@@ -234,12 +234,12 @@ final class Grant {
         "&holdAtLeast=" + durationText(atLeastMs) + "&holdAtMost=" + durationText(atMostMs);
     Claim answer = tell("POST /v1/hold?grant=" + id + limits, VERDICT_WITHIN_MS);
     if (answer.status != 200) {
-      SetupException.check(answer, sidecar, "hold()");
+      SetupException.check(answer);
       throw new NotHeld("the hold was not confirmed: " + answer.why, answer.reason);
     }
   }
 
-  /** Reports that a shard's work has ended unasked. An older sidecar's refusal is ignored. */
+  /** Reports that a shard's work has ended unasked. */
   void reportResult(boolean succeeded) {
     tell("POST /v1/result?grant=" + id + "&code=" + (succeeded ? 0 : 1), 0);
   }

@@ -56,7 +56,7 @@ public final class HeldLock implements AutoCloseable, LockHandle {
    * counted from now. It also works after a loss, while the key is still kept.
    *
    * @throws NotHeld if the key is not kept any more, or the change was not confirmed.
-   * @throws SetupException if the sidecar or the chart's guard policy is too old.
+   * @throws SetupException if the API server forbids the change.
    */
   public void hold(Duration holdAtLeast, Duration holdAtMost) throws NotHeld {
     long atLeastMs = Arguments.holdMs("holdAtLeast", holdAtLeast);

@@ -17,7 +17,7 @@ final class JobLoop {
   private final String target;
   private final GrantRequest.Lapse lapse;
   private final ScheduledWork work;
-  private final boolean isDisabled = EnvironmentSwitch.isOn("TENURE_DISABLED");
+  private final boolean isDisabled = isDisabled();
   private boolean hasConnected;
   private long nextLogMs = Long.MIN_VALUE;
 
@@ -33,6 +33,17 @@ final class JobLoop {
     this.target = Objects.requireNonNull(options, "options").target(key, expression);
     this.lapse = options.lapse ? GrantRequest.Lapse.YES : GrantRequest.Lapse.UNCONFIRMED;
     this.work = Objects.requireNonNull(work, "work");
+  }
+
+  /** Accepts the same values as the sidecar. */
+  private static boolean isDisabled() {
+    String value = Sidecar.variable("TENURE_DISABLED", "");
+    return switch (value) {
+      case "true", "True", "TRUE", "1" -> true;
+      case "false", "False", "FALSE", "0", "" -> false;
+      default ->
+          throw new SetupException("TENURE_DISABLED is '" + value + "': set it to true or false");
+    };
   }
 
   /** It ends only with an interrupt or a SetupException. */
@@ -67,7 +78,7 @@ final class JobLoop {
             .perform(work, lapse == GrantRequest.Lapse.YES);
       } else if (!Thread.currentThread().isInterrupted()) {
         if (next.firing() == null) {
-          checkSetup(sidecar, next.claim());
+          checkSetup(next.claim());
         }
         logRefusal(next.claim());
         Thread.sleep(ASK_AGAIN_MS);
@@ -76,12 +87,12 @@ final class JobLoop {
     throw new InterruptedException();
   }
 
-  private void checkSetup(Sidecar sidecar, Claim refusal) {
+  private void checkSetup(Claim refusal) {
     if (refusal.status == 400) {
       throw new SetupException(refusal.why);
     }
     if (refusal.status != 200) {
-      SetupException.check(refusal, sidecar, "schedule()");
+      SetupException.check(refusal);
     }
     if (!hasConnected) { // a sidecar that was there will be restarted
       socket.checkReachable();

@@ -47,8 +47,7 @@ public final class TenureControl {
    * @throws NotHeld if the term ended or the thread was interrupted before {@code work} returned,
    *     unless it called {@link Term#complete()}; if the run was not recorded, or was repeated; or
    *     if no sidecar answered for 30 seconds.
-   * @throws SetupException for an unknown lease, a missing control socket, or a sidecar that is too
-   *     old.
+   * @throws SetupException for an unknown lease or a missing control socket.
    * @throws IllegalArgumentException for a bad id.
    */
   public <E extends Exception> boolean once(String runId, Work<E> work)
@@ -80,7 +79,6 @@ public final class TenureControl {
   private <E extends Exception> boolean run(
       String runId, RunOptions options, Duration period, Work<E> work)
       throws E, NotHeld, InterruptedException {
-    boolean recordInterrupted = EnvironmentSwitch.isOn("TENURE_RECORD_INTERRUPTED");
     long began = Sidecar.msSinceBoot();
     GrantRequest.Result acquired = acquireRun(runId, options);
     String key = Objects.requireNonNullElse(options.key, "");
@@ -95,7 +93,7 @@ public final class TenureControl {
     }
     try (Term term = new Term(acquired.grant(), acquired.claim(), Term.Use.RUN, runId, key)) {
       work.run(term);
-      checkFinished(term, recordInterrupted);
+      checkFinished(term);
     } catch (Throwable failure) {
       acquired.grant().recordFailure();
       throw failure;
@@ -138,8 +136,8 @@ public final class TenureControl {
    *
    * @throws InterruptedException after an interrupt, which also ends the run and interrupts the
    *     work. The work has returned by then, and has succeeded only if it called complete().
-   * @throws SetupException for a bad expression or option, a missing control socket, group or
-   *     permission, or a sidecar that is too old.
+   * @throws SetupException for a bad expression or option, or a missing control socket, group or
+   *     permission.
    */
   public void schedule(String key, String expression, ScheduleOptions options, ScheduledWork work)
       throws InterruptedException {
@@ -162,7 +160,7 @@ public final class TenureControl {
   }
 
   /** Work that returns after it was told to stop may be half done. */
-  private static void checkFinished(Term term, boolean recordInterrupted) throws NotHeld {
+  private static void checkFinished(Term term) throws NotHeld {
     if (term.isCompleted()) {
       return;
     }
@@ -172,10 +170,9 @@ public final class TenureControl {
               + term.ended().join()
               + "; the run is not recorded, because its work did not call complete()");
     }
-    if (!recordInterrupted && Thread.currentThread().isInterrupted()) {
+    if (Thread.currentThread().isInterrupted()) {
       throw new NotHeld(
-          "the thread was interrupted during the run; call complete() if the work has finished"
-              + ", or set TENURE_RECORD_INTERRUPTED=true");
+          "the thread was interrupted during the run; call complete() if the work has finished");
     }
   }
 
@@ -196,7 +193,7 @@ public final class TenureControl {
             ? GrantRequest.target("/v1/once", "key", options.key, "run", runId)
             : GrantRequest.target("/v1/term", "lease", lease, "run", runId);
     var lapse = options.lapse ? GrantRequest.Lapse.YES : GrantRequest.Lapse.UNCONFIRMED;
-    Retry retry = new Retry(byKey ? "once() with a key" : "once()", "done");
+    Retry retry = new Retry("done");
     GrantRequest.Result result =
         GrantRequest.forRun(socket.sidecar(), subject, target, lapse)
             .acquire(Arguments.timeoutMs(options.timeoutOr(NO_LIMIT)), retry);
@@ -214,8 +211,7 @@ public final class TenureControl {
    * process, and is not reentrant.
    *
    * @throws NotHeld if the sidecar is at its limit, or none answered for 30 seconds.
-   * @throws SetupException for missing permissions, a missing group or control socket, or a sidecar
-   *     that is too old.
+   * @throws SetupException for missing permissions, or a missing group or control socket.
    * @throws IllegalArgumentException for a bad key.
    */
   public HeldLock lock(String key) throws NotHeld, InterruptedException {
@@ -286,7 +282,7 @@ public final class TenureControl {
     Objects.requireNonNull(work, "work");
     Sidecar sidecar = socket.sidecar();
     String target = GrantRequest.target("/v1/join", "shards", String.valueOf(count));
-    Retry retry = new Retry("shards()");
+    Retry retry = new Retry();
     List<Worker> workers = new ArrayList<>(); // the last one, and lost ones whose work still runs
     try {
       while (true) {
@@ -329,16 +325,13 @@ public final class TenureControl {
 
   /** Whether to ask again after a refusal. It throws if waiting cannot help. */
   private final class Retry implements Predicate<Claim> {
-    private final String feature;
     private final List<String> finalReasons;
     private long tried = Sidecar.msSinceBoot();
     private long connected = tried;
     // The sidecar has answered before, so it and its permissions are awaited without end.
     private boolean restarting;
 
-    /** @param feature what an earlier sidecar lacks. */
-    Retry(String feature, String... finalReasons) {
-      this.feature = feature;
+    Retry(String... finalReasons) {
       this.finalReasons = List.of(finalReasons);
     }
 
@@ -352,7 +345,7 @@ public final class TenureControl {
       if (restarting && refusal.reason.equals("forbidden")) {
         return true;
       }
-      SetupException.check(refusal, socket.sidecar(), feature);
+      SetupException.check(refusal);
       if (refusal.status != 0) {
         return !finalReasons.contains(refusal.reason);
       }

@@ -72,7 +72,7 @@ public final class TenureReader {
       refusals.accept(result.claim());
       return null;
     }
-    // An earlier sidecar, or one at its limit, still reports its status.
+    // A sidecar at its limit still reports its status.
     Claim[] held = new Claim[1];
     Future<?> reminder = request.logWait();
     try {

@@ -128,27 +128,22 @@ final class TaskLock {
       return Optional.empty();
     }
     try {
-      if (!storesLimits || !store(limits, now)) {
+      if (storesLimits) {
+        store(limits, now);
+      } else {
         lock.generation(); // the new limits last only while the lock does
       }
-    } catch (NotHeld unconfirmed) {
+    } catch (NotHeld | SetupException unconfirmed) {
       Warnings.log("cannot extend " + lock.key() + ": " + unconfirmed.getMessage());
       return Optional.empty();
     }
     return Optional.of(apply(limits, now));
   }
 
-  /** False if the cluster does not allow a record to change. */
-  private boolean store(Limits limits, Instant now) throws NotHeld {
+  private void store(Limits limits, Instant now) throws NotHeld {
     Limits stored = limits.storable(lock.key(), warnings);
-    try {
-      lock.hold(stored.atLeast(), stored.atMost());
-    } catch (SetupException refused) {
-      warnings.once("an extension does not outlast a freeze or an outage", refused.getMessage());
-      return false;
-    }
+    lock.hold(stored.atLeast(), stored.atMost());
     storedAtLeastUntil = now.plus(stored.atLeast());
-    return true;
   }
 
   private void closeAt(Instant limit) {

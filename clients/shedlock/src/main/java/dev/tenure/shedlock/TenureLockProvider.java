@@ -1,10 +1,8 @@
 package dev.tenure.shedlock;
 
 import dev.tenure.Busy;
-import dev.tenure.EnvironmentSwitch;
 import dev.tenure.HeldLock;
 import dev.tenure.NotHeld;
-import dev.tenure.SetupException;
 import dev.tenure.TenureControl;
 import java.time.Duration;
 import java.util.Optional;
@@ -30,10 +28,7 @@ public final class TenureLockProvider implements ExtensibleLockProvider {
 
   /** @param controlSocket a path; "": TENURE_CONTROL_SOCKET, else the default path. */
   public TenureLockProvider(String controlSocket) {
-    this(
-        new TenureControl("", controlSocket),
-        false,
-        EnvironmentSwitch.isOn("TENURE_FAST_FAILOVER"));
+    this(new TenureControl("", controlSocket), false, false);
   }
 
   private TenureLockProvider(
@@ -51,7 +46,6 @@ public final class TenureLockProvider implements ExtensibleLockProvider {
   /**
    * A provider whose locks stay busy for only one lease duration after a freeze or the death of a
    * pod. Tasks can then overlap within lockAtMostFor, so they should use a fence.
-   * TENURE_FAST_FAILOVER=true selects this for every provider.
    */
   public TenureLockProvider fastFailover() {
     return new TenureLockProvider(control, holdWhileRunning, true);
@@ -92,17 +86,7 @@ public final class TenureLockProvider implements ExtensibleLockProvider {
     Limits stored = limits.storable(name, warnings);
     // Any holdAtMost makes the lock of a frozen process lapse after one lease duration.
     Duration atMost = fastFailover ? Duration.ofMillis(1) : stored.atMost();
-    try {
-      HeldLock lock = control.lock(name, Duration.ZERO, stored.atLeast(), atMost);
-      return new TaskLock(lock, holdWhileRunning, !fastFailover, warnings).begin(limits, stored);
-    } catch (SetupException error) {
-      if (!error.isSidecarTooOld()) {
-        throw error;
-      }
-      warnings.once(
-          "tasks can overlap within lockAtMostFor after a freeze or an outage", error.getMessage());
-    }
-    HeldLock lock = control.lock(name, Duration.ZERO, stored.atLeast());
-    return new TaskLock(lock, holdWhileRunning, false, warnings).begin(limits, stored);
+    HeldLock lock = control.lock(name, Duration.ZERO, stored.atLeast(), atMost);
+    return new TaskLock(lock, holdWhileRunning, !fastFailover, warnings).begin(limits, stored);
   }
 }
