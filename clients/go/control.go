@@ -55,7 +55,7 @@ func (e waitEnded) Unwrap() error { return e.error }
 // acquire returns a grant, or the last refusal and an error. That is ErrNotHeld
 // unless the setup is wrong.
 func (c Control) acquire(ctx context.Context, wanted demand) (*grant, Claim, error) {
-	path, err := c.path()
+	path, err := c.path(ctx)
 	if err != nil {
 		return nil, Claim{}, err
 	}
@@ -135,7 +135,10 @@ func noSocket(path string) string {
 }
 
 // path is the socket as dial takes it.
-func (c Control) path() (string, error) {
+func (c Control) path(ctx context.Context) (string, error) {
+	if fake := fakeAddress(ctx); fake != "" {
+		return fake, nil
+	}
 	path := c.socket()
 	if path == "none" {
 		return "", &SetupError{noSocket(path)}

@@ -22,12 +22,12 @@ var (
 	errNilDatabase   = &SetupError{"the database must not be nil: pass a *sql.DB or a *sql.Conn"}
 	errInTransaction = &SetupError{"the connection is already in a transaction: " +
 		"end it before Fenced, or move its statements into the function"}
-	errNotPostgres = &SetupError{"Fenced needs PostgreSQL with lib/pq or pgx/stdlib; " +
+	errNotPostgres = &SetupError{"Fenced needs PostgreSQL with lib/pq, pgx/stdlib or pgdriver; " +
 		"for another database, pass Generation and Holder to its own fence"}
 )
 
 // Database is a *sql.DB or a *sql.Conn of PostgreSQL. The driver's errors must have the
-// method SQLState, as those of lib/pq and pgx/stdlib do.
+// method SQLState, as those of lib/pq and pgx/stdlib do, or Field, as those of Bun's pgdriver do.
 type Database interface {
 	BeginTx(ctx context.Context, options *sql.TxOptions) (*sql.Tx, error)
 }
@@ -49,6 +49,10 @@ func sqlState(err error) string {
 	var reported interface{ SQLState() string }
 	if errors.As(err, &reported) {
 		return reported.SQLState()
+	}
+	var fields interface{ Field(code byte) string }
+	if errors.As(err, &fields) {
+		return fields.Field('C')
 	}
 	return ""
 }

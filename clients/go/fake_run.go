@@ -14,6 +14,8 @@ type FakeRun struct {
 	AttemptNumber   int
 	LastSuccessTime time.Time
 	Token           int64 // the generation
+	// It answers the calls that get the run's context. Only parallel tests need to set it.
+	Sidecar *FakeSidecar
 
 	scheduled time.Time
 	ctx       context.Context
@@ -27,8 +29,11 @@ func NewFakeRun(scheduled time.Time) *FakeRun {
 	return &FakeRun{JobKey: "test", AttemptNumber: 1, Token: 1, scheduled: scheduled.UTC(), ctx: ctx, end: end}
 }
 
-// Fire calls work with this run, and returns what Schedule would report.
+// Fire calls work with this run, and returns what Schedule would report. Unless a
+// FakeSidecar is installed, it installs one meanwhile.
 func (r *FakeRun) Fire(work func(ScheduledRun) error) Outcome {
+	_, remove := installFake()
+	defer remove()
 	return performAttempt(r, work, &r.completed)
 }
 
@@ -46,25 +51,18 @@ func (r *FakeRun) Generation() (int64, error) {
 // Fenced is ErrNotHeld after Lose. Otherwise it runs work in a transaction without a
 // fence, or with a nil *sql.Tx if db is nil.
 func (r *FakeRun) Fenced(ctx context.Context, db Database, work func(*sql.Tx) error) error {
-	if _, err := r.Generation(); err != nil {
-		return err
+	return unfenced(ctx, r, db, work)
+}
+
+// Context is cancelled by Lose.
+func (r *FakeRun) Context() context.Context {
+	if r.Sidecar == nil {
+		return r.ctx
 	}
-	if pool, isPool := db.(*sql.DB); db == nil || (isPool && pool == nil) {
-		return work(nil)
-	}
-	tx, err := db.BeginTx(ctx, nil)
-	if err != nil {
-		return err
-	}
-	defer tx.Rollback()
-	if err := work(tx); err != nil {
-		return err
-	}
-	return tx.Commit()
+	return r.Sidecar.within(r.ctx)
 }
 
 func (r *FakeRun) Holder() string           { return "test" }
-func (r *FakeRun) Context() context.Context { return r.ctx }
 func (r *FakeRun) ID() string               { return r.scheduled.Format(time.RFC3339) }
 func (r *FakeRun) Key() string              { return r.JobKey }
 func (r *FakeRun) Complete()                { r.completed.Store(true) }

@@ -57,7 +57,7 @@ func (c Claim) group() string {
 // was then committed. It is a *SetupError if db is wrong or lacks the fence. Both wrap the
 // driver's error. Other errors are returned unchanged, such as that of a lost commit.
 func (t *Term) Fenced(ctx context.Context, db Database, work func(*sql.Tx) error) error {
-	return t.fence.run(ctx, t, db, work)
+	return t.fenced(ctx, t, db, work)
 }
 
 // Fenced is like Term.Fenced.
@@ -68,13 +68,31 @@ func (l *HeldLock) Fenced(ctx context.Context, db Database, work func(*sql.Tx) e
 // Fenced is like Term.Fenced. It still writes while the shard drains, unless ctx is the
 // shard's own context, which a drain cancels.
 func (s *Shard) Fenced(ctx context.Context, db Database, work func(*sql.Tx) error) error {
-	return s.term.fence.run(ctx, s, db, work)
+	return s.term.fenced(ctx, s, db, work)
+}
+
+func (t *Term) fenced(ctx context.Context, handle Handle, db Database, work func(*sql.Tx) error) error {
+	switch {
+	case work == nil:
+		return errNilWork
+	case t.fake:
+		return unfenced(ctx, handle, db, work)
+	}
+	return t.fence.run(ctx, handle, db, work)
+}
+
+// unfenced is Fenced for tests: a transaction in any database, or a nil *sql.Tx if db is nil.
+func unfenced(ctx context.Context, handle Handle, db Database, work func(*sql.Tx) error) error {
+	if _, err := handle.Generation(); err != nil {
+		return err
+	}
+	if pool, isPool := db.(*sql.DB); db == nil || (isPool && pool == nil) {
+		return work(nil)
+	}
+	return transact(ctx, handle, db, nil, work)
 }
 
 func (f *fence) run(ctx context.Context, handle Handle, db Database, work func(*sql.Tx) error) error {
-	if work == nil {
-		return errNilWork
-	}
 	if err := checkDatabase(ctx, db); err != nil {
 		return blameLoss(handle, err)
 	}
@@ -130,8 +148,7 @@ func (f *fence) call(ctx context.Context, handle Handle, tx *sql.Tx, statement s
 	_, err = tx.ExecContext(ctx, statement, append(slices.Clone(f.names), generation, handle.Holder())...)
 	switch sqlState(err) {
 	case nothingGuarded, guardLost, undefinedSchema, undefinedFunction:
-		why := "this database lacks the fence; run `tenure fence postgres " + f.flag +
-			" --table TABLE | psql -v ON_ERROR_STOP=1`"
+		why := "this database lacks the fence; run `tenure fence postgres " + f.flag + " | psql -v ON_ERROR_STOP=1`"
 		return fmt.Errorf("%w: %w", &SetupError{why}, err)
 	}
 	return blameDatabaseKind(ctx, tx, err)

@@ -114,6 +114,7 @@ func (r Reader) Held(ctx context.Context) (*Term, error) {
 }
 
 func (r Reader) held(ctx context.Context, kept keeping) (*Term, error) {
+	r = r.within(ctx)
 	waiting, stop := ctx, context.CancelFunc(func() {})
 	if r.Timeout > 0 {
 		waiting, stop = context.WithTimeout(ctx, r.Timeout)
@@ -166,7 +167,7 @@ func mayBeGranted(refusal Claim) bool {
 }
 
 // Ask is the Claim of this moment, within a second, or two beside other calls.
-func (r Reader) Ask() Claim { return r.query("").wait() }
+func (r Reader) Ask() Claim { return r.within(context.Background()).query("").wait() }
 
 // A hand-over waits for the validity of the last response, so a caller that
 // asks again anyway requests a short one.
@@ -177,6 +178,7 @@ func (r Reader) askAgain() Claim { return r.query(shortValidity).wait() }
 // Watch gives a Claim at once, then whenever something may have changed, until
 // `give` returns false or ctx ends.
 func (r Reader) Watch(ctx context.Context, give func(Claim) bool) {
+	r = r.within(ctx)
 	cues := cues{reader: r}
 	defer cues.close()
 	for claim := r.askAgain(); give(claim) && ctx.Err() == nil; claim = r.askAgain() {
@@ -284,6 +286,14 @@ func (r Reader) ask(within time.Duration, headers string) Claim {
 	return read(answer.StatusCode, document, asked)
 }
 
+// within is the Reader of the fake sidecar that answers for ctx, if there is one.
+func (r Reader) within(ctx context.Context) Reader {
+	if fake := fakeAddress(ctx); fake != "" {
+		r.Address = fake
+	}
+	return r
+}
+
 func (r Reader) address() string {
 	if r.Address != "" {
 		return r.Address
@@ -338,18 +348,8 @@ func dial(
 	if work, err := strconv.ParseUint(os.Getenv("TENURE_GENERATION"), 10, 63); err == nil {
 		headers += fmt.Sprintf("Tenure-Work: %d\r\n", work)
 	}
-	network := "tcp"
-	if strings.Contains(address, "/") {
-		network = "unix"
-	}
 	deadline := time.Now().Add(within)
-	dialer := net.Dialer{Deadline: deadline}
-	connection, err := dialer.DialContext(ctx, network, address)
-	// Many locks or shards can fill the socket's backlog for a moment.
-	for end := time.Now().Add(answerWithin); errors.Is(err, syscall.EAGAIN) && time.Now().Before(end); {
-		pause(ctx, min(backlogRetry, time.Until(deadline)))
-		connection, err = dialer.DialContext(ctx, network, address)
-	}
+	connection, err := connect(ctx, address, deadline)
 	if err != nil {
 		return nil, err
 	}
@@ -361,6 +361,24 @@ func dial(
 		return nil, err
 	}
 	return connection, nil
+}
+
+func connect(ctx context.Context, address string, deadline time.Time) (net.Conn, error) {
+	if isFake(address) {
+		return dialFake(address), nil
+	}
+	network := "tcp"
+	if strings.Contains(address, "/") {
+		network = "unix"
+	}
+	dialer := net.Dialer{Deadline: deadline}
+	connection, err := dialer.DialContext(ctx, network, address)
+	// Many locks or shards can fill the socket's backlog for a moment.
+	for end := time.Now().Add(answerWithin); errors.Is(err, syscall.EAGAIN) && time.Now().Before(end); {
+		pause(ctx, min(backlogRetry, time.Until(deadline)))
+		connection, err = dialer.DialContext(ctx, network, address)
+	}
+	return connection, err
 }
 
 func (r Reader) silence(err error) Claim {

@@ -64,7 +64,7 @@ func (c Control) schedule(
 }
 
 func (c Control) serveJob(ctx context.Context, wanted demand, work func(ScheduledRun) error) error {
-	path, err := c.path()
+	path, err := c.path(ctx)
 	if err != nil {
 		return err
 	}

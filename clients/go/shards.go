@@ -273,6 +273,7 @@ func (w *worker) update(listed listedShard, claim Claim) {
 		term: newTerm(w.term.ctx, fmt.Sprint("shard ", listed.Shard), granted.query, claim),
 	}
 	shard.term.fence = shardFence(w.group, listed.Shard, w.count)
+	shard.term.fake = isFake(granted.address)
 	shard.ctx, shard.stop = context.WithCancelCause(shard.term.ctx)
 	// A grant that is listed after its unlock is only unlocked again.
 	if listed.Draining || known {

@@ -26,6 +26,7 @@ type termState struct {
 	holder  string
 	lease   string
 	fence   *fence
+	fake    bool // it is from a FakeSidecar
 
 	subject   string // for the log
 	silent    bool   // the term is being left or handed over, so its end is no loss to log
@@ -45,6 +46,7 @@ func newTerm(ctx context.Context, subject string, query func() Claim, claim Clai
 // begin follows the status of a sidecar that gave no grant.
 func begin(ctx context.Context, reader Reader, subject string, claim Claim) *Term {
 	term := newTerm(ctx, subject, reader.askAgain, claim)
+	term.fake = isFake(reader.Address)
 	go term.follow(reader)
 	return term
 }
@@ -55,7 +57,7 @@ func beginGrant(ctx context.Context, granted *grant, claim Claim, kept keeping) 
 	if kept != keptUntilUnlocked {
 		term.granted = granted
 	}
-	term.grace = granted.grace
+	term.grace, term.fake = granted.grace, isFake(granted.address)
 	go granted.follow(term.hearPoll, term.valid, kept)
 	return term
 }

@@ -139,10 +139,27 @@ export class FakeRun {
     scheduledTime: Date | string,
     options?: { lastSuccess?: Date | string; attempt?: number; key?: string; generation?: number },
   );
-  /** Calls `work` with this run, and resolves to what `schedule` would report. */
+  /**
+   * Calls `work` with this run, and resolves to what `schedule` would report. Unless a FakeSidecar
+   * is installed, it installs one meanwhile.
+   */
   fire(work: (run: ScheduledRunHandle) => unknown): Promise<Outcome>;
   /** Loses the run, before `fire` or during it. */
   lose(): void;
+}
+
+/**
+ * Answers all calls of this thread in memory, for a unit test. It is the only pod of its group, and
+ * holds every lease. Its schedules never fire, and its handles' `fenced` needs no fence.
+ */
+export class FakeSidecar {
+  private constructor();
+  /** Installs an empty fake, which hides an earlier one until it is closed. */
+  static install(): FakeSidecar;
+  /** Ends the open handles of this key or lease, or else all, as in a takeover. */
+  lose(name?: string): void;
+  /** Removes the fake. Its open handles are lost, and its waiting calls fail. */
+  close(): void;
 }
 
 /** A lock that this caller holds. A lock that ended stays ended. */

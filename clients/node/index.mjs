@@ -21,6 +21,7 @@ export const Term = tenure.Term;
 export const Run = tenure.Run;
 export const ScheduledRun = tenure.ScheduledRun;
 export const FakeRun = tenure.FakeRun;
+export const FakeSidecar = tenure.FakeSidecar;
 export const Lock = tenure.Lock;
 export const Shard = tenure.Shard;
 export const Reader = tenure.Reader;

@@ -4,6 +4,7 @@
 
 const { Claim, NotHeld, SetupError } = require('./claim.cjs');
 const { FakeRun } = require('./fake_run.cjs');
+const { FakeSidecar } = require('./fake_sidecar.cjs');
 const { oncePer } = require('./job.cjs');
 const { Busy, Lock, lock } = require('./lock.cjs');
 const { Run, once } = require('./once.cjs');
@@ -32,6 +33,6 @@ const ask = async (lease, options) => new Reader(lease).ask(options);
 const watch = (lease, options) => new Reader(lease).watch(options);
 
 module.exports = {
-  NotHeld, Busy, SetupError, Claim, Term, Run, ScheduledRun, FakeRun, Lock, Shard, Reader,
+  NotHeld, Busy, SetupError, Claim, Term, Run, ScheduledRun, FakeRun, FakeSidecar, Lock, Shard, Reader,
   held, eachTerm, once, oncePer, schedule, lock, shards, ask, watch,
 };

@@ -3,6 +3,7 @@
 
 const builtins = require('./builtins.cjs');
 const { NotHeld, SetupError } = require('./claim.cjs');
+const { fakeAddress } = require('./fake_sidecar.cjs');
 const { nowMs } = require('./time.cjs');
 
 /** @typedef {import('./claim.cjs').Answer} Answer */
@@ -46,7 +47,7 @@ function checkReachable(path) {
 
 /** @param {string} [given] */
 function controlPath(given) {
-  const named = given || process.env.TENURE_CONTROL_SOCKET || usualControlSocket();
+  const named = fakeAddress() || given || process.env.TENURE_CONTROL_SOCKET || usualControlSocket();
   if (named === 'none') throw new SetupError(noSocket(named));
   return named.includes('/') ? named : `./${named}`;
 }

@@ -2,6 +2,7 @@
 'use strict';
 
 const builtins = require('./builtins.cjs');
+const { fakeExchange, isFake } = require('./fake_sidecar.cjs');
 const { ANSWER_WITHIN_MS, afterSilence, endpoint, requestHeaders } = require('./sidecar.cjs');
 const { nowMs, onAbort, pause } = require('./time.cjs');
 
@@ -43,6 +44,7 @@ function parse(received) {
  * @returns {Promise<Reply>}
  */
 async function exchange(address, request, waitMs, signal, more = {}) {
+  if (isFake(address)) return fakeExchange(address, request, signal);
   // Many locks or shards can fill the socket's backlog for a moment.
   for (let retryUntilMs; ;) {
     const reply = await attempt(address, request, waitMs, signal, more);

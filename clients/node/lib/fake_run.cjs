@@ -3,6 +3,7 @@
 
 const { checkArguments } = require('./arguments.cjs');
 const { NotHeld } = require('./claim.cjs');
+const { shareFake } = require('./fake_sidecar.cjs');
 const { perform } = require('./outcome.cjs');
 
 class FakeRun {
@@ -47,7 +48,8 @@ class FakeRun {
   /** @param {(run: FakeRun) => unknown} work */
   async fire(work) {
     checkArguments('fire()', work, {}, []);
-    return perform(this, work, () => this.#completed);
+    const sidecar = shareFake();
+    return perform(this, work, () => this.#completed).finally(() => sidecar.close());
   }
 }
 

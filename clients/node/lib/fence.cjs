@@ -5,6 +5,7 @@ const { checkArguments, refuseGenerator } = require('./arguments.cjs');
 const { NotHeld, SetupError } = require('./claim.cjs');
 const { log } = require('./log.cjs');
 const { Session, stateOf } = require('./session.cjs');
+const { unfenced } = require('./unfenced.cjs');
 
 /** @typedef {{generation: () => Promise<number>, holder: string}} Handle */
 /** @typedef {(client: any) => unknown} Block */
@@ -27,14 +28,17 @@ class Fence {
   #handle;
   #kind;
   #names;
+  #isFake;
   #begun = false;
 
   /**
    * @param {Handle} handle
    * @param {keyof KINDS} kind
    * @param {(string | number)[]} names the lease; the group and key; or the group, shard and count
+   * @param {boolean} isFake the handle is from a FakeSidecar
    */
-  constructor(handle, kind, names) {
+  constructor(handle, kind, names, isFake) {
+    this.#isFake = isFake;
     this.#handle = handle;
     this.#kind = KINDS[kind];
     this.#names = names;
@@ -46,6 +50,7 @@ class Fence {
    */
   async transact(database, block) {
     checkArguments('fenced()', block, {}, []);
+    if (this.#isFake) return this.#handle.generation().then(() => unfenced(database, block));
     return Session.open(database, async (session) => {
       let committing = false;
       try {
@@ -105,7 +110,7 @@ class Fence {
       await client.query(`SELECT tenure.${name}(${values.map((_, index) => `$${index + 1}`).join(', ')})`, values);
     } catch (cause) {
       if (!NOT_INSTALLED.includes(stateOf(cause) ?? '')) throw cause;
-      const command = `tenure fence postgres ${this.#kind.flag} ${this.#names[0]} --table TABLE`;
+      const command = `tenure fence postgres ${this.#kind.flag} ${this.#names[0]}`;
       const message = `the fence is not installed: ${Object(cause).message}; run the SQL of \`${command}\` in this database`;
       throw new SetupError(message, { cause });
     }

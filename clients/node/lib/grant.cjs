@@ -5,6 +5,7 @@
 const { msLeft, notHeld, readGrant } = require('./claim.cjs');
 const { exchange, hangUp } = require('./exchange.cjs');
 const { postOnExit } = require('./exit.cjs');
+const { isFake } = require('./fake_sidecar.cjs');
 const { FIRST_LOG_MS, NEXT_LOG_MS, inspect, logWait } = require('./log.cjs');
 const { ANSWER_WITHIN_MS, patiently, shared } = require('./sidecar.cjs');
 const { nowMs, pause } = require('./time.cjs');
@@ -90,6 +91,10 @@ class Grant {
     this.#kind = kind;
     this.#id = id;
     this.#bound = bound;
+  }
+
+  get isFake() {
+    return isFake(this.#address);
   }
 
   get #question() {
@@ -305,7 +310,7 @@ class Grant {
 
   /** Makes `process.exit(0)` leave this term as a return does. Otherwise it looks like a death. */
   leaveOnExit() {
-    if (!this.#closed) this.#cancelExit = postOnExit(this.#address, `/v1/unlock?grant=${this.#id}`);
+    if (!this.#closed && !this.isFake) this.#cancelExit = postOnExit(this.#address, `/v1/unlock?grant=${this.#id}`);
   }
 
   /** Unlocks at once, by closing the bound connection. That also frees a term's lease. */

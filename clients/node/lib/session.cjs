@@ -20,9 +20,12 @@ const stateOf = (error) => Object(error).code;
 /** @type {(value: any) => boolean} */
 const isPool = (value) => typeof value?.connect === 'function' && typeof value.totalCount === 'number';
 
+/** @type {(value: any) => boolean} */
+const isClient = (value) => ['query', 'on', 'off', 'getTypeParser'].every((name) => typeof value?.[name] === 'function');
+
 /** @param {any} client */
 function checkClient(client) {
-  if (!['query', 'on', 'off', 'getTypeParser'].every((method) => typeof client?.[method] === 'function')) {
+  if (!isClient(client)) {
     const found = client?.constructor?.name ?? String(client);
     throw new TypeError(`fenced() needs a Client, PoolClient or Pool of node-postgres (pg), not ${found}; ` +
       'with another driver or database, pass generation() and holder to its fence yourself');
@@ -112,4 +115,4 @@ class Session {
   }
 }
 
-module.exports = { Session, stateOf };
+module.exports = { Session, isClient, isPool, stateOf };

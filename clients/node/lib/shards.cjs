@@ -115,7 +115,7 @@ class Shard {
    */
   constructor(run, count, group) {
     this.#run = run;
-    this.#fence = new Fence(this, 'shard', [group, run.listed.shard, count]);
+    this.#fence = new Fence(this, 'shard', [group, run.listed.shard, count], run.grant.isFake);
     this.number = run.listed.shard;
     this.count = count;
     this.holder = run.listed.holder;

@@ -3,6 +3,7 @@
 
 const builtins = require('./builtins.cjs');
 const { msLeft, notHeld, read } = require('./claim.cjs');
+const { fakeAddress, fakeExchange, isFake } = require('./fake_sidecar.cjs');
 const { nowMs } = require('./time.cjs');
 
 /** @typedef {import('./claim.cjs').Answer} Answer */
@@ -112,6 +113,7 @@ async function patiently(ask) {
 
 /** One sidecar and one of its leases. */
 class Sidecar {
+  #realAddress;
   #parameters;
 
   /**
@@ -119,11 +121,22 @@ class Sidecar {
    * @param {string} address
    */
   constructor(lease, address) {
-    this.address = address || process.env.TENURE_SOCKET || usualSocket();
+    this.#realAddress = address || process.env.TENURE_SOCKET || usualSocket();
     this.lease = lease;
     this.#parameters = lease ? `?lease=${encodeURIComponent(lease)}` : '';
-    /** Equal for all objects that query the same lease of the same sidecar. */
-    this.key = JSON.stringify([this.address, lease]);
+  }
+
+  get address() {
+    return fakeAddress() || this.#realAddress;
+  }
+
+  get isFake() {
+    return isFake(this.address);
+  }
+
+  /** Equal for all objects that query the same lease of the same sidecar. */
+  get key() {
+    return JSON.stringify([this.address, this.lease]);
   }
 
   /**
@@ -144,6 +157,7 @@ class Sidecar {
    * @returns {Promise<import('node:http').IncomingMessage>}
    */
   get(path, signal, more = {}) {
+    if (this.isFake) return Promise.reject(new Error('a fake sidecar has no streams'));
     const headers = requestHeaders(more);
     const where = endpoint(this.address);
     return new Promise((resolve, reject) => {
@@ -161,6 +175,10 @@ class Sidecar {
    * @returns {Promise<Answer | undefined>} undefined if the sidecar stays silent
    */
   async #attempt(headers, askedMs) {
+    if (this.isFake) {
+      const { status, body } = await fakeExchange(this.address, `GET /v1/generation${this.#parameters}`);
+      return read(status, body, askedMs);
+    }
     const timeout = new AbortController();
     const stopTimer = afterSilence(0, () => timeout.abort());
     try {

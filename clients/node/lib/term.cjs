@@ -56,8 +56,8 @@ class Term {
     this.#expectsEnd = 'grant' in source ? source.expectsEnd : undefined;
     this.#answer = answer;
     this.#fence = 'grant' in source && source.key
-      ? new Fence(this, 'lock', [answer.document.group, source.key])
-      : new Fence(this, 'lease', [answer.lease]);
+      ? new Fence(this, 'lock', [answer.document.group, source.key], this.#source.isFake)
+      : new Fence(this, 'lease', [answer.lease], this.#source.isFake);
     this.#isPatient = 'grant' in source && Boolean(source.isRun || source.key);
     this.#tooLate = 'grant' in source && source.isRun ? UNCONFIRMED : TOO_LATE;
     if (this.#isPatient) this.#checkExpiryPatiently();

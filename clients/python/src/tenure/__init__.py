@@ -10,6 +10,7 @@ several threads and after a fork. tenure.aio is the same API for asyncio.
 import contextlib
 import functools
 import inspect
+import itertools
 import json
 import logging
 import math
@@ -89,6 +90,27 @@ def _usual_socket() -> str:
     return f"{folder or '/run'}/tenure/{name}.sock"
 
 
+class _FakeAddress(str):
+    """Where a testing.FakeSidecar is. No variable or argument has this type."""
+
+    __slots__ = ("connect",)
+    _numbers = itertools.count(1)
+    connect: Callable[[], Any]
+
+    def __new__(cls, connect: Callable[[], Any]) -> "_FakeAddress":
+        address = super().__new__(cls, f"fake/{next(cls._numbers)}")
+        address.connect = connect
+        return address
+
+
+_fake_addresses: list[_FakeAddress] = []  # of the installed fakes; the last one answers
+
+
+def _fake_address() -> str:
+    """Empty unless a fake is installed."""
+    return next(iter(_fake_addresses[-1:]), "")
+
+
 class NotHeld(Exception):
     """There is no authority to write; the text says why."""
 
@@ -143,6 +165,7 @@ class Term:
         self.lease = claim.lease  # the Lease's name; with slots, that of the slot
         self._fence_name = reader._fence_name or (claim.lease,)
         self._has_begun = False  # in the database of fenced()
+        self._is_fake = isinstance(reader._address, _FakeAddress)
         self._reader = reader
         self._claim = claim
         self._stop = stop
@@ -352,8 +375,12 @@ class Reader(_Source):
         Unix socket, or "127.0.0.1:7421"; else found by the environment."""
         _check_type("lease", lease or "", str)
         _check_type("address", address or "", str)
-        self._address = address or os.environ.get("TENURE_SOCKET") or _usual_socket()
+        self._real_address = address or os.environ.get("TENURE_SOCKET") or _usual_socket()
         self._query = f"?lease={urllib.parse.quote(lease, safe='')}" if lease else ""
+
+    @property
+    def _address(self) -> str:  # type: ignore[override]
+        return _fake_address() or self._real_address
 
     def held(
         self,
@@ -718,6 +745,8 @@ def _left(deadline: float) -> float:
 
 
 def _socket_for(address: str) -> socket.socket:
+    if isinstance(address, _FakeAddress):
+        return address.connect()
     return socket.socket(socket.AF_UNIX if "/" in address else socket.AF_INET, socket.SOCK_STREAM)
 
 

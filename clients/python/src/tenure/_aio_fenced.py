@@ -18,6 +18,7 @@ from tenure._fence import (
     sqlstate,
     taken_over,
 )
+from tenure._unfenced import unfenced_awaited
 
 _Connection = TypeVar("_Connection")
 
@@ -25,6 +26,8 @@ _Connection = TypeVar("_Connection")
 def fenced(
     handle: Fenceable, generation: Callable[[], Awaitable[int]], connection: _Connection
 ) -> contextlib.AbstractAsyncContextManager[_Connection]:
+    if handle._is_fake:
+        return unfenced_awaited(generation, connection)
     session = Session(connection)
     fence = Fence(handle, numbered=session.is_asyncpg)
 

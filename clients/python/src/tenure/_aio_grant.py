@@ -12,6 +12,7 @@ from tenure import (
     CHECK_STOP_EVERY,
     LARGEST_ANSWER,
     Claim,
+    _FakeAddress,
     _granted_term,
     _now,
     _parse,
@@ -24,6 +25,8 @@ from tenure._aio_executor import ExecutorCalls, log_running
 from tenure._aio_sidecar import TICKS, finish, query
 from tenure._grant import AT_LIMIT, FAILED, MOST_QUERIES, Grant, Request, Response, is_complete
 
+READ_FAKE_EVERY = 0.01  # seconds
+
 _turns = _Registry[asyncio.Semaphore]()
 os.register_at_fork(after_in_child=_turns.reset)
 
@@ -34,13 +37,17 @@ def turns_for(address: str, purpose: str) -> asyncio.Semaphore:
     return _turns.get(key, lambda: asyncio.Semaphore(MOST_QUERIES))
 
 
-async def _read(connection: socket.socket) -> bytes:
+async def _read(connection: socket.socket, is_fake: bool) -> bytes:
     """Unlike loop.sock_recv(), it loses no data when it is cancelled."""
     loop, readable = asyncio.get_running_loop(), asyncio.Event()
     while True:
         with contextlib.suppress(BlockingIOError):
             return connection.recv(LARGEST_ANSWER)
         readable.clear()
+        if is_fake:
+            loop.call_later(READ_FAKE_EVERY, readable.set)
+            await readable.wait()
+            continue
         descriptor = connection.fileno()
         loop.add_reader(descriptor, readable.set)
         try:
@@ -54,13 +61,16 @@ async def _transfer(grant: Grant, connection: socket.socket, message: bytes) -> 
     loop, received, largest = asyncio.get_running_loop(), grant.received, LARGEST_ANSWER
     if connection is not grant.connection:
         received, largest = bytearray(), grant.largest_response
+    is_fake = isinstance(grant._address, _FakeAddress)
     try:
         connection.setblocking(False)
-        if message:
+        if message and is_fake:
+            connection.sendall(message)
+        elif message:
             await loop.sock_connect(connection, _peer(grant._address))
             await loop.sock_sendall(connection, message)
         while not is_complete(received, largest):
-            if not (part := await _read(connection)):
+            if not (part := await _read(connection, is_fake)):
                 break
             received += part
         return Response(*_parse(bytes(received), largest))

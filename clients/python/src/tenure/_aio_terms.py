@@ -63,6 +63,7 @@ class Term:
         self.lease = claim.lease  # the Lease's name; with slots, that of the slot
         self._fence_name = sidecar._fence_name or (claim.lease,)
         self._has_begun = False  # in the database of fenced()
+        self._is_fake = isinstance(sidecar._address, tenure._FakeAddress)
         self._sidecar = sidecar
         self._claim = claim
         self._interruption = interruption

@@ -13,6 +13,7 @@ from . import (
     Claim,
     NotHeld,
     _continued,
+    _FakeAddress,
     _log,
     _log_loss,
     _message,
@@ -94,6 +95,7 @@ class BaseShard:
         self.holder = listed.holder  # a fence compares it when generations are equal
         self._fence_name: tuple[str | int, ...] = grant.group, number, count
         self._has_begun = False  # in the database of fenced()
+        self._is_fake = isinstance(grant._address, _FakeAddress)
         self._listed = listed
         self._worker = grant
         self._source = _ShardSource(grant._address, listed.grant)

@@ -26,6 +26,7 @@ class Fenceable(Protocol):
     holder: str
     _fence_name: tuple[str | int, ...]  # (lease), (group, key) or (group, shard, count)
     _has_begun: bool
+    _is_fake: bool  # from a FakeSidecar
 
 
 class Step(enum.Enum):
@@ -72,7 +73,7 @@ class Fence:
             flag = "--lease" if len(self._name) == 1 else "--group"
             raise SetupError(
                 f"this database lacks the fence: {_summary(error)}; install it with "
-                f"`tenure fence postgres {flag} {self._name[0]} --table TABLE | psql`"
+                f"`tenure fence postgres {flag} {self._name[0]} | psql`"
             ) from error
         if step is Step.CHECK and state == ABORTED:
             raise RuntimeError(

@@ -19,6 +19,7 @@ from ._fence import (
     taken_over,
 )
 from ._sqlalchemy import SqlAlchemySession, is_sqlalchemy
+from ._unfenced import unfenced
 
 _Connection = TypeVar("_Connection")
 
@@ -74,6 +75,8 @@ def _session_of(connection: object) -> _Session | DjangoSession | SqlAlchemySess
 def fenced(
     handle: Fenceable, generation: Callable[[], int], connection: _Connection
 ) -> contextlib.AbstractContextManager[_Connection]:
+    if handle._is_fake:
+        return unfenced(generation, connection)
     session, fence = _session_of(connection), Fence(handle)
 
     def begin_term() -> None:

@@ -4,7 +4,17 @@ import math
 import os
 import urllib.parse
 
-from . import NotHeld, Reader, SetupError, _check_seconds, _check_type, _limit, _log, _now
+from . import (
+    NotHeld,
+    Reader,
+    SetupError,
+    _check_seconds,
+    _check_type,
+    _fake_address,
+    _limit,
+    _log,
+    _now,
+)
 from ._grant import MOST_QUERIES, Grant, Request, Response
 
 STARTS_WITHIN = 30.0  # seconds to wait for an absent sidecar, as `tenure exec` does
@@ -30,6 +40,8 @@ class Busy(NotHeld):
 def find_control_socket(given: str) -> str:
     """The path that `tenure exec` uses. Raises SetupError if the sidecar has none."""
     _check_type("control_socket", given or "", (str, os.PathLike), "a path")
+    if fake := _fake_address():
+        return fake
     variable = os.environ.get
     path = given or variable("TENURE_CONTROL_SOCKET")
     if path == "none":

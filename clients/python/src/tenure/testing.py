@@ -1,4 +1,7 @@
-"""Test doubles that fire the work of schedule() without a sidecar.
+"""Test doubles for a sidecar, and for one attempt of schedule().
+
+    with FakeSidecar.install():
+        settle("anna")  # it takes a lock
 
     outcome = FakeRun(datetime(2026, 12, 27, 2, tzinfo=timezone.utc)).fire(bill)
     assert outcome.status == "succeeded"
@@ -15,9 +18,10 @@ from tenure import NotHeld, _check_ran, _check_work
 from tenure._aio_executor import ExecutorCalls
 from tenure._aio_job_loop import error_of, judge_task
 from tenure._aio_terms import _Interruption
+from tenure._fake_sidecar import FakeSidecar
 from tenure._job import Outcome, judge
 
-__all__ = ["AsyncFakeRun", "FakeRun", "Outcome"]
+__all__ = ["AsyncFakeRun", "FakeRun", "FakeSidecar", "Outcome"]
 
 _Connection = TypeVar("_Connection")
 _LOST = "the lock was lost"
@@ -79,10 +83,12 @@ class FakeRun(_Fake):
         self.ended.set()
 
     def fire(self, work: Callable[[Any], object]) -> Outcome:
-        """Calls `work` with this run, and returns what schedule() would report."""
+        """Calls `work` with this run, and returns what schedule() would report. Unless a
+        FakeSidecar is installed, it installs one meanwhile."""
         _check_work(work)
         try:
-            _check_ran(work(self))
+            with FakeSidecar._share():
+                _check_ran(work(self))
         except (Exception, SystemExit) as error:
             return judge(error, self._why, self._is_complete)
         return judge(None, self._why, self._is_complete)
@@ -117,6 +123,10 @@ class AsyncFakeRun(_Fake):
         self, work: Callable[[Any], Awaitable[object]], *, cancel: bool = True
     ) -> Outcome:
         _check_work(work, awaited=True)
+        with FakeSidecar._share():
+            return await self._fire(work, cancel)
+
+    async def _fire(self, work: Callable[[Any], Awaitable[object]], cancel: bool) -> Outcome:
         calls = ExecutorCalls()
         task = asyncio.create_task(error_of(lambda: work(self), calls))
         self._interruption = _Interruption(task) if cancel else None

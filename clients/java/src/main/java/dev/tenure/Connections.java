@@ -31,6 +31,16 @@ final class Connections {
     }
   }
 
+  /** For any database, or a mock. Outside Spring, only PostgreSQL's driver can tell. */
+  static boolean isOuterTransaction(Connection connection) throws SQLException {
+    if (connection.getAutoCommit()) {
+      return false;
+    }
+    var facts = connection.getMetaData();
+    boolean isPostgres = facts != null && "PostgreSQL".equals(facts.getDatabaseProductName());
+    return isSpringTransactionActive() || (isPostgres && isInTransaction(connection));
+  }
+
   /** JDBC has no method for this, but it forbids setReadOnly during a transaction. */
   private static boolean isInTransaction(Connection connection) throws SQLException {
     // A pool might not pass on a call that changes nothing.

@@ -21,6 +21,10 @@ final class ControlSocket {
   }
 
   Sidecar sidecar() {
+    FakeServer fake = FakeSidecar.current();
+    if (fake != null) {
+      return new Sidecar("", fake);
+    }
     if (path.equals("none")) {
       throw new SetupException(missing());
     }
@@ -29,6 +33,9 @@ final class ControlSocket {
 
   /** Throws if a sidecar that starts later could not be reached either. */
   void checkReachable() {
+    if (FakeSidecar.current() != null) {
+      return;
+    }
     Path file = Path.of(path).toAbsolutePath();
     try {
       file.getFileSystem().provider().checkAccess(file, AccessMode.WRITE);

@@ -23,9 +23,15 @@ public final class FakeRun implements ScheduledRunHandle {
     this.scheduledTime = Objects.requireNonNull(scheduledTime, "scheduledTime");
   }
 
-  /** Calls {@code work} with this run, and returns what {@link Tenure#schedule} would report. */
+  /**
+   * Calls {@code work} with this run, and returns what {@link Tenure#schedule} would report. Unless
+   * a {@link FakeSidecar} is installed, it installs one meanwhile.
+   */
   public Outcome fire(ScheduledWork work) {
-    return Outcome.of(this, Objects.requireNonNull(work, "work"), () -> completed);
+    FakeSidecar sidecar = FakeSidecar.share();
+    try (sidecar) {
+      return Outcome.of(this, Objects.requireNonNull(work, "work"), () -> completed);
+    }
   }
 
   /** Loses the run, before {@link #fire} or during it. */

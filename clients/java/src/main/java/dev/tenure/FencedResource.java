@@ -13,32 +13,36 @@ final class FencedResource {
 
   final List<Object> arguments;
 
-  /** The flag of `tenure fence postgres` that guards a table for it, with its value. */
+  /** The flag of `tenure fence postgres` that installs its fence, with its value. */
   final String flag;
+
+  /** Whether the handle is from a {@link FakeSidecar}. */
+  final boolean isFake;
 
   /** Whether this handle has begun its term in some database. */
   volatile boolean begun;
 
-  private FencedResource(String flag, String name, Object... arguments) {
+  private FencedResource(Sidecar from, String flag, String name, Object... arguments) {
+    this.isFake = from.address instanceof FakeServer;
     this.flag = flag;
     this.name = name;
     this.arguments = List.of(arguments);
   }
 
-  static FencedResource lease(String lease) {
-    return new FencedResource("--lease " + lease, "?", lease);
+  static FencedResource lease(Sidecar from, String lease) {
+    return new FencedResource(from, "--lease " + lease, "?", lease);
   }
 
-  static FencedResource lock(Claim grant, String key) {
+  static FencedResource lock(Sidecar from, Claim grant, String key) {
     String group = Reply.field("group", grant.document);
     // As bytes, because the database's encoding may not be able to hold the key as text.
     byte[] bytes = key.getBytes(StandardCharsets.UTF_8);
-    return new FencedResource("--group " + group, "tenure.lock_name(?, ?)", group, bytes);
+    return new FencedResource(from, "--group " + group, "tenure.lock_name(?, ?)", group, bytes);
   }
 
-  static FencedResource shard(Claim worker, int number, int count) {
+  static FencedResource shard(Sidecar from, Claim worker, int number, int count) {
     String group = Reply.field("group", worker.document);
     return new FencedResource(
-        "--group " + group, "tenure.shard_name(?, ?, ?)", group, number, count);
+        from, "--group " + group, "tenure.shard_name(?, ?, ?)", group, number, count);
   }
 }

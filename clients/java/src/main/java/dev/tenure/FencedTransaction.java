@@ -29,11 +29,16 @@ final class FencedTransaction {
   FencedTransaction(Handle handle, FencedResource resource, Connection connection) {
     this.handle = handle;
     this.resource = resource;
-    this.connection = Objects.requireNonNull(connection, "connection");
+    this.connection = connection;
   }
 
   <T, E extends Exception> T run(SqlFunction<T, E> work) throws E, NotHeld, SQLException {
     Objects.requireNonNull(work, "work");
+    if (resource.isFake) {
+      handle.generation();
+      return UnfencedTransaction.run(connection, work);
+    }
+    Objects.requireNonNull(connection, "connection");
     boolean autoCommit = open();
     boolean committing = false;
     T result;
@@ -95,7 +100,7 @@ final class FencedTransaction {
       }
       throw new SetupException(
           "the fence is missing or incomplete in this database: run the SQL of `tenure fence"
-              + " postgres " + resource.flag + " --table TABLE`. " + refusal.getMessage(),
+              + " postgres " + resource.flag + "`. " + refusal.getMessage(),
           refusal);
     }
   }

@@ -49,16 +49,29 @@ final class Sidecar {
   private final String query;
 
   Sidecar(String lease, String where) {
-    String found = where.isEmpty() ? variable("TENURE_SOCKET", usualSocket()) : where;
-    int colon = found.lastIndexOf(':');
-    this.address =
-        found.contains("/")
-            ? UnixDomainSocketAddress.of(found)
-            : new InetSocketAddress(
-                found.substring(0, colon), Integer.parseInt(found.substring(colon + 1)));
+    this(lease, find(where));
+  }
+
+  Sidecar(String lease, SocketAddress address) {
+    this.address = address;
     this.lease = lease;
     this.query =
         lease.isEmpty() ? "" : "?lease=" + URLEncoder.encode(lease, StandardCharsets.UTF_8);
+  }
+
+  private static SocketAddress find(String where) {
+    String found = where.isEmpty() ? variable("TENURE_SOCKET", usualSocket()) : where;
+    int colon = found.lastIndexOf(':');
+    return found.contains("/")
+        ? UnixDomainSocketAddress.of(found)
+        : new InetSocketAddress(
+            found.substring(0, colon), Integer.parseInt(found.substring(colon + 1)));
+  }
+
+  /** The installed fake, if there is one. */
+  Sidecar orFake() {
+    FakeServer fake = FakeSidecar.current();
+    return fake == null ? this : new Sidecar(lease, fake);
   }
 
   /** Where `tenure run` puts it. No second path is tried: another sidecar may be there. */
@@ -136,13 +149,34 @@ final class Sidecar {
     return Claim.none("no sidecar answers at " + address + ": " + error.getMessage());
   }
 
+  /** The connection of one request. */
+  interface Stream extends AutoCloseable {
+    /** False if nothing came until then. */
+    boolean hearsBy(long deadlineMs) throws IOException;
+
+    /** Reads one response by its Content-Length, and leaves the connection open for read(). */
+    String response(long deadlineMs) throws IOException;
+
+    /** One deadline for all of it: what comes byte by byte is no answer. */
+    String readAll(long deadlineMs) throws IOException;
+
+    /** Withdraws the request, waits a second for the rest of its response, and returns all. */
+    String hangUp();
+
+    /** Drops what came. False at the end of the stream. */
+    boolean read() throws IOException;
+
+    @Override
+    void close();
+  }
+
   /** Waits with a limit, which a blocking channel over a Unix socket has not. */
-  static final class Stream implements AutoCloseable {
+  private static final class SocketStream implements Stream {
     private final SocketChannel channel;
     private final Selector selector;
     private String received = ""; // by response()
 
-    private Stream(SocketAddress to) throws IOException {
+    private SocketStream(SocketAddress to) throws IOException {
       channel =
           SocketChannel.open(
               to instanceof UnixDomainSocketAddress
@@ -164,13 +198,13 @@ final class Sidecar {
       }
     }
 
-    /** False if nothing came until then. */
-    boolean hearsBy(long deadlineMs) throws IOException {
+    @Override
+    public boolean hearsBy(long deadlineMs) throws IOException {
       return awaits(SelectionKey.OP_READ, deadlineMs);
     }
 
-    /** Reads one response by its Content-Length, and leaves the connection open for read(). */
-    String response(long deadlineMs) throws IOException {
+    @Override
+    public String response(long deadlineMs) throws IOException {
       ByteBuffer bytes = ByteBuffer.allocate(4096);
       while (bytes.position() < LARGEST_RESPONSE) {
         if (!bytes.hasRemaining()) {
@@ -195,8 +229,20 @@ final class Sidecar {
       throw new IOException("an answer without end");
     }
 
-    /** Withdraws the request, waits a second for the rest of its response, and returns all. */
-    String hangUp() {
+    @Override
+    public String readAll(long deadlineMs) throws IOException {
+      ByteBuffer answer = ByteBuffer.allocate(LARGEST_ANSWER);
+      while (answer.hasRemaining()) {
+        await(SelectionKey.OP_READ, deadlineMs);
+        if (channel.read(answer) < 0) {
+          return StandardCharsets.ISO_8859_1.decode(answer.flip()).toString();
+        }
+      }
+      throw new IOException("an answer without end");
+    }
+
+    @Override
+    public String hangUp() {
       try {
         if (selector.isOpen()) {
           channel.shutdownOutput();
@@ -208,8 +254,8 @@ final class Sidecar {
       return received;
     }
 
-    /** Drops what came. False at the end of the stream. */
-    boolean read() throws IOException {
+    @Override
+    public boolean read() throws IOException {
       return channel.read(ByteBuffer.allocate(LARGEST_ANSWER)) >= 0;
     }
 
@@ -230,12 +276,15 @@ final class Sidecar {
 
   /** @param line the method and the target. */
   Stream send(String line, long deadlineMs, String headers) throws IOException {
+    if (address instanceof FakeServer fake) {
+      return fake.send(line);
+    }
     // Under `tenure exec`, the response binds the sidecar only while the command runs.
     String work = System.getenv().getOrDefault("TENURE_GENERATION", "");
     if (work.matches("[0-9]+")) {
       headers += "Tenure-Work: " + work + "\r\n";
     }
-    Stream stream = connect(deadlineMs);
+    SocketStream stream = connect(deadlineMs);
     try {
       String request =
           line + " HTTP/1.1\r\nHost: localhost\r\n" + headers
@@ -252,10 +301,10 @@ final class Sidecar {
     }
   }
 
-  private Stream connect(long deadlineMs) throws IOException {
+  private SocketStream connect(long deadlineMs) throws IOException {
     long retryUntil = Math.min(deadlineMs, msSinceBoot() + ANSWER_WITHIN_MS);
     while (true) {
-      Stream stream = new Stream(address);
+      SocketStream stream = new SocketStream(address);
       try {
         if (!stream.channel.connect(address)) {
           stream.await(SelectionKey.OP_CONNECT, deadlineMs);
@@ -276,18 +325,10 @@ final class Sidecar {
     }
   }
 
-  /** One deadline for all of it: what comes byte by byte is no answer. */
   private String get(String path, long deadlineMs, String headers) throws IOException {
-    ByteBuffer answer = ByteBuffer.allocate(LARGEST_ANSWER);
     try (Stream stream = open(path, deadlineMs, headers)) {
-      while (answer.hasRemaining()) {
-        stream.await(SelectionKey.OP_READ, deadlineMs);
-        if (stream.channel.read(answer) < 0) {
-          return StandardCharsets.ISO_8859_1.decode(answer.flip()).toString();
-        }
-      }
+      return stream.readAll(deadlineMs);
     }
-    throw new IOException("an answer without end");
   }
 
   static Pattern text(String key, int most, String end) {

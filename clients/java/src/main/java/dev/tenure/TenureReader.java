@@ -16,7 +16,7 @@ public final class TenureReader {
 
   private static final long NO_LIMIT_MS = TenureControl.NO_LIMIT.toMillis();
 
-  private final Sidecar sidecar;
+  private final Sidecar real;
 
   /** @param lease needed only where the sidecar has several; else "". */
   public TenureReader(String lease) {
@@ -25,7 +25,7 @@ public final class TenureReader {
 
   /** @param address the path of a Unix socket, or "127.0.0.1:7421"; "": by the environment. */
   public TenureReader(String lease, String address) {
-    this.sidecar = new Sidecar(lease, address);
+    this.real = new Sidecar(lease, address);
   }
 
   /**
@@ -62,6 +62,7 @@ public final class TenureReader {
   private Term held(long timeoutMs, Term.Use use, Consumer<Claim> refusals)
       throws InterruptedException {
     long deadlineMs = Sidecar.msSinceBoot() + timeoutMs;
+    Sidecar sidecar = real.orFake();
     String target = GrantRequest.target("/v1/term", "lease", sidecar.lease);
     GrantRequest request = new GrantRequest(sidecar, Subject.lease(sidecar.lease), target);
     GrantRequest.Result result = request.acquire(timeoutMs, TenureReader::mayBeGranted);
@@ -141,11 +142,11 @@ public final class TenureReader {
 
   /** The claim of this moment, within a second, or two beside other calls. */
   public Claim ask() {
-    return sidecar.ask(Long.MAX_VALUE, "");
+    return real.orFake().ask(Long.MAX_VALUE, "");
   }
 
   private Claim askAgain() {
-    return sidecar.ask();
+    return real.orFake().ask();
   }
 
   /**
@@ -157,7 +158,7 @@ public final class TenureReader {
   }
 
   private void follow(long deadlineMs, Predicate<Claim> give) throws InterruptedException {
-    try (Cues cues = new Cues(sidecar)) {
+    try (Cues cues = new Cues(real.orFake())) {
       for (Claim claim = askAgain(); give.test(claim); claim = askAgain()) {
         long left = deadlineMs - Sidecar.msSinceBoot();
         if (left <= 0) {

@@ -59,7 +59,7 @@ public final class Term implements AutoCloseable, TermHandle, RunHandle {
     this.lease = claim.lease;
     this.runId = "";
     this.key = "";
-    this.resource = FencedResource.lease(lease);
+    this.resource = FencedResource.lease(sidecar, lease);
     this.claim = claim;
     follower.setDaemon(true);
     follower.start();
@@ -93,7 +93,10 @@ public final class Term implements AutoCloseable, TermHandle, RunHandle {
     this.lease = claim.lease;
     this.runId = runId;
     this.key = key;
-    this.resource = key.isEmpty() ? FencedResource.lease(lease) : FencedResource.lock(claim, key);
+    this.resource =
+        key.isEmpty()
+            ? FencedResource.lease(grant.sidecar, lease)
+            : FencedResource.lock(grant.sidecar, claim, key);
     this.claim = claim;
     // The program's callbacks get their own thread, so that the grant stays alive meanwhile.
     Executor callbacks = task -> SharedQuery.daemon(task).start();

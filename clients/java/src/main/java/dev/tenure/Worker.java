@@ -104,7 +104,7 @@ final class Worker {
       replaced.removeIf(earlier -> earlier.finished.isDone());
       replaced.add(last);
     }
-    FencedResource resource = FencedResource.shard(claim, listed.number(), count);
+    FencedResource resource = FencedResource.shard(grant.sidecar, claim, listed.number(), count);
     Shard shard = new Shard(listed, count, grant.shard(listed), resource);
     // A grant that is listed after its unlock is only unlocked again.
     if (listed.draining() || known) {

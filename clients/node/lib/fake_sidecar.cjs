@@ -1,0 +1,110 @@
+// FakeSidecar, and its exchanges in memory. All else works as with a real sidecar.
+'use strict';
+
+const { FakeGrants, durationMs } = require('./fake_grants.cjs');
+const { nowMs, onAbort } = require('./time.cjs');
+
+/** @typedef {import('./exchange.cjs').Reply} Reply */
+
+const PREFIX = '\0fake/'; // no variable can have this in its value
+const CHECK_HOLD_EVERY_MS = 20;
+const CLOSED = { status: 404, body: { reason: 'lease', error: 'the fake sidecar is closed' } };
+// A test may replace the timers later, and a wait must still end.
+const { setInterval, clearInterval } = globalThis;
+
+/** @type {Server[]} the last one answers new calls */
+const installed = [];
+let count = 0;
+
+class Server {
+  address = `${PREFIX}${++count}`;
+  grants = new FakeGrants();
+  users = 0; // it is closed without any
+  /** @type {Set<() => void>} each answers its request, or leaves it waiting */
+  #waiting = new Set();
+
+  settle() {
+    for (const serve of this.#waiting) serve();
+  }
+
+  /**
+   * @param {string} request the method and the target
+   * @param {AbortSignal} [signal]
+   * @returns {Promise<Reply>}
+   */
+  exchange(request, signal) {
+    const { pathname, searchParams } = new URL(request.split(' ')[1], 'http://fake');
+    const fields = Object.fromEntries(searchParams);
+    const untilMs = nowMs() + durationMs(fields.wait ?? 'forever');
+    /** @type {any} the part of a socket that a grant uses */
+    const socket = {
+      pending: true,
+      destroy: () => {
+        this.grants.disconnect(socket);
+        this.settle();
+      },
+    };
+    return new Promise((resolve) => {
+      let forget = () => {};
+      /** @type {(status: number, body: string) => void} */
+      const finish = (status, body) => {
+        this.#waiting.delete(serve);
+        clearInterval(timer);
+        forget();
+        resolve({ status, body, socket, connected: true, received: () => body });
+      };
+      const serve = () => {
+        const { status, body } = this.users ? this.grants.answer(socket, pathname, fields, nowMs()) : CLOSED;
+        if (body.reason !== 'busy' || nowMs() >= untilMs) finish(status, JSON.stringify(body));
+      };
+      const timer = setInterval(serve, CHECK_HOLD_EVERY_MS);
+      this.#waiting.add(serve);
+      forget = onAbort(signal, () => finish(0, 'aborted'));
+      this.settle();
+    });
+  }
+}
+
+/** '' unless a fake is installed. */
+const fakeAddress = () => installed.at(-1)?.address ?? '';
+
+/** @param {string} address */
+const isFake = (address) => address.startsWith(PREFIX);
+
+/** @type {(address: string, request: string, signal?: AbortSignal) => Promise<Reply>} */
+const fakeExchange = (address, request, signal) =>
+  (installed.find((server) => server.address === address) ?? new Server()).exchange(request, signal);
+
+class FakeSidecar {
+  #server;
+  #closed = false;
+
+  /** @param {Server} server */
+  constructor(server) {
+    if (!(server instanceof Server)) throw new TypeError('call FakeSidecar.install() instead of new');
+    this.#server = server;
+    if (++server.users === 1) installed.push(server);
+  }
+
+  static install() {
+    return new FakeSidecar(new Server());
+  }
+
+  /** @param {string} [name] */
+  lose(name) {
+    this.#server.grants.lose(name);
+  }
+
+  close() {
+    if (this.#closed) return;
+    this.#closed = true;
+    if (--this.#server.users) return;
+    installed.splice(installed.indexOf(this.#server), 1);
+    this.#server.settle();
+  }
+}
+
+/** The installed fake, or a new one. It lasts until all its users have closed it. */
+const shareFake = () => new FakeSidecar(installed.at(-1) ?? new Server());
+
+module.exports = { FakeSidecar, fakeAddress, fakeExchange, isFake, shareFake };
