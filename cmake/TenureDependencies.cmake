@@ -6,7 +6,7 @@ if(CMAKE_CROSSCOMPILING)
 endif()
 find_package(Threads REQUIRED)
 find_package(OpenSSL REQUIRED)
-find_package(Boost 1.74 REQUIRED)  # headers only: Asio and Beast
+find_package(Boost 1.74 REQUIRED)  # headers only: Asio, Beast, Endian and Locale's UTF
 find_package(nlohmann_json REQUIRED)
 find_package(CLI11 REQUIRED)
 find_package(yaml-cpp REQUIRED)
@@ -35,13 +35,17 @@ target_include_directories(tenure_dep_spdlog SYSTEM INTERFACE "${TENURE_SPDLOG_H
 target_compile_definitions(tenure_dep_spdlog INTERFACE FMT_HEADER_ONLY SPDLOG_FMT_EXTERNAL)
 target_link_libraries(tenure_dep_spdlog INTERFACE Threads::Threads)
 
-# cctz, for time zones. Debian has a static archive only of the copy in Abseil, which
-# is also newer, and needs no other part of Abseil.
+# cctz, for time zones and RFC 3339. Debian has a static archive only of the copy in Abseil,
+# which is also newer, and needs no other part of Abseil.
 find_path(TENURE_CCTZ_HEADERS absl/time/internal/cctz/include/cctz/time_zone.h REQUIRED)
 find_library(TENURE_CCTZ NAMES libabsl_time_zone.a absl_time_zone REQUIRED)
 add_library(tenure_dep_cctz INTERFACE)
 target_include_directories(tenure_dep_cctz SYSTEM INTERFACE "${TENURE_CCTZ_HEADERS}")
 target_link_libraries(tenure_dep_cctz INTERFACE "${TENURE_CCTZ}")
+
+# For sidecar/base, which the simulations compile once more.
+add_library(tenure_dep_base INTERFACE)
+target_link_libraries(tenure_dep_base INTERFACE Boost::headers OpenSSL::Crypto tenure_dep_cctz)
 
 add_library(tenure_dep_sqlite INTERFACE)
 find_package(SQLite3 REQUIRED)

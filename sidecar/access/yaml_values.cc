@@ -72,7 +72,9 @@ Result<yaml::Node> LoadYaml(const std::string& text, const std::string& file,
   options.strict = false;
   options.ignore_later_documents = true;
   try {
-    yaml::Parsed root = yaml::ParseYaml(yaml::AsUtf8(text), options);
+    const Result<std::string> decoded = yaml::DecodeFile(file, text);
+    if (!decoded) return std::unexpected(decoded.error());
+    yaml::Parsed root = yaml::ParseYaml(*decoded, options);
     if (root) return *std::move(root);
     const yaml::ParseError& error = root.error();
     if (error.kind == yaml::ParseError::Kind::kRefused) {

@@ -1,7 +1,7 @@
 #include "sidecar/base/text.h"
 
 #include <algorithm>
-#include <bit>
+#include <boost/locale/utf.hpp>
 #include <cstddef>
 #include <cstdio>
 
@@ -36,20 +36,11 @@ bool IsUnprintable(char32_t c) {
 
 // The size of the printable UTF-8 character that starts `text`; 0 if none does.
 std::size_t PrintableSize(std::string_view text) {
-  static constexpr char32_t kSmallest[] = {0, 0, 0x80, 0x800, 0x10000};
-  const auto lead = static_cast<unsigned char>(text.front());
-  const auto size = static_cast<std::size_t>(std::countl_one(lead));
-  if (size == 0) return IsUnprintable(lead) ? 0 : 1;
-  if (size == 1 || size > 4 || size > text.size()) return 0;
-  char32_t c = lead & (0x7FU >> size);
-  for (const char next : text.substr(1, size - 1)) {
-    const auto byte = static_cast<unsigned char>(next);
-    if ((byte & 0xC0U) != 0x80U) return 0;
-    c = (c << 6U) | (byte & 0x3FU);
-  }
-  const bool valid =
-      c >= kSmallest[size] && c <= 0x10FFFF && (c < 0xD800 || c > 0xDFFF);
-  return valid && !IsUnprintable(c) ? size : 0;
+  namespace utf = boost::locale::utf;
+  const auto* next = text.begin();
+  const utf::code_point c = utf::utf_traits<char>::decode(next, text.end());
+  if (!utf::is_valid_codepoint(c) || IsUnprintable(c)) return 0;
+  return static_cast<std::size_t>(next - text.begin());
 }
 
 }  // namespace

@@ -8,6 +8,7 @@
 #include <utility>
 #include <vector>
 
+#include "sidecar/base/error.h"
 #include "sidecar/base/text.h"
 #include "sidecar/config/closest_name.h"
 #include "sidecar/config/setting_table.h"
@@ -188,11 +189,16 @@ GivenValues ParseConfigFile(const std::string& name, std::string_view text,
     problems->push_back(name + ": expected at most 1 MiB, found more");
     return {};
   }
+  const Result<std::string> decoded = yaml::DecodeFile(name, text);
+  if (!decoded) {
+    problems->push_back(decoded.error().message);
+    return {};
+  }
   yaml::ParseOptions options;
   options.max_values = 250'000;
   options.merge_keys = false;
   options.strict = false;
-  const yaml::Parsed root = yaml::ParseYaml(yaml::AsUtf8(text), options);
+  const yaml::Parsed root = yaml::ParseYaml(*decoded, options);
   if (root) return Parse(name, problems).Run(*root);
   problems->push_back(At(name, root.error().position) + ": " +
                       Explained(root.error()));

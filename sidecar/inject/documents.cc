@@ -78,7 +78,7 @@ yaml::Parsed ParseManifest(std::string_view text, bool json,
   yaml::ParseOptions options;
   options.protected_prefix = "tenure.dev/";
   return json ? ParseJson(text, options, usage)
-              : ParseYaml(yaml::ValidUtf8(text), options, usage);
+              : ParseYaml(text, options, usage);
 }
 
 std::string Explained(const yaml::ParseError& error, bool json) {
@@ -166,7 +166,9 @@ Result<void> ReadFile(const std::string& name, std::string_view rest, bool json,
 // Like kubectl: text that begins with a brace is JSON, or else flow-style YAML.
 Result<std::vector<Document>> ReadJsonOrYaml(const InputFile& file,
                                              yaml::Usage* usage) {
-  const std::string text = yaml::WithoutByteOrderMark(file.bytes);
+  const auto decoded = yaml::DecodeFile(OneLine(file.name, 200), file.bytes);
+  if (!decoded) return std::unexpected(decoded.error());
+  const std::string& text = *decoded;
   const yaml::Usage before = *usage;
   std::vector<Document> documents;
   bool syntax = false;
@@ -183,7 +185,7 @@ Result<std::vector<Document>> ReadJsonOrYaml(const InputFile& file,
 
 // Keeps a licence header, or the "# Source:" line of Helm.
 std::string LeadingComments(const std::string& text) {
-  const std::string lines = yaml::PreparedYaml(yaml::ValidUtf8(text));
+  const std::string lines = yaml::PreparedYaml(text);
   std::string comments;
   for (std::string_view rest = lines; !rest.empty();) {
     const std::string_view line = Trimmed(TakeUntil(&rest, "\n"));

@@ -54,7 +54,7 @@ struct ParseError {
 
 using Parsed = std::expected<Node, ParseError>;
 
-// An empty document is null. `text` is UTF-8; see AsUtf8. `usage` may be null.
+// An empty document is null. `text` is from DecodeFile. `usage` may be null.
 Parsed ParseYaml(std::string_view text, const ParseOptions& options = {},
                  Usage* usage = nullptr);
 Parsed ParseJson(std::string_view text, const ParseOptions& options = {},

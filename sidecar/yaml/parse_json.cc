@@ -9,7 +9,6 @@
 
 #include "sidecar/yaml/parse.h"
 #include "sidecar/yaml/tree_builder.h"
-#include "sidecar/yaml/unicode.h"
 
 namespace tenure::yaml {
 namespace {
@@ -61,9 +60,7 @@ Parsed ParseJson(std::string_view text, const ParseOptions& options,
                  Usage* usage) {
   TreeBuilder builder(options, usage);
   JsonEvents events(&builder);
-  if (nlohmann::json::sax_parse(ValidUtf8(text), &events)) {
-    return builder.TakeRoot();
-  }
+  if (nlohmann::json::sax_parse(text, &events)) return builder.TakeRoot();
   using Kind = ParseError::Kind;
   const bool syntax = builder.problem().empty();
   return std::unexpected(ParseError{

@@ -23,7 +23,6 @@
 #include "sidecar/yaml/parse.h"
 #include "sidecar/yaml/scalar_repair.h"
 #include "sidecar/yaml/tree_builder.h"
-#include "sidecar/yaml/unicode.h"
 
 namespace tenure::yaml {
 namespace {
@@ -54,10 +53,8 @@ Node ScalarNode(const std::string& tag, std::string value) {
 
 class YamlEvents : public YAML::EventHandler {
  public:
-  // `repair`: `text` is valid UTF-8, and its final colons were hidden.
-  YamlEvents(std::string_view text, bool repair, bool strict,
-             TreeBuilder* builder)
-      : text_(text), repair_(repair), strict_(strict), builder_(builder) {}
+  YamlEvents(std::string_view text, bool strict, TreeBuilder* builder)
+      : text_(text), strict_(strict), builder_(builder) {}
 
   // Where each document began.
   const std::vector<YAML::Mark>& starts() const { return starts_; }
@@ -76,8 +73,7 @@ class YamlEvents : public YAML::EventHandler {
                 YAML::anchor_t anchor, const std::string& value) override {
     const std::string_view source = text_.substr(
         std::min(static_cast<std::size_t>(mark.pos), text_.size()));
-    Node node = ScalarNode(
-        tag, repair_ ? RepairedScalar(value, source, tag == "?") : value);
+    Node node = ScalarNode(tag, RepairedScalar(value, source, tag == "?"));
     Check(mark, builder_->Scalar(Placed(std::move(node), mark), anchor));
   }
   void OnSequenceStart(const YAML::Mark& mark, const std::string& /*tag*/,
@@ -112,7 +108,6 @@ class YamlEvents : public YAML::EventHandler {
   }
 
   std::string_view text_;
-  bool repair_;
   bool strict_;
   TreeBuilder* builder_;
   YAML::Mark mark_;
@@ -129,8 +124,7 @@ std::optional<ParseError> CheckCharacters(std::string_view text,
     // kubectl refuses these, and yaml-cpp takes some for the end of the input.
     if (options.strict && static_cast<unsigned char>(c) < 0x20 && !IsSpace(c)) {
       return ParseError{ErrorKind::kRefused, position,
-                        "found a control character; remove it, or save the "
-                        "file as UTF-8"};
+                        "found a control character; remove it"};
     }
     if (kPunctuation.contains(c) || (previous == '-' && IsSpace(c))) {
       ++punctuation;
@@ -160,12 +154,10 @@ Parsed ParseYaml(std::string_view text, const ParseOptions& options,
   if (auto error = CheckCharacters(lines, options)) {
     return std::unexpected(*std::move(error));
   }
-  // The repairs would change the bytes of a path in another encoding.
-  const bool repair = ValidUtf8(lines) == lines;
   TreeBuilder builder(options, usage);
-  YamlEvents events(lines, repair, options.strict, &builder);
+  YamlEvents events(lines, options.strict, &builder);
   try {
-    std::istringstream stream(repair ? WithFinalColonsHidden(lines) : lines);
+    std::istringstream stream(WithFinalColonsHidden(lines));
     YAML::Parser parser(stream);
     parser.HandleNextDocument(events);
     Node root = builder.TakeRoot();

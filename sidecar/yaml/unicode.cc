@@ -1,50 +1,50 @@
 #include "sidecar/yaml/unicode.h"
 
-#include <array>
+#include <algorithm>
+#include <boost/endian/conversion.hpp>
+#include <boost/locale/encoding_utf.hpp>
+#include <boost/locale/utf.hpp>
 #include <cstddef>
+#include <expected>
+#include <iterator>
 
 namespace tenure::yaml {
 namespace {
 
-// By the number of continuation bytes.
-constexpr std::array<char32_t, 4> kLeadBits = {0, 0xc0, 0xe0, 0xf0};
-constexpr std::array<char32_t, 4> kSmallest = {0, 0x80, 0x800, 0x10000};
+namespace utf = boost::locale::utf;
 
-bool IsSurrogate(char32_t unit) { return unit >= 0xd800 && unit <= 0xdfff; }
+constexpr char kEndsEarly[] = "the file ends in the middle of a character";
 
-char32_t ByteAt(std::string_view text, std::size_t index) {
-  return static_cast<unsigned char>(text[index]);
+// `before` is the text that precedes the problem.
+std::unexpected<Error> NotText(const std::string& name, std::string_view before,
+                               const char* problem) {
+  const auto line = std::ranges::count(before, '\n') + 1;
+  before.remove_prefix(before.rfind('\n') + 1);
+  const auto column =
+      std::ranges::count_if(before, utf::utf_traits<char>::is_lead) + 1;
+  return Fail(ErrorCode::kInvalidArgument,
+              name + ":" + std::to_string(line) + ":" + std::to_string(column) +
+                  ": " + problem + "; save the file as UTF-8");
 }
 
-std::string FromUtf16(std::string_view bytes, bool big_endian) {
-  const auto unit_at = [&](std::size_t i) -> char32_t {
-    if (i + 1 >= bytes.size()) return kReplacementCharacter;
-    return ByteAt(bytes, big_endian ? i : i + 1) << 8U |
-           ByteAt(bytes, big_endian ? i + 1 : i);
-  };
+// Like utf_to_utf, which would not tell where it stopped.
+template <typename Unit>
+Result<std::string> ToUtf8(const std::string& name,
+                           std::basic_string_view<Unit> units,
+                           const char* if_illegal) {
   std::string text;
-  for (std::size_t i = 0; i < bytes.size(); i += 2) {
-    char32_t character = unit_at(i);
-    if (character >> 10U == 0x36 && unit_at(i + 2) >> 10U == 0x37) {
-      i += 2;
-      character =
-          0x10000 + ((character & 0x3ffU) << 10U | (unit_at(i) & 0x3ffU));
+  text.reserve(units.size());
+  for (auto next = units.begin(); next != units.end();) {
+    const utf::code_point c = utf::utf_traits<Unit>::decode(next, units.end());
+    if (c == utf::illegal) return NotText(name, text, if_illegal);
+    if (c == utf::incomplete) return NotText(name, text, kEndsEarly);
+    // YAML and JSON forbid it, and yaml-cpp would guess an encoding from it.
+    if (c == 0) {
+      return NotText(name, text,
+                     "found a zero byte, as in UTF-32 or in UTF-16 without a "
+                     "byte order mark");
     }
-    AppendCharacter(IsSurrogate(character) ? kReplacementCharacter : character,
-                    &text);
-  }
-  return text;
-}
-
-std::string FromUtf32(std::string_view bytes, bool big_endian) {
-  std::string text;
-  for (std::size_t i = 0; i + 3 < bytes.size(); i += 4) {
-    char32_t character = 0;
-    for (std::size_t j = 0; j < 4; ++j) {
-      character = character << 8U | ByteAt(bytes, i + (big_endian ? j : 3 - j));
-    }
-    const bool valid = character <= 0x10ffff && !IsSurrogate(character);
-    AppendCharacter(valid ? character : kReplacementCharacter, &text);
+    AppendCharacter(c, &text);
   }
   return text;
 }
@@ -52,61 +52,42 @@ std::string FromUtf32(std::string_view bytes, bool big_endian) {
 }  // namespace
 
 std::optional<char32_t> TakeCharacter(std::string_view* text) {
-  const char32_t lead = ByteAt(*text, 0);
-  text->remove_prefix(1);
-  if (lead < 0x80) return lead;
-  std::size_t more = 3;
-  while (lead < kLeadBits[more]) --more;
-  if (more == 0 || more > text->size()) return std::nullopt;
-  char32_t character = lead - kLeadBits[more];
-  for (std::size_t i = 0; i < more; ++i) {
-    if (ByteAt(*text, i) >> 6U != 2) return std::nullopt;
-    character = character << 6U | (ByteAt(*text, i) & 0x3fU);
-  }
-  if (character < kSmallest[more] || character > 0x10ffff ||
-      IsSurrogate(character)) {
+  const auto* next = text->begin();
+  const utf::code_point c = utf::utf_traits<char>::decode(next, text->end());
+  if (!utf::is_valid_codepoint(c)) {
+    text->remove_prefix(1);
     return std::nullopt;
   }
-  text->remove_prefix(more);
-  return character;
+  *text = {next, text->end()};
+  return c;
 }
 
 void AppendCharacter(char32_t character, std::string* text) {
-  std::size_t more = 3;
-  while (character < kSmallest[more]) --more;
-  text->push_back(static_cast<char>(kLeadBits[more] | character >> (6 * more)));
-  for (; more > 0; --more) {
-    text->push_back(
-        static_cast<char>(0x80U | (character >> (6 * (more - 1)) & 0x3fU)));
-  }
+  utf::utf_traits<char>::encode(character, std::back_inserter(*text));
 }
 
 std::string ValidUtf8(std::string_view text) {
-  std::string valid;
-  valid.reserve(text.size());
-  while (!text.empty()) {
-    AppendCharacter(TakeCharacter(&text).value_or(kReplacementCharacter),
-                    &valid);
-  }
-  return valid;
+  return boost::locale::conv::utf_to_utf<char>(text.begin(), text.end());
 }
 
-std::string WithoutByteOrderMark(std::string_view bytes) {
-  if (bytes.starts_with("\xff\xfe")) return FromUtf16(bytes.substr(2), false);
-  if (bytes.starts_with("\xfe\xff")) return FromUtf16(bytes.substr(2), true);
-  if (bytes.starts_with("\xef\xbb\xbf")) bytes.remove_prefix(3);
-  return std::string(bytes);
-}
-
-std::string AsUtf8(std::string_view bytes) {
-  const auto zero = [&](std::size_t i) {
-    return i < bytes.size() && bytes[i] == '\0';
-  };
-  if ((zero(0) && zero(1)) || (zero(2) && zero(3))) {
-    return WithoutByteOrderMark(FromUtf32(bytes, zero(0)));
+Result<std::string> DecodeFile(const std::string& name,
+                               std::string_view bytes) {
+  const bool big_endian = bytes.starts_with("\xfe\xff");
+  if (!big_endian && !bytes.starts_with("\xff\xfe")) {
+    if (bytes.starts_with("\xef\xbb\xbf")) bytes.remove_prefix(3);
+    return ToUtf8(name, bytes,
+                  "found bytes that are not UTF-8, as in Windows-1252");
   }
-  if (zero(0) || zero(1)) return FromUtf16(bytes, zero(0));
-  return WithoutByteOrderMark(bytes);
+  const auto* const data = reinterpret_cast<const unsigned char*>(bytes.data());
+  std::u16string units;
+  for (std::size_t i = 2; i + 1 < bytes.size(); i += 2) {
+    units += big_endian ? boost::endian::load_big_u16(data + i)
+                        : boost::endian::load_little_u16(data + i);
+  }
+  Result<std::string> text = ToUtf8<char16_t>(
+      name, units, "found half a surrogate pair, which is not valid UTF-16");
+  if (text && bytes.size() % 2 != 0) return NotText(name, *text, kEndsEarly);
+  return text;
 }
 
 }  // namespace tenure::yaml

@@ -1,4 +1,4 @@
-// The Unicode encodings of YAML files.
+// Turns a file's bytes into UTF-8, and UTF-8 into characters.
 //
 // Thread safety: pure functions.
 #ifndef TENURE_YAML_UNICODE_H_
@@ -8,9 +8,9 @@
 #include <string>
 #include <string_view>
 
-namespace tenure::yaml {
+#include "sidecar/base/error.h"
 
-inline constexpr char32_t kReplacementCharacter = 0xfffd;
+namespace tenure::yaml {
 
 // Removes the first character from `text`. If that is not valid UTF-8, it
 // removes one byte and returns nothing. REQUIRES: `text` is not empty.
@@ -18,16 +18,12 @@ std::optional<char32_t> TakeCharacter(std::string_view* text);
 
 void AppendCharacter(char32_t character, std::string* text);
 
-// Each invalid byte becomes U+FFFD.
+// Drops what is not a whole character, such as the end of a text that was cut.
 std::string ValidUtf8(std::string_view text);
 
-// As kubectl decodes a file: removes a byte order mark, and converts UTF-16
-// that has one to UTF-8.
-std::string WithoutByteOrderMark(std::string_view bytes);
-
-// The same for every encoding of the YAML standard: also UTF-32, and text
-// without a mark whose first character is ASCII.
-std::string AsUtf8(std::string_view bytes);
+// The text of a file in UTF-8, or in UTF-16 with a byte order mark, without
+// that mark. Errors: kInvalidArgument, with `name`, the line and the column.
+Result<std::string> DecodeFile(const std::string& name, std::string_view bytes);
 
 }  // namespace tenure::yaml
 

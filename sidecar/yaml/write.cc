@@ -12,6 +12,8 @@
 namespace tenure::yaml {
 namespace {
 
+constexpr char32_t kReplacementCharacter = 0xfffd;
+
 // YAML allows 1024 characters before the colon, unless the key follows "? ".
 constexpr std::size_t kMaxImplicitKey = 1000;
 

@@ -8,14 +8,14 @@ chance is refused by name.
 import re
 import subprocess
 
-# Memory, strings, and what the compiler itself calls.
+# Memory, strings, Base64, and what the compiler itself calls.
 C_ALLOWED = re.compile(
     r"^(mem(cpy|move|set|cmp|chr)|strlen|strcmp|v?snprintf|abort|_GLOBAL_OFFSET_TABLE_"
     r"|__stack_chk_fail|_Unwind_Resume|__gxx_personality_v0|__dso_handle"
     r"|__dynamic_cast|__cxa_\w+|__memcpy_chk|__memmove_chk|__memset_chk|__assert_fail"
     r"|__tls_get_addr|__libc_single_threaded|__(u?div|u?mod|mul)ti\d"
     r"|(l|ll)?(round|rint|floor|ceil|sqrt|log|exp|pow)[fl2]?"
-    r"|__asan_\w+|__ubsan_\w+|__tsan_\w+)$"
+    r"|EVP_EncodeBlock|__asan_\w+|__ubsan_\w+|__tsan_\w+)$"
 )
 CXX_REFUSED = re.compile(
     r"std::(__\w+::)?("

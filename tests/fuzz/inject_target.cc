@@ -26,7 +26,14 @@ void Manifests(std::string_view bytes) {
   yaml::ParseOptions small;
   small.max_values = 20'000;
   small.max_bytes = 1 << 20;
-  if (const auto parsed = ParseYaml(yaml::ValidUtf8(bytes), small)) {
+  const Result<std::string> text = yaml::DecodeFile("input", bytes);
+  if (text) {
+    Expect(yaml::ValidUtf8(*text) == *text, "decoded text is UTF-8", *text);
+    Expect(bytes.ends_with(*text) || bytes.starts_with("\xff\xfe") ||
+               bytes.starts_with("\xfe\xff"),
+           "only UTF-16 is converted", *text);
+  }
+  if (const auto parsed = ParseYaml(text.value_or(""), small)) {
     const std::string written = WriteYaml(*parsed);
     Expect(
         yaml::ParseYaml(written).value_or(yaml::Node::String("?")) == *parsed,

@@ -67,7 +67,7 @@ HEADERS = (
 )
 STANDARD = ("algorithm", "charconv", "compare", "cstdio", "deque", "limits", "utility")
 CRON = "build/dev/sidecar/cron/libtenure_cron.a"  # CMake generates its time zones
-LIBRARIES = [CRON, "-labsl_time_zone", "-lgmock", "-lgtest", "-lgtest_main", "-lpthread"]
+LIBRARIES = [CRON, "-labsl_time_zone", "-lcrypto", "-lgmock", "-lgtest", "-lgtest_main", "-lpthread"]
 # More than this and the mutant hangs, which is noticed, too. Seconds of
 # processor time: how busy the machine is decides nothing.
 CPU_LIMIT = 240

@@ -13,7 +13,7 @@ set(_core ${_base} ${_authority} ${_work}
   "${PROJECT_SOURCE_DIR}/sidecar/exec/process/guard.cc")
 add_library(tenure_sim_core STATIC)
 tenure_sources(tenure_sim_core ${_core})
-target_link_libraries(tenure_sim_core PUBLIC tenure::flags)
+target_link_libraries(tenure_sim_core PUBLIC tenure::flags PRIVATE tenure_dep_base)
 # Whoever links it says which core is in it.
 find_package(Threads REQUIRED)
 add_library(tenure_sim STATIC)
@@ -72,7 +72,7 @@ tenure_sim_optimized(sim_digests)
 if(NOT TENURE_SANITIZE)
   add_library(tenure_canary_core STATIC)
   tenure_sources(tenure_canary_core ${_core})
-  target_link_libraries(tenure_canary_core PUBLIC tenure::flags)
+  target_link_libraries(tenure_canary_core PUBLIC tenure::flags PRIVATE tenure_dep_base)
   target_compile_definitions(tenure_canary_core PUBLIC TENURE_CANARIES)
   tenure_sim_optimized(tenure_canary_core)
   tenure_test(canary_test SOURCES canary_test.cc silence_canary_test.cc

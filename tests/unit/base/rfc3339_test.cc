@@ -5,6 +5,9 @@
 
 #include <chrono>
 #include <cstdint>
+#include <string>
+
+#include "sidecar/base/prng.h"
 
 namespace tenure {
 namespace {
@@ -65,6 +68,20 @@ TEST(ParseMicroTime, ReadsBackWhatItPrinted) {
   }
 }
 
+TEST(ParseMicroTime, ReadsBackAnyTimeOfTheYears1To9999) {
+  constexpr std::int64_t kFirst = -62'135'596'800'000'000;
+  constexpr std::int64_t kEnd = 253'402'300'800'000'000;
+  Prng random(1);
+  for (int i = 0; i < 2000; ++i) {
+    const WallTime time =
+        At(kFirst + static_cast<std::int64_t>(random.Below(kEnd - kFirst)));
+    const std::string text = FormatMicroTime(time);
+    ASSERT_EQ(text.size(), 27U) << text;
+    ASSERT_EQ(ParseMicroTime(text), time) << text;
+    ASSERT_EQ(FormatSecondsTime(time), text.substr(0, 19) + "Z");
+  }
+}
+
 TEST(ParseMicroTime, ReadsZeroToNineFractionalDigits) {
   EXPECT_EQ(ParseMicroTime("2026-11-29T20:48:00Z"), At(kSecond * 1'000'000));
   EXPECT_EQ(ParseMicroTime("2026-11-29T20:48:00.5Z"),
@@ -81,13 +98,26 @@ TEST(ParseMicroTime, ReadsOffsets) {
 }
 
 TEST(ParseMicroTime, RefusesWhatIsNotATime) {
-  for (const char* const text :
-       {"", "now", "2026-11-29", "2026-11-29T20:48:00", "2026-11-29T20:48:00.Z",
-        "2026-11-29T20:48:00.1234567890Z", "2026-11-29 20:48:00Z",
-        "2026-02-29T00:00:00Z", "2026-13-01T00:00:00Z", "2026-11-29T24:00:00Z",
-        "2026-11-29T20:48:60Z", "2026-11-29T20:48:00Zx", "2026-11-29T20:48:00z",
-        "0000-01-01T00:00:00Z", "+026-11-29T20:48:00Z",
-        "2026-11-29T20:48:00+24:00", "2026-11-29T20:48:00+0100"}) {
+  for (const char* const text : {"",
+                                 "now",
+                                 "2026-11-29",
+                                 "2026-11-29T20:48:00",
+                                 "2026-11-29T20:48:00.Z",
+                                 "300000-01-01T00:00:00Z",
+                                 "26-11-29T20:48:00Z",
+                                 "2026-1-2T3:04:05.000Z",
+                                 "2026-11-29T20:48:00Z\n",
+                                 "2026-11-29 20:48:00Z",
+                                 "2026-02-29T00:00:00Z",
+                                 "2026-13-01T00:00:00Z",
+                                 "2026-11-29T24:00:00Z",
+                                 "2026-11-29T20:48:60Z",
+                                 "2026-11-29T20:48:00Zx",
+                                 "2026-11-29T20:48:00z",
+                                 "0000-01-01T00:00:00Z",
+                                 "+026-11-29T20:48:00Z",
+                                 "2026-11-29T20:48:00+24:00",
+                                 "2026-11-29T20:48:00+0100"}) {
     EXPECT_FALSE(ParseMicroTime(text).has_value()) << text;
   }
 }

@@ -18,7 +18,7 @@ using ::testing::HasSubstr;
 using ::testing::StartsWith;
 
 constexpr char kConfigMap[] =
-    "# kept\r\napiVersion:   v1\r\nkind: 'ConfigMap'  # caf\xe9\r\n"
+    "# kept\r\napiVersion:   v1\r\nkind: 'ConfigMap'  # caf\u00e9\r\n"
     "data: &d {a: 0123}\r\n\r\n";
 
 TEST(Documents, OthersPassByteForByteWhereverTheyStand) {
@@ -65,6 +65,13 @@ TEST(Documents, ByteOrderMarksAndLineEndsDoNotChangeTheResult) {
   for (const std::string& input : {"\xef\xbb\xbf" + pod, crlf, little, big}) {
     EXPECT_EQ(Output(input), expected);
   }
+}
+
+TEST(Documents, AFileThatIsNotTextIsRefusedEvenIfNothingInItChanges) {
+  EXPECT_THAT(Refusal(PodText(kLease) + "---\n# Z\xfcrich\n"),
+              HasSubstr("not UTF-8"));
+  EXPECT_THAT(Refusal("{\"apiVersion\": \"v1\",\n\"kind\": \"Z\xfcrich\"}"),
+              StartsWith("in.yaml:2:11: found bytes that are not UTF-8"));
 }
 
 TEST(Documents, JsonStaysOneJsonValue) {

@@ -8,7 +8,6 @@
 
 #include "sidecar/base/prng.h"
 #include "sidecar/yaml/parse.h"
-#include "sidecar/yaml/unicode.h"
 #include "sidecar/yaml/write.h"
 
 namespace tenure::yaml {
@@ -112,20 +111,6 @@ TEST(Yaml, WithoutMergingEveryKeyKeepsItsPosition) {
   EXPECT_EQ(root.TextAt("a"), "x");
   EXPECT_EQ(root.items.back().position.line, 2U);
   EXPECT_EQ(root.items.back().position.column, 4U);
-}
-
-TEST(Yaml, BytesOfAnotherEncodingStayAsTheyAre) {
-  EXPECT_EQ(Literal("a: \"/j\xfcrg\xff\"").TextAt("a"), "/j\xfcrg\xff");
-}
-
-TEST(Yaml, EveryUnicodeEncodingIsRecognised) {
-  using std::string_literals::operator""s;
-  for (const std::string& bytes :
-       {"\xef\xbb\xbf\x61\xc3\xa4"s, "a\0\xe4\0"s, "\0a\0\xe4"s,
-        "\xff\xfe\x61\0\xe4\0"s, "a\0\0\0\xe4\0\0\0"s,
-        "\xff\xfe\0\0a\0\0\0\xe4\0\0\0"s, "\0\0\xfe\xff\0\0\0a\0\0\0\xe4"s}) {
-    EXPECT_EQ(AsUtf8(bytes), "a\u00e4");
-  }
 }
 
 TEST(Yaml, AliasesAndNestingAreBounded) {
