@@ -97,9 +97,14 @@ std::string Hint(std::string_view text, const yaml::ParseError& error) {
   for (std::size_t line = 0; !text.empty() && line <= error.position.line;
        ++line) {
     const std::string_view one = TakeUntil(&text, "\n");
-    if (line + 1 < error.position.line) continue;
+    // Text before a JSON object shows as an error inside it.
+    if (line > 0 && line + 1 < error.position.line) continue;
     if (Trimmed(one).starts_with("//"))
       return "; neither JSON nor YAML has // comments";
+    if (one.starts_with("```")) return "; remove the ``` lines of Markdown";
+    if (one.contains(":\xc2\xa0")) {
+      return "; replace the no-break space after the colon with a space";
+    }
     if (error.kind == yaml::ParseError::Kind::kSyntax &&
         one.substr(0, one.find_first_not_of(" \t")).contains('\t')) {
       return "; indent with spaces, not with tabs";

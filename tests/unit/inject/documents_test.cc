@@ -112,6 +112,13 @@ TEST(Documents, AnErrorNamesTheLineAndTheDocument) {
               HasSubstr("U+2028"));
 }
 
+TEST(Documents, AnErrorNamesWhatWasCopiedWithTheManifest) {
+  EXPECT_THAT(Refusal("```yaml\na: 1\n```\n"), HasSubstr("Markdown"));
+  EXPECT_THAT(Refusal("a: 1\nb:\u00a02\nc: 3\n"), HasSubstr("no-break space"));
+  EXPECT_THAT(Refusal("// exported\n{\n\"a\": 1\n}\n"),
+              HasSubstr("// comments"));
+}
+
 TEST(Documents, SizesAreLimited) {
   EXPECT_THAT(Refusal(std::string(kMaxInputBytes + 1, ' ')),
               HasSubstr("16 MiB"));
