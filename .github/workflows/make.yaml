@@ -19,10 +19,11 @@ jobs:
     env:
       TENURE_CACHE: /var/cache/tenure
     steps:
+      # The runner's user owns the workspace. Some tests change HOME, so --global would not do.
       - run: |
           apt-get update
           apt-get install -y --no-install-recommends ca-certificates git make zstd default-jdk-headless maven
-          git config --global --add safe.directory "$GITHUB_WORKSPACE"
+          git config --system --add safe.directory "$GITHUB_WORKSPACE"
       # The compatibility suite and the check of the lint exemptions read earlier commits.
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with: {fetch-depth: 0}

@@ -190,8 +190,9 @@ def test_containerd_runs_the_image(tmp_path, program, programs, emulator):
                 time.sleep(0.1)
             for command in (
                 ["images", "import", archive],
-                ["run", "--rm", "--snapshotter", "native", NAME, "test", "/tenure",
-                 "version"],
+                # On cgroup v2, runc cannot give CPU shares inside a container.
+                ["run", "--rm", "--cpu-shares=0", "--snapshotter", "native", NAME, "test",
+                 "/tenure", "version"],
             ):
                 done = subprocess.run(
                     [*ctr, *command], capture_output=True, text=True, timeout=MINUTE
