@@ -58,8 +58,9 @@ for name in dockerfile billing work outages workloads postgres mariadb mysql sch
   {ticks,runs,shards}-{1,2}; do
   part "pods-$name" "$pods POD_TESTS=cluster:soak-${name%-?}"
 done
-# A release waits for this part, so its result must not depend on the hash of the commit.
-part mutants "make mutants COUNT=${COUNT:-60} SEED=${SEED:-verify}"
+# Each commit draws other mutants, except for a tag: a release must not depend on its hash.
+[ "${GITHUB_REF_TYPE:-}" != tag ] || export SEED=${SEED:-verify}
+part mutants "make mutants COUNT=${COUNT:-60} SEED=${SEED:-}"
 for name in asan tsan coverage digests fuzz; do part "$name" "make $name"; done
 
 programs=(${TENURE_BINARY:+"$TENURE_BINARY"} ${TENURE_POD_BINARY:+"$TENURE_POD_BINARY"})

@@ -98,6 +98,13 @@ def test_a_caller_can_lower_one_count_and_the_sanitizers_get_none(soak):
     assert soak.ran == ["sim", "7", "20000", "asan"]
 
 
+def test_only_a_tag_draws_the_mutants_with_a_fixed_seed(soak):
+    with (soak.clone / "Makefile").open("a") as rules:
+        rules.write("mutants:\n\t@echo seed=$(SEED) >>../ran\n")
+    for kind, seed in ("branch", "seed="), ("tag", "seed=verify"):
+        assert (soak("mutants", GITHUB_REF_TYPE=kind), soak.ran) == (0, [seed])
+
+
 def test_a_result_counts_only_for_the_same_sources_and_settings(soak):
     soak("sim", TENURE_SIM_SEEDS="1")
     assert soak.finished(TENURE_SIM_SEEDS="1") == ["sim"]
