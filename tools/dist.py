@@ -111,7 +111,7 @@ def collect(builds, image):
             stdout=subprocess.PIPE, check=True,
         ).stdout
         (DIST / "completions" / name).write_bytes(script)
-    for chart in sorted(ROOT.glob("charts/*/Chart.yaml")):
+    for chart in sorted(ROOT.glob("charts/**/Chart.yaml")):
         name, packed = packaged_chart(chart.parent)
         (DIST / name).write_bytes(packed)
     for path in (CUSTOM_RESOURCE, "LICENSE"):

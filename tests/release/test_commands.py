@@ -173,4 +173,5 @@ def test_make_dist_packages_each_architecture(shell):
     for architecture in ARCHITECTURES:
         package = f"build/dist/tenure_{VERSION}_{architecture}.deb"
         assert shell(f"dpkg-deb --field {package} Architecture") == f"{architecture}\n"
-    assert (ROOT / f"build/dist/tenure-{VERSION}.tgz").exists()
+    for chart in "tenure", "tenure-lib":
+        assert (ROOT / f"build/dist/{chart}-{VERSION}.tgz").exists()

@@ -64,6 +64,11 @@ def test_the_release_has_the_client_packages(release):
     assert not list(release.glob("*client*.tgz")), "make publish would push it as a chart"
 
 
+def test_the_release_has_both_charts(release):
+    charts = {one.name.rpartition("-")[0] for one in release.glob("*.tgz")}
+    assert charts == {"tenure", "tenure-lib"}
+
+
 def test_the_krew_manifest_names_an_archive_of_plain_files(release, tmp_path):
     (platform,) = json.loads((release / "tenure.yaml").read_text())["spec"]["platforms"]
     archive = release / platform["uri"].rpartition("/")[2]
