@@ -2,7 +2,7 @@
 # Publishes build/dist as the GitHub release of a tag:
 #   tools/publish.sh vVERSION [REGISTRY/PATH]
 # With a registry, the image and the charts are pushed there first.
-# REGISTRY_USER and REGISTRY_PASSWORD log in to it; GH_TOKEN is for GitHub.
+# It uses the logins of skopeo, Helm and gh.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 tag=${1:-}
@@ -28,11 +28,6 @@ done
 
 if [ -n "$registry" ]; then
   helm=$(tools/find_tool.sh helm4)
-  if [ -n "${REGISTRY_USER:-}" ]; then
-    login=(login "${registry%%/*}" --username "$REGISTRY_USER" --password-stdin)
-    skopeo "${login[@]}" <<<"$REGISTRY_PASSWORD"
-    "$helm" registry "${login[@]}" <<<"$REGISTRY_PASSWORD"
-  fi
   # The release workflow attests this digest.
   skopeo copy --all --digestfile build/pushed-digest oci-archive:build/dist/tenure.oci.tar \
     "docker://$registry/tenure:$version"

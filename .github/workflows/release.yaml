@@ -1,4 +1,4 @@
-# docs/development/releasing.md describes the variables and the secret.
+# A tag publishes a GitHub release, and the image and the charts to the owner's GitHub registry.
 name: Release
 on:
   push:
@@ -19,6 +19,7 @@ jobs:
       options: --privileged --init
     permissions:
       contents: write
+      packages: write
       id-token: write
       attestations: write
     steps:
@@ -26,7 +27,7 @@ jobs:
       - run: |
           apt-get update && apt-get upgrade -y
           apt-get install -y --no-install-recommends ca-certificates git make default-jdk-headless maven
-          git config --global --add safe.directory "$GITHUB_WORKSPACE"
+          git config --system --add safe.directory "$GITHUB_WORKSPACE"
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
       - uses: actions/setup-go@b7ad1dad31e06c5925ef5d2fc7ad053ef454303e # v7.0.0
         with: {go-version-file: tests/apiserver/go/go.mod, cache: false}
@@ -37,17 +38,21 @@ jobs:
       - if: ${{ !github.event.repository.private }}
         uses: actions/attest@1e69f48acb82d1966a394da916b4c1698aa569d6 # v4.2.2
         with: {subject-checksums: build/dist/SHA256SUMS}
-      - run: make publish TAG="$GITHUB_REF_NAME"
+      - id: publish
+        shell: bash
         env:
           GH_TOKEN: ${{ github.token }}
-          REGISTRY: ${{ vars.REGISTRY }}
-          REGISTRY_USER: ${{ vars.REGISTRY_USER }}
-          REGISTRY_PASSWORD: ${{ secrets.REGISTRY_PASSWORD }}
-      - id: image
-        if: ${{ vars.REGISTRY && !github.event.repository.private }}
-        run: echo "digest=$(cat build/pushed-digest)" >>"$GITHUB_OUTPUT"
-      - if: steps.image.outcome == 'success'
+          HOST: ghcr.io
+        run: |
+          login=(login "$HOST" --username "$GITHUB_ACTOR" --password-stdin)
+          skopeo "${login[@]}" <<<"$GH_TOKEN"
+          "$(tools/find_tool.sh helm4)" registry "${login[@]}" <<<"$GH_TOKEN"
+          registry=$HOST/${GITHUB_REPOSITORY_OWNER,,} # an image's name has no capitals
+          make publish TAG="$GITHUB_REF_NAME" REGISTRY="$registry"
+          echo "image=$registry/tenure" >>"$GITHUB_OUTPUT"
+          echo "digest=$(cat build/pushed-digest)" >>"$GITHUB_OUTPUT"
+      - if: ${{ !github.event.repository.private }}
         uses: actions/attest@1e69f48acb82d1966a394da916b4c1698aa569d6 # v4.2.2
         with:
-          subject-name: ${{ vars.REGISTRY }}/tenure
-          subject-digest: ${{ steps.image.outputs.digest }}
+          subject-name: ${{ steps.publish.outputs.image }}
+          subject-digest: ${{ steps.publish.outputs.digest }}

@@ -68,6 +68,25 @@ def test_releases_are_built_on_the_debian_of_the_dockerfile():
     assert {"run": f"make {nightly['targets']}"} in job("release.yaml", "publish")["steps"]
 
 
+@pytest.mark.parametrize(("workflow", "name"), [("make.yaml", "make"), ("release.yaml", "publish")])
+def test_git_accepts_another_users_workspace_whatever_home_is(tmp_path, workflow, name):
+    subprocess.run(["git", "init", "-q", tmp_path / "workspace"], check=True)
+    (allow,) = re.findall(r"git config .*", job(workflow, name)["steps"][0]["run"])
+    environment = {
+        "PATH": os.environ["PATH"], "HOME": str(tmp_path),
+        "GITHUB_WORKSPACE": str(tmp_path / "workspace"),
+        "GIT_CONFIG_SYSTEM": str(tmp_path / "system"), "GIT_TEST_ASSUME_DIFFERENT_OWNER": "1",
+    }  # fmt: skip
+    status = 'env -u HOME git -C "$GITHUB_WORKSPACE" status'
+    script = f"if {status}; then exit 1; fi; {allow}; {status}"
+    subprocess.run(["sh", "-ec", script], cwd=tmp_path, env=environment, check=True)
+
+
+def test_a_release_needs_no_setting_of_the_repository():
+    assert not re.search(r"\b(vars|secrets)\.", (FOLDER / "release.yaml").read_text())
+    assert job("release.yaml", "publish")["permissions"]["packages"] == "write"
+
+
 def test_every_action_is_pinned_by_its_commit():
     text = "".join(path.read_text() for path in FOLDER.iterdir())
     actions = re.findall(r"uses: (?!\./)(.*)", text)

@@ -17,6 +17,8 @@ REGISTRY = re.compile(
     r"|(deb|security|ftp|snapshot)\.debian\.org|docker\.io|ghcr\.io|quay\.io"
     r"|registry\.k8s\.io|gcr\.io)\b"
 )
+# The one host that the project needs: a tag publishes there.
+PUBLISHED_TO = re.compile(r"\.github/workflows/release\.yaml:.*: HOST: ghcr\.io")
 CLOCK = re.compile(
     r"\b(steady_clock|system_clock|high_resolution_clock)\s*::\s*now"
     r"|\b(clock_gettime|gettimeofday|timespec_get)\s*\(|\bstd::time\s*\("
@@ -45,10 +47,11 @@ def machine_paths(root):
 
 def registry_hosts(root):
     # Go names its modules by host; that is their name, not an address.
-    return _grep(
+    found = _grep(
         root, REGISTRY, "a package registry's host", TEXT,
         skip=lambda path: path == tree.pathlib.Path("tests/checks/words.py"),
     )
+    return [problem for problem in found if not PUBLISHED_TO.fullmatch(problem)]
 
 
 def clock_reads(root):
