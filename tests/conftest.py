@@ -19,6 +19,8 @@ def pytest_configure(config: pytest.Config) -> None:
         os.environ["TMPDIR"] = tempfile.tempdir = "/tmp"
     if not config.option.basetemp:  # xdist's workers are given one
         config.option.basetemp = config.stash[FOLDER] = tempfile.mkdtemp(prefix="tenure-")
+    # An embedded server keeps its counter there, which must not be the developer's.
+    os.environ["XDG_STATE_HOME"] = os.path.join(config.option.basetemp, "state")
 
 
 @pytest.hookimpl(trylast=True)

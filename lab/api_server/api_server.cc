@@ -18,8 +18,8 @@ constexpr std::chrono::seconds kPatience{90};
 
 class Server : public ApiServer {
  public:
-  Server(std::unique_ptr<http::Server> http, bool faults)
-      : http_(std::move(http)), state_(faults) {}
+  Server(std::unique_ptr<http::Server> http, const ApiServerOptions& options)
+      : http_(std::move(http)), state_(options.faults, options.on_version) {}
 
   ~Server() override { http_->Stop(); }
 
@@ -83,7 +83,7 @@ Result<std::unique_ptr<ApiServer>> ApiServer::Open(
     const ApiServerOptions& options) {
   Result<std::unique_ptr<http::Server>> http = http::Server::Open();
   if (!http) return std::unexpected(http.error());
-  auto server = std::make_unique<Server>(*std::move(http), options.faults);
+  auto server = std::make_unique<Server>(*std::move(http), options);
   const Result<void> listens = server->Listen(options);
   if (!listens) return std::unexpected(listens.error());
   return server;

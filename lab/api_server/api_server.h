@@ -8,6 +8,7 @@
 #define TENURE_LAB_API_SERVER_API_SERVER_H_
 
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <string>
 
@@ -20,6 +21,8 @@ struct ApiServerOptions {
   // The resource version to count on from, or "clock": as on GKE, nanoseconds
   // of the wall clock.
   std::string versions = "1";
+  // Gets each change's version before any client does, on the server's thread.
+  std::function<void(std::uint64_t)> on_version = [](std::uint64_t) {};
   // Serve /faults and /storage, the knobs for tests
   // (docs/development/fake-api-server.md).
   bool faults = false;

@@ -1,6 +1,7 @@
 #include "lab/api_server/server_state.h"
 
 #include <string>
+#include <utility>
 
 #include "lab/api_server/lease_rules.h"
 #include "lab/api_server/storage.h"
@@ -30,10 +31,14 @@ void ServerState::TellAll(const Tell& tell) {
   for (auto at = watches_.begin(); at != watches_.end();) tell(*at++);
 }
 
-ServerState::ServerState(bool faults) : with_faults_(faults) {
-  table().SetListener([this](const LeaseChange& change) {
-    TellAll([&](OpenWatch* watch) { watch->OnChange(change); });
-  });
+ServerState::ServerState(bool faults,
+                         std::function<void(std::uint64_t)> on_version)
+    : with_faults_(faults) {
+  table().SetListener(
+      [this, notify = std::move(on_version)](const LeaseChange& change) {
+        notify(change.version);
+        TellAll([&](OpenWatch* watch) { watch->OnChange(change); });
+      });
 }
 
 std::optional<Fault> ServerState::TakeFault(const http::Request& request,

@@ -6,6 +6,8 @@
 #ifndef TENURE_LAB_API_SERVER_SERVER_STATE_H_
 #define TENURE_LAB_API_SERVER_SERVER_STATE_H_
 
+#include <cstdint>
+#include <functional>
 #include <list>
 #include <optional>
 
@@ -18,7 +20,7 @@ namespace tenure::api_server {
 
 class ServerState {
  public:
-  explicit ServerState(bool faults);
+  ServerState(bool faults, std::function<void(std::uint64_t)> on_version);
   ServerState(const ServerState&) = delete;
   ServerState& operator=(const ServerState&) = delete;
 

@@ -1,6 +1,6 @@
 tenure_library(verbs
   SOURCES dev_file.cc dev_verb.cc drill_parts.cc drill_verb.cc
-          plan_verb.cc
+          plan_verb.cc version_file.cc
   DEPS tenure::api_server tenure::config tenure::drill tenure::planning)
 
 add_executable(tenure-lab main.cc)

@@ -5,15 +5,19 @@
 #include <array>
 #include <cstdint>
 #include <cstdio>
+#include <functional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "lab/api_server/api_server.h"
 #include "lab/verbs/dev_file.h"
 #include "lab/verbs/lab_verbs.h"
+#include "lab/verbs/version_file.h"
 #include "sidecar/base/error.h"
 #include "sidecar/base/exit_code.h"
 #include "sidecar/config/flag_parser.h"
+#include "sidecar/config/host_facts.h"
 #include "sidecar/config/standard_output.h"
 #include "sidecar/config/verb_flags.h"
 #include "sidecar/os/signals.h"
@@ -31,12 +35,14 @@ std::vector<config::FlagSpec> DevFlags() {
       {"force", 0, "", "Replace whatever file --kubeconfig-out names.",
        "false"},
       {"versions", 0, "FROM",
-       "First resource version. clock: nanoseconds since 1970, 19 digits, as "
-       "on "
+       "First resource version. 1: continue above the last run, whose counter "
+       "is in $XDG_STATE_HOME/tenure. clock: nanoseconds since 1970, as on "
        "GKE.",
        "1"},
       {"faults", 0, "",
-       "Serve /faults and /storage, with which tests make it fail.", "false"},
+       "Serve /faults and /storage, with which tests make it fail. The "
+       "counter is not kept.",
+       "false"},
   };
 }
 
@@ -91,6 +97,14 @@ int RunDev(const config::VerbCall& call) {
   options.port_flag = "--" + port_flag;
   options.versions = config::FlagValue(*flags, "versions", options.versions);
   options.faults = config::FlagIsOn(*flags, "faults");
+  // A test's versions, such as the clock's, must not reach later runs.
+  if (options.versions == "1" && !options.faults) {
+    Result<VersionFile> file = VersionFile::Open(
+        config::ReadHostFacts(call.environment).state_directory);
+    if (!file) return config::Refuse(file.error().message, kExitConfiguration);
+    options.versions = std::to_string(file->first());
+    options.on_version = std::bind_front(&VersionFile::Cover, *std::move(file));
+  }
   auto server = api_server::ApiServer::Open(options);
   if (!server) {
     return config::Refuse(server.error().message, kExitConfiguration);

@@ -166,8 +166,9 @@ const auto kTable = std::to_array<SettingSpec>({
     {kServer, "embedded-port", 0, &Settings::embedded_port, "PORT", "0",
      "Port of that server on 127.0.0.1. 0: any free one.", kMaxPort},
     {kServer, "embedded-versions", 0, &Settings::embedded_versions, "FROM", "",
-     "First resource version of that server. clock: nanoseconds since 1970, "
-     "19 digits, as on GKE."},
+     "First resource version of that server. 1: continue above the last run, "
+     "whose counter is in $XDG_STATE_HOME/tenure. clock: nanoseconds since "
+     "1970, as on GKE."},
 
     {kLocal, "instance", 0, &Settings::instance, "NAME", "none",
      "Name of this sidecar, where several run on one machine. Its sockets have "

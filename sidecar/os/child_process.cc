@@ -204,6 +204,7 @@ Result<Companion> StartCompanion(const std::string& program,
     ::waitpid(child->pid, nullptr, 0);
     return Fail(ErrorCode::kUnavailable, said.substr(0, said.find('\n')));
   }
+  ShowErrors(said);  // its warnings
   companion.first_line.resize(end);
   return companion;
 }

@@ -72,6 +72,8 @@ def _environment(home, given):
         for key, value in os.environ.items()
         if not key.startswith(("TENURE_", "KUBE", "POD_"))
     }
+    if "HOME" in {**home, **(given or {})}:  # which then has the state too
+        inherited.pop("XDG_STATE_HOME", None)
     return {**inherited, **home, **SANITIZERS, **NO_PUBLIC_CAS, **(given or {})}
 
 
