@@ -8,7 +8,6 @@
 #include <algorithm>
 #include <csignal>
 #include <cstdlib>
-#include <functional>
 #include <iterator>
 #include <string>
 #include <vector>
@@ -26,8 +25,6 @@
 
 namespace tenure::cli {
 namespace {
-
-using StepVariables = fence::Variables;
 
 constexpr char kStepShell[] = "/bin/sh";
 
@@ -56,9 +53,8 @@ class StepRunner {
 
   // The step's exit code. At a stop signal it returns 128+n without waiting:
   // the supervisor stops what a failed command leaves running.
-  int Run(const std::vector<std::string>& words,
-          const StepVariables& variables) {
-    const os::Program program(words, os::MergedEnvironment(environ, variables));
+  int Run(const std::vector<std::string>& words) {
+    const os::Program program(words);
     // Standard input and output belong to the command, and so does a reload
     // signal, which reaches the whole process group.
     const Result<os::Child> child =
@@ -128,8 +124,7 @@ int BeginTerms(const std::vector<std::string>& stores, bool required,
       config::Variable(environment, exec::kLeaseNamespaceVariable);
   environment.erase(exec::kLeaseNamespaceVariable);
   const fence::PostgresStep postgres{name_space,
-                                     std::ranges::count(stores, "mysql") > 0,
-                                     std::bind_front(&StepRunner::Run, runner)};
+                                     std::ranges::count(stores, "mysql") > 0};
   for (const std::string store : {"mysql", "postgres"}) {
     if (std::ranges::count(stores, store) == 0) continue;
     const Result<void> begun = runner->RunHere([&] {
@@ -141,7 +136,7 @@ int BeginTerms(const std::vector<std::string>& stores, bool required,
     if (begun) continue;
     const std::string failed =
         "--fence " + store + ": the term could not begin, so the command ";
-    if (required || runner->stopped()) {
+    if (required) {
       return config::Refuse(failed + "was not run: " + begun.error().message,
                             kExitOwnFailure);
     }
@@ -163,7 +158,7 @@ int RunSteps(const config::ParsedFlags& flags) {
     const Result<std::vector<std::string>> words =
         StepWords("--on-acquire", hook);
     if (!words) return config::Refuse(words.error().message, kExitCannotRun);
-    const int code = runner.Run(*words, {});
+    const int code = runner.Run(*words);
     if (runner.stopped()) return code;
     if (code != kExitOk) {
       return config::Refuse("--on-acquire failed with " + std::to_string(code) +

@@ -38,7 +38,7 @@ std::vector<config::FlagSpec> FenceFlags() {
        "must not be able to write.",
        ""},
       {"group", 0, "NAME",
-       "The group whose locks and shards guard the tables. Each key and each "
+       "The group whose locks and shards are fenced. Each key and each "
        "shard has its own generation, and a writer needs one of them. Can be "
        "repeated, and combined with --lease. With --role: the group of --lock.",
        ""},
@@ -48,7 +48,8 @@ std::vector<config::FlagSpec> FenceFlags() {
        "repeated.",
        ""},
       {"table", 0, "NAME",
-       "A table, as TABLE or SCHEMA.TABLE, with its partitions and inheritance "
+       "A table whose every writer is checked by triggers, as TABLE or "
+       "SCHEMA.TABLE, with its partitions and inheritance "
        "children. Repeat the flag for several.",
        ""},
       {"mode", 0, "MODE",
@@ -67,7 +68,7 @@ std::vector<config::FlagSpec> FenceFlags() {
        "the lease's name, if fence_pass is installed"},
       {"remove", 0, "",
        "Print the reverse: remove the lease or group from these tables, or "
-       "without --table from all; with --role, drop the terms' accounts. The "
+       "without --table altogether; with --role, drop the terms' accounts. The "
        "fence's schema goes with the last one.",
        "false"},
   };
@@ -101,14 +102,17 @@ Result<std::vector<std::string>> FenceNames(const config::ParsedFlags& flags,
   return names;
 }
 
-Result<void> CheckFenceFlags(const fence::PostgresFence& fence) {
-  const bool unnamed = fence.leases.empty() && fence.groups.empty();
-  if (unnamed || (fence.tables.empty() && !fence.remove)) {
+Result<void> CheckFenceFlags(const config::ParsedFlags& flags,
+                             const fence::PostgresFence& fence) {
+  if (fence.leases.empty() && fence.groups.empty()) {
     return config::Usage(
-        std::string(unnamed ? "--lease" : "--table") +
-        " is missing; write tenure fence postgres --lease billing --table "
-        "invoice, or --group shop in place of --lease, or --role and --login "
-        "in place of --table");
+        "--lease is missing; write tenure fence postgres --lease billing, or "
+        "--group shop in place of --lease");
+  }
+  for (const std::string flag : {"mode", "login-trigger"}) {
+    if (fence.tables.empty() && !fence.remove && flags.given.contains(flag)) {
+      return config::Usage("--table is missing, which --" + flag + " needs");
+    }
   }
   if (fence.mode != "exclusive" && fence.mode != "shared") {
     return config::Usage("--mode: expected exclusive or shared, found \"" +
@@ -136,7 +140,7 @@ Result<fence::PostgresFence> ReadFence(const config::ParsedFlags& flags) {
   fence.mode = config::FlagValue(flags, "mode", "exclusive");
   fence.login_trigger = config::FlagIsOn(flags, "login-trigger");
   fence.remove = config::FlagIsOn(flags, "remove");
-  if (const auto ok = CheckFenceFlags(fence); !ok) {
+  if (const auto ok = CheckFenceFlags(flags, fence); !ok) {
     return std::unexpected(ok.error());
   }
   return fence;
@@ -262,20 +266,18 @@ config::VerbHelp FenceHelp() {
       "holder.\n"
       "Run it with psql or mysql; it is safe to repeat. This command connects "
       "to\n"
-      "no database. Then run the unchanged program with `tenure exec "
-      "--fence`.\n"
+      "no database.\n"
       "\n"
-      "For a lease, a schedule or a fixed lock, use --role and --login: each\n"
-      "term gets its own account, on PostgreSQL, MySQL or MariaDB. For shards\n"
-      "and keys that vary, use --table: PostgreSQL triggers check each "
-      "write.\n",
+      "For a client library's `fenced`, name only the lease or group. For an\n"
+      "unchanged program under `tenure exec --fence`, add --role and --login:\n"
+      "each term gets its own account, on PostgreSQL, MySQL or MariaDB. If it\n"
+      "has shards or keys that vary, add --table: triggers check each write.\n",
       FenceFlags(),
+      "  tenure fence postgres --group shop | psql -v ON_ERROR_STOP=1\n"
       "  tenure fence postgres --lease billing --role shop \\\n"
       "    --login billing_job | psql -v ON_ERROR_STOP=1\n"
       "  tenure fence mysql --group shop --lock billing \\\n"
-      "    --role billing_writer --login billing_job | mysql\n"
-      "  tenure fence postgres --group shop --table export |\n"
-      "    psql -v ON_ERROR_STOP=1\n");
+      "    --role billing_writer --login billing_job | mysql\n");
 }
 
 }  // namespace tenure::cli

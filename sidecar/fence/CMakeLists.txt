@@ -16,7 +16,8 @@ foreach(_name postgres/terms postgres/lock_names postgres/tables postgres/takeov
               mysql/terms mysql/problems mysql/install postgres/accounts/problems
               postgres/accounts/origin postgres/remaining postgres/header postgres/accounts/header
               postgres/accounts/variables postgres/accounts/data_risks
-              postgres/accounts/diagnosis mysql/header mysql/remove)
+              postgres/accounts/diagnosis mysql/header mysql/remove postgres/install
+              postgres/standalone postgres/accounts/secret)
   string(REPLACE "/" "_" _variable "${_name}")
   file(READ "${_name}.sql" _sql_${_variable})
   set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS "${_name}.sql")

@@ -15,9 +15,8 @@ constexpr char kRemovalHeader[] =
     "-- forgets the generation. The last removal also drops tenure_account.\n";
 
 constexpr char kMysqlBackupRule[] =
-    "SELECT 'Backups: leave out the database tenure_account. Restore without "
-    "the DEFINER clauses that name the account of a term, and install the "
-    "fence again.' AS note;\n";
+    "SELECT 'Backups: restore without the DEFINER clauses that name the "
+    "account of a term, and install the fence again.' AS note;\n";
 
 }  // namespace
 

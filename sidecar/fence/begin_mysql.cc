@@ -43,8 +43,8 @@ Result<std::vector<std::string>> CallProcedure(
     error.message +=
         ". Another holder has taken over. If every holder is stale, the "
         "cluster was restored or moved: set --min-generation, or for a key "
-        "--generation-offset. An --embedded sidecar also needs that after a "
-        "restart";
+        "--generation-offset. In a copy of another database, remove the fence "
+        "and install it again";
   } else if (error.code == ErrorCode::kForbidden) {
     error.message +=
         ". Give each namespace its own --role and --login. If the job has "

@@ -14,17 +14,15 @@
 #include "sidecar/fence/term_account.h"
 #include "sidecar/os/clock.h"
 #include "sidecar/os/pause.h"
-#include "sidecar/os/program.h"
 
 namespace tenure::fence {
 namespace {
 
-constexpr int kPsqlCannotConnect = 2;
 constexpr char kCheckVariables[] =
     "; check PGHOST, PGDATABASE, PGUSER and PGPASSWORD";
 constexpr char kCheckFence[] =
     "Check the lease or key, PGDATABASE and PGUSER, or run the SQL of `tenure "
-    "fence postgres` in this database.";
+    "fence postgres` in this database, with --role or --table.";
 
 bool NamesADatabase(const config::Environment& environment) {
   return std::ranges::any_of(
@@ -41,8 +39,7 @@ std::string NoAccountFor(const std::string& user) {
 
 // The terms are an argument, not PGOPTIONS, so that this passes PgBouncer.
 std::string BeginTermsBlock(const std::string& terms,
-                            const std::string& name_space,
-                            const std::string& handlers = "") {
+                            const std::string& name_space) {
   const std::string literal = PostgresLiteral(terms);
   std::string block = "DO $$BEGIN ";
   // Earlier installations lack the function.
@@ -52,8 +49,7 @@ std::string BeginTermsBlock(const std::string& terms,
         "PERFORM tenure.claim_namespace(" +
         literal + ", " + PostgresLiteral(name_space) + "); END IF; ";
   }
-  return block + "PERFORM tenure.begin_terms(" + literal + "); " + handlers +
-         "END$$";
+  return block + "PERFORM tenure.begin_terms(" + literal + "); END$$";
 }
 
 class PostgresBegin {
@@ -62,7 +58,6 @@ class PostgresBegin {
       : step_(step),
         environment_(*environment),
         leases_(HeldLeases(environment_)),
-        psql_(step.in_test ? "" : os::FindProgram("psql", {}, Value("PATH"))),
         needs_account_(RefersToAccount(environment_)),
         timeout_(ConnectTimeout(environment_)) {
     std::vector<Term> terms = HeldGrants(environment_);
@@ -81,7 +76,10 @@ class PostgresBegin {
     const std::string ignored = IgnoredLoginRule(environment_);
     if (!ignored.empty()) config::PrintProblem("warning: " + ignored);
     Result<PostgresConnection> server = Connect();
-    if (!server) return WithoutConnection(server.error());
+    if (!server) {
+      return Fail(server.error().code,
+                  server.error().message + kCheckVariables);
+    }
     const std::string password = server->password();
     const auto account = BeginPostgresAccount(step_.name_space, timeout_,
                                               environment_, &*server);
@@ -131,11 +129,6 @@ class PostgresBegin {
     }
   }
 
-  Result<void> WithoutConnection(const Error& error) {
-    if (!needs_account_ && !psql_.empty()) return BeginWithPsql();
-    return Fail(error.code, error.message + kCheckVariables);
-  }
-
   Result<void> BeginTriggerTerms(PostgresConnection* server) {
     if (needs_account_) {
       return Fail(ErrorCode::kNotFound,
@@ -153,40 +146,16 @@ class PostgresBegin {
     const std::string advice =
         (HasAccountFences(server)
              ? NoAccountFor(server->user()) + InstalledAccountFences(server)
-         : missing ? "This database has no fence for this lease or group. "
+         : missing ? "This database has no fence for this lease or group that "
+                     "checks a command's writes. "
                    : "") +
         kCheckFence;
     return Fail(error.code, missing ? advice : error.message + "\n" + advice);
   }
 
-  // The image's psql may connect where the linked libpq cannot, as by Kerberos,
-  // or be a script that connects elsewhere.
-  Result<void> BeginWithPsql() {
-    const std::string sql = BeginTermsBlock(
-        triggers_.terms, step_.name_space,
-        "EXCEPTION WHEN invalid_schema_name OR undefined_function OR "
-        "SQLSTATE 'FE005' THEN RAISE EXCEPTION USING MESSAGE = CASE SQLSTATE "
-        "WHEN '3F000' THEN 'found no fence for this job' ELSE SQLERRM END, "
-        "HINT = " +
-            PostgresLiteral(kCheckFence) + "; ");
-    const int code = step_.run(
-        {psql_, "--no-psqlrc", "--no-password", "--quiet", "--output=/dev/null",
-         "--set=SHOW_CONTEXT=never",
-         "--command=" +
-             OwnTransaction("SET LOCAL client_min_messages = notice; " + sql)},
-        {{"PGCONNECT_TIMEOUT", std::to_string(timeout_)}});
-    if (code == 0) return {};
-    if (code != kPsqlCannotConnect) {
-      return Fail(ErrorCode::kRefused, "psql failed");
-    }
-    return Fail(ErrorCode::kUnavailable,
-                std::string("psql could not connect") + kCheckVariables);
-  }
-
   const PostgresStep& step_;
   config::Environment& environment_;
   const std::vector<Term> leases_;
-  const std::string psql_;  // "": the image has none
   const bool needs_account_;
   const int timeout_;
   PostgresOptions triggers_;
@@ -213,12 +182,13 @@ Result<void> CheckPostgresKey(const std::string& group, const std::string& key,
   std::vector<std::string> lookups = {"SELECT tenure_account.account(" +
                                       PostgresLiteral(name) + ", 0)"};
   if (!RefersToAccount(environment)) {
-    // Earlier fences lack tenure.is_installed.
+    // The second finds a group whose tables were dropped. A fence that was
+    // installed without tables does not check a command's writes.
     const std::string guard = PostgresLiteral(group + ":*");
-    lookups.push_back(
-        "SELECT 1 FROM tenure.triggers() WHERE " + guard +
-        " = ANY (arguments) UNION SELECT 1 FROM tenure.lease WHERE name = " +
-        guard);
+    lookups.push_back("SELECT 1 FROM tenure.triggers() WHERE " + guard +
+                      " = ANY (arguments)");
+    lookups.push_back("SELECT 1 FROM tenure.expected_guards() WHERE lease = " +
+                      guard);
   }
   for (const std::string& lookup : lookups) {
     const Result<std::string> found = server->Run(lookup);

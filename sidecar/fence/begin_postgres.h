@@ -5,26 +5,17 @@
 #ifndef TENURE_FENCE_BEGIN_POSTGRES_H_
 #define TENURE_FENCE_BEGIN_POSTGRES_H_
 
-#include <functional>
 #include <string>
-#include <utility>
-#include <vector>
 
 #include "sidecar/base/error.h"
 #include "sidecar/config/load_settings.h"
 
 namespace tenure::fence {
 
-using Variables = std::vector<std::pair<std::string, std::string>>;
-
 struct PostgresStep {
   std::string name_space;    // of the lease; may be empty
   bool after_mysql = false;  // TENURE_DB_USER is MySQL's account
-  // Runs a program with additional variables, and returns its exit code.
-  std::function<int(const std::vector<std::string>& words,
-                    const Variables& variables)>
-      run;
-  bool in_test = false;  // uses no psql, and leaves the URLs to the test
+  bool in_test = false;      // leaves the URLs to the test
 };
 
 // Changes `environment` into the command's. After an error, its PGOPTIONS names

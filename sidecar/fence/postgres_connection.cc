@@ -34,13 +34,7 @@ ErrorCode CodeOfState(std::string_view state) {
 Error ErrorOf(const PGresult* result) {
   const std::string state =
       TextOf(PQresultErrorField(result, PG_DIAG_SQLSTATE));
-  std::string message = TextOf(PQresultErrorMessage(result));
-  // The hint of a fence before version 0.4.0 would make a shared table
-  // exclusive.
-  if (state == "FE006" && !message.contains("--mode")) {
-    message += " If others write to the table too, add --mode shared.";
-  }
-  return {CodeOfState(state), std::move(message)};
+  return {CodeOfState(state), TextOf(PQresultErrorMessage(result))};
 }
 
 PostgresConnection::Rows RowsOf(const PGresult* result) {

@@ -14,6 +14,7 @@ extern const char kPostgresHeaderSql[];
 extern const char kPostgresFunctionsSql[];
 extern const char kPostgresLocksSql[];
 extern const char kPostgresGuardSql[];
+extern const char kPostgresStandaloneSql[];
 extern const char kPostgresLoginSql[];
 extern const char kPostgresRemoveSql[];
 
@@ -107,7 +108,8 @@ std::string PostgresFenceSql(const PostgresFence& fence) {
     declare("resources text[]", PostgresArray(fence.resources));
     declare("mode text", PostgresLiteral(fence.mode));
     sql += std::string(kPrologueSql) + kPostgresFunctionsSql + "\n" +
-           kPostgresLocksSql + "\n" + kPostgresGuardSql;
+           kPostgresLocksSql + "\n" +
+           (fence.tables.empty() ? kPostgresStandaloneSql : kPostgresGuardSql);
     if (fence.login_trigger) sql += std::string("\n") + kPostgresLoginSql;
   }
   return sql + kEpilogueSql;

@@ -36,7 +36,7 @@ class SharedDatabase:
         self.application, setup, first_run = commands(GUIDE, self.HEADING)
         self.create_login, self.install = setup.rstrip().rsplit("\n", 1)
         self.flags = re.search(r"tenure exec (.*?) -- ", first_run)[1].split()
-        self.dump, self.restore = commands(GUIDE, BACKUPS)[2 * self.BLOCK :][:2]
+        self.restore = commands(GUIDE, BACKUPS)[self.BLOCK]
         self.remove = commands(GUIDE, "Remove the fence")[self.BLOCK]
         secret = commands(GUIDE, "Pass the account to your program")[self.BLOCK]
         self.secret = dict(re.findall(r"--from-literal=(\w+)=(\S+)", secret))
@@ -121,6 +121,7 @@ class SharedPostgres(SharedDatabase):
     CLIENT, DRIVER, JDBC = "psql -Atqc", "psycopg", "jdbc:postgresql://{}"
     SET_PASSWORD, SLEEP = "ALTER ROLE {} PASSWORD '{}'", "SELECT pg_sleep({})"
     SERIAL = "id serial PRIMARY KEY"
+    DUMP = "pg_dump --format=custom --file=shop.dump"
 
     @property
     def address(self):
@@ -153,6 +154,7 @@ class SharedMysql(SharedDatabase):
     JDBC = "jdbc:mariadb://{}?allowPublicKeyRetrieval=true"
     SET_PASSWORD, SLEEP = "ALTER USER {} IDENTIFIED BY '{}'", "DO SLEEP({})"
     SERIAL = "id int AUTO_INCREMENT PRIMARY KEY"
+    DUMP = "mysqldump -h $MYSQL_HOST --single-transaction --no-tablespaces -R shop > shop.sql"
     ADMINISTRATOR = """
         SELECT, INSERT, UPDATE, DELETE, CREATE, DROP, ALTER, INDEX, REFERENCES, LOCK TABLES, EVENT,
         CREATE TEMPORARY TABLES, EXECUTE, CREATE VIEW, SHOW VIEW, CREATE ROUTINE, ALTER ROUTINE,

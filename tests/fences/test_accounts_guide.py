@@ -12,7 +12,6 @@ from tests.harness.guarded_database import Session  # noqa: E402
 from tests.harness.manual import Terminal, commands, shown  # noqa: E402
 
 GUIDE = "docs/guides/fence-a-database.md"
-BACKUPS = "Back up and restore"
 JOB = "PGUSER=billing_job PGPASSWORD=change-me"
 
 
@@ -45,7 +44,6 @@ class TestOnPostgresql:
     def test_the_job_writes_only_under_exec(self, terminal):
         said = terminal.follow(GUIDE, "PostgreSQL")
         assert "warning" not in said.lower()
-        assert re.search(r"--exclude-schema=\w+", said)[0] in commands(GUIDE, BACKUPS)[0]
         assert "denied" in terminal.run(f"{JOB} psql -c 'DELETE FROM invoice'", code=1)
         said = terminal.follow(GUIDE, "Test the fence")
         assert set(shown(GUIDE, "Test the fence")) <= {"...", *said.splitlines()}

@@ -49,7 +49,7 @@ class Life:
             if with_login:
                 db.run("admin", db.create_login)
             said = db.run("admin", db.install)
-            assert "Backups: " in said and "WARNING" not in said
+            assert "WARNING" not in said
             assert objections(db, db.dev) == {}
 
     def frozen_holder(self, meanwhile=lambda: None):
@@ -85,7 +85,7 @@ class Life:
 
     def dump(self):
         self.dumped = self.count("job"), self.count("web")
-        self.db.run("backup", self.db.dump)
+        self.db.run("backup", self.db.DUMP)
 
     def restore(self):
         self.db.run("shop", self.db.restore)

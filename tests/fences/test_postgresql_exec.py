@@ -73,15 +73,14 @@ def test_a_stale_holder_runs_nothing(db, fenced):
     assert (done.returncode, done.stdout) == (125, "")
 
 
-@pytest.mark.parametrize("image", [{}, {"PATH": "/nowhere"}], ids=["psql", "no psql"])
 @pytest.mark.parametrize(
     "flags",
     [[], ["--on-acquire=true"], ["--require-fence"], [OWN_TERM]],
     ids=["default", "hook", "required", "not required"],
 )
-def test_a_command_without_its_term_runs_only_on_request(db, fenced, image, flags):
+def test_a_command_without_its_term_runs_only_on_request(db, fenced, flags):
     def check(cause, **problem):
-        done = fenced(["/usr/bin/printenv", "PGOPTIONS"], *flags, **image, **problem)
+        done = fenced(["/usr/bin/printenv", "PGOPTIONS"], *flags, **problem)
         assert cause in done.stderr
         if flags == [OWN_TERM]:
             assert done.returncode == 0 and "tenure.term=" in done.stdout
@@ -146,7 +145,7 @@ def test_a_command_can_begin_its_term_on_its_own_connection(db, fenced, tmp_path
     assert (done.returncode, db.rows()) == (0, [1]) and "warning" in done.stderr
 
 
-def test_without_psql_exec_waits_for_a_pooler_that_is_starting(db, fenced, started):
+def test_exec_waits_for_a_pooler_that_is_starting(db, fenced, started):
     db.fence()
     folder = db.server.log.parent / f"bouncer-{db.name}"
     folder.mkdir()
@@ -160,16 +159,7 @@ def test_without_psql_exec_waits_for_a_pooler_that_is_starting(db, fenced, start
     assert db.admin(STORED) != [(None,)]
 
 
-@pytest.mark.parametrize("flags", [[], [OWN_TERM]])
-def test_the_images_psql_connects_where_exec_cannot(db, fenced, tmp_path, flags):
-    db.fence()
-    (tmp_path / "psql").write_text(f'#!/bin/sh\nexec {shutil.which("psql")} -U app "$@"\n')
-    (tmp_path / "psql").chmod(0o755)
-    done = fenced(["/bin/true"], *flags, PATH=f"{tmp_path}:/usr/bin", PGUSER="nobody")
-    assert (done.returncode, done.stderr) == (0, "") and db.admin(STORED) != [(None,)]
-
-
-def test_a_hook_can_connect_where_psql_alone_cannot(db, fenced):
+def test_a_hook_can_connect_where_exec_cannot(db, fenced):
     db.fence()
     hook = "psql -U app -c 'SELECT tenure.begin_terms()'"
     command = ["env", "PGUSER=app", *program(INSERT)]
@@ -178,7 +168,7 @@ def test_a_hook_can_connect_where_psql_alone_cannot(db, fenced):
     assert db.rows() == [1]
 
 
-def test_a_hook_runs_if_psql_reaches_a_database_without_the_lease(db, fenced):
+def test_a_hook_runs_if_exec_reaches_a_database_without_the_lease(db, fenced):
     db.fence()
     hook = f"psql -d {db.name} -c 'SELECT tenure.begin_terms()'"
     command = ["env", f"PGDATABASE={db.name}", *program(INSERT)]

@@ -76,6 +76,11 @@ def test_recovery_reads_the_stored_token(terminal):
     query = "SELECT fencing_token FROM fence WHERE resource = 'ledger'"
     assert query in (ROOT / "docs/operations/restore-and-migration.md").read_text()
     assert terminal.run(f'psql -Atc "{query}"') == "48211374\n"
+    install = "tenure fence postgres --lease ledger"  # links the resource
+    reset = f"{install} --remove; echo 'DELETE FROM fence;'; {install}"
+    terminal.run(f"({install}; {reset}) | psql -v ON_ERROR_STOP=1")
+    terminal.run("psql -c \"SELECT fence_pass('ledger', 3, 'laptop')\"")
+    terminal.run(f"{install} --remove | psql -v ON_ERROR_STOP=1")
 
 
 def test_the_drill_passes_on_the_readers_database(terminal):

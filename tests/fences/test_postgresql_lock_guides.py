@@ -47,6 +47,11 @@ def create(terminal, page, heading):
     terminal.create_files(page, heading)
 
 
+def test_the_guides_fence_leaves_other_writers_alone(terminal):
+    terminal.follow(LOCKS, "Fence the table")
+    assert terminal.run("psql -qc 'UPDATE export SET total = 0' -c 'TRUNCATE export'") == ""
+
+
 def test_the_guides_callers_take_turns_and_skip(terminal):
     terminal.follow(LOCKS, "Fence the table")
     assert terminal.follow(LOCKS, "Write under the lock") == "123\n456\n"

@@ -34,7 +34,7 @@ def release(request):
 
 
 def install_release(db, release, session=None):
-    db.owner(released(release, "postgresql.sql"))
+    db.owner(released(release if release == "20951ecf" else "34f421ad", "postgresql.sql"))
     (session or db.owner)(released(release, "install.sql"))
 
 
@@ -134,6 +134,6 @@ def test_saved_migrations_of_an_earlier_release_still_run(db, release, installer
     install_release(db, release, session)
     assert [db.begin(8).outcome(INSERT), db.writer(7).outcome(INSERT)] == ["ok", "FE001"]
     upgrade(db, session)
-    session(released(releases.LAST, "remove.sql"))
+    session(fence_sql(*FLAGS, "--remove"))
     left = db.admin("SELECT to_regnamespace('tenure'), count(*) FROM pg_event_trigger")
     assert left == [(None, 0)]

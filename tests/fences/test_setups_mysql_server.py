@@ -46,6 +46,20 @@ def test_a_backup_user_dumps_the_fence_and_it_is_restored(fenced_accounts, flag)
     assert fails(old, INSERT)
 
 
+@pytest.mark.parametrize("flag", ["--lock-tables", "--single-transaction"])
+def test_a_dump_of_everything_has_no_password_and_a_reset_forgets_its_term(fenced_accounts, flag):
+    db = fenced_accounts
+    password = db.begin(10**9).args[1]
+    db.admin(f"GRANT SELECT, SHOW VIEW, TRIGGER, LOCK TABLES, PROCESS ON *.* TO {db.other}")
+    login = ["--no-defaults", "-h127.0.0.1", f"-P{db.port}", f"-u{db.other}", "-px"]
+    dump = subprocess.check_output(["mariadb-dump", *login, flag, "--all-databases"])
+    assert b"pod-1000000000" in dump and password.encode() not in dump
+    assert "remove the fence and install it again" in db.refusal(3)
+    db.install("--remove")
+    db.install()
+    db.begin(3)()(INSERT)
+
+
 def test_objects_that_run_as_the_standing_account_are_named(accounts, dev):
     db, own = accounts, f"CREATE DEFINER={accounts.login}"
     db.admin(f"{own} {TRIGGER}")

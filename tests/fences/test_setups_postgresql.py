@@ -10,7 +10,7 @@ store_server.need("postgresql", ["initdb", "psql", "pgbouncer"], ["psycopg2", "p
 
 import pytest  # noqa: E402
 from test_accounts_upgrade import run_released  # noqa: E402
-from tests.harness.account_database import SOME_POSTGRES, STANDING, fails  # noqa: E402
+from tests.harness.account_database import SOME_POSTGRES, fails  # noqa: E402
 from tests.harness.fence_test import command, objections, run_test, warnings  # noqa: E402
 from tests.harness.guarded_database import PgBouncer, fence_sql  # noqa: E402
 from tests.harness.manual import Terminal  # noqa: E402
@@ -318,7 +318,8 @@ def test_a_term_dumps_and_an_administrator_restores(fenced_accounts, dev, owners
         1, [db.server.program("pg_dump"), "--inserts", *flags], PATH=os.environ["PATH"]
     )
     assert dump.returncode == 0, dump.stderr
-    fits = "SELECT salt = tenure_account.salt_for(%s::regrole, salt) FROM tenure_account.lease"
+    fits = """SELECT plain = tenure_account.salt_for(%s::regrole, plain)
+        FROM tenure_account.lease l, tenure_account.toggle_mask(l) plain"""
     assert db.admin(fits, *db.accounts()) == [(True,)]
     db.admin("DROP SCHEMA tenure_account CASCADE; DROP TABLE invoice")
     db.admin(f"ALTER DATABASE {db.name} OWNER TO {db.role}")
@@ -328,13 +329,6 @@ def test_a_term_dumps_and_an_administrator_restores(fenced_accounts, dev, owners
     assert db.admin(fits, *db.accounts()) == [(False,)]
     assert "belongs to pod-1" in db.refusal(1, holder="twin")
     assert objections(db, dev) == {}
-
-
-def test_one_job_cannot_read_anothers_salt(fenced_accounts):
-    db = fenced_accounts
-    db.install(lease="reports", login=db.other)
-    for session in (db.connect(db.login, STANDING), db.connect(db.other), db.begin(1)()):
-        assert fails(session, "SELECT salt FROM tenure_account.lease")
 
 
 def test_a_removal_says_what_went_and_what_remains(fenced_accounts):

@@ -146,16 +146,15 @@ def test_a_fence_that_stops_the_jobs_dump_gets_a_warning(fenced_accounts, dev):
         dump = [db.server.program("pg_dump"), "--schema-only", *flags]
         return db.attempt(1, dump, PATH=os.environ["PATH"]).returncode == 0
 
-    db.install(lease="reports", login=db.other)
+    db.admin("REVOKE SELECT ON tenure_account.lease FROM PUBLIC")
     assert not dumps() and dumps("--exclude-schema=tenure_account")
-    remedy = f"GRANT SELECT ON tenure_account.lease TO {db.role}"
-    assert remedy in warnings(db, dev)["dumps"]
+    assert "`tenure fence` again" in warnings(db, dev)["dumps"]
     test = [*command(db, dev), "--test-fence", "--skip-check=dumps,pooler"]
     report = subprocess.check_output(test, env=db.environment, text=True)
     results = dict(line.split()[:2] for line in report.splitlines())
     assert (results["dumps"], results["pooler"]) == ("skipped", "pass")
-    db.admin(remedy)
-    assert warnings(db, dev) == {}
+    db.install()
+    assert dumps() and warnings(db, dev) == {}
 
 
 def test_a_replication_connection_is_not_taken_for_a_replica(fenced_accounts, dev):

@@ -91,10 +91,10 @@ class Accounts:
         return done.stdout
 
     def install(self, *flags, user=None, **names):
-        """Returns the output, except for the rule on backups that each installation prints."""
+        """Returns the output, except for the rule on backups that MySQL's installation prints."""
         done = self.client(self.sql(*flags, **names), user or self.installer)
         assert done.returncode == 0, done.stderr
-        return re.sub(r"(?m)^(note\n|NOTICE: +)Backups: .*\n", "", done.stdout + done.stderr)
+        return re.sub(r"(?m)^note\nBackups: .*\n", "", done.stdout + done.stderr)
 
     def step(self, generation, lease="billing", holder=None, **variables):
         """The words and variables of exec's begin, at a generation that the test chooses."""

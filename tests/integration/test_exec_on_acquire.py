@@ -2,6 +2,7 @@
 
 import os
 import signal
+import socket
 import subprocess
 
 import pytest
@@ -95,13 +96,12 @@ def test_a_stop_signal_during_a_hook_starts_nothing(holder, gated, scope, number
     assert not os.path.exists(f"/proc/{pid}")
 
 
-@pytest.mark.parametrize("step", ["hook", "psql"])
 @pytest.mark.parametrize("name", ["HUP", "USR1"])
-def test_a_reload_signal_during_a_step_stops_nothing(holder, tmp_path, step, name):
-    program = tmp_path / step
+def test_a_reload_signal_during_a_step_stops_nothing(holder, tmp_path, name):
+    program = tmp_path / "hook"
     program.write_text(f"#!/bin/sh\nkill -{name} 0\n")  # the group, as exec forwards it
     program.chmod(0o755)
-    flag = "--fence=postgres" if step == "psql" else f"--on-acquire={program}"
+    flag = f"--on-acquire={program}"
     words = ["exec", "--control-socket", holder.control_socket, flag, "--reload-signal", name]
     done = subprocess.run(
         [BINARY, *words, "--", "/bin/echo", "ran"], env={**os.environ, "PATH": str(tmp_path)},
@@ -129,15 +129,15 @@ def test_only_no_require_fence_runs_a_command_without_its_term(holder, tmp_path,
         assert (done.returncode, done.stdout) == expected and "could not begin" in done.stderr
 
 
-def test_a_stop_signal_during_psql_starts_no_command(holder, tmp_path):
-    (tmp_path / "psql").write_text("#!/bin/sh\nkill -TERM $PPID; exec /bin/sleep 600\n")
-    (tmp_path / "psql").chmod(0o755)
-    done = run(
-        "exec", "--control-socket", holder.control_socket, "--fence=postgres", "--no-require-fence",
-        "--leftover-timeout=1s", "--", "/bin/echo", "ran",
-        environment={"PATH": str(tmp_path), **no_server(tmp_path)},
-    )  # fmt: skip
-    assert done.returncode != 0 and done.stdout == ""
+def test_a_stop_signal_while_the_term_begins_starts_no_command(holder, gated):
+    with socket.create_server(("127.0.0.1", 0)) as server:
+        server.settimeout(60)
+        variables = {"PGHOST": "127.0.0.1", "PGPORT": str(server.getsockname()[1])}
+        flags = "--fence=postgres", "--no-require-fence"
+        job = gated(holder, "echo", "ran", flags=flags, environment=variables)
+        with server.accept()[0]:
+            job.process.signal(signal.SIGTERM)
+            assert ended(job) == (128 + signal.SIGTERM, "")
 
 
 def test_with_several_leases_the_steps_run_once_under_all(dev, tmp_path):

@@ -27,7 +27,8 @@ ACCOUNTS = ["--lease=billing", "--role=writer", "--login=job"]
         (["mysql", *ACCOUNTS, "--role=other"], "--role: expected one"),
         (["mysql", "--lease=a", "--role=job", "--login=job"], "must differ"),
         (["postgres", "--table", "invoice"], "--lease is missing"),
-        (["postgres", "--lease", "billing"], "--table is missing"),
+        (["postgres", "--lease=billing", "--mode=shared"], "--table is missing"),
+        (["postgres", "--lease=billing", "--login-trigger"], "--table is missing"),
         (["postgres", *FLAGS, "--table", ""], "--table: expected a name"),
         (["postgres", *FLAGS, "--lease", "a,"], "--lease: expected a name"),
         (["postgres", *FLAGS, "--table", "a\nb"], "without control characters"),
@@ -48,6 +49,7 @@ def test_wrong_usage_prints_no_sql(words, message):
     [
         [*FLAGS, "--login-trigger", "--table"],
         [*FLAGS, "--remove", "--table"],
+        ["--group=shop", "--lease=a", "--remove", "--lease"],
         ["--lease=a", "--login=job", "--role"],
         ["--lease=a", "--remove", "--role"],
         ["--group=a", "--login=job", "--role=writer", "--lock"],
@@ -58,6 +60,12 @@ def test_the_sql_has_nothing_that_a_driver_takes_for_a_parameter(flags):
     assert (done.returncode, done.stderr) == (0, "")
     assert re.findall(r"[%?]|(?<![:\w]):\w|\$\{", done.stdout) == []
     assert done.stdout.count("$tenure$") == 2
+
+
+def test_the_sql_without_tables_is_a_plain_migration():
+    done = run("fence", "postgres", "--group=shop")
+    assert (done.returncode, done.stderr) == (0, "")
+    assert re.findall(r"(?m)[%?]|(?<![:\w]):\w|\$\{|^\s*\\|EVENT TRIGGER", done.stdout) == []
 
 
 def test_a_name_that_no_lease_can_have_gets_a_warning():

@@ -64,11 +64,7 @@ BEGIN
   SELECT COUNT(*) INTO counted FROM information_schema.innodb_trx;
   SELECT COUNT(*) INTO counted FROM mysql.user;
   CALL tenure_account.missing_privileges(missing);
-  -- Version 0.2.0 did not check an installer with roles. It may update its own fences.
-  IF missing IS NOT NULL AND NOT (COALESCE(CURRENT_ROLE(), 'NONE') <> 'NONE' AND EXISTS (
-    SELECT 1 FROM information_schema.routines WHERE routine_schema = 'tenure_account'
-      AND routine_name = 'begin_term' AND CAST(definer AS BINARY) = CAST(CURRENT_USER() AS BINARY)))
-  THEN
+  IF missing IS NOT NULL THEN
     SET missing = CONCAT('the installer needs ', missing, ' ON *.*');
     SIGNAL SQLSTATE '45000' SET MYSQL_ERRNO = 31008, MESSAGE_TEXT = missing;
   END IF;

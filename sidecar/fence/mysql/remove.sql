@@ -35,11 +35,7 @@ removal: BEGIN
     DECLARE EXIT HANDLER FOR 1305 BEGIN END;  -- here and below: version 0.2.0 lacks the procedure
     CALL tenure_account.missing_privileges(missing);
   END;
-  -- Version 0.2.0 did not check an installer with roles. It may remove its own fences.
-  IF CONVERT(missing USING utf8mb4) REGEXP 'SELECT|TRIGGER|EVENT' AND NOT (COALESCE(CURRENT_ROLE(), 'NONE') <> 'NONE' AND EXISTS (
-    SELECT 1 FROM information_schema.routines WHERE routine_schema = 'tenure_account'
-      AND routine_name = 'begin_term' AND CAST(definer AS BINARY) = CAST(CURRENT_USER() AS BINARY)))
-  THEN
+  IF CONVERT(missing USING utf8mb4) REGEXP 'SELECT|TRIGGER|EVENT' THEN
     CALL tenure_account.fail(31008, CONCAT('the removal needs ', missing, ' ON *.*'));
   END IF;
   SELECT MAX(prefix), MAX(login) INTO own, of_login FROM tenure_account.lease

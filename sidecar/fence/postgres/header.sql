@@ -1,7 +1,8 @@
 --
 -- Creates: the schema tenure, its tables lease, lock and resource, its functions, and triggers named
 --   tenure_* on its own tables, on given_tables with their children, and on the table of fence_pass.
---   For a superuser also the event trigger tenure_children, and with --login-trigger, tenure_login.
+--   With tables, for a superuser also the event trigger tenure_children, and with --login-trigger,
+--   tenure_login.
 -- Runs with the first installer's rights: admit, is_raise, try_raise, prepare_lease, claim_namespace,
 --   old_count_writers, terminate_as_owner, prune_locks.
 -- Grants: to PUBLIC, USAGE on the schema, EXECUTE on its functions, and SELECT on its tables.

@@ -41,7 +41,7 @@ CREATE OR REPLACE FUNCTION tenure.group_of(name text) RETURNS text LANGUAGE sql 
               THEN split_part(name, ':', 1) || ':*' END
 $$;
 
--- Whether this is a lock or shard of a group that guards a table, and not a lease.
+-- Whether this is a lock or shard of an installed group, and not a lease.
 CREATE OR REPLACE FUNCTION tenure.is_lock(name text) RETURNS boolean LANGUAGE sql STABLE AS $$
   SELECT EXISTS (SELECT FROM tenure.lease l WHERE l.name = tenure.group_of($1))
     AND NOT EXISTS (SELECT FROM tenure.lease l WHERE l.name = $1)

@@ -116,8 +116,7 @@ BEGIN
   END IF;
   IF NOT tenure.is_installed(tenure.group_of(name)) THEN
     RAISE USING ERRCODE = 'FE005',
-      MESSAGE = concat('no table in database ', current_database(), ' is guarded by group ',
-                       split_part(name, ':', 1)),
+      MESSAGE = concat('database ', current_database(), ' has no fence for group ', split_part(name, ':', 1)),
       HINT = 'Check the name, or run the SQL of tenure fence postgres --group in this database.';
   END IF;
   floor := tenure.lock_floor(name);
@@ -133,7 +132,8 @@ BEGIN
       HINT = CASE WHEN kind = 'lock' AND stored.holder IS NULL
         THEN 'Stop working, and take the lock again. Prune only locks that are no longer held.'
         ELSE 'Another holder has taken over. Stop working; do not retry.' END
-        || ' If every holder is stale, the cluster was restored or moved: set --generation-offset.';
+        || ' If every holder is stale, the cluster was restored or moved: set --generation-offset. '
+           'In a copy of another database, remove the fence and install it again.';
   END IF;
   IF may_be_old THEN
     PERFORM tenure.check_lock_snapshot(name);
@@ -226,7 +226,7 @@ BEGIN
       HINT = 'Pass an age that no lock is held for, such as interval ''7 days''.';
   ELSIF NOT tenure.is_installed(whole) THEN
     RAISE USING ERRCODE = 'FE005',
-      MESSAGE = concat('no table in database ', current_database(), ' is guarded by group ', lock_group),
+      MESSAGE = concat('database ', current_database(), ' has no fence for group ', lock_group),
       HINT = 'Check the name, or run the SQL of tenure fence postgres --group in this database.';
   END IF;
   PERFORM tenure.check_may_raise(whole);

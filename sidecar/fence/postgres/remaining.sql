@@ -1,4 +1,4 @@
--- After a removal, names the fences of both kinds that this database still has.
+-- After a removal, names the fences of all kinds that this database still has.
 DECLARE
   remaining text[] := '{}';
 BEGIN
@@ -10,9 +10,11 @@ BEGIN
   END IF;
   IF to_regprocedure('tenure.triggers()') IS NOT NULL THEN
     remaining := remaining || ARRAY(
-      SELECT concat('triggers (', CASE right(one, 2) WHEN ':*' THEN '--group ' || left(one, -2)
-                                  ELSE '--lease ' || one END, ')')
-      FROM tenure.triggers() t, unnest(t.arguments[2:]) one GROUP BY one ORDER BY 1);
+      SELECT concat(CASE WHEN bool_or(guards) THEN 'triggers (' ELSE 'no tables (' END,
+                    CASE right(one, 2) WHEN ':*' THEN '--group ' || left(one, -2) ELSE '--lease ' || one END, ')')
+      FROM (SELECT unnest(t.arguments[2:]), true FROM tenure.triggers() t
+            UNION SELECT name, false FROM tenure.lease) fences (one, guards)
+      GROUP BY one ORDER BY 1);
   END IF;
   RAISE NOTICE USING MESSAGE = 'fences that remain in this database: ' ||
     coalesce(nullif(array_to_string(remaining, ', '), ''), 'none');

@@ -7,9 +7,10 @@ DECLARE
   linked   record;
   -- Earlier installations have no record of their tables.
   recorded boolean := to_regprocedure('tenure.lost_guards(text)') IS NOT NULL;
+  standalone text[] := '{}';
 BEGIN
   IF to_regprocedure('tenure.check_writer()') IS NULL THEN
-    RAISE NOTICE 'nothing was removed, because no table has triggers; an account fence needs --role';
+    RAISE NOTICE 'nothing was removed, because there is no schema tenure; an account fence needs --role';
     EXIT removal;
   END IF;
   targets := ARRAY(SELECT tenure.find_table(one) FROM unnest(given_tables) one);
@@ -17,6 +18,15 @@ BEGIN
     targets := ARRAY(SELECT t.relation FROM tenure.triggers() t WHERE t.arguments[2:] && given_leases);
     IF recorded THEN
       targets := targets || ARRAY(SELECT l.relation FROM unnest(given_leases) one, tenure.lost_guards(one) l);
+    END IF;
+  END IF;
+
+  -- What was installed without tables is removed only without tables.
+  IF to_regprocedure('tenure.standalone()') IS NOT NULL THEN
+    standalone := tenure.standalone();
+    IF given_tables = '{}' AND standalone && given_leases THEN
+      standalone := ARRAY(SELECT unnest(standalone) EXCEPT SELECT unnest(given_leases));
+      PERFORM tenure.record_standalone(standalone);
     END IF;
   END IF;
 
@@ -32,7 +42,8 @@ BEGIN
       WHERE t.relation = ANY (targets) AND one_name = ANY (t.arguments[2:])));
     PERFORM tenure.unguard(one_name, VARIADIC targets);
     PERFORM tenure.check_parents(targets, NULL, ARRAY[one_name]);
-    CONTINUE WHEN EXISTS (SELECT FROM tenure.triggers() t WHERE one_name = ANY (t.arguments[2:]));
+    CONTINUE WHEN one_name = ANY (standalone)
+      OR EXISTS (SELECT FROM tenure.triggers() t WHERE one_name = ANY (t.arguments[2:]));
     IF recorded THEN
       CONTINUE WHEN EXISTS (SELECT FROM tenure.lost_guards(one_name));
     END IF;
@@ -62,22 +73,26 @@ BEGIN
       EXECUTE concat('DROP TRIGGER tenure_link ON ', fence);
     END LOOP;
   END IF;
-  EXIT removal WHEN EXISTS (SELECT FROM tenure.lease) OR EXISTS (SELECT FROM tenure.triggers());
+  EXIT removal WHEN EXISTS (SELECT FROM tenure.triggers())
+    OR EXISTS (SELECT FROM tenure.lease WHERE name <> ALL (standalone));
 
   BEGIN
     FOR one_name IN SELECT evtname FROM pg_event_trigger
                     WHERE evtname IN ('tenure_login', 'tenure_children') LOOP
       EXECUTE concat('DROP EVENT TRIGGER ', one_name);
     END LOOP;
+    FOR one_name IN SELECT oid::regprocedure FROM pg_proc WHERE pronamespace = 'tenure'::regnamespace
+                    AND proname IN ('begin_at_login', 'guard_new_children') LOOP
+      EXECUTE concat('DROP FUNCTION ', one_name);
+    END LOOP;
+    EXIT removal WHEN standalone <> '{}';
     DROP TABLE tenure.lease, tenure.resource;
-    EXECUTE (SELECT concat('DROP FUNCTION ', string_agg(one::text, ', ')) FROM (
-      SELECT tenure.own_functions() UNION SELECT to_regprocedure('tenure.begin_at_login()')
-      UNION SELECT to_regprocedure('tenure.guard_new_children()')) AS every (one));
+    EXECUTE (SELECT concat('DROP FUNCTION ', string_agg(one::text, ', ')) FROM tenure.own_functions() one);
     IF to_regclass('tenure.lock') IS NOT NULL THEN  -- earlier installations lack it
       DROP TABLE tenure.lock;
     END IF;
   EXCEPTION WHEN insufficient_privilege OR dependent_objects_still_exist THEN
-    RAISE NOTICE USING MESSAGE = 'no table is guarded any more, but the schema tenure stays',
+    RAISE NOTICE USING MESSAGE = 'no table is guarded any more, but parts of the schema tenure stay',
       DETAIL = SQLERRM, HINT = 'Run this again as a superuser, after dropping what depends on it.';
     EXIT removal;
   END;

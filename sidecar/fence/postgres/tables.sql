@@ -20,12 +20,31 @@ RETURNS TABLE (relation oid, per_row boolean, enabled boolean) LANGUAGE sql STAB
     AND position(zero || convert_to(lease, getdatabaseencoding()) || zero IN t.tgargs) > 0
 $$;
 
+-- The leases and groups that were installed without a table. The record is the body of
+-- a function, so that it survives a schema-only dump and a test's TRUNCATE.
+CREATE OR REPLACE FUNCTION tenure.record_standalone(names text[]) RETURNS void LANGUAGE plpgsql AS $$
+BEGIN
+  EXECUTE 'CREATE OR REPLACE FUNCTION tenure.standalone() RETURNS text[] LANGUAGE sql STABLE AS '
+    || quote_literal(concat('SELECT ', quote_literal(
+         ARRAY(SELECT DISTINCT unnest(names) COLLATE "C" ORDER BY 1)), '::text[]'));
+END $$;
+
+IF to_regprocedure('tenure.standalone()') IS NULL THEN
+  PERFORM tenure.record_standalone('{}');
+END IF;
+
+-- Whether only the writers that call tenure.pass are checked for this lease or group.
+CREATE OR REPLACE FUNCTION tenure.guards_nothing(name text) RETURNS boolean
+LANGUAGE sql STABLE AS $$
+  SELECT $1 = ANY (tenure.standalone()) AND NOT EXISTS (SELECT FROM tenure.triggers_of($1))
+$$;
+
 -- Whether this lease or group is installed. After a schema-only restore it has no row.
 CREATE OR REPLACE FUNCTION tenure.is_installed(name text) RETURNS boolean
 LANGUAGE plpgsql STABLE AS $$
 BEGIN
   RETURN EXISTS (SELECT FROM tenure.lease l WHERE l.name = is_installed.name)
-    OR EXISTS (SELECT FROM tenure.triggers_of(name));
+    OR name = ANY (tenure.standalone()) OR EXISTS (SELECT FROM tenure.triggers_of(name));
 END $$;
 
 -- The record is the body of a function, not rows, so that it goes where the triggers
@@ -353,5 +372,6 @@ LANGUAGE sql STABLE AS $$
     'use_shard_count', 'expected_guards', 'is_installed', 'lost_guards', 'prepare_lease',
     'record_tables', 'recorded_tables', 'triggers_of', 'accept_replicated_row',
     'repair_replica_identity', 'check_replica_writer', 'guard_replica_role', 'queue_key',
-    'wait_to_write', 'claim_namespace', 'lease_namespaces', 'mode_of')
+    'wait_to_write', 'claim_namespace', 'lease_namespaces', 'mode_of', 'standalone',
+    'record_standalone', 'guards_nothing', 'may_write')
 $$;

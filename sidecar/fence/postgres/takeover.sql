@@ -20,9 +20,27 @@ RETURNS TABLE (pid int, generation bigint) LANGUAGE sql AS $$
   WHERE high.first = (key >> 32)::int AND low.first = key::bit(32)::int # high.objid::int
 $$;
 
+CREATE OR REPLACE FUNCTION tenure.may_write(role oid, relation oid) RETURNS boolean
+LANGUAGE sql STABLE AS $$
+  SELECT has_any_column_privilege(role, relation, 'INSERT, UPDATE')
+    OR has_table_privilege(role, relation, 'DELETE, TRUNCATE')
+$$;
+
 -- Refuses roles that could not write any of the lease's tables.
 CREATE OR REPLACE FUNCTION tenure.check_may_raise(lease text) RETURNS void LANGUAGE plpgsql AS $$
 BEGIN
+  -- An installation without tables is for all of the application's. That leaves out the
+  -- system's and the extensions', some of which anybody may write.
+  IF tenure.standalone() && ARRAY[lease, tenure.group_of(lease)] THEN
+    PERFORM FROM pg_roles r, pg_class c
+    WHERE r.rolname IN (session_user, current_setting('role')) AND c.oid >= 16384
+      AND c.relkind IN ('r', 'p', 'v', 'f') AND c.relpersistence <> 't' AND tenure.may_write(r.oid, c.oid)
+      AND NOT EXISTS (SELECT FROM pg_depend WHERE (classid, objid, deptype) = (c.tableoid, c.oid, 'e'))
+    LIMIT 1;
+    IF FOUND THEN
+      RETURN;
+    END IF;
+  END IF;
   -- fence_pass may run as the owner of a SECURITY DEFINER function, who cannot be seen
   -- from here. That it has written its table proves the privilege.
   IF pg_trigger_depth() > 0 AND EXISTS (
@@ -42,8 +60,7 @@ BEGIN
               WHERE t.arguments[2:] && ARRAY[lease, tenure.group_of(lease)]
         UNION SELECT tgrelid FROM pg_trigger
               WHERE tgfoid = 'tenure.follow_fence_pass()'::regprocedure)
-      AND (has_any_column_privilege(r.oid, c.oid, 'INSERT, UPDATE')
-           OR has_table_privilege(r.oid, c.oid, 'DELETE, TRUNCATE')))
+      AND tenure.may_write(r.oid, c.oid))
   THEN
     RAISE USING ERRCODE = 'insufficient_privilege',
       MESSAGE = concat('role ', session_user, ' cannot write any table of lease ', lease,
@@ -343,6 +360,12 @@ BEGIN
   -- Read before the loop, whose open query would keep tenure.lease from being altered.
   known := ARRAY(SELECT t.lease FROM tenure.parse_terms(terms) t
                  WHERE t.lease IN (SELECT l.name FROM tenure.lease l) OR tenure.is_lock(t.lease));
+  -- Such a session relies on triggers, so without them it would write unfenced.
+  IF (SELECT every(tenure.guards_nothing(coalesce(tenure.group_of(one), one))) FROM unnest(known) one) THEN
+    RAISE USING ERRCODE = 'FE005',
+      MESSAGE = concat('no table in database ', current_database(), ' is guarded by ', array_to_string(known, ' or ')),
+      HINT = 'Run the SQL of tenure fence postgres with --table or --role.';
+  END IF;
   FOR term IN SELECT t.* FROM tenure.parse_terms(terms) t WHERE t.lease = ANY (known)
               ORDER BY t.lease LOOP
     IF tenure.is_raise(term.lease, term.generation) THEN

@@ -114,7 +114,7 @@ BEGIN
       RETURN;
     ELSIF NOT tenure.is_installed(lease) THEN
       RAISE USING ERRCODE = 'FE005',
-        MESSAGE = concat('no table in database ', current_database(), ' is guarded by lease ', lease),
+        MESSAGE = concat('database ', current_database(), ' has no fence for lease ', lease),
         HINT = 'Check the name, or run the SQL of tenure fence postgres in this database.';
     END IF;
   END IF;
@@ -137,7 +137,8 @@ BEGIN
                        '; the store has ', stored.generation),
       HINT = 'Another holder has taken over. Stop working; do not retry. '
              'If every holder is stale, the cluster was restored or moved: set --min-generation, '
-             'or for a key or shard --generation-offset. An --embedded sidecar also needs that after a restart.';
+             'or for a key or shard --generation-offset. '
+             'In a copy of another database, remove the fence and install it again.';
   END IF;
   -- Raising here would be too late, because the writer may have read already.
   RAISE USING ERRCODE = 'FE003', DETAIL = details,

@@ -177,8 +177,7 @@ FROM pg_index JOIN pg_class c ON c.oid = indexrelid
 WHERE NOT indisvalid AND relkind = 'i' AND pg_has_role(writer, relowner, 'MEMBER') ORDER BY c.oid LIMIT 10;
 
 SELECT 'dumps', 'pg_dump fails in a term, because it may not read tenure_account.lease',
-  concat('If every standing account of this database has a password, GRANT SELECT ON tenure_account.lease TO ', writer,
-         '. Otherwise give any pg_dump of the job --exclude-schema=tenure_account'), 'warning'::text
+  'Run the SQL of `tenure fence` again, to update the fence', 'warning'::text
 WHERE ARRAY['tenure_account.lease'::regclass::oid] = ARRAY(
   SELECT oid FROM pg_class WHERE relkind IN ('r', 'p') AND NOT has_table_privilege(writer, oid, 'SELECT')
     AND relnamespace::regnamespace::text !~ '^(pg_|information_schema$)');

@@ -1,10 +1,9 @@
 --
--- Creates: the schema tenure_account, its table lease with one trigger, and the functions in
---   own_functions below. Each term creates a login role tenure_HASH_GENERATION, ends the sessions of
---   the previous one, and drops it. None of your tables is changed.
+-- Creates: the schema tenure_account, its table lease with one trigger, its materialized view secret, and
+--   the functions in own_functions below. Each term creates a login role tenure_HASH_GENERATION, ends the
+--   sessions of the previous one, and drops it. None of your tables is changed.
 -- Runs with the first installer's rights: raise_generation, open_account, unlock_table, inherit_as_owner.
 --   The first three act only for given_login, and the last only for a term's account.
--- Grants: to PUBLIC, USAGE on the schema, EXECUTE on the functions, and SELECT on lease except its salt.
---   SELECT on all of lease to the database's owner, and to given_role and given_login while they are
---   the only such pair. To a term's account, given_role, and REPLICATION if that role has it.
+-- Grants: to PUBLIC, USAGE on the schema, EXECUTE on the functions, and SELECT on lease.
+--   To a term's account, given_role, and REPLICATION if that role has it.
 --   To an installer who is no superuser, membership in that account.

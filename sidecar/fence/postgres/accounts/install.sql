@@ -43,14 +43,13 @@ INSERT INTO tenure_account.lease (name, role, login)
   ON CONFLICT (name, role) DO UPDATE SET login = excluded.login, namespace = NULL;
 
 PERFORM tenure_account.record_callers();
-PERFORM tenure_account.set_readers(earlier_logins);
 -- Version 0.2.0 recorded no origin.
 PERFORM tenure_account.record_origin(a.account, l)
   FROM tenure_account.lease l, tenure_account.accounts(tenure_account.prefix(l.name, l.role)) a
   WHERE shobj_description(a.id, 'pg_authid') IS NULL AND pg_has_role(a.id, 'USAGE');
 
 other := NULL;
-FOR finding IN SELECT * FROM tenure_account.problems(given_leases[1], given_login::name) WHERE kind <> 'note' LOOP
+FOR finding IN SELECT * FROM tenure_account.problems(given_leases[1], given_login::name) LOOP
   IF finding.stops AND earlier_logins = '{}' THEN
     other := concat_ws(E'\n', other, finding.problem || '. ' || finding.remedy);
   ELSE
@@ -61,6 +60,3 @@ IF other IS NOT NULL THEN
   RAISE object_not_in_prerequisite_state USING DETAIL = other,
     MESSAGE = 'the fence was not installed, because a term would not work like ' || given_login;
 END IF;
-
-RAISE NOTICE USING MESSAGE =
-  'Backups: run pg_dump with --exclude-schema=tenure_account, and install the fence again after a restore.';

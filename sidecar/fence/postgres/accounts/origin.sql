@@ -55,6 +55,7 @@ LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $$
 DECLARE
   last constant text := tenure_account.prefix(fence.name, fence.role) || fence.generation;
   origin constant text := tenure_account.origin(fence.name);
+  salt constant uuid := tenure_account.toggle_mask(fence);
   renamed name;
   promoted boolean;
   history bigint[];
@@ -78,7 +79,7 @@ BEGIN
     array_agg(id) FILTER (WHERE ours IS NOT TRUE AND promoted AND here AND id::bigint BETWEEN history[1] AND history[2])
   INTO known, doubtful FROM (
     SELECT usesysid AS id, datname = current_database() AS here,
-      usesysid::bigint = ANY (history[3:]) OR tenure_account.salt_for(usesysid, fence.salt) = fence.salt AS ours
+      usesysid::bigint = ANY (history[3:]) OR tenure_account.salt_for(usesysid, salt) = salt AS ours
     FROM pg_stat_activity WHERE usesysid IS NOT NULL AND usename IS NULL) dropped;
   IF doubtful IS NOT NULL THEN
     RAISE WARNING USING MESSAGE = concat('ending the sessions of the dropped users ', doubtful,

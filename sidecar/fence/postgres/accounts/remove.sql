@@ -24,8 +24,8 @@ BEGIN
     PERFORM tenure_account.end_sessions(other, 1e19);
     PERFORM tenure_account.drop_accounts(other, 1e19, given_role::name);
     PERFORM tenure_account.disable_accounts(other, 1e19, given_role::name);
-    IF after_0_2 THEN
-      PERFORM tenure_account.set_readers(ARRAY[finding.role, finding.login]);
+    IF to_regclass('tenure_account.secret') IS NULL AND to_regproc('tenure_account.set_readers') IS NOT NULL THEN
+      PERFORM tenure_account.set_readers(ARRAY[finding.role, finding.login]);  -- revokes that version's grants
     END IF;
     RAISE NOTICE USING MESSAGE = concat('removed the accounts of ', finding.name, ' with --role ', finding.role);
   END LOOP;
@@ -41,6 +41,9 @@ BEGIN
       DROP TRIGGER IF EXISTS require_owner ON tenure_account.lease;
       EXECUTE (SELECT 'DROP FUNCTION ' || string_agg(to_regprocedure('tenure_account.' || one)::text, ', ')
                FROM unnest(own_functions) one);
+      IF to_regclass('tenure_account.secret') IS NOT NULL THEN
+        DROP MATERIALIZED VIEW tenure_account.secret;
+      END IF;
       DROP TABLE tenure_account.lease;
       DROP SCHEMA tenure_account;
     EXCEPTION WHEN dependent_objects_still_exist THEN

@@ -3,8 +3,7 @@
 IF EXISTS (SELECT FROM pg_namespace n JOIN pg_roles o ON o.oid = n.nspowner, pg_roles own
            WHERE nspname = 'tenure_account' AND own.rolname = current_user AND own.oid <> o.oid
              AND (o.rolname = given_role OR NOT (o.rolsuper OR o.rolcreaterole))
-             AND (own.rolsuper OR own.rolcreaterole))
-   AND to_regclass('tenure_account.lease') IS NOT NULL THEN
+             AND (own.rolsuper OR own.rolcreaterole)) THEN
   -- Reading must run none of its code, and dropping must take no view with it.
   IF EXISTS (SELECT FROM pg_class c WHERE c.oid = to_regclass('tenure_account.lease') AND (
     relkind <> 'r' OR relrowsecurity OR relhassubclass OR relchecks > 0
@@ -12,7 +11,9 @@ IF EXISTS (SELECT FROM pg_namespace n JOIN pg_roles o ON o.oid = n.nspowner, pg_
     OR EXISTS (SELECT FROM pg_depend WHERE refobjid = c.oid AND classid = 'pg_rewrite'::regclass)))
     OR EXISTS (SELECT FROM pg_depend d
       WHERE d.refclassid = 'pg_namespace'::regclass AND d.refobjid = to_regnamespace('tenure_account')
-        AND d.deptype = 'n' AND d.objid <> to_regclass('tenure_account.lease')
+        AND d.deptype = 'n' AND d.objid IS DISTINCT FROM to_regclass('tenure_account.lease')
+        AND d.objid NOT IN (SELECT oid FROM pg_class c WHERE relkind = 'm' AND relname = 'secret' AND NOT EXISTS (
+          SELECT FROM pg_depend u JOIN pg_rewrite r ON r.oid = u.objid WHERE u.refobjid = c.oid AND r.ev_class <> c.oid))
         AND (d.classid <> 'pg_proc'::regclass OR EXISTS (
           SELECT FROM pg_depend u WHERE (u.refclassid, u.refobjid) = (d.classid, d.objid)
             AND u.objid NOT IN (SELECT oid FROM pg_trigger WHERE tgrelid = to_regclass('tenure_account.lease')))))
@@ -28,7 +29,9 @@ IF EXISTS (SELECT FROM pg_namespace n JOIN pg_roles o ON o.oid = n.nspowner, pg_
       MESSAGE = 'tenure_account needs a new owner, but it has functions that are not the fence''s: ' || other,
       HINT = 'Move them with ALTER ROUTINE ... SET SCHEMA, and install again.';
   END IF;
-  SELECT jsonb_agg(l) INTO restored FROM tenure_account.lease l;
+  IF to_regclass('tenure_account.lease') IS NOT NULL THEN  -- pg_restore --exclude-schema creates an empty schema
+    SELECT jsonb_agg(l) INTO restored FROM tenure_account.lease l;
+  END IF;
   other := current_setting('client_min_messages');
   SET LOCAL client_min_messages = warning;
   DROP SCHEMA tenure_account CASCADE;
@@ -50,7 +53,7 @@ IF to_regclass('tenure_account.lease') IS NULL THEN
     namespace  text,             -- of the Lease, from its first term
     generation bigint NOT NULL DEFAULT 0,
     holder     text   NOT NULL DEFAULT '',
-    salt       uuid,             -- with the login's password, it gives the term's
+    salt       uuid,             -- masked; unmasked, and with the login's password, it gives the term's
     PRIMARY KEY (name, role),
     UNIQUE (name, login)
   );
@@ -79,38 +82,3 @@ LOOP
   RAISE WARNING USING MESSAGE =
     concat('install the restored fence of ', finding.name, ' with --role ', finding.role, ' again too');
 END LOOP;
-
--- Default privileges may have given others more than reading.
-FOR other IN
-  SELECT DISTINCT CASE grantee WHEN 0 THEN 'PUBLIC' ELSE grantee::regrole::text END
-  FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace, aclexplode(relacl || nspacl)
-  WHERE c.oid = 'tenure_account.lease'::regclass AND grantee <> c.relowner
-LOOP
-  EXECUTE 'REVOKE INSERT, UPDATE, DELETE, TRUNCATE, REFERENCES, TRIGGER '
-          'ON tenure_account.lease FROM ' || other;
-  EXECUTE 'REVOKE CREATE ON SCHEMA tenure_account FROM ' || other;
-END LOOP;
-GRANT USAGE ON SCHEMA tenure_account TO PUBLIC;
-GRANT SELECT (name, role, login, namespace, generation, holder) ON tenure_account.lease TO PUBLIC;
-
--- pg_dump needs the whole table. But a salt is a term's only secret if the standing account has no
--- password, so one job must not read another's. `former`: the earlier roles of the changed fence.
-CREATE OR REPLACE FUNCTION tenure_account.set_readers(former name[]) RETURNS void
-LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $$
-DECLARE
-  used constant name[] := ARRAY(SELECT DISTINCT unnest(ARRAY[role, login]) FROM tenure_account.lease);
-  reader record;
-BEGIN
-  FOR reader IN
-    SELECT r.oid::regrole AS name, r.oid = datdba OR (rolname = ANY (used) AND cardinality(used) <= 2) AS allowed,
-      rolname <> ALL (used) AS dropped
-    FROM pg_roles r, pg_database WHERE datname = current_database() AND rolname <> current_user
-      AND (r.oid = datdba OR rolname = ANY (used || former))
-  LOOP
-    IF reader.allowed THEN
-      EXECUTE concat('GRANT SELECT ON tenure_account.lease TO ', reader.name);
-    ELSIF reader.dropped OR cardinality(former) = 0 THEN  -- an update keeps what was granted by hand
-      EXECUTE concat('REVOKE SELECT ON tenure_account.lease FROM ', reader.name);
-    END IF;
-  END LOOP;
-END $$;

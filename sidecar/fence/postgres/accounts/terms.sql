@@ -34,7 +34,8 @@ BEGIN
       MESSAGE = concat('stale generation ', generation, ' of ', lease, '; the store has ', newest),
       HINT = 'Another holder has taken over. Stop working; do not retry. '
              'If every holder is stale, the cluster was restored or moved: set --min-generation, '
-             'or for a key or shard --generation-offset. An --embedded sidecar also needs that after a restart.';
+             'or for a key or shard --generation-offset. '
+             'In a copy of another database, remove the fence and install it again.';
   END IF;
   RETURN stored;
 END $$;
@@ -74,6 +75,7 @@ LANGUAGE plpgsql SECURITY DEFINER SET search_path = pg_catalog, pg_temp AS $$
 DECLARE
   stored tenure_account.lease := tenure_account.lock_current(lease, generation);
   prefix text := tenure_account.prefix(lease, stored.role);
+  plain uuid := tenure_account.toggle_mask(stored);
 BEGIN
   IF nullif(namespace, '') <> stored.namespace THEN
     RAISE USING ERRCODE = 'FE007',
@@ -92,20 +94,23 @@ BEGIN
   END IF;
   PERFORM tenure_account.find_lost_terms(stored);
   IF generation > stored.generation THEN
-    stored.salt := gen_random_uuid();
+    plain := gen_random_uuid();
   END IF;
   PERFORM tenure_account.disable_accounts(prefix, generation, stored.role);
   IF to_regrole(prefix || generation) IS NULL THEN
     PERFORM tenure_account.create_account(prefix || generation, stored.role);
     PERFORM tenure_account.record_origin(prefix || generation, stored);
     PERFORM tenure_account.store_reported_settings(prefix || generation, stored.role, stored.login);
-    stored.salt := tenure_account.salt_for(to_regrole(prefix || generation), stored.salt);
+    plain := tenure_account.salt_for(to_regrole(prefix || generation), plain);
   END IF;
+  stored.generation := generation;
+  stored.salt := plain;
   UPDATE tenure_account.lease l
     SET generation = raise_generation.generation, holder = raise_generation.holder,
-        salt = stored.salt, namespace = coalesce(l.namespace, nullif(raise_generation.namespace, ''))
+        salt = tenure_account.toggle_mask(stored),
+        namespace = coalesce(l.namespace, nullif(raise_generation.namespace, ''))
     WHERE (l.name, l.role) = (stored.name, stored.role);
-  RETURN stored.salt;
+  RETURN plain;
 END $$;
 
 -- A term works as the role, so a prepared transaction does not tell which term it is from.

@@ -5,7 +5,7 @@
   earlier_logins name[];
   -- The schema may also have functions of the user's.
   own_functions constant text[] := ARRAY[
-    'require_owner()', 'set_readers(name[])', 'invalid_indexes(name)', 'problems(text, name)',
+    'require_owner()', 'toggle_mask(tenure_account.lease)', 'invalid_indexes(name)', 'problems(text, name)',
     'prefix(text, name)', 'accounts(text)', 'may_give_replication()', 'create_account(text, name)',
     'disable_accounts(text, numeric, name)', 'end_sessions_of(oid[])', 'end_sessions(text, numeric)',
     'record_callers()', 'unlock_table(text, bigint)', 'reassign(name, name)', 'drop_accounts(text, numeric, name)',
@@ -15,7 +15,7 @@
     'store_reported_settings(text, name, name)', 'raise_generation(text, bigint, text, text)',
     'await_prepared(text, name)', 'open_account(text, bigint, text)', 'unfenced_write(text)',
     'inherited_settings()', 'inherit_as_owner(text)', 'adopt_role()',
-    -- Only version 0.3.0 created these.
+    -- Only earlier versions created these.
     'bypasses(oid, oid)', 'row_security_problems(regrole, regrole)', 'missing_privileges(regrole, regrole)',
     'missing_grants(regrole, regrole)', 'future_problems(regrole, regrole)', 'differing_settings(regrole, regrole)',
-    'stops_dump(oid)', 'has_replica()', 'own_functions()'];
+    'stops_dump(oid)', 'has_replica()', 'own_functions()', 'set_readers(name[])'];
