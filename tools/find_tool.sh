@@ -6,7 +6,6 @@
 #   tools/find_tool.sh shedlock   (shedlock-core.jar, with slf4j-api.jar beside it)
 #   tools/find_tool.sh hikari     (HikariCP.jar, with the MySQL and MariaDB drivers beside it)
 #   tools/find_tool.sh postgres13|...|postgres17|mysql8|mysql84|flyway|knex|supercronic
-#   tools/find_tool.sh kube-state-metrics   (built with Go, which takes several minutes)
 # Helm and actionlint are taken from PATH if they are there. The other linters
 # are always the pinned versions, because their rules change between releases.
 set -euo pipefail
@@ -59,13 +58,10 @@ case $tool in
       com.mysql:mysql-connector-j:9.3.0 org.mariadb.jdbc:mariadb-java-client:3.5.3)
     ;;
   supercronic) installer=go program=supercronic packages=(github.com/aptible/supercronic@v0.2.33) ;;
-  kube-state-metrics)
-    installer=go program=kube-state-metrics packages=(k8s.io/kube-state-metrics/v2@v2.20.0)
-    ;;
   *)
     echo "find_tool.sh: expected helm3, helm4, actionlint, ruff, mypy, eslint, tsc," \
       "postgres13 to 18, mysql8, mysql84, flyway, knex, shedlock, hikari, node-pg, node-mysql2," \
-      "supercronic, kube-state-metrics or kubernetes1.29, 1.30 or 1.34, found '$tool'" >&2
+      "supercronic or kubernetes1.29, 1.30 or 1.34, found '$tool'" >&2
     exit 64
     ;;
 esac

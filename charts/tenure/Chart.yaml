@@ -13,7 +13,7 @@ annotations:
       version: v1alpha1
       name: tenures.tenure.dev
       displayName: Tenure
-      description: The holder, generation and last runs of a lease
+      description: The holder and generation of a lease
 dependencies:
 # It lies in charts/, and its values are this chart's `sidecar`.
 - name: tenure-lib

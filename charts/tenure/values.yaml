@@ -3,7 +3,7 @@
 sidecar:
   image:
     # sidecar.image.repository -- The repository that you pushed the image to. The
-    # admission policy needs it to add the sidecar, and so does `helm test`.
+    # admission policy, the monitor and `helm test` need it.
     repository: ""
 
 injection:
@@ -47,7 +47,7 @@ podMonitor:
   # podMonitor.labels -- Labels by which your Prometheus chooses its PodMonitors, for
   # example `{release: kube-prometheus-stack}`.
   labels: {}
-  # podMonitor.interval -- The scrape interval.
+  # podMonitor.interval -- The scrape interval. The alerts expect at most a minute.
   interval: 15s
 
 prometheusRule:
@@ -57,8 +57,18 @@ prometheusRule:
   labels: {}
   # prometheusRule.jobs -- Jobs that [raise an alert](../../docs/operations/monitoring.md#alert-on-a-missed-run)
   # unless a run succeeds in time: `[{namespace: shop, lease: billing, expectWithin: 25h}]`.
-  # Needs kube-state-metrics.
   jobs: []
+
+monitor:
+  # monitor.enabled -- Run the [monitor](../../docs/operations/monitoring.md#collect-metrics), which
+  # all job alerts read. `auto` follows `prometheusRule.enabled`. With `false`, run one yourself.
+  enabled: auto
+  # monitor.namespaces -- Limit the monitor and its permissions to these namespaces.
+  namespaces: []
+  # monitor.resources -- The monitor's resources.
+  resources:
+    requests: {cpu: 10m, memory: 32Mi}
+    limits: {memory: 256Mi}
 
 dashboard:
   # dashboard.enabled -- Install the Grafana dashboard, as a ConfigMap that Grafana's

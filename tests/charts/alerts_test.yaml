@@ -1,5 +1,6 @@
 # Unit tests of charts/tenure/files/alerts.yaml, for `promtool test rules`. Each alert
 # fires for its fault, and none for a roll-out.
+# RULES lacks those that read the monitor: see test_job_alerts.py.
 rule_files: [RULES]
 evaluation_interval: 15s
 tests:
@@ -43,6 +44,7 @@ tests:
   input_series:
   - {series: 'tenure_lease_held{namespace="shop",lease="billing",pod="a"}', values: '1x4 0x20'}
   - {series: 'tenure_lease_held{namespace="shop",lease="billing",pod="b"}', values: '0x24'}
+  - {series: 'tenure_lease_holder_missing{namespace="shop",lease="billing",pod="b"}', values: '0x8 1x15'}
   - {series: 'tenure_acquisition_refused{namespace="shop",lease="billing",pod="b"}', values: '1x24'}
   - {series: 'tenure_authority_state{namespace="shop",lease="billing",pod="a",state="uncertain"}', values: '0x4 1x20'}
   promql_expr_test:
@@ -98,13 +100,6 @@ tests:
   - {series: 'tenure_lease_held{namespace="shop",lease="billing",pod="b"}', values: '0x20'}
   - {series: 'tenure_lease_holder_missing{namespace="shop",lease="billing",pod="b"}', values: '0x20'}
   - {series: 'tenure_lease_generation{namespace="shop",lease="billing",pod="b"}', values: '40x20'}
-  promql_expr_test:
-  - {expr: 'ALERTS', eval_time: 10m}
-- name: a sidecar without tenure_lease_holder_missing is paused
-  interval: 1m
-  input_series:
-  - {series: 'tenure_lease_held{namespace="shop",lease="billing",pod="a"}', values: '0x20'}
-  - {series: 'tenure_lease_paused{namespace="shop",lease="billing",pod="a"}', values: '1x20'}
   promql_expr_test:
   - {expr: 'ALERTS', eval_time: 10m}
 - name: renewals take four seconds
@@ -267,62 +262,3 @@ tests:
     eval_time: 30m
     exp_samples: [{labels: '{alertname="TenureRunRepeated"}', value: 1}]
   - {expr: 'ALERTS{alertstate="firing"}', eval_time: 70m}
-- name: an attempt fails, one does before the first scrape, and a scrape is lost later
-  interval: 1m
-  input_series:
-  - {series: 'tenure_job_attempts_failed_total{namespace="shop",group="orders",pod="a"}', values: '0x70 1x9 stale _x3 1x80'}
-  - {series: 'tenure_job_attempts_failed_total{namespace="web",group="orders",pod="a"}', values: '1 stale'}
-  promql_expr_test:
-  - expr: count by (alertname, namespace) (ALERTS{alertstate="firing"})
-    eval_time: 30m
-    exp_samples: [{labels: '{alertname="TenureJobFailed",namespace="web"}', value: 1}]
-  - expr: count by (alertname, namespace) (ALERTS{alertstate="firing"})
-    eval_time: 75m
-    exp_samples: [{labels: '{alertname="TenureJobFailed",namespace="shop"}', value: 1}]
-  - {expr: 'ALERTS', eval_time: 142m}
-- name: a firing fails, and then its job succeeds beside a cut-off pod, is paused, or loses its pods
-  interval: 1m
-  input_series:
-  - {series: 'tenure_job_undone_firing_timestamp_seconds{namespace="mended",group="orders",key="bill",pod="a"}', values: '0x4 300x14 0x100'}
-  - {series: 'tenure_job_done_firing_timestamp_seconds{namespace="mended",group="orders",key="bill",pod="a"}', values: '60x19 1200x100'}
-  - {series: 'tenure_job_undone_firing_timestamp_seconds{namespace="mended",group="orders",key="bill",pod="cut-off"}', values: '0x4 300x115'}
-  - {series: 'tenure_job_done_firing_timestamp_seconds{namespace="mended",group="orders",key="bill",pod="cut-off"}', values: '60x120'}
-  - {series: 'tenure_job_undone_firing_timestamp_seconds{namespace="paused",group="orders",key="bill",pod="a"}', values: '0x4 300x14 0x100'}
-  - {series: 'tenure_job_done_firing_timestamp_seconds{namespace="paused",group="orders",key="bill",pod="a"}', values: '60x120'}
-  - {series: 'tenure_job_undone_firing_timestamp_seconds{namespace="gone",group="orders",key="bill",pod="a"}', values: '0x4 300x14 stale'}
-  - {series: 'tenure_job_done_firing_timestamp_seconds{namespace="gone",group="orders",key="bill",pod="a"}', values: '0x19 stale'}
-  promql_expr_test:
-  - {expr: 'ALERTS', eval_time: 4m}
-  - expr: count by (alertname, namespace, key) (ALERTS{alertstate="firing"})
-    eval_time: 6m
-    exp_samples:
-    - {labels: '{alertname="TenureJobNotDone",namespace="mended",key="bill"}', value: 1}
-    - {labels: '{alertname="TenureJobNotDone",namespace="paused",key="bill"}', value: 1}
-    - {labels: '{alertname="TenureJobNotDone",namespace="gone",key="bill"}', value: 1}
-  - expr: count by (alertname, namespace, key) (ALERTS{alertstate="firing"})
-    eval_time: 21m
-    exp_samples:
-    - {labels: '{alertname="TenureJobNotDone",namespace="gone",key="bill"}', value: 1}
-  - expr: count by (alertname, namespace, key) (ALERTS{alertstate="firing"})
-    eval_time: 75m
-    exp_samples:
-    - {labels: '{alertname="TenureJobNotDone",namespace="gone",key="bill"}', value: 1}
-  - {expr: 'ALERTS', eval_time: 85m}
-- name: a job is overdue from 10m, kube-state-metrics restarts, and the job succeeds
-  interval: 1m
-  input_series:
-  - {series: 'tenure_job_overdue_timestamp_seconds{namespace="monitoring",exported_namespace="shop",name="orders.runs",key="bill",pod="a"}', values: '600x20 stale'}
-  - {series: 'tenure_job_overdue_timestamp_seconds{namespace="monitoring",exported_namespace="shop",name="orders.runs",key="bill",pod="b"}', values: '_x22 600x8 87000x10'}
-  promql_expr_test:
-  - {expr: 'ALERTS{alertstate="firing"}', eval_time: 14m}
-  - expr: count by (alertname, namespace, group, key) (min_over_time(ALERTS{alertstate="firing"}[1m]))
-    eval_time: 24m
-    exp_samples: [{labels: '{alertname="TenureJobOverdue",namespace="shop",group="orders",key="bill"}', value: 1}]
-  - {expr: 'ALERTS', eval_time: 35m}
-- name: a job is paused just before it is overdue, and another is not due yet
-  interval: 1m
-  input_series:
-  - {series: 'tenure_job_overdue_timestamp_seconds{exported_namespace="shop",name="orders.runs",key="paused"}', values: '600x10 stale'}
-  - {series: 'tenure_job_overdue_timestamp_seconds{exported_namespace="shop",name="orders.runs",key="weekdays"}', values: '259200x30'}
-  promql_expr_test:
-  - {expr: 'count_over_time(ALERTS{alertstate="firing"}[30m])', eval_time: 30m}

@@ -38,6 +38,22 @@ def micro(seconds=0):
     return then.strftime("%Y-%m-%dT%H:%M:%S.%fZ")
 
 
+def install_operator_kinds(plane):
+    """In place of the Prometheus Operator's own CRDs."""
+    schema = {"type": "object", "x-kubernetes-preserve-unknown-fields": True}
+    version = {"name": "v1", "served": True, "storage": True, "schema": {"openAPIV3Schema": schema}}
+    for kind in "PodMonitor", "PrometheusRule":
+        plural = f"{kind.lower()}s"
+        plane.request("POST", "/apis/apiextensions.k8s.io/v1/customresourcedefinitions", {
+            "metadata": {"name": f"{plural}.monitoring.coreos.com"},
+            "spec": {
+                "group": "monitoring.coreos.com", "scope": "Namespaced",
+                "names": {"kind": kind, "plural": plural}, "versions": [version],
+            },
+        })  # fmt: skip
+    eventually(lambda: plane.kubectl("api-resources").stdout.count("monitoring.coreos") == 2)
+
+
 class Cluster:
     def __init__(self, plane):
         self.plane = plane

@@ -7,10 +7,10 @@ import subprocess
 from concurrent.futures import ThreadPoolExecutor
 
 import pytest
-from test_monitoring import ALERTS
+from test_monitoring import write_sidecar_rules
 from tests.harness.fixtures import dev, sidecar, started  # noqa: F401
 from tests.harness.http_socket import ask
-from tests.harness.run_monitor import program
+from tests.harness.prometheus import program
 from tests.harness.sidecar import Sidecar
 from tests.harness.waiting import eventually
 
@@ -27,7 +27,7 @@ def start(sidecar):  # noqa: F811
 @pytest.fixture
 def expect(tmp_path):
     """expect({namespace: [sidecars]}, alert names...): waits until just these would fire."""
-    promtool = program("promtool")
+    promtool, rules = program("promtool"), write_sidecar_rules(tmp_path)
 
     def differences(pods, alerts, earlier):
         series = [
@@ -46,7 +46,7 @@ def expect(tmp_path):
         }
         test = {"interval": "1m", "input_series": series, "promql_expr_test": [firing]}
         path = tmp_path / "replay.yaml"
-        path.write_text(json.dumps({"rule_files": [str(ALERTS)], "tests": [test]}))
+        path.write_text(json.dumps({"rule_files": [str(rules)], "tests": [test]}))
         done = subprocess.run(
             [promtool, "test", "rules", path], capture_output=True, text=True, check=False
         )

@@ -1,67 +1,59 @@
 """Each panel changes under its fault, and only for the namespace that has it.
 
-A real Prometheus scrapes real sidecars. The plotted series are left in panels.json, in the test's
-temporary folder. test_missed_runs.py covers the panel that needs kube-state-metrics.
+A real Prometheus scrapes real sidecars and monitors. The plotted series are left in
+panels.json, in the test's temporary folder.
 """
 
 import contextlib
 import json
+import math
 import pathlib
 import time
-import urllib.parse
-import urllib.request
 from typing import Any
 
 import pytest
-from test_monitoring import ALERTS, SIDECAR_PANELS, VARIABLES
+import yaml
+from test_monitoring import DASHBOARD, filled, rules
 from tests.harness.dev_server import DevServer
 from tests.harness.fixtures import started  # noqa: F401
 from tests.harness.free_port import free_port
 from tests.harness.http_socket import ask
 from tests.harness.job_pods import JobPod, overview, runs
+from tests.harness.monitor import Monitor
 from tests.harness.process import Process
-from tests.harness.run_monitor import program
+from tests.harness.prometheus import Prometheus
 from tests.harness.waiting import eventually
 
-UNDONE, DURATION, FAILED, MISSED, HELD, LOST, SHARDS, WAIT, SLOW = SIDECAR_PANELS
+TABLE, *GRAPHS = DASHBOARD["panels"]
+DURATION, FAILED, MISSED, HELD, LOST, SHARDS, WAIT, SLOW, AGE = GRAPHS
 
 
-class Prometheus(Process):
-    def __init__(self, folder: pathlib.Path, ports: dict[str, int], **labels: str) -> None:
-        """`ports`: by the name of the pod, which is also that of its namespace by default."""
-        targets = [
-            {"targets": [f"127.0.0.1:{port}"], "labels": {"namespace": pod, "pod": pod, **labels}}
-            for pod, port in ports.items()
-        ]
-        configuration = {
-            "global": {"scrape_interval": "1s", "evaluation_interval": "2s"},
-            "rule_files": [str(ALERTS)],
-            "scrape_configs": [{"job_name": "tenure", "static_configs": targets}],
-        }
-        (folder / "c.yaml").write_text(json.dumps(configuration))
-        self._address, self.start = f"127.0.0.1:{free_port()}", time.time()
-        flags = [f"--config.file={folder}/c.yaml", f"--storage.tsdb.path={folder}/db"]
-        flags.append(f"--web.listen-address={self._address}")
-        super().__init__(folder, "prometheus", flags, program=program("prometheus"))
+class Plotter(Prometheus):
+    def __init__(
+        self, folder: pathlib.Path, pods: dict[tuple[str, str], int], monitor: Monitor
+    ) -> None:
+        """TenureJobNotDone waits only a moment. test_job_alerts.py has its real times."""
+        short = {"TenureJobNotDone": {"for": "4s"}}
+        own = [one | short.get(one["alert"], {}) for one in rules()]
+        path = folder / "rules.yaml"
+        path.write_text(yaml.safe_dump({"groups": [{"name": "tenure", "rules": own}]}))
+        self.start = time.time()
+        super().__init__(folder, path, {"tenure": {"scrape_interval": "1s"}})
+        self.discover("tenure", {**pods, ("ops", "monitor"): monitor.address[1]})
 
     def plot(self, panel: Any) -> dict[str, list[tuple[float, float]]]:
         """The lines by their legends."""
         lines = {}
         for target in panel["targets"]:
-            query = target["expr"]
-            for name, value in VARIABLES.items():
-                query = query.replace(name, value)
-            fields = {"query": query, "start": self.start, "end": time.time(), "step": 1}
-            url = f"http://{self._address}/api/v1/query_range?{urllib.parse.urlencode(fields)}"
-            # OSError: it is starting.
-            with contextlib.suppress(OSError), urllib.request.urlopen(url, timeout=60) as answer:
-                for one in json.load(answer)["data"]["result"]:
+            span = {"start": self.start, "end": time.time(), "step": 1}
+            with contextlib.suppress(OSError):  # it is starting
+                for one in self.ask(filled(target["expr"]), "query_range", **span):
                     legend = target["legendFormat"].format().format(**one["metric"])
                     assert legend not in lines
                     lines[legend] = [(at - self.start, float(y)) for at, y in one["values"]]
         return lines
 
-    def wait_for(self, panel: Any, legend: str, low: float, high: float = float("inf")) -> None:
+    def wait_for_line(self, panel: Any, legend: str, low: float, high: float = math.inf) -> None:
         def reached() -> bool:
             return any(low <= y <= high for _, y in self.plot(panel).get(legend, [])[-1:])
 
@@ -81,42 +73,44 @@ def test_each_panel_shows_its_fault(
                      probe_port=port, times=("--ride-out=20s", "--renew-interval=1s"))  # fmt: skip
         pod.schedule("fine", "@every 30s")
         pod.exec("sleep 999", "--lock=held")
-    started.append(prometheus := Prometheus(tmp_path, ports))
+    started.append(monitor := Monitor(tmp_path, server.kubeconfig))
+    pods = {(name, name): port for name, port in ports.items()}
+    started.append(prometheus := Plotter(tmp_path, pods, monitor))
     group, lease = "shop/orders", "shop/leader"
-    prometheus.wait_for(SLOW, lease, 0, 2)
+    prometheus.wait_for_line(SLOW, lease, 0, 2)
     for panel, fault in (
         (FAILED, lambda: pod.schedule("failing", "@every 5s", "exit 3")),
         (MISSED, lambda: pod.schedule("slow", "@every 1s", "sleep 3")),
         (WAIT, lambda: pod.exec("true", "--lock=held")),
         (SHARDS, lambda: pod.exec("exit 1", "--shards=2")),
     ):
-        prometheus.wait_for(panel, group, 0, 0)
+        prometheus.wait_for_line(panel, group, 0, 0)
         job = fault()
-        prometheus.wait_for(panel, group, 2)
+        prometheus.wait_for_line(panel, group, 2)
         job.terminate()
     pod.schedule("killed", "@every 5s", "kill -9 $$")
-    prometheus.wait_for(FAILED, f"{group} interrupted", 1)
+    prometheus.wait_for_line(FAILED, f"{group} interrupted", 1)
     server.fault("delay", "update", delayMs=2100)
-    prometheus.wait_for(SLOW, lease, 2.1)
+    prometheus.wait_for_line(SLOW, lease, 2.1)
     server.heal()
-    prometheus.wait_for(HELD, lease, 1, 1)
-    prometheus.wait_for(LOST, f"lease {lease}", 0, 0)
+    prometheus.wait_for_line(HELD, lease, 1, 1)
+    prometheus.wait_for_line(LOST, f"lease {lease}", 0, 0)
     assert ask(pod.sidecar.control_socket, "POST", "/v1/lock?key=client&wait=30s").status == 200
     server.fault("fail", status=500)
-    prometheus.wait_for(HELD, lease, 0, 0)
-    prometheus.wait_for(LOST, f"lease {lease}", 1)
-    prometheus.wait_for(LOST, f"group {group}", 1)
-    prometheus.wait_for(LOST, f"membership of {group}", 1)
+    prometheus.wait_for_line(HELD, lease, 0, 0)
+    prometheus.wait_for_line(LOST, f"lease {lease}", 1)
+    prometheus.wait_for_line(LOST, f"group {group}", 1)
+    prometheus.wait_for_line(LOST, f"membership of {group}", 1)
     server.heal()
 
-    plots = {panel["title"]: prometheus.plot(panel) for panel in SIDECAR_PANELS}
+    plots = {panel["title"]: prometheus.plot(panel) for panel in GRAPHS}
     (tmp_path / "panels.json").write_text(json.dumps(plots))
     for panel in (FAILED, MISSED, LOST, SHARDS):
         lines = plots[panel["title"]]
         assert {y for name in lines if "web/" in name for _, y in lines[name]} == {0}, lines
-    prometheus.wait_for(HELD, "web/leader", 1, 1)
-    prometheus.wait_for(WAIT, "web/orders", 0, 0)
-    prometheus.wait_for(SLOW, "web/leader", 0, 2)
+    prometheus.wait_for_line(HELD, "web/leader", 1, 1)
+    prometheus.wait_for_line(WAIT, "web/orders", 0, 0)
+    prometheus.wait_for_line(SLOW, "web/leader", 0, 2)
     firing = 'ALERTS{alertname="TenureJobFailed",alertstate="firing"}'
     alert = {"targets": [{"expr": firing, "legendFormat": "{{namespace}}/{{group}}"}]}
     assert list(prometheus.plot(alert)) == [group]
@@ -171,11 +165,14 @@ def test_the_alert_and_the_overview_name_exactly_the_jobs_whose_work_is_missing(
 
     first = start("a")
     commands = declare(first)
-    started.append(prometheus := Prometheus(tmp_path, ports, namespace="shop"))
+    started.append(monitor := Monitor(tmp_path, server.kubeconfig))
+    pods = {("shop", name): port for name, port in ports.items()}
+    started.append(prometheus := Plotter(tmp_path, pods, monitor))
     wait_for(*missing)
-    prometheus.wait_for(UNDONE, "shop/orders/killed", 1, 1)
-    prometheus.wait_for(UNDONE, "shop/orders/resumed", 0, 0)
-    prometheus.wait_for(DURATION, "shop/orders/fine", 1, 19)
+    rows = [one["metric"] for one in prometheus.ask(filled(TABLE["targets"][0]["expr"]))]
+    assert sorted(row["problem"] for row in rows) == ["false"] * len(done) + ["true"] * len(missing)
+    prometheus.wait_for_line(AGE, "shop/orders.runs fine", 0, 30)
+    prometheus.wait_for_line(DURATION, "shop/orders/fine", 1, 19)
     declare(start("b"))
     (tmp_path / "mended").touch()
     runs(server.kubeconfig, "-n", "shop", "--group=orders", "--lock=exits", "pause")

@@ -1,17 +1,17 @@
-"""From real runs to the alert: kube-apiserver, the chart's CRD and Roles, kube-state-metrics
-and Prometheus."""
+"""From real runs to the alert: kube-apiserver, the chart's Roles, the monitor and Prometheus."""
 
 import pathlib
 import time
 from typing import Any
 
 import pytest
+import yaml
 from administrator import Administrator
-from test_monitoring import RUNS_PANEL
+from test_monitoring import DASHBOARD
 from tests.harness.control_plane import ControlPlane
 from tests.harness.fixtures import started  # noqa: F401
 from tests.harness.helm import Helm
-from tests.harness.run_monitor import monitoring, write_rules
+from tests.harness.prometheus import monitoring, write_rules
 
 pytestmark = pytest.mark.thorough
 
@@ -26,6 +26,14 @@ FIRING = 'ALERTS{alertname="TenureRunOverdue",alertstate="firing",namespace="sho
 LATE = FIRING % 'reason="late"'
 SUCCESS = "tenure_run_last_success_timestamp_seconds"
 FAILURE = "tenure_run_last_failure_timestamp_seconds"
+# As the manual of 0.5.0 told users to write it.
+SERIES = f'{SUCCESS}{{exported_namespace="shop", name="billing", key=""}}'
+COPIED = {
+    "alert": "TenureRunOverdue",
+    "expr": f"time() - max(max_over_time({SERIES}[649s])) > 45",
+    "for": "4s",
+    "labels": {"severity": "critical", "reason": "copied", "namespace": "shop", "lease": "billing"},
+}
 
 
 def run_both(admin: Administrator, run_id: str, code: int) -> int:
@@ -38,7 +46,6 @@ def run_both(admin: Administrator, run_id: str, code: int) -> int:
     admin.run(f"{once} --lock='{KEY}' -- sh -c 'exit {code}'", code)
     pod.terminate()
     assert pod.wait(60) == 0, pod.stderr
-    print(pod.stderr)  # a failure then shows whether its last reports were sent
     return before
 
 
@@ -54,11 +61,11 @@ def test_the_alert_fires_when_runs_stop_and_resolves_after_a_success(
         "--set 'leases[0].name=billing,leases[0].namespace=shop'",
         "--set 'groups[0].name=orders,groups[0].namespace=shop'",
     )
-    admin.wait_for_crd()
-    idle = {"apiVersion": "tenure.dev/v1alpha1", "kind": "Tenure", "metadata": {"name": "never"}}
-    admin.apply(idle)
+    rules = write_rules(helm, tmp_path, JOBS)
+    _, listed = yaml.safe_load(rules.read_text())["groups"]
+    rules.write_text(yaml.safe_dump({"groups": [listed, {"name": "copied", "rules": [COPIED]}]}))
 
-    with monitoring(own_plane, tmp_path, write_rules(helm, tmp_path, JOBS)) as monitor:
+    with monitoring(own_plane.admin, tmp_path, rules) as monitor:
         first = run_both(admin, "first", 0)
         # Two jobs, scraped with and without honor_labels.
         monitor.wait_for(f'count({SUCCESS}{{exported_namespace="shop"}} >= {first}) == 4')
@@ -69,16 +76,16 @@ def test_the_alert_fires_when_runs_stop_and_resolves_after_a_success(
         subjects = {(one.get("lease"), one.get("group"), one.get("key")) for one in late}
         assert subjects == {("billing", None, None), (None, "orders", KEY)}
         monitor.wait_for(FIRING % 'reason="missing",lease="never"')
+        monitor.wait_for(FIRING % 'reason="copied"')
 
         failed = run_both(admin, "second", 3)
         monitor.wait_for(f"count({FAILURE} >= {failed}) == 4")
         assert len(monitor.ask(f"{SUCCESS} < {failed}")) == 4
         assert len(monitor.ask(LATE)) == 2
-        for target in RUNS_PANEL["targets"]:
+        for target in DASHBOARD["panels"][-1]["targets"]:
             ages = monitor.ask(target["expr"].replace("$namespace", "shop"))
             assert {one["metric"]["name"] for one in ages} == {"billing", "orders.runs"}
 
         run_both(admin, "third", 0)
         for job in ('lease="billing"', 'group="orders"'):
             monitor.wait_for(f"absent({FIRING % job})")
-        assert "got nil while resolving path" not in monitor.exporter.stderr

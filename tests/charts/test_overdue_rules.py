@@ -2,14 +2,13 @@
 
 import json
 import pathlib
-import subprocess
 from typing import Any
 
 import pytest
 import yaml
 from tests.harness.helm import CHART, Helm
 from tests.harness.manual import blocks
-from tests.harness.run_monitor import RENDER, program, values_flag, write_rules
+from tests.harness.prometheus import RENDER, promtool_test, values_flag, write_rules
 
 HERE = pathlib.Path(__file__).resolve().parent
 EVERYTHING = yaml.safe_load((CHART / "ci/everything-values.yaml").read_text())
@@ -23,13 +22,6 @@ def run_group(rules: pathlib.Path) -> list[dict[str, Any]]:
     _, group = yaml.safe_load(rules.read_text())["groups"]
     rules.write_text(yaml.safe_dump({"groups": [group]}))
     return group["rules"]
-
-
-def promtool_test(folder: pathlib.Path, tests: str) -> None:
-    (folder / "tests.yaml").write_text(tests)
-    command = [program("promtool"), "test", "rules", folder / "tests.yaml"]
-    done = subprocess.run(command, capture_output=True, text=True, check=False)
-    assert done.returncode == 0, done.stdout + done.stderr
 
 
 def test_the_alert_fires_for_a_late_or_missing_success_only(
@@ -46,10 +38,11 @@ def test_keys_and_names_stay_text(each_helm: Helm, tmp_path: pathlib.Path) -> No
         for key in keys
     ]
     run_group(write_rules(each_helm, tmp_path, jobs))
-    series, firing = [], []
+    read = 'tenure_monitor_last_read_timestamp_seconds{source="tenure-monitor"}'
+    series, firing = [{"series": read, "values": "0+60x5"}], []
     for key in keys:
         quoted = json.dumps(key, ensure_ascii=False)
-        labels = f'{{exported_namespace="123",name="no.runs",key={quoted}}}'
+        labels = f'{{source="tenure-monitor",exported_namespace="123",name="no.runs",key={quoted}}}'
         name = "tenure_run_last_success_timestamp_seconds"
         series.append({"series": name + labels, "values": "0x5"})
         labels = f'{{namespace="123",group="no",key={quoted},reason="late"}}'
@@ -93,10 +86,16 @@ def test_values_from_before_the_jobs_still_render(each_helm: Helm) -> None:
     assert [group["name"] for group in yaml.safe_load(text)["spec"]["groups"]] == ["tenure"]
 
 
-def test_the_manual_shows_the_rules_of_its_first_job(helm: Helm, tmp_path: pathlib.Path) -> None:
-    section = blocks("docs/operations/monitoring.md", "Alert on a missed run")
-    values, copied = (yaml.safe_load(text) for _, _, text in section)
-    rules = run_group(write_rules(helm, tmp_path, values["prometheusRule"]["jobs"]))
-    for rule in rules:
-        del rule["annotations"]
-    assert copied == rules[:2]
+def test_a_job_that_the_monitor_does_not_read_is_refused(
+    helm: Helm, tmp_path: pathlib.Path
+) -> None:
+    words = *RENDER, values_flag(tmp_path, [LEASE])
+    told = helm(*words, "--set=monitor.namespaces={web}", fails=True)
+    assert "jobs[0]" in told and "monitor.namespaces" in told
+    helm(*words, "--set=monitor.namespaces={web,shop}")
+
+
+def test_the_jobs_of_the_manual_render(helm: Helm, tmp_path: pathlib.Path) -> None:
+    (_, _, text), *_ = blocks("docs/operations/monitoring.md", "Alert on a missed run")
+    jobs = yaml.safe_load(text)["prometheusRule"]["jobs"]
+    assert len(run_group(write_rules(helm, tmp_path, jobs))) == 2 * len(jobs)

@@ -79,7 +79,7 @@ def test_what_a_draining_pod_needs_stays_after_uninstall(template, helm, shop):
     for one in [*template(helm, "--values", values), *shop.values()]:
         notes = one["metadata"].get("annotations", {})
         # The right to label pods has to go: the policy that bounds it goes as well.
-        gone = "helm.sh/hook" in notes or "label-pod" in one["metadata"]["name"]
+        gone = "helm.sh/hook" in notes or re.search("label-pod|monitor", one["metadata"]["name"])
         if one["kind"] in KEPT and not gone:
             assert notes.get("helm.sh/resource-policy", "").lower() == "keep", one
 
@@ -97,6 +97,8 @@ def test_what_a_draining_pod_needs_stays_after_uninstall(template, helm, shop):
         ("leases[0]=billing", "leases"),
         ("namespaces={Shop}", "namespaces"),
         ("flowSchema.shares=0", "shares"),
+        ("monitor.enabled=on", "enabled"),
+        ("monitor.namespaces={Shop}", "namespaces"),
         ("guard=null", "guard"),
         ("sidecar.extraArgs[0]=--ride-out 2m", "extraArgs"),
         ("sidecar.imagePullSecrets={login}", "imagePullSecrets"),

@@ -10,6 +10,7 @@ import shlex
 
 import pytest
 from administrator import Administrator
+from cluster import install_operator_kinds
 from tests.harness.fixtures import started  # noqa: F401
 from tests.harness.manifests import container, pod_template, workload
 from tests.harness.manual import ROOT, blocks, commands
@@ -293,26 +294,13 @@ def test_a_pod_is_inspected_and_recovers_without_the_crd_or_a_restart(admin):
 
 @pytest.mark.thorough
 def test_monitoring_is_added_to_an_installation(admin):
-    for kind in ("PodMonitor", "PrometheusRule"):  # in place of the operator's own CRDs
-        plural = f"{kind.lower()}s"
-        schema = {"type": "object", "x-kubernetes-preserve-unknown-fields": True}
-        version = {"name": "v1", "served": True, "storage": True}
-        admin.apply({
-            "apiVersion": "apiextensions.k8s.io/v1", "kind": "CustomResourceDefinition",
-            "metadata": {"name": f"{plural}.monitoring.coreos.com"},
-            "spec": {
-                "group": "monitoring.coreos.com", "scope": "Namespaced",
-                "names": {"kind": kind, "plural": plural},
-                "versions": [{**version, "schema": {"openAPIV3Schema": schema}}],
-            },
-        })  # fmt: skip
-    eventually(lambda: admin.run("kubectl api-resources").count("monitoring.coreos") == 2)
+    install_operator_kinds(admin.server)
     admin.follow(MONITORING, "Collect metrics")
     installed = admin.run("kubectl -n tenure-system get podmonitors,prometheusrules,configmaps")
     for name in ("podmonitor.", "prometheusrule.", "tenure-dashboard"):
         assert name in installed
     selected = "podmonitors,prometheusrules -l release=kube-prometheus-stack -o name"
-    assert len(admin.run(f"kubectl -n tenure-system get {selected}").split()) == 2
+    assert len(admin.run(f"kubectl -n tenure-system get {selected}").split()) == 3
 
 
 @pytest.mark.thorough

@@ -26,7 +26,6 @@ from tests.harness import (
     binaries,
     helm,
     releases,
-    run_monitor,
     store_server,
 )
 from tests.harness.front_page import INSTALL, PUSH
@@ -104,7 +103,6 @@ def programs(request):
         "test_elector.py": lambda: binaries.find("peer"),
         "test_helm_guide.py": lambda: helm.find("3"),
         "test_leader_events.py": daemons.unpack_powerdns,
-        "test_suspended_cronjob.py": run_monitor.find_exporter,
     }.items():
         if _selected(request, name):
             # Only the tests that need it are skipped.

@@ -7,7 +7,7 @@ import pytest
 from pods import Shop
 from tests.harness.helm import Helm
 from tests.harness.manifests import container, pod_template, workload
-from tests.harness.run_monitor import monitoring, write_rules
+from tests.harness.prometheus import monitoring, write_rules
 
 pytestmark = pytest.mark.thorough
 
@@ -25,10 +25,10 @@ def test_a_suspended_cronjob_raises_the_alert(shop: Shop, tmp_path: pathlib.Path
     app = container(image="busybox", command=["sh", "-c", "true"])
     notes = {"lease": "minutely", "exec": "app", "exec-flags": "--once"}
     cron = workload("CronJob", pod_template(notes, app), "minutely")
-    # Finished Jobs are deleted at once, so only the Tenure resource remembers them.
+    # Finished Jobs are deleted at once, so only the Lease remembers them.
     cron["spec"] |= {"schedule": "* * * * *", "successfulJobsHistoryLimit": 0}
     rules = write_rules(Helm("4", tmp_path), tmp_path, [JOB])
-    with monitoring(shop.cluster, tmp_path, rules) as monitor:
+    with monitoring(shop.cluster.admin, tmp_path, rules) as monitor:
         try:
             shop.apply(cron)
             monitor.wait_for(SUCCESS)

@@ -74,9 +74,7 @@ def test_the_page_has_each_alert_of_the_chart_and_they_ask_for_what_there_is(ser
     names = (re.sub(r"^\[(\w+)\]\(.*\)$", r"\1", cells[0]) for cells in rows(page))
     # The chart's templates make TenureRunOverdue from the user's list of jobs.
     explained = {name for name in names if name.startswith("Tenure")} - {"TenureRunOverdue"}
-    values = (ALERTS.parent / "kube-state-metrics-values.yaml").read_text(encoding="utf-8")
-    exported = {f"tenure_{name}" for name in re.findall(r"- name: (\w+_seconds)$", values, re.M)}
     assert explained == {rule["alert"] for rule in group["rules"]}
     for rule in group["rules"]:
         asked = set(re.findall(r"\btenure_\w+?(?=_bucket\b|\b)", rule["expr"]))
-        assert asked and asked <= set(served) | exported, rule["alert"]
+        assert asked and asked <= set(served), rule["alert"]

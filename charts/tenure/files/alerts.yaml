@@ -1,13 +1,13 @@
+# The rules expect a scrape at least once a minute. Prometheus repeats the last sample of a vanished
+# pod for two scrape intervals, or for five minutes if it restarts meanwhile. So a rule that reads a
+# sidecar's gauge accepts only samples of the last two minutes, and waits at least that long.
 groups:
 - name: tenure
   rules:
   - alert: TenureLeaseWithoutHolder
-    # The second operand of `or` covers sidecars that lack the first metric.
     expr: >-
-      max by (namespace, lease) (
-      tenure_lease_holder_missing or (1 - tenure_lease_held unless tenure_lease_paused == 1)
-      ) == 1
-      unless on (namespace, lease) tenure_lease_held == 1
+      max by (namespace, lease) (tenure_lease_holder_missing == 1 and time() - timestamp(tenure_lease_holder_missing) < 120)
+      unless on (namespace, lease) (tenure_lease_held == 1 and time() - timestamp(tenure_lease_held) < 120)
     for: 2m
     labels: {severity: critical}
     annotations:
@@ -17,8 +17,14 @@ groups:
         it: `kubectl -n {{ $labels.namespace }} get lease {{ $labels.lease }} -o yaml` and, in one
         of the pods, `kubectl -n {{ $labels.namespace }} exec POD -c tenure -- /tenure status`.
   - alert: TenureTwoHolders
-    expr: sum by (namespace, lease) (tenure_lease_held) > 1
-    for: 1m
+    # Counts the pods that held two minutes ago: each was scraped before and after that time, in the
+    # same term. Pods that take turns can otherwise all be scraped during their turn.
+    expr: >-
+      count by (namespace, lease) (max by (namespace, lease, pod) (
+      tenure_lease_held offset 2m == 1 and min_over_time(tenure_lease_held[2m]) == 1
+      unless tenure_lease_generation offset 2m != last_over_time(tenure_lease_generation[2m])
+      )) > 1
+    for: 30s
     labels: {severity: critical}
     annotations:
       summary: More than one pod holds the lease {{ $labels.lease }} in {{ $labels.namespace }}
@@ -27,7 +33,11 @@ groups:
         compares them, stop the workload now. Then look for a Lease that was deleted or edited, or
         a node whose clock runs wrong.
   - alert: TenureCannotTakeLease
-    expr: max by (namespace, lease, pod) (tenure_acquisition_refused unless tenure_lease_paused == 1) == 1
+    expr: >-
+      max by (namespace, lease, pod) (
+      tenure_acquisition_refused == 1 and time() - timestamp(tenure_acquisition_refused) < 120
+      unless tenure_lease_paused == 1
+      )
     for: 2m
     labels: {severity: warning}
     annotations:
@@ -36,8 +46,11 @@ groups:
         It cannot take over if the holder stops. Usually a permission is missing. See the cause with
         `kubectl -n {{ $labels.namespace }} exec {{ $labels.pod }} -c tenure -- /tenure status`.
   - alert: TenureUncertain
-    expr: max by (namespace, lease, pod) (tenure_authority_state{state="uncertain"}) == 1
-    for: 1m
+    expr: >-
+      max by (namespace, lease, pod) (
+      tenure_authority_state{state="uncertain"} == 1 and time() - timestamp(tenure_authority_state{state="uncertain"}) < 120
+      )
+    for: 2m
     labels: {severity: warning}
     annotations:
       summary: The pod {{ $labels.pod }} does not know who holds the lease {{ $labels.lease }}
@@ -45,7 +58,6 @@ groups:
         It does no work until it knows. Usually it cannot reach the API server:
         `kubectl -n {{ $labels.namespace }} logs {{ $labels.pod }} -c tenure`.
   - alert: TenureRolloutStalled
-    # Prometheus can repeat the last sample of a vanished pod for five minutes.
     expr: >-
       max by (namespace, lease, pod) (
       tenure_rollout_stalled == 1 and time() - timestamp(tenure_rollout_stalled) < 120
@@ -84,10 +96,11 @@ groups:
         The holder loses the lease if they take much longer. Look for a slow API server, a slow
         etcd or an admission webhook that sees Leases.
   - alert: TenureGenerationWentBack
-    # Only a holder is sure to know the current generation.
+    # Only a holder is sure to know the current generation, and only when it is scraped. The offset
+    # leaves out later samples, which may show its successors.
     expr: >-
-      max by (namespace, lease) (tenure_lease_generation and tenure_lease_held == 1)
-      < on (namespace, lease) max by (namespace, lease) (max_over_time(tenure_lease_generation[1h]))
+      max by (namespace, lease) (tenure_lease_generation and tenure_lease_held == 1 and time() - timestamp(tenure_lease_held) < 120)
+      < on (namespace, lease) max by (namespace, lease) (max_over_time(tenure_lease_generation[1h] offset 2m))
     for: 2m
     labels: {severity: critical}
     annotations:
@@ -96,7 +109,10 @@ groups:
         Stores that remember a higher one refuse the real holder. It happens when the cluster was
         restored or moved. Follow docs/operations/restore-and-migration.md.
   - alert: TenureGroupUnavailable
-    expr: min by (namespace, group, pod) (tenure_group_member * tenure_group_view_fresh) == 0
+    expr: >-
+      min by (namespace, group, pod) (
+      tenure_group_member * tenure_group_view_fresh == 0 and time() - timestamp(tenure_group_member) < 120
+      )
     for: 2m
     labels: {severity: warning}
     annotations:
@@ -107,7 +123,10 @@ groups:
         `kubectl -n {{ $labels.namespace }} logs {{ $labels.pod }} -c tenure`.
   - alert: TenureShardsUnassigned
     # A member that runs no worker reports no free shards, and a stale view may be wrong.
-    expr: max by (namespace, group) (tenure_shards_free and tenure_group_view_fresh == 1) > 0
+    expr: >-
+      max by (namespace, group) (
+      tenure_shards_free > 0 and tenure_group_view_fresh == 1 and time() - timestamp(tenure_shards_free) < 120
+      )
     for: 5m
     labels: {severity: critical}
     annotations:
@@ -117,7 +136,7 @@ groups:
         {{ $labels.group }}`, and the logs of the workers' sidecars.
   - alert: TenureShardsStalled
     # The sidecar has already waited for a minute.
-    expr: sum by (namespace, group) (tenure_shards_stalled) > 0
+    expr: sum by (namespace, group) (tenure_shards_stalled > 0 and time() - timestamp(tenure_shards_stalled) < 120)
     labels: {severity: warning}
     annotations:
       summary: '{{ $value }} shards of the group {{ $labels.group }} in {{ $labels.namespace }} do not finish draining'
@@ -127,7 +146,7 @@ groups:
         work hangs, restart them, and give the sidecars --move-timeout.
   - alert: TenureShardsFailing
     # The pods take turns at such a shard, and a scrape can fall between two turns.
-    expr: max by (namespace, group) (max_over_time(tenure_shards_failing[1m])) > 0
+    expr: max by (namespace, group) (max_over_time(tenure_shards_failing[90s])) > 0
     for: 3m
     labels: {severity: critical}
     annotations:
@@ -139,7 +158,9 @@ groups:
   - alert: TenureGroupWithoutWorkers
     # Needs a running member, so a workload that is scaled to zero or deleted raises no alert.
     expr: >-
-      max by (namespace, group) (tenure_group_workers and tenure_group_view_fresh == 1) == 0
+      max by (namespace, group) (
+      tenure_group_workers and tenure_group_view_fresh == 1 and time() - timestamp(tenure_group_workers) < 120
+      ) == 0
       and max by (namespace, group) (max_over_time(tenure_group_workers[1d])) > 0
     for: 5m
     labels: {severity: critical}
@@ -149,7 +170,10 @@ groups:
         Its sidecars run, but no application asks for shards, so none is done. Look for application
         containers that crash or hang.
   - alert: TenureLockWaitLong
-    expr: max by (namespace, group, pod) (tenure_locks_longest_wait_seconds) > 300
+    expr: >-
+      max by (namespace, group, pod) (
+      tenure_locks_longest_wait_seconds > 300 and time() - timestamp(tenure_locks_longest_wait_seconds) < 120
+      )
     labels: {severity: warning}
     annotations:
       summary: A caller in the pod {{ $labels.pod }} has waited {{ $value | humanizeDuration }} in the group {{ $labels.group }}
@@ -157,11 +181,12 @@ groups:
         Its work has not started. `tenure locks -n {{ $labels.namespace }} --group {{ $labels.group }}`
         shows who holds the key, and why.
   - alert: TenureGenerationsRefused
-    # The second operand covers a pod that counted before its first scrape.
+    # The second operand covers a pod that counted before its first scrape, and may have exited since.
     expr: >-
       count by (namespace, group) (
       increase(tenure_group_generations_refused_total[15m]) > 0
-      or (tenure_group_generations_refused_total > 0 unless tenure_group_generations_refused_total offset 15m)
+      or max_over_time(tenure_group_generations_refused_total[15m]) > 0
+      unless last_over_time(tenure_group_generations_refused_total[1h] offset 15m)
       )
     labels: {severity: critical}
     annotations:
@@ -171,7 +196,10 @@ groups:
         fixes nothing. Follow "Locks and shards" in docs/operations/restore-and-migration.md.
   - alert: TenureGenerationOffsetsDiffer
     # A rollout that changes the offset may take this long.
-    expr: max by (namespace, group) (tenure_group_offset_disagrees) > 0
+    expr: >-
+      max by (namespace, group) (
+      tenure_group_offset_disagrees > 0 and time() - timestamp(tenure_group_offset_disagrees) < 120
+      )
     for: 10m
     labels: {severity: critical}
     annotations:
@@ -184,55 +212,13 @@ groups:
     expr: >-
       count by (namespace, group) (
       increase(tenure_runs_repeated_total[1h]) > 0
-      or (max_over_time(tenure_runs_repeated_total[1h]) > 0 unless tenure_runs_repeated_total offset 1h)
+      or max_over_time(tenure_runs_repeated_total[1h]) > 0 unless last_over_time(tenure_runs_repeated_total[1h] offset 1h)
       )
     labels: {severity: warning}
     annotations:
       summary: A run in the group {{ $labels.group }} in {{ $labels.namespace }} was done twice
       description: >-
         Two callers did the work of the same run. The sidecar's log names it; check its effects for duplicates.
-  - alert: TenureJobOverdue
-    # The metric comes from kube-state-metrics, whose restart the range covers. The range is shorter
-    # than `for`, so a job that is paused before its time raises no alert.
-    expr: >-
-      time() - max by (namespace, group, key) (
-      label_replace(label_replace(last_over_time(tenure_job_overdue_timestamp_seconds[3m]),
-      "namespace", "$1", "exported_namespace", "(.*)"), "group", "$1", "name", "(.*)[.]runs")
-      ) > 0
-    for: 5m
-    labels: {severity: critical}
-    annotations:
-      summary: The job {{ $labels.key }} of the group {{ $labels.group }} in {{ $labels.namespace }} has been overdue for {{ $value | humanizeDuration }}
-      description: >-
-        A firing was due, and none has succeeded since. `tenure runs -n {{ $labels.namespace }} --group
-        {{ $labels.group }}` shows whether it failed, still runs or never began.
-  - alert: TenureJobNotDone
-    # Each pod that declares a job reports it. While none does, as in a crash loop, the last hour counts.
-    # A pod with an outdated view cannot raise this, because another one has seen the success.
-    expr: >-
-      (
-      max by (namespace, group, key) (tenure_job_undone_firing_timestamp_seconds)
-      or max by (namespace, group, key) (last_over_time(tenure_job_undone_firing_timestamp_seconds[1h]))
-      ) > max by (namespace, group, key) (max_over_time(tenure_job_done_firing_timestamp_seconds[1h]))
-    labels: {severity: critical}
-    annotations:
-      summary: The job {{ $labels.key }} of the group {{ $labels.group }} in {{ $labels.namespace }} has not done its work
-      description: >-
-        A firing ended without success or is overdue, and none has succeeded since.
-        `tenure runs -n {{ $labels.namespace }}` shows the cause.
-  - alert: TenureJobFailed
-    # The first operand covers a pod that counted before its first scrape, and may have exited since.
-    expr: >-
-      sum by (namespace, group) (
-      (max_over_time(tenure_job_attempts_failed_total[1h]) unless last_over_time(tenure_job_attempts_failed_total[1h] offset 1h))
-      or increase(tenure_job_attempts_failed_total[1h])
-      ) > 0
-    labels: {severity: warning}
-    annotations:
-      summary: A scheduled job of the group {{ $labels.group }} in {{ $labels.namespace }} failed within the last hour
-      description: >-
-        `tenure runs -n {{ $labels.namespace }}` names the job and its error, and shows whether it has
-        succeeded since.
   - alert: TenureGrantsLost
     # Counts the minutes with a loss, because one incident loses all the grants of a pod.
     expr: >-
@@ -244,10 +230,118 @@ groups:
         Work is interrupted again and again. Look for an application that stalls or exceeds the drain
         timeout, a throttled sidecar, or a slow API server.
   - alert: TenureGroupNearlyFull
-    expr: max by (namespace, group) (tenure_group_records) > 8000
+    expr: max by (namespace, group) (tenure_group_records > 8000 and time() - timestamp(tenure_group_records) < 120)
     for: 5m
     labels: {severity: warning}
     annotations:
       summary: The group {{ $labels.group }} in {{ $labels.namespace }} has {{ $value }} records
       description: >-
         At 10,000, new locks are refused. Shorten the hold-at-least time, split the group, or use shards.
+  # The remaining rules read `tenure monitor`. Its label `source` excludes series of the same names
+  # from other exporters. Each monitor has its own scrape `job`, in which a new pod is a new `instance`.
+  - alert: TenureJobNotDone
+    # The newest reading counts. While the monitor cannot see a job, its problem stands for 150 s, or
+    # for an hour once it has paged. `for` outlasts a single wrong reading: the lists are no snapshot.
+    expr: >-
+      max by (namespace, name, group, key) (label_replace(
+      (
+      tenure_job_state{source="tenure-monitor", problem="true", state!="abandoned"}
+      and on (job, instance) topk by (job) (1, tenure_monitor_last_read_timestamp_seconds{source="tenure-monitor"})
+      or (
+      last_over_time(tenure_job_state{source="tenure-monitor", problem="true", state!="abandoned"}[150s])
+      or last_over_time(tenure_job_state{source="tenure-monitor", problem="true", state!="abandoned"}[1h])
+      and on (exported_namespace, name) label_replace(
+      ALERTS{alertname="TenureJobNotDone", alertstate="firing", severity="critical"},
+      "exported_namespace", "$1", "namespace", "(.*)")
+      ) unless on (job) (
+      tenure_monitor_up_to_date{source="tenure-monitor"} == 1 unless on (job, instance) tenure_monitor_forbidden{source="tenure-monitor"}
+      ) unless on (exported_namespace, name) tenure_job_state{source="tenure-monitor", problem="false", state!="unknown"}
+      ) unless last_over_time(tenure_job_state{source="tenure-monitor", problem="true", kind=~"key|lease", state!="undecodable"}[1h]),
+      "namespace", "$1", "exported_namespace", "(.*)"))
+    for: 3m
+    labels: {severity: critical}
+    annotations:
+      summary: The job {{ $labels.name }} in {{ $labels.namespace }} has not done its work
+      description: >-
+        A firing ended without success or is overdue, and none has succeeded since.
+        `tenure runs -n {{ $labels.namespace }}` shows the cause.
+  - alert: TenureJobNotDone
+    # Nothing says that a run without a schedule is still owed, so it does not page.
+    expr: >-
+      max by (namespace, name, group, key) (label_replace(
+      tenure_job_state{source="tenure-monitor", problem="true", kind=~"key|lease", state!~"abandoned|undecodable"}
+      and on (job, instance) topk by (job) (1, tenure_monitor_last_read_timestamp_seconds{source="tenure-monitor"})
+      or last_over_time(tenure_job_state{source="tenure-monitor", problem="true", kind=~"key|lease", state!~"abandoned|undecodable"}[150s])
+      unless on (job) tenure_monitor_up_to_date{source="tenure-monitor"} == 1,
+      "namespace", "$1", "exported_namespace", "(.*)"))
+    for: 3m
+    labels: {severity: warning}
+    annotations:
+      summary: The job {{ $labels.name }} in {{ $labels.namespace }} has not done its work
+      description: >-
+        A run ended without success, and none has made up for it.
+        `tenure runs -n {{ $labels.namespace }}` shows the cause.
+  - alert: TenureJobAbandoned
+    expr: >-
+      max by (namespace, name, group, key) (label_replace(
+      tenure_job_state{source="tenure-monitor", state="abandoned"}
+      and on (job, instance) topk by (job) (1, tenure_monitor_last_read_timestamp_seconds{source="tenure-monitor"})
+      or last_over_time(tenure_job_state{source="tenure-monitor", state="abandoned"}[150s])
+      unless on (job) tenure_monitor_up_to_date{source="tenure-monitor"} == 1,
+      "namespace", "$1", "exported_namespace", "(.*)"))
+    for: 3m
+    labels: {severity: warning}
+    annotations:
+      summary: The CronJob of {{ $labels.name }} in {{ $labels.namespace }} is gone
+      description: >-
+        Restore it if it is still needed. Otherwise remove its record with the command that
+        `tenure runs -n {{ $labels.namespace }}` prints.
+  - alert: TenureJobOverdue
+    # The range covers a restart of the monitor. It is shorter than `for`, so neither a dead monitor
+    # nor a job that is paused before its time raises the alert.
+    expr: >-
+      time() - max by (namespace, group, key) (
+      label_replace(label_replace(last_over_time(tenure_job_overdue_timestamp_seconds{source="tenure-monitor"}[3m]),
+      "namespace", "$1", "exported_namespace", "(.*)"), "group", "$1", "name", "(.*)[.]runs")
+      ) > 0
+    for: 5m
+    labels: {severity: critical}
+    annotations:
+      summary: The job {{ $labels.key }} of the group {{ $labels.group }} in {{ $labels.namespace }} has been overdue for {{ $value | humanizeDuration }}
+      description: >-
+        A firing was due, and none has succeeded since. `tenure runs -n {{ $labels.namespace }} --group
+        {{ $labels.group }}` shows whether it failed, still runs or never began.
+  - alert: TenureJobFailed
+    expr: >-
+      count by (namespace, group) (
+      label_replace(label_replace(last_over_time(tenure_run_last_failure_timestamp_seconds{source="tenure-monitor"}[5m]),
+      "namespace", "$1", "exported_namespace", "(.*)"), "group", "$1", "name", "(.*)[.]runs") > time() - 3600
+      and on (exported_namespace, group, key) last_over_time(tenure_job_state{source="tenure-monitor", kind="schedule"}[5m])
+      )
+    labels: {severity: warning}
+    annotations:
+      summary: A scheduled job of the group {{ $labels.group }} in {{ $labels.namespace }} failed within the last hour
+      description: >-
+        `tenure runs -n {{ $labels.namespace }}` names the job and its error, and shows whether it has
+        succeeded since.
+  - alert: TenureMonitorDown
+    # A monitor must stay up to date for a minute, or TenureJobNotDone could never fire. All causes
+    # share one alert, so that alternating between them does not restart `for`.
+    expr: >-
+      count(
+      last_over_time(tenure_monitor_up_to_date{source="tenure-monitor"}[1h]) unless on (job) (
+      tenure_monitor_up_to_date{source="tenure-monitor"} == 1
+      and tenure_monitor_up_to_date{source="tenure-monitor"} offset 1m == 1
+      and time() - timestamp(tenure_monitor_up_to_date{source="tenure-monitor"}) < 120
+      unless on (job, instance) tenure_monitor_forbidden{source="tenure-monitor"} > 0
+      unless on (job, instance) tenure_monitor_omitted_jobs{source="tenure-monitor"} > 0
+      ))
+      or absent(count(last_over_time(tenure_monitor_up_to_date{source="tenure-monitor"}[1h])))
+    for: 3m
+    labels: {severity: critical}
+    annotations:
+      summary: Tenure's monitor does not report on every job
+      description: >-
+        A job whose work is missing may raise no alert. The monitor is not scraped, cannot read the API server,
+        lacks a permission or has too many jobs. Find it with `kubectl get pods -A -l
+        app.kubernetes.io/name=tenure,app.kubernetes.io/component=monitor`, and read its log.

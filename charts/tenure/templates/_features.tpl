@@ -99,6 +99,16 @@ it needs an image: --set sidecar.image.repository=registry.example.com/tenure
 {{- end -}}
 {{- end -}}
 
+{{- /* After `helm upgrade --reuse-values`, the values may have no `monitor`. */ -}}
+{{- define "tenure.monitor.enabled" -}}
+{{- $switch := .Values.monitor | default dict | dig "enabled" "auto" | toString -}}
+{{- if or (eq $switch "true") (and (eq $switch "auto") .Values.prometheusRule.enabled) }}true{{ end -}}
+{{- end -}}
+
+{{- define "tenure.monitor.name" -}}
+{{- eq .Release.Name "tenure" | ternary "tenure" (print "tenure-" .Release.Name | replace "." "-" | trunc 55 | trimSuffix "-") }}-monitor
+{{- end -}}
+
 {{- /* One line for each part that depends on the cluster. */ -}}
 {{- define "tenure.features" -}}
 {{- $validation := include "tenure.whyNoValidation" . -}}

@@ -1,12 +1,16 @@
-{{- /* The rule group with the alerts for `prometheusRule.jobs`, which it takes. */ -}}
+{{- /* The rule group with the alerts for `prometheusRule.jobs`. Takes the chart's own `.`. */ -}}
 {{- define "tenure.overdue.group" -}}
 - name: tenure-runs
   rules:
 {{- $seen := dict }}
-{{- range $index, $job := . }}
+{{- $watched := include "tenure.monitor.enabled" . | empty | ternary list (.Values.monitor | default dict).namespaces }}
+{{- range $index, $job := .Values.prometheusRule.jobs }}
 {{- $where := printf "\n\ntenure: prometheusRule.jobs[%d]" $index }}
 {{- if eq (empty .lease) (empty .group) }}
 {{- fail (printf "%s: give either `lease`, or `group` and `key`\n" $where) }}
+{{- end }}
+{{- if and $watched (not (has .namespace $watched)) }}
+{{- fail (printf "%s: the monitor does not read the namespace %s. Add it to monitor.namespaces\n" $where .namespace) }}
 {{- end }}
 {{- $within := include "tenure.overdue.seconds" .expectWithin | atoi }}
 {{- $delay := include "tenure.overdue.seconds" (.for | default "5m") | atoi }}
@@ -14,7 +18,7 @@
 {{- fail (printf "%s: `expectWithin` must be above 0s, and with `for` at most 1000d. For a daily job, write 25h\n" $where) }}
 {{- end }}
 {{- $name := .lease | default (print .group ".runs") }}
-{{- $series := printf "tenure_run_last_success_timestamp_seconds{exported_namespace=%q, name=%q, key=%q}" .namespace $name (.key | default "") }}
+{{- $series := printf "tenure_run_last_success_timestamp_seconds{source=\"tenure-monitor\", exported_namespace=%q, name=%q, key=%q}" .namespace $name (.key | default "") }}
 {{- if hasKey $seen $series }}
 {{- fail (printf "%s is the same job as jobs[%d]. Remove one of them\n" $where (get $seen $series)) }}
 {{- end }}
@@ -30,17 +34,29 @@ just listed has no series until its first success. */ -}}
 {{- /* Prometheus expands labels and annotations as templates. */ -}}
 {{- $key := $job.key | default "" | replace "{{" "{{ `{{` }}" -}}
 {{- $labels := printf "namespace: %q, lease: %q" $job.namespace $job.lease -}}
+{{- $selector := printf "namespace=%q, lease=%q" $job.namespace $job.lease -}}
 {{- $subject := printf "The job of the lease %s in %s" $job.lease $job.namespace -}}
 {{- $list := printf "`tenure runs -n %s --lease %s`" $job.namespace $job.lease -}}
 {{- if $job.group -}}
 {{- $labels = printf "namespace: %q, group: %q, key: %q" $job.namespace $job.group $key -}}
+{{- $selector = printf "namespace=%q, group=%q, key=%q" $job.namespace $job.group $job.key -}}
 {{- $subject = printf "The job %s of the group %s in %s" $key $job.group $job.namespace -}}
 {{- $list = printf "`tenure runs -n %s --group %s`" $job.namespace $job.group -}}
 {{- end -}}
-{{- /* If the series vanishes, the range keeps the first rule firing until the second one does. */ -}}
+{{- /* A series that vanishes with the monitor raises no alert, and resolves none. The ranges in
+`unless` keep a short gap from restarting `for`. If the series alone vanishes, $range keeps the first
+rule firing until the second one does. */ -}}
+{{- $range := printf "[%ds]" (add .within .delay 600) -}}
+{{- $down := `ALERTS{alertname="TenureMonitorDown"}` -}}
+{{- $firing := printf `ALERTS{alertname="TenureRunOverdue", alertstate="firing", %s}` $selector -}}
 - alert: TenureRunOverdue
   expr: |-
-    time() - max(max_over_time({{ .series }}[{{ add .within .delay 600 }}s])) > {{ .within }}
+    max(max_over_time(tenure_monitor_last_read_timestamp_seconds{source="tenure-monitor"}{{ $range }}))
+    - max(max_over_time({{ .series }}{{ $range }})) > {{ .within }}
+    unless on () (
+      {{ $down }} unless on () last_over_time({{ .series }}[150s])
+      unless on () {{ $firing }}
+    )
   for: {{ .delay }}s
   labels: {severity: critical, reason: late, {{ $labels }}}
   annotations:
@@ -51,14 +67,17 @@ just listed has no series until its first success. */ -}}
 - alert: TenureRunOverdue
   expr: |-
     absent(max({{ .series }}))
+    unless on () (
+      (ALERTS{alertname="TenureMonitorDown", alertstate="firing"} or {{ $down }} and on () last_over_time({{ .series }}[15m]))
+      unless on () {{ $firing }}
+    )
   for: {{ add .within .delay }}s
   labels: {severity: critical, reason: missing, {{ $labels }}}
   annotations:
     summary: {{ print $subject " has no known success" | quote }}
     description: >-
       A success is expected within {{ $job.expectWithin }}. See the attempts with {{ $list }}.
-      If one succeeded, check that the sidecar may write its Tenure resource, and that
-      kube-state-metrics exports it: docs/operations/monitoring.md.
+      If there are none, check the names in prometheusRule.jobs, and that the job records its runs.
 {{- end -}}
 
 {{- /* Takes a duration such as "1h30m". */ -}}

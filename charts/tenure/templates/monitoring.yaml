@@ -24,7 +24,7 @@ metadata:
     {{- merge (include "tenure.labels" . | fromYaml) (.Values.prometheusRule.labels | default dict) | toYaml | nindent 4 }}
 spec:
   {{- .Files.Get "files/alerts.yaml" | nindent 2 }}
-  {{- with .Values.prometheusRule.jobs }}
+  {{- if .Values.prometheusRule.jobs }}
   {{- include "tenure.overdue.group" . | nindent 2 }}
   {{- end }}
 {{- end }}

@@ -64,9 +64,10 @@ subjects:
 {{- $admin := or (and (include "tenure.canValidate" .) (not $permissionsOnly)) .Values.customResource.enabled }}
 {{- /* Fail before Helm has applied half of the release. A parent chart may create the namespace. */ -}}
 {{- if and $admin .Chart.IsRoot (lookup "v1" "Namespace" "" "kube-system") }}
+{{- if include "tenure.monitor.enabled" . }}{{ $namespaces = concat $namespaces ((.Values.monitor | default dict).namespaces | default list) }}{{ end }}
 {{- range without (uniq $namespaces) .Release.Namespace }}
 {{- if not (lookup "v1" "Namespace" "" .) }}
-{{- fail (printf "\n\ntenure: the namespace %s, named in `leases`, `groups` or `namespaces`, does not exist. Remove it from the values, or run:\n  kubectl create namespace %s\n" . .) }}
+{{- fail (printf "\n\ntenure: the namespace %s, named in `leases`, `groups`, `namespaces` or `monitor.namespaces`, does not exist. Remove it from the values, or run:\n  kubectl create namespace %s\n" . .) }}
 {{- end }}
 {{- end }}
 {{- end }}

@@ -58,6 +58,52 @@ rules:
   - create
   - patch
 ---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  labels:
+    app.kubernetes.io/component: monitor
+    app.kubernetes.io/instance: tenure
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/name: tenure
+    app.kubernetes.io/version: X.Y.Z
+    helm.sh/chart: tenure-X.Y.Z
+  name: tenure-monitor:tenure-system
+rules:
+- apiGroups:
+  - coordination.k8s.io
+  resources:
+  - leases
+  verbs:
+  - list
+- apiGroups:
+  - batch
+  resources:
+  - cronjobs
+  - jobs
+  verbs:
+  - list
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRoleBinding
+metadata:
+  labels:
+    app.kubernetes.io/component: monitor
+    app.kubernetes.io/instance: tenure
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/name: tenure
+    app.kubernetes.io/version: X.Y.Z
+    helm.sh/chart: tenure-X.Y.Z
+  name: tenure-monitor:tenure-system
+roleRef:
+  apiGroup: rbac.authorization.k8s.io
+  kind: ClusterRole
+  name: tenure-monitor:tenure-system
+subjects:
+- kind: ServiceAccount
+  name: tenure-monitor
+  namespace: tenure-system
+---
 apiVersion: v1
 data:
   tenure.json: |-
@@ -89,7 +135,7 @@ data:
          "uid": "${datasource}"
         },
         "query": {
-         "query": "label_values({__name__=~\"tenure_lease_held|tenure_group_member\"}, namespace)",
+         "query": "query_result(group by (namespace) ({__name__=~\"tenure_lease_held|tenure_group_member\"}) or group by (namespace) (label_replace(tenure_job_state{source=\"tenure-monitor\"}, \"namespace\", \"$1\", \"exported_namespace\", \"(.*)\")))",
          "refId": "namespace"
         },
         "includeAll": true,
@@ -99,7 +145,8 @@ data:
          "text": "All",
          "value": "$__all"
         },
-        "refresh": 2
+        "refresh": 2,
+        "regex": "/namespace=\"([^\"]+)\"/"
        },
        {
         "name": "lease",
@@ -146,37 +193,140 @@ data:
      "panels": [
       {
        "id": 9,
-       "type": "timeseries",
-       "title": "Which scheduled job has not done its work?",
-       "description": "1 from a firing that ended without success or is overdue, until the job succeeds. `tenure runs -A` shows the cause.",
+       "type": "table",
+       "title": "Has each job done its work?",
+       "description": "The table of `tenure runs -A`, which also shows the causes. It comes from the monitor.",
        "datasource": {
         "type": "prometheus",
         "uid": "${datasource}"
        },
        "gridPos": {
-        "h": 8,
-        "w": 12,
+        "h": 10,
+        "w": 24,
         "x": 0,
         "y": 0
        },
        "fieldConfig": {
         "defaults": {
-         "unit": "short",
-         "min": 0,
-         "decimals": 0,
-         "custom": {
-          "axisLabel": "1: not done",
-          "axisSoftMax": 1,
-          "lineInterpolation": "stepAfter"
-         }
+         "noValue": "-"
         },
-        "overrides": []
+        "overrides": [
+         {
+          "matcher": {
+           "id": "byName",
+           "options": "PROBLEM"
+          },
+          "properties": [
+           {
+            "id": "mappings",
+            "value": [
+             {
+              "type": "value",
+              "options": {
+               "true": {
+                "text": "yes",
+                "color": "red"
+               },
+               "false": {
+                "text": "no",
+                "color": "text"
+               }
+              }
+             }
+            ]
+           },
+           {
+            "id": "custom.cellOptions",
+            "value": {
+             "type": "color-text"
+            }
+           }
+          ]
+         },
+         {
+          "matcher": {
+           "id": "byName",
+           "options": "LAST SUCCESS"
+          },
+          "properties": [
+           {
+            "id": "unit",
+            "value": "dateTimeFromNow"
+           }
+          ]
+         },
+         {
+          "matcher": {
+           "id": "byName",
+           "options": "NEXT"
+          },
+          "properties": [
+           {
+            "id": "unit",
+            "value": "dateTimeFromNow"
+           }
+          ]
+         }
+        ]
+       },
+       "options": {
+        "sortBy": [
+         {
+          "displayName": "PROBLEM",
+          "desc": true
+         }
+        ]
        },
        "targets": [
         {
          "refId": "A",
-         "expr": "(max by (namespace, group, key) (tenure_job_undone_firing_timestamp_seconds{namespace=~\"$namespace\",group=~\"$group\"}) or max by (namespace, group, key) (last_over_time(tenure_job_undone_firing_timestamp_seconds{namespace=~\"$namespace\",group=~\"$group\"}[1h]))) > bool max by (namespace, group, key) (max_over_time(tenure_job_done_firing_timestamp_seconds{namespace=~\"$namespace\",group=~\"$group\"}[1h]))",
-         "legendFormat": "{{namespace}}/{{group}}/{{key}}"
+         "expr": "max by (exported_namespace, kind, name, state, problem) (tenure_job_state{source=\"tenure-monitor\",exported_namespace=~\"$namespace\"} and on (job, instance) topk by (job) (1, tenure_monitor_last_read_timestamp_seconds{source=\"tenure-monitor\"} and time() - timestamp(tenure_monitor_last_read_timestamp_seconds{source=\"tenure-monitor\"}) < 120))",
+         "format": "table",
+         "instant": true
+        },
+        {
+         "refId": "B",
+         "expr": "1000 * max by (exported_namespace, kind, name) (tenure_job_last_success_timestamp_seconds{source=\"tenure-monitor\",exported_namespace=~\"$namespace\"} and on (job, instance) topk by (job) (1, tenure_monitor_last_read_timestamp_seconds{source=\"tenure-monitor\"} and time() - timestamp(tenure_monitor_last_read_timestamp_seconds{source=\"tenure-monitor\"}) < 120))",
+         "format": "table",
+         "instant": true
+        },
+        {
+         "refId": "C",
+         "expr": "1000 * max by (exported_namespace, kind, name) (tenure_job_next_firing_timestamp_seconds{source=\"tenure-monitor\",exported_namespace=~\"$namespace\"} and on (job, instance) topk by (job) (1, tenure_monitor_last_read_timestamp_seconds{source=\"tenure-monitor\"} and time() - timestamp(tenure_monitor_last_read_timestamp_seconds{source=\"tenure-monitor\"}) < 120))",
+         "format": "table",
+         "instant": true
+        }
+       ],
+       "transformations": [
+        {
+         "id": "merge",
+         "options": {}
+        },
+        {
+         "id": "organize",
+         "options": {
+          "excludeByName": {
+           "Time": true,
+           "kind": true,
+           "Value #A": true
+          },
+          "indexByName": {
+           "exported_namespace": 0,
+           "name": 1,
+           "state": 2,
+           "problem": 3,
+           "Value #B": 4,
+           "Value #C": 5
+          },
+          "renameByName": {
+           "exported_namespace": "NAMESPACE",
+           "name": "JOB",
+           "state": "STATE",
+           "problem": "PROBLEM",
+           "Value #B": "LAST SUCCESS",
+           "Value #C": "NEXT"
+          }
+         }
         }
        ]
       },
@@ -192,8 +342,8 @@ data:
        "gridPos": {
         "h": 8,
         "w": 12,
-        "x": 12,
-        "y": 0
+        "x": 0,
+        "y": 10
        },
        "fieldConfig": {
         "defaults": {
@@ -209,7 +359,7 @@ data:
        "targets": [
         {
          "refId": "A",
-         "expr": "max by (namespace, group, key) (tenure_job_last_duration_seconds{namespace=~\"$namespace\",group=~\"$group\"})",
+         "expr": "max by (namespace, group, key) (tenure_job_last_duration_seconds{namespace=~\"$namespace\",group=~\"$group\"} and time() - timestamp(tenure_job_last_duration_seconds) < 120)",
          "legendFormat": "{{namespace}}/{{group}}/{{key}}"
         }
        ]
@@ -226,8 +376,8 @@ data:
        "gridPos": {
         "h": 8,
         "w": 12,
-        "x": 0,
-        "y": 8
+        "x": 12,
+        "y": 10
        },
        "fieldConfig": {
         "defaults": {
@@ -267,8 +417,8 @@ data:
        "gridPos": {
         "h": 8,
         "w": 12,
-        "x": 12,
-        "y": 8
+        "x": 0,
+        "y": 18
        },
        "fieldConfig": {
         "defaults": {
@@ -303,8 +453,8 @@ data:
        "gridPos": {
         "h": 8,
         "w": 12,
-        "x": 0,
-        "y": 16
+        "x": 12,
+        "y": 18
        },
        "fieldConfig": {
         "defaults": {
@@ -312,8 +462,8 @@ data:
          "min": 0,
          "decimals": 0,
          "custom": {
-          "axisLabel": "holders",
-          "axisSoftMax": 2,
+          "axisLabel": "1: held",
+          "axisSoftMax": 1,
           "lineInterpolation": "stepAfter"
          }
         },
@@ -322,7 +472,7 @@ data:
        "targets": [
         {
          "refId": "A",
-         "expr": "sum by (namespace, lease) (tenure_lease_held{namespace=~\"$namespace\",lease=~\"$lease\"})",
+         "expr": "max by (namespace, lease) (tenure_lease_held{namespace=~\"$namespace\",lease=~\"$lease\"} and time() - timestamp(tenure_lease_held) < 120)",
          "legendFormat": "{{namespace}}/{{lease}}"
         }
        ]
@@ -339,8 +489,8 @@ data:
        "gridPos": {
         "h": 8,
         "w": 12,
-        "x": 12,
-        "y": 16
+        "x": 0,
+        "y": 26
        },
        "fieldConfig": {
         "defaults": {
@@ -385,8 +535,8 @@ data:
        "gridPos": {
         "h": 8,
         "w": 12,
-        "x": 0,
-        "y": 24
+        "x": 12,
+        "y": 26
        },
        "fieldConfig": {
         "defaults": {
@@ -404,7 +554,7 @@ data:
        "targets": [
         {
          "refId": "A",
-         "expr": "max by (namespace, group) (tenure_shards_free{namespace=~\"$namespace\",group=~\"$group\"}) + sum by (namespace, group) (tenure_shards_failing{namespace=~\"$namespace\",group=~\"$group\"})",
+         "expr": "max by (namespace, group) (tenure_shards_free{namespace=~\"$namespace\",group=~\"$group\"} and time() - timestamp(tenure_shards_free) < 120) + sum by (namespace, group) (tenure_shards_failing{namespace=~\"$namespace\",group=~\"$group\"} and time() - timestamp(tenure_shards_failing) < 120)",
          "legendFormat": "{{namespace}}/{{group}}"
         }
        ]
@@ -421,8 +571,8 @@ data:
        "gridPos": {
         "h": 8,
         "w": 12,
-        "x": 12,
-        "y": 24
+        "x": 0,
+        "y": 34
        },
        "fieldConfig": {
         "defaults": {
@@ -434,7 +584,7 @@ data:
        "targets": [
         {
          "refId": "A",
-         "expr": "max by (namespace, group) (tenure_locks_longest_wait_seconds{namespace=~\"$namespace\",group=~\"$group\"})",
+         "expr": "max by (namespace, group) (tenure_locks_longest_wait_seconds{namespace=~\"$namespace\",group=~\"$group\"} and time() - timestamp(tenure_locks_longest_wait_seconds) < 120)",
          "legendFormat": "{{namespace}}/{{group}}"
         }
        ]
@@ -451,8 +601,8 @@ data:
        "gridPos": {
         "h": 8,
         "w": 12,
-        "x": 0,
-        "y": 32
+        "x": 12,
+        "y": 34
        },
        "fieldConfig": {
         "defaults": {
@@ -473,16 +623,16 @@ data:
        "id": 8,
        "type": "timeseries",
        "title": "How old is each job's last success?",
-       "description": "Also for CronJobs, whose pods end before they are scraped. Only this panel needs the Tenure resource and kube-state-metrics: see docs/operations/monitoring.md.",
+       "description": "For each lease and key with recorded runs. It comes from the monitor.",
        "datasource": {
         "type": "prometheus",
         "uid": "${datasource}"
        },
        "gridPos": {
         "h": 8,
-        "w": 12,
-        "x": 12,
-        "y": 32
+        "w": 24,
+        "x": 0,
+        "y": 42
        },
        "fieldConfig": {
         "defaults": {
@@ -494,7 +644,7 @@ data:
        "targets": [
         {
          "refId": "A",
-         "expr": "time() - max by (exported_namespace, name, key) (tenure_run_last_success_timestamp_seconds{exported_namespace=~\"$namespace\"})",
+         "expr": "time() - max by (exported_namespace, name, key) (tenure_run_last_success_timestamp_seconds{source=\"tenure-monitor\",exported_namespace=~\"$namespace\"})",
          "legendFormat": "{{exported_namespace}}/{{name}} {{key}}"
         }
        ]
@@ -512,6 +662,72 @@ metadata:
     helm.sh/chart: tenure-X.Y.Z
   name: tenure-dashboard
   namespace: tenure-system
+---
+apiVersion: apps/v1
+kind: Deployment
+metadata:
+  labels:
+    app.kubernetes.io/component: monitor
+    app.kubernetes.io/instance: tenure
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/name: tenure
+    app.kubernetes.io/version: X.Y.Z
+    helm.sh/chart: tenure-X.Y.Z
+  name: tenure-monitor
+  namespace: tenure-system
+spec:
+  replicas: 1
+  selector:
+    matchLabels:
+      app.kubernetes.io/component: monitor
+      app.kubernetes.io/instance: tenure
+      app.kubernetes.io/name: tenure
+  template:
+    metadata:
+      labels:
+        app.kubernetes.io/component: monitor
+        app.kubernetes.io/instance: tenure
+        app.kubernetes.io/managed-by: Helm
+        app.kubernetes.io/name: tenure
+        app.kubernetes.io/version: X.Y.Z
+        helm.sh/chart: tenure-X.Y.Z
+    spec:
+      containers:
+      - args:
+        - monitor
+        - --listen=:7423
+        image: registry.example.com/tenure@sha256:0000000000000000000000000000000000000000000000000000000000000000
+        imagePullPolicy: IfNotPresent
+        name: monitor
+        ports:
+        - containerPort: 7423
+          name: metrics
+        readinessProbe:
+          httpGet:
+            path: /readyz
+            port: metrics
+        resources:
+          limits:
+            memory: 256Mi
+          requests:
+            cpu: 10m
+            memory: 32Mi
+        securityContext:
+          allowPrivilegeEscalation: false
+          capabilities:
+            drop:
+            - ALL
+          readOnlyRootFilesystem: true
+          runAsGroup: 65532
+          runAsNonRoot: true
+          runAsUser: 65532
+          seccompProfile:
+            type: RuntimeDefault
+      imagePullSecrets:
+      - name: registry-login
+      nodeSelector:
+        kubernetes.io/os: linux
+      serviceAccountName: tenure-monitor
 ---
 apiVersion: flowcontrol.apiserver.k8s.io/v1
 kind: FlowSchema
@@ -1129,6 +1345,29 @@ spec:
     port: tenure-probe
   selector: {}
 ---
+apiVersion: monitoring.coreos.com/v1
+kind: PodMonitor
+metadata:
+  labels:
+    app.kubernetes.io/instance: tenure
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/name: tenure
+    app.kubernetes.io/version: X.Y.Z
+    helm.sh/chart: tenure-X.Y.Z
+    release: prometheus
+  name: tenure-monitor
+  namespace: tenure-system
+spec:
+  podMetricsEndpoints:
+  - interval: 30s
+    path: /metrics
+    port: metrics
+  selector:
+    matchLabels:
+      app.kubernetes.io/component: monitor
+      app.kubernetes.io/instance: tenure
+      app.kubernetes.io/name: tenure
+---
 apiVersion: flowcontrol.apiserver.k8s.io/v1
 kind: PriorityLevelConfiguration
 metadata:
@@ -1173,8 +1412,9 @@ spec:
           take it: `kubectl -n {{ $labels.namespace }} get lease {{ $labels.lease }} -o yaml` and, in
           one of the pods, `kubectl -n {{ $labels.namespace }} exec POD -c tenure -- /tenure status`.'
         summary: Nobody holds the lease {{ $labels.lease }} in {{ $labels.namespace }}
-      expr: max by (namespace, lease) ( tenure_lease_holder_missing or (1 - tenure_lease_held unless tenure_lease_paused
-        == 1) ) == 1 unless on (namespace, lease) tenure_lease_held == 1
+      expr: max by (namespace, lease) (tenure_lease_holder_missing == 1 and time() - timestamp(tenure_lease_holder_missing)
+        < 120) unless on (namespace, lease) (tenure_lease_held == 1 and time() - timestamp(tenure_lease_held)
+        < 120)
       for: 2m
       labels:
         severity: critical
@@ -1184,8 +1424,10 @@ spec:
           compares them, stop the workload now. Then look for a Lease that was deleted or edited, or a
           node whose clock runs wrong.
         summary: More than one pod holds the lease {{ $labels.lease }} in {{ $labels.namespace }}
-      expr: sum by (namespace, lease) (tenure_lease_held) > 1
-      for: 1m
+      expr: count by (namespace, lease) (max by (namespace, lease, pod) ( tenure_lease_held offset 2m
+        == 1 and min_over_time(tenure_lease_held[2m]) == 1 unless tenure_lease_generation offset 2m !=
+        last_over_time(tenure_lease_generation[2m]) )) > 1
+      for: 30s
       labels:
         severity: critical
     - alert: TenureCannotTakeLease
@@ -1193,8 +1435,8 @@ spec:
         description: It cannot take over if the holder stops. Usually a permission is missing. See the
           cause with `kubectl -n {{ $labels.namespace }} exec {{ $labels.pod }} -c tenure -- /tenure status`.
         summary: The pod {{ $labels.pod }} could not take the lease {{ $labels.lease }}
-      expr: max by (namespace, lease, pod) (tenure_acquisition_refused unless tenure_lease_paused == 1)
-        == 1
+      expr: max by (namespace, lease, pod) ( tenure_acquisition_refused == 1 and time() - timestamp(tenure_acquisition_refused)
+        < 120 unless tenure_lease_paused == 1 )
       for: 2m
       labels:
         severity: warning
@@ -1203,8 +1445,9 @@ spec:
         description: 'It does no work until it knows. Usually it cannot reach the API server: `kubectl
           -n {{ $labels.namespace }} logs {{ $labels.pod }} -c tenure`.'
         summary: The pod {{ $labels.pod }} does not know who holds the lease {{ $labels.lease }}
-      expr: max by (namespace, lease, pod) (tenure_authority_state{state="uncertain"}) == 1
-      for: 1m
+      expr: max by (namespace, lease, pod) ( tenure_authority_state{state="uncertain"} == 1 and time()
+        - timestamp(tenure_authority_state{state="uncertain"}) < 120 )
+      for: 2m
       labels:
         severity: warning
     - alert: TenureRolloutStalled
@@ -1247,8 +1490,9 @@ spec:
           was restored or moved. Follow docs/operations/restore-and-migration.md.
         summary: The generation of the lease {{ $labels.lease }} in {{ $labels.namespace }} is lower than
           before
-      expr: max by (namespace, lease) (tenure_lease_generation and tenure_lease_held == 1) < on (namespace,
-        lease) max by (namespace, lease) (max_over_time(tenure_lease_generation[1h]))
+      expr: max by (namespace, lease) (tenure_lease_generation and tenure_lease_held == 1 and time() -
+        timestamp(tenure_lease_held) < 120) < on (namespace, lease) max by (namespace, lease) (max_over_time(tenure_lease_generation[1h]
+        offset 2m))
       for: 2m
       labels:
         severity: critical
@@ -1258,7 +1502,8 @@ spec:
           may get no locks. Usually a permission is missing or the API server is unreachable: `kubectl
           -n {{ $labels.namespace }} logs {{ $labels.pod }} -c tenure`.'
         summary: The pod {{ $labels.pod }} cannot take part in the group {{ $labels.group }}
-      expr: min by (namespace, group, pod) (tenure_group_member * tenure_group_view_fresh) == 0
+      expr: min by (namespace, group, pod) ( tenure_group_member * tenure_group_view_fresh == 0 and time()
+        - timestamp(tenure_group_member) < 120 )
       for: 2m
       labels:
         severity: warning
@@ -1268,7 +1513,8 @@ spec:
           }} --group {{ $labels.group }}`, and the logs of the workers' sidecars.
         summary: '{{ $value }} shards of the group {{ $labels.group }} in {{ $labels.namespace }} have
           no holder'
-      expr: max by (namespace, group) (tenure_shards_free and tenure_group_view_fresh == 1) > 0
+      expr: max by (namespace, group) ( tenure_shards_free > 0 and tenure_group_view_fresh == 1 and time()
+        - timestamp(tenure_shards_free) < 120 )
       for: 5m
       labels:
         severity: critical
@@ -1279,7 +1525,8 @@ spec:
           work hangs, restart them, and give the sidecars --move-timeout.
         summary: '{{ $value }} shards of the group {{ $labels.group }} in {{ $labels.namespace }} do not
           finish draining'
-      expr: sum by (namespace, group) (tenure_shards_stalled) > 0
+      expr: sum by (namespace, group) (tenure_shards_stalled > 0 and time() - timestamp(tenure_shards_stalled)
+        < 120)
       labels:
         severity: warning
     - alert: TenureShardsFailing
@@ -1288,7 +1535,7 @@ spec:
           `tenure locks -n {{ $labels.namespace }} --group {{ $labels.group }}` names the pods. Read the
           logs of their applications.
         summary: Shards of the group {{ $labels.group }} in {{ $labels.namespace }} keep failing
-      expr: max by (namespace, group) (max_over_time(tenure_shards_failing[1m])) > 0
+      expr: max by (namespace, group) (max_over_time(tenure_shards_failing[90s])) > 0
       for: 3m
       labels:
         severity: critical
@@ -1297,8 +1544,9 @@ spec:
         description: Its sidecars run, but no application asks for shards, so none is done. Look for application
           containers that crash or hang.
         summary: The group {{ $labels.group }} in {{ $labels.namespace }} had shard workers and has none
-      expr: max by (namespace, group) (tenure_group_workers and tenure_group_view_fresh == 1) == 0 and
-        max by (namespace, group) (max_over_time(tenure_group_workers[1d])) > 0
+      expr: max by (namespace, group) ( tenure_group_workers and tenure_group_view_fresh == 1 and time()
+        - timestamp(tenure_group_workers) < 120 ) == 0 and max by (namespace, group) (max_over_time(tenure_group_workers[1d]))
+        > 0
       for: 5m
       labels:
         severity: critical
@@ -1308,7 +1556,8 @@ spec:
           }}` shows who holds the key, and why.
         summary: A caller in the pod {{ $labels.pod }} has waited {{ $value | humanizeDuration }} in the
           group {{ $labels.group }}
-      expr: max by (namespace, group, pod) (tenure_locks_longest_wait_seconds) > 300
+      expr: max by (namespace, group, pod) ( tenure_locks_longest_wait_seconds > 300 and time() - timestamp(tenure_locks_longest_wait_seconds)
+        < 120 )
       labels:
         severity: warning
     - alert: TenureGenerationsRefused
@@ -1318,8 +1567,8 @@ spec:
         summary: The group {{ $labels.group }} in {{ $labels.namespace }} refuses locks and shards whose
           generations would fall
       expr: count by (namespace, group) ( increase(tenure_group_generations_refused_total[15m]) > 0 or
-        (tenure_group_generations_refused_total > 0 unless tenure_group_generations_refused_total offset
-        15m) )
+        max_over_time(tenure_group_generations_refused_total[15m]) > 0 unless last_over_time(tenure_group_generations_refused_total[1h]
+        offset 15m) )
       labels:
         severity: critical
     - alert: TenureGenerationOffsetsDiffer
@@ -1327,7 +1576,8 @@ spec:
         description: A fence rejects the members with the lower offset. Give every workload of the group
           the highest one that `tenure locks -n {{ $labels.namespace }} --group {{ $labels.group }}` shows.
         summary: Members of the group {{ $labels.group }} in {{ $labels.namespace }} differ in --generation-offset
-      expr: max by (namespace, group) (tenure_group_offset_disagrees) > 0
+      expr: max by (namespace, group) ( tenure_group_offset_disagrees > 0 and time() - timestamp(tenure_group_offset_disagrees)
+        < 120 )
       for: 10m
       labels:
         severity: critical
@@ -1336,40 +1586,8 @@ spec:
         description: Two callers did the work of the same run. The sidecar's log names it; check its effects
           for duplicates.
         summary: A run in the group {{ $labels.group }} in {{ $labels.namespace }} was done twice
-      expr: count by (namespace, group) ( increase(tenure_runs_repeated_total[1h]) > 0 or (max_over_time(tenure_runs_repeated_total[1h])
-        > 0 unless tenure_runs_repeated_total offset 1h) )
-      labels:
-        severity: warning
-    - alert: TenureJobOverdue
-      annotations:
-        description: A firing was due, and none has succeeded since. `tenure runs -n {{ $labels.namespace
-          }} --group {{ $labels.group }}` shows whether it failed, still runs or never began.
-        summary: The job {{ $labels.key }} of the group {{ $labels.group }} in {{ $labels.namespace }}
-          has been overdue for {{ $value | humanizeDuration }}
-      expr: time() - max by (namespace, group, key) ( label_replace(label_replace(last_over_time(tenure_job_overdue_timestamp_seconds[3m]),
-        "namespace", "$1", "exported_namespace", "(.*)"), "group", "$1", "name", "(.*)[.]runs") ) > 0
-      for: 5m
-      labels:
-        severity: critical
-    - alert: TenureJobNotDone
-      annotations:
-        description: A firing ended without success or is overdue, and none has succeeded since. `tenure
-          runs -n {{ $labels.namespace }}` shows the cause.
-        summary: The job {{ $labels.key }} of the group {{ $labels.group }} in {{ $labels.namespace }}
-          has not done its work
-      expr: ( max by (namespace, group, key) (tenure_job_undone_firing_timestamp_seconds) or max by (namespace,
-        group, key) (last_over_time(tenure_job_undone_firing_timestamp_seconds[1h])) ) > max by (namespace,
-        group, key) (max_over_time(tenure_job_done_firing_timestamp_seconds[1h]))
-      labels:
-        severity: critical
-    - alert: TenureJobFailed
-      annotations:
-        description: '`tenure runs -n {{ $labels.namespace }}` names the job and its error, and shows
-          whether it has succeeded since.'
-        summary: A scheduled job of the group {{ $labels.group }} in {{ $labels.namespace }} failed within
-          the last hour
-      expr: sum by (namespace, group) ( (max_over_time(tenure_job_attempts_failed_total[1h]) unless last_over_time(tenure_job_attempts_failed_total[1h]
-        offset 1h)) or increase(tenure_job_attempts_failed_total[1h]) ) > 0
+      expr: count by (namespace, group) ( increase(tenure_runs_repeated_total[1h]) > 0 or max_over_time(tenure_runs_repeated_total[1h])
+        > 0 unless last_over_time(tenure_runs_repeated_total[1h] offset 1h) )
       labels:
         severity: warning
     - alert: TenureGrantsLost
@@ -1387,10 +1605,92 @@ spec:
         description: At 10,000, new locks are refused. Shorten the hold-at-least time, split the group,
           or use shards.
         summary: The group {{ $labels.group }} in {{ $labels.namespace }} has {{ $value }} records
-      expr: max by (namespace, group) (tenure_group_records) > 8000
+      expr: max by (namespace, group) (tenure_group_records > 8000 and time() - timestamp(tenure_group_records)
+        < 120)
       for: 5m
       labels:
         severity: warning
+    - alert: TenureJobNotDone
+      annotations:
+        description: A firing ended without success or is overdue, and none has succeeded since. `tenure
+          runs -n {{ $labels.namespace }}` shows the cause.
+        summary: The job {{ $labels.name }} in {{ $labels.namespace }} has not done its work
+      expr: max by (namespace, name, group, key) (label_replace( ( tenure_job_state{source="tenure-monitor",
+        problem="true", state!="abandoned"} and on (job, instance) topk by (job) (1, tenure_monitor_last_read_timestamp_seconds{source="tenure-monitor"})
+        or ( last_over_time(tenure_job_state{source="tenure-monitor", problem="true", state!="abandoned"}[150s])
+        or last_over_time(tenure_job_state{source="tenure-monitor", problem="true", state!="abandoned"}[1h])
+        and on (exported_namespace, name) label_replace( ALERTS{alertname="TenureJobNotDone", alertstate="firing",
+        severity="critical"}, "exported_namespace", "$1", "namespace", "(.*)") ) unless on (job) ( tenure_monitor_up_to_date{source="tenure-monitor"}
+        == 1 unless on (job, instance) tenure_monitor_forbidden{source="tenure-monitor"} ) unless on (exported_namespace,
+        name) tenure_job_state{source="tenure-monitor", problem="false", state!="unknown"} ) unless last_over_time(tenure_job_state{source="tenure-monitor",
+        problem="true", kind=~"key|lease", state!="undecodable"}[1h]), "namespace", "$1", "exported_namespace",
+        "(.*)"))
+      for: 3m
+      labels:
+        severity: critical
+    - alert: TenureJobNotDone
+      annotations:
+        description: A run ended without success, and none has made up for it. `tenure runs -n {{ $labels.namespace
+          }}` shows the cause.
+        summary: The job {{ $labels.name }} in {{ $labels.namespace }} has not done its work
+      expr: max by (namespace, name, group, key) (label_replace( tenure_job_state{source="tenure-monitor",
+        problem="true", kind=~"key|lease", state!~"abandoned|undecodable"} and on (job, instance) topk
+        by (job) (1, tenure_monitor_last_read_timestamp_seconds{source="tenure-monitor"}) or last_over_time(tenure_job_state{source="tenure-monitor",
+        problem="true", kind=~"key|lease", state!~"abandoned|undecodable"}[150s]) unless on (job) tenure_monitor_up_to_date{source="tenure-monitor"}
+        == 1, "namespace", "$1", "exported_namespace", "(.*)"))
+      for: 3m
+      labels:
+        severity: warning
+    - alert: TenureJobAbandoned
+      annotations:
+        description: Restore it if it is still needed. Otherwise remove its record with the command that
+          `tenure runs -n {{ $labels.namespace }}` prints.
+        summary: The CronJob of {{ $labels.name }} in {{ $labels.namespace }} is gone
+      expr: max by (namespace, name, group, key) (label_replace( tenure_job_state{source="tenure-monitor",
+        state="abandoned"} and on (job, instance) topk by (job) (1, tenure_monitor_last_read_timestamp_seconds{source="tenure-monitor"})
+        or last_over_time(tenure_job_state{source="tenure-monitor", state="abandoned"}[150s]) unless on
+        (job) tenure_monitor_up_to_date{source="tenure-monitor"} == 1, "namespace", "$1", "exported_namespace",
+        "(.*)"))
+      for: 3m
+      labels:
+        severity: warning
+    - alert: TenureJobOverdue
+      annotations:
+        description: A firing was due, and none has succeeded since. `tenure runs -n {{ $labels.namespace
+          }} --group {{ $labels.group }}` shows whether it failed, still runs or never began.
+        summary: The job {{ $labels.key }} of the group {{ $labels.group }} in {{ $labels.namespace }}
+          has been overdue for {{ $value | humanizeDuration }}
+      expr: time() - max by (namespace, group, key) ( label_replace(label_replace(last_over_time(tenure_job_overdue_timestamp_seconds{source="tenure-monitor"}[3m]),
+        "namespace", "$1", "exported_namespace", "(.*)"), "group", "$1", "name", "(.*)[.]runs") ) > 0
+      for: 5m
+      labels:
+        severity: critical
+    - alert: TenureJobFailed
+      annotations:
+        description: '`tenure runs -n {{ $labels.namespace }}` names the job and its error, and shows
+          whether it has succeeded since.'
+        summary: A scheduled job of the group {{ $labels.group }} in {{ $labels.namespace }} failed within
+          the last hour
+      expr: count by (namespace, group) ( label_replace(label_replace(last_over_time(tenure_run_last_failure_timestamp_seconds{source="tenure-monitor"}[5m]),
+        "namespace", "$1", "exported_namespace", "(.*)"), "group", "$1", "name", "(.*)[.]runs") > time()
+        - 3600 and on (exported_namespace, group, key) last_over_time(tenure_job_state{source="tenure-monitor",
+        kind="schedule"}[5m]) )
+      labels:
+        severity: warning
+    - alert: TenureMonitorDown
+      annotations:
+        description: A job whose work is missing may raise no alert. The monitor is not scraped, cannot
+          read the API server, lacks a permission or has too many jobs. Find it with `kubectl get pods
+          -A -l app.kubernetes.io/name=tenure,app.kubernetes.io/component=monitor`, and read its log.
+        summary: Tenure's monitor does not report on every job
+      expr: count( last_over_time(tenure_monitor_up_to_date{source="tenure-monitor"}[1h]) unless on (job)
+        ( tenure_monitor_up_to_date{source="tenure-monitor"} == 1 and tenure_monitor_up_to_date{source="tenure-monitor"}
+        offset 1m == 1 and time() - timestamp(tenure_monitor_up_to_date{source="tenure-monitor"}) < 120
+        unless on (job, instance) tenure_monitor_forbidden{source="tenure-monitor"} > 0 unless on (job,
+        instance) tenure_monitor_omitted_jobs{source="tenure-monitor"} > 0 )) or absent(count(last_over_time(tenure_monitor_up_to_date{source="tenure-monitor"}[1h])))
+      for: 3m
+      labels:
+        severity: critical
   - name: tenure-runs
     rules:
     - alert: TenureRunOverdue
@@ -1398,8 +1698,13 @@ spec:
         description: A success is expected within 25h. See the attempts with `tenure runs -n shop --lease
           billing`. If there are none, look for a suspended CronJob or a scheduler that does not run.
         summary: The job of the lease billing in shop last succeeded {{ $value | humanizeDuration }} ago
-      expr: time() - max(max_over_time(tenure_run_last_success_timestamp_seconds{exported_namespace="shop",
-        name="billing", key=""}[90900s])) > 90000
+      expr: |-
+        max(max_over_time(tenure_monitor_last_read_timestamp_seconds{source="tenure-monitor"}[90900s]))
+        - max(max_over_time(tenure_run_last_success_timestamp_seconds{source="tenure-monitor", exported_namespace="shop", name="billing", key=""}[90900s])) > 90000
+        unless on () (
+          ALERTS{alertname="TenureMonitorDown"} unless on () last_over_time(tenure_run_last_success_timestamp_seconds{source="tenure-monitor", exported_namespace="shop", name="billing", key=""}[150s])
+          unless on () ALERTS{alertname="TenureRunOverdue", alertstate="firing", namespace="shop", lease="billing"}
+        )
       for: 300s
       labels:
         lease: billing
@@ -1408,12 +1713,16 @@ spec:
         severity: critical
     - alert: TenureRunOverdue
       annotations:
-        description: 'A success is expected within 25h. See the attempts with `tenure runs -n shop --lease
-          billing`. If one succeeded, check that the sidecar may write its Tenure resource, and that kube-state-metrics
-          exports it: docs/operations/monitoring.md.'
+        description: A success is expected within 25h. See the attempts with `tenure runs -n shop --lease
+          billing`. If there are none, check the names in prometheusRule.jobs, and that the job records
+          its runs.
         summary: The job of the lease billing in shop has no known success
-      expr: absent(max(tenure_run_last_success_timestamp_seconds{exported_namespace="shop", name="billing",
-        key=""}))
+      expr: |-
+        absent(max(tenure_run_last_success_timestamp_seconds{source="tenure-monitor", exported_namespace="shop", name="billing", key=""}))
+        unless on () (
+          (ALERTS{alertname="TenureMonitorDown", alertstate="firing"} or ALERTS{alertname="TenureMonitorDown"} and on () last_over_time(tenure_run_last_success_timestamp_seconds{source="tenure-monitor", exported_namespace="shop", name="billing", key=""}[15m]))
+          unless on () ALERTS{alertname="TenureRunOverdue", alertstate="firing", namespace="shop", lease="billing"}
+        )
       for: 90300s
       labels:
         lease: billing
@@ -1426,8 +1735,13 @@ spec:
           orders`. If there are none, look for a suspended CronJob or a scheduler that does not run.
         summary: The job digest of the group orders in shop last succeeded {{ $value | humanizeDuration
           }} ago
-      expr: time() - max(max_over_time(tenure_run_last_success_timestamp_seconds{exported_namespace="shop",
-        name="orders.runs", key="digest"}[6900s])) > 5400
+      expr: |-
+        max(max_over_time(tenure_monitor_last_read_timestamp_seconds{source="tenure-monitor"}[6900s]))
+        - max(max_over_time(tenure_run_last_success_timestamp_seconds{source="tenure-monitor", exported_namespace="shop", name="orders.runs", key="digest"}[6900s])) > 5400
+        unless on () (
+          ALERTS{alertname="TenureMonitorDown"} unless on () last_over_time(tenure_run_last_success_timestamp_seconds{source="tenure-monitor", exported_namespace="shop", name="orders.runs", key="digest"}[150s])
+          unless on () ALERTS{alertname="TenureRunOverdue", alertstate="firing", namespace="shop", group="orders", key="digest"}
+        )
       for: 900s
       labels:
         group: orders
@@ -1437,12 +1751,16 @@ spec:
         severity: critical
     - alert: TenureRunOverdue
       annotations:
-        description: 'A success is expected within 1h30m. See the attempts with `tenure runs -n shop --group
-          orders`. If one succeeded, check that the sidecar may write its Tenure resource, and that kube-state-metrics
-          exports it: docs/operations/monitoring.md.'
+        description: A success is expected within 1h30m. See the attempts with `tenure runs -n shop --group
+          orders`. If there are none, check the names in prometheusRule.jobs, and that the job records
+          its runs.
         summary: The job digest of the group orders in shop has no known success
-      expr: absent(max(tenure_run_last_success_timestamp_seconds{exported_namespace="shop", name="orders.runs",
-        key="digest"}))
+      expr: |-
+        absent(max(tenure_run_last_success_timestamp_seconds{source="tenure-monitor", exported_namespace="shop", name="orders.runs", key="digest"}))
+        unless on () (
+          (ALERTS{alertname="TenureMonitorDown", alertstate="firing"} or ALERTS{alertname="TenureMonitorDown"} and on () last_over_time(tenure_run_last_success_timestamp_seconds{source="tenure-monitor", exported_namespace="shop", name="orders.runs", key="digest"}[15m]))
+          unless on () ALERTS{alertname="TenureRunOverdue", alertstate="firing", namespace="shop", group="orders", key="digest"}
+        )
       for: 6300s
       labels:
         group: orders
@@ -1834,6 +2152,19 @@ subjects:
 - kind: ServiceAccount
   name: billing
   namespace: shop
+---
+apiVersion: v1
+kind: ServiceAccount
+metadata:
+  labels:
+    app.kubernetes.io/component: monitor
+    app.kubernetes.io/instance: tenure
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/name: tenure
+    app.kubernetes.io/version: X.Y.Z
+    helm.sh/chart: tenure-X.Y.Z
+  name: tenure-monitor
+  namespace: tenure-system
 ---
 apiVersion: v1
 kind: ServiceAccount
