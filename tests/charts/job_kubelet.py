@@ -28,6 +28,7 @@ class PodLife:
     ended: float | None = None
     failed: bool = False
     done: float | None = None
+    port: int = 0  # of its sidecar's metrics, while it runs
 
 
 class Kubelet:
@@ -51,7 +52,7 @@ class Kubelet:
 
     def _follow(self) -> None:
         while not self._stopping.wait(0.5):
-            pods = self._plane.request("GET", "/api/v1/pods")["items"]
+            pods = self._plane.request("GET", "/api/v1/pods?labelSelector=job-name")["items"]
             pods = [pod for pod in pods if "deletionTimestamp" not in pod["metadata"]]
             self._wanted = {pod["metadata"]["name"] for pod in pods}
             for metadata in (pod["metadata"] for pod in pods):
@@ -83,6 +84,7 @@ class Kubelet:
         finally:
             for process in reversed(processes):
                 process.stop()
+        life.port = 0
         if (folder / "done").exists():
             life.done = (folder / "done").stat().st_mtime
         self._report(metadata, "Failed" if life.failed else "Succeeded")
@@ -96,6 +98,7 @@ class Kubelet:
         flags = [f"--kubeconfig={self._plane.admin}", f"--namespace={life.cronjob}", "--lease=work"]
         flags += ["--absent-lease=take", *(["--await-decision", NO_STEP_ASIDE] if asks else [])]
         pod = JobPod(folder, processes, metadata["name"], *flags)
+        life.port = eventually(lambda: pod.sidecar.probe_address()[1])
         script = f"{self._script(life)}; touch {folder}/done"
         if asks:
             eventually(lambda: pod.sidecar.probe("/decidedz").status == 200, pause=0.2)

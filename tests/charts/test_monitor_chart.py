@@ -1,4 +1,4 @@
-"""The monitor that the chart installs. test_night.py runs it."""
+"""The monitor that the chart installs."""
 
 import json
 
