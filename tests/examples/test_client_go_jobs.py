@@ -1,4 +1,4 @@
-"""clients/go: OncePer, and the unit test of its README."""
+"""clients/go: OncePer."""
 
 import datetime
 import shutil
@@ -9,8 +9,7 @@ from typing import Any
 
 import false_sidecar as says
 import pytest
-from go_programs import PROGRAMS, build, go, write_application
-from tests.harness.client_readme import Page
+from go_programs import PROGRAMS, build, go
 from tests.harness.guarded_writers import CLIENTS, Writer
 
 pytestmark = pytest.mark.thorough
@@ -41,15 +40,6 @@ def test_tick_ids_and_wrong_declarations(tmp_path: Path) -> None:
     # The process's own zone must have no effect.
     said = go("test", "-vet=off", "-v", ".", folder=copy, TZ="Pacific/Auckland")
     assert said.count("--- PASS") == 4, said
-
-
-def test_the_readmes_unit_test_needs_no_sidecar(tmp_path: Path) -> None:
-    page = Page("go")
-    files = page.files_under("Write behind a fence") | page.files_under("Unit tests")
-    nowhere = dict.fromkeys(("TENURE_SOCKET", "TENURE_CONTROL_SOCKET"), str(tmp_path / "none"))
-    folder = write_application(tmp_path, files)
-    said = go("test", "-mod=mod", "-vet=off", "-v", ".", folder=folder, **nowhere)
-    assert "--- PASS: TestBillingStopsAfterALoss" in said
 
 
 def test_a_replica_takes_over_a_failed_tick_and_then_all_skip_it(

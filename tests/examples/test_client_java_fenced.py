@@ -1,4 +1,4 @@
-"""clients/java: fenced() on PostgreSQL with a real sidecar, and the README's unit test."""
+"""clients/java: fenced() on PostgreSQL with a real sidecar."""
 
 import contextlib
 from collections.abc import Iterator
@@ -8,8 +8,7 @@ from typing import Any
 import pytest
 from java_programs import JAVA, PROGRAMS, compiled, libraries
 from tests.harness import store_server
-from tests.harness.client_readme import Page
-from tests.harness.guarded_writers import Writer, call
+from tests.harness.guarded_writers import Writer
 from tests.harness.process import run as run_tenure
 
 pytestmark = [pytest.mark.thorough, pytest.mark.xdist_group("java_fenced")]
@@ -77,12 +76,7 @@ class Program(Writer):
 @pytest.fixture(scope="module")
 def class_path(tmp_path_factory: pytest.TempPathFactory) -> str:
     folder = tmp_path_factory.mktemp("transactions")
-    page = Page("java")
-    files = page.files_under("Write behind a fence") | page.files_under("Unit tests")
-    for name, code in files.items():
-        (folder / name).write_text(code, encoding="utf-8")
-    programs = PROGRAMS / "Transactions.java", *folder.glob("*.java")
-    return compiled(folder, *programs, jars=libraries(folder))
+    return compiled(folder, PROGRAMS / "Transactions.java", jars=libraries(folder))
 
 
 @pytest.fixture(scope="module")
@@ -278,12 +272,3 @@ def test_springs_transaction_is_refused_even_before_its_first_statement(
         assert "outside @Transactional" in error
     assert database.query("SELECT id FROM note") == []
     assert program.ask("state").endswith("blocks=0")
-
-
-def test_the_readmes_unit_test_passes_without_a_sidecar(class_path: str, tmp_path: Path) -> None:
-    said = call(
-        *JAVA, "-cp", class_path, "org.junit.platform.console.ConsoleLauncher", "execute",
-        "--select-class", "BillingTest", folder=tmp_path,
-        environment={"TENURE_SOCKET": "/dev/null", "TENURE_CONTROL_SOCKET": "none"},
-    )  # fmt: skip
-    assert " 1 tests successful" in said

@@ -51,8 +51,7 @@ def release(tmp_path_factory: pytest.TempPathFactory) -> Path:
 
 
 def test_one_command_installs_both_release_packages(release: Path, tmp_path: Path) -> None:
-    _, command = Page("java").block_under("From the release package")
-    assert Page("shedlock").block_under("Install")[1] == command
+    _, command = Page("shedlock").block_under("Install")
     assert run_maven(command, release, tmp_path) == files(".jar", ".pom", "-sources.jar")
 
 

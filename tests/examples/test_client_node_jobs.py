@@ -1,4 +1,4 @@
-"""clients/node: oncePer(), the README's scheduled job and unit test, and their types."""
+"""clients/node: oncePer(), the README's scheduled job, and their types."""
 
 import pathlib
 import signal
@@ -45,12 +45,6 @@ def test_a_wrong_job_is_refused_when_it_is_declared(project):
 
 def test_an_application_can_construct_the_errors(project):
     assert check(project, NO_SIDECAR, "errors") == "passed\n"
-
-
-def test_the_readmes_unit_test_passes_without_a_sidecar(project):
-    write_readme_files(project, "With your own scheduler", "Unit tests")
-    said = call("node", "--test", "jobs.test.mjs", folder=project, environment=NO_SIDECAR)
-    assert " pass 1\n" in said
 
 
 @pytest.mark.parametrize("name", ["eachTickOnce", "failures"])

@@ -2,6 +2,7 @@
 place, and the README's loop then runs until the lease is taken."""
 
 import fcntl
+import itertools
 import os
 import pathlib
 import re
@@ -34,7 +35,7 @@ OUT_OF_REACH = re.compile(
     r"No matching distribution found|Could not transfer|Unknown host|ENOTFOUND"
     r"|offline mode|Could not resolve host|Temporary failure in name resolution"
 )
-PACKAGE, GIT, CHECKOUT = "From the release package", "From Git", "From a checkout"
+PACKAGE, GIT, CHECKOUT = "package", "git", "checkout"
 # Links only if the client is position-independent.
 SHARED_LIBRARY = """
 add_library(plugin SHARED leader.cc)
@@ -44,10 +45,7 @@ APPLICATION = """<project><modelVersion>4.0.0</modelVersion>
 <groupId>com.example</groupId><artifactId>app</artifactId><version>1</version><properties>
 <maven.compiler.source>17</maven.compiler.source><maven.compiler.target>17</maven.compiler.target>
 </properties><dependencies>{}</dependencies></project>"""
-WAYS = [
-    (language, way) for language in LANGUAGES for way in (PACKAGE, GIT, CHECKOUT)
-    if way != GIT or language not in ("node", "java")
-]
+WAYS = [*itertools.product(LANGUAGES, (PACKAGE, CHECKOUT)), ("python", GIT)]
 
 
 def copy_sources(language, folder):
@@ -67,11 +65,25 @@ def serve_with_git(language, folder):
     for words in (["init", "-b", "main"], ["add", "."], [*author, "commit", "-m", "Add clients"]):
         call("git", *words, folder=repository)
     return {
-        "GIT_ALLOW_PROTOCOL": "file:https",  # Go would try ssh next
         "GIT_CONFIG_COUNT": "1",
         "GIT_CONFIG_KEY_0": f"url.{folder.as_uri()}/.insteadOf",
         "GIT_CONFIG_VALUE_0": "https://git.example.com/team/",
     }
+
+
+def install_command(language, way):
+    """The README's command, or with the other source that the README names."""
+    command = Page(language).command_under("Install")
+    folder = f"path/to/tenure/clients/{language}"
+    if way == CHECKOUT:
+        return command.replace("path/to/tenure/", "./")
+    if language == "java":
+        return Page("shedlock").command_under("Install")
+    text = (CLIENTS / language / "README.md").read_text(encoding="utf-8")
+    source = re.search(r"`(git\+\S+)`" if way == GIT else r"`(tenure-\S+\.(whl|gz))`", text)[1]
+    if language in ("python", "node"):
+        return f"{INSTALLER[language]} install '{source}'"
+    return f"tar -xzf {source}\n" + command.replace(folder, source.removesuffix(".tar.gz"))
 
 
 @pytest.fixture
@@ -143,13 +155,9 @@ def test_the_readme_installs_and_its_program_sees_a_term_begin_and_end(
         (folder / "package.json").write_text("{}")
         environment |= {"npm_config_audit": "false", "npm_config_update_notifier": "false"}
 
-    kind, code = page.block_under(way)
+    code = install_command(language, way)
     files = page.files_under("Work in every term")
-    if kind == "cmake":
-        files["CMakeLists.txt"] = files["CMakeLists.txt"].replace(
-            "find_package(tenure REQUIRED)", code
-        )
-    elif language == "java":
+    if language == "java":
         install_with_maven(code, folder, environment)
     else:
         install(language, code, folder, environment)
@@ -186,6 +194,6 @@ def test_maven_builds_an_application_with_the_shedlock_provider(environment, pac
     for name, code in page.files_under("Lock a key").items():
         (tmp_path / "app/src/main/java" / name).write_text(code, encoding="utf-8")
     (tmp_path / "app/pom.xml").write_text(APPLICATION.format(page.block_under("Declare it")[1]))
-    steps = Page("java").block_under(PACKAGE)[1], page.block_under("Install")[1]
-    install_with_maven("".join(steps) + "mvn -q -f app compile", tmp_path, environment)
+    script = page.command_under("Install") + "mvn -q -f app compile"
+    install_with_maven(script, tmp_path, environment)
     assert (tmp_path / "app/target/classes/Settle.class").exists()

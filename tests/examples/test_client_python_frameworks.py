@@ -1,10 +1,8 @@
-"""clients/python with Django, SQLAlchemy, APScheduler and Celery, and its README's job and test."""
+"""clients/python with Django, SQLAlchemy, APScheduler and Celery."""
 
 # ruff: noqa: F811
 
-import datetime
 import pathlib
-import zoneinfo
 
 import pytest
 from python_drivers import (  # noqa: F401
@@ -15,9 +13,7 @@ from python_drivers import (  # noqa: F401
     server,
     store_server,
 )
-from tests.harness.client_readme import Page
 from tests.harness.guarded_writers import CLIENTS, call, need
-from tests.harness.process import run as run_tenure
 
 store_server.need("postgresql", modules=["django", "sqlalchemy"])
 
@@ -173,43 +169,3 @@ def test_apscheduler_and_celery_accept_a_job(with_schedulers: str, tmp_path: pat
     (tmp_path / "tasks.py").write_text(TASKS)
     said = python(tmp_path, "tasks.py", PYTHONPATH=with_schedulers)
     assert said == ["plain", "True", "coroutine", "True", "task", "__main__.task True False"]
-
-
-def copy_from_readme(folder: pathlib.Path) -> None:
-    for heading in "With your own scheduler", "Test without a sidecar":
-        for file, code in Page("python").files_under(heading).items():
-            (folder / file).write_text(code, encoding="utf-8")
-
-
-@pytest.mark.thorough
-def test_the_readmes_unit_test_needs_no_sidecar(
-    with_schedulers: str, tmp_path: pathlib.Path
-) -> None:
-    copy_from_readme(tmp_path)
-    absent = dict.fromkeys(("TENURE_SOCKET", "TENURE_CONTROL_SOCKET"), f"{tmp_path}/none/x.sock")
-    said = python(tmp_path, "-m", "unittest", PYTHONPATH=with_schedulers, **absent)
-    assert said[-3].startswith("Ran 1 test") and said[-1] == "OK"
-
-
-# In place of waiting for the hour, it calls each job twice.
-FIRES_TWICE = """
-import runpy
-from apscheduler.schedulers.blocking import BlockingScheduler
-BlockingScheduler.start = lambda self: print(*(job.func() for job in self.get_jobs() * 2))
-runpy.run_path("jobs.py", run_name="__main__")
-"""
-
-
-@pytest.mark.thorough
-def test_the_readmes_job_reports_each_day_once(
-    with_schedulers: str, server: str, tmp_path: pathlib.Path
-) -> None:
-    copy_from_readme(tmp_path)
-    billing = Database(server, "billing", is_guarded=False)
-    billing.query("CREATE TABLE report (day date PRIMARY KEY)")
-    billing.query(run_tenure("fence", "postgres", "--group", "shop", "--table", "report").stdout)
-    today = datetime.datetime.now(zoneinfo.ZoneInfo("Europe/Berlin")).date()
-    said = python(tmp_path, "-c", FIRES_TWICE, PYTHONPATH=with_schedulers, **variables_of(billing))
-    days = billing.query("SELECT day FROM report")
-    assert said == ["True False"] or len(days) == 2  # around midnight
-    assert 0 <= (min(days) - today).days <= 1

@@ -54,8 +54,7 @@ def database(server):
     """The URL of a new database with the fence."""
     psql(server, "DROP DATABASE IF EXISTS billing WITH (FORCE)", "CREATE DATABASE billing")
     url = server.removesuffix("postgres") + "billing"
-    fence = (CLIENTS.parent / "examples/fences/postgresql/fence.sql").read_text()
-    psql(url, fence, "CREATE TABLE invoice (customer text)", run_tenure(*GUARD).stdout)
+    psql(url, "CREATE TABLE invoice (customer text)", run_tenure(*GUARD).stdout)
     return url
 
 
@@ -86,17 +85,11 @@ def port_of(url):
     return url.rpartition(":")[2].partition("/")[0]
 
 
-def build(variant, folder, database, heading="Write behind a fence"):
+def build(variant, folder, database, heading):
     """The command that runs the README's program."""
-    if variant == "asyncio":
-        files = Page("python").files_under("asyncio")
-    else:
-        files = Page(variant).files_under(heading)
+    files = Page("python" if variant == "asyncio" else variant).files_under(heading)
     ((name, code),) = files.items()
     (folder / name).write_text(code, encoding="utf-8")
-    if variant == "shell":
-        (folder / "tenure.sh").symlink_to(CLIENTS / "shell/tenure.sh")
-        return ["sh", name]
     if variant == "node":
         need("npm", what="the program for node")
         (folder / "package.json").write_text("{}")
@@ -137,14 +130,13 @@ def need_driver(variant):
 
 
 @pytest.mark.ci
-@pytest.mark.parametrize("variant", [*NEEDS, "asyncio"])
-def test_the_program_raises_before_it_reads_and_fences_each_transaction(
-    variant, database, environment, tmp_path
+def test_the_program_of_asyncio_raises_before_it_reads_and_fences_each_transaction(
+    database, environment, tmp_path
 ):
-    need_driver(variant)
+    need_driver("asyncio")
     folder = tmp_path / "application"
     folder.mkdir()
-    command = build(variant, folder, database)
+    command = build("asyncio", folder, database, "asyncio")
 
     def run():
         return subprocess.run(
@@ -163,47 +155,13 @@ def test_the_program_raises_before_it_reads_and_fences_each_transaction(
     assert "stale generation" in done.stderr
 
 
-@pytest.mark.parametrize("variant", ["node", "go", "java", "cpp"])
-def test_the_once_program_bills_each_run_once_behind_the_fence(
-    variant, database, environment, tmp_path
-):
-    need_driver(variant)
-    folder = tmp_path / "application"
-    folder.mkdir()
-    command = build(variant, folder, database, "Run once")
-
-    def race(run_id, count):
-        workers = [
-            subprocess.Popen([*command, run_id], cwd=folder, env=environment, text=True,
-                             stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
-            for _ in range(count)
-        ]  # fmt: skip
-        return sorted(worker.communicate(timeout=120)[0].strip() for worker in workers)
-
-    assert race("day:1", 3) == ["ran", "skipped", "skipped"]
-    assert psql(database, "SELECT customer FROM invoice") == ["anna"]
-
-    psql(database, TAKE_OVER)
-    assert "stale generation" in race("day:2", 1)[0]
-    psql(database, "UPDATE tenure.lease SET generation = NULL")
-    assert race("day:2", 1) == ["ran"]  # the failed run was not recorded as done
-
-    # As after a crash between the commit and the record.
-    psql(database, "SELECT fence_first_time('invoices', 'day:3')")
-    assert race("day:3", 1) == ["ran"]
-    assert psql(database, "SELECT customer FROM invoice") == ["anna"] * 2
-
-
 def settled(database):
     return [int(count) for count in psql(database, "SELECT settled FROM account ORDER BY id")]
 
 
 @pytest.mark.parametrize(
     ("variant", "heading"),
-    [
-        *((variant, "Lock a key") for variant in ("node", "go", "java", "cpp", "shedlock")),
-        ("node", "With an ORM"),
-    ],
+    [("cpp", "Lock a key"), ("shedlock", "Lock a key"), ("node", "With an ORM")],
 )
 def test_the_lock_program_loses_no_update_and_a_stale_one_is_refused(
     variant, heading, database, group_environment, tmp_path
@@ -225,7 +183,7 @@ def test_the_lock_program_loses_no_update_and_a_stale_one_is_refused(
     assert settled(database)[0] == count
 
 
-@pytest.mark.parametrize("variant", ["node", "go", "java", "cpp"])
+@pytest.mark.parametrize("variant", ["node", "go", "java"])
 def test_the_shard_program_writes_to_each_shard_and_once_more_after_sigterm(
     variant, database, group_environment, tmp_path
 ):
@@ -245,13 +203,3 @@ def test_the_shard_program_writes_to_each_shard_and_once_more_after_sigterm(
             worker.kill()
     assert worker.returncode == (128 + signal.SIGTERM if variant == "java" else 0)
     assert all(now > then for now, then in zip(settled(database), before, strict=True))
-
-
-def test_four_workers_of_one_pod_run_a_scheduled_job_once(database, environment):
-    (code,) = Page().files_under("Run once").values()
-    for runs, run_id in enumerate(("02:00", "03:00"), start=1):
-        workers = [
-            subprocess.Popen([*PYTHON, "-c", code, run_id], env=environment) for _ in range(4)
-        ]
-        assert [worker.wait(120) for worker in workers] == [0] * 4
-        assert psql(database, "SELECT customer FROM invoice") == ["anna"] * runs

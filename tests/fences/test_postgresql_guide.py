@@ -59,15 +59,15 @@ def test_the_readmes_fence_admits_only_the_command_under_the_lease(terminal):
 
 
 def test_the_clients_page_prepares_the_database_for_its_example(terminal):
+    pytest.importorskip("psycopg")
     page = "clients/README.md"
     terminal.environment["PYTHONPATH"] = str(ROOT / "clients/python/src")
     terminal.run("psql -c 'CREATE DATABASE billing'")
     assert "ERROR" not in terminal.follow(page, "Run the examples")
     terminal.start("tenure run --embedded --lease billing")
-    terminal.create_files(page, "Run once")
-    assert "02:00 ran" in terminal.run("python3 scheduled.py 2026-11-29T02:00")
-    assert "already done" in terminal.run("python3 scheduled.py 2026-11-29T02:00")
-    assert terminal.run("psql -d billing -Atc 'SELECT * FROM invoice'") == "anna\n"
+    terminal.create_files("clients/python/README.md", "asyncio")
+    terminal.run("python3 billing_asyncio.py")
+    assert terminal.run("psql -d billing -Atc 'SELECT * FROM invoice'") == "anna\nbert\n"
 
 
 def test_recovery_reads_the_stored_token(terminal):

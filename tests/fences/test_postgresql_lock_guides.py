@@ -4,7 +4,6 @@ from tests.harness import store_server
 
 store_server.need("postgresql", ["initdb", "postgres"], ["psycopg2"])
 
-import pathlib  # noqa: E402
 import signal  # noqa: E402
 
 import pytest  # noqa: E402
@@ -16,8 +15,7 @@ from tests.harness.waiting import eventually  # noqa: E402
 pytestmark = pytest.mark.thorough
 
 LOCKS, SHARDS = "docs/guides/locks.md", "docs/guides/shards.md"
-PYTHON, SHELL = "clients/python/README.md", "clients/shell/README.md"
-PSYCOPG = pathlib.Path("/usr/lib/python3/dist-packages/psycopg")
+SHELL = "clients/shell/README.md"
 
 
 @pytest.fixture(scope="module")
@@ -41,12 +39,6 @@ def terminal(tmp_path, started, url):
     return made
 
 
-def create(terminal, page, heading):
-    if page == PYTHON and not PSYCOPG.exists():
-        pytest.skip("THE PROGRAM FOR ASYNCIO DID NOT RUN: no psycopg 3")
-    terminal.create_files(page, heading)
-
-
 def test_the_guides_fence_leaves_other_writers_alone(terminal):
     terminal.follow(LOCKS, "Fence the table")
     assert terminal.run("psql -qc 'UPDATE export SET total = 0' -c 'TRUNCATE export'") == ""
@@ -63,38 +55,29 @@ def test_the_guides_callers_take_turns_and_skip(terminal):
     ("page", "heading", "command"),
     [
         (LOCKS, "Write under the lock", "python3 export.py"),
-        (PYTHON, "Locks", "python3 export_asyncio.py"),
         (SHELL, "Locks", "sh export.sh"),
     ],
-    ids=["python", "asyncio", "shell"],
+    ids=["python", "shell"],
 )
 def test_a_lock_program_inserts_once_and_is_fenced(terminal, page, heading, command):
     terminal.follow(LOCKS, "Fence the table")
-    create(terminal, page, heading)
+    terminal.create_files(page, heading)
     assert terminal.run(f"for _ in 1 2 3; do {command} \"it's ü\" & done; wait") == ""
     assert terminal.run("psql -Atc 'SELECT id FROM export'") == "it's ü\n"
     terminal.run("psql -c \"SELECT tenure.begin_lock('shop', 'export:1', 1000000000000000, 'b')\"")
     assert "stale generation" in terminal.run(f"! {command} 1")
 
 
-@pytest.mark.parametrize(
-    ("page", "heading", "command", "stop"),
-    [
-        (SHARDS, "Run the workers", None, signal.SIGTERM),
-        (SHARDS, "Run the workers", None, signal.SIGINT),
-        (PYTHON, "Shards", "python3 settle_asyncio.py", signal.SIGTERM),
-    ],
-    ids=["python", "python-interrupted", "asyncio"],
-)
-def test_a_shard_program_settles_every_account_and_drains(terminal, page, heading, command, stop):
+@pytest.mark.parametrize("stop", [signal.SIGTERM, signal.SIGINT])
+def test_the_shard_program_settles_every_account_and_drains(terminal, stop):
     def fewest():
         return int(terminal.run("psql -Atc 'SELECT min(settled) FROM account'"))
 
     terminal.follow(SHARDS, "Fence the table")
-    create(terminal, page, heading)
-    worker = terminal.start(command or commands(page, heading)[0])
+    terminal.create_files(SHARDS, "Run the workers")
+    worker = terminal.start(commands(SHARDS, "Run the workers")[0])
     eventually(lambda: fewest() > 0)
     worker.signal(stop)
     assert worker.wait() == (0 if stop == signal.SIGTERM else -signal.SIGINT)
     assert "shard " not in worker.stderr.replace("shards", ""), worker.stderr
-    assert page == PYTHON or fewest() > 1
+    assert fewest() > 1

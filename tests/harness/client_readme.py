@@ -20,5 +20,9 @@ class Page:
         (block,) = [(kind, code) for name, kind, code in self._blocks(heading) if not name]
         return block
 
+    def command_under(self, heading):
+        (command,) = [code for _, kind, code in self._blocks(heading) if kind == "sh"]
+        return command
+
     def files_under(self, heading):
         return {name: code for name, _, code in self._blocks(heading) if name}

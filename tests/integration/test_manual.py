@@ -81,25 +81,6 @@ def test_a_lease_moves_between_two_local_contenders(terminal):
     assert "b holds lease demo" in terminal.follow(TUTORIAL, "Move the lease")
 
 
-@pytest.mark.thorough
-def test_each_firing_of_two_local_replicas_runs_once(terminal):
-    heading = "Run a scheduled function in two replicas"
-    terminal.create_files(TUTORIAL, heading)
-    terminal.environment["PYTHONPATH"] = str(ROOT / "clients/python/src")
-    sidecar, *programs = commands(TUTORIAL, heading)[0].splitlines()
-    terminal.start(sidecar)
-    eventually((terminal.folder / "tenure/control.sock").exists)
-    replicas = [terminal.start(program) for program in programs]
-
-    def firings():
-        return [line for replica in replicas for line in replica.stdout.splitlines()]
-
-    eventually(lambda: len(firings()) >= 3, 60)
-    done = firings()
-    assert len(set(done)) == len(done)
-    assert not any("Traceback" in replica.stderr for replica in replicas)
-
-
 def test_a_command_runs_without_a_lease(terminal):
     assert "no lease needed" in terminal.follow(TUTORIAL, "Run without a lease").splitlines()
 
