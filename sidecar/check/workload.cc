@@ -191,6 +191,11 @@ void ReadContainers(const json& object, const json& pod_json,
   for (const workload::Process& process : processes) {
     if (process.NeedsPermissions())
       AddPermissions(workload::NeedsOf(process), workload);
+    if (const auto keys = process.flags.given.find("lock");
+        keys != process.flags.given.end()) {
+      workload->locks.insert(workload->locks.end(), keys->second.begin(),
+                             keys->second.end());
+    }
   }
   if (!readable || processes.empty()) return;
   if (!workload->has_sidecar) processes = workload::ReadProcesses(pod);

@@ -86,6 +86,7 @@ struct Workload {
   SharedSettings settings;  // of its sidecar
 
   std::vector<ObjectName> groups;  // an empty name is not known
+  std::vector<std::string> locks;  // the keys of each `tenure exec --lock`
 
   std::vector<Permission> permissions;
   // Why `permissions` is incomplete; empty if it is complete.

@@ -10,7 +10,7 @@ tenure_library(cli
           runs/cronjob_verdict.cc runs/managed_fields.cc
           runs/guarded_cronjobs.cc runs/job_commands.cc runs/job_list.cc runs/job_store.cc
           runs/job_summary.cc runs/key_run_store.cc runs/lease_jobs.cc runs/overview.cc
-          runs/overview_text.cc runs/run_list.cc runs/runs_verb.cc
+          runs/namespace_jobs.cc runs/pod_names.cc runs/overview_text.cc runs/run_list.cc runs/runs_verb.cc
           runs/last_runs.cc runs/monitor_server.cc runs/monitor_verb.cc runs/overview_metrics.cc
   DEPS tenure::check tenure::config tenure::daemon tenure::exec tenure::http tenure::kube
        tenure::status

@@ -63,7 +63,7 @@ def start_twenty_jobs(server: Any, folder: pathlib.Path, processes: list[Any]) -
         assert pods["store"].exec("true", *flags).wait() == 0
     add_cronjob(server, "billing", "statements")
     for name, namespace in (("statements", "billing"), ("migrate", "shop")):
-        job = pod(f"{name}-29980000-x7k2p", namespace, f"--lease={name}", "--absent-lease=take")
+        job = pod(f"{name}-20270105-x7k2p", namespace, f"--lease={name}", "--absent-lease=take")
         assert job.exec("true", "--once", "--run-id=first").wait() == 0
     eventually(lambda: len(overview(server.admin, "-A")) == 20, pause=1)
     for (namespace, group), keys in SCHEDULES.items():

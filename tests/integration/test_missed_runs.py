@@ -1,10 +1,12 @@
 """`tenure runs` shows attempts without a result, and whether a job is overdue."""
 
+import contextlib
 import json
 import signal
 import time
 
 import pytest
+from test_grants import Grant
 from test_pause import annotate
 from tests.harness import http_socket
 from tests.harness.dev_server import LEASES
@@ -110,6 +112,41 @@ def test_a_run_that_is_stopped_while_it_waits_gave_up(dev, subject, pod, once, n
     assert len(attempts(dev, subject)) == 1
     waiting.signal(number)
     await_attempts(dev, subject, ("night:2", "gave up", "two"), ("night:1", "running", "one"))
+
+
+def test_a_run_that_is_kept_through_an_outage_is_still_running(dev, sidecar):
+    one = sidecar("one", "--absent-lease=take")
+    one.wait_for("held")
+    first = one.generation()
+    with contextlib.closing(Grant(one.control_socket, "wait=forever&run=night:1")) as work:
+        assert work.read() == (200, None)
+        await_attempts(dev, "lease", ("night:1", "running", "one"))
+        dev.fault("fail", verb="update", status=500)
+        one.wait_for("standby")
+        dev.heal()
+        eventually(lambda: one.certainty() == "held" and one.generation() != first)
+        await_attempts(dev, "lease", ("night:1", "running", "one"))
+        assert " running " in run("runs", f"--socket={one.status_socket}").stdout
+        assert runs(dev, "lease", "--check").returncode == 0
+
+
+def test_a_failure_counts_unless_it_is_being_retried_or_is_forgotten(dev, subject, pod, once):
+    one = pod("one")
+    assert once(one, "night:1", "false").wait() == 1
+    assert runs(dev, subject, "--check").returncode == OVERDUE
+    once(one, "night:1", "sleep", "600")
+    await_attempts(dev, subject, ("night:1", "running", "one"))
+    assert runs(dev, subject, "--check").returncode == 0
+    assert runs(dev, subject, "forget", "night:1").returncode == 0
+    assert attempts(dev, subject) == []
+
+
+def test_an_attempt_without_a_result_can_be_forgotten(dev, subject, pod, once):
+    once(pod("one"), "night:1", "sleep", "600")
+    await_attempts(dev, subject, ("night:1", "running", "one"))
+    assert runs(dev, subject, "forget", "night:2").returncode == USAGE
+    assert runs(dev, subject, "forget", "night:1").returncode == 0
+    assert attempts(dev, subject) == []
 
 
 def test_a_client_that_gave_up_is_listed(dev, subject, pod, once):

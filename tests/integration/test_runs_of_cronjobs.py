@@ -1,94 +1,14 @@
 """`tenure runs -A` for CronJobs. A server with fixed lists gives them a past, and a fixed time."""
 
-import email.utils
-import http.server
+# ruff: noqa: F811
+
 import json
-import pathlib
-import threading
-from collections.abc import Iterator
-from typing import Any
 
 import pytest
+from listed_cluster import NOW, Cluster, at, cluster, pod_of  # noqa: F401
 from tests.harness.full_runs import departed_nonce, full_runs
-from tests.harness.job_pods import overview, runs
-from tests.harness.job_records import stamp
+from tests.harness.job_pods import runs
 from tests.harness.manifests import pod_template, workload
-
-MIDNIGHT = 20_820 * 86_400
-NOW = 8  # All times here are hours after that midnight. The CronJobs fire at 02:00.
-
-
-def at(hour: float) -> str:
-    return stamp(MIDNIGHT + hour * 3600)
-
-
-class Lists(http.server.BaseHTTPRequestHandler):
-    server: "Cluster"
-
-    def do_GET(self) -> None:
-        items = self.server.items[self.path.split("?")[0].split("/")[-1]]
-        body = json.dumps({"items": items}).encode()
-        self.send_response_only(200)
-        self.send_header("Date", email.utils.formatdate(MIDNIGHT + NOW * 3600, usegmt=True))
-        self.send_header("Content-Length", str(len(body)))
-        self.end_headers()
-        self.wfile.write(body)
-
-
-class Cluster(http.server.HTTPServer):
-    def __init__(self, folder: pathlib.Path) -> None:
-        super().__init__(("127.0.0.1", 0), Lists)
-        self.items: dict[str, list[Any]] = {"leases": [], "cronjobs": [], "jobs": []}
-        self.kubeconfig = folder / "kubeconfig"
-        self.kubeconfig.write_text(
-            f"clusters: [{{name: a, cluster: {{server: 'http://127.0.0.1:{self.server_port}'}}}}]\n"
-            "contexts: [{name: a, context: {cluster: a}}]\ncurrent-context: a\n"
-        )
-
-    def add(self, resource: str, thing: dict[str, Any], **metadata: Any) -> None:
-        metadata |= {"namespace": "shop", "uid": "1", "resourceVersion": "1"}
-        self.items[resource].append(thing | {"metadata": metadata})
-
-    def cronjob(
-        self, name: str, fired: float, succeeded: float, job: Any = None, **spec: Any
-    ) -> None:
-        made = workload("CronJob", pod_template({"lease": "shared", "exec": "app"}))
-        made["spec"]["jobTemplate"]["spec"] |= job or {}
-        made["spec"] |= {"schedule": "0 2 * * *", **spec}
-        made["status"] = {"lastScheduleTime": at(fired), "lastSuccessfulTime": at(succeeded)}
-        self.add("cronjobs", made, name=name, creationTimestamp=at(-1000))
-
-    def job(
-        self, owner: str, end: str = "", reason: str = "Why", hours: Any = (2, 2.1), **status: Any
-    ) -> Any:
-        """`hours`: its creation, and the last change of its status."""
-        created, changed = map(at, hours)
-        condition = {"type": end, "status": "True", "lastTransitionTime": changed, "reason": reason}
-        self.add(
-            "jobs", {"status": {"conditions": [condition] if end else None, **status}},
-            name=f"{owner}-{round(MIDNIGHT / 60 + hours[0] * 60)}", creationTimestamp=created,
-            ownerReferences=[{"kind": "CronJob", "name": owner}],
-            managedFields=[{"time": changed, "fieldsV1": {"f:status": {}}}],
-        )  # fmt: skip
-        return self.items["jobs"][-1]
-
-    def lease(self, *runs: tuple[str, float, int], **notes: str) -> None:
-        """A run has the name of its Job, its end and its exit code."""
-        notes["runs"] = "\n".join(f"{job} {at(end)} {job}-x7k2p {code}" for job, end, code in runs)
-        annotations = {f"tenure.dev/{key}": value for key, value in notes.items()}
-        self.add("leases", {"spec": {}}, name="shared", annotations=annotations)
-
-    def shown(self, *fields: str) -> dict[str, str]:
-        jobs = overview(self.kubeconfig, "-A")
-        return {name: " ".join(str(jobs[name][one]) for one in fields).strip() for name in jobs}
-
-
-@pytest.fixture
-def cluster(tmp_path: pathlib.Path) -> Iterator[Cluster]:
-    with Cluster(tmp_path) as made:
-        threading.Thread(target=made.serve_forever, args=[0.02]).start()
-        yield made
-        made.shutdown()
 
 
 def test_a_cronjob_is_judged_without_any_lease(cluster: Cluster) -> None:
@@ -296,17 +216,103 @@ def test_a_suspension_shows_its_age(cluster: Cluster) -> None:
     assert cluster.shown("cause") == {"bill": "the CronJob is suspended, for at least 90d"}
 
 
-@pytest.mark.parametrize("user", ["", "cronjob", "holder", "other pod"])
-def test_only_the_unused_lease_of_a_deleted_cronjob_is_offered_for_deletion(
-    cluster: Cluster, user: str
+@pytest.mark.parametrize("length", range(46, 53))
+@pytest.mark.parametrize("index", ["", "0", "12"])
+@pytest.mark.parametrize("custom_id", ["", "day:2027-01-02"])
+def test_a_long_name_does_not_turn_a_retry_into_a_failure(
+    cluster: Cluster, length: int, index: str, custom_id: str
 ) -> None:
-    cluster.lease(("web-6d5f7c9b8" if user == "other pod" else "gone-29980920", 2.1, 3))
-    if user == "cronjob":
-        cluster.cronjob("one", 2, 2.1)
-        cluster.cronjob("two", 2, 2.1)
-    if user == "holder":
-        held = {"holderIdentity": "a", "renewTime": at(NOW), "leaseDurationSeconds": 15}
-        cluster.items["leases"][0]["spec"] = held
-    command = f"kubectl --kubeconfig={cluster.kubeconfig} -n shop delete lease shared"
-    assert cluster.shown("removeCommand")["shared"] == ("" if user else command)
-    assert (f"{command}\n" in runs(cluster.kubeconfig, "-A", COLUMNS="60").stdout) == (not user)
+    name = "n" * length
+    cluster.cronjob(name, 2, -21, {"completionMode": "Indexed"} if index else {})
+    cluster.job(name, "Complete", hours=(-22, -21))
+    job = cluster.job(name, ready=1)["metadata"]["name"]
+    run_id = custom_id or f"{job}:{index}".rstrip(":")
+    cluster.lease(runs=f"{run_id} {at(3)} {pod_of(job, index)} 3")
+    assert cluster.shown("state") == {name: "retrying"}
+
+
+def test_a_schedule_is_read_as_kubernetes_reads_it_or_is_not_green(cluster: Cluster) -> None:
+    for name, schedule in {
+        "cron-tz": "CRON_TZ=Europe/Berlin 0 3 * * *", "tz": "TZ=UTC  @daily", "mark": "0 2 ? * ?",
+        "never": "0 0 30 2 *", "month": "0 2 1 13 *", "words": "every night",
+        "no-zone": "TZ=Mars/Olympus 0 2 * * *",
+    }.items():  # fmt: skip
+        cluster.cronjob(name, 2, 2.1, schedule=schedule)
+    cluster.cronjob("late", -238, -237, schedule="CRON_TZ=UTC 0 2 * * *")
+    cluster.cronjob("zone", 2, 2.1, timeZone="Mars/Olympus")
+    cluster.cronjob("suspended", 2, 2.1, schedule="every night", suspend=True)
+    assert cluster.shown("state") == {
+        "cron-tz": "ok", "tz": "ok", "mark": "ok", "never": "succeeded", "late": "overdue",
+        **dict.fromkeys(("month", "words", "no-zone", "zone"), "undecodable"),
+        "suspended": "paused",
+    }  # fmt: skip
+    assert "Mars/Olympus" in cluster.shown("cause")["zone"]
+
+
+def test_each_cronjob_has_the_runs_of_the_key_that_its_container_locks(cluster: Cluster) -> None:
+    for name, flags in (("daily", "exec-flags"), ("weekly", "exec-flags.app")):
+        pod = pod_template({"group": "shop", "exec": "app", flags: f"--lock  report:{name} --once"})
+        cluster.cronjob(name, 2, -21, jobTemplate={"spec": {"template": pod}})
+        cluster.job(name, ready=1)
+        cluster.key_runs(f"report:{name}", (f"{name}-29980920", 3, 1))
+    assert cluster.shown("state") == {"daily": "retrying", "weekly": "retrying"}
+
+
+def test_a_job_that_completes_between_the_lists_has_not_failed(cluster: Cluster) -> None:
+    cluster.cronjob("bill", 2, -21)
+    cluster.job("bill", "Complete", hours=(2, NOW))
+    cluster.lease(("bill-29980920", 3, 1))
+    assert cluster.shown("state") == {"bill": "ok"}
+
+
+@pytest.mark.parametrize("other", ["hook", "web-6d5f7c9b8"])
+def test_the_success_of_another_workload_hides_no_failure(cluster: Cluster, other: str) -> None:
+    cluster.cronjob("bill", 2, -21)
+    cluster.one_off("hook", "Complete")
+    cluster.lease((other, 3, 0), ("bill-29980920", 2.1, 3))
+    assert cluster.shown("state") == {"bill": "overdue", "shared": "succeeded"}
+
+
+@pytest.mark.parametrize(
+    ("job", "state"),
+    [({"ready": 1}, "retrying"), ({"hours": (2, 7.9)}, "retrying"), ({}, "failing"),
+     ({"end": "Failed"}, "failing")],
+)  # fmt: skip
+def test_a_one_off_job_in_a_queue_fails_once_it_no_longer_retries(
+    cluster: Cluster, job: dict, state: str
+) -> None:
+    cluster.one_off("import", **job)
+    cluster.lease(("other", 4, 0), ("import", 3, 1))
+    assert cluster.shown("state") == {"shared": state}
+
+
+def test_a_killed_attempt_does_not_fail_once_its_success_is_no_longer_listed(
+    cluster: Cluster,
+) -> None:
+    killed = f"import started {at(2)} import-x7k2p key="
+    cluster.lease(runs=f"other {at(4)} other-x7k2p 0\nimport", attempts=killed)
+    assert cluster.shown("state") == {"shared": "succeeded"}
+
+
+def test_without_the_jobs_only_a_certain_problem_is_one(cluster: Cluster) -> None:
+    cluster.forbidden = "jobs"
+    cluster.cronjob("fine", 2, 2.1)
+    cluster.cronjob("skipped", -22, -21)
+    cluster.cronjob("long", 2, -21)
+    cluster.items["cronjobs"][-1]["status"]["active"] = [{"name": "long-29980920"}]
+    assert cluster.shown("state") == {"skipped": "overdue", "fine": "unknown", "long": "unknown"}
+
+
+def test_a_check_of_one_lease_or_key_judges_its_cronjobs(cluster: Cluster) -> None:
+    pod = pod_template({"group": "shop", "exec": "app", "exec-flags": "--lock=report --once"})
+    cluster.cronjob("keyed", -22, -21, jobTemplate={"spec": {"template": pod}})
+    cluster.cronjob("bill", 2, 2.1)
+    for words, code, said in (
+        ("--lease=shared", 0, ""),
+        ("--lease=typo", 1, "uses the lease typo"),
+        ("--group=shop", 1, "job cronjob/keyed is overdue: was due 6h ago"),
+        ("--group=shop --lock=report", 1, "job cronjob/keyed is overdue"),
+        ("--group=shop --lock=typo", 1, "no scheduled job typo"),
+    ):
+        done = runs(cluster.kubeconfig, "-nshop", "--check", *words.split(), code=code)
+        assert said in done.stderr

@@ -42,7 +42,7 @@ def test_each_state_of_a_schedule_has_its_place_and_its_verdict(dev: Any) -> Non
     assert " MMMIF. " in runs(dev.kubeconfig, "-n", "default", "--check").stdout
     store(dev, "failing", results=[failed])
     runs(dev.kubeconfig, "-A", "--check", code=1)
-    runs(dev.kubeconfig, "--group=shop", "--check")
+    assert "failing is failing" in runs(dev.kubeconfig, "--group=shop", "--check", code=1).stderr
     now = time.time()
     store(dev, "missed", owed_in=-60, mark=stamp(now), next=stamp(now + DAY), results=[missed])
     store(dev, "overdue", owed_in=-DAY, current=RUNNING)
@@ -55,6 +55,14 @@ def test_each_state_of_a_schedule_has_its_place_and_its_verdict(dev: Any) -> Non
     assert jobs["overdue"]["cause"].endswith("its pod died")
     assert jobs["paused"]["cause"].endswith(", for at least 24h")
     assert not any(job["removeCommand"] for job in jobs.values())
+    for key, job in jobs.items():
+        runs(dev.kubeconfig, "--group=shop", f"--lock={key}", "--check", code=int(job["problem"]))
+
+
+@pytest.mark.parametrize("fields", [{"schedule": "@fortnightly"}, {"timeZone": "Mars/Olympus"}])
+def test_a_schedule_that_cannot_be_read_is_not_green(dev: Any, fields: Any) -> None:
+    store(dev, results=[result("succeeded", 9)], **fields)
+    assert overview(dev.kubeconfig, "-A", "--check", code=1)["bill"]["state"] == "undecodable"
 
 
 def test_the_printed_command_removes_a_retired_schedule(dev: Any) -> None:
@@ -81,6 +89,8 @@ def test_keys_of_one_kind_make_one_row_that_hides_no_failure(dev: Any) -> None:
         "s3-backup": (1, True), "s3-sync": (1, False), "*": (2, False),
     }  # fmt: skip
     assert jobs["export:*"]["lastError"] == "run day-20 of export:us exited with 3"
+    for key, code in {"export:eu": 0, "export:us": 1, "bill-2027-01-01": 0, "export:xx": 1}.items():
+        runs(dev.kubeconfig, "--group=shop", f"--lock={key}", "--check", code=code)
 
 
 def test_many_healthy_schedules_of_one_kind_make_one_row(dev: Any) -> None:

@@ -14,15 +14,7 @@
 namespace tenure::cli {
 namespace {
 
-// Kubernetes creates a Job, creates its first pod and notes its end within
-// this time.
-constexpr std::chrono::minutes kControllerLag{1};
-// The Job controller waits at most ten minutes before a retry.
-constexpr std::chrono::minutes kLongestJobBackOff{15};
-
-bool IsSuccess(const PastRun& run) {
-  return run.outcome == PastRun::Outcome::kSucceeded;
-}
+bool IsSuccess(const PastRun& run) { return run.succeeded(); }
 
 // The firings as Kubernetes counts them: `@every` continues from the last one.
 class CronJobFirings {
@@ -71,6 +63,9 @@ class CronJobJudge {
     }
     row_.JudgeRuns(now_);
     if (row_.health == JobHealth::kPaused) return std::move(row_);
+    if (!history_.unreadable.empty()) {
+      row_.Raise(JobHealth::kUndecodable, history_.unreadable);
+    }
     served_ = std::max(served_, row_.last_success.value_or(served_));
     for (const auto& [name, job] : history_.jobs) {
       if (IsRetrying(job)) row_.Raise(JobHealth::kRetrying, Doing(job));
@@ -106,8 +101,13 @@ class CronJobJudge {
         NoteSkip(job.created, job.result->time)) {
       return;
     }
-    // It records no runs, or has found its run done.
-    if (job.recorded.empty()) row_.runs.push_back(*job.result);
+    // It records no runs, has found its run done, or may have recorded it since
+    // the Leases were listed.
+    if (job.recorded.empty() ||
+        (std::ranges::none_of(job.recorded, IsSuccess) &&
+         now_.since_epoch - job.result->time.since_epoch < kControllerLag)) {
+      row_.runs.push_back(*job.result);
+    }
     served_ = std::max(served_, job.result->time);
   }
 

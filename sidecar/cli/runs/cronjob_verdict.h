@@ -20,6 +20,12 @@
 
 namespace tenure::cli {
 
+// Kubernetes creates a Job, creates its first pod and notes its end within
+// this time.
+inline constexpr std::chrono::minutes kControllerLag{1};
+// The Job controller waits at most ten minutes before a retry.
+inline constexpr std::chrono::minutes kLongestJobBackOff{15};
+
 // A Kubernetes Job.
 struct BatchJob {
   enum class Pods {
@@ -45,11 +51,13 @@ struct CronJobHistory {
   // Its `runs` are those whose Job is not listed.
   JobSummary summary;
   cron::Schedule schedule;
+  std::string unreadable;  // why `schedule` could not be read
   WallTime created;
   std::optional<WallTime> last_scheduled;
   std::optional<WallTime> last_completed;
   std::chrono::seconds active_deadline{0};
   bool indexed = false;
+  bool active = false;                   // its status lists an unfinished Job
   std::map<std::string, BatchJob> jobs;  // by name
 };
 

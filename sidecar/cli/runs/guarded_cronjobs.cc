@@ -2,22 +2,24 @@
 
 #include <algorithm>
 #include <chrono>
-#include <cstddef>
 #include <cstdint>
-#include <iterator>
 #include <nlohmann/json.hpp>
 #include <optional>
-#include <set>
 #include <string>
+#include <string_view>
+#include <utility>
 #include <vector>
 
+#include "sidecar/base/error.h"
 #include "sidecar/base/instant.h"
 #include "sidecar/base/text.h"
 #include "sidecar/check/workload.h"
 #include "sidecar/cli/runs/cronjob_verdict.h"
 #include "sidecar/cli/runs/job_summary.h"
 #include "sidecar/cli/runs/managed_fields.h"
+#include "sidecar/cli/runs/pod_names.h"
 #include "sidecar/cron/schedule.h"
+#include "sidecar/group/jobs/job_rules.h"
 #include "sidecar/http/json.h"
 #include "sidecar/kube/group_codec.h"
 
@@ -74,41 +76,67 @@ BatchJob ReadBatchJob(const nlohmann::json& object) {
   return job;
 }
 
-// GROUP/KEY, if the annotations put the whole command under a lock.
-std::optional<std::string> LockOfCronJob(const nlohmann::json& spec) {
-  const nlohmann::json* at = &spec;
-  for (const char* key :
-       {"jobTemplate", "spec", "template", "metadata", "annotations"}) {
-    at = &http::Member(*at, key);
+// A date such as 30 February is the usual schedule of a CronJob that is only
+// started by hand. Its day and its month are each valid without the other.
+bool NamesNoDate(std::string_view expression) {
+  std::vector<std::string> fields = Split(expression, ' ');
+  std::erase(fields, "");
+  const auto valid_with = [&fields](const char* day, const char* month) {
+    return cron::Schedule::Parse(
+               Joined({fields[0], fields[1], day, month, fields[4]}, " "), "")
+        .has_value();
+  };
+  return fields.size() == 5 && valid_with(fields[2].c_str(), "*") &&
+         valid_with("*", fields[3].c_str());
+}
+
+// Kubernetes accepts two forms that a schedule of Tenure's own may not have.
+Result<cron::Schedule> ScheduleOfCronJob(const nlohmann::json& spec) {
+  const std::string text = http::TextMember(spec, "schedule");
+  std::string_view expression = text;
+  std::string zone = http::TextMember(spec, "timeZone");
+  if (text.starts_with("TZ=") || text.starts_with("CRON_TZ=")) {
+    TakeUntil(&expression, "=");
+    zone = TakeUntil(&expression, " ");
+    expression = Trimmed(expression);
   }
-  const std::string prefix = http::TextMember(*at, "tenure.dev/group") + "/";
-  bool follows = false;
-  for (const std::string& word :
-       Split(http::TextMember(*at, "tenure.dev/exec-flags"), ' ')) {
-    if (follows) return prefix + word;
-    if (word.starts_with("--lock="))
-      return prefix + word.substr(word.find('=') + 1);
-    follows = word == "--lock";
+  Result<cron::Schedule> schedule = cron::Schedule::Parse(expression, zone);
+  if (!schedule && !cron::Schedule::Parse(expression, "") &&
+      NamesNoDate(expression)) {
+    return cron::Schedule();
   }
-  return std::nullopt;
+  return schedule;
 }
 
 }  // namespace
 
 void GuardedCronJobs::AddCronJob(const nlohmann::json& object, WallTime now) {
+  const nlohmann::json& metadata = http::Member(object, "metadata");
+  const std::string name = http::TextMember(metadata, "name");
+  created_[name] =
+      kube::TimeIn(metadata, "creationTimestamp").value_or(WallTime{});
   const std::optional<check::Workload> read =
       check::ReadWorkload("CronJob", object);
   if (!read) return;
-  const std::string& name = read->object.name;
-  for (const check::Permission& needed : read->permissions) {
-    if (needed.resource == "leases" &&
-        needed.object.name_space == read->object.name_space) {
-      users_[needed.object.name].insert(name);
+  const auto use = [&](const std::string& name_space, std::string subject) {
+    if (name_space == read->object.name_space) {
+      users_[std::move(subject)].insert(name);
+    } else {
+      elsewhere_.emplace(name_space, name);
+    }
+  };
+  for (const auto& [lease, least] : read->min_generations) {
+    use(lease.name_space, lease.name);
+  }
+  for (const check::ObjectName& group : read->groups) {
+    const std::string prefix = group.name + "/";
+    use(group.name_space, prefix);
+    for (const std::string& key : read->locks) {
+      use(group.name_space, prefix + key);
     }
   }
   const nlohmann::json& spec = http::Member(object, "spec");
   const nlohmann::json& status = http::Member(object, "status");
-  if (const auto lock = LockOfCronJob(spec)) users_[*lock].insert(name);
   CronJobHistory& cronjob = cronjobs_[name];
   cronjob.summary.kind = JobSummary::Kind::kCronJob;
   cronjob.summary.name = name;
@@ -118,10 +146,13 @@ void GuardedCronJobs::AddCronJob(const nlohmann::json& object, WallTime now) {
         "the CronJob is suspended" +
             PauseAgeText(UnchangedSince(object, {"f:spec", "f:suspend"}), now));
   }
-  cronjob.schedule = cron::Schedule::Parse(http::TextMember(spec, "schedule"),
-                                           http::TextMember(spec, "timeZone"))
-                         .value_or(cron::Schedule());
-  cronjob.created = read->created.value_or(WallTime{});
+  if (const Result<cron::Schedule> schedule = ScheduleOfCronJob(spec)) {
+    cronjob.schedule = *schedule;
+  } else {
+    cronjob.unreadable = UnreadableScheduleCause(schedule.error());
+  }
+  cronjob.created = created_[name];
+  cronjob.active = !http::Member(status, "active").empty();
   cronjob.last_scheduled = kube::TimeIn(status, "lastScheduleTime");
   cronjob.last_completed = kube::TimeIn(status, "lastSuccessfulTime");
   const nlohmann::json& job =
@@ -134,75 +165,101 @@ void GuardedCronJobs::AddCronJob(const nlohmann::json& object, WallTime now) {
 void GuardedCronJobs::AddJob(const nlohmann::json& object) {
   const nlohmann::json& metadata = http::Member(object, "metadata");
   const std::string name = http::TextMember(metadata, "name");
+  const BatchJob job = ReadBatchJob(object);
   for (const nlohmann::json& one : http::Member(metadata, "ownerReferences")) {
+    if (http::TextMember(one, "kind") != "CronJob") continue;
     const auto owner = cronjobs_.find(http::TextMember(one, "name"));
-    if (owner == cronjobs_.end() ||
-        http::TextMember(one, "kind") != "CronJob") {
-      continue;
-    }
+    if (owner == cronjobs_.end()) return;
     owner_of_job_[name] = owner->first;
-    owner->second.jobs[name] = ReadBatchJob(object);
+    owner->second.jobs[name] = job;
+    return;
   }
+  // `kubectl create job --from` adds this, and it outlasts the owner.
+  if (http::Member(metadata, "annotations")
+          .contains("cronjob.kubernetes.io/instantiate")) {
+    return;
+  }
+  WallTime& retries_until = one_offs_[name];
+  if (job.result) return;
+  retries_until = job.pods == BatchJob::Pods::kReady
+                      ? group::kEndOfTime
+                      : WallTime{job.changed.since_epoch + kLongestJobBackOff};
 }
 
-// A pod is named JOB[-INDEX]-RANDOM, and a scheduled Job CRONJOB-MINUTES.
-bool GuardedCronJobs::ClaimByPod(const PastRun& run,
-                                 std::set<std::string>* owners) {
-  constexpr std::size_t kRandomSuffix = 5;
-  std::string name = run.pod.substr(
-      0, run.pod.size() - std::min(kRandomSuffix, run.pod.size()));
-  if (name.ends_with('-')) name.pop_back();
-  while (!owner_of_job_.contains(name)) {
-    const std::size_t dash = name.find_last_not_of("0123456789");
-    if (dash == std::string::npos || name[dash] != '-') return false;
-    name.resize(dash);
-    if (cronjobs_.contains(name)) break;
+std::optional<WallTime> GuardedCronJobs::CreationOf(
+    const std::string& name) const {
+  const auto found = created_.find(name);
+  if (found == created_.end()) return std::nullopt;
+  return found->second;
+}
+
+// With an id of its own choice, a Job may be repeating the work of a CronJob.
+std::optional<WallTime> GuardedCronJobs::OneOffRetriesUntil(
+    const PastRun& run) const {
+  const auto found = one_offs_.find(JobNameOfId(run.id));
+  if (found == one_offs_.end()) return std::nullopt;
+  return found->second;
+}
+
+std::string GuardedCronJobs::JobOf(const PastRun& run) const {
+  for (const std::string& name : JobNamesOfPod(run.pod)) {
+    if (owner_of_job_.contains(name)) return name;
   }
-  if (const auto owner = owner_of_job_.find(name);
+  const std::string cut = CutJobName(run.pod);
+  if (cut.empty()) return "";
+  if (std::string name = JobNameOfId(run.id); name.starts_with(cut)) {
+    if (owner_of_job_.contains(name)) return name;
+    if (ScheduledJobOf(run.pod, "")) return "";  // it has been deleted
+  }
+  // Of the Jobs whose pods have such names, the newest that was unfinished.
+  const BatchJob* newest = nullptr;
+  for (auto at = owner_of_job_.lower_bound(cut);
+       at != owner_of_job_.end() && at->first.starts_with(cut); ++at) {
+    const BatchJob& job = cronjobs_.at(at->second).jobs.at(at->first);
+    const bool had_ended =
+        job.ended &&
+        run.time.since_epoch - job.ended->since_epoch > kControllerLag;
+    if (job.created <= run.time && !had_ended &&
+        (newest == nullptr || job.created > newest->created)) {
+      newest = &job;
+    }
+  }
+  return newest == nullptr ? "" : newest->name;
+}
+
+std::string GuardedCronJobs::Claim(const PastRun& run) {
+  if (const auto owner = owner_of_job_.find(JobOf(run));
       owner != owner_of_job_.end()) {
-    name = owner->second;
-    auto& job = cronjobs_[name].jobs[owner->first];
+    BatchJob& job = cronjobs_[owner->second].jobs[owner->first];
     PastRun& claimed = job.recorded.emplace_back(run);
     // The Lease shows only the signal that ended such a run.
     if (!run.error.empty() && job.result &&
         job.result->error.ends_with("DeadlineExceeded")) {
       claimed.error += "; " + job.result->error;
     }
-  } else {
-    cronjobs_[name].summary.runs.push_back(run);
+    return owner->second;
   }
-  owners->insert(name);
-  return true;
+  const std::optional<ScheduledJob> job = ScheduledJobOf(run.pod, run.id);
+  if (!job || !cronjobs_.contains(job->cronjob) || OneOffRetriesUntil(run)) {
+    return "";
+  }
+  RowOf(job->cronjob).runs.push_back(run);
+  return job->cronjob;
 }
 
-bool GuardedCronJobs::Claim(JobSummary* recorded) {
-  const bool by_key = recorded->kind == JobSummary::Kind::kKey;
-  std::set<std::string> owners =
-      users_[(by_key ? recorded->group + "/" : "") + recorded->name];
-  // A key that the command locks itself keeps its row, because the Job can
-  // succeed although that key has failed.
-  if (by_key && owners.empty()) return false;
-  std::erase_if(recorded->runs,
-                [&](const PastRun& run) { return ClaimByPod(run, &owners); });
-  for (const std::string& name : owners) {
-    JobSummary& own = cronjobs_[name].summary;
-    if (owners.size() == 1 || recorded->health == JobHealth::kPaused) {
-      own.Raise(recorded->health, recorded->cause);
-    }
-    if (owners.size() > 1) continue;
-    // Such as those of a Job that was started by hand, and has been deleted.
-    std::ranges::move(recorded->runs, std::back_inserter(own.runs));
-    recorded->runs.clear();
-  }
-  if (!owners.empty() && recorded->runs.empty()) *recorded = {};
-  return !owners.empty();
-}
-
-std::vector<JobSummary> GuardedCronJobs::Summarize(WallTime now) const {
+std::vector<JobSummary> GuardedCronJobs::Summarize(bool complete,
+                                                   WallTime now) const {
   std::vector<JobSummary> jobs;
   jobs.reserve(cronjobs_.size());
   for (const auto& [name, one] : cronjobs_) {
-    jobs.push_back(JudgeCronJob(one, now));
+    JobSummary& job = jobs.emplace_back(JudgeCronJob(one, now));
+    // An unfinished Job may still be doing the work that seems to be missing.
+    const bool certain = job.health == JobHealth::kUndecodable ||
+                         job.health == JobHealth::kPaused ||
+                         (IsProblem(job.health) && !one.active);
+    if (complete || certain) continue;
+    job.health = JobHealth::kUnknown;
+    job.cause = "you may not read all its results";
   }
   return jobs;
 }

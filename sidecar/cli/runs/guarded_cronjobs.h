@@ -1,5 +1,8 @@
-// GuardedCronJobs: the CronJobs of one namespace that use Tenure. A Lease knows
-// nothing of their schedules, or of a pod that never started.
+// GuardedCronJobs: the CronJobs of one namespace that use Tenure, and the names
+// of its other CronJobs and Jobs. A Lease knows nothing of their schedules, or
+// of a pod that never started.
+//
+// A *subject* is the name of a lease, GROUP/KEY, or GROUP/ for a whole group.
 //
 // Thread safety: one thread. AddCronJob may read zone files.
 #ifndef TENURE_CLI_RUNS_GUARDED_CRONJOBS_H_
@@ -7,8 +10,10 @@
 
 #include <map>
 #include <nlohmann/json_fwd.hpp>
+#include <optional>
 #include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "sidecar/base/instant.h"
@@ -19,25 +24,48 @@ namespace tenure::cli {
 
 class GuardedCronJobs {
  public:
+  using Names = std::set<std::string>;
+
   // These accept any such object. REQUIRES: a Job comes after its CronJob.
   void AddCronJob(const nlohmann::json& object, WallTime now);
   void AddJob(const nlohmann::json& object);
   bool empty() const { return cronjobs_.empty(); }
 
-  // Takes the runs that belong to a CronJob out of `recorded`. Returns whether
-  // a CronJob uses its lease or key.
-  bool Claim(JobSummary* recorded);
+  // Each other namespace in which a CronJob has its Leases, with that CronJob.
+  const std::set<std::pair<std::string, std::string>>& elsewhere() const {
+    return elsewhere_;
+  }
+  void AddFromElsewhere(const std::string& name) { created_.try_emplace(name); }
 
-  std::vector<JobSummary> Summarize(WallTime now) const;
+  // By subject, the CronJobs whose manifests name it.
+  const std::map<std::string, Names>& users() const { return users_; }
+  // Of any CronJob, guarded or not. Nothing if there is none of that name.
+  std::optional<WallTime> CreationOf(const std::string& name) const;
+  // If the run is that of a listed Job without a CronJob: until when that Job
+  // may be expected to retry.
+  std::optional<WallTime> OneOffRetriesUntil(const PastRun& run) const;
+
+  // Adds the run to the guarded CronJob whose pod did it, and returns its name.
+  // Returns "" if there is none.
+  std::string Claim(const PastRun& run);
+  // REQUIRES: `name` is a guarded CronJob.
+  JobSummary& RowOf(const std::string& name) {
+    return cronjobs_.at(name).summary;
+  }
+
+  // `complete`: no list was forbidden.
+  std::vector<JobSummary> Summarize(bool complete, WallTime now) const;
 
  private:
-  // Returns whether a CronJob's pod did the run, and adds that to `owners`.
-  bool ClaimByPod(const PastRun& run, std::set<std::string>* owners);
+  // The name of the listed Job whose pod did the run, or "".
+  std::string JobOf(const PastRun& run) const;
 
   std::map<std::string, CronJobHistory> cronjobs_;
+  std::map<std::string, WallTime> created_;
   std::map<std::string, std::string> owner_of_job_;
-  // By the name of a lease, or by GROUP/KEY.
-  std::map<std::string, std::set<std::string>> users_;
+  std::map<std::string, WallTime> one_offs_;
+  std::map<std::string, Names> users_;
+  std::set<std::pair<std::string, std::string>> elsewhere_;
 };
 
 }  // namespace tenure::cli

@@ -6,7 +6,6 @@
 #include <ranges>
 
 #include "sidecar/authority/kernel/lease_record.h"
-#include "sidecar/base/duration_text.h"
 #include "sidecar/base/error.h"
 #include "sidecar/base/rfc3339.h"
 #include "sidecar/base/text.h"
@@ -274,28 +273,8 @@ Json JobsJson(const std::vector<ListedJob>& jobs) {
   return list;
 }
 
-std::vector<std::string> JobProblems(const ListedJob& job) {
-  if (job.record == nullptr) return {UndecodableJobText(job.lease)};
-  const std::string subject = "job " + KeyText(job.record->key);
-  std::vector<std::string> problems;
-  if (job.overdue) {
-    problems.push_back(subject + " is overdue: it has not succeeded since " +
-                       FormatSecondsTime(job.record->owed) +
-                       " was due, and may take " +
-                       TimeText(job.record->overdue_after));
-  }
-  if (job.stalled_until) {
-    problems.push_back(subject +
-                       " is stalled: its record has the future time " +
-                       FormatSecondsTime(*job.stalled_until) +
-                       ", and nothing fires before that; correct the clocks, "
-                       "then forget the job");
-  }
-  return problems;
-}
-
 std::vector<std::string> JobNotes(const ListedJob& job) {
-  if (job.record == nullptr) return {};
+  if (job.record == nullptr) return {UndecodableJobText(job.lease)};
   const JobRecord& record = *job.record;
   const std::string subject = "job " + KeyText(record.key);
   const std::string why = job.state == JobState::kRunning

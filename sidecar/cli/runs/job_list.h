@@ -1,4 +1,4 @@
-// Scheduled jobs as `tenure runs` shows and checks them.
+// Scheduled jobs as `tenure runs` shows them.
 //
 // Thread safety: pure functions, except that ListJobs may read zone files.
 #ifndef TENURE_CLI_RUNS_JOB_LIST_H_
@@ -48,8 +48,7 @@ std::string JobTables(const std::vector<ListedJob>& jobs,
                       std::size_t most_results);
 nlohmann::ordered_json JobsJson(const std::vector<ListedJob>& jobs);
 
-// Sentences for a person. A problem fails `tenure runs --check`.
-std::vector<std::string> JobProblems(const ListedJob& job);
+// Sentences for a person.
 std::vector<std::string> JobNotes(const ListedJob& job);
 
 std::string UndecodableJobText(const std::string& lease);

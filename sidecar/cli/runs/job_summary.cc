@@ -41,10 +41,10 @@ bool Supersedes(const PastRun& later, const PastRun& run,
 }  // namespace
 
 const char* HealthName(JobHealth health) {
-  constexpr std::array kNames{"undecodable", "stalled", "overdue",  "failing",
-                              "missed",      "unknown", "retrying", "due",
-                              "paused",      "running", "new",      "ok",
-                              "succeeded"};
+  constexpr std::array kNames{"undecodable", "stalled",   "overdue", "failing",
+                              "missed",      "abandoned", "unknown", "retrying",
+                              "due",         "paused",    "running", "new",
+                              "ok",          "succeeded"};
   return kNames.at(static_cast<std::size_t>(health));
 }
 
@@ -70,26 +70,32 @@ void JobSummary::SortRuns() {
 void JobSummary::JudgeRuns(WallTime now) {
   SortRuns();
   if (health == JobHealth::kPaused) return;
+  const bool running = health == JobHealth::kRunning;
   std::vector<const PastRun*> successes;
   for (const PastRun& run : runs) {
-    if (run.outcome == PastRun::Outcome::kSucceeded) {
+    if (run.succeeded()) {
       successes.push_back(&run);
       continue;
     }
-    if (run.retried) continue;
+    // A CronJob's own verdict says what its retry does.
+    if (run.retried && kind == Kind::kCronJob) continue;
     if (!successes.empty() && successes.front()->series != run.series &&
         now.since_epoch - run.time.since_epoch > kFailureCountsFor) {
       continue;
     }
     const bool missed = run.outcome == PastRun::Outcome::kMissed;
     // It may have given up waiting for the run that is under way.
-    if (missed && health == JobHealth::kRunning) continue;
-    if (std::ranges::none_of(successes, [&](const PastRun* later) {
+    if (missed && running) continue;
+    if (std::ranges::any_of(successes, [&](const PastRun* later) {
           return Supersedes(*later, run, kind);
         })) {
-      last_error = run;
+      continue;
+    }
+    last_error = run;
+    if (!run.retried) {
       return Raise(missed ? JobHealth::kMissed : JobHealth::kFailing);
     }
+    Raise(JobHealth::kRetrying);
   }
 }
 
@@ -113,6 +119,10 @@ std::string KindOfKey(std::string_view key) {
 
 std::string OverdueCause(WallTime owed, WallTime now) {
   return "was due " + AgeText(owed, now) + " ago";
+}
+
+std::string UnreadableScheduleCause(const Error& error) {
+  return "its schedule cannot be read: " + error.message;
 }
 
 std::string PauseAgeText(std::optional<WallTime> since, WallTime now) {

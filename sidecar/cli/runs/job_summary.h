@@ -11,19 +11,21 @@
 #include <string_view>
 #include <vector>
 
+#include "sidecar/base/error.h"
 #include "sidecar/base/instant.h"
 #include "sidecar/group/job_record.h"
 
 namespace tenure::cli {
 
-// The most urgent first. Those up to kMissed fail `tenure runs --check`.
+// The most urgent first. Those up to kAbandoned fail `tenure runs --check`.
 enum class JobHealth {
   kUndecodable,
   kStalled,
   kOverdue,
   kFailing,
   kMissed,
-  kUnknown,  // some of its objects could not be read
+  kAbandoned,  // a CronJob that no longer exists
+  kUnknown,    // some of its objects could not be read
   kRetrying,
   kDue,
   kPaused,
@@ -34,7 +36,9 @@ enum class JobHealth {
 };
 
 const char* HealthName(JobHealth health);
-inline bool IsProblem(JobHealth health) { return health <= JobHealth::kMissed; }
+inline bool IsProblem(JobHealth health) {
+  return health <= JobHealth::kAbandoned;
+}
 inline bool IsHealthy(JobHealth health) {
   return health >= JobHealth::kRunning;
 }
@@ -42,14 +46,27 @@ inline bool IsHealthy(JobHealth health) {
 struct PastRun {
   using Outcome = group::JobResult::Outcome;
 
+  bool succeeded() const { return outcome == Outcome::kSucceeded; }
+  // Empty under a lease.
+  std::string key() const { return series.substr(series.find(' ') + 1); }
+
   Outcome outcome = Outcome::kSucceeded;
   WallTime time;
   std::string error;
   std::string pod;
-  // A success makes up only for the earlier failures of its own series.
+  // A success makes up only for the earlier failures of its own series:
+  // the kind of its id, a space, and its key.
   std::string series;
   std::string id;        // empty: unknown
-  bool retried = false;  // its Job will try again
+  bool retried = false;  // it is being tried again, or will be
+};
+
+// The pod that has held a lease last, or that runs under a key.
+struct LastHolder {
+  std::string pod;
+  std::string key;
+  WallTime time;
+  bool holds = false;  // still
 };
 
 struct JobSummary {
@@ -70,14 +87,15 @@ struct JobSummary {
   std::size_t keys = 1;
   JobHealth health = JobHealth::kSucceeded;
   std::string cause;  // of its state, beyond `last_error`
-  // Nothing seems to use its record any more, so removing that is safe if the
-  // job is retired.
-  bool abandoned = false;
-  std::string remove_command;  // only if it is abandoned
+  // Only if it seems retired: the arguments that remove it, of `tenure runs`
+  // for a schedule and of kubectl otherwise, and then the whole command.
+  std::vector<std::string> removal;
+  std::string remove_command;
   std::optional<WallTime> last_success;
   std::optional<WallTime> next;
   std::optional<PastRun> last_error;
-  std::vector<PastRun> runs;  // the newest first
+  std::vector<PastRun> runs;        // the newest first
+  std::vector<LastHolder> holders;  // until it is judged
 };
 
 // What a key or run id has before its varying part: "export:" of "export:eu",
@@ -86,6 +104,9 @@ std::string KindOfKey(std::string_view key);
 
 // The cause of an overdue job, whose first firing without a success is `owed`.
 std::string OverdueCause(WallTime owed, WallTime now);
+
+// The cause of a job whose expression or time zone could not be read.
+std::string UnreadableScheduleCause(const Error& error);
 
 // Follows the cause of a pause that began at `since` or earlier.
 std::string PauseAgeText(std::optional<WallTime> since, WallTime now);

@@ -4,6 +4,7 @@
 #include <expected>
 #include <functional>
 #include <iterator>
+#include <nlohmann/json.hpp>
 #include <string>
 #include <utility>
 #include <vector>
@@ -15,6 +16,7 @@
 #include "sidecar/group/earlier_runs.h"
 #include "sidecar/group/key_runs.h"
 #include "sidecar/group/names.h"
+#include "sidecar/http/json.h"
 #include "sidecar/kube/api_client.h"
 #include "sidecar/kube/attempts_codec.h"
 #include "sidecar/kube/group_codec.h"
@@ -85,8 +87,15 @@ Result<void> KeyRunStore::Forget(const std::string& key,
   group::KeyRuns* const runs = &stored->runs.rows;
   std::erase_if(*runs,
                 [&id](const group::KeyRun& run) { return run.id != id; });
+  std::erase_if(stored->attempts,
+                [&id](const status::Attempt& one) { return one.id != id; });
+  std::erase_if(stored->runs.lost,
+                [&id](const group::KeyRun& run) { return run.id != id; });
+  const bool attempted =
+      !stored->attempts.empty() || !stored->runs.lost.empty();
   if (runs->empty() &&
-      (key.empty() || !group::FindDigest(stored->runs.earlier, key, id))) {
+      (key.empty() ||
+       (!attempted && !group::FindDigest(stored->runs.earlier, key, id)))) {
     return config::Usage(
         "run " + id + " is not recorded" +
         (key.empty() ? "; an older run is found only with --lock" : ""));
@@ -128,7 +137,14 @@ Result<void> KeyRunStore::Remove(const std::string& key, const std::string& id,
   std::erase_if(lease.runs.lost, [&](const group::KeyRun& run) {
     return run.key == key && run.id == id;
   });
-  if (lease.runs == before) return {};
+  status::Attempts attempts = kube::AttemptsOfLease(lease.document);
+  const auto erased = std::erase_if(attempts, [&](const status::Attempt& one) {
+    return one.key == key && one.id == id;
+  });
+  if (lease.runs == before && erased == 0) return {};
+  nlohmann::json document = http::JsonOrNull(lease.document);
+  kube::SetAttempts(attempts, &document["metadata"]["annotations"]);
+  lease.document = http::JsonText(document);
   const Result<std::string> written =
       kube::ResponseBody("update lease " + name,
                          api_->Send("PUT", path, kube::EncodeUpdate(lease)));

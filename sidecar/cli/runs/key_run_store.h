@@ -25,9 +25,9 @@ class KeyRunStore {
 
   Result<RunHistory> List(const std::string& key, WallTime now);
 
-  // Removes one run with a conditional update. Errors also: kInvalidArgument if
-  // no run has that id, or runs of several keys have it. A run without a row
-  // is found only with its key.
+  // Removes one run and its attempts with a conditional update. Errors also:
+  // kInvalidArgument if no run has that id, or runs of several keys have it. A
+  // run without a row is found only with its key.
   Result<void> Forget(const std::string& key, const std::string& id);
 
  private:

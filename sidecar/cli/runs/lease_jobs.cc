@@ -7,6 +7,7 @@
 #include <nlohmann/json.hpp>
 #include <set>
 #include <string>
+#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -20,7 +21,9 @@
 #include "sidecar/cli/runs/job_list.h"
 #include "sidecar/cli/runs/job_summary.h"
 #include "sidecar/cli/runs/managed_fields.h"
+#include "sidecar/cli/runs/pod_names.h"
 #include "sidecar/cli/runs/run_list.h"
+#include "sidecar/cron/schedule.h"
 #include "sidecar/group/earlier_runs.h"
 #include "sidecar/group/job_record.h"
 #include "sidecar/group/jobs/job_rules.h"
@@ -72,6 +75,10 @@ void JudgeSchedule(const ListedJob& listed, WallTime now, JobSummary* job) {
     return job->Raise(JobHealth::kPaused, "paused with `tenure runs pause`" +
                                               PauseAgeText(record.next, now));
   }
+  if (const auto read = cron::Schedule::Parse(record.schedule, record.zone);
+      !read) {
+    job->Raise(JobHealth::kUndecodable, UnreadableScheduleCause(read.error()));
+  }
   const std::string late = OverdueCause(record.owed, now);
   std::string obstacle;
   if (listed.state == ListedJob::State::kRunning) {
@@ -82,7 +89,6 @@ void JudgeSchedule(const ListedJob& listed, WallTime now, JobSummary* job) {
     job->Raise(JobHealth::kDue, late + obstacle);
   } else if (listed.due_since) {
     obstacle = ", and no pod runs it";
-    job->abandoned = listed.overdue;
     job->Raise(JobHealth::kDue, late + obstacle);
   } else if (listed.state == ListedJob::State::kRetrying) {
     job->Raise(JobHealth::kRetrying);
@@ -105,13 +111,19 @@ JobSummary UndecodableLease(const std::string& name) {
   return job;
 }
 
-JobSummary SummarizeSchedule(const ListedJob& listed, WallTime now) {
+JobSummary SummarizeSchedule(const std::string& group, const ListedJob& listed,
+                             WallTime now) {
   if (listed.record == nullptr) return UndecodableLease(listed.lease);
   JobSummary job;
+  job.group = group;
   job.name = listed.record->key;
   if (listed.next != group::kEndOfTime) job.next = listed.next;
   AddResults(*listed.record, &job);
   JudgeSchedule(listed, now, &job);
+  // It cannot be told from a job whose process is down.
+  if (listed.overdue && listed.due_since && !group::IsRunning(*listed.record)) {
+    job.removal = {"--group=" + group, "--lock=" + job.name, "forget"};
+  }
   return job;
 }
 
@@ -126,7 +138,10 @@ JobSummary SummarizeRuns(const RunHistory& history) {
   if (keys.empty()) return job;
   job.keys = keys.size();
   job.name = job.keys == 1 ? *keys.begin() : KindOfKey(*keys.begin()) + "*";
-  const auto add = [&job](const std::string& key, PastRun run) {
+  const auto add = [&](const std::string& key, PastRun run) {
+    run.retried = std::ranges::any_of(history.attempts, [&](const auto& one) {
+      return one.running && one.attempt.key == key && one.attempt.id == run.id;
+    });
     run.series = KindOfKey(run.id) + " " + key;
     if (!run.error.empty()) {
       run.error.insert(
@@ -145,8 +160,10 @@ JobSummary SummarizeRuns(const RunHistory& history) {
     const status::Attempt& attempt = one.attempt;
     if (one.running) {
       job.Raise(JobHealth::kRunning);
+      job.holders.push_back({attempt.pod, attempt.key, attempt.time, true});
       continue;
     }
+    if (one.done_earlier) continue;
     const bool gave_up = attempt.state == status::Attempt::State::kGaveUp;
     add(attempt.key, {gave_up ? kMissed : kInterrupted, attempt.time,
                       AttemptText(one), attempt.pod, "", attempt.id});
@@ -154,13 +171,17 @@ JobSummary SummarizeRuns(const RunHistory& history) {
   return job;
 }
 
-// Whether the last run was that of a scheduled Job, whose pods are named
-// CRONJOB-MINUTES[-INDEX]-RANDOM.
-bool IsLeftByCronJob(const std::vector<PastRun>& runs) {
-  if (runs.empty()) return false;
-  std::string pod = std::ranges::max_element(runs, {}, &PastRun::time)->pod;
-  std::ranges::replace_if(pod, IsDigit, '0');
-  return pod.contains("-00000000-");
+// A release leaves the holder's name only in the mark of its write.
+std::vector<LastHolder> HolderOfLease(const LeaseRecord& lease, WallTime now) {
+  const std::string identity =
+      lease.holder.empty() ? lease.write.substr(0, lease.write.find(':'))
+                           : lease.holder;
+  if (identity.empty()) return {};
+  return {{std::string(PodOf(identity)), "",
+           lease.renew_time.value_or(WallTime{}),
+           !lease.holder.empty() &&
+               cli::Renews(lease.renew_time, lease.duration_seconds.value_or(0),
+                           now)}};
 }
 
 std::map<std::string, RunHistory> ByKindOfKey(const RunHistory& history) {
@@ -183,6 +204,7 @@ void LeaseJobs::Add(const nlohmann::json& lease, WallTime now) {
   const std::string member_of = GroupOfLease(lease);
   const std::string runs_of =
       http::TextMember(http::Member(metadata, "labels"), kube::kRunsLabel);
+  NoteRetirements(http::Member(metadata, "annotations"));
   if (!member_of.empty()) {
     ListedGroup& listed = groups_[member_of].listed;
     listed.name = member_of;
@@ -196,6 +218,8 @@ void LeaseJobs::Add(const nlohmann::json& lease, WallTime now) {
     std::ranges::copy(object.runs.rows, std::back_inserter(stored.runs.rows));
     std::ranges::copy(object.runs.lost, std::back_inserter(stored.runs.lost));
     stored.runs.earlier += object.runs.earlier;
+    for (const group::KeyRun& run : object.runs.rows)
+      NotePod(PodOf(run.holder));
     std::ranges::copy(kube::AttemptsOfLease(text),
                       std::back_inserter(stored.attempts));
   } else {
@@ -210,18 +234,36 @@ void LeaseJobs::Add(const nlohmann::json& lease, WallTime now) {
       job.Raise(JobHealth::kPaused, "its lease is paused: " + record.paused +
                                         PauseAgeText(since, now));
     }
-    job.abandoned =
-        record.paused.empty() && IsLeftByCronJob(job.runs) &&
-        (record.holder.empty() ||
-         !Renews(record.renew_time, record.duration_seconds.value_or(0), now));
+    job.holders = HolderOfLease(record, now);
+    for (const PastRun& run : job.runs) NotePod(run.pod);
   }
+}
+
+void LeaseJobs::NoteRetirements(const nlohmann::json& annotations) {
+  if (!annotations.is_object()) return;
+  for (const auto& entry : annotations.items()) {
+    const std::string& key = entry.key();
+    if (!key.starts_with(kRetiredPrefix)) continue;
+    WallTime& time = retired_[key.substr(key.find('/') + 1)];
+    time =
+        std::max(time, kube::TimeIn(annotations, key.c_str()).value_or(time));
+  }
+}
+
+void LeaseJobs::NotePod(std::string_view pod) {
+  has_runs_of_jobs_ = has_runs_of_jobs_ || KindOfPod(pod) == PodKind::kJob;
+}
+
+WallTime LeaseJobs::RetiredAt(const std::string& cronjob) const {
+  const auto found = retired_.find(cronjob);
+  return found == retired_.end() ? WallTime{} : found->second;
 }
 
 std::vector<JobSummary> LeaseJobs::Summarize(WallTime now) const {
   std::vector<JobSummary> jobs = leases_;
   for (const auto& [name, stored] : groups_) {
     for (const ListedJob& listed : ListJobs(stored.listed, "", now)) {
-      jobs.emplace_back(SummarizeSchedule(listed, now)).group = name;
+      jobs.push_back(SummarizeSchedule(name, listed, now));
     }
     const RunHistory all =
         ListRuns(stored.runs, stored.attempts, stored.listed.leases,

@@ -7,6 +7,7 @@
 #include <map>
 #include <nlohmann/json_fwd.hpp>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "sidecar/base/instant.h"
@@ -18,6 +19,11 @@
 
 namespace tenure::cli {
 
+// An annotation of this prefix and a CronJob's name says that the CronJob was
+// deleted on purpose, and has the time of its last run. Unlike a deletion of
+// the Lease, it lowers no generation and lets no completed run repeat.
+inline constexpr char kRetiredPrefix[] = "retired.tenure.dev/";
+
 class LeaseJobs {
  public:
   // Accepts any Lease.
@@ -28,6 +34,11 @@ class LeaseJobs {
   std::vector<JobSummary> Summarize(WallTime now) const;
   std::vector<LastRuns> ListLastRuns() const;
 
+  // Whether the pod of a Job seems to have recorded a run.
+  bool has_runs_of_jobs() const { return has_runs_of_jobs_; }
+  // By any Lease; 1970 if it is not retired.
+  WallTime RetiredAt(const std::string& cronjob) const;
+
  private:
   struct Group {
     ListedGroup listed;
@@ -35,8 +46,13 @@ class LeaseJobs {
     status::Attempts attempts;
   };
 
+  void NoteRetirements(const nlohmann::json& annotations);
+  void NotePod(std::string_view pod);
+
   std::map<std::string, Group> groups_;
   std::vector<JobSummary> leases_;
+  std::map<std::string, WallTime> retired_;
+  bool has_runs_of_jobs_ = false;
 };
 
 }  // namespace tenure::cli

@@ -16,20 +16,13 @@
 #include "sidecar/cli/runs/guarded_cronjobs.h"
 #include "sidecar/cli/runs/job_summary.h"
 #include "sidecar/cli/runs/lease_jobs.h"
+#include "sidecar/cli/runs/namespace_jobs.h"
 #include "sidecar/http/json.h"
 #include "sidecar/kube/api_client.h"
 #include "sidecar/os/clock.h"
 
 namespace tenure::cli {
 namespace {
-
-struct NamespaceJobs {
-  // When its first object was listed. By the end of a slow listing, its members
-  // would seem to have stopped renewing.
-  WallTime now;
-  LeaseJobs leases;
-  GuardedCronJobs cronjobs;
-};
 
 struct ListedResource {
   const char* api;
@@ -54,41 +47,28 @@ constexpr ListedResource kJobResource{
       to->cronjobs.AddJob(item);
     }};
 
-std::vector<JobSummary> SummarizeNamespace(bool complete,
-                                           NamespaceJobs* found) {
-  std::vector<JobSummary> jobs;
-  for (JobSummary& job : found->leases.Summarize(found->now)) {
-    if (job.kind != JobSummary::Kind::kSchedule && !IsProblem(job.health)) {
-      if (found->cronjobs.Claim(&job) || !complete) job.abandoned = false;
-      if (job.runs.empty() && job.health != JobHealth::kRunning) continue;
-      job.JudgeRuns(found->now);
-    }
-    jobs.push_back(std::move(job));
-  }
-  for (JobSummary& job : found->cronjobs.Summarize(found->now)) {
-    if (!complete && IsHealthy(job.health)) {
-      job.Raise(JobHealth::kUnknown, "you may not read all its results");
-    }
-    jobs.push_back(std::move(job));
-  }
-  return jobs;
-}
-
 class OverviewReader {
  public:
   OverviewReader(std::vector<std::string> own, bool all, kube::ApiClient* api)
       : own_(std::move(own)), all_(all), api_(api) {}
 
-  Result<JobOverview> Read() {
+  Result<JobOverview> Read(const JobChoice& choice) {
     for (const ListedResource& resource : {kLeaseResource, kCronJobResource}) {
       if (!all_ || !List(resource, "")) ListEach(resource, Namespaces());
     }
-    std::vector<std::string> with_cronjobs;
+    std::vector<std::string> with_jobs;
     for (const auto& [name, found] : found_) {
-      if (!found.cronjobs.empty()) with_cronjobs.push_back(name);
+      if (!found.cronjobs.empty() || found.leases.has_runs_of_jobs()) {
+        with_jobs.push_back(name);
+      }
+      for (const auto& [name_space, cronjob] : found.cronjobs.elsewhere()) {
+        const auto other = found_.find(name_space);
+        if (other == found_.end()) continue;
+        other->second.cronjobs.AddFromElsewhere(cronjob);
+      }
     }
-    if (!all_ || with_cronjobs.size() < 2 || !List(kJobResource, "")) {
-      ListEach(kJobResource, with_cronjobs);
+    if (!all_ || with_jobs.size() < 2 || !List(kJobResource, "")) {
+      ListEach(kJobResource, with_jobs);
     }
     if (failure_) return Fail(ErrorCode::kUnavailable, failure_->message);
     overview_.now = Now();
@@ -98,7 +78,7 @@ class OverviewReader {
           !forbidden.contains(name) && (std::ranges::count(own_, name) > 0 ||
                                         !forbidden.contains(kOtherNamespaces));
       overview_.last_runs[name] = found.leases.ListLastRuns();
-      for (JobSummary& job : SummarizeNamespace(complete, &found)) {
+      for (JobSummary& job : JudgeNamespace(choice, complete, &found)) {
         overview_.jobs.emplace_back(std::move(job)).name_space = name;
       }
       found = {};
@@ -136,10 +116,12 @@ class OverviewReader {
     const std::string scope =
         name_space.empty() ? "/"
                            : "/namespaces/" + PercentEncoded(name_space) + "/";
+    std::optional<WallTime> listed;  // later pages continue the same snapshot
     const auto add = [&](const nlohmann::json& item) {
+      if (!listed) listed = Now();
       const auto [entry, added] = found_.try_emplace(
           http::TextMember(http::Member(item, "metadata"), "namespace"));
-      if (added) entry->second.now = Now();
+      if (added) entry->second.now = *listed;
       resource.add(item, &entry->second);
     };
     return Allowed(resource.kind, resource.api + scope + resource.name, add);
@@ -177,8 +159,9 @@ class OverviewReader {
 }  // namespace
 
 Result<JobOverview> ReadOverview(const std::vector<std::string>& own, bool all,
-                                 kube::ApiClient* api) {
-  return OverviewReader(own, all, api).Read();
+                                 kube::ApiClient* api,
+                                 const JobChoice& choice) {
+  return OverviewReader(own, all, api).Read(choice);
 }
 
 }  // namespace tenure::cli

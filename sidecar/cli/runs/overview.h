@@ -13,6 +13,7 @@
 #include "sidecar/base/instant.h"
 #include "sidecar/cli/runs/job_summary.h"
 #include "sidecar/cli/runs/last_runs.h"
+#include "sidecar/cli/runs/namespace_jobs.h"
 #include "sidecar/kube/api_client.h"
 
 namespace tenure::cli {
@@ -31,7 +32,8 @@ struct JobOverview {
 // Reads the user's `own` namespaces, or `all` that the user may read.
 // Errors: kUnavailable.
 Result<JobOverview> ReadOverview(const std::vector<std::string>& own, bool all,
-                                 kube::ApiClient* api);
+                                 kube::ApiClient* api,
+                                 const JobChoice& choice = {});
 
 }  // namespace tenure::cli
 

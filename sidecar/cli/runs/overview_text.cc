@@ -246,18 +246,13 @@ std::string JobTitle(const JobSummary& job) {
 void AddRemoveCommands(const std::vector<std::string>& cluster_flags,
                        JobOverview* overview) {
   for (JobSummary& job : overview->jobs) {
-    if (!job.abandoned) continue;
+    if (job.removal.empty()) continue;
     const bool schedule = job.kind == JobSummary::Kind::kSchedule;
     std::vector<std::string> words =
         Split(schedule ? "tenure runs" : "kubectl", ' ');
     words.insert(words.end(), cluster_flags.begin(), cluster_flags.end());
     words.insert(words.end(), {"-n", job.name_space});
-    if (schedule) {
-      words.insert(words.end(),
-                   {"--group=" + job.group, "--lock=" + job.name, "forget"});
-    } else {
-      words.insert(words.end(), {"delete", "lease", job.name});
-    }
+    words.insert(words.end(), job.removal.begin(), job.removal.end());
     job.remove_command = PlainCommand(words);
   }
 }
@@ -300,6 +295,23 @@ std::string OverviewJson(const JobOverview& overview) {
   return document.dump(-1, ' ', /*ensure_ascii=*/true,
                        Document::error_handler_t::replace) +
          "\n";
+}
+
+std::vector<std::string> ProblemNotes(const JobOverview& overview) {
+  std::vector<std::string> notes;
+  for (const JobSummary& job : overview.jobs) {
+    if (!IsProblem(job.health)) continue;
+    std::string& note = notes.emplace_back("job ");
+    note += job.group.empty() ? JobTitle(job) : KeyText(job.name);
+    note.append(" is ").append(HealthName(job.health));
+    if (const std::string why = ErrorOfJob(job, overview.now); !why.empty()) {
+      note.append(": ").append(why);
+    }
+    if (!job.remove_command.empty()) {
+      note.append("; if it is retired: ").append(job.remove_command);
+    }
+  }
+  return notes;
 }
 
 std::vector<std::string> ForbiddenNotes(const JobOverview& overview) {

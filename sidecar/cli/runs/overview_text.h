@@ -16,7 +16,7 @@ const char* SummaryKindName(JobSummary::Kind kind);
 // "GROUP/KEY", "cronjob/NAME" or "lease/NAME".
 std::string JobTitle(const JobSummary& job);
 
-// Sets the commands that remove abandoned jobs. `cluster_flags` are those by
+// Sets the commands that remove retired jobs. `cluster_flags` are those by
 // which the user has chosen the cluster, such as "--context=prod".
 void AddRemoveCommands(const std::vector<std::string>& cluster_flags,
                        JobOverview* overview);
@@ -28,6 +28,9 @@ std::string OverviewTable(const JobOverview& overview, std::size_t columns,
 
 // {"jobs": [...], "forbidden": [...]}, in ASCII.
 std::string OverviewJson(const JobOverview& overview);
+
+// A sentence for each job that fails `tenure runs --check`.
+std::vector<std::string> ProblemNotes(const JobOverview& overview);
 
 // Sentences that name the namespaces which were not read in full.
 std::vector<std::string> ForbiddenNotes(const JobOverview& overview);

@@ -14,6 +14,7 @@
 #include "sidecar/cli/lease_list.h"
 #include "sidecar/cli/lock_list.h"
 #include "sidecar/cli/output_format.h"
+#include "sidecar/group/earlier_runs.h"
 #include "sidecar/kube/attempts_codec.h"
 
 namespace tenure::cli {
@@ -26,6 +27,34 @@ using StillHolds = std::function<bool(const status::Attempt&)>;
 bool HeldSince(std::string_view holder, std::optional<WallTime> acquired,
                const status::Attempt& attempt) {
   return PodOf(holder) == attempt.pod && acquired && *acquired <= attempt.time;
+}
+
+// A client's run is kept while its sidecar acquires the lease again. The
+// holder's work is that run, unless it has begun or ended another one since.
+bool IsKept(std::string_view holder, std::optional<WallTime> acquired,
+            const status::Attempt& attempt, const RunLog& log,
+            std::string_view attempts) {
+  if (PodOf(holder) != attempt.pod) return false;
+  const auto started_since = [&](const status::Attempt& one) {
+    return one.state == AttemptState::kStarted &&
+           HeldSince(holder, acquired, one);
+  };
+  const auto ended_since = [&](const status::RecordedRun& run) {
+    return run.pod == attempt.pod && run.ended >= acquired;
+  };
+  return std::ranges::none_of(status::ReadAttempts(attempts), started_since) &&
+         std::ranges::none_of(status::RecordedRunsOf(log), ended_since);
+}
+
+template <typename Remembers>
+void MarkDoneEarlier(const Remembers& remembers, RunHistory* list) {
+  for (RunHistory::Attempt& one : list->attempts) {
+    const auto same = [&one](const RunHistory::Run& listed) {
+      return listed.key == one.attempt.key && listed.run.id == one.attempt.id;
+    };
+    one.done_earlier =
+        std::ranges::none_of(list->runs, same) && remembers(one.attempt);
+  }
 }
 
 void AddAttempts(status::Attempts attempts, const StillHolds& still_holds,
@@ -45,6 +74,9 @@ RunHistory OfLease(const RunLog& log, std::string_view attempts,
   // A holder of an earlier release leaves settled attempts on the Lease.
   status::DropSettled(log, &open);
   AddAttempts(std::move(open), still_holds, &list);
+  MarkDoneEarlier(
+      [&log](const status::Attempt& one) { return WasDone(one.id, log); },
+      &list);
   return list;
 }
 
@@ -104,24 +136,37 @@ std::string AttemptTable(const std::vector<RunHistory::Attempt>& attempts) {
 
 RunHistory ListRuns(const LeaseRecord& lease, WallTime now) {
   return OfLease(lease.runs, lease.attempts, [&](const status::Attempt& one) {
-    return HeldSince(lease.holder, lease.acquire_time, one) &&
-           Renews(lease.renew_time, lease.duration_seconds.value_or(0), now) &&
-           ActivityOf(lease) != Activity::kIdle;
+    const Activity activity = ActivityOf(lease);
+    if (!Renews(lease.renew_time, lease.duration_seconds.value_or(0), now)) {
+      return false;
+    }
+    if (HeldSince(lease.holder, lease.acquire_time, one)) {
+      return activity != Activity::kIdle;
+    }
+    return activity == Activity::kCommand &&
+           IsKept(lease.holder, lease.acquire_time, one, lease.runs,
+                  lease.attempts);
   });
 }
 
 RunHistory ListRuns(const status::LeaseStatus& lease) {
   const Result<WallTime> since = ParseMicroTime(lease.holder_since);
-  return OfLease(
-      lease.runs, Joined(lease.attempts, "\n"),
-      [&](const status::Attempt& one) {
-        if (!since || !HeldSince(lease.holder, *since, one)) return false;
-        if (lease.holder == lease.identity) {
-          return std::ranges::count(lease.runs_under_way, one.id) > 0;
-        }
-        return lease.holder_silent.value_or(Duration{0}) < lease.take_over &&
-               lease.holder_activity != ActivityName(Activity::kIdle);
-      });
+  const std::string attempts = Joined(lease.attempts, "\n");
+  return OfLease(lease.runs, attempts, [&](const status::Attempt& one) {
+    if (!since) return false;
+    const bool same_term = HeldSince(lease.holder, *since, one);
+    if (!same_term &&
+        !IsKept(lease.holder, *since, one, lease.runs, attempts)) {
+      return false;
+    }
+    if (lease.holder == lease.identity) {
+      return std::ranges::count(lease.runs_under_way, one.id) > 0;
+    }
+    return lease.holder_silent.value_or(Duration{0}) < lease.take_over &&
+           (same_term
+                ? lease.holder_activity != ActivityName(Activity::kIdle)
+                : lease.holder_activity == ActivityName(Activity::kCommand));
+  });
 }
 
 RunHistory ListRuns(const group::RunRecords& runs, status::Attempts attempts,
@@ -159,6 +204,11 @@ RunHistory ListRuns(const group::RunRecords& runs, status::Attempts attempts,
   }
   std::ranges::stable_sort(list.attempts, std::greater{},
                            [](const auto& one) { return one.attempt.time; });
+  MarkDoneEarlier(
+      [&runs](const status::Attempt& one) {
+        return group::FindDigest(runs.earlier, one.key, one.id).has_value();
+      },
+      &list);
   return list;
 }
 

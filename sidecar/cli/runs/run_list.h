@@ -28,6 +28,8 @@ struct RunHistory {
     status::Attempt attempt;
     bool running = false;
     bool lost = false;  // it ended after it had lost its lock
+    // Its run has succeeded, but that is too long ago to be listed.
+    bool done_earlier = false;
   };
 
   // The newest first.
@@ -38,7 +40,7 @@ struct RunHistory {
   std::vector<ListedJob> jobs;
 };
 
-// A start counts as running while its pod still has the same grant. That is a
+// A start counts as running while its pod still has its grant. That is a
 // hint: `now` is not the holder's clock.
 RunHistory ListRuns(const LeaseRecord& lease, WallTime now);
 RunHistory ListRuns(const status::LeaseStatus& lease);

@@ -31,6 +31,7 @@
 #include "sidecar/cli/runs/job_store.h"
 #include "sidecar/cli/runs/job_summary.h"
 #include "sidecar/cli/runs/key_run_store.h"
+#include "sidecar/cli/runs/namespace_jobs.h"
 #include "sidecar/cli/runs/overview.h"
 #include "sidecar/cli/runs/overview_text.h"
 #include "sidecar/cli/runs/run_list.h"
@@ -45,6 +46,7 @@
 #include "sidecar/kube/lease_client.h"
 #include "sidecar/os/clock.h"
 #include "sidecar/os/pause.h"
+#include "sidecar/status/attempts.h"
 #include "sidecar/status/lease_status.h"
 
 namespace tenure::cli {
@@ -69,8 +71,8 @@ std::vector<config::FlagSpec> RunsFlags() {
        "none"});
   flags.push_back(
       {"check", 0, "",
-       "Exit with 1 if a job is overdue, stalled or undecodable, or if there "
-       "is none. Without --group, also if its last run failed or was missed.",
+       "Exit with 1 if a job needs attention, or if there is none. --lease, "
+       "--group and --lock only narrow the jobs that are checked.",
        ""});
   std::ranges::move(ClusterFlags(), std::back_inserter(flags));
   flags.push_back(OutputFormatFlag());
@@ -108,10 +110,11 @@ Result<Request> ReadRequest(const config::ParsedFlags& flags) {
         "--expect-within or a command, use --namespace");
   }
   if (check && !flags.given.contains("group") &&
+      !flags.given.contains("lease") &&
       !(NamesCluster(flags) && NamesNoJob(flags))) {
     return config::Usage(
-        "--check: name the jobs' group with --group, or give -A or -n alone; "
-        "for a lease, use --expect-within");
+        "--check: name the jobs with --group or --lease, or give -A or -n "
+        "alone");
   }
   if (check &&
       (flags.given.contains("expect-within") || !flags.positionals.empty())) {
@@ -146,28 +149,16 @@ std::string AllTables(const RunHistory& list) {
   return jobs + (jobs.empty() || runs.empty() ? "" : "\n") + runs;
 }
 
-// Returns whether any job has a problem.
-bool PrintFindings(const std::vector<ListedJob>& jobs) {
-  std::fflush(stdout);
-  bool found = false;
-  for (const ListedJob& job : jobs) {
-    for (const std::string& problem : JobProblems(job)) {
-      config::PrintProblem(problem);
-      found = true;
-    }
-    for (const std::string& note : JobNotes(job)) config::PrintProblem(note);
-  }
-  return found;
-}
-
 int Print(const RunHistory& list, const Request& request,
           const std::string& source) {
   const std::string text = request.format == OutputFormat::kText
                                ? AllTables(list)
                                : DocumentText(RunsJson(list), request.format);
   std::fputs(text.c_str(), stdout);
-  const bool problems = PrintFindings(list.jobs);
-  if (request.check) return problems ? kExitOverdue : kExitOk;
+  std::fflush(stdout);
+  for (const ListedJob& job : list.jobs) {
+    for (const std::string& note : JobNotes(job)) config::PrintProblem(note);
+  }
   if (!request.within) {
     if (list.earlier_success && list.runs.empty()) {
       config::PrintProblem("the last success of this key ended at " +
@@ -199,20 +190,41 @@ void WaitUntilTheHolderKnows(const LeaseRecord& before, AdminClient* client,
       " skips it until its next renewal; --rerun runs it at once");
 }
 
+using Annotation = Result<std::optional<std::string>>;
+
+Annotation UnlessEmpty(std::string text) {
+  if (text.empty()) return std::nullopt;
+  return text;
+}
+
+status::Attempts AttemptsWithout(const std::string& id,
+                                 const LeaseRecord& record) {
+  status::Attempts left = status::ReadAttempts(record.attempts);
+  std::erase_if(left, [&id](const auto& one) { return one.id == id; });
+  return left;
+}
+
 int Forget(const std::string& id, AdminClient* client, Duration limit) {
   LeaseRecord before;
-  const Result<void> done = client->Annotate(
-      kRunsAnnotation,
-      [&](const LeaseRecord& record) -> Result<std::optional<std::string>> {
+  bool recorded = false;
+  bool attempted = false;
+  Result<void> done = client->Annotate(
+      kRunsAnnotation, [&](const LeaseRecord& record) -> Annotation {
         before = record;
         const RunLog left = WithoutRun(id, record.runs);
-        if (left == record.runs) {
-          return config::Usage("run " + id + " is not recorded");
-        }
-        if (left.empty()) return std::nullopt;
-        return Joined(left, "\n");
+        recorded = left != record.runs;
+        attempted = AttemptsWithout(id, record) !=
+                    status::ReadAttempts(record.attempts);
+        if (!recorded) return config::Usage("run " + id + " is not recorded");
+        return UnlessEmpty(Joined(left, "\n"));
       });
-  if (done) WaitUntilTheHolderKnows(before, client, limit);
+  if (attempted && (done || !recorded)) {
+    done = client->Annotate(
+        status::kAttemptsAnnotation, [&id](const LeaseRecord& record) {
+          return UnlessEmpty(status::AttemptsText(AttemptsWithout(id, record)));
+        });
+  }
+  if (done && recorded) WaitUntilTheHolderKnows(before, client, limit);
   return done
              ? kExitOk
              : config::Refuse(done.error().message, CodeForError(done.error()));
@@ -238,18 +250,13 @@ Result<RunHistory> Recorded(const config::ParsedFlags& flags,
   return ListRuns(*lease);
 }
 
-struct KeyChoice {
-  std::string group;  // empty: the runs of a lease
-  std::string key;    // empty: all keys
-};
-
-Result<KeyChoice> ReadKeyChoice(const config::ParsedFlags& flags) {
+Result<JobChoice> ReadKeyChoice(const config::ParsedFlags& flags) {
   const Result<std::string> name = ReadGroupFlag(flags);
   if (!name) return std::unexpected(name.error());
   if (!name->empty() && flags.given.contains("lease")) {
     return config::Usage("expected --lease or --group, found both");
   }
-  if (!flags.given.contains("lock")) return KeyChoice{*name, ""};
+  if (!flags.given.contains("lock")) return JobChoice{"", *name, ""};
   if (name->empty())
     return config::Usage("--lock: name its group with --group");
   const std::vector<std::string>& keys = flags.given.at("lock");
@@ -257,11 +264,11 @@ Result<KeyChoice> ReadKeyChoice(const config::ParsedFlags& flags) {
       keys.front().size() > group::kMaxKeyBytes) {
     return config::Usage("--lock: expected one key of 1 to 512 bytes");
   }
-  return KeyChoice{*name, keys.front()};
+  return JobChoice{"", *name, keys.front()};
 }
 
 // Follows "no run is recorded in".
-std::string GroupText(const KeyChoice& choice, AdminClient* client) {
+std::string GroupText(const JobChoice& choice, AdminClient* client) {
   std::string text = "group " + client->name_space() + "/" + choice.group;
   for (const char* label : {kube::kGroupLabel, kube::kRunsLabel}) {
     const auto found =
@@ -277,15 +284,12 @@ std::string GroupText(const KeyChoice& choice, AdminClient* client) {
          "all namespaces";
 }
 
-int ListByKey(const KeyChoice& choice, const Request& request,
+int ListByKey(const JobChoice& choice, const Request& request,
               AdminClient* client) {
   const std::string& name_space = client->name_space();
-  // A check concerns only jobs, so a broken Lease of runs must not fail it.
-  Result<RunHistory> list = RunHistory{};
-  if (!request.check) {
-    list = KeyRunStore(name_space, choice.group, &client->api())
-               .List(choice.key, os::ReadClocks().wall);
-  }
+  Result<RunHistory> list =
+      KeyRunStore(name_space, choice.group, &client->api())
+          .List(choice.key, os::ReadClocks().wall);
   if (!list) {
     return config::Refuse(list.error().message, CodeForError(list.error()));
   }
@@ -296,14 +300,25 @@ int ListByKey(const KeyChoice& choice, const Request& request,
   }
   list->jobs = *std::move(jobs);
   const bool nothing = list->runs.empty() && list->jobs.empty();
-  const int code =
-      Print(*list, request, nothing ? GroupText(choice, client) : "");
-  if (!request.check || !list->jobs.empty()) return code;
-  return config::Refuse(NoJobText(name_space, choice.group, choice.key),
-                        kExitOverdue);
+  return Print(*list, request, nothing ? GroupText(choice, client) : "");
 }
 
-int RunByKey(const KeyChoice& choice, const std::vector<std::string>& words,
+int ListOfLease(const Request& request, AdminClient* client) {
+  const Result<kube::NamedLease> lease = client->ReadLease();
+  if (lease) {
+    return Print(ListRuns(lease->record, os::ReadClocks().wall), request,
+                 "lease " + lease->name_space + "/" + lease->name);
+  }
+  // A job that never started has created no Lease.
+  if (request.within && lease.error().code == ErrorCode::kNotFound) {
+    return config::Refuse(
+        WhyOverdue({}, *request.within, {}) + ": " + lease.error().message,
+        kExitOverdue);
+  }
+  return config::Refuse(lease.error().message, CodeForError(lease.error()));
+}
+
+int RunByKey(const JobChoice& choice, const std::vector<std::string>& words,
              const std::optional<JobCommand>& command, const Request& request,
              AdminClient* client) {
   if (words.empty()) return ListByKey(choice, request, client);
@@ -325,8 +340,36 @@ std::size_t OutputColumns(const config::Environment& environment) {
       .value_or(size.ws_col);
 }
 
-int ListEveryJob(const config::ParsedFlags& flags, const Request& request,
-                 const config::Environment& environment, AdminClient* client) {
+void PrintOverview(const JobOverview& overview, OutputFormat format,
+                   const config::Environment& environment) {
+  std::string text;
+  if (format != OutputFormat::kText) {
+    text = DocumentText(OverviewJson(overview), format);
+  } else if (!overview.jobs.empty()) {
+    text = OverviewTable(
+        overview, OutputColumns(environment),
+        daemon::ChooseColor({}, environment, ::isatty(STDOUT_FILENO) == 1));
+  }
+  std::fputs(text.c_str(), stdout);
+  std::fflush(stdout);
+}
+
+std::string NothingText(const JobChoice& choice, const std::string& name_space,
+                        bool all) {
+  if (!choice.group.empty()) {
+    return NoJobText(name_space, choice.group, choice.key);
+  }
+  if (all) return "no job in any namespace";
+  return "no job in namespace " + name_space +
+         (choice.empty() ? "; -A lists all namespaces"
+                         : " uses the lease " + choice.lease);
+}
+
+// Every --check comes here. For a `choice`, it prints that history in place of
+// the overview.
+int JudgeJobs(const config::ParsedFlags& flags, const JobChoice& choice,
+              const Request& request, const config::Environment& environment,
+              AdminClient* client) {
   const bool all = config::FlagIsOn(flags, "all-namespaces");
   if (flags.given.contains("namespace") &&
       flags.given.at("namespace").size() > 1) {
@@ -335,7 +378,7 @@ int ListEveryJob(const config::ParsedFlags& flags, const Request& request,
         kExitUsage);
   }
   Result<JobOverview> overview =
-      ReadOverview({client->name_space()}, all, &client->api());
+      ReadOverview({client->name_space()}, all, &client->api(), choice);
   if (!overview)
     return config::Refuse(overview.error().message, kExitUnreachable);
   std::vector<std::string> cluster_flags;
@@ -344,16 +387,27 @@ int ListEveryJob(const config::ParsedFlags& flags, const Request& request,
     cluster_flags.push_back("--" + name + "=" + flags.given.at(name).back());
   }
   AddRemoveCommands(cluster_flags, &*overview);
-  std::string text;
-  if (request.format != OutputFormat::kText) {
-    text = DocumentText(OverviewJson(*overview), request.format);
-  } else if (!overview->jobs.empty()) {
-    text = OverviewTable(
-        *overview, OutputColumns(environment),
-        daemon::ChooseColor({}, environment, ::isatty(STDOUT_FILENO) == 1));
+  if (choice.empty()) {
+    PrintOverview(*overview, request.format, environment);
+  } else {
+    if (choice.group.empty()) {
+      ListOfLease(request, client);
+    } else {
+      ListByKey(choice, request, client);
+    }
+    for (const std::string& note : ProblemNotes(*overview)) {
+      config::PrintProblem(note);
+    }
+    // A group's own Role must suffice for its schedules, which need only
+    // Leases.
+    const auto is_schedule = [](const JobSummary& job) {
+      return job.kind == JobSummary::Kind::kSchedule;
+    };
+    if (!overview->jobs.empty() &&
+        std::ranges::all_of(overview->jobs, is_schedule)) {
+      overview->forbidden.clear();
+    }
   }
-  std::fputs(text.c_str(), stdout);
-  std::fflush(stdout);
   for (const std::string& note : ForbiddenNotes(*overview)) {
     config::PrintProblem(note);
   }
@@ -363,9 +417,7 @@ int ListEveryJob(const config::ParsedFlags& flags, const Request& request,
   }
   if (!overview->forbidden.empty()) return kExitForbidden;
   if (!overview->jobs.empty()) return kExitOk;
-  config::PrintProblem(all ? "no job in any namespace"
-                           : "no job in namespace " + client->name_space() +
-                                 "; -A lists all namespaces");
+  config::PrintProblem(NothingText(choice, client->name_space(), all));
   return request.check ? kExitOverdue : kExitOk;
 }
 
@@ -395,9 +447,10 @@ int RunRuns(const config::VerbCall& call) {
   if (!request) return config::Refuse(request.error().message, kExitUsage);
   const Result<Duration> limit = config::Timeout(*flags, "5s");
   if (!limit) return config::Refuse(limit.error().message, kExitUsage);
-  const Result<KeyChoice> choice = ReadKeyChoice(*flags);
+  Result<JobChoice> choice = ReadKeyChoice(*flags);
   if (!choice) return config::Refuse(choice.error().message, kExitUsage);
-  if (words.empty() && choice->group.empty() && !NamesCluster(*flags)) {
+  if (words.empty() && choice->group.empty() && !NamesCluster(*flags) &&
+      !request->check) {
     const Result<RunHistory> runs = Recorded(*flags, call.environment);
     if (runs) {
       return Print(*runs, *request,
@@ -416,25 +469,19 @@ int RunRuns(const config::VerbCall& call) {
   if (!client) return client.error();
   // With -n alone, TENURE_LEASE names a lease.
   const bool all = config::FlagIsOn(*flags, "all-namespaces");
-  if (NamesNoJob(*flags) &&
-      (all || request->check || client->lease().empty())) {
-    return ListEveryJob(*flags, *request, call.environment, &*client);
+  if (request->check && flags->given.contains("lease")) {
+    choice->lease = client->lease();
+    // That refuses anything but one name.
+    if (choice->empty()) return ListOfLease(*request, &*client);
+  }
+  if (request->check ||
+      (NamesNoJob(*flags) && (all || client->lease().empty()))) {
+    return JudgeJobs(*flags, *choice, *request, call.environment, &*client);
   }
   if (!choice->group.empty())
     return RunByKey(*choice, words, *command, *request, &*client);
   if (!words.empty()) return Forget(words.back(), &*client, *limit);
-  const Result<kube::NamedLease> lease = client->ReadLease();
-  if (lease) {
-    return Print(ListRuns(lease->record, os::ReadClocks().wall), *request,
-                 "lease " + lease->name_space + "/" + lease->name);
-  }
-  // A job that never started has created no Lease.
-  if (request->within && lease.error().code == ErrorCode::kNotFound) {
-    return config::Refuse(
-        WhyOverdue({}, *request->within, {}) + ": " + lease.error().message,
-        kExitOverdue);
-  }
-  return config::Refuse(lease.error().message, CodeForError(lease.error()));
+  return ListOfLease(*request, &*client);
 }
 
 config::VerbHelp RunsHelp() {
