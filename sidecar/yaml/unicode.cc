@@ -81,8 +81,8 @@ Result<std::string> DecodeFile(const std::string& name,
   const auto* const data = reinterpret_cast<const unsigned char*>(bytes.data());
   std::u16string units;
   for (std::size_t i = 2; i + 1 < bytes.size(); i += 2) {
-    units += big_endian ? boost::endian::load_big_u16(data + i)
-                        : boost::endian::load_little_u16(data + i);
+    units.push_back(big_endian ? boost::endian::load_big_u16(data + i)
+                               : boost::endian::load_little_u16(data + i));
   }
   Result<std::string> text = ToUtf8<char16_t>(
       name, units, "found half a surrogate pair, which is not valid UTF-16");
