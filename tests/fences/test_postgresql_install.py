@@ -21,8 +21,9 @@ CREATE TABLE sale_1 PARTITION OF sale DEFAULT
 
 def dump(db, *flags):
     text = subprocess.check_output(
-        ["pg_dump", *flags], text=True, env={**os.environ, **db.environment, "PGUSER": "postgres"}
-    )
+        [db.server.program("pg_dump"), *flags], text=True,
+        env={**os.environ, **db.environment, "PGUSER": "postgres"},
+    )  # fmt: skip
     # These lines carry a random key.
     lines = text.splitlines(keepends=True)
     return "".join(line for line in lines if not line.startswith(("\\restrict", "\\unrestrict")))

@@ -331,6 +331,14 @@ def test_a_term_dumps_and_an_administrator_restores(fenced_accounts, dev, owners
     assert objections(db, dev) == {}
 
 
+def test_accounts_work_beside_a_fence_without_tables(fenced_accounts):
+    db = fenced_accounts
+    db.admin(fence_sql("--lease=billing"))
+    old = db.begin(1)()
+    db.begin(2)()(INSERT)
+    assert fails(old, INSERT)
+
+
 def test_a_removal_says_what_went_and_what_remains(fenced_accounts):
     db = fenced_accounts
     said = db.client(fence_sql("--lease=billing", "--remove"), "postgres").stderr

@@ -142,11 +142,13 @@ def test_a_past_term_leaves_at_most_an_empty_pool(fenced_accounts, started):
 def test_a_fence_that_stops_the_jobs_dump_gets_a_warning(fenced_accounts, dev):
     db = fenced_accounts
 
-    def dumps(*flags):
+    def dumps(*flags, generation=1):
         dump = [db.server.program("pg_dump"), "--schema-only", *flags]
-        return db.attempt(1, dump, PATH=os.environ["PATH"]).returncode == 0
+        return db.attempt(generation, dump, PATH=os.environ["PATH"]).returncode == 0
 
-    db.admin("REVOKE SELECT ON tenure_account.lease FROM PUBLIC")
+    db.admin("""REVOKE SELECT ON tenure_account.lease FROM PUBLIC;  -- as in version 0.5.0
+        GRANT SELECT (name, role, login, namespace, generation, holder)
+        ON tenure_account.lease TO PUBLIC""")
     assert not dumps() and dumps("--exclude-schema=tenure_account")
     assert "`tenure fence` again" in warnings(db, dev)["dumps"]
     test = [*command(db, dev), "--test-fence", "--skip-check=dumps,pooler"]
@@ -154,7 +156,7 @@ def test_a_fence_that_stops_the_jobs_dump_gets_a_warning(fenced_accounts, dev):
     results = dict(line.split()[:2] for line in report.splitlines())
     assert (results["dumps"], results["pooler"]) == ("skipped", "pass")
     db.install()
-    assert dumps() and warnings(db, dev) == {}
+    assert warnings(db, dev) == {} and dumps(generation=2**40)
 
 
 def test_a_replication_connection_is_not_taken_for_a_replica(fenced_accounts, dev):
