@@ -148,7 +148,11 @@ func (f *fence) call(ctx context.Context, handle Handle, tx *sql.Tx, statement s
 	_, err = tx.ExecContext(ctx, statement, append(slices.Clone(f.names), generation, handle.Holder())...)
 	switch sqlState(err) {
 	case nothingGuarded, guardLost, undefinedSchema, undefinedFunction:
-		why := "this database lacks the fence; run `tenure fence postgres " + f.flag + " | psql -v ON_ERROR_STOP=1`"
+		flags := f.flag
+		if sqlState(err) == guardLost {
+			flags += " --table TABLE"
+		}
+		why := "this database lacks the fence; run `tenure fence postgres " + flags + " | psql -v ON_ERROR_STOP=1`"
 		return fmt.Errorf("%w: %w", &SetupError{why}, err)
 	}
 	return blameDatabaseKind(ctx, tx, err)

@@ -145,7 +145,7 @@ def test_each_handle_writes_until_the_fence_has_a_later_term(
     flags, name = KINDS[kind]
     holder = hold(kind)
     assert holder.fenced(WRITE) == ("setup", "3F000")
-    assert f"tenure fence postgres {' '.join(flags)} --table" in holder.last["message"]
+    assert f"tenure fence postgres {' '.join(flags)} |" in holder.last["message"]
 
     database.fence(flags)
     assert holder.fenced(WRITE) == holder.fenced(WRITE, via="connection") == COMMITTED

@@ -225,7 +225,7 @@ def test_a_missing_fence_names_the_command_that_installs_it(server: Any, program
     def check(state: str, flag: str) -> None:
         error = program.ask(f"fenced {insert('lost')}")
         assert error.startswith(f"SetupException {state}")
-        assert f"tenure fence postgres {flag} --table" in error
+        assert f"tenure fence postgres {flag}`" in error
 
     program.do("term")
     check("3F000", "--lease job")
@@ -237,7 +237,7 @@ def test_a_missing_fence_names_the_command_that_installs_it(server: Any, program
     check("FE005", "--group shop")
     database.guard("--group", "shop")
     database.query("ALTER TABLE invoice DISABLE TRIGGER USER")
-    check("FE006", "--group shop")
+    check("FE006", "--group shop --table TABLE")
     assert program.ask("state") == "autocommit=true blocks=0"
 
 

@@ -57,8 +57,9 @@ def test_require_and_import_give_the_same_objects(program):
         console.log(names.join(' '));
         console.log(names.every((name) => module[name] === tenure[name]));
     });""")
-    classes = "Busy Claim FakeRun Lock NotHeld Reader Run ScheduledRun SetupError Shard Term"
-    assert one.hear() == f"{classes} ask eachTerm held lock once oncePer schedule shards watch"
+    classes = "Busy Claim FakeRun FakeSidecar Lock NotHeld Reader Run ScheduledRun SetupError"
+    calls = "ask eachTerm held lock once oncePer schedule shards watch"
+    assert one.hear() == f"{classes} Shard Term {calls}"
     assert one.hear() == "true"
 
 

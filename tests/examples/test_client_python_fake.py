@@ -75,6 +75,14 @@ def test_a_loss_ends_only_the_handles_of_that_name(fake):
     assert tenure.ask("billing").generation() > first
 
 
+def test_each_of_many_locks_hears_of_its_loss(fake):
+    with pytest.raises(tenure.NotHeld), contextlib.ExitStack() as blocks:
+        locks = [blocks.enter_context(tenure.lock(str(key))) for key in range(20)]
+        fake.lose()
+        heard = [lock.ended.wait(5) for lock in locks]
+    assert all(heard)
+
+
 def test_a_loss_cancels_a_task_and_a_cancelled_wait_takes_nothing(fake):
     async def main():
         async with aio.lock("a"):

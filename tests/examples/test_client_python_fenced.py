@@ -268,7 +268,8 @@ async def test_a_missing_fence_is_a_setup_error_with_the_command(
             (entered(client.api.held("billing", 60)), "--lease billing"),
         ):
             async with block as handle:
-                command = f"tenure fence postgres {flag} --table"
+                table = " --table TABLE" if "DISABLE" in damage else ""
+                command = rf"tenure fence postgres {flag}{table} \|"
                 with pytest.raises(tenure.SetupError, match=command) as caught:
                     await write(handle, connection, name)
             assert state_of(caught.value.__cause__) == state

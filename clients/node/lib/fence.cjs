@@ -12,8 +12,9 @@ const { unfenced } = require('./unfenced.cjs');
 
 const STALE = 'FE001';
 const NOT_BEGUN = 'FE003';
-// No guarded table, a lost guard, no schema, no function.
-const NOT_INSTALLED = ['FE005', 'FE006', '3F000', '42883'];
+const GUARD_LOST = 'FE006';
+// No fence for this name, a lost guard, no schema, no function.
+const NOT_INSTALLED = ['FE005', GUARD_LOST, '3F000', '42883'];
 // Each function takes the names of its kind, and then the generation and the holder.
 const KINDS = {
   lease: { begin: 'begin_term', pass: 'pass', flag: '--lease' },
@@ -110,7 +111,8 @@ class Fence {
       await client.query(`SELECT tenure.${name}(${values.map((_, index) => `$${index + 1}`).join(', ')})`, values);
     } catch (cause) {
       if (!NOT_INSTALLED.includes(stateOf(cause) ?? '')) throw cause;
-      const command = `tenure fence postgres ${this.#kind.flag} ${this.#names[0]}`;
+      const table = stateOf(cause) === GUARD_LOST ? ' --table TABLE' : '';
+      const command = `tenure fence postgres ${this.#kind.flag} ${this.#names[0]}${table}`;
       const message = `the fence is not installed: ${Object(cause).message}; run the SQL of \`${command}\` in this database`;
       throw new SetupError(message, { cause });
     }

@@ -165,7 +165,7 @@ const CHECKS = {
 
   async notInstalled() {
     const remedy = (flag, code) => (error) => error instanceof SetupError && error.cause.code === code &&
-      error.message.includes(`tenure fence postgres ${flag} --table`);
+      error.message.includes(`tenure fence postgres ${flag}${code === 'FE006' ? ' --table TABLE' : ''}\``);
     const refused = async (code) => {
       await assert.rejects(held('job', (term) => term.fenced(admin, never)), remedy('--lease job', code));
       await assert.rejects(lock(KEY, (one) => one.fenced(admin, never)), remedy('--group shop', code));

@@ -1,6 +1,6 @@
 // Compiles only if the declarations accept node-postgres's types and hand-written doubles.
 import type { Client, Pool, PoolClient } from 'pg';
-import { Busy, FakeRun, NotHeld, held, lock, once, oncePer, schedule, shards } from 'tenure';
+import { Busy, FakeRun, FakeSidecar, NotHeld, held, lock, once, oncePer, schedule, shards } from 'tenure';
 import type { Handle, LockHandle, RunHandle, ScheduledRunHandle, ShardHandle } from 'tenure';
 
 declare const pool: Pool, client: Client, pooled: PoolClient;
@@ -27,6 +27,9 @@ const bill = (run: ScheduledRunHandle) => run.scheduledTime.getTime() - (run.las
 schedule('a', '@daily', bill, { timeZone: 'UTC', retries: 1, maxRuntimeMs: 1000 }) satisfies Promise<void>;
 (await new FakeRun(new Date(), { attempt: 2 }).fire(bill)).status satisfies string;
 count(new FakeRun('2026-12-27T02:00:00Z'));
+FakeSidecar.install().lose('a');
+// @ts-expect-error Only install() makes one.
+new FakeSidecar();
 // @ts-expect-error A duration has its unit in its name.
 schedule('a', '@daily', bill, { maxRuntime: 1000 });
 

@@ -18,7 +18,8 @@ ENDED_EARLY = (
 )
 
 STALE, NOT_BEGUN, TERMINATED, ABORTED = "FE001", "FE003", "57P01", "25P02"
-NOT_INSTALLED = "FE005", "FE006", "3F000", "42883"  # the last two: no such schema or function
+GUARD_LOST = "FE006"
+NOT_INSTALLED = "FE005", GUARD_LOST, "3F000", "42883"  # the last two: no such schema or function
 MOST_CAUSES = 8
 
 
@@ -71,9 +72,10 @@ class Fence:
             raise NotHeld(why) from error
         if step is Step.OPEN and state in NOT_INSTALLED:
             flag = "--lease" if len(self._name) == 1 else "--group"
+            table = " --table TABLE" if state == GUARD_LOST else ""
             raise SetupError(
                 f"this database lacks the fence: {_summary(error)}; install it with "
-                f"`tenure fence postgres {flag} {self._name[0]} | psql`"
+                f"`tenure fence postgres {flag} {self._name[0]}{table} | psql`"
             ) from error
         if step is Step.CHECK and state == ABORTED:
             raise RuntimeError(

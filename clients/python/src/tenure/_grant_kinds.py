@@ -11,6 +11,7 @@ from . import (
     _check_seconds,
     _check_type,
     _fake_address,
+    _FakeAddress,
     _limit,
     _log,
     _now,
@@ -162,6 +163,8 @@ class LockGrant(Grant):
 
     def pause(self, seconds_left: float) -> float:
         pause = seconds_left / 3 if len(self.siblings) > MOST_QUERIES else 0.0
+        if isinstance(self._address, _FakeAddress):  # its responses last an hour
+            pause = min(pause, self.longest_poll)
         self.pause_after_end = max(self.pause_after_end, pause)  # an ended lock must not add load
         return pause
 

@@ -15,6 +15,7 @@ final class FencedTransaction {
   // SQLSTATEs, as regular expressions.
   private static final String STALE = "FE001";
   private static final String NOT_BEGUN = "FE003";
+  private static final String GUARD_LOST = "FE006";
   private static final String NO_FENCE = "FE005|FE006|3F000|42883"; // or no schema, or no function
   private static final String DISCONNECTED = "57P01|08...";
   private static final String ABORTED = "25P02";
@@ -98,9 +99,10 @@ final class FencedTransaction {
       if (find(NO_FENCE, refusal) == null) {
         throw refusal;
       }
+      String table = find(GUARD_LOST, refusal) == null ? "" : " --table TABLE";
       throw new SetupException(
           "the fence is missing or incomplete in this database: run the SQL of `tenure fence"
-              + " postgres " + resource.flag + "`. " + refusal.getMessage(),
+              + " postgres " + resource.flag + table + "`. " + refusal.getMessage(),
           refusal);
     }
   }
