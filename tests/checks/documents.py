@@ -7,6 +7,8 @@ import tree
 LINK = re.compile(r"(?<!!)!?\[[^\]]*\]\(([^)\s]+)\)")
 TARGET = re.compile(r"^([a-z][a-z0-9 -]*):(?!=)", re.MULTILINE)
 COMMAND = re.compile(r"\bmake ((?:[a-z][a-z-]*)(?=[\s`,.;:)]|$))")
+FOR_DEVELOPERS = ("docs/development/", "ARCHITECTURE.md", "CONTRIBUTING.md")
+MANUAL_WORDS = 62_000
 REQUIRED = (
     "README.md", "ARCHITECTURE.md", "CONTRIBUTING.md", "SECURITY.md",
     "CHANGELOG.md", "LICENSE",
@@ -17,6 +19,19 @@ REQUIRED = (
 
 def missing_documents(root):
     return [f"{name} is missing" for name in REQUIRED if not (root / name).exists()]
+
+
+def long_manual(root):
+    """The users' manual is every page but the developers'. Words are counted as by `wc -w`."""
+    words = sum(
+        len((root / path).read_text(encoding="utf-8").split())
+        for path in tree.files(root, ".md")
+        if not str(path).startswith(FOR_DEVELOPERS)
+        and not any(part.startswith(".") or part == "node_modules" for part in path.parent.parts)
+    )
+    if words < MANUAL_WORDS:
+        return []
+    return [f"the manual has {words} words: cut it to fewer than {MANUAL_WORDS}"]
 
 
 def make_targets(root):

@@ -162,6 +162,15 @@ def test_a_breach_is_reported_and_only_a_breach(rule, path, kept, broken, tmp_pa
     assert len(rule(tmp_path)) == 1
 
 
+def test_only_the_users_pages_count_towards_the_manual(tmp_path):
+    small_tree(tmp_path)
+    write(tmp_path, "docs/a.md", "word " * (documents.MANUAL_WORDS - 1))
+    write(tmp_path, "docs/development/a.md", "word")
+    assert documents.long_manual(tmp_path) == []
+    write(tmp_path, "clients/README.md", "word")
+    assert len(documents.long_manual(tmp_path)) == 1
+
+
 def test_a_missing_document_is_reported(tmp_path):
     small_tree(tmp_path)
     (tmp_path / "SECURITY.md").unlink()

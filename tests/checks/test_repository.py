@@ -41,6 +41,7 @@ RULES = [
     words.sleeps,
     words.left_for_later,
     documents.missing_documents,
+    documents.long_manual,
     documents.unknown_commands,
     documents.broken_links,
     documents.missing_pages,
