@@ -243,25 +243,28 @@ std::string GuardedCronJobs::Claim(const PastRun& run) {
   if (!job || !cronjobs_.contains(job->cronjob) || OneOffRetriesUntil(run)) {
     return "";
   }
-  RowOf(job->cronjob).runs.push_back(run);
+  // Only the claim needs the pod's name.
+  RowOf(job->cronjob)
+      .runs.push_back(
+          {run.outcome, run.time, run.error, "", "", run.id, run.retried});
   return job->cronjob;
 }
 
-std::vector<JobSummary> GuardedCronJobs::Summarize(bool complete,
-                                                   WallTime now) const {
-  std::vector<JobSummary> jobs;
-  jobs.reserve(cronjobs_.size());
-  for (const auto& [name, one] : cronjobs_) {
-    JobSummary& job = jobs.emplace_back(JudgeCronJob(one, now));
+void GuardedCronJobs::Summarize(bool complete, WallTime now,
+                                const OnJob& on_job) {
+  for (; !cronjobs_.empty(); cronjobs_.erase(cronjobs_.begin())) {
+    const CronJobHistory& one = cronjobs_.begin()->second;
+    JobSummary job = JudgeCronJob(one, now);
     // An unfinished Job may still be doing the work that seems to be missing.
     const bool certain = job.health == JobHealth::kUndecodable ||
                          job.health == JobHealth::kPaused ||
                          (IsProblem(job.health) && !one.active);
-    if (complete || certain) continue;
-    job.health = JobHealth::kUnknown;
-    job.cause = "you may not read all its results";
+    if (!complete && !certain) {
+      job.health = JobHealth::kUnknown;
+      job.cause = "you may not read all its results";
+    }
+    on_job(std::move(job));
   }
-  return jobs;
 }
 
 }  // namespace tenure::cli

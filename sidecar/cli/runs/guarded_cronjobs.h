@@ -53,8 +53,8 @@ class GuardedCronJobs {
     return cronjobs_.at(name).summary;
   }
 
-  // `complete`: no list was forbidden.
-  std::vector<JobSummary> Summarize(bool complete, WallTime now) const;
+  // `complete`: no list was forbidden. It uses the CronJobs up.
+  void Summarize(bool complete, WallTime now, const OnJob& on_job);
 
  private:
   // The name of the listed Job whose pod did the run, or "".

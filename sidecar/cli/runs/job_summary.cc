@@ -9,6 +9,7 @@
 #include <ranges>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "sidecar/authority/last_run.h"
@@ -97,6 +98,15 @@ void JobSummary::JudgeRuns(WallTime now) {
     }
     Raise(JobHealth::kRetrying);
   }
+}
+
+void JobSummary::KeepRecentRuns() {
+  std::vector<PastRun> recent;
+  recent.reserve(std::min(runs.size(), kRecentRuns));
+  for (const PastRun& run : runs | std::views::take(kRecentRuns)) {
+    recent.push_back({run.outcome, run.time, run.error, "", "", ""});
+  }
+  runs = std::move(recent);
 }
 
 std::string KindOfKey(std::string_view key) {

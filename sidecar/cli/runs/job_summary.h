@@ -6,6 +6,7 @@
 #define TENURE_CLI_RUNS_JOB_SUMMARY_H_
 
 #include <cstddef>
+#include <functional>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -79,6 +80,8 @@ struct JobSummary {
   void SortRuns();
   // Also raises `health` to what the runs show.
   void JudgeRuns(WallTime now);
+  // Frees what only the verdict needed. REQUIRES: `runs` is sorted.
+  void KeepRecentRuns();
 
   Kind kind = Kind::kSchedule;
   std::string name_space;
@@ -97,6 +100,9 @@ struct JobSummary {
   std::vector<PastRun> runs;        // the newest first
   std::vector<LastHolder> holders;  // until it is judged
 };
+
+// Jobs are passed on one by one, so that no step needs a copy of them all.
+using OnJob = std::function<void(JobSummary job)>;
 
 // What a key or run id has before its varying part: "export:" of "export:eu",
 // "bill-" of "bill-2027-01-02", nothing of a UUID, and all of "s3-backup".

@@ -213,7 +213,7 @@ void LeaseJobs::Add(const nlohmann::json& lease, WallTime now) {
         listed.leases.emplace_back(kube::DecodeGroupObject(text)).document);
   } else if (!runs_of.empty()) {
     const group::Object object = kube::DecodeGroupObject(text);
-    if (object.runs_unreadable) leases_.push_back(UndecodableLease(name));
+    if (object.runs_unreadable) undecodable_.push_back(name);
     Group& stored = groups_[runs_of];
     std::ranges::copy(object.runs.rows, std::back_inserter(stored.runs.rows));
     std::ranges::copy(object.runs.lost, std::back_inserter(stored.runs.lost));
@@ -223,20 +223,27 @@ void LeaseJobs::Add(const nlohmann::json& lease, WallTime now) {
     std::ranges::copy(kube::AttemptsOfLease(text),
                       std::back_inserter(stored.attempts));
   } else {
-    const LeaseRecord record = kube::DecodeLease(text);
-    JobSummary& job =
-        leases_.emplace_back(SummarizeRuns(ListRuns(record, now)));
-    job.kind = JobSummary::Kind::kLease;
-    job.name = name;
-    if (!record.paused.empty()) {
-      const auto since = UnchangedSince(
-          lease, {"f:metadata", "f:annotations", "f:tenure.dev/paused"});
-      job.Raise(JobHealth::kPaused, "its lease is paused: " + record.paused +
-                                        PauseAgeText(since, now));
-    }
-    job.holders = HolderOfLease(record, now);
+    leases_.push_back({name, kube::WithoutManagedFields(text),
+                       UnchangedSince(lease, {"f:metadata", "f:annotations",
+                                              "f:tenure.dev/paused"})});
+    leases_.back().document.shrink_to_fit();
+    const JobSummary job = SummarizeLease(leases_.back(), now);
     for (const PastRun& run : job.runs) NotePod(run.pod);
+    if (!job.runs.empty()) last_runs_.push_back(LastRunsOfLease(job));
   }
+}
+
+JobSummary LeaseJobs::SummarizeLease(const PlainLease& lease, WallTime now) {
+  const LeaseRecord record = kube::DecodeLease(lease.document);
+  JobSummary job = SummarizeRuns(ListRuns(record, now));
+  job.kind = JobSummary::Kind::kLease;
+  job.name = lease.name;
+  if (!record.paused.empty()) {
+    job.Raise(JobHealth::kPaused, "its lease is paused: " + record.paused +
+                                      PauseAgeText(lease.paused_since, now));
+  }
+  job.holders = HolderOfLease(record, now);
+  return job;
 }
 
 void LeaseJobs::NoteRetirements(const nlohmann::json& annotations) {
@@ -259,30 +266,31 @@ WallTime LeaseJobs::RetiredAt(const std::string& cronjob) const {
   return found == retired_.end() ? WallTime{} : found->second;
 }
 
-std::vector<JobSummary> LeaseJobs::Summarize(WallTime now) const {
-  std::vector<JobSummary> jobs = leases_;
-  for (const auto& [name, stored] : groups_) {
-    for (const ListedJob& listed : ListJobs(stored.listed, "", now)) {
-      jobs.push_back(SummarizeSchedule(name, listed, now));
-    }
+void LeaseJobs::Summarize(WallTime now, const OnJob& on_job) {
+  for (const std::string& name : undecodable_) on_job(UndecodableLease(name));
+  for (auto& [name, stored] : groups_) {
+    std::vector<ListedJob> schedules = ListJobs(stored.listed, "", now);
     const RunHistory all =
         ListRuns(stored.runs, stored.attempts, stored.listed.leases,
                  group::Names(name, &kube::GroupHash), now);
+    const std::string earlier = std::exchange(stored, {}).runs.earlier;
+    for (ListedJob& listed : schedules) {
+      on_job(SummarizeSchedule(name, std::exchange(listed, {}), now));
+    }
     for (const auto& [kind, history] : ByKindOfKey(all)) {
-      JobSummary& job = jobs.emplace_back(SummarizeRuns(history));
+      JobSummary job = SummarizeRuns(history);
       job.group = name;
-      job.last_success = group::NewestOfKey(stored.runs.earlier, job.name);
+      job.last_success = group::NewestOfKey(earlier, job.name);
+      on_job(std::move(job));
     }
   }
-  return jobs;
+  for (; !leases_.empty(); leases_.pop_front()) {
+    on_job(SummarizeLease(leases_.front(), now));
+  }
 }
 
-std::vector<LastRuns> LeaseJobs::ListLastRuns() const {
-  std::vector<LastRuns> all;
-  for (const JobSummary& lease : leases_) {
-    LastRuns last = LastRunsOfLease(lease);
-    if (last.success || last.failure) all.push_back(std::move(last));
-  }
+std::vector<LastRuns> LeaseJobs::TakeLastRuns() {
+  std::vector<LastRuns> all = std::move(last_runs_);
   for (const auto& [name, stored] : groups_) {
     std::ranges::move(LastRunsOfGroup(name, stored.listed, stored.runs),
                       std::back_inserter(all));

@@ -4,8 +4,10 @@
 #ifndef TENURE_CLI_RUNS_LEASE_JOBS_H_
 #define TENURE_CLI_RUNS_LEASE_JOBS_H_
 
+#include <deque>
 #include <map>
 #include <nlohmann/json_fwd.hpp>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -31,8 +33,10 @@ class LeaseJobs {
 
   // Schedules are judged. The other summaries still need JudgeRuns, because
   // their runs may belong to a CronJob, and those of leases may have no run.
-  std::vector<JobSummary> Summarize(WallTime now) const;
-  std::vector<LastRuns> ListLastRuns() const;
+  // A group's schedules come before its keys. It uses the Leases up.
+  void Summarize(WallTime now, const OnJob& on_job);
+  // REQUIRES: Summarize has not been called.
+  std::vector<LastRuns> TakeLastRuns();
 
   // Whether the pod of a Job seems to have recorded a run.
   bool has_runs_of_jobs() const { return has_runs_of_jobs_; }
@@ -46,11 +50,21 @@ class LeaseJobs {
     status::Attempts attempts;
   };
 
+  // Its text needs a third of the memory of its summary.
+  struct PlainLease {
+    std::string name;
+    std::string document;
+    std::optional<WallTime> paused_since;
+  };
+
+  static JobSummary SummarizeLease(const PlainLease& lease, WallTime now);
   void NoteRetirements(const nlohmann::json& annotations);
   void NotePod(std::string_view pod);
 
   std::map<std::string, Group> groups_;
-  std::vector<JobSummary> leases_;
+  std::deque<PlainLease> leases_;
+  std::vector<LastRuns> last_runs_;  // of `leases_`
+  std::vector<std::string> undecodable_;
   std::map<std::string, WallTime> retired_;
   bool has_runs_of_jobs_ = false;
 };

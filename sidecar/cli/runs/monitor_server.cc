@@ -97,12 +97,12 @@ Result<void> MonitorServer::Start(http::ListeningSocket* socket) {
   return listening ? server_->Start() : listening;
 }
 
-void MonitorServer::Publish(std::string metrics, const Moment& began,
-                            Duration valid_for) {
+void MonitorServer::Publish(std::string metrics, WallTime began,
+                            const Deadline& expiry) {
   const std::scoped_lock lock(mutex_);
   metrics_ = std::make_shared<const std::string>(std::move(metrics));
-  expiry_ = {began.instant, valid_for};
-  last_read_ = began.wall;
+  expiry_ = expiry;
+  last_read_ = began;
   ready_ = true;
 }
 

@@ -25,7 +25,7 @@ class MonitorServer {
   Result<void> Start(http::ListeningSocket* socket);
 
   // `metrics` are of a reading that began at `began`.
-  void Publish(std::string metrics, const Moment& began, Duration valid_for);
+  void Publish(std::string metrics, WallTime began, const Deadline& expiry);
   // After a failed reading.
   void Withdraw();
 

@@ -122,7 +122,7 @@ Result<http::ListeningSocket> ListenForScrapes(
 Result<std::vector<std::string>> ReadAndPublish(const MonitorSettings& settings,
                                                 AdminClient* client,
                                                 MonitorServer* server) {
-  const Moment began = os::ReadClocks();
+  const WallTime began = os::ReadClocks().wall;
   const bool all = settings.namespaces.empty();
   const Result<JobOverview> overview = ReadOverview(
       all ? std::vector{client->name_space()} : settings.namespaces, all,
@@ -131,9 +131,12 @@ Result<std::vector<std::string>> ReadAndPublish(const MonitorSettings& settings,
     server->Withdraw();
     return std::unexpected(overview.error());
   }
+  // The heap cannot reuse the reading's small blocks for a large text.
+  daemon::ReleaseStartupMemory();
   server->Publish(
-      OverviewMetrics(*overview, began.wall), began,
-      std::max(kValidIntervals * settings.interval, kShortestValidity));
+      OverviewMetrics(*overview, began), began,
+      {os::ReadClocks().instant,
+       std::max(kValidIntervals * settings.interval, kShortestValidity)});
   std::vector<std::string> lines = ForbiddenNotes(*overview);
   lines.push_back("jobs found: " + std::to_string(overview->jobs.size()));
   return lines;

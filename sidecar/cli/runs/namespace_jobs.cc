@@ -63,30 +63,19 @@ class NamespaceJudge {
         leases_(found->leases),
         cronjobs_(found->cronjobs) {}
 
-  std::vector<JobSummary> Judge() && {
-    std::vector<JobSummary> recorded = leases_.Summarize(now_);
-    for (const JobSummary& job : recorded) {
-      if (job.kind == RowKind::kSchedule) {
-        schedules_.insert(job.group + "/" + job.name);
-      }
-    }
-    std::vector<JobSummary> jobs;
-    for (JobSummary& job : recorded) {
-      if (JudgeRecorded(&job)) jobs.push_back(std::move(job));
-    }
-    recorded = {};
+  void Judge(const OnJob& on_job) && {
+    leases_.Summarize(now_, [&](JobSummary job) {
+      if (JudgeRecorded(&job)) on_job(std::move(job));
+    });
     for (const auto& [subject, names] : cronjobs_.users()) {
       Choose(subject, names);
     }
-    for (JobSummary& job : cronjobs_.Summarize(complete_, now_)) {
-      if (choice_.empty() || chosen_.contains(job.name)) {
-        jobs.push_back(std::move(job));
-      }
-    }
+    cronjobs_.Summarize(complete_, now_, [&](JobSummary job) {
+      if (choice_.empty() || chosen_.contains(job.name)) on_job(std::move(job));
+    });
     for (auto& [name, remains] : abandoned_) {
-      if (remains.chosen) jobs.push_back(AbandonedRow(name, &remains));
+      if (remains.chosen) on_job(AbandonedRow(name, &remains));
     }
-    return jobs;
   }
 
  private:
@@ -114,7 +103,7 @@ class NamespaceJudge {
   // Returns whether it keeps a row.
   bool JudgeRecorded(JobSummary* job) {
     if (job->kind == RowKind::kSchedule) {
-      return IsChosen(job->group + "/" + job->name);
+      return IsChosen(*schedules_.insert(job->group + "/" + job->name).first);
     }
     if (job->health == JobHealth::kUndecodable) return IsLeaseChosen(job->name);
     bool shown = false;
@@ -279,7 +268,7 @@ class NamespaceJudge {
   const JobChoice& choice_;
   const bool complete_;
   const WallTime now_;
-  const LeaseJobs& leases_;
+  LeaseJobs& leases_;
   GuardedCronJobs& cronjobs_;
   std::set<std::string> schedules_;  // as subjects
   GuardedCronJobs::Names chosen_;
@@ -288,9 +277,9 @@ class NamespaceJudge {
 
 }  // namespace
 
-std::vector<JobSummary> JudgeNamespace(const JobChoice& choice, bool complete,
-                                       NamespaceJobs* found) {
-  return NamespaceJudge(choice, complete, found).Judge();
+void JudgeNamespace(const JobChoice& choice, bool complete,
+                    NamespaceJobs* found, const OnJob& on_job) {
+  NamespaceJudge(choice, complete, found).Judge(on_job);
 }
 
 }  // namespace tenure::cli

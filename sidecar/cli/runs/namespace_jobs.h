@@ -6,7 +6,6 @@
 #define TENURE_CLI_RUNS_NAMESPACE_JOBS_H_
 
 #include <string>
-#include <vector>
 
 #include "sidecar/base/instant.h"
 #include "sidecar/cli/runs/guarded_cronjobs.h"
@@ -33,8 +32,8 @@ struct NamespaceJobs {
 };
 
 // `complete`: no list was forbidden. It uses `found` up.
-std::vector<JobSummary> JudgeNamespace(const JobChoice& choice, bool complete,
-                                       NamespaceJobs* found);
+void JudgeNamespace(const JobChoice& choice, bool complete,
+                    NamespaceJobs* found, const OnJob& on_job);
 
 }  // namespace tenure::cli
 

@@ -77,10 +77,13 @@ class OverviewReader {
       const bool complete =
           !forbidden.contains(name) && (std::ranges::count(own_, name) > 0 ||
                                         !forbidden.contains(kOtherNamespaces));
-      overview_.last_runs[name] = found.leases.ListLastRuns();
-      for (JobSummary& job : JudgeNamespace(choice, complete, &found)) {
-        overview_.jobs.emplace_back(std::move(job)).name_space = name;
-      }
+      overview_.last_runs[name] = found.leases.TakeLastRuns();
+      JudgeNamespace(choice, complete, &found,
+                     [this, &in = name](JobSummary job) {
+                       job.name_space = in;
+                       job.KeepRecentRuns();
+                       overview_.jobs.push_back(std::move(job));
+                     });
       found = {};
     }
     std::ranges::stable_sort(overview_.jobs, {}, [](const JobSummary& job) {

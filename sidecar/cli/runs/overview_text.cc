@@ -62,7 +62,7 @@ std::vector<JobSummary> FoldSchedules(const std::vector<JobSummary>& jobs) {
     row.last_success = std::max(row.last_success, job.last_success);
     std::ranges::copy(job.runs, std::back_inserter(row.runs));
     row.SortRuns();
-    row.runs.resize(std::min(row.runs.size(), JobSummary::kRecentRuns));
+    row.KeepRecentRuns();
   }
   return rows;
 }

@@ -35,7 +35,7 @@ TEST(MonitorTest, AReadingExpiresWhileTheNextOneHangs) {
   using std::chrono::seconds;
   MonitorServer server;
   EXPECT_FALSE(server.IsReady());
-  server.Publish("green", {Instant{}, AtSecond(77)}, seconds(120));
+  server.Publish("green", AtSecond(77), {Instant{}, seconds(120)});
   EXPECT_EQ(*server.MetricsAt({seconds(119), seconds(119)}), "green");
   // The second clock stands still while the machine is suspended.
   const std::string expired = *server.MetricsAt({seconds(120), seconds(1)});
