@@ -57,7 +57,7 @@ final class ControlSocket {
       return why.contains(path) ? REMEDY : missing();
     }
     String sidecar = why.contains(path) ? "the sidecar" : "the sidecar at " + path;
-    return sidecar + " has stopped or is not responding: check its status and log";
+    return sidecar + " has stopped or is not responding, or this process was paused: check its status and log";
   }
 
   private String missing() {
