@@ -39,7 +39,6 @@ struct Object {
   bool stalled = false;      // its work goes on, although it has to stop
   bool labelled = true;      // so lists and watches of the group show it
   bool terminating = false;  // deleted, and kept by a finalizer
-  bool older = false;        // of a member: it is of 0.2.0 or earlier
   RunRecords runs;
   bool runs_unreadable = false;
   KeyRuns results;  // that this write adds, even if they get no row

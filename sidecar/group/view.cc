@@ -250,7 +250,6 @@ void View::NoteLease(const Object& lease) {
   peer.uid = lease.uid;
   peer.version = lease.version;
   peer.mark = lease.mark;
-  peer.older = lease.older;
   peer.restarted = false;
   peer.unchanged_since = context_->now;
   const microseconds age =
@@ -366,12 +365,6 @@ std::vector<std::string> View::AwaitedRunLeases() const {
     if (IsLiveTicket(entry)) leases.push_back(names.RunsOfTicket(name));
   }
   return leases;
-}
-
-bool View::HasOlderMember() const {
-  return std::ranges::any_of(peers_, [](const auto& named) {
-    return !named.second.uid.empty() && named.second.older;
-  });
 }
 
 std::int32_t View::OtherShardCount(std::int32_t shards) const {

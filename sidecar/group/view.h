@@ -94,8 +94,6 @@ class View {
                                          std::uint64_t own) const;
   // The Leases of runs for which a live member, perhaps this one, has a ticket.
   std::vector<std::string> AwaitedRunLeases() const;
-  // Whether a member is present that reads only the rows of a Lease of runs.
-  bool HasOlderMember() const;
   // S19: the count of a worker or shard that is not `shards`; 0 if none.
   std::int32_t OtherShardCount(std::int32_t shards) const;
 

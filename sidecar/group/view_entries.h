@@ -27,7 +27,6 @@ struct Peer {
   Duration behind{0};
   bool renewed = false;            // a change of its Lease was seen
   bool restarted = false;          // the wait for this silence (S18)
-  bool older = false;              // of 0.2.0 or earlier
   bool other_offset = false;       // --generation-offset, on its records
   std::int32_t seconds = 0;        // the longest duration on its records
   std::int32_t lease_seconds = 0;  // the duration on its Lease, as last seen

@@ -172,7 +172,6 @@ group::Object ObjectOf(const nlohmann::json& lease) {
       ReadNumber<std::int64_t>(TextMember(annotations, kOffsetAnnotation));
   object.labelled = object.name.starts_with(
       TextMember(Member(metadata, "labels"), kGroupLabel) + ".");
-  object.older = Member(annotations, kFormatAnnotation).is_null();
   object.terminating = Member(metadata, "deletionTimestamp").is_string();
   std::optional<group::RunRecords> runs = RunRecordsIn(annotations);
   object.runs_unreadable = !runs;

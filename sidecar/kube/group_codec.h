@@ -18,7 +18,8 @@ namespace tenure::kube {
 inline constexpr char kGroupLabel[] = "tenure.dev/group";
 // On the Leases of runs, which members do not watch.
 inline constexpr char kRunsLabel[] = "tenure.dev/runs-of";
-// On a member's Lease, except up to 0.2.0: the format of what it stores.
+// On a member's Lease: the format of what it stores. Beside a member without
+// it, 0.5.0 plans shards differently.
 inline constexpr char kFormatAnnotation[] = "tenure.dev/format";
 inline constexpr char kFormat[] = "5";
 

@@ -27,7 +27,7 @@ void CheckGroupObject(const group::Object& read) {
          "runs survive encoding", read.name);
   group::RunRecords trimmed = read.runs;
   group::AddRun({"key", "id", {}, "holder", 0}, &trimmed.rows);
-  group::Evict(group::Readers::kReadDigests, &trimmed);
+  group::Evict(&trimmed);
   Expect(group::FindSuccess(trimmed, "key", "id") &&
              group::AreDigests(trimmed.earlier) &&
              trimmed.earlier.size() <= group::kMaxDigests * group::kDigestSize,

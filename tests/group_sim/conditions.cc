@@ -32,17 +32,24 @@ group::Object OldLock(const std::string& key, const std::string& owner) {
 }  // namespace
 
 void FillRuns(World* world, const std::string& prefix) {
+  constexpr std::size_t kRows = 512;  // as many as 0.2.0 left
   group::Object lease;
   lease.name = GroupNames().Runs(prefix);
-  for (std::size_t i = 0; i < group::kMaxRows; ++i) {
+  for (std::size_t i = 0; i < kRows; ++i) {
     lease.runs.rows.push_back({prefix + std::to_string(1000 + i), "welcome",
                                sim::MonthsAgo(), "gone:1", 0});
   }
-  for (std::size_t i = group::kMaxRows; i < group::kMaxDigests + 100; ++i) {
+  for (std::size_t i = kRows; i < group::kMaxDigests + 100; ++i) {
     lease.runs.earlier += group::DigestOf(prefix + std::to_string(1000 + i),
                                           "welcome", sim::MonthsAgo());
   }
   CreateRecord(world, std::move(lease));
+}
+
+void LeaveUnmarkedHold(World* world, const std::string& key) {
+  group::Object hold = OldLock(key, "left");
+  hold.keep_until = sim::MonthsAgo();
+  CreateRecord(world, std::move(hold));
 }
 
 void LeaveOldLocks(World* world, const std::string& key) {

@@ -14,6 +14,9 @@ namespace tenure::group_sim {
 // that begin with `prefix`. REQUIRES: that Lease does not exist.
 void FillRuns(World* world, const std::string& prefix);
 
+// Leaves an expired hold as 0.1.0 stored it, without the mark of its end.
+void LeaveUnmarkedHold(World* world, const std::string& key);
+
 // Leaves what pods left months ago: a dead member with its lock on `key`, and
 // the expired holds of pods that ended cleanly.
 void LeaveOldLocks(World* world, const std::string& key);

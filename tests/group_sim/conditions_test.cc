@@ -81,27 +81,6 @@ TEST(DependencyDown, AHealthyPodThatJoinsLaterTakesOnlyItsShare) {
   EXPECT_EQ(HealthyPodJoinsAfter(10s), "");
 }
 
-std::string EarlierReleaseJoinsAfter(Duration downtime) {
-  Scene scene;
-  World& world = scene.world();
-  ShareTwelveShards(&scene);
-  FailDependency(&world, downtime);
-  world.Run(downtime + 20s);
-  world.AddWorker(scene.Joined({.times = {}, .rates = {}, .released = true}),
-                  12, 100ms);
-  world.Run(2min);
-  const std::int64_t moves = world.checker.count("shardGranted");
-  world.Run(1min);
-  return world.checker.count("shardGranted") == moves
-             ? ""
-             : "shards keep moving beside a pod of an earlier release";
-}
-
-TEST(DependencyDown, ShardsSettleBesideAnEarlierRelease) {
-  ASSERT_EQ(EarlierReleaseJoinsAfter(0s), "");
-  EXPECT_EQ(EarlierReleaseJoinsAfter(10s), "");
-}
-
 std::string JobsAfterAnOwnersDeath(const SidecarSettings& settings,
                                    Duration timeout) {
   Scene scene;

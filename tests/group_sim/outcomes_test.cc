@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <string>
 
+#include "tests/group_sim/conditions.h"
 #include "tests/group_sim/scene.h"
 
 namespace tenure::group_sim {
@@ -90,12 +91,7 @@ TEST(ShortLivedPods, AreNotToldThatADeadOwnerIsBusyAndRemoveIt) {
 
 TEST(ShortLivedPods, RemoveTheHoldOfAnEarlierRelease) {
   Scene scene;
-  Sidecar* const released =
-      scene.Joined({.times = {}, .rates = {}, .released = true});
-  scene.Call(released, Verb::kLock, "a", 0s, 60s);
-  scene.Call(released, Verb::kUnlock, "a");
-  Leave(&scene, released);
-  scene.world().Run(60s);
+  LeaveUnmarkedHold(&scene.world(), "a");
   EXPECT_EQ(Tick(&scene, "a").outcome, Outcome::kUncertain);
   EXPECT_EQ(Tick(&scene, "a").outcome, Outcome::kOk);
 }

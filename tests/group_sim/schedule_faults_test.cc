@@ -37,7 +37,7 @@ class ScheduleRun {
     for (auto i = world_.chance.Between(1, 4); i > 0; --i) {
       pods_.push_back(NewPod());
     }
-    if (world_.chance.Permille(300)) AddOlderMember();
+    if (world_.chance.Permille(300)) AddPlainLocker();
     world_.Run(3s);
     listed_from_ = ledger_.now();
     InjectFaults();
@@ -79,11 +79,9 @@ class ScheduleRun {
   ScheduledReplica* NewPod() { return NewReplica(world_.AddSidecar()); }
 
   // It takes the job's key as a plain lock.
-  void AddOlderMember() {
-    SidecarSettings settings;
-    settings.released = true;
-    world_.checker.Count("olderMember");
-    world_.AddLocker(world_.AddSidecar(settings),
+  void AddPlainLocker() {
+    world_.checker.Count("plainLocker");
+    world_.AddLocker(world_.AddSidecar(),
                      {[] { return Job{.key = kJobKey, .work = 300ms}; }});
   }
 
@@ -246,7 +244,7 @@ TEST(ScheduleSim, EveryRuleHoldsUnderFaults) {
   for (const char* const what :
        {"laterAttempt", "attemptLostItsGrant", "firingWithoutWork",
         "wrongClock", "shortLivedPods", "scheduleEdited", "restore",
-        "olderMember"}) {
+        "plainLocker"}) {
     EXPECT_GE(totals[what], 10) << what;
   }
 }

@@ -30,7 +30,6 @@ class Script {
                seed % 2 == 0 ? 200 : 4),
         keys_(chance().Between(1, 4)),
         mixed_durations_(chance().Permille(600)),
-        mixed_releases_(chance().Permille(200)),
         shards_(chance().Permille(300) ? 0 : DrawShards()),
         pods_(static_cast<std::size_t>(chance().Between(2, 4))) {
     const bool counts_race = shards_ != 0 && chance().Permille(200);
@@ -76,7 +75,7 @@ class Script {
     return static_cast<std::int32_t>(chance().Between(1, 12));
   }
 
-  Job NextJob(bool released) {
+  Job NextJob() {
     Job job;
     job.key = "k" + std::to_string(chance().Between(1, keys_));
     job.pause = chance().LongTail(500ms, 4s);
@@ -94,9 +93,9 @@ class Script {
       job.hold.at_least = chance().Between(1ms, kLongestHold);
       job.hold.needs_success = chance().Permille(300);
       job.fails = chance().Permille(300);
-    } else if (!released && chance().Permille(100)) {
+    } else if (chance().Permille(100)) {
       job.hold.at_most = chance().Between(1ms, 4 * kLongestHold);
-    } else if (!released && chance().Permille(many_runs ? 600 : 250)) {
+    } else if (chance().Permille(many_runs ? 600 : 250)) {
       job.run = "r" + std::to_string(now() / 20s);
       job.fails = chance().Permille(300);
       job.keeps_key = chance().Permille(600);
@@ -105,8 +104,7 @@ class Script {
   }
 
   Locker* NewLocker(Sidecar* sidecar) {
-    return world_.AddLocker(
-        sidecar, {[this, sidecar] { return NextJob(sidecar->released()); }});
+    return world_.AddLocker(sidecar, {[this] { return NextJob(); }});
   }
 
   void NewWorker(Pod* pod) {
@@ -131,7 +129,6 @@ class Script {
     settings.rates = {rate(), rate()};
     settings.rebalance_delay = 5s;
     settings.lock_rate = chance().Permille(200) ? 2 : 100;
-    settings.released = mixed_releases_ && chance().Permille(500);
     *pod = {};
     pod->sidecar = world_.AddSidecar(settings);
     if (Has(Condition::kFarPod) && pod == &pods_.front()) {
@@ -227,7 +224,6 @@ class Script {
   World world_;
   const std::int64_t keys_;
   const bool mixed_durations_;
-  const bool mixed_releases_;
   std::int32_t shards_;
   std::vector<Pod> pods_;
   bool calm_ = false;

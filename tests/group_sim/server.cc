@@ -74,7 +74,6 @@ void Server::WithLease(const std::string& name,
     lease.holder = event.record.holder;
     lease.renewed = event.record.renew_time;
     lease.seconds = event.record.duration_seconds.value_or(0);
-    lease.older = older_.contains(name);
     Publish(event.kind, std::move(lease));
   }
   model.Compact();

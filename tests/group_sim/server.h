@@ -11,7 +11,6 @@
 #include <expected>
 #include <functional>
 #include <map>
-#include <set>
 #include <string>
 
 #include "sidecar/group/api.h"
@@ -50,8 +49,6 @@ class Server {
   // Works on a member's Lease, and publishes what has changed.
   void WithLease(const std::string& name,
                  const std::function<void(sim::ApiServerModel*)>& act);
-  // That member's Lease is written as up to 0.2.0.
-  void AddOlderMember(const std::string& name) { older_.insert(name); }
   // Watches from an older version get 410, and so do further pages of lists.
   void Compact();
   Backup Save() const;
@@ -99,7 +96,6 @@ class Server {
   std::map<std::string, group::Object> objects_;
   std::map<std::string, sim::ApiServerModel> leases_;
   std::map<std::string, Listing> listings_;  // by the token of the next page
-  std::set<std::string> older_;
   std::deque<Change> history_;
 };
 

@@ -50,18 +50,6 @@ Duration ReplyLimit(const group::Call& call) {
   return wait + wait / 50 + (acquires ? 1s : 0s);
 }
 
-void AsReleased(group::Input* input) {
-  const auto ignore = [](group::Object& object) {
-    object.ended.reset();
-    object.failing.clear();
-  };
-  if (auto* const event = std::get_if<group::Event>(input))
-    ignore(event->object);
-  auto* const response = std::get_if<group::Response>(input);
-  if (response == nullptr || !response->result) return;
-  std::ranges::for_each(response->result->objects, ignore);
-}
-
 }  // namespace
 
 Sidecar::Sidecar(Cluster* cluster, const SidecarSettings& settings)
@@ -71,7 +59,6 @@ Sidecar::Sidecar(Cluster* cluster, const SidecarSettings& settings)
                 std::to_string(cluster->links.size())),
       take_over_(TakeOverWait(settings.times.lease_duration_seconds,
                               settings.times.drift_ppm)),
-      released_(settings.released),
       clock_(cluster->chance.Between(1h, 100h), settings.rates),
       renew_thread_(&cluster->queue),
       group_thread_(&cluster->queue),
@@ -86,7 +73,6 @@ Sidecar::Sidecar(Cluster* cluster, const SidecarSettings& settings)
                [this] { PumpIn(0s); }}),
       member_(GroupOptions(cluster, identity_, settings)) {
   cluster->checker.OnJoined(identity_, take_over_);
-  if (released_) cluster->server.AddOlderMember(lease());
   board_.SetListener([this](std::size_t) { TickIn(0s); });
   PumpIn(0s);
   TickIn(0s);
@@ -141,8 +127,7 @@ void Sidecar::OnTransition(const std::string& /*lease*/,
   }
 }
 
-void Sidecar::Step(group::Input input) {
-  if (released_) AsReleased(&input);
+void Sidecar::Step(const group::Input& input) {
   const group::Output output = member_.Step(Now(), store_.Read(), input);
   cluster_->digest.AddStep(member_, output);
   store_.SetHighestVersion(member_.highest_version());
@@ -170,11 +155,6 @@ void Sidecar::Step(group::Input input) {
 void Sidecar::Send(const group::Request& request,
                    const std::function<void(const Answer&)>& done) {
   using Verb = group::Request::Verb;
-  if (released_ && request.verb == Verb::kUpdate) {
-    return group_thread_.In(0s, [done] {
-      done(std::unexpected(StoreError{ErrorCode::kRefused, "not sent"}));
-    });
-  }
   cluster_->checker.Count("groupRequest");
   if (request.verb == Verb::kDelete) {
     cluster_->checker.OnDeleteSent(request.object, Now().wall);

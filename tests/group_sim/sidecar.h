@@ -24,8 +24,6 @@ struct SidecarSettings {
   sim::ClockRates rates;
   Duration rebalance_delay = std::chrono::seconds(30);
   std::int64_t lock_rate = 100;
-  // As release 20951ecf, it updates no record and ignores what updates add.
-  bool released = false;
   Duration drain_timeout = std::chrono::seconds(20);
   std::int32_t max_shards = 0;
 };
@@ -54,7 +52,6 @@ class Sidecar : private LeaseStore, private Recorder {
   bool ended() const { return group_thread_.dead(); }
   bool terminated() const { return terminated_; }
   bool owes_replies() const { return !callers_.empty(); }
-  bool released() const { return released_; }
   const group::Stats& stats() const { return member_.stats(); }
   bool IsHeld() {
     return CertaintyAt(*board_.Read(0), Now()).certainty == Certainty::kHeld;
@@ -81,7 +78,7 @@ class Sidecar : private LeaseStore, private Recorder {
 
   const Moment& Now() { return clock_.Now(cluster_->queue.now()); }
   void PumpIn(Duration delay);
-  void Step(group::Input input);
+  void Step(const group::Input& input);
   void TickIn(Duration delay);
   void Send(const group::Request& request,
             const std::function<void(const Answer&)>& done);
@@ -91,7 +88,6 @@ class Sidecar : private LeaseStore, private Recorder {
   Cluster* const cluster_;
   const std::string identity_;
   const Duration take_over_;
-  const bool released_;
   sim::NodeClock clock_;
   Thread renew_thread_;
   Thread group_thread_;

@@ -280,11 +280,6 @@ void Jobs::OnError(const StoreError& error, Job* job) {
       job->turn ? grants_->Find<JobGrant>(job->turn->grant) : nullptr;
   if (grant == nullptr || !grant->has_record()) return;
   grant->SetError(error);
-  if (error.code == ErrorCode::kForbidden && IsRefusal(error)) {
-    grant->error->message +=
-        "; if a policy of the chart denies this, upgrade the chart, because "
-        "those up to 0.2.0 refuse scheduled jobs";
-  }
   grant->SetAccepted(job->accepted);
   // Another pod may have more luck. Grants ends the call after a setup error.
   if (grant->state() == Grant::State::kVerifying && job->lease.failures() > 2 &&

@@ -18,8 +18,6 @@ namespace {
 using Digests = std::vector<std::string_view>;  // the newest first
 
 constexpr std::size_t kSparedRows = 8;
-// The limit of 0.2.0 for the keys, ids and nonces of all rows.
-constexpr std::size_t kMaxRowText = std::size_t{96} * 1024;
 
 // Keeps the candidates whose digests have the most frequent beginning of `size`
 // characters. The beginning with the oldest candidate wins a tie.
@@ -64,19 +62,6 @@ std::size_t Choose(const Digests& digests, std::size_t spared) {
   return OfMostFrequentKey(digests, spared).back();
 }
 
-// How many of these successes may have rows beside a member of 0.2.0.
-std::size_t RowsForOlderMembers(const std::vector<const KeyRun*>& rows,
-                                const Digests& digests) {
-  std::size_t text = 1;
-  for (const KeyRun* const row : rows) {
-    text += row->key.size() + row->id.size() + row->holder.size();
-  }
-  const std::size_t most =
-      std::clamp(rows.size() * kMaxRowText / text, kRecentRows, kMaxRows);
-  return most - kRecentRows +
-         std::min(OfMostFrequentKey(digests, 0).size(), kRecentRows);
-}
-
 template <typename Item>
 Item TakeAt(std::size_t index, std::vector<Item>* items) {
   const auto place = items->begin() + static_cast<std::ptrdiff_t>(index);
@@ -87,7 +72,7 @@ Item TakeAt(std::size_t index, std::vector<Item>* items) {
 
 // Turns the rows that do not fit into digests. Returns the digests of the
 // successes that keep their rows.
-std::string Shorten(Readers readers, RunRecords* records) {
+std::string Shorten(RunRecords* records) {
   std::vector<const KeyRun*> rows;
   std::string all;
   std::size_t bytes = 0;
@@ -100,18 +85,13 @@ std::string Shorten(Readers readers, RunRecords* records) {
   const std::size_t digests = records->earlier.size() / kDigestSize;
   const std::size_t successes = digests + rows.size();
   Digests listed = SplitDigests(all);
-  const bool need_rows = readers == Readers::kNeedRows;
-  const std::size_t most_rows =
-      need_rows ? RowsForOlderMembers(rows, listed) : 0;
-  // For a member that reads only rows, this step is the eviction.
-  const std::size_t spared = need_rows ? most_rows / 2 : kSparedRows;
   const auto fits = [&] {
-    if (need_rows) return rows.size() <= most_rows && bytes <= kMaxRowBytes;
     const std::size_t stored = std::min(successes - rows.size(), kMaxDigests);
     return bytes + stored * kDigestSize <= kSuccessBytes;
   };
   while (rows.size() > 1 && !fits()) {
-    const std::size_t index = Choose(listed, std::min(spared, rows.size() - 1));
+    const std::size_t index =
+        Choose(listed, std::min(kSparedRows, rows.size() - 1));
     TakeAt(index, &listed);
     bytes -= EncodedSize(*TakeAt(index, &rows));
   }
@@ -166,13 +146,8 @@ void DropFailures(std::size_t room, KeyRuns* runs) {
 
 }  // namespace
 
-void LeaveRoomForOlderMembers(RunRecords* records) {
-  Shorten(Readers::kNeedRows, records);
-}
-
-std::vector<WallTime> Evict(Readers readers, RunRecords* records) {
-  std::vector<WallTime> forgotten =
-      Forget(Shorten(readers, records), &records->earlier);
+std::vector<WallTime> Evict(RunRecords* records) {
+  std::vector<WallTime> forgotten = Forget(Shorten(records), &records->earlier);
   std::size_t used = records->earlier.size();
   for (const KeyRun& row : records->rows) {
     if (row.code == 0) used += EncodedSize(row);

@@ -29,21 +29,10 @@ inline constexpr std::size_t kMaxDigests = 650;
 inline constexpr std::size_t kSuccessBytes = std::size_t{17} * 1024;
 inline constexpr std::size_t kFailureBytes = 1024;  // and any unused room
 inline constexpr std::size_t kLostBytes = 1024;
-// Members of 0.2.0 read only rows, so these limits apply beside them.
-inline constexpr std::size_t kMaxRows = 512;
-inline constexpr std::size_t kMaxRowBytes = std::size_t{144} * 1024;
-// Such a member evicts the oldest run of the most frequent key, however recent.
-// So the Lease keeps room for that key to reach this many rows.
-inline constexpr std::size_t kRecentRows = 32;
-
-enum class Readers { kReadDigests, kNeedRows };
 
 // Returns the ends of the successes that it has forgotten. The newest success,
 // failure and lost attempt keep their rows, whatever their size.
-std::vector<WallTime> Evict(Readers readers, RunRecords* records);
-
-// Only turns rows into digests, as far as that room needs it.
-void LeaveRoomForOlderMembers(RunRecords* records);
+std::vector<WallTime> Evict(RunRecords* records);
 
 }  // namespace tenure::group
 

@@ -87,10 +87,7 @@ void Runs::Advance(const std::string& name) {
   if (!ended.empty() && !waits) {
     if (lease.shared.Admit()) WriteResults(ended, &lease);
   } else if (probes) {
-    if (!lease.shared.Admit()) return;
-    Object probe = *lease.shared.stored();
-    LeaveRoomForOlderMembers(&probe.runs);
-    lease.shared.Write(std::move(probe));
+    if (lease.shared.Admit()) lease.shared.Write(*lease.shared.stored());
   } else if (reads && lease.shared.Admit()) {
     Read(&lease);
   }
@@ -179,10 +176,8 @@ void Runs::WriteResults(const std::vector<RunGrant*>& ended, Lease* lease) {
     }
     lease->runs.at(grant->facts().grant).writing = true;
   }
-  const Readers readers =
-      view_->HasOlderMember() ? Readers::kNeedRows : Readers::kReadDigests;
   lease->recent_evictions =
-      std::ranges::count_if(Evict(readers, &records), [now](WallTime end) {
+      std::ranges::count_if(Evict(&records), [now](WallTime end) {
         return now.since_epoch - end.since_epoch < kRecent;
       });
   lease->shared.Write(std::move(written));

@@ -48,7 +48,6 @@ std::vector<Share> SharesOf(std::span<const PlannedShard> shards,
   for (Share& share : shares) {
     share.rests = !share.has_unmarked &&
                   std::ranges::any_of(share.worker->marked, counts);
-    share.rests |= share.worker->older && !share.worker->marked.empty();
   }
   return shares;
 }
@@ -82,11 +81,8 @@ void SetQuotas(int shards, std::vector<Share>* shares) {
   }
   if (sharers.empty()) return;
   const int count = static_cast<int>(sharers.size());
-  // An excess does not count, or the order would change while it drains. But
-  // older workers count it, and all must agree.
-  const bool older = std::ranges::any_of(
-      *shares, [](const Share& share) { return share.worker->older; });
-  const int counted = older ? shards : shards / count + 1;
+  // An excess does not count, or the order would change while it drains.
+  const int counted = shards / count + 1;
   std::ranges::stable_sort(sharers, std::greater{}, [&](const Share* share) {
     return std::min(share->held, counted);
   });
@@ -104,7 +100,7 @@ bool Donates(const Share& own, const std::vector<Share>& shares,
   const auto moving = [](const PlannedShard& shard) { return shard.owner < 0; };
   // A shard that another worker marks may run nowhere else.
   const auto can_donate = [](const Share& share) {
-    return !share.worker->older && share.running > 1 && share.has_unmarked;
+    return share.running > 1 && share.has_unmarked;
   };
   const Share& donor =
       *std::ranges::max_element(shares, {}, [&](const Share& share) {

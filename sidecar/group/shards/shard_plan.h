@@ -38,9 +38,7 @@ struct PlannedShard {
 };
 
 struct PlannedWorker {
-  ShardNumbers marked;  // as failing
-  // Up to 0.2.0, a worker with marks may decline its share, and none donates.
-  bool older = false;
+  ShardNumbers marked;          // as failing
   std::int32_t max_shards = 0;  // 0: no limit
 
   bool IsFullWith(int held) const {

@@ -95,7 +95,6 @@ void Shards::ReadWorkers(std::int32_t count) {
     }
     found[entry.owner->identity] = {
         {entry.failing.begin(), std::ranges::lower_bound(entry.failing, count)},
-        entry.owner->older,
         entry.max_shards};
     if (view_->IsOwn(entry)) continue;
     live_until_ = std::min(live_until_, entry.owner->live_until);

@@ -27,7 +27,6 @@ TEST_F(ScheduledJob, ARefusedDeclarationIsASetupError) {
     Pass(100ms);
   }
   EXPECT_EQ(reply.value().outcome, Outcome::kForbidden);
-  EXPECT_THAT(reply.value().error, HasSubstr("upgrade the chart"));
   EXPECT_FALSE(Has("g.lock.a"));
 }
 

@@ -29,7 +29,7 @@ KeyRun RowOf(const KeyAndId& run, int code = 0) {
 
 void Record(const KeyAndId& run, RunRecords* records, int code = 0) {
   AddRun(RowOf(run, code), &records->rows);
-  Evict(Readers::kReadDigests, records);
+  Evict(records);
 }
 
 bool Has(const RunRecords& records, const KeyAndId& run) {
@@ -39,7 +39,7 @@ bool Has(const RunRecords& records, const KeyAndId& run) {
 // As 0.2.0 leaves it, with one run for each of many keys.
 RunRecords FullRows() {
   RunRecords records;
-  for (std::size_t i = 0; i < kMaxRows; ++i) {
+  for (int i = 0; i < 512; ++i) {
     records.rows.push_back(RowOf({"mail:" + std::to_string(i), "welcome"}));
   }
   return records;
@@ -99,44 +99,13 @@ TEST(RunEviction, TheRowsOfAnEarlierReleaseStayRecorded) {
   }
 }
 
-TEST(RunEviction, RowsStayForMembersThatNeedThem) {
-  RunRecords records = FullRows();
-  AddRun(RowOf({"job", "1"}), &records.rows);
-  EXPECT_THAT(Evict(Readers::kNeedRows, &records), testing::IsEmpty());
-  EXPECT_EQ(records.rows.size(), kMaxRows - kRecentRows + 1);
-  EXPECT_THAT(records.earlier,
-              testing::EndsWith(DigestOf("mail:511", "welcome", {})));
-}
-
-TEST(RunEviction, RecentRunsOfAKeyKeepTheirRowsAndUseUpTheRoom) {
-  RunRecords records = FullRows();
-  for (int run = 0; run < 200; ++run) {
-    AddRun(RowOf({"mail:all", std::to_string(run)}), &records.rows);
-    Evict(Readers::kNeedRows, &records);
-  }
-  EXPECT_NE(FindRun(records.rows, "mail:all", "0"), nullptr);
-  EXPECT_EQ(records.rows.size(), kMaxRows);
-}
-
-TEST(RunEviction, LongRowsLeaveRoomWithinTheBytesThatOlderMembersKeep) {
-  RunRecords records;
-  for (int i = 100; i < 300; ++i) {  // 500 bytes each
-    AddRun(RowOf({std::string(416, 'k') + std::to_string(i), "r"}),
-           &records.rows);
-  }
-  LeaveRoomForOlderMembers(&records);
-  EXPECT_EQ(records.rows.size() + kRecentRows - 1, 96U * 1024 / 500);
-}
-
 TEST(RunEviction, TheLimitsCountEncodedBytes) {
   RunRecords records;
   for (int i = 0; i < 86; ++i) {
     const KeyAndId run{std::string(490, '\x1f') + std::to_string(i), "\"\\"};
     AddRun(RowOf(run), &records.rows);
   }
-  Evict(Readers::kNeedRows, &records);
-  EXPECT_LE(records.rows.size() * 490 * 6, kMaxRowBytes);
-  Evict(Readers::kReadDigests, &records);
+  Evict(&records);
   EXPECT_LE(records.rows.size() * 490 * 6, kSuccessBytes);
 }
 
@@ -145,7 +114,7 @@ TEST(RunEviction, CutsDigestsThatWereAddedByHand) {
   for (std::size_t i = 0; i < 2 * kMaxDigests + 2; ++i) {
     records.earlier += DigestOf("k", std::to_string(i), {});
   }
-  EXPECT_EQ(Evict(Readers::kReadDigests, &records).size(), kMaxDigests + 2);
+  EXPECT_EQ(Evict(&records).size(), kMaxDigests + 2);
   EXPECT_TRUE(Has(records, {"k", "0"}));
 }
 

@@ -131,17 +131,6 @@ class FullLeaseOfRuns : public RunScene {
   int runs_ = 0;
 };
 
-TEST_F(FullLeaseOfRuns, HasRoomForAnOlderMemberBeforeTheFirstRunStarts) {
-  Object lease = LeaseOf(kRunsOfA, "");
-  for (std::size_t i = 0; i < kMaxRows; ++i) {
-    lease.runs.rows.push_back({"a" + std::to_string(i), "r", now.wall, "x", 0});
-  }
-  Put(lease);
-  EXPECT_EQ(Once("1", "r1").value().outcome, Outcome::kOk);
-  EXPECT_EQ(Stored().size(), kMaxRows - kRecentRows + 1);
-  EXPECT_EQ(Once("2", "r", "a511").value().outcome, Outcome::kDone);
-}
-
 TEST_F(FullLeaseOfRuns, OnlyTheEvictionOfARecentRunIsReported) {
   constexpr char kWarning[] =
       "warning: Evicted a run that is less than an hour old";
@@ -175,35 +164,15 @@ TEST_F(FullLeaseOfRuns, ADigestFoundAfterAConflictIsAnotherCallersRun) {
   EXPECT_EQ(Unlock("1").value().outcome, Outcome::kRepeated);
 }
 
-TEST_F(FullLeaseOfRuns, KeepsItsRowsOnlyWhileAnOlderMemberIsPresent) {
-  Object older = LeaseOf("g.member.x", "x");
-  older.older = true;
-  Put(older);
+TEST_F(FullLeaseOfRuns, ShortensTheRowsOfAnEarlierReleaseAndForgetsNone) {
   Object lease = LeaseOf(kRunsOfA, "");
-  for (int i = 0; i < 400; ++i) {
+  for (int i = 0; i < 512; ++i) {
     lease.runs.rows.push_back({"a", "old" + std::to_string(i), {}, "x", 0});
   }
   Put(lease);
-  RunAtOnce();
-  EXPECT_EQ(Stored().size(), 401U);
-  Erase("g.member.x");
   RunAtOnce();
   EXPECT_LE(EncodedSize(Records()), kSuccessBytes);
-}
-
-TEST_F(FullLeaseOfRuns, KeepsNoRowsForAnOlderMemberThatLeftOnlyALock) {
-  Object older = LeaseOf("g.member.x", "x");
-  older.older = true;
-  Put(older);
-  Put(LeaseOf("g.lock.b", "x"));
-  Erase("g.member.x");
-  Object lease = LeaseOf(kRunsOfA, "");
-  for (int i = 0; i < 400; ++i) {
-    lease.runs.rows.push_back({"a", "old" + std::to_string(i), {}, "x", 0});
-  }
-  Put(lease);
-  RunAtOnce();
-  EXPECT_LT(Stored().size(), 400U);
+  EXPECT_EQ(Once("2", "old511").value().outcome, Outcome::kDone);
 }
 
 TEST_F(FullLeaseOfRuns, RunsBeyondTheLimitOnBytesWaitAndAreToldWhy) {

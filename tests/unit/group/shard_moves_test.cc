@@ -94,7 +94,7 @@ TEST(ShardMoves, ATurnEndsEveryFiveSecondsInAWorkerOrInABrokenGroup) {
 }
 
 TEST(ShardMoves, AShardStaysWhileAllOtherWorkersAreFull) {
-  EXPECT_EQ(RelapsingShard({0, 0, 1}, {{{0}}, {{}, false, 1}}).Stay(), 1h);
+  EXPECT_EQ(RelapsingShard({0, 0, 1}, {{{0}}, {{}, 1}}).Stay(), 1h);
 }
 
 }  // namespace

@@ -93,14 +93,6 @@ TEST(ShardPlan, TheOrderInWhichDrainsEndChangesNoQuota) {
   }
 }
 
-TEST(ShardPlan, BesideAnOlderWorkerTheLargestHolderKeepsTheRemainder) {
-  const std::vector<PlannedShard> shards{{0}, {0}, {0}, {1}, {1}, {1}, {1}};
-  std::vector<PlannedWorker> workers(3);
-  EXPECT_EQ(PlanShards(shards, workers, 1).quota, 2);
-  workers[0].older = true;
-  EXPECT_EQ(PlanShards(shards, workers, 1).quota, 3);
-}
-
 TEST(ShardPlan, ARestingWorkerGetsNoShare) {
   const std::vector owners{0, 0, 0, 1, kFreeShard, kFreeShard, 2};
   const std::vector<ShardNumbers> marks{{}, {0, 1, 3}, {}};
@@ -129,20 +121,6 @@ TEST(ShardPlan, AShardThatAllHaveMarkedGoesToTheWorkerWhoseTurnItIs) {
     EXPECT_THAT(PlanShards(shards, workers, next).take, ElementsAre(0));
   }
   EXPECT_THAT(Plan({kFreeShard}, {{0}, {0}}, 0).take, ElementsAre(0));
-}
-
-TEST(ShardPlan, AnOlderWorkerWithAMarkIsOfferedNothingForBalance) {
-  const std::vector<PlannedShard> shards{{0}, {0}, {0}, {1}};
-  std::vector<PlannedWorker> workers{{}, {{0}, false}};
-  EXPECT_THAT(PlanShards(shards, workers, 0).movable, ElementsAre(1, 2));
-  workers[1].older = true;
-  EXPECT_THAT(PlanShards(shards, workers, 0).movable, ElementsAre());
-}
-
-TEST(ShardPlan, AnOlderWorkerWithoutMarksGetsItsShare) {
-  const std::vector<PlannedShard> shards{{0}, {0}};
-  const std::vector<PlannedWorker> workers{{}, {{}, true}};
-  EXPECT_EQ(PlanShards(shards, workers, 1).quota, 1);
 }
 
 TEST(ShardPlan, WorkersThatMarkTheSameShardRestIfItRunsInItsHolder) {
@@ -210,12 +188,6 @@ TEST(ShardPlan, ADonorNeedsOneShardThatNobodyMarks) {
   EXPECT_TRUE(Plan({0, 0, 1, 1}, {{3}, {3}, {1, 3}, {3}}, 0).donates);
 }
 
-TEST(ShardPlan, AnOlderWorkerIsNotExpectedToDonate) {
-  const std::vector<PlannedShard> shards{{0}, {0}, {0}, {1}, {1}, {1}};
-  const std::vector<PlannedWorker> workers{{{}, true}, {{5}}, {{5}}};
-  EXPECT_TRUE(PlanShards(shards, workers, 1).donates);
-}
-
 TEST(ShardPlan, ADonatedShardArrivesAlthoughTheFailingOneCameFirst) {
   EXPECT_THAT(Plan({0, kFreeShard, 1}, {{2}, {2}}, 1).take, ElementsAre(1));
 }
@@ -242,7 +214,7 @@ TEST(ShardPlan, NoWorkerDonatesToOneThatRestsOrHasNoMarks) {
 }
 
 TEST(ShardLimits, AFullWorkerMissesItsTurnAndTheOthersDivideTheRest) {
-  const std::vector<PlannedWorker> workers{{{}, false, 1}, {{1}}};
+  const std::vector<PlannedWorker> workers{{{}, 1}, {{1}}};
   const std::vector<PlannedShard> shards{{0}, {kFreeShard, 0}, {1}, {1}};
   EXPECT_EQ(PlanShards(shards, workers, 0).quota, 1);
   EXPECT_EQ(PlanShards(shards, workers, 1).quota, 3);

@@ -127,8 +127,6 @@ TEST(GroupCodec, EditedAnnotationsAreSortedOutOrReported) {
   for (const char* const end : {"", ".", " ", "AA"}) {
     EXPECT_TRUE(with("earlier-runs", digest.substr(1) + end).runs_unreadable);
   }
-  EXPECT_TRUE(with("note", "").older);
-  EXPECT_FALSE(with("format", kFormat).older);
 }
 
 TEST(GroupCodec, AnObjectWithoutNameUidOrVersionIsUnreadable) {
