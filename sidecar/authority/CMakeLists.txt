@@ -8,6 +8,7 @@ tenure_library(authority
           policy/regular_use.cc policy/revisions_text.cc policy/run_recorder.cc policy/trials.cc
           policy/revision_memory.cc policy/term_verdict.cc
           policy/turns.cc policy/warnings.cc policy/watch_health.cc policy/watch_policy.cc
-          application_inputs.cc last_run.cc lease_authority.cc lease_set.cc output.cc
+          application_inputs.cc first_format.cc last_run.cc lease_authority.cc
+          lease_set.cc output.cc
           renewal_schedule.cc rollout.cc run_id.cc run_id_checks.cc server_inputs.cc
   DEPS tenure::base)

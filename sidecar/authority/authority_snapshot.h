@@ -60,7 +60,6 @@ struct AuthoritySnapshot : CertaintyGrounds {
   std::optional<WallTime> holder_since;  // by its own clock; for people only
   std::string paused;  // the operator's reason; "": not paused
   RunLog runs;
-  LastRun last_run;
   std::string attempts;
   // Why we cannot acquire and how to fix that; empty if nothing prevents it.
   std::string refusal;

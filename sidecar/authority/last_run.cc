@@ -31,33 +31,13 @@ std::strong_ordering CompareNumbers(std::string_view a, std::string_view b) {
   return a.compare(b) <=> 0;
 }
 
-bool IsBelow(std::string_view a, std::string_view b) {
-  return CompareRunIds(a, b) == std::strong_ordering::less;
-}
-
-std::vector<std::string> ValidIds(const LastRun& last) {
-  std::vector<std::string> ids = Split(last.order, ' ');
-  ids.resize(std::min(ids.size(), kMaxRunSeries));
-  if (std::ranges::find(ids, last.id) == ids.end()) ids.push_back(last.id);
-  std::erase_if(ids, [](const std::string& id) { return !CheckRunId(id); });
-  return ids;
-}
-
-// The oldest first.
-std::vector<std::string> Marks(const RunLog& log) {
-  std::vector<std::string> marks;
-  for (const std::string& line : log) {
-    if (IsMarkLine(line)) marks.push_back(line.substr(kMarkPrefix.size()));
-  }
-  return marks;
-}
-
 // Makes `id` the entry for its series, unless that entry is higher.
 void KeepHighest(const std::string& id, std::vector<std::string>* series) {
   if (!CompareRunIds(id, id)) return;  // it has no number
   for (std::string& highest : *series) {
-    if (!CompareRunIds(highest, id)) continue;
-    if (IsBelow(highest, id)) highest = id;
+    const auto order = CompareRunIds(highest, id);
+    if (!order) continue;
+    if (std::is_lt(*order)) highest = id;
     return;
   }
   if (series->size() < kMaxRunSeries) series->push_back(id);
@@ -78,69 +58,19 @@ std::optional<std::strong_ordering> CompareRunIds(std::string_view a,
   return std::nullopt;
 }
 
-RunLog ImportLastRun(const LastRun& last, std::string_view own, RunLog log) {
-  const std::vector<std::string> imported = Marks(log);
-  std::vector<std::string> marks = imported;
-  std::erase_if(log, IsMarkLine);
-  for (const std::string& id : ValidIds(last)) {
-    // Importing an id again would undo `tenure runs forget`.
-    if (own.contains(RunHash(id)) ||
-        std::ranges::find(imported, id) != imported.end()) {
-      continue;
-    }
-    if (!WasDone(id, log)) {
-      // A failed attempt may be listed. A bare id means success.
-      std::erase_if(log, [&id](const std::string& line) {
-        return line.starts_with(id + " ") && !KnownRuns({line}).empty();
-      });
-      log.insert(log.begin(), id);
-    }
-    std::erase_if(marks,
-                  [&id](const std::string& mark) { return IsBelow(mark, id); });
-    marks.push_back(id);
-  }
-  while (marks.size() > kMaxRunMarks) marks.erase(marks.begin());
-  for (const std::string& mark : marks) {
-    log.push_back(std::string(kMarkPrefix) + mark);
-  }
-  return log;
-}
-
-LastRun ExportLastRun(const RunLog& log, const LastRun& previous) {
+LastRun LastRunOf(const RunLog& log) {
+  LastRun last;
   std::vector<std::string> series;
-  for (const FinishedRun& run : KnownRuns(log)) {
-    if (run.code == 0) KeepHighest(run.id, &series);
+  for (const std::string& line : log) {
+    const std::string id = line.substr(0, line.find(' '));
+    const std::vector<FinishedRun> run = KnownRuns({line});
+    // An id alone on a line is a success too.
+    if (run.empty() ? id != line : run.front().code != 0) continue;
+    if (last.id.empty()) last.id = id;
+    KeepHighest(id, &series);
   }
-  for (const std::string& id : ValidIds(previous)) {
-    if (WasDone(id, log)) KeepHighest(id, &series);
-  }
-  for (const std::string& mark : Marks(log)) KeepHighest(mark, &series);
-  return LastRun{WasDone(previous.id, log)
-                     ? previous.id
-                     : NewestSuccess(log).value_or(FinishedRun{}).id,
-                 Joined(series, " ")};
-}
-
-std::string Fingerprint(const LastRun& last) {
-  std::vector<std::string> hashes = ValidIds(last);
-  std::ranges::transform(hashes, hashes.begin(), RunHash);
-  return Joined(hashes, " ");
-}
-
-std::optional<std::string> MarkAbove(std::string_view id, const RunLog& log) {
-  for (const std::string& mark : Marks(log)) {
-    // Release dd7b0af also refuses "bill-03" after "bill-3".
-    const auto order = CompareRunIds(id, mark);
-    if (order && std::is_lteq(*order) && id != mark) return mark;
-  }
-  return std::nullopt;
-}
-
-std::optional<FinishedRun> NewestSuccess(const RunLog& log) {
-  for (const FinishedRun& run : KnownRuns(log)) {
-    if (run.code == 0) return run;
-  }
-  return std::nullopt;
+  last.order = Joined(series, " ");
+  return last;
 }
 
 }  // namespace tenure

@@ -198,7 +198,6 @@ AuthoritySnapshot LeaseAuthority::Snapshot() const {
   snapshot.holder_since = record.acquire_time;
   snapshot.paused = record.paused;
   snapshot.runs = policies.runs.Recorded();
-  snapshot.last_run = record.last_run;
   snapshot.attempts = record.attempts;
   snapshot.in_need = policies.turns.demand().Needed(kernel.now().instant);
   snapshot.wanted_by = WhoWishes(record.wanted);

@@ -31,17 +31,9 @@ struct FinishedRun {
 // If it succeeded, its hash stays on the last line: "earlier kJ3d_x0Qb1c9...".
 // An id alone on a line also means success: earlier builds wrote that. Lines
 // such as "mark bill-9" may follow: it is unknown whether lower ids have run
-// (see last_run.h).
+// (see first_format.h).
 using RunLog = std::vector<std::string>;
 inline constexpr std::string_view kMarkPrefix = "mark ";
-
-// The record of runs that release dd7b0af reads and writes.
-struct LastRun {
-  std::string id;     // the last successful run; empty: none
-  std::string order;  // the highest id of each series, separated by spaces
-
-  friend bool operator==(const LastRun&, const LastRun&) = default;
-};
 
 inline constexpr std::size_t kMaxRunsKept = 16;
 // Ten bytes each, in every renewal.

@@ -5,7 +5,7 @@
 #include <nlohmann/json.hpp>
 #include <optional>
 
-#include "sidecar/authority/last_run.h"
+#include "sidecar/authority/first_format.h"
 #include "sidecar/base/rfc3339.h"
 #include "sidecar/base/text.h"
 #include "sidecar/http/json.h"
@@ -125,17 +125,7 @@ class Fields {
   std::string* complaint_;
 };
 
-constexpr char kLastRunIdAnnotation[] = "tenure.dev/last-run-id";
-constexpr char kLastRunOrderAnnotation[] = "tenure.dev/last-run-order";
-// Tells the ids that we copied to those two from ids that dd7b0af recorded.
-constexpr char kLastRunCopiedAnnotation[] = "tenure.dev/last-run-copied";
-
 constexpr std::size_t kMostLines = 64;
-
-LastRun RecordedLastRun(const Fields& annotations) {
-  return LastRun{annotations.Text(kLastRunIdAnnotation).value_or(""),
-                 annotations.Text(kLastRunOrderAnnotation).value_or("")};
-}
 
 // Reads the run log, ignoring lines that Tenure could not have written.
 RunLog RecordedRuns(const Fields& annotations) {
@@ -143,7 +133,8 @@ RunLog RecordedRuns(const Fields& annotations) {
   // Drop malformed lines and keep the rest.
   std::erase_if(runs, [](const std::string& line) { return !IsRunLine(line); });
   if (runs.size() > kMostLines) runs.resize(kMostLines);
-  return ImportLastRun(RecordedLastRun(annotations),
+  return ImportLastRun({annotations.Text(kLastRunIdAnnotation).value_or(""),
+                        annotations.Text(kLastRunOrderAnnotation).value_or("")},
                        annotations.Text(kLastRunCopiedAnnotation).value_or(""),
                        std::move(runs));
 }
@@ -170,7 +161,6 @@ void DecodeObject(const json& object, LeaseRecord* record) {
     if (const auto time = ParseMicroTime(*text)) record->released = *time;
   }
   record->runs = RecordedRuns(annotations);
-  record->last_run = ExportLastRun(record->runs, RecordedLastRun(annotations));
   // Bounded, because every status response repeats it.
   status::Attempts attempts = status::ReadAttempts(
       annotations.Text(status::kAttemptsAnnotation).value_or(""));
@@ -204,20 +194,12 @@ void SetOrErase(json& object, const char* key, const std::string& text) {
   }
 }
 
-// Writes the run log, and its summary for release dd7b0af.
+// `runs` includes what RecordedRuns has imported from the first format.
 void WriteRuns(const RunLog& runs, json& annotations) {
-  std::string ignored;
-  const Fields before(&annotations, "", &ignored);
-  LastRun last = RecordedLastRun(before);
-  const std::optional<FinishedRun> newest = NewestSuccess(runs);
-  if (newest && newest != NewestSuccess(RecordedRuns(before))) {
-    last.id = newest->id;
-  }
-  last = ExportLastRun(runs, last);
   SetOrErase(annotations, kRunsAnnotation, Joined(runs, "\n"));
-  SetOrErase(annotations, kLastRunIdAnnotation, last.id);
-  SetOrErase(annotations, kLastRunOrderAnnotation, last.order);
-  SetOrErase(annotations, kLastRunCopiedAnnotation, Fingerprint(last));
+  annotations.erase(kLastRunIdAnnotation);
+  annotations.erase(kLastRunOrderAnnotation);
+  annotations.erase(kLastRunCopiedAnnotation);
   DropSettledAttempts(runs, &annotations);
 }
 

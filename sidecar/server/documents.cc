@@ -5,6 +5,7 @@
 #include <nlohmann/json.hpp>
 #include <vector>
 
+#include "sidecar/authority/last_run.h"
 #include "sidecar/base/rfc3339.h"
 #include "sidecar/base/text.h"
 #include "sidecar/http/json.h"
@@ -42,16 +43,6 @@ Obstacle ObstacleOf(const LeaseView& lease) {
                   "order"};
 }
 
-// An `exec --once` of release dd7b0af waits until its own run is the last one,
-// so a recorded run that is still under way takes precedence.
-LastRun LastRunOf(const AuthoritySnapshot& snapshot) {
-  LastRun last = snapshot.last_run;
-  for (const std::string& id : snapshot.runs_under_way) {
-    if (WasDone(id, snapshot.runs)) last.id = id;
-  }
-  return last;
-}
-
 }  // namespace
 
 status::LeaseStatus LeaseStatusOf(const BoardView& view,
@@ -74,7 +65,7 @@ status::LeaseStatus LeaseStatusOf(const BoardView& view,
   status.revision = snapshot.revision;
   status.rollout = snapshot.rollout;
   status.runs = snapshot.runs;
-  status.last_run = LastRunOf(snapshot);
+  status.last_run = LastRunOf(snapshot.runs);
   status.attempts = Split(snapshot.attempts, '\n');
   status.holder = snapshot.holder;
   status.holder_generation = snapshot.holder_generation;

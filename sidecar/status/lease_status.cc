@@ -5,7 +5,6 @@
 #include <nlohmann/json.hpp>
 #include <utility>
 
-#include "sidecar/authority/last_run.h"
 #include "sidecar/base/duration_text.h"
 #include "sidecar/base/text.h"
 #include "sidecar/http/json.h"
@@ -273,8 +272,6 @@ std::optional<LeaseStatus> ReadDocument(const Parsed& document) {
   if (!fields.has_state() || (held && status.generation == 0)) {
     return std::nullopt;
   }
-  // A sidecar of release dd7b0af reports only lastRun.
-  if (status.runs.empty()) status.runs = ImportLastRun(status.last_run, "", {});
   return status;
 }
 

@@ -15,6 +15,7 @@
 #include <vector>
 
 #include "sidecar/authority/authority_snapshot.h"
+#include "sidecar/authority/last_run.h"
 #include "sidecar/authority/run_id.h"
 #include "sidecar/base/error.h"
 #include "sidecar/base/instant.h"

@@ -4,8 +4,8 @@
 #include <vector>
 
 #include "sidecar/authority/canary.h"
+#include "sidecar/authority/first_format.h"
 #include "sidecar/authority/input.h"
-#include "sidecar/authority/last_run.h"
 #include "sidecar/group/runs/record_limit.h"
 
 namespace tenure::work {

@@ -11,9 +11,7 @@ import pytest
 from breaks import BREAKS
 from program_interface import RUNS
 from rig import LEASE, RAN, REFUSED, SKIPPED
-from tests.harness import http_socket
 from tests.harness.releases import RELEASES, record
-from tests.harness.waiting import eventually
 
 # Release dd7b0af kept only the highest id of a series.
 REPEATED = dict.fromkeys(RELEASES, [SKIPPED] * 4) | {"dd7b0af": [REFUSED] * 2 + [SKIPPED] * 2}
@@ -61,27 +59,17 @@ def test_a_forgotten_run_runs_again(rig, release):
         assert rig.once(holder, RUNS[2]) == RAN
 
 
-def test_runs_are_also_recorded_as_dd7b0af_recorded_them(rig):
-    stored = record("dd7b0af")["stored"]
-    holder = rig.holder()
-    assert {rig.once(holder, run_id) for run_id in RUNS} == {RAN}
-    assert holder.status()["lastRun"] == stored["status"]["lastRun"]
-    for name in ("tenure.dev/last-run-id", "tenure.dev/last-run-order"):
-        assert rig.annotations()[name] == stored["held"]["metadata"]["annotations"][name]
+@pytest.mark.parametrize("release", RELEASES)
+def test_the_first_format_is_erased_with_the_next_run(rig, release):
+    holder = take_over(rig, release)
+    assert holder.status()["lastRun"]["id"] == record(release)["stored"]["status"]["lastRun"]["id"]
+    assert rig.once(holder, "ship-1") == RAN
+    assert holder.status()["lastRun"]["id"] == "ship-1"
+    assert [name for name in rig.annotations() if "last-run" in name] == []
 
 
-def test_the_summary_keeps_a_rare_series_beside_a_frequent_one(rig):
-    holder = rig.holder()
-    assert rig.once(holder, "monthly-1") == RAN
-    for hour in range(20):
-        target = f"/v1/run?generation={holder.generation()}&run=hourly-{hour}"
-        assert http_socket.ask(holder.control_socket, "POST", target).status < 300
-    eventually(lambda: holder.status()["lastRun"]["id"] == "hourly-19")
-    assert holder.status()["lastRun"]["order"] == "hourly-19 monthly-1"
-
-
-@each_release
-def test_exec_finds_the_runs_in_the_status_of_the_release(rig, release):
+def test_exec_finds_the_runs_in_the_status_of_the_last_release(rig):
+    release = RELEASES[-1]
     body = json.dumps(record(release)["stored"]["status"]).encode()
 
     class Replay(http.server.BaseHTTPRequestHandler):

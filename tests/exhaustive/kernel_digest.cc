@@ -64,8 +64,8 @@ void KernelDigest::AddSilence(const std::string& note,
 void KernelDigest::AddRecord(const LeaseRecord& record, StateHash* hash) {
   const auto& [uid, version, holder, seconds, acquired, renewed, transitions,
                generation, write, released, wanted, activity, runs, paused,
-               hand_over, document, unreadable, last_run, attempts, queue,
-               silence, revisions] = record;
+               hand_over, document, unreadable, attempts, queue, silence,
+               revisions] = record;
   hash->AddName(uid);
   hash->AddDecimal(version);
   hash->AddName(holder);

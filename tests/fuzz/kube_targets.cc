@@ -4,7 +4,7 @@
 #include <vector>
 
 #include "sidecar/access/status_message.h"
-#include "sidecar/authority/last_run.h"
+#include "sidecar/authority/first_format.h"
 #include "sidecar/base/rfc3339.h"
 #include "sidecar/kube/lease_codec.h"
 #include "sidecar/kube/socks_handshake.h"

@@ -44,13 +44,12 @@ void OutputDigest::One(const AuthoritySnapshot& snapshot) {
   Add(s.term, s.settled, s.server_seen, s.silence_limit, s.identity, s.draining,
       s.finished, s.work_running, s.clients_must_stop, s.runs_under_way,
       s.holder, s.holder_generation, s.holder_alive_at, s.saw_holder_write,
-      s.holder_since, s.paused, s.runs, s.last_run.id, s.last_run.order,
-      s.attempts, s.refusal, s.refusal_reason, s.can_take_part, s.in_need,
-      s.wanted_by, s.holder_activity, s.warnings, s.server_error,
-      s.renewal_error, s.take_over_wait, s.lease_duration_seconds,
-      s.renew_deadline, s.renew_interval, s.try_limit, s.round_trip_last,
-      s.round_trip_p99, s.margin, s.renewals, s.highest_generation,
-      s.last_renewal);
+      s.holder_since, s.paused, s.runs, s.attempts, s.refusal, s.refusal_reason,
+      s.can_take_part, s.in_need, s.wanted_by, s.holder_activity, s.warnings,
+      s.server_error, s.renewal_error, s.take_over_wait,
+      s.lease_duration_seconds, s.renew_deadline, s.renew_interval, s.try_limit,
+      s.round_trip_last, s.round_trip_p99, s.margin, s.renewals,
+      s.highest_generation, s.last_renewal);
 }
 
 }  // namespace tenure::sim

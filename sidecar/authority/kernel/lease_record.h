@@ -55,7 +55,6 @@ struct LeaseRecord {
   // Why the object could not be decoded; empty if it was. A record that could
   // not is treated as held by an unknown holder (S9).
   std::string unreadable;
-  LastRun last_run;       // a summary of `runs`
   std::string attempts;   // the annotation, for people; see status/attempts.h
   std::string queue;      // the annotation; see queue_text.h
   std::string silence;    // the annotation; see silence.h

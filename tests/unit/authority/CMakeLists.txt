@@ -13,7 +13,7 @@ tenure_test(authority_test
           lease_authority_spacing_test.cc lease_authority_suspension_test.cc
           lease_record_test.cc lease_set_test.cc observation_test.cc output_test.cc
           renewal_schedule_test.cc rollout_test.cc run_id_test.cc watch_health_test.cc
-          last_run_test.cc regular_use_test.cc run_id_checks_test.cc
+          first_format_test.cc last_run_test.cc regular_use_test.cc run_id_checks_test.cc
           lease_queue_test.cc lease_queue_release_test.cc lease_queue_slow_test.cc
           silence_test.cc work_registry_test.cc
           queue_text_test.cc lease_authority_turns_test.cc lease_kernel_test.cc

@@ -3,7 +3,6 @@
 #include <gtest/gtest.h>
 
 #include <compare>
-#include <cstddef>
 #include <optional>
 #include <random>
 #include <string>
@@ -42,77 +41,21 @@ TEST(CompareRunIds, OrdersLikeTheNumbersInThem) {
   }
 }
 
-TEST(ImportLastRun, RecordsEachIdAndMarksTheLowerOnesAsUnknown) {
-  const RunLog log = WithRuns(
-      {Ended("bill-9")}, ImportLastRun({"by-hand", "bill-3 ship-7"}, "", {}));
-  for (const char* id : {"by-hand", "bill-3", "ship-7"}) {
-    EXPECT_TRUE(WasDone(id, log)) << id;
-    EXPECT_EQ(MarkAbove(id, log), std::nullopt) << id;
-  }
-  EXPECT_EQ(MarkAbove("bill-2", log), "bill-3");
-  EXPECT_EQ(MarkAbove("bill-03", log), "bill-3");
-  EXPECT_EQ(MarkAbove("bill-4", log), std::nullopt);
-  for (const std::string& line : log) EXPECT_TRUE(IsRunLine(line)) << line;
-}
-
-TEST(ImportLastRun, ReadsNoMoreSeriesThanThatReleaseWrote) {
-  const RunLog log =
-      ImportLastRun({"a1", "a1 b1 c1 d1 e1 f1 g1 h1 i1"}, "", {});
-  EXPECT_TRUE(WasDone("h1", log));
-  EXPECT_FALSE(WasDone("i1", log));
-}
-
-TEST(ImportLastRun, LeavesOutWhatThisReleaseExported) {
-  const RunLog log = WithRuns({Ended("bill-3"), Ended("by-hand")}, {});
-  const LastRun last = ExportLastRun(log, {});
-  EXPECT_EQ(ImportLastRun(last, Fingerprint(last), log), log);
-  EXPECT_EQ(ImportLastRun(last, "", log).size(), log.size() + 2) << "marks";
-}
-
-TEST(ImportLastRun, ReplacesAFailedAttemptAndNothingElse) {
-  const RunLog log = ImportLastRun({"earlier", "bill-3"}, "",
-                                   WithRuns({Ended("bill-3", 1)}, {"hashed"}));
-  for (const char* id : {"earlier", "bill-3", "hashed"}) {
-    EXPECT_TRUE(WasDone(id, log)) << id;
-  }
-}
-
-TEST(ImportLastRun, DoesNotBringBackAForgottenRun) {
-  const LastRun last{"bill-3", "bill-3"};
-  const RunLog log = WithoutRun("bill-3", ImportLastRun(last, "", {}));
-  EXPECT_FALSE(WasDone("bill-3", ImportLastRun(last, "", log)));
-}
-
-TEST(ImportLastRun, KeepsOneMarkForEachOfTheNewestSeries) {
-  RunLog log = ImportLastRun({"b-5", "b-5"}, "", {"mark b-3"});
-  EXPECT_EQ(log, (RunLog{"b-5", "mark b-5"}));
-  for (std::size_t n = 1; n <= kMaxRunMarks; ++n) {
-    EXPECT_EQ(MarkAbove("b-1", log), "b-5");
-    log = ImportLastRun({std::string(n, 'x') + "1", ""}, "", log);
-  }
-  EXPECT_EQ(MarkAbove("b-1", log), std::nullopt);
-}
-
-TEST(ImportLastRun, IgnoresInvalidIds) {
-  EXPECT_EQ(ImportLastRun({"a b", "  c\n"}, "", {}), RunLog{});
-}
-
-TEST(ExportLastRun, HasTheLastSuccessAndTheHighestOfEachSeries) {
+TEST(LastRunOf, HasTheLastSuccessAndTheHighestOfEachSeries) {
   const RunLog log = WithRuns({Ended("b-1"), Ended("s-1"), Ended("b-5"),
                                Ended("b-4"), Ended("by-hand"), Ended("b-6", 1)},
                               {"monthly-2", "mark old-3"});
-  EXPECT_EQ(ExportLastRun(log, {"", "monthly-2 forgotten-1"}),
-            (LastRun{"by-hand", "b-5 s-1 monthly-2 old-3"}));
-  EXPECT_EQ(ExportLastRun(log, {"monthly-2", ""}).id, "monthly-2");
-  EXPECT_EQ(ExportLastRun({}, {}), LastRun{});
+  EXPECT_EQ(LastRunOf(log), (LastRun{"by-hand", "b-5 s-1"}));
+  EXPECT_EQ(LastRunOf({"b-2", "b-3"}), (LastRun{"b-2", "b-3"}));
+  EXPECT_EQ(LastRunOf({}), LastRun{});
 }
 
-TEST(ExportLastRun, HasNoMoreSeriesThanItsReaderAccepts) {
+TEST(LastRunOf, HasTheEightNewestSeries) {
   RunLog log;
   for (char kind = 'a'; kind <= 'j'; ++kind) {
     log = WithRuns({Ended({kind, '1'})}, log);
   }
-  EXPECT_EQ(ExportLastRun(log, {}).order, "j1 i1 h1 g1 f1 e1 d1 c1");
+  EXPECT_EQ(LastRunOf(log).order, "j1 i1 h1 g1 f1 e1 d1 c1");
 }
 
 }  // namespace

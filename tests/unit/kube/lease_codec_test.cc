@@ -194,11 +194,29 @@ TEST(DecodeLeaseTest, WhatAnEarlierBuildRecordedIsStillDone) {
   for (const char* id : {"bill-20", "ship-7", "by-hand"}) {
     EXPECT_TRUE(WasDone(id, record.runs)) << id;
   }
-  EXPECT_EQ(record.last_run, (LastRun{"by-hand", "bill-20 ship-7"}));
   LeaseWrite write = Renewal();
   write.document = record.document;
-  write.runs = RunLog{};
-  EXPECT_THAT(EncodeLease("team", "billing", write), Not(HasSubstr("-run")));
+  EXPECT_EQ(DecodeLease(EncodeLease("team", "billing", write)).runs,
+            record.runs);
+  write.runs = record.runs;
+  const std::string written = EncodeLease("team", "billing", write);
+  EXPECT_THAT(written, Not(HasSubstr("last-run")));
+  EXPECT_EQ(DecodeLease(written).runs, record.runs);
+}
+
+TEST(EncodeLeaseTest, ACopiedSummaryIsErasedWholeAndLeavesNoMark) {
+  const LeaseRecord record = DecodeLease(LeaseWith(
+      R"(,"annotations":{"tenure.dev/runs":"bill-2 now pod-a 0",)"
+      R"("tenure.dev/last-run-id":"bill-2","tenure.dev/last-run-order":"bill-2",)"
+      R"("tenure.dev/last-run-copied":")" +
+          RunHash("bill-2") + R"("})",
+      ""));
+  EXPECT_EQ(record.runs, RunLog{"bill-2 now pod-a 0"});
+  LeaseWrite write = Renewal();
+  write.document = record.document;
+  write.runs = record.runs;
+  EXPECT_THAT(EncodeLease("team", "billing", write),
+              Not(HasSubstr("last-run")));
 }
 
 TEST(DecodeLeaseTest, ALineThatAPersonSpoiltCostsThatLineAlone) {
