@@ -30,8 +30,8 @@ struct Unit {
   std::int64_t nanoseconds;
 };
 
-// Largest first, for printing. Days are not printed: older sidecars, Go and
-// Kubernetes cannot read them.
+// Largest first, for printing. Days are not printed: Go and Kubernetes
+// cannot read them.
 constexpr std::array<Unit, 7> kUnits{{{"h", kHour},
                                       {"m", kMinute},
                                       {"s", kSecond},

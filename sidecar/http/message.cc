@@ -70,7 +70,6 @@ void Request::Clear() {
   http11 = true;
   keep_alive = true;
   has_origin = false;
-  has_user_agent = false;
   Empty(&custom_fields);
   expects_continue = false;
   expects_other = false;
@@ -83,7 +82,6 @@ void Reply::Clear() {
   body.clear();
   retry_after_seconds.reset();
   allow = nullptr;
-  ignored.clear();
   keep_open = false;
 }
 
@@ -100,9 +98,6 @@ void Serialize(const Reply& reply, bool with_body, bool keep_alive, bool http11,
   if (reply.retry_after_seconds) {
     out->append("Retry-After: ");
     out->append(std::to_string(*reply.retry_after_seconds)).append("\r\n");
-  }
-  if (!reply.ignored.empty()) {
-    out->append("Tenure-Ignored: ").append(reply.ignored).append("\r\n");
   }
   if (!keep_alive) {
     out->append("Connection: close\r\n");

@@ -25,7 +25,6 @@ struct Request {
   bool http11 = true;
   bool keep_alive = true;
   bool has_origin = false;
-  bool has_user_agent = false;
   bool expects_continue = false;
   bool expects_other = false;  // any other expectation: 417
   // The header fields that HTTP does not define, as "name:value" lines. The
@@ -58,7 +57,6 @@ struct Reply {
   std::string body;  // empty for a stream
   std::optional<int> retry_after_seconds;
   const char* allow = nullptr;  // with 405
-  std::string ignored;          // names of parameters that are not known here
 
   // Afterwards the connection serves nothing, and only the client closes it.
   bool keep_open = false;

@@ -22,7 +22,7 @@ Result<std::optional<std::string>> QueryValue(std::string_view query,
 Result<bool> QueryFlag(std::string_view query, std::string_view name);
 
 // Names in `query` that are not in `known` ("a, b"), separated in the same way;
-// "" if there is none. Fit for a header: cut after 200 bytes, and what is no
+// "" if there is none. Fit for a message: cut after 200 bytes, and what is no
 // letter, digit, '-', '_' or '.' is '?'.
 std::string UnknownNames(std::string_view query, std::string_view known);
 

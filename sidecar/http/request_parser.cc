@@ -55,8 +55,6 @@ class FieldSink : public beast::http::basic_parser<true> {
       Assign(value, &request_->content_type);
     } else if (name == beast::http::field::origin) {
       request_->has_origin = true;
-    } else if (name == beast::http::field::user_agent) {
-      request_->has_user_agent = true;
     } else if (name == beast::http::field::expect) {
       const bool known = iequals(value, "100-continue");
       request_->expects_continue |= known;

@@ -66,7 +66,6 @@ class ApiExchange : public http::Exchange {
       return;
     }
     composer_->Compose(*call_, said_ ? &*said_ : nullptr, reply);
-    reply->ignored = call_->ignored;
     composed_state_ = composer_->ComposedState();
     TellWhoAsked();
     if (!call_->waits_for.empty() && !call_->run.by.empty()) {

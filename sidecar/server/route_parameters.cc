@@ -33,7 +33,7 @@ std::expected<std::optional<std::size_t>, http::Reply> FindLease(
                        : "no lease " + Quoted(**name) +
                              " in this sidecar; here are: " + Joined(leases);
     auto refusal = Refuse(404, json, text);
-    // The reason tells this apart from an earlier release without the route.
+    // The reason tells this apart from a listener without the route.
     if (route == Route::kTerm) {
       refusal.error().body = status::ErrorJson(text, "lease") + '\n';
     } else if (json && leases.empty() && surface == Surface::kControl) {
@@ -145,17 +145,6 @@ Reading ReadFailed(const ParameterSource& source, Call* call) {
 
 Reading ReadAgain(const ParameterSource& source, Call* call) {
   return Store(http::QueryFlag(source.query, "again"), source, &call->again);
-}
-
-// Ignoring it would record the run, which is the opposite of the request.
-Reading RefuseForget(const ParameterSource& source, Call* /*call*/) {
-  bool forget = false;
-  Reading read =
-      Store(http::QueryFlag(source.query, "forget"), source, &forget);
-  if (!forget) return read;
-  return Refuse(400, source.json,
-                "forget: this route only records runs; remove a record with "
-                "`tenure runs forget ID`");
 }
 
 Reading ReadCodeOfWork(const ParameterSource& source, Call* call) {
@@ -315,7 +304,6 @@ const Parameter Parameters::kFailed{"failed", ReadFailed};
 const Parameter Parameters::kExitCode{"code", ReadCodeOfWork};
 const Parameter Parameters::kRunToRecord{"run", ReadRunId<true>};
 const Parameter Parameters::kAgain{"again", ReadAgain};
-const Parameter Parameters::kForget{"forget", RefuseForget};
 // `tenure exec` also sends these two with its status requests, which shows that
 // it is still running.
 const Parameter Parameters::kRunOfWork{"run", ReadRunId<false>, true};

@@ -41,14 +41,13 @@ struct Parameter {
 
 struct Parameters {
   static const Parameter kLease, kGeneration, kFloor, kFresh, kAlone, kFailed,
-      kExitCode, kRunToRecord, kAgain, kForget, kRunOfWork, kBy, kWaitsFor,
-      kUrgent, kHealthy, kStartLimit;
+      kExitCode, kRunToRecord, kAgain, kRunOfWork, kBy, kWaitsFor, kUrgent,
+      kHealthy, kStartLimit;
   // Of the grant routes.
   static const Parameter kGrant, kKey, kShards, kRunByKey, kRunInTerm, kCode,
       kRequiredCode, kAcquireWait, kQueryWait, kHoldAtLeast, kHoldAtMost, kBind,
       kRelease, kJobOptions, kErrorText, kWithdraw, kUnready;
-  // These are headers, which an older sidecar ignores where it would refuse an
-  // unknown parameter. They have no name in the query.
+  // These are headers, so they have no name in the query.
   static const Parameter kApplicationHeaders, kLapseHeader, kHoldHeader,
       kRunHeaders, kWaitHeader;
 };

@@ -57,7 +57,7 @@ constexpr auto kRoutes = std::to_array<RouteEntry>({
      {&P::kLease, &P::kGeneration},
      LoopRequestKind::kRelease},
     {"/v1/run", Route::kRun, Where::kControl, kPost, Answerer::kLoop,
-     {&P::kLease, &P::kGeneration, &P::kRunToRecord, &P::kAgain, &P::kForget},
+     {&P::kLease, &P::kGeneration, &P::kRunToRecord, &P::kAgain},
      LoopRequestKind::kRun},
     {"/v1/floor", Route::kFloor, Where::kControl, kPost, Answerer::kLoop,
      {&P::kLease, &P::kFloor},

@@ -136,34 +136,6 @@ Reading ReadParameters(const RouteEntry& entry, const ParameterSource& source,
   return {};
 }
 
-std::expected<Call, http::Reply> ReadLeaseCall(const RouteEntry& entry,
-                                               const ParameterSource& source,
-                                               Call call) {
-  if (Reading read = ReadParameters(entry, source, &call); !read) {
-    return Refusal(std::move(read.error()));
-  }
-  return call;
-}
-
-std::expected<Call, http::Reply> ReadGrantCall(const RouteEntry& entry,
-                                               const ParameterSource& source,
-                                               Call call) {
-  const http::Request& request = source.request;
-  if (!request.body.empty()) {
-    return Refuse(400, true, "expected parameters in the query, found a body");
-  }
-  if (Reading read = ReadParameters(entry, source, &call); !read) {
-    return Refusal(std::move(read.error()));
-  }
-  // The libraries of 20951ecf cannot wait for a proof. Only they bind a grant
-  // to a connection that they ask to close, without Tenure-Lapse or User-Agent.
-  call.grant.busy_until_proof =
-      call.grant.bind && call.grant.lapse == group::Lapse::kNo &&
-      request.http11 && !request.keep_alive && !request.has_user_agent &&
-      request.accept == "application/json";
-  return call;
-}
-
 }  // namespace
 
 void SetError(int status, bool json, std::string text, http::Reply* reply) {
@@ -238,15 +210,16 @@ std::expected<Call, http::Reply> Resolve(const http::Request& request,
       query.empty()
           ? ""
           : http::UnknownNames(query, ParameterNames(*entry, surface));
-  if (!unknown.empty() && (grants || surface != Surface::kControl)) {
+  if (!unknown.empty()) {
     return UnknownParameter(*entry, unknown, surface, source.json);
   }
-  if (grants) return ReadGrantCall(*entry, source, call);
-  auto read = ReadLeaseCall(*entry, source, call);
-  // A guard may be newer than this sidecar: parameters that are not known here
-  // are ignored, and the reply names them.
-  (read ? read->ignored : read.error().ignored) = unknown;
-  return read;
+  if (grants && !request.body.empty()) {
+    return Refuse(400, true, "expected parameters in the query, found a body");
+  }
+  if (Reading read = ReadParameters(*entry, source, &call); !read) {
+    return Refusal(std::move(read.error()));
+  }
+  return call;
 }
 
 }  // namespace tenure::server

@@ -93,7 +93,6 @@ struct Call {
   Duration validity = Duration::max();  // the longest that it relies on "held"
   // The generation of the registered work that it is a part of; 0: none.
   std::int64_t work_generation = 0;
-  std::string ignored;  // names in the query that the route does not know
 };
 
 // One line of text, or {"error": text}; ends with a newline. `text` may hold
@@ -106,9 +105,6 @@ const char* RouteName(Route route);  // "work", "done", ...
 
 // `slot`: which of several leases a request is about that names none; without
 // it such a request is refused.
-// On the control socket, names in the query that are not known are ignored, and
-// the answer says which; everywhere else, and on grant routes, they are
-// refused.
 std::expected<Call, http::Reply> Resolve(
     const http::Request& request, Surface surface,
     const std::vector<std::string>& leases,

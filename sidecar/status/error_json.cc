@@ -18,10 +18,7 @@ std::string ReadError(std::string_view body) {
 }
 
 bool SidecarHasOnlyGroup(std::string_view body) {
-  const std::string reason = http::TextMember(http::JsonOrNull(body), "reason");
-  if (!reason.empty()) return reason == kOnlyGroupReason;
-  // Releases up to 0.2.0 give no reason, and their wording cannot change.
-  return ReadError(body).starts_with("this sidecar has a group");
+  return http::TextMember(http::JsonOrNull(body), "reason") == kOnlyGroupReason;
 }
 
 }  // namespace tenure::status

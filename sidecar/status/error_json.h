@@ -18,7 +18,7 @@ std::string ReadError(std::string_view body);
 // sidecar has only a group.
 inline constexpr char kOnlyGroupReason[] = "onlyGroup";
 
-// Returns whether `body` is that error, from this or an earlier release.
+// Returns whether `body` is that error.
 bool SidecarHasOnlyGroup(std::string_view body);
 
 }  // namespace tenure::status

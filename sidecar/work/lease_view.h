@@ -4,7 +4,6 @@
 // a status document. Both are converted here, so that the rules of this folder
 // cannot tell the two callers apart. Either source may be old: its deadlines
 // are evaluated at `now`, so an outdated source never shows a held lease (S1).
-// A field that an older sidecar omits stays empty, and then prevents nothing.
 //
 // Thread safety: a value. It refers to its source, which must outlive it.
 #ifndef TENURE_WORK_LEASE_VIEW_H_

@@ -53,22 +53,11 @@ def test_each_listener_has_the_routes_that_are_documented(api, holder):
 
 
 def test_each_route_takes_the_parameters_that_are_documented(api, holder):
-    names = {name for key in api.operations for name in api.parameters(*key)}
     for method, path in api.operations:
-        if "control" not in api.listeners(method, path):
-            continue
-        if api.is_grant(method, path):
-            error = ask(holder.control_socket, method, f"{path}?other=1").json()["error"]
-            named = set(re.findall(r"\w+", error.split("there are:")[1]))
-            assert named == api.parameters(method, path)
-            continue
-        # No such lease, so nothing is done, but what is not known is named.
-        ignored = set()
-        for name in names - {"lease"}:  # the header has no room for all at once
-            query = f"lease=nothing&other=nothing&{name}=nothing"
-            reply = ask(holder.control_socket, method, f"{path}?{query}")
-            ignored |= set(reply.headers["tenure-ignored"].split(", "))
-        assert ignored == (names | {"other"}) - api.parameters(method, path), path
+        if "control" in api.listeners(method, path):
+            reply = ask(holder.control_socket, method, f"{path}?other=1", JSON)
+            named = set(re.findall(r"\w+", reply.json()["error"].split("there are:")[1]))
+            assert (reply.status, named) == (400, api.parameters(method, path)), path
 
 
 class Asking:

@@ -43,7 +43,7 @@ struct GrantResponse {
   // With status 200. The times count from `asked`.
   Grant grant;
   std::string group;
-  std::string name_space;  // empty from a sidecar before version 0.4.0
+  std::string name_space;
   Duration to_renew_by{0};
   Duration to_valid_until{0};
   std::vector<Grant> shards;
@@ -72,7 +72,7 @@ struct GrantResponse {
   std::optional<Duration> lapse;          // until a dead caller's grant ends
   bool watched = false;                   // a dead caller's grant ends at once
   bool kept = false;                      // by hold-at-least
-  std::optional<WallTime> kept_until;     // an older sidecar does not say
+  std::optional<WallTime> kept_until;
   // The rest of that hold, while its work has not ended and may still fail.
   std::optional<Duration> provisional;
 

@@ -106,12 +106,7 @@ void GrantWaiter::OnRefusal(const GrantResponse& response, const Instant& now) {
   }
   if (response.status == 404 && response.reason.empty()) {
     End({kExitUsage,
-         options_.once.empty()
-             ? "this socket offers no locks or shards: it is not a control "
-               "socket, or the sidecar is an earlier release"
-             : "this socket records no runs under a lock: it is not a control "
-               "socket, or the sidecar is an earlier release; upgrade the "
-               "sidecar, or use --once with a lease"});
+         "this socket offers no locks or shards: it is not a control socket"});
   } else if (response.reason == "done") {
     const RunOutcome done = AlreadyDone(options_.once, options_.once_doubt);
     End({done.exit_code, done.message});

@@ -77,8 +77,7 @@ std::optional<RunOutcome> SetupError(const GrantResponse& refusal) {
   if (refusal.status == 404 && refusal.reason.empty()) {
     return RunOutcome{
         kExitUsage,
-        "this socket offers no schedules: it is not a control socket, or the "
-        "sidecar is an earlier release; upgrade the sidecar and the chart"};
+        "this socket offers no schedules: it is not a control socket"};
   }
   const bool forbidden = refusal.reason == "forbidden";
   if (!forbidden && (refusal.status / 100 != 4 || refusal.status == 409)) {

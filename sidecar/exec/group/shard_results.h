@@ -4,7 +4,7 @@
 //
 // Thread safety: one thread at a time.
 // Invariants: the sidecar counts failures in a row, so results are sent in
-// order and at most once. Errors are ignored: earlier releases lack the route.
+// order and at most once. Errors are ignored: a result is only a hint.
 #ifndef TENURE_EXEC_GROUP_SHARD_RESULTS_H_
 #define TENURE_EXEC_GROUP_SHARD_RESULTS_H_
 

@@ -40,13 +40,6 @@ SidecarTalk::SidecarTalk(const std::string& control_socket,
   next_ = Deadline{};
 }
 
-// Returns "&name=value", or "" once the sidecar has refused such a parameter.
-std::string SidecarTalk::Optional(const std::string& parameter) {
-  if (!knows_optional_) return "";
-  has_optional_ = true;
-  return "&" + parameter;
-}
-
 // Without a lease name, uses /v1/generation: it returns the same document as
 // /v1/status, for the slot that is held.
 std::string SidecarTalk::StateTarget() {
@@ -58,10 +51,10 @@ std::string SidecarTalk::StateTarget() {
   const std::string who =
       keeps_run_ && !self_.id.empty()
           ? "&run=" + PercentEncoded(self_.id) + "&by=" + self_.by
-          : Optional("by=" + self_.by + waits + health_ +
-                     (urgent_ ? "&urgent=true" : ""));
+          : "&by=" + self_.by + waits + health_ +
+                (urgent_ ? "&urgent=true" : "");
   if (!lease_.empty()) return "/v1/status?lease=" + lease_ + who;
-  return "/v1/generation" + (who.empty() ? "" : "?" + who.substr(1));
+  return "/v1/generation?" + who.substr(1);
 }
 
 std::string SidecarTalk::ControlTarget(const Control& control) {
@@ -75,14 +68,13 @@ std::string SidecarTalk::ControlTarget(const Control& control) {
   // A short command ends before any query has told of its health.
   const std::string health =
       control.kind == SidecarReply::Kind::kDone ? health_ : "";
-  const std::string who = self_.id.empty() ? Optional("by=" + self_.by + health)
-                                           : run + "&by=" + self_.by;
+  const std::string who =
+      self_.id.empty() ? "&by=" + self_.by + health : run + "&by=" + self_.by;
   if (control.kind == SidecarReply::Kind::kWork)
-    return "/v1/work" + about + who + (alone_ ? Optional("alone=true") : "");
-  const std::string how = control.stopped ? "code=" : "failed=true&code=";
+    return "/v1/work" + about + who + (alone_ ? "&alone=true" : "");
+  const std::string how = control.stopped ? "&code=" : "&failed=true&code=";
   return "/v1/done" + about + who +
-         (control.code != 0 ? Optional(how + std::to_string(control.code))
-                            : "");
+         (control.code != 0 ? how + std::to_string(control.code) : "");
 }
 
 void SidecarTalk::SetHealth(std::optional<bool> healthy, Duration start_limit) {
@@ -135,12 +127,10 @@ std::optional<SidecarReply> SidecarTalk::Send(const Instant& now) {
   std::string method = "GET";
   std::string target;
   question_ = SidecarReply{};
-  has_optional_ = false;
-  sent_ = std::exchange(control_, std::nullopt);
-  if (sent_) {
-    question_.kind = sent_->kind;
+  if (const auto control = std::exchange(control_, std::nullopt)) {
+    question_.kind = control->kind;
     method = "POST";
-    target = ControlTarget(*sent_);
+    target = ControlTarget(*control);
   } else if (next_ && next_->Passed(now)) {
     next_.reset();
     target = StateTarget();
@@ -162,14 +152,6 @@ std::optional<SidecarReply> SidecarTalk::Send(const Instant& now) {
   return std::nullopt;
 }
 
-bool SidecarTalk::AskWithoutOptional(const Instant& now) {
-  if (question_.status != 400 || !has_optional_) return false;
-  knows_optional_ = false;
-  if (!control_) control_ = sent_;
-  if (!sent_) AskAgain(now, Duration{0});
-  return true;
-}
-
 std::optional<SidecarReply> SidecarTalk::Receive(const Instant& now) {
   if (os::Poll(feed_.fd(), POLLIN)) {
     // Refused: too many are watching.
@@ -184,7 +166,6 @@ std::optional<SidecarReply> SidecarTalk::Receive(const Instant& now) {
     if (*answer) {
       question_.status = (*answer)->status;
       question_.text = std::move((*answer)->body);
-      if (AskWithoutOptional(now)) return std::nullopt;
       return question_;
     }
     AskAgain(now, kReconnect);

@@ -2,8 +2,7 @@
 // control question at a time in between; never makes its owner wait.
 //
 // Each question says who asks, so that the sidecar notices when it is heard of
-// no more. A sidecar that is older than this program may refuse what it does
-// not know; then it is asked again without.
+// no more.
 //
 // Thread safety: one thread at a time.
 // Invariants: every answer carries the instant before its question was sent
@@ -81,8 +80,6 @@ class SidecarTalk {
 
   std::string ControlTarget(const Control& control);
   std::string StateTarget();
-  std::string Optional(const std::string& parameter);
-  bool AskWithoutOptional(const Instant& now);
   void KeepWatching(const Instant& now);
 
   const WorkRun self_;
@@ -93,10 +90,7 @@ class SidecarTalk {
   std::optional<Deadline> next_;  // state
   std::optional<Deadline> watch_again_;
   std::optional<Control> control_;
-  SidecarReply question_;        // while link_.waiting()
-  std::optional<Control> sent_;  // of that question
-  bool has_optional_ = false;    // that question
-  bool knows_optional_ = true;   // the sidecar, until it refuses one
+  SidecarReply question_;  // while link_.waiting()
   bool keeps_run_ = false;
   bool alone_ = false;
   bool urgent_ = false;

@@ -24,8 +24,6 @@ constexpr Duration kSilence = std::chrono::milliseconds(250);
 constexpr Duration kOneTry = std::chrono::seconds(5);
 // How old a renewal may be when a sidecar sees it.
 constexpr Duration kSeenWithin = std::chrono::seconds(2);
-// An idle holder that reports no activity gives way to a request in this time.
-constexpr Duration kIdleHolderYields = std::chrono::seconds(15);
 
 // Names come from other programs' records: nothing of them may steer a
 // terminal.
@@ -128,10 +126,6 @@ bool Waiter::Taken() const {
 // crashed stays for a while, so it is no proof.
 bool Waiter::WorksHere() const {
   if (report_->certainty != Certainty::kHeld) return false;
-  if (report_->holder_activity.empty()) {
-    return UnderWay() && ShortestElapsed(clock_.start(), report_->asked) >
-                             report_->take_over + kSeenWithin;
-  }
   return report_->holder_activity == ActivityName(Activity::kCommand) &&
          (UnderWay() || report_->draining || !work_refused_.empty());
 }
@@ -143,16 +137,10 @@ bool Waiter::WorksElsewhere() const {
       report_->holder == report_->identity || !report_->holder_silent) {
     return false;
   }
-  const auto renewed_after = [this](const Instant& since, Duration wait) {
-    return *report_->holder_silent + wait <
-           ShortestElapsed(since, report_->asked);
-  };
-  // A client-go elector has no generation, and works whenever it leads.
-  if (report_->holder_activity.empty() && report_->holder_generation != 0) {
-    return renewed_after(holder_seen_, kIdleHolderYields);
-  }
+  // A client-go elector reports no activity, and works whenever it leads.
   return report_->holder_activity != ActivityName(Activity::kIdle) &&
-         renewed_after(clock_.start(), kSeenWithin);
+         *report_->holder_silent + kSeenWithin <
+             ShortestElapsed(clock_.start(), report_->asked);
 }
 
 std::optional<NotRun> Waiter::Skip() const {

@@ -174,10 +174,10 @@ TEST_F(GrantWaiterTest, GivesUpOnASilentSidecarAndOnAMissingPermission) {
   EXPECT_EQ(CodeAt(seconds(1000)), kWaitsOn);
 }
 
-TEST_F(GrantWaiterTest, AnEarlierReleaseIsNamed) {
+TEST_F(GrantWaiterTest, AnotherSocketIsNamed) {
   EXPECT_EQ(CodeAfter(Refusal(404, ""), seconds(0)), 64);
   EXPECT_THAT(waiter().Decide(At(seconds(0)))->message,
-              HasSubstr("earlier release"));
+              HasSubstr("not a control socket"));
 }
 
 TEST_F(GrantWaiterTest, ARecordedRunIsSkippedUnlessItsIdIsAmbiguous) {

@@ -94,7 +94,7 @@ TEST(ScheduleOutcome, ASuccessNeedsARecordAndAFailureOnlyAResponse) {
 
 TEST(ScheduleOutcome, OnlySetupErrorsEndTheLoop) {
   EXPECT_THAT(SetupError(Response(404, "{}")),
-              Optional(FieldsAre(64, HasSubstr("upgrade the sidecar"))));
+              Optional(FieldsAre(64, HasSubstr("not a control socket"))));
   EXPECT_THAT(SetupError(Response(404, R"({"reason":"group","error":"a"})")),
               Optional(FieldsAre(64, "the sidecar refused the schedule: a")));
   EXPECT_THAT(SetupError(Response(400, "{}")),

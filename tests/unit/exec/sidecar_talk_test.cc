@@ -69,47 +69,18 @@ TEST_F(SidecarTalkTest, QueriesAndTheEndCarryTheHealth) {
   EXPECT_EQ(Next(), "POST /v1/done?generation=5&lease=job&by=7-8&healthy=true");
 }
 
-// The version before this one.
-TEST_F(SidecarTalkTest, AnOlderSidecarIsAskedAgainWithoutWhatItRefuses) {
-  EXPECT_THAT(Asked(&talk_, &peer_), HasSubstr("by=7-8"));
-  EXPECT_FALSE(Answer(400, "no parameter \"by\" of /v1/status\n"));
-  EXPECT_EQ(Next(), "GET /v1/status?lease=job");
-  const auto state = Answer(200, "{}");
-  ASSERT_TRUE(state);
-  EXPECT_EQ(state->kind, SidecarReply::Kind::kState);
-  EXPECT_EQ(state->status, 200);
-  talk_.AskControl(SidecarReply::Kind::kDone, 5, "job", true);
-  EXPECT_EQ(Next(), "POST /v1/done?generation=5&lease=job");
-}
-
-TEST_F(SidecarTalkTest, AControlQuestionThatIsRefusedForItIsAskedAgain) {
-  talk_.AskControl(SidecarReply::Kind::kWork, 5, "job");
-  EXPECT_THAT(Asked(&talk_, &peer_), HasSubstr("by=7-8"));
-  EXPECT_FALSE(Answer(400, "expected a run id of 1 to 253 characters\n"));
-  EXPECT_EQ(Next(), "POST /v1/work?generation=5&lease=job");
-  EXPECT_EQ(Answer(200, "{}")->kind, SidecarReply::Kind::kWork);
-}
-
-TEST_F(SidecarTalkTest, ARefusalForAnotherReasonIsHeard) {
+TEST_F(SidecarTalkTest, ARefusalIsHeard) {
   Asked(&talk_, &peer_);
-  EXPECT_FALSE(Answer(400, "expected ?lease=NAME\n"));
-  Next();
   const auto refused = Answer(400, "expected ?lease=NAME\n");
   ASSERT_TRUE(refused);
   EXPECT_EQ(refused->status, 400);
 }
 
-// What makes it happen once is not left out: rather nothing runs.
-TEST(SidecarTalk, ARunThatIsToHappenOnceIsAlwaysNamed) {
+TEST(SidecarTalk, ARunThatIsToHappenOnceIsNamed) {
   Peer peer;
   SidecarTalk talk(peer.path(), "job", WorkRun{"b-2", "7-8"});
   talk.AskControl(SidecarReply::Kind::kWork, 5, "job");
-  const std::string run = "&run=b-2&by=7-8";
-  EXPECT_THAT(Asked(&talk, &peer), HasSubstr(run));
-  peer.Write(Reply(400, "no parameter \"run\"\n"));
-  const auto refused = talk.Receive(kNow);
-  ASSERT_TRUE(refused);
-  EXPECT_EQ(refused->status, 400);
+  EXPECT_THAT(Asked(&talk, &peer), HasSubstr("&run=b-2&by=7-8"));
 }
 
 TEST(SidecarTalk, WhereNoLeaseIsNamedItSaysWhoAsksAsWell) {

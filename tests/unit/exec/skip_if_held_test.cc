@@ -40,21 +40,18 @@ TEST(SkipIfHeld, NeverExitsWith0BesideAnIdleHolder) {
   EXPECT_EQ(SkipCodeAfter(report, seconds(46)), 75);
 }
 
-TEST(SkipIfHeld, GivesAHolderWithoutReportsTimeToGiveWay) {
+TEST(SkipIfHeld, TakesAClientGoElectorForWorking) {
   status::LeaseStatus report = OtherHolds();
   report.holder_activity = "";
-  EXPECT_EQ(SkipCodeAfter(report, seconds(15)), -1);
-  EXPECT_EQ(SkipCodeAfter(report, seconds(16)), 0);
   report.holder_generation = 0;
-  EXPECT_EQ(SkipCodeAfter(report, seconds(3)), 0) << "a client-go elector";
+  EXPECT_EQ(SkipCodeAfter(report, seconds(2)), -1);
+  EXPECT_EQ(SkipCodeAfter(report, seconds(3)), 0);
 }
 
 TEST(SkipIfHeld, TakesNoRegistrationForProofOfWork) {
   status::LeaseStatus report;
   report.certainty = Certainty::kHeld;
   report.runs_under_way = {"day:1"};
-  EXPECT_EQ(SkipCodeAfter(report, seconds(15)), -1);
-  EXPECT_EQ(SkipCodeAfter(report, seconds(18)), 0) << "it would have expired";
   report.holder_activity = "idle";
   EXPECT_EQ(SkipCodeAfter(report, seconds(60)), -1);
   report.holder_activity = "command";

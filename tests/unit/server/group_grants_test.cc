@@ -156,36 +156,24 @@ TEST(GroupRoutes, AnUncertainTrySaysWhenThereIsAVerdict) {
   EXPECT_EQ(caller.body["proofMs"], 12'000);
 }
 
-std::string TryDuringProof(GrantScene* scene, const std::string& target,
-                           Duration proof = seconds(12)) {
+std::string TryDuringProof(GrantScene* scene, const std::string& target) {
   const GrantCaller& caller = scene->Ask(target);
   group::Reply reply = Refused(GroupOutcome::kUncertain);
   reply.blocker.holder = "dead";
-  reply.blocker.proof = proof;
+  reply.blocker.proof = seconds(12);
   scene->GroupReplies(reply);
   scene->GroupReplies({});  // to the unlock that follows a refusal
   return caller.Result() + ";" + caller.body.value("holder", "");
 }
 
-TEST(GroupRoutes, OnlyALibraryThatCannotWaitForAProofIsToldBusy) {
+TEST(GroupRoutes, ATryDuringAProofIsUncertain) {
   GrantScene scene(InGroup());
   scene.headers.keep_alive = false;
   scene.headers.accept = "application/json";
-  const std::string bound = "lock?key=a&bind=true";
-  EXPECT_EQ(TryDuringProof(&scene, bound), "409 busy;dead");
-  EXPECT_EQ(TryDuringProof(&scene, bound, seconds(0)), "503 uncertain;");
-  EXPECT_EQ(TryDuringProof(&scene, "lock?key=a"), "503 uncertain;");
-  for (bool* header : {&scene.headers.keep_alive, &scene.headers.http11,
-                       &scene.headers.has_user_agent}) {
-    *header = !*header;
-    EXPECT_EQ(TryDuringProof(&scene, bound), "503 uncertain;");
-    *header = !*header;
+  for (const char* target :
+       {"lock?key=a", "lock?key=a&bind=true", "once?key=a&run=r"}) {
+    EXPECT_EQ(TryDuringProof(&scene, target), "503 uncertain;") << target;
   }
-  scene.headers.AddCustomField("Tenure-Lapse", "yes");
-  EXPECT_EQ(TryDuringProof(&scene, bound), "503 uncertain;");
-  scene.headers.custom_fields.clear();
-  scene.headers.accept = "*/*";
-  EXPECT_EQ(TryDuringProof(&scene, bound), "503 uncertain;");
 }
 
 TEST(GroupRoutes, BusyUntilProofAppliesToEveryLockButToNoRun) {

@@ -71,14 +71,6 @@ TEST(LocalServerControl, TheLoopHearsThatAWorkFailed) {
   EXPECT_FALSE(scene.loop().WaitFor(2).back().failed);
 }
 
-TEST(LocalServerControl, WhatWasIgnoredStandsInTheHeader) {
-  HoldingScene scene;
-  Client client = scene.Control();
-  EXPECT_THAT(client.Get("/v1/status?by=7&newer=1"),
-              HasSubstr("\r\nTenure-Ignored: newer\r\n"));
-  EXPECT_THAT(client.Get("/v1/status?by=7"), Not(HasSubstr("Tenure-Ignored")));
-}
-
 TEST(LocalServerControl, NothingIsControlledOverTheStatusListeners) {
   HoldingScene scene;
   for (const char* path :

@@ -55,22 +55,16 @@ TEST(Routes, AParameterThatARouteDoesNotKnowIsRefusedWithThoseItKnows) {
   EXPECT_TRUE(Get("/v1/status?&lease=demo&", Surface::kStatusTcp, kOne));
 }
 
-// A wrapper is copied into the application's image, and may be newer.
-TEST(Routes, TheControlSocketIgnoresWhatItDoesNotKnowAndSaysSo) {
-  const auto done = Post("/v1/done?generation=3&runs=a&new=1&x%0A=2", "");
-  ASSERT_TRUE(done);
-  EXPECT_EQ(done->generation, 3);
-  EXPECT_EQ(done->ignored, "runs, new, x?0A");
-  const auto status = Get("/v1/status?since=1&by=7", Surface::kControl, kOne);
-  ASSERT_TRUE(status);
-  EXPECT_EQ(status->ignored, "since");
-  EXPECT_EQ(Get("/v1/status?lease=demo", Surface::kControl, kOne)->ignored, "");
-  const auto misspelt = Post("/v1/done?genration=3", "");
-  ASSERT_FALSE(misspelt);
-  EXPECT_EQ(misspelt.error().ignored, "genration");
-  const auto much =
-      Post("/v1/done?generation=3&" + std::string(3'000, 'x') + "=1", "");
-  EXPECT_EQ(much->ignored.size(), 200U);
+TEST(Routes, TheControlSocketRefusesWhatItDoesNotKnow) {
+  const auto refusal = [](const std::string& target) {
+    const auto call = Post(target, "");
+    return call ? "" : std::to_string(call.error().status) + call.error().body;
+  };
+  EXPECT_THAT(refusal("/v1/work?generation=3&alon=true&x%0A=2"),
+              HasSubstr("400no parameter \"alon, x?0A\" of /v1/work"));
+  EXPECT_THAT(refusal("/v1/run?generation=1&run=a&forget=true"),
+              HasSubstr("400no parameter \"forget\""));
+  EXPECT_LT(refusal("/v1/done?" + std::string(3'000, 'x')).size(), 300U);
 }
 
 TEST(Routes, WorkThatWasStoppedHasACodeAndHasNotFailed) {
@@ -161,13 +155,6 @@ TEST(Routes, ADeeplyNestedBodyIsRefusedAndNothingElse) {
   EXPECT_FALSE(
       Post("/v1/work", std::string(2'048, '[') + std::string(2'048, ']'))
           .has_value());
-}
-
-TEST(Routes, ARequestToForgetARunDoesNotRecordIt) {
-  const std::string target = "/v1/run?generation=1&run=a&forget=";
-  EXPECT_THAT(Post(target + "true", "").error().body,
-              testing::HasSubstr("tenure runs forget"));
-  EXPECT_TRUE(Post(target + "false", ""));
 }
 
 }  // namespace

@@ -18,10 +18,8 @@ TEST(ErrorJson, OfAnythingElseTheFirstLineIsRead) {
   EXPECT_EQ(ReadError(""), "");
 }
 
-TEST(SidecarHasOnlyGroup, GoesByTheReasonOrByTheReleasedWording) {
+TEST(SidecarHasOnlyGroup, GoesByTheReason) {
   EXPECT_TRUE(SidecarHasOnlyGroup(ErrorJson("any words", kOnlyGroupReason)));
-  EXPECT_TRUE(
-      SidecarHasOnlyGroup(ErrorJson("this sidecar has a group and no lease")));
   EXPECT_FALSE(
       SidecarHasOnlyGroup(ErrorJson("this sidecar has a group", "limit")));
   EXPECT_FALSE(
