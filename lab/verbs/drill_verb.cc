@@ -61,7 +61,7 @@ std::vector<config::FlagSpec> DrillFlags() {
        "fast", "fast|default|patient"},
       {"store", 0, "URL",
        "Your own store, asked through a program tenure-store-SCHEME. "
-       "docs/drill.md says how to write one.",
+       "docs/guides/test-your-store.md says how to write one.",
        "SQLite, in a process of its own"},
       {"store-path", 0, "DIR",
        "Where to look for that program, before PATH. Can be repeated.", "PATH"},

@@ -54,9 +54,8 @@ std::expected<AdminClient, int> AdminClient::Open(
 std::expected<AdminClient, int> AdminClient::OpenToChange(
     const config::ParsedFlags& flags, const config::Environment& environment,
     Duration limit) {
-  config::Settings settings = config::LoadSettings(flags, environment).settings;
-  settings.status_socket =
-      config::FlagValue(flags, "socket", settings.status_socket);
+  const config::Settings settings =
+      config::LoadSettings(flags, environment).settings;
   const Result<void> meant = daemon::CheckClusterIsMeant(settings, environment);
   if (meant) return Open(flags, environment, limit);
   return std::unexpected(

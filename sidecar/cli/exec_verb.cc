@@ -68,9 +68,7 @@ Result<void> ReadSockets(const ParsedFlags& flags,
   if (!control) return std::unexpected(control.error());
   options->control_socket = *std::move(control);
   options->status_socket = config::FlagValue(
-      flags, "status-socket",
-      config::FlagValue(flags, "socket",
-                        config::Variable(environment, "TENURE_SOCKET")));
+      flags, "status-socket", config::Variable(environment, "TENURE_SOCKET"));
   if (options->status_socket.empty()) {
     // Only if the socket exists, because the command relies on the path.
     const Result<std::string> usual =

@@ -346,8 +346,6 @@ std::vector<ExecFlag> GeneralRows() {
                 "TENURE_SOCKET; also that variable. Not with --direct.",
                 "same as for `tenure run`"},
        .needs_sidecar = true},
-      {.spec = {"socket", 0, "PATH", "Alias of --status-socket.", ""},
-       .needs_sidecar = true},
       {.spec = InstanceFlag()},
       {.spec =
            {"lock", 0, "KEY",

@@ -57,17 +57,15 @@ Result<http::Address> AskedAddress(const ParsedFlags& flags,
                                    const Environment& environment) {
   http::Address address;
   address.flag = "--status-socket";
-  for (const std::string name : {"status-port", "port"}) {
-    if (!flags.given.contains(name)) continue;
+  if (flags.given.contains("status-port")) {
     address.flag = "--status-port";
-    const Result<std::uint16_t> port = FlagPort(flags, name, 0);
+    const Result<std::uint16_t> port = FlagPort(flags, "status-port", 0);
     if (!port) return std::unexpected(port.error());
     address.port = *port;
     return address;
   }
-  for (const std::string name : {"status-socket", "socket"}) {
-    if (!flags.given.contains(name)) continue;
-    address.socket = FlagValue(flags, name, "");
+  if (flags.given.contains("status-socket")) {
+    address.socket = FlagValue(flags, "status-socket", "");
     return address;
   }
   const Result<std::string> socket = DefaultStatusSocket(flags, environment);
@@ -108,8 +106,6 @@ std::vector<FlagSpec> AddressFlags() {
        "same as for `tenure run`"},
       {"status-port", 0, "PORT", "Ask over TCP on 127.0.0.1 instead.",
        "the socket"},
-      {"socket", 0, "PATH", "Alias of --status-socket.", ""},
-      {"port", 0, "PORT", "Alias of --status-port.", ""},
       InstanceFlag(),
   };
 }

@@ -34,8 +34,8 @@ struct Address {
 std::string AddressText(const Address& address);
 
 // What to do where no sidecar answers, to follow the reason: "; start `tenure
-// run` ..., or say where it listens with --socket". `flag` names the address.
-// Empty where neither is the way out.
+// run` ..., or say where it listens with --status-socket". `flag` names the
+// address. Empty where neither is the way out.
 std::string HowToReach(const std::error_code& error, const std::string& flag);
 
 struct Question {

@@ -58,9 +58,6 @@ std::expected<std::int64_t, http::Reply> FindNumber(
     bool json) {
   const char* const key = route == Route::kFloor ? "floor" : "generation";
   Result<std::optional<std::string>> text = http::QueryValue(query, key);
-  if (text && !text->has_value() && route == Route::kFloor) {
-    text = http::QueryValue(query, "generation");
-  }
   if (!text) return Refuse(400, json, text.error().message);
   if (!request.body.empty() && route != Route::kCheck) {
     if (text->has_value()) {
@@ -69,10 +66,6 @@ std::expected<std::int64_t, http::Reply> FindNumber(
                         " in the query or in the body, found both");
     }
     Result<std::string> field = BodyField(request.body, key);
-    if (!field && route == Route::kFloor) {
-      Result<std::string> other = BodyField(request.body, "generation");
-      if (other) field = std::move(other);
-    }
     if (!field) return Refuse(400, json, field.error().message);
     *text = *std::move(field);
   }
@@ -297,7 +290,7 @@ Reading ReadHoldHeader(const ParameterSource& source, Call* call) {
 
 const Parameter Parameters::kLease{"lease", ReadLeaseName};
 const Parameter Parameters::kGeneration{"generation", ReadGenerationOrFloor};
-const Parameter Parameters::kFloor{"floor, generation", ReadGenerationOrFloor};
+const Parameter Parameters::kFloor{"floor", ReadGenerationOrFloor};
 const Parameter Parameters::kFresh{"fresh", ReadFresh};
 const Parameter Parameters::kAlone{"alone", ReadAlone};
 const Parameter Parameters::kFailed{"failed", ReadFailed};

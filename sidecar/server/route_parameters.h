@@ -32,7 +32,7 @@ struct Parameter {
     return !control_only || surface == Surface::kControl;
   }
 
-  std::string_view names;  // "lease"; with an alias, "floor, generation"
+  std::string_view names;  // "lease", or several: "unready, timeout"
   // Called even if the query lacks the parameter. It may depend on the route,
   // and on the parameters before it in the route's row.
   Reading (*read)(const ParameterSource& source, Call* call);

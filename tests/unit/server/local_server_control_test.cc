@@ -33,7 +33,8 @@ TEST(LocalServerControl, EachRouteReachesTheLoopWithItsNumber) {
       {"/v1/run?lease=demo&run=night-1", Kind::kRun},
       {"/v1/floor?lease=demo", Kind::kFloor}};
   for (const auto& [path, kind] : routes) {
-    const std::string reply = client.Post(path, kBody);
+    const std::string reply =
+        client.Post(path, kind == Kind::kFloor ? R"({"floor":"41"})" : kBody);
     EXPECT_EQ(StatusOf(reply), 200) << reply;
     const auto document = nlohmann::json::parse(BodyOf(reply));
     EXPECT_EQ(document["lease"], "demo");
@@ -89,7 +90,7 @@ TEST(LocalServerControl, AClosedConnectionIsNotDone) {
   EXPECT_EQ(StatusOf(client.Post("/v1/work", kBody)), 200);
   client.Close();
   // S10. Another request has gone through since: nothing came of the closing.
-  EXPECT_EQ(StatusOf(scene.Control().Post("/v1/floor", kBody)), 200);
+  EXPECT_EQ(StatusOf(scene.Control().Post("/v1/floor?floor=41", "")), 200);
   const auto requests = scene.loop().WaitFor(2);
   ASSERT_EQ(requests.size(), 2U);
   EXPECT_EQ(requests[1].kind, Kind::kFloor);

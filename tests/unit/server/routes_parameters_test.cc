@@ -19,9 +19,9 @@ TEST(Routes, AControlRequestCarriesItsNumberInBodyOrQuery) {
     EXPECT_EQ(Post(path, "{\"generation\":\"1\"}")->answerer, Answerer::kLoop);
   }
   EXPECT_EQ(Post("/v1/floor", "{\"floor\":\"9\"}")->generation, 9);
-  EXPECT_EQ(Post("/v1/floor", "{\"generation\":\"9\"}")->generation, 9);
+  EXPECT_FALSE(Post("/v1/floor", "{\"generation\":\"9\"}"));
   EXPECT_EQ(Post("/v1/floor?floor=9", "")->generation, 9);
-  EXPECT_EQ(Post("/v1/floor?generation=9", "")->generation, 9);
+  EXPECT_FALSE(Post("/v1/floor?generation=9", ""));
 }
 
 TEST(Routes, AFloorIsFromNothingToTheLastThatLeavesAGenerationAboveIt) {

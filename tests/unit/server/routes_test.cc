@@ -50,7 +50,7 @@ constexpr Surface kSurfaces[] = {Surface::kStatusUnix, Surface::kStatusTcp,
 std::string TargetOf(const Served& served) {
   std::string target = served.path;
   if (served.route == Route::kCheck || served.method == "POST") {
-    target += "?generation=5";
+    target += served.route == Route::kFloor ? "?floor=5" : "?generation=5";
   }
   if (served.route == Route::kRun) target += "&run=r-1";
   return target;
