@@ -109,8 +109,8 @@ constexpr auto kHazards = std::to_array<HazardSpec>({
      "give each program its own workload and its own tenure.dev/group"},
     // Schedules. cron/warnings.cc has the texts of the first three.
     {"oversized-step", kRefusal, "{0}", "{1}"},
-    {"two-day-fields", kNote, "{0}", "{1}"},
-    {"ignored-tz", kNote, "{0}", "{1}"},
+    {"two-day-fields", kWarning, "{0}", "{1}"},
+    {"ignored-tz", kWarning, "{0}", "{1}"},
     {"shared-key", kRefusal,
      "the container {1} and {0} schedule different commands or variables on "
      "the key {2}, "
@@ -139,7 +139,7 @@ constexpr auto kHazards = std::to_array<HazardSpec>({
     {"unwrapped-probe", kNote,
      "an unwrapped livenessProbe or startupProbe restarts a command that waits "
      "for the lease, again and again",
-     "set tenure.dev/probes: wrap, with a current image"},
+     "set tenure.dev/probes: wrap"},
     {"ready-standbys", kRefusal,
      "port {1} of the Service {0} also reaches standbys, where the command "
      "has not started",

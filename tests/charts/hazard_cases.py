@@ -108,8 +108,8 @@ REFUSED = {"refused": True, "admission": False}
 STALLED = {"refused": True, "denied": False}
 HAZARDS = {
     "step": Case("oversized-step", [scheduled("*/90 * * * *")], **REFUSED),
-    "first Monday": Case("two-day-fields", [scheduled("0 9 1-7 * 1")], **NOTE),
-    "TZ": Case("ignored-tz", [scheduled("0 2 * * *", env=STOCKHOLM)], **NOTE),
+    "first Monday": Case("two-day-fields", [scheduled("0 9 1-7 * 1")], admission=False),
+    "TZ": Case("ignored-tz", [scheduled("0 2 * * *", env=STOCKHOLM)], admission=False),
     "two commands": Case("shared-key", [scheduled("@daily", second=MAIL)], **REFUSED),
     "one key in two workloads": Case(
         "shared-key", [scheduled("@daily"), scheduled("@daily", name="y", args=["a"])], **REFUSED
