@@ -25,7 +25,6 @@ struct KubeconfigRequest {
   std::string context;    // "": current-context
   bool optional = false;  // the caller can fall back to a service account
   PluginConsole console;
-  RepeatedKeys keys = RepeatedKeys::kLastWins;
 };
 
 struct OpenedKubeconfig {
@@ -37,10 +36,6 @@ struct OpenedKubeconfig {
 
 // Errors name the file, the field and the remedy.
 Result<OpenedKubeconfig> OpenKubeconfig(const KubeconfigRequest& request);
-
-// Whether RepeatedKeys::kFirstWins selects another server or namespace than
-// kubectl does. Runs no plugin, and reads no pipe.
-bool DependsOnRepeatedKeys(const KubeconfigRequest& request);
 
 }  // namespace tenure::access
 

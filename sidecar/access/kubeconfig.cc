@@ -212,9 +212,9 @@ void Merge(const Section& root, const char* list, const char* member,
 }
 
 std::string MergeFile(const std::string& file, const std::string& text,
-                      RepeatedKeys keys, Kubeconfig* config) {
+                      Kubeconfig* config) {
   std::string complaint;
-  const Result<yaml::Node> document = LoadYaml(text, file, keys);
+  const Result<yaml::Node> document = LoadYaml(text, file);
   if (!document) return document.error().message;
   const Section root(*document, file, &complaint, ": ");
   if (config->current_context.empty()) {
@@ -260,7 +260,7 @@ std::vector<std::string> KubeconfigPaths(const std::string& path) {
 }
 
 Result<Kubeconfig> ReadKubeconfig(const std::vector<std::string>& paths,
-                                  PipedFiles* piped, RepeatedKeys keys) {
+                                  PipedFiles* piped) {
   Kubeconfig config;
   for (const std::string& path : paths) {
     const auto text = ReadKubeconfigText(path, piped);
@@ -269,7 +269,7 @@ Result<Kubeconfig> ReadKubeconfig(const std::vector<std::string>& paths,
       return std::unexpected(text.error());
     }
     config.files.push_back(path);
-    const std::string complaint = MergeFile(path, *text, keys, &config);
+    const std::string complaint = MergeFile(path, *text, &config);
     if (!complaint.empty()) {
       return Fail(ErrorCode::kInvalidArgument, complaint);
     }

@@ -79,10 +79,6 @@ struct Kubeconfig {
   std::map<std::string, KubeContext> contexts;
 };
 
-// How a YAML mapping is read. kubectl takes the last of repeated keys. Releases
-// dd7b0af and 0f8e0ab took the first, and ignored merge keys.
-enum class RepeatedKeys { kLastWins, kFirstWins };
-
 // The files to read: `path`; else those of KUBECONFIG; else ~/.kube/config.
 std::vector<std::string> KubeconfigPaths(const std::string& path);
 
@@ -92,8 +88,7 @@ using PipedFiles = std::map<std::string, std::string>;
 // A missing file is passed over, as by kubectl. Errors: kNotFound if none is
 // there, kUnavailable, kInvalidArgument; never with a secret in them.
 Result<Kubeconfig> ReadKubeconfig(const std::vector<std::string>& paths,
-                                  PipedFiles* piped = nullptr,
-                                  RepeatedKeys keys = RepeatedKeys::kLastWins);
+                                  PipedFiles* piped = nullptr);
 
 }  // namespace tenure::access
 

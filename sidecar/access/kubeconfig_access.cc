@@ -1,5 +1,3 @@
-#include <filesystem>
-#include <system_error>
 #include <utility>
 
 #include "sidecar/access/access_readers.h"
@@ -76,7 +74,6 @@ class KubeconfigLoader : public AccessLoader {
   KubeconfigLoader(const KubeconfigRequest& request, std::string context,
                    PipedFiles piped, Selection selection)
       : paths_(KubeconfigPaths(request.path)),
-        keys_(request.keys),
         context_(std::move(context)),
         piped_(std::move(piped)),
         selection_(std::move(selection)),
@@ -89,7 +86,6 @@ class KubeconfigLoader : public AccessLoader {
   Result<void> Reselect();
 
   const std::vector<std::string> paths_;
-  const RepeatedKeys keys_;
   const std::string context_;
   PipedFiles piped_;
   Selection selection_;
@@ -98,7 +94,7 @@ class KubeconfigLoader : public AccessLoader {
 };
 
 Result<void> KubeconfigLoader::Reselect() {
-  const auto config = ReadKubeconfig(paths_, &piped_, keys_);
+  const auto config = ReadKubeconfig(paths_, &piped_);
   if (!config) return std::unexpected(config.error());
   auto next = Select(*config, context_);
   if (!next) return std::unexpected(next.error());
@@ -152,8 +148,7 @@ bool NamesNoServer(const Kubeconfig& config, const std::string& name) {
 Result<OpenedKubeconfig> OpenKubeconfig(const KubeconfigRequest& request) {
   OpenedKubeconfig opened;
   PipedFiles piped;
-  const auto config =
-      ReadKubeconfig(KubeconfigPaths(request.path), &piped, request.keys);
+  const auto config = ReadKubeconfig(KubeconfigPaths(request.path), &piped);
   if (!config) {
     const bool named = !request.path.empty() || !request.context.empty();
     if (request.optional && !named &&
@@ -187,25 +182,6 @@ Result<OpenedKubeconfig> OpenKubeconfig(const KubeconfigRequest& request) {
         "exec plugin for long work");
   }
   return opened;
-}
-
-bool DependsOnRepeatedKeys(const KubeconfigRequest& request) {
-  const std::vector<std::string> paths = KubeconfigPaths(request.path);
-  for (const std::string& path : paths) {
-    std::error_code ignored;
-    if (std::filesystem::is_other(path, ignored)) return false;
-  }
-  const auto select = [&](RepeatedKeys keys) -> Result<Selection> {
-    const auto config = ReadKubeconfig(paths, nullptr, keys);
-    if (!config) return std::unexpected(config.error());
-    return Select(*config, request.context.empty() ? config->current_context
-                                                   : request.context);
-  };
-  const auto first = select(RepeatedKeys::kFirstWins);
-  if (!first) return false;
-  const auto last = select(RepeatedKeys::kLastWins);
-  return !last || first->name_space != last->name_space ||
-         !SameDestination(first->cluster, last->cluster);
 }
 
 }  // namespace tenure::access

@@ -58,8 +58,7 @@ nlohmann::json JsonValue(const yaml::Node& node) {
 
 }  // namespace
 
-Result<yaml::Node> LoadYaml(const std::string& text, const std::string& file,
-                            RepeatedKeys keys) {
+Result<yaml::Node> LoadYaml(const std::string& text, const std::string& file) {
   const auto refused = [&](const std::string& why) {
     return Fail(ErrorCode::kInvalidArgument, file + why);
   };
@@ -68,7 +67,6 @@ Result<yaml::Node> LoadYaml(const std::string& text, const std::string& file,
   options.max_bytes = std::size_t{32} << 20;
   // A cluster with its user and context has about 30.
   options.max_punctuation = 250'000;
-  options.merge_keys = keys == RepeatedKeys::kLastWins;
   options.strict = false;
   options.ignore_later_documents = true;
   try {

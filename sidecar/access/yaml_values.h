@@ -7,7 +7,6 @@
 
 #include <string>
 
-#include "sidecar/access/kubeconfig.h"
 #include "sidecar/base/error.h"
 #include "sidecar/yaml/node.h"
 
@@ -15,8 +14,7 @@ namespace tenure::access {
 
 // The first document. Errors: kInvalidArgument; the message names `file` and
 // quotes none of `text`.
-Result<yaml::Node> LoadYaml(const std::string& text, const std::string& file,
-                            RepeatedKeys keys = RepeatedKeys::kLastWins);
+Result<yaml::Node> LoadYaml(const std::string& text, const std::string& file);
 
 // The text of a scalar, decoded if it is tagged !!binary.
 std::string ScalarText(const yaml::Node& scalar);

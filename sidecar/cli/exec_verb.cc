@@ -266,8 +266,7 @@ int RunWithSidecar(const ExecSettings& settings, ParsedFlags flags,
     flags.given["lease"] = {leases->names.front()};
   }
   const auto sidecar = daemon::StartDirectSidecar(
-      flags, environment, options->signals, settings.UsesGroup(),
-      options->waiting.rerun ? "" : options->waiting.once);
+      flags, environment, options->signals, settings.UsesGroup());
   if (!sidecar) return sidecar.error();
   options->own_sidecar = sidecar->pid;
   options->own_sidecar_drain = sidecar->drain;

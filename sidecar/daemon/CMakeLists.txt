@@ -1,5 +1,5 @@
 tenure_library(daemon
-  SOURCES access_choice.cc direct_access.cc direct_sidecar.cc embedded_server.cc
+  SOURCES access_choice.cc direct_sidecar.cc embedded_server.cc
           embedded_mark.cc
           group_runtime.cc new_lease_wait.cc open_files.cc report_lines.cc run_lines.cc
           sidecar_process.cc

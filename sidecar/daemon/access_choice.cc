@@ -6,7 +6,6 @@
 #include <expected>
 #include <filesystem>
 #include <memory>
-#include <optional>
 #include <string>
 #include <system_error>
 #include <utility>
@@ -128,7 +127,6 @@ Result<OpenedAccess> OpenCluster(const Settings& settings, Caller caller,
   auto source = access::InClusterAccess(mount);
   if (!source) return std::unexpected(source.error());
   opened.source = *std::move(source);
-  opened.service_account = true;
   return opened;
 }
 
@@ -208,37 +206,6 @@ Result<OpenedAccess> OpenAccess(
         "it, Tenure does to a loopback address; remove it or use https://");
   }
   return opened;
-}
-
-std::optional<OpenedAccess> OpenEarlierAccess(
-    const Settings& settings, const config::Environment& environment,
-    const OpenedAccess* current) {
-  if (settings.embedded) return std::nullopt;
-  OpenedAccess earlier;
-  earlier.service_account = !NamesKubeconfig(settings) &&
-                            HasServiceAccount(environment, kServiceAccount);
-  access::KubeconfigRequest request =
-      RequestFor(settings, Caller::kDirectExec, /*in_pod=*/false);
-  request.keys = access::RepeatedKeys::kFirstWins;
-  if (!earlier.service_account && access::DependsOnRepeatedKeys(request)) {
-    if (auto read = access::OpenKubeconfig(request)) {
-      earlier.source = std::move(read->source);
-    }
-  } else if (current != nullptr &&
-             current->service_account == earlier.service_account) {
-    earlier.source = current->source;
-  } else if (earlier.service_account) {
-    earlier.source = access::InClusterAccess(kServiceAccount).value_or(nullptr);
-  }
-  if (earlier.source == nullptr) return std::nullopt;
-  earlier.pod_namespace = config::Variable(environment, "POD_NAMESPACE");
-  earlier.name_space = settings.name_space.empty()
-                           ? earlier.source->Current()->default_namespace
-                           : settings.name_space;
-  const bool same = current != nullptr && current->source == earlier.source &&
-                    current->name_space == earlier.name_space;
-  if (same || !config::CheckNamespace(earlier.name_space)) return std::nullopt;
-  return earlier;
 }
 
 }  // namespace tenure::daemon

@@ -6,7 +6,6 @@
 
 #include <map>
 #include <memory>
-#include <optional>
 #include <string>
 #include <vector>
 
@@ -32,7 +31,6 @@ struct OpenedAccess {
   // Only with --embedded: the API server runs as long as this is open.
   os::Descriptor embedded{};  // NOLINT(readability-redundant-member-init)
   std::shared_ptr<access::AccessSource> source;
-  bool service_account = false;          // `source` is that of the pod
   std::vector<std::string> notes;        // worth logging once
   std::vector<std::string> differences;  // from kubectl; always shown
   std::string name_space;                // of the leases; a valid name
@@ -47,13 +45,6 @@ Result<OpenedAccess> OpenAccess(
     const std::map<std::string, std::string>& origins,
     const config::Environment& environment, Caller caller,
     const std::string& mount = kServiceAccount);
-
-// The cluster and namespace that `exec --direct` of releases dd7b0af and
-// 0f8e0ab used. Nothing if they are those of `current`, or cannot be opened.
-// `current` is null if it could not be opened.
-std::optional<OpenedAccess> OpenEarlierAccess(
-    const config::Settings& settings, const config::Environment& environment,
-    const OpenedAccess* current);
 
 }  // namespace tenure::daemon
 

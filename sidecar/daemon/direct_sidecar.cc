@@ -67,14 +67,13 @@ Result<std::string> MakeFolder(const Environment& environment) {
 
 [[noreturn]] void BecomeSidecar(const config::SidecarSetup& setup,
                                 const Environment& environment,
-                                const os::SignalState& signals, pid_t parent,
-                                const std::string& once) {
+                                const os::SignalState& signals, pid_t parent) {
   // In a group of its own: Ctrl-C must end the command, not its sidecar.
   ::setpgid(0, 0);
   ::prctl(PR_SET_PDEATHSIG, SIGKILL);
   if (::getppid() != parent) ::_exit(kExitConfiguration);
   os::GiveSignalsBack(signals);
-  const int code = RunSidecar(setup, environment, Caller::kDirectExec, once);
+  const int code = RunSidecar(setup, environment, Caller::kDirectExec);
   std::fflush(stderr);
   ::_exit(code);
 }
@@ -83,7 +82,7 @@ Result<std::string> MakeFolder(const Environment& environment) {
 
 std::expected<DirectSidecar, int> StartDirectSidecar(
     const config::ParsedFlags& flags, const Environment& environment,
-    const os::SignalState& signals, bool for_group, const std::string& once) {
+    const os::SignalState& signals, bool for_group) {
   DirectSidecar sidecar;
   const Result<std::string> folder = MakeFolder(environment);
   if (!folder) return RefuseToStart(signals, {folder.error().message});
@@ -106,7 +105,7 @@ std::expected<DirectSidecar, int> StartDirectSidecar(
   const pid_t parent = ::getpid();
   sidecar.pid = ::fork();
   if (sidecar.pid == 0) {
-    BecomeSidecar(*setup, environment, signals, parent, once);
+    BecomeSidecar(*setup, environment, signals, parent);
   }
   if (sidecar.pid < 0) {
     const std::string why = std::generic_category().message(errno);

@@ -30,10 +30,9 @@ struct DirectSidecar {
 // `flags` may hold any of SettingFlags(). The child dies with this process,
 // and leaves its lease to expire then. Or the exit code; it was said why.
 // It joins the group if `for_group`, and else holds the lease; never both.
-// `once`: see OpenDirectAccess.
 std::expected<DirectSidecar, int> StartDirectSidecar(
     const config::ParsedFlags& flags, const config::Environment& environment,
-    const os::SignalState& signals, bool for_group, const std::string& once);
+    const os::SignalState& signals, bool for_group);
 
 // Call this after the sidecar has exited.
 void RemoveFolder(const DirectSidecar& sidecar);

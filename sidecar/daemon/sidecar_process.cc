@@ -30,7 +30,6 @@
 #include "sidecar/coordinator/snapshot_board.h"
 #include "sidecar/daemon/access_choice.h"
 #include "sidecar/daemon/build_info.h"
-#include "sidecar/daemon/direct_access.h"
 #include "sidecar/daemon/embedded_mark.h"
 #include "sidecar/daemon/group_runtime.h"
 #include "sidecar/daemon/new_lease_wait.h"
@@ -458,7 +457,7 @@ class Sidecar {
 }  // namespace
 
 int RunSidecar(const SidecarSetup& setup, const Environment& environment,
-               Caller caller, const std::string& once) {
+               Caller caller) {
   Termination termination;
   const auto refuse = [](const Error& error) {
     for (const std::string& line : Split(error.message, '\n')) {
@@ -475,11 +474,9 @@ int RunSidecar(const SidecarSetup& setup, const Environment& environment,
   const Result<void> meant = CheckClusterIsMeant(setup.settings, environment);
   if (!meant) return refuse(meant.error());
   Result<OpenedAccess> access =
-      caller == Caller::kDirectExec
-          ? OpenDirectAccess(setup, environment, once)
-          : OpenAccess(setup.settings, setup.origins, environment, caller);
+      OpenAccess(setup.settings, setup.origins, environment, caller);
   if (!access && setup.settings.kubeconfig.empty() &&
-      !setup.settings.embedded && access.error().code != ErrorCode::kConflict) {
+      !setup.settings.embedded) {
     access.error().message += ", or try --embedded";
   }
   if (!access) return refuse(access.error());

@@ -4,19 +4,16 @@
 #ifndef TENURE_DAEMON_SIDECAR_PROCESS_H_
 #define TENURE_DAEMON_SIDECAR_PROCESS_H_
 
-#include <string>
-#include <vector>
-
 #include "sidecar/config/load_settings.h"
 #include "sidecar/config/sidecar_setup.h"
 #include "sidecar/daemon/access_choice.h"
 
 namespace tenure::daemon {
 
-// Runs until drained; the exit code. `once`: see OpenDirectAccess.
+// Runs until drained; the exit code.
 int RunSidecar(const config::SidecarSetup& setup,
                const config::Environment& environment,
-               Caller caller = Caller::kSidecar, const std::string& once = "");
+               Caller caller = Caller::kSidecar);
 
 }  // namespace tenure::daemon
 
