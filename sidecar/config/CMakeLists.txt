@@ -4,6 +4,6 @@ tenure_library(config
           flag_parser.cc flag_rules.cc host_facts.cc lease_name.cc load_settings.cc
           lease_times.cc setting_table.cc setting_value.cc settings_text.cc
           sidecar_address.cc sidecar_setup.cc standard_output.cc unknown_variables.cc
-          verb_flags.cc
+          retired_settings.cc verb_flags.cc
   DEPS tenure::authority tenure::cron tenure::http tenure::os
   PRIVATE_DEPS CLI11::CLI11 tenure::yaml)

@@ -11,6 +11,7 @@
 #include "sidecar/base/error.h"
 #include "sidecar/base/text.h"
 #include "sidecar/config/closest_name.h"
+#include "sidecar/config/retired_settings.h"
 #include "sidecar/config/setting_table.h"
 #include "sidecar/config/settings.h"
 #include "sidecar/os/whole_file.h"
@@ -129,6 +130,12 @@ class Parse {
       return;
     }
     if (key == "apiVersion" || key == "kind") return;
+    for (const RetiredSetting& setting : kRetiredSettings) {
+      if (FileKey(setting.flag) != key) continue;
+      given_[setting.flag] = {{value.text},
+                              At(name_, key_node.position) + " " + key};
+      return;
+    }
     const SettingSpec* spec = FindByKey(key);
     if (spec == nullptr) {
       ReportUnknown(key_node.position, key);

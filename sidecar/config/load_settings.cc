@@ -12,6 +12,7 @@
 #include "sidecar/config/config_file.h"
 #include "sidecar/config/flag_parser.h"
 #include "sidecar/config/lease_name.h"
+#include "sidecar/config/retired_settings.h"
 #include "sidecar/config/setting_table.h"
 #include "sidecar/config/settings.h"
 #include "sidecar/config/unknown_variables.h"
@@ -125,6 +126,10 @@ std::vector<FlagSpec> SettingFlags() {
     flags.push_back(FlagSpec{spec.flag, spec.short_flag, spec.value, spec.help,
                              spec.fallback, spec.choices});
   }
+  for (const RetiredSetting& setting : kRetiredSettings) {
+    if (setting.change != nullptr) continue;
+    flags.push_back(FlagSpec{setting.flag, 0, "", "Always on.", ""});
+  }
   flags.push_back(FlagSpec{kConfigFlag, 0, "FILE",
                            "Settings from a YAML file; also TENURE_CONFIG.",
                            "none"});
@@ -140,9 +145,9 @@ LoadedSettings LoadSettings(const ParsedFlags& flags,
     path = found->second.back();
   }
   Apply(FromPlatform(environment), &loaded);
-  if (!path.empty()) {
-    Apply(ReadConfigFile(path, &loaded.problems), &loaded);
-  }
+  const GivenValues file =
+      path.empty() ? GivenValues{} : ReadConfigFile(path, &loaded.problems);
+  Apply(file, &loaded);
   // A file with errors may have named the lease.
   const bool unsure = !loaded.problems.empty();
   Apply(FromEnvironment(environment), &loaded);
@@ -151,6 +156,7 @@ LoadedSettings LoadSettings(const ParsedFlags& flags,
     loaded.refused.insert("lease");
   }
   loaded.notes = UnknownVariables(environment);
+  ReportRetiredSettings(file, environment, &loaded);
   return loaded;
 }
 

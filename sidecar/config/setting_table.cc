@@ -68,13 +68,6 @@ const auto kTable = std::to_array<SettingSpec>({
      "or a move to a new datastore, give all members the value that `tenure "
      "offset` prints.",
      kMaxMinGeneration},
-    {kGroup, "busy-until-proof", 0, &Settings::busy_until_proof, "", "",
-     "Report a lock as busy while its holder has stopped renewing and is not "
-     "proved dead yet. A try then skips its work, although nobody may be doing "
-     "it."},
-    {kGroup, "keep-lost-locks", 0, &Settings::keep_lost_locks, "", "",
-     "Has no effect: a lost lock always keeps its key until its caller "
-     "leaves."},
 
     {kTimes, "preset", 0, &Settings::preset, "NAME", "",
      "Lease duration, renew deadline and renew interval together: fast is "

@@ -38,8 +38,6 @@ struct Settings {
   Duration move_timeout{0};     // 0: none
   std::int64_t max_shards = 0;  // 0: no limit
   std::int64_t generation_offset = 0;
-  bool busy_until_proof = false;
-  bool keep_lost_locks = true;
 
   // Times; unset: from the preset, or derived.
   std::string preset = "default";

@@ -9,6 +9,7 @@
 #include "sidecar/base/text.h"
 #include "sidecar/config/closest_name.h"
 #include "sidecar/config/exec_flag_table.h"
+#include "sidecar/config/retired_settings.h"
 #include "sidecar/config/setting_table.h"
 
 namespace tenure::config {
@@ -18,12 +19,12 @@ constexpr std::string_view kPrefix = "TENURE_";
 // Known variables that are in no table, without the prefix.
 constexpr std::string_view kOthers[] = {"CONFIG",
                                         "SOCKET",
-                                        "ADDRESS",
                                         "GENERATION",
                                         "HOLDER",
                                         "RUN_ID",
                                         "DISABLED",
                                         "ENCLOSING",
+                                        "FORK_KEEPS_GRANT",
                                         "IMAGE",
                                         "POD_IP",
                                         "DB_USER",
@@ -38,10 +39,6 @@ constexpr std::string_view kOthers[] = {"CONFIG",
                                         "TRIAL_START_SECONDS",
                                         "TRIAL_PRE_STOP",
                                         "TRIAL_UNREADY_STANDBY"};
-// The client libraries read these.
-constexpr std::string_view kOfClients[] = {"ABANDON_THREADS", "FAST_FAILOVER",
-                                           "FORK_KEEPS_GRANT",
-                                           "RECORD_INTERRUPTED"};
 // `tenure exec` sets these for a lock, a shard or a schedule.
 constexpr std::string_view kOfGrants[] = {"LOCK",
                                           "SHARD",
@@ -60,7 +57,6 @@ constexpr std::string_view kOfEachLease = "GENERATION_";
 
 std::vector<std::string> KnownNames() {
   std::vector<std::string> names(std::begin(kOthers), std::end(kOthers));
-  names.insert(names.end(), std::begin(kOfClients), std::end(kOfClients));
   for (const SettingSpec& spec : SettingTable()) {
     names.push_back(VariableName(spec.flag).substr(kPrefix.size()));
   }
@@ -77,6 +73,12 @@ bool IsOfGrant(std::string_view name) {
   return std::ranges::count(kOfGrants, name) != 0 ||
          (name.starts_with(kStart) && name.size() > kStart.size() &&
           IsDigit(name[kStart.size()]));
+}
+
+bool IsRetired(const std::string& variable) {
+  return std::ranges::any_of(kRetiredSettings, [&](const RetiredSetting& one) {
+    return VariableName(one.flag) == variable;
+  });
 }
 
 // <SERVICE>_SERVICE_HOST, _SERVICE_PORT and _SERVICE_PORT_NAME, _PORT and
@@ -98,7 +100,7 @@ std::vector<std::string> UnknownVariables(const Environment& environment) {
     const std::string name = variable.substr(kPrefix.size());
     if (std::ranges::find(known, name) != known.end() || name == kOfTheBuild ||
         name.starts_with(kOfEachLease) || IsOfGrant(name) ||
-        IsOfService(name)) {
+        IsOfService(name) || IsRetired(variable)) {
       continue;
     }
     const std::string meant = ClosestName(name, known);

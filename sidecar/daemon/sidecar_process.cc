@@ -131,7 +131,6 @@ server::LocalServerOptions Surface(const SidecarSetup& setup,
     options.decision_timeout =
         std::chrono::seconds(setup.authority.times.lease_duration_seconds) * 2;
   }
-  options.busy_until_proof = settings.busy_until_proof;
   options.max_all_connections =
       static_cast<int>(std::min(connections, kMostLocal));
   options.group_connections =

@@ -102,7 +102,6 @@ void GrantExchange::Acquire(Call call) {
   const bool contained = context_->containers->WatchGrant(
       channel_->TakeDescriptor(), grant_, Source());
   call.grant.watched = contained || bind_;
-  call.grant.busy_until_proof |= context_->composer->options().busy_until_proof;
   if (IsRun()) {
     const std::string lease =
         route_ == Route::kOnce

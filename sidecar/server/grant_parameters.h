@@ -32,8 +32,6 @@ struct GrantParameters {
   bool watched = false;       // it is bound, or its container is watched
   // Of a bound term or run, by the header Tenure-Lapse.
   group::Lapse lapse = group::Lapse::kNo;
-  // Of a lock: the caller gets `busy` in place of a refusal with `proofMs`.
-  bool busy_until_proof = false;
   bool release = false;
   std::optional<int> code;
   std::optional<group::Unready> unready;  // of a shard's result

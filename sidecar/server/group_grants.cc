@@ -48,7 +48,7 @@ GrantReply NotRecorded(const group::Reply& said) {
   return reply;
 }
 
-GrantReply ErrorOf(const group::Reply& said, bool busy_until_proof) {
+GrantReply ErrorOf(const group::Reply& said) {
   switch (said.outcome) {
     case Outcome::kLost:
       return GrantError(409, "lost", said.error);
@@ -69,7 +69,6 @@ GrantReply ErrorOf(const group::Reply& said, bool busy_until_proof) {
     case Outcome::kRecorded:
       return RunRecorded();
     case Outcome::kUncertain:
-      if (busy_until_proof && said.blocker.proof > Duration{0}) break;
       return Uncertain(said);
     case Outcome::kBusy:
       break;
@@ -154,8 +153,7 @@ void GroupGrants::Acquire(const std::string& grant, const Call& call,
   asked.job = call.grant.job;
   asked.bound = call.grant.bind;
   if (asked.run.empty() && asked.job == nullptr) {
-    return Submit(std::move(asked), std::move(done),
-                  call.grant.busy_until_proof);
+    return Submit(std::move(asked), std::move(done));
   }
   if (call.grant.bind) asked.lapse = call.grant.lapse;
   if (asked.job != nullptr) {
@@ -233,7 +231,7 @@ void GroupGrants::List(Done done) {
   Submit(CallOf(Verb::kList, ""), std::move(done));
 }
 
-void GroupGrants::Submit(group::Call call, Done done, bool busy_until_proof) {
+void GroupGrants::Submit(group::Call call, Done done) {
   if (port_ == nullptr) {
     return post_([done = std::move(done)] {
       done(GrantError(404, "group",
@@ -243,28 +241,27 @@ void GroupGrants::Submit(group::Call call, Done done, bool busy_until_proof) {
   }
   const Verb verb = call.verb;
   // The JSON is made on the group's loop, so that it does not delay a probe.
-  port_->Submit(std::move(call),
-                [port = port_, name = group_, name_space = name_space_,
-                 post = post_, verb, busy_until_proof,
-                 done = std::move(done)](const group::Reply& said) {
-                  GrantReply reply = ErrorOf(said, busy_until_proof);
-                  if (said.outcome == Outcome::kOk &&
-                      (verb == Verb::kList || !said.facts.grant.empty())) {
-                    Json more{{"group", name}};
-                    if (!name_space.empty()) more["namespace"] = name_space;
-                    if (verb == Verb::kList)
-                      AddView(said, port->Stats(), &more);
-                    if (verb != Verb::kList) AddGrant(verb, said, &more);
-                    reply.more = MembersOf(more);
-                    reply.generation = said.facts.generation;
-                    reply.holder = said.facts.holder;
-                    reply.draining = said.facts.draining;
-                    reply.grounds = said.grounds;
-                    reply.validity = said.validity;
-                    reply.outlasts_validity = true;
-                  }
-                  post([done, reply = std::move(reply)] { done(reply); });
-                });
+  port_->Submit(
+      std::move(call),
+      [port = port_, name = group_, name_space = name_space_, post = post_,
+       verb, done = std::move(done)](const group::Reply& said) {
+        GrantReply reply = ErrorOf(said);
+        if (said.outcome == Outcome::kOk &&
+            (verb == Verb::kList || !said.facts.grant.empty())) {
+          Json more{{"group", name}};
+          if (!name_space.empty()) more["namespace"] = name_space;
+          if (verb == Verb::kList) AddView(said, port->Stats(), &more);
+          if (verb != Verb::kList) AddGrant(verb, said, &more);
+          reply.more = MembersOf(more);
+          reply.generation = said.facts.generation;
+          reply.holder = said.facts.holder;
+          reply.draining = said.facts.draining;
+          reply.grounds = said.grounds;
+          reply.validity = said.validity;
+          reply.outlasts_validity = true;
+        }
+        post([done, reply = std::move(reply)] { done(reply); });
+      });
 }
 
 }  // namespace tenure::server

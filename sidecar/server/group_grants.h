@@ -42,7 +42,7 @@ class GroupGrants : public GrantSource {
 
  private:
   void SubmitUnlock(group::Call call, bool of_run, Done done);
-  void Submit(group::Call call, Done done, bool busy_until_proof = false);
+  void Submit(group::Call call, Done done);
 
   GroupPort* const port_;
   const std::string group_;

@@ -68,8 +68,7 @@ struct LocalServerOptions {
   LeaseSetPolicy lease_set = LeaseSetPolicy::kAll;
   // How long a client's term may last after it was told to stop.
   Duration hand_over_timeout = std::chrono::minutes(10);
-  bool take_turns = false;        // leaving a term releases it
-  bool busy_until_proof = false;  // for every lock; see GrantParameters
+  bool take_turns = false;  // leaving a term releases it
   // For --await-decision: how long /decidedz can fail. 0 without that flag.
   Duration decision_timeout{0};
   std::string group;

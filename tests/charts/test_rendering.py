@@ -290,8 +290,8 @@ def test_several_leases_and_flags_on_several_lines(include):
 def test_the_program_knows_every_setting_of_the_schema():
     schema = json.loads((LIBRARY / "values.schema.json").read_text())
     pages = (ROOT / "docs/reference/configuration.md").read_text()
-    for name in schema["properties"]["settings"]["properties"]:
-        assert f"`{name}:`" in pages, name
+    for name, rule in schema["properties"]["settings"]["properties"].items():
+        assert f"`{name}:`" in pages or rule == {"const": False}, name  # or it is retired
 
 
 def test_the_schema_and_the_values_have_the_same_keys():

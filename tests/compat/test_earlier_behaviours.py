@@ -1,9 +1,9 @@
-"""The settings that give a program a behaviour of version 0.1.0."""
+"""--take-turns and TENURE_FORK_KEEPS_GRANT, with the programs that they are for."""
 
 import json
 
 import pytest
-from tests.harness.guarded_writers import CLIENTS, Writer, call
+from tests.harness.guarded_writers import CLIENTS, Writer
 from tests.harness.sidecar import Sidecar
 from tests.harness.waiting import eventually
 
@@ -25,13 +25,6 @@ TURNS = {
     "timeout": ("python", "with tenure.held(timeout=60): print('turn')", 1),
     "script": ("shell", "tenure_held job || exit; echo turn; tenure_leave", 1),
 }
-TRY = """
-try:
-    with tenure.lock("refresh", timeout=0):
-        print("refreshing")
-except tenure.Busy as busy:
-    print("skipped for", busy.holder.partition("_")[0])
-"""
 DAEMON = """
 with tenure.{block} as grant:
     if os.fork():
@@ -95,33 +88,6 @@ def test_without_take_turns_the_pod_that_waits_names_it(rig, program):
     assert (line["lease"], line["holderIdentity"]) == ("job", holder.status()["identity"])
     assert waiting.is_silent(0)
     assert "--take-turns" not in holder.stderr
-
-
-def test_with_busy_until_proof_a_try_skips_a_dead_holders_lock(rig, program):
-    # A proof takes the longer of two durations, so these members cannot finish one.
-    plain = rig.member("--lease-duration=600s")
-    restored = rig.member("--lease-duration=600s", "--busy-until-proof")
-    dead = rig.member(*SHORT)
-    assert program(dead, "with tenure.lock('refresh'): input('began\\n')").hear() == "began"
-    dead.kill()
-
-    def bound_http_try():
-        target = "http://localhost/v1/lock?key=refresh&bind=true"
-        words = "curl", "-s", "-XPOST", "--unix-socket", plain.control_socket, target
-        words += "-HConnection: close", "-HAccept: application/json"
-        return json.loads(call(*words, folder=rig.folder))
-
-    eventually(lambda: "proofMs" in bound_http_try(), PATIENCE, pause=0.5)
-    waiting = program(plain, TRY)
-    assert program(restored, TRY).hear() == f"skipped for {dead.name}"
-    assert waiting.is_silent(0.5)
-
-
-def test_tries_that_skip_do_not_keep_a_dead_holders_lock_busy(rig, program):
-    live, dead = rig.member(*SHORT, "--busy-until-proof"), rig.member(*SHORT)
-    assert program(dead, "with tenure.lock('refresh'): input('began\\n')").hear() == "began"
-    dead.kill()
-    eventually(lambda: program(live, TRY).hear() == "refreshing", PATIENCE, pause=2)
 
 
 @pytest.mark.parametrize("block", ["lock('import')", "held()"])

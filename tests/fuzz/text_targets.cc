@@ -7,6 +7,7 @@
 #include "sidecar/access/kubeconfig.h"
 #include "sidecar/base/duration_text.h"
 #include "sidecar/config/config_file.h"
+#include "sidecar/config/retired_settings.h"
 #include "sidecar/config/setting_table.h"
 #include "sidecar/exec/process/enclosing.h"
 #include "tests/fuzz/expect.h"
@@ -58,6 +59,9 @@ void ConfigFile(std::string_view bytes) {
         "what was applied can be applied again", spec.flag);
     Expect(texts.empty() || config::SettingTexts(spec, again) == texts,
            "and gives the same", spec.flag);
+  }
+  for (const config::RetiredSetting& setting : config::kRetiredSettings) {
+    known += given.count(setting.flag);
   }
   Expect(known == given.size(), "only known keys are given");
 }

@@ -162,6 +162,24 @@ TEST_F(LoadSettingsTest, AMisspeltVariableIsNoted) {
                           "TENURE_LEASE_DURATION?"));
 }
 
+TEST_F(LoadSettingsTest, RetiredSettingsThatChangeNothingAreIgnored) {
+  WriteFile("busyUntilProof: false\nkeepLostLocks: false\n");
+  environment_["TENURE_BUSY_UNTIL_PROOF"] = "false";
+  environment_["TENURE_KEEP_LOST_LOCKS"] = "true";
+  EXPECT_THAT(Loaded({"--keep-lost-locks"}).notes, IsEmpty());
+}
+
+TEST_F(LoadSettingsTest, ARemovedSwitchThatIsOnOpensOnlyInAFile) {
+  WriteFile("busyUntilProof: true\n");
+  EXPECT_THAT(
+      Loaded({}).notes,
+      ElementsAre(HasSubstr("busyUntilProof: this setting was removed")));
+  environment_["TENURE_BUSY_UNTIL_PROOF"] = "1";
+  EXPECT_THAT(Load({}).error(),
+              ElementsAre(HasSubstr("TENURE_BUSY_UNTIL_PROOF: this setting")));
+  EXPECT_FALSE(ParseFlags(SettingFlags(), {"--busy-until-proof"}));
+}
+
 TEST_F(LoadSettingsTest, EverySettingHasAFlagAVariableAndAKey) {
   const std::vector<FlagSpec> flags = SettingFlags();
   EXPECT_GT(flags.size(), 35U);

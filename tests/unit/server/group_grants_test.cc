@@ -176,14 +176,6 @@ TEST(GroupRoutes, ATryDuringAProofIsUncertain) {
   }
 }
 
-TEST(GroupRoutes, BusyUntilProofAppliesToEveryLockButToNoRun) {
-  LocalServerOptions options = InGroup();
-  options.busy_until_proof = true;
-  GrantScene scene(options);
-  EXPECT_EQ(TryDuringProof(&scene, "lock?key=a"), "409 busy;dead");
-  EXPECT_EQ(TryDuringProof(&scene, "once?key=a&run=r"), "503 uncertain;");
-}
-
 TEST(GroupRoutes, OnlyABoundGrantIsKept) {
   for (const std::string route :
        {"lock?key=a", "once?key=a&run=r", "join?shards=2"}) {

@@ -1,0 +1,37 @@
+// The switches that earlier releases had. --print-config wrote them into every
+// saved settings file, and such a file must still open.
+//
+// Thread safety: constants and pure functions.
+#ifndef TENURE_CONFIG_RETIRED_SETTINGS_H_
+#define TENURE_CONFIG_RETIRED_SETTINGS_H_
+
+#include <array>
+
+#include "sidecar/config/load_settings.h"
+#include "sidecar/config/settings.h"
+
+namespace tenure::config {
+
+struct RetiredSetting {
+  const char* flag;
+  // What differs for a user who had turned it on. Null: it is always on, and
+  // its flag is accepted.
+  const char* change = nullptr;
+};
+
+inline constexpr auto kRetiredSettings = std::to_array<RetiredSetting>({
+    {"busy-until-proof",
+     "the lock of a holder that has stopped renewing is reported as "
+     "uncertain, not as busy"},
+    {"keep-lost-locks"},
+});
+
+// Reports each retired switch that is on and has a `change`: as a note if
+// `file` has it, and as a problem if a variable has it.
+void ReportRetiredSettings(const GivenValues& file,
+                           const Environment& environment,
+                           LoadedSettings* loaded);
+
+}  // namespace tenure::config
+
+#endif  // TENURE_CONFIG_RETIRED_SETTINGS_H_
