@@ -48,9 +48,7 @@ def install(program: Program, libraries: pathlib.Path, folder: pathlib.Path) -> 
     builder = {
         "python": _python, "node": _node, "go": _go, "java": _java, "cpp": _cpp, "shell": _shell,
     }[language]  # fmt: skip
-    # The readers have their library beside them.
-    clients = None if program.source.startswith("examples/") else libraries / "clients"
-    return shlex.join(map(str, builder(main, code, clients)))
+    return shlex.join(map(str, builder(main, code, libraries / "clients")))
 
 
 def _copy_source(
@@ -72,9 +70,6 @@ def _copy_source(
         for title in (*program.imports, block):
             (folder / title).write_text(blocks[title], encoding="utf-8")
         return folder / block
-    if source.parent.name == "readers":
-        shutil.copytree(libraries / page, folder)
-        return pathlib.Path(shutil.copy(next(source.glob("[gG]uarded*")), folder))
     shutil.copytree(source, folder)
     return None
 
@@ -86,8 +81,7 @@ def _python(main, code, clients):
 
 
 def _shell(main, code, clients):
-    if clients:
-        main.with_name("tenure.sh").symlink_to(clients / "shell/tenure.sh")
+    main.with_name("tenure.sh").symlink_to(clients / "shell/tenure.sh")
     return "sh", main.name
 
 
@@ -98,8 +92,7 @@ def _node(main, code, clients):
         main.with_name("package.json").write_text("{}")
         packages = "pg@8.13.1", *orm
         call("npm", "install", "--no-audit", "--prefer-offline", *packages, folder=main.parent)
-    if clients:
-        shutil.copytree(clients / "node", main.parent / "node_modules/tenure")
+    shutil.copytree(clients / "node", main.parent / "node_modules/tenure")
     if "node-cron" in code:
         add_scheduler("node-cron", main.parent)
     return "node", main.name
@@ -107,22 +100,21 @@ def _node(main, code, clients):
 
 def _go(main, code, clients):
     environment = dict(OFFLINE_GO)
-    if clients:
-        module = "module example.com/application\ngo 1.21\nrequire tenure.dev/tenure v0.0.0\n"
-        module += f"replace tenure.dev/tenure => {clients / 'go'}\n"
-        if "lib/pq" in code:
-            module += "require github.com/lib/pq v1.10.9\n"
-            del environment["GOPROXY"]
-        if GO_MODULE in code:
-            add_scheduler(GO_MODULE, main.parent)
-            module += f"require {GO_MODULE} v3.0.1\nreplace {GO_MODULE} => ./cron\n"
-        main.with_name("go.mod").write_text(module)
+    module = "module example.com/application\ngo 1.21\nrequire tenure.dev/tenure v0.0.0\n"
+    module += f"replace tenure.dev/tenure => {clients / 'go'}\n"
+    if "lib/pq" in code:
+        module += "require github.com/lib/pq v1.10.9\n"
+        del environment["GOPROXY"]
+    if GO_MODULE in code:
+        add_scheduler(GO_MODULE, main.parent)
+        module += f"require {GO_MODULE} v3.0.1\nreplace {GO_MODULE} => ./cron\n"
+    main.with_name("go.mod").write_text(module)
     call("go", "build", "-mod=mod", "-o", "main", ".", folder=main.parent, environment=environment)
     return ("./main",)
 
 
 def _java(main, code, clients):
-    packages = ["java", "shedlock"] if "shedlock" in code else ["java"] if clients else []
+    packages = ["java", "shedlock"] if "shedlock" in code else ["java"]
     jars = shedlock_jars() if "shedlock" in packages else []
     class_path = os.pathsep.join(map(str, [".", JDBC, *jars]))
     sources = [file for name in packages for file in clients.glob(f"{name}/src/main/**/*.java")]
@@ -150,13 +142,10 @@ def _spring_boot(folder: pathlib.Path, clients: pathlib.Path) -> tuple[str, ...]
 
 
 def _cpp(main, code, clients):
-    sources = [file.name for file in main.parent.glob("*.cc")]
-    flags = ["-std=c++17", "-pthread"]
-    if clients:
-        sources += clients.glob("cpp/src/*.cc")
-        flags += ["-I", clients / "cpp/include"]
+    sources = [main.name, *clients.glob("cpp/src/*.cc")]
+    flags = ["-std=c++17", "-pthread", "-I", clients / "cpp/include"]
     # With ccache, only the first program compiles the library, while the others wait.
-    compiler = ["flock", clients or ".", "ccache", "g++"] if shutil.which("ccache") else ["g++"]
+    compiler = ["flock", clients, "ccache", "g++"] if shutil.which("ccache") else ["g++"]
     objects = [f"{number}.o" for number in range(len(sources))]
     for source, output in zip(sources, objects, strict=True):
         call(*compiler, *flags, "-c", source, "-o", output, folder=main.parent)

@@ -118,12 +118,6 @@ def _examples() -> Iterator[Program]:
         "/usr/bin/python3 -c 'import permits\nwith permits.permit(\"api\", 2): print(\"called\")'",
         sidecar=GROUP,
     )  # fmt: skip
-    for language in ("python", "node", "go", "java", "cpp", "shell"):
-        # It only watches, so it never uses the second address, that of a store.
-        yield Program(
-            f"examples/readers/{language}", "$RUN $SIDECAR $SIDECAR watch",
-            formats=(r"(?P<work>held) (?P<generation>\d+)", "not held.*"), **LEADER,
-        )  # fmt: skip
 
 
 def _cron_job() -> Program:
@@ -264,6 +258,7 @@ PROGRAMS = [
     *_account_fence(),
 ]  # fmt: skip
 NOT_RUN = {
+    "examples/readers": "this version has none; a copy uses only the routes of the interface",
     "examples/fences": "tests/fences runs each fence against its store",
     "examples/flash-sale/try.sh": "its result is a race by design; its fenced command has a row",
     "clients/python/README.md#report_asyncio.py": "it imports a module that the page does not show",

@@ -23,7 +23,6 @@ DECLARATIONS = {
 LIBRARIES = (
     "clients/cpp/include/tenure/*", "clients/go/*", "clients/java/src/main/java/dev/tenure/*",
     "clients/node/*", "clients/python/src/tenure/*", "clients/shell/*", "examples/fences/*/fence.*",
-    "examples/readers/*/[tT]enure*", "examples/readers/go/tenure/*",
     "clients/shedlock/src/main/java/dev/tenure/shedlock/*",
 )  # fmt: skip
 # The patterns also find these, which no user calls.

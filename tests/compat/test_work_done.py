@@ -75,8 +75,7 @@ def test_every_program_of_the_release_has_a_row():
     published -= {
         f"{one.source.partition('#')[0]}#{name}" for one in PROGRAMS for name in one.imports
     }
-    # The readers have a row for each language.
-    assert published - {one.source for one in PROGRAMS} <= {*NOT_RUN, "examples/readers"}
+    assert published - {one.source for one in PROGRAMS} <= NOT_RUN.keys()
 
     readme = (tree / "README.md").read_text(encoding="utf-8")
     quoted = {text for program in PROGRAMS for text in program.quoted}

@@ -99,7 +99,6 @@ class ThreePods(Rig):
             if sidecar := self.sidecars.get(pod):
                 variables["TENURE_SOCKET"] = sidecar.status_socket
                 variables["TENURE_CONTROL_SOCKET"] = sidecar.control_socket
-                variables["SIDECAR"] = "{}:{}".format(*sidecar.tcp_address())
             self.programs[pod] = self._shell(f"{pod}-program", f"exec {self._command}", **variables)
 
     def wait_for_programs(self) -> None:

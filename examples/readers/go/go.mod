@@ -1,3 +1,0 @@
-module tenure.dev/examples/readers
-
-go 1.21
