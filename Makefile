@@ -157,11 +157,9 @@ left-out:  ## count the tests that only `make verify` runs, by file
 	done
 
 # PARTS='sim outcomes' runs only those, and PARTS=list shows all with their results.
-.PHONY: verify soak verify-tools
+.PHONY: verify verify-tools
 verify:  ## every suite, sanitizer and platform at full counts, in resumable parts; PARTS=list shows them
 	@PYTHON=$(PYTHON) tools/verify.sh $(PARTS)
-
-soak: verify  ## the same as verify
 
 verify-tools: build test-tools
 	@tools/install_packages.sh $(filter-out model,$(SUITE_PACKAGES)) $(filter model,$(PARTS)) \

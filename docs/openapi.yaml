@@ -471,10 +471,6 @@ paths:
           Later generations are above it. If the running term is not, it ends, and the
           sidecar takes the lease again. From 0 to 9007199254740990.
         schema: {type: string, pattern: '^(0|[1-9][0-9]*)$'}
-      - name: generation
-        in: query
-        description: The same under another name.
-        schema: {type: string, pattern: '^(0|[1-9][0-9]*)$'}
       requestBody:
         required: false
         content:
@@ -483,7 +479,6 @@ paths:
               type: object
               properties:
                 floor: {$ref: '#/components/schemas/Decimal'}
-                generation: {$ref: '#/components/schemas/Decimal'}
       responses:
         '200': {$ref: '#/components/responses/Done'}
         '400': {$ref: '#/components/responses/WrongParameter'}

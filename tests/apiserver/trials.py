@@ -2,7 +2,7 @@
 
 A trial mostly waits for a lease to expire; one after the other the ring would
 take a quarter of an hour. Each has a namespace and processes of its own. A test
-passes when each of its TENURE_TRIALS trials did (1 unless set, 20 in `make soak`);
+passes when each of its TENURE_TRIALS trials did (1 unless set, 20 in `make verify`);
 one that takes a minute says `trial(one_in=3)`.
 
 A trial in which nothing wrong was seen, but which was sampled below 50 Hz, shows

@@ -327,7 +327,7 @@ CAUSES = {
     "slots of several leases": (template_of({**TWO, "flags": "--slots=2"}), "exactly one lease"),
     "foreign lease": (executing("--lease=other"), "does not have every lease"),
     "foreign slot": (executing("-l x-2", {"flags": "--slots=2"}), "does not have every lease"),
-    "direct with a socket": (executing("--direct -l y --socket=/a"), "no sidecar to reach"),
+    "direct with a socket": (executing("--direct -l y --status-socket=/a"), "no sidecar to reach"),
     "once under several leases": (job({**APP, **TWO, "exec-flags": "--once"}), "one lease only"),
     "pause under several locks": (
         executing("--lock=a --lock=b --on-uncertain=pause", GROUP),

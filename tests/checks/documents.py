@@ -12,8 +12,6 @@ MANUAL_WORDS = 62_000
 REQUIRED = (
     "README.md", "ARCHITECTURE.md", "CONTRIBUTING.md", "SECURITY.md",
     "CHANGELOG.md", "LICENSE",
-    # Released programs and alerts print these paths.
-    "docs/drill.md", "docs/moving-a-cluster.md",
 )
 
 

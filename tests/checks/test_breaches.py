@@ -128,7 +128,7 @@ BREACHES = [
         "[make](../Makefile#run) [out](https://example.com)\n",
         "[gone](gone.md)\n",
     ),
-    (documents.missing_pages, "lab/a.cc", "// docs/drill.md\n", "// docs/gone.md\n"),
+    (documents.missing_pages, "lab/a.cc", "// docs/README.md\n", "// docs/gone.md\n"),
     (
         documents.broken_anchors,
         "docs/a.md",

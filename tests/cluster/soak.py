@@ -1,4 +1,4 @@
-"""How much the ring does: a sample, or all that `make soak` asks for."""
+"""How much the ring does: a sample, or all that `make verify` asks for."""
 
 import os
 

@@ -43,19 +43,6 @@ def test_the_released_interface_is_kept(interface):
     assert not problems, "\n".join(problems)
 
 
-def test_socket_and_port_reach_the_sidecar(rig):
-    holder = rig.holder()
-    elsewhere = {"TENURE_SOCKET": str(rig.folder / "none.sock")}
-    for address in (["--socket", holder.status_socket], ["--port", holder.tcp_address()[1]]):
-        for words in (["status"], ["generation"], ["wait", "--for=held"]):
-            done = rig.run(*words, *address, environment=elsewhere)
-            assert done.wait() == 0, done.stderr
-            assert str(holder.generation()) in done.stdout
-    sockets = "--control-socket", holder.control_socket, "--socket", holder.status_socket
-    done = rig.run("exec", *sockets, "--", "printenv", "TENURE_SOCKET", environment=elsewhere)
-    assert done.stdout == holder.status_socket + "\n"
-
-
 def test_a_pod_uid_with_underscores_does_not_change_the_pod_name(rig):
     holder = rig.holder("--pod-uid", "a_b_c")
     rig.once(holder, "bill-1")

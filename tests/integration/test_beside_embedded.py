@@ -82,7 +82,6 @@ def test_a_sidecar_of_a_cluster_does_not_count(laptop, local):
 def test_the_sidecar_is_found_wherever_its_sockets_are(laptop, local, tmp_path):
     status, control = tmp_path / "a/s", tmp_path / "b/c"
     local("--embedded", f"--status-socket={status}", f"--control-socket={control}")
-    for flag in "--status-socket", "--socket":
-        assert is_refused(f"{JOB} {flag}={status} pause", laptop)
+    assert is_refused(f"{JOB} --status-socket={status} pause", laptop)
     for name, socket in ("TENURE_SOCKET", status), ("TENURE_CONTROL_SOCKET", control):
         assert is_refused(f"{JOB} pause", laptop | {name: str(socket)})

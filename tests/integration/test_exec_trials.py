@@ -2,7 +2,7 @@
 instruction after `valid_until`, as long as one of the two guards runs; where
 all are frozen together, the store's fence refuses what comes after.
 
-Each is TENURE_EXEC_TRIALS trials (20 in CI, 200 in `make soak`), several at
+Each is TENURE_EXEC_TRIALS trials (20 in CI, 200 in `make verify`), several at
 once: a trial mostly waits.
 """
 

@@ -108,7 +108,7 @@ def account(ran: list[Scenario], skipped: dict[Scenario, str]) -> list[str]:
     covered, pairs = pairs_of(ran), possible_pairs()
     lines = [f"ran {len(ran)} scenarios, with {len(covered)} of {len(pairs)} pairs of values"]
     if unchosen := pairs - covered - pairs_of(list(skipped)):
-        lines.append(f"not run: {len(unchosen)} pairs: not selected; `make soak` runs all")
+        lines.append(f"not run: {len(unchosen)} pairs: not selected; `make verify` runs all")
     for reason, count in collections.Counter(skipped.values()).items():
         lines.append(f"not run: {count} scenarios: {reason}")
     for reason in dict.fromkeys(IMPOSSIBLE.values()):

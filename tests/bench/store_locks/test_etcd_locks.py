@@ -25,7 +25,7 @@ def test_a_paused_holder_of_the_mutex_is_refused_only_where_its_key_is_compared(
 
 @pytest.mark.skipif(
     "all" not in os.environ.get("TENURE_STORES", ""),
-    reason="ETCDCTL LOCK WAS NOT TRIED: only `make soak` runs it",
+    reason="ETCDCTL LOCK WAS NOT TRIED: only `make verify` runs it",
 )
 def test_a_paused_holder_of_etcdctl_lock_writes_over_its_successor(url):
     own_lock.check("etcd", etcd_locks.Etcdctl, url)
