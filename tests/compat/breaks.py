@@ -25,7 +25,22 @@ BREAKS: list[Break] = [
             "node/scheduler.mjs": ("}));", "}, { key: 'settle' }));"),
         },
     ),
-    Break("`--keep-lost-locks` and the shell's `-K`", facts=("settings: keepLostLocks",)),
+    Break(
+        "`--keep-lost-locks` and the shell's `-K`",
+        facts=("flags: run --keep-lost-locks", "settings: keepLostLocks", "settings: *_LOST_LOCKS"),
+        settings=("keepLostLocks",),
+    ),
+    Break(
+        "`--busy-until-proof` is removed",
+        facts=("flags: run --busy-until-proof", "settings: busyUntilProof", "settings: *_PROOF"),
+        settings=("busyUntilProof",),
+    ),
+    Break(
+        "`--socket` and `--port` are removed",
+        facts=("flags: * --socket", "flags: * --port", "routes: POST /v1/floor?generation=1"),
+    ),
+    Break("`tenure.dev/last-run-*` are removed", facts=("json_fields: Lease *.dev/last-run-*",)),
+    Break("`examples/readers` is removed", facts=("library_names: examples/readers/*",)),
     Break("`--hand-over-timeout` defaults to ten minutes", facts=("settings: handOverTimeout",)),
     Break(
         "`TENURE_FAST_FAILOVER`",

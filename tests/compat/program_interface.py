@@ -147,7 +147,7 @@ class Observer:
         yield "GET /v1/watch", summary(self.holder.get("/v1/watch"))
         yield "POST /v1/work", summary(self.work)
         for route in (
-            "work?generation=1", "floor?generation=1", "run?generation={}&run=x",
+            "work?generation=1", "floor?floor=1", "run?generation={}&run=x",
             "done?generation={}", "release?generation=1",
         ):  # fmt: skip
             target = f"/v1/{route.format(self.generation)}"

@@ -3,7 +3,7 @@
 import os
 
 import pytest
-from rig import LEASE, RAN, REFUSED, SKIPPED
+from rig import LEASE, RAN, SKIPPED
 from tests.harness.dev_server import LEASES
 from tests.harness.process import BINARY
 from tests.harness.waiting import eventually
@@ -46,7 +46,7 @@ def test_a_run_happens_once_whichever_wrapper_starts_it(rig, pair):
     for night, (first, second) in enumerate([pair, pair[::-1], (wrapper, wrapper)]):
         assert rig.once(holder, f"bill-{night}", program=first) == RAN
         assert rig.once(holder, f"bill-{night}", program=second) == SKIPPED
-    assert rig.once(holder, "bill-0", program=wrapper) in (SKIPPED, REFUSED)
+    assert rig.once(holder, "bill-0", program=wrapper) == SKIPPED
     assert holder.status()["workRunning"] == 0
 
 
@@ -123,8 +123,9 @@ def test_no_run_is_repeated_through_upgrades_and_a_rollback(rig, old):
         holder = rig.holder("--lease-duration=6s", "--renew-deadline=4s", "--renew-interval=1s",
                             program=program)  # fmt: skip
         repeated = [rig.once(holder, run_id, program=program) for run_id in done]
-        assert set(repeated) <= {SKIPPED, REFUSED}
-        assert not done or repeated[-1] == SKIPPED
+        assert set(repeated) <= {SKIPPED}
+        # An id that sorts below the recorded ones is still a new run.
+        assert rig.once(holder, f"bill:2026-11-{len(done) + 1:02}", program=program) == RAN
         for _ in range(2):
             done.append(f"bill:2026-12-{len(done) + 1:02}")
             assert rig.once(holder, done[-1], program=program) == RAN
