@@ -234,9 +234,9 @@ spec:
         !(variables.init.exists(own, own.name == 'tenure-install') && ([''] + (c.?command.orValue([]) + c.?args.orValue([])).map(w, string(w)) + ['']).join('\n').contains('\n/tenure/tenure\nexec\n')))
     name: unwrapped
   - expression: |-
-      string(variables.pod.?metadata.annotations[?'tenure.dev/flags'].orValue('')).findAll(r'(--(lease|slots|namespace|group|lock-rate|rebalance-delay|move-timeout|max-shards|generation-offset|preset|ride-out|stop-budget|lease-duration|renew-deadline|renew-interval|min-renew-interval|drift-allowance|absent-lease|min-generation|max-foreign-duration|step-aside-after|trial-timeout|pod-name|pod-uid|kubeconfig|context|embedded-port|embedded-versions|instance|status-socket|control-socket|control-socket-mode|control-socket-group|status-port|probe-port|readiness-policy|host-network|drain-timeout|hand-over-timeout|reader-grace|log-format|log-level|color|config|timeout|timeout-code|on-uncertain|kill-margin|run-id|hold-at-least|probe-state|socket|lock|shards|fence|test-command|skip-check|output|on-acquire|signal-scope|stop-signal|reload-signal|leftover-timeout|schedule|time-zone|start-deadline|retries|resumes|retry-pause|max-runtime|overdue-after)|-[Elnot])\s+-?[^-\s]\S*|\S+').map(f,
+      string(variables.pod.?metadata.annotations[?'tenure.dev/flags'].orValue('')).findAll(r'(--(lease|slots|namespace|group|lock-rate|rebalance-delay|move-timeout|max-shards|generation-offset|preset|ride-out|stop-budget|lease-duration|renew-deadline|renew-interval|min-renew-interval|drift-allowance|absent-lease|min-generation|max-foreign-duration|step-aside-after|trial-timeout|pod-name|pod-uid|kubeconfig|context|embedded-port|embedded-versions|instance|status-socket|control-socket|control-socket-mode|control-socket-group|status-port|probe-port|readiness-policy|host-network|drain-timeout|hand-over-timeout|reader-grace|log-format|log-level|color|config|timeout|timeout-code|on-uncertain|kill-margin|run-id|hold-at-least|probe-state|lock|shards|fence|test-command|skip-check|output|on-acquire|signal-scope|stop-signal|reload-signal|leftover-timeout|schedule|time-zone|start-deadline|retries|resumes|retry-pause|max-runtime|overdue-after)|-[Elnot])\s+-?[^-\s]\S*|\S+').map(f,
         f.matches(r'^-[Elnot]') ? '--' + {"E":"timeout-code","l":"lease","n":"namespace","o":"output","t":"timeout"}[f.substring(1, 2)] + '=' + f.substring(2).trim() :
-        f.matches(r'^--(no-)?(busy-until-proof|keep-lost-locks|foreign-contenders|take-turns|await-decision|watch|embedded|status-tcp|probe|allow-host-network-tcp|events|tenure-resource|label-pod|client-go-metric-alias|direct|skip-if-held|once|rerun|require-fence|test-fence)(=(|true|True|TRUE|false|False|FALSE))?$') ?
+        f.matches(r'^--(no-)?(foreign-contenders|take-turns|await-decision|watch|embedded|status-tcp|probe|allow-host-network-tcp|events|tenure-resource|label-pod|client-go-metric-alias|keep-lost-locks|direct|skip-if-held|once|rerun|require-fence|test-fence)(=(|true|True|TRUE|false|False|FALSE))?$') ?
           f.split('=')[0].replace('--no-', '--') + '=' + string(f.startsWith('--no-') == f.matches('=[fF]')) : f.findAll(r'\S+').join('='))
     name: flags
   - expression: variables.pod.spec.?restartPolicy.orValue('') in ['Never', 'OnFailure']
@@ -290,9 +290,9 @@ spec:
     name: wrapped
   - expression: |-
       variables.running.filter(c, variables.readyStandby && variables.obstacles.size() == 0 && (variables.asksTrial || (variables.timeout == '' &&
-        [string(variables.notes[?('tenure.dev/exec-flags.' + c.name)].orValue(variables.notes[?'tenure.dev/exec-flags'].orValue('')).findAll(r'\S+').join(' ')).findAll(r'(--(lease|slots|namespace|group|lock-rate|rebalance-delay|move-timeout|max-shards|generation-offset|preset|ride-out|stop-budget|lease-duration|renew-deadline|renew-interval|min-renew-interval|drift-allowance|absent-lease|min-generation|max-foreign-duration|step-aside-after|trial-timeout|pod-name|pod-uid|kubeconfig|context|embedded-port|embedded-versions|instance|status-socket|control-socket|control-socket-mode|control-socket-group|status-port|probe-port|readiness-policy|host-network|drain-timeout|hand-over-timeout|reader-grace|log-format|log-level|color|config|timeout|timeout-code|on-uncertain|kill-margin|run-id|hold-at-least|probe-state|socket|lock|shards|fence|test-command|skip-check|output|on-acquire|signal-scope|stop-signal|reload-signal|leftover-timeout|schedule|time-zone|start-deadline|retries|resumes|retry-pause|max-runtime|overdue-after)|-[Elnot])\s+-?[^-\s]\S*|\S+').map(f,
+        [string(variables.notes[?('tenure.dev/exec-flags.' + c.name)].orValue(variables.notes[?'tenure.dev/exec-flags'].orValue('')).findAll(r'\S+').join(' ')).findAll(r'(--(lease|slots|namespace|group|lock-rate|rebalance-delay|move-timeout|max-shards|generation-offset|preset|ride-out|stop-budget|lease-duration|renew-deadline|renew-interval|min-renew-interval|drift-allowance|absent-lease|min-generation|max-foreign-duration|step-aside-after|trial-timeout|pod-name|pod-uid|kubeconfig|context|embedded-port|embedded-versions|instance|status-socket|control-socket|control-socket-mode|control-socket-group|status-port|probe-port|readiness-policy|host-network|drain-timeout|hand-over-timeout|reader-grace|log-format|log-level|color|config|timeout|timeout-code|on-uncertain|kill-margin|run-id|hold-at-least|probe-state|lock|shards|fence|test-command|skip-check|output|on-acquire|signal-scope|stop-signal|reload-signal|leftover-timeout|schedule|time-zone|start-deadline|retries|resumes|retry-pause|max-runtime|overdue-after)|-[Elnot])\s+-?[^-\s]\S*|\S+').map(f,
           f.matches(r'^-[Elnot]') ? '--' + {"E":"timeout-code","l":"lease","n":"namespace","o":"output","t":"timeout"}[f.substring(1, 2)] + '=' + f.substring(2).trim() :
-          f.matches(r'^--(no-)?(busy-until-proof|keep-lost-locks|foreign-contenders|take-turns|await-decision|watch|embedded|status-tcp|probe|allow-host-network-tcp|events|tenure-resource|label-pod|client-go-metric-alias|direct|skip-if-held|once|rerun|require-fence|test-fence)(=(|true|True|TRUE|false|False|FALSE))?$') ?
+          f.matches(r'^--(no-)?(foreign-contenders|take-turns|await-decision|watch|embedded|status-tcp|probe|allow-host-network-tcp|events|tenure-resource|label-pod|client-go-metric-alias|keep-lost-locks|direct|skip-if-held|once|rerun|require-fence|test-fence)(=(|true|True|TRUE|false|False|FALSE))?$') ?
             f.split('=')[0].replace('--no-', '--') + '=' + string(f.startsWith('--no-') == f.matches('=[fF]')) : f.findAll(r'\S+').join('='))].all(given,
           !given.filter(f, f.matches(r'^--(lease|lock|fence|skip-check|on-acquire|stop-signal|reload-signal)=') ||
             f == [given.filter(other, other.split('=')[0] == f.split('=')[0])].map(items, items[items.size() - 1])[0]).exists(f, f.matches(r'^--(lock=|(once|direct)=true$)'))))))
@@ -728,7 +728,7 @@ spec:
       !(variables.unwrappedProbe) ||
       'unwrapped-probe' in variables.notes[?'check.tenure.dev/accept'].orValue('').findAll(r'[^,\s]+')
     messageExpression: '"tenure: an unwrapped livenessProbe or startupProbe restarts a command that waits
-      for the lease, again and again; set tenure.dev/probes: wrap, with a current image [unwrapped-probe]"'
+      for the lease, again and again; set tenure.dev/probes: wrap [unwrapped-probe]"'
   - expression: |-
       !(variables.takesHostPort) ||
       'host-port' in variables.notes[?'check.tenure.dev/accept'].orValue('').findAll(r'[^,\s]+')
@@ -768,9 +768,9 @@ spec:
         !(variables.init.exists(own, own.name == 'tenure-install') && ([''] + (c.?command.orValue([]) + c.?args.orValue([])).map(w, string(w)) + ['']).join('\n').contains('\n/tenure/tenure\nexec\n')))
     name: unwrapped
   - expression: |-
-      string(variables.pod.?metadata.annotations[?'tenure.dev/flags'].orValue('')).findAll(r'(--(lease|slots|namespace|group|lock-rate|rebalance-delay|move-timeout|max-shards|generation-offset|preset|ride-out|stop-budget|lease-duration|renew-deadline|renew-interval|min-renew-interval|drift-allowance|absent-lease|min-generation|max-foreign-duration|step-aside-after|trial-timeout|pod-name|pod-uid|kubeconfig|context|embedded-port|embedded-versions|instance|status-socket|control-socket|control-socket-mode|control-socket-group|status-port|probe-port|readiness-policy|host-network|drain-timeout|hand-over-timeout|reader-grace|log-format|log-level|color|config|timeout|timeout-code|on-uncertain|kill-margin|run-id|hold-at-least|probe-state|socket|lock|shards|fence|test-command|skip-check|output|on-acquire|signal-scope|stop-signal|reload-signal|leftover-timeout|schedule|time-zone|start-deadline|retries|resumes|retry-pause|max-runtime|overdue-after)|-[Elnot])\s+-?[^-\s]\S*|\S+').map(f,
+      string(variables.pod.?metadata.annotations[?'tenure.dev/flags'].orValue('')).findAll(r'(--(lease|slots|namespace|group|lock-rate|rebalance-delay|move-timeout|max-shards|generation-offset|preset|ride-out|stop-budget|lease-duration|renew-deadline|renew-interval|min-renew-interval|drift-allowance|absent-lease|min-generation|max-foreign-duration|step-aside-after|trial-timeout|pod-name|pod-uid|kubeconfig|context|embedded-port|embedded-versions|instance|status-socket|control-socket|control-socket-mode|control-socket-group|status-port|probe-port|readiness-policy|host-network|drain-timeout|hand-over-timeout|reader-grace|log-format|log-level|color|config|timeout|timeout-code|on-uncertain|kill-margin|run-id|hold-at-least|probe-state|lock|shards|fence|test-command|skip-check|output|on-acquire|signal-scope|stop-signal|reload-signal|leftover-timeout|schedule|time-zone|start-deadline|retries|resumes|retry-pause|max-runtime|overdue-after)|-[Elnot])\s+-?[^-\s]\S*|\S+').map(f,
         f.matches(r'^-[Elnot]') ? '--' + {"E":"timeout-code","l":"lease","n":"namespace","o":"output","t":"timeout"}[f.substring(1, 2)] + '=' + f.substring(2).trim() :
-        f.matches(r'^--(no-)?(busy-until-proof|keep-lost-locks|foreign-contenders|take-turns|await-decision|watch|embedded|status-tcp|probe|allow-host-network-tcp|events|tenure-resource|label-pod|client-go-metric-alias|direct|skip-if-held|once|rerun|require-fence|test-fence)(=(|true|True|TRUE|false|False|FALSE))?$') ?
+        f.matches(r'^--(no-)?(foreign-contenders|take-turns|await-decision|watch|embedded|status-tcp|probe|allow-host-network-tcp|events|tenure-resource|label-pod|client-go-metric-alias|keep-lost-locks|direct|skip-if-held|once|rerun|require-fence|test-fence)(=(|true|True|TRUE|false|False|FALSE))?$') ?
           f.split('=')[0].replace('--no-', '--') + '=' + string(f.startsWith('--no-') == f.matches('=[fF]')) : f.findAll(r'\S+').join('='))
     name: flags
   - expression: variables.pod.spec.?restartPolicy.orValue('') in ['Never', 'OnFailure']
@@ -806,9 +806,9 @@ spec:
         (has(e.valueFrom) || !(e.?value.orValue('') in ['', '0', 'false', 'False', 'FALSE']))))
     name: disabled
   - expression: |-
-      variables.guarded.map(c, [' ' + string(variables.notes[?('tenure.dev/exec-flags.' + c.name)].orValue(variables.notes[?'tenure.dev/exec-flags'].orValue('')).findAll(r'\S+').join(' ')).findAll(r'(--(lease|slots|namespace|group|lock-rate|rebalance-delay|move-timeout|max-shards|generation-offset|preset|ride-out|stop-budget|lease-duration|renew-deadline|renew-interval|min-renew-interval|drift-allowance|absent-lease|min-generation|max-foreign-duration|step-aside-after|trial-timeout|pod-name|pod-uid|kubeconfig|context|embedded-port|embedded-versions|instance|status-socket|control-socket|control-socket-mode|control-socket-group|status-port|probe-port|readiness-policy|host-network|drain-timeout|hand-over-timeout|reader-grace|log-format|log-level|color|config|timeout|timeout-code|on-uncertain|kill-margin|run-id|hold-at-least|probe-state|socket|lock|shards|fence|test-command|skip-check|output|on-acquire|signal-scope|stop-signal|reload-signal|leftover-timeout|schedule|time-zone|start-deadline|retries|resumes|retry-pause|max-runtime|overdue-after)|-[Elnot])\s+-?[^-\s]\S*|\S+').map(f,
+      variables.guarded.map(c, [' ' + string(variables.notes[?('tenure.dev/exec-flags.' + c.name)].orValue(variables.notes[?'tenure.dev/exec-flags'].orValue('')).findAll(r'\S+').join(' ')).findAll(r'(--(lease|slots|namespace|group|lock-rate|rebalance-delay|move-timeout|max-shards|generation-offset|preset|ride-out|stop-budget|lease-duration|renew-deadline|renew-interval|min-renew-interval|drift-allowance|absent-lease|min-generation|max-foreign-duration|step-aside-after|trial-timeout|pod-name|pod-uid|kubeconfig|context|embedded-port|embedded-versions|instance|status-socket|control-socket|control-socket-mode|control-socket-group|status-port|probe-port|readiness-policy|host-network|drain-timeout|hand-over-timeout|reader-grace|log-format|log-level|color|config|timeout|timeout-code|on-uncertain|kill-margin|run-id|hold-at-least|probe-state|lock|shards|fence|test-command|skip-check|output|on-acquire|signal-scope|stop-signal|reload-signal|leftover-timeout|schedule|time-zone|start-deadline|retries|resumes|retry-pause|max-runtime|overdue-after)|-[Elnot])\s+-?[^-\s]\S*|\S+').map(f,
           f.matches(r'^-[Elnot]') ? '--' + {"E":"timeout-code","l":"lease","n":"namespace","o":"output","t":"timeout"}[f.substring(1, 2)] + '=' + f.substring(2).trim() :
-          f.matches(r'^--(no-)?(busy-until-proof|keep-lost-locks|foreign-contenders|take-turns|await-decision|watch|embedded|status-tcp|probe|allow-host-network-tcp|events|tenure-resource|label-pod|client-go-metric-alias|direct|skip-if-held|once|rerun|require-fence|test-fence)(=(|true|True|TRUE|false|False|FALSE))?$') ?
+          f.matches(r'^--(no-)?(foreign-contenders|take-turns|await-decision|watch|embedded|status-tcp|probe|allow-host-network-tcp|events|tenure-resource|label-pod|client-go-metric-alias|keep-lost-locks|direct|skip-if-held|once|rerun|require-fence|test-fence)(=(|true|True|TRUE|false|False|FALSE))?$') ?
             f.split('=')[0].replace('--no-', '--') + '=' + string(f.startsWith('--no-') == f.matches('=[fF]')) : f.findAll(r'\S+').join('=')).map(f, string(f)).join(' ') + ' '].map(line, {
         'name': dyn(c.name), 'line': dyn(line), 'env': dyn(c.?env.orValue([])), 'hasEnvFrom': dyn(c.?envFrom.orValue([]).size() > 0),
         'once': dyn(line.contains(' --once=true ') && !line.contains(' --once=false ')),
@@ -848,9 +848,9 @@ spec:
     name: clashing
   - expression: |-
       variables.guarded.filter(c, c.?envFrom.orValue([]).size() == 0).map(c, {'name': string(c.name), 'line': ' ' + (
-        string(((variables.lease.contains(',') && !variables.notes[?('tenure.dev/exec-flags.' + c.name)].orValue(variables.notes[?'tenure.dev/exec-flags'].orValue('')).findAll(r'\S+').join(' ').matches(r'(^|\s)(--lease([=\s]|$)|-l)|(^| )--(lock|shards)[= ]') ? ['--lease', string(variables.lease)] : []) + variables.notes[?('tenure.dev/exec-flags.' + c.name)].orValue(variables.notes[?'tenure.dev/exec-flags'].orValue('')).findAll(r'\S+')).join(' ')).findAll(r'(--(lease|slots|namespace|group|lock-rate|rebalance-delay|move-timeout|max-shards|generation-offset|preset|ride-out|stop-budget|lease-duration|renew-deadline|renew-interval|min-renew-interval|drift-allowance|absent-lease|min-generation|max-foreign-duration|step-aside-after|trial-timeout|pod-name|pod-uid|kubeconfig|context|embedded-port|embedded-versions|instance|status-socket|control-socket|control-socket-mode|control-socket-group|status-port|probe-port|readiness-policy|host-network|drain-timeout|hand-over-timeout|reader-grace|log-format|log-level|color|config|timeout|timeout-code|on-uncertain|kill-margin|run-id|hold-at-least|probe-state|socket|lock|shards|fence|test-command|skip-check|output|on-acquire|signal-scope|stop-signal|reload-signal|leftover-timeout|schedule|time-zone|start-deadline|retries|resumes|retry-pause|max-runtime|overdue-after)|-[Elnot])\s+-?[^-\s]\S*|\S+').map(f,
+        string(((variables.lease.contains(',') && !variables.notes[?('tenure.dev/exec-flags.' + c.name)].orValue(variables.notes[?'tenure.dev/exec-flags'].orValue('')).findAll(r'\S+').join(' ').matches(r'(^|\s)(--lease([=\s]|$)|-l)|(^| )--(lock|shards)[= ]') ? ['--lease', string(variables.lease)] : []) + variables.notes[?('tenure.dev/exec-flags.' + c.name)].orValue(variables.notes[?'tenure.dev/exec-flags'].orValue('')).findAll(r'\S+')).join(' ')).findAll(r'(--(lease|slots|namespace|group|lock-rate|rebalance-delay|move-timeout|max-shards|generation-offset|preset|ride-out|stop-budget|lease-duration|renew-deadline|renew-interval|min-renew-interval|drift-allowance|absent-lease|min-generation|max-foreign-duration|step-aside-after|trial-timeout|pod-name|pod-uid|kubeconfig|context|embedded-port|embedded-versions|instance|status-socket|control-socket|control-socket-mode|control-socket-group|status-port|probe-port|readiness-policy|host-network|drain-timeout|hand-over-timeout|reader-grace|log-format|log-level|color|config|timeout|timeout-code|on-uncertain|kill-margin|run-id|hold-at-least|probe-state|lock|shards|fence|test-command|skip-check|output|on-acquire|signal-scope|stop-signal|reload-signal|leftover-timeout|schedule|time-zone|start-deadline|retries|resumes|retry-pause|max-runtime|overdue-after)|-[Elnot])\s+-?[^-\s]\S*|\S+').map(f,
           f.matches(r'^-[Elnot]') ? '--' + {"E":"timeout-code","l":"lease","n":"namespace","o":"output","t":"timeout"}[f.substring(1, 2)] + '=' + f.substring(2).trim() :
-          f.matches(r'^--(no-)?(busy-until-proof|keep-lost-locks|foreign-contenders|take-turns|await-decision|watch|embedded|status-tcp|probe|allow-host-network-tcp|events|tenure-resource|label-pod|client-go-metric-alias|direct|skip-if-held|once|rerun|require-fence|test-fence)(=(|true|True|TRUE|false|False|FALSE))?$') ?
+          f.matches(r'^--(no-)?(foreign-contenders|take-turns|await-decision|watch|embedded|status-tcp|probe|allow-host-network-tcp|events|tenure-resource|label-pod|client-go-metric-alias|keep-lost-locks|direct|skip-if-held|once|rerun|require-fence|test-fence)(=(|true|True|TRUE|false|False|FALSE))?$') ?
             f.split('=')[0].replace('--no-', '--') + '=' + string(f.startsWith('--no-') == f.matches('=[fF]')) : f.findAll(r'\S+').join('=')) +
         c.?env.orValue([]).map(e, string(e.name))).join(' ') + ' '}).filter(c, !c.line.matches(r' \$\('))
     name: commands
@@ -1079,9 +1079,9 @@ spec:
         !(variables.init.exists(own, own.name == 'tenure-install') && ([''] + (c.?command.orValue([]) + c.?args.orValue([])).map(w, string(w)) + ['']).join('\n').contains('\n/tenure/tenure\nexec\n')))
     name: unwrapped
   - expression: |-
-      string(variables.pod.?metadata.annotations[?'tenure.dev/flags'].orValue('')).findAll(r'(--(lease|slots|namespace|group|lock-rate|rebalance-delay|move-timeout|max-shards|generation-offset|preset|ride-out|stop-budget|lease-duration|renew-deadline|renew-interval|min-renew-interval|drift-allowance|absent-lease|min-generation|max-foreign-duration|step-aside-after|trial-timeout|pod-name|pod-uid|kubeconfig|context|embedded-port|embedded-versions|instance|status-socket|control-socket|control-socket-mode|control-socket-group|status-port|probe-port|readiness-policy|host-network|drain-timeout|hand-over-timeout|reader-grace|log-format|log-level|color|config|timeout|timeout-code|on-uncertain|kill-margin|run-id|hold-at-least|probe-state|socket|lock|shards|fence|test-command|skip-check|output|on-acquire|signal-scope|stop-signal|reload-signal|leftover-timeout|schedule|time-zone|start-deadline|retries|resumes|retry-pause|max-runtime|overdue-after)|-[Elnot])\s+-?[^-\s]\S*|\S+').map(f,
+      string(variables.pod.?metadata.annotations[?'tenure.dev/flags'].orValue('')).findAll(r'(--(lease|slots|namespace|group|lock-rate|rebalance-delay|move-timeout|max-shards|generation-offset|preset|ride-out|stop-budget|lease-duration|renew-deadline|renew-interval|min-renew-interval|drift-allowance|absent-lease|min-generation|max-foreign-duration|step-aside-after|trial-timeout|pod-name|pod-uid|kubeconfig|context|embedded-port|embedded-versions|instance|status-socket|control-socket|control-socket-mode|control-socket-group|status-port|probe-port|readiness-policy|host-network|drain-timeout|hand-over-timeout|reader-grace|log-format|log-level|color|config|timeout|timeout-code|on-uncertain|kill-margin|run-id|hold-at-least|probe-state|lock|shards|fence|test-command|skip-check|output|on-acquire|signal-scope|stop-signal|reload-signal|leftover-timeout|schedule|time-zone|start-deadline|retries|resumes|retry-pause|max-runtime|overdue-after)|-[Elnot])\s+-?[^-\s]\S*|\S+').map(f,
         f.matches(r'^-[Elnot]') ? '--' + {"E":"timeout-code","l":"lease","n":"namespace","o":"output","t":"timeout"}[f.substring(1, 2)] + '=' + f.substring(2).trim() :
-        f.matches(r'^--(no-)?(busy-until-proof|keep-lost-locks|foreign-contenders|take-turns|await-decision|watch|embedded|status-tcp|probe|allow-host-network-tcp|events|tenure-resource|label-pod|client-go-metric-alias|direct|skip-if-held|once|rerun|require-fence|test-fence)(=(|true|True|TRUE|false|False|FALSE))?$') ?
+        f.matches(r'^--(no-)?(foreign-contenders|take-turns|await-decision|watch|embedded|status-tcp|probe|allow-host-network-tcp|events|tenure-resource|label-pod|client-go-metric-alias|keep-lost-locks|direct|skip-if-held|once|rerun|require-fence|test-fence)(=(|true|True|TRUE|false|False|FALSE))?$') ?
           f.split('=')[0].replace('--no-', '--') + '=' + string(f.startsWith('--no-') == f.matches('=[fF]')) : f.findAll(r'\S+').join('='))
     name: flags
   - expression: variables.pod.spec.?restartPolicy.orValue('') in ['Never', 'OnFailure']
@@ -1154,9 +1154,9 @@ spec:
       variables.guarded.map(c, {
         'where': dyn('tenure.dev/exec-flags of container "' + c.name + '"'),
         'given': dyn(
-          string(((variables.lease.contains(',') && !variables.notes[?('tenure.dev/exec-flags.' + c.name)].orValue(variables.notes[?'tenure.dev/exec-flags'].orValue('')).findAll(r'\S+').join(' ').matches(r'(^|\s)(--lease([=\s]|$)|-l)|(^| )--(lock|shards)[= ]') ? ['--lease', string(variables.lease)] : []) + variables.notes[?('tenure.dev/exec-flags.' + c.name)].orValue(variables.notes[?'tenure.dev/exec-flags'].orValue('')).findAll(r'\S+') + ["schedule","time-zone","start-deadline","retries","resumes","retry-pause","max-runtime","overdue-after"].filter(k, ('tenure.dev/' + k) in variables.notes || ('tenure.dev/' + k + '.' + c.name) in variables.notes).map(k, '--' + k + '=' + string(variables.notes[?('tenure.dev/' + k + '.' + c.name)].orValue(variables.notes[?('tenure.dev/' + k)].orValue('')))).map(w, w.findAll(r'\S+').join('\u00a0'))).join(' ')).findAll(r'(--(lease|slots|namespace|group|lock-rate|rebalance-delay|move-timeout|max-shards|generation-offset|preset|ride-out|stop-budget|lease-duration|renew-deadline|renew-interval|min-renew-interval|drift-allowance|absent-lease|min-generation|max-foreign-duration|step-aside-after|trial-timeout|pod-name|pod-uid|kubeconfig|context|embedded-port|embedded-versions|instance|status-socket|control-socket|control-socket-mode|control-socket-group|status-port|probe-port|readiness-policy|host-network|drain-timeout|hand-over-timeout|reader-grace|log-format|log-level|color|config|timeout|timeout-code|on-uncertain|kill-margin|run-id|hold-at-least|probe-state|socket|lock|shards|fence|test-command|skip-check|output|on-acquire|signal-scope|stop-signal|reload-signal|leftover-timeout|schedule|time-zone|start-deadline|retries|resumes|retry-pause|max-runtime|overdue-after)|-[Elnot])\s+-?[^-\s]\S*|\S+').map(f,
+          string(((variables.lease.contains(',') && !variables.notes[?('tenure.dev/exec-flags.' + c.name)].orValue(variables.notes[?'tenure.dev/exec-flags'].orValue('')).findAll(r'\S+').join(' ').matches(r'(^|\s)(--lease([=\s]|$)|-l)|(^| )--(lock|shards)[= ]') ? ['--lease', string(variables.lease)] : []) + variables.notes[?('tenure.dev/exec-flags.' + c.name)].orValue(variables.notes[?'tenure.dev/exec-flags'].orValue('')).findAll(r'\S+') + ["schedule","time-zone","start-deadline","retries","resumes","retry-pause","max-runtime","overdue-after"].filter(k, ('tenure.dev/' + k) in variables.notes || ('tenure.dev/' + k + '.' + c.name) in variables.notes).map(k, '--' + k + '=' + string(variables.notes[?('tenure.dev/' + k + '.' + c.name)].orValue(variables.notes[?('tenure.dev/' + k)].orValue('')))).map(w, w.findAll(r'\S+').join('\u00a0'))).join(' ')).findAll(r'(--(lease|slots|namespace|group|lock-rate|rebalance-delay|move-timeout|max-shards|generation-offset|preset|ride-out|stop-budget|lease-duration|renew-deadline|renew-interval|min-renew-interval|drift-allowance|absent-lease|min-generation|max-foreign-duration|step-aside-after|trial-timeout|pod-name|pod-uid|kubeconfig|context|embedded-port|embedded-versions|instance|status-socket|control-socket|control-socket-mode|control-socket-group|status-port|probe-port|readiness-policy|host-network|drain-timeout|hand-over-timeout|reader-grace|log-format|log-level|color|config|timeout|timeout-code|on-uncertain|kill-margin|run-id|hold-at-least|probe-state|lock|shards|fence|test-command|skip-check|output|on-acquire|signal-scope|stop-signal|reload-signal|leftover-timeout|schedule|time-zone|start-deadline|retries|resumes|retry-pause|max-runtime|overdue-after)|-[Elnot])\s+-?[^-\s]\S*|\S+').map(f,
             f.matches(r'^-[Elnot]') ? '--' + {"E":"timeout-code","l":"lease","n":"namespace","o":"output","t":"timeout"}[f.substring(1, 2)] + '=' + f.substring(2).trim() :
-            f.matches(r'^--(no-)?(busy-until-proof|keep-lost-locks|foreign-contenders|take-turns|await-decision|watch|embedded|status-tcp|probe|allow-host-network-tcp|events|tenure-resource|label-pod|client-go-metric-alias|direct|skip-if-held|once|rerun|require-fence|test-fence)(=(|true|True|TRUE|false|False|FALSE))?$') ?
+            f.matches(r'^--(no-)?(foreign-contenders|take-turns|await-decision|watch|embedded|status-tcp|probe|allow-host-network-tcp|events|tenure-resource|label-pod|client-go-metric-alias|keep-lost-locks|direct|skip-if-held|once|rerun|require-fence|test-fence)(=(|true|True|TRUE|false|False|FALSE))?$') ?
               f.split('=')[0].replace('--no-', '--') + '=' + string(f.startsWith('--no-') == f.matches('=[fF]')) : f.findAll(r'\S+').join('='))),
         'facts': dyn(['exec'] + ((variables.init.exists(own, own.name == c.name) ? c.?restartPolicy.orValue('') != 'Always' : variables.ends) ? ['must-finish'] : []))})
     name: commands
@@ -1177,50 +1177,49 @@ spec:
                 stop.replace('SIG', '') == reload.replace('SIG', ''))) ? ['signal-twice'] : [])).join(' ') + ' ')})[0])
     name: described
   - expression: "[\n  {\"flags\": dyn([\"--lease\",\"--slots\",\"--namespace\",\"--group\",\"--lock-rate\"\
-      ,\"--rebalance-delay\",\"--move-timeout\",\"--max-shards\",\"--generation-offset\",\"--busy-until-proof\"\
-      ,\"--keep-lost-locks\",\"--preset\",\"--ride-out\",\"--stop-budget\",\"--lease-duration\",\"--renew-deadline\"\
-      ,\"--renew-interval\",\"--min-renew-interval\",\"--drift-allowance\",\"--foreign-contenders\",\"\
-      --absent-lease\",\"--min-generation\",\"--max-foreign-duration\",\"--step-aside-after\",\"--take-turns\"\
-      ,\"--await-decision\",\"--trial-timeout\",\"--pod-name\",\"--pod-uid\",\"--kubeconfig\",\"--context\"\
-      ,\"--watch\",\"--embedded\",\"--embedded-port\",\"--embedded-versions\",\"--instance\",\"--status-socket\"\
-      ,\"--control-socket\",\"--control-socket-mode\",\"--control-socket-group\",\"--status-tcp\",\"--status-port\"\
-      ,\"--probe\",\"--probe-port\",\"--readiness-policy\",\"--host-network\",\"--allow-host-network-tcp\"\
-      ,\"--drain-timeout\",\"--hand-over-timeout\",\"--reader-grace\",\"--events\",\"--tenure-resource\"\
-      ,\"--label-pod\",\"--log-format\",\"--log-level\",\"--color\",\"--client-go-metric-alias\",\"--config\"\
-      ]), \"message\": dyn(\"unknown flag. `tenure help run` lists the flags; those of `tenure exec` belong\
-      \ in the exec flags\"), \"others\": dyn(true), \"with\": dyn([\"^run \"])},\n  {\"flags\": dyn([\"\
-      --lease\",\"--direct\",\"--timeout\",\"--skip-if-held\",\"--timeout-code\",\"--on-uncertain\",\"\
-      --kill-margin\",\"--run-id\",\"--once\",\"--rerun\",\"--hold-at-least\",\"--probe-state\",\"--control-socket\"\
-      ,\"--status-socket\",\"--socket\",\"--instance\",\"--lock\",\"--shards\",\"--fence\",\"--require-fence\"\
-      ,\"--test-fence\",\"--test-command\",\"--skip-check\",\"--output\",\"--on-acquire\",\"--signal-scope\"\
-      ,\"--stop-signal\",\"--reload-signal\",\"--leftover-timeout\",\"--schedule\",\"--time-zone\",\"\
-      --start-deadline\",\"--retries\",\"--resumes\",\"--retry-pause\",\"--max-runtime\",\"--overdue-after\"\
-      ,\"--slots\",\"--namespace\",\"--group\",\"--lock-rate\",\"--rebalance-delay\",\"--move-timeout\"\
-      ,\"--max-shards\",\"--generation-offset\",\"--busy-until-proof\",\"--keep-lost-locks\",\"--preset\"\
+      ,\"--rebalance-delay\",\"--move-timeout\",\"--max-shards\",\"--generation-offset\",\"--preset\"\
       ,\"--ride-out\",\"--stop-budget\",\"--lease-duration\",\"--renew-deadline\",\"--renew-interval\"\
+      ,\"--min-renew-interval\",\"--drift-allowance\",\"--foreign-contenders\",\"--absent-lease\",\"--min-generation\"\
+      ,\"--max-foreign-duration\",\"--step-aside-after\",\"--take-turns\",\"--await-decision\",\"--trial-timeout\"\
+      ,\"--pod-name\",\"--pod-uid\",\"--kubeconfig\",\"--context\",\"--watch\",\"--embedded\",\"--embedded-port\"\
+      ,\"--embedded-versions\",\"--instance\",\"--status-socket\",\"--control-socket\",\"--control-socket-mode\"\
+      ,\"--control-socket-group\",\"--status-tcp\",\"--status-port\",\"--probe\",\"--probe-port\",\"--readiness-policy\"\
+      ,\"--host-network\",\"--allow-host-network-tcp\",\"--drain-timeout\",\"--hand-over-timeout\",\"\
+      --reader-grace\",\"--events\",\"--tenure-resource\",\"--label-pod\",\"--log-format\",\"--log-level\"\
+      ,\"--color\",\"--client-go-metric-alias\",\"--keep-lost-locks\",\"--config\"]), \"message\": dyn(\"\
+      unknown flag. `tenure help run` lists the flags; those of `tenure exec` belong in the exec flags\"\
+      ), \"others\": dyn(true), \"with\": dyn([\"^run \"])},\n  {\"flags\": dyn([\"--lease\",\"--direct\"\
+      ,\"--timeout\",\"--skip-if-held\",\"--timeout-code\",\"--on-uncertain\",\"--kill-margin\",\"--run-id\"\
+      ,\"--once\",\"--rerun\",\"--hold-at-least\",\"--probe-state\",\"--control-socket\",\"--status-socket\"\
+      ,\"--instance\",\"--lock\",\"--shards\",\"--fence\",\"--require-fence\",\"--test-fence\",\"--test-command\"\
+      ,\"--skip-check\",\"--output\",\"--on-acquire\",\"--signal-scope\",\"--stop-signal\",\"--reload-signal\"\
+      ,\"--leftover-timeout\",\"--schedule\",\"--time-zone\",\"--start-deadline\",\"--retries\",\"--resumes\"\
+      ,\"--retry-pause\",\"--max-runtime\",\"--overdue-after\",\"--slots\",\"--namespace\",\"--group\"\
+      ,\"--lock-rate\",\"--rebalance-delay\",\"--move-timeout\",\"--max-shards\",\"--generation-offset\"\
+      ,\"--preset\",\"--ride-out\",\"--stop-budget\",\"--lease-duration\",\"--renew-deadline\",\"--renew-interval\"\
       ,\"--min-renew-interval\",\"--drift-allowance\",\"--foreign-contenders\",\"--absent-lease\",\"--min-generation\"\
       ,\"--max-foreign-duration\",\"--step-aside-after\",\"--take-turns\",\"--await-decision\",\"--trial-timeout\"\
       ,\"--pod-name\",\"--pod-uid\",\"--kubeconfig\",\"--context\",\"--watch\",\"--embedded\",\"--embedded-port\"\
       ,\"--embedded-versions\",\"--control-socket-mode\",\"--control-socket-group\",\"--status-tcp\",\"\
       --status-port\",\"--probe\",\"--probe-port\",\"--readiness-policy\",\"--host-network\",\"--allow-host-network-tcp\"\
       ,\"--drain-timeout\",\"--hand-over-timeout\",\"--reader-grace\",\"--events\",\"--tenure-resource\"\
-      ,\"--label-pod\",\"--log-format\",\"--log-level\",\"--color\",\"--client-go-metric-alias\",\"--config\"\
-      ]), \"message\": dyn(\"unknown flag. `tenure help exec` lists the flags\"), \"others\": dyn(true)},\n\
-      \  {\"flags\": dyn([\"--lease\",\"--direct\",\"--timeout\",\"--skip-if-held\",\"--timeout-code\"\
+      ,\"--label-pod\",\"--log-format\",\"--log-level\",\"--color\",\"--client-go-metric-alias\",\"--keep-lost-locks\"\
+      ,\"--config\"]), \"message\": dyn(\"unknown flag. `tenure help exec` lists the flags\"), \"others\"\
+      : dyn(true)},\n  {\"flags\": dyn([\"--lease\",\"--direct\",\"--timeout\",\"--skip-if-held\",\"--timeout-code\"\
       ,\"--on-uncertain\",\"--kill-margin\",\"--run-id\",\"--once\",\"--rerun\",\"--hold-at-least\",\"\
-      --probe-state\",\"--control-socket\",\"--status-socket\",\"--socket\",\"--instance\",\"--lock\"\
-      ,\"--shards\",\"--fence\",\"--require-fence\",\"--test-fence\",\"--test-command\",\"--skip-check\"\
-      ,\"--output\",\"--on-acquire\",\"--signal-scope\",\"--stop-signal\",\"--reload-signal\",\"--leftover-timeout\"\
+      --probe-state\",\"--control-socket\",\"--status-socket\",\"--instance\",\"--lock\",\"--shards\"\
+      ,\"--fence\",\"--require-fence\",\"--test-fence\",\"--test-command\",\"--skip-check\",\"--output\"\
+      ,\"--on-acquire\",\"--signal-scope\",\"--stop-signal\",\"--reload-signal\",\"--leftover-timeout\"\
       ,\"--schedule\",\"--time-zone\",\"--start-deadline\",\"--retries\",\"--resumes\",\"--retry-pause\"\
       ,\"--max-runtime\",\"--overdue-after\"]), \"message\": dyn(\"only --direct takes a flag of the sidecar.\
       \ Move it to the sidecar's flags\"), \"others\": dyn(true), \"unless\": dyn(\" --direct=[^f]\"),\
       \ \"with\": dyn([\"^exec \"])},\n  {\"flags\": dyn([\"--lease\",\"--namespace\",\"--group\",\"--pod-name\"\
       ,\"--pod-uid\",\"--kubeconfig\",\"--context\",\"--embedded-versions\",\"--instance\",\"--status-socket\"\
       ,\"--control-socket\",\"--control-socket-group\",\"--config\",\"--run-id\",\"--probe-state\",\"\
-      --socket\",\"--lock\",\"--test-command\",\"--skip-check\",\"--on-acquire\",\"--schedule\",\"--time-zone\"\
-      ]), \"message\": dyn(\"expected a value\"), \"valid\": dyn(\"^(.+)$\")},\n  {\"flags\": dyn([\"\
-      --slots\"]), \"message\": dyn(\"expected 0 to 64\"), \"valid\": dyn(\"^(0*([0-9]|[1-5]\\\\d|6[0-4]))$\"\
-      )},\n  {\"flags\": dyn([\"--lock-rate\",\"--generation-offset\",\"--min-generation\"]), \"message\"\
+      --lock\",\"--test-command\",\"--skip-check\",\"--on-acquire\",\"--schedule\",\"--time-zone\"]),\
+      \ \"message\": dyn(\"expected a value\"), \"valid\": dyn(\"^(.+)$\")},\n  {\"flags\": dyn([\"--slots\"\
+      ]), \"message\": dyn(\"expected 0 to 64\"), \"valid\": dyn(\"^(0*([0-9]|[1-5]\\\\d|6[0-4]))$\")},\n\
+      \  {\"flags\": dyn([\"--lock-rate\",\"--generation-offset\",\"--min-generation\"]), \"message\"\
       : dyn(\"expected a whole number\"), \"valid\": dyn(\"^([0-9]+)$\")},\n  {\"flags\": dyn([\"--rebalance-delay\"\
       ,\"--move-timeout\",\"--ride-out\",\"--stop-budget\",\"--lease-duration\",\"--renew-deadline\",\"\
       --renew-interval\",\"--min-renew-interval\",\"--max-foreign-duration\",\"--trial-timeout\",\"--drain-timeout\"\
@@ -1228,42 +1227,41 @@ spec:
       ,\"--retry-pause\",\"--overdue-after\"]), \"message\": dyn(\"expected a duration such as 15s or\
       \ 1m30s\"), \"valid\": dyn(\"^(0|([0-9]+(\\\\.[0-9]+)?(d|h|m|s|ms|us|\xB5s|ns))+)$\")},\n  {\"flags\"\
       : dyn([\"--max-shards\"]), \"message\": dyn(\"expected 0 to 1024\"), \"valid\": dyn(\"^(0*([0-9]|[1-9]\\\
-      \\d|[1-9]\\\\d\\\\d|10[0-1]\\\\d|102[0-4]))$\")},\n  {\"flags\": dyn([\"--busy-until-proof\",\"\
-      --keep-lost-locks\",\"--foreign-contenders\",\"--take-turns\",\"--await-decision\",\"--watch\",\"\
-      --embedded\",\"--status-tcp\",\"--probe\",\"--allow-host-network-tcp\",\"--events\",\"--tenure-resource\"\
-      ,\"--label-pod\",\"--client-go-metric-alias\",\"--direct\",\"--skip-if-held\",\"--once\",\"--rerun\"\
-      ,\"--require-fence\",\"--test-fence\"]), \"message\": dyn(\"expected true or false\"), \"valid\"\
-      : dyn(\"^(true|false)$\")},\n  {\"flags\": dyn([\"--preset\"]), \"message\": dyn(\"expected fast\
-      \ or default or patient\"), \"valid\": dyn(\"^(fast|default|patient)$\")},\n  {\"flags\": dyn([\"\
-      --drift-allowance\"]), \"message\": dyn(\"expected a percentage such as 1%\"), \"valid\": dyn(\"\
-      ^([0-9.]+%)$\")},\n  {\"flags\": dyn([\"--absent-lease\"]), \"message\": dyn(\"expected wait or\
-      \ take\"), \"valid\": dyn(\"^(wait|take)$\")},\n  {\"flags\": dyn([\"--step-aside-after\"]), \"\
-      message\": dyn(\"expected a duration such as 15s or 1m30s, or never\"), \"valid\": dyn(\"^(0|([0-9]+(\\\
-      \\.[0-9]+)?(d|h|m|s|ms|us|\xB5s|ns))+|never)$\")},\n  {\"flags\": dyn([\"--embedded-port\",\"--status-port\"\
-      ,\"--probe-port\"]), \"message\": dyn(\"expected a port up to 65535\"), \"valid\": dyn(\"^(0*([0-9]|[1-9]\\\
-      \\d|[1-9]\\\\d\\\\d|[1-9]\\\\d\\\\d\\\\d|[1-5]\\\\d\\\\d\\\\d\\\\d|6[0-4]\\\\d\\\\d\\\\d|65[0-4]\\\
-      \\d\\\\d|655[0-2]\\\\d|6553[0-5]))$\")},\n  {\"flags\": dyn([\"--control-socket-mode\"]), \"message\"\
-      : dyn(\"expected an octal file mode such as 0660\"), \"valid\": dyn(\"^(0*[0-7]{1,3})$\")},\n  {\"\
-      flags\": dyn([\"--readiness-policy\"]), \"message\": dyn(\"expected certain or connected or holder\"\
-      ), \"valid\": dyn(\"^(certain|connected|holder)$\")},\n  {\"flags\": dyn([\"--host-network\"]),\
-      \ \"message\": dyn(\"expected auto or true or false\"), \"valid\": dyn(\"^(auto|true|false)$\")},\n\
-      \  {\"flags\": dyn([\"--reader-grace\"]), \"message\": dyn(\"expected a duration such as 15s or\
-      \ 1m30s, or told\"), \"valid\": dyn(\"^(0|([0-9]+(\\\\.[0-9]+)?(d|h|m|s|ms|us|\xB5s|ns))+|told)$\"\
-      )},\n  {\"flags\": dyn([\"--log-format\"]), \"message\": dyn(\"expected auto or json or text\"),\
-      \ \"valid\": dyn(\"^(auto|json|text)$\")},\n  {\"flags\": dyn([\"--log-level\"]), \"message\": dyn(\"\
-      expected debug or info or warn or error\"), \"valid\": dyn(\"^(debug|info|warn|error)$\")},\n  {\"\
-      flags\": dyn([\"--color\"]), \"message\": dyn(\"expected auto or always or never\"), \"valid\":\
-      \ dyn(\"^(auto|always|never)$\")},\n  {\"flags\": dyn([\"--timeout-code\"]), \"message\": dyn(\"\
-      expected 0 to 255\"), \"valid\": dyn(\"^(0*([0-9]|[1-9]\\\\d|[1-1]\\\\d\\\\d|2[0-4]\\\\d|25[0-5]))$\"\
-      )},\n  {\"flags\": dyn([\"--on-uncertain\"]), \"message\": dyn(\"expected stop or pause or ignore\"\
-      ), \"valid\": dyn(\"^(stop|pause|ignore)$\")},\n  {\"flags\": dyn([\"--shards\"]), \"message\":\
-      \ dyn(\"expected 1 to 1024\"), \"valid\": dyn(\"^(0*([1-9]|[1-9]\\\\d|[1-9]\\\\d\\\\d|10[0-1]\\\\\
-      d|102[0-4]))$\")},\n  {\"flags\": dyn([\"--fence\"]), \"message\": dyn(\"expected postgres or mysql\"\
-      ), \"valid\": dyn(\"^(postgres|mysql)$\")},\n  {\"flags\": dyn([\"--output\"]), \"message\": dyn(\"\
-      expected text or json or yaml\"), \"valid\": dyn(\"^(text|json|yaml)$\")},\n  {\"flags\": dyn([\"\
-      --signal-scope\"]), \"message\": dyn(\"expected group or command\"), \"valid\": dyn(\"^(group|command)$\"\
-      )},\n  {\"flags\": dyn([\"--stop-signal\",\"--reload-signal\"]), \"message\": dyn(\"expected signals\
-      \ such as HUP,USR1\"), \"valid\": dyn(\"^((((SIG)?(HUP|INT|QUIT|TERM|USR1|USR2|WINCH|ALRM|PWR|RTM(IN|AX)([-+][0-9]+)?)|[0-9]+)(,|$))+)$\"\
+      \\d|[1-9]\\\\d\\\\d|10[0-1]\\\\d|102[0-4]))$\")},\n  {\"flags\": dyn([\"--preset\"]), \"message\"\
+      : dyn(\"expected fast or default or patient\"), \"valid\": dyn(\"^(fast|default|patient)$\")},\n\
+      \  {\"flags\": dyn([\"--drift-allowance\"]), \"message\": dyn(\"expected a percentage such as 1%\"\
+      ), \"valid\": dyn(\"^([0-9.]+%)$\")},\n  {\"flags\": dyn([\"--foreign-contenders\",\"--take-turns\"\
+      ,\"--await-decision\",\"--watch\",\"--embedded\",\"--status-tcp\",\"--probe\",\"--allow-host-network-tcp\"\
+      ,\"--events\",\"--tenure-resource\",\"--label-pod\",\"--client-go-metric-alias\",\"--keep-lost-locks\"\
+      ,\"--direct\",\"--skip-if-held\",\"--once\",\"--rerun\",\"--require-fence\",\"--test-fence\"]),\
+      \ \"message\": dyn(\"expected true or false\"), \"valid\": dyn(\"^(true|false)$\")},\n  {\"flags\"\
+      : dyn([\"--absent-lease\"]), \"message\": dyn(\"expected wait or take\"), \"valid\": dyn(\"^(wait|take)$\"\
+      )},\n  {\"flags\": dyn([\"--step-aside-after\"]), \"message\": dyn(\"expected a duration such as\
+      \ 15s or 1m30s, or never\"), \"valid\": dyn(\"^(0|([0-9]+(\\\\.[0-9]+)?(d|h|m|s|ms|us|\xB5s|ns))+|never)$\"\
+      )},\n  {\"flags\": dyn([\"--embedded-port\",\"--status-port\",\"--probe-port\"]), \"message\": dyn(\"\
+      expected a port up to 65535\"), \"valid\": dyn(\"^(0*([0-9]|[1-9]\\\\d|[1-9]\\\\d\\\\d|[1-9]\\\\\
+      d\\\\d\\\\d|[1-5]\\\\d\\\\d\\\\d\\\\d|6[0-4]\\\\d\\\\d\\\\d|65[0-4]\\\\d\\\\d|655[0-2]\\\\d|6553[0-5]))$\"\
+      )},\n  {\"flags\": dyn([\"--control-socket-mode\"]), \"message\": dyn(\"expected an octal file mode\
+      \ such as 0660\"), \"valid\": dyn(\"^(0*[0-7]{1,3})$\")},\n  {\"flags\": dyn([\"--readiness-policy\"\
+      ]), \"message\": dyn(\"expected certain or connected or holder\"), \"valid\": dyn(\"^(certain|connected|holder)$\"\
+      )},\n  {\"flags\": dyn([\"--host-network\"]), \"message\": dyn(\"expected auto or true or false\"\
+      ), \"valid\": dyn(\"^(auto|true|false)$\")},\n  {\"flags\": dyn([\"--reader-grace\"]), \"message\"\
+      : dyn(\"expected a duration such as 15s or 1m30s, or told\"), \"valid\": dyn(\"^(0|([0-9]+(\\\\\
+      .[0-9]+)?(d|h|m|s|ms|us|\xB5s|ns))+|told)$\")},\n  {\"flags\": dyn([\"--log-format\"]), \"message\"\
+      : dyn(\"expected auto or json or text\"), \"valid\": dyn(\"^(auto|json|text)$\")},\n  {\"flags\"\
+      : dyn([\"--log-level\"]), \"message\": dyn(\"expected debug or info or warn or error\"), \"valid\"\
+      : dyn(\"^(debug|info|warn|error)$\")},\n  {\"flags\": dyn([\"--color\"]), \"message\": dyn(\"expected\
+      \ auto or always or never\"), \"valid\": dyn(\"^(auto|always|never)$\")},\n  {\"flags\": dyn([\"\
+      --timeout-code\"]), \"message\": dyn(\"expected 0 to 255\"), \"valid\": dyn(\"^(0*([0-9]|[1-9]\\\
+      \\d|[1-1]\\\\d\\\\d|2[0-4]\\\\d|25[0-5]))$\")},\n  {\"flags\": dyn([\"--on-uncertain\"]), \"message\"\
+      : dyn(\"expected stop or pause or ignore\"), \"valid\": dyn(\"^(stop|pause|ignore)$\")},\n  {\"\
+      flags\": dyn([\"--shards\"]), \"message\": dyn(\"expected 1 to 1024\"), \"valid\": dyn(\"^(0*([1-9]|[1-9]\\\
+      \\d|[1-9]\\\\d\\\\d|10[0-1]\\\\d|102[0-4]))$\")},\n  {\"flags\": dyn([\"--fence\"]), \"message\"\
+      : dyn(\"expected postgres or mysql\"), \"valid\": dyn(\"^(postgres|mysql)$\")},\n  {\"flags\": dyn([\"\
+      --output\"]), \"message\": dyn(\"expected text or json or yaml\"), \"valid\": dyn(\"^(text|json|yaml)$\"\
+      )},\n  {\"flags\": dyn([\"--signal-scope\"]), \"message\": dyn(\"expected group or command\"), \"\
+      valid\": dyn(\"^(group|command)$\")},\n  {\"flags\": dyn([\"--stop-signal\",\"--reload-signal\"\
+      ]), \"message\": dyn(\"expected signals such as HUP,USR1\"), \"valid\": dyn(\"^((((SIG)?(HUP|INT|QUIT|TERM|USR1|USR2|WINCH|ALRM|PWR|RTM(IN|AX)([-+][0-9]+)?)|[0-9]+)(,|$))+)$\"\
       )},\n  {\"flags\": dyn([\"--start-deadline\",\"--max-runtime\"]), \"message\": dyn(\"expected a\
       \ duration such as 15s or 1m30s, or none\"), \"valid\": dyn(\"^(0|([0-9]+(\\\\.[0-9]+)?(d|h|m|s|ms|us|\xB5\
       s|ns))+|none)$\")},\n  {\"flags\": dyn([\"--retries\",\"--resumes\"]), \"message\": dyn(\"expected\
@@ -1364,8 +1362,8 @@ spec:
       \  {\"flags\": dyn([\"--lease\"]), \"message\": dyn(\"the sidecar does not have every lease named\
       \ here. Add it to the pod's leases, or add --direct\"), \"unless\": dyn(\" --direct=[^f]| --control-socket=|\
       \ --instance=\"), \"with\": dyn([\" foreign-lease \"])},\n  {\"flags\": dyn([\"--control-socket\"\
-      ,\"--status-socket\",\"--socket\"]), \"message\": dyn(\"with --direct there is no sidecar to reach.\
-      \ Remove the flag\"), \"with\": dyn([\" --direct=true \"])}\n]"
+      ,\"--status-socket\"]), \"message\": dyn(\"with --direct there is no sidecar to reach. Remove the\
+      \ flag\"), \"with\": dyn([\" --direct=true \"])}\n]"
     name: flagRules
   - expression: |-
       variables.described.map(command, variables.flagRules.map(rule, command.flags.filter(f,
@@ -1583,9 +1581,9 @@ spec:
   - expression: variables.pod.spec.?serviceAccountName.orValue('default')
     name: account
   - expression: |-
-      string(variables.pod.?metadata.annotations[?'tenure.dev/flags'].orValue('')).findAll(r'(--(lease|slots|namespace|group|lock-rate|rebalance-delay|move-timeout|max-shards|generation-offset|preset|ride-out|stop-budget|lease-duration|renew-deadline|renew-interval|min-renew-interval|drift-allowance|absent-lease|min-generation|max-foreign-duration|step-aside-after|trial-timeout|pod-name|pod-uid|kubeconfig|context|embedded-port|embedded-versions|instance|status-socket|control-socket|control-socket-mode|control-socket-group|status-port|probe-port|readiness-policy|host-network|drain-timeout|hand-over-timeout|reader-grace|log-format|log-level|color|config|timeout|timeout-code|on-uncertain|kill-margin|run-id|hold-at-least|probe-state|socket|lock|shards|fence|test-command|skip-check|output|on-acquire|signal-scope|stop-signal|reload-signal|leftover-timeout|schedule|time-zone|start-deadline|retries|resumes|retry-pause|max-runtime|overdue-after)|-[Elnot])\s+-?[^-\s]\S*|\S+').map(f,
+      string(variables.pod.?metadata.annotations[?'tenure.dev/flags'].orValue('')).findAll(r'(--(lease|slots|namespace|group|lock-rate|rebalance-delay|move-timeout|max-shards|generation-offset|preset|ride-out|stop-budget|lease-duration|renew-deadline|renew-interval|min-renew-interval|drift-allowance|absent-lease|min-generation|max-foreign-duration|step-aside-after|trial-timeout|pod-name|pod-uid|kubeconfig|context|embedded-port|embedded-versions|instance|status-socket|control-socket|control-socket-mode|control-socket-group|status-port|probe-port|readiness-policy|host-network|drain-timeout|hand-over-timeout|reader-grace|log-format|log-level|color|config|timeout|timeout-code|on-uncertain|kill-margin|run-id|hold-at-least|probe-state|lock|shards|fence|test-command|skip-check|output|on-acquire|signal-scope|stop-signal|reload-signal|leftover-timeout|schedule|time-zone|start-deadline|retries|resumes|retry-pause|max-runtime|overdue-after)|-[Elnot])\s+-?[^-\s]\S*|\S+').map(f,
         f.matches(r'^-[Elnot]') ? '--' + {"E":"timeout-code","l":"lease","n":"namespace","o":"output","t":"timeout"}[f.substring(1, 2)] + '=' + f.substring(2).trim() :
-        f.matches(r'^--(no-)?(busy-until-proof|keep-lost-locks|foreign-contenders|take-turns|await-decision|watch|embedded|status-tcp|probe|allow-host-network-tcp|events|tenure-resource|label-pod|client-go-metric-alias|direct|skip-if-held|once|rerun|require-fence|test-fence)(=(|true|True|TRUE|false|False|FALSE))?$') ?
+        f.matches(r'^--(no-)?(foreign-contenders|take-turns|await-decision|watch|embedded|status-tcp|probe|allow-host-network-tcp|events|tenure-resource|label-pod|client-go-metric-alias|keep-lost-locks|direct|skip-if-held|once|rerun|require-fence|test-fence)(=(|true|True|TRUE|false|False|FALSE))?$') ?
           f.split('=')[0].replace('--no-', '--') + '=' + string(f.startsWith('--no-') == f.matches('=[fF]')) : f.findAll(r'\S+').join('='))
     name: flags
   - expression: '[[string(request.namespace)] + variables.flags.filter(f, f.matches(''^--namespace=[a-z0-9][-a-z0-9]*$'')).map(f,
@@ -1865,9 +1863,9 @@ spec:
         (has(e.valueFrom) || !(e.?value.orValue('') in ['', '0', 'false', 'False', 'FALSE']))))
     name: disabled
   - expression: |-
-      variables.guarded.map(c, [' ' + string(variables.notes[?('tenure.dev/exec-flags.' + c.name)].orValue(variables.notes[?'tenure.dev/exec-flags'].orValue('')).findAll(r'\S+').join(' ')).findAll(r'(--(lease|slots|namespace|group|lock-rate|rebalance-delay|move-timeout|max-shards|generation-offset|preset|ride-out|stop-budget|lease-duration|renew-deadline|renew-interval|min-renew-interval|drift-allowance|absent-lease|min-generation|max-foreign-duration|step-aside-after|trial-timeout|pod-name|pod-uid|kubeconfig|context|embedded-port|embedded-versions|instance|status-socket|control-socket|control-socket-mode|control-socket-group|status-port|probe-port|readiness-policy|host-network|drain-timeout|hand-over-timeout|reader-grace|log-format|log-level|color|config|timeout|timeout-code|on-uncertain|kill-margin|run-id|hold-at-least|probe-state|socket|lock|shards|fence|test-command|skip-check|output|on-acquire|signal-scope|stop-signal|reload-signal|leftover-timeout|schedule|time-zone|start-deadline|retries|resumes|retry-pause|max-runtime|overdue-after)|-[Elnot])\s+-?[^-\s]\S*|\S+').map(f,
+      variables.guarded.map(c, [' ' + string(variables.notes[?('tenure.dev/exec-flags.' + c.name)].orValue(variables.notes[?'tenure.dev/exec-flags'].orValue('')).findAll(r'\S+').join(' ')).findAll(r'(--(lease|slots|namespace|group|lock-rate|rebalance-delay|move-timeout|max-shards|generation-offset|preset|ride-out|stop-budget|lease-duration|renew-deadline|renew-interval|min-renew-interval|drift-allowance|absent-lease|min-generation|max-foreign-duration|step-aside-after|trial-timeout|pod-name|pod-uid|kubeconfig|context|embedded-port|embedded-versions|instance|status-socket|control-socket|control-socket-mode|control-socket-group|status-port|probe-port|readiness-policy|host-network|drain-timeout|hand-over-timeout|reader-grace|log-format|log-level|color|config|timeout|timeout-code|on-uncertain|kill-margin|run-id|hold-at-least|probe-state|lock|shards|fence|test-command|skip-check|output|on-acquire|signal-scope|stop-signal|reload-signal|leftover-timeout|schedule|time-zone|start-deadline|retries|resumes|retry-pause|max-runtime|overdue-after)|-[Elnot])\s+-?[^-\s]\S*|\S+').map(f,
           f.matches(r'^-[Elnot]') ? '--' + {"E":"timeout-code","l":"lease","n":"namespace","o":"output","t":"timeout"}[f.substring(1, 2)] + '=' + f.substring(2).trim() :
-          f.matches(r'^--(no-)?(busy-until-proof|keep-lost-locks|foreign-contenders|take-turns|await-decision|watch|embedded|status-tcp|probe|allow-host-network-tcp|events|tenure-resource|label-pod|client-go-metric-alias|direct|skip-if-held|once|rerun|require-fence|test-fence)(=(|true|True|TRUE|false|False|FALSE))?$') ?
+          f.matches(r'^--(no-)?(foreign-contenders|take-turns|await-decision|watch|embedded|status-tcp|probe|allow-host-network-tcp|events|tenure-resource|label-pod|client-go-metric-alias|keep-lost-locks|direct|skip-if-held|once|rerun|require-fence|test-fence)(=(|true|True|TRUE|false|False|FALSE))?$') ?
             f.split('=')[0].replace('--no-', '--') + '=' + string(f.startsWith('--no-') == f.matches('=[fF]')) : f.findAll(r'\S+').join('=')).map(f, string(f)).join(' ') + ' '].map(line, {
         'name': dyn(c.name), 'line': dyn(line), 'env': dyn(c.?env.orValue([])), 'hasEnvFrom': dyn(c.?envFrom.orValue([]).size() > 0),
         'once': dyn(line.contains(' --once=true ') && !line.contains(' --once=false ')),
@@ -1922,9 +1920,9 @@ spec:
         (has(e.valueFrom) || !(e.?value.orValue('') in ['', '0', 'false', 'False', 'FALSE']))))
     name: old_disabled
   - expression: |-
-      variables.old_guarded.map(c, [' ' + string(variables.old_notes[?('tenure.dev/exec-flags.' + c.name)].orValue(variables.old_notes[?'tenure.dev/exec-flags'].orValue('')).findAll(r'\S+').join(' ')).findAll(r'(--(lease|slots|namespace|group|lock-rate|rebalance-delay|move-timeout|max-shards|generation-offset|preset|ride-out|stop-budget|lease-duration|renew-deadline|renew-interval|min-renew-interval|drift-allowance|absent-lease|min-generation|max-foreign-duration|step-aside-after|trial-timeout|pod-name|pod-uid|kubeconfig|context|embedded-port|embedded-versions|instance|status-socket|control-socket|control-socket-mode|control-socket-group|status-port|probe-port|readiness-policy|host-network|drain-timeout|hand-over-timeout|reader-grace|log-format|log-level|color|config|timeout|timeout-code|on-uncertain|kill-margin|run-id|hold-at-least|probe-state|socket|lock|shards|fence|test-command|skip-check|output|on-acquire|signal-scope|stop-signal|reload-signal|leftover-timeout|schedule|time-zone|start-deadline|retries|resumes|retry-pause|max-runtime|overdue-after)|-[Elnot])\s+-?[^-\s]\S*|\S+').map(f,
+      variables.old_guarded.map(c, [' ' + string(variables.old_notes[?('tenure.dev/exec-flags.' + c.name)].orValue(variables.old_notes[?'tenure.dev/exec-flags'].orValue('')).findAll(r'\S+').join(' ')).findAll(r'(--(lease|slots|namespace|group|lock-rate|rebalance-delay|move-timeout|max-shards|generation-offset|preset|ride-out|stop-budget|lease-duration|renew-deadline|renew-interval|min-renew-interval|drift-allowance|absent-lease|min-generation|max-foreign-duration|step-aside-after|trial-timeout|pod-name|pod-uid|kubeconfig|context|embedded-port|embedded-versions|instance|status-socket|control-socket|control-socket-mode|control-socket-group|status-port|probe-port|readiness-policy|host-network|drain-timeout|hand-over-timeout|reader-grace|log-format|log-level|color|config|timeout|timeout-code|on-uncertain|kill-margin|run-id|hold-at-least|probe-state|lock|shards|fence|test-command|skip-check|output|on-acquire|signal-scope|stop-signal|reload-signal|leftover-timeout|schedule|time-zone|start-deadline|retries|resumes|retry-pause|max-runtime|overdue-after)|-[Elnot])\s+-?[^-\s]\S*|\S+').map(f,
           f.matches(r'^-[Elnot]') ? '--' + {"E":"timeout-code","l":"lease","n":"namespace","o":"output","t":"timeout"}[f.substring(1, 2)] + '=' + f.substring(2).trim() :
-          f.matches(r'^--(no-)?(busy-until-proof|keep-lost-locks|foreign-contenders|take-turns|await-decision|watch|embedded|status-tcp|probe|allow-host-network-tcp|events|tenure-resource|label-pod|client-go-metric-alias|direct|skip-if-held|once|rerun|require-fence|test-fence)(=(|true|True|TRUE|false|False|FALSE))?$') ?
+          f.matches(r'^--(no-)?(foreign-contenders|take-turns|await-decision|watch|embedded|status-tcp|probe|allow-host-network-tcp|events|tenure-resource|label-pod|client-go-metric-alias|keep-lost-locks|direct|skip-if-held|once|rerun|require-fence|test-fence)(=(|true|True|TRUE|false|False|FALSE))?$') ?
             f.split('=')[0].replace('--no-', '--') + '=' + string(f.startsWith('--no-') == f.matches('=[fF]')) : f.findAll(r'\S+').join('=')).map(f, string(f)).join(' ') + ' '].map(line, {
         'name': dyn(c.name), 'line': dyn(line), 'env': dyn(c.?env.orValue([])), 'hasEnvFrom': dyn(c.?envFrom.orValue([]).size() > 0),
         'once': dyn(line.contains(' --once=true ') && !line.contains(' --once=false ')),
@@ -2117,9 +2115,9 @@ spec:
   - expression: variables.pod.spec.?serviceAccountName.orValue('default')
     name: account
   - expression: |-
-      string(variables.pod.?metadata.annotations[?'tenure.dev/flags'].orValue('')).findAll(r'(--(lease|slots|namespace|group|lock-rate|rebalance-delay|move-timeout|max-shards|generation-offset|preset|ride-out|stop-budget|lease-duration|renew-deadline|renew-interval|min-renew-interval|drift-allowance|absent-lease|min-generation|max-foreign-duration|step-aside-after|trial-timeout|pod-name|pod-uid|kubeconfig|context|embedded-port|embedded-versions|instance|status-socket|control-socket|control-socket-mode|control-socket-group|status-port|probe-port|readiness-policy|host-network|drain-timeout|hand-over-timeout|reader-grace|log-format|log-level|color|config|timeout|timeout-code|on-uncertain|kill-margin|run-id|hold-at-least|probe-state|socket|lock|shards|fence|test-command|skip-check|output|on-acquire|signal-scope|stop-signal|reload-signal|leftover-timeout|schedule|time-zone|start-deadline|retries|resumes|retry-pause|max-runtime|overdue-after)|-[Elnot])\s+-?[^-\s]\S*|\S+').map(f,
+      string(variables.pod.?metadata.annotations[?'tenure.dev/flags'].orValue('')).findAll(r'(--(lease|slots|namespace|group|lock-rate|rebalance-delay|move-timeout|max-shards|generation-offset|preset|ride-out|stop-budget|lease-duration|renew-deadline|renew-interval|min-renew-interval|drift-allowance|absent-lease|min-generation|max-foreign-duration|step-aside-after|trial-timeout|pod-name|pod-uid|kubeconfig|context|embedded-port|embedded-versions|instance|status-socket|control-socket|control-socket-mode|control-socket-group|status-port|probe-port|readiness-policy|host-network|drain-timeout|hand-over-timeout|reader-grace|log-format|log-level|color|config|timeout|timeout-code|on-uncertain|kill-margin|run-id|hold-at-least|probe-state|lock|shards|fence|test-command|skip-check|output|on-acquire|signal-scope|stop-signal|reload-signal|leftover-timeout|schedule|time-zone|start-deadline|retries|resumes|retry-pause|max-runtime|overdue-after)|-[Elnot])\s+-?[^-\s]\S*|\S+').map(f,
         f.matches(r'^-[Elnot]') ? '--' + {"E":"timeout-code","l":"lease","n":"namespace","o":"output","t":"timeout"}[f.substring(1, 2)] + '=' + f.substring(2).trim() :
-        f.matches(r'^--(no-)?(busy-until-proof|keep-lost-locks|foreign-contenders|take-turns|await-decision|watch|embedded|status-tcp|probe|allow-host-network-tcp|events|tenure-resource|label-pod|client-go-metric-alias|direct|skip-if-held|once|rerun|require-fence|test-fence)(=(|true|True|TRUE|false|False|FALSE))?$') ?
+        f.matches(r'^--(no-)?(foreign-contenders|take-turns|await-decision|watch|embedded|status-tcp|probe|allow-host-network-tcp|events|tenure-resource|label-pod|client-go-metric-alias|keep-lost-locks|direct|skip-if-held|once|rerun|require-fence|test-fence)(=(|true|True|TRUE|false|False|FALSE))?$') ?
           f.split('=')[0].replace('--no-', '--') + '=' + string(f.startsWith('--no-') == f.matches('=[fF]')) : f.findAll(r'\S+').join('='))
     name: flags
   - expression: '[[string(request.namespace)] + variables.flags.filter(f, f.matches(''^--namespace=[a-z0-9][-a-z0-9]*$'')).map(f,
