@@ -149,7 +149,7 @@ def small_tree(root):
     write(root, "sidecar/base/built.cc", "namespace {\nconst int One = 1;\n}\n")
     write(root, "tests/golden/a_story_told.txt", "")
     write(root, "sidecar/base/CMakeLists.txt", "tenure_library(base built.cc)\n")
-    for name in documents.REQUIRED:
+    for name in (*documents.REQUIRED, "docs/README.md"):
         write(root, name, "")
 
 

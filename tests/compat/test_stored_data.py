@@ -62,7 +62,7 @@ def test_a_forgotten_run_runs_again(rig, release):
 @pytest.mark.parametrize("release", RELEASES)
 def test_the_first_format_is_erased_with_the_next_run(rig, release):
     holder = take_over(rig, release)
-    assert holder.status()["lastRun"]["id"] == record(release)["stored"]["status"]["lastRun"]["id"]
+    assert holder.status()["lastRun"]["id"] == RUNS[-1]
     assert rig.once(holder, "ship-1") == RAN
     assert holder.status()["lastRun"]["id"] == "ship-1"
     assert [name for name in rig.annotations() if "last-run" in name] == []

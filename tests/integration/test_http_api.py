@@ -207,8 +207,10 @@ def ask_a_stuck_one(asking, one):
     connections = [Connection(one.control_socket) for _ in posts]
     with FrozenThread(one.pid):
         for path, connection in zip(posts, connections):
-            query = f"?generation={generation}&run=bill-3&by=me"
-            connection.send("POST", path + query, JSON)
+            values = {"generation": generation, "floor": generation, "run": "bill-3", "by": "me"}
+            names = values.keys() & asking.api.parameters("POST", path)
+            query = "&".join(f"{name}={values[name]}" for name in names)
+            connection.send("POST", f"{path}?{query}", JSON)
         for path, connection in zip(posts, connections):
             with connection:
                 reply = asking.api.check("POST", path, connection.read())

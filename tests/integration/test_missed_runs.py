@@ -126,7 +126,7 @@ def test_a_run_that_is_kept_through_an_outage_is_still_running(dev, sidecar):
         dev.heal()
         eventually(lambda: one.certainty() == "held" and one.generation() != first)
         await_attempts(dev, "lease", ("night:1", "running", "one"))
-        assert " running " in run("runs", f"--socket={one.status_socket}").stdout
+        assert " running " in run("runs", f"--status-socket={one.status_socket}").stdout
         assert runs(dev, "lease", "--check").returncode == 0
 
 
