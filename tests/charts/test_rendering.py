@@ -105,6 +105,7 @@ def test_what_a_draining_pod_needs_stays_after_uninstall(template, helm, shop):
         ("sidecar.image.tag=20261219", "tag"),
         ("validation.enabled=on", "enabled"),
         ("typo=1", "typo"),
+        ("sidecar.settings.busyUntilProof=true", "busyUntilProof"),
     ],
 )
 def test_a_slip_in_the_values_is_refused_by_name(each_helm, word, said):
@@ -116,6 +117,7 @@ def test_a_slip_in_the_values_is_refused_by_name(each_helm, word, said):
     "words",
     [
         "leases=null,namespaces=null,sidecar.labelPod=true",
+        "sidecar.settings.busyUntilProof=false",
         "sidecar.settings=null,sidecar.extraArgs=null,sidecar.resources=null",
         "dashboard.enabled=true,dashboard.labels=null",
     ],
