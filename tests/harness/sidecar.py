@@ -99,7 +99,8 @@ class Sidecar(Process):
     # Control.
 
     def control(self, verb, generation=None, lease="", timeout=None):
-        parts = [f"generation={generation}"] if generation is not None else []
+        name = "floor" if verb == "floor" else "generation"
+        parts = [f"{name}={generation}"] if generation is not None else []
         parts += [f"lease={lease}"] if lease else []
         query = "?" + "&".join(parts) if parts else ""
         return self._ask(self.control_socket, "POST", f"/v1/{verb}{query}", timeout)

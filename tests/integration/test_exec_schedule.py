@@ -350,17 +350,17 @@ def test_a_denied_record_is_a_setup_error(one, gated, dev):
     assert replica.wait(PATIENCE) == FORBIDDEN
 
 
-def test_an_earlier_sidecar_is_a_setup_error(tmp_path):
+def test_a_socket_without_the_route_is_a_setup_error(tmp_path):
     class WithoutTheRoute(http.server.BaseHTTPRequestHandler):
         def do_POST(self):
             self.wfile.write(b"HTTP/1.1 404 Not Found\r\nContent-Length: 2\r\n\r\n{}")
 
-    path = str(tmp_path / "old.sock")
+    path = str(tmp_path / "other.sock")
     with socketserver.UnixStreamServer(path, WithoutTheRoute) as server:
         threading.Thread(target=server.handle_request, daemon=True).start()
         done = run("exec", f"--control-socket={path}", *JOB, "--", "true")
     assert done.returncode == USAGE
-    assert "upgrade the sidecar and the chart" in done.stderr
+    assert "not a control socket" in done.stderr
 
 
 @pytest.mark.parametrize(

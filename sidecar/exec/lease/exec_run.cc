@@ -266,6 +266,8 @@ class LeaseClaim : public Claim {
       waiter_.OnRefused(
           "it has a group and no lease; add --lock KEY or --shards N, or give "
           "the sidecar a --lease");
+    } else if (reply.status == 400 && error.starts_with("no parameter \"by")) {
+      waiter_.OnRefused("this is its status socket; name its control socket");
     } else if (reply.status >= 400 && reply.status < 500) {
       waiter_.OnRefused(
           error + (options_.lease.empty() ? "; name one with --lease" : ""));
