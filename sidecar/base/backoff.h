@@ -54,7 +54,6 @@ inline constexpr Backoff kJobRefused{milliseconds(250), seconds(16)};
 
 inline constexpr Backoff kReport{milliseconds(500), seconds(30)};
 inline constexpr Backoff kReportRefused{milliseconds(500), seconds(300)};
-inline constexpr Backoff kReportAtExit{milliseconds(500), seconds(1)};
 
 }  // namespace backoff
 

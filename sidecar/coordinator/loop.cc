@@ -92,11 +92,6 @@ void Loop::Drain(Duration limit) {
   });
 }
 
-Duration Loop::DrainTimeLeft() const {
-  return state_->drain_timer_.expiry() -
-         boost::asio::steady_timer::clock_type::now();
-}
-
 void Loop::Stop() {
   // Not through Post, as above.
   boost::asio::post(state_->context_, [this] { state_->End(Exit::kStopped); });

@@ -46,8 +46,6 @@ class Loop : public ControlPort {
   // handlers must go through a signal thread or signal_set.
   void Drain(Duration limit);
   void Stop();
-  // What remains of that limit. REQUIRES: Run has returned kDrained.
-  Duration DrainTimeLeft() const;
 
   // Runs `task` on the loop thread soon. Bounded: false if too many wait.
   bool Post(std::function<void()> task);

@@ -20,8 +20,6 @@
 #include "sidecar/kube/lease_transport.h"
 #include "sidecar/os/clock.h"
 #include "sidecar/os/signals.h"
-#include "sidecar/report/job_hints.h"
-#include "sidecar/report/job_observer.h"
 #include "sidecar/report/run_observers.h"
 #include "sidecar/status/reason_text.h"
 
@@ -84,13 +82,8 @@ class RunningGroup : public GroupRuntime, Recorder {
              [this](const group::Notice& notice) { Log(notice); },
              [this] { member_loop_.Stop(); }, [this] { leaves_.set_value(); }}),
         records_(report::ObserveKeyRuns(
-            report::ObserveJobs(
-                kube::NewGroupTransport(loop_.context(), access, name_space,
-                                        group_, UserAgent()),
-                group_,
-                [runs](report::JobHints jobs) {
-                  runs->OnJobsChanged(std::move(jobs));
-                }),
+            kube::NewGroupTransport(loop_.context(), access, name_space, group_,
+                                    UserAgent()),
             runs)) {
     board_.SetListener([this](std::size_t) { loop_.MembershipChanged(); });
   }

@@ -60,9 +60,8 @@ report::ReporterCallbacks ReportLines(const config::SidecarSetup& setup,
                                       telemetry::Telemetry* telemetry) {
   const auto tenure = std::make_shared<OptionalReport>(
       setup, "tenure-resource",
-      "this pod neither updates the Tenure resource, which alerts on runs "
-      "need, nor applies its minGeneration; `tenure inject --rbac=full` allows "
-      "both");
+      "this pod neither updates the Tenure resource nor applies its "
+      "minGeneration; `tenure inject --rbac=full` allows both");
   const auto events = std::make_shared<OptionalReport>(
       setup, "events",
       "this pod sends no Events; `tenure inject --rbac=full` allows them");
@@ -74,19 +73,9 @@ report::ReporterCallbacks ReportLines(const config::SidecarSetup& setup,
             ->Excuse(telemetry);
     LogHolderOutcome(outcome, excused, telemetry);
   };
-  callbacks.on_run_failure = [=](report::Topic topic, const Error& error) {
-    const bool excused = topic == report::Topic::kRunTimes &&
-                         error.code == ErrorCode::kForbidden &&
-                         tenure->Excuse(telemetry);
-    telemetry->Log(excused ? LogLevel::kDebug : LogLevel::kInfo,
-                   "Could not report runs", {{"err", error.message}});
-  };
-  callbacks.on_results_unreported = [=] {
-    telemetry->Log(
-        LogLevel::kWarn, "Could not report runs",
-        {{"err",
-          "the Tenure resource was not updated before the exit, so an overdue "
-          "alert may be false; `tenure runs` has the recorded results"}});
+  callbacks.on_run_failure = [=](const Error& error) {
+    telemetry->Log(LogLevel::kInfo, "Could not report runs",
+                   {{"err", error.message}});
   };
   return callbacks;
 }

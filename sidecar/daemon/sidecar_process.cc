@@ -45,7 +45,6 @@
 #include "sidecar/os/child_process.h"
 #include "sidecar/os/clock.h"
 #include "sidecar/report/reporter.h"
-#include "sidecar/report/run_observers.h"
 #include "sidecar/server/local_server.h"
 #include "sidecar/telemetry/telemetry.h"
 
@@ -63,9 +62,6 @@ constexpr Duration kLastWords = std::chrono::seconds(1);
 // For reports to Kubernetes after the release. The kubelet leaves 2 s to a
 // sidecar whose application used up the pod's time.
 constexpr Duration kLastReports = std::chrono::milliseconds(1500);
-// Added for the results of runs after a clean release. They take several
-// requests, and a Job's lost success would raise an alert until its next run.
-constexpr Duration kLastResults = std::chrono::seconds(5);
 // "No limit" for a timer.
 constexpr Duration kForever = std::chrono::hours(24 * 365);
 // A group needs as many descriptors as this many leases.
@@ -233,12 +229,10 @@ class Sidecar {
         loop_(&board_),
         reporter_(Reports(setup, access_, identity_), access_.source.get(),
                   &board_, ReportCallbacks()),
-        lease_runs_(report::ObserveLeaseRuns(&board_, &reporter_)),
         new_lease_wait_(ObserveNewLeaseWait(
             setup.authority.absent_lease == AbsentLease::kWait, &loop_,
             telemetry_.get())),
-        recorders_({telemetry_.get(), &reporter_, lease_runs_.get(),
-                    new_lease_wait_.get()}),
+        recorders_({telemetry_.get(), &reporter_, new_lease_wait_.get()}),
         driver_(Lanes(), setup.policy,
                 os::ReadEntropy()[0] %
                     std::max<std::size_t>(setup.leases.size(), 1),
@@ -322,7 +316,7 @@ class Sidecar {
     const Loop::Exit exit = loop_.Run(&driver_);
     const bool grants_left = group_ && !FinishGroup();
     server_->Stop();
-    if (!reporter_.Flush(kLastReports, ExtraTimeForResults(exit))) {
+    if (!reporter_.Flush(kLastReports)) {
       telemetry_->Log(
           LogLevel::kInfo, "Could not finish reporting before exit",
           {{"detail",
@@ -364,12 +358,6 @@ class Sidecar {
         {{"group", setup_.settings.group}});
     const group::Stats stats = group_->Stats();
     return stats.locks_held + stats.shards_held == 0;
-  }
-
-  Duration ExtraTimeForResults(Loop::Exit exit) const {
-    if (exit != Loop::Exit::kDrained || (group_ && !group_->left())) return {};
-    return std::clamp(loop_.DrainTimeLeft() - kLastReports, Duration{0},
-                      kLastResults);
   }
 
   bool WorkIsRunning() const {
@@ -442,7 +430,6 @@ class Sidecar {
   std::vector<std::unique_ptr<LeaseStore>> stores_;
   std::vector<std::unique_ptr<LeaseWatch>> watches_;
   report::Reporter reporter_;
-  const std::unique_ptr<Recorder> lease_runs_;
   const std::unique_ptr<Recorder> new_lease_wait_;
   RunLines run_lines_{telemetry_.get()};
   Recorders recorders_;

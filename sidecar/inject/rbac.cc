@@ -32,15 +32,9 @@ std::map<std::string, Node> RulesFor(const Permissions& permissions, Rbac rbac,
     list.Append(PermissionRule("tenure", names));
     list.Append(PermissionRule("events"));
   }
-  for (const auto& [name_space, groups] : permissions.groups) {
+  for (const std::string& name_space : permissions.groups) {
     Node& list = rules[name_space.empty() ? pod_namespace : name_space];
     list.Append(PermissionRule("group"));
-    std::vector<std::string> names;
-    for (const std::string& group : groups) {
-      if (!group.empty()) names.push_back(group + ".runs");
-    }
-    if (rbac != Rbac::kFull || names.empty()) continue;
-    list.Append(PermissionRule("tenure", names));
   }
   if (permissions.label_pod) {
     rules[pod_namespace].Append(PermissionRule("label"));
@@ -165,7 +159,7 @@ Result<Permissions> RequiredPermissions(const workload::PodRequest& request,
     for (const std::string& lease : needs.leases) {
       all.leases[needs.name_space].insert(lease);
     }
-    if (needs.uses_group) all.groups[needs.name_space].insert(needs.group);
+    if (needs.uses_group) all.groups.insert(needs.name_space);
     all.label_pod |= needs.label_pod;
   }
   return all;

@@ -26,8 +26,7 @@ inline constexpr char kRbacNamePrefix[] = "tenure-inject:";
 // The needs of all processes of a pod. The namespace "" is the pod's own.
 struct Permissions {
   std::map<std::string, std::set<std::string>> leases;  // by namespace
-  // By namespace; the name of a group is "" if it is not known.
-  std::map<std::string, std::set<std::string>> groups;
+  std::set<std::string> groups;  // the namespaces in which it uses one
   bool label_pod = false;
 };
 

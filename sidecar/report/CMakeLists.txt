@@ -4,9 +4,8 @@ if("undefined" IN_LIST TENURE_SANITIZE)
 endif()
 tenure_library(report
   SOURCES attempts_write.cc documents.cc holder_requests.cc holder_tracker.cc
-          job_observer.cc job_times_write.cc label_tracker.cc
-          pending_attempts.cc report_queue.cc report_thread.cc reporter.cc run_observers.cc
-          run_times_write.cc run_write_driver.cc
+          label_tracker.cc pending_attempts.cc report_queue.cc report_thread.cc reporter.cc
+          run_observers.cc run_write_driver.cc
   ${_placement} rest_call.cc
   DEPS tenure::access tenure::coordinator tenure::kube tenure::status
   PRIVATE_DEPS tenure::os tenure_dep_asio tenure_dep_cpprest

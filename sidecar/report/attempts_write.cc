@@ -43,12 +43,12 @@ std::optional<std::string> WithAttempts(const std::string& lease,
 
 }  // namespace
 
-RunWrite::Request AttemptsWrite::Begin() {
+AttemptsWrite::Request AttemptsWrite::Begin() {
   sent_ = Sent::kRead;
   return Read(Duration{0});
 }
 
-RunWrite::Step AttemptsWrite::Next(const Response& response) {
+AttemptsWrite::Step AttemptsWrite::Next(const Response& response) {
   if (!response.body) {
     const bool missing = sent_ == Sent::kRead &&
                          response.body.error().code == ErrorCode::kNotFound;
@@ -64,11 +64,11 @@ std::string AttemptsWrite::Path() const {
   return kube::LeasesPath(name_space_) + "/" + lease_;
 }
 
-RunWrite::Request AttemptsWrite::Read(Duration delay) const {
+AttemptsWrite::Request AttemptsWrite::Read(Duration delay) const {
   return {"read lease " + lease_, {"GET", Path(), ""}, delay};
 }
 
-RunWrite::Request AttemptsWrite::Create() {
+AttemptsWrite::Request AttemptsWrite::Create() {
   sent_ = Sent::kWrite;
   group::Object empty;
   empty.name = lease_;
@@ -78,7 +78,7 @@ RunWrite::Request AttemptsWrite::Create() {
           {"POST", kube::LeasesPath(name_space_), created.value_or("")}};
 }
 
-RunWrite::Step AttemptsWrite::OnRead(const std::string& body) {
+AttemptsWrite::Step AttemptsWrite::OnRead(const std::string& body) {
   LeaseRecord record = kube::DecodeLease(body);
   if (!record.unreadable.empty()) {
     return Fail(ErrorCode::kRefused,
@@ -97,7 +97,7 @@ RunWrite::Step AttemptsWrite::OnRead(const std::string& body) {
       {"PUT", Path() + (dry_run ? "?dryRun=All" : ""), *std::move(changed)}};
 }
 
-RunWrite::Step AttemptsWrite::OnDryRun(Duration round_trip) {
+AttemptsWrite::Step AttemptsWrite::OnDryRun(Duration round_trip) {
   // A standby's request for the lease has the same limit.
   if (round_trip * 16 >
       std::chrono::seconds(first_read_.duration_seconds.value_or(0))) {

@@ -11,22 +11,40 @@
 // 3. Only then is the Lease written. So the holder has time to repeat its
 //    renewal between any two such writes, however many pods report.
 //
+// The driver sends the request from Begin, and passes each response to Next
+// until that returns no request or an error. After kConflict it may call Begin
+// again.
+//
 // Thread safety: one thread at a time. It does no I/O.
 #ifndef TENURE_REPORT_ATTEMPTS_WRITE_H_
 #define TENURE_REPORT_ATTEMPTS_WRITE_H_
 
+#include <optional>
 #include <string>
 #include <utility>
 
 #include "sidecar/authority/kernel/lease_record.h"
+#include "sidecar/base/error.h"
 #include "sidecar/base/instant.h"
-#include "sidecar/report/run_write.h"
+#include "sidecar/kube/api_session.h"
 #include "sidecar/status/attempts.h"
 
 namespace tenure::report {
 
-class AttemptsWrite : public RunWrite {
+class AttemptsWrite {
  public:
+  struct Request {
+    std::string action;  // "read lease billing", for errors
+    kube::ApiRequest request;
+    Duration delay{0};  // before it is sent
+  };
+  struct Response {
+    Result<std::string> body;  // as kube::ResponseBody returns it
+    Duration round_trip{0};
+  };
+  // A step without a request means that the report is delivered.
+  using Step = Result<std::optional<Request>>;
+
   // `added` has the oldest attempt first. With a `group`, the Lease holds that
   // group's runs by key, and is created if it is missing.
   AttemptsWrite(std::string name_space, std::string lease, std::string group,
@@ -36,8 +54,8 @@ class AttemptsWrite : public RunWrite {
         group_(std::move(group)),
         added_(std::move(added)) {}
 
-  Request Begin() override;
-  Step Next(const Response& response) override;
+  Request Begin();
+  Step Next(const Response& response);
 
  private:
   enum class Sent { kRead, kDryRun, kSecondRead, kWrite };

@@ -10,7 +10,6 @@
 
 #include "sidecar/base/deadline.h"
 #include "sidecar/report/holder_tracker.h"
-#include "sidecar/report/job_hints.h"
 #include "sidecar/report/label_tracker.h"
 #include "sidecar/status/attempts.h"
 
@@ -18,8 +17,8 @@ namespace tenure::report {
 
 // The reports of a topic need the same permission, and are switched on and off
 // together.
-enum class Topic { kTenure, kEvents, kLabel, kAttempts, kRunTimes };
-inline constexpr std::size_t kTopics = 5;
+enum class Topic { kTenure, kEvents, kLabel, kAttempts };
+inline constexpr std::size_t kTopics = 4;
 
 // NOLINTBEGIN(readability-redundant-member-init)
 struct Report {
@@ -30,8 +29,6 @@ struct Report {
     kPodEvent,
     kLeaseEvent,
     kAttempts,  // adds attempts at runs to a Lease
-    kRunTimes,  // writes the last results of runs to the Tenure resource
-    kJobTimes,  // writes there when scheduled jobs are overdue
   };
 
   Topic topic() const {
@@ -43,9 +40,6 @@ struct Report {
         return Topic::kLabel;
       case Kind::kAttempts:
         return Topic::kAttempts;
-      case Kind::kRunTimes:
-      case Kind::kJobTimes:
-        return Topic::kRunTimes;
       case Kind::kPodEvent:
       case Kind::kLeaseEvent:
         break;
@@ -54,20 +48,16 @@ struct Report {
   }
 
   // The other reports are about the holder.
-  bool IsAboutRuns() const {
-    return kind == Kind::kAttempts || topic() == Topic::kRunTimes;
-  }
+  bool IsAboutRuns() const { return kind == Kind::kAttempts; }
 
   Kind kind = Kind::kReadTenure;
-  std::string lease{};  // the Lease's name; empty for kLabel and kJobTimes
+  std::string lease{};  // the Lease's name; empty for kLabel
 
   // The kind decides which of these is the content.
   std::optional<TenureStatus> status{};
   std::optional<Event> event{};
   LabelPatch label{};
   tenure::status::Attempts attempts{};  // the oldest first
-  tenure::status::RecordedRuns runs{};
-  JobHints jobs{};
 
   // This keeps the names of two Events of one microsecond apart.
   int serial = 0;

@@ -15,22 +15,12 @@ bool IsEvent(const Report& report) { return report.topic() == Topic::kEvents; }
 
 std::size_t IndexOf(Topic topic) { return static_cast<std::size_t>(topic); }
 
-// Attempts and jobs add up, and any other content is replaced. A report about
+// Attempts add up, and any other content is replaced. A report about
 // runs keeps its pause, or else each new run would repeat a refused request.
 void Merge(Report newer, Report* older) {
   if (!newer.IsAboutRuns()) {
     *older = std::move(newer);
     return;
-  }
-  older->runs = std::move(newer.runs);
-  for (const auto& [key, hint] : newer.jobs) {
-    // There is room for changes beside the jobs that a list has named.
-    if (!older->jobs.contains(key) &&
-        older->jobs.size() >= 2 * kMaxPublishedJobs) {
-      continue;
-    }
-    JobHint& kept = older->jobs[key];
-    kept = {kept.changed || hint.changed, hint.overdue};
   }
   status::Attempts& all = older->attempts;
   std::ranges::move(newer.attempts, std::back_inserter(all));
@@ -43,13 +33,6 @@ void Merge(Report newer, Report* older) {
 
 void ReportQueue::Disable(Topic topic) {
   lanes_[IndexOf(topic)].disabled = true;
-}
-
-void ReportQueue::PrepareForExit() {
-  exiting_ = true;
-  for (Report& report : reports_) {
-    if (report.topic() == Topic::kRunTimes) report.not_before = {};
-  }
 }
 
 void ReportQueue::Put(Report report) {
@@ -153,25 +136,10 @@ void ReportQueue::OnWritten(Report report, const Result<void>& result,
   lane.busy = false;
   if (result) return;
   const ErrorCode code = result.error().code;
-  // The list of jobs is full. A pause would delay the jobs that are on it.
-  if (report.kind == Report::Kind::kJobTimes &&
-      code == ErrorCode::kInvalidArgument) {
-    return;
-  }
-  const bool retry_soon =
-      code == ErrorCode::kUnavailable || code == ErrorCode::kConflict;
-  const bool temporary = retry_soon || code == ErrorCode::kThrottled;
+  const bool temporary = code == ErrorCode::kUnavailable ||
+                         code == ErrorCode::kConflict ||
+                         code == ErrorCode::kThrottled;
   report.not_before = {now, temporary ? kRunRetryDelay : kLongestRefusal};
-  if (retry_soon && exiting_ && report.topic() == Topic::kRunTimes) {
-    report.not_before = {
-        now, backoff::kReportAtExit.WithJitter(lane.failures++, &jitter_)};
-  }
-  // Without the permission, a last try for each key would only delay the exit.
-  if (!temporary && exiting_) {
-    reports_.remove_if([&report](const Report& other) {
-      return other.kind == report.kind && other.failed;
-    });
-  }
   report.failed = true;
   if (Report* newer = FindSameSubject(report)) {
     Merge(*newer, &report);
@@ -188,14 +156,12 @@ Duration ReportQueue::DueIn(const Instant& now) const {
 }
 
 bool ReportQueue::Idle(Topic topic, const Instant& now) const {
-  const Duration soon =
-      exiting_ && topic == Topic::kRunTimes ? kRunRetryDelay : Duration{0};
   const Lane& lane = lanes_[IndexOf(topic)];
   return !lane.busy &&
          std::ranges::none_of(reports_, [&](const Report& report) {
            return report.topic() == topic &&
                   (topic == Topic::kLabel ? lane.pause.Passed(now)
-                                          : DueIn(report, now) <= soon);
+                                          : DueIn(report, now) <= Duration{0});
          });
 }
 

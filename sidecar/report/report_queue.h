@@ -63,9 +63,8 @@ class ReportQueue {
 
   // Makes Put ignore the reports of `topic`.
   void Disable(Topic topic);
-  // Stops spacing out the reports about runs. Failed reports of results are
-  // tried again soon, since no later run may follow.
-  void PrepareForExit();
+  // Stops spacing out the reports about runs.
+  void PrepareForExit() { exiting_ = true; }
 
   void Put(Report report);
   // Removes the status of `lease` that has not been taken.
@@ -87,9 +86,8 @@ class ReportQueue {
 
   // Returns Duration::max() if no report waits in a free lane.
   Duration DueIn(const Instant& now) const;
-  // Returns whether nothing is in flight or due in the lane of `topic`. At the
-  // exit, a result that has failed temporarily counts as due. So does a label
-  // that only waits for the successor's.
+  // Returns whether nothing is in flight or due in the lane of `topic`. A label
+  // that only waits for the successor's counts as due.
   bool Idle(Topic topic, const Instant& now) const;
 
  private:

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <chrono>
 #include <utility>
-#include <vector>
 
 #include "sidecar/access/status_message.h"
 #include "sidecar/authority/kernel/certainty.h"
@@ -14,10 +13,7 @@
 #include "sidecar/os/clock.h"
 #include "sidecar/report/attempts_write.h"
 #include "sidecar/report/holder_requests.h"
-#include "sidecar/report/job_times_write.h"
-#include "sidecar/report/run_times_write.h"
 #include "sidecar/report/run_write_driver.h"
-#include "sidecar/status/run_times.h"
 
 namespace tenure::report {
 namespace {
@@ -105,23 +101,7 @@ void Reporter::OnResultsStored(const status::RecordedRuns& results) {
   queue_.CancelAttempts(results);
 }
 
-void Reporter::OnRunsRecorded(const std::string& lease,
-                              status::RecordedRuns runs) {
-  if (!options_.tenure_resource || runs.empty()) return;
-  const std::lock_guard<std::mutex> lock(mutex_);
-  queue_.Put(
-      {.kind = Kind::kRunTimes, .lease = lease, .runs = std::move(runs)});
-  WakeWithin(queue_.DueIn(Now()));
-}
-
-void Reporter::OnJobsChanged(JobHints jobs) {
-  if (!options_.tenure_resource) return;
-  const std::lock_guard<std::mutex> lock(mutex_);
-  queue_.Put({.kind = Kind::kJobTimes, .jobs = std::move(jobs)});
-  WakeWithin(queue_.DueIn(Now()));
-}
-
-bool Reporter::Flush(Duration limit, Duration extra_for_results) {
+bool Reporter::Flush(Duration limit) {
   std::unique_lock<std::mutex> lock(mutex_);
   pending_.EndAll(os::ReadClocks());
   EnqueueAttempts(Now());
@@ -132,20 +112,16 @@ bool Reporter::Flush(Duration limit, Duration extra_for_results) {
   const auto holder_idle = [&] {
     return idle(Topic::kTenure) && idle(Topic::kEvents) && idle(Topic::kLabel);
   };
-  idle_.wait_for(lock, limit, [&] {
-    return holder_idle() && idle(Topic::kAttempts) && idle(Topic::kRunTimes);
-  });
-  const bool results_done = idle_.wait_for(
-      lock, extra_for_results, [&] { return idle(Topic::kRunTimes); });
+  idle_.wait_for(lock, limit,
+                 [&] { return holder_idle() && idle(Topic::kAttempts); });
   const bool attempts_done = idle(Topic::kAttempts);
   const bool holder_done = holder_idle();
   lock.unlock();
-  if (!results_done) callbacks_.on_results_unreported();
   if (!attempts_done) {
     callbacks_.on_run_failure(
-        Topic::kAttempts, {ErrorCode::kUnavailable,
-                           "the reports did not finish before the exit, so "
-                           "`tenure runs` may lack this pod's last attempt"});
+        {ErrorCode::kUnavailable,
+         "the reports did not finish before the exit, so "
+         "`tenure runs` may lack this pod's last attempt"});
   }
   return holder_done;
 }
@@ -364,44 +340,24 @@ void Reporter::RaiseFloor(const std::string& lease, const std::string& tenure) {
 void Reporter::SendAboutRuns(Report report) {
   // Callers that keep giving up at a key could otherwise change its Lease
   // faster than a slow owner can record the run.
-  if (report.kind == Kind::kAttempts && callbacks_.is_awaited(report.lease)) {
+  if (callbacks_.is_awaited(report.lease)) {
     return OnWritten(report, Fail(ErrorCode::kUnavailable,
                                   "a pod waits to record a run in lease " +
                                       report.lease + ", and goes first"));
   }
-  std::unique_ptr<RunWrite> write = WriteFor(report);
-  if (write == nullptr) return OnWritten(report, {});
+  const bool by_key = !report.attempts.front().key.empty();
+  AttemptsWrite write(options_.source.lease_namespace, report.lease,
+                      by_key ? options_.group : "", report.attempts);
   DriveRunWrite(std::move(write), access_, options_.user_agent, kRequestTimeout,
                 [this, report = std::move(report)](const Result<void>& result) {
                   OnWritten(report, result);
                 });
 }
 
-// Returns null if there is nothing to write.
-std::unique_ptr<RunWrite> Reporter::WriteFor(const Report& report) const {
-  const std::string& name_space = options_.source.lease_namespace;
-  if (report.kind == Kind::kAttempts) {
-    const bool by_key = !report.attempts.front().key.empty();
-    return std::make_unique<AttemptsWrite>(name_space, report.lease,
-                                           by_key ? options_.group : "",
-                                           report.attempts);
-  }
-  if (report.kind == Kind::kJobTimes) {
-    return std::make_unique<JobTimesWrite>(
-        name_space, options_.group, report.jobs, JobTimesWrite::Unlisted::kAdd);
-  }
-  std::vector<status::RunTimes> times = status::RunTimesOf(report.runs);
-  if (times.empty()) return nullptr;
-  const bool by_key = !times.front().key.empty();
-  return std::make_unique<RunTimesWrite>(
-      name_space, by_key ? options_.group + ".runs" : report.lease,
-      std::move(times));
-}
-
 void Reporter::OnWritten(const Report& report, const Result<void>& result) {
   // The failure is logged first, because an idle queue lets the process exit.
   if (!result && !report.failed) {
-    callbacks_.on_run_failure(report.topic(), result.error());
+    callbacks_.on_run_failure(result.error());
   }
   const std::lock_guard<std::mutex> lock(mutex_);
   queue_.OnWritten(report, result, Now());

@@ -1,7 +1,6 @@
-// Reporter shows people and alerts what this sidecar does. It reports the
-// holder of a lease as Events, in the Tenure resource and as a label on the
-// pod. It reports runs as attempts on the Lease, and as last results in the
-// Tenure.
+// Reporter shows people what this sidecar does. It reports the holder of a
+// lease as Events, in the Tenure resource and as a label on the pod. It reports
+// attempts at runs on the Lease.
 //
 // Reports are best effort: no term and no run waits for one, and none is
 // repeated or lost because a report was. Two facts flow back. A Tenure can
@@ -28,7 +27,6 @@
 #include <cstddef>
 #include <cstdint>
 #include <map>
-#include <memory>
 #include <mutex>
 #include <optional>
 #include <string>
@@ -40,7 +38,6 @@
 #include "sidecar/coordinator/snapshot_board.h"
 #include "sidecar/kube/api_session.h"
 #include "sidecar/report/holder_tracker.h"
-#include "sidecar/report/job_hints.h"
 #include "sidecar/report/label_tracker.h"
 #include "sidecar/report/pending_attempts.h"
 #include "sidecar/report/report.h"
@@ -48,7 +45,6 @@
 #include "sidecar/report/report_thread.h"
 #include "sidecar/report/reporter_options.h"
 #include "sidecar/report/rest_call.h"
-#include "sidecar/report/run_write.h"
 #include "sidecar/status/attempts.h"
 #include "sidecar/status/run_event.h"
 
@@ -73,20 +69,15 @@ class Reporter : public Recorder {
                  Duration round_trip) override;
 
   void OnRunEvent(const status::RunEvent& event);
-  // This pod has written the Lease `lease`, which now records `runs`.
-  void OnRunsRecorded(const std::string& lease, status::RecordedRuns runs);
   // A run by key may have no row by the time that its start would be reported.
   void OnResultsStored(const status::RecordedRuns& results);
-  // The Tenure may not match the records of these scheduled jobs.
-  void OnJobsChanged(JobHints jobs);
 
   // Returns whether the pod is still labelled "holder" because a patch failed.
   bool HasStaleLabel() const { return stale_label_; }
 
   // Sends all that is due before the process exits. Callers that still wait for
   // a run have given up. Returns false if reports about the holder took longer.
-  // The last results of runs may take `extra_for_results` beyond `limit`.
-  bool Flush(Duration limit, Duration extra_for_results);
+  bool Flush(Duration limit);
 
  private:
   struct TrackedLease {
@@ -118,7 +109,6 @@ class Reporter : public Recorder {
   bool StaysUnreadable(int status, ReportQueue::Verdict verdict);
   void RaiseFloor(const std::string& lease, const std::string& tenure);
   void SendAboutRuns(Report report);
-  std::unique_ptr<RunWrite> WriteFor(const Report& report) const;
   void OnWritten(const Report& report, const Result<void>& result);
 
   const ReporterOptions options_;

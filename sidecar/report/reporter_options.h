@@ -49,9 +49,7 @@ struct ReporterCallbacks {
   std::function<void(const HolderOutcome&)> on_holder_outcome;
   // A report about runs failed for the first time in a row, or Flush could
   // not wait for an attempt.
-  std::function<void(Topic, const Error&)> on_run_failure;
-  // Flush could not wait for the results of runs.
-  std::function<void()> on_results_unreported;
+  std::function<void(const Error&)> on_run_failure;
   // Whether a member of the group waits to store a result in this Lease.
   std::function<bool(const std::string& lease)> is_awaited;
 };

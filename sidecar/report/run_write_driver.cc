@@ -1,6 +1,7 @@
 #include "sidecar/report/run_write_driver.h"
 
 #include <expected>
+#include <memory>
 #include <optional>
 #include <utility>
 
@@ -20,7 +21,7 @@ constexpr int kMostConflicts = 8;
 // write.
 class RunWriteDriver : public std::enable_shared_from_this<RunWriteDriver> {
  public:
-  RunWriteDriver(std::unique_ptr<RunWrite> write, access::AccessSource* access,
+  RunWriteDriver(AttemptsWrite write, access::AccessSource* access,
                  std::string user_agent, Duration timeout, RunWriteDone done)
       : write_(std::move(write)),
         access_(access),
@@ -29,10 +30,10 @@ class RunWriteDriver : public std::enable_shared_from_this<RunWriteDriver> {
         done_(std::move(done)),
         session_(ReportContext(), access, timeout) {}
 
-  void Begin() { Schedule(write_->Begin()); }
+  void Begin() { Schedule(write_.Begin()); }
 
  private:
-  void Schedule(RunWrite::Request request) {
+  void Schedule(AttemptsWrite::Request request) {
     current_ = std::move(request);
     timer_.RunAfter(current_.delay,
                     [self = shared_from_this()] { self->Send(); });
@@ -51,9 +52,9 @@ class RunWriteDriver : public std::enable_shared_from_this<RunWriteDriver> {
   void OnOutcome(kube::HttpOutcome outcome) {
     const Moment now = os::ReadClocks();
     const std::optional<ErrorCode> temporary = TemporaryCode(outcome);
-    RunWrite::Step step =
-        write_->Next({kube::ResponseBody(current_.action, std::move(outcome)),
-                      LongestElapsed(sent_, now.instant), now.wall});
+    AttemptsWrite::Step step =
+        write_.Next({kube::ResponseBody(current_.action, std::move(outcome)),
+                     LongestElapsed(sent_, now.instant)});
     if (step && step->has_value()) return Schedule(std::move(**step));
     if (step) return done_({});
     if (step.error().code == ErrorCode::kConflict) {
@@ -63,14 +64,14 @@ class RunWriteDriver : public std::enable_shared_from_this<RunWriteDriver> {
     done_(std::unexpected(step.error()));
   }
 
-  const std::unique_ptr<RunWrite> write_;
+  AttemptsWrite write_;
   access::AccessSource* const access_;
   const std::string user_agent_;
   const Duration timeout_;
   const RunWriteDone done_;
   kube::ApiSession session_;
   Timer timer_;
-  RunWrite::Request current_;
+  AttemptsWrite::Request current_;
   Instant sent_;
   int conflicts_ = 0;
 };
@@ -84,9 +85,9 @@ std::optional<ErrorCode> TemporaryCode(const kube::HttpOutcome& outcome) {
   return std::nullopt;
 }
 
-void DriveRunWrite(std::unique_ptr<RunWrite> write,
-                   access::AccessSource* access, std::string user_agent,
-                   Duration timeout, RunWriteDone done) {
+void DriveRunWrite(AttemptsWrite write, access::AccessSource* access,
+                   std::string user_agent, Duration timeout,
+                   RunWriteDone done) {
   std::make_shared<RunWriteDriver>(
       std::move(write), access, std::move(user_agent), timeout, std::move(done))
       ->Begin();

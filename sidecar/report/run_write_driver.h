@@ -1,5 +1,5 @@
-// DriveRunWrite sends the requests of a RunWrite, and begins it again after a
-// conflict.
+// DriveRunWrite sends the requests of an AttemptsWrite, and begins it again
+// after a conflict.
 //
 // It uses one connection of Tenure's own instead of a RestCall for each
 // request. A pod that exits has no time for four TLS handshakes, the dry run
@@ -11,7 +11,6 @@
 #define TENURE_REPORT_RUN_WRITE_DRIVER_H_
 
 #include <functional>
-#include <memory>
 #include <optional>
 #include <string>
 
@@ -19,7 +18,7 @@
 #include "sidecar/base/error.h"
 #include "sidecar/base/instant.h"
 #include "sidecar/kube/http_outcome.h"
-#include "sidecar/report/run_write.h"
+#include "sidecar/report/attempts_write.h"
 
 namespace tenure::report {
 
@@ -30,9 +29,8 @@ using RunWriteDone = std::function<void(const Result<void>&)>;
 std::optional<ErrorCode> TemporaryCode(const kube::HttpOutcome& outcome);
 
 // `timeout` applies to each request. `access` must outlive the call of `done`.
-void DriveRunWrite(std::unique_ptr<RunWrite> write,
-                   access::AccessSource* access, std::string user_agent,
-                   Duration timeout, RunWriteDone done);
+void DriveRunWrite(AttemptsWrite write, access::AccessSource* access,
+                   std::string user_agent, Duration timeout, RunWriteDone done);
 
 }  // namespace tenure::report
 

@@ -226,6 +226,7 @@ def test_the_server_refuses_to_turn_a_generation_back(plane, defined):
         refused({"status": {"generation": current - 1}}, "/status", fall)
         refused({"status": None}, "/status", fall)
         refused({"status": {"generation": None}}, "/status", "status.generation")
+        refused({"status": {"state": None}}, "/status", "needs generation, state and since")
         patch({"status": {"state": "Released"}}, "/status")
         refused({"status": {"state": "Acquired"}}, "/status", "has ended")
         patch({"spec": {"minGeneration": 5}})
@@ -234,46 +235,6 @@ def test_the_server_refuses_to_turn_a_generation_back(plane, defined):
         refused({"spec": {"minGeneration": None}}, "", least)
         refused({"spec": None}, "", least)
         patch({"spec": {"minGeneration": 6}})
-
-
-def test_runs_stand_alone_and_outlast_the_reports_of_the_lease(plane, defined):
-    with Scene(plane, judged=False) as scene:
-        grant(scene, "tenures")
-        path = f"/apis/tenure.dev/v1alpha1/namespaces/{scene.namespace}/tenures"
-        tenure = {"apiVersion": "tenure.dev/v1alpha1", "kind": "Tenure"}
-        plane.request("POST", path, {**tenure, "metadata": {"name": "demo"}})
-
-        def patch(**status):
-            merge = "application/merge-patch+json"
-            return plane.request("PATCH", f"{path}/demo/status", {"status": status}, patch=merge)
-
-        def refusal(**status):
-            with pytest.raises(ApiError) as error:
-                patch(**status)
-            assert error.value.status == 422
-            return error.value.body["message"]
-
-        time = "2026-12-27T02:00:11Z"
-        most = [{"key": f"{number:0512}", "lastFailure": time} for number in range(128)]
-        assert patch(runs=most)["status"] == {"runs": most}
-        runs = [{"key": "", "lastSuccess": time}]
-        assert patch(runs=runs)["status"] == {"runs": runs}
-        assert "128" in refusal(runs=[*most, *runs])
-        assert "512" in refusal(runs=[{"key": "k" * 513}])
-        assert "lastSuccess" in refusal(runs=[{"key": "", "lastSuccess": "yesterday"}])
-        together = "needs generation, state and since"
-        for part in ({"generation": 1, "state": "Lost"}, {"since": time}, {"waiting": "b"}):
-            assert together in refusal(**part)
-
-        holder = scene.sidecar("a", *REPORTING)
-        holder.wait_for("held", 15)
-        until("its row", 60, lambda: told(scene, holder))
-        holder.terminate()
-        holder.wait(30)
-        until("the last report", 60, lambda: not row(scene)["HOLDER"] or UNFINISHED in holder.stderr)
-        assert plane.request("GET", f"{path}/demo")["status"]["runs"] == runs
-        message = refusal(state=None)
-        assert together in message and "no such key" not in message
 
 
 def test_generations_begin_above_what_the_resource_says(plane, defined):

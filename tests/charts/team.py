@@ -13,7 +13,6 @@ from tests.harness.workload import allowed
 SERIAL = itertools.count()
 RIGHTS = """
 {{ include "tenure.rights" (dict "chart" . "lease" .Values.lease "group" .Values.group
-  "reportRuns" .Values.reportRuns
      "serviceAccount" .Values.account "createServiceAccount" .Values.create) }}
 """
 

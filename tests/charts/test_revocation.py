@@ -22,12 +22,6 @@ def test_the_library_grants_and_revokes_a_group(team, lease):
     chart = team.chart()
     team.deploy("app", chart, {"lease": lease, "group": "orders"})
     team.expect("abc", "app")
-    report = {"group": "tenure.dev", "resource": "tenures", "subresource": "status"}
-    # Without reportRuns, a namespace's admin can still install a chart that has only a group.
-    assert not team.allowed("app", name="orders.runs", verb="patch", **report)
-    team.deploy("app", chart, {"lease": lease, "group": "orders", "reportRuns": True})
-    assert team.allowed("app", name="orders.runs", verb="patch", **report)
-    assert not team.allowed("app", name="other.runs", verb="patch", **report)
     team.deploy("app", chart, {"lease": "b"})
     team.expect("b", "app")
 

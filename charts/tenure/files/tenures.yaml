@@ -1,6 +1,6 @@
 # What `kubectl get tenures` shows: one object a Lease, named as the Lease.
 # Sidecars write its status when a lease changes hands, and never need it to
-# hold one. GROUP.runs has a group's runs by key and jobs. See docs/reference/crd.md.
+# hold one. See docs/reference/crd.md.
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
 metadata:
@@ -135,7 +135,7 @@ spec:
                 has(self.generation) ? has(self.state) && has(self.since) :
                 !(has(self.state) || has(self.since) || has(self.holder) || has(self.identity) ||
                 has(self.lastSeen) || has(self.waiting) || has(self.conditions))
-              message: a status with more than runs needs generation, state and since
+              message: a status needs generation, state and since
             properties:
               holder:
                 type: string
@@ -184,52 +184,6 @@ spec:
                   Name of the pod whose application was the first to ask while another
                   pod held the lease. Others that wait are not named, and the name
                   stays until the lease changes hands. Absent if none asked.
-              runs:
-                type: array
-                maxItems: 128
-                x-kubernetes-list-type: atomic
-                description: >-
-                  When runs last succeeded and failed, for monitoring. A lease has one
-                  entry. The Tenure GROUP.runs has one for each key of that group.
-                items:
-                  type: object
-                  description: The runs of a lease or of one key.
-                  required: [key]
-                  properties:
-                    key:
-                      type: string
-                      maxLength: 512
-                      description: The key of the runs. Empty for a lease.
-                    lastSuccess:
-                      type: string
-                      format: date-time
-                      description: When a run last succeeded. Absent until one has.
-                    lastFailure:
-                      type: string
-                      format: date-time
-                      description: When a run last failed. Absent until one has.
-              jobs:
-                type: array
-                maxItems: 512
-                x-kubernetes-list-type: atomic
-                description: >-
-                  When scheduled jobs are overdue, for monitoring. The Tenure GROUP.runs
-                  has one entry for each job of that group.
-                items:
-                  type: object
-                  description: One scheduled job.
-                  required: [key]
-                  properties:
-                    key:
-                      type: string
-                      maxLength: 512
-                      description: The key of the job.
-                    overdueAt:
-                      type: string
-                      format: date-time
-                      description: >-
-                        From when the job is overdue unless it succeeds. Absent while it
-                        is paused.
               conditions:
                 type: array
                 maxItems: 8

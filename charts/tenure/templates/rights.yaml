@@ -25,7 +25,7 @@
 {{- end }}
 {{- range .Values.groups }}
 {{- $namespaces = append $namespaces .namespace }}
-{{- $text := include "tenure.groupRole" (dict "group" .name "namespace" .namespace "serviceAccount" (.serviceAccount | default "default") "reportRuns" true) }}
+{{- $text := include "tenure.groupRole" (dict "group" .name "namespace" .namespace "serviceAccount" (.serviceAccount | default "default")) }}
 {{- if not (hasKey $seen $text) }}
 {{- $_ := set $seen $text true }}
 ---

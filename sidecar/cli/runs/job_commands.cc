@@ -148,23 +148,11 @@ Result<std::optional<JobCommand>> ReadJobCommand(
 int RunJobCommand(const JobCommand& command, const std::string& key,
                   JobStore* store) {
   const Result<std::string> done = Apply(command, key, store);
-  if (done) {
-    std::fputs(("job " + KeyText(key) + " " + *done + "\n").c_str(), stdout);
-    std::fflush(stdout);
+  if (!done) {
+    return config::Refuse(done.error().message, CodeForError(done.error()));
   }
-  int code =
-      done ? kExitOk
-           : config::Refuse(done.error().message, CodeForError(done.error()));
-  // The entry of a record that is gone would raise the alert for ever.
-  const bool gone = !done && done.error().code == ErrorCode::kNotFound;
-  if (command.kind == CommandKind::kStart || (!done && !gone)) return code;
-  if (const Result<void> published = store->Publish(key); !published) {
-    config::PrintProblem(
-        "the overdue alert may not know of this: " + published.error().message +
-        "; correct that, and repeat the command");
-    if (done) code = CodeForError(published.error());
-  }
-  return code;
+  std::fputs(("job " + KeyText(key) + " " + *done + "\n").c_str(), stdout);
+  return kExitOk;
 }
 
 }  // namespace tenure::cli

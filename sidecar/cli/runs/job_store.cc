@@ -11,8 +11,6 @@
 #include "sidecar/kube/http_outcome.h"
 #include "sidecar/kube/lease_request.h"
 #include "sidecar/os/clock.h"
-#include "sidecar/report/job_times_write.h"
-#include "sidecar/report/run_write.h"
 
 namespace tenure::cli {
 namespace {
@@ -69,32 +67,6 @@ Result<void> JobStore::Forget(const std::string& key) {
     if (!deleted) return std::unexpected(deleted.error());
     return {};
   });
-}
-
-Result<void> JobStore::Publish(const std::string& key) {
-  report::JobTimesWrite write(
-      name_space_, group_, {{key, {.changed = true, .overdue = std::nullopt}}},
-      report::JobTimesWrite::Unlisted::kSkip);
-  Result<void> done = RetryConflicts([&]() -> Result<void> {
-    report::RunWrite::Step step = write.Begin();
-    while (step && step->has_value()) {
-      const report::RunWrite::Request next = **std::move(step);
-      const auto& request = next.request;
-      Result<std::string> body = kube::ResponseBody(
-          next.action,
-          api_->Send(request.method, request.target, request.body));
-      step = write.Next({std::move(body), Duration{0}, Now()});
-    }
-    if (!step) return std::unexpected(step.error());
-    return {};
-  });
-  // RBAC also forbids a resource type that does not exist.
-  if (!done && done.error().code == ErrorCode::kForbidden) {
-    const kube::HttpOutcome type =
-        api_->Send("GET", "/apis/tenure.dev/v1alpha1");
-    if (type && type->status == 404) return {};
-  }
-  return done;
 }
 
 Result<group::Object> JobStore::Read(const std::string& key) {

@@ -41,9 +41,6 @@ class JobStore {
   // Deletes the record, even if it cannot be decoded. Errors also: kNotFound.
   Result<void> Forget(const std::string& key);
 
-  // Updates the job's entry in the Tenure resource, if it has one.
-  Result<void> Publish(const std::string& key);
-
  private:
   Result<group::Object> Read(const std::string& key);
   std::string PathOf(const group::Object& lease) const;

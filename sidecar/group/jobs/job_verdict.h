@@ -1,6 +1,5 @@
 // Whether a scheduled job's work is missing, as functions of its record.
-// `tenure runs` and the metrics share them, so that the alert agrees with the
-// overview.
+// `tenure runs` and the metrics share them.
 //
 // Thread safety: pure functions.
 #ifndef TENURE_GROUP_JOBS_JOB_VERDICT_H_

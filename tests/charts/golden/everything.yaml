@@ -1895,17 +1895,6 @@ rules:
   - create
   - update
   - delete
-- apiGroups:
-  - tenure.dev
-  resourceNames:
-  - exports.runs
-  resources:
-  - tenures
-  - tenures/status
-  verbs:
-  - get
-  - create
-  - patch
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
@@ -1929,17 +1918,6 @@ rules:
   - create
   - update
   - delete
-- apiGroups:
-  - tenure.dev
-  resourceNames:
-  - orders.runs
-  resources:
-  - tenures
-  - tenures/status
-  verbs:
-  - get
-  - create
-  - patch
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding

@@ -8,7 +8,6 @@
 
 #include "sidecar/base/error.h"
 #include "sidecar/base/instant.h"
-#include "sidecar/report/run_write.h"
 #include "sidecar/status/attempts.h"
 
 namespace tenure::report {
@@ -27,23 +26,22 @@ AttemptsWrite BegunWrite(const std::string& group = "") {
   return write;
 }
 
-RunWrite::Response LeaseOf(const std::string& holder,
-                           const std::string& attempts = "") {
+AttemptsWrite::Response LeaseOf(const std::string& holder,
+                                const std::string& attempts = "") {
   return {R"({"kind":"Lease","apiVersion":"coordination.k8s.io/v1",)"
           R"("metadata":{"name":"job","uid":"u","resourceVersion":"7",)"
           R"("annotations":{"tenure.dev/attempts":")" +
               attempts +
               R"("}},"spec":{"leaseDurationSeconds":16,"holderIdentity":")" +
               holder + R"("}})",
-          {},
           {}};
 }
 
-RunWrite::Response Accepted(Duration round_trip) {
-  return {"{}", round_trip, {}};
+AttemptsWrite::Response Accepted(Duration round_trip) {
+  return {"{}", round_trip};
 }
 
-RunWrite::Request RequestOf(const RunWrite::Step& step) {
+AttemptsWrite::Request RequestOf(const AttemptsWrite::Step& step) {
   return step.value().value();
 }
 
@@ -63,7 +61,7 @@ TEST(AttemptsWrite, AHeldLeaseIsWrittenOnlyAfterAGapWithoutOtherAttempts) {
   EXPECT_EQ(RequestOf(write.Next(Accepted(milliseconds(1000)))).delay,
             milliseconds(3000));
   AttemptsWrite disturbed = write;
-  const RunWrite::Step conflict =
+  const AttemptsWrite::Step conflict =
       disturbed.Next(LeaseOf("b", "1 gave-up 2027-01-15T08:00:10Z pod-c key="));
   ASSERT_FALSE(conflict);
   EXPECT_EQ(conflict.error().code, ErrorCode::kConflict);
@@ -74,13 +72,13 @@ TEST(AttemptsWrite, AHeldLeaseIsWrittenOnlyAfterAGapWithoutOtherAttempts) {
 TEST(AttemptsWrite, AHeldLeaseIsLeftAloneAfterASlowDryRun) {
   AttemptsWrite write = BegunWrite();
   ASSERT_TRUE(write.Next(LeaseOf("b")));
-  const RunWrite::Step step = write.Next(Accepted(milliseconds(1001)));
+  const AttemptsWrite::Step step = write.Next(Accepted(milliseconds(1001)));
   ASSERT_FALSE(step);
   EXPECT_EQ(step.error().code, ErrorCode::kUnavailable);
 }
 
 TEST(AttemptsWrite, OnlyTheLeaseOfAGroupIsCreated) {
-  const RunWrite::Response missing{Fail(ErrorCode::kNotFound, "no"), {}, {}};
+  const AttemptsWrite::Response missing{Fail(ErrorCode::kNotFound, "no"), {}};
   EXPECT_FALSE(BegunWrite().Next(missing));
   AttemptsWrite write = BegunWrite("orders");
   EXPECT_EQ(RequestOf(write.Next(missing)).request.method, "POST");

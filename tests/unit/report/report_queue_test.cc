@@ -251,9 +251,8 @@ TEST(ReportQueue, WhatWaitsForItsTimeCanBeWithdrawn) {
 TEST(ReportQueue, AReportInFlightHoldsUpNoOtherTopic) {
   ReportQueue queue(1);
   const Instant now = Later(seconds(1));
-  for (const ReportKind kind :
-       {ReportKind::kPodEvent, ReportKind::kStatus, ReportKind::kRunTimes,
-        ReportKind::kAttempts, ReportKind::kLabel}) {
+  for (const ReportKind kind : {ReportKind::kPodEvent, ReportKind::kStatus,
+                                ReportKind::kAttempts, ReportKind::kLabel}) {
     queue.Put({.kind = kind});
     const Report taken = queue.Take(now).value();
     EXPECT_EQ(taken.kind, kind);
@@ -324,37 +323,6 @@ TEST(ReportQueue, RunsAreSpacedOutAfterABurstExceptAtTheExit) {
   const Report merged = queue.Take(now).value();
   ASSERT_EQ(merged.attempts.size(), status::kMaxAttempts);
   EXPECT_EQ(merged.attempts.back().id, "99");
-}
-
-TEST(ReportQueue, AtTheExitResultsAreRetriedSoonUnlessTheyAreRefused) {
-  for (const ReportKind kind : {ReportKind::kRunTimes, ReportKind::kJobTimes}) {
-    ReportQueue queue(1);
-    Duration time = seconds(1);
-    const auto fail = [&](ErrorCode code) {
-      const Instant now = Later(time);
-      queue.OnWritten(queue.Take(now).value(), Fail(code, ""), now);
-    };
-    queue.Put({.kind = kind});
-    fail(ErrorCode::kUnavailable);
-    queue.PrepareForExit();
-    ASSERT_EQ(queue.DueIn(Later(time)), Duration{0});
-    for (const auto code : {ErrorCode::kUnavailable, ErrorCode::kConflict,
-                            ErrorCode::kUnavailable}) {
-      fail(code);
-      EXPECT_FALSE(queue.Take(Later(time)));
-      EXPECT_FALSE(queue.Idle(Topic::kRunTimes, Later(time)));
-      time += seconds(2);
-    }
-    fail(ErrorCode::kThrottled);
-    EXPECT_EQ(queue.DueIn(Later(time)), ReportQueue::kRunRetryDelay);
-    EXPECT_FALSE(queue.Idle(Topic::kRunTimes, Later(time)));
-    time += ReportQueue::kRunRetryDelay;
-    Report other{.kind = kind, .lease = "other"};
-    other.failed = true;
-    queue.Put(other);
-    fail(ErrorCode::kForbidden);
-    EXPECT_TRUE(queue.Idle(Topic::kRunTimes, Later(time)));
-  }
 }
 
 TEST(ReportQueue, FailedAttemptsAreKeptInOrderAndPauseOnlyTheirLease) {

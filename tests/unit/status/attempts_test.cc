@@ -7,7 +7,6 @@
 #include <string>
 
 #include "sidecar/base/prng.h"
-#include "sidecar/status/run_times.h"
 
 namespace tenure::status {
 namespace {
@@ -108,38 +107,6 @@ TEST(Attempts, AreBoundedForEachKeyAndInAll) {
     AddAttempt(Started("1", std::to_string(i)), &attempts);
   }
   EXPECT_THAT(attempts, SizeIs(kMaxAttempts));
-}
-
-TEST(RunTimes, AreThoseOfTheNewestRunsOfJobsAndNotOfEntities) {
-  EXPECT_THAT(
-      RunTimesOf({{"bill", "3", At(3), "a", 1},
-                  {"mail:7", "x", At(3), "a", 0},
-                  {"mail:8", "x", At(3), "a", 0},
-                  {"to_s3", "1", At(2), "a", 0},
-                  {"bill:eu", "2", At(2), "a", 0},
-                  {"bill", "2", At(2), "a", 0},
-                  {"bill:eu", "1", At(1), "a", 0},
-                  {"bill", "1", At(1), "a", 0}}),
-      ElementsAre(RunTimes{"bill", At(2), At(3)}, RunTimes{"to_s3", At(2), {}},
-                  RunTimes{"bill:eu", At(2), {}}));
-}
-
-TEST(RunTimes, NeverFallUnlessAClockWasWrong) {
-  const WallTime wrong{At(0).since_epoch + hours(1)};
-  std::vector<RunTimes> all{{"a", At(5), At(4)}, {"b", wrong, {}}};
-  MergeRunTimes({{"a", At(1), {}}, {"b", At(1), {}}}, At(9), &all);
-  EXPECT_THAT(
-      all, ElementsAre(RunTimes{"a", At(5), At(4)}, RunTimes{"b", At(1), {}}));
-}
-
-TEST(RunTimes, EntitiesDoNotEvictAJob) {
-  std::vector<RunTimes> all{{"bill", At(0), {}}};
-  for (int i = 1; i < 300; ++i) {
-    MergeRunTimes({{"export:" + std::to_string(i), At(i), {}}}, At(i), &all);
-  }
-  ASSERT_THAT(all, SizeIs(kMaxRunTimes));
-  EXPECT_EQ(all.front().key, "bill");
-  EXPECT_EQ(all.back().key, "export:299");
 }
 
 }  // namespace

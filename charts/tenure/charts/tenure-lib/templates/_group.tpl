@@ -15,10 +15,6 @@ metadata:
   annotations: {{ include "tenure.keptOnUninstall" . }}
 rules:
 - {{ include "tenure.rule" (list "group") }}
-{{- /* Optional, because a namespace's admin cannot grant it. */}}
-{{- if .reportRuns }}
-- {{ include "tenure.rule" (list "tenure" (printf "%s.runs" (toString .group))) }}
-{{- end }}
 ---
 {{ include "tenure.binding" (dict "name" $name "serviceAccount" .serviceAccount "namespace" .namespace) }}
 {{- end -}}

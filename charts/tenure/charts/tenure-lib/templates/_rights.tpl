@@ -35,7 +35,7 @@ automountServiceAccountToken: false
 ---
 {{ end -}}
 {{- with .group -}}
-{{ include "tenure.groupRole" (dict "group" . "serviceAccount" $account "namespace" $release.Namespace "prefix" (print $release.Name ":") "reportRuns" $.reportRuns) }}
+{{ include "tenure.groupRole" (dict "group" . "serviceAccount" $account "namespace" $release.Namespace "prefix" (print $release.Name ":")) }}
 {{- if $.lease }}
 ---
 {{ end -}}
