@@ -58,10 +58,9 @@ def test_without_an_image_rendering_fails_and_names_the_value(each_helm):
         assert "--set sidecar.image.repository=" in told
 
 
-@pytest.mark.parametrize(("tag", "used"), [("0.5.0", VERSION), ("0.50.0", "0.50.0"), ("a", "a")])
-def test_it_has_the_tag_of_the_sidecars_if_that_has_a_monitor(monitor, tag, used):
-    pod = pod_of(monitor(ALERTS, f"--set=sidecar.image.tag={tag}"))
-    assert pod["spec"]["containers"][0]["image"] == f"{REPOSITORY}:{used}"
+def test_it_has_the_tag_of_the_sidecars(monitor):
+    pod = pod_of(monitor(ALERTS, "--set=sidecar.image.tag=own"))
+    assert pod["spec"]["containers"][0]["image"] == f"{REPOSITORY}:own"
 
 
 def rights(team, account, namespace):

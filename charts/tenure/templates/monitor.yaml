@@ -10,8 +10,6 @@
 {{- $values := deepCopy .Values.sidecar }}
 {{- /* The default of values.yaml, which `helm upgrade --reuse-values` does not read. */}}
 {{- $_ := set $values "resources" (dig "resources" (fromYaml "{requests: {cpu: 10m, memory: 32Mi}, limits: {memory: 256Mi}}") $monitor) }}
-{{- /* The sidecars may be kept at a release that has no monitor. */}}
-{{- if regexMatch `^0\.[0-5]\.[0-9]+$` $values.image.tag }}{{ $_ := set $values.image "tag" .Chart.AppVersion }}{{ end }}
 apiVersion: v1
 kind: ServiceAccount
 metadata:
