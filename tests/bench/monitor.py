@@ -41,8 +41,8 @@ def add_schedule(plane: ControlPlane, namespace: str, number: int) -> None:
 
 
 def injected_cronjob() -> str:
-    notes = {"lease": "placeholder", "exec": "app", "exec-flags": "--once"}
-    cronjob = workload("CronJob", pod_template(notes), "placeholder")
+    notes = {"lease": "stand-in", "exec": "app", "exec-flags": "--once"}
+    cronjob = workload("CronJob", pod_template(notes), "stand-in")
     cronjob["spec"]["schedule"] = "0 0 * * *"
     command = [str(BINARY), "inject", "--image=tenure:1", "--rbac=none", "--accept=missing-gate"]
     text = subprocess.check_output(command, input=json.dumps(cronjob), text=True)
@@ -52,7 +52,7 @@ def injected_cronjob() -> str:
 def add_cronjob(plane: ControlPlane, namespace: str, number: int, injected: str) -> None:
     """With its Lease, and the three finished Jobs that Kubernetes keeps."""
     name, batch = f"nightly-report-{number}", f"/apis/batch/v1/namespaces/{namespace}"
-    cronjob = json.loads(injected.replace("placeholder", name))
+    cronjob = json.loads(injected.replace("stand-in", name))
     cronjob["metadata"].pop("namespace", None)
     uid = plane.request("POST", f"{batch}/cronjobs", cronjob)["metadata"]["uid"]
     owner = {"apiVersion": "batch/v1", "kind": "CronJob", "name": name, "uid": uid}
