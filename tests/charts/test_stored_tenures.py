@@ -1,4 +1,4 @@
-"""Version 0.5.0 copied results to the status of Tenure resources. The CRD has no such fields."""
+"""Version 0.5.0 copied results to the status of Tenure resources, which must still open whole."""
 
 import pathlib
 from typing import Any
@@ -37,9 +37,11 @@ def test_stored_resources_open_and_both_releases_update_them(
     with ControlPlane(audit_level="None") as plane:
         store_with_the_last_release(plane)
         plane.kubectl("apply", "-f", releases.ROOT / "crds/tenures.yaml")
-        eventually(lambda: not plane.request("GET", f"{TENURES}/shop.runs").get("status"))
-        for name in STORED:
+        explain = "explain", "tenures.status.jobs"
+        eventually(lambda: "0.5.0" in plane.kubectl(*explain, check=False).stdout, 60, pause=1)
+        for name, status in STORED.items():
             stored = plane.request("GET", f"{TENURES}/{name}")
+            assert stored["status"] == status
             stored["spec"]["minGeneration"] += 1
             assert plane.request("PUT", f"{TENURES}/{name}", stored)["spec"] == {"minGeneration": 8}
 
@@ -67,4 +69,6 @@ def test_stored_resources_open_and_both_releases_update_them(
 
         generation = plane.request("GET", f"{TENURES}/billing")["status"]["generation"]
         assert generation > STORED["billing"]["generation"]
+        (job,) = plane.request("GET", f"{TENURES}/shop.runs")["status"]["jobs"]
+        assert job["key"] == "bill"
         assert all(job["lastSuccess"] for job in overview(plane.admin, "-A").values())

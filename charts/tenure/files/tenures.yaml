@@ -184,6 +184,17 @@ spec:
                   Name of the pod whose application was the first to ask while another
                   pod held the lease. Others that wait are not named, and the name
                   stays until the lease changes hands. Absent if none asked.
+              # Without these two, the API server would prune what stored resources have.
+              runs:
+                type: array
+                x-kubernetes-list-type: atomic
+                description: The times of runs, as 0.5.0 last stored them. Nothing updates them.
+                items: {type: object, description: One key., x-kubernetes-preserve-unknown-fields: true}
+              jobs:
+                type: array
+                x-kubernetes-list-type: atomic
+                description: The times of jobs, as 0.5.0 last stored them. Nothing updates them.
+                items: {type: object, description: One job., x-kubernetes-preserve-unknown-fields: true}
               conditions:
                 type: array
                 maxItems: 8
