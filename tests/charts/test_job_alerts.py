@@ -180,7 +180,14 @@ def test_an_overdue_schedule_pages_through_a_restart_unless_it_was_paused(scrape
         monitor.add(OVERDUE, lambda at: 60 if at < 60 else None, **BILL | {"key": "paused"})
     alert = 'alertname="TenureJobOverdue"'
     named = f'{alert},namespace="shop",group="orders",key="bill"'
-    expect((alert, 0, 360, 0), (alert, 375, 885, 1), (named, 375, 885, 1), (alert, 900, 1200, 0))
+    expect((alert, 0, 360, 0), (alert, 420, 885, 1), (named, 420, 885, 1), (alert, 900, 1200, 0))
+
+
+def test_the_age_of_a_reading_does_not_make_a_frequent_schedule_overdue(scrapes, expect):
+    labels = {"source": "tenure-monitor", "job": "monitor"}
+    scrapes.add("tenure_monitor_last_read_timestamp_seconds", lambda at: at - 29, **labels)
+    scrapes.add(OVERDUE, lambda at: at - 10, **labels, **BILL)
+    expect(('alertname="TenureJobOverdue"', 0, 1200, 0))
 
 
 def test_a_failed_attempt_of_a_schedule_warns_for_an_hour(rules, tmp_path):

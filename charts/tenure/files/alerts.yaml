@@ -297,11 +297,13 @@ groups:
         Restore it if it is still needed. Otherwise remove its record with the command that
         `tenure runs -n {{ $labels.namespace }}` prints.
   - alert: TenureJobOverdue
-    # The range covers a restart of the monitor. It is shorter than `for`, so neither a dead monitor
-    # nor a job that is paused before its time raises the alert.
+    # It compares with the time of the reading, because the job may have succeeded since. The range
+    # covers a restart of the monitor. It is shorter than `for`, so a job that is paused before its
+    # time raises no alert.
     expr: >-
-      time() - max by (namespace, group, key) (
-      label_replace(label_replace(last_over_time(tenure_job_overdue_timestamp_seconds{source="tenure-monitor"}[3m]),
+      min by (namespace, group, key) (label_replace(label_replace(
+      max by (job) (last_over_time(tenure_monitor_last_read_timestamp_seconds{source="tenure-monitor"}[3m]))
+      - on (job) group_right () last_over_time(tenure_job_overdue_timestamp_seconds{source="tenure-monitor"}[3m]),
       "namespace", "$1", "exported_namespace", "(.*)"), "group", "$1", "name", "(.*)[.]runs")
       ) > 0
     for: 5m

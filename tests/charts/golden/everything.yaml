@@ -1660,7 +1660,8 @@ spec:
           }} --group {{ $labels.group }}` shows whether it failed, still runs or never began.
         summary: The job {{ $labels.key }} of the group {{ $labels.group }} in {{ $labels.namespace }}
           has been overdue for {{ $value | humanizeDuration }}
-      expr: time() - max by (namespace, group, key) ( label_replace(label_replace(last_over_time(tenure_job_overdue_timestamp_seconds{source="tenure-monitor"}[3m]),
+      expr: min by (namespace, group, key) (label_replace(label_replace( max by (job) (last_over_time(tenure_monitor_last_read_timestamp_seconds{source="tenure-monitor"}[3m]))
+        - on (job) group_right () last_over_time(tenure_job_overdue_timestamp_seconds{source="tenure-monitor"}[3m]),
         "namespace", "$1", "exported_namespace", "(.*)"), "group", "$1", "name", "(.*)[.]runs") ) > 0
       for: 5m
       labels:
