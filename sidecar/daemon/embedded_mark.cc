@@ -19,9 +19,16 @@ os::Descriptor OpenFolderOf(const std::string& socket) {
       ::open(folder.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
 }
 
-bool IsMarkedAsEmbedded(const std::string& socket) {
+// Schedules lock other bytes of the same folder.
+struct flock LockOfFirstByte(short type) {
   struct flock lock{};
-  lock.l_type = F_WRLCK;
+  lock.l_type = type;
+  lock.l_len = 1;
+  return lock;
+}
+
+bool IsMarkedAsEmbedded(const std::string& socket) {
+  struct flock lock = LockOfFirstByte(F_WRLCK);
   return ::fcntl(OpenFolderOf(socket).get(), F_OFD_GETLK, &lock) == 0 &&
          lock.l_type != F_UNLCK;
 }
@@ -30,8 +37,7 @@ bool IsMarkedAsEmbedded(const std::string& socket) {
 
 os::Descriptor MarkAsEmbedded(const std::string& socket) {
   os::Descriptor folder = OpenFolderOf(socket);
-  struct flock lock{};
-  lock.l_type = F_RDLCK;
+  struct flock lock = LockOfFirstByte(F_RDLCK);
   if (::fcntl(folder.get(), F_OFD_SETLK, &lock) != 0) folder.Close();
   return folder;
 }

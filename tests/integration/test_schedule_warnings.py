@@ -49,3 +49,12 @@ def test_exec_warns_while_a_different_command_has_its_key(pod: JobPod) -> None:
         job.terminate()
         assert job.wait() == 0
     assert warnings(start("bill", ": new")) == ""
+
+
+def test_an_embedded_sidecar_is_not_taken_for_another_command(process: Any, tmp_path: Any) -> None:
+    place = {"XDG_RUNTIME_DIR": str(tmp_path)}
+    flags = "--embedded", "--group=shop", "--no-status-tcp", "--no-probe"
+    sidecar = process("embedded", "run", *flags, environment=place)
+    eventually(lambda: "Acquired lease" in sidecar.stderr)
+    words = "exec", "--lock=bill", "--schedule=@every 24h", "--", "true"
+    assert warnings(process("bill", *words, environment=place)) == ""
