@@ -27,7 +27,7 @@ from tests.harness.waiting import eventually
 
 DAY = 86_400
 NIGHTS = [int(time.time() - 600) // DAY * DAY - DAY * ago for ago in range(16)]
-READINGS = 3
+READINGS = 2
 
 
 def add_schedule(plane: ControlPlane, namespace: str, number: int) -> None:
@@ -102,12 +102,12 @@ def measure(plane: ControlPlane, namespace: str, count: int) -> list[Any]:
             requests = lists(plane) - before
             assert len(monitor.states()) == count, monitor.stderr
             seen: set[str] = set()
-            scrapes = []
+            scrapes, expired = [], 0
             while len(seen) < READINGS:
                 began = time.monotonic()
                 text = monitor.text()
                 scrapes.append(time.monotonic() - began)
-                assert "tenure_job_state" in text, monitor.stderr
+                expired += "tenure_job_state" not in text
                 seen.update(re.findall(r"^tenure_monitor_last_read.*", text, re.M))
                 time.sleep(1)
             status = pathlib.Path(f"/proc/{monitor.pid}/status").read_text(encoding="ascii")
@@ -115,6 +115,7 @@ def measure(plane: ControlPlane, namespace: str, count: int) -> list[Any]:
             return [
                 f"{peak:.0f}", requests, f"{seconds:.1f}", f"{cpu:.1f}",
                 f"{text.count('source='):,}", f"{statistics.median(scrapes) * 1000:.0f}",
+                f"{expired} of {len(scrapes)}",
             ]  # fmt: skip
         finally:
             monitor.stop()
@@ -125,7 +126,7 @@ def main() -> None:
     parser.add_argument("--jobs", type=int, nargs="+", default=[50, 5000])
     counts = parser.parse_args().jobs
     print("| Jobs | Peak memory, MiB | Requests | Reading, s | Its CPU time, s | Series "
-          "| Scrape, median ms |\n" + "|---" * 7 + "|")  # fmt: skip
+          "| Scrape, median ms | Scrapes without jobs |\n" + "|---" * 8 + "|")  # fmt: skip
     with ControlPlane(audit_level="None") as plane:
         for count in counts:
             for kind in ("schedules", "CronJobs"):
