@@ -115,4 +115,12 @@ Result<std::optional<ListeningSocket>> ListenOnTcp(const char* address,
   return listening;
 }
 
+Result<ListeningSocket> ListenOnEveryAddress(std::uint16_t port,
+                                             const char* flag) {
+  auto socket = ListenOnTcp("::", port, flag);
+  if (socket && !*socket) socket = ListenOnTcp("0.0.0.0", port, flag);
+  if (!socket) return std::unexpected(socket.error());
+  return **std::move(socket);
+}
+
 }  // namespace tenure::http

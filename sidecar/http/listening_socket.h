@@ -67,6 +67,10 @@ Result<std::optional<ListeningSocket>> ListenOnTcp(
     const char* address, std::uint16_t port, const char* flag,
     int buffer_bytes = kSocketBufferBytes);
 
+// On every address of the machine, with or without IPv6.
+Result<ListeningSocket> ListenOnEveryAddress(std::uint16_t port,
+                                             const char* flag);
+
 // A missing folder is made, 0755. A socket that nobody answers on is replaced;
 // anything else at `path` is left alone and is an error, and no other name in
 // the folder is touched. `group` is a name or a

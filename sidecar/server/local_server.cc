@@ -66,12 +66,9 @@ Result<void> BindLoopback(std::uint16_t wanted, const char* flag,
 }
 
 Result<void> BindProbe(std::uint16_t port, std::vector<Bound>* bound) {
-  auto socket = http::ListenOnTcp("::", port, kProbePortFlag);
-  if (socket && !socket->has_value()) {
-    socket = http::ListenOnTcp("0.0.0.0", port, kProbePortFlag);
-  }
+  auto socket = http::ListenOnEveryAddress(port, kProbePortFlag);
   if (!socket) return std::unexpected(socket.error());
-  bound->push_back({Surface::kProbe, *std::move(*socket)});
+  bound->push_back({Surface::kProbe, *std::move(socket)});
   return {};
 }
 

@@ -105,12 +105,11 @@ Result<MonitorSettings> ReadMonitorSettings(const config::ParsedFlags& flags) {
 
 Result<http::ListeningSocket> ListenForScrapes(
     const MonitorSettings& settings) {
-  const bool every = settings.host.empty();
-  auto socket = http::ListenOnTcp(every ? "::" : settings.host.c_str(),
-                                  settings.port, "--listen");
-  if (every && socket && !*socket) {
-    socket = http::ListenOnTcp("0.0.0.0", settings.port, "--listen");
+  if (settings.host.empty()) {
+    return http::ListenOnEveryAddress(settings.port, "--listen");
   }
+  auto socket =
+      http::ListenOnTcp(settings.host.c_str(), settings.port, "--listen");
   if (!socket) return std::unexpected(socket.error());
   if (!*socket) {
     return Fail(ErrorCode::kUnavailable, "--listen: this machine has no IPv6");
