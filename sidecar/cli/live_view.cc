@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <boost/locale/utf.hpp>
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
@@ -68,7 +69,7 @@ std::size_t PartLength(std::string_view text, std::size_t room) {
   if (space != std::string_view::npos && space != 0) return space;
   // Do not cut a UTF-8 character in two.
   while (room < text.size() &&
-         (static_cast<unsigned char>(text[room]) & 0xC0U) == 0x80U) {
+         boost::locale::utf::utf_traits<char>::is_trail(text[room])) {
     ++room;
   }
   return room;

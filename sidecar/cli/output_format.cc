@@ -4,6 +4,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <string>
+#include <string_view>
 
 #include "sidecar/base/check.h"
 #include "sidecar/base/error.h"
@@ -11,15 +12,15 @@
 #include "sidecar/config/flag_parser.h"
 #include "sidecar/config/verb_flags.h"
 #include "sidecar/yaml/parse.h"
+#include "sidecar/yaml/unicode.h"
 #include "sidecar/yaml/write.h"
 
 namespace tenure::cli {
 
 std::size_t DisplayWidth(const std::string& text) {
   std::size_t width = 0;
-  for (const char c : text) {
-    const auto byte = static_cast<unsigned char>(c);
-    if ((byte & 0xC0U) != 0x80U) width += byte >= 0xE3 ? 2 : 1;
+  for (std::string_view rest = text; !rest.empty();) {
+    width += yaml::TakeCharacter(&rest) >= U'\u3000' ? 2U : 1U;
   }
   return width;
 }

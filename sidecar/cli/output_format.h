@@ -21,8 +21,7 @@ Result<OutputFormat> ReadOutputFormat(const config::ParsedFlags& flags);
 
 // `json`, a document that this program wrote, or the same as YAML.
 std::string DocumentText(const std::string& json, OutputFormat format);
-// Estimates terminal columns from UTF-8 lead bytes: East Asian scripts and
-// emoji take two.
+// Estimates terminal columns: East Asian scripts and emoji take two.
 std::size_t DisplayWidth(const std::string& text);
 
 // The first row has the headings. As kubectl writes it.

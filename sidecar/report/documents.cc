@@ -1,6 +1,7 @@
 #include "sidecar/report/documents.h"
 
 #include <algorithm>
+#include <boost/locale/utf.hpp>
 #include <cinttypes>
 #include <cstddef>
 #include <cstdio>
@@ -29,7 +30,7 @@ constexpr std::size_t kMaxName = 253;
 std::string Cut(const std::string& text, std::size_t most) {
   if (text.size() <= most) return text;
   std::size_t end = most;
-  while (end > 0 && (static_cast<unsigned char>(text[end]) & 0xC0U) == 0x80U) {
+  while (end > 0 && boost::locale::utf::utf_traits<char>::is_trail(text[end])) {
     --end;
   }
   return text.substr(0, end);
