@@ -1,4 +1,5 @@
 // `tenure inject`: its flags, and the reading and printing of manifests.
+#include <regex.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -13,6 +14,7 @@
 #include <utility>
 #include <vector>
 
+#include "sidecar/base/check.h"
 #include "sidecar/base/error.h"
 #include "sidecar/base/exit_code.h"
 #include "sidecar/base/text.h"
@@ -26,6 +28,7 @@
 #include "sidecar/inject/options.h"
 #include "sidecar/workload/annotations.h"
 #include "sidecar/workload/hazard.h"
+#include "sidecar/yaml/unicode.h"
 
 namespace tenure::cli {
 namespace {
@@ -38,8 +41,7 @@ constexpr std::size_t kMaxManifestFiles = 1000;
 
 std::vector<config::FlagSpec> InjectFlags() {
   return {
-      {"image", 0, "REF",
-       "The sidecar's image, with a tag or digest. Also TENURE_IMAGE.",
+      {"image", 0, "REF", "The sidecar's image. Also TENURE_IMAGE.",
        "that of an existing sidecar"},
       {"image-pull-policy", 0, "POLICY", "The image's pull policy.",
        "IfNotPresent", "Always|IfNotPresent|Never"},
@@ -104,6 +106,7 @@ std::vector<std::string> AllGiven(const config::ParsedFlags& flags,
 // What is wrong with the form of one value, as "expected ..."; or "".
 std::string ExpectedOfValue(const config::FlagSpec& flag,
                             const std::string& value) {
+  if (yaml::ValidUtf8(value) != value) return "text in UTF-8";
   const std::vector<std::string> choices = Split(flag.choices, '|');
   if (!choices.empty() && std::ranges::count(choices, value) == 0) {
     return config::OrList(flag.choices);
@@ -132,14 +135,17 @@ std::string ExpectedOfValue(const config::FlagSpec& flag,
   return wrong ? flag.value : "";
 }
 
+// The API server accepts any text as an image, so only a pod would fail.
 Result<void> CheckImage(const std::string& image) {
-  const bool valid = std::ranges::all_of(image, [](char c) {
-    return IsNameCharacter(c) || std::string_view("/:@[]").contains(c);
-  });
-  if (valid && !image.contains("//") && !image.ends_with(':') &&
-      !image.starts_with('/')) {
-    return {};
-  }
+  const std::string name = "[a-z0-9]+(([._]|__|-+)[a-z0-9]+)*";
+  const std::string reference =
+      "^(([a-zA-Z0-9.-]+|\\[[a-fA-F0-9:]+])(:[0-9]+)?/)?" + name + "(/" + name +
+      ")*(:[a-zA-Z0-9_][a-zA-Z0-9_.-]*)?(@[a-z0-9]+:[a-f0-9]{64,})?$";
+  regex_t pattern;
+  CHECK(::regcomp(&pattern, reference.c_str(), REG_EXTENDED | REG_NOSUB) == 0);
+  const bool valid = ::regexec(&pattern, image.c_str(), 0, nullptr, 0) == 0;
+  ::regfree(&pattern);
+  if (valid || image.empty()) return {};
   return config::Usage(
       "--image: expected a reference such as registry.example.com/tenure:0.6.0"
       ", found " +

@@ -35,6 +35,18 @@ def test_flags_supply_the_annotations_and_the_image(manifest):
     assert (sidecar["image"], sidecar["imagePullPolicy"]) == ("tenure:7", "Never")
 
 
+DIGEST = "sha256:" + "a" * 64
+IMAGES = ["t", "a/b__c.d--e:V1_x", "Registry.example:5000/t:1", "[::1]:5000/t", f"t:1@{DIGEST}"]
+NO_IMAGES = [":1", "t:", "t@", "t@sha256:abc", f"t:{DIGEST}", "r.example/MyTeam/t:1", "T", "a//t"]
+
+
+@pytest.mark.parametrize("image", IMAGES + NO_IMAGES)
+def test_an_image_that_no_node_could_pull_is_refused(manifest, image):
+    done = run("inject", manifest, "--lease=a", f"--image={image}")
+    assert done.returncode == (0 if image in IMAGES else USAGE), done.stderr
+    assert (image in done.stdout) == (image in IMAGES)
+
+
 @pytest.mark.parametrize("flags", [[], ["--exec=app"], ["--control=app"]])
 @pytest.mark.parametrize("kind", ["Job", "CronJob"])
 def test_a_job_that_asks_or_waits_for_its_lease_gets_no_warning(tmp_path, kind, flags):
