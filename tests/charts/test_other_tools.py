@@ -75,7 +75,7 @@ def test_the_sockets_are_mounted_again_below_a_volume_at_var_run(admin, tmp_path
         {"name": "tenure-status", "mountPath": "/var/run/tenure", "readOnly": True},
         {"name": "tenure-control", "mountPath": "/var/run/tenure-control", "readOnly": True},
     ]
-    del mounts[-2:]  # as 0.2.0 injected it
+    del mounts[-2:]
     admin.apply(*rbac, job)
     (note,) = check(admin, "--wait --strict")["workloads"]["notes"]
     assert note["hazard"] == "hidden-sockets"

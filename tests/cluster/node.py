@@ -102,12 +102,6 @@ class Node:
         self._process.wait()
         eventually(lambda: not pathlib.Path(f"/proc/{self.pid}").exists())
 
-    def unplug(self):
-        network.ip("link", "set", self.name, "down")
-
-    def plug_in(self):
-        network.ip("link", "set", self.name, "up")
-
     def find(self, program):
         """The process of that name in this node, as this machine numbers it."""
         for parent in (self.pid, *self._children(self.pid)):

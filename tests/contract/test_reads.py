@@ -7,7 +7,6 @@ import pytest
 
 from api_client import TABLE, expect
 
-FUTURE = 2**40
 METADATA = "application/json;as=PartialObjectMetadata{};v=v1;g=meta.k8s.io"
 
 

@@ -136,7 +136,7 @@ class FalseSidecar:
     def __init__(self, folder):
         self.act = whole(held())
         self.asked = 0
-        # What it does on other paths. As an earlier release, it has no grants.
+        # What it does on other paths.
         self.routes = {b"/v1/term": whole(answer(404, b'no route "/v1/term"\n'))}
         self.requests = []
         self.targets = []  # of all requests
