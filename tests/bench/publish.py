@@ -1,9 +1,9 @@
 #!/usr/bin/python3
 """Runs the benchmarks that users decide by, and writes docs/benchmarks.md from that one run.
 
-The section on real pods needs cgroup v1 and takes longest. --only-leaders rewrites only that one
-and its table in the README, and --keep-leaders only the others. If a benchmark fails, both pages
-stay as they are."""
+It also rewrites the README's two tables. The section on real pods needs cgroup v1 and takes longest.
+--only-leaders rewrites only that one, and --keep-leaders only the others. If a benchmark fails,
+both pages stay as they are."""
 
 import argparse
 import json
@@ -18,8 +18,6 @@ import time
 HERE = pathlib.Path(__file__).resolve().parent
 PAGE = HERE.parents[1] / "docs/benchmarks.md"
 README = HERE.parents[1] / "README.md"
-# The table that follows the README's link to that section.
-SUMMARY = re.compile(r"(?s:(benchmarks\.md#a-leader-behind-a-service.*?\n))(?:\|.*\n)+")
 TEXT = """\
 # Benchmarks
 
@@ -115,6 +113,22 @@ def lease_table(results):
     return "\n".join(["| | Tenure | client-go |", "|---|---|---|", *rows])
 
 
+def lease_summary(results: dict) -> str:
+    """The README's table."""
+    rows = {
+        "Paused leaders that resume and still claim to lead":
+            ("frozen", "{trialsWithOverlap} of {trials}"),
+        "Handover after a release": ("handover2", "{medianMs:,.0f} ms"),
+        "Failover, beyond the lease duration": ("takeover", "{medianMs:,.0f} ms"),
+        "Private memory of a holder": ("steady", "{holding[privateDirtyMb]:.1f} MB"),
+    }  # fmt: skip
+    lines = ["| | Tenure | client-go sidecar |", "|---|---|---|"]
+    for name, (row, text) in rows.items():
+        ours, theirs = (text.format(**results[row][kind]) for kind in ("tenure", "client-go"))
+        lines.append(f"| {name} | {ours} | {theirs} |")
+    return "\n".join(lines)
+
+
 def leader_section(version: str, rounds: int) -> tuple[str, str]:
     """The section, and the README's table."""
     began = time.monotonic()
@@ -125,15 +139,16 @@ def leader_section(version: str, rounds: int) -> tuple[str, str]:
     return section, summary
 
 
-def write_pages(page: str, summary: str) -> None:
-    """Without a `summary`, the README stays as it is."""
+def write_pages(page: str, summaries: dict[str, str]) -> None:
+    """Each summary replaces the table that follows the README's link to its section."""
     PAGE.write_text(page, encoding="utf-8")
-    if summary:
-        readme = README.read_text(encoding="utf-8")
-        readme, found = SUMMARY.subn(lambda old: f"{old[1]}{summary}\n", readme, count=1)
-        if not found:
-            sys.exit("README.md has no table after its link to the leader's figures")
-        README.write_text(readme, encoding="utf-8")
+    readme = README.read_text(encoding="utf-8")
+    for section, summary in summaries.items():
+        old = re.search(rf"(?s:benchmarks\.md#{section}.*?\n)((?:\|.*\n)+)", readme)
+        if not old:
+            sys.exit(f"README.md has no table after its link to #{section}")
+        readme = readme.replace(old[1], f"{summary}\n")
+    README.write_text(readme, encoding="utf-8")
 
 
 def main():
@@ -147,16 +162,17 @@ def main():
     version = subprocess.check_output([os.environ["TENURE_BINARY"], "version"], text=True)
     version = " ".join(version.split()[:2])
     introduction, leaders, *others = re.split(r"(?m)^(?=## )", PAGE.read_text(encoding="utf-8"))
-    summary = ""
+    summaries = {}
     if not given.keep_leaders:
-        leaders, summary = leader_section(version, given.rounds)
+        leaders, summaries["a-leader-behind-a-service"] = leader_section(version, given.rounds)
     if given.only_leaders:
-        write_pages("".join([introduction, leaders, *others]), summary)
+        write_pages("".join([introduction, leaders, *others]), summaries)
         return
     with tempfile.NamedTemporaryFile() as report:
         rows = "steady,work,handover2,takeover,frozen,load"
         measure("run.py", "--rows", rows, "--json", report.name)
         results = json.load(report)
+    summaries["beside-client-go"] = lease_summary(results)
     tables = {
         "leaders": leaders,
         "leases": lease_table(results),
@@ -170,7 +186,7 @@ def main():
         "openssl": re.findall(rb"OpenSSL \d+\.\d+(?=\.\d)", program)[0].decode(),
         "minutes": (time.monotonic() - began) / 60,
     }
-    write_pages(TEXT.format(**facts, **results["machine"], **tables), summary)
+    write_pages(TEXT.format(**facts, **results["machine"], **tables), summaries)
 
 
 if __name__ == "__main__":
