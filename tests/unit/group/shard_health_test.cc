@@ -107,6 +107,18 @@ TEST_F(FailingShard, IsPublishedOnceItHasBeenUnreadyForTheTimeout) {
   EXPECT_THAT(Published(), IsEmpty());
 }
 
+TEST_F(FailingShard, CountsAsUnreadyAlsoWhileTheViewIsStale) {
+  Call call;
+  call.verb = Call::Verb::kResult;
+  call.grant = GrantOf(1);
+  call.unready = {5s, 5s};
+  watch_delivers = false;
+  Withhold("list");
+  Work(this, 10s);
+  EXPECT_EQ(Submit(call).value().outcome, Outcome::kOk);
+  EXPECT_EQ(stats().shard_failures, 1);
+}
+
 TEST(ShardHealth, TheStayOfAnUnreadyShardDoublesForEachFailedHolder) {
   ShardHealth health;
   EXPECT_FALSE(health.OnUnready(0, {3min, 1min}, 3min, 2, 3min));

@@ -76,13 +76,19 @@ TEST(GroupRoutes, AWorkerGetsItsShardsAndAShardItsNumber) {
   const GrantCaller& shards = scene.Ask("shards?wait=2s&" + worker.Grant());
   group::Reply reply = Granted();
   reply.shards = {{"shard-1", 78, "other", "", 0, 8, true, {}}};
+  reply.trial_timeout = seconds(30);
   const group::Call query = scene.GroupReplies(reply);
+  EXPECT_EQ(shards.body["trialTimeoutMs"], 30'000);
   EXPECT_EQ(query.verb, GroupVerb::kShards);
   EXPECT_EQ(query.grant, join.grant);
   EXPECT_EQ(query.wait, seconds(2));
   EXPECT_EQ(shards.body["shards"], nlohmann::json::parse(R"([{
       "shard": 0, "grant": "shard-1", "generation": "78", "holder": "other",
       "draining": true}])"));
+
+  const GrantCaller& again = scene.Ask("shards?" + worker.Grant());
+  scene.GroupReplies(Granted());
+  EXPECT_FALSE(again.body.contains("trialTimeoutMs"));
 
   const GrantCaller& shard = scene.Ask("grant?grant=shard-1");
   reply.facts = reply.shards[0];

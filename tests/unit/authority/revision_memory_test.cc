@@ -1,0 +1,33 @@
+#include "sidecar/authority/policy/revision_memory.h"
+
+#include <gtest/gtest.h>
+
+namespace tenure {
+namespace {
+
+TEST(RevisionMemory, TheFirstRecordedStartOfAnotherRevisionIsNotLate) {
+  RevisionMemory memory("b", "b1");
+  StoredRevisions stored;
+  memory.OnRecord(stored);
+  EXPECT_FALSE(memory.failed_last());
+  memory.OnUnprovenTerm();
+  stored.leader = {"7", "a", RevisionState::kProven};
+  stored.healthy = {"7", 600};
+  memory.OnRecord(stored);
+  EXPECT_TRUE(memory.blamed());
+}
+
+TEST(RevisionMemory, AProofOutlastsTheTrialOfAPodThatDoesNotKnowIt) {
+  RevisionMemory memory("b", "b1");
+  StoredRevisions stored;
+  memory.OnRecord(stored);
+  memory.OnProof();
+  stored.leader = {"7", "b", RevisionState::kTrial};
+  stored.tried = {{"b", "b2"}};
+  memory.OnRecord(stored);
+  EXPECT_TRUE(memory.proven());
+  EXPECT_FALSE(memory.failed_last());
+}
+
+}  // namespace
+}  // namespace tenure

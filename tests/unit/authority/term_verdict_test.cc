@@ -1,0 +1,62 @@
+#include "sidecar/authority/policy/term_verdict.h"
+
+#include <gtest/gtest.h>
+
+#include <chrono>
+#include <string>
+
+namespace tenure {
+namespace {
+
+using std::chrono::seconds;
+
+class VerdictOfTwoCommands : public testing::Test {
+ protected:
+  VerdictOfTwoCommands() {
+    for (const char* by : {"a", "b"}) {
+      verdict_.OnHealth({{"", by}, false}, At(0));
+      verdict_.OnStarted(by, At(0));
+      verdict_.OnHealth({{"", by}, true}, At(0));
+    }
+  }
+
+  static Instant At(int second) { return {seconds(second), seconds(second)}; }
+  void Begin() { verdict_.Begin(RevisionState::kTrial, false, {}, At(0)); }
+  void End(const std::string& by, int code) {
+    verdict_.OnEnded({1, {"", by}, code != 0, code}, At(1));
+  }
+
+  TermVerdict verdict_{seconds(15), seconds(120)};
+};
+
+TEST_F(VerdictOfTwoCommands, AFailureBeforeTheTrialBeginsIsNotJudged) {
+  End("a", 1);
+  EXPECT_EQ(verdict_.state(), RevisionState::kUntried);
+  EXPECT_FALSE(verdict_.broken());
+}
+
+TEST_F(VerdictOfTwoCommands, ACommandThatNeverStartedIsNotJudged) {
+  Begin();
+  verdict_.OnHealth({{"", "waiting"}, false}, At(0));
+  End("waiting", 1);
+  EXPECT_EQ(verdict_.state(), RevisionState::kTrial);
+}
+
+TEST_F(VerdictOfTwoCommands, OnlyTheLastSuccessProvesTheRevision) {
+  Begin();
+  End("a", 0);
+  EXPECT_EQ(verdict_.state(), RevisionState::kTrial);
+  End("b", 0);
+  EXPECT_EQ(verdict_.state(), RevisionState::kProven);
+}
+
+TEST_F(VerdictOfTwoCommands, AHealthySurvivorDoesNotUndoAFailure) {
+  Begin();
+  End("a", 1);
+  verdict_.OnHealth({{"", "b"}, true}, At(2));
+  verdict_.Judge(At(30));
+  EXPECT_EQ(verdict_.state(), RevisionState::kFailed);
+}
+
+}  // namespace
+}  // namespace tenure
