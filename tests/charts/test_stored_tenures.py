@@ -52,6 +52,9 @@ def test_stored_resources_open_and_both_releases_update_them(
                     tmp_path, started, f"{name}-{lease}", *flags, f"--lease={lease}",
                     "--group=shop", **options,
                 )  # fmt: skip
+                # The stored generation ends a term that began before the sidecar had read it.
+                floor = STORED[lease].get("generation", 0)
+                eventually(lambda pod=pod, floor=floor: pod.sidecar.generation() > floor)
                 for lock in ([], ["--lock=export"]):
                     once = "--once", f"--run-id={name}-{lease}", *lock
                     assert pod.exec("true", *once, **options).wait() == 0
