@@ -2,6 +2,7 @@
 and Prometheus."""
 
 import datetime
+import json
 import time
 
 import pytest
@@ -11,7 +12,7 @@ from cluster import PATHS
 from test_monitoring import rules
 from tests.harness.fixtures import started  # noqa: F401
 from tests.harness.http_socket import Connection, ask
-from tests.harness.job_records import job_lease, stamp
+from tests.harness.job_records import job_lease, job_name, stamp
 from tests.harness.prometheus import monitoring
 
 pytestmark = pytest.mark.thorough
@@ -85,3 +86,12 @@ def test_the_alert_needs_no_period_and_no_pod(admin, tmp_path):
         monitor.wait_for(FIRING % ',key="tick"')
         admin.run(f"{tick} forget")
         monitor.wait_for("absent(ALERTS)")
+
+
+def test_a_job_is_paused_started_and_resumed_without_a_pod(admin):
+    store(admin, "billing", DAY)
+    admin.follow("docs/operations/maintenance.md", "Start, pause or remove a scheduled job")
+    stored = admin.server.lease(admin.namespace, job_name("billing"))
+    record = json.loads(stored["metadata"]["annotations"]["tenure.dev/job"])
+    assert not record.get("paused")
+    assert record["requested"] == "2026-01-05T02:00:00Z"

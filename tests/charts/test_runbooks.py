@@ -303,6 +303,12 @@ def test_monitoring_is_added_to_an_installation(admin):
     assert len(admin.run(f"kubectl -n tenure-system get {selected}").split()) == 3
 
 
+def test_the_monitor_runs_without_the_operator(admin):
+    (command,) = commands(MONITORING, "Without the operator")
+    on_loopback = command.replace(":7423", "127.0.0.1:0").strip()
+    assert "serving /metrics" in admin.run(f"timeout 5 {on_loopback}", 124)
+
+
 @pytest.mark.thorough
 @pytest.mark.parametrize(
     ("family", "prefix", "bits"), [("IPv4", "192.0.2.", 32), ("IPv6", "2001:db8::", 128)]
