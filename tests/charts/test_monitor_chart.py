@@ -111,7 +111,7 @@ def test_an_upgrade_that_reuses_the_values_adds_it(empty_plane, tmp_path, major)
     values = {"sidecar": {"image": {"repository": REPOSITORY}}}
     values |= {"prometheusRule": {"enabled": True, "jobs": jobs}}
     team.deploy("tenure", released_chart(), values)
-    team.run("upgrade", "tenure", CHART, "--reuse-values")
+    team.run("upgrade", "tenure", CHART, "--reuse-values", f"--set=sidecar.image.tag={VERSION}")
     team.kubectl("get", "podmonitor/tenure-monitor")
     made = json.loads(team.kubectl("get", "deployment/tenure-monitor", "-o=json"))
     (container,) = made["spec"]["template"]["spec"]["containers"]
