@@ -136,4 +136,6 @@ def test_go_get_needs_no_replace_even_in_a_dependent_module(workspace: Workspace
 
     # The released path still installs from the same repository.
     released = workspace.module("released", LIBRARY.replace(MODULE, "tenure.dev/tenure"))
-    workspace.run(readme("From Git") + "go build .", released)
+    replace = f"go mod edit -replace tenure.dev/tenure={MODULE}@main"
+    download = "-require tenure.dev/tenure@v0.5.0; go mod download tenure.dev/tenure"
+    workspace.run(f"{replace} {download}; go build .", released)

@@ -84,7 +84,7 @@ def daemon_pods(replicas, command=None):
     """Returns a function that adds a pod of the recipe for daemons, by its name."""
     line = injected(replicas, DAEMONS, ["group", "exec-flags", "schedule", "time-zone"], command)
     notes = yaml.safe_load(manual.blocks(GUIDE, DAEMONS)[0][2])
-    flags = "--lease", notes["tenure.dev/lease"], notes["tenure.dev/flags"], "--absent-lease=take"
+    flags = "--lease", notes["tenure.dev/lease"], "--absent-lease=take"
 
     def add(name):
         own = line.replace("/run/tenure-probe", str(replicas.folder / name))
