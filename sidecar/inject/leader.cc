@@ -1,6 +1,5 @@
 #include "sidecar/inject/leader.h"
 
-#include <algorithm>
 #include <cstdint>
 #include <set>
 #include <utility>

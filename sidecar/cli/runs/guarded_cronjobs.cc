@@ -1,6 +1,5 @@
 #include "sidecar/cli/runs/guarded_cronjobs.h"
 
-#include <algorithm>
 #include <chrono>
 #include <cstdint>
 #include <nlohmann/json.hpp>

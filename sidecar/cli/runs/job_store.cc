@@ -8,7 +8,6 @@
 #include "sidecar/cli/lock_list.h"
 #include "sidecar/group/names.h"
 #include "sidecar/kube/group_codec.h"
-#include "sidecar/kube/http_outcome.h"
 #include "sidecar/kube/lease_request.h"
 #include "sidecar/os/clock.h"
 

@@ -1,7 +1,6 @@
 #include "sidecar/cli/runs/last_runs.h"
 
 #include <algorithm>
-#include <cstddef>
 #include <functional>
 #include <map>
 #include <optional>

@@ -14,7 +14,6 @@
 #include "sidecar/authority/kernel/lease_record.h"
 #include "sidecar/base/instant.h"
 #include "sidecar/base/rfc3339.h"
-#include "sidecar/base/text.h"
 #include "sidecar/cli/group_listing.h"
 #include "sidecar/cli/lease_list.h"
 #include "sidecar/cli/lock_list.h"

@@ -1,6 +1,5 @@
 #include "sidecar/cli/runs/monitor_server.h"
 
-#include <cstddef>
 #include <expected>
 #include <memory>
 #include <mutex>
