@@ -4,7 +4,6 @@
 #ifndef TENURE_TESTS_SIM_ROLLOUT_STAGE_H_
 #define TENURE_TESTS_SIM_ROLLOUT_STAGE_H_
 
-#include <chrono>
 #include <cstdint>
 #include <string>
 #include <vector>
