@@ -1,9 +1,9 @@
 #!/usr/bin/python3
 """Runs the benchmarks that users decide by, and writes docs/benchmarks.md from that one run.
 
-It also rewrites the README's two tables. The section on real pods needs cgroup v1 and takes longest.
---only-leaders rewrites only that one, and --keep-leaders only the others. If a benchmark fails,
-both pages stay as they are."""
+It also rewrites the README's two tables. The section on real pods needs cgroup v1 and takes
+longest. --only-leaders rewrites only that one, and --keep-leaders only the others. If a benchmark
+fails, both pages stay as they are."""
 
 import argparse
 import json
