@@ -114,6 +114,20 @@ def test_a_cronjob_is_guarded_by_tenure_inject(operator, tuned):
     assert_the_job_runs_once(operator)
 
 
+def test_removing_tenure_from_a_cronjob_leaves_the_plain_one(operator):
+    operator.create_files(CRONJOBS, "Annotate the CronJob")
+    objects = list(yaml.safe_load_all((operator.folder / "billing.yaml").read_text()))
+    pod = objects[-1]["spec"]["jobTemplate"]["spec"]["template"]
+    del pod["metadata"]["annotations"], pod["spec"]["schedulingGates"]
+    (operator.folder / "plain.yaml").write_text(yaml.safe_dump_all(objects))
+    apply = "kubectl apply -f plain.yaml >/dev/null; kubectl get cronjob/billing -o json"
+    plain = json.loads(operator.run(apply))["spec"]
+    operator.follow(CRONJOBS, "Apply it")
+    assert json.loads(operator.run(apply))["spec"] == plain
+    operator.run(inline_command(CRONJOBS, "kubectl delete role,rolebinding"))
+    assert operator.run("kubectl get roles,rolebindings -o name") == ""
+
+
 @pytest.mark.injection
 def test_a_cronjob_is_guarded_by_injection(operator):
     operator.install()
