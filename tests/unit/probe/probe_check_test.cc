@@ -7,7 +7,6 @@
 #include <optional>
 #include <random>
 #include <string>
-#include <variant>
 #include <vector>
 
 #include "sidecar/base/error.h"
