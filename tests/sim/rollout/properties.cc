@@ -15,6 +15,7 @@ void Properties::Violate(const std::string& property, const std::string& how) {
 }
 
 void Properties::Judge() {
+  FollowRollout();
   TrueTime able_since = kNever;
   const Pod* running = nullptr;
   for (const Pod* pod : controller_.pods()) {
@@ -39,12 +40,14 @@ void Properties::Follow(const Pod& pod) {
                         : kNever;
   const bool displaced = std::exchange(seen.displaced, pod.displaced());
   const bool worked = std::exchange(seen.worked, pod.Works() && pod.CanWork());
-  if (displaced || !pod.displaced() || !worked) return;
+  if (displaced || !pod.displaced()) return;
   const std::string request =
       ReadRevisions(*stage_.api.lease(0).lease()).request;
   if (request.empty()) return;
   const int revision = request[0] - 'a';
   const Release& release = stage_.release(revision);
+  if (release.starts == 0 && in_vain_[&pod] > 0) --in_vain_[&pod];
+  if (!worked || timed_out_) return;
   if (++interruptions_[revision] > 2 * release.sidecars && release.bad())
     Violate("interrupts", "revision " + request + " stops " + pod.name());
 }
@@ -81,6 +84,7 @@ void Properties::JudgeCommand(const Pod& pod, TrueTime able_since) {
     }
     if (now - works_since_ >= 15s)
       longest_start_ = std::max(longest_start_, works_since_ - started_);
+    if (now - works_since_ >= 15s + 5s) proven_.insert(pod.revision());
     return;
   }
   works_since_ = kNever;
@@ -89,13 +93,23 @@ void Properties::JudgeCommand(const Pod& pod, TrueTime able_since) {
   timed_out_ |= now - unready_since_ >= timeout - 2s;
   if (timeout == kDefaultTrialTimeout)
     timeout = std::max(timeout, (longest_start_ + 3s) * 2);
-  if (able_since == kNever || pod.CanWork()) return;
+  const TrueTime replaceable = ReplaceableSince(pod);
+  if (replaceable == kNever || pod.CanWork()) return;
   const TrueTime due = std::max(
-      able_since, unready_since_ + DoubledTimeout(timeout, unready_before_));
+      replaceable, unready_since_ + DoubledTimeout(timeout, unready_before_));
   if (now > due + 15s) {
     Violate("unready", pod.name() + " has led unready for " +
                            Seconds(now - unready_since_));
   }
+}
+
+TrueTime Properties::ReplaceableSince(const Pod& pod) {
+  TrueTime since = kNever;
+  for (const Pod* other : controller_.pods()) {
+    if (other->revision() != pod.revision() || proven_.contains(pod.revision()))
+      since = std::min(since, seen_[other].able_since);
+  }
+  return since;
 }
 
 void Properties::OnStart(const Pod& pod, bool another_can_work) {
@@ -107,28 +121,43 @@ void Properties::OnStart(const Pod& pod, bool another_can_work) {
             pod.name() + " starts a third time, while another can work");
 }
 
+void Properties::FollowRollout() {
+  if (std::exchange(target_, controller_.target()) != controller_.target()) {
+    may_replace_all_ = in_rollout_;
+    target_has_crashed_ = false;
+  }
+  bool fault = stage_.api_down;
+  std::set<int> revisions;
+  for (const Pod* pod : controller_.pods()) {
+    revisions.insert(pod->revision());
+    fault |= pod->unreachable() && pod->ready();
+    target_has_crashed_ |=
+        pod->revision() == target_ && pod->runs() &&
+        pod->starts() == seen_[pod].starts &&
+        stage_.now() - started_ + 500ms >= stage_.release(target_).lives;
+  }
+  in_rollout_ = revisions.size() > 1;
+  may_replace_all_ |= fault && !target_has_crashed_;
+}
+
 void Properties::JudgeBadRelease() {
-  const int target = controller_.target();
+  const Manifest& manifest = stage_.manifest;
   const auto is_late = [this](int revision) {
     return stage_.release(revision).code == Code::kCrashesLate;
   };
   bool has_fallback = false;
-  std::set<int> revisions;
   for (const Pod* pod : controller_.pods()) {
-    revisions.insert(pod->revision());
     if (!pod->Available()) continue;
-    has_fallback |= pod->revision() != target && pod->CanWork();
+    has_fallback |= pod->revision() != target_ && pod->CanWork();
+    const bool runs_again = pod->runs() && pod->starts() > 1;
     if (stage_.release(pod->revision()).bad() && !is_late(pod->revision()) &&
-        !pod->unreachable()) {
+        !pod->unreachable() && !(manifest.label_pod && runs_again)) {
       Violate("bad", pod->name() + " is available");
     }
   }
-  if (revisions.size() > 2) overlapped_.merge(revisions);
   // A StatefulSet of one deletes its pod before it knows anything.
-  const Manifest& manifest = stage_.manifest;
   if (std::exchange(had_fallback_, has_fallback) && !has_fallback &&
-      is_late(target) && !overlapped_.contains(target) &&
-      controller_.retired_old_pod() &&
+      is_late(target_) && !may_replace_all_ && controller_.retired_old_pod() &&
       !(manifest.stateful_set && manifest.replicas == 1)) {
     Violate("bad", "a release that crashes late has replaced every old pod");
   }

@@ -5,14 +5,19 @@
 // idle        While a pod can work, no command runs for at most 10 s, after the
 //             take-over wait for a holder that died.
 // unready     While a pod can work, a command that is not ready stops within
-//             15 s of its timeout, doubled for each unready one before it.
+//             15 s of its timeout, doubled for each unready one before it. Only
+//             a proven revision replaces its own pod.
 // vain        While a pod can work, no pod that cannot starts more than twice,
-//             unless a command works for its proof in between.
+//             unless a command works for its proof in between. A start that a
+//             new revision cuts short does not count.
 // bad         No pod becomes available with a revision that cannot pass its
-//             proof. One that dies within minReadySeconds never replaces the
-//             last old pod that can work, unless it overlaps another rollout.
+//             proof, except with --label-pod, where a probe can miss the gap
+//             between two commands. One that dies within minReadySeconds never
+//             replaces the last old pod that can work, unless it overlaps
+//             another rollout, or a lost node or API server precedes its crash.
 // interrupts  A bad revision stops a working leader at most twice for each of
-//             its sidecars.
+//             its sidecars. A leader that has run out of its timeout counts
+//             once it has worked again for long enough to show it.
 //
 // `idle`, `unready` and `vain` together bound the time without work.
 //
@@ -53,8 +58,10 @@ class Properties {
   };
 
   void Follow(const Pod& pod);
+  void FollowRollout();
   void JudgeIdleness(TrueTime able_since);
   void JudgeCommand(const Pod& pod, TrueTime able_since);
+  TrueTime ReplaceableSince(const Pod& pod);
   void OnStart(const Pod& pod, bool another_can_work);
   void JudgeBadRelease();
 
@@ -64,6 +71,7 @@ class Properties {
   std::map<const Pod*, Seen> seen_;
   std::map<int, int> interruptions_;  // by revision
   std::map<const Pod*, int> in_vain_;
+  std::set<int> proven_;
   TrueTime last_ran_{0};
   bool holder_died_ = false;  // since then
   // Of the last command.
@@ -73,7 +81,11 @@ class Properties {
   bool timed_out_ = false;
   int unready_before_ = 0;
   Duration longest_start_{0};
-  std::set<int> overlapped_;   // revisions that ran beside two others
+  // Of the last rollout.
+  int target_ = -1;
+  bool in_rollout_ = false;
+  bool target_has_crashed_ = false;
+  bool may_replace_all_ = false;
   bool had_fallback_ = false;  // an available old pod that can work
 };
 
