@@ -24,8 +24,8 @@ export CCACHE_BASEDIR := $(CURDIR)
 export CCACHE_NOHASHDIR := 1
 export CCACHE_MAXSIZE ?= 3G
 
-# Debian's, which has Debian's pytest.
-PYTHON ?= /usr/bin/python3
+# With the packages of tests/requirements.txt.
+PYTHON ?= tools/python
 RUN := $(PYTHON) tests/run.py
 # The Python suites mostly wait, so they run while the C++ tests are compiled.
 RINGS ?= integration:quick examples:quick compat:quick checks:quick unit golden sim

@@ -193,11 +193,6 @@ def environment(build: pathlib.Path) -> dict[str, str]:
     # For the C++ client. By its path, as in TenureFlags.cmake, or a test's `make` would rebuild all.
     if ccache := shutil.which("ccache"):
         env.setdefault("CMAKE_CXX_COMPILER_LAUNCHER", ccache)
-    # A version manager's shim takes several times as long to start as the Python behind it.
-    if "/shims/" in (shutil.which("python3") or ""):
-        ask = "python3", "-c", "import sys; print(sys.executable)"
-        python = subprocess.check_output(ask, text=True)
-        env["PATH"] = os.path.dirname(python) + os.pathsep + env["PATH"]
     return env
 
 

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Writes _data.tpl of tenure-lib from pod_parts.yaml and `tenure export-tables`."""
 
 import argparse

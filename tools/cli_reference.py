@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Writes docs/reference/cli.md from the help of a built `tenure`."""
 
 import argparse

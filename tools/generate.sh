@@ -3,7 +3,7 @@
 # are measured, and the recorded behaviour of the cores, change only through their own commands.
 set -euo pipefail
 cd "$(dirname "$0")/.."
-python=${PYTHON:-/usr/bin/python3}
+python=${PYTHON:-tools/python}
 program=$PWD/build/dev/sidecar/cli/tenure
 
 "$python" tools/version.py # before the build, because help texts name the version

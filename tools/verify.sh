@@ -10,7 +10,7 @@ cd "$(dirname "$0")/.." || exit
 source tools/stages.sh
 
 limit=5400 # it ends a part that hangs; a first run includes its builds
-run="${PYTHON:-/usr/bin/python3} tests/run.py"
+run="${PYTHON:-tools/python} tests/run.py"
 names=()
 declare -A commands
 part() { # NAME COMMAND

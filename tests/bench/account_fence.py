@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Measures the fence with an account for each term on servers of its own, and prints Markdown
 tables: throughput relative to a fixed account, and the time from the start of a begin to the
 first write, while the old holder is frozen in a transaction."""

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Measures locks and shards on a kube-apiserver of its own, and prints Markdown tables."""
 
 import argparse

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Measures `tenure monitor` on a kube-apiserver of its own, and prints a Markdown table.
 
 Every job has a full history, and each row has one namespace, which needs the most memory."""

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Measures the PostgreSQL fence on a server of its own, and prints Markdown tables:
 pgbench throughput relative to unguarded tables, and the time that the successor of a
 frozen holder needs for its first write."""

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Runs the benchmarks that users decide by, and writes docs/benchmarks.md from that one run.
 
 It also rewrites the README's two tables. The section on real pods needs cgroup v1 and takes

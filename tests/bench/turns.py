@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Measures rollouts and busy leases beside the last release, and prints a Markdown table.
 
 Pods are processes at the default timings. Each cell has its own `tenure dev`, and all cells

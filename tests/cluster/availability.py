@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Measures on real pods for how long requests to the leader guide's Service fail in each event,
 beside plain Deployments with one replica. It prints a Markdown table, and a short one for the
 README. TENURE_POD_BINARY names the program. A workload that does not recover ends the run."""

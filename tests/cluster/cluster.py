@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """A whole Kubernetes: the control plane of the API server's ring, with controllers,
 a scheduler, a registry and nodes that run real pods.
 

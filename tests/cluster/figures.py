@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """What the ring measured: a file for each row in build/dev/reports/cluster, and from
 there into the tables of docs/development/benchmarks.md:
 

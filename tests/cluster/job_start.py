@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Measures on real pods how much later a guarded Job starts and completes than a plain one, and
 prints a Markdown table. TENURE_POD_BINARY names the program. A Job that fails ends the run."""
 

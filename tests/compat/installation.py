@@ -5,6 +5,7 @@ import pathlib
 import re
 import shlex
 import shutil
+import sys
 
 import pytest
 from breaks import upgraded
@@ -23,7 +24,6 @@ LANGUAGES = {
 JDBC = pathlib.Path("/usr/share/java/postgresql.jar")
 # What a program's text names, and the file that shows it to be installed.
 DRIVERS = {
-    "import psycopg\n": pathlib.Path("/usr/lib/python3/dist-packages/psycopg"),
     "<pqxx/pqxx>": pathlib.Path("/usr/include/pqxx"),
     "java.sql": JDBC,
 }
@@ -77,7 +77,7 @@ def _copy_source(
 def _python(main, code, clients):
     if "apscheduler" in code:
         add_scheduler("apscheduler", main.parent)
-    return "/usr/bin/python3", main.name  # the pods set PYTHONPATH
+    return sys.executable, main.name  # the pods set PYTHONPATH
 
 
 def _shell(main, code, clients):

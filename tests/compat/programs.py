@@ -115,7 +115,7 @@ def _examples() -> Iterator[Program]:
     )  # fmt: skip
     yield Program(
         "examples/permits",
-        "/usr/bin/python3 -c 'import permits\nwith permits.permit(\"api\", 2): print(\"called\")'",
+        "python3 -c 'import permits\nwith permits.permit(\"api\", 2): print(\"called\")'",
         sidecar=GROUP,
     )  # fmt: skip
 

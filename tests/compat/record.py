@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Writes the frozen records of the last release from a real build of it.
 
 It adds what is missing, such as the work of a new row of programs.py, and changes nothing else."""

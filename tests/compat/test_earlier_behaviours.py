@@ -1,6 +1,7 @@
 """--take-turns and TENURE_FORK_KEEPS_GRANT, with the programs that they are for."""
 
 import json
+import sys
 
 import pytest
 from tests.harness.guarded_writers import CLIENTS, Writer
@@ -45,7 +46,7 @@ def sockets_of(pod):
 @pytest.fixture
 def program(rig):
     def start(pod, text, language="python", **variables):
-        command = ["/usr/bin/python3", "-uc", f"import os, sys, time, tenure\n{text}"]
+        command = [sys.executable, "-uc", f"import os, sys, time, tenure\n{text}"]
         if language == "shell":
             command = ["sh", "-c", f". {CLIENTS}/shell/tenure.sh; {text}"]
         variables |= {"PYTHONPATH": str(CLIENTS / "python/src"), **sockets_of(pod)}

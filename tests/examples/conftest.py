@@ -1,6 +1,7 @@
 """Every example of examples/, with real pods: `tenure` processes on one
 `tenure dev`."""
 
+import sys
 
 import pytest
 from false_sidecar import FalseSidecar
@@ -42,7 +43,7 @@ def packages(shared_folder):  # noqa: F811
     """The folder with the release package of each client."""
     script = CLIENTS.parent / "tools/client_packages.py"
     return build_once(
-        shared_folder / "packages", lambda out: call("/usr/bin/python3", script, out, folder=out)
+        shared_folder / "packages", lambda out: call(sys.executable, script, out, folder=out)
     )
 
 

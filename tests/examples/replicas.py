@@ -32,7 +32,7 @@ class Replicas(Terminal):
     """They share one folder, and append lines to its file `events`."""
 
     def __init__(self, folder, started, dev, member):
-        super().__init__(folder, started, ["/usr/bin/python3"])
+        super().__init__(folder, started)
         self._dev, self._member, self._programs = dev, member, []
         self.environment |= {
             "PYTHONPATH": f"{ROOT}/clients/python/src:{ROOT}/examples/permits",

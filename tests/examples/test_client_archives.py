@@ -7,6 +7,7 @@ import json
 import os
 import re
 import subprocess
+import sys
 import tarfile
 import zipfile
 
@@ -20,7 +21,7 @@ JAVA = (".jar", ".pom")
 
 def write(folder, path):
     """Returns the warnings."""
-    command = ["/usr/bin/python3", CLIENTS.parent / "tools/client_packages.py", folder]
+    command = [sys.executable, CLIENTS.parent / "tools/client_packages.py", folder]
     environment = {**os.environ, "PATH": str(path)}
     done = subprocess.run(command, env=environment, capture_output=True, text=True)
     assert done.returncode == 0, done.stderr

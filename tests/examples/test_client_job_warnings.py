@@ -1,12 +1,14 @@
 """once_per warns of declarations and calls that would silently skip ticks."""
 
+import sys
+
 import false_sidecar as says
 import pytest
 from tests.harness.guarded_writers import CLIENTS, call, need, variants
 
 PROGRAMS = {
     "python": lambda period, zone: [
-        "/usr/bin/python3", "-B", "-c",
+        sys.executable, "-B", "-c",
         f"import tenure; tenure.once_per({period!r}, key='job', time_zone={zone!r})",
     ],
     "node": lambda period, zone: [

@@ -3,6 +3,7 @@
 # ruff: noqa: F811
 
 import pathlib
+import sys
 
 import pytest
 from python_drivers import (  # noqa: F401
@@ -18,13 +19,13 @@ from tests.harness.guarded_writers import CLIENTS, call, need
 store_server.need("postgresql", modules=["django", "sqlalchemy"])
 
 pytestmark = [pytest.mark.usefixtures("beside_sidecar"), pytest.mark.xdist_group("python_drivers")]
-SCHEDULERS = "apscheduler==3.11.0", "celery==5.5.3"
+SCHEDULERS = "apscheduler==3.11.4", "celery==5.7.0"
 SOURCE = str(CLIENTS / "python/src")
 
 
 def python(folder: pathlib.Path, *words: str, **variables: str) -> list[str]:
     environment = {"PYTHONPATH": SOURCE, **variables}
-    said = call("/usr/bin/python3", "-B", *words, folder=folder, environment=environment)
+    said = call(sys.executable, "-B", *words, folder=folder, environment=environment)
     return said.splitlines()
 
 
@@ -124,7 +125,7 @@ def with_schedulers(tmp_path_factory: pytest.TempPathFactory) -> str:
     """A PYTHONPATH."""
     need("pip", what="the tests with Python's schedulers")
     folder = tmp_path_factory.mktemp("schedulers")
-    call("/usr/bin/python3", "-m", "pip", "install", "-q", "--no-compile", "--target", folder,
+    call(sys.executable, "-m", "pip", "install", "-q", "--no-compile", "--target", folder,
          *SCHEDULERS, folder=folder)  # fmt: skip
     return f"{SOURCE}:{folder}"
 

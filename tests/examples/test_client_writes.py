@@ -26,7 +26,6 @@ pytestmark = pytest.mark.thorough
 
 JDBC = pathlib.Path("/usr/share/java/postgresql.jar")
 DRIVERS = {
-    "asyncio": pathlib.Path("/usr/lib/python3/dist-packages/psycopg"),
     "cpp": pathlib.Path("/usr/include/pqxx"),
     "java": JDBC,
     "shedlock": JDBC,

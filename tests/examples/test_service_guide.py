@@ -51,7 +51,7 @@ def test_the_service_bills_each_firing_once_across_a_restart_and_its_test_needs_
     language, postgres_port, tmp_path, started  # noqa: F811
 ):
     tools = map(store_server.find, ("psql", "createdb"))
-    terminal = Terminal(tmp_path, started, ["/usr/bin/python3", *tools])
+    terminal = Terminal(tmp_path, started, tools)
     terminal.environment |= {
         "PGHOST": "127.0.0.1", "PGPORT": str(postgres_port), "PGUSER": "postgres",
         "JDBC_URL": f"jdbc:postgresql://127.0.0.1:{postgres_port}/shop?user=postgres",

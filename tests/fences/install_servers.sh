@@ -8,7 +8,7 @@ set -uo pipefail
 
 # The last minor release of Consul under the Mozilla Public License.
 consul=v1.15.3
-moto=5.2.5
+moto=5.2.7
 dynamodb=2.6.1
 mysql=9.6.0
 
@@ -32,7 +32,7 @@ install_consul() {
 install_moto() {
   [ -x "$cache/moto/bin/moto_server" ] && return
   rm -rf "$cache/moto"
-  /usr/bin/python3 -m venv "$cache/moto" &&
+  python3 -m venv "$cache/moto" &&
     "$cache/moto/bin/pip" install -q "moto[server,s3,dynamodb]==$moto"
 }
 

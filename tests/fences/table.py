@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Writes the measured tables of docs/development/store-benchmarks.md from build/reports/fences:
 each between `<!-- measured STORE -->` and `<!-- end -->`, and what `tenure drill`
 said with each store at `<!-- measured drills -->`.

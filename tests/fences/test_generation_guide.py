@@ -42,7 +42,7 @@ class Answer(http.server.BaseHTTPRequestHandler):
 
 @pytest.fixture
 def terminal(tmp_path, started, db):
-    made = Terminal(tmp_path, started, ["/usr/bin/python3"])
+    made = Terminal(tmp_path, started)
     made.environment["DATABASE_URL"] = f"postgresql://owner@127.0.0.1:{db.port}/{db.name}"
     made.follow(GUIDE, "Send it with each write")
     made.follow(GUIDE, "Fence a transaction")

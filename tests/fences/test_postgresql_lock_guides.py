@@ -27,7 +27,7 @@ def url():
 @pytest.fixture
 def terminal(tmp_path, started, url):
     """With the clients, a new database and the guide's sidecar."""
-    made = Terminal(tmp_path, started, ["/usr/bin/python3"])
+    made = Terminal(tmp_path, started)
     parts = parse_dsn(url)
     parts["database"] = parts.pop("dbname")
     made.environment |= {f"PG{name.upper()}": value for name, value in parts.items()}

@@ -9,6 +9,7 @@ import queue
 import shutil
 import signal
 import subprocess
+import sys
 import threading
 import time
 
@@ -33,7 +34,7 @@ VARIANTS = [*LANGUAGES, "asyncio"]
 WITH_GRANTS = ["python", "asyncio", "shell", "node", "go", "java", "cpp"]
 WITH_LOCKS = ["python", "asyncio", "shell", "node", "go", "java", "cpp"]
 WITH_SHARDS = ["python", "asyncio", "node", "go", "java", "cpp"]
-PYTHON = ["env", f"PYTHONPATH={CLIENTS / 'python/src'}", "/usr/bin/python3"]
+PYTHON = ["env", f"PYTHONPATH={CLIENTS / 'python/src'}", sys.executable]
 # What a bare machine has besides its PATH.
 GO = "/usr/local/go/bin"
 # No toolchain and no module is fetched.

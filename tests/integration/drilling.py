@@ -68,7 +68,7 @@ def mentioning(path):
 # A store of the user's own, as a program that speaks the protocol; what it says
 # of a stale token, and how it compares, is left open. Its state is a file behind
 # a lock.
-ADAPTER = '''#!/usr/bin/python3
+ADAPTER = '''#!/usr/bin/env python3
 import fcntl, json, pathlib, sys
 state = pathlib.Path(sys.argv[1].split("://")[1])
 order = {order}

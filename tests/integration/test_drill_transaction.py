@@ -8,7 +8,7 @@ from drilling import FAILED, NO_VERDICT, PASSED, SKIPPED, Drill, adapter, fence
 SCENARIO = "--drill", "pause-in-transaction"
 
 # An adapter that can pause. It has compared the token by then, and does not compare it again.
-PAUSING = """#!/usr/bin/python3
+PAUSING = """#!/usr/bin/env python3
 import fcntl, json, pathlib, sys
 state = pathlib.Path(sys.argv[1].split("://")[1])
 for line in sys.stdin:

@@ -25,6 +25,7 @@ import functools
 import hashlib
 import pathlib
 import shutil
+import sys
 
 from tests.harness import binaries, guarded_writers
 from tests.harness.process import BINARY
@@ -78,7 +79,7 @@ def program(entry: str) -> Program:
     worker: tuple[object, ...] = ()
     match entry:
         case "python" | "asyncio" | "http":
-            worker = "/usr/bin/python3", "-B", WORKERS / f"{entry}_worker.py"
+            worker = sys.executable, "-B", WORKERS / f"{entry}_worker.py"
         case "node":
             worker = "node", WORKERS / "worker.mjs"
         case "shell":

@@ -11,6 +11,7 @@ import pathlib
 import re
 import shutil
 import struct
+import sys
 from collections.abc import Callable
 
 from tests.harness.free_port import free_port
@@ -26,7 +27,7 @@ SOURCES = {
     "robfig-cron": ("go/main.go",),
     "spring": ("spring/src/main/java/scheduled/Application.java",),
 }
-PYTHON = "/usr/bin/python3", "-B"
+PYTHON = sys.executable, "-B"
 JAVA = "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-XX:-UsePerfData"
 REACTOR = """<project><modelVersion>4.0.0</modelVersion>
 <groupId>com.example</groupId><artifactId>all</artifactId><version>1</version>
@@ -77,14 +78,14 @@ def _pip(folder: pathlib.Path, *packages: str) -> Environment:
 
 
 def _apscheduler(folder: pathlib.Path, _: contextlib.ExitStack) -> Application:
-    environment = _pip(folder, "apscheduler==3.11.0", "gunicorn==23.0.0")
+    environment = _pip(folder, "apscheduler==3.11.4", "gunicorn==27.0.1")
     gunicorn = *PYTHON, "-m", "gunicorn", "--workers=2", "--bind=127.0.0.1:0", "web"
     return Application([gunicorn], _shifted_clock(folder), environment, ups=2)
 
 
 def _celery(folder: pathlib.Path, cleanup: contextlib.ExitStack) -> Application:
     need("redis-server", what="the test with Celery")
-    environment = _pip(folder, "celery==5.5.3", "redis==5.2.1")
+    environment = _pip(folder, "celery==5.7.0", "redis==8.2.1")
     port = free_port()
     flags = "--bind", "127.0.0.1", "--port", port, "--dir", folder, "--save", ""
     redis = Process(folder, "broker", flags, program="redis-server")

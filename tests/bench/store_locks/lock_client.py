@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """A holder of some system's own lock: lock_client.py MODULE CLASS URL NAME TTL.
 
 Answers one JSON object a line with one, as a tenure-store-* does. The class is

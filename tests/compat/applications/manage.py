@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """The README's ./manage.py: it knows nothing of Tenure, and bills anna unless she is billed."""
 
 import time

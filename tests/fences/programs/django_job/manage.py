@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """A Django project that knows nothing of Tenure. Its settings read the DB_* variables."""
 
 import os
