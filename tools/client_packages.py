@@ -101,7 +101,7 @@ def python_package(version: str) -> Files:
     project = tomllib.loads((folder / "pyproject.toml").read_text(encoding="utf-8"))["project"]
     metadata = (
         f"Metadata-Version: 2.1\nName: tenure\nVersion: {version}\n"
-        f"Summary: {project['description']}\nLicense: {project['license']['text']}\n"
+        f"Summary: {project['description']}\nLicense: {project['license']}\n"
         f"Requires-Python: {project['requires-python']}\n"
         "Description-Content-Type: text/markdown\n\n"
     ).encode() + (folder / project["readme"]).read_bytes()

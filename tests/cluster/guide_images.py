@@ -45,7 +45,7 @@ def programs(variables: dict[str, str]) -> Image:
     """The guides' Python programs. Its default command runs that of the guide on locks."""
     layer = images.Layer()
     layer.add_busybox()
-    layer.add_packages(images.PYTHON)
+    layer.add_python(*images.DRIVERS)
     layer.add(images.ROOT / "clients/python/src/tenure", "app/tenure")
     for page, heading in (
         ("docs/guides/read-the-generation.md", "Deploy the application"),

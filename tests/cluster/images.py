@@ -1,4 +1,4 @@
-"""What the pods run: images made of this machine's Debian packages, in the registry
+"""What the pods run: images made of this machine's programs, in the registry
 of the tests' own."""
 
 import io
@@ -9,9 +9,10 @@ import re
 import shutil
 import subprocess
 import sys
+import sysconfig
 import tarfile
 import tempfile
-from importlib.util import cache_from_source
+from importlib import metadata
 
 HERE = pathlib.Path(__file__).resolve().parent
 ROOT = HERE.parent.parent
@@ -22,19 +23,17 @@ from tests.harness import binaries  # noqa: E402
 
 ARCHITECTURE = {"x86_64": "amd64", "aarch64": "arm64"}[platform.machine()]
 BUSYBOX = "/usr/bin/busybox"
-PYTHON = (
-    "python3-minimal", "python3.11-minimal", "libpython3.11-minimal",
-    "libpython3.11-stdlib", "python3-psycopg2", "python3-redis", "python3-async-timeout",
-    "python3-packaging",
-)  # fmt: skip
-DJANGO = "python3-django", "python3-asgiref", "python3-sqlparse", "python3-tz"
+DRIVERS = "psycopg2-binary", "redis"
+DJANGO = "django", "asgiref", "sqlparse"
+# Of the standard library, what no pod imports.
+UNUSED = {"site-packages", "test", "idlelib", "ensurepip", "tkinter", "pydoc_data"}
 # A program to test in place of `make image`'s. A development build will do.
 OWN_BINARY = os.environ.get("TENURE_POD_BINARY")
 
 
 def unavailable():
     """Why there can be no images here, or None."""
-    for program in ("skopeo", "docker-registry", "dpkg", BUSYBOX):
+    for program in ("skopeo", "docker-registry", BUSYBOX):
         if not shutil.which(program):
             return f"{program} is not installed: tools/install_packages.sh cluster"
     return None
@@ -75,10 +74,13 @@ class Layer:
         self.add(program)
         self.add_libraries(program)
 
-    def add_libraries(self, program):
-        listed = subprocess.run(["ldd", program], capture_output=True, text=True)
+    def add_libraries(self, *programs):
+        listed = subprocess.run(["ldd", *programs], capture_output=True, text=True)
         for library in re.findall(r"(/\S+) \(0x", listed.stdout):
-            self.add(library)
+            if "/site-packages/" not in library:  # a wheel brings these
+                self.add(library, os.path.normpath(library))
+        # It names the libraries that lie outside Debian's folders, such as a newer libstdc++.
+        self.add("/etc/ld.so.cache")
 
     def add_busybox(self):
         self.add(BUSYBOX, "bin/busybox")
@@ -92,20 +94,22 @@ class Layer:
         if OWN_BINARY:  # `tenure exec` runs in this image
             self.add_libraries(OWN_BINARY)
 
-    def add_packages(self, packages):
-        listed = subprocess.run(
-            ["dpkg", "-L", *packages], capture_output=True, text=True, check=True
-        )
-        for name in listed.stdout.split("\n"):
-            if "/share/" in name or not pathlib.Path(name).is_file():
-                continue
-            if name.endswith(".so") or "/bin/" in name:
-                self.add_with_libraries(name)
-            else:
-                self.add(name)
-            # Without its bytecode, each pod would compile the module again.
-            if name.endswith(".py") and os.path.exists(cache_from_source(name)):
-                self.add(cache_from_source(name))
+    def add_python(self, *packages):
+        """The tests' own Python, where it lies here, with these packages of its environment."""
+        interpreter = pathlib.Path(sys.executable).resolve()
+        self.add_with_libraries(interpreter)
+        self.link("usr/bin/python3", str(interpreter))
+        standard = pathlib.Path(sysconfig.get_path("stdlib"))
+        for path in standard.iterdir():
+            if path.name not in UNUSED and not path.name.startswith("config-"):
+                self.add(path)
+        self.add_libraries(*standard.glob("lib-dynload/*.so"))
+        # With their bytecode: without it, each pod would compile the modules again.
+        files = [file for name in packages for file in metadata.files(name)]
+        for file in files:
+            if ".." not in file.parts and file.suffix not in (".po", ".mo"):
+                self.add(file.locate(), standard / "site-packages" / file)
+        self.add_libraries(*(file.locate() for file in files if file.suffix == ".so"))
 
     def bytes(self):
         self._tar.close()
@@ -132,11 +136,11 @@ def empty():
 
 
 def app():
-    """Debian's Python with what the application needs, as any team's image is."""
+    """Python with what the application needs, as any team's image is."""
     layer = Layer()
     layer.add_busybox()
     layer.link("usr/bin/env", "/bin/busybox")
-    layer.add_packages(PYTHON)
+    layer.add_python(*DRIVERS)
     layer.add(ROOT / "clients/python/src/tenure", "app/tenure")
     layer.add(ROOT / "examples/fences/redis/fence.lua", "app/fence.lua")
     for name in ("worker.py", "bill.py", "counted_work.py", "shard_worker.py", "scheduled_job.py"):
@@ -148,7 +152,7 @@ def django():
     """The Django project of tests/fences, and psql."""
     layer = Layer()
     layer.add_busybox()
-    layer.add_packages((*PYTHON, *DJANGO))
+    layer.add_python(*DRIVERS, *DJANGO)
     layer.add("/usr/share/zoneinfo")
     psql = max(pathlib.Path("/usr/lib/postgresql").glob("*/bin/psql"))
     layer.add_with_libraries(psql)
@@ -161,7 +165,7 @@ def plain_bills():
     """A program with drivers for PostgreSQL and MySQL, and no client program."""
     layer = Layer()
     layer.add_busybox()
-    layer.add_packages((*PYTHON, "python3-pymysql"))
+    layer.add_python(*DRIVERS, "pymysql")
     layer.add(HERE / "plain_bills.py", "app/plain_bills.py")
     return layer.bytes(), {"Env": ["PATH=/usr/bin:/bin"], "WorkingDir": "/app"}
 

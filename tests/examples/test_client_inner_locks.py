@@ -1,8 +1,6 @@
 """A firing resumes if an outage takes its inner lock, and fails if that lock is only busy."""
 
-import builtins
 import datetime
-import sys
 import time
 
 import pytest
@@ -76,9 +74,8 @@ ERRORS = [
     (caused(KeyError(), tenure.Busy("busy")), "failed"),
     (caused(tenure.NotHeld("the fence refused the transaction"), Stale()), "failed"),
     (in_a_cycle(), "failed"),
+    (ExceptionGroup("tasks", [tenure.NotHeld("uncertain")]), "interrupted"),
 ]
-if sys.version_info >= (3, 11):
-    ERRORS += [(builtins.ExceptionGroup("tasks", [tenure.NotHeld("uncertain")]), "interrupted")]
 
 
 @pytest.mark.parametrize("error,status", ERRORS)

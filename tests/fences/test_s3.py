@@ -17,7 +17,7 @@ from fence_claims import DrillClaims, FenceClaims, RestoreClaims  # noqa: E402
 store_server.need_files(
     "s3", [aws_servers.MOTO_PYTHON], "tests/fences/install_servers.sh moto"
 )
-# boto3 is there, not in Debian's Python.
+# boto3 is there, not in the tests' environment.
 sys.path.append(aws_servers.environment()["PYTHONPATH"])
 import boto3  # noqa: E402
 from botocore.exceptions import ClientError  # noqa: E402

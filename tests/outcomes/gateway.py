@@ -117,8 +117,7 @@ class Gateway:
         finally:
             self._open.discard(near)
             for end in ends:
-                with contextlib.suppress(AttributeError):  # Python 3.11, if TLS has closed
-                    end.transport.abort()
+                end.transport.abort()
 
     async def _pass_requests(
         self, reader: asyncio.StreamReader, near: asyncio.StreamWriter, far: asyncio.StreamWriter

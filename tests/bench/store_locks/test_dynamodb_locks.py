@@ -14,7 +14,7 @@ store_server.need_files(
     "dynamodb", [aws_servers.DYNAMODB, aws_servers.MOTO_PYTHON],
     "tests/fences/install_servers.sh moto dynamodb",
 )
-# boto3 is there, not in Debian's Python.
+# boto3 is there, not in the tests' environment.
 sys.path.append(aws_servers.environment()["PYTHONPATH"])
 import dynamodb_locks  # noqa: E402
 

@@ -63,7 +63,7 @@ class Shard(BaseShard):
     async def _pause(self, seconds: float) -> bool:
         """Returns whether it is stopping."""
         if not self.stopping.is_set():
-            with contextlib.suppress(asyncio.TimeoutError):
+            with contextlib.suppress(TimeoutError):
                 await asyncio.wait_for(self.stopping.wait(), seconds)
         return self.stopping.is_set()
 
@@ -172,7 +172,7 @@ class _Worker:
             await self._work(shard)
         except asyncio.CancelledError as error:
             # Unless this task was cancelled, the work has awaited one that was.
-            if shard.stopping.is_set() or getattr(asyncio.current_task(), "cancelling", int)():
+            if shard.stopping.is_set() or ((task := asyncio.current_task()) and task.cancelling()):
                 shard._stop()  # a thread of the work may be waiting for that
                 raise
             shard._report(error)

@@ -28,8 +28,7 @@ class _Interruption:
         if not task:
             raise RuntimeError("tenure.aio must be used in a task")
         self.task = task
-        # Python 3.10 does not count cancellations.
-        self._earlier: int = getattr(task, "cancelling", lambda: 0)()
+        self._earlier = task.cancelling()
         self._scheduled: asyncio.Handle | None = None
         self._delivered = False
 
@@ -48,7 +47,7 @@ class _Interruption:
         """Whether this object cancelled the task, and nothing else did."""
         self.unschedule()
         delivered, self._delivered = self._delivered, False
-        return delivered and getattr(self.task, "uncancel", lambda: 0)() <= self._earlier
+        return delivered and self.task.uncancel() <= self._earlier
 
 
 class Term:

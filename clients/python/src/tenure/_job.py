@@ -83,8 +83,8 @@ def _is_from_loss(error: BaseException) -> bool:
         seen.add(id(each))
         if not isinstance(each, NotHeld):
             pending += each.__cause__, each.__context__
-            if isinstance(members := getattr(each, "exceptions", None), tuple):  # a group
-                pending += (one for one in members if isinstance(one, BaseException))
+            if isinstance(each, BaseExceptionGroup):
+                pending += each.exceptions
         elif not isinstance(each, Busy) and sqlstate(each.__cause__) != STALE:
             return True
     return False
