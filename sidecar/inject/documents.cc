@@ -97,6 +97,10 @@ std::string Hint(std::string_view text, const yaml::ParseError& error) {
   for (std::size_t line = 0; !text.empty() && line <= error.position.line;
        ++line) {
     const std::string_view one = TakeUntil(&text, "\n");
+    // A separator that was missed shows as an error in the next document.
+    if (one.starts_with("\xef\xbb\xbf---"))
+      return "; remove the byte order mark before ---";
+    if (one.contains("\r---")) return "; end the lines with LF or CRLF, not CR";
     // Text before a JSON object shows as an error inside it.
     if (line > 0 && line + 1 < error.position.line) continue;
     if (Trimmed(one).starts_with("//"))
