@@ -134,6 +134,7 @@ void Pod::RunKubelet() {
              stage_.release(revision_).code != Code::kNoImage) {
     if (execs_ > 0) Log("restarts its container");
     container_started_ = now();
+    earlier_starts_ = starts_;
     probe_at_ = now() + stage_.scene.chance.Between(500ms, kProbePeriod);
     BeginWaiting();
   }

@@ -53,6 +53,8 @@ class Pod {
   bool CanWork() const;
   bool ReportsFailedTrial() const;
   int starts() const { return starts_; }
+  // Whether this container has run a command before the current one.
+  bool runs_again() const { return runs() && starts_ > earlier_starts_ + 1; }
   // Whether the sidecar has told the command to stop.
   bool displaced() const { return runs() && command_->stop == Stop::kSidecar; }
 
@@ -111,6 +113,7 @@ class Pod {
   bool proven_ = false;
   std::optional<Command> command_;
   int starts_ = 0;
+  int earlier_starts_ = 0;  // in earlier containers
 };
 
 }  // namespace tenure::sim::rollout

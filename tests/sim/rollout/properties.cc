@@ -149,9 +149,10 @@ void Properties::JudgeBadRelease() {
   for (const Pod* pod : controller_.pods()) {
     if (!pod->Available()) continue;
     has_fallback |= pod->revision() != target_ && pod->CanWork();
-    const bool runs_again = pod->runs() && pod->starts() > 1;
+    const bool may_hide_gap =
+        pod->runs_again() && (manifest.label_pod || manifest.checked());
     if (stage_.release(pod->revision()).bad() && !is_late(pod->revision()) &&
-        !pod->unreachable() && !(manifest.label_pod && runs_again)) {
+        !pod->unreachable() && !may_hide_gap) {
       Violate("bad", pod->name() + " is available");
     }
   }

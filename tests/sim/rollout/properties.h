@@ -11,8 +11,8 @@
 //             unless a command works for its proof in between. A start that a
 //             new revision cuts short does not count.
 // bad         No pod becomes available with a revision that cannot pass its
-//             proof, except with --label-pod, where a probe can miss the gap
-//             between two commands. One that dies within minReadySeconds never
+//             proof, unless a probe can miss the gap between two commands of
+//             one container. One that dies within minReadySeconds never
 //             replaces the last old pod that can work, unless it overlaps
 //             another rollout, or a lost node or API server precedes its crash.
 // interrupts  A bad revision stops a working leader at most twice for each of
