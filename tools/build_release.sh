@@ -28,5 +28,5 @@ for program in tenure tenure-lab; do
 done
 # A failure must not leave an empty file for the image.
 notices=build/$preset/third-party-licences.txt
-tools/notices.py "build/$preset" "$TENURE_ARCH" >"$notices.$$"
+tools/notices.py "build/$preset" >"$notices.$$"
 mv "$notices.$$" "$notices"

@@ -87,8 +87,8 @@ def unequal(linked):
     return [
         name + ": " + ", ".join(f"{of[one]} for {one}" for one in sorted(of))
         for name, of in sorted(found.items())
-        # The cross compiler's own has other numbers.
-        if len(set(of.values())) > 1 and name not in sbom.CROSS
+        # The cross compiler is older.
+        if len(set(of.values())) > 1 and name != sbom.GCC
     ]
 
 
@@ -101,7 +101,7 @@ def collect(builds, image):
             program = DIST / f"{name}-linux-{architecture}"
             shutil.copy(build / name, program)
             digest = hashlib.sha256(program.read_bytes()).hexdigest()
-            linked = sbom.parts(build, architecture, name)
+            linked = sbom.parts(build, name)
             described[program.name] = (architecture, digest, linked)
     write_man_pages(runnable(builds), DIST / "man")
     (DIST / "completions").mkdir()

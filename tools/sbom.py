@@ -10,21 +10,19 @@ import json
 import pathlib
 import platform
 import re
+import shlex
 import subprocess
 import uuid
 from urllib.parse import quote
 
 
-def defaults():
-    """The packages of the default Boost and C++ library, whose names contain a version."""
-    depends = subprocess.check_output(
-        ["dpkg-query", "-W", "-f=${Depends} ", "libboost-dev", "g++"], text=True
-    )
-    compiler = re.search(r"g\+\+-(\d+)", depends)[1]
-    return re.search(r"libboost[\d.]+-dev", depends)[0], f"libstdc++-{compiler}-dev"
+def default_boost() -> str:
+    """The package, whose name contains a version."""
+    depends = subprocess.check_output(["dpkg-query", "-W", "-f=${Depends}", "libboost-dev"])
+    return re.findall(r"libboost[\d.]+-dev", depends.decode())[0]
 
 
-BOOST, LIBSTDCXX = defaults()
+BOOST = default_boost()
 POSTGRESQL = subprocess.check_output(
     ["dpkg-query", "-W", "-f=${source:Package}", "libpq-dev"], text=True
 )
@@ -53,10 +51,11 @@ ALWAYS = {
     "libfmt-dev": "MIT",
     "tzdata": "NOASSERTION",  # in the public domain, for which SPDX has no identifier
     "libc6-dev": "LGPL-2.1-or-later",
-    LIBSTDCXX: "GPL-3.0-or-later WITH GCC-exception-3.1",
 }
+# libstdc++ and libgcc come with the compiler, which need not be Debian's.
+GCC, GCC_LICENCE = "gcc", "GPL-3.0-or-later WITH GCC-exception-3.1"
 # These ask for no notice beside a compiled program.
-SILENT = {"BSL-1.0", "blessing", "GPL-3.0-or-later WITH GCC-exception-3.1"}
+SILENT = {"BSL-1.0", "blessing", GCC_LICENCE}
 # The packages of the sources that we build ourselves; they have the same notices.
 BUILT = {
     "cpprest": "libcpprest-dev",
@@ -65,8 +64,6 @@ BUILT = {
     "mariadb": "libmariadb-dev",
 }
 DEBIAN = pathlib.Path("/usr/share")
-# Where the cross compiler brings its own.
-CROSS = {LIBSTDCXX: LIBSTDCXX + "-{}-cross"}
 
 
 def linked_archives(build, program):
@@ -87,14 +84,16 @@ def installed(field="source:Version"):
     return dict(line.split(" ", 1) for line in listing.splitlines())
 
 
-def versions(prefix, architecture):
-    """{package: version} of what a build for `architecture` links. `prefix`: what
+def compiler_version(build: pathlib.Path) -> str:
+    command = json.loads((build / "compile_commands.json").read_bytes())[0]["command"]
+    ask = shlex.split(command)[0], "-dumpfullversion"
+    return subprocess.check_output(ask, text=True).strip()
+
+
+def versions(prefix):
+    """{package: version} of what a build links. `prefix`: what
     build_static_dependencies.sh made for it."""
     found = installed()
-    for package, crossed in CROSS.items():
-        name = crossed.format(architecture)
-        if (prefix / "debian").exists():
-            found[package] = installed("Version")[name]
     for listing in ("packages", "debian/packages"):
         if (prefix / listing).exists():
             text = (prefix / listing).read_text(encoding="utf-8")
@@ -102,7 +101,7 @@ def versions(prefix, architecture):
     return found
 
 
-def parts(build, architecture, program):
+def parts(build, program):
     """[(package, version, licence)], sorted, each once."""
     archives = linked_archives(build, program)
     unknown = [path.name for path in archives if path.name not in ARCHIVES]
@@ -113,8 +112,8 @@ def parts(build, architecture, program):
         )
     ours = linked_archives(build, "tenure")
     prefix = next(p for p in ours if p.name == "libcpprest.a").parents[1]
-    found = versions(prefix, architecture)
-    licences = dict(ARCHIVES[path.name] for path in archives) | ALWAYS
+    found = versions(prefix) | {GCC: compiler_version(build)}
+    licences = dict(ARCHIVES[path.name] for path in archives) | ALWAYS | {GCC: GCC_LICENCE}
     return sorted((name, found[name], licence) for name, licence in licences.items())
 
 
@@ -166,6 +165,11 @@ def document(version, created, programs):
         ))
         relations.append(("SPDXRef-DOCUMENT", "DESCRIBES", whole))
         for package, found, licence in linked:
+            if package == GCC:
+                part = f"SPDXRef-gcc-in-{program}"
+                packages.append(_package(part, GCC, found, licence))
+                relations.append((whole, "STATIC_LINK", part))
+                continue
             name = package if package in BUILT else sources[package]
             safe = re.sub(r"[^\w.-]", "-", name)
             part = f"SPDXRef-{safe}-in-{program}"

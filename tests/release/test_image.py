@@ -110,8 +110,8 @@ def architecture(program):
 
 
 @pytest.fixture
-def linked(program, architecture):
-    return sbom.parts(program.parent, architecture, "tenure")
+def linked(program):
+    return sbom.parts(program.parent, "tenure")
 
 
 def test_the_list_of_parts_names_all_that_is_linked(architecture, linked):
@@ -126,6 +126,12 @@ def test_the_list_of_parts_names_all_that_is_linked(architecture, linked):
     assert len(known) == len(document["packages"]) == len(linked) + 2  # program and system
     for relation in document["relationships"]:
         assert relation["relatedSpdxElement"] in known
+
+
+def test_the_compilers_libraries_have_the_version_that_built_the_program(program, linked):
+    (version,) = (version for name, version, _ in linked if name == sbom.GCC)
+    comments = subprocess.check_output(["readelf", "-p", ".comment", program], text=True)
+    assert f") {version}\n" in comments
 
 
 def test_a_library_that_is_older_in_one_program_is_named():
@@ -144,8 +150,8 @@ def test_the_notices_are_those_of_what_is_linked(linked):
     assert "GNU LESSER GENERAL PUBLIC LICENSE" in text
 
 
-def test_only_the_program_for_desks_has_a_database(program, architecture):
-    lab = {name for name, _, _ in sbom.parts(program.parent, architecture, "tenure-lab")}
+def test_only_the_program_for_desks_has_a_database(program):
+    lab = {name for name, _, _ in sbom.parts(program.parent, "tenure-lab")}
     assert "libsqlite3-dev" in lab
 
 
