@@ -1,4 +1,4 @@
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 project(tenure VERSION 0.6.0 LANGUAGES CXX)
 
 option(TENURE_BUILD_TESTS "Build the tests" ON)

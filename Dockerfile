@@ -3,11 +3,15 @@
 #   docker build --target tutorial -t tenure-tutorial .   a shell for docs/getting-started.md
 # BASE can be any image of Debian 12 or 13.
 ARG BASE=docker.io/library/debian:13
+ARG MICROMAMBA=docker.io/mambaorg/micromamba:2
+
+FROM ${MICROMAMBA} AS micromamba
 
 FROM ${BASE} AS libraries
 WORKDIR /src
-COPY tools/install_packages.sh tools/
-RUN tools/install_packages.sh build release
+COPY --from=micromamba /bin/micromamba /usr/local/bin/
+COPY tools/install_packages.sh tools/install_toolchain.sh tools/
+RUN tools/install_packages.sh build release && tools/install_toolchain.sh /usr/local
 COPY cmake/build_static_dependencies.sh cmake/
 COPY cmake/patches cmake/patches
 RUN cmake/build_static_dependencies.sh

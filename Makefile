@@ -201,7 +201,7 @@ cluster-sample:  ## CI's part of cluster-test: the guides' journey, and frozen h
 # make journey IMAGE=registry.example/team/tenure:1. It installs nothing on this machine.
 .PHONY: journey
 journey:  ## the README and four guides with IMAGE, in a new namespace of kubectl's cluster
-	@$(PYTHON) tests/cluster/short_journey.py "$(IMAGE)"
+	@python3 tests/cluster/short_journey.py "$(IMAGE)"
 
 # The other suites run on 1.34-beta, and 1.37 has to be compiled. For all real-pod tests
 # on one of these: TENURE_KUBERNETES=1.34 make cluster-test
@@ -279,7 +279,7 @@ fuzz fuzz-smoke: fuzz-build
 coverage:  ## do unit and exhaustive reach every branch of the cores and the grants?
 	@tools/install_packages.sh build test clang
 	@tools/build.sh coverage
-	@$(PYTHON) tools/coverage.py build/coverage
+	@python3 tools/coverage.py build/coverage
 
 ##@ Benchmarks
 # make bench ARGS='--rows steady,work'
@@ -362,13 +362,13 @@ build-release-%:
 # IMAGE=registry.example/team/tenure:1 to name it for a registry of your own.
 .PHONY: image
 image: $(addprefix build-release-,$(BUILT))  ## an OCI archive, for amd64 and arm64
-	@$(PYTHON) tools/oci_image.py build/image/tenure.oci.tar \
+	@python3 tools/oci_image.py build/image/tenure.oci.tar \
 	  $(addsuffix /tenure,$(RELEASED)) $(if $(IMAGE),--name $(IMAGE)) \
 	  --revision "$$(git rev-parse HEAD 2>/dev/null || echo unknown)"
 
 .PHONY: dist
 dist: image  ## the release folder: packages, binaries, image, charts, clients, SBOM, checksums
-	@$(PYTHON) tools/dist.py --image build/image/tenure.oci.tar $(RELEASED)
+	@python3 tools/dist.py --image build/image/tenure.oci.tar $(RELEASED)
 
 .PHONY: lgpl-sources
 lgpl-sources: dist  ## add the source of the LGPL libraries to the release folder
@@ -391,7 +391,7 @@ else ifneq ($(MACHINE),)
 else
 	@TENURE_TARGET=tenure tools/build.sh dev
 endif
-	@$(PYTHON) tools/packages.py \
+	@python3 tools/packages.py \
 	  "$(or $(PROGRAMS),$(if $(MACHINE),build/release,build/dev/sidecar/cli))" \
 	  "$(PREFIX)" "$(DESTDIR)"
 
@@ -403,19 +403,19 @@ lint:  ## all linters
 .PHONY: lint-scripts
 lint-scripts:  ## ruff, mypy, shellcheck, go vet, eslint, tsc, actionlint: seconds
 	@tools/install_packages.sh lint
-	@$(PYTHON) tools/lint.py
+	@python3 tools/lint.py
 
 .PHONY: tidy
 tidy:  ## clang-tidy; only changed sources are read again
 	@tools/install_packages.sh build lint
 	@cmake --preset dev -B build/tidy >/dev/null
-	@$(PYTHON) tools/tidy.py build/tidy
+	@python3 tools/tidy.py build/tidy
 
 .PHONY: tidy-includes
 tidy-includes:  ## unused includes and shadowing, one source at a time
 	@tools/install_packages.sh build lint
 	@cmake --preset lint >/dev/null
-	@$(PYTHON) tools/tidy.py --includes build/lint
+	@python3 tools/tidy.py --includes build/lint
 
 .PHONY: format
 format:  ## rewrite the C++ sources in the project's format

@@ -42,6 +42,8 @@ find_library(TENURE_CCTZ NAMES libabsl_time_zone.a absl_time_zone REQUIRED)
 add_library(tenure_dep_cctz INTERFACE)
 target_include_directories(tenure_dep_cctz SYSTEM INTERFACE "${TENURE_CCTZ_HEADERS}")
 target_link_libraries(tenure_dep_cctz INTERFACE "${TENURE_CCTZ}")
+# Debian 12's Abseil includes <ciso646>, which has a #warning.
+target_compile_options(tenure_dep_cctz INTERFACE -Wno-cpp)
 
 # For sidecar/base, which the simulations compile once more.
 add_library(tenure_dep_base INTERFACE)
@@ -49,7 +51,7 @@ target_link_libraries(tenure_dep_base INTERFACE Boost::headers OpenSSL::Crypto t
 
 add_library(tenure_dep_sqlite INTERFACE)
 find_package(SQLite3 REQUIRED)
-target_link_libraries(tenure_dep_sqlite INTERFACE SQLite::SQLite3)
+target_link_libraries(tenure_dep_sqlite INTERFACE SQLite3::SQLite3)
 
 add_library(tenure_dep_cpprest INTERFACE)
 add_library(tenure_dep_prometheus INTERFACE)

@@ -2,13 +2,21 @@
 set(CMAKE_CXX_STANDARD 23)
 set(CMAKE_CXX_STANDARD_REQUIRED ON)
 set(CMAKE_CXX_EXTENSIONS OFF)
+set(CMAKE_CXX_SCAN_FOR_MODULES OFF)  # there are none, and ccache cannot cache the scan
 set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
 set(CMAKE_POSITION_INDEPENDENT_CODE ON)
+
+# The cross compiler for arm64 is Debian's, which is older.
+if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND CMAKE_CXX_COMPILER_VERSION VERSION_LESS 16 AND
+   NOT CMAKE_CROSSCOMPILING)
+  message(FATAL_ERROR "expected GCC 16 or later, found ${CMAKE_CXX_COMPILER_VERSION}. "
+    "Install it as CONTRIBUTING.md says, and run `make clean`.")
+endif()
 
 set(TENURE_WERROR OFF CACHE STRING "Warnings are errors: ON, OFF or AUTO")
 # AUTO: only with the compiler of CI. A newer one's warnings must not stop a user.
 if(TENURE_WERROR STREQUAL "AUTO" AND NOT
-   "${CMAKE_CXX_COMPILER_ID} ${CMAKE_CXX_COMPILER_VERSION}" MATCHES "^GNU 12\\.")
+   "${CMAKE_CXX_COMPILER_ID} ${CMAKE_CXX_COMPILER_VERSION}" MATCHES "^GNU 16\\.")
   set(TENURE_WERROR OFF)
 endif()
 set(TENURE_SANITIZE "" CACHE STRING "address;undefined or thread")

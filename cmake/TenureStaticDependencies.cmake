@@ -24,7 +24,7 @@ function(tenure_link_archive target archive)
 endfunction()
 
 foreach(_pair "OpenSSL::SSL=ssl" "OpenSSL::Crypto=crypto"
-              "${TENURE_YAML_TARGET}=yaml-cpp" "SQLite::SQLite3=sqlite3")
+              "${TENURE_YAML_TARGET}=yaml-cpp" "SQLite3::SQLite3=sqlite3")
   string(REPLACE "=" ";" _pair "${_pair}")
   list(GET _pair 0 _target)
   list(GET _pair 1 _library)

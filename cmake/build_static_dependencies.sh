@@ -56,7 +56,7 @@ fi
 for tool in apt-get dpkg-source patch cmake ninja "${CXX:-g++}"; do
   command -v "$tool" >/dev/null || {
     echo "make deps: expected $tool on the PATH, found none;" \
-         "install dpkg-dev, patch, cmake, ninja-build and g++" >&2
+         "see CONTRIBUTING.md" >&2
     exit 1
   }
 done
@@ -101,14 +101,14 @@ dependency() {
 }
 
 # What the release links of Debian's, for the other architecture, and the parts of
-# Boost that cpprestsdk's own build looks for. Headers that are the same for all
-# architectures come from this machine. The C library, too: the one that comes with
-# the cross compiler lacks the security updates.
+# Boost that CMake looks for. The C library, too: the one that comes with the cross
+# compiler lacks the security updates. Header-only libraries come from this machine.
 unpack_foreign_packages() {
   local packages=(libssl-dev zlib1g-dev libzstd-dev libyaml-cpp-dev libsqlite3-dev
     libabsl-dev libc6-dev "$(dependency libyaml-cpp-dev 'libyaml-cpp[0-9.]+')")
   local part package boost
   boost=$(dependency libboost-dev 'libboost[0-9.]+')
+  packages+=("$boost-dev")
   for part in atomic chrono date-time filesystem random regex system thread; do
     packages+=("libboost-$part${boost#libboost}-dev")
   done

@@ -7,6 +7,10 @@ set -euo pipefail
 cd "$(dirname "$0")/.."
 preset=$1
 shift
+command -v cmake >/dev/null || {
+  echo "expected CMake 4.4 on PATH, found none; CONTRIBUTING.md says how to install it" >&2
+  exit 69
+}
 mkdir -p "build/$preset"
 log=build/$preset/build.log
 read -ra target <<<"${TENURE_TARGET:+--target $TENURE_TARGET}"

@@ -8,36 +8,33 @@
 # With nothing missing it takes a few milliseconds and asks the network nothing.
 set -euo pipefail
 
-build=(g++ cmake ninja-build ccache make pkg-config ca-certificates curl
+# GCC, CMake and Python are newer than Debian's: see install_toolchain.sh.
+build=(libc6-dev binutils ninja-build ccache make pkg-config ca-certificates curl
   libssl-dev libboost-dev libcpprest-dev libyaml-cpp-dev libspdlog-dev
   nlohmann-json3-dev libcli11-dev prometheus-cpp-dev libgmock-dev
   libsqlite3-dev libpq-dev libmariadb-dev libabsl-dev tzdata)
-test=(python3 python3-pytest python3-pytest-xdist python3-yaml openssl binutils procps)
+test=(openssl binutils procps)
 # The integration tests beyond those of `make test`.
-integration=(etcd-server iproute2 zsh fish python3-croniter)
+integration=(etcd-server iproute2 zsh fish)
 # A real control plane, its network faults, and the charts' alerts.
 kubernetes=(etcd-server etcd-client nftables iptables iproute2 faketime prometheus)
-model=(gcc spin)
+model=(spin)
 browser=(chromium)
-lint=(clang-format-19 clang-tidy-22 git python3 python3-venv shellcheck)
-command -v npm >/dev/null || lint+=(npm)
+lint=(clang-format-19 clang-tidy-22 git shellcheck)
 publish=(gh skopeo)
 clang=(clang-19 libclang-rt-19-dev llvm-19)
-release=(dpkg-dev patch help2man python3 zlib1g-dev libzstd-dev bison flex)
+release=(dpkg-dev patch help2man zlib1g-dev libzstd-dev bison flex)
 # `make release ARCH=arm64` on another machine, and running the result.
 arm64=(g++-aarch64-linux-gnu qemu-user-static)
 # The protected stores of tests/fences: those of CI, and those of `make verify`.
-stores=(postgresql redis-server python3-psycopg2 python3-redis faketime
-  pgbouncer python3-psycopg python3-django python3-sqlalchemy libpostgresql-jdbc-java
-  python3-asyncpg mariadb-server python3-pymysql etcd-server etcd-client)
-more_stores=(zookeeper python3-kazoo python3-venv maven
-  php-cli php-laravel-framework php-mysql php-pgsql)
+stores=(postgresql redis-server faketime pgbouncer libpostgresql-jdbc-java
+  mariadb-server etcd-server etcd-client)
+more_stores=(zookeeper php-cli php-laravel-framework php-mysql php-pgsql)
 # The programs in the READMEs of clients/, and the shells that tenure.sh runs in.
-clients=(postgresql python3-psycopg2 python3-psycopg libpostgresql-jdbc-java libpqxx-dev
-  git python3-pip esbuild zsh)
+clients=(postgresql libpostgresql-jdbc-java libpqxx-dev git esbuild zsh)
 command -v busybox >/dev/null || clients+=(busybox-static)
 # What the manual's recipes for scheduled jobs run on, in `make verify`.
-frameworks=(python3-django php-cli php-laravel-framework)
+frameworks=(php-cli php-laravel-framework)
 
 # What a node of tests/cluster is made of, a registry, and what pods there run.
 cluster=(containerd runc containernetworking-plugins docker-registry skopeo

@@ -22,17 +22,18 @@ jobs:
       # The runner's user owns the workspace. Some tests change HOME, so --global would not do.
       - run: |
           apt-get update
-          apt-get install -y --no-install-recommends ca-certificates git make zstd default-jdk-headless maven
+          apt-get install -y --no-install-recommends ca-certificates git make zstd
           git config --system --add safe.directory "$GITHUB_WORKSPACE"
       # The compatibility suite and the check of the lint exemptions read earlier commits.
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with: {fetch-depth: 0}
       - uses: actions/setup-go@b7ad1dad31e06c5925ef5d2fc7ad053ef454303e # v7.0.0
-        with: {go-version-file: tests/apiserver/go/go.mod, cache: false}
+        with: {go-version-file: clients/go/go.mod, cache: false}
       - uses: actions/setup-node@820762786026740c76f36085b0efc47a31fe5020 # v7.0.0
-        with: {node-version: 20}
+        with: {node-version: 26}
       - uses: mamba-org/setup-micromamba@d7c9bd84e824b79d2af72a2d4196c7f4300d3476 # v3.0.0
         with: {init-shell: none}
+      - run: tools/install_toolchain.sh /usr/local java
       - uses: actions/cache@27d5ce7f107fe9357f9df03efb73ab90386fccae # v5.0.5
         with:
           # Without the results of `make verify`: each run judges for itself.

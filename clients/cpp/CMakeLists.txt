@@ -1,6 +1,6 @@
 # The package `tenure` for C++: find_package(tenure), or add_subdirectory of this
 # folder, and then target_link_libraries(... tenure::client).
-cmake_minimum_required(VERSION 3.16)
+cmake_minimum_required(VERSION 4.4)
 project(tenure_client VERSION 0.6.0 LANGUAGES CXX)
 
 include(CMakePackageConfigHelpers)
@@ -13,8 +13,8 @@ add_library(tenure_client
   src/tenure.cc src/waiter.cc)
 add_library(tenure::client ALIAS tenure_client)
 set_target_properties(tenure_client PROPERTIES
-  EXPORT_NAME client POSITION_INDEPENDENT_CODE ON)
-target_compile_features(tenure_client PUBLIC cxx_std_17)
+  EXPORT_NAME client POSITION_INDEPENDENT_CODE ON CXX_SCAN_FOR_MODULES OFF)
+target_compile_features(tenure_client PUBLIC cxx_std_23)
 target_include_directories(tenure_client PUBLIC
   $<BUILD_INTERFACE:${CMAKE_CURRENT_SOURCE_DIR}/include>
   $<INSTALL_INTERFACE:${CMAKE_INSTALL_INCLUDEDIR}>)

@@ -18,6 +18,8 @@ from tests.harness import binaries, front_page, manual, windows_checkout
 
 TUTORIAL = "docs/getting-started.md"
 BASE = "localhost/debian-13"
+MICROMAMBA = "localhost/micromamba"
+AUTHORITIES = "/etc/ssl/certs/ca-certificates.crt"
 CACHE = binaries.cache_root() / "dockerfile"
 BUILDAH = "buildah", f"--root={CACHE}/storage", f"--runroot={CACHE}/run"
 
@@ -42,9 +44,22 @@ def make_base() -> None:
         buildah("rm", container)
 
 
+def make_micromamba() -> None:
+    """In place of its makers' image, of which the Dockerfile takes one file."""
+    container = buildah("from", "scratch")
+    try:
+        buildah("copy", "--quiet", container, shutil.which("micromamba"), "/bin/micromamba")
+        buildah("commit", "--quiet", container, MICROMAMBA)
+    finally:
+        buildah("rm", container)
+
+
 def build(line: str, checkout: Path) -> None:
     """Runs a `docker build` command."""
-    options = "--layers", "--force-rm", "--pull-never", "--network=host", f"--build-arg=BASE={BASE}"
+    options = "--layers", "--force-rm", "--pull-never", "--network=host"
+    options += f"--build-arg=BASE={BASE}", f"--build-arg=MICROMAMBA={MICROMAMBA}"
+    # The downloads trust the certificate authorities that this machine trusts.
+    options += (f"--volume={AUTHORITIES}:/usr/local/share/ca-certificates/host.crt:ro",)
     words = arguments(line, "docker build")
     subprocess.check_call([*BUILDAH, "build", *options, *words], cwd=checkout)
 
@@ -55,6 +70,7 @@ def build_images() -> None:
     if os.geteuid() != 0 or not all(map(shutil.which, ("buildah", "debootstrap"))):
         pytest.skip("the Dockerfile needs root, and tools/install_packages.sh dockerfile")
     make_base()
+    make_micromamba()
     with tempfile.TemporaryDirectory() as folder:
         checkout = windows_checkout.write(Path(folder))
         build(front_page.BUILD, checkout)

@@ -1,5 +1,5 @@
 # The worker of the C++ client. programs.py builds it.
-cmake_minimum_required(VERSION 3.16)
+cmake_minimum_required(VERSION 4.4)
 project(outcome_worker LANGUAGES CXX)
 add_compile_options(-Wall -Wextra -Werror)
 add_subdirectory(../../../clients/cpp client)

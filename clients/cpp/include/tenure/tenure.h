@@ -4,7 +4,7 @@
 //   tenure::Term term = tenure::Held("billing");  // waits for the lease
 //   Bill(term);  // each transaction passes term.Generation() to the fence
 //
-// C++17 and Linux; no library. What is not held is told by value, not thrown.
+// C++23 and Linux; no library. What is not held is told by value, not thrown.
 // Thread safety: everything here may be shared by threads.
 // Invariants: a Claim ends by itself; a Term that ended stays ended.
 #ifndef TENURE_TENURE_H_

@@ -1,5 +1,5 @@
 # The guarded writer, with the client as a folder of its own project.
-cmake_minimum_required(VERSION 3.16)
+cmake_minimum_required(VERSION 4.4)
 project(guarded_writer LANGUAGES CXX)
 add_compile_options(-Wall -Wextra -Werror)
 add_subdirectory(../../../../clients/cpp client)
