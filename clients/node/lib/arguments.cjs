@@ -42,7 +42,7 @@ const TYPES = {
 };
 
 /**
- * @param {keyof TYPES} name
+ * @param {keyof typeof TYPES} name
  * @param {unknown} value undefined selects the default
  */
 function checkType(name, value) {
@@ -55,7 +55,7 @@ function checkType(name, value) {
 /**
  * @param {string} caller
  * @param {any} options
- * @param {(keyof TYPES)[]} known
+ * @param {(keyof typeof TYPES)[]} known
  */
 function checkOptions(caller, options, known) {
   const list = known.join(', ');
@@ -81,7 +81,7 @@ function refuseGenerator(value) {
  * @param {string} caller
  * @param {unknown} work
  * @param {unknown} options
- * @param {(keyof TYPES)[]} known
+ * @param {(keyof typeof TYPES)[]} known
  */
 function checkArguments(caller, work, options, known) {
   if (typeof work !== 'function') throw new TypeError(`the work of ${caller} must be a function`);

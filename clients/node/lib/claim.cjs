@@ -135,4 +135,11 @@ function reason(body) {
   }
 }
 
-module.exports = { Claim, NotHeld, SetupError, TOO_LATE, msLeft, notHeld, read, readGrant };
+exports.Claim = Claim;
+exports.NotHeld = NotHeld;
+exports.SetupError = SetupError;
+exports.TOO_LATE = TOO_LATE;
+exports.msLeft = msLeft;
+exports.notHeld = notHeld;
+exports.read = read;
+exports.readGrant = readGrant;

@@ -83,4 +83,4 @@ class Cues {
   }
 }
 
-module.exports = { Cues };
+exports.Cues = Cues;

@@ -34,7 +34,7 @@ class Fence {
 
   /**
    * @param {Handle} handle
-   * @param {keyof KINDS} kind
+   * @param {keyof typeof KINDS} kind
    * @param {(string | number)[]} names the lease; the group and key; or the group, shard and count
    * @param {boolean} isFake the handle is from a FakeSidecar
    */

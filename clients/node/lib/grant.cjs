@@ -335,4 +335,5 @@ class Grant {
   }
 }
 
-module.exports = { Grant, targetOf };
+exports.Grant = Grant;
+exports.targetOf = targetOf;

@@ -128,4 +128,7 @@ async function runOnce(runId, work, options, job) {
   return true;
 }
 
-module.exports = { Run, isComplete, once, runOnce };
+exports.Run = Run;
+exports.isComplete = isComplete;
+exports.once = once;
+exports.runOnce = runOnce;

@@ -115,4 +115,7 @@ class Session {
   }
 }
 
-module.exports = { Session, isClient, isPool, stateOf };
+exports.Session = Session;
+exports.isClient = isClient;
+exports.isPool = isPool;
+exports.stateOf = stateOf;

@@ -199,7 +199,12 @@ class Sidecar {
   }
 }
 
-module.exports = {
-  ANSWER_WITHIN_MS, NO_ANSWER, Sidecar, TICKS,
-  afterSilence, endpoint, patiently, requestHeaders, shared,
-};
+exports.ANSWER_WITHIN_MS = ANSWER_WITHIN_MS;
+exports.NO_ANSWER = NO_ANSWER;
+exports.Sidecar = Sidecar;
+exports.TICKS = TICKS;
+exports.afterSilence = afterSilence;
+exports.endpoint = endpoint;
+exports.patiently = patiently;
+exports.requestHeaders = requestHeaders;
+exports.shared = shared;

@@ -217,4 +217,4 @@ class Term {
   }
 }
 
-module.exports = { Term };
+exports.Term = Term;
