@@ -20,20 +20,15 @@ mkdir -p "$bin"
 
 create() { micromamba create -q -y -p "$home/$1" --override-channels -c conda-forge "${@:2}"; }
 
-# wrap NAME: standard input becomes a shell script on PATH.
-wrap() { { echo '#!/bin/sh' && cat; } | install /dev/stdin "$bin/$1"; }
-
 # Without conda's own C library: the programs link Debian's, which has the security updates.
 create gcc --no-deps {gcc_impl,gxx_impl,libgcc-devel,libstdcxx-devel}_"$platform"=16 \
   {libgcc,libstdcxx,libsanitizer}=16 {binutils,ld}_impl_"$platform" zstd
-# Dynamic programs need this compiler's libstdc++. A static one crashes if it has a search path.
-cat >"$home/gcc/rpath.specs" <<SPECS
-*link:
-+ %{!static:%{!static-pie:-rpath $home/gcc/lib}}
-SPECS
+# A static program crashes if it has a search path for libraries.
+sed -i 's/%{!static:\(-rpath [^}]*\)}/%{!static:%{!static-pie:\1}}/' "$home"/gcc/lib/gcc/*/*/specs
 for name in cc gcc c++ g++; do
-  wrap $name <<SCRIPT
-exec "$home/gcc/bin/$machine-conda-linux-gnu-$name" --sysroot=/ -specs="$home/gcc/rpath.specs" "\$@"
+  install /dev/stdin "$bin/$name" <<SCRIPT
+#!/bin/sh
+exec "$home/gcc/bin/$machine-conda-linux-gnu-$name" --sysroot=/ "\$@"
 SCRIPT
 done
 
