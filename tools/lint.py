@@ -25,7 +25,10 @@ MYPY = (
     "--ignore-missing-imports", "--disable-error-code=import-untyped", "--scripts-are-modules",
     "--no-error-summary", "--cache-dir=build/mypy",
 )  # fmt: skip
-TSC = "--noEmit", "--strict", "--allowJs", "--skipLibCheck", "--module", "nodenext", "--types", "node"
+TSC = (
+    "--noEmit", "--strict", "--allowJs", "--skipLibCheck", "--module", "nodenext",
+    "--types", "node",
+)  # fmt: skip
 
 
 def exempt_files(root: Path) -> set[Path]:

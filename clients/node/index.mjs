@@ -1,17 +1,7 @@
 // The entry point for `import`. It shares the CommonJS code, so that a program which
 // uses both has one NotHeld class.
 
-import fs from 'node:fs';
-import http from 'node:http';
-import net from 'node:net';
-import timers from 'node:timers/promises';
-import util from 'node:util';
-import workers from 'node:worker_threads';
-
-import tenure from './lib/api.cjs';
-import builtins from './lib/builtins.cjs';
-
-Object.assign(builtins, { fs, http, net, timers, util, workers });
+import tenure from './index.cjs';
 
 export const NotHeld = tenure.NotHeld;
 export const Busy = tenure.Busy;

@@ -63,7 +63,7 @@ def test_a_skipped_tick_is_in_the_debug_log(project, member):
 
 
 @pytest.mark.thorough
-@pytest.mark.parametrize("scheduler", ["node-cron@3.0.3", "node-cron@4.6.0", "setInterval"])
+@pytest.mark.parametrize("scheduler", ["node-cron@3.0.3", "node-cron@4.7.0", "setInterval"])
 def test_the_readmes_job_logs_not_held_and_goes_on(
     scheduler, tmp_path, member, started, postgres_port  # noqa: F811
 ):
@@ -94,6 +94,6 @@ def test_the_readmes_job_logs_not_held_and_goes_on(
 
 @pytest.mark.thorough
 def test_the_types_accept_the_driver_and_doubles(tmp_path):
-    project = node_project.create(tmp_path, "@types/pg@8.23.1", "@types/node@20.19.0")
-    options = "--noEmit", "--strict", "--target", "es2022", "--module", "node16"
+    project = node_project.create(tmp_path, "@types/pg@8.23.1", "@types/node@26.6.13")
+    options = "--noEmit", "--strict", "--target", "esnext", "--module", "nodenext"
     assert call(node_project.find_tool("tsc"), *options, "typed.mts", folder=project) == ""

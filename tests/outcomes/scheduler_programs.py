@@ -99,7 +99,7 @@ def _celery(folder: pathlib.Path, cleanup: contextlib.ExitStack) -> Application:
 
 def _node_cron(folder: pathlib.Path, _: contextlib.ExitStack) -> Application:
     need("node", "npm", what="the test with node-cron")
-    call("npm", "install", "--no-audit", "--prefer-offline", "--prefix", folder, "node-cron@4.6.0",
+    call("npm", "install", "--no-audit", "--prefer-offline", "--prefix", folder, "node-cron@4.7.0",
          folder=folder, seconds=900)  # fmt: skip
     shutil.copytree(CLIENTS / "node", folder / "node_modules/tenure")
     program = shutil.copy(FOLDER / "node/scheduler.mjs", folder)

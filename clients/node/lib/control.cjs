@@ -1,7 +1,7 @@
 // Finds the control socket, and tells a refusal that may pass from a wrong setup.
 'use strict';
 
-const builtins = require('./builtins.cjs');
+const fs = process.getBuiltinModule('node:fs');
 const { NotHeld, SetupError } = require('./claim.cjs');
 const { fakeAddress } = require('./fake_sidecar.cjs');
 const { nowMs } = require('./time.cjs');
@@ -34,7 +34,6 @@ const noSocket = (path) => `no control socket at ${path}: ${REMEDY}`;
  * @param {string} path
  */
 function checkReachable(path) {
-  const { fs } = builtins;
   try {
     fs.accessSync(path, fs.constants.W_OK);
   } catch (error) {

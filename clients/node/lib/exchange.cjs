@@ -1,7 +1,7 @@
 // One HTTP exchange on a connection that can outlast it. node:http would close the connection.
 'use strict';
 
-const builtins = require('./builtins.cjs');
+const net = process.getBuiltinModule('node:net');
 const { fakeExchange, isFake } = require('./fake_sidecar.cjs');
 const { ANSWER_WITHIN_MS, afterSilence, endpoint, requestHeaders } = require('./sidecar.cjs');
 const { nowMs, onAbort, pause } = require('./time.cjs');
@@ -55,7 +55,7 @@ async function exchange(address, request, waitMs, signal, more = {}) {
 
 /** @type {typeof exchange} */
 function attempt(address, request, waitMs, signal, more) {
-  const socket = new builtins.net.Socket();
+  const socket = new net.Socket();
   return new Promise((resolve) => {
     let received = Buffer.alloc(0);
     let forget = () => {};

@@ -2,7 +2,7 @@
 // worker thread sends them while the main thread waits.
 'use strict';
 
-const builtins = require('./builtins.cjs');
+const workers = process.getBuiltinModule('node:worker_threads');
 const { ANSWER_WITHIN_MS, endpoint, requestHeaders } = require('./sidecar.cjs');
 
 const START_WITHIN_MS = 1000;
@@ -25,7 +25,7 @@ function onExit(code) {
   const done = new Int32Array(new SharedArrayBuffer(4));
   try {
     const workerData = { requests: [...requests], done };
-    new builtins.workers.Worker(SENDER, { eval: true, execArgv: [], env: {}, workerData }).unref();
+    new workers.Worker(SENDER, { eval: true, execArgv: [], env: {}, workerData }).unref();
   } catch {
     return; // the exit code must stay 0
   }

@@ -1,7 +1,7 @@
 // Logs what would otherwise go unnoticed: long waits, losses and work that does not return.
 'use strict';
 
-const builtins = require('./builtins.cjs');
+const util = process.getBuiltinModule('node:util');
 const { exchange } = require('./exchange.cjs');
 const { nowMs } = require('./time.cjs');
 
@@ -11,7 +11,7 @@ const NEXT_LOG_MS = 60_000;
 /** @param {string} line */
 const log = (line) => console.error(`tenure: ${line}`);
 /** @param {string} line shown only with NODE_DEBUG=tenure */
-const debug = (line) => builtins.util.debuglog('tenure')('%s', line);
+const debug = (line) => util.debuglog('tenure')('%s', line);
 
 /**
  * Calls `remind` after `firstMs`, and then every minute.

@@ -1,8 +1,8 @@
 // Calls the work of a scheduled job, and judges how its attempt has ended.
 'use strict';
 
+const util = process.getBuiltinModule('node:util');
 const { refuseGenerator } = require('./arguments.cjs');
-const builtins = require('./builtins.cjs');
 const { NotHeld } = require('./claim.cjs');
 const { isRefusal } = require('./fence.cjs');
 const { Busy } = require('./lock.cjs');
@@ -14,7 +14,7 @@ const CODES = { failed: 1, interrupted: 143 }; // 143: as for a command that SIG
 /** @param {unknown} error anything can be thrown */
 function textOf(error) {
   if (error instanceof Error) return `${error.name}: ${error.message}`;
-  return typeof error === 'string' ? error : builtins.util.inspect(error);
+  return typeof error === 'string' ? error : util.inspect(error);
 }
 
 /**

@@ -1,8 +1,8 @@
 // Waits for a lease. index.d.ts describes the methods.
 'use strict';
 
+const timers = process.getBuiltinModule('node:timers/promises');
 const { checkArguments, checkOptions, checkType } = require('./arguments.cjs');
-const builtins = require('./builtins.cjs');
 const { Claim, NotHeld, SetupError, msLeft } = require('./claim.cjs');
 const { Cues } = require('./cues.cjs');
 const { Grant, targetOf } = require('./grant.cjs');
@@ -84,7 +84,7 @@ class Reader {
     };
     while (!signal?.aborted) {
       try {
-        await builtins.timers.setTimeout(Math.max(0, nextMs - nowMs()), undefined, { signal });
+        await timers.setTimeout(Math.max(0, nextMs - nowMs()), undefined, { signal });
         await this.#hold({ signal }, run);
       } catch (error) {
         if (!(error instanceof NotHeld || signal?.aborted)) throw error;

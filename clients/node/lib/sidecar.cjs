@@ -1,7 +1,7 @@
 // Requests to the sidecar from an event loop, which may be busy or blocked.
 'use strict';
 
-const builtins = require('./builtins.cjs');
+const http = process.getBuiltinModule('node:http');
 const { msLeft, notHeld, read } = require('./claim.cjs');
 const { fakeAddress, fakeExchange, isFake } = require('./fake_sidecar.cjs');
 const { nowMs } = require('./time.cjs');
@@ -161,7 +161,7 @@ class Sidecar {
     const headers = requestHeaders(more);
     const where = endpoint(this.address);
     return new Promise((resolve, reject) => {
-      builtins.http
+      http
         .get({ ...where, path: path + this.#parameters, agent: false, headers, signal })
         .on('response', resolve)
         .on('error', reject);

@@ -1,7 +1,7 @@
 // The clock, and waits that an AbortSignal ends.
 'use strict';
 
-const builtins = require('./builtins.cjs');
+const fs = process.getBuiltinModule('node:fs');
 
 /** @type {number | undefined} It stays open, so that the clock works without a free descriptor. */
 let uptime;
@@ -10,24 +10,15 @@ const uptimeText = Buffer.alloc(64);
 // Runs on while the machine is suspended; performance.now() does not, and
 // os.uptime() is rounded to seconds. Hundredths of a second, rounded down.
 function bootMs() {
-  uptime ??= builtins.fs.openSync('/proc/uptime', 'r');
-  const length = builtins.fs.readSync(uptime, uptimeText, 0, uptimeText.length, 0);
+  uptime ??= fs.openSync('/proc/uptime', 'r');
+  const length = fs.readSync(uptime, uptimeText, 0, uptimeText.length, 0);
   return Number(uptimeText.toString('latin1', 0, length).split(' ')[0]) * 1000;
 }
 const monotonicMs = () => Number(process.hrtime.bigint() / 1_000_000n);
 const nowMs = process.platform === 'linux' ? bootMs : monotonicMs;
 
-/** @type {WeakMap<AbortSignal, Set<() => void>>} */
-const listeners = new WeakMap();
-
-/** @param {Event} event */
-function notify(event) {
-  for (const listener of listeners.get(/** @type {AbortSignal} */ (event.target)) ?? []) listener();
-}
-
 /**
- * Calls `listener` when the signal is aborted, or at once if it already is. All calls share
- * one event listener, because Node warns of a leak from the eleventh.
+ * Calls `listener` when the signal is aborted, or at once if it already is.
  * @param {AbortSignal | undefined} signal
  * @param {() => void} listener
  * @returns {() => void} removes the listener
@@ -35,13 +26,8 @@ function notify(event) {
 function onAbort(signal, listener) {
   if (signal?.aborted) listener();
   if (!signal || signal.aborted) return () => {};
-  const all = listeners.get(signal) ?? new Set();
-  listeners.set(signal, all.add(listener));
-  if (all.size === 1) signal.addEventListener('abort', notify);
-  return () => {
-    all.delete(listener);
-    if (all.size === 0) signal.removeEventListener('abort', notify);
-  };
+  signal.addEventListener('abort', listener);
+  return () => signal.removeEventListener('abort', listener);
 }
 
 /**
