@@ -1,3 +1,3 @@
 module tenure.dev/tenure
 
-go 1.21
+go 1.27

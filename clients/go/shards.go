@@ -157,11 +157,7 @@ func (c Control) Shards(ctx context.Context, count int, work func(*Shard) error)
 			grant: granted, term: term, group: claim.group(), count: count, work: work, shards: map[int]*Shard{},
 		}
 		joined.serve(ctx)
-		leaving.Add(1)
-		go func() { // hung work must not delay the next join
-			defer leaving.Done()
-			joined.leave()
-		}()
+		leaving.Go(joined.leave) // hung work must not delay the next join
 		pause(ctx, next-sinceBoot())
 	}
 	return nil
@@ -280,9 +276,5 @@ func (w *worker) update(listed listedShard, claim Claim) {
 		shard.stop(draining)
 	}
 	w.shards[listed.Shard] = shard
-	w.running.Add(1)
-	go func() {
-		defer w.running.Done()
-		shard.run(w.work)
-	}()
+	w.running.Go(func() { shard.run(w.work) })
 }

@@ -1,4 +1,7 @@
-"""Takes a program from the last release, and builds it with the libraries of any tree."""
+"""Takes a program from the last release, and builds it with the libraries of any tree.
+
+The database drivers stay at the versions that the release was tested with.
+"""
 
 import os
 import pathlib
@@ -100,7 +103,7 @@ def _node(main, code, clients):
 
 def _go(main, code, clients):
     environment = dict(OFFLINE_GO)
-    module = "module example.com/application\ngo 1.21\nrequire tenure.dev/tenure v0.0.0\n"
+    module = "module example.com/application\ngo 1.27\nrequire tenure.dev/tenure v0.0.0\n"
     module += f"replace tenure.dev/tenure => {clients / 'go'}\n"
     if "lib/pq" in code:
         module += "require github.com/lib/pq v1.10.9\n"

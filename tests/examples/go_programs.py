@@ -7,8 +7,8 @@ from tests.harness.guarded_writers import CLIENTS, OFFLINE_GO, call, need
 PROGRAMS = Path(__file__).resolve().parent / "go_client"
 WITH_DOWNLOADS = {name: value for name, value in OFFLINE_GO.items() if name != "GOPROXY"}
 APPLICATION = f"""module example.com/billing
-go 1.21
-require github.com/lib/pq v1.10.9
+go 1.27
+require github.com/lib/pq v1.12.3
 require github.com/robfig/cron/v3 v3.0.1
 require tenure.dev/tenure v0.0.0
 replace tenure.dev/tenure => {CLIENTS / "go"}

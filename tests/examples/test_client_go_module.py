@@ -67,7 +67,7 @@ class Workspace:
     def module(self, name: str, code: str) -> Path:
         folder = self.folder / name
         folder.mkdir()
-        (folder / "go.mod").write_text(f"module git.example.com/team/{name}.git\n\ngo 1.21\n")
+        (folder / "go.mod").write_text(f"module git.example.com/team/{name}.git\n\ngo 1.27\n")
         (folder / "code.go").write_text(code)
         return folder
 

@@ -93,12 +93,12 @@ def build(variant, folder, database, heading):
         need("npm", what="the program for node")
         (folder / "package.json").write_text("{}")
         orm = ["sequelize@6.37.8"] if "from 'sequelize'" in code else []
-        call("npm", "install", "--no-audit", "--install-links", "pg@8.13.1", *orm,
+        call("npm", "install", "--no-audit", "--install-links", "pg@8.23.1", *orm,
              CLIENTS / "node", folder=folder)  # fmt: skip
         return ["node", name]
     if variant == "go":
         (folder / "go.mod").write_text(
-            "module example.com/billing\ngo 1.21\nrequire github.com/lib/pq v1.10.9\n"
+            "module example.com/billing\ngo 1.27\nrequire github.com/lib/pq v1.12.3\n"
             f"require tenure.dev/tenure v0.0.0\nreplace tenure.dev/tenure => {CLIENTS / 'go'}\n"
         )
         online = {key: value for key, value in OFFLINE_GO.items() if key != "GOPROXY"}

@@ -1,5 +1,5 @@
 module tenure.dev/tests/cronoracle
 
-go 1.23.0
+go 1.27
 
 require github.com/robfig/cron/v3 v3.0.1

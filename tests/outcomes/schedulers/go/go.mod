@@ -1,6 +1,6 @@
 module tenure.dev/tests/schedulers
 
-go 1.21
+go 1.27
 
 require (
 	github.com/robfig/cron/v3 v3.0.1

@@ -1,6 +1,6 @@
 module tenure.dev/tests/outcomes
 
-go 1.21
+go 1.27
 
 require tenure.dev/tenure v0.0.0
 
