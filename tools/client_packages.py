@@ -28,7 +28,7 @@ from version import current as current_version
 
 ROOT = Path(__file__).resolve().parent.parent
 CLIENTS = ROOT / "clients"
-JAVA_RELEASE = 17
+JAVA_RELEASE = 25
 JAVA_SOURCES = "src/main/java"
 # The clients that are distributed as source, and their files.
 SOURCES = {
@@ -121,12 +121,12 @@ def require_javac() -> None:
     except FileNotFoundError:
         found = None
     if not found or int(found[1]) < JAVA_RELEASE:
-        raise MissingToolchain(f"javac {JAVA_RELEASE} or later (Debian: default-jdk-headless)")
+        raise MissingToolchain(f"javac {JAVA_RELEASE} or later (see CONTRIBUTING.md)")
 
 
 def java_classes(sources: Path, *more_options: str | Path) -> Files:
     with tempfile.TemporaryDirectory() as classes:
-        options = "--release", str(JAVA_RELEASE), "-encoding", "UTF-8", "-g", "-d", classes
+        options = "--release", str(JAVA_RELEASE), "-g", "-d", classes
         files = sorted(sources.rglob("*.java"))
         quick_start = "-J-XX:TieredStopAtLevel=1"
         subprocess.run(["javac", quick_start, *options, *more_options, *files], check=True)
@@ -154,11 +154,11 @@ def shedlock_package(version: str) -> Files:
     finder = [str(ROOT / "tools/find_tool.sh"), "shedlock"]
     found = subprocess.run(finder, stdout=subprocess.PIPE, text=True, check=False)
     if found.returncode != 0:
-        raise MissingToolchain("Maven (Debian: maven), and let it download shedlock-core")
+        raise MissingToolchain("Maven 3.10, and let it download shedlock-core")
     return maven_installer.package(version) | maven_artifact(
         CLIENTS / "shedlock", f"tenure-shedlock-{version}", "dev.tenure.shedlock",
         "-cp", found.stdout.strip(),
-        "-sourcepath", CLIENTS / "java" / JAVA_SOURCES, "-implicit:none", "-proc:none",
+        "-sourcepath", CLIENTS / "java" / JAVA_SOURCES, "-implicit:none",
     )  # fmt: skip
 
 

@@ -3,7 +3,7 @@
 # after installing it into $TENURE_CACHE/tools if necessary:
 #   tools/find_tool.sh helm3|helm4|actionlint|ruff|mypy|eslint|tsc|postgres18|node-pg|node-mysql2
 #   tools/find_tool.sh kubernetes1.29|kubernetes1.30|kubernetes1.34   (its kube-apiserver)
-#   tools/find_tool.sh shedlock   (shedlock-core.jar, with slf4j-api.jar beside it)
+#   tools/find_tool.sh shedlock|shedlock5   (shedlock-core.jar, with slf4j-api.jar beside it)
 #   tools/find_tool.sh hikari     (HikariCP.jar, with the MySQL and MariaDB drivers beside it)
 #   tools/find_tool.sh postgres13|...|postgres17|mysql8|mysql84|flyway|knex|supercronic
 # Helm and actionlint are taken from PATH if they are there. The other linters
@@ -35,33 +35,35 @@ case $tool in
   kubernetes1.30) installer=micromamba program=bin/kube-apiserver packages=(kubernetes-{server,client}"=1.30.3") ;;
   kubernetes1.34) installer=micromamba program=bin/kube-apiserver packages=(kubernetes-{server,client}"=1.34.3") ;;
   # Debian's node-pg can be installed only beside Debian's own Node.js.
-  node-pg) installer=npm program=node_modules/pg packages=(pg@8.16.3) ;;
-  node-mysql2) installer=npm program=node_modules/mysql2 packages=(mysql2@3.14.3) ;;
+  node-pg) installer=npm program=node_modules/pg packages=(pg@8.23.1) ;;
+  node-mysql2) installer=npm program=node_modules/mysql2 packages=(mysql2@3.27.0) ;;
   knex) # with Drizzle beside it
     installer=npm program=node_modules/knex
-    packages=(knex@3.1.0 pg@8.16.3 dotenv@16.4.7 drizzle-orm@0.36.4 postgres@3.4.5)
+    packages=(knex@3.3.0 pg@8.23.1 dotenv@18.0.10 drizzle-orm@0.45.4 postgres@4.4.0)
     ;;
   shedlock)
     installer=mvn program=shedlock-core.jar
-    packages=(net.javacrumbs.shedlock:shedlock-core:5.16.0 org.slf4j:slf4j-api:2.0.16)
+    packages=(net.javacrumbs.shedlock:shedlock-core:7.12.0 org.slf4j:slf4j-api:2.0.20)
+    ;;
+  shedlock5) # the oldest that clients/shedlock/README.md names
+    installer=mvn program=shedlock-core.jar
+    packages=(net.javacrumbs.shedlock:shedlock-core:5.16.0 org.slf4j:slf4j-api:2.0.20)
     ;;
   flyway)
     installer=mvn program=flyway-core.jar
-    packages=(org.flywaydb:flyway-{core,mysql}:9.22.3 com.google.code.gson:gson:2.10.1
-      com.fasterxml.jackson.core:jackson-{core,databind,annotations}:2.15.2
-      com.fasterxml.jackson.dataformat:jackson-dataformat-toml:2.15.2
-      org.mariadb.jdbc:mariadb-java-client:3.5.3)
+    packages=(org.flywaydb:flyway-{core,mysql,database-postgresql}:13.15.0
+      org.mariadb.jdbc:mariadb-java-client:4.0.0)
     ;;
   hikari)
     installer=mvn program=HikariCP.jar
-    packages=(com.zaxxer:HikariCP:6.3.0 org.slf4j:slf4j-api:2.0.16
-      com.mysql:mysql-connector-j:9.3.0 org.mariadb.jdbc:mariadb-java-client:3.5.3)
+    packages=(com.zaxxer:HikariCP:7.1.0 org.slf4j:slf4j-api:2.0.20
+      com.mysql:mysql-connector-j:26.10.0 org.mariadb.jdbc:mariadb-java-client:4.0.0)
     ;;
-  supercronic) installer=go program=supercronic packages=(github.com/aptible/supercronic@v0.2.33) ;;
+  supercronic) installer=go program=supercronic packages=(github.com/aptible/supercronic@v0.2.49) ;;
   *)
     echo "find_tool.sh: expected helm3, helm4, actionlint, ruff, mypy, eslint, tsc," \
-      "postgres13 to 18, mysql8, mysql84, flyway, knex, shedlock, hikari, node-pg, node-mysql2," \
-      "supercronic or kubernetes1.29, 1.30 or 1.34, found '$tool'" >&2
+      "postgres13 to 18, mysql8, mysql84, flyway, knex, shedlock, shedlock5, hikari, node-pg," \
+      "node-mysql2, supercronic or kubernetes1.29, 1.30 or 1.34, found '$tool'" >&2
     exit 64
     ;;
 esac

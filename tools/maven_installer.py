@@ -19,7 +19,7 @@ PROJECT = """\
     <plugins>
       <plugin>
         <artifactId>maven-install-plugin</artifactId>
-        <version>3.1.4</version>
+        <version>3.2.0</version>
         <executions>{executions}
         </executions>
       </plugin>

@@ -20,7 +20,7 @@ fi
 # make dist only warns when it lacks their tools.
 for jar in "tenure-$version.jar" "tenure-shedlock-$version.jar"; do
   if [ ! -s "build/dist/$jar" ]; then
-    echo "make publish: build/dist has no $jar; install default-jdk-headless and maven," \
+    echo "make publish: build/dist has no $jar; install Java 25 and Maven 3.10," \
       "and run make dist again" >&2
     exit 66
   fi

@@ -28,7 +28,7 @@ def libraries(folder: Path) -> str:
     """The class path of the dependencies in java/pom.xml."""
     call(
         "mvn", "-q", "-B", "-f", PROGRAMS / "pom.xml",
-        "org.apache.maven.plugins:maven-dependency-plugin:3.8.1:build-classpath",
+        "org.apache.maven.plugins:maven-dependency-plugin:3.11.0:build-classpath",
         f"-Dmdep.outputFile={folder / 'class-path'}",
         folder=folder, environment=maven_environment(folder), seconds=BUILDING,
     )  # fmt: skip
@@ -40,7 +40,7 @@ def compiled(folder: Path, *programs: Path, jars: str = "") -> str:
     need("javac", "java", what="the client for java")
     class_path = os.pathsep.join(filter(None, (str(folder / "classes"), jars)))
     call(
-        *JAVAC, "-proc:none", "-cp", class_path,
+        *JAVAC, "-cp", class_path,
         "-d", folder / "classes", *programs, *CLIENTS.glob("java/src/main/**/*.java"),
         folder=folder, seconds=BUILDING,
     )  # fmt: skip

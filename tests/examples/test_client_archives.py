@@ -48,7 +48,7 @@ def named_in_readmes():
 @pytest.fixture
 def without_toolchains(tmp_path):
     warnings = write(tmp_path / "packages", tmp_path / "no-programs")
-    assert "the Java client is not packaged; install javac 17" in warnings
+    assert "the Java client is not packaged; install javac 25" in warnings
     return tmp_path / "packages"
 
 
@@ -61,9 +61,9 @@ def test_without_toolchains_all_but_java_is_packaged_with_the_licence(without_to
 
 
 def test_a_javac_that_is_too_old_counts_as_missing(tmp_path):
-    (tmp_path / "javac").write_text("#!/bin/sh\necho javac 11.0.2\n")
+    (tmp_path / "javac").write_text("#!/bin/sh\necho javac 21.0.8\n")
     (tmp_path / "javac").chmod(0o755)
-    assert "install javac 17" in write(tmp_path / "packages", tmp_path)
+    assert "install javac 25" in write(tmp_path / "packages", tmp_path)
 
 
 def test_the_record_of_the_wheel_matches_its_files(without_toolchains):

@@ -43,7 +43,7 @@ target_link_libraries(plugin tenure::client)
 """
 APPLICATION = """<project><modelVersion>4.0.0</modelVersion>
 <groupId>com.example</groupId><artifactId>app</artifactId><version>1</version><properties>
-<maven.compiler.source>17</maven.compiler.source><maven.compiler.target>17</maven.compiler.target>
+<maven.compiler.release>25</maven.compiler.release>
 </properties><dependencies>{}</dependencies></project>"""
 WAYS = [*itertools.product(LANGUAGES, (PACKAGE, CHECKOUT)), ("python", GIT)]
 
@@ -150,7 +150,7 @@ def test_the_readme_installs_and_its_program_sees_a_term_begin_and_end(
     else:
         copy_sources(language, folder)
     if language == "go":
-        (folder / "go.mod").write_text("module example.com/billing\n\ngo 1.21\n")
+        (folder / "go.mod").write_text("module example.com/billing\n\ngo 1.27\n")
     if language == "node":
         (folder / "package.json").write_text("{}")
         environment |= {"npm_config_audit": "false", "npm_config_update_notifier": "false"}

@@ -21,8 +21,9 @@ LAPSED = 8  # seconds after which a lost lock of the fast preset would be free
 
 
 @pytest.fixture(scope="module")
-def class_path(shared_folder, packages):
-    jars, source = shedlock_jars(), WRITERS.parent / "shedlock/Tasks.java"
+def class_path(request, shared_folder, packages):
+    tool = getattr(request, "param", "shedlock")
+    jars, source = shedlock_jars(tool), WRITERS.parent / "shedlock/Tasks.java"
 
     def path(out):
         return os.pathsep.join(map(str, [out, *jars, *packages.glob("*[0-9].jar")]))
@@ -30,7 +31,7 @@ def class_path(shared_folder, packages):
     def build(out):
         call(*JAVAC, "-cp", path(out), "-d", out, source, folder=out)
 
-    return path(build_once(shared_folder / "shedlock", build))
+    return path(build_once(shared_folder / tool, build))
 
 
 @pytest.fixture
@@ -77,6 +78,16 @@ def test_a_running_task_makes_others_skip_until_it_ends(two, end, result):
     assert first.say(end) == result
     run_soon(second)
     assert generation(second) > earlier
+
+
+@pytest.mark.parametrize("class_path", ["shedlock5"], indirect=True)
+def test_the_oldest_supported_shedlock_locks_extends_and_unlocks(two):
+    first, second = two
+    assert run(first) == "running"
+    assert first.say(f"extend {DAY} 0") == "extended"
+    assert run(second) == "skipped"
+    assert first.say("return") == "ran"
+    run_soon(second)
 
 
 def test_a_task_can_run_again_at_once(member, scheduler):

@@ -151,7 +151,7 @@ class SharedPostgres(SharedDatabase):
 class SharedMysql(SharedDatabase):
     STORE, HEADING, BLOCK, PASSWORD = "mysql", "MySQL and MariaDB", 1, "TENURE_MYSQL_PASSWORD"
     CLIENT, DRIVER = "mysql shop -Ne", "pymysql"
-    JDBC = "jdbc:mariadb://{}?allowPublicKeyRetrieval=true"
+    JDBC = "jdbc:mariadb://{}?sslMode=disable&allowPublicKeyRetrieval=true"
     SET_PASSWORD, SLEEP = "ALTER USER {} IDENTIFIED BY '{}'", "DO SLEEP({})"
     SERIAL = "id int AUTO_INCREMENT PRIMARY KEY"
     DUMP = "mysqldump -h $MYSQL_HOST --single-transaction --no-tablespaces -R shop > shop.sql"

@@ -70,10 +70,11 @@ def urls(db, user, password):
     """The variables of the programs that do not read PG*."""
     scheme = "postgresql" if db.STORE == "postgres" else "mariadb" if db.mariadb else "mysql"
     host = f"127.0.0.1:{db.port}"
+    tls = "&sslMode=disable" if scheme == "mariadb" else ""  # its driver defaults to TLS
     return {
         "DATABASE_URL": f"mysql://{user}:{password}@{host}/{db.name}",
         "DATABASE_DSN": f"{user}:{password}@tcp({host})/{db.name}",
-        "JDBC_URL": f"jdbc:{scheme}://{host}/{db.name}?user={user}&password={password}",
+        "JDBC_URL": f"jdbc:{scheme}://{host}/{db.name}?user={user}&password={password}{tls}",
     }
 
 

@@ -9,7 +9,7 @@
     <dependency>
       <groupId>org.junit.platform</groupId>
       <artifactId>junit-platform-console-standalone</artifactId>
-      <version>1.12.2</version>
+      <version>6.1.3</version>
     </dependency>
     <!-- ShedLock does not publish this module with every release. -->
     <dependency>

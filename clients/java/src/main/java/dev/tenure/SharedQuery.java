@@ -67,8 +67,6 @@ final class SharedQuery {
   }
 
   static Thread daemon(Runnable task) {
-    Thread thread = new Thread(task, "tenure-query");
-    thread.setDaemon(true);
-    return thread;
+    return Thread.ofPlatform().name("tenure-query").daemon().unstarted(task);
   }
 }

@@ -211,17 +211,12 @@ final class TaskLock {
   }
 
   private static ScheduledThreadPoolExecutor timer() {
+    var daemons = Thread.ofPlatform().name("tenure-shedlock").daemon().factory();
     // Several threads, because closing waits for the sidecar.
-    var timer = new ScheduledThreadPoolExecutor(4, TaskLock::daemon);
+    var timer = new ScheduledThreadPoolExecutor(4, daemons);
     timer.setRemoveOnCancelPolicy(true);
     timer.setKeepAliveTime(1, TimeUnit.MINUTES);
     timer.allowCoreThreadTimeOut(true);
     return timer;
-  }
-
-  private static Thread daemon(Runnable task) {
-    Thread thread = new Thread(task, "tenure-shedlock");
-    thread.setDaemon(true);
-    return thread;
   }
 }
