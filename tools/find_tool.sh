@@ -25,7 +25,8 @@ case $tool in
   ruff | mypy) installer=python3 program=bin/$tool packages=(ruff==0.17.8 mypy==2.5.0) ;;
   eslint | tsc)
     installer=npm program=node_modules/.bin/$tool
-    packages=(eslint@9.9.1 @eslint/js@9.9.1 globals@15.9.0 typescript@5.9.3 @types/node@20.19.0)
+    packages=(eslint@10.17.0 @eslint/js@10.0.1 globals@17.16.0
+      typescript@7.1.2 @types/node@26.6.13)
     ;;
   postgres1[3-7]) installer=micromamba program=bin/postgres packages=("postgresql=${tool#postgres}") ;;
   mysql8) installer=micromamba program=bin/mysqld packages=(mysql-server=8.0) ;;

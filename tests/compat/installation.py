@@ -146,7 +146,7 @@ def _spring_boot(folder: pathlib.Path, clients: pathlib.Path) -> tuple[str, ...]
 
 def _cpp(main, code, clients):
     sources = [main.name, *clients.glob("cpp/src/*.cc")]
-    flags = ["-std=c++17", "-pthread", "-I", clients / "cpp/include"]
+    flags = ["-std=c++23", "-pthread", "-I", clients / "cpp/include"]
     # With ccache, only the first program compiles the library, while the others wait.
     compiler = ["flock", clients, "ccache", "g++"] if shutil.which("ccache") else ["g++"]
     objects = [f"{number}.o" for number in range(len(sources))]

@@ -113,7 +113,7 @@ def build(variant, folder, database, heading):
         url = f"jdbc:postgresql://127.0.0.1:{port_of(database)}/billing?user=postgres"
         return ["java", "-XX:TieredStopAtLevel=1", "-cp", class_path, main, url]
     if variant == "cpp":
-        compiler = "g++", "-std=c++17", "-pthread", "-I", CLIENTS / "cpp/include"
+        compiler = "g++", "-std=c++23", "-pthread", "-I", CLIENTS / "cpp/include"
         for source in (name, *CLIENTS.glob("cpp/src/*.cc")):
             call("ccache", *compiler, "-c", source, folder=folder)
         call(*compiler, "-o", "billing", *folder.glob("*.o"), "-lpqxx", "-lpq", folder=folder)
