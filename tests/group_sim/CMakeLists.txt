@@ -6,7 +6,10 @@ tenure_sources(tenure_group_sim ${_group}
   "${PROJECT_SOURCE_DIR}/sidecar/coordinator/member_store.cc")
 tenure_sources(tenure_group_sim applications.cc checker.cc conditions.cc link.cc random_run.cc
   output_digest.cc scheduled_replica.cc server.cc sidecar.cc world.cc ../sim/node_clock.cc)
-target_link_libraries(tenure_group_sim PUBLIC tenure_sim_model tenure_sim_core tenure::cron)
+# The library tenure::cron would bring tenure::base, which tenure_sim_core already contains.
+target_sources(tenure_group_sim PRIVATE $<TARGET_OBJECTS:tenure_cron>)
+target_link_libraries(tenure_group_sim
+  PUBLIC tenure_sim_model tenure_sim_core PRIVATE tenure_dep_cctz)
 target_compile_definitions(tenure_group_sim PUBLIC TENURE_CANARIES)
 target_compile_options(tenure_group_sim PRIVATE -O1)
 
