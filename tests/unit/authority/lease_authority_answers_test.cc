@@ -31,7 +31,7 @@ void LoseARelease(Bench& bench, bool applied) {
   const std::int64_t generation = bench.Acquire();
   bench.Step(GiveUp{generation});
   ASSERT_EQ(bench.InFlight(), RequestKind::kRelease);
-  if (applied) bench.Apply();
+  if (applied) (void)bench.Apply();
   bench.FailWith(ErrorCode::kOutcomeUnknown);
 }
 

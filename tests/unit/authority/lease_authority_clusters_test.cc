@@ -127,7 +127,7 @@ TEST(SlowStorage, LosesNoTermWhileTheArithmeticAllowsIt) {
       if (takes < patience) {
         bench.Deliver(takes);
       } else {
-        bench.Apply();
+        (void)bench.Apply();
         bench.FailWith(ErrorCode::kOutcomeUnknown, patience);
       }
     }

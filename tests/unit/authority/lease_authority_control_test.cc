@@ -301,7 +301,7 @@ TEST(Floor, RaisedToAnAcquisitionUnderWayLeavesItNoAuthority) {
     const std::int64_t floor = *bench.request->write.generation;
     bench.Step(RaiseFloor{floor});
     if (lost) {
-      bench.Apply();
+      (void)bench.Apply();
       bench.FailWith(ErrorCode::kOutcomeUnknown);
       bench.Run(seconds(3));
     }

@@ -42,7 +42,7 @@ TEST(S6Terms, AReadThatShowsOldWritesAgainBeginsNothing) {
   bench.Step(Tick{});
   bench.Deliver();
   const std::string version = bench.server.lease()->resource_version;
-  bench.Apply();
+  (void)bench.Apply();
   LeaseRecord shown = *bench.server.lease();
   shown.resource_version = version;
   bench.FailWith(ErrorCode::kOutcomeUnknown);

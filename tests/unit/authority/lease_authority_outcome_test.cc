@@ -15,7 +15,7 @@ using Bench = AuthorityBench;
 TEST(S5Unknown, AnAcquisitionIsUncertainUntilARead) {
   Bench bench;
   StartAcquiring(bench);
-  bench.Apply();
+  (void)bench.Apply();
   bench.FailWith(ErrorCode::kOutcomeUnknown);
   EXPECT_EQ(bench.Told(), Certainty::kUncertain);
   bench.Run(seconds(3));
@@ -26,7 +26,7 @@ TEST(S5Unknown, AReadThatShowsOurNonceCountsFromThatWrite) {
   Bench bench;
   StartAcquiring(bench);
   const Instant sent = bench.now.instant;
-  bench.Apply();
+  (void)bench.Apply();
   bench.FailWith(ErrorCode::kOutcomeUnknown, seconds(1));
   bench.Run(seconds(3));
   bench.Deliver();
@@ -60,7 +60,7 @@ TEST(S5Unknown, ARenewalIsReadBeforeAnythingElseIsWritten) {
   Bench bench;
   bench.Acquire();
   bench.Run(seconds(2));
-  bench.Apply();
+  (void)bench.Apply();
   bench.FailWith(ErrorCode::kOutcomeUnknown);
   EXPECT_EQ(bench.Told(), Certainty::kHeld);
   bench.Run(seconds(2));
@@ -74,7 +74,7 @@ TEST(S5Unknown, AConflictIsSettledByTheNonceToo) {
   Bench bench;
   bench.Acquire();
   bench.Run(seconds(2));
-  bench.Apply();  // landed, and was sent again by something on the way
+  (void)bench.Apply();  // landed, and was sent again by something on the way
   bench.Answer(bench.Apply());
   bench.Run(seconds(1));
   ASSERT_EQ(bench.InFlight(), RequestKind::kRead);
@@ -320,7 +320,7 @@ TEST(Watch, ALoserOfARaceWaitsForTheWinnersEventNotWithARead) {
 TEST(Watch, NeverGrantsAuthority) {
   Bench bench;
   StartAcquiring(bench);
-  bench.Apply();
+  (void)bench.Apply();
   bench.FailWith(ErrorCode::kOutcomeUnknown);
   // The event shows our own acquisition; only a read may settle it.
   bench.Step(WatchEvent{WatchEvent::Kind::kChanged, *bench.server.lease(), ""});

@@ -32,7 +32,7 @@ void LoseAnAcquisition(Bench& bench) {
   bench.Step(Tick{});
   bench.Deliver();
   ASSERT_EQ(bench.InFlight(), RequestKind::kAcquire);
-  bench.Apply();
+  (void)bench.Apply();
   bench.FailWith(ErrorCode::kOutcomeUnknown);
 }
 
@@ -169,7 +169,7 @@ TEST(S5Settling, ARenewalIsNotForgottenForAnAnswerWithoutALease) {
   Bench bench;
   bench.Acquire();
   bench.Run(seconds(2));
-  bench.Apply();
+  (void)bench.Apply();
   bench.FailWith(ErrorCode::kOutcomeUnknown);
   bench.Run(seconds(2));
   ASSERT_EQ(bench.InFlight(), RequestKind::kRead);

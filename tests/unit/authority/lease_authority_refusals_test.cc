@@ -170,7 +170,7 @@ TEST(FailingWrites, AreNotNamedWhereOnlyTheirAnswersAreLost) {
   for (int i = 0; i < 10; ++i) {
     bench.Run(seconds(3));
     ASSERT_EQ(bench.InFlight(), RequestKind::kRenew);
-    bench.Apply();
+    (void)bench.Apply();
     bench.FailWith(ErrorCode::kOutcomeUnknown);
     EXPECT_EQ(bench.core.Snapshot().refusal, "") << i;
     bench.Run(seconds(3));

@@ -81,7 +81,7 @@ TEST(Runs, OfALostAnswerAreSettledByReading) {
   Bench bench;
   const std::int64_t generation = bench.Acquire();
   bench.Step(RecordRun{generation, "bill-20"});
-  bench.Apply();
+  (void)bench.Apply();
   bench.FailWith(ErrorCode::kOutcomeUnknown);
   bench.Run(seconds(4));
   ASSERT_EQ(bench.InFlight(), RequestKind::kRead);
