@@ -99,7 +99,7 @@ class Layer:
         interpreter = pathlib.Path(sys.executable).resolve()
         self.add_with_libraries(interpreter)
         self.link("usr/bin/python3", str(interpreter))
-        standard = pathlib.Path(sysconfig.get_path("stdlib"))
+        standard = pathlib.Path(sysconfig.get_path("stdlib")).resolve()
         for path in standard.iterdir():
             if path.name not in UNUSED and not path.name.startswith("config-"):
                 self.add(path)
