@@ -183,6 +183,7 @@ import contextlib, django, django.conf, tenure, tenure.testing
 from sqlalchemy import create_engine, orm, text
 sqlite = {"ENGINE": "django.db.backends.sqlite3", "NAME": ":memory:"}
 django.conf.settings.configure(DATABASES={"default": sqlite})
+django.setup()
 from django.db import connection, transaction
 session = orm.Session(create_engine("sqlite://", future=True), future=True)
 with tenure.testing.FakeSidecar.install(), tenure.lock("a") as lock:

@@ -88,6 +88,7 @@ import contextlib, logging, sys, django.conf, tenure
 logging.disable()
 django.conf.settings.configure(DATABASES={
     "default": {"ENGINE": "django.db.backends.postgresql", "NAME": "guarded"}})
+django.setup()
 from django.db import connection, transaction
 
 def attempt(case, then=lambda: None, outer=contextlib.nullcontext, given=lambda: connection):
