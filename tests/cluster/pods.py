@@ -37,10 +37,10 @@ table ip cut_{number} {{
 # Fills a memory group until the kernel has killed a process in it: not this one, because
 # a file in memory does not count as this one's size.
 EATER = """
-import os, pathlib, sys
+import ctypes, os, pathlib, sys
 group = pathlib.Path(sys.argv[1])
 killed = lambda: (group / "memory.oom_control").read_text().split()[-1]
-before, file = killed(), os.memfd_create("eaten")
+before, file = killed(), ctypes.CDLL(None).memfd_create(b"eaten", 0)
 (group / "cgroup.procs").write_text("0")
 while killed() == before:
     os.write(file, b"x" * (1 << 19))

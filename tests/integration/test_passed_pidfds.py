@@ -3,6 +3,7 @@
 # ruff: noqa: F811
 
 import contextlib
+import ctypes
 import os
 import re
 import select
@@ -28,6 +29,14 @@ print("started", flush=True)
 signal.sigwait([signal.SIGUSR1])
 ctypes.CDLL(None).pthread_exit(None)
 """
+
+
+def pidfd_open(pid, flags=0):
+    """A Python that was built for old kernels has no os.pidfd_open."""
+    fd = ctypes.CDLL(None, use_errno=True).pidfd_open(pid, flags)
+    if fd < 0:
+        raise OSError(ctypes.get_errno(), "pidfd_open")
+    return fd
 
 
 @pytest.fixture
@@ -56,7 +65,7 @@ def app(container):
 
 @pytest.fixture
 def pidfd(app, closing):
-    return closing(os.pidfd_open(app.init))
+    return closing(pidfd_open(app.init))
 
 
 def register(sidecar, by, *descriptors):
@@ -75,7 +84,7 @@ def kept(sidecar):
 def test_an_init_lives_as_long_as_its_last_thread(one, container, closing):
     app = container(sys.executable, "-c", SECOND_THREAD_LIVES_ON)
     eventually(lambda: app.stdout)
-    pidfd = closing(os.pidfd_open(app.init))
+    pidfd = closing(pidfd_open(app.init))
     register(one, "x", pidfd)
     os.kill(app.init, signal.SIGUSR1)
     eventually(lambda: state(app.init) == "Z")
@@ -116,7 +125,7 @@ def test_a_descriptor_that_is_no_pidfd_is_closed_and_ends_nothing(one, closing):
 
 def test_the_pidfd_of_an_ordinary_process_is_ignored(one, closing):
     with subprocess.Popen(["sleep", "600"]) as ordinary:
-        pidfd = closing(os.pidfd_open(ordinary.pid))
+        pidfd = closing(pidfd_open(ordinary.pid))
         register(one, "alive", pidfd)
         ordinary.kill()
     register(one, "reaped", pidfd)
@@ -125,7 +134,7 @@ def test_the_pidfd_of_an_ordinary_process_is_ignored(one, closing):
 
 def test_the_pidfd_of_one_thread_is_ignored(one, app, closing):
     try:
-        pidfd = closing(os.pidfd_open(app.init, PIDFD_THREAD))
+        pidfd = closing(pidfd_open(app.init, PIDFD_THREAD))
     except OSError:
         pytest.skip("pidfds of threads need Linux 6.9")
     register(one, "x", pidfd)
