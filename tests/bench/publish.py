@@ -39,8 +39,8 @@ deadline of 10 s and a renewal every 2 s.
 ## Locks and shards
 
 Sidecars with `--lock-rate=0` take locks on a kube-apiserver. The raw calls only create and delete a
-Lease, and etcd's own mutex bypasses the API server. With a slower API server, that mutex also
-wins at a contended key.
+Lease, and etcd's own mutex bypasses the API server. At a contended key, the API server's speed
+decides which of the two is faster.
 
 {locks}
 
