@@ -60,6 +60,13 @@ def test_without_toolchains_all_but_java_is_packaged_with_the_licence(without_to
         assert LICENCE in members(package).values(), package.name
 
 
+def test_the_python_client_has_a_copy_of_the_licence():
+    """Flit refuses a link that leaves the project, so pip could not install a checkout."""
+    copy = CLIENTS / "python/LICENSE"
+    assert not copy.is_symlink()
+    assert copy.read_bytes() == LICENCE
+
+
 def test_a_javac_that_is_too_old_counts_as_missing(tmp_path):
     (tmp_path / "javac").write_text("#!/bin/sh\necho javac 21.0.8\n")
     (tmp_path / "javac").chmod(0o755)
