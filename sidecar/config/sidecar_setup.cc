@@ -332,6 +332,7 @@ class SetupBuilder {
         setup_.status_socket == setup_.control_socket) {
       Refuse("control-socket", "is the status socket's path; choose another");
     }
+    setup_.probe_on_loopback = s.embedded && !host_.in_pod;
     if (s.status_tcp && s.probe && s.status_port != 0 &&
         s.status_port == s.probe_port) {
       Refuse("probe-port", std::to_string(s.probe_port) +

@@ -36,6 +36,8 @@ struct SidecarSetup {
   // Whether somebody asked for that socket, or it is only where it usually is.
   bool status_socket_asked = false;
   bool control_socket_asked = false;
+  // A developer's machine has no kubelet, and its network is not trusted.
+  bool probe_on_loopback = false;
   // False: `settings.pod_uid` is only a substitute.
   bool pod_uid_known = false;
   // Of every lease; `identity` and `jitter_seed` are for each process to fill.

@@ -113,6 +113,7 @@ server::LocalServerOptions Surface(const SidecarSetup& setup,
   options.control_mode = settings.control_socket_mode.bits;
   options.control_group = settings.control_socket_group;
   options.probe = settings.probe;
+  options.probe_on_loopback = setup.probe_on_loopback;
   options.probe_port = static_cast<std::uint16_t>(settings.probe_port);
   if (settings.readiness_policy == "holder") {
     options.readiness = server::ReadinessPolicy::kHolder;

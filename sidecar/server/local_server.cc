@@ -45,17 +45,17 @@ std::string SurfaceName(Surface surface) {
 }
 
 // Both loopback addresses on one port. `flag`: as for http::ListenOnTcp.
-Result<void> BindLoopback(std::uint16_t wanted, const char* flag,
-                          std::vector<Bound>* bound) {
+Result<void> BindLoopback(Surface surface, std::uint16_t wanted,
+                          const char* flag, std::vector<Bound>* bound) {
   Error error;
   for (int attempt = 0; attempt < kPairAttempts; ++attempt) {
     auto v4 = http::ListenOnTcp("127.0.0.1", wanted, flag);
     if (!v4) return std::unexpected(v4.error());
     auto v6 = http::ListenOnTcp("::1", (*v4)->port(), flag);
     if (v6) {
-      bound->push_back({Surface::kStatusTcp, *std::move(*v4)});
+      bound->push_back({surface, *std::move(*v4)});
       if (v6->has_value()) {
-        bound->push_back({Surface::kStatusTcp, *std::move(*v6)});
+        bound->push_back({surface, *std::move(*v6)});
       }
       return {};
     }
@@ -65,7 +65,12 @@ Result<void> BindLoopback(std::uint16_t wanted, const char* flag,
   return std::unexpected(error);
 }
 
-Result<void> BindProbe(std::uint16_t port, std::vector<Bound>* bound) {
+Result<void> BindProbe(const LocalServerOptions& options,
+                       std::vector<Bound>* bound) {
+  const std::uint16_t port = options.probe_port;
+  if (options.probe_on_loopback) {
+    return BindLoopback(Surface::kProbe, port, kProbePortFlag, bound);
+  }
   auto socket = http::ListenOnEveryAddress(port, kProbePortFlag);
   if (!socket) return std::unexpected(socket.error());
   bound->push_back({Surface::kProbe, *std::move(socket)});
@@ -146,14 +151,15 @@ Result<Opened> BindAll(const LocalServerOptions& options) {
   };
   Result<void> port;
   if (options.status_tcp) {
-    port = BindLoopback(options.status_port, kStatusPortFlag, &opened.bound);
+    port = BindLoopback(Surface::kStatusTcp, options.status_port,
+                        kStatusPortFlag, &opened.bound);
   }
   // Another container of the pod may have taken the port while the sidecar
   // restarted. With a status socket, the sidecar starts all the same.
   if (!port && port.error().code != ErrorCode::kConflict) {
     note(std::exchange(port, {}));
   }
-  if (options.probe) note(BindProbe(options.probe_port, &opened.bound));
+  if (options.probe) note(BindProbe(options, &opened.bound));
   const Result<void> socket = BindStatusSocket(options, port, &opened);
   note(socket);
   if (!socket && !port && !options.status_socket.empty()) note(port);
@@ -287,7 +293,8 @@ class Server : public LocalServer {
   void RetryPort() {
     port_retry_.Start(composer_.options().waits.port_retry, [this] {
       std::vector<Bound> bound;
-      if (!BindLoopback(composer_.options().status_port, nullptr, &bound) ||
+      if (!BindLoopback(Surface::kStatusTcp, composer_.options().status_port,
+                        nullptr, &bound) ||
           !Listen(std::move(bound))) {
         RetryPort();
         return;

@@ -63,6 +63,7 @@ struct LocalServerOptions {
   unsigned control_mode = 0660;
   std::string control_group;        // name or number; "" leaves it
   bool probe = true;                // [::], or 0.0.0.0 where IPv6 is off
+  bool probe_on_loopback = false;   // 127.0.0.1 and ::1 instead
   std::uint16_t probe_port = 7422;  // 0: any free one
   ReadinessPolicy readiness = ReadinessPolicy::kCertain;
   LeaseSetPolicy lease_set = LeaseSetPolicy::kAll;

@@ -1,7 +1,9 @@
 """One sidecar from start to end: held, served, drained, released, killed."""
 
 import os
+import re
 import signal
+import socket
 import time
 
 import pytest
@@ -260,3 +262,17 @@ def test_threads_are_few(sidecar):
     # The loop, the local surface, the access refresher, the log's, and the two
     # of the watch's library; a sanitizer adds one.
     assert len(one.threads()) <= 8
+
+
+@pytest.mark.parametrize("in_pod", [False, True])
+def test_an_embedded_sidecar_serves_probes_beyond_loopback_only_in_a_pod(process, in_pod, tmp_path):
+    sockets = f"--status-socket={tmp_path}/s", f"--control-socket={tmp_path}/c"
+    one = process(
+        "one", "run", "--embedded", "--status-port=0", "--probe-port=0", "--log-format=text",
+        *sockets, environment={"KUBERNETES_SERVICE_HOST": "127.0.0.1"} if in_pod else {},
+    )  # fmt: skip
+    port = int(eventually(lambda: re.search(r"probes += port (\d+)", one.stderr))[1])
+    assert ask(("127.0.0.1", port), "GET", "/livez").status == 200
+    # Only a listener on every address answers on 127.0.0.2.
+    with socket.socket() as other:
+        assert (other.connect_ex(("127.0.0.2", port)) == 0) == in_pod
