@@ -71,8 +71,9 @@ def urls(db, user, password):
     scheme = "postgresql" if db.STORE == "postgres" else "mariadb" if db.mariadb else "mysql"
     host = f"127.0.0.1:{db.port}"
     tls = "&sslMode=disable" if scheme == "mariadb" else ""  # its driver defaults to TLS
+    key = "allowPublicKeyRetrieval=true"  # without TLS, mysql2 needs it for every account
     return {
-        "DATABASE_URL": f"mysql://{user}:{password}@{host}/{db.name}",
+        "DATABASE_URL": f"mysql://{user}:{password}@{host}/{db.name}?{key}",
         "DATABASE_DSN": f"{user}:{password}@tcp({host})/{db.name}",
         "JDBC_URL": f"jdbc:{scheme}://{host}/{db.name}?user={user}&password={password}{tls}",
     }

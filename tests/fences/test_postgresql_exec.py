@@ -225,7 +225,7 @@ def test_the_login_trigger_begins_the_term_that_exec_cannot(db, fenced, tmp_path
     old(f"BEGIN; {INSERT}")
     own = [shutil.which("env"), *(f"{name}={value}" for name, value in db.environment.items())]
     command = [*own, *program(STORED, "SHOW tenure.term", INSERT)]
-    nowhere = {"PGHOST": str(tmp_path), "PGCONNECT_TIMEOUT": "1"}
+    nowhere = {"PGHOST": str(tmp_path)}
     done = fenced(command, OWN_TERM, PATH=str(tmp_path), **nowhere)
     assert done.returncode == 0, done.stderr
     stored, term = done.stdout.splitlines()

@@ -12,4 +12,4 @@ class Command(BaseCommand):
             with connection.schema_editor() as editor:
                 migrations.RunSQL(sys.stdin.read()).database_forwards("billing", editor, None, None)
         except DatabaseError as error:
-            raise CommandError(f"{error.__cause__.pgcode} {error}") from error
+            raise CommandError(f"{error.__cause__.diag.sqlstate} {error}") from error
