@@ -257,7 +257,11 @@ void CoreOracle::CheckAcquire(const Moment& now, const LeaseWrite& write,
   Expect(*write.generation <= kMaxGeneration, "S7: within the range");
   const bool ours =
       base.holder == options_.identity && marks_.contains(base.write);
-  if (Believable(base) || (ours && work_ == 0)) return;
+  // S6: our own lease waits for registered work only until the term expires.
+  const bool expired =
+      claim_ &&
+      LongestElapsed(claim_->sent.instant, now.instant) >= claim_->valid_for;
+  if (Believable(base) || (ours && (work_ == 0 || expired))) return;
   if (base.holder.empty() && options_.absent_lease == AbsentLease::kTake) {
     return;
   }
