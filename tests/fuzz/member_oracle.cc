@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <ranges>
 #include <variant>
 
 #include "sidecar/authority/kernel/generation.h"
@@ -258,13 +259,16 @@ void MemberOracle::CheckUpdate(const group::Object& record) const {
 
 void MemberOracle::CheckLeaseDeletion(const group::Object& lease) const {
   const auto [first, last] = sightings_.equal_range(lease.uid);
-  const auto unchanged = [&](const auto& named) {
-    const Sighting& seen = named.second;
-    return seen.object.version == lease.version &&
-           now_ - seen.at >= Wait(seen.object.seconds);
-  };
+  // If one version was shown with two durations, the member may believe either.
+  Duration unchanged{0};
+  Duration wait = Duration::max();
+  for (const auto& [uid, seen] : std::ranges::subrange(first, last)) {
+    if (seen.object.version != lease.version) continue;
+    unchanged = std::max(unchanged, now_ - seen.at);
+    wait = std::min(wait, Wait(seen.object.seconds));
+  }
   Expect(lease.name != names_.Member(options_.identity) && lease.version != 0 &&
-             std::any_of(first, last, unchanged),
+             unchanged >= wait,
          "S18: another member's Lease is deleted in the version that was "
          "unchanged for W",
          lease.name);
