@@ -54,8 +54,8 @@ def hold_of(history: History, attempt: Attempt) -> list[Interval]:
 
 
 def outlasts_a_freeze(subject: str, supervised: float) -> bool:
-    """Whether the work of a frozen application stays taken."""
-    return subject in RUNS or (subject == "lock" and not supervised)
+    """Whether the work of a frozen application stays taken. A command dies at its deadline."""
+    return subject in (*RUNS, "lock") and not supervised
 
 
 def is_outlasted(history: History, call: Call, fault: Fault) -> bool:
