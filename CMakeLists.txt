@@ -1,5 +1,5 @@
 cmake_minimum_required(VERSION 4.4)
-project(tenure VERSION 0.6.0 LANGUAGES CXX)
+project(tenure VERSION 0.7.0 LANGUAGES CXX)
 
 option(TENURE_BUILD_TESTS "Build the tests" ON)
 option(TENURE_STATIC "Link the libraries statically (make release)" OFF)

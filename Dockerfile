@@ -1,5 +1,5 @@
 # Builds from this tree, for the architecture of the machine that runs Docker:
-#   docker build -t registry.example.com/tenure:0.6.0 .   the sidecar's image
+#   docker build -t registry.example.com/tenure:0.7.0 .   the sidecar's image
 #   docker build --target tutorial -t tenure-tutorial .   a shell for docs/getting-started.md
 # BASE can be any image of Debian 12 or 13.
 ARG BASE=docker.io/library/debian:13

@@ -1,8 +1,8 @@
 apiVersion: v2
 name: tenure
 description: Two annotations on a pod template, and a lease with a fencing generation guards its work
-version: 0.6.0
-appVersion: "0.6.0"
+version: 0.7.0
+appVersion: "0.7.0"
 kubeVersion: ">=1.29.0-0"
 keywords: [lease, leader-election, fencing, cronjob, sidecar]
 annotations:
@@ -18,5 +18,5 @@ dependencies:
 # It lies in charts/, and its values are this chart's `sidecar`.
 - name: tenure-lib
   alias: sidecar
-  version: 0.6.0
+  version: 0.7.0
   repository: ""

@@ -1,7 +1,7 @@
 # The package `tenure` for C++: find_package(tenure), or add_subdirectory of this
 # folder, and then target_link_libraries(... tenure::client).
 cmake_minimum_required(VERSION 4.4)
-project(tenure_client VERSION 0.6.0 LANGUAGES CXX)
+project(tenure_client VERSION 0.7.0 LANGUAGES CXX)
 
 include(CMakePackageConfigHelpers)
 include(GNUInstallDirs)

@@ -5,7 +5,7 @@
   <modelVersion>4.0.0</modelVersion>
   <groupId>dev.tenure</groupId>
   <artifactId>tenure</artifactId>
-  <version>0.6.0</version>
+  <version>0.7.0</version>
   <name>tenure</name>
   <description>Work only while this pod holds a Tenure lease</description>
   <licenses>

@@ -12,7 +12,7 @@
   <version>1</version>
   <properties>
     <java.version>25</java.version>
-    <tenure.version>0.6.0</tenure.version>
+    <tenure.version>0.7.0</tenure.version>
   </properties>
   <dependencies>
     <dependency>

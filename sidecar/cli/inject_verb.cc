@@ -147,7 +147,7 @@ Result<void> CheckImage(const std::string& image) {
   ::regfree(&pattern);
   if (valid || image.empty()) return {};
   return config::Usage(
-      "--image: expected a reference such as registry.example.com/tenure:0.6.0"
+      "--image: expected a reference such as registry.example.com/tenure:0.7.0"
       ", found " +
       workload::Quoted(image));
 }
@@ -318,7 +318,7 @@ config::VerbHelp InjectHelp() {
       "66 a file cannot be read; 71 out of memory; 74 the output cannot be\n"
       "written. After another error, nothing is printed on stdout.\n",
       InjectFlags(),
-      "  tenure inject --image registry.example.com/tenure:0.6.0 app.yaml |\n"
+      "  tenure inject --image registry.example.com/tenure:0.7.0 app.yaml |\n"
       "    kubectl apply -f -\n"
       "  helm template shop ./shop | tenure inject -w cronjob/billing \\\n"
       "    --lease billing --exec app --exec-flags=--once\n");

@@ -3,7 +3,7 @@ image:
   # `registry.example.com/tenure`.
   repository: ""
   # image.tag -- The image tag. Quote a numeric tag, or use `--set-string`.
-  tag: "0.6.0"
+  tag: "0.7.0"
   # image.digest -- A `sha256:...` digest, which overrides the tag.
   digest: ""
   # image.pullPolicy -- Always, IfNotPresent or Never.

@@ -28,7 +28,7 @@ import weakref
 from collections.abc import Callable, Generator, Iterator
 from typing import Any, Generic, ParamSpec, TypeVar
 
-__version__ = "0.6.0"
+__version__ = "0.7.0"
 __all__ = [
     "Busy", "Claim", "Handle", "Lock", "LockHandle", "NotHeld", "Reader", "Run", "RunHandle",
     "ScheduledRun", "ScheduledRunHandle", "SetupError", "Shard", "ShardHandle", "Term",
