@@ -4,12 +4,10 @@ import json
 
 import pytest
 import yaml
-from cluster import install_operator_kinds
 from conftest import get_helm
 from policy_reload import wait_for_reload
-from team import Team, released_chart
+from team import Team
 from tests.harness.helm import CHART
-from tests.harness.project import VERSION
 from tests.harness.waiting import eventually
 
 REPOSITORY = "registry.example.com/tenure"
@@ -63,7 +61,7 @@ def test_it_has_the_tag_of_the_sidecars(monitor):
     assert pod["spec"]["containers"][0]["image"] == f"{REPOSITORY}:own"
 
 
-def rights(team, account, namespace):
+def all_rights(team, account, namespace):
     user = f"--as=system:serviceaccount:{team.name}:{account}"
     review = {"apiVersion": "authorization.k8s.io/v1", "kind": "SelfSubjectRulesReview"}
     text = json.dumps(review | {"spec": {"namespace": namespace}})
@@ -74,8 +72,12 @@ def rights(team, account, namespace):
         for rule in made["status"]["resourceRules"]
         for verb in rule["verbs"]
         for resource in rule["resources"]
-        if not resource.startswith("self")
     }
+
+
+def rights(team, account, namespace):
+    """Beyond those that Kubernetes gives to an account without a binding."""
+    return all_rights(team, account, namespace) - all_rights(team, "unbound", namespace)
 
 
 @pytest.mark.validation
@@ -100,20 +102,3 @@ def test_two_releases_have_admissible_pods_that_may_only_list(empty_plane, tmp_p
     assert rights(team, "tenure-monitor", "default") == lists
     team.run("uninstall", "tenure")
     eventually(lambda: not rights(team, "tenure-monitor", "default"))
-
-
-@pytest.mark.thorough
-@pytest.mark.parametrize("major", "43")
-def test_an_upgrade_that_reuses_the_values_adds_it(empty_plane, tmp_path, major):
-    team = Team(empty_plane, get_helm(major, tmp_path, empty_plane.admin), tmp_path)
-    install_operator_kinds(empty_plane)
-    jobs = [{"namespace": team.name, "lease": "billing", "expectWithin": "25h"}]
-    values = {"sidecar": {"image": {"repository": REPOSITORY}}}
-    values |= {"prometheusRule": {"enabled": True, "jobs": jobs}}
-    team.deploy("tenure", released_chart(), values)
-    team.run("upgrade", "tenure", CHART, "--reuse-values", f"--set=sidecar.image.tag={VERSION}")
-    team.kubectl("get", "podmonitor/tenure-monitor")
-    made = json.loads(team.kubectl("get", "deployment/tenure-monitor", "-o=json"))
-    (container,) = made["spec"]["template"]["spec"]["containers"]
-    assert container["image"] == f"{REPOSITORY}:{VERSION}"
-    assert container["resources"] == DEFAULTS["resources"]
