@@ -7,7 +7,6 @@ from tests.harness import store_server
 TABLES = r"""
 CREATE TABLE invoice (customer text);
 CREATE TABLE export (id text, total int);
-CREATE TABLE report (day text);
 CREATE TABLE account AS SELECT generate_series(1, 8) id, 0 settled;
 CREATE TABLE write (id serial, pod text, line text);
 
@@ -27,7 +26,6 @@ BEGIN
 END $$;
 CREATE TRIGGER log AFTER INSERT ON invoice FOR EACH ROW EXECUTE FUNCTION log_write(customer);
 CREATE TRIGGER log AFTER INSERT ON export FOR EACH ROW EXECUTE FUNCTION log_write(id);
-CREATE TRIGGER log AFTER INSERT ON report FOR EACH ROW EXECUTE FUNCTION log_write(day);
 CREATE TRIGGER log AFTER UPDATE ON account FOR EACH ROW EXECUTE FUNCTION log_write(id);
 """
 

@@ -78,8 +78,6 @@ def _copy_source(
 
 
 def _python(main, code, clients):
-    if "apscheduler" in code:
-        add_scheduler("apscheduler", main.parent)
     return sys.executable, main.name  # the pods set PYTHONPATH
 
 

@@ -1,17 +1,10 @@
-"""Test doubles of the schedulers that the READMEs' hourly and daily jobs import.
+"""Test doubles of the schedulers that the READMEs' hourly jobs import.
 
 Each fires its job twice at once and then ends the program, whose text stays unchanged.
 tests/outcomes/test_schedulers.py runs the real schedulers."""
 
 import pathlib
 
-APSCHEDULER = """
-class BlockingScheduler:
-    def __init__(self, timezone): pass
-    def add_job(self, job, trigger, hour): self.job = job
-    def start(self):
-        for _ in range(2): print("ran" if self.job() else "skipped")
-"""
 NODE_CRON = "exports.schedule = (_, job) => { job().then(() => job()); };"
 ROBFIG_CRON = """package cron
 import ("context"; "syscall")
@@ -29,10 +22,6 @@ func (c *Cron) Stop() context.Context {
 GO_MODULE = "github.com/robfig/cron/v3"
 # By the name that a program imports.
 FILES = {
-    "apscheduler": {
-        "apscheduler/__init__.py": "",
-        "apscheduler/schedulers/blocking.py": APSCHEDULER,
-    },
     "node-cron": {"node_modules/node-cron/index.js": NODE_CRON},
     GO_MODULE: {"cron/go.mod": f"module {GO_MODULE}\n", "cron/cron.go": ROBFIG_CRON},
 }

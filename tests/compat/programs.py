@@ -13,11 +13,12 @@ from three_pods import ThreePods
 
 LEASE = "--lease", "billing"
 GROUP = "--group", "shop", "--rebalance-delay", "1s"
+JDBC_URL = '"jdbc:postgresql://127.0.0.1:$PGPORT/billing?user=postgres&ApplicationName=$POD"'
 
 
 @dataclasses.dataclass(frozen=True)
 class Program:
-    # A folder of the release's tree; PAGE#FILE for a code block; README.md for a
+    # A folder of the release's tree; PAGE#FILE for a code block; PAGE for a
     # command that `quoted` repeats; or a file of `applications`.
     source: str
     command: str = "$RUN"  # for bash; $RUN starts a client's program
@@ -46,11 +47,10 @@ class Program:
 
 def _readmes(blocks: str, arguments: str = "", **row: Any) -> Iterator[Program]:
     """`blocks` has the words CLIENT/FILE. Java's programs take the database as first argument."""
-    jdbc = '"jdbc:postgresql://127.0.0.1:$PGPORT/billing?user=postgres&ApplicationName=$POD"'
     for block in blocks.split():
         client, _, file = block.rpartition("/")
         page = pathlib.PurePath("clients", client, "README.md")
-        url = jdbc if row.get("database") and file.endswith(".java") else ""
+        url = JDBC_URL if row.get("database") and file.endswith(".java") else ""
         yield Program(f"{page}#{file}", f"$RUN {url} {arguments}", **row)
 
 
@@ -124,7 +124,7 @@ def _cron_job() -> Program:
     """The chart puts `tenure exec --` before the container's command."""
     script = "'echo \"billing under generation $TENURE_GENERATION\"'"
     command = f"tenure exec -- sh -c {script}"
-    return Program("README.md", command, quoted=(script,), label="exec")
+    return Program("docs/guides/cronjobs.md", command, quoted=(script,), label="exec")
 
 
 def _readme_command(label: str, command: str, **row: Any) -> Program:
@@ -139,50 +139,38 @@ def _readme_programs() -> Iterator[Program]:
     )  # fmt: skip
     yield _readme_command("exec-lock", "tenure exec --lock export:123 -- ./export", sidecar=GROUP)
     yield _readme_command("exec-shards", "tenure exec --shards 64 -- ./worker", **_shards(64, 64))
-    yield from _readmes(
-        "python/billing.py python/billing_asyncio.py node/billing.mjs go/billing.go"
-        " java/Billing.java cpp/billing.cc shell/billing.sh",
-        **BOTH_FENCES,
-    )
+    yield from _readmes("python/billing_asyncio.py", **BOTH_FENCES)
     yield from _readmes(
         "python/leader.py node/leader.cjs go/leader.go java/Leader.java cpp/leader.cc"
         " shell/leader.sh",
         **LEADER,
     )
-    yield from _readmes(
-        "scheduled.py node/nightly.mjs go/nightly.go java/Nightly.java cpp/nightly.cc",
-        "2026-11-29", **BOTH_FENCES,
-    )  # fmt: skip
     yield from _readmes("shell/nightly.sh", "2026-11-29")
-    yield from _readmes("python/export_asyncio.py shell/export.sh", "123", **EXPORTS)
+    yield from _readmes("shell/export.sh", "123", **EXPORTS)
     yield Program("docs/guides/locks.md#export.py", "$RUN 123", **EXPORTS)
-    yield from _readmes("node/settle.mjs go/settle.go java/Settle.java cpp/settle.cc", **SETTLED)
+    yield from _readmes("cpp/settle.cc", **SETTLED)
     without_log = (r"(?!exit \d).*",)  # Sequelize prints each statement
     yield from _readmes("node/settle-orm.mjs", formats=without_log, **SETTLED)
     yield from _readmes("shedlock/Settle.java", scenario=scenarios.in_turn, **SETTLED)
-    yield from _readmes("python/settle_asyncio.py", **ACCOUNTS | _shards(8, 8))
     yield Program("docs/guides/shards.md#settle.py", **ACCOUNTS | _shards(8, 8))
-    yield from _readmes(
-        "node/worker.mjs go/worker.go java/Accounts.java cpp/worker.cc",
-        **ACCOUNTS | _shards(4, 8),
-    )  # fmt: skip
+    workers = "node/worker.mjs go/worker.go java/Accounts.java"
+    yield from _readmes(workers, **ACCOUNTS | _shards(4, 8))
 
 
 def _scheduled_jobs() -> Iterator[Program]:
-    def job(block: str, table: str, run_id: str, **row: Any) -> Iterator[Program]:
+    def job(block: str, table: str, run_id: str) -> Iterator[Program]:
         return _readmes(
             block, scenario=scenarios.within_one_tick, sidecar=GROUP, database=True,
             before=_fenced("--group shop", table),
-            formats=(rf"(?P<work>.*){run_id}, generation (?P<generation>\d+)",), **row,
+            formats=(rf"(?P<work>.*){run_id}, generation (?P<generation>\d+)",),
         )  # fmt: skip
 
     yield Program(
         "examples/spring-scheduled", scenario=functools.partial(scenarios.named_ticks, period=10),
         sidecar=GROUP, formats=(r"bill\w+ (?P<work>.*)", r"(?!exit \d).*"),
     )  # fmt: skip
-    yield from job("python/jobs.py", "report", r" \d{4}-\d\d-\d\d")
     yield from job("go/hourly.go", "invoice", f" at {scenarios.TICK_ID}")
-    yield from job("node/scheduler.mjs", "account", "", imports=("jobs.mjs",))
+    yield from job("node/scheduler.mjs", "account", "")
 
 
 def _schedules() -> Iterator[Program]:
@@ -195,13 +183,31 @@ def _schedules() -> Iterator[Program]:
     command = "tenure exec --lock billing --schedule '0 2 * * *' -- ./bill"
     yield _readme_command("exec-schedule", command, **nightly)
     yield Program("retried.py", label="retried", **nightly)
-    yield from _readmes("python/invoices.py go/invoices.go java/Invoices.java", **nightly)
-    yield from _readmes("node/main.mjs", imports=("invoices.mjs",), **nightly)
-    yield Program(
-        "docs/getting-started.md#bill.py",
-        scenario=functools.partial(scenarios.named_ticks, period=5), sidecar=GROUP,
-        formats=(r"billing for (?P<work>.*)",),
-    )  # fmt: skip
+
+
+def _services() -> Iterator[Program]:
+    """Each firing writes two invoices and prints one line, which all count as its work."""
+    log_periods = (
+        "ALTER TABLE invoice ADD period text; DROP TRIGGER log ON invoice; CREATE TRIGGER log"
+        " AFTER INSERT ON invoice FOR EACH ROW EXECUTE FUNCTION log_write(period)"
+    )
+    for source, billing in (
+        ("docs/guides/build-a-service.md#main.py", "billing.py"),
+        ("clients/node/README.md#main.mjs", "billing.mjs"),
+        ("clients/go/README.md#main.go", "billing.go"),
+        ("clients/java/README.md#Main.java", "Billing.java"),
+    ):
+        yield Program(
+            source, f"env JDBC_URL={JDBC_URL} $RUN",
+            functools.partial(scenarios.named_ticks, period=5),
+            sidecar=GROUP, database=True, imports=(billing,),
+            before=f"psql -v ON_ERROR_STOP=1 -c '{log_periods}';"
+            " tenure fence postgres --group shop | psql -v ON_ERROR_STOP=1",
+            formats=(
+                r"billed (?P<work>.*)", r"invoice (?P<work>.*), generation (?P<generation>\d+)",
+            ),
+            uncounted=("run: pods that worked",),  # any pod may get a firing
+        )  # fmt: skip
 
 
 CREATE_ROLES = (
@@ -234,7 +240,7 @@ def _account_fence() -> Iterator[Program]:
     )
     checks = {"scenario": scenarios.in_turn, "formats": (passed, r"(?!exit \d).*")}
     for label, words, row in (
-        ("exec-account", "--require-fence -- ./manage.py bill", {}),
+        ("exec-account", "-- ./manage.py bill", {}),
         ("test-fence", "--test-fence --test-command './manage.py showmigrations'", checks),
     ):
         command = f"tenure exec --fence postgres {words}"
@@ -247,18 +253,17 @@ def _account_fence() -> Iterator[Program]:
     fence = shlex.quote(str(ROOT / f"tests/fences/released/{LAST}/key_accounts_postgres.sql"))
     yield Program(
         "manage.py",
-        f"env {LOGIN} tenure exec --lock billing --fence postgres --require-fence -- ./manage.py",
+        f"env {LOGIN} tenure exec --lock billing --fence postgres -- ./manage.py",
         sidecar=GROUP, database=True, label="key-account",
         before=f"{CREATE_ROLES.format('billing_writer')}; psql -v ON_ERROR_STOP=1 -f {fence}",
     )  # fmt: skip
 
 
 PROGRAMS = [
-    *_scheduled_jobs(), *_readme_programs(), *_examples(), *_schedules(), *_runs_by_key(),
-    *_account_fence(),
+    *_scheduled_jobs(), *_readme_programs(), *_examples(), *_schedules(), *_services(),
+    *_runs_by_key(), *_account_fence(),
 ]  # fmt: skip
 NOT_RUN = {
-    "examples/readers": "this version has none; a copy uses only the routes of the interface",
     "examples/fences": "tests/fences runs each fence against its store",
     "examples/flash-sale/try.sh": "its result is a race by design; its fenced command has a row",
     "clients/python/README.md#report_asyncio.py": "it imports a module that the page does not show",
@@ -266,10 +271,9 @@ NOT_RUN = {
     "the manifests of the READMEs and examples": "they need a cluster; see tests/cluster",
     **dict.fromkeys(
         (
-            "clients/python/README.md#test_jobs.py", "clients/node/README.md#jobs.test.mjs",
-            "clients/go/README.md#billing_test.go", "clients/java/README.md#BillingTest.java",
-            "clients/python/README.md#test_invoices.py", "clients/node/README.md#invoices.test.mjs",
-            "clients/go/README.md#invoices_test.go", "clients/java/README.md#InvoicesTest.java",
+            "docs/guides/build-a-service.md#test_billing.py",
+            "clients/node/README.md#billing.test.mjs", "clients/go/README.md#billing_test.go",
+            "clients/java/README.md#BillingTest.java",
         ),
         "a unit test, which uses no sidecar; tests/examples runs today's version",
     ),

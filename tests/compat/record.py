@@ -16,14 +16,17 @@ sys.path.append(str(pathlib.Path(__file__).resolve().parents[2]))
 
 import source_interface
 import work_done
+from embedded_counter import write_counter
 from group_interface import BusyGroup, GroupObserver
 from job_history import JobObserver, Jobs
+from job_marks import write_job_mark
 from lease_queue import write_queue
 from program_interface import RUNS, Observer
 from programs import PROGRAMS, Program
 from rig import LEASE, RAN, Rig
 from run_history import write_digests, write_history
 from tests.harness import releases
+from trial_history import write_trials
 
 
 def stored_data(rig: Rig, program: pathlib.Path) -> dict[str, Any]:
@@ -67,6 +70,14 @@ def record_interface(path: pathlib.Path) -> None:
         stored["jobs"] = Jobs(rig, program).write()
     with new_rig() as rig:
         stored["monthly"] = Jobs(rig, program).write_monthly()
+    with new_rig() as rig:
+        stored["trials"] = write_trials(rig, program)
+    with new_rig() as rig:
+        stored["job_mark"] = write_job_mark(rig, program, stuck=False)
+    with new_rig() as rig:
+        stored["stuck_job_mark"] = write_job_mark(rig, program, stuck=True)
+    with new_rig() as rig:
+        stored["counter"] = write_counter(rig, program)
     with new_rig() as rig:
         interface |= JobObserver(rig, program).observe()
     text = json.dumps({"interface": interface, "stored": stored}, indent=1, sort_keys=True)

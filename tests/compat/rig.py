@@ -1,6 +1,7 @@
 """Sidecars and subcommands of any build, on one `tenure dev`."""
 
 import contextlib
+import datetime
 import itertools
 import pathlib
 from typing import Any
@@ -26,10 +27,11 @@ class Rig(contextlib.ExitStack):
         self.access = ("--kubeconfig", str(self.dev.kubeconfig), "--lease", LEASE)
         self._names = (f"p{number}" for number in itertools.count())
 
-    def sidecar(self, *flags: str, program: pathlib.Path = BINARY) -> Sidecar:
+    def sidecar(self, *flags: str, program: pathlib.Path = BINARY, **variables: str) -> Sidecar:
         """Has the default lease times, which a busy machine can meet."""
         arguments = [*self.access, "--absent-lease", "take", *flags]
-        sidecar = Sidecar(self.folder, next(self._names), arguments, times=(), program=program)
+        name = next(self._names)
+        sidecar = Sidecar(self.folder, name, arguments, variables, times=(), program=program)
         self.callback(sidecar.stop)
         return sidecar
 
@@ -61,6 +63,11 @@ class Rig(contextlib.ExitStack):
         reply = self.dev.request("POST", LEASES.format("default"), lease)
         assert reply.status == 201, reply
         return reply.json()
+
+    def renew(self) -> None:
+        """Keeps the holder of a restored Lease alive."""
+        now = f"{datetime.datetime.now(datetime.UTC):%Y-%m-%dT%H:%M:%S.%fZ}"
+        self.dev.patch(LEASE, {"spec": {"renewTime": now}})
 
     def start(self, *arguments: str, **options: Any) -> Process:
         process = Process(self.folder, next(self._names), arguments, **options)

@@ -85,7 +85,7 @@ def takeovers(pods: ThreePods) -> None:
 
 
 def within_one_tick(pods: ThreePods) -> None:
-    """For hourly and daily jobs, whose next tick can begin 30 s before any full hour."""
+    """For hourly jobs, whose next tick can begin 30 s before any full hour."""
     remaining = -(time.time() + 30) % 3600
     if remaining < PATIENCE:
         pods.ledger.wait(remaining)

@@ -1,6 +1,5 @@
 """This build takes its place in the queue that each release stored."""
 
-import datetime
 import string
 import time
 
@@ -35,8 +34,7 @@ def test_a_pod_joins_behind_the_queued_pods_and_leaves_them_their_turns(
     waiting = request_term(rig, pod)
 
     def has_joined_after_a_renewal() -> bool:
-        now = f"{datetime.datetime.now(datetime.UTC):%Y-%m-%dT%H:%M:%S.%fZ}"
-        rig.dev.patch(LEASE, {"spec": {"renewTime": now}})
+        rig.renew()
         return queue_of(rig.dev.lease(LEASE)) != ahead
 
     eventually(has_joined_after_a_renewal, pause=0.7)

@@ -8,7 +8,7 @@ import threading
 import types
 
 import pytest
-from breaks import BREAKS
+from breaks import RETIRED_SETTINGS
 from program_interface import RUNS
 from rig import LEASE, RAN, REFUSED, SKIPPED
 from tests.harness.releases import RELEASES, record
@@ -90,7 +90,7 @@ def test_exec_finds_the_runs_in_the_status_of_the_last_release(rig):
 @each_release
 def test_a_configuration_file_keeps_all_its_values(rig, release):
     def values(lines):
-        retired = tuple(f"{key}:" for one in BREAKS for key in one.settings)
+        retired = tuple(f"{key}:" for key in RETIRED_SETTINGS)
         return {line.partition("#")[0].strip() for line in lines if not line.startswith(retired)}
 
     written = record(release)["stored"]["config"]

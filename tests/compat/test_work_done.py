@@ -36,12 +36,8 @@ def check(tmp_path):
 
 
 @pytest.mark.parametrize(
-    "name",
-    [
-        "exec", "nightly-billing", "exec-schedule", "retried", "docs/bill.py", "python/jobs.py",
-        "test-fence",
-    ],
-)  # fmt: skip
+    "name", ["exec", "nightly-billing", "exec-schedule", "retried", "guides/main.py", "test-fence"]
+)
 @releases.skipped_without_history()
 def test_a_program_does_its_recorded_work_with_this_build(check, name):
     check(BY_NAME[name], [THIS_BUILD])
@@ -69,7 +65,7 @@ def test_every_program_of_the_release_has_a_row():
         f"{page.relative_to(tree)}#{name}"
         for page in tree.glob("clients/**/README.md")
         for name, _, _ in BLOCK.findall(page.read_text(encoding="utf-8"))
-        if name not in ("", "CMakeLists.txt")
+        if name and not name.endswith(("CMakeLists.txt", ".tar.gz"))
     }
     published |= {str(path.relative_to(tree)) for path in tree.glob("examples/*") if path.is_dir()}
     published -= {
@@ -77,9 +73,11 @@ def test_every_program_of_the_release_has_a_row():
     }
     assert published - {one.source for one in PROGRAMS} <= NOT_RUN.keys()
 
+    for program in PROGRAMS:
+        for text in program.quoted:
+            assert text in (tree / program.source).read_text(encoding="utf-8")
     readme = (tree / "README.md").read_text(encoding="utf-8")
     quoted = {text for program in PROGRAMS for text in program.quoted}
-    assert [text for text in quoted if text not in readme] == []
     assert set(re.findall(r"^tenure exec .*", readme, re.MULTILINE)) <= quoted
     assert releases.work().keys() == {program.name for program in PROGRAMS}
 

@@ -1,4 +1,4 @@
-"""A MySQL account fence in mid-term, as the program of version 0.5.0 left it."""
+"""A MySQL account fence in mid-term, as the program of a release left it."""
 
 import re
 
@@ -8,21 +8,22 @@ store_server.need("postgresql", ["mariadbd"], ["psycopg2", "pymysql"])
 
 import pytest  # noqa: E402
 from released_fences import released  # noqa: E402
+from tests.harness import releases  # noqa: E402
 from tests.harness.account_database import STANDING, fails  # noqa: E402
 
-RELEASE = "4d6c6380"
 INSERT = "INSERT INTO invoice VALUES (%s)"
 JOB = {"TENURE_MYSQL_USER": "billing_job"}
 
 
 @pytest.mark.parametrize("account_server", ["mariadb"], indirect=True)
 @pytest.mark.parametrize("upgraded", [False, True])
-def test_the_stored_term_continues_and_is_replaced(accounts, upgraded):
-    db, term = accounts, released(RELEASE, "mariadb_term.sql")
+@pytest.mark.parametrize("release", releases.WITH_STORED_TERM)
+def test_the_stored_term_continues_and_is_replaced(accounts, release, upgraded):
+    db, term = accounts, released(release, "mariadb_term.sql")
     done = db.client(
         f"""CREATE OR REPLACE ROLE billing_writer; GRANT ALL ON {db.name}.* TO billing_writer;
         CREATE OR REPLACE USER billing_job IDENTIFIED BY '{STANDING}';
-        {released(RELEASE, "accounts_mysql.sql")}{term.replace("`shop`", db.name)}""",
+        {released(release, "accounts_mysql.sql")}{term.replace("`shop`", db.name)}""",
         "root",
     )
     assert done.returncode == 0, done.stderr

@@ -65,8 +65,8 @@ def test_a_backup_user_dumps_the_accounts_and_learns_no_password(accounts, relea
     else:
         db.install()
     running = db.begin(7).args
-    if release:  # which shows that passwords_from can find one
-        assert running[1] in passwords_from(shell(db, "postgres", "pg_dump"))
+    is_readable = running[1] in passwords_from(shell(db, "postgres", "pg_dump"))
+    assert is_readable == (release in releases.WITH_PLAIN_SALT)
     for _ in range(2):
         db.install()
         assert running[1] not in passwords_from(shell(db, user, "pg_dump"))
@@ -87,7 +87,7 @@ def test_no_job_or_backup_user_can_unmask_a_salt(accounts):
 
 def test_an_upgrade_after_a_downgrade_masks_the_salt_again(fenced_accounts):
     db = fenced_accounts
-    run_released(db, releases.LAST)
+    run_released(db, releases.WITH_PLAIN_SALT[-1])
     account = db.begin(7).args
     db.install()
     assert db.begin(7).args == account

@@ -9,6 +9,7 @@ store_server.need("postgresql", ["initdb", "postgres", "psql"], ["psycopg2"])
 import pytest  # noqa: E402
 from guarded_group import Group  # noqa: E402
 from released_fences import released  # noqa: E402
+from tests.harness import releases  # noqa: E402
 from tests.harness.guarded_database import FENCE_PASS, fence_sql  # noqa: E402
 from tests.harness.process import run  # noqa: E402
 
@@ -112,7 +113,7 @@ def test_exec_names_the_table_and_runs_nothing(db, dev):
     assert (done.returncode, done.stdout) == (125, "") and "public.invoice" in done.stderr
 
 
-@pytest.mark.parametrize("release", [None, "34f421ad", "295eebd6", "72c7159f", "4d6c6380"])
+@pytest.mark.parametrize("release", [None, *releases.RELEASES[3:]])
 def test_the_advised_repair_keeps_each_tables_mode(db, release):
     if release:
         db.owner(released(release, "install.sql").replace("E'exclusive'", "E'shared'"))

@@ -170,6 +170,24 @@ def test_a_released_fence_loses_its_triggers_and_keeps_its_generations(db, relea
     assert [holder(db, "a", generation).write() for generation in (6, 7)] == ["FE001", "ok"]
 
 
+@pytest.mark.parametrize("release", releases.WITH_FENCE_WITHOUT_TABLES)
+@pytest.mark.parametrize("installer", ["owner", "admin"])
+def test_a_released_fence_without_tables_is_upgraded_and_removed(db, release, installer):
+    session, saved = getattr(db, installer), released(release, "without_tables.sql")
+    session(saved)
+    assert_fenced(db, 7)
+    for generation, sql in enumerate((fence_sql(*NAMES), saved, fence_sql(*NAMES)), 7):
+        session(sql)
+        for what in "a", (0, 2):
+            assert holder(db, what, generation - 1).begin() == "FE001"
+        stale = "SELECT tenure.begin_term('billing', %s, 'a')"
+        assert db.connect().outcome(stale, generation - 1) == "FE001"
+        assert (db.connect().outcome(INSERT), db.admin(TRIGGERS)) == ("ok", [])
+        assert_fenced(db, generation + 1)
+    session(fence_sql(*NAMES, "--remove"))
+    assert db.admin("SELECT to_regnamespace('tenure')") == [(None,)]
+
+
 @pytest.mark.parametrize(
     "flags",
     [["--lease=billing"], ["--group=shop", "--lock=a"],

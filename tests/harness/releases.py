@@ -11,15 +11,20 @@ import pytest
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 COMPAT = ROOT / "tests/compat"
-# The oldest first: three builds of 0.1.0, then 0.2.0, 0.3.0, 0.4.0 and 0.5.0.
-RELEASES = ("dd7b0af", "0f8e0ab", "20951ecf", "34f421ad", "295eebd6", "72c7159f", "4d6c6380")
-LAST, LAST_VERSION = RELEASES[-1], "0.5.0"
+# The oldest first: three builds of 0.1.0, then 0.2.0, 0.3.0, 0.4.0, 0.5.0 and 0.6.0.
+RELEASES = (
+    "dd7b0af", "0f8e0ab", "20951ecf", "34f421ad", "295eebd6", "72c7159f", "4d6c6380", "32c5a9a0",
+)  # fmt: skip
+LAST, LAST_VERSION = RELEASES[-1], "0.6.0"
 # The releases that stored each kind of data.
 WITH_GROUPS = RELEASES[2:]
 WITH_RUNS_BY_KEY = RELEASES[3:]  # these also record attempts
 WITH_ACCOUNT_FENCE = RELEASES[3:]
 WITH_SCHEDULES = WITH_QUEUE = WITH_DIGESTS = WITH_FENCE_TEST = RELEASES[4:]
 WITH_MONTHLY_SCHEDULES = RELEASES[5:]
+WITH_STORED_TERM = RELEASES[6:]
+WITH_PLAIN_SALT = RELEASES[3:7]  # later account fences mask it
+WITH_TRIALS = WITH_JOB_MARKS = WITH_COUNTER = WITH_FENCE_WITHOUT_TABLES = RELEASES[7:]
 WORK = COMPAT / "records" / f"{LAST}.work.json"
 PROGRAM = "build/dev/sidecar/cli/tenure"
 NO_HISTORY = 69
