@@ -186,13 +186,7 @@ config::VerbHelp GenerationHelp() {
 }
 
 int RunProbe(const config::VerbCall& call) {
-  // Pods that 0.5.0 injected have `probe post-start --probe-port=N --help` as
-  // their hook, which must still wait when only their image changes.
-  config::VerbCall own = call;
-  if (own.arguments.size() > 2 && own.arguments.front() == "post-start") {
-    std::erase(own.arguments, "--help");
-  }
-  const auto flags = config::TakeFlags(own, ProbeFlags(), &ProbeHelp, 1);
+  const auto flags = config::TakeFlags(call, ProbeFlags(), &ProbeHelp, 1);
   if (!flags) return flags.error();
   if (probe::AsksForCommandProbe(*flags)) {
     return probe::RunCommandProbe(*flags, call.environment);

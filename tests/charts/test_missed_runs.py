@@ -26,14 +26,6 @@ FIRING = 'ALERTS{alertname="TenureRunOverdue",alertstate="firing",namespace="sho
 LATE = FIRING % 'reason="late"'
 SUCCESS = "tenure_run_last_success_timestamp_seconds"
 FAILURE = "tenure_run_last_failure_timestamp_seconds"
-# As the manual of 0.5.0 told users to write it.
-SERIES = f'{SUCCESS}{{exported_namespace="shop", name="billing", key=""}}'
-COPIED = {
-    "alert": "TenureRunOverdue",
-    "expr": f"time() - max(max_over_time({SERIES}[649s])) > 45",
-    "for": "4s",
-    "labels": {"severity": "critical", "reason": "copied", "namespace": "shop", "lease": "billing"},
-}
 
 
 def run_both(admin: Administrator, run_id: str, code: int) -> int:
@@ -63,7 +55,7 @@ def test_the_alert_fires_when_runs_stop_and_resolves_after_a_success(
     )
     rules = write_rules(helm, tmp_path, JOBS)
     _, listed = yaml.safe_load(rules.read_text())["groups"]
-    rules.write_text(yaml.safe_dump({"groups": [listed, {"name": "copied", "rules": [COPIED]}]}))
+    rules.write_text(yaml.safe_dump({"groups": [listed]}))
 
     with monitoring(own_plane.admin, tmp_path, rules) as monitor:
         first = run_both(admin, "first", 0)
@@ -76,7 +68,6 @@ def test_the_alert_fires_when_runs_stop_and_resolves_after_a_success(
         subjects = {(one.get("lease"), one.get("group"), one.get("key")) for one in late}
         assert subjects == {("billing", None, None), (None, "orders", KEY)}
         monitor.wait_for(FIRING % 'reason="missing",lease="never"')
-        monitor.wait_for(FIRING % 'reason="copied"')
 
         failed = run_both(admin, "second", 3)
         monitor.wait_for(f"count({FAILURE} >= {failed}) == 4")

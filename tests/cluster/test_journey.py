@@ -219,16 +219,10 @@ def test_all_work_with_the_last_release_and_after_the_upgrade_from_it(journey, l
 
     current, old = journey.profile, f"registry.example.com/earlier:{LAST_VERSION}"
     journey.profile += f"PATH={last_release}/build/release:$PATH TENURE_IMAGE={old}\n"
-    ledger = journey.folder(LEADER) / "ledger.yaml"
-    short = ledger.read_text()
     try:
-        # That release needs the flags and the selector of its own guide.
-        (_, _, text), *_ = manual.blocks(last_release / LEADER, "Add the sidecar")
-        ledger.write_text(text)
         deploy_all(old)
     finally:
         journey.profile = current
-        ledger.write_text(short)
     deploy_all(IMAGE)
     journey.assert_job_worked(journey.start_job("report"))
     assert "trial:" in journey.follow(CRONJOBS, "Check that it ran")

@@ -116,7 +116,6 @@ def test_other_pods_wait_only_for_the_socket(job):
     pod.kill()
 
 
-@pytest.mark.parametrize("more", [[], ["--help"]], ids=["injected", "injected by 0.5.0"])
-def test_the_hook_succeeds_without_a_sidecar(more):
-    hook = run(*hook_arguments(free_port()), *more, "--timeout=100ms")
+def test_the_hook_succeeds_without_a_sidecar():
+    hook = run(*hook_arguments(free_port()), "--timeout=100ms")
     assert (hook.returncode, hook.stdout) == (0, "")
