@@ -6,8 +6,13 @@ namespace tenure {
 
 // It marks such a container, and holds the pod's grace period.
 inline constexpr char kTrialVariable[] = "TENURE_TRIAL_GRACE_SECONDS";
-// How long the command may take to pass its check; 0: it has no check.
+// The initialDelaySeconds of the liveness probe; absent if that is 0.
 inline constexpr char kTrialStartVariable[] = "TENURE_TRIAL_START_SECONDS";
+// The --startup=KEY=VALUE and --readiness=KEY=VALUE words of the wrapped
+// readiness probe, in lines like those of kPreStopVariable; absent without
+// such words. The kubelet expands $(NAME) in the words of an exec probe, and
+// puts no space after a newline in the value of NAME.
+inline constexpr char kTrialChecksVariable[] = "TENURE_TRIAL_CHECKS";
 // The preStop hook: sleep=SECONDS, or the KEY=VALUE words of a probe's action.
 // Each word is a line, and a line that begins with a space continues it.
 inline constexpr char kPreStopVariable[] = "TENURE_TRIAL_PRE_STOP";

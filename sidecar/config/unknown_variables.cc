@@ -37,6 +37,7 @@ constexpr std::string_view kOthers[] = {"CONFIG",
                                         "REQUIRE_EXECUTABLE",
                                         "TRIAL_GRACE_SECONDS",
                                         "TRIAL_START_SECONDS",
+                                        "TRIAL_CHECKS",
                                         "TRIAL_PRE_STOP",
                                         "TRIAL_UNREADY_STANDBY"};
 // `tenure exec` sets these for a lock, a shard or a schedule.

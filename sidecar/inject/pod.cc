@@ -55,15 +55,15 @@ void AddVariable(std::string_view name, Node* container) {
   AddVariable(workload::InjectedVariable(name), container);
 }
 
-// The variable follows the hook, also when a manifest is injected again.
-void CopyPreStopHook(Node* container) {
-  const std::string text = PreStopText(*container);
-  const Node ours = workload::Variable(kPreStopVariable, text);
-  std::vector<Node>& env = container->Ensure("env").items;
-  std::erase_if(env, [&](const Node& one) {
-    return one.TextAt("name") == kPreStopVariable && one != ours;
-  });
-  if (!text.empty()) AddVariable(ours, container);
+// They follow the probes and the hook, also when a manifest is injected again.
+void SetTrialVariables(Node* container) {
+  for (const TrialVariable& wanted : TrialVariablesOf(*container)) {
+    const Node ours = workload::Variable(wanted.name, wanted.value);
+    std::erase_if(container->Ensure("env").items, [&](const Node& one) {
+      return one.TextAt("name") == wanted.name && one != ours;
+    });
+    if (!wanted.value.empty()) AddVariable(ours, container);
+  }
 }
 
 Result<void> AddMount(const Node& ours, Node* container) {
@@ -150,7 +150,6 @@ Result<void> WrapCommand(const PodInjection& injection,
   if (IsOnTrial(*container, injection.request)) {
     const std::string grace = std::to_string(injection.request.grace_seconds);
     AddVariable(workload::Variable(kTrialVariable, grace), container);
-    AddVariable(TrialStartVariable(*container), container);
   }
   const auto ok = AddMount(workload::InjectedMount("tenure-probe"), container);
   return ok ? WrapProbes(injection.request, container) : ok;
@@ -208,7 +207,7 @@ Result<void> InjectContainers(const PodInjection& injection,
         !ok) {
       return Fail(ok.error().code, path + ok.error().message);
     }
-    if (IsOnTrial(container, injection.request)) CopyPreStopHook(&container);
+    if (IsOnTrial(container, injection.request)) SetTrialVariables(&container);
     // A container on trial has a readiness probe by now.
     if (!init && !workload::RunsToCompletion(*pod) &&
         injection.request.exec.contains(name) &&

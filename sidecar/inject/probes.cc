@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <cstdint>
-#include <limits>
 #include <string_view>
 #include <utility>
 #include <vector>
@@ -10,7 +9,7 @@
 #include "sidecar/base/trial_variable.h"
 #include "sidecar/workload/annotations.h"
 #include "sidecar/workload/pod_fields.h"
-#include "sidecar/workload/pod_parts.h"
+#include "sidecar/workload/wrapped_checks.h"
 
 namespace tenure::inject {
 namespace {
@@ -154,6 +153,34 @@ Result<void> WrapProbe(const std::string& kind, bool trial, Node* container) {
   return {};
 }
 
+// The format is in base/trial_variable.h.
+std::string Lines(const Check& words) {
+  std::string text;
+  for (const std::string& word : words) {
+    if (!text.empty()) text += '\n';
+    for (const char c : word) {
+      text += c;
+      if (c == '\n') text += ' ';
+    }
+  }
+  return text;
+}
+
+// "" without a hook that the kubelet can run.
+std::string PreStopText(const Node& container) {
+  const Node* hook = container.At("lifecycle.preStop");
+  if (hook == nullptr) return "";
+  if (Has(*hook, "sleep")) {
+    return "sleep=" +
+           std::to_string(Setting(hook->Find("sleep"), "seconds", 0));
+  }
+  Check words;
+  if (Has(*hook, "tcpSocket") || !AppendAction(container, *hook, "", &words)) {
+    return "";
+  }
+  return WithoutExpansion(Lines(words));
+}
+
 }  // namespace
 
 bool IsOnTrial(const Node& container, const workload::PodRequest& request) {
@@ -177,44 +204,11 @@ bool HasProbeToWrap(const Node& container,
           (request.standby_ready && unwrapped("readiness")));
 }
 
-Node TrialStartVariable(const Node& container) {
-  const Node* startup = ProbeOf(container, "startup");
-  if (startup == nullptr) {
-    return Has(container, "readinessProbe")
-               ? workload::InjectedVariable(kTrialStartVariable)
-               : workload::Variable(kTrialStartVariable, "0");
-  }
-  // Kubernetes refuses other values, and these cannot overflow.
-  const auto setting = [&](const char* field, std::int64_t fallback) {
-    return std::clamp<std::int64_t>(Setting(startup, field, fallback), 0,
-                                    std::numeric_limits<std::int32_t>::max());
-  };
-  const std::int64_t seconds =
-      setting("initialDelaySeconds", 0) +
-      (setting("periodSeconds", 10) * setting("failureThreshold", 3));
-  return workload::Variable(kTrialStartVariable, std::to_string(seconds));
-}
-
-std::string PreStopText(const Node& container) {
-  const Node* hook = container.At("lifecycle.preStop");
-  if (hook == nullptr) return "";
-  if (Has(*hook, "sleep")) {
-    return "sleep=" +
-           std::to_string(Setting(hook->Find("sleep"), "seconds", 0));
-  }
-  Check words;
-  if (Has(*hook, "tcpSocket") || !AppendAction(container, *hook, "", &words)) {
-    return "";
-  }
-  std::string text;
-  for (const std::string& word : words) {
-    if (!text.empty()) text += '\n';
-    for (const char c : WithoutExpansion(word)) {
-      text += c;
-      if (c == '\n') text += ' ';
-    }
-  }
-  return text;
+std::array<TrialVariable, 3> TrialVariablesOf(const Node& container) {
+  const std::int64_t delay = workload::LivenessDelay(container);
+  return {{{kTrialStartVariable, delay == 0 ? "" : std::to_string(delay)},
+           {kTrialChecksVariable, Lines(workload::ReadinessWords(container))},
+           {kPreStopVariable, PreStopText(container)}}};
 }
 
 std::string ProbeStatePath(const Node& container) {

@@ -5,6 +5,7 @@
 #ifndef TENURE_INJECT_PROBES_H_
 #define TENURE_INJECT_PROBES_H_
 
+#include <array>
 #include <string>
 
 #include "sidecar/base/error.h"
@@ -22,11 +23,13 @@ bool IsOnTrial(const Node& container, const workload::PodRequest& request);
 // Whether the container has a probe that is to be wrapped and is not yet.
 bool HasProbeToWrap(const Node& container, const workload::PodRequest& request);
 
-// REQUIRES: the probes are not wrapped yet.
-Node TrialStartVariable(const Node& container);
-
-// The value of kPreStopVariable; "" without a hook that the kubelet can run.
-std::string PreStopText(const Node& container);
+// The variables that describe the container's probes and hook to `tenure exec`.
+// REQUIRES: the probes are wrapped.
+struct TrialVariable {
+  const char* name;
+  std::string value;  // "": the container does not get it
+};
+std::array<TrialVariable, 3> TrialVariablesOf(const Node& container);
 
 // The file in which `tenure exec` tells the probes whether the command runs.
 std::string ProbeStatePath(const Node& container);

@@ -7,11 +7,11 @@
 #include <string>
 
 #include "sidecar/authority/policy/trial_times.h"
-#include "sidecar/base/text.h"
 #include "sidecar/base/trial_variable.h"
 #include "sidecar/config/load_settings.h"
 #include "sidecar/workload/pod_fields.h"
 #include "sidecar/workload/short_timeouts.h"
+#include "sidecar/workload/wrapped_checks.h"
 
 namespace tenure::workload {
 namespace {
@@ -26,12 +26,7 @@ std::int64_t Seconds(Duration time) {
 
 // Whether its wrapped readiness probe runs a check of the application's.
 bool HasCheck(const Guarded& leader) {
-  return std::ranges::any_of(
-      Items(*leader.container, "readinessProbe.exec.command"),
-      [](const Node& word) {
-        return word.text.starts_with("--readiness=") ||
-               word.text.starts_with("--startup=");
-      });
+  return !ReadinessWords(*leader.container).empty();
 }
 
 std::int64_t ProofSeconds(const Process& sidecar) {
@@ -41,17 +36,17 @@ std::int64_t ProofSeconds(const Process& sidecar) {
               : Duration::max()));
 }
 
-// How long the slowest command may take to pass its check.
-std::int64_t TimeoutSeconds(const std::vector<Guarded>& leaders,
-                            const config::Settings& settings) {
+// How long the manifest lets the slowest command take to pass its check. The
+// default timeout is Kubernetes' own progress deadline, so it adds nothing.
+std::int64_t StatedSeconds(const std::vector<Guarded>& leaders,
+                           const config::Settings& settings) {
+  const std::int64_t timeout =
+      Seconds(settings.trial_timeout.value_or(Duration{0}));
   std::int64_t longest = 0;
   for (const Guarded& one : leaders) {
     if (!HasCheck(one)) continue;
-    if (settings.trial_timeout) return Seconds(*settings.trial_timeout);
-    const auto own = ReadNumber<std::int32_t>(
-        config::Variable(one.exec->environment, kTrialStartVariable));
-    longest = std::max<std::int64_t>(
-        longest, own ? *own : Seconds(kDefaultTrialTimeout));
+    longest = std::max({longest, StartupAllowance(*one.container) + timeout,
+                        LivenessDelay(*one.container) + timeout});
   }
   return longest;
 }
@@ -101,7 +96,7 @@ TrialNeeds UnmetTrialNeeds(const Subject& subject) {
   if (own < min_ready) needs.min_ready_seconds = min_ready;
   // Kubernetes also requires it to exceed minReadySeconds.
   const std::int64_t deadline =
-      std::min<std::int64_t>(TimeoutSeconds(leaders, settings) +
+      std::min<std::int64_t>(StatedSeconds(leaders, settings) +
                                  std::max(own, min_ready) + kReportSeconds,
                              std::numeric_limits<std::int32_t>::max());
   if (subject.kind == "Deployment" &&

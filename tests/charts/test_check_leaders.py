@@ -39,7 +39,7 @@ def test_what_the_other_injectors_cannot_add_is_named(team: Any) -> None:  # noq
     *rbac, made = inject([probed(LABEL)], team.folder)[0]
     spec, pod = made["spec"], made["spec"]["template"]["spec"]
     del spec["minReadySeconds"]
-    spec["progressDeadlineSeconds"] = 60
+    spec["progressDeadlineSeconds"] = 10
     spread = pod.pop("topologySpreadConstraints")
     team.apply(*rbac, made, service({"app": "x"}))
     found = advice(team, FAILED)

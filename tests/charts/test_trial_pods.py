@@ -11,7 +11,7 @@ from tests.harness.manifests import MARKER, workload
 from tests.harness.process import run
 from trial_cases import HOOKED, HOOKS, ROLLOUTS, STARTING, STARTS, TRIED, UNCHANGED, server, worker
 
-HOOK = "TENURE_TRIAL_PRE_STOP"
+HOOK, DELAY, CHECKS = "TENURE_TRIAL_PRE_STOP", "TENURE_TRIAL_START_SECONDS", "TENURE_TRIAL_CHECKS"
 
 
 @pytest.fixture
@@ -43,10 +43,24 @@ def test_trials_are_on_where_they_are_possible_and_standbys_are_ready(injected, 
     assert rollout(injected(template)["spec"]) == expected
 
 
-def test_a_command_may_take_as_long_as_its_startup_probe_allows(injected):
-    for template, (_, seconds) in zip(STARTING, STARTS, strict=True):
+def test_the_liveness_delay_and_the_checks_are_described(injected):
+    for template, (_, delay, checks) in zip(STARTING, STARTS, strict=True):
         (app,) = injected(template)["spec"]["containers"]
-        assert variables(app)["TENURE_TRIAL_START_SECONDS"] == seconds
+        assert (variables(app).get(DELAY), variables(app).get(CHECKS)) == (delay, checks)
+
+
+def test_the_checks_follow_the_variables_that_they_may_refer_to(injected):
+    names = list(variables(injected(STARTING[-1])["spec"]["containers"][0]))
+    assert {"A", "TENURE_SOCKET"} <= set(names[: names.index(CHECKS)])
+
+
+def test_a_second_injection_replaces_variables_that_contradict_the_probes(injected):
+    pod = injected(server("--label-pod"))
+    (app,) = pod["spec"]["containers"]
+    expected = variables(app)
+    app["env"] = [one for one in app["env"] if one["name"] != CHECKS]
+    app["env"].append({"name": DELAY, "value": "120"})
+    assert variables(injected(pod)["spec"]["containers"][0]) == expected
 
 
 def test_a_pre_stop_hook_is_described_and_stays(injected):

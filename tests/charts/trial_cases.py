@@ -70,14 +70,36 @@ ROLLOUTS = {
         ("proxy", "proxy"),
     ),
 }
-# A container's fields, and how long its command may take to become ready.
+# A container's fields, and the variables for its liveness delay and for its checks.
+TIMES = "--{0}=delay=0\n--{0}=period=10\n--{0}=timeout=1\n--{0}=failures=3\n"
+SCRIPT = {"exec": {"command": ["sh", "-c", "up $(A) $$\n ok\n", ""]}}
 STARTS = [
-    ({}, "0"),
-    ({"livenessProbe": TCP}, "0"),
-    ({"readinessProbe": TCP}, "120"),
-    ({"startupProbe": {**TCP, "periodSeconds": 0}}, "30"),
-    ({"startupProbe": STARTUP, "readinessProbe": TCP}, "185"),
-]
+    ({}, None, None),
+    ({"livenessProbe": {**TCP, "initialDelaySeconds": 0}}, None, None),
+    ({"livenessProbe": {**TCP, "initialDelaySeconds": 3000000}}, "3000000", None),
+    (
+        {"startupProbe": {"tcpSocket": {"port": 80}, "periodSeconds": 0}},
+        None,
+        TIMES.format("startup") + "--startup=tcp=\n--startup=port=80",
+    ),
+    (
+        {"readinessProbe": {"httpGet": {"port": "web", "path": "/$(A)"}}, "ports": PORTS},
+        None,
+        TIMES.format("readiness") + "--readiness=http=/$$(A)\n--readiness=port=80",
+    ),
+    (
+        {
+            "startupProbe": {"grpc": {"port": 9}},
+            "readinessProbe": SCRIPT,
+            "livenessProbe": {**TCP, "initialDelaySeconds": 300},
+            "env": [{"name": "A", "value": "a"}],
+        },
+        "300",
+        TIMES.format("startup") + "--startup=grpc=\n--startup=port=9\n"
+        + TIMES.format("readiness") + "--readiness=exec=sh\n--readiness=exec=-c\n"
+        + "--readiness=exec=up $(A) $$\n  ok\n \n--readiness=exec=",
+    ),
+]  # fmt: skip
 # A preStop hook, and the variable that describes it.
 HOOKS = [
     (
@@ -93,7 +115,7 @@ HOOKS = [
     ({"httpGet": {"port": "undeclared"}}, None),
     (TCP, None),
 ]
-STARTING = [worker(LABEL, **fields) for fields, _ in STARTS]
+STARTING = [worker(LABEL, **fields) for fields, _, _ in STARTS]
 HOOKED = [worker(ports=PORTS, lifecycle={"preStop": hook}) for hook, _ in HOOKS]
 TRIAL_CASES = {
     **{f"rollout, {case}": template for case, (template, _) in ROLLOUTS.items()},

@@ -56,7 +56,7 @@ def without_tenure(spec):
         "volumeMounts": ("tenure-status", "tenure-control", "tenure-bin", "tenure-probe"),
         "env": ("TENURE_SOCKET", "TENURE_SIGNAL_SCOPE", "TENURE_REQUIRE_EXECUTABLE", "JOB_NAME",
                 "JOB_UID", "TENURE_POD_IP", "TENURE_TRIAL_GRACE_SECONDS",
-                "TENURE_TRIAL_START_SECONDS", "TENURE_TRIAL_PRE_STOP"),
+                "TENURE_TRIAL_START_SECONDS", "TENURE_TRIAL_CHECKS", "TENURE_TRIAL_PRE_STOP"),
     }  # fmt: skip
 
     def less(thing):

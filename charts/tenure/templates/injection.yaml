@@ -71,12 +71,17 @@ spec:
         c.name in variables.wrapped || c.?env.orValue([]).exists(e, e.name == 'TENURE_TRIAL_GRACE_SECONDS')))
   - name: onTrial  # those of them that this pass wraps
     expression: variables.tried.map(c, c.name).filter(name, name in variables.wrapped)
-  {{- $start := include "tenure.part" (list "variables" "TENURE_TRIAL_START_SECONDS") | fromJson }}
   # By container, the values of `tenure.trialVariables` in tenure-lib.
-  - name: starts
+  - name: delays
     expression: |-
-      variables.tried.transformMapEntry(i, c, {string(c.name): !has(c.startupProbe) ? (has(c.readinessProbe) ? {{ squote $start.value }} : '0') :
-        string(c.startupProbe.?initialDelaySeconds.orValue(0) + c.startupProbe.?periodSeconds.orValue(10) * c.startupProbe.?failureThreshold.orValue(3))})
+      variables.tried.filter(c, c.name in variables.onTrial && c.?livenessProbe.initialDelaySeconds.orValue(0) > 0).transformMapEntry(i, c,
+        {string(c.name): string(c.livenessProbe.initialDelaySeconds)})
+  - name: checks
+    expression: |-
+      variables.tried.filter(c, c.name in variables.onTrial && (has(c.startupProbe) || has(c.readinessProbe))).transformMapEntry(i, c,
+        {string(c.name): (
+          {{- include "tenure.cel.probeArguments" "startup" | nindent 10 }} +
+          {{- include "tenure.cel.probeArguments" "readiness" | nindent 10 }}).map(w, w.replace('\n', '\n ')).join('\n')})
   - name: hooks
     expression: |-
       variables.tried.filter(c, c.name in variables.onTrial && c.?lifecycle.preStop.hasValue() && !has(c.lifecycle.preStop.tcpSocket) &&
@@ -189,7 +194,8 @@ spec:
           (list "variables.job && t.container.name in variables.wrapped" (include "tenure.jobName" . | fromYaml))
           (list $probed $probing.env)
           (list $onTrial (dict "name" "TENURE_TRIAL_GRACE_SECONDS" "value" "cel:string(variables.grace)"))
-          (list $onTrial (dict "name" $start.name "value" "cel:variables.starts[t.container.name]"))
+          (list "t.container.name in variables.delays" (dict "name" "TENURE_TRIAL_START_SECONDS" "value" "cel:variables.delays[t.container.name]"))
+          (list "t.container.name in variables.checks" (dict "name" "TENURE_TRIAL_CHECKS" "value" "cel:variables.checks[t.container.name]"))
           (list "t.container.name in variables.hooks" (dict "name" "TENURE_TRIAL_PRE_STOP" "value" "cel:variables.hooks[t.container.name]"))
           (list "t.container.name in variables.withoutReadiness" (include "tenure.part" (list "variables" "TENURE_REQUIRE_EXECUTABLE") | fromJson)) }} +
         variables.targets.filter(t, {{ first . }} && !t.container.?env.orValue([]).exists(e, e.name == {{ toJson (last .).name }})).map(t,

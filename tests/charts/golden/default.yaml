@@ -61,9 +61,12 @@ spec:
         variables.targets.filter(t, t.container.name in variables.onTrial && !t.container.?env.orValue([]).exists(e, e.name == "TENURE_TRIAL_GRACE_SECONDS")).map(t,
           JSONPatch{op: "add", path: t.path + (t.container.?env.orValue([]).exists(e, e.?value.orValue('').contains('$(TENURE_TRIAL_GRACE_SECONDS)')) ? "/env/0" : "/env/-"),
             value: {"name": dyn("TENURE_TRIAL_GRACE_SECONDS"), "value": dyn(string(variables.grace))}}) +
-        variables.targets.filter(t, t.container.name in variables.onTrial && !t.container.?env.orValue([]).exists(e, e.name == "TENURE_TRIAL_START_SECONDS")).map(t,
+        variables.targets.filter(t, t.container.name in variables.delays && !t.container.?env.orValue([]).exists(e, e.name == "TENURE_TRIAL_START_SECONDS")).map(t,
           JSONPatch{op: "add", path: t.path + (t.container.?env.orValue([]).exists(e, e.?value.orValue('').contains('$(TENURE_TRIAL_START_SECONDS)')) ? "/env/0" : "/env/-"),
-            value: {"name": dyn("TENURE_TRIAL_START_SECONDS"), "value": dyn(variables.starts[t.container.name])}}) +
+            value: {"name": dyn("TENURE_TRIAL_START_SECONDS"), "value": dyn(variables.delays[t.container.name])}}) +
+        variables.targets.filter(t, t.container.name in variables.checks && !t.container.?env.orValue([]).exists(e, e.name == "TENURE_TRIAL_CHECKS")).map(t,
+          JSONPatch{op: "add", path: t.path + (t.container.?env.orValue([]).exists(e, e.?value.orValue('').contains('$(TENURE_TRIAL_CHECKS)')) ? "/env/0" : "/env/-"),
+            value: {"name": dyn("TENURE_TRIAL_CHECKS"), "value": dyn(variables.checks[t.container.name])}}) +
         variables.targets.filter(t, t.container.name in variables.hooks && !t.container.?env.orValue([]).exists(e, e.name == "TENURE_TRIAL_PRE_STOP")).map(t,
           JSONPatch{op: "add", path: t.path + (t.container.?env.orValue([]).exists(e, e.?value.orValue('').contains('$(TENURE_TRIAL_PRE_STOP)')) ? "/env/0" : "/env/-"),
             value: {"name": dyn("TENURE_TRIAL_PRE_STOP"), "value": dyn(variables.hooks[t.container.name])}}) +
@@ -304,9 +307,37 @@ spec:
   - expression: variables.tried.map(c, c.name).filter(name, name in variables.wrapped)
     name: onTrial
   - expression: |-
-      variables.tried.transformMapEntry(i, c, {string(c.name): !has(c.startupProbe) ? (has(c.readinessProbe) ? '120' : '0') :
-        string(c.startupProbe.?initialDelaySeconds.orValue(0) + c.startupProbe.?periodSeconds.orValue(10) * c.startupProbe.?failureThreshold.orValue(3))})
-    name: starts
+      variables.tried.filter(c, c.name in variables.onTrial && c.?livenessProbe.initialDelaySeconds.orValue(0) > 0).transformMapEntry(i, c,
+        {string(c.name): string(c.livenessProbe.initialDelaySeconds)})
+    name: delays
+  - expression: |-
+      variables.tried.filter(c, c.name in variables.onTrial && (has(c.startupProbe) || has(c.readinessProbe))).transformMapEntry(i, c,
+        {string(c.name): (
+          (!has(c.startupProbe) ? [] : [c.startupProbe].map(p,
+            ['delay=' + string(p.?initialDelaySeconds.orValue(0)), 'period=' + string(p.?periodSeconds.orValue(10)),
+             'timeout=' + string(p.?timeoutSeconds.orValue(1)), 'failures=' + string(p.?failureThreshold.orValue(3))] +
+            (p.?exec.command.orValue([]).map(w, 'exec=' + w) +
+            (has(p.httpGet) ? [p.httpGet.?scheme.orValue('HTTP').lowerAscii() + '=' + p.httpGet.?path.orValue('/')] : []) +
+            (has(p.tcpSocket) ? ['tcp='] : []) +
+            (has(p.grpc) ? ['grpc=' + [p.grpc.?service.orValue('')].map(s, s == null ? '' : s)[0]] : []) +
+            [p.?httpGet.port, p.?tcpSocket.port, p.?grpc.port].filter(port, port.hasValue()).map(port,
+              'port=' + string(type(port.value()) == string ? c.ports.filter(own, own.?name == port)[0].containerPort : port.value())) +
+            [p.?httpGet.host, p.?tcpSocket.host].filter(host, host.orValue('') != '').map(host, 'host=' + host.value()) +
+            p.?httpGet.httpHeaders.orValue([]).map(h, 'header=' + h.name + ':' + h.value)).map(w, has(p.exec) ? w : w.replace('$', '$$'))
+          )[0].map(w, '--startup=' + w)) +
+          (!has(c.readinessProbe) ? [] : [c.readinessProbe].map(p,
+            ['delay=' + string(p.?initialDelaySeconds.orValue(0)), 'period=' + string(p.?periodSeconds.orValue(10)),
+             'timeout=' + string(p.?timeoutSeconds.orValue(1)), 'failures=' + string(p.?failureThreshold.orValue(3))] +
+            (p.?exec.command.orValue([]).map(w, 'exec=' + w) +
+            (has(p.httpGet) ? [p.httpGet.?scheme.orValue('HTTP').lowerAscii() + '=' + p.httpGet.?path.orValue('/')] : []) +
+            (has(p.tcpSocket) ? ['tcp='] : []) +
+            (has(p.grpc) ? ['grpc=' + [p.grpc.?service.orValue('')].map(s, s == null ? '' : s)[0]] : []) +
+            [p.?httpGet.port, p.?tcpSocket.port, p.?grpc.port].filter(port, port.hasValue()).map(port,
+              'port=' + string(type(port.value()) == string ? c.ports.filter(own, own.?name == port)[0].containerPort : port.value())) +
+            [p.?httpGet.host, p.?tcpSocket.host].filter(host, host.orValue('') != '').map(host, 'host=' + host.value()) +
+            p.?httpGet.httpHeaders.orValue([]).map(h, 'header=' + h.name + ':' + h.value)).map(w, has(p.exec) ? w : w.replace('$', '$$'))
+          )[0].map(w, '--readiness=' + w))).map(w, w.replace('\n', '\n ')).join('\n')})
+    name: checks
   - expression: |-
       variables.tried.filter(c, c.name in variables.onTrial && c.?lifecycle.preStop.hasValue() && !has(c.lifecycle.preStop.tcpSocket) &&
           ![c.lifecycle.preStop.?httpGet.port].exists(port, type(port.orValue(0)) == string && !c.?ports.orValue([]).exists(own, own.?name == port))).transformMapEntry(i, c,

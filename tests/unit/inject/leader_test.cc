@@ -95,16 +95,24 @@ TEST(Leader, OnlyALeaderThatIsReadyBeforeItsProofGetsMinReadySeconds) {
   }
 }
 
-TEST(Leader, TheProgressDeadlineOutlastsTheTrial) {
+TEST(Leader, TheProgressDeadlineOutlastsTheTimesThatTheManifestStates) {
+  const std::string delayed =
+      "livenessProbe: {grpc: {port: 1}, initialDelaySeconds: 700}, ";
+  const std::string startup =
+      "startupProbe: {grpc: {port: 1}, failureThreshold: 90}";
+  constexpr char kHour[] = "tenure.dev/flags: --trial-timeout=1h";
   constexpr char kDeadline[] = "spec.progressDeadlineSeconds";
   for (const auto& [text, seconds] : {
            std::pair{Leader(kLabel, kReadiness), ""},
            {Leader(kLabel, "", {{kDeadline, "10"}}), "25"},
-           {Leader(kLabel, kReadiness, {{kDeadline, "60"}}), "145"},
+           {Leader(kLabel, kReadiness, {{kDeadline, "60"}}), "60"},
            {Leader(kLabel, kReadiness, {{kDeadline, "900"}}), "900"},
-           {Leader("", "startupProbe: {grpc: {port: 1}, failureThreshold: 90}"),
-            "925"},
-           {Leader("tenure.dev/flags: --trial-timeout=1h", kReadiness), "3625"},
+           {Leader("", startup), "925"},
+           {Leader(kLabel, delayed), ""},
+           {Leader(kLabel, delayed + kReadiness), "725"},
+           {Leader(kLabel, delayed + startup), "925"},
+           {Leader(kHour, kReadiness), "3625"},
+           {Leader(kHour, startup), "4525"},
        }) {
     EXPECT_EQ(Stated(text, kDeadline), seconds) << text;
   }

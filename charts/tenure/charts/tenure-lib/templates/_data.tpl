@@ -65,7 +65,6 @@ variables:
   valueFrom: {fieldRef: {fieldPath: "metadata.labels['pod-template-hash']"}}
 - name: CONTROLLER_REVISION_HASH
   valueFrom: {fieldRef: {fieldPath: "metadata.labels['controller-revision-hash']"}}
-- {name: TENURE_TRIAL_START_SECONDS, value: "120"}
 - name: JOB_NAME
   valueFrom: {fieldRef: {fieldPath: "metadata.labels['batch.kubernetes.io/job-name']"}}
 - name: JOB_UID

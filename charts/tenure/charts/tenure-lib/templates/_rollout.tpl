@@ -45,12 +45,13 @@ the `arguments` of `tenure.pod`, its `pod` spec, `job` and the mode of `probes`.
 sidecar/base/trial_variable.h. Its probes must not be wrapped yet. */ -}}
 {{- define "tenure.trialVariables" -}}
 {{- $container := first . -}}
-{{- $start := include "tenure.part" (list "variables" "TENURE_TRIAL_START_SECONDS") | fromJson -}}
-{{- if not $container.readinessProbe }}{{ $_ := set $start "value" "0" }}{{ end -}}
-{{- with $container.startupProbe -}}
-{{- $_ := set $start "value" (add (int .initialDelaySeconds) (mul (int .periodSeconds | default 10) (int .failureThreshold | default 3)) | toString) -}}
+{{- $all := list (dict "name" "TENURE_TRIAL_GRACE_SECONDS" "value" (toString (last .))) -}}
+{{- with int ($container.livenessProbe | default dict).initialDelaySeconds }}{{ $all = append $all (dict "name" "TENURE_TRIAL_START_SECONDS" "value" (toString .)) }}{{ end -}}
+{{- $checks := list -}}
+{{- range list "startup" "readiness" -}}
+{{- range include "tenure.probeArguments" (dict "container" $container "kind" .) | fromJsonArray }}{{ $checks = append $checks (replace "\n" "\n " .) }}{{ end -}}
 {{- end -}}
-{{- $all := list (dict "name" "TENURE_TRIAL_GRACE_SECONDS" "value" (toString (last .))) $start -}}
+{{- with $checks }}{{ $all = append $all (dict "name" "TENURE_TRIAL_CHECKS" "value" (join "\n" .)) }}{{ end -}}
 {{- $hook := ($container.lifecycle | default dict).preStop | default dict -}}
 {{- $words := list -}}
 {{- if kindIs "map" $hook.sleep -}}
