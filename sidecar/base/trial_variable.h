@@ -17,7 +17,7 @@ inline constexpr char kTrialChecksVariable[] = "TENURE_TRIAL_CHECKS";
 // Each word is a line, and a line that begins with a space continues it.
 inline constexpr char kPreStopVariable[] = "TENURE_TRIAL_PRE_STOP";
 // "true": the container is ready exactly while its command runs and passes its
-// check. For one replica behind a Service that does not select the holder.
+// check. For one replica behind a Service, without --label-pod.
 inline constexpr char kUnreadyStandbyVariable[] =
     "TENURE_TRIAL_UNREADY_STANDBY";
 

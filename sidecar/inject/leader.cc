@@ -24,8 +24,14 @@ void SetUnreadyOnStandby(bool unready, Node* container) {
   }
 }
 
-// The Service of one replica keeps its selector. During a trial it has two
-// pods, so their readiness must tell it which one runs the command.
+// REQUIRES: the subject has a leader on trial.
+bool LabelsPods(const workload::Subject& subject) {
+  return workload::ReadVisibleSettings(*subject.Sidecar())
+      .loaded.settings.label_pod;
+}
+
+// One replica has two pods during a trial. Without a label to select, its
+// Service must learn from their readiness which one runs the command.
 void SetReadiness(const Object& object, const workload::Subject& subject,
                   const Services& services) {
   std::set<const Node*> leaders;
@@ -37,12 +43,13 @@ void SetReadiness(const Object& object, const workload::Subject& subject,
   if (leaders.empty() || (single && !services.ReachAnyPod(object, subject))) {
     return;
   }
+  const bool unready = single && !LabelsPods(subject);
   for (const char* list :
        {"spec.template.spec.initContainers", "spec.template.spec.containers"}) {
     Node* containers = object.node->At(list);
     if (containers == nullptr) continue;
     for (Node& one : containers->items) {
-      if (leaders.contains(&one)) SetUnreadyOnStandby(single, &one);
+      if (leaders.contains(&one)) SetUnreadyOnStandby(unready, &one);
     }
   }
 }
@@ -71,9 +78,7 @@ std::vector<std::string> WhatIsLeftToDo(const workload::Subject& subject,
         "The lease already prevents two copies, so remove it unless a volume "
         "needs it");
   }
-  if (services.none() && subject.Replicas() > 1 &&
-      workload::ReadVisibleSettings(*subject.Sidecar())
-          .loaded.settings.label_pod) {
+  if (services.none() && LabelsPods(subject)) {
     notes.emplace_back(
         "its standbys are ready, and the input has no Service. Inject its "
         "Service with it, or add tenure.dev/role: holder to that selector");

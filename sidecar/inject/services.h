@@ -20,7 +20,7 @@ namespace tenure::inject {
 
 class Services {
  public:
-  // A Service of a leader with standbys and --label-pod.
+  // A Service of a leader with --label-pod.
   struct OfLeader {
     const Object* object;
     std::string reason_to_keep;  // its selector; "" if it is to get the label

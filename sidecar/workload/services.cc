@@ -61,7 +61,7 @@ bool SendsRequestsToLeader(const Neighbor& service, const PodPorts& ports) {
 
 bool Route::CouldSelectHolder() const {
   return workload.has_label_flag && workload.ports.has_leader &&
-         workload.ports.follow_role_label && workload.replicas > 1 &&
+         workload.ports.follow_role_label &&
          (PortOf(kLeader, service, workload.ports) != nullptr ||
           PortOf(kUnknown, service, workload.ports) != nullptr ||
           TakesRequests(PortOf(kOther, service, workload.ports)));

@@ -19,7 +19,7 @@ bool SendsRequestsToLeader(const Neighbor& service, const PodPorts& ports);
 
 // A Service without kRoleLabel in its selector, and a workload that it selects.
 struct Route {
-  // Whether the workload has a labelled holder, and standbys to keep out.
+  // Whether the workload has a labelled holder behind this Service.
   bool CouldSelectHolder() const;
   // Why the selector must stay as it is; "" if it can have the label.
   std::string ReasonToKeep() const;

@@ -68,6 +68,13 @@ def test_one_replica_behind_a_service_must_be_ready_only_while_it_works(team: An
     assert "inject the manifest again" in advice(team, FAILED)["unready-standbys"]["remedy"]
 
 
+def test_one_replica_with_the_label_can_be_scaled_up(team: Any) -> None:  # noqa: F811
+    deploy(team, probed(LABEL, 1), service({"app": "x"}))
+    assert advice(team) == {}
+    team.run("kubectl scale deployment x --replicas=2")
+    assert advice(team) == {}
+
+
 def test_a_leader_that_ran_out_of_its_timeout_is_named(team: Any) -> None:  # noqa: F811
     deploy(team, guarded("Pod"))
     for generation in (6, 7):

@@ -247,24 +247,49 @@ TEST(Leader, TheServicesOfShardsAndSchedulesStay) {
   }
 }
 
-TEST(Leader, OneReplicaKeepsItsSelectorAndIsReadyWhileItsCommandRuns) {
-  for (const char* annotations : {"", kLabel}) {
-    const std::string text = Leader(annotations, "", {{"spec.replicas", "1"}});
-    const Injected result = Injection(text + Service());
-    EXPECT_THAT(result.text,
-                AllOf(HasSubstr(Service()), HasSubstr(kUnreadyStandbyVariable),
-                      HasSubstr("minReadySeconds: 20")));
-    EXPECT_THAT(result.warnings, IsEmpty());
-    EXPECT_EQ(Injection(result.text).text, result.text);
-    EXPECT_THAT(Output(text + ServiceTo("{name: metrics, port: 9}")),
-                Not(HasSubstr(kUnreadyStandbyVariable)));
+TEST(Leader, OneReplicaWithoutTheLabelIsReadyWhileItsCommandRuns) {
+  const std::string text = Leader("", "", {{"spec.replicas", "1"}});
+  const Injected result = Injection(text + Service());
+  EXPECT_THAT(result.text,
+              AllOf(HasSubstr(Service()), HasSubstr(kUnreadyStandbyVariable),
+                    HasSubstr("minReadySeconds: 20")));
+  EXPECT_THAT(result.warnings, IsEmpty());
+  EXPECT_EQ(Injection(result.text).text, result.text);
+  EXPECT_THAT(Output(text + ServiceTo("{name: metrics, port: 9}")),
+              Not(HasSubstr(kUnreadyStandbyVariable)));
+}
+
+TEST(Leader, OneReplicaWithTheLabelGetsTheSamePodsAndServiceAsTwo) {
+  for (const char* kind : {"Deployment", "StatefulSet"}) {
+    const auto with = [&](const char* replicas) {
+      return Injection(Service() +
+                       Leader(kLabel, kReadiness,
+                              {{"kind", kind}, {"spec.replicas", replicas}}));
+    };
+    const Injected one = with("1");
+    EXPECT_TRUE(SelectsHolder(one));
+    EXPECT_THAT(one.warnings, IsEmpty());
+    EXPECT_EQ(Field(one, kind, "spec.template"),
+              Field(with("2"), kind, "spec.template"));
+    EXPECT_EQ(Injection(one.text).text, one.text);
   }
-  Options two = TestOptions();
-  two.replicas = 2;
-  const Injected raised =
-      Injection(Output(WithFlags("--label-pod") + Service()), two);
-  EXPECT_THAT(raised.text, Not(HasSubstr(kUnreadyStandbyVariable)));
-  EXPECT_TRUE(SelectsHolder(raised));
+  EXPECT_THAT(Injection(WithFlags("--label-pod")).notes,
+              Contains(HasSubstr("input has no Service")));
+  EXPECT_THAT(WarningsOf(WithFlags("--label-pod") +
+                         ServiceTo("{port: 80}, {port: 7422}")),
+              ElementsAre(HasSubstr("[ready-standbys]")));
+}
+
+TEST(Leader, ReadinessRoutesRequestsUntilTheServiceSelectsTheHolder) {
+  const std::string text = Output(
+      Deployment({{kNotes, std::string("{") + kExec + ", " + kLabel + "}"},
+                  {"spec.template.spec.containers",
+                   "[{name: app, command: [/app], env: [{name: "
+                   "TENURE_TRIAL_UNREADY_STANDBY, value: 'true'}]}]"}}));
+  EXPECT_THAT(Output(text), HasSubstr(kUnreadyStandbyVariable));
+  const Injected result = Injection(text + Service());
+  EXPECT_THAT(result.text, Not(HasSubstr(kUnreadyStandbyVariable)));
+  EXPECT_TRUE(SelectsHolder(result));
 }
 
 TEST(Leader, StandbysOnASingleNodeClaimAreNamed) {
