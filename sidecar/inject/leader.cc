@@ -54,18 +54,23 @@ void SetReadiness(const Object& object, const workload::Subject& subject,
   }
 }
 
-void AddSpread(const Object& object) {
+// A topology spread constraint would replace the scheduler's default ones,
+// which spread pods over zones.
+void AddAntiAffinity(const Object& object) {
   if (!Has(*object.node, "spec.selector")) return;
-  Node spread = yaml::Literal(
-      "{maxSkew: 1, topologyKey: kubernetes.io/hostname, "
-      "whenUnsatisfiable: ScheduleAnyway}");
-  spread.Set("labelSelector", *object.node->At("spec.selector"));
+  Node term = yaml::Literal("{topologyKey: kubernetes.io/hostname}");
+  term.Set("labelSelector", *object.node->At("spec.selector"));
   // Otherwise the pods that a rollout is about to delete would count too.
+  // Before Kubernetes 1.31, the API server accepts this field and drops it.
   if (object.workload.kind == "Deployment") {
-    spread.Set("matchLabelKeys", Node::Strings({"pod-template-hash"}));
+    term.Set("matchLabelKeys", Node::Strings({"pod-template-hash"}));
   }
   object.node->At("spec.template.spec")
-      ->Set("topologySpreadConstraints", Node::List({std::move(spread)}));
+      ->Ensure("affinity")
+      .Ensure("podAntiAffinity")
+      .Set("preferredDuringSchedulingIgnoredDuringExecution",
+           Node::List({Node::Map({{"weight", Node::Number(100)},
+                                  {"podAffinityTerm", std::move(term)}})}));
 }
 
 std::vector<std::string> WhatIsLeftToDo(const workload::Subject& subject,
@@ -101,7 +106,7 @@ std::vector<std::string> PrepareForTrials(const Object& object,
   subject.processes = processes;
   const workload::TrialNeeds needs = workload::UnmetTrialNeeds(subject);
   std::vector<std::string> notes = WhatIsLeftToDo(subject, services);
-  if (needs.spread) AddSpread(object);
+  if (needs.anti_affinity) AddAntiAffinity(object);
   const auto raise = [&](const std::string& field, std::int64_t seconds) {
     if (seconds == 0) return;
     object.node->Find("spec")->Set(field, Node::Number(seconds));

@@ -166,7 +166,8 @@ constexpr auto kHazards = std::to_array<HazardSpec>({
      "a rollout can pass its progress deadline during a trial",
      "set progressDeadlineSeconds: {0}"},
     {"no-spread", kNote, "its leader and standbys may all run on one node",
-     "add topologySpreadConstraints for kubernetes.io/hostname"},
+     "add affinity with a preferred podAntiAffinity for "
+     "kubernetes.io/hostname"},
     // What only a cluster's state shows.
     {"unguarded-copies", kRefusal, "{0} without Tenure, although {1}",
      "delete it, and then apply the injected manifest, or one without Tenure "

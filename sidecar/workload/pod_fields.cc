@@ -34,6 +34,8 @@ struct Field {
 constexpr auto kPodFields = std::to_array<Field>({
     {"metadata.labels", Shape::kMap},
     {"spec", Shape::kMap},
+    {"spec.affinity", Shape::kMap},
+    {"spec.affinity.podAntiAffinity", Shape::kMap},
     {"spec.containers", Shape::kNamedMaps},
     {"spec.initContainers", Shape::kNamedMaps},
     {"spec.volumes", Shape::kNamedMaps},

@@ -83,8 +83,10 @@ TrialNeeds UnmetTrialNeeds(const Subject& subject) {
   const config::Settings settings =
       ReadVisibleSettings(sidecar).loaded.settings;
   TrialNeeds needs;
-  needs.spread = subject.kind != "DaemonSet" && subject.Replicas() > 1 &&
-                 !ChoosesNodes(subject.pod);
+  // With the label, one replica can be scaled up without another injection.
+  needs.anti_affinity = subject.kind != "DaemonSet" &&
+                        (subject.Replicas() > 1 || settings.label_pod) &&
+                        !ChoosesNodes(subject.pod);
   // Any other leader is unready until its proof. Raising the time for it would
   // stall a loop that exits on purpose, since each exit restarts that time.
   if (!settings.label_pod && std::ranges::none_of(leaders, HasCheck) &&
@@ -119,7 +121,7 @@ std::vector<Hazard> FindTrialHazards(const Subject& subject) {
         MakeHazard("short-deadline", "spec",
                    {std::to_string(needs.progress_deadline_seconds)}));
   }
-  if (needs.spread) {
+  if (needs.anti_affinity && subject.Replicas() > 1) {
     found.push_back(MakeHazard("no-spread", subject.FieldPrefix() + "spec"));
   }
   return found;

@@ -26,7 +26,7 @@ bool IsUnreadyOnStandby(const Guarded& guarded);
 struct TrialNeeds {
   std::int64_t min_ready_seconds = 0;
   std::int64_t progress_deadline_seconds = 0;
-  bool spread = false;
+  bool anti_affinity = false;
 };
 TrialNeeds UnmetTrialNeeds(const Subject& subject);
 

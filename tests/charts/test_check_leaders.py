@@ -1,6 +1,7 @@
 """`tenure check` finds what a leader's workload lacks, and what is left without Tenure."""
 
 import copy
+import json
 import re
 from typing import Any
 
@@ -8,6 +9,7 @@ from hazard_cases import HOLDER, LABEL, READY, guarded, probed, service
 from test_check import FAILED, admin, check, started  # noqa: F401
 from test_check_symptoms import deploy, team, verdict  # noqa: F401
 from test_hazards import inject
+from tests.harness import binaries
 from tests.harness.manifests import pod_template, workload
 
 Object = dict[str, Any]
@@ -40,7 +42,7 @@ def test_what_the_other_injectors_cannot_add_is_named(team: Any) -> None:  # noq
     spec, pod = made["spec"], made["spec"]["template"]["spec"]
     del spec["minReadySeconds"]
     spec["progressDeadlineSeconds"] = 10
-    spread = pod.pop("topologySpreadConstraints")
+    spread = pod.pop("affinity")
     team.apply(*rbac, made, service({"app": "x"}))
     found = advice(team, FAILED)
     assert {name: one["status"] for name, one in found.items()} == {
@@ -56,6 +58,18 @@ def test_what_the_other_injectors_cannot_add_is_named(team: Any) -> None:  # noq
     assert "add tenure.dev/role: holder to the Service" in found["ready-standbys"]["remedy"]
     team.apply(made, service(HOLDER))
     assert advice(team) == {}
+
+
+def test_a_pod_avoids_only_the_nodes_of_its_own_revision(team: Any) -> None:  # noqa: F811
+    *rbac, made = inject([probed(LABEL)], team.folder)[0]
+    team.apply(*rbac, made, of_deployment(workload("Pod", made["spec"]["template"])))
+    stored = json.loads(team.run("kubectl get pod x -o json"))["spec"]["affinity"]
+    (rule,) = stored["podAntiAffinity"]["preferredDuringSchedulingIgnoredDuringExecution"]
+    selector = {"matchLabels": {"app": "x"}}
+    if binaries.minor() >= 31:
+        revision = {"key": "pod-template-hash", "operator": "In", "values": ["abc"]}
+        selector["matchExpressions"] = [revision]
+    assert rule["podAffinityTerm"]["labelSelector"] == selector
 
 
 def test_one_replica_behind_a_service_must_be_ready_only_while_it_works(team: Any) -> None:  # noqa: F811

@@ -57,7 +57,7 @@ TEST(Leader, TheShortestManifestGetsAllThatATrialNeeds) {
     const Injected result =
         Injection(Service() + Leader(kLabel, kReadiness, {{"kind", kind}}));
     EXPECT_EQ(Field(result, kind, "spec.minReadySeconds"), Node::Number(20));
-    EXPECT_EQ(Field(result, kind, kSpread).IsNull(),
+    EXPECT_EQ(Field(result, kind, kAffinity).IsNull(),
               kind == std::string("DaemonSet"));
     EXPECT_TRUE(SelectsHolder(result));
     EXPECT_THAT(result.warnings, IsEmpty());
@@ -119,16 +119,26 @@ TEST(Leader, TheProgressDeadlineOutlastsTheTimesThatTheManifestStates) {
 }
 
 TEST(Leader, ItsOwnPlacementStays) {
-  const auto spread = [](const Edits& edits) {
-    return Field(Injection(Leader("", "", edits)), "Deployment", kSpread);
+  const auto affinity = [](const Edits& edits) {
+    return Field(Injection(Leader("", "", edits)), "Deployment", kAffinity);
   };
-  EXPECT_EQ(spread({}).items.size(), 1U);
-  EXPECT_EQ(spread({{kSpread, "[{topologyKey: zone}]"}}),
-            Literal("[{topologyKey: zone}]"));
-  EXPECT_EQ(
-      spread({{"spec.template.spec.affinity.podAntiAffinity",
-               "{requiredDuringSchedulingIgnoredDuringExecution: [{}]}"}}),
-      Node());
+  EXPECT_EQ(affinity({{"spec.replicas", "1"}}), Node());
+  EXPECT_EQ(affinity({{"spec.template.spec.topologySpreadConstraints",
+                       "[{topologyKey: zone}]"}}),
+            Node());
+  constexpr char kApart[] =
+      "{podAntiAffinity: {requiredDuringSchedulingIgnoredDuringExecution: "
+      "[{}]}}";
+  EXPECT_EQ(affinity({{kAffinity, kApart}}), Literal(kApart));
+  constexpr char kOthers[] =
+      "{nodeAffinity: {a: b}, podAffinity: {c: d}, podAntiAffinity: null}";
+  Node all = Literal(kOthers);
+  all.Set("podAntiAffinity", affinity({}).Ensure("podAntiAffinity"));
+  EXPECT_EQ(affinity({{kAffinity, kOthers}}), all);
+  for (const char* wrong : {"[]", "{podAntiAffinity: soft}"}) {
+    EXPECT_THAT(Refusal(Leader("", "", {{kAffinity, wrong}})),
+                HasSubstr("ffinity: expected a mapping"));
+  }
 }
 
 TEST(Leader, UnreadyStandbysAreRefusedExactlyIfNoRolloutFinishes) {

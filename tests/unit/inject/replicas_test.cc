@@ -35,11 +35,13 @@ TEST(Replicas, ItSaysEachChangeAndLeavesNoHazard) {
   EXPECT_EQ(Field(result, "Deployment", "spec.replicas"), Node::Number(2));
   EXPECT_EQ(Field(result, "Service", "spec.selector"),
             Literal("{app: w, tenure.dev/role: holder}"));
-  EXPECT_EQ(Field(result, "Deployment", kSpread),
-            Literal("[{maxSkew: 1, topologyKey: kubernetes.io/hostname, "
-                    "whenUnsatisfiable: ScheduleAnyway, labelSelector: "
-                    "{matchLabels: {app: w}}, matchLabelKeys: "
-                    "[pod-template-hash]}]"));
+  EXPECT_EQ(Field(result, "Deployment", kAffinity),
+            Literal("{podAntiAffinity: "
+                    "{preferredDuringSchedulingIgnoredDuringExecution: "
+                    "[{weight: 100, podAffinityTerm: {topologyKey: "
+                    "kubernetes.io/hostname, labelSelector: {matchLabels: "
+                    "{app: w}}, matchLabelKeys: [pod-template-hash]}}]}}"));
+  EXPECT_THAT(result.text, Not(HasSubstr("topologySpreadConstraints")));
   EXPECT_THAT(result.text, Not(HasSubstr("--trial-timeout")));
   EXPECT_THAT(
       result.notes,

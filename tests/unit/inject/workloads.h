@@ -15,8 +15,7 @@
 namespace tenure::inject {
 
 inline constexpr char kNotes[] = "spec.template.metadata.annotations";
-inline constexpr char kSpread[] =
-    "spec.template.spec.topologySpreadConstraints";
+inline constexpr char kAffinity[] = "spec.template.spec.affinity";
 inline constexpr char kVolumes[] = "spec.template.spec.volumes";
 
 // Each edit is a path and its new value.
