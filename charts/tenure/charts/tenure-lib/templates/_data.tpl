@@ -112,7 +112,7 @@ image-variable: {"problem": "{0} starts only if its image sets a variable ({1})"
 missing-gate: {"problem": "if this manifest is ever applied without injection, every pod runs its command unguarded", "refused": true, "remedy": "add schedulingGates: [{0}] to the pod's spec, or to a Helm chart the document {1}"}
 missing-replicas: {"problem": "a StatefulSet creates no pod after an unready standby, so it never gets all its replicas", "refused": false, "remedy": "create it again with podManagementPolicy: Parallel"}
 no-recovery: {"problem": "after a holder dies, {0} times out in every later pod, because no sidecar lives long enough to prove the death", "refused": true, "remedy": "raise --timeout above {1}"}
-no-spread: {"problem": "its leader and standbys may all run on one node", "refused": false, "remedy": "add topologySpreadConstraints for kubernetes.io/hostname"}
+no-spread: {"problem": "its leader and standbys may all run on one node", "refused": false, "remedy": "add affinity with a preferred podAntiAffinity for kubernetes.io/hostname"}
 oversized-step: {"problem": "{0}", "refused": true, "remedy": "{1}"}
 parallel-job: {"problem": "the pods of this Job only ask for the lease, so each gets it in turn and repeats the work", "refused": true, "remedy": "set parallelism and completions to 1; if each pod has work of its own, name the container in tenure.dev/exec"}
 port-conflict: {"problem": "{0} cannot listen on port {1}, which is the sidecar's", "refused": false, "remedy": "put tenure into the port's name if you mean the sidecar, or else add --probe-port=PORT to the sidecar's flags"}
