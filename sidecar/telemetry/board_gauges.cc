@@ -100,6 +100,9 @@ constexpr Gauge kGauges[] = {
      [](const Reading& r) { return r.snapshot.paused.empty() ? 0.0 : 1.0; }},
     {"tenure_rollout_stalled", "1 in the pod in which its revision has failed.",
      [](const Reading& r) { return FailedInThisPod(r.snapshot) ? 1.0 : 0.0; }},
+    {"tenure_holder_unready",
+     "1 in a holder whose command has been unready for three minutes.",
+     [](const Reading& r) { return r.snapshot.revision.unready ? 1.0 : 0.0; }},
     {"tenure_work_running", "Work registered and not done.",
      [](const Reading& r) {
        return static_cast<double>(r.snapshot.work_running);

@@ -30,12 +30,34 @@ tests:
   - expr: ALERTS{alertstate="firing"}
     eval_time: 7m
     exp_samples:
-    - {labels: 'ALERTS{alertname="TenureRolloutStalled",alertstate="firing",lease="billing",namespace="shop",pod="new",severity="warning"}', value: 1}
-  - {expr: 'ALERTS', eval_time: 10m}
-- name: one release passes its second trial, and the failed pod of another vanishes without a stale marker
+    - {labels: 'ALERTS{alertname="TenureRolloutStalled",alertstate="firing",lease="billing",namespace="shop",severity="warning"}', value: 1}
+  - {expr: 'ALERTS', eval_time: 12m15s}
+- name: a release crashes at 1m, and each retry takes two minutes and ends in the other pod
   interval: 1m
   input_series:
-  - {series: 'tenure_rollout_stalled{namespace="shop",lease="billing",pod="good"}', values: '0 1x3 0x10'}
+  - {series: 'tenure_rollout_stalled{namespace="shop",lease="billing",pod="a"}', values: '0 1 0 0 0 0 0 0 1 1 1 1 0 0 0x5'}
+  - {series: 'tenure_rollout_stalled{namespace="shop",lease="billing",pod="b"}', values: '0 0 0 0 1 1 0 0 0 0 0 0 0 0 1x5'}
+  promql_expr_test:
+  - expr: count_over_time(ALERTS{alertstate="firing"}[11m50s])  # every evaluation since 7m
+    eval_time: 18m45s
+    exp_samples:
+    - {labels: '{alertname="TenureRolloutStalled",alertstate="firing",lease="billing",namespace="shop",severity="warning"}', value: 48}
+- name: a holder reports that it is unready from 2m to 5m
+  interval: 1m
+  input_series:
+  - {series: 'tenure_holder_unready{namespace="shop",lease="billing",pod="a"}', values: '0 0 1 1 1 0 0'}
+  - {series: 'tenure_holder_unready{namespace="shop",lease="billing",pod="b"}', values: '0x6'}
+  promql_expr_test:
+  - {expr: 'ALERTS', eval_time: 1m45s}
+  - expr: ALERTS
+    eval_time: 2m
+    exp_samples:
+    - {labels: 'ALERTS{alertname="TenureHolderUnready",alertstate="firing",lease="billing",namespace="shop",pod="a",severity="warning"}', value: 1}
+  - {expr: 'ALERTS', eval_time: 5m}
+- name: one release passes its second retry, and the failed pod of another vanishes without a stale marker
+  interval: 1m
+  input_series:
+  - {series: 'tenure_rollout_stalled{namespace="shop",lease="billing",pod="good"}', values: '0 1x2 0x11'}
   - {series: 'tenure_rollout_stalled{namespace="shop",lease="ledger",pod="gone"}', values: '0 1x2'}
   promql_expr_test:
   - {expr: 'count_over_time(ALERTS{alertstate="firing"}[15m])', eval_time: 15m}

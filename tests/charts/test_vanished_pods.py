@@ -74,7 +74,8 @@ def test_a_fault_in_the_last_scrape_raises_no_alert_and_a_lasting_one_does(scrap
 def test_an_alert_ends_two_minutes_after_its_pod(scrapes, tmp_path):
     for name in "tenure_shards_stalled", "tenure_locks_longest_wait_seconds":
         scrapes.add(name, 400, 0, 301, namespace="shop", group="orders", pod="a")
-    scrapes.expect(tmp_path, ALERTS, [(SIDECARS, 0, 300, 2), (SIDECARS, 420, 900, 0)])
+    scrapes.add("tenure_holder_unready", 1, 0, 301, namespace="shop", lease="work", pod="a")
+    scrapes.expect(tmp_path, ALERTS, [(SIDECARS, 0, 300, 3), (SIDECARS, 420, 900, 0)])
 
 
 def test_a_vanished_pod_hides_no_alert(scrapes, tmp_path):

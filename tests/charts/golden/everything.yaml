@@ -1483,15 +1483,24 @@ spec:
         severity: warning
     - alert: TenureRolloutStalled
       annotations:
-        description: 'Its command crashed or was not ready in time: `kubectl -n {{ $labels.namespace }}
-          describe pod {{ $labels.pod }}`. Roll back or deploy a fix, then delete the pods of that revision
-          that remain. To try it again, only delete them. `tenure list -n {{ $labels.namespace }}` prints
-          the command.'
-        summary: The release in the pod {{ $labels.pod }} has failed under the lease {{ $labels.lease
-          }}, and its rollout has stalled
-      expr: max by (namespace, lease, pod) ( tenure_rollout_stalled == 1 and time() - timestamp(tenure_rollout_stalled)
+        description: Its command crashed or was not ready in time. A crash is tried again up to three
+          times, in about six minutes. `tenure check -n {{ $labels.namespace }}` names the pod and the
+          cause. Roll back or deploy a fix. To try it once more, delete that pod.
+        summary: A release under the lease {{ $labels.lease }} in {{ $labels.namespace }} has failed,
+          and its rollout has stalled
+      expr: max by (namespace, lease) (max_over_time(tenure_rollout_stalled[3m])) == 1
+      for: 6m
+      labels:
+        severity: warning
+    - alert: TenureHolderUnready
+      annotations:
+        description: 'Its command fails its startup or readiness probe, so it may serve no requests. It
+          may only be slow or busy: `kubectl -n {{ $labels.namespace }} describe pod {{ $labels.pod }}`.
+          If it hangs, delete the pod, and give it a liveness probe.'
+        summary: The pod {{ $labels.pod }} holds the lease {{ $labels.lease }}, but has been unready for
+          three minutes
+      expr: max by (namespace, lease, pod) ( tenure_holder_unready == 1 and time() - timestamp(tenure_holder_unready)
         < 120 )
-      for: 5m
       labels:
         severity: warning
     - alert: TenureLeaseChangesHands

@@ -106,6 +106,15 @@ TEST_F(MetricsTest, AuthorityIsComputedAtTheMomentOfAsking) {
       HasSubstr("tenure_authority_state{lease=\"a\",state=\"uncertain\"} 1"));
 }
 
+TEST_F(MetricsTest, AnUnreadyHolderIsShownForItsLease) {
+  auto snapshot = std::make_shared<AuthoritySnapshot>();
+  snapshot->revision.unready = true;
+  board_.Publish(0, snapshot);
+  const std::string text = Rendered(kSent);
+  EXPECT_THAT(text, HasSubstr("tenure_holder_unready{lease=\"a\"} 1\n"));
+  EXPECT_THAT(text, HasSubstr("tenure_holder_unready{lease=\"b\"} 0\n"));
+}
+
 TEST_F(MetricsTest, GaugesShowTheSnapshot) {
   PublishTerm();
   const std::string text = Rendered(After(seconds(1)));
