@@ -66,6 +66,8 @@ ExecOptions OptionsFor(const config::ExecSettings& settings,
       std::ranges::any_of(waiting.enclosing, [](const Enclosing& outer) {
         return !outer.once.empty();
       });
+  options.stop_signals.daemon =
+      options.guarding.signal_command_alone && !options.in_recorded_run;
   return options;
 }
 

@@ -15,6 +15,9 @@ struct StopSignals {
   std::set<int> stop;    // --stop-signal
   std::set<int> reload;  // --reload-signal
   bool on_terminal = false;
+  // It runs in an injected pod, and no run is recorded. Only the runtime stops
+  // such a command; the signals of its own pod usually ask for a reload.
+  bool daemon = false;
 
   // `from_outside`: the sender is outside of this container. The runtime sends
   // only the image's STOPSIGNAL, whichever that is.
@@ -23,14 +26,17 @@ struct StopSignals {
       return false;
     }
     if (from_outside || stop.contains(signal)) return true;
-    if (signal == SIGWINCH) return !on_terminal;
+    if (signal == SIGWINCH && on_terminal) return false;
     return !MayStop(signal);
   }
 
   // Programs stop on these, or reopen their logs or report progress. Such a
   // signal counts as a stop signal if the command ends right after it.
   bool MayStop(int signal) const {
-    return (signal == SIGUSR1 || signal == SIGUSR2) && !reload.contains(signal);
+    if (reload.contains(signal)) return false;
+    return signal == SIGUSR1 || signal == SIGUSR2 ||
+           (daemon && signal != SIGTERM && signal != SIGINT &&
+            signal != SIGCONT && signal != SIGTSTP);
   }
 };
 
