@@ -630,7 +630,7 @@ components:
     startLimit:
       name: startLimit
       in: query
-      description: With `healthy`. The time that the command may take to become ready, such as `2m`.
+      description: With `healthy`. From the command's start to the end of its startup probe or liveness delay, such as `2m`.
       schema: {type: string}
     grant:
       name: grant
@@ -940,6 +940,7 @@ components:
       properties:
         revision: {type: string}
         pod: {type: string}
+        copy: {type: boolean, description: The lease belongs to another workload.}
     Details:
       type: object
       required: [namespace, identity, holder, durationsMs, renewals, roundTripMs, marginMs]
@@ -1015,7 +1016,8 @@ components:
             state: {type: string, enum: [untried, trial, failed, proven]}
             ready: {type: boolean, description: The pod may be ready without passing a check.}
             stop: {type: string, description: Why its commands must stop.}
-            unready: {type: boolean, description: It holds the lease and has run out of its timeout.}
+            unready: {type: boolean, description: It holds the lease and has been unready for three minutes or its timeout.}
+            restart: {type: boolean, description: Its waiting containers are to restart before the last retry.}
         rollout:
           type: object
           description: What the Lease records of trials.

@@ -6,7 +6,7 @@ tenure_library(authority
           policy/lease_queue.cc policy/notes.cc
           policy/pacer.cc policy/policies.cc policy/queue_text.cc
           policy/regular_use.cc policy/revisions_text.cc policy/run_recorder.cc policy/trials.cc
-          policy/revision_memory.cc policy/term_verdict.cc
+          policy/retry_schedule.cc policy/revision_memory.cc policy/term_verdict.cc
           policy/turns.cc policy/warnings.cc policy/watch_health.cc policy/watch_policy.cc
           application_inputs.cc first_format.cc last_run.cc lease_authority.cc
           lease_set.cc output.cc

@@ -34,7 +34,7 @@ enum class AbsentLease {
 // See policy/trials.h.
 struct TrialOptions {
   std::string revision;      // of this pod; empty: there are no trials
-  Duration timeout{0};       // 0: that of the commands
+  Duration timeout{0};       // 0: kDefaultTrialTimeout
   bool has_service = false;  // which selects the holder by its label
 };
 

@@ -28,7 +28,8 @@ struct RevisionSnapshot {
   std::string state;     // RevisionStateName
   bool ready = false;    // without a readiness check that passes
   std::string stop;      // why the commands must stop; empty: they need not
-  bool unready = false;  // it holds the lease, and has run out of its timeout
+  bool unready = false;  // it holds the lease, and has long been unready
+  bool restart = false;  // waiting containers are to restart before a retry
 
   friend bool operator==(const RevisionSnapshot&,
                          const RevisionSnapshot&) = default;
@@ -47,6 +48,7 @@ struct AuthoritySnapshot : CertaintyGrounds {
   // this generation began; 0: there is no such term.
   std::int64_t ours_since = 0;
   RevisionSnapshot revision;
+  bool serves = true;  // see TermVerdict::Serves
   Rollout rollout;
 
   // What was observed of the record; holder empty: nobody. holder_generation 0:

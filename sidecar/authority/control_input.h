@@ -27,7 +27,7 @@ struct FinishWork {  // POST /v1/done
 struct KeepRun {
   WorkRun run;
   std::optional<bool> healthy = std::nullopt;  // see TermVerdict::OnHealth
-  Duration start_limit{0};  // what its startup probe allows; 0: it has none
+  Duration start_limit{0};  // see exec::CommandTrial::StartLimit
 };
 // The guard `by` closed its connection. Its work, if any, stays registered.
 struct ExecLeft {

@@ -185,6 +185,8 @@ AuthoritySnapshot LeaseAuthority::Snapshot() const {
   snapshot.runs_under_way = kernel.work().Runs();
   snapshot.ours_since = policies.holder_return.ours_since();
   snapshot.revision = policies.trials.Describe();
+  snapshot.serves =
+      !policies.trials.enabled() || policies.trials.term().Serves();
   snapshot.rollout = RolloutOf(record);
   // A caller that only tries must not give up for a holder that is proved dead.
   if (!seen.ProvedByNote()) {

@@ -21,8 +21,9 @@ Rollout RolloutOf(const LeaseRecord& record) {
   }
   for (const auto& [revision, pod] : stored.tried) {
     if (recovers && revision == rollout.revision) continue;
-    if (FailedPod(record, revision) == pod)
-      rollout.failed.push_back({revision, pod});
+    if (FailedPod(record, revision) != pod) continue;
+    rollout.failed.push_back(
+        {revision, pod, stored.IsCopy(WorkloadOf(pod, revision))});
   }
   return rollout;
 }

@@ -11,17 +11,27 @@ namespace tenure {
 
 struct LeaseRecord;
 
+// What to do about a Rollout::Failure, without a full stop.
+inline constexpr char kAdviceForFailure[] =
+    "A crash is tried again up to three times. Roll back or deploy a fix, then "
+    "delete the pods of that revision that remain. For one more attempt, only "
+    "delete them";
+inline constexpr char kAdviceForCopy[] =
+    "Give each workload its own tenure.dev/lease, or let them share it by "
+    "adding --trial-timeout=0 to tenure.dev/flags";
+
 struct Rollout {
   struct Failure {
     std::string revision;
     std::string pod;
+    bool copy = false;  // the lease belongs to another workload
 
     friend bool operator==(const Failure&, const Failure&) = default;
   };
 
   // Of the holder. Both are empty without one, or if it has no trials.
   std::string revision;
-  // A RevisionStateName, "unready" once the holder has run out of its timeout,
+  // A RevisionStateName, "unready" once the holder has long been that,
   // or "recovering" for a failed holder of the proven revision.
   std::string state;
   // The revisions whose rollout has stalled, the newest first.

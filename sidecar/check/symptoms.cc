@@ -148,11 +148,23 @@ void AddFailedTrials(const Facts& facts, std::vector<Finding>* findings) {
       if (failed.empty() || !reported.emplace(lease, revision->second).second)
         continue;
       const Hazard hazard =
-          MakeHazard("failed-trial", "",
-                     {revision->second, failed, DeleteCommand(pod, *revision),
-                      ReadRevisions(record->second).unready
-                          ? ". If it only starts slowly, give it a startupProbe"
-                          : ""});
+          ReadRevisions(record->second)
+                  .IsCopy(tenure::WorkloadOf(failed, revision->second))
+              ? MakeHazard("failed-trial", "",
+                           {revision->second, failed,
+                            "because its lease belongs to another workload",
+                            "give it its own tenure.dev/lease, or share one by "
+                            "adding --trial-timeout=0 to tenure.dev/flags"})
+              : MakeHazard(
+                    "failed-trial", "",
+                    {revision->second, failed,
+                     "so the rollout is stalled. Its log says why, after a "
+                     "crash with `kubectl logs --previous`. A crash is tried "
+                     "again up to three times",
+                     "roll back or deploy a fix, then delete the pods of that "
+                     "revision that remain. For one more attempt, only delete "
+                     "them: " +
+                         DeleteCommand(pod, *revision)});
       findings->push_back(FindingOf(pod, pod.outline.Own(hazard)));
     }
   }

@@ -13,7 +13,6 @@
 #include <variant>
 #include <vector>
 
-#include "sidecar/authority/policy/trial_times.h"
 #include "sidecar/base/error.h"
 #include "sidecar/base/exit_code.h"
 #include "sidecar/base/instant.h"
@@ -89,19 +88,6 @@ Result<void> OpenProbeState(const ExecSettings& settings,
   return {};
 }
 
-Result<Duration> ReadSeconds(const Environment& environment, const char* name,
-                             Duration unset) {
-  const std::string text = config::Variable(environment, name);
-  if (text.empty()) return unset;
-  // Kubernetes allows times that the sidecar would refuse.
-  constexpr std::uint64_t kMost = std::uint64_t{90} * 24 * 3600;
-  if (const auto number = ReadNumber<std::uint64_t>(text))
-    return std::chrono::seconds(std::min(*number, kMost));
-  return config::Usage(std::string(name) +
-                       ": expected a number of seconds, found \"" +
-                       OneLine(text, 40) + "\"");
-}
-
 // Only a command that waits for the sidecar's one lease, or for shards, and
 // then keeps running takes part in trials. Any other is ready as without them.
 Result<void> SetUpTrial(const ExecSettings& settings,
@@ -110,11 +96,8 @@ Result<void> SetUpTrial(const ExecSettings& settings,
       !settings.probe_state) {
     return {};
   }
-  const auto grace = ReadSeconds(environment, kTrialVariable, Duration{0});
-  if (!grace) return std::unexpected(grace.error());
-  const auto start_limit =
-      ReadSeconds(environment, kTrialStartVariable, kDefaultTrialTimeout);
-  if (!start_limit) return std::unexpected(start_limit.error());
+  auto trial = probe::ReadCommandTrial(environment, *settings.probe_state);
+  if (!trial) return std::unexpected(trial.error());
   const bool waits = !settings.skip_if_held && settings.timeout != Duration{0};
   // With several leases, only the innermost exec has the probe state.
   if (settings.disabled || settings.direct || settings.once ||
@@ -123,7 +106,7 @@ Result<void> SetUpTrial(const ExecSettings& settings,
     exec::TrialFiles(*settings.probe_state).SetGate(exec::ReadinessGate::kOpen);
     return {};
   }
-  options->trial = {*grace, *start_limit, probe::PreStopHook(environment)};
+  options->trial = *std::move(trial);
   return {};
 }
 

@@ -131,11 +131,11 @@ const auto kTable = std::to_array<SettingSpec>({
      "pod of another Job holds the lease, and answer 503 instead of 409 until "
      "then. After a 200, keep the lease until the pod ends. "
      "Injection sets it in a Job that has only tenure.dev/lease."},
-    {kTaking, "trial-timeout", 0, &Settings::trial_timeout, "DURATION",
-     "what the startup probe allows, or 2m",
-     "How long a guarded command may take to become ready before it gives way "
-     "to another pod. 0: no trials, so a rollout replaces the old pods before "
-     "a new one has led. Set it in tenure.dev/flags."},
+    {kTaking, "trial-timeout", 0, &Settings::trial_timeout, "DURATION", "10m",
+     "How long a new revision's command may stay unready, after its startup "
+     "probe or liveness delay, before it gives way to an old pod. 0: no "
+     "trials, so a rollout replaces the old pods before a new one has led. "
+     "Set it in tenure.dev/flags."},
 
     {kIdentity, "pod-name", 0, &Settings::pod_name, "NAME", "the host name",
      "First part of this sidecar's name on the Lease.", 0, "", "POD_NAME"},

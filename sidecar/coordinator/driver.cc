@@ -235,6 +235,7 @@ void Driver::Step(std::size_t index, const Input& input,
   }
   if (answer != nullptr) lane.in_flight.reset();
   const Output output = lane.authority.Step(now, environment_.entropy(), input);
+  const bool served = !lane.snapshot || lane.snapshot->serves;
   // Publish first, so that readers see the term end before the release is sent
   // (S10). Log and reply last, so that neither delays the request.
   lane.snapshot =
@@ -244,6 +245,7 @@ void Driver::Step(std::size_t index, const Input& input,
     lane.request_started = now.instant;
     StartRequest(index, *output.request);
   }
+  if (lane.snapshot->serves != served) recorder_->OnServing(!served, now);
   for (const Transition& transition : output.transitions) {
     recorder_->OnTransition(lane.lease.name, transition, *lane.snapshot, now);
   }

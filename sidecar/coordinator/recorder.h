@@ -24,6 +24,9 @@ class Recorder {
                             const AuthoritySnapshot& snapshot,
                             const Moment& now) = 0;
 
+  // AuthoritySnapshot::serves has changed. It precedes the step's transitions.
+  virtual void OnServing(bool /*serves*/, const Moment& /*now*/) {}
+
   // The end of one request; `error` empty: answered with a Lease.
   virtual void OnRequest(const std::string& lease, RequestKind kind,
                          const std::optional<StoreError>& error,

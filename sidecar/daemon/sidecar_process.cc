@@ -204,6 +204,10 @@ class Recorders : public Recorder {
       one->OnTransition(lease, transition, snapshot, now);
   }
 
+  void OnServing(bool serves, const Moment& now) override {
+    for (Recorder* one : all_) one->OnServing(serves, now);
+  }
+
   void OnRequest(const std::string& lease, RequestKind kind,
                  const std::optional<StoreError>& error,
                  Duration round_trip) override {

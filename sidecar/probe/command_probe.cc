@@ -1,5 +1,6 @@
 #include "sidecar/probe/command_probe.h"
 
+#include <fcntl.h>
 #include <sys/prctl.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -11,9 +12,9 @@
 #include <cstdint>
 #include <ctime>
 #include <expected>
-#include <functional>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <system_error>
 #include <utility>
 #include <variant>
@@ -31,22 +32,22 @@
 #include "sidecar/exec/process/probe_state.h"
 #include "sidecar/exec/process/trial_files.h"
 #include "sidecar/os/clock.h"
+#include "sidecar/os/descriptor.h"
 #include "sidecar/os/pause.h"
 #include "sidecar/os/program.h"
 #include "sidecar/probe/network_check.h"
 #include "sidecar/probe/probe_check.h"
+#include "sidecar/probe/probe_verdict.h"
 
 namespace tenure::probe {
 namespace {
+
+using Phase = exec::CommandState::Phase;
 
 void SetDefaultHost(const config::Environment& environment, ProbeCheck* check) {
   if (check->host.empty())
     check->host = config::Variable(environment, "TENURE_POD_IP");
   if (check->host.empty()) check->host = "127.0.0.1";
-}
-
-bool HasTrials(const config::Environment& environment) {
-  return !config::Variable(environment, kTrialVariable).empty();
 }
 
 Result<WrappedProbe> ReadWrappedProbe(const config::ParsedFlags& flags,
@@ -64,7 +65,10 @@ Result<WrappedProbe> ReadWrappedProbe(const config::ParsedFlags& flags,
   }
   WrappedProbe probe;
   probe.readiness = kind == "readiness";
-  probe.trial = probe.readiness && HasTrials(environment);
+  probe.trial =
+      probe.readiness && !config::Variable(environment, kTrialVariable).empty();
+  probe.routes =
+      config::Variable(environment, kUnreadyStandbyVariable) == "true";
   for (const auto& [name, words] : flags.given) {
     if (name == "state" || name == "for") continue;
     if (name != "startup" && name != kind) {
@@ -130,51 +134,82 @@ bool RunCheckInTime(const ProbeCheck& check) {
   return status == 0;
 }
 
-// A full disk does not fail a check that passed.
+// Exec checks a starting command too, so a slow check must not replace a newer
+// result. A full disk does not fail a check that passed.
 void Store(const exec::StoredCount& file, std::optional<std::int32_t> before,
            std::optional<std::int32_t> after) {
-  if (!after || after == before) return;
+  if (!after || after == before || (after == 0 && file.Read() != before))
+    return;
   const Result<void> written = file.Write(*after);
   if (!written) config::PrintProblem(written.error().message);
 }
 
-// Counts as the kubelet does, so that exec can tell the stop that follows from
-// the deletion of the pod.
-void CountLiveness(const WrappedProbe& probe, bool passes,
-                   const exec::StoredCount& left) {
-  const std::int32_t allowed = probe.own ? probe.own->failures : 1;
-  const std::optional<std::int32_t> before = left.Read();
-  Store(left, before,
-        passes ? allowed : std::max(before.value_or(allowed) - 1, 0));
-}
-
-// Runs the checks of a command that began at `started_at`.
-Result<void> CheckCommand(const WrappedProbe& probe, const std::string& path,
-                          Duration started_at, bool has_trials) {
-  const exec::StoredCount startup(path + ".startup", started_at);
-  const exec::StoredCount failures(path + ".readiness", started_at);
-  const exec::StoredCount checked(path + ".checked", started_at);
-  const ProbeHistory before{startup.Read().has_value(), failures.Read(),
-                            checked.Read()};
+// Runs ProbeFailure with the history in the files beside `path`.
+std::string_view CheckCommand(const WrappedProbe& probe,
+                              const std::string& path,
+                              const exec::CommandState& state) {
+  const Duration start = state.started_at;
+  const exec::TrialFiles files(path);
+  const exec::StoredCount failures(path + ".readiness", start);
+  const exec::StoredCount checked(path + ".checked", start);
+  const exec::StoredCount passed(path + ".passed", start);
+  const ProbeHistory before{.started_up = files.StartedUp(start).Read(),
+                            .failures = failures.Read(),
+                            .checked_at = checked.Read(),
+                            .liveness_left = files.FailuresLeft(start).Read(),
+                            .ready = files.Health(start).Read(),
+                            .was_ready = passed.Read() == 1};
   ProbeHistory after = before;
-  const bool passes =
-      ProbePasses(probe, os::ReadClocks().instant.boot - started_at,
-                  &RunCheckInTime, &after);
-  if (after.started_up != before.started_up) Store(startup, std::nullopt, 1);
+  const std::string_view failure = ProbeFailure(
+      probe, {state.phase, os::ReadClocks().instant.boot - start, files.Gate()},
+      &RunCheckInTime, &after);
+  Store(files.StartedUp(start), before.started_up, after.started_up);
   Store(failures, before.failures, after.failures);
   Store(checked, before.checked_at, after.checked_at);
-  const exec::TrialFiles files(path);
-  if (probe.trial) {
-    const exec::StoredCount health = files.Health(started_at);
-    Store(health, health.Read(), passes ? 1 : 0);
-  } else if (has_trials) {
-    CountLiveness(probe, passes, files.FailuresLeft(started_at));
+  Store(files.FailuresLeft(start), before.liveness_left, after.liveness_left);
+  Store(passed, before.was_ready, after.was_ready);
+  Store(files.Health(start), before.ready, after.ready);
+  return failure;
+}
+
+// The kubelet's probe reports the same failures, so this one is silent.
+int AwaitChecks(const WrappedProbe& probe, const std::string& path,
+                const Instant& started) {
+  const os::Descriptor nowhere(::open("/dev/null", O_WRONLY | O_CLOEXEC));
+  ::dup2(nowhere.get(), STDOUT_FILENO);
+  ::dup2(nowhere.get(), STDERR_FILENO);
+  while (exec::TrialFiles(path).Results(started).ready != true) {
+    os::Pause(PauseBetweenChecks(os::ReadClocks().instant.boot - started.boot));
+    CheckCommand(probe, path, {Phase::kRunning, started.boot});
   }
-  if (passes) return {};
-  const char* check = probe.readiness ? "readiness" : "liveness";
-  if (probe.startup && !after.started_up) check = "startup";
-  return Fail(ErrorCode::kUnavailable,
-              std::string("the ") + check + " check has not passed");
+  return kExitOk;
+}
+
+int RunPreStop(const Result<PreStop>& hook) {
+  if (!hook) {
+    return config::Refuse(
+        std::string(kPreStopVariable) + ": " + hook.error().message, 1);
+  }
+  if (const auto* const action = std::get_if<ProbeCheck>(&*hook))
+    return BecomeCheck(*action);
+  os::Pause(std::get<std::chrono::seconds>(*hook));
+  return kExitOk;
+}
+
+// Kubernetes allows times that the sidecar would refuse.
+constexpr std::chrono::seconds kLongestTime = std::chrono::days(90);
+
+Result<Duration> ReadSeconds(const config::Environment& environment,
+                             const char* name) {
+  const std::string text = config::Variable(environment, name);
+  if (text.empty()) return Duration{0};
+  if (const auto number = ReadNumber<std::uint64_t>(text)) {
+    return std::chrono::seconds(
+        std::min(*number, static_cast<std::uint64_t>(kLongestTime.count())));
+  }
+  return config::Usage(std::string(name) +
+                       ": expected a number of seconds, found \"" +
+                       OneLine(text, 40) + "\"");
 }
 
 }  // namespace
@@ -204,51 +239,47 @@ int RunCommandProbe(const config::ParsedFlags& flags,
   const std::string path = config::FlagValue(flags, "state", "");
   const Result<exec::CommandState> state = exec::ReadCommandState(path);
   if (!state) return config::Refuse(state.error().message, 1);
-  using Phase = exec::CommandState::Phase;
-  const bool waits = state->phase == Phase::kWaiting;
-  if (waits) {
-    const std::string problem =
-        probe->readiness ? exec::RecordedExecutableProblem(path) : "";
+  if (state->phase == Phase::kWaiting && probe->readiness) {
+    const std::string problem = exec::RecordedExecutableProblem(path);
     if (!problem.empty()) return config::Refuse(problem, 1);
-  } else if (state->phase != Phase::kRunning && !probe->readiness) {
-    // The command is stopping, or `tenure exec` is still recording the run.
-    return kExitOk;
-  } else if (state->phase == Phase::kEnded) {
-    return config::Refuse("the command has ended", 1);
-  } else if (const auto ok = CheckCommand(*probe, path, state->started_at,
-                                          HasTrials(environment));
-             !ok) {
-    return config::Refuse(ok.error().message, 1);
   }
-  if (!probe->trial) return kExitOk;
-  if (config::Variable(environment, kUnreadyStandbyVariable) == "true")
-    return waits ? config::Refuse("this pod is a standby", 1) : kExitOk;
-  const exec::ReadinessGate gate = exec::TrialFiles(path).Gate();
-  const bool checked = !waits && (probe->own || probe->startup);
-  if (gate == exec::ReadinessGate::kOpen ||
-      (gate == exec::ReadinessGate::kOwnCheck && checked)) {
-    return kExitOk;
-  }
-  return config::Refuse(
-      "this pod's revision has not passed its trial; see its log", 1);
+  const std::string_view failure = CheckCommand(*probe, path, *state);
+  return failure.empty() ? kExitOk : config::Refuse(std::string(failure), 1);
 }
 
-std::function<int()> PreStopHook(const config::Environment& environment) {
-  if (config::Variable(environment, kPreStopVariable).empty()) return nullptr;
-  return [environment] {
-    Result<PreStop> hook =
-        ParsePreStop(config::Variable(environment, kPreStopVariable));
-    if (!hook) {
-      return config::Refuse(
-          std::string(kPreStopVariable) + ": " + hook.error().message, 1);
-    }
-    if (auto* const action = std::get_if<ProbeCheck>(&*hook)) {
-      SetDefaultHost(environment, action);
-      return BecomeCheck(*action);
-    }
-    os::Pause(std::get<std::chrono::seconds>(*hook));
-    return 0;
+Result<exec::CommandTrial> ReadCommandTrial(
+    const config::Environment& environment, const std::string& state) {
+  const auto grace = ReadSeconds(environment, kTrialVariable);
+  if (!grace) return std::unexpected(grace.error());
+  const auto delay = ReadSeconds(environment, kTrialStartVariable);
+  if (!delay) return std::unexpected(delay.error());
+  auto checks =
+      ParseTrialChecks(config::Variable(environment, kTrialChecksVariable));
+  if (!checks) {
+    return config::Usage(std::string(kTrialChecksVariable) + ": " +
+                         checks.error().message);
+  }
+  exec::CommandTrial trial;
+  trial.grace = *grace;
+  trial.liveness_delay = *delay;
+  trial.checked = checks->own || checks->startup;
+  if (checks->own) SetDefaultHost(environment, &*checks->own);
+  if (checks->startup) {
+    SetDefaultHost(environment, &*checks->startup);
+    trial.startup_allowance =
+        std::min(checks->startup->Allowance(), kLongestTime);
+  }
+  trial.await_checks = [probe = *checks, state](const Instant& started) {
+    return AwaitChecks(probe, state, started);
   };
+  const std::string text = config::Variable(environment, kPreStopVariable);
+  if (text.empty()) return trial;
+  Result<PreStop> hook = ParsePreStop(text);
+  if (auto* const action = hook ? std::get_if<ProbeCheck>(&*hook) : nullptr)
+    SetDefaultHost(environment, action);
+  trial.hook_changes_container = hook && !OnlySleeps(*hook);
+  trial.pre_stop = [hook] { return RunPreStop(hook); };
+  return trial;
 }
 
 }  // namespace tenure::probe

@@ -5,11 +5,13 @@
 #ifndef TENURE_PROBE_COMMAND_PROBE_H_
 #define TENURE_PROBE_COMMAND_PROBE_H_
 
-#include <functional>
+#include <string>
 #include <vector>
 
+#include "sidecar/base/error.h"
 #include "sidecar/config/flag_parser.h"
 #include "sidecar/config/load_settings.h"
+#include "sidecar/exec/process/command_trial.h"
 
 namespace tenure::probe {
 
@@ -22,9 +24,10 @@ bool AsksForCommandProbe(const config::ParsedFlags& flags);
 int RunCommandProbe(const config::ParsedFlags& flags,
                     const config::Environment& environment);
 
-// For exec::CommandTrial: the container's preStop hook, which runs as a check
-// does. Empty if it has none.
-std::function<int()> PreStopHook(const config::Environment& environment);
+// From the variables of base/trial_variable.h, for an exec with this
+// --probe-state. Errors: kInvalidArgument.
+Result<exec::CommandTrial> ReadCommandTrial(
+    const config::Environment& environment, const std::string& state);
 
 }  // namespace tenure::probe
 

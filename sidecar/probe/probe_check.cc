@@ -67,6 +67,31 @@ bool ReadCheckSetting(std::string_view key, std::string_view value,
   return number > 0;
 }
 
+// A line that begins with a space continues the word.
+std::vector<std::string> WordsOfLines(std::string_view text) {
+  std::vector<std::string> words;
+  while (!text.empty()) {
+    const std::string_view line = TakeUntil(&text, "\n");
+    if (line.starts_with(' ') && !words.empty()) {
+      words.back().append("\n").append(line.substr(1));
+    } else {
+      words.emplace_back(line);
+    }
+  }
+  return words;
+}
+
+bool IsProgram(std::string_view path, std::string_view name) {
+  return path.substr(path.rfind('/') + 1) == name;
+}
+
+bool ScriptOnlySleeps(std::string_view script) {
+  script = Trimmed(script);
+  if (script.ends_with(';')) script.remove_suffix(1);
+  return script.find_first_of(";&|<>`(\n") == std::string_view::npos &&
+         IsProgram(TakeUntil(&script, " "), "sleep");
+}
+
 }  // namespace
 
 Result<ProbeCheck> ParseProbeCheck(const std::vector<std::string>& words) {
@@ -107,35 +132,58 @@ Result<PreStop> ParsePreStop(const std::string& text) {
     if (const auto time = ReadNumber<std::uint32_t>(text.substr(kSleep.size())))
       return seconds(*time);
   }
-  std::vector<std::string> words;
-  for (std::string_view rest = text; !rest.empty();) {
-    const std::string_view line = TakeUntil(&rest, "\n");
-    if (line.starts_with(' ') && !words.empty()) {
-      words.back().append("\n").append(line.substr(1));
-    } else {
-      words.emplace_back(line);
-    }
-  }
-  Result<ProbeCheck> action = ParseProbeCheck(words);
+  Result<ProbeCheck> action = ParseProbeCheck(WordsOfLines(text));
   if (!action) return std::unexpected(action.error());
   return *std::move(action);
+}
+
+bool OnlySleeps(const PreStop& hook) {
+  const auto* const action = std::get_if<ProbeCheck>(&hook);
+  if (action == nullptr) return true;
+  const std::vector<std::string>& words = action->command;
+  return action->kind == Kind::kExec &&
+         (IsProgram(words.front(), "sleep") ||
+          (words.size() == 3 && words.front().ends_with("sh") &&
+           words[1].starts_with('-') && ScriptOnlySleeps(words[2])));
+}
+
+Result<WrappedProbe> ParseTrialChecks(std::string_view text) {
+  WrappedProbe probe;
+  probe.readiness = probe.trial = true;
+  const std::vector<std::string> all = WordsOfLines(text);
+  for (const auto& [flag, check] :
+       {std::pair{std::string_view("--startup="), &probe.startup},
+        std::pair{std::string_view("--readiness="), &probe.own}}) {
+    std::vector<std::string> words;
+    bool is_own = false;
+    for (const std::string& word : all) {
+      if (word.starts_with("--")) is_own = word.starts_with(flag);
+      if (is_own && word.starts_with(flag)) {
+        words.push_back(word.substr(flag.size()));
+      } else if (is_own) {
+        words.back().append("\n").append(word);  // from an expanded $(NAME)
+      }
+    }
+    if (words.empty()) continue;
+    Result<ProbeCheck> read = ParseProbeCheck(words);
+    if (!read) return std::unexpected(read.error());
+    *check = *std::move(read);
+  }
+  return probe;
 }
 
 bool ProbePasses(const WrappedProbe& probe, Duration running,
                  const std::function<bool(const ProbeCheck&)>& run,
                  ProbeHistory* history) {
-  // In seconds, because the longest allowance does not fit a Duration.
   const auto elapsed = std::chrono::floor<seconds>(running);
+  const auto second = static_cast<std::int32_t>(elapsed.count());
   if (probe.startup && !history->started_up) {
     const ProbeCheck& startup = *probe.startup;
     const bool due = elapsed >= startup.delay;
     const bool passed = (due || probe.trial) && run(startup);
     // The delay still postpones the liveness check.
-    history->started_up = passed && due;
-    if (!passed) {
-      return !probe.readiness &&
-             elapsed < startup.delay + startup.period * startup.failures;
-    }
+    if (passed && due) history->started_up = second;
+    if (!passed) return !probe.readiness && elapsed < startup.Allowance();
   }
   if (!probe.own) return true;
   if (elapsed < probe.own->delay && !probe.trial) return !probe.readiness;
@@ -153,7 +201,7 @@ bool ProbePasses(const WrappedProbe& probe, Duration running,
     ++*history->failures;
   }
   if (probe.trial && probe.own->period > kTrialProbePeriod)
-    history->checked_at = static_cast<std::int32_t>(elapsed.count());
+    history->checked_at = second;
   return ready();
 }
 

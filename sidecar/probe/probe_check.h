@@ -10,6 +10,7 @@
 #include <functional>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <utility>
 #include <variant>
 #include <vector>
@@ -32,6 +33,10 @@ struct ProbeCheck {
   std::chrono::seconds period{10};
   std::chrono::seconds timeout{1};
   std::int32_t failures = 3;
+
+  // Of a startup probe. In seconds, because the longest does not fit a
+  // Duration.
+  std::chrono::seconds Allowance() const { return delay + period * failures; }
 };
 
 // Each word is KEY=VALUE. Errors: kInvalidArgument.
@@ -41,6 +46,8 @@ Result<ProbeCheck> ParseProbeCheck(const std::vector<std::string>& words);
 // Errors: kInvalidArgument.
 using PreStop = std::variant<ProbeCheck, std::chrono::seconds>;
 Result<PreStop> ParsePreStop(const std::string& text);
+// Whether it is that time, or runs only `sleep`, perhaps through a shell.
+bool OnlySleeps(const PreStop& hook);
 
 // The longest period that injection gives a readiness probe under a trial.
 inline constexpr std::chrono::seconds kTrialProbePeriod{2};
@@ -53,15 +60,25 @@ struct WrappedProbe {
   // a new leader serves soon. It ignores initial delays, and keeps to the
   // check's own period only while the command is ready.
   bool trial = false;
+  bool routes = false;  // see kUnreadyStandbyVariable
 };
+
+// The readiness probe that the value of kTrialChecksVariable describes.
+// Errors: kInvalidArgument.
+Result<WrappedProbe> ParseTrialChecks(std::string_view text);
 
 // The results of earlier probes since the command started.
 struct ProbeHistory {
-  bool started_up = false;
+  std::optional<std::int32_t> started_up;  // the second in which it did
   // Consecutive failures of the readiness check; none until it first passes.
   std::optional<std::int32_t> failures;
   // With `trial`: the second of the last readiness check.
-  std::optional<std::int32_t> checked_at = std::nullopt;
+  std::optional<std::int32_t> checked_at;
+  // How many more liveness probes may fail in a row.
+  std::optional<std::int32_t> liveness_left;
+  // Whether the checks have passed in the last readiness probe, and in any.
+  std::optional<bool> ready;
+  bool was_ready = false;
 };
 
 // Whether the probe passes for a command that has run for `running`.

@@ -32,9 +32,18 @@ void LabelTracker::OnHolderSeen(std::string_view identity) {
 void LabelTracker::OnAcquired(const Instant& now) {
   if (std::exchange(holds_, true)) return;
   if (standby_due_) standby_due_ = Deadline{};
-  holder_due_ = true;
+  holder_due_ = serves_;
   holder_due_at_ = now;
+  predecessor_due_ = {now, kSuccessorFirst};
   stale_ = false;
+}
+
+void LabelTracker::OnServing(bool serves, const Instant& now) {
+  if (std::exchange(serves_, serves) == serves || !holds_) return;
+  holder_due_ = serves;
+  holder_due_at_ = now;
+  if (!serves) standby_due_ = {now, kSuccessorFirst};
+  if (serves && standby_due_) standby_due_ = Deadline{};
 }
 
 void LabelTracker::OnEnded(bool released, const Instant& now) {
@@ -47,7 +56,7 @@ void LabelTracker::OnEnded(bool released, const Instant& now) {
 bool LabelTracker::OnRenewal(const Instant& now) {
   const Duration interval = accepted_ && !Next() ? kRepeat : kRetry;
   if (!holds_ || LongestElapsed(holder_due_at_, now) < interval) return false;
-  holder_due_ = true;
+  holder_due_ = serves_;
   holder_due_at_ = now;
   return true;
 }
@@ -61,7 +70,10 @@ std::optional<LabelPatch> LabelTracker::Next() const {
   } else if (holds_) {
     next = predecessor_;
   }
-  return next && prepared_ && SamePod(*next, *prepared_) ? prepared_ : next;
+  if (!next || !prepared_ || !SamePod(*next, *prepared_)) return next;
+  next = prepared_;
+  if (!standby_due_ && !serves_) next->not_before = predecessor_due_;
+  return next;
 }
 
 int LabelTracker::OnResponse(const LabelPatch& patch, int status,
@@ -92,7 +104,7 @@ int LabelTracker::OnOwnResponse(const LabelPatch& patch, int status,
   stale_ = labelled_holder_ && !holds_ && !patch.holder;
   if (again) return status;
   if (!patch.holder) standby_due_.reset();
-  holder_due_ = holds_ && !patch.holder;
+  holder_due_ = holds_ && serves_ && !patch.holder;
   return status;
 }
 

@@ -1,6 +1,6 @@
 // LabelTracker decides which patch of the label tenure.dev/role comes next. A
-// holder labels its own pod, and then marks its predecessor as a standby,
-// because a pod on a dead node cannot do that itself.
+// holder labels its own pod while it serves. From the acquisition on, it marks
+// its predecessor as a standby, because a pod on a dead node cannot do that.
 //
 // A patch may be applied long after its sender gave up. Two rules keep such a
 // "standby" from hitting the present holder:
@@ -39,8 +39,9 @@ struct LabelPatch {
 
 class LabelTracker {
  public:
-  // kube-proxy applies one change a second. After a release, a pod keeps its
-  // label this long, so that the successor's label is that change.
+  // kube-proxy applies one change a second. In a handover, the old label stays
+  // this long, so that the label of a successor that starts fast is that
+  // change.
   static constexpr Duration kSuccessorFirst = std::chrono::milliseconds(500);
   // A holder repeats its label, in case somebody has removed it.
   static constexpr Duration kRepeat = std::chrono::minutes(1);
@@ -58,6 +59,8 @@ class LabelTracker {
   // The Lease names `identity`, which may be empty or this sidecar's own.
   void OnHolderSeen(std::string_view identity);
   void OnAcquired(const Instant& now);
+  // See AuthoritySnapshot::serves.
+  void OnServing(bool serves, const Instant& now);
   // This sidecar holds no lease any more.
   void OnEnded(bool released, const Instant& now);
   // A standby wants another response, to see its pod.
@@ -86,6 +89,8 @@ class LabelTracker {
   const std::string pod_;
   const bool single_holder_;
   bool holds_ = false;
+  bool serves_ = true;
+  Deadline predecessor_due_;  // while this holder does not serve
 
   // The patches that are due, in their order. An earlier sidecar of this pod
   // may have left "holder".

@@ -72,6 +72,13 @@ void Reporter::OnTransition(const std::string& lease,
   Enqueue(lease, std::move(update), now.instant);
 }
 
+void Reporter::OnServing(bool serves, const Moment& now) {
+  if (!options_.label_pod) return;
+  const std::lock_guard<std::mutex> lock(mutex_);
+  label_.OnServing(serves, now.instant);
+  EnqueueLabel();
+}
+
 void Reporter::OnRequest(const std::string& lease, RequestKind kind,
                          const std::optional<StoreError>& error,
                          Duration /*round_trip*/) {

@@ -64,6 +64,7 @@ class Reporter : public Recorder {
   void OnTransition(const std::string& lease, const Transition& transition,
                     const AuthoritySnapshot& snapshot,
                     const Moment& now) override;
+  void OnServing(bool serves, const Moment& now) override;
   void OnRequest(const std::string& lease, RequestKind kind,
                  const std::optional<StoreError>& error,
                  Duration round_trip) override;

@@ -228,6 +228,7 @@ void VisitRollout(Fields& fields, Facts& rollout) {
   fields.Parts("failed", rollout.failed, [](auto& part, auto& failure) {
     part.Text("revision", failure.revision);
     part.Text("pod", failure.pod);
+    part.FlagIfSet("copy", failure.copy);
   });
 }
 
@@ -247,6 +248,7 @@ void VisitAll(Fields& fields, Status& status) {
         part.Flag("ready", status.revision.ready);
         part.TextIfAny("stop", status.revision.stop);
         part.FlagIfSet("unready", status.revision.unready);
+        part.FlagIfSet("restart", status.revision.restart);
       },
       !status.revision.name.empty());
   fields.Part(

@@ -34,10 +34,11 @@ std::string FailureText(const Rollout::Failure& failure) {
 
 std::string FailureAdvice(const Rollout::Failure& failure,
                           const std::string& name_space) {
-  std::string advice =
-      FailureText(failure) +
-      ". Roll back or deploy a fix, then delete the pods of that revision that "
-      "remain. To try it again, only delete them";
+  if (failure.copy) {
+    return FailureText(failure) +
+           ", because the lease belongs to another workload. " + kAdviceForCopy;
+  }
+  std::string advice = FailureText(failure) + ". " + kAdviceForFailure;
   const std::string label = RevisionLabel(failure);
   if (label.empty()) return advice;
   return advice + ": kubectl delete pod -n " + name_space + " -l " + label +

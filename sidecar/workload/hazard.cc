@@ -177,13 +177,9 @@ constexpr auto kHazards = std::to_array<HazardSpec>({
      "time",
      "find the cause with: {0}"},
     {"failed-trial", kRefusal,
-     "its revision {0} has failed its trial in the pod {1}, so the rollout is "
-     "stalled. `kubectl logs --previous` shows a crash{3}",
-     "roll back or deploy a fix, then delete the pods of that revision that "
-     "remain. To try it again, only delete them: {2}"},
+     "its revision {0} has failed its trial in the pod {1}, {2}", "{3}"},
     {"unready-leader", kRefusal,
-     "it holds the lease {0}, but its command has not become ready in time. If "
-     "it only starts slowly, give it a startupProbe",
+     "it holds the lease {0}, but its command has been unready for minutes",
      "find the cause with: {1}"},
     {"stuck-pod", kWarning, "it is stuck, because {0}", "{1}"},
     {"failed-job", kNote, "{0}",

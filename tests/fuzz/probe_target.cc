@@ -22,6 +22,14 @@ void WrappedProbeInput(std::string_view bytes) {
       Expect(!(name + value).contains('\r'), "a header is one line", value);
     }
   }
+  if (const auto checks = probe::ParseTrialChecks(bytes)) {
+    Expect(!checks->startup || checks->startup->Allowance().count() > 0,
+           "a startup probe allows some time", std::string(bytes));
+  }
+  if (const auto hook = probe::ParsePreStop(std::string(bytes))) {
+    Expect(!probe::OnlySleeps(*hook) || bytes.contains("sleep"),
+           "a hook that only sleeps says so", std::string(bytes));
+  }
   std::string reply;
   const auto at_once = probe::GrpcHealthReader().Add(bytes, &reply);
   probe::GrpcHealthReader reader;

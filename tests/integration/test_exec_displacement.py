@@ -48,7 +48,24 @@ def test_the_hook_precedes_the_stop_signal_whatever_it_returns(displaced, log, c
     old = displaced(pre_stop=hook(f"sleep 0.5\necho hook >> $LOG\nexit {code}"))
     eventually(lambda: log() == ["start a1", "hook", "stop a1", "start b1"], what=log)
     assert ("the preStop hook failed" in old.wrapper.stderr) == (code != 0)
+    old.wrapper.wait()
+    assert "the container then restarts" in old.wrapper.stderr
+
+
+@pytest.mark.parametrize("name", ["HUP", "QUIT", "WINCH"])
+def test_a_reload_changes_no_later_stop_and_ends_no_standby(pod, log, name):
+    script = f"trap 'echo reload >> $LOG' {name}; trap 'echo stop >> $LOG; exit' TERM; {LOOP}"
+    options = {"flags": ["--signal-scope=command"], "pre_stop": hook("echo hook >> $LOG")}
+    old = pod("a1", script, **options)
     old.wait_until_ready()
+    standby = pod("a2", **options)
+    standby.wait_until_ready()
+    for one in old, standby:
+        one.wrapper.signal(signal.Signals[f"SIG{name}"])
+    eventually(lambda: log() == ["reload"], what=log)
+    pod("b1")
+    eventually(lambda: log() == ["reload", "hook", "stop", "start b1"], what=log)
+    assert standby.wait_for_probes()
 
 
 @pytest.mark.parametrize("text", ["exec=/nothere", "nonsense"])
@@ -84,10 +101,16 @@ def test_during_a_sleep_beyond_the_lease_duration_the_pod_is_ready_and_live(disp
     assert "lost" not in old.wrapper.stderr
 
 
-def test_a_hook_that_stops_the_command_lets_exec_wait_again(displaced, log):
+def test_after_a_hook_that_only_sleeps_exec_waits_again(displaced, log):
+    old = displaced(pre_stop=hook("sleep 0.1"))
+    eventually(lambda: "start b1" in log(), what=log)
+    assert old.wait_for_probes()
+
+
+def test_a_hook_may_stop_the_command_itself(displaced, log):
     old = displaced(f"echo $$ > $LOG.pid; {LOOP}", pre_stop=hook("kill $(cat $LOG.pid); sleep 600"))
     eventually(lambda: log() == ["start b1"], what=log)
-    assert old.wait_for_probes()
+    assert old.wrapper.wait() == 128 + signal.SIGTERM
 
 
 @pytest.mark.parametrize("cause", ["grace period", "SIGTERM", "lost lease"])

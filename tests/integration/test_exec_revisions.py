@@ -44,13 +44,53 @@ def test_a_good_revision_is_ready_at_its_first_check_and_its_standbys_after_the_
     assert log() == HANDOVER
 
 
-@pytest.mark.parametrize("limit", [{"start_seconds": 2}, {"own_flags": ["--trial-timeout=2s"]}])
-def test_a_revision_that_is_never_ready_is_stopped_after_the_timeout(pod, log, limit):
+@pytest.mark.parametrize("liveness_delay", [0, 4])
+def test_a_revision_that_is_never_ready_is_stopped_after_the_timeout(pod, log, liveness_delay):
     pod("a1").wait_until_ready()
-    new = pod("b1", check=NEVER, **limit)
+    new = pod("b1", check=NEVER, own_flags=["--trial-timeout=2s"], start_seconds=liveness_delay)
+    eventually(lambda: log() == HANDOVER, what=log)
+    assert seconds_until(lambda: "stop b1" in log(), log) > liveness_delay + 1
     eventually(lambda: log() == [*HANDOVER, "stop b1", "start a1"], what=log)
     new.wait_for_probes()
     assert (new.state(), any(new.results)) == ("failed", False)
+
+
+def test_a_startup_probe_that_never_passes_ends_the_term_and_the_container(pod, log):
+    pod("a1").wait_until_ready()
+    new = pod("b1", startup=[*NEVER, "period=1", "failures=2"])
+    eventually(lambda: log() == [*HANDOVER, "stop b1", "start a1"], what=log)
+    new.wrapper.wait()
+    assert "its startup probe has not passed in 2 s" in new.wrapper.stderr
+    assert new.state() == "failed"
+
+
+def test_a_startup_probe_that_has_passed_limits_no_warm_up(pod, log, tmp_path):
+    pod("a1").wait_until_ready()
+    startup = ["exec=/bin/true", "period=1", "failures=2"]
+    script = f"(sleep 5; touch {tmp_path}/warm) & {SERVES}"
+    pod("b1", script, while_exists(tmp_path / "warm"), startup=startup).wait_until("proven")
+    assert log() == HANDOVER
+
+
+def test_exec_checks_a_starting_command_without_the_kubelet(pod, tmp_path):
+    one = pod("a1", f"sleep 1; touch {tmp_path}/up; {SERVES}", while_exists(tmp_path / "up"))
+    one.stop()
+    one.wait_until("proven")
+
+
+def test_a_proven_pod_stays_ready_until_its_check_has_passed_once(pod, log, tmp_path):
+    first = pod("a1").wait_until("proven")
+    second = pod("a2", check=while_exists(tmp_path / "up"))
+    second.wait_until_ready()
+    probes = len(second.results)
+    first.wrapper.stop()
+    eventually(lambda: "start a2" in log(), what=log)
+    second.wait_for_probes()
+    (tmp_path / "up").touch()
+    second.wait_for_probes()
+    assert all(second.results[probes:])
+    (tmp_path / "up").unlink()
+    assert not second.wait_for_probes()
 
 
 def test_a_pod_whose_container_does_not_run_leaves_the_lease_to_a_failed_revision(pod, log):
@@ -67,15 +107,25 @@ def test_a_pod_whose_container_does_not_run_leaves_the_lease_to_a_failed_revisio
     new.wait_until_ready()
 
 
-def test_a_good_release_finishes_once_the_database_is_back(pod, log, tmp_path):
-    database = tmp_path / "database"
-    database.touch()
-    pod("a1", check=while_exists(database), start_seconds=3).wait_until("proven")
-    database.unlink()
-    new = pod("b1", check=while_exists(database), start_seconds=3)
-    eventually(lambda: log().count("start b1") == 2, 60, log)
-    database.touch()
+@pytest.mark.thorough
+def test_a_release_that_has_crashed_once_finishes_unaided(pod, log):
+    pod("a1").wait_until_ready()
+    new = pod("b1", f"[ -e $LOG.again ] || {{ touch $LOG.again; exit 1; }}; {SERVES}")
+    assert new.wrapper.wait() == 1
+    eventually(lambda: log().count("start a1") == 2, what=log)
+    new.start_container()
     new.wait_until("proven").wait_until_ready()
+    assert log() == ["start a1", "stop a1", *HANDOVER]
+
+
+def test_a_copy_of_a_workload_leaves_its_daemon_alone_and_says_why(pod, log, dev):
+    pod("app-a-x1", revision="a").wait_until_ready()
+    copy = pod("copy-c-x1", revision="c").wait_until("failed")
+    listed = lambda: run("list", f"--kubeconfig={dev.kubeconfig}")  # noqa: E731
+    eventually(lambda: "revision c has failed in pod copy-c-x1" in listed().stdout)
+    assert "--trial-timeout=0" in listed().stderr
+    assert "belongs to the workload app" in copy.sidecar.stderr
+    assert (log(), copy.wait_for_probes()) == (["start app-a-x1"], False)
 
 
 def test_a_release_that_dies_after_its_proof_turns_unready_and_old_pods_stay_ready(
@@ -109,17 +159,17 @@ def test_a_rollback_from_a_proven_release_takes_over_at_once(pod, log):
     back.wait_until_ready()
 
 
-def test_an_unready_leader_gives_way_after_a_time_that_doubles(pod, log, tmp_path):
+def test_an_unready_proven_leader_gives_way_only_to_a_fix(pod, log, tmp_path):
     ready = tmp_path / "ready"
     ready.touch()
-    first = pod("a1", check=while_exists(ready), start_seconds=4).wait_until("proven")
-    pod("a2", check=NEVER, start_seconds=4).wait_until_ready()
+    flags = ["--trial-timeout=1s"]
+    first = pod("a1", check=while_exists(ready), own_flags=flags).wait_until("proven")
+    pod("a2", own_flags=flags).wait_until_ready()
     ready.unlink()
-    eventually(lambda: "start a2" in log(), what=log)
-    assert "it has stayed unready" in first.wrapper.stderr
-    assert seconds_until(lambda: "stop a2" in log(), log) > 7
-    ready.touch()
-    eventually(lambda: log().count("start a1") == 2, what=log)
+    for _ in range(5):
+        assert not first.wait_for_probes()
+    pod("b1").wait_until_ready()
+    assert log() == HANDOVER
 
 
 def test_a_loop_that_exits_with_0_at_once_proves_its_revision(pod, log):

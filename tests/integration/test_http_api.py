@@ -293,8 +293,9 @@ def test_every_answer_is_documented_and_every_documented_one_is_given(
     assert api.answered == api.documented_answers() - outage
     # Its fields are parts of Status, which has a name of its own.
     rare = {"GrantError.recording"}
-    # These need a displaced and an unready command, as in test_exec_revisions.py.
-    rare |= {"Details.revision.stop", "Details.revision.unready"}
+    # These need a displaced, unready, retried or copied workload, as in test_exec_revisions.py.
+    rare |= {f"Details.revision.{name}" for name in ("stop", "unready", "restart")}
+    rare.add("FailedRevision.copy")
     assert api.fields == api.documented_fields() - rare
 
 

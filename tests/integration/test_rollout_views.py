@@ -7,10 +7,10 @@ import yaml
 from tests.harness.process import run
 from tests.harness.waiting import eventually
 
-ON_TRIAL = {"TENURE_TRIAL_GRACE_SECONDS": "30", "TENURE_TRIAL_START_SECONDS": "0"}
+ON_TRIAL = {"TENURE_TRIAL_GRACE_SECONDS": "30"}
 ADVICE = (
     "Roll back or deploy a fix, then delete the pods of that revision that remain. "
-    "To try it again, only delete them"
+    "For one more attempt, only delete them"
 )
 
 

@@ -19,26 +19,28 @@ def while_exists(path):
 
 
 class Pod:
-    def __init__(self, sidecar, start, state, variables, check):
+    def __init__(self, sidecar, start, state, variables, checks):
         self.sidecar, self._start, self._state, self._variables = sidecar, start, state, variables
         self.results = []
         self.start_container()
         self._done = threading.Event()
-        self._thread = threading.Thread(target=self._run_probes, args=[check])
+        self._thread = threading.Thread(target=self._run_probes, args=[checks])
         self._thread.start()
 
     def start_container(self):
         self.wrapper = self._start()
 
     def probe(self, kind, check):
-        words = [BINARY, "probe", f"--state={self._state}", f"--for={kind}"]
-        words += [f"--{kind}={word}" for word in check]
+        return self._passes(kind, [f"--{kind}={word}" for word in check])
+
+    def _passes(self, kind, checks):
+        words = [BINARY, "probe", f"--state={self._state}", f"--for={kind}", *checks]
         done = subprocess.run(words, env=self._variables, capture_output=True, check=False)
         return done.returncode == 0
 
-    def _run_probes(self, check):
+    def _run_probes(self, checks):
         while not self._done.wait(0.2):
-            self.results.append(self.wrapper.process.running and self.probe("readiness", check))
+            self.results.append(self.wrapper.process.running and self._passes("readiness", checks))
 
     def wait_until_ready(self):
         eventually(lambda: self.results[-1:] == [True], 60, lambda: self.wrapper.stderr)
@@ -79,7 +81,9 @@ def pod(sidecar, gated, started, tmp_path):
         )  # fmt: skip
         eventually(lambda: own.certainty() in ("held", "standby"))
         state = tmp_path / f"{name}.state"
-        trial = {"grace_seconds": 30, "start_seconds": 120 if check else 0} | trial
+        checks = [f"--readiness={word}" for word in check]
+        checks += [f"--startup={word}" for word in trial.pop("startup", ())]
+        trial = {"grace_seconds": 30, "checks": "\n".join(checks)} | trial
         variables = {f"TENURE_TRIAL_{key.upper()}": str(value) for key, value in trial.items()}
         variables |= {"POD": name, "LOG": str(tmp_path / "log")}
         words = [f"--probe-state={state}", *flags]
@@ -87,7 +91,7 @@ def pod(sidecar, gated, started, tmp_path):
         def container():
             return gated(own, program, "-c", script, flags=words, environment=variables)
 
-        started.append(Pod(own, container, state, variables, check))
+        started.append(Pod(own, container, state, variables, checks))
         return started[-1]
 
     return start

@@ -1,5 +1,6 @@
-// RevisionMemory: what one sidecar has learned of its pod's revision from the
-// Lease. It applies rules 4 to 6 of trials.h.
+// RevisionMemory: what one sidecar has learned of its pod's revision. The Lease
+// names only one proven revision and the last pod on trial. So old pods stay
+// ready by their memory, and a new pod gets an attempt of its own.
 //
 // Thread safety: one thread at a time.
 #ifndef TENURE_AUTHORITY_POLICY_REVISION_MEMORY_H_
@@ -20,39 +21,27 @@ class RevisionMemory {
 
   void OnRecord(const StoredRevisions& stored);
   void OnProof() { standing_ = Standing::kProven; }
-  // A term of the revision has begun or ended without a proof.
-  void OnUnprovenTerm();
 
   bool untried() const { return standing_ == Standing::kUntried; }
-  bool proven() const {
-    return standing_ == Standing::kProven || standing_ == Standing::kRecovering;
-  }
+  bool failed() const { return standing_ == Standing::kFailed; }
+  bool proven() const { return !untried() && !failed(); }
   // Whether its last term failed, or has no verdict yet.
   bool failed_last() const {
-    return !untried() && standing_ != Standing::kProven;
-  }
-  // Whether it has failed without a proof, and no other revision has too.
-  bool blamed() const {
-    return standing_ == Standing::kFailed || standing_ == Standing::kRejected;
+    return failed() || standing_ == Standing::kRecovering;
   }
 
  private:
   enum class Standing {
     kUntried,
-    kFailed,      // and no holder has passed a proof since
-    kExcused,     // the same, and another revision has failed too
-    kRejected,    // another revision has worked since
+    kFailed,      // it has led without a proof, or has lost that
     kProven,      // also after the Lease has named a later one
     kRecovering,  // proven, but its last term failed
   };
 
-  void OnChange(const StoredRevisions& before, const StoredRevisions& after);
-
   const std::string revision_;
   const std::string pod_;
-  std::optional<StoredRevisions> last_;
+  std::optional<std::string> tried_in_;  // by the last record
   Standing standing_ = Standing::kUntried;
-  bool had_second_chance_ = false;
 };
 
 }  // namespace tenure

@@ -1,6 +1,7 @@
 #include "sidecar/authority/policy/revisions_text.h"
 
 #include <algorithm>
+#include <cstdint>
 
 #include "sidecar/base/text.h"
 
@@ -9,7 +10,6 @@ namespace {
 
 constexpr std::size_t kLongestRevision = 63;
 constexpr std::size_t kLongestPodName = 253;
-constexpr int kLargestNumber = 1'000'000'000;
 
 bool IsNameOfAtMost(std::size_t longest, std::string_view text) {
   return !text.empty() && text.size() <= longest &&
@@ -28,27 +28,26 @@ std::optional<StoredRevisions::Leader> ReadLeader(std::string_view generation,
   return std::nullopt;
 }
 
-std::optional<StoredRevisions::Term> ReadTerm(std::string_view generation,
-                                              std::string_view rest) {
-  const int number = ReadNumber<int>(rest).value_or(-1);
-  if (number < 0 || number > kLargestNumber) return std::nullopt;
-  return {{std::string(generation), number}};
-}
-
-void AddTerm(const std::string& fact,
-             const std::optional<StoredRevisions::Term>& term,
-             std::vector<std::string>* lines) {
-  if (!term) return;
-  lines->push_back(
-      Joined({fact, term->generation, std::to_string(term->number)}, " "));
-}
-
 }  // namespace
 
 const char* RevisionStateName(RevisionState state) {
   static constexpr const char* kNames[] = {"untried", "trial", "failed",
                                            "proven"};
   return kNames[static_cast<int>(state)];
+}
+
+// A Deployment's pod is NAME-REVISION-RANDOM, the others NAME-SUFFIX.
+// Kubernetes cuts a long name before RANDOM, which takes the last dash with it.
+std::string_view WorkloadOf(std::string_view pod, std::string_view revision) {
+  if (!pod.contains('-')) return "";
+  pod = pod.substr(0, pod.rfind('-'));
+  if (pod.ends_with("-" + std::string(revision)))
+    pod.remove_suffix(revision.size() + 1);
+  return pod;
+}
+
+std::string StoredRevisions::Owner() const {
+  return owner.empty() && leader ? std::string(leader->workload()) : owner;
 }
 
 std::string_view StoredRevisions::TriedIn(std::string_view revision) const {
@@ -72,8 +71,18 @@ std::string RevisionsText(const StoredRevisions& revisions) {
     lines.push_back("proven " + revision);
   for (const auto& [revision, pod] : revisions.tried)
     lines.push_back(Joined({"tried", revision, pod}, " "));
-  AddTerm("unready", revisions.unready, &lines);
-  AddTerm("healthy", revisions.healthy, &lines);
+  if (const auto& retries = revisions.retries)
+    lines.push_back("retries " + retries->revision + " " +
+                    std::to_string(retries->used));
+  if (!revisions.owner.empty()) lines.push_back("owner " + revisions.owner);
+  if (const auto& leader = revisions.leader) {
+    // A standby of 0.6.0 requests the lease only if a number follows.
+    if (leader->unready)
+      lines.push_back("unready " + leader->generation +
+                      (leader->timed_out ? " 1" : ""));
+    if (leader->healthy)
+      lines.push_back("healthy " + leader->generation + " 0");
+  }
   return Joined(lines, "\n");
 }
 
@@ -93,12 +102,18 @@ StoredRevisions ReadRevisions(const LeaseRecord& record) {
     } else if (fact == "tried" && read.tried.size() < kMaxRevisions &&
                IsNameOfAtMost(kLongestPodName, rest)) {
       read.tried.push_back({std::string(word), std::string(rest)});
-    } else if (fact == "unready") {
-      read.unready = ReadTerm(word, rest);
-    } else if (fact == "healthy") {
-      read.healthy = ReadTerm(word, rest);
+    } else if (fact == "retries") {
+      if (const auto used = ReadNumber<std::uint8_t>(rest))
+        read.retries = {std::string(word), *used};
+    } else if (fact == "owner") {
+      read.owner = word;
+    } else if (read.leader && word == record.generation) {
+      read.leader->healthy |= fact == "healthy";
+      read.leader->unready |= fact == "unready";
+      read.leader->timed_out |= fact == "unready" && !rest.empty();
     }
   }
+  if (read.leader) read.leader->pod = PodOf(record.write);
   // Another program's elector does not raise the generation.
   if (!record.holder.empty() && !WrittenByHolder(record)) read.leader.reset();
   if (!read.leader) read.request.clear();
@@ -107,8 +122,7 @@ StoredRevisions ReadRevisions(const LeaseRecord& record) {
 
 bool HolderIsUnready(const LeaseRecord& record) {
   const StoredRevisions read = ReadRevisions(record);
-  return !record.holder.empty() && read.leader && read.unready &&
-         read.unready->generation == read.leader->generation;
+  return !record.holder.empty() && read.leader && read.leader->unready;
 }
 
 std::string FailedPod(const LeaseRecord& record, std::string_view revision) {

@@ -4,8 +4,10 @@
 //   request REVISION
 //   proven REVISION
 //   tried REVISION POD
-//   unready GENERATION COUNT
-//   healthy GENERATION SECONDS
+//   retries REVISION COUNT
+//   owner WORKLOAD            unless it is the leader's
+//   unready GENERATION [1]    with a number: it has run out of its timeout
+//   healthy GENERATION 0      it has passed a proof; the number is not read
 //
 // Thread safety: values and pure functions.
 #ifndef TENURE_AUTHORITY_POLICY_REVISIONS_TEXT_H_
@@ -26,27 +28,32 @@ inline constexpr std::size_t kMaxRevisions = 8;  // in each list
 enum class RevisionState { kUntried, kTrial, kFailed, kProven };
 const char* RevisionStateName(RevisionState state);
 
+// The name of the Deployment, StatefulSet or DaemonSet that has named a pod, or
+// as much of it as the pod's name keeps. It points into `pod`.
+std::string_view WorkloadOf(std::string_view pod, std::string_view revision);
+
 struct StoredRevisions {
   // The last holder, if it has trials.
   struct Leader {
     std::string generation;
     std::string revision;
     RevisionState state = RevisionState::kTrial;
+    bool healthy = false;
+    bool unready = false;
+    bool timed_out = false;
+    // From the Lease's write mark.
+    std::string pod{};  // NOLINT(readability-redundant-member-init)
 
-    friend bool operator==(const Leader&, const Leader&) = default;
+    std::string_view workload() const { return WorkloadOf(pod, revision); }
   };
   // A revision that has led without proving itself, and the last pod to try it.
   struct Tried {
     std::string revision;
     std::string pod;
   };
-
-  // A term, and a number that describes it.
-  struct Term {
-    std::string generation;
-    int number = 0;
-
-    friend bool operator==(const Term&, const Term&) = default;
+  struct Retries {
+    std::string revision;
+    int used = 0;
   };
 
   bool Leads(std::string_view revision, RevisionState state) const {
@@ -54,16 +61,20 @@ struct StoredRevisions {
   }
   // The pod in the entry for `revision`, or "".
   std::string_view TriedIn(std::string_view revision) const;
+  // The workload that the lease belongs to; "" if none is known.
+  std::string Owner() const;
+  // Whether `workload` is neither that one nor the leader's.
+  bool IsCopy(std::string_view workload) const {
+    return leader && leader->workload() != workload && Owner() != workload;
+  }
 
   std::optional<Leader> leader;
   std::string request;  // the revision that has asked `leader` for the lease
   // Only 0.5.0 writes more than one of each.
   std::vector<std::string> proven;
   std::vector<Tried> tried;
-  // The last term that ran out of its timeout, and how many did in a row.
-  std::optional<Term> unready;
-  // The last term that passed a proof, and the seconds of its start.
-  std::optional<Term> healthy;
+  std::optional<Retries> retries;  // of the last revision on trial
+  std::string owner;
 };
 
 // Whether `text` could be the value of a pod's label, and is not empty.
@@ -74,7 +85,7 @@ std::string RevisionsText(const StoredRevisions& revisions);
 // leader of another generation is left out, with the request to it.
 StoredRevisions ReadRevisions(const LeaseRecord& record);
 
-// Whether the holder has run out of its timeout, and is still not ready.
+// Whether the holder has long been unready, and still is.
 bool HolderIsUnready(const LeaseRecord& record);
 
 // The pod in which `revision` has failed; "" if there is none, or if the

@@ -3,11 +3,14 @@
 #include <algorithm>
 #include <chrono>
 
-#include "sidecar/authority/policy/trial_times.h"
-
 namespace tenure {
+namespace {
 
-using std::chrono::seconds;
+// This leaves an alert two minutes to fire within five.
+constexpr Duration kUnreadyIsNews = std::chrono::minutes(3);
+constexpr Duration kLongAttempt = std::chrono::minutes(2);
+
+}  // namespace
 
 void TermVerdict::OnHealth(const KeepRun& report, const Instant& now) {
   const std::string& by = report.run.by;
@@ -15,20 +18,21 @@ void TermVerdict::OnHealth(const KeepRun& report, const Instant& now) {
       (commands_.size() == kMaxCommands && !commands_.contains(by)))
     return;
   Command& command = commands_[by];
-  command.connected = true;
+  had_commands_ = command.connected = true;
   command.start_limit = report.start_limit;
   if (!*report.healthy || !command.started) {
     command.ready_since.reset();
   } else if (!command.ready_since) {
     command.ready_since = now;
+    command.was_ready = true;
   }
 }
 
 void TermVerdict::OnStarted(const std::string& by, const Instant& now) {
   const auto command = commands_.find(by);
   if (command == commands_.end()) return;
-  if (!AnyStarted()) term_.clock = started_ = now;
-  command->second.started = true;
+  if (!AnyStarted()) last_ready_ = started_ = now;
+  term_.began = command->second.started = true;
 }
 
 // A command that was told to stop gets no verdict.
@@ -38,16 +42,16 @@ void TermVerdict::OnEnded(const FinishWork& job, const Instant& now) {
   const bool judged =
       command->second.started && state() != RevisionState::kUntried;
   const bool was_ready = command->second.ready_since.has_value();
-  const std::optional<Duration> all_ready_for = ReadyFor(now);
+  const bool all_were_ready = ReadyFor(now).has_value();
   commands_.erase(command);
   if (!judged || (job.code != 0 && !job.failed)) return;
   const bool proven = state() == RevisionState::kProven;
   if (!job.failed && (was_ready || proven)) {
-    if (all_ready_for && commands_.empty()) Prove(*all_ready_for, now);
+    if (all_were_ready && commands_.empty()) Prove();
     return;
   }
   term_.broken |= !proven && !commands_.empty();
-  term_.state = RevisionState::kFailed;
+  Fail(ShortestElapsed(started_, now) > kLongAttempt);
   for (auto& [by, other] : commands_) other.ready_since.reset();
 }
 
@@ -61,27 +65,22 @@ void TermVerdict::OnLeft(const std::string& by) {
   if (!command->second.started) commands_.erase(command);
 }
 
-void TermVerdict::Begin(RevisionState state, bool doubles,
-                        const StoredRevisions& stored, const Instant& now) {
-  term_.state = state;
-  term_.unready_before = stored.unready ? stored.unready->number : 0;
-  term_.doubles = doubles;
-  term_.usual_start = seconds(stored.healthy ? stored.healthy->number : 0);
-  term_.clock = now;
-}
-
-void TermVerdict::Judge(const Instant& now) {
-  if (commands_.empty()) return;
+void TermVerdict::Judge(bool proven, const Instant& now) {
   const std::optional<Duration> ready_for = ReadyFor(now);
-  if (!ready_for) {
-    term_.overdue |= ShortestElapsed(term_.clock, now) >= Timeout();
-    if (term_.overdue) term_.state = RevisionState::kFailed;
+  if (!AnyStarted() || ready_for) {
+    term_.unready = term_.timed_out = false;
+    last_ready_ = now;
+    if (AnyStarted() && *ready_for >= proof_) Prove();
     return;
   }
-  term_.overdue = false;
-  term_.unready_before = 0;
-  if (*ready_for >= proof_) Prove(*ready_for, now);
-  if (state() == RevisionState::kProven) term_.clock = now;
+  const Duration unready_for = ShortestElapsed(last_ready_, now);
+  Duration start_limit{0};
+  for (const auto& [by, command] : commands_)
+    start_limit = std::max(start_limit, command.start_limit);
+  term_.timed_out = !proven && unready_for >= timeout_ &&
+                    ShortestElapsed(started_, now) - start_limit >= timeout_;
+  term_.unready = term_.timed_out || unready_for >= kUnreadyIsNews;
+  if (term_.timed_out) Fail(/*late=*/true);
 }
 
 void TermVerdict::Reset() {
@@ -89,27 +88,27 @@ void TermVerdict::Reset() {
   std::erase_if(commands_,
                 [](const auto& one) { return !one.second.connected; });
   for (auto& [by, command] : commands_) {
-    command.started = false;
+    command.started = command.was_ready = false;
     command.ready_since.reset();
   }
 }
 
-void TermVerdict::Describe(const std::string& generation,
-                           StoredRevisions* stored) const {
-  if (term_.overdue) {
-    stored->unready = {generation, term_.unready_before + 1};
-  } else if (term_.unready_before == 0) {
-    stored->unready.reset();
-  }
-  if (!term_.start) return;
-  stored->healthy = {generation, static_cast<int>(*term_.start / seconds(1))};
+void TermVerdict::Describe(StoredRevisions::Leader* leader) const {
+  leader->healthy = term_.healthy;
+  leader->unready = term_.unready;
+  leader->timed_out = term_.timed_out;
 }
 
-void TermVerdict::Prove(Duration ready_for, const Instant& now) {
+void TermVerdict::Prove() {
   if (term_.broken) return;
   term_.state = RevisionState::kProven;
-  if (!term_.start)
-    term_.start = AtLeastZero(ShortestElapsed(started_, now) - ready_for);
+  term_.healthy = true;
+}
+
+// A term that began as failed has displaced nobody, and is no attempt.
+void TermVerdict::Fail(bool late) {
+  term_.spent |= late && state() != RevisionState::kFailed;
+  term_.state = RevisionState::kFailed;
 }
 
 std::optional<Duration> TermVerdict::ReadyFor(const Instant& now) const {
@@ -121,18 +120,6 @@ std::optional<Duration> TermVerdict::ReadyFor(const Instant& now) const {
   return shortest;
 }
 
-Duration TermVerdict::Timeout() const {
-  Duration timeout = timeout_;
-  if (timeout == Duration{0}) {
-    for (const auto& [by, command] : commands_)
-      timeout = std::max(timeout, command.start_limit);
-    // Nothing states the time, so a program that starts slowly gets more.
-    if (timeout == Duration{0} || timeout == kDefaultTrialTimeout)
-      timeout = std::max<Duration>(kDefaultTrialTimeout, term_.usual_start * 2);
-  }
-  return DoubledTimeout(timeout, term_.doubles ? term_.unready_before : 0);
-}
-
 bool TermVerdict::AnyWaitsOrRuns() const {
   return std::ranges::any_of(
       commands_, [](const auto& one) { return one.second.connected; });
@@ -141,6 +128,12 @@ bool TermVerdict::AnyWaitsOrRuns() const {
 bool TermVerdict::AnyStarted() const {
   return std::ranges::any_of(
       commands_, [](const auto& one) { return one.second.started; });
+}
+
+bool TermVerdict::Serves() const {
+  if (commands_.empty()) return !had_commands_;
+  return std::ranges::all_of(
+      commands_, [](const auto& one) { return one.second.was_ready; });
 }
 
 }  // namespace tenure

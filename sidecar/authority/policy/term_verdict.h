@@ -20,7 +20,6 @@ class TermVerdict {
  public:
   static constexpr std::size_t kMaxCommands = 64;
 
-  // `timeout` is 0 if the commands decide it.
   TermVerdict(Duration proof, Duration timeout)
       : proof_(proof), timeout_(timeout) {}
 
@@ -32,54 +31,60 @@ class TermVerdict {
   void OnLeft(const std::string& by);
   void Forget(const std::string& by) { commands_.erase(by); }
 
-  // With `doubles`, the timeout doubles for each unready holder on `stored`.
-  void Begin(RevisionState state, bool doubles, const StoredRevisions& stored,
-             const Instant& now);
-  void Judge(const Instant& now);
+  void Begin(RevisionState state) { term_.state = state; }
+  // The timeout does not apply to a revision that is `proven`.
+  void Judge(bool proven, const Instant& now);
   // Forgets the last term.
   void Reset();
-  // Sets `unready` and `healthy` for the term with this generation.
-  void Describe(const std::string& generation, StoredRevisions* stored) const;
+  void Describe(StoredRevisions::Leader* leader) const;
 
   // kUntried until Begin.
   RevisionState state() const { return term_.state; }
-  // Whether it has run out of its timeout, and has not been ready since.
-  bool overdue() const { return term_.overdue; }
+  // Whether a command has started in this term.
+  bool began() const { return term_.began; }
+  // Whether people should hear that it is unready.
+  bool unready() const { return term_.unready; }
+  // Whether it has failed so late that another attempt would cost too much.
+  bool spent() const { return term_.spent; }
   // Whether a command has failed beside others.
   bool broken() const { return term_.broken; }
 
   bool AnyWaitsOrRuns() const;
   bool AnyStarted() const;
+  // Whether a holder may get requests: each command has been ready since its
+  // start, or no command has ever taken part.
+  bool Serves() const;
 
  private:
   struct Command {
     Duration start_limit{0};
     bool started = false;  // in this term
     bool connected = true;
+    bool was_ready = false;  // since then
     std::optional<Instant> ready_since;
   };
   struct Term {
     RevisionState state = RevisionState::kUntried;
-    int unready_before = 0;  // holders in a row, until this one is ready
-    bool doubles = false;
-    Duration usual_start{0};
-    // The timeout runs from the start, or from when a proven holder was ready.
-    Instant clock;
-    std::optional<Duration> start;  // the time to become ready, once proven
-    bool overdue = false;
+    bool began = false;
+    bool healthy = false;  // it has passed a proof
+    bool unready = false;
+    bool timed_out = false;
+    bool spent = false;
     bool broken = false;
   };
 
   // For how long all commands have been ready; nullopt if one is not.
   std::optional<Duration> ReadyFor(const Instant& now) const;
-  Duration Timeout() const;
-  void Prove(Duration ready_for, const Instant& now);
+  void Prove();
+  void Fail(bool late);
 
   const Duration proof_;
   const Duration timeout_;
   std::map<std::string, Command> commands_;
   Term term_;
-  Instant started_;  // the first of the running commands
+  Instant started_;     // the first of the running commands
+  Instant last_ready_;  // or `started_`
+  bool had_commands_ = false;
 };
 
 }  // namespace tenure

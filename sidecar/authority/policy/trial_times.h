@@ -9,15 +9,15 @@
 
 namespace tenure {
 
-// The timeout without --trial-timeout and without a startup probe.
-inline constexpr std::chrono::seconds kDefaultTrialTimeout{120};
-inline constexpr int kMaxTimeoutDoublings = 6;
+// The default progress deadline of a Deployment.
+inline constexpr std::chrono::minutes kDefaultTrialTimeout{10};
 
 // How long a command must stay ready to prove its revision.
 constexpr Duration ProofTime(Duration lease_duration) {
   return std::min<Duration>(lease_duration, std::chrono::seconds(15));
 }
 
+inline constexpr int kMaxTimeoutDoublings = 6;
 // The timeout after `unready` holders in a row have run out of theirs.
 constexpr Duration DoubledTimeout(Duration timeout, int unready) {
   return std::min(timeout, Duration::max() / (1 << kMaxTimeoutDoublings)) *

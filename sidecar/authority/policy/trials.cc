@@ -12,8 +12,11 @@ namespace {
 // Other pods go first for this long. It also covers the time in which the pods
 // of a revision that is being removed get their SIGTERM.
 constexpr Duration kLowerPriority = std::chrono::seconds(5);
-// The default progress deadline of a Deployment, which bounds minReadySeconds.
-constexpr Duration kProofIsRevocable = std::chrono::minutes(10);
+
+Duration ProofOf(const LeaseKernel& kernel) {
+  return ProofTime(
+      std::chrono::seconds(kernel.options().times.lease_duration_seconds));
+}
 
 }  // namespace
 
@@ -21,50 +24,42 @@ Trials::Trials(const LeaseKernel& kernel)
     : kernel_(kernel),
       options_(kernel.options().trial),
       pod_(PodOf(kernel.options().identity)),
+      workload_(WorkloadOf(pod_, options_.revision)),
       memory_(options_.revision, pod_),
-      term_(ProofTime(std::chrono::seconds(
-                kernel.options().times.lease_duration_seconds)),
-            options_.timeout) {}
+      retries_(options_.revision, ProofOf(kernel), options_.timeout),
+      term_(ProofOf(kernel), options_.timeout == Duration{0}
+                                 ? kDefaultTrialTimeout
+                                 : options_.timeout) {}
 
 void Trials::OnEffects(const Effects& effects) {
   if (!enabled()) return;
   if (effects.seen != Effects::Seen::kNothing) OnRecord();
-  if (effects.change == Effects::Change::kAcquired) term_.Reset();
+  if (effects.change != Effects::Change::kAcquired) return;
+  term_.Reset();
+  owns_from_ = Deadline{kernel_.now().instant, kDefaultTrialTimeout};
 }
 
 void Trials::OnRecord() {
   const Instant& now = kernel_.now().instant;
-  const LeaseRecord& record = kernel_.record();
-  stored_ = ReadRevisions(record);
+  stored_ = ReadRevisions(kernel_.record());
   memory_.OnRecord(stored_);
-  if (!HolderIsUnready(record)) {
-    overdue_since_.reset();
-  } else if (!overdue_since_) {
-    overdue_since_ = now;
-    if (stored_.Leads(options_.revision, RevisionState::kFailed))
-      own_unready_ = stored_.unready->number;
-  }
-  if (!stored_.unready) own_unready_ = 0;
-  if (record.holder.empty()) return;
-  holder_pod_ = PodOf(record.holder);
+  retries_.OnRecord(stored_, now);
+  if (kernel_.record().holder.empty()) return;
   holder_has_trials_ = stored_.leader.has_value();
   if (stored_.leader && stored_.leader->state == RevisionState::kTrial) {
     last_on_trial_ = stored_.leader->revision;
-    revocable_ = Deadline{now, kProofIsRevocable};
+    new_until_ = Deadline{now, kDefaultTrialTimeout};
   }
 }
 
 void Trials::Judge() {
   if (!enabled() || !kernel_.holding()) return;
-  const Instant& now = kernel_.now().instant;
   if (term_.state() == RevisionState::kUntried) {
     const RevisionState first = FirstState();
     if (first == RevisionState::kUntried) return;
-    // A revision that may be bad must not keep a proven one waiting for long.
-    const bool doubles = memory_.proven() || stored_.proven.empty();
-    term_.Begin(first, doubles && first != RevisionState::kTrial, stored_, now);
+    term_.Begin(first);
   }
-  if (!stopping()) term_.Judge(now);
+  if (!stopping()) term_.Judge(memory_.proven(), kernel_.now().instant);
   if (term_.state() == RevisionState::kProven) memory_.OnProof();
 }
 
@@ -79,12 +74,12 @@ void Trials::OnEnded(const FinishWork& job) {
 
 // The pod may hold the lease for an init container, long before its commands.
 RevisionState Trials::FirstState() const {
+  if (IsCopy()) return RevisionState::kFailed;
   if (memory_.proven()) {
     return memory_.failed_last() ? RevisionState::kFailed
                                  : RevisionState::kProven;
   }
-  // Any pod of the revision may take the lease that one has requested, and a
-  // trial goes on after an outage or an eviction.
+  // A trial goes on after an outage or an eviction.
   if (IsChosen() || stored_.Leads(options_.revision, RevisionState::kTrial))
     return RevisionState::kTrial;
   if (!memory_.untried()) return RevisionState::kFailed;
@@ -92,17 +87,13 @@ RevisionState Trials::FirstState() const {
                                 : RevisionState::kUntried;
 }
 
-bool Trials::renewal_due() const {
-  return term_.state() != published_ || term_.overdue() != published_overdue_;
-}
+bool Trials::renewal_due() const { return term_.state() != published_; }
 
 std::string Trials::StopReason() const {
   if (!kernel_.holding()) return "";
   if (term_.broken()) return "another command of this pod has failed";
   if (stored_.request.empty()) return "";
-  return stored_.request == options_.revision
-             ? "it has stayed unready, and a standby has requested the lease"
-             : "revision " + stored_.request + " has requested the lease";
+  return "revision " + stored_.request + " has requested the lease";
 }
 
 Duration Trials::EditIn(const Instant& now) const {
@@ -110,45 +101,49 @@ Duration Trials::EditIn(const Instant& now) const {
     return stored_.TriedIn(options_.revision) == pod_ ? Duration{0}
                                                       : Duration::max();
   }
-  if (!term_.AnyWaitsOrRuns() || !stored_.leader || !stored_.request.empty())
+  if (!term_.AnyWaitsOrRuns() || !stored_.leader || !stored_.request.empty() ||
+      stored_.leader->revision == options_.revision) {
     return Duration::max();
-  const RevisionState holder = stored_.leader->state;
-  const bool same = stored_.leader->revision == options_.revision;
-  if (memory_.untried()) {
-    return !same && holder != RevisionState::kTrial && containers_ready_
-               ? Duration{0}
-               : Duration::max();
   }
-  if (!same && holder == RevisionState::kFailed && !memory_.failed_last())
-    return Duration{0};
-  // A slow first installation is not interrupted.
-  if (!overdue_since_ || (same && !memory_.proven())) return Duration::max();
-  return Deadline{*overdue_since_, UnreadyRequestDelay()}.Remaining(now);
+  // A copy only enters itself as failed, so that people hear of it.
+  if (IsCopy()) return stored_.tried.empty() ? Duration{0} : Duration::max();
+  return RequestIn(now);
 }
 
-// At first the fault may lie in the holder's pod. After that, if a failed
-// revision is listed, they take turns: the more recently one was unready, the
-// later it asks. All of them ask later than a revision that has not failed.
-Duration Trials::UnreadyRequestDelay() const {
-  const int unready = stored_.unready->number;
-  if (unready == 1 || stored_.tried.empty())
-    return memory_.proven() ? Duration{0} : kLowerPriority;
-  return kLowerPriority / (1 + std::clamp(unready - own_unready_, 0, 4));
+// REQUIRES: another revision leads, or has led last.
+Duration Trials::RequestIn(const Instant& now) const {
+  const StoredRevisions::Leader& leader = *stored_.leader;
+  if (leader.workload() != workload_)
+    return IsCopy() ? Duration::max() : Duration{0};
+  if (memory_.untried())
+    return containers_ready_ ? Duration{0} : Duration::max();
+  if (!memory_.proven())
+    return retries_.DueIn(leader, IsNew(leader.revision), now);
+  // A revision that has failed too may not cut the other's start short.
+  return leader.state == RevisionState::kFailed &&
+                 (!memory_.failed_last() || leader.timed_out)
+             ? Duration{0}
+             : Duration::max();
+}
+
+bool Trials::IsNew(const std::string& revision) const {
+  return revision == last_on_trial_ &&
+         !new_until_.Passed(kernel_.now().instant);
 }
 
 bool Trials::GoesLast() const {
-  return memory_.blamed() && !stored_.proven.empty();
+  return IsCopy() || (memory_.failed() && !stored_.proven.empty());
 }
 
 Duration Trials::AcquireDelay() const {
-  const bool waits =
-      IsRequestedRelease() ? stored_.request != options_.revision : GoesLast();
+  const bool waits = IsRequestedRelease() ? !IsChosen() : GoesLast();
   return waits ? kLowerPriority : Duration{0};
 }
 
+// A failed pod leaves the attempt of a new one to it, or would use up a retry.
 bool Trials::IsChosen() const {
   return IsRequestedRelease() && stored_.request == options_.revision &&
-         stored_.leader->revision != options_.revision;
+         (!memory_.failed() || RequestIn(kernel_.now().instant) == Duration{0});
 }
 
 std::optional<std::string> Trials::ForWrite(RequestKind kind,
@@ -156,37 +151,43 @@ std::optional<std::string> Trials::ForWrite(RequestKind kind,
   if (!enabled() || generation == 0) return std::nullopt;
   const bool acquires = kind == RequestKind::kAcquire;
   const std::string& revision = options_.revision;
-  const std::string term = std::to_string(generation);
   StoredRevisions next = stored_;
   published_ = acquires ? FirstState() : term_.state();
-  published_overdue_ = !acquires && term_.overdue();
-  next.leader = {term, revision, published_};
+  next.leader = {std::to_string(generation), revision, published_};
+  next.owner = stored_.Owner();
+  if (next.owner == workload_ ||
+      (!acquires && owns_from_.Passed(kernel_.now().instant))) {
+    next.owner.clear();
+  }
   if (acquires) {
     next.request.clear();
-    if (RevokesProof()) next.tried = {{stored_.leader->revision, holder_pod_}};
-  } else if (published_ != RevisionState::kUntried) {
-    term_.Describe(term, &next);
+    if (published_ == RevisionState::kTrial)
+      retries_.OnTrial(memory_.failed() && IsChosen(), &next);
+    if (const auto& last = stored_.leader;
+        memory_.proven() && last && last->revision != revision &&
+        last->state == RevisionState::kFailed && IsNew(last->revision) &&
+        std::ranges::count(stored_.proven, last->revision) > 0) {
+      next.tried = {{last->revision, last->pod}};  // rule 4
+    }
+  } else {
+    term_.Describe(&*next.leader);
+    if (term_.spent() && IsNew(revision)) retries_.OnLastAttempt(&next);
   }
   if (memory_.proven()) {
     next.proven = {revision};
-  } else if (published_ != RevisionState::kUntried) {
+  } else if (!acquires && term_.began()) {
     next.tried = {{revision, pod_}};
   }
   if (memory_.proven() || draining_) RemoveEntry(&next);
   return RevisionsText(next);
 }
 
-bool Trials::RevokesProof() const {
-  return memory_.proven() && last_on_trial_ != options_.revision &&
-         stored_.Leads(last_on_trial_, RevisionState::kFailed) &&
-         std::ranges::count(stored_.proven, last_on_trial_) > 0 &&
-         !revocable_.Passed(kernel_.now().instant);
-}
-
 std::string Trials::ForNote() const {
   StoredRevisions next = stored_;
   if (draining_) {
     RemoveEntry(&next);
+  } else if (IsCopy()) {
+    next.tried = {{options_.revision, pod_}};
   } else {
     next.request = options_.revision;
   }
@@ -200,6 +201,7 @@ void Trials::RemoveEntry(StoredRevisions* revisions) const {
 }
 
 RevisionState Trials::State() const {
+  if (IsCopy()) return RevisionState::kFailed;
   if (memory_.proven()) return RevisionState::kProven;
   if (kernel_.holding()) return term_.state();
   if (!kernel_.record().holder.empty() &&
@@ -211,24 +213,36 @@ RevisionState Trials::State() const {
 
 RevisionSnapshot Trials::Describe() const {
   if (!enabled()) return {};
-  // A Service cannot wait for the proof.
-  const bool serves = options_.has_service && kernel_.holding() &&
-                      !stopping() && term_.AnyStarted();
+  const RevisionState state = State();
+  const bool holds = kernel_.holding();
+  // A Service cannot wait for the proof, nor a rollout for a trial that a
+  // holder without trials would never grant.
+  const bool ready =
+      state == RevisionState::kProven ||
+      (options_.has_service && holds && !stopping() && term_.AnyStarted()) ||
+      (memory_.untried() && !holder_has_trials_);
+  const bool restart = state == RevisionState::kFailed && !holds &&
+                       stored_.leader &&
+                       retries_.LastIsWithin(RequestIn(kernel_.now().instant));
   return {.name = options_.revision,
-          .state = RevisionStateName(State()),
-          .ready = memory_.proven() || serves ||
-                   (memory_.untried() && !holder_has_trials_),
+          .state = RevisionStateName(state),
+          .ready = ready,
           .stop = StopReason(),
-          .unready = kernel_.holding() && term_.overdue()};
+          .unready = holds && term_.unready(),
+          .restart = restart};
 }
 
 std::string Trials::FailureWarning() const {
   if (!enabled() || State() != RevisionState::kFailed) return "";
+  if (IsCopy()) {
+    return "This pod does not work, because its lease belongs to the "
+           "workload " +
+           stored_.Owner() + ". " + kAdviceForCopy;
+  }
   return "Revision " + options_.revision +
-         " has failed its trial: its command ended, or was not ready in the "
-         "time that its startup probe or --trial-timeout allows. Roll back or "
-         "deploy a fix, then delete the pods of that revision that remain. To "
-         "try it again, only delete them";
+         " has failed its trial: its command ended, or was not ready in "
+         "time. " +
+         kAdviceForFailure;
 }
 
 bool Trials::IsRequestedRelease() const {

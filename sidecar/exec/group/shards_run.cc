@@ -45,7 +45,9 @@ class WorkerClaim : public Claim {
         unlocker_(options->control_socket),
         results_(options->control_socket),
         processes_(options),
-        trial_(options->trial ? options->trial->start_limit : Duration{0}) {
+        trial_(options->trial && options->trial->checked
+                   ? std::chrono::minutes(10)
+                   : Duration{0}) {
     if (options->trial) trial_files_.emplace(options->probe_state->path());
     Join(options->waiting);
   }
@@ -249,7 +251,7 @@ class WorkerClaim : public Claim {
 
   void FollowTrial(const Instant& now) {
     if (works_) {
-      if (const auto healthy = trial_files_->IsHealthy(works_since_))
+      if (const auto healthy = trial_files_->Results(works_since_).ready)
         trial_.OnHealth(*healthy, now);
     }
     const bool had_timed_out = trial_.timed_out();

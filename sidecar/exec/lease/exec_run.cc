@@ -15,9 +15,12 @@
 #include "sidecar/exec/lease/sidecar_talk.h"
 #include "sidecar/exec/lease/waiter.h"
 #include "sidecar/exec/process/claim.h"
+#include "sidecar/exec/process/executable.h"
 #include "sidecar/exec/process/guard.h"
+#include "sidecar/exec/process/hook_process.h"
 #include "sidecar/exec/process/run_outcome.h"
 #include "sidecar/exec/process/supervisor.h"
+#include "sidecar/exec/process/trial_files.h"
 #include "sidecar/os/clock.h"
 #include "sidecar/status/error_json.h"
 #include "sidecar/status/lease_status.h"
@@ -86,14 +89,15 @@ class LeaseClaim : public Claim {
         sidecar_(options.control_socket, options.lease, self_,
                  options.waiting.rerun) {
     if (options.waiting.skip_if_held) sidecar_.WorkAlone();
-    if (options.trial) trial_.emplace(options, supervisor);
+    if (!options.trial) return;
+    trial_.emplace(*options.trial);
+    trial_files_.emplace(options.probe_state->path());
   }
 
-  // A displaced command waits for the lease again, because the kubelet's
-  // back-off would delay its return. One that had to be killed may have left
-  // files behind, so its container restarts.
+  // A command that had to be killed may have left files behind, so its
+  // container restarts.
   bool WaitsAgain() const {
-    return trial_ && trial_->displaced() && !hurried_ &&
+    return trial_ && trial_->WaitsAgain() && !hurried_ &&
            supervisor_.told_to_stop() == 0 &&
            result_.exit_code != kExitSignal + SIGKILL;
   }
@@ -102,8 +106,7 @@ class LeaseClaim : public Claim {
     const bool tries = options_.waiting.timeout == Duration{0};
     sidecar_.SetUrgent(IsWaiting() &&
                        (tries || work::IsUrgent(waiter_.TimeLeft(Now()))));
-    if (trial_)
-      sidecar_.SetHealth(trial_->Health(), options_.trial->start_limit);
+    if (trial_) ReportHealth();
     if (const auto reply = sidecar_.Send(Now())) OnReply(*reply);
   }
 
@@ -141,7 +144,13 @@ class LeaseClaim : public Claim {
     int code = supervisor_.CommandExitCode("lease");
     if (options_.in_recorded_run) code = CodeInRun(code, guard);
     stopped_ = code == 0 || lost || supervisor_.Forwarded(code - kExitSignal);
-    if (trial_) stopped_ = !trial_->OnCommandGone(!stopped_);
+    if (trial_) {
+      checks_.Kill();
+      trial_->OnChecks(trial_files_->Results(supervisor_.started()));
+      stopped_ =
+          !trial_->OnCommandGone(!stopped_, supervisor_.told_to_stop() != 0);
+      SetGate();
+    }
     const int signal = InterruptingSignal(supervisor_.told_to_stop(), guard);
     result_ = code == 0 && signal != 0 && !self_.id.empty()
                   ? Interrupted(self_.id, signal)
@@ -159,6 +168,10 @@ class LeaseClaim : public Claim {
 
   void OnSidecarEnd(int code) override {
     if (IsWaiting()) supervisor_.Exit(code);
+  }
+
+  void OnChildEnd(pid_t pid, int /*status*/) override {
+    if (checks_.NoteReaped(pid)) sidecar_.AskAgain(Now(), Duration{0});
   }
 
  private:
@@ -208,6 +221,47 @@ class LeaseClaim : public Claim {
     }
   }
 
+  // A command that could not start reports none, so it displaces no other.
+  void ReportHealth() {
+    std::optional<bool> healthy;
+    if (supervisor_.running())
+      trial_->OnChecks(trial_files_->Results(supervisor_.started()));
+    if (!IsWaiting() ||
+        RecordedExecutableProblem(trial_files_->probe_state()).empty()) {
+      healthy = trial_->IsHealthy();
+    }
+    sidecar_.SetHealth(healthy, trial_->StartLimit());
+  }
+
+  void FollowTrial() {
+    std::optional<Duration> running;
+    if (supervisor_.running())
+      running = ShortestElapsed(supervisor_.started(), Now());
+    const LeaseTrial::Orders orders =
+        trial_->OnStatus(status_.revision, status_.lease_duration, running);
+    SetGate();
+    supervisor_.Say(orders.line);
+    if (!orders.stop) return;
+    checks_.Kill();
+    if (running) return supervisor_.StopCommand();
+    GiveUp({kExitNotInTime, ""});
+  }
+
+  void SetGate() {
+    if (const auto gate = trial_->gate()) trial_files_->SetGate(*gate);
+  }
+
+  // The kubelet's probe comes too seldom to decide when the label is set. It
+  // still does if this process cannot be forked.
+  void BeginTrial() {
+    const CommandTrial& trial = *options_.trial;
+    if (trial.checked) {
+      checks_.Start([&] { return trial.await_checks(supervisor_.started()); },
+                    options_.signals);
+    }
+    sidecar_.AskAgain(Now(), Duration{0});
+  }
+
   void GiveUp(const NotRun& end) {
     supervisor_.Say(end.message);
     result_.exit_code = end.exit_code;
@@ -224,8 +278,7 @@ class LeaseClaim : public Claim {
           TellDone(options_.control_socket, registered_lease_, self_,
                    attempt_.generation());
         });
-    if (started && trial_ && trial_->IsUndecided())
-      sidecar_.AskAgain(Now(), Duration{0});
+    if (started && trial_) BeginTrial();
     if (started) return SchedulePoll();
     GiveUp({kExitOwnFailure, started.error().message});
     Step();
@@ -255,7 +308,7 @@ class LeaseClaim : public Claim {
     status_ = *std::move(read);
     if (IsWaiting()) waiter_.OnReport(status_);
     if (supervisor_.running()) supervisor_.OnReport(status_, Now());
-    if (trial_) trial_->OnStatus(status_);
+    if (trial_) FollowTrial();
     SchedulePoll();
   }
 
@@ -357,6 +410,8 @@ class LeaseClaim : public Claim {
   const WorkRun self_;
   SidecarTalk sidecar_;
   std::optional<LeaseTrial> trial_;
+  std::optional<TrialFiles> trial_files_;  // with `trial_`
+  HookProcess checks_;
   status::LeaseStatus status_;
   // With slots, a later status can be that of another lease.
   std::string registered_lease_;

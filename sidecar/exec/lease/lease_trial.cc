@@ -2,12 +2,10 @@
 
 #include <utility>
 
-#include "sidecar/authority/authority_snapshot.h"
 #include "sidecar/authority/policy/revisions_text.h"
 #include "sidecar/authority/policy/trial_times.h"
 #include "sidecar/base/duration_text.h"
 #include "sidecar/base/text.h"
-#include "sidecar/exec/process/executable.h"
 
 namespace tenure::exec {
 namespace {
@@ -16,78 +14,82 @@ bool HasState(const RevisionSnapshot& revision, RevisionState state) {
   return revision.state == RevisionStateName(state);
 }
 
-std::string VerdictText(const status::LeaseStatus& status) {
-  const RevisionSnapshot& revision = status.revision;
-  if (revision.unready) {
-    return "has been unready for too long, so another pod may take over; a "
-           "startupProbe allows a slower start";
-  }
-  if (HasState(revision, RevisionState::kProven)) return "is proven";
+std::string VerdictText(const RevisionSnapshot& revision,
+                        Duration lease_duration) {
+  if (HasState(revision, RevisionState::kProven))
+    return revision.unready ? "is proven, but stays unready" : "is proven";
   return std::string(HasState(revision, RevisionState::kFailed)
                          ? "counts as failed"
                          : "is on trial") +
          " until its command has stayed ready for " +
-         TimeText(tenure::ProofTime(status.lease_duration));
+         TimeText(tenure::ProofTime(lease_duration));
 }
 
 }  // namespace
 
-LeaseTrial::LeaseTrial(const ExecOptions& options, Supervisor* supervisor)
-    : options_(options),
-      supervisor_(*supervisor),
-      files_(options.probe_state->path()) {}
-
-bool LeaseTrial::IsHealthy() const {
-  return options_.trial->start_limit == Duration{0} ||
-         files_.IsHealthy(supervisor_.started()).value_or(false);
-}
-
-std::optional<bool> LeaseTrial::Health() const {
-  if (supervisor_.running() || gone_) return IsHealthy();
-  if (!RecordedExecutableProblem(files_.probe_state()).empty())
-    return std::nullopt;
-  return false;
-}
-
-bool LeaseTrial::IsUndecided() const {
-  return has_trials_ && !(proven_ && IsHealthy());
-}
-
-// Once the command is displaced, the gate stays as it is: a Service must still
-// reach the pod during the preStop hook.
-void LeaseTrial::OnStatus(const status::LeaseStatus& status) {
-  if (gone_ || displaced_) return;
-  const RevisionSnapshot& revision = status.revision;
+// Once the command is told to stop, the gate stays as it is: a Service must
+// still reach the pod during the preStop hook.
+LeaseTrial::Orders LeaseTrial::OnStatus(const RevisionSnapshot& revision,
+                                        Duration lease_duration,
+                                        std::optional<Duration> running) {
+  if (stop_ != Stop::kNone) return {};
   has_trials_ = !revision.name.empty();
-  proven_ = !has_trials_ || HasState(revision, RevisionState::kProven);
-  if (supervisor_.running() && !revision.stop.empty()) {
-    displaced_ = true;
-    supervisor_.Say("stopping the command: " + OneLine(revision.stop, 200));
-    return supervisor_.StopCommand();
+  proven_ = HasState(revision, RevisionState::kProven);
+  if (running && !revision.stop.empty()) {
+    stop_ = Stop::kDisplaced;
+    return {true, "stopping the command: " + OneLine(revision.stop, 200) +
+                      (WaitsAgain() ? ""
+                                    : "; the container then restarts, because "
+                                      "its preStop hook may change it")};
   }
-  files_.SetGate(revision.ready || !has_trials_ ? ReadinessGate::kOpen
-                                                : ReadinessGate::kOwnCheck);
+  if (running && MissedStartup(*running)) {
+    stop_ = Stop::kNotStartedUp;
+    return {true, "stopping the command: its startup probe has not passed in " +
+                      TimeText(trial_.startup_allowance)};
+  }
+  gate_ = revision.ready || !has_trials_ ? ReadinessGate::kOpen
+                                         : ReadinessGate::kOwnCheck;
+  if (proven_) gate_ = ReadinessGate::kProven;
+  fresh_ = fresh_ && revision.restart;
+  if (!running && revision.restart && !fresh_) {
+    stop_ = Stop::kGone;
+    return {true,
+            "exiting before the last retry of this revision, so that a new "
+            "container reads its Secrets and ConfigMaps again"};
+  }
   // An ordinary start of a proven revision is not worth a line.
-  if (!supervisor_.running() ||
+  if (!running || !has_trials_ ||
       (proven_ && !revision.unready && said_.empty())) {
-    return;
+    return {};
   }
-  const std::string line =
-      "revision " + OneLine(revision.name, 80) + " " + VerdictText(status);
-  if (std::exchange(said_, line) != line) supervisor_.Say(line);
+  std::string line = "revision " + OneLine(revision.name, 80) + " " +
+                     VerdictText(revision, lease_duration);
+  if (std::exchange(said_, line) == line) return {};
+  return {false, std::move(line)};
 }
 
-bool LeaseTrial::OnCommandGone(bool crashed) {
-  gone_ = true;
-  if (!has_trials_) return crashed;
-  if (files_.FailedLiveness(supervisor_.started())) {
+// The wrapped liveness probe would notice too, but several periods later.
+bool LeaseTrial::MissedStartup(Duration running) {
+  was_healthy_ |= IsHealthy();
+  return !was_healthy_ && results_ && !results_->started_up &&
+         trial_.startup_allowance > Duration{0} &&
+         running >= trial_.startup_allowance;
+}
+
+bool LeaseTrial::OnCommandGone(bool crashed, bool told_to_stop) {
+  if (stop_ == Stop::kNone) stop_ = Stop::kGone;
+  if (stop_ == Stop::kNotStartedUp) {
     crashed = true;
-  } else if (displaced_ || supervisor_.told_to_stop() != 0) {
+  } else if (!has_trials_) {
+    return crashed;
+  } else if (results_ && results_->failed_liveness) {
+    crashed = true;
+  } else if (displaced() || told_to_stop) {
     crashed = false;
   }
   // The next exec in this container must not find a gate that was open only for
   // this command.
-  if (crashed || !proven_) files_.SetGate(ReadinessGate::kClosed);
+  if (crashed || !proven_) gate_ = ReadinessGate::kClosed;
   return crashed;
 }
 

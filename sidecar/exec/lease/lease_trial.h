@@ -1,50 +1,74 @@
-// LeaseTrial: the part of `tenure exec` in the trial of its pod's revision. It
-// passes the probe's results to the sidecar, and the sidecar's verdict to the
-// probe and the command. authority/policy/trials.h has the rules.
+// LeaseTrial: the part of one start of `tenure exec` in the trial of its pod's
+// revision. It turns the sidecar's verdict and the checks' results into orders
+// for the probe and the command. authority/policy/trials.h has the rules.
 //
-// Thread safety: the supervisor's thread.
+// Values in, values out: no clock, no I/O.
+//
+// Thread safety: one thread at a time.
 #ifndef TENURE_EXEC_LEASE_LEASE_TRIAL_H_
 #define TENURE_EXEC_LEASE_LEASE_TRIAL_H_
 
 #include <optional>
 #include <string>
 
-#include "sidecar/exec/process/options.h"
-#include "sidecar/exec/process/supervisor.h"
-#include "sidecar/exec/process/trial_files.h"
-#include "sidecar/status/lease_status.h"
+#include "sidecar/authority/authority_snapshot.h"
+#include "sidecar/base/instant.h"
+#include "sidecar/exec/process/command_trial.h"
 
 namespace tenure::exec {
 
 class LeaseTrial {
  public:
-  // REQUIRES: options.trial is set.
-  LeaseTrial(const ExecOptions& options, Supervisor* supervisor);
+  struct Orders {
+    // Stop the command as the kubelet would, or give up waiting.
+    bool stop = false;
+    std::string line;  // for the log
+  };
 
-  // For the next request, also the one that reports the command's end. nullopt:
-  // the command could not start, so it must not displace another one.
-  std::optional<bool> Health() const;
-  void OnStatus(const status::LeaseStatus& status);
+  explicit LeaseTrial(const CommandTrial& trial) : trial_(trial) {}
+
+  // While the command runs, and once more when it is gone.
+  void OnChecks(const CheckResults& results) { results_ = results; }
+  // `running` is the command's age; nullopt while exec waits.
+  Orders OnStatus(const RevisionSnapshot& revision, Duration lease_duration,
+                  std::optional<Duration> running);
   // `crashed`: by its exit code. Returns whether it counts as a crash: a stop
-  // does not, whatever the code, unless a failed liveness check has caused it.
-  bool OnCommandGone(bool crashed);
+  // does not, whatever the code, unless a failed probe has caused it.
+  bool OnCommandGone(bool crashed, bool told_to_stop);
 
-  // Whether the sidecar needs to hear of changes in health soon.
-  bool IsUndecided() const;
+  // For the sidecar.
+  bool IsHealthy() const { return results_ && trial_.IsReady(*results_); }
+  Duration StartLimit() const {
+    return trial_.StartLimit(results_.value_or(CheckResults{}));
+  }
+  // Whether it needs to hear of changes in health soon.
+  bool IsUndecided() const { return has_trials_ && !(proven_ && IsHealthy()); }
+
+  // For the probe; nullopt leaves it as an earlier start has set it.
+  std::optional<ReadinessGate> gate() const { return gate_; }
   // Whether the command was told to stop for another pod or container.
-  bool displaced() const { return displaced_; }
+  bool displaced() const { return stop_ == Stop::kDisplaced; }
+  // A displaced command waits for the lease again, because the kubelet's
+  // back-off would delay its return. After a hook, it needs a fresh container.
+  bool WaitsAgain() const {
+    return displaced() && !trial_.hook_changes_container;
+  }
 
  private:
-  bool IsHealthy() const;
+  enum class Stop { kNone, kDisplaced, kNotStartedUp, kGone };
 
-  const ExecOptions& options_;
-  Supervisor& supervisor_;
-  TrialFiles files_;
+  bool MissedStartup(Duration running);
+
+  const CommandTrial& trial_;
+  std::optional<CheckResults> results_;  // once the command has started
+  std::optional<ReadinessGate> gate_;
+  Stop stop_ = Stop::kNone;
   std::string said_;        // the last line about the revision
   bool proven_ = false;     // by the last status
   bool has_trials_ = true;  // the sidecar
-  bool displaced_ = false;
-  bool gone_ = false;
+  bool was_healthy_ = false;
+  // Whether exec began while the sidecar was already asking for a restart.
+  bool fresh_ = true;
 };
 
 }  // namespace tenure::exec

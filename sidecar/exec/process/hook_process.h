@@ -1,4 +1,5 @@
-// HookProcess: the child in which `tenure exec` runs a preStop hook.
+// HookProcess: the child in which `tenure exec` runs a preStop hook, or the
+// checks of a command that starts.
 //
 // Thread safety: the main thread of a process that has no other: it forks.
 // Invariants: the hook dies with this process.

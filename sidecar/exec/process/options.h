@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "sidecar/config/exec_settings.h"
+#include "sidecar/exec/process/command_trial.h"
 #include "sidecar/exec/process/guard.h"
 #include "sidecar/exec/process/probe_state.h"
 #include "sidecar/exec/process/stop_signals.h"
@@ -20,15 +21,6 @@
 #include "sidecar/os/signals.h"
 
 namespace tenure::exec {
-
-// Of a command that takes part in trials. See base/trial_variable.h.
-struct CommandTrial {
-  Duration grace{0};        // how long it may take to stop
-  Duration start_limit{0};  // to pass its check; 0: it has none
-  // Runs the preStop hook in a forked process, and returns its exit code. Empty
-  // if there is none.
-  std::function<int()> pre_stop;
-};
 
 struct ExecOptions {
   std::vector<std::string> command;   // not empty

@@ -1,5 +1,7 @@
 #include "sidecar/exec/process/trial_files.h"
 
+#include <chrono>
+
 #include "sidecar/os/whole_file.h"
 
 namespace tenure::exec {
@@ -21,20 +23,21 @@ void TrialFiles::SetGate(ReadinessGate gate) {
   }
 }
 
-std::optional<bool> TrialFiles::IsHealthy(const Instant& started) const {
-  const auto stored = Health(started.boot).Read();
-  if (!stored) return std::nullopt;
-  return stored == 1;
-}
-
-bool TrialFiles::FailedLiveness(const Instant& started) const {
-  return FailuresLeft(started.boot).Read() == 0;
+CheckResults TrialFiles::Results(const Instant& started) const {
+  CheckResults results;
+  if (const auto health = Health(started.boot).Read())
+    results.ready = health == 1;
+  if (const auto second = StartedUp(started.boot).Read())
+    results.started_up = std::chrono::seconds(*second);
+  results.failed_liveness = FailuresLeft(started.boot).Read() == 0;
+  return results;
 }
 
 ReadinessGate TrialFiles::Gate() const {
   const std::optional<std::string> text =
       os::ReadWholeFile(path_ + kGateSuffix);
-  for (const auto gate : {ReadinessGate::kOwnCheck, ReadinessGate::kOpen}) {
+  for (const auto gate : {ReadinessGate::kOwnCheck, ReadinessGate::kOpen,
+                          ReadinessGate::kProven}) {
     if (text == GateText(gate)) return gate;
   }
   return ReadinessGate::kClosed;

@@ -1,7 +1,7 @@
 // The files through which `tenure exec` and its container's probes
 // take part in trials. They lie beside the probe state.
 //
-// Thread safety: each file has one writer, and is replaced whole.
+// Thread safety: each file is replaced whole.
 #ifndef TENURE_EXEC_PROCESS_TRIAL_FILES_H_
 #define TENURE_EXEC_PROCESS_TRIAL_FILES_H_
 
@@ -10,16 +10,10 @@
 #include <utility>
 
 #include "sidecar/base/instant.h"
+#include "sidecar/exec/process/command_trial.h"
 #include "sidecar/exec/process/probe_state.h"
 
 namespace tenure::exec {
-
-// What the readiness probe may report.
-enum class ReadinessGate {
-  kClosed,
-  kOwnCheck,  // ready only while the command runs and passes a check of its own
-  kOpen,      // as without a trial
-};
 
 class TrialFiles {
  public:
@@ -28,15 +22,16 @@ class TrialFiles {
 
   // For `tenure exec`.
   void SetGate(ReadinessGate gate);
-  // These two are about the command that began at `started`. Whether its last
-  // readiness probe has passed; nullopt before the first.
-  std::optional<bool> IsHealthy(const Instant& started) const;
-  // Whether so many liveness probes have failed that the kubelet stops it.
-  bool FailedLiveness(const Instant& started) const;
+  // Of the command that began at `started`.
+  CheckResults Results(const Instant& started) const;
   const std::string& probe_state() const { return path_; }
 
   // For the probe. The gate is closed until exec has set it.
   ReadinessGate Gate() const;
+  // The second in which the startup check passed.
+  StoredCount StartedUp(Duration started_at) const {
+    return {path_ + ".startup", started_at};
+  }
   StoredCount Health(Duration started_at) const {
     return {path_ + ".healthy", started_at};
   }

@@ -5,18 +5,6 @@
 namespace tenure {
 namespace {
 
-TEST(RevisionMemory, TheFirstRecordedStartOfAnotherRevisionIsNotLate) {
-  RevisionMemory memory("b", "b1");
-  StoredRevisions stored;
-  memory.OnRecord(stored);
-  EXPECT_FALSE(memory.failed_last());
-  memory.OnUnprovenTerm();
-  stored.leader = {"7", "a", RevisionState::kProven};
-  stored.healthy = {"7", 600};
-  memory.OnRecord(stored);
-  EXPECT_TRUE(memory.blamed());
-}
-
 TEST(RevisionMemory, AProofOutlastsTheTrialOfAPodThatDoesNotKnowIt) {
   RevisionMemory memory("b", "b1");
   StoredRevisions stored;

@@ -27,7 +27,7 @@ std::string RevisionsAgain(const LeaseRecord& record) {
 TEST(RevisionsText, IsReadBack) {
   const std::string text =
       "leader 7 b trial\nrequest c\nproven a\nproven z\ntried b pod-b\n"
-      "unready 6 2\nhealthy 5 0";
+      "retries b 2\nowner app\nunready 7 1\nhealthy 7 0";
   EXPECT_EQ(RevisionsAgain(WithRevisions(text)), text);
 }
 
@@ -40,13 +40,39 @@ TEST(RevisionsText, ALeaderAndItsRequestCountOnlyInTheirOwnTerm) {
   EXPECT_EQ(RevisionsAgain(foreign), "");
 }
 
+TEST(RevisionsText, OnlyATimeoutHasTheNumberOnWhichEveryReleaseActs) {
+  const std::string slow = "leader 7 b trial\nunready 7";
+  EXPECT_EQ(RevisionsAgain(WithRevisions(slow)), slow);
+  EXPECT_TRUE(HolderIsUnready(WithRevisions(slow)));
+  EXPECT_FALSE(ReadRevisions(WithRevisions(slow)).leader->timed_out);
+  EXPECT_EQ(RevisionsAgain(WithRevisions(slow + " 3\nhealthy 7 47")),
+            slow + " 1\nhealthy 7 0");
+}
+
+TEST(WorkloadOfPod, IsTheSameForEveryRevisionAndLengthOfName) {
+  EXPECT_EQ(WorkloadOf("my-app-5d8f7c9b4-x2k9q", "5d8f7c9b4"), "my-app");
+  EXPECT_EQ(WorkloadOf("my-app-12", "my-app-5d8f7c9b4"), "my-app");
+  EXPECT_EQ(WorkloadOf("my-app-x2k9q", "5d8f7c9b4"), "my-app");
+  for (const std::string start : {"a", "a-"}) {
+    for (std::size_t length = 1; length < 70; ++length) {
+      const auto workload = [&](const std::string& hash, const char* random) {
+        const std::string prefix =
+            start + std::string(length, 'x') + "-" + hash + "-";
+        return std::string(WorkloadOf(prefix.substr(0, 58) + random, hash));
+      };
+      EXPECT_EQ(workload("5d8f7c9b4", "x2k9q"), workload("7789bcd4f6", "zzzzz"))
+          << start << length;
+    }
+  }
+}
+
 TEST(RevisionsText, SkipsWhatItCannotRead) {
   for (const std::string& line :
        {std::string("leader 7 a resting"), std::string("leader 7 a/b trial"),
         std::string("proven"), "proven " + std::string(64, 'a'),
         std::string("tried a"), std::string("tried a $(pod)"),
-        std::string("later a"), std::string("unready 7 -1"),
-        std::string("healthy 7"), std::string("healthy 7 2000000000")}) {
+        std::string("later a"), std::string("retries a -1"),
+        std::string("healthy 7 0"), std::string("retries a 2000000000")}) {
     EXPECT_EQ(RevisionsAgain(WithRevisions(line + "\r\nproven z\r\n")),
               "proven z")
         << line;
@@ -82,6 +108,8 @@ TEST(RevisionsText, AnyTextGivesBoundedListsThatAreReadBack) {
                               "\r",
                               "\nunready 7 ",
                               "\nhealthy 7 ",
+                              "\nretries a ",
+                              "\nowner ",
                               "9"};
   for (std::uint64_t seed = 0; seed < 200; ++seed) {
     Prng random(seed);

@@ -45,6 +45,7 @@ class RolloutBench {
   RolloutBench() { server.CreateByHand(AuthorityBench::Free()); }
 
   // The revision is the name's first letter. A capital one has no trials.
+  // What precedes a dash names the workload instead.
   Pod& Add(const std::string& name, Program program = {},
            bool has_service = false, Duration timeout = kTimeout) {
     AuthorityOptions options = Yielding();
@@ -52,7 +53,8 @@ class RolloutBench {
     options.jitter_seed = ++entropy_ * 97;
     options.check_writes = true;
     if (name[0] >= 'a')
-      options.trial = {name.substr(0, 1), timeout, has_service};
+      options.trial = {name.substr(name.find('-') + 1, 1), timeout,
+                       has_service};
     Pod& pod = pods.try_emplace(name, options).first->second;
     pod.program = program;
     return pod;
@@ -137,7 +139,7 @@ class RolloutBench {
       if (pod->core.Snapshot().work_running == 0) return;
       pod->generation = answer.generation;
       pod->started = Now();
-      starts += name[0];
+      starts += name[name.find('-') + 1];
       return;
     }
     if (!pod->told_to_stop && (pod->deleted || !snapshot.revision.stop.empty()))

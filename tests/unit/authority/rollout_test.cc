@@ -43,7 +43,7 @@ TEST(RolloutOfLease, AFailedHolderOfTheProvenRevisionOnlyRecovers) {
             (Rollout{"a", "recovering", {{"b", "q"}}}));
 }
 
-TEST(RolloutOfLease, OnlyTheTermThatRanOutOfItsTimeoutIsUnready) {
+TEST(RolloutOfLease, OnlyTheTermThatWasMarkedIsUnready) {
   EXPECT_EQ(RolloutIn("leader 7 a failed\nproven a\nunready 7 1"),
             (Rollout{"a", "unready", {}}));
   EXPECT_EQ(RolloutIn("leader 7 a proven\nproven a\nunready 6 1"),

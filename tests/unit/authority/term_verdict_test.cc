@@ -21,7 +21,7 @@ class VerdictOfTwoCommands : public testing::Test {
   }
 
   static Instant At(int second) { return {seconds(second), seconds(second)}; }
-  void Begin() { verdict_.Begin(RevisionState::kTrial, false, {}, At(0)); }
+  void Begin() { verdict_.Begin(RevisionState::kTrial); }
   void End(const std::string& by, int code) {
     verdict_.OnEnded({1, {"", by}, code != 0, code}, At(1));
   }
@@ -54,8 +54,24 @@ TEST_F(VerdictOfTwoCommands, AHealthySurvivorDoesNotUndoAFailure) {
   Begin();
   End("a", 1);
   verdict_.OnHealth({{"", "b"}, true}, At(2));
-  verdict_.Judge(At(30));
+  verdict_.Judge(false, At(30));
   EXPECT_EQ(verdict_.state(), RevisionState::kFailed);
+}
+
+TEST_F(VerdictOfTwoCommands, AHolderServesOnceEachCommandHasBeenReady) {
+  EXPECT_TRUE(TermVerdict(seconds(15), seconds(120)).Serves());
+  verdict_.OnHealth({{"", "a"}, false}, At(1));
+  EXPECT_TRUE(verdict_.Serves());
+  verdict_.Reset();
+  for (const char* by : {"a", "b"}) {
+    EXPECT_FALSE(verdict_.Serves());
+    verdict_.OnStarted(by, At(1));
+    verdict_.OnHealth({{"", by}, true}, At(1));
+  }
+  EXPECT_TRUE(verdict_.Serves());
+  End("a", 0);
+  End("b", 0);
+  EXPECT_FALSE(verdict_.Serves());
 }
 
 }  // namespace

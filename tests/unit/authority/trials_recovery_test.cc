@@ -1,7 +1,8 @@
-// Faults after a proof, and faults that all revisions share.
+// Faults after a proof, the limits of retries, and copies of a workload.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <chrono>
 #include <string>
 
@@ -17,40 +18,52 @@ using testing::HasSubstr;
 
 class Recovery : public Rollouts {};
 
-TEST_F(Recovery, ARevisionTriesAgainIfTheOldOneCrashedToo) {
+TEST_F(Recovery, NoRetryIsSpentWhileTheOldRevisionCrashesToo) {
   Install();
   Add("b1", kCrashes);
   PassUntil([&] { return starts == "ab"; });
   SetProgram('a', kCrashes);
-  Pass(seconds(20));
+  Pass(minutes(8));
   SetProgram('a', {});
-  pods.at("b1").exec_from = Now() + seconds(10);
   SetProgram('b', {});
-  Pass(minutes(1));
+  Pass(seconds(45));
   EXPECT_EQ(Leader(), "b1");
-  EXPECT_TRUE(Of("a1").ready && Of("a2").ready && Of("b1").ready);
 }
 
-TEST_F(Recovery, ARevisionTriesAgainIfTheOldOneStartedLateButOnlyOnce) {
+TEST_F(Recovery, AnAttemptOfMoreThanTwoMinutesIsTheLast) {
   Install();
-  Add("b1", kCrashes);
-  PassUntil([&] { return starts == "ab"; });
-  SetProgram('a', {.ready_after = seconds(8)});
-  PassUntil([&] { return starts == "abab"; });
-  SetProgram('a', {.ready_after = seconds(28)});
-  Pass(minutes(10));
+  Add("b1", {.ready_after = Duration::max(), .exits_after = seconds(115)},
+      false, minutes(10));
+  PassUntil([&] { return starts == "aba"; });
+  pods.at("b1").program.exits_after = seconds(125);
+  Pass(minutes(25));
   EXPECT_EQ(starts, "ababa");
 }
 
-TEST_F(Recovery, ARevisionDoesNotGoLastOnceTheOldOneHasCrashedToo) {
-  Install(3);
+TEST_F(Recovery, ThePodsRememberTheCountThatAHolderDrops) {
+  Install();
   Add("b1", kCrashes);
-  PassUntil([&] { return starts == "ab"; });
-  SetProgram('a', kCrashes);
-  PassUntil([&] { return starts == "aba"; });
-  SetProgram('b', {});
-  Pass(seconds(12));
-  EXPECT_EQ(Leader(), "b1");
+  for (int i = 0; i < 90; ++i) {
+    Pass(seconds(10));
+    server.EditByHand([](LeaseRecord* lease) {
+      StoredRevisions stored = ReadRevisions(*lease);
+      stored.retries.reset();
+      lease->revisions = RevisionsText(stored);
+    });
+  }
+  EXPECT_EQ(starts, "ababababa");
+}
+
+TEST_F(Recovery, ContainersRestartBeforeTheLastRetryAlone) {
+  Install();
+  Add("b1", kCrashes);
+  PassUntil([&] { return Of("b1").restart; });
+  EXPECT_EQ(starts, "abababa");
+  Pass(seconds(39));
+  EXPECT_EQ(starts, "abababa");
+  Pass(seconds(8));
+  EXPECT_EQ(starts, "ababababa");
+  EXPECT_FALSE(Of("b1").restart);
 }
 
 TEST_F(Recovery, AHolderWithoutWorkReturnsAfterAnOutageToRelease) {
@@ -65,19 +78,6 @@ TEST_F(Recovery, AHolderWithoutWorkReturnsAfterAnOutageToRelease) {
   EXPECT_NE(Leader(), "");
 }
 
-TEST_F(Recovery, ALaterCrashOfTheOldRevisionExcusesNothing) {
-  Install();
-  Add("b1", kCrashes);
-  Pass(minutes(1));
-  pods.at(Leader()).program.exits_after = Duration{0};
-  Pass(kTick);
-  SetProgram('a', {});
-  Pass(seconds(2));
-  EXPECT_TRUE(Of("a1").ready && Of("a2").ready);
-  Pass(minutes(2));
-  EXPECT_EQ(starts, "abaa");
-}
-
 TEST_F(Recovery, ANewRevisionThatCrashesAfterItsProofLosesIt) {
   Install();
   Add("b1", {.exits_after = seconds(25)});
@@ -86,8 +86,8 @@ TEST_F(Recovery, ANewRevisionThatCrashesAfterItsProofLosesIt) {
   EXPECT_TRUE(Of("b1").ready && Of("b2").ready);
   Pass(seconds(10));
   EXPECT_FALSE(Of("b1").ready || Of("b2").ready);
-  Pass(minutes(2));
-  EXPECT_EQ(Leader()[0], 'a');
+  Pass(minutes(20));
+  EXPECT_EQ(std::ranges::count(starts, 'a'), 5);
   EXPECT_THAT(FailedPod(*server.lease(), "b"), testing::StartsWith("b"));
 }
 
@@ -119,84 +119,102 @@ TEST_F(Recovery, AProvenCommandMaySucceedBeforeItsCheckPasses) {
   EXPECT_THAT(server.lease()->revisions, HasSubstr(" a proven"));
 }
 
-TEST_F(Recovery, AnUnreadyLeaderGivesWayAndTheTimeoutDoubles) {
+TEST_F(Recovery, AnUnreadyProvenLeaderIsNamedAndYieldsOnlyToAFix) {
   Install(3);
   const std::string first = Leader();
   SetProgram('a', kNeverReady);
-  Pass(kTimeout - seconds(1));
-  EXPECT_EQ(Leader(), first);
-  PassUntil([&] { return HolderIsUnready(*server.lease()); });
-  EXPECT_TRUE(Of(first).unready);
-  PassUntil([&] { return !Of(first).stop.empty() || Leader() != first; });
-  Pass(seconds(55));
-  EXPECT_EQ(starts, "aa");
-  Pass(seconds(8));
-  EXPECT_EQ(starts, "aaa");
-  Pass(seconds(110));
-  EXPECT_EQ(starts, "aaa");
-  SetProgram('a', {});
-  Pass(minutes(5));
-  EXPECT_EQ(starts, "aaa");
-  EXPECT_FALSE(ReadRevisions(*server.lease()).unready);
-}
-
-TEST_F(Recovery, AShortUnreadinessOfAnOldLeaderChangesNothing) {
-  Install();
-  for (int i = 0; i < 5; ++i) {
-    SetProgram('a', kNeverReady);
-    Pass(kTimeout - seconds(5));
-    SetProgram('a', {});
-    Pass(seconds(2));
-  }
+  Pass(seconds(175));
+  EXPECT_FALSE(HolderIsUnready(*server.lease()));
+  Pass(seconds(10));
+  EXPECT_TRUE(HolderIsUnready(*server.lease()) && Of(first).unready);
+  Pass(minutes(20));
   EXPECT_EQ(starts, "a");
+  Add("b1");
+  Pass(seconds(4));
+  EXPECT_EQ(Leader(), "b1");
+  EXPECT_FALSE(HolderIsUnready(*server.lease()));
 }
 
-TEST_F(Recovery, AFailedRevisionGetsItsTurnIfNoOldPodBecomesReady) {
+TEST_F(Recovery, ACrashIsTriedAgainIfTheOldLeaderNeverBecomesReady) {
   Install();
   Add("b1", kCrashes);
   PassUntil([&] { return starts == "ab"; });
   SetProgram('a', kNeverReady);
   Pass(seconds(1));
   SetProgram('b', {});
-  Pass(kTimeout * 3 + seconds(30));
-  EXPECT_EQ(starts, "abaab");
-  EXPECT_TRUE(Of("a1").ready && Of("a2").ready && Of("b1").ready);
-}
-
-TEST_F(Recovery, TwoUnreadyRevisionsDoNotKeepAThirdOneWaiting) {
-  Add("a1", kNeverReady);
-  Pass(seconds(1));
-  Add("b1", kNeverReady);
-  Pass(kTimeout * 4);
-  Add("c1", kCrashes);
-  PassUntil([&] { return starts.ends_with('c'); });
-  SetProgram('c', {});
-  Pass(kTimeout * 8);
-  EXPECT_EQ(Leader(), "c1");
-}
-
-TEST_F(Recovery, TheTimeoutIsThatOfTheStartupProbeOrTwoMinutes) {
-  Add("a1", {}, false, Duration{0});
-  Pass(seconds(20));
-  Add("b1", {.ready_after = Duration::max(), .start_limit = seconds(10)}, false,
-      Duration{0});
-  Pass(minutes(1));
+  Pass(minutes(9));
   EXPECT_EQ(starts, "aba");
-  Add("c1", kNeverReady, false, Duration{0});
-  Pass(seconds(118));
-  EXPECT_EQ(Leader(), "c1");
-  Pass(seconds(8));
+  Pass(minutes(2));
+  EXPECT_EQ(starts, "abab");
+}
+
+TEST_F(Recovery, AnOldPodThatHasCrashedWaitsForTheTimeoutOfAFailedHolder) {
+  Install(1);
+  Add("b1", kNeverReady);
+  Pass(minutes(1));
+  SetProgram('a', kCrashes);
+  Pass(kTick);
+  pods.at("a1").exec_from = Now() + seconds(10);
+  SetProgram('a', {});
+  PassUntil([&] { return Leader() == "b1"; });
+  Pass(kTimeout - seconds(1));
+  EXPECT_EQ(Leader(), "b1");
+  Pass(seconds(6));
   EXPECT_EQ(Leader(), "a1");
 }
 
-TEST_F(Recovery, AProgramThatAlwaysStartsSlowlyGetsMoreThanTwoMinutes) {
-  const Program slow{.ready_after = minutes(3), .start_limit = minutes(2)};
-  Add("a1", slow, false, Duration{0});
-  Pass(minutes(4));
-  Add("b1", slow, false, Duration{0});
-  Pass(minutes(4));
+TEST_F(Recovery, TheTimeoutIsTenMinutesAfterTheStartLimit) {
+  Install();
+  Add("b1", {.ready_after = Duration::max(), .start_limit = minutes(5)}, false,
+      Duration{0});
+  Pass(minutes(15));
   EXPECT_EQ(starts, "ab");
-  EXPECT_EQ(Of("b1").state, "proven");
+  Pass(seconds(8));
+  EXPECT_EQ(starts, "aba");
+}
+
+class Copies : public Rollouts {
+ protected:
+  Copies() {
+    Add("app-a1");
+    Pass(seconds(20));
+    Add("copy-c1");
+    Pass(minutes(15));
+  }
+};
+
+TEST_F(Copies, DisplaceNobodyAndSayWhy) {
+  EXPECT_EQ(starts, "a");
+  EXPECT_FALSE(Of("copy-c1").ready);
+  EXPECT_THAT(Warnings("copy-c1"), HasSubstr("belongs to the workload app."));
+  const Rollout::Failure copy{"c", "copy-c1", true};
+  EXPECT_THAT(RolloutOf(*server.lease()).failed, testing::ElementsAre(copy));
+  Add("app-b1");
+  Pass(minutes(15));
+  EXPECT_EQ(starts, "ab");
+  EXPECT_THAT(RolloutOf(*server.lease()).failed, testing::ElementsAre(copy));
+}
+
+TEST_F(Copies, GiveTheLeaseBackToAnOwnerThatWasAway) {
+  pods.at("app-a1").deleted = true;
+  Pass(minutes(9));
+  EXPECT_EQ(Leader(), "copy-c1");
+  Add("app-a2");
+  Pass(seconds(4));
+  EXPECT_EQ(Leader(), "app-a2");
+  Pass(minutes(15));
+  EXPECT_EQ(starts, "aca");
+  EXPECT_FALSE(Of("copy-c1").ready);
+}
+
+TEST_F(Copies, BecomeTheOwnerAfterARename) {
+  pods.at("app-a1").deleted = true;
+  Pass(seconds(25));
+  EXPECT_TRUE(Of("copy-c1").ready);
+  Pass(minutes(10));
+  Add("app-a2");
+  Pass(minutes(1));
+  EXPECT_EQ(starts, "ac");
 }
 
 }  // namespace

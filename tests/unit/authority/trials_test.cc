@@ -1,6 +1,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <chrono>
 #include <string>
 
@@ -20,10 +21,10 @@ TEST_F(Rollouts, StandbysAreReadyOnceTheLeaderWasHealthyForTheProof) {
   Add("a1", {.ready_after = seconds(3)});
   Add("a2");
   Pass(seconds(17));
-  EXPECT_THAT(Of("a2"), FieldsAre("a", "trial", false, "", false));
+  EXPECT_THAT(Of("a2"), FieldsAre("a", "trial", false, "", false, false));
   EXPECT_FALSE(Of("a1").ready);
   Pass(seconds(2));
-  EXPECT_THAT(Of("a2"), FieldsAre("a", "proven", true, "", false));
+  EXPECT_THAT(Of("a2"), FieldsAre("a", "proven", true, "", false, false));
   notes = 0;
   Pass(minutes(1));
   EXPECT_EQ(notes, 0);
@@ -52,22 +53,28 @@ TEST_F(Rollouts, BehindAServiceATrialAwaitsTheOtherContainersAndThenServes) {
   Install();
   Pod& pod = Add("b1", {}, /*has_service=*/true);
   Pass(seconds(30));
-  EXPECT_THAT(Of("b1"), FieldsAre("b", "untried", false, "", false));
+  EXPECT_THAT(Of("b1"), FieldsAre("b", "untried", false, "", false, false));
   Step(&pod, ContainersReady{});
   Pass(seconds(4));
-  EXPECT_THAT(Of("b1"), FieldsAre("b", "trial", true, "", false));
+  EXPECT_THAT(Of("b1"), FieldsAre("b", "trial", true, "", false, false));
 }
 
-TEST_F(Rollouts, ACrashingRevisionGetsOneTrialAndAnOldPodLeadsAgain) {
+TEST_F(Rollouts, ACrashingRevisionGetsFourAttemptsAndAnOldPodLeadsAgain) {
   Install(1);
   Step(&Add("b1", kCrashes, /*has_service=*/true), ContainersReady{});
   Add("b2", kCrashes);
-  Pass(minutes(1));
-  Pass(minutes(10));
-  EXPECT_EQ(starts, "aba");
-  EXPECT_LE(leaderless, seconds(2));
+  for (const int healthy : {30, 90, 240}) {
+    PassUntil([&] { return starts.size() > 1 && Leader() == "a1"; });
+    const Duration began = Now();
+    PassUntil([&] { return Leader() != "a1"; });
+    EXPECT_GE(Now() - began, seconds(healthy));
+    EXPECT_LE(Now() - began, seconds(healthy + 5));
+  }
+  Pass(minutes(25));
+  EXPECT_EQ(starts, "ababababa");
+  EXPECT_LE(leaderless, seconds(4));
   for (const char* name : {"b1", "b2"}) {
-    EXPECT_THAT(Of(name), FieldsAre("b", "failed", false, "", false));
+    EXPECT_THAT(Of(name), FieldsAre("b", "failed", false, "", false, false));
     EXPECT_THAT(Warnings(name), HasSubstr("Revision b has failed its trial"));
   }
   EXPECT_EQ(Warnings("a1"), "");
@@ -82,8 +89,8 @@ TEST_F(Rollouts, ARevisionThatIsNeverReadyLeadsForTheTimeout) {
   Pass(kTimeout - seconds(1));
   EXPECT_EQ(Leader(), "b1");
   Pass(seconds(1) + kTick * 2);
-  EXPECT_THAT(Of("b1"),
-              FieldsAre("b", "failed", false, HasSubstr("request"), true));
+  EXPECT_THAT(Of("b1"), FieldsAre("b", "failed", false, HasSubstr("request"),
+                                  true, false));
   Pass(seconds(2));
   EXPECT_THAT(Leader(), StartsWith("a"));
   Pass(minutes(1));
@@ -109,33 +116,28 @@ TEST_F(Rollouts, WithoutAnOldPodASlowCommandIsNotInterrupted) {
   EXPECT_EQ(Warnings("a2"), "");
 }
 
-TEST_F(Rollouts, OnlyThePodThatReplacesTheFailedOneTriesAgain) {
+TEST_F(Rollouts, ANewPodAddsOneAttempt) {
   Install();
   Add("b1", kCrashes);
-  Pass(kTick);
-  Add("b2", kCrashes).exec_from = Now() + seconds(10);
   Pass(minutes(1));
-  pods.at("b1").deleted = true;
-  Pass(minutes(1));
-  EXPECT_EQ(starts, "aba");
-  pods.at("b2").program = {};  // The cause is gone.
-  Add("b3");
-  Pass(minutes(1));
-  EXPECT_EQ(starts, "abab");
-  EXPECT_TRUE(Of("b2").ready);
+  Add("b2", kCrashes);
+  Pass(minutes(10));
+  EXPECT_EQ(std::ranges::count(starts, 'b'), 5);
+  pods.at("b1").deleted = pods.at("b2").deleted = true;
+  Pass(seconds(5));
+  EXPECT_THAT(ReadRevisions(*server.lease()).tried, testing::IsEmpty());
+  Add("b3", kCrashes);
+  Pass(minutes(15));
+  EXPECT_EQ(std::ranges::count(starts, 'b'), 6);
 }
 
-TEST_F(Rollouts, ARollbackIsNotDisturbedByThePodsThatItRemoves) {
+TEST_F(Rollouts, APodThatStartsRightAfterAnAttemptSharesIt) {
   Install();
   Add("b1", kCrashes);
+  PassUntil([&] { return starts == "aba"; });
   Add("b2", kCrashes);
-  Pass(minutes(1));
-  pods.at("b1").deleted = true;
-  Pass(seconds(10));
-  pods.at("b2").deleted = true;
-  Pass(minutes(1));
+  Pass(seconds(25));
   EXPECT_EQ(starts, "aba");
-  EXPECT_THAT(ReadRevisions(*server.lease()).tried, testing::IsEmpty());
 }
 
 TEST_F(Rollouts, AFailedRevisionTakesALeaseThatStaysFreeAndGivesItBack) {
@@ -155,12 +157,12 @@ TEST_F(Rollouts, AFailedRevisionTakesALeaseThatStaysFreeAndGivesItBack) {
 TEST_F(Rollouts, AFailedRevisionThatRecoversAsTheHolderIsProven) {
   Install(1);
   Add("b1", kCrashes);
-  Pass(minutes(1));
+  Pass(seconds(20));
   pods.at("b1").program = {.ready_after = seconds(10)};
   pods.at("a1").deleted = true;
   Pass(minutes(1));
   EXPECT_EQ(starts, "abab");
-  EXPECT_THAT(Of("b1"), FieldsAre("b", "proven", true, "", false));
+  EXPECT_THAT(Of("b1"), FieldsAre("b", "proven", true, "", false, false));
 }
 
 TEST_F(Rollouts, ThePodThatReplacesALostOneTriesAgain) {
@@ -178,11 +180,11 @@ TEST_F(Rollouts, ThePodThatReplacesALostOneTriesAgain) {
 TEST_F(Rollouts, ARestartedSidecarDoesNotTryAgain) {
   Install();
   Add("b1", kCrashes);
-  Pass(minutes(1));
+  Pass(minutes(8));
   pods.erase("b1");
   Add("b1", kCrashes);
-  Pass(minutes(1));
-  EXPECT_EQ(starts, "aba");
+  Pass(minutes(15));
+  EXPECT_EQ(starts, "ababababa");
 }
 
 TEST_F(Rollouts, ATrialGoesOnAfterAnOutage) {
@@ -197,24 +199,29 @@ TEST_F(Rollouts, ATrialGoesOnAfterAnOutage) {
   EXPECT_EQ(Of("b1").state, "proven");
 }
 
-TEST_F(Rollouts, ARequestIsGrantedOnlyOnce) {
+TEST_F(Rollouts, ARevisionWhoseCommandNeverStartedHasNotFailed) {
   Install();
   pods.at("a1").program.stops_in = seconds(5);
   Pod& pod = Add("b1");
   PassUntil([&] { return !Of("a1").stop.empty(); });
-  Step(&pod, SetContention{false});  // as if its acquisitions were refused
-  Pass(minutes(2));
+  pod.cut_off = true;
+  Pass(seconds(20));
+  pod.cut_off = false;
   EXPECT_EQ(starts, "aa");
+  PassUntil([&] {
+    EXPECT_NE(Of("b1").state, "failed");
+    return Leader() == "b1";
+  });
 }
 
-TEST_F(Rollouts, ALaterRevisionWaitsForTheTrialUnderWay) {
+TEST_F(Rollouts, AFixDisplacesATrialAndItsRetriesWait) {
   Install();
-  Add("b1");
+  Add("b1", kNeverReady);
   Pass(seconds(5));
   Add("c1");
-  Pass(seconds(10));
-  EXPECT_EQ(Leader(), "b1");
-  Pass(minutes(1));
+  Pass(seconds(4));
+  EXPECT_EQ(Leader(), "c1");
+  Pass(minutes(9));
   EXPECT_EQ(starts, "abc");
 }
 
@@ -257,7 +264,7 @@ TEST_F(Rollouts, BesideAHolderWithoutTrialsStandbysAreReadyUnlessTheyFailed) {
   Pass(minutes(1));
   EXPECT_EQ(starts, "AbA");
   EXPECT_FALSE(Of("b1").ready);
-  EXPECT_THAT(Of("A2"), FieldsAre("", "", false, "", false));
+  EXPECT_THAT(Of("A2"), FieldsAre("", "", false, "", false, false));
 }
 
 TEST_F(Rollouts, AnOperatorsHandoverInterruptsNoCommand) {
@@ -291,7 +298,7 @@ TEST_F(Rollouts, APodThatShutsDownInItsTrialRemovesItsEntry) {
   Step(&pod, Drain{});
   Pass(seconds(3));
   EXPECT_THAT(server.lease()->revisions,
-              HasSubstr(" b trial\nproven a\nhealthy"));
+              testing::EndsWith(" b trial\nproven a"));
 }
 
 TEST_F(Rollouts, ALeaseThatIsTakenInATrialFailsIt) {
@@ -299,7 +306,7 @@ TEST_F(Rollouts, ALeaseThatIsTakenInATrialFailsIt) {
   Pass(seconds(5));
   server.EditByHand([](LeaseRecord* lease) { lease->holder = "other"; });
   Pass(seconds(3));
-  EXPECT_THAT(Of("a1"), FieldsAre("a", "failed", false, "", false));
+  EXPECT_THAT(Of("a1"), FieldsAre("a", "failed", false, "", false, false));
 }
 
 }  // namespace

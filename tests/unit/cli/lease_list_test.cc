@@ -68,10 +68,12 @@ TEST(LeaseListTest, OnlyAFailedRevisionGetsTheInstruction) {
       RolloutAdvice({{"n", "l", HeldWith("leader 7 a failed\nproven a")},
                      {"n", "m", HeldWith("leader 7 b trial\ntried b p")}}),
       IsEmpty());
-  EXPECT_THAT(RolloutAdvice({{"n", "l", HeldWith("tried b p")}}),
-              ElementsAre("n/l: revision b has failed in pod p. Roll back or "
-                          "deploy a fix, then delete the pods of that revision "
-                          "that remain. To try it again, only delete them"));
+  EXPECT_THAT(
+      RolloutAdvice({{"n", "l", HeldWith("tried b p")}}),
+      ElementsAre("n/l: revision b has failed in pod p. A crash is tried again "
+                  "up to three times. Roll back or "
+                  "deploy a fix, then delete the pods of that revision "
+                  "that remain. For one more attempt, only delete them"));
   EXPECT_THAT(
       RolloutAdvice({{"n", "l", HeldWith("tried 6c7 web-6c7-x2x")},
                      {"n", "m", HeldWith("tried db-6c7 db-2")}}),
@@ -82,8 +84,9 @@ TEST(LeaseListTest, OnlyAFailedRevisionGetsTheInstruction) {
 
 TEST(LeaseListTest, JsonKeepsTheStateApartFromTheRollout) {
   EXPECT_THAT(
-      LeasesJson({{"n", "l", HeldWith("leader 7 a trial\ntried b p")}}, kNow),
-      HasSubstr(R"("state":"held","rollout":{"failed":[{"pod":"p",)"
+      LeasesJson({{"n", "l", HeldWith("leader 7 a trial\ntried b pod-b")}},
+                 kNow),
+      HasSubstr(R"("state":"held","rollout":{"failed":[{"pod":"pod-b",)"
                 R"("revision":"b"}],"revision":"a","state":"trial"}})"));
   EXPECT_THAT(LeasesJson({{"n", "l", HeldWith("")}}, kNow),
               Not(HasSubstr("rollout")));

@@ -32,14 +32,15 @@ TEST(StatusSummary, HeldShowsGenerationAndTimeLeft) {
 }
 
 TEST(StatusSummary, AStandbyShowsItsLeaderAndAFailedRevision) {
-  EXPECT_EQ(
-      Read(R"({"lease":"a","namespace":"n","certainty":"standby",
+  EXPECT_EQ(Read(R"({"lease":"a","namespace":"n","certainty":"standby",
                      "holder":"p","rollout":{"revision":"r","state":"unready",
                      "failed":[{"revision":"s","pod":"q"},3]}})")
-          .text,
-      "n/a: standby, held by p; the leader is unready; revision s has "
-      "failed in pod q. Roll back or deploy a fix, then delete the "
-      "pods of that revision that remain. To try it again, only delete them\n");
+                .text,
+            "n/a: standby, held by p; the leader is unready; revision s has "
+            "failed in pod q. A crash is tried again up to three times. Roll "
+            "back or deploy a fix, then delete the "
+            "pods of that revision that remain. For one more attempt, only "
+            "delete them\n");
 }
 
 TEST(StatusSummary, AdviceThatAWarningGivesIsNotRepeated) {

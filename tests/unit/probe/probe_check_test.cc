@@ -11,6 +11,7 @@
 
 #include "sidecar/base/error.h"
 #include "sidecar/probe/grpc_health.h"
+#include "sidecar/probe/probe_verdict.h"
 
 namespace tenure::probe {
 namespace {
@@ -77,7 +78,8 @@ TEST(ProbePasses, InATrialReadinessIgnoresDelaysButLivenessKeepsThem) {
 
 TEST(ProbePasses, InATrialTheChecksOwnPeriodAppliesOnlyWhileItIsReady) {
   ProbeTrial trial = SlowStarter(true);
-  trial.probe.trial = trial.history.started_up = true;
+  trial.probe.trial = true;
+  trial.history.started_up = 0;
   EXPECT_FALSE(trial.At(0, false));
   EXPECT_TRUE(trial.At(2, true));
   for (int second = 4; second < 22; second += 2)
@@ -93,6 +95,70 @@ TEST(ProbePasses, TheLongestAllowanceDoesNotOverflow) {
       ParseProbeCheck({"exec=S", "period=2147483647", "failures=2147483647"})
           .value();
   EXPECT_TRUE(trial.At(2147483647, false));
+}
+
+TEST(ProbeFailure, AProvenPodIsReadyUntilItsCheckHasPassedAndThenFailed) {
+  using Phase = exec::CommandState::Phase;
+  WrappedProbe probe = ParseTrialChecks(
+                           "--readiness=exec=P\n--readiness=failures=1\n"
+                           "--readiness=period=1")
+                           .value();
+  ProbeHistory history;
+  auto gate = exec::ReadinessGate::kProven;
+  const auto ready = [&](Phase phase, bool passes) {
+    return ProbeFailure(
+               probe, {phase, Duration{0}, gate},
+               [=](const ProbeCheck&) { return passes; }, &history)
+        .empty();
+  };
+  EXPECT_TRUE(ready(Phase::kRunning, false) && ready(Phase::kEnded, false));
+  EXPECT_TRUE(ready(Phase::kRunning, true) && ready(Phase::kEnded, false));
+  EXPECT_FALSE(ready(Phase::kStopping, false) || ready(Phase::kEnded, false));
+  history = {};
+  probe.routes = true;
+  EXPECT_FALSE(ready(Phase::kWaiting, true) || ready(Phase::kRunning, false));
+  probe.routes = false;
+  gate = exec::ReadinessGate::kOpen;
+  EXPECT_FALSE(ready(Phase::kRunning, false) || ready(Phase::kEnded, true));
+}
+
+TEST(ParseTrialChecks, KeepsAnyWordOfEitherCommand) {
+  std::mt19937 random(25);
+  for (int round = 0; round < 200; ++round) {
+    std::vector<std::string> commands[2];
+    std::string text;
+    for (std::size_t i = 0; i < 6; ++i) {
+      std::string& word = commands[i % 2].emplace_back();
+      text += i % 2 == 0 ? "--startup=exec=" : "--readiness=exec=";
+      for (auto n = random() % 8; n > 0; --n) {
+        word += "=-: \n\"[,a\xff"[random() % 10];
+        text += word.back() == '\n' ? "\n " : word.substr(word.size() - 1);
+      }
+      text += '\n';
+    }
+    const WrappedProbe probe = ParseTrialChecks(text).value();
+    EXPECT_EQ(probe.startup.value().command, commands[0]) << round;
+    EXPECT_EQ(probe.own.value().command, commands[1]) << round;
+  }
+  EXPECT_EQ(ParseTrialChecks("--startup=exec=a\nb").value().startup->command,
+            std::vector<std::string>{"a\nb"});
+  EXPECT_FALSE(ParseTrialChecks("--startup=http=/"));
+}
+
+TEST(PreStopText, OnlySleepsIfItRunsNothingElse) {
+  const std::string shell = "exec=/bin/bash\nexec=-c\nexec=";
+  for (const std::string& text :
+       {std::string("sleep=5"), std::string("exec=/bin/sleep\nexec=5"),
+        shell + "sleep 5", shell + " /bin/sleep $DELAY;\n "}) {
+    EXPECT_TRUE(OnlySleeps(ParsePreStop(text).value())) << text;
+  }
+  for (const std::string& text :
+       {std::string("http=/drain\nport=80"), std::string("exec=/go-to-sleep"),
+        shell + "sleep 5; touch /x", shell + "sleep 5\n touch /x",
+        shell + "sleep $(drain)", shell + "sleep 5 > /drain",
+        shell + "drain"}) {
+    EXPECT_FALSE(OnlySleeps(ParsePreStop(text).value())) << text;
+  }
 }
 
 TEST(ParseProbeCheck, KeepsAnyWordOfACommand) {

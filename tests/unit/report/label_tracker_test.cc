@@ -60,6 +60,26 @@ TEST_F(LabelTrackerTest, AStandbyResetsItsLabelAndThenSendsNothing) {
   EXPECT_THAT(AcceptAll(), IsEmpty());
 }
 
+TEST_F(LabelTrackerTest, AHolderHasItsLabelOnlyWhileItServes) {
+  AcceptAll();
+  tracker_->OnServing(false, At(0));
+  tracker_->OnHolderSeen("a_1_x");
+  tracker_->OnAcquired(At(1));
+  ASSERT_EQ(Next(), "read a1");
+  Respond(200);
+  EXPECT_EQ(tracker_->Next().value().not_before.Remaining(At(1)),
+            LabelTracker::kSuccessorFirst);
+  EXPECT_THAT(AcceptAll(), ElementsAre("a standby if 7"));
+  tracker_->OnRenewal(At(100));
+  EXPECT_THAT(AcceptAll(), IsEmpty());
+  tracker_->OnServing(true, At(101));
+  EXPECT_THAT(AcceptAll(), ElementsAre("b holder"));
+  tracker_->OnServing(false, At(102));
+  EXPECT_THAT(AcceptAll(), ElementsAre("read b", "b standby if 7"));
+  tracker_->OnServing(true, At(103));
+  EXPECT_THAT(AcceptAll(), ElementsAre("b holder"));
+}
+
 TEST_F(LabelTrackerTest, ASuccessorLabelsItselfAndThenMarksTheLastHolder) {
   AcceptAll();
   for (const char* identity : {"c_3_x", "a_1_x", "", "b_2_x"}) {
