@@ -55,7 +55,10 @@ tenure_link_first(sim_test tenure_sim tenure_sim_core tenure_sim_model)
 add_library(tenure_rollout_sim STATIC)
 tenure_sources(tenure_rollout_sim
   rollout/cluster.cc rollout/controller.cc rollout/history.cc rollout/pod.cc rollout/properties.cc
-  rollout/sidecar.cc rollout/stage.cc)
+  rollout/program.cc rollout/sidecar.cc rollout/stage.cc rollout/twin.cc
+  "${PROJECT_SOURCE_DIR}/sidecar/exec/lease/lease_trial.cc"
+  "${PROJECT_SOURCE_DIR}/sidecar/probe/probe_check.cc"
+  "${PROJECT_SOURCE_DIR}/sidecar/probe/probe_verdict.cc")
 target_link_libraries(tenure_rollout_sim PUBLIC tenure_sim tenure_sim_core)
 tenure_sim_optimized(tenure_rollout_sim)
 tenure_test(rollout_test

@@ -4,11 +4,6 @@
 #include <utility>
 
 namespace tenure::sim::rollout {
-namespace {
-
-constexpr Duration kTick = 250ms;
-
-}  // namespace
 
 Cluster::Cluster(std::uint64_t seed, const Manifest& manifest)
     : stage(seed, manifest) {
@@ -18,6 +13,8 @@ Cluster::Cluster(std::uint64_t seed, const Manifest& manifest)
 int Cluster::Deploy(const Release& release) {
   const int revision = static_cast<int>(stage.releases.size());
   stage.releases.push_back(release);
+  twin.surroundings.releases.push_back(release);
+  twin.SetTarget(revision);
   stage.Log("OPERATOR",
             "deploys " + RevisionName(revision) + ": " + release.Text());
   controller.SetTarget(revision);
@@ -26,8 +23,10 @@ int Cluster::Deploy(const Release& release) {
 
 void Cluster::RollBack(int revision) {
   stage.Log("OPERATOR", "rolls back to " + RevisionName(revision));
-  stage.oldest_unbroken = 0;
-  for (Release& release : stage.releases) release.breaks_old_code = false;
+  ++stage.release(revision).deployments;
+  stage.RevertMigrations();
+  twin.surroundings.RevertMigrations();
+  twin.SetTarget(revision);
   controller.SetTarget(revision);
 }
 
@@ -54,15 +53,12 @@ void Cluster::TakeApiServerDown(Duration time, bool Link::* how) {
   });
 }
 
-bool Cluster::FollowAdvice() {
-  bool named = false;
+void Cluster::FollowAdvice() {
   for (Pod* pod : controller.pods()) {
     if (!pod->ReportsFailedTrial()) continue;
     stage.Log("OPERATOR", "follows the advice to delete " + pod->name());
     pod->Delete();
-    named = true;
   }
-  return named;
 }
 
 void Cluster::Run(Duration time) {
@@ -104,6 +100,7 @@ void Cluster::Tick() {
   if (!stage.api_down) controller.Reconcile();
   properties.Judge();
   for (Pod* pod : controller.pods()) pod->Tick();
+  twin.Tick();
   if (Working() < 0) without_work += kTick;
 }
 

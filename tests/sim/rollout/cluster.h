@@ -11,6 +11,7 @@
 #include "tests/sim/rollout/controller.h"
 #include "tests/sim/rollout/properties.h"
 #include "tests/sim/rollout/stage.h"
+#include "tests/sim/rollout/twin.h"
 
 namespace tenure::sim::rollout {
 
@@ -26,8 +27,8 @@ class Cluster {
   // Connections are refused, or a proxy swallows the requests. The controllers
   // stand still meanwhile.
   void TakeApiServerDown(Duration time, bool Link::* how);
-  // Deletes the pods that report a failed trial. False: there are none.
-  bool FollowAdvice();
+  // Deletes the pods that report a failed trial.
+  void FollowAdvice();
 
   // REQUIRES: something was deployed.
   void Run(Duration time);
@@ -43,6 +44,7 @@ class Cluster {
   Stage stage;
   Controller controller{&stage};
   Properties properties{&stage, &controller};
+  Twin twin{&stage};
   Duration without_work{0};
 
  private:

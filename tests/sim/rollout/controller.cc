@@ -6,7 +6,7 @@ namespace tenure::sim::rollout {
 namespace {
 
 std::string OrdinalName(int ordinal) {
-  return "pod-" + std::to_string(ordinal);
+  return "app-" + std::to_string(ordinal);
 }
 
 }  // namespace
@@ -14,7 +14,8 @@ std::string OrdinalName(int ordinal) {
 void Controller::Reconcile() {
   retired_ = false;
   std::erase_if(pods_, [](const Pod* pod) { return pod->gone(); });
-  if (stage_.manifest.stateful_set) return ReconcileStatefulSet();
+  if (stage_.manifest.kind == Kind::kOrdered) return ReconcileInOrder();
+  if (stage_.manifest.kind != Kind::kDeployment) return ReconcileInParallel();
   ScaleReplicaSets();
   for (const auto& [revision, size] : sizes_)
     ReconcileReplicaSet(revision, size);
@@ -33,7 +34,7 @@ Pod* Controller::Find(const std::string& name) const {
 }
 
 // A missing pod gets the newest revision, also in a stalled rollout.
-void Controller::ReconcileStatefulSet() {
+void Controller::ReconcileInOrder() {
   const int replicas = stage_.manifest.replicas;
   for (int ordinal = 0; ordinal < replicas; ++ordinal) {
     const Pod* pod = Find(OrdinalName(ordinal));
@@ -44,6 +45,30 @@ void Controller::ReconcileStatefulSet() {
     Pod* pod = Find(OrdinalName(ordinal));
     if (pod->revision() != target_) return Delete(pod);
   }
+}
+
+// With maxUnavailable 1. Unavailable old pods are deleted beyond that limit.
+void Controller::ReconcileInParallel() {
+  bool all_available = true;
+  Pod* next = nullptr;
+  for (int slot = stage_.manifest.replicas - 1; slot >= 0; --slot) {
+    // A DaemonSet never repeats a name.
+    const std::string prefix =
+        OrdinalName(slot) +
+        (stage_.manifest.kind == Kind::kDaemonSet ? "x" : "");
+    const auto found = std::ranges::find_if(
+        pods_, [&](const Pod* pod) { return pod->name().starts_with(prefix); });
+    all_available &= found != pods_.end() && (*found)->Available();
+    if (found == pods_.end()) {
+      Create(prefix.ends_with('x') ? prefix + std::to_string(created_.size())
+                                   : prefix,
+             target_);
+    } else if ((*found)->revision() != target_) {
+      if (!(*found)->Available()) Delete(*found);
+      if (next == nullptr) next = *found;
+    }
+  }
+  if (all_available && next != nullptr) Delete(next);
 }
 
 // As pkg/controller/deployment/rolling.go.
@@ -95,7 +120,7 @@ void Controller::ReconcileReplicaSet(int revision, int size) {
     return ReconcileReplicaSet(revision, size);
   }
   for (; count < size; ++count) {
-    Create(RevisionName(revision) +
+    Create("app-" + RevisionName(revision) + "-" +
                std::to_string(stage_.release(revision).pods + 1),
            revision);
   }

@@ -1,5 +1,5 @@
 // Controller: the Deployment controller with its ReplicaSets (RollingUpdate
-// with the default 25%), or the StatefulSet controller (OrderedReady).
+// with the default 25%), or that of a StatefulSet or DaemonSet, as of 1.37.
 //
 // Thread safety: one thread.
 #ifndef TENURE_TESTS_SIM_ROLLOUT_CONTROLLER_H_
@@ -34,7 +34,8 @@ class Controller {
   Pod* Find(const std::string& name) const;
 
  private:
-  void ReconcileStatefulSet();
+  void ReconcileInOrder();
+  void ReconcileInParallel();
   void ScaleReplicaSets();
   void ReconcileReplicaSet(int revision, int size);
   void Delete(Pod* pod);

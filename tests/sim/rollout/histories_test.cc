@@ -20,18 +20,25 @@ TEST(RolloutHistories, KeepEveryProperty) {
   const std::int64_t count = only >= 0 ? 1 : Setting("TENURE_SIM_SEEDS", 200);
   std::map<std::string, std::vector<std::int64_t>> seeds_by_property;
   int failed = 0;
-  int aided = 0;
+  int judged = 0;
+  std::map<std::string, std::vector<std::int64_t>> seeds_by_excuse;
   for (std::int64_t seed = first; seed < first + count; ++seed) {
     const Outcome outcome = RunHistory(static_cast<std::uint64_t>(seed));
-    aided += outcome.aided ? 1 : 0;
+    judged += outcome.twin_finished ? 1 : 0;
+    if (!outcome.excuse.empty())
+      seeds_by_excuse[outcome.excuse].push_back(seed);
     for (const auto& [property, how] : outcome.violations)
       seeds_by_property[property].push_back(seed);
     const bool first_failure = !outcome.violations.empty() && ++failed == 1;
     if (first_failure || only >= 0)
       std::fputs(outcome.timeline.c_str(), stdout);
   }
-  std::printf("%d of %d rollouts broke a property; %d did not finish unaided\n",
-              failed, static_cast<int>(count), aided);
+  std::printf("%d of %d rollouts broke a property; the twin finished %d\n",
+              failed, static_cast<int>(count), judged);
+  for (const auto& [excuse, seeds] : seeds_by_excuse) {
+    std::printf("  %zu excused, first seed %d: %s\n", seeds.size(),
+                static_cast<int>(seeds.front()), excuse.c_str());
+  }
   for (const auto& [property, seeds] : seeds_by_property) {
     ADD_FAILURE() << property << " fails for " << seeds.size() << " seeds "
                   << testing::PrintToString(seeds)

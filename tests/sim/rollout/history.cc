@@ -1,6 +1,7 @@
 #include "tests/sim/rollout/history.h"
 
 #include <algorithm>
+#include <optional>
 #include <utility>
 #include <vector>
 
@@ -9,19 +10,28 @@
 namespace tenure::sim::rollout {
 namespace {
 
-// The kubelet's longest back-off, twice, and a rollout of five slow pods.
-constexpr Duration kPatience = 20min;
+// A never-ready leader's timeout, the retries, and five slow pods.
+constexpr Duration kPatience = 60min;
 
 Manifest DrawManifest(std::uint64_t seed) {
   Chance chance(~seed);
-  return {.stateful_set = chance.Permille(400),
+  const auto maybe_long = [&](Duration usual) -> Duration {
+    return chance.Permille(500) ? usual : 5min;
+  };
+  return {.kind = chance.Permille(400)
+                      ? Kind::kDeployment
+                      : static_cast<Kind>(chance.Between(1, 3)),
           .replicas =
               static_cast<int>(chance.Permille(400) ? 2 : chance.Between(1, 5)),
-          .probes = static_cast<Probes>(chance.Between(0, 2)),
+          .startup_allows = chance.Permille(400) ? maybe_long(40s) : 0s,
+          .readiness = chance.Permille(650),
+          .liveness_delay = chance.Permille(500) ? std::optional(maybe_long(0s))
+                                                 : std::nullopt,
+          .hook = static_cast<Hook>(chance.Between(0, 2)),
           .label_pod = chance.Permille(400),
           .ride_out = chance.Permille(250),
           .stated_min_ready = chance.Permille(250) ? 45s : 0s,
-          .stated_timeout = chance.Permille(200) ? 30s : 0s,
+          .stated_timeout = chance.Permille(100) ? 30s : 0s,
           .waits_for_dependency = chance.Permille(500),
           .keeps_dependency = chance.Permille(500)};
 }
@@ -47,30 +57,53 @@ class History {
       Redeploy(/*good=*/true);
     }
     cluster_.Run(faults_end_ - cluster_.stage.now());
-    const bool aided = !Finishes();
-    // A first start that is still to come would be one more fault.
-    for (Release& release : cluster_.stage.releases) {
-      if (release.code == Code::kCrashesOnce) release.code = Code::kGood;
-    }
-    if (aided && !(cluster_.FollowAdvice() && Finishes()))
-      cluster_.properties.Violate("stalled",
-                                  "the good release has not finished");
+    const bool finished = Finishes();
+    outcome_.twin_finished = cluster_.twin.finished();
+    if (!finished && outcome_.twin_finished) JudgeStall();
     cluster_.Run(1min);
-    return {cluster_.properties.violations(), aided,
-            std::move(cluster_.stage.timeline)};
+    outcome_.violations = cluster_.properties.violations();
+    outcome_.timeline = std::move(cluster_.stage.timeline);
+    return std::move(outcome_);
   }
 
  private:
+  void JudgeStall() {
+    const int target = cluster_.controller.target();
+    outcome_.excuse = cluster_.properties.Excuse(target);
+    const Release& release = cluster_.stage.release(target);
+    // Kubernetes wants all pods available at once, and each exit restarts one.
+    if (release.code == Code::kLoops && release.starts > 4 &&
+        (manifest_.replicas > 1 || manifest_.MinReady() + 5s > release.lives)) {
+      outcome_.excuse = "a loop's pods were never all available";
+    }
+    if (outcome_.excuse.empty())
+      return cluster_.properties.Violate("stalled", "only the twin finished");
+    // The same fault would end the next attempt too.
+    if (release.code != Code::kGood ||
+        release.listens_after + release.warms_up + 5s > manifest_.Timeout()) {
+      return;
+    }
+    cluster_.FollowAdvice();
+    if (!Finishes())
+      cluster_.properties.Violate("stalled", "the advice has not helped");
+  }
+
   bool CanSucceed(int revision) {
     return !cluster_.stage.release(revision).bad() &&
            revision >= cluster_.stage.oldest_unbroken;
   }
 
-  // Without Tenure too, a StatefulSet waits for ever for a pod of bad code.
+  // Without Tenure too, an ordered StatefulSet waits for ever for an unready
+  // pod of the revision that is being replaced.
   bool Finishes() {
     if (cluster_.Finishes(1min)) return true;
     for (Pod* pod : cluster_.controller.pods()) {
-      if (manifest_.stateful_set && !CanSucceed(pod->revision())) pod->Delete();
+      if (manifest_.kind != Kind::kOrdered || pod->Available() ||
+          pod->revision() == cluster_.controller.target()) {
+        continue;
+      }
+      cluster_.stage.Log("OPERATOR", "deletes the replaced " + pod->name());
+      pod->Delete();
     }
     return cluster_.Finishes(kPatience);
   }
@@ -78,25 +111,25 @@ class History {
   // Only what this manifest lets Kubernetes tell from a good release is bad.
   Release DrawRelease(bool good) {
     Release release;
-    release.ready_after = chance_.Between(250ms, 2s);
+    release.listens_after = chance_.Between(250ms, 2s);
     release.breaks_old_code = chance_.Permille(100);
-    release.code =
-        static_cast<Code>(good ? chance_.Between(0, 2) : chance_.Between(3, 7));
-    // Otherwise the kubelet's back-off stalls a loop, also without trials.
-    if (release.code == Code::kLoops &&
-        (manifest_.MinReady() > 0s || manifest_.replicas > 1))
-      release.code = Code::kGood;
+    release.code = static_cast<Code>(good ? chance_.Between(0, 4)
+                                          : chance_.Between(5, 10));
     if (release.code == Code::kCrashesLate && manifest_.MinReady() < 45s)
       release.code = Code::kCrashesInProof;
-    if (release.code == Code::kNeverReady && !manifest_.checked())
+    if ((release.code == Code::kNeverReady && !manifest_.readiness) ||
+        (release.code == Code::kNeverListens && !manifest_.checked())) {
       release.code = Code::kCrashes;
-    if (release.code == Code::kGood && chance_.Permille(300)) {
-      const Duration limit =
-          std::min(manifest_.Timeout(), manifest_.StartLimit());
-      release.ready_after =
-          chance_.Between(5s, std::max<Duration>(limit, 30s) - 5s);
     }
-    if (release.code == Code::kLoops) release.lives = chance_.Between(3s, 40s);
+    if (release.code == Code::kGood && chance_.Permille(400))
+      release.listens_after = chance_.LongTail(10s, 7min);
+    if (release.code == Code::kGood && chance_.Permille(400))
+      release.warms_up = chance_.LongTail(10s, 7min);
+    if (release.code == Code::kLoops) release.lives = chance_.Between(3s, 2min);
+    if (release.code == Code::kBusy)
+      release.lives = chance_.LongTail(20s, 15min);
+    if (release.code == Code::kNeedsSecret)
+      release.secret_at = cluster_.stage.now() + chance_.Between(5s, 5min);
     if (release.code == Code::kCrashesInProof)
       release.lives = chance_.Between(3s, 14s);
     if (release.code == Code::kCrashesLate)
@@ -132,7 +165,7 @@ class History {
     if (kind <= 1 || cluster_.controller.pods().empty())
       return cluster_.TakeDependencyDown(length);
     Pod* pod = cluster_.Leader();
-    if (kind == 2 && pod != nullptr && manifest_.checked())
+    if (kind == 2 && pod != nullptr && manifest_.readiness)
       return pod->Hang(length);
     if (pod == nullptr || chance_.Permille(400))
       pod = Pick(cluster_.controller.pods());
@@ -153,6 +186,7 @@ class History {
   const Manifest& manifest_ = cluster_.stage.manifest;
   Chance chance_{cluster_.stage.scene.chance.Next()};
   TrueTime faults_end_{0};
+  Outcome outcome_;
 };
 
 }  // namespace

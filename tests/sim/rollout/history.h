@@ -1,8 +1,10 @@
 // A seeded history of releases and faults, which ends with a good release. It
 // adds one property to those of properties.h:
 //
-// stalled  After the faults, that rollout completes, either unaided or once the
-//          pods that report a failed trial are deleted.
+// stalled  If the plain twin finishes that release, so does this rollout,
+//          unaided. The timeout and the limits of the retries excuse it; then
+//          it finishes once the pods that report a failed trial are deleted.
+//          A program that exits on purpose may keep its own pods unavailable.
 //
 // Thread safety: pure functions.
 #ifndef TENURE_TESTS_SIM_ROLLOUT_HISTORY_H_
@@ -16,7 +18,8 @@ namespace tenure::sim::rollout {
 
 struct Outcome {
   std::map<std::string, std::string> violations;
-  bool aided = false;
+  bool twin_finished = false;
+  std::string excuse;  // why only the twin finished unaided; "": it did not
   std::string timeline;
 };
 

@@ -17,7 +17,7 @@ class ApiOutage : public testing::TestWithParam<bool Link::*> {
   }
   // Each seed puts the outage at another phase of the renewals.
   static void Settle(Cluster& cluster) {
-    cluster.Deploy({.ready_after = 0s});
+    cluster.Deploy({.listens_after = 0s});
     cluster.Run(60s + cluster.stage.scene.chance.Between(0s, 2s));
     cluster.without_work = 0s;
   }

@@ -1,6 +1,6 @@
-// Pod: a native sidecar, and a guarded container under the kubelet. It models
-// `tenure exec` (exec/lease), the wrapped probes (probe/command_probe.cc) and
-// the program.
+// Pod: a native sidecar, and a guarded container under the kubelet. It runs the
+// production rules of `tenure exec` and of the wrapped probes, and models the
+// processes and files around them.
 //
 // Thread safety: one thread.
 #ifndef TENURE_TESTS_SIM_ROLLOUT_POD_H_
@@ -11,6 +11,9 @@
 #include <optional>
 #include <string>
 
+#include "sidecar/exec/lease/lease_trial.h"
+#include "sidecar/probe/probe_verdict.h"
+#include "tests/sim/rollout/program.h"
 #include "tests/sim/rollout/sidecar.h"
 #include "tests/sim/rollout/stage.h"
 
@@ -49,68 +52,84 @@ class Pod {
   bool unreachable() const { return lost_ || sidecar_starts_at_ != kNever; }
   bool HasSidecar(const std::string& identity) const;
   bool runs() const { return command_.has_value(); }
-  bool Works() const;
+  bool Works() const { return runs() && command_->program.Works(); }
+  // These five are about the command that runs. A failure ends it now or soon.
+  bool PassesChecks() const;
+  bool Fails() const;
+  bool GetsRequestsEarly() const;
+  Duration StartTook() const;  // up to the end of its probes' allowances
+  bool drained() const {
+    return container_.drained && command_->phase == Phase::kRunning;
+  }
   bool CanWork() const;
   bool ReportsFailedTrial() const;
   int starts() const { return starts_; }
   // Whether this container has run a command before the current one.
   bool runs_again() const { return runs() && starts_ > earlier_starts_ + 1; }
   // Whether the sidecar has told the command to stop.
-  bool displaced() const { return runs() && command_->stop == Stop::kSidecar; }
+  bool displaced() const { return runs() && trial_->displaced(); }
 
  private:
-  enum class Stop { kNone, kSidecar, kLostLease, kFailedProbe, kDeletion };
+  using Phase = exec::CommandState::Phase;
   struct Command {
+    Program program;
     std::int64_t generation = 0;
     TrueTime started{0};
-    TrueTime ready_at = kNever;
-    TrueTime exits_at = kNever;
-    TrueTime hangs_until{0};
-    bool crashes = false;
-    bool started_up = false;  // it has passed a probe
-    bool healthy = false;     // it has passed the last one
-    Stop stop = Stop::kNone;
+    Phase phase = Phase::kRunning;
+    TrueTime hook_ends = kNever;
+    TrueTime own_check_at = kNever;
+    probe::ProbeHistory history{};  // NOLINT(readability-redundant-member-init)
+    bool told_to_stop = false;      // by the kubelet
+    bool lost_lease = false;
+    bool missed_startup = false;
   };
 
   TrueTime now() const { return stage_.now(); }
   Sidecar& sidecar() { return sidecars_.back(); }
   void Log(const std::string& what) { stage_.Log(name_, what); }
-  bool CrashesAtStart() const;
 
   void RunKubelet();
-  void Probe();
+  bool Passes(const probe::WrappedProbe& probe);
+  void ProbeLiveness();
   void SetReady(bool ready);
+  void KillContainer();
   void EndContainer();
   void KillAll();
 
   void BeginWaiting();
+  void ReportHealth();
   void Poll();
   void StartCommand(std::int64_t generation);
   void RunCommand();
-  void StopCommand(Stop why);
+  void StopCommand(bool with_hook);
   void EndCommand(int code);
 
   Stage& stage_;
   const std::string name_;
   const int revision_;
   std::deque<Sidecar> sidecars_;  // the last one may be alive
+  // As injection sets them up.
+  const probe::WrappedProbe readiness_;
+  const probe::WrappedProbe liveness_;
+  const exec::CommandTrial settings_;
 
   bool deleted_ = false;
   bool lost_ = false;
   TrueTime gone_at_ = kNever;
   TrueTime ready_since_ = kNever;
   TrueTime sidecar_starts_at_;
-  TrueTime container_starts_at_ = kNever;
-  TrueTime container_started_ = kNever;  // kNever: it does not run
+  Container container_;
   TrueTime blocked_until_{0};
   TrueTime probe_at_{0};
-  Duration back_off_{0};
+  TrueTime liveness_at_{0};
+  int liveness_failures_ = 0;
 
   WorkRun exec_;
   int execs_ = 0;
   TrueTime poll_at_{0};
-  bool gate_open_ = false;  // a file, which outlasts the container
-  bool proven_ = false;
+  std::optional<exec::LeaseTrial> trial_;
+  // A file, which outlasts the container.
+  exec::ReadinessGate gate_ = exec::ReadinessGate::kClosed;
   std::optional<Command> command_;
   int starts_ = 0;
   int earlier_starts_ = 0;  // in earlier containers

@@ -5,7 +5,6 @@
 
 #include "sidecar/authority/kernel/timing.h"
 #include "sidecar/authority/policy/revisions_text.h"
-#include "sidecar/authority/policy/trial_times.h"
 
 namespace tenure::sim::rollout {
 
@@ -24,9 +23,8 @@ void Properties::Judge() {
     if (pod->runs() && std::exchange(running, pod) != nullptr)
       Violate("overlap", pod->name() + " runs beside another command");
   }
-  if (able_since == kNever) in_vain_.clear();
   if (running != nullptr) {
-    JudgeCommand(*running, able_since);
+    JudgeCommand(*running);
   } else {
     JudgeIdleness(able_since);
   }
@@ -46,10 +44,12 @@ void Properties::Follow(const Pod& pod) {
   if (request.empty()) return;
   const int revision = request[0] - 'a';
   const Release& release = stage_.release(revision);
-  if (release.starts == 0 && in_vain_[&pod] > 0) --in_vain_[&pod];
-  if (!worked || timed_out_) return;
-  if (++interruptions_[revision] > 2 * release.sidecars && release.bad())
+  if (worked &&
+      ++interruptions_[revision] >
+          (3 * release.deployments) + release.sidecars &&
+      release.bad()) {
     Violate("interrupts", "revision " + request + " stops " + pod.name());
+  }
 }
 
 void Properties::JudgeIdleness(TrueTime able_since) {
@@ -68,57 +68,55 @@ void Properties::JudgeIdleness(TrueTime able_since) {
     Violate("idle", "no command has run for " + Seconds(now - last_ran_));
 }
 
-void Properties::JudgeCommand(const Pod& pod, TrueTime able_since) {
+void Properties::JudgeCommand(const Pod& pod) {
   const TrueTime now = last_ran_ = stage_.now();
+  Attempts& attempts = attempts_[pod.revision()];
   holder_died_ = false;
-  if (std::exchange(seen_[&pod].starts, pod.starts()) != pod.starts())
-    OnStart(pod, able_since != kNever);
-  if (pod.Works()) {
-    unready_since_ = kNever;
-    works_since_ = std::min(works_since_, now);
-    if (pod.CanWork() || now - works_since_ >= 15s) in_vain_.clear();
-    // A probe and a renewal have shown it by then.
-    if (now - works_since_ >= 5s) {
-      unready_before_ = 0;
-      timed_out_ = false;
-    }
-    if (now - works_since_ >= 15s)
-      longest_start_ = std::max(longest_start_, works_since_ - started_);
-    if (now - works_since_ >= 15s + 5s) proven_.insert(pod.revision());
-    return;
+  if (std::exchange(seen_[&pod].starts, pod.starts()) != pod.starts()) {
+    attempts.last = last_worked_ = started_ = now;
+    attempts.first = std::min(attempts.first, now);
+    works_since_ = kNever;
+    if (last_revision_ != pod.revision()) ++attempts_[last_revision_].ended;
+    last_revision_ = pod.revision();
+    if (pod.drained()) Violate("drained", pod.name() + " can never be ready");
   }
-  works_since_ = kNever;
-  unready_since_ = std::min(unready_since_, now);
-  Duration timeout = stage_.manifest.Timeout();
-  timed_out_ |= now - unready_since_ >= timeout - 2s;
-  if (timeout == kDefaultTrialTimeout)
-    timeout = std::max(timeout, (longest_start_ + 3s) * 2);
-  const TrueTime replaceable = ReplaceableSince(pod);
-  if (replaceable == kNever || pod.CanWork()) return;
-  const TrueTime due = std::max(
-      replaceable, unready_since_ + DoubledTimeout(timeout, unready_before_));
-  if (now > due + 15s) {
-    Violate("unready", pod.name() + " has led unready for " +
-                           Seconds(now - unready_since_));
+  attempts.crashed_late |= pod.Fails() && now - started_ >= 2min - 1s;
+  if (pod.GetsRequestsEarly()) Violate("early", pod.name() + " gets requests");
+  if (!pod.PassesChecks()) {
+    works_since_ = kNever;
+    return JudgeUnready(pod);
   }
+  last_worked_ = now;
+  works_since_ = std::min(works_since_, now);
+  // A failure takes the readiness probe 4 s to notice.
+  if (now - works_since_ >= 15s - 6s) proven_.insert(pod.revision());
 }
 
-TrueTime Properties::ReplaceableSince(const Pod& pod) {
-  TrueTime since = kNever;
+void Properties::JudgeUnready(const Pod& pod) {
+  const Manifest& manifest = stage_.manifest;
+  const TrueTime now = stage_.now();
+  const TrueTime timeout =
+      std::max(last_worked_, started_ + pod.StartTook()) + manifest.Timeout();
+  attempts_[pod.revision()].timed_out |= now >= timeout - 1s;
+  if (proven_.contains(pod.revision())) return;
   for (const Pod* other : controller_.pods()) {
-    if (other->revision() != pod.revision() || proven_.contains(pod.revision()))
-      since = std::min(since, seen_[other].able_since);
+    if (other->revision() != pod.revision() && other->Available() &&
+        now - 15s > std::max(timeout, seen_[other].able_since)) {
+      Violate("unready", pod.name() + " has led unready for " +
+                             Seconds(now - last_worked_));
+    }
   }
-  return since;
 }
 
-void Properties::OnStart(const Pod& pod, bool another_can_work) {
-  started_ = stage_.now();
-  unready_since_ = works_since_ = kNever;
-  if (std::exchange(timed_out_, false)) ++unready_before_;
-  if (another_can_work && !pod.CanWork() && ++in_vain_[&pod] > 2)
-    Violate("vain",
-            pod.name() + " starts a third time, while another can work");
+std::string Properties::Excuse(int revision) const {
+  const auto found = attempts_.find(revision);
+  if (found == attempts_.end()) return "";
+  const Attempts& attempts = found->second;
+  if (attempts.timed_out) return "it was unready for the timeout";
+  if (attempts.crashed_late) return "it failed after more than two minutes";
+  if (attempts.ended >= 4 && attempts.last - attempts.first >= 6min)
+    return "its three retries failed";
+  return "";
 }
 
 void Properties::FollowRollout() {
@@ -156,10 +154,10 @@ void Properties::JudgeBadRelease() {
       Violate("bad", pod->name() + " is available");
     }
   }
-  // A StatefulSet of one deletes its pod before it knows anything.
+  // The other kinds delete their only pod before they know anything.
   if (std::exchange(had_fallback_, has_fallback) && !has_fallback &&
       is_late(target_) && !may_replace_all_ && controller_.retired_old_pod() &&
-      !(manifest.stateful_set && manifest.replicas == 1)) {
+      (manifest.kind == Kind::kDeployment || manifest.replicas > 1)) {
     Violate("bad", "a release that crashes late has replaced every old pod");
   }
 }

@@ -4,22 +4,17 @@
 // overlap     No two commands run at once.
 // idle        While a pod can work, no command runs for at most 10 s, after the
 //             take-over wait for a holder that died.
-// unready     While a pod can work, a command that is not ready stops within
-//             15 s of its timeout, doubled for each unready one before it. Only
-//             a proven revision replaces its own pod.
-// vain        While a pod can work, no pod that cannot starts more than twice,
-//             unless a command works for its proof in between. A start that a
-//             new revision cuts short does not count.
+// unready     While an old pod can work, a command of an unproven revision that
+//             is not ready stops within 15 s of its timeout.
+// drained     No command starts in a container that a hook has changed.
+// early       No command gets requests before its check has passed.
 // bad         No pod becomes available with a revision that cannot pass its
 //             proof, unless a probe can miss the gap between two commands of
 //             one container. One that dies within minReadySeconds never
 //             replaces the last old pod that can work, unless it overlaps
 //             another rollout, or a lost node or API server precedes its crash.
-// interrupts  A bad revision stops a working leader at most twice for each of
-//             its sidecars. A leader that has run out of its timeout counts
-//             once it has worked again for long enough to show it.
-//
-// `idle`, `unready` and `vain` together bound the time without work.
+// interrupts  A bad revision stops a working leader three times for each
+//             time it is deployed, and once more for each of its sidecars.
 //
 // Thread safety: one thread.
 #ifndef TENURE_TESTS_SIM_ROLLOUT_PROPERTIES_H_
@@ -48,6 +43,8 @@ class Properties {
     return violations_;
   }
   int Interruptions(int revision) { return interruptions_[revision]; }
+  // Which limit of trials the revision has reached; "" if none.
+  std::string Excuse(int revision) const;
 
  private:
   struct Seen {
@@ -56,13 +53,20 @@ class Properties {
     bool displaced = false;
     bool worked = false;
   };
+  // The starts of a revision.
+  struct Attempts {
+    int ended = 0;  // which another revision's command followed
+    TrueTime first = kNever;
+    TrueTime last{0};
+    bool timed_out = false;
+    bool crashed_late = false;
+  };
 
   void Follow(const Pod& pod);
   void FollowRollout();
   void JudgeIdleness(TrueTime able_since);
-  void JudgeCommand(const Pod& pod, TrueTime able_since);
-  TrueTime ReplaceableSince(const Pod& pod);
-  void OnStart(const Pod& pod, bool another_can_work);
+  void JudgeCommand(const Pod& pod);
+  void JudgeUnready(const Pod& pod);
   void JudgeBadRelease();
 
   Stage& stage_;
@@ -70,17 +74,15 @@ class Properties {
   std::map<std::string, std::string> violations_;
   std::map<const Pod*, Seen> seen_;
   std::map<int, int> interruptions_;  // by revision
-  std::map<const Pod*, int> in_vain_;
+  std::map<int, Attempts> attempts_;
   std::set<int> proven_;
   TrueTime last_ran_{0};
   bool holder_died_ = false;  // since then
   // Of the last command.
+  int last_revision_ = -1;
   TrueTime started_{0};
-  TrueTime unready_since_ = kNever;
+  TrueTime last_worked_{0};  // or `started_`
   TrueTime works_since_ = kNever;
-  bool timed_out_ = false;
-  int unready_before_ = 0;
-  Duration longest_start_{0};
   // Of the last rollout.
   int target_ = -1;
   bool in_rollout_ = false;

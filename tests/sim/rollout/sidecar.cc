@@ -52,10 +52,10 @@ bool Sidecar::Step(const Input& input) {
   Chance& chance = stage_.scene.chance;
   const Output output =
       core_.Step(Now(), Entropy{chance.Next(), chance.Next()}, input);
-  const std::string stop = std::move(snapshot_.revision.stop);
+  const RevisionSnapshot revision = std::move(snapshot_.revision);
   snapshot_ = core_.Snapshot();
   if (output.request) Send(*output.request);
-  if (!output.transitions.empty() || stop != snapshot_.revision.stop)
+  if (!output.transitions.empty() || revision != snapshot_.revision)
     stage_.scene.queue.In(1ms, [this] { on_event_(); });
   SteerWatch();
   TickIn(core_.NextDeadline(Now()));

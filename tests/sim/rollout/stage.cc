@@ -2,24 +2,42 @@
 
 #include <algorithm>
 
-#include "sidecar/authority/policy/trial_times.h"
 #include "sidecar/authority/renewal_schedule.h"
 
 namespace tenure::sim::rollout {
+namespace {
+
+probe::ProbeCheck CheckNamed(const char* name, std::chrono::seconds period) {
+  probe::ProbeCheck check;
+  check.command = {name};
+  check.period = period;
+  return check;
+}
+
+}  // namespace
 
 LeaseTimes Manifest::Times() const {
   return *(ride_out ? TimesForRideOut(1min, 5s, 2s, LeaseTimes{}.drift_ppm)
                     : TimesForPreset("default"));
 }
 
-Duration Manifest::StartLimit() const {
-  if (probes == Probes::kStartupAndReadiness) return kStartupProbeAllows;
-  return checked() ? kDefaultTrialTimeout : 0s;
+std::optional<probe::ProbeCheck> Manifest::Startup() const {
+  if (startup_allows == 0s) return std::nullopt;
+  probe::ProbeCheck check = CheckNamed("startup", 5s);
+  check.failures = static_cast<std::int32_t>(startup_allows / check.period);
+  return check;
 }
 
-Duration Manifest::Timeout() const {
-  if (stated_timeout > 0s) return stated_timeout;
-  return checked() ? StartLimit() : kDefaultTrialTimeout;
+std::optional<probe::ProbeCheck> Manifest::Readiness() const {
+  if (!readiness) return std::nullopt;
+  return CheckNamed("readiness", 2s);
+}
+
+std::optional<probe::ProbeCheck> Manifest::Liveness() const {
+  if (!liveness_delay) return std::nullopt;
+  probe::ProbeCheck check = CheckNamed("liveness", 10s);
+  check.delay = std::chrono::floor<std::chrono::seconds>(*liveness_delay);
+  return check;
 }
 
 Duration Manifest::MinReady() const {
@@ -28,11 +46,15 @@ Duration Manifest::MinReady() const {
 }
 
 std::string Manifest::Text() const {
-  const char* const probe_names[] = {"no probes", "a readiness probe",
-                                     "startup and readiness probes"};
-  return std::string(stateful_set ? "StatefulSet" : "Deployment") + " of " +
-         std::to_string(replicas) + ", " +
-         probe_names[static_cast<int>(probes)] + ", minReadySeconds " +
+  const char* const kinds[] = {"Deployment", "StatefulSet",
+                               "Parallel StatefulSet", "DaemonSet"};
+  const char* const hooks[] = {"", ", a hook that sleeps", ", a drain file"};
+  return kinds[static_cast<int>(kind)] + (" of " + std::to_string(replicas)) +
+         (Startup() ? ", startup probe for " + Seconds(startup_allows) : "") +
+         (readiness ? ", readiness probe" : "") +
+         (liveness_delay ? ", liveness probe after " + Seconds(*liveness_delay)
+                         : "") +
+         hooks[static_cast<int>(hook)] + ", minReadySeconds " +
          Seconds(MinReady()) + ", timeout " + Seconds(Timeout()) +
          (label_pod ? ", --label-pod" : "") +
          (ride_out ? ", --ride-out=1m" : "") +
@@ -43,16 +65,26 @@ std::string Manifest::Text() const {
 std::string Release::Text() const {
   const char* const names[] = {"good",
                                "exits with 0",
+                               "busy",
                                "crashes once",
+                               "needs a Secret",
                                "crashes",
                                "crashes in its proof",
                                "crashes late",
                                "never ready",
+                               "never listens",
                                "no image"};
   return names[static_cast<int>(code)] +
-         (", starts in " + Seconds(ready_after)) +
+         (", starts in " + Seconds(listens_after)) + ", warms up for " +
+         Seconds(warms_up) +
+         (secret_at > 0s ? ", which arrives at " + Seconds(secret_at) : "") +
          (lives == Duration::max() ? "" : ", lives " + Seconds(lives)) +
          (breaks_old_code ? ", breaks the old code" : "");
+}
+
+void Surroundings::RevertMigrations() {
+  oldest_unbroken = 0;
+  for (Release& one : releases) one.breaks_old_code = false;
 }
 
 std::string Seconds(Duration time) {
