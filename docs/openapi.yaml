@@ -302,22 +302,18 @@ paths:
       operationId: result
       tags: [grants, groups]
       x-tenure-listeners: [control]
-      summary: Report that a shard's work has ended without being told to stop, or is unready.
+      summary: Report that a shard's work has ended without being told to stop, or the state of a worker's trial.
       parameters:
       - {$ref: '#/components/parameters/grant'}
       - name: code
         in: query
         required: true
-        description: The exit code of the work. Ignored with `unready`.
+        description: The exit code of the work. Ignored with `trial`.
         schema: {type: integer, minimum: 0, maximum: 255}
-      - name: unready
+      - name: trial
         in: query
-        description: The work runs, but has been unready for this long. Repeat it at least every 30 s.
-        schema: {type: string}
-      - name: timeout
-        in: query
-        description: Required with `unready`, which counts as a failure after this time.
-        schema: {type: string}
+        description: With a worker's grant, the state of its trial. `unready` means that it is unproven and past its timeout.
+        schema: {type: string, enum: [pending, proven, unready]}
       responses:
         '200':
           description: The result is counted.
@@ -776,7 +772,9 @@ components:
       type: object
       required: [grant, remainingMs, waitedMs, draining, shards]
       properties:
-        spare: {type: boolean, description: The group has too few shards for this worker.}
+        spare: {type: boolean, description: 'The group has too few shards for this worker, and owes it no trial.'}
+        trial: {type: string, enum: [pending, proven, unready], description: As last reported to /v1/result.}
+        revisionProven: {type: boolean, description: Another worker of this revision is proven.}
         leaseDurationMs: {type: integer}
         trialTimeoutMs: {type: integer, description: '--trial-timeout, if it is given; 0 without trials.'}
         grant: {type: string}

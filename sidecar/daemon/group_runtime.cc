@@ -41,6 +41,7 @@ group::Options GroupOptions(const config::SidecarSetup& setup,
   options.rebalance_delay = settings.rebalance_delay;
   options.max_shards = static_cast<std::int32_t>(settings.max_shards);
   const TrialOptions& trial = setup.authority.trial;
+  options.revision = trial.revision;
   if (trial.revision.empty()) {
     options.trial_timeout = Duration{0};
   } else if (trial.timeout != Duration{0}) {

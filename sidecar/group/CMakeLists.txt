@@ -9,5 +9,5 @@ tenure_library(group
           jobs/job_attempts.cc jobs/job_edits.cc jobs/job_grant.cc jobs/job_log.cc
           jobs/job_rules.cc jobs/job_verdict.cc jobs/jobs.cc
           shards/shard_grants.cc shards/shard_health.cc shards/shard_moves.cc shards/shard_plan.cc
-          shards/shards.cc
+          shards/shards.cc shards/trial_tries.cc
   DEPS tenure::authority tenure::cron)

@@ -34,6 +34,8 @@ struct Object {
   // The work has ended, and this time replaces `keep_until`.
   std::optional<WallTime> ended;
   std::vector<std::int32_t> failing;  // of a worker: shards, ascending
+  std::string revision;               // of a worker that has trials
+  bool proven = false;                // that worker
   std::optional<std::int64_t> generation_offset;
   bool watched = false;      // its owner sees its caller's death
   bool stalled = false;      // its work goes on, although it has to stop

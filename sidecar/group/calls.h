@@ -11,6 +11,7 @@
 #include "sidecar/authority/authority_snapshot.h"
 #include "sidecar/base/deadline.h"
 #include "sidecar/base/instant.h"
+#include "sidecar/base/worker_trial.h"
 #include "sidecar/cron/job_spec.h"
 #include "sidecar/group/names.h"
 #include "sidecar/group/stats.h"
@@ -27,12 +28,6 @@ struct HoldLimits {
 // Whether a grant ends when its caller stops querying it.
 enum class Lapse { kYes, kUntilQueried, kNo };
 
-// The work of a shard runs, but does not pass its readiness check.
-struct Unready {
-  Duration length{0};   // so far
-  Duration timeout{0};  // after which that counts as a failure
-};
-
 // Each call gets exactly one Reply.
 struct Call {
   enum class Verb {
@@ -43,7 +38,7 @@ struct Call {
     kUnlock,
     kList,
     kHold,     // replaces the limits of a lock
-    kResult,   // a shard's work has ended by itself, or is unready
+    kResult,   // a shard's work has ended by itself, or a trial goes on
     kSchedule  // waits for an attempt at a firing
   };
   std::uint64_t id = 0;
@@ -61,7 +56,7 @@ struct Call {
   int code = 0;              // kUnlock and kResult: the work's exit code
   bool caller_gone = false;  // kUnlock: so a worker's shards have stopped, too
   bool ends_hold = false;    // kUnlock: the work has failed, or never began
-  std::optional<Unready> unready;            // kResult, in place of `code`
+  std::optional<WorkerTrial> trial;  // kResult of a worker, in place of `code`
   std::shared_ptr<const cron::JobSpec> job;  // kSchedule
   bool confirms = false;  // kSchedule: a query precedes any work
   // kUnlock of a firing.
@@ -138,9 +133,11 @@ struct Reply {
   Deadline validity;
   std::vector<GrantFacts> shards;  // kShards
   bool spare = false;  // kShards: the group has too few shards for this worker
-  Duration lease_duration{0};             // kShards
-  std::optional<Duration> trial_timeout;  // kShards; see Options
-  std::vector<ListedRecord> records;      // kList
+  WorkerTrial trial = WorkerTrial::kPending;  // kShards: as last reported
+  bool revision_proven = false;               // kShards: by another worker
+  Duration lease_duration{0};                 // kShards
+  std::optional<Duration> trial_timeout;      // kShards; see Options
+  std::vector<ListedRecord> records;          // kList
 };
 
 }  // namespace tenure::group

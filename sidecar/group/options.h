@@ -39,8 +39,8 @@ struct Options {
   Duration move_timeout = Duration::max();  // of one that moves for balance
   Duration keep_timeout = std::chrono::minutes(10);  // of lost shards
   std::int32_t max_shards = 0;                       // in this pod; 0: no limit
-  // For the worker's exec. 0: it has no trials; none: its startup probe
-  // decides.
+  std::string revision;  // of this pod; empty without trials
+  // For the worker's exec. 0: it has no trials; none: the default.
   std::optional<Duration> trial_timeout;
 };
 

@@ -245,7 +245,8 @@ bool Records::Update(const std::string& name, std::optional<WallTime> ended,
   if (stored.ended) ended = stored.ended;
   const bool stalled = stored.stalled || IsStalled(name);
   if (stored.keep_until == keep_until && stored.stalled == stalled &&
-      stored.ended == ended && stored.failing == updates.failing) {
+      stored.ended == ended && stored.failing == updates.failing &&
+      stored.proven == updates.proven) {
     holds_->AnswerChanges(name, Reply::Outcome::kOk, "");
     return true;
   }
@@ -255,15 +256,17 @@ bool Records::Update(const std::string& name, std::optional<WallTime> ended,
   wanted.ended = ended;
   wanted.stalled = stalled;
   wanted.failing = updates.failing;
+  wanted.proven = updates.proven;
   ownership_->Update(stored, std::move(wanted));
   return false;
 }
 
-void Records::SetFailing(const std::string& worker,
-                         std::vector<std::int32_t> shards) {
+void Records::SetHealth(const std::string& worker,
+                        std::vector<std::int32_t> failing, bool proven) {
   Updates& updates = slots_.at(worker).updates;
-  if (updates.failing == shards) return;
-  updates.failing = std::move(shards);
+  if (updates.failing == failing && updates.proven == proven) return;
+  updates.failing = std::move(failing);
+  updates.proven = proven;
   context_->Wake(Topic::kRecord, worker);
 }
 
@@ -346,9 +349,11 @@ void Records::OnStored(const Request& request, const Object& record,
   const Object& sent = request.object;
   if (request.verb == Verb::kUpdate &&
       (record.keep_until != sent.keep_until || record.ended != sent.ended ||
-       record.stalled != sent.stalled || record.failing != sent.failing)) {
+       record.stalled != sent.stalled || record.failing != sent.failing ||
+       record.proven != sent.proven)) {
     return OnError(request, ChangedByAdmission(sent.name), slot);
   }
+  if (request.verb == Verb::kCreate) slot->updates.failing = sent.failing;
   if (GetsUpdates(sent.name) || slot->updates.undeletable) {
     slot->updates.stored = std::make_unique<Object>(record);
   }

@@ -39,8 +39,9 @@ class Records {
   void Advance(const std::string& name);
   void On(const Request& request, const Response& response);
 
-  // Publishes `shards` on the record of this member's worker.
-  void SetFailing(const std::string& worker, std::vector<std::int32_t> shards);
+  // Publishes these on the record of this member's worker.
+  void SetHealth(const std::string& worker, std::vector<std::int32_t> failing,
+                 bool proven);
 
   // No record of ours is left to delete or to mark as ended, and none may be.
   bool Settled() const;
@@ -50,6 +51,7 @@ class Records {
   struct Updates {
     std::unique_ptr<Object> stored;  // null: it has to be read first
     std::vector<std::int32_t> failing;
+    bool proven = false;
     // `stored` is dropped once only a hold keeps the record, because a group
     // can have 10,000 of those. This remembers whether it was marked as ended.
     std::optional<bool> dropped_as_ended;

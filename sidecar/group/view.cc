@@ -71,6 +71,8 @@ void View::PutRecord(const Object& object) {
   entry.shards = object.shards;
   entry.max_shards = object.max_shards;
   entry.failing = object.failing;
+  entry.revision = object.revision;
+  entry.proven = object.proven;
   entry.acquired = object.acquired.value_or(WallTime{});
   const WallTime wall = context_->moment.wall;
   entry.created = context_->now -

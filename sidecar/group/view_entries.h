@@ -50,9 +50,11 @@ struct Entry {
   WallTime acquired;
   WallTime keep_until;  // the end of its hold
   std::vector<std::int32_t> failing;
+  std::string revision;
   std::int32_t shards = 0;
   std::int32_t max_shards = 0;
   std::uint64_t deleted_in = 0;  // the last list that may still show it
+  bool proven = false;
   bool watched = false;
   bool ended = false;
   bool terminating = false;

@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "sidecar/authority/kernel/lease_record.h"
+#include "sidecar/authority/policy/revisions_text.h"
 #include "sidecar/base/check.h"
 #include "sidecar/base/hex.h"
 #include "sidecar/base/rfc3339.h"
@@ -38,6 +39,8 @@ constexpr char kWatchedAnnotation[] = "tenure.dev/watched";
 constexpr char kFailingAnnotation[] = "tenure.dev/failing";
 constexpr char kStalledAnnotation[] = "tenure.dev/stalled";
 constexpr char kMaxShardsAnnotation[] = "tenure.dev/max-shards";
+constexpr char kRevisionAnnotation[] = "tenure.dev/revision";
+constexpr char kProvenAnnotation[] = "tenure.dev/proven";
 constexpr char kOffsetAnnotation[] = "tenure.dev/generation-offset";
 constexpr char kKeyRunsAnnotation[] = "tenure.dev/key-runs";
 constexpr char kEarlierRunsAnnotation[] = "tenure.dev/earlier-runs";
@@ -114,6 +117,7 @@ void SetChangeable(const group::Object& object, nlohmann::json* annotations) {
     if (!text.empty()) (*annotations)[name] = std::move(text);
   };
   set(kFailingAnnotation, Joined(failing, ","));
+  set(kProvenAnnotation, object.proven ? "true" : "");
   set(kKeyRunsAnnotation, RunsText(object.runs.rows));
   set(kEarlierRunsAnnotation, object.runs.earlier);
   set(kLostRunsAnnotation, RunsText(object.runs.lost));
@@ -168,6 +172,9 @@ group::Object ObjectOf(const nlohmann::json& lease) {
       0, ReadNumber<std::int32_t>(TextMember(annotations, kMaxShardsAnnotation))
              .value_or(0));
   object.failing = ShardsIn(TextMember(annotations, kFailingAnnotation));
+  object.revision = TextMember(annotations, kRevisionAnnotation);
+  if (!IsRevision(object.revision)) object.revision.clear();
+  object.proven = TextMember(annotations, kProvenAnnotation) == "true";
   object.generation_offset =
       ReadNumber<std::int64_t>(TextMember(annotations, kOffsetAnnotation));
   object.labelled = object.name.starts_with(
@@ -263,6 +270,9 @@ std::string EncodeRecord(const std::string& name_space,
   }
   if (record.max_shards > 0) {
     annotations[kMaxShardsAnnotation] = std::to_string(record.max_shards);
+  }
+  if (!record.revision.empty()) {
+    annotations[kRevisionAnnotation] = record.revision;
   }
   if (record.generation_offset) {
     annotations[kOffsetAnnotation] = std::to_string(*record.generation_offset);

@@ -202,14 +202,12 @@ Result<void> ReadWithdraw(std::string_view query, GrantParameters* read) {
   return ReadSwitch(query, "withdraw", &read->withdraw);
 }
 
-Result<void> ReadUnready(std::string_view query, GrantParameters* read) {
-  group::Unready unready;
-  Result<void> done = ReadDuration(query, "unready", &unready.length);
-  if (done) done = ReadDuration(query, "timeout", &unready.timeout);
-  const bool given = unready.length > Duration{0};
-  if (given) read->unready = unready;
-  return Required(done, given == (unready.timeout > Duration{0}),
-                  "expected unready=DURATION together with timeout=DURATION");
+Result<void> ReadWorkerTrial(std::string_view query, GrantParameters* read) {
+  return IfGiven(query, "trial", [&](Text text) -> Result<void> {
+    read->trial = WorkerTrialNamed(text);
+    if (read->trial) return {};
+    return Invalid("expected pending, proven or unready");
+  });
 }
 
 }  // namespace tenure::server

@@ -34,7 +34,7 @@ struct GrantParameters {
   group::Lapse lapse = group::Lapse::kNo;
   bool release = false;
   std::optional<int> code;
-  std::optional<group::Unready> unready;  // of a shard's result
+  std::optional<WorkerTrial> trial;  // of a worker's result
   // Of a scheduled job.
   std::shared_ptr<const cron::JobSpec> job;
   std::string error;
@@ -49,7 +49,7 @@ GrantReader ReadRequiredGrant, ReadRequiredKey, ReadRequiredShards;
 GrantReader ReadRun, ReadRequiredRun, ReadCode, ReadRequiredCode;
 GrantReader ReadAcquireWait, ReadQueryWait, ReadHoldAtLeast, ReadHoldAtMost;
 GrantReader ReadBind, ReadRelease;
-GrantReader ReadJobOptions, ReadErrorText, ReadWithdraw, ReadUnready;
+GrantReader ReadJobOptions, ReadErrorText, ReadWithdraw, ReadWorkerTrial;
 
 // The same for any parameter that is a duration.
 Result<void> ReadDuration(std::string_view query, const char* name,

@@ -110,6 +110,8 @@ void AddGrant(Verb verb, const group::Reply& said, Json* more) {
   }
   if (verb != Verb::kShards) return;
   (*more)["spare"] = said.spare;
+  (*more)["trial"] = WorkerTrialName(said.trial);
+  (*more)["revisionProven"] = said.revision_proven;
   (*more)["leaseDurationMs"] = WholeMs(said.lease_duration);
   if (said.trial_timeout)
     (*more)["trialTimeoutMs"] = WholeMs(*said.trial_timeout);
@@ -215,7 +217,7 @@ void GroupGrants::ChangeHold(const std::string& grant,
 void GroupGrants::ReportResult(const GrantParameters& result, Done done) {
   group::Call call = CallOf(Verb::kResult, result.grant);
   call.code = result.code.value_or(0);
-  call.unready = result.unready;
+  call.trial = result.trial;
   Submit(std::move(call), std::move(done));
 }
 

@@ -326,7 +326,7 @@ const Parameter Parameters::kJobOptions{
     OfGrant<ReadJobOptions>};
 const Parameter Parameters::kErrorText{"error", ReadErrorOfWork};
 const Parameter Parameters::kWithdraw{"withdraw", OfGrant<ReadWithdraw>};
-const Parameter Parameters::kUnready{"unready, timeout", OfGrant<ReadUnready>};
+const Parameter Parameters::kWorkerTrial{"trial", OfGrant<ReadWorkerTrial>};
 
 const Parameter Parameters::kApplicationHeaders{"", ReadApplicationHeaders};
 const Parameter Parameters::kLapseHeader{"", ReadLapseHeader};

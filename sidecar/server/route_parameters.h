@@ -32,7 +32,7 @@ struct Parameter {
     return !control_only || surface == Surface::kControl;
   }
 
-  std::string_view names;  // "lease", or several: "unready, timeout"
+  std::string_view names;  // "lease", or several: "schedule, timeZone"
   // Called even if the query lacks the parameter. It may depend on the route,
   // and on the parameters before it in the route's row.
   Reading (*read)(const ParameterSource& source, Call* call);
@@ -46,7 +46,7 @@ struct Parameters {
   // Of the grant routes.
   static const Parameter kGrant, kKey, kShards, kRunByKey, kRunInTerm, kCode,
       kRequiredCode, kAcquireWait, kQueryWait, kHoldAtLeast, kHoldAtMost, kBind,
-      kRelease, kJobOptions, kErrorText, kWithdraw, kUnready;
+      kRelease, kJobOptions, kErrorText, kWithdraw, kWorkerTrial;
   // These are headers, so they have no name in the query.
   static const Parameter kApplicationHeaders, kLapseHeader, kHoldHeader,
       kRunHeaders, kWaitHeader;

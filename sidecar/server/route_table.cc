@@ -40,7 +40,7 @@ constexpr auto kRoutes = std::to_array<RouteEntry>({
     {"/v1/hold", Route::kHold, Where::kControl, kPost, Answerer::kGrants,
      {&P::kGrant, &P::kHoldAtLeast, &P::kHoldAtMost}},
     {"/v1/result", Route::kResult, Where::kControl, kPost, Answerer::kGrants,
-     {&P::kGrant, &P::kRequiredCode, &P::kUnready}},
+     {&P::kGrant, &P::kRequiredCode, &P::kWorkerTrial}},
     {"/v1/join", Route::kJoin, Where::kControl, kPost, Answerer::kGrants,
      {&P::kShards, &P::kAcquireWait, &P::kBind, &P::kLapseHeader}},
     {"/v1/shards", Route::kShards, Where::kControl, kGet, Answerer::kGrants,

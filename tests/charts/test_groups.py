@@ -100,7 +100,7 @@ def test_members_pass_the_policies_and_kubectl_does_not(admin: Administrator) ->
 
 
 @pytest.mark.ci
-@pytest.mark.parametrize("name", ["ended", "keep-until", "failing"])
+@pytest.mark.parametrize("name", ["ended", "keep-until", "failing", "proven"])
 def test_the_state_of_a_record_is_changed_by_members_only(admin: Administrator, name: str) -> None:
     key, path = f"tenure.dev/{name}", PATHS["Lease"].format(admin.namespace)
     metadata = {
@@ -131,7 +131,7 @@ def test_the_state_of_a_record_is_changed_by_members_only(admin: Administrator, 
     assert "tenure.dev/unguard" in admin.run(f"{annotate} {key}-", 1)
     with pytest.raises(ApiError, match="never changed"):
         put(**{key: "2", "tenure.dev/key": "import"})
-    if name == "failing":
+    if name in ("failing", "proven"):
         put()
     else:
         with pytest.raises(ApiError, match="never changed"):

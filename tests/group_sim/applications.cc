@@ -186,7 +186,6 @@ void Worker::Update(const group::Reply& reply) {
       if (ended.erase(shard.grant) != 0) continue;
       CountIfFar("farShard");
       Attempt(shard.grant, 1s);
-      AwaitStart(shard.grant, 0s, start_time_);
     }
   }
   for (const std::string& grant : ended) {
@@ -222,29 +221,10 @@ void Worker::Attempt(const std::string& grant, Duration back_off) {
   });
 }
 
-void Worker::AwaitStart(const std::string& grant, Duration unready,
-                        Duration needed) {
-  starting_.erase(grant);
-  if (!running_.contains(grant) || unready >= needed) return;
-  starting_.insert(grant);
-  if (unready > 0s) {
-    group::Call call;
-    call.verb = CallVerb::kResult;
-    call.grant = grant;
-    call.unready = {unready, 2min};
-    sidecar_->Submit(call, &thread_, [](const group::Reply&) {});
-  }
-  const Duration pause = unready < 2min ? 10s : 2s;
-  thread_.In(pause, [this, grant, unready, needed, pause] {
-    AwaitStart(grant, unready + pause, needed);
-  });
-}
-
 std::set<std::int32_t> Worker::Working() const {
   std::set<std::int32_t> working;
   for (const auto& [grant, shard] : running_) {
-    if (!Fails(shard) && !restarting_.contains(grant) &&
-        !starting_.contains(grant)) {
+    if (!Fails(shard) && !restarting_.contains(grant)) {
       working.insert(shard);
     }
   }

@@ -113,9 +113,6 @@ class Worker : public Application {
   void Break(std::function<bool(std::int32_t)> fails) {
     fails_ = std::move(fails);
   }
-  // Shards that start from now on are unready for `time`, and are reported as
-  // `tenure exec` does, with a timeout of two minutes.
-  void SetStartTime(Duration time) { start_time_ = time; }
   // Makes the running shards notice a fault, within `spread`.
   void NoticeFaults(Duration spread = std::chrono::seconds(1));
   // The shards whose work runs and does not fail.
@@ -129,7 +126,6 @@ class Worker : public Application {
   void Follow();
   void Update(const group::Reply& reply);
   void Attempt(const std::string& grant, Duration back_off);
-  void AwaitStart(const std::string& grant, Duration unready, Duration needed);
 
   const std::int32_t shards_;
   const Duration stop_time_;
@@ -137,8 +133,6 @@ class Worker : public Application {
   std::map<std::string, std::int32_t> running_;  // shards, by their grants
   std::set<std::string> stopping_;
   std::set<std::string> restarting_;  // after a failure
-  std::set<std::string> starting_;
-  Duration start_time_{0};
 };
 
 }  // namespace tenure::group_sim

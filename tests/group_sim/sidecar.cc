@@ -32,6 +32,7 @@ group::Options GroupOptions(Cluster* cluster, const std::string& identity,
   options.rebalance_delay = settings.rebalance_delay;
   options.drain_timeout = settings.drain_timeout;
   options.max_shards = settings.max_shards;
+  options.revision = settings.revision;
   options.lock_rate = settings.lock_rate;
   return options;
 }

@@ -26,6 +26,7 @@ struct SidecarSettings {
   std::int64_t lock_rate = 100;
   Duration drain_timeout = std::chrono::seconds(20);
   std::int32_t max_shards = 0;
+  std::string revision{};  // NOLINT(readability-redundant-member-init)
 };
 
 class Sidecar : private LeaseStore, private Recorder {

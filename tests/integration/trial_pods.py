@@ -76,7 +76,7 @@ def pod(sidecar, gated, started, tmp_path):
     def start(name, script=SERVES, check=(), flags=(), own_flags=(), program="sh", **trial):
         revision = trial.pop("revision", name[0])
         own = sidecar(
-            name, *own_flags, "--absent-lease=take", "--group=shop", "--rebalance-delay=1s",
+            name, "--rebalance-delay=1s", *own_flags, "--absent-lease=take", "--group=shop",
             "--lease-duration=5s", times=(), environment={"POD_TEMPLATE_HASH": revision},
         )  # fmt: skip
         eventually(lambda: own.certainty() in ("held", "standby"))

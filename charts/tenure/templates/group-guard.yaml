@@ -25,7 +25,7 @@ spec:
     expression: "'kubectl -n ' + request.namespace + ' annotate lease ' + oldObject.metadata.name + ' tenure.dev/unguard=yes'"
   # The annotations that a member updates. They decide when a lock is free and where a shard runs.
   - name: state
-    expression: "['tenure.dev/ended', 'tenure.dev/keep-until', 'tenure.dev/failing']"
+    expression: "['tenure.dev/ended', 'tenure.dev/keep-until', 'tenure.dev/failing', 'tenure.dev/proven']"
   validations:
   - expression: |-
       request.operation != 'DELETE' || has(namespaceObject.metadata.deletionTimestamp) ||
@@ -35,7 +35,7 @@ spec:
   - expression: |-
       request.operation != 'UPDATE' || (object.spec == oldObject.spec &&
         object.metadata.?labels[?'tenure.dev/group'] == oldObject.metadata.?labels[?'tenure.dev/group'] &&
-        oldObject.metadata.annotations.all(k, !k.startsWith('tenure.dev/') || k == 'tenure.dev/unguard' || k == 'tenure.dev/failing' ||
+        oldObject.metadata.annotations.all(k, !k.startsWith('tenure.dev/') || k == 'tenure.dev/unguard' || k in ['tenure.dev/failing', 'tenure.dev/proven'] ||
           (k in variables.state && k in object.metadata.?annotations.orValue({})) ||
           object.metadata.?annotations[?k].orValue('') == oldObject.metadata.annotations[k]))
     reason: Forbidden

@@ -17,13 +17,6 @@ constexpr Duration ProofTime(Duration lease_duration) {
   return std::min<Duration>(lease_duration, std::chrono::seconds(15));
 }
 
-inline constexpr int kMaxTimeoutDoublings = 6;
-// The timeout after `unready` holders in a row have run out of theirs.
-constexpr Duration DoubledTimeout(Duration timeout, int unready) {
-  return std::min(timeout, Duration::max() / (1 << kMaxTimeoutDoublings)) *
-         (1 << std::min(unready, kMaxTimeoutDoublings));
-}
-
 }  // namespace tenure
 
 #endif  // TENURE_AUTHORITY_POLICY_TRIAL_TIMES_H_

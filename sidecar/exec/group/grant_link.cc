@@ -92,10 +92,8 @@ void GrantLink::EndAttempt(const std::string& grant, const AttemptEnd& end,
 
 void GrantLink::ReportResult(const ShardResult& result, const Instant& now) {
   http::Question report = WithCode("/v1/result", result.grant, result.code);
-  if (result.unready > Duration{0}) {
-    report.target += "&unready=" + std::to_string(WholeMs(result.unready)) +
-                     "ms&timeout=" + std::to_string(WholeMs(result.timeout)) +
-                     "ms";
+  if (result.trial) {
+    report.target.append("&trial=").append(WorkerTrialName(*result.trial));
   }
   Send(report, kResponseLimit, now);
 }

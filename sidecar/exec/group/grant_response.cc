@@ -76,6 +76,8 @@ bool ReadSuccess(const Json& document, Duration elapsed,
   response->lease_duration =
       MsMember(document, "leaseDurationMs").value_or(Duration{0});
   response->trial_timeout = MsMember(document, "trialTimeoutMs");
+  response->trial = WorkerTrialNamed(http::TextMember(document, "trial"));
+  response->revision_proven = FlagMember(document, "revisionProven");
   response->scheduled_time = http::TextMember(document, "scheduledTime");
   response->last_success = http::TextMember(document, "lastSuccess");
   const Json& attempt = http::Member(document, "attempt");

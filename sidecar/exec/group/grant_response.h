@@ -12,6 +12,7 @@
 
 #include "sidecar/base/deadline.h"
 #include "sidecar/base/instant.h"
+#include "sidecar/base/worker_trial.h"
 #include "sidecar/exec/process/run_outcome.h"
 
 namespace tenure::exec {
@@ -26,13 +27,12 @@ struct Grant {
   int shard = 0;  // only in a list of shards
 };
 
-// What the sidecar is told about a shard's command: its exit code, or for how
-// long it has been unready, and may be.
+// What the sidecar is told: the exit code of a shard's command, or the state of
+// a worker's trial.
 struct ShardResult {
   std::string grant;
   int code = 0;
-  Duration unready{0};
-  Duration timeout{0};
+  std::optional<WorkerTrial> trial = std::nullopt;
 };
 
 struct GrantResponse {
@@ -49,8 +49,10 @@ struct GrantResponse {
   std::vector<Grant> shards;
   bool spare = false;  // the group has too few shards for this worker
   Duration lease_duration{0};
-  // 0: the sidecar has no trials; none: the startup probe decides.
+  // 0: the sidecar has no trials; none: the default.
   std::optional<Duration> trial_timeout;
+  std::optional<WorkerTrial> trial;  // as the sidecar knows it
+  bool revision_proven = false;      // by another worker
   // For an attempt of a scheduled job. The times are in RFC 3339.
   std::string scheduled_time;
   std::string last_success;  // "": none

@@ -1,6 +1,6 @@
-// ShardResults: tells the sidecar how the commands of shards have ended, or
-// that they are unready, so that it can move a shard that keeps failing in this
-// pod.
+// ShardResults: tells the sidecar how the commands of shards have ended, so
+// that it can move a shard that keeps failing in this pod, and how the worker's
+// trial goes.
 //
 // Thread safety: one thread at a time.
 // Invariants: the sidecar counts failures in a row, so results are sent in

@@ -1,21 +1,12 @@
 #include "sidecar/exec/group/shard_trial.h"
 
 #include <algorithm>
-#include <chrono>
 #include <utility>
 
 #include "sidecar/authority/policy/trial_times.h"
 #include "sidecar/base/deadline.h"
 
 namespace tenure::exec {
-namespace {
-
-// The sidecar takes 40 s without a report for a recovery. After the timeout, it
-// considers a move at each report.
-constexpr Duration kBetweenUnreadyReports = std::chrono::seconds(10);
-constexpr Duration kBetweenOverdueReports = std::chrono::seconds(2);
-
-}  // namespace
 
 // It is busy while workers with another count run, which stop only as new pods
 // become ready.
@@ -25,83 +16,94 @@ void ShardTrial::OnJoinResponse(const GrantResponse& response) {
 
 void ShardTrial::OnList(const GrantResponse& list) {
   proof_ = tenure::ProofTime(list.lease_duration);
-  stated_timeout_ = list.trial_timeout;
+  timeout_ = list.trial_timeout.value_or(kDefaultTrialTimeout);
   none_due_ = list.spare && list.shards.empty();
+  revision_proven_ = list.revision_proven;
+  told_ = list.trial;  // so a report that was lost is repeated
+  const bool had_shards = !shards_.empty();
   std::erase_if(shards_, [&](const auto& one) {
     return std::ranges::count(list.shards, one.first, &Grant::id) == 0;
   });
-  if (shards_.empty()) healthy_ = timed_out_ = false;
+  if (!shards_.empty()) return;
+  needs_restart_ |= had_shards && failed_ && !IsReady();
+  OnNoShards();
+}
+
+void ShardTrial::OnNoShards() {
+  shards_.clear();
+  healthy_ = false;
+  first_pass_.reset();
 }
 
 void ShardTrial::OnStarted(const std::string& grant, const Instant& now) {
-  Shard& shard = shards_.try_emplace(grant, Shard{now, now}).first->second;
-  if (!shard.runs_since) shard.runs_since = now;
+  if (shards_.empty()) started_ = unready_since_ = now;
+  std::optional<Instant>& runs_since = shards_[grant];
+  if (!runs_since) runs_since = now;
 }
 
 void ShardTrial::OnFailed(const std::string& grant, const Instant& now) {
   if (const auto shard = shards_.find(grant); shard != shards_.end())
-    shard->second.runs_since.reset();
-  failed_ = true;
-  proven_ = ProofIn(now) == Duration{0};
-}
-
-void ShardTrial::OnHealth(bool healthy, const Instant& now) {
-  if (std::exchange(healthy_, healthy) == healthy ||
-      start_limit_ == Duration{0}) {
+    shard->second.reset();
+  if (std::ranges::any_of(shards_, [&](const auto& one) {
+        return one.second && Deadline{*one.second, proof_}.Passed(now);
+      })) {
     return;
   }
-  timed_out_ = false;
-  for (auto& [grant, shard] : shards_) {
-    shard.unready_since = now;
-    shard.reported = Duration{0};
-    if (shard.runs_since) shard.runs_since = now;
-  }
+  state_ = WorkerTrial::kPending;
+  failed_ = true;
 }
 
-std::vector<ShardResult> ShardTrial::TakeUnready(const Instant& now) {
-  std::vector<ShardResult> due;
-  for (auto& [grant, shard] : shards_) {
-    if (ReportIn(shard, now) > Duration{0}) continue;
-    shard.reported = LongestElapsed(shard.unready_since, now);
-    due.push_back({grant, 1, shard.reported, timeout()});
-    if (shard.reported < timeout()) continue;
-    timed_out_ = failed_ = true;
-    proven_ = false;
-  }
-  return due;
+void ShardTrial::OnHealth(bool healthy, Duration start_limit,
+                          const Instant& now) {
+  start_limit_ = start_limit;
+  if (std::exchange(healthy_, healthy) != healthy) unready_since_ = now;
+  if (healthy && !first_pass_) first_pass_ = now;
 }
 
-// Failing shards move away, which must not make a new worker ready. One that
-// has worked before may never get another shard to prove itself with.
-bool ShardTrial::IsReady(const Instant& now) {
-  proven_ = proven_ || ProofIn(now) == Duration{0};
-  was_proven_ |= proven_;
-  return !HasTrials() || proven_ || (none_due_ && (!failed_ || was_proven_));
+std::optional<WorkerTrial> ShardTrial::Advance(const Instant& now) {
+  if (!HasTrials()) return std::nullopt;
+  if (state_ == WorkerTrial::kProven || ProofIn(now) == Duration{0}) {
+    state_ = WorkerTrial::kProven;
+    failed_ = false;
+  } else if (TimeoutIn(now) == Duration{0}) {
+    state_ = WorkerTrial::kUnready;
+  } else {
+    state_ = WorkerTrial::kPending;
+  }
+  if (!told_ || told_ == state_) return std::nullopt;
+  return told_ = state_;
+}
+
+// Failing shards move away, which must not make a new worker ready.
+bool ShardTrial::IsReady() const {
+  return !HasTrials() || state_ == WorkerTrial::kProven || revision_proven_ ||
+         (none_due_ && !failed_);
 }
 
 Duration ShardTrial::NextDeadline(const Instant& now) const {
-  Duration next = proven_ ? Duration::max() : ProofIn(now);
-  for (const auto& [grant, shard] : shards_)
-    next = std::min(next, ReportIn(shard, now));
-  return next;
+  if (!HasTrials() || state_ != WorkerTrial::kPending) return Duration::max();
+  return std::min(ProofIn(now), TimeoutIn(now));
 }
 
 Duration ShardTrial::ProofIn(const Instant& now) const {
   Duration next = Duration::max();
-  for (const auto& [grant, shard] : shards_) {
-    if (shard.runs_since && IsHealthy())
-      next = std::min(next, Deadline{*shard.runs_since, proof_}.Remaining(now));
+  for (const auto& [grant, runs_since] : shards_) {
+    if (runs_since && IsHealthy())
+      next = std::min(next, Deadline{*runs_since, proof_}.Remaining(now));
   }
-  return next;
+  if (!checked_) return next;
+  return std::max(next,
+                  Deadline{first_pass_.value_or(now), proof_}.Remaining(now));
 }
 
-Duration ShardTrial::ReportIn(const Shard& shard, const Instant& now) const {
-  if (!HasTrials() || IsHealthy()) return Duration::max();
-  const Duration at =
-      shard.reported < timeout()
-          ? std::min(shard.reported + kBetweenUnreadyReports, timeout())
-          : shard.reported + kBetweenOverdueReports;
-  return Deadline{shard.unready_since, at}.Remaining(now);
+Duration ShardTrial::TimeoutIn(const Instant& now) const {
+  if (shards_.empty() || IsHealthy() || revision_proven_) {
+    return Duration::max();
+  }
+  const Duration after_start =
+      std::min(start_limit_, Duration::max() - timeout_) + timeout_;
+  return std::max(Deadline{started_, after_start}.Remaining(now),
+                  Deadline{unready_since_, timeout_}.Remaining(now));
 }
 
 }  // namespace tenure::exec

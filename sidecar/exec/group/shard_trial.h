@@ -1,10 +1,11 @@
-// ShardTrial: whether a worker may be ready, and when it tells the sidecar that
-// its shards are not. group/shards/shard_health.h decides whether they move.
+// ShardTrial: whether a worker may be ready, and what it tells the sidecar
+// about its trial. group/shards/shard_plan.h decides which shards it gets.
 //
 // A worker is proven once one of its shards has run for the proof without
-// failing, while the container's check passed. It loses the proof if a shard
-// fails and no other has run that long, or if the check fails for the timeout.
-// It may be ready while it is proven, and while no shard is due to it.
+// failing, counted from the first pass of the container's check, and the check
+// passes. It loses the proof only if a shard fails and no other has run that
+// long. It may be ready while any worker of its revision is proven, and while
+// no shard is due to it.
 //
 // Values in, values out: no clock, no I/O.
 //
@@ -15,60 +16,64 @@
 #include <map>
 #include <optional>
 #include <string>
-#include <vector>
 
 #include "sidecar/base/instant.h"
+#include "sidecar/base/worker_trial.h"
 #include "sidecar/exec/group/grant_response.h"
 
 namespace tenure::exec {
 
 class ShardTrial {
  public:
-  // `start_limit`: see CommandTrial.
-  explicit ShardTrial(Duration start_limit) : start_limit_(start_limit) {}
+  // `checked`: the container has a startup or readiness check.
+  explicit ShardTrial(bool checked) : checked_(checked) {}
 
   // Any response to a request to join, and a list of this worker's shards.
   void OnJoinResponse(const GrantResponse& response);
   void OnList(const GrantResponse& list);
-  void OnLeft() { shards_.clear(); }  // the group
+  void OnLeft() { OnNoShards(); }  // the group
   void OnStarted(const std::string& grant, const Instant& now);
   // A command that succeeds and is restarted has not failed.
   void OnFailed(const std::string& grant, const Instant& now);
   // The result of the container's check. It counts until the next one, or until
-  // the worker has no shards.
-  void OnHealth(bool healthy, const Instant& now);
+  // the worker has no shards. `start_limit`: from the start of the work to the
+  // end of its startup probe or liveness delay. The timeout begins after that.
+  void OnHealth(bool healthy, Duration start_limit, const Instant& now);
 
-  // The reports that are due.
-  std::vector<ShardResult> TakeUnready(const Instant& now);
-  bool IsReady(const Instant& now);
-  // How long until time alone changes either.
+  // Call this before the following two. Returns what the sidecar has to be
+  // told, if anything.
+  std::optional<WorkerTrial> Advance(const Instant& now);
+  bool IsReady() const;
+  // How long until time alone changes the state.
   Duration NextDeadline(const Instant& now) const;
-  // Whether a shard has been unready for the timeout, and still is.
-  bool timed_out() const { return timed_out_; }
-  Duration timeout() const { return stated_timeout_.value_or(start_limit_); }
+  // Its failing shards have left, and no worker of its revision works. A fresh
+  // container may do better, because it reads its Secrets again.
+  bool needs_restart() const { return needs_restart_; }
+  Duration timeout() const { return timeout_; }
 
  private:
-  struct Shard {
-    Instant unready_since;              // unless the worker is healthy
-    std::optional<Instant> runs_since;  // without failing
-    Duration reported{0};               // as its time of being unready
-  };
-
-  bool HasTrials() const { return stated_timeout_ != Duration{0}; }
-  bool IsHealthy() const { return start_limit_ == Duration{0} || healthy_; }
+  void OnNoShards();
+  bool HasTrials() const { return timeout_ != Duration{0}; }
+  bool IsHealthy() const { return !checked_ || healthy_; }
   Duration ProofIn(const Instant& now) const;
-  Duration ReportIn(const Shard& shard, const Instant& now) const;
+  Duration TimeoutIn(const Instant& now) const;
 
-  const Duration start_limit_;
-  std::optional<Duration> stated_timeout_;
+  const bool checked_;
+  Duration timeout_ = Duration::max();
   Duration proof_{0};
-  std::map<std::string, Shard> shards_;  // by grant
+  Duration start_limit_{0};
+  // By grant: since when its command has run without failing.
+  std::map<std::string, std::optional<Instant>> shards_;
+  Instant started_;        // the first of `shards_`
+  Instant unready_since_;  // unless the worker is healthy
+  WorkerTrial state_ = WorkerTrial::kPending;
+  std::optional<WorkerTrial> told_;    // none: the sidecar has not asked
+  std::optional<Instant> first_pass_;  // of the check
   bool healthy_ = false;
-  bool timed_out_ = false;
   bool none_due_ = false;
-  bool failed_ = false;
-  bool proven_ = false;
-  bool was_proven_ = false;
+  bool revision_proven_ = false;  // by another worker
+  bool failed_ = false;           // since its last proof
+  bool needs_restart_ = false;
 };
 
 }  // namespace tenure::exec

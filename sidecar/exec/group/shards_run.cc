@@ -45,9 +45,7 @@ class WorkerClaim : public Claim {
         unlocker_(options->control_socket),
         results_(options->control_socket),
         processes_(options),
-        trial_(options->trial && options->trial->checked
-                   ? std::chrono::minutes(10)
-                   : Duration{0}) {
+        trial_(options->trial && options->trial->checked) {
     if (options->trial) trial_files_.emplace(options->probe_state->path());
     Join(options->waiting);
   }
@@ -251,20 +249,27 @@ class WorkerClaim : public Claim {
 
   void FollowTrial(const Instant& now) {
     if (works_) {
-      if (const auto healthy = trial_files_->Results(works_since_).ready)
-        trial_.OnHealth(*healthy, now);
+      const CheckResults checks = trial_files_->Results(works_since_);
+      if (checks.ready)
+        trial_.OnHealth(*checks.ready, options_.trial->StartLimit(checks), now);
     }
-    const bool had_timed_out = trial_.timed_out();
-    for (ShardResult& unready : trial_.TakeUnready(now))
-      results_.Add(std::move(unready));
-    if (trial_.timed_out() && !had_timed_out) {
-      supervisor_.Say("this pod has been unready for " +
-                      TimeText(trial_.timeout()) +
-                      ", so its shards may move; a startupProbe allows a "
-                      "slower start");
+    if (const auto state = trial_.Advance(now); state && worker_) {
+      results_.Add({worker_->grant, kExitOk, state});
+      if (state == WorkerTrial::kUnready) {
+        supervisor_.Say("this pod has been unready for " +
+                        TimeText(trial_.timeout()) +
+                        ", so its shards may move; a startupProbe allows a "
+                        "slower start");
+      }
     }
-    trial_files_->SetGate(trial_.IsReady(now) ? ReadinessGate::kOpen
-                                              : ReadinessGate::kClosed);
+    if (trial_.needs_restart() && !exit_code_) {
+      supervisor_.Say(
+          "no shard has worked in this pod or its revision; exiting, so that "
+          "the next try has a fresh container");
+      Stop(last_failure_, SIGTERM);
+    }
+    trial_files_->SetGate(trial_.IsReady() ? ReadinessGate::kOpen
+                                           : ReadinessGate::kClosed);
   }
 
   // For probes, the work runs while any shard has a process.
@@ -288,6 +293,7 @@ class WorkerClaim : public Claim {
     if (code != kExitOk && !end.told_to_stop &&
         outcome != ShardOutcome::kInterrupted) {
       trial_.OnFailed(end.grant.id, Supervisor::Now());
+      last_failure_ = code;
     }
     const std::string ended = "the command ended with " + std::to_string(code);
     if (killed) {
@@ -333,7 +339,8 @@ class WorkerClaim : public Claim {
   Instant works_since_;
   std::set<pid_t> killed_;  // supervisors whose descendants may still live
   std::set<int> stop_signals_;
-  std::optional<int> exit_code_;  // once all shards are unlocked
+  int last_failure_ = kExitOwnFailure;  // the exit code of a shard
+  std::optional<int> exit_code_;        // once all shards are unlocked
 };
 
 }  // namespace

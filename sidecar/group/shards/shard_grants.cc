@@ -15,12 +15,14 @@ constexpr Duration kLongDrain = std::chrono::minutes(1);
 
 }  // namespace
 
-WorkerGrant::WorkerGrant(Grants* grants, bool* had_worker, const Call& call)
+WorkerGrant::WorkerGrant(Grants* grants, bool* had_worker,
+                         std::vector<std::int32_t> marked, const Call& call)
     : Grant(
           grants,
           grants->context()->names.Worker(grants->context()->options.identity),
           call),
-      had_worker_(had_worker) {}
+      had_worker_(had_worker),
+      marked_(std::move(marked)) {}
 
 std::optional<Grant::Delay> WorkerGrant::DelayCreation() {
   const std::int32_t other = grants_->view().OtherShardCount(facts_.shards);
@@ -41,6 +43,8 @@ void WorkerGrant::Describe(Object* record) const {
   Grant::Describe(record);
   record->key = "worker";
   record->max_shards = context_->options.max_shards;
+  record->failing = marked_;
+  record->revision = context_->options.revision;
 }
 
 void WorkerGrant::OnAwarded(const Object& /*sent*/, const Object& /*record*/) {
@@ -59,6 +63,13 @@ bool WorkerGrant::IsFull() const {
   return most != 0 && std::ssize(shards_) >= most;
 }
 
+void WorkerGrant::SetStanding(bool spare, bool revision_proven) {
+  if (spare_ == spare && revision_proven_ == revision_proven) return;
+  spare_ = spare;
+  revision_proven_ = revision_proven;
+  OnShardChanged();
+}
+
 void WorkerGrant::Take(std::int32_t number) {
   CHECK(!IsFull());
   CHECK_RULE(state() == State::kHeld && lost() == nullptr);  // S19
@@ -70,6 +81,8 @@ void WorkerGrant::GiveTime(std::uint64_t call, Call::Verb verb) {
   if (verb != Call::Verb::kShards) return;
   Reply& reply = context_->out.replies.back();
   reply.spare = spare_;
+  reply.trial = trial_;
+  reply.revision_proven = revision_proven_;
   reply.trial_timeout = context_->options.trial_timeout;
   reply.lease_duration =
       std::chrono::seconds(context_->options.lease_duration_seconds);

@@ -9,6 +9,7 @@
 #include <map>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "sidecar/group/grants/grants.h"
 
@@ -18,15 +19,20 @@ class ShardGrant;
 
 class WorkerGrant final : public Grant {
  public:
-  // `had_worker`: whether this sidecar has ever admitted a worker.
-  WorkerGrant(Grants* grants, bool* had_worker, const Call& call);
+  // `had_worker`: whether this sidecar has ever admitted a worker. `marked`:
+  // the shards that its record marks from the start.
+  WorkerGrant(Grants* grants, bool* had_worker,
+              std::vector<std::int32_t> marked, const Call& call);
 
   // Requested, held, draining or lost; by number.
   const std::map<std::int32_t, ShardGrant*>& shards() const { return shards_; }
   // S19: a list that began after this one has to complete.
   std::uint64_t after_list() const { return after_list_; }
   bool IsFull() const;
-  void set_spare(bool spare) { spare_ = spare; }
+  WorkerTrial trial() const { return trial_; }
+  void set_trial(WorkerTrial trial) { trial_ = trial; }
+  // The caller learns of a change at once. See Reply.
+  void SetStanding(bool spare, bool revision_proven);
   // REQUIRES: it is held, and not full.
   void Take(std::int32_t number);
 
@@ -54,7 +60,10 @@ class WorkerGrant final : public Grant {
   void GiveUpRecord();
 
   bool* const had_worker_;
+  const std::vector<std::int32_t> marked_;
+  WorkerTrial trial_ = WorkerTrial::kPending;
   bool spare_ = false;
+  bool revision_proven_ = false;
   std::uint64_t after_list_ = 0;
   Time keep_until_ = kNever;  // its shards, after a loss
   std::map<std::int32_t, ShardGrant*> shards_;
@@ -67,7 +76,8 @@ class ShardGrant final : public Grant {
   // Asks its work to stop. It is lost unless it is unlocked within
   // --drain-timeout.
   void Drain();
-  // The same for balance, within --move-timeout. REQUIRES: it is held.
+  // The same for balance, within --move-timeout. The earlier limit of the two
+  // applies. REQUIRES: it is held.
   void Move();
 
   void Describe(Object* record) const override;

@@ -4,8 +4,6 @@
 #include <chrono>
 #include <cstddef>
 
-#include "sidecar/authority/policy/trial_times.h"
-
 namespace tenure::group {
 namespace {
 
@@ -21,10 +19,6 @@ constexpr Duration kRecovery = kLongestRestart + seconds(10);
 constexpr Duration kFirstAvoidance = seconds(30);
 constexpr Duration kLongestAvoidance = std::chrono::minutes(32);
 constexpr int kMaxExpiries = 3;
-// Each new try idles an unready shard for a timeout, so tries must be rarer if
-// that is long. The limit keeps the products from overflowing.
-constexpr int kTimeoutsOfAvoidance = 16;
-constexpr Duration kLongestOnset = std::chrono::days(1);
 
 }  // namespace
 
@@ -51,20 +45,6 @@ bool ShardHealth::OnResult(std::int32_t shard, bool failed, Time now) {
     relapses_.push_back({shard, one.first_failure, one.onset, now + pause});
   }
   return one.failures >= kFailuresInARow && !std::exchange(one.marked, true);
-}
-
-bool ShardHealth::OnUnready(std::int32_t shard, const Unready& unready,
-                            Duration held, int failed_holders, Time now) {
-  Shard& one = shards_[shard];
-  one.here = true;
-  // Even before the timeout, so that earlier tries are not forgotten.
-  one.marked_until = std::max(one.marked_until, now + kRecovery);
-  const Duration stay = DoubledTimeout(unready.timeout, failed_holders);
-  if (unready.length < unready.timeout || held < stay) return false;
-  one.timeout = std::min(unready.timeout, kLongestOnset);
-  one.onset = std::min({stay, unready.length, kLongestOnset});
-  relapses_.push_back({shard, now - unready.length, one.onset, now});
-  return !std::exchange(one.marked, true);
 }
 
 void ShardHealth::OnRebalanced(std::int32_t shard) {
@@ -94,10 +74,8 @@ bool ShardHealth::Follow(Place place, Time now, Shard* shard) {
   if (moved || place == Place::kFailingElsewhere) {
     // The next holder needs about as long to mark it as this one did.
     const Duration first = std::max(kFirstAvoidance, shard->onset * 3 / 2);
-    const Duration longest =
-        std::max(kLongestAvoidance, shard->timeout * kTimeoutsOfAvoidance);
     shard->marked_until =
-        now + std::min(first * (1 << (2 * shard->expiries)), longest);
+        now + std::min(first * (1 << (2 * shard->expiries)), kLongestAvoidance);
   }
   if (shard->marked && now >= shard->marked_until) {
     shard->marked = false;

@@ -1,8 +1,7 @@
 // ShardHealth: which shards this pod marks as failing.
 //
-// A shard is marked after three failures in a row, or when it has been unready
-// for its timeout. While the pod holds it, the mark ends when such reports
-// stop. After it has moved, the mark ends when:
+// A shard is marked after three failures in a row. While the pod holds it, the
+// mark ends when the failures stop. After it has moved, the mark ends when:
 //
 // - any shard that this pod marks recovers in a pod where it had failed, for
 //   the cause may then be gone; or
@@ -20,7 +19,6 @@
 #include <vector>
 
 #include "sidecar/group/agenda.h"
-#include "sidecar/group/calls.h"
 
 namespace tenure::group {
 
@@ -46,11 +44,6 @@ class ShardHealth {
 
   // The work of `shard` has ended. True if that marks the shard.
   bool OnResult(std::int32_t shard, bool failed, Time now);
-  // The same for work that is unready, and has been here for `held`. The
-  // timeout of that stay doubles for each of the `failed_holders` just before
-  // this one.
-  bool OnUnready(std::int32_t shard, const Unready& unready, Duration held,
-                 int failed_holders, Time now);
   std::vector<Relapse> TakeRelapses() { return std::exchange(relapses_, {}); }
 
   // The shard leaves for balance, perhaps after its failures have stopped, so
@@ -67,8 +60,7 @@ class ShardHealth {
     bool here = false;
     bool marked = false;
     Time marked_until{0};
-    int expiries = 0;     // of its mark, while it ran elsewhere
-    Duration timeout{0};  // that it has last run out of
+    int expiries = 0;  // of its mark, while it ran elsewhere
     // Since it came here.
     bool rebalanced = false;
     int failures = 0;  // in a row

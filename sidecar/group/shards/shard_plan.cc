@@ -2,7 +2,10 @@
 
 #include <cstddef>
 #include <functional>
+#include <set>
+#include <string_view>
 #include <tuple>
+#include <utility>
 
 namespace tenure::group {
 namespace {
@@ -13,6 +16,8 @@ struct Share {
   int running = 0;            // held, and not marked by this worker
   bool has_unmarked = false;  // holds a shard that no worker marks
   bool rests = false;
+  bool on_trial = false;
+  bool due = false;  // the shard of its revision's trial
   int quota = 0;
 
   bool IsFull() const { return worker->IsFullWith(held); }
@@ -52,6 +57,24 @@ std::vector<Share> SharesOf(std::span<const PlannedShard> shards,
   return shares;
 }
 
+void FindTrials(std::vector<Share>* shares) {
+  std::set<std::string_view> proven;  // revisions
+  std::set<std::string_view> served;
+  for (const Share& share : *shares) {
+    if (share.worker->proven) proven.insert(share.worker->revision);
+    if (share.held > 0) served.insert(share.worker->revision);
+  }
+  for (Share& share : *shares) {
+    const std::string_view revision = share.worker->revision;
+    if (proven.empty() || revision.empty() || proven.contains(revision)) {
+      continue;
+    }
+    share.on_trial = true;
+    share.due = !share.rests && served.insert(revision).second;
+    share.rests = !share.due;
+  }
+}
+
 // A resting worker keeps at most an equal share, and the others divide the
 // rest. Those that hold most keep the remainder.
 void SetQuotas(int shards, std::vector<Share>* shares) {
@@ -60,9 +83,9 @@ void SetQuotas(int shards, std::vector<Share>* shares) {
   const bool all_rest = std::ranges::all_of(*shares, &Share::rests);
   std::vector<Share*> sharers;
   for (Share& share : *shares) {
-    if (share.rests && !all_rest) {
-      share.quota = std::min(share.held, equal);
-      shards -= share.quota;
+    if (share.due || (share.rests && !all_rest)) {
+      share.quota = share.due ? 1 : std::min(share.held, equal);
+      shards = std::max(shards - share.quota, 0);
     } else {
       sharers.push_back(&share);
     }
@@ -91,13 +114,27 @@ void SetQuotas(int shards, std::vector<Share>* shares) {
   }
 }
 
+bool IsMoving(const PlannedShard& shard) { return shard.owner < 0; }
+
+// A shard that is moving already will go to the trial. A worker without a
+// revision may not know of trials, and gives a shard only for balance.
+bool StartsTrial(const Share& own, const std::vector<Share>& shares,
+                 std::span<const PlannedShard> shards) {
+  const auto offer = [](const Share& share) {
+    return share.on_trial || share.worker->revision.empty() ? 0 : share.running;
+  };
+  return offer(own) > 0 &&
+         &*std::ranges::max_element(shares, {}, offer) == &own &&
+         std::ranges::any_of(shares, &Share::due) &&
+         std::ranges::none_of(shards, IsMoving);
+}
+
 bool Donates(const Share& own, const std::vector<Share>& shares,
              std::span<const PlannedShard> shards) {
   // Without marks it needs no donor, since any shard can fill its quota.
   const auto idle = [](const Share& share) {
     return share.held == 0 && !share.rests && !share.worker->marked.empty();
   };
-  const auto moving = [](const PlannedShard& shard) { return shard.owner < 0; };
   // A shard that another worker marks may run nowhere else.
   const auto can_donate = [](const Share& share) {
     return share.running > 1 && share.has_unmarked;
@@ -108,7 +145,7 @@ bool Donates(const Share& own, const std::vector<Share>& shares,
       });
   return &donor == &own && can_donate(own) &&
          std::ranges::any_of(shares, idle) &&
-         std::ranges::none_of(shards, moving);
+         std::ranges::none_of(shards, IsMoving);
 }
 
 Share& TakerOf(std::int32_t number, const PlannedShard& shard,
@@ -116,7 +153,8 @@ Share& TakerOf(std::int32_t number, const PlannedShard& shard,
   // The last key keeps a donated shard from returning to its donor.
   Share& best = *std::ranges::min_element(*shares, {}, [&](const Share& share) {
     return std::tuple(share.IsFull(), share.worker->Marks(number), share.rests,
-                      share.held, !shard.next_turn && share.running > 0);
+                      !share.due, share.held,
+                      !shard.next_turn && share.running > 0);
   });
   if (!shard.next_turn) return best;
   Share& next = (*shares)[static_cast<std::size_t>(*shard.next_turn)];
@@ -133,11 +171,18 @@ Share& TakerOf(std::int32_t number, const PlannedShard& shard,
 ShardPlan PlanShards(std::span<const PlannedShard> shards,
                      std::span<const PlannedWorker> workers, int self) {
   std::vector<Share> shares = SharesOf(shards, workers);
+  FindTrials(&shares);
   SetQuotas(static_cast<int>(shards.size()), &shares);
   const Share& own = shares[static_cast<std::size_t>(self)];
   ShardPlan plan;
   plan.quota = own.quota;
   plan.donates = Donates(own, shares, shards);
+  plan.starts_trial = StartsTrial(own, shares, shards);
+  plan.other_revision_takes =
+      std::ranges::any_of(shares, [&](const Share& share) {
+        return share.worker->revision != own.worker->revision && !share.rests &&
+               !share.IsFull();
+      });
   for (std::int32_t number = 0; const PlannedShard& shard : shards) {
     const auto wants = [number](const Share& share) {
       return share.held < share.quota && share.Accepts(number);
@@ -147,6 +192,7 @@ ShardPlan PlanShards(std::span<const PlannedShard> shards,
       if (!taker.IsFull()) {
         ++taker.held;
         ++taker.running;
+        taker.rests |= std::exchange(taker.due, false);
         if (&taker == &own) plan.take.push_back(number);
       }
     } else if (shard.owner == self && std::ranges::any_of(shares, wants)) {

@@ -11,6 +11,10 @@
 // A worker rests while shards fail only there and it runs no other. It then
 // gets no shard for balance. Resting never keeps a failing shard from moving.
 //
+// A revision is on trial while none of its workers is proven, and a worker of
+// another revision is. It is then due one shard, and otherwise its workers
+// rest. Workers without a revision are never on trial.
+//
 // Thread safety: pure functions.
 #ifndef TENURE_GROUP_SHARDS_SHARD_PLAN_H_
 #define TENURE_GROUP_SHARDS_SHARD_PLAN_H_
@@ -19,6 +23,7 @@
 #include <cstdint>
 #include <optional>
 #include <span>
+#include <string>
 #include <vector>
 
 namespace tenure::group {
@@ -40,6 +45,8 @@ struct PlannedShard {
 struct PlannedWorker {
   ShardNumbers marked;          // as failing
   std::int32_t max_shards = 0;  // 0: no limit
+  std::string revision{};       // NOLINT(readability-redundant-member-init)
+  bool proven = false;
 
   bool IsFullWith(int held) const {
     return max_shards != 0 && held >= max_shards;
@@ -58,6 +65,10 @@ struct ShardPlan {
   // Failing shards have left a worker without any, and this worker runs the
   // most. It gives up one of them, whatever its quota.
   bool donates = false;
+  // A revision on trial lacks its shard, and this worker runs the most.
+  bool starts_trial = false;
+  // A worker of another revision has room, and does not rest.
+  bool other_revision_takes = false;
 };
 
 // The plan for the worker `self`.

@@ -4,12 +4,11 @@
 #include <chrono>
 #include <cstddef>
 #include <functional>
+#include <iterator>
 #include <map>
 #include <ranges>
 #include <tuple>
 #include <utility>
-
-#include "sidecar/base/duration_text.h"
 
 namespace tenure::group {
 namespace {
@@ -48,7 +47,11 @@ Shards::Shards(Context* context, View* view, ViewFeed* feed, Grants* grants,
       worker_name_(context->names.Worker(context->options.identity)) {}
 
 void Shards::Join(const Call& call) {
-  if (grants_->Admit(call)) grants_->Add<WorkerGrant>(&had_worker_, call);
+  if (!grants_->Admit(call)) return;
+  // Without its marks, a restarted container would be tried again at once.
+  Time next = kNever;
+  grants_->Add<WorkerGrant>(&had_worker_, tries_.Marked(context_->now, &next),
+                            call);
 }
 
 void Shards::Advance() {
@@ -58,6 +61,7 @@ void Shards::Advance() {
   }
   if (worker == nullptr || worker->lost() || !view_->fresh()) {
     context_->stats.shards_free = context_->stats.shards_failing = 0;
+    if (worker == nullptr || worker->lost()) EndTry();
     shards_.clear();
     health_.TakeRelapses();
     return;
@@ -95,12 +99,15 @@ void Shards::ReadWorkers(std::int32_t count) {
     }
     found[entry.owner->identity] = {
         {entry.failing.begin(), std::ranges::lower_bound(entry.failing, count)},
-        entry.max_shards};
+        entry.max_shards,
+        entry.revision,
+        entry.proven && !entry.revision.empty()};
     if (view_->IsOwn(entry)) continue;
     live_until_ = std::min(live_until_, entry.owner->live_until);
     renewed_since_ = std::min(renewed_since_, entry.owner->unchanged_since);
   }
   found[self].max_shards = context_->options.max_shards;
+  found[self].revision = context_->options.revision;
   std::vector<std::string> identities;
   workers_.clear();
   for (auto& [identity, worker] : found) {
@@ -182,15 +189,30 @@ Time Shards::Balance(WorkerGrant* worker) {
   if (std::exchange(health_for_, worker->facts().shards) !=
       worker->facts().shards) {
     health_ = {};
+    tries_ = {};
   }
   ReadWorkers(worker->facts().shards);
   const std::vector<PlannedShard> owners = ReadOwners(*worker);
-  const Time health_due = PublishFailing(owners);
+  const bool revision_proven =
+      std::ranges::any_of(workers_, [this](const PlannedWorker& one) {
+        return &one != &own() && one.proven && one.revision == own().revision;
+      });
+  FollowTry(*worker, revision_proven || own().proven);
+  const Time health_due = PublishHealth(*worker, owners);
   moves_.Observe(owners, workers_, identities_, context_->now);
   DrainFailing(*worker, owners);
   const ShardPlan plan = PlanShards(owners, workers_, self_);
+  if (worker->trial() == WorkerTrial::kUnready && plan.other_revision_takes) {
+    DrainUnready(*worker);
+  }
   const bool spare = plan.quota == 0 && workers_.size() > owners.size();
-  worker->set_spare(spare);
+  // A revision that has trials will give this one a shard.
+  const bool awaits_try =
+      tries_.has_failed() ||
+      std::ranges::any_of(workers_, [this](const PlannedWorker& one) {
+        return !one.revision.empty() && one.revision != own().revision;
+      });
+  worker->SetStanding(spare && !awaits_try, revision_proven);
   if (!std::exchange(spare_, spare) && spare) {
     context_->out.notices.push_back({false, "Standing by without a shard",
                                      worker->name(),
@@ -204,18 +226,26 @@ Time Shards::Balance(WorkerGrant* worker) {
                  view_->Under(context_->names.Prefix(Kind::kShard)),
                  [](const auto& named) { return named.second.terminating; });
   const Time next = TakeFree(worker, owners, plan);
-  return std::min(health_due, free > 0 ? next : DrainExcess(worker, plan));
+  if (free > 0) return std::min(health_due, next);
+  return std::min(health_due, plan.starts_trial ? StartTrial(*worker)
+                                                : DrainExcess(worker, plan));
 }
 
 void Shards::OnResult(const Call& call) {
+  WorkerGrant* const worker = grants_->Find<WorkerGrant>(call.grant);
+  if (call.trial && worker != nullptr) {
+    worker->set_trial(*call.trial);
+    context_->Respond(call.id, Reply::Outcome::kOk);
+    return context_->Wake(Topic::kShards);
+  }
   const ShardGrant* const shard = grants_->Find<ShardGrant>(call.grant);
-  if (shard == nullptr) {
+  if (call.trial || shard == nullptr) {
     context_->Respond(call.id, Reply::Outcome::kLost,
-                      "the shard's grant has ended, or is unknown");
+                      std::string(call.trial ? "the worker's" : "the shard's") +
+                          " grant has ended, or is unknown");
     return;
   }
   context_->Respond(call.id, Reply::Outcome::kOk);
-  if (call.unready) return OnUnready(*shard, *call.unready);
   if (call.code != 0) ++context_->stats.shard_failures;
   if (health_.OnResult(shard->facts().shard, call.code != 0, context_->now)) {
     context_->out.notices.push_back(
@@ -226,24 +256,9 @@ void Shards::OnResult(const Call& call) {
   context_->Wake(Topic::kShards);
 }
 
-void Shards::OnUnready(const ShardGrant& shard, const Unready& unready) {
-  const std::int32_t number = shard.facts().shard;
-  const auto index = static_cast<std::size_t>(number);
-  // There is no plan while the view is outdated.
-  const int failed = index < shards_.size() ? shards_[index].failed_holders : 0;
-  if (health_.OnUnready(number, unready, context_->now - shard.asked(), failed,
-                        context_->now)) {
-    ++context_->stats.shard_failures;
-    context_->out.notices.push_back(
-        {true, "A shard keeps failing", shard.name(),
-         "its readiness check has not passed for " + TimeText(unready.timeout) +
-             "; it moves if another pod may do better"});
-  }
-  context_->Wake(Topic::kShards);
-}
-
 // Plans use only what is published, so that all workers agree.
-Time Shards::PublishFailing(const std::vector<PlannedShard>& owners) {
+Time Shards::PublishHealth(const WorkerGrant& worker,
+                           const std::vector<PlannedShard>& owners) {
   using Place = ShardHealth::Place;
   std::vector<Place> places(owners.size(), Place::kElsewhere);
   for (std::size_t i = 0; i < owners.size(); ++i) {
@@ -261,7 +276,6 @@ Time Shards::PublishFailing(const std::vector<PlannedShard>& owners) {
       places[i] = Place::kRecoveredElsewhere;
     }
     if (shard.holders.empty() || shard.holders.back() != holder) {
-      shard.failed_holders = shard.failed_there ? shard.failed_holders + 1 : 0;
       std::erase(shard.holders, holder);
       if (!IsMarked(number)) shard.holders.clear();
       if (shard.holders.size() > kMostHolders)
@@ -271,12 +285,16 @@ Time Shards::PublishFailing(const std::vector<PlannedShard>& owners) {
     shard.failed_there = fails;
   }
   Time next = kNever;
-  ShardNumbers marked = health_.Marked(places, context_->now, &next);
+  ShardNumbers marked;
+  std::ranges::set_union(health_.Marked(places, context_->now, &next),
+                         tries_.Marked(context_->now, &next),
+                         std::back_inserter(marked));
   context_->stats.shards_failing =
       std::ranges::count_if(marked, [&](std::int32_t number) {
         return places[static_cast<std::size_t>(number)] == Place::kHere;
       });
-  records_->SetFailing(worker_name_, std::move(marked));
+  records_->SetHealth(worker_name_, std::move(marked),
+                      worker.trial() == WorkerTrial::kProven);
   return next;
 }
 
@@ -289,6 +307,41 @@ std::vector<ShardGrant*> Shards::KeptShards(const WorkerGrant& worker) {
     }
   }
   return kept;
+}
+
+// A worker that has no other revision beside it keeps no pod from working.
+void Shards::FollowTry(const WorkerGrant& worker, bool revision_proven) {
+  if (revision_proven || own().revision.empty() ||
+      std::ranges::all_of(workers_, [this](const PlannedWorker& one) {
+        return one.revision == own().revision;
+      })) {
+    tries_ = {};
+  } else if (worker.shards().empty()) {
+    EndTry();
+  } else {
+    for (const ShardGrant* const shard : KeptShards(worker)) {
+      tries_.OnHeld(shard->facts().shard, context_->now);
+    }
+  }
+}
+
+// The marks of the try replace those of its failures.
+void Shards::EndTry() {
+  if (tries_.OnIdle(context_->now)) health_ = {};
+}
+
+void Shards::DrainUnready(const WorkerGrant& worker) {
+  if (tries_.GiveUp()) {
+    context_->stats.shard_failures += std::ssize(worker.shards());
+    context_->Warn("A shard keeps failing", worker.name(),
+                   "the readiness check has not passed within the trial "
+                   "timeout; the shards move to another revision");
+    context_->Wake(Topic::kShards);
+  }
+  for (ShardGrant* const shard : KeptShards(worker)) {
+    // Until its mark is published, the shard would be dealt back to this pod.
+    if (own().Marks(shard->facts().shard)) shard->Drain();
+  }
 }
 
 void Shards::DrainFailing(const WorkerGrant& worker,
@@ -353,6 +406,39 @@ void Shards::Take(WorkerGrant* worker, std::int32_t number) {
   worker->Take(number);
 }
 
+Time Shards::MoveAt(bool trial) {
+  const Time now = context_->now;
+  unbalanced_since_ = std::min(unbalanced_since_, now);
+  const Duration delay = context_->options.rebalance_delay;
+  Time at = trial && took_overdue_ < workers_changed_
+                ? now
+                : After(std::max(workers_changed_, took_overdue_), delay);
+  // The worker that would get the shards may be dead.
+  if (now >= live_until_ || renewed_since_ < took_overdue_) {
+    at = std::max(at, now + kCheckRenewals);
+  }
+  return std::min(at,
+                  After(unbalanced_since_, std::max(delay, kBalanceAtLatest)));
+}
+
+// A shard that drains already goes to the trial, so no second one stops.
+Time Shards::StartTrial(const WorkerGrant& worker) {
+  const auto shards = worker.shards() | std::views::values;
+  for (const ShardGrant* const shard : shards) {
+    // The response to its request wakes us.
+    if (shard->state() != State::kHeld) return kNever;
+  }
+  if (const Time at = MoveAt(/*trial=*/true); context_->now < at) return at;
+  ShardGrant* const given =
+      std::ranges::max(shards, {}, [this](const ShardGrant* shard) {
+        return std::tuple(shard->facts().draining,
+                          !own().Marks(shard->facts().shard), shard->version());
+      });
+  given->Move();
+  given->Drain();
+  return kNever;
+}
+
 Time Shards::DrainExcess(WorkerGrant* worker, const ShardPlan& plan) {
   const Time now = context_->now;
   for (const auto& [number, shard] : worker->shards()) {
@@ -382,16 +468,7 @@ Time Shards::DrainExcess(WorkerGrant* worker, const ShardPlan& plan) {
     unbalanced_since_ = kNever;
     return next;
   }
-  unbalanced_since_ = std::min(unbalanced_since_, now);
-  const Duration delay = context_->options.rebalance_delay;
-  Time at = After(std::max(workers_changed_, took_overdue_), delay);
-  // The worker that would get the shards may be dead.
-  if (now >= live_until_ || renewed_since_ < took_overdue_) {
-    at = std::max(at, now + kCheckRenewals);
-  }
-  at =
-      std::min(at, After(unbalanced_since_, std::max(delay, kBalanceAtLatest)));
-  if (now < at) return at;
+  if (const Time at = MoveAt(/*trial=*/false); now < at) return at;
   std::ranges::sort(movable, std::greater{}, [this](const ShardGrant* shard) {
     const std::int32_t number = shard->facts().shard;
     return std::tuple(!own().Marks(number), !IsMarked(number),
@@ -402,6 +479,8 @@ Time Shards::DrainExcess(WorkerGrant* worker, const ShardPlan& plan) {
   for (ShardGrant* const shard : movable) {
     health_.OnRebalanced(shard->facts().shard);
     shard->Move();
+    // A rollout stops the work within the grace period anyway.
+    if (plan.other_revision_takes) shard->Drain();
   }
   return next;
 }

@@ -17,6 +17,7 @@
 #include "sidecar/group/shards/shard_health.h"
 #include "sidecar/group/shards/shard_moves.h"
 #include "sidecar/group/shards/shard_plan.h"
+#include "sidecar/group/shards/trial_tries.h"
 #include "sidecar/group/view.h"
 #include "sidecar/group/view_feed.h"
 
@@ -39,17 +40,22 @@ class Shards {
     // shard. The newest is last. They are hashes of identities.
     std::vector<std::size_t> holders;
     bool failed_there = false;  // in the last holder
-    int failed_holders = 0;     // in a row, just before that one
   };
 
-  void OnUnready(const ShardGrant& shard, const Unready& unready);
   void Verify(WorkerGrant* worker);
   // These return when they are due again.
   Time Balance(WorkerGrant* worker);
-  Time PublishFailing(const std::vector<PlannedShard>& owners);
+  Time PublishHealth(const WorkerGrant& worker,
+                     const std::vector<PlannedShard>& owners);
   Time TakeFree(WorkerGrant* worker, const std::vector<PlannedShard>& owners,
                 const ShardPlan& plan);
   Time DrainExcess(WorkerGrant* worker, const ShardPlan& plan);
+  Time StartTrial(const WorkerGrant& worker);
+  // When a shard may move for balance or, if `trial`, for a trial.
+  Time MoveAt(bool trial);
+  void FollowTry(const WorkerGrant& worker, bool revision_proven);
+  void EndTry();
+  void DrainUnready(const WorkerGrant& worker);
   void DrainFailing(const WorkerGrant& worker,
                     const std::vector<PlannedShard>& owners);
 
@@ -85,6 +91,7 @@ class Shards {
   Time next_plan_{0};
   std::vector<Shard> shards_;
   ShardHealth health_;
+  TrialTries tries_;
   ShardMoves moves_;
   std::int32_t health_for_ = 0;  // a count of shards
   bool had_worker_ = false;

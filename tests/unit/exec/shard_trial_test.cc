@@ -1,9 +1,9 @@
 #include "sidecar/exec/group/shard_trial.h"
 
-#include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
 #include <chrono>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -11,10 +11,9 @@ namespace tenure::exec {
 namespace {
 
 using std::chrono::seconds;
-using testing::ElementsAre;
-using testing::IsEmpty;
 
-constexpr seconds kNoCheck{0};
+constexpr bool kChecked = true;
+constexpr bool kNoCheck = false;
 
 Instant AtSecond(int second) { return {seconds(second), seconds(second)}; }
 
@@ -22,58 +21,69 @@ GrantResponse ShardList(const std::vector<std::string>& grants,
                         bool spare = false) {
   GrantResponse list;
   list.lease_duration = seconds(90);  // The proof stays at 15 s.
+  list.trial_timeout = seconds(600);
+  list.trial = WorkerTrial::kPending;
   list.spare = spare;
   for (const std::string& grant : grants) list.shards.emplace_back().id = grant;
   return list;
 }
 
-// The seconds from `first` to `last` in which a report is due.
-std::vector<int> ReportSeconds(ShardTrial* trial, int first, int last) {
-  std::vector<int> due;
-  for (int second = first; second <= last; ++second) {
-    if (!trial->TakeUnready(AtSecond(second)).empty()) due.push_back(second);
-  }
-  return due;
+// It has started the shard "a" at second 0.
+ShardTrial Started(bool checked, const GrantResponse& list = ShardList({"a"})) {
+  ShardTrial trial(checked);
+  trial.OnList(list);
+  trial.OnStarted("a", AtSecond(0));
+  return trial;
+}
+
+bool IsReadyAt(ShardTrial* trial, int second) {
+  trial->Advance(AtSecond(second));
+  return trial->IsReady();
 }
 
 TEST(ShardTrial, OneShardThatStaysHealthyProvesTheWorker) {
-  ShardTrial trial(kNoCheck);
-  trial.OnList(ShardList({"a", "b"}));
-  EXPECT_FALSE(trial.IsReady(AtSecond(0)));
-  trial.OnStarted("a", AtSecond(0));
+  ShardTrial trial = Started(kNoCheck, ShardList({"a", "b"}));
   trial.OnStarted("b", AtSecond(1));
   trial.OnFailed("a", AtSecond(2));
   trial.OnStarted("b", AtSecond(9));  // after an exit with 0
-  EXPECT_FALSE(trial.IsReady(AtSecond(15)));
+  EXPECT_FALSE(IsReadyAt(&trial, 15));
   EXPECT_EQ(trial.NextDeadline(AtSecond(15)), seconds(1));
-  EXPECT_TRUE(trial.IsReady(AtSecond(16)));
+  EXPECT_TRUE(IsReadyAt(&trial, 16));
   EXPECT_EQ(trial.NextDeadline(AtSecond(16)), Duration::max());
   trial.OnFailed("a", AtSecond(17));
-  EXPECT_TRUE(trial.IsReady(AtSecond(17)));
+  EXPECT_TRUE(IsReadyAt(&trial, 17));
 }
 
 TEST(ShardTrial, TheProofIsLostWhenTheLastGoodShardFails) {
-  ShardTrial trial(kNoCheck);
-  trial.OnList(ShardList({"a"}));
-  trial.OnStarted("a", AtSecond(0));
-  EXPECT_TRUE(trial.IsReady(AtSecond(20)));
+  ShardTrial trial = Started(kNoCheck);
+  EXPECT_EQ(trial.Advance(AtSecond(20)), WorkerTrial::kProven);
   trial.OnFailed("a", AtSecond(25));
+  EXPECT_EQ(trial.Advance(AtSecond(25)), WorkerTrial::kPending);
   trial.OnStarted("a", AtSecond(26));
-  EXPECT_FALSE(trial.IsReady(AtSecond(40)));
-  EXPECT_TRUE(trial.IsReady(AtSecond(41)));
-  trial.OnFailed("a", AtSecond(50));
+  EXPECT_FALSE(IsReadyAt(&trial, 40));
+  EXPECT_TRUE(IsReadyAt(&trial, 41));
   trial.OnList(ShardList({}));
-  EXPECT_FALSE(trial.IsReady(AtSecond(99)));
-  trial.OnList(ShardList({}, /*spare=*/true));
-  EXPECT_TRUE(trial.IsReady(AtSecond(99)));
+  EXPECT_TRUE(IsReadyAt(&trial, 99));
+  EXPECT_FALSE(trial.needs_restart());
+}
+
+TEST(ShardTrial, AReportIsRepeatedUntilTheSidecarShowsIt) {
+  ShardTrial trial = Started(kNoCheck);
+  EXPECT_EQ(trial.Advance(AtSecond(15)), WorkerTrial::kProven);
+  EXPECT_EQ(trial.Advance(AtSecond(15)), std::nullopt);
+  GrantResponse list = ShardList({"a"});
+  trial.OnList(list);
+  EXPECT_EQ(trial.Advance(AtSecond(16)), WorkerTrial::kProven);
+  list.trial = WorkerTrial::kProven;
+  trial.OnList(list);
+  EXPECT_EQ(trial.Advance(AtSecond(17)), std::nullopt);
 }
 
 TEST(ShardTrial, AShardThatHasLeftProvesNothing) {
-  ShardTrial trial(kNoCheck);
-  trial.OnList(ShardList({"a"}));
-  trial.OnStarted("a", AtSecond(0));
+  ShardTrial trial = Started(kNoCheck);
   trial.OnList(ShardList({}));
-  EXPECT_FALSE(trial.IsReady(AtSecond(60)));
+  EXPECT_FALSE(IsReadyAt(&trial, 60));
+  EXPECT_FALSE(trial.needs_restart());
 }
 
 TEST(ShardTrial, AWorkerIsReadyWhileNoShardIsDueToItUnlessOneHasFailed) {
@@ -81,56 +91,70 @@ TEST(ShardTrial, AWorkerIsReadyWhileNoShardIsDueToItUnlessOneHasFailed) {
   GrantResponse other_count;
   other_count.reason = "busy";
   trial.OnJoinResponse(other_count);
-  EXPECT_TRUE(trial.IsReady(AtSecond(0)));
+  EXPECT_TRUE(IsReadyAt(&trial, 0));
   trial.OnJoinResponse({});
-  EXPECT_FALSE(trial.IsReady(AtSecond(0)));
+  EXPECT_FALSE(IsReadyAt(&trial, 0));
   trial.OnList(ShardList({}, /*spare=*/true));
-  EXPECT_TRUE(trial.IsReady(AtSecond(0)));
+  EXPECT_TRUE(IsReadyAt(&trial, 0));
   trial.OnList(ShardList({"a"}, /*spare=*/true));
-  EXPECT_FALSE(trial.IsReady(AtSecond(0)));
+  EXPECT_FALSE(IsReadyAt(&trial, 0));
+  trial.OnStarted("a", AtSecond(0));
   trial.OnFailed("a", AtSecond(0));
+  EXPECT_FALSE(trial.needs_restart());
   trial.OnList(ShardList({}, /*spare=*/true));
-  EXPECT_FALSE(trial.IsReady(AtSecond(0)));
+  EXPECT_FALSE(IsReadyAt(&trial, 0));
+  EXPECT_TRUE(trial.needs_restart());
 }
 
-TEST(ShardTrial, TheProofAndTheReportsFollowTheCheck) {
-  ShardTrial trial(seconds(25));
-  trial.OnList(ShardList({"a"}));
-  trial.OnStarted("a", AtSecond(0));
-  EXPECT_EQ(trial.NextDeadline(AtSecond(0)), seconds(10));
-  EXPECT_THAT(ReportSeconds(&trial, 0, 30), ElementsAre(10, 20, 25, 27, 29));
-  EXPECT_FALSE(trial.IsReady(AtSecond(30)));
-  EXPECT_TRUE(trial.timed_out());
-  trial.OnHealth(true, AtSecond(30));
-  EXPECT_FALSE(trial.IsReady(AtSecond(44)));
-  EXPECT_TRUE(trial.IsReady(AtSecond(45)));
-  EXPECT_THAT(ReportSeconds(&trial, 30, 100), IsEmpty());
-}
-
-TEST(ShardTrial, AProvenWorkerThatTimesOutIsNotReadyOnceItsShardsHaveLeft) {
-  ShardTrial trial(seconds(120));
+TEST(ShardTrial, TheProofOfAnotherWorkerCountsOnlyWhileItLasts) {
   GrantResponse list = ShardList({"a"});
-  list.trial_timeout = seconds(5);
+  list.revision_proven = true;
+  ShardTrial trial = Started(kChecked, list);
+  trial.OnFailed("a", AtSecond(1));
+  EXPECT_EQ(trial.Advance(AtSecond(9000)), std::nullopt);
+  list.shards.clear();
   trial.OnList(list);
-  trial.OnStarted("a", AtSecond(0));
-  trial.OnHealth(true, AtSecond(0));
-  EXPECT_TRUE(trial.IsReady(AtSecond(20)));
-  trial.OnHealth(false, AtSecond(20));
-  EXPECT_THAT(trial.TakeUnready(AtSecond(25)),
-              ElementsAre(testing::FieldsAre("a", 1, seconds(5), seconds(5))));
+  EXPECT_TRUE(IsReadyAt(&trial, 9000));
+  EXPECT_FALSE(trial.needs_restart());
   trial.OnList(ShardList({}));
-  EXPECT_FALSE(trial.IsReady(AtSecond(26)));
+  EXPECT_FALSE(IsReadyAt(&trial, 9000));
+}
+
+TEST(ShardTrial, TheTimeoutBeginsAfterTheStartLimit) {
+  ShardTrial trial = Started(kChecked);
+  trial.OnHealth(false, seconds(300), AtSecond(2));
+  EXPECT_EQ(trial.NextDeadline(AtSecond(10)), seconds(890));
+  trial.OnHealth(false, seconds(25), AtSecond(25));  // the startup probe passed
+  EXPECT_EQ(trial.Advance(AtSecond(624)), std::nullopt);
+  EXPECT_EQ(trial.Advance(AtSecond(625)), WorkerTrial::kUnready);
+  EXPECT_EQ(trial.NextDeadline(AtSecond(625)), Duration::max());
+  trial.OnHealth(true, seconds(25), AtSecond(630));
+  EXPECT_EQ(trial.Advance(AtSecond(630)), WorkerTrial::kPending);
+  EXPECT_FALSE(IsReadyAt(&trial, 644));
+  EXPECT_TRUE(IsReadyAt(&trial, 645));
+}
+
+TEST(ShardTrial, AWorkerThatIsUnreadyWhileBusyIsProvenAndStaysSo) {
+  ShardTrial trial = Started(kChecked);
+  trial.OnHealth(true, seconds(0), AtSecond(1));
+  trial.OnHealth(false, seconds(0), AtSecond(5));
+  EXPECT_FALSE(IsReadyAt(&trial, 60));
+  trial.OnHealth(true, seconds(0), AtSecond(61));
+  EXPECT_EQ(trial.Advance(AtSecond(61)), WorkerTrial::kProven);
+  trial.OnHealth(false, seconds(0), AtSecond(65));
+  EXPECT_EQ(trial.Advance(AtSecond(9000)), std::nullopt);
 }
 
 TEST(ShardTrial, WithoutTrialsInTheSidecarAWorkerIsReadyAndReportsNothing) {
-  ShardTrial trial(seconds(5));
   GrantResponse list = ShardList({"a"});
   list.trial_timeout = Duration{0};
-  trial.OnList(list);
-  trial.OnStarted("a", AtSecond(0));
+  ShardTrial trial = Started(kChecked, list);
   trial.OnFailed("a", AtSecond(0));
-  EXPECT_TRUE(trial.IsReady(AtSecond(0)));
-  EXPECT_THAT(ReportSeconds(&trial, 0, 30), IsEmpty());
+  EXPECT_EQ(trial.Advance(AtSecond(30)), std::nullopt);
+  list.shards.clear();
+  trial.OnList(list);
+  EXPECT_TRUE(trial.IsReady());
+  EXPECT_FALSE(trial.needs_restart());
 }
 
 }  // namespace

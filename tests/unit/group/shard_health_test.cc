@@ -90,44 +90,6 @@ TEST_F(FailingShard, IsPublishedAfterThreeFailuresInARowAndStaysInALonePod) {
   EXPECT_THAT(Published(), IsEmpty());
 }
 
-TEST_F(FailingShard, IsPublishedOnceItHasBeenUnreadyForTheTimeout) {
-  Call call;
-  call.verb = Call::Verb::kResult;
-  call.grant = GrantOf(1);
-  for (Duration length = 10s; length <= 70s; length += 10s) {
-    Work(this, 9s);
-    call.unready = {length, 1min};
-    Submit(call);
-    Work(this, 1s);
-    EXPECT_EQ(Published().empty(), length < 1min);
-  }
-  EXPECT_THAT(TakeNotices(), ElementsAre("warning: A shard keeps failing"));
-  EXPECT_EQ(stats().shard_failures, 1);
-  Work(this, 1min);
-  EXPECT_THAT(Published(), IsEmpty());
-}
-
-TEST_F(FailingShard, CountsAsUnreadyAlsoWhileTheViewIsStale) {
-  Call call;
-  call.verb = Call::Verb::kResult;
-  call.grant = GrantOf(1);
-  call.unready = {5s, 5s};
-  watch_delivers = false;
-  Withhold("list");
-  Work(this, 10s);
-  EXPECT_EQ(Submit(call).value().outcome, Outcome::kOk);
-  EXPECT_EQ(stats().shard_failures, 1);
-}
-
-TEST(ShardHealth, TheStayOfAnUnreadyShardDoublesForEachFailedHolder) {
-  ShardHealth health;
-  EXPECT_FALSE(health.OnUnready(0, {3min, 1min}, 3min, 2, 3min));
-  EXPECT_THAT(health.TakeRelapses(), IsEmpty());
-  EXPECT_TRUE(health.OnUnready(0, {4min, 1min}, 4min, 2, 4min));
-  // One that was ready in between has the plain timeout again.
-  EXPECT_TRUE(health.OnUnready(1, {1min, 1min}, 1h, 2, 1h));
-}
-
 TEST_F(FailingShard, FailuresThatAreFarApartAreNotInARow) {
   for (int i = 0; i < 3; ++i) {
     Report(GrantOf(1), 1);

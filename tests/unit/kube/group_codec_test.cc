@@ -97,6 +97,24 @@ TEST(GroupCodec, AnUpdateKeepsWhatOthersHaveAdded) {
   EXPECT_EQ(nlohmann::json::parse(EncodeUpdate(record)), lease);
 }
 
+TEST(GroupCodec, AWorkerKeepsItsRevisionWhenItLosesItsProof) {
+  group::Object worker = DecodeGroupObject(kStoredRecord);
+  worker.holder = "pod";
+  worker.revision = "6c7";
+  worker.proven = true;
+  auto lease = nlohmann::json::parse(EncodeRecord("ns", "g", worker));
+  worker = DecodeGroupObject(lease.dump());
+  EXPECT_TRUE(worker.proven);
+  worker.proven = false;
+  worker.document = lease.dump();
+  worker = DecodeGroupObject(EncodeUpdate(worker));
+  EXPECT_EQ(worker.revision, "6c7");
+  EXPECT_FALSE(worker.proven);
+  lease["metadata"]["annotations"]["tenure.dev/revision"] =
+      std::string(5000, 'x');
+  EXPECT_EQ(DecodeGroupObject(lease.dump()).revision, "");
+}
+
 TEST(GroupCodec, ALeaseOfRunsIsNoRecord) {
   group::Object runs;
   runs.name = "g.runs.3";

@@ -69,7 +69,7 @@ TEST(GrantParameters, ARefusalNamesTheParameterOrTheLimit) {
       {"unlock", "?grant="},
       {"unlock?grant=" + std::string(65, 'g'), "?grant="},
       {"unlock?grant=a&code=256", "code: "},
-      {"result?grant=a&code=1&unready=long", "unready: "},
+      {"result?grant=a&code=0&trial=long", "trial: "},
       {"result?grant=a", "?code="}};
   for (const auto& [target, error] : refusals) {
     const auto read = Post("/v1/" + target, "");

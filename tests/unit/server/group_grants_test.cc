@@ -77,8 +77,11 @@ TEST(GroupRoutes, AWorkerGetsItsShardsAndAShardItsNumber) {
   group::Reply reply = Granted();
   reply.shards = {{"shard-1", 78, "other", "", 0, 8, true, {}}};
   reply.trial_timeout = seconds(30);
+  reply.revision_proven = true;
   const group::Call query = scene.GroupReplies(reply);
   EXPECT_EQ(shards.body["trialTimeoutMs"], 30'000);
+  EXPECT_EQ(shards.body["trial"], "pending");
+  EXPECT_EQ(shards.body["revisionProven"], true);
   EXPECT_EQ(query.verb, GroupVerb::kShards);
   EXPECT_EQ(query.grant, join.grant);
   EXPECT_EQ(query.wait, seconds(2));
@@ -243,10 +246,8 @@ TEST(GroupRoutes, HoldsAndResultsReachTheGroup) {
   EXPECT_EQ(report.code, 127);
   EXPECT_EQ(result.Result(), "200");
 
-  scene.Ask("result?grant=shard-1&code=1&unready=3s&timeout=1m");
-  const group::Unready unready = scene.GroupReplies({}).unready.value();
-  EXPECT_EQ(unready.length, seconds(3));
-  EXPECT_EQ(unready.timeout, seconds(60));
+  scene.Ask("result?grant=worker-1&code=0&trial=proven");
+  EXPECT_EQ(scene.GroupReplies({}).trial, WorkerTrial::kProven);
 }
 
 TEST(GroupRoutes, ARunByKeyStaysOnlyIfItIsBound) {
