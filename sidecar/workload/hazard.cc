@@ -122,11 +122,6 @@ constexpr auto kHazards = std::to_array<HazardSpec>({
     {"unready-standbys", kRefusal,
      "the readinessProbe fails on a standby, so a rollout never finishes",
      kMakeStandbysReady},
-    {"unready-shards", kNote,
-     "the readinessProbe fails without a shard, so a rollout that changes the "
-     "count never finishes",
-     "unless a Service relies on the probe, add the annotation "
-     "tenure.dev/standby: ready"},
     {"missing-replicas", kNote,
      "a StatefulSet creates no pod after an unready standby, so it never gets "
      "all its replicas",

@@ -468,9 +468,11 @@ std::vector<LongRunning> LongRunningOf(const Node& pod,
   return running;
 }
 
-// A probe that an earlier pass has wrapped passes on a standby.
-bool HasOwnReadinessProbe(const LongRunning& one) {
-  return Has(*one.container, "readinessProbe") &&
+// A probe that an earlier pass has wrapped passes on a standby. That of a shard
+// worker is always wrapped, because a rollout needs ready pods without a shard.
+bool ProbeRoutesRequests(const LongRunning& one) {
+  return !one.exec->flags.given.contains("shards") &&
+         Has(*one.container, "readinessProbe") &&
          std::ranges::count(
              Items(*one.container, "readinessProbe.exec.command"),
              std::string_view("--for=readiness"), &Node::text) == 0;
@@ -531,7 +533,7 @@ Result<void> ReadRollout(const Node& pod, std::string_view kind,
         asked || config::FlagIsOn(flags, "label-pod") ||
         request->OnlySchedules() ||
         (!running.empty() &&
-         std::ranges::none_of(running, HasOwnReadinessProbe));
+         std::ranges::none_of(running, ProbeRoutesRequests));
   }
   if (off || obstacle != nullptr || !request->standby_ready) return {};
   std::set<std::string> tried;

@@ -91,13 +91,6 @@ bool CanHaveTrials(const Subject& subject) {
          settings.trial_timeout != Duration{0};
 }
 
-bool RunsOnlyShards(const Subject& subject) {
-  return std::ranges::all_of(subject.GuardedContainers(),
-                             [](const Guarded& one) {
-                               return one.exec->flags.given.contains("shards");
-                             });
-}
-
 bool HasUnreadyStandbys(const Subject& subject) {
   return HasStandbys(subject) && HasUnwrappedReadiness(subject) &&
          !IsUnreadyOnPurpose(subject.pod);
@@ -247,9 +240,7 @@ bool MayLabelPod(const Subject& subject) {
 }
 
 std::optional<Hazard> FindUnreadyStandbys(const Subject& subject) {
-  if (!HasUnreadyStandbys(subject) || RunsOnlyShards(subject)) {
-    return std::nullopt;
-  }
+  if (!HasUnreadyStandbys(subject)) return std::nullopt;
   const auto most = MostReadyPods(subject);
   if (most && !RolloutNeverFinishes(subject, *most)) return std::nullopt;
   Hazard hazard = MakeHazard("unready-standbys", "spec.containers")
@@ -277,8 +268,6 @@ std::vector<Hazard> FindStandbyHazards(const Subject& subject) {
     found.push_back(MakeHazard("unready-standbys", "spec.containers"));
     found.back().remedy =
         "inject the manifest again, with this number of replicas";
-  } else if (HasUnreadyStandbys(subject) && RunsOnlyShards(subject)) {
-    found.push_back(MakeHazard("unready-shards", "spec.containers"));
   } else if (LacksReplicas(subject) && !FindUnreadyStandbys(subject)) {
     found.push_back(MakeHazard("missing-replicas", "spec.containers"));
   }

@@ -166,7 +166,6 @@ REMEDIES = [
            ("a lease of its own", lambda m: m.annotate("tenure.dev/lease", "bill"))),
     Remedy("unready-standbys", [probed()], ANNOTATE),
     Remedy("unready-standbys", [probed(), WEB], ADD_FLAG),
-    Remedy("unready-shards", [probed({"group": "g", "exec-flags": "--shards=8"})], ANNOTATE),
     Remedy("missing-replicas", "pods in order", SET_FIELD),
     Remedy("waiting-init-container", "migration",
            (r"with (\S+)CONTAINER: (.*)OTHER",

@@ -62,6 +62,10 @@ ROLLOUTS = {
     "a lock": (member({**APP, "exec-flags": "--lock a"}), UNCHANGED),
     "a job on a schedule": (scheduled({}, container(readinessProbe=TCP)), READY),
     "shards": (member({**APP, "exec-flags": "--shards=8"}), TRIED),
+    "shards with a readiness probe": (
+        member({**APP, "exec-flags": "--shards 8"}, container(readinessProbe=TCP)),
+        TRIED,
+    ),
     "two workers": (pair({}), ("app b", "app b")),
     "a worker and a lock": (pair({"exec-flags.b": "--lock=b"}), TRIED),
     "a worker and a guarded server": (pair({}, readinessProbe=TCP), UNCHANGED),

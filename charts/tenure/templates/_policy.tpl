@@ -87,12 +87,14 @@ lifts that. A text "cel:EXPR" stands for the expression itself. */ -}}
     (variables.ends || 'rollouts-pod-template-hash' in variables.pod.?metadata.labels.orValue({}) ? ['no-revision'] : []) +
     (variables.exec.size() == 0 || !variables.wrapsProbes || variables.standby == 'unready' ? ['no-wrapper'] : []) +
     (variables.lease.contains(',') || {{ include "tenure.cel.lastFlag" "slots" }}.matches(r'{{ $patterns.nonZero }}') ? ['many-leases'] : [])
-# Every replica of a scheduled job is idle between firings. A wrapped probe passes on a standby.
+# Every replica of a scheduled job is idle between firings. A wrapped probe passes on a standby,
+# and that of a shard worker is always wrapped.
 - name: readyStandby
   expression: |-
     variables.standby == 'ready' || (variables.standby == '' && variables.wrapsProbes && (variables.asksTrial || variables.onlySchedules ||
       {{ include "tenure.cel.lastFlag" "label-pod" }} == '--label-pod=true' ||
-      (variables.running.size() > 0 && variables.running.all(c, !has(c.readinessProbe) || '--for=readiness' in c.?readinessProbe.exec.command.orValue([])))))
+      (variables.running.size() > 0 && variables.running.all(c, !has(c.readinessProbe) || '--for=readiness' in c.?readinessProbe.exec.command.orValue([]) ||
+        {{ include "tenure.cel.words" "exec-flags" }}.exists(f, f.startsWith('--shards'))))))
 {{- end -}}
 
 {{- /* Whether the container `c` has /tenure/tenure and then these words in `command` or `args`. */ -}}

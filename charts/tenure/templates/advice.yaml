@@ -14,9 +14,6 @@ spec:
   {{- include "tenure.cel.annotations" . | nindent 2 }}
   {{- include "tenure.cel.rollout" . | nindent 2 }}
   {{- include "tenure.cel.refusable" . | nindent 2 }}
-  - name: shards
-    expression: |-
-      variables.guarded.all(c, {{ include "tenure.cel.words" "exec-flags" }}.exists(f, f.startsWith('--shards')))
   - name: overlaps  # several pods run, at least during a roll-out
     expression: |-
       !(object.kind in ['Job', 'CronJob']) && (object.kind == 'DaemonSet' || dyn(object).spec.?replicas.orValue(1) > 1 ||
@@ -24,7 +21,7 @@ spec:
   - name: unready
     expression: "!variables.readyStandby && variables.guarded.exists(c, has(c.readinessProbe))"
   - name: hasStandbys
-    expression: "variables.overlaps && !variables.shards && (variables.unready || !variables.onlySchedules)"
+    expression: "variables.overlaps && (variables.unready || !variables.onlySchedules)"
   - name: hooked
     expression: variables.guarded.filter(c, c.?lifecycle.postStart.hasValue() && !c.?lifecycle.postStart.sleep.hasValue())
   - name: probePort  # of the sidecar that the pod has, or will get
@@ -82,7 +79,6 @@ spec:
     (list "read-only-run" "variables.readOnlyRun.size() > 0" "variables.readOnlyRun[0][0]" "variables.readOnlyRun[0][1]")
     (list "run-id-without-once" "variables.withoutOnce.size() > 0" "variables.withoutOnce[0].name")
     (list "unready-standbys" "variables.hasStandbys && variables.unready && variables.standby != 'unready'")
-    (list "unready-shards" "variables.overlaps && variables.shards && variables.unready && variables.standby != 'unready'")
     (list "waiting-init-container" "variables.initWaits")
     (list "unwrapped-probe" "variables.unwrappedProbe")
     (list "host-port" "variables.takesHostPort")) }}

@@ -268,7 +268,8 @@ spec:
   - expression: |-
       variables.standby == 'ready' || (variables.standby == '' && variables.wrapsProbes && (variables.asksTrial || variables.onlySchedules ||
         [[''] + variables.flags.filter(f, f.startsWith('--label-pod='))].map(items, items[items.size() - 1])[0] == '--label-pod=true' ||
-        (variables.running.size() > 0 && variables.running.all(c, !has(c.readinessProbe) || '--for=readiness' in c.?readinessProbe.exec.command.orValue([])))))
+        (variables.running.size() > 0 && variables.running.all(c, !has(c.readinessProbe) || '--for=readiness' in c.?readinessProbe.exec.command.orValue([]) ||
+          variables.notes[?('tenure.dev/exec-flags.' + c.name)].orValue(variables.notes[?'tenure.dev/exec-flags'].orValue('')).findAll(r'\S+').exists(f, f.startsWith('--shards'))))))
     name: readyStandby
   - expression: variables.exec + variables.control
     name: controllers
@@ -744,12 +745,6 @@ spec:
       the annotation tenure.dev/standby: ready; if a Service reaches the command, also add --label-pod
       to tenure.dev/flags and tenure.dev/role: holder to the Service''s selector [unready-standbys]"'
   - expression: |-
-      !(variables.overlaps && variables.shards && variables.unready && variables.standby != 'unready') ||
-      'unready-shards' in variables.notes[?'check.tenure.dev/accept'].orValue('').findAll(r'[^,\s]+')
-    messageExpression: '"tenure: the readinessProbe fails without a shard, so a rollout that changes the
-      count never finishes; unless a Service relies on the probe, add the annotation tenure.dev/standby:
-      ready [unready-shards]"'
-  - expression: |-
       !(variables.initWaits) ||
       'waiting-init-container' in variables.notes[?'check.tenure.dev/accept'].orValue('').findAll(r'[^,\s]+')
     messageExpression: '"tenure: the init container waits for the lease that another pod''s command holds,
@@ -830,7 +825,8 @@ spec:
   - expression: |-
       variables.standby == 'ready' || (variables.standby == '' && variables.wrapsProbes && (variables.asksTrial || variables.onlySchedules ||
         [[''] + variables.flags.filter(f, f.startsWith('--label-pod='))].map(items, items[items.size() - 1])[0] == '--label-pod=true' ||
-        (variables.running.size() > 0 && variables.running.all(c, !has(c.readinessProbe) || '--for=readiness' in c.?readinessProbe.exec.command.orValue([])))))
+        (variables.running.size() > 0 && variables.running.all(c, !has(c.readinessProbe) || '--for=readiness' in c.?readinessProbe.exec.command.orValue([]) ||
+          variables.notes[?('tenure.dev/exec-flags.' + c.name)].orValue(variables.notes[?'tenure.dev/exec-flags'].orValue('')).findAll(r'\S+').exists(f, f.startsWith('--shards'))))))
     name: readyStandby
   - expression: |-
       variables.guarded.filter(c, c.?env.orValue([]).exists(e, e.name == 'TENURE_DISABLED' &&
@@ -856,16 +852,13 @@ spec:
         (string(run.id) + string(run.line).findAll(r' --(lock|lease)=\S+').join('')).findAll(r'\$\([^)]*\)').all(ref,
           run.env.exists(e, '$(' + e.name + ')' == ref && !has(e.valueFrom) && !e.?value.orValue('').contains('$('))))
     name: constant
-  - expression: variables.guarded.all(c, variables.notes[?('tenure.dev/exec-flags.' + c.name)].orValue(variables.notes[?'tenure.dev/exec-flags'].orValue('')).findAll(r'\S+').exists(f,
-      f.startsWith('--shards')))
-    name: shards
   - expression: |-
       !(object.kind in ['Job', 'CronJob']) && (object.kind == 'DaemonSet' || dyn(object).spec.?replicas.orValue(1) > 1 ||
         (object.kind == 'Deployment' && dyn(object).spec.?strategy.type.orValue('') != 'Recreate'))
     name: overlaps
   - expression: '!variables.readyStandby && variables.guarded.exists(c, has(c.readinessProbe))'
     name: unready
-  - expression: variables.overlaps && !variables.shards && (variables.unready || !variables.onlySchedules)
+  - expression: variables.overlaps && (variables.unready || !variables.onlySchedules)
     name: hasStandbys
   - expression: variables.guarded.filter(c, c.?lifecycle.postStart.hasValue() && !c.?lifecycle.postStart.sleep.hasValue())
     name: hooked
@@ -1141,7 +1134,8 @@ spec:
   - expression: |-
       variables.standby == 'ready' || (variables.standby == '' && variables.wrapsProbes && (variables.asksTrial || variables.onlySchedules ||
         [[''] + variables.flags.filter(f, f.startsWith('--label-pod='))].map(items, items[items.size() - 1])[0] == '--label-pod=true' ||
-        (variables.running.size() > 0 && variables.running.all(c, !has(c.readinessProbe) || '--for=readiness' in c.?readinessProbe.exec.command.orValue([])))))
+        (variables.running.size() > 0 && variables.running.all(c, !has(c.readinessProbe) || '--for=readiness' in c.?readinessProbe.exec.command.orValue([]) ||
+          variables.notes[?('tenure.dev/exec-flags.' + c.name)].orValue(variables.notes[?'tenure.dev/exec-flags'].orValue('')).findAll(r'\S+').exists(f, f.startsWith('--shards'))))))
     name: readyStandby
   - expression: variables.containers.map(c, c.name)
     name: names
@@ -1465,7 +1459,7 @@ spec:
   - expression: |-
       request.operation != 'UPDATE' || (object.spec == oldObject.spec &&
         object.metadata.?labels[?'tenure.dev/group'] == oldObject.metadata.?labels[?'tenure.dev/group'] &&
-        oldObject.metadata.annotations.all(k, !k.startsWith('tenure.dev/') || k == 'tenure.dev/unguard' || k == 'tenure.dev/failing' ||
+        oldObject.metadata.annotations.all(k, !k.startsWith('tenure.dev/') || k == 'tenure.dev/unguard' || k in ['tenure.dev/failing', 'tenure.dev/proven'] ||
           (k in variables.state && k in object.metadata.?annotations.orValue({})) ||
           object.metadata.?annotations[?k].orValue('') == oldObject.metadata.annotations[k]))
     messageExpression: '''tenure: this part of a record is never changed. To change it anyway, run this
@@ -1481,7 +1475,7 @@ spec:
   - expression: '''kubectl -n '' + request.namespace + '' annotate lease '' + oldObject.metadata.name
       + '' tenure.dev/unguard=yes'''
     name: unguard
-  - expression: '[''tenure.dev/ended'', ''tenure.dev/keep-until'', ''tenure.dev/failing'']'
+  - expression: '[''tenure.dev/ended'', ''tenure.dev/keep-until'', ''tenure.dev/failing'', ''tenure.dev/proven'']'
     name: state
 ---
 apiVersion: admissionregistration.k8s.io/v1

@@ -245,6 +245,13 @@ TEST(Leader, WithoutTheLabelOnlyRequestsToStandbysAreRefused) {
       ElementsAre(HasSubstr("[ready-standbys]")));
 }
 
+TEST(Leader, AShardWorkerWithAReadinessProbeIsReadyWithoutAShard) {
+  const Injected result = Injection(Leader(kShards, kReadiness));
+  EXPECT_THAT(result.text, HasSubstr("--for=readiness"));
+  EXPECT_THAT(result.text, HasSubstr("POD_TEMPLATE_HASH"));
+  EXPECT_THAT(result.warnings, IsEmpty());
+}
+
 TEST(Leader, TheServicesOfShardsAndSchedulesStay) {
   for (const char* work :
        {kShards,

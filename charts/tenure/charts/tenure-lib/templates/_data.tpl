@@ -138,7 +138,6 @@ unguarded-copies: {"problem": "{0} without Tenure, although {1}", "refused": tru
 unguarded-job: {"problem": "its command has to ask the sidecar whether the pod holds the lease", "refused": false, "remedy": "if the command does not ask, name its container in tenure.dev/exec"}
 unknown-hazard: {"problem": "there is no hazard {0} to accept", "refused": false, "remedy": "use the name that its message shows"}
 unready-leader: {"problem": "it holds the lease {0}, but its command has not become ready in time. If it only starts slowly, give it a startupProbe", "refused": true, "remedy": "find the cause with: {1}"}
-unready-shards: {"problem": "the readinessProbe fails without a shard, so a rollout that changes the count never finishes", "refused": false, "remedy": "unless a Service relies on the probe, add the annotation tenure.dev/standby: ready"}
 unready-standbys: {"problem": "the readinessProbe fails on a standby, so a rollout never finishes", "refused": true, "remedy": "add the annotation tenure.dev/standby: ready; if a Service reaches the command, also add --label-pod to tenure.dev/flags and tenure.dev/role: holder to the Service's selector"}
 unset-label: {"problem": "the Service {0} selects the label tenure.dev/role, which no sidecar sets, so it has no endpoints", "refused": true, "remedy": "add --label-pod to tenure.dev/flags"}
 unwrapped-probe: {"problem": "an unwrapped livenessProbe or startupProbe restarts a command that waits for the lease, again and again", "refused": false, "remedy": "set tenure.dev/probes: wrap"}

@@ -24,7 +24,7 @@ the `arguments` of `tenure.pod`, its `pod` spec, `job` and the mode of `probes`.
 {{- $tried := list -}}
 {{- range $running -}}
 {{- if and (has .name $exec) (not $.job) -}}
-{{- $probed = append $probed (not (empty .readinessProbe)) -}}
+{{- $probed = append $probed (and (not (empty .readinessProbe)) (not (contains "\"--shards" (include "tenure.execWords" (list $arguments .name))))) -}}
 {{- $untried := false -}}
 {{- range include "tenure.flags" (include "tenure.wordsFor" (list $arguments.execFlags .name) | fromJsonArray) | fromJsonArray -}}
 {{- $untried = or $untried (regexMatch (include "tenure.flagPatterns" . | fromYaml).untried .) -}}
