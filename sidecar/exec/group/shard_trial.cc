@@ -75,9 +75,11 @@ std::optional<WorkerTrial> ShardTrial::Advance(const Instant& now) {
 }
 
 // Failing shards move away, which must not make a new worker ready.
-bool ShardTrial::IsReady() const {
-  return !HasTrials() || state_ == WorkerTrial::kProven || revision_proven_ ||
-         (none_due_ && !failed_);
+ReadinessGate ShardTrial::Gate() const {
+  if (state_ == WorkerTrial::kProven || revision_proven_)
+    return ReadinessGate::kProven;
+  return !HasTrials() || (none_due_ && !failed_) ? ReadinessGate::kOpen
+                                                 : ReadinessGate::kClosed;
 }
 
 Duration ShardTrial::NextDeadline(const Instant& now) const {

@@ -20,6 +20,7 @@
 #include "sidecar/base/instant.h"
 #include "sidecar/base/worker_trial.h"
 #include "sidecar/exec/group/grant_response.h"
+#include "sidecar/exec/process/command_trial.h"
 
 namespace tenure::exec {
 
@@ -40,10 +41,11 @@ class ShardTrial {
   // end of its startup probe or liveness delay. The timeout begins after that.
   void OnHealth(bool healthy, Duration start_limit, const Instant& now);
 
-  // Call this before the following two. Returns what the sidecar has to be
+  // Call this before the following three. Returns what the sidecar has to be
   // told, if anything.
   std::optional<WorkerTrial> Advance(const Instant& now);
-  bool IsReady() const;
+  ReadinessGate Gate() const;
+  bool IsReady() const { return Gate() != ReadinessGate::kClosed; }
   // How long until time alone changes the state.
   Duration NextDeadline(const Instant& now) const;
   // Its failing shards have left, and no worker of its revision works. A fresh

@@ -268,8 +268,7 @@ class WorkerClaim : public Claim {
           "the next try has a fresh container");
       Stop(last_failure_, SIGTERM);
     }
-    trial_files_->SetGate(trial_.IsReady() ? ReadinessGate::kOpen
-                                           : ReadinessGate::kClosed);
+    trial_files_->SetGate(trial_.Gate());
   }
 
   // For probes, the work runs while any shard has a process.

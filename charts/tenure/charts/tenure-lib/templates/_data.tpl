@@ -102,7 +102,7 @@ default-account: {"problem": "the Role lets all pods of the default service acco
 disabled: {"problem": "with TENURE_DISABLED, the command of {0} {1} without the lease", "refused": true, "remedy": "remove the variable"}
 empty-service: {"problem": "the Service {0} has no endpoints, because {1}", "refused": false, "remedy": "find the cause with: {2}"}
 failed-job: {"problem": "{0}", "refused": false, "remedy": "find the cause with: kubectl -n {1} describe job {2}"}
-failed-trial: {"problem": "its revision {0} has failed its trial in the pod {1}, so the rollout is stalled. `kubectl logs --previous` shows a crash{3}", "refused": true, "remedy": "roll back or deploy a fix, then delete the pods of that revision that remain. To try it again, only delete them: {2}"}
+failed-trial: {"problem": "its revision {0} has failed its trial in the pod {1}, {2}", "refused": true, "remedy": "{3}"}
 guessed-container: {"problem": "\"true\" guards the container {0}, and {1} runs without the lease", "refused": true, "remedy": "write the name of the container that must wait in tenure.dev/exec"}
 hidden-sockets: {"problem": "the volume at /var/run can hide Tenure's sockets from {0}", "refused": false, "remedy": "inject the manifest again, or render it with the current library chart"}
 host-port: {"problem": "with hostNetwork the sidecar takes a port of the node, so a rollout's new pod stays Pending unless another node is free", "refused": false, "remedy": "use the strategy Recreate, or maxSurge: 0"}
@@ -137,7 +137,7 @@ undefined-variable: {"problem": "the run id of {0} refers to {1}, which is not d
 unguarded-copies: {"problem": "{0} without Tenure, although {1}", "refused": true, "remedy": "delete it, and then apply the injected manifest, or one without Tenure that has one replica: {2}"}
 unguarded-job: {"problem": "its command has to ask the sidecar whether the pod holds the lease", "refused": false, "remedy": "if the command does not ask, name its container in tenure.dev/exec"}
 unknown-hazard: {"problem": "there is no hazard {0} to accept", "refused": false, "remedy": "use the name that its message shows"}
-unready-leader: {"problem": "it holds the lease {0}, but its command has not become ready in time. If it only starts slowly, give it a startupProbe", "refused": true, "remedy": "find the cause with: {1}"}
+unready-leader: {"problem": "it holds the lease {0}, but its command has been unready for minutes", "refused": true, "remedy": "find the cause with: {1}"}
 unready-standbys: {"problem": "the readinessProbe fails on a standby, so a rollout never finishes", "refused": true, "remedy": "add the annotation tenure.dev/standby: ready; if a Service reaches the command, also add --label-pod to tenure.dev/flags and tenure.dev/role: holder to the Service's selector"}
 unset-label: {"problem": "the Service {0} selects the label tenure.dev/role, which no sidecar sets, so it has no endpoints", "refused": true, "remedy": "add --label-pod to tenure.dev/flags"}
 unwrapped-probe: {"problem": "an unwrapped livenessProbe or startupProbe restarts a command that waits for the lease, again and again", "refused": false, "remedy": "set tenure.dev/probes: wrap"}
