@@ -50,7 +50,9 @@ void TermVerdict::OnEnded(const FinishWork& job, const Instant& now) {
     if (all_were_ready && commands_.empty()) Prove();
     return;
   }
-  term_.broken |= !proven && !commands_.empty();
+  // The kubelet may restart a container before an old pod has asked.
+  term_.broken |=
+      state() == RevisionState::kTrial || (!proven && !commands_.empty());
   Fail(ShortestElapsed(started_, now) > kLongAttempt);
   for (auto& [by, other] : commands_) other.ready_since.reset();
 }

@@ -46,7 +46,7 @@ class TermVerdict {
   bool unready() const { return term_.unready; }
   // Whether it has failed so late that another attempt would cost too much.
   bool spent() const { return term_.spent; }
-  // Whether a command has failed beside others.
+  // Whether a command has failed on trial, or beside others: the term must end.
   bool broken() const { return term_.broken; }
 
   bool AnyWaitsOrRuns() const;

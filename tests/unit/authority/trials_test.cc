@@ -116,6 +116,17 @@ TEST_F(Rollouts, WithoutAnOldPodASlowCommandIsNotInterrupted) {
   EXPECT_EQ(Warnings("a2"), "");
 }
 
+TEST_F(Rollouts, AContainerThatRestartsAtOnceGetsNoSecondStartInItsTrial) {
+  Install(1);
+  Pod& pod = Add("b1", kCrashes);
+  PassUntil([&] { return starts == "ab"; });
+  pods.at("a1").cut_off = true;
+  Pass(kTick);
+  pod.exec_from = Now();
+  Pass(seconds(2));
+  EXPECT_EQ(starts, "ab");
+}
+
 TEST_F(Rollouts, ANewPodAddsOneAttempt) {
   Install();
   Add("b1", kCrashes);

@@ -64,6 +64,7 @@ TEST(ShardTrial, TheProofIsLostWhenTheLastGoodShardFails) {
   EXPECT_TRUE(IsReadyAt(&trial, 41));
   trial.OnList(ShardList({}));
   EXPECT_TRUE(IsReadyAt(&trial, 99));
+  EXPECT_EQ(trial.Gate(), ReadinessGate::kProven);
   EXPECT_FALSE(trial.needs_restart());
 }
 
