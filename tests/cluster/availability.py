@@ -26,7 +26,9 @@ from tests.harness.waiting import eventually
 
 INTERVAL = 0.05  # between requests; at this rate, no source port is reused within two minutes
 SLOW = 1.0  # a later response counts as a failure
-BAD_RELEASE = 30  # seconds until the undo; above the injected minReadySeconds, or all would stall
+# Seconds until the undo: above the injected minReadySeconds, or all would stall, and below the time
+# to the first retry, which would interrupt the leader once more.
+BAD_RELEASE = 30
 STAGGER = 5  # seconds between the bad releases of two workloads
 STARTUP = 10  # seconds that a startup probe allows
 OUTAGE = 60

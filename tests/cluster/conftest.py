@@ -102,7 +102,7 @@ def programs(request):
         "test_dockerfile.py": dockerfile.build_images,
         "test_elector.py": lambda: binaries.find("peer"),
         "test_helm_guide.py": lambda: helm.find("3"),
-        "test_leader_events.py": daemons.unpack_powerdns,
+        "test_rollout_events.py": daemons.unpack_powerdns,
     }.items():
         if _selected(request, name):
             # Only the tests that need it are skipped.

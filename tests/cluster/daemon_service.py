@@ -1,14 +1,14 @@
 """The leader guide's manifest with a real daemon in it, and a record of what its clients saw."""
 
 import contextlib
+import copy
 import itertools
 import pathlib
 import re
-import subprocess
 import threading
 import time
 import urllib.parse
-from collections.abc import Callable, Iterator
+from collections.abc import Iterator
 from typing import Any, NamedTuple
 
 import leader_service
@@ -16,11 +16,17 @@ import psycopg2
 from daemons import Daemon
 from leader_service import NAME, Edit, Json, LeaderService
 from pods import Pod, Shop
-from tests.harness.waiting import eventually
+from scene import Scene, is_available
 from traffic import Traffic
 
-INTERVAL = 0.25  # between requests
-PATIENCE = 240  # seconds
+INTERVAL = 0.5  # between requests
+UNREADY = "/tmp/unready"
+KINDS = {
+    "Deployment": leader_service.from_guide,
+    "StatefulSet": leader_service.stateful,
+    "Parallel": leader_service.parallel,
+    "DaemonSet": leader_service.daemon_set,
+}
 
 
 class Answer(NamedTuple):
@@ -37,7 +43,7 @@ class DaemonTraffic(Traffic):
     def answer(self) -> Answer | None:
         body = self.get(self._daemon.name_path, dict(self._daemon.headers))
         name = re.search(r"release\.(\d+)\.([\w-]+)", body or "")
-        return Answer(time.monotonic(), name[1], name[2]) if name else None
+        return Answer(time.time(), name[1], name[2]) if name else None
 
     def request(self) -> str | None:
         answer = self.answer()
@@ -49,48 +55,101 @@ def app_of(template: Json) -> Json:
     return app
 
 
-def command(script: str) -> list[str]:
-    return ["sh", "-ec", f"NAME=release.$RELEASE.$(hostname)\n{script}"]
+def running(script: str) -> Edit:
+    """The container logs its start, and runs only this."""
+    text = f"NAME=release.$RELEASE.$(hostname); echo release $RELEASE starts\n{script}"
+    return lambda template: app_of(template).update(command=["sh", "-ec", text])
+
+
+def starting_with(script: str) -> Edit:
+    """The script runs between the logged start and the daemon."""
+
+    def edit(template: Json) -> None:
+        command = app_of(template)["command"]
+        command[-1] = command[-1].replace("\n", f"\n{script}\n", 1)
+
+    return edit
+
+
+def with_hook(script: str) -> Edit:
+    hook = {"preStop": {"exec": {"command": ["sh", "-ec", script]}}}
+    return lambda template: app_of(template).update(lifecycle=hook)
+
+
+def with_startup_probe(seconds: int, path: str = "") -> Edit:
+    """It asks the liveness probe's path, or this one."""
+
+    def edit(template: Json) -> None:
+        check = app_of(template)["livenessProbe"]["httpGet"]
+        app_of(template)["startupProbe"] = {
+            "httpGet": check | {"path": path or check["path"]},
+            "periodSeconds": 2, "timeoutSeconds": 3, "failureThreshold": seconds // 2,
+        }  # fmt: skip
+
+    return edit
+
+
+def fetch(path: str) -> str:
+    return f"wget -q -O - http://127.0.0.1:8080{path}"
+
+
+def with_switch(template: Json) -> None:
+    """The file UNREADY also fails the readiness probe."""
+    probe = app_of(template)["readinessProbe"]
+    script = f"test ! -e {UNREADY}; {fetch(probe.pop('httpGet')['path'])} >/dev/null"
+    probe["exec"] = {"command": ["sh", "-ec", script]}
 
 
 def manifest(daemon: Daemon, kind: str, server: str, database: str) -> dict[str, Json]:
-    """The daemon replaces the guide's program. Two cores cannot run the probes of eight such
-    workloads, so each has two replicas, and a longer period for its liveness probe."""
-    objects = leader_service.stateful() if kind == "StatefulSet" else leader_service.from_guide()
-    app = app_of(objects[kind]["spec"]["template"])
+    """The daemon replaces the guide's program. Two cores run the probes of many such workloads,
+    so the liveness probe has a longer period."""
+    objects = KINDS[kind]()
+    template = objects[leader_service.kind_of(objects)]["spec"]["template"]
+    app = app_of(template)
     url = urllib.parse.urlsplit(server)
     variables = {"HOST": url.hostname, "PORT": url.port, "USER": url.username, "DATABASE": database}
     label = {"fieldRef": {"fieldPath": "metadata.labels['release']"}}
     app["env"] = [{"name": f"PG{name}", "value": str(value)} for name, value in variables.items()]
     app["env"].append({"name": "RELEASE", "valueFrom": label})
     app["image"] = f"registry.example.com/{daemon.name}:1"
-    app["command"] = command(f"{daemon.prepare}\nexec {daemon.command}")
+    running(f"{daemon.prepare}\nexec {daemon.command}")(template)
     app["readinessProbe"]["httpGet"]["path"] = daemon.ready
     app["livenessProbe"]["httpGet"]["path"] = daemon.live
-    app["livenessProbe"]["periodSeconds"] = 20
-    objects[kind]["spec"]["replicas"] = 2
+    app["livenessProbe"]["periodSeconds"] = 30
     return objects
 
 
 class DaemonService(LeaderService):
-    """It has a database of its own on the PostgreSQL at the URL `server`."""
+    """Returns once its first release is proven. `edits` apply to all its releases. It has a
+    database of its own."""
 
     traffic: DaemonTraffic
 
     def __init__(
-        self, cluster: Any, name: str, daemon: Daemon, kind: str, server: str, edit: Edit
-    ) -> None:
-        self.daemon, self._server = daemon, server
-        self._database = name.replace("-", "_")
+        self, scene: Scene, daemon: Daemon, *edits: Edit, kind: str = "Deployment",
+        replicas: int = 1,
+    ) -> None:  # fmt: skip
+        self.scene, self.daemon, self.timeline = scene, daemon, scene.timeline
+        self.until = scene.until
+        self._database = scene.name.replace("-", "_")
+        self._answers: list[Answer] = []
+        scene.subject = f"{daemon.name}, {kind}"
         self.sql(f"CREATE DATABASE {self._database}", "postgres")
         self.sql(daemon.schema())
-        super().__init__(cluster, name, manifest(daemon, kind, server, self._database), edit)
+        objects = manifest(daemon, kind, scene.postgresql, self._database)
+        spec = objects[leader_service.kind_of(objects)]["spec"]
+        if kind != "DaemonSet":
+            spec["replicas"] = replicas
+        for edit in edits:
+            edit(spec["template"])
+        super().__init__(scene.cluster, scene.name, objects)
         self.traffic = DaemonTraffic(self, daemon)
-        self._answers: list[Answer] = []
-        self._changes: list[tuple[float, str]] = []
+        scene.enter_context(self._asked())
+        self.finish()
+        self.until(lambda: scene.tenure("list").stdout.endswith(" held\n"), "the first proof")
 
     def sql(self, text: str, database: str = "") -> list[Any]:
-        connection = psycopg2.connect(self._server, dbname=database or self._database)
+        connection = psycopg2.connect(self.scene.postgresql, dbname=database or self._database)
         with contextlib.closing(connection), connection.cursor() as cursor:
             connection.autocommit = True
             cursor.execute(text)
@@ -100,25 +159,70 @@ class DaemonService(LeaderService):
     def without_database(self) -> Iterator[None]:
         """Open connections stay, so that a running daemon goes on."""
         self.sql(f"ALTER DATABASE {self._database} ALLOW_CONNECTIONS false", "postgres")
+        self.timeline.note("database", "away")
         try:
             yield
         finally:
             self.sql(f"ALTER DATABASE {self._database} ALLOW_CONNECTIONS true", "postgres")
+            self.timeline.note("database", "back")
+
+    def add_copy(self, name: str) -> None:
+        """The Deployment under another name, which is also its release. It keeps the lease."""
+        objects = copy.deepcopy(self._objects)
+        for kind in "Deployment", "Service":
+            objects[kind]["metadata"]["name"] = name
+        spec = objects["Deployment"]["spec"]
+        spec["selector"]["matchLabels"] = {"app": name}
+        spec["template"]["metadata"]["labels"] = {"app": name, "release": name}
+        objects["Service"]["spec"]["selector"]["app"] = name
+        self.apply_objects(objects)
+
+    def finish(self, seconds: float = 180) -> float:
+        """Waits until the last good release has rolled out and serves, and returns that time."""
+        kind = self.kind.lower()
+
+        def finished() -> bool:
+            return is_available(self.get(kind, NAME), self.replicas) and self.settled()
+
+        self.until(finished, f"release {self.good} rolls out", seconds)
+        return time.time()
+
+    def starts(self, release: str) -> list[float]:
+        return [line.at for line in self.timeline.lines(f"^release {release} starts$")]
+
+    def start(self, release: str, number: int = 1, seconds: float = 120) -> float:
+        """Waits for that start of the release's command."""
+        what = f"start {number} of release {release}"
+        return float(self.until(lambda: self.starts(release)[number - 1 :], what, seconds)[0])
+
+    def answers(self, since: float) -> list[Answer]:
+        return [one for one in self._answers if one.at > since]
+
+    def served_by(self, release: str, since: float, seconds: float = 120) -> Answer:
+        """Waits for that release's first answer after `since`."""
+
+        def first() -> Answer | None:
+            return next((one for one in self.answers(since) if one.release == release), None)
+
+        found: Answer = self.until(first, f"release {release} serves", seconds)
+        return found
+
+    def longest_gap(self, since: float) -> float:
+        """Between two answers, up to now."""
+        times = [since, *(one.at for one in self.answers(since)), time.time()]
+        return max(later - earlier for earlier, later in itertools.pairwise(times))
 
     @contextlib.contextmanager
-    def watched(self) -> Iterator[None]:
+    def _asked(self) -> Iterator[None]:
         stop = threading.Event()
 
-        def watch() -> None:
-            for tick in itertools.count():
-                if stop.wait(INTERVAL):
-                    return
+        def ask() -> None:
+            while not stop.wait(INTERVAL):
                 if answer := self.traffic.answer():
                     self._answers.append(answer)
-                if tick % 4 == 0:
-                    self._note(f"{answer.pod if answer else 'nobody'} serves; {self._lease()}")
+                self.timeline.note("service", f"{answer.pod if answer else 'nobody'} answers")
 
-        thread = threading.Thread(target=watch, daemon=True)
+        thread = threading.Thread(target=ask, daemon=True)
         thread.start()
         try:
             yield
@@ -126,49 +230,12 @@ class DaemonService(LeaderService):
             stop.set()
             thread.join()
 
-    def _lease(self) -> str:
-        lease = self.cluster.find(f"{self._path('lease')}/{NAME}")
-        if not lease:
-            return "no Lease"
-        revisions = lease["metadata"].get("annotations", {}).get("tenure.dev/revisions", "")
-        holder = lease["spec"].get("holderIdentity", "").partition("_")[0]
-        return f"{holder or 'nobody'} holds; {', '.join(revisions.splitlines())}"
-
-    def _note(self, state: str) -> None:
-        if not self._changes or self._changes[-1][1] != state:
-            self._changes.append((time.monotonic(), state))
-
-    def history(self, since: float) -> str:
-        """The changes of the serving pod and of the Lease, to the second."""
-        return "".join(f"{at - since:5.0f} {state}\n" for at, state in self._changes if at > since)
-
-    def story(self) -> str:
-        return str(self.kubectl("get", "pods", "-L", "release", check=False).stdout)
-
-    def until(self, condition: Callable[[], Any], what: str, pause: float = 0.5) -> Any:
-        return eventually(condition, PATIENCE, what, pause)
-
-    def served_by(self, release: str, since: float) -> Answer:
-        """Waits for that release's first answer after `since`."""
-
-        def first() -> Answer | None:
-            return next((a for a in self._answers if a.at > since and a.release == release), None)
-
-        found: Answer = self.until(first, f"release {release} serves")
-        return found
-
-    def longest_gap(self, since: float) -> float:
-        """Between two answers, up to now."""
-        times = [since, *(one.at for one in self._answers if one.at > since), time.monotonic()]
-        return max(later - earlier for earlier, later in itertools.pairwise(times))
-
-    def tenure_list(self) -> subprocess.CompletedProcess[str]:
-        words = ["list", f"--kubeconfig={self.cluster.admin}", f"--namespace={self.name}"]
-        return subprocess.run(
-            [self.cluster.tenure, *words], capture_output=True, text=True, check=True
-        )
-
 
 def file_in(pod: Pod, path: str) -> pathlib.Path:
     """A file of the daemon's container. Its oldest process is `tenure exec`, which stays."""
     return pathlib.Path(f"/proc/{min(pod.processes('app'))}/root{path}")
+
+
+def run_in(pod: Pod, script: str) -> str:
+    words = "exec", pod.name, "-c", "app", "--", "sh", "-c", script
+    return str(pod.shop.kubectl(*words, check=False).stdout)

@@ -60,6 +60,25 @@ def stateful() -> dict[str, Json]:
     return objects
 
 
+def parallel() -> dict[str, Json]:
+    objects = stateful()
+    objects["StatefulSet"]["spec"]["podManagementPolicy"] = "Parallel"
+    return objects
+
+
+def daemon_set() -> dict[str, Json]:
+    objects = from_guide()
+    objects["DaemonSet"] = workload = objects.pop("Deployment")
+    workload["kind"] = "DaemonSet"
+    del workload["spec"]["replicas"]
+    return objects
+
+
+def kind_of(objects: dict[str, Json]) -> str:
+    (kind,) = objects.keys() & {"Deployment", "StatefulSet", "DaemonSet"}
+    return kind
+
+
 def unchanged(_: Json) -> None:
     pass
 
@@ -72,18 +91,16 @@ def is_ready(pod: Json) -> bool:
 class LeaderService(Shop):
     """Applies `objects` in a new namespace. Each pod has the labels `subject` and `release`."""
 
-    def __init__(
-        self, cluster: Any, name: str, objects: dict[str, Json], edit: Edit = unchanged
-    ) -> None:
+    def __init__(self, cluster: Any, name: str, objects: dict[str, Json]) -> None:
         super().__init__(cluster, name)
-        self.kind = "StatefulSet" if "StatefulSet" in objects else "Deployment"
-        self.replicas: int = objects[self.kind]["spec"]["replicas"]
+        self.kind = kind_of(objects)
+        self.replicas: int = objects[self.kind]["spec"].get("replicas", len(cluster.nodes))
         self.guarded = "annotations" in objects[self.kind]["spec"]["template"]["metadata"]
         self._objects = objects
         self._releases = map(str, itertools.count())
         self.good_releases: list[tuple[str, Edit]] = []
         cluster.kubectl("create", "namespace", name)
-        self.release(edit)
+        self.release()
         self.traffic = Traffic(self, NAME)
 
     @property
@@ -115,6 +132,9 @@ class LeaderService(Shop):
         template = objects[self.kind]["spec"]["template"]
         template["metadata"]["labels"] |= {"subject": self.name, "release": release}
         edit(template)
+        self.apply_objects(objects)
+
+    def apply_objects(self, objects: dict[str, Json]) -> None:
         text = json.dumps({"apiVersion": "v1", "kind": "List", "items": list(objects.values())})
         if self.guarded:
             command = [self.cluster.tenure, "inject", f"--image={IMAGE}", "-"]

@@ -24,6 +24,7 @@ APIS = {
     "pod": "api/v1", "lease": "apis/coordination.k8s.io/v1",
     "deployment": "apis/apps/v1", "job": "apis/batch/v1", "cronjob": "apis/batch/v1",
     "endpointslice": "apis/discovery.k8s.io/v1",
+    "statefulset": "apis/apps/v1", "daemonset": "apis/apps/v1",
 }  # fmt: skip
 CUT = """\
 table ip cut_{number} {{

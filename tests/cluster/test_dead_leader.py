@@ -22,8 +22,8 @@ def test_the_successor_takes_the_dead_leader_out_of_the_service(cluster, pushed)
         eventually(lambda: dead.name not in endpoints(), 120, ledger.story, pause=0.5)
         assert dead.document["metadata"]["labels"][ROLE] == "standby"
         successor = ledger.holder(NAME).name
-        assert endpoints() == {successor}
         eventually(lambda: ledger.traffic.servers() == {successor}, 60, ledger.story)
+        assert endpoints() == {successor}
     ledger.settle()
     assert endpoints() == {successor}
     ledger.delete("deployment", NAME)

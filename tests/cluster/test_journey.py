@@ -181,7 +181,7 @@ def test_a_release_that_crashes_stalls_and_an_old_pod_serves(journey):
     with journey.step(interrupts=True):
         release_ledger(journey, "[sh, -c, exit 1]")
         try:
-            journey.until(lambda: "failed its trial" in journey.run("tenure check || :"))
+            journey.until(lambda: "failed-trial" in journey.run("tenure check --output=json || :"))
             journey.until(lambda: journey.traffic["ledger"].servers() <= good)
             assert "timed out" in journey.run("! " + check.replace("5m", "5s"))
             assert journey.names("app=ledger") - journey.unready() == good

@@ -1,4 +1,4 @@
-"""Workers without probes get good and bad releases in the cases that test_leader_events.py
+"""Workers without probes get good and bad releases in the cases that test_rollout_events.py
 lacks. Each history has a namespace of its own, and they run side by side."""
 
 import concurrent.futures
@@ -14,7 +14,9 @@ pytestmark = pytest.mark.thorough
 
 GOOD = "trap exit TERM; sleep 3600 & wait"
 BAD = "sleep 1; exit 1"
-LONG_ENOUGH = 25  # seconds: a lease duration, and a restart after the kubelet's back-off
+# Seconds: a lease duration, and a restart after the kubelet's back-off. After the first retry of a
+# crash, the next one is further away.
+LONG_ENOUGH = 25
 
 
 class Worker(Reader):
@@ -48,6 +50,7 @@ class Worker(Reader):
 
     def assert_stalls(self, terms):
         """Returns the failed pod, once an old one leads after this many terms in all."""
+        self.until(lambda: self.terms() >= min(terms))
         self.until(lambda: "has failed in pod" in self.run("tenure list"))
         time.sleep(LONG_ENOUGH)
         (failed,) = self.unready()
@@ -64,19 +67,18 @@ def one_replica(worker):
     worker.settle()
     good = worker.names()
     worker.release(BAD)
-    worker.kubectl("delete", "pod", worker.assert_stalls({2}))
-    worker.until(lambda: worker.terms() == 4)
-    worker.assert_stalls({4})
+    worker.kubectl("delete", "pod", worker.assert_stalls({4}))  # an attempt, and its first retry
+    worker.assert_stalls({6})
     worker.kubectl("rollout", "undo", worker.workload)
     worker.settle()
-    assert (worker.names(), worker.terms()) == (good, 4)
+    assert (worker.names(), worker.terms()) == (good, 6)
     (pod,) = worker.documents()
     assert pod["status"]["containerStatuses"][0]["restartCount"] == 0
     worker.kubectl("rollout", "restart", worker.workload)
     worker.settle()
     worker.kubectl("scale", worker.workload, "--replicas=2")
     worker.settle()
-    assert worker.terms() == 5 and not worker.names() & good
+    assert worker.terms() == 7 and not worker.names() & good
 
 
 def no_surge(worker):
@@ -84,10 +86,10 @@ def no_surge(worker):
     worker.release(GOOD, replicas=2, strategy=strategy)
     worker.settle()
     worker.release(BAD, replicas=2, strategy=strategy)
-    worker.assert_stalls({2, 3})  # The rollout may delete the leader first.
+    worker.assert_stalls({4, 5})  # The rollout may delete the leader first.
     worker.release(GOOD + " # fixed", replicas=2, strategy=strategy)
     worker.settle()
-    assert worker.terms() in (3, 4)
+    assert worker.terms() in (5, 6)
 
 
 def shards(worker):
