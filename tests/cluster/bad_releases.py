@@ -153,6 +153,10 @@ def crash_after_drain_file(scene: Scene) -> Result:
     for attempt in 1, 2:
         began = service.start(bad, attempt)
         delays.append(service.served_by(service.good, began + 1, 60).at - began)
+        # A Service reaches a pod for some seconds after it has turned unready.
+        scene.sleep_until(time.time() + PROMPTLY)
+        serves = is_ready(old.document) and service.traffic.request() == old.name
+        assert serves, f"the old pod is unready after attempt {attempt}"
     assert_stalled(service, bad)
     restarts = old.container("app")["restartCount"]
     roll_back(service)

@@ -209,8 +209,9 @@ def cold_successor(scene: Scene) -> Result:
     (standby,) = (pod for pod in service.pods(NAME) if pod.name != leader.name)
     file_in(standby, UNREADY).touch()
     began = time.time()
-    service.kubectl("delete", "pod", leader.name, "--wait=false")
-    # The replacement needs longer to start than the standby to take over.
+    # This deletes the leader without a replacement, which could take the lease first.
+    service.kubectl("annotate", "pod", leader.name, "controller.kubernetes.io/pod-deletion-cost=-1")
+    service.kubectl("scale", f"deployment/{NAME}", "--replicas=1")
     service.until(lambda: run_in(standby, fetch(POWERDNS.ready)), "the standby's daemon listens")
     scene.sleep_until(time.time() + PROMPTLY)
     stayed_ready = not scene.timeline.times(

@@ -39,9 +39,10 @@ class Scene(contextlib.ExitStack):
         return subprocess.run(command, capture_output=True, text=True, check=False)
 
     def evidence(self) -> str:
+        warnings = "--field-selector=type=Warning,reason!=MissingClusterDNS"
         kubectl = [
             self.cluster.kubectl("--namespace", self.name, *words, check=False)
-            for words in (["get", "pods", "-L", "release", "-o", "wide"], ["events"])
+            for words in (["get", "pods", "-o=wide"], ["get", "events", warnings])
         ]
         commands = [*kubectl, self.tenure("list"), self.tenure("locks")]
         return "\n".join([self.timeline.text(), *(one.stdout + one.stderr for one in commands)])

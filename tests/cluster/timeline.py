@@ -19,8 +19,9 @@ from leader_service import ROLE, Json, is_ready
 from pods import APIS
 from tests.harness.certificates import client_context
 
-# These change with each renewal.
-VOLATILE = ("tenure.dev/write",)
+# Annotations that change with each renewal, and fields that most log lines repeat.
+VOLATILE = "tenure.dev/write", "tenure.dev/activity", "tenure.dev/wanted"
+REPEATED = r'"(ts|level|namespace|lease|holderIdentity)":"[^"]*",?'
 HEARTBEAT = "works on "  # begins the lines that are too many to show
 
 
@@ -101,7 +102,7 @@ class Timeline:
 
     def text(self) -> str:
         logged = [
-            (one.at, f"    {one.pod} {one.container}| {one.text}")
+            (one.at, f"    {one.pod} {one.container}| {re.sub(REPEATED, '', one.text)}")
             for one in self.lines(f"^(?!{HEARTBEAT})")
         ]
         every = sorted([*self._notes, *logged])
@@ -120,13 +121,16 @@ class Timeline:
         admin = cluster.pki / "admin.crt", cluster.pki / "admin.key"
         context = client_context(cluster.ca_bundle.read_text(), admin)
         server = http.client.HTTPSConnection(cluster.host, cluster.port, context=context)
-        server.request("GET", f"/{APIS[kind]}/namespaces/{self._namespace}/{kind}s?watch=1")
+        # Without a version, the watch fails unless the server's cache catches up with etcd.
+        path = f"/{APIS[kind]}/namespaces/{self._namespace}/{kind}s?watch=1&resourceVersion=0"
+        server.request("GET", path)
         connection, events = server.sock, server.getresponse()
 
         def read() -> None:
             with contextlib.suppress(OSError, ValueError, http.client.HTTPException):
                 for event in map(json.loads, events):
                     thing = event["object"]
+                    assert event["type"] != "ERROR", thing
                     self._versions[kind].append((time.time(), thing))
                     state = "deleted" if event["type"] == "DELETED" else describe(thing)
                     self.note(f"{kind} {thing['metadata']['name']}", state)
