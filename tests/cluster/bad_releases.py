@@ -90,7 +90,10 @@ def crash_is_retried(scene: Scene) -> Result:
         f"{', '.join(f'{spell:.1f}' for spell in spells)} s; {attempts} attempts, "
         f"then none for {calm:.0f} s; longest gap {gap:.1f} s"
     )
-    on_time = all(-2 < one - due < SWITCH for one, due in zip(spells, RETRIES, strict=True))
+    # The last retry also waits for the new container that reads the Secrets again.
+    margins = SWITCH, SWITCH, SWITCH + PROMPTLY
+    late = [spell - delay for spell, delay in zip(spells, RETRIES, strict=True)]
+    on_time = all(-2 < one < margin for one, margin in zip(late, margins, strict=True))
     return figure, on_time and attempts == len(RETRIES) + 1
 
 
