@@ -18,8 +18,8 @@ using std::chrono::seconds;
 constexpr std::array<Duration, 3> kRetryAfter{seconds(30), seconds(90),
                                               seconds(240)};
 constexpr int kRetries = kRetryAfter.size();
-// The kubelet's back-off after the fourth exit of a container.
-constexpr Duration kRestartTakes = seconds(40);
+// The kubelet's back-off after the fourth exit of a container is 40 s.
+constexpr Duration kRestartTakes = seconds(50);
 
 }  // namespace
 

@@ -59,7 +59,7 @@ TEST_F(Recovery, ContainersRestartBeforeTheLastRetryAlone) {
   Add("b1", kCrashes);
   PassUntil([&] { return Of("b1").restart; });
   EXPECT_EQ(starts, "abababa");
-  Pass(seconds(39));
+  Pass(seconds(49));
   EXPECT_EQ(starts, "abababa");
   Pass(seconds(8));
   EXPECT_EQ(starts, "ababababa");
