@@ -59,6 +59,7 @@ class History {
     cluster_.Run(faults_end_ - cluster_.stage.now());
     const bool finished = Finishes();
     outcome_.twin_finished = cluster_.twin.finished();
+    if (!outcome_.twin_finished) outcome_.excuse.clear();
     if (!finished && outcome_.twin_finished) JudgeStall();
     cluster_.Run(1min);
     outcome_.violations = cluster_.properties.violations();
@@ -96,16 +97,21 @@ class History {
   // Without Tenure too, an ordered StatefulSet waits for ever for an unready
   // pod of the revision that is being replaced.
   bool Finishes() {
-    if (cluster_.Finishes(1min)) return true;
-    for (Pod* pod : cluster_.controller.pods()) {
-      if (manifest_.kind != Kind::kOrdered || pod->Available() ||
-          pod->revision() == cluster_.controller.target()) {
-        continue;
+    for (TrueTime end = cluster_.stage.now() + kPatience;
+         cluster_.stage.now() < end;) {
+      if (cluster_.Finishes(15min)) return true;
+      for (Pod* pod : cluster_.controller.pods()) {
+        if (manifest_.kind != Kind::kOrdered || pod->Available() ||
+            pod->revision() == cluster_.controller.target()) {
+          continue;
+        }
+        cluster_.stage.Log("OPERATOR", "deletes the replaced " + pod->name());
+        pod->Delete();
+        outcome_.excuse = "an ordered StatefulSet waited for a broken old pod";
+        end = cluster_.stage.now() + kPatience;
       }
-      cluster_.stage.Log("OPERATOR", "deletes the replaced " + pod->name());
-      pod->Delete();
     }
-    return cluster_.Finishes(kPatience);
+    return false;
   }
 
   // Only what this manifest lets Kubernetes tell from a good release is bad.

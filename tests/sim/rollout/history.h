@@ -4,7 +4,8 @@
 // stalled  If the plain twin finishes that release, so does this rollout,
 //          unaided. The timeout and the limits of the retries excuse it; then
 //          it finishes once the pods that report a failed trial are deleted.
-//          A program that exits on purpose may keep its own pods unavailable.
+//          A program that exits on purpose may keep its own pods unavailable,
+//          and an ordered StatefulSet needs its broken old pods deleted.
 //
 // Thread safety: pure functions.
 #ifndef TENURE_TESTS_SIM_ROLLOUT_HISTORY_H_
