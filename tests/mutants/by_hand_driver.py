@@ -64,10 +64,12 @@ MUTANTS = {
         "    lane.request_started = now.instant;\n"
         "    StartRequest(index, *output.request);\n"
         "  }\n"
+        "  if (lane.snapshot->serves != served) recorder_->OnServing(!served, now);\n"
         "  for (const Transition& transition : output.transitions) {\n"
         "    recorder_->OnTransition(lane.lease.name, transition, "
         "*lane.snapshot, now);\n"
         "  }\n",
+        "  if (lane.snapshot->serves != served) recorder_->OnServing(!served, now);\n"
         "  for (const Transition& transition : output.transitions) {\n"
         "    recorder_->OnTransition(lane.lease.name, transition, "
         "*lane.snapshot, now);\n"

@@ -78,11 +78,9 @@ bool LeaseTrial::MissedStartup(Duration running) {
 
 bool LeaseTrial::OnCommandGone(bool crashed, bool told_to_stop) {
   if (stop_ == Stop::kNone) stop_ = Stop::kGone;
-  if (stop_ == Stop::kNotStartedUp) {
-    crashed = true;
-  } else if (!has_trials_) {
-    return crashed;
-  } else if (results_ && results_->failed_liveness) {
+  const bool not_started_up = stop_ == Stop::kNotStartedUp;
+  if (!has_trials_) return crashed || not_started_up;
+  if (not_started_up || (results_ && results_->failed_liveness)) {
     crashed = true;
   } else if (displaced() || told_to_stop) {
     crashed = false;
