@@ -56,8 +56,8 @@ TEST(WorkloadOfPod, IsTheSameForEveryRevisionAndLengthOfName) {
   for (const std::string start : {"a", "a-"}) {
     for (std::size_t length = 1; length < 70; ++length) {
       const auto workload = [&](const std::string& hash, const char* random) {
-        const std::string prefix =
-            start + std::string(length, 'x') + "-" + hash + "-";
+        std::string prefix = start;
+        prefix.append(length, 'x').append("-").append(hash).append("-");
         return std::string(WorkloadOf(prefix.substr(0, 58) + random, hash));
       };
       EXPECT_EQ(workload("5d8f7c9b4", "x2k9q"), workload("7789bcd4f6", "zzzzz"))
