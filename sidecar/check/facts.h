@@ -71,6 +71,12 @@ struct ScopedWrite {
   friend auto operator<=>(const ScopedWrite&, const ScopedWrite&) = default;
 };
 
+// The shard workers of one revision.
+struct Workers {
+  bool proven = false;      // any of them
+  std::string failing_pod;  // one that marks a shard; "" if none does
+};
+
 struct Facts {
   ServerVersion version;
   std::string name_space;  // the selected one, where dry runs are sent
@@ -88,6 +94,8 @@ struct Facts {
 
   // The Leases that have tenure.dev/revisions.
   std::map<ObjectName, LeaseRecord> trials;
+  // By group and revision.
+  std::map<std::pair<ObjectName, std::string>, Workers> workers;
 
   Listing controllers;
   Listing pods;

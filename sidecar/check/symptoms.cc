@@ -159,12 +159,25 @@ void AddFailedTrials(const Facts& facts, std::vector<Finding>* findings) {
                     "failed-trial", "",
                     {revision->second, failed,
                      "so the rollout is stalled. Its log says why, after a "
-                     "crash with `kubectl logs --previous`. A crash is tried "
-                     "again up to three times",
+                     "crash with `kubectl logs --previous`. Only a crash "
+                     "within two minutes is retried, three times",
                      "roll back or deploy a fix, then delete the pods of that "
                      "revision that remain. For one more attempt, only delete "
                      "them: " +
                          DeleteCommand(pod, *revision)});
+      findings->push_back(FindingOf(pod, pod.outline.Own(hazard)));
+    }
+    for (const ObjectName& group : pod.groups) {
+      const auto workers = facts.workers.find({group, revision->second});
+      if (workers == facts.workers.end() || workers->second.proven ||
+          workers->second.failing_pod != pod.object.name) {
+        continue;
+      }
+      const Hazard hazard =
+          MakeHazard("failed-trial", "",
+                     {revision->second, pod.object.name,
+                      "because no shard works in it. Its log says why",
+                      "roll back or deploy a fix"});
       findings->push_back(FindingOf(pod, pod.outline.Own(hazard)));
     }
   }

@@ -1,5 +1,6 @@
 #include "sidecar/cli/cluster_survey.h"
 
+#include <algorithm>
 #include <expected>
 #include <functional>
 #include <map>
@@ -16,6 +17,7 @@
 #include "sidecar/check/workload.h"
 #include "sidecar/config/lease_name.h"
 #include "sidecar/http/json.h"
+#include "sidecar/kube/group_codec.h"
 #include "sidecar/kube/http_outcome.h"
 #include "sidecar/kube/lease_codec.h"
 #include "sidecar/workload/kinds.h"
@@ -58,6 +60,7 @@ class ClusterSurvey {
                                   DeniedBy("tenure-check"));
     facts_->guard = Guard();
     ListWorkloads();
+    ListWorkers();
     if (facts_->has_crd.value_or(false)) ListTenures();
     for (const check::Workload& workload : facts_->controllers.items) {
       if (workload.NeedsInjection()) ProbeInjection(workload.object.name_space);
@@ -167,6 +170,33 @@ class ClusterSurvey {
     if (http::TextMember(annotations, kRevisionsAnnotation).empty()) return;
     facts_->trials[check::NameOf(lease)] =
         kube::DecodeLease(http::JsonText(lease));
+  }
+
+  void ListWorkers() {
+    if (std::ranges::all_of(facts_->pods.items, [](const check::Workload& pod) {
+          return pod.groups.empty();
+        })) {
+      return;
+    }
+    const Result<void> listed = List(
+        "Lease",
+        ResourcePath("/apis/coordination.k8s.io/v1", scope_,
+                     std::string("leases?labelSelector=") + kube::kGroupLabel),
+        [this](const nlohmann::json& lease) { KeepWorker(lease); });
+    if (!listed) facts_->unobserved.push_back(listed.error());
+  }
+
+  void KeepWorker(const nlohmann::json& lease) {
+    const group::Object record = kube::DecodeGroupObject(http::JsonText(lease));
+    if (record.revision.empty()) return;
+    const nlohmann::json& labels =
+        http::Member(http::Member(lease, "metadata"), "labels");
+    const check::ObjectName name{
+        check::NameOf(lease).name_space,
+        std::string(http::TextMember(labels, kube::kGroupLabel))};
+    check::Workers& workers = facts_->workers[{name, record.revision}];
+    workers.proven |= record.proven;
+    if (!record.failing.empty()) workers.failing_pod = PodOf(record.holder);
   }
 
   Result<check::GuardFacts> Guard() {

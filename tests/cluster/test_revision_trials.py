@@ -103,6 +103,7 @@ def shards(worker):
     good = worker.names()
     release(BAD, 8)
     worker.until(lambda: "failing" in worker.run("tenure locks"))
+    worker.until(lambda: "failed-trial" in worker.run("tenure check --output=json || true"))
     worker.until(lambda: " 8/8 " in worker.run("tenure locks"))
     assert worker.ready() == good and len(worker.unready()) == 1
     release(GOOD, 4)

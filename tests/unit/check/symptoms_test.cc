@@ -58,6 +58,22 @@ TEST(Symptoms, AServiceWithoutAHolderIsEmptyOnceItsPodsHaveSettled) {
       IsEmpty());
 }
 
+TEST(Symptoms, ShardWorkersHaveFailedIfOneMarksAShardAndNoneIsProven) {
+  json pod = ReadyPod("standby");
+  pod["metadata"]["labels"]["pod-template-hash"] = "b";
+  pod["spec"]["initContainers"][0]["args"] = {"run", "--group=orders"};
+  Facts facts;
+  facts.pods.items = {ReadWorkload("Pod", pod).value_or(Workload{})};
+  Workers& workers = facts.workers[{{"shop", "orders"}, "b"}];
+  EXPECT_THAT(FindSymptoms(facts), IsEmpty());
+  workers.failing_pod = facts.pods.items.front().object.name;
+  EXPECT_THAT(
+      FindSymptoms(facts),
+      ElementsAre(Field(&Finding::message, HasSubstr("no shard works in it"))));
+  workers.proven = true;
+  EXPECT_THAT(FindSymptoms(facts), IsEmpty());
+}
+
 TEST(Symptoms, AnEmptyServiceNamesItsUnreadyLeaderHoweverYoung) {
   json leader = ReadyPod("holder");
   leader["metadata"]["name"] = "new";
