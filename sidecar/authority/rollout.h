@@ -13,7 +13,8 @@ struct LeaseRecord;
 
 // What to do about a Rollout::Failure, without a full stop.
 inline constexpr char kAdviceForFailure[] =
-    "A crash is tried again up to three times. Roll back or deploy a fix, then "
+    "Only a crash within two minutes is retried, three times. Roll back or "
+    "deploy a fix, then "
     "delete the pods of that revision that remain. For one more attempt, only "
     "delete them";
 inline constexpr char kAdviceForCopy[] =

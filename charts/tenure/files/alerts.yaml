@@ -66,7 +66,7 @@ groups:
     annotations:
       summary: A release under the lease {{ $labels.lease }} in {{ $labels.namespace }} has failed, and its rollout has stalled
       description: >-
-        Its command crashed or was not ready in time. A crash is tried again up to three times, in about
+        Its command crashed or was not ready in time. A crash within two minutes is retried three times, in about
         six minutes. `tenure check -n {{ $labels.namespace }}` names the pod and the cause. Roll back or
         deploy a fix. To try it once more, delete that pod.
   - alert: TenureHolderUnready

@@ -70,8 +70,8 @@ TEST(LeaseListTest, OnlyAFailedRevisionGetsTheInstruction) {
       IsEmpty());
   EXPECT_THAT(
       RolloutAdvice({{"n", "l", HeldWith("tried b p")}}),
-      ElementsAre("n/l: revision b has failed in pod p. A crash is tried again "
-                  "up to three times. Roll back or "
+      ElementsAre("n/l: revision b has failed in pod p. Only a crash within "
+                  "two minutes is retried, three times. Roll back or "
                   "deploy a fix, then delete the pods of that revision "
                   "that remain. For one more attempt, only delete them"));
   EXPECT_THAT(

@@ -50,7 +50,7 @@ TEST(LiveView, ShowsATrialAndAFailedRevision) {
   view.OnAnswer(lease, kThen);
   EXPECT_THAT(view.Draw(kThen),
               AllOf(HasSubstr("revision b is on trial\n"),
-                    HasSubstr("revision c has failed in pod pod-c. A")));
+                    HasSubstr("revision c has failed in pod pod-c. Only")));
 }
 
 std::size_t Widest(const std::string& text) {

@@ -37,7 +37,8 @@ TEST(StatusSummary, AStandbyShowsItsLeaderAndAFailedRevision) {
                      "failed":[{"revision":"s","pod":"q"},3]}})")
                 .text,
             "n/a: standby, held by p; the leader is unready; revision s has "
-            "failed in pod q. A crash is tried again up to three times. Roll "
+            "failed in pod q. Only a crash within two minutes is retried, "
+            "three times. Roll "
             "back or deploy a fix, then delete the "
             "pods of that revision that remain. For one more attempt, only "
             "delete them\n");
