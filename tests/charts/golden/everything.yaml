@@ -1484,9 +1484,9 @@ spec:
         severity: warning
     - alert: TenureRolloutStalled
       annotations:
-        description: Its command crashed or was not ready in time. A crash is tried again up to three
-          times, in about six minutes. `tenure check -n {{ $labels.namespace }}` names the pod and the
-          cause. Roll back or deploy a fix. To try it once more, delete that pod.
+        description: Its command crashed or was not ready in time. A crash within two minutes is retried
+          three times, in about six minutes. `tenure check -n {{ $labels.namespace }}` names the pod and
+          the cause. Roll back or deploy a fix. To try it once more, delete that pod.
         summary: A release under the lease {{ $labels.lease }} in {{ $labels.namespace }} has failed,
           and its rollout has stalled
       expr: max by (namespace, lease) (max_over_time(tenure_rollout_stalled[3m])) == 1
