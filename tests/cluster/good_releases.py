@@ -243,8 +243,9 @@ def clean_handover(service: DaemonService) -> float:
 
 def reload_then_rollout(scene: Scene) -> Result:
     """hook and SIGTERM, within 3 s of the time without the reload; the standby survives"""
-    record = "echo the hook found the daemon >/proc/1/fd/1"
-    hook = with_hook(f"{fetch(PROMETHEUS.live)} >/dev/null; {record}")
+    # The daemon logs to stderr, and lines keep their order only within one stream.
+    record = "echo the hook found the daemon >/proc/1/fd/2"
+    hook = with_hook(f"{fetch(PROMETHEUS.live)} >/dev/null && {record}")
     service = DaemonService(scene, PROMETHEUS, hook, replicas=2)
     without = clean_handover(service)
     leader, pods = service.leader(), service.pods(NAME)
