@@ -1,4 +1,4 @@
-"""A lone worker without probes or minReadySeconds gets releases whose executable is missing."""
+"""A lone worker without probes, trials or minReadySeconds gets releases without an executable."""
 
 import pytest
 from reader import Reader
@@ -14,7 +14,7 @@ def test_no_such_release_replaces_the_working_pod(cluster, pushed, shell):
         team.run(
             f"kubectl create deployment worker --image=busybox --dry-run=client -oyaml -- {command}"
             f" | tenure inject --image={IMAGE} --workload=deployment/worker --lease=worker"
-            " --exec=busybox | kubectl apply -f -"
+            " --exec=busybox --flags=--trial-timeout=0 | kubectl apply -f -"
         )
 
     def has_restarted(command):
