@@ -213,11 +213,12 @@ std::vector<std::string> AcquireLauncher(const config::ExecSettings& settings,
   }
   if (words.empty()) return words;
   if (!settings.require_fence) words.emplace_back("--no-require-fence");
-  // The sender of a forwarded signal is unknown, so USR1 and USR2 count as the
-  // image's STOPSIGNAL.
+  // The sender of a forwarded signal is unknown, so it counts as the image's
+  // STOPSIGNAL, unless a terminal may have sent it.
   std::vector<std::string> harmless;
   for (const int signal : os::ForwardedSignals()) {
-    if (!signals.Stops(signal, /*from_outside=*/signal != SIGWINCH)) {
+    const bool from_outside = signal != SIGWINCH || !signals.on_terminal;
+    if (!signals.Stops(signal, from_outside)) {
       harmless.push_back(std::to_string(signal));
     }
   }
