@@ -115,8 +115,8 @@ def test_a_schedule_is_one_word_and_its_idle_replicas_are_ready(tmp_path):
     assert app["readinessProbe"]["exec"]["command"][:2] == ["/tenure/tenure", "probe"]
 
 
-@pytest.mark.parametrize("flags", [[], ["--annotation=standby=ready"]])
-def test_shards_behind_a_readiness_probe_get_a_warning(tmp_path, flags):
+@pytest.mark.parametrize("flags", [[], ["--annotation=standby=unready"]])
+def test_shards_behind_a_readiness_probe_have_trials_by_default(tmp_path, flags):
     app = {"name": "app", "command": ["/work"], "readinessProbe": {"tcpSocket": {"port": 80}}}
     spec = {"template": {"spec": {"containers": [app]}}}
     made = {"apiVersion": "apps/v1", "kind": "Deployment", "metadata": {"name": "d"}, "spec": spec}
@@ -126,7 +126,7 @@ def test_shards_behind_a_readiness_probe_get_a_warning(tmp_path, flags):
         "--exec-flags=--shards=8", ACCEPT_BARE, *flags,
     )  # fmt: skip
     assert done.returncode == 0
-    assert ("changes the count" in done.stderr) == (not flags)
+    assert ("TENURE_TRIAL_CHECKS" in done.stdout) == (not flags)
 
 
 def test_a_refusal_prints_no_manifest_and_its_flag_accepts_it(manifest):
