@@ -288,7 +288,7 @@ SHARDS = {"group": "orders", "exec-flags": "--shards=8"}
         ("StatefulSet", 3, {}, {"readinessProbe": TCP}, "tenure.dev/standby: ready"),
         ("StatefulSet", 1, {}, {"readinessProbe": TCP}, None),
         ("StatefulSet", 3, {"standby": "ready"}, {"readinessProbe": TCP}, None),
-        ("Deployment", 2, SHARDS, {"readinessProbe": TCP}, "changes the count"),
+        ("Deployment", 2, SHARDS, {"readinessProbe": TCP}, None),
         ("Deployment", 2, {**SHARDS, "standby": "ready"}, {"readinessProbe": TCP}, None),
         ("CronJob", None, {"probes": "keep"}, {"livenessProbe": TCP}, "again and again"),
         ("CronJob", None, {}, {"livenessProbe": TCP, "startupProbe": TCP}, None),
