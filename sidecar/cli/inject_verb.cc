@@ -7,6 +7,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <cstdio>
+#include <map>
 #include <new>
 #include <string>
 #include <string_view>
@@ -71,6 +72,10 @@ std::vector<config::FlagSpec> InjectFlags() {
        "Add this hazard to check.tenure.dev/accept, in --workload or else in "
        "every injected workload. For several: a,b. May be repeated.",
        ""},
+      {"own-account", 0, "KIND/NAME",
+       "Give this workload a new service account, whose token only the sidecar "
+       "has. May be repeated.",
+       ""},
       {"skip", 0, "KIND/NAME",
        "Pass this object on unchanged and unchecked. May be repeated.", ""},
       {"pod-template", 0, "KIND=PATH",
@@ -89,10 +94,11 @@ std::vector<config::FlagSpec> AnnotationFlags() {
   for (const workload::AnnotationSpec& spec : workload::AnnotationTable()) {
     flags.push_back({spec.name, 0, spec.value, spec.help, "", spec.choices});
   }
-  flags.push_back({"annotation", 0, "NAME=VALUE",
-                   "Any of these by name, such as exec-flags.migrate=--once. "
-                   "May be repeated.",
-                   ""});
+  flags.push_back(
+      {"annotation", 0, "NAME=VALUE",
+       "Any of these by name, such as exec-flags.migrate=--once, or "
+       "for one workload: cronjob/purge:lease=purge. May be repeated.",
+       ""});
   return flags;
 }
 
@@ -152,26 +158,44 @@ Result<void> CheckImage(const std::string& image) {
       workload::Quoted(image));
 }
 
-void ReadAnnotationFlags(const config::ParsedFlags& flags,
-                         inject::Options* options) {
+// A second value extends a list, and is refused otherwise.
+Result<void> AddAnnotation(const std::string& name, std::string_view value,
+                           std::map<std::string, std::string>* annotations) {
+  const auto [known, added] = annotations->emplace(name, value);
+  if (added) return {};
+  const workload::AnnotationSpec* spec = workload::FindAnnotation(name);
+  const std::string_view kind = spec != nullptr ? spec->value : "";
+  if (kind != "FLAGS" && kind != "CONTAINER" && kind != "LIST") {
+    return config::Usage(
+        "--" + OneLine(name, 80) +
+        ": expected one value, found two; to give each workload its own, pass "
+        "--annotation=KIND/NAME:" +
+        OneLine(name, 80) + "=VALUE");
+  }
+  known->second.append(kind == "FLAGS" ? " " : ",").append(value);
+  return {};
+}
+
+Result<void> ReadAnnotationFlags(const config::ParsedFlags& flags,
+                                 inject::Options* options) {
+  Result<void> ok;
   for (const workload::AnnotationSpec& spec : workload::AnnotationTable()) {
-    const std::vector<std::string> values = AllGiven(flags, spec.name);
-    if (values.empty()) continue;
-    // No value is dropped: repeating a flag extends its list.
-    const std::string_view kind = spec.value;
-    options->annotations[spec.name] =
-        Joined(values, kind == "FLAGS" || kind == "COMMAND" ? " " : ",");
+    for (const std::string& value : AllGiven(flags, spec.name)) {
+      if (ok) ok = AddAnnotation(spec.name, value, &options->annotations);
+    }
   }
   for (const std::string& pair : AllGiven(flags, "annotation")) {
     std::string_view value = pair;
     std::string_view name = TakeUntil(&value, "=");
+    auto* annotations = &options->annotations;
+    if (name.contains(':')) {
+      annotations =
+          &options->own_annotations[std::string(TakeUntil(&name, ":"))];
+    }
     if (name.starts_with(workload::kAnnotationPrefix)) TakeUntil(&name, "/");
-    const workload::AnnotationSpec* spec = workload::FindAnnotation(name);
-    std::string& all = options->annotations[std::string(name)];
-    if (spec == nullptr || std::string_view(spec->value) != "FLAGS")
-      all.clear();
-    all.append(all.empty() ? "" : " ").append(value);
+    if (ok) ok = AddAnnotation(std::string(name), value, annotations);
   }
+  return ok;
 }
 
 Result<inject::Options> ReadInjectOptions(
@@ -218,7 +242,10 @@ Result<inject::Options> ReadInjectOptions(
     if (path.starts_with('.')) path.remove_prefix(1);
     options.template_paths[kind] = path;
   }
-  ReadAnnotationFlags(flags, &options);
+  options.own_accounts = AllGiven(flags, "own-account");
+  if (const auto ok = ReadAnnotationFlags(flags, &options); !ok) {
+    return std::unexpected(ok.error());
+  }
   return options;
 }
 

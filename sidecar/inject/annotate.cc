@@ -56,7 +56,9 @@ std::string WithFlags(const std::string& own, const std::string& more) {
 
 }  // namespace
 
-Result<void> Annotate(const Options& options, Node* pod) {
+Result<void> Annotate(std::span<const workload::Annotation> annotations,
+                      Node* pod) {
+  if (annotations.empty()) return {};
   Node* parent = pod;
   for (const char* field : {"metadata", "annotations"}) {
     parent = &parent->Ensure(field);
@@ -65,9 +67,8 @@ Result<void> Annotate(const Options& options, Node* pod) {
         parent == pod->Find("metadata") ? "metadata" : "metadata.annotations",
         "expected a mapping, found " + parent->Description());
   }
-  if (options.annotations.contains("exec"))
-    parent->Erase(workload::kGuessAnnotation);
-  for (const auto& [name, value] : options.annotations) {
+  for (const auto& [name, value] : annotations) {
+    if (name == "exec") parent->Erase(workload::kGuessAnnotation);
     const std::string key = workload::kAnnotationPrefix + name;
     const workload::AnnotationSpec* spec = workload::FindAnnotation(name);
     const Node* own = parent->Find(key);
@@ -76,6 +77,19 @@ Result<void> Annotate(const Options& options, Node* pod) {
     parent->Set(key, Node::String(joins ? WithFlags(own->text, value) : value));
   }
   return {};
+}
+
+std::string FlagFor(const workload::Annotation& annotation,
+                    const Object& object, const Options& options) {
+  const bool alone = object.selected && options.selected.size() <= 1;
+  std::string flag = "--";
+  if (!alone || annotation.name.contains('.')) flag += "annotation=";
+  if (!alone) flag += object.workload.Selector() + ":";
+  const bool plain =
+      annotation.value.find_first_of(" ,\"") == std::string::npos;
+  const char* const quote = plain ? "" : "'";
+  return OneLine(
+      flag + annotation.name + "=" + quote + annotation.value + quote, 1000);
 }
 
 }  // namespace tenure::inject

@@ -5,15 +5,25 @@
 #ifndef TENURE_INJECT_ANNOTATE_H_
 #define TENURE_INJECT_ANNOTATE_H_
 
+#include <span>
+#include <string>
+
 #include "sidecar/base/error.h"
+#include "sidecar/inject/objects.h"
 #include "sidecar/inject/options.h"
+#include "sidecar/workload/annotations.h"
 #include "sidecar/yaml/node.h"
 
 namespace tenure::inject {
 
 // Flags join the manifest's, and replace only those of the same name. Any other
 // value replaces the manifest's. An error begins with a path within `pod`.
-Result<void> Annotate(const Options& options, yaml::Node* pod);
+Result<void> Annotate(std::span<const workload::Annotation> annotations,
+                      yaml::Node* pod);
+
+// The flag that gives the workload this annotation, as one word for a shell.
+std::string FlagFor(const workload::Annotation& annotation,
+                    const Object& object, const Options& options);
 
 }  // namespace tenure::inject
 

@@ -1,10 +1,8 @@
 #include "sidecar/inject/hazard_review.h"
 
-#include <algorithm>
-#include <string_view>
 #include <utility>
 
-#include "sidecar/base/text.h"
+#include "sidecar/inject/gate.h"
 #include "sidecar/inject/marker.h"
 #include "sidecar/inject/replicas.h"
 #include "sidecar/workload/find_hazards.h"
@@ -14,28 +12,16 @@
 #include "sidecar/workload/subject.h"
 
 namespace tenure::inject {
-namespace {
-
-// `node` is a pod's spec or a ServiceAccount.
-bool StatesToken(const Node& node) {
-  const Node* value = node.Find("automountServiceAccountToken");
-  return value != nullptr && value->Boolean().has_value();
-}
-
-}  // namespace
 
 HazardReview::HazardReview(const Options& options,
-                           std::span<const Object> input,
-                           std::vector<std::string>* warnings)
+                           std::span<const Object> input, Accounts* accounts,
+                           Refusal* refusal)
     : options_(options),
-      warnings_(warnings),
+      accounts_(accounts),
+      refusal_(refusal),
       name_space_(DefaultNamespace(input, options)) {
   for (const Object& one : input) {
     has_marker_ |= IsMarker(one.workload);
-    if (one.workload.kind == "ServiceAccount" && StatesToken(*one.node)) {
-      stated_tokens_.emplace(one.NamespaceOr(name_space_), one.workload.kind,
-                             one.workload.name);
-    }
     if (one.workload.kind == "PersistentVolumeClaim" &&
         !SuitsSeveralNodes(*one.node)) {
       single_node_claims_.emplace(one.NamespaceOr(name_space_),
@@ -61,44 +47,6 @@ workload::Subject HazardReview::SubjectOf(const Object& object) const {
     subject.scaled_to = scaled->second;
   }
   return subject;
-}
-
-// Whether the input has the annotation, and its commands could run as they are.
-bool HazardReview::LacksGate(const Object& object, const Node& input,
-                             const workload::Subject& subject) const {
-  const Node& pod = *input.At(subject.template_path);
-  if (has_marker_ || workload::HasGate(*pod.Find("spec")) ||
-      workload::AnnotationOf(pod, "tenure.dev/exec").empty() ||
-      (object.selected && options_.annotations.contains("exec"))) {
-    return false;
-  }
-  const std::vector<workload::Process> wrapped = workload::ReadProcesses(pod);
-  return std::ranges::any_of(
-      subject.GuardedContainers(), [&](const workload::Guarded& one) {
-        return std::ranges::count(wrapped, one.exec->container,
-                                  &workload::Process::container) == 0;
-      });
-}
-
-std::vector<workload::Hazard> HazardReview::FindRoleHazards(
-    const Object& object, const Node& pod,
-    const Permissions& permissions) const {
-  std::vector<std::string> powers;
-  if (permissions.label_pod) powers.emplace_back("patch every pod");
-  if (!permissions.groups.empty()) powers.emplace_back("write every Lease");
-  if (powers.empty() || options_.rbac == Rbac::kNone) return {};
-  const std::string power = Joined(powers, " and ") + " in the namespace";
-  const std::string account = AccountOf(pod);
-  std::vector<workload::Hazard> found;
-  if (!StatesToken(*pod.Find("spec")) &&
-      !stated_tokens_.contains(
-          {object.NamespaceOr(name_space_), "ServiceAccount", account})) {
-    found.push_back(workload::MakeHazard("application-token", "spec", {power}));
-  }
-  if (account == "default") {
-    found.push_back(workload::MakeHazard("default-account", "spec", {power}));
-  }
-  return found;
 }
 
 std::vector<workload::Hazard> HazardReview::FindClaimHazards(
@@ -139,16 +87,15 @@ void HazardReview::AddWorkload(const Object& object, const Node& input,
   }
   // A cluster shows neither the input nor who made a Role, so `tenure check`
   // omits the rest.
-  if (LacksGate(object, input, subject)) {
-    Report(index, outline.Own(workload::MakeHazard(
-                      "missing-gate", "spec",
-                      {std::string("{name: ") + workload::kGate + "}",
-                       kMarkerDocument})));
+  if (!has_marker_ && ReliesOnInjection(object, input, subject)) {
+    if (auto hazard =
+            FindMissingGate(input, *input.At(subject.template_path))) {
+      Report(index, outline.Own(*std::move(hazard)));
+    }
+    if (!HasHelmLabels(input)) protected_by_gate_.insert(index);
   }
-  for (workload::Hazard& one :
-       FindRoleHazards(object, subject.pod, permissions)) {
-    Report(index, outline.Own(std::move(one)));
-  }
+  accounts_->AddPod(object, subject.pod);
+  if (options_.rbac != Rbac::kNone) roles_[index] = permissions;
   for (workload::Hazard& one : FindClaimHazards(object, subject)) {
     Report(index, outline.Own(std::move(one)));
   }
@@ -156,15 +103,29 @@ void HazardReview::AddWorkload(const Object& object, const Node& input,
 
 void HazardReview::AddPlainWorkload(const Object& object) {
   objects_.push_back(&object);
-  outlines_.push_back(workload::OutlineOf(SubjectOf(object), name_space_));
+  const workload::Subject subject = SubjectOf(object);
+  outlines_.push_back(workload::OutlineOf(subject, name_space_));
   outlines_.back().labels_pods.reset();
+  accounts_->AddPod(object, subject.pod);
+}
+
+void HazardReview::AddLabelledService(std::size_t index,
+                                      const Object& service) {
+  if (!protected_by_gate_.contains(index)) return;
+  Report(index, outlines_[index].Own(MissingSelector(service.workload.name)));
 }
 
 void HazardReview::AddOther(const Object& object) {
   others_.push_back(&object);
 }
 
-Result<void> HazardReview::Finish() {
+std::vector<std::string> HazardReview::Finish() {
+  for (const auto& [index, permissions] : roles_) {
+    for (workload::Hazard& one :
+         accounts_->FindHazards(*objects_[index], permissions)) {
+      Report(index, outlines_[index].Own(std::move(one)));
+    }
+  }
   // Only now, because a Service may have got the holder's label since.
   std::vector<workload::Neighbor> neighbors;
   for (const Object* one : others_) {
@@ -176,40 +137,19 @@ Result<void> HazardReview::Finish() {
        workload::FindNeighborHazards(Outlines(), neighbors)) {
     Report(index, std::move(hazard));
   }
-  if (refusals_.empty()) return {};
-  std::vector<std::string> lines;
-  for (const auto& [index, hazards] : refusals_) {
-    const std::string place = objects_[index]->Place();
-    for (const workload::Hazard& one : hazards) {
-      lines.push_back(place + one.Text());
+  std::vector<std::string> warnings;
+  for (const auto& [index, hazard] : found_) {
+    if (hazard.severity == workload::Severity::kRefusal) {
+      refusal_->AddHazard(*objects_[index], outlines_[index], hazard);
+    } else {
+      warnings.push_back(objects_[index]->Place() + hazard.Text());
     }
-    lines.push_back(place + HowToAccept(index));
   }
-  return Fail(ErrorCode::kInvalidArgument, Joined(lines, "\n"));
+  return warnings;
 }
 
 void HazardReview::Report(std::size_t index, workload::Hazard hazard) {
-  if (hazard.accepted) return;
-  if (hazard.severity == workload::Severity::kRefusal) {
-    refusals_[index].push_back(std::move(hazard));
-  } else {
-    warnings_->push_back(objects_[index]->Place() + hazard.Text());
-  }
-}
-
-std::string HazardReview::HowToAccept(std::size_t index) const {
-  const workload::Outline& outline = outlines_[index];
-  std::set<std::string> all = outline.accepted;
-  std::vector<std::string> refused;
-  for (const workload::Hazard& one : refusals_.at(index)) {
-    if (all.insert(one.name).second) refused.push_back(one.name);
-  }
-  return "if that is intended, " +
-         (objects_[index]->takes_accept_flag
-              ? "pass --accept=" + Joined(refused, ",") + ", or "
-              : "") +
-         "put this line into " + outline.field_prefix +
-         "metadata.annotations: " + workload::AcceptLine(all);
+  if (!hazard.accepted) found_.emplace_back(index, std::move(hazard));
 }
 
 }  // namespace tenure::inject

@@ -11,12 +11,14 @@
 #include <span>
 #include <string>
 #include <tuple>
+#include <utility>
 #include <vector>
 
-#include "sidecar/base/error.h"
+#include "sidecar/inject/accounts.h"
 #include "sidecar/inject/objects.h"
 #include "sidecar/inject/options.h"
 #include "sidecar/inject/rbac.h"
+#include "sidecar/inject/refusal.h"
 #include "sidecar/workload/hazard.h"
 #include "sidecar/workload/neighbors.h"
 #include "sidecar/workload/subject.h"
@@ -27,7 +29,7 @@ namespace tenure::inject {
 class HazardReview {
  public:
   HazardReview(const Options& options, std::span<const Object> input,
-               std::vector<std::string>* warnings);
+               Accounts* accounts, Refusal* refusal);
 
   // Without its processes. REQUIRES: the object has a pod template.
   workload::Subject SubjectOf(const Object& object) const;
@@ -41,37 +43,35 @@ class HazardReview {
   void AddPlainWorkload(const Object& object);
   // For an object without pods.
   void AddOther(const Object& object);
-  // Adds the hazards that involve several objects. The error has a line for
-  // each refusal, and one for each workload that says how to accept them.
-  Result<void> Finish();
+  // For a Service that gets the holder's label of the workload with this index.
+  void AddLabelledService(std::size_t index, const Object& service);
+  // Adds the hazards that involve several objects, and all that are refused to
+  // the refusal. Returns the others.
+  std::vector<std::string> Finish();
 
  private:
   // Namespace, kind and name.
   using Target = std::tuple<std::string, std::string, std::string>;
 
-  bool LacksGate(const Object& object, const Node& input,
-                 const workload::Subject& subject) const;
-  std::vector<workload::Hazard> FindRoleHazards(
-      const Object& object, const Node& pod,
-      const Permissions& permissions) const;
   std::vector<workload::Hazard> FindClaimHazards(
       const Object& object, const workload::Subject& subject) const;
   // `index` is that of the workload in `objects_`.
   void Report(std::size_t index, workload::Hazard hazard);
-  std::string HowToAccept(std::size_t index) const;
 
   const Options& options_;
-  std::vector<std::string>* const warnings_;
+  Accounts* const accounts_;
+  Refusal* const refusal_;
   std::string name_space_;  // of objects that name none
   std::map<Target, std::int64_t> scaled_to_;
-  std::set<Target>
-      stated_tokens_;  // accounts with automountServiceAccountToken
   std::set<Target> single_node_claims_;
   bool has_marker_ = false;
   std::vector<const Object*> objects_;
   std::vector<workload::Outline> outlines_;  // of `objects_`
   std::vector<const Object*> others_;
-  std::map<std::size_t, std::vector<workload::Hazard>> refusals_;  // by index
+  // By the index in `objects_`.
+  std::map<std::size_t, Permissions> roles_;
+  std::set<std::size_t> protected_by_gate_;
+  std::vector<std::pair<std::size_t, workload::Hazard>> found_;
 };
 
 }  // namespace tenure::inject

@@ -10,6 +10,7 @@
 #include <utility>
 
 #include "sidecar/base/text.h"
+#include "sidecar/inject/accounts.h"
 #include "sidecar/inject/annotate.h"
 #include "sidecar/inject/hazard_review.h"
 #include "sidecar/inject/kustomize.h"
@@ -19,6 +20,7 @@
 #include "sidecar/inject/objects.h"
 #include "sidecar/inject/pod.h"
 #include "sidecar/inject/rbac.h"
+#include "sidecar/inject/refusal.h"
 #include "sidecar/inject/removed_fields.h"
 #include "sidecar/inject/replicas.h"
 #include "sidecar/inject/services.h"
@@ -58,12 +60,15 @@ Node WrittenFor(const Document& document, const Node& object) {
   return yaml::Written(document.json ? WriteJson(object) : WriteYaml(object));
 }
 
-// One run over all objects of the input.
+// One pass over all objects of the input.
 class Injector {
  public:
-  Injector(const Options& options, std::vector<Object>* objects)
+  Injector(const Options& options, std::vector<Object>* objects,
+           Refusal* refusal)
       : options_(options),
-        review_(options, *objects, &warnings_),
+        refusal_(refusal),
+        accounts_(options, *objects),
+        review_(options, *objects, &accounts_, refusal),
         services_(options, *objects) {
     if (options.replicas > 0) replicator_.emplace(options, *objects);
     for (Object& object : *objects) {
@@ -71,7 +76,7 @@ class Injector {
         existing_rbac_[KeyOf(*object.node)] = &object;
       }
       if (object.workload.kind == "ServiceAccount") {
-        accounts_[{object.workload.name_space, object.workload.name}] =
+        account_objects_[{object.workload.name_space, object.workload.name}] =
             &object.workload;
       }
       const Node* own = object.PodAnnotations();
@@ -83,7 +88,10 @@ class Injector {
     }
   }
 
-  Result<void> Visit(const Object& object);
+  // Both add what they find to the refusal.
+  void Visit(const Object& object);
+  void Review();
+  // REQUIRES: nothing is refused.
   Result<Injected> Finish(const std::vector<InputFile>& files,
                           std::vector<Document>* documents);
 
@@ -93,22 +101,26 @@ class Injector {
            options_.output == OutputKind::kTransformer;
   }
   Result<void> Replicate(const Object& object);
-  Result<void> InjectWorkload(const Object& object, Node* pod);
-  Result<void> AddRbac(const Object& object,
-                       const workload::PodRequest& request,
-                       const Permissions& permissions);
+  std::optional<Node> GiveOwnAccount(const Object& object, Node* pod);
+  // False if the workload does not ask for Tenure.
+  Result<bool> InjectWorkload(const Object& object, Node* pod);
+  void RecordChange(const Object& object, const Node& before);
+  Result<void> AddRbac(const Object& object, const std::vector<Node>& wanted);
   void SelectHolders();
   void WarnOfLeases();
 
   const Options& options_;
+  Refusal* const refusal_;
   AnnotationSet on_pods_;
   std::set<std::string> leases_;  // that the workloads hold
   std::vector<const Object*> lease_objects_;
   // By namespace and name.
-  std::map<std::pair<std::string, std::string>, const Workload*> accounts_;
+  std::map<std::pair<std::string, std::string>, const Workload*>
+      account_objects_;
   std::size_t workloads_ = 0;
   std::vector<std::string> warnings_;
   std::vector<std::string> notes_;
+  Accounts accounts_;
   HazardReview review_;
   const Services services_;
   std::optional<Replicator> replicator_;
@@ -120,8 +132,11 @@ class Injector {
   std::map<const Document*, std::vector<Node>> new_rbac_;
 };
 
-Result<void> Injector::Visit(const Object& object) {
+void Injector::Visit(const Object& object) {
   const Workload& workload = object.workload;
+  const auto report = [&](const auto& result) {
+    if (!result) refusal_->AddError(object, result.error().message);
+  };
   if (!object.skipped && workload.kind == "Lease")
     lease_objects_.push_back(&object);
   if (!object.skipped && IsMarker(workload)) markers_.push_back(&object);
@@ -133,31 +148,36 @@ Result<void> Injector::Visit(const Object& object) {
   // A Lease has annotations of its own, such as tenure.dev/paused.
   if (object.skipped || workload.Group() == "coordination.k8s.io" ||
       workload.Group() == "tenure.dev") {
-    return {};
+    return;
   }
   if (!workload.template_path) {
     review_.AddOther(object);
-    return CheckOtherKind(workload, *object.node, on_pods_);
+    return report(CheckOtherKind(workload, *object.node, on_pods_));
   }
   const std::string& path = *workload.template_path;
   Node* pod = object.node->At(path);
+  Result<bool> injected = false;
   if (pod != nullptr && pod->IsMap()) {
-    if (auto ok = InjectWorkload(object, pod); !ok) return ok;
-  } else if (object.selected) {
-    return workload::FieldError(path, "expected a pod template, found none");
+    injected = InjectWorkload(object, pod);
+    if (!injected.value_or(false)) review_.AddPlainWorkload(object);
+  } else if (object.IsNamedByFlags()) {
+    injected =
+        workload::FieldError(path, "expected a pod template, found none");
   }
-  auto ok = CheckNoStrayAnnotation(*object.node, object.node->At(path),
-                                   "it has no effect here; move it to " + path +
-                                       (path.empty() ? "" : ".") +
-                                       "metadata.annotations");
+  const std::size_t assumed = refusal_->assumptions().count();
+  report(CheckNoStrayAnnotation(*object.node, object.node->At(path),
+                                "it has no effect here; move it to " + path +
+                                    (path.empty() ? "" : ".") +
+                                    "metadata.annotations"));
+  // Otherwise the pod may only lack the annotations that are to be moved.
+  if (refusal_->assumptions().count() == assumed) report(injected);
   // In nested lists, the indentation could outgrow the text.
-  if (ok && changed_.contains(object.document) && !object.item.contains('.') &&
+  if (changed_.contains(object.document) && !object.item.contains('.') &&
       !workload.name.starts_with(kRbacNamePrefix)) {
     *object.node = options_.output == OutputKind::kManifests
                        ? WrittenFor(*object.document, *object.node)
                        : Node();
   }
-  return ok;
 }
 
 Result<void> Injector::Replicate(const Object& object) {
@@ -170,10 +190,24 @@ Result<void> Injector::Replicate(const Object& object) {
   for (const std::string& warning : done->warnings) {
     warnings_.push_back(object.Place() + warning);
   }
+  for (const std::string& one : done->obstacles)
+    refusal_->AddError(object, one);
   return {};
 }
 
-Result<void> Injector::InjectWorkload(const Object& object, Node* pod) {
+std::optional<Node> Injector::GiveOwnAccount(const Object& object, Node* pod) {
+  if (!object.gets_own_account) return std::nullopt;
+  auto account = accounts_.GiveOwnAccount(object, pod);
+  if (!account) {
+    refusal_->AddError(object, account.error().message);
+  } else if (account->has_value()) {
+    notes_.push_back(object.Place() + "gave it " +
+                     DescribeOwnAccount(object.workload));
+  }
+  return std::move(account).value_or(std::nullopt);
+}
+
+Result<bool> Injector::InjectWorkload(const Object& object, Node* pod) {
   const Workload& workload = object.workload;
   std::string prefix = workload.template_path.value_or("");
   if (!prefix.empty()) prefix += '.';
@@ -181,26 +215,30 @@ Result<void> Injector::InjectWorkload(const Object& object, Node* pod) {
     return Fail(error.code, prefix + error.message);
   };
   const Node before = *object.node;
-  if (object.selected && !options_.annotations.empty()) {
-    if (const auto ok = Annotate(options_, pod); !ok) return refuse(ok.error());
+  if (const auto ok = Annotate(object.annotations, pod); !ok) {
+    return refuse(ok.error());
   }
-  if (auto ok = Replicate(object); !ok) return ok;
+  refusal_->assumptions().ApplyTo(object);
+  if (auto ok = Replicate(object); !ok) return std::unexpected(ok.error());
   // A new field beside the pod template may have moved it.
   pod = object.node->At(workload.template_path.value_or(""));
   const bool job = workload::MakesJobPods(workload.kind, *pod);
   const auto read = workload::ReadRequest(*pod, workload.kind);
   if (!read) return refuse(read.error());
   if (!read->has_value()) {
-    review_.AddPlainWorkload(object);
-    if (!object.selected) return {};
+    if (!object.IsNamedByFlags() && !object.gets_own_account) return false;
     return refuse(
         workload::AnnotationError(
             "lease", "it is missing; pass --lease NAME or --group NAME")
             .error());
   }
   const workload::PodRequest& request = **read;
-  const bool patches = PrintsPatches();
-  if (workload.name.empty() || (patches && !Has(before, "metadata.name"))) {
+  const PodInjection injection{request, options_, job};
+  if (const auto ok = CheckImage(injection, *pod); !ok) {
+    refusal_->AddOnce(object, prefix + ok.error().message);
+  }
+  if (workload.name.empty() ||
+      (PrintsPatches() && !Has(before, "metadata.name"))) {
     return workload::FieldError("metadata.name", "expected a name, found none");
   }
   ++workloads_;
@@ -210,8 +248,9 @@ Result<void> Injector::InjectWorkload(const Object& object, Node* pod) {
     leases_.insert(names.begin(), names.end());
   }
   if (object.takes_accept_flag) Accept(options_.accepted, pod);
+  std::optional<Node> account = GiveOwnAccount(object, pod);
   std::vector<std::string> warnings;
-  const auto ok = InjectPod({request, options_, job}, pod, &warnings);
+  Result<void> ok = InjectPod(injection, pod, &warnings);
   if (!ok) return refuse(ok.error());
   for (const std::string& warning : warnings) {
     warnings_.push_back(object.Place().append(prefix).append(warning));
@@ -220,29 +259,36 @@ Result<void> Injector::InjectWorkload(const Object& object, Node* pod) {
        PrepareForTrials(object, review_.SubjectOf(object), services_)) {
     notes_.push_back(object.Place() + note);
   }
-  pod = object.node->At(workload.template_path.value_or(""));
+  auto rbac =
+      RbacObjects(workload, *object.node, request, *permissions, options_);
+  if (!rbac) return std::unexpected(rbac.error());
+  if (account) rbac->insert(rbac->begin(), *std::move(account));
+  ok = AddRbac(object, *rbac);
+  if (!ok) return std::unexpected(ok.error());
   review_.AddWorkload(object, before, *permissions);
+  RecordChange(object, before);
+  return true;
+}
+
+void Injector::RecordChange(const Object& object, const Node& before) {
+  const Workload& workload = object.workload;
   if (before != *object.node) changed_.insert(object.document);
-  if (patches) {
-    const auto account =
-        accounts_.find({workload.name_space,
-                        std::string(pod->TextAt("spec.serviceAccountName"))});
+  if (PrintsPatches()) {
+    const Node& pod = *before.At(workload.template_path.value_or(""));
+    const auto account = account_objects_.find(
+        {workload.name_space,
+         std::string(pod.TextAt("spec.serviceAccountName"))});
     AppendPatches(workload,
-                  account == accounts_.end() ? nullptr : account->second,
+                  account == account_objects_.end() ? nullptr : account->second,
                   before, *object.node, &patches_);
   } else if (Has(before, "metadata.resourceVersion")) {
     MarkRemovedFields(before, object.node);
   }
-  return AddRbac(object, request, *permissions);
 }
 
 Result<void> Injector::AddRbac(const Object& object,
-                               const workload::PodRequest& request,
-                               const Permissions& permissions) {
-  auto wanted = RbacObjects(object.workload, *object.node, request, permissions,
-                            options_);
-  if (!wanted) return std::unexpected(wanted.error());
-  for (const Node& one : *wanted) {
+                               const std::vector<Node>& wanted) {
+  for (const Node& one : wanted) {
     const std::string text = WriteYaml(one);
     const auto [known, added] = all_rbac_.emplace(KeyOf(one), text);
     if (!added && known->second != text) {
@@ -272,7 +318,7 @@ Result<void> Injector::AddRbac(const Object& object,
 }
 
 void Injector::SelectHolders() {
-  for (const auto& [service, reason] :
+  for (const auto& [service, leader, reason] :
        services_.OfLeaders(review_.Outlines())) {
     if (!reason.empty()) {
       notes_.push_back(service->Place()
@@ -280,6 +326,7 @@ void Injector::SelectHolders() {
                            .append(reason));
       continue;
     }
+    review_.AddLabelledService(leader, *service);
     const Node before = *service->node;
     service->node->At("spec.selector")
         ->Set(workload::kRoleLabel, Node::String("holder"));
@@ -304,13 +351,14 @@ void Injector::WarnOfLeases() {
   }
 }
 
+void Injector::Review() {
+  SelectHolders();
+  std::ranges::move(review_.Finish(), std::back_inserter(warnings_));
+  WarnOfLeases();
+}
+
 Result<Injected> Injector::Finish(const std::vector<InputFile>& files,
                                   std::vector<Document>* documents) {
-  SelectHolders();
-  if (const auto ok = review_.Finish(); !ok) {
-    return std::unexpected(ok.error());
-  }
-  WarnOfLeases();
   Injected result{"", std::move(warnings_), std::move(notes_)};
   if (workloads_ == 0) {
     constexpr char kNothing[] =
@@ -377,10 +425,9 @@ Result<Injected> Injector::Finish(const std::vector<InputFile>& files,
   return result;
 }
 
-}  // namespace
-
-Result<Injected> Inject(const std::vector<InputFile>& files,
-                        const Options& options) {
+// The result has no meaning unless the refusal is still empty.
+Result<Injected> RunPass(const std::vector<InputFile>& files,
+                         const Options& options, Refusal* refusal) {
   Result<std::vector<Document>> documents = ReadDocuments(files);
   if (!documents) return std::unexpected(documents.error());
   Result<std::vector<Object>> objects = FindObjects(&*documents, options);
@@ -392,13 +439,27 @@ Result<Injected> Inject(const std::vector<InputFile>& files,
                 "expected at most 5000 annotated workloads, found more; split "
                 "the input");
   }
-  Injector injector(options, &*objects);
-  for (const Object& object : *objects) {
-    if (const auto ok = injector.Visit(object); !ok) {
-      return Fail(ok.error().code, object.Place() + ok.error().message);
-    }
+  Injector injector(options, &*objects, refusal);
+  const std::size_t assumed = refusal->assumptions().count();
+  for (const Object& object : *objects) injector.Visit(object);
+  // A workload that awaits its repair would mislead the rules for its
+  // neighbors.
+  if (refusal->assumptions().count() == assumed) injector.Review();
+  return refusal->empty() ? injector.Finish(files, &*documents) : Injected{};
+}
+
+}  // namespace
+
+Result<Injected> Inject(const std::vector<InputFile>& files,
+                        const Options& options) {
+  Refusal refusal(options);
+  for (int pass = 0; pass < kMaxPasses; ++pass) {
+    const std::size_t assumed = refusal.assumptions().count();
+    Result<Injected> result = RunPass(files, options, &refusal);
+    if (refusal.empty()) return result;
+    if (refusal.assumptions().count() == assumed) break;
   }
-  return injector.Finish(files, &*documents);
+  return Fail(ErrorCode::kInvalidArgument, refusal.Text());
 }
 
 }  // namespace tenure::inject

@@ -22,8 +22,8 @@ struct Injected {
   std::vector<std::string> notes;  // what changed beside the pods
 };
 
-// Errors: kInvalidArgument, naming the file, the document and the field. The
-// message has one line, or several for hazards that are refused.
+// Errors: kInvalidArgument, with a line for each cause that names the file, the
+// document and the field. That includes the causes that a remedy would reveal.
 Result<Injected> Inject(const std::vector<InputFile>& files,
                         const Options& options);
 

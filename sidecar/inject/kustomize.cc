@@ -23,6 +23,8 @@ bool ContainsNull(const Node& node) {
 // Collects the operations of a JSON patch (RFC 6902).
 class JsonPatch {
  public:
+  void NeverTest(std::string path) { untested_ = std::move(path); }
+
   void Diff(const Node& before, const Node& after, const std::string& path) {
     if (before == after) return;
     if (before.IsMap() && after.IsMap()) {
@@ -66,6 +68,7 @@ class JsonPatch {
   // Kustomize drops a field without a value, but keeps one with `null`. A test
   // of that field alone passes in both cases.
   void Test(const std::string& path, const Node& value) {
+    if (path == untested_) return;
     if (value.IsNull() || !ContainsNull(value)) return Add("test", path, value);
     for (std::size_t i = 0; i < value.items.size(); ++i) {
       Test(Child(path, value.IsMap() ? value.keys[i].text : std::to_string(i)),
@@ -138,6 +141,7 @@ class JsonPatch {
   }
 
   Node operations_ = Node::List();
+  std::string untested_;
 };
 
 // A wrapped probe has a copy of its port's number, and a probe that is added
@@ -175,9 +179,8 @@ void RequireInputs(const Workload& workload, const Node& before,
   std::string path = dotted.empty() ? "" : "/" + dotted;
   std::ranges::replace(path, '.', '/');
   const Node& pod = *before.At(dotted);
-  if (test_account) {
-    patch->Require(*pod.Find("spec"), path + "/spec", "serviceAccountName");
-  }
+  if (!test_account) patch->NeverTest(path + "/spec/serviceAccountName");
+  patch->Require(*pod.Find("spec"), path + "/spec", "serviceAccountName");
   for (const char* field : {"terminationGracePeriodSeconds", "resources"}) {
     patch->Require(*pod.Find("spec"), path + "/spec", field);
   }

@@ -10,6 +10,8 @@ namespace tenure::inject {
 inline constexpr std::size_t kMaxInputBytes = std::size_t{16} << 20;
 inline constexpr std::size_t kMaxObjects = 100'000;
 inline constexpr std::size_t kMaxWorkloads = 5'000;  // that are injected
+// Over a refused input. Each finds what the last one's remedies reveal.
+inline constexpr int kMaxPasses = 12;
 
 }  // namespace tenure::inject
 

@@ -34,6 +34,7 @@ Result<void> Collect(Object object, const Workload* list,
     if (objects->size() == kMaxObjects) {
       return refuse("expected at most 100000 objects, found more");
     }
+    object.index = objects->size();
     objects->push_back(std::move(object));
     return {};
   }
@@ -108,6 +109,46 @@ Result<void> Select(const Options& options, std::vector<Object>* objects) {
   return {};
 }
 
+// Calls `change` for each workload that the flag's selector matches.
+Result<void> ForMatches(const std::string& flag, const std::string& selector,
+                        std::vector<Object>* objects, const auto& change) {
+  bool found = false;
+  for (Object& object : *objects) {
+    if (!object.workload.template_path || object.skipped ||
+        !object.workload.Matches(selector)) {
+      continue;
+    }
+    found = true;
+    change(&object);
+  }
+  if (found) return {};
+  return workload::FieldError(
+      flag + " " + selector,
+      "there is no such workload; " + WorkloadTitles(*objects));
+}
+
+Result<void> Distribute(const Options& options, std::vector<Object>* objects) {
+  const auto add = [](const auto& annotations, Object* object) {
+    for (const auto& [name, value] : annotations) {
+      object->annotations.push_back({name, value});
+    }
+  };
+  for (Object& object : *objects) {
+    if (object.selected) add(options.annotations, &object);
+  }
+  for (const auto& own : options.own_annotations) {
+    auto ok = ForMatches("--annotation", own.first, objects,
+                         [&](Object* object) { add(own.second, object); });
+    if (!ok) return ok;
+  }
+  for (const std::string& selector : options.own_accounts) {
+    auto ok = ForMatches("--own-account", selector, objects,
+                         [](Object* one) { one->gets_own_account = true; });
+    if (!ok) return ok;
+  }
+  return {};
+}
+
 }  // namespace
 
 std::string Object::Place() const {
@@ -126,10 +167,10 @@ const Node* Object::PodAnnotations() const {
 }
 
 bool Object::AsksForInjection() const {
-  const Node* annotations = PodAnnotations();
-  return selected || (annotations != nullptr &&
-                      (annotations->Find("tenure.dev/lease") != nullptr ||
-                       annotations->Find("tenure.dev/group") != nullptr));
+  const Node* own = PodAnnotations();
+  return IsNamedByFlags() ||
+         (own != nullptr && (own->Find("tenure.dev/lease") != nullptr ||
+                             own->Find("tenure.dev/group") != nullptr));
 }
 
 std::string DefaultNamespace(std::span<const Object> objects,
@@ -159,12 +200,13 @@ Result<std::vector<Object>> FindObjects(std::vector<Document>* documents,
           return object.workload.Matches(selector);
         });
   }
-  if (const auto ok = Select(options, &objects); !ok) {
-    return std::unexpected(ok.error());
-  }
+  Result<void> ok = Select(options, &objects);
+  if (ok) ok = Distribute(options, &objects);
+  if (!ok) return std::unexpected(ok.error());
   for (Object& object : objects) {
-    object.takes_accept_flag =
-        options.selected.empty() ? object.AsksForInjection() : object.selected;
+    object.takes_accept_flag = options.selected.empty()
+                                   ? object.AsksForInjection()
+                                   : object.IsNamedByFlags();
   }
   return objects;
 }

@@ -5,6 +5,7 @@
 #ifndef TENURE_INJECT_OBJECTS_H_
 #define TENURE_INJECT_OBJECTS_H_
 
+#include <cstddef>
 #include <span>
 #include <string>
 #include <vector>
@@ -13,6 +14,7 @@
 #include "sidecar/inject/documents.h"
 #include "sidecar/inject/options.h"
 #include "sidecar/inject/workload.h"
+#include "sidecar/workload/annotations.h"
 #include "sidecar/yaml/node.h"
 
 namespace tenure::inject {
@@ -21,9 +23,13 @@ using yaml::Node;
 
 struct Object {
   Document* document = nullptr;
-  Node* node = nullptr;  // within the document's root
-  std::string item;      // "items[2]", if it is in a list
+  Node* node = nullptr;   // within the document's root
+  std::string item;       // "items[2]", if it is in a list
+  std::size_t index = 0;  // among all objects
   Workload workload;
+  // From the command line, in the order in which they apply.
+  std::vector<workload::Annotation> annotations;
+  bool gets_own_account = false;
   bool selected = false;
   bool skipped = false;
   bool takes_accept_flag = false;
@@ -34,6 +40,8 @@ struct Object {
   // Null if the object has no pod, or is skipped.
   const Node* PodAnnotations() const;
   bool AsksForInjection() const;
+  // Whether the command line annotates it, or could do so without a change.
+  bool IsNamedByFlags() const { return selected || !annotations.empty(); }
 };
 
 // The namespace of the objects that name none; "" if it is not known.

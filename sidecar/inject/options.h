@@ -36,6 +36,10 @@ struct Options {
   // KIND/NAME or NAMESPACE/KIND/NAME.
   std::map<std::string, std::string> annotations;
   std::vector<std::string> selected;
+  // Annotations for single workloads, by selector. They override the others.
+  std::map<std::string, std::map<std::string, std::string>> own_annotations;
+  // The selectors of the workloads that get a service account of their own.
+  std::vector<std::string> own_accounts;
   std::vector<std::string> skipped;
   // Hazards, for the selected workloads; without any, for all that are
   // injected.

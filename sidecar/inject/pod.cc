@@ -127,8 +127,7 @@ Result<void> WrapCommand(const PodInjection& injection,
         own.empty()
             ? "it is missing, and a manifest does not show what the image "
               "runs; write the image's ENTRYPOINT (`docker inspect IMAGE`) "
-              "here, in tenure.dev/command or in --command, and without `args` "
-              "its CMD too"
+              "here or in tenure.dev/command, and without `args` its CMD too"
             : "the annotation tenure.dev/command also applies to this "
               "container; remove one of them");
   }
@@ -242,8 +241,8 @@ std::size_t SidecarPosition(std::span<const Node> others, std::size_t current) {
 
 // Containers from an earlier injection are replaced, so that they follow the
 // annotations and the image.
-Result<void> AddSidecar(const PodInjection& injection, Node* pod,
-                        std::vector<std::string>* warnings) {
+void AddSidecar(const PodInjection& injection, Node* pod,
+                std::vector<std::string>* warnings) {
   Node* spec = pod->Find("spec");
   const workload::PodRequest& request = injection.request;
   const std::span<const Node> before = Items(*spec, "initContainers");
@@ -257,12 +256,6 @@ Result<void> AddSidecar(const PodInjection& injection, Node* pod,
     image.pull_policy = old->TextAt("imagePullPolicy");
   }
   if (image.pull_policy.empty()) image.pull_policy = "IfNotPresent";
-  if (image.reference.empty()) {
-    return workload::AnnotationError(
-        request.annotations.contains("lease") ? "lease" : "group",
-        "the sidecar needs an image; pass --image "
-        "REGISTRY/tenure:TAG, or set TENURE_IMAGE");
-  }
   std::vector<Node> ours = {
       workload::SidecarContainer(request, image, request.grace_seconds)};
   if (request.trial) {
@@ -292,7 +285,6 @@ Result<void> AddSidecar(const PodInjection& injection, Node* pod,
   all.insert(all.begin() + static_cast<std::ptrdiff_t>(position), ours.begin(),
              ours.end());
   spec->Set("initContainers", Node::List(std::move(all)));
-  return {};
 }
 
 // Adds each of our volumes that a container mounts.
@@ -339,6 +331,18 @@ void RemoveGate(Node* spec) {
 
 }  // namespace
 
+Result<void> CheckImage(const PodInjection& injection, const Node& pod) {
+  const Node* old = Named(Items(pod, "spec.initContainers"), "tenure");
+  if (!injection.options.image.empty() ||
+      (old != nullptr && !old->TextAt("image").empty())) {
+    return {};
+  }
+  return workload::AnnotationError(
+      injection.request.annotations.contains("lease") ? "lease" : "group",
+      "the sidecar needs an image; pass --image=REGISTRY/tenure:TAG or set "
+      "TENURE_IMAGE");
+}
+
 Result<void> InjectPod(const PodInjection& injection, Node* pod,
                        std::vector<std::string>* warnings) {
   if (const std::string guess = workload::GuessedContainer(*pod);
@@ -351,12 +355,17 @@ Result<void> InjectPod(const PodInjection& injection, Node* pod,
     Node& annotation = pod->At("metadata.annotations")
                            ->Ensure(workload::kAnnotationPrefix + name);
     if (annotation.text != value) annotation = Node::String(value);
+    // The chart's policy refuses a list, which the wrapped command has anyway.
+    if (name.starts_with("command") && value.starts_with('[')) {
+      pod->At("metadata.annotations")
+          ->Erase(workload::kAnnotationPrefix + name);
+    }
   }
   ExtendAnnotations(pod);
   Node* spec = pod->Find("spec");
   Result<void> ok = InjectContainers(injection, "containers", pod, warnings);
   if (ok) ok = InjectContainers(injection, "initContainers", pod, warnings);
-  if (ok) ok = AddSidecar(injection, pod, warnings);
+  if (ok) AddSidecar(injection, pod, warnings);
   if (ok) ok = AddVolumes(spec);
   for (const std::string& secret : injection.options.pull_secrets) {
     AddIfMissing(Node::Map({{"name", Node::String(secret)}}),

@@ -23,6 +23,9 @@ struct PodInjection {
   bool job;  // the pod belongs to a Job
 };
 
+// Whether the sidecar has an image. An error begins with a path within `pod`.
+Result<void> CheckImage(const PodInjection& injection, const Node& pod);
+
 // REQUIRES: the request was read from `pod`. Errors and warnings begin with the
 // path of a field within `pod`. After an error, `pod` must be discarded.
 Result<void> InjectPod(const PodInjection& injection, Node* pod,

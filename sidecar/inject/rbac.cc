@@ -45,7 +45,7 @@ std::map<std::string, Node> RulesFor(const Permissions& permissions, Rbac rbac,
 }
 
 // The permissions must exist before a hook or an early sync wave starts.
-Node LifecycleAnnotations(const Node& object, const Permissions& permissions) {
+Node LifecycleAnnotations(const Node& object, bool keep) {
   Node ours = Node::Map();
   const Node* own = object.At("metadata.annotations");
   for (const char* key : {"helm.sh/hook", "argocd.argoproj.io/hook",
@@ -66,7 +66,7 @@ Node LifecycleAnnotations(const Node& object, const Permissions& permissions) {
             .value_or(0) -
         std::int64_t{1};
     ours.Set("helm.sh/hook-weight", Node::String(std::to_string(before)));
-  } else if (!permissions.label_pod) {
+  } else if (keep) {
     // As in the charts: a terminating sidecar needs the Role to release the
     // lease. With a capital K, Helm keeps it on uninstall but not on upgrade.
     ours.Set("helm.sh/resource-policy", Node::String("Keep"));
@@ -137,6 +137,20 @@ std::string AccountOf(const Node& pod) {
   return account.empty() ? "default" : account;
 }
 
+Node MetadataBeside(const Node& object, const std::string& name,
+                    const std::string& name_space, bool keep) {
+  Node metadata = Node::Map({{"name", Node::String(name)}});
+  if (!name_space.empty()) metadata.Set("namespace", Node::String(name_space));
+  metadata.Set(
+      "labels",
+      Node::Map({{"app.kubernetes.io/part-of", Node::String("tenure")}}));
+  if (Node lifecycle = LifecycleAnnotations(object, keep);
+      !lifecycle.items.empty()) {
+    metadata.Set("annotations", std::move(lifecycle));
+  }
+  return metadata;
+}
+
 Result<Permissions> RequiredPermissions(const workload::PodRequest& request,
                                         Rbac rbac) {
   Permissions all;
@@ -195,16 +209,8 @@ Result<std::vector<Node>> RbacObjects(const Workload& workload,
     const bool foreign = name_space != home;
     const Node role_name =
         Node::String(foreign ? Joined({name, home}, ":") : name);
-    Node metadata = Node::Map({{"name", role_name}});
-    if (!name_space.empty())
-      metadata.Set("namespace", Node::String(name_space));
-    metadata.Set(
-        "labels",
-        Node::Map({{"app.kubernetes.io/part-of", Node::String("tenure")}}));
-    if (Node lifecycle = LifecycleAnnotations(object, permissions);
-        !lifecycle.items.empty()) {
-      metadata.Set("annotations", std::move(lifecycle));
-    }
+    const Node metadata = MetadataBeside(object, role_name.text, name_space,
+                                         !permissions.label_pod);
     objects.push_back(RbacObject("Role", metadata));
     objects.back().Set("rules", std::move(rules));
     objects.push_back(RbacObject("RoleBinding", metadata));

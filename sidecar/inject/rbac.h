@@ -33,6 +33,11 @@ struct Permissions {
 // The name of the pod's service account.
 std::string AccountOf(const Node& pod);
 
+// The metadata of an object that the workload `object` needs before its pods
+// start. With `keep`, it stays after the workload is uninstalled.
+Node MetadataBeside(const Node& object, const std::string& name,
+                    const std::string& name_space, bool keep = false);
+
 // Errors: a flag that the Role depends on has $(NAME), unless there is to be no
 // Role. An error begins with the path of a field within the pod.
 Result<Permissions> RequiredPermissions(const workload::PodRequest& request,

@@ -149,7 +149,7 @@ Result<void> Replicator::CheckAutoscalers(const Object& object) const {
       return FieldError("spec.replicas",
                         scaler->workload.Title() +
                             " would override --replicas; turn it off, since "
-                            "only one replica works");
+                            "only one replica works, or leave out --replicas");
     }
   }
   return {};
@@ -197,9 +197,10 @@ Result<Replicated> Replicator::Replicate(const Object& object) const {
   const Result<PodRequest> request = ReadLeaderRequest(object);
   if (!request) return std::unexpected(request.error());
   Replicated result;
-  Result<void> ok = CheckAutoscalers(object);
-  if (ok) ok = CheckVolumes(object, &result);
-  if (!ok) return std::unexpected(ok.error());
+  for (const Result<void>& ok :
+       {CheckAutoscalers(object), CheckVolumes(object, &result)}) {
+    if (!ok) result.obstacles.push_back(ok.error().message);
+  }
   WarnOfCosts(*object.node, *request, &result);
   SetCount(count_, object, &result);
   return result;

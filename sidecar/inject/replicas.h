@@ -17,8 +17,9 @@
 namespace tenure::inject {
 
 struct Replicated {
-  std::vector<std::string> notes;     // what changed
-  std::vector<std::string> warnings;  // what stayed, and what that costs
+  std::vector<std::string> notes;      // what changed
+  std::vector<std::string> warnings;   // what stayed, and what that costs
+  std::vector<std::string> obstacles;  // each begins with the path of a field
 };
 
 class Replicator {

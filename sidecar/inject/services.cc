@@ -43,9 +43,10 @@ bool Services::ReachAnyPod(const Object& object,
 std::vector<Services::OfLeader> Services::OfLeaders(
     std::span<const workload::Outline* const> workloads) const {
   std::vector<OfLeader> found;
-  for (auto& [i, reason] : workload::FindServicesOfLeaders(workloads, read_)) {
+  for (auto& [i, leader, reason] :
+       workload::FindServicesOfLeaders(workloads, read_)) {
     if (!objects_[i]->skipped)
-      found.push_back({objects_[i], std::move(reason)});
+      found.push_back({objects_[i], leader, std::move(reason)});
   }
   return found;
 }

@@ -23,6 +23,7 @@ class Services {
   // A Service of a leader with --label-pod.
   struct OfLeader {
     const Object* object;
+    std::size_t leader;          // its index among the workloads
     std::string reason_to_keep;  // its selector; "" if it is to get the label
   };
 

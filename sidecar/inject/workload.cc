@@ -27,6 +27,12 @@ std::string Workload::Group() const { return GroupOf(api_version); }
 
 std::string Workload::Title() const { return OneLine(kind + "/" + name, 200); }
 
+std::string Workload::Selector() const {
+  std::string selector = kind;
+  std::ranges::transform(selector, selector.begin(), LowerCase);
+  return OneLine(selector + "/" + name, 400);
+}
+
 bool Workload::Matches(std::string_view selector) const {
   if (std::ranges::count(selector, '/') == 2 &&
       TakeUntil(&selector, "/") != name_space) {

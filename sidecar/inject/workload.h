@@ -26,6 +26,8 @@ struct Workload {
   std::string Group() const;
   // "Deployment/web", for messages.
   std::string Title() const;
+  // "deployment/web", for flags.
+  std::string Selector() const;
   // `selector` is KIND/NAME or NAMESPACE/KIND/NAME; the kind in any case.
   bool Matches(std::string_view selector) const;
 };

@@ -23,7 +23,7 @@ constexpr auto kAnnotations = std::to_array<AnnotationSpec>({
      "Flags of `tenure exec`. Write --exec-flags=--once."},
     {"command", Scope::kContainer, "COMMAND",
      "For a container that has no command: the image's ENTRYPOINT, followed by "
-     "its CMD unless the container has args."},
+     "its CMD unless the container has args. Words, or a JSON list."},
     {"flags", Scope::kPod, "FLAGS",
      "Flags of the sidecar. Write --flags=--ride-out=2m."},
     {"control", Scope::kPod, "CONTAINER",

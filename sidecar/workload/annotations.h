@@ -33,6 +33,14 @@ struct AnnotationSpec {
 
 std::span<const AnnotationSpec> AnnotationTable();
 
+// A value for an annotation, whose name has no prefix. Flags join the pod's.
+struct Annotation {
+  std::string name;
+  std::string value;
+
+  friend bool operator==(const Annotation&, const Annotation&) = default;
+};
+
 // The entry for "exec" or "exec-flags.app"; null if there is none.
 const AnnotationSpec* FindAnnotation(std::string_view name);
 

@@ -31,10 +31,7 @@ constexpr auto kHazards = std::to_array<HazardSpec>({
      "\"true\" guards the container {0}, and {1} runs without the lease",
      "write the name of the container that must wait in tenure.dev/exec"},
     {"missing-gate", kRefusal,
-     "if this manifest is ever applied without injection, every pod runs its "
-     "command unguarded",
-     "add schedulingGates: [{0}] to the pod's spec, or to a Helm chart the "
-     "document {1}"},
+     "if this manifest is ever deployed without injection, {0}", "{1}"},
     {"post-start-hook", kWarning,
      "the postStart hook of {0} runs without the lease, also on standbys, "
      "where the command has not started",
@@ -100,8 +97,7 @@ constexpr auto kHazards = std::to_array<HazardSpec>({
     {"competing-commands", kRefusal,
      "{1} runs another command under the lease {0}, so only one of the two "
      "works",
-     "if both must run, give it a lease of its own, or annotate only one of "
-     "them with `tenure inject --workload`"},
+     "if both must run, give it a lease of its own"},
     {"shared-shards", kRefusal,
      "the container {1} and {0} run different programs or variables on the "
      "shards of the "
@@ -126,7 +122,7 @@ constexpr auto kHazards = std::to_array<HazardSpec>({
      "a StatefulSet creates no pod after an unready standby, so it never gets "
      "all its replicas",
      "create it again with podManagementPolicy: Parallel"},
-    {"waiting-init-container", kWarning,
+    {"waiting-init-container", kRefusal,
      "the init container waits for the lease that another pod's command holds, "
      "so a rollout never finishes",
      "if both may run at once, give it a lease of its own with "
@@ -194,17 +190,9 @@ constexpr auto kHazards = std::to_array<HazardSpec>({
      "use the strategy Recreate, or maxSurge: 0"},
     // Wide Roles.
     {"application-token", kRefusal,
-     "the Role lets the service account {0}, and Kubernetes gives its token to "
-     "every container",
-     "set automountServiceAccountToken: false, so that only the sidecar has a "
-     "token, or true if your program needs it, as for the Kubernetes API or a "
-     "login to Vault. A ServiceAccount in this input may state it instead"},
-    // The RoleBinding moves to the new account, which stops the pods of the old
-    // one.
+     "the Role lets the service account {0}, and its token reaches {1}", "{2}"},
     {"default-account", kRefusal,
-     "the Role lets all pods of the default service account {0}",
-     "create a service account for this workload, and set serviceAccountName "
-     "while none of its pods runs"},
+     "the Role lets all pods of the default service account {0}", "{1}"},
 
     {"unknown-hazard", kNote, "there is no hazard {0} to accept",
      "use the name that its message shows"},

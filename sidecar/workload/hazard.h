@@ -8,11 +8,13 @@
 
 #include <cstdint>
 #include <initializer_list>
+#include <optional>
 #include <set>
 #include <span>
 #include <string>
 #include <string_view>
 
+#include "sidecar/workload/annotations.h"
 #include "sidecar/yaml/node.h"
 
 namespace tenure::workload {
@@ -45,6 +47,8 @@ struct Hazard {
   std::string field;
   std::string problem;
   std::string remedy;
+  // What the remedy sets, if that needs no decision of the user.
+  std::optional<Annotation> annotation = std::nullopt;
 };
 
 // REQUIRES: the table has `name`.

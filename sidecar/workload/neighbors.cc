@@ -1,6 +1,7 @@
 #include "sidecar/workload/neighbors.h"
 
 #include <algorithm>
+#include <ranges>
 #include <string_view>
 #include <tuple>
 
@@ -64,6 +65,36 @@ void AddSharedLeases(std::span<const Outline* const> workloads, Found* found) {
           i, MakeHazard(job ? "shared-lease" : "competing-commands",
                         "metadata.annotations",
                         {lease.second, keeper->second->title}));
+    }
+  }
+}
+
+// Of two CronJobs that both ask, the later one is reported, unless either
+// accepts it.
+void AddSkippedCronJobs(std::span<const Outline* const> workloads,
+                        Found* found) {
+  constexpr char kHazard[] = "competing-commands";
+  constexpr std::size_t kMostRivals = 50;  // bounds the time for huge inputs
+  std::map<std::pair<std::string, std::string>, std::vector<std::size_t>> users;
+  for (std::size_t i = 0; i < workloads.size(); ++i) {
+    const std::optional<CronJobWork>& work = workloads[i]->cron_job;
+    if (!work || workloads[i]->accepted.contains(kHazard)) continue;
+    for (const std::string& lease : work->leases) {
+      users[{work->name_space, lease}].push_back(i);
+    }
+  }
+  for (const auto& [lease, all] : users) {
+    for (const std::size_t i : all) {
+      const auto rivals = all | std::views::take(kMostRivals);
+      const auto rival = std::ranges::find_if(rivals, [&](std::size_t k) {
+        const CronJobWork& other = *workloads[k]->cron_job;
+        return (k < i || !other.asks) &&
+               workloads[i]->cron_job->LosesWorkTo(other);
+      });
+      if (rival == rivals.end()) continue;
+      found->emplace_back(i,
+                          MakeHazard(kHazard, "metadata.annotations",
+                                     {lease.second, workloads[*rival]->title}));
     }
   }
 }
@@ -223,14 +254,12 @@ std::vector<std::pair<std::size_t, Route>> RoutesOf(
 }
 
 // Reports the selected workloads whose standbys get requests, up to the first
-// that does not accept it. Collects the remedies for unready standbys.
+// that does not accept it. Adapts the remedies for unready standbys.
 void JudgeRoutes(const std::vector<std::pair<std::size_t, Route>>& routes,
-                 Found* found, std::map<std::size_t, std::string>* remedies) {
+                 Found* found, std::map<std::size_t, Hazard>* unready) {
   bool reported = false;
   for (const auto& [i, route] : routes) {
-    if (route.workload.unready_standbys && (*remedies)[i].empty()) {
-      (*remedies)[i] = route.HowToMakeStandbysReady();
-    }
+    if (unready->contains(i)) route.AdaptRemedy(&unready->at(i));
     auto hazard = reported ? std::nullopt : route.FindReadyStandbys();
     if (!hazard) continue;
     reported = !route.workload.accepted.contains(hazard->name);
@@ -295,6 +324,10 @@ Outline OutlineOf(const Subject& subject, const std::string& name_space) {
       outline.leases[{where, lease}].insert(ProgramOf(*guarded.container));
     }
   }
+  outline.cron_job = CronJobWorkOf(subject);
+  if (outline.cron_job && outline.cron_job->name_space.empty()) {
+    outline.cron_job->name_space = outline.name_space;
+  }
   outline.group_workers = GroupWorkersOf(subject);
   for (GroupWorker& one : outline.group_workers) {
     if (one.work.name_space.empty()) one.work.name_space = outline.name_space;
@@ -338,16 +371,16 @@ bool SelectsAnyRole(const Labels& selector, const Labels& labels) {
   });
 }
 
-std::vector<std::pair<std::size_t, std::string>> FindServicesOfLeaders(
+std::vector<ServiceOfLeader> FindServicesOfLeaders(
     std::span<const Outline* const> workloads,
     std::span<const Neighbor> services) {
-  std::vector<std::pair<std::size_t, std::string>> found;
+  std::vector<ServiceOfLeader> found;
   const LabelIndex index(workloads);
   for (std::size_t i = 0; i < services.size(); ++i) {
-    for (const auto& [unused, route] :
+    for (const auto& [leader, route] :
          RoutesOf(services[i], workloads, index.SelectedBy(services[i]))) {
       if (!route.CouldSelectHolder()) continue;
-      found.emplace_back(i, route.ReasonToKeep());
+      found.push_back({i, leader, route.ReasonToKeep()});
       break;
     }
   }
@@ -378,13 +411,18 @@ Found FindNeighborHazards(std::span<const Outline* const> workloads,
                           std::span<const Neighbor> neighbors) {
   Found found;
   AddSharedLeases(workloads, &found);
+  AddSkippedCronJobs(workloads, &found);
   AddSharedGroupWork(workloads, &found);
   const LabelIndex index(workloads);
-  std::map<std::size_t, std::string> remedies;
+  std::map<std::size_t, Hazard> unready;
+  for (std::size_t i = 0; i < workloads.size(); ++i) {
+    const std::optional<Hazard>& hazard = workloads[i]->unready_standbys;
+    if (hazard) unready.emplace(i, *hazard);
+  }
   for (const Neighbor& neighbor : neighbors) {
     const std::vector<std::size_t> selected = index.SelectedBy(neighbor);
     if (!neighbor.is_budget && !neighbor.selector.contains(kRoleLabel)) {
-      JudgeRoutes(RoutesOf(neighbor, workloads, selected), &found, &remedies);
+      JudgeRoutes(RoutesOf(neighbor, workloads, selected), &found, &unready);
       continue;
     }
     const std::optional<std::size_t> victim =
@@ -395,13 +433,11 @@ Found FindNeighborHazards(std::span<const Outline* const> workloads,
         *victim,
         MakeHazard(neighbor.is_budget ? "blocked-drain" : "unset-label",
                    "metadata.annotations", {neighbor.name}));
+    if (!neighbor.is_budget) {
+      found.back().second.annotation = {"flags", "--label-pod"};
+    }
   }
-  for (std::size_t i = 0; i < workloads.size(); ++i) {
-    std::optional<Hazard> hazard = workloads[i]->unready_standbys;
-    if (!hazard) continue;
-    if (!remedies[i].empty()) hazard->remedy = remedies[i];
-    found.emplace_back(i, *std::move(hazard));
-  }
+  found.insert(found.end(), unready.begin(), unready.end());
   for (auto& [i, hazard] : found) hazard = workloads[i]->Own(std::move(hazard));
   return found;
 }

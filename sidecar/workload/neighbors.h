@@ -15,6 +15,7 @@
 #include <utility>
 #include <vector>
 
+#include "sidecar/workload/cronjobs.h"
 #include "sidecar/workload/hazard.h"
 #include "sidecar/workload/ports.h"
 #include "sidecar/workload/programs.h"
@@ -59,6 +60,7 @@ struct Outline {
   // workload's command keeps. Each has the programs under it.
   std::map<std::pair<std::string, std::string>, std::set<Program>> leases;
   std::vector<GroupWorker> group_workers;
+  std::optional<CronJobWork> cron_job;
   std::int64_t replicas = 0;
   std::optional<std::int64_t> most_ready;  // see MostReadyPods
   Standbys standbys = Standbys::kNotReady;
@@ -94,9 +96,13 @@ std::optional<Neighbor> ReadNeighbor(const std::string& kind,
 // Whether `labels` has all of `selector`, except perhaps kRoleLabel.
 bool SelectsAnyRole(const Labels& selector, const Labels& labels);
 
-// The Services that could select the holder of a workload with --label-pod, by
-// index. Each comes with the reason to keep its selector, or "".
-std::vector<std::pair<std::size_t, std::string>> FindServicesOfLeaders(
+// A Service that could select the holder of a workload with --label-pod.
+struct ServiceOfLeader {
+  std::size_t service;  // both are indexes
+  std::size_t workload;
+  std::string reason_to_keep;  // its selector; "" if it is to get the label
+};
+std::vector<ServiceOfLeader> FindServicesOfLeaders(
     std::span<const Outline* const> workloads,
     std::span<const Neighbor> services);
 

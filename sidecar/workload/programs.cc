@@ -6,6 +6,7 @@
 #include "sidecar/base/text.h"
 #include "sidecar/config/verb_flags.h"
 #include "sidecar/workload/needs.h"
+#include "sidecar/workload/pod_fields.h"
 #include "sidecar/workload/process.h"
 
 namespace tenure::workload {
@@ -20,7 +21,20 @@ std::string ImageName(std::string_view image) {
   return std::string(image.substr(0, image.find_first_of(":@")));
 }
 
-// One program often learns its queue or tenant from a variable.
+}  // namespace
+
+Program ProgramOf(const yaml::Node& container) {
+  Program program = {ImageName(container.TextAt("image"))};
+  bool begun = WordsBehindLauncher(container).empty();
+  for (const char* field : {"command", "args"}) {
+    for (const yaml::Node& word : Items(container, field)) {
+      if (begun) program.push_back(word.text);
+      begun |= word.text == "--";
+    }
+  }
+  return program;
+}
+
 Program ConfiguredProgramOf(const yaml::Node& container) {
   std::set<std::string> variables;
   for (const yaml::Node& entry : Items(container, "env")) {
@@ -32,20 +46,6 @@ Program ConfiguredProgramOf(const yaml::Node& container) {
   }
   Program program = ProgramOf(container);
   program.insert(program.end(), variables.begin(), variables.end());
-  return program;
-}
-
-}  // namespace
-
-Program ProgramOf(const yaml::Node& container) {
-  Program program = {ImageName(container.TextAt("image"))};
-  bool begun = false;
-  for (const char* field : {"command", "args"}) {
-    for (const yaml::Node& word : Items(container, field)) {
-      if (begun) program.push_back(word.text);
-      begun |= word.text == "--";
-    }
-  }
   return program;
 }
 

@@ -16,10 +16,12 @@
 
 namespace tenure::workload {
 
-// The image's name, and the words after the flags of `tenure exec`. Another
+// The image's name, and the command without `tenure exec`. Another
 // registry, tag or digest gives the same program, as a canary has it.
 using Program = std::vector<std::string>;
 Program ProgramOf(const yaml::Node& container);
+// With the variables, from which one program often learns its queue or tenant.
+Program ConfiguredProgramOf(const yaml::Node& container);
 
 // A group's shards, or one of its scheduled jobs. Each suits only one program.
 struct GroupWork {

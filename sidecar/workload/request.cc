@@ -125,6 +125,25 @@ Result<std::vector<std::string>> ReadWords(const PodRequest& request,
   return Words(text);
 }
 
+Result<std::vector<std::string>> ReadCommand(const PodRequest& request,
+                                             const std::string& name) {
+  const std::string text = ValueOf(request, name);
+  if (!text.starts_with('[') && !text.contains('"') && !text.contains('\'')) {
+    return Words(text);
+  }
+  const yaml::Parsed list = yaml::ParseJson(text);
+  if (!list || !list->IsList() ||
+      !std::ranges::all_of(list->items, &Node::IsString)) {
+    return AnnotationError(
+        name,
+        "no shell reads the value; write words without quotes, or for `tenure "
+        R"(inject` a JSON list such as ["nginx","-g","daemon off;"])");
+  }
+  std::vector<std::string> words;
+  for (const Node& word : list->items) words.push_back(word.text);
+  return words;
+}
+
 // Each is one word, because an expression has spaces.
 std::vector<std::string> JobFlags(const PodRequest& request,
                                   const std::string& container) {
@@ -310,7 +329,8 @@ Result<void> ReadControllers(const Node& pod, PodRequest* request) {
     const bool scheduled = std::ranges::any_of(
         *words,
         [](const std::string& word) { return word.starts_with("--schedule"); });
-    auto command = ReadWords(*request, NameFor(*request, "command", container));
+    auto command =
+        ReadCommand(*request, NameFor(*request, "command", container));
     if (!command) return std::unexpected(command.error());
     const bool direct = config::FlagIsOn(*flags, "direct");
     request->exec[container] = {

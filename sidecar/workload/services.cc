@@ -26,18 +26,21 @@ bool TakesRequests(const ServicePort* port) {
   return port != nullptr && !port->for_metrics;
 }
 
-// What it takes until the Service reaches only the holder.
-std::string StepsToHolder(const Route& route) {
+// Whether only the pods' other containers get requests from the Service.
+const ServicePort* PortOfEveryReplica(const Route& route) {
+  return SendsRequestsToLeader(route.service, route.workload.ports)
+             ? nullptr
+             : PortOf(kOther, route.service, route.workload.ports);
+}
+
+// Sets the remedy to what it takes until the Service reaches only the holder.
+void SetStepsToHolder(const Route& route, Hazard* hazard) {
   const Outline& workload = route.workload;
   std::vector<std::string> steps;
   if (route.other != nullptr) {
     steps.push_back("make the Service select only " + workload.title);
   }
-  if (const auto* port = PortOf(kUnknown, route.service, workload.ports)) {
-    steps.push_back("declare port " + port->target +
-                    " in the container that listens on it");
-  }
-  if (PortOf(kOther, route.service, workload.ports) != nullptr) {
+  if (PortOfEveryReplica(route) != nullptr) {
     steps.emplace_back("move the other ports to a second Service");
   }
   if (!workload.ports.follow_role_label) {
@@ -45,11 +48,12 @@ std::string StepsToHolder(const Route& route) {
   }
   if (!workload.has_label_flag) {
     steps.emplace_back("add --label-pod to tenure.dev/flags");
+    hazard->annotation = {"flags", "--label-pod"};
   }
   if (!workload.injected_now) {
     steps.emplace_back("add tenure.dev/role: holder to the Service's selector");
   }
-  return Joined(steps, ", and ");
+  hazard->remedy = Joined(steps, ", and ");
 }
 
 }  // namespace
@@ -71,13 +75,9 @@ std::string Route::ReasonToKeep() const {
   // The clients of a headless Service choose a pod themselves.
   if (service.headless) return "it is headless";
   if (other != nullptr) return "it also selects " + other->title;
-  if (const auto* port = PortOf(kOther, service, workload.ports)) {
+  if (const auto* port = PortOfEveryReplica(*this)) {
     return "every replica serves its port " + std::to_string(port->number) +
            "; for a proxy to the leader, add tenure.dev/role: holder yourself";
-  }
-  if (const auto* port = PortOf(kUnknown, service, workload.ports)) {
-    return "no container declares the target of its port " +
-           std::to_string(port->number);
   }
   return "";
 }
@@ -96,23 +96,23 @@ std::optional<Hazard> Route::FindReadyStandbys() const {
   // --label-pod, the author expects some port to reach only the holder.
   const bool only_service = workload.has_label_flag && !workload.injected_now;
   Hazard hazard =
-      MakeHazard(
-          "ready-standbys", only_service ? "" : "metadata.annotations",
-          {service.name, std::to_string(port->number), StepsToHolder(*this)})
+      MakeHazard("ready-standbys", only_service ? "" : "metadata.annotations",
+                 {service.name, std::to_string(port->number), ""})
           .NoteUnless(certain ||
                       (TakesRequests(port) && workload.has_label_flag));
+  SetStepsToHolder(*this, &hazard);
   if (other != nullptr || workload.standbys == kReadyInTrials) {
     hazard.severity = std::min(hazard.severity, Severity::kWarning);
   }
   return hazard;
 }
 
-std::string Route::HowToMakeStandbysReady() const {
+void Route::AdaptRemedy(Hazard* unready_standbys) const {
   const bool decides = !workload.has_label_flag && !service.headless &&
                        workload.ports.follow_role_label &&
                        (PortOf(kLeader, service, workload.ports) != nullptr ||
                         SendsRequestsToLeader(service, workload.ports));
-  return decides ? StepsToHolder(*this) : "";
+  if (decides) SetStepsToHolder(*this, unready_standbys);
 }
 
 }  // namespace tenure::workload

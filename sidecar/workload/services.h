@@ -24,8 +24,8 @@ struct Route {
   // Why the selector must stay as it is; "" if it can have the label.
   std::string ReasonToKeep() const;
   std::optional<Hazard> FindReadyStandbys() const;
-  // The remedy of unready-standbys; "" if this Service does not decide it.
-  std::string HowToMakeStandbysReady() const;
+  // Ready standbys must not get this Service's requests.
+  void AdaptRemedy(Hazard* unready_standbys) const;
 
   const Neighbor& service;
   const Outline& workload;

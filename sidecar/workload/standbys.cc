@@ -114,9 +114,14 @@ void AddWaitingInitContainer(const Subject& subject,
     const bool gives_up = one.exec->flags.given.contains("skip-if-held") ||
                           one.exec->flags.given.contains("timeout") ||
                           one.exec->flags.given.contains("once");
-    found->push_back(
-        MakeHazard("waiting-init-container", "spec.initContainers")
-            .NoteUnless(shared && !gives_up && RolloutStalls(subject, 1)));
+    found->push_back(MakeHazard("waiting-init-container", "spec.initContainers")
+                         .NoteUnless(shared && !gives_up &&
+                                     RolloutNeverFinishes(subject, 1)));
+    if (shared) {
+      found->back().annotation = {"exec-flags." + one.exec->container,
+                                  "--direct --lease=" + waits.leases.front() +
+                                      "-" + one.exec->container};
+    }
     return;
   }
 }
@@ -245,6 +250,7 @@ std::optional<Hazard> FindUnreadyStandbys(const Subject& subject) {
   if (most && !RolloutNeverFinishes(subject, *most)) return std::nullopt;
   Hazard hazard = MakeHazard("unready-standbys", "spec.containers")
                       .NoteUnless(most.has_value());
+  hazard.annotation = {"standby", "ready"};
   if (most && !CanHaveTrials(subject)) {
     hazard.problem +=
         ", but this pod has no trials, so with ready standbys a bad release "

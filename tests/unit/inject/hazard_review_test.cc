@@ -7,7 +7,9 @@
 #include <vector>
 
 #include "sidecar/base/text.h"
+#include "sidecar/inject/marker.h"
 #include "tests/unit/inject/manifests.h"
+#include "tests/unit/inject/workloads.h"
 
 namespace tenure::inject {
 namespace {
@@ -22,7 +24,6 @@ using ::testing::Not;
 constexpr char kGate[] = "schedulingGates: [{name: tenure.dev/inject}]";
 constexpr char kOwnAccount[] = "serviceAccountName: own";
 constexpr char kGroup[] = "tenure.dev/group: g";
-constexpr char kLabels[] = "tenure.dev/lease: a, tenure.dev/flags: --label-pod";
 
 std::string Pod(const std::string& notes, const std::string& fields = "") {
   return PodText(notes,
@@ -41,69 +42,64 @@ std::vector<std::string> Refused(const std::string& text,
   return names;
 }
 
-TEST(Gate, AnAnnotatedCommandNeedsItOrTheMarker) {
+TEST(Gate, AnAnnotatedWorkloadNeedsItOrTheMarker) {
   EXPECT_THAT(Refused(Pod(kExec)), ElementsAre("[missing-gate]"));
   EXPECT_THAT(Refused(Pod(kExec, "schedulingGates: [{name: other}]")),
               ElementsAre("[missing-gate]"));
   EXPECT_THAT(Refused(Pod(kExec, kGate)), IsEmpty());
-  EXPECT_THAT(Refused(Pod(kLease)), IsEmpty());
+  EXPECT_THAT(Refused(Pod(kLease)), ElementsAre("[missing-gate]"));
+  EXPECT_THAT(Refused(Pod(kLease, kGate)), IsEmpty());
   const std::string message = Refusal(Pod(kExec), DefaultOptions());
   const std::size_t from = message.find("{apiVersion");
   const std::string marker =
-      message.substr(from, message.find(" [missing") - from);
+      message.substr(from, message.find(". To accept") - from);
   EXPECT_THAT(Refused(Pod(kExec) + "---\n" + marker), IsEmpty());
 }
 
 TEST(Gate, FlagsAndInjectedInputNeedNone) {
   EXPECT_THAT(Refused(Output(Pod(kExec, kGate), DefaultOptions())), IsEmpty());
+  EXPECT_THAT(Refused(Output(Pod(kLease, kGate), DefaultOptions())), IsEmpty());
   Options options = DefaultOptions();
+  options.annotations = {{"lease", "a"}};
+  EXPECT_THAT(Refused(Pod(""), options), IsEmpty());
+  EXPECT_THAT(Refused(Pod(kLease), options), ElementsAre("[missing-gate]"));
   options.annotations = {{"exec-flags", "--timeout=1m"}};
   EXPECT_THAT(Refused(Pod(kExec), options), ElementsAre("[missing-gate]"));
   options.annotations = {{"lease", "a"}, {"exec", "app"}};
   EXPECT_THAT(Refused(Pod(""), options), IsEmpty());
 }
 
-TEST(WideRole, ThePodStatesItsTokenAndHasItsOwnAccount) {
-  for (const char* notes : {kGroup, kLabels}) {
-    EXPECT_THAT(Refused(Pod(notes)),
-                ElementsAre("[application-token]", "[default-account]"));
-    const std::string token =
-        kOwnAccount + std::string(", automountServiceAccountToken: ");
-    EXPECT_THAT(Refused(Pod(notes, token + "null")),
-                ElementsAre("[application-token]"));
-    EXPECT_THAT(Refused(Pod(notes, token + "false")), IsEmpty());
-    EXPECT_THAT(Refused(Pod(notes, token + "true")), IsEmpty());
+TEST(Gate, WithHelmsLabelsOnlyTheMarkerHelps) {
+  for (const char* labels :
+       {"{app.kubernetes.io/managed-by: Helm}", "{heritage: Helm}"}) {
+    const std::string pod =
+        Edited(Pod(kLease, kGate), {{"metadata.labels", labels}});
     EXPECT_THAT(
-        Refused(Pod(
-            notes,
-            "serviceAccount: default, automountServiceAccountToken: false")),
-        ElementsAre("[default-account]"));
+        Refusal(pod, DefaultOptions()),
+        AllOf(HasSubstr(kMarkerDocument), Not(HasSubstr("schedulingGates"))));
+    EXPECT_THAT(Refused(pod + "---\n" + kMarkerDocument), IsEmpty());
   }
 }
 
-TEST(WideRole, OnlyThePodsOwnAccountCanStateTheToken) {
-  const auto with_account = [](const std::string& metadata) {
-    return "apiVersion: v1\nkind: Pod\nmetadata: {name: p, namespace: a, "
-           "annotations: {tenure.dev/group: g}}\n"
-           "spec: {serviceAccountName: own, containers: [{name: app}]}\n---\n"
-           "{apiVersion: v1, kind: ServiceAccount, "
-           "automountServiceAccountToken: false, metadata: {" +
-           metadata + "}}";
-  };
-  EXPECT_THAT(Refused(with_account("name: own")), IsEmpty());
-  for (const char* other : {"name: other", "name: own, namespace: b"}) {
-    EXPECT_THAT(Refused(with_account(other)),
-                ElementsAre("[application-token]"));
-  }
-}
-
-TEST(WideRole, ItCountsWhereverInjectionMakesOne) {
+TEST(Gate, WhereItProtectsALeaderTheServiceStatesTheHolder) {
   Options options = DefaultOptions();
-  options.rbac = Rbac::kFull;
-  EXPECT_THAT(Refused(Pod(kLabels, kOwnAccount), options),
-              ElementsAre("[application-token]"));
   options.rbac = Rbac::kNone;
-  EXPECT_THAT(Refused(Pod(kLabels), options), IsEmpty());
+  const Edits gate = {
+      {"spec.template.spec.schedulingGates", "[{name: tenure.dev/inject}]"}};
+  const std::string leader = Edited(WithFlags("--label-pod"), gate);
+  EXPECT_THAT(
+      Refusal(leader + Service(), options),
+      HasSubstr("add tenure.dev/role: holder to the Service's selector"));
+  for (const std::string& rest :
+       {Service({{"spec.selector", "{app: w, tenure.dev/role: holder}"}}),
+        Service({{"spec.clusterIP", "None"}}),
+        Service() + "---\n" + kMarkerDocument}) {
+    EXPECT_THAT(Refused(leader + rest, options), IsEmpty());
+  }
+  options.annotations = {
+      {"lease", "a"}, {"exec", "app"}, {"flags", "--label-pod"}};
+  EXPECT_THAT(Refused(Deployment({{kNotes, "{}"}}) + Service(), options),
+              IsEmpty());
 }
 
 TEST(Accept, ThePrintedLineKeepsWhatWasAcceptedAndCoversEveryRefusal) {
@@ -112,18 +108,16 @@ TEST(Accept, ThePrintedLineKeepsWhatWasAcceptedAndCoversEveryRefusal) {
       Pod(notes + "check.tenure.dev/accept: host-port"), DefaultOptions());
   const std::string names =
       "missing-gate,host-port,application-token,default-account";
-  EXPECT_THAT(
-      message,
-      AllOf(
-          HasSubstr("--accept=missing-gate,application-token,default-account,"),
-          EndsWith(" check.tenure.dev/accept: " + names)));
+  EXPECT_THAT(message, AllOf(HasSubstr("--accept=missing-gate ["),
+                             HasSubstr("--accept=default-account ["),
+                             EndsWith(" check.tenure.dev/accept: " + names)));
   EXPECT_THAT(Refused(Pod(notes + "check.tenure.dev/accept: '" + names + "'")),
               IsEmpty());
 }
 
 TEST(Accept, TheFlagAnnotatesOnlyTheSelectedWorkload) {
   Options options = DefaultOptions();
-  options.accepted = {"application-token"};
+  options.accepted = {"application-token", "missing-gate"};
   const std::string pod = Pod(kGroup, kOwnAccount);
   EXPECT_THAT(Refused(Output(pod, options)), IsEmpty());
   std::string other = pod;
@@ -131,7 +125,7 @@ TEST(Accept, TheFlagAnnotatesOnlyTheSelectedWorkload) {
   EXPECT_THAT(Refused(pod + "---\n" + other, options), IsEmpty());
   options.selected = {"pod/p"};
   EXPECT_THAT(Refusal(pod + "---\n" + other, options),
-              AllOf(HasSubstr("Pod/q"), Not(HasSubstr("Pod/p")),
+              AllOf(HasSubstr("(Pod/q)"), Not(HasSubstr("(Pod/p)")),
                     Not(HasSubstr("--accept"))));
 }
 
@@ -190,6 +184,76 @@ TEST(SharedWork, DifferentProgramsAreRefusedInAnyOrderUntilOneAccepts) {
     EXPECT_THAT(refused(accepting), IsEmpty());
     EXPECT_THAT(refused(accepting + Worker("c", notes, "other")), hazard);
   }
+}
+
+std::string CronJob(const std::string& name, const std::string& schedule,
+                    const std::string& container,
+                    const std::string& notes = kLease,
+                    const std::string& fields = "") {
+  return "---\n{apiVersion: batch/v1, kind: CronJob, metadata: {name: " + name +
+         "}, spec: {schedule: '" + schedule + "', " + fields +
+         "jobTemplate: {spec: {template: {metadata: {annotations: {" + notes +
+         "}}, spec: {restartPolicy: Never, containers: [{name: app, image: "
+         "shop, " +
+         container + "}]}}}}}}\n";
+}
+
+TEST(SharedWork, AnAskingCronJobIsRefusedIfAnotherProgramFiresWithIt) {
+  constexpr char kNightly[] = "0 2 * * *";
+  constexpr char kBackup[] = "command: [/backup]";
+  constexpr char kPurge[] = "command: [/purge]";
+  const std::string first = CronJob("a", kNightly, kBackup);
+  const std::string accepting =
+      kLease + std::string(", check.tenure.dev/accept: competing-commands");
+  for (const auto& [second, refused] : {
+           std::pair{CronJob("b", kNightly, kPurge), true},
+           {CronJob("b", "*/5 * 15 * *", kPurge), true},
+           {CronJob("b", "0 11 * * *", kPurge, kLease,
+                    "timeZone: Asia/Tokyo, "),
+            true},
+           {CronJob("b", kNightly,
+                    "command: [/backup], env: [{name: A, value: b}]"),
+            true},
+           {CronJob("b", kNightly,
+                    "command: [/backup], envFrom: [{secretRef: {name: b}}]"),
+            true},
+           {CronJob("b", kNightly, kPurge, kExec), true},
+           {CronJob("b", kNightly, kBackup), false},
+           {CronJob("b", "1 2 * * *", kPurge), false},
+           {CronJob("b", kNightly, kPurge, "tenure.dev/lease: b"), false},
+           {CronJob("b", kNightly, kPurge, kLease, "timeZone: Asia/Tokyo, "),
+            false},
+           {CronJob("b", kNightly, kPurge, kLease, "suspend: true, "), false},
+           {CronJob("b", kNightly, kPurge, accepting), false},
+       }) {
+    const std::vector<std::string> expected(refused ? 1 : 0,
+                                            "[competing-commands]");
+    EXPECT_EQ(Refused(first + second, TestOptions()), expected) << second;
+    EXPECT_EQ(Refused(second + first, TestOptions()), expected) << second;
+  }
+  EXPECT_THAT(Refused(CronJob("a", kNightly, kBackup, kExec) +
+                          CronJob("b", kNightly, kPurge, kExec),
+                      TestOptions()),
+              IsEmpty());
+}
+
+TEST(InitContainer, OneThatWaitsForTheApplicationIsRefusedIfNoRolloutFinishes) {
+  const auto refused = [](const std::string& notes, Edits edits) {
+    edits.emplace_back(
+        kNotes,
+        "{tenure.dev/lease: a, tenure.dev/exec: 'migrate,app', " + notes + "}");
+    edits.emplace_back("spec.template.spec.initContainers",
+                       "[{name: migrate, command: [/migrate]}]");
+    return Refused(Deployment(edits), TestOptions());
+  };
+  const std::pair<std::string, std::string> recreate = {"spec.strategy.type",
+                                                        "Recreate"};
+  EXPECT_THAT(refused("", {}), ElementsAre("[waiting-init-container]"));
+  EXPECT_THAT(refused("", {recreate, {"spec.replicas", "2"}}),
+              ElementsAre("[waiting-init-container]"));
+  EXPECT_THAT(refused("", {recreate}), IsEmpty());
+  EXPECT_THAT(refused("tenure.dev/exec-flags.migrate: --direct --lease=b", {}),
+              IsEmpty());
 }
 
 }  // namespace

@@ -177,13 +177,13 @@ TEST(Leader, TheRefusalNamesTheLineToAdd) {
   EXPECT_THAT(Refusal(text),
               HasSubstr("; add the annotation " + std::string(kReady)));
   EXPECT_THAT(Refusal(text + Service()),
-              HasSubstr("finishes; add --label-pod to tenure.dev/flags ["));
+              HasSubstr("finishes; add --label-pod to tenure.dev/flags. "));
   EXPECT_THAT(Refusal(text + ServiceTo("{port: 7422}")), HasSubstr(kReady));
   EXPECT_THAT(Refusal(Leader("tenure.dev/flags: --slots=2", kReadiness)),
               HasSubstr("a bad release can replace every pod"));
 }
 
-TEST(Leader, AServiceSelectsTheHolderIfAllItsPortsAreTheLeaders) {
+TEST(Leader, AServiceSelectsTheHolderIfItSendsRequestsToTheLeader) {
   constexpr char kWeb[] = "ports: [{name: web, containerPort: 80}]";
   constexpr char kProxy[] = "{name: b, ports: [{name: b, containerPort: 81}]}";
   for (const auto& [app, others, ports, selects] : {
@@ -192,6 +192,9 @@ TEST(Leader, AServiceSelectsTheHolderIfAllItsPortsAreTheLeaders) {
            {kWeb, kProxy, "{port: 80}", true},
            {kReadiness, "{name: b}", "{port: 80}", true},
            {"", kProxy, "{port: 80}", true},
+           {kWeb, kProxy, "{port: 80}, {port: 81}", true},
+           {kWeb, "", "{port: 80}, {port: 7422}", true},
+           {"", "{name: b}", "{port: 80}", true},
            {kWeb, kProxy, "{port: 81}", false},
            {"", kProxy, "{port: 80, targetPort: b}", false},
            {"", "{name: b, livenessProbe: {grpc: {port: 80}}}", "{port: 80}",
@@ -204,11 +207,9 @@ TEST(Leader, AServiceSelectsTheHolderIfAllItsPortsAreTheLeaders) {
     EXPECT_EQ(SelectsHolder(result), selects) << text;
     EXPECT_THAT(result.warnings, IsEmpty()) << text;
   }
-  EXPECT_THAT(Refusal(Leader(kLabel, kWeb, {}, kProxy) +
-                      ServiceTo("{port: 80}, {port: 81}")),
-              HasSubstr("; move the other ports to a second Service ["));
-  EXPECT_THAT(Refusal(Leader(kLabel, "", {}, "{name: b}") + Service()),
-              HasSubstr("; declare port 80 in the container"));
+  EXPECT_FALSE(SelectsHolder(
+      Injection(Leader(kLabel, kWeb, {}, kProxy) +
+                ServiceTo("{name: metrics, port: 80}, {port: 81}"))));
 }
 
 TEST(Leader, HeadlessSharedAndForeignServicesStay) {
@@ -237,9 +238,9 @@ TEST(Leader, WithoutTheLabelOnlyRequestsToStandbysAreRefused) {
   constexpr char kProbed[] =
       "{name: b, readinessProbe: {tcpSocket: {port: 81}}}";
   const std::string text = Leader(kReady, kReadiness, {}, kProbed);
-  EXPECT_THAT(
-      Refusal(text + Service()),
-      HasSubstr("add --label-pod to tenure.dev/flags [ready-standbys]"));
+  EXPECT_THAT(Refusal(text + Service()),
+              AllOf(HasSubstr("add --label-pod to tenure.dev/flags"),
+                    HasSubstr("[ready-standbys]")));
   EXPECT_THAT(
       WarningsOf(text + ServiceTo("{name: metrics, port: 80}, {port: 81}")),
       ElementsAre(HasSubstr("[ready-standbys]")));
@@ -292,9 +293,6 @@ TEST(Leader, OneReplicaWithTheLabelGetsTheSamePodsAndServiceAsTwo) {
   }
   EXPECT_THAT(Injection(WithFlags("--label-pod")).notes,
               Contains(HasSubstr("input has no Service")));
-  EXPECT_THAT(WarningsOf(WithFlags("--label-pod") +
-                         ServiceTo("{port: 80}, {port: 7422}")),
-              ElementsAre(HasSubstr("[ready-standbys]")));
 }
 
 TEST(Leader, ReadinessRoutesRequestsUntilTheServiceSelectsTheHolder) {

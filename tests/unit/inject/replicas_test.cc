@@ -134,9 +134,12 @@ TEST(Replicas, WhatCannotHaveStandbysIsRefused) {
 }
 
 TEST(Replicas, OfSeveralAnnotatedWorkloadsOneMustBeChosen) {
-  const std::string text = Deployment({{"metadata.name", "other"},
-                                       {kNotes, "{tenure.dev/lease: b}"}}) +
-                           Deployment();
+  const std::string text =
+      Deployment(
+          {{"metadata.name", "other"},
+           {kNotes,
+            "{tenure.dev/lease: b, check.tenure.dev/accept: missing-gate}"}}) +
+      Deployment();
   EXPECT_THAT(Refusal(text, Replicas()), HasSubstr("pass --workload"));
   Options options = Replicas();
   options.selected = {"deployment/w"};
