@@ -23,7 +23,7 @@ def manifest(tmp_path):
 @pytest.mark.quick
 def test_flags_supply_the_annotations_and_the_image(manifest):
     done = run(
-        "inject", manifest, "--lease=a", "--lease=b", "--exec=true", "--exec-flags=-E 0",
+        "inject", manifest, "--lease=a,b", "--exec=true", "--exec-flags=-E 0",
         "--exec-flags=-t 1m", "--annotation=command.app=/bill now", "--image-pull-policy=Never",
         environment={"TENURE_IMAGE": "tenure:7"},
     )  # fmt: skip
@@ -33,6 +33,16 @@ def test_flags_supply_the_annotations_and_the_image(manifest):
     assert spec["containers"][0]["command"] == wrapper.split()
     sidecar = spec["initContainers"][0]
     assert (sidecar["image"], sidecar["imagePullPolicy"]) == ("tenure:7", "Never")
+
+
+def test_a_command_may_be_a_list_which_leaves_no_annotation(manifest):
+    words = "inject", "--image=t", "--lease=a", "--exec=app", '--command=["a", "b c", "\\"d\\""]'
+    done = run(*words, manifest)
+    pod = json.loads(done.stdout)["items"][-1]
+    assert pod["spec"]["containers"][0]["command"][-3:] == ["a", "b c", '"d"']
+    assert "tenure.dev/command" not in pod["metadata"]["annotations"]
+    manifest.write_text(done.stdout)
+    assert run(*words, manifest).stdout == done.stdout
 
 
 DIGEST = "sha256:" + "a" * 64
@@ -97,7 +107,8 @@ SCHEDULED = "--image=t", "--group=g", "--exec=true", "--exec-flags=--lock=a", "-
     ],
 )
 def test_a_bad_schedule_is_refused_with_its_annotation(manifest, flag, said):
-    done = run("inject", manifest, *SCHEDULED, "--command=/bill", flag)
+    others = [one for one in SCHEDULED if one.split("=")[0][2:] != flag.split("=")[1]]
+    done = run("inject", manifest, *others, "--command=/bill", flag)
     assert (done.returncode, done.stdout) == (BAD_INPUT, "")
     assert said in done.stderr
 
@@ -135,9 +146,9 @@ def test_a_refusal_prints_no_manifest_and_its_flag_accepts_it(manifest):
     assert (done.returncode, done.stdout) == (BAD_INPUT, "")
     token, account, how = done.stderr.splitlines()
     assert token.endswith("[application-token]") and account.endswith("[default-account]")
-    assert "automountServiceAccountToken: false" in token and "or true if" in token
+    assert "automountServiceAccountToken: false" in token
     key, value = how.split(": ")[-2:]
-    done = run(*words, re.search(r"(--accept=\S+),", how)[1])
+    done = run(*words, *re.findall(r"--accept=\S+", done.stderr))
     assert (done.returncode, done.stderr) == (0, "")
     assert json.loads(done.stdout)["items"][-1]["metadata"]["annotations"][key] == value
 
@@ -188,6 +199,13 @@ def test_running_out_of_memory_is_a_message_and_an_exit_code(tmp_path):
         (["--accept=missing-gate,typo"], USAGE, "--accept: expected the name"),
         (["--workload=p"], USAGE, "KIND/NAME"),
         (["--annotation=lease"], USAGE, "NAME=VALUE"),
+        (["--lease=a", "--lease=b"], USAGE, "--lease: expected one value"),
+        (["--command=/backup", "--command=/purge"], USAGE, "--annotation=KIND/NAME:command="),
+        (["--command=/backup", "--annotation=command=/purge"], USAGE, "expected one value"),
+        (["--schedule=@daily", "--schedule=@hourly"], USAGE, "expected one value"),
+        (["--annotation=pod/q:lease=a"], BAD_INPUT, "no such workload"),
+        (["--image=t", "--lease=a", "--exec=app", "--command=sh -c 'a b'"], BAD_INPUT, "JSON list"),
+        (["--image=t", "--lease=a", "--exec=app", '--command=["a",1]'], BAD_INPUT, "JSON list"),
         (["missing.yaml"], NO_INPUT, "cannot read missing.yaml"),
         (["."], NO_INPUT, "FOLDER/*.yaml"),
         (["/dev/zero"], BAD_INPUT, "16 MiB"),
