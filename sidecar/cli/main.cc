@@ -3,7 +3,9 @@
 #include <unistd.h>
 
 #include <cstdio>
+#include <cstring>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "sidecar/cli/verbs.h"
@@ -22,9 +24,19 @@ void LookUpNamesWithoutPlugins() {
   __nss_configure_lookup("services", "files");
 }
 
+// Returns the arguments, and erases those after the subcommand from the process
+// list. They name the user's command, probe and lease, so `pgrep -f worker` in
+// a probe or `pkill -f worker` in a hook would find Tenure's own processes.
+std::vector<std::string> TakeArguments(int argc, char** argv) {
+  std::vector<std::string> arguments(argv + (argc > 0 ? 1 : 0), argv + argc);
+  for (int i = 2; i < argc; ++i) std::memset(argv[i], 0, std::strlen(argv[i]));
+  return arguments;
+}
+
 }  // namespace
 
 int main(int argc, char** argv) {
+  std::vector<std::string> arguments = TakeArguments(argc, argv);
   // A heap for each thread would cost memory, and no thread here allocates
   // much.
   mallopt(M_ARENA_MAX, 1);  // NOLINT(concurrency-mt-unsafe): no threads yet
@@ -32,9 +44,8 @@ int main(int argc, char** argv) {
   LookUpNamesWithoutPlugins();
   const tenure::config::Environment environment =
       tenure::config::ReadEnvironment();
-  const int code = tenure::config::ExitCodeOfOutput(tenure::cli::RunCommandLine(
-      std::vector<std::string>(argv + (argc > 0 ? 1 : 0), argv + argc),
-      environment));
+  const int code = tenure::config::ExitCodeOfOutput(
+      tenure::cli::RunCommandLine(std::move(arguments), environment));
   std::fflush(stderr);
   // Without static destruction: cpprestsdk's can hang on its own threads.
   _exit(code);

@@ -51,16 +51,17 @@ class Drill:
 
 
 def mentioning(path):
-    """The command lines of running processes that name this path."""
+    """The command lines of running processes whose arguments or environment name this path."""
     found = []
     for name in os.listdir("/proc"):
         if not name.isdigit():
             continue
         try:
             line = pathlib.Path(f"/proc/{name}/cmdline").read_text("utf-8", "replace")
+            variables = pathlib.Path(f"/proc/{name}/environ").read_text("utf-8", "replace")
         except OSError:
             continue
-        if str(path) in line:
+        if str(path) in line + variables:
             found.append(line.replace("\0", " "))
     return found
 

@@ -57,13 +57,16 @@ def test_each_lease_has_a_generation_variable(direct, dev, leases):
     assert not holder(dev, "a") and not holder(dev, "b.1")
 
 
-def test_the_timeout_is_for_all_of_them_together(direct):
-    # Of the guard of b: its watchdog is a copy.
-    show = "tr '\\0' ' ' </proc/$PPID/cmdline"
-    one = direct("--lease", "a,b", "--timeout", "50s", *sh(show))
-    assert one.wait() == 0, one.stderr
-    left = re.search(r"--timeout=(\d+)ms", one.stdout)
-    assert left and 0 < int(left[1]) < 50_000, one.stdout
+def test_the_timeout_is_for_all_of_them_together(direct, sidecar):
+    holders = [sidecar(lease, *TAKE, "--lease", lease) for lease in "ab"]
+    for each in holders:
+        each.wait_for("held")
+    one = direct("--lease", "a,b", "--timeout", "50s", *sh("true"))
+    eventually(lambda: "waiting for" in one.stderr)
+    holders[0].terminate()
+    waits = r"(?s)lease a: .*?giving up in (\d+) s.*lease b: .*?giving up in (\d+) s"
+    left = eventually(lambda: re.search(waits, one.stderr), what=lambda: one.stderr)
+    assert int(left[2]) < int(left[1]), one.stderr
 
 
 def test_nothing_runs_while_one_of_them_is_not_held(direct, sidecar, tmp_path):
