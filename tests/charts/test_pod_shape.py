@@ -231,7 +231,7 @@ def test_the_gate_is_removed_and_other_gates_stay(injected):
 
 
 def test_the_library_keeps_the_service_account_and_its_token(library):
-    spec = library(pod_template({"lease": "x"}, serviceAccountName="mine"))
+    spec = library(pod_template({"lease": "x"}, serviceAccountName="mine"), labelPod=False)
     assert spec["serviceAccountName"] == "mine" and "automountServiceAccountToken" not in spec
 
 

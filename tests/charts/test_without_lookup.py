@@ -85,7 +85,8 @@ def test_the_library_leaves_the_token_of_an_existing_account(
     apply(synced.plane, json.dumps(account), "team")
     chart = copy_with_library(HERE / "shop", tmp_path)
     helm("dependency", "update", chart)
-    apply(synced.plane, helm("template", "shop", chart, "-n", SHOP), "gitops", "-n", SHOP)
+    narrow = helm("template", "shop", chart, "-n", SHOP, "--set=tenure-lib.labelPod=false")
+    apply(synced.plane, narrow, "gitops", "-n", SHOP)
 
     found = synced.plane.request("GET", f"/api/v1/namespaces/{SHOP}/serviceaccounts/billing")
     assert found["automountServiceAccountToken"] is True

@@ -121,6 +121,11 @@ spec:
     expression: variables.init.transformList(i, c, c.name == 'tenure', i)
   - name: installAt
     expression: variables.init.transformList(i, c, c.name == 'tenure-install', i)
+  # A pod that has its sidecar was judged by `tenure inject`, by tenure-lib or by the first pass.
+  - name: withholdsToken
+    expression: |-
+      variables.sidecarAt.size() == 0 && !('application-token' in {{ include "tenure.cel.accepted" . }}) &&
+        ('tenure.dev/group' in variables.notes || {{ include "tenure.cel.lastFlag" "label-pod" }} == '--label-pod=true')
   - name: withoutReadiness  # guarded containers that keep running, and get no readiness probe
     expression: |-
       object.spec.containers.filter(c, !variables.ends && c.name in variables.exec && !has(c.readinessProbe) &&
@@ -152,7 +157,18 @@ spec:
   # A list that is missing is made in the same mutation that fills it: between two
   # mutations the API server drops empty lists.
   mutations:
-  # 1. Volumes, pull secrets and the gate. Another policy may put a container first before
+  # 1. With a wide Role, remove the token that the API server has already mounted in every
+  #    container. Each removal shifts the rest of its list forward. 1.34 has no `flatten`.
+  - patchType: JSONPatch
+    jsonPatch:
+      expression: |-
+        !variables.withholdsToken ? [] : [JSONPatch{op: "add", path: "/spec/automountServiceAccountToken", value: false}] +
+          (object.spec.?volumes.orValue([]).transformList(i, v, v.name.startsWith('kube-api-access-'), i).transformList(removed, at, '/spec/volumes/' + string(at - removed))
+          {{- range $field, $list := dict "containers" "object.spec.containers" "initContainers" "variables.init" }} +
+          {{ $list }}.transformList(index, c, c.?volumeMounts.orValue([]).transformList(i, m, m.name.startsWith('kube-api-access-'), i).transformList(removed, at,
+            '/spec/{{ $field }}/' + string(index) + '/volumeMounts/' + string(at - removed)).join(' ')).join(' ').findAll(r'\S+')
+          {{- end }}).map(path, JSONPatch{op: "remove", path: path})
+  # 2. Volumes, pull secrets and the gate. Another policy may put a container first before
   #    this one runs again, so "true" is replaced by what it means. A guess is recorded for
   #    `tenure check`.
   - patchType: JSONPatch
@@ -176,7 +192,7 @@ spec:
           !object.spec.?volumes.orValue([]).exists(own, own.name == v.name)).map(v, JSONPatch{op: "add", path: "/spec/volumes/-", value: v}) +
         object.spec.?schedulingGates.orValue([]).transformList(i, g, g.name == 'tenure.dev/inject',
           JSONPatch{op: "remove", path: "/spec/schedulingGates/" + string(i)})
-  # 2. Variables and mounts: the status socket for all, the program and the control socket for
+  # 3. Variables and mounts: the status socket for all, the program and the control socket for
   #    the containers that asked. A variable comes first if one of the container's own refers
   #    to it, because Kubernetes expands only those that come earlier.
   {{- $controls := "t.container.name in variables.controllers" }}
@@ -213,7 +229,7 @@ spec:
         {{- end }}
         {{- end }}
         {{- end }}
-  # 3. Commands and probes, as in _pod.tpl and _probes.tpl of tenure-lib. `args` stay: the
+  # 4. Commands and probes, as in _pod.tpl and _probes.tpl of tenure-lib. `args` stay: the
   #    kubelet puts them behind `command`.
   - patchType: JSONPatch
     jsonPatch:
@@ -246,7 +262,7 @@ spec:
         variables.targets.filter(t, {{ $probed }} && has(t.container.startupProbe)).map(t, JSONPatch{op: "remove", path: t.path + "/startupProbe"}) +
         variables.targets.filter(t, t.container.name in variables.withoutReadiness && ({{ $probed }} || !has(t.container.startupProbe))).map(t,
           JSONPatch{op: "add", path: t.path + "/startupProbe", value: {{ include "tenure.cel" (include "tenure.data.parts" . | fromYaml).runningProbe }}})
-  # 4. The sidecar, and then the container that copies the program.
+  # 5. The sidecar, and then the container that copies the program.
   {{- range list
     (list "variables.sidecarAt.size() > 0" "variables.behindProxies" "variables.controllers.size() > 0 ? variables.controlled : variables.alone" (not (hasKey (.Values.sidecar.settings | default dict) "awaitDecision")) true)
     (list "variables.installAt.size() > 0 || variables.controllers.size() == 0" "variables.sidecarAt[0] + 1" "variables.install" false false) }}
@@ -272,7 +288,7 @@ spec:
           (variables.user == 'auto' ? ['runAsUser', 'runAsGroup'].map(key, JSONPatch{op: "remove", path: path + "/securityContext/" + key}) :
            variables.user.matches({{ toJson $forms.user.pattern }}) ? [JSONPatch{op: "replace", path: path + "/securityContext/runAsUser", value: int(variables.user)}] : []))[0]
   {{- end }}
-  # 5. A webhook may have appended a proxy since the last pass. Each move shifts the rest forward.
+  # 6. A webhook may have appended a proxy since the last pass. Each move shifts the rest forward.
   - patchType: JSONPatch
     jsonPatch:
       expression: |-

@@ -28,6 +28,15 @@ spec:
   mutations:
   - jsonPatch:
       expression: |-
+        !variables.withholdsToken ? [] : [JSONPatch{op: "add", path: "/spec/automountServiceAccountToken", value: false}] +
+          (object.spec.?volumes.orValue([]).transformList(i, v, v.name.startsWith('kube-api-access-'), i).transformList(removed, at, '/spec/volumes/' + string(at - removed)) +
+          object.spec.containers.transformList(index, c, c.?volumeMounts.orValue([]).transformList(i, m, m.name.startsWith('kube-api-access-'), i).transformList(removed, at,
+            '/spec/containers/' + string(index) + '/volumeMounts/' + string(at - removed)).join(' ')).join(' ').findAll(r'\S+') +
+          variables.init.transformList(index, c, c.?volumeMounts.orValue([]).transformList(i, m, m.name.startsWith('kube-api-access-'), i).transformList(removed, at,
+            '/spec/initContainers/' + string(index) + '/volumeMounts/' + string(at - removed)).join(' ')).join(' ').findAll(r'\S+')).map(path, JSONPatch{op: "remove", path: path})
+    patchType: JSONPatch
+  - jsonPatch:
+      expression: |-
         variables.defaulted.map(k,
           JSONPatch{op: "add", path: "/metadata/annotations/" + jsonpatch.escapeKey(k), value: variables.main}) +
         (variables.guessed ? [JSONPatch{op: "add", path: "/metadata/annotations/inject.tenure.dev~1guessed-container", value: variables.main}] : []) +
@@ -380,6 +389,10 @@ spec:
     name: sidecarAt
   - expression: variables.init.transformList(i, c, c.name == 'tenure-install', i)
     name: installAt
+  - expression: |-
+      variables.sidecarAt.size() == 0 && !('application-token' in variables.notes[?'check.tenure.dev/accept'].orValue('').findAll(r'[^,\s]+')) &&
+        ('tenure.dev/group' in variables.notes || [[''] + variables.flags.filter(f, f.startsWith('--label-pod='))].map(items, items[items.size() - 1])[0] == '--label-pod=true')
+    name: withholdsToken
   - expression: |-
       object.spec.containers.filter(c, !variables.ends && c.name in variables.exec && !has(c.readinessProbe) &&
         !(c.name in variables.onTrial) && !(c.name in variables.probed && variables.readyStandby && has(c.startupProbe))).map(c, c.name)

@@ -3,7 +3,7 @@
 {{- $call := "include \"tenure.pod\" (dict \"chart\" . \"pod\" \"TEMPLATE\" \"lease\" \"NAME\")" -}}
 {{- $names := include "tenure.data.annotations" . | replace "tenure.dev/" "" | replace "exec-flags" "execFlags" -}}
 {{- range include "tenure.data.jobOptions" . | fromJsonArray }}{{ $names = replace .flag .argument $names }}{{ end -}}
-{{- $known := concat (list "chart" "pod" "direct") (fromJsonArray $names) -}}
+{{- $known := concat (list "chart" "pod" "direct" "accept") (fromJsonArray $names) -}}
 {{- $byContainer := include "tenure.containerArguments" . | fromJsonArray -}}
 {{- /* Helm reads a number in the values as a float, and would print a large one with an exponent. */ -}}
 {{- range $key, $value := pick . "user" "retries" "resumes" -}}
@@ -35,6 +35,9 @@
 {{- end -}}
 {{- if regexMatch "(^|\\s)--group([=\\s]|$)" (.flags | default "") -}}
 {{- fail "\n\ntenure.pod: flags: remove --group, and write \"group\" \"NAME\" beside \"flags\"\n" -}}
+{{- end -}}
+{{- if and .accept (ne .accept "application-token") -}}
+{{- fail (printf "\n\ntenure.pod: accept: found %q, expected application-token\n" .accept) -}}
 {{- end -}}
 {{- if and .direct (not .exec) -}}
 {{- fail "\n\ntenure.pod: direct needs exec: the name of the container whose command runs under the lease\n" -}}

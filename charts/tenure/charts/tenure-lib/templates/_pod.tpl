@@ -14,6 +14,7 @@ A pod's spec with the sidecar in it:
   control    containers that get /tenure/tenure and the control socket; with a group, the first
   flags      flags of `tenure run`, as one text
   direct     true, with exec: no sidecar; `tenure exec` holds the lease itself
+  accept     "application-token": with a wide Role, the containers may still get the token
   schedule, timeZone, startDeadline, retries, resumes, retryPause, maxRuntime, overdueAfter
              those flags of `tenure exec`; a text or a dict, too
   resources, user, probes, standby   as the annotations of these names
@@ -128,6 +129,8 @@ A pod's spec with the sidecar in it:
 {{- $_ := set $pod "initContainers" (concat (slice $init 0 $at | default list) $ours (slice $init $at | default list)) -}}
 {{- $_ := set $pod "volumes" (concat ($pod.volumes | default list) $volumes) -}}
 {{- $_ := set $pod "serviceAccountName" ($pod.serviceAccountName | default $pod.serviceAccount | default .chart.Release.Name) -}}
+{{- $labels := or $values.labelPod (has "--label-pod=true" (include "tenure.flags" $sidecarFlags | fromJsonArray)) -}}
+{{- include "tenure.withholdToken" (dict "arguments" . "pod" $pod "wide" (or .group $labels)) -}}
 {{- with include "tenure.pullSecrets" (dict "pod" $pod "values" $values) | fromYamlArray }}{{ $_ := set $pod "imagePullSecrets" . }}{{ end -}}
 {{- $gates := without ($pod.schedulingGates | default list) (dict "name" "tenure.dev/inject") -}}
 {{- if $gates }}{{ $_ := set $pod "schedulingGates" $gates }}{{ else }}{{ $_ := unset $pod "schedulingGates" }}{{ end -}}

@@ -17,7 +17,15 @@ releases can share a lease.
 {{- $account := .serviceAccount | default $release.Name -}}
 {{- $_ := required "\n\ntenure.rights: \"lease\" is missing. Write: include \"tenure.rights\" (dict \"chart\" . \"lease\" \"NAME\")\n" (.lease | default .group) -}}
 {{- $with := dict "lease" .lease "slots" .slots "serviceAccount" $account "namespace" $release.Namespace -}}
-{{- if include "tenure.createsAccount" (dict "release" $release "name" $account "asked" .createServiceAccount) -}}
+{{- $labels := false -}}
+{{- range $key := list "tenure-lib" "tenure" "sidecar" -}}
+{{- $values := get $.chart.Values $key -}}
+{{- if kindIs "map" $values }}{{ $labels = or $labels $values.labelPod }}{{ end -}}
+{{- end -}}
+{{- $wide := or .group $labels -}}
+{{- $creates := include "tenure.createsAccount" (dict "release" $release "name" $account "asked" .createServiceAccount) -}}
+{{- include "tenure.checkToken" (list $release $account (dict "wide" $wide "foreign" (and $wide (not $creates)))) -}}
+{{- if $creates -}}
 apiVersion: v1
 kind: ServiceAccount
 metadata:
@@ -26,10 +34,10 @@ metadata:
   labels: {app.kubernetes.io/part-of: tenure}
   annotations: {helm.sh/resource-policy: keep}
 {{- /* Under `helm template`, which cannot see even the account `default`, the account may be someone
-else's, whose pods need their tokens. An account that exists keeps its setting. */}}
+else's, whose pods need their tokens. An account that exists keeps its setting, unless its Role is wide. */}}
 {{- $found := lookup "v1" "ServiceAccount" $release.Namespace $account }}
 {{- $new := and (not $found) (lookup "v1" "ServiceAccount" $release.Namespace "default") }}
-{{- if or .createServiceAccount $new (eq "false" (toString $found.automountServiceAccountToken)) }}
+{{- if or $wide .createServiceAccount $new (eq "false" (toString $found.automountServiceAccountToken)) }}
 automountServiceAccountToken: false
 {{- end }}
 ---
@@ -57,11 +65,6 @@ automountServiceAccountToken: false
 {{ include "tenure.role" $with }}
 ---
 {{ include "tenure.binding" $with }}
-{{- $labels := false -}}
-{{- range $key := list "tenure-lib" "tenure" "sidecar" -}}
-{{- $values := get $.chart.Values $key -}}
-{{- if kindIs "map" $values }}{{ $labels = or $labels $values.labelPod }}{{ end -}}
-{{- end -}}
 {{- if $labels }}
 ---
 {{ include "tenure.labelRole" $with }}
