@@ -219,8 +219,8 @@ void FailMisspelt(const Workload& workload, Check* check) {
   check->Fail(workload,
               "the annotation " + workload.misspelt +
                   " has no effect; did you mean " + workload.intended + "?",
-              "Correct it in the manifest and apply that. Delete a Job or a "
-              "pod first.");
+              "Correct it in the manifest and apply that. If a Job or a pod is "
+              "refused only as immutable, delete it and apply again.");
 }
 
 // What the settings of a pod or pod template lead to.
@@ -247,6 +247,18 @@ std::string InjectCommand(const Workload& workload,
          Kubectl(workload.object.name_space) + "apply -f -";
 }
 
+// For an object that cannot be changed. `deletion` waits until the API server
+// has accepted the new object under another name, which needs its Role.
+std::string ReplaceCommand(const Workload& workload,
+                           const std::string& deletion) {
+  return InjectCommand(workload, "-o rbac ") +
+         " && tenure inject --image IMAGE FILE | kubectl patch --local -f - "
+         R"(-o json --type merge -p '{"metadata":{"name":"dry-run"}}' | )" +
+         Kubectl(workload.object.name_space) +
+         "create --dry-run=server -f - && " + deletion + " && " +
+         InjectCommand(workload);
+}
+
 std::string InjectWorkload(const Workload& workload) {
   if (const workload::Kind* kind = workload::FindKind(workload.kind);
       kind->custom) {
@@ -268,8 +280,8 @@ std::string InjectWorkload(const Workload& workload) {
              ? "Repair its owner, such as a CronJob. Then delete this Job and "
                "start its run again: " +
                    command
-             : "A Job cannot be changed, so delete it first: " + command +
-                   " && " + InjectCommand(workload);
+             : "A Job cannot be changed, so replace it: " +
+                   ReplaceCommand(workload, command);
 }
 
 // The other checks need none of these permissions, so their lack fails nothing.
@@ -458,8 +470,8 @@ std::string ReplacePod(const Workload& pod) {
   return pod.has_controller
              ? "Once the workloads check passes, replace it: " + command +
                    " --ignore-not-found"
-             : "Delete it and create it again with a sidecar: " + command +
-                   " && " + InjectCommand(pod);
+             : "Delete it and create it again with a sidecar: " +
+                   ReplaceCommand(pod, command);
 }
 
 void JudgePods(const Facts& facts, Report* report) {

@@ -212,9 +212,13 @@ void AddUnguardedCopies(const Facts& facts, std::vector<Finding>* findings) {
                                         : std::to_string(count) +
                                               " of its pods, such as " +
                                               example + ", run";
-    const Hazard hazard = MakeHazard(
-        "unguarded-copies", "",
-        {pods, evidence, CommandOn(one, "delete") + " --cascade=foreground"});
+    const std::string apply =
+        "kubectl -n " + one.object.name_space + " apply -f FILE";
+    const std::string replace = apply + " --dry-run=server && " +
+                                CommandOn(one, "delete") +
+                                " --cascade=foreground && " + apply;
+    const Hazard hazard =
+        MakeHazard("unguarded-copies", "", {pods, evidence, replace});
     findings->push_back(FindingOf(one, one.outline.Own(hazard)));
   };
   for (const Workload& one : facts.controllers.items) {

@@ -55,8 +55,8 @@ void SetCount(std::int64_t count, const Object& object, Replicated* result) {
   std::string kind = object.workload.kind;
   std::ranges::transform(kind, kind.begin(), LowerCase);
   result->notes.push_back(
-      "if it already runs without Tenure, first stop those pods: kubectl "
-      "delete " +
+      "if it already runs without Tenure, stop those pods once a server-side "
+      "dry run has passed: kubectl delete " +
       kind + " " + OneLine(object.workload.name, 253) +
       " --cascade=foreground");
 }

@@ -161,8 +161,8 @@ constexpr auto kHazards = std::to_array<HazardSpec>({
      "kubernetes.io/hostname"},
     // What only a cluster's state shows.
     {"unguarded-copies", kRefusal, "{0} without Tenure, although {1}",
-     "delete it, and then apply the injected manifest, or one without Tenure "
-     "that has one replica: {2}"},
+     "replace it with the injected manifest, or one without Tenure that has "
+     "one replica: {2}"},
     {"stalled-rollout", kRefusal,
      "its rollout is stalled, because its new pods did not become ready in "
      "time",

@@ -67,11 +67,11 @@ class Administrator(Terminal):
             return False
         return True
 
-    def run_remedy(self, remedy: str) -> None:
+    def run_remedy(self, remedy: str, code: int = 0) -> None:
         """Runs its last command. Without a garbage collector, a foreground deletion never ends."""
         command = remedy.rpartition(": ")[2].replace("IMAGE", "example.com/tenure:1")
         assert ("delete job" in command) == ("--cascade=foreground" in command), command
-        self.run(command.replace("--cascade=foreground", ""))
+        self.run(command.replace("--cascade=foreground", ""), code)
 
     def install_chart(self, *flags: str) -> None:
         self.run(

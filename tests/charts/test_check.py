@@ -101,11 +101,19 @@ def test_the_owner_of_a_namespace_repairs_a_workload_with_the_filter(admin):
     ]
 
 
-def test_the_remedy_for_an_uninjected_job_replaces_it(admin):
-    job = workload("Job", pod_template({"lease": "billing", "exec": "app"}))
-    admin.apply(job)
-    (admin.folder / "FILE").write_text(json.dumps(job) + json.dumps(MARKER))
-    (finding,) = check(admin, code=FAILED)["workloads"]["findings"]
+@pytest.mark.parametrize(("kind", "name"), [("Job", "workloads"), ("Pod", "sidecars")])
+def test_the_remedy_replaces_an_uninjected_job_or_pod_unless_it_is_refused(admin, kind, name):
+    old = workload(kind, pod_template({"lease": "billing", "exec": "app"}))
+    admin.apply(old)
+    (finding,) = check(admin, code=FAILED)[name]["findings"]
+    manifest = json.dumps(old) + json.dumps(MARKER)
+    refused_by_tenure = manifest.replace("tenure.dev/exec", "tenure.dev/exce")
+    refused_by_server = manifest.replace('"image"', '"imagePullPolicy": "Sometimes", "image"')
+    for text in refused_by_tenure, refused_by_server:
+        (admin.folder / "FILE").write_text(text)
+        admin.run_remedy(finding["remedy"], 1)
+        admin.run(f"kubectl get {kind} x")
+    (admin.folder / "FILE").write_text(manifest)
     admin.run_remedy(finding["remedy"])
     check(admin, "--wait")
 

@@ -109,10 +109,15 @@ def test_a_pod_without_tenure_is_a_copy_of_its_guarded_workload(team: Any) -> No
     finding = advice(team, FAILED)["unguarded-copies"]
     assert finding["message"] == "its pod old runs without Tenure, although its template has it"
     command = finding["remedy"].rpartition(": ")[2]
-    assert command.endswith("delete deployment x --cascade=foreground")
-    team.run(command.replace("foreground", "background"))  # no garbage collector runs here
+    assert "delete deployment x --cascade=foreground" in command
+    command = command.replace("foreground", "background")  # no garbage collector runs here
+    plain = workload("Deployment", pod_template({}))
+    (team.folder / "FILE").write_text(json.dumps(plain).replace('"app"', '"Invalid"'))
+    team.run(command, 1)
+    team.run("kubectl get deployment x")
 
-    team.apply(workload("Deployment", pod_template({})))
+    (team.folder / "FILE").write_text(json.dumps(plain))
+    team.run(command)
     assert verdict(team) == ""
     deploy(team, of_deployment(guarded("Pod")))
     assert verdict(team, FAILED).endswith("although other pods have it")

@@ -134,7 +134,7 @@ stalled-rollout: {"problem": "its rollout is stalled, because its new pods did n
 stuck-pod: {"problem": "it is stuck, because {0}", "refused": false, "remedy": "{1}"}
 two-day-fields: {"problem": "{0}", "refused": false, "remedy": "{1}"}
 undefined-variable: {"problem": "the run id of {0} refers to {1}, which is not defined before it in env, so the container exits with 64", "refused": true, "remedy": "define the variable, or remove the id to get the Job's"}
-unguarded-copies: {"problem": "{0} without Tenure, although {1}", "refused": true, "remedy": "delete it, and then apply the injected manifest, or one without Tenure that has one replica: {2}"}
+unguarded-copies: {"problem": "{0} without Tenure, although {1}", "refused": true, "remedy": "replace it with the injected manifest, or one without Tenure that has one replica: {2}"}
 unguarded-job: {"problem": "its command has to ask the sidecar whether the pod holds the lease", "refused": false, "remedy": "if the command does not ask, name its container in tenure.dev/exec"}
 unknown-hazard: {"problem": "there is no hazard {0} to accept", "refused": false, "remedy": "use the name that its message shows"}
 unready-leader: {"problem": "it holds the lease {0}, but its command has been unready for minutes", "refused": true, "remedy": "find the cause with: {1}"}
