@@ -123,8 +123,8 @@ def test_removing_tenure_from_a_cronjob_leaves_the_plain_one(operator):
     apply = "kubectl apply -f plain.yaml >/dev/null; kubectl get cronjob/billing -o json"
     plain = json.loads(operator.run(apply))["spec"]
     operator.follow(CRONJOBS, "Apply it")
-    assert json.loads(operator.run(apply))["spec"] == plain
-    operator.run(inline_command(CRONJOBS, "kubectl delete role,rolebinding"))
+    operator.run(inline_command(CRONJOBS, "kubectl apply -f plain.yaml"))
+    assert json.loads(operator.run("kubectl get cronjob/billing -o json"))["spec"] == plain
     assert operator.run("kubectl get roles,rolebindings -o name") == ""
 
 
@@ -144,6 +144,25 @@ def test_a_deployment_gets_its_lease_by_tenure_inject(operator):
     flags = operator.admitted("deployment/ledger")["initContainers"][0]["args"][1:]
     operator.sidecar("ledger-0", *flags, account="ledger").wait_for("held")
     assert "ledger" in operator.run("tenure list")
+
+
+@pytest.mark.parametrize("kind", ["Deployment", "StatefulSet"])
+def test_removing_tenure_deletes_nothing_if_the_plain_manifest_is_refused(operator, kind):
+    operator.create_files(DEPLOYMENTS, "Add the sidecar")
+    operator.run(f"sed -i s/Deployment/{kind}/ ledger.yaml")
+    operator.run("".join(commands(DEPLOYMENTS, "Add the sidecar")))
+    objects = list(yaml.safe_load_all((operator.folder / "ledger.yaml").read_text()))
+    pod = objects[1]["spec"]["template"]
+    del pod["metadata"]["annotations"], pod["spec"]["schedulingGates"]
+    (remove,) = commands(DEPLOYMENTS, "Remove Tenure")
+    # No garbage collector runs here.
+    remove = remove.replace("deployment", kind.lower()).replace("foreground", "background")
+    for replicas, code in (-1, 1), (1, 0):
+        objects[1]["spec"]["replicas"] = replicas
+        (operator.folder / "plain.yaml").write_text(yaml.safe_dump_all(objects))
+        operator.run(remove, code)
+        left = operator.run(f"kubectl get {kind},rolebindings -o yaml")
+        assert ("tenure-install" in left, "kind: RoleBinding" in left) == (code == 1,) * 2
 
 
 def test_a_cronjob_is_guarded_by_the_library_chart(operator):

@@ -269,11 +269,14 @@ def test_the_fence_test_passes_on_a_fence_and_fails_on_a_broken_one(journey):
     program = 'python3 -c "import psycopg2; psycopg2.connect(str())"'
     edits = f"s/billing:1/counter:1/; s/value: .*/value: {program}/"
     journey.run(f"sed -i '{edits}' test-fence.yaml", FENCE)
-    report = journey.follow(FENCE, "Run the test Job")
+    (script,) = manual.commands(FENCE, "Run the test Job")
+    start, _, delete = script.rstrip().rpartition("\n")
+    report = journey.run(start, FENCE)
     assert "8 of 8" in report and "worked in both terms" in report, report
     journey.until(lambda: journey.get("job", "test-fence")["status"].get("succeeded"))
+    journey.run(delete)
     journey.run("psql -c 'GRANT INSERT ON invoice TO billing_job'")
-    assert "can write public.invoice" in journey.follow(FENCE, "Run the test Job")
+    assert "can write public.invoice" in journey.run(start, FENCE)
     journey.until(lambda: journey.get("job", "test-fence")["status"].get("failed"))
     assert journey.number("SELECT count(*) FROM invoice") == 0
 
