@@ -1,5 +1,6 @@
 """What the documents promise: commands that exist, links that lead somewhere."""
 
+import pathlib
 import re
 
 import tree
@@ -7,6 +8,7 @@ import tree
 LINK = re.compile(r"(?<!!)!?\[[^\]]*\]\(([^)\s]+)\)")
 TARGET = re.compile(r"^([a-z][a-z0-9 -]*):(?!=)", re.MULTILINE)
 COMMAND = re.compile(r"\bmake ((?:[a-z][a-z-]*)(?=[\s`,.;:)]|$))")
+BLOCK = re.compile(r"^ *```\w*\n(.*?)^ *```$", re.MULTILINE | re.DOTALL)
 FOR_DEVELOPERS = ("docs/development/", "ARCHITECTURE.md", "CONTRIBUTING.md")
 MANUAL_WORDS = 62_000
 REQUIRED = (
@@ -56,6 +58,37 @@ def unknown_commands(root):
                     if name not in known:
                         problems.append(f"{path}:{number}: no target {name!r}")
     return problems
+
+
+DELETES = re.compile(r"\bkubectl\b[^|&]* delete |\bhelm\b[^|&]* (?:uninstall|delete) ")
+DEPLOYS = re.compile(
+    r"\bkubectl\b[^|&]* (?:apply|create|replace) |\bhelm\b[^|&]* (?:install|upgrade|rollback) "
+)
+
+
+def deletes_too_early(script: str) -> bool:
+    """Whether it deletes and then deploys, other than as `DRY RUN && DELETE && DEPLOY`."""
+    lines = re.split(r"[;\n]", re.sub(r"(?<=[&|\\])\n", " ", script))
+    for number, line in enumerate(lines):
+        deletion = DELETES.search(line)
+        if not deletion:
+            continue
+        proven = re.search(r"--dry-run=server.*&&", line[: deletion.start()])
+        if DEPLOYS.search(line, deletion.end()) and not proven:
+            return True
+        if any(DEPLOYS.search(later) for later in lines[number + 1 :]):
+            return True
+    return False
+
+
+def unproven_deletions(root: pathlib.Path) -> list[str]:
+    """A recipe that leaves nothing running if its next step is refused."""
+    return [
+        f"{path}: write DRY RUN && DELETE && DEPLOY, with --dry-run=server, in:\n{script}"
+        for path in tree.files(root, ".md")
+        for section in re.split(r"\n##+ ", (root / path).read_text(encoding="utf-8"))
+        if deletes_too_early(script := "".join(BLOCK.findall(section)))
+    ]
 
 
 def links(root):

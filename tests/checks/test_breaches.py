@@ -16,6 +16,21 @@ from tree import write
 
 # rule, file, text that keeps it, text that breaks it
 BREACHES = [
+    *(
+        (
+            documents.unproven_deletions,
+            "docs/a.md",
+            "```sh\nkubectl apply --dry-run=server -f a &&\n  kubectl delete -f a &&\n"
+            "  kubectl apply -f a\nkubectl delete role a\n```\n",
+            f"```sh\n{script}\n```\n",
+        )
+        for script in (
+            "kubectl delete -f a &&\n  kubectl apply -f a",
+            "kubectl apply --dry-run=server -f a\nkubectl delete -f a && kubectl apply -f a",
+            "kubectl apply --dry-run=server -f a && kubectl delete -f a\nkubectl apply -f a",
+            "helm uninstall a\n```\n\n```sh\nhelm install a ./a",
+        )
+    ),
     (
         includes.direction,
         "sidecar/authority/a.cc",

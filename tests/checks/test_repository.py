@@ -43,6 +43,7 @@ RULES = [
     documents.missing_documents,
     documents.long_manual,
     documents.unknown_commands,
+    documents.unproven_deletions,
     documents.broken_links,
     documents.missing_pages,
     documents.broken_anchors,
