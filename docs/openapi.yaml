@@ -268,7 +268,7 @@ paths:
       - {name: resumes, in: query, description: After an interruption., schema: {type: integer, minimum: 0, maximum: 100, default: 5}}
       - {name: retryPause, in: query, description: It doubles for each attempt., schema: {type: string, default: 30s}}
       - {name: maxRuntime, in: query, description: 'A duration, or none.', schema: {type: string, default: none}}
-      - {name: overdueAfter, in: query, description: By default 1h plus maxRuntime., schema: {type: string}}
+      - {name: overdueAfter, in: query, description: 'By default 1h, plus a longer maxRuntime.', schema: {type: string}}
       - *lapse
       - {$ref: '#/components/parameters/bind'}
       responses:

@@ -45,7 +45,7 @@ std::vector<ExecFlag> JobFlagRows() {
       {.spec = {"overdue-after", 0, "DURATION",
                 "The job is overdue this long after the first firing that "
                 "follows its last success.",
-                "1h plus --max-runtime"}},
+                "1h, plus a longer --max-runtime"}},
   };
   CHECK(rows.size() == cron::kJobOptions.size());
   for (std::size_t i = 0; i < rows.size(); ++i) {

@@ -102,7 +102,9 @@ Result<JobSpec> ReadJobSpec(
   if (read) read = ReadCount(resumes, &spec.resumes);
   if (read) read = ReadLength(retry_pause, &spec.retry_pause);
   if (read) read = ReadLimit(max_runtime, &spec.max_runtime);
-  if (spec.max_runtime != Duration::max()) {
+  // Only a longer limit says that healthy work may need more than the default.
+  if (spec.max_runtime != Duration::max() &&
+      spec.max_runtime > spec.overdue_after) {
     spec.overdue_after += spec.max_runtime;
   }
   if (read) read = ReadLength(overdue_after, &spec.overdue_after);

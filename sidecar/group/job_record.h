@@ -49,6 +49,9 @@ struct Firing {
   std::string holder;         // of the running attempt; empty: none runs
   WallTime started;           // of the running attempt
   WallTime retry_at;
+  // The latest attempt's maximum runtime ends. A function cannot be killed, so
+  // this shows its failure while it has no result.
+  std::optional<WallTime> fails_at = std::nullopt;
 
   friend bool operator==(const Firing&, const Firing&) = default;
 };

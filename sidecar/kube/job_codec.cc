@@ -48,14 +48,16 @@ nlohmann::json ResultJson(const JobResult& result) {
 }
 
 nlohmann::json FiringJson(const group::Firing& firing) {
-  return {{"scheduled", JobTime(firing.scheduled)},
-          {"manual", firing.manual},
-          {"until", JobTime(firing.until)},
-          {"attempts", firing.attempts},
-          {"failures", firing.failures},
-          {"holder", firing.holder},
-          {"started", JobTime(firing.started)},
-          {"retryAt", JobTime(firing.retry_at)}};
+  nlohmann::json json{{"scheduled", JobTime(firing.scheduled)},
+                      {"manual", firing.manual},
+                      {"until", JobTime(firing.until)},
+                      {"attempts", firing.attempts},
+                      {"failures", firing.failures},
+                      {"holder", firing.holder},
+                      {"started", JobTime(firing.started)},
+                      {"retryAt", JobTime(firing.retry_at)}};
+  if (firing.fails_at) json["failsAt"] = JobTime(*firing.fails_at);
+  return json;
 }
 
 nlohmann::json JobJson(const group::JobRecord& record) {
@@ -169,6 +171,7 @@ group::Firing FiringIn(const JobFields& fields) {
   firing.holder = fields.Text("holder");
   firing.started = fields.Time("started");
   firing.retry_at = fields.Time("retryAt");
+  if (fields.Has("failsAt")) firing.fails_at = fields.Time("failsAt");
   fields.Require(firing.failures + (firing.holder.empty() ? 0 : 1) <=
                  firing.attempts);
   return firing;

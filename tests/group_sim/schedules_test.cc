@@ -9,6 +9,7 @@
 #include <string>
 #include <utility>
 
+#include "sidecar/group/jobs/job_verdict.h"
 #include "tests/group_sim/conditions.h"
 #include "tests/group_sim/scene.h"
 #include "tests/group_sim/scheduled_replica.h"
@@ -204,6 +205,22 @@ TEST(Schedules, AJobGetsAKeyThatOtherPodsKeepBusy) {
   const WallTime from = pods.ledger.now();
   pods.world().Run(110s);
   pods.ledger.CheckAllDone(pods.all.front().spec(), from, pods.ledger.now());
+}
+
+TEST(Schedules, AHungFunctionWithRetriesLeftFailsAndKeepsItsKey) {
+  Replicas pods;
+  pods.work = {24h, 0, true};
+  pods.Add(
+      3, {{"schedule", "@every 10m"}, {"maxRuntime", "30s"}, {"retries", "3"}});
+  pods.AwaitWorker();
+  const WallTime scheduled = pods.ledger.attempts().front().scheduled;
+  pods.world().Run(28s);
+  EXPECT_FALSE(group::FailedFiring(pods.record(), pods.ledger.now()));
+  for (const Duration pause : {3s, 60s, 1200s}) {
+    pods.world().Run(pause);
+    EXPECT_EQ(group::FailedFiring(pods.record(), pods.ledger.now()), scheduled);
+  }
+  EXPECT_EQ(pods.ledger.attempts().size(), 1U);
 }
 
 }  // namespace

@@ -82,6 +82,10 @@ void JudgeSchedule(const ListedJob& listed, WallTime now, JobSummary* job) {
   std::string obstacle;
   if (listed.state == ListedJob::State::kRunning) {
     obstacle = ", and still runs";
+    if (group::HasOverrun(record, now)) {
+      obstacle += " past its maximum runtime";
+      job->Raise(JobHealth::kFailing, late + obstacle);
+    }
     job->Raise(JobHealth::kRunning);
   } else if (listed.state == ListedJob::State::kInterrupted) {
     obstacle = ", and its pod died";

@@ -353,6 +353,11 @@ void TakeTurn(const Declaration& declaration, WallTime now,
   ++record->current->attempts;
   record->current->holder = holder;
   record->current->started = now;
+  record->current->fails_at.reset();
+  if (spec.max_runtime != Duration::max()) {
+    record->current->fails_at =
+        WallTime{now.since_epoch + Micros(spec.max_runtime)};
+  }
 }
 
 void MissDueFirings(const cron::Schedule& schedule, WallTime now,

@@ -21,9 +21,15 @@ bool HasAttemptsLeft(const JobRecord& record, WallTime scheduled,
 
 }  // namespace
 
+bool HasOverrun(const JobRecord& record, WallTime now) {
+  return IsRunning(record) &&
+         record.current->fails_at.value_or(kEndOfTime) <= now;
+}
+
 std::optional<WallTime> FailedFiring(const JobRecord& record, WallTime now) {
   WallTime served;
   std::optional<WallTime> failed;
+  if (HasOverrun(record, now)) failed = record.current->scheduled;
   for (const JobResult& result : record.results) {
     if (result.outcome == JobResult::Outcome::kSucceeded) {
       served = std::max(served, result.scheduled);

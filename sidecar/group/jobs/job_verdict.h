@@ -12,10 +12,14 @@
 
 namespace tenure::group {
 
-// Each returns a scheduled time, unless that firing or a later one has
+// Whether the running attempt has passed its maximum runtime.
+bool HasOverrun(const JobRecord& record, WallTime now);
+
+// Each of these returns a scheduled time, unless that firing or a later one has
 // succeeded.
 
-// The newest firing that has had all its attempts.
+// The newest firing that has had all its attempts, or whose attempt has overrun
+// and so keeps the key from a retry.
 std::optional<WallTime> FailedFiring(const JobRecord& record, WallTime now);
 // The last firing, if no pod began it in time.
 std::optional<WallTime> MissedFiring(const JobRecord& record);

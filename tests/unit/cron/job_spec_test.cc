@@ -63,7 +63,10 @@ TEST(JobSpec, EachOptionSetsItsField) {
   EXPECT_EQ(spec.overdue_after, hours(3));
 }
 
-TEST(JobSpec, TheDefaultGraceIncludesTheLongestRun) {
+TEST(JobSpec, OnlyALimitAboveAnHourMakesAJobOverdueLater) {
+  EXPECT_EQ(ReadFlags({{"max-runtime", "30m"}}).value().overdue_after,
+            hours(1));
+  EXPECT_EQ(ReadFlags({{"max-runtime", "1h"}}).value().overdue_after, hours(1));
   EXPECT_EQ(ReadFlags({{"max-runtime", "2h"}}).value().overdue_after, hours(3));
   EXPECT_EQ(ReadFlags({{"max-runtime", "none"}}).value().overdue_after,
             hours(1));

@@ -9,6 +9,7 @@
 
 #include "sidecar/base/instant.h"
 #include "sidecar/group/job_record.h"
+#include "sidecar/group/jobs/job_rules.h"
 #include "tests/unit/group/job_scene.h"
 
 namespace tenure::group {
@@ -93,6 +94,35 @@ TEST_F(JobVerdict, OnlyDeclaredJobsWithTheirOwnKeyAreExported) {
   EXPECT_EQ(stats().jobs->size(), 1U);
   Pass(61s);
   EXPECT_THAT(*stats().jobs, testing::IsEmpty());
+}
+
+TEST_F(JobVerdict, AHungFunctionFailsAtItsLimitUntilItReturns) {
+  spec_.max_runtime = 30s;
+  spec_.retries = 3;
+  const WallTime first = Begin().value().facts.firing.scheduled;
+  Pass(29s);
+  EXPECT_EQ(Undone(), std::nullopt);
+  Pass(1s);
+  EXPECT_EQ(Undone(), first);
+  Pass(10min);
+  EXPECT_EQ(Undone(), first);
+  EXPECT_TRUE(Has("g.lock.a"));
+  Report(0, "");
+  EXPECT_EQ(Undone(), std::nullopt);
+}
+
+TEST_F(JobVerdict, ARetryHasItsOwnMaximumRuntime) {
+  spec_.max_runtime = 5s;
+  spec_.retries = 1;
+  Begin();
+  Pass(6s);
+  Report(1, "");
+  EXPECT_EQ(Undone(), std::nullopt);
+  spec_.max_runtime = Duration::max();
+  Declare("2");
+  Pass(50s);
+  ASSERT_TRUE(IsRunning(Record()));
+  EXPECT_EQ(Undone(), std::nullopt);
 }
 
 }  // namespace

@@ -47,6 +47,7 @@ JobRecord RandomJob(std::uint64_t seed) {
   if (flag()) {
     job.current = {time(),  flag(), time(), 100 + count(),
                    count(), text(), time(), time()};
+    if (flag()) job.current->fails_at = time();
   }
   if (flag()) job.last_success = {time(), time(), text()};
   job.results.resize(random.Below(group::kMaxJobResults + 1));
