@@ -42,10 +42,12 @@ std::vector<ExecFlag> JobFlagRows() {
                 "Stop COMMAND after this time. The attempt has then failed.",
                 "none"},
        .unlimited = "none"},
-      {.spec = {"overdue-after", 0, "DURATION",
-                "The job is overdue this long after the first firing that "
-                "follows its last success.",
-                "1h, plus a longer --max-runtime"}},
+      {.spec =
+           {"overdue-after", 0, "DURATION",
+            "The job is overdue this long after the first firing that "
+            "follows its last success. Without this flag, also once a due "
+            "firing has had no pod for 15m, or for a given --start-deadline.",
+            "1h, plus a longer --max-runtime"}},
   };
   CHECK(rows.size() == cron::kJobOptions.size());
   for (std::size_t i = 0; i < rows.size(); ++i) {

@@ -109,9 +109,13 @@ Result<JobSpec> ReadJobSpec(
   }
   if (read) read = ReadLength(overdue_after, &spec.overdue_after);
   if (!read) return std::unexpected(read.error());
-  // As it is stored.
-  spec.overdue_after =
-      std::chrono::ceil<std::chrono::milliseconds>(spec.overdue_after);
+  if (start_deadline.value) spec.unattended_after = spec.start_deadline;
+  if (overdue_after.value) spec.unattended_after = Duration::max();
+  // As they are stored.
+  for (Duration* const length : {&spec.overdue_after, &spec.unattended_after}) {
+    if (*length == Duration::max()) continue;
+    *length = std::chrono::ceil<std::chrono::milliseconds>(*length);
+  }
   return spec;
 }
 

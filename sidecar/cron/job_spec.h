@@ -31,6 +31,9 @@ struct JobSpec {
   Duration max_runtime = Duration::max();
   // Counted from the first firing after the last success.
   Duration overdue_after = std::chrono::hours(1);
+  // It is also overdue once a due firing has had no pod for this long. The
+  // default leaves time for a rollback before the start deadline. max(): never.
+  Duration unattended_after = std::chrono::minutes(15);
 };
 
 // Whether work that ends with this exit code was stopped from outside, by

@@ -71,6 +71,7 @@ struct JobRecord {
   WallTime since;         // the schedule was declared
   std::string stored_by;  // the nonce of the lock under which it was stored
   Duration overdue_after{0};
+  Duration unattended_after = Duration::max();  // see cron::JobSpec
 
   // No firing up to this time begins any more. It only rises.
   WallTime mark;

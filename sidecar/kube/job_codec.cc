@@ -74,6 +74,11 @@ nlohmann::json JobJson(const group::JobRecord& record) {
       {"owed", JobTime(record.owed)},
       {"results", nlohmann::json::array()}};
   if (!record.stored_by.empty()) json["storedBy"] = record.stored_by;
+  if (record.unattended_after != Duration::max()) {
+    json["unattendedAfterMs"] =
+        std::chrono::ceil<std::chrono::milliseconds>(record.unattended_after)
+            .count();
+  }
   if (record.paused) json["paused"] = true;
   if (record.requested) json["requested"] = JobTime(*record.requested);
   if (record.current) json["current"] = FiringJson(*record.current);
@@ -206,6 +211,10 @@ std::optional<group::JobRecord> DecodeJob(std::string_view text) {
   if (fields.Has("storedBy")) record.stored_by = fields.Text("storedBy");
   record.overdue_after =
       std::chrono::milliseconds(fields.Number("overdueAfterMs", kMaxOverdueMs));
+  if (fields.Has("unattendedAfterMs")) {
+    record.unattended_after = std::chrono::milliseconds(
+        fields.Number("unattendedAfterMs", kMaxOverdueMs));
+  }
   record.mark = fields.Time("mark");
   record.next = fields.Time("next");
   record.owed = fields.Time("owed");

@@ -223,5 +223,21 @@ TEST(Schedules, AHungFunctionWithRetriesLeftFailsAndKeepsItsKey) {
   EXPECT_EQ(pods.ledger.attempts().size(), 1U);
 }
 
+TEST(Schedules, ARollbackAfterTheAlertStillRunsTheFiring) {
+  Replicas pods;
+  pods.Add(2, {{"schedule", "@every 2h"}});
+  pods.world().Run(10s);
+  for (ScheduledReplica& replica : pods.all) replica.Terminate();
+  const WallTime firing = pods.record().next;
+  pods.world().Run(firing.since_epoch + 30min - pods.ledger.now().since_epoch);
+  EXPECT_EQ(group::UnattendedAt(pods.record(), {}),
+            WallTime{firing.since_epoch + 15min});
+  pods.Add(2, {{"schedule", "@every 2h"}});
+  pods.world().Run(10s);
+  pods.ledger.CheckAllDone(pods.all.back().spec(), {firing.since_epoch - 1s},
+                           firing);
+  EXPECT_GT(group::UnattendedAt(pods.record(), {}), pods.ledger.now());
+}
+
 }  // namespace
 }  // namespace tenure::group_sim

@@ -3,14 +3,19 @@
 # ruff: noqa: F811
 
 import json
+import time
 
 import pytest
 from group_members import member  # noqa: F401
+from test_runs_of_jobs import DAY, RUNNING, shown, store
 from tests.harness import http_socket
 from tests.harness.job_pods import runs
+from tests.harness.job_records import stamp
 from tests.harness.waiting import eventually
 
 pytestmark = pytest.mark.quick
+
+DEFAULT = {"unattendedAfterMs": 900_000}
 
 
 def listed(dev):
@@ -30,3 +35,42 @@ def test_a_function_past_its_limit_fails_although_it_has_retries_left(dev, membe
         assert caller.request("POST", f"/v1/schedule?{job}").status == 200
         assert "still runs past its maximum runtime" in await_state(dev, "failing")["cause"]
         runs(dev.kubeconfig, "-A", "--check", code=1)
+
+
+@pytest.mark.parametrize(
+    ("minutes", "fields", "state"),
+    [(14, DEFAULT, "due"), (16, DEFAULT, "overdue"), (16, {**DEFAULT, "paused": True}, "paused"),
+     (59, {}, "due"), (61, {}, "overdue")],
+)  # fmt: skip
+def test_a_firing_without_a_pod_is_overdue_after_its_stored_time(dev, minutes, fields, state):
+    store(dev, owed_in=-60 * minutes, **fields)
+    job = listed(dev)
+    assert job["state"] == state
+    assert ("forget" in job["removeCommand"]) == (state == "overdue")
+    assert state == "paused" or job["cause"].endswith("no pod runs it")
+
+
+@pytest.mark.parametrize("holder", ["", RUNNING["holder"]], ids=["stopped", "died"])
+def test_a_firing_whose_pods_have_gone_in_mid_run_is_overdue_too(dev, holder):
+    times = dict.fromkeys(("scheduled", "started", "retryAt"), stamp(time.time() - 960))
+    firing = {**RUNNING, **times, "holder": holder}
+    store(dev, owed_in=-960, next=stamp(time.time() + DAY), current=firing, **DEFAULT)
+    assert listed(dev)["state"] == "overdue"
+
+
+def test_a_firing_that_waits_for_a_live_holder_of_its_key_keeps_the_hour(dev, member):
+    store(dev, owed_in=-960, **DEFAULT)
+    with http_socket.Connection(member("a").control_socket) as caller:
+        assert caller.request("POST", "/v1/lock?key=bill&bind=true").status == 200
+        assert listed(dev)["state"] == "due"
+    await_state(dev, "overdue")
+
+
+@pytest.mark.parametrize(
+    ("flags", "minutes"), [((), 15), (("--start-deadline=40m",), 40), (("--overdue-after=2h",), 120)]
+)
+def test_a_declaration_stores_its_time_before_the_next_firing(dev, member, gated, flags, minutes):
+    firing = time.time() + DAY
+    store(dev, schedule="@yearly", next=stamp(firing), owed=stamp(firing))
+    gated(member("a"), "true", flags=["--lock=bill", "--schedule=@yearly", *flags])
+    eventually(lambda: shown(dev)["overdueAt"] == stamp(firing + 60 * minutes))

@@ -15,6 +15,7 @@
 #include "sidecar/cron/schedule.h"
 #include "sidecar/group/api.h"
 #include "sidecar/group/jobs/job_rules.h"
+#include "sidecar/group/jobs/job_verdict.h"
 #include "sidecar/group/names.h"
 #include "sidecar/kube/group_codec.h"
 
@@ -30,19 +31,24 @@ using Row = std::vector<std::string>;
 // A healthy job takes a moment to begin.
 constexpr std::chrono::seconds kDueMargin{2};
 
-// The attempt's nonce is the mark of its lock, and names its pod.
-bool AttemptLives(const JobRecord& record, const ListedGroup& listed,
-                  const group::Names& names, WallTime now) {
+// The pod that has the lock of a job's key.
+struct KeyHolder {
+  std::string nonce;
+  WallTime renewed;
+  bool lives = false;
+};
+
+KeyHolder HolderOfKey(const std::string& key, const ListedGroup& listed,
+                      const group::Names& names, WallTime now) {
   const auto find = [&listed](const std::string& name) {
     return std::ranges::find(listed.leases, name, &group::Object::name);
   };
-  const auto lock = find(names.Lock(record.key));
-  if (lock == listed.leases.end() || lock->mark != record.current->holder) {
-    return false;
-  }
+  const auto lock = find(names.Lock(key));
+  if (lock == listed.leases.end()) return {};
   const auto member = find(names.Member(lock->holder));
-  return member != listed.leases.end() &&
-         cli::Renews(member->renewed, member->seconds, now);
+  if (member == listed.leases.end()) return {};
+  return {lock->mark, member->renewed.value_or(WallTime{}),
+          cli::Renews(member->renewed, member->seconds, now)};
 }
 
 std::optional<WallTime> NextFiring(const JobRecord& record, WallTime now) {
@@ -62,8 +68,14 @@ ListedJob Describe(const group::Object& lease, const ListedGroup& listed,
   }
   job.record = lease.job;
   const JobRecord& record = *job.record;
-  const std::optional<WallTime> overdue = group::OverdueAt(record);
-  job.overdue = overdue && *overdue <= now;
+  const KeyHolder holder = HolderOfKey(record.key, listed, names, now);
+  job.overdue_at = group::OverdueAt(record);
+  if (const auto at = group::UnattendedAt(record, holder.renewed);
+      at && !holder.lives) {
+    job.overdue_at = std::min(job.overdue_at, at);
+    job.unattended = *at <= now;
+  }
+  job.overdue = job.overdue_at && *job.overdue_at <= now;
   job.next = NextFiring(record, now);
   if (!record.paused &&
       record.next.since_epoch + kDueMargin <= now.since_epoch) {
@@ -71,7 +83,7 @@ ListedJob Describe(const group::Object& lease, const ListedGroup& listed,
   }
   job.stalled_until = group::StalledUntil(record, now);
   if (group::IsRunning(record)) {
-    job.state = AttemptLives(record, listed, names, now)
+    job.state = holder.lives && holder.nonce == record.current->holder
                     ? JobState::kRunning
                     : JobState::kInterrupted;
   } else if (record.unfinished ||
@@ -218,7 +230,7 @@ Json ListedJobJson(const ListedJob& job) {
   entry["timeZone"] = record.zone;
   entry["paused"] = record.paused;
   entry["overdue"] = job.overdue;
-  entry["overdueAt"] = OptionalTime(group::OverdueAt(record));
+  entry["overdueAt"] = OptionalTime(job.overdue_at);
   entry["lastSuccess"] = record.last_success
                              ? FormatSecondsTime(record.last_success->scheduled)
                              : "";

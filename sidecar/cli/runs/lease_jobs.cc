@@ -90,7 +90,7 @@ void JudgeSchedule(const ListedJob& listed, WallTime now, JobSummary* job) {
   } else if (listed.state == ListedJob::State::kInterrupted) {
     obstacle = ", and its pod died";
     job->Raise(JobHealth::kDue, late + obstacle);
-  } else if (listed.due_since) {
+  } else if (listed.due_since || listed.unattended) {
     obstacle = ", and no pod runs it";
     job->Raise(JobHealth::kDue, late + obstacle);
   } else if (listed.state == ListedJob::State::kRetrying) {
@@ -124,7 +124,8 @@ JobSummary SummarizeSchedule(const std::string& group, const ListedJob& listed,
   AddResults(*listed.record, &job);
   JudgeSchedule(listed, now, &job);
   // It cannot be told from a job whose process is down.
-  if (listed.overdue && listed.due_since && !group::IsRunning(*listed.record)) {
+  if (listed.unattended || (listed.overdue && listed.due_since &&
+                            !group::IsRunning(*listed.record))) {
     job.removal = {"--group=" + group, "--lock=" + job.name, "forget"};
   }
   return job;

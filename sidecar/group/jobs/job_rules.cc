@@ -119,6 +119,7 @@ void StoreSchedule(const Declaration& declaration, WallTime now,
                    JobRecord* record) {
   const cron::JobSpec& spec = *declaration.spec;
   record->overdue_after = spec.overdue_after;
+  record->unattended_after = spec.unattended_after;
   if (HasSchedule(*record, spec)) return;
   const bool shared = spec.schedule.Latest(declaration.since) == record->next;
   if (record->next <= declaration.since && !record->paused && !shared) {

@@ -1,6 +1,7 @@
 #include "sidecar/group/jobs/job_verdict.h"
 
 #include <algorithm>
+#include <chrono>
 #include <optional>
 
 #include "sidecar/base/instant.h"
@@ -24,6 +25,26 @@ bool HasAttemptsLeft(const JobRecord& record, WallTime scheduled,
 bool HasOverrun(const JobRecord& record, WallTime now) {
   return IsRunning(record) &&
          record.current->fails_at.value_or(kEndOfTime) <= now;
+}
+
+std::optional<WallTime> UnattendedAt(const JobRecord& record,
+                                     WallTime alive_at) {
+  if (record.paused || record.unattended_after == Duration::max()) {
+    return std::nullopt;
+  }
+  WallTime due = record.next;
+  if (IsRunning(record)) {
+    due = std::max(record.current->started, alive_at);
+  } else if (record.current) {
+    due = std::min(due, record.current->retry_at);
+  }
+  // A firing that has waited for long work had a pod until that ended.
+  for (const JobResult& result : record.results) {
+    due = std::max(due, result.ended);
+  }
+  return WallTime{
+      due.since_epoch +
+      std::chrono::floor<std::chrono::microseconds>(record.unattended_after)};
 }
 
 std::optional<WallTime> FailedFiring(const JobRecord& record, WallTime now) {

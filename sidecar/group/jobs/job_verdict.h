@@ -15,6 +15,12 @@ namespace tenure::group {
 // Whether the running attempt has passed its maximum runtime.
 bool HasOverrun(const JobRecord& record, WallTime now);
 
+// From when the job is overdue because no pod takes up its due firing; nothing
+// if it is paused or has no such limit. A running attempt was last known to be
+// alive at `alive_at`. REQUIRES: no live pod holds the key.
+std::optional<WallTime> UnattendedAt(const JobRecord& record,
+                                     WallTime alive_at);
+
 // Each of these returns a scheduled time, unless that firing or a later one has
 // succeeded.
 

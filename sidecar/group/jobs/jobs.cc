@@ -36,7 +36,8 @@ bool IsNonceOf(const std::string& nonce, const std::string& identity) {
 
 std::string Jobs::NameOfSchedule(const Call& call) {
   return call.job->schedule.zone() + " " + call.job->schedule.expression() +
-         " " + std::to_string(call.job->overdue_after.count());
+         " " + std::to_string(call.job->overdue_after.count()) + " " +
+         std::to_string(call.job->unattended_after.count());
 }
 
 void Jobs::Declare(const Call& call) {
@@ -144,7 +145,9 @@ void Jobs::FollowRecord(Job* job) {
     bool& stored = job->declared.at(NameOfSchedule(call)).stored;
     if (HasSchedule(*record, *call.job)) {
       job->accepted = true;
-      stored = stored || record->overdue_after == call.job->overdue_after;
+      stored =
+          stored || (record->overdue_after == call.job->overdue_after &&
+                     record->unattended_after == call.job->unattended_after);
     } else if (stored && changed) {
       Warn("A job has two schedules",
            "another pod has stored " + record->schedule + " in " +

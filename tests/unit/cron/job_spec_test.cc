@@ -98,5 +98,18 @@ TEST(JobSpec, AnErrorNamesTheOption) {
   }
 }
 
+TEST(JobSpec, AGivenTimeReplacesTheFifteenMinutesWithoutAPod) {
+  const auto patience = [](std::map<std::string, std::string> flags) {
+    return ReadFlags(std::move(flags)).value().unattended_after;
+  };
+  EXPECT_EQ(patience({}), std::chrono::minutes(15));
+  EXPECT_EQ(patience({{"max-runtime", "3h"}}), std::chrono::minutes(15));
+  EXPECT_EQ(patience({{"start-deadline", "1h"}}), hours(1));
+  EXPECT_EQ(patience({{"start-deadline", "10s"}}), seconds(10));
+  EXPECT_EQ(patience({{"start-deadline", "none"}}), Duration::max());
+  EXPECT_EQ(patience({{"start-deadline", "10s"}, {"overdue-after", "1h"}}),
+            Duration::max());
+}
+
 }  // namespace
 }  // namespace tenure::cron

@@ -125,5 +125,33 @@ TEST_F(JobVerdict, ARetryHasItsOwnMaximumRuntime) {
   EXPECT_EQ(Undone(), std::nullopt);
 }
 
+TEST_F(JobVerdict, TheTimeWithoutAPodCountsFromTheEndOfLongWork) {
+  Begin();
+  Pass(20min);
+  Report(0, "");
+  ASSERT_LT(Record().next, WallIn(-15min));
+  EXPECT_EQ(UnattendedAt(Record(), {}), WallIn(15min));
+}
+
+TEST_F(JobVerdict, AResumeAndADeadAttemptNeedAPodToo) {
+  Begin();
+  EXPECT_EQ(UnattendedAt(Record(), {}), WallIn(15min));
+  EXPECT_EQ(UnattendedAt(Record(), WallIn(5min)), WallIn(20min));
+  Report(143, "");
+  EXPECT_EQ(UnattendedAt(Record(), {}), WallIn(30s + 15min));
+}
+
+TEST_F(JobVerdict, ARecordWithoutThatTimeGetsItAtTheNextDeclaration) {
+  SetSchedule("@every 24h");
+  spec_.unattended_after = Duration::max();
+  Declare("1");
+  Unlock("1");
+  EXPECT_EQ(UnattendedAt(Record(), {}), std::nullopt);
+  spec_.unattended_after = 15min;
+  Declare("2");
+  EXPECT_EQ(UnattendedAt(Record(), {}),
+            WallTime{Record().next.since_epoch + 15min});
+}
+
 }  // namespace
 }  // namespace tenure::group
