@@ -269,12 +269,14 @@ paths:
       - {name: retryPause, in: query, description: It doubles for each attempt., schema: {type: string, default: 30s}}
       - {name: maxRuntime, in: query, description: 'A duration, or none.', schema: {type: string, default: none}}
       - {name: overdueAfter, in: query, description: 'By default 1h, plus a longer maxRuntime.', schema: {type: string}}
+      - {name: error, in: query, description: 'The type of an error that keeps the caller from working. It gets 409, and a new job is listed as failing.', schema: {type: string}}
       - *lapse
       - {$ref: '#/components/parameters/bind'}
       responses:
         '200': {$ref: '#/components/responses/Granted'}
         '400': {$ref: '#/components/responses/NotGranted'}
         '404': {$ref: '#/components/responses/NotGranted'}
+        '409': {$ref: '#/components/responses/NotGranted'}
         '503': {$ref: '#/components/responses/NotGranted'}
         default: {$ref: '#/components/responses/Refused'}
   /v1/hold:

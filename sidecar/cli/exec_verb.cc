@@ -42,6 +42,7 @@
 #include "sidecar/exec/process/executable.h"
 #include "sidecar/exec/process/options.h"
 #include "sidecar/exec/process/probe_state.h"
+#include "sidecar/exec/process/run_outcome.h"
 #include "sidecar/exec/process/terminal.h"
 #include "sidecar/exec/process/trial_files.h"
 #include "sidecar/os/clock.h"
@@ -136,14 +137,14 @@ Result<void> SetCommand(const ExecSettings& settings, const ParsedFlags& flags,
 
 // A standby that could never run its command must stall a rollout. Its
 // readiness probe fails; in a container without one, injection asks for an exit
-// instead. Returns that exit code, or 0.
+// instead. Returns that exit code, or 0. A schedule has FailedStart instead.
 int CheckExecutable(const ExecSettings& settings, const std::string& name,
                     const Environment& environment) {
   const bool may_be_created = !settings.on_acquire.empty();
   if (settings.probe_state) {
     exec::RecordExecutable(*settings.probe_state, may_be_created ? "" : name);
   }
-  if (may_be_created ||
+  if (may_be_created || settings.job ||
       config::Variable(environment, "TENURE_REQUIRE_EXECUTABLE") != "true") {
     return 0;
   }
@@ -151,6 +152,22 @@ int CheckExecutable(const ExecSettings& settings, const std::string& name,
   if (error == 0) return 0;
   return config::Refuse(exec::CannotRun(OneLine(name, 80), error),
                         exec::CannotRunCode(error));
+}
+
+// Why no firing of a schedule could run; nothing if it has none.
+std::optional<exec::RunOutcome> FailedStart(const ExecSettings& settings,
+                                            const ParsedFlags& flags,
+                                            const Environment& environment,
+                                            const std::string& name,
+                                            const std::string& control_socket) {
+  if (!settings.job) return std::nullopt;
+  if (const int error = exec::LookupError(name)) {
+    return exec::RunOutcome{exec::CannotRunCode(error),
+                            exec::CannotRun(OneLine(name, 80), error)};
+  }
+  if (ScheduleMayStart(settings, flags, environment, control_socket))
+    return std::nullopt;
+  return exec::RunOutcome{kExitOwnFailure, "its fence is missing or unusable"};
 }
 
 // Misspelt variables. With --direct the sidecar warns of them.
@@ -399,7 +416,7 @@ int RunExec(const config::VerbCall& call) {
   if (code != 0) return code;
   if (settings->test_fence) settings = SettingsOfFenceTest(*settings);
   ExecOptions options = exec::OptionsFor(*settings, call.environment);
-  Result<void> ok = SetCommand(*settings, *flags, std::move(command), &options);
+  Result<void> ok = SetCommand(*settings, *flags, command, &options);
   if (ok) ok = SetUpTrial(*settings, call.environment, &options);
   if (ok && !settings->direct) {
     ok = ReadSockets(*flags, call.environment, &options);
@@ -413,10 +430,8 @@ int RunExec(const config::VerbCall& call) {
   const ScheduleWarnings schedule = CheckSchedule(
       *settings, call.environment, options.command, options.control_socket);
   std::ranges::copy(schedule.lines, std::back_inserter(options.warnings));
-  if (!ScheduleMayStart(*settings, *flags, call.environment,
-                        options.control_socket)) {
-    return kExitOwnFailure;
-  }
+  options.failed_start = FailedStart(*settings, *flags, call.environment,
+                                     command[0], options.control_socket);
   return RunWithSidecar(*settings, *flags, call.environment, &options);
 }
 

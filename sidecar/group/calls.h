@@ -59,9 +59,9 @@ struct Call {
   std::optional<WorkerTrial> trial;  // kResult of a worker, in place of `code`
   std::shared_ptr<const cron::JobSpec> job;  // kSchedule
   bool confirms = false;  // kSchedule: a query precedes any work
-  // kUnlock of a firing.
+  // kUnlock of a firing. kSchedule: why the caller cannot work, and so leaves.
   std::string error;
-  bool withdrawn = false;  // its work never began
+  bool withdrawn = false;  // kUnlock: its work never began
 };
 
 // What the work of a firing is told.

@@ -73,6 +73,9 @@ struct JobRecord {
   Duration overdue_after{0};
   Duration unattended_after = Duration::max();  // see cron::JobSpec
 
+  // Why the only callers so far cannot work. The first turn clears it.
+  std::string start_error;
+
   // No firing up to this time begins any more. It only rises.
   WallTime mark;
   WallTime next;  // the schedule's first firing after `mark` and `since`

@@ -79,6 +79,7 @@ nlohmann::json JobJson(const group::JobRecord& record) {
         std::chrono::ceil<std::chrono::milliseconds>(record.unattended_after)
             .count();
   }
+  if (!record.start_error.empty()) json["startError"] = record.start_error;
   if (record.paused) json["paused"] = true;
   if (record.requested) json["requested"] = JobTime(*record.requested);
   if (record.current) json["current"] = FiringJson(*record.current);
@@ -215,6 +216,7 @@ std::optional<group::JobRecord> DecodeJob(std::string_view text) {
     record.unattended_after = std::chrono::milliseconds(
         fields.Number("unattendedAfterMs", kMaxOverdueMs));
   }
+  if (fields.Has("startError")) record.start_error = fields.Text("startError");
   record.mark = fields.Time("mark");
   record.next = fields.Time("next");
   record.owed = fields.Time("owed");

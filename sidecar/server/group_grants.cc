@@ -160,6 +160,7 @@ void GroupGrants::Acquire(const std::string& grant, const Call& call,
   if (call.grant.bind) asked.lapse = call.grant.lapse;
   if (asked.job != nullptr) {
     asked.verb = Verb::kSchedule;
+    asked.error = call.grant.error;
     asked.confirms = call.grant.lapse != group::Lapse::kNo;
     return Submit(std::move(asked), std::move(done));
   }

@@ -77,6 +77,8 @@ def test_a_schedule_exits_without_its_fence_but_not_without_its_server(
     words = ["exec", f"--control-socket={socket}", KEY[1], f"--fence={db.STORE}"]
     words += ["--schedule=@yearly", "--", "/bin/true"]
     refused = [run(*words, environment=db.environment)]
+    check = "runs", "-A", "--check", f"--kubeconfig={dev.kubeconfig}"
+    eventually(lambda: "its fence is missing" in run(*check).stdout)
     install(db)
     refused.append(attempt(db, dev, "--group=bank", KEY[1], "--schedule=@yearly"))
     for done in refused:

@@ -239,5 +239,34 @@ TEST(Schedules, ARollbackAfterTheAlertStillRunsTheFiring) {
   EXPECT_GT(group::UnattendedAt(pods.record(), {}), pods.ledger.now());
 }
 
+TEST(Schedules, ACallerThatCannotStartTakesNothingFromWorkingPods) {
+  Replicas pods;
+  Sidecar* const broken = pods.Joined();
+  Thread thread(&pods.world().queue);
+  const auto crash = [&] {
+    group::Call call;
+    call.verb = group::Call::Verb::kSchedule;
+    call.grant = "job-broken";
+    call.key = kJobKey;
+    call.job = SpecOf({{"schedule", "@every 1h"}});
+    call.error = "no command";
+    broken->Submit(call, &thread, [](const group::Reply&) {});
+    pods.world().Run(3s);
+  };
+  crash();
+  EXPECT_EQ(pods.record().start_error, "no command");
+  pods.Add(2, {{"schedule", "@every 10s"}});
+  pods.world().Run(5s);
+  const WallTime from = pods.ledger.now();
+  for (int i = 0; i < 20; ++i) {
+    crash();
+    EXPECT_EQ(pods.record().start_error, "");
+    EXPECT_EQ(pods.record().schedule, "@every 10s");
+  }
+  const WallTime to = pods.ledger.now();
+  pods.world().Run(3s);
+  pods.ledger.CheckAllDone(pods.all.front().spec(), from, to);
+}
+
 }  // namespace
 }  // namespace tenure::group_sim

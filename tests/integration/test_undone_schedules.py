@@ -7,15 +7,18 @@ import time
 
 import pytest
 from group_members import member  # noqa: F401
-from test_runs_of_jobs import DAY, RUNNING, shown, store
+from test_runs_of_jobs import DAY, RUNNING, seconds, shown, store, stored
 from tests.harness import http_socket
 from tests.harness.job_pods import runs
 from tests.harness.job_records import stamp
+from tests.harness.process import run
 from tests.harness.waiting import eventually
 
 pytestmark = pytest.mark.quick
 
 DEFAULT = {"unattendedAfterMs": 900_000}
+JOB = ["--lock=bill", "--schedule=@yearly"]
+NOT_FOUND = 127
 
 
 def listed(dev):
@@ -32,7 +35,7 @@ def test_a_function_past_its_limit_fails_although_it_has_retries_left(dev, membe
     socket = member("a").control_socket
     job = "key=bill&schedule=@every%201s&maxRuntime=1s&retries=3&bind=true"
     with http_socket.Connection(socket) as caller:
-        assert caller.request("POST", f"/v1/schedule?{job}").status == 200
+        assert caller.ask("POST", f"/v1/schedule?{job}").status == 200
         assert "still runs past its maximum runtime" in await_state(dev, "failing")["cause"]
         runs(dev.kubeconfig, "-A", "--check", code=1)
 
@@ -61,16 +64,40 @@ def test_a_firing_whose_pods_have_gone_in_mid_run_is_overdue_too(dev, holder):
 def test_a_firing_that_waits_for_a_live_holder_of_its_key_keeps_the_hour(dev, member):
     store(dev, owed_in=-960, **DEFAULT)
     with http_socket.Connection(member("a").control_socket) as caller:
-        assert caller.request("POST", "/v1/lock?key=bill&bind=true").status == 200
+        assert caller.ask("POST", "/v1/lock?key=bill&bind=true").status == 200
         assert listed(dev)["state"] == "due"
     await_state(dev, "overdue")
 
 
 @pytest.mark.parametrize(
-    ("flags", "minutes"), [((), 15), (("--start-deadline=40m",), 40), (("--overdue-after=2h",), 120)]
+    ("flags", "minutes"),
+    [((), 15), (("--start-deadline=40m",), 40), (("--overdue-after=2h",), 120)],
 )
 def test_a_declaration_stores_its_time_before_the_next_firing(dev, member, gated, flags, minutes):
-    firing = time.time() + DAY
-    store(dev, schedule="@yearly", next=stamp(firing), owed=stamp(firing))
-    gated(member("a"), "true", flags=["--lock=bill", "--schedule=@yearly", *flags])
+    store(dev, schedule="@yearly")
+    firing = seconds(stored(dev)["next"])
+    gated(member("a"), "true", flags=[*JOB, *flags])
     eventually(lambda: shown(dev)["overdueAt"] == stamp(firing + 60 * minutes))
+
+
+@pytest.mark.parametrize("injected", [{}, {"TENURE_REQUIRE_EXECUTABLE": "true"}])
+def test_a_new_job_without_its_command_fails_until_it_is_repaired(dev, member, gated, injected):
+    pod = member("a")
+    assert gated(pod, "/no/bill", flags=JOB, environment=injected).wait() == NOT_FOUND
+    job = await_state(dev, "failing")
+    assert "cannot run /no/bill" in job["cause"] and "forget" in job["removeCommand"]
+    runs(dev.kubeconfig, "-A", "--check", code=1)
+    gated(pod, "true", flags=JOB)
+    await_state(dev, "new")
+
+
+def test_direct_stores_a_missing_command_before_it_exits(dev, tmp_path):
+    flags = "--direct", f"--kubeconfig={dev.kubeconfig}", "--group=shop", *JOB
+    done = run("exec", *flags, "--", "/no/bill", environment={"TMPDIR": str(tmp_path)})
+    assert done.returncode == NOT_FOUND, done.stderr
+    assert listed(dev)["state"] == "failing"
+
+
+def test_a_missing_command_does_not_wait_for_a_missing_sidecar(tmp_path):
+    done = run("exec", f"--control-socket={tmp_path}/none", *JOB, "--", "/no/bill", seconds=5)
+    assert done.returncode == NOT_FOUND and "cannot run /no/bill" in done.stderr

@@ -78,6 +78,10 @@ void JudgeSchedule(const ListedJob& listed, WallTime now, JobSummary* job) {
       !read) {
     job->Raise(JobHealth::kUndecodable, UnreadableScheduleCause(read.error()));
   }
+  if (!record.start_error.empty()) {
+    return job->Raise(JobHealth::kFailing,
+                      "cannot start: " + record.start_error);
+  }
   const std::string late = OverdueCause(record.owed, now);
   std::string obstacle;
   if (listed.state == ListedJob::State::kRunning) {
@@ -124,8 +128,9 @@ JobSummary SummarizeSchedule(const std::string& group, const ListedJob& listed,
   AddResults(*listed.record, &job);
   JudgeSchedule(listed, now, &job);
   // It cannot be told from a job whose process is down.
-  if (listed.unattended || (listed.overdue && listed.due_since &&
-                            !group::IsRunning(*listed.record))) {
+  if (listed.unattended || !listed.record->start_error.empty() ||
+      (listed.overdue && listed.due_since &&
+       !group::IsRunning(*listed.record))) {
     job.removal = {"--group=" + group, "--lock=" + job.name, "forget"};
   }
   return job;

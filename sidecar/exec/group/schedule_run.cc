@@ -22,7 +22,6 @@
 #include "sidecar/exec/group/unlocker.h"
 #include "sidecar/exec/process/claim.h"
 #include "sidecar/exec/process/command.h"
-#include "sidecar/exec/process/executable.h"
 #include "sidecar/exec/process/supervisor.h"
 #include "sidecar/os/clock.h"
 
@@ -36,6 +35,78 @@ constexpr Duration kBetweenWarnings = std::chrono::minutes(1);
 // Shorter work may just have begun right before a firing.
 constexpr Duration kMayHangAfter = std::chrono::seconds(10);
 
+std::string ScheduleTarget(const std::string& key,
+                           const config::ScheduledJob& job) {
+  std::string target = "/v1/schedule?key=" + PercentEncoded(key);
+  for (const auto& [name, value] : job.parameters) {
+    target += "&" + name + "=" + PercentEncoded(value);
+  }
+  return target;
+}
+
+// Exits now, so that a rollout stalls instead of every firing failing later.
+// Before that it tells the sidecar, because a new job would not be listed.
+class FailedStart : public Claim {
+ public:
+  FailedStart(const ExecOptions& options, const std::string& key,
+              const config::ScheduledJob& job, Supervisor* supervisor)
+      : outcome_(*options.failed_start),
+        supervisor_(*supervisor),
+        awaits_sidecar_(options.waiting.own_sidecar),
+        target_(ScheduleTarget(key, job) +
+                "&error=" + PercentEncoded(outcome_.message)),
+        link_(options.control_socket),
+        exit_by_{Supervisor::Now(),
+                 awaits_sidecar_ ? kOwnSidecarStarts : kSidecarAnswers} {
+    supervisor_.Say("job " + OneLine(key, key.size()) + ": " +
+                    outcome_.message);
+  }
+
+  void Send() override {
+    const Instant now = Supervisor::Now();
+    if (link_.busy() || !next_request_.Passed(now)) return;
+    link_.Acquire(target_, std::nullopt, now, "Tenure-Error: text");
+  }
+
+  std::vector<int> fds() const override { return {link_.fd()}; }
+
+  Duration NextDeadline(const Instant& now) const override {
+    return std::min(
+        exit_by_.Remaining(now),
+        link_.busy() ? link_.NextDeadline(now) : next_request_.Remaining(now));
+  }
+
+  void Receive() override {
+    const Instant now = Supervisor::Now();
+    const std::optional<GrantResponse> response = link_.Receive(now);
+    if (!response) return;
+    next_request_ = Deadline{now, kWhileUnreached};
+    if (response->responded || !awaits_sidecar_) done_ = true;
+  }
+
+  void Act() override {
+    if (!done_ && !exit_by_.Passed(Supervisor::Now())) return;
+    link_.Cancel();
+    supervisor_.Exit(outcome_.exit_code);
+  }
+
+  void OnSignal(int /*signal*/, bool stops) override { done_ |= stops; }
+  void OnSidecarEnd(int /*code*/) override { done_ = true; }
+
+ private:
+  static constexpr Duration kSidecarAnswers = std::chrono::seconds(1);
+  static constexpr Duration kOwnSidecarStarts = std::chrono::seconds(10);
+
+  const RunOutcome outcome_;
+  Supervisor& supervisor_;
+  const bool awaits_sidecar_;
+  const std::string target_;
+  GrantLink link_;
+  const Deadline exit_by_;
+  Deadline next_request_;
+  bool done_ = false;
+};
+
 // In turn, it waits for an attempt, runs the command (command_), and reports
 // the attempt's end (end_).
 class ScheduleClaim : public Claim {
@@ -46,24 +117,17 @@ class ScheduleClaim : public Claim {
         lock_(lock),
         schedule_(job.schedule),
         supervisor_(*supervisor),
-        target_("/v1/schedule?key=" + PercentEncoded(lock.key)),
+        target_(ScheduleTarget(lock.key, job)),
         link_(options.control_socket),
         next_warning_{Supervisor::Now(), kAfterRefusal},
         reach_by_(Deadline{Supervisor::Now(), options.waiting.patience}) {
     for (const auto& [name, value] : job.parameters) {
-      target_ += "&" + name + "=" + PercentEncoded(value);
       has_max_runtime_ |= name == "maxRuntime";
     }
     if (std::ranges::count(lock.enclosing, lock.key) != 0) {
       Say("an enclosing `tenure exec` holds this key, so no firing could run; "
           "use another key");
       Stop(kExitUsage);
-      return;
-    }
-    // Now a rollout still stalls, instead of every firing failing later.
-    if (const int error = LookupError(options.command.front())) {
-      Say(CannotRun(OneLine(options.command.front(), 80), error));
-      Stop(CannotRunCode(error));
       return;
     }
     Say(cron::NextFiringsText(job.schedule, os::ReadClocks().wall));
@@ -260,6 +324,10 @@ class ScheduleClaim : public Claim {
 int RunOnSchedule(const ExecOptions& options, const LockOptions& lock,
                   const config::ScheduledJob& job) {
   Supervisor supervisor(options);
+  if (options.failed_start) {
+    FailedStart claim(options, lock.key, job, &supervisor);
+    return supervisor.Run(&claim);
+  }
   ScheduleClaim claim(options, lock, job, &supervisor);
   return supervisor.Run(&claim);
 }

@@ -16,6 +16,7 @@
 #include "sidecar/exec/process/command_trial.h"
 #include "sidecar/exec/process/guard.h"
 #include "sidecar/exec/process/probe_state.h"
+#include "sidecar/exec/process/run_outcome.h"
 #include "sidecar/exec/process/stop_signals.h"
 #include "sidecar/exec/process/wait_options.h"
 #include "sidecar/os/signals.h"
@@ -44,7 +45,9 @@ struct ExecOptions {
   // The sidecar of --direct; 0: none. If it ends before the command starts,
   // exec ends too. At the end it is told to release.
   pid_t own_sidecar = 0;
-  Duration own_sidecar_drain{0};      // see OwnSidecar
+  Duration own_sidecar_drain{0};  // see OwnSidecar
+  // Why a schedule could run no firing. Exec tells the sidecar, and exits.
+  std::optional<RunOutcome> failed_start;
   std::vector<std::string> warnings;  // to be said at the beginning
   // What is said to a person on stderr, as one line with its newline.
   std::function<std::string(const std::string& text)> as_line;

@@ -222,6 +222,26 @@ void Jobs::StoreEnd(JobGrant* grant, Job* job) {
   }
 }
 
+// It needs no lock, because it begins nothing. A job that a working caller has
+// declared is left alone: the old pods of a stalled rollout still run it.
+void Jobs::StoreFailedStart(Job* job) {
+  if (!job->lease.stored()) return Read(job);
+  const JobRecord* const before = job->lease.stored()->job.get();
+  const std::string error =
+      OneLine(job->failed_start->error, kMaxJobErrorBytes);
+  if (before != nullptr &&
+      (before->start_error.empty() || before->start_error == error)) {
+    job->failed_start.reset();
+    return context_->Wake(Topic::kJob, context_->names.Lock(job->key));
+  }
+  JobRecord record = before != nullptr
+                         ? *before
+                         : NewJobRecord(job->key, *job->failed_start->job,
+                                        context_->moment.wall);
+  record.start_error = error;
+  Write(std::move(record), job);
+}
+
 void Jobs::Read(Job* job) {
   if (!job->lease.Admit()) return;
   job->changes_at_send = job->known->changes;
@@ -276,6 +296,8 @@ void Jobs::OnError(const StoreError& error, Job* job) {
   job->lease.BackOff(Answered(error.code) && !has_result ? backoff::kJobRefused
                                                          : backoff::kJob);
   Warn("Request for a job's record failed", error.message, job);
+  // The caller reports it again at its next start.
+  if (job->lease.failures() > 2) job->failed_start.reset();
   JobGrant* const grant =
       job->turn ? grants_->Find<JobGrant>(job->turn->grant) : nullptr;
   if (grant == nullptr || !grant->has_record()) return;

@@ -315,7 +315,7 @@ WallTime OwedDespiteStall(const JobRecord& record, const cron::JobSpec& spec,
 }
 
 WallTime TurnDueAt(const JobRecord& record, const Declaration& declaration) {
-  if (IsRunning(record)) return WallTime{};
+  if (IsRunning(record) || !record.start_error.empty()) return WallTime{};
   WallTime due =
       std::min(StoreDueAt(record, declaration), RequestDueAt(record));
   if (MayBegin(record)) {
@@ -329,6 +329,7 @@ WallTime TurnDueAt(const JobRecord& record, const Declaration& declaration) {
 void TakeTurn(const Declaration& declaration, WallTime now,
               const std::string& holder, JobRecord* record) {
   const cron::JobSpec& spec = *declaration.spec;
+  record->start_error.clear();
   // Its lock is gone, because the caller has the key.
   if (IsRunning(*record)) {
     EndAttempt(Interruption(*record->current, now), spec, record);

@@ -57,6 +57,14 @@ void Jobs::Declare(const Call& call) {
   }
   Job& job = jobs_.try_emplace(lock, context_, call.key).first->second;
   job.known = view_->jobs().Follow(lock);
+  if (!call.error.empty()) {
+    // At once, because a container that lingers could pass for ready.
+    context_->Respond(call.id, Reply::Outcome::kLost,
+                      "the caller cannot work, so it gets no attempt");
+    job.failed_start = call;
+    job.lease.Forget();
+    return context_->Wake(Topic::kJob, lock);
+  }
   const auto [declared, added] = job.declared.try_emplace(schedule);
   if (added) {
     declared->second.at = context_->now;
@@ -95,7 +103,8 @@ void Jobs::Advance(const std::string& lock) {
   FollowRecord(&job);
   const Time acts_at = Act(&job);
   const Time next = std::min(acts_at, ExpireDeclarations(&job));
-  if (!job.declared.empty() || job.attempt || job.lease.in_flight()) {
+  if (!job.declared.empty() || job.attempt || job.failed_start ||
+      job.lease.in_flight()) {
     return context_->agenda.Add({Topic::kJob, lock}, next);
   }
   view_->jobs().Drop(lock);
@@ -118,6 +127,8 @@ Time Jobs::Act(Job* job) {
     return std::min(job->lease.retry_at(), overruns_at);
   if (job->attempt && job->attempt->state != Attempt::State::kOpen) {
     StoreEnd(grant, job);
+  } else if (job->failed_start) {
+    StoreFailedStart(job);
   } else if (!job->turn) {
     return AwaitTurn(job);
   } else if (grant->state() == Grant::State::kVerifying) {
@@ -292,7 +303,7 @@ Time Jobs::ExpireDeclarations(Job* job) const {
 
 bool Jobs::Settled() const {
   return std::ranges::none_of(jobs_, [](const auto& named) {
-    return named.second.attempt.has_value();
+    return named.second.attempt || named.second.failed_start;
   });
 }
 

@@ -49,7 +49,7 @@ class Jobs {
   void On(const std::string& lock, const Request& request,
           const Response& response);
 
-  // No attempt of ours is left in a record without its end.
+  // No end of an attempt and no failed start is left to store.
   bool Settled() const;
 
  private:
@@ -84,6 +84,7 @@ class Jobs {
     std::vector<Call> callers;                 // without a grant
     std::optional<Call> turn;                  // the caller with a grant
     std::optional<Attempt> attempt;
+    std::optional<Call> failed_start;  // answered, and not yet stored
     bool accepted = false;  // a caller's schedule has been seen in the record
 
     std::uint64_t changes = 0;  // of `known`, as last followed
@@ -119,6 +120,7 @@ class Jobs {
   void UseTurn(JobGrant* grant, Job* job);
   void Deliver(JobGrant* grant, Job* job);
   void StoreEnd(JobGrant* grant, Job* job);
+  void StoreFailedStart(Job* job);
   static void Read(Job* job);
   bool Write(JobRecord record, Job* job);
   void OnError(const StoreError& error, Job* job);

@@ -35,6 +35,7 @@ class ScheduledJob : public testing::Test, public MemberScene {
     call.lapse = lapse_;
     call.confirms = confirms_;
     call.bound = bound_;
+    call.error = start_error_;
     return Submit(call);
   }
   const Pending& Begin() {
@@ -65,6 +66,7 @@ class ScheduledJob : public testing::Test, public MemberScene {
   Lapse lapse_ = Lapse::kNo;
   bool confirms_ = false;
   bool bound_ = false;
+  std::string start_error_;
 };
 
 }  // namespace tenure::group

@@ -97,6 +97,7 @@ TEST_F(JobVerdict, OnlyDeclaredJobsWithTheirOwnKeyAreExported) {
 }
 
 TEST_F(JobVerdict, AHungFunctionFailsAtItsLimitUntilItReturns) {
+  bound_ = true;
   spec_.max_runtime = 30s;
   spec_.retries = 3;
   const WallTime first = Begin().value().facts.firing.scheduled;
@@ -151,6 +152,18 @@ TEST_F(JobVerdict, ARecordWithoutThatTimeGetsItAtTheNextDeclaration) {
   Declare("2");
   EXPECT_EQ(UnattendedAt(Record(), {}),
             WallTime{Record().next.since_epoch + 15min});
+}
+
+TEST_F(JobVerdict, AFailedStartIsStoredUntilAWorkingCallerDeclaresTheJob) {
+  for (const char* const error : {"no command", "no fence"}) {
+    start_error_ = error;
+    EXPECT_EQ(Declare("1").value().outcome, Outcome::kLost);
+    EXPECT_EQ(Record().start_error, error);
+    EXPECT_FALSE(Has("g.lock.a"));
+  }
+  start_error_.clear();
+  EXPECT_FALSE(Declare("2"));
+  EXPECT_EQ(Record().start_error, "");
 }
 
 }  // namespace

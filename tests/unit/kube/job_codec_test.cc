@@ -40,6 +40,7 @@ JobRecord RandomJob(std::uint64_t seed) {
   job.stored_by = text();
   job.overdue_after = std::chrono::milliseconds(random.Below(1'000'000'000));
   if (flag()) job.unattended_after = std::chrono::milliseconds(count());
+  if (flag()) job.start_error = text();
   job.mark = time();
   job.next = time();
   job.owed = time();
