@@ -1,13 +1,14 @@
 """`tenure inject`, `tenure check` and the chart's policy report the same hazards."""
 
 import copy
+import functools
 import json
 import pathlib
 import re
 from typing import Any
 
 import pytest
-from hazard_cases import HAZARDS, SOUND, TCP, UNREADY, budget, guarded, probed
+from hazard_cases import HAZARDS, SOUND, TCP, UNREADY, budget, guarded, probed, scheduled, sharded
 from test_check import FAILED, admin, check, started  # noqa: F401
 from test_pod_shape import library  # noqa: F401
 from tests.harness.helm import ROOT
@@ -116,6 +117,31 @@ def test_check_passes_if_only_the_workload_that_inject_names_accepts(admin, tmp_
     ).stderr
     admin.apply(*inject([first, *accepting([second], "shared-shards")], tmp_path)[0])
     check(admin, "--wait --strict")
+
+
+@pytest.mark.parametrize(
+    ("hazard", "make"),
+    [("shared-key", functools.partial(scheduled, "@daily")), ("shared-shards", sharded)],
+    ids=["key", "shards"],
+)
+@pytest.mark.parametrize(
+    "other",
+    [{"command": ["./mail"]}, {"image": "mailer"}, {"env": [{"name": "QUEUE", "value": "mail"}]}],
+    ids=["command", "image", "variable"],
+)
+def test_check_finds_two_programs_that_were_injected_separately(
+    admin, tmp_path, hazard, make, other  # noqa: F811
+):
+    def deploy(one):
+        injected, said = inject([one], tmp_path)
+        assert names(said) == set()
+        admin.apply(*injected)
+
+    deploy(make(name="bill"))
+    deploy(make(name="canary"))
+    check(admin, "--wait")
+    deploy(make(name="mail", **other))
+    assert reported(check(admin, code=FAILED), "findings") == {hazard}
 
 
 @pytest.mark.thorough
