@@ -54,6 +54,12 @@ Result<std::vector<std::string>> CallProcedure(
 }
 
 Result<MysqlConnection> OpenStanding(const MysqlLogin& login) {
+  if (login.password.empty()) {
+    return config::Usage(
+        "TENURE_MYSQL_PASSWORD is not set, so a reader of tenure_account could "
+        "compute the term's password; give the standing account a long random "
+        "password, even if it has a certificate, and set that variable");
+  }
   Result<MysqlConnection> server = MysqlConnection::Open(login);
   if (server) return server;
   return Fail(server.error().code,

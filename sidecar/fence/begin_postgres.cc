@@ -192,7 +192,10 @@ Result<void> CheckPostgresKey(const std::string& group, const std::string& key,
   }
   for (const std::string& lookup : lookups) {
     const Result<std::string> found = server->Run(lookup);
-    if (found && !found->empty()) return {};
+    if (found && !found->empty()) {
+      const bool has_accounts = lookup == lookups.front();
+      return has_accounts ? RequireStandingPassword(*server) : Result<void>();
+    }
     if (!found && found.error().code != ErrorCode::kNotFound) {
       return std::unexpected(found.error());
     }

@@ -149,6 +149,14 @@ std::string InstalledAccountFences(PostgresConnection* server) {
   return "This database has accounts for " + Joined(fences) + ". ";
 }
 
+Result<void> RequireStandingPassword(const PostgresConnection& server) {
+  if (!server.password().empty()) return {};
+  return Fail(ErrorCode::kInvalidArgument,
+              "the job has no password, so a member of pg_read_all_data could "
+              "compute the term's; set PGPASSWORD to a long random secret, "
+              "even if the server asks for none");
+}
+
 Result<std::optional<TermAccount>> BeginPostgresAccount(
     const std::string& name_space, int timeout_seconds,
     const config::Environment& environment, PostgresConnection* server) {
@@ -168,6 +176,9 @@ Result<std::optional<TermAccount>> BeginPostgresAccount(
   // An enclosing exec has begun the term.
   if (account.user == server->user()) {
     return TermAccount{account.user, server->password()};
+  }
+  if (auto ok = RequireStandingPassword(*server); !ok) {
+    return std::unexpected(ok.error());
   }
   if (auto ok = OpenAccount(*fenced, server, &account); !ok) {
     return std::unexpected(ok.error());

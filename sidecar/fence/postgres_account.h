@@ -20,6 +20,10 @@ bool HasAccountFences(PostgresConnection* server);
 // A sentence that names those fences, and a space; "" if there is none.
 std::string InstalledAccountFences(PostgresConnection* server);
 
+// A term's password is derived from the standing account's and from a salt that
+// a member of pg_read_all_data can read. Errors: kInvalidArgument.
+Result<void> RequireStandingPassword(const PostgresConnection& server);
+
 // Returns the account, and leaves `server` connected as it; or nothing, if none
 // of the held terms has such a fence for the connected user. Warnings go to
 // stderr.

@@ -132,12 +132,6 @@ Result<void> InspectAccounts(const config::Environment& term,
       standing->Run("SELECT tenure_account.unfenced_write(" + lease + ")"),
       UrlsWithPassword(term, standing->password()), report);
   CheckOtherUsers(term, {"postg", "pgsql", "psql", "dbname="}, report);
-  if (standing->password().empty()) {
-    report->Add(
-        {"standing-account", Verdict::kFail,
-         "it has no password, so a dump reveals the term's",
-         "Set PGPASSWORD to a secret, even if the server asks for none"});
-  }
   return {};
 }
 

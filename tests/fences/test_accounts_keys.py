@@ -1,5 +1,7 @@
 """A key that is named at installation gets accounts, as a lease does."""
 
+import contextlib
+
 from tests.harness import store_server
 
 store_server.need("postgresql", ["initdb", "psql", "mariadbd"], ["psycopg2", "pymysql"])
@@ -8,7 +10,7 @@ import pytest  # noqa: E402
 from test_accounts_upgrade import run_released  # noqa: E402
 from tests.harness import releases  # noqa: E402
 from tests.harness.account_database import MYSQL, PRINT_ENVIRONMENT, fails, printed  # noqa: E402
-from tests.harness.fence_test import command, objections  # noqa: E402
+from tests.harness.fence_test import command, objections, run_test  # noqa: E402
 from tests.harness.free_port import free_port  # noqa: E402
 from tests.harness.guarded_database import fence_sql  # noqa: E402
 from tests.harness.process import Process, run  # noqa: E402
@@ -88,6 +90,46 @@ def test_a_schedule_exits_without_its_fence_but_not_without_its_server(
         eventually(lambda: "-01-01" in started[-1].stderr)
         assert ("could not be checked" in started[-1].stderr) == (port != db.port)
     assert db.accounts() == []
+
+
+@contextlib.contextmanager
+def without_password(db):
+    """The server lets the standing account in without one, as with a certificate."""
+    if db.STORE == "mysql":
+        db.set_standing_password("")
+        yield
+        return
+    rules = db.server.log.parent / "data/pg_hba.conf"
+    before = rules.read_text()
+    try:
+        rules.write_text(f"host all {db.login} all trust\n{before}")
+        db.admin("SELECT pg_reload_conf()")
+        eventually(lambda: not fails(db.connect, db.login, ""))
+        yield
+    finally:
+        rules.write_text(before)
+        db.admin("SELECT pg_reload_conf()")
+
+
+@everywhere
+def test_a_job_without_a_password_is_refused_and_ends_no_term(accounts, dev):
+    """A reader of the fence's table could compute its term's password."""
+    db = accounts
+    install(db)
+    old = term(db, dev)
+    del db.environment[db.PASSWORD]
+    with without_password(db):
+        for flags in ((), ("--schedule=@yearly",)):
+            done = attempt(db, dev, *KEY, *flags)
+            assert (done.returncode, done.stdout) == (125, "")
+            assert db.PASSWORD in done.stderr and "long random" in done.stderr
+        tested = run_test(db, dev, *KEY)
+        assert tested.returncode != 0 and "long random" in tested.stdout + tested.stderr
+        assert not fails(old, INSERT)
+        db.environment[db.PASSWORD] = "a-secret-for-the-terms"
+        if db.STORE == "mysql":
+            db.set_standing_password(db.environment[db.PASSWORD])
+        assert not fails(term(db, dev), INSERT) and fails(old, INSERT)
 
 
 @pytest.mark.parametrize("account_server", ["postgres15"], indirect=True)
