@@ -39,7 +39,7 @@ type jobOptions struct {
 	lapse bool
 }
 
-// InZone counts periods of more than an hour on the clock of this time zone instead of UTC.
+// InZone counts periods of more than an hour on the clock of this time zone. They require it.
 // In an image without zone files, time.LoadLocation needs an import of time/tzdata.
 func InZone(zone *time.Location) JobOption {
 	return func(options *jobOptions) { options.zone = zone }
@@ -88,26 +88,15 @@ func (c Control) OncePer(
 	if err := checkKey(key); err != nil {
 		return nil, err
 	}
-	if chosen.zone == defaultZone && period > time.Hour && localClockChanges() {
-		log.Printf("tenure: job %q counts in UTC, and this process's time zone has clock changes, "+
-			"so a tick can be skipped: pass the scheduler's zone with InZone, "+
-			"and a new key if the job has run before", key)
+	if chosen.zone == defaultZone && period > time.Hour {
+		return nil, &SetupError{"a period above one hour needs the scheduler's time zone in InZone; " +
+			"for a job that has run without one, InZone(time.UTC) keeps its ticks, " +
+			"and another zone needs a new key"}
 	}
 	if c.Timeout == 0 {
 		c.Timeout = max(period, shortestJobTimeout)
 	}
 	return &Job{control: c, period: period, key: key, work: work, warned: new(atomic.Value), jobOptions: chosen}, nil
-}
-
-func localClockChanges() bool {
-	now := time.Now()
-	_, first := now.Zone()
-	for month := 1; month < 12; month++ {
-		if _, offset := now.AddDate(0, month, 0).Zone(); offset != first {
-			return true
-		}
-	}
-	return false
 }
 
 // OncePer is Control{}.OncePer(period, key, work, options...).

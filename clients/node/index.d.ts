@@ -227,7 +227,7 @@ export interface OnceOptions extends HeldOptions, ControlOptions {
 export interface OncePerOptions extends ControlOptions {
   /** Names the job. Jobs of a group that share a key skip each other's ticks. */
   key: string;
-  /** An IANA name. It places the ticks of periods longer than an hour. Default: UTC. */
+  /** An IANA name. It places the ticks of periods longer than an hour, which require it. */
   timeZone?: string | undefined;
   /** How long a call waits for another caller. Default: the period, and at least a minute. */
   timeoutMs?: number;

@@ -101,11 +101,11 @@ def request(false: Any, program: Writer, command: str) -> dict[str, str]:
 def test_the_timeout_is_the_period_or_a_minute(false: Any, jobs: Start) -> None:
     program = jobs(false.address)
     for period, seconds in (("PT1S", 60), ("PT1H", 3600)):
-        wait_ms = int(request(false, program, f"tick {period} bill")["wait"].removesuffix("ms"))
+        wait_ms = int(request(false, program, f"no-zone {period} bill")["wait"].removesuffix("ms"))
         assert seconds / 2 < wait_ms / 1000 <= seconds
 
 
-def test_the_zone_is_the_given_one_or_utc(false: Any, jobs: Start) -> None:
+def test_the_zone_is_the_given_one(false: Any, jobs: Start) -> None:
     program = jobs(false.address)
 
     def tick(hours_ahead: int) -> str:
@@ -121,12 +121,13 @@ def test_the_zone_is_the_given_one_or_utc(false: Any, jobs: Start) -> None:
 def test_a_bad_job_fails_before_any_request(false: Any, jobs: Start) -> None:
     program = jobs(false.address)
     for period in ("PT0S", "PT-1H", "PT0.5S", "PT1.5S", "P366DT1S"):
-        error = program.say(f"tick {period} bill")
+        error = program.say(f"no-zone {period} bill")
         assert error.startswith("IllegalArgumentException: the period must be whole seconds")
         assert "Duration.ofHours(1)" in error
     for command, error in {
         "tick PT1H ": "IllegalArgumentException: the key must be",
         "key PT1H bill mail": "IllegalArgumentException: the job has two keys",
+        "no-zone PT1H1S bill": "IllegalArgumentException: oncePer() needs the scheduler's ZoneId",
         "null-zone PT1H bill": "NullPointerException: zone",
         "null-work PT1H bill": "NullPointerException: work",
     }.items():

@@ -6,39 +6,6 @@ import false_sidecar as says
 import pytest
 from tests.harness.guarded_writers import CLIENTS, call, need, variants
 
-PROGRAMS = {
-    "python": lambda period, zone: [
-        sys.executable, "-B", "-c",
-        f"import tenure; tenure.once_per({period!r}, key='job', time_zone={zone!r})",
-    ],
-    "node": lambda period, zone: [
-        "node", "-e",
-        f"require({str(CLIENTS / 'node')!r}).oncePer({period!r}, function job() {{}}, "
-        f"{{key: 'job', timeZone: {repr(zone) if zone else 'undefined'}}})",
-    ],
-}  # fmt: skip
-
-
-@pytest.mark.parametrize("language", PROGRAMS)
-@pytest.mark.parametrize(
-    ("local", "period", "zone", "warns"),
-    [
-        ("America/New_York", "1d", None, True),
-        ("America/New_York", "1d", "UTC", False),
-        ("America/New_York", "1h", None, False),
-        ("Asia/Tokyo", "1d", None, False),
-    ],
-)
-def test_a_daily_job_without_a_zone_warns_of_clock_changes(
-    language, local, period, zone, warns, tmp_path
-):
-    command = PROGRAMS[language](period, zone)
-    need(command[0], what="this client")
-    variables = {"TZ": local, "PYTHONPATH": str(CLIENTS / "python/src")}
-    logged = call(*command, folder=tmp_path, environment=variables)
-    assert ("counts in UTC" in logged) == ("a new key" in logged) == warns
-
-
 # Each calls a job twice, and then one whose runs lapse.
 CALLS = {
     "python": """import tenure
@@ -62,7 +29,8 @@ job().then(job).then(oncePer('1s', () => {{}}, {{ key: 'mail', lapse: true }}));
 def test_a_job_warns_once_of_a_tick_that_was_used_up(
     language, seconds_ago, warned, false, tmp_path
 ):
-    command = *PROGRAMS[language.replace("asyncio", "python")]("", None)[:-1], CALLS[language]
+    interpreter = ("node", "-e") if language == "node" else (sys.executable, "-B", "-c")
+    command = *interpreter, CALLS[language]
     need(command[0], what="this client")
     false.routes[b"/v1/once"] = says.whole(says.done(seconds_ago * 1000))
     variables = {"PYTHONPATH": str(CLIENTS / "python/src"), "TENURE_CONTROL_SOCKET": false.address}

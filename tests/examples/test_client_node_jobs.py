@@ -51,8 +51,7 @@ def test_an_application_can_construct_the_errors(project):
 def test_a_job_is_a_run_by_key_for_each_tick(project, member, name):
     socket = member("one", "--absent-lease", "take").control_socket
     said = check(project, NO_SIDECAR | {"TENURE_CONTROL_SOCKET": socket}, name).splitlines()
-    # One job has no time zone, and the process has one.
-    assert [line for line in said if "counts in UTC" not in line] == ["passed"]
+    assert said == ["passed"]
 
 
 def test_a_skipped_tick_is_in_the_debug_log(project, member):

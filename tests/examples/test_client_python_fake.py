@@ -37,7 +37,7 @@ def locked(work=lambda: None):
     return work()
 
 
-@tenure.once_per("1d", key="job")
+@tenure.once_per("1d", key="job", time_zone="UTC")
 def daily():
     pass
 

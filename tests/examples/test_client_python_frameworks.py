@@ -140,15 +140,15 @@ from tenure import aio
 app = celery.Celery(broker="memory://")
 
 @app.task
-@tenure.once_per("366d", key="task")
+@tenure.once_per("366d", key="task", time_zone="UTC")
 def task(run):
     print(run.key)
 
-@tenure.once_per("366d", key="plain")
+@tenure.once_per("366d", key="plain", time_zone="UTC")
 def plain(run):
     print(run.key)
 
-@aio.once_per("366d", key="coroutine")
+@aio.once_per("366d", key="coroutine", time_zone="UTC")
 async def coroutine(run):
     print(run.key)
 

@@ -84,6 +84,8 @@ def test_a_period_is_accepted_only_in_its_grammar_and_range() -> None:
         ("1d", {"time_zone": ""}, ValueError, '"Europe/Berlin"'),
         ("1d", {"time_zone": "localtime"}, ValueError, "differ between pods"),
         ("1d", {"time_zone": 1}, TypeError, '"Europe/Berlin"'),
+        ("61m", {}, TypeError, "needs the scheduler's time_zone"),
+        ("1d", {}, TypeError, '"UTC" keeps its ticks, and another zone needs a new key'),
         ("1h", {"key": ""}, ValueError, "1 to 512 bytes"),
         ("1h", {"key": None}, TypeError, "must be a str"),
         ("1h", {"key": 7}, TypeError, "must be a str"),
@@ -180,6 +182,7 @@ def test_options_reach_the_run(
     stop = threading.Event()
 
     def job(key: str, work: Callable[..., object], **options: Any) -> bool:
+        options.setdefault("time_zone", "UTC")
         return tenure.once_per("1d", key=key, control_socket=socket, **options)(work)()
 
     job("a", lambda run: seen.append(run.id), time_zone=zoneinfo.ZoneInfo("America/Chicago"))

@@ -18,11 +18,6 @@ const SHORTEST_TIMEOUT_MS = 60_000;
 const LEAST_SPREAD_MS = 5000;
 const MOST_SPREAD_MS = 60_000;
 
-function localClockChanges() {
-  const year = new Date().getFullYear();
-  return new Set(Array.from({ length: 12 }, (_, month) => new Date(year, month).getTimezoneOffset())).size > 1;
-}
-
 /**
  * @param {string} period
  * @param {Work} work
@@ -37,11 +32,11 @@ function oncePer(period, work, options = {}) {
       'declare one job with its own key for each set of arguments');
   }
   const { timeZone, timeoutMs = Math.max(seconds * 1000, SHORTEST_TIMEOUT_MS), signal, lapse, controlSocket } = options;
-  const toWall = wallClock(timeZone ?? 'UTC');
-  if (!timeZone && seconds > HOUR && localClockChanges()) {
-    log("oncePer() counts in UTC, and this process's time zone has clock changes, so a tick can be skipped: " +
-      "pass the scheduler's timeZone, and a new key if the job has run before");
+  if (!timeZone && seconds > HOUR) {
+    throw new TypeError("oncePer() needs the scheduler's timeZone for a period above one hour; " +
+      "for a job that has run without one, 'UTC' keeps its ticks, and another zone needs a new key");
   }
+  const toWall = wallClock(timeZone ?? 'UTC');
   const { key } = options;
   if (key === undefined) {
     throw new TypeError('oncePer() needs the option key, which names the job in the whole group; ' +

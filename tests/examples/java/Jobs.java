@@ -39,7 +39,8 @@ public class Jobs {
     Duration period = Duration.parse(words[1]);
     String key = words[2];
     return switch (words[0]) {
-      case "tick" -> Tenure.oncePer(period, key, WORK);
+      case "tick" -> Tenure.oncePer(period, key, ZoneOffset.UTC, WORK);
+      case "no-zone" -> Tenure.oncePer(period, key, WORK);
       case "zone" -> Tenure.oncePer(period, key, ZoneId.of(words[3]), WORK);
       case "null-zone" -> Tenure.oncePer(period, key, null, WORK);
       case "null-work" -> Tenure.oncePer(period, key, null);

@@ -8,6 +8,7 @@ import java.sql.Connection;
 import java.sql.DriverManager;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.time.ZoneOffset;
 import java.util.Scanner;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
@@ -139,7 +140,8 @@ public class Transactions {
           case "run" -> Tenure.once("day:1", run -> keep(given, run));
           case "keyed-run" ->
               Tenure.once("day:1", new RunOptions().key(key), run -> keep(given, run));
-          case "tick" -> Tenure.oncePer(Duration.ofDays(1), key, run -> keep(given, run));
+          case "tick" ->
+              Tenure.oncePer(Duration.ofDays(1), key, ZoneOffset.UTC, run -> keep(given, run));
           default -> {
             Tenure.shards(4, shard -> keep(shard.number() == 2 ? given : null, shard));
             yield false;

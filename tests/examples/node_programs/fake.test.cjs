@@ -17,7 +17,7 @@ function install(t) {
 }
 
 test('each fake is empty, and none is left', async () => {
-  const job = oncePer('1d', pass, { key: 'job' });
+  const job = oncePer('1d', pass, { key: 'job', timeZone: 'UTC' });
   for (let round = 0; round < 2; round++) {
     const fake = FakeSidecar.install();
     assert.deepEqual([await job(), await job()], [true, false]);

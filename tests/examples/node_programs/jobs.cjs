@@ -51,6 +51,8 @@ const CHECKS = {
       [[3600, bill], 'TypeError', /such as '1h'/],
       [['1h', bill, { timeZone: 'Berlin' }], 'RangeError', /Europe\/Berlin/],
       [['1d', bill, { timezone: 'UTC' }], 'TypeError', /timeZone/],
+      [['61m', bill, { key: 'a' }], 'TypeError', /timeZone.*'UTC' keeps its ticks.*another zone needs a new key/],
+      [['1d', bill, { key: 'a', timeZone: null }], 'TypeError', /timeZone/],
       [['1h', bill, { key: '' }], 'RangeError', /512 bytes/],
       [['1h', bill, { key: 'ü'.repeat(257) }], 'RangeError', /512 bytes/],
       [['1h'], 'TypeError', /function/],
@@ -79,7 +81,7 @@ const CHECKS = {
     assert.equal(await job(), true);
     assert.deepEqual(runs, ['bill 2026-12-27', 'bill 2026-12-28']);
     assert.equal(await once('2026-12-28', assert.fail, { key: 'bill' }), false);
-    await oncePer('1d', (run) => assert.equal(run.id, '2026-12-27'), { key: 'utc' })();
+    await oncePer('1d', (run) => assert.equal(run.id, '2026-12-27'), { key: 'utc', timeZone: 'UTC' })();
     await once('r1', (run) => assert.deepEqual([run.id, run.key], ['r1', undefined]));
   },
 

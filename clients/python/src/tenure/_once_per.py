@@ -28,7 +28,7 @@ def once_per(
 
     A call is once() with the current tick as its id, and `key` names the job in the whole
     group. It waits for another replica's attempt, by default for the period and at least a minute.
-    Periods above an hour follow the wall clock of `time_zone`, by default UTC."""
+    Periods above an hour follow the wall clock of `time_zone`, and require it."""
     schedule = Schedule(period, key, time_zone, timeout, lapse, control_socket)
     _check_stop(stop)
 

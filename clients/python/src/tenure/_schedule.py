@@ -46,13 +46,12 @@ class Schedule:
         control_socket: str,
     ) -> None:
         self._period = parse_period(period)
-        self._zone = parse_zone("UTC" if time_zone is None else time_zone)
-        if time_zone is None and self._period > UNITS["h"] and _local_clock_changes():
-            _log.warning(
-                "once_per() counts in UTC, and this process's time zone has clock changes, so a "
-                "tick can be skipped: pass the scheduler's time_zone, "
-                "and a new key if the job has run before"
+        if time_zone is None and self._period > UNITS["h"]:
+            raise TypeError(
+                "once_per() needs the scheduler's time_zone for a period above one hour. For a job "
+                'that has run without one, "UTC" keeps its ticks, and another zone needs a new key'
             )
+        self._zone = parse_zone("UTC" if time_zone is None else time_zone)
         _check_key(key)
         self._key = key
         self._timeout = max(self._period, SHORTEST_TIMEOUT) if timeout is None else timeout
@@ -81,11 +80,6 @@ class Schedule:
                 "a late, manual or second call in the period used up this tick",
                 key, tick, skipped.done_before,
             )  # fmt: skip
-
-
-def _local_clock_changes() -> bool:
-    months = (time.time() + month * 30 * UNITS["d"] for month in range(12))
-    return len({time.localtime(at).tm_gmtoff for at in months}) > 1
 
 
 def _parameters(work: Callable[..., object]) -> list[inspect.Parameter]:

@@ -34,7 +34,7 @@ func main() {
 	}
 	ctx, stop := context.WithCancel(context.Background())
 	defer stop()
-	options := []tenure.JobOption{tenure.StopWith(ctx)}
+	options := []tenure.JobOption{tenure.StopWith(ctx), tenure.InZone(time.UTC)}
 	if len(os.Args) > 2 {
 		options = append(options, tenure.LapseRuns())
 	}

@@ -53,14 +53,18 @@ public final class Tenure {
     return new TenureControl("").once(runId, options, work);
   }
 
-  /** {@code oncePer(period, key, ZoneOffset.UTC, work)} */
+  /**
+   * {@code oncePer(period, key, ZoneOffset.UTC, work)}
+   *
+   * @throws IllegalArgumentException for a period above one hour, which needs its zone.
+   */
   public static <E extends Exception> boolean oncePer(Duration period, String key, RunWork<E> work)
       throws E, NotHeld, InterruptedException {
-    if (Ticks.needsLocalZone(Arguments.period(period))) {
-      Log.warn(
-          "the job " + key + " counts in UTC, and this process's time zone has clock changes,"
-              + " so a tick can be skipped: pass the scheduler's ZoneId to oncePer(),"
-              + " and a new key if the job has run before");
+    if (Ticks.needsZone(Arguments.period(period))) {
+      throw new IllegalArgumentException(
+          "oncePer() needs the scheduler's ZoneId for a period above one hour; for a job that has"
+              + " run without one, ZoneOffset.UTC keeps its ticks,"
+              + " and another zone needs a new key");
     }
     return oncePer(period, key, ZoneOffset.UTC, work);
   }

@@ -16,10 +16,9 @@ final class Ticks {
 
   private Ticks() {}
 
-  /** Whether ticks in UTC can differ from a schedule in this process's time zone. */
-  static boolean needsLocalZone(Duration period) {
-    return period.compareTo(LONGEST_IN_UTC) > 0
-        && ZoneId.systemDefault().getRules().nextTransition(Instant.now()) != null;
+  /** Whether the ticks of this period depend on the time zone. */
+  static boolean needsZone(Duration period) {
+    return period.compareTo(LONGEST_IN_UTC) > 0;
   }
 
   /** The run id of a call that begins at {@code now}. The period is in whole seconds. */
@@ -28,7 +27,7 @@ final class Ticks {
     Duration lead = period.multipliedBy(3).dividedBy(8);
     Instant time = now.plus(lead.compareTo(LONGEST_LEAD) < 0 ? lead : LONGEST_LEAD);
     // For short periods, the hour that repeats at a clock change has ticks of its own.
-    boolean inUtc = period.compareTo(LONGEST_IN_UTC) <= 0;
+    boolean inUtc = !needsZone(period);
     LocalDateTime wall = LocalDateTime.ofInstant(time, inUtc ? ZoneOffset.UTC : zone);
     long seconds = wall.toEpochSecond(ZoneOffset.UTC);
     long sinceStart = Math.floorMod(seconds - FIRST_MONDAY_S, period.toSeconds());
