@@ -44,8 +44,7 @@ customResource:
 podMonitor:
   # podMonitor.enabled -- Let the Prometheus Operator scrape every sidecar.
   enabled: false
-  # podMonitor.labels -- Labels by which your Prometheus chooses its PodMonitors, for
-  # example `{release: kube-prometheus-stack}`.
+  # podMonitor.labels -- Labels by which your Prometheus chooses its PodMonitors.
   labels: {}
   # podMonitor.interval -- The scrape interval. The alerts expect at most a minute.
   interval: 15s
@@ -57,6 +56,7 @@ prometheusRule:
   labels: {}
   # prometheusRule.jobs -- Jobs that [raise an alert](../../docs/operations/monitoring.md#alert-on-a-missed-run)
   # unless a run succeeds in time: `[{namespace: shop, lease: billing, expectWithin: 25h}]`.
+  # Their keys become public.
   jobs: []
 
 monitor:

@@ -11,6 +11,7 @@ tenure_library(cli
           runs/guarded_cronjobs.cc runs/job_commands.cc runs/job_list.cc runs/job_store.cc
           runs/job_summary.cc runs/key_run_store.cc runs/lease_jobs.cc runs/overview.cc
           runs/namespace_jobs.cc runs/pod_names.cc runs/overview_text.cc runs/run_list.cc runs/runs_verb.cc
+          runs/failure_history.cc runs/public_keys.cc
           runs/last_runs.cc runs/monitor_server.cc runs/monitor_verb.cc runs/overview_metrics.cc
   DEPS tenure::check tenure::config tenure::daemon tenure::exec tenure::http tenure::kube
        tenure::status

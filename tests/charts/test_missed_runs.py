@@ -57,7 +57,7 @@ def test_the_alert_fires_when_runs_stop_and_resolves_after_a_success(
     _, listed = yaml.safe_load(rules.read_text())["groups"]
     rules.write_text(yaml.safe_dump({"groups": [listed]}))
 
-    with monitoring(own_plane.admin, tmp_path, rules) as monitor:
+    with monitoring(own_plane.admin, tmp_path, rules, f"--show-key=shop/orders/{KEY}") as monitor:
         first = run_both(admin, "first", 0)
         # Two jobs, scraped with and without honor_labels.
         monitor.wait_for(f'count({SUCCESS}{{exported_namespace="shop"}} >= {first}) == 4')

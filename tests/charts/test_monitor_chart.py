@@ -8,6 +8,7 @@ from conftest import get_helm
 from policy_reload import wait_for_reload
 from team import Team
 from tests.harness.helm import CHART
+from tests.harness.prometheus import values_flag
 from tests.harness.waiting import eventually
 
 REPOSITORY = "registry.example.com/tenure"
@@ -59,6 +60,15 @@ def test_without_an_image_rendering_fails_and_names_the_value(each_helm):
 def test_it_has_the_tag_of_the_sidecars(monitor):
     pod = pod_of(monitor(ALERTS, "--set=sidecar.image.tag=own"))
     assert pod["spec"]["containers"][0]["image"] == f"{REPOSITORY}:own"
+
+
+def test_it_shows_the_keys_of_listed_jobs(monitor, tmp_path):
+    job = {"namespace": "shop", "expectWithin": "1h"}
+    jobs = [job | {"lease": "billing"}, job | {"group": "orders", "key": 'a: "$(HOME)" $$\u2028'}]
+    pod = pod_of(monitor(values_flag(tmp_path, jobs)))
+    # The kubelet expands $(NAME), and turns $$ into $.
+    flag = '--show-key=shop/orders/a: "$$(HOME)" $$$$\u2028'
+    assert pod["spec"]["containers"][0]["args"][2:] == [flag]
 
 
 def all_rights(team, account, namespace):

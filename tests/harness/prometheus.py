@@ -96,6 +96,11 @@ class Prometheus(Process):
         with urllib.request.urlopen(url, timeout=60) as answer:
             return list(json.load(answer)["data"]["result"])
 
+    def alerts(self) -> list[dict[str, Any]]:
+        """The pending and firing ones, with their annotations."""
+        with urllib.request.urlopen(f"http://{self._address}/api/v1/alerts", timeout=60) as answer:
+            return list(json.load(answer)["data"]["alerts"])
+
     def wait_for(self, expression: str) -> list[dict[str, Any]]:
         """Until the query has a result."""
 
@@ -113,13 +118,13 @@ class Prometheus(Process):
 
 @contextlib.contextmanager
 def monitoring(
-    kubeconfig: pathlib.Path, folder: pathlib.Path, rules: pathlib.Path
+    kubeconfig: pathlib.Path, folder: pathlib.Path, rules: pathlib.Path, *flags: str
 ) -> Iterator[Prometheus]:
     """Scrapes a monitor of all namespaces. Installations differ in honor_labels, so it does that
     both ways."""
     jobs = {f"honor-{honor}": {"honor_labels": honor} for honor in (True, False)}
     with contextlib.ExitStack() as stack:
-        monitor = Monitor(folder, kubeconfig)
+        monitor = Monitor(folder, kubeconfig, *flags)
         stack.callback(monitor.stop)
         prometheus = Prometheus(folder, rules, jobs)
         stack.callback(prometheus.stop)

@@ -5,8 +5,9 @@ import re
 
 import pytest
 import yaml
+from listed_cluster import cluster  # noqa: F401
 from open_api import ROOT
-from test_runs_of_jobs import store
+from test_runs_of_jobs import DAY, store
 from test_runs_overview import result
 from tests.harness.monitor import Monitor
 from tests.harness.process import Process
@@ -18,7 +19,7 @@ ALERTS = ROOT / "charts/tenure/files/alerts.yaml"
 
 
 @pytest.fixture
-def served(sidecar, dev, tmp_path, started):
+def served(sidecar, dev, cluster, tmp_path, started):  # noqa: F811
     """{family: its labels}"""
     one = sidecar("one", "--absent-lease", "take", "--client-go-metric-alias", "--group=shop")
     one.wait_for("held")
@@ -33,11 +34,17 @@ def served(sidecar, dev, tmp_path, started):
             if name.startswith(histogram):
                 name = histogram
         found.setdefault(name, set()).update(LABEL.findall(labels))
-    store(dev, "stored", results=[result("succeeded", 9), result("failed", 99)])
+    failures = [result("failed", ago) for ago in (97, 98, 99)]
+    store(dev, "stored", results=[result("succeeded", 9), *failures])
+    store(dev, "retired", owed_in=-DAY)
+    # The fake API server has no CronJobs.
+    cluster.cronjob("report", 2, 2.1)
+    started.append(of_cronjobs := Monitor(tmp_path, cluster.kubeconfig, name="cronjobs"))
+    eventually(of_cronjobs.states)
     monitor = Monitor(tmp_path, dev.kubeconfig, "--namespace=default")
     started.append(monitor)
     eventually(monitor.states)
-    readings = monitor.scrape()
+    readings = of_cronjobs.scrape() | monitor.scrape()
     dev.fault("fail", "list", status=403)
     eventually(lambda: "tenure_monitor_forbidden" in monitor.scrape())
     for name, (series, *_) in (readings | monitor.scrape()).items():

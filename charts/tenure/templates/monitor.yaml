@@ -68,6 +68,12 @@ spec:
         {{- range $monitor.namespaces }}
         - --namespace={{ . }}
         {{- end }}
+        {{- range .Values.prometheusRule.jobs }}
+        {{- if .key }}
+        {{- /* The kubelet expands $(NAME), and turns $$ into $. */}}
+        - {{ printf "--show-key=%s/%s/%s" .namespace .group .key | replace "$" "$$" | quote }}
+        {{- end }}
+        {{- end }}
         ports:
         - {name: metrics, containerPort: 7423}
         readinessProbe:

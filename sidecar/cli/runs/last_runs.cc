@@ -4,11 +4,12 @@
 #include <functional>
 #include <map>
 #include <optional>
+#include <ranges>
 #include <string>
-#include <tuple>
 #include <utility>
 #include <vector>
 
+#include "sidecar/cli/runs/public_keys.h"
 #include "sidecar/group/api.h"
 #include "sidecar/group/earlier_runs.h"
 #include "sidecar/group/job_record.h"
@@ -25,32 +26,35 @@ void NoteOlderRun(PastRun::Outcome outcome, WallTime ended, LastRuns* last) {
   }
 }
 
-std::vector<LastRuns> LastRunsOfKeys(const group::RunRecords& runs) {
-  std::map<std::string, std::pair<LastRuns, int>> keys;  // with their rows
-  std::map<std::string, int> keys_of_kind;
+using RunsByKey = std::map<std::string, LastRuns>;
+
+void JoinLastRuns(const std::string& key, const LastRuns& more, RunsByKey* to) {
+  LastRuns& last = (*to)[key];
+  last.key = key;
+  last.success = std::max(last.success, more.success);
+  last.failure = std::max(last.failure, more.failure);
+}
+
+RunsByKey LastRunsOfKeys(const group::RunRecords& runs) {
+  RunsByKey keys;
   for (const group::KeyRun& run : runs.rows) {
-    auto& [last, rows] = keys[run.key];
-    if (++rows == 1) ++keys_of_kind[KindOfKey(run.key)];
     NoteOlderRun(run.code == 0 ? PastRun::Outcome::kSucceeded
                                : PastRun::Outcome::kFailed,
-                 run.ended, &last);
+                 run.ended, &keys[run.key]);
   }
-  const auto is_alone = [&keys_of_kind](const std::string& key) {
-    const std::string kind = KindOfKey(key);
-    return kind == key || keys_of_kind[kind] == 1;
-  };
-  std::vector<LastRuns> all;
-  for (auto& [key, found] : keys) {
-    auto& [last, rows] = found;
-    const auto earlier = group::NewestOfKey(runs.earlier, key);
-    if (rows == 1 && !earlier && !is_alone(key)) continue;
-    if (!last.success) last.success = earlier;
-    all.emplace_back(std::move(last)).key = key;
+  for (auto& [key, last] : keys) {
+    if (!last.success) last.success = group::NewestOfKey(runs.earlier, key);
   }
-  std::ranges::stable_sort(all, std::greater{}, [&](const LastRuns& last) {
-    return std::tuple(is_alone(last.key), std::max(last.success, last.failure));
+  return keys;
+}
+
+std::vector<LastRuns> NewestPatterns(const RunsByKey& patterns) {
+  const auto values = patterns | std::views::values;
+  std::vector<LastRuns> all(values.begin(), values.end());
+  std::ranges::stable_sort(all, std::greater{}, [](const LastRuns& last) {
+    return std::max(last.success, last.failure);
   });
-  all.resize(std::min(all.size(), kMostKeysOfGroup));
+  all.resize(std::min(all.size(), kMostPatternsOfGroup));
   return all;
 }
 
@@ -65,13 +69,12 @@ LastRuns LastRunsOfLease(const JobSummary& lease) {
   return last;
 }
 
-std::vector<LastRuns> LastRunsOfGroup(const std::string& name,
+std::vector<LastRuns> LastRunsOfGroup(const std::string& name_space,
+                                      const std::string& name,
                                       const ListedGroup& listed,
-                                      const group::RunRecords& runs) {
-  std::map<std::string, LastRuns> by_key;
-  for (LastRuns& last : LastRunsOfKeys(runs)) {
-    by_key[last.key] = last;
-  }
+                                      const group::RunRecords& runs,
+                                      const ShownKeys& shown) {
+  RunsByKey by_key;
   for (const group::Object& lease : listed.leases) {
     if (lease.job == nullptr) continue;
     LastRuns own;
@@ -81,11 +84,20 @@ std::vector<LastRuns> LastRunsOfGroup(const std::string& name,
     if (const auto& success = lease.job->last_success) {
       NoteOlderRun(PastRun::Outcome::kSucceeded, success->ended, &own);
     }
-    LastRuns& last = by_key[lease.job->key];
-    last.key = lease.job->key;
-    last.success = std::max(last.success, own.success);
-    last.failure = std::max(last.failure, own.failure);
-    last.overdue = group::OverdueAt(*lease.job);
+    JoinLastRuns(lease.job->key, own, &by_key);
+    by_key[lease.job->key].overdue = group::OverdueAt(*lease.job);
+  }
+  const std::string path = name_space + "/" + name + "/";
+  RunsByKey patterns;
+  for (const auto& [key, last] : LastRunsOfKeys(runs)) {
+    if (by_key.contains(key) || shown.contains(path + key)) {
+      JoinLastRuns(key, last, &by_key);
+    } else {
+      JoinLastRuns(KeyPattern(key), last, &patterns);
+    }
+  }
+  for (const LastRuns& last : NewestPatterns(patterns)) {
+    by_key.emplace(last.key, last);
   }
   std::vector<LastRuns> all;
   all.reserve(by_key.size());

@@ -13,15 +13,16 @@
 #include "sidecar/base/instant.h"
 #include "sidecar/cli/group_listing.h"
 #include "sidecar/cli/runs/job_summary.h"
+#include "sidecar/cli/runs/public_keys.h"
 #include "sidecar/group/key_runs.h"
 
 namespace tenure::cli {
 
-inline constexpr std::size_t kMostKeysOfGroup = 128;  // besides its schedules
+inline constexpr std::size_t kMostPatternsOfGroup = 128;
 
 struct LastRuns {
   std::string name;  // the lease, or GROUP.runs
-  std::string key;   // empty: of a lease
+  std::string key;   // or a KeyPattern; empty: of a lease
   std::optional<WallTime> success;
   std::optional<WallTime> failure;
   std::optional<WallTime> overdue;  // of a schedule that is not paused
@@ -30,12 +31,13 @@ struct LastRuns {
 // REQUIRES: `lease` has its runs in the order of the Lease.
 LastRuns LastRunsOfLease(const JobSummary& lease);
 
-// Each key becomes a time series, so one such as "mail:123" beside "mail:124"
-// is left out until it has two runs. Beyond kMostKeysOfGroup, such keys go
-// first, and then those that have not run for longest.
-std::vector<LastRuns> LastRunsOfGroup(const std::string& name,
+// Keys that are neither `shown` nor schedules are joined by KeyPattern. Beyond
+// kMostPatternsOfGroup, those that have not run for longest are left out.
+std::vector<LastRuns> LastRunsOfGroup(const std::string& name_space,
+                                      const std::string& name,
                                       const ListedGroup& listed,
-                                      const group::RunRecords& runs);
+                                      const group::RunRecords& runs,
+                                      const ShownKeys& shown);
 
 }  // namespace tenure::cli
 

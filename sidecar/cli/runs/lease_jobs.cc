@@ -298,11 +298,13 @@ void LeaseJobs::Summarize(WallTime now, const OnJob& on_job) {
   }
 }
 
-std::vector<LastRuns> LeaseJobs::TakeLastRuns() {
+std::vector<LastRuns> LeaseJobs::TakeLastRuns(const std::string& name_space,
+                                              const ShownKeys& shown) {
   std::vector<LastRuns> all = std::move(last_runs_);
   for (const auto& [name, stored] : groups_) {
-    std::ranges::move(LastRunsOfGroup(name, stored.listed, stored.runs),
-                      std::back_inserter(all));
+    std::ranges::move(
+        LastRunsOfGroup(name_space, name, stored.listed, stored.runs, shown),
+        std::back_inserter(all));
   }
   return all;
 }

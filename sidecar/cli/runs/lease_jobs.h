@@ -16,6 +16,7 @@
 #include "sidecar/cli/group_listing.h"
 #include "sidecar/cli/runs/job_summary.h"
 #include "sidecar/cli/runs/last_runs.h"
+#include "sidecar/cli/runs/public_keys.h"
 #include "sidecar/group/key_runs.h"
 #include "sidecar/status/attempts.h"
 
@@ -36,7 +37,8 @@ class LeaseJobs {
   // A group's schedules come before its keys. It uses the Leases up.
   void Summarize(WallTime now, const OnJob& on_job);
   // REQUIRES: Summarize has not been called.
-  std::vector<LastRuns> TakeLastRuns();
+  std::vector<LastRuns> TakeLastRuns(const std::string& name_space,
+                                     const ShownKeys& shown);
 
   // Whether the pod of a Job seems to have recorded a run.
   bool has_runs_of_jobs() const { return has_runs_of_jobs_; }

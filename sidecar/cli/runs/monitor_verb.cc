@@ -19,10 +19,12 @@
 #include "sidecar/base/instant.h"
 #include "sidecar/base/text.h"
 #include "sidecar/cli/admin_client.h"
+#include "sidecar/cli/runs/failure_history.h"
 #include "sidecar/cli/runs/monitor_server.h"
 #include "sidecar/cli/runs/overview.h"
 #include "sidecar/cli/runs/overview_metrics.h"
 #include "sidecar/cli/runs/overview_text.h"
+#include "sidecar/cli/runs/public_keys.h"
 #include "sidecar/cli/verbs.h"
 #include "sidecar/config/lease_name.h"
 #include "sidecar/config/verb_flags.h"
@@ -46,7 +48,9 @@ std::vector<config::FlagSpec> MonitorFlags() {
       {"listen", 0, "ADDRESS:PORT",
        "Where to serve /metrics. :7423 means every address.", kUsualListen},
       {"interval", 0, "DURATION", "The pause between two readings.",
-       kUsualInterval}};
+       kUsualInterval},
+      {"show-key", 0, "NAMESPACE/GROUP/KEY",
+       "Name this key in full. Repeat the flag for several.", ""}};
   for (config::FlagSpec& flag : ClusterFlags()) {
     if (flag.name == "namespace") {
       flag.help = "Only this namespace. Repeat the flag for several.";
@@ -62,7 +66,26 @@ struct MonitorSettings {
   std::uint16_t port = 0;
   Duration interval{0};
   std::vector<std::string> namespaces;  // empty: all
+  ShownKeys shown;
 };
+
+Result<ShownKeys> ReadShownKeys(const config::ParsedFlags& flags) {
+  ShownKeys shown;
+  if (!flags.given.contains("show-key")) return shown;
+  for (const std::string& path : flags.given.at("show-key")) {
+    const std::size_t first = path.find('/');
+    const std::size_t second = path.find('/', first + 1);
+    if (second == std::string::npos || first == 0 || second == first + 1 ||
+        second + 1 == path.size()) {
+      return config::Usage(
+          "--show-key: expected NAMESPACE/GROUP/KEY, such as "
+          "shop/orders/digest, found \"" +
+          OneLine(path, 80) + "\"");
+    }
+    shown.insert(path);
+  }
+  return shown;
+}
 
 Result<MonitorSettings> ReadMonitorSettings(const config::ParsedFlags& flags) {
   MonitorSettings settings;
@@ -91,6 +114,9 @@ Result<MonitorSettings> ReadMonitorSettings(const config::ParsedFlags& flags) {
     return config::Usage("--interval: expected 1s to 1h");
   }
   settings.interval = *interval;
+  const Result<ShownKeys> shown = ReadShownKeys(flags);
+  if (!shown) return std::unexpected(shown.error());
+  settings.shown = *shown;
   if (!flags.given.contains("namespace")) return settings;
   for (const std::string& name : flags.given.at("namespace")) {
     if (const Result<void> ok = config::CheckNamespace(name); !ok) {
@@ -120,20 +146,24 @@ Result<http::ListeningSocket> ListenForScrapes(
 // Returns the lines for the log, or the error of a failed reading.
 Result<std::vector<std::string>> ReadAndPublish(const MonitorSettings& settings,
                                                 AdminClient* client,
+                                                FailureHistory* failures,
                                                 MonitorServer* server) {
   const WallTime began = os::ReadClocks().wall;
   const bool all = settings.namespaces.empty();
-  const Result<JobOverview> overview = ReadOverview(
+  Result<JobOverview> overview = ReadOverview(
       all ? std::vector{client->name_space()} : settings.namespaces, all,
-      &client->api());
+      &client->api(), {}, settings.shown);
   if (!overview) {
     server->Withdraw();
     return std::unexpected(overview.error());
   }
+  HideKeys(settings.shown, &overview->jobs);
+  AddRemoveCommands({}, &*overview);
+  failures->Update(overview->jobs);
   // The heap cannot reuse the reading's small blocks for a large text.
   daemon::ReleaseStartupMemory();
   server->Publish(
-      OverviewMetrics(*overview, began), began,
+      OverviewMetrics(*overview, *failures, began), began,
       {os::ReadClocks().instant,
        std::max(kValidIntervals * settings.interval, kShortestValidity)});
   std::vector<std::string> lines = ForbiddenNotes(*overview);
@@ -165,9 +195,10 @@ int RunMonitor(const config::VerbCall& call) {
     return config::Refuse(started.error().message, kExitConfiguration);
   }
   config::PrintProblem("serving /metrics on " + address);
+  FailureHistory failures;
   std::vector<std::string> logged;
   while (true) {
-    const auto read = ReadAndPublish(*settings, &*client, &server);
+    const auto read = ReadAndPublish(*settings, &*client, &failures, &server);
     const std::vector<std::string> lines =
         read ? *read : std::vector{read.error().message};
     if (std::exchange(logged, lines) != lines) {
@@ -184,6 +215,7 @@ config::VerbHelp MonitorHelp() {
       "monitor [FLAGS]",
       "Serves the verdict of `tenure runs -A` as Prometheus metrics, for the\n"
       "alerts on jobs. It needs permission to list Leases, CronJobs and Jobs.\n"
+      "Keys without a schedule appear only by prefix, as mail:*.\n"
       "\n"
       "It runs until it is stopped. Exits with 64 for wrong usage, and 78 if\n"
       "it has no cluster or cannot listen.\n",

@@ -17,6 +17,7 @@
 #include "sidecar/cli/runs/job_summary.h"
 #include "sidecar/cli/runs/lease_jobs.h"
 #include "sidecar/cli/runs/namespace_jobs.h"
+#include "sidecar/cli/runs/public_keys.h"
 #include "sidecar/http/json.h"
 #include "sidecar/kube/api_client.h"
 #include "sidecar/os/clock.h"
@@ -52,7 +53,7 @@ class OverviewReader {
   OverviewReader(std::vector<std::string> own, bool all, kube::ApiClient* api)
       : own_(std::move(own)), all_(all), api_(api) {}
 
-  Result<JobOverview> Read(const JobChoice& choice) {
+  Result<JobOverview> Read(const JobChoice& choice, const ShownKeys& shown) {
     for (const ListedResource& resource : {kLeaseResource, kCronJobResource}) {
       if (!all_ || !List(resource, "")) ListEach(resource, Namespaces());
     }
@@ -77,7 +78,8 @@ class OverviewReader {
       const bool complete =
           !forbidden.contains(name) && (std::ranges::count(own_, name) > 0 ||
                                         !forbidden.contains(kOtherNamespaces));
-      overview_.last_runs[name] = found.leases.TakeLastRuns();
+      overview_.last_runs[name] = found.leases.TakeLastRuns(name, shown);
+      NoteSubjects(name, found.cronjobs, shown);
       JudgeNamespace(choice, complete, &found,
                      [this, &in = name](JobSummary job) {
                        job.name_space = in;
@@ -97,6 +99,17 @@ class OverviewReader {
  private:
   WallTime Now() const {
     return api_->server_time().value_or(os::ReadClocks().wall);
+  }
+
+  void NoteSubjects(const std::string& name_space,
+                    const GuardedCronJobs& cronjobs, const ShownKeys& shown) {
+    const std::string path = name_space + "/";
+    for (const auto& [subject, names] : cronjobs.users()) {
+      if (subject.contains('/') && !shown.contains(path + subject)) continue;
+      for (const std::string& name : names) {
+        overview_.subjects.push_back({name_space, name, subject});
+      }
+    }
   }
 
   // Returns false if the list is forbidden. Any other error ends the reading.
@@ -162,9 +175,9 @@ class OverviewReader {
 }  // namespace
 
 Result<JobOverview> ReadOverview(const std::vector<std::string>& own, bool all,
-                                 kube::ApiClient* api,
-                                 const JobChoice& choice) {
-  return OverviewReader(own, all, api).Read(choice);
+                                 kube::ApiClient* api, const JobChoice& choice,
+                                 const ShownKeys& shown) {
+  return OverviewReader(own, all, api).Read(choice, shown);
 }
 
 }  // namespace tenure::cli

@@ -14,6 +14,7 @@
 #include "sidecar/cli/runs/job_summary.h"
 #include "sidecar/cli/runs/last_runs.h"
 #include "sidecar/cli/runs/namespace_jobs.h"
+#include "sidecar/cli/runs/public_keys.h"
 #include "sidecar/kube/api_client.h"
 
 namespace tenure::cli {
@@ -21,19 +22,29 @@ namespace tenure::cli {
 // In JobOverview::forbidden, all namespaces but the user's own.
 inline constexpr char kOtherNamespaces[] = "*";
 
+// A CronJob's manifest names a lease, or a key that may be shown.
+struct CronJobSubject {
+  std::string name_space;
+  std::string cronjob;
+  std::string subject;  // LEASE or GROUP/KEY
+};
+
 struct JobOverview {
   WallTime now;                  // by the API server's clock
   std::vector<JobSummary> jobs;  // problems first
   std::map<std::string, std::vector<LastRuns>> last_runs;  // by namespace
+  std::vector<CronJobSubject> subjects;
   // By namespace, the resources that the user may not list.
   std::map<std::string, std::vector<std::string>> forbidden;
 };
 
 // Reads the user's `own` namespaces, or `all` that the user may read.
+// `shown` applies to `last_runs` and `subjects`; `jobs` has all keys.
 // Errors: kUnavailable.
 Result<JobOverview> ReadOverview(const std::vector<std::string>& own, bool all,
                                  kube::ApiClient* api,
-                                 const JobChoice& choice = {});
+                                 const JobChoice& choice = {},
+                                 const ShownKeys& shown = {});
 
 }  // namespace tenure::cli
 

@@ -18,6 +18,7 @@
 
 #include "sidecar/base/text.h"
 #include "sidecar/cli/lock_list.h"
+#include "sidecar/cli/runs/failure_history.h"
 #include "sidecar/cli/runs/job_summary.h"
 #include "sidecar/cli/runs/last_runs.h"
 #include "sidecar/cli/runs/overview_text.h"
@@ -91,15 +92,21 @@ GaugeWriter::Labels LabelsOfJob(const JobSummary& job) {
           {"name", JobTitle(job)}};
 }
 
+GaugeWriter::Labels LabelsWithKey(const JobSummary& job) {
+  GaugeWriter::Labels labels = LabelsOfJob(job);
+  labels.insert(labels.end(), {{"group", job.group},
+                               {"key", job.group.empty() ? "" : job.name}});
+  return labels;
+}
+
 // Returns how many it has left out. Problems come first, so they stay.
-std::size_t WriteJobs(const std::vector<JobSummary>& all, GaugeWriter* out) {
+std::size_t WriteJobs(const std::vector<JobSummary>& all,
+                      const FailureHistory& failures, GaugeWriter* out) {
   const auto jobs = all | std::views::take(kMostServedJobs);
   for (const JobSummary& job : jobs) {
-    GaugeWriter::Labels labels = LabelsOfJob(job);
+    GaugeWriter::Labels labels = LabelsWithKey(job);
     labels.insert(labels.end(),
-                  {{"group", job.group},
-                   {"key", job.group.empty() ? "" : job.name},
-                   {"state", HealthName(job.health)},
+                  {{"state", HealthName(job.health)},
                    {"problem", IsProblem(job.health) ? "true" : "false"}});
     out->Add(std::move(labels), 1.0);
   }
@@ -112,7 +119,30 @@ std::size_t WriteJobs(const std::vector<JobSummary>& all, GaugeWriter* out) {
   for (const JobSummary& job : jobs) out->Add(LabelsOfJob(job), job.next);
   out->Write("tenure_job_next_firing_timestamp_seconds",
              "When a job fires next.");
+  for (const JobSummary& job : jobs) {
+    out->Add(LabelsWithKey(job), failures.ThirdNewest(job));
+  }
+  out->Write("tenure_job_third_failure_timestamp_seconds",
+             "A schedule's third newest failure before its last success.");
+  for (const JobSummary& job : jobs) {
+    if (job.remove_command.empty()) continue;
+    GaugeWriter::Labels labels = LabelsOfJob(job);
+    labels.push_back({"command", job.remove_command});
+    out->Add(std::move(labels), 1.0);
+  }
+  out->Write("tenure_job_removal_info",
+             "The command that removes a job that seems retired.");
   return all.size() - jobs.size();
+}
+
+void WriteSubjects(const std::vector<CronJobSubject>& all, GaugeWriter* out) {
+  for (const CronJobSubject& one : all | std::views::take(kMostServedJobs)) {
+    out->Add({{kNamespaceLabel, one.name_space},
+              {"name", "cronjob/" + one.cronjob},
+              {"uses", one.subject}},
+             1.0);
+  }
+  out->Write("tenure_cronjob_info", "A lease or shown key of a CronJob.");
 }
 
 // Returns how many it has left out.
@@ -143,7 +173,8 @@ std::size_t WriteLastRuns(const JobOverview& overview, GaugeWriter* out) {
 
 }  // namespace
 
-std::string OverviewMetrics(const JobOverview& overview, WallTime read) {
+std::string OverviewMetrics(const JobOverview& overview,
+                            const FailureHistory& failures, WallTime read) {
   GaugeWriter out;
   WriteFreshness(true, read, &out);
   for (const auto& [name_space, resources] : overview.forbidden) {
@@ -151,7 +182,8 @@ std::string OverviewMetrics(const JobOverview& overview, WallTime read) {
   }
   out.Write("tenure_monitor_forbidden",
             "1 for a namespace in which a list is forbidden; * is all others.");
-  const std::size_t jobs = WriteJobs(overview.jobs, &out);
+  const std::size_t jobs = WriteJobs(overview.jobs, failures, &out);
+  WriteSubjects(overview.subjects, &out);
   const std::size_t keys = WriteLastRuns(overview, &out);
   out.Add({}, static_cast<double>(std::max(jobs, keys)));
   out.Write("tenure_monitor_omitted_jobs", "Jobs beyond the limit of series.");

@@ -9,6 +9,7 @@
 #include <string>
 
 #include "sidecar/base/instant.h"
+#include "sidecar/cli/runs/failure_history.h"
 #include "sidecar/cli/runs/overview.h"
 
 namespace tenure::cli {
@@ -16,7 +17,9 @@ namespace tenure::cli {
 inline constexpr std::size_t kMostServedJobs = 20'000;
 
 // `read` is when the last complete reading began, by this machine's clock.
-std::string OverviewMetrics(const JobOverview& overview, WallTime read);
+// REQUIRES: HideKeys has changed the jobs.
+std::string OverviewMetrics(const JobOverview& overview,
+                            const FailureHistory& failures, WallTime read);
 // Says that there is no current reading, and nothing about jobs.
 std::string OutOfDateMetrics(WallTime read);
 

@@ -3,13 +3,16 @@
 
 #include <chrono>
 #include <cstddef>
+#include <optional>
 #include <string>
 #include <vector>
 
 #include "sidecar/base/instant.h"
+#include "sidecar/cli/runs/failure_history.h"
 #include "sidecar/cli/runs/last_runs.h"
 #include "sidecar/cli/runs/monitor_server.h"
 #include "sidecar/cli/runs/overview_metrics.h"
+#include "sidecar/cli/runs/public_keys.h"
 #include "sidecar/group/earlier_runs.h"
 
 namespace tenure::cli {
@@ -49,7 +52,7 @@ TEST(MonitorTest, TheLastJobsBeyondTheLimitAreCounted) {
     overview.jobs.push_back(
         ScheduleNamed("j" + std::to_string(i), JobHealth::kOk));
   }
-  const std::string text = OverviewMetrics(overview, {});
+  const std::string text = OverviewMetrics(overview, {}, {});
   EXPECT_TRUE(text.contains(R"(key="j19999")"));
   EXPECT_FALSE(text.contains(R"(key="j20000")"));
   EXPECT_TRUE(text.contains(R"(omitted_jobs{source="tenure-monitor"} 2)"));
@@ -58,38 +61,87 @@ TEST(MonitorTest, TheLastJobsBeyondTheLimitAreCounted) {
 TEST(MonitorTest, NoKeyBreaksTheExposition) {
   JobOverview overview;
   overview.jobs.assign(2, ScheduleNamed("a\xff\n", JobHealth::kFailing));
-  const std::string text = OverviewMetrics(overview, {});
+  const std::string text = OverviewMetrics(overview, {}, {});
   EXPECT_THAT(text, Not(HasSubstr("\xff")));
   EXPECT_NE(text.find("tenure_job_state{"), std::string::npos);
   EXPECT_EQ(text.find("tenure_job_state{"), text.rfind("tenure_job_state{"));
 }
 
-TEST(MonitorTest, AKeyOfAnEntityGetsSeriesWithItsSecondRun) {
+TEST(MonitorTest, OnlyAPlainWordIsAPrefix) {
+  EXPECT_EQ(KeyPattern("mail:ada:1"), "mail:*");
+  EXPECT_EQ(KeyPattern("Daily_mail-eu:ada"), "Daily_mail-eu:*");
+  for (const char* key :
+       {"", "ada/x", ":ada", "ada@x:1", "ada.l:1", "ada1:1"}) {
+    EXPECT_EQ(KeyPattern(key), "*") << key;
+  }
+}
+
+TEST(MonitorTest, JoinedRowsHaveTheWorstStateAndTheLastSuccess) {
+  std::vector jobs{ScheduleNamed("ada", JobHealth::kSucceeded),
+                   ScheduleNamed("bob", JobHealth::kRunning),
+                   ScheduleNamed("eve", JobHealth::kSucceeded),
+                   ScheduleNamed("bill", JobHealth::kOk)};
+  jobs[0].kind = jobs[1].kind = jobs[2].kind = JobSummary::Kind::kKey;
+  jobs[1].last_success = AtSecond(7);
+  jobs[2].name_space = "web";
+  HideKeys({}, &jobs);
+  ASSERT_THAT(jobs, ElementsAre(Field(&JobSummary::name, "*"),
+                                Field(&JobSummary::name, "*"),
+                                Field(&JobSummary::name, "bill")));
+  EXPECT_EQ(jobs[0].health, JobHealth::kRunning);
+  EXPECT_EQ(jobs[0].last_success, AtSecond(7));
+}
+
+TEST(MonitorTest, AShownKeyHasItsOwnTimesAndOthersShareTheirs) {
   group::RunRecords runs;
   runs.rows = {{"mail:1", "a", AtSecond(9), "", 0},
                {"mail:2", "b", AtSecond(8), "", 1},
                {"mail:3", "b", AtSecond(7), "", 0},
                {"mail:3", "a", AtSecond(99), "", 0}};
   runs.earlier = group::DigestOf("mail:2", "a", AtSecond(5));
-  const std::vector<LastRuns> all = LastRunsOfGroup("shop", {}, runs);
-  ASSERT_THAT(all, ElementsAre(Field(&LastRuns::key, "mail:2"),
-                               Field(&LastRuns::key, "mail:3")));
-  EXPECT_EQ(all[0].success, AtSecond(5));
-  EXPECT_EQ(all[0].failure, AtSecond(8));
-  EXPECT_EQ(all[1].success, AtSecond(7));
+  const std::vector<LastRuns> all =
+      LastRunsOfGroup("web", "shop", {}, runs, {"web/shop/mail:2"});
+  ASSERT_THAT(all, ElementsAre(Field(&LastRuns::key, "mail:*"),
+                               Field(&LastRuns::key, "mail:2")));
+  EXPECT_EQ(all[0].success, AtSecond(9));
+  EXPECT_EQ(all[0].failure, std::nullopt);
+  EXPECT_EQ(all[1].success, AtSecond(5));
+  EXPECT_EQ(all[1].failure, AtSecond(8));
 }
 
-TEST(MonitorTest, ManyEntitiesDoNotDisplaceANamedJob) {
+TEST(MonitorTest, ManyPrefixesDoNotDisplaceAShownKey) {
   group::RunRecords runs;
-  for (int i = 0; i < 600; ++i) {
-    runs.rows.push_back({"mail:" + std::to_string(i / 2), std::to_string(i),
-                         AtSecond(1000 - i), "", 0});
+  std::string prefix;
+  for (int i = 0; i < 200; ++i) {
+    runs.rows.push_back(
+        {(prefix += 'm') + ":1", "a", AtSecond(999 - i), "", 0});
   }
   runs.rows.push_back({"digest", "a", AtSecond(1), "", 0});
-  const std::vector<LastRuns> all = LastRunsOfGroup("shop", {}, runs);
-  ASSERT_EQ(all.size(), kMostKeysOfGroup);
-  EXPECT_EQ(all.front().key, "digest");
-  EXPECT_EQ(all.front().name, "shop.runs");
+  const std::vector<LastRuns> all =
+      LastRunsOfGroup("web", "shop", {}, runs, {"web/shop/digest"});
+  ASSERT_EQ(all.size(), kMostPatternsOfGroup + 1);
+  EXPECT_EQ(all[0].key, "digest");
+  EXPECT_EQ(all[0].name, "shop.runs");
+  EXPECT_EQ(all[1].key, "m:*");
+}
+
+TEST(MonitorTest, AFailureCountsOnceAndOutlastsItsRecord) {
+  FailureHistory history;
+  JobSummary job = ScheduleNamed("bill", JobHealth::kOk);
+  const auto read = [&](int failed, int succeeded) {
+    job.runs = {{PastRun::Outcome::kFailed, AtSecond(failed), "", "", "", ""}};
+    job.last_success = AtSecond(succeeded);
+    history.Update({job});
+    return history.ThirdNewest(job);
+  };
+  EXPECT_EQ(read(10, 11), std::nullopt);
+  EXPECT_EQ(read(20, 21), std::nullopt);
+  EXPECT_EQ(read(20, 22), std::nullopt);
+  EXPECT_EQ(read(30, 22), std::nullopt);
+  EXPECT_EQ(read(30, 31), AtSecond(10));
+  EXPECT_EQ(read(40, 41), AtSecond(20));
+  history.Update({});
+  EXPECT_EQ(history.ThirdNewest(job), std::nullopt);
 }
 
 }  // namespace
