@@ -42,8 +42,8 @@ def install_operator_kinds(plane):
     """In place of the Prometheus Operator's own CRDs."""
     schema = {"type": "object", "x-kubernetes-preserve-unknown-fields": True}
     version = {"name": "v1", "served": True, "storage": True, "schema": {"openAPIV3Schema": schema}}
-    for kind in "PodMonitor", "PrometheusRule":
-        plural = f"{kind.lower()}s"
+    for kind in "PodMonitor", "PrometheusRule", "Prometheus":
+        plural = f"{kind.lower()}s".replace("ss", "ses")
         plane.request("POST", "/apis/apiextensions.k8s.io/v1/customresourcedefinitions", {
             "metadata": {"name": f"{plural}.monitoring.coreos.com"},
             "spec": {
@@ -51,7 +51,7 @@ def install_operator_kinds(plane):
                 "names": {"kind": kind, "plural": plural}, "versions": [version],
             },
         })  # fmt: skip
-    eventually(lambda: plane.kubectl("api-resources").stdout.count("monitoring.coreos") == 2)
+    eventually(lambda: plane.kubectl("api-resources").stdout.count("monitoring.coreos") == 3)
 
 
 class Cluster:

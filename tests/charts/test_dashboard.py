@@ -111,9 +111,6 @@ def test_each_panel_shows_its_fault(
     prometheus.wait_for_line(HELD, "web/leader", 1, 1)
     prometheus.wait_for_line(WAIT, "web/orders", 0, 0)
     prometheus.wait_for_line(SLOW, "web/leader", 0, 2)
-    firing = 'ALERTS{alertname="TenureJobFailed",alertstate="firing"}'
-    alert = {"targets": [{"expr": firing, "legendFormat": "{{namespace}}/{{group}}"}]}
-    assert list(prometheus.plot(alert)) == [group]
 
 
 @pytest.mark.thorough

@@ -1,9 +1,11 @@
 """The alerts that read the monitor, through its restarts and failures. promtool evaluates them."""
 
+import json
+
 import pytest
 import yaml
 from scrapes import WAYS, Scrapes
-from tests.harness.prometheus import write_rules
+from tests.harness.prometheus import promtool_test, write_rules
 
 ANY = 'alertname!=""'
 PAGE = 'alertname="TenureJobNotDone",severity="critical"'
@@ -12,7 +14,7 @@ LISTED = 'alertname="TenureRunOverdue"'
 PROBLEMS = "undecodable", "stalled", "overdue", "failing", "missed", "abandoned"
 STATES = *PROBLEMS, "unknown", "retrying", "paused", "ok"
 SUCCESS = "tenure_run_last_success_timestamp_seconds"
-OVERDUE = "tenure_job_overdue_timestamp_seconds"
+THIRD = "tenure_job_third_failure_timestamp_seconds"
 FAILURE = "tenure_run_last_failure_timestamp_seconds"
 BILL = {"exported_namespace": "shop", "name": "orders.runs", "key": "bill"}
 
@@ -54,14 +56,17 @@ class MonitorPod:
     def healthy_schedule(self):
         self.job("bill", "ok")
         self.add(SUCCESS, lambda at: at // 60 * 60, **BILL)
-        self.add(OVERDUE, lambda at: at // 60 * 60 + 90, **BILL)
 
 
 @pytest.fixture(scope="module")
 def rules(helm, tmp_path_factory):
     """Those that read the monitor."""
     job = {"namespace": "shop", "group": "orders", "key": "bill", "expectWithin": "3m", "for": "1m"}
-    path = write_rules(helm, tmp_path_factory.mktemp("rules"), [job])
+    return monitor_rules(helm, tmp_path_factory.mktemp("rules"), [job])
+
+
+def monitor_rules(helm, folder, jobs):
+    path = write_rules(helm, folder, jobs)
     groups = yaml.safe_load(path.read_text())["groups"]
     for group in groups:
         group["rules"] = [one for one in group["rules"] if "tenure-monitor" in one["expr"]]
@@ -120,7 +125,7 @@ def test_a_replaced_monitor_neither_repeats_a_page_nor_raises_one(scrapes, expec
 
 
 @pytest.mark.parametrize("fault", ["dead", "out of date", "forbidden"])
-def test_a_blind_monitor_pages_for_itself_and_changes_no_other_page(scrapes, expect, fault):
+def test_a_blind_monitor_pages_for_itself_and_changes_no_other_alert(scrapes, expect, fault):
     def blind(at):
         return 300 < at < 900
 
@@ -135,16 +140,19 @@ def test_a_blind_monitor_pages_for_itself_and_changes_no_other_page(scrapes, exp
         monitor.healthy_schedule()
         monitor.job("failing", lambda at: "failing" if at < 800 else "ok")
         monitor.job("mended", lambda at: "failing" if at < 240 else "ok")
+        monitor.job("by-key", lambda at: "failing" if at < 800 else "succeeded", "key")
+        monitor.job("deleted", lambda at: "abandoned" if at < 800 else None, "cronjob")
     expect(
         (DOWN, 0, 465, 0), (DOWN, 600, 885, 1), (DOWN, 960, 1200, 0),
         (PAGE, 240, 885, 1), (PAGE, 900, 1200, 0),
-        ('alertname!~"TenureMonitorDown|TenureJobNotDone"', 0, 1200, 0),
+        ('severity="warning"', 180, 885, 2), ('severity="warning"', 900, 1200, 0),
+        ('alertname!~"TenureMonitorDown|TenureJobNotDone|TenureJobAbandoned"', 0, 1200, 0),
     )  # fmt: skip
 
 
 def test_an_absent_monitor_pages_and_other_exporters_do_not(scrapes, expect):
     """Such as kube-state-metrics, whose source is no longer written, and the sidecars."""
-    for name in SUCCESS, OVERDUE, FAILURE:
+    for name in SUCCESS, THIRD, FAILURE:
         scrapes.add(name, 1, **BILL)
     for name, value in ("undone_firing_timestamp_seconds", 9), ("attempts_failed_total", 1):
         scrapes.add(f"tenure_job_{name}", value, namespace="shop", group="orders", key="bill")
@@ -174,30 +182,60 @@ def test_failed_readings_do_not_delay_the_page_of_a_listed_job(scrapes, expect, 
     expect((LISTED, 0, 225, 0), (f'{LISTED},reason="{reason}"', 300, 825, 1))
 
 
-def test_an_overdue_schedule_pages_through_a_restart_unless_it_was_paused(scrapes, expect):
-    for monitor in MonitorPod(scrapes, "a", 0, 601), MonitorPod(scrapes, "b", 720):
-        monitor.add(OVERDUE, lambda at: 60 if at < 900 else 87_000, **BILL)
-        monitor.add(OVERDUE, lambda at: 60 if at < 60 else None, **BILL | {"key": "paused"})
-    alert = 'alertname="TenureJobOverdue"'
-    named = f'{alert},namespace="shop",group="orders",key="bill"'
-    expect((alert, 0, 360, 0), (alert, 420, 885, 1), (named, 420, 885, 1), (alert, 900, 1200, 0))
+def test_a_listed_job_does_not_page_again_for_its_schedule(helm, scrapes, tmp_path):
+    period = {"namespace": "shop", "expectWithin": "3m", "for": "1m"}
+    jobs = [period | {"group": "orders", "key": key} for key in ("bill", "sync", "unscheduled")]
+    jobs += [period | {"lease": name} for name in ("report", "other")]
+    for monitor in MonitorPod(scrapes, "a", 0, 601), MonitorPod(scrapes, "b", 900):
+        monitor.job("bill", "overdue")
+        monitor.add(SUCCESS, lambda at: 0, **BILL)
+        monitor.job("unscheduled", "failing", "key")
+        for name, uses in ("report", "report"), ("sync", "orders/sync"), ("other", "other"):
+            monitor.job(name, "ok" if name == "other" else "failing", "cronjob")
+            labels = {"exported_namespace": "shop", "name": f"cronjob/{name}", "uses": uses}
+            monitor.add("tenure_cronjob_info", lambda at: 1, **labels)
+    spans = (PAGE, 180, 1200, 3), (f'{LISTED},key=~"bill|sync"', 0, 1200, 0), (LISTED, 255, 1200, 2)
+    spans += ((f'{LISTED},lease="report"', 0, 1200, 0),)
+    scrapes.expect(tmp_path, monitor_rules(helm, tmp_path, jobs), spans)
 
 
-def test_the_age_of_a_reading_does_not_make_a_frequent_schedule_overdue(scrapes, expect):
-    labels = {"source": "tenure-monitor", "job": "monitor"}
-    scrapes.add("tenure_monitor_last_read_timestamp_seconds", lambda at: at - 29, **labels)
-    scrapes.add(OVERDUE, lambda at: at - 10, **labels, **BILL)
-    expect(('alertname="TenureJobOverdue"', 0, 1200, 0))
+def test_a_page_says_the_state_and_how_to_forget_a_job_without_pods(scrapes, rules, tmp_path):
+    monitor = MonitorPod(scrapes, "a", 0, 601)
+    monitor.job("bill", lambda at: "failing" if at < 300 else "overdue")
+    monitor.job("bill", "ok", namespace="web")
+    command = "tenure runs -n shop --group=orders --lock=bill forget"
+    labels = {"exported_namespace": "shop", "name": "orders/bill", "command": command}
+    monitor.add("tenure_job_removal_info", lambda at: 1 if at >= 300 else None, **labels)
+    lead = "A firing has failed or is late, and none has succeeded since."
+    cause = "`tenure runs -n shop` shows the cause."
+    no_pod = f"{cause} No pod runs it. Roll back, or if you have retired the job, run `{command}`."
+    tests = [
+        {"eval_time": at, "alertname": "TenureJobNotDone", "exp_alerts": [{
+            "exp_labels": {"namespace": "shop", "name": "orders/bill", "group": "orders",
+                           "key": "bill", "severity": "critical"},
+            "exp_annotations": {
+                "summary": f"The job orders/bill in shop has not done its work{state}",
+                "description": f"{lead} {end}",
+            },
+        }]}
+        for at, state, end in (("4m", ": failing", cause), ("8m", ": overdue", no_pod),
+                               ("19m", "", cause))
+    ]  # fmt: skip
+    test = {"interval": "15s", "input_series": scrapes.series, "alert_rule_test": tests}
+    promtool_test(tmp_path, json.dumps({"rule_files": [str(rules)], "tests": [test]}))
 
 
-def test_a_failed_attempt_of_a_schedule_warns_for_an_hour(rules, tmp_path):
-    scrapes = Scrapes(60, True, until=4000)
-    monitor = MonitorPod(scrapes, "a")
-    for namespace, kind in ("shop", "schedule"), ("web", "key"):
-        monitor.job("bill", "ok", kind, namespace)
-        labels = BILL | {"exported_namespace": namespace}
-        monitor.add(FAILURE, lambda at: 100 if at > 100 else None, **labels)
+def test_three_failures_in_an_hour_warn_unless_they_have_paged(rules, tmp_path):
+    scrapes = Scrapes(60, True, until=4400)
+    for monitor in MonitorPod(scrapes, "a", 0, 901), MonitorPod(scrapes, "b", 1500):
+        monitor.healthy_schedule()
+        monitor.job("flaky", lambda at: "failing" if at % 300 == 60 else "ok")
+        monitor.job("paged", lambda at: "failing" if at < 600 else "ok")
+        for key, third in ("flaky", 100), ("paged", 540), ("bill", -3000):
+            labels = {"exported_namespace": "shop", "name": f"orders/{key}", "group": "orders"}
+            value = lambda at, third=third: third if at >= 600 else None  # noqa: E731
+            monitor.add(THIRD, value, **labels, key=key)
     alert = 'alertname="TenureJobFailed"'
-    named = f'{alert},namespace="shop",group="orders"'
-    spans = (alert, 0, 105, 0), (alert, 120, 3690, 1), (named, 120, 3690, 1), (alert, 3705, 4000, 0)
+    named = f'{alert},namespace="shop",name="orders/flaky",group="orders",key="flaky"'
+    spans = (alert, 0, 585, 0), (alert, 600, 3690, 1), (named, 600, 3690, 1), (alert, 3705, 4400, 0)
     scrapes.expect(tmp_path, rules, spans)

@@ -97,7 +97,7 @@ def test_the_dashboard_offers_the_namespaces_of_the_jobs(prometheus):
 
 def test_every_alert_asks_for_metrics_that_exist(prometheus):
     """The fixture has neither of these faults. test_metrics_page.py has both."""
-    faults = {"tenure_monitor_forbidden", "tenure_run_last_failure_timestamp_seconds"}
+    faults = {"tenure_monitor_forbidden", "tenure_job_third_failure_timestamp_seconds"}
     for rule in rules():
         for metric in set(re.findall(r"\btenure_\w+", rule["expr"])) - faults:
             assert prometheus(metric), f"{rule['alert']}: there is no {metric}"

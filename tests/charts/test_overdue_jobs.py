@@ -19,7 +19,7 @@ pytestmark = pytest.mark.thorough
 
 DAY = 86_400
 MEMBER = ("--group=shop", "--lease=ledger")
-FIRING = 'ALERTS{alertname="TenureJobOverdue",alertstate="firing",group="shop",namespace="jobs"%s}'
+FIRING = 'ALERTS{alertname="TenureJobNotDone",alertstate="firing",group="shop",namespace="jobs"%s}'
 
 
 @pytest.fixture
@@ -65,9 +65,8 @@ def test_the_alert_needs_no_period_and_no_pod(admin, tmp_path):
     pod.terminate()
     assert pod.wait(60) == 0, pod.stderr
 
-    # The chart's rule with shorter waits. test_job_alerts.py tests the real ones.
-    (rule,) = (one for one in rules() if one["alert"] == "TenureJobOverdue")
-    rule |= {"for": "8s", "expr": rule["expr"].replace("[3m]", "[6s]")}
+    # The chart's rule with a shorter wait. test_job_alerts.py tests the real one.
+    rule = next(one for one in rules() if one["alert"] == "TenureJobNotDone") | {"for": "8s"}
     path = tmp_path / "rules.yaml"
     path.write_text(yaml.safe_dump({"groups": [{"name": "tenure", "rules": [rule]}]}))
     tick = "tenure runs --group shop --lock tick"
@@ -84,7 +83,9 @@ def test_the_alert_needs_no_period_and_no_pod(admin, tmp_path):
         monitor.wait_for("absent(ALERTS)")
         admin.run(f"{tick} resume")
         monitor.wait_for(FIRING % ',key="tick"')
-        admin.run(f"{tick} forget")
+        (page,) = monitor.alerts()
+        assert page["annotations"]["summary"].endswith("has not done its work: overdue")
+        admin.run(page["annotations"]["description"].split("`")[-2])
         monitor.wait_for("absent(ALERTS)")
 
 

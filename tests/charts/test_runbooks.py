@@ -293,14 +293,22 @@ def test_a_pod_is_inspected_and_recovers_without_the_crd_or_a_restart(admin):
 
 
 @pytest.mark.thorough
-def test_monitoring_is_added_to_an_installation(admin):
+def test_monitoring_is_added_with_the_labels_that_prometheus_selects(admin):
+    """kube-prometheus-stack selects the name of its release by default."""
     install_operator_kinds(admin.server)
-    admin.follow(MONITORING, "Collect metrics")
-    installed = admin.run("kubectl -n tenure-system get podmonitors,prometheusrules,configmaps")
-    for name in ("podmonitor.", "prometheusrule.", "tenure-dashboard"):
-        assert name in installed
-    selected = "podmonitors,prometheusrules -l release=kube-prometheus-stack -o name"
-    assert len(admin.run(f"kubectl -n tenure-system get {selected}").split()) == 3
+    for pods, rules in ({"example.com/team": "a", "b": "c"}, {}), 2 * [{"release": "2027"}]:
+        selectors = {"podMonitorSelector": pods, "ruleSelector": rules}
+        admin.apply({
+            "apiVersion": "monitoring.coreos.com/v1", "kind": "Prometheus",
+            "metadata": {"name": "any"},
+            "spec": {name: {"matchLabels": one} if one else {} for name, one in selectors.items()},
+        })  # fmt: skip
+        admin.follow(MONITORING, "Collect metrics")
+        for kind, labels, count in ("podmonitors", pods, 2), ("prometheusrules", rules, 1):
+            selector = ",".join(f"{key}={value}" for key, value in labels.items())
+            selected = admin.run(f"kubectl -n tenure-system get {kind} -l '{selector}' -o name")
+            assert len(selected.split()) == count
+    assert "tenure-dashboard" in admin.run("kubectl -n tenure-system get configmaps")
 
 
 def test_the_monitor_runs_without_the_operator(admin):

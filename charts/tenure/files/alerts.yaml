@@ -273,23 +273,40 @@ groups:
     for: 3m
     labels: {severity: critical}
     annotations:
-      summary: The job {{ $labels.name }} in {{ $labels.namespace }} has not done its work
+      # As a label, a change of state would restart `for`.
+      summary: >-
+        The job {{ $labels.name }} in {{ $labels.namespace }} has not done its work
+        {{- with printf `tenure_job_state{source="tenure-monitor", problem="true", exported_namespace=%q, name=%q}`
+        $labels.namespace $labels.name | query }}: {{ . | first | label "state" }}{{ end }}
       description: >-
-        A firing ended without success or is overdue, and none has succeeded since.
+        A firing has failed or is late, and none has succeeded since.
         `tenure runs -n {{ $labels.namespace }}` shows the cause.
+        {{- with printf `tenure_job_removal_info{source="tenure-monitor", exported_namespace=%q, name=%q}`
+        $labels.namespace $labels.name | query }} No pod runs it. Roll back, or if you have retired the job, run
+        `{{ . | first | label "command" }}`.{{ end }}
   - alert: TenureJobNotDone
     # Nothing says that a run without a schedule is still owed, so it does not page.
     expr: >-
       max by (namespace, name, group, key) (label_replace(
       tenure_job_state{source="tenure-monitor", problem="true", kind=~"key|lease", state!~"abandoned|undecodable"}
       and on (job, instance) topk by (job) (1, tenure_monitor_last_read_timestamp_seconds{source="tenure-monitor"})
-      or last_over_time(tenure_job_state{source="tenure-monitor", problem="true", kind=~"key|lease", state!~"abandoned|undecodable"}[150s])
-      unless on (job) tenure_monitor_up_to_date{source="tenure-monitor"} == 1,
+      or (
+      last_over_time(tenure_job_state{source="tenure-monitor", problem="true", kind=~"key|lease", state!~"abandoned|undecodable"}[150s])
+      or last_over_time(tenure_job_state{source="tenure-monitor", problem="true", kind=~"key|lease", state!~"abandoned|undecodable"}[1h])
+      and on (exported_namespace, name) label_replace(
+      ALERTS{alertname="TenureJobNotDone", alertstate="firing", severity="warning"},
+      "exported_namespace", "$1", "namespace", "(.*)")
+      ) unless on (job) (
+      tenure_monitor_up_to_date{source="tenure-monitor"} == 1 unless on (job, instance) tenure_monitor_forbidden{source="tenure-monitor"}
+      ) unless on (exported_namespace, name) tenure_job_state{source="tenure-monitor", problem="false", state!="unknown"},
       "namespace", "$1", "exported_namespace", "(.*)"))
     for: 3m
     labels: {severity: warning}
     annotations:
-      summary: The job {{ $labels.name }} in {{ $labels.namespace }} has not done its work
+      summary: >-
+        The job {{ $labels.name }} in {{ $labels.namespace }} has not done its work
+        {{- with printf `tenure_job_state{source="tenure-monitor", problem="true", exported_namespace=%q, name=%q}`
+        $labels.namespace $labels.name | query }}: {{ . | first | label "state" }}{{ end }}
       description: >-
         A run ended without success, and none has made up for it.
         `tenure runs -n {{ $labels.namespace }}` shows the cause.
@@ -298,8 +315,15 @@ groups:
       max by (namespace, name, group, key) (label_replace(
       tenure_job_state{source="tenure-monitor", state="abandoned"}
       and on (job, instance) topk by (job) (1, tenure_monitor_last_read_timestamp_seconds{source="tenure-monitor"})
-      or last_over_time(tenure_job_state{source="tenure-monitor", state="abandoned"}[150s])
-      unless on (job) tenure_monitor_up_to_date{source="tenure-monitor"} == 1,
+      or (
+      last_over_time(tenure_job_state{source="tenure-monitor", state="abandoned"}[150s])
+      or last_over_time(tenure_job_state{source="tenure-monitor", state="abandoned"}[1h])
+      and on (exported_namespace, name) label_replace(
+      ALERTS{alertname="TenureJobAbandoned", alertstate="firing", severity="warning"},
+      "exported_namespace", "$1", "namespace", "(.*)")
+      ) unless on (job) (
+      tenure_monitor_up_to_date{source="tenure-monitor"} == 1 unless on (job, instance) tenure_monitor_forbidden{source="tenure-monitor"}
+      ) unless on (exported_namespace, name) tenure_job_state{source="tenure-monitor", problem="false", state!="unknown"},
       "namespace", "$1", "exported_namespace", "(.*)"))
     for: 3m
     labels: {severity: warning}
@@ -308,36 +332,19 @@ groups:
       description: >-
         Restore it if it is still needed. Otherwise remove its record with the command that
         `tenure runs -n {{ $labels.namespace }}` prints.
-  - alert: TenureJobOverdue
-    # It compares with the time of the reading, because the job may have succeeded since. The range
-    # covers a restart of the monitor. It is shorter than `for`, so a job that is paused before its
-    # time raises no alert.
-    expr: >-
-      min by (namespace, group, key) (label_replace(label_replace(
-      max by (job) (last_over_time(tenure_monitor_last_read_timestamp_seconds{source="tenure-monitor"}[3m]))
-      - on (job) group_right () last_over_time(tenure_job_overdue_timestamp_seconds{source="tenure-monitor"}[3m]),
-      "namespace", "$1", "exported_namespace", "(.*)"), "group", "$1", "name", "(.*)[.]runs")
-      ) > 0
-    for: 5m
-    labels: {severity: critical}
-    annotations:
-      summary: The job {{ $labels.key }} of the group {{ $labels.group }} in {{ $labels.namespace }} has been overdue for {{ $value | humanizeDuration }}
-      description: >-
-        A firing was due, and none has succeeded since. `tenure runs -n {{ $labels.namespace }} --group
-        {{ $labels.group }}` shows whether it failed, still runs or never began.
   - alert: TenureJobFailed
+    # The monitor counts only failures that a success has followed, so this does not precede a page.
+    # The last range keeps it from following one.
     expr: >-
-      count by (namespace, group) (
-      label_replace(label_replace(last_over_time(tenure_run_last_failure_timestamp_seconds{source="tenure-monitor"}[5m]),
-      "namespace", "$1", "exported_namespace", "(.*)"), "group", "$1", "name", "(.*)[.]runs") > time() - 3600
-      and on (exported_namespace, group, key) last_over_time(tenure_job_state{source="tenure-monitor", kind="schedule"}[5m])
-      )
+      max by (namespace, name, group, key) (label_replace(
+      max_over_time(tenure_job_third_failure_timestamp_seconds{source="tenure-monitor"}[1h]),
+      "namespace", "$1", "exported_namespace", "(.*)")) > time() - 3600
+      unless on (namespace, name) last_over_time(ALERTS{alertname="TenureJobNotDone", alertstate="firing"}[1h])
     labels: {severity: warning}
     annotations:
-      summary: A scheduled job of the group {{ $labels.group }} in {{ $labels.namespace }} failed within the last hour
+      summary: The job {{ $labels.name }} in {{ $labels.namespace }} has failed three times within an hour
       description: >-
-        `tenure runs -n {{ $labels.namespace }}` names the job and its error, and shows whether it has
-        succeeded since.
+        A later attempt has succeeded. `tenure runs -n {{ $labels.namespace }}` shows the last error.
   - alert: TenureMonitorDown
     # A monitor must stay up to date for a minute, or TenureJobNotDone could never fire. All causes
     # share one alert, so that alternating between them does not restart `for`.

@@ -49,6 +49,13 @@ rule firing until the second one does. */ -}}
 {{- $range := printf "[%ds]" (add .within .delay 600) -}}
 {{- $down := `ALERTS{alertname="TenureMonitorDown"}` -}}
 {{- $firing := printf `ALERTS{alertname="TenureRunOverdue", alertstate="firing", %s}` $selector -}}
+{{- /* A schedule or CronJob that has paged already raises no second alert. */ -}}
+{{- $page := printf `alertname="TenureJobNotDone", alertstate="firing", severity="critical", namespace=%q` $job.namespace -}}
+{{- $uses := $job.lease | default (print $job.group "/" $job.key) -}}
+{{- $paged := printf `ALERTS{%s} and on (name) last_over_time(tenure_cronjob_info{source="tenure-monitor", exported_namespace=%q, uses=%q}[1h])` $page $job.namespace $uses -}}
+{{- if $job.group -}}
+{{- $paged = printf `(%s or ALERTS{%s, group=%q, key=%q})` $paged $page $job.group $job.key -}}
+{{- end -}}
 - alert: TenureRunOverdue
   expr: |-
     max(max_over_time(tenure_monitor_last_read_timestamp_seconds{source="tenure-monitor"}{{ $range }}))
@@ -57,6 +64,7 @@ rule firing until the second one does. */ -}}
       {{ $down }} unless on () last_over_time({{ .series }}[150s])
       unless on () {{ $firing }}
     )
+    unless on () ({{ $paged }} unless on () {{ $firing }})
   for: {{ .delay }}s
   labels: {severity: critical, reason: late, {{ $labels }}}
   annotations:
@@ -71,6 +79,7 @@ rule firing until the second one does. */ -}}
       (ALERTS{alertname="TenureMonitorDown", alertstate="firing"} or {{ $down }} and on () last_over_time({{ .series }}[15m]))
       unless on () {{ $firing }}
     )
+    unless on () ({{ $paged }} unless on () {{ $firing }})
   for: {{ add .within .delay }}s
   labels: {severity: critical, reason: missing, {{ $labels }}}
   annotations:

@@ -696,6 +696,7 @@ spec:
       - args:
         - monitor
         - --listen=:7423
+        - --show-key=shop/orders/digest
         image: registry.example.com/tenure@sha256:0000000000000000000000000000000000000000000000000000000000000000
         imagePullPolicy: IfNotPresent
         name: monitor
@@ -1666,9 +1667,13 @@ spec:
         severity: warning
     - alert: TenureJobNotDone
       annotations:
-        description: A firing ended without success or is overdue, and none has succeeded since. `tenure
-          runs -n {{ $labels.namespace }}` shows the cause.
-        summary: The job {{ $labels.name }} in {{ $labels.namespace }} has not done its work
+        description: A firing has failed or is late, and none has succeeded since. `tenure runs -n {{
+          $labels.namespace }}` shows the cause. {{- with printf `tenure_job_removal_info{source="tenure-monitor",
+          exported_namespace=%q, name=%q}` $labels.namespace $labels.name | query }} No pod runs it. Roll
+          back, or if you have retired the job, run `{{ . | first | label "command" }}`.{{ end }}
+        summary: 'The job {{ $labels.name }} in {{ $labels.namespace }} has not done its work {{- with
+          printf `tenure_job_state{source="tenure-monitor", problem="true", exported_namespace=%q, name=%q}`
+          $labels.namespace $labels.name | query }}: {{ . | first | label "state" }}{{ end }}'
       expr: max by (namespace, name, group, key) (label_replace( ( tenure_job_state{source="tenure-monitor",
         problem="true", state!="abandoned"} and on (job, instance) topk by (job) (1, tenure_monitor_last_read_timestamp_seconds{source="tenure-monitor"})
         or ( last_over_time(tenure_job_state{source="tenure-monitor", problem="true", state!="abandoned"}[150s])
@@ -1686,12 +1691,19 @@ spec:
       annotations:
         description: A run ended without success, and none has made up for it. `tenure runs -n {{ $labels.namespace
           }}` shows the cause.
-        summary: The job {{ $labels.name }} in {{ $labels.namespace }} has not done its work
+        summary: 'The job {{ $labels.name }} in {{ $labels.namespace }} has not done its work {{- with
+          printf `tenure_job_state{source="tenure-monitor", problem="true", exported_namespace=%q, name=%q}`
+          $labels.namespace $labels.name | query }}: {{ . | first | label "state" }}{{ end }}'
       expr: max by (namespace, name, group, key) (label_replace( tenure_job_state{source="tenure-monitor",
         problem="true", kind=~"key|lease", state!~"abandoned|undecodable"} and on (job, instance) topk
-        by (job) (1, tenure_monitor_last_read_timestamp_seconds{source="tenure-monitor"}) or last_over_time(tenure_job_state{source="tenure-monitor",
-        problem="true", kind=~"key|lease", state!~"abandoned|undecodable"}[150s]) unless on (job) tenure_monitor_up_to_date{source="tenure-monitor"}
-        == 1, "namespace", "$1", "exported_namespace", "(.*)"))
+        by (job) (1, tenure_monitor_last_read_timestamp_seconds{source="tenure-monitor"}) or ( last_over_time(tenure_job_state{source="tenure-monitor",
+        problem="true", kind=~"key|lease", state!~"abandoned|undecodable"}[150s]) or last_over_time(tenure_job_state{source="tenure-monitor",
+        problem="true", kind=~"key|lease", state!~"abandoned|undecodable"}[1h]) and on (exported_namespace,
+        name) label_replace( ALERTS{alertname="TenureJobNotDone", alertstate="firing", severity="warning"},
+        "exported_namespace", "$1", "namespace", "(.*)") ) unless on (job) ( tenure_monitor_up_to_date{source="tenure-monitor"}
+        == 1 unless on (job, instance) tenure_monitor_forbidden{source="tenure-monitor"} ) unless on (exported_namespace,
+        name) tenure_job_state{source="tenure-monitor", problem="false", state!="unknown"}, "namespace",
+        "$1", "exported_namespace", "(.*)"))
       for: 3m
       labels:
         severity: warning
@@ -1702,34 +1714,24 @@ spec:
         summary: The CronJob of {{ $labels.name }} in {{ $labels.namespace }} is gone
       expr: max by (namespace, name, group, key) (label_replace( tenure_job_state{source="tenure-monitor",
         state="abandoned"} and on (job, instance) topk by (job) (1, tenure_monitor_last_read_timestamp_seconds{source="tenure-monitor"})
-        or last_over_time(tenure_job_state{source="tenure-monitor", state="abandoned"}[150s]) unless on
-        (job) tenure_monitor_up_to_date{source="tenure-monitor"} == 1, "namespace", "$1", "exported_namespace",
-        "(.*)"))
+        or ( last_over_time(tenure_job_state{source="tenure-monitor", state="abandoned"}[150s]) or last_over_time(tenure_job_state{source="tenure-monitor",
+        state="abandoned"}[1h]) and on (exported_namespace, name) label_replace( ALERTS{alertname="TenureJobAbandoned",
+        alertstate="firing", severity="warning"}, "exported_namespace", "$1", "namespace", "(.*)") ) unless
+        on (job) ( tenure_monitor_up_to_date{source="tenure-monitor"} == 1 unless on (job, instance) tenure_monitor_forbidden{source="tenure-monitor"}
+        ) unless on (exported_namespace, name) tenure_job_state{source="tenure-monitor", problem="false",
+        state!="unknown"}, "namespace", "$1", "exported_namespace", "(.*)"))
       for: 3m
       labels:
         severity: warning
-    - alert: TenureJobOverdue
-      annotations:
-        description: A firing was due, and none has succeeded since. `tenure runs -n {{ $labels.namespace
-          }} --group {{ $labels.group }}` shows whether it failed, still runs or never began.
-        summary: The job {{ $labels.key }} of the group {{ $labels.group }} in {{ $labels.namespace }}
-          has been overdue for {{ $value | humanizeDuration }}
-      expr: min by (namespace, group, key) (label_replace(label_replace( max by (job) (last_over_time(tenure_monitor_last_read_timestamp_seconds{source="tenure-monitor"}[3m]))
-        - on (job) group_right () last_over_time(tenure_job_overdue_timestamp_seconds{source="tenure-monitor"}[3m]),
-        "namespace", "$1", "exported_namespace", "(.*)"), "group", "$1", "name", "(.*)[.]runs") ) > 0
-      for: 5m
-      labels:
-        severity: critical
     - alert: TenureJobFailed
       annotations:
-        description: '`tenure runs -n {{ $labels.namespace }}` names the job and its error, and shows
-          whether it has succeeded since.'
-        summary: A scheduled job of the group {{ $labels.group }} in {{ $labels.namespace }} failed within
-          the last hour
-      expr: count by (namespace, group) ( label_replace(label_replace(last_over_time(tenure_run_last_failure_timestamp_seconds{source="tenure-monitor"}[5m]),
-        "namespace", "$1", "exported_namespace", "(.*)"), "group", "$1", "name", "(.*)[.]runs") > time()
-        - 3600 and on (exported_namespace, group, key) last_over_time(tenure_job_state{source="tenure-monitor",
-        kind="schedule"}[5m]) )
+        description: A later attempt has succeeded. `tenure runs -n {{ $labels.namespace }}` shows the
+          last error.
+        summary: The job {{ $labels.name }} in {{ $labels.namespace }} has failed three times within an
+          hour
+      expr: max by (namespace, name, group, key) (label_replace( max_over_time(tenure_job_third_failure_timestamp_seconds{source="tenure-monitor"}[1h]),
+        "namespace", "$1", "exported_namespace", "(.*)")) > time() - 3600 unless on (namespace, name)
+        last_over_time(ALERTS{alertname="TenureJobNotDone", alertstate="firing"}[1h])
       labels:
         severity: warning
     - alert: TenureMonitorDown
@@ -1760,6 +1762,7 @@ spec:
           ALERTS{alertname="TenureMonitorDown"} unless on () last_over_time(tenure_run_last_success_timestamp_seconds{source="tenure-monitor", exported_namespace="shop", name="billing", key=""}[150s])
           unless on () ALERTS{alertname="TenureRunOverdue", alertstate="firing", namespace="shop", lease="billing"}
         )
+        unless on () (ALERTS{alertname="TenureJobNotDone", alertstate="firing", severity="critical", namespace="shop"} and on (name) last_over_time(tenure_cronjob_info{source="tenure-monitor", exported_namespace="shop", uses="billing"}[1h]) unless on () ALERTS{alertname="TenureRunOverdue", alertstate="firing", namespace="shop", lease="billing"})
       for: 300s
       labels:
         lease: billing
@@ -1778,6 +1781,7 @@ spec:
           (ALERTS{alertname="TenureMonitorDown", alertstate="firing"} or ALERTS{alertname="TenureMonitorDown"} and on () last_over_time(tenure_run_last_success_timestamp_seconds{source="tenure-monitor", exported_namespace="shop", name="billing", key=""}[15m]))
           unless on () ALERTS{alertname="TenureRunOverdue", alertstate="firing", namespace="shop", lease="billing"}
         )
+        unless on () (ALERTS{alertname="TenureJobNotDone", alertstate="firing", severity="critical", namespace="shop"} and on (name) last_over_time(tenure_cronjob_info{source="tenure-monitor", exported_namespace="shop", uses="billing"}[1h]) unless on () ALERTS{alertname="TenureRunOverdue", alertstate="firing", namespace="shop", lease="billing"})
       for: 90300s
       labels:
         lease: billing
@@ -1797,6 +1801,7 @@ spec:
           ALERTS{alertname="TenureMonitorDown"} unless on () last_over_time(tenure_run_last_success_timestamp_seconds{source="tenure-monitor", exported_namespace="shop", name="orders.runs", key="digest"}[150s])
           unless on () ALERTS{alertname="TenureRunOverdue", alertstate="firing", namespace="shop", group="orders", key="digest"}
         )
+        unless on () ((ALERTS{alertname="TenureJobNotDone", alertstate="firing", severity="critical", namespace="shop"} and on (name) last_over_time(tenure_cronjob_info{source="tenure-monitor", exported_namespace="shop", uses="orders/digest"}[1h]) or ALERTS{alertname="TenureJobNotDone", alertstate="firing", severity="critical", namespace="shop", group="orders", key="digest"}) unless on () ALERTS{alertname="TenureRunOverdue", alertstate="firing", namespace="shop", group="orders", key="digest"})
       for: 900s
       labels:
         group: orders
@@ -1816,6 +1821,7 @@ spec:
           (ALERTS{alertname="TenureMonitorDown", alertstate="firing"} or ALERTS{alertname="TenureMonitorDown"} and on () last_over_time(tenure_run_last_success_timestamp_seconds{source="tenure-monitor", exported_namespace="shop", name="orders.runs", key="digest"}[15m]))
           unless on () ALERTS{alertname="TenureRunOverdue", alertstate="firing", namespace="shop", group="orders", key="digest"}
         )
+        unless on () ((ALERTS{alertname="TenureJobNotDone", alertstate="firing", severity="critical", namespace="shop"} and on (name) last_over_time(tenure_cronjob_info{source="tenure-monitor", exported_namespace="shop", uses="orders/digest"}[1h]) or ALERTS{alertname="TenureJobNotDone", alertstate="firing", severity="critical", namespace="shop", group="orders", key="digest"}) unless on () ALERTS{alertname="TenureRunOverdue", alertstate="firing", namespace="shop", group="orders", key="digest"})
       for: 6300s
       labels:
         group: orders
